@@ -1,8 +1,8 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -40,23 +40,16 @@ func (b *builtins) showAudit(ctx context.Context, c call) (Answer, error) {
 	var head runs.Entry
 	more := false
 	err = b.st.View(ctx, func(tx store.Tx) (err error) {
-		list, more = nil, false
 		if head, err = runs.LastEntry(tx); err != nil {
 			return err
 		}
-		back := 0
-		var bad error
-		err = runs.EachEntry(tx, func(en runs.Entry) bool {
-			var cluster string
-			cluster, bad = b.clusterOf(tx, en)
-			if bad == nil && seen.shows(cluster) && !en.OfRenaming() {
+		return runs.EachEntry(tx, func(en runs.Entry) bool {
+			if seen.shows(b.clusterOf(tx, en)) && !en.OfRenaming() {
 				list = append(list, en)
 			}
-			back++
-			more = len(list) == listed || back == auditBack
-			return bad == nil && !more
+			more = len(list) == listed || head.Seq-en.Seq >= auditBack
+			return !more
 		})
-		return errors.Join(err, bad)
 	})
 	if err != nil {
 		return Answer{}, err
@@ -64,7 +57,7 @@ func (b *builtins) showAudit(ctx context.Context, c call) (Answer, error) {
 	if len(list) == 0 {
 		return Answer{Text: "The audit log has no entries that you can see yet. To see which clusters you operate, type `whoami`."}, nil
 	}
-	text := fmt.Sprintf("Newest entries first. For all of one run, type `audit RUN`. The log's head is `%s`.", runs.AuditHead{Seq: head.Seq, Hash: head.Hash})
+	text := fmt.Sprintf("Newest entries first. For all of one run, type `audit RUN`. The log's head is `%s`.", head.Head())
 	if more {
 		text += " To print the whole log, run `alsbot audit export --format jsonl` on the alsbot host."
 	}
@@ -74,28 +67,22 @@ func (b *builtins) showAudit(ctx context.Context, c call) (Answer, error) {
 // auditOf shows the entries of one run, also of one that retention has removed.
 func (b *builtins) auditOf(ctx context.Context, seen auditScope, id string) (Answer, error) {
 	var list []runs.Entry
-	older, mayBe := false, false
+	older, cluster := false, ""
 	err := b.st.View(ctx, func(tx store.Tx) (err error) {
-		mayBe = false
-		if list, older, err = runs.EntriesOf(tx, id, auditOfRun); err != nil || len(list) == 0 {
-			return err
-		}
-		cluster := ""
+		list, older, err = runs.EntriesOf(tx, id, auditOfRun)
 		for _, en := range list {
-			if cluster == "" {
-				if cluster, err = b.clusterOf(tx, en); err != nil {
-					return err
-				}
-			}
+			cluster = cmp.Or(cluster, b.clusterOf(tx, en))
 		}
-		mayBe = seen.shows(cluster)
-		return nil
+		return err
 	})
 	if err != nil {
 		return Answer{}, err
 	}
-	if !mayBe {
-		return Answer{}, &als.Refusal{Text: fmt.Sprintf("The audit log has no run %s on a cluster that you operate", als.Code(id)), Next: als.Advise("To see the last runs, type %s; to see your access, %s", als.Typed("runs"), als.Typed("whoami"))}
+	if len(list) == 0 || !seen.shows(cluster) {
+		return Answer{}, &als.Refusal{
+			Text: fmt.Sprintf("The audit log has no run %s on a cluster that you operate", als.Code(id)),
+			Next: als.Advise("To see the last runs, type %s; to see your access, %s", als.Typed("runs"), als.Typed("whoami")),
+		}
 	}
 	text := ""
 	if older {
@@ -107,26 +94,19 @@ func (b *builtins) auditOf(ctx context.Context, seen auditScope, id string) (Ans
 // auditScope is what a person may see of the audit log.
 type auditScope struct {
 	operates map[string]bool
-	all      bool   // operates every cluster
-	only     string // the cluster that the command names
+	all      bool // operates every cluster
 }
 
 // shows reports whether an entry about a cluster, "" for none, is shown.
-func (s auditScope) shows(cluster string) bool {
-	if s.only != "" {
-		return cluster == s.only && s.operates[cluster]
-	}
-	return s.operates[cluster] || s.all
-}
+func (s auditScope) shows(cluster string) bool { return s.operates[cluster] || s.all }
 
 // auditScope refuses a person who operates no cluster, or not the one that
 // they name, or whose rights cannot be looked up.
 func (b *builtins) auditScope(ctx context.Context, c call) (auditScope, error) {
-	s := auditScope{operates: map[string]bool{}, all: true, only: c.req.Cluster}
-	if s.only != "" {
-		s.operates[s.only], s.all = true, false
-		return s, b.rights.requireRole(ctx, c.By, Operator, s.only)
+	if only := c.req.Cluster; only != "" {
+		return auditScope{operates: map[string]bool{only: true}}, b.rights.requireRole(ctx, c.By, Operator, only)
 	}
+	s := auditScope{operates: map[string]bool{}, all: true}
 	rctx, cancel := context.WithTimeout(ctx, lookup)
 	defer cancel()
 	for _, cl := range b.cfg.Clusters {
@@ -146,15 +126,15 @@ func (b *builtins) auditScope(ctx context.Context, c call) (auditScope, error) {
 
 // clusterOf returns the cluster of an entry, which may have got another name since. An entry of an
 // earlier version names only its run.
-func (b *builtins) clusterOf(tx store.Tx, en runs.Entry) (string, error) {
+func (b *builtins) clusterOf(tx store.Tx, en runs.Entry) string {
 	if c, ok := b.cfg.Cluster(en.Cluster); ok {
-		return c.Name, nil
+		return c.Name
 	}
 	if en.Cluster != "" || en.Run == "" {
-		return en.Cluster, nil
+		return en.Cluster
 	}
-	r, _, err := runs.Get(tx, en.Run)
-	return r.Request.Cluster, err
+	r, _, _ := runs.Get(tx, en.Run) // without a record, only those see it who operate every cluster
+	return r.Request.Cluster
 }
 
 func entryTable(list []runs.Entry, detail int) *table {

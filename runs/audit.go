@@ -1,11 +1,8 @@
 package runs
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -14,7 +11,7 @@ import (
 
 var audit = store.Bucket[Entry]{Name: "audit"} // sequence
 
-// Entry is one link in the hash chain of the audit log.
+// Entry is one link in the hash chain of the audit log. Its hash is of the bytes that are stored, so fields can come and go.
 type Entry struct {
 	Seq     uint64    `json:"seq"`
 	At      time.Time `json:"at"`
@@ -23,18 +20,17 @@ type Entry struct {
 	Run     string    `json:"run,omitempty"`
 	Detail  string    `json:"detail,omitempty"`
 	Cluster string    `json:"cluster,omitempty"` // "" for what concerns none, and in entries of earlier versions
-	// Covers is the digest of what is decided about the run after this entry,
-	// and Was the one before: see cover. Both are empty where nothing was
-	// decided, and in entries of earlier versions.
+	// Covers is the digest of the run's record after this entry, and Was the one before: a decision can't
+	// hide an edit. Both are empty where nothing was decided.
 	Was    string `json:"was,omitempty"`
 	Covers string `json:"covers,omitempty"`
-	Parts  string `json:"parts,omitempty"` // the beginnings of the digests of the covered parts, to name what differs
-	// Form is the form of the digest; 0 in entries of earlier versions and
-	// where no run is named.
-	Form int    `json:"form,omitempty"`
-	Prev string `json:"prev"` // Hash of the entry before; "" for the first
-	Hash string `json:"hash"` // SHA-256, in hex, of this entry without Hash
+	Form   int    `json:"form,omitempty"` // digestForm; 0 where no run is named, and from the first release, which had no digests
+	Prev   string `json:"prev"`           // Hash of the entry before; "" for the first
+	Hash   string `json:"hash"`           // SHA-256, in hex, of this entry's JSON with an empty Hash
 }
+
+// Head returns the head of a log that ends with this entry.
+func (en Entry) Head() AuditHead { return AuditHead{en.Seq, en.Hash} }
 
 // The actions that this package looks for in the log.
 const (
@@ -50,33 +46,22 @@ const (
 // ActionSnapshot is the action of the last entry that a snapshot holds.
 const ActionSnapshot = "snapshot"
 
-func (en Entry) sum() (string, error) {
-	en.Hash = ""
-	b, err := json.Marshal(en)
-	if err != nil {
-		return "", fmt.Errorf("hashing audit entry %d: %w", en.Seq, err)
-	}
-	s := sha256.Sum256(b)
-	return hex.EncodeToString(s[:]), nil
-}
-
-// Record appends a decision about a run to the audit log, in the transaction
-// of what it records. Within a transition the entry is written last, so that
-// it covers all that the transition writes. With run "" it decides about no
-// run.
+// Record appends a decision about a run to the audit log, in the transaction of what it records. Within a
+// transition of that run, the entry covers all that the transition changes.
 func Record(tx store.Tx, by Principal, action, run, detail string) error {
-	return record(tx, heldEntry{Entry{By: by, Action: action, Run: run, Detail: detail}, run != ""})
+	en := Entry{By: by, Action: action, Detail: detail}
+	if rev, ok := tx.(*revision); ok && rev.run == run {
+		rev.decisions = append(rev.decisions, en)
+		return nil
+	}
+	return (&revision{Tx: tx, run: run, decisions: []Entry{en}}).close(by)
 }
 
 // Note appends an entry that decides nothing about a run, though it may name
 // one. The caller sets By, Action, Run, Cluster and Detail.
 func Note(tx store.Tx, en Entry) error {
-	en.Was, en.Covers, en.Parts, en.Form = "", "", "", 0
-	if en.Run != "" {
-		en.Form = coverForm
-	}
 	en.Detail = cut(en.Detail, detailAtMost)
-	return record(tx, heldEntry{en, false})
+	return appendEntry(tx, en)
 }
 
 // detailAtMost is how long the detail of a note may be, in bytes.
@@ -89,63 +74,46 @@ func cut(text string, most int) string {
 	return strings.ToValidUTF8(text[:most], "") + "…"
 }
 
-// book is a transaction of the ledger. It holds its entries back until what
-// they cover is written.
-type book struct {
+// revision is a transaction that changes one run. It holds the decisions back until the record is written.
+type revision struct {
 	store.Tx
-	held []heldEntry
+	run       string
+	was       string // the digest before
+	decisions []Entry
 }
 
-type heldEntry struct {
-	Entry
-	decides bool
-}
-
-func record(tx store.Tx, en heldEntry) error {
-	if b, ok := tx.(*book); ok {
-		b.held = append(b.held, en)
-		return nil
-	}
-	if en.decides {
-		if err := en.cover(tx, ""); err != nil {
-			return err
-		}
-	}
-	return appendEntry(tx, en.Entry)
-}
-
-// cover adds the digest of the run as the store has it now.
-func (en *Entry) cover(tx store.Tx, was string) error {
-	now, cluster, ok, err := coverStored(tx, en.Run)
-	if err != nil || !ok {
-		return err
-	}
-	en.Cluster, en.Was, en.Covers, en.Parts, en.Form = cluster, was, now.digest(), now.short(), coverForm
-	return nil
-}
-
-// close writes the entries that were held back. A change of what is covered
-// that has no entry gets one. before covers the run as the transaction found
-// it.
-func (b *book) close(run string, by Principal, before cover) error {
-	now, _, _, err := coverStored(b.Tx, run)
+// revise lets fn change the stored run r and its approval, and then writes the entries that fn has recorded.
+// A change of the digest gets an entry in any case.
+func revise(tx store.Tx, r Run, by Principal, fn func(tx store.Tx) error) error {
+	was, err := digestOf(tx, r)
 	if err != nil {
 		return err
 	}
-	if now != before && !slices.ContainsFunc(b.held, func(en heldEntry) bool { return en.decides && en.Run == run }) {
-		b.held = append(b.held, heldEntry{Entry{By: by, Action: actionChanged, Run: run, Detail: now.differs(before.short())}, true})
+	rev := &revision{Tx: tx, run: r.ID, was: was}
+	if err := fn(rev); err != nil {
+		return err
 	}
-	was := map[string]string{run: before.digest()}
-	for _, en := range b.held {
-		if en.decides {
-			if err := en.cover(b.Tx, was[en.Run]); err != nil {
-				return err
-			}
-			was[en.Run] = en.Covers
-		}
-		if err := appendEntry(b.Tx, en.Entry); err != nil {
+	return rev.close(by)
+}
+
+func (rev *revision) close(by Principal) error {
+	r, err := must(rev.Tx, rev.run)
+	if err != nil {
+		return err
+	}
+	now, err := digestOf(rev.Tx, r)
+	if err != nil {
+		return err
+	}
+	if now != rev.was && len(rev.decisions) == 0 {
+		rev.decisions = []Entry{{By: by, Action: actionChanged}}
+	}
+	for _, en := range rev.decisions {
+		en.Run, en.Cluster, en.Was, en.Covers = r.ID, r.Request.Cluster, rev.was, now
+		if err := appendEntry(rev.Tx, en); err != nil {
 			return err
 		}
+		rev.was = now
 	}
 	return nil
 }
@@ -158,17 +126,22 @@ func appendEntry(tx store.Tx, en Entry) error {
 	}
 	en.Seq, en.Prev, en.At = head.Seq+1, head.Hash, time.Now().UTC().Round(0)
 	for _, s := range []*string{&en.By.ID, &en.By.Handle, &en.Action, &en.Run, &en.Cluster, &en.Detail} {
-		*s = strings.ToValidUTF8(*s, "\uFFFD") // JSON would, and the hash is of what is read back
+		*s = strings.ToValidUTF8(*s, "\uFFFD") // so that who decodes an export and encodes it again gets the same hash
 	}
-	if en.Hash, err = en.sum(); err != nil {
-		return err
+	if en.Run != "" {
+		en.Form = digestForm
 	}
+	unhashed, err := json.Marshal(en)
+	if err != nil {
+		return fmt.Errorf("hashing audit entry %d: %w", en.Seq, err)
+	}
+	en.Hash = hexSum(unhashed)
 	return audit.Put(tx, auditKey(en.Seq), en)
 }
 
 // LastEntry returns the newest entry, the zero Entry if there is none.
 func LastEntry(tx store.Tx) (last Entry, err error) {
-	err = audit.Scan(tx, store.Range{Reverse: true}, func(_ string, en Entry) bool {
+	err = EachEntry(tx, func(en Entry) bool {
 		last = en
 		return false
 	})

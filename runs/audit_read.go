@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"unicode"
@@ -23,39 +24,25 @@ func (en Entry) OfRenaming() bool { return en.Action == actionRenamed && en.Run 
 // EntriesOf returns the newest entries about a run, at most most, oldest
 // first; older says that there are more. It reads back to the run's request.
 func EntriesOf(tx store.Tx, run string, most int) (list []Entry, older bool, err error) {
-	id, err := json.Marshal(run)
-	if err != nil {
-		return nil, false, fmt.Errorf("looking for run %q in the audit log: %w", run, err)
-	}
-	needle := append([]byte(`"run":`), id...)
+	needle := []byte(`"run":"` + run + `"`) // saves decoding the others
 	var bad error
-	err = tx.Scan(audit.Name, "", "", true, func(key string, raw []byte) bool {
-		if !bytes.Contains(raw, needle) { // most are about other runs
+	err = tx.Scan(audit.Name, "", "", true, func(_ string, raw []byte) bool {
+		if !bytes.Contains(raw, needle) {
 			return true
 		}
 		var en Entry
-		if bad = json.Unmarshal(raw, &en); bad != nil {
-			bad = fmt.Errorf("reading audit entry %s: %w", key, bad)
-			return false
-		}
-		if en.Run != run {
-			return true
-		}
-		if older = len(list) == most; older {
+		if bad, older = json.Unmarshal(raw, &en), len(list) == most; bad != nil || older {
 			return false
 		}
 		list = append([]Entry{en}, list...)
 		return en.Action != actionAsked
 	})
-	if err == nil {
-		err = bad
-	}
-	return list, older, err
+	return list, older, errors.Join(err, bad)
 }
 
-// exportAtOnce is how many entries ExportAudit reads in one transaction: a
+// exportAtOnce is how many bytes ExportAudit reads in one transaction: a
 // slow reader must not keep one open.
-const exportAtOnce = 1000
+const exportAtOnce = 256 << 10
 
 // ExportAudit writes the audit log as JSON Lines, one entry a line and each with
 // its hash, so that the chain can be checked elsewhere. What is added
@@ -63,29 +50,18 @@ const exportAtOnce = 1000
 func ExportAudit(ctx context.Context, st store.Store, w io.Writer) error {
 	for from := ""; ; {
 		var page bytes.Buffer
-		n := 0
-		if err := st.View(ctx, func(tx store.Tx) error {
-			page.Reset()
-			n = 0
+		err := st.View(ctx, func(tx store.Tx) error {
 			return tx.Scan(audit.Name, "", from, false, func(key string, raw []byte) bool {
-				if n == exportAtOnce {
-					from = key
-					return false
-				}
-				n++
-				page.Write(oneLine(raw))
-				page.WriteByte('\n')
+				page.Write(append(oneLine(raw), '\n'))
 				from = key + "\x00"
-				return true
+				return page.Len() < exportAtOnce
 			})
-		}); err != nil {
+		})
+		if err != nil || page.Len() == 0 {
 			return err
 		}
-		if _, err := w.Write(page.Bytes()); err != nil {
+		if _, err := page.WriteTo(w); err != nil {
 			return fmt.Errorf("writing the audit log: %w", err)
-		}
-		if n < exportAtOnce {
-			return nil
 		}
 	}
 }
@@ -114,5 +90,5 @@ func HeadOf(line []byte) (AuditHead, error) {
 	if err := json.Unmarshal(line, &en); err != nil {
 		return AuditHead{}, fmt.Errorf("the last entry of the audit log can't be read: %w", err)
 	}
-	return AuditHead{en.Seq, en.Hash}, nil
+	return en.Head(), nil
 }

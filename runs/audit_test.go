@@ -89,10 +89,10 @@ func TestHead(t *testing.T) {
 			t.Errorf("%s: %v", head, err)
 		}
 	}
-	says(runs.AuditHead{Seq: 1, Hash: last.Hash}, "audit entry 1 (asked, ")
-	says(runs.AuditHead{Seq: last.Seq + 1, Hash: last.Hash}, "the audit log ends at entry "+strconv.FormatUint(last.Seq, 10))
+	says(runs.AuditHead{Seq: 1, Hash: last.Hash}, "Entry 1 of its log (asked, ")
+	says(runs.AuditHead{Seq: last.Seq + 1, Hash: last.Hash}, "Its log ends at entry "+strconv.FormatUint(last.Seq, 10))
 	update(h, func(tx store.Tx) error { return tx.Delete("audit", fmt.Sprintf("%016x", last.Seq)) })
-	says(last, "and does not have entry "+strconv.FormatUint(last.Seq, 10))
+	says(last, "and doesn't have entry "+strconv.FormatUint(last.Seq, 10))
 	for _, bad := range []string{"", "1", "x:" + last.Hash, "0:" + last.Hash, "-1:" + last.Hash, "1:" + last.Hash[1:], "1:" + strings.ToUpper(last.Hash), "1:" + last.Hash + " ", "99999999999999999999:" + last.Hash} {
 		if _, err := runs.ParseHead(bad); err == nil || !strings.Contains(err.Error(), "write SEQ:HASH") {
 			t.Errorf("%q is taken for a head: %v", bad, err)
@@ -130,7 +130,7 @@ func TestARewrittenLogIsFoundByItsHead(t *testing.T) {
 		}
 		return nil
 	})
-	if _, err := runs.VerifyAudit(t.Context(), h.Store, v.Head); err == nil || !strings.Contains(err.Error(), "has a different hash than the given head") {
+	if _, err := runs.VerifyAudit(t.Context(), h.Store, v.Head); err == nil || !strings.Contains(err.Error(), "or it was rewritten") {
 		t.Errorf("with the head: %v", err)
 	}
 }
@@ -196,10 +196,11 @@ func TestEntriesOfAnEarlierVersion(t *testing.T) {
 			Action string          `json:"action"`
 			Run    string          `json:"run,omitempty"`
 			Detail string          `json:"detail,omitempty"`
+			Other  int             `json:"other,omitempty"` // one that this version doesn't know
 			Prev   string          `json:"prev"`
 			Hash   string          `json:"hash"`
 		}
-		en := entry{Seq: uint64(i + 1), At: "2026-11-24T10:00:00Z", By: json.RawMessage(`{"source":"slack","id":"U0DAN"}`), Action: action, Run: id, Prev: prev}
+		en := entry{Seq: uint64(i + 1), At: "2026-11-24T10:00:00Z", By: json.RawMessage(`{"source":"slack","id":"U0DAN"}`), Action: action, Run: id, Other: i, Prev: prev}
 		raw, err := json.Marshal(en)
 		if err != nil {
 			t.Fatal(err)
@@ -260,7 +261,7 @@ func TestNoChangeIsWithoutAnEntry(t *testing.T) {
 		t.Errorf("an exit status and a reason: %+v, %v", v, err)
 	}
 	got := details(t, h.Store)
-	if got := got[len(got)-2:]; got[0] != "alsbot changed the exit statuses" || got[1] != "U0ANN changed the state, its times or its reason" {
+	if got := got[len(got)-2:]; got[0] != "alsbot changed " || got[1] != "U0ANN changed " {
 		t.Errorf("%q", got)
 	}
 }

@@ -103,7 +103,7 @@ func (f HeadFile) compare(ctx context.Context, st store.Store) (kept, last Audit
 		if err != nil {
 			return err
 		}
-		last = AuditHead{en.Seq, en.Hash}
+		last = en.Head()
 		if err = f.agrees(tx, kept, en); err == nil {
 			err = unread
 		}
@@ -121,20 +121,14 @@ func (f HeadFile) compare(ctx context.Context, st store.Store) (kept, last Audit
 // agrees returns an error unless the log has the kept entry. A snapshot's log ends with the entry
 // of the snapshot, and that of a store in use doesn't for long.
 func (f HeadFile) agrees(tx store.Tx, kept AuditHead, last Entry) error {
-	if kept == (AuditHead{}) {
-		if last.Action == ActionSnapshot && !f.Shared {
-			return fmt.Errorf("%w: the store is a snapshot of %s", ErrHead, at(last))
-		}
-		return nil
+	if kept == (AuditHead{}) && last.Action == ActionSnapshot && !f.Shared {
+		return fmt.Errorf("%w: the store is a snapshot of %s", ErrHead, at(last))
 	}
-	there, _, err := audit.Get(tx, auditKey(kept.Seq))
-	if err != nil || there.Hash == kept.Hash {
-		return err
+	why, err := kept.lackedBy(tx, last)
+	if why != "" {
+		return fmt.Errorf("%w (%s): %s", ErrHead, f.Path, why)
 	}
-	if kept.Seq > last.Seq {
-		return fmt.Errorf("%w: the store is older. Its log ends at entry %d (%s), and %s names entry %d", ErrHead, last.Seq, at(last), f.Path, kept.Seq)
-	}
-	return fmt.Errorf("%w: it is a different store, or it was rewritten. Entry %d of its log (%s) has a different hash than the one in %s", ErrHead, kept.Seq, at(there), f.Path)
+	return err
 }
 
 // recorded reports whether the log has a restore since the file was written: alsbot was killed
@@ -170,7 +164,7 @@ func (f HeadFile) Restored(ctx context.Context, st store.Store, found string, te
 	if err != nil {
 		return fmt.Errorf("recording that the store was restored: %w", err)
 	}
-	return f.write(AuditHead{last.Seq, last.Hash})
+	return f.write(last.Head())
 }
 
 // RestoredSince reports whether the store was replaced by an earlier one after a time.

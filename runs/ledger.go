@@ -106,27 +106,26 @@ func (l *Ledger) Transition(ctx context.Context, id string, by Principal, fn fun
 		}
 		now = r
 		before := r.State
-		covered, err := coverWithApproval(tx, r)
-		if err != nil {
-			return err
-		}
-		b := &book{Tx: tx}
-		if err := fn(b, &r); errors.Is(err, ErrUnchanged) {
+		err = revise(tx, r, by, func(tx store.Tx) error {
+			if err := fn(tx, &r); err != nil {
+				return err
+			}
+			now = r
+			return write(tx, by, before, &r)
+		})
+		if errors.Is(err, ErrUnchanged) {
 			return nil
-		} else if err != nil {
+		}
+		if err != nil || r.State == before {
 			return err
 		}
-		now = r
-		if err := l.write(b, by, before, &r); err != nil {
-			return err
-		}
-		return b.close(id, by, covered)
+		return l.enter(tx, &r)
 	})
 	return now, err
 }
 
-// write stores a changed run and all that changes with it.
-func (l *Ledger) write(tx store.Tx, by Principal, before State, r *Run) error {
+// write stores a changed run, and records a new state.
+func write(tx store.Tx, by Principal, before State, r *Run) error {
 	if r.State.Final() {
 		if r.Ended.IsZero() {
 			r.Ended = time.Now()
@@ -139,9 +138,11 @@ func (l *Ledger) write(tx store.Tx, by Principal, before State, r *Run) error {
 	if err := records.Put(tx, r.ID, *r); err != nil || r.State == before {
 		return err
 	}
-	if err := Record(tx, by, string(r.State), r.ID, r.Why()); err != nil {
-		return err
-	}
+	return Record(tx, by, string(r.State), r.ID, r.Why())
+}
+
+// enter writes what follows from a run's new state.
+func (l *Ledger) enter(tx store.Tx, r *Run) error {
 	// A read passes from planned to running in a moment: its message shows the
 	// end, or is updated as progress.
 	if r.Effect != als.Read || r.State.Final() {
@@ -195,22 +196,10 @@ func (l *Ledger) Amend(ctx context.Context, id string, fn func(r *Run)) error {
 		if err != nil {
 			return err
 		}
-		before, err := coverOf(r, nil)
-		if err != nil {
-			return err
-		}
-		fn(&r)
-		after, err := coverOf(r, nil)
-		if err != nil || after == before {
-			return errors.Join(err, records.Put(tx, id, r))
-		}
-		if before, _, _, err = coverStored(tx, id); err != nil {
-			return err
-		}
-		if err := records.Put(tx, id, r); err != nil {
-			return err
-		}
-		return (&book{Tx: tx}).close(id, System, before)
+		return revise(tx, r, System, func(tx store.Tx) error {
+			fn(&r)
+			return records.Put(tx, id, r)
+		})
 	})
 }
 

@@ -166,7 +166,7 @@ func (l *Ledger) EndedBefore(ctx context.Context, limit time.Time, most int) (ol
 // removed, so retention can't hide that a record was edited before.
 func Forget(tx store.Tx, old []Run) error {
 	for _, r := range old {
-		if err := recordRemoval(tx, r); err != nil {
+		if err := recordRemoval(tx, r.ID); err != nil {
 			return err
 		}
 		at := TimeKey(r.Asked) + "/" + r.ID
@@ -181,13 +181,14 @@ func Forget(tx store.Tx, old []Run) error {
 	return nil
 }
 
-func recordRemoval(tx store.Tx, r Run) error {
-	en := Entry{By: System, Action: actionRemoved, Run: r.ID, Detail: "retention: it ended " + r.Ended.UTC().Format(time.RFC3339)}
-	if err := en.cover(tx, ""); err != nil || en.Covers == "" {
-		return err // somebody else has removed it
+func recordRemoval(tx store.Tx, id string) error {
+	r, ok, err := records.Get(tx, id)
+	if err != nil || !ok {
+		return err
 	}
-	en.Was = en.Covers
-	return appendEntry(tx, en)
+	return revise(tx, r, System, func(tx store.Tx) error {
+		return Record(tx, System, actionRemoved, id, "retention: it ended "+r.Ended.UTC().Format(time.RFC3339))
+	})
 }
 
 // Counts says how many records there are of each kind.

@@ -1,10 +1,8 @@
 package runs
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -33,13 +31,17 @@ type Refusal struct {
 // share an entry: the first is written at once, and when the window is over a
 // second entry counts the rest.
 type refusals struct {
-	mu    sync.Mutex
-	until time.Time // the end of the window; zero if none is open
-	seen  map[Refusal]int
-	order []Refusal         // of seen, as they were first written
-	by    map[Principal]int // entries of one person
-	rest  map[Principal]int // refusals of one person without an entry
-	lost  int               // refusals of persons beyond all bounds
+	mu      sync.Mutex
+	until   time.Time // the end of the window, which the first tally opens
+	tallies []tally
+	entries int // written in this window
+}
+
+// tally counts the refusals that have no entry of their own.
+type tally struct {
+	Refusal
+	more int
+	rest bool // it stands for all that are beyond the bounds
 }
 
 // Refused records a refusal, or counts it if it is in the log already. Most
@@ -47,18 +49,14 @@ type refusals struct {
 func (l *Ledger) Refused(ctx context.Context, f Refusal) error {
 	f.What, f.Why = cut(f.What, 300), cut(f.Why, 600)
 	f.Cluster, f.Run = cut(f.Cluster, 100), cut(f.Run, 100)
-	entries := l.refusals.count(f, time.Now())
-	return l.noteAll(ctx, entries)
+	return l.noteAll(ctx, l.refusals.count(f, time.Now()))
 }
 
 // FlushRefusals writes down how often refusals were repeated whose window is
 // over; with all, also those whose window is open, as when alsbot stops.
 func (l *Ledger) FlushRefusals(ctx context.Context, all bool) error {
 	l.refusals.mu.Lock()
-	var entries []Entry
-	if now := time.Now(); all || l.refusals.over(now) {
-		entries = l.refusals.close(now)
-	}
+	entries := l.refusals.flush(time.Now(), all)
 	l.refusals.mu.Unlock()
 	return l.noteAll(ctx, entries)
 }
@@ -81,64 +79,50 @@ func (l *Ledger) noteAll(ctx context.Context, entries []Entry) error {
 func (rs *refusals) count(f Refusal, now time.Time) (due []Entry) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
-	if rs.over(now) {
-		due = rs.close(now)
-	}
-	if rs.until.IsZero() {
+	if due = rs.flush(now, false); len(rs.tallies) == 0 {
 		rs.until = now.Add(refusalWindow)
-		rs.seen, rs.by, rs.rest = map[Refusal]int{}, map[Principal]int{}, map[Principal]int{}
 	}
-	key := f.key()
-	_, repeated := rs.seen[key]
-	_, resting := rs.rest[key.By]
-	switch {
-	case repeated:
-		rs.seen[key]++
-	case rs.by[key.By] < refusalsPerPerson && len(rs.seen) < refusalsAtMost:
-		rs.seen[key] = 0
-		rs.by[key.By]++
-		rs.order = append(rs.order, f)
-		return append(due, f.entry(""))
-	case resting || len(rs.rest) < refusalsAtMost:
-		rs.rest[key.By]++
-	default:
-		rs.lost++
-	}
-	return due
-}
-
-// over reports whether a window has ended, or the clock was set back.
-func (rs *refusals) over(now time.Time) bool {
-	return !rs.until.IsZero() && (!now.Before(rs.until) || now.Before(rs.until.Add(-refusalWindow)))
-}
-
-// close ends the window and returns what it has counted beyond its entries.
-func (rs *refusals) close(now time.Time) (due []Entry) {
-	until := now.UTC().Format("15:04 MST")
-	for _, f := range rs.order {
-		if n := rs.seen[f.key()]; n > 0 {
-			due = append(due, f.entry(fmt.Sprintf("%s until %s: ", times(n), until)))
+	own := 0
+	for i, t := range rs.tallies {
+		if t.By.Source != f.By.Source || t.By.ID != f.By.ID { // a new name makes no new person
+			continue
+		}
+		own++
+		if t.By = f.By; t.Refusal == f || t.rest {
+			rs.tallies[i].more++
+			return due
 		}
 	}
-	people := make([]Principal, 0, len(rs.rest))
-	for p := range rs.rest {
-		people = append(people, p)
+	switch n := len(rs.tallies); {
+	case own < refusalsPerPerson && rs.entries < refusalsAtMost:
+		rs.entries++
+		rs.tallies = append(rs.tallies, tally{Refusal: f})
+		return append(due, f.entry(f.What+": "+f.Why))
+	case n < 2*refusalsAtMost:
+		rs.tallies = append(rs.tallies, tally{Refusal{By: f.By, What: "other commands or presses"}, 1, true})
+	case n == 2*refusalsAtMost:
+		rs.tallies = append(rs.tallies, tally{Refusal{By: System, What: "commands or presses of other people"}, 1, true})
+	default:
+		rs.tallies[n-1].more++
 	}
-	slices.SortFunc(people, func(a, b Principal) int { return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.ID, b.ID)) })
-	for _, p := range people {
-		due = append(due, Entry{By: p, Action: actionRefused, Detail: fmt.Sprintf("other commands or presses, %s until %s", times(rs.rest[p]), until)})
-	}
-	if rs.lost > 0 {
-		due = append(due, Entry{By: System, Action: actionRefused, Detail: fmt.Sprintf("commands or presses of other people, %s until %s", times(rs.lost), until)})
-	}
-	rs.until, rs.seen, rs.order, rs.by, rs.rest, rs.lost = time.Time{}, nil, nil, nil, nil, 0
 	return due
 }
 
-// key is what repeated refusals share: a new name makes no new person.
-func (f Refusal) key() Refusal {
-	f.By.Handle = ""
-	return f
+// flush ends a window that is over, or with all any window, and returns what it has counted beyond its entries.
+func (rs *refusals) flush(now time.Time, all bool) (due []Entry) {
+	if !all && now.Before(rs.until) {
+		return nil
+	}
+	for _, t := range rs.tallies {
+		often := times(t.more) + " until " + now.UTC().Format("15:04 MST")
+		if t.rest {
+			due = append(due, t.entry(t.What+", "+often))
+		} else if t.more > 0 {
+			due = append(due, t.entry(often+": "+t.What+": "+t.Why))
+		}
+	}
+	rs.tallies, rs.entries = nil, 0
+	return due
 }
 
 func times(n int) string {
@@ -148,6 +132,6 @@ func times(n int) string {
 	return fmt.Sprintf("%d more times", n)
 }
 
-func (f Refusal) entry(again string) Entry {
-	return Entry{By: f.By, Action: actionRefused, Run: f.Run, Cluster: f.Cluster, Detail: again + f.What + ": " + f.Why}
+func (f Refusal) entry(detail string) Entry {
+	return Entry{By: f.By, Action: actionRefused, Run: f.Run, Cluster: f.Cluster, Detail: detail}
 }

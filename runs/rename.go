@@ -48,7 +48,13 @@ func Rename(tx store.Tx, from, to string) (found bool, err error) {
 	for _, bucket := range []string{"looks", outbox.Name, notifications.Name} {
 		err = errors.Join(err, eachNaming(tx, bucket, fields, func(key string, now []byte) error { return tx.Put(bucket, key, now) }))
 	}
-	err = errors.Join(err, eachNaming(tx, records.Name, fields, func(id string, now []byte) error { return renameRun(tx, id, from, to, now, fields) }))
+	err = errors.Join(err, eachNaming(tx, records.Name, fields, func(id string, now []byte) error {
+		r, err := must(tx, id)
+		if err != nil {
+			return err
+		}
+		return revise(tx, r, System, func(tx store.Tx) error { return renameRun(tx, id, from, to, now, fields) })
+	}))
 	return true, errors.Join(err, renameSchedules(tx, from, to), Note(tx, Entry{By: System, Action: actionRenamed, Cluster: to, Detail: renaming(from, to)}))
 }
 
@@ -91,12 +97,11 @@ func eachNaming(tx store.Tx, bucket string, fields func([]byte) []byte, fn func(
 
 // renameRun writes a run with the present name of its cluster, and its approval.
 func renameRun(tx store.Tx, id, from, to string, now []byte, fields func([]byte) []byte) error {
-	before, _, _, err := coverStored(tx, id)
-	approval, bad := tx.Get(approvals.Name, id)
+	approval, err := tx.Get(approvals.Name, id)
 	if approval != nil {
-		bad = tx.Put(approvals.Name, id, fields(approval))
+		err = tx.Put(approvals.Name, id, fields(approval))
 	}
-	if err = errors.Join(err, bad, tx.Put(records.Name, id, now)); err != nil {
+	if err = errors.Join(err, tx.Put(records.Name, id, now)); err != nil {
 		return err
 	}
 	r, err := must(tx, id)
@@ -109,9 +114,7 @@ func renameRun(tx store.Tx, id, from, to string, now []byte, fields func([]byte)
 	if r.State == Running {
 		r.Former = cmp.Or(r.Former, from)
 	}
-	err = records.Put(tx, id, r)
-	en := Entry{By: System, Action: actionRenamed, Run: id, Detail: renaming(from, to)}
-	return errors.Join(err, en.cover(tx, before.digest()), appendEntry(tx, en))
+	return errors.Join(records.Put(tx, id, r), Record(tx, System, actionRenamed, id, renaming(from, to)))
 }
 
 // renameSchedules keeps a schedule's history: with another command, it would begin anew.

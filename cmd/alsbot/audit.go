@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -128,10 +127,7 @@ func (c *cli) auditExport() *cobra.Command {
 func exportAudit(ctx context.Context, cfg *config.Config, out io.Writer) error {
 	body, err := newLocal(cfg.Admin.Socket).ask(ctx, http.MethodGet, "/audit/export", nil)
 	if errors.Is(err, errNotRunning) {
-		buffered := bufio.NewWriter(out)
-		return offlineCopy(cfg, func(st store.Store) error {
-			return errors.Join(runs.ExportAudit(ctx, st, buffered), buffered.Flush())
-		})
+		return offlineCopy(cfg, func(st store.Store) error { return runs.ExportAudit(ctx, st, out) })
 	}
 	if err != nil {
 		return err

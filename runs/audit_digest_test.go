@@ -76,7 +76,7 @@ func installed(t *testing.T) (*enginetest.Rig, string) {
 }
 
 // Whoever changes what was decided about a run, or how it ended, is found: the
-// run is named, and what differs.
+// run is named.
 func TestEveryEditIsNamed(t *testing.T) {
 	t.Parallel()
 	h, id := installed(t)
@@ -87,76 +87,75 @@ func TestEveryEditIsNamed(t *testing.T) {
 	mallory := runs.Principal{Source: runs.FromSlack, ID: "U0MAL"}
 	zero, one := 0, 1
 	for _, c := range []struct {
-		what, differs string
-		change        func(r *runs.Run, a *runs.Approval)
+		what    string
+		covered bool
+		change  func(r *runs.Run, a *runs.Approval)
 	}{
-		{"text", "the command", func(r *runs.Run, _ *runs.Approval) { r.Text = "patch status" }},
-		{"operation", "the command", func(r *runs.Run, _ *runs.Approval) { r.Request.Operation = "patch reset" }},
-		{"argument", "the command", func(r *runs.Run, _ *runs.Approval) { r.Request.Args = []string{"other"} }},
-		{"flag", "the command", func(r *runs.Run, _ *runs.Approval) {
+		{"text", true, func(r *runs.Run, _ *runs.Approval) { r.Text = "patch status" }},
+		{"operation", true, func(r *runs.Run, _ *runs.Approval) { r.Request.Operation = "patch reset" }},
+		{"argument", true, func(r *runs.Run, _ *runs.Approval) { r.Request.Args = []string{"other"} }},
+		{"flag", true, func(r *runs.Run, _ *runs.Approval) {
 			r.Request.Flags = map[string][]string{"no-restart": {""}}
 		}},
-		{"cluster", "the command", func(r *runs.Run, _ *runs.Approval) { r.Request.Cluster = "other" }},
-		{"reason", "the command", func(r *runs.Run, _ *runs.Approval) { r.Request.Reason = "because" }},
-		{"dry", "the command", func(r *runs.Run, _ *runs.Approval) { r.Request.Dry = true }},
-		{"effect", "the command", func(r *runs.Run, _ *runs.Approval) { r.Effect = als.Read }},
-		{"requester", "who requested it", func(r *runs.Run, _ *runs.Approval) { r.By = mallory }},
-		{"handle", "who requested it", func(r *runs.Run, _ *runs.Approval) { r.By.Handle = "somebody" }},
-		{"asked", "who requested it", func(r *runs.Run, _ *runs.Approval) { r.Asked = long }},
-		{"slot", "who requested it", func(r *runs.Run, _ *runs.Approval) { r.Slot = long }},
-		{"replaces", "who requested it", func(r *runs.Run, _ *runs.Approval) { r.Replaces = "aaaaaaaaaa" }},
-		{"after", "who requested it", func(r *runs.Run, _ *runs.Approval) { r.After = "aaaaaaaaaa" }},
-		{"state", "the state", func(r *runs.Run, _ *runs.Approval) { r.State = runs.Failed }},
-		{"trouble", "the state", func(r *runs.Run, _ *runs.Approval) { r.Trouble = "it was the weather" }},
-		{"started", "the state", func(r *runs.Run, _ *runs.Approval) { r.Started = long }},
-		{"ended", "the state", func(r *runs.Run, _ *runs.Approval) { r.Ended = long }},
-		{"digest", "the plan", func(r *runs.Run, _ *runs.Approval) { r.Digest = strings.Repeat("0", 64) }},
-		{"planned argv", "the plan", func(r *runs.Run, _ *runs.Approval) { r.Plan.Steps[0].Argv = []string{"rm"} }},
-		{"fact", "the plan", func(r *runs.Run, _ *runs.Approval) { r.Plan.Facts[0].Value = "none" }},
-		{"finding", "the plan", func(r *runs.Run, _ *runs.Approval) {
+		{"cluster", true, func(r *runs.Run, _ *runs.Approval) { r.Request.Cluster = "other" }},
+		{"reason", true, func(r *runs.Run, _ *runs.Approval) { r.Request.Reason = "because" }},
+		{"dry", true, func(r *runs.Run, _ *runs.Approval) { r.Request.Dry = true }},
+		{"effect", true, func(r *runs.Run, _ *runs.Approval) { r.Effect = als.Read }},
+		{"requester", true, func(r *runs.Run, _ *runs.Approval) { r.By = mallory }},
+		{"handle", true, func(r *runs.Run, _ *runs.Approval) { r.By.Handle = "somebody" }},
+		{"asked", true, func(r *runs.Run, _ *runs.Approval) { r.Asked = long }},
+		{"slot", true, func(r *runs.Run, _ *runs.Approval) { r.Slot = long }},
+		{"replaces", true, func(r *runs.Run, _ *runs.Approval) { r.Replaces = "aaaaaaaaaa" }},
+		{"after", true, func(r *runs.Run, _ *runs.Approval) { r.After = "aaaaaaaaaa" }},
+		{"state", true, func(r *runs.Run, _ *runs.Approval) { r.State = runs.Failed }},
+		{"trouble", true, func(r *runs.Run, _ *runs.Approval) { r.Trouble = "it was the weather" }},
+		{"started", true, func(r *runs.Run, _ *runs.Approval) { r.Started = long }},
+		{"ended", true, func(r *runs.Run, _ *runs.Approval) { r.Ended = long }},
+		{"digest", true, func(r *runs.Run, _ *runs.Approval) { r.Digest = strings.Repeat("0", 64) }},
+		{"planned argv", true, func(r *runs.Run, _ *runs.Approval) { r.Plan.Steps[0].Argv = []string{"rm"} }},
+		{"fact", true, func(r *runs.Run, _ *runs.Approval) { r.Plan.Facts[0].Value = "none" }},
+		{"finding", true, func(r *runs.Run, _ *runs.Approval) {
 			r.Plan.Findings = append(r.Plan.Findings, als.Finding{Level: als.Warn, Text: "odd"})
 		}},
-		{"no plan", "the plan", func(r *runs.Run, _ *runs.Approval) { r.Plan = nil }},
-		{"argv", "the steps", func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Step.Argv = []string{"rm"} }},
-		{"node", "the steps", func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Step.Node = "10.9.9.9" }},
-		{"tolerated", "the steps", func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Step.Tolerate = true }},
-		{"step removed", "the steps", func(r *runs.Run, _ *runs.Approval) { r.Steps = nil }},
-		{"exit status", "the exit statuses", func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Exit = &one }},
-		{"no exit status", "the exit statuses", func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Exit = nil }},
-		{"step trouble", "the exit statuses", func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Trouble = "killed" }},
-		{"place", "the exit statuses", func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Place = "elsewhere" }},
-		{"outcome", "the verdict", func(r *runs.Run, _ *runs.Approval) { v := *r.Verdict; v.Outcome = als.Failed; r.Verdict = &v }},
-		{"summary", "the verdict", func(r *runs.Run, _ *runs.Approval) { v := *r.Verdict; v.Summary = "All is well"; r.Verdict = &v }},
-		{"report", "the verdict", func(r *runs.Run, _ *runs.Approval) { v := *r.Verdict; v.Report = "nothing"; r.Verdict = &v }},
-		{"approved digest", "the approval request", func(_ *runs.Run, a *runs.Approval) { a.Digest = strings.Repeat("0", 64) }},
-		{"approval state", "the approval request", func(_ *runs.Run, a *runs.Approval) { a.State = runs.ApprovalRejected }},
-		{"approval cluster", "the approval request", func(_ *runs.Run, a *runs.Approval) { a.Cluster = "other" }},
-		{"quorum", "the approval request", func(_ *runs.Run, a *runs.Approval) { a.Quorum = 0 }},
-		{"posted", "the approval request", func(_ *runs.Run, a *runs.Approval) { a.Posted = long }},
-		{"expires", "the approval request", func(_ *runs.Run, a *runs.Approval) { a.Expires = long }},
-		{"why", "the approval request", func(_ *runs.Run, a *runs.Approval) { a.Why = "because" }},
-		{"closed", "the approval request", func(_ *runs.Run, a *runs.Approval) { a.Closed = &runs.Decision{By: mallory, At: long} }},
-		{"voter", "the approvals", func(_ *runs.Run, a *runs.Approval) { a.Votes[0].By = mallory }},
-		{"time of a vote", "the approvals", func(_ *runs.Run, a *runs.Approval) { a.Votes[0].At = long }},
-		{"no vote", "the approvals", func(_ *runs.Run, a *runs.Approval) { a.Votes = nil }},
-		{"one vote more", "the approvals", func(_ *runs.Run, a *runs.Approval) { a.Votes = append(a.Votes, runs.Decision{By: mallory, At: long}) }},
-		{"cancel", "the cancellation", func(r *runs.Run, _ *runs.Approval) { r.Cancel = &runs.Decision{By: mallory, At: long} }},
-		{"settled", "the acknowledgement", func(r *runs.Run, _ *runs.Approval) { r.Settled = &runs.Decision{By: mallory, At: long} }},
-		{"ID", "another ID", func(r *runs.Run, _ *runs.Approval) { r.ID = "aaaaaaaaaa" }},
-		{"remark", "", func(r *runs.Run, _ *runs.Approval) { r.Remark = "the node is silent" }},
-		{"unheard", "", func(r *runs.Run, _ *runs.Approval) { r.Unheard = long }},
-		{"size", "", func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Size = 1 << 40 }},
-		{"place of its message", "", func(r *runs.Run, _ *runs.Approval) { r.Origin.Thread = "1.2" }},
-		{"the same exit status", "", func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Exit = &zero }},
+		{"no plan", true, func(r *runs.Run, _ *runs.Approval) { r.Plan = nil }},
+		{"argv", true, func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Step.Argv = []string{"rm"} }},
+		{"node", true, func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Step.Node = "10.9.9.9" }},
+		{"tolerated", true, func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Step.Tolerate = true }},
+		{"step removed", true, func(r *runs.Run, _ *runs.Approval) { r.Steps = nil }},
+		{"exit status", true, func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Exit = &one }},
+		{"no exit status", true, func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Exit = nil }},
+		{"step trouble", true, func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Trouble = "killed" }},
+		{"place", true, func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Place = "elsewhere" }},
+		{"outcome", true, func(r *runs.Run, _ *runs.Approval) { v := *r.Verdict; v.Outcome = als.Failed; r.Verdict = &v }},
+		{"summary", true, func(r *runs.Run, _ *runs.Approval) { v := *r.Verdict; v.Summary = "All is well"; r.Verdict = &v }},
+		{"report", true, func(r *runs.Run, _ *runs.Approval) { v := *r.Verdict; v.Report = "nothing"; r.Verdict = &v }},
+		{"approved digest", true, func(_ *runs.Run, a *runs.Approval) { a.Digest = strings.Repeat("0", 64) }},
+		{"approval state", true, func(_ *runs.Run, a *runs.Approval) { a.State = runs.ApprovalRejected }},
+		{"approval cluster", true, func(_ *runs.Run, a *runs.Approval) { a.Cluster = "other" }},
+		{"quorum", true, func(_ *runs.Run, a *runs.Approval) { a.Quorum = 0 }},
+		{"posted", true, func(_ *runs.Run, a *runs.Approval) { a.Posted = long }},
+		{"expires", true, func(_ *runs.Run, a *runs.Approval) { a.Expires = long }},
+		{"why", true, func(_ *runs.Run, a *runs.Approval) { a.Why = "because" }},
+		{"closed", true, func(_ *runs.Run, a *runs.Approval) { a.Closed = &runs.Decision{By: mallory, At: long} }},
+		{"voter", true, func(_ *runs.Run, a *runs.Approval) { a.Votes[0].By = mallory }},
+		{"time of a vote", true, func(_ *runs.Run, a *runs.Approval) { a.Votes[0].At = long }},
+		{"no vote", true, func(_ *runs.Run, a *runs.Approval) { a.Votes = nil }},
+		{"one vote more", true, func(_ *runs.Run, a *runs.Approval) { a.Votes = append(a.Votes, runs.Decision{By: mallory, At: long}) }},
+		{"cancel", true, func(r *runs.Run, _ *runs.Approval) { r.Cancel = &runs.Decision{By: mallory, At: long} }},
+		{"settled", true, func(r *runs.Run, _ *runs.Approval) { r.Settled = &runs.Decision{By: mallory, At: long} }},
+		{"ID", true, func(r *runs.Run, _ *runs.Approval) { r.ID = "aaaaaaaaaa" }},
+		{"remark", false, func(r *runs.Run, _ *runs.Approval) { r.Remark = "the node is silent" }},
+		{"unheard", false, func(r *runs.Run, _ *runs.Approval) { r.Unheard = long }},
+		{"size", false, func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Size = 1 << 40 }},
+		{"place of its message", false, func(r *runs.Run, _ *runs.Approval) { r.Origin.Thread = "1.2" }},
+		{"the same exit status", false, func(r *runs.Run, _ *runs.Approval) { r.Steps[0].Exit = &zero }},
 	} {
 		restore := edit(h, id, c.change)
 		_, err := verify(h)
 		switch {
-		case c.differs == "" && err != nil:
+		case !c.covered && err != nil:
 			t.Errorf("%s is progress: %v", c.what, err)
-		case c.differs != "" && (err == nil || !strings.Contains(err.Error(), "run "+id) || !strings.Contains(err.Error(), c.differs)):
-			t.Errorf("the %s was edited, and %q is not said: %v", c.what, c.differs, err)
-		case c.differs != "" && c.what != "ID" && (strings.Count(err.Error(), "run "+id) != 1 || strings.Count(err.Error(), "what differs: "+c.differs) != 1):
+		case c.covered && (err == nil || strings.Count(err.Error(), "run "+id+": its record was changed after") != 1):
 			t.Errorf("the %s was edited: %v", c.what, err)
 		}
 		restore()

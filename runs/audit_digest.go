@@ -5,115 +5,50 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"strings"
 	"time"
 
 	"alsbot/als"
 	"alsbot/store"
 )
 
-// coverForm numbers what a cover covers and how. Entries of another form say
-// nothing about a record: a change of the lists below needs a new number.
-const coverForm = 1
+// digestForm numbers the formula of digestOf.
+const digestForm = 1
 
-// partNames names the parts of a cover, for people.
-var partNames = [...]string{
-	"the command", "who requested it and when", "the state, its times or its reason", "the plan", "the steps",
-	"the exit statuses", "the verdict", "the approval request", "the approvals", "the cancellation", "the acknowledgement",
-}
-
-// cover holds a SHA-256 of each part of what is decided about a run: nothing
-// that moves while the run works. Sizes, remarks, output and the place of its
-// messages are not in it. The zero cover is that of a run without a record.
+// digestOf returns the SHA-256, in hex, of what is decided about a run and its approval: not of sizes, remarks, output or
+// the place of its messages. r must have been read from the store, or invalid UTF-8 makes a difference.
 //
-// The lists are explicit and use no type of the records, so a new field there
-// changes no digest that is on record.
-type cover [len(partNames)][sha256.Size]byte
-
-// coverOf returns the cover of a run and of its approval, which may be nil.
-// Both must be as the store has them, or invalid UTF-8 makes a difference.
-func coverOf(r Run, a *Approval) (c cover, err error) {
-	parts := [len(partNames)]any{
-		coveredCommand(r), coveredRequest(r),
+// Stored entries depend on every byte that is hashed here. A new field of a record changes no digest, since the
+// lists are explicit. To cover one, append it to a list only where it is set, as coveredVerdict does.
+func digestOf(tx store.Tx, r Run) (string, error) {
+	a, asked, err := approvals.Get(tx, r.ID)
+	if err != nil {
+		return "", err
+	}
+	var approval, votes any
+	if asked {
+		approval, votes = coveredApproval(a), coveredVotes(a)
+	}
+	all := fmt.Appendf(nil, "alsbot run %d\n", digestForm)
+	for _, part := range []any{
+		coveredCommand(r),
+		append(coveredPerson(r.By), stamp(r.Asked), stamp(r.Slot), r.Replaces, r.After),
 		[]string{string(r.State), stamp(r.Started), stamp(r.Ended), r.Trouble},
 		coveredPlan(r), coveredSteps(r), coveredExits(r), coveredVerdict(r),
-		nil, nil, coveredDecision(r.Cancel), coveredDecision(r.Settled),
-	}
-	if a != nil {
-		parts[7], parts[8] = coveredApproval(*a), coveredVotes(*a)
-	}
-	for i, p := range parts {
-		b, err := json.Marshal(p)
+		approval, votes, coveredDecision(r.Cancel), coveredDecision(r.Settled),
+	} {
+		text, err := json.Marshal(part)
 		if err != nil {
-			return c, fmt.Errorf("digesting %s of run %s: %w", partNames[i], r.ID, err)
+			return "", fmt.Errorf("digesting run %s: %w", r.ID, err)
 		}
-		c[i] = sha256.Sum256(b)
+		sum := sha256.Sum256(text)
+		all = append(all, sum[:]...)
 	}
-	return c, nil
+	return hexSum(all), nil
 }
 
-// coverStored returns the cover of a run as the store has it, and its cluster;
-// ok is false if there is none.
-func coverStored(tx store.Tx, id string) (c cover, cluster string, ok bool, err error) {
-	r, ok, err := records.Get(tx, id)
-	if err != nil || !ok {
-		return c, "", false, err
-	}
-	c, err = coverWithApproval(tx, r)
-	return c, r.Request.Cluster, err == nil, err
-}
-
-func coverWithApproval(tx store.Tx, r Run) (cover, error) {
-	a, ok, err := approvals.Get(tx, r.ID)
-	switch {
-	case err != nil:
-		return cover{}, err
-	case !ok:
-		return coverOf(r, nil)
-	}
-	return coverOf(r, &a)
-}
-
-// digest returns the SHA-256 of all parts, in hex; "" for the zero cover.
-func (c cover) digest() string {
-	if c == (cover{}) {
-		return ""
-	}
-	h := sha256.New()
-	_, _ = fmt.Fprintf(h, "alsbot run %d\n", coverForm) // a hash takes everything
-	for _, p := range c {
-		_, _ = h.Write(p[:])
-	}
-	return hex.EncodeToString(h.Sum(nil))
-}
-
-// shortPart is how much of each part's digest an entry keeps, in hex digits:
-// it names a difference, and Covers proves it.
-const shortPart = 8
-
-// short returns the beginnings of the parts' digests.
-func (c cover) short() string {
-	var b strings.Builder
-	for _, p := range c {
-		b.WriteString(hex.EncodeToString(p[:])[:shortPart])
-	}
-	return b.String()
-}
-
-// differs names the parts that are not as an entry's Parts say; "" if it
-// cannot tell.
-func (c cover) differs(parts string) string {
-	now := c.short()
-	if len(parts) != len(now) {
-		return ""
-	}
-	var names []string
-	for i, name := range partNames {
-		if at := i * shortPart; now[at:at+shortPart] != parts[at:at+shortPart] {
-			names = append(names, name)
-		}
-	}
-	return strings.Join(names, ", ")
+func hexSum(b []byte) string {
+	sum := sha256.Sum256(b)
+	return hex.EncodeToString(sum[:])
 }
 
 // stamp renders a time without its zone; "" if it is not set.
@@ -142,10 +77,6 @@ func coveredCommand(r Run) any {
 		Dry                 bool
 		Effect              string
 	}{r.ID, r.Text, r.Request.Operation, r.Request.Args, r.Request.Flags, r.Request.Reason, r.Request.Cluster, r.Request.Dry, string(r.Effect)}
-}
-
-func coveredRequest(r Run) any {
-	return append(coveredPerson(r.By), stamp(r.Asked), stamp(r.Slot), r.Replaces, r.After)
 }
 
 // coveredPlan covers what the plan does by its own digest, and beside it what
