@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"net/url"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -26,7 +27,7 @@ var (
 // socketMost is how many bytes Linux takes as the path of a socket.
 const socketMost = 107
 
-// check reports every value that isn't allowed.
+// check reports every value that isn't allowed. Of several checks of one key, the first that fails counts.
 func (r *report) check(c *Config) {
 	r.checkSlack(c.Slack)
 	if c.Slack.Mode == "http" {
@@ -48,7 +49,7 @@ func (r *report) check(c *Config) {
 	names := make([]string, 0, len(c.Clusters))
 	for i, cl := range c.Clusters {
 		p := at("clusters", i)
-		r.name(p, cl.Name, names)
+		r.name(p, "clusters", cl.Name)
 		names = append(names, cl.Name)
 		r.checkCluster(p, cl)
 	}
@@ -58,12 +59,8 @@ func (r *report) check(c *Config) {
 	r.checkNotify(c.Notify, names)
 	r.checkProcedures(c, names)
 	r.oneOf("log.format", c.Log.Format, "text", "json")
-	schedules := make([]string, 0, len(c.Schedules))
 	for i, s := range c.Schedules {
-		p := at("schedules", i)
-		r.name(p, s.Name, schedules)
-		schedules = append(schedules, s.Name)
-		r.checkSchedule(p, s, names)
+		r.checkSchedule(at("schedules", i), s, names)
 	}
 }
 
@@ -76,9 +73,8 @@ func (r *report) checkSlack(s Slack) {
 	case "http":
 		r.secret("slack.signing_secret", s.SigningSecret, " in http mode")
 	}
-	if !commandForm().MatchString(s.Command) {
-		r.add("slack.command", "%s isn't a slash command: use a slash and up to 31 lower-case letters, digits, - or _, such as /als", shown(s.Command))
-	}
+	r.match("slack.command", s.Command, commandForm,
+		"isn't a slash command: use a slash and up to 31 lower-case letters, digits, - or _, such as /als")
 	u, err := url.Parse(s.APIURL)
 	switch {
 	case err != nil || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "":
@@ -108,23 +104,15 @@ func (r *report) checkStore(s Store) {
 
 func (r *report) users(p string, users map[string]string) {
 	for _, name := range slices.Sorted(maps.Keys(users)) {
-		if !accountForm().MatchString(name) {
-			r.add(join(p, name), "%s isn't a user on this host", shown(name))
-		}
-		if id := users[name]; !userForm().MatchString(id) {
-			r.add(join(p, name), "%s isn't a Slack user ID (U… or W…)", shown(id))
-		}
+		r.match(join(p, name), name, accountForm, "isn't a user on this host")
+		r.match(join(p, name), users[name], userForm, "isn't a Slack user ID (U… or W…)")
 	}
 }
 
 func (r *report) members(p string, a Access) {
-	lists := []struct {
-		key string
-		ids []string
-	}{{"viewer", a.Viewer}, {"operator", a.Operator}, {"approver", a.Approver}}
-	for _, l := range lists {
-		r.ids(join(p, l.key), l.ids)
-	}
+	r.ids(p+".viewer", a.Viewer)
+	r.ids(p+".operator", a.Operator)
+	r.ids(p+".approver", a.Approver)
 }
 
 func (r *report) ids(p string, ids []string) {
@@ -171,6 +159,7 @@ func people(ids []string) (n int, known bool) {
 }
 
 func (r *report) checkSchedule(p string, s Schedule, clusters []string) {
+	r.name(p, "schedules", s.Name)
 	r.channel(p+".channel", s.Channel)
 	r.oneOf(p+".report", s.Report, ReportChannel, ReportDaily, ReportBoth)
 	if s.Cluster == "" && s.Daily() {
@@ -222,13 +211,24 @@ func (r *report) cron(p, line string) {
 
 // The checks below are shared by several keys.
 
-func (r *report) name(p, name string, before []string) {
-	switch {
-	case !nameForm().MatchString(name):
-		r.add(p+".name", "%s isn't a name: use up to 64 lower-case letters, digits, dots, - and _, with a letter or digit first", shown(name))
-	case slices.Contains(before, name):
-		r.add(p+".name", "%s appears twice", shown(name))
+// match checks that a value has a form. complaint goes on after the value.
+func (r *report) match(p, value string, form func() *regexp.Regexp, complaint string) {
+	if !form().MatchString(value) {
+		r.add(p, "%s %s", shown(value), complaint)
 	}
+}
+
+// unique checks that no value before it in a list is the same.
+func (r *report) unique(p, list, value string) {
+	if r.listed[[2]string{list, value}] {
+		r.add(p, "%s appears twice", shown(value))
+	}
+	r.listed[[2]string{list, value}] = true
+}
+
+func (r *report) name(p, list, name string) {
+	r.match(p+".name", name, nameForm, "isn't a name: use up to 64 lower-case letters, digits, dots, - and _, with a letter or digit first")
+	r.unique(p+".name", list, name)
 }
 
 // cluster checks the name of a cluster. With no clusters at all, that problem is
@@ -239,16 +239,15 @@ func (r *report) cluster(p, name string, clusters []string) {
 	}
 }
 
-func (r *report) required(p, value string) bool {
+func (r *report) required(p, value string) {
 	if value == "" {
 		r.add(p, "is required")
 	}
-	return value != ""
 }
 
 func (r *report) secret(p string, value Secret, when string) {
 	if value == "" {
-		r.add(p, "is required%s; set it in the file or, better, in %s", when, strings.ToUpper(envName(p)))
+		r.add(p, "is required%s; set it in the file or, better, in %s", when, envName(p))
 	}
 }
 

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"go.yaml.in/yaml/v3"
 )
 
 // anyDay is where the search for a cron line's next time starts. A leap year
@@ -17,12 +15,10 @@ import (
 var anyDay = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func (r *report) checkCluster(p string, c Cluster) {
-	if r.required(p+".core", c.Core) {
-		r.hostPort(p+".core", c.Core)
-	}
-	if r.required(p+".user", c.User) && !loginForm().MatchString(c.User) {
-		r.add(p+".user", "%s isn't a login name", shown(c.User))
-	}
+	r.required(p+".core", c.Core)
+	r.hostPort(p+".core", c.Core)
+	r.required(p+".user", c.User)
+	r.match(p+".user", c.User, loginForm, "isn't a login name")
 	r.required(p+".identity_file", c.IdentityFile)
 	r.required(p+".known_hosts", c.KnownHosts)
 	if c.RunAs != "" && !loginForm().MatchString(c.RunAs) {
@@ -77,15 +73,9 @@ func (r *report) checkBackup(p string, b Backup) {
 	}
 	r.checkPlaces(p+".fetch", b.Fetch)
 	r.checkAge(p, b)
-	for _, keep := range []struct {
-		key string
-		n   int
-	}{
-		{"last", b.Keep.Last}, {"hourly", b.Keep.Hourly}, {"daily", b.Keep.Daily},
-		{"weekly", b.Keep.Weekly}, {"monthly", b.Keep.Monthly}, {"yearly", b.Keep.Yearly},
-	} {
-		if keep.n < 0 {
-			r.add(p+".keep."+keep.key, "%d is negative: write how many to keep, or 0", keep.n)
+	for f, n := range reflect.ValueOf(b.Keep).Fields() {
+		if n.CanInt() && n.Int() < 0 {
+			r.add(p+".keep."+f.Tag.Get("koanf"), "%d is negative: write how many to keep, or 0", n.Int())
 		}
 	}
 	if b.MaxAge <= 0 {
@@ -133,19 +123,6 @@ func (r *report) via(p, via string) {
 func (r *report) channel(p, id string) {
 	if id != "" && !channelForm().MatchString(id) {
 		r.add(p, "%s isn't a channel ID (C…); Slack shows it at the end of the channel's details. Names don't work", shown(id))
-	}
-}
-
-// commented explains what YAML makes of `channel: #prod` and `password: #1`: an
-// empty value with a comment.
-func (r *report) commented(path string, key, value *yaml.Node, t reflect.Type) {
-	name, _, _ := strings.Cut(key.LineComment, " ")
-	switch {
-	case value.Tag != "!!null" || len(name) < 2:
-	case t == secretType:
-		r.add(path, "is empty, because # begins a comment in YAML: put the value in quotation marks")
-	case key.Value == "channel" || key.Value == "approvals":
-		r.add(path, "is empty, because %s is a comment in YAML. Write the channel's ID (C…); Slack shows it at the end of the channel's details", shown(name))
 	}
 }
 

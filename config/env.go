@@ -1,6 +1,7 @@
 package config
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 	"strconv"
@@ -13,26 +14,17 @@ const envPrefix = "ALSBOT_"
 // store.path, ALSBOT_CLUSTERS__0__CORE is clusters[0].core. Commas separate a
 // list of words; a map is written KEY=VALUE,KEY=VALUE. A variable may add one
 // element after the last.
-func (r *report) applyEnv(tree map[string]any, environ []string) map[string]any {
-	vars := slices.Clone(environ)
-	slices.SortFunc(vars, inOrder)
-	for _, v := range vars {
+func (r *report) applyEnv(tree map[string]any, environ []string) {
+	for _, v := range slices.SortedFunc(slices.Values(environ), inOrder) {
 		name, value, _ := strings.Cut(v, "=")
-		rest, ours := strings.CutPrefix(name, envPrefix)
-		if !ours {
-			continue
-		}
-		if linkName().MatchString(rest) || linkValue().MatchString(v) {
+		switch rest, ours := strings.CutPrefix(name, envPrefix); {
+		case !ours:
+		case linkName().MatchString(rest) || linkValue().MatchString(v):
 			r.foreign = append(r.foreign, name)
-			continue
-		}
-		words := strings.Split(strings.ToLower(rest), "__")
-		set := r.variable("", name, value, words, tree, reflect.TypeFor[Config]())
-		if m, ok := set.(map[string]any); ok {
-			tree = m
+		default:
+			r.variable("", name, value, strings.Split(strings.ToLower(rest), "__"), tree, reflect.TypeFor[Config]())
 		}
 	}
-	return tree
 }
 
 // Kubernetes, and links of containers, describe each service in variables of
@@ -63,59 +55,50 @@ func inOrder(a, b string) int {
 // mistake it returns nil. An empty variable, as a template leaves it whose own isn't set, is no
 // decision: else nothing would need approval, or commands would run as root.
 func (r *report) variable(path, name, value string, words []string, old any, t reflect.Type) any {
-	if len(words) == 0 {
-		if len(split(value)) == 0 && (old != nil || !isScalar(t)) {
-			r.empty = append(r.empty, name)
-			return old
-		}
-		r.set(path, name, 0)
-		return r.whole(path, value, t)
-	}
-	word := words[0]
 	switch {
+	case len(words) == 0 && len(split(value)) == 0 && (old != nil || !isScalar(t)):
+		r.empty = append(r.empty, name)
+		return old
+	case len(words) == 0:
+		maps.DeleteFunc(r.places, func(p, _ string) bool { return within(p, path) })
+		r.places[path] = name
+		return r.whole(path, value, t)
 	case isScalar(t) || t.Kind() == reflect.Map:
-		r.set(path, name, 0)
-		r.add(path, "has no keys below it: use the variable %s", strings.ToUpper(envName(path)))
+		r.places[path] = name
+		r.add(path, "has no keys below it: use the variable %s", envName(path))
 		return nil
 	case t.Kind() == reflect.Slice:
 		list, _ := old.([]any)
-		i, err := strconv.Atoi(word)
+		i, err := strconv.Atoi(words[0])
 		if err != nil || i < 0 || i > len(list) {
-			element := path + "[" + word + "]"
-			r.set(element, name, 0)
+			element := path + "[" + words[0] + "]"
+			r.places[element] = name
 			r.add(element, "doesn't exist: the list has length %d, and the next index is %d", len(list), len(list))
 			return nil
 		}
 		if i == len(list) {
 			list = append(list, nil)
 		}
-		v := r.variable(at(path, i), name, value, words[1:], list[i], t.Elem())
-		if v == nil {
-			return list[:len(list):len(list)]
+		if v := r.variable(at(path, i), name, value, words[1:], list[i], t.Elem()); v != nil {
+			list[i] = v
 		}
-		list[i] = v
 		return list
-	}
-	names, types := keys(t)
-	sub, known := types[word]
-	if !known {
-		r.unknown(path, word, name, names)
-		return nil
 	}
 	m, _ := old.(map[string]any)
 	if m == nil {
 		m = map[string]any{}
 	}
-	if v := r.variable(join(path, word), name, value, words[1:], m[word], sub); v != nil {
-		m[word] = v
+	if below := r.key(name, path, words[0], t); below != nil {
+		if v := r.variable(join(path, words[0]), name, value, words[1:], m[words[0]], below); v != nil {
+			m[words[0]] = v
+		}
 	}
 	return m
 }
 
 // envName returns the name of the variable for a path.
 func envName(path string) string {
-	path = strings.NewReplacer("[", ".", "]", "").Replace(path)
-	return envPrefix + strings.ReplaceAll(path, ".", "__")
+	return envPrefix + strings.ToUpper(strings.NewReplacer("[", "__", "]", "", ".", "__").Replace(path))
 }
 
 // whole reads a variable's value as type t.
@@ -126,9 +109,7 @@ func (r *report) whole(path, value string, t reflect.Type) any {
 	case t.Kind() == reflect.Slice && isScalar(t.Elem()):
 		list := []any{}
 		for i, part := range split(value) {
-			if v := r.scalar(at(path, i), part, t.Elem()); v != nil {
-				list = append(list, v)
-			}
+			list = append(list, r.scalar(at(path, i), part, t.Elem()))
 		}
 		return list
 	case t.Kind() == reflect.Map:
@@ -142,17 +123,12 @@ func (r *report) whole(path, value string, t reflect.Type) any {
 		}
 		return m
 	}
-	r.add(path, "isn't one value: set a key below it, such as %s", r.below(path, t))
-	return nil
-}
-
-// below returns the name of a variable for a key under path.
-func (r *report) below(path string, t reflect.Type) string {
+	example := path
 	if t.Kind() == reflect.Slice {
-		path, t = at(path, 0), t.Elem()
+		example, t = at(path, 0), t.Elem()
 	}
-	names, _ := keys(t)
-	return strings.ToUpper(envName(join(path, names[0])))
+	r.add(path, "isn't one value: set a key below it, such as %s", envName(join(example, t.Field(0).Tag.Get("koanf"))))
+	return nil
 }
 
 // split splits at commas and trims spaces around the parts.

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -15,9 +14,6 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/go-viper/mapstructure/v2"
-	"github.com/knadh/koanf/providers/confmap"
-	"github.com/knadh/koanf/v2"
 	encoding "golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
@@ -49,64 +45,65 @@ func LoadWithoutSecrets(path string, environ []string) (*Config, error) {
 
 // forgiveMissing removes the problems about missing secrets.
 func (r *report) forgiveMissing(c *Config) {
-	var missing []string
-	eachSecret(reflect.ValueOf(c).Elem(), "", func(key string, s Secret) {
-		if s == "" {
-			missing = append(missing, key)
-		}
+	c.eachSecret(func(key string, s Secret) {
+		r.problems = slices.DeleteFunc(r.problems, func(p Problem) bool { return s == "" && p.Path == key })
 	})
-	r.problems = slices.DeleteFunc(r.problems, func(p Problem) bool { return slices.Contains(missing, p.Path) })
 }
 
 func load(path string, environ []string, more func(*report, *Config)) (*Config, error) {
-	r := &report{places: map[string]string{"": path}, lines: map[string]int{}, referred: map[string]bool{}}
+	r := &report{places: map[string]string{}, listed: map[[2]string]bool{}, referred: map[string]bool{}, secretFiles: map[string]uint64{}}
 	for _, v := range environ {
 		if dir, ok := strings.CutPrefix(v, "CREDENTIALS_DIRECTORY="); ok {
 			r.credentials = dir
 		}
 	}
-	file, readable := map[string]any{}, true
-	if path != "" {
-		raw, err := read(path)
-		if errors.Is(err, os.ErrNotExist) {
-			return nil, fmt.Errorf("reading the configuration: %w. Begin with the short one in README.md, or name another file with --config", err)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("reading the configuration: %w", err)
-		}
-		file, readable = r.parseYAML(path, raw)
+	tree, err := r.file(path)
+	if err != nil {
+		return nil, err
 	}
-	tree := r.applyEnv(file, environ)
+	r.places[""] = path
+	r.applyEnv(tree, environ)
 	r.procedureFiles(tree)
-	c, err := build(tree)
-	if err != nil && len(r.problems) == 0 { // the tree already fits Config
+	c, err := decode(tree)
+	if err == nil && path != "" {
+		c.Path, err = filepath.Abs(path)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("reading the configuration %s: %w", path, err)
 	}
-	if err == nil && readable {
-		r.check(c)
-		more(r, c)
-	}
+	c.complete()
+	r.check(c)
+	more(r, c)
 	if err := r.err(); slices.ContainsFunc(r.problems, func(p Problem) bool { return !strings.HasPrefix(p.Path, "schedules[") }) {
 		return nil, err
 	}
-	if path != "" {
-		if c.Path, err = filepath.Abs(path); err != nil {
-			return nil, fmt.Errorf("reading the configuration %s: %w", path, err)
-		}
-	}
-	c.warn(path, r.secretsIn(path))
 	c.secretFiles = r.secretFiles
-	for _, file := range slices.Sorted(maps.Keys(r.secretFiles)) {
-		c.warnFile(file, true)
-	}
-	if len(r.empty) > 0 {
-		c.warnf("environment: alsbot ignores %s, because they are empty. For an empty value, write it in the file", strings.Join(r.empty, ", "))
-	}
-	if len(r.foreign) > 0 {
-		c.warnf("environment: alsbot ignores %s, which a container platform set. To remove them, set enableServiceLinks: false or rename the service", strings.Join(r.foreign, ", "))
-	}
+	c.warnSources(r, path)
+	c.warn()
 	c.leaveOut(r.problems)
 	return c, nil
+}
+
+// file reads the config file, if there is one. The error is for a file of which nothing can be used: every key
+// would be reported as missing.
+func (r *report) file(path string) (map[string]any, error) {
+	if path == "" {
+		return map[string]any{}, nil
+	}
+	raw, err := read(path)
+	if errors.Is(err, os.ErrNotExist) {
+		err = fmt.Errorf("%w. Begin with the short one in README.md, or name another file with --config", err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("reading the configuration: %w", err)
+	}
+	if root := r.document(path, raw); root != nil {
+		r.places[""] = lineOf(path, root.Line)
+		if tree, ok := r.node(path, "", root, reflect.TypeFor[Config]()).(map[string]any); ok {
+			return tree, nil
+		}
+	}
+	return map[string]any{}, r.err()
 }
 
 // leaveOut moves the schedules that have problems to Broken.
@@ -125,16 +122,6 @@ func (c *Config) leaveOut(problems []Problem) {
 		}
 	}
 	c.Schedules = whole
-}
-
-// secretsIn reports whether the file, not only the environment, holds secrets.
-func (r *report) secretsIn(file string) bool {
-	found := false
-	eachSecret(reflect.ValueOf(Config{}), "", func(key string, _ Secret) {
-		_, inFile := r.lines[r.places[key]]
-		found = found || inFile && !r.referred[key] && strings.HasPrefix(r.places[key], file)
-	})
-	return found
 }
 
 // read returns the text of a file in UTF-8, whatever a program of Windows or a chat has made of
@@ -164,32 +151,6 @@ func read(path string) ([]byte, error) {
 		}
 		return c
 	}, text), nil
-}
-
-// build overrides the defaults with what was set and returns a Config.
-func build(set map[string]any) (*Config, error) {
-	set["clusters"] = eachOver(set["clusters"], clusterDefaults())
-	set["schedules"] = eachOver(set["schedules"], scheduleDefaults())
-	set["notify"] = eachOver(set["notify"], notifyDefaults())
-	k := koanf.New(delimiter)
-	err := errors.Join(
-		k.Load(confmap.Provider(defaults(), ""), nil),
-		k.Load(confmap.Provider(set, ""), nil))
-	if err != nil {
-		return nil, err
-	}
-	c := &Config{}
-	err = k.UnmarshalWithConf("", c, koanf.UnmarshalConf{DecoderConfig: &mapstructure.DecoderConfig{
-		Result:      c,
-		TagName:     "koanf",
-		ErrorUnused: true,
-		DecodeHook:  mapstructure.ComposeDecodeHookFunc(timeHook, mapstructure.TextUnmarshallerHookFunc()),
-	}})
-	if err != nil {
-		return nil, err
-	}
-	c.complete()
-	return c, nil
 }
 
 // inHome returns a file of this host as the shell reads it: ~/ is the home directory of alsbot's
@@ -256,7 +217,3 @@ func (c *Config) presentNames() {
 		}
 	}
 }
-
-// delimiter separates keys in a path. A dot can't: the keys of addresses are
-// IPs.
-const delimiter = "\x00"

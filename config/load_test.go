@@ -183,10 +183,10 @@ schedules:
 		`c.yaml:9: clusters[0].identity_file: should be one value, not a list or a map`,
 		`c.yaml:11: clusters[0].addresses.10.0.0.11: "192.0.2.1" should be a host and a port`,
 		`c.yaml:12: clusters[0].backup.max_age: "26x" isn't a duration`,
-		`c.yaml:12: clusters[0].backup.max_size: "9EiB": isn't a size`,
+		`c.yaml:12: clusters[0].backup.max_size: "9EiB" isn't a size`,
 		`c.yaml:12: clusters[0].backup.keep.daily: "many" isn't a whole number`,
 		`c.yaml:12: clusters[0].backup.keep.within: "30 days" isn't a time span: write years, months, days and hours in this order, such as 1y6m, 30d or 72h`,
-		`c.yaml:13: clusters[0].windows[1]: "Funday 02:00-03:00": "Funday" aren't days`,
+		`c.yaml:13: clusters[0].windows[1]: "Funday 02:00-03:00" isn't a window: "Funday" aren't days`,
 		`c.yaml:14: scheduls: isn't a key (did you mean schedules?)`,
 		`c.yaml:16: schedules[0].cluster: "prd" isn't configured`,
 		`c.yaml:16: schedules[0].command: is required`,
@@ -365,8 +365,8 @@ func TestOneMistake(t *testing.T) {
 		{"approvals", "channel:", "approvals: prod\n    channel:", "clusters[0].approvals"},
 		{"directory", "channel:", "backup: {directory: mnt}\n    channel:", "clusters[0].backup.directory"},
 		{"directory detour", "channel:", "backup: {directory: /mnt/../etc}\n    channel:", "clusters[0].backup.directory"},
-		{"size without a unit", "channel:", "backup: {max_size: 500}\n    channel:", `clusters[0].backup.max_size: "500": isn't a size: write a number and a unit`},
-		{"size with a comma", "channel:", "backup: {max_size: '1,5TiB'}\n    channel:", `clusters[0].backup.max_size: "1,5TiB": isn't a size: write a number and a unit, such as 500GiB or 1.5TiB`},
+		{"size without a unit", "channel:", "backup: {max_size: 500}\n    channel:", `clusters[0].backup.max_size: "500" isn't a size: write a number and a unit`},
+		{"size with a comma", "channel:", "backup: {max_size: '1,5TiB'}\n    channel:", `clusters[0].backup.max_size: "1,5TiB" isn't a size: write a number and a unit, such as 500GiB or 1.5TiB`},
 		{"keep", "channel:", "backup: {keep: {weekly: -1}}\n    channel:", "clusters[0].backup.keep.weekly: -1 is negative: write how many to keep, or 0"},
 		{"keep last", "channel:", "backup: {keep: {last: -1}}\n    channel:", "clusters[0].backup.keep.last: -1 is negative"},
 		{"keep yearly", "channel:", "backup: {keep: {yearly: -1}}\n    channel:", "clusters[0].backup.keep.yearly: -1 is negative"},
@@ -401,7 +401,7 @@ func TestOneMistake(t *testing.T) {
 		{"ping without TLS", "access:", "schedules: [{name: a, cluster: prod, cron: '0 3 * * *', command: status, ping: 'http://hc.example/hush'}]\naccess:", "schedules[0].ping: should be a URL that begins with https://"},
 		{"ping in the own network", "access:", "schedules: [{name: a, cluster: prod, cron: '0 3 * * *', command: status, ping: 'https://[::ffff:10.0.0.1]/hush'}]\naccess:", "schedules[0].ping: leads to ::ffff:10.0.0.1, an address of your own network"},
 		{"log format", "access:", "log: {format: xml}\naccess:", "log.format"},
-		{"log level", "access:", "log: {level: loud}\naccess:", "log.level"},
+		{"log level", "access:", "log: {level: loud}\naccess:", `log.level: "loud" should be one of debug, info`},
 		{"secret file away", "xoxb-1", "file:/nowhere/token", "slack.bot_token: can't read the secret"},
 		{"secret file relative", "xoxb-1", "file:token", "slack.bot_token: file:token is relative to $CREDENTIALS_DIRECTORY, which isn't set"},
 		{"token in the wrong place", "channel: C0PROD", "channel: xoxb-hush", "clusters[0].channel: ••••••"},
@@ -412,6 +412,33 @@ func TestOneMistake(t *testing.T) {
 				t.Errorf("got\n%s\nwant one line with %s", strings.Join(got, "\n"), tt.want)
 			}
 		})
+	}
+}
+
+// An element of a list is reported where it was set, whatever stands before it.
+func TestPlaceOfAnElement(t *testing.T) {
+	got := mistakes(t, minimal+"    nodes:\n      -\n      - [a]\n      - no host\n", "ALSBOT_ACCESS__OPERATOR=ann")
+	for i, want := range []string{":14: clusters[0].nodes[0]: should be one", `:15: clusters[0].nodes[1]: "no host"`, "OPERATOR: access"} {
+		if len(got) != 3 || !strings.Contains(got[i], want) {
+			t.Errorf("no %s in %q", want, got)
+		}
+	}
+}
+
+// The tokens are in the environment, and a webhook's URL is in a file that everyone can read.
+func TestSecretInAListOfAReadableFile(t *testing.T) {
+	for more, want := range map[string]bool{"": false, "notify: [{name: a, url: 'https://a.example/hush'}]": true} {
+		path := write(t, minimal[strings.Index(minimal, "access:"):]+more)
+		if err := os.Chmod(path, 0o644); err != nil {
+			t.Fatal(err)
+		}
+		c, err := config.Load(path, []string{"ALSBOT_SLACK__APP_TOKEN=xapp-1", "ALSBOT_SLACK__BOT_TOKEN=xoxb-1"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(strings.Join(c.Warnings, "\n"), "chmod o-rwx") != want {
+			t.Errorf("with %q: %q", more, c.Warnings)
+		}
 	}
 }
 

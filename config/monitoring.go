@@ -1,12 +1,5 @@
 package config
 
-import (
-	"cmp"
-	"fmt"
-	"reflect"
-	"strings"
-)
-
 // Monitoring sets the agents that alsbot can install on nodes.
 type Monitoring struct {
 	NewRelic NewRelic `koanf:"newrelic"`
@@ -24,22 +17,6 @@ type NewRelic struct {
 	Process    string   `koanf:"process"`     // name of the agent's process
 }
 
-func monitoringDefaults() map[string]any {
-	return map[string]any{"newrelic": map[string]any{
-		"package": "newrelic-sysmond",
-		"source":  "deb http://apt.newrelic.com/debian/ newrelic non-free",
-		"install": []any{
-			"wget --quiet --output-document=/etc/apt/newrelic.gpg https://download.newrelic.com/548C16BF.gpg",
-			"apt-key add /etc/apt/newrelic.gpg",
-			"apt-get update",
-			"env DEBIAN_FRONTEND=noninteractive apt-get install --yes {package}",
-		},
-		"config_file": "/etc/newrelic/nrsysmond.cfg",
-		"start":       "/etc/init.d/newrelic-sysmond restart",
-		"process":     "nrsysmond",
-	}}
-}
-
 // The words of a command reach the node one by one, without a shell. Shell
 // syntax is refused anyway, because it wouldn't work.
 var (
@@ -54,9 +31,7 @@ func (r *report) checkNewRelic(p string, n NewRelic) {
 	if n.LicenseKey != "" && !keyForm().MatchString(n.LicenseKey.Reveal()) {
 		r.add(p+".license_key", "should be 40 letters and digits (the value isn't shown)")
 	}
-	if !packageForm().MatchString(n.Package) {
-		r.add(p+".package", "%s isn't a package name, such as newrelic-sysmond", shown(n.Package))
-	}
+	r.match(p+".package", n.Package, packageForm, "isn't a package name, such as newrelic-sysmond")
 	if n.Source != "" && !sourceForm().MatchString(n.Source) {
 		r.add(p+".source", "%s should be a line of apt's sources, such as deb http://apt.example.com/debian/ stable main", shown(n.Source))
 	}
@@ -67,54 +42,11 @@ func (r *report) checkNewRelic(p string, n NewRelic) {
 		r.add(p+".config_file", "%s should be a clean absolute path, such as /etc/newrelic/nrsysmond.cfg", shown(n.ConfigFile))
 	}
 	r.command(p+".start", n.Start)
-	if !processForm().MatchString(n.Process) {
-		r.add(p+".process", "%s isn't a process name as the kernel stores it: use up to 15 letters, digits, dots, - and _", shown(n.Process))
-	}
+	r.match(p+".process", n.Process, processForm,
+		"isn't a process name as the kernel stores it: use up to 15 letters, digits, dots, - and _")
 }
 
 func (r *report) command(p, line string) {
-	if !runForm().MatchString(line) {
-		r.add(p, "%s should be a command and its arguments with single spaces between them; shell quotes and symbols don't work here", shown(line))
-	}
-}
-
-// Secret returns the secret at a path of keys, such as
-// monitoring.newrelic.license_key. It returns "" if that key isn't set or
-// isn't a secret.
-func (c *Config) Secret(path string) Secret {
-	var found Secret
-	eachSecret(reflect.ValueOf(c).Elem(), "", func(at string, s Secret) {
-		if at == path {
-			found = s
-		}
-	})
-	return cmp.Or(found, c.taskSecret(path))
-}
-
-// Secrets returns all secrets that are set.
-func (c *Config) Secrets() []Secret {
-	var all []Secret
-	eachSecret(reflect.ValueOf(c).Elem(), "", func(_ string, s Secret) {
-		if s != "" {
-			all = append(all, s)
-		}
-	})
-	return all
-}
-
-// eachSecret calls fn for every secret in a struct, set or not.
-func eachSecret(v reflect.Value, path string, fn func(path string, s Secret)) {
-	for f, value := range v.Fields() {
-		at := strings.TrimPrefix(path+"."+f.Tag.Get("koanf"), ".")
-		switch {
-		case value.Type() == secretType:
-			fn(at, Secret(value.String()))
-		case value.Kind() == reflect.Struct && !isScalar(value.Type()):
-			eachSecret(value, at, fn)
-		case value.Kind() == reflect.Slice && value.Type().Elem().Kind() == reflect.Struct && !isScalar(value.Type().Elem()):
-			for i := range value.Len() {
-				eachSecret(value.Index(i), fmt.Sprintf("%s[%d]", at, i), fn)
-			}
-		}
-	}
+	r.match(p, line, runForm,
+		"should be a command and its arguments with single spaces between them; shell quotes and symbols don't work here")
 }

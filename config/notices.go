@@ -45,21 +45,15 @@ func (c *Config) ChannelsOf(cluster Cluster) []string {
 }
 
 func (r *report) checkNotices(notices []Notice) {
-	var before []string
 	for i, n := range notices {
 		p := at("notices", i)
-		if n.Channel != everyChannel && r.required(p+".channel", n.Channel) {
+		r.required(p+".channel", n.Channel)
+		if n.Channel != everyChannel {
 			r.channel(p+".channel", n.Channel)
 		}
-		if n.Channel != "" && slices.Contains(before, n.Channel) {
-			r.add(p+".channel", "%s appears twice", shown(n.Channel))
-		}
-		before = append(before, n.Channel)
+		r.unique(p+".channel", "notices", n.Channel)
 		for k, state := range n.Mention {
 			r.oneOf(at(p+".mention", k), state, ends...)
-		}
-		if n.After < 0 {
-			r.add(p+".after", "is negative: write a duration such as 1m, or 0 for never")
 		}
 	}
 }

@@ -29,14 +29,6 @@ const (
 
 var events = []string{"failed", "lost", "unconfirmed", OnMissed, OnOverdue, OnSlackAway}
 
-func notifyDefaults() map[string]any {
-	on := make([]any, len(events))
-	for i, e := range events {
-		on[i] = e
-	}
-	return map[string]any{"on": on}
-}
-
 // Notified returns the names of the targets that hear of an event on a cluster.
 // Without a cluster, it concerns all of them.
 func (c *Config) Notified(event, cluster string) (names []string) {
@@ -99,11 +91,9 @@ func (n Notify) Mail() (m Mail, ok bool, err error) {
 }
 
 func (r *report) checkNotify(targets []Notify, clusters []string) {
-	names := make([]string, 0, len(targets))
 	for i, n := range targets {
 		p := at("notify", i)
-		r.name(p, n.Name, names)
-		names = append(names, n.Name)
+		r.name(p, "notify", n.Name)
 		r.secret(p+".url", n.URL, "")
 		if what := problemOfTarget(n); what != "" {
 			r.add(p+".url", "%s (the value isn't shown)", what)

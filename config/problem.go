@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -14,13 +15,7 @@ type Problem struct {
 }
 
 func (p Problem) String() string {
-	var parts []string
-	for _, s := range []string{p.Place, p.Path, p.Text} {
-		if s != "" {
-			parts = append(parts, s)
-		}
-	}
-	return strings.Join(parts, ": ")
+	return strings.Join(slices.DeleteFunc([]string{p.Place, p.Path, p.Text}, func(s string) bool { return s == "" }), ": ")
 }
 
 // Error lists every mistake in the configuration.
@@ -38,10 +33,10 @@ func (e *Error) Error() string {
 // report collects problems and knows where each key was set.
 type report struct {
 	problems []Problem
-	places   map[string]string // by path
-	lines    map[string]int    // line of each place in the file, for sorting
-	foreign  []string          // variables that a container platform made
-	empty    []string          // variables that are, and leave a value as it is
+	places   map[string]string  // by path
+	listed   map[[2]string]bool // see unique
+	foreign  []string           // variables that a container platform made
+	empty    []string           // empty variables, which leave a value as it is
 	// referred has the secrets that are in files of their own. A relative name is in
 	// the directory credentials.
 	referred    map[string]bool
@@ -75,15 +70,6 @@ func (r *report) place(path string) string {
 	return r.places[""]
 }
 
-// set records where a key was set: in the file, or by a variable that
-// overrides it.
-func (r *report) set(path, place string, line int) {
-	r.places[path] = place
-	if line > 0 {
-		r.lines[place] = line
-	}
-}
-
 // err returns the problems as an error: in the order of the file, variables
 // last.
 func (r *report) err() error {
@@ -91,7 +77,7 @@ func (r *report) err() error {
 		return nil
 	}
 	order := func(p Problem) int {
-		if n, ok := r.lines[p.Place]; ok {
+		if n, err := strconv.Atoi(p.Place[strings.LastIndex(p.Place, ":")+1:]); err == nil {
 			return n
 		}
 		return 1 << 30

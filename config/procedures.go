@@ -153,13 +153,7 @@ func (r *report) procedureFiles(tree map[string]any) {
 			r.syntax(file, raw, err)
 			continue
 		}
-		for _, n := range elements(doc) {
-			v := r.node(file, at("procedures", len(all)), n, reflect.TypeFor[Procedure]())
-			if v == nil {
-				v = map[string]any{} // keeps the indexes of those after it
-			}
-			all = append(all, v)
-		}
+		all = r.list(file, "procedures", all, elements(doc), reflect.TypeFor[Procedure]())
 	}
 	tree["procedures"] = all
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"maps"
 	"net/netip"
 	"path/filepath"
 	"regexp"
@@ -26,16 +27,10 @@ const kindOneOf = "one_of"
 var inserts = []string{"RUN", "CLUSTER"}
 
 func (r *report) checkProcedures(c *Config, clusters []string) {
-	var before []string
 	for i, proc := range c.Procedures {
 		p := at("procedures", i)
-		switch {
-		case !procedureForm().MatchString(proc.Name):
-			r.add(p+".name", "%s isn't a command: use one to four words of lower-case letters, digits and -", shown(proc.Name))
-		case slices.Contains(before, proc.Name):
-			r.add(p+".name", "%s appears twice", shown(proc.Name))
-		}
-		before = append(before, proc.Name)
+		r.match(p+".name", proc.Name, procedureForm, "isn't a command: use one to four words of lower-case letters, digits and -")
+		r.unique(p+".name", "procedures", proc.Name)
 		r.required(p+".summary", proc.Summary)
 		r.oneOf(p+".effect", proc.Effect, "read", "change", "restart", "destroy")
 		for k, name := range proc.Clusters {
@@ -48,37 +43,36 @@ func (r *report) checkProcedures(c *Config, clusters []string) {
 		}
 		tasks := tasks{report: r, params: known}
 		for k, t := range proc.Checks {
-			tasks.check(at(p+".checks", k), "check", t.Name, t.On, t.Run)
+			tasks.check(at(p+".checks", k), p+".checks", t.Name, t.On, t.Run)
 			tasks.expect(at(p+".checks", k), t.Expect)
 			r.oneOf(at(p+".checks", k)+".level", t.Level, "stop", "warn")
 		}
 		for k, t := range proc.Steps {
-			tasks.check(at(p+".steps", k), "step", t.Name, t.On, t.Run)
+			tasks.check(at(p+".steps", k), p+".steps", t.Name, t.On, t.Run)
 			tasks.produces(at(p+".steps", k), t, proc.Effect)
 			if t.Secret != "" && proc.Effect == "read" {
 				r.add(at(p+".steps", k)+".secret", "can't be sent: the steps of a procedure that only reads have no stdin")
 			}
 		}
 		for k, t := range proc.Verify {
-			tasks.check(at(p+".verify", k), "verification", t.Name, t.On, t.Run)
+			tasks.check(at(p+".verify", k), p+".verify", t.Name, t.On, t.Run)
 			tasks.expect(at(p+".verify", k), t.Expect)
 		}
 	}
-	names := map[string][]string{} // secrets and results are found by name, also if one command has several hooks
 	for i, h := range c.Hooks {
 		p := at("hooks", i)
 		r.required(p+".around", h.Around)
 		r.oneOf(p+".on_failure", h.OnFailure, HookStops, HookWarns)
-		tasks := tasks{report: r, names: names[h.Around]}
+		tasks := tasks{report: r}
+		list := "hooks around " + h.Around // secrets and results are found by name, also if one command has several hooks
 		for k, t := range h.Before {
-			tasks.check(at(p+".before", k), "hook", t.Name, t.On, t.Run)
+			tasks.check(at(p+".before", k), list, t.Name, t.On, t.Run)
 			tasks.produces(at(p+".before", k), t, "change")
 		}
 		for k, t := range h.After {
-			tasks.check(at(p+".after", k), "hook", t.Name, t.On, t.Run)
+			tasks.check(at(p+".after", k), list, t.Name, t.On, t.Run)
 			tasks.produces(at(p+".after", k), t, "change")
 		}
-		names[h.Around] = tasks.names
 	}
 }
 
@@ -89,18 +83,15 @@ func (r *report) checkParams(p string, params []Param) map[string]Param {
 		p := at(p, i)
 		if _, twice := known[param.Name]; twice || slices.Contains(inserts, param.Name) {
 			r.add(p+".name", "%s is taken", shown(param.Name))
-		} else if !paramForm().MatchString(param.Name) {
-			r.add(p+".name", "%s isn't a param's name: use capitals, digits and _", shown(param.Name))
 		}
+		r.match(p+".name", param.Name, paramForm, "isn't a param's name: use capitals, digits and _")
 		known[param.Name] = param
 		r.oneOf(p+".kind", param.Kind, kinds...)
 		if (param.Kind == kindOneOf) != (len(param.Values) > 0) {
 			r.add(p+".values", "goes with the kind one_of: set both or neither")
 		}
 		for k, v := range param.Values {
-			if !valueForm().MatchString(v) {
-				r.add(at(p+".values", k), "%s isn't a value: use letters, digits, dots, - and _", shown(v))
-			}
+			r.match(at(p+".values", k), v, valueForm, "isn't a value: use letters, digits, dots, - and _")
 		}
 		r.pattern(p+".pattern", param.Pattern)
 	}
@@ -117,17 +108,11 @@ func (r *report) pattern(p, expr string) {
 type tasks struct {
 	*report
 	params map[string]Param
-	names  []string // with what each is
 }
 
-func (t *tasks) check(p, what, name, on string, run []string) {
-	switch {
-	case !taskForm().MatchString(name):
-		t.add(p+".name", "%s isn't a name: use up to 40 letters, digits, blanks, dots, - and _", shown(name))
-	case slices.Contains(t.names, what+name):
-		t.add(p+".name", "%s appears twice", shown(name))
-	}
-	t.names = append(t.names, what+name)
+func (t *tasks) check(p, list, name, on string, run []string) {
+	t.match(p+".name", name, taskForm, "isn't a name: use up to 40 letters, digits, blanks, dots, - and _")
+	t.unique(p+".name", list, name)
 	t.place(p+".on", on)
 	if len(run) == 0 || run[0] == "" {
 		t.add(p+".run", "is required: the command and its arguments, such as [pg_isready, -h, db1]")
@@ -168,22 +153,13 @@ func (t *tasks) word(p string, run []string, i int, word string) {
 		switch known := param || slices.Contains(inserts, name); {
 		case !known && script && shell: // a variable of the shell
 		case !known:
-			t.add(p, "{%s} isn't a param%s", name, suggest(name, append(t.paramNames(), inserts...)))
+			t.add(p, "{%s} isn't a param%s", name, suggest(name, append(slices.Sorted(maps.Keys(t.params)), inserts...)))
 		case i == 0:
 			t.add(p, "%s can't be the command itself: write the command's name", m[0])
 		case script && (param || shell):
 			t.add(p, "%s can't be part of a script, where a shell would read it: write [sh, -c, SCRIPT, name, \"{%s}\"], and \"$1\" in the script", m[0], name)
 		}
 	}
-}
-
-func (t *tasks) paramNames() []string {
-	var names []string
-	for name := range t.params {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	return names
 }
 
 // place checks where a command runs.

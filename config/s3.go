@@ -56,9 +56,7 @@ func (r *report) checkS3(c *Config) {
 func (r *report) checkPlaces(p string, places Places) {
 	for i, place := range places {
 		r.checkPlace(at(p, i), place, "/var/backups/als")
-		if slices.Contains(places[:i], place) {
-			r.add(at(p, i), "%s appears twice", shown(place))
-		}
+		r.unique(at(p, i), p, place)
 	}
 }
 

@@ -1,12 +1,14 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"hash/maphash"
 	"log/slog"
 	"maps"
 	"net/url"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 )
@@ -41,6 +43,48 @@ func (s Secret) LogValue() slog.Value { return slog.StringValue(s.String()) }
 
 // MarshalText masks the secret in JSON and YAML.
 func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
+
+// Secret returns the secret at a path of keys, such as
+// monitoring.newrelic.license_key. It returns "" if that key isn't set or
+// isn't a secret.
+func (c *Config) Secret(path string) Secret {
+	var found Secret
+	c.eachSecret(func(at string, s Secret) {
+		if at == path {
+			found = s
+		}
+	})
+	return cmp.Or(found, c.taskSecret(path))
+}
+
+// Secrets returns all secrets that are set.
+func (c *Config) Secrets() []Secret {
+	var all []Secret
+	c.eachSecret(func(_ string, s Secret) {
+		if s != "" {
+			all = append(all, s)
+		}
+	})
+	return all
+}
+
+// eachSecret calls fn for every secret, set or not.
+func (c *Config) eachSecret(fn func(path string, s Secret)) { secretsIn(reflect.ValueOf(*c), "", fn) }
+
+func secretsIn(v reflect.Value, path string, fn func(path string, s Secret)) {
+	switch {
+	case v.Type() == secretType:
+		fn(path, Secret(v.String()))
+	case v.Kind() == reflect.Struct:
+		for f, value := range v.Fields() {
+			secretsIn(value, join(path, f.Tag.Get("koanf")), fn)
+		}
+	case v.Kind() == reflect.Slice:
+		for i := range v.Len() {
+			secretsIn(v.Index(i), at(path, i), fn)
+		}
+	}
+}
 
 // shown returns a value as a problem may quote it: short, on one line, and
 // masked if it looks like a misplaced token.
@@ -89,9 +133,6 @@ func (r *report) secretFile(path, name string) string {
 		name = filepath.Join(r.credentials, name)
 	}
 	raw, err := read(name)
-	if r.secretFiles == nil {
-		r.secretFiles = map[string]uint64{}
-	}
 	r.secretFiles[name] = fingerprint(raw)
 	if err != nil {
 		r.add(path, "can't read the secret: %v", err)

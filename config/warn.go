@@ -2,21 +2,38 @@ package config
 
 import (
 	"fmt"
+	"maps"
 	"net"
 	"net/url"
 	"os"
-	"reflect"
 	"slices"
 	"strings"
 	"time"
 )
 
-// warn collects settings that are odd but may be intended.
-func (c *Config) warn(path string, secrets bool) {
-	c.warnTokens()
+// warnSources warns of the files and variables that the config came from.
+func (c *Config) warnSources(r *report, path string) {
+	secrets := false
+	c.eachSecret(func(key string, s Secret) {
+		secrets = secrets || s != "" && !r.referred[key] && strings.HasPrefix(r.places[key], path+":")
+	})
 	c.warnFile(path, secrets)
-	c.warnShortSecrets()
-	if len(c.Access.Viewer)+len(c.Access.Operator)+len(c.Access.Approver) == 0 && !c.clusterAccess() {
+	for _, file := range slices.Sorted(maps.Keys(c.secretFiles)) {
+		c.warnFile(file, true)
+	}
+	if names := strings.Join(r.empty, ", "); names != "" {
+		c.warnf("environment: alsbot ignores %s, because they are empty. For an empty value, write it in the file", names)
+	}
+	if names := strings.Join(r.foreign, ", "); names != "" {
+		c.warnf("environment: alsbot ignores %s, which a container platform set. "+
+			"To remove them, set enableServiceLinks: false or rename the service", names)
+	}
+}
+
+// warn collects settings that are odd but may be intended.
+func (c *Config) warn() {
+	c.eachSecret(c.warnSecret)
+	if len(c.members()) == 0 {
 		c.warnf("access: no one can do anything until viewer, operator and approver name someone")
 	}
 	for i, cl := range c.Clusters {
@@ -42,14 +59,11 @@ func (c *Config) warn(path string, secrets bool) {
 		c.warnUsers()
 		c.warnEffects()
 	}
-	if !slices.ContainsFunc(c.Schedules, Schedule.Daily) {
-		for i, s := range c.Schedules {
-			if s.Report == ReportDaily {
-				c.warnf("%s.report: successful runs of %s aren't reported, because no schedule has the command daily", at("schedules", i), s.Name)
-			}
-		}
-	}
+	daily := slices.ContainsFunc(c.Schedules, Schedule.Daily)
 	for i, s := range c.Schedules {
+		if s.Report == ReportDaily && !daily {
+			c.warnf("%s.report: successful runs of %s aren't reported, because no schedule has the command daily", at("schedules", i), s.Name)
+		}
 		if cl, _ := c.Cluster(s.Cluster); s.Timezone != cl.Zone {
 			c.warnZone(at("schedules", i)+".timezone", s.Timezone)
 		}
@@ -109,20 +123,6 @@ func (c *Config) warnf(format string, args ...any) {
 	c.Warnings = append(c.Warnings, fmt.Sprintf(format, args...))
 }
 
-// warnTokens warns of tokens that were probably swapped.
-func (c *Config) warnTokens() {
-	tokens := []struct {
-		key    string
-		value  Secret
-		prefix string
-	}{{"slack.app_token", c.Slack.AppToken, "xapp-"}, {"slack.bot_token", c.Slack.BotToken, "xoxb-"}}
-	for _, t := range tokens {
-		if t.value != "" && !strings.HasPrefix(t.value.Reveal(), t.prefix) {
-			c.warnf("%s: doesn't begin with %s: Slack will probably refuse it", t.key, t.prefix)
-		}
-	}
-}
-
 // warnFile warns of a config file that others can read or change.
 func (c *Config) warnFile(path string, secrets bool) {
 	info, err := os.Stat(path)
@@ -141,19 +141,23 @@ func (c *Config) warnFile(path string, secrets bool) {
 // shorter one would be found in many words.
 const Maskable = 6
 
-func (c *Config) warnShortSecrets() {
-	eachSecret(reflect.ValueOf(*c), "", func(key string, s Secret) {
-		if s != "" && len(s) < Maskable {
-			c.warnf("%s: has fewer than %d characters, so alsbot can't mask it in messages and output", key, Maskable)
-		}
-	})
+// tokenPrefixes show tokens that were swapped.
+var tokenPrefixes = map[string]string{"slack.app_token": "xapp-", "slack.bot_token": "xoxb-"}
+
+func (c *Config) warnSecret(key string, s Secret) {
+	if s != "" && !strings.HasPrefix(s.Reveal(), tokenPrefixes[key]) {
+		c.warnf("%s: doesn't begin with %s: Slack will probably refuse it", key, tokenPrefixes[key])
+	}
+	if s != "" && len(s) < Maskable {
+		c.warnf("%s: has fewer than %d characters, so alsbot can't mask it in messages and output", key, Maskable)
+	}
 }
 
-func (c *Config) clusterAccess() bool {
+// members returns everyone whom a list of access names.
+func (c *Config) members() []string {
+	all := slices.Concat(c.Access.Viewer, c.Access.Operator, c.Access.Approver)
 	for _, cl := range c.Clusters {
-		if len(cl.Access.Viewer)+len(cl.Access.Operator)+len(cl.Access.Approver) > 0 {
-			return true
-		}
+		all = append(all, slices.Concat(cl.Access.Viewer, cl.Access.Operator, cl.Access.Approver)...)
 	}
-	return false
+	return all
 }

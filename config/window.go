@@ -34,7 +34,7 @@ func ParseWindow(text string) (Window, error) {
 		fields = fields[1:]
 	}
 	if len(fields) < 1 || len(fields) > 2 {
-		return Window{}, errors.New(`isn't a window: write it like "Sat 02:00-05:00 Europe/Berlin"`)
+		return Window{}, errors.New(`write it like "Sat 02:00-05:00 Europe/Berlin"`)
 	}
 	from, to, _ := strings.Cut(fields[0], "-")
 	var ok1, ok2 bool
@@ -156,8 +156,9 @@ func (w Window) String() string {
 func (w Window) MarshalText() ([]byte, error) { return []byte(w.text), nil }
 
 // UnmarshalText parses the window like ParseWindow.
-func (w *Window) UnmarshalText(text []byte) error {
-	var err error
-	*w, err = ParseWindow(string(text))
-	return err
+func (w *Window) UnmarshalText(text []byte) (err error) {
+	if *w, err = ParseWindow(string(text)); err != nil {
+		return fmt.Errorf("isn't a window: %w", err)
+	}
+	return nil
 }
