@@ -23,11 +23,8 @@ import (
 type Client struct {
 	api            *slack.Client // for calls that must not be repeated blindly: it retries nothing
 	lookups        *slack.Client // for look-ups: it retries until the caller's context ends
-	sockets        *slack.Client // for opening sockets
-	calls          *http.Client  // what these three send their requests with
-	web            *http.Client  // for response URLs: it follows no redirect
+	web            *http.Client  // sends the requests of both, and those to response URLs
 	base           *url.URL
-	cfg            config.Slack
 	log            *slog.Logger
 	outage         outage
 	cleaner        cleaner
@@ -61,20 +58,17 @@ func Dial(cfg config.Slack, log *slog.Logger, secrets ...config.Secret) (*Client
 	}
 	c := &Client{
 		base:           base,
-		cfg:            cfg,
 		log:            log,
 		outage:         outage{log: log},
 		cleaner:        cleaner{secrets: newSecrets(known), slash: cfg.Command},
 		identifiedOnce: make(chan struct{}),
 	}
-	hc := &http.Client{Transport: transport(), CheckRedirect: noRedirects}
-	c.calls = hc
-	c.web = &http.Client{Transport: transport(), CheckRedirect: noRedirects, Timeout: callLimit}
+	c.web = &http.Client{Transport: transport(), CheckRedirect: noRedirects}
 	retry := slack.DefaultRetryConfig()
 	retry.Handlers = append(slack.AllBuiltinRetryHandlers(retry), slack.NewServerErrorRetryHandler(retry))
-	c.api = slack.New(cfg.BotToken.Reveal(), slack.OptionAPIURL(cfg.APIURL), slack.OptionHTTPClient(hc))
-	c.lookups = slack.New(cfg.BotToken.Reveal(), slack.OptionAPIURL(cfg.APIURL), slack.OptionHTTPClient(hc), slack.OptionRetryConfig(retry))
-	c.sockets = slack.New(cfg.BotToken.Reveal(), slack.OptionAPIURL(cfg.APIURL), slack.OptionHTTPClient(hc), slack.OptionAppLevelToken(cfg.AppToken.Reveal()))
+	address, via := slack.OptionAPIURL(cfg.APIURL), slack.OptionHTTPClient(c.web)
+	c.api = slack.New(cfg.BotToken.Reveal(), address, via, slack.OptionAppLevelToken(cfg.AppToken.Reveal()))
+	c.lookups = slack.New(cfg.BotToken.Reveal(), address, via, slack.OptionRetryConfig(retry))
 	limit := newLookupLimit()
 	c.members, c.people = &lookups[[]string]{fetch: c.fetchMembers, limit: limit}, &lookups[jobs.Person]{fetch: c.fetchPerson, limit: limit}
 	return c, nil
@@ -83,9 +77,7 @@ func Dial(cfg config.Slack, log *slog.Logger, secrets ...config.Secret) (*Client
 // Measure has every request to Slack go through what wrap returns. Call it
 // before the first request.
 func (c *Client) Measure(wrap func(http.RoundTripper) http.RoundTripper) {
-	for _, h := range []*http.Client{c.calls, c.web} {
-		h.Transport = wrap(h.Transport)
-	}
+	c.web.Transport = wrap(c.web.Transport)
 }
 
 // transport returns a transport that limits each single wait. The caller's
@@ -142,11 +134,9 @@ func (c *Client) whoAmI(ctx context.Context) error {
 // identified reports whether Slack has said who the bot is. During a start it
 // waits for that, for less time than Slack waits for an acknowledgement.
 func (c *Client) identified(ctx context.Context) bool {
-	t := time.NewTimer(identifyLimit)
-	defer t.Stop()
 	select {
 	case <-c.identifiedOnce:
-	case <-t.C:
+	case <-time.After(identifyLimit):
 	case <-ctx.Done():
 	}
 	return c.self.Load() != nil
@@ -194,10 +184,8 @@ func pause(ctx context.Context, d time.Duration) bool {
 	if d <= 0 {
 		return ctx.Err() == nil
 	}
-	t := time.NewTimer(d)
-	defer t.Stop()
 	select {
-	case <-t.C:
+	case <-time.After(d):
 		return true
 	case <-ctx.Done():
 		return false

@@ -2,14 +2,11 @@ package bot
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"sync"
 	"time"
-
-	"github.com/gorilla/websocket"
 )
 
 const (
@@ -84,7 +81,7 @@ func (c *Client) Company() string {
 // as Slack then says how many others there are.
 func (c *Client) checkAppToken(ctx context.Context, running bool) Finding {
 	f := Finding{What: "slack socket mode", Text: "Slack accepts the app token"}
-	_, url, err := c.sockets.StartSocketModeContext(ctx)
+	_, url, err := c.api.StartSocketModeContext(ctx)
 	if err != nil {
 		f.Err = fmt.Errorf("slack.app_token: %w. It must begin with xapp- and have connections:write, and Socket Mode must be on", explain(err))
 	}
@@ -104,24 +101,16 @@ func (c *Client) checkAppToken(ctx context.Context, running bool) Finding {
 
 // countSockets opens a socket and closes it after Slack's greeting.
 func countSockets(ctx context.Context, url string) (int, error) {
-	conn, _, err := websocket.DefaultDialer.DialContext(ctx, url, nil) //nolint:bodyclose // the connection has it
+	conn, err := dialSocket(ctx, url)
 	if err != nil {
 		return 0, err
 	}
 	defer conn.Close() //nolint:errcheck // the count is there
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	_, raw, err := conn.ReadMessage()
-	if err != nil {
-		return 0, err
+	defer goodbye(conn)
+	var hello envelope
+	if err = conn.ReadJSON(&hello); err == nil && hello.Type != "hello" {
+		err = errors.New("Slack sent no greeting") //nolint:staticcheck // a name begins it
 	}
-	var hello struct {
-		Type           string `json:"type"`
-		NumConnections int    `json:"num_connections"`
-	}
-	if err := json.Unmarshal(raw, &hello); err != nil || hello.Type != "hello" {
-		return 0, errors.New("Slack sent no greeting") //nolint:staticcheck // a name begins it
-	}
-	goodbye := websocket.FormatCloseMessage(websocket.CloseNormalClosure, "")
-	_ = conn.WriteControl(websocket.CloseMessage, goodbye, time.Now().Add(time.Second)) // Slack notices the end without it, later
-	return hello.NumConnections, nil
+	return hello.Sockets, err
 }

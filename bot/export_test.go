@@ -48,11 +48,6 @@ func Outage(log *slog.Logger) (failure func(error), over func()) {
 	return o.failure, o.over
 }
 
-// LibraryLog returns what takes the lines of slack-go.
-func LibraryLog(log *slog.Logger, secrets ...string) io.Writer {
-	return libraryLog{log, newCleaner(secrets...)}
-}
-
 func Shares(needs []int, room int) []int { return shares(needs, room) }
 
 func Counted(items []string, noun string, max int) string { return counted(items, noun, max) }
@@ -144,10 +139,6 @@ func MemberCache(fetch func(context.Context, string) ([]string, error)) *Client 
 func (b *Bot) Sweep(ctx context.Context) error {
 	return messageIndex{st: b.st, engine: b.engine}.sweep(ctx)
 }
-
-// FrameFilter passes on what a WebSocket server sends, without Slack's
-// announcement of the end.
-func FrameFilter(r io.Reader, leaving func(string)) io.Reader { return newFrameFilter(r, leaving) }
 
 // Sends reports whether the sender has a line for a kind of rows.
 func Sends(k runs.Kind) bool {

@@ -15,8 +15,6 @@ import (
 
 	"github.com/slack-go/slack"
 	"golang.org/x/sync/errgroup"
-
-	"alsbot/jobs"
 )
 
 const (
@@ -90,7 +88,7 @@ func (b *Bot) signedOnly(parse func(body []byte, fallbackID string) (delivery, e
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
-		b.serve(w, d)
+		b.serve(r.Context(), w, d)
 	}
 }
 
@@ -108,7 +106,7 @@ func (b *Bot) events(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Content-Type-Options", "nosniff")
 		_, _ = io.WriteString(w, challenge) // a caller that hangs up asks again
 	default:
-		b.serve(w, d)
+		b.serve(r.Context(), w, d)
 	}
 }
 
@@ -171,35 +169,19 @@ func checkSignature(h http.Header, body []byte, secret string) error {
 }
 
 // serve handles a delivery and answers the request when it is acknowledged.
-func (b *Bot) serve(w http.ResponseWriter, d delivery) {
+func (b *Bot) serve(ctx context.Context, w http.ResponseWriter, d delivery) {
 	acked := make(chan json.RawMessage, 1)
-	d.came = time.Now()
-	if !b.poolFor(d).submit(func(ctx context.Context) {
-		b.handle(ctx, d, func(payload json.RawMessage) bool {
-			select {
-			case acked <- payload:
-				return true
-			default: // a second acknowledgement has no effect
-				return false
-			}
-		})
-	}) {
-		payload, err := b.ackPayload(jobs.Answer{Bad: true, Text: textBusy})
-		if err != nil || d.kind != kindCommand {
-			http.Error(w, textBusy, http.StatusServiceUnavailable)
-			return
-		}
-		acked <- payload
+	if !b.accept(ctx, d, func(payload json.RawMessage) bool { acked <- payload; return true }) {
+		http.Error(w, textBusy, http.StatusServiceUnavailable)
+		return
 	}
-	limit := time.NewTimer(askLimit + readTimeout)
-	defer limit.Stop()
 	select {
 	case payload := <-acked:
 		if len(payload) > 0 {
 			w.Header().Set("Content-Type", "application/json; charset=utf-8")
 		}
 		_, _ = w.Write(payload) // a caller that hangs up needs no answer
-	case <-limit.C:
+	case <-time.After(askLimit + readTimeout):
 		http.Error(w, textBusy, http.StatusServiceUnavailable)
 	}
 }

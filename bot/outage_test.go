@@ -3,7 +3,6 @@ package bot_test
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
@@ -33,27 +32,4 @@ func TestAnOutageIsLoggedOnce(t *testing.T) {
 			t.Errorf("%d lines:\n%s", len(lines), &text)
 		}
 	})
-}
-
-func TestLinesOfSlackGo(t *testing.T) {
-	t.Parallel()
-	for level, want := range map[slog.Level]string{
-		slog.LevelDebug: `level=DEBUG msg="slack-go: Received •••••• and ••••••"` + "\n",
-		slog.LevelInfo:  "",
-	} {
-		var text bytes.Buffer
-		plain := func(_ []string, a slog.Attr) slog.Attr {
-			if a.Key == slog.TimeKey {
-				return slog.Attr{}
-			}
-			return a
-		}
-		log := slog.New(slog.NewTextHandler(&text, &slog.HandlerOptions{Level: level, ReplaceAttr: plain}))
-		if _, err := fmt.Fprintln(bot.LibraryLog(log, "a-secret-of-ours"), "Received xapp-1-A0-123456789 and a-secret-of-ours"); err != nil {
-			t.Fatal(err)
-		}
-		if text.String() != want {
-			t.Errorf("%v: %q", level, &text)
-		}
-	}
 }

@@ -2,7 +2,13 @@ package bot
 
 import (
 	"context"
-	"sync"
+	"encoding/json"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"alsbot/jobs"
 )
 
 const (
@@ -10,16 +16,23 @@ const (
 	maxWaiting = 1024 // deliveries that wait; the next person is told to try again
 )
 
-// poolFor keeps commands, which only wait for the store, apart from deliveries
-// that wait for Slack: to look up rights, to post answers.
-func (b *Bot) poolFor(d delivery) pool {
-	if d.kind == kindCommand {
-		return b.quick
+// accept has a delivery handled, and acknowledged once. If too many wait, it answers a command with that,
+// and reports false for anything else.
+func (b *Bot) accept(ctx context.Context, d delivery, ack ack) bool {
+	d.came = time.Now()
+	var acked atomic.Bool
+	once := func(payload json.RawMessage) bool { return !acked.Swap(true) && ack(payload) }
+	job := func(ctx context.Context) { b.handle(ctx, d, once) }
+	if d.kind != kindCommand { // it waits for Slack, to look up rights and to answer; a command only for the store
+		return b.slow.submit(job)
 	}
-	return b.slow
+	if !b.quick.submit(job) {
+		b.answer(ctx, delivery{kind: kindCommand}, once, jobs.Answer{Bad: true, Text: textBusy})
+	}
+	return true
 }
 
-// pool handles deliveries in a fixed number of goroutines.
+// pool handles deliveries in a limited number of goroutines.
 type pool struct {
 	size  int
 	queue chan func(context.Context)
@@ -34,26 +47,16 @@ func newPool(size, backlog int) pool {
 func (p pool) run(ctx context.Context) error {
 	long, cancel := withGrace(ctx, shutdownGrace)
 	defer cancel()
-	var wg sync.WaitGroup
-	for range p.size {
-		wg.Go(func() {
-			for {
-				select {
-				case job := <-p.queue:
-					job(long)
-				case <-ctx.Done():
-					select {
-					case job := <-p.queue:
-						job(long)
-					default:
-						return
-					}
-				}
-			}
-		})
+	var g errgroup.Group
+	g.SetLimit(p.size)
+	for ctx.Err() == nil || len(p.queue) > 0 {
+		select {
+		case job := <-p.queue:
+			g.Go(func() error { job(long); return nil })
+		case <-ctx.Done():
+		}
 	}
-	wg.Wait()
-	return nil
+	return g.Wait()
 }
 
 // submit hands a delivery to the pool. It returns false if too many wait.
