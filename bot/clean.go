@@ -19,22 +19,15 @@ type cleaner struct {
 	slash   string // the command that people type before alsbot's own, if they do
 }
 
-// newCleaner returns a cleaner that masks these values as secrets.
-func newCleaner(known ...string) cleaner { return cleaner{secrets: newSecrets(known)} }
-
 // Masked makes text of several lines safe to show. It masks these secrets, and
 // whatever looks like one.
 func Masked(text string, secrets ...config.Secret) string {
-	var known []string
-	for _, s := range secrets {
-		known = append(known, s.Reveal())
-	}
-	return newCleaner(known...).text(text)
+	return cleaner{secrets: newSecrets(secrets)}.text(text)
 }
 
 // text cleans text of several lines.
 func (c cleaner) text(s string) string {
-	return visible(c.secrets.mask(newlines(kato.StripANSI(s))))
+	return visible(c.secrets.mask(&keyBlock{}, newlines(kato.StripANSI(s))))
 }
 
 // command cleans a command that people approve. What only looks like a secret stays:
@@ -79,9 +72,6 @@ func (c *Client) Clean(s string) string { return c.cleaner.line(s) }
 // newlines turns all line ends into "\n". A lone carriage return, with which
 // progress bars overwrite themselves, starts a new line.
 func newlines(s string) string {
-	if !strings.Contains(s, "\r") {
-		return s
-	}
 	return strings.ReplaceAll(strings.ReplaceAll(s, "\r\n", "\n"), "\r", "\n")
 }
 
@@ -97,23 +87,12 @@ func expandTabs(s string) string {
 		return s
 	}
 	var b strings.Builder
-	b.Grow(len(s) + len(s)/8)
-	col := 0
-	for len(s) > 0 {
-		r, n := utf8.DecodeRuneInString(s)
-		switch r {
-		case '\n':
-			b.WriteByte('\n')
-			col = -1
-		case '\t':
-			fill := tabWidth - col%tabWidth
-			b.WriteString("        "[:fill])
-			col += fill - 1
-		default:
-			b.WriteString(s[:n])
+	for piece := range strings.SplitAfterSeq(s, "\t") {
+		piece, tab := strings.CutSuffix(piece, "\t")
+		b.WriteString(piece)
+		if col := utf8.RuneCountInString(piece[strings.LastIndexByte(piece, '\n')+1:]); tab { // a piece begins at a tab stop
+			b.WriteString(strings.Repeat(" ", tabWidth-col%tabWidth))
 		}
-		s = s[n:]
-		col++
 	}
 	return b.String()
 }

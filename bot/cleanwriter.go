@@ -1,9 +1,10 @@
 package bot
 
 import (
-	"alsbot/als/kato"
 	"bytes"
 	"io"
+
+	"alsbot/als/kato"
 )
 
 // cleanWriter cleans output that is too long for memory. It cleans whole lines,
@@ -62,7 +63,7 @@ func (w *cleanWriter) pass(p []byte) error {
 	if len(p) == 0 {
 		return nil
 	}
-	text := w.cleaner.secrets.maskPart(&w.key, newlines(kato.StripANSI(string(p))))
+	text := w.cleaner.secrets.mask(&w.key, newlines(kato.StripANSI(string(p))))
 	_, err := io.WriteString(w.to, visible(text))
 	return err
 }

@@ -52,10 +52,7 @@ func Dial(cfg config.Slack, log *slog.Logger, secrets ...config.Secret) (*Client
 	if err != nil || base.Host == "" || (base.Scheme != "https" && base.Scheme != "http") {
 		return nil, fmt.Errorf("slack.api_url %q isn't an http or https address; Slack's own is https://slack.com/api/", cfg.APIURL)
 	}
-	known := []string{cfg.AppToken.Reveal(), cfg.BotToken.Reveal(), cfg.SigningSecret.Reveal()}
-	for _, s := range secrets {
-		known = append(known, s.Reveal())
-	}
+	known := append([]config.Secret{cfg.AppToken, cfg.BotToken, cfg.SigningSecret}, secrets...)
 	c := &Client{
 		base:           base,
 		log:            log,

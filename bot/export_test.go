@@ -10,6 +10,7 @@ import (
 
 	"github.com/slack-go/slack"
 
+	"alsbot/config"
 	"alsbot/jobs"
 	"alsbot/runs"
 )
@@ -166,4 +167,12 @@ func (b *Bot) Review(ctx context.Context, run string) (slack.ModalViewRequest, e
 
 func DecisionModal(r runs.Run, approve bool) slack.ModalViewRequest {
 	return decisionModal(newCleaner(), delivery{value: r.ID + " 0123", channel: "C0APPROVE"}, r, approve)
+}
+
+func newCleaner(values ...string) cleaner {
+	var known []config.Secret
+	for _, v := range values {
+		known = append(known, config.Secret(v))
+	}
+	return cleaner{secrets: newSecrets(known)}
 }

@@ -1,15 +1,15 @@
 package bot
 
 import (
+	"cmp"
 	"encoding/base64"
 	"encoding/hex"
-	"fmt"
-	"html"
+	"net/url"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
+	"sync"
 
 	"alsbot/config"
 )
@@ -19,74 +19,22 @@ const maskText = "••••••"
 
 // secrets masks values that must not be shown: those in the config, in the
 // forms in which programs print them, and whatever looks like a secret.
-type secrets struct {
-	known   []string // as they are, and encoded as a whole; longest first
-	written []written
-}
+type secrets []string // longest first
 
-// written matches a value however a program writes its characters. Only text that has part is tried.
-type written struct {
-	part string
-	re   *regexp.Regexp
-}
-
-func newSecrets(values []string) secrets {
-	var s secrets
-	for _, v := range values {
+func newSecrets(values []config.Secret) (s secrets) {
+	for _, value := range values {
+		v := value.Reveal()
 		if len(v) < config.Maskable {
 			continue
 		}
-		s.known = append(append(s.known, v, hex.EncodeToString([]byte(v))), base64Forms(v)...)
-		if w := writtenAs(v); w.part != v {
-			s.written = append(s.written, w)
+		s = append(s, v, url.QueryEscape(v), url.PathEscape(v), hex.EncodeToString([]byte(v)), strings.ReplaceAll(v, "'", `'\''`))
+		for _, quoted := range []string{strconv.Quote(v), string(encoded(v))} {
+			s = append(s, quoted[1:len(quoted)-1])
 		}
+		s = append(s, base64Forms(v)...)
 	}
-	slices.SortFunc(s.known, func(a, b string) int {
-		if len(a) != len(b) {
-			return len(b) - len(a)
-		}
-		return strings.Compare(a, b)
-	})
-	s.known = slices.Compact(s.known)
-	return s
-}
-
-// writtenAs returns how programs write a value: in JSON, URLs, HTML, SQL and shells. Letters and
-// digits stay as they are.
-func writtenAs(v string) (w written) {
-	var b strings.Builder
-	run := ""
-	for _, r := range v {
-		if r < utf8.RuneSelf && (unicode.IsLetter(r) || unicode.IsDigit(r)) {
-			if run += string(r); len(run) > len(w.part) {
-				w.part = run
-			}
-			b.WriteRune(r)
-			continue
-		}
-		run = ""
-		as := []string{regexp.QuoteMeta(string(r)), fmt.Sprintf(`u(?i:%04x)`, r), regexp.QuoteMeta(html.EscapeString(string(r))), fmt.Sprintf(`&#0*(?:%d|(?i:x0*%x));`, r, r)}
-		switch r {
-		case ' ':
-			as = append(as, `\+`)
-		case '"':
-			as = append(as, "&quot;", `""`)
-		case '\'':
-			as = append(as, "&apos;", `''`, `'\\''`, `'"'"'`)
-		}
-		b.WriteString(`(?:` + fmt.Sprintf(`(?i:%s)`, percent(r)) + `|\\*(?:` + strings.Join(as, "|") + `))`)
-	}
-	w.re = regexp.MustCompile(b.String())
-	return w
-}
-
-// percent returns a character as URLs have it.
-func percent(r rune) string {
-	var b strings.Builder
-	for _, c := range []byte(string(r)) {
-		fmt.Fprintf(&b, "%%%02x", c)
-	}
-	return b.String()
+	slices.SortFunc(s, func(a, b string) int { return cmp.Or(len(b)-len(a), strings.Compare(a, b)) })
+	return slices.Compact(s)
 }
 
 // base64Forms returns what a value looks like inside longer base64, at each of
@@ -112,33 +60,143 @@ func base64Forms(v string) []string {
 	return forms
 }
 
-// mask masks a complete text, which starts and ends at the end of a line.
-func (s secrets) mask(text string) string {
-	var k keyBlock
-	return s.maskPart(&k, text)
-}
-
-// maskPart masks a part of a longer text. The part starts and ends at the end
-// of a line; k carries what the next part needs to know.
-func (s secrets) maskPart(k *keyBlock, text string) string {
-	text = s.maskKnown(withoutBlocks(k.mask(text)))
-	for _, p := range patterns {
-		text = p.mask(text)
+// mask masks whole lines. If they are part of a longer text, k carries what the next part needs to know.
+func (s secrets) mask(k *keyBlock, text string) string {
+	var b strings.Builder
+	b.Grow(len(text))
+	for line := range strings.Lines(s.maskKnown(k.mask(text))) {
+		lower := strings.ToLower(line)
+		for _, p := range patterns {
+			if slices.ContainsFunc(p.markers, func(m string) bool { return strings.Contains(lower, m) }) {
+				line = p.re().ReplaceAllString(line, "${1}"+maskText+"${2}")
+			}
+		}
+		b.WriteString(line)
 	}
-	return text
+	return b.String()
 }
 
 // maskKnown masks only values that the config has.
 func (s secrets) maskKnown(text string) string {
-	for _, v := range s.known {
-		if strings.Contains(text, v) {
-			text = strings.ReplaceAll(text, v, maskText)
-		}
-	}
-	for _, w := range s.written {
-		if strings.Contains(text, w.part) {
-			text = w.re.ReplaceAllString(text, maskText)
-		}
+	for _, v := range s {
+		text = strings.ReplaceAll(text, v, maskText)
 	}
 	return text
+}
+
+// pattern is a form that secrets have on one line; its two groups stay before and after the mask. It is
+// tried only on lines that have a marker: that keeps long output cheap.
+type pattern struct {
+	markers []string // lower case
+	re      func() *regexp.Regexp
+}
+
+func newPattern(markers, re string) pattern {
+	return pattern{strings.Split(markers, "|"), sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(re) })}
+}
+
+// A shell joins what stands between quotation marks and beside them. The ” that ends a
+// quotation of alsbot's own stays.
+const (
+	quoted   = `(?:"(?:[^"\\\n]|\\.)*"|"[^"\n]*"|'[^'\n]*')`
+	unquoted = `(?:[^\s,;&"'<>{}”]|”[^\s,;&"'<>{}.:)])`
+)
+
+// typedValue matches an argument of a command, also within JSON.
+const typedValue = `(?:"(?:[^"\\\n]|\\.)*"|\\"[^"\n]*"|'[^'\n]*'|(?:\\"|["'][^\s,:}\]"']|[^\s"'])+)`
+
+// typedValues matches the rest of a command: kato's history lacks the quotes that were typed.
+const typedValues = `(?:\{[^\n]*|` + typedValue + `(?: ` + typedValue + `)*)`
+
+// optionWords matches options between the words of a command.
+const optionWords = `(?:\s{0,4}-\S{1,20}\s)*\s{0,4}`
+
+// assigned matches the name of a secret up to its value.
+const assigned = `(?:pass(?:word|wd|phrase)?|pwd|secret|token|(?:api|access|secret|licen[cs]e)[_-]?key)` +
+	`\\{0,3}["']?\s{0,4}(?:=>|[=:])\s{0,4}`
+
+var patterns = []pattern{
+	newPattern("xox|xapp-", `\bx(?:ox[a-z]|app|oxe\.xox[a-z])-[0-9A-Za-z-]{6,}`),
+	newPattern("akia", `\bAKIA[0-9A-Z]{16}\b`),
+	newPattern("pass|pwd|secret|token|key", `(?i)(`+assigned+`\\{0,3})(?:`+
+		`(?:[\[{$|(!“\x60]|[a-z]["'])[^\n]*|`+ // a list, or a form that isn't read: to its end
+		quoted+`(?:`+quoted+`|`+unquoted+`)*|(?:\\ |`+unquoted+`)+)`),
+	newPattern("bearer", `(?i)\b(bearer\s{1,4})[A-Za-z0-9._~+/-]{8,}=*`),
+	newPattern("authorization", `(?i)\b(authorization["']?\s{0,4}[:=]\s{0,4}["']?basic\s{1,4})[A-Za-z0-9+/_-]+=*`),
+	newPattern("://", `(://[^\s/:@]+:)[^\s/]+(@)`),
+	// What people typed, as logs and kato's history have it.
+	newPattern("identified by|password '", `(?i)\b((?:identified by|password)\s{1,4})'(?:[^'\n]|'')*'`),
+	newPattern("curl ", `(\bcurl\s[^\n]{0,400}?-u\s{0,4})`+typedValue),
+	newPattern("--pas|--tok|--secret", `(?i)(--(?:pas[a-z]{0,7}|tok(?:en?)?|secret)\s{1,4})`+typedValues),
+	newPattern("firstuser|upstream_proxy", `(\b(?:firstuser|upstream_proxy)\b[^\n]{0,400}?\s-p\s{0,4})`+typedValues),
+	newPattern("license set", `(\blicense set\s{1,4}(?:--\s{1,4})?)`+typedValues),
+	newPattern("config set|config push", `(?i)(\bconfig (?:set|push)\s`+optionWords+`[^\s-]\S*\s{1,4}`+optionWords+
+		`\S*(?:pass|pwd|secret|token|key|license)\S*\s{1,4})`+typedValues),
+}
+
+// keyBlock masks private keys, which span many lines. Each may have a prefix, such as a log's time.
+type keyBlock struct {
+	inside bool
+	prefix int // words
+}
+
+var (
+	keyBegin = regexp.MustCompile(`-----BEGIN [A-Z0-9 ]*PRIVATE KEY[A-Z ]*-----`)
+	keyEnd   = regexp.MustCompile(`-----END [A-Z0-9 ]*PRIVATE KEY[A-Z ]*-----`)
+	keyLine  = regexp.MustCompile(`^(?:[A-Za-z0-9+/=]*|[A-Za-z0-9-]+: .*)$`)
+)
+
+func (k *keyBlock) mask(text string) string {
+	if !k.inside && !strings.Contains(text, "PRIVATE KEY") {
+		return text
+	}
+	var out []string
+	for line := range strings.SplitSeq(text, "\n") {
+		if end := keyEnd.FindStringIndex(line); end != nil && !k.inside && !keyBegin.MatchString(line[:end[0]]) { // the text begins within a key
+			k.prefix = len(strings.Fields(line[:end[0]]))
+			for len(out) > 0 && k.has(out[len(out)-1]) {
+				out = out[:len(out)-1]
+			}
+			line = line[:end[0]] + privateKey + line[end[1]:]
+		}
+		line, keep := k.line(line)
+		if keep {
+			out = append(out, line)
+		}
+	}
+	return strings.Join(out, "\n")
+}
+
+const privateKey = "[private key: " + maskText + "]"
+
+// has reports whether a line, without its prefix, can be part of a key.
+func (k *keyBlock) has(line string) bool {
+	words := strings.Fields(line)
+	return keyLine.MatchString(strings.Join(words[min(k.prefix, len(words)):], " "))
+}
+
+// line returns what is left of one line, and whether anything is.
+func (k *keyBlock) line(line string) (string, bool) {
+	if k.inside {
+		if end := keyEnd.FindStringIndex(line); end != nil {
+			k.inside = false
+			rest, _ := k.line(line[end[1]:])
+			return rest, strings.TrimSpace(rest) != ""
+		}
+		if k.has(line) {
+			return "", false
+		}
+		k.inside = false // no key any more: the block was cut short
+	}
+	begin := keyBegin.FindStringIndex(line)
+	if begin == nil {
+		return line, true
+	}
+	head, tail := line[:begin[0]]+privateKey, line[begin[1]:]
+	if end := keyEnd.FindStringIndex(tail); end != nil {
+		rest, _ := k.line(tail[end[1]:])
+		return head + rest, true
+	}
+	k.inside, k.prefix = true, len(strings.Fields(line[:begin[0]]))
+	return head, true
 }
