@@ -7,6 +7,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/slack-go/slack"
+
+	"alsbot/runs"
 )
 
 // These limits are Slack's, in code points (slack.md has the sources). A card
@@ -29,9 +31,13 @@ const (
 // and text for the notification, for screen readers, and for a workspace that
 // refuses the blocks.
 type content struct {
-	text   string // escaped
-	blocks []slack.Block
-	typed  string // what people can do if the buttons are refused
+	text      string // escaped
+	blocks    []slack.Block
+	typed     string // what people can do if the buttons are refused
+	broadcast bool   // as a reply, it also stands in the channel
+
+	run  string    // for the metadata: the run that it belongs to, if any,
+	kind runs.Kind // and what it is of that run
 }
 
 // card builds the content of a message from cleaned text.
@@ -273,15 +279,16 @@ func (m content) bare() (content, bool) {
 // them all. It ends with what people can type, as they have no button.
 func (m content) plain() content {
 	text := m.words()
-	if text == "" {
-		return content{text: m.text}
+	if m.blocks = nil; text == "" {
+		return m
 	}
 	typed := ""
 	if m.typed != "" {
 		typed = escape("\n" + m.typed)
 	}
 	most := maxFallback - utf8.RuneCountInString(typed)
-	return content{text: escapeTo(cut(text, most), most) + typed}
+	m.text = escapeTo(cut(text, most), most) + typed
+	return m
 }
 
 // words returns all that the blocks say.

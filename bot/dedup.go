@@ -2,6 +2,8 @@ package bot
 
 import (
 	"context"
+	"maps"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -58,11 +60,7 @@ func (d *dedup) firstWithin(limit time.Duration, key string, now time.Time) bool
 		d.seen = make(map[string]time.Time)
 	}
 	if now.Sub(d.swept) > time.Minute {
-		for k, at := range d.seen {
-			if now.Sub(at) > dedupFor {
-				delete(d.seen, k)
-			}
-		}
+		maps.DeleteFunc(d.seen, func(_ string, at time.Time) bool { return now.Sub(at) > dedupFor })
 		d.swept = now
 	}
 	if at, ok := d.seen[key]; ok && now.Sub(at) < limit {
@@ -99,12 +97,8 @@ func (b *Bot) recordMention(ctx context.Context, d delivery) {
 	}
 }
 
-// mentionKey returns the mention's key in the store.
-func (d delivery) mentionKey() string { return d.timestamp() + " " + d.key() }
-
-// timestamp returns when the mention was written, in Slack's form, which sorts
-// by time.
-func (d delivery) timestamp() string { return shorten(d.ts, 20) }
+// mentionKey returns the mention's key in the store, which sorts by time.
+func (d delivery) mentionKey() string { return shorten(d.ts, 20) + " " + d.key() }
 
 // deleteOldMentions deletes up to 20 mentions that were written before a time.
 func deleteOldMentions(tx store.Tx, before time.Time) error {
@@ -119,19 +113,12 @@ func deleteOldMentions(tx store.Tx, before time.Time) error {
 	}); err != nil {
 		return err
 	}
-	for _, key := range old {
-		if err := mentions.Delete(tx, key); err != nil {
-			return err
-		}
-	}
-	return nil
+	return deleteKeys(tx, mentions, old)
 }
 
 // seconds returns the whole seconds of a Slack timestamp.
 func seconds(ts string) int64 {
-	var n int64
-	for i := 0; i < len(ts) && i < 15 && '0' <= ts[i] && ts[i] <= '9'; i++ {
-		n = n*10 + int64(ts[i]-'0')
-	}
+	whole, _, _ := strings.Cut(ts, ".")
+	n, _ := strconv.ParseInt(whole, 10, 64) // what is no time counts as long ago
 	return n
 }

@@ -121,9 +121,5 @@ func (s *sender) approvalRef(ctx context.Context, r runs.Run) (messageRef, error
 	return at, err
 }
 
-// responseURLValid reports whether a response URL from a run requested at that
-// time can still work.
-func responseURLValid(asked time.Time) bool { return time.Since(asked) < responseURLLife-time.Minute }
-
 // responseURLLife is how long Slack accepts answers at a response URL.
 const responseURLLife = 30 * time.Minute

@@ -322,12 +322,7 @@ func (b *Bot) ackPayload(a jobs.Answer) (json.RawMessage, error) {
 		as = slack.ResponseTypeInChannel
 	}
 	for most := maxMessage; ; most /= 2 {
-		m := answerInAck(b.cleaner, a, most)
-		no := false
-		payload, err := json.Marshal(slack.WebhookMessage{
-			ResponseType: as, Text: m.text, Parse: "none", UnfurlLinks: &no, UnfurlMedia: &no,
-			Blocks: &slack.Blocks{BlockSet: m.blocks},
-		})
+		payload, err := json.Marshal(response(answerInAck(b.cleaner, a, most), as))
 		if err != nil || len(payload) <= maxAck || most < 200 {
 			return payload, err
 		}
@@ -348,7 +343,7 @@ func (b *Bot) reply(ctx context.Context, d delivery, a jobs.Answer) {
 	case d.responseURL != "":
 		err = b.client.respond(ctx, d.responseURL, m)
 	case d.kind == kindMention:
-		_, err = b.client.post(ctx, d.channel, d.thread, m, metadata{})
+		_, err = b.client.post(ctx, messageRef{Channel: d.channel, TS: d.thread}, m)
 	case d.channel != "":
 		err = b.client.postEphemeral(ctx, d.channel, d.user, m)
 	case d.onHome && b.client.openView(ctx, delivery{trigger: d.trigger}, noteView(b.cleaner, "alsbot", a.Text)) == nil:
@@ -356,7 +351,7 @@ func (b *Bot) reply(ctx context.Context, d delivery, a jobs.Answer) {
 	case d.kind == kindForm || d.view != "": // from the Home tab, or a shortcut
 		var at messageRef
 		if at, err = b.client.direct(ctx, d.user); err == nil {
-			_, err = b.client.post(ctx, at.Channel, "", m, metadata{})
+			_, err = b.client.post(ctx, at, m)
 		}
 	}
 	if err != nil {

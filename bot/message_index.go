@@ -3,6 +3,7 @@ package bot
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,11 +22,14 @@ type messageIndex struct {
 // the message is.
 var messages = store.Bucket[messageRef]{Name: "messages"}
 
+// runKey and approvalKey return the keys of a run's message and of its approval
+// request.
+func runKey(id string) string      { return string(runs.TellRun) + "/" + id }
+func approvalKey(id string) string { return string(runs.TellApproval) + "/" + id }
+
 // find returns where a message is, and whether it was ever sent.
-func (x messageIndex) find(ctx context.Context, key string) (messageRef, bool, error) {
-	var at messageRef
-	var ok bool
-	err := x.st.View(ctx, func(tx store.Tx) (err error) {
+func (x messageIndex) find(ctx context.Context, key string) (at messageRef, ok bool, err error) {
+	err = x.st.View(ctx, func(tx store.Tx) (err error) {
 		at, ok, err = messages.Get(tx, key)
 		return err
 	})
@@ -91,59 +95,26 @@ func (x messageIndex) sweepDaily(ctx context.Context, report func(error)) {
 
 // sweep deletes the refs of all runs that are no longer on record.
 func (x messageIndex) sweep(ctx context.Context) error {
-	for from := ""; ; {
-		keys, err := x.page(ctx, from)
-		if err != nil || len(keys) == 0 {
-			return err
-		}
-		from = keys[len(keys)-1] + "\x00"
-		gone, err := x.withoutRun(ctx, keys)
-		if err != nil {
-			return err
-		}
-		if err := x.deleteAll(ctx, gone); err != nil {
-			return err
-		}
-	}
-}
-
-// withoutRun returns those keys whose run is no longer on record.
-func (x messageIndex) withoutRun(ctx context.Context, keys []string) (gone []string, err error) {
-	for _, key := range keys {
+	var keys []string
+	err := x.st.View(ctx, func(tx store.Tx) error {
+		return messages.Scan(tx, store.Range{}, func(key string, _ messageRef) bool { keys = append(keys, key); return true })
+	})
+	keys = slices.DeleteFunc(keys, func(key string) bool {
 		_, run, _ := strings.Cut(key, "/")
 		_, _, err := x.engine.Load(ctx, run)
-		var unknown *runs.NotFoundError
-		if errors.As(err, &unknown) {
-			gone = append(gone, key)
-		} else if err != nil {
-			return nil, err
+		return !isGone(err)
+	})
+	for page := range slices.Chunk(keys, sweepPage) {
+		if err := x.st.Update(ctx, func(tx store.Tx) error { return deleteKeys(tx, messages, page) }); err != nil {
+			return err
 		}
 	}
-	return gone, nil
+	return err
 }
 
-func (x messageIndex) deleteAll(ctx context.Context, keys []string) error {
-	if len(keys) == 0 {
-		return nil
+func deleteKeys[T any](tx store.Tx, from store.Bucket[T], keys []string) (err error) {
+	for _, key := range keys {
+		err = errors.Join(err, from.Delete(tx, key))
 	}
-	return x.st.Update(ctx, func(tx store.Tx) error {
-		for _, key := range keys {
-			if err := messages.Delete(tx, key); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-}
-
-// page returns the next keys in order, starting with from.
-func (x messageIndex) page(ctx context.Context, from string) (keys []string, err error) {
-	err = x.st.View(ctx, func(tx store.Tx) error {
-		keys = nil
-		return messages.Scan(tx, store.Range{From: from}, func(key string, _ messageRef) bool {
-			keys = append(keys, key)
-			return len(keys) < sweepPage
-		})
-	})
-	return keys, err
+	return err
 }

@@ -1,6 +1,7 @@
 package bot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -56,10 +57,17 @@ type channelQueue struct {
 	backoff   time.Duration // the wait after the last failure
 	unsure    bool          // the last answer was lost: check that Slack answers before sending it again
 	posts     *rate.Limiter
-	counts    map[string]int // pieces of an output that were posted, and failed attempts, by run
+	tallies   map[string]*tally // by the key of the message
 	messages  []*message
 
 	notDigested string // key of a first message that is sent by itself
+}
+
+// tally is what the attempts to send a message have come to.
+type tally struct {
+	pieces           int // of output, that Slack has
+	unread           int // attempts to read the output
+	failed, deferred int // uploads, and those to which Slack said "later"
 }
 
 // message is one message to send, and the outbox rows that it settles.
@@ -169,7 +177,7 @@ func (s *sender) enqueue(ctx context.Context, rows []runs.Outgoing) {
 	errands := make(map[string]*message)
 	for _, row := range rows {
 		msg := s.messageOf(ctx, row, known)
-		if same := errands[msg.queue+"\x00"+msg.key]; same != nil && len(same.rows) < kindOf(row.Kind).merge() {
+		if same := errands[msg.queue+"\x00"+msg.key]; same != nil && len(same.rows) < cmp.Or(kindOf(row.Kind).texts, scanLimit) {
 			same.rows = append(same.rows, row)
 			continue
 		}
@@ -183,7 +191,7 @@ func (s *sender) enqueue(ctx context.Context, rows []runs.Outgoing) {
 func (s *sender) queue(name string) *channelQueue {
 	q := s.queues[name]
 	if q == nil {
-		q = &channelQueue{posts: rate.NewLimiter(postRate, postBurst), counts: map[string]int{}}
+		q = &channelQueue{posts: rate.NewLimiter(postRate, postBurst), tallies: map[string]*tally{}}
 		s.queues[name] = q
 	}
 	return q
@@ -212,6 +220,8 @@ func (s *sender) start(ctx context.Context, q *channelQueue, msg *message) {
 	s.active++
 	s.countFile(msg, 1)
 	s.inFlight[msg.key] = true
+	q.tallies[msg.key] = cmp.Or(q.tallies[msg.key], &tally{})
+	try := &attempt{sender: s, q: q, msg: msg, tally: q.tallies[msg.key]}
 	go func() {
 		var err error
 		defer func() {
@@ -220,7 +230,7 @@ func (s *sender) start(ctx context.Context, q *channelQueue, msg *message) {
 			}
 			s.finished <- result{msg: msg, err: err}
 		}()
-		err = s.send(ctx, q, msg)
+		err = try.send(ctx)
 	}()
 }
 
@@ -233,6 +243,7 @@ func (s *sender) finish(o result) {
 	q.busy = false
 	if o.err == nil {
 		q.backoff, q.unsure = 0, false
+		delete(q.tallies, o.msg.key)
 		s.client.outage.over()
 		s.health.sending(nil)
 		if o.msg.misplaced {

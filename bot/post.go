@@ -21,9 +21,6 @@ type messageRef struct {
 	Refused string `json:"refused,omitempty"`
 }
 
-// metadata goes with a message: the run that it belongs to, and its kind.
-type metadata struct{ run, kind string }
-
 const (
 	methodPost       = "chat.postMessage"
 	methodUpdate     = "chat.update"
@@ -37,7 +34,7 @@ const (
 // options returns what every message is sent with: text and blocks, nothing
 // unfurled, nothing parsed. It always sends blocks: an update without them
 // would keep the old ones, buttons included.
-func options(m content, k metadata) []slack.MsgOption {
+func options(m content) []slack.MsgOption {
 	blocks := m.blocks
 	if blocks == nil {
 		blocks = []slack.Block{}
@@ -49,10 +46,10 @@ func options(m content, k metadata) []slack.MsgOption {
 		slack.MsgOptionDisableMediaUnfurl(),
 		slack.MsgOptionParse(false),
 	}
-	if k.run != "" {
+	if m.run != "" {
 		opts = append(opts, slack.MsgOptionMetadata(slack.SlackMetadata{
 			EventType:    "alsbot",
-			EventPayload: map[string]any{"run": k.run, "kind": k.kind},
+			EventPayload: map[string]any{"run": m.run, "kind": m.kind},
 		}))
 	}
 	return opts
@@ -75,51 +72,26 @@ func (c *Client) call(ctx context.Context, method string, limit time.Duration, f
 	return err
 }
 
-// post posts a new message, in a thread if one is named. If Slack refuses the
-// blocks, post sends a simpler form.
-func (c *Client) post(ctx context.Context, channel, thread string, m content, k metadata) (messageRef, error) {
-	if thread == "" {
-		return c.postWith(ctx, channel, m, k)
+// post posts a new message, in the thread of to if that names a message. What a thread doesn't take goes into
+// its channel: an admin may have locked it, or somebody has deleted its first message.
+func (c *Client) post(ctx context.Context, to messageRef, m content) (at messageRef, err error) {
+	err = c.send(ctx, methodPost, m, func(ctx context.Context, m content) (err error) {
+		opts := options(m)
+		if to.TS != "" {
+			opts = append(opts, slack.MsgOptionTS(to.TS))
+		}
+		if to.TS != "" && m.broadcast {
+			opts = append(opts, slack.MsgOptionBroadcast())
+		}
+		if at.Channel, at.TS, err = c.api.PostMessageContext(ctx, to.Channel, opts...); err == nil && at.TS == "" {
+			return errors.New("nothing in Slack's answer says where the message is")
+		}
+		return err
+	})
+	if to.TS != "" && classify(err).about() == itsPlace {
+		return c.post(ctx, messageRef{Channel: to.Channel}, m)
 	}
-	return c.postInThread(ctx, messageRef{Channel: channel, TS: thread}, m, k)
-}
-
-// reply posts into a message's thread and, with broadcast, also shows it in the
-// channel.
-func (c *Client) reply(ctx context.Context, to messageRef, broadcast bool, m content, k metadata) error {
-	var more []slack.MsgOption
-	if broadcast {
-		more = append(more, slack.MsgOptionBroadcast())
-	}
-	_, err := c.postInThread(ctx, to, m, k, more...)
-	return err
-}
-
-// postInThread posts into a thread or, if that takes no messages, into its channel: an admin may
-// have locked it, or somebody has deleted its first message.
-func (c *Client) postInThread(ctx context.Context, to messageRef, m content, k metadata, more ...slack.MsgOption) (messageRef, error) {
-	at, err := c.postWith(ctx, to.Channel, m, k, append(more, slack.MsgOptionTS(to.TS))...)
-	if classify(err).about() == itsPlace {
-		return c.postWith(ctx, to.Channel, m, k)
-	}
-	return at, err
-}
-
-func (c *Client) postWith(ctx context.Context, channel string, m content, k metadata, more ...slack.MsgOption) (messageRef, error) {
-	var at messageRef
-	send := func(m content) error {
-		opts := append(options(m, k), more...)
-		return c.call(ctx, methodPost, callLimit, func(ctx context.Context) error {
-			ch, ts, err := c.api.PostMessageContext(ctx, channel, opts...)
-			if err == nil && ts == "" {
-				return errors.New("nothing in Slack's answer says where the message is")
-			}
-			at = messageRef{Channel: ch, TS: ts}
-			return err
-		})
-	}
-	err := c.sendSimpler(m, send)
-	c.noteChannel(channel, err)
+	c.noteChannel(to.Channel, err)
 	return at, err
 }
 
@@ -143,22 +115,24 @@ func (c *Client) Closed(channel string) string {
 }
 
 // update replaces an earlier message with m.
-func (c *Client) update(ctx context.Context, at messageRef, m content, k metadata) (err error) {
-	defer func() { c.noteChannel(at.Channel, err) }()
-	return c.sendSimpler(m, func(m content) error {
-		return c.call(ctx, methodUpdate, callLimit, func(ctx context.Context) error {
-			_, _, _, err := c.api.UpdateMessageContext(ctx, at.Channel, at.TS, options(m, k)...)
-			return err
-		})
+func (c *Client) update(ctx context.Context, at messageRef, m content) error {
+	err := c.send(ctx, methodUpdate, m, func(ctx context.Context, m content) error {
+		_, _, _, err := c.api.UpdateMessageContext(ctx, at.Channel, at.TS, options(m)...)
+		return err
 	})
+	c.noteChannel(at.Channel, err)
+	return err
 }
 
 // classicFor is how long a workspace that has refused newer blocks gets none.
 const classicFor = 24 * time.Hour
 
-// sendSimpler sends m. If Slack refuses its blocks, it sends m without charts,
+// send sends m by a method. If Slack refuses its blocks, it sends m without charts,
 // then in the simplest blocks that have its buttons, and at last without any.
-func (c *Client) sendSimpler(m content, send func(content) error) error {
+func (c *Client) send(ctx context.Context, method string, m content, request func(context.Context, content) error) error {
+	send := func(m content) error {
+		return c.call(ctx, method, callLimit, func(ctx context.Context) error { return request(ctx, m) })
+	}
 	classic, newer := m.classic()
 	if newer && time.Now().UnixNano() < c.classicUntil.Load() {
 		m, newer = classic, false
@@ -195,8 +169,8 @@ func (c *Client) refusesForm(err error) bool {
 
 // postEphemeral shows m to one person in a channel.
 func (c *Client) postEphemeral(ctx context.Context, channel, who string, m content) error {
-	return c.call(ctx, methodEphemeral, callLimit, func(ctx context.Context) error {
-		_, err := c.api.PostEphemeralContext(ctx, channel, who, options(m, metadata{})...)
+	return c.send(ctx, methodEphemeral, m, func(ctx context.Context, m content) error {
+		_, err := c.api.PostEphemeralContext(ctx, channel, who, options(m)...)
 		return err
 	})
 }
@@ -207,27 +181,22 @@ func (c *Client) respond(ctx context.Context, to string, m content) error {
 	if err := c.checkResponseURL(to); err != nil {
 		return err
 	}
-	return c.sendSimpler(m, func(m content) error {
-		no := false
-		msg := &slack.WebhookMessage{
-			ResponseType: slack.ResponseTypeEphemeral,
-			Text:         m.text,
-			Parse:        "none",
-			UnfurlLinks:  &no,
-			UnfurlMedia:  &no,
+	return c.send(ctx, methodRespond, m, func(ctx context.Context, m content) error {
+		err := slack.PostWebhookCustomHTTPContext(ctx, to, c.web, response(m, slack.ResponseTypeEphemeral))
+		if failed, ok := errors.AsType[*url.Error](err); ok { // the log must not have the URL: it lets anyone answer
+			return &url.Error{Op: failed.Op, URL: "a response URL", Err: failed.Err}
 		}
-		if len(m.blocks) > 0 {
-			msg.Blocks = &slack.Blocks{BlockSet: m.blocks}
-		}
-		return c.call(ctx, methodRespond, callLimit, func(ctx context.Context) error {
-			err := slack.PostWebhookCustomHTTPContext(ctx, to, c.web, msg)
-			var failed *url.Error
-			if errors.As(err, &failed) { // the log must not have the URL: it lets anyone answer
-				return &url.Error{Op: failed.Op, URL: "a response URL", Err: failed.Err}
-			}
-			return err
-		})
+		return err
 	})
+}
+
+// response returns m as a response URL and an acknowledgement take it.
+func response(m content, as string) *slack.WebhookMessage {
+	msg := &slack.WebhookMessage{ResponseType: as, Text: m.text, Parse: "none", UnfurlLinks: new(false), UnfurlMedia: new(false)}
+	if len(m.blocks) > 0 {
+		msg.Blocks = &slack.Blocks{BlockSet: m.blocks}
+	}
+	return msg
 }
 
 // checkResponseURL refuses response URLs that don't lead to Slack: a forged one

@@ -2,6 +2,7 @@ package bot
 
 import (
 	"context"
+	"maps"
 	"strings"
 	"time"
 
@@ -38,53 +39,60 @@ func (s *sender) showDirty(ctx context.Context, now time.Time) time.Duration {
 			continue
 		}
 		q := s.queue(at.Channel)
-		if q.busy || len(q.messages) > 0 || s.active >= maxActive {
-			again = min(again, time.Second)
-			continue
-		}
-		if s.updates.Tokens() < reservedUpdates || s.client.pauses.left(methodUpdate) > 0 || q.notBefore.After(now) {
+		busy := q.busy || len(q.messages) > 0 || q.notBefore.After(now) || s.active >= maxActive
+		if busy || s.updates.Tokens() < reservedUpdates || s.client.pauses.left(methodUpdate) > 0 {
 			again = min(again, time.Second)
 			continue
 		}
 		delete(s.dirty, key)
-		s.noteShown(key, now)
+		maps.DeleteFunc(s.shownAt, func(_ string, at time.Time) bool { return now.Sub(at) > progressEvery })
+		s.shownAt[key] = now
 		_, id, _ := strings.Cut(key, "/")
 		s.start(ctx, q, &message{queue: at.Channel, key: key, kind: progress, run: id})
 	}
 	return again
 }
 
-// noteShown records when a message was shown: news within progressEvery waits.
-func (s *sender) noteShown(key string, now time.Time) {
-	s.shownAt[key] = now
-	for key, at := range s.shownAt {
-		if now.Sub(at) > progressEvery {
-			delete(s.shownAt, key)
-		}
-	}
-}
-
 // showProgress updates the message of a run that has not ended, or its approval
 // request. A run that has ended has a row in the outbox, which shows it.
-func (s *sender) showProgress(ctx, long context.Context, _ *channelQueue, msg *message) error {
-	r, a, err := s.engine.Load(ctx, msg.run)
-	if err != nil || r.State.Final() {
-		return err
+func (s *attempt) showProgress(ctx context.Context, r runs.Run, a *runs.Approval) error {
+	if r.State.Final() {
+		return nil
 	}
-	at, ok, err := s.index.find(ctx, msg.key)
+	at, ok, err := s.index.find(ctx, s.msg.key)
 	if err != nil || !ok || at.TS == "" {
 		return err
 	}
-	var m content
-	kind := runs.TellRun
-	if msg.key == approvalKey(r.ID) {
+	if s.msg.key == approvalKey(r.ID) {
 		if a == nil {
 			return nil
 		}
-		m, kind = s.approvalMessage(r, *a), runs.TellApproval
-	} else if m, err = s.runMessage(ctx, r, a); err != nil {
+		return s.update(ctx, at, s.approvalMessage(r, *a))
+	}
+	m, err := s.runMessage(ctx, r, a)
+	if err != nil {
 		return err
 	}
-	s.updates.ReserveN(time.Now(), 1)
-	return s.client.update(long, at, m, metadata{run: r.ID, kind: string(kind)})
+	return s.update(ctx, at, m)
+}
+
+// resync marks, at the start, the messages to show again as they are: approval
+// requests that are open, and runs that have not ended. Slack may show what
+// this store doesn't know. After a restored snapshot, a request that waits
+// again may show as approved in Slack, without buttons, and no one could
+// approve it.
+//
+// The messages are shown as progress is: one chat.update each, where nothing
+// else is to be sent. If alsbot stops before that, the next start does it.
+func (s *sender) resync(ctx context.Context) {
+	open, err := s.engine.UnderWay(ctx)
+	if err != nil && ctx.Err() == nil {
+		s.log.Error("reading the open runs; their messages may be out of date until the runs change", "error", err)
+	}
+	for _, r := range open {
+		if r.State == runs.Awaiting {
+			s.markDirty(approvalKey(r.ID))
+		}
+		s.markDirty(runKey(r.ID))
+	}
 }

@@ -42,7 +42,7 @@ func TestLogSaysHowToFixRefusal(t *testing.T) {
 	s.engine.tell(t, runs.Outgoing{Kind: runs.TellChannel, Cluster: "prod", Text: "a backup is old"})
 	s.engine.tell(t, runs.Outgoing{Kind: runs.TellChannel, Cluster: "gone", Text: "a backup is old"})
 	s.waitAllSent()
-	for _, of := range []string{"the message of a run", "an approval request", "a message for a cluster's channel"} {
+	for _, of := range []string{"kind=run", "kind=approval", "kind=channel"} {
 		s.checkLogLine(log.String(), of, "/invite @alsbot", "channel="+away)
 	}
 	s.checkLogLine(log.String(), "no channel is configured for a cluster's message", "clusters", "config")

@@ -12,11 +12,19 @@ import (
 	"alsbot/store"
 )
 
-// send sends a message and deletes its rows. It returns an error if the message
-// has to be sent again. If Slack will never accept it, send says it in another
-// way where it can, logs the error and deletes the rows.
-func (s *sender) send(ctx context.Context, q *channelQueue, msg *message) error {
-	if q.unsure {
+// attempt is one try to send a message.
+type attempt struct {
+	*sender
+	q     *channelQueue
+	msg   *message
+	tally *tally
+	long  context.Context // for calls of Slack: outlives a stop, so that what Slack has taken gets on record
+}
+
+// send sends a message and deletes its rows. It returns an error if the message has to be sent again.
+// If Slack will never accept it, send logs that and deletes the rows.
+func (s *attempt) send(ctx context.Context) error {
+	if s.q.unsure {
 		// The last answer was lost, so Slack may have the message. A network
 		// that is still down must not add a repetition: send again only once
 		// Slack answers.
@@ -24,37 +32,72 @@ func (s *sender) send(ctx context.Context, q *channelQueue, msg *message) error 
 			return err
 		}
 	}
-	long, cancel := withGrace(ctx, shutdownGrace)
+	var cancel context.CancelFunc
+	s.long, cancel = withGrace(ctx, shutdownGrace)
 	defer cancel()
-	err := kindOf(msg.kind).send(s, ctx, long, q, msg)
-	var gone *runs.NotFoundError
-	if errors.As(err, &gone) {
-		s.log.Warn("the run of this message is no longer in the store", "run", msg.run, "kind", msg.kind)
-		msg.at, msg.also, err = nil, nil, nil
+	var r runs.Run
+	var a *runs.Approval
+	var err error
+	if s.msg.run != "" && s.msg.kind != runs.TellChannel { // a channel's news stand without their runs
+		r, a, err = s.engine.Load(ctx, s.msg.run)
 	}
 	if err == nil {
-		err = s.index.ackRows(long, msg)
+		err = kindOf(s.msg.kind).send(s, ctx, r, a)
 	}
-	if err == nil && msg.after != nil {
-		msg.after()
+	if isGone(err) {
+		s.log.Warn("the run of this message is no longer in the store", "run", s.msg.run, "kind", s.msg.kind)
+	} else if err != nil && (s.msg.kind == progress || !s.rejected(err, s.msg.queue)) {
+		return err
+	}
+	if err = s.index.ackRows(s.long, s.msg); err == nil && s.msg.after != nil {
+		s.msg.after()
 	}
 	return err
 }
 
-// waitForRate waits until Slack allows the method and, for posts, until the
-// channel's own rate does. It returns an error if another replica may serve by
+// isGone reports whether an error says that a run is not on record.
+func isGone(err error) bool { return errors.As(err, new(*runs.NotFoundError)) }
+
+// rejected reports whether Slack will never take the message in a channel, and logs what to do about that.
+func (s *attempt) rejected(err error, channel string) bool {
+	t := classify(err)
+	if t.fate == refused {
+		s.log.Error("Slack rejected a message", "kind", s.msg.kind, "run", s.msg.run, "channel", channel,
+			"code", t.code, "next", codeAdvice(t.code), "text", strings.Join(s.msg.texts(), " "))
+	}
+	return t.fate == refused
+}
+
+// post posts a new message when Slack's rates allow it.
+func (s *attempt) post(ctx context.Context, to messageRef, m content) (messageRef, error) {
+	if err := s.q.posts.Wait(ctx); err != nil {
+		return messageRef{}, err
+	}
+	if err := s.waitFor(ctx, methodPost); err != nil {
+		return messageRef{}, err
+	}
+	if s.msg.kind != runs.TellChannel {
+		m.run, m.kind = s.msg.run, s.msg.kind
+	}
+	return s.client.post(s.long, to, m)
+}
+
+// update replaces the message that the key names. It doesn't wait for the budget of updates; progress does.
+func (s *attempt) update(ctx context.Context, at messageRef, m content) error {
+	if s.updates.Tokens() > -updateBurst {
+		s.updates.ReserveN(time.Now(), 1)
+	}
+	if err := s.waitFor(ctx, methodUpdate); err != nil {
+		return err
+	}
+	kind, run, _ := strings.Cut(s.msg.key, "/")
+	m.run, m.kind = run, runs.Kind(kind)
+	return s.client.update(s.long, at, m)
+}
+
+// waitFor waits until Slack allows a method. It returns an error if another replica may serve by
 // then: nobody would correct what this one says.
-func (s *sender) waitForRate(ctx context.Context, q *channelQueue, method string) error {
-	if method == methodPost {
-		if err := q.posts.Wait(ctx); err != nil {
-			return err
-		}
-	}
-	if method == methodUpdate {
-		if s.updates.Tokens() > -updateBurst {
-			s.updates.ReserveN(time.Now(), 1) // a change of state doesn't wait for the budget; progress then does
-		}
-	}
+func (s *sender) waitFor(ctx context.Context, method string) error {
 	if !pause(ctx, s.client.pauses.left(method)) {
 		return ctx.Err()
 	}
@@ -63,24 +106,19 @@ func (s *sender) waitForRate(ctx context.Context, q *channelQueue, method string
 
 // sendRun shows a run's present state in its one message. A change that can't be told where it
 // was requested is told in its cluster's channel: else nobody would hear how it ended.
-func (s *sender) sendRun(ctx, long context.Context, q *channelQueue, msg *message) error {
-	r, a, err := s.engine.Load(ctx, msg.run)
-	if err != nil {
-		return err
-	}
+func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) error {
 	m, err := s.runMessage(ctx, r, a)
 	if err != nil {
 		return err
 	}
 	if isPrivate(r) {
-		return s.sendPrivate(ctx, long, q, msg, r, m)
+		return s.sendPrivate(ctx, r, m)
 	}
 	channel, thread := s.runDestination(ctx, r)
 	if channel == "" {
 		return nil // requested on the command line, and its cluster has no channel
 	}
-	k := metadata{run: r.ID, kind: string(runs.TellRun)}
-	at, _, err := s.index.find(ctx, msg.key)
+	at, _, err := s.index.find(ctx, s.msg.key)
 	if err != nil {
 		return err
 	}
@@ -94,21 +132,20 @@ func (s *sender) sendRun(ctx, long context.Context, q *channelQueue, msg *messag
 		if known, err := s.index.lastSaid(ctx, r); err != nil || known == sayable(r, channel) {
 			return err
 		}
-		msg.also = func(tx store.Tx) error { return said.Put(tx, r.By.ID, sayable(r, channel)) }
+		s.msg.also = func(tx store.Tx) error { return said.Put(tx, r.By.ID, sayable(r, channel)) }
 	}
-	msg.at, err = s.updateOrPost(ctx, long, q, at, channel, thread, func(bool) content { return m }, k)
+	err = s.updateOrPost(ctx, at, messageRef{Channel: channel, TS: thread}, m, m)
 	t := classify(err)
 	if err == nil && r.State.Final() && changedInPrivate(r) {
-		s.notifyRequester(long, r, m, "") // who waits for the answer there
+		s.notifyRequester(s.long, r, m, "") // who waits for the answer there
 	}
-	if t.fate != refused {
+	if !s.rejected(err, channel) {
 		return err
 	}
-	s.log.Error("Slack rejected the message of a run", "run", r.ID, "channel", channel, "code", t.code, "next", codeAdvice(t.code))
 	if at.Refused == "" || r.State.Final() {
-		s.notifyRequester(long, r, m, t.code)
+		s.notifyRequester(s.long, r, m, t.code)
 	}
-	msg.at, msg.also = &messageRef{Channel: channel, Refused: t.code}, nil // nobody has read it
+	s.msg.at, s.msg.also = &messageRef{Channel: channel, Refused: t.code}, nil // nobody has read it
 	own := s.clusterChannel(r.Request.Cluster)
 	if changedInPrivate(r) {
 		own = r.Origin.Channel
@@ -116,42 +153,30 @@ func (s *sender) sendRun(ctx, long context.Context, q *channelQueue, msg *messag
 	if own == "" || own == channel || r.Effect == als.Read && r.By.Source != runs.FromSchedule {
 		return nil
 	}
-	now, err := s.updateOrPost(ctx, long, q, messageRef{}, own, "", func(bool) content { return m }, k)
-	if classify(err).fate == refused {
-		return nil
-	}
-	msg.at = now
-	return err
+	return s.updateOrPost(ctx, messageRef{}, messageRef{Channel: own}, m, m)
 }
 
-// updateOrPost updates the message at at. If there is none any more, it posts a
-// new one and returns where that is. draw returns the content; fresh is true
-// for a new message, whose thread is empty.
-func (s *sender) updateOrPost(ctx, long context.Context, q *channelQueue, at messageRef, channel, thread string, draw func(fresh bool) content, k metadata) (*messageRef, error) {
+// updateOrPost updates the message at at. If there is none any more, it posts the fresh one, whose thread
+// is empty, and notes where that is.
+func (s *attempt) updateOrPost(ctx context.Context, at, to messageRef, m, fresh content) error {
 	if at.TS != "" {
-		if err := s.waitForRate(ctx, q, methodUpdate); err != nil {
-			return nil, err
-		}
-		err := s.client.update(long, at, draw(false), k)
+		err := s.update(ctx, at, m)
 		if about := classify(err).about(); about != itsPlace && about != itsForm {
-			return nil, err
+			return err
 		}
-		s.log.Warn("a message can't be updated any more; posting a new one", "run", k.run, "kind", k.kind, "error", err)
+		s.log.Warn("a message can't be updated any more; posting a new one", "run", s.msg.run, "kind", s.msg.kind, "error", err)
 	}
-	if err := s.waitForRate(ctx, q, methodPost); err != nil {
-		return nil, err
+	now, err := s.post(ctx, to, fresh)
+	if err == nil {
+		s.msg.at = &now
 	}
-	now, err := s.client.post(long, channel, thread, draw(true), k)
-	if err != nil {
-		return nil, err
-	}
-	return &now, nil
+	return err
 }
 
 // notifyRequester tells the requester privately what their channel doesn't
 // show.
 func (s *sender) notifyRequester(ctx context.Context, r runs.Run, m content, code string) {
-	if r.Origin.ResponseURL == "" || !responseURLValid(r.Asked) {
+	if r.Origin.ResponseURL == "" || time.Since(r.Asked) > responseURLLife-time.Minute {
 		return
 	}
 	if !r.State.Final() {
@@ -182,67 +207,21 @@ func (s *sender) runMessage(ctx context.Context, r runs.Run, a *runs.Approval) (
 	return runMessage(s.cleaner, v), err
 }
 
-// sendReply sends a text to the requester privately.
-func (s *sender) sendReply(ctx, long context.Context, _ *channelQueue, msg *message) error {
-	row := msg.rows[0]
-	m := textMessage(s.cleaner, row.Text)
-	origin, to, asked := row.Origin, "", row.At
-	if row.Run != "" {
-		r, _, err := s.engine.Load(ctx, row.Run)
-		if err != nil {
-			return err
-		}
-		if origin == (runs.Origin{}) {
-			origin = r.Origin
-		}
-		asked = r.Asked
-		if r.By.Source == runs.FromSlack {
-			to = r.By.ID
-		}
-	}
-	if origin.ResponseURL != "" && responseURLValid(asked) {
-		err := s.client.respond(long, origin.ResponseURL, m)
-		if classify(err).fate != refused {
-			return err
-		}
-	}
-	if origin.Channel == "" || to == "" {
-		s.log.Warn("there is no way to send this to the requester", "run", row.Run, "text", row.Text)
-		return nil
-	}
-	if !pause(ctx, s.client.pauses.left(methodEphemeral)) {
-		return ctx.Err()
-	}
-	err := s.client.postEphemeral(long, origin.Channel, to, m)
-	if t := classify(err); t.fate == refused {
-		s.log.Warn("notifying the requester", "run", row.Run, "channel", origin.Channel, "code", t.code, "next", codeAdvice(t.code))
-		return nil
-	}
-	return err
-}
-
 // sendNotice posts the texts that wait for a cluster's channel as one message.
-func (s *sender) sendNotice(ctx, long context.Context, q *channelQueue, msg *message) error {
-	if msg.queue == "" {
-		s.log.Warn("no channel is configured for a cluster's message", "cluster", msg.rows[0].Cluster, "text", msg.rows[0].Text,
+func (s *attempt) sendNotice(ctx context.Context, _ runs.Run, _ *runs.Approval) error {
+	if s.msg.queue == "" {
+		s.log.Warn("no channel is configured for a cluster's message", "cluster", s.msg.rows[0].Cluster, "text", s.msg.rows[0].Text,
 			"next", "name a channel for it under clusters in the config")
 		return nil
 	}
-	lines := msg.texts()
+	lines := s.msg.texts()
 	text := strings.Join(lines, "\n")
 	if n := len(lines); n > 1 {
-		text = fmt.Sprintf("@%s, %d updates:\n%s", msg.rows[0].Cluster, n, text)
+		text = fmt.Sprintf("@%s, %d updates:\n%s", s.msg.rows[0].Cluster, n, text)
 	}
-	if err := s.waitForRate(ctx, q, methodPost); err != nil {
-		return err
-	}
-	_, err := s.client.post(long, msg.queue, "", textMessage(s.cleaner, text), metadata{})
-	if own := s.clusterChannel(msg.rows[0].Cluster); classify(err).fate == refused && own != "" && own != msg.queue { // of a schedule with another channel
-		_, err = s.client.post(long, own, "", textMessage(s.cleaner, text), metadata{})
-	}
-	if t := classify(err); t.fate == refused {
-		s.log.Error("Slack rejected a message for a cluster's channel", "channel", msg.queue, "code", t.code, "next", codeAdvice(t.code), "text", text)
-		return nil
+	_, err := s.post(ctx, messageRef{Channel: s.msg.queue}, textMessage(s.cleaner, text))
+	if own := s.clusterChannel(s.msg.rows[0].Cluster); classify(err).fate == refused && own != "" && own != s.msg.queue { // of a schedule with another channel
+		_, err = s.post(ctx, messageRef{Channel: own}, textMessage(s.cleaner, text))
 	}
 	return err
 }

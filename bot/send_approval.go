@@ -16,45 +16,36 @@ import (
 // sendApproval shows an approval's present state in its message. If approvers'
 // own channel refuses the message, it goes to the next channel that takes it: a
 // request that no one sees can't be approved.
-func (s *sender) sendApproval(ctx, long context.Context, q *channelQueue, msg *message) error {
-	r, a, err := s.engine.Load(ctx, msg.run)
-	if err != nil || a == nil {
-		return err
+func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval) error {
+	if a == nil {
+		return nil
 	}
-	at, _, err := s.index.find(ctx, msg.key)
+	at, _, err := s.index.find(ctx, s.msg.key)
 	if err != nil {
 		return err
 	}
-	k := metadata{run: r.ID, kind: string(runs.TellApproval)}
 	channels := s.approvalChannels(r)
 	if at.TS != "" {
 		channels = append([]string{at.Channel}, channels...)
 	}
-	unshown := unshownAtFirst(s.cleaner, r)
-	draw := func(fresh bool) content {
-		if fresh {
-			a.Unshown, a.Filed = unshown, false
-		}
-		return s.approvalMessage(r, *a)
-	}
-	code := noApprovalChannel
+	m := s.approvalMessage(r, *a)
+	a.Unshown, a.Filed = unshownAtFirst(s.cleaner, r), false
+	fresh, code := s.approvalMessage(r, *a), noApprovalChannel
 	for _, channel := range channels {
-		now, err := s.updateOrPost(ctx, long, q, at, channel, "", draw, k)
-		t := classify(err)
-		if t.fate != refused {
-			msg.at, msg.misplaced = now, now != nil && now.Channel != channels[0]
-			if now != nil {
-				msg.also = func(tx store.Tx) error {
-					return errors.Join(runs.SetPosted(tx, r.ID, now.Channel), recordUnshown(tx, r.ID, unshown))
-				}
+		err := s.updateOrPost(ctx, at, messageRef{Channel: channel}, m, fresh)
+		if now := s.msg.at; now != nil {
+			s.msg.misplaced = now.Channel != channels[0]
+			s.msg.also = func(tx store.Tx) error {
+				return errors.Join(runs.SetPosted(tx, r.ID, now.Channel), recordUnshown(tx, r.ID, a.Unshown))
 			}
+		}
+		if !s.rejected(err, channel) {
 			return err
 		}
-		code, at = t.code, messageRef{}
-		s.log.Error("Slack rejected an approval request", "run", r.ID, "channel", channel, "code", code, "next", codeAdvice(code))
+		code, at = classify(err).code, messageRef{}
 	}
-	s.notifyRequester(long, r, draw(true), code)
-	msg.at, msg.misplaced = &messageRef{Channel: msg.queue, Refused: code}, true
+	s.notifyRequester(s.long, r, fresh, code)
+	s.msg.at, s.msg.misplaced = &messageRef{Channel: s.msg.queue, Refused: code}, true
 	return nil
 }
 

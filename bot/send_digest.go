@@ -2,7 +2,6 @@ package bot
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -35,10 +34,10 @@ func (q *channelQueue) nextMessage(now time.Time) *message {
 
 // sendDigest lists the runs in the queue that have ended and have no message
 // yet. If there are too few, the first message is sent by itself.
-func (s *sender) sendDigest(ctx, long context.Context, q *channelQueue, msg *message) error {
+func (s *attempt) sendDigest(ctx context.Context, _ runs.Run, _ *runs.Approval) error {
 	var ended []runs.Run
 	digested := make(map[string]bool)
-	for _, other := range msg.candidates {
+	for _, other := range s.msg.candidates {
 		if other.kind != runs.TellRun || len(ended) == digestRuns {
 			continue
 		}
@@ -52,24 +51,21 @@ func (s *sender) sendDigest(ctx, long context.Context, q *channelQueue, msg *mes
 		}
 	}
 	if len(ended) < digestMin {
-		q.notDigested, msg.rows = msg.candidates[0].key, nil
+		s.q.notDigested, s.msg.rows = s.msg.candidates[0].key, nil
 		return nil // the next scan sends the first message by itself
 	}
-	if err := s.waitForRate(ctx, q, methodPost); err != nil {
-		return err
-	}
-	_, err := s.client.post(long, msg.queue, "", digestMessage(s.cleaner, ended), metadata{kind: string(digest)})
+	_, err := s.post(ctx, messageRef{Channel: s.msg.queue}, digestMessage(s.cleaner, ended))
 	if t := classify(err); t.fate == refused {
-		q.notDigested, msg.rows = msg.candidates[0].key, nil
+		s.q.notDigested, s.msg.rows = s.msg.candidates[0].key, nil
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	msg.rows = nil
-	for _, other := range msg.candidates {
+	s.msg.rows = nil
+	for _, other := range s.msg.candidates {
 		if digested[other.run] && (other.kind == runs.TellRun || other.kind == runs.TellOutput) {
-			msg.rows = append(msg.rows, other.rows...)
+			s.msg.rows = append(s.msg.rows, other.rows...)
 		}
 	}
 	return nil
@@ -79,8 +75,7 @@ func (s *sender) sendDigest(ctx, long context.Context, q *channelQueue, msg *mes
 // message in Slack.
 func (s *sender) digestible(ctx context.Context, msg *message) (runs.Run, bool, error) {
 	r, _, err := s.engine.Load(ctx, msg.run)
-	var gone *runs.NotFoundError
-	if errors.As(err, &gone) {
+	if isGone(err) {
 		return r, false, nil
 	}
 	if err != nil || !r.State.Final() || r.Origin.Thread != "" || r.After != "" || isPrivate(r) {

@@ -20,20 +20,19 @@ import (
 // bytes come from the node during the upload, which starts again after a
 // restart. If the file can't be sent, alsbot keeps it on its own host, and a
 // message names it. Once it is delivered, it is deleted on the node.
-func (s *sender) sendAttachment(ctx, long context.Context, q *channelQueue, msg *message) error {
-	r, _, err := s.engine.Load(ctx, msg.run)
-	if err != nil || r.Verdict == nil || r.Verdict.File == nil {
-		return err
+func (s *attempt) sendAttachment(ctx context.Context, r runs.Run, _ *runs.Approval) error {
+	if r.Verdict == nil || r.Verdict.File == nil {
+		return nil
 	}
 	at, err := s.directTo(ctx, r)
 	if err != nil && classify(err).fate != refused {
 		return err
 	}
 	if err != nil {
-		s.keepFile(ctx, long, msg, r, err)
+		s.keepFile(ctx, r, err)
 		return nil
 	}
-	return s.uploadAttachment(ctx, long, q, at, msg, r)
+	return s.uploadAttachment(ctx, at, r)
 }
 
 // errNobody says that a run has no person in Slack whom its file could go to.
@@ -66,7 +65,7 @@ func (c *Client) direct(ctx context.Context, user string) (at messageRef, err er
 // keepFile saves a file that could not be sent beside the store, where only alsbot's user can read
 // it. It has it said in the run's thread why, and where the file is: still on its node if that
 // doesn't give it.
-func (s *sender) keepFile(ctx, long context.Context, msg *message, r runs.Run, cause error) {
+func (s *attempt) keepFile(ctx context.Context, r runs.Run, cause error) {
 	why := explain(cause).Error()
 	if t := classify(cause); t.code == "missing_scope" {
 		why = filesNeedScope
@@ -75,11 +74,11 @@ func (s *sender) keepFile(ctx, long context.Context, msg *message, r runs.Run, c
 	path, err := s.saveFile(ctx, r)
 	if err == nil {
 		place = path + " on the alsbot host"
-		msg.after = func() { s.engine.Delivered(long, r.ID) }
+		s.msg.after = func() { s.engine.Delivered(s.long, r.ID) }
 	}
 	s.log.Error("a run's file could not be sent", "run", r.ID, "file", place, "error", errors.Join(cause, err))
 	text := fmt.Sprintf(fileNotSent, r.ID, why, place)
-	msg.also = func(tx store.Tx) error {
+	s.msg.also = func(tx store.Tx) error {
 		return runs.Tell(tx, runs.Outgoing{Kind: runs.TellFollowUp, Run: r.ID, Text: text})
 	}
 }
@@ -101,10 +100,7 @@ func (s *sender) saveFile(ctx context.Context, r runs.Run) (path string, err err
 
 // uploadAttachment uploads the file, or has it said why it can't. It returns an
 // error if the upload has to be tried again.
-func (s *sender) uploadAttachment(ctx, long context.Context, q *channelQueue, at messageRef, msg *message, r runs.Run) error {
-	if !pause(ctx, s.client.pauses.left(methodUpload)) {
-		return ctx.Err()
-	}
+func (s *attempt) uploadAttachment(ctx context.Context, at messageRef, r runs.Run) error {
 	f := r.Verdict.File
 	var lost error // why the file doesn't come from the node
 	err := s.upload(ctx, at, slack.UploadFileParameters{
@@ -114,27 +110,24 @@ func (s *sender) uploadAttachment(ctx, long context.Context, q *channelQueue, at
 		lost = s.engine.WriteFile(ctx, r.ID, w)
 		return lost
 	})
-	tries := "attach " + r.ID
 	t := classify(err)
 	switch {
 	case err == nil:
-		delete(q.counts, tries)
-		msg.after = func() { s.engine.Delivered(long, r.ID) }
+		s.msg.after = func() { s.engine.Delivered(s.long, r.ID) }
 		return nil
 	case ctx.Err() != nil, t.fate == limited:
 		return err
 	}
-	q.counts[tries]++
+	s.tally.failed++
 	if errors.Is(lost, io.ErrClosedPipe) {
 		lost = nil // Slack stopped reading, the node did not stop sending
 	}
 	var missing *jobs.NotThereError
 	never := errors.As(lost, &missing) || lost == nil && t.fate == refused
-	if !never && q.counts[tries] < maxAttempts {
+	if !never && s.tally.failed < maxAttempts {
 		return err
 	}
-	delete(q.counts, tries)
-	s.keepFile(ctx, long, msg, r, notSent(lost, t))
+	s.keepFile(ctx, r, notSent(lost, t))
 	return nil
 }
 

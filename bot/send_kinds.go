@@ -3,7 +3,6 @@ package bot
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"strings"
 
 	"alsbot/runs"
@@ -13,8 +12,8 @@ import (
 // sent.
 type messageKind struct {
 	// send sends a message. What is to be recorded with the deletion of its rows
-	// it leaves in the message. An error means: send it again.
-	send func(s *sender, ctx, long context.Context, q *channelQueue, msg *message) error
+	// it leaves in the message. An error, unless it is Slack's refusal, means: send it again.
+	send func(s *attempt, ctx context.Context, r runs.Run, a *runs.Approval) error
 	// place returns the message that a row belongs to, and its queue.
 	place func(ctx context.Context, s *sender, row runs.Outgoing, known map[string]string) (key, queue string)
 	// texts is how many rows become one message, if each has a text of its own;
@@ -33,18 +32,17 @@ const manyTexts = 20
 
 // messageKinds has a line for each kind of message.
 var messageKinds = map[runs.Kind]messageKind{
-	runs.TellRun:      {send: (*sender).sendRun, place: inItsChannel},
-	runs.TellApproval: {send: (*sender).sendApproval, place: inItsChannel},
-	runs.TellPlan:     {send: (*sender).sendPlan, place: alone},
-	runs.TellOutput:   {send: (*sender).sendOutput, place: inThread},
-	runs.TellFile:     {send: (*sender).sendAttachment, place: alone}, // a node decides how long it takes
-	runs.TellFollowUp: {send: (*sender).sendFollowUp, place: inThread, texts: manyTexts},
-	runs.TellNotice:   {send: (*sender).sendMention, place: inThread},
-	runs.TellReminder: {send: (*sender).sendReminder, place: inItsChannel},
-	runs.TellReply:    {send: (*sender).sendReply, place: aloneEach},
-	runs.TellChannel:  {send: (*sender).sendNotice, place: inClusterChannel, texts: manyTexts},
-	progress:          {send: (*sender).showProgress},
-	digest:            {send: (*sender).sendDigest},
+	runs.TellRun:      {send: (*attempt).sendRun, place: inItsChannel},
+	runs.TellApproval: {send: (*attempt).sendApproval, place: inItsChannel},
+	runs.TellPlan:     {send: (*attempt).sendPlan, place: alone},
+	runs.TellOutput:   {send: (*attempt).sendOutput, place: inThread},
+	runs.TellFile:     {send: (*attempt).sendAttachment, place: alone}, // a node decides how long it takes
+	runs.TellFollowUp: {send: (*attempt).sendFollowUp, place: inThread, texts: manyTexts},
+	runs.TellNotice:   {send: (*attempt).sendMention, place: inThread},
+	runs.TellReminder: {send: (*attempt).sendReminder, place: inItsChannel},
+	runs.TellChannel:  {send: (*attempt).sendNotice, place: inClusterChannel, texts: manyTexts},
+	progress:          {send: (*attempt).showProgress},
+	digest:            {send: (*attempt).sendDigest},
 }
 
 // kindOf returns what the sender knows of a kind.
@@ -52,15 +50,7 @@ func kindOf(k runs.Kind) messageKind {
 	if kind, ok := messageKinds[k]; ok {
 		return kind
 	}
-	return messageKind{send: (*sender).sendUnknown, place: inItsChannel} // a later version wrote the row
-}
-
-// merge returns how many rows become one message.
-func (k messageKind) merge() int {
-	if k.texts > 0 {
-		return k.texts
-	}
-	return scanLimit
+	return messageKind{send: (*attempt).sendUnknown, place: inItsChannel} // a later version wrote the row
 }
 
 // inItsChannel places a message by itself in the channel that has it, or will
@@ -79,12 +69,6 @@ func inThread(ctx context.Context, s *sender, row runs.Outgoing, known map[strin
 // alone gives a run's message a queue of its own, so that nothing waits for it.
 func alone(_ context.Context, _ *sender, row runs.Outgoing, _ map[string]string) (key, queue string) {
 	key = string(row.Kind) + "/" + row.Run
-	return key, key
-}
-
-// aloneEach gives every row a message and a queue of its own.
-func aloneEach(_ context.Context, _ *sender, row runs.Outgoing, _ map[string]string) (key, queue string) {
-	key = fmt.Sprintf("%s/%d", row.Kind, row.Seq)
 	return key, key
 }
 
@@ -108,8 +92,8 @@ func (s *sender) queueName(ctx context.Context, key string, row runs.Outgoing, k
 }
 
 // sendUnknown drops a row that a later version has written.
-func (s *sender) sendUnknown(_, _ context.Context, _ *channelQueue, msg *message) error {
-	s.log.Error("the outbox has a message of a kind that this version doesn't know", "kind", msg.kind, "row", msg.rows[0].Seq)
+func (s *attempt) sendUnknown(context.Context, runs.Run, *runs.Approval) error {
+	s.log.Error("the outbox has a message of a kind that this version doesn't know", "kind", s.msg.kind, "row", s.msg.rows[0].Seq)
 	return nil
 }
 

@@ -20,16 +20,15 @@ const maxApprovers = 5
 
 // sendMention tells a run's requester of its end, and a channel that a schedule
 // works again.
-func (s *sender) sendMention(ctx, long context.Context, q *channelQueue, msg *message) error {
-	r, _, err := s.engine.Load(ctx, msg.run)
-	if err != nil {
-		return err
-	}
+func (s *attempt) sendMention(ctx context.Context, r runs.Run, _ *runs.Approval) error {
 	at, err := s.threadOf(ctx, r)
 	if err != nil || at.TS == "" {
 		return err // the requester was told in another way
 	}
-	return s.replyTo(ctx, long, q, at, r, mentionMessage(s.cleaner, r, msg.rows[0].At), r.Origin.Thread == "" && (r.State != runs.Succeeded || r.Series != ""), runs.TellNotice)
+	m := mentionMessage(s.cleaner, r, s.msg.rows[0].At)
+	m.broadcast = r.Origin.Thread == "" && (r.State != runs.Succeeded || r.Series != "")
+	_, err = s.post(ctx, at, m)
+	return err
 }
 
 func mentionMessage(c cleaner, r runs.Run, at time.Time) content {
@@ -48,10 +47,9 @@ func mentionMessage(c cleaner, r runs.Run, at time.Time) content {
 }
 
 // sendReminder mentions those who can approve a request that is still open.
-func (s *sender) sendReminder(ctx, long context.Context, q *channelQueue, msg *message) error {
-	r, a, err := s.engine.Load(ctx, msg.run)
-	if err != nil || a == nil || !openRequest(r, *a) {
-		return err
+func (s *attempt) sendReminder(ctx context.Context, r runs.Run, a *runs.Approval) error {
+	if a == nil || !openRequest(r, *a) {
+		return nil
 	}
 	at, _, err := s.index.find(ctx, approvalKey(r.ID))
 	if err != nil || at.TS == "" {
@@ -61,20 +59,9 @@ func (s *sender) sendReminder(ctx, long context.Context, q *channelQueue, msg *m
 	line := append(s.approvers(r), card.say(stillWaiting), card.code(shorten(r.Text, maxLine)), card.say("; expires "), date(a.Expires))
 	card.line(line...)
 	changeOn(card, r)
-	return s.replyTo(ctx, long, q, at, r, card.message(fallbackOf("🔐", r)), true, runs.TellReminder)
-}
-
-// replyTo posts into a message's thread and, with broadcast, also shows it in the
-// channel.
-func (s *sender) replyTo(ctx, long context.Context, q *channelQueue, at messageRef, r runs.Run, m content, broadcast bool, kind runs.Kind) error {
-	if err := s.waitForRate(ctx, q, methodPost); err != nil {
-		return err
-	}
-	err := s.client.reply(long, at, broadcast, m, metadata{run: r.ID, kind: string(kind)})
-	if t := classify(err); t.fate == refused {
-		s.log.Warn("Slack rejected a reply", "run", r.ID, "channel", at.Channel, "code", t.code, "next", codeAdvice(t.code))
-		return nil
-	}
+	m := card.message(fallbackOf("🔐", r))
+	m.broadcast = true
+	_, err = s.post(ctx, at, m)
 	return err
 }
 
@@ -108,4 +95,33 @@ func (s *sender) approvalMessage(r runs.Run, a runs.Approval) content {
 		m.blocks = append(append(m.blocks[:1:1], card.blocks...), m.blocks[1:]...)
 	}
 	return m
+}
+
+// sendFollowUp says in a run's thread what was seen after the run's end: a role
+// that has fallen, for example. If the run has no message, it says so in the
+// channel that would have it: nobody looks into a thread that isn't there.
+func (s *attempt) sendFollowUp(ctx context.Context, r runs.Run, _ *runs.Approval) error {
+	at, err := s.threadOf(ctx, r)
+	if err != nil {
+		return err
+	}
+	m := followUpMessage(s.cleaner, r, strings.Join(s.msg.texts(), "\n"))
+	switch {
+	case at.TS == "" && isPrivate(r):
+		if at, err = s.directTo(ctx, r); err != nil {
+			s.notifyRequester(s.long, r, m, classify(err).code)
+			return nil
+		}
+	case at.TS == "":
+		at.Channel, _ = s.runDestination(ctx, r)
+	}
+	if at.Channel == "" {
+		s.log.Warn("there is no channel for an update about a finished run", "run", r.ID, "text", m.text)
+		return nil
+	}
+	_, err = s.post(ctx, at, m)
+	if t := classify(err); t.fate == refused {
+		s.notifyRequester(s.long, r, m, t.code)
+	}
+	return err
 }

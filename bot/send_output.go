@@ -42,11 +42,7 @@ func (m *outputMeter) Write(p []byte) (int, error) {
 
 // sendOutput posts a run's output into the thread of its message: a few
 // messages, or a file.
-func (s *sender) sendOutput(ctx, long context.Context, q *channelQueue, msg *message) error {
-	r, _, err := s.engine.Load(ctx, msg.run)
-	if err != nil {
-		return err
-	}
+func (s *attempt) sendOutput(ctx context.Context, r runs.Run, _ *runs.Approval) error {
 	at, err := s.threadOf(ctx, r)
 	if err != nil {
 		return err
@@ -58,48 +54,29 @@ func (s *sender) sendOutput(ctx, long context.Context, q *channelQueue, msg *mes
 	var m outputMeter
 	err = s.copyOutput(ctx, r.ID, &m)
 	if err != nil && !errors.Is(err, errMeasured) {
-		return s.postUnreadable(ctx, long, q, at, r, err)
+		return s.postUnreadable(ctx, at, r, err)
 	}
 	text := strings.Trim(m.head.String(), "\n")
 	switch {
 	case strings.TrimSpace(text) == "" && m.size < endBytes:
 		err = nil
 	case m.size < endBytes && len(pieces(text)) <= maxPieces:
-		err = s.postPieces(ctx, long, q, at, r, pieces(text), "")
+		err = s.postPieces(ctx, at, r, pieces(text), "")
 	default:
-		err = s.uploadOutput(ctx, long, q, at, r, &m)
-	}
-	if t := classify(err); t.fate == refused {
-		s.log.Error("Slack rejected the output of a run", "run", r.ID, "channel", at.Channel, "code", t.code, "next", codeAdvice(t.code))
-		err = nil
-	}
-	if err == nil {
-		delete(q.counts, r.ID)
-		delete(q.counts, "file "+r.ID)
-		delete(q.counts, "later "+r.ID)
+		err = s.uploadOutput(ctx, at, r, &m)
 	}
 	return err
 }
 
 // postUnreadable posts that the output can't be read from the store, after
 // several attempts: the channel's other messages wait behind it.
-func (s *sender) postUnreadable(ctx, long context.Context, q *channelQueue, at messageRef, r runs.Run, why error) error {
-	tries := "read " + r.ID
-	if q.counts[tries]++; ctx.Err() != nil || q.counts[tries] < maxAttempts {
+func (s *attempt) postUnreadable(ctx context.Context, at messageRef, r runs.Run, why error) error {
+	if s.tally.unread++; ctx.Err() != nil || s.tally.unread < maxAttempts {
 		return why
 	}
 	s.log.Error("the output of a run cannot be read", "run", r.ID, "error", why)
-	if err := s.waitForRate(ctx, q, methodPost); err != nil {
-		return err
-	}
 	m := textMessage(s.cleaner, fmt.Sprintf(outputUnreadable, r.ID, why, r.ID))
-	_, err := s.client.post(long, at.Channel, at.TS, m, metadata{run: r.ID, kind: string(runs.TellOutput)})
-	if classify(err).fate == refused {
-		err = nil
-	}
-	if err == nil {
-		delete(q.counts, tries)
-	}
+	_, err := s.post(ctx, at, m)
 	return err
 }
 
@@ -147,11 +124,8 @@ func pieces(text string) []string {
 
 // postPieces posts output as messages. After a failure it goes on with the
 // first piece that Slack doesn't have.
-func (s *sender) postPieces(ctx, long context.Context, q *channelQueue, at messageRef, r runs.Run, some []string, intro string) error {
-	for i := q.counts[r.ID]; i < len(some); i++ {
-		if err := s.waitForRate(ctx, q, methodPost); err != nil {
-			return err
-		}
+func (s *attempt) postPieces(ctx context.Context, at messageRef, r runs.Run, some []string, intro string) error {
+	for i := s.tally.pieces; i < len(some); i++ {
 		title := intro + r.OutputTitle()
 		if len(some) > 1 {
 			title += fmt.Sprintf(outputPart, i+1, len(some))
@@ -160,20 +134,17 @@ func (s *sender) postPieces(ctx, long context.Context, q *channelQueue, at messa
 			text:   escapeTo(s.cleaner.line(title+": "+some[i]), maxLine),
 			blocks: []slack.Block{slack.NewRichTextBlock("", slack.NewRichTextSection(newCard(s.cleaner).say(title+":")...)), preformatted(some[i])},
 		}
-		if _, err := s.client.post(long, at.Channel, at.TS, m, metadata{run: r.ID, kind: string(runs.TellOutput)}); err != nil {
+		if _, err := s.post(ctx, at, m); err != nil {
 			return err
 		}
-		q.counts[r.ID] = i + 1
+		s.tally.pieces = i + 1
 	}
 	return nil
 }
 
 // uploadOutput uploads output into the thread: all of it, or both ends. If
 // files can't be uploaded, it posts the end.
-func (s *sender) uploadOutput(ctx, long context.Context, q *channelQueue, at messageRef, r runs.Run, m *outputMeter) error {
-	if !pause(ctx, s.client.pauses.left(methodUpload)) {
-		return ctx.Err()
-	}
+func (s *attempt) uploadOutput(ctx context.Context, at messageRef, r runs.Run, m *outputMeter) error {
 	tail, total, err := s.engine.Output(ctx, r.ID, endBytes)
 	if err != nil {
 		return err
@@ -196,22 +167,25 @@ func (s *sender) uploadOutput(ctx, long context.Context, q *channelQueue, at mes
 	t := classify(err)
 	switch t.fate {
 	case unknown:
-		q.counts["file "+r.ID]++
+		s.tally.failed++
 	case notAccepted:
-		q.counts["later "+r.ID]++
+		s.tally.deferred++
 	case accepted, refused, limited:
 	}
-	if t.fate == refused || q.counts["file "+r.ID] >= maxAttempts || q.counts["later "+r.ID] >= maxLater {
+	if t.fate == refused || s.tally.failed >= maxAttempts || s.tally.deferred >= maxLater {
 		s.log.Error("uploading a run's output; its end is posted instead", "run", r.ID, "error", err)
 		end := pieces(strings.Trim(s.cleaner.text(string(tail)), "\n"))
 		end = end[max(0, len(end)-1):]
-		return s.postPieces(ctx, long, q, at, r, end, outputNotSent+r.ID+outputEndOnly)
+		return s.postPieces(ctx, at, r, end, outputNotSent+r.ID+outputEndOnly)
 	}
 	return err
 }
 
 // upload streams what copy writes into a file in the thread at.
 func (s *sender) upload(ctx context.Context, at messageRef, file slack.UploadFileParameters, copy func(context.Context, io.Writer) error) error {
+	if !pause(ctx, s.client.pauses.left(methodUpload)) { // before the time limit begins
+		return ctx.Err()
+	}
 	copying, stop := context.WithTimeout(ctx, uploadLimit)
 	defer stop()
 	pr, pw := io.Pipe()

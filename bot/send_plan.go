@@ -17,17 +17,13 @@ import (
 // Only what Slack has surely taken counts: then the request's message gets its
 // Approve button. Until then the message says why it has none, and sendPlan
 // tries again, as long as the request is open.
-func (s *sender) sendPlan(ctx, long context.Context, _ *channelQueue, msg *message) error {
-	r, a, err := s.engine.Load(ctx, msg.run)
-	if err != nil || a == nil || !openRequest(r, *a) || a.Unshown == "" {
-		return err // no one waits for it any more
+func (s *attempt) sendPlan(ctx context.Context, r runs.Run, a *runs.Approval) error {
+	if a == nil || !openRequest(r, *a) || a.Unshown == "" {
+		return nil // no one waits for it any more
 	}
 	at, _, err := s.index.find(ctx, approvalKey(r.ID))
 	if err != nil || at.TS == "" {
 		return err // a message that is posted later asks again
-	}
-	if !pause(ctx, s.client.pauses.left(methodUpload)) {
-		return ctx.Err()
 	}
 	text := planFile(s.cleaner, r, *a)
 	err = s.upload(ctx, at, slack.UploadFileParameters{
@@ -38,13 +34,13 @@ func (s *sender) sendPlan(ctx, long context.Context, _ *channelQueue, msg *messa
 		SnippetType:    "text",
 	}, func(_ context.Context, w io.Writer) error { _, err := io.WriteString(w, text); return err })
 	if err == nil {
-		msg.also = func(tx store.Tx) error { return recordFiled(tx, r.ID, at) }
+		s.msg.also = func(tx store.Tx) error { return recordFiled(tx, r.ID, at) }
 		return nil
 	}
 	if ctx.Err() != nil {
 		return err
 	}
-	return s.planRefused(long, r, err)
+	return s.planRefused(s.long, r, err)
 }
 
 // planRefused records why the file isn't there, and returns an error that makes

@@ -304,7 +304,7 @@ func TestRowOfLaterVersionDelaysNothing(t *testing.T) {
 	if n := len(s.ws.Messages(prod)); n != 1 {
 		t.Errorf("%d messages", n)
 	}
-	for _, k := range []runs.Kind{runs.TellRun, runs.TellApproval, runs.TellPlan, runs.TellOutput, runs.TellFile, runs.TellFollowUp, runs.TellReply, runs.TellChannel} {
+	for _, k := range []runs.Kind{runs.TellRun, runs.TellApproval, runs.TellPlan, runs.TellOutput, runs.TellFile, runs.TellFollowUp, runs.TellChannel} {
 		if !bot.Sends(k) {
 			t.Errorf("nothing sends %s", k)
 		}

@@ -25,7 +25,7 @@ const (
 func isPrivate(r runs.Run) bool { return r.Private && r.Shared == nil }
 
 // sendPrivate sends the result of a private read.
-func (s *sender) sendPrivate(ctx, long context.Context, q *channelQueue, msg *message, r runs.Run, m content) error {
+func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m content) error {
 	if !r.State.Final() {
 		return nil
 	}
@@ -35,9 +35,9 @@ func (s *sender) sendPrivate(ctx, long context.Context, q *channelQueue, msg *me
 	more := r.State == runs.Succeeded && r.Printed() > 0 && (r.Verdict == nil || !r.Verdict.Whole)
 	answer := func(m content) error {
 		if r.Origin.ResponseURL != "" {
-			return s.client.respond(long, r.Origin.ResponseURL, m)
+			return s.client.respond(s.long, r.Origin.ResponseURL, m)
 		}
-		return s.client.postEphemeral(long, r.Origin.Channel, r.By.ID, m) // it was requested in a form
+		return s.client.postEphemeral(s.long, r.Origin.Channel, r.By.ID, m) // it was requested in a form
 	}
 	soon := r.Ended.Sub(r.Asked) < privateShort && r.Origin != (runs.Origin{})
 	if !more && soon {
@@ -47,12 +47,10 @@ func (s *sender) sendPrivate(ctx, long context.Context, q *channelQueue, msg *me
 	}
 	at, err := s.client.direct(ctx, r.By.ID)
 	if err == nil {
-		msg.at, err = s.updateOrPost(ctx, long, q, messageRef{}, at.Channel, "", func(bool) content { return m }, metadata{run: r.ID, kind: string(runs.TellRun)})
+		err = s.updateOrPost(ctx, messageRef{}, at, m, m)
 	}
 	if t := classify(err); t.fate == refused {
-		s.log.Error("Slack rejected the answer to a read", "run", r.ID, "user", r.By.ID, "code", t.code, "next", codeAdvice(t.code))
-		s.notifyRequester(long, r, m, t.code) // the output is behind its ID
-		return nil
+		s.notifyRequester(s.long, r, m, t.code) // the output is behind its ID
 	}
 	if err == nil && more && soon && at.Channel != r.Origin.Channel { // who asked looks there
 		if bad := answer(textMessage(s.cleaner, fmt.Sprintf(textInDirect, r.Brief()))); bad != nil {

@@ -23,7 +23,6 @@ const (
 	TellFollowUp Kind = "followup" // say Text in the run's thread, after its end
 	TellNotice   Kind = "notice"   // mention the requester, in the run's thread
 	TellReminder Kind = "reminder" // mention the approvers, in the request's thread
-	TellReply    Kind = "reply"    // say Text to the requester, privately
 	TellChannel  Kind = "channel"  // say Text in the cluster's channel
 )
 
