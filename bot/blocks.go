@@ -11,7 +11,7 @@ import (
 	"alsbot/runs"
 )
 
-// These limits are Slack's, in code points (slack.md has the sources). A card
+// These limits are Slack's, in code points. A card
 // counts what it takes and cuts the rest, so no message can break them.
 const (
 	maxMessage  = 11500 // all blocks of a message; Slack refuses at about 13,200

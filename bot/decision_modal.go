@@ -2,6 +2,7 @@ package bot
 
 import (
 	"context"
+	"encoding/json"
 	"strings"
 	"time"
 
@@ -29,18 +30,8 @@ const (
 // it waits.
 var closeAll = encoded(slack.NewClearViewSubmissionResponse())
 
-// openDecision opens the modal for the person who pressed a button of a request. If Slack
-// didn't answer, it may be there all the same.
-func (b *Bot) openDecision(ctx context.Context, d delivery, r runs.Run, approve bool) (opened, unsure bool) {
-	if d.trigger == "" {
-		return false, false
-	}
-	err := b.client.openView(ctx, d, decisionModal(b.cleaner, d, r, approve))
-	if err != nil {
-		b.logOf(d).Warn("opening the modal of a decision", "run", r.ID, "error", err)
-	}
-	return err == nil, classify(err).fate == unknown
-}
+// decisions has the button that each modal stands for.
+var decisions = map[string]string{callbackApprove: actionApprove, callbackReject: actionReject}
 
 func decisionModal(c cleaner, d delivery, r runs.Run, approve bool) slack.ModalViewRequest {
 	card := newCard(c)
@@ -68,89 +59,52 @@ func decisionModal(c cleaner, d delivery, r runs.Run, approve bool) slack.ModalV
 	return v
 }
 
-// submitApproval approves the run that a submitted modal is about.
-func (b *Bot) submitApproval(ctx context.Context, d delivery, ack ack) {
-	run, digest, _ := strings.Cut(d.text, " ")
-	one := func(id string) string { return strings.TrimSpace(strings.Join(d.values[id], "")) }
-	r, _, err := b.engine.Load(ctx, run)
-	if err != nil {
-		ack(nil)
-		b.reply(ctx, d, b.internalError(d, err))
-		return
-	}
-	if name := strings.TrimPrefix(one(inputName), "@"); jobs.NeedsName(r) && !strings.EqualFold(name, r.Request.Cluster) {
+// submitDecision keeps a modal open until it has the name that it asks for. Then it counts as a press.
+func (b *Bot) submitDecision(ctx context.Context, d delivery, ack ack) {
+	run, _, _ := strings.Cut(d.value, " ")
+	name := strings.TrimPrefix(d.values.one(inputName), "@")
+	switch r, _, err := b.engine.Load(ctx, run); {
+	case err != nil:
+		b.answer(ctx, d, ack, b.failure(d, err))
+	case d.action == actionApprove && jobs.NeedsName(r) && !strings.EqualFold(name, r.Request.Cluster):
 		ack(encoded(slack.NewErrorsViewSubmissionResponse(map[string]string{inputName: textOtherName})))
-		return
+	case b.dedup.firstTime(d.key(), time.Now()):
+		b.press(ctx, d, func(json.RawMessage) bool { return ack(closeAll) })
+	default:
+		ack(closeAll)
 	}
-	ack(closeAll)
-	if no, stale := b.stalePlan(ctx, run, digest); stale {
-		b.reply(ctx, d, no)
-		return
-	}
-	ans, err := b.engine.Decide(ctx, run, true, one(inputWhy), d.principal())
-	if err != nil {
-		ans = b.internalError(d, err)
-	}
-	b.reply(ctx, d, ans)
 }
 
-// submitRejection rejects the run that a submitted modal is about, with the
-// reason if there is one.
-func (b *Bot) submitRejection(ctx context.Context, d delivery) jobs.Answer {
-	run, digest, _ := strings.Cut(d.value, " ")
-	if no, stale := b.stalePlan(ctx, run, digest); stale {
-		return no
+// pressDecision carries out a press of Approve or Reject, unless it is of an earlier plan. What needs more
+// than a press opens a modal.
+func (b *Bot) pressDecision(ctx context.Context, d delivery, run, digest string) (jobs.Answer, error) {
+	r, a, err := b.engine.Load(ctx, run)
+	if err != nil && !isGone(err) { // the engine puts a press on no run on record
+		return jobs.Answer{}, err
 	}
-	ans, err := b.engine.Decide(ctx, run, false, d.text, d.principal())
-	if err != nil {
-		return b.internalError(d, err)
-	}
-	return ans
-}
-
-// stalePlan reports a button or a modal that belongs to an earlier plan, and
-// returns the answer to it.
-func (b *Bot) stalePlan(ctx context.Context, run, digest string) (jobs.Answer, bool) {
-	_, a, err := b.engine.Load(ctx, run)
-	if err == nil && a != nil && digestPrefix(a.Digest) != digest && (a.Same == "" || digestPrefix(a.Same) != digest) {
-		return jobs.Answer{Bad: true, Text: textStaleButton}, true
-	}
-	return jobs.Answer{}, false
-}
-
-// pressDecision carries out a press of Approve or Reject. What needs more than a
-// press opens a modal.
-func (b *Bot) pressDecision(ctx context.Context, d delivery, run, digest string) jobs.Answer {
-	if no, stale := b.stalePlan(ctx, run, digest); stale {
-		b.noteRefused(ctx, d, no)
-		return no
+	if a != nil && digestPrefix(a.Digest) != digest && (a.Same == "" || digestPrefix(a.Same) != digest) {
+		return b.noteRefused(ctx, d, jobs.Answer{Bad: true, Text: textStaleButton}), nil
 	}
 	by, approve := d.principal(), d.action != actionReject
-	r, _, err := b.engine.Load(ctx, run)
-	if asks := d.action == actionComment || err != nil || jobs.NeedsName(r); asks || !approve {
-		r, no, err := b.engine.MayDecide(ctx, run, approve, by)
-		opened, unsure := false, false
-		if err == nil && !no.Bad && r.State == runs.Awaiting {
-			opened, unsure = b.openDecision(ctx, d, r, approve)
-		}
-		switch {
-		case opened:
-			return jobs.Answer{}
+	if d.kind == kindPress && (d.action != actionApprove || err != nil || jobs.NeedsName(r)) {
+		switch r, no, err := b.engine.MayDecide(ctx, run, approve, by); {
 		case approve && err != nil:
-			return b.internalError(d, err)
+			return no, err
 		case approve && no.Bad:
-			b.noteRefused(ctx, d, no)
-			return no
-		case (approve || unsure) && r.State == runs.Awaiting: // a rejection counts without a reason
-			return jobs.Answer{Bad: true, Text: textNoDecision}
+			return b.noteRefused(ctx, d, no), nil
+		case err == nil && !no.Bad && r.State == runs.Awaiting:
+			if err = b.client.openView(ctx, d, decisionModal(b.cleaner, d, r, approve)); err == nil {
+				return jobs.Answer{}, nil
+			}
+			b.logOf(d).Warn("opening the modal of a decision", "run", r.ID, "error", err)
+			if approve || classify(err).fate == unknown { // a rejection counts without a reason, unless the modal may be there
+				return jobs.Answer{Bad: true, Text: textNoDecision}, nil
+			}
 		}
 	}
-	ans, err := b.engine.Decide(ctx, run, approve, "", by)
-	if err != nil {
-		return b.internalError(d, err)
-	}
-	if d.view != "" {
+	ans, err := b.engine.Decide(ctx, run, approve, d.text, by)
+	if d.kind == kindPress && d.view != "" {
 		b.refreshReview(ctx, d, run)
 	}
-	return ans
+	return ans, err
 }

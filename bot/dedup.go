@@ -33,13 +33,14 @@ var mentions = store.Bucket[bool]{Name: "mentions"}
 // isNew reports whether a delivery arrives for the first time.
 func (b *Bot) isNew(ctx context.Context, d delivery) bool {
 	switch d.kind {
-	case kindPress, kindReason:
+	case kindPress:
 		if begins(d.action) && !b.dedup.firstWithin(doubleClick, strings.Join([]string{d.user, d.action, d.value}, " "), time.Now()) {
 			return false
 		}
 		return b.dedup.firstTime(d.key(), time.Now())
 	case kindMention:
 		return b.dedup.firstTime(d.key(), time.Now()) && !b.mentionSeen(ctx, d)
+	case kindDecision: // a modal comes again until its name is right
 	case kindIgnored, kindCommand, kindForm, kindHome, kindSuggest: // the engine recognizes a repeated command
 	}
 	return true

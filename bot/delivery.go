@@ -37,24 +37,29 @@ type delivery struct {
 
 	// Of what happens in a modal, or opens one.
 	step   formStep
-	view   string              // its ID
-	onHome bool                // the view is a Home tab
-	hash   string              // of the view as the person saw it
-	values map[string][]string // what is filled in, by block
-	shown  string              // the plan that a form showed; see shownPlan
+	view   string // its ID
+	onHome bool   // the view is a Home tab
+	hash   string // of the view as the person saw it
+	values filled
+	shown  string // the plan that a form showed; see shownPlan
 }
+
+// filled has what is filled in, by block.
+type filled map[string][]string
+
+func (f filled) one(block string) string { return strings.TrimSpace(cmp.Or(f[block]...)) }
 
 type deliveryKind int
 
 const (
-	kindIgnored deliveryKind = iota // acknowledged, and nothing else
-	kindCommand                     // a slash command
-	kindMention                     // a message that mentions the bot
-	kindPress                       // a press of a button
-	kindReason                      // a submitted reject modal; text is the reason
-	kindForm                        // what a person did with a form: see step
-	kindHome                        // somebody opened the Home tab
-	kindSuggest                     // somebody types into a list of a form; text is what, action the block
+	kindIgnored  deliveryKind = iota // acknowledged, and nothing else
+	kindCommand                      // a slash command
+	kindMention                      // a message that mentions the bot
+	kindPress                        // a press of a button
+	kindDecision                     // a submitted modal of Approve or Reject; action and value are the button's, text is the reason
+	kindForm                         // what a person did with a form: see step
+	kindHome                         // somebody opened the Home tab
+	kindSuggest                      // somebody types into a list of a form; text is what, action the block
 )
 
 // key identifies the delivery: a repetition has the same key.
@@ -124,12 +129,10 @@ type (
 		Response  string `json:"response_url"`
 		Container struct {
 			ChannelID string `json:"channel_id"`
-			ThreadTS  string `json:"thread_ts"`
 		} `json:"container"`
 		Actions []struct {
 			ActionID string `json:"action_id"`
 			Value    string `json:"value"`
-			Type     string `json:"type"`
 		} `json:"actions"`
 		Callback string `json:"callback_id"` // of a shortcut
 		Block    string `json:"block_id"`    // of a list that wants options, with what was typed
@@ -178,76 +181,56 @@ func parseInteraction(raw []byte, fallbackID string) (delivery, error) {
 	if json.Unmarshal(raw, &in) != nil || in.Type == "" {
 		return delivery{}, errPayload
 	}
-	if in.Type == "view_submission" && in.View.Callback == callbackReject {
-		return in.rejectReason(fallbackID)
-	}
-	if d, ok := in.form(fallbackID); ok {
-		return d, nil
-	}
-	if in.Type != "block_actions" || len(in.Actions) == 0 {
-		return delivery{}, nil
-	}
 	d := delivery{
-		kind: kindPress, id: cmp.Or(in.TriggerID, fallbackID), team: cmp.Or(in.Team.ID, in.User.TeamID), enterprise: in.Team.EnterpriseID,
-		user: in.User.ID, home: []string{in.User.TeamID}, channel: cmp.Or(in.Channel.ID, in.Container.ChannelID), thread: in.Container.ThreadTS,
-		trigger: in.TriggerID, action: in.Actions[0].ActionID, value: in.Actions[0].Value, responseURL: in.Response, view: in.View.ID, onHome: in.View.Type == "home",
-	}
-	if d.user == "" {
-		return delivery{}, errPayload
-	}
-	return d, nil
-}
-
-// form parses what a person did with a form. Its metadata has the channel where it
-// was opened and, once there is a plan, the command.
-func (in interaction) form(fallbackID string) (d delivery, ok bool) {
-	d = delivery{
-		kind: kindForm, id: cmp.Or(in.View.ID, in.TriggerID, fallbackID), team: cmp.Or(in.Team.ID, in.User.TeamID), enterprise: in.Team.EnterpriseID,
-		user: in.User.ID, home: []string{in.User.TeamID}, trigger: in.TriggerID, view: in.View.ID, hash: in.View.Hash, values: map[string][]string{},
+		id: cmp.Or(in.View.ID, in.TriggerID, fallbackID), trigger: in.TriggerID, responseURL: in.Response,
+		team: cmp.Or(in.Team.ID, in.User.TeamID), enterprise: in.Team.EnterpriseID, user: in.User.ID, home: []string{in.User.TeamID},
+		channel: cmp.Or(in.Channel.ID, in.Container.ChannelID), view: in.View.ID, hash: in.View.Hash, values: filled{},
 	}
 	for block, elements := range in.View.State.Values {
 		for _, e := range elements {
 			d.values[block] = append(d.values[block], e.values()...)
 		}
 	}
-	d.channel, d.text, _ = strings.Cut(in.View.Private, " ")
+	pressed, callback := in.Type == "block_actions" && len(in.Actions) > 0, in.View.Callback
 	switch {
-	case in.Type == "block_suggestion" && in.View.Callback == callbackForm:
-		d.kind, d.action, d.text = kindSuggest, in.Block, in.Value
 	case in.Type == "shortcut" && in.Callback == shortcutCommand, in.Type == "message_action" && in.Callback == shortcutAgain:
-		d.step, d.channel, d.ts, d.responseURL = formOpen, in.Channel.ID, in.Message.TS, in.Response
-	case in.Type == "block_actions" && len(in.Actions) > 0 && (in.Actions[0].ActionID == actionForm || strings.HasPrefix(in.Actions[0].ActionID, actionForm+"-")):
+		d.kind, d.step, d.ts = kindForm, formOpen, in.Message.TS
+	case pressed && strings.HasPrefix(in.Actions[0].ActionID+"-", actionForm+"-"):
+		d.kind, d.step = kindForm, formOpen
 		_, d.text, _ = strings.Cut(in.Actions[0].Value, " ")
-		d.step, d.channel, d.responseURL = formOpen, cmp.Or(in.Channel.ID, in.Container.ChannelID), in.Response
-	case in.Type == "block_actions" && in.View.Callback == callbackForm:
-		d.step = formChange
-	case in.Type == "view_submission" && in.View.Callback == callbackForm:
-		d.step = formNext
-	case in.Type == "view_submission" && in.View.Callback == callbackSend:
-		d.step = formSend
+	case callback == callbackForm, callback == callbackSend:
+		in.form(&d)
+	case in.Type == "view_submission" && decisions[callback] != "":
+		at := max(strings.LastIndex(in.View.Private, " "), 0)
+		d.kind, d.action, d.text = kindDecision, decisions[callback], d.values.one(inputWhy)
+		d.value, d.channel = in.View.Private[:at], strings.TrimSpace(in.View.Private[at:])
+	case pressed:
+		d.kind, d.id, d.action, d.value = kindPress, cmp.Or(in.TriggerID, fallbackID), in.Actions[0].ActionID, in.Actions[0].Value
+		d.onHome = in.View.Type == "home"
+	}
+	if d.kind != kindIgnored && d.user == "" {
+		return delivery{}, errPayload
+	}
+	return d, nil
+}
+
+// form reads what a person did with a form. Its metadata has the channel where it
+// was opened and, once there is a plan, the command.
+func (in interaction) form(d *delivery) {
+	d.channel, d.text, _ = strings.Cut(in.View.Private, " ")
+	switch in.Type + " " + in.View.Callback {
+	case "block_suggestion " + callbackForm:
+		d.kind, d.action, d.text = kindSuggest, in.Block, in.Value
+	case "block_actions " + callbackForm:
+		d.kind, d.step = kindForm, formChange
+	case "view_submission " + callbackForm:
+		d.kind, d.step = kindForm, formNext
+	case "view_submission " + callbackSend:
+		d.kind, d.step = kindForm, formSend
 		if strings.HasPrefix(d.text, shownPrefix) { // a form of an earlier version has none
 			d.shown, d.text, _ = strings.Cut(d.text, " ")
 		}
-	case in.Type == "view_submission" && in.View.Callback == callbackApprove:
-		at := max(strings.LastIndex(in.View.Private, " "), 0)
-		d.step, d.text, d.channel = formApprove, in.View.Private[:at], strings.TrimSpace(in.View.Private[at:])
-	default:
-		return delivery{}, false
 	}
-	return d, d.user != ""
-}
-
-// rejectReason parses the reject modal. The modal's metadata says which channel
-// the request is in.
-func (in interaction) rejectReason(fallbackID string) (delivery, error) {
-	at := strings.LastIndex(in.View.Private, " ")
-	if at < 0 || in.User.ID == "" {
-		return delivery{}, errPayload
-	}
-	return delivery{
-		kind: kindReason, id: cmp.Or(in.View.ID, fallbackID), team: cmp.Or(in.Team.ID, in.User.TeamID), enterprise: in.Team.EnterpriseID,
-		user: in.User.ID, home: []string{in.User.TeamID}, value: in.View.Private[:at], channel: in.View.Private[at+1:], text: in.View.State.Values[inputWhy][inputWhy].Value, view: in.View.ID,
-	}, nil
 }
 
 type event struct {
@@ -294,31 +277,26 @@ func parseEvent(raw []byte) (d delivery, challenge string, err error) {
 		len(m.Edited) > 0 || len(m.Files) > 0 || m.User == "" || m.Channel == "" {
 		return delivery{}, "", nil
 	}
-	rest := afterMention(m.Text)
+	mentioned, rest := afterMention(m.Text)
 	// The event's ID differs if Slack reports one message twice; the message's
 	// place does not.
 	return delivery{
-		kind: kindMention, id: cmp.Or(m.Channel+" "+m.TS, e.EventID), team: e.TeamID, user: m.User, channel: m.Channel,
-		home: []string{m.UserTeam, m.SourceTeam, m.Team}, mentioned: rest.user,
-		ts: m.TS, thread: cmp.Or(m.ThreadTS, m.TS), text: unescape(rest.text),
+		kind: kindMention, id: m.Channel + " " + m.TS, team: e.TeamID, user: m.User, channel: m.Channel,
+		home: []string{m.UserTeam, m.SourceTeam, m.Team}, mentioned: mentioned,
+		ts: m.TS, thread: cmp.Or(m.ThreadTS, m.TS), text: unescape(rest),
 	}, "", nil
 }
-
-// addressed is a message to a user; user is "" if it doesn't begin with a mention.
-type addressed struct{ user, text string }
 
 // afterMention returns whom a message begins to speak to, and the text after
 // that. Only blanks can come before. A message that has a mention further on
 // speaks of a command and gives none, and so does one that begins with a quote
 // or with code.
-func afterMention(text string) addressed {
+func afterMention(text string) (user, rest string) {
 	rest, first := strings.CutPrefix(strings.TrimSpace(text), "<@")
 	who, rest, ok := strings.Cut(rest, ">")
-	user, _, _ := strings.Cut(who, "|")
+	user, _, _ = strings.Cut(who, "|")
 	if !first || !ok || user == "" {
-		return addressed{text: text}
+		return "", text
 	}
-	return addressed{user: user, text: strings.TrimLeftFunc(rest, func(r rune) bool {
-		return r == ':' || r == ',' || unicode.IsSpace(r)
-	})}
+	return user, strings.TrimLeftFunc(rest, func(r rune) bool { return r == ':' || r == ',' || unicode.IsSpace(r) })
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,7 +38,7 @@ type ack func(payload json.RawMessage) bool
 func (b *Bot) handle(ctx context.Context, d delivery, ack ack) {
 	defer func() {
 		if p := recover(); p != nil {
-			b.answer(ctx, d, ack, b.internalError(d, b.recovered("working on a delivery", p)))
+			b.answer(ctx, d, ack, b.failure(d, b.recovered("working on a delivery", p)))
 		}
 	}()
 	if d.kind == kindSuggest {
@@ -57,8 +58,7 @@ func (b *Bot) handle(ctx context.Context, d delivery, ack ack) {
 			ack(nil)
 			return
 		}
-		b.noteRefused(ctx, d, no)
-		b.answerPrivately(ctx, d, ack, no)
+		b.answerPrivately(ctx, d, ack, b.noteRefused(ctx, d, no))
 		return
 	}
 	switch d.kind {
@@ -87,7 +87,9 @@ func (b *Bot) handle(ctx context.Context, d delivery, ack ack) {
 		ack(nil) // an event takes no answer: the answer goes into the thread
 		b.recordMention(ctx, d)
 		b.reply(ctx, d, a)
-	case kindPress, kindReason:
+	case kindDecision:
+		b.submitDecision(ctx, d, ack)
+	case kindPress:
 		b.press(ctx, d, ack)
 	case kindIgnored, kindSuggest: // acknowledged above
 	}
@@ -156,8 +158,8 @@ func (b *Bot) refuseSender(ctx context.Context, d delivery) (no jobs.Answer, ref
 	return jobs.Answer{}, false
 }
 
-// noteRefused puts a refusal that never reached the engine into the audit log.
-func (b *Bot) noteRefused(ctx context.Context, d delivery, no jobs.Answer) {
+// noteRefused puts a refusal that never reached the engine into the audit log, and returns it.
+func (b *Bot) noteRefused(ctx context.Context, d delivery, no jobs.Answer) jobs.Answer {
 	what := d.text
 	if d.action != "" {
 		what = d.action + " " + d.value
@@ -165,6 +167,7 @@ func (b *Bot) noteRefused(ctx context.Context, d delivery, no jobs.Answer) {
 	if err := b.engine.Refused(ctx, runs.Refusal{By: d.principal(), What: what, Why: no.Text}); err != nil && ctx.Err() == nil {
 		b.logOf(d).Error("recording a refusal in the audit log", "error", err)
 	}
+	return no
 }
 
 // limitSender refuses a press, or a mention, of a person who has made too many.
@@ -172,7 +175,7 @@ func (b *Bot) noteRefused(ctx context.Context, d delivery, no jobs.Answer) {
 func (b *Bot) limitSender(d delivery) (no jobs.Answer, tooMany bool) {
 	limits, words := &b.presses, textTooMany
 	switch d.kind {
-	case kindPress, kindReason, kindForm, kindHome:
+	case kindPress, kindDecision, kindForm, kindHome:
 	case kindMention:
 		limits, words = &b.talk, textTooManyMentions
 	case kindSuggest:
@@ -200,14 +203,11 @@ func (b *Bot) ask(ctx context.Context, d delivery, text string) jobs.Answer {
 	if b.client.checkResponseURL(d.responseURL) == nil {
 		origin.ResponseURL = d.responseURL
 	}
-	if d.kind == kindPress {
-		origin.Thread = ""
-	}
 	a, err := b.engine.Ask(ctx, jobs.Ask{
 		Key: d.key(), By: d.principal(), Text: text, Origin: origin, Shown: parseShown(d.shown),
 	})
 	if err != nil {
-		return b.internalError(d, err)
+		return b.failure(d, err)
 	}
 	return a
 }
@@ -216,70 +216,48 @@ func (b *Bot) ask(ctx context.Context, d delivery, text string) jobs.Answer {
 // pressed. It acknowledges within a second, even if looking up rights takes
 // longer.
 func (b *Bot) press(ctx context.Context, d delivery, ack ack) {
-	done := make(chan jobs.Answer, 1)
-	go func() {
-		defer func() {
-			if p := recover(); p != nil {
-				done <- b.internalError(d, b.recovered("working on a press", p))
-			}
-		}()
-		done <- b.decide(ctx, d)
-	}()
-	var closing json.RawMessage
-	if d.kind == kindReason {
-		closing = closeAll
+	defer time.AfterFunc(pressAckAfter, func() { ack(nil) }).Stop()
+	a, err := b.decide(ctx, d)
+	if err != nil {
+		a = b.failure(d, err)
 	}
-	timer := time.NewTimer(pressAckAfter)
-	defer timer.Stop()
-	select {
-	case a := <-done:
-		ack(closing)
-		b.reply(ctx, d, a)
-	case <-timer.C:
-		ack(closing)
-		b.reply(ctx, d, <-done)
-	}
+	b.answer(ctx, d, ack, a)
 }
+
+var errUnknownButton = &als.Refusal{Text: textUnknownButton}
 
 // decide carries out what a button stands for. A button has only the run's ID
 // and the start of its plan's digest; the engine checks who may press it.
-func (b *Bot) decide(ctx context.Context, d delivery) jobs.Answer {
+func (b *Bot) decide(ctx context.Context, d delivery) (jobs.Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, pressLimit)
 	defer cancel()
-	run, digest, _ := strings.Cut(d.value, " ")
-	if run == "" {
-		return jobs.Answer{Bad: true, Text: textUnknownButton}
-	}
-	if d.kind == kindReason {
-		return b.submitRejection(ctx, d)
-	}
-	if strings.HasPrefix(d.action, actionOffer) {
-		return b.acceptOffer(ctx, d)
-	}
-	if a, ok := b.pressHome(ctx, d); ok {
-		return a
-	}
-	switch d.action {
-	case actionApprove, actionReject, actionComment:
-		return b.pressDecision(ctx, d, run, digest)
-	case actionShare:
+	switch run, rest, _ := strings.Cut(d.value, " "); {
+	case run == "":
+	case d.action == actionApprove, d.action == actionReject, d.action == actionComment:
+		return b.pressDecision(ctx, d, run, rest)
+	case d.action == actionShare:
 		return b.share(ctx, d, run)
-	case actionReview:
+	case d.action == actionReview:
 		return b.review(ctx, d, run)
-	case actionRetry, actionOutput, actionAcknowledge:
-		return b.ask(ctx, d, ofRuns[d.action]+run)
-	case actionCancel:
-		return b.ask(ctx, d, "cancel "+run)
+	case slices.Contains(runCommands, d.action):
+		return b.ask(ctx, d, d.action+" "+run), nil
+	case strings.HasPrefix(d.action, actionOffer):
+		return b.acceptOffer(ctx, d, run, rest)
+	case homeCommands[d.action] != "":
+		return b.pressHome(ctx, d, rest)
 	}
-	return jobs.Answer{Bad: true, Text: textUnknownButton}
+	return jobs.Answer{}, errUnknownButton
 }
 
 // logOf returns the log for what concerns a delivery.
 func (b *Bot) logOf(d delivery) *slog.Logger { return b.log.With("delivery", d.id, "user", d.user) }
 
-// internalError logs an error of alsbot's own and returns an answer with a
-// number that finds it in the log.
-func (b *Bot) internalError(d delivery, err error) jobs.Answer {
+// failure returns the answer to an error. One of alsbot's own is logged, and the answer has a number that
+// finds it there.
+func (b *Bot) failure(d delivery, err error) jobs.Answer {
+	if errors.As(err, new(*als.Refusal)) || isGone(err) {
+		return jobs.Answer{Bad: true, Text: err.Error()}
+	}
 	id := strings.ToLower(rand.Text()[:8])
 	b.logOf(d).Error("answering a delivery", "id", id, "channel", d.channel, "text", b.cleaner.line(d.text), "action", d.action, "error", err)
 	if errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrLost) {

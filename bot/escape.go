@@ -1,6 +1,7 @@
 package bot
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 	"unicode/utf8"
@@ -50,7 +51,7 @@ func richText(s string, style *slack.RichTextSectionTextStyle) []slack.RichTextS
 		add(s[:at[0]+1])
 		s = s[at[0]+1:]
 	}
-	add(mentionStart.ReplaceAllStringFunc(s, func(m string) string { return "‹" + m[1:] }))
+	add(defuse(s))
 	return els
 }
 
@@ -72,20 +73,11 @@ func unescape(s string) string {
 		case "@":
 			return m
 		case "#":
-			if label != "" {
-				return sign + label
-			}
-			return sign + id
+			return sign + cmp.Or(label, id)
 		case "!":
-			if label != "" {
-				return label
-			}
-			return "@" + id
+			return cmp.Or(label, "@"+id)
 		}
-		if label != "" {
-			return label
-		}
-		return strings.TrimPrefix(id, "mailto:")
+		return cmp.Or(label, strings.TrimPrefix(id, "mailto:"))
 	})
 	return strings.TrimSpace(unescaper.Replace(s))
 }

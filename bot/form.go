@@ -41,8 +41,6 @@ const (
 	formChange formStep = "change"
 	formNext   formStep = "next"
 	formSend   formStep = "send"
-
-	formApprove formStep = "approve" // a request
 )
 
 // form handles what a person did with a form.
@@ -56,8 +54,6 @@ func (b *Bot) form(ctx context.Context, d delivery, ack ack) {
 		b.rebuildForm(ctx, d)
 	case formNext:
 		b.submitForm(ctx, d, ack)
-	case formApprove:
-		b.submitApproval(ctx, d, ack)
 	case formSend:
 		ack(nil)
 		b.reply(ctx, d, b.ask(ctx, d, d.text))
@@ -170,14 +166,9 @@ func (b *Bot) submitForm(ctx context.Context, d delivery, ack ack) {
 	}
 	pause(ctx, viewSettles)
 	var view slack.ModalViewRequest
-	p, err := b.engine.Preview(ctx, d.principal(), typed, d.channel)
-	var no *als.Refusal
-	switch {
-	case errors.As(err, &no):
-		view = noteView(b.cleaner, formRefused, sentence(no.Error()))
-	case err != nil:
-		view = noteView(b.cleaner, formRefused, b.internalError(d, err).Text)
-	default:
+	if p, err := b.engine.Preview(ctx, d.principal(), typed, d.channel); err != nil {
+		view = noteView(b.cleaner, formRefused, sentence(b.failure(d, err).Text))
+	} else {
 		view = previewView(b.cleaner, p, d.channel)
 	}
 	if err := b.client.updateView(ctx, d.view, "", view); err != nil {

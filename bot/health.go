@@ -4,50 +4,33 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 )
 
 // health records whether Slack can reach the bot, and what failed last.
 type health struct {
+	connections atomic.Int32 // connected sockets, or listening HTTP servers
 	mu          sync.Mutex
-	connections int // connected sockets, or listening HTTP servers
-	self        error
-	lastTrouble error
-	sender      error
+	self        error // why Slack doesn't say who the bot is
+	lastTrouble error // why a connection failed
+	sender      error // why messages can't be sent
 }
 
-// up records that a connection is open.
+// note sets one of h's errors.
+func (h *health) note(which *error, err error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	*which = err
+}
+
+func (h *health) trouble(err error)  { h.note(&h.lastTrouble, err) }
+func (h *health) identity(err error) { h.note(&h.self, err) }
+func (h *health) sending(err error)  { h.note(&h.sender, err) }
+func (h *health) down()              { h.connections.Add(-1) }
+
 func (h *health) up() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.connections++
-	h.lastTrouble = nil
-}
-
-func (h *health) down() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.connections = max(h.connections-1, 0)
-}
-
-// trouble records why a connection failed.
-func (h *health) trouble(err error) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.lastTrouble = err
-}
-
-// identity records whether Slack accepts the bot's token.
-func (h *health) identity(err error) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.self = err
-}
-
-// sending records whether messages can be sent.
-func (h *health) sending(err error) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.sender = err
+	h.connections.Add(1)
+	h.trouble(nil)
 }
 
 // ready returns nil if there is a connection. A message that can't be sent now
@@ -57,9 +40,9 @@ func (h *health) ready() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	switch {
-	case h.connections == 0 && h.lastTrouble != nil:
+	case h.connections.Load() == 0 && h.lastTrouble != nil:
 		return fmt.Errorf("not connected to Slack: %w", h.lastTrouble)
-	case h.connections == 0:
+	case h.connections.Load() == 0:
 		return errors.New("not connected to Slack yet")
 	case h.self != nil && lasts(h.self):
 		return h.self
@@ -74,5 +57,5 @@ func (h *health) ready() error {
 func (h *health) away() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.connections == 0 || h.self != nil || h.sender != nil
+	return h.connections.Load() == 0 || h.self != nil || h.sender != nil
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -94,12 +93,7 @@ func (b *Bot) publishHome(ctx context.Context, d delivery, shown [sha256.Size]by
 	default:
 		view = homeView(b.cleaner, h)
 	}
-	raw, err := json.Marshal(view)
-	if err != nil {
-		b.logOf(d).Error("writing a Home tab", "error", err)
-		return
-	}
-	now := sha256.Sum256(raw)
+	now := sha256.Sum256(encoded(view))
 	if now == shown {
 		return
 	}
@@ -121,27 +115,21 @@ func (b *Bot) publishHome(ctx context.Context, d delivery, shown [sha256.Size]by
 	}
 }
 
-// pressHome carries out a button that is about a cluster or a schedule, if d is
-// one.
-func (b *Bot) pressHome(ctx context.Context, d delivery) (a jobs.Answer, ok bool) {
-	command, ok := homeCommands[d.action]
-	if !ok {
-		return a, false
-	}
-	_, name, _ := strings.Cut(d.value, " ")
+// pressHome carries out a button that is about a cluster or a schedule.
+func (b *Bot) pressHome(ctx context.Context, d delivery, name string) (jobs.Answer, error) {
 	shown := "" // by an earlier version
 	if d.action == actionRunNow {
 		name, shown, _ = strings.Cut(name, " ")
 	}
 	if name == "" || strings.ContainsAny(name, " \t\n") {
-		return jobs.Answer{Bad: true, Text: textUnknownButton}, true
+		return jobs.Answer{}, errUnknownButton
 	}
 	if shown != "" && !slices.ContainsFunc(b.cfg.Schedules, func(s config.Schedule) bool {
 		return s.Name == name && commandDigest(jobs.CommandOf(s)) == shown
 	}) {
-		return jobs.Answer{Bad: true, Text: fmt.Sprintf(textOldSchedule, name)}, true
+		return jobs.Answer{Bad: true, Text: fmt.Sprintf(textOldSchedule, name)}, nil
 	}
-	return b.ask(ctx, d, fmt.Sprintf(command, name)), true
+	return b.ask(ctx, d, fmt.Sprintf(homeCommands[d.action], name)), nil
 }
 
 // commandDigest is by what a button knows the command that stood beside it.
@@ -158,32 +146,25 @@ func (b *Bot) requestFor(ctx context.Context, d delivery, run string) (content, 
 	case err != nil:
 		return content{}, err
 	case a == nil:
-		return content{}, errNoRequest
+		return content{}, &als.Refusal{Text: "this run needs no approval"}
 	case !a.Filed:
 		a.Unshown = cmp.Or(a.Unshown, unshownAtFirst(b.cleaner, r))
 	}
 	return approvalMessage(b.cleaner, r, *a), nil
 }
 
-var errNoRequest = errors.New("this run needs no approval")
-
 // review shows a request in a modal, or what became of it.
-func (b *Bot) review(ctx context.Context, d delivery, run string) jobs.Answer {
+func (b *Bot) review(ctx context.Context, d delivery, run string) (jobs.Answer, error) {
 	m, err := b.requestFor(ctx, d, run)
-	var no *als.Refusal
-	var gone *runs.NotFoundError
-	switch {
-	case errors.As(err, &no), errors.As(err, &gone), errors.Is(err, errNoRequest):
-		return jobs.Answer{Bad: true, Text: err.Error()}
-	case err != nil:
-		return b.internalError(d, err)
+	if err != nil {
+		return jobs.Answer{}, err
 	}
 	view := reviewView(m, run)
 	if err := b.client.openView(ctx, delivery{trigger: d.trigger}, view); err != nil {
 		b.logOf(d).Warn("showing a request", "run", run, "error", err)
-		return jobs.Answer{Bad: true, Text: textNoForm}
+		return jobs.Answer{Bad: true, Text: textNoForm}, nil
 	}
-	return jobs.Answer{}
+	return jobs.Answer{}, nil
 }
 
 // refreshReview shows in the modal of a request what a press there has done.

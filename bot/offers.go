@@ -2,7 +2,6 @@ package bot
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,8 +27,8 @@ const (
 	actionAcknowledge = "acknowledge"
 )
 
-// ofRuns has the command of each of these buttons.
-var ofRuns = map[string]string{actionRetry: "retry ", actionOutput: "output ", actionAcknowledge: "acknowledge "}
+// runCommands are the buttons that stand for the command of their name.
+var runCommands = []string{actionRetry, actionOutput, actionAcknowledge, actionCancel}
 
 // reportLabels has what the buttons of a report say instead of the beginning of a command.
 var reportLabels = []struct{ command, label string }{
@@ -93,25 +92,19 @@ func offers(card *card, r runs.Run) {
 
 // acceptOffer requests the command that a button offers, for the person who
 // pressed it.
-func (b *Bot) acceptOffer(ctx context.Context, d delivery) jobs.Answer {
-	id, which, _ := strings.Cut(d.value, " ")
-	unknown := jobs.Answer{Bad: true, Text: textUnknownButton}
-	r, _, err := b.engine.Load(ctx, id)
-	var gone *runs.NotFoundError
-	switch {
-	case errors.As(err, &gone):
-		return unknown
-	case err != nil:
-		return b.internalError(d, err)
+func (b *Bot) acceptOffer(ctx context.Context, d delivery, run, which string) (jobs.Answer, error) {
+	r, _, err := b.engine.Load(ctx, run)
+	if err != nil && !isGone(err) {
+		return jobs.Answer{}, err
 	}
 	n, err := strconv.Atoi(which)
 	some := r.Offers()
 	if err != nil || n < 0 || n >= len(some) {
-		return unknown
+		return jobs.Answer{}, errUnknownButton
 	}
 	a := b.ask(ctx, d, some[n])
 	if a.Bad { // the person has not typed the command, and may have to
 		a.Text = "`" + some[n] + "`: " + a.Text
 	}
-	return a
+	return a, nil
 }

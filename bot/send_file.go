@@ -1,6 +1,7 @@
 package bot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -125,7 +126,7 @@ func (s *attempt) uploadAttachment(ctx context.Context, at messageRef, r runs.Ru
 	var missing *jobs.NotThereError
 	never := errors.As(lost, &missing) || lost == nil && t.fate == refused
 	if !never && s.tally.failed < maxAttempts {
-		return err
+		return cmp.Or(lost, err) // Slack refuses a file that breaks off, and may take the next
 	}
 	s.keepFile(ctx, r, notSent(lost, t))
 	return nil

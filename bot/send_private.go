@@ -2,7 +2,6 @@ package bot
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -69,25 +68,17 @@ func shareButton(run string) slack.BlockElement {
 // share shows a private result in its channel. In a channel that other
 // organizations see, it stays private. Without the scope that would tell, the
 // person decides, as they could copy the text.
-func (b *Bot) share(ctx context.Context, d delivery, run string) jobs.Answer {
+func (b *Bot) share(ctx context.Context, d delivery, run string) (jobs.Answer, error) {
 	r, _, err := b.engine.Load(ctx, run)
-	var gone *runs.NotFoundError
-	switch {
-	case errors.As(err, &gone):
-		return jobs.Answer{Bad: true, Text: err.Error()}
-	case err != nil:
-		return b.internalError(d, err)
+	if err != nil {
+		return jobs.Answer{}, err
 	}
 	ch, err := b.client.channelInfo(ctx, r.Origin.Channel)
 	if code := classify(err).code; code != "missing_scope" && (err != nil || ch.IsExtShared || ch.IsPendingExtShared) {
 		b.log.Warn("a result is not shared", "run", run, "channel", r.Origin.Channel, "error", err)
-		return jobs.Answer{Bad: true, Text: textNotShared}
+		return jobs.Answer{Bad: true, Text: textNotShared}, nil
 	}
-	a, err := b.engine.Share(ctx, run, d.principal())
-	if err != nil {
-		return b.internalError(d, err)
-	}
-	return a
+	return b.engine.Share(ctx, run, d.principal())
 }
 
 func (c *Client) channelInfo(ctx context.Context, id string) (*slack.Channel, error) {

@@ -119,6 +119,8 @@ type envelope struct {
 }
 
 func dialSocket(ctx context.Context, address string) (*websocket.Conn, error) {
+	ctx, cancel := withGrace(ctx, time.Second) // a socket that Slack counts already is opened, to be closed properly
+	defer cancel()
 	// The buffer takes any acknowledgement whole: Slack doesn't join fragments.
 	dialer := websocket.Dialer{Proxy: http.ProxyFromEnvironment, HandshakeTimeout: callLimit, WriteBufferSize: 2 * maxAck}
 	release := func() bool { return false }

@@ -1,6 +1,7 @@
 package bot
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -17,33 +18,22 @@ import (
 
 // stateWords returns the icon and the words for a state.
 func stateWords(s runs.State) (icon, words string) {
-	switch s {
-	case runs.Planned:
-		return "🔎", "Checking the cluster"
-	case runs.Awaiting:
-		return "🔐", "Waiting for approval"
-	case runs.Queued:
-		return "🕒", "Queued"
-	case runs.Running:
-		return "▶️", "Running"
-	case runs.Succeeded:
-		return "✅", "Succeeded"
-	case runs.Unconfirmed:
-		return "⚠️", "Not confirmed"
-	case runs.Failed:
-		return "❌", "Failed"
-	case runs.Cancelled:
-		return "🚫", "Cancelled"
-	case runs.Lost:
-		return "❓", "Outcome unknown"
-	case runs.Rejected:
-		return "⛔", "Rejected: nothing ran"
-	case runs.Expired:
-		return "⌛", "Expired: nothing ran"
-	case runs.Void:
-		return "♻️", "No longer valid: nothing ran"
-	}
-	return "•", string(s)
+	return cmp.Or(stateSigns[s].icon, "•"), cmp.Or(stateSigns[s].words, string(s))
+}
+
+var stateSigns = map[runs.State]struct{ icon, words string }{
+	runs.Planned:     {"🔎", "Checking the cluster"},
+	runs.Awaiting:    {"🔐", "Waiting for approval"},
+	runs.Queued:      {"🕒", "Queued"},
+	runs.Running:     {"▶️", "Running"},
+	runs.Succeeded:   {"✅", "Succeeded"},
+	runs.Unconfirmed: {"⚠️", "Not confirmed"},
+	runs.Failed:      {"❌", "Failed"},
+	runs.Cancelled:   {"🚫", "Cancelled"},
+	runs.Lost:        {"❓", "Outcome unknown"},
+	runs.Rejected:    {"⛔", "Rejected: nothing ran"},
+	runs.Expired:     {"⌛", "Expired: nothing ran"},
+	runs.Void:        {"♻️", "No longer valid: nothing ran"},
 }
 
 // nothingRan ends the words for a run that has certainly never begun.
@@ -70,28 +60,23 @@ func verifyingWords() (icon, words string) {
 
 // approvalWords returns the icon and the headline of an approval.
 func approvalWords(s runs.ApprovalState) (icon, words string) {
-	switch s {
-	case runs.ApprovalWaiting:
-		return "🔐", "Approval needed"
-	case runs.ApprovalChecking:
-		return "🔎", "Approved, checking the cluster again"
-	case runs.ApprovalGiven:
-		return "✅", "Approved"
-	case runs.ApprovalRejected:
-		return "⛔", "Rejected"
-	case runs.ApprovalExpired:
-		return "⌛", "Expired"
-	case runs.ApprovalVoid:
-		return "♻️", "No longer valid"
-	}
-	return "•", string(s)
+	return cmp.Or(approvalSigns[s].icon, "•"), cmp.Or(approvalSigns[s].words, string(s))
+}
+
+var approvalSigns = map[runs.ApprovalState]struct{ icon, words string }{
+	runs.ApprovalWaiting:  {"🔐", "Approval needed"},
+	runs.ApprovalChecking: {"🔎", "Approved, checking the cluster again"},
+	runs.ApprovalGiven:    {"✅", "Approved"},
+	runs.ApprovalRejected: {"⛔", "Rejected"},
+	runs.ApprovalExpired:  {"⌛", "Expired"},
+	runs.ApprovalVoid:     {"♻️", "No longer valid"},
 }
 
 // effectWords explains an effect to a person who has to decide.
 func effectWords(e als.Effect) string {
 	switch e {
 	case als.Read:
-		return "reads, changes nothing"
+		return "changes nothing"
 	case als.Change:
 		return "makes changes"
 	case als.Restart:
@@ -303,10 +288,6 @@ const (
 	formWait        = "Checking the cluster. This takes a few seconds."
 	formRefused     = "Can't run this"
 	formEffect      = " This command "
-	effectRead      = "changes nothing"
-	effectChange    = "makes changes"
-	effectRestart   = "stops, starts or restarts roles"
-	effectDestroy   = "overwrites or discards data"
 	reasonHint      = "Approvers and the audit log see it."
 	chooseCommand   = "Choose a command"
 	chooseOne       = "Choose one"

@@ -1,6 +1,7 @@
 package bot
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"unicode"
@@ -30,12 +31,9 @@ func answerOn(card *card, a jobs.Answer, max int) content {
 	card.left = min(card.left, max)
 	icon := ""
 	if a.Bad {
-		icon = "⚠️ "
+		icon, a.Text = "⚠️ ", sentence(a.Text)
 	}
 	var lines []part
-	if a.Bad {
-		a.Text = sentence(a.Text)
-	}
 	paragraphs := strings.Split(strings.TrimSpace(a.Text), "\n")
 	for i, p := range paragraphs {
 		if i == maxParagraphs || card.left <= 0 {
@@ -65,11 +63,7 @@ func answerOn(card *card, a jobs.Answer, max int) content {
 		card.add(slack.NewActionBlock("forms", forms...))
 	}
 	card.context(card.cleaner.typed(a.Small))
-	text := a.Text
-	if text == "" {
-		text = a.Pre
-	}
-	return card.message(icon + shorten(text, maxLine))
+	return card.message(icon + shorten(cmp.Or(a.Text, a.Pre), maxLine))
 }
 
 // textMessage renders plain text.

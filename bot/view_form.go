@@ -54,7 +54,7 @@ func formView(c cleaner, f jobs.Form, channel string) slack.ModalViewRequest {
 	card := newCard(c)
 	about := sentence(op.Summary)
 	if !op.Builtin || effect == als.Read { // others can stand for any command, as retry does
-		about += formEffect + effectClause(effect) + "."
+		about += formEffect + effectWords(effect) + "."
 	}
 	card.line(card.say(about))
 	v.Blocks.BlockSet = append(v.Blocks.BlockSet, card.blocks...)
@@ -72,21 +72,6 @@ func formView(c cleaner, f jobs.Form, channel string) slack.ModalViewRequest {
 		v.Blocks.BlockSet = append(v.Blocks.BlockSet, inputBlock(blockReason, wordReason, reasonHint, !f.NeedReason, text))
 	}
 	return v
-}
-
-// effectClause says what an operation does to a cluster.
-func effectClause(e als.Effect) string {
-	switch e {
-	case als.Read:
-		return effectRead
-	case als.Change:
-		return effectChange
-	case als.Restart:
-		return effectRestart
-	case als.Destroy:
-		return effectDestroy
-	}
-	return string(e)
 }
 
 func inputBlock(id, label, hint string, optional bool, e slack.BlockElement) *slack.InputBlock {
@@ -269,14 +254,8 @@ func choicesIn(f jobs.Form, block string) []jobs.Choice {
 
 // formRequest returns the command that a form stands for. Parse then checks it
 // like one that was typed.
-func formRequest(values map[string][]string, catalogue als.Catalogue) als.Request {
-	one := func(id string) string {
-		if v := values[id]; len(v) > 0 {
-			return strings.TrimSpace(v[0])
-		}
-		return ""
-	}
-	req := als.Request{Operation: one(blockOperation), Cluster: one(blockCluster), Reason: one(blockReason)}
+func formRequest(values filled, catalogue als.Catalogue) als.Request {
+	req := als.Request{Operation: values.one(blockOperation), Cluster: values.one(blockCluster), Reason: values.one(blockReason)}
 	op, ok := catalogue.Find(req.Operation)
 	if !ok {
 		return req
@@ -284,7 +263,7 @@ func formRequest(values map[string][]string, catalogue als.Catalogue) als.Reques
 	for i, p := range op.Params {
 		n := strconv.Itoa(i)
 		words := values[partArg+" "+n+" "+op.Name]
-		if typed := one(partTyped + " " + n + " " + op.Name); typed != "" {
+		if typed := values.one(partTyped + " " + n + " " + op.Name); typed != "" {
 			words = []string{typed}
 			if p.Many {
 				words = strings.Fields(typed)
@@ -309,7 +288,7 @@ func formRequest(values map[string][]string, catalogue als.Catalogue) als.Reques
 		if fl.Kind == "" && slices.Contains(values[partGroup+" "+group+" "+op.Name], fl.Name) {
 			set(fl.Name, "")
 		}
-		if v := one(partFlag + " " + fl.Name + " " + op.Name); fl.Kind != "" && v != "" {
+		if v := values.one(partFlag + " " + fl.Name + " " + op.Name); fl.Kind != "" && v != "" {
 			set(fl.Name, v)
 		}
 	}

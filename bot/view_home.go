@@ -61,6 +61,13 @@ func homeView(c cleaner, h jobs.Home) slack.HomeTabViewRequest {
 	return slack.HomeTabViewRequest{Type: slack.VTHomeTab, CallbackID: "home", Blocks: slack.Blocks{BlockSet: card.blocks}}
 }
 
+// andMore counts what a list leaves out.
+func andMore(card *card, n int, noun, see string) {
+	if n > 0 {
+		card.line(card.say("and " + plural(n, "more "+noun, "more "+noun+"s") + see))
+	}
+}
+
 // noRun begins the value of a button that is about no run: others rely on a run's
 // ID and a blank there.
 const noRun = "-"
@@ -78,11 +85,7 @@ func homeWaiting(card *card, waiting []jobs.Request) {
 		return
 	}
 	card.header(headWaiting)
-	for i, q := range waiting {
-		if i == homeRequests {
-			card.line(card.say("and " + plural(len(waiting)-i, "more request", "more requests") + seeApprovals))
-			return
-		}
+	for _, q := range waiting[:min(len(waiting), homeRequests)] {
 		card.line(append([]part{card.say("🔐 "), card.code(shorten(q.Run.Text, maxDigest)), card.say(", requested by ")}, append(who(card, q.Run.By), card.say(", open until "), date(q.Approval.Expires))...)...)
 		label := buttonShowPlan
 		if q.May {
@@ -90,6 +93,7 @@ func homeWaiting(card *card, waiting []jobs.Request) {
 		}
 		card.add(slack.NewActionBlock("waits-"+q.Run.ID, button(actionReview, buttonValue(q.Run.ID, q.Approval.Digest), label, q.May)))
 	}
+	andMore(card, len(waiting)-homeRequests, "request", seeApprovals)
 }
 
 func homeRunning(card *card, running []runs.Run) {
@@ -106,18 +110,12 @@ func homeRunning(card *card, running []runs.Run) {
 		card.line(line...)
 		card.add(slack.NewActionBlock("run-"+r.ID, cancelButton(r)))
 	}
-	if more := len(running) - homeRequests; more > 0 {
-		card.line(card.say("and " + plural(more, "more run", "more runs") + seeRuns))
-	}
+	andMore(card, len(running)-homeRequests, "run", seeRuns)
 }
 
 func homeClustersOn(card *card, h jobs.Home) {
 	card.header(headClusters)
-	for i, w := range h.Clusters {
-		if i == homeClusters {
-			card.line(card.say("and " + plural(len(h.Clusters)-i, "more cluster", "more clusters") + seeClusters))
-			return
-		}
+	for _, w := range h.Clusters[:min(len(h.Clusters), homeClusters)] {
 		lines := [][]part{{card.say("✅ "), card.bold("@" + w.Name)}}
 		wrong := w.Concerns(time.Now())
 		for i, about := range wrong[:min(len(wrong), homeConcerns)] {
@@ -153,6 +151,7 @@ func homeClustersOn(card *card, h jobs.Home) {
 		}
 		card.add(slack.NewActionBlock("cluster-"+w.Name, buttons...))
 	}
+	andMore(card, len(h.Clusters)-homeClusters, "cluster", seeClusters)
 }
 
 // seenAt says when a look was taken, and which run has changed the cluster since.
@@ -180,9 +179,7 @@ func homeSchedulesOn(card *card, next []jobs.NextRun) {
 		card.line(append([]part{card.bold(s.Name), card.say(": "), card.code(shorten(s.Command, maxDigest))}, when...)...)
 		card.add(slack.NewActionBlock("schedule-"+s.Name, button(actionRunNow, noRun+" "+s.Name+" "+commandDigest(s.Command), buttonRunSchedule, false), stop))
 	}
-	if more := len(next) - homeSchedules; more > 0 {
-		card.line(card.say("and " + plural(more, "more schedule", "more schedules") + seeSchedules))
-	}
+	andMore(card, len(next)-homeSchedules, "schedule", seeSchedules)
 }
 
 // reviewView shows a request as its card does, with its buttons, in a modal.

@@ -52,14 +52,14 @@ func planOn(c *card, p als.Plan, room int) {
 			notes = append(notes, c.oneLine(n))
 		}
 	}
-	rows := newFactRows(c, p.Bound())
-	needs := []int{rows.length(), lengths(steps), lengths(wants), lengths(notes)}
+	rows := factRows(c, p.Bound())
+	needs := []int{lengths(rows), lengths(steps), lengths(wants), lengths(notes)}
 	room -= roomForCut
 	if needs[0]+needs[1]+needs[2]+needs[3] > room {
 		needs[3] = min(needs[3], maxNotes) // they are not bound
 	}
 	share := shares(needs, room)
-	text := rows.fitting(c, share[0])
+	text := c.fitting(rows, share[0], "more fact", "more facts")
 	text = append(text, c.fitting(steps, share[1], "more command", "more commands")...)
 	if len(wants) > 0 {
 		text = append(append(text, "Afterwards:"), c.fitting(wants, share[2], "more", "more")...)
@@ -140,75 +140,22 @@ func (c *card) oneLine(s string) string {
 	return strings.ReplaceAll(c.cleaner.text(s), "\n", "⏎")
 }
 
-// factRows are a plan's facts in two columns.
-type factRows struct {
-	facts  []als.Fact
-	values []string
-	names  []string
-	width  int
-}
-
-func newFactRows(c *card, facts []als.Fact) factRows {
-	rows := factRows{facts: facts}
+// factRows returns a plan's facts in two columns. A list that is too long is counted.
+func factRows(c *card, facts []als.Fact) (rows []string) {
+	width := 0
 	for _, f := range facts {
-		name := shorten(c.oneLine(f.Name), maxButton)
-		rows.names, rows.values = append(rows.names, name), append(rows.values, c.oneLine(f.Value))
-		rows.width = max(rows.width, utf8.RuneCountInString(name))
+		width = max(width, utf8.RuneCountInString(f.Name))
+	}
+	for _, f := range facts {
+		if items := f.Items(); utf8.RuneCountInString(f.Value) > maxListed && strings.Contains(f.Value, ", ") {
+			for i, item := range items {
+				if role, nodes, _ := strings.Cut(item, " on "); strings.Contains(nodes, ", ") {
+					items[i] = fmt.Sprintf("%s on %d nodes", role, strings.Count(nodes, ", ")+1)
+				}
+			}
+			f.Value, c.cut = counted(items, f.Name, min(maxCounted, maxListed/len(facts))), true
+		}
+		rows = append(rows, fmt.Sprintf("%-*s  %s", min(width, maxButton), c.oneLine(f.Name), c.oneLine(f.Value)))
 	}
 	return rows
-}
-
-// overhead is what the rows take beside their values.
-func (rows factRows) overhead() int { return len(rows.names) * (rows.width + 3) }
-
-func (rows factRows) length() int {
-	n := rows.overhead()
-	for i := range rows.values {
-		n += rows.need(i)
-	}
-	return n
-}
-
-// need returns what a value takes with its end.
-func (rows factRows) need(i int) int {
-	if rows.tooLong(i) {
-		return maxCounted
-	}
-	return utf8.RuneCountInString(rows.values[i]) + 1
-}
-
-// tooLong reports whether a value is a list that is counted in any case.
-func (rows factRows) tooLong(i int) bool {
-	return utf8.RuneCountInString(rows.values[i]) > maxListed && len(rows.facts[i].Items()) > 1
-}
-
-// fitting returns the rows. A list that is too long is counted.
-func (rows factRows) fitting(c *card, room int) []string {
-	needs := make([]int, len(rows.values))
-	for i := range rows.values {
-		needs[i] = rows.need(i)
-	}
-	share := shares(needs, room-rows.overhead())
-	var out []string
-	for i, v := range rows.values {
-		if share[i] < needs[i] || rows.tooLong(i) {
-			c.cut = true
-			v = rows.counted(c, i, max(min(share[i]-1, maxCounted), roomForCut/2))
-		}
-		out = append(out, rows.names[i]+strings.Repeat(" ", rows.width-utf8.RuneCountInString(rows.names[i])+2)+v)
-	}
-	return c.fitting(out, room, "more fact", "more facts")
-}
-
-// counted returns a long value in at most max code points.
-func (rows factRows) counted(c *card, i, max int) string {
-	items := rows.facts[i].Items()
-	for k, item := range items {
-		role, nodes, ok := strings.Cut(item, " on ")
-		if n := strings.Count(nodes, ", ") + 1; ok && n > 1 {
-			item = fmt.Sprintf("%s on %d nodes", role, n)
-		}
-		items[k] = c.oneLine(item)
-	}
-	return counted(items, rows.names[i], max)
 }
