@@ -1,7 +1,6 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	_ "embed" // the script that runs on a node
 	"fmt"
 	"path"
@@ -10,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"alsbot/als/kato"
 )
 
 //go:embed node/backups_send.sh

@@ -1,7 +1,6 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"cmp"
 	_ "embed" // the script that runs on a node
 	"fmt"
@@ -9,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"alsbot/als/kato"
 )
 
 //go:embed node/backups_prune.sh

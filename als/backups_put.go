@@ -1,7 +1,6 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"cmp"
 	_ "embed" // the scripts that run on a node
 	"fmt"
@@ -9,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"alsbot/als/kato"
 )
 
 // A backup goes back to a node from its best copy, by way of the alsbot host:

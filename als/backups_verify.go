@@ -1,10 +1,11 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"cmp"
 	"fmt"
 	"strings"
+
+	"alsbot/als/kato"
 
 	"github.com/dustin/go-humanize"
 )

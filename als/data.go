@@ -1,7 +1,6 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -9,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"alsbot/als/kato"
 )
 
 // Data is what monitoring, and the watch over maintenance mode, use of a

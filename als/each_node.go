@@ -1,9 +1,10 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"fmt"
 	"strings"
+
+	"alsbot/als/kato"
 )
 
 // eachNode completes a read that asks every node the same. answer returns what people see of an answer, and whether

@@ -1,12 +1,13 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"alsbot/als/kato"
 )
 
 // kato's history as evidence. kato records every command that changes

@@ -1,10 +1,11 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"fmt"
 	"slices"
 	"time"
+
+	"alsbot/als/kato"
 )
 
 // kato's history lists the commands that were run on the cluster, by alsbot or

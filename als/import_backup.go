@@ -1,7 +1,6 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"cmp"
 	"errors"
 	"fmt"
@@ -9,6 +8,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"alsbot/als/kato"
 )
 
 // An import of a backup by its ID: the plan brings the archive to the node

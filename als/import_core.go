@@ -1,12 +1,13 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	_ "embed" // the script that runs on a node
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"alsbot/als/kato"
 )
 
 // An import from a running old core: kato logs in there from the new core by

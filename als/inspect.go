@@ -1,11 +1,12 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+
+	"alsbot/als/kato"
 )
 
 // Details of roles and processes, and kato's own health tests.

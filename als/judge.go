@@ -62,7 +62,7 @@ func roleWants(pairs []roleOn, value string) (wants []state.Want) {
 func judged(end func(r Request, c Cluster, p Plan, rs Results, now state.State) ending) func(Request, Cluster, Plan, Results) Verdict {
 	return func(r Request, c Cluster, p Plan, rs Results) Verdict {
 		if p.Wants == nil {
-			p.Wants, p.Before = c.wantsOf(r, p), state.State{}
+			p = withEarlierWants(r, c, p)
 		}
 		now := c.read(rs, readingAfter, p.Wants)
 		p.Before = maps.Clone(p.Before)
@@ -230,16 +230,4 @@ func (c Cluster) remedy(misses []state.Miss) (next Advice) {
 		next = next.And(c.seeWhy(pairs[0])).And(offer("Then type %s.", commands...))
 	}
 	return next
-}
-
-// wantsOf returns what is wanted of a run that an earlier release has started, which stored no wants. The mode and an
-// archive tell whether it has worked. Whatever else it did, a state alone doesn't tell.
-func (c Cluster) wantsOf(r Request, p Plan) []state.Want {
-	if word, ok := strings.CutPrefix(r.Operation, "maintenance "); ok {
-		return []state.Want{mode(word)}
-	}
-	if strings.HasPrefix(r.Operation, "export ") {
-		return append([]state.Want{exportWant(c.at(exportNode(r, c)), r.Arg(0))}, modeWants(p)...)
-	}
-	return []state.Want{{Subject: state.Subject{Kind: "what " + r.Operation + " has changed"}}}
 }

@@ -1,8 +1,9 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"slices"
+
+	"alsbot/als/kato"
 )
 
 // CoreOf returns which of the nodes is the core, as kato names it: the one with

@@ -1,8 +1,9 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"testing"
+
+	"alsbot/als/kato"
 )
 
 // A single node is the one that the status tells of, however it names it.

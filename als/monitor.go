@@ -1,9 +1,10 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	_ "embed" // the script that runs on a node
 	"fmt"
+
+	"alsbot/als/kato"
 )
 
 // Monitoring: which agents watch the nodes, and a Nagios configuration for the

@@ -1,9 +1,10 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"strings"
 	"time"
+
+	"alsbot/als/kato"
 )
 
 // The scripts in node/ run on nodes. They print key=value lines.

@@ -1,13 +1,14 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
+
+	"alsbot/als/kato"
 )
 
 // After --no-restart the roles still run the code from before the patch. alsbot remembers which roles these are, until

@@ -5,9 +5,10 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"strings"
 	"time"
+
+	"alsbot/als/kato"
 )
 
 // Effect says how much an operation disturbs a cluster. Policy, approval and

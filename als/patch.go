@@ -1,10 +1,11 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"fmt"
 	"slices"
 	"strings"
+
+	"alsbot/als/kato"
 )
 
 // Patches: `kato patch`.

@@ -1,9 +1,10 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"slices"
 	"strings"
+
+	"alsbot/als/kato"
 )
 
 // The patches that a request is about, and the roles and nodes that they

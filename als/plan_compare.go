@@ -1,10 +1,11 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"fmt"
 	"slices"
 	"strings"
+
+	"alsbot/als/kato"
 )
 
 // Differences says in words, each a clause, what an approver of the shown plan

@@ -1,7 +1,6 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	_ "embed" // the scripts that run on a node
 	"errors"
 	"fmt"
@@ -9,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"alsbot/als/kato"
 )
 
 //go:embed node/check_room.sh

@@ -1,10 +1,11 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"errors"
 	"fmt"
 	"strings"
+
+	"alsbot/als/kato"
 )
 
 // Probes are reads that change nothing. An answer that is missing or cannot be

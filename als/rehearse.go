@@ -1,11 +1,12 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+
+	"alsbot/als/kato"
 )
 
 // A rehearsal imports a backup into a scratch cluster, which holds nothing of

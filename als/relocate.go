@@ -1,7 +1,6 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	_ "embed" // the script that runs on a node
 	"fmt"
 	"path"
@@ -9,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"alsbot/als/kato"
 )
 
 // Relocation: `kato relocate` moves data to another filesystem. kato stops the

@@ -1,9 +1,10 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"slices"
 	"strings"
+
+	"alsbot/als/kato"
 )
 
 // Roles on nodes: how plans store them, and how people read them.

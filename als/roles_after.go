@@ -1,9 +1,10 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"fmt"
 	"time"
+
+	"alsbot/als/kato"
 )
 
 // Whether the roles run that should run after a change.

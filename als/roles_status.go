@@ -1,11 +1,12 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+
+	"alsbot/als/kato"
 )
 
 // What `kato status` finds, held against the list of nodes: kato may leave out

@@ -33,6 +33,8 @@ type bench struct {
 	sim *node.Cluster
 	x   *executor.Executor
 	c   als.Cluster
+	// earlier has runs judged with no more of their plans than the releases up to 2026-12-24 stored.
+	earlier bool
 }
 
 func newBench(t *testing.T, profile string) *bench {
@@ -101,13 +103,17 @@ func (b *bench) do(t *testing.T, text string) (als.Plan, als.Verdict) {
 		rs = append(rs, r)
 		broken = broken || !r.OK() && !s.Tolerate
 	}
+	judge := op.Judge
+	if b.earlier {
+		plan.Format, plan.Wants, plan.Before, plan.Roles, judge = 1, nil, nil, nil, op.Conclude
+	}
 	var v als.Verdict
 	for range 300 { // roles are starting for a moment
 		seen := rs
 		for _, s := range plan.Verify {
 			seen = append(seen, b.run(t, s))
 		}
-		if v = op.Judge(req, b.c, plan, seen); v.Outcome != als.Waiting {
+		if v = judge(req, b.c, plan, seen); v.Outcome != als.Waiting {
 			break
 		}
 	}
@@ -184,6 +190,25 @@ func TestLifeOfACluster(t *testing.T) {
 			b.good(t, "upgrade status", "complete")
 		})
 	}
+}
+
+func TestARunOfAnEarlierReleaseIsJudgedByTheState(t *testing.T) {
+	t.Parallel()
+	b := newBench(t, node.ALS13)
+	b.earlier = true
+	ends := func(text string, want als.Outcome) {
+		if _, v := b.do(t, text); v.Outcome != want || want == als.Succeeded && v.Concern {
+			t.Errorf("%s: %s: %s", text, v.Outcome, v.Summary)
+		}
+	}
+	must(t, b.sim.Fault("core-only", "yes"))
+	ends("patch install", als.Failed)
+	must(t, b.sim.Fault("core-only", ""))
+	for _, text := range []string{"patch install", "patch revert", "stop dea", "start dea", "role add router --node 10.0.0.12", "upgrade cluster"} {
+		ends(text, als.Succeeded)
+	}
+	ends("restart dea", als.Unconfirmed)
+	b.relocate(t)
 }
 
 func TestSimulatedLies(t *testing.T) {

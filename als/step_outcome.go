@@ -1,11 +1,12 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"cmp"
 	"errors"
 	"fmt"
 	"strings"
+
+	"alsbot/als/kato"
 )
 
 // How a step ended, in words.

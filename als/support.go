@@ -1,7 +1,6 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"cmp"
 	_ "embed" // the scripts that run on a node
 	"fmt"
@@ -9,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"alsbot/als/kato"
 )
 
 // Support: kato's own report, and the end of the logs.

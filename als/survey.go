@@ -1,10 +1,11 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"fmt"
 	"slices"
 	"strings"
+
+	"alsbot/als/kato"
 )
 
 // SurveySteps returns the probes that find a cluster's generation and nodes.

@@ -1,8 +1,9 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"slices"
+
+	"alsbot/als/kato"
 )
 
 // The commands that people type to start or restart certain roles on certain

@@ -1,8 +1,9 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"slices"
+
+	"alsbot/als/kato"
 )
 
 // Roles that kato stops or restarts beyond those that were shown.

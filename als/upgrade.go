@@ -1,11 +1,12 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"alsbot/als/kato"
 )
 
 // Upgrades: `kato node upgrade`. Without a flag, on the core, some versions

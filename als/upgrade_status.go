@@ -1,9 +1,10 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"fmt"
 	"slices"
+
+	"alsbot/als/kato"
 )
 
 var opUpgradeStatus = Operation{

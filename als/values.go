@@ -1,13 +1,14 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"net/netip"
 	"path"
 	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"alsbot/als/kato"
 )
 
 // Patterns of values. Go's ^ and $ match the whole text only.

@@ -96,8 +96,11 @@ type File struct {
 // verification read, if that is whole, and notes maintenance mode: they are as good
 // for monitoring as a `patch status` and a `status`.
 func (op Operation) Conclude(r Request, c Cluster, p Plan, rs Results) Verdict {
+	if p.Format < planFormat && p.Roles == nil {
+		p.Roles = earlierRoles(p)
+	}
 	v := op.Judge(r, c, p.withoutHooks(), rs.withoutHooks())
-	if p.Effect == Restart && op.Family != familyProcedures {
+	if p.Effect == Restart && op.Family != familyProcedures && (p.Format == planFormat || p.Roles != nil) {
 		shown := slices.Clone(p.Roles)
 		for _, on := range c.turned(p, rs, shown) { // kato names those, too, that don't run, where it stops all
 			if was, known := p.Before[on.subject()]; p.Before != nil && (!known || was.Value == "stopped") {

@@ -1,7 +1,6 @@
 package als
 
 import (
-	"alsbot/als/kato"
 	"cmp"
 	"fmt"
 	"io"
@@ -11,6 +10,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"alsbot/als/kato"
 )
 
 // Limits of one command. A longer one is refused, not cut.
