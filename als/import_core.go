@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/als/kato"
+	"alsbot/als/state"
 )
 
 // An import from a running old core: kato logs in there from the new core by
@@ -206,7 +207,10 @@ func heldFindings(r Request, c Cluster, held []string, who string, p *Plan) {
 			p.Findings = append(p.Findings, Finding{Level: Warn, Text: who + " seems to hold " + service + " data, and alsbot found no node here with that role: without one, it won't be imported", Fix: fix})
 			continue
 		}
-		p.Findings = append(p.Findings, Finding{Level: Warn, Text: who + " seems to hold " + service + " data, but no node here has that role: it won't be imported", Fix: fix})
 		p.note(factWithout, strings.TrimSpace(p.noted(factWithout)+" "+service))
+		if workaround, is := c.knownBug(r, Plan{Before: state.State{{Kind: factWithout}: {Value: service}}}, nil, nil); is {
+			fix = workaround
+		}
+		p.Findings = append(p.Findings, Finding{Level: Warn, Text: who + " seems to hold " + service + " data, but no node here has that role: it won't be imported", Fix: fix})
 	}
 }

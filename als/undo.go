@@ -4,13 +4,13 @@ package als
 var undoes = map[string]string{opStopName: opStartName, "maintenance on": "maintenance off", opInstallName: opRevertName, opRoleAddName: opRoleRemoveName}
 
 // wayBack offers the command that undoes a request, if there is one. kato reverts all patches or
-// one, so an installation of several has none.
+// one, so an installation of several has none. ALS 1.0 reverts nothing.
 func (c Cluster) wayBack(r Request, p Plan) Advice {
 	back, args := undoes[r.Operation], r.Args
 	if r.Operation == opInstallName {
 		args = p.installs()
 	}
-	if back == "" || r.Operation == opInstallName && len(args) != 1 {
+	if back == "" || r.Operation == opInstallName && (len(args) != 1 || c.Generation == ALS10) {
 		return Advice{}
 	}
 	return offer("To undo this, type %s.", c.command(withNode(r, append([]string{back}, args...)...)...))
