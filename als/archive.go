@@ -230,9 +230,9 @@ func (a Archive) namedByAlsbot() bool {
 	return OwnCopy(path.Base(a.Path)) && strings.HasPrefix(path.Base(a.Path), "helion-export-"+cmp.Or(a.Former, a.Cluster)+"-")
 }
 
-// known returns the archive that a command names by its run's ID.
-func (c Cluster) known(id string) (Archive, error) {
-	see := c.seeBackups()
+// recordedArchive returns the archive that a command names by its run's ID.
+func recordedArchive(c Cluster, id string) (Archive, error) {
+	see := seeBackups(c)
 	i := slices.IndexFunc(c.History.Archives, func(a Archive) bool { return a.Run == id })
 	if i < 0 {
 		return Archive{}, refuse(see, "@%s has no archive with the ID %s: an archive has the ID of the run that exported it", c.Name, id)
@@ -244,53 +244,22 @@ func (c Cluster) known(id string) (Archive, error) {
 	return a, nil
 }
 
-func (c Cluster) seeBackups() Advice {
+func seeBackups(c Cluster) Advice {
 	return Advise("To see the backups, type %s.", c.command("backups"))
 }
 
-// archive returns the archive that a command names by its run's ID. It refuses
+// archiveOnNode returns the archive that a command names by its run's ID. It refuses
 // an archive that cannot be read on its node.
-func (c Cluster) archive(id string) (Archive, error) {
-	a, err := c.known(id)
+func archiveOnNode(c Cluster, id string) (Archive, error) {
+	a, err := recordedArchive(c, id)
 	switch {
 	case err != nil:
 		return a, err
 	case a.Gone != "":
-		return a, refuse(c.seeBackups(), "the archive of run %s is no longer on its node: it was %s at %s", id, a.Gone, c.clock(a.GoneAt))
+		return a, refuse(seeBackups(c), "the archive of run %s is no longer on its node: it was %s at %s", id, a.Gone, c.clock(a.GoneAt))
 	case a.Node == "":
 		return a, refuse(Advise("To take a new one, type %s.", c.command("export", "cluster")), "an early version of alsbot made the archive of run %s and didn't record its node", id)
 	default:
 		return a, nil
-	}
-}
-
-const clockForm = "2006-01-02 15:04 MST"
-
-// clock returns a time as the cluster's people read it.
-func (c Cluster) clock(t time.Time) string {
-	zone, err := time.LoadLocation(c.Zone)
-	if err != nil { // a record of a host that knew more zones
-		zone = time.UTC
-	}
-	return t.In(zone).Format(clockForm)
-}
-
-// now returns when the cluster was looked at.
-func (c Cluster) now() time.Time {
-	if c.Now.IsZero() {
-		return c.Asked
-	}
-	return c.Now
-}
-
-// age says in words how long before now a time was.
-func age(now, t time.Time) string {
-	switch d := now.Sub(t); {
-	case d < 0:
-		return "in the future"
-	case d < 48*time.Hour:
-		return Duration(d)
-	default:
-		return fmt.Sprintf("%d days", int(d.Hours())/24)
 	}
 }

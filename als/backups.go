@@ -38,7 +38,7 @@ var opBackups = Operation{
 		"A second table shows why retention keeps each archive: a rule in the config's backup.keep (such as daily), because it is the last verified one, or because someone named it.",
 	Example: "backups @prod",
 	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
-		return readPlan(r, c.probeArchives(probeArchives, notRemoved(listed(c)))...), nil
+		return readPlan(r, archiveProbes(c, probeArchives, notRemoved(listed(c)))...), nil
 	},
 	Judge: judgeBackups,
 }
@@ -87,7 +87,7 @@ func batches(id stepID, all []Archive) []batch {
 	return out
 }
 
-func (c Cluster) probeArchives(id stepID, all []Archive) []Step {
+func archiveProbes(c Cluster, id stepID, all []Archive) []Step {
 	var steps []Step
 	for _, b := range batches(id, all) {
 		args := []string{c.BackupDir}
@@ -100,8 +100,8 @@ func (c Cluster) probeArchives(id stepID, all []Archive) []Step {
 }
 
 // ArchiveProbes look whether the archives on record are on their nodes, for Found.
-func (c Cluster) ArchiveProbes() []Step {
-	return c.probeArchives(probeArchives, notRemoved(c.History.Archives))
+func ArchiveProbes(c Cluster) []Step {
+	return archiveProbes(c, probeArchives, notRemoved(c.History.Archives))
 }
 
 const (
@@ -162,18 +162,18 @@ func judgeBackups(_ Request, c Cluster, _ Plan, rs Results) Verdict {
 		return v
 	}
 	states := archiveStates(rs, probeArchives, notRemoved(all))
-	c, news := c.withStates(states)
+	c, news := withStates(c, states)
 	all = listed(c)
 	shown := all[:min(len(all), listedMost)]
 	rows := [][]string{{"ID", "AGE", "SIZE", "VERDICT", "PROOF", "PLACES", "FILE"}}
 	for _, a := range shown {
-		rows = append(rows, c.backupRow(a))
+		rows = append(rows, backupRow(c, a))
 	}
 	v := Verdict{Outcome: Succeeded, Whole: true, Summary: count(len(all)+c.History.Older, "archive") + " of @" + c.Name + ". " + lastBackup(c), Report: table(rows), Table: rows, Archives: news}
 	if n := len(all) - len(shown) + c.History.Older; n > 0 {
 		v.Report += fmt.Sprintf("and %d older\n", n)
 	}
-	v.Report += c.placeWords(shown) + c.remarks(shown) + c.keptWords(shown, present(all, states))
+	v.Report += placeWords(c, shown) + placeRemarks(c, shown) + keptWords(c, shown, present(all, states))
 	last := c.History.Backup
 	v.Concern = last == nil || c.MaxAge > 0 && c.Asked.Sub(last.At) > c.MaxAge
 	if last != nil {
@@ -189,7 +189,7 @@ func judgeBackups(_ Request, c Cluster, _ Plan, rs Results) Verdict {
 
 // WithReadings returns the cluster with what the checks of a request have found of archives on
 // record, and the news for the record.
-func (c Cluster) WithReadings(r Request, rs Results) (Cluster, []Archive) {
+func WithReadings(r Request, c Cluster, rs Results) (Cluster, []Archive) {
 	some := notRemoved(c.History.Archives)
 	if len(r.Args) > 0 {
 		some = slices.DeleteFunc(some, func(a Archive) bool { return r.Arg(0) != a.Run && r.Arg(0) != a.Path })
@@ -206,17 +206,17 @@ func (c Cluster) WithReadings(r Request, rs Results) (Cluster, []Archive) {
 			case a.Cluster != c.Name || a.Node == "":
 			case c.at(a.Node) == c.at(probe.Node):
 				states[a.Run], _ = a.reading("", seen)
-			case c.stands(a, c.at(probe.Node), file, readMount(seen)) && sumPattern.MatchString(seen["sha256"]) && seen["sha256"] != a.SHA256:
+			case isAt(c, a, c.at(probe.Node), file, readMount(seen)) && sumPattern.MatchString(seen["sha256"]) && seen["sha256"] != a.SHA256:
 				states[a.Run] = Altered
 			}
 		}
 	}
-	return c.withStates(states)
+	return withStates(c, states)
 }
 
 // withStates returns the cluster with what a look at its archives has found, and the news for
 // the record. The last verified backup is then one that is somewhere.
-func (c Cluster) withStates(states map[string]string) (Cluster, []Archive) {
+func withStates(c Cluster, states map[string]string) (Cluster, []Archive) {
 	var news []Archive
 	c.History.Archives = slices.Clone(c.History.Archives)
 	last := c.History.Backup
@@ -241,7 +241,7 @@ func (c Cluster) withStates(states map[string]string) (Cluster, []Archive) {
 		}
 	}
 	if last != nil && !c.History.Backup.Good() {
-		good := c.lastGood()
+		good := goodBackups(c)
 		if c.History.Backup = nil; len(good) > 0 {
 			c.History.Backup = &good[0]
 		}
@@ -254,10 +254,10 @@ func there(state string) bool { return state == Sound || state == stateOutside }
 
 // backupRow returns the line of a backup in the list. Slack breaks lines of more
 // than 120 characters or so: the file's name comes last, without its directory.
-func (c Cluster) backupRow(a Archive) []string {
+func backupRow(c Cluster, a Archive) []string {
 	var places []string
 	for _, one := range a.places() {
-		word := c.placeOf(one)
+		word := placeOf(c, one)
 		if !one.Away.IsZero() {
 			word += "?"
 		}
@@ -278,7 +278,7 @@ func (c Cluster) backupRow(a Archive) []string {
 }
 
 // placeWords says what the words for the places stand for.
-func (c Cluster) placeWords(shown []Archive) string {
+func placeWords(c Cluster, shown []Archive) string {
 	var b strings.Builder
 	var nodes []string
 	for _, a := range shown {
@@ -289,24 +289,24 @@ func (c Cluster) placeWords(shown []Archive) string {
 	if len(nodes) > 0 {
 		fmt.Fprintf(&b, "\n%s: %s\n", onItsNode, list(unique(nodes)))
 	}
-	for _, p := range c.places() {
-		if slices.ContainsFunc(shown, func(a Archive) bool { return slices.Contains(c.placesOf(a), p.word) }) {
+	for _, p := range copyPlaces(c) {
+		if slices.ContainsFunc(shown, func(a Archive) bool { return slices.Contains(placesOf(c, a), p.word) }) {
 			fmt.Fprintf(&b, "%s: %s\n", p.word, p.dir)
 		}
 	}
 	return b.String()
 }
 
-// remarks says what is wrong with which archive where.
-func (c Cluster) remarks(shown []Archive) string {
+// placeRemarks says what is wrong with which archive where.
+func placeRemarks(c Cluster, shown []Archive) string {
 	var b strings.Builder
 	for _, a := range shown {
 		for _, one := range a.places() {
 			switch {
 			case !one.Good():
-				fmt.Fprintf(&b, "%s: %s at %s, found at %s\n", a.Run, one.Seen, c.placeOf(one), c.clock(one.SeenAt))
+				fmt.Fprintf(&b, "%s: %s at %s, found at %s\n", a.Run, one.Seen, placeOf(c, one), c.clock(one.SeenAt))
 			case !one.Away.IsZero():
-				fmt.Fprintf(&b, "%s: %s has been unreachable since %s\n", a.Run, c.placeOf(one), c.clock(one.Away))
+				fmt.Fprintf(&b, "%s: %s has been unreachable since %s\n", a.Run, placeOf(c, one), c.clock(one.Away))
 			}
 		}
 	}
@@ -314,7 +314,7 @@ func (c Cluster) remarks(shown []Archive) string {
 }
 
 // keptWords says what retention keeps each archive on its node for.
-func (c Cluster) keptWords(shown, there []Archive) string {
+func keptWords(c Cluster, shown, there []Archive) string {
 	if c.Keep.off() {
 		return ""
 	}
@@ -333,28 +333,4 @@ func (c Cluster) keptWords(shown, there []Archive) string {
 		return ""
 	}
 	return "\n" + table(rows)
-}
-
-// former returns the last verified backup of a cluster that has none of its present core.
-func (c Cluster) former() (Archive, bool) {
-	all := slices.DeleteFunc(listed(c), func(a Archive) bool {
-		return c.History.Backup != nil || a.Cluster != c.Name || !a.Whole() || !a.Good() || a.At.After(c.now())
-	})
-	return append(all, Archive{})[0], len(all) > 0
-}
-
-// lastBackup says how old the last verified backup is.
-func lastBackup(c Cluster) string {
-	last := c.History.Backup
-	if last == nil {
-		if a, ok := c.former(); ok {
-			return "But " + a.OfFormerCore() + "."
-		}
-		return "There is no verified backup of the whole cluster."
-	}
-	said := fmt.Sprintf("The last verified backup of the whole cluster is %s old (%s)", age(c.Asked, last.begunAt()), last.origin())
-	if c.MaxAge > 0 && c.Asked.Sub(last.At) > c.MaxAge {
-		said += fmt.Sprintf(", more than the limit of %s", Duration(c.MaxAge))
-	}
-	return said + last.butUnseen() + "."
 }

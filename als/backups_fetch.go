@@ -37,18 +37,18 @@ var opBackupsFetch = Operation{
 	Example: "backups fetch k3v9t2 @prod",
 	Params:  archiveParam,
 	Checks: func(r Request, c Cluster) ([]Step, error) {
-		a, err := c.fetchable(r)
+		a, err := fetchable(r, c)
 		if err != nil {
 			return nil, err
 		}
-		return c.probeArchives(probeArchives, []Archive{a}), nil
+		return archiveProbes(c, probeArchives, []Archive{a}), nil
 	},
 	Plan:  planBackupsFetch,
 	Judge: judgeBackupsFetch,
 }
 
-func (c Cluster) fetchable(r Request) (Archive, error) {
-	a, err := c.archive(r.Arg(0))
+func fetchable(r Request, c Cluster) (Archive, error) {
+	a, err := archiveOnNode(c, r.Arg(0))
 	if err == nil && len(c.CopyTo) == 0 {
 		err = refuse(Advise("Set clusters[].backup.fetch to a directory on the alsbot host or s3://bucket/prefix, and restart alsbot."), "the config sets no place for copies of @%s's archives", c.Name)
 	}
@@ -57,7 +57,7 @@ func (c Cluster) fetchable(r Request) (Archive, error) {
 
 func planBackupsFetch(r Request, c Cluster, rs Results) (Plan, error) {
 	p := newPlan(r, Change)
-	a, err := c.fetchable(r)
+	a, err := fetchable(r, c)
 	if err != nil {
 		return p, err
 	}
@@ -67,12 +67,12 @@ func planBackupsFetch(r Request, c Cluster, rs Results) (Plan, error) {
 	}
 	p.Facts = []Fact{{"archive", "archive", a.place()}}
 	for _, to := range c.CopyTo {
-		if f, bad := c.fullOrAway(a, to); bad {
+		if f, bad := fullOrAway(c, a, to); bad {
 			p.Notes = append(p.Notes, "No copy goes to "+to.Dir+": "+f.Text+".")
 			continue
 		}
 		i := len(p.Steps)
-		save := &Save{Dir: to.Dir, Name: c.copyName(a), Size: a.Size, SHA256: a.SHA256, Run: a.Run, Recipients: c.Recipients}
+		save := &Save{Dir: to.Dir, Name: copyName(c, a), Size: a.Size, SHA256: a.SHA256, Run: a.Run, Recipients: c.Recipients}
 		if len(c.Recipients) > 0 {
 			save.Name += sealedName
 		}
@@ -122,7 +122,7 @@ func fetchFindings(c Cluster, a Archive, rs Results) []Finding {
 	}
 	var no []Finding
 	for _, to := range c.CopyTo {
-		if f, bad := c.fullOrAway(a, to); bad {
+		if f, bad := fullOrAway(c, a, to); bad {
 			no = append(no, f)
 		}
 	}
@@ -136,7 +136,7 @@ func fetchFindings(c Cluster, a Archive, rs Results) []Finding {
 }
 
 // fullOrAway says why a place can't take a copy now.
-func (c Cluster) fullOrAway(a Archive, to Host) (Finding, bool) {
+func fullOrAway(c Cluster, a Archive, to Host) (Finding, bool) {
 	if to.Silent {
 		return Finding{Level: Stop, Text: "the disk of " + to.Dir + " on the alsbot host doesn't answer", Fix: Advise("Check its server, then try again.")}, true
 	}
@@ -144,7 +144,7 @@ func (c Cluster) fullOrAway(a Archive, to Host) (Finding, bool) {
 		return Finding{Level: Stop, Text: fmt.Sprintf("nothing is mounted at %s on the alsbot host now, and the last copy in %s was on a mount", disk, to.Dir),
 			Fix: Advise("Mount it again, then try again; or set another directory in backup.fetch.")}, true
 	}
-	if still := a.Size - to.Parts[c.copyName(a)]; to.Free >= 0 && to.Free-SpareRoom < still {
+	if still := a.Size - to.Parts[copyName(c, a)]; to.Free >= 0 && to.Free-SpareRoom < still {
 		return Finding{Level: Stop, Text: fmt.Sprintf("%s is free in %s on the alsbot host; the copy needs %s more, and %s must stay free", size(to.Free), to.Dir, size(still), size(SpareRoom)), Fix: Advise("Make room there.")}, true
 	}
 	return Finding{}, false
@@ -179,7 +179,7 @@ func localName(a Archive) string {
 
 // copyName is localName, unless another archive of the cluster has that name too: a
 // person can type any.
-func (c Cluster) copyName(a Archive) string {
+func copyName(c Cluster, a Archive) string {
 	if len(c.Recipients) > 0 { // what is encrypted can't be compared with what is there
 		return ownCopyName(a)
 	}
@@ -210,7 +210,7 @@ func ownCopyName(a Archive) string {
 // judgeBackupsFetch succeeds only if every copy was made. Those that were made
 // are on record in any case.
 func judgeBackupsFetch(r Request, c Cluster, p Plan, rs Results) Verdict {
-	a, err := c.archive(r.Arg(0))
+	a, err := archiveOnNode(c, r.Arg(0))
 	if err != nil {
 		return nothingRead(findingOf(Stop, err))
 	}
@@ -220,7 +220,7 @@ func judgeBackupsFetch(r Request, c Cluster, p Plan, rs Results) Verdict {
 	var missed []string
 	for i, s := range p.Steps {
 		res, _ := rs.find(fetchStep(i), "")
-		made, why, next := c.fetched(a, *s.Save, res, rs, fetchStep(i))
+		made, why, next := fetchedCopy(c, a, *s.Save, res, rs, fetchStep(i))
 		if why != "" {
 			if keyValues(res.Output)["state"] == "different" { // it came whole
 				got.Seen, v.News = Altered, a.Seen != Altered
@@ -233,7 +233,7 @@ func judgeBackupsFetch(r Request, c Cluster, p Plan, rs Results) Verdict {
 		rows = append(rows, []string{"copy", made.Place})
 	}
 	for _, to := range c.CopyTo {
-		if f, bad := c.fullOrAway(a, to); bad {
+		if f, bad := fullOrAway(c, a, to); bad {
 			v.Outcome, v.Next = Failed, v.Next.Or(f.Fix)
 			missed = append(missed, fmt.Sprintf("Not fetched to %s: %s.", to.Dir, f.Text))
 		}
@@ -253,9 +253,9 @@ func judgeBackupsFetch(r Request, c Cluster, p Plan, rs Results) Verdict {
 	return v
 }
 
-// fetched returns the copy that a step made, or why there is none and what to
+// fetchedCopy returns the copy that a step made, or why there is none and what to
 // do next.
-func (c Cluster) fetched(a Archive, want Save, res Result, rs Results, id stepID) (Copy, string, Advice) {
+func fetchedCopy(c Cluster, a Archive, want Save, res Result, rs Results, id stepID) (Copy, string, Advice) {
 	seen := keyValues(res.Output)
 	switch {
 	case res.Trouble != "":

@@ -35,7 +35,7 @@ var opBackupsPrune = Operation{
 	Proof:   "a new check no longer finds the files.",
 	Example: "plan backups prune @prod",
 	Checks: func(_ Request, c Cluster) ([]Step, error) {
-		return c.ArchiveProbes(), nil
+		return ArchiveProbes(c), nil
 	},
 	Plan:  planBackupsPrune,
 	Judge: judgeBackupsPrune,
@@ -80,7 +80,7 @@ func planBackupsPrune(r Request, c Cluster, rs Results) (Plan, error) {
 	for _, b := range batches(stepPrune, going) {
 		p.Steps = append(p.Steps, Step{Key: b.id.key, Name: b.id.label, Node: b.node, Argv: pruneArgv(c, b, newestKept(stays, b.node)), Tolerate: true, Limit: readLimit})
 	}
-	p.Verify = c.probeArchives(probeArchivesAfter, going)
+	p.Verify = archiveProbes(c, probeArchivesAfter, going)
 	return p, nil
 }
 

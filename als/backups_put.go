@@ -48,7 +48,7 @@ var opBackupsPut = Operation{
 		{Name: flagTo, Kind: KindArchive, Help: "an absolute path on the node that ends in .tgz"},
 	},
 	Checks: func(r Request, c Cluster) ([]Step, error) {
-		put, err := c.putting(r)
+		put, err := deliveryOf(r, c)
 		if err != nil {
 			return nil, err
 		}
@@ -58,9 +58,9 @@ var opBackupsPut = Operation{
 	Judge: judgeBackupsPut,
 }
 
-// putting is an archive on its way to a node. real is the directory as the node
+// delivery is an archive on its way to a node. real is the directory as the node
 // knows it, once the node was asked.
-type putting struct {
+type delivery struct {
 	archive         Archive
 	node            string
 	to              string // as a person typed it, or ""
@@ -68,14 +68,14 @@ type putting struct {
 	real            string
 }
 
-// putting returns where a backup goes that a request names by its ID.
-func (c Cluster) putting(r Request) (putting, error) {
-	put := putting{node: importNode(r, c), to: r.Flag(flagTo), dir: c.BackupDir, temp: ".alsbot-" + c.Run}
+// deliveryOf returns where a backup goes that a request names by its ID.
+func deliveryOf(r Request, c Cluster) (delivery, error) {
+	put := delivery{node: importNode(r, c), to: r.Flag(flagTo), dir: c.BackupDir, temp: ".alsbot-" + c.Run}
 	if err := c.hasNode(r.Flag(flagNode)); err != nil {
 		return put, err
 	}
 	var err error
-	if put.archive, err = c.backup(r.Arg(0)); err != nil {
+	if put.archive, err = usableBackup(c, r.Arg(0)); err != nil {
 		return put, err
 	}
 	put.base = localName(put.archive)
@@ -89,9 +89,9 @@ func (c Cluster) putting(r Request) (putting, error) {
 	return put, nil
 }
 
-// backup returns the archive that a command names by its run's ID, if it can
+// usableBackup returns the archive that a command names by its run's ID, if it can
 // still be read somewhere. It may be another cluster's.
-func (c Cluster) backup(id string) (Archive, error) {
+func usableBackup(c Cluster, id string) (Archive, error) {
 	see := Advise("To see the backups, type %s.", c.command("backups"))
 	i := slices.IndexFunc(c.History.Archives, func(a Archive) bool { return a.Run == id })
 	if i < 0 {
@@ -113,18 +113,18 @@ func (c Cluster) backup(id string) (Archive, error) {
 
 // probe looks at the target, and sums up what stands there if it has the
 // archive's size.
-func (t putting) probe() Step {
+func (t delivery) probe() Step {
 	s := probePut.probe(t.node, script(mountOf+exportProbe+backupsPutProbe, "alsbot-look", t.dir, t.base, t.temp, strconv.FormatInt(t.archive.Size, 10)))
 	s.Limit = readLimit
 	return s
 }
 
 // target returns the path that the archive gets.
-func (t putting) target() string { return path.Join(t.real, t.base) }
+func (t delivery) target() string { return path.Join(t.real, t.base) }
 
-// look reads what the probe found. there is true if the archive stands at the
+// readTarget reads what the probe found. there is true if the archive stands at the
 // target already; the findings say what speaks against putting it there.
-func (t *putting) look(rs Results) (there bool, mount Mount, out []Finding) {
+func (t *delivery) readTarget(rs Results) (there bool, mount Mount, out []Finding) {
 	stop := func(fix Advice, format string, args ...any) {
 		out = append(out, Finding{Level: Stop, Text: fmt.Sprintf(format, args...), Fix: fix})
 	}
@@ -162,7 +162,7 @@ func (t *putting) look(rs Results) (there bool, mount Mount, out []Finding) {
 
 // steps returns the steps around the one that brings the archive to its target. The last one
 // removes what is left of them.
-func (t putting) steps(mount Mount, bring Step) []Step {
+func (t delivery) steps(mount Mount, bring Step) []Step {
 	return []Step{
 		{Key: stepPrepare.key, Name: stepPrepare.label, Node: t.node, Argv: script(mountOf+exportPrepare, "alsbot-prepare", t.real, t.temp, mount.lines()), Limit: probeLimit},
 		bring,
@@ -170,8 +170,8 @@ func (t putting) steps(mount Mount, bring Step) []Step {
 	}
 }
 
-// brought returns the step that brings a backup from its best copy.
-func (t putting) brought() Step {
+// loadStep returns the step that brings a backup from its best copy.
+func (t delivery) loadStep() Step {
 	a := t.archive
 	load := &Load{Archive: a.Run, Cluster: a.Cluster, Copies: a.GoodCopies(), Size: a.Size, SHA256: a.SHA256}
 	if a.OnNode() && a.Node != "" {
@@ -182,7 +182,7 @@ func (t putting) brought() Step {
 }
 
 // secrets warns that a backup goes to another node than the core, which has its secrets anyway.
-func (t putting) secrets(c Cluster) []Finding {
+func (t delivery) secrets(c Cluster) []Finding {
 	if t.node == Core {
 		return nil
 	}
@@ -206,7 +206,7 @@ func (a Archive) facts(c Cluster) []Fact {
 }
 
 // ageNote says how old the backup is.
-func (c Cluster) ageNote(a Archive) string {
+func ageNote(c Cluster, a Archive) string {
 	return fmt.Sprintf("The backup is %s old. Its size is %s.", age(c.now(), a.begunAt()), size(a.Size))
 }
 
@@ -220,11 +220,11 @@ func (a Archive) doubts() []Finding {
 
 func planBackupsPut(r Request, c Cluster, rs Results) (Plan, error) {
 	p := newPlan(r, Change)
-	put, err := c.putting(r)
+	put, err := deliveryOf(r, c)
 	if err != nil {
 		return p, err
 	}
-	there, mount, findings := put.look(rs)
+	there, mount, findings := put.readTarget(rs)
 	if p.Findings = findings; there {
 		p.Nothing = fmt.Sprintf("backup %s is already at %s on %s, with the recorded SHA-256", put.archive.Run, put.target(), nodeWords(put.node))
 		return p, nil
@@ -234,29 +234,29 @@ func planBackupsPut(r Request, c Cluster, rs Results) (Plan, error) {
 	}
 	p.Findings = append(append(p.Findings, put.secrets(c)...), put.archive.doubts()...)
 	p.Facts = append([]Fact{{"node", "node", nodeWords(put.node)}, {"to", "to", put.target()}}, put.archive.facts(c)...)
-	p.Steps = put.steps(mount, put.brought())
-	p.Notes = []string{c.ageNote(put.archive)}
+	p.Steps = put.steps(mount, put.loadStep())
+	p.Notes = []string{ageNote(c, put.archive)}
 	return p, nil
 }
 
 func judgeBackupsPut(r Request, c Cluster, p Plan, rs Results) Verdict {
-	a, err := c.backup(r.Arg(0))
+	a, err := usableBackup(c, r.Arg(0))
 	if err != nil {
 		return nothingRead(findingOf(Stop, err))
 	}
-	v := c.broughtVerdict(a, p, rs)
+	v := deliveryVerdict(c, a, p, rs)
 	if v.Outcome != Succeeded {
 		return v
 	}
 	to := p.fact("to").Value + " on " + nodeWords(importNode(r, c))
 	v.Summary = strings.TrimSpace(fmt.Sprintf("Backup %s is at %s, %s. Its SHA-256 matches the record. %s", a.Run, to, size(a.Size), v.Summary))
 	v.Report = table([][]string{{"archive", p.fact("to").Value}, {"node", nodeWords(importNode(r, c))}, {"from", "@" + a.Cluster}, {"taken", c.clock(a.begunAt())}, {"verdict", a.Verdict}, {"sha256", a.SHA256}})
-	v.Next = c.toImport(a)
+	v.Next = toImport(c, a)
 	return v
 }
 
 // toImport says how to import a backup that is on a node: only what it holds is wiped first.
-func (c Cluster) toImport(a Archive) Advice {
+func toImport(c Cluster, a Archive) Advice {
 	ip := a.Node
 	if a.Cluster != c.Name { // people know which node takes its place
 		ip = "IP"
@@ -272,9 +272,9 @@ func (c Cluster) toImport(a Archive) Advice {
 	return Advise("To import it, type %s. This wipes the cluster's data.", c.command("import", "cluster", a.Run))
 }
 
-// broughtVerdict says what became of the steps that bring a backup to a node,
+// deliveryVerdict says what became of the steps that bring a backup to a node,
 // with news of copies that were found changed.
-func (c Cluster) broughtVerdict(a Archive, p Plan, rs Results) Verdict {
+func deliveryVerdict(c Cluster, a Archive, p Plan, rs Results) Verdict {
 	v := Verdict{Outcome: Succeeded, Whole: true}
 	res, _ := rs.find(stepPut, "")
 	seen := keyValues(res.Output)

@@ -32,7 +32,7 @@ var opBackupsVerify = Operation{
 	Params:  []Param{{Name: "ID", Kind: KindName, Names: NamesBackup, Help: "`latest`, or the ID of a backup, as `backups` shows it"}},
 	Flags:   []Flag{{Name: flagCopy, Kind: KindName, Help: "the place to read: `node`, `host`, `s3`, as `backups` shows it"}},
 	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
-		a, one, err := c.verifiable(r)
+		a, one, err := verifiable(r, c)
 		switch {
 		case err != nil:
 			return Plan{}, err
@@ -50,9 +50,9 @@ var opBackupsVerify = Operation{
 
 // verifiable returns the backup that a request names, and the copy to read; nil
 // is the archive on its node.
-func (c Cluster) verifiable(r Request) (Archive, *Copy, error) {
+func verifiable(r Request, c Cluster) (Archive, *Copy, error) {
 	if r.Arg(0) == latest {
-		if a, ok := c.former(); ok {
+		if a, ok := formerBackup(c); ok {
 			return Archive{}, nil, refuse(Advise("To read it again, type %s.", c.command("backups", "verify", a.Run)), "@%s has no verified backup of its present core: %s", c.Name, a.OfFormerCore())
 		}
 		if c.History.Backup == nil {
@@ -60,16 +60,16 @@ func (c Cluster) verifiable(r Request) (Archive, *Copy, error) {
 		}
 		r.Args = []string{c.History.Backup.Run}
 	}
-	a, err := c.known(r.Arg(0))
+	a, err := recordedArchive(c, r.Arg(0))
 	if err != nil {
 		return a, nil, err
 	}
-	one, err := c.toRead(a, r.Flag(flagCopy))
+	one, err := copyToRead(c, a, r.Flag(flagCopy))
 	return a, one, err
 }
 
 func judgeBackupsVerify(r Request, c Cluster, _ Plan, rs Results) Verdict {
-	a, one, err := c.verifiable(r)
+	a, one, err := verifiable(r, c)
 	if err != nil {
 		return nothingRead(findingOf(Stop, err))
 	}
@@ -101,7 +101,7 @@ func judgeBackupsVerify(r Request, c Cluster, _ Plan, rs Results) Verdict {
 		v.Archives, v.News = nil, false
 	}
 	if state != Sound {
-		v.Next = c.instead(a, one, state)
+		v.Next = badCopyAdvice(c, a, one, state)
 		return v
 	}
 	if v.Outcome = Succeeded; v.News {
@@ -143,13 +143,13 @@ func (a Archive) reading(where string, seen map[string]string) (state, words str
 	return "", ""
 }
 
-// instead says what to do about a copy that is not good; nil is the archive on
+// badCopyAdvice says what to do about a copy that is not good; nil is the archive on
 // its node.
-func (c Cluster) instead(a Archive, bad *Copy, state string) Advice {
+func badCopyAdvice(c Cluster, a Archive, bad *Copy, state string) Advice {
 	var others []string
 	for _, one := range a.places() {
 		if is := bad == nil && one.node || bad != nil && one.Place == bad.Place; !is && one.Good() {
-			others = append(others, c.placeOf(one))
+			others = append(others, placeOf(c, one))
 		}
 	}
 	var next Advice

@@ -23,7 +23,7 @@ var bugs = []bug{
 	}},
 	{nil, []string{opInstallName, opReinstallName}, recordLost, func(c Cluster, r Request) Advice {
 		next := Advise("kato's history says that it succeeded, so perhaps only the record was lost. Type %s only once more: the roles restart each time.",
-			c.installAgain(r)).offering(c.installAgain(r))
+			installAgain(r, c)).offering(installAgain(r, c))
 		if c.Generation == ALS10 {
 			return next
 		}
@@ -41,7 +41,7 @@ var bugs = []bug{
 }
 
 // knownBug says what to do about a bug of this kato that looks like what has happened.
-func (c Cluster) knownBug(r Request, p Plan, rs Results, now state.State) (workaround Advice, is bool) {
+func knownBug(r Request, c Cluster, p Plan, rs Results, now state.State) (workaround Advice, is bool) {
 	for _, b := range bugs {
 		has := b.versions == nil || slices.Contains(b.versions, c.Generation)
 		if has && slices.Contains(b.operations, r.Operation) && b.sign(c, p, rs, now) {
@@ -52,12 +52,12 @@ func (c Cluster) knownBug(r Request, p Plan, rs Results, now state.State) (worka
 }
 
 func recordLost(c Cluster, p Plan, rs Results, _ state.State) bool {
-	return c.patched(p, rs).Value == commandDone
+	return patchOutcome(c, p, rs).Value == commandDone
 }
 
 // onlyCorePatched reports whether no node but the core has what is missing somewhere.
 func onlyCorePatched(c Cluster, p Plan, rs Results, _ state.State) bool {
-	after, err := c.located(rs, probePatchesAfter, probePatchNodesAfter)
+	after, err := locatedPatches(c, rs, probePatchesAfter, probePatchNodesAfter)
 	left := slices.DeleteFunc(after.Pending(), func(pt kato.Patch) bool { return !slices.Contains(p.patches(), pt.Name) })
 	elsewhere := func(ip string) bool { return ip != c.CoreIP() }
 	onOne := func(w state.Want) bool { return w.Subject.Kind == factPatch && w.Subject.Node != "" }

@@ -34,10 +34,10 @@ func (c Cluster) probeHistory(id stepID) Step {
 	return s
 }
 
-// probesBefore returns the probes that tell later whether an entry of the
+// historyProbes returns the probes that tell later whether an entry of the
 // history is newer than a step on this node. They run last: what somebody does
 // between them and the step looks like the step's own work.
-func (c Cluster) probesBefore(node string) []Step {
+func historyProbes(c Cluster, node string) []Step {
 	clock := ProbeClock(node)
 	clock.Last = true
 	history := c.probeHistory(probeHistory)
@@ -72,7 +72,7 @@ const (
 )
 
 // noteHistory notes what probesBefore found about a command.
-func (p *Plan) noteHistory(rs Results, command string) {
+func noteHistory(p *Plan, rs Results, command string) {
 	p.note(factHistory, baseline(rs, probeHistory, command))
 	if at := ReadClock(rs, ""); !at.IsZero() {
 		p.note(factClock, at.Format(time.RFC3339))

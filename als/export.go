@@ -172,7 +172,7 @@ func exportAllowed(r Request, c Cluster) error {
 
 func planExport(r Request, c Cluster, rs Results) (Plan, error) {
 	p := newPlan(r, Change)
-	c.History = c.alike(r)
+	c.History = comparableHistory(r, c)
 	if err := exportAllowed(r, c); err != nil {
 		return p, err
 	}
@@ -196,8 +196,8 @@ func planExport(r Request, c Cluster, rs Results) (Plan, error) {
 		// one only if a person named the file.
 		base, seen["target"] = fmt.Sprintf("helion-export-%s-%s-%s.tgz", c.Name, c.Run, c.Asked.UTC().Format(exportTime)), "absent"
 	}
-	x := c.exporting(c.at(exportNode(r, c)), base, temp, seen)
-	if of := c.otherBackup(r, x.node, x.target, x.mount); of != "" && seen["target"] == "file" {
+	x := destinationOf(c, c.at(exportNode(r, c)), base, temp, seen)
+	if of := otherBackup(r, c, x.node, x.target, x.mount); of != "" && seen["target"] == "file" {
 		p.Findings = append(p.Findings, Finding{Level: Stop, Text: x.target + " is the backup of " + of, Fix: Advise("Name another FILE.")})
 		return p, nil
 	}
@@ -211,7 +211,7 @@ func planExport(r Request, c Cluster, rs Results) (Plan, error) {
 	}
 	p.Steps = exportSteps(r, c, x)
 	p.Verify = []Step{targetProbe(probeTargetAfter, x.node, x.dir, base, temp)}
-	if r.Has("maintenance") && !c.withMaintenance(&p, rs) {
+	if r.Has("maintenance") && !withMaintenance(c, &p, rs) {
 		return p, nil
 	}
 	want := exportWant(x.node, x.target)
@@ -227,8 +227,8 @@ func planExport(r Request, c Cluster, rs Results) (Plan, error) {
 	return p, nil
 }
 
-// exporting says where an export goes.
-type exporting struct {
+// destination says where an export goes.
+type destination struct {
 	node, dir, temp string // temp is the private directory in dir
 	target, suspect string
 	was             string // the size of the file at the target, or absent
@@ -236,14 +236,14 @@ type exporting struct {
 	mount           Mount  // of dir
 }
 
-func (c Cluster) exporting(node, base, temp string, seen map[string]string) exporting {
-	x := exporting{node: node, dir: seen["real"], temp: temp, target: path.Join(seen["real"], base), was: cmp.Or(seen["size"], "absent"), mount: readMount(seen)}
+func destinationOf(c Cluster, node, base, temp string, seen map[string]string) destination {
+	x := destination{node: node, dir: seen["real"], temp: temp, target: path.Join(seen["real"], base), was: cmp.Or(seen["size"], "absent"), mount: readMount(seen)}
 	name := strings.TrimSuffix(x.target, ".tgz")
 	if seen["suspect"] == "present" { // people may not have looked at it yet
 		name += "-" + c.Run
 	}
 	x.suspect = name + ".suspect.tgz"
-	there, known := c.standing(node, x.target, seen["size"], x.mount)
+	there, known := archiveAt(c, node, x.target, seen["size"], x.mount)
 	if seen["target"] == "file" && (!known || !c.Scheduled || !there.Scheduled || there.Held) { // people may rely on it
 		x.aside = AsideName(x.target, c.Run)
 	}
@@ -251,7 +251,7 @@ func (c Cluster) exporting(node, base, temp string, seen map[string]string) expo
 }
 
 // replaces says what becomes of the file that is at the target.
-func (x exporting) replaces(seen map[string]string) string {
+func (x destination) replaces(seen map[string]string) string {
 	switch {
 	case x.aside != "":
 		return "; the file that is there is kept as " + path.Base(x.aside)
@@ -263,7 +263,7 @@ func (x exporting) replaces(seen map[string]string) string {
 
 // exportSteps returns an export's steps. Whatever becomes of kato, the node
 // reads what it has left: that may be worth keeping as suspect.
-func exportSteps(r Request, c Cluster, x exporting) []Step {
+func exportSteps(r Request, c Cluster, x destination) []Step {
 	private := path.Join(x.dir, x.temp)
 	archive := path.Join(private, "archive.tgz")
 	return []Step{

@@ -41,26 +41,26 @@ func targetProbe(id stepID, node, dir, base, temp string) Step {
 	return id.probe(node, script(mountOf+exportProbe, "alsbot-look", dir, base, temp))
 }
 
-// stands reports whether an archive stood at a path on a node, or on a remote filesystem
+// isAt reports whether an archive stood at a path on a node, or on a remote filesystem
 // that the node has mounted there.
-func (c Cluster) stands(a Archive, node, file string, mount Mount) bool {
+func isAt(c Cluster, a Archive, node, file string, mount Mount) bool {
 	return a.Path == file && (c.at(a.Node) == node || a.Mount != nil && *a.Mount == mount && mount.remote())
 }
 
-// recorded names the cluster's archives that the file at a path on a node is, by its SHA-256.
-func (c Cluster) recorded(node, file, sum string, mount Mount) (runs []string) {
+// runsThatMade names the cluster's archives that the file at a path on a node is, by its SHA-256.
+func runsThatMade(c Cluster, node, file, sum string, mount Mount) (runs []string) {
 	for _, a := range c.History.Archives {
-		if a.Cluster == c.Name && a.Node != "" && a.Gone == "" && a.SHA256 == sum && c.stands(a, node, file, mount) {
+		if a.Cluster == c.Name && a.Node != "" && a.Gone == "" && a.SHA256 == sum && isAt(c, a, node, file, mount) {
 			runs = append(runs, a.Run)
 		}
 	}
 	return runs
 }
 
-// standing returns the backup that the file at a path is, by its size.
-func (c Cluster) standing(node, file, bytes string, mount Mount) (Archive, bool) {
+// archiveAt returns the backup that the file at a path is, by its size.
+func archiveAt(c Cluster, node, file, bytes string, mount Mount) (Archive, bool) {
 	i := slices.IndexFunc(c.History.Earlier, func(a Archive) bool {
-		return a.Gone == "" && c.stands(a, node, file, mount) && strconv.FormatInt(a.Size, 10) == bytes
+		return a.Gone == "" && isAt(c, a, node, file, mount) && strconv.FormatInt(a.Size, 10) == bytes
 	})
 	if i < 0 {
 		return Archive{}, false
@@ -70,10 +70,10 @@ func (c Cluster) standing(node, file, bytes string, mount Mount) (Archive, bool)
 
 // otherBackup says whose backup stands at a path if it is of another series than this
 // export's: it isn't what the export may replace. "" is none.
-func (c Cluster) otherBackup(r Request, node, file string, mount Mount) string {
+func otherBackup(r Request, c Cluster, node, file string, mount Mount) string {
 	own := Archive{Operation: r.Operation, Contents: Contents(r), Node: node}
 	for _, a := range c.History.Earlier {
-		if a.Gone == "" && c.stands(a, node, file, mount) && a.series() != own.series() {
+		if a.Gone == "" && isAt(c, a, node, file, mount) && a.series() != own.series() {
 			return a.origin()
 		}
 	}
@@ -148,9 +148,9 @@ func spaceFindings(c Cluster, seen map[string]string, ip string) []Finding {
 	return out
 }
 
-// alike returns the history with the sizes of only those archives that have the data of the
+// comparableHistory returns the history with the sizes of only those archives that have the data of the
 // same node: another node's have another size.
-func (c Cluster) alike(r Request) History {
+func comparableHistory(r Request, c Cluster) History {
 	h := c.History
 	if r.Operation != "export node" {
 		return h
@@ -171,7 +171,7 @@ const (
 )
 
 // leastSize returns the size below which an archive is suspect: a part of the median of earlier ones.
-func (c Cluster) leastSize() int64 {
+func leastSize(c Cluster) int64 {
 	if len(c.History.Sizes) == 0 {
 		return 0
 	}

@@ -33,7 +33,7 @@ func exportWant(node, file string) state.Want {
 }
 
 // newArchive returns the archive that an export has made, as far as its steps have come, and what is wrong with it.
-func (c Cluster) newArchive(r Request, rs Results) (a Archive, found state.Verdict) {
+func newArchive(r Request, c Cluster, rs Results) (a Archive, found state.Verdict) {
 	settle, _ := rs.find(stepSettle, "")
 	seen := keyValues(settle.Output)
 	a = Archive{Node: settle.Node, Size: bytesOf(seen["size"]), SHA256: seen["sha256"], Version: c.Version,
@@ -42,12 +42,12 @@ func (c Cluster) newArchive(r Request, rs Results) (a Archive, found state.Verdi
 	if mount := readMount(keyValues(prepare.Output)); mount != (Mount{}) {
 		a.Mount = &mount
 	}
-	c.History = c.alike(r)
-	now, wants := c.archiveState(a, seen, rs)
+	c.History = comparableHistory(r, c)
+	now, wants := archiveState(c, a, seen, rs)
 	found = state.Judge(nil, now, wants, false)
 	a.Verdict = map[state.Outcome]string{state.Succeeded: verdictVerified, state.Unconfirmed: verdictSuspect, state.Failed: verdictFailed}[found.Outcome()]
 	if a.Verdict == verdictVerified {
-		a.Lacks = c.lacks(a)
+		a.Lacks = lackingParts(c, a)
 	}
 	return a, found
 }
@@ -62,7 +62,7 @@ func exportAgain(a Archive, rs Results) Advice {
 }
 
 // archiveState returns what is known of an archive, and what is wanted of one that counts as a backup.
-func (c Cluster) archiveState(a Archive, seen map[string]string, rs Results) (now state.State, wants []state.Want) {
+func archiveState(c Cluster, a Archive, seen map[string]string, rs Results) (now state.State, wants []state.Want) {
 	export, _ := rs.find(stepExport, "")
 	keep, _ := rs.find(stepKeep, "")
 	now = state.State{
@@ -74,7 +74,7 @@ func (c Cluster) archiveState(a Archive, seen map[string]string, rs Results) (no
 	}
 	wants = []state.Want{
 		{Subject: state.Subject{Kind: factFiles}, Relation: state.AtLeast, Value: "1", Doubt: true},
-		{Subject: state.Subject{Kind: factSize}, Relation: state.AtLeast, Value: fmt.Sprintf("%d bytes", c.leastSize()), Doubt: true},
+		{Subject: state.Subject{Kind: factSize}, Relation: state.AtLeast, Value: fmt.Sprintf("%d bytes", leastSize(c)), Doubt: true},
 	}
 	report := katosDoubt(export)
 	if report == "" && export.Cut {
@@ -92,7 +92,7 @@ func (c Cluster) archiveState(a Archive, seen map[string]string, rs Results) (no
 		{factReport, report, true},
 		{factEmpty, kato.QuotedName(seen["hollow"], 120), true},
 		{factCopy, c.History.copied(a.SHA256), true},
-		{factLacking, list(kato.QuotedNames(c.missing(a))), true},
+		{factLacking, list(kato.QuotedNames(missingParts(c, a))), true},
 		{factTaken, taken, true},
 	} {
 		now[state.Subject{Kind: wrong.kind}] = state.Fact{Value: orNoneText(wrong.value)}
@@ -139,14 +139,14 @@ func (h History) copied(sum string) string {
 	return ""
 }
 
-// missing returns the parts that an archive doesn't have, and all recent ones have that the same kato made on its node.
-func (c Cluster) missing(a Archive) (parts []string) {
+// missingParts returns the parts that an archive doesn't have, and all recent ones have that the same kato made on its node.
+func missingParts(c Cluster, a Archive) (parts []string) {
 	first := true
 	for _, old := range c.History.Earlier {
 		switch {
 		case old.Verdict != verdictVerified || old.Members == nil || old.Node != a.Node || c.Version != "" && old.Version != c.Version:
 		case first:
-			parts, first = c.without(a, old.Members), false
+			parts, first = partsNotIn(c, a, old.Members), false
 		default:
 			parts = slices.DeleteFunc(parts, func(m string) bool { return !slices.Contains(old.Members, m) })
 		}
@@ -154,18 +154,18 @@ func (c Cluster) missing(a Archive) (parts []string) {
 	return parts
 }
 
-// without returns the parts of other archives that an archive doesn't have. The data of a service whose role no node has
+// partsNotIn returns the parts of other archives that an archive doesn't have. The data of a service whose role no node has
 // any more isn't missed. The node also lists the data in a key, which counts only if there is such a key.
-func (c Cluster) without(a Archive, others []string) []string {
+func partsNotIn(c Cluster, a Archive, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(others), func(m string) bool {
 		key, data := strings.CutPrefix(m, "data in ")
-		return a.Members == nil || slices.Contains(a.Members, m) || data && !slices.Contains(a.Members, key) || c.withoutRole(m)
+		return a.Members == nil || slices.Contains(a.Members, m) || data && !slices.Contains(a.Members, key) || withoutRole(c, m)
 	})
 }
 
 // withoutRole reports whether a part is the data of a service whose role no node of the cluster has. A node whose roles
 // couldn't be read may have it.
-func (c Cluster) withoutRole(part string) bool {
+func withoutRole(c Cluster, part string) bool {
 	name, _, _ := strings.Cut(path.Base(part), ".")
 	unread := slices.ContainsFunc(c.Nodes, func(n kato.Node) bool { return len(n.Roles) == 0 })
 	return len(c.Nodes) > 0 && !unread && slices.Contains(services, name) && len(c.NodesWith(name)) == 0
@@ -190,7 +190,7 @@ func (a Archive) figures(stamp int64) []int64 {
 // verdict on an archive decides which name it gets.
 func (s Step) Weighed(r Request, c Cluster, rs Results) Step {
 	if s.Weigh {
-		a, _ := c.newArchive(r, rs)
+		a, _ := newArchive(r, c, rs)
 		settle, _ := rs.find(stepSettle, "")
 		s.Figures = a.figures(bytesOf(keyValues(settle.Output)["stamp"]))
 	}
@@ -199,13 +199,13 @@ func (s Step) Weighed(r Request, c Cluster, rs Results) Step {
 
 // exportEnding adds the archive to what is known, and says what became of it.
 func exportEnding(r Request, c Cluster, p Plan, rs Results, now state.State) ending {
-	a, found := c.newArchive(r, rs)
+	a, found := newArchive(r, c, rs)
 	keep, ran := rs.find(stepKeep, "")
 	if !ran { // early versions read an archive and named it in one step
 		keep, _ = rs.find(stepSettle, "")
 	}
-	look, _ := rs.find(probeTargetAfter, "")
-	named, again := keyValues(keep.Output), fileFact(keyValues(look.Output))
+	probe, _ := rs.find(probeTargetAfter, "")
+	named, again := keyValues(keep.Output), fileFact(keyValues(probe.Output))
 	why, file := "the archive is "+a.Verdict+", "+found.Missing(), p.Wants[0].Subject
 	_, began := rs.find(stepPrepare, "")
 	end := ending{told: began, again: exportAgain(a, rs)}
@@ -216,10 +216,10 @@ func exportEnding(r Request, c Cluster, p Plan, rs Results, now state.State) end
 		a.Verdict, why = verdictFailed, stepKeep.label+" didn't run"
 	case a.Verdict == verdictSuspect:
 		end.again = Advise("To see what is in it, type %s on %s. To check that all data roles run, type %s.", Typed("tar -tzf "+a.Path), nodeWords(a.Node), c.command("status"))
-	case look.OK() && again.Value != "" && again.Value != bytesWords(a.Size):
+	case probe.OK() && again.Value != "" && again.Value != bytesWords(a.Size):
 		a.Verdict, why = verdictFailed, "the archive was good, but is no longer there"
 	default:
-		why, end.report, end.archives = verdictVerified, exportReport(a), c.displaced(a, p.Before[file].Value, named["aside"])
+		why, end.report, end.archives = verdictVerified, exportReport(a), displaced(c, a, p.Before[file].Value, named["aside"])
 		end.done = fmt.Sprintf("Verified: %s, %s, %s files, read in full", a.Path, size(a.Size), a.Files)
 		end.more, end.next = openModes(rs)
 		if aside := named["aside"]; aside != "" {
@@ -228,10 +228,10 @@ func exportEnding(r Request, c Cluster, p Plan, rs Results, now state.State) end
 		if a.Mount != nil {
 			end.more += strings.TrimSuffix(" "+otherMount(c, a.Node, path.Dir(a.Path), *a.Mount), " ")
 		}
-		if len(c.alike(r).Sizes) == 0 {
+		if len(comparableHistory(r, c).Sizes) == 0 {
 			end.more += " There's no earlier export to compare it with."
 		}
-		for _, gap := range c.exportGaps(r, a) {
+		for _, gap := range exportGaps(r, c, a) {
 			end.more, end.next, end.concern = end.more+" "+gap.Text+".", gap.Fix.And(end.next), true
 		}
 	}
@@ -255,7 +255,7 @@ func bytesWords(n int64) string { return fmt.Sprintf("%d bytes", n) }
 
 // displaced returns news of the earlier archives at the path of a new one: the file there was moved aside, or wasn't
 // theirs any more.
-func (c Cluster) displaced(a Archive, was, aside string) (news []Archive) {
+func displaced(c Cluster, a Archive, was, aside string) (news []Archive) {
 	var mount Mount
 	if a.Mount != nil {
 		mount = *a.Mount
@@ -263,7 +263,7 @@ func (c Cluster) displaced(a Archive, was, aside string) (news []Archive) {
 	for _, old := range c.History.Earlier {
 		own := c.at(old.Node) == a.Node && (old.Mount == nil || *old.Mount == mount)
 		switch same := bytesWords(old.Size) == was; {
-		case was == "" || old.Gone != "" || !c.stands(old, a.Node, a.Path, mount):
+		case was == "" || old.Gone != "" || !isAt(c, old, a.Node, a.Path, mount):
 		case same && aside != "":
 			news = append(news, Archive{Run: old.Run, Path: AsideName(a.Path, c.Run)})
 		case !same && own && aside != "":
@@ -282,19 +282,19 @@ func exportReport(a Archive) string {
 }
 
 // exportGaps names what a verified archive may lack all the same.
-func (c Cluster) exportGaps(r Request, a Archive) (gaps []Finding) {
+func exportGaps(r Request, c Cluster, a Archive) (gaps []Finding) {
 	gap := func(fix Advice, format string, args ...any) {
 		gaps = append(gaps, Finding{Text: fmt.Sprintf(format, args...), Fix: fix})
 	}
-	look := Advise("Check its contents with %s.", Typed("tar -tzf"))
-	if lacks := c.lacksData(r, a.Services); len(c.alike(r).Sizes) == 0 && len(lacks) > 0 {
-		gap(look, "It seems to hold no data of %s, although the cluster has such roles", list(lacks))
+	inspect := Advise("Check its contents with %s.", Typed("tar -tzf"))
+	if lacks := lacksData(r, c, a.Services); len(comparableHistory(r, c).Sizes) == 0 && len(lacks) > 0 {
+		gap(inspect, "It seems to hold no data of %s, although the cluster has such roles", list(lacks))
 	}
 	last := c.History.lastOn(a.Node)
 	if news := slices.DeleteFunc(slices.Clone(a.Lacks), func(m string) bool { return !slices.Contains(last.Members, m) }); len(news) > 0 {
-		gap(look, "It lacks parts that the last archive, made by kato %s, had: %s", kato.QuotedName(last.Version, 60), list(kato.QuotedNames(news)))
+		gap(inspect, "It lacks parts that the last archive, made by kato %s, had: %s", kato.QuotedName(last.Version, 60), list(kato.QuotedNames(news)))
 	}
-	if others := c.otherFiles(r); len(others) > 0 {
+	if others := otherFiles(r, c); len(others) > 0 {
 		gap(Advise("To export them, type %s.", c.command("export", "node", "--node", others[0])),
 			"It may lack the filesystem service's files on %s: kato reads only those of the node where it runs", list(others))
 	}
@@ -310,19 +310,19 @@ func (h History) lastOn(node string) (last Archive) {
 	return last
 }
 
-// lacks returns the parts that the last archive lacked, and those that it had if another version of kato made it.
-func (c Cluster) lacks(a Archive) []string {
+// lackingParts returns the parts that the last archive lacked, and those that it had if another version of kato made it.
+func lackingParts(c Cluster, a Archive) []string {
 	last := c.History.lastOn(a.Node)
-	lacks := c.without(a, last.Lacks)
+	lacks := partsNotIn(c, a, last.Lacks)
 	if c.Version != "" && last.Version != "" && last.Version != c.Version {
-		lacks = append(lacks, c.without(a, last.Members)...)
+		lacks = append(lacks, partsNotIn(c, a, last.Members)...)
 	}
 	return lacks
 }
 
 // lacksData returns the services that an export covers and whose data the archive doesn't have, as far as the names in it
 // tell. memcached keeps none.
-func (c Cluster) lacksData(r Request, holds []string) []string {
+func lacksData(r Request, c Cluster, holds []string) []string {
 	return slices.DeleteFunc(slices.Clone(services), func(s string) bool {
 		onNode := func(n kato.Node) bool { return r.Operation == "export cluster" || n.IP == exportNode(r, c) }
 		return holds == nil || s == "memcached" || slices.Contains(holds, s) || !covers(r, s) || !slices.ContainsFunc(c.NodesWith(s), onNode)
@@ -337,7 +337,7 @@ func covers(r Request, service string) bool {
 
 // otherFiles returns the other nodes with the filesystem service. kato reads its files with a local shell, so those of one
 // node only.
-func (c Cluster) otherFiles(r Request) (nodes []string) {
+func otherFiles(r Request, c Cluster) (nodes []string) {
 	for _, n := range c.NodesWith("filesystem") {
 		if r.Operation == "export cluster" && covers(r, "filesystem") && n.IP != exportNode(r, c) {
 			nodes = append(nodes, n.IP)

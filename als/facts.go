@@ -41,7 +41,7 @@ func (on roleOn) subject() state.Subject {
 func (c Cluster) read(rs Results, in readingOf, wants []state.Want) state.State {
 	s := state.State{}
 	if _, asked := rs.find(in.roles, ""); asked {
-		c.readRoles(s, rs, in.roles, wants)
+		readRoles(c, s, rs, in.roles, wants)
 	}
 	for id, kind := range map[stepID]string{in.mode: factMode, probeMaintenanceDuring: factMeanwhile} {
 		if _, asked := rs.find(id, ""); asked {
@@ -61,18 +61,18 @@ func (c Cluster) read(rs Results, in readingOf, wants []state.Want) state.State 
 		}
 	}
 	if _, asked := rs.find(probeUpgradeAfter, ""); asked {
-		s[state.Subject{Kind: factUpgrading}] = state.Fact{Value: orNone(c.unfinished(rs, wants))}
+		s[state.Subject{Kind: factUpgrading}] = state.Fact{Value: orNone(unfinishedUpgrades(c, rs, wants))}
 	}
 	if _, asked := rs.find(in.patches, ""); asked {
-		c.readPatches(s, rs, in, wants)
+		readPatches(c, s, rs, in, wants)
 	}
-	c.readNodes(s, rs, in, wants)
+	readNodes(c, s, rs, in, wants)
 	s[state.Subject{Kind: factVersions}] = state.Fact{Value: differing(versionsOf(s, wants))}
 	return s
 }
 
 // readNodes reads which roles each node has. Before a change, the survey has told.
-func (c Cluster) readNodes(s state.State, rs Results, in readingOf, wants []state.Want) {
+func readNodes(c Cluster, s state.State, rs Results, in readingOf, wants []state.Want) {
 	nodes, err := c.Nodes, error(nil)
 	if in != readingBefore {
 		nodes, err = readPart(rs, probeNodesAfter, kato.ReadNodes)
@@ -96,7 +96,7 @@ func rolesValue(roles []string) string {
 	return strings.Join(slices.Sorted(slices.Values(unique(roles))), ", ")
 }
 
-func (c Cluster) readRoles(s state.State, rs Results, id stepID, wants []state.Want) {
+func readRoles(c Cluster, s state.State, rs Results, id stepID, wants []state.Want) {
 	status, err := c.status(rs, id)
 	for _, w := range wants {
 		if on := w.Subject; on.Kind == factRole {
@@ -182,9 +182,9 @@ func differing(versions []string) string {
 	return list(versions)
 }
 
-// unfinished returns the nodes that are wanted to have a version and that kato's report on the progress
+// unfinishedUpgrades returns the nodes that are wanted to have a version and that kato's report on the progress
 // doesn't call complete. A word that alsbot doesn't know counts, too.
-func (c Cluster) unfinished(rs Results, wants []state.Want) (left []string) {
+func unfinishedUpgrades(c Cluster, rs Results, wants []state.Want) (left []string) {
 	progress, _ := readPart(rs, probeUpgradeAfter, kato.ReadUpgrade)
 	for _, n := range progress {
 		asked := func(w state.Want) bool {

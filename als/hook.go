@@ -116,7 +116,7 @@ func hookSteps(c Cluster, when string, tasks []Task, h Hook, values placeholders
 
 // judgeHooks adds to a verdict what has become of the hooks. The operation's own
 // judge knows nothing of them.
-func (p Plan) judgeHooks(v Verdict, rs Results) Verdict {
+func judgeHooks(p Plan, v Verdict, rs Results) Verdict {
 	for _, s := range p.Steps {
 		if !isHook(s.Key) {
 			continue

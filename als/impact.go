@@ -34,9 +34,9 @@ var gravest = []string{"primary", "router", "load_balancer", "dea", "filesystem"
 // NoteElsewhere notes which of the roles that stop also run on other nodes, which
 // Impact needs, and warns of what the roles load when they start.
 func (p *Plan) NoteElsewhere(c Cluster, seen Results) {
-	p.Findings = append(p.Findings, c.loadsCode(*p, seen)...)
+	p.Findings = append(p.Findings, loadsCode(c, *p, seen)...)
 	status, _ := c.status(seen, probeRoles) // a plan that needs it has said why it can't be read
-	p.note(factElsewhere, strings.Join(c.elsewhere(p.Operation, p.Roles, status), " "))
+	p.note(factElsewhere, strings.Join(rolesElsewhere(c, p.Operation, p.Roles, status), " "))
 }
 
 const factElsewhere = "roles that other nodes go on with"
@@ -45,23 +45,23 @@ func (p Plan) elsewhere() []string { return strings.Fields(p.noted(factElsewhere
 
 // Impact returns what the plan stops, the gravest first.
 func (p Plan) Impact() Impact {
-	i := Impact{Known: true, Last: p.lastTimeNote(), Else: p.stopsElse()}
+	i := Impact{Known: true, Last: lastTimeNote(p), Else: stopsElse(p)}
 	stopping := p.Effect == Restart && !onlyStarts(p.Operation)
 	if stopping {
 		roles, nodes := byRole(p.Roles)
-		slices.SortStableFunc(roles, func(a, b string) int { return p.gravity(a) - p.gravity(b) })
+		slices.SortStableFunc(roles, func(a, b string) int { return gravity(p, a) - gravity(p, b) })
 		for _, role := range roles {
 			i.Stops = append(i.Stops, Outage{Role: role, Nodes: nodes[role], For: stopsWithout(role, p.elsewhere())})
 		}
 		i.Known = len(roles) > 0
 	}
-	i.Nodes = p.workedOn()
+	i.Nodes = workedOn(p)
 	return i
 }
 
 // stopsElse says what a plan that stops no role stops all the same. What hooks stop, only
 // the team knows.
-func (p Plan) stopsElse() string {
+func stopsElse(p Plan) string {
 	hooks := slices.ContainsFunc(p.Steps, Step.OfHook)
 	switch maintenance := slices.ContainsFunc(p.Steps, func(s Step) bool { on, _ := SetsMaintenance(s); return on }); {
 	case maintenance && hooks:
@@ -103,7 +103,7 @@ func (p Plan) ImpactLine() string {
 			s += so + why
 		}
 	}
-	if names := p.installs(); len(names) == 1 {
+	if names := installs(p); len(names) == 1 {
 		s = "Installs " + names[0] + ". " + s
 	} else if len(names) > 1 {
 		s = "Installs " + count(len(names), "patch") + ". " + s
@@ -112,7 +112,7 @@ func (p Plan) ImpactLine() string {
 }
 
 // installs returns the patches that the plan installs.
-func (p Plan) installs() []string {
+func installs(p Plan) []string {
 	n := slices.IndexFunc(p.Facts, func(f Fact) bool { return f.Key == "patches" })
 	if n < 0 || p.Operation != opInstallName {
 		return nil
@@ -151,7 +151,7 @@ func PartOf(r Request) string {
 }
 
 // gravity orders roles that stop: the lower, the graver.
-func (p Plan) gravity(role string) int {
+func gravity(p Plan, role string) int {
 	i := slices.Index(gravest, role)
 	switch {
 	case role == "base":
@@ -168,7 +168,7 @@ func (p Plan) gravity(role string) int {
 
 // workedOn returns the nodes that the plan names, in words. The core counts
 // where it is named, not because kato runs there to reach the others.
-func (p Plan) workedOn() []string {
+func workedOn(p Plan) []string {
 	names := nodesOf(p.Roles)
 	add := func(name string) {
 		if !slices.Contains(names, name) {
@@ -193,7 +193,7 @@ func (p Plan) workedOn() []string {
 
 // lastTimeNote returns the plan's note on how long it took last time, "" if it
 // has none.
-func (p Plan) lastTimeNote() string {
+func lastTimeNote(p Plan) string {
 	i := slices.IndexFunc(p.Notes, func(n string) bool {
 		return n == neverDone || n == neverDone3 || n == neverDone2 || n == neverDone1 || n == neverDone0 || strings.HasPrefix(n, tookBefore) && strings.HasSuffix(n, tookAfter)
 	})

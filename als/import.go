@@ -111,14 +111,14 @@ func importChecks(r Request, c Cluster) ([]Step, error) {
 	switch {
 	case fromBackup(r):
 		var err error
-		if source, err = c.backupProbes(r); err != nil {
+		if source, err = sourceProbes(r, c); err != nil {
 			return nil, err
 		}
 	case !fromArchive(r):
 		source = oldCoreProbes(r.Arg(0), on)
 	}
 	probes := append(source, roomProbe(on), c.probe(probeAdmins, "config", "get", "cloud_controller_ng", "admins"))
-	probes = append(probes, c.probesBefore(on)...)
+	probes = append(probes, historyProbes(c, on)...)
 	return append(probes, c.probesFor(importNeeds(r, c))...), nil
 }
 
@@ -163,7 +163,7 @@ func planImport(r Request, c Cluster, rs Results) (Plan, error) {
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
-	p.checkImportRoom(c, importNode(r, c), comes, rs)
+	checkImportRoom(&p, c, importNode(r, c), comes, rs)
 	mode := "--cluster"
 	if !wholeCluster(r) || c.Micro() {
 		mode = "--only-this-node"
@@ -193,7 +193,7 @@ func planImport(r Request, c Cluster, rs Results) (Plan, error) {
 	p.Roles = pairs
 	p.note(factBytes, strconv.FormatInt(comes.bytes, 10))
 	p.Notes = append(append(p.Notes, p.lastTime(c)...), "The import doesn't include external databases or DEAs; applications with database settings from staging must be staged again.")
-	p.noteHistory(rs, dataImport)
+	noteHistory(&p, rs, dataImport)
 	p.want(c, rs, "", importWants(pairs)...)
 	return p, nil
 }
@@ -261,7 +261,7 @@ type importSize struct {
 // checkImportRoom compares the free disk of the node on which kato runs with
 // the size of the import. It only warns, since some data may belong on other
 // nodes.
-func (p *Plan) checkImportRoom(c Cluster, node string, comes importSize, rs Results) {
+func checkImportRoom(p *Plan, c Cluster, node string, comes importSize, rs Results) {
 	disk := room("disk", "free", addSizes(comes.bytes, comes.archive), Warn, "an import wipes first, and a full disk would then leave only part of the new data",
 		Advise("Make room on NODE first. Data for other nodes or filesystems must fit there: check with %s.", Typed("df")))
 	if f, found := (Need{disk, node, true}).Finding(c, rs); found {
@@ -313,7 +313,7 @@ func archiveFindings(r Request, c Cluster, rs Results, p *Plan) (file string, co
 		comes.words = fmt.Sprintf("The archive has %s and %s files, and unpacks to %s. The node read it in full.", size(comes.archive), kato.QuotedName(seen["files"], 20), size(comes.bytes))
 		originFindings(r, c, seen["sha256"], p)
 		heldFindings(r, c, strings.Fields(seen["holds"]), "the archive", p)
-		p.note(factRecorded, strings.Join(c.recorded(importNode(r, c), r.Arg(0), seen["sha256"], readMount(seen)), " "))
+		p.note(factRecorded, strings.Join(runsThatMade(c, importNode(r, c), r.Arg(0), seen["sha256"], readMount(seen)), " "))
 		comes.archive = 0
 		return r.Arg(0), comes, []Step{same(importNode(r, c), r.Arg(0), seen["sha256"])}
 	}

@@ -21,9 +21,9 @@ var idPattern = regexp.MustCompile(`^[a-z0-9]{10}$`)
 
 func fromBackup(r Request) bool { return idPattern.MatchString(r.Arg(0)) }
 
-// importing returns the backup that an import names, and where its private copy goes.
-func (c Cluster) importing(r Request) (putting, error) {
-	put, err := c.putting(r)
+// importDelivery returns the backup that an import names, and where its private copy goes.
+func importDelivery(r Request, c Cluster) (delivery, error) {
+	put, err := deliveryOf(r, c)
 	if err == nil && put.archive.File != "" {
 		return put, refuse(Advise("To copy it to a node, type %s. Then restore it there.", c.command("backups", "put", put.archive.Run)), "backup %s isn't a kato archive: %s made it", put.archive.Run, put.archive.File)
 	}
@@ -34,21 +34,21 @@ func (c Cluster) importing(r Request) (putting, error) {
 	if errors.As(err, &no) && put.archive.Run == "" {
 		return put, &Refusal{Text: no.Text, Next: no.Next.And(Advise("If it is the old core, write its host name with the domain."))}
 	}
-	private := c.privately(put.node, put.base)
+	private := privateDelivery(c, put.node, put.base)
 	private.archive = put.archive
 	return private, err
 }
 
-// privately returns where an import brings a backup: to a private directory in the login user's
+// privateDelivery returns where an import brings a backup: to a private directory in the login user's
 // home, until the import has ended.
-func (c Cluster) privately(node, base string) putting {
+func privateDelivery(c Cluster, node, base string) delivery {
 	temp := ".alsbot-" + c.Run
-	return putting{node: node, base: path.Join(temp, base), temp: temp}
+	return delivery{node: node, base: path.Join(temp, base), temp: temp}
 }
 
-// stands returns the path at which the archive may be on the node already; "" if there is none. The
+// localPath returns the path at which the archive may be on the node already; "" if there is none. The
 // cluster's backup directory may be shared with the node that made it.
-func (t putting) stands(c Cluster) string {
+func (t delivery) localPath(c Cluster) string {
 	a := t.archive
 	switch {
 	case a.OnNode() && a.Cluster == c.Name && a.Node != "" && c.at(a.Node) == t.node:
@@ -59,13 +59,13 @@ func (t putting) stands(c Cluster) string {
 	return ""
 }
 
-func (c Cluster) backupProbes(r Request) ([]Step, error) {
-	put, err := c.importing(r)
+func sourceProbes(r Request, c Cluster) ([]Step, error) {
+	put, err := importDelivery(r, c)
 	if err != nil {
 		return nil, err
 	}
 	probes := []Step{put.probe()}
-	if file := put.stands(c); file != "" {
+	if file := put.localPath(c); file != "" {
 		probes = append(probes, archiveProbe(put.node, file))
 	}
 	return probes, nil
@@ -74,7 +74,7 @@ func (c Cluster) backupProbes(r Request) ([]Step, error) {
 // backupFindings returns the path of the private copy that kato imports, how much it brings, and
 // the steps that bring it to the node.
 func backupFindings(r Request, c Cluster, rs Results, p *Plan) (file string, comes importSize, steps []Step) {
-	put, err := c.importing(r)
+	put, err := importDelivery(r, c)
 	if err != nil {
 		p.Findings = append(p.Findings, findingOf(Stop, err))
 		return "", comes, nil
@@ -82,13 +82,13 @@ func backupFindings(r Request, c Cluster, rs Results, p *Plan) (file string, com
 	a := put.archive
 	p.Facts = a.facts(c)
 	p.Findings = append(append(p.Findings, a.doubts()...), a.differs(r, c)...)
-	p.Notes = append(p.Notes, c.ageNote(a))
+	p.Notes = append(p.Notes, ageNote(c, a))
 	if a.Cluster != c.Name || a.Node == "" || c.at(a.Node) != put.node { // else the node made it
 		p.Findings = append(p.Findings, put.secrets(c)...)
 	}
 	comes = importSize{a.Size, "Its unpacked size is unknown until it is on the node.", a.Size}
 	probe, _ := rs.find(probeArchive, "")
-	seen, there := keyValues(probe.Output), put.stands(c)
+	seen, there := keyValues(probe.Output), put.localPath(c)
 	if probe.OK() && seen["sha256"] == a.SHA256 {
 		if state, _ := a.reading("", seen); state == Damaged {
 			p.Findings = append(p.Findings, Finding{Level: Stop, Text: fmt.Sprintf("backup %s is damaged: %s can't read %s in full: %s", a.Run, nodeWords(put.node), there, kato.Quotation(cmp.Or(seen["why"], "tar failed"), 200)), Fix: Advise("Use a different backup.").rewording()})
@@ -96,17 +96,17 @@ func backupFindings(r Request, c Cluster, rs Results, p *Plan) (file string, com
 		comes.bytes, _ = strconv.ParseInt(seen["unpacked"], 10, 64)
 		comes.words = fmt.Sprintf("It unpacks to %s. The node read it in full.", size(comes.bytes))
 		heldFindings(r, c, strings.Fields(seen["holds"]), "the archive", p)
-		p.note(factRecorded, strings.Join(c.recorded(put.node, there, a.SHA256, readMount(seen)), " "))
+		p.note(factRecorded, strings.Join(runsThatMade(c, put.node, there, a.SHA256, readMount(seen)), " "))
 		comes.archive = 0
 		return there, comes, []Step{same(put.node, there, a.SHA256)}
 	}
-	_, mount, findings := put.look(rs)
+	_, mount, findings := put.readTarget(rs)
 	p.Findings = append(p.Findings, findings...)
 	heldFindings(r, c, a.Services, "the backup", p)
 	if a.Services == nil {
 		p.Notes = append(p.Notes, "alsbot doesn't know which services the backup contains. kato skips services that have no role in this cluster.")
 	}
-	return put.target(), comes, put.steps(mount, put.brought())
+	return put.target(), comes, put.steps(mount, put.loadStep())
 }
 
 // differs warns of an import of another cluster's data, and of what lacks warns of.

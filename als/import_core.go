@@ -208,7 +208,7 @@ func heldFindings(r Request, c Cluster, held []string, who string, p *Plan) {
 			continue
 		}
 		p.note(factWithout, strings.TrimSpace(p.noted(factWithout)+" "+service))
-		if workaround, is := c.knownBug(r, Plan{Before: state.State{{Kind: factWithout}: {Value: service}}}, nil, nil); is {
+		if workaround, is := knownBug(r, c, Plan{Before: state.State{{Kind: factWithout}: {Value: service}}}, nil, nil); is {
 			fix = workaround
 		}
 		p.Findings = append(p.Findings, Finding{Level: Warn, Text: who + " seems to hold " + service + " data, but no node here has that role: it won't be imported", Fix: fix})

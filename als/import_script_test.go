@@ -156,7 +156,7 @@ func TestChangedArchiveIsFoundThroughAnotherNode(t *testing.T) {
 			c.History.Backup = &a
 			probe := out(tt.mount + tt.found)
 			probe.Key, probe.Node = "archive", als.Core
-			now, news := c.WithReadings(req, als.Results{probe})
+			now, news := als.WithReadings(req, c, als.Results{probe})
 			if (len(news) == 1 && news[0].Seen == als.Altered) != tt.altered || (now.History.Backup == nil) != tt.altered {
 				t.Errorf("%s, %s: %+v, the last backup is %+v", tt.name, source, news, now.History.Backup)
 			}

@@ -48,7 +48,7 @@ func importEnding(r Request, c Cluster, p Plan, rs Results, now state.State) end
 		bad = err != nil
 	}
 	only := slices.DeleteFunc(slices.Clone(p.Steps), func(s Step) bool { return s.ResultKey() != stepImport.key })
-	said := c.commandFact(p, rs, only, 0, dataImport, bad)
+	said := commandFact(c, p, rs, only, 0, dataImport, bad)
 	unread := ""
 	if err != nil {
 		unread = err.Error()
@@ -125,8 +125,8 @@ func judgeImport(r Request, c Cluster, p Plan, rs Results) Verdict {
 			Next: end.Fix.And(Advise("When that is fixed, request it again."))}
 	}
 	if slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Load != nil }) {
-		a, _ := c.backup(r.Arg(0)) // the plan was made with it
-		brought := c.broughtVerdict(a, p, rs)
+		a, _ := usableBackup(c, r.Arg(0)) // the plan was made with it
+		brought := deliveryVerdict(c, a, p, rs)
 		v.Archives, v.News, v.Concern = brought.Archives, brought.News, v.Concern || brought.Concern
 		v.Summary = strings.TrimSpace(v.Summary + " " + brought.Summary)
 	}

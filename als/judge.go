@@ -72,12 +72,12 @@ func judged(end func(r Request, c Cluster, p Plan, rs Results, now state.State) 
 		if end.idle {
 			p.Wants = asBefore(p.Wants)
 		}
-		v := c.verdict(p, now, state.Judge(p.Before, now, p.Wants, p.broken(rs)), end)
+		v := verdictOf(c, p, now, state.Judge(p.Before, now, p.Wants, p.broken(rs)), end)
 		if !end.told {
 			v = v.withTrouble(p, rs)
 		}
 		if v.Outcome == Succeeded && !v.Idle && !v.Concern {
-			v.Next = v.Next.Or(c.wayBack(r, p))
+			v.Next = v.Next.Or(wayBack(r, c, p))
 		}
 		return v
 	}
@@ -106,8 +106,8 @@ func asBefore(wants []state.Want) []state.Want {
 	return wants
 }
 
-// verdict renders what was found, for people and for monitoring.
-func (c Cluster) verdict(p Plan, now state.State, found state.Verdict, end ending) Verdict {
+// verdictOf renders what was found, for people and for monitoring.
+func verdictOf(c Cluster, p Plan, now state.State, found state.Verdict, end ending) Verdict {
 	v := Verdict{Found: found, Outcome: Outcome(found.Outcome()), Summary: capitalized(found.Sentence(end.done)), Next: end.next, Report: missTable(found.Misses),
 		Whole: !end.told || len(found.Misses) == 0, Concern: end.concern || len(found.Besides) > 0, Archives: end.archives}
 	if started := startedAlong(p, now); len(started) > 0 {
@@ -121,10 +121,10 @@ func (c Cluster) verdict(p Plan, now state.State, found state.Verdict, end endin
 	}
 	if len(found.Misses) > 0 {
 		v.Summary += rolesAsWell(p.Wants, found.Misses)
-		v.Next = c.remedy(found.Misses).And(end.again)
+		v.Next = remedy(c, found.Misses).And(end.again)
 	}
 	if onlyRoles(found.Misses) && !onlyRoles(state.State{}.Misses(p.Wants)) { // the rest has worked
-		v.Summary, v.Next = end.done+". But "+found.Missing()+"."+found.Beyond(), c.remedy(found.Misses).Or(end.again)
+		v.Summary, v.Next = end.done+". But "+found.Missing()+"."+found.Beyond(), remedy(c, found.Misses).Or(end.again)
 	}
 	if len(end.archives) > 0 {
 		v.Data.Files = end.archives[0].Files
@@ -198,7 +198,7 @@ func missTable(misses []state.Miss) string {
 }
 
 // remedy says what to type for what is missing.
-func (c Cluster) remedy(misses []state.Miss) (next Advice) {
+func remedy(c Cluster, misses []state.Miss) (next Advice) {
 	var silent []roleOn
 	roles := map[string][]roleOn{}
 	for _, m := range misses {
@@ -222,12 +222,12 @@ func (c Cluster) remedy(misses []state.Miss) (next Advice) {
 		if len(pairs) == 0 {
 			continue
 		}
-		commands := c.turnCommands(turn[1], pairs)
+		commands := turnCommands(c, turn[1], pairs)
 		if len(silent) > 0 {
 			next = next.And(offer("Check the connection to "+list(nodesOf(silent))+", then type %s.", commands...))
 			continue
 		}
-		next = next.And(c.seeWhy(pairs[0])).And(offer("Then type %s.", commands...))
+		next = next.And(seeWhy(c, pairs[0])).And(offer("Then type %s.", commands...))
 	}
 	return next
 }

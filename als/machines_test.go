@@ -48,7 +48,7 @@ func TestMissingPartsOfAnArchive(t *testing.T) {
 		{"too many to compare", "3.4.1", unread, nil, ""},
 	} {
 		c := Cluster{Nodes: tt.nodes, Version: tt.version, History: History{Earlier: []Archive{had, older}}}
-		if got := list(c.missing(Archive{Node: "10.0.0.10", Members: tt.members})); got != tt.missing {
+		if got := list(missingParts(c, Archive{Node: "10.0.0.10", Members: tt.members})); got != tt.missing {
 			t.Errorf("%s: %q", tt.name, got)
 		}
 	}

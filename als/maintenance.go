@@ -73,7 +73,7 @@ func maintenanceSwitch(word string, on bool) Operation {
 				return p, nil
 			}
 			p.Facts = []Fact{{"maintenance", "maintenance mode", onOff(was)}}
-			p.Steps = []Step{c.setMaintenance(on)}
+			p.Steps = []Step{setMaintenance(c, on)}
 			p.Verify = []Step{c.probeMaintenance(probeMaintenanceAfter)}
 			if !on {
 				p.checkNeeds(c, []Need{NoneNeedsMaintenance}, rs)
@@ -117,7 +117,7 @@ func modeUnread(err error) Finding {
 	return f
 }
 
-func (c Cluster) setMaintenance(on bool) Step {
+func setMaintenance(c Cluster, on bool) Step {
 	s := switchMaintenance(on).on(Core, c.kato("config", "set", "cloud_controller_ng", "maintenance_mode", strconv.FormatBool(on)))
 	s.Limit = probeLimit
 	return s
@@ -149,7 +149,7 @@ func onOff(on bool) string {
 
 // withMaintenance surrounds a plan's steps with turning maintenance mode on and off. If the mode was on already, it stays
 // on. A step in between reads the mode, as a record that it was on. ok is false if the checks couldn't read the mode.
-func (c Cluster) withMaintenance(p *Plan, rs Results) (ok bool) {
+func withMaintenance(c Cluster, p *Plan, rs Results) (ok bool) {
 	was, err := readStep(rs, probeMaintenance, kato.ReadBool)
 	if err != nil {
 		p.Findings, p.Steps = append(p.Findings, modeUnread(err)), nil
@@ -161,9 +161,9 @@ func (c Cluster) withMaintenance(p *Plan, rs Results) (ok bool) {
 		return true
 	}
 	p.Facts = append(p.Facts, Fact{"maintenance", "maintenance mode", "off; on meanwhile, then off again"})
-	meanwhile, off := c.probeMaintenance(probeMaintenanceDuring), c.setMaintenance(false)
+	meanwhile, off := c.probeMaintenance(probeMaintenanceDuring), setMaintenance(c, false)
 	meanwhile.Tolerate, off.Always = true, true
-	p.Steps = append(append([]Step{c.setMaintenance(true), meanwhile}, p.Steps...), off)
+	p.Steps = append(append([]Step{setMaintenance(c, true), meanwhile}, p.Steps...), off)
 	return true
 }
 

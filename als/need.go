@@ -124,7 +124,7 @@ func Preconditions(c Cluster) []Need {
 		needs = append(needs, Need{coreReaches, Core, true})
 	}
 	for _, ip := range c.ips() {
-		disk, memory := c.upgradeRoom(ip)
+		disk, memory := upgradeRoom(c, ip)
 		for _, k := range []Check{sudoAsksNothing, freeDisk(disk), freeMemory(memory), noOtherJob} {
 			needs = append(needs, Need{k, c.at(ip), true})
 		}

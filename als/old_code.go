@@ -131,14 +131,14 @@ func (o OldCode) onlyOf(patches []string) bool {
 
 // unturned returns the roles that kato patch has changed and not restarted. What doesn't run
 // loads the new code when it starts.
-func (c Cluster) unturned(r Request, p Plan, rs Results) rolePairs {
-	if _, ran := rs.find(stepPatch, ""); !ran || !r.Has(flagNoRestart) && (p.Effect != Restart || c.patched(p, rs).Value != commandFailed) {
+func unturned(r Request, c Cluster, p Plan, rs Results) rolePairs {
+	if _, ran := rs.find(stepPatch, ""); !ran || !r.Has(flagNoRestart) && (p.Effect != Restart || patchOutcome(c, p, rs).Value != commandFailed) {
 		return nil
 	}
-	after, unread := c.located(rs, probePatchesAfter, probePatchNodesAfter)
+	after, unread := locatedPatches(c, rs, probePatchesAfter, probePatchNodesAfter)
 	where, _ := c.patches(rs, probePatchNodesAfter)
 	status, unseen := c.status(rs, probeRolesAfter)
-	turned := c.turned(p, rs, nil)
+	turned := turnedRoles(c, p, rs, nil)
 	return slices.DeleteFunc(slices.Clone(p.Roles), func(on roleOn) bool {
 		changed := func(name string) bool {
 			known, listed := where.Find(name)
@@ -153,8 +153,8 @@ func (c Cluster) unturned(r Request, p Plan, rs Results) rolePairs {
 	})
 }
 
-// AfterRun returns which roles run the old code once another run has ended.
-func (c Cluster) AfterRun(before []OldCode, run string, started time.Time, p Plan, v Verdict) (left []OldCode) {
+// OldCodeAfter returns which roles run the old code once another run has ended.
+func OldCodeAfter(c Cluster, before []OldCode, run string, started time.Time, p Plan, v Verdict) (left []OldCode) {
 	patched := slices.ContainsFunc(p.Steps, func(s Step) bool { return s.ResultKey() == stepPatch.key })
 	restarted := p.Effect == Restart && !onlyStarts(p.Operation) && (patched || v.Outcome == Succeeded)
 	for _, o := range before {
@@ -180,7 +180,7 @@ func (o OldCode) without(gone func(roleOn) bool) OldCode {
 
 // StillOld returns which of these roles run the old code also by kato's history, which has the
 // restarts of others, and which of them its status lacks.
-func (c Cluster) StillOld(known []OldCode, rs Results) (left []OldCode) {
+func StillOld(c Cluster, known []OldCode, rs Results) (left []OldCode) {
 	history, err := readStep(rs, probeHistory, kato.ReadHistory)
 	if err != nil { // it may be what the run was about
 		history, _ = readStep(rs, runKato.of("history", ""), kato.ReadHistory)
@@ -218,7 +218,7 @@ func (c Cluster) StillOld(known []OldCode, rs Results) (left []OldCode) {
 const oldCodeKey = "interrupted"
 
 // ProbesOldCode adds to a plan's checks what tells whether others have restarted the roles on record.
-func (c Cluster) ProbesOldCode(checks []Step) []Step {
+func ProbesOldCode(c Cluster, checks []Step) []Step {
 	if len(c.History.OldCode) == 0 || slices.ContainsFunc(checks, func(s Step) bool { return s.Key == probeHistory.key }) {
 		return checks
 	}
@@ -227,11 +227,11 @@ func (c Cluster) ProbesOldCode(checks []Step) []Step {
 
 // loadsCode warns of a plan after which roles run other code than before: who approves it decides
 // about the patches, too. Those that the plan itself is about are known.
-func (c Cluster) loadsCode(p Plan, rs Results) (out []Finding) {
+func loadsCode(c Cluster, p Plan, rs Results) (out []Finding) {
 	if p.Effect != Restart && p.Effect != Destroy {
 		return nil
 	}
-	for _, o := range c.StillOld(c.History.OldCode, rs) {
+	for _, o := range StillOld(c, c.History.OldCode, rs) {
 		o = o.without(func(on roleOn) bool { return !slices.Contains(p.Roles, on) })
 		if len(o.Roles) == 0 || o.onlyOf(p.patches()) {
 			continue
@@ -244,10 +244,10 @@ func (c Cluster) loadsCode(p Plan, rs Results) (out []Finding) {
 
 // noteOldCode adds to a plan which roles of a node ("": any) run the old code and wouldn't be
 // restarted, and what to do about them: a restart may take out what others have reverted.
-func (p *Plan) noteOldCode(c Cluster, rs Results, target string) {
+func noteOldCode(p *Plan, c Cluster, rs Results, target string) {
 	var said []string
 	var all []roleOn
-	for _, o := range c.StillOld(c.History.OldCode, rs) {
+	for _, o := range StillOld(c, c.History.OldCode, rs) {
 		if o = o.without(func(on roleOn) bool {
 			n, _ := c.Node(on.Node)
 			return target != "" && on.Node != target || slices.Contains(p.Roles, on) || !slices.Contains(n.Roles, on.Role)
@@ -258,7 +258,7 @@ func (p *Plan) noteOldCode(c Cluster, rs Results, target string) {
 	if len(all) == 0 {
 		return
 	}
-	next := offer("To restart them, type %s.", c.turnCommands(opRestartName, all)...)
+	next := offer("To restart them, type %s.", turnCommands(c, opRestartName, all)...)
 	text := strings.Join(said, ". Also, ")
 	if p.Nothing != "" {
 		p.Nothing, p.Next = p.Nothing+". But "+text, p.Next.And(next)

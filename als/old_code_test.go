@@ -22,7 +22,7 @@ func TestWhatAnInterruptedRunLeavesWithTheOldCode(t *testing.T) {
 		must(t, err)
 		d.op.Judge = d.op.Conclude
 		v := d.judge(t, after)
-		c.History.OldCode = c.AfterRun(c.History.OldCode, "run"+fmt.Sprint(len(c.History.OldCode)), time.Time{}, d.plan, v)
+		c.History.OldCode = als.OldCodeAfter(c, c.History.OldCode, "run"+fmt.Sprint(len(c.History.OldCode)), time.Time{}, d.plan, v)
 		return v
 	}
 	onlyOn12 := fresh().with(replies{"core$ kato patch status": {deaLeft, 0}, "core$ kato patch status --all": {deaLeft, 0}})
@@ -59,7 +59,7 @@ func TestWhatARunWithoutARestartLeaves(t *testing.T) {
 	must(t, err)
 	d.op.Judge = d.op.Conclude
 	v := d.judge(t, patched())
-	c.History.OldCode = c.AfterRun(nil, "run0", time.Time{}, d.plan, v)
+	c.History.OldCode = als.OldCodeAfter(c, nil, "run0", time.Time{}, d.plan, v)
 	if v.Outcome != als.Succeeded || len(c.History.OldCode) != 1 {
 		t.Fatalf("%+v %+v", v, c.History.OldCode)
 	}
@@ -117,7 +117,7 @@ func TestARoleThatIsAwayForAWhileStillRunsTheOldCode(t *testing.T) {
 	left := als.OldCode{Run: "k3v9t2", Since: time.Date(2026, 11, 20, 0, 0, 0, 0, time.UTC)}
 	must(t, left.Roles.UnmarshalText([]byte("router@10.0.0.10")))
 	look := func(known []als.OldCode, status, history string) []als.OldCode {
-		return c.StillOld(known, als.Results{{Key: "roles", Output: []byte(status)}, {Key: "history", Output: []byte(history)}})
+		return als.StillOld(c, known, als.Results{{Key: "roles", Output: []byte(status)}, {Key: "history", Output: []byte(history)}})
 	}
 	away := strings.ReplaceAll(running, "router", "other")
 	for command, want := range map[string]int{"kato status": 1, "kato role remove router": 0, "kato role remove dea": 1} {
@@ -164,7 +164,7 @@ func TestWhatRestartsRolesInTheHistory(t *testing.T) {
 		"data import --cluster /mnt/nas/b.tgz": 0, "restart dea --node 10.0.0.12": 1, "restart dea --node=10.0.0.12": 1, "restart --all": 0} {
 		c := testCluster()
 		c.Now = time.Date(2026, 11, 25, 0, 0, 0, 0, time.UTC)
-		got := c.StillOld([]als.OldCode{left}, als.Results{{Key: "roles", Output: []byte(running)}, {Key: "history", Output: []byte(history("kato "+command, "succeeded"))}})
+		got := als.StillOld(c, []als.OldCode{left}, als.Results{{Key: "roles", Output: []byte(running)}, {Key: "history", Output: []byte(history("kato "+command, "succeeded"))}})
 		if n := 0; len(got) > 0 && len(got[0].Roles) != want || len(got) == 0 && want != n {
 			t.Errorf("%s: %v, not %d", command, got, want)
 		}

@@ -1,11 +1,9 @@
 package als
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -364,42 +362,6 @@ func (p *parser) checkArgs(op Operation) error {
 	return nil
 }
 
-// checkArg checks one argument; a refusal names the operation's example too.
-func checkArg(op Operation, param Param, v string) error {
-	err := cmp.Or(checkValue(param.Name, param.Kind, v), param.checkChoice(v))
-	var r *Refusal
-	if errors.As(err, &r) && !slices.Contains(r.Next.Commands, op.Example) {
-		r.Next = r.Next.And(exampleLine(op))
-	}
-	return err
-}
-
-// checkChoice refuses a value that is none of those that the parameter names.
-func (p Param) checkChoice(v string) error {
-	if len(p.OneOf) > 0 && !slices.Contains(p.OneOf, v) {
-		return refuse(Advise("Type one of: %s.", allOf(p.OneOf)), "%s can't be %q", p.Name, v)
-	}
-	if p.Pattern == "" {
-		return nil
-	}
-	if whole, err := regexp.Compile(`^(?:` + p.Pattern + `)$`); err != nil || !whole.MatchString(v) {
-		return refuse(Advise("It has to match %s.", p.Pattern), "%s can't be %q", p.Name, v)
-	}
-	return nil
-}
-
-// example returns a value that fits, or what stands for one.
-func (p Param) example() string {
-	if len(p.OneOf) > 0 {
-		return p.OneOf[0]
-	}
-	return cmp.Or(exampleOf[p.Kind], p.Name)
-}
-
-var exampleOf = map[Kind]string{
-	KindIP: "10.0.0.12", KindRole: "dea", KindPath: "/mnt/nas/data", KindArchive: "/mnt/nas/data.tgz", KindVersion: "1.3", KindSeconds: "600",
-}
-
 // missing refuses a request without an argument or flag, which a form can ask for.
 func missing(op Operation, name, help string) error {
 	next := usageLine(op)
@@ -409,44 +371,3 @@ func missing(op Operation, name, help string) error {
 func usageLine(op Operation) Advice { return Advise("Usage: %s %s", Typed(Usage(op)), exampleLine(op)) }
 
 func exampleLine(op Operation) Advice { return Advise("(e.g. %s).", Typed(op.Example)) }
-
-// Command returns a request in normalised words. Parse reads them back to the
-// same request.
-func Command(r Request) string {
-	var b strings.Builder
-	if r.Dry {
-		b.WriteString("plan ")
-	}
-	b.WriteString(r.Operation)
-	for _, a := range r.Args {
-		b.WriteString(" " + quote(a))
-	}
-	var names []string
-	for name := range r.Flags {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
-		for _, v := range r.Flags[name] {
-			b.WriteString(" --" + name)
-			if v != "" {
-				b.WriteString(" " + quote(v))
-			}
-		}
-	}
-	if r.Reason != "" {
-		b.WriteString(" --" + flagReason + " " + quoted(r.Reason))
-	}
-	if r.Cluster != "" {
-		b.WriteString(" @" + r.Cluster)
-	}
-	return b.String()
-}
-
-// quoted is like quote, but always adds quotes.
-func quoted(s string) string {
-	if q := quote(s); q != s {
-		return q
-	}
-	return `"` + s + `"`
-}

@@ -1,8 +1,6 @@
 package als
 
 import (
-	"fmt"
-	"slices"
 	"strings"
 
 	"alsbot/als/kato"
@@ -48,21 +46,6 @@ func restarts(r Request) Effect {
 		return Change
 	}
 	return Restart
-}
-
-var opPatchStatus = Operation{
-	Name: "patch status", Also: "patches updates", Family: familyPatch, Effect: always(Read),
-	Summary: "list the patches that aren't installed",
-	Example: "patch status @prod",
-	Flags:   []Flag{{Name: "all", Help: "include installed patches"}},
-	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
-		argv := c.kato("patch", "status")
-		if r.Has("all") {
-			argv = append(argv, "--all")
-		}
-		return readPlan(r, Step{Key: probePatches.key, Name: probePatches.label, Node: Core, Argv: argv, Repeatable: true}), nil
-	},
-	Judge: judgePatchStatus,
 }
 
 // opPatchInstall is proven by a fresh list, a new entry of the history and the
@@ -145,83 +128,22 @@ var opPatchReset = Operation{
 	Judge:   judged(resetEnding),
 }
 
-func judgePatchStatus(r Request, c Cluster, _ Plan, rs Results) Verdict {
-	list, err := readPart(rs, probePatches, kato.ReadPatches)
-	if err != nil {
-		part := partRead(err, count(len(list.Patches), "patch"), Verdict{Report: patchTable(list.Patches)})
-		if part.Next.Generic {
-			part.Next = Advise("Read the output of this run. If kato couldn't fetch the list of patches, type %s.", c.command("patch", "update"))
-		}
-		return part
-	}
-	v := Verdict{Outcome: Succeeded, Summary: "No patches are waiting.", Whole: true}
-	pending := list.Pending()
-	if len(pending) > 0 {
-		v.Summary = count(len(pending), "patch") + " can be installed."
-		v.Next = offer("To install, type %s.", c.command("patch", "install"))
-	}
-	shown := pending
-	if r.Has("all") {
-		shown = list.Patches
-		if slices.ContainsFunc(shown, func(p kato.Patch) bool { return !p.Nodes }) {
-			return Verdict{Outcome: Succeeded, Whole: true, Report: patchTable(shown), Summary: "kato knows " + count(len(shown), "patch") + ", but doesn't say which are installed."}
-		}
-	}
-	v.Report = patchTable(shown)
-	if m := list.Mismatch(); m != "" {
-		v.Summary += " " + m + "."
-		v.Report += "\n" + capitalized(m) + "; alsbot uses the list.\n"
-	}
-	v.Data.Patches = countPatches(list)
-	v.Concern = v.Data.Patches.Urgent > 0 || list.Mismatch() != ""
-	if old, run := OldCodeWords(c.History.OldCode); old != "" {
-		v.Concern, v.Summary = true, v.Summary+" But "+old+"."
-		v.Next = v.Next.And(Advise("To see more of that, type %s.", Typed("run "+run)))
-	}
-	return v
-}
-
-// patchTable lists patches, with one line for each of their properties.
-func patchTable(patches []kato.Patch) string {
-	var b strings.Builder
-	for _, p := range patches {
-		fmt.Fprintf(&b, "%s: %s\n", p.Name, p.Description)
-		for _, kv := range [][2]string{{"severity", p.Severity}, {"roles affected", list(p.Roles)}} {
-			if kv[1] != "" {
-				fmt.Fprintf(&b, "  %s: %s\n", kv[0], kv[1])
-			}
-		}
-		if p.Nodes {
-			fmt.Fprintf(&b, "  installed on: %s\n  missing on: %s\n", orNone(p.InstalledOn), orNone(p.MissingOn))
-		}
-	}
-	return b.String()
-}
-
-func patchNames(patches []kato.Patch) []string {
-	var out []string
-	for _, p := range patches {
-		out = append(out, p.Name)
-	}
-	return out
-}
-
 // patchChecks returns the probes before anything is patched.
 func patchChecks(r Request, c Cluster) ([]Step, error) {
 	if err := patchAllowed(r, c); err != nil {
 		return nil, err
 	}
-	steps := []Step{c.probePatches(r, probePatches)}
+	steps := []Step{patchesProbe(r, c, probePatches)}
 	// For installed patches ALS 1.0 tells the roles only here. Later versions
 	// tell them in probePatchNodes too.
 	if r.Operation != opUpdateName && (r.Arg(0) != "" || r.Operation != opInstallName || c.Generation == ALS10) {
 		steps = append(steps, c.probe(probeAllPatches, "patch", "status", "--all"))
 	}
 	if r.Operation != opUpdateName && r.Operation != opResetName {
-		steps = append(steps, c.probePatchNodes(probePatchNodes)...)
+		steps = append(steps, patchNodesProbe(c, probePatchNodes)...)
 	}
 	if r.Operation != opResetName { // the record itself shows the result
-		steps = append(steps, c.probesBefore(c.patchNode(r))...)
+		steps = append(steps, historyProbes(c, patchNode(r, c))...)
 	}
 	return append(steps, c.probesFor(patchNeeds(r, c))...), nil
 }
@@ -229,24 +151,24 @@ func patchChecks(r Request, c Cluster) ([]Step, error) {
 // patchNeeds returns the preconditions of everything that changes patches or
 // their record. Roles that are down only warn: a patch may be what fixes them.
 func patchNeeds(r Request, c Cluster) []Need {
-	needs := noOtherJobs(c.patchNode(r))
+	needs := noOtherJobs(patchNode(r, c))
 	if r.Operation != opUpdateName && r.Operation != opResetName {
 		needs = append(needs, Need{rolesRun, Core, true})
 	}
 	return needs
 }
 
-// probePatches returns a probe of the list of patches on the node where kato
+// patchesProbe returns a probe of the list of patches on the node where kato
 // runs. Only that node's list shows what --only-this-node changes.
-func (c Cluster) probePatches(r Request, id stepID) Step {
+func patchesProbe(r Request, c Cluster, id stepID) Step {
 	s := c.probe(id, "patch", "status")
-	s.Node = c.patchNode(r)
+	s.Node = patchNode(r, c)
 	return s
 }
 
-// probePatchNodes returns a probe of the patches node by node, which not every
+// patchNodesProbe returns a probe of the patches node by node, which not every
 // list tells. Versions after ALS 1.0 print it as JSON.
-func (c Cluster) probePatchNodes(id stepID) []Step {
+func patchNodesProbe(c Cluster, id stepID) []Step {
 	if c.Generation == ALS10 {
 		return nil
 	}
@@ -280,7 +202,7 @@ func patchAllowed(r Request, c Cluster) error {
 }
 
 // patchNode returns the node on which kato runs.
-func (c Cluster) patchNode(r Request) string {
+func patchNode(r Request, c Cluster) string {
 	if r.Has(flagOnlyThis) && r.Has(flagNode) {
 		return c.at(r.Flag(flagNode))
 	}
@@ -288,7 +210,7 @@ func (c Cluster) patchNode(r Request) string {
 }
 
 // patchTarget returns the one node that is patched, or "" for all.
-func (c Cluster) patchTarget(r Request) string {
+func patchTarget(r Request, c Cluster) string {
 	switch {
 	case r.Has(flagNode):
 		return r.Flag(flagNode)
@@ -308,8 +230,8 @@ func patchArgv(r Request, c Cluster) []string {
 	switch {
 	case r.Has(flagOnlyThis) && c.Generation == ALS10:
 		argv = append(argv, "--only-this-node")
-	case r.Has(flagOnlyThis) && r.Operation == opReinstallName && kato.IsIP(c.patchTarget(r)):
-		argv = append(argv, "--node", c.patchTarget(r)) // it has no --local
+	case r.Has(flagOnlyThis) && r.Operation == opReinstallName && kato.IsIP(patchTarget(r, c)):
+		argv = append(argv, "--node", patchTarget(r, c)) // it has no --local
 	case r.Has(flagOnlyThis):
 		argv = append(argv, "--local")
 	case r.Has(flagNode):
@@ -326,7 +248,7 @@ func planPatch(r Request, c Cluster, rs Results) (Plan, error) {
 	p := newPlan(r, restarts(r))
 	patches, stop := choosePatches(r, c, rs, &p)
 	if p.Nothing != "" {
-		p.noteOldCode(c, rs, c.patchTarget(r))
+		noteOldCode(&p, c, rs, patchTarget(r, c))
 	}
 	if stop || p.Nothing != "" {
 		return p, nil
@@ -340,7 +262,7 @@ func planPatch(r Request, c Cluster, rs Results) (Plan, error) {
 		p.Findings = append(p.Findings, Finding{Level: Warn, Text: "alsbot can't check afterwards whether the roles run", Fix: Advise("To check them, type %s.", c.command("processes"))})
 	}
 	pairs := affectedRoles(r, c, status, patches)
-	target := c.patchTarget(r)
+	target := patchTarget(r, c)
 	p.Facts = []Fact{{"patches", "patches", strings.Join(patchNames(patches), ", ")}, {"nodes", "nodes", patchedNodes(c, patches, target, r.Operation != opInstallName)}}
 	key, label := "restarting-roles", "roles that restart"
 	if r.Has(flagNoRestart) {
@@ -351,12 +273,12 @@ func planPatch(r Request, c Cluster, rs Results) (Plan, error) {
 		}
 	}
 	p.Facts = append(p.Facts, Fact{key, label, orNoneText(allPairWords(pairs))})
-	p.Steps = []Step{{Key: stepPatch.key, Name: stepPatch.label, Node: c.patchNode(r), Argv: patchArgv(r, c)}}
-	p.Verify = append([]Step{c.probePatches(r, probePatchesAfter), c.probe(probeRolesAfter, "status"), c.probeHistory(probeHistoryAfter)}, c.probePatchNodes(probePatchNodesAfter)...)
+	p.Steps = []Step{{Key: stepPatch.key, Name: stepPatch.label, Node: patchNode(r, c), Argv: patchArgv(r, c)}}
+	p.Verify = append([]Step{patchesProbe(r, c, probePatchesAfter), c.probe(probeRolesAfter, "status"), c.probeHistory(probeHistoryAfter)}, patchNodesProbe(c, probePatchNodesAfter)...)
 	p.Patience = patience
 	p.Roles = pairs
-	p.noteOldCode(c, rs, target)
-	p.noteHistory(rs, r.Operation)
+	noteOldCode(&p, c, rs, target)
+	noteHistory(&p, rs, r.Operation)
 	p.want(c, rs, "", patchWants(r, patchNames(patches), target, pairs)...)
 	p.Notes = append(p.Notes, p.lastTime(c)...)
 	for _, pt := range patches {
@@ -375,14 +297,14 @@ func planUpdate(r Request, c Cluster, rs Results) (Plan, error) {
 		return Plan{}, err
 	}
 	p := newPlan(r, Change)
-	p.noteHistory(rs, r.Operation)
+	noteHistory(&p, rs, r.Operation)
 	p.checkNeeds(c, patchNeeds(r, c), rs)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
 	p.want(c, rs, "", patchWants(r, nil, "", nil)...)
-	p.Steps = []Step{{Key: stepPatch.key, Name: stepPatch.label, Node: c.patchNode(r), Argv: patchArgv(r, c)}}
-	p.Verify = []Step{c.probePatches(r, probePatchesAfter), c.probeHistory(probeHistoryAfter)}
+	p.Steps = []Step{{Key: stepPatch.key, Name: stepPatch.label, Node: patchNode(r, c), Argv: patchArgv(r, c)}}
+	p.Verify = []Step{patchesProbe(r, c, probePatchesAfter), c.probeHistory(probeHistoryAfter)}
 	return p, nil
 }
 

@@ -23,7 +23,7 @@ func choosePatches(r Request, c Cluster, rs Results, p *Plan) (patches []kato.Pa
 	if !ok {
 		return nil, true
 	}
-	target := c.patchTarget(r)
+	target := patchTarget(r, c)
 	candidates := pendingOn(c, lists.now, target)
 	if r.Operation != opInstallName {
 		candidates = installedOn(lists.all, lists.now, target)
@@ -31,21 +31,21 @@ func choosePatches(r Request, c Cluster, rs Results, p *Plan) (patches []kato.Pa
 	name := r.Arg(0)
 	if name == "" {
 		if len(candidates) == 0 {
-			p.noPatches(r, c, rs, lists)
+			noPatches(r, p, c, rs, lists)
 		}
 		return candidates, false
 	}
 	if i := slices.IndexFunc(candidates, func(pt kato.Patch) bool { return pt.Name == name }); i >= 0 {
 		return candidates[i : i+1], false
 	}
-	p.notACandidate(name, lists, r, c, rs)
+	notACandidate(p, name, lists, r, c, rs)
 	return nil, true
 }
 
 // readPatchLists reads the lists that the request needs. If one of them cannot
 // be read, ok is false and the plan has a finding.
 func readPatchLists(r Request, c Cluster, rs Results, p *Plan) (lists patchLists, ok bool) {
-	now, err := c.located(rs, probePatches, probePatchNodes)
+	now, err := locatedPatches(c, rs, probePatches, probePatchNodes)
 	if err != nil {
 		p.Findings = append(p.Findings, findingOf(Stop, err))
 		return lists, false
@@ -59,7 +59,7 @@ func readPatchLists(r Request, c Cluster, rs Results, p *Plan) (lists patchLists
 			now.Patches = append(now.Patches, pt)
 		}
 	}
-	all, err := c.located(rs, probeAllPatches, probePatchNodes)
+	all, err := locatedPatches(c, rs, probeAllPatches, probePatchNodes)
 	_, waiting := now.Find(r.Arg(0))
 	if err != nil && (r.Operation != opInstallName || r.Arg(0) != "" && !waiting) {
 		p.Findings = append(p.Findings, findingOf(Stop, err))
@@ -70,8 +70,8 @@ func readPatchLists(r Request, c Cluster, rs Results, p *Plan) (lists patchLists
 
 // noPatches notes in the plan that there is no patch to install, or to take
 // out, and where else there is one.
-func (p *Plan) noPatches(r Request, c Cluster, rs Results, lists patchLists) {
-	target := c.patchTarget(r)
+func noPatches(r Request, p *Plan, c Cluster, rs Results, lists patchLists) {
+	target := patchTarget(r, c)
 	state, elsewhere := "missing", lists.now.Pending()
 	if r.Operation != opInstallName {
 		state, elsewhere = "installed", installedOn(lists.all, lists.now, "")
@@ -87,18 +87,18 @@ func (p *Plan) noPatches(r Request, c Cluster, rs Results, lists patchLists) {
 
 // notACandidate notes in the plan why the named patch cannot be installed, or
 // taken out.
-func (p *Plan) notACandidate(name string, lists patchLists, r Request, c Cluster, rs Results) {
+func notACandidate(p *Plan, name string, lists patchLists, r Request, c Cluster, rs Results) {
 	_, waiting := lists.now.Find(name)
 	known, listed := lists.find(name)
 	switch {
 	case !listed:
 		p.Findings = append(p.Findings, unknownPatch(name, append(patchNames(lists.now.Patches), patchNames(lists.all.Patches)...)))
 	case r.Operation == opInstallName:
-		p.Nothing = c.notMissing(known, c.patchTarget(r), waiting)
+		p.Nothing = notMissing(c, known, patchTarget(r, c), waiting)
 	case r.Operation == opRevertName:
-		p.Nothing = notInstalledWords(known, c.patchTarget(r))
+		p.Nothing = notInstalledWords(known, patchTarget(r, c))
 	default:
-		p.Findings = append(p.Findings, Finding{Level: Stop, Text: notInstalledWords(known, c.patchTarget(r)) + ", so it can't be installed again", Fix: Advise("Type %s.", c.installAgain(r)).rewording()})
+		p.Findings = append(p.Findings, Finding{Level: Stop, Text: notInstalledWords(known, patchTarget(r, c)) + ", so it can't be installed again", Fix: Advise("Type %s.", installAgain(r, c)).rewording()})
 	}
 }
 
@@ -114,19 +114,19 @@ func (l patchLists) find(name string) (kato.Patch, bool) {
 
 // notMissing says why a patch that kato lists is not missing on a node ("":
 // anywhere).
-func (c Cluster) notMissing(p kato.Patch, target string, waiting bool) string {
+func notMissing(c Cluster, p kato.Patch, target string, waiting bool) string {
 	switch {
 	case p.Nodes && len(p.InstalledOn)+len(p.MissingOn) == 0 && slices.ContainsFunc(p.Roles, func(role string) bool { return len(c.NodesWith(role)) > 0 }):
 		return "kato lists " + p.Name + " for no node, although some have its roles (" + orNone(p.Roles) + ")"
 	case p.Nodes && len(p.InstalledOn)+len(p.MissingOn) == 0:
 		return p.Name + " is meant for no node of the cluster: none has its roles (" + orNone(p.Roles) + ")"
-	case target == "" || !waiting && !p.Nodes && c.appliesTo(p, target):
+	case target == "" || !waiting && !p.Nodes && appliesTo(c, p, target):
 		return p.Name + " is installed already"
 	case slices.Contains(p.InstalledOn, target):
 		return p.Name + " is installed on " + nodeWords(target) + " already" + missingWords(p, target)
 	}
 	said := p.Name + " is not meant for " + nodeWords(target)
-	if len(p.Roles) > 0 && !c.appliesTo(p, target) {
+	if len(p.Roles) > 0 && !appliesTo(c, p, target) {
 		said += ", which has none of its roles (" + list(p.Roles) + ")"
 	}
 	return said + missingWords(p, target)
@@ -166,10 +166,10 @@ func unknownPatch(name string, have []string) Finding {
 	return Finding{Level: Stop, Text: "there is no patch " + name, Fix: fix.rewording()}
 }
 
-// located reads a list of patches. If the list does not tell the nodes,
+// locatedPatches reads a list of patches. If the list does not tell the nodes,
 // they are taken from the JSON, as long as it can be read and does not
 // contradict the list.
-func (c Cluster) located(rs Results, list, where stepID) (kato.PatchList, error) {
+func locatedPatches(c Cluster, rs Results, list, where stepID) (kato.PatchList, error) {
 	l, err := c.patches(rs, list)
 	if err != nil {
 		return l, err
@@ -191,7 +191,7 @@ func (c Cluster) located(rs Results, list, where stepID) (kato.PatchList, error)
 func pendingOn(c Cluster, l kato.PatchList, target string) []kato.Patch {
 	var out []kato.Patch
 	for _, p := range l.Pending() {
-		if target == "" || p.PendingOn(target) && (p.Nodes || c.appliesTo(p, target)) {
+		if target == "" || p.PendingOn(target) && (p.Nodes || appliesTo(c, p, target)) {
 			out = append(out, p)
 		}
 	}
@@ -200,15 +200,15 @@ func pendingOn(c Cluster, l kato.PatchList, target string) []kato.Patch {
 
 // appliesTo reports whether a patch is for a role of the node. It returns true
 // if that is not known.
-func (c Cluster) appliesTo(p kato.Patch, ip string) bool {
+func appliesTo(c Cluster, p kato.Patch, ip string) bool {
 	n, ok := c.Node(ip)
 	return !ok || len(n.Roles) == 0 || len(p.Roles) == 0 ||
 		slices.ContainsFunc(p.Roles, func(role string) bool { return slices.Contains(n.Roles, role) })
 }
 
 // onlyFor reports whether a patch is for no other node than this one.
-func (c Cluster) onlyFor(p kato.Patch, ip string) bool {
-	return !slices.ContainsFunc(c.Nodes, func(n kato.Node) bool { return n.IP != ip && c.appliesTo(p, n.IP) })
+func onlyFor(c Cluster, p kato.Patch, ip string) bool {
+	return !slices.ContainsFunc(c.Nodes, func(n kato.Node) bool { return n.IP != ip && appliesTo(c, p, n.IP) })
 }
 
 // installedOn returns the patches that a node ("": any) has. If kato does not
@@ -229,7 +229,7 @@ func installedOn(all, now kato.PatchList, target string) []kato.Patch {
 
 // affectedRoles returns the roles that the patches restart, node by node.
 func affectedRoles(r Request, c Cluster, s kato.Status, patches []kato.Patch) []roleOn {
-	target := c.patchTarget(r)
+	target := patchTarget(r, c)
 	var out []roleOn
 	for _, p := range patches {
 		nodes := p.MissingOn

@@ -65,7 +65,7 @@ func (p Plan) patches() (names []string) {
 }
 
 // readPatches notes where each patch is that kato lists or a want names.
-func (c Cluster) readPatches(s state.State, rs Results, in readingOf, wants []state.Want) {
+func readPatches(c Cluster, s state.State, rs Results, in readingOf, wants []state.Want) {
 	waiting, err := c.patches(rs, in.patches)
 	all, unread := c.patches(rs, in.patchNodes)
 	if unread != nil {
@@ -73,7 +73,7 @@ func (c Cluster) readPatches(s state.State, rs Results, in readingOf, wants []st
 	}
 	for _, w := range wants {
 		if on := w.Subject; on.Kind == factPatch {
-			s[on] = c.patchFact(on, waiting, all, err)
+			s[on] = patchFact(c, on, waiting, all, err)
 		}
 	}
 	if err != nil {
@@ -89,14 +89,14 @@ func (c Cluster) readPatches(s state.State, rs Results, in readingOf, wants []st
 	for _, pt := range slices.Concat(waiting.Patches, all.Patches) {
 		onOneNode := func(w state.Want) bool { return w.Subject.Name == pt.Name && w.Subject.Node != "" }
 		if on := patchOn(pt.Name, ""); !slices.ContainsFunc(wants, onOneNode) {
-			s[on] = c.patchFact(on, waiting, all, nil)
+			s[on] = patchFact(c, on, waiting, all, nil)
 		}
 	}
 }
 
 // patchFact tells whether a node has a patch, or without one, all that it is for. The list of what waits says it
 // for the whole cluster in old versions of kato, and the list of all by node.
-func (c Cluster) patchFact(on state.Subject, waiting, all kato.PatchList, err error) state.Fact {
+func patchFact(c Cluster, on state.Subject, waiting, all kato.PatchList, err error) state.Fact {
 	pt, waits := waiting.Find(on.Name)
 	if known, ok := all.Find(on.Name); ok && known.Nodes && !pt.Nodes && (known.Pending() || !waits) {
 		pt, waits = known, true
@@ -109,7 +109,7 @@ func (c Cluster) patchFact(on state.Subject, waiting, all kato.PatchList, err er
 		return state.Fact{Value: patchThere}
 	case on.Node == "" && len(pt.InstalledOn) > 0:
 		return state.Fact{Value: patchGone + " on " + list(left)}
-	case on.Node != "" && !pt.Nodes && !c.onlyFor(pt, on.Node):
+	case on.Node != "" && !pt.Nodes && !onlyFor(c, pt, on.Node):
 		return state.Fact{Unread: "kato's list covers the whole cluster"}
 	}
 	return state.Fact{Value: patchGone}
@@ -117,15 +117,15 @@ func (c Cluster) patchFact(on state.Subject, waiting, all kato.PatchList, err er
 
 var patchDone = map[string]string{opInstallName: "Installed", opReinstallName: "Installed again", opRevertName: "Removed"}
 
-// patched returns what became of the command that patches.
-func (c Cluster) patched(p Plan, rs Results) state.Fact {
+// patchOutcome returns what became of the command that patches.
+func patchOutcome(c Cluster, p Plan, rs Results) state.Fact {
 	r, _ := rs.find(stepPatch, "")
 	_, bad := trouble(r)
-	return c.commandFact(p, rs, p.Steps[:1], 0, p.Operation, bad)
+	return commandFact(c, p, rs, p.Steps[:1], 0, p.Operation, bad)
 }
 
 func patchEnding(r Request, c Cluster, p Plan, rs Results, now state.State) ending {
-	said := c.patched(p, rs)
+	said := patchOutcome(c, p, rs)
 	now[state.Subject{Kind: r.Operation}], now[restartOf("")] = said, said
 	if said.Value == notInHistory && r.Operation != opReinstallName { // the list shows whether kato did something
 		now[restartOf("")] = state.Fact{Unread: "kato's history doesn't have it"}
@@ -139,7 +139,7 @@ func patchEnding(r Request, c Cluster, p Plan, rs Results, now state.State) endi
 		now[restartOf("")] = state.Fact{Value: commandDone}
 	}
 	noteUnshown(p, rs, now)
-	end := ending{done: patchDone[r.Operation] + ": " + list(p.patches()), again: c.patchAgain(r, p, rs, now), wants: sameCount(p.Before, now)}
+	end := ending{done: patchDone[r.Operation] + ": " + list(p.patches()), again: patchAgain(r, c, p, rs, now), wants: sameCount(p.Before, now)}
 	if !r.Has(flagNoRestart) {
 		end.more = " No role had to restart."
 		if len(p.Roles) > 0 {
@@ -147,11 +147,11 @@ func patchEnding(r Request, c Cluster, p Plan, rs Results, now state.State) endi
 		}
 		return end
 	}
-	turned := c.turned(p, rs, nil)
+	turned := turnedRoles(c, p, rs, nil)
 	old := slices.DeleteFunc(slices.Clone(p.Roles), func(on roleOn) bool { return slices.Contains(turned, on) })
 	if end.more = " No role restarted."; len(old) > 0 {
 		end.more = " Still running the old code: " + pairWords(old) + "."
-		end.next = offer("To load the new code, type %s.", c.turnCommands(opRestartName, old)...)
+		end.next = offer("To load the new code, type %s.", turnCommands(c, opRestartName, old)...)
 	}
 	return end
 }
@@ -186,7 +186,7 @@ func noteUnshown(p Plan, rs Results, now state.State) {
 }
 
 // patchAgain says what to type if the patches aren't where they should be.
-func (c Cluster) patchAgain(r Request, p Plan, rs Results, now state.State) Advice {
+func patchAgain(r Request, c Cluster, p Plan, rs Results, now state.State) Advice {
 	missing := missingPatches(now, p)
 	wrong := len(missing) > 0
 	switch {
@@ -199,12 +199,12 @@ func (c Cluster) patchAgain(r Request, p Plan, rs Results, now state.State) Advi
 	case r.Operation == opRevertName || r.Operation == opResetName:
 		return Advise("Read the output of this run. To check the patches, type %s.", c.command("patch", "status", "--all"))
 	}
-	again := c.installAgain(r)
+	again := installAgain(r, c)
 	next := offer("Read the output of this run, then type %s; kato goes on with what is missing.", again)
-	if bug, is := c.knownBug(r, p, rs, now); is {
+	if bug, is := knownBug(r, c, p, rs, now); is {
 		next = bug
 	}
-	in := func(name string) bool { return now[patchOn(name, c.patchTarget(r))].Value == patchThere }
+	in := func(name string) bool { return now[patchOn(name, patchTarget(r, c))].Value == patchThere }
 	if p.broken(rs) && slices.ContainsFunc(p.patches(), in) {
 		next = next.And(loadNew("The others are in, but their", c, p))
 	}
@@ -212,7 +212,7 @@ func (c Cluster) patchAgain(r Request, p Plan, rs Results, now state.State) Advi
 }
 
 func loadNew(whose string, c Cluster, p Plan) Advice {
-	return offer(whose+" roles may still run the old code. To load the new code, type %s.", c.turnCommands(opRestartName, p.Roles)...)
+	return offer(whose+" roles may still run the old code. To load the new code, type %s.", turnCommands(c, opRestartName, p.Roles)...)
 }
 
 // missingPatches returns the patches that aren't where they should be.
@@ -223,7 +223,7 @@ func missingPatches(now state.State, p Plan) []state.Miss {
 // installAgain returns the command that continues an installation on the same
 // nodes. It is always `patch install`: kato does not reinstall a patch that
 // its record lacks.
-func (c Cluster) installAgain(r Request) Typed {
+func installAgain(r Request, c Cluster) Typed {
 	words := withNode(r, append([]string{opInstallName}, r.Args...)...)
 	for _, flag := range []string{flagOnlyThis, flagNoRestart} {
 		if r.Has(flag) {
@@ -236,7 +236,7 @@ func (c Cluster) installAgain(r Request) Typed {
 // updateEnding tells a list that was fetched from one that is as it was.
 func updateEnding(_ Request, c Cluster, p Plan, rs Results, now state.State) ending {
 	noteUnshown(p, rs, now)
-	fetched, listed := c.patched(p, rs), patchesOf(now)
+	fetched, listed := patchOutcome(c, p, rs), patchesOf(now)
 	_, read := p.Before[state.Subject{Kind: factCounted}]
 	changed := read && !slices.Equal(patchesOf(p.Before), listed)
 	switch {
@@ -273,5 +273,5 @@ func patchesOf(s state.State) (names []string) {
 func resetEnding(r Request, c Cluster, _ Plan, rs Results, _ state.State) ending {
 	after, _ := c.patches(rs, probePatchesAfter)
 	return ending{done: "The record of installed patches is gone; kato offers " + count(len(after.Pending()), "patch"), report: patchTable(after.Pending()),
-		next: offer("To install them again, type %s.", c.installAgain(r)), again: ReadOutput}
+		next: offer("To install them again, type %s.", installAgain(r, c)), again: ReadOutput}
 }

@@ -163,9 +163,9 @@ func (a Archive) butUnseen() string {
 // host, s3, and host-2 for the second one.
 type place struct{ word, dir string }
 
-// places returns the places of copies: first those of the config, in its order,
+// copyPlaces returns the places of copies: first those of the config, in its order,
 // then those that are only on record.
-func (c Cluster) places() []place {
+func copyPlaces(c Cluster) []place {
 	var all []place
 	count := map[string]int{}
 	add := func(dir string) {
@@ -193,11 +193,11 @@ func (c Cluster) places() []place {
 }
 
 // placeOf returns the word for the place of a copy.
-func (c Cluster) placeOf(one Copy) string {
+func placeOf(c Cluster, one Copy) string {
 	if one.node {
 		return onItsNode
 	}
-	for _, p := range c.places() {
+	for _, p := range copyPlaces(c) {
 		if p.dir == one.dir() {
 			return p.word
 		}
@@ -206,18 +206,18 @@ func (c Cluster) placeOf(one Copy) string {
 }
 
 // placesOf returns the words for all places that an archive is, or was, at.
-func (c Cluster) placesOf(a Archive) (words []string) {
+func placesOf(c Cluster, a Archive) (words []string) {
 	for _, one := range a.places() {
-		words = append(words, c.placeOf(one))
+		words = append(words, placeOf(c, one))
 	}
 	return words
 }
 
-// toRead decides which copy of an archive to read: that at a place, or the best one if place is "":
+// copyToRead decides which copy of an archive to read: that at a place, or the best one if place is "":
 // the archive on its node, as nil, if it is good there, else the first good copy. If none is good, what is
 // left is read once more.
-func (c Cluster) toRead(a Archive, place string) (*Copy, error) {
-	if _, err := c.archive(a.Run); place == onItsNode || place == "" && (len(a.Copies) == 0 || err == nil && a.OnNode()) {
+func copyToRead(c Cluster, a Archive, place string) (*Copy, error) {
+	if _, err := archiveOnNode(c, a.Run); place == onItsNode || place == "" && (len(a.Copies) == 0 || err == nil && a.OnNode()) {
 		return nil, err
 	}
 	if place == "" {
@@ -225,11 +225,11 @@ func (c Cluster) toRead(a Archive, place string) (*Copy, error) {
 		return &best, nil
 	}
 	for i, one := range a.Copies {
-		if c.placeOf(one) == place {
+		if placeOf(c, one) == place {
 			return &a.Copies[i], nil
 		}
 	}
-	return nil, refuse(Advise("It is at: %s.", orNone(c.placesOf(a))), "backup %s has no copy at %q", a.Run, place)
+	return nil, refuse(Advise("It is at: %s.", orNone(placesOf(c, a))), "backup %s has no copy at %q", a.Run, place)
 }
 
 // Proof says how far it is proven that a backup can be used.

@@ -278,10 +278,10 @@ func TestFindBackup(t *testing.T) {
 			c := keeping("/mnt/nas", copied("old", today.AddDate(0, 0, -1), "/one"), last)
 			c.History.Backup = &last
 			var rs als.Results
-			for _, s := range c.BackupProbes() {
+			for _, s := range als.BackupProbes(c) {
 				rs = append(rs, als.Result{Key: s.Key, Node: s.Node, Output: []byte("dir=/mnt/nas\n" + tt.node)})
 			}
-			c, news := c.FindBackup(rs, func(one als.Copy) als.Copy {
+			c, news := als.FindBackup(c, rs, func(one als.Copy) als.Copy {
 				found := tt.copy
 				found.Place = one.Place
 				return found
@@ -304,12 +304,12 @@ func TestABackupThatWasFoundIsSeen(t *testing.T) {
 	last := copied("new", time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC))
 	c := keeping("/mnt/nas", last)
 	c.History.Backup = &last
-	c, _ = c.WithReadings(als.Request{}, nil)
+	c, _ = als.WithReadings(als.Request{}, c, nil)
 	var rs als.Results
-	for _, s := range c.BackupProbes() {
+	for _, s := range als.BackupProbes(c) {
 		rs = append(rs, als.Result{Key: s.Key, Node: s.Node, Output: []byte("dir=/mnt/nas\nf0=1073741824\n")})
 	}
-	c, _ = c.FindBackup(rs, nil)
+	c, _ = als.FindBackup(c, rs, nil)
 	if b := c.History.Backup; b == nil || b.Unseen() != "" {
 		t.Errorf("it is %+v", b)
 	}

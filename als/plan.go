@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -149,7 +148,7 @@ func (p Plan) Digest() string { return p.DigestAs(p.Format) }
 // fresh.DigestAs(stored.Format).
 func (p Plan) DigestAs(format int) string {
 	if format == 0 {
-		return p.digest0()
+		return digest0(p)
 	}
 	type step struct {
 		Key, Node string
@@ -244,37 +243,3 @@ func (r *Refusal) Error() string {
 	}
 	return r.Text + ". " + r.Next.Text
 }
-
-// Command returns what the step runs: its argv with its figures.
-func (s Step) Command() []string {
-	argv := slices.Clone(s.Argv)
-	for _, n := range s.Figures {
-		argv = append(argv, strconv.FormatInt(n, 10))
-	}
-	return argv
-}
-
-// RemovesTemporary reports whether the step only removes temporary files that
-// its run has made. It may then run after the end of a run whose outcome was
-// unknown, once a person has acknowledged it.
-func (s Step) RemovesTemporary() bool { return s.Always && s.ResultKey() == stepClean.key }
-
-// Line returns the step's command for people. A script is shown by its name
-// instead of its text.
-func (s Step) Line() string {
-	argv := s.Command()
-	if s.isScript() {
-		argv = argv[3:]
-	}
-	words := make([]string, len(argv))
-	for i, w := range argv {
-		words[i] = w
-		if w == "" || strings.ContainsAny(w, " \t\n\"'$`\\&|;<>(){}*?") {
-			words[i] = strconv.Quote(w)
-		}
-	}
-	return strings.Join(words, " ")
-}
-
-// isScript reports whether the step is `sh -c TEXT NAME ARG…`.
-func (s Step) isScript() bool { return len(s.Argv) > 3 && s.Argv[0] == "sh" && s.Argv[1] == "-c" }

@@ -19,7 +19,7 @@ func withEarlierWants(r Request, c Cluster, p Plan) Plan {
 	case verb == "export":
 		p.Wants = append([]state.Want{exportWant(c.at(exportNode(r, c)), r.Arg(0))}, modeWants(p)...)
 	case verb == "patch" && patches.Value != "":
-		p.Wants = patchWants(r, patches.Items(), c.patchTarget(r), p.Roles)
+		p.Wants = patchWants(r, patches.Items(), patchTarget(r, c), p.Roles)
 		p.Wants = slices.DeleteFunc(p.Wants, func(w state.Want) bool { return w.Subject == restartOf("") })
 	case verb == "upgrade":
 		for _, item := range p.fact("upgrade-order").Items() {
@@ -28,7 +28,7 @@ func withEarlierWants(r Request, c Cluster, p Plan) Plan {
 			}
 		}
 		nodes := upgradeNodes(r, c)
-		p.Wants = append(upgradeWants(r, nodes, p.Before, c.allPairs(nodes, nil)), modeWants(p)...)
+		p.Wants = append(upgradeWants(r, nodes, p.Before, allPairs(c, nodes, nil)), modeWants(p)...)
 	case len(p.Roles) == 0:
 		p.Wants = []state.Want{{Subject: state.Subject{Kind: "what " + r.Operation + " has changed"}}}
 	case verb == "role":

@@ -85,7 +85,7 @@ func (t labels0) key(label string) string {
 }
 
 // digest0 returns the digest of format 0. Its formula never changes.
-func (p Plan) digest0() string {
+func digest0(p Plan) string {
 	type step struct {
 		Name   string   `json:"name"`
 		Node   string   `json:"node"`

@@ -24,7 +24,7 @@ func (p Plan) Shown(said, command func(string) string) string {
 	if p.Nothing != "" {
 		head("Nothing to do: %s", said(p.Nothing))
 	}
-	b.WriteString(said(p.foundAndBound()))
+	b.WriteString(said(foundAndBound(p)))
 	if len(p.Steps) > 0 {
 		head("Commands, in this order (%d)", len(p.Steps))
 	}
@@ -64,7 +64,7 @@ func (p Plan) WithoutScripts() Plan {
 }
 
 // foundAndBound shows the findings and the details of a plan.
-func (p Plan) foundAndBound() string {
+func foundAndBound(p Plan) string {
 	var b strings.Builder
 	if len(p.Findings) > 0 {
 		fmt.Fprintf(&b, "\nFindings, worst first (%d)\n", len(p.Findings))

@@ -15,7 +15,7 @@ const asExpected = "as expected"
 func judgeProcedure(r Request, c Cluster, p Plan, rs Results) Verdict {
 	rows, but, status := [][]string{{"COMMAND", "NODE", "RESULT"}}, "", " with status 0"
 	now, wants, mend := state.State{}, []state.Want{}, Advice{}
-	look := func(steps []Step, good string) (bad []string) {
+	misses := func(steps []Step, good string) (bad []string) {
 		for _, s := range steps {
 			res, ran := rs.Find(s.ResultKey(), s.Node)
 			why, told, fix := s.missed(res)
@@ -34,7 +34,7 @@ func judgeProcedure(r Request, c Cluster, p Plan, rs Results) Verdict {
 		}
 		return bad
 	}
-	failed, unmet := look(p.Steps, "done"), look(p.Verify, asExpected)
+	failed, unmet := misses(p.Steps, "done"), misses(p.Verify, asExpected)
 	for _, s := range p.Verify {
 		wants = append(wants, s.want())
 	}

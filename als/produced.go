@@ -26,7 +26,7 @@ func (t Task) reading(s Step, file string) Step {
 // produced returns the files that a run's commands have made. One whose command failed
 // may be half a file, or an old one. but says which are too large to be a backup, or suspiciously
 // small: a shell takes no notice of the first command of a pipe that fails.
-func (p Plan) produced(c Cluster, rs Results) (out []Archive, but string) {
+func produced(p Plan, c Cluster, rs Results) (out []Archive, but string) {
 	for i, s := range p.Steps {
 		if s.Produces == "" || i == 0 {
 			continue
@@ -50,7 +50,7 @@ func (p Plan) produced(c Cluster, rs Results) (out []Archive, but string) {
 				c.History.Sizes = append(c.History.Sizes, old.Size)
 			}
 		}
-		if least := c.leastSize(); bytes < least {
+		if least := leastSize(c); bytes < least {
 			a.Verdict = verdictSuspect
 			but += fmt.Sprintf(" But %s is suspect: it has only %d bytes; going by earlier ones, the minimum is %d.", s.Produces, bytes, least)
 		}

@@ -36,8 +36,8 @@ func readMembers(seen map[string]string) (members []string) {
 
 // readServices returns the services whose data an archive has, as far as the names in it tell; nil if the node hasn't looked.
 func readServices(seen map[string]string) []string {
-	held, looked := seen["holds"]
-	if !looked {
+	held, listed := seen["holds"]
+	if !listed {
 		return nil
 	}
 	return slices.DeleteFunc(strings.Fields(held), func(s string) bool { return !slices.Contains(services, s) })

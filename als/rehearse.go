@@ -25,14 +25,14 @@ var opBackupsRehearse = Operation{
 	Params:  []Param{{Name: "ID", Kind: KindName, Names: NamesBackup, Help: "`latest`, or the ID of a backup, as `backups` shows it"}},
 	Flags:   append([]Flag{{Name: flagFrom, Kind: KindName, Help: "the cluster that `latest` is a backup of; optional if there is only one"}}, legacyFlags...),
 	Checks: func(r Request, c Cluster) ([]Step, error) {
-		r, err := c.rehearsal(r)
+		r, err := rehearsal(r, c)
 		if err != nil {
 			return nil, err
 		}
 		return importChecks(r, c)
 	},
 	Plan: func(r Request, c Cluster, rs Results) (Plan, error) {
-		r, err := c.rehearsal(r)
+		r, err := rehearsal(r, c)
 		if err != nil {
 			return newPlan(r, Destroy), err
 		}
@@ -48,7 +48,7 @@ const opBackupsRehearseName = "backups rehearse"
 
 // rehearsal returns the request with the ID of the backup that `latest` stands
 // for. It refuses a cluster that is not there to be wiped.
-func (c Cluster) rehearsal(r Request) (Request, error) {
+func rehearsal(r Request, c Cluster) (Request, error) {
 	if !c.Scratch {
 		return r, refuse(Advise("Name a scratch cluster. If @%s holds nothing of value, set %s for it in alsbot's config.", c.Name, Typed("scratch: true")),
 			"@%s isn't a scratch cluster, and a rehearsal wipes a cluster's data", c.Name)
@@ -82,12 +82,12 @@ func (c Cluster) rehearsal(r Request) (Request, error) {
 // judgeRehearsal judges the import, and puts on record that the backup can be
 // restored.
 func judgeRehearsal(r Request, c Cluster, p Plan, rs Results) Verdict {
-	r, err := c.rehearsal(r)
+	r, err := rehearsal(r, c)
 	if err != nil {
 		return nothingRead(findingOf(Stop, err))
 	}
 	v := judgeImport(r, c, p, rs)
-	a, _ := c.backup(r.Arg(0))
+	a, _ := usableBackup(c, r.Arg(0))
 	what := fmt.Sprintf("backup %s of @%s, begun %s", a.Run, a.Cluster, c.clock(a.begunAt()))
 	switch without := strings.Fields(p.noted(factWithout)); {
 	case v.Outcome == Succeeded && len(without) > 0:

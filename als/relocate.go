@@ -143,7 +143,7 @@ func planRelocate(r Request, c Cluster, rs Results) (Plan, error) {
 	if err != nil {
 		p.Findings = append(p.Findings, findingOf(Warn, err))
 	}
-	all := c.allPairs([]string{ip}, status)
+	all := allPairs(c, []string{ip}, status)
 	if len(all) == 0 {
 		p.Findings = append(p.Findings, Finding{Level: Stop, Text: "alsbot doesn't know which roles " + nodeWords(ip) + " has, and all of them would stop", Fix: Advise("To check, type %s and %s.", c.command("nodes"), c.command("status"))})
 		return p, nil
@@ -210,7 +210,7 @@ func relocateHolds(c Cluster, p Plan, after Step, rs Results) (why string, waits
 	status, _ := c.status(rs, probeRoles) // the core may have stopped, too
 	pairs := p.Roles
 	if len(pairs) > 0 { // somebody may have started others of the node since
-		pairs = c.allPairs([]string{pairs[0].Node}, status)
+		pairs = allPairs(c, []string{pairs[0].Node}, status)
 	}
 	st := stopStateOf(status, pairs)
 	if left := slices.Concat(st.running, st.moving); len(left) > 0 {

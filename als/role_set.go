@@ -73,7 +73,7 @@ func planSetRoles(r Request, c Cluster, rs Results) (Plan, error) {
 		p.Findings = append(p.Findings, findingOf(Warn, err))
 	}
 	var have []string
-	for _, w := range c.knownRoles(status) {
+	for _, w := range allRoles(c, status) {
 		if w.Node == ip {
 			have = append(have, w.Role)
 		}
@@ -117,23 +117,23 @@ func setFindings(c Cluster, s kato.Status, pairs []roleOn, remove bool) (out []F
 	for _, on := range pairs {
 		role := on.Role
 		_, known := stopsWith[role]
-		switch having := c.NodesWith(role); {
+		switch hosts := c.NodesWith(role); {
 		case !remove && role == "primary":
 			out = append(out, Finding{Level: Stop, Text: "a cluster has one core, " + nodeWords(c.CoreIP()) + ", and only that has the role primary",
 				Fix: Advise("Leave it out, and name the other roles one by one.").rewording()})
-		case !remove && !known && len(having) == 0:
+		case !remove && !known && len(hosts) == 0:
 			out = append(out, Finding{Level: Warn, Key: "unknown-role", Subjects: []string{role}, Text: "alsbot doesn't know the role " + role,
 				Fix: Advice{Text: DidYouMean(role, slices.Sorted(maps.Keys(stopsWith)))}.And(Advise("To see all roles, type %s.", c.command("roles")))})
 		case remove && (role == "base" || role == "primary"):
 			out = append(out, Finding{Level: Stop, Text: "a node can't lose the role " + role, Fix: Advise("Leave it out.").rewording()})
 		case remove && c.at(on.Node) == Core && (role == "controller" || role == "router"):
 			out = append(out, Finding{Level: Warn, Text: "the core needs the role " + role + ", even if other nodes have it", Fix: Advise("Leave it out.")})
-		case remove && len(having) > 1 && slices.Contains(roleGroups["data-services"], role):
+		case remove && len(hosts) > 1 && slices.Contains(roleGroups["data-services"], role):
 			out = append(out, Finding{Level: Warn, Text: "the data that " + role + " has on this node doesn't move to the others"})
 		}
 	}
 	if remove {
-		out = append(out, c.stopFindings(opRoleRemoveName, pairs, s)...)
+		out = append(out, stopFindings(c, opRoleRemoveName, pairs, s)...)
 	}
 	return out
 }

@@ -11,92 +11,6 @@ import (
 
 const familyRoles = "roles"
 
-var probeNodes = stepID{"nodes", "list the nodes"}
-
-var opStatus = Operation{
-	Name: "status", Also: "health healthy check ok state", Family: familyRoles, Effect: always(Read),
-	Summary: "show the roles of every node and whether they run",
-	Example: "status @prod",
-	Flags:   []Flag{{Name: "all", Help: "include roles that no node has"}},
-	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
-		args := []string{"status"}
-		if r.Has("all") {
-			args = append(args, "--all")
-		}
-		return readPlan(r, c.probe(probeRoles, args...), c.probeNodes()), nil
-	},
-	Judge: judgeStatus,
-}
-
-var opNodes = Operation{
-	Name: "nodes", Shell: []string{"node list"}, Family: familyRoles, Effect: always(Read),
-	Summary: "list the nodes and their roles",
-	Example: "nodes @prod",
-	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
-		return readPlan(r, c.probe(probeNodes, "node", "list")), nil
-	},
-	Judge: func(_ Request, c Cluster, _ Plan, rs Results) Verdict {
-		nodes, err := readPart(rs, probeNodes, kato.ReadNodes)
-		rows := [][]string{{"NODE", "CORE", "ROLES"}}
-		core := 0
-		for _, n := range nodes {
-			mark := ""
-			if slices.Contains(n.Roles, "primary") {
-				mark = "core"
-				core++
-			}
-			rows = append(rows, []string{n.IP, mark, orNoneRoles(n.Roles)})
-		}
-		v := Verdict{Outcome: Succeeded, Summary: count(len(nodes), "node") + ".", Report: table(rows), Table: rows, Whole: true}
-		switch {
-		case err != nil:
-			return partRead(err, count(len(nodes), "node"), v)
-		case core != 1: // perhaps the core's line is missing
-			v.Concern = true
-			v.Summary = fmt.Sprintf("%s, %d of them with the role primary: normally only one has it.", count(len(nodes), "node"), core)
-		}
-		return v
-	},
-}
-
-var opVersion = Operation{
-	Name: "version", Shell: []string{"node version"}, Family: familyRoles, Effect: always(Read),
-	Summary: "show the version of kato on the core",
-	Example: "version @prod",
-	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
-		return readPlan(r, c.probe(probeVersion, "version")), nil
-	},
-	Judge: func(_ Request, c Cluster, _ Plan, rs Results) Verdict {
-		v, err := readPart(rs, probeVersion, kato.ReadVersion)
-		if err != nil && v != "" {
-			return partRead(err, v, Verdict{Report: v + "\n"})
-		}
-		if err != nil {
-			return nothingRead(findingOf(Stop, err))
-		}
-		g := c.Generation
-		if g == "" {
-			g = generationOf(v)
-		}
-		if g == "" {
-			return Verdict{Outcome: Succeeded, Whole: true, Concern: true, Summary: "kato " + v + ", a version that alsbot doesn't know.", Next: fixGeneration}
-		}
-		return Verdict{Outcome: Succeeded, Whole: true, Summary: "kato " + v + ", which behaves as " + string(g) + ".", Data: Data{Version: v}}
-	},
-}
-
-// onlyMoving reports whether all roles that do not run are starting or stopping.
-func onlyMoving(status kato.Status) bool {
-	for _, node := range status.Nodes("") {
-		for _, role := range status.Roles(node) {
-			if st := status.Of(node, role); !st.Healthy() && !st.Moving() {
-				return false
-			}
-		}
-	}
-	return true
-}
-
 // turn returns the operation start, stop or restart.
 func turn(name, summary, detail, proof string) Operation {
 	op := Operation{
@@ -111,7 +25,7 @@ func turn(name, summary, detail, proof string) Operation {
 			}
 			probes := []Step{c.probeRoles()}
 			if name == opRestartName {
-				probes = append(probes, c.probesBefore(Core)...)
+				probes = append(probes, historyProbes(c, Core)...)
 			}
 			return append(probes, c.probesFor(turnNeeds(r, c))...), nil
 		},
@@ -169,9 +83,9 @@ func stopsWithout(role string, elsewhere []string) string {
 	return stopsWith[role]
 }
 
-// elsewhere returns the roles for which any node will do, and that also run on other nodes
+// rolesElsewhere returns the roles for which any node will do, and that also run on other nodes
 // than these. DEAs that restart one after the other have each other.
-func (c Cluster) elsewhere(operation string, pairs []roleOn, s kato.Status) (roles []string) {
+func rolesElsewhere(c Cluster, operation string, pairs []roleOn, s kato.Status) (roles []string) {
 	for _, role := range []string{"controller", "router", "load_balancer", "dea"} {
 		stopping := 0
 		goesOn := slices.ContainsFunc(nodesWithRole(c, s, role), func(ip string) bool {
@@ -231,7 +145,7 @@ func planTurn(r Request, c Cluster, rs Results) (Plan, error) {
 		f.Text += "; alsbot can't check afterwards whether it worked"
 		p.Findings = append(p.Findings, f)
 	}
-	pairs, err := c.rolesToTurn(r, status)
+	pairs, err := rolesToTurn(r, c, status)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -250,12 +164,12 @@ func planTurn(r Request, c Cluster, rs Results) (Plan, error) {
 	}
 	p.Nothing = ""
 	p.Facts = []Fact{{"roles", "roles", allPairWords(pairs)}}
-	p.Steps = c.turnSteps(r, pairs)
+	p.Steps = turnSteps(r, c, pairs)
 	p.Verify = []Step{c.probe(probeRolesAfter, "status")}
 	p.Roles = pairs
 	if r.Operation == opRestartName {
 		p.Verify = append(p.Verify, c.probeHistory(probeHistoryAfter))
-		p.noteHistory(rs, opRestartName)
+		noteHistory(&p, rs, opRestartName)
 	}
 	p.Notes = p.lastTime(c)
 	p.checkNeeds(c, turnNeeds(r, c), rs)
@@ -265,8 +179,8 @@ func planTurn(r Request, c Cluster, rs Results) (Plan, error) {
 
 // rolesToTurn returns the roles that a request is about, node by node. It
 // refuses a role that no node has, and a cluster whose roles are not known.
-func (c Cluster) rolesToTurn(r Request, s kato.Status) ([]roleOn, error) {
-	have, wanted := c.knownRoles(s), expandGroups(r.Args)
+func rolesToTurn(r Request, c Cluster, s kato.Status) ([]roleOn, error) {
+	have, wanted := allRoles(c, s), expandGroups(r.Args)
 	var out []roleOn
 	for _, pair := range have {
 		if (len(wanted) == 0 || slices.Contains(wanted, pair.Role)) && (!r.Has(flagNode) || r.Flag(flagNode) == pair.Node) {
@@ -285,9 +199,9 @@ func (c Cluster) rolesToTurn(r Request, s kato.Status) ([]roleOn, error) {
 	return out, nil
 }
 
-// knownRoles returns the roles of every node, each once: those that the survey
+// allRoles returns the roles of every node, each once: those that the survey
 // found, or else those in the status.
-func (c Cluster) knownRoles(s kato.Status) []roleOn {
+func allRoles(c Cluster, s kato.Status) []roleOn {
 	var have []roleOn
 	known := map[roleOn]bool{}
 	add := func(node string, roles []string) {
@@ -341,7 +255,7 @@ func noRole(role, node string, have []roleOn) error {
 
 // turnSteps returns one step for each node. The core starts first and stops
 // last, since the other nodes need it.
-func (c Cluster) turnSteps(r Request, pairs []roleOn) []Step {
+func turnSteps(r Request, c Cluster, pairs []roleOn) []Step {
 	var nodes []string
 	roles := map[string][]string{}
 	for _, p := range pairs {
@@ -390,15 +304,15 @@ func turnFindings(r Request, c Cluster, pairs []roleOn, s kato.Status) []Finding
 	if len(down) > 0 && r.Operation == opRestartName {
 		out = append(out, Finding{Level: Warn, Key: "starts-stopped", Subjects: []string{pairWords(down)}, Text: "stopped now, and the restart starts them: " + pairWords(down), Fix: Advise("If somebody stopped them on purpose, name the roles to restart.")})
 	}
-	return append(append(out, c.stopFindings(r.Operation, pairs, s)...), sharedFindings(c, pairs)...)
+	return append(append(out, stopFindings(c, r.Operation, pairs, s)...), sharedFindings(c, pairs)...)
 }
 
 // stopFindings says what stops working with each role.
-func (c Cluster) stopFindings(operation string, pairs []roleOn, s kato.Status) (out []Finding) {
+func stopFindings(c Cluster, operation string, pairs []roleOn, s kato.Status) (out []Finding) {
 	until := map[string]string{opRestartName: ", while it restarts", opStopName: ", until it starts again"}[operation]
 	roles, _ := byRole(pairs)
 	for _, role := range roles {
-		if w := stopsWithout(role, c.elsewhere(operation, pairs, s)); w != "" {
+		if w := stopsWithout(role, rolesElsewhere(c, operation, pairs, s)); w != "" {
 			out = append(out, Finding{Level: Warn, Text: role + " stops: " + w + until, Stops: true})
 		}
 	}

@@ -2,6 +2,7 @@ package als
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"alsbot/als/kato"
@@ -29,7 +30,7 @@ func notRunning(s kato.Status, want []roleOn) (down, moving []string) {
 }
 
 // seeWhy names the command that shows the logs of a role.
-func (c Cluster) seeWhy(w roleOn) Advice {
+func seeWhy(c Cluster, w roleOn) Advice {
 	words := []string{"logs"}
 	if w.Role != "base" && w.Role != "primary" { // whose processes have other names
 		words = append(words, w.Role)
@@ -38,4 +39,66 @@ func (c Cluster) seeWhy(w roleOn) Advice {
 		words = append(words, "--node", w.Node)
 	}
 	return offer("To see why, type %s.", c.command(words...))
+}
+
+// RoleProbes returns the probes that Fallen and Holds read.
+func RoleProbes(c Cluster) []Step { return []Step{c.probeRoles()} }
+
+// Fallen names, as a clause, the roles that a plan has started or restarted and
+// that have fallen since. It returns "" if all of them run or are starting, and
+// if the plan stops roles; an error if the probes could not be read.
+func Fallen(c Cluster, p Plan, rs Results) (string, error) {
+	if onlyStops(p.Operation) {
+		return "", nil
+	}
+	status, err := c.status(rs, probeRoles)
+	if err != nil {
+		return "", err
+	}
+	down, _ := notRunning(status, p.Roles)
+	if len(down) == 0 {
+		return "", nil
+	}
+	return list(down), nil
+}
+
+// Roles that kato stops or restarts beyond those that were shown.
+
+// turnedRoles returns the roles that kato's output says it stopped or restarted, beyond those that
+// were shown.
+func turnedRoles(c Cluster, p Plan, rs Results, shown []roleOn) (roles []roleOn) {
+	for _, s := range p.Steps {
+		own := s.Node
+		if own == Core {
+			own = c.CoreIP()
+		}
+		asked := own
+		if i := slices.Index(s.Argv, "--node"); i >= 0 && i+1 < len(s.Argv) {
+			asked = s.Argv[i+1]
+		}
+		r, _ := rs.Find(s.ResultKey(), s.Node)
+		for _, t := range kato.ReadTurned(r.Output) {
+			on := roleOn{Role: t.Role, Node: own}
+			if t.Node != "" {
+				on.Node = c.machine(t.Node)
+			} else if n, _ := c.Node(asked); asked != own && slices.Contains(n.Roles, on.Role) {
+				continue // perhaps it is that node's
+			}
+			if !slices.Contains(shown, on) && !slices.Contains(roles, on) {
+				roles = append(roles, on)
+			}
+		}
+	}
+	return roles
+}
+
+// afterTurned puts first which roles kato's output says it stopped or restarted beyond those
+// that were shown.
+func (v Verdict) afterTurned(c Cluster, p Plan, rs Results, shown ...roleOn) Verdict {
+	if roles := turnedRoles(c, p, rs, shown); len(roles) > 0 {
+		v.Concern = true
+		v.Summary = "kato's output says that it stopped or restarted roles that were to keep running: " + pairWords(roles) + ". " + v.Summary
+		v.Next = offer("To check the roles, type %s.", c.command("status")).And(v.Next)
+	}
+	return v
 }

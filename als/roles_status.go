@@ -136,7 +136,7 @@ func statusAdvice(c Cluster, status kato.Status) (advice Advice) {
 		advice = advice.And(Advise("Roles that are STARTING may need a minute."))
 	}
 	if len(fallen) > 0 {
-		advice = advice.And(c.seeWhy(fallen[0]))
+		advice = advice.And(seeWhy(c, fallen[0]))
 	}
 	if resting {
 		advice = advice.And(Advise("To start FATAL or STOPPED roles, type %s.", c.command("start", "ROLE", "--node", "IP")))
@@ -156,4 +156,90 @@ func unhealthy(status kato.Status) (bad []string, all int) {
 		}
 	}
 	return bad, all
+}
+
+var probeNodes = stepID{"nodes", "list the nodes"}
+
+var opStatus = Operation{
+	Name: "status", Also: "health healthy check ok state", Family: familyRoles, Effect: always(Read),
+	Summary: "show the roles of every node and whether they run",
+	Example: "status @prod",
+	Flags:   []Flag{{Name: "all", Help: "include roles that no node has"}},
+	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
+		args := []string{"status"}
+		if r.Has("all") {
+			args = append(args, "--all")
+		}
+		return readPlan(r, c.probe(probeRoles, args...), c.probeNodes()), nil
+	},
+	Judge: judgeStatus,
+}
+
+var opNodes = Operation{
+	Name: "nodes", Shell: []string{"node list"}, Family: familyRoles, Effect: always(Read),
+	Summary: "list the nodes and their roles",
+	Example: "nodes @prod",
+	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
+		return readPlan(r, c.probe(probeNodes, "node", "list")), nil
+	},
+	Judge: func(_ Request, c Cluster, _ Plan, rs Results) Verdict {
+		nodes, err := readPart(rs, probeNodes, kato.ReadNodes)
+		rows := [][]string{{"NODE", "CORE", "ROLES"}}
+		core := 0
+		for _, n := range nodes {
+			mark := ""
+			if slices.Contains(n.Roles, "primary") {
+				mark = "core"
+				core++
+			}
+			rows = append(rows, []string{n.IP, mark, orNoneRoles(n.Roles)})
+		}
+		v := Verdict{Outcome: Succeeded, Summary: count(len(nodes), "node") + ".", Report: table(rows), Table: rows, Whole: true}
+		switch {
+		case err != nil:
+			return partRead(err, count(len(nodes), "node"), v)
+		case core != 1: // perhaps the core's line is missing
+			v.Concern = true
+			v.Summary = fmt.Sprintf("%s, %d of them with the role primary: normally only one has it.", count(len(nodes), "node"), core)
+		}
+		return v
+	},
+}
+
+var opVersion = Operation{
+	Name: "version", Shell: []string{"node version"}, Family: familyRoles, Effect: always(Read),
+	Summary: "show the version of kato on the core",
+	Example: "version @prod",
+	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
+		return readPlan(r, c.probe(probeVersion, "version")), nil
+	},
+	Judge: func(_ Request, c Cluster, _ Plan, rs Results) Verdict {
+		v, err := readPart(rs, probeVersion, kato.ReadVersion)
+		if err != nil && v != "" {
+			return partRead(err, v, Verdict{Report: v + "\n"})
+		}
+		if err != nil {
+			return nothingRead(findingOf(Stop, err))
+		}
+		g := c.Generation
+		if g == "" {
+			g = generationOf(v)
+		}
+		if g == "" {
+			return Verdict{Outcome: Succeeded, Whole: true, Concern: true, Summary: "kato " + v + ", a version that alsbot doesn't know.", Next: fixGeneration}
+		}
+		return Verdict{Outcome: Succeeded, Whole: true, Summary: "kato " + v + ", which behaves as " + string(g) + ".", Data: Data{Version: v}}
+	},
+}
+
+// onlyMoving reports whether all roles that do not run are starting or stopping.
+func onlyMoving(status kato.Status) bool {
+	for _, node := range status.Nodes("") {
+		for _, role := range status.Roles(node) {
+			if st := status.Of(node, role); !st.Healthy() && !st.Moving() {
+				return false
+			}
+		}
+	}
+	return true
 }

@@ -29,14 +29,14 @@ func turnEnding(r Request, c Cluster, p Plan, rs Results, now state.State) endin
 		}
 	case opStopName:
 		end.done = "Stopped: " + pairWords(pairs)
-		end.next = offer("To start again, type %s.", c.turnCommands(opStartName, pairs)...)
+		end.next = offer("To start again, type %s.", turnCommands(c, opStartName, pairs)...)
 		if fallen := stoppedOrFallen(now, pairs); len(fallen) > 0 {
 			end.done += ". Failed before: " + pairWords(fallen)
 		}
 	case opRestartName:
 		end.done = "Restarted: " + pairWords(pairs)
 		end.wants = restartWants(c, p, rs, now)
-		end.again = offer("Read the output of this run, then type %s.", c.turnCommands(opRestartName, stillToRestart(pairs, now))...)
+		end.again = offer("Read the output of this run, then type %s.", turnCommands(c, opRestartName, stillToRestart(pairs, now))...)
 	}
 	return end
 }
@@ -79,7 +79,7 @@ const (
 
 // commandFact returns what became of one of the steps that run a kato command. Only if neither kato (bad) nor its
 // history denies it, it is done.
-func (c Cluster) commandFact(p Plan, rs Results, steps []Step, step int, command string, bad bool) state.Fact {
+func commandFact(c Cluster, p Plan, rs Results, steps []Step, step int, command string, bad bool) state.Fact {
 	s := steps[step]
 	entries, known := entriesOf(c, p, rs, steps, command)
 	r, ran := rs.Find(s.ResultKey(), s.Node)
@@ -101,8 +101,8 @@ func restartWants(c Cluster, p Plan, rs Results, now state.State) (wants []state
 	for i, s := range p.Steps {
 		r, _ := rs.Find(s.ResultKey(), s.Node)
 		_, bad := trouble(r)
-		now[restartOf(c.turnedNode(s))] = c.commandFact(p, rs, p.Steps, i, p.Operation, bad)
-		wants = append(wants, state.Want{Subject: restartOf(c.turnedNode(s)), Value: commandDone})
+		now[restartOf(turnedNode(c, s))] = commandFact(c, p, rs, p.Steps, i, p.Operation, bad)
+		wants = append(wants, state.Want{Subject: restartOf(turnedNode(c, s)), Value: commandDone})
 	}
 	return wants
 }
@@ -112,7 +112,7 @@ func stillToRestart(pairs []roleOn, now state.State) []roleOn {
 }
 
 // turnedNode returns the node whose roles a step starts, stops or restarts.
-func (c Cluster) turnedNode(s Step) string {
+func turnedNode(c Cluster, s Step) string {
 	if i := slices.Index(s.Argv, "--node"); i >= 0 {
 		return s.Argv[i+1]
 	}
@@ -130,7 +130,7 @@ func restartHolds(c Cluster, p Plan, after Step, rs Results) (why string, waits 
 	if err != nil { // what kato says is all that is known then
 		return "", false
 	}
-	node := c.turnedNode(after)
+	node := turnedNode(c, after)
 	down, moving := notRunning(status, slices.DeleteFunc(slices.Clone(p.Roles), func(w roleOn) bool { return w.Node != node }))
 	return list(append(down, moving...)), len(down) == 0 && len(moving) > 0
 }

@@ -70,8 +70,8 @@ func sshWords(_ Request, c Cluster, rs Results) (placeholders, error) {
 		return w, err
 	}
 	reached, _ := rs.Find(coreReachesAll.Key, Core)
-	look, _ := rs.Find("keys", Core)
-	seen := keyValues(look.Output)
+	keys, _ := rs.Find("keys", Core)
+	seen := keyValues(keys.Output)
 	if seen["own"] == "" {
 		w["{ASKING}"], w["{KEYLESS}"], w["{AWAY}"], w["{FINGERPRINT}"] = nil, []string{Core}, nil, []string{"a new one, in ~/.ssh/id_rsa"}
 		return w, nil
@@ -79,9 +79,9 @@ func sshWords(_ Request, c Cluster, rs Results) (placeholders, error) {
 	w["{KEY}"], w["{FINGERPRINT}"] = []string{seen["own"]}, []string{kato.QuotedName(cmp.Or(seen["fingerprint"], seen["own"]), 200)}
 	w["{AWAY}"] = strings.Fields(keyValues(reached.Output)["bad"])
 	for _, ip := range w["{AWAY}"] {
-		look, _ := rs.Find("keys", c.at(ip))
+		keys, _ := rs.Find("keys", c.at(ip))
 		for _, kind := range []string{"rsa", "ecdsa", "ed25519"} {
-			if key := keyValues(look.Output)[kind]; key != "" {
+			if key := keyValues(keys.Output)[kind]; key != "" {
 				w["{HOSTS}"] = append(w["{HOSTS}"], ip+" "+key)
 			}
 		}

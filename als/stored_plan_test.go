@@ -127,7 +127,7 @@ func TestStoredPlanIsJudgedAsBefore(t *testing.T) {
 			}
 		}
 		for _, plan := range plans {
-			v := op.Judge(req, s.Cluster, plan, rs)
+			v := op.Conclude(req, s.Cluster, plan, rs)
 			if plan.Wants == nil && v.Outcome == als.Unconfirmed { // the state alone doesn't tell
 				continue
 			}

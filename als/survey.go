@@ -2,7 +2,6 @@ package als
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"alsbot/als/kato"
@@ -69,100 +68,6 @@ func stopFor(rs Results, step stepID, err error, fix Advice) Finding {
 		}
 	}
 	return Finding{Level: Stop, Text: err.Error(), Fix: fix}
-}
-
-// NodesWith returns the nodes that have a role, in order of their IPs.
-func (c Cluster) NodesWith(role string) []kato.Node {
-	var out []kato.Node
-	for _, n := range c.Nodes {
-		if slices.Contains(n.Roles, role) {
-			out = append(out, n)
-		}
-	}
-	return out
-}
-
-// NodeWith returns the first node that has a role.
-func (c Cluster) NodeWith(role string) (kato.Node, bool) {
-	if nodes := c.NodesWith(role); len(nodes) > 0 {
-		return nodes[0], true
-	}
-	return kato.Node{}, false
-}
-
-// Node returns the node with this IP.
-func (c Cluster) Node(ip string) (kato.Node, bool) {
-	for _, n := range c.Nodes {
-		if n.IP == ip {
-			return n, true
-		}
-	}
-	return kato.Node{}, false
-}
-
-// hasNode refuses a node that the cluster does not have.
-func (c Cluster) hasNode(ip string) error {
-	if ip == "" || !c.listed() {
-		return nil
-	}
-	if _, ok := c.Node(ip); !ok {
-		return refuse(Advise("Its nodes are %s.", list(c.ips())), "the cluster has no node %s", ip)
-	}
-	return nil
-}
-
-// reaches refuses a node for which alsbot would itself log in there, unless the
-// cluster has listed it. hasNode is for what only kato is told.
-func (c Cluster) reaches(ip string) error {
-	if !c.listed() {
-		return refuse(Advise("Type %s to see why.", c.command("nodes")), "alsbot couldn't read which nodes @%s has, so it works only on the core", c.Name)
-	}
-	return c.hasNode(ip)
-}
-
-// listed reports whether the cluster's list of nodes could be read.
-func (c Cluster) listed() bool { return len(c.Nodes) > 0 && c.Nodes[0].IP != Core }
-
-// CoreIP returns the core as kato names it, or Core if it is not known.
-func (c Cluster) CoreIP() string {
-	return CoreOf(c.Nodes, c.Host)
-}
-
-// Micro reports whether the cluster is a micro cloud: a single node that knows
-// itself as 127.0.0.1.
-func (c Cluster) Micro() bool { return len(c.Nodes) == 1 && kato.IsLoopback(c.Nodes[0].IP) }
-
-// at returns where a step for a node runs. For the core that is Core, so that
-// the step uses the connection in the config. It is never a loopback address,
-// which would be the alsbot host.
-func (c Cluster) at(ip string) string {
-	if ip == c.CoreIP() || kato.IsLoopback(ip) {
-		return Core
-	}
-	return ip
-}
-
-// kato returns a kato command line.
-func (c Cluster) kato(args ...string) []string {
-	path := c.Kato
-	if path == "" {
-		path = "kato"
-	}
-	return append([]string{path}, args...)
-}
-
-// ips returns the IPs of all nodes.
-func (c Cluster) ips() []string {
-	var out []string
-	for _, n := range c.Nodes {
-		out = append(out, n.IP)
-	}
-	return out
-}
-
-// called names the cluster's kato for people: "kato 3.4.2 (als11)".
-func (c Cluster) called() string {
-	return strings.TrimSpace("kato " + c.Version + " (" + string(c.Generation) + ")")
 }
 
 // generationOf returns how a kato of this version behaves, or "" if that is

@@ -192,7 +192,7 @@ func tasksOn(c Cluster, part string, tasks []Task, w placeholders) ([]Step, erro
 	for _, t := range tasks {
 		var nodes []string
 		for _, on := range w.in(t.On) {
-			some, err := c.placesFor(on)
+			some, err := taskNodes(c, on)
 			if err != nil {
 				return nil, err
 			}
@@ -217,9 +217,9 @@ func tasksOn(c Cluster, part string, tasks []Task, w placeholders) ([]Step, erro
 	return out, nil
 }
 
-// placesFor returns the nodes that core, all, role:NAME or an IP stands for, as
+// taskNodes returns the nodes that core, all, role:NAME or an IP stands for, as
 // steps name them.
-func (c Cluster) placesFor(on string) ([]string, error) {
+func taskNodes(c Cluster, on string) ([]string, error) {
 	var nodes []string
 	role, byRole := strings.CutPrefix(on, "role:")
 	if on == Core {

@@ -144,15 +144,6 @@ func (p Plan) Scope() string {
 	return digestOf([]string{allPairWords(p.Roles), strings.Join(p.patches(), " "), strconv.Itoa(magnitude)})[:12]
 }
 
-// command returns a whole command, with the cluster.
-func (c Cluster) command(words ...string) Typed {
-	s := strings.Join(words, " ")
-	if c.Name != "" {
-		s += " @" + c.Name
-	}
-	return Typed(s)
-}
-
 // fullSentence turns a clause into a sentence; "" stays "".
 func fullSentence(clause string) string {
 	s := capitalized(clause)
@@ -189,4 +180,16 @@ func runningClause(n int) string {
 		return "both roles are running"
 	}
 	return fmt.Sprintf("all %d roles are running", n)
+}
+
+// age says in words how long before now a time was.
+func age(now, t time.Time) string {
+	switch d := now.Sub(t); {
+	case d < 0:
+		return "in the future"
+	case d < 48*time.Hour:
+		return Duration(d)
+	default:
+		return fmt.Sprintf("%d days", int(d.Hours())/24)
+	}
 }

@@ -5,10 +5,10 @@ var undoes = map[string]string{opStopName: opStartName, "maintenance on": "maint
 
 // wayBack offers the command that undoes a request, if there is one. kato reverts all patches or
 // one, so an installation of several has none. ALS 1.0 reverts nothing.
-func (c Cluster) wayBack(r Request, p Plan) Advice {
+func wayBack(r Request, c Cluster, p Plan) Advice {
 	back, args := undoes[r.Operation], r.Args
 	if r.Operation == opInstallName {
-		args = p.installs()
+		args = installs(p)
 	}
 	if back == "" || r.Operation == opInstallName && (len(args) != 1 || c.Generation == ALS10) {
 		return Advice{}

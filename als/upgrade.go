@@ -140,7 +140,7 @@ func upgradeChecks(r Request, c Cluster) ([]Step, error) {
 	}
 	nodes := upgradeNodes(r, c)
 	steps := append([]Step{c.probeMaintenance(probeMaintenance)}, c.probesFor(upgradeNeeds(c, nodes))...)
-	for _, ip := range slices.Concat(nodes, c.otherNodes(nodes)) {
+	for _, ip := range slices.Concat(nodes, otherNodes(c, nodes)) {
 		steps = append(steps, versionStep(c, probeVersion, ip))
 	}
 	for _, n := range c.NodesWith("dea") { // those that aren't upgraded take over the apps of the others
@@ -153,7 +153,7 @@ func upgradeChecks(r Request, c Cluster) ([]Step, error) {
 }
 
 // otherNodes returns the nodes that are not among these: kato may upgrade them, too.
-func (c Cluster) otherNodes(nodes []string) []string {
+func otherNodes(c Cluster, nodes []string) []string {
 	return slices.DeleteFunc(c.ips(), func(ip string) bool { return slices.Contains(nodes, ip) })
 }
 
@@ -163,7 +163,7 @@ func (c Cluster) otherNodes(nodes []string) []string {
 func upgradeNeeds(c Cluster, nodes []string) []Need {
 	needs := []Need{{Check: coreReaches, Node: Core}, {Check: noOtherJob, Node: Core}, {rolesRun, Core, true}}
 	for _, ip := range nodes {
-		disk, memory := c.upgradeRoom(ip)
+		disk, memory := upgradeRoom(c, ip)
 		for _, k := range []Check{freeDisk(disk), freeMemory(memory), sudoAsksNothing} {
 			needs = append(needs, Need{Check: k, Node: c.at(ip)})
 		}
@@ -173,7 +173,7 @@ func upgradeNeeds(c Cluster, nodes []string) []Need {
 
 // upgradeRoom returns the free disk and memory that the handbook requires on a
 // node, in bytes.
-func (c Cluster) upgradeRoom(ip string) (disk, memory int64) {
+func upgradeRoom(c Cluster, ip string) (disk, memory int64) {
 	if c.at(ip) == Core {
 		return upgradeCoreDisk, upgradeCoreMemory
 	}
@@ -182,7 +182,7 @@ func (c Cluster) upgradeRoom(ip string) (disk, memory int64) {
 
 // deaRoom notes how much memory the DEAs have free for each other's
 // applications.
-func (c Cluster) deaRoom(rs Results, nodes []string) []string {
+func deaRoom(c Cluster, rs Results, nodes []string) []string {
 	var free []string
 	empties := false
 	for _, n := range c.NodesWith("dea") {
@@ -244,20 +244,20 @@ func planUpgrade(r Request, c Cluster, rs Results) (Plan, error) {
 		p.Verify, p.Nothing = nil, isAre(len(nodes), "node")+" at "+to+" already"
 		return p, nil
 	}
-	for _, ip := range c.otherNodes(nodes) {
+	for _, ip := range otherNodes(c, nodes) {
 		p.Verify = append(p.Verify, versionStep(c, probeVersionAfter, ip))
 	}
-	p.Roles = c.allPairs(nodes, status)
+	p.Roles = allPairs(c, nodes, status)
 	p.Facts = []Fact{{"upgrade-order", "nodes, in this order", allOf(versions)}, {"to", "to", orNewest(r)}, {"restarting-roles", "roles that restart", orNoneText(allPairWords(p.Roles))}}
 	p.Verify = append(p.Verify, c.probe(probeRolesAfter, "status"), c.probe(probeUpgradeAfter, "node", "upgrade", "--status"))
 	p.Steps = []Step{{Key: stepUpgrade.key, Name: stepUpgrade.label, Node: Core, Argv: argv, Limit: 12 * time.Hour}}
-	if !c.withMaintenance(&p, rs) {
+	if !withMaintenance(c, &p, rs) {
 		return p, nil
 	}
 	wants := upgradeWants(r, nodes, c.read(rs, readingBefore, nil), p.Roles)
 	p.want(c, rs, "", append(wants, modeWants(p)...)...)
 	p.Notes = append(append(append(p.Notes, p.lastTime(c)...), upgradeLoses, "Nodes restart. The core downloads from the vendor's hosts; if it needs a proxy, set it in the environment of kato's user."),
-		c.deaRoom(rs, nodes)...)
+		deaRoom(c, rs, nodes)...)
 	return p, nil
 }
 

@@ -1,9 +1,12 @@
 package als
 
 import (
+	"cmp"
+	"errors"
 	"net/netip"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -181,3 +184,39 @@ func checkMention(v string) error {
 }
 
 var sumPattern = regexp.MustCompile(`^[0-9a-f]{64}$`)
+
+// checkArg checks one argument; a refusal names the operation's example too.
+func checkArg(op Operation, param Param, v string) error {
+	err := cmp.Or(checkValue(param.Name, param.Kind, v), param.checkChoice(v))
+	var r *Refusal
+	if errors.As(err, &r) && !slices.Contains(r.Next.Commands, op.Example) {
+		r.Next = r.Next.And(exampleLine(op))
+	}
+	return err
+}
+
+// checkChoice refuses a value that is none of those that the parameter names.
+func (p Param) checkChoice(v string) error {
+	if len(p.OneOf) > 0 && !slices.Contains(p.OneOf, v) {
+		return refuse(Advise("Type one of: %s.", allOf(p.OneOf)), "%s can't be %q", p.Name, v)
+	}
+	if p.Pattern == "" {
+		return nil
+	}
+	if whole, err := regexp.Compile(`^(?:` + p.Pattern + `)$`); err != nil || !whole.MatchString(v) {
+		return refuse(Advise("It has to match %s.", p.Pattern), "%s can't be %q", p.Name, v)
+	}
+	return nil
+}
+
+// example returns a value that fits, or what stands for one.
+func (p Param) example() string {
+	if len(p.OneOf) > 0 {
+		return p.OneOf[0]
+	}
+	return cmp.Or(exampleOf[p.Kind], p.Name)
+}
+
+var exampleOf = map[Kind]string{
+	KindIP: "10.0.0.12", KindRole: "dea", KindPath: "/mnt/nas/data", KindArchive: "/mnt/nas/data.tgz", KindVersion: "1.3", KindSeconds: "600",
+}

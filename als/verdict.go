@@ -102,21 +102,21 @@ func (op Operation) Conclude(r Request, c Cluster, p Plan, rs Results) Verdict {
 	v := op.Judge(r, c, p.withoutHooks(), rs.withoutHooks())
 	if p.Effect == Restart && op.Family != familyProcedures && (p.Format == planFormat || p.Roles != nil) {
 		shown := slices.Clone(p.Roles)
-		for _, on := range c.turned(p, rs, shown) { // kato names those, too, that don't run, where it stops all
+		for _, on := range turnedRoles(c, p, rs, shown) { // kato names those, too, that don't run, where it stops all
 			if was, known := p.Before[on.subject()]; p.Before != nil && (!known || was.Value == "stopped") {
 				shown = append(shown, on)
 			}
 		}
 		v = v.afterTurned(c, p.withoutHooks(), rs.withoutHooks(), shown...)
 	}
-	v.Unturned = c.unturned(r, p.withoutHooks(), rs.withoutHooks())
+	v.Unturned = unturned(r, c, p.withoutHooks(), rs.withoutHooks())
 	if i := slices.IndexFunc(p.Findings, func(f Finding) bool { return f.Key == oldCodeKey }); i >= 0 && v.Outcome == Succeeded { // this run hasn't restarted them either
 		v.Concern = true
 		v.Summary += " But " + p.Findings[i].Text + "."
 		v.Next = v.Next.And(p.Findings[i].Fix)
 	}
-	v = p.judgeHooks(v, rs)
-	files, but := p.produced(c, rs)
+	v = judgeHooks(p, v, rs)
+	files, but := produced(p, c, rs)
 	v.Archives, v.Summary, v.Concern = append(v.Archives, files...), v.Summary+but, v.Concern || but != ""
 	if list, err := c.patches(rs, probePatchesAfter); err == nil {
 		v.Data.Patches = countPatches(list)
@@ -139,8 +139,8 @@ func (v Verdict) atMost(o Outcome) Verdict {
 	return v
 }
 
-// Seen counts the patches and roles that a plan's checks have read, if that is whole.
-func (c Cluster) Seen(checks Results) (d Data) {
+// Counts counts the patches and roles that a plan's checks have read, if that is whole.
+func (c Cluster) Counts(checks Results) (d Data) {
 	if list, err := c.patches(checks, probePatches); err == nil {
 		d.Patches = countPatches(list)
 	}

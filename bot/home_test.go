@@ -46,7 +46,7 @@ func TestRunNowRunsWhatHomeShows(t *testing.T) {
 // would be false by then.
 func TestHomeHasNoAges(t *testing.T) {
 	t.Parallel()
-	look := report.Look{At: time.Now(), Summary: "all roles run", Data: als.Data{Patches: &als.PatchCount{}}}
+	look := report.Reading{At: time.Now(), Summary: "all roles run", Data: als.Data{Patches: &als.PatchCount{}}}
 	raw, err := json.Marshal(bot.HomeView(jobs.Home{
 		Running:  []runs.Run{{ID: "r1", State: runs.Running, Started: time.Now().Add(-time.Minute)}},
 		Clusters: []report.Cluster{{Name: "prod", Backup: &runs.Backup{At: time.Now().Add(-time.Hour)}, Roles: &look, Patches: &look}},
@@ -111,7 +111,7 @@ func TestHomeHasNoButtonsWithoutWords(t *testing.T) {
 // What is down is said once, with when it was seen.
 func TestHomeNamesRolesThatAreDownOnce(t *testing.T) {
 	t.Parallel()
-	down := report.Look{At: time.Now(), Summary: "mysql is FATAL.", Data: als.Data{Roles: &als.RoleCount{Down: 1, Text: "mysql is FATAL."}}}
+	down := report.Reading{At: time.Now(), Summary: "mysql is FATAL.", Data: als.Data{Roles: &als.RoleCount{Down: 1, Text: "mysql is FATAL."}}}
 	raw, err := json.Marshal(bot.HomeView(jobs.Home{Clusters: []report.Cluster{{Name: "prod", Roles: &down}}}))
 	if err != nil || strings.Count(string(raw), "mysql is FATAL") != 1 || strings.Count(string(raw), `"type":"date"`) != 1 {
 		t.Errorf("%s, %v", raw, err)

@@ -155,7 +155,7 @@ func homeClustersOn(card *card, h jobs.Home) {
 }
 
 // seenAt says when a look was taken, and which run has changed the cluster since.
-func seenAt(card *card, l *report.Look) []part {
+func seenAt(card *card, l *report.Reading) []part {
 	since := ")"
 	switch {
 	case l.Since != "":

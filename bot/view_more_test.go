@@ -24,7 +24,7 @@ func TestMessagesGolden(t *testing.T) {
 	night := report.Daily{From: at(0).AddDate(0, 0, -1), To: at(0), Looks: 6, Slots: report.Slots{Came: 2, Ran: 1, Missed: 1, Misses: []string{"nightly-backup"}}, Audit: "7:abc",
 		Runs:     []report.Run{{ID: "7q4k2m9xw1", Text: "patch install @prod", By: "@ann", State: "failed", Why: "the disk is full"}},
 		Coming:   []report.Event{{At: at(60), What: "nightly-backup: export cluster"}},
-		Clusters: []report.Day{{Cluster: report.Cluster{Name: "prod", Patches: &report.Look{Data: als.Data{Patches: &als.PatchCount{Urgent: 1}}}}, Roles: &als.RoleCount{Text: "All 15 roles are up."}}}}
+		Clusters: []report.Day{{Cluster: report.Cluster{Name: "prod", Patches: &report.Reading{Data: als.Data{Patches: &als.PatchCount{Urgent: 1}}}}, Roles: &als.RoleCount{Text: "All 15 roles are up."}}}}
 	daily := run(runs.Succeeded, func(r *runs.Run) {
 		v := night.Verdict()
 		r.Text, r.Effect, r.Plan, r.Request = "daily", als.Read, nil, als.Request{Operation: "daily"}
@@ -64,7 +64,7 @@ func TestViewsGolden(t *testing.T) {
 		Waiting: []jobs.Request{{Run: waits, Approval: runs.Approval{Run: waits.ID, Digest: waits.Digest, Expires: at(61)}, May: true}},
 		Running: []runs.Run{run(runs.Running, func(r *runs.Run) { r.Started = at(1) })},
 		Clusters: []report.Cluster{{Name: "prod", Lost: []string{"a7q4k2m9xw"}, Backup: &runs.Backup{At: at(0).Add(-5 * time.Hour)},
-			Roles: &report.Look{At: at(0), Summary: "All 15 roles on 4 nodes are running"}}},
+			Roles: &report.Reading{At: at(0), Summary: "All 15 roles on 4 nodes are running"}}},
 		Schedules: []jobs.NextRun{{Name: "nightly-backup", Command: "export cluster", Next: at(90)}, {Name: "patch-check", Command: "patch status", Paused: true}},
 		Mine:      []runs.Run{run(runs.Failed, func(r *runs.Run) { r.Ended = at(4) })},
 		Roles:     map[string][]jobs.Role{"prod": {jobs.Operator}},

@@ -90,10 +90,10 @@ const lookLimit = 20 * time.Second
 // ErrOther is the error for a file that isn't the copy on record.
 var ErrOther = errors.New("another file is there")
 
-// Look returns what is news of a copy, without reading it: Present, Missing, Altered, or away and
+// Probe returns what is news of a copy, without reading it: Present, Missing, Altered, or away and
 // why. It is missing only if its bucket says so, or if another one of all is in its directory: else,
 // that is more likely to be away.
-func Look(ctx context.Context, cfg *config.Config, c als.Copy, all []als.Copy) (als.Copy, error) {
+func Probe(ctx context.Context, cfg *config.Config, c als.Copy, all []als.Copy) (als.Copy, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookLimit)
 	defer cancel()
 	found := als.Copy{Place: c.Place, SeenAt: time.Now().UTC().Round(0)}

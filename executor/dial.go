@@ -48,7 +48,7 @@ func (ep endpoint) bastion() (endpoint, error) {
 
 // dial makes an SSH connection over the stream that open returns. Its errors
 // are of type *Error, without a node's name.
-func dial(ctx context.Context, ep endpoint, signer ssh.Signer, hosts known, open func(context.Context, string) (net.Conn, error)) (*ssh.Client, *activityConn, error) {
+func dial(ctx context.Context, ep endpoint, signer ssh.Signer, hosts knownHosts, open func(context.Context, string) (net.Conn, error)) (*ssh.Client, *activityConn, error) {
 	config, err := clientConfig(ep, signer, hosts)
 	if err != nil {
 		return nil, nil, err
@@ -78,7 +78,7 @@ func dial(ctx context.Context, ep endpoint, signer ssh.Signer, hosts known, open
 	return ssh.NewClient(conn, channels, requests), nc, nil
 }
 
-func clientConfig(ep endpoint, signer ssh.Signer, hosts known) (*ssh.ClientConfig, error) {
+func clientConfig(ep endpoint, signer ssh.Signer, hosts knownHosts) (*ssh.ClientConfig, error) {
 	if err := hosts.checkRevoked(ep.Addr); err != nil {
 		return nil, err
 	}
@@ -107,7 +107,7 @@ func (ep endpoint) algorithms() (c ssh.Config) {
 
 // hostKeyCheck accepts only keys in the file. Any other key ends the handshake
 // before anything is sent.
-func hostKeyCheck(hosts known, ep endpoint) ssh.HostKeyCallback {
+func hostKeyCheck(hosts knownHosts, ep endpoint) ssh.HostKeyCallback {
 	check := hosts.HostKeyCallback()
 	return func(host string, remote net.Addr, key ssh.PublicKey) error {
 		err := check(host, remote, key)

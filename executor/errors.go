@@ -115,7 +115,7 @@ func dialError(addr string, err error) *Error {
 }
 
 // handshakeError explains why the SSH handshake failed on an open connection.
-func handshakeError(ep endpoint, hosts known, timedOut bool, err error) *Error {
+func handshakeError(ep endpoint, hosts knownHosts, timedOut bool, err error) *Error {
 	e := &Error{Kind: Unreachable, Doing: "connecting to " + ep.Addr, Cause: quoted(err.Error()), Err: err}
 	var known *Error
 	var algo *ssh.AlgorithmNegotiationError

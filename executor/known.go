@@ -23,9 +23,9 @@ type UnreadLine struct {
 
 func (l UnreadLine) String() string { return fmt.Sprintf("line %d: %s", l.Number, l.Why) }
 
-// known is a known_hosts file. What of it can be read is as strict as ever; a
+// knownHosts is a known_hosts file. What of it can be read is as strict as ever; a
 // line that cannot be read is passed over, as OpenSSH does.
-type known struct {
+type knownHosts struct {
 	*knownhosts.HostKeyDB
 	path   string
 	unread []UnreadLine
@@ -35,8 +35,8 @@ type known struct {
 }
 
 // readKnown reads a known_hosts file.
-func readKnown(path string) (known, error) {
-	k := known{path: path}
+func readKnown(path string) (knownHosts, error) {
+	k := knownHosts{path: path}
 	var err error
 	var pathError *os.PathError
 	if k.HostKeyDB, err = knownhosts.NewDB(path); err == nil || errors.As(err, &pathError) {
@@ -177,7 +177,7 @@ func revokes(line string) (hosts string, may bool) {
 
 // checkRevoked refuses a host of which a key may be revoked by a line that
 // cannot be read.
-func (k known) checkRevoked(addr string) error {
+func (k knownHosts) checkRevoked(addr string) error {
 	if k.mayRevoke == nil || len(k.mayRevoke.HostKeys(addr)) == 0 {
 		return nil
 	}
@@ -189,7 +189,7 @@ func (k known) checkRevoked(addr string) error {
 }
 
 // unreadText lists the lines that cannot be read.
-func (k known) unreadText() string {
+func (k knownHosts) unreadText() string {
 	const most = 3
 	var all []string
 	for _, l := range k.unread[:min(most, len(k.unread))] {
@@ -203,7 +203,7 @@ func (k known) unreadText() string {
 
 // fingerprints returns the host keys of an address, without those of
 // certificate authorities, which stand for no single host.
-func (k known) fingerprints(addr string) []string {
+func (k knownHosts) fingerprints(addr string) []string {
 	var prints []string
 	for _, key := range k.HostKeys(addr) {
 		if !key.Cert {

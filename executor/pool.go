@@ -115,7 +115,7 @@ func (p *pool) connect(s *slot, ep endpoint) {
 
 // knownHosts reads a known_hosts file, and logs once which lines of it cannot be
 // read.
-func (p *pool) knownHosts(path string) (known, error) {
+func (p *pool) knownHosts(path string) (knownHosts, error) {
 	hosts, err := readKnown(path)
 	if err != nil {
 		e := &Error{Kind: Setup, Doing: "reading known_hosts", Cause: err.Error(), Err: err}

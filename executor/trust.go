@@ -88,7 +88,7 @@ func (x *Executor) offeredKey(ctx context.Context, ep endpoint, algo string) (ss
 	}
 	_, _, _, err = ssh.NewClientConn(raw, ep.Addr, config)
 	if key == nil {
-		return nil, handshakeError(ep, known{}, errors.Is(shake.Err(), context.DeadlineExceeded), err)
+		return nil, handshakeError(ep, knownHosts{}, errors.Is(shake.Err(), context.DeadlineExceeded), err)
 	}
 	return key, nil
 }

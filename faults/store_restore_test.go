@@ -132,7 +132,7 @@ func (h *testbed) reconciles(ids []string) error {
 	if err := json.Unmarshal(b, &all); err != nil {
 		return err
 	}
-	unknown := map[string]upkeep.Found{}
+	unknown := map[string]upkeep.NodeCommand{}
 	for _, f := range all.Found {
 		unknown[f.Run] = f
 	}

@@ -24,12 +24,13 @@ type builtins struct {
 type builtin struct {
 	op      als.Operation
 	effect  als.Effect
-	reply   func(*builtins, context.Context, call) (Answer, error)
-	instead func(*builtins, context.Context, call) (command string, err error)
+	reply   func(call, context.Context) (Answer, error)
+	instead func(call, context.Context) (command string, err error)
 }
 
 // call is one of alsbot's own commands, as it was asked for.
 type call struct {
+	*builtins
 	Ask
 	req als.Request
 }
@@ -84,7 +85,7 @@ func (b *builtins) answer(ctx context.Context, a Ask, req als.Request) (ans Answ
 			return done.Answer, "", err
 		}
 	}
-	ans, instead, err = b.call(ctx, command, call{Ask: a, req: req})
+	ans, instead, err = b.call(ctx, command, call{b, a, req})
 	if err != nil {
 		ans, err = refused(err)
 		return ans, "", err
@@ -110,10 +111,10 @@ func (b *builtins) call(ctx context.Context, command builtin, c call) (ans Answe
 		}
 	}
 	if command.instead != nil {
-		instead, err = command.instead(b, ctx, c)
+		instead, err = command.instead(c, ctx)
 		return ans, instead, err
 	}
-	ans, err = command.reply(b, ctx, c)
+	ans, err = command.reply(c, ctx)
 	return ans, "", err
 }
 

@@ -11,7 +11,7 @@ import (
 	"alsbot/store"
 )
 
-var acknowledgeCommand = builtin{reply: (*builtins).acknowledge, effect: als.Change, op: als.Operation{
+var acknowledgeCommand = builtin{reply: call.acknowledge, effect: als.Change, op: als.Operation{
 	Name:    "acknowledge",
 	Summary: "accept a run's unknown outcome, so the next run can start",
 	Detail: "A run is `lost` when alsbot can't tell whether it finished. Check the cluster first: `status` and `history` show what it did. " +
@@ -30,19 +30,19 @@ const giveUpAfter = 10 * time.Minute
 // it becomes lost and acknowledged at once. An operator may, whatever the
 // effect: acknowledging starts nothing, and what is guarded needs an approval
 // of its own.
-func (b *builtins) acknowledge(ctx context.Context, c call) (Answer, error) {
-	r, err := b.endable(ctx, c)
+func (c call) acknowledge(ctx context.Context) (Answer, error) {
+	r, err := c.endable(ctx)
 	if err != nil {
 		return Answer{}, err
 	}
 	var ans Answer
-	_, err = b.ledger.Transition(ctx, r.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
+	_, err = c.ledger.Transition(ctx, r.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
 		ans, err = acknowledgeRun(tx, r, runs.Decision{By: c.By, At: time.Now().UTC().Round(0)})
 		return err
 	})
 	if err == nil {
-		for _, id := range append(b.turns.queued(ctx, runs.QueueOf(r.Request)), r.ID) {
-			b.kick(id)
+		for _, id := range append(c.turns.queued(ctx, runs.QueueOf(r.Request)), r.ID) {
+			c.kick(id)
 		}
 	}
 	return ans, err

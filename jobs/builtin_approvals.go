@@ -13,29 +13,29 @@ import (
 	"alsbot/store"
 )
 
-var approvalsCommand = builtin{reply: (*builtins).listApprovals, effect: als.Read, op: als.Operation{
+var approvalsCommand = builtin{reply: call.listApprovals, effect: als.Read, op: als.Operation{
 	Name:    "approvals",
 	Summary: "list requests waiting for approval",
 	Detail:  "To approve or reject a request, use the buttons on its message in Slack.",
 	Example: "approvals",
 }}
 
-func (b *builtins) listApprovals(ctx context.Context, c call) (Answer, error) {
-	seen, err := b.rights.visible(ctx, c.By, c.req.Cluster)
+func (c call) listApprovals(ctx context.Context) (Answer, error) {
+	seen, err := c.rights.visible(ctx, c.By, c.req.Cluster)
 	if err != nil {
 		return Answer{}, err
 	}
 	t := newTable("RUN", "APPROVED", "EXPIRES", "BY", "COMMAND")
 	n := 0
 	var channels []string
-	err = b.st.View(ctx, func(tx store.Tx) error {
+	err = c.st.View(ctx, func(tx store.Tx) error {
 		return runs.EachActive(tx, func(s runs.State) bool { return s == runs.Awaiting }, func(r runs.Run) error {
 			a, ok, err := runs.GetApproval(tx, r.ID)
 			if err != nil || !ok || a.State != runs.ApprovalWaiting || !seen.has(r.Request.Cluster) {
 				return err
 			}
 			n++
-			if at := b.approvalsChannel(r, a); at != "" && !slices.Contains(channels, at) {
+			if at := c.approvalsChannel(r, a); at != "" && !slices.Contains(channels, at) {
 				channels = append(channels, at)
 			}
 			t.row(r.ID, fmt.Sprintf("%d of %d", len(a.Votes), a.Quorum), a.Expires.UTC().Format(slotTime), r.By.Name(), r.Text)
@@ -43,7 +43,7 @@ func (b *builtins) listApprovals(ctx context.Context, c call) (Answer, error) {
 		})
 	})
 	if n == 0 {
-		return Answer{Text: "Nothing is waiting for approval on " + b.scope(seen, c.req.Cluster) + ". To see the last runs, type `runs`."}, err
+		return Answer{Text: "Nothing is waiting for approval on " + c.scope(seen, c.req.Cluster) + ". To see the last runs, type `runs`."}, err
 	}
 	text := "To see one, type `run ID`; to withdraw it, `cancel ID`. Approve or reject with its buttons"
 	if len(channels) > 0 {

@@ -12,7 +12,7 @@ import (
 	"alsbot/store"
 )
 
-var auditCommand = builtin{reply: (*builtins).showAudit, effect: als.Read, op: als.Operation{
+var auditCommand = builtin{reply: call.showAudit, effect: als.Read, op: als.Operation{
 	Name:    "audit",
 	Summary: "show the audit log: requests, decisions and refusals, with names",
 	Detail: "You need operator access on the run's cluster. Without RUN it shows the newest entries of the clusters that you operate. " +
@@ -28,23 +28,23 @@ const (
 	detailOfRun  = 400
 )
 
-func (b *builtins) showAudit(ctx context.Context, c call) (Answer, error) {
-	seen, err := b.auditScope(ctx, c)
+func (c call) showAudit(ctx context.Context) (Answer, error) {
+	seen, err := c.auditScope(ctx)
 	if err != nil {
 		return Answer{}, err
 	}
 	if id := c.req.Arg(0); id != "" {
-		return b.auditOf(ctx, seen, id)
+		return c.auditOf(ctx, seen, id)
 	}
 	var list []runs.Entry
 	var head runs.Entry
 	more := false
-	err = b.st.View(ctx, func(tx store.Tx) (err error) {
+	err = c.st.View(ctx, func(tx store.Tx) (err error) {
 		if head, err = runs.LastEntry(tx); err != nil {
 			return err
 		}
 		return runs.EachEntry(tx, func(en runs.Entry) bool {
-			if seen.shows(b.clusterOf(tx, en)) && !en.OfRenaming() {
+			if seen.shows(c.clusterOf(tx, en)) && !en.OfRenaming() {
 				list = append(list, en)
 			}
 			more = len(list) == listed || head.Seq-en.Seq >= auditBack
@@ -102,23 +102,23 @@ func (s auditScope) shows(cluster string) bool { return s.operates[cluster] || s
 
 // auditScope refuses a person who operates no cluster, or not the one that
 // they name, or whose rights cannot be looked up.
-func (b *builtins) auditScope(ctx context.Context, c call) (auditScope, error) {
+func (c call) auditScope(ctx context.Context) (auditScope, error) {
 	if only := c.req.Cluster; only != "" {
-		return auditScope{operates: map[string]bool{only: true}}, b.rights.requireRole(ctx, c.By, Operator, only)
+		return auditScope{operates: map[string]bool{only: true}}, c.rights.requireRole(ctx, c.By, Operator, only)
 	}
 	s := auditScope{operates: map[string]bool{}, all: true}
 	rctx, cancel := context.WithTimeout(ctx, lookup)
 	defer cancel()
-	for _, cl := range b.cfg.Clusters {
-		ok, err := b.rights.may(rctx, c.By, Operator, cl.Name, Cached)
+	for _, cl := range c.cfg.Clusters {
+		ok, err := c.rights.may(rctx, c.By, Operator, cl.Name, Cached)
 		if err != nil {
-			return s, b.rights.unknown(c.By, err)
+			return s, c.rights.unknown(c.By, err)
 		}
 		if s.all = s.all && ok; ok {
 			s.operates[cl.Name] = true
 		}
 	}
-	if len(s.operates) == 0 && len(b.cfg.Clusters) > 0 {
+	if len(s.operates) == 0 && len(c.cfg.Clusters) > 0 {
 		return s, lacks(Operator, "")
 	}
 	return s, nil

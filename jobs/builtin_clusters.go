@@ -10,7 +10,7 @@ import (
 	"alsbot/store"
 )
 
-var clustersCommand = builtin{reply: (*builtins).listClusters, effect: als.Read, op: als.Operation{
+var clustersCommand = builtin{reply: call.listClusters, effect: als.Read, op: als.Operation{
 	Name:    "clusters",
 	Summary: "list the clusters, their queues and the age of their last verified backups",
 	Example: "clusters",
@@ -18,14 +18,14 @@ var clustersCommand = builtin{reply: (*builtins).listClusters, effect: als.Read,
 
 // listClusters lists the clusters that a person may see: where each is, what is
 // in its queue, and how old its backup is. What a person has to do comes first.
-func (b *builtins) listClusters(ctx context.Context, c call) (Answer, error) {
-	seen, err := b.rights.visible(ctx, c.By, c.req.Cluster)
+func (c call) listClusters(ctx context.Context) (Answer, error) {
+	seen, err := c.rights.visible(ctx, c.By, c.req.Cluster)
 	if err != nil {
 		return Answer{}, err
 	}
 	t := newTable("CLUSTER", "CORE", "QUEUE", "LAST VERIFIED BACKUP")
 	var todo []string
-	err = b.st.View(ctx, func(tx store.Tx) error {
+	err = c.st.View(ctx, func(tx store.Tx) error {
 		for _, cluster := range seen {
 			queue, next, err := queueState(tx, cluster.Name)
 			if err != nil {

@@ -12,7 +12,7 @@ import (
 	"alsbot/store"
 )
 
-var cancelCommand = builtin{reply: (*builtins).cancel, effect: als.Change, op: als.Operation{
+var cancelCommand = builtin{reply: call.cancel, effect: als.Change, op: als.Operation{
 	Name:    "cancel",
 	Also:    "abort kill",
 	Summary: "stop a run, or withdraw it before it starts",
@@ -21,7 +21,7 @@ var cancelCommand = builtin{reply: (*builtins).cancel, effect: als.Change, op: a
 	Params:  []als.Param{{Name: "ID", Kind: als.KindName, Names: als.NamesOpenRun, Help: "the ID of a run that hasn't ended"}},
 }}
 
-var retryCommand = builtin{instead: (*builtins).retry, effect: als.Change, op: als.Operation{
+var retryCommand = builtin{instead: call.retry, effect: als.Change, op: als.Operation{
 	Name:    "retry",
 	Summary: "request a finished run's command again",
 	Detail:  "This makes a new request, with new checks and, if needed, a new approval.",
@@ -32,17 +32,17 @@ var retryCommand = builtin{instead: (*builtins).retry, effect: als.Change, op: a
 // endable returns the run that a command names to a person who may end it. The
 // requester of a read or a dry run may take it back; ending what changes a
 // cluster needs an operator, as rights can have been lost since.
-func (b *builtins) endable(ctx context.Context, c call) (runs.Run, error) {
-	r, _, err := b.namedRun(ctx, c)
-	if err != nil || b.rights.samePerson(c.By, r.By) && isLook(r) {
+func (c call) endable(ctx context.Context) (runs.Run, error) {
+	r, _, err := c.namedRun(ctx)
+	if err != nil || c.rights.samePerson(c.By, r.By) && readOnly(r) {
 		return r, err
 	}
-	return r, b.rights.requireRole(ctx, c.By, Operator, r.Request.Cluster)
+	return r, c.rights.requireRole(ctx, c.By, Operator, r.Request.Cluster)
 }
 
 // retry asks again, as the person who types it, for what a final run was.
-func (b *builtins) retry(ctx context.Context, c call) (command string, err error) {
-	r, _, err := b.namedRun(ctx, c)
+func (c call) retry(ctx context.Context) (command string, err error) {
+	r, _, err := c.namedRun(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -51,7 +51,7 @@ func (b *builtins) retry(ctx context.Context, c call) (command string, err error
 			Next: als.Advise("Wait for it to end, or type %s.", als.Typed("cancel "+r.ID))}
 	}
 	req := r.Request
-	if r.By.Source != runs.FromSchedule && !b.rights.samePerson(c.By, r.By) {
+	if r.By.Source != runs.FromSchedule && !c.rights.samePerson(c.By, r.By) {
 		req.Reason = "" // it is another person's
 	}
 	return c.insteadOf(req), nil
@@ -59,19 +59,19 @@ func (b *builtins) retry(ctx context.Context, c call) (command string, err error
 
 // cancel ends a run: at once before it began, else by ending its commands on
 // the nodes.
-func (b *builtins) cancel(ctx context.Context, c call) (Answer, error) {
-	r, err := b.endable(ctx, c)
+func (c call) cancel(ctx context.Context) (Answer, error) {
+	r, err := c.endable(ctx)
 	if err != nil {
 		return Answer{}, err
 	}
 	var ans Answer
 	by := &runs.Decision{By: c.By, At: time.Now().UTC().Round(0)}
-	_, err = b.ledger.Transition(ctx, r.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
+	_, err = c.ledger.Transition(ctx, r.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
 		ans, err = cancelRun(tx, r, by)
 		return err
 	})
 	if err == nil {
-		b.kick(r.ID)
+		c.kick(r.ID)
 	}
 	return ans, err
 }

@@ -12,23 +12,23 @@ import (
 )
 
 // helpCommand answers `help`, whose grammar the parser knows.
-var helpCommand = builtin{reply: (*builtins).help, effect: als.Read, op: als.Operation{Name: "help"}}
+var helpCommand = builtin{reply: call.help, effect: als.Read, op: als.Operation{Name: "help"}}
 
-var whoamiCommand = builtin{reply: (*builtins).whoami, effect: als.Read, op: als.Operation{
+var whoamiCommand = builtin{reply: call.whoami, effect: als.Read, op: als.Operation{
 	Name:    "whoami",
 	Summary: "show what you may do, and on which clusters",
 	Example: "whoami",
 }}
 
-func (b *builtins) help(ctx context.Context, c call) (Answer, error) {
+func (c call) help(ctx context.Context) (Answer, error) {
 	topic := strings.Join(c.req.Args, " ")
-	seen, err := b.rights.visible(ctx, c.By, "")
+	seen, err := c.rights.visible(ctx, c.By, "")
 	if err != nil {
 		return Answer{}, err
 	}
-	offered, all := b.rights.offers(ctx, c.By, seen), seen.catalogue(b.all)
+	offered, all := c.rights.offers(ctx, c.By, seen), seen.catalogue(c.all)
 	if topic == "" && c.By.Source == runs.FromSlack {
-		return b.helpByTask(ctx, c, all, offered), nil
+		return c.helpByTask(ctx, all, offered), nil
 	}
 	text, err := als.Help(all, topic)
 	ans := Answer{Pre: text}
@@ -45,9 +45,9 @@ var tasks = []Filled{
 }
 
 // helpByTask answers `help` where there are buttons.
-func (b *builtins) helpByTask(ctx context.Context, c call, all als.Catalogue, offered func(als.Operation) bool) Answer {
+func (c call) helpByTask(ctx context.Context, all als.Catalogue, offered func(als.Operation) bool) Answer {
 	text := "What do you want to do? Each button opens a form. Nothing runs until you submit it."
-	if may := b.mayHere(ctx, c); may != "" {
+	if may := c.mayHere(ctx); may != "" {
 		text += "\n" + may
 	}
 	var names []string
@@ -63,8 +63,8 @@ func (b *builtins) helpByTask(ctx context.Context, c call, all als.Catalogue, of
 
 // mayHere says what a person may do on the cluster that a command without a name would
 // mean; "" if it would mean none.
-func (b *builtins) mayHere(ctx context.Context, c call) string {
-	cluster, err := b.rights.cluster(ctx, c.By, "", c.Origin.Channel)
+func (c call) mayHere(ctx context.Context) string {
+	cluster, err := c.rights.cluster(ctx, c.By, "", c.Origin.Channel)
 	if err != nil {
 		return ""
 	}
@@ -73,7 +73,7 @@ func (b *builtins) mayHere(ctx context.Context, c call) string {
 		role Role
 		what string
 	}{{Viewer, "read"}, {Operator, "request changes"}, {Approver, "approve other people's requests"}} {
-		if ok, err := b.rights.may(ctx, c.By, can.role, cluster, Cached); err == nil && ok {
+		if ok, err := c.rights.may(ctx, c.By, can.role, cluster, Cached); err == nil && ok {
 			may = append(may, can.what)
 		}
 	}
@@ -83,20 +83,20 @@ func (b *builtins) mayHere(ctx context.Context, c call) string {
 	return "On @" + cluster + " you can " + english.WordSeries(may, "and") + "."
 }
 
-func (b *builtins) whoami(ctx context.Context, c call) (Answer, error) {
+func (c call) whoami(ctx context.Context) (Answer, error) {
 	who := "You are " + c.By.Name() + ". "
 	if c.By.Source == runs.FromSlack {
-		p, err := b.rights.dir.Person(ctx, c.By.ID, Cached)
+		p, err := c.rights.dir.Person(ctx, c.By.ID, Cached)
 		if no := p.Standing.refusal(); err == nil && no != nil {
 			return Answer{Text: who + no.Error() + "."}, nil
 		}
 	}
 	n := 0
 	t := newTable("CLUSTER", "VIEWER", "OPERATOR", "APPROVER")
-	for _, cluster := range b.cfg.Clusters {
+	for _, cluster := range c.cfg.Clusters {
 		row, some := []string{"@" + cluster.Name}, false
 		for _, role := range []Role{Viewer, Operator, Approver} {
-			ok, err := b.rights.may(ctx, c.By, role, cluster.Name, Cached)
+			ok, err := c.rights.may(ctx, c.By, role, cluster.Name, Cached)
 			word := "no"
 			switch {
 			case err != nil:

@@ -11,7 +11,7 @@ import (
 	"alsbot/runs"
 )
 
-var runsCommand = builtin{reply: (*builtins).listRuns, effect: als.Read, op: als.Operation{
+var runsCommand = builtin{reply: call.listRuns, effect: als.Read, op: als.Operation{
 	Name:    "runs",
 	Also:    "failed failures errors jobs",
 	Summary: "list the last runs",
@@ -21,7 +21,7 @@ var runsCommand = builtin{reply: (*builtins).listRuns, effect: als.Read, op: als
 // runParam is the parameter of commands that name a run.
 var runParam = []als.Param{{Name: "ID", Kind: als.KindName, Names: als.NamesRun, Help: "the ID of a run, as `runs` shows it"}}
 
-var runCommand = builtin{reply: (*builtins).showRun, effect: als.Read, op: als.Operation{
+var runCommand = builtin{reply: call.showRun, effect: als.Read, op: als.Operation{
 	Name:    "run",
 	Summary: "show one run: its requester, approvers, plan, steps and outcome",
 	Example: "run k3v9t2",
@@ -29,7 +29,7 @@ var runCommand = builtin{reply: (*builtins).showRun, effect: als.Read, op: als.O
 	Flags:   []als.Flag{{Name: "scripts", Help: "show the text of each script in the plan"}},
 }}
 
-var outputCommand = builtin{reply: (*builtins).showOutput, effect: als.Read, op: als.Operation{
+var outputCommand = builtin{reply: call.showOutput, effect: als.Read, op: als.Operation{
 	Name:    "output",
 	Summary: "show a run's output",
 	Example: "output k3v9t2",
@@ -38,21 +38,21 @@ var outputCommand = builtin{reply: (*builtins).showOutput, effect: als.Read, op:
 
 const listed = 20 // rows of a list
 
-func (b *builtins) listRuns(ctx context.Context, c call) (Answer, error) {
-	seen, err := b.rights.visible(ctx, c.By, c.req.Cluster)
+func (c call) listRuns(ctx context.Context) (Answer, error) {
+	seen, err := c.rights.visible(ctx, c.By, c.req.Cluster)
 	if err != nil {
 		return Answer{}, err
 	}
 	var list []runs.Run
 	for _, cluster := range seen {
-		some, err := b.ledger.Recent(ctx, cluster.Name, listed)
+		some, err := c.ledger.Recent(ctx, cluster.Name, listed)
 		if err != nil {
 			return Answer{}, err
 		}
 		list = append(list, some...)
 	}
-	if c.req.Cluster == "" && b.rights.shows(seen, "") {
-		some, err := b.ledger.OnAll(ctx, listed)
+	if c.req.Cluster == "" && c.rights.shows(seen, "") {
+		some, err := c.ledger.OnAll(ctx, listed)
 		if err != nil {
 			return Answer{}, err
 		}
@@ -61,7 +61,7 @@ func (b *builtins) listRuns(ctx context.Context, c call) (Answer, error) {
 	slices.SortFunc(list, func(a, b runs.Run) int { return b.Asked.Compare(a.Asked) })
 	list = list[:min(len(list), listed)]
 	if len(list) == 0 {
-		return Answer{Text: "There are no runs on " + b.scope(seen, c.req.Cluster) + " yet. To see what alsbot can do, type `help`."}, nil
+		return Answer{Text: "There are no runs on " + c.scope(seen, c.req.Cluster) + " yet. To see what alsbot can do, type `help`."}, nil
 	}
 	t := newTable("RUN", "STATE", "REQUESTED", "BY", "COMMAND")
 	for _, r := range list {
@@ -124,20 +124,20 @@ func (b *builtins) visibleRun(ctx context.Context, by runs.Principal, id string)
 
 // namedRun is visibleRun for a command that may name a cluster too: then the run
 // has to be of that one.
-func (b *builtins) namedRun(ctx context.Context, c call) (runs.Run, *runs.Approval, error) {
-	r, a, err := b.visibleRun(ctx, c.By, c.req.Arg(0))
+func (c call) namedRun(ctx context.Context) (runs.Run, *runs.Approval, error) {
+	r, a, err := c.visibleRun(ctx, c.By, c.req.Arg(0))
 	if named := c.req.Cluster; err == nil && named != "" && named != r.Request.Cluster {
 		err = &als.Refusal{Text: fmt.Sprintf("Run %s belongs to @%s, not to @%s. Nothing changed", r.ID, r.Request.Cluster, named), Next: als.Advise("If you mean this run, leave out @%s", named)}
 	}
 	return r, a, err
 }
 
-func (b *builtins) showRun(ctx context.Context, c call) (Answer, error) {
-	r, a, err := b.namedRun(ctx, c)
+func (c call) showRun(ctx context.Context) (Answer, error) {
+	r, a, err := c.namedRun(ctx)
 	if err != nil {
 		return Answer{}, err
 	}
-	waits, err := b.turns.Waiting(ctx, r.ID)
+	waits, err := c.turns.Waiting(ctx, r.ID)
 	ans := Answer{}
 	if r.Plan != nil && r.State != runs.Awaiting && !c.req.Has("scripts") { // who approves needs all of it
 		if brief := r.Plan.WithoutScripts(); brief.Whole() != r.Plan.Whole() {
@@ -164,15 +164,15 @@ func (b *builtins) mayRead(ctx context.Context, by runs.Principal, r runs.Run) e
 	return b.rights.authorize(ctx, by, op, r.Request)
 }
 
-func (b *builtins) showOutput(ctx context.Context, c call) (Answer, error) {
-	r, _, err := b.namedRun(ctx, c)
+func (c call) showOutput(ctx context.Context) (Answer, error) {
+	r, _, err := c.namedRun(ctx)
 	if err == nil {
-		err = b.mayRead(ctx, c.By, r)
+		err = c.mayRead(ctx, c.By, r)
 	}
 	if err != nil {
 		return Answer{}, err
 	}
-	out, size, whole, err := b.outputs.ends(ctx, r.ID, atOnce)
+	out, size, whole, err := c.outputs.ends(ctx, r.ID, atOnce)
 	if err != nil {
 		return Answer{}, err
 	}

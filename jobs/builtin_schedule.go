@@ -14,7 +14,7 @@ import (
 	"alsbot/store"
 )
 
-var scheduleListCommand = builtin{reply: (*builtins).listSchedules, effect: als.Read, op: als.Operation{
+var scheduleListCommand = builtin{reply: call.listSchedules, effect: als.Read, op: als.Operation{
 	Name:    "schedule list",
 	Also:    "schedules cron crontab",
 	Summary: "list the schedules: last run, next run, paused or not",
@@ -23,21 +23,21 @@ var scheduleListCommand = builtin{reply: (*builtins).listSchedules, effect: als.
 
 var scheduleParam = []als.Param{{Name: "NAME", Kind: als.KindName, Names: als.NamesSchedule, Help: "the name of a schedule, as `schedule list` shows it"}}
 
-var scheduleRunCommand = builtin{instead: (*builtins).runSchedule, effect: als.Change, op: als.Operation{
+var scheduleRunCommand = builtin{instead: call.runSchedule, effect: als.Change, op: als.Operation{
 	Name:    "schedule run",
 	Summary: "run a schedule's command now",
 	Example: "schedule run nightly-backup",
 	Params:  scheduleParam,
 }}
 
-var schedulePauseCommand = builtin{reply: (*builtins).pauseSchedule, effect: als.Change, op: als.Operation{
+var schedulePauseCommand = builtin{reply: call.pauseSchedule, effect: als.Change, op: als.Operation{
 	Name:    "schedule pause",
 	Summary: "pause a schedule",
 	Example: "schedule pause nightly-backup",
 	Params:  scheduleParam,
 }}
 
-var scheduleResumeCommand = builtin{reply: (*builtins).resumeSchedule, effect: als.Change, op: als.Operation{
+var scheduleResumeCommand = builtin{reply: call.resumeSchedule, effect: als.Change, op: als.Operation{
 	Name:    "schedule resume",
 	Summary: "resume a paused schedule",
 	Example: "schedule resume nightly-backup",
@@ -47,21 +47,21 @@ var scheduleResumeCommand = builtin{reply: (*builtins).resumeSchedule, effect: a
 // slotTime is how a schedule's times are shown, in its own zone.
 const slotTime = "2006-01-02 15:04 MST"
 
-func (b *builtins) listSchedules(ctx context.Context, c call) (Answer, error) {
-	seen, err := b.rights.visible(ctx, c.By, c.req.Cluster)
+func (c call) listSchedules(ctx context.Context) (Answer, error) {
+	seen, err := c.rights.visible(ctx, c.By, c.req.Cluster)
 	if err != nil {
 		return Answer{}, err
 	}
 	t := newTable("SCHEDULE", "CRON", "NEXT", "LAST", "COMMAND")
 	n := 0
 	var todo []string // what did not run the last time
-	err = b.st.View(ctx, func(tx store.Tx) error {
-		for _, s := range b.cfg.Schedules {
-			if !b.rights.shows(seen, s.Cluster) {
+	err = c.st.View(ctx, func(tx store.Tx) error {
+		for _, s := range c.cfg.Schedules {
+			if !c.rights.shows(seen, s.Cluster) {
 				continue
 			}
 			n++
-			next, last, complaint, err := b.scheduleState(tx, s)
+			next, last, complaint, err := c.scheduleState(tx, s)
 			if err != nil {
 				return err
 			}
@@ -72,13 +72,13 @@ func (b *builtins) listSchedules(ctx context.Context, c call) (Answer, error) {
 		}
 		return nil
 	})
-	for _, s := range b.cfg.Broken {
-		if b.rights.shows(seen, s.Cluster) {
+	for _, s := range c.cfg.Broken {
+		if c.rights.shows(seen, s.Cluster) {
 			todo = append(todo, s.Says())
 		}
 	}
 	if n+len(todo) == 0 {
-		return Answer{Text: "No schedules are configured for " + b.scope(seen, c.req.Cluster) + ". To add one, edit `schedules:` in alsbot's config."}, err
+		return Answer{Text: "No schedules are configured for " + c.scope(seen, c.req.Cluster) + ". To add one, edit `schedules:` in alsbot's config."}, err
 	}
 	return t.answer(strings.Join(todo, "\n")), err
 }
@@ -143,12 +143,12 @@ func (b *builtins) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (
 }
 
 // runSchedule asks for a schedule's command, as the person who types it.
-func (b *builtins) runSchedule(ctx context.Context, c call) (command string, err error) {
-	s, err := b.visibleSchedule(ctx, c)
+func (c call) runSchedule(ctx context.Context) (command string, err error) {
+	s, err := c.visibleSchedule(ctx)
 	if err != nil {
 		return "", err
 	}
-	if r, err := scheduled(b.all, s); err == nil {
+	if r, err := scheduled(c.all, s); err == nil {
 		return c.insteadOf(r.Request), nil
 	}
 	return CommandOf(s), nil
@@ -162,25 +162,25 @@ func CommandOf(s config.Schedule) string {
 	return s.Command + " @" + s.Cluster
 }
 
-func (b *builtins) pauseSchedule(ctx context.Context, c call) (Answer, error) {
-	return b.setPaused(ctx, c, true)
+func (c call) pauseSchedule(ctx context.Context) (Answer, error) {
+	return c.setPaused(ctx, true)
 }
 
-func (b *builtins) resumeSchedule(ctx context.Context, c call) (Answer, error) {
-	return b.setPaused(ctx, c, false)
+func (c call) resumeSchedule(ctx context.Context) (Answer, error) {
+	return c.setPaused(ctx, false)
 }
 
 // visibleSchedule returns the schedule that a command names to a person who may
 // see its cluster. The others don't exist for them.
-func (b *builtins) visibleSchedule(ctx context.Context, c call) (config.Schedule, error) {
+func (c call) visibleSchedule(ctx context.Context) (config.Schedule, error) {
 	name := c.req.Arg(0)
-	seen, err := b.rights.visible(ctx, c.By, c.req.Cluster)
+	seen, err := c.rights.visible(ctx, c.By, c.req.Cluster)
 	if err != nil {
 		return config.Schedule{}, err
 	}
 	var names []string
-	for _, s := range b.cfg.Schedules {
-		if !b.rights.shows(seen, s.Cluster) {
+	for _, s := range c.cfg.Schedules {
+		if !c.rights.shows(seen, s.Cluster) {
 			continue
 		}
 		if s.Name == name {
@@ -198,16 +198,16 @@ func (b *builtins) visibleSchedule(ctx context.Context, c call) (config.Schedule
 
 // setPaused pauses a schedule or resumes it. The store keeps that, so it
 // survives a restart.
-func (b *builtins) setPaused(ctx context.Context, c call, stop bool) (Answer, error) {
-	s, err := b.visibleSchedule(ctx, c)
+func (c call) setPaused(ctx context.Context, stop bool) (Answer, error) {
+	s, err := c.visibleSchedule(ctx)
 	if err == nil {
-		err = b.rights.requireRole(ctx, c.By, Operator, s.Cluster)
+		err = c.rights.requireRole(ctx, c.By, Operator, s.Cluster)
 	}
 	if err != nil {
 		return Answer{}, err
 	}
 	var ans Answer
-	err = b.st.Update(ctx, func(tx store.Tx) error {
+	err = c.st.Update(ctx, func(tx store.Tx) error {
 		st, ok, err := runs.Schedules.Get(tx, s.Name)
 		if err != nil {
 			return err
@@ -234,7 +234,7 @@ func (b *builtins) setPaused(ctx context.Context, c call, stop bool) (Answer, er
 				err = errors.Join(err, bad)
 			}
 		}
-		cluster, _ := b.cfg.Cluster(s.Cluster)
+		cluster, _ := c.cfg.Cluster(s.Cluster)
 		if reports := cmp.Or(s.Channel, cluster.Channel); reports != "" { // it will miss the reports, or get them again
 			ans.Public = false
 			err = errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: s.Cluster, Origin: runs.Origin{Channel: reports}, Text: ans.Text}))

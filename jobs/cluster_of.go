@@ -171,7 +171,7 @@ func (p *planner) check(ctx context.Context, op als.Operation, r runs.Run, clust
 		return nil, err
 	}
 	if r.Effect == als.Restart {
-		checks = cluster.ProbesOldCode(checks)
+		checks = als.ProbesOldCode(*cluster, checks)
 	}
 	seen, err := p.prober.Probe(ctx, *cluster, checks)
 	if err == nil {
@@ -187,11 +187,11 @@ func (p *planner) check(ctx context.Context, op als.Operation, r runs.Run, clust
 // recordArchives records what the checks have found of archives. Where an operation relies on the last
 // verified backup, it looks whether that is still somewhere: else, one before it takes its place.
 func (p *planner) recordArchives(ctx context.Context, op als.Operation, r runs.Run, seen als.Results, cluster *als.Cluster) error {
-	now, news := cluster.WithReadings(r.Request, seen)
+	now, news := als.WithReadings(r.Request, *cluster, seen)
 	if !op.Relies {
 		return p.recordBackups(ctx, cluster, news)
 	}
-	seen, err := p.prober.Probe(ctx, now, now.BackupProbes())
+	seen, err := p.prober.Probe(ctx, now, als.BackupProbes(now))
 	if err != nil {
 		return err
 	}
@@ -200,8 +200,8 @@ func (p *planner) recordArchives(ctx context.Context, op als.Operation, r runs.R
 		all = append(all, a.Copies...)
 	}
 	var lost []als.Archive
-	*cluster, lost = now.FindBackup(seen, func(c als.Copy) als.Copy {
-		found, _ := copies.Look(ctx, p.cfg, c, all) // why it is away, upkeep says
+	*cluster, lost = als.FindBackup(now, seen, func(c als.Copy) als.Copy {
+		found, _ := copies.Probe(ctx, p.cfg, c, all) // why it is away, upkeep says
 		return found
 	})
 	return p.recordBackups(ctx, cluster, append(news, lost...))
@@ -227,11 +227,11 @@ func (p *planner) findMissing(ctx context.Context, op als.Operation, r runs.Run)
 		}); err != nil {
 			return err
 		}
-		seen, err := p.prober.Probe(ctx, cluster, cluster.ArchiveProbes())
+		seen, err := p.prober.Probe(ctx, cluster, als.ArchiveProbes(cluster))
 		if err != nil {
 			return err
 		}
-		_, news := cluster.WithReadings(als.Request{}, seen)
+		_, news := als.WithReadings(als.Request{}, cluster, seen)
 		if err := p.recordBackups(ctx, &cluster, news); err != nil {
 			return err
 		}

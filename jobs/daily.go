@@ -48,25 +48,32 @@ func coversAll(req als.Request) bool { return req.Operation == dailyName && req.
 // CoversAll reports whether an operation without a cluster concerns all of them.
 func CoversAll(op als.Operation) bool { return coversAll(als.Request{Operation: op.Name}) }
 
-// report makes the daily report and ends its run.
-func (e *Engine) report(ctx context.Context, d *driver, r runs.Run) error {
-	seen, err := e.rights.visible(ctx, r.By, r.Request.Cluster)
+// reporter writes the daily report.
+type reporter struct {
+	parts
+	rights  *rights
+	planner *planner
+}
+
+// write makes the daily report and ends its run.
+func (rp *reporter) write(ctx context.Context, d *driver, r runs.Run) error {
+	seen, err := rp.rights.visible(ctx, r.By, r.Request.Cluster)
 	if err != nil {
-		return unplanned(ctx, e.ledger, r.ID, err)
+		return unplanned(ctx, rp.ledger, r.ID, err)
 	}
 	began := time.Now().UTC().Round(0)
-	day, ours, err := e.recorded(ctx, r, seen)
+	day, ours, err := rp.recorded(ctx, r, seen)
 	if err != nil {
 		return err
 	}
-	probing, stop := d.cancelOnDecision(ctx, e.ledger, r)
+	probing, stop := d.cancelOnDecision(ctx, rp.ledger, r)
 	limited, cancel := context.WithTimeout(probing, lookLimit)
 	g := errgroup.Group{}
 	g.SetLimit(clustersOnce)
 	news := make([][]als.Archive, len(seen))
 	for i := range seen {
 		g.Go(func() error {
-			news[i] = e.lookAround(limited, r, &day.Clusters[i], ours[seen[i].Name], day.From)
+			news[i] = rp.readCluster(limited, r, &day.Clusters[i], ours[seen[i].Name], day.From)
 			return nil
 		})
 	}
@@ -77,7 +84,7 @@ func (e *Engine) report(ctx context.Context, d *driver, r runs.Run) error {
 	if interrupted {
 		return nil
 	}
-	if err := e.recordBackups(ctx, seen, &day, news, began); err != nil {
+	if err := rp.recordBackups(ctx, seen, &day, news, began); err != nil {
 		return err
 	}
 	verdict := day.Verdict()
@@ -88,10 +95,10 @@ func (e *Engine) report(ctx context.Context, d *driver, r runs.Run) error {
 	var whole []runs.StepRecord
 	if verdict.Whole = (r.Private || r.By.Source == runs.FromLocal) && len(details) < foldedMost; verdict.Whole {
 		verdict.Report = details
-	} else if whole, err = e.keepReport(ctx, r.ID, details); err != nil {
+	} else if whole, err = rp.keepReport(ctx, r.ID, details); err != nil {
 		return err
 	}
-	_, err = e.ledger.Transition(ctx, r.ID, runs.System, func(_ store.Tx, r *runs.Run) error {
+	_, err = rp.ledger.Transition(ctx, r.ID, runs.System, func(_ store.Tx, r *runs.Run) error {
 		if r.State != runs.Planned {
 			return runs.ErrUnchanged
 		}
@@ -102,22 +109,22 @@ func (e *Engine) report(ctx context.Context, d *driver, r runs.Run) error {
 }
 
 // keepReport keeps the details as the run's output, which goes into the thread.
-func (e *Engine) keepReport(ctx context.Context, run, text string) ([]runs.StepRecord, error) {
+func (rp *reporter) keepReport(ctx context.Context, run, text string) ([]runs.StepRecord, error) {
 	id, now, done := run+"-1", time.Now().UTC().Round(0), 0
 	step := als.Step{Key: "report", Name: "write the report", Node: als.Here, Repeatable: true}
-	return []runs.StepRecord{{Step: step, ID: id, Blob: id, Size: int64(len(text)), Exit: &done, Started: now, Ended: now}}, e.planner.st.WriteBlob(ctx, id, 0, []byte(text))
+	return []runs.StepRecord{{Step: step, ID: id, Blob: id, Size: int64(len(text)), Exit: &done, Started: now, Ended: now}}, rp.st.WriteBlob(ctx, id, 0, []byte(text))
 }
 
 // recordBackups records what the looks have found of the archives, and completes the report by what is then
 // on record. Someone else may have looked at a cluster since.
-func (e *Engine) recordBackups(ctx context.Context, seen clusters, day *report.Daily, news [][]als.Archive, began time.Time) error {
-	return e.planner.st.Update(ctx, func(tx store.Tx) (err error) {
+func (rp *reporter) recordBackups(ctx context.Context, seen clusters, day *report.Daily, news [][]als.Archive, began time.Time) error {
+	return rp.st.Update(ctx, func(tx store.Tx) (err error) {
 		for i, in := range seen {
 			c := &day.Clusters[i]
 			if err := runs.RecordBackupReadings(tx, c.Name, news[i], time.Now().UTC().Round(0)); err != nil {
 				return err
 			}
-			if c.Cluster, err = report.Read(tx, e.policy.cfg, in, day.To); err != nil {
+			if c.Cluster, err = report.Read(tx, rp.cfg, in, day.To); err != nil {
 				return err
 			}
 			if err := c.ReadLooks(tx); err != nil {
@@ -129,20 +136,20 @@ func (e *Engine) recordBackups(ctx context.Context, seen clusters, day *report.D
 	})
 }
 
-// lookAround asks a cluster how it is, and returns what is new of its archives. What it
+// readCluster asks a cluster how it is, and returns what is new of its archives. What it
 // could not read is written down.
-func (e *Engine) lookAround(ctx context.Context, r runs.Run, c *report.Day, ours []report.Ran, since time.Time) (news []als.Archive) {
+func (rp *reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, ours []report.Ran, since time.Time) (news []als.Archive) {
 	for _, command := range []string{"status", "patch status", "maintenance status", "history", "backups"} {
 		began := time.Now().UTC().Round(0)
-		v, seen, err := e.lookOnce(ctx, r, c.Name, command)
+		v, seen, err := rp.read(ctx, r, c.Name, command)
 		if err == nil && command == "history" {
-			err = e.noteOthers(ctx, c, seen[0].Output, ours, since)
+			err = rp.noteOthers(ctx, c, seen[0].Output, ours, since)
 		}
 		if err != nil {
 			why, _ := inWords(err)
 			c.Unread = append(c.Unread, fmt.Sprintf("`%s` couldn't be read: %s", command, why))
 			if !errors.Is(ctx.Err(), context.Canceled) {
-				if err := e.planner.st.Update(context.WithoutCancel(ctx), func(tx store.Tx) error {
+				if err := rp.st.Update(context.WithoutCancel(ctx), func(tx store.Tx) error {
 					return report.RecordFailure(tx, r.ID, c.Name, command, began)
 				}); err != nil {
 					c.Unread = append(c.Unread, err.Error())
@@ -171,7 +178,7 @@ const (
 )
 
 // noteOthers notes the commands in kato's history that others seem to have run.
-func (e *Engine) noteOthers(ctx context.Context, c *report.Day, history []byte, ours []report.Ran, since time.Time) error {
+func (rp *reporter) noteOthers(ctx context.Context, c *report.Day, history []byte, ours []report.Ran, since time.Time) error {
 	all, err := kato.ReadHistory(history)
 	if err != nil {
 		return err
@@ -189,7 +196,7 @@ func (e *Engine) noteOthers(ctx context.Context, c *report.Day, history []byte, 
 	for i := range clocks {
 		clocks[i].Limit = clockLimit
 	}
-	seen, _ := e.planner.prober.Probe(ctx, als.Cluster{Name: c.Name}, clocks) // a clock that can't be read isn't known to be wrong
+	seen, _ := rp.planner.prober.Probe(ctx, als.Cluster{Name: c.Name}, clocks) // a clock that can't be read isn't known to be wrong
 	off, now := map[string]time.Duration{}, time.Now()
 	for _, clock := range clocks {
 		if at := als.ReadClock(seen, clock.Node); !at.IsZero() {
@@ -204,22 +211,22 @@ func (e *Engine) noteOthers(ctx context.Context, c *report.Day, history []byte, 
 	return nil
 }
 
-// lookOnce runs a read on a cluster, as its command would.
-func (e *Engine) lookOnce(ctx context.Context, r runs.Run, cluster, command string) (als.Verdict, als.Results, error) {
+// read runs a read on a cluster, as its command would.
+func (rp *reporter) read(ctx context.Context, r runs.Run, cluster, command string) (als.Verdict, als.Results, error) {
 	req := als.Request{Operation: command, Cluster: cluster}
 	one := runs.Run{ID: r.ID, By: r.By, Asked: r.Asked, Request: req, Effect: als.Read}
-	op, err := operation(e.planner.all, one)
+	op, err := operation(rp.all, one)
 	if err != nil {
 		return als.Verdict{}, nil, err
 	}
-	c, plan, err := e.planner.buildPlan(ctx, one)
+	c, plan, err := rp.planner.buildPlan(ctx, one)
 	if err != nil {
 		return als.Verdict{}, nil, err
 	}
 	if f, stopped := plan.Stopped(); stopped {
 		return als.Verdict{}, nil, errors.New(f.Text)
 	}
-	seen, err := e.planner.prober.Probe(ctx, c, plan.Steps)
+	seen, err := rp.planner.prober.Probe(ctx, c, plan.Steps)
 	if err != nil {
 		return als.Verdict{}, nil, err
 	}
@@ -227,7 +234,7 @@ func (e *Engine) lookOnce(ctx context.Context, r runs.Run, cluster, command stri
 	if v.Outcome != als.Succeeded {
 		return v, seen, errors.New(v.Summary)
 	}
-	return v, seen, e.planner.recordReading(ctx, r.ID, c, v.Data, seen)
+	return v, seen, rp.planner.recordReading(ctx, r.ID, c, v.Data, seen)
 }
 
 // shows reports whether a person who sees these clusters may see what concerns a

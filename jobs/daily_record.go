@@ -24,18 +24,18 @@ const (
 
 // recorded returns the day as far as the store knows it, and the commands that
 // alsbot has sent to each cluster.
-func (e *Engine) recorded(ctx context.Context, r runs.Run, seen clusters) (d report.Daily, ours map[string][]report.Ran, err error) {
-	from, to, late := e.span(r)
+func (rp *reporter) recorded(ctx context.Context, r runs.Run, seen clusters) (d report.Daily, ours map[string][]report.Ran, err error) {
+	from, to, late := rp.span(r)
 	covered := func(cluster string) bool {
-		return seen.has(cluster) || cluster == "" && r.Request.Cluster == "" && e.rights.shows(seen, "")
+		return seen.has(cluster) || cluster == "" && r.Request.Cluster == "" && rp.rights.shows(seen, "")
 	}
-	err = e.planner.st.View(ctx, func(tx store.Tx) error {
-		d, ours = report.Daily{From: from, To: to, Late: late, Own: e.rights.dir.Company()}, map[string][]report.Ran{}
+	err = rp.st.View(ctx, func(tx store.Tx) error {
+		d, ours = report.Daily{From: from, To: to, Late: late, Own: rp.rights.dir.Company()}, map[string][]report.Ran{}
 		lostFrom, lostTo, err := runs.Forgotten(tx, from)
 		for _, c := range seen {
 			day := report.Day{Cluster: report.Cluster{Name: c.Name}}
-			for _, channel := range e.policy.cfg.ChannelsOf(c) {
-				if closed := e.rights.dir.Closed(channel); closed != "" {
+			for _, channel := range rp.cfg.ChannelsOf(c) {
+				if closed := rp.rights.dir.Closed(channel); closed != "" {
 					day.Closed = append(day.Closed, closed)
 				}
 			}
@@ -50,7 +50,7 @@ func (e *Engine) recorded(ctx context.Context, r runs.Run, seen clusters) (d rep
 		}
 		head, bad := runs.LastEntry(tx)
 		d.Audit = fmt.Sprintf("%d:%s", head.Seq, head.Hash)
-		return errors.Join(err, bad, e.runsOf(tx, r.ID, &d, ours, covered), e.slotsOf(ctx, tx, &d, covered))
+		return errors.Join(err, bad, rp.runsOf(tx, r.ID, &d, ours, covered), rp.slotsOf(ctx, tx, &d, covered))
 	})
 	slices.SortStableFunc(d.Coming, func(a, b report.Event) int { return a.At.Compare(b.At) })
 	return d, ours, err
@@ -59,12 +59,12 @@ func (e *Engine) recorded(ctx context.Context, r runs.Run, seen clusters) (d rep
 // span returns the time that a report covers: up to its slot, or to now, since
 // the same time of the day before. On the days on which clocks change it has 23
 // or 25 hours.
-func (e *Engine) span(r runs.Run) (from, to time.Time, late time.Duration) {
+func (rp *reporter) span(r runs.Run) (from, to time.Time, late time.Duration) {
 	zone := time.UTC
 	to = r.Asked
 	if !r.Slot.IsZero() {
 		to, late = r.Slot, r.Asked.Sub(r.Slot)
-		for _, s := range e.policy.cfg.Schedules {
+		for _, s := range rp.cfg.Schedules {
 			if at, err := parseSlots(s.Cron, s.Timezone); err == nil && s.Name == r.By.ID {
 				zone = at.loc
 			}
@@ -76,9 +76,9 @@ func (e *Engine) span(r runs.Run) (from, to time.Time, late time.Duration) {
 
 // runsOf adds the runs of the day, and those that wait for approval. They may have been
 // requested weeks before, and there may be any number of reads among them.
-func (e *Engine) runsOf(tx store.Tx, self string, d *report.Daily, ours map[string][]report.Ran, covered func(string) bool) error {
+func (rp *reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[string][]report.Ran, covered func(string) bool) error {
 	return runs.EachTouched(tx, "", d.From.Add(-touchedBefore), func(r runs.Run) {
-		if c, ok := e.policy.cfg.Cluster(r.Request.Cluster); ok { // which may have another name by now
+		if c, ok := rp.cfg.Cluster(r.Request.Cluster); ok { // which may have another name by now
 			r.Request.Cluster = c.Name
 		}
 		cluster := r.Request.Cluster
@@ -121,8 +121,8 @@ func latest(a, b time.Time) time.Time {
 }
 
 // slotsOf counts what became of the scheduled times, and adds the next ones.
-func (e *Engine) slotsOf(ctx context.Context, tx store.Tx, d *report.Daily, covered func(string) bool) error {
-	for _, s := range e.policy.cfg.Schedules {
+func (rp *reporter) slotsOf(ctx context.Context, tx store.Tx, d *report.Daily, covered func(string) bool) error {
+	for _, s := range rp.cfg.Schedules {
 		if !covered(s.Cluster) {
 			continue
 		}

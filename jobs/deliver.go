@@ -5,12 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"time"
 
 	"alsbot/als"
 	"alsbot/executor"
-	"alsbot/runs"
 )
 
 // NotThereError says that a run's file is no longer on its node as it was.
@@ -20,23 +18,15 @@ func (n *NotThereError) Error() string {
 	return n.Place + " is gone, or has changed since the run made it"
 }
 
-// files sends the files that runs leave on their nodes.
-type files struct {
-	ledger *runs.Ledger
-	exec   *executor.Executor
-	prober *Prober
-	log    *slog.Logger
-}
-
 // WriteFile copies the file of a run's verdict from its node to w. An error
 // says that w does not have the file: *NotThereError when it never will.
-func (fs *files) WriteFile(ctx context.Context, id string, w io.Writer) error {
-	f, t, err := fs.fileOf(ctx, id)
+func (co courier) WriteFile(ctx context.Context, id string, w io.Writer) error {
+	f, t, err := co.fileOf(ctx, id)
 	if err != nil {
 		return err
 	}
 	all := newTransfer(w, f.Size)
-	err = fromNode(fs.exec, t, f.Send[:len(f.Send)-1])(ctx, 0, all) // its last word is the first byte
+	err = fromNode(co.exec, t, f.Send[:len(f.Send)-1])(ctx, 0, all) // its last word is the first byte
 	var ended *exitError
 	switch {
 	case errors.Is(err, errLonger), errors.As(err, &ended), err == nil && (all.off != f.Size || all.sha256() != f.SHA256):
@@ -52,29 +42,29 @@ const removeLimit = time.Minute
 
 // Delivered removes the file of a run's verdict from its node, once it has been
 // delivered. A file that can't be removed now stays, which is logged.
-func (fs *files) Delivered(ctx context.Context, id string) {
+func (co courier) Delivered(ctx context.Context, id string) {
 	ctx, cancel := context.WithTimeout(ctx, removeLimit)
 	defer cancel()
-	f, t, err := fs.fileOf(ctx, id)
+	f, t, err := co.fileOf(ctx, id)
 	if err == nil {
 		var status int
-		if status, err = fs.exec.Exec(ctx, t, f.Remove, io.Discard); err == nil && status != 0 {
+		if status, err = co.exec.Exec(ctx, t, f.Remove, io.Discard); err == nil && status != 0 {
 			err = &NotThereError{f.Place}
 		}
 	}
 	if err != nil {
-		fs.log.Warn("removing a file that was delivered from its node", "run", id, "error", err)
+		co.log.Warn("removing a file that was delivered from its node", "run", id, "error", err)
 	}
 }
 
-func (fs *files) fileOf(ctx context.Context, id string) (als.File, executor.Target, error) {
-	r, _, err := fs.ledger.Load(ctx, id)
+func (co courier) fileOf(ctx context.Context, id string) (als.File, executor.Target, error) {
+	r, _, err := co.ledger.Load(ctx, id)
 	if err != nil {
 		return als.File{}, executor.Target{}, err
 	}
 	if r.Verdict == nil || r.Verdict.File == nil {
 		return als.File{}, executor.Target{}, fmt.Errorf("run %s has no file", id)
 	}
-	t, err := fs.prober.Target(r.Cluster, r.Verdict.File.Node)
+	t, err := co.prober.Target(r.Cluster, r.Verdict.File.Node)
 	return *r.Verdict.File, t, err
 }

@@ -45,7 +45,7 @@ func (e *Engine) drive(ctx context.Context, d *driver) {
 		}
 		d.live = true
 		going := ctx
-		if isLook(r) { // looks must not use up a node's sessions: anyone can make many
+		if readOnly(r) { // looks must not use up a node's sessions: anyone can make many
 			if !e.takePlaces(ctx, d, r) {
 				continue
 			}
@@ -159,7 +159,7 @@ func (e *Engine) current(ctx context.Context, r runs.Run) (ok bool, err error) {
 // an end, an approval, the cluster's queue, or, for a read, the steps.
 func (e *Engine) plan(ctx context.Context, d *driver, r runs.Run) error {
 	if r.Request.Operation == dailyName {
-		return e.report(ctx, d, r)
+		return e.reporter.write(ctx, d, r)
 	}
 	cluster, plan, err := e.planner.planFor(ctx, d, r)
 	if errors.Is(err, errDecided) {

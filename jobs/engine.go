@@ -27,7 +27,7 @@ type Engine struct {
 
 	*approver
 	*outputs
-	*files
+	courier
 	*turns
 	*monitoring
 
@@ -35,6 +35,7 @@ type Engine struct {
 	rights    *rights
 	planner   *planner
 	worker    *worker
+	reporter  *reporter
 	builtins  *builtins
 	scheduler *scheduler
 	drivers   *drivers
@@ -87,11 +88,13 @@ func New(o Options) (*Engine, error) {
 	e.planner = &planner{parts: shared, prober: prober, rights: e.rights, version: o.Version}
 	recheck := &rechecker{parts: shared, policy: e.policy, rights: e.rights, planner: e.planner}
 	e.outputs = &outputs{st: o.Store, ledger: o.Ledger}
-	e.files = &files{ledger: o.Ledger, exec: o.Executor, prober: prober, log: o.Log}
+	e.courier = courier{shared, o.Executor, prober}
 	e.monitoring = &monitoring{cfg: o.Config, st: o.Store}
-	e.worker = &worker{parts: shared, exec: o.Executor, prober: prober, outputs: e.outputs, recheck: recheck, moved: make(chan string, 256)}
+	e.worker = &worker{parts: shared, exec: o.Executor, prober: prober, outputs: e.outputs, recheck: recheck, courier: e.courier,
+		moved: make(chan string, 256)}
 	e.turns = &turns{parts: shared, policy: e.policy, recheck: recheck, signal: e.worker.signal}
 	e.approver = &approver{parts: shared, policy: e.policy, rights: e.rights, recheck: recheck}
+	e.reporter = &reporter{shared, e.rights, e.planner}
 	e.scheduler = &scheduler{shared}
 	e.builtins = &builtins{parts: shared, rights: e.rights, turns: e.turns, outputs: e.outputs}
 	return e, nil

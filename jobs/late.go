@@ -36,7 +36,7 @@ func (p policy) getsOnBy(r runs.Run, a runs.Approval) (by time.Time, why string)
 	}
 	sent := func(s runs.StepRecord) bool { return s.Sent || !s.Ended.IsZero() }
 	switch {
-	case isLook(r) || r.Cancel != nil:
+	case readOnly(r) || r.Cancel != nil:
 	case r.State == runs.Planned && badWhenLate(r) && !p.needsApproval(r):
 		return r.Asked.Add(p.planBy(r)), notInTime(r.Asked)
 	case r.State == runs.Awaiting && a.State == runs.ApprovalWaiting:

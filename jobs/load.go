@@ -30,11 +30,11 @@ type place struct {
 // still what it was. It goes on where an earlier call was cut off: the node
 // keeps what has come, and gives it its name only when it is whole. The step's
 // output says which of the places were found changed.
-func (w *worker) load(ctx context.Context, k *stepRecorder, l als.Load) (int, error) {
+func (co courier) load(ctx context.Context, k *stepRecorder, l als.Load) (int, error) {
 	var unread error
-	for _, from := range w.places(l) {
+	for _, from := range co.places(l) {
 		k.line("from=%s", from.name)
-		status, err := w.bring(ctx, k, l, from)
+		status, err := co.bring(ctx, k, l, from)
 		var bad *placeError
 		if !errors.As(err, &bad) || ctx.Err() != nil {
 			return status, err
@@ -44,7 +44,7 @@ func (w *worker) load(ctx context.Context, k *stepRecorder, l als.Load) (int, er
 		case unreadable:
 			unread = errors.Join(unread, bad)
 		case als.Altered: // what has come of it is of no use to the next
-			if _, status, err := w.askLoad(ctx, k, "drop"); err != nil || status != 0 {
+			if _, status, err := co.askLoad(ctx, k, "drop"); err != nil || status != 0 {
 				return status, err
 			}
 		}
@@ -53,42 +53,42 @@ func (w *worker) load(ctx context.Context, k *stepRecorder, l als.Load) (int, er
 }
 
 // places lists where an archive can be read, the best place first.
-func (w *worker) places(l als.Load) []place {
-	c, ok := w.cfg.Cluster(l.Cluster)
+func (co courier) places(l als.Load) []place {
+	c, ok := co.cfg.Cluster(l.Cluster)
 	if !ok {
 		c = config.Cluster{Name: l.Cluster} // it has left the config, its copies are still there
 	}
 	var all []place
 	for i, made := range l.Copies {
-		all = append(all, place{"c" + strconv.Itoa(i), made.Place, fromCopy(w.cfg, c, made)})
+		all = append(all, place{"c" + strconv.Itoa(i), made.Place, fromCopy(co.cfg, c, made)})
 	}
 	if l.Node != "" {
 		all = append(all, place{"node", l.Node + " (@" + l.Cluster + ")", func(ctx context.Context, offset int64, to io.Writer) error {
-			t, err := w.prober.Target(als.Cluster{Name: l.Cluster}, l.Node)
+			t, err := co.prober.Target(als.Cluster{Name: l.Cluster}, l.Node)
 			if err != nil {
 				return err
 			}
-			return fromNode(w.exec, t, l.Send)(ctx, offset, to)
+			return fromNode(co.exec, t, l.Send)(ctx, offset, to)
 		}})
 	}
 	return all
 }
 
 // bring brings the archive from one place.
-func (w *worker) bring(ctx context.Context, k *stepRecorder, l als.Load, from place) (status int, err error) {
+func (co courier) bring(ctx context.Context, k *stepRecorder, l als.Load, from place) (status int, err error) {
 	t := newTransfer(nil, l.Size)
 	t.say = k.line
 	err = persist(ctx, k.remark, func() (int64, error) {
-		status, err = w.bringOnce(ctx, k, l, from, t)
+		status, err = co.bringOnce(ctx, k, l, from, t)
 		return t.there, err
 	})
 	return status, err
 }
 
 // bringOnce sends what the node still lacks, and has the node sum it up.
-func (w *worker) bringOnce(ctx context.Context, k *stepRecorder, l als.Load, from place, t *transfer) (status int, err error) {
+func (co courier) bringOnce(ctx context.Context, k *stepRecorder, l als.Load, from place, t *transfer) (status int, err error) {
 	for {
-		said, status, err := w.askLoad(ctx, k, "look")
+		said, status, err := co.askLoad(ctx, k, "look")
 		if err != nil || status != 0 || said["state"] == "there" {
 			return status, err
 		}
@@ -100,15 +100,15 @@ func (w *worker) bringOnce(ctx context.Context, k *stepRecorder, l als.Load, fro
 			have = 0
 		}
 		block := have / loadBlock
-		if status, err = w.send(ctx, k, l, from, t, block); err != nil || status != 0 {
+		if status, err = co.send(ctx, k, l, from, t, block); err != nil || status != 0 {
 			return status, err
 		}
-		said, status, err = w.askLoad(ctx, k, "keep")
+		said, status, err = co.askLoad(ctx, k, "keep")
 		if err != nil || status != 0 || said["state"] == "there" {
 			return status, err
 		}
 		// What an earlier try has left there may not be what it was. Once more.
-		if _, status, err = w.askLoad(ctx, k, "drop"); err != nil || status != 0 {
+		if _, status, err = co.askLoad(ctx, k, "drop"); err != nil || status != 0 {
 			return status, err
 		}
 		if block == 0 {
@@ -120,7 +120,7 @@ func (w *worker) bringOnce(ctx context.Context, k *stepRecorder, l als.Load, fro
 
 // send sends the archive from a block on. It fails with a placeError if the
 // place has another archive, or none.
-func (w *worker) send(ctx context.Context, k *stepRecorder, l als.Load, from place, t *transfer, block int64) (int, error) {
+func (co courier) send(ctx context.Context, k *stepRecorder, l als.Load, from place, t *transfer, block int64) (int, error) {
 	in, to := io.Pipe()
 	t.to, t.there = to, block*loadBlock
 	t.off = min(t.summed, t.there) // after a restart of alsbot, what the node has is summed up here
@@ -137,7 +137,7 @@ func (w *worker) send(ctx context.Context, k *stepRecorder, l als.Load, from pla
 	}()
 	var out tail
 	out.max = readerLimit
-	status, err := w.exec.Feed(ctx, k.target, loadArgv(k, "take", strconv.FormatInt(block, 10)), in, &out)
+	status, err := co.exec.Feed(ctx, k.target, loadArgv(k, "take", strconv.FormatInt(block, 10)), in, &out)
 	stop()
 	_ = in.Close() // always nil
 	select {
@@ -167,10 +167,10 @@ func loadArgv(k *stepRecorder, words ...string) []string {
 
 // askLoad runs one of the short parts of the node's script. If that fails, what
 // it prints is the step's output.
-func (w *worker) askLoad(ctx context.Context, k *stepRecorder, do string) (said map[string]string, status int, err error) {
+func (co courier) askLoad(ctx context.Context, k *stepRecorder, do string) (said map[string]string, status int, err error) {
 	var out tail
 	out.max = readerLimit
-	status, err = w.exec.Exec(ctx, k.target, loadArgv(k, do), &out)
+	status, err = co.exec.Exec(ctx, k.target, loadArgv(k, do), &out)
 	if err != nil {
 		return nil, status, err
 	}

@@ -54,8 +54,8 @@ func (rp *readPlaces) of(r runs.Run) []places {
 	return []places{rp.people[key], all}
 }
 
-// isLook reports whether a run changes nothing.
-func isLook(r runs.Run) bool { return r.Effect == als.Read || r.Request.Dry }
+// readOnly reports whether a run changes nothing.
+func readOnly(r runs.Run) bool { return r.Effect == als.Read || r.Request.Dry }
 
 // takePlaces waits until the driver has all places that a read needs. It returns false if the
 // driver was woken, and has to look at the run again. A read that waits for too long ends in words.

@@ -100,8 +100,8 @@ func (p *planner) buildPlan(ctx context.Context, r runs.Run) (als.Cluster, als.P
 		}
 	}
 	seen, err := p.check(ctx, op, r, &cluster)
-	if err == nil && isLook(r) { // a change would outdate its own
-		err = p.recordReading(ctx, r.ID, cluster, cluster.Seen(seen), seen)
+	if err == nil && readOnly(r) { // a change would outdate its own
+		err = p.recordReading(ctx, r.ID, cluster, cluster.Counts(seen), seen)
 	}
 	if err != nil {
 		return cluster, als.Plan{}, err
@@ -188,7 +188,7 @@ func (p *planner) bind(ctx context.Context, r runs.Run, cluster als.Cluster, pla
 // begunSince warns the approvers of a run if another approval has begun the same since the request, or destroyed
 // other data: one approval mustn't repeat it unseen.
 func (p *planner) begunSince(tx store.Tx, r runs.Run) (found []als.Finding, err error) {
-	if isLook(r) {
+	if readOnly(r) {
 		return nil, nil
 	}
 	rules := policy{cfg: p.cfg, all: p.all}

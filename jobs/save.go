@@ -5,32 +5,19 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strings"
 
 	"alsbot/als"
 	"alsbot/config"
 	"alsbot/copies"
 )
 
-// read runs a step once over a plain exec. What it prints goes to the store,
-// or into the file that it is for. A step that loads an archive gets it.
-func (w *worker) read(ctx context.Context, k *stepRecorder) (int, error) {
-	switch s := k.rec.Step; {
-	case s.Copy != nil:
-		return 0, w.readCopy(ctx, k, *s.Copy)
-	case s.Load != nil:
-		return w.load(ctx, k, *s.Load)
-	case s.Save != nil:
-		return w.save(ctx, k, *s.Save)
-	}
-	return w.exec.Exec(ctx, k.target, k.rec.Step.Command(), k)
-}
-
 // save brings a step's bytes into a copy. It goes on where a connection was cut
 // off and, with an unencrypted file on this host, where a crash was. The copy
 // gets its name only when it is whole: then it has the length and the SHA-256
 // that were asked for, and is on disk.
-func (w *worker) save(ctx context.Context, k *stepRecorder, s als.Save) (int, error) {
-	to, err := copies.Create(ctx, w.cfg, s)
+func (co courier) save(ctx context.Context, k *stepRecorder, s als.Save) (int, error) {
+	to, err := copies.Create(ctx, co.cfg, s)
 	if err != nil {
 		return 0, err
 	}
@@ -43,7 +30,7 @@ func (w *worker) save(ctx context.Context, k *stepRecorder, s als.Save) (int, er
 	}
 	for {
 		t.off, t.summed, t.there = earlier, earlier, earlier
-		err := t.fetch(ctx, fromNode(w.exec, k.target, k.rec.Step.Argv), k.remark)
+		err := t.fetch(ctx, fromNode(co.exec, k.target, k.rec.Step.Argv), k.remark)
 		var ended *exitError
 		switch {
 		case errors.As(err, &ended):
@@ -51,7 +38,7 @@ func (w *worker) save(ctx context.Context, k *stepRecorder, s als.Save) (int, er
 		case err != nil:
 			return 0, err
 		case t.sha256() == s.SHA256:
-			return 0, w.keepCopy(k, s, to)
+			return 0, co.keepCopy(k, s, to)
 		case earlier == 0:
 			k.line("sha256=%s\nstate=different", t.sha256())
 			return 1, to.Drop()
@@ -66,12 +53,12 @@ func (w *worker) save(ctx context.Context, k *stepRecorder, s als.Save) (int, er
 }
 
 // keepCopy gives a copy that has the right SHA-256 its name.
-func (w *worker) keepCopy(k *stepRecorder, s als.Save, to *copies.Writer) error {
+func (co courier) keepCopy(k *stepRecorder, s als.Save, to *copies.Writer) error {
 	size, stored, err := to.Keep()
 	if err != nil {
 		return err
 	}
-	if _, _, remote := config.Bucket(s.Dir); !remote && w.cfg.Store.Engine == "etcd" {
+	if _, _, remote := config.Bucket(s.Dir); !remote && co.cfg.Store.Engine == "etcd" {
 		host, _ := os.Hostname()
 		k.line("host=%s", host)
 	}
@@ -84,4 +71,27 @@ func (k *stepRecorder) line(format string, args ...any) {
 	if _, err := fmt.Fprintf(k, format+"\n", args...); err != nil {
 		k.w.log.Error("noting how far a copy is", "run", k.run, "error", err)
 	}
+}
+
+// readCopy reads a copy of an archive to its end and records what it found. A
+// place that is unreachable is a finding too.
+func (co courier) readCopy(ctx context.Context, k *stepRecorder, c als.Copy) error {
+	r, _, err := co.ledger.Load(ctx, k.run)
+	if err != nil {
+		return err
+	}
+	cluster, ok := co.cfg.Cluster(r.Cluster.Name)
+	if !ok {
+		return fmt.Errorf("cluster @%s is no longer in alsbot's config", r.Cluster.Name)
+	}
+	found, err := copies.Read(ctx, co.cfg, cluster, c)
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case err != nil:
+		k.line("why=%s\nstate=unreachable", strings.Join(strings.Fields(err.Error()), " "))
+	default:
+		k.line("tar=0\nsha256=%s\nstate=%s", found.SHA256, found.State)
+	}
+	return nil
 }

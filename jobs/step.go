@@ -233,3 +233,25 @@ func (w *worker) endStep(ctx context.Context, r *runs.Run, i int, exit executor.
 	w.signal(r.ID)
 	return nil
 }
+
+// target returns how the node of a step is reached. alsbot reads copies itself.
+func (w *worker) target(cluster als.Cluster, s als.Step) (executor.Target, error) {
+	if s.Copy != nil {
+		return executor.Target{Name: als.Here}, nil
+	}
+	return w.prober.Target(cluster, s.Node)
+}
+
+// read runs a step once over a plain exec. What it prints goes to the store,
+// or into the file that it is for. A step that loads an archive gets it.
+func (w *worker) read(ctx context.Context, k *stepRecorder) (int, error) {
+	switch s := k.rec.Step; {
+	case s.Copy != nil:
+		return 0, w.courier.readCopy(ctx, k, *s.Copy)
+	case s.Load != nil:
+		return w.courier.load(ctx, k, *s.Load)
+	case s.Save != nil:
+		return w.courier.save(ctx, k, *s.Save)
+	}
+	return w.exec.Exec(ctx, k.target, k.rec.Step.Command(), k)
+}

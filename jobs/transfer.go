@@ -20,6 +20,13 @@ import (
 	"alsbot/executor"
 )
 
+// courier carries files: archives between nodes and their copies, and what a run has made to its requester.
+type courier struct {
+	parts
+	exec   *executor.Executor
+	prober *Prober
+}
+
 // transfer brings a file of a known size from where it is to a writer. However
 // often the way is cut off, it sums up each byte once.
 type transfer struct {

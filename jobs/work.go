@@ -19,6 +19,7 @@ type worker struct {
 	prober  *Prober
 	outputs *outputs
 	recheck *rechecker
+	courier courier
 	moved   chan string // IDs of runs whose output or steps have moved
 }
 

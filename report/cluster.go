@@ -38,8 +38,8 @@ type Cluster struct {
 	// succeeded since.
 	Unfinished []Run `json:"unfinished,omitempty"`
 
-	Patches  *Look     `json:"patches,omitempty"`  // the last list of patches that could be read
-	Roles    *Look     `json:"roles,omitempty"`    // the last list of roles that could be read
+	Patches  *Reading     `json:"patches,omitempty"`  // the last list of patches that could be read
+	Roles    *Reading     `json:"roles,omitempty"`    // the last list of roles that could be read
 	Watches  []Concern `json:"watches,omitempty"`  // what the records say is wrong
 	NotReady string    `json:"notready,omitempty"` // why the bot as a whole is not ready
 }

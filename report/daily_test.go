@@ -139,7 +139,7 @@ func TestConcerns(t *testing.T) {
 		{"slow", "duration", "its last export took 1h 0m, and 10m 0s are usual", func(c *report.Cluster) { last(c).Begun = last(c).At.Add(-time.Hour) }},
 		{"no rehearsal", "rehearsal", "its backups haven't been rehearsed for 50 days", func(c *report.Cluster) { c.Restored = now.AddDate(0, 0, -50) }},
 		{"kato counts more than it lists", "patches", "kato counts 5 updates but lists 0", func(c *report.Cluster) {
-			c.Patches = &report.Look{Data: als.Data{Patches: &als.PatchCount{Doubt: "kato counts 5 updates but lists 0"}}}
+			c.Patches = &report.Reading{Data: als.Data{Patches: &als.PatchCount{Doubt: "kato counts 5 updates but lists 0"}}}
 		}},
 	} {
 		c := fortnight(nil)[13].Clusters[0].Cluster

@@ -10,8 +10,8 @@ import (
 	"alsbot/store"
 )
 
-// Look is what a read of the cluster has seen.
-type Look struct {
+// Reading is what a read of the cluster has seen.
+type Reading struct {
 	Run     string    `json:"run"`
 	At      time.Time `json:"at"` // no change that ended before is missing from it
 	Summary string    `json:"summary"`
@@ -23,14 +23,14 @@ type Look struct {
 	knows  string // the last change before it, whatever the clock says
 }
 
-func (l *Look) roles() *als.RoleCount {
+func (l *Reading) roles() *als.RoleCount {
 	if l == nil {
 		return nil
 	}
 	return l.Data.Roles
 }
 
-func (l *Look) patches() *als.PatchCount {
+func (l *Reading) patches() *als.PatchCount {
 	if l == nil {
 		return nil
 	}
@@ -120,7 +120,7 @@ func (c *Cluster) see(r runs.Run, now time.Time) {
 	if r.Verdict == nil {
 		return
 	}
-	look := Look{Run: r.ID, At: r.Ended, Summary: r.Verdict.Summary, Data: r.Verdict.Data, knows: r.Cluster.Changed}
+	look := Reading{Run: r.ID, At: r.Ended, Summary: r.Verdict.Summary, Data: r.Verdict.Data, knows: r.Cluster.Changed}
 	if r.Effect == als.Read { // others may change the cluster while a node takes long over its last answer
 		look.At = r.Started
 	}
@@ -159,7 +159,7 @@ func lastAct(r runs.Run) (at time.Time) {
 }
 
 // newer returns the later look: runs are read in the order in which they were requested.
-func newer(l *Look, other Look) *Look {
+func newer(l *Reading, other Reading) *Reading {
 	if l == nil || other.At.After(l.At) {
 		return &other
 	}
@@ -168,7 +168,7 @@ func newer(l *Look, other Look) *Look {
 
 // outdatedBy notes the first run that has changed the cluster since the look, or
 // still may, and the last failed attempt to look if it was later.
-func (l *Look) outdatedBy(changes []runs.Run, failed runs.Run) {
+func (l *Reading) outdatedBy(changes []runs.Run, failed runs.Run) {
 	if l == nil {
 		return
 	}

@@ -29,7 +29,7 @@ func RecordRestarts(tx store.Tx, c als.Cluster, seen als.Results) error {
 	if err != nil || len(before) == 0 {
 		return err
 	}
-	return oldCode.Put(tx, c.Name, c.StillOld(before, seen))
+	return oldCode.Put(tx, c.Name, als.StillOld(c, before, seen))
 }
 
 // unfinished holds, by cluster/operation/what it was about, the ID of the last run that may have
@@ -50,7 +50,7 @@ func leaves(tx store.Tx, r *Run) error {
 		return err
 	}
 	before, bad := OldCode(tx, r.Request.Cluster)
-	return errors.Join(err, bad, oldCode.Put(tx, r.Request.Cluster, r.Cluster.AfterRun(before, r.ID, r.Started, *r.Plan, *r.Verdict)))
+	return errors.Join(err, bad, oldCode.Put(tx, r.Request.Cluster, als.OldCodeAfter(r.Cluster, before, r.ID, r.Started, *r.Plan, *r.Verdict)))
 }
 
 func unfinishedKey(r *Run) string {

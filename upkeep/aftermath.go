@@ -49,12 +49,12 @@ func (u *Upkeep) aftermath(ctx context.Context, r *runs.Run, i int, down unreach
 		if err != nil {
 			what += ", and not all of its output could be read: " + err.Error()
 		}
-		return true, u.found(ctx, r, i, what)
+		return true, u.recordOutcome(ctx, r, i, what)
 	default:
 		if r.Unheard.IsZero() { // the node answered all the time, and knows no more than it did
 			return true, nil
 		}
-		return true, u.found(ctx, r, i, "no longer runs on "+t.Name+", which can't say how it ended: the node rebooted or was set up again")
+		return true, u.recordOutcome(ctx, r, i, "no longer runs on "+t.Name+", which can't say how it ended: the node rebooted or was set up again")
 	}
 }
 
@@ -67,8 +67,8 @@ func stateOf(held []executor.Held, id string) executor.State {
 	return executor.NotBegun
 }
 
-// found records what became of a lost step, and tells people.
-func (u *Upkeep) found(ctx context.Context, r *runs.Run, i int, what string) error {
+// recordOutcome records what became of a lost step, and tells people.
+func (u *Upkeep) recordOutcome(ctx context.Context, r *runs.Run, i int, what string) error {
 	r.Steps[i].Trouble += "; later, alsbot found that it " + what
 	_, err := u.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, now *runs.Run) error {
 		now.Steps[i] = r.Steps[i]

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"path"
 	"slices"
 	"strings"
@@ -20,12 +21,20 @@ import (
 // partsStay is how long an unfinished copy waits to be resumed.
 const partsStay = 7 * 24 * time.Hour
 
+// copyKeeper checks the copies of archives, and applies retention to them.
+type copyKeeper struct {
+	cfg    *config.Config
+	st     store.Store
+	log    *slog.Logger
+	logged *logOnce
+}
+
 // pruneCopies applies retention to the copies of archives in each place, by the
 // rules for those on the nodes and apart from them: a copy can be the last one.
 // It removes unfinished copies that runs.System has resumed for a week.
 // The clock of this host alone makes none old: what it has dated more than a day after the last
 // decision of oldBy doesn't count yet.
-func (u *Upkeep) pruneCopies(ctx context.Context, now time.Time) error {
+func (u *copyKeeper) pruneCopies(ctx context.Context, now time.Time) error {
 	var by time.Time
 	bad := u.st.View(ctx, func(tx store.Tx) error {
 		last, ok, err := lastPrune.Get(tx, "old by")
@@ -47,7 +56,7 @@ func (u *Upkeep) pruneCopies(ctx context.Context, now time.Time) error {
 	return bad
 }
 
-func (u *Upkeep) pruneCopiesIn(ctx context.Context, c config.Cluster, where string, now, by time.Time) error {
+func (u *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where string, now, by time.Time) error {
 	place, err := copies.At(u.cfg, where)
 	if err != nil {
 		return err
@@ -84,7 +93,7 @@ func (u *Upkeep) pruneCopiesIn(ctx context.Context, c config.Cluster, where stri
 
 // recordedIn returns a cluster's copies in a place, as the records have them, as if they were
 // the archives.
-func (u *Upkeep) recordedIn(ctx context.Context, cluster, where string) (all []runs.Backup, err error) {
+func (u *copyKeeper) recordedIn(ctx context.Context, cluster, where string) (all []runs.Backup, err error) {
 	var list []runs.Backup
 	err = u.st.View(ctx, func(tx store.Tx) (err error) { list, err = runs.Backups(tx, cluster); return err })
 	for _, b := range list {
@@ -104,7 +113,7 @@ func (u *Upkeep) recordedIn(ctx context.Context, cluster, where string) (all []r
 // lookAtCopies returns which of the recorded copies are in a place, and the paths of those that are
 // gone. It records what is new, and tells the cluster's channel. The error says why the place can't be
 // reached: nothing is known of its copies then.
-func (u *Upkeep) lookAtCopies(ctx context.Context, c config.Cluster, where string, recorded []runs.Backup, now time.Time) (there []runs.Backup, gone []string, away error) {
+func (u *copyKeeper) lookAtCopies(ctx context.Context, c config.Cluster, where string, recorded []runs.Backup, now time.Time) (there []runs.Backup, gone []string, away error) {
 	var all []als.Copy
 	for _, b := range recorded {
 		all = append(all, b.Copies[0])
@@ -114,7 +123,7 @@ func (u *Upkeep) lookAtCopies(ctx context.Context, c config.Cluster, where strin
 	for i, was := range all {
 		found, why := als.Copy{Place: was.Place, Away: now}, away
 		if away == nil {
-			found, why = copies.Look(ctx, u.cfg, was, all)
+			found, why = copies.Probe(ctx, u.cfg, was, all)
 		}
 		if ctx.Err() != nil {
 			return nil, nil, ctx.Err()
@@ -144,7 +153,7 @@ func (u *Upkeep) lookAtCopies(ctx context.Context, c config.Cluster, where strin
 }
 
 // opens reports whether alsbot can read a copy, as without a key for it it can't.
-func (u *Upkeep) opens(ctx context.Context, c config.Cluster, one als.Copy) bool {
+func (u *copyKeeper) opens(ctx context.Context, c config.Cluster, one als.Copy) bool {
 	f, err := copies.Open(ctx, u.cfg, c, one, 0)
 	if err == nil {
 		_ = f.Close() // nothing was read
@@ -153,7 +162,7 @@ func (u *Upkeep) opens(ctx context.Context, c config.Cluster, one als.Copy) bool
 }
 
 // tellOfCopies records news of a cluster's copies, and tells its channel.
-func (u *Upkeep) tellOfCopies(ctx context.Context, c config.Cluster, news []runs.Backup, said string, now time.Time) error {
+func (u *copyKeeper) tellOfCopies(ctx context.Context, c config.Cluster, news []runs.Backup, said string, now time.Time) error {
 	if news == nil {
 		return nil
 	}
@@ -164,7 +173,7 @@ func (u *Upkeep) tellOfCopies(ctx context.Context, c config.Cluster, news []runs
 }
 
 // readSuccessor returns an error if the copy for which others are to go isn't what was stored.
-func (u *Upkeep) readSuccessor(ctx context.Context, c config.Cluster, place copies.Place, b runs.Backup, now time.Time) error {
+func (u *copyKeeper) readSuccessor(ctx context.Context, c config.Cluster, place copies.Place, b runs.Backup, now time.Time) error {
 	err := place.Check(ctx, path.Base(b.Path), b.Copies[0])
 	if !errors.Is(err, copies.ErrOther) {
 		return err
@@ -176,7 +185,7 @@ func (u *Upkeep) readSuccessor(ctx context.Context, c config.Cluster, place copi
 
 // removeCopy removes a copy that is still what was fetched, and has the audit
 // log know of it. A copy that its bucket locks stays until a later time.
-func (u *Upkeep) removeCopy(ctx context.Context, place copies.Place, cluster string, b runs.Backup) (gone bool, err error) {
+func (u *copyKeeper) removeCopy(ctx context.Context, place copies.Place, cluster string, b runs.Backup) (gone bool, err error) {
 	err = place.Remove(ctx, path.Base(b.Path), b.Copies[0])
 	var locked *copies.LockedError
 	if errors.As(err, &locked) {
@@ -195,7 +204,7 @@ func (u *Upkeep) removeCopy(ctx context.Context, place copies.Place, cluster str
 }
 
 // forgetCopies records that these copies are gone.
-func (u *Upkeep) forgetCopies(ctx context.Context, cluster string, gone []string) error {
+func (u *copyKeeper) forgetCopies(ctx context.Context, cluster string, gone []string) error {
 	if len(gone) == 0 {
 		return nil
 	}

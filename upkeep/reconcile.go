@@ -13,6 +13,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/jobs"
 	"alsbot/runs"
@@ -23,15 +24,15 @@ import (
 type Reconciled struct {
 	Nodes  []string `json:"nodes"`  // that answered, by IP and cluster
 	Known  int      `json:"known"`  // commands that nodes hold and the store knows as they are
-	Found  []Found  `json:"found"`  // the others, by node and ID
+	Found  []NodeCommand  `json:"found"`  // the others, by node and ID
 	Silent []string `json:"silent"` // nodes that could not be asked, each with why
 	// Unnamed are the clusters that do not name their nodes now, each with why
 	// and which nodes were asked instead: there may be others.
 	Unnamed []string `json:"unnamed"`
 }
 
-// Found is a durable command on a node that the store knows differently, or not.
-type Found struct {
+// NodeCommand is a durable command on a node that the store knows differently, or not.
+type NodeCommand struct {
 	Node    string         `json:"node"`
 	ID      string         `json:"id"` // of the command; its run's, a dash and the step's number
 	Run     string         `json:"run"`
@@ -47,11 +48,19 @@ type Found struct {
 	Store string `json:"store"`
 }
 
+// reconciler holds the commands on the nodes against the records.
+type reconciler struct {
+	cfg    *config.Config
+	st     store.Store
+	exec   *executor.Executor
+	prober *jobs.Prober
+}
+
 // Reconcile asks every node of every cluster which durable commands it holds,
 // and compares them with the store. After the store was put back to an earlier
 // snapshot, the difference is what the store has forgotten. Reconcile runs
 // nothing and changes nothing.
-func (u *Upkeep) Reconcile(ctx context.Context) (Reconciled, error) {
+func (u reconciler) Reconcile(ctx context.Context) (Reconciled, error) {
 	var found Reconciled
 	all, err := u.everyNode(ctx, &found)
 	if err != nil {
@@ -80,7 +89,7 @@ func (u *Upkeep) Reconcile(ctx context.Context) (Reconciled, error) {
 	slices.Sort(found.Nodes)
 	slices.Sort(found.Silent)
 	slices.Sort(found.Unnamed)
-	slices.SortFunc(found.Found, func(a, b Found) int {
+	slices.SortFunc(found.Found, func(a, b NodeCommand) int {
 		return strings.Compare(a.Node+" "+a.ID, b.Node+" "+b.ID)
 	})
 	return found, err
@@ -88,7 +97,7 @@ func (u *Upkeep) Reconcile(ctx context.Context) (Reconciled, error) {
 
 // everyNode returns the target of each node, once each: those that the clusters
 // name now and, if a cluster names none, those that its last run saw.
-func (u *Upkeep) everyNode(ctx context.Context, found *Reconciled) ([]executor.Target, error) {
+func (u reconciler) everyNode(ctx context.Context, found *Reconciled) ([]executor.Target, error) {
 	all := map[executor.Target]executor.Target{} // several clusters may be the same nodes
 	for _, c := range u.cfg.Clusters {
 		nodes, err := u.prober.Nodes(ctx, c)
@@ -121,7 +130,7 @@ func (u *Upkeep) everyNode(ctx context.Context, found *Reconciled) ([]executor.T
 
 // nodesSeen returns the nodes of the last run of a cluster that saw any. says
 // tells people so, and why.
-func (u *Upkeep) nodesSeen(ctx context.Context, cluster string, why error) (nodes []kato.Node, says string, err error) {
+func (u reconciler) nodesSeen(ctx context.Context, cluster string, why error) (nodes []kato.Node, says string, err error) {
 	says = fmt.Sprintf("@%s didn't list its nodes (%v)", cluster, why)
 	var last runs.Run
 	err = u.st.View(ctx, func(tx store.Tx) error {
@@ -139,7 +148,7 @@ func (u *Upkeep) nodesSeen(ctx context.Context, cluster string, why error) (node
 
 // compare looks up each command that a node holds. It reads the store after the
 // node has answered, so a command that began in between is not unknown.
-func (u *Upkeep) compare(ctx context.Context, node string, held []executor.Held, found *Reconciled) error {
+func (u reconciler) compare(ctx context.Context, node string, held []executor.Held, found *Reconciled) error {
 	return u.st.View(ctx, func(tx store.Tx) error {
 		for _, h := range held {
 			run, _, _ := strings.Cut(h.ID, "-")
@@ -155,7 +164,7 @@ func (u *Upkeep) compare(ctx context.Context, node string, held []executor.Held,
 				found.Known++
 				continue
 			}
-			found.Found = append(found.Found, Found{
+			found.Found = append(found.Found, NodeCommand{
 				Node: node, ID: h.ID, Run: run, Command: h.Command, State: h.State, Status: h.Status, Size: h.Size, At: h.At, Store: says,
 			})
 		}

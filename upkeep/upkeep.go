@@ -20,6 +20,7 @@ import (
 
 // Upkeep looks after records, nodes and copies. New makes it and Run starts it.
 type Upkeep struct {
+	reconciler
 	cfg    *config.Config
 	st     store.Store
 	ledger *runs.Ledger
@@ -42,9 +43,11 @@ type Options struct {
 
 // New returns an Upkeep that has not started anything.
 func New(o Options) *Upkeep {
+	prober := jobs.NewProber(o.Config, o.Executor)
 	return &Upkeep{
-		cfg: o.Config, st: o.Store, ledger: o.Ledger, exec: o.Executor, engine: o.Engine,
-		prober: jobs.NewProber(o.Config, o.Executor), log: o.Log, logged: logOnce{said: map[string]string{}},
+		reconciler: reconciler{o.Config, o.Store, o.Executor, prober},
+		cfg:        o.Config, st: o.Store, ledger: o.Ledger, exec: o.Executor, engine: o.Engine,
+		prober: prober, log: o.Log, logged: logOnce{said: map[string]string{}},
 	}
 }
 
@@ -73,8 +76,9 @@ func (u *Upkeep) Run(ctx context.Context) error {
 	g, gctx := errgroup.WithContext(ctx)
 	g.Go(func() error { every(gctx, housekeepingEvery, u.housekeeping); return nil })
 	g.Go(func() error { // apart: a disk may take long, or not answer at all
+		keeper := &copyKeeper{u.cfg, u.st, u.log, &u.logged}
 		every(gctx, housekeepingEvery, func(ctx context.Context, _ time.Duration) {
-			u.logUnlessDone(ctx, "looking after the copies of archives on this host", u.pruneCopies(ctx, time.Now()))
+			u.logUnlessDone(ctx, "looking after the copies of archives on this host", keeper.pruneCopies(ctx, time.Now()))
 		})
 		return nil
 	})

@@ -245,7 +245,7 @@ func rolesFinding(w report.Cluster, now time.Time) finding {
 
 // outdated is the finding that there is no recent look; its text is "" if
 // there is one.
-func outdated(l *report.Look, command string, fresh time.Duration, now time.Time) finding {
+func outdated(l *report.Reading, command string, fresh time.Duration, now time.Time) finding {
 	schedule := fmt.Sprintf(": check that a schedule runs `%s` at least every %s", command, fresh)
 	switch {
 	case l == nil:
@@ -260,7 +260,7 @@ func outdated(l *report.Look, command string, fresh time.Duration, now time.Time
 	return finding{}
 }
 
-func noNumber(l *report.Look, what string) finding {
+func noNumber(l *report.Reading, what string) finding {
 	return finding{state: nagiosUnknown, text: fmt.Sprintf("run %s didn't report a number for %s", l.Run, what)}
 }
 

@@ -21,8 +21,8 @@ func watchedWell(now time.Time) report.Cluster {
 	b := &runs.Backup{Run: "one", Verdict: "verified", Path: "/mnt/nas/a.tgz", Size: 5, At: now.Add(-time.Hour)}
 	return report.Cluster{
 		Name: "prod", Limit: 26 * time.Hour, Backup: b,
-		Roles:   &report.Look{Run: "two", At: now.Add(-time.Minute), Summary: "All roles run.", Data: als.Data{Roles: &als.RoleCount{}}},
-		Patches: &report.Look{Run: "three", At: now.Add(-time.Hour), Data: als.Data{Patches: &als.PatchCount{Severities: map[string]int{"required": 0, "optional": 0, "unknown": 0}}}},
+		Roles:   &report.Reading{Run: "two", At: now.Add(-time.Minute), Summary: "All roles run.", Data: als.Data{Roles: &als.RoleCount{}}},
+		Patches: &report.Reading{Run: "three", At: now.Add(-time.Hour), Data: als.Data{Patches: &als.PatchCount{Severities: map[string]int{"required": 0, "optional": 0, "unknown": 0}}}},
 	}
 }
 

@@ -1,0 +1,92 @@
+package als
+
+import (
+	"fmt"
+	"slices"
+)
+
+var probeLastBackup = stepID{"last-backup", "look for the verified backups"}
+
+// goodBackups returns the last verified backup of the whole cluster and those before it, the
+// newest first.
+func goodBackups(c Cluster) []Archive {
+	last := c.History.Backup
+	return slices.DeleteFunc(listed(c), func(a Archive) bool {
+		return last == nil || a.At.After(last.At) || a.Cluster != c.Name || !a.Whole() || !a.Good()
+	})
+}
+
+// BackupProbes look whether the verified backups are still on their nodes.
+func BackupProbes(c Cluster) []Step {
+	return archiveProbes(c, probeLastBackup, notRemoved(goodBackups(c)))
+}
+
+// FindBackup returns the cluster with the last verified backup that is somewhere: on its
+// node, as BackupProbes have found, or where look finds a copy. It returns the news for the
+// record, too.
+func FindBackup(c Cluster, rs Results, look func(Copy) Copy) (Cluster, []Archive) {
+	all := goodBackups(c)
+	if len(all) == 0 {
+		return c, nil
+	}
+	states := archiveStates(rs, probeLastBackup, notRemoved(all))
+	c, news := withStates(c, states)
+	for _, a := range goodBackups(c) {
+		c.History.Backup = &a
+		if a.OnNode() && there(states[a.Run]) {
+			return c, news
+		}
+		found := Archive{Run: a.Run, Cluster: a.Cluster}
+		for _, one := range a.GoodCopies() {
+			found.Copies = append(found.Copies, look(one))
+		}
+		if a = a.With(found); a.Good() {
+			return c, news
+		}
+		news = append(news, found)
+		for i, o := range c.History.Archives {
+			if o.Run == a.Run {
+				c.History.Archives[i] = o.With(found)
+			}
+		}
+	}
+	c.History.Backup = nil
+	return c, news
+}
+
+// backupFinding warns before something that only a backup can undo. It says
+// how old the last verified backup is.
+func backupFinding(c Cluster, why string) Finding {
+	last, fix := c.History.Backup, Advise("Take one first: type %s.", c.command("export", "cluster"))
+	switch {
+	case last == nil:
+		return Finding{Level: Warn, Key: "backup-none", Text: why + ", and there is no verified one of the whole cluster", Fix: fix}
+	case c.MaxAge > 0 && c.now().Sub(last.At) > c.MaxAge:
+		return Finding{Level: Warn, Key: "backup-age", Volatile: true, Text: fmt.Sprintf("%s, and the last verified one is %s old, more than the limit of %s (%s)%s", why, age(c.now(), last.At), Duration(c.MaxAge), last.origin(), last.butUnseen()), Fix: fix}
+	}
+	return Finding{Level: Warn, Key: "backup-age", Volatile: true, Text: fmt.Sprintf("%s: the last verified one is %s old (%s)%s", why, age(c.now(), last.At), last.origin(), last.butUnseen()), Fix: Advise("If in doubt, verify it again: type %s.", c.command("backups", "verify", last.Run))}
+}
+
+// formerBackup returns the last verified backup of a cluster that has none of its present core.
+func formerBackup(c Cluster) (Archive, bool) {
+	all := slices.DeleteFunc(listed(c), func(a Archive) bool {
+		return c.History.Backup != nil || a.Cluster != c.Name || !a.Whole() || !a.Good() || a.At.After(c.now())
+	})
+	return append(all, Archive{})[0], len(all) > 0
+}
+
+// lastBackup says how old the last verified backup is.
+func lastBackup(c Cluster) string {
+	last := c.History.Backup
+	if last == nil {
+		if a, ok := formerBackup(c); ok {
+			return "But " + a.OfFormerCore() + "."
+		}
+		return "There is no verified backup of the whole cluster."
+	}
+	said := fmt.Sprintf("The last verified backup of the whole cluster is %s old (%s)", age(c.Asked, last.begunAt()), last.origin())
+	if c.MaxAge > 0 && c.Asked.Sub(last.At) > c.MaxAge {
+		said += fmt.Sprintf(", more than the limit of %s", Duration(c.MaxAge))
+	}
+	return said + last.butUnseen() + "."
+}

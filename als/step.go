@@ -1,0 +1,203 @@
+package als
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Step is one command on one node, as data: it can be shown to an approver,
+// digested, stored, resumed after a crash and compared.
+type Step struct {
+	// Key finds the step's result and is part of the plan's digest. It never
+	// changes, and is unique within a node and a part of the plan. It is "" in
+	// plans stored before steps had keys: see ResultKey.
+	Key  string   `json:"key,omitempty"`
+	Name string   `json:"name"` // the label: what it does, for people, e.g. "install patches"
+	Node string   `json:"node"` // an IP as kato names it, or Core
+	Argv []string `json:"argv"`
+	// Figures are appended to Argv when the step runs. The digest does not cover
+	// them, since they change by themselves, as the usual size of an archive
+	// does. Numbers can't make it another command.
+	Figures []int64 `json:"figures,omitempty"`
+	// Weigh marks a step whose figures come from the results of the steps before
+	// it: see Weighed. They are computed once, when it begins.
+	Weigh bool `json:"weigh,omitempty"`
+	// Secret is the path of a secret in the config. The command reads its value
+	// as the one line of its stdin. The value is in no plan, record or output.
+	Secret string `json:"secret,omitempty"`
+	// Always marks a clean-up step. It runs even if a step before it failed.
+	Always bool `json:"always,omitempty"`
+	// Tolerate lets the plan continue if the step's exit status is not 0.
+	Tolerate bool `json:"tolerate,omitempty"`
+	// Produces is the file that the step before has made and this one reads: a backup.
+	Produces string `json:"produces,omitempty"`
+	// Repeatable marks a read that may run again at no cost. It may use a plain
+	// exec instead of the durable protocol.
+	Repeatable bool `json:"repeatable,omitempty"`
+	// Last marks a check that runs when all others of its list have ended, so
+	// that its answer is as new as it can be: others may take hours.
+	Last bool `json:"last,omitempty"`
+	// Save stores what the step prints as a file on the alsbot host. The step's
+	// recorded output is then what became of the file, as key=value lines.
+	Save *Save `json:"save,omitempty"`
+	// Copy makes the step read this copy of an archive to its end. alsbot does it
+	// itself, and no node is asked: Node is Here, and Argv only names the copy
+	// for people and the digest. The output is key=value lines, as those of a
+	// reading on a node.
+	Copy *Copy `json:"copy,omitempty"`
+	// Load gives the step an archive as its stdin. Such a step is Repeatable, and
+	// continues where an earlier try was interrupted.
+	Load *Load `json:"load,omitempty"`
+	// Expect says how a procedure's command has to end; nil is with status 0.
+	Expect *Expect `json:"expect,omitempty"`
+	// Limit ends a step that takes longer. 0 is the default: 2 minutes for a
+	// check, 12 hours for a step.
+	Limit time.Duration `json:"limit,omitempty"`
+}
+
+// ResultKey returns the key that finds the step's result. A step that was
+// stored without a key has the key that belongs to its label.
+func (s Step) ResultKey() string {
+	if s.Key != "" {
+		return s.Key
+	}
+	return stepLabels0.key(s.Name)
+}
+
+// Result returns the result of a step that ended with status 0 and printed
+// nothing. The caller sets the other fields.
+func (s Step) Result() Result { return Result{Key: s.ResultKey(), Step: s.Name, Node: s.Node} }
+
+// Command returns what the step runs: its argv with its figures.
+func (s Step) Command() []string {
+	argv := slices.Clone(s.Argv)
+	for _, n := range s.Figures {
+		argv = append(argv, strconv.FormatInt(n, 10))
+	}
+	return argv
+}
+
+// RemovesTemporary reports whether the step only removes temporary files that
+// its run has made. It may then run after the end of a run whose outcome was
+// unknown, once a person has acknowledged it.
+func (s Step) RemovesTemporary() bool { return s.Always && s.ResultKey() == stepClean.key }
+
+// Line returns the step's command for people. A script is shown by its name
+// instead of its text.
+func (s Step) Line() string {
+	argv := s.Command()
+	if s.isScript() {
+		argv = argv[3:]
+	}
+	words := make([]string, len(argv))
+	for i, w := range argv {
+		words[i] = w
+		if w == "" || strings.ContainsAny(w, " \t\n\"'$`\\&|;<>(){}*?") {
+			words[i] = strconv.Quote(w)
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// isScript reports whether the step is `sh -c TEXT NAME ARG…`.
+func (s Step) isScript() bool { return len(s.Argv) > 3 && s.Argv[0] == "sh" && s.Argv[1] == "-c" }
+
+// Save is a copy that a step's output becomes. The copy
+// counts only if the output has this size and this SHA-256. The step runs with one
+// more argument: the number of the first byte that is still missing, counted
+// from 1.
+type Save struct {
+	Dir    string `json:"dir"`  // on the alsbot host, or s3://bucket/prefix
+	Name   string `json:"name"` // without a slash
+	Size   int64  `json:"size"` // bytes
+	SHA256 string `json:"sha256"`
+	Run    string `json:"run,omitempty"` // that made the file
+	// Recipients are the age recipients to which the copy is encrypted before it
+	// is written. Size and SHA256 are those of the file, not of the copy.
+	Recipients []string `json:"recipients,omitempty"`
+}
+
+// Place returns where the copy is: a path, or an object as s3://bucket/key.
+func (s Save) Place() string { return strings.TrimSuffix(s.Dir, "/") + "/" + s.Name }
+
+// Load is an archive that a step writes to its node. What arrives must have this
+// size and SHA-256. The step runs several times, each time with one or two more
+// arguments: see node/backups_put.sh.
+type Load struct {
+	Archive string `json:"archive"`          // the ID of its run
+	Cluster string `json:"cluster"`          // that has exported it
+	Copies  []Copy `json:"copies,omitempty"` // to read, in this order
+	// Node is the node that still has the archive itself, which is read if no
+	// copy can be; "" if none has it. Send is the argv that prints it there, with
+	// one more argument as in Save.
+	Node   string   `json:"node,omitempty"`
+	Send   []string `json:"send,omitempty"`
+	Size   int64    `json:"size"` // bytes
+	SHA256 string   `json:"sha256"`
+}
+
+// Result is how one step ended.
+type Result struct {
+	Key    string `json:"key"`
+	Step   string `json:"step"` // the label
+	Node   string `json:"node"`
+	Exit   int    `json:"exit"`             // the true exit status; 128+n for signal n
+	Output []byte `json:"output,omitempty"` // stdout and stderr; at most the last 1 MiB
+	// Cut is true if the step printed more than Output holds. Output is then its
+	// end, and what a reader needs may be in the rest.
+	Cut bool `json:"cut,omitempty"`
+	// Trouble says in words why there is no exit status: unreachable, timed out,
+	// cancelled. It is "" if the step ended by itself.
+	Trouble string `json:"trouble,omitempty"`
+	// Fix is what to do about Trouble, as a clause. It is "" if there is nothing
+	// to do, as after a cancel, or if alsbot does not know.
+	Fix Advice `json:"mend,omitzero"`
+	// NotBegun is true if the node never began the command.
+	NotBegun bool `json:"not_begun,omitempty"`
+	// Began is when alsbot sent the step.
+	Began time.Time `json:"began,omitzero"`
+}
+
+// OK reports whether the step ended by itself with status 0.
+func (r Result) OK() bool { return r.Trouble == "" && r.Exit == 0 }
+
+// Results are the results of several steps, in the order in which they ended.
+type Results []Result
+
+// Find returns the last result of the step with this key, on any node if node
+// is "".
+func (rs Results) Find(key, node string) (Result, bool) {
+	for i := len(rs) - 1; i >= 0; i-- {
+		if rs[i].Key == key && (node == "" || rs[i].Node == node) {
+			return rs[i], true
+		}
+	}
+	return Result{}, false
+}
+
+// stepID names a step twice. The key is for code: results are found by it, the
+// digest covers it, and it never changes. The label is for people and may be
+// reworded.
+type stepID struct{ key, label string }
+
+// of returns the ID of a step about one part. words is appended to the label.
+func (id stepID) of(part, words string) stepID {
+	return stepID{id.key + ":" + part, id.label + words}
+}
+
+// on returns a step with this ID.
+func (id stepID) on(node string, argv []string) Step {
+	return Step{Key: id.key, Name: id.label, Node: node, Argv: argv}
+}
+
+// probe returns a step with this ID that only reads and may run again.
+func (id stepID) probe(node string, argv []string) Step {
+	s := id.on(node, argv)
+	s.Repeatable = true
+	return s
+}
+
+// find returns the last result of a step, on any node if node is "".
+func (rs Results) find(id stepID, node string) (Result, bool) { return rs.Find(id.key, node) }
