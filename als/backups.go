@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"alsbot/backups"
 )
 
 // Backups are the archives that exports made. These operations list them, read
@@ -38,16 +40,16 @@ var opBackups = Operation{
 		"A second table shows why retention keeps each archive: a rule in the config's backup.keep (such as daily), because it is the last verified one, or because someone named it.",
 	Example: "backups @prod",
 	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
-		return readPlan(r, archiveProbes(c, probeArchives, notRemoved(listed(c)))...), nil
+		return readPlan(r, archiveProbes(c, probeArchives, backups.OnNodes(listed(c)))...), nil
 	},
 	Judge: judgeBackups,
 }
 
 // listed returns the archives that `backups` lists, the newest first: those that
 // are somewhere.
-func listed(c Cluster) []Archive {
-	all := slices.DeleteFunc(slices.Clone(c.History.Archives), func(a Archive) bool { return a.Path == "" || a.Gone != "" && len(a.Copies) == 0 })
-	slices.SortFunc(all, func(a, b Archive) int { return older(b, a) })
+func listed(c Cluster) []backups.Archive {
+	all := slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool { return a.Path == "" || a.Gone != "" && len(a.Copies) == 0 })
+	slices.SortFunc(all, func(a, b backups.Archive) int { return backups.Older(b, a) })
 	return all
 }
 
@@ -55,14 +57,14 @@ func listed(c Cluster) []Archive {
 type batch struct {
 	node string
 	id   stepID
-	some []Archive
+	some []backups.Archive
 }
 
 const batchMost = 200
 
 // batches groups archives by node. The same archives always give the same
 // batches, since Judge finds the results by their IDs.
-func batches(id stepID, all []Archive) []batch {
+func batches(id stepID, all []backups.Archive) []batch {
 	var out []batch
 	for _, a := range all {
 		if a.Node == "" {
@@ -87,7 +89,7 @@ func batches(id stepID, all []Archive) []batch {
 	return out
 }
 
-func archiveProbes(c Cluster, id stepID, all []Archive) []Step {
+func archiveProbes(c Cluster, id stepID, all []backups.Archive) []Step {
 	var steps []Step
 	for _, b := range batches(id, all) {
 		args := []string{c.BackupDir}
@@ -101,7 +103,7 @@ func archiveProbes(c Cluster, id stepID, all []Archive) []Step {
 
 // ArchiveProbes look whether the archives on record are on their nodes, for Found.
 func ArchiveProbes(c Cluster) []Step {
-	return archiveProbes(c, probeArchives, notRemoved(c.History.Archives))
+	return archiveProbes(c, probeArchives, backups.OnNodes(c.History.Archives))
 }
 
 const (
@@ -113,7 +115,7 @@ const (
 // archiveStates returns the state of each archive by run ID, from the results
 // of probeArchives: Sound (present, with the recorded size), Missing, Altered,
 // stateUnknown, stateOutside or stateHidden.
-func archiveStates(rs Results, id stepID, all []Archive) map[string]string {
+func archiveStates(rs Results, id stepID, all []backups.Archive) map[string]string {
 	states := map[string]string{}
 	for _, a := range all {
 		states[a.Run] = stateUnknown
@@ -127,18 +129,18 @@ func archiveStates(rs Results, id stepID, all []Archive) map[string]string {
 		for i, a := range b.some {
 			switch found := seen["f"+strconv.Itoa(i)]; found {
 			case "", "unreadable":
-			case Missing:
-				states[a.Run] = Missing
-				if a.hidden(seen["p"+strconv.Itoa(i)]) {
+			case backups.Missing:
+				states[a.Run] = backups.Missing
+				if a.Hidden(seen["p"+strconv.Itoa(i)]) {
 					states[a.Run] = stateHidden
 				}
 			case strconv.FormatInt(a.Size, 10):
-				states[a.Run] = Sound
+				states[a.Run] = backups.Sound
 				if path.Dir(a.Path) != seen["dir"] {
 					states[a.Run] = stateOutside
 				}
 			default:
-				states[a.Run] = Altered
+				states[a.Run] = backups.Altered
 			}
 		}
 	}
@@ -147,8 +149,8 @@ func archiveStates(rs Results, id stepID, all []Archive) map[string]string {
 
 // present returns the archives that retention decides on: those in the backup
 // directory with the recorded size.
-func present(all []Archive, states map[string]string) []Archive {
-	return slices.DeleteFunc(slices.Clone(all), func(a Archive) bool { return states[a.Run] != Sound })
+func present(all []backups.Archive, states map[string]string) []backups.Archive {
+	return slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool { return states[a.Run] != backups.Sound })
 }
 
 // listedMost limits the archives in a list, since a message is limited too.
@@ -161,7 +163,7 @@ func judgeBackups(_ Request, c Cluster, _ Plan, rs Results) Verdict {
 		v.Next = offer("To take one, type %s.", c.command("export", "cluster"))
 		return v
 	}
-	states := archiveStates(rs, probeArchives, notRemoved(all))
+	states := archiveStates(rs, probeArchives, backups.OnNodes(all))
 	c, news := withStates(c, states)
 	all = listed(c)
 	shown := all[:min(len(all), listedMost)]
@@ -179,7 +181,7 @@ func judgeBackups(_ Request, c Cluster, _ Plan, rs Results) Verdict {
 	if last != nil {
 		v.Data.Unseen = last.Unseen()
 	}
-	for _, a := range notRemoved(all) {
+	for _, a := range backups.OnNodes(all) {
 		if v.Concern = v.Concern || !a.OnNode() || !a.Away.IsZero(); !a.OnNode() {
 			v.Next = Advise("Find out what happened to the missing or changed archives. To read one again, type %s.", c.command("backups verify ID"))
 		}
@@ -189,10 +191,10 @@ func judgeBackups(_ Request, c Cluster, _ Plan, rs Results) Verdict {
 
 // WithReadings returns the cluster with what the checks of a request have found of archives on
 // record, and the news for the record.
-func WithReadings(r Request, c Cluster, rs Results) (Cluster, []Archive) {
-	some := notRemoved(c.History.Archives)
+func WithReadings(r Request, c Cluster, rs Results) (Cluster, []backups.Archive) {
+	some := backups.OnNodes(c.History.Archives)
 	if len(r.Args) > 0 {
-		some = slices.DeleteFunc(some, func(a Archive) bool { return r.Arg(0) != a.Run && r.Arg(0) != a.Path })
+		some = slices.DeleteFunc(some, func(a backups.Archive) bool { return r.Arg(0) != a.Run && r.Arg(0) != a.Path })
 	}
 	states := archiveStates(rs, probeArchives, some)
 	if probe, ok := rs.find(probeArchive, ""); ok && probe.OK() {
@@ -205,9 +207,9 @@ func WithReadings(r Request, c Cluster, rs Results) (Cluster, []Archive) {
 			switch {
 			case a.Cluster != c.Name || a.Node == "":
 			case c.at(a.Node) == c.at(probe.Node):
-				states[a.Run], _ = a.reading("", seen)
+				states[a.Run], _ = archiveReading(a, "", seen)
 			case isAt(c, a, c.at(probe.Node), file, readMount(seen)) && sumPattern.MatchString(seen["sha256"]) && seen["sha256"] != a.SHA256:
-				states[a.Run] = Altered
+				states[a.Run] = backups.Altered
 			}
 		}
 	}
@@ -216,22 +218,22 @@ func WithReadings(r Request, c Cluster, rs Results) (Cluster, []Archive) {
 
 // withStates returns the cluster with what a look at its archives has found, and the news for
 // the record. The last verified backup is then one that is somewhere.
-func withStates(c Cluster, states map[string]string) (Cluster, []Archive) {
-	var news []Archive
+func withStates(c Cluster, states map[string]string) (Cluster, []backups.Archive) {
+	var news []backups.Archive
 	c.History.Archives = slices.Clone(c.History.Archives)
 	last := c.History.Backup
 	for i, a := range c.History.Archives {
-		found := Archive{Run: a.Run, Cluster: a.Cluster, SeenAt: c.Asked}
+		found := backups.Archive{Run: a.Run, Cluster: a.Cluster, SeenAt: c.Asked}
 		if there(states[a.Run]) {
 			a.Away = time.Time{}
 		}
 		switch state := states[a.Run]; {
 		case state == stateUnknown || state == stateHidden:
 			a.Away = c.now()
-		case (state == Missing || state == Altered || state == Damaged) && !a.spoiled():
+		case (state == backups.Missing || state == backups.Altered || state == backups.Damaged) && !a.Spoiled():
 			found.Seen = state
-		case there(state) && a.Seen == Missing:
-			found.Seen = Present
+		case there(state) && a.Seen == backups.Missing:
+			found.Seen = backups.Present
 		}
 		if found.Seen != "" {
 			news, a = append(news, found), a.With(found)
@@ -250,13 +252,13 @@ func withStates(c Cluster, states map[string]string) (Cluster, []Archive) {
 }
 
 // there reports whether a state is that of an archive that is on its node.
-func there(state string) bool { return state == Sound || state == stateOutside }
+func there(state string) bool { return state == backups.Sound || state == stateOutside }
 
 // backupRow returns the line of a backup in the list. Slack breaks lines of more
 // than 120 characters or so: the file's name comes last, without its directory.
-func backupRow(c Cluster, a Archive) []string {
+func backupRow(c Cluster, a backups.Archive) []string {
 	var places []string
-	for _, one := range a.places() {
+	for _, one := range a.Places() {
 		word := placeOf(c, one)
 		if !one.Away.IsZero() {
 			word += "?"
@@ -265,7 +267,7 @@ func backupRow(c Cluster, a Archive) []string {
 			places = append(places, word)
 		}
 	}
-	proof, at := a.proof()
+	proof, at := a.Proof()
 	proven := string(proof)
 	if !at.IsZero() {
 		proven += " " + at.UTC().Format(time.DateOnly)
@@ -274,11 +276,11 @@ func backupRow(c Cluster, a Archive) []string {
 	if len(places) > 0 {
 		word = a.Verdict
 	}
-	return []string{a.Run, age(c.Asked, a.begunAt()), size(a.Size), word, proven, cmp.Or(strings.Join(places, ", "), "NONE"), path.Base(a.Path)}
+	return []string{a.Run, age(c.Asked, a.Taken()), size(a.Size), word, proven, cmp.Or(strings.Join(places, ", "), "NONE"), path.Base(a.Path)}
 }
 
 // placeWords says what the words for the places stand for.
-func placeWords(c Cluster, shown []Archive) string {
+func placeWords(c Cluster, shown []backups.Archive) string {
 	var b strings.Builder
 	var nodes []string
 	for _, a := range shown {
@@ -290,7 +292,7 @@ func placeWords(c Cluster, shown []Archive) string {
 		fmt.Fprintf(&b, "\n%s: %s\n", onItsNode, list(unique(nodes)))
 	}
 	for _, p := range copyPlaces(c) {
-		if slices.ContainsFunc(shown, func(a Archive) bool { return slices.Contains(placesOf(c, a), p.word) }) {
+		if slices.ContainsFunc(shown, func(a backups.Archive) bool { return slices.Contains(placesOf(c, a), p.word) }) {
 			fmt.Fprintf(&b, "%s: %s\n", p.word, p.dir)
 		}
 	}
@@ -298,10 +300,10 @@ func placeWords(c Cluster, shown []Archive) string {
 }
 
 // placeRemarks says what is wrong with which archive where.
-func placeRemarks(c Cluster, shown []Archive) string {
+func placeRemarks(c Cluster, shown []backups.Archive) string {
 	var b strings.Builder
 	for _, a := range shown {
-		for _, one := range a.places() {
+		for _, one := range a.Places() {
 			switch {
 			case !one.Good():
 				fmt.Fprintf(&b, "%s: %s at %s, found at %s\n", a.Run, one.Seen, placeOf(c, one), c.clock(one.SeenAt))
@@ -314,11 +316,11 @@ func placeRemarks(c Cluster, shown []Archive) string {
 }
 
 // keptWords says what retention keeps each archive on its node for.
-func keptWords(c Cluster, shown, there []Archive) string {
-	if c.Keep.off() {
+func keptWords(c Cluster, shown, there []backups.Archive) string {
+	if c.Keep.Off() {
 		return ""
 	}
-	fates := Retain(c.Keep, there, c.Asked)
+	fates := backups.Retain(c.Keep, there, c.Asked)
 	rows := [][]string{{"ID", "KEPT ON ITS NODE AS"}}
 	for _, a := range shown {
 		why := fates[a.Run].Why

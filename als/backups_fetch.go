@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"alsbot/als/kato"
+	"alsbot/backups"
 )
 
 //go:embed node/backups_send.sh
@@ -41,13 +42,13 @@ var opBackupsFetch = Operation{
 		if err != nil {
 			return nil, err
 		}
-		return archiveProbes(c, probeArchives, []Archive{a}), nil
+		return archiveProbes(c, probeArchives, []backups.Archive{a}), nil
 	},
 	Plan:  planBackupsFetch,
 	Judge: judgeBackupsFetch,
 }
 
-func fetchable(r Request, c Cluster) (Archive, error) {
+func fetchable(r Request, c Cluster) (backups.Archive, error) {
 	a, err := archiveOnNode(c, r.Arg(0))
 	if err == nil && len(c.CopyTo) == 0 {
 		err = refuse(Advise("Set clusters[].backup.fetch to a directory on the alsbot host or s3://bucket/prefix, and restart alsbot."), "the config sets no place for copies of @%s's archives", c.Name)
@@ -65,7 +66,7 @@ func planBackupsFetch(r Request, c Cluster, rs Results) (Plan, error) {
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
-	p.Facts = []Fact{{"archive", "archive", a.place()}}
+	p.Facts = []Fact{{"archive", "archive", a.Place()}}
 	for _, to := range c.CopyTo {
 		if f, bad := fullOrAway(c, a, to); bad {
 			p.Notes = append(p.Notes, "No copy goes to "+to.Dir+": "+f.Text+".")
@@ -74,7 +75,7 @@ func planBackupsFetch(r Request, c Cluster, rs Results) (Plan, error) {
 		i := len(p.Steps)
 		save := &Save{Dir: to.Dir, Name: copyName(c, a), Size: a.Size, SHA256: a.SHA256, Run: a.Run, Recipients: c.Recipients}
 		if len(c.Recipients) > 0 {
-			save.Name += sealedName
+			save.Name += backups.SealedSuffix
 		}
 		p.Facts = append(p.Facts, Fact{numbered("to", i), "to", save.Place()})
 		id := fetchStep(i)
@@ -103,22 +104,22 @@ func numbered(key string, i int) string {
 }
 
 // fetchFindings returns what speaks against copying an archive.
-func fetchFindings(c Cluster, a Archive, rs Results) []Finding {
+func fetchFindings(c Cluster, a backups.Archive, rs Results) []Finding {
 	var out []Finding
 	stop := func(fix Advice, format string, args ...any) {
 		out = append(out, Finding{Level: Stop, Text: fmt.Sprintf(format, args...), Fix: fix})
 	}
 	others := Advise("To see others, type %s.", c.command("backups"))
-	switch state := archiveStates(rs, probeArchives, []Archive{a})[a.Run]; {
-	case state == Missing:
-		stop(others, "%s is gone", a.place())
-	case state == Altered:
-		stop(others, "%s isn't the archive that run %s made", a.place(), a.Run)
+	switch state := archiveStates(rs, probeArchives, []backups.Archive{a})[a.Run]; {
+	case state == backups.Missing:
+		stop(others, "%s is gone", a.Place())
+	case state == backups.Altered:
+		stop(others, "%s isn't the archive that run %s made", a.Place(), a.Run)
 	case !there(state):
-		stop(Advise("Check that the node is up, that the file's disk is mounted, and that the login user can read it."), "%s can't be reached", a.place())
+		stop(Advise("Check that the node is up, that the file's disk is mounted, and that the login user can read it."), "%s can't be reached", a.Place())
 	}
 	if c.MaxSize > 0 && a.Size > c.MaxSize {
-		stop(Advise("If the size is right, raise clusters[].backup.max_size and restart alsbot."), "%s has a recorded size of %s, more than backup.max_size (%s)", a.place(), size(a.Size), size(c.MaxSize))
+		stop(Advise("If the size is right, raise clusters[].backup.max_size and restart alsbot."), "%s has a recorded size of %s, more than backup.max_size (%s)", a.Place(), size(a.Size), size(c.MaxSize))
 	}
 	var no []Finding
 	for _, to := range c.CopyTo {
@@ -129,14 +130,14 @@ func fetchFindings(c Cluster, a Archive, rs Results) []Finding {
 	if len(no) == len(c.CopyTo) { // else the others get their copies
 		out = append(out, no...)
 	}
-	if a.Verdict != verdictVerified || a.Seen == Altered || a.Seen == Damaged {
+	if a.Verdict != backups.Verified || a.Seen == backups.Altered || a.Seen == backups.Damaged {
 		out = append(out, Finding{Level: Warn, Text: "the archive is " + a.Word(), Fix: Advise("Do not rely on it.")})
 	}
 	return out
 }
 
 // fullOrAway says why a place can't take a copy now.
-func fullOrAway(c Cluster, a Archive, to Host) (Finding, bool) {
+func fullOrAway(c Cluster, a backups.Archive, to Host) (Finding, bool) {
 	if to.Silent {
 		return Finding{Level: Stop, Text: "the disk of " + to.Dir + " on the alsbot host doesn't answer", Fix: Advise("Check its server, then try again.")}, true
 	}
@@ -151,10 +152,10 @@ func fullOrAway(c Cluster, a Archive, to Host) (Finding, bool) {
 }
 
 // lastCopy returns the newest copy in a directory; the zero Copy if there is none.
-func (h History) lastCopy(dir string) (last Copy) {
+func (h History) lastCopy(dir string) (last backups.Copy) {
 	for _, a := range h.Archives {
 		for _, one := range a.Copies {
-			if one.dir() == strings.TrimSuffix(dir, "/") && !one.At.Before(last.At) {
+			if one.Dir() == strings.TrimSuffix(dir, "/") && !one.At.Before(last.At) {
 				last = one
 			}
 		}
@@ -169,7 +170,7 @@ var timeAlone = regexp.MustCompile(`^\d{8}T\d{6}Z(\.suspect)?\.tgz$`)
 // localName returns the name of an archive's copy on the alsbot host. alsbot
 // names every copy itself: two archives to which people gave one name cannot
 // collide there, and retention may remove any copy.
-func localName(a Archive) string {
+func localName(a backups.Archive) string {
 	name := path.Base(a.Path)
 	if rest, own := strings.CutPrefix(name, "helion-export-"+a.Cluster+"-"); own && timeAlone.MatchString(rest) {
 		return name
@@ -179,12 +180,12 @@ func localName(a Archive) string {
 
 // copyName is localName, unless another archive of the cluster has that name too: a
 // person can type any.
-func copyName(c Cluster, a Archive) string {
+func copyName(c Cluster, a backups.Archive) string {
 	if len(c.Recipients) > 0 { // what is encrypted can't be compared with what is there
 		return ownCopyName(a)
 	}
 	name := localName(a)
-	if slices.ContainsFunc(c.History.Archives, func(o Archive) bool { return o.Run != a.Run && localName(o) == name }) {
+	if slices.ContainsFunc(c.History.Archives, func(o backups.Archive) bool { return o.Run != a.Run && localName(o) == name }) {
 		return ownCopyName(a)
 	}
 	return name
@@ -193,9 +194,9 @@ func copyName(c Cluster, a Archive) string {
 // fileEnd matches the endings that a copy of a file keeps: they say what opens it.
 var fileEnd = regexp.MustCompile(`^\.[A-Za-z0-9]{1,16}$`)
 
-func ownCopyName(a Archive) string {
+func ownCopyName(a backups.Archive) string {
 	suspect := ""
-	if a.Verdict == verdictSuspect {
+	if a.Verdict == backups.Suspect {
 		suspect = ".suspect"
 	}
 	end := ".tgz"
@@ -204,7 +205,7 @@ func ownCopyName(a Archive) string {
 			end = ".file"
 		}
 	}
-	return fmt.Sprintf("helion-export-%s-%s-%s%s%s", a.Cluster, a.Run, a.begunAt().UTC().Format(exportTime), suspect, end)
+	return fmt.Sprintf("helion-export-%s-%s-%s%s%s", a.Cluster, a.Run, a.Taken().UTC().Format(exportTime), suspect, end)
 }
 
 // judgeBackupsFetch succeeds only if every copy was made. Those that were made
@@ -215,15 +216,15 @@ func judgeBackupsFetch(r Request, c Cluster, p Plan, rs Results) Verdict {
 		return nothingRead(findingOf(Stop, err))
 	}
 	v := Verdict{Outcome: Succeeded, Whole: true}
-	got := Archive{Run: a.Run}
-	rows := [][]string{{"archive", a.place()}, {"verdict", a.Verdict}, {"sha256", a.SHA256}}
+	got := backups.Archive{Run: a.Run}
+	rows := [][]string{{"archive", a.Place()}, {"verdict", a.Verdict}, {"sha256", a.SHA256}}
 	var missed []string
 	for i, s := range p.Steps {
 		res, _ := rs.find(fetchStep(i), "")
 		made, why, next := fetchedCopy(c, a, *s.Save, res, rs, fetchStep(i))
 		if why != "" {
 			if keyValues(res.Output)["state"] == "different" { // it came whole
-				got.Seen, v.News = Altered, a.Seen != Altered
+				got.Seen, v.News = backups.Altered, a.Seen != backups.Altered
 			}
 			v.Outcome, v.Next = Failed, v.Next.Or(next)
 			missed = append(missed, fmt.Sprintf("Not fetched to %s: %s.", s.Save.Dir, why))
@@ -241,7 +242,7 @@ func judgeBackupsFetch(r Request, c Cluster, p Plan, rs Results) Verdict {
 	if len(got.Copies) > 0 {
 		v.Report = table(rows)
 	}
-	v.Archives = []Archive{got}
+	v.Archives = []backups.Archive{got}
 	var done []string
 	for _, made := range got.Copies {
 		done = append(done, made.Place)
@@ -255,23 +256,23 @@ func judgeBackupsFetch(r Request, c Cluster, p Plan, rs Results) Verdict {
 
 // fetchedCopy returns the copy that a step made, or why there is none and what to
 // do next.
-func fetchedCopy(c Cluster, a Archive, want Save, res Result, rs Results, id stepID) (Copy, string, Advice) {
+func fetchedCopy(c Cluster, a backups.Archive, want Save, res Result, rs Results, id stepID) (backups.Copy, string, Advice) {
 	seen := keyValues(res.Output)
 	switch {
 	case res.Trouble != "":
-		return Copy{}, kato.Printable(res.Trouble, 300), fixFirst(rs, id, Advise("When that is fixed, resume with %s.", c.command("backups", "fetch", a.Run)))
+		return backups.Copy{}, kato.Printable(res.Trouble, 300), fixFirst(rs, id, Advise("When that is fixed, resume with %s.", c.command("backups", "fetch", a.Run)))
 	case res.Exit == 44:
-		return Copy{}, fmt.Sprintf("%s is gone", a.place()), Advise("To see others, type %s.", c.command("backups"))
+		return backups.Copy{}, fmt.Sprintf("%s is gone", a.Place()), Advise("To see others, type %s.", c.command("backups"))
 	case res.Exit == 45 || seen["state"] == "different":
-		return Copy{}, fmt.Sprintf("%s isn't the archive that run %s made. alsbot kept no copy", a.place(), a.Run), Advise("To read it again, type %s.", c.command("backups", "verify", a.Run))
+		return backups.Copy{}, fmt.Sprintf("%s isn't the archive that run %s made. alsbot kept no copy", a.Place(), a.Run), Advise("To read it again, type %s.", c.command("backups", "verify", a.Run))
 	case res.Exit != 0 || seen["state"] != "saved" || seen["sha256"] != a.SHA256:
-		return Copy{}, fmt.Sprintf("the command on the node ended with status %d%s", res.Exit, lastWords(res.Output)), Advise("Try again.")
+		return backups.Copy{}, fmt.Sprintf("the command on the node ended with status %d%s", res.Exit, lastWords(res.Output)), Advise("Try again.")
 	}
-	made := Copy{Place: want.Place(), Size: a.Size, SHA256: a.SHA256, At: c.Asked, Read: true, File: a.File != "", Point: seen["point"], Host: seen["host"]}
+	made := backups.Copy{Place: want.Place(), Size: a.Size, SHA256: a.SHA256, At: c.Asked, Read: true, File: a.File != "", Point: seen["point"], Host: seen["host"]}
 	if len(want.Recipients) > 0 {
 		stored, err := strconv.ParseInt(seen["storedsize"], 10, 64)
 		if err != nil || len(seen["storedsha256"]) != 64 {
-			return Copy{}, "alsbot didn't record what it stored" + lastWords(res.Output), Advise("Try again.")
+			return backups.Copy{}, "alsbot didn't record what it stored" + lastWords(res.Output), Advise("Try again.")
 		}
 		made.Size, made.SHA256, made.Encrypted = stored, seen["storedsha256"], true
 	}

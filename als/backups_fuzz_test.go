@@ -6,8 +6,10 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"alsbot/als"
+	"alsbot/backups"
 )
 
 // FuzzBackupsPrune checks that retention removes only recorded archives, and
@@ -18,7 +20,8 @@ func FuzzBackupsPrune(f *testing.F) {
 	f.Add([]byte("dir=/mnt/nas\r\nf0=1000\r\nf0=7\nf1=unreadable\nf9=1000\n"), []byte("f0=altered\nf1=stuck\nf2=elsewhere\n"))
 	f.Add([]byte("\x1b[31mdir=/\x00mnt/nas\nf0=\n"), []byte(strings.Repeat("f0=removed", 100)))
 	f.Fuzz(func(t *testing.T, looked, said []byte) {
-		c := keeping("/mnt/nas", times(t, "2026-11-20 03:00", "2026-11-21 03:00", "2026-11-22 03:00")...)
+		night := time.Date(2026, 11, 20, 3, 0, 0, 0, time.UTC)
+		c := keeping("/mnt/nas", taken(night), taken(night.AddDate(0, 0, 1)), taken(night.AddDate(0, 0, 2)))
 		op, _ := als.Operations.Find("backups prune")
 		req := als.Request{Operation: "backups prune"}
 		steps, err := op.Checks(req, c)
@@ -26,7 +29,7 @@ func FuzzBackupsPrune(f *testing.F) {
 		look := als.Result{Key: steps[0].Key, Node: steps[0].Node, Output: looked}
 		plan, err := op.Plan(req, c, als.Results{look})
 		must(t, err)
-		there := slices.DeleteFunc(slices.Clone(c.History.Archives), func(a als.Archive) bool { return !strings.Contains(string(looked), "1000") })
+		there := slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool { return !strings.Contains(string(looked), "1000") })
 		for _, s := range plan.Steps {
 			args := s.Argv[slices.Index(s.Argv, "alsbot-prune")+1:]
 			stays, err := strconv.Atoi(args[1])
@@ -46,4 +49,13 @@ func FuzzBackupsPrune(f *testing.F) {
 			}
 		}
 	})
+}
+
+// taken is a verified archive of the whole cluster, exported at a time.
+func taken(at time.Time) backups.Archive {
+	stamp := at.UTC().Format("20060102T150405Z")
+	return backups.Archive{
+		Run: "run" + stamp, Operation: "export cluster", Cluster: "prod", Node: "10.0.0.11", Path: "/mnt/nas/helion-export-prod-" + stamp + ".tgz",
+		Size: 1000, SHA256: strings.Repeat("a", 64), Verdict: "verified", Begun: at, At: at.Add(20 * time.Minute),
+	}
 }

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"alsbot/als/kato"
+	"alsbot/backups"
 )
 
 //go:embed node/backups_prune.sh
@@ -43,15 +43,15 @@ var opBackupsPrune = Operation{
 
 func planBackupsPrune(r Request, c Cluster, rs Results) (Plan, error) {
 	p := newPlan(r, Change)
-	if c.Keep.off() {
+	if c.Keep.Off() {
 		return p, refuse(Advise("Set clusters[].backup.keep, and restart alsbot."), "retention is off for @%s: every value in its backup.keep is 0", c.Name)
 	}
-	all := notRemoved(c.History.Archives)
+	all := backups.OnNodes(c.History.Archives)
 	states := archiveStates(rs, probeArchives, all)
 	there := present(all, states)
-	fates := Retain(c.Keep, there, notAhead(c.Asked, all, rs))
-	going := slices.DeleteFunc(slices.Clone(there), func(a Archive) bool { return !fates[a.Run].Go })
-	slices.SortFunc(going, older)
+	fates := backups.Retain(c.Keep, there, notAhead(c.Asked, all, rs))
+	going := slices.DeleteFunc(slices.Clone(there), func(a backups.Archive) bool { return !fates[a.Run].Go })
+	slices.SortFunc(going, backups.Older)
 	going = going[:min(len(going), pruneMost)]
 	if silent := unanswered(all, states); len(silent) > 0 {
 		p.Findings = append(p.Findings, Finding{Level: Warn, Key: "unseen-archives", Subjects: silent, Text: "no answer from " + list(silent) + ", so alsbot removes no archives there", Fix: Advise("When it is back, type %s.", c.command("backups", "prune"))})
@@ -63,19 +63,19 @@ func planBackupsPrune(r Request, c Cluster, rs Results) (Plan, error) {
 	var bytes int64
 	for _, a := range going {
 		bytes = addSizes(bytes, a.Size)
-		p.Facts = append(p.Facts, Fact{"removes:" + a.Run, "removes " + a.Run, fmt.Sprintf("%s: %s, of %s, %s", a.place(), a.Verdict, c.clock(a.begunAt()), size(a.Size))})
+		p.Facts = append(p.Facts, Fact{"removes:" + a.Run, "removes " + a.Run, fmt.Sprintf("%s: %s, of %s, %s", a.Place(), a.Verdict, c.clock(a.Taken()), size(a.Size))})
 	}
 	p.Facts = append(p.Facts, Fact{"total", "in all", fmt.Sprintf("%s, %s", count(len(going), "archive"), size(bytes))})
 	for _, a := range all {
 		switch {
-		case states[a.Run] != Sound:
-			p.Notes = append(p.Notes, a.place()+" is left alone: "+cmp.Or(map[string]string{stateOutside: "not in the backup directory"}[states[a.Run]], states[a.Run]))
+		case states[a.Run] != backups.Sound:
+			p.Notes = append(p.Notes, a.Place()+" is left alone: "+cmp.Or(map[string]string{stateOutside: "not in the backup directory"}[states[a.Run]], states[a.Run]))
 		case !fates[a.Run].Go:
-			p.Notes = append(p.Notes, a.place()+" stays: "+fates[a.Run].Why)
+			p.Notes = append(p.Notes, a.Place()+" stays: "+fates[a.Run].Why)
 		}
 	}
-	stays := slices.DeleteFunc(slices.Clone(there), func(a Archive) bool {
-		return fates[a.Run].Go || a.Verdict != verdictVerified || a.spoiled()
+	stays := slices.DeleteFunc(slices.Clone(there), func(a backups.Archive) bool {
+		return fates[a.Run].Go || a.Verdict != backups.Verified || a.Spoiled()
 	})
 	for _, b := range batches(stepPrune, going) {
 		p.Steps = append(p.Steps, Step{Key: b.id.key, Name: b.id.label, Node: b.node, Argv: pruneArgv(c, b, newestKept(stays, b.node)), Tolerate: true, Limit: readLimit})
@@ -86,7 +86,7 @@ func planBackupsPrune(r Request, c Cluster, rs Results) (Plan, error) {
 
 // notAhead returns the time by which retention decides: now, but not where a node's clock is
 // more than a day behind that. What the alsbot host's clock has dated ahead then counts for nothing.
-func notAhead(now time.Time, all []Archive, rs Results) time.Time {
+func notAhead(now time.Time, all []backups.Archive, rs Results) time.Time {
 	for _, b := range batches(probeArchives, all) {
 		r, _ := rs.find(b.id, b.node)
 		if at := time.Unix(bytesOf(keyValues(r.Output)["now"]), 0); at.Unix() > 0 && now.After(at.AddDate(0, 0, 1)) {
@@ -97,7 +97,7 @@ func notAhead(now time.Time, all []Archive, rs Results) time.Time {
 }
 
 // unanswered returns the nodes that did not tell which archives are there.
-func unanswered(all []Archive, states map[string]string) []string {
+func unanswered(all []backups.Archive, states map[string]string) []string {
 	var nodes []string
 	for _, a := range all {
 		if states[a.Run] == stateUnknown {
@@ -110,19 +110,19 @@ func unanswered(all []Archive, states map[string]string) []string {
 // newestKept returns the two newest archives of each series that stay on a node. The script reads
 // them, and removes nothing from the node if one has changed. The newest alone may be minutes old:
 // what is overwritten every day would never be found.
-func newestKept(stays []Archive, node string) (out []Archive) {
+func newestKept(stays []backups.Archive, node string) (out []backups.Archive) {
 	kept := map[string]int{}
-	slices.SortFunc(stays, older)
+	slices.SortFunc(stays, backups.Older)
 	for _, a := range slices.Backward(stays) {
-		if a.Node == node && !a.NamedByPerson() && kept[a.series()] < 2 {
-			kept[a.series()]++
+		if a.Node == node && !a.NamedByPerson() && kept[a.Series()] < 2 {
+			kept[a.Series()]++
 			out = append(out, a)
 		}
 	}
 	return out
 }
 
-func pruneArgv(c Cluster, b batch, stays []Archive) []string {
+func pruneArgv(c Cluster, b batch, stays []backups.Archive) []string {
 	args := []string{c.BackupDir, strconv.Itoa(len(stays))}
 	for _, a := range slices.Concat(stays, b.some) {
 		args = append(args, a.Path, strconv.FormatInt(a.Size, 10), a.SHA256)
@@ -140,8 +140,8 @@ var pruneWords = map[string]string{
 // judgeBackupsPrune counts an archive as removed only if a new probe no longer
 // finds it.
 func judgeBackupsPrune(_ Request, c Cluster, p Plan, rs Results) Verdict {
-	going := slices.DeleteFunc(slices.Clone(c.History.Archives), func(a Archive) bool { return p.fact("removes:"+a.Run).Value == "" })
-	slices.SortFunc(going, older)
+	going := slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool { return p.fact("removes:"+a.Run).Value == "" })
+	slices.SortFunc(going, backups.Older)
 	states := archiveStates(rs, probeArchivesAfter, going)
 	v := Verdict{Outcome: Succeeded, Whole: true}
 	var bytes int64
@@ -154,20 +154,20 @@ func judgeBackupsPrune(_ Request, c Cluster, p Plan, rs Results) Verdict {
 		fix = fix.Or(f.Fix)
 		for _, a := range c.History.Archives {
 			if said["altered"] != "" && a.Node == b.node && a.Path == said["altered"] && a.Gone == "" {
-				v.Archives = append(v.Archives, Archive{Run: a.Run, Seen: Altered})
+				v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Seen: backups.Altered})
 			}
 		}
 		for i, a := range b.some {
-			word, where, found := said["f"+strconv.Itoa(i)], a.place(), Archive{Run: a.Run}
+			word, where, found := said["f"+strconv.Itoa(i)], a.Place(), backups.Archive{Run: a.Run}
 			switch {
-			case states[a.Run] != Missing || said["why"] != "": // a script that says why has removed nothing
+			case states[a.Run] != backups.Missing || said["why"] != "": // a script that says why has removed nothing
 				where += ": " + cmp.Or(pruneWords[word], kato.Printable(cmp.Or(res.Trouble, said["why"]), 200), "unknown reason")
-				if word == Altered {
-					found.Seen = Altered
+				if word == backups.Altered {
+					found.Seen = backups.Altered
 				}
 				word = "STAYS"
-			case word == Missing: // someone else removed it, or moved it
-				before, found.Seen = before+1, Missing
+			case word == backups.Missing: // someone else removed it, or moved it
+				before, found.Seen = before+1, backups.Missing
 			default:
 				gone, bytes, word, found.Gone = gone+1, addSizes(bytes, a.Size), "removed", "removed by retention"
 			}
@@ -186,9 +186,4 @@ func judgeBackupsPrune(_ Request, c Cluster, p Plan, rs Results) Verdict {
 		v.Summary += fmt.Sprintf(" Already gone: %s.", count(before, "archive"))
 	}
 	return v
-}
-
-// older orders archives, the oldest first.
-func older(a, b Archive) int {
-	return cmp.Or(a.begunAt().Compare(b.begunAt()), strings.Compare(a.Run, b.Run))
 }

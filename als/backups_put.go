@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
+	"alsbot/backups"
 )
 
 // A backup goes back to a node from its best copy, by way of the alsbot host:
@@ -61,7 +62,7 @@ var opBackupsPut = Operation{
 // delivery is an archive on its way to a node. real is the directory as the node
 // knows it, once the node was asked.
 type delivery struct {
-	archive         Archive
+	archive         backups.Archive
 	node            string
 	to              string // as a person typed it, or ""
 	dir, base, temp string
@@ -91,11 +92,11 @@ func deliveryOf(r Request, c Cluster) (delivery, error) {
 
 // usableBackup returns the archive that a command names by its run's ID, if it can
 // still be read somewhere. It may be another cluster's.
-func usableBackup(c Cluster, id string) (Archive, error) {
+func usableBackup(c Cluster, id string) (backups.Archive, error) {
 	see := Advise("To see the backups, type %s.", c.command("backups"))
-	i := slices.IndexFunc(c.History.Archives, func(a Archive) bool { return a.Run == id })
+	i := slices.IndexFunc(c.History.Archives, func(a backups.Archive) bool { return a.Run == id })
 	if i < 0 {
-		return Archive{}, refuse(see, "there is no backup with the ID %s: a backup has the ID of the run that exported it", id)
+		return backups.Archive{}, refuse(see, "there is no backup with the ID %s: a backup has the ID of the run that exported it", id)
 	}
 	a := c.History.Archives[i]
 	switch {
@@ -103,7 +104,7 @@ func usableBackup(c Cluster, id string) (Archive, error) {
 		return a, refuse(see, "the export of run %s failed and left no archive", id)
 	case len(a.GoodCopies()) == 0 && (a.Node == "" || !a.OnNode()):
 		again := Advice{}
-		if slices.ContainsFunc(a.places(), func(one Copy) bool { return one.Seen != Missing }) {
+		if slices.ContainsFunc(a.Places(), func(one backups.Copy) bool { return one.Seen != backups.Missing }) {
 			again = Advise("It was found changed. To read it again, type %s. If it is sound, you can use it.", Typed("backups verify "+id+" @"+a.Cluster))
 		}
 		return a, refuse(again.And(see), "no usable copy of backup %s is left", id)
@@ -124,7 +125,7 @@ func (t delivery) target() string { return path.Join(t.real, t.base) }
 
 // readTarget reads what the probe found. there is true if the archive stands at the
 // target already; the findings say what speaks against putting it there.
-func (t *delivery) readTarget(rs Results) (there bool, mount Mount, out []Finding) {
+func (t *delivery) readTarget(rs Results) (there bool, mount backups.Mount, out []Finding) {
 	stop := func(fix Advice, format string, args ...any) {
 		out = append(out, Finding{Level: Stop, Text: fmt.Sprintf(format, args...), Fix: fix})
 	}
@@ -162,9 +163,9 @@ func (t *delivery) readTarget(rs Results) (there bool, mount Mount, out []Findin
 
 // steps returns the steps around the one that brings the archive to its target. The last one
 // removes what is left of them.
-func (t delivery) steps(mount Mount, bring Step) []Step {
+func (t delivery) steps(mount backups.Mount, bring Step) []Step {
 	return []Step{
-		{Key: stepPrepare.key, Name: stepPrepare.label, Node: t.node, Argv: script(mountOf+exportPrepare, "alsbot-prepare", t.real, t.temp, mount.lines()), Limit: probeLimit},
+		{Key: stepPrepare.key, Name: stepPrepare.label, Node: t.node, Argv: script(mountOf+exportPrepare, "alsbot-prepare", t.real, t.temp, mountLines(mount)), Limit: probeLimit},
 		bring,
 		{Key: stepClean.key, Name: stepClean.label + " in " + path.Join(t.real, t.temp), Node: t.node, Argv: script(exportClean, "alsbot-clean", path.Join(t.real, t.temp)), Always: true, Limit: probeLimit},
 	}
@@ -196,23 +197,23 @@ func (t delivery) secrets(c Cluster) []Finding {
 	return []Finding{{Level: Warn, Key: "secrets", Subjects: []string{t.node}, Text: fmt.Sprintf("the backup %s the passwords and keys of @%s, and a copy goes to %s", has, t.archive.Cluster, who)}}
 }
 
-// facts tells approvers which backup it is. They hold while it is the same.
-func (a Archive) facts(c Cluster) []Fact {
+// archiveFacts tells approvers which backup it is. They hold while it is the same.
+func archiveFacts(a backups.Archive, c Cluster) []Fact {
 	from := "@" + a.Cluster
 	if a.Version != "" {
 		from += ", kato " + kato.QuotedName(a.Version, 60)
 	}
-	return []Fact{{"archive", "archive", "of " + a.origin() + ", begun " + c.clock(a.begunAt())}, {"from", "from", from}, {"sha256", "sha256", a.SHA256}}
+	return []Fact{{"archive", "archive", "of " + a.Origin() + ", begun " + c.clock(a.Taken())}, {"from", "from", from}, {"sha256", "sha256", a.SHA256}}
 }
 
 // ageNote says how old the backup is.
-func ageNote(c Cluster, a Archive) string {
-	return fmt.Sprintf("The backup is %s old. Its size is %s.", age(c.now(), a.begunAt()), size(a.Size))
+func ageNote(c Cluster, a backups.Archive) string {
+	return fmt.Sprintf("The backup is %s old. Its size is %s.", age(c.now(), a.Taken()), size(a.Size))
 }
 
-// doubts warns of a backup that was never good.
-func (a Archive) doubts() []Finding {
-	if a.Verdict == verdictVerified {
+// archiveDoubts warns of a backup that was never good.
+func archiveDoubts(a backups.Archive) []Finding {
+	if a.Verdict == backups.Verified {
 		return nil
 	}
 	return []Finding{{Level: Warn, Key: "doubtful-backup", Text: "backup " + a.Run + " is " + a.Verdict, Fix: Advise("Do not rely on it.")}}
@@ -232,8 +233,8 @@ func planBackupsPut(r Request, c Cluster, rs Results) (Plan, error) {
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
-	p.Findings = append(append(p.Findings, put.secrets(c)...), put.archive.doubts()...)
-	p.Facts = append([]Fact{{"node", "node", nodeWords(put.node)}, {"to", "to", put.target()}}, put.archive.facts(c)...)
+	p.Findings = append(append(p.Findings, put.secrets(c)...), archiveDoubts(put.archive)...)
+	p.Facts = append([]Fact{{"node", "node", nodeWords(put.node)}, {"to", "to", put.target()}}, archiveFacts(put.archive, c)...)
 	p.Steps = put.steps(mount, put.loadStep())
 	p.Notes = []string{ageNote(c, put.archive)}
 	return p, nil
@@ -250,13 +251,13 @@ func judgeBackupsPut(r Request, c Cluster, p Plan, rs Results) Verdict {
 	}
 	to := p.fact("to").Value + " on " + nodeWords(importNode(r, c))
 	v.Summary = strings.TrimSpace(fmt.Sprintf("Backup %s is at %s, %s. Its SHA-256 matches the record. %s", a.Run, to, size(a.Size), v.Summary))
-	v.Report = table([][]string{{"archive", p.fact("to").Value}, {"node", nodeWords(importNode(r, c))}, {"from", "@" + a.Cluster}, {"taken", c.clock(a.begunAt())}, {"verdict", a.Verdict}, {"sha256", a.SHA256}})
+	v.Report = table([][]string{{"archive", p.fact("to").Value}, {"node", nodeWords(importNode(r, c))}, {"from", "@" + a.Cluster}, {"taken", c.clock(a.Taken())}, {"verdict", a.Verdict}, {"sha256", a.SHA256}})
 	v.Next = toImport(c, a)
 	return v
 }
 
 // toImport says how to import a backup that is on a node: only what it holds is wiped first.
-func toImport(c Cluster, a Archive) Advice {
+func toImport(c Cluster, a backups.Archive) Advice {
 	ip := a.Node
 	if a.Cluster != c.Name { // people know which node takes its place
 		ip = "IP"
@@ -274,12 +275,12 @@ func toImport(c Cluster, a Archive) Advice {
 
 // deliveryVerdict says what became of the steps that bring a backup to a node,
 // with news of copies that were found changed.
-func deliveryVerdict(c Cluster, a Archive, p Plan, rs Results) Verdict {
+func deliveryVerdict(c Cluster, a backups.Archive, p Plan, rs Results) Verdict {
 	v := Verdict{Outcome: Succeeded, Whole: true}
 	res, _ := rs.find(stepPut, "")
 	seen := keyValues(res.Output)
-	news, bad := Archive{Run: a.Run, Cluster: a.Cluster}, []string{}
-	wrong := func(key string) bool { return seen[key] == Altered || seen[key] == Missing }
+	news, bad := backups.Archive{Run: a.Run, Cluster: a.Cluster}, []string{}
+	wrong := func(key string) bool { return seen[key] == backups.Altered || seen[key] == backups.Missing }
 	for _, s := range p.Steps {
 		if s.Load == nil {
 			continue
@@ -292,10 +293,10 @@ func deliveryVerdict(c Cluster, a Archive, p Plan, rs Results) Verdict {
 		}
 	}
 	if wrong("node") {
-		news.Seen, bad = seen["node"], append(bad, a.place()+" is "+seen["node"])
+		news.Seen, bad = seen["node"], append(bad, a.Place()+" is "+seen["node"])
 	}
 	if len(bad) > 0 {
-		v.Archives, v.News, v.Concern = []Archive{news}, true, true
+		v.Archives, v.News, v.Concern = []backups.Archive{news}, true, true
 	}
 	if res.OK() && seen["state"] == "there" {
 		if len(bad) > 0 {

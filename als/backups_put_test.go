@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/sim/node"
 )
 
@@ -93,14 +94,14 @@ func TestBackupsPutStops(t *testing.T) {
 	a := stored(t, t.TempDir(), "abc", today)
 	for _, tt := range []struct {
 		name, to, want string
-		change         func(a *als.Archive)
+		change         func(a *backups.Archive)
 	}{
-		{"no such backup", "", "there is no backup with the ID abc", func(a *als.Archive) { a.Run = "abd" }},
-		{"a failed export", "", "failed and left no archive", func(a *als.Archive) { a.Path = "" }},
-		{"no good copy", "", "no usable copy of backup abc is left", func(a *als.Archive) {
-			a.Seen, a.Copies = als.Missing, []als.Copy{{Place: "/var/backups/a.tgz", Seen: als.Altered}}
+		{"no such backup", "", "there is no backup with the ID abc", func(a *backups.Archive) { a.Run = "abd" }},
+		{"a failed export", "", "failed and left no archive", func(a *backups.Archive) { a.Path = "" }},
+		{"no good copy", "", "no usable copy of backup abc is left", func(a *backups.Archive) {
+			a.Seen, a.Copies = backups.Missing, []backups.Copy{{Place: "/var/backups/a.tgz", Seen: backups.Altered}}
 		}},
-		{"no room", "", "but the backup needs 1.0 EiB", func(a *als.Archive) { a.Size = 1 << 60 }},
+		{"no room", "", "but the backup needs 1.0 EiB", func(a *backups.Archive) { a.Size = 1 << 60 }},
 		{"something else", "other.tgz", "other.tgz on the core is a different file, not backup abc", nil},
 		{"a directory", "dir.tgz", "isn't a regular file", nil},
 		{"no directory", "absent/a.tgz", "there is no directory", nil},
@@ -137,7 +138,7 @@ func TestBackupsPutStops(t *testing.T) {
 
 // A backup that was found changed may be sound again: only a reading tells.
 func TestUnusableBackupCanBeReadAgain(t *testing.T) {
-	for state, want := range map[string]bool{als.Altered: true, als.Damaged: true, als.Missing: false} {
+	for state, want := range map[string]bool{backups.Altered: true, backups.Damaged: true, backups.Missing: false} {
 		a := stored(t, t.TempDir(), "abc", today)
 		a.Seen = state
 		_, err := putPlan(t, []string{"/bin/sh"}, keeping("", a), "/mnt/nas/a.tgz")
@@ -155,8 +156,8 @@ func TestImportOfABackup(t *testing.T) {
 	const id = "k3v9t2m7xq"
 	a := stored(t, b.sim.Path(b.sim.Core, "/mnt/nas"), id, yesterday)
 	a.Node, a.Cluster, a.Version = "10.0.0.99", "old", "3.4.2"
-	a.Copies = []als.Copy{{Place: "s3://bucket/a"}, {Place: "/var/backups/a.tgz"}, {Place: "/var/backups/b.tgz", Seen: als.Altered}}
-	b.c.BackupDir, b.c.History.Archives = filepath.Dir(a.Path), []als.Archive{a}
+	a.Copies = []backups.Copy{{Place: "s3://bucket/a"}, {Place: "/var/backups/a.tgz"}, {Place: "/var/backups/b.tgz", Seen: backups.Altered}}
+	b.c.BackupDir, b.c.History.Archives = filepath.Dir(a.Path), []backups.Archive{a}
 	keys := func(p als.Plan) (all string) {
 		for _, s := range p.Steps {
 			all += s.Key + " "
@@ -211,7 +212,7 @@ func TestImportOfABackup(t *testing.T) {
 func TestAPartialCopyThatStaysIsNamed(t *testing.T) {
 	t.Parallel()
 	a := stored(t, t.TempDir(), "abc", today)
-	a.Copies = []als.Copy{{Place: "/var/backups/a.tgz", Size: a.Size, SHA256: a.SHA256}}
+	a.Copies = []backups.Copy{{Place: "/var/backups/a.tgz", Size: a.Size, SHA256: a.SHA256}}
 	plan, err := putPlan(t, []string{"/bin/sh"}, keeping("", a), filepath.Join(t.TempDir(), "back.tgz"))
 	must(t, err)
 	req, op := asked(t, "backups put abc")
@@ -253,14 +254,14 @@ func TestWhatFollowsABackupThatCameBack(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		text, want string
-		change     func(a *als.Archive)
+		change     func(a *backups.Archive)
 	}{
-		{"backups put abc", "type `import cluster abc @prod`", func(*als.Archive) {}},
-		{"backups put abc --node 10.0.0.11", "type `import cluster abc @prod`", func(*als.Archive) {}},
-		{"backups put abc", "type `import node abc --node 10.0.0.11 @prod`", func(a *als.Archive) { a.Operation = "export node" }},
-		{"backups put abc", "type `import node abc @prod`", func(a *als.Archive) { a.Operation, a.Node = "export node", als.Core }},
-		{"backups put abc", "type `import node abc --node IP @prod`", func(a *als.Archive) { a.Operation, a.Cluster = "export node", "old" }},
-		{"backups put abc", "Restore it there with the program that it is for.", func(a *als.Archive) { a.Operation, a.File, a.Of = "db dump", "dump", "run1" }},
+		{"backups put abc", "type `import cluster abc @prod`", func(*backups.Archive) {}},
+		{"backups put abc --node 10.0.0.11", "type `import cluster abc @prod`", func(*backups.Archive) {}},
+		{"backups put abc", "type `import node abc --node 10.0.0.11 @prod`", func(a *backups.Archive) { a.Operation = "export node" }},
+		{"backups put abc", "type `import node abc @prod`", func(a *backups.Archive) { a.Operation, a.Node = "export node", als.Core }},
+		{"backups put abc", "type `import node abc --node IP @prod`", func(a *backups.Archive) { a.Operation, a.Cluster = "export node", "old" }},
+		{"backups put abc", "Restore it there with the program that it is for.", func(a *backups.Archive) { a.Operation, a.File, a.Of = "db dump", "dump", "run1" }},
 	} {
 		a := copied("abc", today, copyDir)
 		tt.change(&a)

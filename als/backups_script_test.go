@@ -11,10 +11,11 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/backups"
 )
 
 // stored writes an archive of a run to dir and returns its record.
-func stored(t *testing.T, dir, run string, at time.Time) als.Archive {
+func stored(t *testing.T, dir, run string, at time.Time) backups.Archive {
 	t.Helper()
 	a := taken(at)
 	data := archive(t, 2)
@@ -24,10 +25,10 @@ func stored(t *testing.T, dir, run string, at time.Time) als.Archive {
 	return a
 }
 
-func keeping(dir string, archives ...als.Archive) als.Cluster {
+func keeping(dir string, archives ...backups.Archive) als.Cluster {
 	c := testCluster()
 	c.Asked = time.Date(2026, 11, 23, 12, 0, 0, 0, time.UTC)
-	c.BackupDir, c.Keep, c.History.Archives = dir, als.Keep{Daily: 1}, archives
+	c.BackupDir, c.Keep, c.History.Archives = dir, backups.Keep{Daily: 1}, archives
 	return c
 }
 
@@ -50,20 +51,20 @@ func TestBackupsVerify(t *testing.T) {
 			name, seen, want string
 			change           func(t *testing.T, file string)
 		}{
-			{"sound", als.Sound, "Sound: ", func(*testing.T, string) {}},
-			{"gone", als.Missing, "Gone: ", func(t *testing.T, file string) { must(t, os.Remove(file)) }},
-			{"a bit flipped", als.Damaged, "Damaged: ", garble},
-			{"cut", als.Damaged, "Damaged: ", func(t *testing.T, file string) { must(t, os.Truncate(file, 100)) }},
-			{"another archive", als.Altered, "Altered: ", func(t *testing.T, file string) { must(t, os.WriteFile(file, archive(t, 2), 0o600)) }},
-			{"a directory", als.Altered, "isn't a regular file", func(t *testing.T, file string) { must(t, os.Remove(file)); plant(t, "directory", file) }},
-			{"a fifo", als.Altered, "isn't a regular file", func(t *testing.T, file string) { must(t, os.Remove(file)); plant(t, "fifo", file) }},
+			{"sound", backups.Sound, "Sound: ", func(*testing.T, string) {}},
+			{"gone", backups.Missing, "Gone: ", func(t *testing.T, file string) { must(t, os.Remove(file)) }},
+			{"a bit flipped", backups.Damaged, "Damaged: ", garble},
+			{"cut", backups.Damaged, "Damaged: ", func(t *testing.T, file string) { must(t, os.Truncate(file, 100)) }},
+			{"another archive", backups.Altered, "Altered: ", func(t *testing.T, file string) { must(t, os.WriteFile(file, archive(t, 2), 0o600)) }},
+			{"a directory", backups.Altered, "isn't a regular file", func(t *testing.T, file string) { must(t, os.Remove(file)); plant(t, "directory", file) }},
+			{"a fifo", backups.Altered, "isn't a regular file", func(t *testing.T, file string) { must(t, os.Remove(file)); plant(t, "fifo", file) }},
 		} {
 			t.Run(name+"/"+tt.name, func(t *testing.T) {
 				t.Parallel()
 				a := stored(t, t.TempDir(), "abc", today)
 				tt.change(t, a.Path)
 				_, v := perform(t, shell, keeping(filepath.Dir(a.Path), a), "backups verify abc")
-				if len(v.Archives) != 1 || v.Archives[0].Run != "abc" || v.Archives[0].Seen != tt.seen || !strings.Contains(v.Summary, tt.want) || (v.Outcome == als.Succeeded) != (tt.seen == als.Sound) {
+				if len(v.Archives) != 1 || v.Archives[0].Run != "abc" || v.Archives[0].Seen != tt.seen || !strings.Contains(v.Summary, tt.want) || (v.Outcome == als.Succeeded) != (tt.seen == backups.Sound) {
 					t.Errorf("got %s %+v: %s", v.Outcome, v.Archives, v.Summary)
 				}
 			})
@@ -129,10 +130,10 @@ func TestBackupsPrune(t *testing.T) {
 func TestBackupsPruneReadsTheOneBeforeToo(t *testing.T) {
 	dir := t.TempDir()
 	c := keeping(dir, stored(t, dir, "old", today.AddDate(0, 0, -2)), stored(t, dir, "before", yesterday), stored(t, dir, "last", today))
-	c.Keep = als.Keep{Last: 2}
+	c.Keep = backups.Keep{Last: 2}
 	garble(t, c.History.Archives[1].Path)
 	_, v := perform(t, []string{"/bin/sh"}, c, "backups prune")
-	if _, err := os.Stat(c.History.Archives[0].Path); err != nil || v.Outcome != als.Failed || len(v.Archives) != 1 || v.Archives[0].Run != "before" || v.Archives[0].Seen != als.Altered {
+	if _, err := os.Stat(c.History.Archives[0].Path); err != nil || v.Outcome != als.Failed || len(v.Archives) != 1 || v.Archives[0].Run != "before" || v.Archives[0].Seen != backups.Altered {
 		t.Errorf("%v, %s: %s %+v", err, v.Outcome, v.Summary, v.Archives)
 	}
 }
@@ -140,7 +141,7 @@ func TestBackupsPruneReadsTheOneBeforeToo(t *testing.T) {
 // A file that a schedule named goes like any other, and nothing older goes if
 // it has to stay and has changed.
 func TestBackupsPruneScheduled(t *testing.T) {
-	fixed := func(t *testing.T, a als.Archive, scheduled bool) als.Archive {
+	fixed := func(t *testing.T, a backups.Archive, scheduled bool) backups.Archive {
 		t.Helper()
 		to := filepath.Join(filepath.Dir(a.Path), "helion-backup.tgz")
 		must(t, os.Rename(a.Path, to))
@@ -338,7 +339,7 @@ func TestBackupsFetchStops(t *testing.T) {
 		{"another size", "isn't the archive that run abc made", func(c *als.Cluster) { c.History.Archives[0].Size++ }},
 		{"no such archive", "@prod has no archive with the ID abc", func(c *als.Cluster) { c.History.Archives = nil }},
 		{"the disk is away", "nothing is mounted at /var/backups on the alsbot host now", func(c *als.Cluster) {
-			c.History.Archives[0].Copies = []als.Copy{{Place: "/var/backups/a.tgz", Mounted: true}}
+			c.History.Archives[0].Copies = []backups.Copy{{Place: "/var/backups/a.tgz", Mounted: true}}
 		}},
 		{"the disk hangs", "the disk of /var/backups on the alsbot host doesn't answer", func(c *als.Cluster) { c.CopyTo[0].Silent = true }},
 		{"removed", "removed by retention", func(c *als.Cluster) { c.History.Archives[0].Gone = "removed by retention" }},

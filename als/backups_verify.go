@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
+	"alsbot/backups"
 
 	"github.com/dustin/go-humanize"
 )
@@ -50,13 +51,13 @@ var opBackupsVerify = Operation{
 
 // verifiable returns the backup that a request names, and the copy to read; nil
 // is the archive on its node.
-func verifiable(r Request, c Cluster) (Archive, *Copy, error) {
+func verifiable(r Request, c Cluster) (backups.Archive, *backups.Copy, error) {
 	if r.Arg(0) == latest {
 		if a, ok := formerBackup(c); ok {
-			return Archive{}, nil, refuse(Advise("To read it again, type %s.", c.command("backups", "verify", a.Run)), "@%s has no verified backup of its present core: %s", c.Name, a.OfFormerCore())
+			return backups.Archive{}, nil, refuse(Advise("To read it again, type %s.", c.command("backups", "verify", a.Run)), "@%s has no verified backup of its present core: %s", c.Name, a.OfFormerCore())
 		}
 		if c.History.Backup == nil {
-			return Archive{}, nil, refuse(Advise("To take one, type %s.", c.command("export", "cluster")), "@%s has no verified backup of the whole cluster yet", c.Name)
+			return backups.Archive{}, nil, refuse(Advise("To take one, type %s.", c.command("export", "cluster")), "@%s has no verified backup of the whole cluster yet", c.Name)
 		}
 		r.Args = []string{c.History.Backup.Run}
 	}
@@ -73,7 +74,7 @@ func judgeBackupsVerify(r Request, c Cluster, _ Plan, rs Results) Verdict {
 	if err != nil {
 		return nothingRead(findingOf(Stop, err))
 	}
-	step, where, was := stepReadAgain, a.place(), a.Seen
+	step, where, was := stepReadAgain, a.Place(), a.Seen
 	if one != nil {
 		step, where, was = stepReadCopy, one.Place, one.Seen
 		if !one.Away.IsZero() {
@@ -86,21 +87,21 @@ func judgeBackupsVerify(r Request, c Cluster, _ Plan, rs Results) Verdict {
 		return nothingRead(f)
 	}
 	seen := keyValues(res.Output)
-	state, found := a.reading(where, seen)
+	state, found := archiveReading(a, where, seen)
 	if state == "" {
 		return nothingRead(Finding{Level: Stop, Text: where + " couldn't be read", Fix: Advise("Check that the login user can read it.")})
 	}
-	v := Verdict{Outcome: Failed, Whole: true, Summary: found, Archives: []Archive{{Run: a.Run, Seen: state}}, News: state != cmp.Or(was, Sound)}
+	v := Verdict{Outcome: Failed, Whole: true, Summary: found, Archives: []backups.Archive{{Run: a.Run, Seen: state}}, News: state != cmp.Or(was, backups.Sound)}
 	if one != nil {
-		news := Copy{Place: one.Place, Seen: state, SeenAt: c.Asked}
+		news := backups.Copy{Place: one.Place, Seen: state, SeenAt: c.Asked}
 		if state == unreachable {
-			news = Copy{Place: one.Place, Away: c.Asked}
+			news = backups.Copy{Place: one.Place, Away: c.Asked}
 		}
-		v.Archives = []Archive{{Run: a.Run, Copies: []Copy{news}}}
+		v.Archives = []backups.Archive{{Run: a.Run, Copies: []backups.Copy{news}}}
 	} else if state == unreachable { // what is on record of the archive still holds
 		v.Archives, v.News = nil, false
 	}
-	if state != Sound {
+	if state != backups.Sound {
 		v.Next = badCopyAdvice(c, a, one, state)
 		return v
 	}
@@ -109,46 +110,46 @@ func judgeBackupsVerify(r Request, c Cluster, _ Plan, rs Results) Verdict {
 	}
 	if one != nil && r.Flag(flagCopy) == "" { // nobody chose the copy
 		how := "gone"
-		if a.Gone == "" && a.Seen != Missing {
+		if a.Gone == "" && a.Seen != backups.Missing {
 			how = a.Seen
 		}
-		v.Concern, v.Summary = true, fmt.Sprintf("%s is %s. %s", a.place(), how, v.Summary)
+		v.Concern, v.Summary = true, fmt.Sprintf("%s is %s. %s", a.Place(), how, v.Summary)
 	}
 	v.Report = table([][]string{
-		{"verdict", a.Verdict}, {"read", where}, {"taken", c.clock(a.begunAt())},
+		{"verdict", a.Verdict}, {"read", where}, {"taken", c.clock(a.Taken())},
 		{"size", fmt.Sprintf("%s (%s bytes)", size(a.Size), humanize.Comma(a.Size))}, {"files", kato.Printable(cmp.Or(seen["files"], a.Files), 20)}, {"sha256", a.SHA256}})
 	return v
 }
 
-// reading says what a reading of the archive at a place has found, also in one
+// archiveReading says what a reading of the archive at a place has found, also in one
 // word for the record: "" if it has found nothing.
-func (a Archive) reading(where string, seen map[string]string) (state, words string) {
+func archiveReading(a backups.Archive, where string, seen map[string]string) (state, words string) {
 	why := kato.Quotation(seen["why"], 300)
 	switch {
-	case seen["state"] == "missing" && a.hidden(seen["point"]):
+	case seen["state"] == "missing" && a.Hidden(seen["point"]):
 		return unreachable, fmt.Sprintf("Unreachable: %s was on %s, and nothing is mounted there now.", where, a.Mount)
 	case seen["state"] == "missing":
-		return Missing, fmt.Sprintf("Gone: %s no longer exists.", where)
+		return backups.Missing, fmt.Sprintf("Gone: %s no longer exists.", where)
 	case seen["state"] == "other":
-		return Altered, fmt.Sprintf("Altered: %s isn't a regular file.", where)
+		return backups.Altered, fmt.Sprintf("Altered: %s isn't a regular file.", where)
 	case seen["state"] == unreachable:
 		return unreachable, fmt.Sprintf("Unreachable: alsbot couldn't read %s, so its state is unknown: %s.", where, why)
 	case seen["state"] == "damaged" || seen["state"] == "read" && seen["tar"] != "0":
-		return Damaged, fmt.Sprintf("Damaged: %s is no longer usable: %s.", where, cmp.Or(why, "it can't be read in full"))
+		return backups.Damaged, fmt.Sprintf("Damaged: %s is no longer usable: %s.", where, cmp.Or(why, "it can't be read in full"))
 	case seen["state"] == "read" && seen["sha256"] != a.SHA256:
-		return Altered, fmt.Sprintf("Altered: %s has changed since run %s made it.", where, a.Run)
+		return backups.Altered, fmt.Sprintf("Altered: %s has changed since run %s made it.", where, a.Run)
 	case seen["state"] == "read":
-		return Sound, fmt.Sprintf("Sound: alsbot read %s in full, and it is unchanged since run %s made it (%s).", where, a.Run, a.Verdict)
+		return backups.Sound, fmt.Sprintf("Sound: alsbot read %s in full, and it is unchanged since run %s made it (%s).", where, a.Run, a.Verdict)
 	}
 	return "", ""
 }
 
 // badCopyAdvice says what to do about a copy that is not good; nil is the archive on
 // its node.
-func badCopyAdvice(c Cluster, a Archive, bad *Copy, state string) Advice {
+func badCopyAdvice(c Cluster, a backups.Archive, bad *backups.Copy, state string) Advice {
 	var others []string
-	for _, one := range a.places() {
-		if is := bad == nil && one.node || bad != nil && one.Place == bad.Place; !is && one.Good() {
+	for _, one := range a.Places() {
+		if is := bad == nil && one.Original || bad != nil && one.Place == bad.Place; !is && one.Good() {
 			others = append(others, placeOf(c, one))
 		}
 	}
@@ -159,13 +160,13 @@ func badCopyAdvice(c Cluster, a Archive, bad *Copy, state string) Advice {
 	switch {
 	case state == unreachable:
 		return Advise("Check that the place is mounted and that alsbot may read it, then try again.").And(next)
-	case bad != nil && a.OnNode() && state == Missing:
+	case bad != nil && a.OnNode() && state == backups.Missing:
 		return next.And(Advise("To make a new copy, type %s.", c.command("backups", "fetch", a.Run)))
 	case bad != nil && a.OnNode():
 		return next.And(Advise("Move %s away. To make a new copy, type %s.", bad.Place, c.command("backups", "fetch", a.Run)))
 	}
 	again := c.command("export", "cluster")
-	if a.series() != "export cluster" { // of a node, of chosen contents, or a file
+	if a.Series() != "export cluster" { // of a node, of chosen contents, or a file
 		again = Typed("retry " + cmp.Or(a.Of, a.Run))
 	}
 	return next.And(Advise("To take a new one, type %s.", again))

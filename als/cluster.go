@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"alsbot/als/kato"
+	"alsbot/backups"
 )
 
 // Generation names a group of kato versions that behave alike.
@@ -19,28 +20,28 @@ const (
 )
 
 // Core names the cluster's core where its IP does not matter, or is not known.
-const Core = "core"
+const Core = kato.Core
 
 // Here is the Node of a step that alsbot does itself: see Step.Copy.
 const Here = "alsbot's host"
 
 // Cluster is what alsbot knows of a cluster when it plans an operation.
 type Cluster struct {
-	Name       string      `json:"name"`
-	Kato       string      `json:"kato"`                 // path of kato on the nodes
-	Host       string      `json:"host,omitempty"`       // of the core, as the config has it
-	Core       []string    `json:"core,omitempty"`       // by what the core is known: its address and its host keys
-	Generation Generation  `json:"generation,omitempty"` // "" before a survey unless configured
-	Version    string      `json:"version,omitempty"`    // as kato prints it
-	Nodes      []kato.Node `json:"nodes,omitempty"`      // empty without a survey
-	BackupDir  string      `json:"backup_dir,omitempty"` // "" is the login user's home
-	Keep       Keep        `json:"keep,omitzero"`        // what retention keeps
-	MaxSize    int64       `json:"max_size,omitempty"`   // of an archive, in bytes; 0 is no limit
-	Scratch    bool        `json:"scratch,omitempty"`    // it holds nothing of value
-	Zone       string      `json:"zone,omitempty"`       // time zone of the times that people read; "" is UTC
-	Band       float64     `json:"band,omitempty"`       // part of the usual size below which an archive is suspect; 0 is a half
-	CopyTo     []Host      `json:"copy_to,omitempty"`    // where copies of archives go
-	Recipients []string    `json:"recipients,omitempty"` // to which copies are encrypted; none if they aren't
+	Name       string       `json:"name"`
+	Kato       string       `json:"kato"`                 // path of kato on the nodes
+	Host       string       `json:"host,omitempty"`       // of the core, as the config has it
+	Core       []string     `json:"core,omitempty"`       // by what the core is known: its address and its host keys
+	Generation Generation   `json:"generation,omitempty"` // "" before a survey unless configured
+	Version    string       `json:"version,omitempty"`    // as kato prints it
+	Nodes      []kato.Node  `json:"nodes,omitempty"`      // empty without a survey
+	BackupDir  string       `json:"backup_dir,omitempty"` // "" is the login user's home
+	Keep       backups.Keep `json:"keep,omitzero"`        // what retention keeps
+	MaxSize    int64        `json:"max_size,omitempty"`   // of an archive, in bytes; 0 is no limit
+	Scratch    bool         `json:"scratch,omitempty"`    // it holds nothing of value
+	Zone       string       `json:"zone,omitempty"`       // time zone of the times that people read; "" is UTC
+	Band       float64      `json:"band,omitempty"`       // part of the usual size below which an archive is suspect; 0 is a half
+	CopyTo     []Host       `json:"copy_to,omitempty"`    // where copies of archives go
+	Recipients []string     `json:"recipients,omitempty"` // to which copies are encrypted; none if they aren't
 
 	// MaxAge limits the age of the last verified backup; 0 is no limit.
 	MaxAge time.Duration `json:"max_age,omitempty"`
@@ -87,18 +88,18 @@ type History struct {
 	// newest good backup of the whole cluster, or nil. Archives has the newest
 	// archives that were not removed, and those that the request names. Older
 	// counts the others.
-	Backup   *Archive  `json:"backup,omitempty"`
-	Archives []Archive `json:"archives,omitempty"`
-	Older    int       `json:"older,omitempty"`
+	Backup   *backups.Archive  `json:"backup,omitempty"`
+	Archives []backups.Archive `json:"archives,omitempty"`
+	Older    int               `json:"older,omitempty"`
 	// Earlier has the archives that a new one is compared with, newest first,
 	// also those that were removed. It is set for an operation that asks for it.
-	Earlier []Archive `json:"earlier,omitempty"`
+	Earlier []backups.Archive `json:"earlier,omitempty"`
 	// Files has the last verified files that hooks or the procedure have made for the same
 	// command, newest first. It is set if the plan makes one.
-	Files []Archive `json:"files,omitempty"`
+	Files []backups.Archive `json:"files,omitempty"`
 	// Foreign has other clusters' archives at a path that the request names. It comes with
 	// Earlier, and is no part of a record: not everyone may see those clusters.
-	Foreign []Archive `json:"-"`
+	Foreign []backups.Archive `json:"-"`
 	// Elsewhere has the SHA-256 of other clusters' archives. It comes with Earlier.
 	Elsewhere []string `json:"elsewhere,omitempty"`
 }

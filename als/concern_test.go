@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"alsbot/als"
+	"alsbot/backups"
 )
 
 // The summary of a look is what it found, and Concern tells whether all is
@@ -14,8 +15,8 @@ func TestLooksTellWhetherAllIsWell(t *testing.T) {
 	away := strings.NewReplacer("10.0.0.13\n  base RUNNING\n  dea RUNNING", "10.0.0.13\n  base UNREACHABLE\n  dea UNREACHABLE").Replace(running)
 	optional := "1 update available to be installed.\n\nKnown updates:\n  x: Y.\n    severity: optional\n    roles affected: dea\n"
 	safe := testCluster()
-	backup := als.Archive{Run: "k3v9t2", Operation: "export cluster", Cluster: "prod", Node: als.Core, Path: "/mnt/b.tgz", Size: 9, SHA256: strings.Repeat("a", 64), Verdict: "verified", At: safe.Asked}
-	safe.History.Archives, safe.History.Backup = []als.Archive{backup}, &backup
+	backup := backups.Archive{Run: "k3v9t2", Operation: "export cluster", Cluster: "prod", Node: als.Core, Path: "/mnt/b.tgz", Size: 9, SHA256: strings.Repeat("a", 64), Verdict: "verified", At: safe.Asked}
+	safe.History.Archives, safe.History.Backup = []backups.Archive{backup}, &backup
 	strange := testCluster()
 	strange.Generation = ""
 	const quotas = "real=/mnt/c\nstate=writable\ndevice=/dev/xvdg\nfree=1\nmount=/mnt/c\ntype=ext4\noptions=rw,usrjquota=aquota.user,grpjquota=aquota.group\nquotas=on\nblock=yes\nboot=/etc/init.d/setup_helion_lxc\n"

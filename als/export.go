@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"alsbot/als/state"
+	"alsbot/backups"
 )
 
 // Exports: kato writes the archive into a private directory beside the target,
@@ -231,9 +232,9 @@ func planExport(r Request, c Cluster, rs Results) (Plan, error) {
 type destination struct {
 	node, dir, temp string // temp is the private directory in dir
 	target, suspect string
-	was             string // the size of the file at the target, or absent
-	aside           string // the name that this file gets; "" if the archive replaces it
-	mount           Mount  // of dir
+	was             string        // the size of the file at the target, or absent
+	aside           string        // the name that this file gets; "" if the archive replaces it
+	mount           backups.Mount // of dir
 }
 
 func destinationOf(c Cluster, node, base, temp string, seen map[string]string) destination {
@@ -267,7 +268,7 @@ func exportSteps(r Request, c Cluster, x destination) []Step {
 	private := path.Join(x.dir, x.temp)
 	archive := path.Join(private, "archive.tgz")
 	return []Step{
-		{Key: stepPrepare.key, Name: stepPrepare.label, Node: x.node, Argv: script(mountOf+exportPrepare, "alsbot-prepare", x.dir, x.temp, x.mount.lines()), Limit: probeLimit},
+		{Key: stepPrepare.key, Name: stepPrepare.label, Node: x.node, Argv: script(mountOf+exportPrepare, "alsbot-prepare", x.dir, x.temp, mountLines(x.mount)), Limit: probeLimit},
 		{Key: stepExport.key, Name: stepExport.label, Node: x.node, Argv: append(exportArgv(r, c), archive), Tolerate: true},
 		{Key: stepSettle.key, Name: stepSettle.label, Node: x.node, Argv: script(stamp+archiveRead+exportSettle, "alsbot-settle", archive), Figures: []int64{c.MaxSize}, Limit: 6 * time.Hour},
 		{Key: stepKeep.key, Name: stepKeep.label, Node: x.node, Argv: script(stamp+exportKeep, "alsbot-keep", archive, x.target, x.suspect, x.was, x.aside), Weigh: true, Limit: readLimit},
@@ -293,3 +294,7 @@ func exportFlags(r Request) []string {
 	}
 	return out
 }
+
+// Contents lists the flags of an export that choose its contents, in the form
+// that Archive stores.
+func Contents(r Request) string { return strings.Join(exportFlags(r), " ") }

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/backups"
 )
 
 // holding returns a .tgz with a file for each path.
@@ -120,7 +121,7 @@ func importRefuses(t *testing.T, shell []string, file string, data []byte, want 
 
 // earlier returns the record of an archive that is like one that has just been
 // made.
-func earlier(run string, like als.Archive) als.Archive {
+func earlier(run string, like backups.Archive) backups.Archive {
 	like.Run, like.Operation, like.Cluster, like.SHA256 = run, "export cluster", "prod", hex.EncodeToString(bytes.Repeat([]byte(run[:1]), 32))
 	return like
 }
@@ -130,7 +131,7 @@ func TestExportSuspects(t *testing.T) {
 	parts := []string{"export/main-db.sql", "export/mysql/d1", "export/mysql/d2", "export/redis/b", "export-20261122/8f14e45f-ceea-467d-9b3c-1a2b3c4d5e6f.tgz"}
 	now := []string{"./export/main-db.sql", "export/mysql/d9", "export/redis/b", "export-20261123/11111111-ceea-467d-9b3c-1a2b3c4d5e6f.tgz"}
 	old := holding(t, parts...)
-	first := func(t *testing.T, shell []string) als.Archive {
+	first := func(t *testing.T, shell []string) backups.Archive {
 		_, v := export(t, shell, testCluster(), "export cluster "+t.TempDir()+"/b.tgz", func(temp string) { must(t, os.WriteFile(temp, old, 0o600)) })
 		if v.Outcome != als.Succeeded || len(v.Archives[0].Members) != 4 || v.Archives[0].Mount == nil || v.Archives[0].Version != "3.4.2" {
 			t.Fatalf("%s: %+v", v.Summary, v.Archives)
@@ -142,23 +143,23 @@ func TestExportSuspects(t *testing.T) {
 		for i, tt := range []struct {
 			name, want string
 			paths      []string // of the new archive; nil: the bytes of the last one
-			change     func(c *als.Cluster, last *als.Archive)
+			change     func(c *als.Cluster, last *backups.Archive)
 		}{
 			{"the same kind", "", now, nil},
 			{"the same bytes", "copy of: the archive of run first", nil, nil},
-			{"the same bytes as a suspect one that is gone", "copy of: the archive of run first", nil, func(_ *als.Cluster, a *als.Archive) { a.Verdict, a.Gone = "suspect", "removed by retention" }},
-			{"another cluster's bytes", "copy of: an archive of another cluster", nil, func(c *als.Cluster, a *als.Archive) { c.History.Elsewhere, a.SHA256 = []string{a.SHA256}, "" }},
+			{"the same bytes as a suspect one that is gone", "copy of: the archive of run first", nil, func(_ *als.Cluster, a *backups.Archive) { a.Verdict, a.Gone = "suspect", "removed by retention" }},
+			{"another cluster's bytes", "copy of: an archive of another cluster", nil, func(c *als.Cluster, a *backups.Archive) { c.History.Elsewhere, a.SHA256 = []string{a.SHA256}, "" }},
 			{"a service less", "missing parts: export/mysql", []string{now[0], now[2], now[3]}, nil},
 			{"all of it elsewhere", "missing parts", []string{"other/x"}, nil},
-			{"a service whose role is gone", "", []string{now[0], now[2], now[3]}, func(c *als.Cluster, _ *als.Archive) { c.Nodes[1].Roles = []string{"base", "filesystem", "redis"} }},
-			{"a service less, and so had an earlier one", "", []string{now[0], now[2], now[3]}, func(c *als.Cluster, a *als.Archive) {
+			{"a service whose role is gone", "", []string{now[0], now[2], now[3]}, func(c *als.Cluster, _ *backups.Archive) { c.Nodes[1].Roles = []string{"base", "filesystem", "redis"} }},
+			{"a service less, and so had an earlier one", "", []string{now[0], now[2], now[3]}, func(c *als.Cluster, a *backups.Archive) {
 				other := earlier("zero", *a)
 				other.Members = []string{"export*/*.tgz", "export/main-db.sql", "export/redis"}
 				c.History.Earlier = append(c.History.Earlier, other)
 			}},
-			{"another version of kato", "", []string{"other/x"}, func(_ *als.Cluster, a *als.Archive) { a.Version = "3.2.1" }},
-			{"another node's", "", []string{"other/x"}, func(_ *als.Cluster, a *als.Archive) { a.Node = "10.0.0.12" }},
-			{"a suspect one does not count", "", []string{"other/x"}, func(_ *als.Cluster, a *als.Archive) { a.Verdict = "suspect" }},
+			{"another version of kato", "", []string{"other/x"}, func(_ *als.Cluster, a *backups.Archive) { a.Version = "3.2.1" }},
+			{"another node's", "", []string{"other/x"}, func(_ *als.Cluster, a *backups.Archive) { a.Node = "10.0.0.12" }},
+			{"a suspect one does not count", "", []string{"other/x"}, func(_ *als.Cluster, a *backups.Archive) { a.Verdict = "suspect" }},
 		} {
 			if i > 1 && name != "sh" {
 				break // the first two are all that scripts do; alsbot itself tells the others apart
@@ -231,7 +232,7 @@ func TestExportOfNothingInAFile(t *testing.T) {
 					return v
 				}
 				if tt.last != nil {
-					c.History.Earlier = []als.Archive{earlier("first", taking(tt.last).Archives[0])}
+					c.History.Earlier = []backups.Archive{earlier("first", taking(tt.last).Archives[0])}
 				}
 				if v := taking(tt.now); (v.Outcome == als.Succeeded) != (tt.want == "") || !strings.Contains(v.Summary, tt.want) {
 					t.Errorf("%s: %s", v.Outcome, v.Summary)
@@ -259,7 +260,7 @@ func TestExportAfterAnUpgradeLacksParts(t *testing.T) {
 		if v.Outcome != als.Succeeded || !strings.Contains(v.Summary, tt.want) || strings.Contains(v.Summary, "It lacks") != (tt.want != "") || !slices.Equal(v.Archives[0].Lacks, tt.lacks) {
 			t.Errorf("%d: %s: %s %q", i, v.Outcome, v.Summary, v.Archives[0].Lacks)
 		}
-		c.History.Earlier = append([]als.Archive{earlier(strconv.Itoa(i), v.Archives[0])}, c.History.Earlier...)
+		c.History.Earlier = append([]backups.Archive{earlier(strconv.Itoa(i), v.Archives[0])}, c.History.Earlier...)
 	}
 }
 

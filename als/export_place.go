@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
+	"alsbot/backups"
 )
 
 // Where archives go: what stands there, whether it may, and how much room there is.
@@ -43,12 +44,12 @@ func targetProbe(id stepID, node, dir, base, temp string) Step {
 
 // isAt reports whether an archive stood at a path on a node, or on a remote filesystem
 // that the node has mounted there.
-func isAt(c Cluster, a Archive, node, file string, mount Mount) bool {
-	return a.Path == file && (c.at(a.Node) == node || a.Mount != nil && *a.Mount == mount && mount.remote())
+func isAt(c Cluster, a backups.Archive, node, file string, mount backups.Mount) bool {
+	return a.Path == file && (c.at(a.Node) == node || a.Mount != nil && *a.Mount == mount && mount.Remote())
 }
 
 // runsThatMade names the cluster's archives that the file at a path on a node is, by its SHA-256.
-func runsThatMade(c Cluster, node, file, sum string, mount Mount) (runs []string) {
+func runsThatMade(c Cluster, node, file, sum string, mount backups.Mount) (runs []string) {
 	for _, a := range c.History.Archives {
 		if a.Cluster == c.Name && a.Node != "" && a.Gone == "" && a.SHA256 == sum && isAt(c, a, node, file, mount) {
 			runs = append(runs, a.Run)
@@ -58,26 +59,26 @@ func runsThatMade(c Cluster, node, file, sum string, mount Mount) (runs []string
 }
 
 // archiveAt returns the backup that the file at a path is, by its size.
-func archiveAt(c Cluster, node, file, bytes string, mount Mount) (Archive, bool) {
-	i := slices.IndexFunc(c.History.Earlier, func(a Archive) bool {
+func archiveAt(c Cluster, node, file, bytes string, mount backups.Mount) (backups.Archive, bool) {
+	i := slices.IndexFunc(c.History.Earlier, func(a backups.Archive) bool {
 		return a.Gone == "" && isAt(c, a, node, file, mount) && strconv.FormatInt(a.Size, 10) == bytes
 	})
 	if i < 0 {
-		return Archive{}, false
+		return backups.Archive{}, false
 	}
 	return c.History.Earlier[i], true
 }
 
 // otherBackup says whose backup stands at a path if it is of another series than this
 // export's: it isn't what the export may replace. "" is none.
-func otherBackup(r Request, c Cluster, node, file string, mount Mount) string {
-	own := Archive{Operation: r.Operation, Contents: Contents(r), Node: node}
+func otherBackup(r Request, c Cluster, node, file string, mount backups.Mount) string {
+	own := backups.Archive{Operation: r.Operation, Contents: Contents(r), Node: node}
 	for _, a := range c.History.Earlier {
-		if a.Gone == "" && isAt(c, a, node, file, mount) && a.series() != own.series() {
-			return a.origin()
+		if a.Gone == "" && isAt(c, a, node, file, mount) && a.Series() != own.Series() {
+			return a.Origin()
 		}
 	}
-	if mount.remote() && slices.ContainsFunc(c.History.Foreign, func(a Archive) bool { return a.Mount != nil && *a.Mount == mount && a.Path == file }) {
+	if mount.Remote() && slices.ContainsFunc(c.History.Foreign, func(a backups.Archive) bool { return a.Mount != nil && *a.Mount == mount && a.Path == file }) {
 		return "another cluster" // which not everyone may see
 	}
 	return ""
@@ -155,10 +156,10 @@ func comparableHistory(r Request, c Cluster) History {
 	if r.Operation != "export node" {
 		return h
 	}
-	own := Archive{Operation: r.Operation, Contents: Contents(r), Node: c.at(exportNode(r, c))}
+	own := backups.Archive{Operation: r.Operation, Contents: Contents(r), Node: c.at(exportNode(r, c))}
 	h.Sizes = nil
 	for _, a := range h.Earlier {
-		if a.Verdict == verdictVerified && a.series() == own.series() && len(h.Sizes) < usualOf {
+		if a.Verdict == backups.Verified && a.Series() == own.Series() && len(h.Sizes) < usualOf {
 			h.Sizes = append(h.Sizes, a.Size)
 		}
 	}

@@ -18,6 +18,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/backups"
 )
 
 // shells returns the shells that a node may have as /bin/sh: this machine's own
@@ -330,13 +331,13 @@ func TestExportTargetIsTaken(t *testing.T) {
 // one of another size. Each stays a backup under its new name.
 func TestExportReplacesOnlyTheSchedulesOwn(t *testing.T) {
 	good := archive(t, 1)
-	nightly := als.Archive{Run: "old", Operation: "export cluster", Node: "10.0.0.11", Size: 7, Verdict: "verified", Scheduled: true}
+	nightly := backups.Archive{Run: "old", Operation: "export cluster", Node: "10.0.0.11", Size: 7, Verdict: "verified", Scheduled: true}
 	requested, held, changed := nightly, nightly, nightly
 	requested.Scheduled, held.Held, changed.Size = false, true, 8
 	for name, shell := range shells(t) {
 		for _, tt := range []struct {
 			name, then string // then is what stands there while kato works
-			was        als.Archive
+			was        backups.Archive
 			scheduled  bool
 			files      int
 			moved      string
@@ -363,7 +364,7 @@ func TestExportReplacesOnlyTheSchedulesOwn(t *testing.T) {
 				must(t, stand(tt.then[:min(len(tt.then), 7)]))
 				c := testCluster()
 				tt.was.Path, c.Scheduled = target, tt.scheduled
-				c.History.Earlier = []als.Archive{tt.was}
+				c.History.Earlier = []backups.Archive{tt.was}
 				_, v := export(t, shell, c, "export cluster "+target, func(temp string) {
 					must(t, errors.Join(os.WriteFile(temp, good, 0o600), stand(tt.then)))
 				})

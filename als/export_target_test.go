@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"alsbot/als"
+	"alsbot/backups"
 )
 
 // Where exports go.
@@ -128,7 +129,7 @@ func TestExportsOfOneSecond(t *testing.T) {
 	for _, run := range []string{"k3v9t2", "k3v9t3"} {
 		c.Run = run
 		_, v := export(t, []string{"sh"}, c, "export cluster", func(temp string) { must(t, os.WriteFile(temp, good, 0o600)) })
-		if v.Outcome != als.Succeeded || !als.OwnName(filepath.Base(v.Archives[0].Path)) {
+		if v.Outcome != als.Succeeded || !backups.OwnName(filepath.Base(v.Archives[0].Path)) {
 			t.Fatalf("%+v", v)
 		}
 		paths = append(paths, v.Archives[0].Path)

@@ -10,6 +10,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
+	"alsbot/backups"
 )
 
 // What an export is to bring about: an archive that its node has read to its end and that nothing casts doubt on. The
@@ -29,31 +30,31 @@ const (
 
 // exportWant wants the file at a path on a node to be a verified archive.
 func exportWant(node, file string) state.Want {
-	return state.Want{Subject: state.Subject{Kind: factFile, Name: file, Node: node}, Value: verdictVerified}
+	return state.Want{Subject: state.Subject{Kind: factFile, Name: file, Node: node}, Value: backups.Verified}
 }
 
 // newArchive returns the archive that an export has made, as far as its steps have come, and what is wrong with it.
-func newArchive(r Request, c Cluster, rs Results) (a Archive, found state.Verdict) {
+func newArchive(r Request, c Cluster, rs Results) (a backups.Archive, found state.Verdict) {
 	settle, _ := rs.find(stepSettle, "")
 	seen := keyValues(settle.Output)
-	a = Archive{Node: settle.Node, Size: bytesOf(seen["size"]), SHA256: seen["sha256"], Version: c.Version,
+	a = backups.Archive{Node: settle.Node, Size: bytesOf(seen["size"]), SHA256: seen["sha256"], Version: c.Version,
 		Files: kato.QuotedName(seen["files"], 20), Members: readMembers(seen), Services: readServices(seen)}
 	prepare, _ := rs.find(stepPrepare, "")
-	if mount := readMount(keyValues(prepare.Output)); mount != (Mount{}) {
+	if mount := readMount(keyValues(prepare.Output)); mount != (backups.Mount{}) {
 		a.Mount = &mount
 	}
 	c.History = comparableHistory(r, c)
 	now, wants := archiveState(c, a, seen, rs)
 	found = state.Judge(nil, now, wants, false)
-	a.Verdict = map[state.Outcome]string{state.Succeeded: verdictVerified, state.Unconfirmed: verdictSuspect, state.Failed: verdictFailed}[found.Outcome()]
-	if a.Verdict == verdictVerified {
+	a.Verdict = map[state.Outcome]string{state.Succeeded: backups.Verified, state.Unconfirmed: backups.Suspect, state.Failed: backups.Failed}[found.Outcome()]
+	if a.Verdict == backups.Verified {
 		a.Lacks = lackingParts(c, a)
 	}
 	return a, found
 }
 
 // exportAgain says what to do if there is no archive.
-func exportAgain(a Archive, rs Results) Advice {
+func exportAgain(a backups.Archive, rs Results) Advice {
 	export, _ := rs.find(stepExport, "")
 	if strings.Contains(strings.ToLower(kato.Complaint(export.Output)), "no space left") {
 		return Advise("Make room on the node that is full, then try again.")
@@ -62,7 +63,7 @@ func exportAgain(a Archive, rs Results) Advice {
 }
 
 // archiveState returns what is known of an archive, and what is wanted of one that counts as a backup.
-func archiveState(c Cluster, a Archive, seen map[string]string, rs Results) (now state.State, wants []state.Want) {
+func archiveState(c Cluster, a backups.Archive, seen map[string]string, rs Results) (now state.State, wants []state.Want) {
 	export, _ := rs.find(stepExport, "")
 	keep, _ := rs.find(stepKeep, "")
 	now = state.State{
@@ -103,7 +104,7 @@ func archiveState(c Cluster, a Archive, seen map[string]string, rs Results) (now
 
 // exportFailure returns why there is no archive that could be a backup. Whatever becomes of kato, the node reads what it
 // has left: if kato says which part failed, the rest may be worth keeping.
-func exportFailure(a Archive, rs Results) Finding {
+func exportFailure(a backups.Archive, rs Results) Finding {
 	said := ""
 	for _, id := range []stepID{stepPrepare, stepExport, stepSettle, stepKeep} {
 		r, ran := rs.find(id, "")
@@ -130,7 +131,7 @@ func exportFailure(a Archive, rs Results) Finding {
 
 // copied names the earlier archive that has this SHA-256; "" if none has.
 func (h History) copied(sum string) string {
-	if i := slices.IndexFunc(h.Earlier, func(a Archive) bool { return a.SHA256 == sum }); i >= 0 {
+	if i := slices.IndexFunc(h.Earlier, func(a backups.Archive) bool { return a.SHA256 == sum }); i >= 0 {
 		return "the archive of run " + h.Earlier[i].Run
 	}
 	if slices.Contains(h.Elsewhere, sum) {
@@ -140,11 +141,11 @@ func (h History) copied(sum string) string {
 }
 
 // missingParts returns the parts that an archive doesn't have, and all recent ones have that the same kato made on its node.
-func missingParts(c Cluster, a Archive) (parts []string) {
+func missingParts(c Cluster, a backups.Archive) (parts []string) {
 	first := true
 	for _, old := range c.History.Earlier {
 		switch {
-		case old.Verdict != verdictVerified || old.Members == nil || old.Node != a.Node || c.Version != "" && old.Version != c.Version:
+		case old.Verdict != backups.Verified || old.Members == nil || old.Node != a.Node || c.Version != "" && old.Version != c.Version:
 		case first:
 			parts, first = partsNotIn(c, a, old.Members), false
 		default:
@@ -156,7 +157,7 @@ func missingParts(c Cluster, a Archive) (parts []string) {
 
 // partsNotIn returns the parts of other archives that an archive doesn't have. The data of a service whose role no node has
 // any more isn't missed. The node also lists the data in a key, which counts only if there is such a key.
-func partsNotIn(c Cluster, a Archive, others []string) []string {
+func partsNotIn(c Cluster, a backups.Archive, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(others), func(m string) bool {
 		key, data := strings.CutPrefix(m, "data in ")
 		return a.Members == nil || slices.Contains(a.Members, m) || data && !slices.Contains(a.Members, key) || withoutRole(c, m)
@@ -171,11 +172,11 @@ func withoutRole(c Cluster, part string) bool {
 	return len(c.Nodes) > 0 && !unread && slices.Contains(services, name) && len(c.NodesWith(name)) == 0
 }
 
-// figures returns what stepKeep needs: the name that the archive gets (1 is the target, 2 the suspect name, 0 none), its
+// keepFigures returns what stepKeep needs: the name that the archive gets (1 is the target, 2 the suspect name, 0 none), its
 // size, its stamp from before it was read, and its SHA-256 in numbers.
-func (a Archive) figures(stamp int64) []int64 {
-	out := []int64{map[string]int64{verdictVerified: 1, verdictSuspect: 2}[a.Verdict], a.Size}
-	if stamp == 0 || a.Verdict == verdictFailed {
+func keepFigures(a backups.Archive, stamp int64) []int64 {
+	out := []int64{map[string]int64{backups.Verified: 1, backups.Suspect: 2}[a.Verdict], a.Size}
+	if stamp == 0 || a.Verdict == backups.Failed {
 		return out
 	}
 	out = append(out, stamp)
@@ -192,7 +193,7 @@ func (s Step) Weighed(r Request, c Cluster, rs Results) Step {
 	if s.Weigh {
 		a, _ := newArchive(r, c, rs)
 		settle, _ := rs.find(stepSettle, "")
-		s.Figures = a.figures(bytesOf(keyValues(settle.Output)["stamp"]))
+		s.Figures = keepFigures(a, bytesOf(keyValues(settle.Output)["stamp"]))
 	}
 	return s
 }
@@ -210,16 +211,16 @@ func exportEnding(r Request, c Cluster, p Plan, rs Results, now state.State) end
 	_, began := rs.find(stepPrepare, "")
 	end := ending{told: began, again: exportAgain(a, rs)}
 	switch a.Path = named["path"]; {
-	case a.Verdict == verdictFailed:
+	case a.Verdict == backups.Failed:
 		why = found.Misses[0].Found.Value
 	case a.Path == "":
-		a.Verdict, why = verdictFailed, stepKeep.label+" didn't run"
-	case a.Verdict == verdictSuspect:
+		a.Verdict, why = backups.Failed, stepKeep.label+" didn't run"
+	case a.Verdict == backups.Suspect:
 		end.again = Advise("To see what is in it, type %s on %s. To check that all data roles run, type %s.", Typed("tar -tzf "+a.Path), nodeWords(a.Node), c.command("status"))
 	case probe.OK() && again.Value != "" && again.Value != bytesWords(a.Size):
-		a.Verdict, why = verdictFailed, "the archive was good, but is no longer there"
+		a.Verdict, why = backups.Failed, "the archive was good, but is no longer there"
 	default:
-		why, end.report, end.archives = verdictVerified, exportReport(a), displaced(c, a, p.Before[file].Value, named["aside"])
+		why, end.report, end.archives = backups.Verified, exportReport(a), displaced(c, a, p.Before[file].Value, named["aside"])
 		end.done = fmt.Sprintf("Verified: %s, %s, %s files, read in full", a.Path, size(a.Size), a.Files)
 		end.more, end.next = openModes(rs)
 		if aside := named["aside"]; aside != "" {
@@ -235,11 +236,11 @@ func exportEnding(r Request, c Cluster, p Plan, rs Results, now state.State) end
 			end.more, end.next, end.concern = end.more+" "+gap.Text+".", gap.Fix.And(end.next), true
 		}
 	}
-	if a.Verdict == verdictFailed {
-		a = Archive{Verdict: verdictFailed}
+	if a.Verdict == backups.Failed {
+		a = backups.Archive{Verdict: backups.Failed}
 	}
 	now[file] = state.Fact{Value: why}
-	end.archives = append([]Archive{a}, end.archives...)
+	end.archives = append([]backups.Archive{a}, end.archives...)
 	return end
 }
 
@@ -255,8 +256,8 @@ func bytesWords(n int64) string { return fmt.Sprintf("%d bytes", n) }
 
 // displaced returns news of the earlier archives at the path of a new one: the file there was moved aside, or wasn't
 // theirs any more.
-func displaced(c Cluster, a Archive, was, aside string) (news []Archive) {
-	var mount Mount
+func displaced(c Cluster, a backups.Archive, was, aside string) (news []backups.Archive) {
+	var mount backups.Mount
 	if a.Mount != nil {
 		mount = *a.Mount
 	}
@@ -265,24 +266,24 @@ func displaced(c Cluster, a Archive, was, aside string) (news []Archive) {
 		switch same := bytesWords(old.Size) == was; {
 		case was == "" || old.Gone != "" || !isAt(c, old, a.Node, a.Path, mount):
 		case same && aside != "":
-			news = append(news, Archive{Run: old.Run, Path: AsideName(a.Path, c.Run)})
+			news = append(news, backups.Archive{Run: old.Run, Path: AsideName(a.Path, c.Run)})
 		case !same && own && aside != "":
-			news = append(news, Archive{Run: old.Run, Seen: Altered})
+			news = append(news, backups.Archive{Run: old.Run, Seen: backups.Altered})
 		case !same && own:
-			news = append(news, Archive{Run: old.Run, Seen: Missing})
+			news = append(news, backups.Archive{Run: old.Run, Seen: backups.Missing})
 		}
 	}
 	return news
 }
 
 // exportReport is the table of a verified archive.
-func exportReport(a Archive) string {
+func exportReport(a backups.Archive) string {
 	return table([][]string{{"verdict", a.Verdict}, {"archive", a.Path}, {"node", nodeWords(a.Node)}, {"size", size(a.Size)},
-		{"files", a.Files}, {"sha256", a.SHA256}, {"filesystem", cmp.Or(a.Mount, new(Mount)).String()}})
+		{"files", a.Files}, {"sha256", a.SHA256}, {"filesystem", cmp.Or(a.Mount, new(backups.Mount)).String()}})
 }
 
 // exportGaps names what a verified archive may lack all the same.
-func exportGaps(r Request, c Cluster, a Archive) (gaps []Finding) {
+func exportGaps(r Request, c Cluster, a backups.Archive) (gaps []Finding) {
 	gap := func(fix Advice, format string, args ...any) {
 		gaps = append(gaps, Finding{Text: fmt.Sprintf(format, args...), Fix: fix})
 	}
@@ -302,8 +303,10 @@ func exportGaps(r Request, c Cluster, a Archive) (gaps []Finding) {
 }
 
 // lastOn returns the last verified archive of a node whose parts are known.
-func (h History) lastOn(node string) (last Archive) {
-	i := slices.IndexFunc(h.Earlier, func(a Archive) bool { return a.Verdict == verdictVerified && a.Members != nil && a.Node == node })
+func (h History) lastOn(node string) (last backups.Archive) {
+	i := slices.IndexFunc(h.Earlier, func(a backups.Archive) bool {
+		return a.Verdict == backups.Verified && a.Members != nil && a.Node == node
+	})
 	if i >= 0 {
 		last = h.Earlier[i]
 	}
@@ -311,7 +314,7 @@ func (h History) lastOn(node string) (last Archive) {
 }
 
 // lackingParts returns the parts that the last archive lacked, and those that it had if another version of kato made it.
-func lackingParts(c Cluster, a Archive) []string {
+func lackingParts(c Cluster, a backups.Archive) []string {
 	last := c.History.lastOn(a.Node)
 	lacks := partsNotIn(c, a, last.Lacks)
 	if c.Version != "" && last.Version != "" && last.Version != c.Version {

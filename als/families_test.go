@@ -8,6 +8,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/backups"
 )
 
 // said answers steps by their key, for operations whose steps are scripts.
@@ -156,11 +157,11 @@ func TestImport(t *testing.T) {
 	two := said{"old-nodes": out("10.1.0.1 base primary\n10.1.0.2 base mysql\n")}
 	known := func(operation, contents, sum string) als.Cluster {
 		c := testCluster()
-		a := als.Archive{Run: "k3v9t2", Operation: operation, Contents: contents, Cluster: "prod", Node: als.Core, Path: "/mnt/nas/b.tgz", SHA256: sum, At: c.Asked.AddDate(0, 0, -1)}
+		a := backups.Archive{Run: "k3v9t2", Operation: operation, Contents: contents, Cluster: "prod", Node: als.Core, Path: "/mnt/nas/b.tgz", SHA256: sum, At: c.Asked.AddDate(0, 0, -1)}
 		if operation == "export node" {
 			a.Node = "10.0.0.11"
 		}
-		c.History.Archives, c.History.Backup = []als.Archive{a}, &a
+		c.History.Archives, c.History.Backup = []backups.Archive{a}, &a
 		return c
 	}
 	many := "" // flags, in kato's order

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"alsbot/als/kato"
+	"alsbot/backups"
 )
 
 // Imports: `kato data import` wipes the cluster's data and replaces it with an
@@ -205,7 +206,7 @@ func wipeWarning(c Cluster) Finding {
 		Fix: Advise("To take one first, type %s.", c.command("export", "cluster"))}
 	if last := c.History.Backup; last != nil {
 		f.Key = "wipe"
-		f.Text = fmt.Sprintf("the last verified backup of what this wipes is %s old (%s)%s", age(c.now(), last.begunAt()), last.origin(), last.butUnseen())
+		f.Text = fmt.Sprintf("the last verified backup of what this wipes is %s old (%s)%s", age(c.now(), last.Taken()), last.Origin(), last.ButUnseen())
 		if last.Unseen() != "" { // who approved relied on it
 			f.Key = "wipe-unseen-backup"
 		}
@@ -226,18 +227,18 @@ func ReadAtPath(r Request, rs Results) string {
 // originFindings names the run that made an archive with this SHA-256, and says what the
 // import of that backup by its ID would say.
 func originFindings(r Request, c Cluster, sum string, p *Plan) {
-	made := func(a Archive) bool { return a.SHA256 == sum }
-	i := slices.IndexFunc(c.History.Archives, func(a Archive) bool { return made(a) && a.Verdict == verdictVerified })
+	made := func(a backups.Archive) bool { return a.SHA256 == sum }
+	i := slices.IndexFunc(c.History.Archives, func(a backups.Archive) bool { return made(a) && a.Verdict == backups.Verified })
 	if i < 0 { // a node may have given the bytes of a verified one another name since
 		i = slices.IndexFunc(c.History.Archives, made)
 	}
 	if i >= 0 {
 		a := c.History.Archives[i]
-		p.Facts = append(p.Facts, Fact{"archive", "archive", "of " + a.origin() + ", begun " + c.clock(a.begunAt())})
+		p.Facts = append(p.Facts, Fact{"archive", "archive", "of " + a.Origin() + ", begun " + c.clock(a.Taken())})
 		if a.Cluster != c.Name {
 			p.Facts = append(p.Facts, Fact{"from", "from", "@" + a.Cluster})
 		}
-		p.Findings = append(append(p.Findings, a.doubts()...), a.differs(r, c)...)
+		p.Findings = append(append(p.Findings, archiveDoubts(a)...), sourceFindings(r, a, c)...)
 		return
 	}
 	for _, a := range c.History.Archives {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
+	"alsbot/backups"
 )
 
 // An import of a backup by its ID: the plan brings the archive to the node
@@ -80,8 +81,8 @@ func backupFindings(r Request, c Cluster, rs Results, p *Plan) (file string, com
 		return "", comes, nil
 	}
 	a := put.archive
-	p.Facts = a.facts(c)
-	p.Findings = append(append(p.Findings, a.doubts()...), a.differs(r, c)...)
+	p.Facts = archiveFacts(a, c)
+	p.Findings = append(append(p.Findings, archiveDoubts(a)...), sourceFindings(r, a, c)...)
 	p.Notes = append(p.Notes, ageNote(c, a))
 	if a.Cluster != c.Name || a.Node == "" || c.at(a.Node) != put.node { // else the node made it
 		p.Findings = append(p.Findings, put.secrets(c)...)
@@ -90,7 +91,7 @@ func backupFindings(r Request, c Cluster, rs Results, p *Plan) (file string, com
 	probe, _ := rs.find(probeArchive, "")
 	seen, there := keyValues(probe.Output), put.localPath(c)
 	if probe.OK() && seen["sha256"] == a.SHA256 {
-		if state, _ := a.reading("", seen); state == Damaged {
+		if state, _ := archiveReading(a, "", seen); state == backups.Damaged {
 			p.Findings = append(p.Findings, Finding{Level: Stop, Text: fmt.Sprintf("backup %s is damaged: %s can't read %s in full: %s", a.Run, nodeWords(put.node), there, kato.Quotation(cmp.Or(seen["why"], "tar failed"), 200)), Fix: Advise("Use a different backup.").rewording()})
 		}
 		comes.bytes, _ = strconv.ParseInt(seen["unpacked"], 10, 64)
@@ -109,17 +110,17 @@ func backupFindings(r Request, c Cluster, rs Results, p *Plan) (file string, com
 	return put.target(), comes, put.steps(mount, put.loadStep())
 }
 
-// differs warns of an import of another cluster's data, and of what lacks warns of.
-func (a Archive) differs(r Request, c Cluster) (out []Finding) {
+// sourceFindings warns of an import of another cluster's data, and of what lacks warns of.
+func sourceFindings(r Request, a backups.Archive, c Cluster) (out []Finding) {
 	if a.Cluster != c.Name && !r.rehearses() {
 		out = append(out, Finding{Level: Warn, Key: "other-cluster", Subjects: []string{a.Cluster}, Text: fmt.Sprintf("the backup is of @%s, and the import replaces the data of @%s with it", a.Cluster, c.Name)})
 	}
-	return append(out, a.lacks(r, c)...)
+	return append(out, coverageFindings(r, a, c)...)
 }
 
-// lacks warns of an import of the whole cluster from an archive that covers
+// coverageFindings warns of an import of the whole cluster from an archive that covers
 // less, and of one node's data into another.
-func (a Archive) lacks(r Request, c Cluster) []Finding {
+func coverageFindings(r Request, a backups.Archive, c Cluster) []Finding {
 	if node := importNode(r, c); !wholeCluster(r) && a.Operation == "export node" && a.Cluster == c.Name && a.Node != "" && c.at(a.Node) != node {
 		fix := Advise("Name the node with %s.", Typed("--node "+a.Node))
 		if !kato.IsIP(a.Node) {
@@ -130,6 +131,6 @@ func (a Archive) lacks(r Request, c Cluster) []Finding {
 	if !wholeCluster(r) || a.Whole() && a.Contents == "" {
 		return nil
 	}
-	return []Finding{{Level: Warn, Text: "the archive doesn't cover the whole cluster: it was made by " + a.series() + ", and the import also wipes data that the archive doesn't have",
+	return []Finding{{Level: Warn, Text: "the archive doesn't cover the whole cluster: it was made by " + a.Series() + ", and the import also wipes data that the archive doesn't have",
 		Fix: Advise("Type %s. Use one that %s made.", Typed("backups @"+a.Cluster), Typed("export cluster"))}}
 }

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"alsbot/als"
+	"alsbot/backups"
 )
 
 // In every shell the probe tells how much an archive unpacks to, and does not
@@ -105,7 +106,7 @@ func TestImportOfAnotherArchive(t *testing.T) {
 			file := t.TempDir() + "/b.tgz"
 			req, op := asked(t, "import cluster "+file)
 			c := testCluster()
-			c.History.Archives = []als.Archive{{Run: "abc", Cluster: "prod", Operation: "export cluster", Node: "10.0.0.10", Path: file, SHA256: fmt.Sprintf("%x", sha256.Sum256(approved)), Verdict: "verified"}}
+			c.History.Archives = []backups.Archive{{Run: "abc", Cluster: "prod", Operation: "export cluster", Node: "10.0.0.10", Path: file, SHA256: fmt.Sprintf("%x", sha256.Sum256(approved)), Verdict: "verified"}}
 			checks, err := op.Checks(req, c)
 			must(t, err)
 			must(t, os.WriteFile(file, approved, 0o600))
@@ -125,7 +126,7 @@ func TestImportOfAnotherArchive(t *testing.T) {
 				}
 			}
 			v := op.Judge(req, c, plan, rs)
-			if altered := len(v.Archives) == 1 && v.Archives[0].Run == "abc" && v.Archives[0].Seen == als.Altered; !strings.HasPrefix(v.Summary, tt.want) || altered != strings.Contains(tt.want, "no longer") {
+			if altered := len(v.Archives) == 1 && v.Archives[0].Run == "abc" && v.Archives[0].Seen == backups.Altered; !strings.HasPrefix(v.Summary, tt.want) || altered != strings.Contains(tt.want, "no longer") {
 				t.Errorf("%s, %s: %s: %s\n%+v", name, tt.name, v.Outcome, v.Summary, v.Archives)
 			}
 		}
@@ -150,14 +151,14 @@ func TestChangedArchiveIsFoundThroughAnotherNode(t *testing.T) {
 	} {
 		for _, source := range []string{"k3v9t2m7xq", file} {
 			req, _ := asked(t, "import cluster "+source)
-			a := als.Archive{Run: "k3v9t2m7xq", Cluster: "prod", Operation: "export cluster", Node: "10.0.0.11", Path: file, SHA256: sum, Verdict: "verified",
-				Mount: &als.Mount{Point: "/mnt/nas", Source: "nas:/backup", Type: "nfs"}}
+			a := backups.Archive{Run: "k3v9t2m7xq", Cluster: "prod", Operation: "export cluster", Node: "10.0.0.11", Path: file, SHA256: sum, Verdict: "verified",
+				Mount: &backups.Mount{Point: "/mnt/nas", Source: "nas:/backup", Type: "nfs"}}
 			c := keeping("/mnt/nas", a)
 			c.History.Backup = &a
 			probe := out(tt.mount + tt.found)
 			probe.Key, probe.Node = "archive", als.Core
 			now, news := als.WithReadings(req, c, als.Results{probe})
-			if (len(news) == 1 && news[0].Seen == als.Altered) != tt.altered || (now.History.Backup == nil) != tt.altered {
+			if (len(news) == 1 && news[0].Seen == backups.Altered) != tt.altered || (now.History.Backup == nil) != tt.altered {
 				t.Errorf("%s, %s: %+v, the last backup is %+v", tt.name, source, news, now.History.Backup)
 			}
 		}
@@ -192,7 +193,7 @@ func TestUnsearchableDirectory(t *testing.T) {
 func TestImportOfAKnownArchive(t *testing.T) {
 	c, sum := testCluster(), strings.Repeat("ab", 32)
 	for i, of := range []string{strings.Repeat("cd", 32), sum} {
-		c.History.Archives = append(c.History.Archives, als.Archive{Run: "run" + strconv.Itoa(i), Operation: "export cluster", Cluster: "prod", Node: "10.0.0.1" + strconv.Itoa(i+1), Path: "/mnt/nas/b.tgz", SHA256: of, Verdict: "verified", At: c.Asked})
+		c.History.Archives = append(c.History.Archives, backups.Archive{Run: "run" + strconv.Itoa(i), Operation: "export cluster", Cluster: "prod", Node: "10.0.0.1" + strconv.Itoa(i+1), Path: "/mnt/nas/b.tgz", SHA256: of, Verdict: "verified", At: c.Asked})
 	}
 	read := out("size=1000\nfiles=12\ntar=0\nholds=mysql\nsha256=" + sum + "\nunpacked=40000\nstate=read\n")
 	plan, _ := tell(t, c, "import cluster /mnt/nas/b.tgz", importable(read).with(said{"same-archive": out(""),

@@ -7,6 +7,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
+	"alsbot/backups"
 )
 
 // What an import is to bring about. Little of it can be seen but kato's word and the roles: only the applications'
@@ -135,7 +136,7 @@ func judgeImport(r Request, c Cluster, p Plan, rs Results) Verdict {
 		v.Summary = "Nothing was imported, and nothing was wiped: the archive is no longer the one that was approved. Its SHA-256 is now " + now + "."
 		v.Next = Advise("Find out what wrote to it, then make the request again.")
 		for _, run := range strings.Fields(p.noted(factRecorded)) {
-			v.Archives, v.News, v.Concern = append(v.Archives, Archive{Run: run, Seen: Altered}), true, true
+			v.Archives, v.News, v.Concern = append(v.Archives, backups.Archive{Run: run, Seen: backups.Altered}), true, true
 		}
 	}
 	return v

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"alsbot/als/state"
+	"alsbot/backups"
 )
 
 // The verdict on every operation that says what it wants. No such operation has a judge of its own.
@@ -21,8 +22,8 @@ type ending struct {
 	wants  []state.Want // what only the steps could tell
 	// told is true if the wants say already what went wrong in a step.
 	told     bool
-	concern  bool      // not all is well, though it has worked
-	archives []Archive // news of archives
+	concern  bool              // not all is well, though it has worked
+	archives []backups.Archive // news of archives
 }
 
 // want makes the plan one that is judged by what it wants. It has nothing to do if all of that is so

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"alsbot/als/kato"
+	"alsbot/backups"
 )
 
 // A single node is the one that the status tells of, however it names it.
@@ -31,8 +32,8 @@ func TestMissingPartsOfAnArchive(t *testing.T) {
 	t.Parallel()
 	all := []kato.Node{{IP: "10.0.0.10", Roles: []string{"base", "primary"}}}
 	unread := append([]kato.Node{{IP: "10.0.0.15"}}, all...)
-	had := Archive{Verdict: verdictVerified, Node: "10.0.0.10", Version: "3.4.1", Members: []string{"export/main.sql", "export/mysql.sql"}}
-	older := Archive{Verdict: verdictVerified, Node: "10.0.0.10", Version: "3.4.1"}
+	had := backups.Archive{Verdict: backups.Verified, Node: "10.0.0.10", Version: "3.4.1", Members: []string{"export/main.sql", "export/mysql.sql"}}
+	older := backups.Archive{Verdict: backups.Verified, Node: "10.0.0.10", Version: "3.4.1"}
 	now := []string{"export/main.sql"}
 	for _, tt := range []struct {
 		name, version string
@@ -47,8 +48,8 @@ func TestMissingPartsOfAnArchive(t *testing.T) {
 		{"the version is not known", "", unread, now, "export/mysql.sql"},
 		{"too many to compare", "3.4.1", unread, nil, ""},
 	} {
-		c := Cluster{Nodes: tt.nodes, Version: tt.version, History: History{Earlier: []Archive{had, older}}}
-		if got := list(missingParts(c, Archive{Node: "10.0.0.10", Members: tt.members})); got != tt.missing {
+		c := Cluster{Nodes: tt.nodes, Version: tt.version, History: History{Earlier: []backups.Archive{had, older}}}
+		if got := list(missingParts(c, backups.Archive{Node: "10.0.0.10", Members: tt.members})); got != tt.missing {
 			t.Errorf("%s: %q", tt.name, got)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"alsbot/als"
+	"alsbot/backups"
 )
 
 // mounted returns a step whose script reads another file instead of
@@ -83,24 +84,24 @@ func TestMountIsGone(t *testing.T) {
 	must(t, os.Mkdir(dir, 0o755))
 	must(t, os.Mkdir(filepath.Join(base, "other"), 0o755))
 	root := "/dev/vda1 / ext4 rw 0 0\n"
-	nas := als.Mount{Point: dir, Source: "nas:/backup", Type: "nfs"}
-	last := als.Archive{Run: "first", Path: dir + "/b.tgz", Node: "10.0.0.11", Verdict: "verified", SHA256: "x", Mount: &nas}
+	nas := backups.Mount{Point: dir, Source: "nas:/backup", Type: "nfs"}
+	last := backups.Archive{Run: "first", Path: dir + "/b.tgz", Node: "10.0.0.11", Verdict: "verified", SHA256: "x", Mount: &nas}
 	for _, tt := range []struct {
 		name, dir, mounts, want string
-		change                  func(a *als.Archive)
+		change                  func(a *backups.Archive)
 		stops                   bool
 	}{
 		{"as it was", "nas", root + "nas:/backup " + dir + " nfs rw 0 0\n", "", nil, false},
 		{"gone", "nas", root, "was on nas:/backup (nfs) at " + dir + " when run first exported to it. Nothing is mounted there now: it is on /dev/vda1 (ext4) at /", nil, true},
 		{"gone, and the one above it is there", "nas", root + "/dev/vdb " + base + " ext4 rw 0 0\n", "Nothing is mounted there now: it is on /dev/vdb (ext4) at " + base, nil, true},
-		{"gone, of a suspect one", "nas", root, "Nothing is mounted there now", func(a *als.Archive) { a.Verdict, a.Gone = "suspect", "removed by retention" }, true},
+		{"gone, of a suspect one", "nas", root, "Nothing is mounted there now", func(a *backups.Archive) { a.Verdict, a.Gone = "suspect", "removed by retention" }, true},
 		{"another source", "nas", root + "nas2:/b " + dir + " nfs rw 0 0\n", "The filesystem has changed since the last archive there (run first): it was nas:/backup (nfs) at " + dir + ", now it is nas2:/b (nfs) at " + dir, nil, false},
 		{"another type", "nas", root + "nas:/backup " + dir + " nfs4 rw 0 0\n", "The filesystem has changed", nil, false},
-		{"a mount where there was none", "nas", root + "nas:/backup " + dir + " nfs rw 0 0\n", "The filesystem has changed", func(a *als.Archive) { a.Mount = &als.Mount{Point: "/", Source: "/dev/vda1", Type: "ext4"} }, false},
-		{"never a mount", "nas", root, "", func(a *als.Archive) { a.Mount = &als.Mount{Point: "/", Source: "/dev/vda1", Type: "ext4"} }, false},
+		{"a mount where there was none", "nas", root + "nas:/backup " + dir + " nfs rw 0 0\n", "The filesystem has changed", func(a *backups.Archive) { a.Mount = &backups.Mount{Point: "/", Source: "/dev/vda1", Type: "ext4"} }, false},
+		{"never a mount", "nas", root, "", func(a *backups.Archive) { a.Mount = &backups.Mount{Point: "/", Source: "/dev/vda1", Type: "ext4"} }, false},
 		{"another directory", "other", root, "", nil, false},
-		{"another node's", "nas", root, "", func(a *als.Archive) { a.Node = "10.0.0.12" }, false},
-		{"not on record", "nas", root, "", func(a *als.Archive) { a.Mount = nil }, false},
+		{"another node's", "nas", root, "", func(a *backups.Archive) { a.Node = "10.0.0.12" }, false},
+		{"not on record", "nas", root, "", func(a *backups.Archive) { a.Mount = nil }, false},
 		{"cannot be seen", "nas", "", "alsbot couldn't read which filesystem " + dir, nil, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -109,7 +110,7 @@ func TestMountIsGone(t *testing.T) {
 				tt.change(&a)
 			}
 			c := testCluster()
-			c.History.Earlier = []als.Archive{a}
+			c.History.Earlier = []backups.Archive{a}
 			plan := lookedAt(t, []string{"sh"}, c, filepath.Join(base, tt.dir), tt.mounts)
 			said := strings.Join(plan.Notes, "\n")
 			for _, f := range plan.Findings {
@@ -151,7 +152,7 @@ func TestArchiveOnAFilesystemThatIsNotMounted(t *testing.T) {
 		must(t, os.WriteFile(file, []byte("/dev/vda1 / ext4 rw 0 0\nsystemd-1 "+dir+" autofs rw 0 0\n"), 0o600)) // would mount it, but can't
 		a := stored(t, dir, "one", yesterday)
 		must(t, os.Remove(a.Path))
-		a.Mount = &als.Mount{Point: dir, Source: "nas:/backup", Type: "nfs"}
+		a.Mount = &backups.Mount{Point: dir, Source: "nas:/backup", Type: "nfs"}
 		a.Path = filepath.Join(dir, "deep", filepath.Base(a.Path)) // its directory is hidden too
 		c := keeping(dir, a)
 		for command, want := range map[string]string{"backups verify one": "Unreachable: " + a.Path + " on 10.0.0.11 was on nas:/backup (nfs) at " + dir + ", and nothing is mounted there now.",
@@ -174,23 +175,23 @@ func TestExportReplacesNoBackupOfOthersOnAServer(t *testing.T) {
 	file := filepath.Join(dir, "b.tgz")
 	must(t, os.WriteFile(file, []byte("backup"), 0o600))
 	mounts := "/dev/vda1 / ext4 rw 0 0\nnas:/backup " + dir + " nfs rw 0 0\n"
-	theirs := als.Archive{Run: "theirs", Operation: "export cluster", Cluster: "staging", Path: file, Node: als.Core, Verdict: "verified", Mount: &als.Mount{Point: dir, Source: "nas:/backup", Type: "nfs"}}
+	theirs := backups.Archive{Run: "theirs", Operation: "export cluster", Cluster: "staging", Path: file, Node: als.Core, Verdict: "verified", Mount: &backups.Mount{Point: dir, Source: "nas:/backup", Type: "nfs"}}
 	node := theirs
 	node.Operation, node.Cluster, node.Node = "export node", "prod", "10.0.0.12"
 	before := node
 	before.Operation, before.Size = "export cluster", 6
 	disk := theirs
-	disk.Mount = &als.Mount{Point: dir, Source: "/dev/vdb", Type: "ext4"}
+	disk.Mount = &backups.Mount{Point: dir, Source: "/dev/vdb", Type: "ext4"}
 	for _, tt := range []struct {
 		name   string
 		have   als.History
 		mounts string
 		of     string // "" if nothing stops it
 	}{
-		{"another node's", als.History{Earlier: []als.Archive{node}}, mounts, "run theirs"},
-		{"the cluster's own, by another node", als.History{Earlier: []als.Archive{before}}, mounts, ""},
-		{"another cluster's", als.History{Foreign: []als.Archive{theirs}}, mounts, "another cluster"},
-		{"another cluster's, on a disk of its own", als.History{Foreign: []als.Archive{disk}}, "/dev/vda1 / ext4 rw 0 0\n/dev/vdb " + dir + " ext4 rw 0 0\n", ""},
+		{"another node's", als.History{Earlier: []backups.Archive{node}}, mounts, "run theirs"},
+		{"the cluster's own, by another node", als.History{Earlier: []backups.Archive{before}}, mounts, ""},
+		{"another cluster's", als.History{Foreign: []backups.Archive{theirs}}, mounts, "another cluster"},
+		{"another cluster's, on a disk of its own", als.History{Foreign: []backups.Archive{disk}}, "/dev/vda1 / ext4 rw 0 0\n/dev/vdb " + dir + " ext4 rw 0 0\n", ""},
 	} {
 		c := testCluster()
 		c.History = tt.have

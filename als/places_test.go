@@ -7,18 +7,19 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/backups"
 )
 
 const copyDir = "/var/backups/als"
 
 // copied is a verified backup with copies in these directories.
-func copied(run string, at time.Time, dirs ...string) als.Archive {
+func copied(run string, at time.Time, dirs ...string) backups.Archive {
 	a := taken(at)
 	a.Run, a.Node, a.Cluster, a.Verdict, a.SHA256 = run, "10.0.0.11", "prod", "verified", strings.Repeat("ab", 32)
 	a.Size = 1 << 30
 	a.Path = "/mnt/nas/helion-export-prod-" + at.Format("20060102T150405Z") + ".tgz"
 	for _, dir := range dirs {
-		a.Copies = append(a.Copies, als.Copy{Place: dir + "/" + run + ".tgz", Size: a.Size, SHA256: a.SHA256, At: at})
+		a.Copies = append(a.Copies, backups.Copy{Place: dir + "/" + run + ".tgz", Size: a.Size, SHA256: a.SHA256, At: at})
 	}
 	return a
 }
@@ -42,10 +43,10 @@ func TestBackupsLists(t *testing.T) {
 	now := copied("k3v9t2aaaa", today, copyDir, "s3://bucket/als")
 	replaced := copied("k3v9t2bbbb", yesterday, copyDir, "s3://bucket/als")
 	replaced.Gone = "replaced by that of run k3v9t2aaaa"
-	replaced.Copies[0].Seen, replaced.Copies[0].SeenAt = als.Sound, today
+	replaced.Copies[0].Seen, replaced.Copies[0].SeenAt = backups.Sound, today
 	replaced.Copies[1].Away = today
 	damaged := copied("k3v9t2cccc", yesterday.Add(-24*time.Hour), copyDir)
-	damaged.Copies[0].Seen, damaged.Copies[0].SeenAt = als.Damaged, today
+	damaged.Copies[0].Seen, damaged.Copies[0].SeenAt = backups.Damaged, today
 	only := copied("k3v9t2dddd", yesterday.Add(-48*time.Hour), "s3://bucket/als")
 	only.Gone = "removed by retention"
 	gone := copied("k3v9t2eeee", yesterday)
@@ -84,7 +85,7 @@ func TestBackupsVerifyChooses(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name, text, want string
-		change           func(a *als.Archive)
+		change           func(a *backups.Archive)
 	}{
 		{"on its node", "abc", "10.0.0.11", nil},
 		{"the latest", "latest", "10.0.0.11", nil},
@@ -92,16 +93,16 @@ func TestBackupsVerifyChooses(t *testing.T) {
 		{"at host", "abc --copy host", "/one/abc.tgz", nil},
 		{"at the second host", "abc --copy host-2", "/two/abc.tgz", nil},
 		{"at s3", "abc --copy s3", "s3://bucket/abc.tgz", nil},
-		{"replaced", "latest", "/one/abc.tgz", func(a *als.Archive) { a.Gone = "replaced" }},
-		{"damaged on its node", "latest", "/one/abc.tgz", func(a *als.Archive) { a.Seen = als.Damaged }},
-		{"a damaged copy", "latest", "/two/abc.tgz", func(a *als.Archive) { a.Gone, a.Copies[0].Seen = "replaced", als.Damaged }},
-		{"a place that is away", "latest", "/two/abc.tgz", func(a *als.Archive) { a.Gone, a.Copies[0].Away = "replaced", today }},
-		{"no copy", "abc", "no longer on its node", func(a *als.Archive) { a.Gone, a.Copies = "replaced", nil }},
-		{"gone from its node", "abc --copy node", "no longer on its node", func(a *als.Archive) { a.Gone = "replaced" }},
-		{"not there", "abc --copy s3", "backup abc has no copy at `s3`. It is at: node, host.", func(a *als.Archive) { a.Copies = a.Copies[:1] }},
+		{"replaced", "latest", "/one/abc.tgz", func(a *backups.Archive) { a.Gone = "replaced" }},
+		{"damaged on its node", "latest", "/one/abc.tgz", func(a *backups.Archive) { a.Seen = backups.Damaged }},
+		{"a damaged copy", "latest", "/two/abc.tgz", func(a *backups.Archive) { a.Gone, a.Copies[0].Seen = "replaced", backups.Damaged }},
+		{"a place that is away", "latest", "/two/abc.tgz", func(a *backups.Archive) { a.Gone, a.Copies[0].Away = "replaced", today }},
+		{"no copy", "abc", "no longer on its node", func(a *backups.Archive) { a.Gone, a.Copies = "replaced", nil }},
+		{"gone from its node", "abc --copy node", "no longer on its node", func(a *backups.Archive) { a.Gone = "replaced" }},
+		{"not there", "abc --copy s3", "backup abc has no copy at `s3`. It is at: node, host.", func(a *backups.Archive) { a.Copies = a.Copies[:1] }},
 		{"an unknown place", "abc --copy moon", "backup abc has no copy at `moon`. It is at: node, host, host-2, s3.", nil},
 		{"no such ID", "xyz", "@prod has no archive with the ID xyz", nil},
-		{"none verified", "latest", "@prod has no verified backup of the whole cluster yet", func(a *als.Archive) { a.Verdict = "suspect" }},
+		{"none verified", "latest", "@prod has no verified backup of the whole cluster yet", func(a *backups.Archive) { a.Verdict = "suspect" }},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -140,16 +141,16 @@ func TestBackupsVerifyNews(t *testing.T) {
 		output, summary, seen string
 		away, news            bool
 	}{
-		{"tar=0\nsha256=" + sum + "\nstate=read", "Sound: ", als.Sound, false, false},
-		{"why=no route\nstate=unreachable", "Unreachable: ", als.Sound, true, true},
-		{"why=no route\nstate=unreachable", "Unreachable: ", als.Sound, true, false},
-		{"tar=0\nsha256=" + sum + "\nstate=read", "Sound again: ", als.Sound, false, true},
-		{"why=cut\nstate=damaged", "Damaged: ", als.Damaged, false, true},
-		{"why=cut\nstate=damaged", "Damaged: ", als.Damaged, false, false},
-		{"why=\nstate=missing", "Gone: ", als.Missing, false, true},
-		{"tar=0\nsha256=00\nstate=read", "Altered: ", als.Altered, false, true},
-		{"tar=0\nsha256=" + sum + "\nstate=read", "Sound again: ", als.Sound, false, true},
-		{"tar=0\nsha256=" + sum + "\nstate=read", "Sound: ", als.Sound, false, false},
+		{"tar=0\nsha256=" + sum + "\nstate=read", "Sound: ", backups.Sound, false, false},
+		{"why=no route\nstate=unreachable", "Unreachable: ", backups.Sound, true, true},
+		{"why=no route\nstate=unreachable", "Unreachable: ", backups.Sound, true, false},
+		{"tar=0\nsha256=" + sum + "\nstate=read", "Sound again: ", backups.Sound, false, true},
+		{"why=cut\nstate=damaged", "Damaged: ", backups.Damaged, false, true},
+		{"why=cut\nstate=damaged", "Damaged: ", backups.Damaged, false, false},
+		{"why=\nstate=missing", "Gone: ", backups.Missing, false, true},
+		{"tar=0\nsha256=00\nstate=read", "Altered: ", backups.Altered, false, true},
+		{"tar=0\nsha256=" + sum + "\nstate=read", "Sound again: ", backups.Sound, false, true},
+		{"tar=0\nsha256=" + sum + "\nstate=read", "Sound: ", backups.Sound, false, false},
 	} {
 		c := keeping("/mnt/nas", a)
 		req, err := als.Parse("backups verify abc --copy host", als.Operations)
@@ -168,7 +169,7 @@ func TestBackupsVerifyNews(t *testing.T) {
 			t.Errorf("%s: on record %+v", tt.output, a)
 		}
 	}
-	if a = a.With(als.Archive{Copies: []als.Copy{{Place: "/removed/abc.tgz", Seen: als.Sound}}}); len(a.Copies) != 1 {
+	if a = a.With(backups.Archive{Copies: []backups.Copy{{Place: "/removed/abc.tgz", Seen: backups.Sound}}}); len(a.Copies) != 1 {
 		t.Errorf("a copy that was removed while it was read has returned: %+v", a.Copies)
 	}
 }
@@ -177,11 +178,11 @@ func TestBackupsVerifyNews(t *testing.T) {
 func TestABackupThatCannotBeSeen(t *testing.T) {
 	t.Parallel()
 	last := copied("k3v9t2aaaa", today)
-	last.Mount = &als.Mount{Point: "/mnt/nas", Source: "nas:/backup", Type: "nfs"}
+	last.Mount = &backups.Mount{Point: "/mnt/nas", Source: "nas:/backup", Type: "nfs"}
 	both := copied("k3v9t2aaaa", today, copyDir)
 	for _, tt := range []struct {
 		name, output, want string
-		last               als.Archive
+		last               backups.Archive
 	}{
 		{"not mounted", "dir=/mnt/nas\np0=/\nf0=missing\n", "but alsbot can't see it now: /mnt/nas/helion-export-prod-20261123T030000Z.tgz on 10.0.0.11 can't be reached.", last},
 		{"no answer", "", "but alsbot can't see it now: /mnt/nas/helion-export-prod-20261123T030000Z.tgz on 10.0.0.11 can't be reached.", last},
@@ -203,7 +204,7 @@ func TestARehearsalOfAPartIsNoProof(t *testing.T) {
 	a := copied("k3v9t2aaaa", yesterday, copyDir)
 	a.Cluster, a.Services = "old", []string{"filesystem", "mysql"}
 	c := testCluster()
-	c.Scratch, c.History.Archives = true, []als.Archive{a}
+	c.Scratch, c.History.Archives = true, []backups.Archive{a}
 	for parts, want := range map[string]als.Outcome{"mysql filesystem": als.Succeeded, "mysql": als.Unconfirmed} {
 		said := said{"put-target": out("dir=/home/helion\nreal=/home/helion\nstate=writable\ntarget=absent\ntemp=absent\nfree=99999999999\n"), "put": out("state=there\n"), "clean": out(""), "prepare": out(""),
 			"room": out("free=99999999999\nmemory=1\n"), "jobs": out(idle), "roles": out(running), "roles-after": out(running), "admins": out("- a@example.com\n"), "maintenance": out("false\n"),
@@ -230,7 +231,7 @@ func TestABackupWithoutFilesIsNotImported(t *testing.T) {
 	a := copied("k3v9t2aaaa", yesterday, copyDir)
 	a.Cluster, a.Files = "old", "0"
 	c := testCluster()
-	c.Scratch, c.History.Archives = true, []als.Archive{a}
+	c.Scratch, c.History.Archives = true, []backups.Archive{a}
 	for _, text := range []string{"import cluster k3v9t2aaaa", "backups rehearse k3v9t2aaaa"} {
 		req, op := asked(t, text)
 		if _, err := op.Checks(req, c); err == nil || !strings.Contains(err.Error(), "backup k3v9t2aaaa contains no files") {
@@ -242,10 +243,10 @@ func TestABackupWithoutFilesIsNotImported(t *testing.T) {
 // What replaces a damaged backup has the same data: another node's has not.
 func TestWhatReplacesADamagedBackup(t *testing.T) {
 	t.Parallel()
-	for want, change := range map[string]func(a *als.Archive){
-		"type `export cluster @prod`": func(*als.Archive) {},
-		"type `retry abc`":            func(a *als.Archive) { a.Operation, a.Node = "export node", "10.0.0.13" },
-		"type `retry run1`":           func(a *als.Archive) { a.Operation, a.File, a.Of = "db dump", "dump", "run1" },
+	for want, change := range map[string]func(a *backups.Archive){
+		"type `export cluster @prod`": func(*backups.Archive) {},
+		"type `retry abc`":            func(a *backups.Archive) { a.Operation, a.Node = "export node", "10.0.0.13" },
+		"type `retry run1`":           func(a *backups.Archive) { a.Operation, a.File, a.Of = "db dump", "dump", "run1" },
 	} {
 		a := copied("abc", today)
 		change(&a)
@@ -262,15 +263,15 @@ func TestFindBackup(t *testing.T) {
 	today := time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)
 	for _, tt := range []struct {
 		name, node string
-		copy       als.Copy
+		copy       backups.Copy
 		want       string // the run, and whether alsbot can't see it
 	}{
-		{"on its node", "f0=1073741824\nf1=1073741824\n", als.Copy{Seen: als.Missing}, "new false"},
-		{"gone, with a copy", "f0=missing\nf1=1073741824\n", als.Copy{Seen: als.Present}, "new false"},
-		{"gone, and its copy away", "f0=missing\nf1=1073741824\n", als.Copy{Away: today}, "new true"},
-		{"gone, and its copy too", "f0=missing\nf1=1073741824\n", als.Copy{Seen: als.Missing}, "old false"},
-		{"all are gone", "f0=missing\nf1=missing\n", als.Copy{Seen: als.Missing}, ""},
-		{"no answer, and its copy gone", "", als.Copy{Seen: als.Missing}, "new true"},
+		{"on its node", "f0=1073741824\nf1=1073741824\n", backups.Copy{Seen: backups.Missing}, "new false"},
+		{"gone, with a copy", "f0=missing\nf1=1073741824\n", backups.Copy{Seen: backups.Present}, "new false"},
+		{"gone, and its copy away", "f0=missing\nf1=1073741824\n", backups.Copy{Away: today}, "new true"},
+		{"gone, and its copy too", "f0=missing\nf1=1073741824\n", backups.Copy{Seen: backups.Missing}, "old false"},
+		{"all are gone", "f0=missing\nf1=missing\n", backups.Copy{Seen: backups.Missing}, ""},
+		{"no answer, and its copy gone", "", backups.Copy{Seen: backups.Missing}, "new true"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
@@ -281,7 +282,7 @@ func TestFindBackup(t *testing.T) {
 			for _, s := range als.BackupProbes(c) {
 				rs = append(rs, als.Result{Key: s.Key, Node: s.Node, Output: []byte("dir=/mnt/nas\n" + tt.node)})
 			}
-			c, news := als.FindBackup(c, rs, func(one als.Copy) als.Copy {
+			c, news := als.FindBackup(c, rs, func(one backups.Copy) backups.Copy {
 				found := tt.copy
 				found.Place = one.Place
 				return found

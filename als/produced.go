@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"path"
 	"strings"
+
+	"alsbot/backups"
 )
 
 // A hook or a procedure can name a file that its command makes, such as the dump of a
@@ -26,7 +28,7 @@ func (t Task) reading(s Step, file string) Step {
 // produced returns the files that a run's commands have made. One whose command failed
 // may be half a file, or an old one. but says which are too large to be a backup, or suspiciously
 // small: a shell takes no notice of the first command of a pipe that fails.
-func produced(p Plan, c Cluster, rs Results) (out []Archive, but string) {
+func produced(p Plan, c Cluster, rs Results) (out []backups.Archive, but string) {
 	for i, s := range p.Steps {
 		if s.Produces == "" || i == 0 {
 			continue
@@ -43,7 +45,7 @@ func produced(p Plan, c Cluster, rs Results) (out []Archive, but string) {
 			but += fmt.Sprintf(" But %s is no backup: its size, %s, is more than backup.max_size.", s.Produces, size(bytes))
 			continue
 		}
-		a := Archive{File: strings.TrimPrefix(maker.Name, "hook "), Node: s.Node, Path: s.Produces, Size: bytes, SHA256: seen["sha256"], Verdict: verdictVerified}
+		a := backups.Archive{File: strings.TrimPrefix(maker.Name, "hook "), Node: s.Node, Path: s.Produces, Size: bytes, SHA256: seen["sha256"], Verdict: backups.Verified}
 		c.History.Sizes = nil
 		for _, old := range c.History.Files {
 			if old.File == a.File && old.Node == a.Node {
@@ -51,7 +53,7 @@ func produced(p Plan, c Cluster, rs Results) (out []Archive, but string) {
 			}
 		}
 		if least := leastSize(c); bytes < least {
-			a.Verdict = verdictSuspect
+			a.Verdict = backups.Suspect
 			but += fmt.Sprintf(" But %s is suspect: it has only %d bytes; going by earlier ones, the minimum is %d.", s.Produces, bytes, least)
 		}
 		out = append(out, a)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
+	"alsbot/backups"
 )
 
 // A rehearsal imports a backup into a scratch cluster, which holds nothing of
@@ -59,7 +60,7 @@ func rehearsal(r Request, c Cluster) (Request, error) {
 		}
 		return r, nil
 	}
-	last := map[string]Archive{}
+	last := map[string]backups.Archive{}
 	for _, a := range c.History.Archives {
 		from := r.Flag(flagFrom)
 		if a.Cluster != c.Name && (from == "" || a.Cluster == from) && a.Whole() && a.Good() && a.At.After(last[a.Cluster].At) {
@@ -88,7 +89,7 @@ func judgeRehearsal(r Request, c Cluster, p Plan, rs Results) Verdict {
 	}
 	v := judgeImport(r, c, p, rs)
 	a, _ := usableBackup(c, r.Arg(0))
-	what := fmt.Sprintf("backup %s of @%s, begun %s", a.Run, a.Cluster, c.clock(a.begunAt()))
+	what := fmt.Sprintf("backup %s of @%s, begun %s", a.Run, a.Cluster, c.clock(a.Taken()))
 	switch without := strings.Fields(p.noted(factWithout)); {
 	case v.Outcome == Succeeded && len(without) > 0:
 		v = Verdict{Outcome: Failed, Report: v.Report, Found: v.Found, Summary: fmt.Sprintf("Not all of it was restored: %s. No node of @%s has the role %s, so kato skipped that data.", what, c.Name, list(without)),
@@ -101,7 +102,7 @@ func judgeRehearsal(r Request, c Cluster, p Plan, rs Results) Verdict {
 			Next: ReadOutput}.withTrouble(p, rs)
 	case v.Outcome == Succeeded:
 		v.Summary = "Restored: " + what + ". " + v.Summary
-		v.Archives = append(v.Archives, Archive{Run: a.Run, Cluster: a.Cluster, Restored: c.Asked})
+		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Cluster: a.Cluster, Restored: c.Asked})
 		v.Next = Advice{}
 	case v.Outcome == Failed:
 		v.Summary = "Not restored: " + what + ". " + v.Summary

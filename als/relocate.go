@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"alsbot/als/kato"
+	"alsbot/backups"
 )
 
 // Relocation: `kato relocate` moves data to another filesystem. kato stops the
@@ -247,7 +248,7 @@ func placeFindings(probe Result, seen map[string]string, path, what string, quot
 	if seen["entries"] != "0" {
 		add(Stop, Advise("Make an empty directory for them."), "%s on %s isn't empty", path, who)
 	}
-	if (Mount{Type: seen["type"]}).inMemory() {
+	if (backups.Mount{Type: seen["type"]}).InMemory() {
 		add(Stop, Advise("Choose a filesystem on a disk."), "%s on %s is in memory, and empty after a reboot", path, who)
 	}
 	if seen["mount"] == "/" {

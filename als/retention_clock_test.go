@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/als"
+	"alsbot/backups"
 )
 
 // An export while the alsbot host's clock is a month ahead makes no earlier archive old.
@@ -15,7 +15,7 @@ func TestAClockThatIsAheadAgesNoBackup(t *testing.T) {
 	}{{0, true}, {31 * 24 * time.Hour, false}} {
 		dir, now := t.TempDir(), time.Now().UTC()
 		c := keeping(dir, stored(t, dir, "old", now.AddDate(0, 0, -3)), stored(t, dir, "new", now.Add(tt.ahead-time.Hour)))
-		c.Asked, c.Keep = now.Add(tt.ahead), als.Keep{Within: [4]int{2: 2}}
+		c.Asked, c.Keep = now.Add(tt.ahead), backups.Keep{Within: [4]int{2: 2}}
 		if plan, _ := perform(t, []string{"/bin/sh"}, c, "backups prune"); (plan.Nothing == "") != tt.goes {
 			t.Errorf("%s ahead: %+v", tt.ahead, plan.Facts)
 		}

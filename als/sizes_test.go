@@ -5,13 +5,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"alsbot/backups"
 )
 
 // A size that a node claims is never added up to something small.
 func TestClaimedSizes(t *testing.T) {
 	const huge = "9223372036854775806"
-	a := Archive{Run: "abc", Operation: "export cluster", Cluster: "prod", Path: "/mnt/x.tgz", Node: "10.0.0.1", Size: math.MaxInt64 - 1, SHA256: "00", Verdict: verdictVerified}
-	c := Cluster{Name: "prod", CopyTo: []Host{{Dir: "/var/backups", Free: 1 << 30}}, History: History{Archives: []Archive{a}}}
+	a := backups.Archive{Run: "abc", Operation: "export cluster", Cluster: "prod", Path: "/mnt/x.tgz", Node: "10.0.0.1", Size: math.MaxInt64 - 1, SHA256: "00", Verdict: backups.Verified}
+	c := Cluster{Name: "prod", CopyTo: []Host{{Dir: "/var/backups", Free: 1 << 30}}, History: History{Archives: []backups.Archive{a}}}
 	r := Request{Operation: "backups fetch", Args: []string{"abc"}}
 	looked := Results{{Key: probeArchives.key, Node: "10.0.0.1", Output: []byte("dir=/mnt\nf0=" + huge + "\n")}}
 	for _, max := range []int64{0, 4 << 40} {
@@ -29,7 +31,7 @@ func TestClaimedSizes(t *testing.T) {
 		}
 	}
 	now := time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)
-	c.Keep, c.Asked, c.History.Archives = Keep{Daily: 1}, now, nil
+	c.Keep, c.Asked, c.History.Archives = backups.Keep{Daily: 1}, now, nil
 	for _, run := range []string{"a", "b", "c"} {
 		old := a
 		old.Run, old.At = run, now.Add(-time.Duration(40+len(c.History.Archives))*time.Hour)

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"alsbot/backups"
 )
 
 // Step is one command on one node, as data: it can be shown to an approver,
@@ -46,7 +48,7 @@ type Step struct {
 	// itself, and no node is asked: Node is Here, and Argv only names the copy
 	// for people and the digest. The output is key=value lines, as those of a
 	// reading on a node.
-	Copy *Copy `json:"copy,omitempty"`
+	Copy *backups.Copy `json:"copy,omitempty"`
 	// Load gives the step an archive as its stdin. Such a step is Repeatable, and
 	// continues where an earlier try was interrupted.
 	Load *Load `json:"load,omitempty"`
@@ -126,9 +128,9 @@ func (s Save) Place() string { return strings.TrimSuffix(s.Dir, "/") + "/" + s.N
 // size and SHA-256. The step runs several times, each time with one or two more
 // arguments: see node/backups_put.sh.
 type Load struct {
-	Archive string `json:"archive"`          // the ID of its run
-	Cluster string `json:"cluster"`          // that has exported it
-	Copies  []Copy `json:"copies,omitempty"` // to read, in this order
+	Archive string         `json:"archive"`          // the ID of its run
+	Cluster string         `json:"cluster"`          // that has exported it
+	Copies  []backups.Copy `json:"copies,omitempty"` // to read, in this order
 	// Node is the node that still has the archive itself, which is read if no
 	// copy can be; "" if none has it. Send is the argv that prints it there, with
 	// one more argument as in Save.

@@ -113,12 +113,7 @@ func lastWords(out []byte) string {
 // missingKato reports whether a command ended because the node has no kato.
 func missingKato(r Result) bool { return r.Exit == 127 || kato.Gone(r.Output) }
 
-func nodeWords(node string) string {
-	if node == Core || node == "" {
-		return "the core"
-	}
-	return node
-}
+var nodeWords = kato.NodeName
 
 // badSteps is like failedStep for several steps: it describes the first that
 // failed, and names the others and those that were not begun.

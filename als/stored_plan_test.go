@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"alsbot/als"
+	"alsbot/backups"
 )
 
 // storedPlan is a file of testdata/plans0: a plan that the last version
@@ -180,9 +181,9 @@ func TestDigestCoversKeysNotLabels(t *testing.T) {
 
 // An earlier version knew at most one copy of an archive, on the alsbot host.
 func TestCopyOfAnEarlierVersion(t *testing.T) {
-	var a als.Archive
+	var a backups.Archive
 	must(t, json.Unmarshal([]byte(`{"run":"abc","size":7,"sha256":"00","verdict":"verified","gone":"replaced","fetched":"/var/backups/x.tgz"}`), &a))
-	if want := (als.Copy{Place: "/var/backups/x.tgz", Size: 7, SHA256: "00"}); len(a.Copies) != 1 || a.Copies[0] != want || !a.Good() {
+	if want := (backups.Copy{Place: "/var/backups/x.tgz", Size: 7, SHA256: "00"}); len(a.Copies) != 1 || a.Copies[0] != want || !a.Good() {
 		t.Errorf("got %+v", a)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/sim/node"
 )
 
@@ -25,11 +26,11 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 	must(t, b.sim.AddDevice(ip, "/dev/vdf", node.Device{Size: 1 << 40}))
 	filesystem, to := b.sim.Path(ip, "/mnt/containers")+" --node "+ip, b.sim.Path(ip, "/mnt/ebs/there")+" --node "+ip
 	made := b.good(t, "export cluster", "Verified:").Archives[0]
-	a := als.Archive{Run: "a1", Operation: "export cluster", Cluster: "sim", Node: "10.0.0.11", Path: made.Path, Size: made.Size, SHA256: made.SHA256, Verdict: "verified", At: b.c.Asked.Add(-72 * time.Hour)}
+	a := backups.Archive{Run: "a1", Operation: "export cluster", Cluster: "sim", Node: "10.0.0.11", Path: made.Path, Size: made.Size, SHA256: made.SHA256, Verdict: "verified", At: b.c.Asked.Add(-72 * time.Hour)}
 	newer := a
 	newer.Run, newer.At = "a2", b.c.Asked.Add(-time.Hour)
-	b.c.History.Archives, b.c.History.Backup = []als.Archive{newer, a}, &newer
-	b.c.Keep, b.c.CopyTo = als.Keep{Daily: 1}, []als.Host{{Dir: t.TempDir(), Free: 1 << 40}}
+	b.c.History.Archives, b.c.History.Backup = []backups.Archive{newer, a}, &newer
+	b.c.Keep, b.c.CopyTo = backups.Keep{Daily: 1}, []als.Host{{Dir: t.TempDir(), Free: 1 << 40}}
 	b.c.Agent = als.Agent{Key: true, Package: "newrelic-sysmond", Install: []string{"true"}, Config: "/etc/newrelic/nrsysmond.cfg", Start: "true", Process: "nrsysmond"}
 	tried := map[string]bool{
 		"monitor nagios": true, "backups": true, // no steps; a table of what became of which

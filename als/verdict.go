@@ -8,6 +8,7 @@ import (
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
+	"alsbot/backups"
 )
 
 // Outcome is the result that a verdict states.
@@ -53,7 +54,7 @@ type Verdict struct {
 	// Archives are news of archives, by Run; the archive that this run made has
 	// no Run. The caller sets run, operation, cluster, contents and times of a
 	// new archive, and the times of news.
-	Archives []Archive `json:"archives,omitempty"`
+	Archives []backups.Archive `json:"archives,omitempty"`
 	// Unturned are the roles that kato patch has changed and not restarted.
 	Unturned rolePairs `json:"unturned,omitempty"`
 	// File is for the person who made the request. alsbot posts it in the run's

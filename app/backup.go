@@ -10,7 +10,7 @@ import (
 	"net/http"
 	"time"
 
-	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/runs"
@@ -53,19 +53,19 @@ func WriteBackup(ctx context.Context, st store.Store, cfg *config.Config, by run
 	sum := sha256.New()
 	_, err = io.Copy(io.MultiWriter(to, sum), r)
 	now := time.Now().UTC().Round(0)
-	found := als.Copy{Place: c.Place, SeenAt: now}
+	found := backups.Copy{Place: c.Place, SeenAt: now}
 	switch {
 	case errors.Is(err, copies.ErrDamaged):
-		found.Seen = als.Damaged
+		found.Seen = backups.Damaged
 	case err != nil:
 		return fmt.Errorf("reading %s: %w", c.Place, err)
 	case hex.EncodeToString(sum.Sum(nil)) == b.SHA256:
 		return nil
 	default:
-		found.Seen = als.Altered
+		found.Seen = backups.Altered
 	}
 	return errors.Join(err, st.Update(ctx, func(tx store.Tx) error {
-		return runs.RecordBackupReadings(tx, b.Cluster, []runs.Backup{{Run: b.Run, Copies: []als.Copy{found}}}, now)
+		return runs.RecordBackupReadings(tx, b.Cluster, []runs.Backup{{Run: b.Run, Copies: []backups.Copy{found}}}, now)
 	}))
 }
 

@@ -13,8 +13,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/prometheus/client_golang/prometheus"
 
-	"alsbot/als"
 	"alsbot/app"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/store"
@@ -34,9 +34,9 @@ func monitored(t *testing.T) (*config.Config, *app.App) {
 	}
 	at := time.Now().Add(-50 * time.Hour)
 	if err := st.Update(t.Context(), func(tx store.Tx) error {
-		return store.Bucket[als.Archive]{Name: "backups"}.Put(tx, "prod/"+at.UTC().Format("20060102T150405.000000000Z"), als.Archive{
+		return store.Bucket[backups.Archive]{Name: "backups"}.Put(tx, "prod/"+at.UTC().Format("20060102T150405.000000000Z"), backups.Archive{
 			Run: "aaaaaaaaaa", Operation: "export cluster", Cluster: "prod", Path: "/mnt/nas/a.tgz", Size: 1 << 30, Verdict: "verified", At: at,
-			Copies: []als.Copy{{Place: "/var/backups/a.tgz"}},
+			Copies: []backups.Copy{{Place: "/var/backups/a.tgz"}},
 		})
 	}); err != nil {
 		t.Fatal(err)

@@ -158,7 +158,7 @@ type Backup struct {
 // one is none.
 type Places []string
 
-// Keep sets how many backups retention keeps. Its fields are those of als.Keep.
+// Keep sets how many backups retention keeps. Its fields are those of backups.Keep.
 type Keep struct {
 	Last    int    `koanf:"last"`
 	Hourly  int    `koanf:"hourly"`

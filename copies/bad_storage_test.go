@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/copies/s3test"
@@ -159,7 +160,7 @@ func TestHeldCopyStays(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = place.Remove(t.Context(), name, als.Copy{Place: "s3://als/" + name, Size: 6, SHA256: "sum"})
+	err = place.Remove(t.Context(), name, backups.Copy{Place: "s3://als/" + name, Size: 6, SHA256: "sum"})
 	var locked *copies.LockedError
 	if !errors.As(err, &locked) || removed.Load() {
 		t.Errorf("removed: %v, %v", removed.Load(), err)

@@ -16,6 +16,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 )
 
@@ -217,7 +218,7 @@ func (b *bucket) stat(ctx context.Context, name string) (minio.ObjectInfo, error
 
 // Check goes by the size and the MD5s that the storage compared: to read the
 // object again would cost its whole traffic.
-func (b *bucket) Check(ctx context.Context, name string, c als.Copy) error {
+func (b *bucket) Check(ctx context.Context, name string, c backups.Copy) error {
 	info, err := b.stat(ctx, name)
 	if err == nil && (info.Size != c.Size || info.UserMetadata[metaSum] == "" || !c.Encrypted && info.UserMetadata[metaSum] != c.SHA256) {
 		err = fmt.Errorf("%s: %w: move it away", c.Place, ErrOther)
@@ -225,7 +226,7 @@ func (b *bucket) Check(ctx context.Context, name string, c als.Copy) error {
 	return err
 }
 
-func (b *bucket) Remove(ctx context.Context, name string, c als.Copy) error {
+func (b *bucket) Remove(ctx context.Context, name string, c backups.Copy) error {
 	if err := b.Check(ctx, name, c); err != nil {
 		return err
 	}
@@ -254,7 +255,7 @@ func (b *bucket) Tidy(ctx context.Context, before time.Time) error {
 		if up.Err != nil {
 			return b.explain("looking for unfinished uploads in "+b.place(""), up.Err)
 		}
-		if path.Dir(up.Key) != path.Dir(prefix) || !als.OwnCopy(path.Base(up.Key)) || !up.Initiated.Before(before) {
+		if path.Dir(up.Key) != path.Dir(prefix) || !backups.OwnCopy(path.Base(up.Key)) || !up.Initiated.Before(before) {
 			continue
 		}
 		if err := b.core.AbortMultipartUpload(ctx, b.name, up.Key, up.UploadID); err != nil {
@@ -287,7 +288,7 @@ func (b *bucket) Try(ctx context.Context) error {
 	if _, err := io.Copy(io.Discard, r); err != nil {
 		return errors.Join(b.explain("reading "+b.place(c.Name), err), r.Close())
 	}
-	err = errors.Join(r.Close(), b.Remove(ctx, c.Name, als.Copy{Place: b.place(c.Name), Size: c.Size, SHA256: sum}))
+	err = errors.Join(r.Close(), b.Remove(ctx, c.Name, backups.Copy{Place: b.place(c.Name), Size: c.Size, SHA256: sum}))
 	var locked *LockedError
 	if errors.As(err, &locked) {
 		return nil

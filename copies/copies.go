@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 )
 
@@ -29,10 +30,10 @@ type Place interface {
 	// fs.ErrNotExist if there is none.
 	Size(ctx context.Context, name string) (int64, error)
 	// Check returns ErrOther if a copy isn't what was stored.
-	Check(ctx context.Context, name string, c als.Copy) error
+	Check(ctx context.Context, name string, c backups.Copy) error
 	// Remove removes a copy that is still what was stored. The error is a *LockedError
 	// if it may not be removed yet.
-	Remove(ctx context.Context, name string, c als.Copy) error
+	Remove(ctx context.Context, name string, c backups.Copy) error
 	// Tidy removes what was begun before a time and never kept.
 	Tidy(ctx context.Context, before time.Time) error
 	// Try returns an error if copies can't be made there, or, in a bucket, not read or removed.
@@ -68,7 +69,7 @@ func split(where string) (place, name string) {
 }
 
 // Elsewhere returns an error if a copy that isn't here may be on another alsbot host.
-func Elsewhere(c als.Copy) error {
+func Elsewhere(c backups.Copy) error {
 	if here, _ := os.Hostname(); c.Host != "" && c.Host != here {
 		return fmt.Errorf("%s isn't on this alsbot host; it was stored on %s", c.Place, c.Host)
 	}
@@ -76,7 +77,7 @@ func Elsewhere(c als.Copy) error {
 }
 
 // away returns an error if a copy may be on a disk that isn't mounted now, or on another host.
-func away(c als.Copy) error {
+func away(c backups.Copy) error {
 	where, _ := split(c.Place)
 	if disk := c.Unmounted(Point(where)); disk != "" {
 		return fmt.Errorf("nothing is mounted at %s now", disk)
@@ -93,10 +94,10 @@ var ErrOther = errors.New("another file is there")
 // Probe returns what is news of a copy, without reading it: Present, Missing, Altered, or away and
 // why. It is missing only if its bucket says so, or if another one of all is in its directory: else,
 // that is more likely to be away.
-func Probe(ctx context.Context, cfg *config.Config, c als.Copy, all []als.Copy) (als.Copy, error) {
+func Probe(ctx context.Context, cfg *config.Config, c backups.Copy, all []backups.Copy) (backups.Copy, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookLimit)
 	defer cancel()
-	found := als.Copy{Place: c.Place, SeenAt: time.Now().UTC().Round(0)}
+	found := backups.Copy{Place: c.Place, SeenAt: time.Now().UTC().Round(0)}
 	where, name := split(c.Place)
 	place, err := At(cfg, where)
 	var size int64
@@ -108,12 +109,12 @@ func Probe(ctx context.Context, cfg *config.Config, c als.Copy, all []als.Copy) 
 		switch why := away(c); {
 		case why != nil:
 			err = why
-		case remote || slices.ContainsFunc(all, func(o als.Copy) bool {
+		case remote || slices.ContainsFunc(all, func(o backups.Copy) bool {
 			name, in := In(where, o.Place)
 			_, err := place.Size(ctx, name)
 			return in && err == nil
 		}):
-			found.Seen = als.Missing
+			found.Seen = backups.Missing
 			return found, nil
 		default:
 			err = errors.New("none of the copies on record is there. Check that the directory is mounted")
@@ -123,9 +124,9 @@ func Probe(ctx context.Context, cfg *config.Config, c als.Copy, all []als.Copy) 
 	case err != nil:
 		found.Away = found.SeenAt
 	case size == c.Size:
-		found.Seen = als.Present
+		found.Seen = backups.Present
 	default:
-		found.Seen = als.Altered
+		found.Seen = backups.Altered
 	}
 	return found, err
 }
@@ -133,7 +134,7 @@ func Probe(ctx context.Context, cfg *config.Config, c als.Copy, all []als.Copy) 
 // Open returns the archive that a copy holds, from its byte offset on, and
 // decrypts it if necessary. The caller must close it, and must compare the whole
 // with the archive's SHA-256: what stands at the place may have changed.
-func Open(ctx context.Context, cfg *config.Config, cluster config.Cluster, c als.Copy, offset int64) (_ io.ReadCloser, err error) {
+func Open(ctx context.Context, cfg *config.Config, cluster config.Cluster, c backups.Copy, offset int64) (_ io.ReadCloser, err error) {
 	where, name := split(c.Place)
 	defer func() {
 		if errors.Is(err, fs.ErrNotExist) {
@@ -185,7 +186,7 @@ func identityOf(cfg *config.Config, cluster config.Cluster) string {
 }
 
 // Best returns the first good copy of an archive that can be opened.
-func Best(ctx context.Context, cfg *config.Config, cluster config.Cluster, a als.Archive) (io.ReadCloser, als.Copy, error) {
+func Best(ctx context.Context, cfg *config.Config, cluster config.Cluster, a backups.Archive) (io.ReadCloser, backups.Copy, error) {
 	var bad error
 	for _, c := range a.GoodCopies() {
 		f, err := Open(ctx, cfg, cluster, c, 0)
@@ -197,5 +198,5 @@ func Best(ctx context.Context, cfg *config.Config, cluster config.Cluster, a als
 	if bad == nil {
 		bad = fmt.Errorf("backup %s has no good copy outside its node. To make one, type `alsbot do \"backups fetch %s @%s\"`", a.Run, a.Run, a.Cluster)
 	}
-	return nil, als.Copy{}, bad
+	return nil, backups.Copy{}, bad
 }

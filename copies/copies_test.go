@@ -21,6 +21,7 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/copies/s3test"
@@ -45,7 +46,7 @@ var archive = bytes.Repeat([]byte("an archive of a cluster\n"), 17<<20/24)
 
 const name = "helion-export-prod-20260102T030405Z.tgz"
 
-func store(t *testing.T, cfg *config.Config, s als.Save) als.Copy {
+func store(t *testing.T, cfg *config.Config, s als.Save) backups.Copy {
 	t.Helper()
 	w, err := copies.Create(t.Context(), cfg, s)
 	if err != nil {
@@ -58,7 +59,7 @@ func store(t *testing.T, cfg *config.Config, s als.Save) als.Copy {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return als.Copy{Place: s.Place(), Size: size, SHA256: stored, Encrypted: len(s.Recipients) > 0}
+	return backups.Copy{Place: s.Place(), Size: size, SHA256: stored, Encrypted: len(s.Recipients) > 0}
 }
 
 // A copy in any place, encrypted or not, gives the archive back from any

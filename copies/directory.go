@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"alsbot/als"
+	"alsbot/backups"
 )
 
 // directory is a place on the alsbot host. Links are not followed out of it.
@@ -129,7 +129,7 @@ func (d directory) Size(_ context.Context, name string) (int64, error) {
 }
 
 // Check reads the whole file.
-func (d directory) Check(ctx context.Context, name string, c als.Copy) error {
+func (d directory) Check(ctx context.Context, name string, c backups.Copy) error {
 	f, err := d.Open(ctx, name, 0)
 	if err != nil {
 		return err
@@ -146,7 +146,7 @@ func (d directory) Check(ctx context.Context, name string, c als.Copy) error {
 	return nil
 }
 
-func (d directory) Remove(ctx context.Context, name string, c als.Copy) error {
+func (d directory) Remove(ctx context.Context, name string, c backups.Copy) error {
 	if err := d.Check(ctx, name, c); err != nil {
 		return err
 	}
@@ -167,7 +167,7 @@ func (d directory) Tidy(_ context.Context, before time.Time) error {
 	entries, err := list.ReadDir(-1)
 	for _, entry := range entries {
 		info, bad := entry.Info()
-		if whole, ok := PartOf(entry.Name()); !ok || bad != nil || !als.OwnCopy(whole) || !info.Mode().IsRegular() || !info.ModTime().Before(before) {
+		if whole, ok := PartOf(entry.Name()); !ok || bad != nil || !backups.OwnCopy(whole) || !info.Mode().IsRegular() || !info.ModTime().Before(before) {
 			continue
 		}
 		err = errors.Join(err, root.Remove(entry.Name()))

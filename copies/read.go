@@ -9,7 +9,7 @@ import (
 	"io"
 	"io/fs"
 
-	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 )
 
@@ -31,7 +31,7 @@ type Reading struct {
 
 // Read reads a copy to its end. The error says why the place is unreachable: nothing is known of
 // the copy then.
-func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c als.Copy) (Reading, error) {
+func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c backups.Copy) (Reading, error) {
 	where, name := split(c.Place)
 	place, err := At(cfg, where)
 	if err != nil {

@@ -10,13 +10,14 @@ import (
 	"testing"
 
 	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies"
 )
 
 func read(t *testing.T, file string) (copies.Reading, error) {
 	t.Helper()
-	return copies.Read(t.Context(), &config.Config{}, config.Cluster{}, als.Copy{Place: file})
+	return copies.Read(t.Context(), &config.Config{}, config.Cluster{}, backups.Copy{Place: file})
 }
 
 // What is not there differs from what can't be reached.
@@ -24,7 +25,7 @@ func TestReadLooksAtThePlace(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	// The disk may be away that was mounted here.
-	if found, err := copies.Read(t.Context(), &config.Config{}, config.Cluster{}, als.Copy{Place: filepath.Join(dir, "x.tgz"), Mounted: true}); err == nil || !strings.Contains(err.Error(), "nothing is mounted at "+dir) {
+	if found, err := copies.Read(t.Context(), &config.Config{}, config.Cluster{}, backups.Copy{Place: filepath.Join(dir, "x.tgz"), Mounted: true}); err == nil || !strings.Contains(err.Error(), "nothing is mounted at "+dir) {
 		t.Errorf("not mounted: %+v, %v", found, err)
 	}
 	if found, err := read(t, filepath.Join(dir, "x.tgz")); err != nil || found.State != copies.Missing {
@@ -49,7 +50,7 @@ func TestReadLooksAtThePlace(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if found, err := copies.Read(ctx, &config.Config{}, config.Cluster{}, als.Copy{Place: file}); !errors.Is(err, context.Canceled) {
+	if found, err := copies.Read(ctx, &config.Config{}, config.Cluster{}, backups.Copy{Place: file}); !errors.Is(err, context.Canceled) {
 		t.Errorf("cancelled: %+v, %v", found, err)
 	}
 }

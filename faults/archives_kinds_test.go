@@ -16,6 +16,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/backups"
 )
 
 // falseArchives tests archives that can be read to their end and are still not
@@ -126,8 +127,8 @@ func (k falseKind) try(t *testing.T, random *rand.Rand) error {
 	x := newExport(t)
 	x.cluster.Nodes[0].Roles = append(x.cluster.Nodes[0].Roles, "mysql", "redis")
 	sum := sha256.Sum256(last)
-	x.cluster.History.Earlier = []als.Archive{{Run: "first", Operation: "export cluster", Cluster: "prod", Path: x.target, Node: x.plan.Steps[1].Node, Verdict: "verified",
-		SHA256: hex.EncodeToString(sum[:]), Members: []string{"export/droplets", "export/main-db.sql", "export/mysql", "export/redis"}, Mount: &als.Mount{Point: x.dir, Source: "nas:/backup", Type: "nfs"}}}
+	x.cluster.History.Earlier = []backups.Archive{{Run: "first", Operation: "export cluster", Cluster: "prod", Path: x.target, Node: x.plan.Steps[1].Node, Verdict: "verified",
+		SHA256: hex.EncodeToString(sum[:]), Members: []string{"export/droplets", "export/main-db.sql", "export/mysql", "export/redis"}, Mount: &backups.Mount{Point: x.dir, Source: "nas:/backup", Type: "nfs"}}}
 	if err := os.WriteFile(x.target, last, 0o600); err != nil {
 		return err
 	}
@@ -191,8 +192,8 @@ func claimedSizes(_ *testing.T, r *report) {
 }
 
 func claimed(size, free int64, limited bool) error {
-	a := als.Archive{Run: "abc", Operation: "export cluster", Cluster: "prod", Path: "/mnt/helion-export-prod-20261101T030000Z.tgz", Node: "10.0.0.11", Size: size, SHA256: "00", Verdict: "verified"}
-	c := als.Cluster{Name: "prod", Kato: "kato", CopyTo: []als.Host{{Dir: "/var/backups", Free: free}}, History: als.History{Archives: []als.Archive{a}, Sizes: []int64{size, size}},
+	a := backups.Archive{Run: "abc", Operation: "export cluster", Cluster: "prod", Path: "/mnt/helion-export-prod-20261101T030000Z.tgz", Node: "10.0.0.11", Size: size, SHA256: "00", Verdict: "verified"}
+	c := als.Cluster{Name: "prod", Kato: "kato", CopyTo: []als.Host{{Dir: "/var/backups", Free: free}}, History: als.History{Archives: []backups.Archive{a}, Sizes: []int64{size, size}},
 		Nodes: []kato.Node{{IP: "10.0.0.11", Roles: []string{"base", "primary", "filesystem"}}}}
 	if limited {
 		c.MaxSize = 4 << 40

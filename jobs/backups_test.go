@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/store"
@@ -106,9 +106,9 @@ func TestChecksAreOnRecord(t *testing.T) {
 	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	for command, want := range map[string]string{
-		"backups fetch ID": als.Altered,
-		"plan import node PATH --node " + enginetest.Filesystem: als.Damaged,
-		"plan import node ID --node " + enginetest.Filesystem:   als.Damaged,
+		"backups fetch ID": backups.Altered,
+		"plan import node PATH --node " + enginetest.Filesystem: backups.Damaged,
+		"plan import node ID --node " + enginetest.Filesystem:   backups.Damaged,
 	} {
 		b := v.Export("export cluster")
 		v.Fetching(v.Dir)
@@ -184,7 +184,7 @@ func TestABackupThatIsBackCanBeUsed(t *testing.T) {
 			t.Fatal(err)
 		}
 		v.Until(v.Run("U0ANN", "backups"), runs.Succeeded)
-		if now := v.Archive(b.Run); now.Seen != als.Missing {
+		if now := v.Archive(b.Run); now.Seen != backups.Missing {
 			t.Fatalf("on record: %q", now.Seen)
 		}
 		if strings.HasPrefix(command, "import") {

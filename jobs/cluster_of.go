@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/runs"
@@ -24,7 +25,7 @@ func (p *planner) clusterOf(ctx context.Context, op als.Operation, r runs.Run) (
 	}
 	cluster = als.Cluster{
 		Name: c.Name, Host: coreHost(c), Kato: c.Kato, BackupDir: c.Backup.Directory, Config: p.cfg.Path, Run: r.ID, Asked: r.Asked, Now: time.Now().UTC().Round(0),
-		Generation: configured(c), Keep: als.Keep(c.Backup.Keep), MaxAge: c.Backup.MaxAge, MaxSize: int64(c.Backup.MaxSize),
+		Generation: configured(c), Keep: backups.Keep(c.Backup.Keep), MaxAge: c.Backup.MaxAge, MaxSize: int64(c.Backup.MaxSize),
 		Scratch: isScratch(p.cfg, c.Name), Scheduled: r.By.Source == runs.FromSchedule, Zone: c.Zone, Band: c.Backup.Band,
 	}
 	if cluster.Socket, err = filepath.Abs(p.cfg.Admin.Socket); err != nil {
@@ -48,7 +49,7 @@ func (p *planner) clusterOf(ctx context.Context, op als.Operation, r runs.Run) (
 	if cluster.History, err = p.ledger.History(ctx, r.Request, op.Archives, op.Earlier); err != nil {
 		return cluster, err
 	}
-	cluster.History.Foreign = slices.DeleteFunc(cluster.History.Foreign, func(a als.Archive) bool { // its cluster may be this one
+	cluster.History.Foreign = slices.DeleteFunc(cluster.History.Foreign, func(a backups.Archive) bool { // its cluster may be this one
 		of, known := p.cfg.Cluster(a.Cluster)
 		return !known || of.Name == c.Name
 	})
@@ -121,7 +122,7 @@ func (p *planner) ofPath(ctx context.Context, r runs.Run, sum string, h *als.His
 		}
 		_, known := p.cfg.Cluster(b.Cluster) // one that isn't may have got another name
 		own, foreign = own || ok, foreign || known && !ok
-		if ok && !slices.ContainsFunc(h.Archives, func(a als.Archive) bool { return a.Run == b.Run }) {
+		if ok && !slices.ContainsFunc(h.Archives, func(a backups.Archive) bool { return a.Run == b.Run }) {
 			h.Archives = append(h.Archives, b)
 		}
 	}
@@ -195,12 +196,12 @@ func (p *planner) recordArchives(ctx context.Context, op als.Operation, r runs.R
 	if err != nil {
 		return err
 	}
-	var all []als.Copy
+	var all []backups.Copy
 	for _, a := range cluster.History.Archives {
 		all = append(all, a.Copies...)
 	}
-	var lost []als.Archive
-	*cluster, lost = als.FindBackup(now, seen, func(c als.Copy) als.Copy {
+	var lost []backups.Archive
+	*cluster, lost = als.FindBackup(now, seen, func(c backups.Copy) backups.Copy {
 		found, _ := copies.Probe(ctx, p.cfg, c, all) // why it is away, upkeep says
 		return found
 	})
@@ -221,7 +222,7 @@ func (p *planner) findMissing(ctx context.Context, op als.Operation, r runs.Run)
 		if err := p.st.View(ctx, func(tx store.Tx) error {
 			all, err := runs.Backups(tx, c.Name)
 			cluster.History.Archives = slices.DeleteFunc(all, func(b runs.Backup) bool {
-				return b.Seen != als.Missing || c.Name != r.Request.Cluster && !op.Scratch && !slices.Contains(r.Request.Args, b.Run)
+				return b.Seen != backups.Missing || c.Name != r.Request.Cluster && !op.Scratch && !slices.Contains(r.Request.Args, b.Run)
 			})
 			return err
 		}); err != nil {
@@ -239,7 +240,7 @@ func (p *planner) findMissing(ctx context.Context, op als.Operation, r runs.Run)
 	return nil
 }
 
-func (p *planner) recordBackups(ctx context.Context, cluster *als.Cluster, news []als.Archive) error {
+func (p *planner) recordBackups(ctx context.Context, cluster *als.Cluster, news []backups.Archive) error {
 	if len(news) == 0 || ctx.Err() != nil {
 		return ctx.Err()
 	}

@@ -14,6 +14,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/report"
 	"alsbot/runs"
@@ -70,7 +71,7 @@ func (rp *reporter) write(ctx context.Context, d *driver, r runs.Run) error {
 	limited, cancel := context.WithTimeout(probing, lookLimit)
 	g := errgroup.Group{}
 	g.SetLimit(clustersOnce)
-	news := make([][]als.Archive, len(seen))
+	news := make([][]backups.Archive, len(seen))
 	for i := range seen {
 		g.Go(func() error {
 			news[i] = rp.readCluster(limited, r, &day.Clusters[i], ours[seen[i].Name], day.From)
@@ -117,7 +118,7 @@ func (rp *reporter) keepReport(ctx context.Context, run, text string) ([]runs.St
 
 // recordBackups records what the looks have found of the archives, and completes the report by what is then
 // on record. Someone else may have looked at a cluster since.
-func (rp *reporter) recordBackups(ctx context.Context, seen clusters, day *report.Daily, news [][]als.Archive, began time.Time) error {
+func (rp *reporter) recordBackups(ctx context.Context, seen clusters, day *report.Daily, news [][]backups.Archive, began time.Time) error {
 	return rp.st.Update(ctx, func(tx store.Tx) (err error) {
 		for i, in := range seen {
 			c := &day.Clusters[i]
@@ -138,7 +139,7 @@ func (rp *reporter) recordBackups(ctx context.Context, seen clusters, day *repor
 
 // readCluster asks a cluster how it is, and returns what is new of its archives. What it
 // could not read is written down.
-func (rp *reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, ours []report.Ran, since time.Time) (news []als.Archive) {
+func (rp *reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, ours []report.Ran, since time.Time) (news []backups.Archive) {
 	for _, command := range []string{"status", "patch status", "maintenance status", "history", "backups"} {
 		began := time.Now().UTC().Round(0)
 		v, seen, err := rp.read(ctx, r, c.Name, command)

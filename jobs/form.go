@@ -10,6 +10,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/store"
@@ -118,11 +119,11 @@ func (f *Form) fill(tx store.Tx, cfg *config.Config, rs *rights, seen clusters) 
 			f.add(als.NamesSchedule, s.Name, s.Name+": "+CommandOf(s))
 		}
 	}
-	backups, err := runs.Backups(tx, f.Request.Cluster)
-	slices.Reverse(backups)
-	for _, b := range backups {
+	archives, err := runs.Backups(tx, f.Request.Cluster)
+	slices.Reverse(archives)
+	for _, b := range archives {
 		label := fmt.Sprintf("%s, %s, %s", b.At.UTC().Format("2 Jan 15:04 MST"), humanize.IBytes(uint64(max(b.Size, 0))), b.Operation)
-		if !b.Good() && b.Gone == "" && b.Seen == als.Missing { // it may be back: the plan looks again
+		if !b.Good() && b.Gone == "" && b.Seen == backups.Missing { // it may be back: the plan looks again
 			b.Seen, label = "", label+", was missing"
 		}
 		if b.Good() {

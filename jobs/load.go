@@ -11,6 +11,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/executor"
@@ -43,7 +44,7 @@ func (co courier) load(ctx context.Context, k *stepRecorder, l als.Load) (int, e
 		switch bad.state {
 		case unreadable:
 			unread = errors.Join(unread, bad)
-		case als.Altered: // what has come of it is of no use to the next
+		case backups.Altered: // what has come of it is of no use to the next
 			if _, status, err := co.askLoad(ctx, k, "drop"); err != nil || status != 0 {
 				return status, err
 			}
@@ -155,7 +156,7 @@ func (co courier) send(ctx context.Context, k *stepRecorder, l als.Load, from pl
 		_, err := k.Write(out.bytes())
 		return status, err
 	case t.summed != l.Size || t.sha256() != l.SHA256:
-		return 0, &placeError{als.Altered, fmt.Errorf("%s isn't the archive that run %s made", from.name, l.Archive)}
+		return 0, &placeError{backups.Altered, fmt.Errorf("%s isn't the archive that run %s made", from.name, l.Archive)}
 	}
 	return 0, nil
 }
@@ -191,7 +192,7 @@ const unreadable = "unreadable"
 // placeError says that a place does not have the archive any more, or cannot be
 // read.
 type placeError struct {
-	state string // als.Altered, als.Missing or unreadable
+	state string // backups.Altered, backups.Missing or unreadable
 	err   error
 }
 
@@ -206,9 +207,9 @@ func placeTrouble(name string, err error) error {
 	case errors.As(err, &of) && (of.Kind == executor.Unreachable || of.Kind == executor.Interrupted):
 		return err
 	case errors.Is(err, fs.ErrNotExist):
-		return &placeError{als.Missing, err}
+		return &placeError{backups.Missing, err}
 	case errors.Is(err, errLonger), errors.Is(err, copies.ErrDamaged):
-		return &placeError{als.Altered, err}
+		return &placeError{backups.Altered, err}
 	}
 	return &placeError{unreadable, fmt.Errorf("reading %s: %w", name, err)}
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/sim/node"
@@ -113,7 +113,7 @@ func TestPutOfChangedCopies(t *testing.T) {
 	for _, c := range now.Copies {
 		states[c.Place] = c.Seen
 	}
-	if states[b.Copies[0].Place] != als.Altered || states[b.Copies[1].Place] != "" {
+	if states[b.Copies[0].Place] != backups.Altered || states[b.Copies[1].Place] != "" {
 		t.Errorf("on record: %+v", now.Copies)
 	}
 	if err := os.Truncate(b.Copies[1].Place, 100); err != nil {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/upkeep/enginetest"
@@ -38,21 +38,21 @@ func TestVerifyReadsCopies(t *testing.T) {
 			t.Errorf("on record %+v: %s", now, r.Verdict.Summary)
 		}
 	}
-	check(runs.Succeeded, als.Sound, "Sound: alsbot read "+file+" in full")
+	check(runs.Succeeded, backups.Sound, "Sound: alsbot read "+file+" in full")
 	for _, data := range [][]byte{nil, good[:len(good)/2], flipped, append(bytes.Clone(good), 'x')} {
 		write(data)
-		check(runs.Failed, als.Altered, "has changed since run")
+		check(runs.Failed, backups.Altered, "has changed since run")
 	}
 	if err := os.Remove(file); err != nil {
 		t.Fatal(err)
 	}
-	check(runs.Failed, als.Missing, "Gone: ")
+	check(runs.Failed, backups.Missing, "Gone: ")
 	write(good)
-	check(runs.Succeeded, als.Sound, "Sound again: ")
+	check(runs.Succeeded, backups.Sound, "Sound again: ")
 	if err := os.Rename(v.Dir, v.Dir+".away"); err != nil {
 		t.Fatal(err)
 	}
-	check(runs.Failed, als.Sound, "Unreachable: ")
+	check(runs.Failed, backups.Sound, "Unreachable: ")
 	if b = v.Archive(b.Run); b.Copies[0].Away.IsZero() || !b.Good() {
 		t.Errorf("a place that is away: %+v", b)
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies"
 )
@@ -75,7 +76,7 @@ func (k *stepRecorder) line(format string, args ...any) {
 
 // readCopy reads a copy of an archive to its end and records what it found. A
 // place that is unreachable is a finding too.
-func (co courier) readCopy(ctx context.Context, k *stepRecorder, c als.Copy) error {
+func (co courier) readCopy(ctx context.Context, k *stepRecorder, c backups.Copy) error {
 	r, _, err := co.ledger.Load(ctx, k.run)
 	if err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 
 	"filippo.io/age"
 
-	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/copies/s3test"
@@ -84,7 +84,7 @@ func TestFetchOfAnotherFile(t *testing.T) {
 	if names := v.Names(); len(names) > 0 || !strings.Contains(r.Verdict.Summary, "isn't the archive that run "+b.Run+" made") {
 		t.Errorf("%v are left; %s", names, r.Verdict.Summary)
 	}
-	if b = v.Archive(b.Run); b.Seen != als.Altered || b.Good() {
+	if b = v.Archive(b.Run); b.Seen != backups.Altered || b.Good() {
 		t.Errorf("on record: %+v", b)
 	}
 }

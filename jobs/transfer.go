@@ -14,7 +14,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/executor"
@@ -103,7 +103,7 @@ func fromNode(x *executor.Executor, t executor.Target, argv []string) source {
 }
 
 // fromCopy reads one of the copies of a cluster's archives.
-func fromCopy(cfg *config.Config, c config.Cluster, made als.Copy) source {
+func fromCopy(cfg *config.Config, c config.Cluster, made backups.Copy) source {
 	return func(ctx context.Context, offset int64, to io.Writer) error {
 		in, err := copies.Open(ctx, cfg, c, made, offset)
 		if err != nil {

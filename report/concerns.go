@@ -9,6 +9,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/backups"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -204,7 +205,7 @@ func (c Cluster) judgeCopies(list *concerns, now time.Time) {
 			return
 		case !b.Good() || now.Sub(b.At) < copiesWithin:
 			continue
-		case slices.ContainsFunc(b.Copies, func(one als.Copy) bool { return one.Good() && !one.Away.IsZero() }):
+		case slices.ContainsFunc(b.Copies, func(one backups.Copy) bool { return one.Good() && !one.Away.IsZero() }):
 			list.add(copies, "backups fetch "+b.Run+" @"+c.Name, "backup %s has %d of %d copies within reach", b.Run, have, c.Places)
 		default:
 			list.add(copies, "backups fetch "+b.Run+" @"+c.Name, "backup %s has %d of %d copies", b.Run, have, c.Places)

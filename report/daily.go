@@ -10,6 +10,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/backups"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -333,7 +334,7 @@ func (s Slots) words() string {
 // charts shows the last backups of the clusters whose last one has an unusual size.
 func (d Daily) charts() (out []als.Chart) {
 	for _, c := range d.Clusters {
-		if last, usual, ok := c.usual(func(b als.Archive) int64 { return b.Size }); !ok || !c.outside(last, usual) || len(out) == 2 {
+		if last, usual, ok := c.usual(func(b backups.Archive) int64 { return b.Size }); !ok || !c.outside(last, usual) || len(out) == 2 {
 			continue
 		}
 		ch := als.Chart{Title: "Backups of @" + c.Name, Unit: "MiB"}

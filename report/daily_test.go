@@ -9,6 +9,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/backups"
 	"alsbot/report"
 )
 
@@ -18,12 +19,12 @@ var eight = time.Date(2026, 11, 15, 8, 0, 0, 0, time.UTC)
 // little, and what tell changes on a day.
 func fortnight(tell map[int]func(n *report.Daily, c *report.Day)) []report.Daily {
 	var nights []report.Daily
-	var kept []als.Archive
+	var kept []backups.Archive
 	for day := 1; day <= 14; day++ {
 		to := eight.AddDate(0, 0, day)
 		c := report.Day{Cluster: report.Cluster{Name: "prod", Met: eight, Limit: 26 * time.Hour}, Roles: &als.RoleCount{}, Patches: &als.PatchCount{}, Maintenance: "off"}
 		n := report.Daily{From: to.AddDate(0, 0, -1), To: to, Slots: report.Slots{Came: 1, Ran: 1}, Audit: "7:abc"}
-		made := als.Archive{Run: fmt.Sprintf("run%d", day), Operation: "export cluster", Verdict: "verified", Path: "/a.tgz",
+		made := backups.Archive{Run: fmt.Sprintf("run%d", day), Operation: "export cluster", Verdict: "verified", Path: "/a.tgz",
 			Size: int64(1000+day) << 20, Begun: to.Add(-5 * time.Hour), At: to.Add(-5*time.Hour + 10*time.Minute)}
 		c.Newest = &made
 		if change := tell[day]; change != nil {
@@ -32,7 +33,7 @@ func fortnight(tell map[int]func(n *report.Daily, c *report.Day)) []report.Daily
 		if c.Newest != nil && c.Newest.Verdict == "verified" {
 			kept = append(kept, *c.Newest)
 		}
-		if c.Exports = append([]als.Archive{}, kept...); len(kept) > 0 {
+		if c.Exports = append([]backups.Archive{}, kept...); len(kept) > 0 {
 			c.Backup = &kept[len(kept)-1]
 		}
 		n.Clusters = []report.Day{c}
@@ -84,7 +85,7 @@ func TestNoBackupYet(t *testing.T) {
 // former core can be restored.
 func TestABackupOfAnotherCore(t *testing.T) {
 	t.Parallel()
-	n := report.Daily{To: eight, Clusters: []report.Day{{Cluster: report.Cluster{Name: "prod", Former: &als.Archive{Run: "abc", At: eight.AddDate(0, 0, -1)}}}}}
+	n := report.Daily{To: eight, Clusters: []report.Day{{Cluster: report.Cluster{Name: "prod", Former: &backups.Archive{Run: "abc", At: eight.AddDate(0, 0, -1)}}}}}
 	if v := n.Verdict(); !strings.Contains(v.Summary, "is of another core, from ") || !strings.Contains(v.Summary, "`import cluster abc`") || strings.Contains(v.Next.Text, "export") {
 		t.Errorf("%s %s", v.Summary, v.Next.Text)
 	}
@@ -95,7 +96,7 @@ func TestAReportOfManyClusters(t *testing.T) {
 	t.Parallel()
 	n := report.Daily{To: eight}
 	for i := range 100 {
-		c := report.Day{Cluster: report.Cluster{Name: fmt.Sprintf("c%03d", i), Backup: &als.Archive{At: eight}}}
+		c := report.Day{Cluster: report.Cluster{Name: fmt.Sprintf("c%03d", i), Backup: &backups.Archive{At: eight}}}
 		switch {
 		case i == 99:
 			c.Backup = nil
@@ -117,7 +118,7 @@ func TestAReportOfManyClusters(t *testing.T) {
 func TestConcerns(t *testing.T) {
 	t.Parallel()
 	now := eight.AddDate(0, 0, 14)
-	last := func(c *report.Cluster) *als.Archive { return &c.Exports[len(c.Exports)-1] }
+	last := func(c *report.Cluster) *backups.Archive { return &c.Exports[len(c.Exports)-1] }
 	for _, tt := range []struct {
 		name, kind, want string
 		change           func(c *report.Cluster)
@@ -127,7 +128,7 @@ func TestConcerns(t *testing.T) {
 		{"no copy", "copies", "backup run14 has 0 of 2 copies", func(c *report.Cluster) { c.Places = 2 }},
 		{"a copy on a disk that is away", "copies", "backup run14 has 1 of 2 copies within reach", func(c *report.Cluster) {
 			c.Places, c.Backup = 2, last(c)
-			c.Backup.Copies = []als.Copy{{Place: "/nas/a.tgz", Away: eight}, {Place: "s3://b/a.tgz"}}
+			c.Backup.Copies = []backups.Copy{{Place: "/nas/a.tgz", Away: eight}, {Place: "s3://b/a.tgz"}}
 		}},
 		{"the copies are on their way", "copies", "backup run13 has 0 of 2 copies", func(c *report.Cluster) {
 			c.Places, last(c).At, last(c).Begun, c.Backup = 2, now, now.Add(-10*time.Minute), last(c)

@@ -10,14 +10,15 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/store"
 )
 
 // Backup is one export and what is known of it; one that failed has no path.
-type Backup = als.Archive
+type Backup = backups.Archive
 
 var (
-	backups = store.Bucket[Backup]{Name: "backups"} // cluster/time
+	archives = store.Bucket[Backup]{Name: "backups"} // cluster/time
 	// durations hold how long the last successful run of an operation took, and in earlier versions
 	// without the scope.
 	durations = store.Bucket[time.Duration]{Name: "durations"} // cluster/operation#scope, with /part before the # if it wasn't on the whole cluster
@@ -201,7 +202,7 @@ func addBackup(tx store.Tx, r *Run, b Backup, after time.Duration) error {
 	if b.Path != "" {
 		gone := Backup{Gone: "replaced by that of run " + r.ID, GoneAt: r.Ended}
 		if err := UpdateBackups(tx, b.Cluster, func(old Backup) (Backup, bool) {
-			if (old.Seen == als.Missing || old.Seen == als.Altered) && old.By != b.By && old.Path == b.Path && old.Node == b.Node && old.Gone == "" {
+			if (old.Seen == backups.Missing || old.Seen == backups.Altered) && old.By != b.By && old.Path == b.Path && old.Node == b.Node && old.Gone == "" {
 				old.Path = als.AsideName(b.Path, r.ID) // where it would be now
 				return old, true
 			}
@@ -210,14 +211,14 @@ func addBackup(tx store.Tx, r *Run, b Backup, after time.Duration) error {
 			return err
 		}
 	}
-	return backups.Put(tx, b.Cluster+"/"+TimeKey(b.At), b)
+	return archives.Put(tx, b.Cluster+"/"+TimeKey(b.At), b)
 }
 
 // UpdateBackups rewrites those of a cluster's backups for which fn returns
 // true.
 func UpdateBackups(tx store.Tx, cluster string, fn func(Backup) (Backup, bool)) error {
 	changed := map[string]Backup{}
-	if err := backups.Scan(tx, store.Range{Prefix: cluster + "/"}, func(key string, b Backup) bool {
+	if err := archives.Scan(tx, store.Range{Prefix: cluster + "/"}, func(key string, b Backup) bool {
 		if b, ok := fn(b); ok {
 			changed[key] = b
 		}
@@ -226,7 +227,7 @@ func UpdateBackups(tx store.Tx, cluster string, fn func(Backup) (Backup, bool)) 
 		return err
 	}
 	for key, b := range changed {
-		if err := backups.Put(tx, key, b); err != nil {
+		if err := archives.Put(tx, key, b); err != nil {
 			return err
 		}
 	}
@@ -236,7 +237,7 @@ func UpdateBackups(tx store.Tx, cluster string, fn func(Backup) (Backup, bool)) 
 // Backups returns all backups of a cluster, oldest first.
 func Backups(tx store.Tx, cluster string) (list []Backup, err error) {
 	held, bad := heldBackups(tx)
-	err = backups.Scan(tx, store.Range{Prefix: cluster + "/"}, func(_ string, b Backup) bool {
+	err = archives.Scan(tx, store.Range{Prefix: cluster + "/"}, func(_ string, b Backup) bool {
 		b.Held = held[b.Run] || held[b.SHA256] || held[b.Path]
 		list = append(list, b)
 		return true
@@ -282,7 +283,7 @@ func heldBackups(tx store.Tx) (map[string]bool, error) {
 	replaced := func(r Run) error { // its data
 		cluster := r.Request.Cluster + "/"
 		before := store.Range{Prefix: cluster, From: cluster + TimeKey(r.Started), Reverse: true}
-		return errors.Join(hold(r), backups.Scan(tx, before, func(_ string, b Backup) bool {
+		return errors.Join(hold(r), archives.Scan(tx, before, func(_ string, b Backup) bool {
 			good := b.Whole() && b.Good()
 			if good {
 				held[b.Run] = true
@@ -318,7 +319,7 @@ func BackupsOf(tx store.Tx, sha256 string) ([]Backup, error) {
 }
 
 func backupsOf(tx store.Tx, wanted func(Backup) bool) (list []Backup, err error) {
-	err = backups.Scan(tx, store.Range{}, func(_ string, b Backup) bool {
+	err = archives.Scan(tx, store.Range{}, func(_ string, b Backup) bool {
 		if b.Members = nil; wanted(b) {
 			list = append(list, b)
 		}
@@ -360,7 +361,7 @@ func NewestBackup(tx store.Tx, cluster string) (*Backup, error) {
 // another core, if that is given.
 func newest(tx store.Tx, cluster string, core []string, wanted func(Backup) bool) (found *Backup, err error) {
 	now := time.Now().Add(time.Minute)
-	err = backups.Scan(tx, store.Range{Prefix: cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
+	err = archives.Scan(tx, store.Range{Prefix: cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
 		if b.Whole() && b.At.Before(now) && SameCore(b.Core, core) && wanted(b) {
 			found = &b
 		}
@@ -378,14 +379,14 @@ const (
 // History returns what the store knows of an operation on a cluster, with the
 // archives that are there, and with those that a new one is compared with, if
 // they are asked for.
-func (l *Ledger) History(ctx context.Context, req als.Request, archives, earlier bool) (als.History, error) {
+func (l *Ledger) History(ctx context.Context, req als.Request, withArchives, earlier bool) (als.History, error) {
 	var h als.History
 	contents := als.Contents(req)
 	alike := map[string]int{} // archives of this kind by node
 	err := l.st.View(ctx, func(tx store.Tx) error {
 		held, unread := heldBackups(tx)
 		core, unknown := Core(tx, req.Cluster)
-		err := backups.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
+		err := archives.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
 			b.Held = held[b.Run] || held[b.SHA256] || held[b.Path] && !earlier // an export names its own path
 			same := SameCore(b.Core, core)
 			b.Core = nil
@@ -403,16 +404,16 @@ func (l *Ledger) History(ctx context.Context, req als.Request, archives, earlier
 			}
 			b.Members = nil
 			switch somewhere := b.Path != "" && (b.Gone == "" || len(b.Copies) > 0); {
-			case !archives:
+			case !withArchives:
 			case slices.Contains(req.Args, b.Run), somewhere && len(h.Archives) < archivesMost:
 				h.Archives = append(h.Archives, b)
 			case somewhere:
 				h.Older++
 			}
-			return archives || earlier || len(h.Sizes) < sizesMost
+			return withArchives || earlier || len(h.Sizes) < sizesMost
 		})
 		if h.Foreign, h.Elsewhere = nil, nil; earlier {
-			err = errors.Join(err, backups.Scan(tx, store.Range{Reverse: true}, func(_ string, b Backup) bool {
+			err = errors.Join(err, archives.Scan(tx, store.Range{Reverse: true}, func(_ string, b Backup) bool {
 				if b.Cluster != req.Cluster && b.SHA256 != "" && b.File == "" && len(h.Elsewhere) < archivesMost {
 					h.Elsewhere = append(h.Elsewhere, b.SHA256)
 				}
@@ -424,7 +425,7 @@ func (l *Ledger) History(ctx context.Context, req als.Request, archives, earlier
 			}))
 		}
 		last, ok, bad := LastBackup(tx, req.Cluster)
-		if ok && archives {
+		if ok && withArchives {
 			h.Backup = &last
 		}
 		var worse error
@@ -449,7 +450,7 @@ func (l *Ledger) History(ctx context.Context, req als.Request, archives, earlier
 func (l *Ledger) Files(ctx context.Context, req als.Request) (files []Backup, err error) {
 	alike := map[string]int{}
 	err = l.st.View(ctx, func(tx store.Tx) error {
-		return backups.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
+		return archives.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
 			of := b.Node + "/" + b.File
 			if b.File != "" && b.Verdict == "verified" && b.Operation == req.Operation && b.Contents == strings.Join(req.Args, " ") && alike[of] < sizesMost {
 				alike[of]++
@@ -464,7 +465,7 @@ func (l *Ledger) Files(ctx context.Context, req als.Request) (files []Backup, er
 // ForgetBackups removes up to most archives that are gone, and failed exports,
 // of before limit.
 func ForgetBackups(tx store.Tx, limit time.Time, most int) error {
-	return backups.DeleteFunc(tx, store.Range{}, most, func(_ string, b Backup) bool {
+	return archives.DeleteFunc(tx, store.Range{}, most, func(_ string, b Backup) bool {
 		return b.Gone != "" && len(b.Copies) == 0 && b.GoneAt.Before(limit) || b.Path == "" && b.At.Before(limit)
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/report"
 	"alsbot/runs"
@@ -20,12 +21,12 @@ import (
 func TestLastBackup(t *testing.T) {
 	h := enginetest.New(t, nil)
 	now := time.Now().UTC()
-	backups := store.Bucket[runs.Backup]{Name: "backups"}
+	archives := store.Bucket[runs.Backup]{Name: "backups"}
 	put := func(tx store.Tx, i int, cluster string, change func(*runs.Backup)) error {
 		b := runs.Backup{Run: fmt.Sprint(cluster, i), Operation: "export cluster", Cluster: cluster, Path: fmt.Sprintf("/mnt/nas/%d.tgz", i), Node: "10.0.0.11",
 			Verdict: "verified", At: now.Add(time.Duration(i-100) * time.Hour)}
 		change(&b)
-		return backups.Put(tx, cluster+"/"+b.At.Format("20060102T150405.000000000Z"), b)
+		return archives.Put(tx, cluster+"/"+b.At.Format("20060102T150405.000000000Z"), b)
 	}
 	asItIs := func(*runs.Backup) {}
 	for i, c := range []struct {
@@ -34,15 +35,15 @@ func TestLastBackup(t *testing.T) {
 		counts bool
 	}{
 		{"another one", asItIs, true},
-		{"read again and sound", func(b *runs.Backup) { b.Seen = als.Sound }, true},
+		{"read again and sound", func(b *runs.Backup) { b.Seen = backups.Sound }, true},
 		{"something left out", func(b *runs.Backup) { b.Contents = "--exclude-redis --exclude-harbor-data" }, true},
 		{"of one node", func(b *runs.Backup) { b.Operation = "export node" }, false},
 		{"of chosen contents", func(b *runs.Backup) { b.Contents = "--redis --exclude-harbor-data" }, false},
 		{"suspect", func(b *runs.Backup) { b.Verdict = "suspect" }, false},
 		{"failed", func(b *runs.Backup) { b.Verdict, b.Path = "failed", "" }, false},
-		{"found missing", func(b *runs.Backup) { b.Seen = als.Missing }, false},
-		{"found altered", func(b *runs.Backup) { b.Seen = als.Altered }, false},
-		{"found damaged", func(b *runs.Backup) { b.Seen = als.Damaged }, false},
+		{"found missing", func(b *runs.Backup) { b.Seen = backups.Missing }, false},
+		{"found altered", func(b *runs.Backup) { b.Seen = backups.Altered }, false},
+		{"found damaged", func(b *runs.Backup) { b.Seen = backups.Damaged }, false},
 		{"replaced", func(b *runs.Backup) { b.Gone = "replaced" }, false},
 		{"dated in the future", func(b *runs.Backup) { b.At = now.AddDate(10, 0, 0) }, false},
 	} {
@@ -77,7 +78,7 @@ func TestLastBackup(t *testing.T) {
 func TestEarlierArchives(t *testing.T) {
 	h := enginetest.New(t, nil)
 	now := time.Now().UTC()
-	backups := store.Bucket[runs.Backup]{Name: "backups"}
+	archives := store.Bucket[runs.Backup]{Name: "backups"}
 	if err := h.Store.Update(t.Context(), func(tx store.Tx) (err error) {
 		for i := range 20 {
 			b := runs.Backup{Run: fmt.Sprint("r", i), Operation: "export cluster", Cluster: "prod", Path: "/mnt/nas/x.tgz", Node: fmt.Sprint("10.0.0.1", i%2), SHA256: fmt.Sprint(i),
@@ -92,9 +93,9 @@ func TestEarlierArchives(t *testing.T) {
 			case 16:
 				b.Verdict, b.Path = "failed", ""
 			}
-			err = errors.Join(err, backups.Put(tx, "prod/"+runs.TimeKey(b.At), b))
+			err = errors.Join(err, archives.Put(tx, "prod/"+runs.TimeKey(b.At), b))
 		}
-		return errors.Join(err, backups.Put(tx, "staging/"+runs.TimeKey(now), runs.Backup{Run: "theirs", Cluster: "staging", Path: "/mnt/nas/x.tgz", SHA256: "abc"}))
+		return errors.Join(err, archives.Put(tx, "staging/"+runs.TimeKey(now), runs.Backup{Run: "theirs", Cluster: "staging", Path: "/mnt/nas/x.tgz", SHA256: "abc"}))
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -158,7 +159,7 @@ func TestABackupThatEndedWhileAlsbotWasAway(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := l.Transition(t.Context(), r.ID, runs.System, func(_ store.Tx, r *runs.Run) error {
-		r.State, r.Verdict = runs.Succeeded, &als.Verdict{Archives: []als.Archive{{Path: "/mnt/nas/a.tgz", Verdict: "verified"}}}
+		r.State, r.Verdict = runs.Succeeded, &als.Verdict{Archives: []backups.Archive{{Path: "/mnt/nas/a.tgz", Verdict: "verified"}}}
 		return nil
 	}); err != nil {
 		t.Fatal(err)
@@ -276,9 +277,9 @@ func TestRetentionAppliesToWhatItsRequesterReplaced(t *testing.T) {
 	for i, who := range []string{"ann", "ann", "bob", runs.UnknownAccount, runs.UnknownAccount, "ann"} {
 		at := time.Now().UTC().Add(time.Duration(i-10) * time.Hour)
 		r := runs.Run{ID: fmt.Sprintf("r%d", i), Request: export, Effect: als.Change, By: runs.Principal{Source: runs.FromSlack, ID: who}, State: runs.Running, Asked: at, Started: at,
-			Verdict: &als.Verdict{Archives: []als.Archive{{Path: file, Node: "10.0.0.11", Verdict: "verified"}}}}
+			Verdict: &als.Verdict{Archives: []backups.Archive{{Path: file, Node: "10.0.0.11", Verdict: "verified"}}}}
 		if moved != "" {
-			r.Verdict.Archives = append(r.Verdict.Archives, als.Archive{Run: moved, Path: "/mnt/nas/mine-before-" + r.ID + ".tgz"})
+			r.Verdict.Archives = append(r.Verdict.Archives, backups.Archive{Run: moved, Path: "/mnt/nas/mine-before-" + r.ID + ".tgz"})
 		}
 		moved = r.ID
 		if err := l.Begin(t.Context(), r); err != nil {
@@ -308,9 +309,9 @@ func TestABackupThatWasMovedStays(t *testing.T) {
 	const file, aside = "/mnt/nas/nightly.tgz", "/mnt/nas/nightly-before-second.tgz"
 	export := als.Request{Operation: "export cluster", Cluster: "prod", Args: []string{file}}
 	for i, r := range []runs.Run{
-		{ID: "first", Request: export, Effect: als.Change, Verdict: &als.Verdict{Archives: []als.Archive{{Path: file, Node: "10.0.0.11", SHA256: "aa", Verdict: "verified"}}}},
+		{ID: "first", Request: export, Effect: als.Change, Verdict: &als.Verdict{Archives: []backups.Archive{{Path: file, Node: "10.0.0.11", SHA256: "aa", Verdict: "verified"}}}},
 		{ID: "import", Request: als.Request{Operation: "import cluster", Cluster: "prod", Args: []string{file}}, Effect: als.Destroy, Plan: &als.Plan{Facts: []als.Fact{{Key: "sha256", Value: "aa"}}}},
-		{ID: "second", Request: export, Effect: als.Change, Verdict: &als.Verdict{Archives: []als.Archive{{Path: file, Node: "10.0.0.11", SHA256: "bb", Verdict: "verified"}, {Run: "first", Path: aside}}}},
+		{ID: "second", Request: export, Effect: als.Change, Verdict: &als.Verdict{Archives: []backups.Archive{{Path: file, Node: "10.0.0.11", SHA256: "bb", Verdict: "verified"}, {Run: "first", Path: aside}}}},
 	} {
 		r.Asked = now.Add(time.Duration(i-10) * time.Hour)
 		r.State, r.Started = runs.Running, r.Asked
@@ -350,12 +351,12 @@ func TestALostBackupStaysOnRecord(t *testing.T) {
 	_, l := opened(t)
 	const file = "/mnt/nas/before-migration.tgz"
 	export := als.Request{Operation: "export cluster", Cluster: "prod", Args: []string{file}}
-	for i, made := range []struct{ who, lost, seen string }{{"cat", "", ""}, {"ann", "r0", als.Missing}, {"ann", "r1", als.Missing}, {"bob", "r2", als.Altered}} {
+	for i, made := range []struct{ who, lost, seen string }{{"cat", "", ""}, {"ann", "r0", backups.Missing}, {"ann", "r1", backups.Missing}, {"bob", "r2", backups.Altered}} {
 		at := time.Now().UTC().Add(time.Duration(i-10) * time.Hour)
 		r := runs.Run{ID: fmt.Sprintf("r%d", i), Request: export, Effect: als.Change, By: runs.Principal{Source: runs.FromSlack, ID: made.who}, State: runs.Running, Asked: at, Started: at,
-			Verdict: &als.Verdict{Archives: []als.Archive{{Path: file, Node: "10.0.0.11", Verdict: "verified"}}}}
+			Verdict: &als.Verdict{Archives: []backups.Archive{{Path: file, Node: "10.0.0.11", Verdict: "verified"}}}}
 		if made.lost != "" {
-			r.Verdict.Archives = append(r.Verdict.Archives, als.Archive{Run: made.lost, Seen: made.seen})
+			r.Verdict.Archives = append(r.Verdict.Archives, backups.Archive{Run: made.lost, Seen: made.seen})
 		}
 		if err := l.Begin(t.Context(), r); err != nil {
 			t.Fatal(err)
@@ -369,7 +370,7 @@ func TestALostBackupStaysOnRecord(t *testing.T) {
 		t.Fatalf("%+v, %v", h.Earlier, err)
 	}
 	for _, b := range h.Earlier {
-		lost := map[string]string{"r0": als.Missing, "r2": als.Altered}[b.Run] // ann has replaced her own
+		lost := map[string]string{"r0": backups.Missing, "r2": backups.Altered}[b.Run] // ann has replaced her own
 		if wrong := b.ReadingTrouble(time.Time{}); (wrong != "") != (lost != "") || lost != "" && b.Path == file {
 			t.Errorf("%s at %s: %q, gone: %q", b.Run, b.Path, wrong, b.Gone)
 		}

@@ -89,7 +89,7 @@ func enough(tx store.Tx, r *Run, source string) (func(key string) bool, error) {
 	}
 	contents := map[string]string{} // by ID and SHA-256
 	known := false
-	err := backups.Scan(tx, store.Range{}, func(_ string, b Backup) bool {
+	err := archives.Scan(tx, store.Range{}, func(_ string, b Backup) bool {
 		known = known || b.Run == source
 		if b.Verdict == "verified" && (b.Whole() || b.Operation == "export node" && op.Name == "import node") {
 			contents[b.Run], contents[b.SHA256] = b.Contents, b.Contents

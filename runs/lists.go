@@ -195,7 +195,7 @@ func recordRemoval(tx store.Tx, id string) error {
 func Counts(tx store.Tx) (string, error) {
 	var text []string
 	var bad error
-	for _, b := range []string{byTime.Name, approvals.Name, audit.Name, backups.Name, slots.Name, outbox.Name} {
+	for _, b := range []string{byTime.Name, approvals.Name, audit.Name, archives.Name, slots.Name, outbox.Name} {
 		n := 0
 		bad = errors.Join(bad, tx.Scan(b, "", "", false, func(string, []byte) bool { n++; return true }))
 		text = append(text, fmt.Sprintf("%s %d", strings.TrimSuffix(b, ".time"), n))

@@ -12,7 +12,7 @@ import (
 // keyedByCluster lists the buckets whose keys begin with a cluster's name, those of other packages
 // too. A slash, or besideIt, follows the name, or nothing.
 var keyedByCluster = []string{
-	byCluster.Name, queue.Name, changed.Name, backups.Name, durations.Name, cores.Name, oldCode.Name, unfinished.Name, "watches",
+	byCluster.Name, queue.Name, changed.Name, archives.Name, durations.Name, cores.Name, oldCode.Name, unfinished.Name, "watches",
 	"daily.met", "daily.history", "looks", "maintenance.off",
 }
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/runs"
@@ -69,14 +69,14 @@ func (u *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where 
 	if err != nil {
 		return err
 	}
-	fates := als.Retain(als.Keep(c.Backup.Keep), there, by)
+	fates := backups.Retain(backups.Keep(c.Backup.Keep), there, by)
 	var bad error
 	read := map[string]bool{}
 	for _, b := range there {
 		if !fates[b.Run].Go {
 			continue
 		}
-		if next, ok := als.Successor(b, there, fates); ok && !read[next.Run] {
+		if next, ok := backups.Successor(b, there, fates); ok && !read[next.Run] {
 			if bad = u.readSuccessor(ctx, c, place, next, now); bad != nil {
 				break
 			}
@@ -97,14 +97,14 @@ func (u *copyKeeper) recordedIn(ctx context.Context, cluster, where string) (all
 	var list []runs.Backup
 	err = u.st.View(ctx, func(tx store.Tx) (err error) { list, err = runs.Backups(tx, cluster); return err })
 	for _, b := range list {
-		i := slices.IndexFunc(b.Copies, func(c als.Copy) bool { _, in := copies.In(where, c.Place); return in })
+		i := slices.IndexFunc(b.Copies, func(c backups.Copy) bool { _, in := copies.In(where, c.Place); return in })
 		if i < 0 {
 			continue
 		}
 		c := b.Copies[i]
 		// The node can lose an archive that someone named at any time, so its copies stay too.
 		b.Named = b.NamedByPerson()
-		b.Path, b.Size, b.SHA256, b.Seen, b.Copies = c.Place, c.Size, c.SHA256, c.Seen, []als.Copy{c} // what became of the node's archive doesn't matter to the copy
+		b.Path, b.Size, b.SHA256, b.Seen, b.Copies = c.Place, c.Size, c.SHA256, c.Seen, []backups.Copy{c} // what became of the node's archive doesn't matter to the copy
 		all = append(all, b)
 	}
 	return all, err
@@ -114,14 +114,14 @@ func (u *copyKeeper) recordedIn(ctx context.Context, cluster, where string) (all
 // gone. It records what is new, and tells the cluster's channel. The error says why the place can't be
 // reached: nothing is known of its copies then.
 func (u *copyKeeper) lookAtCopies(ctx context.Context, c config.Cluster, where string, recorded []runs.Backup, now time.Time) (there []runs.Backup, gone []string, away error) {
-	var all []als.Copy
+	var all []backups.Copy
 	for _, b := range recorded {
 		all = append(all, b.Copies[0])
 	}
 	var news []runs.Backup
 	said := ""
 	for i, was := range all {
-		found, why := als.Copy{Place: was.Place, Away: now}, away
+		found, why := backups.Copy{Place: was.Place, Away: now}, away
 		if away == nil {
 			found, why = copies.Probe(ctx, u.cfg, was, all)
 		}
@@ -132,10 +132,10 @@ func (u *copyKeeper) lookAtCopies(ctx context.Context, c config.Cluster, where s
 			away = why
 		}
 		switch {
-		case found.Seen == als.Missing:
+		case found.Seen == backups.Missing:
 			gone = append(gone, was.Place)
 			continue
-		case found.Seen == als.Present:
+		case found.Seen == backups.Present:
 			if there = append(there, recorded[i]); was.Away.IsZero() || !u.opens(ctx, c, was) {
 				continue
 			}
@@ -147,13 +147,13 @@ func (u *copyKeeper) lookAtCopies(ctx context.Context, c config.Cluster, where s
 		default:
 			said = fmt.Sprintf("%s isn't the copy of backup %s any more: its size has changed", was.Place, recorded[i].Run)
 		}
-		news = append(news, runs.Backup{Run: recorded[i].Run, Copies: []als.Copy{found}})
+		news = append(news, runs.Backup{Run: recorded[i].Run, Copies: []backups.Copy{found}})
 	}
 	return there, gone, errors.Join(away, u.tellOfCopies(ctx, c, news, said, now))
 }
 
 // opens reports whether alsbot can read a copy, as without a key for it it can't.
-func (u *copyKeeper) opens(ctx context.Context, c config.Cluster, one als.Copy) bool {
+func (u *copyKeeper) opens(ctx context.Context, c config.Cluster, one backups.Copy) bool {
 	f, err := copies.Open(ctx, u.cfg, c, one, 0)
 	if err == nil {
 		_ = f.Close() // nothing was read
@@ -179,7 +179,7 @@ func (u *copyKeeper) readSuccessor(ctx context.Context, c config.Cluster, place 
 		return err
 	}
 	return errors.Join(fmt.Errorf("%w. Retention removes no copies now", err),
-		u.tellOfCopies(ctx, c, []runs.Backup{{Run: b.Run, Copies: []als.Copy{{Place: b.Path, Seen: als.Altered, SeenAt: now}}}},
+		u.tellOfCopies(ctx, c, []runs.Backup{{Run: b.Run, Copies: []backups.Copy{{Place: b.Path, Seen: backups.Altered, SeenAt: now}}}},
 			b.Path+" isn't the copy of backup "+b.Run+" any more: its content has changed", now))
 }
 
@@ -211,7 +211,7 @@ func (u *copyKeeper) forgetCopies(ctx context.Context, cluster string, gone []st
 	return u.st.Update(ctx, func(tx store.Tx) error {
 		return runs.UpdateBackups(tx, cluster, func(b runs.Backup) (runs.Backup, bool) {
 			before := len(b.Copies)
-			b.Copies = slices.DeleteFunc(b.Copies, func(c als.Copy) bool { return slices.Contains(gone, c.Place) })
+			b.Copies = slices.DeleteFunc(b.Copies, func(c backups.Copy) bool { return slices.Contains(gone, c.Place) })
 			return b, len(b.Copies) < before
 		})
 	})

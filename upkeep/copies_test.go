@@ -14,7 +14,7 @@ import (
 	"filippo.io/age"
 	"github.com/minio/minio-go/v7"
 
-	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies/s3test"
 	"alsbot/report"
@@ -358,7 +358,7 @@ func TestADamagedCopyReplacesNoOther(t *testing.T) {
 	v.Open() // looks after the house at once
 	v.Eventually("backups", "the word that the copy is damaged", func(tx store.Tx) (bool, error) {
 		b, err := enginetest.FindBackup(tx, last.Run)
-		return len(b.Copies) > 0 && b.Copies[0].Seen == als.Altered, err
+		return len(b.Copies) > 0 && b.Copies[0].Seen == backups.Altered, err
 	})
 	if b := v.Archive(first.Run); len(b.Copies) != 1 {
 		t.Errorf("the good one is gone: %+v", b)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/store"
@@ -31,7 +32,7 @@ func followUp(cfg *config.Config) runs.EndHook {
 				err = errors.Join(err, runs.Create(tx, follower(r, "backups fetch", id)))
 			}
 		}
-		if als.Prunable(als.Keep(c.Backup.Keep), archives, time.Now()) {
+		if backups.Prunable(backups.Keep(c.Backup.Keep), archives, time.Now()) {
 			err = errors.Join(err, runs.Create(tx, follower(r, "backups prune")))
 		}
 		return err

@@ -68,3 +68,14 @@ var (
 	NamePattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$`)
 	RolePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9_-]{0,63}$`)
 )
+
+// Core stands for the core of a cluster where its IP doesn't matter, or isn't known.
+const Core = "core"
+
+// NodeName names a node in a sentence.
+func NodeName(node string) string {
+	if node == Core || node == "" {
+		return "the core"
+	}
+	return node
+}

@@ -1,4 +1,4 @@
-package als
+package backups
 
 import (
 	"cmp"
@@ -7,13 +7,12 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"alsbot/als/kato"
 )
 
 // A backup has places: first the node that made it, then those of its copies. Each is good, bad or,
 // since a time, unreachable.
-
-// onItsNode is the word for the place where the export left an archive.
-const onItsNode = "node"
 
 // Copy is a copy of an archive that is not on the node that made it.
 type Copy struct {
@@ -42,7 +41,7 @@ type Copy struct {
 	// copy is there.
 	Away time.Time `json:"away,omitzero"`
 
-	node bool // it is the archive itself, on its node: see Archive.places
+	Original bool `json:"-"` // it is the archive itself, on its node: see Archive.Places
 }
 
 // with returns the copy updated with what a reading found of it.
@@ -63,9 +62,9 @@ func (c Copy) with(found Copy) Copy {
 func (c Copy) Unmounted(point string) string {
 	was := Mount{Point: c.Point}
 	if c.Mounted {
-		was.Point = c.dir()
+		was.Point = c.Dir()
 	}
-	if (Mount{Point: point}).above(was) {
+	if (Mount{Point: point}).Above(was) {
 		return was.Point
 	}
 	return ""
@@ -74,8 +73,11 @@ func (c Copy) Unmounted(point string) string {
 // Good reports whether the copy is unchanged, as far as alsbot knows.
 func (c Copy) Good() bool { return c.Seen != Missing && c.Seen != Altered && c.Seen != Damaged }
 
-// dir returns the directory of a copy, or its bucket and prefix.
-func (c Copy) dir() string { return c.Place[:max(0, strings.LastIndexByte(c.Place, '/'))] }
+// Dir returns the directory of a copy, or its bucket and prefix.
+func (c Copy) Dir() string { return c.Place[:max(0, strings.LastIndexByte(c.Place, '/'))] }
+
+// Better orders copies, the one to read first.
+func Better(x, y Copy) int { return cmp.Compare(x.rank(), y.rank()) }
 
 // rank orders copies: the good ones first, of these the ones that can be reached, and of these the
 // nearest: on the alsbot host, there and encrypted, elsewhere.
@@ -88,12 +90,12 @@ func (c Copy) rank() (n int) {
 	return n
 }
 
-// places returns where the archive is, or was: first its node.
-func (a Archive) places() []Copy {
+// Places returns where the archive is, or was: first its node.
+func (a Archive) Places() []Copy {
 	if a.Gone != "" {
 		return a.Copies
 	}
-	node := Copy{Place: a.place(), Seen: a.Seen, SeenAt: a.SeenAt, Away: a.Away, node: true}
+	node := Copy{Place: a.Place(), Seen: a.Seen, SeenAt: a.SeenAt, Away: a.Away, Original: true}
 	if node.Seen == "" { // the export read it to its end
 		node.Seen, node.SeenAt = Sound, a.At
 	}
@@ -102,21 +104,21 @@ func (a Archive) places() []Copy {
 
 // OnNode reports whether the archive is still on its node unchanged, as far as
 // alsbot knows.
-func (a Archive) OnNode() bool { return a.Gone == "" && !a.spoiled() }
+func (a Archive) OnNode() bool { return a.Gone == "" && !a.Spoiled() }
 
-// spoiled reports whether the last reading found something wrong on the node.
-func (a Archive) spoiled() bool { return !Copy{Seen: a.Seen}.Good() }
+// Spoiled reports whether the last reading found something wrong on the node.
+func (a Archive) Spoiled() bool { return !Copy{Seen: a.Seen}.Good() }
 
 // Good reports whether the archive was verified and, as far as alsbot knows,
 // is still unchanged in one place at least.
 func (a Archive) Good() bool {
-	return a.Verdict == verdictVerified && slices.ContainsFunc(a.places(), Copy.Good)
+	return a.Verdict == Verified && slices.ContainsFunc(a.Places(), Copy.Good)
 }
 
 // GoodCopies returns the copies that can take the archive's place, the best first.
 func (a Archive) GoodCopies() []Copy {
 	good := slices.DeleteFunc(slices.Clone(a.Copies), func(c Copy) bool { return !c.Good() })
-	slices.SortStableFunc(good, func(x, y Copy) int { return cmp.Compare(x.rank(), y.rank()) })
+	slices.SortStableFunc(good, Better)
 	return good
 }
 
@@ -133,7 +135,7 @@ func (a Archive) Reachable() (n int) {
 // Unseen says, as a clause, that alsbot can reach the archive nowhere now; "" if it can.
 func (a Archive) Unseen() string {
 	var away []string
-	for _, p := range a.places() {
+	for _, p := range a.Places() {
 		switch {
 		case !p.Good():
 		case p.Away.IsZero():
@@ -145,91 +147,18 @@ func (a Archive) Unseen() string {
 	if away == nil {
 		return ""
 	}
-	return list(away) + " can't be reached"
+	return strings.Join(away, ", ") + " can't be reached"
 }
 
-// butUnseen ends a sentence that speaks of an archive.
-func (a Archive) butUnseen() string {
+// ButUnseen ends a sentence that speaks of an archive.
+func (a Archive) ButUnseen() string {
 	switch why := a.Unseen(); {
 	case why != "":
 		return ", but alsbot can't see it now: " + why
-	case a.Mount != nil && a.Mount.inMemory() && len(a.GoodCopies()) == 0:
-		return ", but it is in the memory of " + nodeWords(a.Node) + ", and gone after a reboot"
+	case a.Mount != nil && a.Mount.InMemory() && len(a.GoodCopies()) == 0:
+		return ", but it is in the memory of " + kato.NodeName(a.Node) + ", and gone after a reboot"
 	}
 	return ""
-}
-
-// place is a directory that holds copies, and the word by which people know it:
-// host, s3, and host-2 for the second one.
-type place struct{ word, dir string }
-
-// copyPlaces returns the places of copies: first those of the config, in its order,
-// then those that are only on record.
-func copyPlaces(c Cluster) []place {
-	var all []place
-	count := map[string]int{}
-	add := func(dir string) {
-		if slices.ContainsFunc(all, func(p place) bool { return p.dir == dir }) {
-			return
-		}
-		word := "host"
-		if strings.HasPrefix(dir, "s3://") {
-			word = "s3"
-		}
-		if count[word]++; count[word] > 1 {
-			word = fmt.Sprintf("%s-%d", word, count[word])
-		}
-		all = append(all, place{word, dir})
-	}
-	for _, to := range c.CopyTo {
-		add(strings.TrimSuffix(to.Dir, "/"))
-	}
-	for _, a := range c.History.Archives {
-		for _, one := range a.Copies {
-			add(one.dir())
-		}
-	}
-	return all
-}
-
-// placeOf returns the word for the place of a copy.
-func placeOf(c Cluster, one Copy) string {
-	if one.node {
-		return onItsNode
-	}
-	for _, p := range copyPlaces(c) {
-		if p.dir == one.dir() {
-			return p.word
-		}
-	}
-	return one.Place
-}
-
-// placesOf returns the words for all places that an archive is, or was, at.
-func placesOf(c Cluster, a Archive) (words []string) {
-	for _, one := range a.places() {
-		words = append(words, placeOf(c, one))
-	}
-	return words
-}
-
-// copyToRead decides which copy of an archive to read: that at a place, or the best one if place is "":
-// the archive on its node, as nil, if it is good there, else the first good copy. If none is good, what is
-// left is read once more.
-func copyToRead(c Cluster, a Archive, place string) (*Copy, error) {
-	if _, err := archiveOnNode(c, a.Run); place == onItsNode || place == "" && (len(a.Copies) == 0 || err == nil && a.OnNode()) {
-		return nil, err
-	}
-	if place == "" {
-		best := slices.MinFunc(a.Copies, func(x, y Copy) int { return cmp.Compare(x.rank(), y.rank()) })
-		return &best, nil
-	}
-	for i, one := range a.Copies {
-		if placeOf(c, one) == place {
-			return &a.Copies[i], nil
-		}
-	}
-	return nil, refuse(Advise("It is at: %s.", orNone(placesOf(c, a))), "backup %s has no copy at %q", a.Run, place)
 }
 
 // Proof says how far it is proven that a backup can be used.
@@ -242,13 +171,13 @@ const (
 	ProofRestored Proof = "restored" // a rehearsal has restored it
 )
 
-// proof returns how far an archive is proven, and when it was last.
-func (a Archive) proof() (Proof, time.Time) {
+// Proof returns how far an archive is proven, and when it was last.
+func (a Archive) Proof() (Proof, time.Time) {
 	if !a.Restored.IsZero() {
 		return ProofRestored, a.Restored
 	}
 	proof, last := ProofListed, time.Time{}
-	for _, one := range a.places() {
+	for _, one := range a.Places() {
 		if one.Seen == Sound && one.Away.IsZero() && one.SeenAt.After(last) {
 			proof, last = ProofRead, one.SeenAt
 		}

@@ -1,4 +1,4 @@
-package als
+package backups
 
 import (
 	"fmt"
@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"alsbot/als/kato"
 )
 
 // Keep says what retention keeps of each series: the newest Last archives, the
@@ -22,7 +24,8 @@ type Keep struct {
 	Within  [4]int `json:"within,omitzero"` // years, months, days, hours
 }
 
-func (k Keep) off() bool { return k.String() == "" }
+// Off reports whether retention removes nothing.
+func (k Keep) Off() bool { return k.String() == "" }
 
 // String lists what isn't zero, such as "7 daily, 4 weekly, all within 1y6m".
 func (k Keep) String() string {
@@ -69,10 +72,10 @@ type class struct {
 
 func (k Keep) classes() []class {
 	at := func(layout string) func(Archive) string {
-		return func(a Archive) string { return a.begunAt().UTC().Format(layout) }
+		return func(a Archive) string { return a.Taken().UTC().Format(layout) }
 	}
 	week := func(a Archive) string {
-		year, week := a.begunAt().UTC().ISOWeek()
+		year, week := a.Taken().UTC().ISOWeek()
 		return fmt.Sprintf("%d-%d", year, week)
 	}
 	return []class{
@@ -131,20 +134,20 @@ func Retain(keep Keep, archives []Archive, now time.Time) map[string]Fate {
 	series := map[string][]Archive{}
 	for _, a := range archives {
 		switch {
-		case keep.off():
+		case keep.Off():
 			fates[a.Run] = Fate{Why: "retention is off"}
 		case a.NamedByPerson():
 			fates[a.Run] = Fate{Why: "someone named it"}
-		case a.begunAt().After(now):
+		case a.Taken().After(now):
 			fates[a.Run] = Fate{Why: "dated in the future"}
-		case a.spoiled():
+		case a.Spoiled():
 			fates[a.Run] = Fate{Why: "found " + a.Seen}
 		default:
-			series[a.series()] = append(series[a.series()], a)
+			series[a.Series()] = append(series[a.Series()], a)
 		}
 	}
 	for _, some := range series {
-		slices.SortFunc(some, func(a, b Archive) int { return older(b, a) })
+		slices.SortFunc(some, func(a, b Archive) int { return Older(b, a) })
 		generations(keep, some, now, fates)
 	}
 	for _, a := range archives {
@@ -158,7 +161,7 @@ func Retain(keep Keep, archives []Archive, now time.Time) map[string]Fate {
 // Successor returns the newest verified archive that stays of an archive's series.
 func Successor(gone Archive, archives []Archive, fates map[string]Fate) (next Archive, ok bool) {
 	for _, a := range archives {
-		if a.series() == gone.series() && a.Verdict == verdictVerified && !fates[a.Run].Go && !a.spoiled() && (!ok || older(next, a) < 0) {
+		if a.Series() == gone.Series() && a.Verdict == Verified && !fates[a.Run].Go && !a.Spoiled() && (!ok || Older(next, a) < 0) {
 			next, ok = a, true
 		}
 	}
@@ -177,7 +180,7 @@ func generations(keep Keep, some []Archive, now time.Time, fates map[string]Fate
 	var since time.Time      // zero until the newest verified archive is found
 	met := map[string]bool{} // rules that have kept one
 	for _, a := range some {
-		if a.Verdict != verdictVerified {
+		if a.Verdict != Verified {
 			fates[a.Run] = suspectFate(a, now, since, within)
 			continue
 		}
@@ -188,9 +191,9 @@ func generations(keep Keep, some []Archive, now time.Time, fates map[string]Fate
 			}
 		}
 		if last("verified", "the last verified", true); since.IsZero() {
-			since = keep.since(a.begunAt())
+			since = keep.since(a.Taken())
 		}
-		last("on "+a.Node, "the last verified on "+nodeWords(a.Node), true)
+		last("on "+a.Node, "the last verified on "+kato.NodeName(a.Node), true)
 		last("whole", "the last that lacks nothing", len(a.Lacks) == 0)
 		last("restored", "the last restored", !a.Restored.IsZero())
 		kept = kept[:min(len(kept), 1)] // one is enough to say
@@ -206,10 +209,10 @@ func generations(keep Keep, some []Archive, now time.Time, fates map[string]Fate
 				kept = append(kept, c.name)
 			}
 		}
-		if a.begunAt().After(since) {
+		if a.Taken().After(since) {
 			kept = append(kept, within)
 		}
-		if len(kept) == 0 && !a.Scheduled && now.Sub(a.begunAt()) < requestedStay {
+		if len(kept) == 0 && !a.Scheduled && now.Sub(a.Taken()) < requestedStay {
 			kept = append(kept, "requested within a day")
 		}
 		fates[a.Run] = Fate{Go: len(kept) == 0, Why: strings.Join(kept, ", ")}
@@ -222,9 +225,9 @@ func suspectFate(a Archive, now, since time.Time, within string) Fate {
 	switch {
 	case since.IsZero():
 		return Fate{Why: "suspect, no later one is verified"}
-	case now.Sub(a.begunAt()) < suspectStay:
+	case now.Sub(a.Taken()) < suspectStay:
 		return Fate{Why: "suspect, kept for a week"}
-	case a.begunAt().After(since):
+	case a.Taken().After(since):
 		return Fate{Why: "suspect, " + within}
 	}
 	return Fate{Go: true}
@@ -233,7 +236,7 @@ func suspectFate(a Archive, now, since time.Time, within string) Fate {
 // Prunable reports whether retention would remove an archive according to the
 // records. On the nodes it may find fewer.
 func Prunable(keep Keep, archives []Archive, now time.Time) bool {
-	for _, fate := range Retain(keep, notRemoved(archives), now) {
+	for _, fate := range Retain(keep, OnNodes(archives), now) {
 		if fate.Go {
 			return true
 		}
@@ -241,8 +244,8 @@ func Prunable(keep Keep, archives []Archive, now time.Time) bool {
 	return false
 }
 
-// notRemoved returns the archives that are on a node according to the records.
-func notRemoved(archives []Archive) []Archive {
+// OnNodes returns the archives that are on a node according to the records.
+func OnNodes(archives []Archive) []Archive {
 	var out []Archive
 	for _, a := range archives {
 		if a.Path != "" && a.Node != "" && a.Gone == "" {

@@ -1,4 +1,6 @@
-package als
+// Package backups says what a backup is: its record, the places where it is, whether it is good there, and which ones
+// retention keeps. It is pure. The commands are in als, the ledger of records in runs, the files in copies.
+package backups
 
 import (
 	"cmp"
@@ -8,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"alsbot/als/kato"
 )
 
 // Archive describes the archive that an export made, and what alsbot knows of
@@ -87,9 +91,9 @@ const (
 
 // Verdicts on an export.
 const (
-	verdictVerified = "verified"
-	verdictSuspect  = "suspect"
-	verdictFailed   = "failed"
+	Verified = "verified"
+	Suspect  = "suspect"
+	Failed   = "failed"
 )
 
 // With returns the archive updated with news: the fields that are set in news
@@ -127,10 +131,10 @@ func (a Archive) With(news Archive) Archive {
 // ReadingTrouble says, as a clause, what a look since a time has found wrong with the archive
 // on its node; "" if nothing.
 func (a Archive) ReadingTrouble(since time.Time) string {
-	if a.Gone != "" || !a.spoiled() || a.SeenAt.Before(since) {
+	if a.Gone != "" || !a.Spoiled() || a.SeenAt.Before(since) {
 		return ""
 	}
-	return "backup " + a.Run + " is " + a.Seen + " on " + nodeWords(a.Node)
+	return "backup " + a.Run + " is " + a.Seen + " on " + kato.NodeName(a.Node)
 }
 
 // Whole reports whether the archive covers the whole cluster. An `export node`
@@ -153,13 +157,13 @@ func (a Archive) LeftOut() string {
 	if words == nil {
 		return ""
 	}
-	return ", without " + list(words)
+	return ", without " + strings.Join(words, ", ")
 }
 
 // Word returns the one word for the archive's state: the result of the last
 // reading, or else the verdict.
 func (a Archive) Word() string {
-	if a.spoiled() {
+	if a.Spoiled() {
 		return a.Seen
 	}
 	return a.Verdict
@@ -167,49 +171,45 @@ func (a Archive) Word() string {
 
 // OfFormerCore says, as a clause, that a cluster has no backup but this one of another core.
 func (a Archive) OfFormerCore() string {
-	return fmt.Sprintf("its last verified backup is of another core, from %s: `import cluster %s` restores it, and `export cluster` takes a new one", a.begunAt().UTC().Format(clockForm), a.Run)
+	return fmt.Sprintf("its last verified backup is of another core, from %s: `import cluster %s` restores it, and `export cluster` takes a new one", a.Taken().UTC().Format("2006-01-02 15:04 MST"), a.Run)
 }
 
-// Contents lists the flags of an export that choose its contents, in the form
-// that Archive stores.
-func Contents(r Request) string { return strings.Join(exportFlags(r), " ") }
-
-// begunAt returns the time that the archive's data is of. Archives of early
+// Taken returns the time that the archive's data is of. Archives of early
 // versions have only the time of their verification.
-func (a Archive) begunAt() time.Time {
+func (a Archive) Taken() time.Time {
 	if a.Begun.IsZero() {
 		return a.At
 	}
 	return a.Begun
 }
 
-// series names the group of archives that can replace one another. Retention
+// Series names the group of archives that can replace one another. Retention
 // removes an archive only in favour of a later one of its series.
-func (a Archive) series() string {
+func (a Archive) Series() string {
 	if a.File != "" {
-		return strings.TrimSpace(a.File+" of "+a.Operation+" "+a.Contents) + " on " + nodeWords(a.Node)
+		return strings.TrimSpace(a.File+" of "+a.Operation+" "+a.Contents) + " on " + kato.NodeName(a.Node)
 	}
 	name := a.Operation
 	if name == "export node" {
-		name += " of " + nodeWords(a.Node)
+		name += " of " + kato.NodeName(a.Node)
 	}
 	return strings.TrimSpace(name + " " + a.Contents)
 }
 
-// origin names the run that made the archive, and the export's contents or
+// Origin names the run that made the archive, and the export's contents or
 // node if they were chosen.
-func (a Archive) origin() string {
+func (a Archive) Origin() string {
 	if a.File != "" {
 		return "run " + a.Of + ", " + a.File
 	}
 	if a.Operation == "export cluster" && a.Contents == "" {
 		return "run " + a.Run
 	}
-	return "run " + a.Run + ", " + a.series()
+	return "run " + a.Run + ", " + a.Series()
 }
 
-// place returns the archive's path and node, for people.
-func (a Archive) place() string { return a.Path + " on " + nodeWords(a.Node) }
+// Place returns the archive's path and node, for people.
+func (a Archive) Place() string { return a.Path + " on " + kato.NodeName(a.Node) }
 
 var ownName = regexp.MustCompile(`^helion-export-.+-[0-9]{8}T[0-9]{6}Z(-before-[a-z0-9]+)?(\.suspect)?\.[A-Za-z0-9]{1,16}$`)
 
@@ -218,11 +218,11 @@ var ownName = regexp.MustCompile(`^helion-export-.+-[0-9]{8}T[0-9]{6}Z(-before-[
 func OwnName(base string) bool { return ownName.MatchString(base) }
 
 // sealedName is the end of an encrypted copy's name.
-const sealedName = ".age"
+const SealedSuffix = ".age"
 
 // OwnCopy reports whether a file name has the form that alsbot gives to copies
 // of archives.
-func OwnCopy(base string) bool { return OwnName(strings.TrimSuffix(base, sealedName)) }
+func OwnCopy(base string) bool { return OwnName(strings.TrimSuffix(base, SealedSuffix)) }
 
 // namedByAlsbot reports whether alsbot chose the archive's name. If a person
 // chose it, that person wants to keep the archive.
@@ -230,36 +230,7 @@ func (a Archive) namedByAlsbot() bool {
 	return OwnCopy(path.Base(a.Path)) && strings.HasPrefix(path.Base(a.Path), "helion-export-"+cmp.Or(a.Former, a.Cluster)+"-")
 }
 
-// recordedArchive returns the archive that a command names by its run's ID.
-func recordedArchive(c Cluster, id string) (Archive, error) {
-	see := seeBackups(c)
-	i := slices.IndexFunc(c.History.Archives, func(a Archive) bool { return a.Run == id })
-	if i < 0 {
-		return Archive{}, refuse(see, "@%s has no archive with the ID %s: an archive has the ID of the run that exported it", c.Name, id)
-	}
-	a := c.History.Archives[i]
-	if a.Path == "" {
-		return a, refuse(see, "the export of run %s failed and left no archive", id)
-	}
-	return a, nil
-}
-
-func seeBackups(c Cluster) Advice {
-	return Advise("To see the backups, type %s.", c.command("backups"))
-}
-
-// archiveOnNode returns the archive that a command names by its run's ID. It refuses
-// an archive that cannot be read on its node.
-func archiveOnNode(c Cluster, id string) (Archive, error) {
-	a, err := recordedArchive(c, id)
-	switch {
-	case err != nil:
-		return a, err
-	case a.Gone != "":
-		return a, refuse(seeBackups(c), "the archive of run %s is no longer on its node: it was %s at %s", id, a.Gone, c.clock(a.GoneAt))
-	case a.Node == "":
-		return a, refuse(Advise("To take a new one, type %s.", c.command("export", "cluster")), "an early version of alsbot made the archive of run %s and didn't record its node", id)
-	default:
-		return a, nil
-	}
+// Older orders archives, the oldest first.
+func Older(a, b Archive) int {
+	return cmp.Or(a.Taken().Compare(b.Taken()), strings.Compare(a.Run, b.Run))
 }
