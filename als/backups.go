@@ -17,9 +17,7 @@ import (
 // them again, copy them to the alsbot host, and remove those that later ones
 // replace. None of them needs kato.
 
-const (
-	readLimit = 6 * time.Hour
-)
+const readLimit = 6 * time.Hour
 
 var (
 	probeArchives      = stepID{"archives", "look for the archives"}
@@ -96,7 +94,7 @@ func archiveProbes(c Cluster, id stepID, all []backups.Archive) []Step {
 		for _, a := range b.some {
 			args = append(args, a.Path)
 		}
-		steps = append(steps, Step{Key: b.id.key, Name: b.id.label, Node: b.node, Argv: script(mountOf+backupsProbe, "alsbot-backups", args...), Repeatable: true, Tolerate: true, Limit: probeLimit})
+		steps = append(steps, b.id.probe(b.node, script(mountOf+backupsProbe, "alsbot-backups", args...)).tolerated().within(probeLimit))
 	}
 	return steps
 }

@@ -24,9 +24,7 @@ const (
 	SpareRoom = 256 << 20
 )
 
-var (
-	stepFetch = stepID{"fetch", "fetch the archive"}
-)
+var stepFetch = stepID{"fetch", "fetch the archive"}
 
 // opBackupsFetch is proven by the copy's SHA-256.
 var opBackupsFetch = Operation{
@@ -105,9 +103,9 @@ func numbered(key string, i int) string {
 
 // fetchFindings returns what speaks against copying an archive.
 func fetchFindings(c Cluster, a backups.Archive, rs Results) []Finding {
-	var out []Finding
+	var out Findings
 	stop := func(fix Advice, format string, args ...any) {
-		out = append(out, Finding{Level: Stop, Text: fmt.Sprintf(format, args...), Fix: fix})
+		out.stop(fmt.Sprintf(format, args...), fix)
 	}
 	others := Advise("To see others, type %s.", c.command("backups"))
 	switch state := archiveStates(rs, probeArchives, []backups.Archive{a})[a.Run]; {
@@ -131,7 +129,7 @@ func fetchFindings(c Cluster, a backups.Archive, rs Results) []Finding {
 		out = append(out, no...)
 	}
 	if a.Verdict != backups.Verified || a.Seen == backups.Altered || a.Seen == backups.Damaged {
-		out = append(out, Finding{Level: Warn, Text: "the archive is " + a.Word(), Fix: Advise("Do not rely on it.")})
+		out.warn("the archive is "+a.Word(), Advise("Do not rely on it."))
 	}
 	return out
 }

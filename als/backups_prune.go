@@ -21,9 +21,7 @@ const (
 	pruneMost = 50
 )
 
-var (
-	stepPrune = stepID{"prune", "remove what retention does not keep"}
-)
+var stepPrune = stepID{"prune", "remove what retention does not keep"}
 
 // opBackupsPrune is proven by a new look that no longer finds the files.
 var opBackupsPrune = Operation{
@@ -54,7 +52,7 @@ func planBackupsPrune(r Request, c Cluster, rs Results) (Plan, error) {
 	slices.SortFunc(going, backups.Older)
 	going = going[:min(len(going), pruneMost)]
 	if silent := unanswered(all, states); len(silent) > 0 {
-		p.Findings = append(p.Findings, Finding{Level: Warn, Key: "unseen-archives", Subjects: silent, Text: "no answer from " + list(silent) + ", so alsbot removes no archives there", Fix: Advise("When it is back, type %s.", c.command("backups", "prune"))})
+		p.Findings.add(Finding{Level: Warn, Key: "unseen-archives", Subjects: silent, Text: "no answer from " + list(silent) + ", so alsbot removes no archives there", Fix: Advise("When it is back, type %s.", c.command("backups", "prune"))})
 	}
 	if len(going) == 0 {
 		p.Nothing = fmt.Sprintf("retention (%s) removes none of %s; `backups` shows why each one stays", c.Keep, count(len(there), "archive"))
@@ -78,7 +76,7 @@ func planBackupsPrune(r Request, c Cluster, rs Results) (Plan, error) {
 		return fates[a.Run].Go || a.Verdict != backups.Verified || a.Spoiled()
 	})
 	for _, b := range batches(stepPrune, going) {
-		p.Steps = append(p.Steps, Step{Key: b.id.key, Name: b.id.label, Node: b.node, Argv: pruneArgv(c, b, newestKept(stays, b.node)), Tolerate: true, Limit: readLimit})
+		p.Steps = append(p.Steps, b.id.on(b.node, pruneArgv(c, b, newestKept(stays, b.node))).tolerated().within(readLimit))
 	}
 	p.Verify = archiveProbes(c, probeArchivesAfter, going)
 	return p, nil

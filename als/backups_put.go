@@ -115,9 +115,7 @@ func usableBackup(c Cluster, id string) (backups.Archive, error) {
 // probe looks at the target, and sums up what stands there if it has the
 // archive's size.
 func (t delivery) probe() Step {
-	s := probePut.probe(t.node, script(mountOf+exportProbe+backupsPutProbe, "alsbot-look", t.dir, t.base, t.temp, strconv.FormatInt(t.archive.Size, 10)))
-	s.Limit = readLimit
-	return s
+	return probePut.probe(t.node, script(mountOf+exportProbe+backupsPutProbe, "alsbot-look", t.dir, t.base, t.temp, strconv.FormatInt(t.archive.Size, 10))).within(readLimit)
 }
 
 // target returns the path that the archive gets.
@@ -125,9 +123,9 @@ func (t delivery) target() string { return path.Join(t.real, t.base) }
 
 // readTarget reads what the probe found. there is true if the archive stands at the
 // target already; the findings say what speaks against putting it there.
-func (t *delivery) readTarget(rs Results) (there bool, mount backups.Mount, out []Finding) {
+func (t *delivery) readTarget(rs Results) (there bool, mount backups.Mount, out Findings) {
 	stop := func(fix Advice, format string, args ...any) {
-		out = append(out, Finding{Level: Stop, Text: fmt.Sprintf(format, args...), Fix: fix})
+		out.stop(fmt.Sprintf(format, args...), fix)
 	}
 	probe, ok := rs.find(probePut, "")
 	if !ok {
@@ -165,7 +163,7 @@ func (t *delivery) readTarget(rs Results) (there bool, mount backups.Mount, out 
 // removes what is left of them.
 func (t delivery) steps(mount backups.Mount, bring Step) []Step {
 	return []Step{
-		{Key: stepPrepare.key, Name: stepPrepare.label, Node: t.node, Argv: script(mountOf+exportPrepare, "alsbot-prepare", t.real, t.temp, mountLines(mount)), Limit: probeLimit},
+		stepPrepare.on(t.node, script(mountOf+exportPrepare, "alsbot-prepare", t.real, t.temp, mountLines(mount))).within(probeLimit),
 		bring,
 		{Key: stepClean.key, Name: stepClean.label + " in " + path.Join(t.real, t.temp), Node: t.node, Argv: script(exportClean, "alsbot-clean", path.Join(t.real, t.temp)), Always: true, Limit: probeLimit},
 	}

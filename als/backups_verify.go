@@ -44,7 +44,7 @@ var opBackupsVerify = Operation{
 		if a.File != "" {
 			read = script(fileRead, "alsbot-file", a.Path)
 		}
-		return readPlan(r, Step{Key: stepReadAgain.key, Name: stepReadAgain.label, Node: a.Node, Argv: read, Tolerate: true, Limit: readLimit}), nil
+		return readPlan(r, stepReadAgain.on(a.Node, read).tolerated().within(readLimit)), nil
 	},
 	Judge: judgeBackupsVerify,
 }

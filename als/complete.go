@@ -5,53 +5,135 @@ import (
 	"strings"
 )
 
+// CompleteWord suggests the next word of a command, as a shell completes it.
+// typed has the words before it, last its beginning. values returns what there
+// is of a kind; it may return more than fits.
+func CompleteWord(typed []string, last string, c Catalogue, values func(Kind, Named) []Suggestion) []Suggestion {
+	w := wordTyping{last: last, values: values}
+	if strings.HasPrefix(last, "@") {
+		w.addValues("@", KindName, NamesCluster)
+		return w.suggestions
+	}
+	words := commandWords(typed)
+	w.addVerbs(c, words)
+	op, ok := operationTyped(words, c)
+	if !ok || typed[0] == "help" {
+		return w.suggestions
+	}
+	rest := words[len(strings.Fields(op.Name)):]
+	if f, ok := valueMissing(op, rest); ok {
+		w.addFlagValues("", f)
+		return w.suggestions
+	}
+	if name, _, ok := strings.Cut(last, "="); ok {
+		if f, err := findFlag(op, name); err == nil {
+			w.addFlagValues(name+"=", f)
+		}
+		return w.suggestions
+	}
+	if strings.HasPrefix(last, "-") {
+		w.addFlags(op, rest)
+		return w.suggestions
+	}
+	if p, ok := nextParam(op, rest); ok && p.OneOf == nil {
+		w.addValues("", p.Kind, p.Names)
+	} else {
+		for _, v := range p.OneOf {
+			w.add(v, p.Help)
+		}
+	}
+	if named := slices.ContainsFunc(typed, func(t string) bool { return strings.HasPrefix(t, "@") }); !named && strings.Contains(op.Example, "@") {
+		w.addValues("@", KindName, NamesCluster)
+	}
+	return w.suggestions
+}
+
+// wordTyping is a word that is being typed, and what was found to complete it.
+type wordTyping struct {
+	last        string
+	values      func(Kind, Named) []Suggestion
+	suggestions []Suggestion
+}
+
+func (w *wordTyping) add(word, help string) {
+	same := func(s Suggestion) bool { return s.Text == word }
+	if strings.HasPrefix(word, w.last) && !slices.ContainsFunc(w.suggestions, same) {
+		w.suggestions = append(w.suggestions, Suggestion{Text: word, Help: help})
+	}
+}
+
+func (w *wordTyping) addValues(before string, kind Kind, names Named) {
+	for _, v := range w.values(kind, names) {
+		w.add(before+v.Text, v.Help)
+	}
+}
+
+func (w *wordTyping) addFlagValues(before string, f Flag) {
+	names := Named("")
+	if f.Name == flagCluster {
+		names = NamesCluster
+	}
+	w.addValues(before, f.Kind, names)
+}
+
+// addVerbs adds the next word of each operation whose name begins with the
+// words before it.
+func (w *wordTyping) addVerbs(c Catalogue, words []string) {
+	for _, op := range c {
+		name := strings.Fields(op.Name)
+		if len(name) <= len(words) || !slices.Equal(name[:len(words)], words) {
+			continue
+		}
+		help := op.Summary
+		if len(name) > len(words)+1 { // the first of a family
+			help = op.Name + ", …"
+		}
+		w.add(name[len(words)], help)
+	}
+}
+
+func (w *wordTyping) addFlags(op Operation, rest []string) {
+	flags := slices.Clone(op.Flags)
+	if op.Effect(Request{Operation: op.Name}) != Read {
+		flags = append(flags, Flag{Name: flagReason, Help: "why, for the approvers and the record"})
+	}
+	for _, f := range flags {
+		if f.Repeat || !slices.ContainsFunc(rest, func(r string) bool { name, _, _ := strings.Cut(r, "="); return name == "--"+f.Name }) {
+			w.add("--"+f.Name, f.Help)
+		}
+	}
+}
+
+// valueMissing returns the flag that the next word is the value of.
+func valueMissing(op Operation, rest []string) (Flag, bool) {
+	if len(rest) == 0 || !strings.HasPrefix(rest[len(rest)-1], "--") {
+		return Flag{}, false
+	}
+	f, err := findFlag(op, rest[len(rest)-1])
+	return f, err == nil && f.Kind != ""
+}
+
+// nextParam returns the parameter that the next word is an argument of.
+func nextParam(op Operation, rest []string) (Param, bool) {
+	n := 0
+	for i, word := range rest {
+		if _, value := valueMissing(op, rest[:i]); !value && !strings.HasPrefix(word, "-") {
+			n++
+		}
+	}
+	if last := len(op.Params) - 1; last >= 0 && op.Params[last].Many {
+		n = min(n, last)
+	}
+	if n >= len(op.Params) {
+		return Param{}, false
+	}
+	return op.Params[n], true
+}
+
 // Suggestion is one way to continue a command.
 type Suggestion struct {
 	Text string // the whole command, with the suggestion
 	Help string
-}
-
-// maxSuggestions is the number of suggestions that fit under Slack's message
-// field.
-const maxSuggestions = 12
-
-// Complete suggests how to continue the beginning of a command: with
-// operations, with flags, and with clusters after an @ or a complete command.
-func Complete(text string, c Catalogue, clusters []string) []Suggestion {
-	text = strings.TrimLeft(text, " ")
-	if len(text) > MaxText || strings.ContainsAny(text, doubleQuotes+"\n") {
-		return nil
-	}
-	cut := strings.LastIndex(text, " ") + 1
-	t := typing{done: text[:cut], last: text[cut:]}
-	if name, ok := strings.CutPrefix(t.last, "@"); ok {
-		t.addClusters(clusters, name)
-		return t.suggestions
-	}
-	words := commandWords(strings.Fields(t.done))
-	t.addOperations(c, words)
-	op, ok := operationTyped(words, c)
-	if !ok {
-		return t.suggestions
-	}
-	t.addFlags(op, words)
-	if t.last == "" && !strings.Contains(t.done, "@") && len(clusters) > 1 && !op.Builtin {
-		t.addClusters(clusters, "")
-	}
-	return t.suggestions
-}
-
-// typing is a command that is being typed: its complete words, the beginning
-// of the last one, and what was found to continue it.
-type typing struct {
-	done, last  string
-	suggestions []Suggestion
-}
-
-func (t *typing) add(word, help string) {
-	if len(t.suggestions) < maxSuggestions {
-		t.suggestions = append(t.suggestions, Suggestion{Text: t.done + word, Help: help})
-	}
 }
 
 // commandWords returns the complete words that name an operation and its flags:
@@ -64,35 +146,6 @@ func commandWords(typed []string) []string {
 		}
 	}
 	return words
-}
-
-func (t *typing) addClusters(clusters []string, prefix string) {
-	for _, name := range clusters {
-		if strings.HasPrefix(name, prefix) {
-			t.add("@"+name, "the cluster "+name)
-		}
-	}
-}
-
-func (t *typing) addOperations(c Catalogue, words []string) {
-	prefix := strings.ToLower(strings.Join(append(slices.Clone(words), t.last), " "))
-	for _, op := range c {
-		if rest, ok := strings.CutPrefix(op.Name, prefix); ok && (rest != "" || t.last != "") {
-			t.add(t.last+rest, Usage(op)+": "+op.Summary)
-		}
-	}
-}
-
-// addFlags adds the flags that may still be given. Those of a group are many:
-// they are suggested only once their beginning is typed.
-func (t *typing) addFlags(op Operation, words []string) {
-	for _, f := range op.Flags {
-		flag := "--" + f.Name
-		given := slices.ContainsFunc(words, func(w string) bool { return w == flag || strings.HasPrefix(w, flag+"=") })
-		if strings.HasPrefix(flag, t.last) && (!given || f.Repeat) && (t.last != "" || f.Group == "") {
-			t.add(flag, f.Help)
-		}
-	}
 }
 
 // operationTyped returns the operation whose name the words begin with.

@@ -29,9 +29,7 @@ const newEntryWords = "a new entry that says this command succeeded (new: it was
 
 // probeHistory returns a probe of the history.
 func (c Cluster) probeHistory(id stepID) Step {
-	s := c.probe(id, "history", "--json")
-	s.Tolerate = true
-	return s
+	return c.probe(id, "history", "--json").tolerated()
 }
 
 // historyProbes returns the probes that tell later whether an entry of the
@@ -47,9 +45,7 @@ func historyProbes(c Cluster, node string) []Step {
 
 // ProbeClock returns the probe that ReadClock reads.
 func ProbeClock(node string) Step {
-	clock := probeClock.probe(node, []string{"date", "-u", "+%Y-%m-%dT%H:%M:%SZ"})
-	clock.Tolerate = true
-	return clock
+	return probeClock.probe(node, []string{"date", "-u", "+%Y-%m-%dT%H:%M:%SZ"}).tolerated()
 }
 
 // ReadClock returns what a node's clock showed, or any node's if node is ""; the zero time

@@ -184,12 +184,12 @@ func planExport(r Request, c Cluster, rs Results) (Plan, error) {
 	p.checkNeeds(c, exportNeeds(r, c), rs)
 	probe, ok := rs.find(probeTarget, "")
 	if !ok {
-		p.Findings = append(p.Findings, Finding{Level: Stop, Text: "alsbot didn't check the target's directory", Fix: Advise("Try again.")})
+		p.Findings.stop("alsbot didn't check the target's directory", Advise("Try again."))
 		return p, nil
 	}
 	seen := keyValues(probe.Output)
 	if f, bad := (targetArg{cmp.Or(r.Arg(0), c.BackupDir), "FILE"}).finding(probe, seen, base); bad {
-		p.Findings = append(p.Findings, f)
+		p.Findings.add(f)
 		return p, nil
 	}
 	if r.Arg(0) == "" && seen["target"] == "file" {
@@ -199,7 +199,7 @@ func planExport(r Request, c Cluster, rs Results) (Plan, error) {
 	}
 	x := destinationOf(c, c.at(exportNode(r, c)), base, temp, seen)
 	if of := otherBackup(r, c, x.node, x.target, x.mount); of != "" && seen["target"] == "file" {
-		p.Findings = append(p.Findings, Finding{Level: Stop, Text: x.target + " is the backup of " + of, Fix: Advise("Name another FILE.")})
+		p.Findings.stop(x.target+" is the backup of "+of, Advise("Name another FILE."))
 		return p, nil
 	}
 	p.Findings = append(append(p.Findings, spaceFindings(c, seen, exportNode(r, c))...), mountFindings(c, x.node, x.dir, x.mount)...)
@@ -268,11 +268,11 @@ func exportSteps(r Request, c Cluster, x destination) []Step {
 	private := path.Join(x.dir, x.temp)
 	archive := path.Join(private, "archive.tgz")
 	return []Step{
-		{Key: stepPrepare.key, Name: stepPrepare.label, Node: x.node, Argv: script(mountOf+exportPrepare, "alsbot-prepare", x.dir, x.temp, mountLines(x.mount)), Limit: probeLimit},
-		{Key: stepExport.key, Name: stepExport.label, Node: x.node, Argv: append(exportArgv(r, c), archive), Tolerate: true},
+		stepPrepare.on(x.node, script(mountOf+exportPrepare, "alsbot-prepare", x.dir, x.temp, mountLines(x.mount))).within(probeLimit),
+		stepExport.on(x.node, append(exportArgv(r, c), archive)).tolerated(),
 		{Key: stepSettle.key, Name: stepSettle.label, Node: x.node, Argv: script(stamp+archiveRead+exportSettle, "alsbot-settle", archive), Figures: []int64{c.MaxSize}, Limit: 6 * time.Hour},
 		{Key: stepKeep.key, Name: stepKeep.label, Node: x.node, Argv: script(stamp+exportKeep, "alsbot-keep", archive, x.target, x.suspect, x.was, x.aside), Weigh: true, Limit: readLimit},
-		{Key: stepClean.key, Name: stepClean.label, Node: x.node, Argv: script(exportClean, "alsbot-clean", private), Always: true, Limit: probeLimit},
+		stepClean.on(x.node, script(exportClean, "alsbot-clean", private)).always().within(probeLimit),
 	}
 }
 

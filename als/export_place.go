@@ -132,7 +132,7 @@ func (t targetArg) finding(probe Result, seen map[string]string, base string) (F
 
 // spaceFindings compares the free space with the size of the last archive.
 func spaceFindings(c Cluster, seen map[string]string, ip string) []Finding {
-	var out []Finding
+	var out Findings
 	dir := seen["real"]
 	free, err := strconv.ParseInt(seen["free"], 10, 64)
 	switch {

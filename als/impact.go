@@ -34,7 +34,7 @@ var gravest = []string{"primary", "router", "load_balancer", "dea", "filesystem"
 // NoteElsewhere notes which of the roles that stop also run on other nodes, which
 // Impact needs, and warns of what the roles load when they start.
 func (p *Plan) NoteElsewhere(c Cluster, seen Results) {
-	p.Findings = append(p.Findings, loadsCode(c, *p, seen)...)
+	p.Findings.add(loadsCode(c, *p, seen)...)
 	status, _ := c.status(seen, probeRoles) // a plan that needs it has said why it can't be read
 	p.note(factElsewhere, strings.Join(rolesElsewhere(c, p.Operation, p.Roles, status), " "))
 }
@@ -195,7 +195,7 @@ func workedOn(p Plan) []string {
 // has none.
 func lastTimeNote(p Plan) string {
 	i := slices.IndexFunc(p.Notes, func(n string) bool {
-		return n == neverDone || n == neverDone3 || n == neverDone2 || n == neverDone1 || n == neverDone0 || strings.HasPrefix(n, tookBefore) && strings.HasSuffix(n, tookAfter)
+		return n == neverDone || strings.HasPrefix(n, tookBefore) && strings.HasSuffix(n, tookAfter)
 	})
 	if i < 0 {
 		return ""

@@ -80,10 +80,6 @@ func TestImpact(t *testing.T) {
 	if !strings.Contains(i.Last, "Duration unknown") {
 		t.Errorf("last time: %q", i.Last)
 	}
-	old := als.Plan{Notes: []string{"a note", "It has not succeeded on this cluster before, so there is no telling how long it takes."}} // of an earlier version
-	if got := old.Impact().Last; got != old.Notes[1] {
-		t.Errorf("last time, by an earlier version: %q", got)
-	}
 	c := manyDEAs(3)
 	c.History.Last = 4*60e9 + 12e9
 	if got := restartDEAs(t, c).Impact().Last; got != "It took 4m 12s last time." {

@@ -124,9 +124,7 @@ func importChecks(r Request, c Cluster) ([]Step, error) {
 }
 
 func archiveProbe(node, file string) Step {
-	s := probeArchive.probe(node, script(mountOf+archiveRead+importProbe, "alsbot-archive", file))
-	s.Limit = 2 * time.Hour
-	return s
+	return probeArchive.probe(node, script(mountOf+archiveRead+importProbe, "alsbot-archive", file)).within(2 * time.Hour)
 }
 
 // importNeeds returns an import's preconditions: what would ask a question,
@@ -177,11 +175,11 @@ func planImport(r Request, c Cluster, rs Results) (Plan, error) {
 		argv = append(argv, "--timeout", r.Flag("timeout"))
 	}
 	p.Facts = append([]Fact{{"source", "source", r.Arg(0)}, {"node", "node", nodeWords(importNode(r, c))}}, p.Facts...)
-	p.Steps = []Step{{Key: stepImport.key, Name: stepImport.label, Node: importNode(r, c), Argv: append(argv, source)}}
+	p.Steps = []Step{stepImport.on(importNode(r, c), append(argv, source))}
 	after := slices.IndexFunc(append(bring, Step{Always: true}), func(s Step) bool { return s.Always })
 	p.Steps = slices.Insert(bring, after, p.Steps...)
 	if !r.rehearses() {
-		p.Findings = append(p.Findings, wipeWarning(c))
+		p.Findings.add(wipeWarning(c))
 	}
 	p.Verify = []Step{c.probe(probeRolesAfter, "status"), c.probeHistory(probeHistoryAfter)}
 	var pairs []roleOn
@@ -245,9 +243,9 @@ func originFindings(r Request, c Cluster, sum string, p *Plan) {
 		switch {
 		case a.Gone != "" || a.Path != r.Arg(0):
 		case c.at(a.Node) == importNode(r, c):
-			p.Findings = append(p.Findings, Finding{Level: Warn, Text: fmt.Sprintf("%s has changed since run %s made it: its SHA-256 is different", a.Path, a.Run), Fix: Advise("Find out who changed it.")})
+			p.Findings.warn(fmt.Sprintf("%s has changed since run %s made it: its SHA-256 is different", a.Path, a.Run), Advise("Find out who changed it."))
 		default: // the filesystem may be shared
-			p.Findings = append(p.Findings, Finding{Level: Warn, Text: fmt.Sprintf("%s isn't the backup that run %s made at this path on %s: its SHA-256 is different", a.Path, a.Run, nodeWords(a.Node)), Fix: Advise("To import that backup, name its ID, %s.", Typed(a.Run))})
+			p.Findings.warn(fmt.Sprintf("%s isn't the backup that run %s made at this path on %s: its SHA-256 is different", a.Path, a.Run, nodeWords(a.Node)), Advise("To import that backup, name its ID, %s.", Typed(a.Run)))
 		}
 	}
 }
@@ -266,7 +264,7 @@ func checkImportRoom(p *Plan, c Cluster, node string, comes importSize, rs Resul
 	disk := room("disk", "free", addSizes(comes.bytes, comes.archive), Warn, "an import wipes first, and a full disk would then leave only part of the new data",
 		Advise("Make room on NODE first. Data for other nodes or filesystems must fit there: check with %s.", Typed("df")))
 	if f, found := (Need{disk, node, true}).Finding(c, rs); found {
-		p.Findings = append(p.Findings, f)
+		p.Findings.add(f)
 	}
 	if comes.words != "" {
 		p.Notes = append(p.Notes, comes.words)
@@ -284,7 +282,7 @@ func archiveFindings(r Request, c Cluster, rs Results, p *Plan) (file string, co
 	seen := keyValues(probe.Output)
 	who := nodeWords(probe.Node)
 	stop := func(fix Advice, format string, args ...any) {
-		p.Findings = append(p.Findings, Finding{Level: Stop, Text: fmt.Sprintf(format, args...), Fix: fix})
+		p.Findings.stop(fmt.Sprintf(format, args...), fix)
 	}
 	another := func(fix Advice, format string, args ...any) {
 		stop(fix, format, args...)
@@ -301,7 +299,7 @@ func archiveFindings(r Request, c Cluster, rs Results, p *Plan) (file string, co
 		another(Advise("Use a different archive."), "%s on %s is damaged: %s", r.Arg(0), who, cmp.Or(kato.Quotation(seen["why"], 200), "it can't be read in full"))
 	case seen["state"] != "read" || !sumPattern.MatchString(seen["sha256"]):
 		if f, bad := trouble(probe); bad {
-			p.Findings = append(p.Findings, f)
+			p.Findings.add(f)
 			break
 		}
 		stop(Advise("Try again."), "%s on %s couldn't be checked", r.Arg(0), who)
@@ -328,8 +326,8 @@ func adminFindings(rs Results, p *Plan) {
 	admins, err := readStep(rs, probeAdmins, kato.ReadList)
 	switch {
 	case err != nil:
-		p.Findings = append(p.Findings, Finding{Level: Warn, Text: "alsbot couldn't check whether the first user is set up: " + err.Error(), Fix: Advise("Set up the first user in the console and accept the terms before an import.")})
+		p.Findings.warn("alsbot couldn't check whether the first user is set up: "+err.Error(), Advise("Set up the first user in the console and accept the terms before an import."))
 	case len(admins) == 0:
-		p.Findings = append(p.Findings, Finding{Level: Stop, Text: "the first user isn't set up", Fix: Advise("Open the cluster's console, create the first user and accept the terms.")})
+		p.Findings.stop("the first user isn't set up", Advise("Open the cluster's console, create the first user and accept the terms."))
 	}
 }

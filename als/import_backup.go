@@ -77,7 +77,7 @@ func sourceProbes(r Request, c Cluster) ([]Step, error) {
 func backupFindings(r Request, c Cluster, rs Results, p *Plan) (file string, comes importSize, steps []Step) {
 	put, err := importDelivery(r, c)
 	if err != nil {
-		p.Findings = append(p.Findings, findingOf(Stop, err))
+		p.Findings.add(findingOf(Stop, err))
 		return "", comes, nil
 	}
 	a := put.archive
@@ -85,14 +85,14 @@ func backupFindings(r Request, c Cluster, rs Results, p *Plan) (file string, com
 	p.Findings = append(append(p.Findings, archiveDoubts(a)...), sourceFindings(r, a, c)...)
 	p.Notes = append(p.Notes, ageNote(c, a))
 	if a.Cluster != c.Name || a.Node == "" || c.at(a.Node) != put.node { // else the node made it
-		p.Findings = append(p.Findings, put.secrets(c)...)
+		p.Findings.add(put.secrets(c)...)
 	}
 	comes = importSize{a.Size, "Its unpacked size is unknown until it is on the node.", a.Size}
 	probe, _ := rs.find(probeArchive, "")
 	seen, there := keyValues(probe.Output), put.localPath(c)
 	if probe.OK() && seen["sha256"] == a.SHA256 {
 		if state, _ := archiveReading(a, "", seen); state == backups.Damaged {
-			p.Findings = append(p.Findings, Finding{Level: Stop, Text: fmt.Sprintf("backup %s is damaged: %s can't read %s in full: %s", a.Run, nodeWords(put.node), there, kato.Quotation(cmp.Or(seen["why"], "tar failed"), 200)), Fix: Advise("Use a different backup.").rewording()})
+			p.Findings.stop(fmt.Sprintf("backup %s is damaged: %s can't read %s in full: %s", a.Run, nodeWords(put.node), there, kato.Quotation(cmp.Or(seen["why"], "tar failed"), 200)), Advise("Use a different backup.").rewording())
 		}
 		comes.bytes, _ = strconv.ParseInt(seen["unpacked"], 10, 64)
 		comes.words = fmt.Sprintf("It unpacks to %s. The node read it in full.", size(comes.bytes))
@@ -102,7 +102,7 @@ func backupFindings(r Request, c Cluster, rs Results, p *Plan) (file string, com
 		return there, comes, []Step{same(put.node, there, a.SHA256)}
 	}
 	_, mount, findings := put.readTarget(rs)
-	p.Findings = append(p.Findings, findings...)
+	p.Findings.add(findings...)
 	heldFindings(r, c, a.Services, "the backup", p)
 	if a.Services == nil {
 		p.Notes = append(p.Notes, "alsbot doesn't know which services the backup contains. kato skips services that have no role in this cluster.")
@@ -111,7 +111,7 @@ func backupFindings(r Request, c Cluster, rs Results, p *Plan) (file string, com
 }
 
 // sourceFindings warns of an import of another cluster's data, and of what lacks warns of.
-func sourceFindings(r Request, a backups.Archive, c Cluster) (out []Finding) {
+func sourceFindings(r Request, a backups.Archive, c Cluster) (out Findings) {
 	if a.Cluster != c.Name && !r.rehearses() {
 		out = append(out, Finding{Level: Warn, Key: "other-cluster", Subjects: []string{a.Cluster}, Text: fmt.Sprintf("the backup is of @%s, and the import replaces the data of @%s with it", a.Cluster, c.Name)})
 	}

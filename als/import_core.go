@@ -29,8 +29,7 @@ var (
 // oldCoreProbes returns the probes of the old core, made from a node of the
 // new cluster.
 func oldCoreProbes(host, node string) []Step {
-	probes := []Step{{Key: probeOldCore.key, Name: probeOldCore.label, Node: node, Repeatable: true, Tolerate: true, Limit: 2 * time.Minute,
-		Argv: script(importCore, "alsbot-old-core", host)}}
+	probes := []Step{probeOldCore.probe(node, script(importCore, "alsbot-old-core", host)).tolerated().within(2 * time.Minute)}
 	for _, l := range []struct {
 		id   stepID
 		kato string
@@ -45,8 +44,7 @@ func oldCoreProbes(host, node string) []Step {
 // onOldCore returns a probe that runs words in the old core's shell. The words
 // contain nothing that a person typed.
 func onOldCore(id stepID, host, node, words string) Step {
-	return Step{Key: id.key, Name: id.label, Node: node, Repeatable: true, Tolerate: true,
-		Argv: []string{"ssh", "-n", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=yes", "-o", "ConnectTimeout=10", "--", host, words}}
+	return id.probe(node, []string{"ssh", "-n", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=yes", "-o", "ConnectTimeout=10", "--", host, words}).tolerated()
 }
 
 // oldDataWords returns the shell words that measure, for services and for
@@ -96,38 +94,35 @@ func oldCoreHolds(rs Results) importSize {
 func oldCoreFindings(r Request, c Cluster, rs Results, p *Plan) importSize {
 	host := r.Arg(0)
 	if f, bad := oldCoreReach(rs, host, nodeWords(importNode(r, c))); bad {
-		p.Findings = append(p.Findings, f)
+		p.Findings.add(f)
 		return importSize{}
-	}
-	warn := func(text string, fix Advice) {
-		p.Findings = append(p.Findings, Finding{Level: Warn, Text: text, Fix: fix})
 	}
 	probe, _ := rs.find(probeOldCore, "")
 	seen := keyValues(probe.Output)
 	at := append(strings.Fields(seen["at"]), host)
 	if wholeCluster(r) && slices.ContainsFunc(at, func(ip string) bool { return !kato.IsLoopback(ip) && slices.Contains(c.ips(), c.machine(ip)) }) {
-		p.Findings = append(p.Findings, Finding{Level: Stop, Text: host + " is a node of this cluster: an import would wipe its own source", Fix: Advise("Name the core of the old cluster.").rewording()})
+		p.Findings.stop(host+" is a node of this cluster: an import would wipe its own source", Advise("Name the core of the old cluster.").rewording())
 		return importSize{}
 	}
 	if seen["sudo"] != "ok" {
-		warn("sudo on "+host+" asks for a password, and some of kato's steps need sudo there", Advise("During the import, let the system user there use sudo without a password, with a file in /etc/sudoers.d, mode 0440."))
+		p.Findings.warn("sudo on "+host+" asks for a password, and some of kato's steps need sudo there", Advise("During the import, let the system user there use sudo without a password, with a file in /etc/sudoers.d, mode 0440."))
 	}
 	version, err := readStep(rs, probeOldVersion, kato.ReadVersion)
 	if err != nil {
-		warn("the version of the old core couldn't be read: "+err.Error(), Advise("Check that kato answers there: %s.", Typed("kato version")))
+		p.Findings.warn("the version of the old core couldn't be read: "+err.Error(), Advise("Check that kato answers there: %s.", Typed("kato version")))
 		version = "unknown"
 	}
 	p.Facts = append(p.Facts, Fact{"old-version", "old core's version", version})
 	nodes, err := readStep(rs, probeOldNodes, kato.ReadNodes)
 	if err != nil {
-		warn("the old cluster's nodes couldn't be listed: "+err.Error(), Advise("Check that kato answers there: %s.", Typed("kato node list")))
+		p.Findings.warn("the old cluster's nodes couldn't be listed: "+err.Error(), Advise("Check that kato answers there: %s.", Typed("kato node list")))
 	}
 	var held []string
 	var pairs []roleOn
 	core := CoreOf(nodes, "")
 	for _, n := range nodes {
 		if wholeCluster(r) && slices.Contains(at, n.IP) && core != n.IP && core != Core {
-			p.Findings = append(p.Findings, Finding{Level: Stop, Text: host + " isn't the core of the old cluster, " + core + " is", Fix: Advise("Name that one.").rewording()})
+			p.Findings.stop(host+" isn't the core of the old cluster, "+core+" is", Advise("Name that one.").rewording())
 		}
 		for _, role := range n.Roles {
 			pairs = append(pairs, roleOn{role, n.IP})
@@ -139,9 +134,9 @@ func oldCoreFindings(r Request, c Cluster, rs Results, p *Plan) importSize {
 	heldFindings(r, c, held, "the old cluster", p)
 	status, err := readStep(rs, probeOldRoles, kato.ReadStatus)
 	if err != nil {
-		warn("the old cluster's roles couldn't be checked: "+err.Error(), Advise("Check that they run: %s there.", Typed("kato status")))
+		p.Findings.warn("the old cluster's roles couldn't be checked: "+err.Error(), Advise("Check that they run: %s there.", Typed("kato status")))
 	} else if down, moving := notRunning(status, pairs); len(down)+len(moving) > 0 {
-		warn("on the old cluster "+list(append(down, moving...))+": the import can't read stopped roles", Advise("Start them there first."))
+		p.Findings.warn("on the old cluster "+list(append(down, moving...))+": the import can't read stopped roles", Advise("Start them there first."))
 	}
 	p.Notes = append(p.Notes, "People can still change things on the old core during the import. To prevent this, first turn its maintenance mode on.")
 	return oldCoreHolds(rs)
@@ -195,8 +190,7 @@ func heldFindings(r Request, c Cluster, held []string, who string, p *Plan) {
 		return s == "memcached" || slices.Contains(held, s) || !covers(r, s) || !here(s)
 	})
 	if len(empty) > 0 && held != nil && (fromArchive(r) || fromBackup(r)) && !r.rehearses() {
-		p.Findings = append(p.Findings, Finding{Level: Warn, Text: who + " seems to hold no data of " + list(empty) + ", although this cluster has such roles: these services will be empty",
-			Fix: Advise("If anyone needs their data, use an archive that has it.")})
+		p.Findings.warn(who+" seems to hold no data of "+list(empty)+", although this cluster has such roles: these services will be empty", Advise("If anyone needs their data, use an archive that has it."))
 	}
 	for _, service := range held {
 		if !slices.Contains(services, service) || here(service) {
@@ -204,13 +198,13 @@ func heldFindings(r Request, c Cluster, held []string, who string, p *Plan) {
 		}
 		fix := Advise("Add the role on a node with %s first.", Typed("kato role add "+service))
 		if unread { // one of them may have it
-			p.Findings = append(p.Findings, Finding{Level: Warn, Text: who + " seems to hold " + service + " data, and alsbot found no node here with that role: without one, it won't be imported", Fix: fix})
+			p.Findings.warn(who+" seems to hold "+service+" data, and alsbot found no node here with that role: without one, it won't be imported", fix)
 			continue
 		}
 		p.note(factWithout, strings.TrimSpace(p.noted(factWithout)+" "+service))
 		if workaround, is := knownBug(r, c, Plan{Before: state.State{{Kind: factWithout}: {Value: service}}}, nil, nil); is {
 			fix = workaround
 		}
-		p.Findings = append(p.Findings, Finding{Level: Warn, Text: who + " seems to hold " + service + " data, but no node here has that role: it won't be imported", Fix: fix})
+		p.Findings.warn(who+" seems to hold "+service+" data, but no node here has that role: it won't be imported", fix)
 	}
 }

@@ -21,9 +21,7 @@ var stepSame = stepID{"same-archive", "compare the archive's SHA-256 with the ap
 // same returns the step that keeps kato from importing another archive than the approved one: a nightly export may
 // have replaced it.
 func same(node, file, sum string) Step {
-	s := stepSame.probe(node, script(importSame, "alsbot-same", file, sum))
-	s.Limit = readLimit
-	return s
+	return stepSame.probe(node, script(importSame, "alsbot-same", file, sum)).within(readLimit)
 }
 
 const (

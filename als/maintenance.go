@@ -66,7 +66,7 @@ func maintenanceSwitch(word string, on bool) Operation {
 			p := newPlan(r, Change)
 			was, err := readStep(rs, probeMaintenance, kato.ReadBool)
 			if err != nil {
-				p.Findings = append(p.Findings, modeUnread(err))
+				p.Findings.add(modeUnread(err))
 				return p, nil
 			}
 			if p.want(c, rs, "maintenance mode is "+word+" already", mode(word)); p.Nothing != "" {
@@ -118,9 +118,7 @@ func modeUnread(err error) Finding {
 }
 
 func setMaintenance(c Cluster, on bool) Step {
-	s := switchMaintenance(on).on(Core, c.kato("config", "set", "cloud_controller_ng", "maintenance_mode", strconv.FormatBool(on)))
-	s.Limit = probeLimit
-	return s
+	return switchMaintenance(on).on(Core, c.kato("config", "set", "cloud_controller_ng", "maintenance_mode", strconv.FormatBool(on))).within(probeLimit)
 }
 
 // switchMaintenance returns the ID of the step that turns maintenance mode on

@@ -10,9 +10,7 @@ import (
 // Monitoring: which agents watch the nodes, and a Nagios configuration for the
 // cluster.
 
-const (
-	familyMonitor = "monitor"
-)
+const familyMonitor = "monitor"
 
 //go:embed node/monitor_probe.sh
 var monitorProbe string

@@ -227,7 +227,7 @@ func ProbesOldCode(c Cluster, checks []Step) []Step {
 
 // loadsCode warns of a plan after which roles run other code than before: who approves it decides
 // about the patches, too. Those that the plan itself is about are known.
-func loadsCode(c Cluster, p Plan, rs Results) (out []Finding) {
+func loadsCode(c Cluster, p Plan, rs Results) (out Findings) {
 	if p.Effect != Restart && p.Effect != Destroy {
 		return nil
 	}
@@ -264,5 +264,5 @@ func noteOldCode(p *Plan, c Cluster, rs Results, target string) {
 		p.Nothing, p.Next = p.Nothing+". But "+text, p.Next.And(next)
 		return
 	}
-	p.Findings = append(p.Findings, Finding{Level: Warn, Key: oldCodeKey, Subjects: []string{allPairWords(all)}, Text: text, Fix: next})
+	p.Findings.add(Finding{Level: Warn, Key: oldCodeKey, Subjects: []string{allPairWords(all)}, Text: text, Fix: next})
 }

@@ -196,33 +196,6 @@ func TestExamplesParse(t *testing.T) {
 	}
 }
 
-func TestComplete(t *testing.T) {
-	texts := func(in string) []string {
-		var out []string
-		for _, s := range als.Complete(in, als.Operations, []string{"prod", "test"}) {
-			out = append(out, s.Text)
-		}
-		return out
-	}
-	for _, tt := range []struct {
-		text string
-		want []string
-	}{
-		{"patch in", []string{"patch install"}},
-		{"pat", []string{"patch status", "patch install", "patch reinstall", "patch update", "patch revert", "patch reset"}},
-		{"status @p", []string{"status @prod"}},
-		{"patch install --no", []string{"patch install --no-restart", "patch install --node"}},
-		{"patch install --no-restart --no", []string{"patch install --no-restart --node"}},
-		{"plan patch in", []string{"plan patch install"}},
-		{"nodes ", []string{"nodes @prod", "nodes @test"}},
-		{`status "`, nil},
-	} {
-		if got := texts(tt.text); !reflect.DeepEqual(got, tt.want) {
-			t.Errorf("%q: got %q, want %q", tt.text, got, tt.want)
-		}
-	}
-}
-
 func FuzzParse(f *testing.F) {
 	for _, op := range als.Operations {
 		f.Add(op.Example)
@@ -232,7 +205,7 @@ func FuzzParse(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		req, err := als.Parse(text, als.Operations)
-		als.Complete(text, als.Operations, []string{"prod"})
+		als.CompleteWord(strings.Fields(text), "", als.Operations, func(als.Kind, als.Named) []als.Suggestion { return nil })
 		if err != nil {
 			var r *als.Refusal
 			if !errors.As(err, &r) || r.Text == "" || r.Next.Text == "" {

@@ -172,9 +172,7 @@ func patchNodesProbe(c Cluster, id stepID) []Step {
 	if c.Generation == ALS10 {
 		return nil
 	}
-	s := c.probe(id, "patch", "status", "--all", "--json", "--quiet")
-	s.Tolerate = true
-	return []Step{s}
+	return []Step{c.probe(id, "patch", "status", "--all", "--json", "--quiet").tolerated()}
 }
 
 const (
@@ -259,7 +257,7 @@ func planPatch(r Request, c Cluster, rs Results) (Plan, error) {
 	}
 	status, err := c.status(rs, probeRoles)
 	if err != nil {
-		p.Findings = append(p.Findings, Finding{Level: Warn, Text: "alsbot can't check afterwards whether the roles run", Fix: Advise("To check them, type %s.", c.command("processes"))})
+		p.Findings.warn("alsbot can't check afterwards whether the roles run", Advise("To check them, type %s.", c.command("processes")))
 	}
 	pairs := affectedRoles(r, c, status, patches)
 	target := patchTarget(r, c)
@@ -269,11 +267,11 @@ func planPatch(r Request, c Cluster, rs Results) (Plan, error) {
 		key, label = "old-code-roles", "roles that keep the old code"
 		if r.Operation == opRevertName {
 			label = "roles that keep the patched code"
-			p.Findings = append(p.Findings, Finding{Level: Warn, Key: "reverts-later", Text: "the next restart of these roles, whoever requests it, takes the patches out"})
+			p.Findings.add(Finding{Level: Warn, Key: "reverts-later", Text: "the next restart of these roles, whoever requests it, takes the patches out"})
 		}
 	}
 	p.Facts = append(p.Facts, Fact{key, label, orNoneText(allPairWords(pairs))})
-	p.Steps = []Step{{Key: stepPatch.key, Name: stepPatch.label, Node: patchNode(r, c), Argv: patchArgv(r, c)}}
+	p.Steps = []Step{stepPatch.on(patchNode(r, c), patchArgv(r, c))}
 	p.Verify = append([]Step{patchesProbe(r, c, probePatchesAfter), c.probe(probeRolesAfter, "status"), c.probeHistory(probeHistoryAfter)}, patchNodesProbe(c, probePatchNodesAfter)...)
 	p.Patience = patience
 	p.Roles = pairs
@@ -303,7 +301,7 @@ func planUpdate(r Request, c Cluster, rs Results) (Plan, error) {
 		return p, nil
 	}
 	p.want(c, rs, "", patchWants(r, nil, "", nil)...)
-	p.Steps = []Step{{Key: stepPatch.key, Name: stepPatch.label, Node: patchNode(r, c), Argv: patchArgv(r, c)}}
+	p.Steps = []Step{stepPatch.on(patchNode(r, c), patchArgv(r, c))}
 	p.Verify = []Step{patchesProbe(r, c, probePatchesAfter), c.probeHistory(probeHistoryAfter)}
 	return p, nil
 }
@@ -334,14 +332,14 @@ func planReset(r Request, c Cluster, rs Results) (Plan, error) {
 		// An unreadable record is a reason to reset it.
 		f := findingOf(Warn, err)
 		f.Text = "the current record couldn't be read: " + f.Text
-		p.Findings = append(p.Findings, f)
+		p.Findings.add(f)
 	}
 	p.checkNeeds(c, patchNeeds(r, c), rs)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
-	p.Findings = append(p.Findings, Finding{Level: Warn, Text: "kato will forget which patches are installed and offer all of them again"})
-	p.Steps = []Step{{Key: stepPatch.key, Name: stepPatch.label, Node: Core, Argv: patchArgv(r, c)}}
+	p.Findings.warn("kato will forget which patches are installed and offer all of them again", Advice{})
+	p.Steps = []Step{stepPatch.on(Core, patchArgv(r, c))}
 	p.Verify = []Step{c.probe(probePatchesAfter, "patch", "status")}
 	p.want(c, rs, "", patchWants(r, have, r.Flag(flagNode), nil)...)
 	return p, nil

@@ -47,11 +47,11 @@ func choosePatches(r Request, c Cluster, rs Results, p *Plan) (patches []kato.Pa
 func readPatchLists(r Request, c Cluster, rs Results, p *Plan) (lists patchLists, ok bool) {
 	now, err := locatedPatches(c, rs, probePatches, probePatchNodes)
 	if err != nil {
-		p.Findings = append(p.Findings, findingOf(Stop, err))
+		p.Findings.add(findingOf(Stop, err))
 		return lists, false
 	}
 	if m := now.Mismatch(); m != "" {
-		p.Findings = append(p.Findings, Finding{Level: Warn, Text: m + "; alsbot uses the list"})
+		p.Findings.warn(m+"; alsbot uses the list", Advice{})
 	}
 	where, _ := c.patches(rs, probePatchNodes) // not every kato tells it
 	for _, pt := range where.Pending() {
@@ -62,7 +62,7 @@ func readPatchLists(r Request, c Cluster, rs Results, p *Plan) (lists patchLists
 	all, err := locatedPatches(c, rs, probeAllPatches, probePatchNodes)
 	_, waiting := now.Find(r.Arg(0))
 	if err != nil && (r.Operation != opInstallName || r.Arg(0) != "" && !waiting) {
-		p.Findings = append(p.Findings, findingOf(Stop, err))
+		p.Findings.add(findingOf(Stop, err))
 		return lists, false
 	}
 	return patchLists{now: now, all: all}, true
@@ -92,13 +92,13 @@ func notACandidate(p *Plan, name string, lists patchLists, r Request, c Cluster,
 	known, listed := lists.find(name)
 	switch {
 	case !listed:
-		p.Findings = append(p.Findings, unknownPatch(name, append(patchNames(lists.now.Patches), patchNames(lists.all.Patches)...)))
+		p.Findings.add(unknownPatch(name, append(patchNames(lists.now.Patches), patchNames(lists.all.Patches)...)))
 	case r.Operation == opInstallName:
 		p.Nothing = notMissing(c, known, patchTarget(r, c), waiting)
 	case r.Operation == opRevertName:
 		p.Nothing = notInstalledWords(known, patchTarget(r, c))
 	default:
-		p.Findings = append(p.Findings, Finding{Level: Stop, Text: notInstalledWords(known, patchTarget(r, c)) + ", so it can't be installed again", Fix: Advise("Type %s.", installAgain(r, c)).rewording()})
+		p.Findings.stop(notInstalledWords(known, patchTarget(r, c))+", so it can't be installed again", Advise("Type %s.", installAgain(r, c)).rewording())
 	}
 }
 

@@ -18,7 +18,7 @@ var opPatchStatus = Operation{
 		if r.Has("all") {
 			argv = append(argv, "--all")
 		}
-		return readPlan(r, Step{Key: probePatches.key, Name: probePatches.label, Node: Core, Argv: argv, Repeatable: true}), nil
+		return readPlan(r, probePatches.probe(Core, argv)), nil
 	},
 	Judge: judgePatchStatus,
 }

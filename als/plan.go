@@ -37,6 +37,17 @@ type Finding struct {
 	Stops bool `json:"stops,omitempty"`
 }
 
+// Findings are what the checks of a plan have found.
+type Findings []Finding
+
+func (all *Findings) add(more ...Finding) { *all = append(*all, more...) }
+func (all *Findings) stop(text string, fix Advice) {
+	all.add(Finding{Level: Stop, Text: text, Fix: fix})
+}
+func (all *Findings) warn(text string, fix Advice) {
+	all.add(Finding{Level: Warn, Text: text, Fix: fix})
+}
+
 // key returns what identifies the kind of a finding.
 func (f Finding) key() string { return cmp.Or(f.Key, f.Text) }
 
@@ -66,13 +77,13 @@ type Plan struct {
 	// versions, and the wants too (2).
 	Format int `json:"format,omitempty"`
 	// Version is the alsbot that made the plan; the digest doesn't cover it.
-	Version  string    `json:"version,omitempty"`
-	Effect   Effect    `json:"effect"`
-	Steps    []Step    `json:"steps,omitempty"`
-	Verify   []Step    `json:"verify,omitempty"` // probes after the steps
-	Facts    []Fact    `json:"facts,omitempty"`
-	Notes    []string  `json:"notes,omitempty"` // shown, but not part of the digest: durations, free space
-	Findings []Finding `json:"findings,omitempty"`
+	Version  string   `json:"version,omitempty"`
+	Effect   Effect   `json:"effect"`
+	Steps    []Step   `json:"steps,omitempty"`
+	Verify   []Step   `json:"verify,omitempty"` // probes after the steps
+	Facts    []Fact   `json:"facts,omitempty"`
+	Notes    []string `json:"notes,omitempty"` // shown, but not part of the digest: durations, free space
+	Findings Findings `json:"findings,omitempty"`
 	// Nothing says why there is nothing to do, if so. Steps is empty then.
 	Nothing string `json:"nothing,omitempty"`
 	// Next accompanies Nothing: what people may want instead.

@@ -39,8 +39,7 @@ var coreReaches = Check{
 				others = append(others, ip)
 			}
 		}
-		return []Step{{Key: probeSSH.key, Name: probeSSH.label, Node: node, Argv: script(checkSSH, "alsbot-ssh", others...), Repeatable: true, Tolerate: true,
-			Limit: time.Minute + time.Duration(len(others))*12*time.Second}}
+		return []Step{probeSSH.probe(node, script(checkSSH, "alsbot-ssh", others...)).tolerated().within(time.Minute + time.Duration(len(others))*12*time.Second)}
 	},
 	read: func(c Cluster, node string, rs Results) Finding {
 		r, ok := rs.find(probeSSH, node)
@@ -75,7 +74,7 @@ var sudoAsksNothing = Check{
 	Why:  "commands that need root would hang at a prompt",
 	Fix:  Advise("Add a file to /etc/sudoers.d there, owned by root with mode 0440, that lets the system user (usually helion) run ALL as root with the tag NOPASSWD. Remove it afterwards."),
 	probes: func(_ Cluster, node string) []Step {
-		return []Step{{Key: probeSudo.key, Name: probeSudo.label, Node: node, Argv: []string{"sudo", "-n", "true"}, Repeatable: true, Tolerate: true}}
+		return []Step{probeSudo.probe(node, []string{"sudo", "-n", "true"}).tolerated()}
 	},
 	read: func(_ Cluster, node string, rs Results) Finding {
 		r, ok := rs.find(probeSudo, node)
@@ -122,7 +121,7 @@ func room(what, key string, need int64, level Level, why string, fix Advice) Che
 
 // roomProbe returns the probe of a node's free disk and memory.
 func roomProbe(node string) Step {
-	return Step{Key: probeRoom.key, Name: probeRoom.label, Node: node, Argv: script(checkRoom, "alsbot-room"), Repeatable: true, Tolerate: true}
+	return probeRoom.probe(node, script(checkRoom, "alsbot-room")).tolerated()
 }
 
 var filesystemNode = Check{
@@ -183,9 +182,7 @@ var notInMaintenance = Check{
 	Why:  "the controller refuses changes, including those of an import",
 	Fix:  Advise("To turn it off, type %s.", Typed("maintenance off @CLUSTER")),
 	probes: func(c Cluster, _ string) []Step {
-		s := c.probeMaintenance(probeMaintenance)
-		s.Tolerate = true
-		return []Step{s}
+		return []Step{c.probeMaintenance(probeMaintenance).tolerated()}
 	},
 	read: func(c Cluster, _ string, rs Results) Finding {
 		on, err := readStep(rs, probeMaintenance, kato.ReadBool)
@@ -207,7 +204,7 @@ var noOtherJob = Check{
 	Why:  "kato has no lock, and two kato jobs at once interfere",
 	Fix:  Advise("Wait until it ends. To see who started it, run %s on NODE.", Typed("ps -ef")),
 	probes: func(_ Cluster, node string) []Step {
-		return []Step{{Key: probeJobs.key, Name: probeJobs.label, Node: node, Argv: []string{"ps", "-e", "-ww", "-o", "pid=", "-o", "args="}, Repeatable: true, Tolerate: true}}
+		return []Step{probeJobs.probe(node, []string{"ps", "-e", "-ww", "-o", "pid=", "-o", "args="}).tolerated()}
 	},
 	read: func(c Cluster, node string, rs Results) Finding {
 		r, _ := rs.find(probeJobs, node)

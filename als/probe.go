@@ -26,9 +26,7 @@ func (c Cluster) probe(id stepID, args ...string) Step {
 // failure: if kato hangs because a node is down, people must still be able to
 // fix the node.
 func (c Cluster) probeRoles() Step {
-	s := c.probe(probeRoles, "status")
-	s.Tolerate = true
-	return s
+	return c.probe(probeRoles, "status").tolerated()
 }
 
 // readPlan returns the plan of an operation that only reads.

@@ -22,9 +22,7 @@ var placeProbe string
 //go:embed node/data_probe.sh
 var dataProbe string
 
-const (
-	familyStorage = "storage"
-)
+const familyStorage = "storage"
 
 var (
 	probePlace      = stepID{"place", "look at the new place"}
@@ -46,7 +44,7 @@ func oldPlaces(what string) []string { return []string{"/var/helion/" + what, "/
 // may take long on a big disk, so it tolerates a failure: the move is possible
 // without a figure.
 func dataStep(id stepID, node string, places ...string) Step {
-	return Step{Key: id.key, Name: id.label, Node: node, Argv: script(dataProbe, "alsbot-data", places...), Repeatable: true, Tolerate: true, Limit: 10 * time.Minute}
+	return id.probe(node, script(dataProbe, "alsbot-data", places...)).tolerated().within(10 * time.Minute)
 }
 
 var opRelocateServices = relocateOp("services", "move the data services' files on a node to another filesystem", "/mnt/ebs/services")
@@ -74,7 +72,7 @@ func relocateOp(what, summary, example string) Operation {
 			if err != nil {
 				return nil, err
 			}
-			probes := []Step{{Key: probePlace.key, Name: probePlace.label, Node: c.at(ip), Argv: script(placeProbe, "alsbot-place", r.Arg(0), what), Repeatable: true}, c.probeRoles(),
+			probes := []Step{probePlace.probe(c.at(ip), script(placeProbe, "alsbot-place", r.Arg(0), what)), c.probeRoles(),
 				dataStep(probeData, c.at(ip), oldPlaces(what)...)}
 			return append(probes, c.probesFor(noOtherJobs(c.at(ip)))...), nil
 		},
@@ -142,16 +140,16 @@ func planRelocate(r Request, c Cluster, rs Results) (Plan, error) {
 	}
 	status, err := c.status(rs, probeRoles)
 	if err != nil {
-		p.Findings = append(p.Findings, findingOf(Warn, err))
+		p.Findings.add(findingOf(Warn, err))
 	}
 	all := allPairs(c, []string{ip}, status)
 	if len(all) == 0 {
-		p.Findings = append(p.Findings, Finding{Level: Stop, Text: "alsbot doesn't know which roles " + nodeWords(ip) + " has, and all of them would stop", Fix: Advise("To check, type %s and %s.", c.command("nodes"), c.command("status"))})
+		p.Findings.stop("alsbot doesn't know which roles "+nodeWords(ip)+" has, and all of them would stop", Advise("To check, type %s and %s.", c.command("nodes"), c.command("status")))
 		return p, nil
 	}
 	pairs, stop, start := stopAndStart(c, all, status)
 	if what == "droplets" && len(c.NodesWith("controller")) > 1 {
-		p.Findings = append(p.Findings, Finding{Level: Warn, Text: "several controllers share the droplets: this moves them for all", Fix: Advise("Check that every controller sees the new place.")})
+		p.Findings.warn("several controllers share the droplets: this moves them for all", Advise("Check that every controller sees the new place."))
 	}
 	node := c.at(ip)
 	p.Facts = []Fact{{"node", "node", nodeWords(ip)}, {"from", "from", what}, {"to", "to", to + " on " + kato.QuotedName(seen["mount"], 100)}, {"stopping-roles", "roles that stop and start", orNoneText(allPairWords(pairs))}}
@@ -159,13 +157,13 @@ func planRelocate(r Request, c Cluster, rs Results) (Plan, error) {
 		p.Facts = append(p.Facts, Fact{"stopped-roles", "roles that are stopped, and stay so", allPairWords(slices.DeleteFunc(all, func(w roleOn) bool { return slices.Contains(pairs, w) }))})
 	}
 	p.Steps = []Step{
-		{Key: stepStopNode.key, Name: stepStopNode.label, Node: node, Argv: stop},
+		stepStopNode.on(node, stop),
 		dataStep(stepBefore, node, oldPlaces(what)...),
-		{Key: stepRelocate.key, Name: stepRelocate.label, Node: node, Argv: c.kato("relocate", what, to)},
+		stepRelocate.on(node, c.kato("relocate", what, to)),
 		dataStep(stepAfter, node, to),
 	}
 	if len(pairs) > 0 {
-		p.Steps = append(p.Steps, Step{Key: stepStartNode.key, Name: stepStartNode.label, Node: node, Argv: start, Always: true})
+		p.Steps = append(p.Steps, stepStartNode.on(node, start).always())
 	}
 	p.Verify = []Step{dataStep(probePlaceAfter, node, to), dataStep(probeDataAfter, node, oldPlaces(what)...), c.probe(probeRolesAfter, "status")}
 	p.Roles = pairs
@@ -222,7 +220,7 @@ func relocateHolds(c Cluster, p Plan, after Step, rs Results) (why string, waits
 
 // placeFindings checks the new place against what a move needs. quotas is the command that turns them on there.
 func placeFindings(probe Result, seen map[string]string, path, what string, quotas Typed) []Finding {
-	var out []Finding
+	var out Findings
 	add := func(l Level, fix Advice, format string, args ...any) {
 		out = append(out, Finding{Level: l, Text: fmt.Sprintf(format, args...), Fix: fix})
 	}

@@ -70,7 +70,7 @@ func planSetRoles(r Request, c Cluster, rs Results) (Plan, error) {
 	}
 	status, err := c.status(rs, probeRoles)
 	if err != nil {
-		p.Findings = append(p.Findings, findingOf(Warn, err))
+		p.Findings.add(findingOf(Warn, err))
 	}
 	var have []string
 	for _, w := range allRoles(c, status) {
@@ -79,7 +79,7 @@ func planSetRoles(r Request, c Cluster, rs Results) (Plan, error) {
 		}
 	}
 	if len(have) == 0 {
-		p.Findings = append(p.Findings, Finding{Level: Stop, Text: "alsbot doesn't know which roles " + nodeWords(ip) + " has", Fix: Advise("To check, type %s.", c.command("nodes"))})
+		p.Findings.stop("alsbot doesn't know which roles "+nodeWords(ip)+" has", Advise("To check, type %s.", c.command("nodes")))
 		return p, nil
 	}
 	remove := r.Operation == opRoleRemoveName
@@ -94,7 +94,7 @@ func planSetRoles(r Request, c Cluster, rs Results) (Plan, error) {
 		p.Nothing = nodeWords(ip) + map[bool]string{false: " already has ", true: " doesn't have "}[remove] + list(r.Args)
 		return p, nil
 	}
-	p.Findings = append(p.Findings, setFindings(c, status, pairs, remove)...)
+	p.Findings.add(setFindings(c, status, pairs, remove)...)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
@@ -113,23 +113,22 @@ func planSetRoles(r Request, c Cluster, rs Results) (Plan, error) {
 }
 
 // setFindings warns of roles that alsbot doesn't know, and of what stops with those that go.
-func setFindings(c Cluster, s kato.Status, pairs []roleOn, remove bool) (out []Finding) {
+func setFindings(c Cluster, s kato.Status, pairs []roleOn, remove bool) (out Findings) {
 	for _, on := range pairs {
 		role := on.Role
 		_, known := stopsWith[role]
 		switch hosts := c.NodesWith(role); {
 		case !remove && role == "primary":
-			out = append(out, Finding{Level: Stop, Text: "a cluster has one core, " + nodeWords(c.CoreIP()) + ", and only that has the role primary",
-				Fix: Advise("Leave it out, and name the other roles one by one.").rewording()})
+			out.stop("a cluster has one core, "+nodeWords(c.CoreIP())+", and only that has the role primary", Advise("Leave it out, and name the other roles one by one.").rewording())
 		case !remove && !known && len(hosts) == 0:
 			out = append(out, Finding{Level: Warn, Key: "unknown-role", Subjects: []string{role}, Text: "alsbot doesn't know the role " + role,
 				Fix: Advice{Text: DidYouMean(role, slices.Sorted(maps.Keys(stopsWith)))}.And(Advise("To see all roles, type %s.", c.command("roles")))})
 		case remove && (role == "base" || role == "primary"):
-			out = append(out, Finding{Level: Stop, Text: "a node can't lose the role " + role, Fix: Advise("Leave it out.").rewording()})
+			out.stop("a node can't lose the role "+role, Advise("Leave it out.").rewording())
 		case remove && c.at(on.Node) == Core && (role == "controller" || role == "router"):
-			out = append(out, Finding{Level: Warn, Text: "the core needs the role " + role + ", even if other nodes have it", Fix: Advise("Leave it out.")})
+			out.warn("the core needs the role "+role+", even if other nodes have it", Advise("Leave it out."))
 		case remove && len(hosts) > 1 && slices.Contains(roleGroups["data-services"], role):
-			out = append(out, Finding{Level: Warn, Text: "the data that " + role + " has on this node doesn't move to the others"})
+			out.warn("the data that "+role+" has on this node doesn't move to the others", Advice{})
 		}
 	}
 	if remove {

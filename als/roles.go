@@ -143,7 +143,7 @@ func planTurn(r Request, c Cluster, rs Results) (Plan, error) {
 	if err != nil {
 		f := findingOf(Warn, err)
 		f.Text += "; alsbot can't check afterwards whether it worked"
-		p.Findings = append(p.Findings, f)
+		p.Findings.add(f)
 	}
 	pairs, err := rolesToTurn(r, c, status)
 	if err != nil {
@@ -153,7 +153,7 @@ func planTurn(r Request, c Cluster, rs Results) (Plan, error) {
 		return slices.ContainsFunc(pairs, func(p roleOn) bool { return p.Node == ip })
 	})
 	if len(left) > 0 {
-		p.Findings = append(p.Findings, Finding{Level: Warn, Key: "strangers", Subjects: left, Text: "kato's status has nodes that its list of nodes lacks, " + list(left) + ": alsbot leaves their roles alone", Fix: Advise("Name one with %s.", Typed("--node IP"))})
+		p.Findings.add(Finding{Level: Warn, Key: "strangers", Subjects: left, Text: "kato's status has nodes that its list of nodes lacks, " + list(left) + ": alsbot leaves their roles alone", Fix: Advise("Name one with %s.", Typed("--node IP"))})
 	}
 	already := "these roles run already: "
 	if r.Operation == opStopName {
@@ -173,7 +173,7 @@ func planTurn(r Request, c Cluster, rs Results) (Plan, error) {
 	}
 	p.Notes = p.lastTime(c)
 	p.checkNeeds(c, turnNeeds(r, c), rs)
-	p.Findings = append(p.Findings, turnFindings(r, c, pairs, status)...)
+	p.Findings.add(turnFindings(r, c, pairs, status)...)
 	return p, nil
 }
 
@@ -293,9 +293,9 @@ func turnSteps(r Request, c Cluster, pairs []roleOn) []Step {
 
 // turnFindings warns of what will stop working.
 func turnFindings(r Request, c Cluster, pairs []roleOn, s kato.Status) []Finding {
-	var out []Finding
+	var out Findings
 	if len(r.Args) == 0 && !r.Has(flagNode) && len(c.Nodes) > 1 {
-		out = append(out, Finding{Level: Warn, Text: fmt.Sprintf("you named no role or node: this affects every role on all %d nodes", len(c.Nodes)), Fix: Advise("If you don't mean that, name roles, or one node with --node.")})
+		out.warn(fmt.Sprintf("you named no role or node: this affects every role on all %d nodes", len(c.Nodes)), Advise("If you don't mean that, name roles, or one node with --node."))
 	}
 	if r.Operation == opStartName {
 		return out
@@ -308,7 +308,7 @@ func turnFindings(r Request, c Cluster, pairs []roleOn, s kato.Status) []Finding
 }
 
 // stopFindings says what stops working with each role.
-func stopFindings(c Cluster, operation string, pairs []roleOn, s kato.Status) (out []Finding) {
+func stopFindings(c Cluster, operation string, pairs []roleOn, s kato.Status) (out Findings) {
 	until := map[string]string{opRestartName: ", while it restarts", opStopName: ", until it starts again"}[operation]
 	roles, _ := byRole(pairs)
 	for _, role := range roles {
@@ -322,7 +322,7 @@ func stopFindings(c Cluster, operation string, pairs []roleOn, s kato.Status) (o
 // sharedFindings warns of processes that other roles of the same node also
 // need.
 func sharedFindings(c Cluster, pairs []roleOn) []Finding {
-	var out []Finding
+	var out Findings
 	for _, process := range []string{"postgresql", "redis_server"} {
 		users := sharedProcesses[process]
 		for _, n := range c.Nodes {
@@ -337,7 +337,7 @@ func sharedFindings(c Cluster, pairs []roleOn) []Finding {
 				}
 			}
 			if len(stopping) > 0 && len(staying) > 0 {
-				out = append(out, Finding{Level: Warn, Text: fmt.Sprintf("on %s, the process %s belongs to %s, but also to %s", n.IP, process, list(stopping), list(staying))})
+				out.warn(fmt.Sprintf("on %s, the process %s belongs to %s, but also to %s", n.IP, process, list(stopping), list(staying)), Advice{})
 			}
 		}
 	}

@@ -14,9 +14,7 @@ import (
 
 // probeNodes returns the probe of the list of nodes.
 func (c Cluster) probeNodes() Step {
-	s := c.probe(probeNodes, "node", "list")
-	s.Tolerate = true
-	return s
+	return c.probe(probeNodes, "node", "list").tolerated()
 }
 
 func orNoneRoles(roles []string) string {

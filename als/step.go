@@ -201,5 +201,9 @@ func (id stepID) probe(node string, argv []string) Step {
 	return s
 }
 
+func (s Step) tolerated() Step                 { s.Tolerate = true; return s }
+func (s Step) always() Step                    { s.Always = true; return s }
+func (s Step) within(limit time.Duration) Step { s.Limit = limit; return s }
+
 // find returns the last result of a step, on any node if node is "".
 func (rs Results) find(id stepID, node string) (Result, bool) { return rs.Find(id.key, node) }

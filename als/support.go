@@ -46,7 +46,7 @@ var opReport = Operation{
 		if r.Has(flagNode) {
 			argv = c.kato("report", "--node", r.Flag(flagNode))
 		}
-		return readPlan(r, Step{Key: stepReport.key, Name: stepReport.label, Node: Core, Argv: script(reportMake, "alsbot-report", argv...), Limit: time.Hour}), nil
+		return readPlan(r, stepReport.on(Core, script(reportMake, "alsbot-report", argv...)).within(time.Hour)), nil
 	},
 	Judge: judgeReport,
 }
@@ -105,7 +105,7 @@ var opLogs = Operation{
 		if r.Has(flagNode) {
 			node = c.at(r.Flag(flagNode))
 		}
-		return readPlan(r, Step{Key: stepLogs.key, Name: stepLogs.label, Node: node, Argv: script(logsEnd, "alsbot-logs", r.Arg(0), "200"), Repeatable: true}), nil
+		return readPlan(r, stepLogs.probe(node, script(logsEnd, "alsbot-logs", r.Arg(0), "200"))), nil
 	},
 	Judge: func(r Request, c Cluster, _ Plan, rs Results) Verdict {
 		res, ok := rs.find(stepLogs, "")

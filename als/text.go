@@ -117,10 +117,6 @@ func Duration(d time.Duration) string {
 // The notes of lastTime, by which Impact finds them.
 const (
 	neverDone  = "Duration unknown (first time here)."
-	neverDone3 = "alsbot has never seen exactly this succeed on this cluster, so its duration is unknown."
-	neverDone2 = "alsbot has never seen it succeed on this cluster, so its duration is unknown."          // in plans of earlier versions
-	neverDone1 = "It has never succeeded on this cluster, so its duration is unknown."                    // and before those
-	neverDone0 = "It has not succeeded on this cluster before, so there is no telling how long it takes." // and before those
 	tookBefore = "It took "
 	tookAfter  = " last time."
 )

@@ -209,9 +209,9 @@ func planUpgrade(r Request, c Cluster, rs Results) (Plan, error) {
 	nodes := upgradeNodes(r, c)
 	p.checkNeeds(c, upgradeNeeds(c, nodes), rs)
 	status, _ := c.status(rs, probeRoles) // rolesRun tells of what can't be read
-	p.Findings = append(p.Findings, upgradeFindings(c, nodes, status)...)
+	p.Findings.add(upgradeFindings(c, nodes, status)...)
 	if under, err := readStep(rs, probeUpgrade, kato.ReadUpgrade); r.Has("resume") && err == nil && len(under) == 0 {
-		p.Findings = append(p.Findings, Finding{Level: Stop, Text: "no upgrade is in progress, so there is none to resume", Fix: Advise("To begin one, type %s.", c.command(withNode(r, r.Operation)...)).rewording()})
+		p.Findings.stop("no upgrade is in progress, so there is none to resume", Advise("To begin one, type %s.", c.command(withNode(r, r.Operation)...)).rewording())
 	}
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
@@ -250,7 +250,7 @@ func planUpgrade(r Request, c Cluster, rs Results) (Plan, error) {
 	p.Roles = allPairs(c, nodes, status)
 	p.Facts = []Fact{{"upgrade-order", "nodes, in this order", allOf(versions)}, {"to", "to", orNewest(r)}, {"restarting-roles", "roles that restart", orNoneText(allPairWords(p.Roles))}}
 	p.Verify = append(p.Verify, c.probe(probeRolesAfter, "status"), c.probe(probeUpgradeAfter, "node", "upgrade", "--status"))
-	p.Steps = []Step{{Key: stepUpgrade.key, Name: stepUpgrade.label, Node: Core, Argv: argv, Limit: 12 * time.Hour}}
+	p.Steps = []Step{stepUpgrade.on(Core, argv).within(12 * time.Hour)}
 	if !withMaintenance(c, &p, rs) {
 		return p, nil
 	}
@@ -272,9 +272,9 @@ func orNewest(r Request) string {
 }
 
 func upgradeFindings(c Cluster, nodes []string, s kato.Status) []Finding {
-	var out []Finding
+	var out Findings
 	if deas := nodesWithRole(c, s, "dea"); len(deas) == 1 && slices.Contains(nodes, deas[0]) {
-		out = append(out, Finding{Level: Warn, Text: "there is only one DEA: applications stop while it is upgraded", Fix: Advise("Add a DEA first if that matters.")})
+		out.warn("there is only one DEA: applications stop while it is upgraded", Advise("Add a DEA first if that matters."))
 	}
 	return append(out, backupFinding(c, "only a backup"+map[bool]string{true: " or --rollback", false: ""}[c.Generation == ALS10]+" can undo this"))
 }

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 
@@ -127,12 +128,16 @@ func demo(ctx context.Context, listen, profile string, replicas bool) error {
 	return nil
 }
 
-func suggest(text string) []workspace.Suggestion {
-	var out []workspace.Suggestion
-	for _, s := range als.Complete(text, jobs.Operations, []string{"prod"}) {
-		out = append(out, workspace.Suggestion{Text: s.Text, Help: s.Help})
+// suggest completes the last word under the message field, as a shell would.
+func suggest(text string) (out []workspace.Suggestion) {
+	done := text[:strings.LastIndex(text, " ")+1]
+	values := func(_ als.Kind, names als.Named) []als.Suggestion {
+		return map[als.Named][]als.Suggestion{als.NamesCluster: {{Text: "prod", Help: "the cluster"}}}[names]
 	}
-	return out
+	for _, s := range als.CompleteWord(strings.Fields(done), text[len(done):], jobs.Operations, values) {
+		out = append(out, workspace.Suggestion{Text: done + s.Text, Help: s.Help})
+	}
+	return out[:min(len(out), 12)]
 }
 
 var hints = []string{
