@@ -27,7 +27,8 @@ var (
 //go:embed node/backups_probe.sh
 var backupsProbe string
 
-var archiveParam = []Param{{Name: "ID", Kind: KindName, Names: NamesBackup, Help: "the ID of an archive, as `backups` shows it: that of the run that exported it"}}
+var archiveParam = []Param{{Name: "ID", Kind: KindName, Names: NamesBackup,
+	Help: "the ID of an archive, as `backups` shows it: that of the run that exported it"}}
 
 var opBackups = Operation{
 	Name: "backups", Also: "exports archives", Family: familyData, Effect: always(Read), Archives: true, Relies: true,
@@ -35,7 +36,8 @@ var opBackups = Operation{
 	Detail: "PLACES are the node that made the archive, the alsbot host and S3. A question mark means that the place didn't answer.\n" +
 		"PROOF is `restored` or `read`, with the date of the last successful rehearsal or reading, or `listed`: on record only. " +
 		"To read a backup again, type `backups verify ID`; to rehearse it, `backups rehearse ID @scratch`.\n" +
-		"A second table shows why retention keeps each archive: a rule in the config's backup.keep (such as daily), because it is the last verified one, or because someone named it.",
+		"A second table shows why retention keeps each archive: " +
+		"a rule in the config's backup.keep (such as daily), because it is the last verified one, or because someone named it.",
 	Example: "backups @prod",
 	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
 		return readPlan(r, archiveProbes(c, probeArchives, backups.OnNodes(listed(c)))...), nil
@@ -46,7 +48,8 @@ var opBackups = Operation{
 // listed returns the archives that `backups` lists, the newest first: those that
 // are somewhere.
 func listed(c Cluster) []backups.Archive {
-	all := slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool { return a.Path == "" || a.Gone != "" && len(a.Copies) == 0 })
+	all := slices.DeleteFunc(slices.Clone(c.History.Archives),
+		func(a backups.Archive) bool { return a.Path == "" || a.Gone != "" && len(a.Copies) == 0 })
 	slices.SortFunc(all, func(a, b backups.Archive) int { return backups.Older(b, a) })
 	return all
 }
@@ -169,7 +172,8 @@ func judgeBackups(_ Request, c Cluster, _ Plan, rs Results) Verdict {
 	for _, a := range shown {
 		rows = append(rows, backupRow(c, a))
 	}
-	v := Verdict{Outcome: Succeeded, Whole: true, Summary: count(len(all)+c.History.Older, "archive") + " of @" + c.Name + ". " + lastBackup(c), Report: table(rows), Table: rows, Archives: news}
+	v := Verdict{Outcome: Succeeded, Whole: true, Summary: count(len(all)+c.History.Older,
+		"archive") + " of @" + c.Name + ". " + lastBackup(c), Report: table(rows), Table: rows, Archives: news}
 	if n := len(all) - len(shown) + c.History.Older; n > 0 {
 		v.Report += fmt.Sprintf("and %d older\n", n)
 	}

@@ -30,8 +30,11 @@ var stepFetch = stepID{"fetch", "fetch the archive"}
 var opBackupsFetch = Operation{
 	Name: "backups fetch", Family: familyData, Effect: always(Change), Archives: true, Aside: true,
 	Summary: "copy an archive to the alsbot host or S3, and verify the copy",
-	Detail: "alsbot copies it to each place in the cluster's backup.fetch: a directory or s3://bucket/prefix. The copy gets its name once its SHA-256 matches the archive's.\n" +
-		"After an interruption, an unencrypted copy to a directory resumes. With backup.age_recipients, alsbot encrypts copies before it writes them. With backup.fetch set, alsbot fetches every verified export automatically.",
+	Detail: "alsbot copies it to each place in the cluster's backup.fetch: a directory or s3://bucket/prefix. " +
+		"The copy gets its name once its SHA-256 matches the archive's.\n" +
+		"After an interruption, an unencrypted copy to a directory resumes. " +
+		"With backup.age_recipients, alsbot encrypts copies before it writes them. " +
+		"With backup.fetch set, alsbot fetches every verified export automatically.",
 	Proof:   "the copy has the recorded size and SHA-256.",
 	Example: "backups fetch k3v9t2 @prod",
 	Params:  archiveParam,
@@ -49,7 +52,8 @@ var opBackupsFetch = Operation{
 func fetchable(r Request, c Cluster) (backups.Archive, error) {
 	a, err := archiveOnNode(c, r.Arg(0))
 	if err == nil && len(c.CopyTo) == 0 {
-		err = refuse(Advise("Set clusters[].backup.fetch to a directory on the alsbot host or s3://bucket/prefix, and restart alsbot."), "the config sets no place for copies of @%s's archives", c.Name)
+		err = refuse(Advise("Set clusters[].backup.fetch to a directory on the alsbot host or s3://bucket/prefix, and restart alsbot."),
+			"the config sets no place for copies of @%s's archives", c.Name)
 	}
 	return a, err
 }
@@ -77,7 +81,8 @@ func planBackupsFetch(r Request, c Cluster, rs Results) (Plan, error) {
 		}
 		p.Facts = append(p.Facts, Fact{numbered("to", i), "to", save.Place()})
 		id := fetchStep(i)
-		p.Steps = append(p.Steps, Step{Key: id.key, Name: id.label, Node: a.Node, Argv: script(backupsSend, "alsbot-send", a.Path, strconv.FormatInt(a.Size, 10)), Repeatable: true, Tolerate: true, Limit: fetchLimit, Save: save})
+		p.Steps = append(p.Steps, Step{Key: id.key, Name: id.label, Node: a.Node, Argv: script(backupsSend, "alsbot-send", a.Path,
+			strconv.FormatInt(a.Size, 10)), Repeatable: true, Tolerate: true, Limit: fetchLimit, Save: save})
 	}
 	if len(c.Recipients) > 0 {
 		p.Facts = append(p.Facts, Fact{"encrypted", "encrypted to", strings.Join(c.Recipients, ", ")})
@@ -114,10 +119,12 @@ func fetchFindings(c Cluster, a backups.Archive, rs Results) []Finding {
 	case state == backups.Altered:
 		stop(others, "%s isn't the archive that run %s made", a.Place(), a.Run)
 	case !there(state):
-		stop(Advise("Check that the node is up, that the file's disk is mounted, and that the login user can read it."), "%s can't be reached", a.Place())
+		stop(Advise("Check that the node is up, that the file's disk is mounted, and that the login user can read it."),
+			"%s can't be reached", a.Place())
 	}
 	if c.MaxSize > 0 && a.Size > c.MaxSize {
-		stop(Advise("If the size is right, raise clusters[].backup.max_size and restart alsbot."), "%s has a recorded size of %s, more than backup.max_size (%s)", a.Place(), size(a.Size), size(c.MaxSize))
+		stop(Advise("If the size is right, raise clusters[].backup.max_size and restart alsbot."),
+			"%s has a recorded size of %s, more than backup.max_size (%s)", a.Place(), size(a.Size), size(c.MaxSize))
 	}
 	var no []Finding
 	for _, to := range c.CopyTo {
@@ -137,14 +144,17 @@ func fetchFindings(c Cluster, a backups.Archive, rs Results) []Finding {
 // fullOrAway says why a place can't take a copy now.
 func fullOrAway(c Cluster, a backups.Archive, to Host) (Finding, bool) {
 	if to.Silent {
-		return Finding{Level: Stop, Text: "the disk of " + to.Dir + " on the alsbot host doesn't answer", Fix: Advise("Check its server, then try again.")}, true
+		return Finding{Level: Stop, Text: "the disk of " + to.Dir + " on the alsbot host doesn't answer",
+			Fix: Advise("Check its server, then try again.")}, true
 	}
 	if disk := c.History.lastCopy(to.Dir).Unmounted(to.Point); disk != "" {
-		return Finding{Level: Stop, Text: fmt.Sprintf("nothing is mounted at %s on the alsbot host now, and the last copy in %s was on a mount", disk, to.Dir),
+		return Finding{Level: Stop, Text: fmt.Sprintf("nothing is mounted at %s on the alsbot host now, and the last copy in %s was on a mount",
+			disk, to.Dir),
 			Fix: Advise("Mount it again, then try again; or set another directory in backup.fetch.")}, true
 	}
 	if still := a.Size - to.Parts[copyName(c, a)]; to.Free >= 0 && to.Free-SpareRoom < still {
-		return Finding{Level: Stop, Text: fmt.Sprintf("%s is free in %s on the alsbot host; the copy needs %s more, and %s must stay free", size(to.Free), to.Dir, size(still), size(SpareRoom)), Fix: Advise("Make room there.")}, true
+		return Finding{Level: Stop, Text: fmt.Sprintf("%s is free in %s on the alsbot host; the copy needs %s more, and %s must stay free",
+			size(to.Free), to.Dir, size(still), size(SpareRoom)), Fix: Advise("Make room there.")}, true
 	}
 	return Finding{}, false
 }
@@ -258,15 +268,19 @@ func fetchedCopy(c Cluster, a backups.Archive, want Save, res Result, rs Results
 	seen := keyValues(res.Output)
 	switch {
 	case res.Trouble != "":
-		return backups.Copy{}, kato.Printable(res.Trouble, 300), fixFirst(rs, id, Advise("When that is fixed, resume with %s.", c.command("backups", "fetch", a.Run)))
+		return backups.Copy{}, kato.Printable(res.Trouble, 300),
+			fixFirst(rs, id, Advise("When that is fixed, resume with %s.", c.command("backups", "fetch", a.Run)))
 	case res.Exit == 44:
 		return backups.Copy{}, fmt.Sprintf("%s is gone", a.Place()), Advise("To see others, type %s.", c.command("backups"))
 	case res.Exit == 45 || seen["state"] == "different":
-		return backups.Copy{}, fmt.Sprintf("%s isn't the archive that run %s made. alsbot kept no copy", a.Place(), a.Run), Advise("To read it again, type %s.", c.command("backups", "verify", a.Run))
+		return backups.Copy{}, fmt.Sprintf("%s isn't the archive that run %s made. alsbot kept no copy", a.Place(), a.Run),
+			Advise("To read it again, type %s.", c.command("backups", "verify", a.Run))
 	case res.Exit != 0 || seen["state"] != "saved" || seen["sha256"] != a.SHA256:
-		return backups.Copy{}, fmt.Sprintf("the command on the node ended with status %d%s", res.Exit, lastWords(res.Output)), Advise("Try again.")
+		return backups.Copy{}, fmt.Sprintf("the command on the node ended with status %d%s", res.Exit, lastWords(res.Output)),
+			Advise("Try again.")
 	}
-	made := backups.Copy{Place: want.Place(), Size: a.Size, SHA256: a.SHA256, At: c.Asked, Read: true, File: a.File != "", Point: seen["point"], Host: seen["host"]}
+	made := backups.Copy{Place: want.Place(), Size: a.Size, SHA256: a.SHA256, At: c.Asked, Read: true, File: a.File != "",
+		Point: seen["point"], Host: seen["host"]}
 	if len(want.Recipients) > 0 {
 		stored, err := strconv.ParseInt(seen["storedsize"], 10, 64)
 		if err != nil || len(seen["storedsha256"]) != 64 {

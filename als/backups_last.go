@@ -64,9 +64,13 @@ func backupFinding(c Cluster, why string) Finding {
 	case last == nil:
 		return Finding{Level: Warn, Key: "backup-none", Text: why + ", and there is no verified one of the whole cluster", Fix: fix}
 	case c.MaxAge > 0 && c.now().Sub(last.At) > c.MaxAge:
-		return Finding{Level: Warn, Key: "backup-age", Volatile: true, Text: fmt.Sprintf("%s, and the last verified one is %s old, more than the limit of %s (%s)%s", why, age(c.now(), last.At), Duration(c.MaxAge), last.Origin(), last.ButUnseen()), Fix: fix}
+		return Finding{Level: Warn, Key: "backup-age", Volatile: true,
+			Text: fmt.Sprintf("%s, and the last verified one is %s old, more than the limit of %s (%s)%s", why, age(c.now(), last.At),
+				Duration(c.MaxAge), last.Origin(), last.ButUnseen()), Fix: fix}
 	}
-	return Finding{Level: Warn, Key: "backup-age", Volatile: true, Text: fmt.Sprintf("%s: the last verified one is %s old (%s)%s", why, age(c.now(), last.At), last.Origin(), last.ButUnseen()), Fix: Advise("If in doubt, verify it again: type %s.", c.command("backups", "verify", last.Run))}
+	return Finding{Level: Warn, Key: "backup-age", Volatile: true,
+		Text: fmt.Sprintf("%s: the last verified one is %s old (%s)%s", why, age(c.now(), last.At), last.Origin(), last.ButUnseen()),
+		Fix:  Advise("If in doubt, verify it again: type %s.", c.command("backups", "verify", last.Run))}
 }
 
 // formerBackup returns the last verified backup of a cluster that has none of its present core.
@@ -121,7 +125,8 @@ func archiveOnNode(c Cluster, id string) (backups.Archive, error) {
 	case a.Gone != "":
 		return a, refuse(seeBackups(c), "the archive of run %s is no longer on its node: it was %s at %s", id, a.Gone, c.clock(a.GoneAt))
 	case a.Node == "":
-		return a, refuse(Advise("To take a new one, type %s.", c.command("export", "cluster")), "an early version of alsbot made the archive of run %s and didn't record its node", id)
+		return a, refuse(Advise("To take a new one, type %s.", c.command("export", "cluster")),
+			"an early version of alsbot made the archive of run %s and didn't record its node", id)
 	default:
 		return a, nil
 	}

@@ -27,8 +27,11 @@ var stepPrune = stepID{"prune", "remove what retention does not keep"}
 var opBackupsPrune = Operation{
 	Name: "backups prune", Family: familyData, Effect: always(Change), Archives: true,
 	Summary: "remove the archives that retention doesn't keep",
-	Detail: "backup.keep in the config sets which verified archives stay: the last ones, the newest of each hour, day, week, month or year, and all within a period. A suspect one stays for a week, and until a later one is verified.\n" +
-		"The last verified archive always stays, and so do archives that a person named; a name in a schedule's command doesn't count. alsbot removes only its own, unchanged archives: regular files in the backup directory with the recorded size and SHA-256.\n" +
+	Detail: "backup.keep in the config sets which verified archives stay: " +
+		"the last ones, the newest of each hour, day, week, month or year, and all within a period. " +
+		"A suspect one stays for a week, and until a later one is verified.\n" +
+		"The last verified archive always stays, and so do archives that a person named; a name in a schedule's command doesn't count. " +
+		"alsbot removes only its own, unchanged archives: regular files in the backup directory with the recorded size and SHA-256.\n" +
 		"alsbot does this after every verified export. To see what would go, type `plan backups prune`; to see why the others stay, `backups`.",
 	Proof:   "a new check no longer finds the files.",
 	Example: "plan backups prune @prod",
@@ -42,7 +45,8 @@ var opBackupsPrune = Operation{
 func planBackupsPrune(r Request, c Cluster, rs Results) (Plan, error) {
 	p := newPlan(r, Change)
 	if c.Keep.Off() {
-		return p, refuse(Advise("Set clusters[].backup.keep, and restart alsbot."), "retention is off for @%s: every value in its backup.keep is 0", c.Name)
+		return p, refuse(Advise("Set clusters[].backup.keep, and restart alsbot."),
+			"retention is off for @%s: every value in its backup.keep is 0", c.Name)
 	}
 	all := backups.OnNodes(c.History.Archives)
 	states := archiveStates(rs, probeArchives, all)
@@ -52,7 +56,8 @@ func planBackupsPrune(r Request, c Cluster, rs Results) (Plan, error) {
 	slices.SortFunc(going, backups.Older)
 	going = going[:min(len(going), pruneMost)]
 	if silent := unanswered(all, states); len(silent) > 0 {
-		p.Findings.add(Finding{Level: Warn, Key: "unseen-archives", Subjects: silent, Text: "no answer from " + list(silent) + ", so alsbot removes no archives there", Fix: Advise("When it is back, type %s.", c.command("backups", "prune"))})
+		p.Findings.add(Finding{Level: Warn, Key: "unseen-archives", Subjects: silent, Text: "no answer from " + list(silent) +
+			", so alsbot removes no archives there", Fix: Advise("When it is back, type %s.", c.command("backups", "prune"))})
 	}
 	if len(going) == 0 {
 		p.Nothing = fmt.Sprintf("retention (%s) removes none of %s; `backups` shows why each one stays", c.Keep, count(len(there), "archive"))
@@ -61,13 +66,15 @@ func planBackupsPrune(r Request, c Cluster, rs Results) (Plan, error) {
 	var bytes int64
 	for _, a := range going {
 		bytes = addSizes(bytes, a.Size)
-		p.Facts = append(p.Facts, Fact{"removes:" + a.Run, "removes " + a.Run, fmt.Sprintf("%s: %s, of %s, %s", a.Place(), a.Verdict, c.clock(a.Taken()), size(a.Size))})
+		p.Facts = append(p.Facts, Fact{"removes:" + a.Run, "removes " + a.Run,
+			fmt.Sprintf("%s: %s, of %s, %s", a.Place(), a.Verdict, c.clock(a.Taken()), size(a.Size))})
 	}
 	p.Facts = append(p.Facts, Fact{"total", "in all", fmt.Sprintf("%s, %s", count(len(going), "archive"), size(bytes))})
 	for _, a := range all {
 		switch {
 		case states[a.Run] != backups.Sound:
-			p.Notes = append(p.Notes, a.Place()+" is left alone: "+cmp.Or(map[string]string{stateOutside: "not in the backup directory"}[states[a.Run]], states[a.Run]))
+			p.Notes = append(p.Notes, a.Place()+" is left alone: "+
+				cmp.Or(map[string]string{stateOutside: "not in the backup directory"}[states[a.Run]], states[a.Run]))
 		case !fates[a.Run].Go:
 			p.Notes = append(p.Notes, a.Place()+" stays: "+fates[a.Run].Why)
 		}

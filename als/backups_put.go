@@ -105,7 +105,8 @@ func usableBackup(c Cluster, id string) (backups.Archive, error) {
 	case len(a.GoodCopies()) == 0 && (a.Node == "" || !a.OnNode()):
 		again := Advice{}
 		if slices.ContainsFunc(a.Places(), func(one backups.Copy) bool { return one.Seen != backups.Missing }) {
-			again = Advise("It was found changed. To read it again, type %s. If it is sound, you can use it.", Typed("backups verify "+id+" @"+a.Cluster))
+			again = Advise("It was found changed. To read it again, type %s. If it is sound, you can use it.",
+				Typed("backups verify "+id+" @"+a.Cluster))
 		}
 		return a, refuse(again.And(see), "no usable copy of backup %s is left", id)
 	}
@@ -115,7 +116,8 @@ func usableBackup(c Cluster, id string) (backups.Archive, error) {
 // probe looks at the target, and sums up what stands there if it has the
 // archive's size.
 func (t delivery) probe() Step {
-	return probePut.probe(t.node, script(mountOf+exportProbe+backupsPutProbe, "alsbot-look", t.dir, t.base, t.temp, strconv.FormatInt(t.archive.Size, 10))).within(readLimit)
+	return probePut.probe(t.node, script(mountOf+exportProbe+backupsPutProbe, "alsbot-look", t.dir, t.base, t.temp,
+		strconv.FormatInt(t.archive.Size, 10))).within(readLimit)
 }
 
 // target returns the path that the archive gets.
@@ -143,11 +145,13 @@ func (t *delivery) readTarget(rs Results) (there bool, mount backups.Mount, out 
 		return false, mount, []Finding{f}
 	}
 	if seen["target"] == "file" {
-		stop(Advise("Move it away, or name another path with %s.", Typed("--to")), "%s on %s is a different file, not backup %s", t.target(), who, t.archive.Run)
+		stop(Advise("Move it away, or name another path with %s.", Typed("--to")), "%s on %s is a different file, not backup %s", t.target(),
+			who, t.archive.Run)
 	}
 	switch free, err := strconv.ParseInt(seen["free"], 10, 64); {
 	case err != nil:
-		out = append(out, Finding{Level: Warn, Key: "unseen-free-space", Subjects: []string{t.node}, Text: "the free space in " + t.real + " on " + who + " couldn't be read", Fix: Advise("Check with %s there.", Typed("df"))})
+		out = append(out, Finding{Level: Warn, Key: "unseen-free-space", Subjects: []string{t.node},
+			Text: "the free space in " + t.real + " on " + who + " couldn't be read", Fix: Advise("Check with %s there.", Typed("df"))})
 	case free < t.archive.Size:
 		fix := Advise("Make room, or name a path on another filesystem with %s.", Typed("--to"))
 		if strings.HasPrefix(t.base, t.temp) { // an import has no --to
@@ -165,7 +169,8 @@ func (t delivery) steps(mount backups.Mount, bring Step) []Step {
 	return []Step{
 		stepPrepare.on(t.node, script(mountOf+exportPrepare, "alsbot-prepare", t.real, t.temp, mountLines(mount))).within(probeLimit),
 		bring,
-		{Key: stepClean.key, Name: stepClean.label + " in " + path.Join(t.real, t.temp), Node: t.node, Argv: script(exportClean, "alsbot-clean", path.Join(t.real, t.temp)), Always: true, Limit: probeLimit},
+		{Key: stepClean.key, Name: stepClean.label + " in " + path.Join(t.real, t.temp), Node: t.node,
+			Argv: script(exportClean, "alsbot-clean", path.Join(t.real, t.temp)), Always: true, Limit: probeLimit},
 	}
 }
 
@@ -192,7 +197,8 @@ func (t delivery) secrets(c Cluster) []Finding {
 	if t.archive.Whole() {
 		has = "has"
 	}
-	return []Finding{{Level: Warn, Key: "secrets", Subjects: []string{t.node}, Text: fmt.Sprintf("the backup %s the passwords and keys of @%s, and a copy goes to %s", has, t.archive.Cluster, who)}}
+	return []Finding{{Level: Warn, Key: "secrets", Subjects: []string{t.node},
+		Text: fmt.Sprintf("the backup %s the passwords and keys of @%s, and a copy goes to %s", has, t.archive.Cluster, who)}}
 }
 
 // archiveFacts tells approvers which backup it is. They hold while it is the same.
@@ -201,7 +207,8 @@ func archiveFacts(a backups.Archive, c Cluster) []Fact {
 	if a.Version != "" {
 		from += ", kato " + kato.QuotedName(a.Version, 60)
 	}
-	return []Fact{{"archive", "archive", "of " + a.Origin() + ", begun " + c.clock(a.Taken())}, {"from", "from", from}, {"sha256", "sha256", a.SHA256}}
+	return []Fact{{"archive", "archive", "of " + a.Origin() + ", begun " + c.clock(a.Taken())}, {"from", "from", from},
+		{"sha256", "sha256", a.SHA256}}
 }
 
 // ageNote says how old the backup is.
@@ -248,8 +255,10 @@ func judgeBackupsPut(r Request, c Cluster, p Plan, rs Results) Verdict {
 		return v
 	}
 	to := p.fact("to").Value + " on " + nodeWords(importNode(r, c))
-	v.Summary = strings.TrimSpace(fmt.Sprintf("Backup %s is at %s, %s. Its SHA-256 matches the record. %s", a.Run, to, size(a.Size), v.Summary))
-	v.Report = table([][]string{{"archive", p.fact("to").Value}, {"node", nodeWords(importNode(r, c))}, {"from", "@" + a.Cluster}, {"taken", c.clock(a.Taken())}, {"verdict", a.Verdict}, {"sha256", a.SHA256}})
+	v.Summary = strings.TrimSpace(fmt.Sprintf("Backup %s is at %s, %s. Its SHA-256 matches the record. %s", a.Run, to,
+		size(a.Size), v.Summary))
+	v.Report = table([][]string{{"archive", p.fact("to").Value}, {"node", nodeWords(importNode(r, c))}, {"from", "@" + a.Cluster},
+		{"taken", c.clock(a.Taken())}, {"verdict", a.Verdict}, {"sha256", a.SHA256}})
 	v.Next = toImport(c, a)
 	return v
 }

@@ -26,7 +26,8 @@ const (
 var opBackupsVerify = Operation{
 	Name: "backups verify", Family: familyData, Effect: always(Read), Archives: true,
 	Summary: "read a backup again in full, and compare it with its record",
-	Detail: "`latest` is the last verified backup of the whole cluster. alsbot reads the archive on its node or, if that is gone, the best copy.\n" +
+	Detail: "`latest` is the last verified backup of the whole cluster. " +
+		"alsbot reads the archive on its node or, if that is gone, the best copy.\n" +
 		"On the node, gzip and tar must read it in full. Its SHA-256 must match the export's. alsbot records the result.\n" +
 		"alsbot posts changes in the cluster's channel: once when a copy is damaged, gone or unreachable, and once when it is usable again.",
 	Example: "backups verify latest @prod",
@@ -38,7 +39,8 @@ var opBackupsVerify = Operation{
 		case err != nil:
 			return Plan{}, err
 		case one != nil:
-			return readPlan(r, Step{Key: stepReadCopy.key, Name: stepReadCopy.label, Node: Here, Argv: []string{"read", one.Place}, Copy: one, Repeatable: true, Tolerate: true, Limit: readLimit}), nil
+			return readPlan(r, Step{Key: stepReadCopy.key, Name: stepReadCopy.label, Node: Here, Argv: []string{"read", one.Place}, Copy: one,
+				Repeatable: true, Tolerate: true, Limit: readLimit}), nil
 		}
 		read := script(mountOf+archiveRead+importProbe, "alsbot-read", a.Path)
 		if a.File != "" {
@@ -54,10 +56,12 @@ var opBackupsVerify = Operation{
 func verifiable(r Request, c Cluster) (backups.Archive, *backups.Copy, error) {
 	if r.Arg(0) == latest {
 		if a, ok := formerBackup(c); ok {
-			return backups.Archive{}, nil, refuse(Advise("To read it again, type %s.", c.command("backups", "verify", a.Run)), "@%s has no verified backup of its present core: %s", c.Name, a.OfFormerCore())
+			return backups.Archive{}, nil, refuse(Advise("To read it again, type %s.", c.command("backups", "verify", a.Run)),
+				"@%s has no verified backup of its present core: %s", c.Name, a.OfFormerCore())
 		}
 		if c.History.Backup == nil {
-			return backups.Archive{}, nil, refuse(Advise("To take one, type %s.", c.command("export", "cluster")), "@%s has no verified backup of the whole cluster yet", c.Name)
+			return backups.Archive{}, nil,
+				refuse(Advise("To take one, type %s.", c.command("export", "cluster")), "@%s has no verified backup of the whole cluster yet", c.Name)
 		}
 		r.Args = []string{c.History.Backup.Run}
 	}
@@ -91,7 +95,8 @@ func judgeBackupsVerify(r Request, c Cluster, _ Plan, rs Results) Verdict {
 	if state == "" {
 		return nothingRead(Finding{Level: Stop, Text: where + " couldn't be read", Fix: Advise("Check that the login user can read it.")})
 	}
-	v := Verdict{Outcome: Failed, Whole: true, Summary: found, Archives: []backups.Archive{{Run: a.Run, Seen: state}}, News: state != cmp.Or(was, backups.Sound)}
+	v := Verdict{Outcome: Failed, Whole: true, Summary: found, Archives: []backups.Archive{{Run: a.Run, Seen: state}},
+		News: state != cmp.Or(was, backups.Sound)}
 	if one != nil {
 		news := backups.Copy{Place: one.Place, Seen: state, SeenAt: c.Asked}
 		if state == unreachable {
@@ -117,7 +122,8 @@ func judgeBackupsVerify(r Request, c Cluster, _ Plan, rs Results) Verdict {
 	}
 	v.Report = table([][]string{
 		{"verdict", a.Verdict}, {"read", where}, {"taken", c.clock(a.Taken())},
-		{"size", fmt.Sprintf("%s (%s bytes)", size(a.Size), humanize.Comma(a.Size))}, {"files", kato.Printable(cmp.Or(seen["files"], a.Files), 20)}, {"sha256", a.SHA256}})
+		{"size", fmt.Sprintf("%s (%s bytes)", size(a.Size), humanize.Comma(a.Size))},
+		{"files", kato.Printable(cmp.Or(seen["files"], a.Files), 20)}, {"sha256", a.SHA256}})
 	return v
 }
 
@@ -139,7 +145,8 @@ func archiveReading(a backups.Archive, where string, seen map[string]string) (st
 	case seen["state"] == "read" && seen["sha256"] != a.SHA256:
 		return backups.Altered, fmt.Sprintf("Altered: %s has changed since run %s made it.", where, a.Run)
 	case seen["state"] == "read":
-		return backups.Sound, fmt.Sprintf("Sound: alsbot read %s in full, and it is unchanged since run %s made it (%s).", where, a.Run, a.Verdict)
+		return backups.Sound, fmt.Sprintf("Sound: alsbot read %s in full, and it is unchanged since run %s made it (%s).",
+			where, a.Run, a.Verdict)
 	}
 	return "", ""
 }

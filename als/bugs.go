@@ -22,7 +22,8 @@ var bugs = []bug{
 			c.command("patch", "install", "--only-this-node", "--node", "IP"))
 	}},
 	{nil, []string{opInstallName, opReinstallName}, recordLost, func(c Cluster, r Request) Advice {
-		next := Advise("kato's history says that it succeeded, so perhaps only the record was lost. Type %s only once more: the roles restart each time.",
+		next := Advise("kato's history says that it succeeded, so perhaps only the record was lost. Type %s only once more: "+
+			"the roles restart each time.",
 			installAgain(r, c)).offering(installAgain(r, c))
 		if c.Generation == ALS10 {
 			return next

@@ -7,11 +7,13 @@ type Catalogue []Operation
 // is written out; a test finds an operation that is declared and not listed.
 var Operations = Catalogue{
 	opPatchStatus, opPatchInstall, opPatchReinstall, opPatchUpdate, opPatchRevert, opPatchReset,
-	opExportCluster, opExportNode, opImportCluster, opImportNode, opBackups, opBackupsVerify, opBackupsFetch, opBackupsPut, opBackupsRehearse, opBackupsPrune,
+	opExportCluster, opExportNode, opImportCluster, opImportNode, opBackups, opBackupsVerify, opBackupsFetch, opBackupsPut,
+	opBackupsRehearse, opBackupsPrune,
 	opMaintenanceStatus, opMaintenanceOn, opMaintenanceOff,
 	opUpgradeStatus, opUpgradeCluster, opUpgradeNode,
 	opRelocateServices, opRelocateDroplets, opRelocateContainers, opStoragePrepare, opQuotaStatus, opQuotaEnable,
-	opStatus, opNodes, opRoles, opProcesses, opVersion, opInfo, opInspect, opUptime, opHistory, opStart, opStop, opRestart, opRoleAdd, opRoleRemove, opSSHSetup,
+	opStatus, opNodes, opRoles, opProcesses, opVersion, opInfo, opInspect, opUptime, opHistory, opStart, opStop, opRestart, opRoleAdd,
+	opRoleRemove, opSSHSetup,
 	opMonitorStatus, opNewRelicInstall, opMonitorNagios, opReport, opLogs,
 	opHelp, opPlan,
 }

@@ -181,7 +181,8 @@ func (c Cluster) hasNode(ip string) error {
 // cluster has listed it. hasNode is for what only kato is told.
 func (c Cluster) reaches(ip string) error {
 	if !c.listed() {
-		return refuse(Advise("Type %s to see why.", c.command("nodes")), "alsbot couldn't read which nodes @%s has, so it works only on the core", c.Name)
+		return refuse(Advise("Type %s to see why.", c.command("nodes")),
+			"alsbot couldn't read which nodes @%s has, so it works only on the core", c.Name)
 	}
 	return c.hasNode(ip)
 }

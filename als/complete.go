@@ -42,7 +42,8 @@ func CompleteWord(typed []string, last string, c Catalogue, values func(Kind, Na
 			w.add(v, p.Help)
 		}
 	}
-	if named := slices.ContainsFunc(typed, func(t string) bool { return strings.HasPrefix(t, "@") }); !named && strings.Contains(op.Example, "@") {
+	if named := slices.ContainsFunc(typed, func(t string) bool { return strings.HasPrefix(t, "@") }); !named &&
+		strings.Contains(op.Example, "@") {
 		w.addValues("@", KindName, NamesCluster)
 	}
 	return w.suggestions

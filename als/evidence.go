@@ -25,7 +25,8 @@ var (
 )
 
 // newEntryWords says for people what counts as evidence.
-const newEntryWords = "a new entry that says this command succeeded (new: it wasn't in the list just before the run and isn't older than that by the node's clock)"
+const newEntryWords = "a new entry that says this command succeeded (new: " +
+	"it wasn't in the list just before the run and isn't older than that by the node's clock)"
 
 // probeHistory returns a probe of the history.
 func (c Cluster) probeHistory(id stepID) Step {
@@ -150,7 +151,8 @@ func newEntries(p Plan, rs Results, command string) (fresh []kato.Action, known 
 	switch at := lastMarked(now, newest); {
 	case had == 0:
 		fresh = now
-	case len(now) >= had && (seenSoFar(now[:had]) == before || !whole && now[had-1].Mark() == newest): // an earlier version stored only the newest
+	case len(now) >= had && (seenSoFar(now[:had]) == before ||
+		!whole && now[had-1].Mark() == newest): // an earlier version stored only the newest
 		fresh = now[had:]
 	case at >= 0 && at < had && now[at].When != "" && p.noted(factClock) != "": // kato has dropped old entries since
 		fresh = now[at+1:]

@@ -53,12 +53,18 @@ var stamp string
 //go:embed node/export_clean.sh
 var exportClean string
 
-const exportDetail = "kato writes the archive to a private directory next to FILE. The node then reads it in full. It gets FILE's name, with mode 0600, only if it is verified.\n" +
+const exportDetail = "kato writes the archive to a private directory next to FILE. The node then reads it in full. " +
+	"It gets FILE's name, with mode 0600, only if it is verified.\n" +
 	"The verdict is verified, suspect (kept next to FILE as .suspect.tgz; FILE isn't touched) or failed (removed).\n" +
-	"Suspect: kato reports that a part failed, a file changed while kato read it and kato's status isn't 0, the SHA-256 is that of an earlier archive, something is missing that all recent archives had, " +
-	"it contains no files or an empty database dump, it is under backup.band of the usual size (by default half), it unpacks to over 200 times its size, or the file at FILE changed after planning.\n" +
-	"Failed: gzip or tar can't read it, the two zero blocks at the tar's end are missing, data follows the tar or the gzip, or it is larger than backup.max_size.\n" +
-	"A scheduled export replaces an earlier scheduled one at FILE, unless an import needs that. Any other file there is kept next to it, with -before- and the run's ID in its name. Retention applies to it if you or a schedule exported it.\n" +
+	"Suspect: kato reports that a part failed, a file changed while kato read it and kato's status isn't 0, " +
+	"the SHA-256 is that of an earlier archive, something is missing that all recent archives had, " +
+	"it contains no files or an empty database dump, it is under backup.band of the usual size (by default half), " +
+	"it unpacks to over 200 times its size, or the file at FILE changed after planning.\n" +
+	"Failed: gzip or tar can't read it, the two zero blocks at the tar's end are missing, data follows the tar or the gzip, " +
+	"or it is larger than backup.max_size.\n" +
+	"A scheduled export replaces an earlier scheduled one at FILE, unless an import needs that. " +
+	"Any other file there is kept next to it, with -before- and the run's ID in its name. " +
+	"Retention applies to it if you or a schedule exported it.\n" +
 	"alsbot refuses to export if the directory's filesystem was mounted at the last export there and isn't now.\n" +
 	"Without FILE, the archive goes to the cluster's backup directory or, without one, the login user's home, with the time in its name.\n" +
 	"It doesn't include external databases, applications' database settings from staging, or DEAs."
@@ -206,7 +212,8 @@ func planExport(r Request, c Cluster, rs Results) (Plan, error) {
 	if _, full := p.Stopped(); full {
 		return p, nil
 	}
-	p.Facts = []Fact{{"node", "node", nodeWords(exportNode(r, c))}, {"archive", "archive", x.target + x.replaces(seen)}, {"mount", "filesystem", x.mount.String()}}
+	p.Facts = []Fact{{"node", "node", nodeWords(exportNode(r, c))}, {"archive", "archive", x.target + x.replaces(seen)},
+		{"mount", "filesystem", x.mount.String()}}
 	if flags := exportFlags(r); len(flags) > 0 {
 		p.Facts = append(p.Facts, Fact{"contents", "contents", strings.Join(flags, " ")})
 	}
@@ -221,7 +228,8 @@ func planExport(r Request, c Cluster, rs Results) (Plan, error) {
 	if other := otherMount(c, x.node, x.dir, x.mount); other != "" {
 		p.Notes = append(p.Notes, other)
 	}
-	p.Notes = append(append(p.Notes, p.lastTime(c)...), "The export doesn't include external databases, applications' database settings from staging, or DEAs.")
+	p.Notes = append(append(p.Notes, p.lastTime(c)...),
+		"The export doesn't include external databases, applications' database settings from staging, or DEAs.")
 	if !r.Has("maintenance") {
 		p.Notes = append(p.Notes, "Applications keep writing during the export; --maintenance at least stops deployments.")
 	}
@@ -238,7 +246,8 @@ type destination struct {
 }
 
 func destinationOf(c Cluster, node, base, temp string, seen map[string]string) destination {
-	x := destination{node: node, dir: seen["real"], temp: temp, target: path.Join(seen["real"], base), was: cmp.Or(seen["size"], "absent"), mount: readMount(seen)}
+	x := destination{node: node, dir: seen["real"], temp: temp, target: path.Join(seen["real"], base), was: cmp.Or(seen["size"], "absent"),
+		mount: readMount(seen)}
 	name := strings.TrimSuffix(x.target, ".tgz")
 	if seen["suspect"] == "present" { // people may not have looked at it yet
 		name += "-" + c.Run
@@ -270,8 +279,10 @@ func exportSteps(r Request, c Cluster, x destination) []Step {
 	return []Step{
 		stepPrepare.on(x.node, script(mountOf+exportPrepare, "alsbot-prepare", x.dir, x.temp, mountLines(x.mount))).within(probeLimit),
 		stepExport.on(x.node, append(exportArgv(r, c), archive)).tolerated(),
-		{Key: stepSettle.key, Name: stepSettle.label, Node: x.node, Argv: script(stamp+archiveRead+exportSettle, "alsbot-settle", archive), Figures: []int64{c.MaxSize}, Limit: 6 * time.Hour},
-		{Key: stepKeep.key, Name: stepKeep.label, Node: x.node, Argv: script(stamp+exportKeep, "alsbot-keep", archive, x.target, x.suspect, x.was, x.aside), Weigh: true, Limit: readLimit},
+		{Key: stepSettle.key, Name: stepSettle.label, Node: x.node, Argv: script(stamp+archiveRead+exportSettle, "alsbot-settle", archive),
+			Figures: []int64{c.MaxSize}, Limit: 6 * time.Hour},
+		{Key: stepKeep.key, Name: stepKeep.label, Node: x.node,
+			Argv: script(stamp+exportKeep, "alsbot-keep", archive, x.target, x.suspect, x.was, x.aside), Weigh: true, Limit: readLimit},
 		stepClean.on(x.node, script(exportClean, "alsbot-clean", private)).always().within(probeLimit),
 	}
 }

@@ -78,7 +78,8 @@ func otherBackup(r Request, c Cluster, node, file string, mount backups.Mount) s
 			return a.Origin()
 		}
 	}
-	if mount.Remote() && slices.ContainsFunc(c.History.Foreign, func(a backups.Archive) bool { return a.Mount != nil && *a.Mount == mount && a.Path == file }) {
+	if mount.Remote() && slices.ContainsFunc(c.History.Foreign,
+		func(a backups.Archive) bool { return a.Mount != nil && *a.Mount == mount && a.Path == file }) {
 		return "another cluster" // which not everyone may see
 	}
 	return ""
@@ -107,7 +108,8 @@ func (t targetArg) finding(probe Result, seen map[string]string, base string) (F
 		return stop(Advice{}, "%s on %s gave no answer", cmp.Or(probe.Step, probeTarget.label), who)
 	}
 	if seen["state"] == "missing" {
-		return stop(Advise("Create or mount it, or name another %s.", t.word), "there is no directory %s on %s", kato.QuotedName(seen["dir"], 255), who)
+		return stop(Advise("Create or mount it, or name another %s.", t.word), "there is no directory %s on %s",
+			kato.QuotedName(seen["dir"], 255), who)
 	}
 	if err := checkPath("the directory on "+who, KindPath, seen["real"]); err != nil {
 		return findingOf(Stop, err), true
@@ -137,14 +139,21 @@ func spaceFindings(c Cluster, seen map[string]string, ip string) []Finding {
 	free, err := strconv.ParseInt(seen["free"], 10, 64)
 	switch {
 	case err != nil:
-		out = append(out, Finding{Level: Warn, Key: "unseen-free-space", Subjects: []string{ip}, Text: "the free space in " + dir + " on " + nodeWords(ip) + " couldn't be read", Fix: Advise("Check with %s there.", Typed("df"))})
+		out = append(out, Finding{Level: Warn, Key: "unseen-free-space", Subjects: []string{ip},
+			Text: "the free space in " + dir + " on " + nodeWords(ip) + " couldn't be read", Fix: Advise("Check with %s there.", Typed("df"))})
 	case len(c.History.Sizes) == 0 && free < 1<<30:
-		out = append(out, Finding{Level: Warn, Key: "free-space", Subjects: []string{ip}, Volatile: true, Text: fmt.Sprintf("%s is free in %s on %s, and there is no earlier export to compare with", size(free), dir, nodeWords(ip)), Fix: Advise("Make sure it is enough.")})
+		out = append(out, Finding{Level: Warn, Key: "free-space", Subjects: []string{ip}, Volatile: true,
+			Text: fmt.Sprintf("%s is free in %s on %s, and there is no earlier export to compare with", size(free), dir, nodeWords(ip)),
+			Fix:  Advise("Make sure it is enough.")})
 	case len(c.History.Sizes) == 0:
 	case free < c.History.Sizes[0]:
-		out = append(out, Finding{Level: Stop, Key: "free-space", Subjects: []string{ip}, Volatile: true, Text: fmt.Sprintf("%s is free in %s on %s, but the last archive took %s", size(free), dir, nodeWords(ip), size(c.History.Sizes[0])), Fix: Advise("Make room, or name another FILE.")})
+		out = append(out, Finding{Level: Stop, Key: "free-space", Subjects: []string{ip}, Volatile: true,
+			Text: fmt.Sprintf("%s is free in %s on %s, but the last archive took %s", size(free), dir, nodeWords(ip), size(c.History.Sizes[0])),
+			Fix:  Advise("Make room, or name another FILE.")})
 	case free-c.History.Sizes[0] < c.History.Sizes[0]/2:
-		out = append(out, Finding{Level: Warn, Key: "free-space", Subjects: []string{ip}, Volatile: true, Text: fmt.Sprintf("only %s is free in %s on %s, and the last archive took %s", size(free), dir, nodeWords(ip), size(c.History.Sizes[0])), Fix: Advise("Make room soon.")})
+		out = append(out, Finding{Level: Warn, Key: "free-space", Subjects: []string{ip}, Volatile: true,
+			Text: fmt.Sprintf("only %s is free in %s on %s, and the last archive took %s", size(free), dir, nodeWords(ip),
+				size(c.History.Sizes[0])), Fix: Advise("Make room soon.")})
 	}
 	return out
 }

@@ -46,7 +46,8 @@ func newArchive(r Request, c Cluster, rs Results) (a backups.Archive, found stat
 	c.History = comparableHistory(r, c)
 	now, wants := archiveState(c, a, seen, rs)
 	found = state.Judge(nil, now, wants, false)
-	a.Verdict = map[state.Outcome]string{state.Succeeded: backups.Verified, state.Unconfirmed: backups.Suspect, state.Failed: backups.Failed}[found.Outcome()]
+	a.Verdict = map[state.Outcome]string{state.Succeeded: backups.Verified, state.Unconfirmed: backups.Suspect,
+		state.Failed: backups.Failed}[found.Outcome()]
 	if a.Verdict == backups.Verified {
 		a.Lacks = lackingParts(c, a)
 	}
@@ -216,7 +217,8 @@ func exportEnding(r Request, c Cluster, p Plan, rs Results, now state.State) end
 	case a.Path == "":
 		a.Verdict, why = backups.Failed, stepKeep.label+" didn't run"
 	case a.Verdict == backups.Suspect:
-		end.again = Advise("To see what is in it, type %s on %s. To check that all data roles run, type %s.", Typed("tar -tzf "+a.Path), nodeWords(a.Node), c.command("status"))
+		end.again = Advise("To see what is in it, type %s on %s. To check that all data roles run, type %s.", Typed("tar -tzf "+a.Path),
+			nodeWords(a.Node), c.command("status"))
 	case probe.OK() && again.Value != "" && again.Value != bytesWords(a.Size):
 		a.Verdict, why = backups.Failed, "the archive was good, but is no longer there"
 	default:
@@ -293,7 +295,8 @@ func exportGaps(r Request, c Cluster, a backups.Archive) (gaps []Finding) {
 	}
 	last := c.History.lastOn(a.Node)
 	if news := slices.DeleteFunc(slices.Clone(a.Lacks), func(m string) bool { return !slices.Contains(last.Members, m) }); len(news) > 0 {
-		gap(inspect, "It lacks parts that the last archive, made by kato %s, had: %s", kato.QuotedName(last.Version, 60), list(kato.QuotedNames(news)))
+		gap(inspect, "It lacks parts that the last archive, made by kato %s, had: %s", kato.QuotedName(last.Version, 60),
+			list(kato.QuotedNames(news)))
 	}
 	if others := otherFiles(r, c); len(others) > 0 {
 		gap(Advise("To export them, type %s.", c.command("export", "node", "--node", others[0])),
@@ -355,7 +358,8 @@ func openModes(rs Results) (note string, fix Advice) {
 		r, _ := rs.find(id, "")
 		if mode := keyValues(r.Output)["mode"]; len(mode) == 10 && mode[4:] != "------" {
 			return " Other users of its node may be able to read it: its mode is " + kato.QuotedName(mode, 10) + ".",
-				Advise("Mount that filesystem so that only its owner can read it (for CIFS: file_mode=0600,dir_mode=0700), or name a FILE in another directory.")
+				Advise("Mount that filesystem so that only its owner can read it (for CIFS: " +
+					"file_mode=0600,dir_mode=0700), or name a FILE in another directory.")
 		}
 	}
 	return "", Advice{}

@@ -103,7 +103,8 @@ func overview(c Catalogue) string {
 		}
 	}
 	b.WriteString("\nread: changes nothing. change: no roles restart. restart: roles stop, start or restart. destroy: overwrites data.\n")
-	b.WriteString("help COMMAND shows details. plan COMMAND… shows what would happen. @cluster chooses the cluster. --reason \"…\" adds a reason.\n")
+	b.WriteString("help COMMAND shows details. plan COMMAND… shows what would happen. @cluster chooses the cluster. " +
+		"--reason \"…\" adds a reason.\n")
 	return b.String()
 }
 

@@ -68,7 +68,8 @@ func onFailure(hooks []Step) []Fact {
 		}
 	}
 	var facts []Fact
-	for _, f := range []Fact{{"hooks-stop", "fail the run", strings.Join(unique(stop), ", ")}, {"hooks-warn", "only warn", strings.Join(unique(warn), ", ")}} {
+	for _, f := range []Fact{{"hooks-stop", "fail the run", strings.Join(unique(stop), ", ")},
+		{"hooks-warn", "only warn", strings.Join(unique(warn), ", ")}} {
 		if f.Value != "" {
 			facts = append(facts, f)
 		}

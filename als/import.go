@@ -32,13 +32,18 @@ var (
 
 const importDetail = "This first wipes the cluster's data. Use a new cluster, or export first.\n" +
 	"SOURCE is a .tgz on the core (on the node, for `import node`), the ID of a backup, or the host name of the old, running core.\n" +
-	"Ten lower-case letters and digits are always an ID, so write a host name with its domain. A backup may belong to another cluster if you are an operator there too.\n" +
-	"alsbot first copies the archive to a private directory in the login user's home on the node, so that nothing can change it while kato reads it. It removes that copy afterwards.\n" +
-	"For a host name, ssh and sudo must work there without prompts. alsbot checks this first, because a prompt during the import would leave the cluster wiped.\n" +
+	"Ten lower-case letters and digits are always an ID, so write a host name with its domain. " +
+	"A backup may belong to another cluster if you are an operator there too.\n" +
+	"alsbot first copies the archive to a private directory in the login user's home on the node, " +
+	"so that nothing can change it while kato reads it. It removes that copy afterwards.\n" +
+	"For a host name, ssh and sudo must work there without prompts. " +
+	"alsbot checks this first, because a prompt during the import would leave the cluster wiped.\n" +
 	"If the free disk is too small for the unpacked archive, or for the old core's services and droplets, alsbot only warns.\n" +
-	"An import doesn't include external databases or DEAs. Applications with database settings from staging must be staged again; a restart isn't enough."
+	"An import doesn't include external databases or DEAs. Applications with database settings from staging must be staged again; " +
+	"a restart isn't enough."
 
-const importProof = "kato reports no failed part or application, its history has " + newEntryWords + ", and the roles run. If the history can't be read, the import is not confirmed."
+const importProof = "kato reports no failed part or application, its history has " + newEntryWords +
+	", and the roles run. If the history can't be read, the import is not confirmed."
 
 var legacyFlags = []Flag{
 	{Name: "fix-app-paths", Help: "rewrite /app paths of applications from an old version", Since: "3.4"},
@@ -56,13 +61,15 @@ var opImportNode = importOp(opImportNodeName, "replace one node's data with data
 func importOp(name, summary string, flags []Flag) Operation {
 	flags = append(flags, legacyFlags...)
 	return Operation{
-		Name: name, Also: "restore recover", Shell: katoData(name), Family: familyData, Effect: always(Destroy), Survey: true, Archives: true, Relies: true, AnyCluster: true,
+		Name: name, Also: "restore recover", Shell: katoData(name), Family: familyData, Effect: always(Destroy), Survey: true, Archives: true,
+		Relies: true, AnyCluster: true,
 		Leaves:  func(r Request) bool { return !fromArchive(r) && !fromBackup(r) },
 		Summary: summary, Detail: importDetail,
 		Loses:   "Wipes the users, apps and services that are there, and imports others",
 		Proof:   importProof,
 		Example: name + " /mnt/nas/helion-backup.tgz @fresh",
-		Params:  []Param{{Name: "SOURCE", Kind: KindSource, Names: NamesBackup, Help: "an archive on the node, the ID of a backup, or the old core's host name"}},
+		Params: []Param{{Name: "SOURCE", Kind: KindSource, Names: NamesBackup,
+			Help: "an archive on the node, the ID of a backup, or the old core's host name"}},
 		Flags: append(flags, slices.DeleteFunc(contentFlags(), func(f Flag) bool {
 			return f.Name == onlyUsers
 		})...),
@@ -191,7 +198,8 @@ func planImport(r Request, c Cluster, rs Results) (Plan, error) {
 	}
 	p.Roles = pairs
 	p.note(factBytes, strconv.FormatInt(comes.bytes, 10))
-	p.Notes = append(append(p.Notes, p.lastTime(c)...), "The import doesn't include external databases or DEAs; applications with database settings from staging must be staged again.")
+	p.Notes = append(append(p.Notes, p.lastTime(c)...),
+		"The import doesn't include external databases or DEAs; applications with database settings from staging must be staged again.")
 	noteHistory(&p, rs, dataImport)
 	p.want(c, rs, "", importWants(pairs)...)
 	return p, nil
@@ -204,7 +212,8 @@ func wipeWarning(c Cluster) Finding {
 		Fix: Advise("To take one first, type %s.", c.command("export", "cluster"))}
 	if last := c.History.Backup; last != nil {
 		f.Key = "wipe"
-		f.Text = fmt.Sprintf("the last verified backup of what this wipes is %s old (%s)%s", age(c.now(), last.Taken()), last.Origin(), last.ButUnseen())
+		f.Text = fmt.Sprintf("the last verified backup of what this wipes is %s old (%s)%s", age(c.now(), last.Taken()),
+			last.Origin(), last.ButUnseen())
 		if last.Unseen() != "" { // who approved relied on it
 			f.Key = "wipe-unseen-backup"
 		}
@@ -243,9 +252,11 @@ func originFindings(r Request, c Cluster, sum string, p *Plan) {
 		switch {
 		case a.Gone != "" || a.Path != r.Arg(0):
 		case c.at(a.Node) == importNode(r, c):
-			p.Findings.warn(fmt.Sprintf("%s has changed since run %s made it: its SHA-256 is different", a.Path, a.Run), Advise("Find out who changed it."))
+			p.Findings.warn(fmt.Sprintf("%s has changed since run %s made it: its SHA-256 is different", a.Path, a.Run),
+				Advise("Find out who changed it."))
 		default: // the filesystem may be shared
-			p.Findings.warn(fmt.Sprintf("%s isn't the backup that run %s made at this path on %s: its SHA-256 is different", a.Path, a.Run, nodeWords(a.Node)), Advise("To import that backup, name its ID, %s.", Typed(a.Run)))
+			p.Findings.warn(fmt.Sprintf("%s isn't the backup that run %s made at this path on %s: its SHA-256 is different", a.Path, a.Run,
+				nodeWords(a.Node)), Advise("To import that backup, name its ID, %s.", Typed(a.Run)))
 		}
 	}
 }
@@ -261,7 +272,8 @@ type importSize struct {
 // the size of the import. It only warns, since some data may belong on other
 // nodes.
 func checkImportRoom(p *Plan, c Cluster, node string, comes importSize, rs Results) {
-	disk := room("disk", "free", addSizes(comes.bytes, comes.archive), Warn, "an import wipes first, and a full disk would then leave only part of the new data",
+	disk := room("disk", "free", addSizes(comes.bytes, comes.archive), Warn,
+		"an import wipes first, and a full disk would then leave only part of the new data",
 		Advise("Make room on NODE first. Data for other nodes or filesystems must fit there: check with %s.", Typed("df")))
 	if f, found := (Need{disk, node, true}).Finding(c, rs); found {
 		p.Findings.add(f)
@@ -296,7 +308,8 @@ func archiveFindings(r Request, c Cluster, rs Results, p *Plan) (file string, co
 	case seen["state"] == "unreadable":
 		stop(Advise("Give the system user read access."), "%s on %s couldn't be read", r.Arg(0), who)
 	case seen["state"] == "damaged", seen["state"] == "read" && seen["tar"] != "0":
-		another(Advise("Use a different archive."), "%s on %s is damaged: %s", r.Arg(0), who, cmp.Or(kato.Quotation(seen["why"], 200), "it can't be read in full"))
+		another(Advise("Use a different archive."), "%s on %s is damaged: %s", r.Arg(0), who,
+			cmp.Or(kato.Quotation(seen["why"], 200), "it can't be read in full"))
 	case seen["state"] != "read" || !sumPattern.MatchString(seen["sha256"]):
 		if f, bad := trouble(probe); bad {
 			p.Findings.add(f)
@@ -309,7 +322,8 @@ func archiveFindings(r Request, c Cluster, rs Results, p *Plan) (file string, co
 		p.Facts = append(p.Facts, Fact{"sha256", "sha256", seen["sha256"]})
 		comes.archive, _ = strconv.ParseInt(seen["size"], 10, 64)
 		comes.bytes, _ = strconv.ParseInt(seen["unpacked"], 10, 64)
-		comes.words = fmt.Sprintf("The archive has %s and %s files, and unpacks to %s. The node read it in full.", size(comes.archive), kato.QuotedName(seen["files"], 20), size(comes.bytes))
+		comes.words = fmt.Sprintf("The archive has %s and %s files, and unpacks to %s. The node read it in full.", size(comes.archive),
+			kato.QuotedName(seen["files"], 20), size(comes.bytes))
 		originFindings(r, c, seen["sha256"], p)
 		heldFindings(r, c, strings.Fields(seen["holds"]), "the archive", p)
 		p.note(factRecorded, strings.Join(runsThatMade(c, importNode(r, c), r.Arg(0), seen["sha256"], readMount(seen)), " "))
@@ -326,7 +340,8 @@ func adminFindings(rs Results, p *Plan) {
 	admins, err := readStep(rs, probeAdmins, kato.ReadList)
 	switch {
 	case err != nil:
-		p.Findings.warn("alsbot couldn't check whether the first user is set up: "+err.Error(), Advise("Set up the first user in the console and accept the terms before an import."))
+		p.Findings.warn("alsbot couldn't check whether the first user is set up: "+err.Error(),
+			Advise("Set up the first user in the console and accept the terms before an import."))
 	case len(admins) == 0:
 		p.Findings.stop("the first user isn't set up", Advise("Open the cluster's console, create the first user and accept the terms."))
 	}

@@ -26,7 +26,8 @@ func fromBackup(r Request) bool { return idPattern.MatchString(r.Arg(0)) }
 func importDelivery(r Request, c Cluster) (delivery, error) {
 	put, err := deliveryOf(r, c)
 	if err == nil && put.archive.File != "" {
-		return put, refuse(Advise("To copy it to a node, type %s. Then restore it there.", c.command("backups", "put", put.archive.Run)), "backup %s isn't a kato archive: %s made it", put.archive.Run, put.archive.File)
+		return put, refuse(Advise("To copy it to a node, type %s. Then restore it there.", c.command("backups", "put", put.archive.Run)),
+			"backup %s isn't a kato archive: %s made it", put.archive.Run, put.archive.File)
 	}
 	if err == nil && put.archive.Files == "0" {
 		return put, refuse(Advise("Use a different backup."), "backup %s contains no files", put.archive.Run)
@@ -92,7 +93,8 @@ func backupFindings(r Request, c Cluster, rs Results, p *Plan) (file string, com
 	seen, there := keyValues(probe.Output), put.localPath(c)
 	if probe.OK() && seen["sha256"] == a.SHA256 {
 		if state, _ := archiveReading(a, "", seen); state == backups.Damaged {
-			p.Findings.stop(fmt.Sprintf("backup %s is damaged: %s can't read %s in full: %s", a.Run, nodeWords(put.node), there, kato.Quotation(cmp.Or(seen["why"], "tar failed"), 200)), Advise("Use a different backup.").rewording())
+			p.Findings.stop(fmt.Sprintf("backup %s is damaged: %s can't read %s in full: %s", a.Run, nodeWords(put.node), there,
+				kato.Quotation(cmp.Or(seen["why"], "tar failed"), 200)), Advise("Use a different backup.").rewording())
 		}
 		comes.bytes, _ = strconv.ParseInt(seen["unpacked"], 10, 64)
 		comes.words = fmt.Sprintf("It unpacks to %s. The node read it in full.", size(comes.bytes))
@@ -105,7 +107,8 @@ func backupFindings(r Request, c Cluster, rs Results, p *Plan) (file string, com
 	p.Findings.add(findings...)
 	heldFindings(r, c, a.Services, "the backup", p)
 	if a.Services == nil {
-		p.Notes = append(p.Notes, "alsbot doesn't know which services the backup contains. kato skips services that have no role in this cluster.")
+		p.Notes = append(p.Notes, "alsbot doesn't know which services the backup contains. "+
+			"kato skips services that have no role in this cluster.")
 	}
 	return put.target(), comes, put.steps(mount, put.loadStep())
 }
@@ -113,7 +116,8 @@ func backupFindings(r Request, c Cluster, rs Results, p *Plan) (file string, com
 // sourceFindings warns of an import of another cluster's data, and of what lacks warns of.
 func sourceFindings(r Request, a backups.Archive, c Cluster) (out Findings) {
 	if a.Cluster != c.Name && !r.rehearses() {
-		out = append(out, Finding{Level: Warn, Key: "other-cluster", Subjects: []string{a.Cluster}, Text: fmt.Sprintf("the backup is of @%s, and the import replaces the data of @%s with it", a.Cluster, c.Name)})
+		out = append(out, Finding{Level: Warn, Key: "other-cluster", Subjects: []string{a.Cluster},
+			Text: fmt.Sprintf("the backup is of @%s, and the import replaces the data of @%s with it", a.Cluster, c.Name)})
 	}
 	return append(out, coverageFindings(r, a, c)...)
 }
@@ -121,16 +125,19 @@ func sourceFindings(r Request, a backups.Archive, c Cluster) (out Findings) {
 // coverageFindings warns of an import of the whole cluster from an archive that covers
 // less, and of one node's data into another.
 func coverageFindings(r Request, a backups.Archive, c Cluster) []Finding {
-	if node := importNode(r, c); !wholeCluster(r) && a.Operation == "export node" && a.Cluster == c.Name && a.Node != "" && c.at(a.Node) != node {
+	if node := importNode(r, c); !wholeCluster(r) && a.Operation == "export node" && a.Cluster == c.Name && a.Node != "" &&
+		c.at(a.Node) != node {
 		fix := Advise("Name the node with %s.", Typed("--node "+a.Node))
 		if !kato.IsIP(a.Node) {
 			fix = Advise("Leave out %s.", Typed("--node"))
 		}
-		return []Finding{{Level: Warn, Text: "the archive has the data of " + nodeWords(a.Node) + ", and the import wipes that of " + nodeWords(node), Fix: fix}}
+		return []Finding{{Level: Warn,
+			Text: "the archive has the data of " + nodeWords(a.Node) + ", and the import wipes that of " + nodeWords(node), Fix: fix}}
 	}
 	if !wholeCluster(r) || a.Whole() && a.Contents == "" {
 		return nil
 	}
-	return []Finding{{Level: Warn, Text: "the archive doesn't cover the whole cluster: it was made by " + a.Series() + ", and the import also wipes data that the archive doesn't have",
+	return []Finding{{Level: Warn, Text: "the archive doesn't cover the whole cluster: it was made by " + a.Series() +
+		", and the import also wipes data that the archive doesn't have",
 		Fix: Advise("Type %s. Use one that %s made.", Typed("backups @"+a.Cluster), Typed("export cluster"))}}
 }

@@ -44,7 +44,8 @@ func oldCoreProbes(host, node string) []Step {
 // onOldCore returns a probe that runs words in the old core's shell. The words
 // contain nothing that a person typed.
 func onOldCore(id stepID, host, node, words string) Step {
-	return id.probe(node, []string{"ssh", "-n", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=yes", "-o", "ConnectTimeout=10", "--", host, words}).tolerated()
+	return id.probe(node, []string{"ssh", "-n", "-o", "BatchMode=yes", "-o", "StrictHostKeyChecking=yes", "-o", "ConnectTimeout=10", "--",
+		host, words}).tolerated()
 }
 
 // oldDataWords returns the shell words that measure, for services and for
@@ -52,7 +53,8 @@ func onOldCore(id stepID, host, node, words string) Step {
 func oldDataWords() string {
 	words := `s=; sudo -n true 2>/dev/null && s="sudo -n"; `
 	for _, what := range []string{"services", "droplets"} {
-		words += "for d in " + strings.Join(oldPlaces(what), "/ ") + `/; do [ -d "$d" ] || continue; $s du -s -k "$d" 2>/dev/null || echo partly; break; done; `
+		words += "for d in " + strings.Join(oldPlaces(what),
+			"/ ") + `/; do [ -d "$d" ] || continue; $s du -s -k "$d" 2>/dev/null || echo partly; break; done; `
 	}
 	return words + "exit 0"
 }
@@ -100,22 +102,27 @@ func oldCoreFindings(r Request, c Cluster, rs Results, p *Plan) importSize {
 	probe, _ := rs.find(probeOldCore, "")
 	seen := keyValues(probe.Output)
 	at := append(strings.Fields(seen["at"]), host)
-	if wholeCluster(r) && slices.ContainsFunc(at, func(ip string) bool { return !kato.IsLoopback(ip) && slices.Contains(c.ips(), c.machine(ip)) }) {
-		p.Findings.stop(host+" is a node of this cluster: an import would wipe its own source", Advise("Name the core of the old cluster.").rewording())
+	if wholeCluster(r) && slices.ContainsFunc(at,
+		func(ip string) bool { return !kato.IsLoopback(ip) && slices.Contains(c.ips(), c.machine(ip)) }) {
+		p.Findings.stop(host+" is a node of this cluster: an import would wipe its own source",
+			Advise("Name the core of the old cluster.").rewording())
 		return importSize{}
 	}
 	if seen["sudo"] != "ok" {
-		p.Findings.warn("sudo on "+host+" asks for a password, and some of kato's steps need sudo there", Advise("During the import, let the system user there use sudo without a password, with a file in /etc/sudoers.d, mode 0440."))
+		p.Findings.warn("sudo on "+host+" asks for a password, and some of kato's steps need sudo there",
+			Advise("During the import, let the system user there use sudo without a password, with a file in /etc/sudoers.d, mode 0440."))
 	}
 	version, err := readStep(rs, probeOldVersion, kato.ReadVersion)
 	if err != nil {
-		p.Findings.warn("the version of the old core couldn't be read: "+err.Error(), Advise("Check that kato answers there: %s.", Typed("kato version")))
+		p.Findings.warn("the version of the old core couldn't be read: "+err.Error(),
+			Advise("Check that kato answers there: %s.", Typed("kato version")))
 		version = "unknown"
 	}
 	p.Facts = append(p.Facts, Fact{"old-version", "old core's version", version})
 	nodes, err := readStep(rs, probeOldNodes, kato.ReadNodes)
 	if err != nil {
-		p.Findings.warn("the old cluster's nodes couldn't be listed: "+err.Error(), Advise("Check that kato answers there: %s.", Typed("kato node list")))
+		p.Findings.warn("the old cluster's nodes couldn't be listed: "+err.Error(),
+			Advise("Check that kato answers there: %s.", Typed("kato node list")))
 	}
 	var held []string
 	var pairs []roleOn
@@ -134,11 +141,14 @@ func oldCoreFindings(r Request, c Cluster, rs Results, p *Plan) importSize {
 	heldFindings(r, c, held, "the old cluster", p)
 	status, err := readStep(rs, probeOldRoles, kato.ReadStatus)
 	if err != nil {
-		p.Findings.warn("the old cluster's roles couldn't be checked: "+err.Error(), Advise("Check that they run: %s there.", Typed("kato status")))
+		p.Findings.warn("the old cluster's roles couldn't be checked: "+err.Error(),
+			Advise("Check that they run: %s there.", Typed("kato status")))
 	} else if down, moving := notRunning(status, pairs); len(down)+len(moving) > 0 {
-		p.Findings.warn("on the old cluster "+list(append(down, moving...))+": the import can't read stopped roles", Advise("Start them there first."))
+		p.Findings.warn("on the old cluster "+list(append(down, moving...))+": the import can't read stopped roles",
+			Advise("Start them there first."))
 	}
-	p.Notes = append(p.Notes, "People can still change things on the old core during the import. To prevent this, first turn its maintenance mode on.")
+	p.Notes = append(p.Notes, "People can still change things on the old core during the import. "+
+		"To prevent this, first turn its maintenance mode on.")
 	return oldCoreHolds(rs)
 }
 
@@ -152,22 +162,29 @@ func oldCoreReach(rs Results, host, from string) (Finding, bool) {
 	switch seen["ssh"] {
 	case "ok":
 		if seen["same"] == "yes" {
-			return Finding{Level: Stop, Text: host + " is " + from + " itself: an import would wipe its own source", Fix: Advise("Name the core of the old cluster.").rewording()}, true
+			return Finding{Level: Stop, Text: host + " is " + from + " itself: an import would wipe its own source",
+				Fix: Advise("Name the core of the old cluster.").rewording()}, true
 		}
 		return Finding{}, false
 	case "none":
 		return stop("there is no ssh on "+from, Advise("Export on the old core, copy the archive, and import that."))
 	case "changed":
-		return stop("the host key of "+host+" isn't the one that "+from+" knows", Advise("First find out why: the node was reinstalled, or someone is intercepting the connection. Then correct ~/.ssh/known_hosts there."))
+		return stop("the host key of "+host+" isn't the one that "+from+" knows",
+			Advise("First find out why: the node was reinstalled, or someone is intercepting the connection. "+
+				"Then correct ~/.ssh/known_hosts there."))
 	case "strange":
 		return stop("the host key of "+host+" is unknown on "+from+", and the import would hang at a prompt",
-			Advise("As the system user on %s, run %s, and answer yes only if the fingerprint is the one that %s shows on the old core.", from, Typed("ssh "+host), Typed("ssh-keygen -lf /etc/ssh/ssh_host_ecdsa_key.pub")))
+			Advise("As the system user on %s, run %s, and answer yes only if the fingerprint is the one that %s shows on the old core.", from,
+				Typed("ssh "+host), Typed("ssh-keygen -lf /etc/ssh/ssh_host_ecdsa_key.pub")))
 	case "denied":
-		return stop(host+" asks "+from+" for a password, and the import would hang", Advise("Copy the key there as the system user on %s: %s.", from, Typed("ssh-copy-id "+host)))
+		return stop(host+" asks "+from+" for a password, and the import would hang",
+			Advise("Copy the key there as the system user on %s: %s.", from, Typed("ssh-copy-id "+host)))
 	case "unknown":
-		return stop("the name "+host+" is unknown on "+from, Advise("Use a name or address that %s can resolve, or add it to /etc/hosts there.", from))
+		return stop("the name "+host+" is unknown on "+from,
+			Advise("Use a name or address that %s can resolve, or add it to /etc/hosts there.", from))
 	case "away":
-		return stop("the old core "+host+" is unreachable by SSH from "+from+": "+orNoneText(said), Advise("Check that it is up and that its firewall lets %s in on port 22.", from))
+		return stop("the old core "+host+" is unreachable by SSH from "+from+": "+orNoneText(said),
+			Advise("Check that it is up and that its firewall lets %s in on port 22.", from))
 	}
 	if f, bad := trouble(probe); ok && bad {
 		return f, true
@@ -190,7 +207,8 @@ func heldFindings(r Request, c Cluster, held []string, who string, p *Plan) {
 		return s == "memcached" || slices.Contains(held, s) || !covers(r, s) || !here(s)
 	})
 	if len(empty) > 0 && held != nil && (fromArchive(r) || fromBackup(r)) && !r.rehearses() {
-		p.Findings.warn(who+" seems to hold no data of "+list(empty)+", although this cluster has such roles: these services will be empty", Advise("If anyone needs their data, use an archive that has it."))
+		p.Findings.warn(who+" seems to hold no data of "+list(empty)+", although this cluster has such roles: these services will be empty",
+			Advise("If anyone needs their data, use an archive that has it."))
 	}
 	for _, service := range held {
 		if !slices.Contains(services, service) || here(service) {
@@ -198,7 +216,8 @@ func heldFindings(r Request, c Cluster, held []string, who string, p *Plan) {
 		}
 		fix := Advise("Add the role on a node with %s first.", Typed("kato role add "+service))
 		if unread { // one of them may have it
-			p.Findings.warn(who+" seems to hold "+service+" data, and alsbot found no node here with that role: without one, it won't be imported", fix)
+			p.Findings.warn(who+" seems to hold "+service+" data, and alsbot found no node here with that role: without one, it won't be imported",
+				fix)
 			continue
 		}
 		p.note(factWithout, strings.TrimSpace(p.noted(factWithout)+" "+service))

@@ -35,7 +35,8 @@ const (
 )
 
 func importWants(pairs []roleOn) []state.Want {
-	wants := []state.Want{{Subject: state.Subject{Kind: dataImport}, Value: commandDone}, none(factParts, false), none(factApps, false), none(factNothing, true)}
+	wants := []state.Want{{Subject: state.Subject{Kind: dataImport}, Value: commandDone}, none(factParts, false), none(factApps, false),
+		none(factNothing, true)}
 	return append(wants, roleWants(pairs, "running")...)
 }
 
@@ -120,8 +121,9 @@ func judgeImport(r Request, c Cluster, p Plan, rs Results) Verdict {
 	v := judged(importEnding)(r, c, p, rs)
 	if res, ran := rs.find(stepImport, ""); !ran || res.NotBegun {
 		end, _ := badSteps(p, rs)
-		v = Verdict{Outcome: Failed, Found: state.Verdict{Misses: v.Found.Misses[:1]}, Summary: "Nothing was imported, and nothing was wiped: " + end.Text + ".",
-			Next: end.Fix.And(Advise("When that is fixed, request it again."))}
+		v = Verdict{Outcome: Failed, Found: state.Verdict{Misses: v.Found.Misses[:1]},
+			Summary: "Nothing was imported, and nothing was wiped: " + end.Text + ".",
+			Next:    end.Fix.And(Advise("When that is fixed, request it again."))}
 	}
 	if slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Load != nil }) {
 		a, _ := usableBackup(c, r.Arg(0)) // the plan was made with it
@@ -131,7 +133,8 @@ func judgeImport(r Request, c Cluster, p Plan, rs Results) Verdict {
 	}
 	check, _ := rs.find(stepSame, "")
 	if now := kato.QuotedName(keyValues(check.Output)["now"], 64); now != "" {
-		v.Summary = "Nothing was imported, and nothing was wiped: the archive is no longer the one that was approved. Its SHA-256 is now " + now + "."
+		v.Summary = "Nothing was imported, and nothing was wiped: the archive is no longer the one that was approved. Its SHA-256 is now " +
+			now + "."
 		v.Next = Advise("Find out what wrote to it, then make the request again.")
 		for _, run := range strings.Fields(p.noted(factRecorded)) {
 			v.Archives, v.News, v.Concern = append(v.Archives, backups.Archive{Run: run, Seen: backups.Altered}), true, true

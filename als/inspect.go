@@ -77,7 +77,8 @@ func judgeProcesses(r Request, c Cluster, p Plan, rs Results) Verdict {
 			bad = append(bad, fmt.Sprintf("%s on %s %s %s", list(alike[st]), where, be(len(alike[st])), st))
 		}
 	}
-	v := Verdict{Outcome: Succeeded, Report: table(rows), Table: rows, Whole: true, Summary: "All " + count(total, "process") + " are running."}
+	v := Verdict{Outcome: Succeeded, Report: table(rows), Table: rows, Whole: true,
+		Summary: "All " + count(total, "process") + " are running."}
 	if total == 1 {
 		v.Summary = "The only process is running."
 	}

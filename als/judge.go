@@ -109,8 +109,9 @@ func asBefore(wants []state.Want) []state.Want {
 
 // verdictOf renders what was found, for people and for monitoring.
 func verdictOf(c Cluster, p Plan, now state.State, found state.Verdict, end ending) Verdict {
-	v := Verdict{Found: found, Outcome: Outcome(found.Outcome()), Summary: capitalized(found.Sentence(end.done)), Next: end.next, Report: missTable(found.Misses),
-		Whole: !end.told || len(found.Misses) == 0, Concern: end.concern || len(found.Besides) > 0, Archives: end.archives}
+	v := Verdict{Found: found, Outcome: Outcome(found.Outcome()), Summary: capitalized(found.Sentence(end.done)), Next: end.next,
+		Report: missTable(found.Misses),
+		Whole:  !end.told || len(found.Misses) == 0, Concern: end.concern || len(found.Besides) > 0, Archives: end.archives}
 	if started := startedAlong(p, now); len(started) > 0 {
 		v.Summary += " Started along, though stopped before: " + pairWords(started) + "."
 	}

@@ -19,11 +19,13 @@ var (
 	probeMaintenanceAfter  = stepID{"maintenance-after", "read maintenance mode again"}
 )
 
-const maintenanceDetail = "In maintenance mode, applications keep running, but no one can deploy or change anything: the controller answers 503.\n" +
+const maintenanceDetail = "In maintenance mode, applications keep running, but no one can deploy or change anything: " +
+	"the controller answers 503.\n" +
 	"It stays on until someone turns it off."
 
 var opMaintenanceStatus = Operation{
-	Name: "maintenance status", Shell: []string{"config get cloud_controller_ng maintenance_mode"}, Family: familyMaintenance, Effect: always(Read),
+	Name: "maintenance status", Shell: []string{"config get cloud_controller_ng maintenance_mode"}, Family: familyMaintenance,
+	Effect:  always(Read),
 	Summary: "show whether maintenance mode is on", Detail: maintenanceDetail,
 	Example: "maintenance status @prod",
 	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
@@ -34,7 +36,8 @@ var opMaintenanceStatus = Operation{
 		if err != nil {
 			return nothingRead(modeUnread(err))
 		}
-		v := Verdict{Outcome: Succeeded, Whole: true, Summary: "Maintenance mode is " + onOff(on) + ".", Concern: on, Data: Data{Maintenance: onOff(on)}}
+		v := Verdict{Outcome: Succeeded, Whole: true, Summary: "Maintenance mode is " + onOff(on) + ".", Concern: on,
+			Data: Data{Maintenance: onOff(on)}}
 		if on {
 			v.Next = offer("When the work is done, type %s.", c.command("maintenance", "off"))
 		}
@@ -118,7 +121,8 @@ func modeUnread(err error) Finding {
 }
 
 func setMaintenance(c Cluster, on bool) Step {
-	return switchMaintenance(on).on(Core, c.kato("config", "set", "cloud_controller_ng", "maintenance_mode", strconv.FormatBool(on))).within(probeLimit)
+	return switchMaintenance(on).on(Core,
+		c.kato("config", "set", "cloud_controller_ng", "maintenance_mode", strconv.FormatBool(on))).within(probeLimit)
 }
 
 // switchMaintenance returns the ID of the step that turns maintenance mode on

@@ -23,7 +23,8 @@ var opMonitorStatus = eachNode(Operation{
 	Name: "monitor status", Family: familyMonitor, Agent: true,
 	Summary: "show which monitoring agents run on which node",
 	Example: "monitor status @prod",
-}, stepID{"agents", "look for monitoring agents"}, func(c Cluster) []string { return script(monitorProbe, "alsbot-agents", c.Agent.Process) },
+}, stepID{"agents", "look for monitoring agents"},
+	func(c Cluster) []string { return script(monitorProbe, "alsbot-agents", c.Agent.Process) },
 	func(out []byte) (string, bool) {
 		agents, said := keyValues(out)["agents"]
 		if said && agents == "" {
@@ -44,6 +45,7 @@ var opMonitorNagios = Operation{
 		return readPlan(r), nil // the survey found all that is needed
 	},
 	Judge: func(_ Request, c Cluster, _ Plan, _ Results) Verdict {
-		return Verdict{Outcome: Succeeded, Whole: true, Report: nagios(c), Summary: fmt.Sprintf("A Nagios configuration for %s of %s.", count(len(c.Nodes), "node"), c.Name)}
+		return Verdict{Outcome: Succeeded, Whole: true, Report: nagios(c),
+			Summary: fmt.Sprintf("A Nagios configuration for %s of %s.", count(len(c.Nodes), "node"), c.Name)}
 	},
 }

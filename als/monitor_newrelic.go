@@ -31,7 +31,8 @@ type Agent struct {
 var opNewRelicInstall = handwork(Operation{
 	Name: "monitor newrelic install", Family: familyMonitor, Agent: true,
 	Summary: "install New Relic's server agent on every node and start it",
-	Detail: "Set monitoring.newrelic.license_key in alsbot's config. Because the vendor has retired the agent, you can also set its package, source and steps there.\n" +
+	Detail: "Set monitoring.newrelic.license_key in alsbot's config. " +
+		"Because the vendor has retired the agent, you can also set its package, source and steps there.\n" +
 		"Each node gets the key on a command's stdin: it is never in an argument, output or record. Needs sudo without a password, or root.\n" +
 		"alsbot skips nodes where the agent already runs with this key.",
 	Proof:   "on every node, a new check finds the agent running, and its config has the key and is unreadable to other users.",
@@ -59,7 +60,8 @@ var opNewRelicInstall = handwork(Operation{
 		removeTask("agent-key-copy", "all", "{FILE}.alsbot"),
 	},
 	Verify: []Task{{
-		Name: "the agent runs, and its key is private", Key: "agent", On: "all", Run: script(newrelicProbe, "alsbot-agent", "{PROCESS}", "{FILE}"),
+		Name: "the agent runs, and its key is private", Key: "agent", On: "all",
+		Run:      script(newrelicProbe, "alsbot-agent", "{PROCESS}", "{FILE}"),
 		Patience: 10 * time.Second,
 		Expect: Expect{Match: "^agent=yes$", Else: "no agent runs on {HERE}", Also: []Expect{
 			{Match: "^key=yes$", Else: "the agent runs on {HERE}, but its licence key is {key}"},

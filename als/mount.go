@@ -19,7 +19,8 @@ var mountOf string
 func readMount(seen map[string]string) backups.Mount {
 	m := backups.Mount{Point: seen["point"], Source: seen["source"], Type: seen["type"]}
 	odd := func(s string) bool {
-		return s == "" || len(s) > 512 || strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || unicode.IsSpace(r) || r == unicode.ReplacementChar })
+		return s == "" || len(s) > 512 ||
+			strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || unicode.IsSpace(r) || r == unicode.ReplacementChar })
 	}
 	if !strings.HasPrefix(m.Point, "/") || odd(m.Point) || odd(m.Source) || odd(m.Type) {
 		return backups.Mount{}
@@ -57,13 +58,16 @@ func mountFindings(c Cluster, node, dir string, now backups.Mount) (findings []F
 			Text: dir + " on " + who + " is in memory, and empty after a reboot", Fix: Advise("Name a FILE on a disk.")})
 	case known && now == (backups.Mount{}):
 		findings = append(findings, Finding{Level: Warn, Key: "unseen-mount", Subjects: []string{node},
-			Text: "alsbot couldn't read which filesystem " + dir + " on " + who + " is on; it was " + last.Mount.String() + " when run " + last.Run + " exported to it", Fix: Advise("Check with %s there.", Typed("df"))})
+			Text: "alsbot couldn't read which filesystem " + dir + " on " + who + " is on; it was " + last.Mount.String() + " when run " +
+				last.Run + " exported to it", Fix: Advise("Check with %s there.", Typed("df"))})
 	case known && now.Above(*last.Mount):
 		findings = append(findings, Finding{Level: Stop, Key: "mount-gone", Subjects: []string{node},
-			Text: dir + " on " + who + " was on " + last.Mount.String() + " when run " + last.Run + " exported to it. Nothing is mounted there now: it is on " + now.String(),
-			Fix:  Advise("Mount it again, then try again; or name a FILE in another directory.")})
+			Text: dir + " on " + who + " was on " + last.Mount.String() + " when run " + last.Run +
+				" exported to it. Nothing is mounted there now: it is on " + now.String(),
+			Fix: Advise("Mount it again, then try again; or name a FILE in another directory.")})
 	case now.Point == "/" && (strings.HasPrefix(dir, "/mnt/") || strings.HasPrefix(dir, "/media/")):
-		findings = append(findings, Finding{Level: Warn, Text: dir + " on " + who + " is on the node's root filesystem", Fix: Advise("Check whether something should be mounted there.")})
+		findings = append(findings, Finding{Level: Warn, Text: dir + " on " + who + " is on the node's root filesystem",
+			Fix: Advise("Check whether something should be mounted there.")})
 	}
 	return findings
 }
@@ -75,5 +79,6 @@ func otherMount(c Cluster, node, dir string, now backups.Mount) string {
 	if !known || now == (backups.Mount{}) || *last.Mount == now {
 		return ""
 	}
-	return "The filesystem has changed since the last archive there (run " + last.Run + "): it was " + last.Mount.String() + ", now it is " + now.String() + "."
+	return "The filesystem has changed since the last archive there (run " + last.Run + "): it was " + last.Mount.String() +
+		", now it is " + now.String() + "."
 }

@@ -132,7 +132,8 @@ func (o OldCode) onlyOf(patches []string) bool {
 // unturned returns the roles that kato patch has changed and not restarted. What doesn't run
 // loads the new code when it starts.
 func unturned(r Request, c Cluster, p Plan, rs Results) rolePairs {
-	if _, ran := rs.find(stepPatch, ""); !ran || !r.Has(flagNoRestart) && (p.Effect != Restart || patchOutcome(c, p, rs).Value != commandFailed) {
+	if _, ran := rs.find(stepPatch, ""); !ran ||
+		!r.Has(flagNoRestart) && (p.Effect != Restart || patchOutcome(c, p, rs).Value != commandFailed) {
 		return nil
 	}
 	after, unread := locatedPatches(c, rs, probePatchesAfter, probePatchNodesAfter)
@@ -168,7 +169,8 @@ func OldCodeAfter(c Cluster, before []OldCode, run string, started time.Time, p 
 		if at, err := time.Parse(time.RFC3339, p.noted(factClock)); err == nil {
 			started = at
 		}
-		left = append(left, OldCode{Run: run, Since: started, Roles: v.Unturned, Core: c.CoreIP(), What: p.Operation + " " + strings.Join(p.patches(), " ")})
+		left = append(left, OldCode{Run: run, Since: started, Roles: v.Unturned, Core: c.CoreIP(),
+			What: p.Operation + " " + strings.Join(p.patches(), " ")})
 	}
 	return left
 }
@@ -236,8 +238,10 @@ func loadsCode(c Cluster, p Plan, rs Results) (out Findings) {
 		if len(o.Roles) == 0 || o.onlyOf(p.patches()) {
 			continue
 		}
-		text := fmt.Sprintf("%s will load other code when started again: run %s changed their patches (%s) and didn't restart them", pairWords(o.Roles), o.Run, cmp.Or(kato.QuotedName(o.What, 200), "kato patch"))
-		out = append(out, Finding{Level: Warn, Key: "loads-code", Subjects: []string{o.Run, allPairWords(o.Roles)}, Text: text, Fix: Advise("To see what was changed, type %s.", Typed("run "+o.Run))})
+		text := fmt.Sprintf("%s will load other code when started again: run %s changed their patches (%s) and didn't restart them",
+			pairWords(o.Roles), o.Run, cmp.Or(kato.QuotedName(o.What, 200), "kato patch"))
+		out = append(out, Finding{Level: Warn, Key: "loads-code", Subjects: []string{o.Run, allPairWords(o.Roles)}, Text: text,
+			Fix: Advise("To see what was changed, type %s.", Typed("run "+o.Run))})
 	}
 	return out
 }

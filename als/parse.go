@@ -101,7 +101,8 @@ func (p *parser) plan(op Operation, words []word) error {
 		return err
 	}
 	if inner, ok := p.catalogue.Find(p.req.Operation); ok && inner.Builtin && p.req.Dry {
-		return refuse(Advise("%s works only with cluster commands, e.g. %s.", Typed("plan"), Typed(op.Example)), "`%s` runs nothing on a cluster, so there is nothing to plan", inner.Name)
+		return refuse(Advise("%s works only with cluster commands, e.g. %s.", Typed("plan"), Typed(op.Example)),
+			"`%s` runs nothing on a cluster, so there is nothing to plan", inner.Name)
 	}
 	return nil
 }

@@ -54,15 +54,18 @@ var opPatchInstall = Operation{
 	Name: "patch install", Also: "install update", Family: familyPatch, Effect: restarts, Changes: changesPatches, Survey: true,
 	Summary: "install all missing patches, or one, and restart the roles that they affect",
 	Detail:  "With --no-restart, the roles keep running the old code until you restart them.",
-	Proof: "a new `patch status` no longer lists the patches as missing, kato's history has " + newEntryWords + ", and the affected roles run; alsbot doesn't rely on kato's report.\n" +
-		"If only the list shows it, the restart of the roles is not confirmed. If you patch one node but the list covers the whole cluster, only the history counts.",
+	Proof: "a new `patch status` no longer lists the patches as missing, kato's history has " + newEntryWords +
+		", and the affected roles run; alsbot doesn't rely on kato's report.\n" +
+		"If only the list shows it, the restart of the roles is not confirmed. " +
+		"If you patch one node but the list covers the whole cluster, only the history counts.",
 	Example: "patch install dea-memory-usage-reporting @prod",
-	Params:  []Param{{Name: "NAME", Kind: KindName, Names: NamesPatch, Optional: true, Help: patchNameWords + "; without it, all that are missing"}},
-	Flags:   patchFlags,
-	Checks:  patchChecks,
-	Shows:   showsPatches,
-	Plan:    planPatch,
-	Judge:   judged(patchEnding),
+	Params: []Param{{Name: "NAME", Kind: KindName, Names: NamesPatch, Optional: true,
+		Help: patchNameWords + "; without it, all that are missing"}},
+	Flags:  patchFlags,
+	Checks: patchChecks,
+	Shows:  showsPatches,
+	Plan:   planPatch,
+	Judge:  judged(patchEnding),
 }
 
 // opPatchReinstall is proven by a new entry of the history and the running
@@ -118,7 +121,8 @@ var opPatchReset = Operation{
 	Name: opResetName, Family: familyPatch, Effect: always(Destroy), Changes: changesPatches, Survey: true,
 	Summary: "make kato forget which patches are installed",
 	Loses:   "Makes kato forget which patches are installed",
-	Detail:  "This deletes only kato's record, not the patches on the nodes. kato then offers every patch again. Use it only when the record is wrong.",
+	Detail: "This deletes only kato's record, not the patches on the nodes. kato then offers every patch again. " +
+		"Use it only when the record is wrong.",
 	Proof:   "a new `patch status` offers every recorded patch again.",
 	Example: "patch reset @prod",
 	Flags:   []Flag{patchFlags[2]},
@@ -190,7 +194,8 @@ func patchAllowed(r Request, c Cluster) error {
 			return refuse(Advise("Restore a backup, or install a newer patch."), "%s has no patch revert", c.called())
 		}
 		if r.Operation == opUpdateName && (r.Has(flagNode) || r.Has(flagOnlyThis)) {
-			return refuse(Advise("Leave the flags out: type %s.", c.command("patch", "update")), "%s fetches the list for the whole cluster only", c.called())
+			return refuse(Advise("Leave the flags out: type %s.", c.command("patch", "update")),
+				"%s fetches the list for the whole cluster only", c.called())
 		}
 		if r.Has(flagNode) && !r.Has(flagOnlyThis) {
 			return refuse(Advise("Add --only-this-node: then kato runs on that node itself."), "%s has no --node for patches", c.called())
@@ -261,18 +266,21 @@ func planPatch(r Request, c Cluster, rs Results) (Plan, error) {
 	}
 	pairs := affectedRoles(r, c, status, patches)
 	target := patchTarget(r, c)
-	p.Facts = []Fact{{"patches", "patches", strings.Join(patchNames(patches), ", ")}, {"nodes", "nodes", patchedNodes(c, patches, target, r.Operation != opInstallName)}}
+	p.Facts = []Fact{{"patches", "patches", strings.Join(patchNames(patches), ", ")},
+		{"nodes", "nodes", patchedNodes(c, patches, target, r.Operation != opInstallName)}}
 	key, label := "restarting-roles", "roles that restart"
 	if r.Has(flagNoRestart) {
 		key, label = "old-code-roles", "roles that keep the old code"
 		if r.Operation == opRevertName {
 			label = "roles that keep the patched code"
-			p.Findings.add(Finding{Level: Warn, Key: "reverts-later", Text: "the next restart of these roles, whoever requests it, takes the patches out"})
+			p.Findings.add(Finding{Level: Warn, Key: "reverts-later",
+				Text: "the next restart of these roles, whoever requests it, takes the patches out"})
 		}
 	}
 	p.Facts = append(p.Facts, Fact{key, label, orNoneText(allPairWords(pairs))})
 	p.Steps = []Step{stepPatch.on(patchNode(r, c), patchArgv(r, c))}
-	p.Verify = append([]Step{patchesProbe(r, c, probePatchesAfter), c.probe(probeRolesAfter, "status"), c.probeHistory(probeHistoryAfter)}, patchNodesProbe(c, probePatchNodesAfter)...)
+	p.Verify = append([]Step{patchesProbe(r, c, probePatchesAfter), c.probe(probeRolesAfter, "status"), c.probeHistory(probeHistoryAfter)},
+		patchNodesProbe(c, probePatchNodesAfter)...)
 	p.Patience = patience
 	p.Roles = pairs
 	noteOldCode(&p, c, rs, target)

@@ -98,7 +98,8 @@ func notACandidate(p *Plan, name string, lists patchLists, r Request, c Cluster,
 	case r.Operation == opRevertName:
 		p.Nothing = notInstalledWords(known, patchTarget(r, c))
 	default:
-		p.Findings.stop(notInstalledWords(known, patchTarget(r, c))+", so it can't be installed again", Advise("Type %s.", installAgain(r, c)).rewording())
+		p.Findings.stop(notInstalledWords(known, patchTarget(r, c))+", so it can't be installed again",
+			Advise("Type %s.", installAgain(r, c)).rewording())
 	}
 }
 
@@ -116,7 +117,8 @@ func (l patchLists) find(name string) (kato.Patch, bool) {
 // anywhere).
 func notMissing(c Cluster, p kato.Patch, target string, waiting bool) string {
 	switch {
-	case p.Nodes && len(p.InstalledOn)+len(p.MissingOn) == 0 && slices.ContainsFunc(p.Roles, func(role string) bool { return len(c.NodesWith(role)) > 0 }):
+	case p.Nodes && len(p.InstalledOn)+len(p.MissingOn) == 0 &&
+		slices.ContainsFunc(p.Roles, func(role string) bool { return len(c.NodesWith(role)) > 0 }):
 		return "kato lists " + p.Name + " for no node, although some have its roles (" + orNone(p.Roles) + ")"
 	case p.Nodes && len(p.InstalledOn)+len(p.MissingOn) == 0:
 		return p.Name + " is meant for no node of the cluster: none has its roles (" + orNone(p.Roles) + ")"

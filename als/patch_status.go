@@ -42,7 +42,8 @@ func judgePatchStatus(r Request, c Cluster, _ Plan, rs Results) Verdict {
 	if r.Has("all") {
 		shown = list.Patches
 		if slices.ContainsFunc(shown, func(p kato.Patch) bool { return !p.Nodes }) {
-			return Verdict{Outcome: Succeeded, Whole: true, Report: patchTable(shown), Summary: "kato knows " + count(len(shown), "patch") + ", but doesn't say which are installed."}
+			return Verdict{Outcome: Succeeded, Whole: true, Report: patchTable(shown),
+				Summary: "kato knows " + count(len(shown), "patch") + ", but doesn't say which are installed."}
 		}
 	}
 	v.Report = patchTable(shown)

@@ -139,7 +139,8 @@ func patchEnding(r Request, c Cluster, p Plan, rs Results, now state.State) endi
 		now[restartOf("")] = state.Fact{Value: commandDone}
 	}
 	noteUnshown(p, rs, now)
-	end := ending{done: patchDone[r.Operation] + ": " + list(p.patches()), again: patchAgain(r, c, p, rs, now), wants: sameCount(p.Before, now)}
+	end := ending{done: patchDone[r.Operation] + ": " + list(p.patches()), again: patchAgain(r, c, p, rs, now),
+		wants: sameCount(p.Before, now)}
 	if !r.Has(flagNoRestart) {
 		end.more = " No role had to restart."
 		if len(p.Roles) > 0 {
@@ -252,8 +253,9 @@ func updateEnding(_ Request, c Cluster, p Plan, rs Results, now state.State) end
 	now[state.Subject{Kind: factFetched}] = fetched
 	missing := waiting.Pending()
 	fresh := slices.DeleteFunc(patchNames(missing), func(name string) bool { return slices.Contains(patchesOf(p.Before), name) })
-	end := ending{done: fmt.Sprintf("The list was fetched: %s missing, %d of them new", isAre(len(missing), "patch"), len(fresh)), report: patchTable(missing),
-		again: Advise("Check that the core reaches the patch server (a proxy may be needed), then try again.")}
+	end := ending{done: fmt.Sprintf("The list was fetched: %s missing, %d of them new", isAre(len(missing), "patch"), len(fresh)),
+		report: patchTable(missing),
+		again:  Advise("Check that the core reaches the patch server (a proxy may be needed), then try again.")}
 	if len(missing) > 0 {
 		end.next = offer("To install, type %s.", c.command("patch", "install"))
 	}
@@ -272,6 +274,7 @@ func patchesOf(s state.State) (names []string) {
 
 func resetEnding(r Request, c Cluster, _ Plan, rs Results, _ state.State) ending {
 	after, _ := c.patches(rs, probePatchesAfter)
-	return ending{done: "The record of installed patches is gone; kato offers " + count(len(after.Pending()), "patch"), report: patchTable(after.Pending()),
-		next: offer("To install them again, type %s.", installAgain(r, c)), again: ReadOutput}
+	return ending{done: "The record of installed patches is gone; kato offers " + count(len(after.Pending()), "patch"),
+		report: patchTable(after.Pending()),
+		next:   offer("To install them again, type %s.", installAgain(r, c)), again: ReadOutput}
 }

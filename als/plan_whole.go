@@ -96,7 +96,8 @@ func (t Target) whole() string {
 	if t.Via != "" {
 		as += " via " + t.Via
 	}
-	return fmt.Sprintf("%s at %s as %s, kato %s, runs_dir %s, host keys %s", nodeWords(t.Node), t.Addr, as, t.Kato, t.RunsDir, orNoneText(strings.Join(t.HostKeys, " ")))
+	return fmt.Sprintf("%s at %s as %s, kato %s, runs_dir %s, host keys %s", nodeWords(t.Node), t.Addr, as, t.Kato, t.RunsDir,
+		orNoneText(strings.Join(t.HostKeys, " ")))
 }
 
 // Bound returns the facts of the plan, and as facts what an approval binds

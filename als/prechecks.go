@@ -39,7 +39,8 @@ var coreReaches = Check{
 				others = append(others, ip)
 			}
 		}
-		return []Step{probeSSH.probe(node, script(checkSSH, "alsbot-ssh", others...)).tolerated().within(time.Minute + time.Duration(len(others))*12*time.Second)}
+		return []Step{probeSSH.probe(node,
+			script(checkSSH, "alsbot-ssh", others...)).tolerated().within(time.Minute + time.Duration(len(others))*12*time.Second)}
 	},
 	read: func(c Cluster, node string, rs Results) Finding {
 		r, ok := rs.find(probeSSH, node)
@@ -48,9 +49,11 @@ var coreReaches = Check{
 		down := nodesIn(seen["down"])
 		switch {
 		case len(down) > 0:
-			return unseen(Stop, nodeWords(node)+" can't connect to "+list(down)+" by SSH, and kato needs that", Advise("Check that the node is up, and that sshd is running there.")).about(down)
+			return unseen(Stop, nodeWords(node)+" can't connect to "+list(down)+" by SSH, and kato needs that",
+				Advise("Check that the node is up, and that sshd is running there.")).about(down)
 		case !ok || !r.OK() || !said:
-			return unseen(Warn, "alsbot couldn't check whether "+nodeWords(node)+" reaches the other nodes by SSH", Advise("Try %s on %s by hand.", Typed("ssh IP true"), nodeWords(node)))
+			return unseen(Warn, "alsbot couldn't check whether "+nodeWords(node)+" reaches the other nodes by SSH",
+				Advise("Try %s on %s by hand.", Typed("ssh IP true"), nodeWords(node)))
 		case strings.TrimSpace(bad) != "":
 			away := nodesIn(bad)
 			o := problem(Stop, nodeWords(node)+" can't reach "+list(away)+" by SSH without a password yet").about(away)
@@ -72,7 +75,8 @@ var sudoAsksNothing = Check{
 	Key:  "sudo",
 	Name: "sudo asks for no password",
 	Why:  "commands that need root would hang at a prompt",
-	Fix:  Advise("Add a file to /etc/sudoers.d there, owned by root with mode 0440, that lets the system user (usually helion) run ALL as root with the tag NOPASSWD. Remove it afterwards."),
+	Fix: Advise("Add a file to /etc/sudoers.d there, owned by root with mode 0440, " +
+		"that lets the system user (usually helion) run ALL as root with the tag NOPASSWD. Remove it afterwards."),
 	probes: func(_ Cluster, node string) []Step {
 		return []Step{probeSudo.probe(node, []string{"sudo", "-n", "true"}).tolerated()}
 	},
@@ -90,12 +94,14 @@ var sudoAsksNothing = Check{
 
 // freeDisk checks that so many bytes of disk are free.
 func freeDisk(need int64) Check {
-	return room("disk", "free", need, Stop, "archives and versions are unpacked there, and a full disk would interrupt this", Advise("Make room on NODE."))
+	return room("disk", "free", need, Stop, "archives and versions are unpacked there, and a full disk would interrupt this",
+		Advise("Make room on NODE."))
 }
 
 // freeMemory checks that so many bytes of memory are free.
 func freeMemory(need int64) Check {
-	return room("memory", "memory", need, Warn, "processes that restart may be killed when memory runs out", Advise("Stop roles on NODE that you don't need right now."))
+	return room("memory", "memory", need, Warn, "processes that restart may be killed when memory runs out",
+		Advise("Stop roles on NODE that you don't need right now."))
 }
 
 func room(what, key string, need int64, level Level, why string, fix Advice) Check {
@@ -110,9 +116,11 @@ func room(what, key string, need int64, level Level, why string, fix Advice) Che
 			free, err := strconv.ParseInt(keyValues(r.Output)[key], 10, 64)
 			switch {
 			case err != nil:
-				return unseen(Warn, "the free "+what+" of "+nodeWords(node)+" couldn't be read", Advise("Check with %s and %s on the node.", Typed("df"), Typed("free")))
+				return unseen(Warn, "the free "+what+" of "+nodeWords(node)+" couldn't be read",
+					Advise("Check with %s and %s on the node.", Typed("df"), Typed("free")))
 			case free < need:
-				return Finding{Level: level, Text: fmt.Sprintf("%s has %s of free %s, but needs %s", nodeWords(node), size(free), what, size(need)), Volatile: true}
+				return Finding{Level: level,
+					Text: fmt.Sprintf("%s has %s of free %s, but needs %s", nodeWords(node), size(free), what, size(need)), Volatile: true}
 			}
 			return Finding{}
 		},
@@ -128,7 +136,8 @@ var filesystemNode = Check{
 	Key:  "filesystem-role",
 	Name: "a node has the filesystem role",
 	Why:  "exports run on that node; without it they run on the core",
-	Fix:  Advise("If files of the filesystem service are missing from exports, add the role to their node: type %s.", Typed("role add filesystem --node IP @CLUSTER")),
+	Fix: Advise("If files of the filesystem service are missing from exports, add the role to their node: type %s.",
+		Typed("role add filesystem --node IP @CLUSTER")),
 	read: func(c Cluster, _ string, _ Results) Finding {
 		if _, ok := c.NodeWith("filesystem"); ok || c.Micro() {
 			return Finding{}
@@ -158,7 +167,8 @@ var rolesRun = Check{
 			o := problem(Stop, "not all roles are running, "+list(bad)).about(bad)
 			o.Volatile = onlyMoving(status)
 			if slices.ContainsFunc(status.Nodes(""), status.Silent) {
-				o.Fix = statusAdvice(c, status).And(Advise("If a node is gone for good, take it out of the cluster: run %s on the core.", Typed("kato node remove --skip-detach IP")))
+				o.Fix = statusAdvice(c, status).And(Advise("If a node is gone for good, take it out of the cluster: run %s on the core.",
+					Typed("kato node remove --skip-detach IP")))
 			}
 			return o
 		}
@@ -188,7 +198,8 @@ var notInMaintenance = Check{
 		on, err := readStep(rs, probeMaintenance, kato.ReadBool)
 		switch {
 		case err != nil:
-			return unseen(Warn, "alsbot couldn't check whether maintenance mode is on: "+err.Error(), Advise("To check, type %s.", c.command("maintenance", "status")))
+			return unseen(Warn, "alsbot couldn't check whether maintenance mode is on: "+err.Error(),
+				Advise("To check, type %s.", c.command("maintenance", "status")))
 		case on:
 			return problem(Warn, "maintenance mode is on")
 		}
@@ -216,9 +227,11 @@ var noOtherJob = Check{
 		case c.Busy != "":
 			return Finding{}
 		case err != nil && len(jobs) == 0:
-			return unseen(Warn, "alsbot couldn't check whether another kato job is running on "+nodeWords(node), Advise("Check with %s there.", Typed("ps -ef")))
+			return unseen(Warn, "alsbot couldn't check whether another kato job is running on "+nodeWords(node),
+				Advise("Check with %s there.", Typed("ps -ef")))
 		case len(jobs) > 0:
-			return Finding{Level: Stop, Text: fmt.Sprintf("`kato %s` is already running on %s, as process %d", jobs[0].Command, nodeWords(node), jobs[0].PID), Volatile: true}
+			return Finding{Level: Stop, Text: fmt.Sprintf("`kato %s` is already running on %s, as process %d", jobs[0].Command, nodeWords(node),
+				jobs[0].PID), Volatile: true}
 		}
 		return Finding{}
 	},

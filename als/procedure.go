@@ -38,7 +38,8 @@ type Procedure struct {
 // Operation returns the procedure as an operation of the catalogue.
 func (p Procedure) Operation() Operation {
 	op := Operation{
-		Name: p.Name, Clusters: p.Clusters, Who: p.Who, Family: familyProcedures, Effect: always(p.Effect), Survey: survey(p.Checks, p.Steps, p.Verify),
+		Name: p.Name, Clusters: p.Clusters, Who: p.Who, Family: familyProcedures, Effect: always(p.Effect),
+		Survey:  survey(p.Checks, p.Steps, p.Verify),
 		Summary: p.Summary, Detail: "alsbot's config defines this command.",
 		Checks: func(r Request, c Cluster) ([]Step, error) {
 			if len(p.Clusters) > 0 && !slices.Contains(p.Clusters, c.Name) {

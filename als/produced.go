@@ -45,7 +45,8 @@ func produced(p Plan, c Cluster, rs Results) (out []backups.Archive, but string)
 			but += fmt.Sprintf(" But %s is no backup: its size, %s, is more than backup.max_size.", s.Produces, size(bytes))
 			continue
 		}
-		a := backups.Archive{File: strings.TrimPrefix(maker.Name, "hook "), Node: s.Node, Path: s.Produces, Size: bytes, SHA256: seen["sha256"], Verdict: backups.Verified}
+		a := backups.Archive{File: strings.TrimPrefix(maker.Name, "hook "), Node: s.Node, Path: s.Produces, Size: bytes, SHA256: seen["sha256"],
+			Verdict: backups.Verified}
 		c.History.Sizes = nil
 		for _, old := range c.History.Files {
 			if old.File == a.File && old.Node == a.Node {

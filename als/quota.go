@@ -43,7 +43,8 @@ var opQuotaEnable = handwork(Operation{
 	Name: "quota enable", Family: familyStorage,
 	Shell:   []string{"mount -o remount,usrjquota=aquota.user,grpjquota=aquota.group,jqfmt=vfsv0", "quotacheck -vgumb", "quotaon -v"},
 	Summary: "turn a filesystem's quotas on, now and after every reboot",
-	Detail: "alsbot remounts the filesystem with quota options, checks it and turns its quotas on. A block in the boot script repeats this.\n" +
+	Detail: "alsbot remounts the filesystem with quota options, checks it and turns its quotas on. " +
+		"A block in the boot script repeats this.\n" +
 		"alsbot keeps the boot script's previous version next to it. Needs sudo without a password, or root.",
 	Proof:   "a new check finds the quotas in the mount options, `quotaon -p` and the boot script.",
 	Example: "quota enable /mnt/containers --node 10.0.0.12 @prod",

@@ -18,13 +18,15 @@ const flagFrom = "from"
 var opBackupsRehearse = Operation{
 	Name: "backups rehearse", Family: familyData, Effect: always(Destroy), Survey: true, Archives: true, AnyCluster: true, Scratch: true,
 	Summary: "restore a backup into a scratch cluster, to prove that it can be restored",
-	Detail: "This works only on a cluster with `scratch: true` in the config, and wipes its data. It needs no approval there, and can be scheduled.\n" +
+	Detail: "This works only on a cluster with `scratch: true` in the config, and wipes its data. " +
+		"It needs no approval there, and can be scheduled.\n" +
 		"`latest` is the last verified backup of the cluster that --from names. You must be an operator of both clusters.\n" +
 		"kato doesn't list applications, so alsbot sees only those that kato reports as deployed again.",
 	Proof:   importProof + " The backup is then on record as `restored`.",
 	Example: "backups rehearse latest --from prod @scratch",
 	Params:  []Param{{Name: "ID", Kind: KindName, Names: NamesBackup, Help: "`latest`, or the ID of a backup, as `backups` shows it"}},
-	Flags:   append([]Flag{{Name: flagFrom, Kind: KindName, Help: "the cluster that `latest` is a backup of; optional if there is only one"}}, legacyFlags...),
+	Flags: append([]Flag{{Name: flagFrom, Kind: KindName,
+		Help: "the cluster that `latest` is a backup of; optional if there is only one"}}, legacyFlags...),
 	Checks: func(r Request, c Cluster) ([]Step, error) {
 		r, err := rehearsal(r, c)
 		if err != nil {
@@ -51,12 +53,14 @@ const opBackupsRehearseName = "backups rehearse"
 // for. It refuses a cluster that is not there to be wiped.
 func rehearsal(r Request, c Cluster) (Request, error) {
 	if !c.Scratch {
-		return r, refuse(Advise("Name a scratch cluster. If @%s holds nothing of value, set %s for it in alsbot's config.", c.Name, Typed("scratch: true")),
+		return r, refuse(Advise("Name a scratch cluster. If @%s holds nothing of value, set %s for it in alsbot's config.", c.Name,
+			Typed("scratch: true")),
 			"@%s isn't a scratch cluster, and a rehearsal wipes a cluster's data", c.Name)
 	}
 	if r.Arg(0) != latest {
 		if !fromBackup(r) {
-			return r, refuse(Advise("Give the ID of a backup, as %s shows it, or %s.", Typed("backups"), Typed(latest)), "%q isn't a backup's ID", r.Arg(0))
+			return r, refuse(Advise("Give the ID of a backup, as %s shows it, or %s.", Typed("backups"), Typed(latest)),
+				"%q isn't a backup's ID", r.Arg(0))
 		}
 		return r, nil
 	}
@@ -72,7 +76,8 @@ func rehearsal(r Request, c Cluster) (Request, error) {
 	case len(clusters) > 1:
 		return r, refuse(Advise("Name one: %s.", Typed("--from "+clusters[0])), "more than one cluster has a verified backup: %s", list(clusters))
 	case len(clusters) == 0 && r.Has(flagFrom):
-		return r, refuse(Advise("To see the backups, type %s.", Typed("backups @"+r.Flag(flagFrom))), "there is no verified backup of @%s, or you aren't an operator there", r.Flag(flagFrom))
+		return r, refuse(Advise("To see the backups, type %s.", Typed("backups @"+r.Flag(flagFrom))),
+			"there is no verified backup of @%s, or you aren't an operator there", r.Flag(flagFrom))
 	case len(clusters) == 0:
 		return r, refuse(Advise("To take one, type %s.", Typed("export cluster")), "there is no verified backup of another cluster")
 	}
@@ -92,13 +97,18 @@ func judgeRehearsal(r Request, c Cluster, p Plan, rs Results) Verdict {
 	what := fmt.Sprintf("backup %s of @%s, begun %s", a.Run, a.Cluster, c.clock(a.Taken()))
 	switch without := strings.Fields(p.noted(factWithout)); {
 	case v.Outcome == Succeeded && len(without) > 0:
-		v = Verdict{Outcome: Failed, Report: v.Report, Found: v.Found, Summary: fmt.Sprintf("Not all of it was restored: %s. No node of @%s has the role %s, so kato skipped that data.", what, c.Name, list(without)),
-			Next: Advise("Add the role on a node of @%s with %s, then rehearse again.", c.Name, Typed("kato role add "+without[0]))}.withTrouble(p, rs)
+		v = Verdict{Outcome: Failed, Report: v.Report, Found: v.Found,
+			Summary: fmt.Sprintf("Not all of it was restored: %s. No node of @%s has the role %s, so kato skipped that data.", what,
+				c.Name, list(without)),
+			Next: Advise("Add the role on a node of @%s with %s, then rehearse again.", c.Name, Typed("kato role add "+without[0]))}.withTrouble(p,
+			rs)
 	case v.Outcome == Succeeded && a.Services == nil:
-		v = Verdict{Outcome: Unconfirmed, Report: v.Report, Found: v.Found, Summary: "Imported: " + what + ". Not confirmed that all of it was restored: it was made before alsbot recorded which services a backup holds.",
+		v = Verdict{Outcome: Unconfirmed, Report: v.Report, Found: v.Found, Summary: "Imported: " + what +
+			". Not confirmed that all of it was restored: it was made before alsbot recorded which services a backup holds.",
 			Next: Advise("Rehearse a newer backup.")}.withTrouble(p, rs)
 	case v.Outcome == Succeeded && len(unnamed(a.Services, rs)) > 0:
-		v = Verdict{Outcome: Unconfirmed, Report: v.Report, Found: v.Found, Summary: "Imported: " + what + ". Not confirmed that all of it was restored: kato names other parts, but not " + list(unnamed(a.Services, rs)) + ".",
+		v = Verdict{Outcome: Unconfirmed, Report: v.Report, Found: v.Found, Summary: "Imported: " + what +
+			". Not confirmed that all of it was restored: kato names other parts, but not " + list(unnamed(a.Services, rs)) + ".",
 			Next: ReadOutput}.withTrouble(p, rs)
 	case v.Outcome == Succeeded:
 		v.Summary = "Restored: " + what + ". " + v.Summary

@@ -49,7 +49,8 @@ func dataStep(id stepID, node string, places ...string) Step {
 
 var opRelocateServices = relocateOp("services", "move the data services' files on a node to another filesystem", "/mnt/ebs/services")
 
-var opRelocateDroplets = relocateOp("droplets", "move the applications' droplets on a controller to another filesystem", "/mnt/ebs/droplets")
+var opRelocateDroplets = relocateOp("droplets", "move the applications' droplets on a controller to another filesystem",
+	"/mnt/ebs/droplets")
 
 var opRelocateContainers = relocateOp("containers", "move the containers on a DEA to another filesystem", "/mnt/containers")
 
@@ -63,7 +64,8 @@ func relocateOp(what, summary, example string) Operation {
 			"alsbot measures the data first; it must fit.\n" +
 			"The filesystem has to be mounted: `storage prepare` does that with an empty volume, and `quota enable` turns quotas on.\n" +
 			"If PATH has a directory " + what + ", the data goes there.",
-		Proof:   "the new place holds as much as the old one did, the old one is empty or links to the new one, and a new `kato status` says that the roles run.",
+		Proof: "the new place holds as much as the old one did, the old one is empty or links to the new one, " +
+			"and a new `kato status` says that the roles run.",
 		Example: "relocate " + what + " " + example + " --node 10.0.0.11 @prod",
 		Params:  []Param{{Name: "PATH", Kind: KindPath, Help: "an existing directory on the node, empty or with one named " + what}},
 		Flags:   nodeFlag("this node; without it, the only one that holds them"),
@@ -133,7 +135,8 @@ func planRelocate(r Request, c Cluster, rs Results) (Plan, error) {
 		to = path.Join(to, what)
 	}
 	source := measured(rs, probeData)
-	p.Findings = append(placeFindings(probe, seen, to, what, c.command("quota", "enable", to, "--node", ip)), roomFindings(seen, source, to, what)...)
+	p.Findings = append(placeFindings(probe, seen, to, what, c.command("quota", "enable", to, "--node", ip)),
+		roomFindings(seen, source, to, what)...)
 	p.checkNeeds(c, noOtherJobs(c.at(ip)), rs)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
@@ -144,17 +147,21 @@ func planRelocate(r Request, c Cluster, rs Results) (Plan, error) {
 	}
 	all := allPairs(c, []string{ip}, status)
 	if len(all) == 0 {
-		p.Findings.stop("alsbot doesn't know which roles "+nodeWords(ip)+" has, and all of them would stop", Advise("To check, type %s and %s.", c.command("nodes"), c.command("status")))
+		p.Findings.stop("alsbot doesn't know which roles "+nodeWords(ip)+" has, and all of them would stop",
+			Advise("To check, type %s and %s.", c.command("nodes"), c.command("status")))
 		return p, nil
 	}
 	pairs, stop, start := stopAndStart(c, all, status)
 	if what == "droplets" && len(c.NodesWith("controller")) > 1 {
-		p.Findings.warn("several controllers share the droplets: this moves them for all", Advise("Check that every controller sees the new place."))
+		p.Findings.warn("several controllers share the droplets: this moves them for all",
+			Advise("Check that every controller sees the new place."))
 	}
 	node := c.at(ip)
-	p.Facts = []Fact{{"node", "node", nodeWords(ip)}, {"from", "from", what}, {"to", "to", to + " on " + kato.QuotedName(seen["mount"], 100)}, {"stopping-roles", "roles that stop and start", orNoneText(allPairWords(pairs))}}
+	p.Facts = []Fact{{"node", "node", nodeWords(ip)}, {"from", "from", what}, {"to", "to",
+		to + " on " + kato.QuotedName(seen["mount"], 100)}, {"stopping-roles", "roles that stop and start", orNoneText(allPairWords(pairs))}}
 	if len(pairs) < len(all) {
-		p.Facts = append(p.Facts, Fact{"stopped-roles", "roles that are stopped, and stay so", allPairWords(slices.DeleteFunc(all, func(w roleOn) bool { return slices.Contains(pairs, w) }))})
+		p.Facts = append(p.Facts, Fact{"stopped-roles", "roles that are stopped, and stay so",
+			allPairWords(slices.DeleteFunc(all, func(w roleOn) bool { return slices.Contains(pairs, w) }))})
 	}
 	p.Steps = []Step{
 		stepStopNode.on(node, stop),
@@ -165,7 +172,8 @@ func planRelocate(r Request, c Cluster, rs Results) (Plan, error) {
 	if len(pairs) > 0 {
 		p.Steps = append(p.Steps, stepStartNode.on(node, start).always())
 	}
-	p.Verify = []Step{dataStep(probePlaceAfter, node, to), dataStep(probeDataAfter, node, oldPlaces(what)...), c.probe(probeRolesAfter, "status")}
+	p.Verify = []Step{dataStep(probePlaceAfter, node, to), dataStep(probeDataAfter, node, oldPlaces(what)...),
+		c.probe(probeRolesAfter, "status")}
 	p.Roles = pairs
 	p.want(c, rs, "", append(relocateWants(seen["real"], seen["device"]), roleWants(pairs, "running")...)...)
 	if source.known {
@@ -237,7 +245,8 @@ func placeFindings(probe Result, seen map[string]string, path, what string, quot
 		return out
 	}
 	if s, own := systemDir(seen["real"]); own {
-		add(Stop, Advise("Choose a mounted directory."), "%s is %s, which is part of the node's operating system (%s)", path, kato.QuotedName(seen["real"], 200), s)
+		add(Stop, Advise("Choose a mounted directory."), "%s is %s, which is part of the node's operating system (%s)", path,
+			kato.QuotedName(seen["real"], 200), s)
 		out[len(out)-1].Fix.Reword = true
 	}
 	if seen["state"] == "readonly" {
@@ -253,7 +262,8 @@ func placeFindings(probe Result, seen map[string]string, path, what string, quot
 		add(Warn, Advise("Mount the filesystem first, or the move gains nothing."), "%s is on the node's root filesystem", path)
 	}
 	if seen["fstab"] == "no" {
-		add(Warn, Advise("Add it to /etc/fstab on the node first."), "/etc/fstab doesn't mount %s after a reboot: the %s would be missing then", kato.QuotedName(seen["mount"], 100), what)
+		add(Warn, Advise("Add it to /etc/fstab on the node first."), "/etc/fstab doesn't mount %s after a reboot: the %s would be missing then",
+			kato.QuotedName(seen["mount"], 100), what)
 	}
 	if seen["quotas"] != "on" {
 		add(Warn, Advise("To turn them on, type %s.", quotas), "quotas are off for the filesystem of %s, so nothing limits disk use", path)

@@ -32,7 +32,8 @@ func measured(rs Results, step stepID) measure {
 	files, _ := strconv.Atoi(seen["files"])
 	length, _ := strconv.ParseInt(seen["length"], 10, 64)
 	bytes, errB := strconv.ParseInt(seen["bytes"], 10, 64)
-	return measure{known: r.OK() && errE == nil && errB == nil, partly: seen["partly"] == "yes", entries: entries, files: files, bytes: bytes, length: length, real: seen["real"], device: seen["device"]}
+	return measure{known: r.OK() && errE == nil && errB == nil, partly: seen["partly"] == "yes", entries: entries, files: files,
+		bytes: bytes, length: length, real: seen["real"], device: seen["device"]}
 }
 
 func (m measure) String() string {
@@ -62,17 +63,23 @@ func roomFindings(seen map[string]string, source measure, path, what string) []F
 			Text: "alsbot couldn't find or measure the " + what + ", so it can't tell whether they fit",
 			Fix:  Advise("Check with %s that they are smaller than the free space at %s.", Typed("du"), path)}}
 	case source.real != "" && strings.HasPrefix(seen["real"]+"/", source.real+"/"):
-		return []Finding{{Level: Stop, Text: fmt.Sprintf("%s is in %s, where the %s are now: a directory can't move into itself", path, kato.QuotedName(source.real, 200), what), Fix: Advise("Choose a directory elsewhere.").rewording()}}
+		return []Finding{{Level: Stop, Text: fmt.Sprintf("%s is in %s, where the %s are now: a directory can't move into itself", path,
+			kato.QuotedName(source.real, 200), what), Fix: Advise("Choose a directory elsewhere.").rewording()}}
 	case source.device == seen["device"] && source.device != "":
 		return nil
 	case err != nil:
-		return []Finding{{Level: Warn, Key: "unseen-free-space", Text: "the free space at " + path + " couldn't be read", Fix: Advise("Check with %s on the node.", Typed("df"))}}
+		return []Finding{{Level: Warn, Key: "unseen-free-space", Text: "the free space at " + path + " couldn't be read",
+			Fix: Advise("Check with %s on the node.", Typed("df"))}}
 	case source.bytes > free:
-		return []Finding{{Level: Stop, Key: "free-space", Volatile: true, Text: fmt.Sprintf("the %s take up %s, but %s has only %s free", what, size(source.bytes), path, size(free)), Fix: Advise("Choose a bigger filesystem.")}}
+		return []Finding{{Level: Stop, Key: "free-space", Volatile: true, Text: fmt.Sprintf("the %s take up %s, but %s has only %s free", what,
+			size(source.bytes), path, size(free)), Fix: Advise("Choose a bigger filesystem.")}}
 	case source.partly:
-		return []Finding{{Level: Warn, Key: "partly-measured", Text: fmt.Sprintf("not all of the %s can be read: they take up at least %s, and %s has %s free", what, size(source.bytes), path, size(free)), Fix: Advise("Check with %s that they fit.", Typed("sudo du"))}}
+		return []Finding{{Level: Warn, Key: "partly-measured",
+			Text: fmt.Sprintf("not all of the %s can be read: they take up at least %s, and %s has %s free", what, size(source.bytes), path,
+				size(free)), Fix: Advise("Check with %s that they fit.", Typed("sudo du"))}}
 	case source.bytes > free/10*9:
-		return []Finding{{Level: Warn, Key: "free-space", Volatile: true, Text: fmt.Sprintf("space is tight: the %s take up %s, and %s has %s free", what, size(source.bytes), path, size(free))}}
+		return []Finding{{Level: Warn, Key: "free-space", Volatile: true,
+			Text: fmt.Sprintf("space is tight: the %s take up %s, and %s has %s free", what, size(source.bytes), path, size(free))}}
 	}
 	return nil
 }
@@ -82,7 +89,8 @@ var findTheData = Advise("Read the output of this run; find the data before you 
 // relocateWants wants the new place to be the one that was looked at: a filesystem that isn't mounted any more
 // leaves an empty directory.
 func relocateWants(place, device string) (wants []state.Want) {
-	for _, w := range []state.Want{{Subject: state.Subject{Kind: factPlace}, Value: place}, {Subject: state.Subject{Kind: factDevice}, Value: device}} {
+	for _, w := range []state.Want{{Subject: state.Subject{Kind: factPlace}, Value: place},
+		{Subject: state.Subject{Kind: factDevice}, Value: device}} {
 		if w.Value != "" {
 			w.Value = kato.QuotedName(w.Value, 200)
 			wants = append(wants, w)
@@ -107,7 +115,8 @@ func relocateEnding(_ Request, _ Cluster, _ Plan, rs Results, now state.State) e
 		after = there
 	}
 	now[state.Subject{Kind: factPlace}] = after.fact(kato.QuotedName(after.real, 200))
-	now[state.Subject{Kind: factDevice}] = there.fact(strings.Join(unique([]string{kato.QuotedName(cmp.Or(after.device, there.device), 200), kato.QuotedName(there.device, 200)}), ", then "))
+	now[state.Subject{Kind: factDevice}] = there.fact(strings.Join(unique([]string{kato.QuotedName(cmp.Or(after.device, there.device), 200),
+		kato.QuotedName(there.device, 200)}), ", then "))
 	link := state.Want{Subject: state.Subject{Kind: factOld}, Value: linksThere, Doubt: old.entries == 0 && before.entries > 0}
 	switch now[link.Subject] = old.fact(old.String()); {
 	case !there.known:

@@ -119,7 +119,8 @@ func setFindings(c Cluster, s kato.Status, pairs []roleOn, remove bool) (out Fin
 		_, known := stopsWith[role]
 		switch hosts := c.NodesWith(role); {
 		case !remove && role == "primary":
-			out.stop("a cluster has one core, "+nodeWords(c.CoreIP())+", and only that has the role primary", Advise("Leave it out, and name the other roles one by one.").rewording())
+			out.stop("a cluster has one core, "+nodeWords(c.CoreIP())+", and only that has the role primary",
+				Advise("Leave it out, and name the other roles one by one.").rewording())
 		case !remove && !known && len(hosts) == 0:
 			out = append(out, Finding{Level: Warn, Key: "unknown-role", Subjects: []string{role}, Text: "alsbot doesn't know the role " + role,
 				Fix: Advice{Text: DidYouMean(role, slices.Sorted(maps.Keys(stopsWith)))}.And(Advise("To see all roles, type %s.", c.command("roles")))})

@@ -17,8 +17,9 @@ func turn(name, summary, detail, proof string) Operation {
 		Name: name, Family: familyRoles, Effect: always(Restart), Survey: true, Wide: name != opStartName,
 		Summary: summary, Detail: detail, Proof: proof,
 		Example: name + " dea --node 10.0.0.12 @prod",
-		Params:  []Param{{Name: "ROLE", Kind: KindRole, Optional: true, Many: true, Help: "roles or role groups (data-services, microcloud); without any, all roles"}},
-		Flags:   []Flag{{Name: flagNode, Kind: KindIP, Help: "on this node only; without it, on every node that has the role"}},
+		Params: []Param{{Name: "ROLE", Kind: KindRole, Optional: true, Many: true,
+			Help: "roles or role groups (data-services, microcloud); without any, all roles"}},
+		Flags: []Flag{{Name: flagNode, Kind: KindIP, Help: "on this node only; without it, on every node that has the role"}},
 		Checks: func(r Request, c Cluster) ([]Step, error) {
 			if err := c.hasNode(r.Flag(flagNode)); err != nil {
 				return nil, err
@@ -55,8 +56,10 @@ const (
 // opRestart is proven by new entries of kato's history and a new status. The
 // status alone proves nothing, since the roles ran before too.
 var opRestart = turn(opRestartName, "stop roles and start them again",
-	"alsbot restarts node after node. It stops at kato's first error, and where a role doesn't run again within 2 minutes: it leaves the other nodes as they are.",
-	"kato's history has "+newEntryWords+" for every node, and a new `kato status` says that the roles run. Running roles alone prove nothing.\n"+
+	"alsbot restarts node after node. It stops at kato's first error, and where a role doesn't run again within 2 minutes: "+
+		"it leaves the other nodes as they are.",
+	"kato's history has "+newEntryWords+
+		" for every node, and a new `kato status` says that the roles run. Running roles alone prove nothing.\n"+
 		"If the history can't be read, the restart is not confirmed.")
 
 // roleGroups are kato's role groups.
@@ -153,7 +156,8 @@ func planTurn(r Request, c Cluster, rs Results) (Plan, error) {
 		return slices.ContainsFunc(pairs, func(p roleOn) bool { return p.Node == ip })
 	})
 	if len(left) > 0 {
-		p.Findings.add(Finding{Level: Warn, Key: "strangers", Subjects: left, Text: "kato's status has nodes that its list of nodes lacks, " + list(left) + ": alsbot leaves their roles alone", Fix: Advise("Name one with %s.", Typed("--node IP"))})
+		p.Findings.add(Finding{Level: Warn, Key: "strangers", Subjects: left, Text: "kato's status has nodes that its list of nodes lacks, " +
+			list(left) + ": alsbot leaves their roles alone", Fix: Advise("Name one with %s.", Typed("--node IP"))})
 	}
 	already := "these roles run already: "
 	if r.Operation == opStopName {
@@ -295,14 +299,17 @@ func turnSteps(r Request, c Cluster, pairs []roleOn) []Step {
 func turnFindings(r Request, c Cluster, pairs []roleOn, s kato.Status) []Finding {
 	var out Findings
 	if len(r.Args) == 0 && !r.Has(flagNode) && len(c.Nodes) > 1 {
-		out.warn(fmt.Sprintf("you named no role or node: this affects every role on all %d nodes", len(c.Nodes)), Advise("If you don't mean that, name roles, or one node with --node."))
+		out.warn(fmt.Sprintf("you named no role or node: this affects every role on all %d nodes", len(c.Nodes)),
+			Advise("If you don't mean that, name roles, or one node with --node."))
 	}
 	if r.Operation == opStartName {
 		return out
 	}
 	down := slices.DeleteFunc(slices.Clone(pairs), func(p roleOn) bool { return !s.Of(p.Node, p.Role).Down() })
 	if len(down) > 0 && r.Operation == opRestartName {
-		out = append(out, Finding{Level: Warn, Key: "starts-stopped", Subjects: []string{pairWords(down)}, Text: "stopped now, and the restart starts them: " + pairWords(down), Fix: Advise("If somebody stopped them on purpose, name the roles to restart.")})
+		out = append(out, Finding{Level: Warn, Key: "starts-stopped", Subjects: []string{pairWords(down)},
+			Text: "stopped now, and the restart starts them: " + pairWords(down),
+			Fix:  Advise("If somebody stopped them on purpose, name the roles to restart.")})
 	}
 	return append(append(out, stopFindings(c, r.Operation, pairs, s)...), sharedFindings(c, pairs)...)
 }

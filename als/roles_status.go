@@ -224,7 +224,8 @@ var opVersion = Operation{
 			g = generationOf(v)
 		}
 		if g == "" {
-			return Verdict{Outcome: Succeeded, Whole: true, Concern: true, Summary: "kato " + v + ", a version that alsbot doesn't know.", Next: fixGeneration}
+			return Verdict{Outcome: Succeeded, Whole: true, Concern: true, Summary: "kato " + v + ", a version that alsbot doesn't know.",
+				Next: fixGeneration}
 		}
 		return Verdict{Outcome: Succeeded, Whole: true, Summary: "kato " + v + ", which behaves as " + string(g) + ".", Data: Data{Version: v}}
 	},

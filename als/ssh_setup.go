@@ -39,9 +39,11 @@ var opSSHSetup = handwork(Operation{
 	Name: "ssh setup", Family: familyRoles,
 	Guarded: true, // whoever owns the core chooses the key that every node accepts then
 	Summary: "let the core reach every node by SSH without a password",
-	Detail: "The core's public key is added to each node's authorized_keys, and each node's host keys to the core's known_hosts. alsbot reads the host keys on\n" +
+	Detail: "The core's public key is added to each node's authorized_keys, and each node's host keys to the core's known_hosts. " +
+		"alsbot reads the host keys on\n" +
 		"the nodes themselves. Nothing is overwritten: if the core knows another host key of a node, alsbot leaves that to you.\n" +
-		"If the core has no key yet, the first run only makes one. This command always needs approval: compare the key's fingerprint with the core's console.",
+		"If the core has no key yet, the first run only makes one. This command always needs approval: " +
+		"compare the key's fingerprint with the core's console.",
 	Proof:   "the core logs in to every node without a prompt.",
 	Example: "ssh setup @prod",
 }, Procedure{
@@ -65,7 +67,8 @@ var opSSHSetup = handwork(Operation{
 })
 
 func sshWords(_ Request, c Cluster, rs Results) (placeholders, error) {
-	w := placeholders{"{ASKING}": {Core}, "{KEYLESS}": nil, "{OTHERS}": slices.DeleteFunc(c.ips(), func(ip string) bool { return c.at(ip) == Core })}
+	w := placeholders{"{ASKING}": {Core}, "{KEYLESS}": nil,
+		"{OTHERS}": slices.DeleteFunc(c.ips(), func(ip string) bool { return c.at(ip) == Core })}
 	if err := c.reaches(""); err != nil || rs == nil { // or "every node" would be the core
 		return w, err
 	}

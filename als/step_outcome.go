@@ -46,7 +46,8 @@ func trouble(r Result) (f Finding, ok bool) {
 		return stop(r.Fix.sentence(), "%s on %s: %s", r.Step, who, kato.Printable(r.Trouble, 200))
 	}
 	if missingKato(r) {
-		return stop(Advise("Set clusters[].kato in alsbot's config to kato's path on the nodes, e.g. /home/helion/bin/kato. If an upgrade was in progress, it may have been interrupted."),
+		return stop(Advise("Set clusters[].kato in alsbot's config to kato's path on the nodes, e.g. /home/helion/bin/kato. "+
+			"If an upgrade was in progress, it may have been interrupted."),
 			"kato not found on %s", who)
 	}
 	if p, asks := kato.Prompt(r.Output); asks {

@@ -31,8 +31,10 @@ var volumeMounted = Task{
 var opStoragePrepare = handwork(Operation{
 	Name: "storage prepare", Family: familyStorage,
 	Summary: "make a filesystem on an empty volume, and mount it with quotas",
-	Detail: "A device that isn't empty gets no new filesystem: alsbot mounts an ext3 or ext4 filesystem as it is, and refuses anything else.\n" +
-		"It then makes a directory in PATH for all that the node holds and `relocate` can move, such as PATH/services, unless PATH itself has such a name.\n" +
+	Detail: "A device that isn't empty gets no new filesystem: " +
+		"alsbot mounts an ext3 or ext4 filesystem as it is, and refuses anything else.\n" +
+		"It then makes a directory in PATH for all that the node holds and `relocate` can move, such as PATH/services, " +
+		"unless PATH itself has such a name.\n" +
 		"alsbot keeps the previous /etc/fstab next to it. Needs sudo without a password, or root.",
 	Proof:   "a new check finds the device mounted at PATH, its line in /etc/fstab, and its quotas on.",
 	Example: "storage prepare /mnt/data --device /dev/vdb --node 10.0.0.11 @prod",

@@ -34,7 +34,8 @@ var logsEnd string
 var opReport = Operation{
 	Name: "report", Family: familySupport, Effect: always(Read), Private: true, Survey: true,
 	Summary: "make kato's report of the cluster, or of one node, for support",
-	Detail: "It is a .tgz of logs and configuration. alsbot sends it by direct message to the requester, who must be an operator, or keeps it on its host if Slack doesn't take it. Then it removes it from the core. A report over 50 MiB stays there.\n" +
+	Detail: "It is a .tgz of logs and configuration. alsbot sends it by direct message to the requester, who must be an operator, " +
+		"or keeps it on its host if Slack doesn't take it. Then it removes it from the core. A report over 50 MiB stays there.\n" +
 		"It can contain passwords, so share it with care.",
 	Example: "report --node 10.0.0.12 @prod",
 	Flags:   nodeFlag("of this node only"),
@@ -95,8 +96,9 @@ var opLogs = Operation{
 	Name: "logs", Family: familySupport, Effect: always(Read), Survey: true,
 	Summary: "show the end of a node's logs, with passwords hidden",
 	Example: "logs dea_ng --node 10.0.0.12 @prod",
-	Params:  []Param{{Name: "NAME", Kind: KindName, Optional: true, Help: "a process, or a role; without it, the end of the eight latest logs"}},
-	Flags:   nodeFlag("this node; without it, the core"),
+	Params: []Param{{Name: "NAME", Kind: KindName, Optional: true,
+		Help: "a process, or a role; without it, the end of the eight latest logs"}},
+	Flags: nodeFlag("this node; without it, the core"),
 	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
 		if err := c.hasNode(r.Flag(flagNode)); err != nil {
 			return Plan{}, err
@@ -121,7 +123,8 @@ var opLogs = Operation{
 		case shownLines(res.Output) == 0:
 			return Verdict{Outcome: Succeeded, Whole: true, Summary: "The logs are empty."}
 		}
-		return Verdict{Outcome: Succeeded, Summary: fmt.Sprintf("The last lines of %s on %s.", cmp.Or(r.Arg(0), "the latest logs"), nodeWords(res.Node))}
+		return Verdict{Outcome: Succeeded,
+			Summary: fmt.Sprintf("The last lines of %s on %s.", cmp.Or(r.Arg(0), "the latest logs"), nodeWords(res.Node))}
 	},
 }
 
@@ -140,8 +143,10 @@ func noLog(r Request, c Cluster, res Result) Verdict {
 	}
 	if len(names) == 0 {
 		why, _, _ := strings.Cut(first, "; there are")
-		return Verdict{Outcome: Failed, Summary: "No log was read on " + nodeWords(res.Node) + ": " + kato.Quotation(why, 160) + ".", Next: Advise("To check whether that node is set up, type %s.", c.command("status"))}
+		return Verdict{Outcome: Failed, Summary: "No log was read on " + nodeWords(res.Node) + ": " + kato.Quotation(why, 160) + ".",
+			Next: Advise("To check whether that node is set up, type %s.", c.command("status"))}
 	}
 	again := withNode(r, "logs", append(nearest(r.Arg(0), names), names...)[0])
-	return Verdict{Outcome: Failed, Summary: fmt.Sprintf("There is no log %s on %s. Existing logs: %s.", r.Arg(0), nodeWords(res.Node), strings.Join(names, ", ")), Next: Advise("For example, type %s.", c.command(again...))}
+	return Verdict{Outcome: Failed, Summary: fmt.Sprintf("There is no log %s on %s. Existing logs: %s.", r.Arg(0), nodeWords(res.Node),
+		strings.Join(names, ", ")), Next: Advise("For example, type %s.", c.command(again...))}
 }

@@ -29,12 +29,14 @@ func ReadSurvey(rs Results, configured Generation) (Generation, string, []kato.N
 	}
 	if g == "" {
 		if g = generationOf(version); g == "" {
-			return "", version, nil, append(findings, Finding{Level: Stop, Text: "kato " + version + " is a version that alsbot doesn't know", Fix: fixGeneration})
+			return "", version, nil, append(findings,
+				Finding{Level: Stop, Text: "kato " + version + " is a version that alsbot doesn't know", Fix: fixGeneration})
 		}
 	}
 	r, ok := rs.find(probeNodes, "")
 	if !ok {
-		return g, version, []kato.Node{{IP: Core}}, append(findings, Finding{Level: Warn, Text: "kato didn't list the nodes: alsbot knows only the core, and there may be other nodes"})
+		return g, version, []kato.Node{{IP: Core}},
+			append(findings, Finding{Level: Warn, Text: "kato didn't list the nodes: alsbot knows only the core, and there may be other nodes"})
 	}
 	if r.Trouble != "" || missingKato(r) {
 		f, _ := trouble(r)
@@ -42,10 +44,14 @@ func ReadSurvey(rs Results, configured Generation) (Generation, string, []kato.N
 	}
 	nodes, err := readPart(rs, probeNodes, kato.ReadNodes)
 	if err != nil && len(nodes) > 0 && !(Cluster{Nodes: nodes}).Micro() { // the nodes that could not be read may be all others
-		return g, version, nodes, append(findings, Finding{Level: Warn, Text: err.Error() + "; alsbot knows only the nodes that it could read, and there may be others", Fix: Advise("Run %s on the core by hand and see what it prints.", Typed("kato node list"))})
+		return g, version, nodes, append(findings,
+			Finding{Level: Warn, Text: err.Error() + "; alsbot knows only the nodes that it could read, and there may be others",
+				Fix: Advise("Run %s on the core by hand and see what it prints.", Typed("kato node list"))})
 	}
 	if err != nil {
-		return g, version, []kato.Node{{IP: Core}}, append(findings, Finding{Level: Warn, Text: err.Error() + "; alsbot knows only the core, and there may be other nodes", Fix: Advise("Run %s on the core by hand and see what it prints.", Typed("kato node list"))})
+		return g, version, []kato.Node{{IP: Core}},
+			append(findings, Finding{Level: Warn, Text: err.Error() + "; alsbot knows only the core, and there may be other nodes",
+				Fix: Advise("Run %s on the core by hand and see what it prints.", Typed("kato node list"))})
 	}
 	return g, version, nodes, findings
 }

@@ -7,7 +7,8 @@ import "strings"
 // systemDir reports whether a directory belongs to the node's own system, and
 // to which part.
 func systemDir(dir string) (string, bool) {
-	for _, s := range []string{"/bin", "/boot", "/dev", "/etc", "/lib", "/lib32", "/lib64", "/proc", "/root", "/run", "/sbin", "/selinux", "/sys", "/usr",
+	for _, s := range []string{"/bin", "/boot", "/dev", "/etc", "/lib", "/lib32", "/lib64", "/proc", "/root", "/run", "/sbin",
+		"/selinux", "/sys", "/usr",
 		"/var/cache", "/var/lib", "/var/log", "/var/run", "/var/spool"} {
 		if dir == s || strings.HasPrefix(dir, s+"/") {
 			return s, true

@@ -1,7 +1,8 @@
 package als
 
 // undoes has the operation that takes back what another one did, with the same arguments.
-var undoes = map[string]string{opStopName: opStartName, "maintenance on": "maintenance off", opInstallName: opRevertName, opRoleAddName: opRoleRemoveName}
+var undoes = map[string]string{opStopName: opStartName, "maintenance on": "maintenance off", opInstallName: opRevertName,
+	opRoleAddName: opRoleRemoveName}
 
 // wayBack offers the command that undoes a request, if there is one. kato reverts all patches or
 // one, so an installation of several has none. ALS 1.0 reverts nothing.

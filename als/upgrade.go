@@ -29,12 +29,14 @@ var (
 	stepUpgrade       = stepID{"upgrade", "upgrade"}
 )
 
-const upgradeDetail = "alsbot first checks every node's free disk and memory, SSH from the core, sudo without a password, all roles, and that no other kato job is running there.\n" +
+const upgradeDetail = "alsbot first checks every node's free disk and memory, SSH from the core, sudo without a password, all roles, " +
+	"and that no other kato job is running there.\n" +
 	"Maintenance mode is on during the upgrade, then as before.\n" +
 	upgradeLoses + " Nodes restart.\n" +
 	"Only ALS 1.2 can be upgraded to 1.3 in place. No version can be upgraded to 2.x in place: export and import instead."
 
-const upgradeLoses = "An upgrade loses custom buildpacks, files under /s/code, edits in /s/etc and /s/static, proxy settings of the app store, and health-check timeouts that were changed. Windows DEAs can't be upgraded."
+const upgradeLoses = "An upgrade loses custom buildpacks, files under /s/code, edits in /s/etc and /s/static, " +
+	"proxy settings of the app store, and health-check timeouts that were changed. Windows DEAs can't be upgraded."
 
 var opUpgradeCluster = upgradeOp("upgrade cluster", "upgrade every node to a new version", nil)
 
@@ -45,7 +47,8 @@ var opUpgradeNode = upgradeOp("upgrade node", "upgrade one node to a new version
 // tells, and by a new status.
 func upgradeOp(name, summary string, flags []Flag) Operation {
 	return Operation{
-		Name: name, Family: familyUpgrade, Effect: always(Restart), Changes: changesPatches, Survey: true, Archives: true, Relies: true, Wide: true,
+		Name: name, Family: familyUpgrade, Effect: always(Restart), Changes: changesPatches, Survey: true, Archives: true,
+		Relies: true, Wide: true,
 		Summary: summary, Detail: upgradeDetail,
 		Proof:   "a new `kato node version` on the core reports the new version for every node, and a new `kato status` says that the roles run.",
 		Example: name + " --version 3.4.2 @prod",
@@ -98,11 +101,13 @@ func upgradeAllowed(r Request, c Cluster) error {
 		return refuse(Advise("Type --rollback alone."), "--rollback can't be combined with --resume or --version")
 	}
 	if to := r.Flag("version"); notInPlace(c.Version, to) {
-		return refuse(Advise("Export here, then import into a new cluster. To export, type %s.", c.command("export", "cluster")), "ALS %s can't be upgraded in place to %s", c.Version, to)
+		return refuse(Advise("Export here, then import into a new cluster. To export, type %s.", c.command("export", "cluster")),
+			"ALS %s can't be upgraded in place to %s", c.Version, to)
 	}
 	if r.Operation == "upgrade node" && !kato.IsIP(upgradeNodes(r, c)[0]) {
 		// Without --node some versions would upgrade the whole cluster.
-		return refuse(Advise("Name the node: type %s.", c.command("upgrade", "node", "--node", "IP")), "kato's list of nodes doesn't have the core's address")
+		return refuse(Advise("Name the node: type %s.", c.command("upgrade", "node", "--node", "IP")),
+			"kato's list of nodes doesn't have the core's address")
 	}
 	return c.hasNode(r.Flag(flagNode))
 }
@@ -211,7 +216,8 @@ func planUpgrade(r Request, c Cluster, rs Results) (Plan, error) {
 	status, _ := c.status(rs, probeRoles) // rolesRun tells of what can't be read
 	p.Findings.add(upgradeFindings(c, nodes, status)...)
 	if under, err := readStep(rs, probeUpgrade, kato.ReadUpgrade); r.Has("resume") && err == nil && len(under) == 0 {
-		p.Findings.stop("no upgrade is in progress, so there is none to resume", Advise("To begin one, type %s.", c.command(withNode(r, r.Operation)...)).rewording())
+		p.Findings.stop("no upgrade is in progress, so there is none to resume",
+			Advise("To begin one, type %s.", c.command(withNode(r, r.Operation)...)).rewording())
 	}
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
@@ -240,7 +246,8 @@ func planUpgrade(r Request, c Cluster, rs Results) (Plan, error) {
 		versions = append(versions, ip+" "+v)
 		p.Verify = append(p.Verify, versionStep(c, probeVersionAfter, ip))
 	}
-	if to := r.Flag("version"); to != "" && !r.Has("resume") && !slices.ContainsFunc(versions, func(v string) bool { return !strings.HasSuffix(v, " "+to) }) {
+	if to := r.Flag("version"); to != "" && !r.Has("resume") &&
+		!slices.ContainsFunc(versions, func(v string) bool { return !strings.HasSuffix(v, " "+to) }) {
 		p.Verify, p.Nothing = nil, isAre(len(nodes), "node")+" at "+to+" already"
 		return p, nil
 	}
@@ -248,7 +255,8 @@ func planUpgrade(r Request, c Cluster, rs Results) (Plan, error) {
 		p.Verify = append(p.Verify, versionStep(c, probeVersionAfter, ip))
 	}
 	p.Roles = allPairs(c, nodes, status)
-	p.Facts = []Fact{{"upgrade-order", "nodes, in this order", allOf(versions)}, {"to", "to", orNewest(r)}, {"restarting-roles", "roles that restart", orNoneText(allPairWords(p.Roles))}}
+	p.Facts = []Fact{{"upgrade-order", "nodes, in this order", allOf(versions)}, {"to", "to", orNewest(r)},
+		{"restarting-roles", "roles that restart", orNoneText(allPairWords(p.Roles))}}
 	p.Verify = append(p.Verify, c.probe(probeRolesAfter, "status"), c.probe(probeUpgradeAfter, "node", "upgrade", "--status"))
 	p.Steps = []Step{stepUpgrade.on(Core, argv).within(12 * time.Hour)}
 	if !withMaintenance(c, &p, rs) {
@@ -256,7 +264,8 @@ func planUpgrade(r Request, c Cluster, rs Results) (Plan, error) {
 	}
 	wants := upgradeWants(r, nodes, c.read(rs, readingBefore, nil), p.Roles)
 	p.want(c, rs, "", append(wants, modeWants(p)...)...)
-	p.Notes = append(append(append(p.Notes, p.lastTime(c)...), upgradeLoses, "Nodes restart. The core downloads from the vendor's hosts; if it needs a proxy, set it in the environment of kato's user."),
+	p.Notes = append(append(append(p.Notes, p.lastTime(c)...), upgradeLoses,
+		"Nodes restart. The core downloads from the vendor's hosts; if it needs a proxy, set it in the environment of kato's user."),
 		deaRoom(c, rs, nodes)...)
 	return p, nil
 }
@@ -276,5 +285,6 @@ func upgradeFindings(c Cluster, nodes []string, s kato.Status) []Finding {
 	if deas := nodesWithRole(c, s, "dea"); len(deas) == 1 && slices.Contains(nodes, deas[0]) {
 		out.warn("there is only one DEA: applications stop while it is upgraded", Advise("Add a DEA first if that matters."))
 	}
-	return append(out, backupFinding(c, "only a backup"+map[bool]string{true: " or --rollback", false: ""}[c.Generation == ALS10]+" can undo this"))
+	return append(out, backupFinding(c,
+		"only a backup"+map[bool]string{true: " or --rollback", false: ""}[c.Generation == ALS10]+" can undo this"))
 }

@@ -32,7 +32,8 @@ var opUpgradeStatus = Operation{
 				failed = append(failed, n.Node)
 			}
 		}
-		v := Verdict{Outcome: Succeeded, Whole: true, Report: progressTable(nodes), Summary: "The upgrade of " + count(len(nodes), "node") + " is complete, according to kato."}
+		v := Verdict{Outcome: Succeeded, Whole: true, Report: progressTable(nodes),
+			Summary: "The upgrade of " + count(len(nodes), "node") + " is complete, according to kato."}
 		if left > 0 {
 			v.Concern = true
 			v.Summary = fmt.Sprintf("%d of %s to go.", left, count(len(nodes), "node"))

@@ -28,7 +28,8 @@ func upgradeWants(r Request, nodes []string, before state.State, roles []roleOn)
 		want.Relation = state.Below
 		want.Value = strings.Join(were[max(0, len(were)-1):], "")
 	}
-	if to := withNumbering(r.Flag("version")); to != "" && (want.Value == "" || strings.HasPrefix(to, "ALS") == strings.HasPrefix(want.Value, "ALS")) {
+	if to := withNumbering(r.Flag("version")); to != "" &&
+		(want.Value == "" || strings.HasPrefix(to, "ALS") == strings.HasPrefix(want.Value, "ALS")) {
 		want.Relation, want.Value = state.Within, to
 	}
 	var wants []state.Want
@@ -60,7 +61,8 @@ func upgradeEnding(r Request, c Cluster, _ Plan, rs Results, now state.State) en
 
 // fixVanished is the handbook's advice if an upgrade removed kato and did not
 // install the new one.
-var fixVanished = Advise("On the core, in /s/code/sentinel/cli, run the last %s line of /s/logs/sentinel-cli.log again; on Stackato 3.2 run /var/stackato/upgrade/fix-kato.sh.", Typed("bin/sentinel upgrade …"))
+var fixVanished = Advise("On the core, in /s/code/sentinel/cli, run the last %s line of /s/logs/sentinel-cli.log again; "+
+	"on Stackato 3.2 run /var/stackato/upgrade/fix-kato.sh.", Typed("bin/sentinel upgrade …"))
 
 func nothingNewer(rs Results) bool {
 	r, ok := rs.find(stepUpgrade, "")
@@ -71,7 +73,8 @@ func nothingNewer(rs Results) bool {
 func upgradeAgain(r Request, c Cluster, rs Results) Advice {
 	res, _ := rs.find(stepUpgrade, "")
 	if !strings.Contains(string(res.Output), "--resume") {
-		return Advise("To check its progress, type %s. To continue, type %s; alsbot skips what is already done.", c.command("upgrade", "status"), Typed("retry "+c.Run))
+		return Advise("To check its progress, type %s. To continue, type %s; alsbot skips what is already done.",
+			c.command("upgrade", "status"), Typed("retry "+c.Run))
 	}
 	return Advise("kato asks to resume: fix the cause, then type %s.", c.command(withNode(r, r.Operation, "--resume")...))
 }

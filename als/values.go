@@ -149,7 +149,8 @@ func checkPath(name string, k Kind, v string) error {
 	case !strings.HasPrefix(v, "/"):
 		return refuse(Advise("Type %s.", describeKind(k)), "%s must be an absolute path, and %q is relative", name, v)
 	case path.Clean(v) != v:
-		return refuse(Advise("Type %s if that is what you mean.", path.Clean(v)), "%s must be a clean path, without //, /./, /../ or a slash at its end: %q", name, v)
+		return refuse(Advise("Type %s if that is what you mean.", path.Clean(v)),
+			"%s must be a clean path, without //, /./, /../ or a slash at its end: %q", name, v)
 	case !pathPattern.MatchString(v):
 		return refuse(Advise("Type %s.", describeKind(k)), "%s contains characters that aren't allowed in a path: %q", name, v)
 	}

@@ -111,7 +111,8 @@ func (op Operation) Conclude(r Request, c Cluster, p Plan, rs Results) Verdict {
 		v = v.afterTurned(c, p.withoutHooks(), rs.withoutHooks(), shown...)
 	}
 	v.Unturned = unturned(r, c, p.withoutHooks(), rs.withoutHooks())
-	if i := slices.IndexFunc(p.Findings, func(f Finding) bool { return f.Key == oldCodeKey }); i >= 0 && v.Outcome == Succeeded { // this run hasn't restarted them either
+	// this run hasn't restarted them either
+	if i := slices.IndexFunc(p.Findings, func(f Finding) bool { return f.Key == oldCodeKey }); i >= 0 && v.Outcome == Succeeded {
 		v.Concern = true
 		v.Summary += " But " + p.Findings[i].Text + "."
 		v.Next = v.Next.And(p.Findings[i].Fix)

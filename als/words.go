@@ -230,7 +230,8 @@ func describeRune(r rune) string {
 
 // quote writes a word so that split reads it back unchanged.
 func quote(s string) string {
-	if s != "" && !strings.ContainsAny(s, " \t"+marks+doubleQuotes+singleQuotes) && !strings.ContainsAny(s[:1], "-@") && restoreDashes(s) == s {
+	if s != "" && !strings.ContainsAny(s, " \t"+marks+doubleQuotes+singleQuotes) && !strings.ContainsAny(s[:1], "-@") &&
+		restoreDashes(s) == s {
 		return s
 	}
 	if !strings.Contains(s, `"`) {

@@ -171,7 +171,8 @@ func (a Archive) Word() string {
 
 // OfFormerCore says, as a clause, that a cluster has no backup but this one of another core.
 func (a Archive) OfFormerCore() string {
-	return fmt.Sprintf("its last verified backup is of another core, from %s: `import cluster %s` restores it, and `export cluster` takes a new one", a.Taken().UTC().Format("2006-01-02 15:04 MST"), a.Run)
+	return fmt.Sprintf("its last verified backup is of another core, from %s: "+
+		"`import cluster %s` restores it, and `export cluster` takes a new one", a.Taken().UTC().Format("2006-01-02 15:04 MST"), a.Run)
 }
 
 // Taken returns the time that the archive's data is of. Archives of early

@@ -231,10 +231,12 @@ func (b *bucket) Remove(ctx context.Context, name string, c backups.Copy) error 
 		return err
 	}
 	// With versions, a removal would only hide a locked object.
-	if mode, until, err := b.core.GetObjectRetention(ctx, b.name, b.key(name), ""); err == nil && mode != nil && until != nil && until.After(time.Now()) {
+	if mode, until, err := b.core.GetObjectRetention(ctx, b.name, b.key(name), ""); err == nil && mode != nil && until != nil &&
+		until.After(time.Now()) {
 		return &LockedError{Place: c.Place, Until: *until}
 	}
-	if hold, err := b.core.GetObjectLegalHold(ctx, b.name, b.key(name), minio.GetObjectLegalHoldOptions{}); err == nil && *hold == minio.LegalHoldEnabled {
+	if hold, err := b.core.GetObjectLegalHold(ctx, b.name, b.key(name), minio.GetObjectLegalHoldOptions{}); err == nil &&
+		*hold == minio.LegalHoldEnabled {
 		return &LockedError{Place: c.Place}
 	}
 	err := b.core.RemoveObject(ctx, b.name, b.key(name), minio.RemoveObjectOptions{})

@@ -150,7 +150,8 @@ func Open(ctx context.Context, cfg *config.Config, cluster config.Cluster, c bac
 	}
 	id := identityOf(cfg, cluster)
 	if id == "" {
-		return nil, fmt.Errorf("%s is encrypted, and alsbot has no key for it. Set clusters[].backup.age_identity of %s, and restart alsbot", c.Place, cluster.Name)
+		return nil, fmt.Errorf("%s is encrypted, and alsbot has no key for it. Set clusters[].backup.age_identity of %s, and restart alsbot",
+			c.Place, cluster.Name)
 	}
 	f, err := place.Open(ctx, name, 0)
 	if err != nil {
@@ -196,7 +197,8 @@ func Best(ctx context.Context, cfg *config.Config, cluster config.Cluster, a bac
 		bad = errors.Join(bad, err)
 	}
 	if bad == nil {
-		bad = fmt.Errorf("backup %s has no good copy outside its node. To make one, type `alsbot do \"backups fetch %s @%s\"`", a.Run, a.Run, a.Cluster)
+		bad = fmt.Errorf("backup %s has no good copy outside its node. To make one, type `alsbot do \"backups fetch %s @%s\"`",
+			a.Run, a.Run, a.Cluster)
 	}
 	return nil, backups.Copy{}, bad
 }

@@ -135,7 +135,8 @@ func (o *output) WriteBlob(ctx context.Context, name string, offset int64, p []b
 	if len(p) == 0 || slices.ContainsFunc(all, func(q piece) bool { return q.from == offset && q.size >= int64(len(p)) }) {
 		return nil // it is there
 	}
-	if _, err := o.core.Client.PutObject(ctx, o.name, o.object(name, offset), bytes.NewReader(p), int64(len(p)), minio.PutObjectOptions{DisableMultipart: true}); err != nil {
+	if _, err := o.core.Client.PutObject(ctx, o.name, o.object(name, offset), bytes.NewReader(p), int64(len(p)),
+		minio.PutObjectOptions{DisableMultipart: true}); err != nil {
 		return o.trouble("writing", name, err)
 	}
 	now := slices.DeleteFunc(slices.Clone(all), func(q piece) bool { return q.from == offset })

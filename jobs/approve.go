@@ -79,11 +79,13 @@ func (ap *approver) MayDecide(ctx context.Context, id string, approve bool, by r
 		return r, Answer{Bad: true, Text: refusal.Error() + "."}, nil
 	}
 	if approve && !ap.rights.told(r.By) && r.By.Source == runs.FromLocal {
-		return r, Answer{Bad: true, Text: fmt.Sprintf("Nothing changed: %s requested this on the command line, and alsbot can't tell whether that is you. "+
+		return r, Answer{Bad: true, Text: fmt.Sprintf("Nothing changed: %s requested this on the command line, "+
+			"and alsbot can't tell whether that is you. "+
 			"Type `cancel %s`, then have someone request it in Slack.", r.By.ID, id)}, nil
 	}
 	if approve && ap.rights.samePerson(by, r.By) && !ap.policy.cfg.Approval.Self {
-		return r, Answer{Bad: true, Text: "Nothing changed: you requested this, so someone else must approve it. To withdraw it, type `cancel " + id + "`."}, nil
+		return r, Answer{Bad: true, Text: "Nothing changed: you requested this, so someone else must approve it. " +
+			"To withdraw it, type `cancel " + id + "`."}, nil
 	}
 	return r, Answer{}, nil
 }
@@ -103,7 +105,8 @@ func (ap *approver) decide(ctx context.Context, id string, approve bool, why str
 			ans = Answer{Bad: true, Text: decided(*r, a)}
 			return runs.ErrUnchanged
 		case !now.Before(a.Expires) && a.State == runs.ApprovalWaiting:
-			ans = Answer{Bad: true, Text: "This request expired at " + a.Expires.Format("15:04 MST") + ". Nothing ran. To request it again, type `retry " + r.ID + "`."}
+			ans = Answer{Bad: true, Text: "This request expired at " + a.Expires.Format("15:04 MST") +
+				". Nothing ran. To request it again, type `retry " + r.ID + "`."}
 			return runs.ErrUnchanged // the run's driver writes it down
 		case !approve:
 			ans = Answer{Text: "Rejected. Nothing ran."}
@@ -152,7 +155,8 @@ func (ap *approver) decide(ctx context.Context, id string, approve bool, why str
 
 // notShown answers a press on a request that approvers can't read in full.
 func notShown(r runs.Run, a runs.Approval) string {
-	return fmt.Sprintf("Your approval didn't count: %s. Nothing changed. alsbot keeps trying to post the plan. Approve once the Approve button is back. To see the plan now, type `run %s`.", a.Unshown, r.ID)
+	return fmt.Sprintf("Your approval didn't count: %s. Nothing changed. alsbot keeps trying to post the plan. "+
+		"Approve once the Approve button is back. To see the plan now, type `run %s`.", a.Unshown, r.ID)
 }
 
 func others(n int) string {
@@ -200,7 +204,8 @@ func (ap *approver) countAgain(ctx context.Context, r runs.Run) error {
 			return runs.ErrUnchanged
 		}
 		now.Remark = says
-		return errors.Join(runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}), runs.Tell(tx, runs.Outgoing{Kind: runs.TellApproval, Run: r.ID}))
+		return errors.Join(runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}),
+			runs.Tell(tx, runs.Outgoing{Kind: runs.TellApproval, Run: r.ID}))
 	})
 	return err
 }

@@ -97,7 +97,8 @@ func (e *Engine) Ask(ctx context.Context, a Ask) (ans Answer, err error) {
 		return e.accepted(ctx, r), nil // whatever keeps alsbot from taking new work now
 	}
 	if time.Since(asked) > shownFor {
-		return Answer{Bad: true, Text: "Nothing started: the form showed this plan more than " + shownFor.String() + " ago. Open the form again to see the current plan.", Forms: []Filled{{"Open the form", als.Command(req)}}}, nil
+		return Answer{Bad: true, Text: "Nothing started: the form showed this plan more than " + shownFor.String() +
+			" ago. Open the form again to see the current plan.", Forms: []Filled{{"Open the form", als.Command(req)}}}, nil
 	}
 	if coversAll(req) {
 		_, err = e.rights.visible(ctx, a.By, "")
@@ -128,7 +129,8 @@ func parse(all als.Catalogue, text string) (als.Request, als.Operation, error) {
 	}
 	op, ok := all.Find(req.Operation)
 	if !ok {
-		return req, op, &als.Refusal{Text: fmt.Sprintf("%s isn't an alsbot command", als.Code(req.Operation)), Next: als.Advise("Type %s", als.Typed("help"))}
+		return req, op, &als.Refusal{Text: fmt.Sprintf("%s isn't an alsbot command", als.Code(req.Operation)),
+			Next: als.Advise("Type %s", als.Typed("help"))}
 	}
 	return req, op, nil
 }
@@ -163,7 +165,8 @@ func (e *Engine) accept(ctx context.Context, r runs.Run) (Answer, error) {
 		return Answer{Bad: true, Text: "Nothing started: alsbot is shutting down. Try again in a minute."}, nil
 	}
 	if err := e.outputs.st.Ready(); err != nil {
-		return Answer{Bad: true, Text: "Nothing started: alsbot's store accepts no new runs: " + err.Error() + ". Runs in progress continue. Fix the store, then try again."}, nil
+		return Answer{Bad: true, Text: "Nothing started: alsbot's store accepts no new runs: " + err.Error() +
+			". Runs in progress continue. Fix the store, then try again."}, nil
 	}
 	if err := e.ledger.Begin(ctx, r); err != nil {
 		return Answer{}, fmt.Errorf("storing the command: %w", err)

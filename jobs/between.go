@@ -31,7 +31,8 @@ func (w *worker) mayBegin(ctx context.Context, d *driver, op als.Operation, r *r
 		if err != nil {
 			return false, err
 		}
-		return false, withhold(fmt.Errorf("it wasn't sent, because a step before it ended at %s, and alsbot learned of that only now", since.Format("2006-01-02 15:04 MST")))
+		return false, withhold(fmt.Errorf("it wasn't sent, because a step before it ended at %s, and alsbot learned of that only now",
+			since.Format("2006-01-02 15:04 MST")))
 	}
 	if r.Plan.FollowsHooks(i) {
 		again, err := w.recheck.afterHooks(ctx, d, *r)

@@ -15,8 +15,10 @@ var acknowledgeCommand = builtin{reply: call.acknowledge, effect: als.Change, op
 	Name:    "acknowledge",
 	Summary: "accept a run's unknown outcome, so the next run can start",
 	Detail: "A run is `lost` when alsbot can't tell whether it finished. Check the cluster first: `status` and `history` show what it did. " +
-		"If a run's node has been unreachable for 10 minutes, this gives up on the run and unblocks the queue. Its command may still run there.\n" +
-		"A change that had begun and didn't succeed is named by the daily report, monitoring and later requests for a week, until the same command succeeds, or until you acknowledge it.",
+		"If a run's node has been unreachable for 10 minutes, this gives up on the run and unblocks the queue. " +
+		"Its command may still run there.\n" +
+		"A change that had begun and didn't succeed is named by the daily report, monitoring and later requests for a week, " +
+		"until the same command succeeds, or until you acknowledge it.",
 	Example: "acknowledge k3v9t2",
 	Params:  runParam,
 }}
@@ -96,7 +98,8 @@ func notGivenUp(r *runs.Run, now time.Time) string {
 	case r.Unheard.IsZero() || r.InFlight() < 0:
 		return fmt.Sprintf("Run %s is still running. Wait for it to end, or type `cancel %s`.", r.ID, r.ID)
 	case now.Before(from):
-		return fmt.Sprintf("No contact with the node of run %s since %s. Most nodes come back, and alsbot keeps trying; you can give up on the run from %s.",
+		return fmt.Sprintf("No contact with the node of run %s since %s. Most nodes come back, and alsbot keeps trying; "+
+			"you can give up on the run from %s.",
 			r.ID, r.Unheard.Format("15:04 MST"), from.Format("15:04 MST"))
 	}
 	return ""

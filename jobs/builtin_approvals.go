@@ -89,7 +89,8 @@ func (b *builtins) typedDecision(ctx context.Context, by runs.Principal, text st
 		if r.State == runs.Awaiting {
 			now = "approved, and alsbot is checking the cluster again"
 		}
-		return Answer{Bad: true, Text: fmt.Sprintf("Run %s isn't waiting for approval: it is %s. To see it, type `run %s`.", r.ID, now, r.ID)}, true, nil
+		return Answer{Bad: true, Text: fmt.Sprintf("Run %s isn't waiting for approval: it is %s. To see it, type `run %s`.", r.ID, now, r.ID)},
+			true, nil
 	}
 	return b.whereToApprove(r, *a), true, nil
 }
@@ -114,7 +115,8 @@ func (b *builtins) whereToApprove(r runs.Run, a runs.Approval) Answer {
 	if n := a.Quorum - len(a.Votes); n > 1 {
 		needs = fmt.Sprintf("%d approvals", n)
 	}
-	ans := Answer{Bad: true, Text: fmt.Sprintf("%s Run %s (%s) still needs %s from approvers on @%s%s.", byButton, r.ID, r.Brief(), needs, r.Request.Cluster, other)}
+	ans := Answer{Bad: true, Text: fmt.Sprintf("%s Run %s (%s) still needs %s from approvers on @%s%s.", byButton, r.ID, r.Brief(), needs,
+		r.Request.Cluster, other)}
 	if at := b.approvalsChannel(r, a); at != "" {
 		ans.Text, ans.Channels = ans.Text+" Its request is in:", []string{at}
 	}

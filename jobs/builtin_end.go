@@ -16,7 +16,8 @@ var cancelCommand = builtin{reply: call.cancel, effect: als.Change, op: als.Oper
 	Name:    "cancel",
 	Also:    "abort kill",
 	Summary: "stop a run, or withdraw it before it starts",
-	Detail:  "alsbot ends the command and its child processes on the node. A process that started a session of its own, as daemons do, goes on: check the cluster afterwards. Clean-up steps still run.",
+	Detail: "alsbot ends the command and its child processes on the node. " +
+		"A process that started a session of its own, as daemons do, goes on: check the cluster afterwards. Clean-up steps still run.",
 	Example: "cancel k3v9t2",
 	Params:  []als.Param{{Name: "ID", Kind: als.KindName, Names: als.NamesOpenRun, Help: "the ID of a run that hasn't ended"}},
 }}
@@ -79,11 +80,14 @@ func (c call) cancel(ctx context.Context) (Answer, error) {
 func cancelRun(tx store.Tx, r *runs.Run, d *runs.Decision) (Answer, error) {
 	switch {
 	case r.State == runs.Lost:
-		return Answer{Bad: true, Text: fmt.Sprintf("Nothing was cancelled: the outcome of run %s is unknown, and its command may still run on the node. To see what you can do, type `run %s`.", r.ID, r.ID)}, runs.ErrUnchanged
+		return Answer{Bad: true, Text: fmt.Sprintf("Nothing was cancelled: the outcome of run %s is unknown, "+
+			"and its command may still run on the node. To see what you can do, type `run %s`.", r.ID, r.ID)}, runs.ErrUnchanged
 	case r.State.Final():
-		return Answer{Bad: true, Text: fmt.Sprintf("Run %s has already ended (%s). To see the result, type `run %s`.", r.ID, r.State, r.ID)}, runs.ErrUnchanged
+		return Answer{Bad: true, Text: fmt.Sprintf("Run %s has already ended (%s). To see the result, type `run %s`.", r.ID, r.State, r.ID)},
+			runs.ErrUnchanged
 	case r.Cancel != nil:
-		return Answer{Text: fmt.Sprintf("Run %s is already being cancelled. To see why it hasn't ended, type `run %s`.", r.ID, r.ID)}, runs.ErrUnchanged
+		return Answer{Text: fmt.Sprintf("Run %s is already being cancelled. To see why it hasn't ended, type `run %s`.", r.ID, r.ID)},
+			runs.ErrUnchanged
 	case r.State == runs.Running:
 		ans := Answer{Text: fmt.Sprintf("Stopping run %s. Its command has %s to end; clean-up steps still run.", r.ID, grace)}
 		verifying := r.Verifying()

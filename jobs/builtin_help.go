@@ -58,7 +58,8 @@ func (c call) helpByTask(ctx context.Context, all als.Catalogue, offered func(al
 		op, _ := all.Find(f.Command)
 		return !offered(op)
 	})
-	return Answer{Forms: forms, Text: text + "\nTo see what a command does, type `help COMMAND`.", Small: "All commands: " + strings.Join(names, ", ")}
+	return Answer{Forms: forms, Text: text + "\nTo see what a command does, type `help COMMAND`.",
+		Small: "All commands: " + strings.Join(names, ", ")}
 }
 
 // mayHere says what a person may do on the cluster that a command without a name would
@@ -114,5 +115,6 @@ func (c call) whoami(ctx context.Context) (Answer, error) {
 	if n == 0 {
 		return Answer{Text: who + "You have no access to any cluster. The `access` section of alsbot's config controls this."}, nil
 	}
-	return t.answer(who + "Viewers can only read, operators can request commands, approvers can approve. `access` in alsbot's config sets who can do what."), nil
+	return t.answer(who + "Viewers can only read, operators can request commands, approvers can approve. " +
+		"`access` in alsbot's config sets who can do what."), nil
 }

@@ -127,7 +127,8 @@ func (b *builtins) visibleRun(ctx context.Context, by runs.Principal, id string)
 func (c call) namedRun(ctx context.Context) (runs.Run, *runs.Approval, error) {
 	r, a, err := c.visibleRun(ctx, c.By, c.req.Arg(0))
 	if named := c.req.Cluster; err == nil && named != "" && named != r.Request.Cluster {
-		err = &als.Refusal{Text: fmt.Sprintf("Run %s belongs to @%s, not to @%s. Nothing changed", r.ID, r.Request.Cluster, named), Next: als.Advise("If you mean this run, leave out @%s", named)}
+		err = &als.Refusal{Text: fmt.Sprintf("Run %s belongs to @%s, not to @%s. Nothing changed", r.ID, r.Request.Cluster, named),
+			Next: als.Advise("If you mean this run, leave out @%s", named)}
 	}
 	return r, a, err
 }
@@ -184,7 +185,8 @@ func (c call) showOutput(ctx context.Context) (Answer, error) {
 		says = append(says, r.OutputTitle()+".")
 	}
 	if !whole {
-		says = append(says, fmt.Sprintf("Long output is cut: only its end is shown. To see all %d bytes, run `alsbot output %s` on the alsbot host.", size, r.ID))
+		says = append(says, fmt.Sprintf("Long output is cut: only its end is shown. "+
+			"To see all %d bytes, run `alsbot output %s` on the alsbot host.", size, r.ID))
 	}
 	return Answer{Text: strings.Join(says, " "), Pre: string(out)}, nil
 }

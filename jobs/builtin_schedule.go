@@ -21,7 +21,8 @@ var scheduleListCommand = builtin{reply: call.listSchedules, effect: als.Read, o
 	Example: "schedule list",
 }}
 
-var scheduleParam = []als.Param{{Name: "NAME", Kind: als.KindName, Names: als.NamesSchedule, Help: "the name of a schedule, as `schedule list` shows it"}}
+var scheduleParam = []als.Param{{Name: "NAME", Kind: als.KindName, Names: als.NamesSchedule,
+	Help: "the name of a schedule, as `schedule list` shows it"}}
 
 var scheduleRunCommand = builtin{instead: call.runSchedule, effect: als.Change, op: als.Operation{
 	Name:    "schedule run",
@@ -78,7 +79,8 @@ func (c call) listSchedules(ctx context.Context) (Answer, error) {
 		}
 	}
 	if n+len(todo) == 0 {
-		return Answer{Text: "No schedules are configured for " + c.scope(seen, c.req.Cluster) + ". To add one, edit `schedules:` in alsbot's config."}, err
+		return Answer{Text: "No schedules are configured for " + c.scope(seen,
+			c.req.Cluster) + ". To add one, edit `schedules:` in alsbot's config."}, err
 	}
 	return t.answer(strings.Join(todo, "\n")), err
 }
@@ -103,7 +105,8 @@ func (b *builtins) scheduleState(tx store.Tx, s config.Schedule) (next, last, co
 		return next, last, "", err
 	}
 	if r, found, err := b.lastByHand(tx, s, row.At); found || err != nil {
-		return next, fmt.Sprintf("%s %s %s, by %s", r.Asked.In(at.loc).Format(slotTime), strings.ReplaceAll(string(r.State), "_", " "), r.ID, r.By.Name()), "", err
+		return next, fmt.Sprintf("%s %s %s, by %s", r.Asked.In(at.loc).Format(slotTime), strings.ReplaceAll(string(r.State), "_", " "), r.ID,
+			r.By.Name()), "", err
 	}
 	if !ok {
 		return next, last, "", nil
@@ -221,7 +224,8 @@ func (c call) setPaused(ctx context.Context, stop bool) (Answer, error) {
 		}
 		action := "resumed"
 		st.Paused = nil
-		ans = Answer{Text: fmt.Sprintf("Schedule %s resumed by %s. To see its next run, type `schedule list`.", s.Name, c.By.Name()), Public: true}
+		ans = Answer{Text: fmt.Sprintf("Schedule %s resumed by %s. To see its next run, type `schedule list`.", s.Name, c.By.Name()),
+			Public: true}
 		if stop {
 			action = "paused"
 			st.Paused = &runs.Decision{By: c.By, At: time.Now().UTC().Round(0)}
@@ -229,7 +233,8 @@ func (c call) setPaused(ctx context.Context, stop bool) (Answer, error) {
 			if st.Run != "" {
 				state, goesOn, bad := runs.ActiveState(tx, st.Run)
 				if goesOn {
-					ans.Text += fmt.Sprintf(" Run %s, which it has already requested, isn't paused (%s). To stop it, type `cancel %s`.", st.Run, strings.ReplaceAll(string(state), "_", " "), st.Run)
+					ans.Text += fmt.Sprintf(" Run %s, which it has already requested, isn't paused (%s). To stop it, type `cancel %s`.", st.Run,
+						strings.ReplaceAll(string(state), "_", " "), st.Run)
 				}
 				err = errors.Join(err, bad)
 			}
@@ -237,9 +242,11 @@ func (c call) setPaused(ctx context.Context, stop bool) (Answer, error) {
 		cluster, _ := c.cfg.Cluster(s.Cluster)
 		if reports := cmp.Or(s.Channel, cluster.Channel); reports != "" { // it will miss the reports, or get them again
 			ans.Public = false
-			err = errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: s.Cluster, Origin: runs.Origin{Channel: reports}, Text: ans.Text}))
+			err = errors.Join(err, runs.Tell(tx,
+				runs.Outgoing{Kind: runs.TellChannel, Cluster: s.Cluster, Origin: runs.Origin{Channel: reports}, Text: ans.Text}))
 		}
-		return errors.Join(err, runs.Schedules.Put(tx, s.Name, st), runs.Note(tx, runs.Entry{By: c.By, Action: action, Cluster: s.Cluster, Detail: "schedule " + s.Name}))
+		return errors.Join(err, runs.Schedules.Put(tx, s.Name, st),
+			runs.Note(tx, runs.Entry{By: c.By, Action: action, Cluster: s.Cluster, Detail: "schedule " + s.Name}))
 	})
 	return ans, err
 }

@@ -21,10 +21,12 @@ import (
 func (p *planner) clusterOf(ctx context.Context, op als.Operation, r runs.Run) (cluster als.Cluster, err error) {
 	c, ok := p.cfg.Cluster(r.Request.Cluster)
 	if !ok {
-		return cluster, &als.Refusal{Text: fmt.Sprintf("Cluster @%s is no longer in alsbot's config", r.Request.Cluster), Next: als.Advise("To see the clusters, type %s", als.Typed("clusters"))}
+		return cluster, &als.Refusal{Text: fmt.Sprintf("Cluster @%s is no longer in alsbot's config", r.Request.Cluster),
+			Next: als.Advise("To see the clusters, type %s", als.Typed("clusters"))}
 	}
 	cluster = als.Cluster{
-		Name: c.Name, Host: coreHost(c), Kato: c.Kato, BackupDir: c.Backup.Directory, Config: p.cfg.Path, Run: r.ID, Asked: r.Asked, Now: time.Now().UTC().Round(0),
+		Name: c.Name, Host: coreHost(c), Kato: c.Kato, BackupDir: c.Backup.Directory, Config: p.cfg.Path, Run: r.ID, Asked: r.Asked,
+		Now:        time.Now().UTC().Round(0),
 		Generation: configured(c), Keep: backups.Keep(c.Backup.Keep), MaxAge: c.Backup.MaxAge, MaxSize: int64(c.Backup.MaxSize),
 		Scratch: isScratch(p.cfg, c.Name), Scheduled: r.By.Source == runs.FromSchedule, Zone: c.Zone, Band: c.Backup.Band,
 	}
@@ -127,7 +129,8 @@ func (p *planner) ofPath(ctx context.Context, r runs.Run, sum string, h *als.His
 		}
 	}
 	if foreign && !own {
-		return &als.Refusal{Text: r.Request.Arg(0) + " is a backup of another cluster, and you aren't an operator there", Next: als.Advise("Ask one of its operators to run the import.")}
+		return &als.Refusal{Text: r.Request.Arg(0) + " is a backup of another cluster, and you aren't an operator there",
+			Next: als.Advise("Ask one of its operators to run the import.")}
 	}
 	return nil
 }
@@ -148,7 +151,8 @@ func (p *planner) mayImport(ctx context.Context, op als.Operation, r runs.Run) e
 			return p.rights.unknown(r.By, err)
 		}
 		if !ok {
-			return &als.Refusal{Text: "you aren't an operator of the cluster to which " + host + " belongs", Next: als.Advise("Ask one of its operators to run the import.")}
+			return &als.Refusal{Text: "you aren't an operator of the cluster to which " + host + " belongs",
+				Next: als.Advise("Ask one of its operators to run the import.")}
 		}
 	}
 	return nil
@@ -259,7 +263,8 @@ func (p *planner) holder(ctx context.Context, r runs.Run) (id string, err error)
 
 // agent returns what the config says of New Relic, without the key itself.
 func agent(n config.NewRelic) als.Agent {
-	return als.Agent{Key: n.LicenseKey != "", Package: n.Package, Source: n.Source, Install: n.Install, Config: n.ConfigFile, Start: n.Start, Process: n.Process}
+	return als.Agent{Key: n.LicenseKey != "", Package: n.Package, Source: n.Source, Install: n.Install, Config: n.ConfigFile, Start: n.Start,
+		Process: n.Process}
 }
 
 // diskLimit is how long a disk of this host may take to answer.

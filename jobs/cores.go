@@ -50,7 +50,8 @@ func LeftBehind(cfg *config.Config, cores map[string][]string) map[string]string
 
 // WhatStays says what becomes of a cluster that LeftBehind has found, and which line is missing.
 func WhatStays(former, present string) string {
-	return fmt.Sprintf("@%s is now @%s in the config, and its runs, queue and backups stay behind. To take them along, add `formerly: %s` below `name: %s`", former, present, former, present)
+	return fmt.Sprintf("@%s is now @%s in the config, and its runs, queue and backups stay behind. To take them along, add `formerly: "+
+		"%s` below `name: %s`", former, present, former, present)
 }
 
 // Meet records when alsbot came to know each of these clusters, and their cores.

@@ -30,8 +30,10 @@ const dailyName = "daily"
 var dailyCommand = builtin{effect: als.Read, op: als.Operation{
 	Name:    dailyName,
 	Summary: "report on the last day: backups, patches, roles, runs, and what comes next",
-	Detail: "Without a cluster, it covers all that you can see. alsbot checks each for at most 30 seconds, and names those that don't answer.\n" +
-		"What is wrong stands first, with buttons. The details list every run, kato's commands that others ran, and the result of every scheduled time.\n" +
+	Detail: "Without a cluster, it covers all that you can see. " +
+		"alsbot checks each for at most 30 seconds, and names those that don't answer.\n" +
+		"What is wrong stands first, with buttons. " +
+		"The details list every run, kato's commands that others ran, and the result of every scheduled time.\n" +
 		"To get it every morning, add a schedule with `command: daily` and a channel: the details are in its thread. " +
 		"They end with the audit log's head, which can later prove that no earlier entry was changed.",
 	Example: "daily",
@@ -113,7 +115,8 @@ func (rp *reporter) write(ctx context.Context, d *driver, r runs.Run) error {
 func (rp *reporter) keepReport(ctx context.Context, run, text string) ([]runs.StepRecord, error) {
 	id, now, done := run+"-1", time.Now().UTC().Round(0), 0
 	step := als.Step{Key: "report", Name: "write the report", Node: als.Here, Repeatable: true}
-	return []runs.StepRecord{{Step: step, ID: id, Blob: id, Size: int64(len(text)), Exit: &done, Started: now, Ended: now}}, rp.st.WriteBlob(ctx, id, 0, []byte(text))
+	return []runs.StepRecord{{Step: step, ID: id, Blob: id, Size: int64(len(text)), Exit: &done, Started: now, Ended: now}},
+		rp.st.WriteBlob(ctx, id, 0, []byte(text))
 }
 
 // recordBackups records what the looks have found of the archives, and completes the report by what is then
@@ -139,7 +142,8 @@ func (rp *reporter) recordBackups(ctx context.Context, seen clusters, day *repor
 
 // readCluster asks a cluster how it is, and returns what is new of its archives. What it
 // could not read is written down.
-func (rp *reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, ours []report.Ran, since time.Time) (news []backups.Archive) {
+func (rp *reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, ours []report.Ran,
+	since time.Time) (news []backups.Archive) {
 	for _, command := range []string{"status", "patch status", "maintenance status", "history", "backups"} {
 		began := time.Now().UTC().Round(0)
 		v, seen, err := rp.read(ctx, r, c.Name, command)

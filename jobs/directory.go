@@ -72,6 +72,7 @@ func (s Standing) refusal() *als.Refusal {
 		what = "is deactivated"
 	case Nobody:
 	}
-	return &als.Refusal{Text: "Your Slack account " + what + ", and only full members of alsbot's own workspace can use alsbot. Nothing changed",
+	return &als.Refusal{Text: "Your Slack account " + what +
+		", and only full members of alsbot's own workspace can use alsbot. Nothing changed",
 		Next: als.Advise("Ask a full member of the workspace")}
 }

@@ -142,7 +142,8 @@ func (e *Engine) current(ctx context.Context, r runs.Run) (ok bool, err error) {
 			return err
 		}
 		late := a.State == runs.ApprovalWaiting && time.Now().After(a.Expires)
-		if err := runs.Invalidate(tx, r, "alsbot's store was restored since this was requested"); err != nil || late || r.Cancel != nil || !e.policy.needsApproval(*r) {
+		if err := runs.Invalidate(tx, r, "alsbot's store was restored since this was requested"); err != nil || late || r.Cancel != nil ||
+			!e.policy.needsApproval(*r) {
 			return err
 		}
 		r.Next = als.Advise("a new request says what changed: to see it, type %s", als.Typed("run "+again.ID))

@@ -28,7 +28,8 @@ func (e *Engine) crontab(ctx context.Context, a Ask, times, line string) (Answer
 		cluster = "NAME"
 	}
 	ans.Text += " To schedule it, add this to alsbot's config:"
-	ans.Pre = fmt.Sprintf("schedules:\n  - name: %s\n    cluster: %s\n    cron: %q\n    command: %s\n", strings.ReplaceAll(req.Operation, " ", "-"), cluster, times, command)
+	ans.Pre = fmt.Sprintf("schedules:\n  - name: %s\n    cluster: %s\n    cron: %q\n    command: %s\n",
+		strings.ReplaceAll(req.Operation, " ", "-"), cluster, times, command)
 	return ans, nil
 }
 
@@ -41,7 +42,8 @@ func (e *Engine) stopsRun(ctx context.Context, by runs.Principal, req als.Reques
 	if err != nil {
 		return ans, false // it is a role
 	}
-	return Answer{Bad: true, Text: fmt.Sprintf("Nothing stopped: %s is a run. To cancel it, type `cancel %s`.", r.ID, r.ID), Forms: []Filled{cancelForm(r)}}, true
+	return Answer{Bad: true, Text: fmt.Sprintf("Nothing stopped: %s is a run. To cancel it, type `cancel %s`.", r.ID, r.ID),
+		Forms: []Filled{cancelForm(r)}}, true
 }
 
 func cancelForm(r runs.Run) Filled { return Filled{"Cancel " + r.Request.Operation, "cancel " + r.ID} }

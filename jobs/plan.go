@@ -31,7 +31,8 @@ type planner struct {
 func operation(all als.Catalogue, r runs.Run) (als.Operation, error) {
 	op, ok := all.Find(r.Request.Operation)
 	if !ok || op.Builtin {
-		return op, &als.Refusal{Text: fmt.Sprintf("alsbot no longer has the command `%s`", r.Request.Operation), Next: als.Advise("To see all commands, type %s", als.Typed("help"))}
+		return op, &als.Refusal{Text: fmt.Sprintf("alsbot no longer has the command `%s`", r.Request.Operation),
+			Next: als.Advise("To see all commands, type %s", als.Typed("help"))}
 	}
 	return op, nil
 }
@@ -52,7 +53,8 @@ func unplanned(ctx context.Context, ledger *runs.Ledger, id string, err error) e
 		what, fix = bare.Error(), advice.Ended()
 	}
 	return ledger.Fail(ctx, id, what+". Nothing changed",
-		fix.And(als.Advise("When that is fixed, type %s. To check every node, run %s on the alsbot host", als.Typed("retry "+id), als.Typed("alsbot check --connect"))))
+		fix.And(als.Advise("When that is fixed, type %s. To check every node, run %s on the alsbot host", als.Typed("retry "+id),
+			als.Typed("alsbot check --connect"))))
 }
 
 // errDecided says that people have decided about a run while its cluster was probed, or that
@@ -78,8 +80,9 @@ func (p *planner) buildPlan(ctx context.Context, r runs.Run) (als.Cluster, als.P
 		return als.Cluster{}, als.Plan{}, err
 	}
 	if op.Definition != r.Request.Definition {
-		return als.Cluster{}, als.Plan{}, &als.Refusal{Text: fmt.Sprintf("alsbot's config now defines `%s` differently than when this was requested", op.Name),
-			Next: als.Advise("To see what it does now, type %s.", als.Typed("help "+op.Name))}
+		return als.Cluster{}, als.Plan{},
+			&als.Refusal{Text: fmt.Sprintf("alsbot's config now defines `%s` differently than when this was requested", op.Name),
+				Next: als.Advise("To see what it does now, type %s.", als.Typed("help "+op.Name))}
 	}
 	cluster, err := p.clusterOf(ctx, op, r)
 	if err != nil {
@@ -162,10 +165,12 @@ func (p *planner) bind(ctx context.Context, r runs.Run, cluster als.Cluster, pla
 		if err == nil && plan.Nothing == "" && (r.Effect == als.Restart || r.Effect == als.Destroy) {
 			var half report.Concern
 			if half, err = report.HalfChanged(tx, cluster.Name, time.Now()); half.Text != "" {
-				plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Key: half.Kind, Volatile: true, Text: half.Text, Fix: als.Advise("To see what it did, type %s.", half.Do)})
+				plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Key: half.Kind, Volatile: true, Text: half.Text,
+					Fix: als.Advise("To see what it did, type %s.", half.Do)})
 			}
 		}
-		if r.By.Source == runs.FromLocal && p.cfg.Admin.Users[r.By.ID] == "" && !r.Request.Dry && (policy{cfg: p.cfg, all: p.all}).needsApproval(r) {
+		if r.By.Source == runs.FromLocal && p.cfg.Admin.Users[r.By.ID] == "" && !r.Request.Dry &&
+			(policy{cfg: p.cfg, all: p.all}).needsApproval(r) {
 			plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Key: "unlinked", Volatile: true,
 				Text: "From the alsbot host, by Unix user " + r.By.ID + ", not linked to Slack"})
 		}
@@ -201,9 +206,11 @@ func (p *planner) begunSince(tx store.Tx, r runs.Run) (found []als.Finding, err 
 		}
 		var a runs.Approval
 		a, _, bad = runs.GetApproval(tx, other.ID)
-		if n := len(a.Votes); n > 0 && approvable && other.Started.After(r.Asked) && (r.Effect == als.Destroy || r.Effect == als.Restart && sameFacts(other, r)) {
+		if n := len(a.Votes); n > 0 && approvable && other.Started.After(r.Asked) &&
+			(r.Effect == als.Destroy || r.Effect == als.Restart && sameFacts(other, r)) {
 			found = append(found, als.Finding{Level: als.Warn, Key: "ran-since", Subjects: []string{other.ID},
-				Text: fmt.Sprintf("%s approved run %s (`%s`) in the meantime, and it began at %s", a.Votes[n-1].By.Name(), other.ID, other.Brief(), other.Started.UTC().Format(slotTime))})
+				Text: fmt.Sprintf("%s approved run %s (`%s`) in the meantime, and it began at %s", a.Votes[n-1].By.Name(), other.ID, other.Brief(),
+					other.Started.UTC().Format(slotTime))})
 		}
 		return bad == nil
 	})

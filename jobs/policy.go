@@ -144,7 +144,8 @@ func (p policy) route(tx store.Tx, r *runs.Run) error {
 		r.Verdict = &v
 	case r.Request.Dry:
 		r.State = runs.Succeeded
-		r.Verdict = &als.Verdict{Outcome: als.Succeeded, Summary: "This is what would happen. Nothing ran.", Report: describe(*r.Plan), Whole: true}
+		r.Verdict = &als.Verdict{Outcome: als.Succeeded, Summary: "This is what would happen. Nothing ran.",
+			Report: describe(*r.Plan), Whole: true}
 	case r.Effect == als.Read:
 		start(r)
 	case p.needsApproval(*r):

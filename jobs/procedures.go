@@ -32,7 +32,8 @@ func Commands(cfg *config.Config) (all als.Catalogue, bad []config.Problem) {
 			wrong(hook+".around", "there is no command %q: write one without its arguments, such as export cluster", h.Around)
 		case op.Builtin || op.Effect(als.Request{Operation: op.Name}) == als.Read:
 			wrong(hook+".around", "`%s` changes nothing on a cluster, so it can't have hooks", h.Around)
-		case slices.Contains(unasked, h.Around) && slices.ContainsFunc(slices.Concat(h.Before, h.After), func(s config.Step) bool { return s.Produces != "" }):
+		case slices.Contains(unasked, h.Around) &&
+			slices.ContainsFunc(slices.Concat(h.Before, h.After), func(s config.Step) bool { return s.Produces != "" }):
 			wrong(hook, "`%s` copies and removes backups, so its hooks can't produce any", h.Around)
 		case namedSecret(&config.Config{Hooks: []config.Hook{h}}, h.Around) && slices.Contains(unasked, h.Around):
 			wrong(hook, "alsbot starts `%s` after an export without approval, so its hooks can send a secret only to the core", h.Around)
@@ -66,20 +67,23 @@ func procedure(p config.Procedure) als.Procedure {
 	}
 	for _, c := range p.Checks {
 		out.Checks = append(out.Checks, als.Task{
-			Name: c.Name, On: c.On, Run: c.Run, Limit: c.Limit, Expect: als.Expect{Exit: c.Expect.Exit, Match: c.Expect.Match}, Level: als.Level(c.Level), Why: c.Why, Fix: c.Mend,
+			Name: c.Name, On: c.On, Run: c.Run, Limit: c.Limit, Expect: als.Expect{Exit: c.Expect.Exit, Match: c.Expect.Match},
+			Level: als.Level(c.Level), Why: c.Why, Fix: c.Mend,
 		})
 	}
 	for _, s := range p.Steps {
 		out.Steps = append(out.Steps, task(s, p.SecretOf(s)))
 	}
 	for _, v := range p.Verify {
-		out.Verify = append(out.Verify, als.Task{Name: v.Name, On: v.On, Run: v.Run, Limit: v.Limit, Expect: als.Expect{Exit: v.Expect.Exit, Match: v.Expect.Match}, Patience: v.Patience})
+		out.Verify = append(out.Verify, als.Task{Name: v.Name, On: v.On, Run: v.Run, Limit: v.Limit,
+			Expect: als.Expect{Exit: v.Expect.Exit, Match: v.Expect.Match}, Patience: v.Patience})
 	}
 	return out
 }
 
 func task(s config.Step, secret string) als.Task {
-	return als.Task{Name: s.Name, On: s.On, Run: s.Run, Limit: s.Limit, Always: s.Always, Tolerate: s.Tolerate, Secret: secret, Produces: s.Produces}
+	return als.Task{Name: s.Name, On: s.On, Run: s.Run, Limit: s.Limit, Always: s.Always, Tolerate: s.Tolerate, Secret: secret,
+		Produces: s.Produces}
 }
 
 // hooksOf returns the config's hooks around an operation.

@@ -179,7 +179,8 @@ func (rs *rights) authorize(ctx context.Context, by runs.Principal, op als.Opera
 	if ok, err := rs.invited(ctx, by, op, Cached); err != nil {
 		return rs.unknown(by, err)
 	} else if !ok {
-		return &als.Refusal{Text: "You aren't on the list of people who can request `" + op.Name + "`", Next: als.Advise("The list is `who` under that procedure in alsbot's config")}
+		return &als.Refusal{Text: "You aren't on the list of people who can request `" + op.Name + "`",
+			Next: als.Advise("The list is `who` under that procedure in alsbot's config")}
 	}
 	if op.Private && !req.Dry {
 		if _, ok := rs.inSlack(by); !ok {
@@ -234,7 +235,8 @@ func (rs *rights) unmapped(by runs.Principal, why string) error {
 	}
 	return &als.Refusal{
 		Text: fmt.Sprintf("%s, and alsbot doesn't know who %s is in Slack. Nothing started", why, by.ID),
-		Next: als.Advise("Request it in Slack, or add `%s` with the person's Slack user ID (U…) to `admin.users` in alsbot's config and restart alsbot", by.ID),
+		Next: als.Advise("Request it in Slack, or add `%s` with the person's Slack user ID (U…) to `admin.users` in alsbot's config and "+
+			"restart alsbot", by.ID),
 	}
 }
 

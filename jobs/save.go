@@ -63,7 +63,8 @@ func (co courier) keepCopy(k *stepRecorder, s als.Save, to *copies.Writer) error
 		host, _ := os.Hostname()
 		k.line("host=%s", host)
 	}
-	k.line("path=%s\nsize=%d\nsha256=%s\nstoredsize=%d\nstoredsha256=%s\npoint=%s\nstate=saved", s.Place(), s.Size, s.SHA256, size, stored, copies.Point(s.Dir))
+	k.line("path=%s\nsize=%d\nsha256=%s\nstoredsize=%d\nstoredsha256=%s\npoint=%s\nstate=saved", s.Place(), s.Size, s.SHA256, size, stored,
+		copies.Point(s.Dir))
 	return nil
 }
 

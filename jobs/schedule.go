@@ -32,7 +32,8 @@ func CheckCommands(cfg *config.Config) []config.Problem {
 	for i, s := range cfg.Schedules {
 		r, err := scheduled(all, s)
 		if op, _ := all.Find(r.Request.Operation); err == nil && op.Scratch && !isScratch(cfg, s.Cluster) {
-			err = fmt.Errorf("%q wipes the cluster, and %s isn't a scratch cluster: set `scratch: true` for it, or remove the schedule", s.Command, s.Cluster)
+			err = fmt.Errorf("%q wipes the cluster, and %s isn't a scratch cluster: set `scratch: true` for it, or remove the schedule",
+				s.Command, s.Cluster)
 		}
 		if err != nil {
 			bad = append(bad, config.Problem{Path: fmt.Sprintf("schedules[%d].command", i), Text: err.Error()})
@@ -52,9 +53,11 @@ func scheduled(catalogue als.Catalogue, s config.Schedule) (runs.Run, error) {
 	case op.Builtin && !req.Dry:
 		return runs.Run{}, fmt.Errorf("%q answers a person, so it can't be scheduled", s.Command)
 	case op.Private && !req.Dry:
-		return runs.Run{}, fmt.Errorf("%q sends its file to the requester, so it can't be scheduled: remove the schedule and request it in Slack", s.Command)
+		return runs.Run{}, fmt.Errorf("%q sends its file to the requester, so it can't be scheduled: "+
+			"remove the schedule and request it in Slack", s.Command)
 	case req.Cluster != "" && req.Cluster != s.Cluster:
-		return runs.Run{}, fmt.Errorf("%q names @%s, but the schedule's cluster is %s: leave @%s out", s.Command, req.Cluster, s.Cluster, req.Cluster)
+		return runs.Run{}, fmt.Errorf("%q names @%s, but the schedule's cluster is %s: leave @%s out", s.Command, req.Cluster,
+			s.Cluster, req.Cluster)
 	}
 	req.Cluster = s.Cluster
 	effect := op.Effect(req)
@@ -248,7 +251,8 @@ func (sc *scheduler) settleSlots(ctx context.Context, s config.Schedule, t *time
 
 // settle writes the rows of some slots, of which only the newest may run, and
 // returns the run's ID. more counts the slots before them.
-func (sc *scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t *timer, now time.Time, times []time.Time, more int) (id string, err error) {
+func (sc *scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t *timer, now time.Time, times []time.Time,
+	more int) (id string, err error) {
 	newest, older := times[len(times)-1], times[:len(times)-1]
 	why := t.checks.why
 	if now.Sub(times[0]) > onTime {
@@ -307,7 +311,8 @@ func between(ctx context.Context, at slots, last, now time.Time) (times []time.T
 }
 
 // slot decides what becomes of a slot that has come.
-func (sc *scheduler) slot(tx store.Tx, s config.Schedule, st runs.Schedule, at, now time.Time, why func(slot, now time.Time) string) (runs.Slot, error) {
+func (sc *scheduler) slot(tx store.Tx, s config.Schedule, st runs.Schedule, at, now time.Time,
+	why func(slot, now time.Time) string) (runs.Slot, error) {
 	row := runs.Slot{At: at.UTC()}
 	switch late := now.Sub(at); {
 	case st.Paused != nil:
@@ -321,7 +326,8 @@ func (sc *scheduler) slot(tx store.Tx, s config.Schedule, st runs.Schedule, at, 
 		if state, busy, err := runs.ActiveState(tx, st.Run); err != nil {
 			return row, err
 		} else if busy {
-			row.Outcome, row.Why = runs.SlotSkipped, fmt.Sprintf("its last run, %s, was still %s", st.Run, strings.ReplaceAll(string(state), "_", " "))
+			row.Outcome, row.Why = runs.SlotSkipped,
+				fmt.Sprintf("its last run, %s, was still %s", st.Run, strings.ReplaceAll(string(state), "_", " "))
 			return row, nil
 		}
 	}
@@ -342,7 +348,8 @@ func (sc *scheduler) slot(tx store.Tx, s config.Schedule, st runs.Schedule, at, 
 	}
 	err = runs.Create(tx, &r)
 	if s.Ping != "" {
-		err = errors.Join(err, runs.Notify(tx, runs.Notification{Signal: runs.SignalStart, Run: r.ID, Cluster: s.Cluster, Text: "Started: " + r.Text + ", run " + r.ID}, runs.PingOf(s.Name)))
+		err = errors.Join(err, runs.Notify(tx, runs.Notification{Signal: runs.SignalStart, Run: r.ID, Cluster: s.Cluster,
+			Text: "Started: " + r.Text + ", run " + r.ID}, runs.PingOf(s.Name)))
 	}
 	return row, err
 }

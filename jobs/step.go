@@ -62,7 +62,8 @@ func (w *worker) step(ctx context.Context, d *driver, r *runs.Run, i int) (execu
 		return exit, nil
 	}
 	if of := (*executor.Error)(nil); errors.As(err, &of) && of.Kind == executor.Conflict {
-		return executor.Exit{State: executor.Lost, Why: "the node holds another command of this run, so it ran before alsbot's store was restored"}, nil
+		return executor.Exit{State: executor.Lost,
+			Why: "the node holds another command of this run, so it ran before alsbot's store was restored"}, nil
 	}
 	if errors.Is(err, store.ErrUnavailable) { // which says nothing about the command: the driver tries again
 		return exit, err

@@ -196,7 +196,8 @@ func (k *stepRecorder) Link(err error) {
 
 // Orphan shows people that alsbot will never know the exit status.
 func (k *stepRecorder) Orphan() {
-	k.remark("the command still runs on the node, but the process that records its exit status was killed: alsbot will see it end, but not its status. " +
+	k.remark("the command still runs on the node, but the process that records its exit status was killed: " +
+		"alsbot will see it end, but not its status. " +
 		"Wait for it, or type `cancel " + k.run + "`")
 }
 

@@ -131,7 +131,11 @@ func (q *turns) Waiting(ctx context.Context, id string) (string, error) {
 		return "waiting for its window, which opens at " + opening(wait), nil
 	}
 	var lost []string // wherever they stand: the clock may have been set back
-	if err := q.st.View(ctx, func(tx store.Tx) (err error) { lost, err = runs.LostRuns(tx, runs.QueueOf(r.Request)); return err }); err != nil {
+	if err := q.st.View(ctx, func(tx store.Tx) (err error) {
+		lost,
+			err = runs.LostRuns(tx, runs.QueueOf(r.Request))
+		return err
+	}); err != nil {
 		return "", err
 	}
 	if len(lost) > 0 {
@@ -148,7 +152,8 @@ func (q *turns) Waiting(ctx context.Context, id string) (string, error) {
 	}
 	says := fmt.Sprintf("number %d in the @%s queue, behind run %s (%s)", i, r.Request.Cluster, ids[0], first.Brief())
 	if first.State == runs.Running && !first.Unheard.IsZero() {
-		says += fmt.Sprintf(". No contact with its node since %s: to see what you can do, type `run %s`", first.Unheard.UTC().Format(slotTime), ids[0])
+		says += fmt.Sprintf(". No contact with its node since %s: to see what you can do, type `run %s`",
+			first.Unheard.UTC().Format(slotTime), ids[0])
 	}
 	return says, nil
 }

@@ -38,8 +38,8 @@ type Cluster struct {
 	// succeeded since.
 	Unfinished []Run `json:"unfinished,omitempty"`
 
-	Patches  *Reading     `json:"patches,omitempty"`  // the last list of patches that could be read
-	Roles    *Reading     `json:"roles,omitempty"`    // the last list of roles that could be read
+	Patches  *Reading  `json:"patches,omitempty"`  // the last list of patches that could be read
+	Roles    *Reading  `json:"roles,omitempty"`    // the last list of roles that could be read
 	Watches  []Concern `json:"watches,omitempty"`  // what the records say is wrong
 	NotReady string    `json:"notready,omitempty"` // why the bot as a whole is not ready
 }
@@ -58,7 +58,8 @@ type Run struct {
 
 // RunOf returns what a report says of a run.
 func RunOf(r runs.Run) Run {
-	return Run{ID: r.ID, Text: r.Brief(), By: r.By.Name(), Cluster: r.Request.Cluster, State: string(r.State), Good: r.State == runs.Succeeded, Effect: r.Effect, Why: r.Why()}
+	return Run{ID: r.ID, Text: r.Brief(), By: r.By.Name(), Cluster: r.Request.Cluster, State: string(r.State),
+		Good: r.State == runs.Succeeded, Effect: r.Effect, Why: r.Why()}
 }
 
 // Met holds when alsbot came to know each cluster.

@@ -179,7 +179,8 @@ func (c Cluster) judgeBackups(list *concerns, now time.Time) {
 	case b == nil:
 		list.add(Backup, "export cluster @"+c.Name, "no backup").Critical = true
 	case c.Limit > 0 && now.Sub(b.At) > c.Limit:
-		list.add(Backup, "export cluster @"+c.Name, "its last backup is %s old, the limit is %s", als.Age(now, b.At), als.Duration(c.Limit)).Critical = now.Sub(b.At) > 2*c.Limit
+		list.add(Backup, "export cluster @"+c.Name, "its last backup is %s old, the limit is %s", als.Age(now, b.At),
+			als.Duration(c.Limit)).Critical = now.Sub(b.At) > 2*c.Limit
 	}
 	if b == nil {
 		return
@@ -189,7 +190,8 @@ func (c Cluster) judgeBackups(list *concerns, now time.Time) {
 		list.add(sizes, "backups @"+c.Name, "its last backup has %s, and %s are usual", als.Size(last), als.Size(usual))
 	}
 	if last, usual, ok := c.usual(took); ok && time.Duration(max(last, usual)) > shortExport && c.outside(last, usual) {
-		list.add(duration, "backups @"+c.Name, "its last export took %s, and %s are usual", als.Duration(time.Duration(last)), als.Duration(time.Duration(usual)))
+		list.add(duration, "backups @"+c.Name, "its last export took %s, and %s are usual", als.Duration(time.Duration(last)),
+			als.Duration(time.Duration(usual)))
 	}
 	if !c.Restored.IsZero() && now.Sub(c.Restored) > rehearsedWithin {
 		list.add(rehearsal, "backups @"+c.Name, "its backups haven't been rehearsed for %s", als.Age(now, c.Restored))

@@ -261,7 +261,8 @@ func (d Daily) Text() string {
 			say("  ⚠️ %s%s", w.Text, map[bool]string{true: ": " + string(w.Do)}[w.Do != ""])
 		}
 		for _, a := range c.Others {
-			say("  run by others: %s on %s, %s %s", kato.Printable(a.Command, 100), cmp.Or(kato.Printable(a.Node, 45), "a node"), kato.Printable(a.Status, 40), kato.Printable(a.When, 40))
+			say("  run by others: %s on %s, %s %s", kato.Printable(a.Command, 100), cmp.Or(kato.Printable(a.Node, 45), "a node"),
+				kato.Printable(a.Status, 40), kato.Printable(a.When, 40))
 		}
 	}
 	say("\nLast %.0f h: %s, %s", d.To.Sub(d.From).Hours(), als.Count(len(d.Runs), "run"), als.Count(d.Looks, "check"))
@@ -319,7 +320,8 @@ func (s Slots) words() string {
 	for _, one := range []struct {
 		n    int
 		word string
-	}{{s.Ran, "ran"}, {s.Idle, "not started"}, {s.Skipped, "skipped"}, {s.Came - s.Ran - s.Idle - s.Skipped - s.Missed, "not recorded"}, {s.Missed, "missed"}} {
+	}{{s.Ran, "ran"}, {s.Idle, "not started"}, {s.Skipped, "skipped"}, {s.Came - s.Ran - s.Idle - s.Skipped - s.Missed, "not recorded"},
+		{s.Missed, "missed"}} {
 		if one.n != 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", one.n, one.word))
 		}

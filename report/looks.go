@@ -94,7 +94,8 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 		for _, of := range runs.Changes(r) {
 			changes[of] = append(changes[of], runs.Run{ID: r.ID, Ended: lastAct(r)})
 		}
-		known := c.Roles != nil && c.Patches != nil && r.Asked.Before(c.Roles.At.Add(-longestWait)) && r.Asked.Before(c.Patches.At.Add(-longestWait))
+		known := c.Roles != nil && c.Patches != nil && r.Asked.Before(c.Roles.At.Add(-longestWait)) &&
+			r.Asked.Before(c.Patches.At.Add(-longestWait))
 		return !known && r.Asked.After(limit)
 	}
 	last, err := runs.ChangedBy(tx, c.Name)
@@ -103,12 +104,13 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 			take(r)
 		}
 	}
-	err = errors.Join(err, unknown, runs.Latest(tx, c.Name, take), looked.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, r runs.Run) bool {
-		if r.Started.After(limit) {
-			take(r)
-		}
-		return true
-	}))
+	err = errors.Join(err, unknown, runs.Latest(tx, c.Name, take),
+		looked.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, r runs.Run) bool {
+			if r.Started.After(limit) {
+				take(r)
+			}
+			return true
+		}))
 	c.Roles.outdatedBy(changes[als.SubjectRoles], failed["status"])
 	c.Patches.outdatedBy(changes[als.SubjectPatches], failed["patch status"])
 	return err

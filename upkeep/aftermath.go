@@ -54,7 +54,8 @@ func (u *Upkeep) aftermath(ctx context.Context, r *runs.Run, i int, down unreach
 		if r.Unheard.IsZero() { // the node answered all the time, and knows no more than it did
 			return true, nil
 		}
-		return true, u.recordOutcome(ctx, r, i, "no longer runs on "+t.Name+", which can't say how it ended: the node rebooted or was set up again")
+		return true, u.recordOutcome(ctx, r, i,
+			"no longer runs on "+t.Name+", which can't say how it ended: the node rebooted or was set up again")
 	}
 }
 
@@ -92,6 +93,7 @@ func (u *Upkeep) tellOnce(ctx context.Context, r runs.Run, text string) error {
 			return err
 		}
 		l.Notified = true
-		return errors.Join(remoteFilesOf.Put(tx, r.ID, l), runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: r.Request.Cluster, Text: text}))
+		return errors.Join(remoteFilesOf.Put(tx, r.ID, l),
+			runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: r.Request.Cluster, Text: text}))
 	})
 }

@@ -107,7 +107,8 @@ func (u *Upkeep) removeTemporary(ctx context.Context, r *runs.Run, s runs.StepRe
 		return false
 	}
 	if status := seen[0].Exit; status != 0 {
-		u.log.Warn("removing temporary files of a run", "run", r.ID, "node", t.Name, "step", s.Step.Line(), "status", status, "output", string(seen[0].Output))
+		u.log.Warn("removing temporary files of a run", "run", r.ID, "node", t.Name, "step", s.Step.Line(), "status", status, "output",
+			string(seen[0].Output))
 	}
 	return true
 }

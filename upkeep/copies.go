@@ -104,7 +104,8 @@ func (u *copyKeeper) recordedIn(ctx context.Context, cluster, where string) (all
 		c := b.Copies[i]
 		// The node can lose an archive that someone named at any time, so its copies stay too.
 		b.Named = b.NamedByPerson()
-		b.Path, b.Size, b.SHA256, b.Seen, b.Copies = c.Place, c.Size, c.SHA256, c.Seen, []backups.Copy{c} // what became of the node's archive doesn't matter to the copy
+		// what became of the node's archive doesn't matter to the copy
+		b.Path, b.Size, b.SHA256, b.Seen, b.Copies = c.Place, c.Size, c.SHA256, c.Seen, []backups.Copy{c}
 		all = append(all, b)
 	}
 	return all, err
@@ -113,7 +114,8 @@ func (u *copyKeeper) recordedIn(ctx context.Context, cluster, where string) (all
 // lookAtCopies returns which of the recorded copies are in a place, and the paths of those that are
 // gone. It records what is new, and tells the cluster's channel. The error says why the place can't be
 // reached: nothing is known of its copies then.
-func (u *copyKeeper) lookAtCopies(ctx context.Context, c config.Cluster, where string, recorded []runs.Backup, now time.Time) (there []runs.Backup, gone []string, away error) {
+func (u *copyKeeper) lookAtCopies(ctx context.Context, c config.Cluster, where string, recorded []runs.Backup,
+	now time.Time) (there []runs.Backup, gone []string, away error) {
 	var all []backups.Copy
 	for _, b := range recorded {
 		all = append(all, b.Copies[0])

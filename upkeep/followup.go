@@ -74,5 +74,6 @@ func reportFailedFollower(tx store.Tx, r *runs.Run) error {
 		return nil
 	}
 	return runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: r.Request.Cluster,
-		Text: fmt.Sprintf("`%s`, which alsbot started after run %s, didn't succeed (%s): %s. To see it, type `run %s`.", r.Brief(), r.After, r.State, strings.TrimSuffix(r.Why(), "."), r.ID)})
+		Text: fmt.Sprintf("`%s`, which alsbot started after run %s, didn't succeed (%s): %s. To see it, type `run %s`.", r.Brief(), r.After,
+			r.State, strings.TrimSuffix(r.Why(), "."), r.ID)})
 }

@@ -84,7 +84,8 @@ func (u *Upkeep) noteMaintenance(tx store.Tx, c config.Cluster, on bool, began t
 		}
 		by := "no alsbot run turned it on"
 		if who != nil {
-			by = fmt.Sprintf("run %s (`%s`, requested by %s) turned it on at %s", who.ID, who.Text, who.By.Name(), since.UTC().Format("2006-01-02 15:04 MST"))
+			by = fmt.Sprintf("run %s (`%s`, requested by %s) turned it on at %s", who.ID, who.Text, who.By.Name(),
+				since.UTC().Format("2006-01-02 15:04 MST"))
 		}
 		about.Text = "maintenance mode is on, but no run needs it: " + by + ". No one can deploy or change anything"
 		about.Do = als.Typed("maintenance off @" + c.Name)
@@ -94,7 +95,8 @@ func (u *Upkeep) noteMaintenance(tx store.Tx, c config.Cluster, on bool, began t
 				return err
 			}
 			if mayRun {
-				about.Text = "maintenance mode is on: " + by + ", and that run, whose outcome is unknown, may still need it. No one can deploy or change anything"
+				about.Text = "maintenance mode is on: " + by +
+					", and that run, whose outcome is unknown, may still need it. No one can deploy or change anything"
 				about.Do = als.Typed("run " + who.ID)
 			}
 		}

@@ -22,10 +22,10 @@ import (
 
 // Reconciled is the result of comparing the nodes with the store.
 type Reconciled struct {
-	Nodes  []string `json:"nodes"`  // that answered, by IP and cluster
-	Known  int      `json:"known"`  // commands that nodes hold and the store knows as they are
-	Found  []NodeCommand  `json:"found"`  // the others, by node and ID
-	Silent []string `json:"silent"` // nodes that could not be asked, each with why
+	Nodes  []string      `json:"nodes"`  // that answered, by IP and cluster
+	Known  int           `json:"known"`  // commands that nodes hold and the store knows as they are
+	Found  []NodeCommand `json:"found"`  // the others, by node and ID
+	Silent []string      `json:"silent"` // nodes that could not be asked, each with why
 	// Unnamed are the clusters that do not name their nodes now, each with why
 	// and which nodes were asked instead: there may be others.
 	Unnamed []string `json:"unnamed"`

@@ -73,7 +73,8 @@ func (m Miss) String() string {
 	case m.Found.Value == m.Want.Value:
 		return subject + " is still " + found
 	}
-	return subject + " is " + found + ", not " + strings.TrimSpace(strings.TrimPrefix(string(m.Want.Relation), string(Within))+" "+m.Want.Value)
+	return subject + " is " + found + ", not " +
+		strings.TrimSpace(strings.TrimPrefix(string(m.Want.Relation), string(Within))+" "+m.Want.Value)
 }
 
 // Misses returns the wants that the state doesn't have. If it has them all before a run, there is nothing
