@@ -86,11 +86,11 @@ func lastBackup(c Cluster) string {
 	last := c.History.Backup
 	if last == nil {
 		if a, ok := formerBackup(c); ok {
-			return "But " + a.OfFormerCore() + "."
+			return "@" + c.Name + ": " + a.OfFormerCore() + "."
 		}
 		return "There is no verified backup of the whole cluster."
 	}
-	said := fmt.Sprintf("The last verified backup of the whole cluster is %s old (%s)", age(c.Asked, last.Taken()), last.Origin())
+	said := fmt.Sprintf("The last good backup is %s old (%s)", age(c.Asked, last.Taken()), last.Origin())
 	if c.MaxAge > 0 && c.Asked.Sub(last.At) > c.MaxAge {
 		said += fmt.Sprintf(", more than the limit of %s", Duration(c.MaxAge))
 	}
@@ -130,4 +130,18 @@ func archiveOnNode(c Cluster, id string) (backups.Archive, error) {
 	default:
 		return a, nil
 	}
+}
+
+// failedSince names the exports after the last good backup that made none.
+func failedSince(c Cluster) string {
+	var ids []string
+	for _, a := range c.History.Archives {
+		if last := c.History.Backup; a.Whole() && a.Verdict != backups.Verified && last != nil && a.At.After(last.At) {
+			ids = append(ids, a.Run)
+		}
+	}
+	if ids == nil {
+		return ""
+	}
+	return " Failed or suspect since: " + list(ids) + "."
 }

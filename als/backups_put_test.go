@@ -195,7 +195,7 @@ func TestImportOfABackup(t *testing.T) {
 	}) {
 		t.Errorf("%+v", f)
 	}
-	for _, want := range []string{a.SHA256, "@old, kato 3.4.2", "of run " + id, "begun 2026-11-22 03:00 UTC", "24h 0m old. Its size is"} {
+	for _, want := range []string{a.SHA256, "@old, kato 3.4.2", "of run " + id, "begun 2026-11-22 03:00 UTC", "24 h old. Its size is"} {
 		if !strings.Contains(plan.Text(), want) {
 			t.Errorf("no %q in\n%s", want, plan.Text())
 		}

@@ -86,7 +86,7 @@ type History struct {
 	OldCode []OldCode                `json:"interrupted,omitempty"` // what patches have left with the old code
 	// These are set for an operation that asks for archives. Backup is the
 	// newest good backup of the whole cluster, or nil. Archives has the newest
-	// archives that were not removed, and those that the request names. Older
+	// archives that were not removed, exports that have failed since Backup, and those that the request names. Older
 	// counts the others.
 	Backup   *backups.Archive  `json:"backup,omitempty"`
 	Archives []backups.Archive `json:"archives,omitempty"`

@@ -18,8 +18,8 @@ func TestArchivesOfEarlierPlans(t *testing.T) {
 		there        string
 		verdict, why string
 	}{
-		{"verified", als.Result{Output: []byte(verified)}, "target=file\nsize=1000\n", "verified", "Verified: /mnt/b.tgz"},
-		{"verified, and the last look failed", als.Result{Output: []byte(verified)}, "", "verified", "Verified: /mnt/b.tgz"},
+		{"verified", als.Result{Output: []byte(verified)}, "target=file\nsize=1000\n", "verified", "is good: 1000 B"},
+		{"verified, and the last look failed", als.Result{Output: []byte(verified)}, "", "verified", "is good: 1000 B"},
 		{"gone since", als.Result{Output: []byte(verified)}, "target=absent\n", "failed", "no longer there"},
 		{"another since", als.Result{Output: []byte(verified)}, "target=file\nsize=999\n", "failed", "no longer there"},
 		{"damaged", als.Result{Exit: 1, Output: []byte("why=tar failed\n")}, "target=absent\n", "failed", "tar failed"},

@@ -223,16 +223,13 @@ func exportEnding(r Request, c Cluster, p Plan, rs Results, now state.State) end
 		a.Verdict, why = backups.Failed, "the archive was good, but is no longer there"
 	default:
 		why, end.report, end.archives = backups.Verified, exportReport(a), displaced(c, a, p.Before[file].Value, named["aside"])
-		end.done = fmt.Sprintf("Verified: %s, %s, %s files, read in full", a.Path, size(a.Size), a.Files)
+		end.done = fmt.Sprintf("Backup %s is good: %s", c.Run, size(a.Size))
 		end.more, end.next = openModes(rs)
 		if aside := named["aside"]; aside != "" {
 			end.more = " The file that was there is now " + kato.QuotedName(aside, 400) + "." + end.more
 		}
 		if a.Mount != nil {
 			end.more += strings.TrimSuffix(" "+otherMount(c, a.Node, path.Dir(a.Path), *a.Mount), " ")
-		}
-		if len(comparableHistory(r, c).Sizes) == 0 {
-			end.more += " There's no earlier export to compare it with."
 		}
 		for _, gap := range exportGaps(r, c, a) {
 			end.more, end.next, end.concern = end.more+" "+gap.Text+".", gap.Fix.And(end.next), true

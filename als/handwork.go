@@ -48,7 +48,7 @@ func namedNode(r Request, c Cluster) (string, error) {
 		}
 		return r.Flag(flagNode), nil
 	case len(c.Nodes) > 1:
-		return "", refuse(Advise("Say which with --node: %s.", list(c.ips())), "the cluster has %d nodes", len(c.Nodes))
+		return "", refuse(Advise("Which node? Add --node: %s.", list(c.ips())), "the cluster has %d nodes", len(c.Nodes))
 	}
 	return c.CoreIP(), nil
 }

@@ -1,6 +1,7 @@
 package als
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -142,6 +143,9 @@ func wrap(list string, width int) []string {
 		}
 		line += item
 	}
+	if line == "" {
+		return lines
+	}
 	return append(lines, line)
 }
 
@@ -167,7 +171,7 @@ func describe(op Operation) string {
 		groups[f.Group] = true
 		var names []string
 		for _, g := range op.Flags {
-			if g.Group == f.Group {
+			if g.Group == f.Group && g.Name != "" {
 				names = append(names, "--"+g.Name)
 			}
 		}
@@ -222,10 +226,32 @@ func Markdown(c Catalogue) string {
 		}
 	}
 	b.WriteString("\n## In detail\n")
+	printed := map[string]string{} // the command that has a text first
 	for _, op := range c {
-		fmt.Fprintf(&b, "\n### %s\n\n```\n%s```\n", op.Name, describe(op))
+		fmt.Fprintf(&b, "\n### %s\n\n```\n%s```\n", op.Name, describe(withoutRepeats(op, printed)))
 	}
 	return b.String()
+}
+
+// withoutRepeats returns an operation that refers to earlier ones for the texts and groups of flags that it shares with them.
+func withoutRepeats(op Operation, printed map[string]string) Operation {
+	earlier := func(text string) bool {
+		printed[text] = cmp.Or(printed[text], op.Name)
+		return text != "" && printed[text] != op.Name
+	}
+	if earlier(op.Detail) {
+		op.Detail = "Details: as for `" + printed[op.Detail] + "`."
+	}
+	if earlier(op.Proof) {
+		op.Proof = "as for `" + printed[op.Proof] + "`."
+	}
+	op.Flags = slices.Clone(op.Flags)
+	for i, f := range op.Flags {
+		if earlier(f.Group) {
+			op.Flags[i].Name, op.Flags[i].Help = "", "as for `"+printed[f.Group]+"`"
+		}
+	}
+	return op
 }
 
 func cell(s string) string { return strings.ReplaceAll(s, "|", `\|`) }

@@ -75,7 +75,7 @@ func stopsElse(p Plan) string {
 }
 
 // ImpactLine says the impact in two or three sentences, such as "Restarts 15 roles on 4 nodes.
-// Meanwhile, the whole cluster is down. It took 4m 12s last time."
+// Meanwhile, the whole cluster is down. It took 4 min last time."
 func (p Plan) ImpactLine() string {
 	i := p.Impact()
 	var s string

@@ -82,7 +82,7 @@ func TestImpact(t *testing.T) {
 	}
 	c := manyDEAs(3)
 	c.History.Last = 4*60e9 + 12e9
-	if got := restartDEAs(t, c).Impact().Last; got != "It took 4m 12s last time." {
+	if got := restartDEAs(t, c).Impact().Last; got != "It took 4 min last time." {
 		t.Errorf("last time: %q", got)
 	}
 	p.Roles = nil

@@ -34,8 +34,7 @@ const importDetail = "This first wipes the cluster's data. Use a new cluster, or
 	"SOURCE is a .tgz on the core (on the node, for `import node`), the ID of a backup, or the host name of the old, running core.\n" +
 	"Ten lower-case letters and digits are always an ID, so write a host name with its domain. " +
 	"A backup may belong to another cluster if you are an operator there too.\n" +
-	"alsbot first copies the archive to a private directory in the login user's home on the node, " +
-	"so that nothing can change it while kato reads it. It removes that copy afterwards.\n" +
+	"A backup that isn't on the node is copied to the login user's home there, and removed afterwards.\n" +
 	"For a host name, ssh and sudo must work there without prompts. " +
 	"alsbot checks this first, because a prompt during the import would leave the cluster wiped.\n" +
 	"If the free disk is too small for the unpacked archive, or for the old core's services and droplets, alsbot only warns.\n" +

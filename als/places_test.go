@@ -57,8 +57,8 @@ func TestBackupsLists(t *testing.T) {
 	lines := strings.Split(v.Report, "\n")
 	for i, want := range []string{
 		"ID AGE SIZE VERDICT PROOF PLACES FILE",
-		"k3v9t2aaaa 9h 0m 1.0 GiB verified read 2026-11-23 node, host, s3 helion-export-prod-20261123T030000Z.tgz",
-		"k3v9t2bbbb 33h 0m 1.0 GiB verified read 2026-11-23 host, s3? helion-export-prod-20261122T030000Z.tgz",
+		"k3v9t2aaaa 9 h 1.0 GiB verified read 2026-11-23 node, host, s3 helion-export-prod-20261123T030000Z.tgz",
+		"k3v9t2bbbb 33 h 1.0 GiB verified read 2026-11-23 host, s3? helion-export-prod-20261122T030000Z.tgz",
 		"k3v9t2cccc 2 days 1.0 GiB missing listed NONE helion-export-prod-20261121T030000Z.tgz",
 		"k3v9t2dddd 3 days 1.0 GiB verified listed s3 helion-export-prod-20261120T030000Z.tgz",
 	} {
@@ -75,7 +75,7 @@ func TestBackupsLists(t *testing.T) {
 			t.Errorf("%q is not in\n%s", want, v.Report)
 		}
 	}
-	if strings.Contains(v.Report, "k3v9t2eeee") || !v.Concern || !strings.HasPrefix(v.Summary, "4 archives of @prod. The last verified backup") {
+	if strings.Contains(v.Report, "k3v9t2eeee") || !v.Concern || !strings.HasPrefix(v.Summary, "The last good backup") {
 		t.Errorf("concern %t: %s\n%s", v.Concern, v.Summary, v.Report)
 	}
 }
@@ -186,8 +186,8 @@ func TestABackupThatCannotBeSeen(t *testing.T) {
 	}{
 		{"not mounted", "dir=/mnt/nas\np0=/\nf0=missing\n", "but alsbot can't see it now: /mnt/nas/helion-export-prod-20261123T030000Z.tgz on 10.0.0.11 can't be reached.", last},
 		{"no answer", "", "but alsbot can't see it now: /mnt/nas/helion-export-prod-20261123T030000Z.tgz on 10.0.0.11 can't be reached.", last},
-		{"a copy is elsewhere", "", "is 9h 0m old (run k3v9t2aaaa).", both},
-		{"it is there", fmt.Sprintf("dir=/mnt/nas\nf0=%d\n", last.Size), "is 9h 0m old (run k3v9t2aaaa).", last},
+		{"a copy is elsewhere", "", "is 9 h old (run k3v9t2aaaa).", both},
+		{"it is there", fmt.Sprintf("dir=/mnt/nas\nf0=%d\n", last.Size), "is 9 h old (run k3v9t2aaaa).", last},
 	} {
 		c := keeping("/mnt/nas", tt.last)
 		c.History.Backup = &tt.last

@@ -117,7 +117,7 @@ func dataNode(r Request, c Cluster) (string, error) {
 	case len(have) == 0:
 		return "", refuse(Advise("Name the node with --node IP."), "alsbot knows no node that holds %s", what)
 	}
-	return "", refuse(Advise("Say which with --node: %s.", list(have)), "%d nodes hold %s", len(have), what)
+	return "", refuse(Advise("Which node? Add --node: %s.", list(have)), "%d nodes hold %s", len(have), what)
 }
 
 func planRelocate(r Request, c Cluster, rs Results) (Plan, error) {

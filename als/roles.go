@@ -299,8 +299,8 @@ func turnSteps(r Request, c Cluster, pairs []roleOn) []Step {
 func turnFindings(r Request, c Cluster, pairs []roleOn, s kato.Status) []Finding {
 	var out Findings
 	if len(r.Args) == 0 && !r.Has(flagNode) && len(c.Nodes) > 1 {
-		out.warn(fmt.Sprintf("you named no role or node: this affects every role on all %d nodes", len(c.Nodes)),
-			Advise("If you don't mean that, name roles, or one node with --node."))
+		out.warn(fmt.Sprintf("this affects everything, on all %d nodes", len(c.Nodes)),
+			Advise("One role only: %s.", c.command(r.Operation, "dea")))
 	}
 	if r.Operation == opStartName {
 		return out

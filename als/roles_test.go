@@ -63,7 +63,7 @@ func TestTurns(t *testing.T) {
 		{"restart, unseen", "restart dea", all, both.with(replies{"core$ kato status": {"", 1}}), als.Unconfirmed, "Restarted: dea on 10.0.0.12, 10.0.0.13", ""},
 		{"stop the router", "stop router", all, status("router", "STOPPING"), als.Waiting, "router on 10.0.0.10", "no app can be reached, until it starts again"},
 		{"stop a shared process", "stop mysql", all, status("mysql", "STOPPED"), als.Succeeded, "Stopped: mysql", "redis_server belongs to mysql, but also to postgresql, redis"},
-		{"stop everything", "stop", all, stoppedAll, als.Succeeded, "Stopped: ", "this affects every role on all 4 nodes"},
+		{"stop everything", "stop", all, stoppedAll, als.Succeeded, "Stopped: ", "this affects everything, on all 4 nodes"},
 		{"start", "start dea --node 10.0.0.12", all.with(deaDown), all, als.Succeeded, "The role is running", ""},
 		{"somebody else's job, start", "start dea --node 10.0.0.12", all.with(deaDown).with(busy), all, als.Succeeded, "The role is running", "`kato data export` is already running on the core, as process 4712"},
 		{"somebody else's job, stop", "stop dea --node 10.0.0.12", all.with(busy), all.with(deaDown), als.Succeeded, "Stopped", "`kato data export` is already running on the core"},

@@ -167,7 +167,7 @@ func TestLifeOfACluster(t *testing.T) {
 			}
 			b.good(t, "stop mysql", "Stopped: mysql on 10.0.0.11")
 			b.good(t, "start", "running")
-			archive := b.good(t, "export cluster --maintenance", "Verified:").Archives[0].Path
+			archive := b.good(t, "export cluster --maintenance", "is good").Archives[0].Path
 			b.good(t, "maintenance status", "off")
 			if profile == node.ALS13 { // what is the same everywhere
 				b.good(t, "processes", "running.")

@@ -99,19 +99,18 @@ func orNoneText(s string) string {
 	return s
 }
 
-// Duration writes a duration as people say it: 4m 12s.
+// Duration writes a duration as people say it: 40 s, 4 min, 1 h 30 min.
 func Duration(d time.Duration) string {
-	if d < time.Second {
-		return "under 1s"
-	}
-	d = d.Round(time.Second)
+	minutes := int(d.Round(time.Minute).Minutes())
 	switch {
 	case d < time.Minute:
-		return fmt.Sprintf("%ds", int(d.Seconds()))
-	case d < time.Hour:
-		return fmt.Sprintf("%dm %ds", int(d.Minutes()), int(d.Seconds())%60)
+		return fmt.Sprintf("%d s", max(1, int(d.Seconds())))
+	case minutes < 60:
+		return fmt.Sprintf("%d min", minutes)
+	case minutes%60 == 0:
+		return fmt.Sprintf("%d h", minutes/60)
 	}
-	return fmt.Sprintf("%dh %dm", int(d.Hours()), int(d.Minutes())%60)
+	return fmt.Sprintf("%d h %d min", minutes/60, minutes%60)
 }
 
 // The notes of lastTime, by which Impact finds them.

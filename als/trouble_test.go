@@ -25,7 +25,7 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 	must(t, os.MkdirAll(b.sim.Path(ip, "/mnt/ebs/there"), 0o755))
 	must(t, b.sim.AddDevice(ip, "/dev/vdf", node.Device{Size: 1 << 40}))
 	filesystem, to := b.sim.Path(ip, "/mnt/containers")+" --node "+ip, b.sim.Path(ip, "/mnt/ebs/there")+" --node "+ip
-	made := b.good(t, "export cluster", "Verified:").Archives[0]
+	made := b.good(t, "export cluster", "is good").Archives[0]
 	a := backups.Archive{Run: "a1", Operation: "export cluster", Cluster: "sim", Node: "10.0.0.11", Path: made.Path, Size: made.Size, SHA256: made.SHA256, Verdict: "verified", At: b.c.Asked.Add(-72 * time.Hour)}
 	newer := a
 	newer.Run, newer.At = "a2", b.c.Asked.Add(-time.Hour)

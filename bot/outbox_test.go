@@ -33,7 +33,7 @@ func TestRunHasOneMessage(t *testing.T) {
 		t.Fatalf("the message was not changed in place:\n%s", s.ws.Transcript(prod))
 	}
 	text := all[0].Text()
-	if !strings.Contains(text, "succeeded") || !strings.Contains(text, "took 4m 12s") || strings.Contains(text, "[Cancel]") {
+	if !strings.Contains(text, "succeeded") || !strings.Contains(text, "took 4 min") || strings.Contains(text, "[Cancel]") {
 		t.Errorf("the final state is shown as\n%s", text)
 	}
 }

@@ -24,7 +24,7 @@ func (s *stage) threadContent(ts string) (shown string, pieces, files int) {
 		}
 		if len(r.Files) == 0 {
 			title, text, _ := strings.Cut(r.Text(), "\n")
-			if !strings.Contains(title, "written by its nodes, not by alsbot") {
+			if !strings.Contains(title, "from the nodes") {
 				text = "without a title: " + r.Text()
 			}
 			shown += text + "\n"

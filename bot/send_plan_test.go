@@ -45,7 +45,7 @@ func bigPlan(t *testing.T) *als.Plan {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.Notes = append([]string{"It took 41m 7s last time."}, p.Notes...)
+	p.Notes = append([]string{"It took 41 min last time."}, p.Notes...)
 	return p
 }
 
@@ -60,7 +60,7 @@ func bigRequest(t *testing.T) (runs.Run, runs.Approval) {
 // checkWhole fails unless a text has everything that the plan binds.
 func checkWhole(t *testing.T, text string, r runs.Run) {
 	t.Helper()
-	want := []string{r.Digest, r.Text, "41m 7s"}
+	want := []string{r.Digest, r.Text, "41 min"}
 	for _, f := range r.Plan.Facts {
 		want = append(want, f.Items()...)
 	}

@@ -13,7 +13,7 @@ import (
 
 // This file has the bot's words: sentence case, short, no jargon; first the
 // state, then what to do. A state has one icon and always a word beside it.
-// Sizes are in IEC units, durations look like 4m 12s, times are in the reader's
+// Sizes are in IEC units, durations look like 4 min, times are in the reader's
 // time zone.
 
 // stateWords returns the icon and the words for a state.
@@ -250,7 +250,7 @@ const (
 	cancelVerifying      = ". Its steps have ended; alsbot stops verifying them."
 	cancelUnderWay       = ". alsbot is stopping the command on the node; clean-up steps still run."
 	toCancelType         = "To cancel it, type `cancel "
-	failedInARow         = "None of this schedule's last %d runs is known to have worked. The first of them was run `%s`."
+	failedInARow         = "%d failures in a row, since run %s."
 	worksAgain           = "%s Schedule `%s` works again, after %s without success."
 	approvalRequested    = "Approval requested"
 	approvalNotRequested = "Couldn't request approval: "

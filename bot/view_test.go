@@ -149,7 +149,7 @@ func TestApprovalGolden(t *testing.T) {
 		},
 		"unshown": func(_ *runs.Run, a *runs.Approval) { a.Unshown = "the file is not there yet" },
 		"restart": func(r *runs.Run, _ *runs.Approval) {
-			r.Plan.Facts[1].Key, r.Plan.Notes = "restarting-roles", []string{"It took 4m 12s last time.", "it's-one: mends one (critical)"}
+			r.Plan.Facts[1].Key, r.Plan.Notes = "restarting-roles", []string{"It took 4 min last time.", "it's-one: mends one (critical)"}
 			if err := json.Unmarshal([]byte(`"router@10.0.0.11 dea@10.0.0.12 dea@10.0.0.13"`), &r.Plan.Roles); err != nil {
 				t.Error(err)
 			}

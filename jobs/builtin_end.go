@@ -100,7 +100,7 @@ func cancelRun(tx store.Tx, r *runs.Run, d *runs.Decision) (Answer, error) {
 		return ans, errors.Join(runs.Record(tx, d.By, "cancel", r.ID, ""), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
 	}
 	ans := Answer{Text: fmt.Sprintf("Run %s is cancelled. Nothing ran.", r.ID)}
-	r.State, r.Cancel, r.Trouble = runs.Cancelled, d, "cancelled by "+d.By.Name()+" before it began"
+	r.State, r.Cancel, r.Trouble = runs.Cancelled, d, "cancelled by "+d.By.Name()
 	a, ok, err := runs.GetApproval(tx, r.ID)
 	if err != nil || !ok {
 		return ans, err

@@ -62,6 +62,21 @@ func signed(what any, d *runs.Decision) string {
 	return fmt.Sprintf("%s by %s at %s", what, d.By.Name(), clock(d.At))
 }
 
+// resultLine says what became of a run, who requested it and who approved it.
+func resultLine(r runs.Run, a *runs.Approval) string {
+	says := fmt.Sprintf("`%s`: %s.", r.Brief(), strings.ReplaceAll(string(r.State), "_", " "))
+	if r.Verdict != nil {
+		says += " " + strings.TrimSuffix(r.Verdict.Summary, ".") + "."
+	}
+	says += " Requested by " + r.By.Name()
+	if a != nil {
+		for _, v := range a.Votes {
+			says += ", approved by " + v.By.Name()
+		}
+	}
+	return says + "."
+}
+
 // describeRun shows a whole run: who asked, who decided, its steps and its end,
 // and then its whole plan. waits says what a queued run waits for.
 func describeRun(r runs.Run, a *runs.Approval, waits string) string {

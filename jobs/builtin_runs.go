@@ -140,6 +140,9 @@ func (c call) showRun(ctx context.Context) (Answer, error) {
 	}
 	waits, err := c.turns.Waiting(ctx, r.ID)
 	ans := Answer{}
+	if c.By.Source == runs.FromSlack { // on the command line, programs read the record from its first line
+		ans.Text = resultLine(r, a)
+	}
 	if r.Plan != nil && r.State != runs.Awaiting && !c.req.Has("scripts") { // who approves needs all of it
 		if brief := r.Plan.WithoutScripts(); brief.Whole() != r.Plan.Whole() {
 			r.Plan, ans.Small = &brief, fmt.Sprintf("To read the plan's scripts too, type `run %s --scripts`.", r.ID)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -71,7 +72,11 @@ func (c call) listSchedules(ctx context.Context) (Answer, error) {
 			}
 			t.row(s.Name, s.Cron+" "+s.Timezone, next, last, CommandOf(s))
 		}
-		return nil
+		coming, err := nextRuns(tx, c.rights, seen)
+		if len(coming) > 0 && !coming[0].Paused {
+			todo = slices.Insert(todo, 0, "Next: "+coming[0].Name+", "+coming[0].Next.Format("Mon "+slotTime)+".")
+		}
+		return err
 	})
 	for _, s := range c.cfg.Broken {
 		if c.rights.shows(seen, s.Cluster) {

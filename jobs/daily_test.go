@@ -118,7 +118,7 @@ func TestAWrongClockMakesNoOthers(t *testing.T) {
 	})); err != nil {
 		t.Fatal(err)
 	}
-	if c := night(h); len(c.Others) > 0 || !strings.Contains(strings.Join(c.Unread, "; "), "the clock of core is 1h 0m off") {
+	if c := night(h); len(c.Others) > 0 || !strings.Contains(strings.Join(c.Unread, "; "), "the clock of core is 1 h off") {
 		t.Errorf("run by others, not by alsbot: %v; unread: %s", c.Others, c.Unread)
 	}
 }

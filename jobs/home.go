@@ -63,12 +63,12 @@ func (e *Engine) Home(ctx context.Context, by runs.Principal) (h Home, err error
 		h.Clusters = append(h.Clusters, w)
 	}
 	err = e.planner.st.View(ctx, func(tx store.Tx) error {
-		return errors.Join(e.homeRuns(tx, by, seen, &h), e.homeSchedules(tx, seen, &h))
+		h.Schedules, err = nextRuns(tx, e.rights, seen)
+		return errors.Join(err, e.homeRuns(tx, by, seen, &h))
 	})
 	slices.SortStableFunc(h.Waiting, func(a, b Request) int {
 		return cmp.Or(boolOrder(a.May, b.May), a.Approval.Expires.Compare(b.Approval.Expires))
 	})
-	slices.SortStableFunc(h.Schedules, func(a, b NextRun) int { return cmp.Or(boolOrder(b.Paused, a.Paused), a.Next.Compare(b.Next)) })
 	return h, err
 }
 
@@ -108,20 +108,22 @@ func (e *Engine) homeRuns(tx store.Tx, by runs.Principal, seen clusters, h *Home
 	}))
 }
 
-func (e *Engine) homeSchedules(tx store.Tx, seen clusters, h *Home) error {
-	for _, s := range e.policy.cfg.Schedules {
-		if !e.rights.shows(seen, s.Cluster) {
+// nextRuns returns the schedules of these clusters, first the one that runs next.
+func nextRuns(tx store.Tx, rs *rights, seen clusters) (next []NextRun, err error) {
+	for _, s := range rs.cfg.Schedules {
+		if !rs.shows(seen, s.Cluster) {
 			continue
 		}
 		at, err := parseSlots(s.Cron, s.Timezone)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		st, _, err := runs.Schedules.Get(tx, s.Name)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		h.Schedules = append(h.Schedules, NextRun{Name: s.Name, Command: CommandOf(s), Next: at.Next(time.Now()), Paused: st.Paused != nil})
+		next = append(next, NextRun{Name: s.Name, Command: CommandOf(s), Next: at.Next(time.Now()), Paused: st.Paused != nil})
 	}
-	return nil
+	slices.SortStableFunc(next, func(a, b NextRun) int { return cmp.Or(boolOrder(b.Paused, a.Paused), a.Next.Compare(b.Next)) })
+	return next, nil
 }

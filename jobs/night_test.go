@@ -77,7 +77,7 @@ func TestAWrongClockOfANodeMakesNoOthers(t *testing.T) {
 			}
 		}
 	}))
-	if c := night(v.Rig); len(c.Others) > 0 || !strings.Contains(strings.Join(c.Unread, "; "), "the clock of 10.0.0.11 is 1h 0m off") {
+	if c := night(v.Rig); len(c.Others) > 0 || !strings.Contains(strings.Join(c.Unread, "; "), "the clock of 10.0.0.11 is 1 h off") {
 		t.Errorf("run by others, not by alsbot: %v; unread: %s", c.Others, c.Unread)
 	}
 }

@@ -33,7 +33,7 @@ func TestOutputSaysWhichNodePrintedIt(t *testing.T) {
 			}
 		}
 		ans := h.Ask("U0DAN", "output "+id)
-		if !strings.HasPrefix(ans.Text, "Output of run "+id+" (`disk show @prod`), written by its nodes, not by alsbot.") {
+		if !strings.HasPrefix(ans.Text, "Output of run "+id+", from the nodes.") {
 			t.Errorf("it begins with %q", ans.Text)
 		}
 		pre := ans.Pre

@@ -12,6 +12,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"alsbot/als"
+	"alsbot/jobs"
 )
 
 // facts are what a release offers to people and programs outside, one a line. What an earlier
@@ -31,9 +34,11 @@ func TestOutsideStays(t *testing.T) {
 			s := play(t, release)
 			s.start()
 			now := s.outside()
-			doc, err := os.ReadFile("../docs/commands.md")
-			s.check(err)
-			now.catalogue(doc)
+			for _, op := range jobs.Operations { // the reference prints what commands share only once
+				help, err := als.Help(jobs.Operations, op.Name)
+				s.check(err)
+				now.catalogue([]byte("\n### " + op.Name + "\n" + help))
+			}
 			unit, err := os.ReadFile("../deploy/alsbot.service")
 			s.check(err)
 			manifest, _ := s.cli("manifest")

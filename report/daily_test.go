@@ -46,9 +46,9 @@ func fortnight(tell map[int]func(n *report.Daily, c *report.Day)) []report.Daily
 func TestAFortnightOfReports(t *testing.T) {
 	t.Parallel()
 	said := map[int]string{
-		3: "@prod: its last export, run run3, failed. @prod: its last backup is 28h 50m old, the limit is 26h 0m.", 5: "1 scheduled run didn't start.",
+		3: "@prod: its last export, run run3, failed. @prod: its last backup is 28h 50m old, the limit is 26 h.", 5: "1 scheduled run didn't start.",
 		9: "@prod: its last backup has 100 MiB, and 1005 MiB are usual.", 12: "@prod: maintenance mode is on.",
-		13: "1 run failed. 2 runs not confirmed.", 14: "This report is 3h 0m late.",
+		13: "1 run failed. 2 runs not confirmed.", 14: "This report is 3 h late.",
 	}
 	nights := fortnight(map[int]func(*report.Daily, *report.Day){
 		3:  func(_ *report.Daily, c *report.Day) { c.Newest.Verdict = "failed" },
@@ -124,7 +124,7 @@ func TestConcerns(t *testing.T) {
 		change           func(c *report.Cluster)
 	}{
 		{"all well", "", "", func(*report.Cluster) {}},
-		{"old", "backup", "its last backup is 28h 50m old, the limit is 26h 0m", func(c *report.Cluster) { c.Backup = &c.Exports[12] }},
+		{"old", "backup", "its last backup is 28h 50m old, the limit is 26 h", func(c *report.Cluster) { c.Backup = &c.Exports[12] }},
 		{"no copy", "copies", "backup run14 has 0 of 2 copies", func(c *report.Cluster) { c.Places = 2 }},
 		{"a copy on a disk that is away", "copies", "backup run14 has 1 of 2 copies within reach", func(c *report.Cluster) {
 			c.Places, c.Backup = 2, last(c)
@@ -137,7 +137,7 @@ func TestConcerns(t *testing.T) {
 		{"more than that", "size", "its last backup has 3.0 GiB, and 1010 MiB are usual", func(c *report.Cluster) { last(c).Size = 3 << 30 }},
 		{"a narrow band", "size", "its last backup has 900 MiB, and 1010 MiB are usual", func(c *report.Cluster) { c.Band, last(c).Size = 0.95, 900<<20 }},
 		{"too few to compare", "", "", func(c *report.Cluster) { c.Exports = c.Exports[11:]; last(c).Size = 1 }},
-		{"slow", "duration", "its last export took 1h 0m, and 10m 0s are usual", func(c *report.Cluster) { last(c).Begun = last(c).At.Add(-time.Hour) }},
+		{"slow", "duration", "its last export took 1 h, and 10 min are usual", func(c *report.Cluster) { last(c).Begun = last(c).At.Add(-time.Hour) }},
 		{"no rehearsal", "rehearsal", "its backups haven't been rehearsed for 50 days", func(c *report.Cluster) { c.Restored = now.AddDate(0, 0, -50) }},
 		{"kato counts more than it lists", "patches", "kato counts 5 updates but lists 0", func(c *report.Cluster) {
 			c.Patches = &report.Reading{Data: als.Data{Patches: &als.PatchCount{Doubt: "kato counts 5 updates but lists 0"}}}

@@ -383,6 +383,7 @@ func (l *Ledger) History(ctx context.Context, req als.Request, withArchives, ear
 	var h als.History
 	contents := als.Contents(req)
 	alike := map[string]int{} // archives of this kind by node
+	mended := false           // a good backup is newer
 	err := l.st.View(ctx, func(tx store.Tx) error {
 		held, unread := heldBackups(tx)
 		core, unknown := Core(tx, req.Cluster)
@@ -403,9 +404,10 @@ func (l *Ledger) History(ctx context.Context, req als.Request, withArchives, ear
 				h.Earlier = append(h.Earlier, b)
 			}
 			b.Members = nil
+			mended = mended || b.Whole() && b.Good()
 			switch somewhere := b.Path != "" && (b.Gone == "" || len(b.Copies) > 0); {
 			case !withArchives:
-			case slices.Contains(req.Args, b.Run), somewhere && len(h.Archives) < archivesMost:
+			case slices.Contains(req.Args, b.Run), (somewhere || !mended && b.Verdict == backups.Failed) && len(h.Archives) < archivesMost:
 				h.Archives = append(h.Archives, b)
 			case somewhere:
 				h.Older++

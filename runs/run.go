@@ -167,7 +167,7 @@ func (r Run) OutputTitle() string {
 	if !slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Step.Node != als.Here }) {
 		return "Details of run " + r.ID
 	}
-	return fmt.Sprintf("Output of run %s (`%s`), written by its nodes, not by alsbot", r.ID, r.Brief())
+	return "Output of run " + r.ID + ", from the nodes"
 }
 
 // Why says in words why the run didn't end well; "" if it did.

@@ -52,7 +52,7 @@ func TestAnOldBackupIsSaidOnceAndItsEndToo(t *testing.T) {
 	h.Offline(func(tx store.Tx) error { return put(tx, time.Hour) })
 	watched(h, false)
 	says := h.Posted()
-	if len(says) != 2 || !strings.Contains(says[0], "30h 0m old, the limit is 26h 0m. Next, type `export cluster @prod`") || !strings.Contains(says[1], "Solved on @prod: its last backup is ") {
+	if len(says) != 2 || !strings.Contains(says[0], "30 h old, the limit is 26 h. Next, type `export cluster @prod`") || !strings.Contains(says[1], "Solved on @prod: its last backup is ") {
 		t.Errorf("the channel hears %q", says)
 	}
 	var beyond []string
