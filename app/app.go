@@ -67,7 +67,7 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 	log = slog.New(slog.NewMultiHandler(log.Handler(), slog.NewTextHandler(recent, &slog.HandlerOptions{Level: slog.LevelWarn})))
 	m := newMetrics()
 	lost := false
-	st, err := how.replica.open(cfg, store.Committed(m.committed), store.Replaced(func(err error) { log.Error(err.Error()) }), store.Lost(func(output string) {
+	st, err := how.replica.open(cfg, store.Committed(m.committed), store.Lost(func(output string) {
 		lost = true
 		log.Warn("the store's file is missing, so alsbot starts with an empty one and keeps the output of earlier runs", "output", output)
 	}), store.Migrated(func(from, to int) {

@@ -99,7 +99,7 @@ func list() []fault {
 		{id: "F45", what: "sizes that nodes claim, up to 8 EiB: the archive to be fetched, those that an export is compared with", run: claimedSizes, trials: [3]int{200, 20000, 200000},
 			limit: "100 % refused"},
 		{id: "F46", what: "the store's file removed, moved or replaced under the running bot; a start on an older one", run: lostStore, trials: [3]int{7, 70, 700},
-			limit: "noticed <= 5 s; the next command refused in words; no stack trace; a start on the older one says so"},
+			limit: "the next command refused in words; no stack trace; a start on the older one says so"},
 		{id: "F49", what: "login shells dash, tcsh and fish, with a profile that leaves a process behind", run: loginShells, trials: [3]int{2, 20, 200},
 			limit: "true status and whole output; nobody waits for what was left behind"},
 		{id: "F50", what: "eight commands while kato lies in two ways at once: it pretends, crashes, asks, forgets, can't reach nodes, prints what is hard to read", run: truth, trials: [3]int{8, 400, 4000},

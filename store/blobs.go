@@ -21,8 +21,8 @@ import (
 type blobDir struct {
 	dir    string
 	closed atomic.Bool
-	// full receives a write error and reports whether a retry is worthwhile.
-	full func(error) bool
+	// full makes room on a full disk, and reports whether it could.
+	full func() bool
 }
 
 // OpenOutput keeps blobs in files in dir, which it creates.
@@ -34,10 +34,10 @@ func openBlobDir(dir string) (*blobDir, error) {
 	}
 	// These syncs make the names of files created just before a crash durable,
 	// and the directory's own name.
-	if err := errors.Join(syncDir(dir), syncDir(filepath.Dir(dir))); err != nil {
+	if err := errors.Join(syncPath(dir), syncPath(filepath.Dir(dir))); err != nil {
 		return nil, err
 	}
-	return &blobDir{dir: dir, full: func(error) bool { return false }}, nil
+	return &blobDir{dir: dir, full: func() bool { return false }}, nil
 }
 
 func (d *blobDir) MaxBlob() int64 { return math.MaxInt64 }
@@ -75,7 +75,7 @@ func (d *blobDir) WriteBlob(ctx context.Context, name string, offset int64, p []
 		return err
 	}
 	err = d.write(path, offset, p)
-	if full(err) && d.full(err) {
+	if full(err) && d.full() {
 		err = d.write(path, offset, p)
 	}
 	if full(err) {
@@ -109,7 +109,7 @@ func (d *blobDir) write(path string, offset int64, p []byte) (err error) {
 	}
 	crashpoint.Point(crashpoint.AfterBlob)
 	if offset == 0 {
-		return syncDir(d.dir)
+		return syncPath(d.dir)
 	}
 	return nil
 }

@@ -28,10 +28,17 @@ type settings struct {
 	migrated   func(from, to int)
 	slow       func(commit time.Duration)
 	committed  func(commit time.Duration)
-	replaced   func(error)
 	ballast    int64
 	lost       func(output string)
 	truth      Truth // nil for a store of its own
+}
+
+func newSettings(opts []Option) settings {
+	set := settings{ordered: map[string]bool{}, ballast: 64 << 20}
+	for _, o := range opts {
+		o(&set)
+	}
+	return set
 }
 
 // Ordered names the buckets whose keys only grow, such as logs. Their pages
@@ -69,12 +76,6 @@ func Committed(report func(commit time.Duration)) Option {
 	return func(s *settings) { s.committed = report }
 }
 
-// Replaced makes the store call report when it notices that its file was
-// removed, replaced or overwritten: the file, its content, once each.
-func Replaced(report func(error)) Option {
-	return func(s *settings) { s.replaced = report }
-}
-
 // Lost makes OpenBolt call report when it creates an empty store where another one
 // was: the file is missing, and its companions are there. output is the new name
 // of the missing store's output; "" if it has none.
@@ -101,9 +102,6 @@ func Ballast(bytes int64) Option {
 type boltStore struct {
 	Output
 	*writer
-	path string
-	db   *bolt.DB
-	file *os.File // db's own
 	lock *os.File // nil for a mirror
 	subs watchers
 	once sync.Once
@@ -116,11 +114,7 @@ type boltStore struct {
 // process has the file, ErrDamaged, or ErrNewer, and then leaves the file as
 // it was.
 func OpenBolt(path string, opts ...Option) (Store, error) {
-	set := settings{ordered: map[string]bool{}, ballast: 64 << 20}
-	for _, o := range opts {
-		o(&set)
-	}
-	s, err := openBolt(path, set)
+	s, err := openBolt(path, newSettings(opts))
 	if err != nil {
 		return nil, fmt.Errorf("opening the store %s: %w", path, err)
 	}
@@ -156,12 +150,11 @@ func openBolt(path string, set settings) (_ *boltStore, err error) {
 	if err != nil {
 		return nil, err
 	}
-	g := newGuard(db.Path(), file, set.replaced)
-	s := &boltStore{path: path, db: db, file: file, lock: lock, Output: blobs}
+	s := &boltStore{lock: lock, Output: blobs}
 	reserve := &ballast{path: path + ".ballast", size: set.ballast}
 	reserve.fill()
-	s.writer = newWriter(db, g, set, reserve, s.subs.notify)
-	blobs.full = func(error) bool { return reserve.release() }
+	s.writer = newWriter(db, file, set, reserve, s.subs.notify)
+	blobs.full = reserve.release
 	return s, nil
 }
 
@@ -177,17 +170,7 @@ func prepare(path string, set settings) error {
 	if err != nil {
 		return err
 	}
-	if !info.Mode().IsRegular() {
-		return errors.New("it is not a regular file")
-	}
-	f, err := os.OpenFile(path, os.O_RDWR, 0) // a file that can't be opened isn't damaged
-	if err != nil {
-		return err
-	}
-	if err := f.Close(); err != nil {
-		return err
-	}
-	if err := checkInChild(path, info.Size()); err != nil {
+	if err := check(path); err != nil {
 		return err
 	}
 	if info.Mode().Perm() != 0o600 { // a snapshot copied into place
@@ -215,7 +198,7 @@ func create(path string, set settings) error {
 	if err := os.Rename(temp, path); err != nil {
 		return err
 	}
-	return syncDir(filepath.Dir(path))
+	return syncPath(filepath.Dir(path))
 }
 
 // openFile also returns the file that bbolt holds open. What a passing file
@@ -317,7 +300,6 @@ func (c contextWriter) Write(p []byte) (int, error) {
 func (s *boltStore) Close() error {
 	s.once.Do(func() {
 		s.stop()
-		s.guard.stop()
 		s.subs.close()
 		s.err = errors.Join(s.Output.Close(), s.closeDB())
 		if s.set.truth != nil {
@@ -329,19 +311,18 @@ func (s *boltStore) Close() error {
 	return s.err
 }
 
-// closeDB leaves a lost database to the end of the process: a fault may have
+// closeDB leaves the database to the end of the process after a fault, which may have
 // left bbolt with a lock for which Close would wait.
 func (s *boltStore) closeDB() error {
-	lost := s.guard.check()
-	if errors.Is(lost, ErrReplaced) || s.faulted.Load() {
-		return errors.Join(lost, s.file.Close())
+	if s.faulted.Load() {
+		return s.file.Close()
 	}
-	return s.db.Close()
+	return errors.Join(s.inPlace(), s.db.Close())
 }
 
-// syncDir makes the names in a directory durable.
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
+// syncPath makes a file durable, or the names in a directory.
+func syncPath(path string) error {
+	d, err := os.Open(path)
 	if err != nil {
 		return err
 	}

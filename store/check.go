@@ -1,6 +1,10 @@
 package store
 
 import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -19,147 +23,161 @@ import (
 
 var errOtherProgram = fmt.Errorf("%w by another program: stop that program first", ErrHeld)
 
-// These are the words between OpenBolt and its child. The child first says
-// that it has understood. That tells a program without CheckMain from a check
-// that died.
+// A file that nobody has checked is read by a child process: bbolt maps the file and trusts it. On a damaged one it
+// hangs, panics on goroutines of its own, or touches memory that isn't there. recover catches none of that.
 const (
-	checkFlag   = "--alsbot-check-store="
-	saysReading = "reading\n"
-	saysSound   = "sound\n"
-	saysHeld    = "held\n"
+	childFlag   = "--alsbot-read-store" // a bucket and the path follow
+	saysReading = "reading\n"           // tells a child that died from a program that doesn't know the flag
+	everything  = "*"                   // for a bucket: check the whole file, which takes about a second per GiB
 )
 
-// CheckMain must be the first call in main, and in TestMain of tests that open
-// damaged files. If OpenBolt started the process to check a file, or Schema or
-// Records to read it, CheckMain does that and exits. Otherwise it returns at
-// once.
-//
-// The check needs its own process: bbolt maps the file and trusts it. On a
-// damaged file it panics, also on goroutines of its own, or touches memory
-// that isn't there. recover catches neither. In a child, both are an exit
-// status.
-//
-// The check always reads everything, since a clean close doesn't show what the
-// disk or a copy has done to the file later. It takes about a second per GiB.
-// If a program doesn't call CheckMain, OpenBolt checks the file in its own
-// process.
+// reading is the child's answer.
+type reading struct {
+	Schema  int
+	Records map[string]json.RawMessage
+	Held    bool
+	Damage  string
+}
+
+// CheckMain must be the first call in main, and in TestMain of tests that open damaged files. If this package
+// started the process to read a file, CheckMain does that and exits. Otherwise it returns at once.
 func CheckMain() {
-	if len(os.Args) != 2 {
-		return
-	}
-	if path, ok := strings.CutPrefix(os.Args[1], schemaFlag); ok {
-		say(path, func(db *bolt.DB) (any, error) { return schema(db) })
-		os.Exit(0)
-	}
-	if what, ok := strings.CutPrefix(os.Args[1], bucketFlag); ok {
-		bucket, path, _ := strings.Cut(what, ":")
-		say(path, func(db *bolt.DB) (any, error) { return readBucket(db, bucket) })
-		os.Exit(0)
-	}
-	if !strings.HasPrefix(os.Args[1], checkFlag) {
+	if len(os.Args) != 4 || os.Args[1] != childFlag {
 		return
 	}
 	fmt.Print(saysReading)
-	debug.SetMaxStack(64 << 20) // pages may refer to each other in a circle
-	err := checkFile(strings.TrimPrefix(os.Args[1], checkFlag))
-	switch {
-	case err == nil:
-		fmt.Print(saysSound)
-	case errors.Is(err, bolterrors.ErrTimeout):
-		fmt.Print(saysHeld)
-	default:
-		fmt.Println(err)
-	}
+	debug.SetMaxStack(64 << 20)                                             // pages may refer to each other in a circle
+	_ = json.NewEncoder(os.Stdout).Encode(readFile(os.Args[3], os.Args[2])) // no answer counts as damage
 	os.Exit(0)
 }
 
-// checkInChild lets another process check the file.
-func checkInChild(path string, size int64) error {
-	if size == 0 { // bbolt would create a new database in it
-		return damaged(path, "it is empty")
+// Schema returns the schema number of the database at path and changes nothing. It returns ErrHeld if a bot has
+// the database open. It doesn't check the file as OpenBolt does: a damaged file may have a number.
+func Schema(ctx context.Context, path string) (int, error) {
+	r, err := readInChild(ctx, path, "")
+	if err != nil {
+		return 0, fmt.Errorf("reading the schema of the store %s: %w", path, err)
+	}
+	return r.Schema, nil
+}
+
+// Records returns what a bucket of the database at path holds, by key, as Schema returns the number.
+func Records(ctx context.Context, path, bucket string) (map[string]json.RawMessage, error) {
+	r, err := readInChild(ctx, path, bucket)
+	return r.Records, err
+}
+
+// check reads the whole file: a clean close doesn't show what the disk or a copy has done to it later.
+func check(path string) error {
+	_, err := readInChild(context.Background(), path, everything)
+	if errors.Is(err, ErrDamaged) {
+		return fmt.Errorf("%w. alsbot didn't change it. To restore a snapshot, run\n  %s\nthen start alsbot and run `alsbot reconcile`",
+			err, RestoreCommand("SNAPSHOT", path))
+	}
+	return err
+}
+
+func readInChild(ctx context.Context, path, bucket string) (r reading, err error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return r, err
+	}
+	if !info.Mode().IsRegular() {
+		return r, errors.New("it is not a regular file")
+	}
+	f, err := os.Open(path) // a file that can't be opened isn't damaged
+	if err != nil {
+		return r, err
 	}
 	self, err := os.Executable()
-	if err != nil {
-		return err
+	if err = errors.Join(err, f.Close()); err != nil {
+		return r, err
 	}
-	var out, trace head
-	cmd := exec.Command(self, checkFlag+path) //nolint:noctx // opening takes no context; the timer below ends it
+	limit := time.Duration(1+info.Size()>>30) * 10 * time.Second
+	limited, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	cmd := exec.CommandContext(limited, self, childFlag, bucket, path)
 	cmd.Env = append(os.Environ(), "GOTRACEBACK=none")
-	cmd.Stdout, cmd.Stderr = &out, &trace
-	if err := cmd.Start(); err != nil {
-		return err
+	out, err := cmd.Output()
+	switch answer, understood := bytes.CutPrefix(out, []byte(saysReading)); {
+	case ctx.Err() != nil:
+		return r, context.Cause(ctx)
+	case limited.Err() != nil:
+		r.Damage = fmt.Sprintf("reading it took longer than %v", limit)
+	case !understood: // as at a reload after the program's file was replaced by another version
+		r = readFile(path, bucket)
+	case json.Unmarshal(answer, &r) != nil:
+		r.Damage = causeOfDeath(err)
 	}
-	limit := 10*time.Second + time.Duration(size>>30)*10*time.Second
-	late := time.AfterFunc(limit, func() { _ = cmd.Process.Kill() })
-	err = cmd.Wait()
-	inTime := late.Stop()
-	answer, understood := strings.CutPrefix(string(out.b), saysReading)
-	switch {
-	case !inTime:
-		return damaged(path, fmt.Sprintf("reading it took longer than %v", limit))
-	case !understood:
-		return checkHere(path)
-	case answer == saysSound:
-		return nil
-	case answer == saysHeld:
-		return errOtherProgram
-	case answer != "":
-		return damaged(path, strings.TrimSpace(answer))
+	if r.Held {
+		return r, errOtherProgram
 	}
-	return damaged(path, trace.firstLine(err))
+	if r.Damage != "" {
+		return r, fmt.Errorf("%w (%s)", ErrDamaged, r.Damage)
+	}
+	return r, nil
 }
 
-// checkHere checks the file in this process and catches the panics that
-// recover can.
-func checkHere(path string) (err error) {
-	defer func() {
-		if v := recover(); v != nil {
-			err = damaged(path, fmt.Sprint(v))
-		}
-	}()
-	err = checkFile(path)
-	if errors.Is(err, bolterrors.ErrTimeout) {
-		return errOtherProgram
+// causeOfDeath returns the first line of a child that died, without Go's words for it.
+func causeOfDeath(err error) string {
+	exit, died := errors.AsType[*exec.ExitError](err)
+	if !died {
+		return "the check ended without a result"
 	}
-	if err != nil {
-		return damaged(path, err.Error())
+	line, _, _ := strings.Cut(string(exit.Stderr), "\n")
+	if strings.Contains(line, "unexpected fault address") {
+		return "it refers to data beyond its end"
 	}
-	return nil
+	return cmp.Or(strings.TrimPrefix(strings.TrimPrefix(line, "fatal error: "), "panic: "), exit.Error())
 }
 
-// checkFile opens the file read-only, lets bbolt check its structure, and
-// reads every key and value.
-func checkFile(path string) error {
-	info, err := os.Stat(path) //nolint:gosec // the operator's own path
-	if err != nil {
-		return err
+// readFile opens the file read-only.
+func readFile(path, bucket string) (r reading) {
+	info, err := os.Stat(path)          //nolint:gosec // the operator's own path
+	if err != nil || info.Size() == 0 { // bbolt would create a new database in it
+		return reading{Damage: cmp.Or(err, errors.New("it is empty")).Error()}
 	}
-	// bbolt finds keys and values by 32-bit offsets and lengths. With that
-	// much address space behind the file, a reference out of the file faults
-	// here. Without it, the reference may reach other memory and look sound.
-	const reach = 8 << 30
-	db, err := bolt.Open(path, 0o600, &bolt.Options{
-		ReadOnly: true, PreLoadFreelist: true, Timeout: lockWait, InitialMmapSize: int(info.Size()) + reach,
-	})
-	if err != nil {
-		return err
+	opts := bolt.Options{ReadOnly: true, Timeout: lockWait / 10}
+	if bucket == everything {
+		// bbolt finds keys and values by 32-bit offsets and lengths. With that
+		// much address space behind the file, a reference out of the file faults
+		// here. Without it, the reference may reach other memory and look sound.
+		const reach = 8 << 30
+		opts.PreLoadFreelist, opts.Timeout, opts.InitialMmapSize = true, lockWait, int(info.Size())+reach
 	}
-	err = db.View(func(tx *bolt.Tx) error {
-		var bad error
-		for err := range tx.Check() {
-			if bad == nil {
-				bad = err // drain the channel
-			}
+	db, err := bolt.Open(path, 0o600, &opts)
+	if err != nil {
+		return reading{Held: errors.Is(err, bolterrors.ErrTimeout), Damage: err.Error()}
+	}
+	err = db.View(func(tx *bolt.Tx) (err error) {
+		if bucket == everything {
+			return checkPages(tx, info.Size())
 		}
-		if bad != nil {
-			return bad
+		b := tx.Bucket([]byte(bucket))
+		if r.Schema, err = schema(tx); err != nil || b == nil {
+			return err
 		}
-		if info.Size() < tx.Size() { // bbolt will need the pages that are free now
-			return fmt.Errorf("it has %d bytes and should have %d", info.Size(), tx.Size())
-		}
-		return tx.ForEach(readAll)
+		r.Records = map[string]json.RawMessage{}
+		return b.ForEach(func(k, v []byte) error { r.Records[string(k)] = copied(v); return nil })
 	})
-	return errors.Join(err, db.Close())
+	if err = errors.Join(err, db.Close()); err != nil {
+		r.Damage = err.Error()
+	}
+	return r
+}
+
+// checkPages lets bbolt check its structure, and reads every key and value.
+func checkPages(tx *bolt.Tx, size int64) (first error) {
+	for err := range tx.Check() { // to its end
+		first = cmp.Or(first, err)
+	}
+	if first != nil {
+		return first
+	}
+	if size < tx.Size() { // bbolt will need the pages that are free now
+		return fmt.Errorf("it has %d bytes and should have %d", size, tx.Size())
+	}
+	return tx.ForEach(readAll)
 }
 
 // readAll reads every value of a bucket. bbolt's check reads only the
@@ -182,18 +200,6 @@ func readAll(name []byte, b *bolt.Bucket) error {
 	})
 }
 
-// damaged returns an error that says what is wrong with the file and how to
-// restore a snapshot.
-func damaged(path, why string) error {
-	// Operators don't need Go's and bbolt's words for how the child died.
-	why = strings.TrimPrefix(strings.TrimPrefix(why, "fatal error: "), "panic: ")
-	if strings.HasPrefix(why, "unexpected fault address") {
-		why = "it refers to data beyond its end"
-	}
-	return fmt.Errorf("%w (%s). alsbot didn't change it. To restore a snapshot, run\n  %s\nthen start alsbot and run `alsbot reconcile`",
-		ErrDamaged, why, RestoreCommand("SNAPSHOT", path))
-}
-
 // RestoreCommand returns the shell line that replaces the database at path
 // with a snapshot while no process has it open. The line keeps the present
 // file beside it, under another name. It moves nothing until the copy is
@@ -207,24 +213,4 @@ func RestoreCommand(snapshot, path string) string {
 	}
 	return fmt.Sprintf("cp %s %s && chown --reference=%s %s && %smv %s %s",
 		shellescape.Quote(snapshot), fresh, owned, fresh, aside, fresh, file)
-}
-
-// head keeps the first bytes written to it.
-type head struct{ b []byte }
-
-func (h *head) Write(p []byte) (int, error) {
-	h.b = append(h.b, p[:min(len(p), 4096-len(h.b))]...)
-	return len(p), nil
-}
-
-// firstLine returns the first line of a dying process, or else how it ended.
-func (h *head) firstLine(err error) string {
-	line, _, _ := strings.Cut(string(h.b), "\n")
-	if line = strings.TrimSpace(line); line != "" {
-		return line
-	}
-	if err != nil {
-		return err.Error()
-	}
-	return "the check ended without a result"
 }

@@ -27,11 +27,7 @@ func copyFile(path string, w io.Writer) (err error) {
 		return err
 	}
 	defer f.Close() //nolint:errcheck // it was only read
-	info, err := f.Stat()
-	if err != nil {
-		return err
-	}
-	if err := checkInChild(path, info.Size()); err != nil {
+	if err := check(path); err != nil {
 		return err
 	}
 	_, err = io.Copy(w, f)

@@ -17,7 +17,7 @@ var (
 	// be the only one in use.
 	ErrMoved = errors.New("the store has moved")
 	// ErrReplaced means that the open file was removed, or another one has its name.
-	// The store accepts no more writes until it is opened again.
+	// The store accepts no writes meanwhile.
 	ErrReplaced = errors.New("the store is not the one that was opened")
 	// ErrNewer means that a newer program wrote the file.
 	ErrNewer = errors.New("the file is from a newer program")

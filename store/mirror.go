@@ -44,12 +44,8 @@ type record struct{ bucket, key string }
 // OpenMirror replaces it, and Close removes it. Truth and output are closed with
 // the store, or if OpenMirror fails.
 func OpenMirror(path string, truth Truth, output Output, opts ...Option) (Store, error) {
-	set := settings{ordered: map[string]bool{}}
-	for _, o := range opts {
-		o(&set)
-	}
-	set.truth, set.ballast = truth, 0
-	set.replaced = truth.Lose
+	set := newSettings(opts)
+	set.truth = truth
 	s, err := openMirror(path, set, output)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("loading the store: %w", err), output.Close(), truth.Close())
@@ -73,9 +69,8 @@ func openMirror(path string, set settings, output Output) (_ *boltStore, err err
 	if err := load(db, set); err != nil {
 		return nil, err
 	}
-	g := newGuard(db.Path(), file, set.replaced)
-	s := &boltStore{path: path, db: db, file: file, Output: output}
-	s.writer = newWriter(db, g, set, &ballast{}, s.subs.notify)
+	s := &boltStore{Output: output}
+	s.writer = newWriter(db, file, set, &ballast{}, s.subs.notify)
 	return s, nil
 }
 

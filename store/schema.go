@@ -1,6 +1,8 @@
 package store
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"strconv"
 
@@ -32,26 +34,24 @@ func (t *boltTx) setSchema(steps int) error {
 	return b.Put(schemaKey, strconv.AppendInt(nil, int64(steps), 10))
 }
 
-func schema(db *bolt.DB) (steps int, err error) {
-	err = db.View(func(tx *bolt.Tx) error {
-		b := tx.Bucket(metaBucket)
-		if b == nil {
-			return fmt.Errorf("%w: it is a bbolt file, but not one of ours; set another path", ErrDamaged)
-		}
-		steps, err = strconv.Atoi(string(b.Get(schemaKey)))
-		if err != nil || steps < 0 {
-			return fmt.Errorf("%w: its schema number is %q", ErrDamaged, b.Get(schemaKey))
-		}
-		return nil
-	})
-	return steps, err
+func schema(tx *bolt.Tx) (int, error) {
+	b := tx.Bucket(metaBucket)
+	if b == nil {
+		return 0, errors.New("it is a bbolt file, but not one of ours; set another path")
+	}
+	steps, err := strconv.Atoi(string(b.Get(schemaKey)))
+	if err != nil || steps < 0 {
+		return 0, fmt.Errorf("its schema number is %q", b.Get(schemaKey))
+	}
+	return steps, nil
 }
 
 // migrate brings the file to this program's schema.
 func migrate(db *bolt.DB, set settings) error {
-	seen, err := schema(db)
+	var seen int
+	err := db.View(func(tx *bolt.Tx) (err error) { seen, err = schema(tx); return err })
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	known := len(set.migrations)
 	if seen > known {
@@ -61,7 +61,7 @@ func migrate(db *bolt.DB, set settings) error {
 		return nil
 	}
 	aside := fmt.Sprintf("%s.schema-%d", db.Path(), seen) // for a return to the earlier version
-	if err := db.View(func(tx *bolt.Tx) error { return tx.CopyFile(aside, 0o600) }); err != nil {
+	if err := db.View(func(tx *bolt.Tx) error { return cmp.Or(tx.CopyFile(aside, 0o600), syncPath(aside)) }); err != nil {
 		return fmt.Errorf("keeping a copy of it before its migration: %w", err)
 	}
 	err = db.Update(func(tx *bolt.Tx) error {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"runtime"
 	"runtime/debug"
 	"strings"
@@ -27,7 +28,8 @@ const maxGroup = 1024
 // caller pays for one commit, many share one.
 type writer struct {
 	db      *bolt.DB
-	guard   *guard
+	path    string
+	file    *os.File // db's own
 	set     settings
 	ballast *ballast
 	notify  func(buckets map[string]bool)
@@ -52,8 +54,8 @@ type call struct {
 	done    chan struct{}
 }
 
-func newWriter(db *bolt.DB, g *guard, set settings, b *ballast, notify func(map[string]bool)) *writer {
-	w := &writer{db: db, guard: g, set: set, ballast: b, notify: notify,
+func newWriter(db *bolt.DB, file *os.File, set settings, b *ballast, notify func(map[string]bool)) *writer {
+	w := &writer{db: db, path: db.Path(), file: file, set: set, ballast: b, notify: notify,
 		wake: make(chan struct{}, 1), done: make(chan struct{})}
 	go w.run()
 	return w
@@ -198,12 +200,10 @@ func (w *writer) attempt(group []*call) (again bool, err error) {
 	defer func() {
 		if v := recover(); v != nil { // a panic of bbolt itself; guarded catches fn's
 			w.faulted.Store(true)
-			if err = w.guard.check(); err == nil {
-				err = fmt.Errorf("panic in bbolt: %v\n%s", v, debug.Stack())
-			}
+			err = fmt.Errorf("panic in bbolt: %v\n%s", v, debug.Stack())
 		}
 	}()
-	if err := errors.Join(w.guard.check(), w.set.current()); err != nil {
+	if err := errors.Join(w.inPlace(), w.set.current()); err != nil {
 		return false, err
 	}
 	btx, err := w.db.Begin(true)
@@ -242,6 +242,18 @@ func (w *writer) attempt(group []*call) (again bool, err error) {
 	return false, nil
 }
 
+// inPlace returns ErrReplaced if the open file has lost its name: bbolt would go on, and nothing would last.
+// A mirror needn't last.
+func (w *writer) inPlace() error {
+	named, _ := os.Stat(w.path) // a file that isn't there is the same as no other
+	open, _ := w.file.Stat()
+	if w.set.truth != nil || os.SameFile(named, open) {
+		return nil
+	}
+	return fmt.Errorf("%w: %s was removed or replaced. To save the data that alsbot still has, run `alsbot snapshot FILE`. "+
+		"Then stop alsbot, put the right store in place, and start it", ErrReplaced, w.path)
+}
+
 // timed reports a commit, and once more if it was slow.
 func (w *writer) timed(commit time.Duration) {
 	if w.set.committed != nil {
@@ -277,9 +289,9 @@ func (w *writer) explain(err error) error {
 		return w.fell(err)
 	}
 	if full(err) {
-		return fmt.Errorf("%w, nothing was written (%w): make room on the disk of %s", ErrFull, err, w.db.Path())
+		return fmt.Errorf("%w, nothing was written (%w): make room on the disk of %s", ErrFull, err, w.path)
 	}
-	err = fmt.Errorf("%w (%w): check the disk of %s, then restart alsbot", ErrBroken, err, w.db.Path())
+	err = fmt.Errorf("%w (%w): check the disk of %s, then restart alsbot", ErrBroken, err, w.path)
 	w.broken.Store(&err)
 	return err
 }
@@ -297,7 +309,7 @@ func (w *writer) Ready() error {
 	if err := w.broken.Load(); err != nil {
 		return *err
 	}
-	if err := w.guard.check(); err != nil {
+	if err := w.inPlace(); err != nil {
 		return err
 	}
 	if w.set.truth != nil {
@@ -305,7 +317,7 @@ func (w *writer) Ready() error {
 	}
 	w.ballast.refill()
 	if w.ballast.released() {
-		return fmt.Errorf("%w: make room on the disk of %s", ErrFull, w.db.Path())
+		return fmt.Errorf("%w: make room on the disk of %s", ErrFull, w.path)
 	}
 	return nil
 }

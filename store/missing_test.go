@@ -7,13 +7,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"alsbot/store"
 )
 
-// A store whose file is removed or replaced says so at the next update, and by itself when there is none. What it
-// has can still be read.
+// A store whose file is removed or replaced says so at the next update. What it has can still be read.
 func TestLostFile(t *testing.T) {
 	copied := func(t *testing.T, from, to string) {
 		t.Helper()
@@ -36,8 +34,7 @@ func TestLostFile(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "a.db")
-			told := make(chan error, 2)
-			s, err := store.OpenBolt(path, store.Ballast(0), store.Replaced(func(err error) { told <- err }))
+			s, err := store.OpenBolt(path, store.Ballast(0))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -52,14 +49,6 @@ func TestLostFile(t *testing.T) {
 			err = s.Update(t.Context(), func(tx store.Tx) error { return tx.Put("b", "k", []byte("lost")) })
 			if !errors.Is(err, store.ErrReplaced) || !errors.Is(s.Ready(), store.ErrReplaced) {
 				t.Errorf("an update: %v; ready: %v", err, s.Ready())
-			}
-			select {
-			case err := <-told:
-				if !errors.Is(err, store.ErrReplaced) {
-					t.Error(err)
-				}
-			case <-time.After(time.Minute):
-				t.Error("not reported")
 			}
 			if err := s.Snapshot(t.Context(), io.Discard); err != nil {
 				t.Errorf("a snapshot is refused: %v", err)
