@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -43,18 +42,7 @@ func Replicas(ctx context.Context, cfg *config.Config) ([]etcd.Replica, error) {
 	if cfg.Store.Engine != "etcd" {
 		return nil, errors.New("store.engine is " + cfg.Store.Engine + ": there is one alsbot and no replicas")
 	}
-	all, err := etcd.Replicas(ctx, EtcdConfig(cfg))
-	all = append([]etcd.Replica{}, all...) // none is an empty list, also in JSON
-	slices.SortStableFunc(all, func(a, b etcd.Replica) int {
-		switch {
-		case a.Serves:
-			return -1
-		case b.Serves:
-			return 1
-		}
-		return a.Since.Compare(b.Since)
-	})
-	return all, err
+	return etcd.Replicas(ctx, EtcdConfig(cfg))
 }
 
 func join(ctx context.Context, cfg *config.Config) (*etcd.Session, error) {

@@ -55,9 +55,9 @@ func (b *blobs) key(name string, i int64) string {
 
 // chunk returns chunk i of a blob, or nil if the blob is shorter.
 func (b *blobs) chunk(ctx context.Context, name string, i int64) ([]byte, error) {
-	resp, err := within(ctx, func(ctx context.Context) (*clientv3.GetResponse, error) { return b.s.client.Get(ctx, b.key(name, i)) })
+	resp, err := b.s.get(ctx, b.key(name, i))
 	if err != nil {
-		return nil, fmt.Errorf("reading output %s: %w (%w)", name, store.ErrUnavailable, explain(err))
+		return nil, fmt.Errorf("reading output %s: %w (%w)", name, store.ErrUnavailable, err)
 	}
 	if len(resp.Kvs) == 0 {
 		return nil, nil
@@ -73,11 +73,9 @@ func (b *blobs) BlobSize(ctx context.Context, name string) (int64, error) {
 	if err := b.check(ctx, name); err != nil {
 		return 0, err
 	}
-	resp, err := within(ctx, func(ctx context.Context) (*clientv3.GetResponse, error) {
-		return b.s.client.Get(ctx, b.prefix(name)+"/", clientv3.WithPrefix(), clientv3.WithCountOnly())
-	})
+	resp, err := b.s.get(ctx, b.prefix(name)+"/", clientv3.WithPrefix(), clientv3.WithCountOnly())
 	if err != nil {
-		return 0, fmt.Errorf("reading output %s: %w (%w)", name, store.ErrUnavailable, explain(err))
+		return 0, fmt.Errorf("reading output %s: %w (%w)", name, store.ErrUnavailable, err)
 	}
 	if resp.Count == 0 {
 		return 0, nil

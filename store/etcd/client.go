@@ -81,6 +81,24 @@ func explain(err error) error {
 	return fmt.Errorf("etcd: %w: %s", err, advice)
 }
 
+// get reads keys. Its error says what to do.
+func (s *Session) get(ctx context.Context, key string, opts ...clientv3.OpOption) (*clientv3.GetResponse, error) {
+	resp, err := within(ctx, func(ctx context.Context) (*clientv3.GetResponse, error) { return s.client.Get(ctx, key, opts...) })
+	if err != nil {
+		return nil, explain(err)
+	}
+	return resp, nil
+}
+
+// value returns the value of a key; nil if there is none.
+func (s *Session) value(ctx context.Context, key string) ([]byte, error) {
+	resp, err := s.get(ctx, key)
+	if err != nil || len(resp.Kvs) == 0 {
+		return nil, err
+	}
+	return resp.Kvs[0].Value, nil
+}
+
 // within runs fn with the time that a caller has at most.
 func within[T any](ctx context.Context, fn func(context.Context) (T, error)) (T, error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)

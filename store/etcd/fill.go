@@ -54,11 +54,9 @@ func (s *Session) empty(replace bool) error {
 	}
 	own, all := s.ownKeys(), s.cfg.Prefix+keyData
 	if !replace {
-		resp, err := within(context.Background(), func(ctx context.Context) (*clientv3.GetResponse, error) {
-			return s.client.Get(ctx, own, clientv3.WithPrefix(), clientv3.WithCountOnly())
-		})
+		resp, err := s.get(context.Background(), own, clientv3.WithPrefix(), clientv3.WithCountOnly())
 		if err != nil {
-			return explain(err)
+			return err
 		}
 		if resp.Count > 0 {
 			return ErrNotEmpty

@@ -117,26 +117,18 @@ func (s *Session) takeOver() error {
 
 // readJournal returns the changes of a journal that counts, or none.
 func (s *Session) readJournal() (todo []change, err error) {
-	get := func(key string) (*clientv3.GetResponse, error) {
-		return within(context.Background(), func(ctx context.Context) (*clientv3.GetResponse, error) { return s.client.Get(ctx, key) })
+	mark, err := s.value(context.Background(), s.cfg.Prefix+keyJournal)
+	if mark == nil {
+		return nil, err
 	}
-	mark, err := get(s.cfg.Prefix + keyJournal)
-	if err != nil {
-		return nil, explain(err)
-	}
-	if len(mark.Kvs) == 0 {
-		return nil, nil
-	}
-	n, err := strconv.Atoi(string(mark.Kvs[0].Value))
+	n, err := strconv.Atoi(string(mark))
 	var all bytes.Buffer
 	for i := 0; i < n && err == nil; i++ {
-		var piece *clientv3.GetResponse
-		if piece, err = get(s.pieceKey(i)); err != nil {
-			return nil, explain(err)
+		piece, err := s.value(context.Background(), s.pieceKey(i))
+		if err != nil {
+			return nil, err
 		}
-		for _, kv := range piece.Kvs {
-			all.Write(kv.Value)
-		}
+		all.Write(piece)
 	}
 	if err == nil {
 		err = gob.NewDecoder(&all).Decode(&todo)

@@ -1,14 +1,10 @@
 package etcd_test
 
 import (
-	"bufio"
 	"context"
 	"errors"
-	"fmt"
-	"net/http"
 	"path/filepath"
 	"slices"
-	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -187,44 +183,6 @@ func TestQuorumLost(t *testing.T) {
 		t.Errorf("the record is %q", got)
 	}
 	put(t, st, "b", "k", "new")
-}
-
-// One stream renews the lease all the time; another is opened when its member of
-// etcd has gone.
-func TestOneStreamRenewsTheLease(t *testing.T) {
-	c := etcdtest.Start(t, 1)
-	cfg := fresh(c)
-	cfg.Lease = time.Second
-	count := func(what string) (n int) {
-		resp, err := http.Get(c.Members[0].URL + "/metrics")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer resp.Body.Close()
-		for lines := bufio.NewScanner(resp.Body); lines.Scan(); {
-			if line := lines.Text(); strings.HasPrefix(line, what) && strings.Contains(line, `"LeaseKeepAlive"`) {
-				_, _ = fmt.Sscan(line[strings.LastIndexByte(line, ' '):], &n)
-			}
-		}
-		return n
-	}
-	one := join(t, cfg)
-	renewed := func() {
-		for before := count("grpc_server_msg_received_total"); count("grpc_server_msg_received_total") < before+4; {
-			time.Sleep(50 * time.Millisecond)
-		}
-	}
-	renewed()
-	if n := count("grpc_server_started_total"); n != 1 {
-		t.Errorf("%d streams for some renewals", n)
-	}
-	c.Members[0].Kill()
-	c.Members[0].Start(t)
-	c.Ready(t)
-	renewed()
-	if err := one.Why(); err != nil {
-		t.Error(err)
-	}
 }
 
 func TestForeignRecords(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -19,8 +20,7 @@ import (
 func (s *Session) Serve(ctx context.Context, told func(Replica, error)) error {
 	var left time.Time // since when it is free and left to them
 	for {
-		older, err := s.olderThere(ctx)
-		leave := err == nil && older && (left.IsZero() || time.Since(left) < s.cfg.Lease)
+		leave := s.olderThere(ctx) && (left.IsZero() || time.Since(left) < s.cfg.Lease)
 		holder, seen, err := s.acquire(ctx, leave)
 		switch {
 		case ctx.Err() != nil:
@@ -50,35 +50,15 @@ func pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-// olderThere reports whether another replica can serve only as long as this one doesn't change
+// olderThere reports whether another replica is known that can serve only as long as this one doesn't change
 // the store's schema.
-func (s *Session) olderThere(ctx context.Context) (bool, error) {
-	resp, err := within(ctx, func(ctx context.Context) (*clientv3.TxnResponse, error) {
-		return s.client.Txn(ctx).Then(
-			clientv3.OpGet(s.dataKey(store.SchemaBucket, store.SchemaKey)),
-			clientv3.OpGet(s.cfg.Prefix+keyReplicas, clientv3.WithPrefix())).Commit()
-	})
-	if err != nil {
-		return false, err
+func (s *Session) olderThere(ctx context.Context) bool {
+	raw, _ := s.value(ctx, s.dataKey(store.SchemaBucket, store.SchemaKey)) // acquire reports what is wrong with etcd
+	if schema, err := strconv.Atoi(string(raw)); err != nil || schema >= s.self.Schema {
+		return false
 	}
-	kept := resp.Responses[0].GetResponseRange().Kvs
-	if len(kept) == 0 {
-		return false, nil // there is no store yet
-	}
-	schema, err := strconv.Atoi(string(kept[0].Value))
-	if err != nil || schema >= s.self.Schema {
-		return false, err
-	}
-	for _, kv := range resp.Responses[1].GetResponseRange().Kvs {
-		var r Replica
-		if err := json.Unmarshal(kv.Value, &r); err != nil {
-			return false, fmt.Errorf("reading %s in etcd: %w", kv.Key, err)
-		}
-		if r.ID != s.self.ID && r.Schema < s.self.Schema {
-			return true, nil
-		}
-	}
-	return false, nil
+	all, _ := replicas(ctx, s.client, s.cfg.Prefix)
+	return slices.ContainsFunc(all, func(r Replica) bool { return r.Schema < s.self.Schema })
 }
 
 // acquire takes the lock if it is free, unless this replica leaves it to others. Otherwise it
@@ -130,35 +110,36 @@ func (s *Session) waitForEnd(ctx context.Context, seen int64) {
 	}
 }
 
-// Replicas returns the replicas that are there.
-func Replicas(ctx context.Context, cfg Config) (all []Replica, err error) {
+// Replicas returns the replicas that are there: the one that serves, then the others by age.
+func Replicas(ctx context.Context, cfg Config) ([]Replica, error) {
 	client, err := dial(cfg)
 	if err != nil {
 		return nil, err
 	}
 	defer client.Close() //nolint:errcheck // it was only read from
+	return replicas(ctx, client, cfg.Prefix)
+}
+
+func replicas(ctx context.Context, client *clientv3.Client, prefix string) ([]Replica, error) {
 	resp, err := within(ctx, func(ctx context.Context) (*clientv3.TxnResponse, error) {
-		return client.Txn(ctx).Then(
-			clientv3.OpGet(cfg.Prefix+keyServing),
-			clientv3.OpGet(cfg.Prefix+keyReplicas, clientv3.WithPrefix())).Commit()
+		return client.Txn(ctx).Then(clientv3.OpGet(prefix+keyServing), clientv3.OpGet(prefix+keyReplicas, clientv3.WithPrefix())).Commit()
 	})
 	if err != nil {
 		return nil, explain(err)
 	}
-	serving := ""
-	for i, part := range resp.Responses {
-		for _, kv := range part.GetResponseRange().Kvs {
-			var r Replica
-			if err := json.Unmarshal(kv.Value, &r); err != nil {
-				return nil, fmt.Errorf("reading %s in etcd: %w", kv.Key, err)
-			}
-			if i == 0 {
-				serving = r.ID
-				continue
-			}
-			r.Serves = r.ID == serving
-			all = append(all, r)
+	lock := resp.Responses[0].GetResponseRange().Kvs
+	serving, others := []Replica{}, []Replica{} // none is an empty list, also in JSON
+	for _, kv := range resp.Responses[1].GetResponseRange().Kvs {
+		var r Replica
+		if err := json.Unmarshal(kv.Value, &r); err != nil {
+			return nil, fmt.Errorf("reading %s in etcd: %w", kv.Key, err)
+		}
+		if r.Serves = len(lock) > 0 && lock[0].Lease == kv.Lease; r.Serves {
+			serving = append(serving, r)
+		} else {
+			others = append(others, r)
 		}
 	}
-	return all, nil
+	slices.SortStableFunc(others, func(a, b Replica) int { return a.Since.Compare(b.Since) })
+	return append(serving, others...), nil
 }

@@ -12,7 +12,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"golang.org/x/sys/unix"
@@ -54,8 +53,6 @@ type Session struct {
 	beaten  chan struct{} // closed and replaced at the end of each beat
 	poke    chan struct{} // asks for a beat now
 
-	renewals renewals // used by live only
-
 	writer
 }
 
@@ -89,18 +86,13 @@ func Join(ctx context.Context, cfg Config, self Replica) (*Session, error) {
 var ErrForeign = errors.New("another alsbot keeps its records there")
 
 func (s *Session) checkOwner(ctx context.Context) error {
-	resp, err := within(ctx, func(ctx context.Context) (*clientv3.GetResponse, error) {
-		return s.client.Get(ctx, s.cfg.Prefix+keyClusters)
-	})
-	if err != nil {
-		return explain(err)
-	}
-	if len(resp.Kvs) == 0 {
-		return nil
+	raw, err := s.value(ctx, s.cfg.Prefix+keyClusters)
+	if raw == nil {
+		return err
 	}
 	var theirs []string
-	if err := json.Unmarshal(resp.Kvs[0].Value, &theirs); err != nil {
-		return fmt.Errorf("reading %s in etcd: %w", resp.Kvs[0].Key, err)
+	if err := json.Unmarshal(raw, &theirs); err != nil {
+		return fmt.Errorf("reading %s%s in etcd: %w", s.cfg.Prefix, keyClusters, err)
 	}
 	if slices.ContainsFunc(theirs, func(c string) bool { return slices.Contains(s.self.Clusters, c) }) {
 		return nil
@@ -165,6 +157,9 @@ func (s *Session) live(ctx context.Context) {
 func (s *Session) beat(ctx context.Context) error {
 	began := time.Now()
 	err := s.renew(ctx)
+	if err != nil { // the second try goes to another member of etcd
+		err = s.renew(ctx)
+	}
 	switch {
 	case ctx.Err() != nil:
 	case err == nil && s.trouble.Load() != nil:
@@ -188,67 +183,22 @@ func (s *Session) beat(ctx context.Context) error {
 // KeepAlive doesn't say when it asked: an answer that waited while this process
 // stood still would count from now.
 func (s *Session) renew(ctx context.Context) error {
-	used := s.renewals.stream != nil
+	ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), tryFor)
+	defer cancel()
 	asked := clock()
-	ttl, err := s.askForTerm(ctx)
-	if err != nil && used { // its member of etcd may have gone since the last time
-		asked = clock()
-		ttl, err = s.askForTerm(ctx)
-	}
-	if err != nil {
-		return err
-	}
-	if ttl <= 0 {
-		return rpctypes.ErrLeaseNotFound
-	}
-	s.until.Store(int64(asked + time.Duration(ttl)*time.Second))
-	return nil
-}
-
-// renewals is the stream on which live has the lease renewed, as long as it answers.
-type renewals struct {
-	stream etcdserverpb.Lease_LeaseKeepAliveClient // nil: not open
-	end    context.CancelFunc
-}
-
-func (s *Session) askForTerm(ctx context.Context) (ttl int64, err error) {
-	r := &s.renewals
-	streaming := r.stream != nil
-	if !streaming {
-		ctx, r.end = context.WithCancel(clientv3.WithRequireLeader(ctx))
-	}
-	late := time.AfterFunc(tryFor, r.end)
-	if !streaming {
-		r.stream, err = etcdserverpb.NewLeaseClient(s.client.ActiveConnection()).LeaseKeepAlive(ctx)
-	}
-	var resp *etcdserverpb.LeaseKeepAliveResponse
+	term, err := s.client.KeepAliveOnce(ctx, s.leaseID())
 	if err == nil {
-		_ = r.stream.Send(&etcdserverpb.LeaseKeepAliveRequest{ID: s.lease.Load()}) // Recv says why it failed
-		resp, err = r.stream.Recv()
+		s.until.Store(int64(asked + time.Duration(term.TTL)*time.Second))
 	}
-	inTime := late.Stop()
-	if err != nil || !inTime {
-		r.end()
-		r.stream = nil
-	}
-	switch {
-	case err == nil:
-		return resp.TTL, nil
-	case !inTime:
-		return 0, context.DeadlineExceeded
-	}
-	return 0, clientv3.ContextError(ctx, err)
+	return err
 }
 
 // Current returns nil while the lease surely lives. After a pause it first asks
 // etcd, so a process that stood still notices before it does anything.
 func (s *Session) Current() error {
-	for range 2 { // a beat may have begun before the pause
-		if why := s.why.Load(); why != nil {
-			return *why
-		}
-		if clock() < time.Duration(s.until.Load()) {
-			return nil
+	for beats := 0; s.Why() == nil && clock() >= time.Duration(s.until.Load()); beats++ {
+		if beats == 2 { // the first may have begun before the pause
+			return fmt.Errorf("%w: no answer from etcd for longer than store.etcd.lease, so another replica may serve", store.ErrUnavailable)
 		}
 		s.beating.Lock()
 		beaten := s.beaten
@@ -263,13 +213,7 @@ func (s *Session) Current() error {
 			return store.ErrClosed
 		}
 	}
-	if why := s.why.Load(); why != nil {
-		return *why
-	}
-	if clock() < time.Duration(s.until.Load()) {
-		return nil
-	}
-	return fmt.Errorf("%w: no answer from etcd for longer than store.etcd.lease, so another replica may serve", store.ErrUnavailable)
+	return s.Why()
 }
 
 // Lose ends the use of the store by this process. The first reason counts.

@@ -96,11 +96,9 @@ func (s *Session) Load(put func(bucket, key string, value []byte) error) error {
 	prefix := s.cfg.Prefix + keyData
 	end := clientv3.GetPrefixRangeEnd(prefix)
 	for from := prefix; ; {
-		resp, err := within(context.Background(), func(ctx context.Context) (*clientv3.GetResponse, error) {
-			return s.client.Get(ctx, from, clientv3.WithRange(end), clientv3.WithLimit(loadPage))
-		})
+		resp, err := s.get(context.Background(), from, clientv3.WithRange(end), clientv3.WithLimit(loadPage))
 		if err != nil {
-			return explain(err)
+			return err
 		}
 		if from == prefix && len(resp.Kvs) > 0 && !strings.HasPrefix(string(resp.Kvs[0].Key), s.ownKeys()) { // which come first
 			return fmt.Errorf("%w: a copy into it was cut off; run `alsbot store copy` again", store.ErrDamaged)
