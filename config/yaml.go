@@ -113,7 +113,8 @@ func (r *report) commented(path string, key, value *yaml.Node, t reflect.Type) {
 	case t == secretType:
 		r.add(path, "is empty, because # begins a comment in YAML: put the value in quotation marks")
 	case key.Value == "channel" || key.Value == "approvals":
-		r.add(path, "is empty, because %s is a comment in YAML. Write the channel's ID (C…); Slack shows it at the end of the channel's details", shown(name))
+		r.add(path, "is empty, because %s is a comment in YAML. "+
+			"Write the channel's ID (C…); Slack shows it at the end of the channel's details", shown(name))
 	}
 }
 

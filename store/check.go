@@ -113,7 +113,7 @@ func readInChild(ctx context.Context, path, bucket string) (r reading, err error
 		return r, errOtherProgram
 	}
 	if r.Damage != "" {
-		return r, fmt.Errorf("%w (%s)", ErrDamaged, r.Damage)
+		return r, fmt.Errorf("%w (%s)", ErrDamaged, strings.TrimPrefix(r.Damage, "panic: "))
 	}
 	return r, nil
 }
@@ -128,11 +128,16 @@ func causeOfDeath(err error) string {
 	if strings.Contains(line, "unexpected fault address") {
 		return "it refers to data beyond its end"
 	}
-	return cmp.Or(strings.TrimPrefix(strings.TrimPrefix(line, "fatal error: "), "panic: "), exit.Error())
+	return cmp.Or(strings.TrimPrefix(line, "fatal error: "), exit.Error())
 }
 
 // readFile opens the file read-only.
 func readFile(path, bucket string) (r reading) {
+	defer func() { // for where there is no child
+		if v := recover(); v != nil {
+			r.Damage = fmt.Sprint(v)
+		}
+	}()
 	info, err := os.Stat(path)          //nolint:gosec // the operator's own path
 	if err != nil || info.Size() == 0 { // bbolt would create a new database in it
 		return reading{Damage: cmp.Or(err, errors.New("it is empty")).Error()}
