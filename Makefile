@@ -36,7 +36,7 @@ simnode:
 # each version of kato, and runs scripts on etcd.
 test: tools simnode ## run the tests, in CI the long ones too; installs what they need (sshd, Chromium, shells, npm packages)
 	@scripts/test "$$(go list ./... | grep -v -e /faults -e /cmd/alsbot$$)" $(if $(CI),,-short) -p 3 -parallel 8 & others=$$!; \
-	scripts/test ./cmd/alsbot -parallel 8 $(if $(CI),,-skip 'OnEtcd|TestScripts$$/^li(fe|es)_(als1[012]|stackato3[026])$$'); \
+	scripts/test ./cmd/alsbot $(if $(CI),,-skip 'TestScripts$$/^(on_etcd|li(fe|es)_(als1[012]|stackato3[026]))$$'); \
 	scripts=$$?; wait $$others && exit $$scripts
 
 race: tools simnode ## the tests with the race detector, without the slow ones, and als, which starts no goroutine

@@ -15,12 +15,12 @@ import (
 func processes(t testing.TB, mark string) string {
 	t.Helper()
 	var found []string
-	files, err := filepath.Glob("/proc/[0-9]*/cmdline")
+	files, err := filepath.Glob("/proc/[0-9]*")
 	must(t, err)
 	for _, f := range files {
-		p, err := os.ReadFile(f)
-		if err == nil && bytes.Contains(p, []byte(mark)) && !strings.Contains(f, "/"+strconv.Itoa(os.Getpid())+"/") {
-			found = append(found, filepath.Base(filepath.Dir(f)))
+		p, err := os.ReadFile(f + "/cmdline")
+		if err == nil && bytes.Contains(p, []byte(mark)) && filepath.Base(f) != strconv.Itoa(os.Getpid()) {
+			found = append(found, filepath.Base(f))
 		}
 	}
 	return strings.Join(found, " ")

@@ -74,12 +74,12 @@ func (st *stage) log() string {
 // await asks again and again until cond is true, for what the workspace doesn't
 // report.
 func (st *stage) await(ts *testscript.TestScript, what string, cond func() bool) {
-	for until := time.Now().Add(patience); !cond(); {
+	for pause, until := 10*time.Millisecond, time.Now().Add(patience); !cond(); pause = min(pause*5/4, 200*time.Millisecond) {
 		select {
 		case err := <-st.exited:
 			st.bot = nil
 			ts.Fatalf("waiting for %s: the bot has ended: %v", what, err)
-		case <-time.After(20 * time.Millisecond):
+		case <-time.After(pause):
 		}
 		if time.Now().After(until) {
 			ts.Fatalf("gave up waiting for %s", what)

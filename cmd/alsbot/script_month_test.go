@@ -2,8 +2,9 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"path/filepath"
-	"regexp"
+	"slices"
 	"strconv"
 	"time"
 
@@ -44,19 +45,14 @@ func cmdNights(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-var openRuns = regexp.MustCompile(`(?m)^\S+ +(planned|awaiting_approval|queued|running) `)
-
 // waitIdle waits until no run is under way.
 func waitIdle(ts *testscript.TestScript) {
-	for until := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
-		ts.Check(ts.Exec("alsbot", "runs"))
-		if !openRuns.MatchString(ts.ReadFile("stdout")) {
-			return
-		}
-		if time.Now().After(until) {
-			ts.Fatalf("runs are still under way:\n%s", ts.ReadFile("stdout"))
-		}
-	}
+	st := stageOf(ts)
+	st.await(ts, "all runs to end", func() bool {
+		var latest []runs.Run
+		ts.Check(json.Unmarshal(st.get(ts, "/runs?n=8"), &latest))
+		return !slices.ContainsFunc(latest, func(r runs.Run) bool { return !r.State.Final() })
+	})
 }
 
 // ageAll makes all backups of @prod older.

@@ -71,7 +71,7 @@ func cmdPress(ts *testscript.TestScript, _ bool, args []string) {
 	var on workspace.Message
 	err := w.Wait(ctx, func() bool {
 		for _, ch := range channels {
-			for _, m := range slices.Backward(append(allMessages(w, ch), w.Ephemerals(person(ts, args[0]), ch)...)) {
+			for _, m := range slices.Backward(append(w.Messages(ch), w.Ephemerals(person(ts, args[0]), ch)...)) {
 				if slices.Contains(m.Buttons(), args[1]) {
 					on = m
 					return true

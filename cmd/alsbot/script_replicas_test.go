@@ -5,13 +5,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"alsbot/copies/s3test"
 	"alsbot/store/etcdtest"
 )
 
@@ -26,6 +24,7 @@ func cmdUseEtcd(ts *testscript.TestScript, _ bool, _ []string) {
 }
 
 func (st *stage) onEtcd(setenv func(name, value string)) {
+	etcdtest.Need(st.t) // the script skips, not the test that owns the server
 	for _, kv := range []string{
 		"ALSBOT_STORE__ENGINE=etcd", "ALSBOT_STORE__ETCD__ENDPOINTS=" + strings.Join(etcdServer().Endpoints(), ","),
 		fmt.Sprintf("ALSBOT_STORE__ETCD__PREFIX=/script%d/", etcdPrefixes.Add(1)), "ALSBOT_STORE__ETCD__LEASE=3s",
@@ -36,23 +35,18 @@ func (st *stage) onEtcd(setenv func(name, value string)) {
 	}
 }
 
-// What people do is the same on both engines.
-func TestScriptsOnEtcd(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the race detector has seen the same scripts on bolt")
-	}
-	t.Cleanup(func() { checkNoProcessLeft(t) })
-	objectStorage = sync.OnceValue(func() *s3test.Server { return s3test.Start(t) })
-	etcdServer = sync.OnceValue(func() *etcdtest.Cluster { return etcdtest.Start(t, 1) })
-	params := testscript.Params{Cmds: scriptWords(), Setup: func(env *testscript.Env) error {
-		err := setUp(env)
-		env.Values["stage"].(*stage).onEtcd(env.Setenv)
-		return err
-	}}
-	for _, name := range []string{"approvals", "backups", "cancel", "crash", "daily", "forms", "patch_install", "schedule"} {
-		params.Files = append(params.Files, filepath.Join("../../testdata", name+".txtar"))
-	}
-	testscript.Run(t, params)
+// scriptsOnEtcd holds that what people do is the same on both engines.
+func scriptsOnEtcd(t *testing.T) {
+	t.Parallel()
+	testscript.Run(t, testscript.Params{
+		Files: scripts("approvals", "backups", "cancel", "crash", "daily", "forms", "patch_install", "schedule"),
+		Cmds:  scriptWords(),
+		Setup: func(env *testscript.Env) error {
+			err := setUp(env)
+			env.Values["stage"].(*stage).onEtcd(env.Setenv)
+			return err
+		},
+	})
 }
 
 func cmdStandBy(ts *testscript.TestScript, _ bool, _ []string) {

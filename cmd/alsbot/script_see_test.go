@@ -43,16 +43,6 @@ func says(m workspace.Message, re *regexp.Regexp) bool {
 	return re.MatchString(m.Text() + "\n" + m.Text())
 }
 
-// allMessages returns all messages of a channel, threads included.
-func allMessages(w *workspace.Workspace, ch string) []workspace.Message {
-	var all []workspace.Message
-	for _, m := range w.Messages(ch) {
-		all = append(all, m)
-		all = append(all, w.Thread(ch, m.TS)...)
-	}
-	return all
-}
-
 func cmdSee(ts *testscript.TestScript, _ bool, args []string) {
 	st := stageOf(ts)
 	re := pattern(ts, args)
@@ -60,7 +50,7 @@ func cmdSee(ts *testscript.TestScript, _ bool, args []string) {
 	defer cancel()
 	ch := channel(ts)
 	err := st.scene.Workspace.Wait(ctx, func() bool {
-		return slices.ContainsFunc(allMessages(st.scene.Workspace, ch), func(m workspace.Message) bool {
+		return slices.ContainsFunc(st.scene.Workspace.Messages(ch), func(m workspace.Message) bool {
 			return says(m, re)
 		})
 	})
@@ -102,7 +92,7 @@ func cmdSeeNone(ts *testscript.TestScript, _ bool, args []string) {
 	st := stageOf(ts)
 	re := pattern(ts, args)
 	for _, ch := range allChannels() {
-		for _, m := range allMessages(st.scene.Workspace, ch) {
+		for _, m := range st.scene.Workspace.Messages(ch) {
 			if re.MatchString(m.Text()) {
 				ts.Fatalf("in %s stands:\n%s", ch, m.Text())
 			}

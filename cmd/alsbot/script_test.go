@@ -1,6 +1,7 @@
 package main
 
 import (
+	"flag"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -125,11 +126,18 @@ import (
 func TestMain(m *testing.M) {
 	node.Main()
 	store.CheckMain()
+	// Scripts mostly wait, for the bot keeps to Slack's rate limits.
+	if err := flag.Set("test.parallel", "24"); err != nil {
+		panic(err)
+	}
+	// The bots and command lines of scripts collect less garbage, and don't sleep for the race detector when they exit.
+	os.Setenv("GOGC", "400")
+	os.Setenv("GORACE", "atexit_sleep_ms=0")
 	testscript.Main(m, map[string]func(){"alsbot": main})
 }
 
 // patience is how long a script waits. It is a safety limit, not a measurement.
-const patience = 4 * time.Minute
+const patience = 2 * time.Minute
 
 // slackWaits is how long Slack waits for an acknowledgement in a script.
 // Slack's own limit is not under test.
@@ -142,14 +150,21 @@ func TestScripts(t *testing.T) {
 	params := testscript.Params{Dir: "../../testdata", Setup: setUp, Cmds: scriptWords()}
 	if testing.Short() {
 		params.Dir, params.Files = "", busiest()
+	} else {
+		t.Run("on_etcd", scriptsOnEtcd)
 	}
 	testscript.Run(t, params)
 }
 
 // busiest returns the scripts in which most happens at once: for the race
 // detector, under which all of them would take an hour.
-func busiest() (files []string) {
-	for _, name := range []string{"approvals", "backups", "cancel", "crash", "daily", "forms", "maintenance", "mentions", "offers", "patch_install", "presses", "private", "quorum", "reads", "relocate", "schedule", "sighup", "store_removed_while_running"} {
+func busiest() []string {
+	return scripts("approvals", "backups", "cancel", "crash", "daily", "forms", "maintenance", "mentions", "offers", "patch_install",
+		"presses", "private", "quorum", "reads", "relocate", "schedule", "sighup", "store_removed_while_running")
+}
+
+func scripts(names ...string) (files []string) {
+	for _, name := range names {
 		files = append(files, filepath.Join("../../testdata", name+".txtar"))
 	}
 	return files
@@ -181,7 +196,7 @@ func scriptWords() map[string]func(*testscript.TestScript, bool, []string) {
 }
 
 func setUp(env *testscript.Env) error {
-	st := &stage{dir: env.WorkDir}
+	st := &stage{t: env.T(), dir: env.WorkDir}
 	env.Values["stage"] = st
 	env.Setenv("ME", app.OwnAccount())
 	env.Setenv("CHANNEL", "")
@@ -209,6 +224,7 @@ func setUp(env *testscript.Env) error {
 
 // stage is the state of one script.
 type stage struct {
+	t          testscript.T
 	dir        string
 	botEnv     []string // ALSBOT_… of the bot
 	scene      *scene.Scene

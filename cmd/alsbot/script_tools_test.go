@@ -76,7 +76,7 @@ func cmdAbsent(ts *testscript.TestScript, neg bool, args []string) {
 		}
 	}
 	for _, ch := range []string{scene.Prod, scene.Approve, scene.Elsewhere} {
-		for _, m := range allMessages(st.scene.Workspace, ch) {
+		for _, m := range st.scene.Workspace.Messages(ch) {
 			if strings.Contains(m.Text(), args[0]) {
 				found = append(found, "a message in "+ch)
 			}

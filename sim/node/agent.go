@@ -136,18 +136,9 @@ func (t *tool) sysmond() int {
 // witness writes down, in ps.txt of the cluster's directory, the command lines
 // and environments of all that runs on the node at this moment.
 func (t *tool) witness() {
-	mark := "\x00HOME=" + t.root + string(filepath.Separator)
-	list, _ := filepath.Glob("/proc/[0-9]*/environ")
 	var seen []string
-	for _, file := range list {
-		env, err := os.ReadFile(file)
-		if err != nil || !strings.Contains("\x00"+string(env), mark) {
-			continue
-		}
-		line, err := os.ReadFile(filepath.Join(filepath.Dir(file), "cmdline"))
-		if err == nil {
-			seen = append(seen, strings.ReplaceAll(string(line)+"\x00"+string(env), "\x00", " "))
-		}
+	for _, p := range processesUnder(t.root) {
+		seen = append(seen, strings.ReplaceAll(p.commandLine()+p.env, "\x00", " "))
 	}
 	f, err := os.OpenFile(t.disk.path("ps.txt"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {

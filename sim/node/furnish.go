@@ -59,8 +59,12 @@ func furnish(root, user string) error {
 
 // loginShell is every user's shell. It reads the user's profile but not the
 // host's /etc/profile, which is none of the node's and on Debian starts two
-// programs at each login.
-const loginShell = "#!/bin/sh\n[ \"${1-}\" != -l ] || { shift; . \"$HOME/.profile\"; }\nexec /bin/sh \"$@\"\n"
+// programs at each login. It runs a plain -c itself, which saves a process.
+const loginShell = `#!/bin/sh
+[ "${1-}" != -l ] || { shift; . "$HOME/.profile"; }
+[ "$#${1-}" = 2-c ] || exec /bin/sh "$@"
+eval "set --; $2"
+`
 
 // bootScript returns the script that turns a node's quotas on after a reboot.
 // Stackato's has another name.
@@ -84,9 +88,9 @@ func stand(name, root string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	// With the race detector, a test binary would sleep one second at its
-	// exit.
-	return fmt.Sprintf("#!/bin/sh\nGORACE=atexit_sleep_ms=0 %s=%s %s=%s exec %s \"$@\"\n", toolEnv, name, rootEnv, quote(root), quote(exe)), nil
+	// With the race detector, a test binary would sleep one second at its exit. With one processor, it starts fewer threads.
+	const text = "#!/bin/sh\nGORACE=atexit_sleep_ms=0 GOMAXPROCS=1 %s=%s %s=%s exec %s \"$@\"\n"
+	return fmt.Sprintf(text, toolEnv, name, rootEnv, quote(root), quote(exe)), nil
 }
 
 // quote returns a path as one shell word.

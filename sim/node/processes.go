@@ -3,10 +3,10 @@ package node
 import (
 	"fmt"
 	"os"
-	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
+	"syscall"
+	"time"
 )
 
 // jobCommands are the command lines of another user's jobs, for the fault
@@ -26,19 +26,60 @@ func (t *tool) ps() int {
 		}
 		fmt.Printf(line, 4712, jobCommands[job])
 	}
-	list, _ := filepath.Glob("/proc/[0-9]*/environ")
-	for _, file := range list {
-		env, err := os.ReadFile(file)
-		words := strings.Split(string(env), "\x00")
-		if err != nil || !slices.Contains(words, toolEnv+"=kato") || !slices.Contains(words, rootEnv+"="+t.root) {
-			continue // ended, or on another node
-		}
-		argv, err := os.ReadFile(filepath.Join(filepath.Dir(file), "cmdline"))
-		pid, bad := strconv.Atoi(filepath.Base(filepath.Dir(file)))
-		_, args, ok := strings.Cut(strings.TrimSuffix(string(argv), "\x00"), "\x00")
-		if err == nil && bad == nil && ok {
-			fmt.Printf(line, pid, strings.ReplaceAll(args, "\x00", " "))
+	for _, p := range processesUnder(t.root) {
+		if _, args, ok := strings.Cut(p.commandLine(), "\x00"); ok && strings.Contains(p.env, "\x00"+toolEnv+"=kato\x00") {
+			fmt.Printf(line, p.pid, strings.ReplaceAll(args, "\x00", " "))
 		}
 	}
 	return 0
+}
+
+// process is a process of the host.
+type process struct {
+	pid int
+	env string // with NUL round each variable
+}
+
+// commandLine returns the words with NUL between them, or "" if the process has ended.
+func (p process) commandLine() string {
+	argv, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", p.pid))
+	return strings.TrimSuffix(string(argv), "\x00")
+}
+
+// processesUnder returns the processes whose HOME is under dir: those of a node, or of a cluster.
+func processesUnder(dir string) (found []process) {
+	entries, _ := os.ReadDir("/proc") // a glob would also list the directory of each process
+	for _, e := range entries {
+		pid, err := strconv.Atoi(e.Name())
+		if err != nil {
+			continue
+		}
+		env, _ := os.ReadFile("/proc/" + e.Name() + "/environ") // empty if it has ended or isn't ours
+		if p := (process{pid, "\x00" + string(env)}); strings.Contains(p.env, "\x00HOME="+dir+"/") {
+			found = append(found, p)
+		}
+	}
+	return found
+}
+
+// reapTime is how long killed processes may take to disappear.
+const reapTime = 30 * time.Second
+
+// reap ends every process started on the nodes under dir, including one in a
+// session of its own.
+func reap(dir string) error {
+	// The next round finds a process that forks during this one. A process
+	// between two programs briefly has no environment. So only two empty
+	// rounds in a row mean that none is left.
+	for nothing, until := 0, time.Now().Add(reapTime); nothing < 2; time.Sleep(time.Millisecond) {
+		nothing++
+		for _, p := range processesUnder(dir) {
+			nothing = 0
+			_ = syscall.Kill(p.pid, syscall.SIGKILL)
+		}
+		if nothing == 0 && time.Now().After(until) {
+			return fmt.Errorf("processes of the nodes in %s don't end", dir)
+		}
+	}
+	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"net"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -227,36 +226,4 @@ func (s *server) forward(ch ssh.NewChannel) {
 	_, _ = io.Copy(channel, target)
 	_ = channel.Close()
 	_ = target.Close()
-}
-
-// reapTime is how long killed processes may take to disappear.
-const reapTime = 30 * time.Second
-
-// reap ends every process started on the nodes under dir, including one in a
-// session of its own. It recognises a process by its HOME.
-func reap(dir string) error {
-	mark := "\x00HOME=" + dir + string(filepath.Separator)
-	// The next round finds a process that forks during this one. A process
-	// between two programs briefly has no environment. So only two empty
-	// rounds in a row mean that none is left.
-	for nothing, until := 0, time.Now().Add(reapTime); nothing < 2 && time.Now().Before(until); time.Sleep(time.Millisecond) {
-		list, err := filepath.Glob("/proc/[0-9]*/environ")
-		if err != nil {
-			return err
-		}
-		nothing++
-		for _, file := range list {
-			env, err := os.ReadFile(file)
-			if err != nil || !strings.Contains("\x00"+string(env), mark) {
-				continue // ended, or not ours
-			}
-			pid, err := strconv.Atoi(filepath.Base(filepath.Dir(file)))
-			if err != nil || pid == os.Getpid() {
-				continue
-			}
-			nothing = 0
-			_ = syscall.Kill(pid, syscall.SIGKILL)
-		}
-	}
-	return nil
 }

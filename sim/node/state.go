@@ -218,7 +218,7 @@ func (d disk) load() (*State, error) {
 }
 
 func (d disk) save(s *State) error {
-	b, err := json.MarshalIndent(s, "", "  ")
+	b, err := json.Marshal(s)
 	if err != nil {
 		return fmt.Errorf("writing the simulated cluster's state: %w", err)
 	}

@@ -1,10 +1,12 @@
 package workspace
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // Message is a copy of one message.
@@ -22,6 +24,34 @@ type Message struct {
 	Reactions []string // names of emoji, in the order of their addition
 
 	names *directory
+	read  *reading // of Blocks
+}
+
+// reading is what a person sees of blocks. Tests that wait read all messages at every change, so the copies of a
+// message share one.
+type reading struct {
+	blocks  json.RawMessage
+	text    func() string
+	buttons func() []string
+}
+
+// read returns the reading of blocks: last, if it is of the same blocks.
+func (d *directory) read(blocks json.RawMessage, last *reading) *reading {
+	if last != nil && bytes.Equal(last.blocks, blocks) {
+		return last
+	}
+	return &reading{
+		blocks: blocks,
+		text:   sync.OnceValue(func() string { return d.renderBlocks(blocks) }),
+		buttons: sync.OnceValue(func() (labels []string) {
+			for _, e := range elements(blocks) {
+				if e.kind() == "button" {
+					labels = append(labels, e.label())
+				}
+			}
+			return labels
+		}),
+	}
 }
 
 // File is a shared file.
@@ -35,9 +65,11 @@ type File struct {
 // Text returns the message as a person reads it: blocks line by line with
 // buttons in square brackets, or the fallback text if there are no blocks.
 func (m Message) Text() string {
-	text := m.names.plain(m.Fallback)
+	var text string
 	if len(m.Blocks) > 0 {
-		text = m.names.renderBlocks(m.Blocks)
+		text = m.names.read(m.Blocks, m.read).text()
+	} else {
+		text = m.names.plain(m.Fallback)
 	}
 	for _, f := range m.Files {
 		text = strings.TrimPrefix(text+"\n(file "+f.Name+")", "\n")
@@ -47,19 +79,14 @@ func (m Message) Text() string {
 
 // Buttons returns the labels of the message's buttons.
 func (m Message) Buttons() []string {
-	var labels []string
-	for _, e := range elements(m.Blocks) {
-		if e.kind() == "button" {
-			labels = append(labels, e.label())
-		}
-	}
-	return labels
+	return slices.Clone(m.names.read(m.Blocks, m.read).buttons())
 }
 
 func (w *Workspace) export(m *message) Message {
+	m.read = w.names.read(m.blocks, m.read)
 	out := Message{
 		Channel: m.channel, TS: m.ts, Thread: m.thread, User: m.user, To: m.to, Fallback: m.text, Blocks: slices.Clone(m.blocks),
-		Edits: m.edits, Broadcast: m.broadcast, Reactions: slices.Clone(m.reactions), names: w.names,
+		Edits: m.edits, Broadcast: m.broadcast, Reactions: slices.Clone(m.reactions), names: w.names, read: m.read,
 	}
 	for _, f := range m.files {
 		out.Files = append(out.Files, File{ID: f.id, Name: f.name, Title: f.title, Content: slices.Clone(f.content)})

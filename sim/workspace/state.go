@@ -74,6 +74,7 @@ type message struct {
 	reactions                 []string
 	broadcast, deleted        bool
 	rev                       uint64
+	read                      *reading
 }
 
 func (w *Workspace) addChannel(c Channel) *channel {

@@ -277,7 +277,7 @@ func (h *Rig) Ended(id string) int {
 // UntilEnded waits until the end of a run was observed.
 func (h *Rig) UntilEnded(id string) {
 	h.T.Helper()
-	for limit := time.Now().Add(Safety); h.Ended(id) == 0; time.Sleep(time.Millisecond) {
+	for limit := time.Now().Add(Safety); h.Ended(id) == 0; time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(limit) {
 			h.T.Fatalf("run %s is still being carried forward", id)
 		}
@@ -323,7 +323,7 @@ func (h *Rig) Called(n int, words ...string) {
 // process.
 func (h *Rig) Kato(words ...string) int {
 	h.T.Helper()
-	for limit := time.Now().Add(Safety); ; time.Sleep(time.Millisecond) {
+	for limit := time.Now().Add(Safety); ; time.Sleep(10 * time.Millisecond) {
 		calls, err := h.Cluster.Called(words...)
 		if err != nil || time.Now().After(limit) {
 			h.T.Fatalf("kato %v is not called: %v", words, err)
@@ -461,7 +461,7 @@ func Lost(t *testing.T) (*Rig, string) {
 func (h *Rig) Down(ip string) {
 	h.T.Helper()
 	h.Fault("down@"+ip, "yes")
-	for limit := time.Now().Add(Safety); ; time.Sleep(time.Millisecond) {
+	for limit := time.Now().Add(Safety); ; time.Sleep(10 * time.Millisecond) {
 		conn, err := new(net.Dialer).DialContext(h.T.Context(), "tcp", h.Cluster.Addr(ip))
 		if errors.Is(err, syscall.ECONNREFUSED) {
 			return
