@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"golang.org/x/crypto/ssh"
+	"golang.org/x/sys/unix"
 )
 
 // openSession accepts a session, but no more at a time than sessions holds.
@@ -103,6 +104,10 @@ func (s *server) run(user string, args []string, ch ssh.Channel, requests <-chan
 		select {
 		case <-copies:
 		case <-late.C:
+			if !held(pipes.stdout) && !held(pipes.stderr) {
+				<-copies // the machine is only slow
+				continue
+			}
 			report(ch, err)
 			for ; left > 0; left-- {
 				<-copies
@@ -114,6 +119,18 @@ func (s *server) run(user string, args []string, ch ssh.Channel, requests <-chan
 }
 
 const outputSettles = 200 * time.Millisecond
+
+// held reports whether a process still has the other end of a pipe.
+func held(pipe *os.File) (open bool) {
+	if raw, err := pipe.SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { // it fails once our end is closed
+			fds := []unix.PollFd{{Fd: int32(fd)}}
+			_, _ = unix.Poll(fds, 0)
+			open = fds[0].Revents&unix.POLLHUP == 0
+		})
+	}
+	return open
+}
 
 // pipes holds a command's three files: our ends, and the command's.
 type pipes struct {
