@@ -27,9 +27,11 @@ type archive struct {
 // requires. The text says why kato failed; the error says why the simulator
 // failed.
 func writeArchive(f *os.File, a archive) (string, error) {
-	zip := gzip.NewWriter(f)
+	zip, err := gzip.NewWriterLevel(f, gzip.BestSpeed) // most of it is noise
+	if err != nil {
+		return "", err
+	}
 	out := tar.NewWriter(zip)
-	var err error
 	switch a.fault {
 	case "nofile":
 		err = addDir(out, "helion-export/")

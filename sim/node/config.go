@@ -15,9 +15,6 @@ func configCommands() []command {
 	return []command{
 		{words: "config get", options: formats, args: "[<component> [<key-path>]]", max: 2, run: (*kato).configGet},
 		{words: "config set", options: formats + ", --force", args: "<component> <key-path> [<value>]", min: 2, max: 3, admin: true, run: (*kato).configSet},
-		{words: "config del", options: formats, args: "<component> <key-path>", min: 2, max: 2, admin: true, run: (*kato).configDel},
-		{words: "config push", options: formats, args: "<component> <key-path> <value>", min: 3, max: 3, admin: true, run: (*kato).configPush},
-		{words: "config pop", options: formats, args: "<component> <key-path> <value>", min: 3, max: 3, admin: true, run: (*kato).configPop},
 	}
 }
 
@@ -96,7 +93,7 @@ func (k *kato) flat(path string, value any) {
 	}
 }
 
-// change replaces the value at the key path; nil removes it.
+// change replaces the value at the key path.
 func (k *kato) change(value any) {
 	k.update(func(s *State) {
 		m, ok := s.Config[k.arg(0)].(map[string]any)
@@ -113,12 +110,7 @@ func (k *kato) change(value any) {
 			}
 			m = below
 		}
-		last := keys[len(keys)-1]
-		if value == nil {
-			delete(m, last)
-		} else {
-			m[last] = value
-		}
+		m[keys[len(keys)-1]] = value
 	})
 }
 
@@ -150,39 +142,6 @@ func scalar(text string) any {
 		return v
 	}
 	return text
-}
-
-func (k *kato) configDel() int {
-	if _, ok := k.current(); !ok {
-		return k.fail("Key '%s' not found in component '%s'.", k.arg(1), k.arg(0))
-	}
-	k.change(nil)
-	return 0
-}
-
-func (k *kato) configPush() int {
-	old, ok := k.current()
-	list, isList := old.([]any)
-	if ok && !isList {
-		return k.fail("Key '%s' is not a list.", k.arg(1))
-	}
-	list = append(list, scalar(k.arg(2)))
-	k.change(list)
-	k.show("", list)
-	return 0
-}
-
-func (k *kato) configPop() int {
-	old, _ := k.current()
-	list, ok := old.([]any)
-	if !ok {
-		return k.fail("Key '%s' is not a list.", k.arg(1))
-	}
-	value := fmt.Sprint(scalar(k.arg(2)))
-	list = slices.DeleteFunc(list, func(v any) bool { return fmt.Sprint(v) == value })
-	k.change(list)
-	k.show("", list)
-	return 0
 }
 
 func sortedKeys(m map[string]any) []string {

@@ -61,16 +61,12 @@ func TestCommands(t *testing.T) {
 		{node.ALS13, "config get --flat mysql_node", "", 0, "mysql_node/port_range/max 25000\nmysql_node/port_range/min 15001\n"},
 		{node.ALS13, "config get --json node 10.0.0.12", "", 0, `{"roles":{"base":"START","dea":"START"}}` + "\n"},
 		{node.ALS13, "config set cloud_controller_ng maintenance_mode perhaps", "", 1, "Type mismatch…"},
-		{node.ALS13, "config push cloud_controller_ng admins new@example.com", "", 0, "- admin@example.com\n- new@example.com\n"},
-		{node.ALS13, "config pop cloud_controller_ng admins admin@example.com", "", 0, "[]\n"},
 		{node.ALS13, "history", "", 0, "…10.0.0.10  kato start (succeeded)\n"},
 		{node.ALS13, "inspect", "", 0, "…7 tests run, 0 failed\n"},
 		{node.ALS13, "inspect group network", "", 0, "network/hostname                            ok\nnetwork/mbus                                ok\n2 tests run, 0 failed\n"},
 		{node.ALS13, "log drain status", "", 0, "…\x1b[31minvalid port 3424252\x1b[0m\n"},
-		{node.ALS13, "node availabilityzone", "", 0, "Availability zone on node 10.0.0.10 is 'default'.\n"},
 		{node.ALS13, "data repair routes --no-prompt", "", 0, "No bad routes found.\n"},
 		{node.ALS10, "data repair routes", "", 0, "…not a kato command…"},
-		{node.ALS13, "shell", "", 1, "stdin: is not a tty\n"},
 		{node.ALS13, "frobnicate", "", 1, "kato: 'frobnicate' is not a kato command. See 'kato --help'.\n"},
 		{node.ALS13, "--help", "", 0, "Usage:\n  kato <command> [options] [args]\n…"},
 		{node.ALS13, "relocate services /nowhere", "", 1, "Permission denied - /nowhere\n"},
@@ -111,10 +107,6 @@ func TestConfigIsRemembered(t *testing.T) {
 	exec(t, dial(t, c, c.Core), "echo lorem | sh -lc 'kato config set cluster license'", "")
 	if out, _ := kato(t, c, "config get cluster license"); out != "lorem\n" {
 		t.Errorf("the value from standard input is %q", out)
-	}
-	kato(t, c, "config del cluster license")
-	if _, status := kato(t, c, "config get cluster license"); status != 1 {
-		t.Error("a deleted key is still there")
 	}
 }
 

@@ -13,29 +13,14 @@ import (
 
 func supportCommands() []command {
 	const formats = ", -j --json, -y --yaml"
-	list := []command{
+	return []command{
 		{words: "history", options: "-n --node=IP, -j --json", run: (*kato).history},
 		{words: "inspect", options: "-v --verbose", args: "[all|list|group <group>|tests <test>...]", max: -1, run: (*kato).inspect},
 		{words: "report", options: "-c --cluster, -n --node=IP, -v --verbose", run: (*kato).report},
 		{words: "log drain status", options: "-n --not-running" + formats, args: "[<drain>...]", max: -1, run: (*kato).drains},
 		{words: "log drain list", options: "-j --json, -y --yaml", run: (*kato).drains},
-		{words: "log tail", options: "--no-color, --raw, --json, --time, -n --num=N, -l --level=L", args: "[<component>...]", max: -1, run: (*kato).tail},
-		{words: "log stream", options: "--no-color, --raw, --json, --time", args: "<key>...", min: 1, max: -1, run: (*kato).tail},
-		{words: "node availabilityzone", options: "-n --node=IP", args: "[<zone>]", max: 1, run: (*kato).zone},
-		{words: "op custom_ssl_cert list", run: (*kato).nothing},
-		{words: "license set", args: "[<value>]", max: 1, admin: true, run: (*kato).nothing},
-		{words: "license enable", admin: true, run: (*kato).nothing},
-		{words: "license disable", admin: true, run: (*kato).nothing},
 	}
-	for _, words := range []string{"shell", "debug redis", "debug configwatch"} {
-		list = append(list, command{words: words, options: "-d --dump-tree, -s --no-value", max: -1, run: (*kato).interactive})
-	}
-	return list
 }
-
-func (k *kato) nothing() int { return 0 }
-
-func (k *kato) interactive() int { return k.fail("stdin: is not a tty") }
 
 func (k *kato) history() int {
 	events := slices.Clone(k.s.History)
@@ -95,18 +80,5 @@ func (k *kato) drains() int {
 		k.out.line("%-20s\t%s\t%s[%d]", "builtin.apptail", k.s.Core, "RUNNING", 3)
 	}
 	k.out.line("%-20s\t%s\t%s[%d]\t%s", "appdrain.1.mydrain", k.s.Core, "RETRYING", 75, "\x1b[31minvalid port 3424252\x1b[0m")
-	return 0
-}
-
-// tail never ends.
-func (k *kato) tail() int {
-	for {
-		k.out.line("systail@%s: router2g: keepalive", k.node)
-		time.Sleep(max(k.s.Pace, 100*time.Millisecond))
-	}
-}
-
-func (k *kato) zone() int {
-	k.out.line("Availability zone on node %s is '%s'.", k.target(), "default")
 	return 0
 }

@@ -197,16 +197,6 @@ func (w *Workspace) chatUpdate(p params) (object, error) {
 	return object{"channel": m.channel, "ts": m.ts, "text": m.text, "message": w.wire(m)}, nil
 }
 
-func (w *Workspace) chatDelete(p params) (object, error) {
-	m, err := w.own(p, "cant_delete_message")
-	if err != nil {
-		return nil, err
-	}
-	m.deleted = true
-	m.rev = w.touch()
-	return object{"channel": m.channel, "ts": m.ts}, nil
-}
-
 func (w *Workspace) chatPermalink(p params) (object, error) {
 	ch := w.channels[p["channel"]]
 	if ch == nil {
@@ -217,33 +207,6 @@ func (w *Workspace) chatPermalink(p params) (object, error) {
 	}
 	link := w.base + "/archives/" + ch.ID + "/p" + strings.Replace(p["message_ts"], ".", "", 1)
 	return object{"channel": ch.ID, "permalink": link}, nil
-}
-
-func (w *Workspace) reactionsAdd(p params) (object, error) {
-	ch, err := w.target(p["channel"])
-	if err != nil {
-		return nil, err
-	}
-	m := ch.find(p["timestamp"])
-	switch {
-	case m == nil:
-		return nil, refuse("message_not_found")
-	case p["name"] == "":
-		return nil, refuse("invalid_name")
-	case slices.Contains(m.reactions, p["name"]):
-		return nil, refuse("already_reacted")
-	}
-	m.reactions = append(m.reactions, p["name"])
-	m.rev = w.touch()
-	return object{}, nil
-}
-
-// blocksValidate implements blocks.validate, which changes nothing.
-func (w *Workspace) blocksValidate(p params) (object, error) {
-	if errs := Validate([]byte(p["blocks"])); len(errs) > 0 {
-		return nil, blocksError(errs)
-	}
-	return object{}, nil
 }
 
 // wire returns a message in the form of the Web API and interaction payloads.

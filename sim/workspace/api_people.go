@@ -21,14 +21,6 @@ func (w *Workspace) usersInfo(p params) (object, error) {
 	return object{"user": wireUser(u)}, nil
 }
 
-func (w *Workspace) usersList(params) (object, error) {
-	members := []object{}
-	for _, u := range w.names.list {
-		members = append(members, wireUser(u))
-	}
-	return object{"members": members, "response_metadata": object{"next_cursor": ""}}, nil
-}
-
 func wireUser(u User) object {
 	out := object{
 		"id": u.ID, "team_id": u.team(), "name": u.Name, "deleted": u.Deleted, "real_name": u.RealName, "tz": "Etc/UTC", "tz_offset": 0,
@@ -84,30 +76,6 @@ func (w *Workspace) conversationsInfo(p params) (object, error) {
 	return object{"channel": wireChannel(ch)}, nil
 }
 
-func (w *Workspace) conversationsList(params) (object, error) {
-	list := []object{}
-	for _, id := range w.order {
-		if ch, err := w.visible(id); err == nil && ch.dm == "" {
-			list = append(list, wireChannel(ch))
-		}
-	}
-	return object{"channels": list, "response_metadata": object{"next_cursor": ""}}, nil
-}
-
-func (w *Workspace) conversationsMembers(p params) (object, error) {
-	ch, err := w.visible(p["channel"])
-	if err != nil {
-		return nil, err
-	}
-	members := []string{}
-	for _, u := range w.names.list {
-		if ch.has(u.ID) {
-			members = append(members, u.ID)
-		}
-	}
-	return object{"members": members, "response_metadata": object{"next_cursor": ""}}, nil
-}
-
 func (w *Workspace) conversationsOpen(p params) (object, error) {
 	if id := p["channel"]; id != "" {
 		return w.conversationsInfo(p)
@@ -120,22 +88,6 @@ func (w *Workspace) conversationsOpen(p params) (object, error) {
 		return nil, refuse("user_not_found")
 	}
 	return object{"channel": wireChannel(w.direct(users[0]))}, nil
-}
-
-func (w *Workspace) conversationsJoin(p params) (object, error) {
-	ch, err := w.visible(p["channel"])
-	if err != nil {
-		return nil, err
-	}
-	if ch.Archived {
-		return nil, refuse("is_archived")
-	}
-	if ch.dm != "" || ch.Private {
-		return nil, refuse("method_not_supported_for_channel_type")
-	}
-	ch.BotAbsent = false
-	w.touch()
-	return object{"channel": wireChannel(ch)}, nil
 }
 
 func wireChannel(ch *channel) object {

@@ -21,7 +21,6 @@ type Message struct {
 	Edits     int
 	Broadcast bool // a reply that the channel shows too
 	Files     []File
-	Reactions []string // names of emoji, in the order of their addition
 
 	names *directory
 	read  *reading // of Blocks
@@ -86,7 +85,7 @@ func (w *Workspace) export(m *message) Message {
 	m.read = w.names.read(m.blocks, m.read)
 	out := Message{
 		Channel: m.channel, TS: m.ts, Thread: m.thread, User: m.user, To: m.to, Fallback: m.text, Blocks: slices.Clone(m.blocks),
-		Edits: m.edits, Broadcast: m.broadcast, Reactions: slices.Clone(m.reactions), names: w.names, read: m.read,
+		Edits: m.edits, Broadcast: m.broadcast, names: w.names, read: m.read,
 	}
 	for _, f := range m.files {
 		out.Files = append(out.Files, File{ID: f.id, Name: f.name, Title: f.title, Content: slices.Clone(f.content)})
@@ -106,7 +105,7 @@ func (w *Workspace) Restore(messages []Message) {
 		}
 		ch.messages = append(ch.messages, &message{
 			channel: m.Channel, ts: m.TS, thread: m.Thread, user: m.User, to: m.To, text: m.Fallback, blocks: slices.Clone(m.Blocks),
-			edits: m.Edits, broadcast: m.Broadcast, reactions: slices.Clone(m.Reactions), rev: w.touch(),
+			edits: m.Edits, broadcast: m.Broadcast, rev: w.touch(),
 		})
 	}
 }

@@ -97,7 +97,7 @@ func pageMessage(m *message) object {
 	}
 	return object{
 		"channel": m.channel, "ts": m.ts, "thread": m.thread, "user": m.user, "to": m.to, "text": m.text, "blocks": m.blocks,
-		"edits": m.edits, "files": files, "reactions": append([]string{}, m.reactions...), "broadcast": m.broadcast, "deleted": m.deleted, "rev": m.rev,
+		"edits": m.edits, "files": files, "broadcast": m.broadcast, "deleted": m.deleted, "rev": m.rev,
 	}
 }
 

@@ -50,8 +50,7 @@ func (w *Workspace) RedeliverOnReconnect(n int) {
 
 // Disconnect announces the end of every socket, with one of Slack's reasons:
 // "warning", "refresh_requested", "link_disabled" or "too_many_websockets".
-// The client must close. After link_disabled, no socket opens until
-// EnableSockets.
+// The client must close. After link_disabled, no socket opens again.
 func (w *Workspace) Disconnect(reason string) {
 	w.mu.Lock()
 	sockets := append([]*socket(nil), w.hub.sockets...)
@@ -64,13 +63,6 @@ func (w *Workspace) Disconnect(reason string) {
 			s.send(disconnect(reason))
 		}
 	}
-}
-
-// EnableSockets undoes link_disabled.
-func (w *Workspace) EnableSockets() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.hub.disabled = false
 }
 
 func disconnect(reason string) []byte {

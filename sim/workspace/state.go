@@ -71,7 +71,6 @@ type message struct {
 	editedAt                  string
 	edits                     int
 	files                     []*file
-	reactions                 []string
 	broadcast, deleted        bool
 	rev                       uint64
 	read                      *reading

@@ -2,7 +2,6 @@
 // changed messages, so unfolded and focused elements stay so.
 import { clock, day, h, icon, post, size } from './dom.js';
 import { body } from './blocks.js';
-import { emojiText } from './mrkdwn.js';
 import { openFile, report } from './dialogs.js';
 import { state } from './state.js';
 
@@ -97,7 +96,6 @@ export class MessageList {
         h('div', { class: 'body' }, body(m, act)),
         m.edits > 0 && h('span', { class: 'edited' }, '(edited)'),
         m.files.map((f) => h('button', { type: 'button', class: 'file', 'data-key': 'file ' + f.id, onclick: () => openFile(f) }, icon('file'), h('span', {}, h('strong', {}, f.title || f.name), h('small', {}, `${f.name}, ${size(f.size)}`)))),
-        m.reactions.length > 0 && h('p', { class: 'reactions' }, m.reactions.map((r) => h('span', { class: 'reaction' }, emojiText(r), ' 1'))),
         replies.length > 0 && this.threadButton(m, replies)),
       !this.thread && !m.to && h('div', { class: 'tools' }, h('button', { type: 'button', class: 'icon', 'aria-label': 'Reply in thread', onclick: () => this.open(m) }, icon('reply'))));
   }
