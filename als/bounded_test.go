@@ -18,6 +18,8 @@ func TestVerdictsAreBounded(t *testing.T) {
 		fmt.Fprintf(&names, "log-%05d\n", i)
 		fmt.Fprintf(&tasks, "10.0.0.11: importing part-%05d...   ok\n", i)
 		fmt.Fprintf(&tests, "group/test-%05d-%.60s   FAILED\n", i, long)
+	}
+	for i := range 500 { // twice what a report holds
 		fmt.Fprintf(&actions, "{\"command\":\"kato start %d %s\",\"status\":\"succeeded\"}\n", i, long)
 	}
 	fmt.Fprintf(&tests, "8000 tests run, 8000 failed\n")

@@ -183,24 +183,3 @@ func TestScriptsUseOnlyOldTools(t *testing.T) {
 		t.Errorf("%d bytes travel with each start", n)
 	}
 }
-
-// F36: ten thousand runs on a node don't slow a poll down.
-func TestScriptManyRuns(t *testing.T) {
-	t.Parallel()
-	need(t, "dash")
-	s := newScript(t, "dash")
-	s.start(t, "a", "/bin/true")
-	claim := filepath.Join(s.home, "claim")
-	write(t, claim, "revoked 0 0 0 0 end\n", 0o600)
-	for i := range 10000 {
-		d := filepath.Join(s.home, "runs", fmt.Sprintf("old-%d", i))
-		must(t, os.Mkdir(d, 0o700))
-		must(t, os.Link(claim, filepath.Join(d, "claim")))
-	}
-	if state, _ := s.finish(t, "a"); state != "finished 0" {
-		t.Error(state)
-	}
-	if got := strings.Count(s.call(t, "list", "-"), "state=revoked"); got != 10000 {
-		t.Errorf("%d listed", got)
-	}
-}

@@ -36,7 +36,7 @@ func build(t testing.TB, name string, args ...string) string {
 		binaries.dir, binaries.path = dir, map[string]string{}
 	}
 	path := filepath.Join(binaries.dir, name)
-	cmd := exec.Command("go", append([]string{"build", "-o", path}, args...)...)
+	cmd := exec.Command("go", append([]string{"build", "-ldflags=-w", "-o", path}, args...)...)
 	cmd.Dir = ".."
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {

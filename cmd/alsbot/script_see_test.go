@@ -70,14 +70,15 @@ func cmdRunShows(ts *testscript.TestScript, _ bool, args []string) {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	var got []string
-	shown := false
+	shown, tried := false, map[string]bool{}
 	err := st.scene.Workspace.Wait(ctx, func() bool {
 		got = nil
 		for _, ch := range allChannels() {
 			for _, m := range st.scene.Workspace.Messages(ch) {
 				if strings.Contains(m.Text(), st.run) {
 					got = append(got, m.Text())
-					shown = shown || says(m, re)
+					shown = shown || !tried[m.Text()] && says(m, re)
+					tried[m.Text()] = true
 				}
 			}
 		}
