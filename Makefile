@@ -10,8 +10,12 @@ GOLANGCI_VERSION := v2.15.0
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
+# gRPC's debug pages bring text/template, with which the linker keeps every exported method (6 MiB). Code that
+# plans and then waits for a node does without inlining.
+PROGRAM := bin/alsbot
 build: ## build bin/alsbot
-	CGO_ENABLED=0 go build -trimpath -ldflags '$(LDFLAGS)' -o bin/alsbot ./cmd/alsbot
+	CGO_ENABLED=0 go build -trimpath -tags grpcnotrace $(foreach p,als jobs upkeep report,-gcflags alsbot/$p=-l) \
+		-ldflags '$(LDFLAGS) -funcalign=16' -o '$(PROGRAM)' ./cmd/alsbot
 
 package: ## build deb, rpm and tar.gz with checksums and an SBOM into dist/
 	scripts/package

@@ -93,9 +93,11 @@ func TestTheProductLinksWhatItNeeds(t *testing.T) {
 			}
 		}
 	}
-	// It finds methods by their names, so the linker keeps them all: 4 MiB more.
-	for _, p := range list(t, "./als", "./app", "./bot", "./cmd/alsbot", "./config", "./copies", "./executor", "./jobs", "./notify", "./runs", "./store", "./upkeep") {
-		if slices.Contains(p.Imports, "text/template") || slices.Contains(p.Imports, "html/template") {
+	// A template finds methods by their names, so the linker keeps them all: 6 MiB more. These execute none for alsbot.
+	idle := []string{"html/template", "github.com/spf13/cobra", "github.com/wneessen/go-mail"}
+	for _, p := range list(t, "-tags=grpcnotrace", "-deps", "./cmd/alsbot") {
+		templates := slices.Contains(p.Imports, "text/template") || slices.Contains(p.Imports, "html/template")
+		if templates && !slices.Contains(idle, p.ImportPath) {
 			t.Errorf("%s imports a template package", p.ImportPath)
 		}
 	}

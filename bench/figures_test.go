@@ -94,8 +94,7 @@ func build(b *testing.B) string {
 		return bin // a binary built differently, for a profile
 	}
 	bin := filepath.Join(b.TempDir(), "alsbot")
-	cmd := exec.CommandContext(b.Context(), "go", "build", "-trimpath", "-ldflags", "-s -w", "-o", bin, "alsbot/cmd/alsbot")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	cmd := exec.CommandContext(b.Context(), "make", "-C", "..", "build", "PROGRAM="+bin)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		b.Fatalf("building alsbot: %v\n%s", err, out)
 	}

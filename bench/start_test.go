@@ -28,7 +28,7 @@ func idle(b *testing.B, f *figures) {
 	must(b, err)
 	f.row("idle memory", fmt.Sprintf("%.1f MiB", float64(now)/mib), "30 MiB", float64(now)/(30*mib), 1, atMost)
 	f.row("idle memory, goal", fmt.Sprintf("%.1f MiB", float64(now)/mib), "20 MiB", float64(now)/(20*mib), 1, atMost)
-	f.row("binary, stripped", fmt.Sprintf("%.1f MiB", float64(info.Size())/mib), "32 MiB", float64(info.Size())/(32*mib), 1, atMost)
+	f.row("binary, stripped", fmt.Sprintf("%.1f MiB", float64(info.Size())/mib), "24 MiB", float64(info.Size())/(24*mib), 1, atMost)
 }
 
 // startUp measures from exec to ready and connected to Slack, beside a bare
