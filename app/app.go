@@ -66,19 +66,7 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 	recent := &recentLog{}
 	log = slog.New(slog.NewMultiHandler(log.Handler(), slog.NewTextHandler(recent, &slog.HandlerOptions{Level: slog.LevelWarn})))
 	m := newMetrics()
-	lost := false
-	st, err := how.replica.open(cfg, store.Committed(m.committed), store.Lost(func(output string) {
-		lost = true
-		log.Warn("the store's file is missing, so alsbot starts with an empty one and keeps the output of earlier runs", "output", output)
-	}), store.Migrated(func(from, to int) {
-		log.Info("the store was brought to the schema of this version", "from", from, "to", to)
-	}), store.Slow(func(commit time.Duration) {
-		advice := "the disk of the store is slow, which delays every answer: check what else uses it, or put store.path on a local disk"
-		if cfg.Store.Engine == "etcd" {
-			advice = "etcd is slow, which delays every answer: check its members' disks, and the network between them"
-		}
-		log.Warn(advice, "commit", commit.Round(time.Millisecond), "path", cfg.Store.Path)
-	}))
+	st, lost, err := how.openStore(cfg, m, log)
 	if err != nil {
 		return nil, err
 	}
@@ -124,6 +112,24 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 		a.admin.reload = func() error { return errors.New("this alsbot can't reload its config: restart it") }
 	}
 	return a, nil
+}
+
+// openStore opens the store, and has it log what happens to it. lost says that its file was missing.
+func (how *Start) openStore(cfg *config.Config, m *metrics, log *slog.Logger) (st store.Store, lost bool, err error) {
+	st, err = how.replica.open(cfg, store.Committed(m.committed),
+		store.Lost(func(output string) {
+			lost = true
+			log.Warn("the store's file is missing, so alsbot starts with an empty one and keeps the output of earlier runs", "output", output)
+		}), store.Migrated(func(from, to int) {
+			log.Info("the store was brought to the schema of this version", "from", from, "to", to)
+		}), store.Slow(func(commit time.Duration) {
+			advice := "the disk of the store is slow, which delays every answer: check what else uses it, or put store.path on a local disk"
+			if cfg.Store.Engine == "etcd" {
+				advice = "etcd is slow, which delays every answer: check its members' disks, and the network between them"
+			}
+			log.Warn(advice, "commit", commit.Round(time.Millisecond), "path", cfg.Store.Path)
+		}))
+	return st, lost, err
 }
 
 // desk is what the bot asks: the engine decides, the ledger knows.
