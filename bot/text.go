@@ -299,6 +299,11 @@ const (
 	requestApproval = "Request approval"
 )
 
+// listLabels names what a list of the form has.
+var listLabels = map[als.Named]string{
+	als.NamesPatch: "Patch", als.NamesBackup: "Backup", als.NamesSchedule: "Schedule", als.NamesRun: wordRun, als.NamesOpenRun: wordRun,
+}
+
 // Home.
 const (
 	homeNote          = "As last seen. alsbot doesn't check the clusters when you open this page."

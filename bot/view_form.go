@@ -1,6 +1,7 @@
 package bot
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -38,6 +39,11 @@ func formView(c cleaner, f jobs.Form, channel string) slack.ModalViewRequest {
 	v := slack.ModalViewRequest{
 		Type: slack.VTModal, CallbackID: callbackForm, PrivateMetadata: channel,
 		Title: plainText(formTitle, 24), Submit: plainText(buttonNext, 24), Close: plainText(wordNotNow, 24),
+	}
+	if !f.Several && len(f.Clusters) == 1 { // with several, it is a choice below
+		card := newCard(c)
+		card.line(card.say(wordCluster+" "), card.bold("@"+f.Clusters[0]))
+		v.Blocks.BlockSet = card.blocks
 	}
 	v.Blocks.BlockSet = append(v.Blocks.BlockSet, changing(inputBlock(blockOperation, wordCommand, "", false, operationSelect(f))))
 	op, chosen := f.Operations.Find(f.Request.Operation)
@@ -170,6 +176,10 @@ func argBlocks(c cleaner, f jobs.Form, op als.Operation, i int, p als.Param) []s
 		return []slack.Block{inputBlock(id(partArg), label, p.Help, p.Optional, e)}
 	}
 	both := p.Kind == als.KindSource
+	if p.Names != "" { // how a name is spelled says nothing beside a list
+		label = cmp.Or(listLabels[p.Names], label)
+		_, p.Help, _ = strings.Cut(p.Help, "; ")
+	}
 	blocks := []slack.Block{inputBlock(id(partArg), label, p.Help, p.Optional || both, choiceSelect(c, choices, given))}
 	if both {
 		if known {
@@ -218,16 +228,17 @@ func flagBlocks(c cleaner, f jobs.Form, op als.Operation) []slack.Block {
 	for _, group := range groups {
 		all := boxes[group]
 		set := slices.DeleteFunc(slices.Clone(all), func(o *slack.OptionBlockObject) bool { return !f.Request.Has(o.Value) })
-		id, label := partGroup+" "+group+" "+op.Name, about[group]
+		id := partGroup + " " + group + " " + op.Name
+		label, hint, _ := strings.Cut(about[group], "; ")
 		if group == ungrouped && len(all) <= boxesMost {
 			e := slack.NewCheckboxGroupsBlockElement("value", all...)
 			e.InitialOptions = set
-			blocks = append(blocks, inputBlock(id, label, "", true, e))
+			blocks = append(blocks, inputBlock(id, label, hint, true, e))
 			continue
 		}
 		e := slack.NewOptionsMultiSelectBlockElement(slack.MultiOptTypeStatic, plainText(chooseAny, 150), "value", all...)
 		e.InitialOptions = set
-		blocks = append(blocks, inputBlock(id, label, "", true, e))
+		blocks = append(blocks, inputBlock(id, label, hint, true, e))
 	}
 	return blocks
 }
@@ -281,10 +292,7 @@ func formRequest(values filled, catalogue als.Catalogue) als.Request {
 		req.Flags[name] = []string{value}
 	}
 	for _, fl := range op.Flags {
-		group := fl.Group
-		if group == "" {
-			group = ungrouped
-		}
+		group := cmp.Or(fl.Group, ungrouped)
 		if fl.Kind == "" && slices.Contains(values[partGroup+" "+group+" "+op.Name], fl.Name) {
 			set(fl.Name, "")
 		}

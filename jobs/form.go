@@ -119,15 +119,12 @@ func (f *Form) fill(tx store.Tx, cfg *config.Config, rs *rights, seen clusters) 
 			f.add(als.NamesSchedule, s.Name, s.Name+": "+CommandOf(s))
 		}
 	}
-	archives, err := runs.Backups(tx, f.Request.Cluster)
-	slices.Reverse(archives)
-	for _, b := range archives {
-		label := fmt.Sprintf("%s, %s, %s", b.At.UTC().Format("2 Jan 15:04 MST"), humanize.IBytes(uint64(max(b.Size, 0))), b.Operation)
-		if !b.Good() && b.Gone == "" && b.Seen == backups.Missing { // it may be back: the plan looks again
-			b.Seen, label = "", label+", was missing"
-		}
-		if b.Good() {
-			f.add(als.NamesBackup, b.Run, label)
+	err := f.addBackups(tx, f.Request.Cluster, "")
+	if op, _ := f.Operations.Find(f.Request.Operation); op.AnyCluster { // a new cluster is restored from another's backup
+		for _, c := range seen {
+			if c.Name != f.Request.Cluster {
+				err = errors.Join(err, f.addBackups(tx, c.Name, "@"+c.Name+": "))
+			}
 		}
 	}
 	read := 0
@@ -154,6 +151,22 @@ func (f *Form) fill(tx store.Tx, cfg *config.Config, rs *rights, seen clusters) 
 		return read < choicesMost
 	})
 	return errors.Join(err, bad)
+}
+
+// addBackups offers the good backups of a cluster, the newest first.
+func (f *Form) addBackups(tx store.Tx, cluster, prefix string) error {
+	archives, err := runs.Backups(tx, cluster)
+	slices.Reverse(archives)
+	for _, b := range archives {
+		label := fmt.Sprintf("%s, %s, %s", b.At.UTC().Format("2 Jan 15:04 MST"), humanize.IBytes(uint64(max(b.Size, 0))), b.Operation)
+		if !b.Good() && b.Gone == "" && b.Seen == backups.Missing { // it may be back: the plan looks again
+			b.Seen, label = "", label+", was missing"
+		}
+		if b.Good() {
+			f.add(als.NamesBackup, b.Run, prefix+label)
+		}
+	}
+	return err
 }
 
 func (f *Form) add(what als.Named, value, label string) {
