@@ -3,6 +3,7 @@ package bot
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -89,10 +90,10 @@ func (s *sender) approvers(r runs.Run) (mentions []part) {
 // Only the first posting notifies them.
 func (s *sender) approvalMessage(r runs.Run, a runs.Approval) content {
 	m := approvalMessage(s.cleaner, r, a)
-	if some := s.approvers(r); len(some) > 0 && openRequest(r, a) && len(m.blocks) > 0 {
+	if some := s.approvers(r); len(some) > 0 && openRequest(r, a) && len(m.blocks) > 2 {
 		card := newCard(s.cleaner)
 		card.line(append(some, card.say(askReview))...)
-		m.blocks = append(append(m.blocks[:1:1], card.blocks...), m.blocks[1:]...)
+		m.blocks = slices.Insert(m.blocks, len(m.blocks)-2, card.blocks...) // above small print and buttons
 	}
 	return m
 }

@@ -44,10 +44,9 @@ func approvalMessage(c cleaner, r runs.Run, a runs.Approval) content {
 		icon, words = stateWords(r.State) // no one has to decide any more
 	}
 	card := newCard(c)
-	card.header(fmt.Sprintf("%s %s: %s on @%s", icon, words, r.Request.Operation, a.Cluster))
-	whole := true
+	card.header(fmt.Sprintf("%s %s: %s @%s", icon, words, subjectOf(r.Request), a.Cluster))
 	if r.Plan != nil && a.State != runs.ApprovalVoid && a.State != runs.ApprovalExpired { // hide the plan of a request that no one decided about
-		whole = boundOn(card, r)
+		boundOn(card, r, a)
 	} else {
 		card.within(headRoom, func() { requestOn(card, r) })
 	}
@@ -59,17 +58,8 @@ func approvalMessage(c cleaner, r runs.Run, a runs.Approval) content {
 	if open && r.Remark != "" { // such as that no one can approve it
 		card.within(closingRoom, func() { card.line(card.bold("⚠️ "), card.say(sentence(r.Remark))) })
 	}
-	switch {
-	case open && a.Unshown != "":
+	if open && a.Unshown != "" {
 		card.line(card.bold(notApprovableYet), card.say(" "+a.Unshown+keepsTrying+a.Run+"`."))
-	case !whole && a.Filed:
-		line := []part{card.say(shortenedFile)}
-		if a.Channel != "" { // an earlier version didn't record it
-			line = append(line, card.say(" in "), channel(a.Channel))
-		}
-		card.line(append(line, card.say("."))...)
-	case !whole:
-		card.line(card.say(shortenedSeeRun + a.Run + "`."))
 	}
 	card.context("run "+a.Run, "plan "+digestPrefix(a.Digest))
 	if open {
@@ -84,6 +74,24 @@ func openRequest(r runs.Run, a runs.Approval) bool {
 	return a.State == runs.ApprovalWaiting && r.State == runs.Awaiting
 }
 
+// subjectOf names the operation of a request, with its roles.
+func subjectOf(req als.Request) string {
+	if op, _ := als.Operations.Find(req.Operation); len(req.Args) > 0 && len(op.Params) > 0 && op.Params[0].Kind == als.KindRole {
+		return req.Operation + " " + counted(req.Args, "roles", maxButton)
+	}
+	return req.Operation
+}
+
+// purposeOf says what a request does, unless its impact says that, or a switch such as --rollback may make it untrue.
+func purposeOf(req als.Request) string {
+	op, _ := als.Operations.Find(req.Operation)
+	said := op.Loses != "" || slices.Contains([]string{"patch install", "stop", "restart"}, op.Name)
+	if said || slices.ContainsFunc(op.Flags, func(f als.Flag) bool { return f.Kind == "" && req.Has(f.Name) }) {
+		return ""
+	}
+	return strings.TrimLeft(sentence(op.Summary)+" ", " ")
+}
+
 // impactOf says what approvers have to know first.
 func impactOf(r runs.Run) string {
 	if r.Plan == nil {
@@ -94,32 +102,41 @@ func impactOf(r runs.Run) string {
 
 // boundOn draws what an approval of the run binds, and reports whether all of
 // it fits. What fits depends on the run alone.
-func boundOn(card *card, r runs.Run) (whole bool) {
+func boundOn(card *card, r runs.Run, a runs.Approval) (whole bool) {
 	plan := als.Plan{}
 	if r.Plan != nil {
 		plan = *r.Plan
 	}
-	card.line(card.bold(impactOf(r)))
+	last := plan.Impact().Last
+	card.line(card.say(purposeOf(r.Request)), card.bold(strings.TrimSuffix(impactOf(r), last)), card.say(strings.TrimRight(" "+last, " ")))
 	whole = card.within(headRoom, func() { requestOn(card, r) })
 	room := planRoom
 	whole = card.within(planRoom, func() { room -= warningsOn(card, plan) }) && whole
 	card.folded("Plan: "+plural(len(plan.Steps), "step", "steps"), func() {
 		whole = card.within(maxImpact, func() { impactOn(card, plan) }) && whole
 		whole = card.within(room, func() { planOn(card, plan, room) }) && whole
+		switch {
+		case whole:
+		case a.Filed && a.Channel != "": // an earlier version didn't record the channel
+			card.line(card.say(shortenedFile+" in "), channel(a.Channel), card.say("."))
+		default:
+			card.line(card.say(shortenedSeeRun + a.Run + "`."))
+		}
 	})
 	return whole
 }
 
 // planFits reports whether a request shows, on its message, all that an
 // approval binds.
-func planFits(c cleaner, r runs.Run) bool { return boundOn(newCard(c), r) }
+func planFits(c cleaner, r runs.Run) bool { return boundOn(newCard(c), r, runs.Approval{}) }
 
 // requestOn draws what was requested, by whom, and why.
 func requestOn(card *card, r runs.Run) {
-	card.line(append([]part{card.code(r.Text), card.say(", requested by ")}, append(who(card, r.By), card.say(", "), date(r.Asked))...)...)
+	line := append([]part{card.code(r.Brief()), card.say(", requested by ")}, who(card, r.By)...)
 	if r.Request.Reason != "" {
-		card.line(card.bold(wordWhy), card.say(" "), card.quote(r.Request.Reason))
+		line = append(line, card.say(". "+wordWhy+" "), card.quote(r.Request.Reason))
 	}
+	card.line(line...)
 	changeOn(card, r)
 }
 
@@ -187,7 +204,7 @@ func decisionButtons(r runs.Run, a runs.Approval) []slack.BlockElement {
 		return []slack.BlockElement{rejectButton(a)}
 	}
 	comment := button(actionComment, buttonValue(a.Run, a.Digest), approveWithComment, false)
-	return []slack.BlockElement{approveButton(r, a), comment, rejectButton(a)}
+	return []slack.BlockElement{approveButton(r, a), rejectButton(a), comment}
 }
 
 func approveButton(r runs.Run, a runs.Approval) slack.BlockElement {
