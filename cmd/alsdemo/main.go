@@ -80,13 +80,14 @@ func bot(ctx context.Context, path string) error {
 	})
 }
 
-// pace is how long one task of the simulated kato takes: long enough to watch.
-const pace = 700 * time.Millisecond
+// pace is how long one task of the simulated kato takes: a patch takes twelve, time enough to kill the bot.
+const pace = time.Second
 
-// extra is added to the config that the scene writes for the bot. The licence
-// key is invented.
-const extra = `
-monitoring: {newrelic: {license_key: demodemodemodemodemodemodemodemodemodemo}}
+// monitoring has an invented licence key.
+const monitoring = "monitoring: {newrelic: {license_key: demodemodemodemodemodemodemodemodemodemo}}"
+
+// extra is added to the config that the scene writes for the bot.
+const extra = monitoring + `
 schedules:
   - {name: patch-check, cluster: prod, cron: "*/5 * * * *", timezone: UTC, command: "patch status"}
   - {name: nightly-backup, cluster: prod, cron: "0 3 * * *", timezone: UTC, command: "export cluster", catch_up: 6h}

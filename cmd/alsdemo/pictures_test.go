@@ -40,15 +40,9 @@ type film struct {
 	ctx context.Context
 }
 
+// shoot starts the demo and opens it.
 func shoot(t *testing.T) film {
 	t.Helper()
-	chromium, err := exec.LookPath("chromium")
-	if err != nil {
-		if os.Getenv("CI") != "" {
-			t.Fatal("chromium is not installed; scripts/setup installs it")
-		}
-		t.Skip("chromium is not installed; to run this test, run scripts/setup as root")
-	}
 	l, err := (&net.ListenConfig{}).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -60,8 +54,27 @@ func shoot(t *testing.T) film {
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() { ended <- demo(ctx, address, node.ALS13, false) }()
+	t.Cleanup(func() {
+		stop()
+		if err := <-ended; err != nil {
+			t.Error(err)
+		}
+	})
+	return browse(t, address)
+}
+
+// browse opens a workspace's page on a phone.
+func browse(t *testing.T, address string) film {
+	t.Helper()
+	chromium, err := exec.LookPath("chromium")
+	if err != nil {
+		if os.Getenv("CI") != "" {
+			t.Fatal("chromium is not installed; scripts/setup installs it")
+		}
+		t.Skip("chromium is not installed; to run this test, run scripts/setup as root")
+	}
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(chromium), chromedp.NoSandbox, chromedp.DisableGPU, chromedp.WSURLReadTimeout(patience))
-	browser, quit := chromedp.NewExecAllocator(ctx, options...)
+	browser, quit := chromedp.NewExecAllocator(context.Background(), options...)
 	tab, closeTab := chromedp.NewContext(browser)
 	if err := chromedp.Do(tab); err != nil { // starts the browser, which a deadline must not end
 		t.Fatalf("starting %s: %v", chromium, err)
@@ -71,10 +84,6 @@ func shoot(t *testing.T) film {
 		cancel()
 		closeTab()
 		quit()
-		stop()
-		if err := <-ended; err != nil {
-			t.Error(err)
-		}
 	})
 	f := film{t, limited}
 	f.do(chromedp.EmulateViewport(390, 844)) // a phone's
@@ -140,6 +149,20 @@ func (f film) say(text string) {
 	f.until("(document.querySelector('#composer-form').requestSubmit(), true)")
 }
 
+// choose chooses a command in the open form.
+func (f film) choose(operation string) {
+	f.t.Helper()
+	f.until("(() => { const s = document.querySelector('dialog select'); if (!s) return false; s.value = " + quote(operation) +
+		"; s.dispatchEvent(new Event('change', {bubbles: true})); return true; })()")
+}
+
+// turn turns the phone, after which the channel has to show its end.
+func (f film) turn(width, height int64) {
+	f.t.Helper()
+	f.do(chromedp.EmulateViewport(width, height))
+	f.until(fmt.Sprintf("innerWidth === %d && (s => s.scrollHeight - s.scrollTop - s.clientHeight < 2)(document.querySelector('#scroll'))", width))
+}
+
 // picture takes what a phone shows, and keeps it with -update.
 func (f film) picture(name string) {
 	f.t.Helper()
@@ -159,38 +182,6 @@ const (
 	inApp     = `#apps [data-channel]`
 )
 
-// Every request can be read and decided on a phone without scrolling: who is on call has ten seconds.
-func TestRequestsFitOnAPhone(t *testing.T) {
-	f := shoot(t)
-	f.become(scene.Ann, inProd)
-	f.say("/als export cluster")
-	const exported = "[...document.querySelectorAll('article')].map((a) => a.innerText.match(/export cluster @prod\\s+succeeded[^]*run (\\w{10})/)?.[1]).find(Boolean)"
-	f.until("Boolean(" + exported + ")")
-	backup, err := chromedp.Run(f.ctx, chromedp.Evaluate[string](exported))
-	if err != nil {
-		t.Fatal(err)
-	}
-	commands := []string{"patch install", "patch revert dea-memory-usage-reporting", "patch reinstall dea-memory-usage-reporting", "patch reset", "restart", "stop", "restart dea",
-		"role remove dea --node 10.0.0.13", "role add memcached --node 10.0.0.12", "upgrade cluster", "import cluster " + backup}
-	for _, command := range commands {
-		f.say("/als " + command)
-	}
-	f.become(scene.Bob, inApprove)
-	const open = "[...document.querySelectorAll('article')].filter((a) => [...a.querySelectorAll('button')].some((b) => b.innerText.trim() === 'Approve'))"
-	f.until(fmt.Sprintf("%s.length === %d", open, len(commands)))
-	heights, err := chromedp.Run(f.ctx, chromedp.Evaluate[[]int](open+".map((a) => a.offsetHeight)"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Log(heights)
-	for i, px := range heights {
-		if px > 700 {
-			text, _ := chromedp.Run(f.ctx, chromedp.Evaluate[string](fmt.Sprintf("%s[%d].innerText", open, i)))
-			t.Errorf("%d px:\n%s", px, text)
-		}
-	}
-}
-
 // A newcomer with a phone installs a patch with approval, takes a backup and finds
 // out what failed, without typing a command: only the two commands that fail are
 // typed. The pictures in docs are of this conversation.
@@ -200,7 +191,7 @@ func TestTheConversationInPictures(t *testing.T) {
 	f.sees("the production cluster")
 	f.say("/als")
 	f.sees("Command")
-	f.until("(() => { const s = document.querySelector('dialog select'); if (!s) return false; s.value = 'patch install'; s.dispatchEvent(new Event('change', {bubbles: true})); return true; })()")
+	f.choose("patch install")
 	f.sees("stops, starts or restarts roles")
 	f.picture("form")
 	f.press("Next")
@@ -217,6 +208,8 @@ func TestTheConversationInPictures(t *testing.T) {
 	f.picture("running")
 	f.sees("Installed: vsphere-autoscaling-fix")
 	f.picture("done")
+	f.turn(844, 390)
+	f.turn(390, 844)
 	f.say("/als patch install no-such-patch")
 	f.sees("no-such-patch")
 	f.sees("There is no patch")

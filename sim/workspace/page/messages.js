@@ -17,6 +17,10 @@ export function avatar(user, small = false) {
 export class MessageList {
   constructor(list, scroll, options) {
     Object.assign(this, { list, scroll, ...options });
+    // A turn of the phone breaks the lines anew. Who was at the end stays there.
+    let width = 0, follows = true;
+    scroll.addEventListener('scroll', () => { if (scroll.clientWidth === width) follows = scroll.scrollHeight - scroll.scrollTop - scroll.clientHeight < 120; });
+    new ResizeObserver(() => { width = scroll.clientWidth; if (follows) scroll.scrollTop = scroll.scrollHeight; }).observe(scroll);
     this.drawn = new Map(); // ts → { key, node }
     this.where = '';
   }
