@@ -62,12 +62,17 @@ func base64Forms(v string) []string {
 
 // mask masks whole lines. If they are part of a longer text, k carries what the next part needs to know.
 func (s secrets) mask(k *keyBlock, text string) string {
+	text = s.maskKnown(k.mask(text))
+	all := markable(text)
+	likely := slices.DeleteFunc(slices.Clone(patterns), func(p pattern) bool { return !p.markedIn(all) })
+	if len(likely) == 0 {
+		return text
+	}
 	var b strings.Builder
-	b.Grow(len(text))
-	for line := range strings.Lines(s.maskKnown(k.mask(text))) {
-		lower := strings.ToLower(line)
-		for _, p := range patterns {
-			if slices.ContainsFunc(p.markers, func(m string) bool { return strings.Contains(lower, m) }) {
+	for line := range strings.Lines(text) {
+		marks := markable(line)
+		for _, p := range likely {
+			if p.markedIn(marks) {
 				line = p.re().ReplaceAllString(line, "${1}"+maskText+"${2}")
 			}
 		}
@@ -87,12 +92,21 @@ func (s secrets) maskKnown(text string) string {
 // pattern is a form that secrets have on one line; its two groups stay before and after the mask. It is
 // tried only on lines that have a marker: that keeps long output cheap.
 type pattern struct {
-	markers []string // lower case
+	markers []string // as markable writes them
 	re      func() *regexp.Regexp
 }
 
+var unpadded = strings.NewReplacer(" ", "", "\t", "", `"`, "", "'", "", `\`, "", ":", "=")
+
+// markable returns text in which every way to assign a value reads name=value.
+func markable(text string) string { return unpadded.Replace(strings.ToLower(text)) }
+
+func (p pattern) markedIn(text string) bool {
+	return slices.ContainsFunc(p.markers, func(m string) bool { return strings.Contains(text, m) })
+}
+
 func newPattern(markers, re string) pattern {
-	return pattern{strings.Split(markers, "|"), sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(re) })}
+	return pattern{strings.Split(markable(markers), "|"), sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(re) })}
 }
 
 // A shell joins what stands between quotation marks and beside them. The ” that ends a
@@ -118,12 +132,12 @@ const assigned = `(?:pass(?:word|wd|phrase)?|pwd|secret|token|(?:api|access|secr
 var patterns = []pattern{
 	newPattern("xox|xapp-", `\bx(?:ox[a-z]|app|oxe\.xox[a-z])-[0-9A-Za-z-]{6,}`),
 	newPattern("akia", `\bAKIA[0-9A-Z]{16}\b`),
-	newPattern("pass|pwd|secret|token|key", `(?i)(`+assigned+`\\{0,3})(?:`+
+	newPattern("pass=|password=|passwd=|passphrase=|pwd=|secret=|token=|key=", `(?i)(`+assigned+`\\{0,3})(?:`+
 		`(?:[\[{$|(!“\x60]|[a-z]["'])[^\n]*|`+ // a list, or a form that isn't read: to its end
 		quoted+`(?:`+quoted+`|`+unquoted+`)*|(?:\\ |`+unquoted+`)+)`),
 	newPattern("bearer", `(?i)\b(bearer\s{1,4})[A-Za-z0-9._~+/-]{8,}=*`),
 	newPattern("authorization", `(?i)\b(authorization["']?\s{0,4}[:=]\s{0,4}["']?basic\s{1,4})[A-Za-z0-9+/_-]+=*`),
-	newPattern("://", `(://[^\s/:@]+:)[^\s/]+(@)`),
+	newPattern("@", `(://[^\s/:@]+:)[^\s/]+(@)`),
 	// What people typed, as logs and kato's history have it.
 	newPattern("identified by|password '", `(?i)\b((?:identified by|password)\s{1,4})'(?:[^'\n]|'')*'`),
 	newPattern("curl ", `(\bcurl\s[^\n]{0,400}?-u\s{0,4})`+typedValue),
