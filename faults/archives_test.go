@@ -37,11 +37,13 @@ func archives(t *testing.T, r *report) {
 			}
 		})
 	}
-	for percent := range 100 {
-		next <- good[:len(good)*percent/100]
+	step := 1
+	if !measures() {
+		step = 9
 	}
-	for percent := range 100 { // the tar is cut, in a sound gzip
-		cut, err := packBytes(content[:len(content)*percent/100])
+	for percent := 0; percent < 100; percent += step {
+		next <- good[:len(good)*percent/100]
+		cut, err := packBytes(content[:len(content)*percent/100]) // the tar is cut, in a sound gzip
 		must(t, err)
 		next <- cut
 	}

@@ -46,6 +46,16 @@ func build(t testing.TB, name string, args ...string) string {
 	return path
 }
 
+// need returns the path of a program, or skips the test, which CI doesn't allow.
+func need(t testing.TB, program string) string {
+	t.Helper()
+	path, err := exec.LookPath(program)
+	if err != nil {
+		t.Skipf("%s is not installed: run scripts/setup, which installs what the tests need", program)
+	}
+	return path
+}
+
 func cleanBinaries() {
 	if binaries.dir != "" {
 		_ = os.RemoveAll(binaries.dir)

@@ -103,7 +103,7 @@ func (h *testbed) crashAt(p place) (dead bool, again int, err error) {
 	if err == nil {
 		id, _ = h.tryAsk(0) // the bot may die before it answers
 	}
-	for until := time.Now().Add(allowed(8 * time.Second)); h.running() && time.Now().Before(until); time.Sleep(10 * time.Millisecond) {
+	for until := time.Now().Add(allowed(8 * time.Second)); h.running() && time.Now().Before(until); time.Sleep(50 * time.Millisecond) {
 		if id == "" {
 			continue
 		}

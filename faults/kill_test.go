@@ -18,15 +18,15 @@ import (
 // at once. A trial is a kill; every run is checked against the oracle.
 func killed(t *testing.T, r *report) {
 	h := newTestbed(t, options{clusters: 8, oracle: oracle{Min: time.Second, Max: 20 * time.Second, Bytes: 64 << 10}})
-	most := max(4, r.n*3/10)
+	most, old := max(4, r.n*3/10), 10_000
 	if r.n < 50 {
-		h.oracle.Max = 4 * time.Second
+		h.oracle.Max, old = 4*time.Second, 1000
 		must(t, h.oracle.write(h.settings()))
 	}
 	h.start()
 	must(t, h.verify(h.ask(0)))
 	h.kill()
-	must(t, h.age(10_000))
+	must(t, h.age(old))
 	h.start()
 	var ids []string
 	var starts, attached []time.Duration

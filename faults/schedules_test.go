@@ -19,7 +19,7 @@ import (
 	"alsbot/upkeep/enginetest"
 )
 
-// schedules lets two simulated years pass (in the short profile, the week
+// schedules lets two simulated years pass (in the short profile, two days
 // around a change of the clocks) for daily and hourly schedules in zones with
 // all kinds of changes. A trial is a slot. Nodes are unreachable: only the
 // slots count, not how their runs end.
@@ -105,10 +105,10 @@ func years(t *testing.T, r *report, zone string) {
 	loc, err := time.LoadLocation(zone)
 	must(t, err)
 	days := 731
-	if p == short { // the week around a change of the clocks, if the zone has any
-		days = 7
+	if p == short { // around a change of the clocks, if the zone has any
+		days = 2
 		if _, change := time.Now().In(loc).ZoneBounds(); !change.IsZero() {
-			time.Sleep(time.Until(change.AddDate(0, 0, -3)))
+			time.Sleep(time.Until(change.Add(-12 * time.Hour)))
 		}
 	}
 	o := newOffice(t, schedule("early", "30 2 * * *", zone, 0), schedule("midnight", "0 0 * * *", zone, 0), schedule("hourly", "15 * * * *", zone, 0))

@@ -2,7 +2,6 @@ package faults
 
 import (
 	"fmt"
-	"os/exec"
 	"testing"
 )
 
@@ -10,10 +9,7 @@ import (
 // a process behind. A trial is a run, read by its output and its status.
 func loginShells(t *testing.T, r *report) {
 	for _, shell := range []string{"dash", "tcsh", "fish"} {
-		path, err := exec.LookPath(shell)
-		if err != nil {
-			t.Skipf("%s is not installed: run scripts/setup, which installs what the tests need", shell)
-		}
+		path := need(t, shell)
 		h := newTestbed(t, options{oracle: oracle{Bytes: 48 << 10}, core: func(h *testbed, _ string) string {
 			h.sshd = newSSHD(h.t, h.nodes, path)
 			return h.sshd.addr

@@ -12,6 +12,7 @@ import (
 // slowDisk makes every sync of the bot take a fifth of a second, so a commit
 // takes two fifths, and kills the bot meanwhile. A trial is a run.
 func slowDisk(t *testing.T, r *report) {
+	need(t, "strace")
 	wrapper := filepath.Join(tempDir(t), "alsbot")
 	// -D: the process that is started and killed is the bot, not its tracer.
 	must(t, os.WriteFile(wrapper, []byte("#!/bin/sh\nexec strace -D -qq -f --seccomp-bpf -o /dev/null -e trace=fsync,fdatasync"+

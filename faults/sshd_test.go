@@ -40,6 +40,8 @@ func newSSHD(t testing.TB, c *node.Cluster, shell string) *sshd {
 	if os.Getuid() != 0 {
 		t.Skip("a real sshd with a user of its own needs root")
 	}
+	need(t, "/usr/sbin/sshd")
+	need(t, "unshare")
 	s := &sshd{t: t, dir: t.TempDir()}
 	s.addr = freeAddr(t)
 	host, port, _ := net.SplitHostPort(s.addr)

@@ -20,6 +20,7 @@ func botDisk(t *testing.T, r *report) {
 	if os.Getuid() != 0 {
 		t.Skip("a disk of the bot's own needs root")
 	}
+	need(t, "unshare")
 	const side = 4
 	disk := tempDir(t)
 	wrapper := filepath.Join(tempDir(t), "alsbot")
