@@ -3,9 +3,8 @@ SHELL   := /bin/sh
 VERSION := $(shell git describe --always --dirty 2>/dev/null)
 LDFLAGS := -s -w -X alsbot/app.version=$(VERSION)
 GOBIN   := $(CURDIR)/bin
-GOLANGCI_VERSION := v2.15.0
 
-.PHONY: help build simnode demo demo-replicas test race check lint bench faults soak fuzz generate pictures package release-check tools clean
+.PHONY: help build simnode compile demo demo-replicas test race check lint bench faults soak fuzz generate pictures package release-check tools clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -36,24 +35,36 @@ test race check faults soak: export SIM_NODE_PROGRAM = $(GOBIN)/simnode
 simnode:
 	@CGO_ENABLED=0 go build -ldflags '-s -w' -o $(GOBIN)/simnode ./sim/node/simnode
 
+# Two go commands that run at once would each compile what both need.
+compile: simnode
+	@GOGC=400 go build ./...
+
+# The race detector has nothing to see in PLAIN: no goroutines, or a program that is built without it. For all of LONG it
+# would take an hour, so it gets what -short leaves.
+PLAIN = alsbot $(addprefix alsbot/,als als/kato als/state bench config deploy releases report)
+LONG  = alsbot/cmd/alsbot alsbot/jobs
+RACED = $(filter-out $(PLAIN) $(LONG) alsbot/faults,$(shell go list ./...))
+UNITS = alsbot/jobs $(PLAIN) $(RACED)
+RACE  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
+
 # The scripts mostly wait, so they run beside the other tests. CI alone runs the long tests, lives the whole life of
 # each version of kato, and runs scripts on etcd.
-test: tools simnode ## run the tests, in CI the long ones too; installs what they need (sshd, Chromium, shells, npm packages)
-	@scripts/test "$$(go list ./... | grep -v -e /faults -e /cmd/alsbot$$)" $(if $(CI),,-short) -p 3 -parallel 8 & others=$$!; \
+test: tools compile ## run the tests, in CI the long ones too; installs what they need (sshd, Chromium, shells, npm packages)
+	@scripts/test "$(UNITS)" $(if $(CI),,-short) -p 4 -parallel 8 & others=$$!; \
 	scripts/test ./cmd/alsbot $(if $(CI),,-skip 'TestScripts$$/^(on_etcd|li(fe|es)_(als1[012]|stackato3[026]))$$'); \
 	scripts=$$?; wait $$others && exit $$scripts
 
-race: tools simnode ## the tests with the race detector, without the slow ones, and als, which starts no goroutine
-	scripts/test "$$(go list ./... | grep -v -e /faults -e /als$$)" -race -short -parallel 4
+race: tools simnode ## the tests with the race detector, without the slowest
+	$(RACE) scripts/test "$(RACED)" -race -p 4 -parallel 6
+	$(RACE) scripts/test "$(LONG)" -race -short -parallel 8
 
-check: test race lint ## exactly what CI runs: the tests, the fault list in short, and the linters
-	scripts/test ./faults
-	go mod tidy -diff
-	@test -z "$$(gofmt -l .)" || { gofmt -l .; exit 1; }
+# What the race detector runs in full runs only there. The fault list mostly waits, and the linters take the time that it leaves.
+check: UNITS = alsbot/jobs $(PLAIN)
+check: test race ## exactly what CI runs: the tests, the fault list in short, and the linters
+	@nice scripts/lint & lint=$$!; scripts/test ./faults; faults=$$?; wait $$lint && exit $$faults
 
-lint: ## go vet and golangci-lint
-	go vet ./...
-	go run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(GOLANGCI_VERSION) run ./...
+lint: ## gofmt, go mod tidy, go vet and golangci-lint
+	@scripts/lint
 
 bench: ## the figures that matter, beside their limits, in one run
 	go test -run '^$$' -bench Figures -benchtime 1x -timeout 10m ./bench

@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 // build makes the packages for this machine, once, and returns what was said.
 var build = sync.OnceValues(func() (string, error) {
 	cmd := exec.Command("../scripts/package", runtime.GOARCH)
-	cmd.Env = append(os.Environ(), "DIST="+dist, "SOURCE_DATE_EPOCH=1000000000")
+	cmd.Env = append(os.Environ(), "DIST="+dist, "SBOM=no", "SOURCE_DATE_EPOCH=1000000000")
 	said, err := cmd.CombinedOutput()
 	return string(said), err
 })
@@ -39,7 +39,7 @@ var build = sync.OnceValues(func() (string, error) {
 func built(t *testing.T, pattern string) string {
 	t.Helper()
 	if testing.Short() || os.Getenv("CI") == "" {
-		t.Skip("building the packages compiles their tools for minutes: `make check` does it")
+		t.Skip("building the packages compiles nfpm: `make check` does it")
 	}
 	if said, err := build(); err != nil {
 		t.Fatalf("scripts/package: %v\n%s", err, said)
