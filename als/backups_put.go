@@ -2,7 +2,7 @@ package als
 
 import (
 	"cmp"
-	_ "embed" // the scripts that run on a node
+	_ "embed"
 	"fmt"
 	"path"
 	"slices"
@@ -46,7 +46,7 @@ var opBackupsPut = Operation{
 	Params:  archiveParam,
 	Flags: []Flag{
 		{Name: flagNode, Kind: KindIP, Help: "this node; without it, the core"},
-		{Name: flagTo, Kind: KindArchive, Help: "an absolute path on the node that ends in .tgz"},
+		{Name: flagTo, Label: "Target file", Kind: KindArchive, Help: "an absolute path on the node that ends in .tgz"},
 	},
 	Checks: func(r Request, c Cluster) ([]Step, error) {
 		put, err := deliveryOf(r, c)

@@ -2,7 +2,7 @@ package als
 
 import (
 	"cmp"
-	_ "embed" // the scripts that run on a node
+	_ "embed"
 	"fmt"
 	"path"
 	"strings"
@@ -100,9 +100,11 @@ func katoData(name string) []string {
 // contentFlags returns kato's flags that choose the contents of an export.
 func contentFlags() []Flag {
 	var out []Flag
+	words := strings.NewReplacer("exclude-", "", "mongodb", "MongoDB", "db", "database", "aok", "sign-in (AOK)", "rest", "REST",
+		"mysql", "MySQL", "postgresql", "PostgreSQL", "rabbit3", "RabbitMQ 3", "rabbit", "RabbitMQ", "-", " ")
 	add := func(group, help string, names ...string) {
 		for _, n := range names {
-			out = append(out, Flag{Name: n, Group: group, Help: help})
+			out = append(out, Flag{Name: n, Label: words.Replace(n), Group: group, Help: help})
 		}
 	}
 	contents := []string{"droplets", "packages", "resources", "license", "db-encryption-key", "main-db", "aok-db", "aok-config",

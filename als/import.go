@@ -2,7 +2,7 @@ package als
 
 import (
 	"cmp"
-	_ "embed" // the script that runs on a node
+	_ "embed"
 	"fmt"
 	"slices"
 	"strconv"
@@ -46,7 +46,8 @@ const importProof = "kato reports no failed part or application, its history has
 
 var legacyFlags = []Flag{
 	{Name: "fix-app-paths", Help: "rewrite /app paths of applications from an old version", Since: "3.4"},
-	{Name: "timeout", Kind: KindSeconds, Help: "the time limit for staging each application from an old version", Since: "3.4"},
+	{Name: "timeout", Label: "Seconds for staging", Kind: KindSeconds,
+		Help: "the time limit for staging each application from an old version", Since: "3.4"},
 }
 
 var opImportCluster = importOp("import cluster", "replace the whole cluster's data with data from a backup or an old core", nil)

@@ -85,6 +85,8 @@ type Flag struct {
 	// of the flags.
 	Group string
 	Help  string
+	// Label is what a form calls it; "" if its name, or the help of a switch, will do.
+	Label string
 	// Since is the first Stackato whose kato has the flag; "" if all have it.
 	Since string
 }

@@ -28,7 +28,8 @@ var (
 
 var patchFlags = []Flag{
 	{Name: flagNoRestart, Help: "don't restart the roles; they run the old code until you restart them"},
-	{Name: flagOnlyThis, Help: "run kato on one node only: the core, or the one that --node names"},
+	{Name: flagOnlyThis, Label: "Run kato only on the chosen node, or else the core",
+		Help: "run kato on one node only: the core, or the one that --node names"},
 	{Name: flagNode, Kind: KindIP, Help: "one node only, reached by kato from the core (from ALS 1.1 on)"},
 }
 
@@ -76,7 +77,7 @@ var opPatchReinstall = Operation{
 	Detail:  "This doesn't change the list of patches.",
 	Proof:   "kato's history has " + newEntryWords + ", the list still has the patch as installed, and the affected roles run.",
 	Example: "patch reinstall dea-memory-usage-reporting @prod",
-	Params:  []Param{{Name: "NAME", Kind: KindName, Help: patchNameWords + " --all"}},
+	Params:  []Param{{Name: "NAME", Kind: KindName, Help: "the name of an installed patch"}},
 	Flags:   patchFlags,
 	Checks:  patchChecks,
 	Shows:   showsPatches,
@@ -94,7 +95,7 @@ var opPatchRevert = Operation{
 		"With --no-restart, this needs approval, too: the next restart, whoever requests it, loads the code without the patches.",
 	Proof:   "a new `patch status` lists the patches as missing again, kato's history has " + newEntryWords + ", and the affected roles run.",
 	Example: "patch revert dea-memory-usage-reporting @prod",
-	Params:  []Param{{Name: "NAME", Kind: KindName, Optional: true, Help: patchNameWords + " --all; without it, all that are installed"}},
+	Params:  []Param{{Name: "NAME", Kind: KindName, Optional: true, Help: "the name of an installed patch; without it, all that are installed"}},
 	Flags:   []Flag{patchFlags[0], patchFlags[2]},
 	Checks:  patchChecks,
 	Shows:   showsPatches,

@@ -25,7 +25,7 @@ var opBackupsRehearse = Operation{
 	Proof:   importProof + " The backup is then on record as `restored`.",
 	Example: "backups rehearse latest --from prod @scratch",
 	Params:  []Param{{Name: "ID", Kind: KindName, Names: NamesBackup, Help: "`latest`, or the ID of a backup, as `backups` shows it"}},
-	Flags: append([]Flag{{Name: flagFrom, Kind: KindName,
+	Flags: append([]Flag{{Name: flagFrom, Label: "Cluster of the backup", Kind: KindName,
 		Help: "the cluster that `latest` is a backup of; optional if there is only one"}}, legacyFlags...),
 	Checks: func(r Request, c Cluster) ([]Step, error) {
 		r, err := rehearsal(r, c)

@@ -21,7 +21,6 @@ const (
 	maxContext  = 1500
 	maxLine     = 800 // one line of a card: a command, a reason
 	maxButton   = 75  // also of an option, and of its description
-	maxValue    = 2000
 	maxElement  = 3000 // one text element of rich text
 	maxCodes    = 100  // code-styled pieces in one line
 	maxBlocks   = 48

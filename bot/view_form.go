@@ -210,13 +210,10 @@ func flagBlocks(c cleaner, f jobs.Form, op als.Operation) []slack.Block {
 			if choices := f.Choices(fl.Kind, ""); len(choices) > 0 {
 				e = choiceSelect(c, choices, f.Request.Flag(fl.Name))
 			}
-			blocks = append(blocks, inputBlock(id, sentenceCase(strings.ReplaceAll(fl.Name, "-", " ")), fl.Help, !fl.Required, e))
+			blocks = append(blocks, inputBlock(id, cmp.Or(fl.Label, sentenceCase(fl.Name)), fl.Help, !fl.Required, e))
 			continue
 		}
-		group, label := fl.Group, strings.ReplaceAll(strings.TrimPrefix(fl.Name, "exclude-"), "-", " ")
-		if group == "" {
-			group, label = ungrouped, sentenceCase(fl.Help)
-		}
+		group, label := cmp.Or(fl.Group, ungrouped), sentenceCase(cmp.Or(fl.Label, fl.Help))
 		if boxes[group] == nil {
 			groups = append(groups, group)
 			if group != ungrouped {

@@ -186,16 +186,16 @@ func TestRequestsFitOnAPhone(t *testing.T) {
 	t.Run("forms", func(t *testing.T) { p.t = t; p.forms() })
 }
 
-// forms holds that each form names its cluster, and that a restore lists the backups.
+// forms holds that each form names its cluster and no flag, and that a restore lists the backups.
 func (p phone) forms() {
 	p.become(scene.Ann, inProd)
 	p.say("/als")
-	for _, name := range []string{"patch install", "patch revert", "export cluster", "upgrade node", "restart", "import cluster"} {
+	for _, name := range []string{"patch install", "patch revert", "export cluster", "upgrade node", "backups put", "import cluster"} {
 		op, _ := als.Operations.Find(name)
 		p.choose(name)
 		p.until("document.querySelector('dialog[open]')?.innerText.includes(" + quote(op.Summary[1:]+".") + ")")
 		_, text := p.measure("dialog[open]", "form "+name)
-		if !strings.Contains(text, "@prod") {
+		if !strings.Contains(text, "@prod") || strings.Contains(text, "--") {
 			p.t.Errorf("the form of %s:\n%s", name, text)
 		}
 	}
