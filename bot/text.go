@@ -250,7 +250,7 @@ const (
 	cancelVerifying      = ". Its steps have ended; alsbot stops verifying them."
 	cancelUnderWay       = ". alsbot is stopping the command on the node; clean-up steps still run."
 	toCancelType         = "To cancel it, type `cancel "
-	failedInARow         = "%d failures in a row, since run %s."
+	failedInARow         = "%d runs in a row without success, since run `%s`."
 	worksAgain           = "%s Schedule `%s` works again, after %s without success."
 	approvalRequested    = "Approval requested"
 	approvalNotRequested = "Couldn't request approval: "
