@@ -19,6 +19,7 @@ var below = map[string][]string{
 	"alsbot/backups":           {"alsbot/als/kato"},
 	"alsbot/als/kato":          nil,
 	"alsbot/als/state":         nil,
+	"alsbot/als/when":          nil,
 	"alsbot/config":            nil,
 	"alsbot/copies":            {"alsbot/als", "alsbot/backups", "alsbot/config", "alsbot/store"},
 	"alsbot/copies/s3test":     {"alsbot/config"}, // for tests
@@ -28,8 +29,8 @@ var below = map[string][]string{
 	"alsbot/store/etcdtest":    nil, // for tests
 	"alsbot/store/storetest":   {"alsbot/store"},
 	"alsbot/runs":              {"alsbot/als", "alsbot/backups", "alsbot/store"},
-	"alsbot/report":            {"alsbot/als", "alsbot/backups", "alsbot/als/kato", "alsbot/config", "alsbot/runs", "alsbot/store"},
-	"alsbot/jobs":              {"alsbot/als", "alsbot/backups", "alsbot/als/kato", "alsbot/config", "alsbot/copies", "alsbot/executor", "alsbot/report", "alsbot/runs", "alsbot/store"},
+	"alsbot/report":            {"alsbot/als", "alsbot/als/when", "alsbot/backups", "alsbot/als/kato", "alsbot/config", "alsbot/runs", "alsbot/store"},
+	"alsbot/jobs":              {"alsbot/als", "alsbot/als/when", "alsbot/backups", "alsbot/als/kato", "alsbot/config", "alsbot/copies", "alsbot/executor", "alsbot/report", "alsbot/runs", "alsbot/store"},
 	"alsbot/upkeep/enginetest": {"alsbot/config", "alsbot/executor", "alsbot/jobs", "alsbot/runs", "alsbot/store", "alsbot/sim/node", "alsbot/upkeep"}, // for tests
 	"alsbot/upkeep":            {"alsbot/als", "alsbot/backups", "alsbot/als/kato", "alsbot/config", "alsbot/copies", "alsbot/executor", "alsbot/jobs", "alsbot/report", "alsbot/runs", "alsbot/store"},
 	"alsbot/notify":            {"alsbot/als", "alsbot/config", "alsbot/runs", "alsbot/store"},

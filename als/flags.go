@@ -1,8 +1,39 @@
 package als
 
+import (
+	"maps"
+	"slices"
+)
+
 // Flags that several families take.
 
 const flagNode = "node"
+
+// Flags that every change takes.
+const (
+	FlagAt = "at"
+)
+
+var commonFlags = []Flag{
+	{Name: FlagAt, Kind: KindTime, Common: true, Help: `start at this time of the cluster's zone: "Sat 02:00", "tomorrow 2am", "in 2h"`},
+}
+
+// WithCommonFlags returns the operation with the flags of every change, if it is one.
+func (op Operation) WithCommonFlags() Operation {
+	if !op.Builtin && op.Effect(Request{Operation: op.Name}) != Read {
+		op.Flags = slices.Concat(op.Flags, commonFlags)
+	}
+	return op
+}
+
+// Plain returns the request without the flags that say how it starts.
+func (r Request) Plain() Request {
+	r.Flags = maps.Clone(r.Flags)
+	for _, f := range commonFlags {
+		delete(r.Flags, f.Name)
+	}
+	return r
+}
 
 // nodeFlag returns the --node flag of an operation that only reads.
 func nodeFlag(help string) []Flag { return []Flag{{Name: flagNode, Kind: KindIP, Help: help}} }

@@ -29,7 +29,7 @@ func Usage(op Operation) string {
 		if f.Group != "" {
 			w = "[--" + f.Group + " …]"
 		}
-		if !slices.Contains(parts, w) {
+		if !f.Common && !slices.Contains(parts, w) {
 			parts = append(parts, w)
 		}
 	}
@@ -55,6 +55,8 @@ func placeholder(k Kind) string {
 		return "FILE"
 	case KindVersion:
 		return "V"
+	case KindTime:
+		return "TIME"
 	case KindSeconds:
 		return "SECONDS"
 	default:
@@ -217,6 +219,10 @@ func Markdown(c Catalogue) string {
 	b.WriteString("# Commands\n\nWritten by `make generate` from the catalogue in `als/`; do not edit.\n\n")
 	b.WriteString("The same commands work in Slack, in a schedule's `command:` and on the command line:\n\n")
 	b.WriteString("    [verb …] [argument …] [--flag[=value] …] [--reason \"…\"] [@cluster]\n")
+	b.WriteString("\nEvery command that changes a cluster also takes:\n\n")
+	for _, f := range commonFlags {
+		fmt.Fprintf(&b, "    %-16s %s\n", flagWords(f), f.Help)
+	}
 	for _, family := range families(c) {
 		fmt.Fprintf(&b, "\n## %s\n\n| command | what it does | effect |\n|---|---|---|\n", capitalized(family))
 		for _, op := range c {
@@ -245,7 +251,7 @@ func withoutRepeats(op Operation, printed map[string]string) Operation {
 	if earlier(op.Proof) {
 		op.Proof = "as for `" + printed[op.Proof] + "`."
 	}
-	op.Flags = slices.Clone(op.Flags)
+	op.Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(f Flag) bool { return f.Common })
 	for i, f := range op.Flags {
 		if earlier(f.Group) {
 			op.Flags[i].Name, op.Flags[i].Help = "", "as for `"+printed[f.Group]+"`"

@@ -44,6 +44,7 @@ const (
 	KindSource  Kind = "source"  // an archive, the ID of a backup, or the host name of an old core
 	KindVersion Kind = "version" // digits and dots
 	KindSeconds Kind = "seconds" // a whole number, at most six digits
+	KindTime    Kind = "time"    // as package when reads it
 	KindWords   Kind = "words"   // the rest of the line: a command
 )
 
@@ -87,6 +88,8 @@ type Flag struct {
 	Help  string
 	// Label is what a form calls it; "" if its name, or the help of a switch, will do.
 	Label string
+	// Common is true of a flag that every change takes. It says how the run starts, not what it does.
+	Common bool
 	// Since is the first Stackato whose kato has the flag; "" if all have it.
 	Since string
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -210,6 +211,9 @@ func (p *parser) unknown(words []word) error {
 	return refuse(next, "there is no command %q", typed)
 }
 
+// timeGoesOn matches a further word of a time that has no quotation marks.
+var timeGoesOn = regexp.MustCompile(`^(\d[\d:]*[a-z]{0,3}|(?i:at|ago|am|pm|noon|(min|minute|hour|day|week)s?)|UTC|[A-Z]{2,3}T)$`)
+
 // rest reads the arguments and flags of an operation.
 func (p *parser) rest(op Operation, words []word) error {
 	loose := false // words of the reason are outside quotation marks
@@ -232,6 +236,9 @@ func (p *parser) rest(op Operation, words []word) error {
 		}
 		for flag.Name == flagReason && !w.quotes && len(left) > 0 && !left[0].quotes && !strings.HasPrefix(left[0].text, "-") {
 			value, left, loose = value+" "+left[0].text, left[1:], true
+		}
+		for flag.Kind == KindTime && !w.quotes && len(left) > 0 && timeGoesOn.MatchString(left[0].text) {
+			value, left = value+" "+left[0].text, left[1:]
 		}
 		if err := p.setFlag(op, flag, value); err != nil {
 			return err

@@ -42,7 +42,7 @@ func judgeProcedure(r Request, c Cluster, p Plan, rs Results) Verdict {
 	switch {
 	case len(failed) > 0:
 		v.Outcome, v.Summary = Failed, fullSentence(failed[0])
-		v.Next = mend.Or(ReadOutput).And(Advise("When that is fixed, type %s.", Typed(Command(r))))
+		v.Next = mend.Or(ReadOutput).And(Advise("When that is fixed, type %s.", Typed(Command(r.Plain()))))
 	case len(unmet) > 0:
 		v.Outcome, v.Summary, v.Next = Outcome(v.Found.Outcome()), "Every step ended, but "+unmet[0]+".", mend.Or(ReadOutput)
 		if p.Patience > 0 {

@@ -51,7 +51,7 @@ var opQuotaEnable = handwork(Operation{
 	Params:  quotaParam,
 	Flags:   quotaNode,
 	Shows: func(r Request) []string {
-		return []string{Command(Request{Operation: "quota status", Args: r.Args, Flags: r.Flags})}
+		return []string{Command(Request{Operation: "quota status", Args: r.Args, Flags: r.Plain().Flags})}
 	},
 }, Procedure{
 	Once: true,

@@ -51,6 +51,8 @@ func describeKind(k Kind) Advice {
 		return Advise("an archive on the node such as /mnt/nas/helion-backup.tgz, the ID of a backup, or the host name of the old core")
 	case KindVersion:
 		return Advise("a version such as 1.3 or 3.4.2")
+	case KindTime:
+		return Advise(`a time such as "Sat 02:00"`)
 	case KindSeconds:
 		return Advise("a number of seconds such as 600")
 	default:
@@ -61,7 +63,7 @@ func describeKind(k Kind) Advice {
 // checkValue accepts a value, or refuses it with words for the mistake. name
 // is what the usage calls the value.
 func checkValue(name string, k Kind, v string) error {
-	if err := checkText(name, k, v); err != nil || k == KindWords {
+	if err := checkText(name, k, v); err != nil || k == KindWords || k == KindTime {
 		return err
 	}
 	next := Advise("Type %s.", describeKind(k))

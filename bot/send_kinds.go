@@ -40,6 +40,7 @@ var messageKinds = map[runs.Kind]messageKind{
 	runs.TellFollowUp: {send: (*attempt).sendFollowUp, place: inThread, texts: manyTexts},
 	runs.TellNotice:   {send: (*attempt).sendMention, place: inThread},
 	runs.TellReminder: {send: (*attempt).sendReminder, place: inItsChannel},
+	runs.TellAlarm:    {send: (*attempt).sendAlarm, place: alone},
 	runs.TellChannel:  {send: (*attempt).sendNotice, place: inClusterChannel, texts: manyTexts},
 	progress:          {send: (*attempt).showProgress},
 	digest:            {send: (*attempt).sendDigest},

@@ -66,6 +66,20 @@ func (s *attempt) sendReminder(ctx context.Context, r runs.Run, a *runs.Approval
 	return err
 }
 
+// sendAlarm mentions the requester and the approvers of a run, in the first of their channels that takes it.
+func (s *attempt) sendAlarm(ctx context.Context, r runs.Run, _ *runs.Approval) (err error) {
+	card, text := newCard(s.cleaner), s.msg.texts()[0]
+	card.line(card.say(text))
+	card.line(slices.Concat(s.approvers(r), who(card, r.By))...)
+	c, _ := s.cfg.Cluster(r.Request.Cluster)
+	for _, channel := range slices.DeleteFunc([]string{c.Approvals, c.Channel, r.Origin.Channel}, func(id string) bool { return id == "" }) {
+		if _, err = s.post(ctx, messageRef{Channel: channel}, card.message(text)); classify(err).fate != refused {
+			break
+		}
+	}
+	return err
+}
+
 // approvers mentions the people and groups who can approve a run; none if that is
 // everyone.
 func (s *sender) approvers(r runs.Run) (mentions []part) {

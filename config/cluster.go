@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"maps"
 	"net/netip"
 	"path"
@@ -141,4 +142,10 @@ func isRunsDir(dir string) bool {
 	}
 	return pathForm().MatchString(dir) && path.Clean(dir) == dir && dir[0] != '-' &&
 		dir != "." && dir != ".." && !strings.HasPrefix(dir, "../")
+}
+
+// Now returns the present time in the cluster's zone.
+func (c Cluster) Now() time.Time {
+	zone, _ := time.LoadLocation(c.Zone) // the checks have loaded it
+	return time.Now().In(cmp.Or(zone, time.UTC))
 }

@@ -138,8 +138,8 @@ func (ap *approver) decide(ctx context.Context, id string, approve bool, why str
 			if err = errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: id})); err != nil {
 				return err
 			}
-			if wait := ap.policy.opensIn(*r); wait > 0 {
-				ans.Text += " when its window opens, at " + opening(wait)
+			if later := ap.policy.startWords(*r); later != "" {
+				ans.Text += later
 			} else if before != "" {
 				ans.Text += " when the run before it no longer blocks the queue. To see that one, type `run " + before + "`"
 			}

@@ -168,6 +168,9 @@ func (e *Engine) accept(ctx context.Context, r runs.Run) (Answer, error) {
 		return Answer{Bad: true, Text: "Nothing started: alsbot's store accepts no new runs: " + err.Error() +
 			". Runs in progress continue. Fix the store, then try again."}, nil
 	}
+	if err := e.policy.admit(&r); err != nil {
+		return refused(err)
+	}
 	if err := e.ledger.Begin(ctx, r); err != nil {
 		return Answer{}, fmt.Errorf("storing the command: %w", err)
 	}
@@ -196,12 +199,13 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) Answer {
 		if approved {
 			text += " once someone approves it"
 		}
-		if wait := e.policy.opensIn(r); wait > 0 {
-			text += " when its window opens, at " + opening(wait)
-		}
+		text += e.policy.startWords(r)
 		text += ". To stop a run instead, type `cancel ID`; to withdraw this, `cancel " + r.ID + "`."
 	case approved:
 		text = strings.TrimSuffix(text, ".") + ". It then needs approval."
+	}
+	if !r.At.IsZero() && !r.Request.Dry {
+		text += " Start: " + r.Request.Flag(als.FlagAt) + "."
 	}
 	return Answer{Text: text, Run: r.ID, Forms: forms}
 }

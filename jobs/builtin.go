@@ -47,7 +47,10 @@ var builtinCommands = []builtin{
 var Operations = catalogue(builtinCommands)
 
 func catalogue(own []builtin) als.Catalogue {
-	all := slices.Clone(als.Operations)
+	var all als.Catalogue
+	for _, op := range als.Operations {
+		all = append(all, op.WithCommonFlags())
+	}
 	for _, b := range own {
 		op := b.op
 		if _, known := all.Find(op.Name); known {

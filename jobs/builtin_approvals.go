@@ -15,7 +15,7 @@ import (
 
 var approvalsCommand = builtin{reply: call.listApprovals, effect: als.Read, op: als.Operation{
 	Name:    "approvals",
-	Summary: "list requests waiting for approval",
+	Summary: "list requests that wait for approval, or for their time",
 	Detail:  "To approve or reject a request, use the buttons on its message in Slack.",
 	Example: "approvals",
 }}
@@ -26,10 +26,13 @@ func (c call) listApprovals(ctx context.Context) (Answer, error) {
 		return Answer{}, err
 	}
 	t := newTable("RUN", "APPROVED", "EXPIRES", "BY", "COMMAND")
-	n := 0
+	n, later := 0, ""
 	var channels []string
 	err = c.st.View(ctx, func(tx store.Tx) error {
-		return runs.EachActive(tx, func(s runs.State) bool { return s == runs.Awaiting }, func(r runs.Run) error {
+		return runs.EachActive(tx, func(s runs.State) bool { return s == runs.Awaiting || s == runs.Queued }, func(r runs.Run) error {
+			if r.State == runs.Queued && !r.At.IsZero() && seen.has(r.Request.Cluster) {
+				later += fmt.Sprintf("Will start: `%s`, by %s. To withdraw it, type `cancel %s`.\n", r.Brief(), r.By.Name(), r.ID)
+			}
 			a, ok, err := runs.GetApproval(tx, r.ID)
 			if err != nil || !ok || a.State != runs.ApprovalWaiting || !seen.has(r.Request.Cluster) {
 				return err
@@ -43,9 +46,9 @@ func (c call) listApprovals(ctx context.Context) (Answer, error) {
 		})
 	})
 	if n == 0 {
-		return Answer{Text: "Nothing is waiting for approval on " + c.scope(seen, c.req.Cluster) + ". To see the last runs, type `runs`."}, err
+		return Answer{Text: later + "Nothing is waiting for approval on " + c.scope(seen, c.req.Cluster) + ". To see the last runs, type `runs`."}, err
 	}
-	text := "To see one, type `run ID`; to withdraw it, `cancel ID`. Approve or reject with its buttons"
+	text := later + "To see one, type `run ID`; to withdraw it, `cancel ID`. Approve or reject with its buttons"
 	if len(channels) > 0 {
 		text += ", in:"
 	}

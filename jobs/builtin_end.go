@@ -25,7 +25,7 @@ var cancelCommand = builtin{reply: call.cancel, effect: als.Change, op: als.Oper
 var retryCommand = builtin{instead: call.retry, effect: als.Change, op: als.Operation{
 	Name:    "retry",
 	Summary: "request a finished run's command again",
-	Detail:  "This makes a new request, with new checks and, if needed, a new approval.",
+	Detail:  "This makes a new request, with new checks and, if needed, a new approval. It keeps an --at that is still to come.",
 	Example: "retry k3v9t2",
 	Params:  runParam,
 }}
@@ -51,7 +51,10 @@ func (c call) retry(ctx context.Context) (command string, err error) {
 		return "", &als.Refusal{Text: fmt.Sprintf("Run %s is still %s", r.ID, strings.ReplaceAll(string(r.State), "_", " ")),
 			Next: als.Advise("Wait for it to end, or type %s.", als.Typed("cancel "+r.ID))}
 	}
-	req := r.Request
+	req := r.Request.Plain()
+	if time.Now().Before(r.At) {
+		req = r.Request
+	}
 	if r.By.Source != runs.FromSchedule && !c.rights.samePerson(c.By, r.By) {
 		req.Reason = "" // it is another person's
 	}

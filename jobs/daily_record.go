@@ -94,7 +94,10 @@ func (rp *reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[s
 		switch {
 		case r.State == runs.Awaiting && r.Unsure.IsZero(): // else it is approved
 			d.Waiting = append(d.Waiting, told)
-		case r.Request.Dry, r.Started.IsZero() && (r.By.Source == runs.FromSlack || r.By.Source == runs.FromLocal): // a person knows why
+		case r.State == runs.Queued && r.At.After(d.To):
+			d.Coming = append(d.Coming, report.Event{At: r.At, What: r.Request.Operation + " @" + cluster})
+		case r.Request.Dry:
+		case r.Started.IsZero() && !r.MissedItsTime() && (r.By.Source == runs.FromSlack || r.By.Source == runs.FromLocal): // a person knows why
 		case !r.State.Final() || r.Ended.Before(d.From) || !r.Ended.Before(d.To): // the next report has what ended later
 		case r.Effect == als.Read && told.Good:
 			d.Looks++

@@ -129,7 +129,7 @@ func (e *Engine) current(ctx context.Context, r runs.Run) (ok bool, err error) {
 	now := time.Now().UTC().Round(0)
 	again := runs.Run{ // with another ID: nodes may hold commands of this one
 		ID: runs.NewID(r.ID + "/again/" + runs.TimeKey(now)), Text: r.Text, Request: r.Request, Effect: r.Effect,
-		By: r.By, Origin: r.Origin, State: runs.Planned, Asked: now, Replaces: r.ID,
+		By: r.By, Origin: r.Origin, State: runs.Planned, Asked: now, At: r.At, Replaces: r.ID,
 		Changed: "alsbot's store was restored, so this may have run already. To find out, run `alsbot reconcile` on the alsbot host",
 	}
 	_, err = e.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, r *runs.Run) error {

@@ -219,6 +219,9 @@ func (e *Engine) Preview(ctx context.Context, by runs.Principal, text, channel s
 	}
 	now := time.Now().UTC().Round(0)
 	r := runs.Run{ID: previewID(by, now), Text: als.Command(req), Request: req, Effect: op.Effect(req), By: by, Asked: now, State: runs.Planned}
+	if err := e.policy.admit(&r); err != nil {
+		return Preview{}, err
+	}
 	c, plan, err := e.planner.buildPlan(ctx, r)
 	if ctx.Err() != nil {
 		return Preview{}, &als.Refusal{Text: "The checks take longer than " + previewLimit.String() + ", so there is no preview",

@@ -132,7 +132,7 @@ func (p *planner) buildPlan(ctx context.Context, r runs.Run) (als.Cluster, als.P
 }
 
 // bind adds to a plan what an approval of it binds besides: how each node is
-// reached and, where data is destroyed, the last good backup.
+// reached, and when it may start.
 func (p *planner) bind(ctx context.Context, r runs.Run, cluster als.Cluster, plan *als.Plan) error {
 	seen := map[string]bool{}
 	for _, s := range slices.Concat(plan.Steps, plan.Verify) {
@@ -155,6 +155,14 @@ func (p *planner) bind(ctx context.Context, r runs.Run, cluster als.Cluster, pla
 		}
 		plan.Facts = append(plan.Facts, als.Fact{Key: "window", Name: "maintenance window", Value: strings.Join(windows, "; ")})
 	}
+	if !r.At.IsZero() {
+		plan.Facts = append(plan.Facts, als.Fact{Key: als.FlagAt, Name: "start", Value: r.Request.Flag(als.FlagAt)})
+	}
+	return p.warnOfRecords(ctx, r, plan)
+}
+
+// warnOfRecords adds to a plan what approvers have to know of other runs and, where data is destroyed, the last good backup.
+func (p *planner) warnOfRecords(ctx context.Context, r runs.Run, plan *als.Plan) error {
 	return p.st.View(ctx, func(tx store.Tx) error {
 		lost, err := runs.LostRuns(tx, runs.QueueOf(r.Request))
 		if len(lost) > 0 && r.Effect != als.Read {
@@ -164,7 +172,7 @@ func (p *planner) bind(ctx context.Context, r runs.Run, cluster als.Cluster, pla
 		}
 		if err == nil && plan.Nothing == "" && (r.Effect == als.Restart || r.Effect == als.Destroy) {
 			var half report.Concern
-			if half, err = report.HalfChanged(tx, cluster.Name, time.Now()); half.Text != "" {
+			if half, err = report.HalfChanged(tx, r.Request.Cluster, time.Now()); half.Text != "" {
 				plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Key: half.Kind, Volatile: true, Text: half.Text,
 					Fix: als.Advise("To see what it did, type %s.", half.Do)})
 			}
@@ -222,9 +230,12 @@ func act(r runs.Run) string {
 	return strings.TrimSuffix(strings.TrimSuffix(r.Request.Operation, " cluster"), " node")
 }
 
-// sameFacts reports whether two runs do the same, however they were typed.
+// sameFacts reports whether two runs do the same, however they were typed and whenever they start.
 func sameFacts(a, b runs.Run) bool {
-	return a.Plan != nil && b.Plan != nil && slices.Equal(a.Plan.Facts, b.Plan.Facts)
+	facts := func(p *als.Plan) []als.Fact {
+		return slices.DeleteFunc(slices.Clone(p.Facts), func(f als.Fact) bool { return f.Key == als.FlagAt })
+	}
+	return a.Plan != nil && b.Plan != nil && slices.Equal(facts(a.Plan), facts(b.Plan))
 }
 
 // TargetOf returns the machine, and the account there, that a target leads to.

@@ -79,7 +79,7 @@ func (p policy) quorum(a runs.Approval) int { return max(a.Quorum, p.cfg.Approva
 
 // requestApproval makes a run wait for approval of its plan, and not in the queue.
 func (p policy) requestApproval(tx store.Tx, r *runs.Run) error {
-	return errors.Join(runs.Dequeue(tx, r), runs.RequestApproval(tx, r, p.cfg.Approval.Quorum, p.cfg.Approval.ExpiresAfter))
+	return errors.Join(runs.Dequeue(tx, r), runs.RequestApproval(tx, r, p.cfg.Approval.Quorum, p.openFor(*r)))
 }
 
 // requestMore opens the request of an approved run again: the config asks for more approvals
@@ -88,7 +88,7 @@ func (p policy) requestMore(tx store.Tx, r *runs.Run, a runs.Approval) error {
 	r.State = runs.Awaiting
 	r.RightsKnown()
 	a.State, a.Quorum, a.Digest = runs.ApprovalWaiting, p.quorum(a), r.Digest
-	a.Expires = time.Now().UTC().Round(0).Add(p.cfg.Approval.ExpiresAfter)
+	a.Expires = time.Now().UTC().Round(0).Add(p.openFor(*r))
 	return errors.Join(runs.Dequeue(tx, r), runs.PutApproval(tx, a))
 }
 
@@ -101,14 +101,36 @@ func (p policy) outdated(r runs.Run) string {
 	return ""
 }
 
-// opensIn returns how long a run has to wait for one of its cluster's windows:
+// opensIn returns how long a run has to wait for its time, or for one of its cluster's windows:
 // 0 when it may start now. Windows bind what restarts or destroys.
 func (p policy) opensIn(r runs.Run) time.Duration {
+	if wait := time.Until(r.At); wait > 0 {
+		return wait
+	}
 	if !p.windowed(r) {
 		return 0
 	}
 	c, _ := p.cfg.Cluster(r.Request.Cluster)
 	return c.Opens(time.Now())
+}
+
+// startWords ends a sentence with when a run starts; "" if it waits for no time.
+func (p policy) startWords(r runs.Run) string {
+	switch wait := p.opensIn(r); {
+	case time.Now().Before(r.At):
+		return " on " + r.Request.Flag(als.FlagAt)
+	case wait > 0:
+		return " when its window opens, at " + opening(wait)
+	}
+	return ""
+}
+
+// openFor returns how long the request for a run's approval stays open.
+func (p policy) openFor(r runs.Run) time.Duration {
+	if r.At.IsZero() {
+		return p.cfg.Approval.ExpiresAfter
+	}
+	return min(p.cfg.Approval.ExpiresAfter, time.Until(r.At.Add(startBy)))
 }
 
 // windowed reports whether a run may start in its cluster's windows only.
@@ -136,7 +158,12 @@ func (p policy) route(tx store.Tx, r *runs.Run) error {
 		r.State, r.Trouble, r.Next = runs.Failed, f.Text, f.Fix
 		return nil
 	}
+	later := time.Now().Before(r.At) && !r.Request.Dry
 	switch {
+	case r.Plan.Nothing != "" && later && !p.needsApproval(*r): // as with maintenance off after a maintenance on that is to come
+		return p.enqueue(tx, r)
+	case r.Plan.Nothing != "" && later:
+		return runs.Invalidate(tx, r, "nothing will start later, because there is nothing to approve now: "+r.Plan.Nothing)
 	case r.Plan.Nothing != "":
 		r.State = runs.Succeeded
 		r.Next = r.Plan.Next

@@ -22,7 +22,7 @@ func Commands(cfg *config.Config) (all als.Catalogue, bad []config.Problem) {
 			wrong(fmt.Sprintf("procedures[%d].name", i), "%q is taken by the command `%s`: use another name", p.Name, taken)
 			continue
 		}
-		all = append(all, procedure(p).Operation())
+		all = append(all, procedure(p).Operation().WithCommonFlags())
 	}
 	for i, h := range cfg.Hooks {
 		op, ok := all.Find(h.Around)

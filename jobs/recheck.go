@@ -190,6 +190,9 @@ func (rc *rechecker) changed(ctx context.Context, old runs.Run, cluster als.Clus
 		if approved {
 			return runs.Invalidate(tx, r, "the cluster has changed since the approval: "+why)
 		}
+		if !r.At.IsZero() && r.Plan.Nothing == "" {
+			return runs.Invalidate(tx, r, "the cluster has changed since the request: "+why)
+		}
 		r.Cluster, r.Plan, r.Digest, r.Waited, r.Changed = cluster, &plan, plan.Digest(), false, why
 		return rc.policy.route(tx, r)
 	})

@@ -55,6 +55,8 @@ func scheduled(catalogue als.Catalogue, s config.Schedule) (runs.Run, error) {
 	case op.Private && !req.Dry:
 		return runs.Run{}, fmt.Errorf("%q sends its file to the requester, so it can't be scheduled: "+
 			"remove the schedule and request it in Slack", s.Command)
+	case len(req.Plain().Flags) < len(req.Flags):
+		return runs.Run{}, fmt.Errorf("a schedule starts by its cron line, without approval: write %q", als.Command(req.Plain()))
 	case req.Cluster != "" && req.Cluster != s.Cluster:
 		return runs.Run{}, fmt.Errorf("%q names @%s, but the schedule's cluster is %s: leave @%s out", s.Command, req.Cluster,
 			s.Cluster, req.Cluster)

@@ -127,6 +127,9 @@ func (q *turns) Waiting(ctx context.Context, id string) (string, error) {
 	if present := q.policy.outdated(r); present != "" {
 		return "waiting: " + WhatStays(r.Request.Cluster, present), nil
 	}
+	if time.Now().Before(r.At) {
+		return "starts" + q.policy.startWords(r) + ", if the cluster is still as planned", nil
+	}
 	if wait := q.policy.opensIn(r); wait > 0 {
 		return "waiting for its window, which opens at " + opening(wait), nil
 	}

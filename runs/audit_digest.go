@@ -76,7 +76,9 @@ func coveredCommand(r Run) any {
 		Reason, Cluster     string
 		Dry                 bool
 		Effect              string
-	}{r.ID, r.Text, r.Request.Operation, r.Request.Args, r.Request.Flags, r.Request.Reason, r.Request.Cluster, r.Request.Dry, string(r.Effect)}
+		At                  string `json:",omitempty"`
+	}{r.ID, r.Text, r.Request.Operation, r.Request.Args, r.Request.Flags, r.Request.Reason, r.Request.Cluster, r.Request.Dry,
+		string(r.Effect), stamp(r.At)}
 }
 
 // coveredPlan covers what the plan does by its own digest, and beside it what

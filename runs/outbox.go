@@ -23,6 +23,7 @@ const (
 	TellFollowUp Kind = "followup" // say Text in the run's thread, after its end
 	TellNotice   Kind = "notice"   // mention the requester, in the run's thread
 	TellReminder Kind = "reminder" // mention the approvers, in the request's thread
+	TellAlarm    Kind = "alarm"    // say Text where approvers read, and mention them and the requester
 	TellChannel  Kind = "channel"  // say Text in the cluster's channel
 )
 
@@ -47,6 +48,12 @@ func Tell(tx store.Tx, row Outgoing) (err error) {
 	}
 	row.At = time.Now()
 	return outbox.Put(tx, outboxKey(row.Seq), row)
+}
+
+// Alarm tells everybody whom a run concerns: its requester and approvers, and some targets beyond Slack.
+func Alarm(tx store.Tx, r *Run, text string, targets []string) error {
+	return errors.Join(Tell(tx, Outgoing{Kind: TellAlarm, Run: r.ID, Cluster: r.Request.Cluster, Text: text}),
+		Notify(tx, Notification{Run: r.ID, Cluster: r.Request.Cluster, Text: text}, targets...))
 }
 
 // nextSeq returns a number above those of the keys that begin with prefix. A

@@ -104,6 +104,7 @@ type Run struct {
 	State   State       `json:"state"`
 
 	Asked   time.Time `json:"asked"`
+	At      time.Time `json:"at,omitzero"`      // when it is to start, if its request says so
 	Queued  time.Time `json:"queued,omitzero"`  // when it joined its cluster's queue
 	Started time.Time `json:"started,omitzero"` // first step
 	Ended   time.Time `json:"ended,omitzero"`
@@ -159,6 +160,11 @@ func (r Run) Brief() string {
 	req := r.Request
 	req.Reason = ""
 	return als.Command(req)
+}
+
+// MissedItsTime reports whether a run that waited for its time has ended without a start, and nobody has decided so.
+func (r Run) MissedItsTime() bool {
+	return !r.At.IsZero() && !r.Queued.IsZero() && (r.State == Void || r.State == Expired)
 }
 
 // OutputTitle goes above the run's output wherever it is posted: without it, what a node

@@ -3,6 +3,7 @@ package upkeep
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -17,6 +18,12 @@ import (
 // needs no second word.
 func mentionRequester(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
+		if r.MissedItsTime() { // people count on it, and aren't watching
+			text := fmt.Sprintf("⛔ `%s` didn't start: %s. To request it again, type `retry %s`.", r.Brief(), r.Trouble, r.ID)
+			if err := runs.Alarm(tx, r, text, cfg.Notified(string(runs.Failed), r.Request.Cluster)); err != nil {
+				return err
+			}
+		}
 		if r.By.Source != runs.FromSlack || r.Request.Dry || r.Cancel != nil && r.Cancel.By.ID == r.By.ID {
 			return nil
 		}

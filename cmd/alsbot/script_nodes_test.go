@@ -82,8 +82,17 @@ func cmdFirstUser(ts *testscript.TestScript, _ bool, args []string) {
 
 // cmdAgeUnreachable moves the time in the store instead of waiting.
 func cmdAgeUnreachable(ts *testscript.TestScript, _ bool, args []string) {
+	backdate(ts, args, func(r *runs.Run) *time.Time { return &r.Unheard })
+}
+
+func cmdItsTime(ts *testscript.TestScript, _ bool, args []string) {
+	backdate(ts, args, func(r *runs.Run) *time.Time { return &r.At })
+}
+
+// backdate sets a time of a run to some time ago.
+func backdate(ts *testscript.TestScript, args []string, field func(*runs.Run) *time.Time) {
 	if len(args) != 2 {
-		ts.Fatalf("usage: age-unreachable RUN DURATION")
+		ts.Fatalf("arguments: RUN DURATION")
 	}
 	long, err := time.ParseDuration(args[1])
 	ts.Check(err)
@@ -95,7 +104,7 @@ func cmdAgeUnreachable(ts *testscript.TestScript, _ bool, args []string) {
 		if err != nil {
 			return err
 		}
-		r.Unheard = time.Now().UTC().Add(-long)
+		*field(&r) = time.Now().UTC().Add(-long)
 		return runs.Put(tx, args[0], r)
 	})
 	ts.Check(db.Close())

@@ -114,6 +114,7 @@ import (
 //	nights COUNT DURATION              for each night: export @prod, wait until nothing runs, and let DURATION pass
 //	age-backup RUN DURATION            make the run's archive older by DURATION
 //	age-unreachable RUN DURATION       make the run's node unreachable since DURATION ago
+//	its-time RUN DURATION              make the time of the run's --at DURATION ago
 //
 // What others do to the store, while the bot is down:
 //
@@ -189,7 +190,7 @@ func scriptWords() map[string]func(*testscript.TestScript, bool, []string) {
 		"ssh-trust": cmdSSHTrust, "ssh-host": cmdSSHHost, "pause-kato": cmdPauseKato, "resume-kato": cmdResumeKato,
 		"reboot": cmdReboot, "power-off": cmdPowerOff,
 
-		"age-backup": cmdAgeBackup, "nights": cmdNights, "use-s3": cmdUseS3, "age-unreachable": cmdAgeUnreachable,
+		"age-backup": cmdAgeBackup, "nights": cmdNights, "use-s3": cmdUseS3, "age-unreachable": cmdAgeUnreachable, "its-time": cmdItsTime,
 
 		"edit-record": cmdEditRecord, "drop-record": cmdDropRecord,
 	}

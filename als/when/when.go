@@ -1,0 +1,252 @@
+// Package when reads times as people type them: "tomorrow 2am", "Sat 02:00", "14:30", "in 2h". It never guesses
+// between two readings, which is what libraries for this do.
+package when
+
+import (
+	"errors"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Full writes a time with its day and its zone. Start, End and Since read it back in that zone.
+func Full(t time.Time) string {
+	if t.Second() != 0 {
+		return t.Format("Mon 2006-01-02 15:04:05 MST")
+	}
+	return t.Format("Mon 2006-01-02 15:04 MST")
+}
+
+// DoubtError is a time that is past, or can be read in two ways. Its text follows what was typed, as do all errors here.
+type DoubtError struct{ Readings []time.Time }
+
+func (d *DoubtError) Error() string {
+	if len(d.Readings) == 1 {
+		return "is " + Full(d.Readings[0]) + ", which is past"
+	}
+	return "can mean " + Full(d.Readings[0]) + " or " + Full(d.Readings[1])
+}
+
+// Start reads a time to come, in the zone of now. It needs a time of day.
+func Start(text string, now time.Time) (time.Time, error) {
+	if p, err := read(text, now); err == nil && p.span == 0 && p.hours == nil {
+		return time.Time{}, errors.New("has no time of day")
+	}
+	return End(text, now)
+}
+
+// End is Start, but a day alone stands for its beginning.
+func End(text string, now time.Time) (time.Time, error) {
+	p, err := read(text, now)
+	if err != nil || p.span > 0 && !p.ago {
+		return now.Add(p.span).Truncate(time.Second), err
+	}
+	past, coming := p.around(now)
+	switch {
+	case p.ago:
+		return now, &DoubtError{[]time.Time{now.Add(-p.span)}}
+	case len(coming) == 0 && past.IsZero():
+		return now, errNoDay
+	case len(coming) == 0:
+		return now, &DoubtError{[]time.Time{past}}
+	case len(coming) > 1 && (p.twofold || coming[1].Sub(coming[0]) <= 13*time.Hour):
+		return now, &DoubtError{coming[:2]}
+	case p.hours != nil && now.Sub(past) < 12*time.Hour, p.yearly && now.Sub(past) < coming[0].Sub(now): // it has only just passed
+		return now, &DoubtError{[]time.Time{past, coming[0]}}
+	}
+	return coming[0], nil
+}
+
+// Since reads a time that has passed: "2h", "yesterday", "Mon".
+func Since(text string, now time.Time) (time.Time, error) {
+	p, err := read(text, now)
+	if err != nil || p.span > 0 {
+		return now.Add(-p.span).Truncate(time.Second), err
+	}
+	past, _ := p.around(now)
+	if past.IsZero() {
+		return past, errors.New("hasn't come yet")
+	}
+	return past, nil
+}
+
+// phrase is what a text says of a time.
+type phrase struct {
+	span           time.Duration // from now
+	ago            bool
+	days           []func(day time.Time) bool // all hold of its day
+	from           time.Time                  // a day near it, in its zone
+	offset         string                     // such as CEST: it tells apart the hours that a day has twice
+	hours          []int                      // two if it may be morning or evening
+	minute, second int
+	yearly         bool // a date without its year
+	twofold        bool // it names two days
+}
+
+var (
+	errNoTime = errors.New("isn't a time")
+	errNoDay  = errors.New("is on no calendar")
+
+	spanForm  = regexp.MustCompile(`(\d{1,4}) ?(s|secs?|seconds?|m|mins?|minutes?|h|hrs?|hours?|d|days?|w|weeks?)\b`)
+	clockForm = regexp.MustCompile(`^(\d\d?)(?::([0-5]\d)(?::([0-5]\d))?)?(am|pm)?$`)
+	units     = map[byte]time.Duration{'s': time.Second, 'm': time.Minute, 'h': time.Hour, 'd': 24 * time.Hour, 'w': 7 * 24 * time.Hour}
+	spelled   = strings.NewReplacer(",", " ", " am", "am", " pm", "pm", " AM", "am", " PM", "pm", "noon", "12:00")
+	joined    = regexp.MustCompile(`(\d)T(\d)|(\d[dhm])(\d)`)
+)
+
+func read(text string, now time.Time) (p phrase, err error) {
+	text = joined.ReplaceAllString(spelled.Replace(text), "$1$3 $2$4")
+	rest := strings.TrimSpace(spanForm.ReplaceAllStringFunc(strings.ToLower(text), func(part string) string {
+		m := spanForm.FindStringSubmatch(part)
+		n, _ := strconv.Atoi(m[1])
+		p.span += time.Duration(n) * units[m[2][0]]
+		return ""
+	}))
+	if p.from, p.ago = now, rest == "ago"; p.span > 0 && (p.ago || rest == "in" || rest == "") {
+		return p, nil
+	}
+	words := p.takeZone(strings.Fields(text))
+	for i := 0; i < len(words); i++ {
+		word := strings.ToLower(words[i])
+		switch {
+		case i+1 < len(words) && p.takeDate(word+" "+words[i+1], "2 Jan", "Jan 2", "2 January", "January 2"):
+			i++
+		case word == "at", word == "on", p.takeDate(word, time.DateOnly, "2.1.2006", "2.1.", "1/2", "2/1"), p.takeDay(word), p.takeClock(word):
+		default:
+			return p, errNoTime
+		}
+	}
+	if p.days == nil && p.hours == nil {
+		return p, errNoTime
+	}
+	return p, nil
+}
+
+// takeZone returns the words without a last one that names a zone, or an offset of the present zone.
+func (p *phrase) takeZone(words []string) []string {
+	if len(words) == 0 {
+		return nil
+	}
+	last, rest := words[len(words)-1], words[:len(words)-1]
+	for month := range 12 {
+		if name, _ := p.from.AddDate(0, month, 0).Zone(); strings.EqualFold(name, last) {
+			p.offset = name
+			return rest
+		}
+	}
+	if zone, err := time.LoadLocation(strings.Replace(last, "utc", "UTC", 1)); err == nil && last != "Local" {
+		p.from = p.from.In(zone)
+		return rest
+	}
+	return words
+}
+
+func (p *phrase) takeDate(text string, layouts ...string) bool {
+	var dates []time.Time
+	for _, layout := range layouts {
+		if date, err := time.Parse(layout, text); err == nil && !slices.Contains(dates, date) {
+			dates = append(dates, date)
+		}
+	}
+	if dates == nil {
+		return false
+	}
+	if p.twofold, p.yearly = len(dates) > 1, dates[0].Year() == 0; !p.yearly {
+		p.from = dates[0].In(p.from.Location())
+	}
+	p.days = append(p.days, func(day time.Time) bool {
+		return slices.ContainsFunc(dates, func(d time.Time) bool {
+			return d.Month() == day.Month() && d.Day() == day.Day() && (d.Year() == 0 || d.Year() == day.Year())
+		})
+	})
+	return true
+}
+
+// smallHours is until when people who haven't slept may call the day that has begun "tomorrow".
+const smallHours = 4
+
+func (p *phrase) takeDay(word string) bool {
+	ahead, now := map[string][]int{"yesterday": {-1}, "today": {0}, "tonight": {0, 1}, "tomorrow": {1}}[word], p.from
+	if word == "tomorrow" && now.Hour() < smallHours {
+		ahead, p.twofold = []int{0, 1}, true
+	}
+	is := func(day time.Time) bool {
+		return len(word) >= 3 && strings.HasPrefix(strings.ToLower(day.Weekday().String()), word) ||
+			slices.ContainsFunc(ahead, func(n int) bool { return noon(now, n).Equal(day) })
+	}
+	for n := range 7 {
+		if is(noon(now, n-1)) {
+			p.days = append(p.days, is)
+			return true
+		}
+	}
+	return false
+}
+
+// noon returns the middle of the nth day after a time: a midnight may not exist.
+func noon(t time.Time, n int) time.Time {
+	return time.Date(t.Year(), t.Month(), t.Day()+n, 12, 0, 0, 0, t.Location())
+}
+
+func (p *phrase) takeClock(word string) bool {
+	m := clockForm.FindStringSubmatch(word)
+	if m == nil || p.hours != nil {
+		return false
+	}
+	hour, _ := strconv.Atoi(m[1])
+	p.minute, _ = strconv.Atoi(m[2])
+	p.second, _ = strconv.Atoi(m[3])
+	switch half := hour >= 1 && hour <= 12; {
+	case m[4] != "":
+		p.hours = []int{hour%12 + map[string]int{"pm": 12}[m[4]]}
+		return half
+	case half && (len(m[1]) == 1 || m[2] == ""):
+		p.hours = []int{hour % 12, hour%12 + 12}
+	default:
+		p.hours = []int{hour}
+	}
+	return hour < 24
+}
+
+// around returns the last reading before now, and those after it, within a year.
+func (p phrase) around(now time.Time) (past time.Time, coming []time.Time) {
+	for n := -366; n <= 366 && len(coming) < 2; n++ {
+		day := noon(p.from, n)
+		if slices.ContainsFunc(p.days, func(is func(time.Time) bool) bool { return !is(day) }) {
+			continue
+		}
+		for _, t := range p.on(day) {
+			if t = t.In(now.Location()); t.After(now) {
+				coming = append(coming, t)
+			} else {
+				past = t
+			}
+		}
+	}
+	return past, coming
+}
+
+// on returns the readings on a day, in order. A time that a change of the clocks skips or repeats has two.
+func (p phrase) on(day time.Time) (readings []time.Time) {
+	if p.hours == nil {
+		return []time.Time{time.Date(day.Year(), day.Month(), day.Day(), 0, 0, 0, 0, day.Location())}
+	}
+	for _, hour := range p.hours {
+		var both []time.Time
+		for _, side := range []time.Time{noon(day, -1), noon(day, 1)} {
+			name, offset := side.Zone()
+			if p.offset == "" || p.offset == name {
+				both = append(both, time.Date(day.Year(), day.Month(), day.Day(), hour, p.minute, p.second, 0, time.FixedZone(name, offset)))
+			}
+		}
+		shown := slices.DeleteFunc(slices.Clone(both), func(t time.Time) bool { return t.In(day.Location()).Hour() != hour })
+		if len(shown) == 0 {
+			shown = both
+		}
+		readings = append(readings, shown...)
+	}
+	slices.SortFunc(readings, time.Time.Compare)
+	return slices.CompactFunc(readings, time.Time.Equal)
+}
