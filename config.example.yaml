@@ -218,6 +218,16 @@ notices:
     # Also when a run ends later than this after the request; 0s means never.
     after: 1m
 
+# Days on which no change starts, in each cluster's zone. Default: none.
+freezes:
+  # The first and the last day: 2026-12-20, or 12-20 for every year.
+  - from: 12-24
+    to: 01-01
+    reason: holidays
+    # Default: all.
+    clusters: [prod]
+    allow_backups: false
+
 # Notices outside Slack: see docs/notices.md. Default: no one.
 notify:
   - name: oncall

@@ -145,3 +145,9 @@ func failedSince(c Cluster) string {
 	}
 	return " Failed or suspect since: " + list(ids) + "."
 }
+
+// BacksUp reports whether a request only takes backups, or looks after them.
+func BacksUp(r Request) bool {
+	op, _ := Operations.Find(r.Operation)
+	return op.Family == familyData && op.Effect(r) != Destroy
+}

@@ -130,6 +130,8 @@ type Operation struct {
 	// The engine answers them from the store. They run nothing on a node, and
 	// have only grammar and effect here.
 	Builtin bool
+	// Reasoned is true if it needs a --reason.
+	Reasoned bool
 	// Guarded is true if the operation needs approval whatever the config says.
 	Guarded bool
 	// GuardedWith names a flag with which it does; "" if none.

@@ -256,6 +256,9 @@ func (p *parser) rest(op Operation, words []word) error {
 			return missing(op, "--"+f.Name, f.Help)
 		}
 	}
+	if op.Reasoned && p.req.Reason == "" {
+		return missing(op, "--"+flagReason, "for those whom it concerns")
+	}
 	return nil
 }
 

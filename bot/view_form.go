@@ -72,10 +72,10 @@ func formView(c cleaner, f jobs.Form, channel string) slack.ModalViewRequest {
 		v.Blocks.BlockSet = append(v.Blocks.BlockSet, argBlocks(c, f, op, i, p)...)
 	}
 	v.Blocks.BlockSet = append(v.Blocks.BlockSet, flagBlocks(c, f, op)...)
-	if !op.Builtin && effect != als.Read {
+	if op.Reasoned || !op.Builtin && effect != als.Read {
 		text := typedInput(f.Request.Reason)
 		text.MaxLength = als.MaxReason
-		v.Blocks.BlockSet = append(v.Blocks.BlockSet, inputBlock(blockReason, wordReason, reasonHint, !f.NeedReason, text))
+		v.Blocks.BlockSet = append(v.Blocks.BlockSet, inputBlock(blockReason, wordReason, reasonHint, !f.NeedReason && !op.Reasoned, text))
 	}
 	return v
 }

@@ -55,6 +55,9 @@ func (r *report) check(c *Config) {
 	}
 	r.checkFormerNames(c.Clusters, names)
 	r.checkNewRelic("monitoring.newrelic", c.Monitoring.NewRelic)
+	for i, f := range c.Freezes {
+		f.check(r, at("freezes", i), names)
+	}
 	r.checkNotices(c.Notices)
 	r.checkNotify(c.Notify, names)
 	r.checkProcedures(c, names)

@@ -23,6 +23,7 @@ type Config struct {
 	Approval  Approval   `koanf:"approval"`
 	Clusters  []Cluster  `koanf:"clusters"`
 	Schedules []Schedule `koanf:"schedules"`
+	Freezes   []Freeze   `koanf:"freezes" json:",omitempty"`
 	Notices   []Notice   `koanf:"notices"`
 	Notify    []Notify   `koanf:"notify"`
 

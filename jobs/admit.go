@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"context"
 	"errors"
 	"maps"
 	"time"
@@ -8,13 +9,27 @@ import (
 	"alsbot/als"
 	"alsbot/als/when"
 	"alsbot/runs"
+	"alsbot/store"
 )
 
 // aheadMost is how far ahead a run may start: nobody can judge the cluster of next year.
 const aheadMost = 31 * 24 * time.Hour
 
 // admit completes a new run with the time at which it is to start, and refuses one that can't start then.
-func (p policy) admit(r *runs.Run) error {
+func (p *planner) admit(ctx context.Context, r *runs.Run) error {
+	if err := (policy{p.cfg, p.all}).setStart(r); err != nil || readOnly(*r) {
+		return err
+	}
+	return p.st.View(ctx, func(tx store.Tx) error {
+		why, err := p.frozen(tx, *r)
+		if why == "" {
+			return err
+		}
+		return &als.Refusal{Text: "Nothing started: " + why, Next: als.Offer("If it can't wait, type %s.", als.Typed("unfreeze @"+r.Request.Cluster))}
+	})
+}
+
+func (p policy) setStart(r *runs.Run) error {
 	if !r.Request.Has(als.FlagAt) {
 		return nil
 	}

@@ -87,7 +87,11 @@ func (ap *approver) MayDecide(ctx context.Context, id string, approve bool, by r
 		return r, Answer{Bad: true, Text: "Nothing changed: you requested this, so someone else must approve it. " +
 			"To withdraw it, type `cancel " + id + "`."}, nil
 	}
-	return r, Answer{}, nil
+	var frozen string
+	if err = ap.st.View(ctx, func(tx store.Tx) (err error) { frozen, err = ap.frozen(tx, r); return err }); approve && frozen != "" {
+		return r, Answer{Bad: true, Text: "Nothing changed: " + frozen + "."}, err
+	}
+	return r, Answer{}, err
 }
 
 // decide records a decision, if the request is still open.

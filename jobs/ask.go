@@ -168,7 +168,7 @@ func (e *Engine) accept(ctx context.Context, r runs.Run) (Answer, error) {
 		return Answer{Bad: true, Text: "Nothing started: alsbot's store accepts no new runs: " + err.Error() +
 			". Runs in progress continue. Fix the store, then try again."}, nil
 	}
-	if err := e.policy.admit(&r); err != nil {
+	if err := e.planner.admit(ctx, &r); err != nil {
 		return refused(err)
 	}
 	if err := e.ledger.Begin(ctx, r); err != nil {

@@ -39,7 +39,7 @@ type call struct {
 var builtinCommands = []builtin{
 	helpCommand, clustersCommand, whoamiCommand, dailyCommand,
 	runsCommand, runCommand, outputCommand, cancelCommand, retryCommand, acknowledgeCommand, approvalsCommand, auditCommand,
-	scheduleListCommand, scheduleRunCommand, schedulePauseCommand, scheduleResumeCommand,
+	scheduleListCommand, scheduleRunCommand, schedulePauseCommand, scheduleResumeCommand, freezeCommand, unfreezeCommand,
 }
 
 // Operations is everything that can be asked for, in the order of help: what

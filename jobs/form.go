@@ -219,7 +219,7 @@ func (e *Engine) Preview(ctx context.Context, by runs.Principal, text, channel s
 	}
 	now := time.Now().UTC().Round(0)
 	r := runs.Run{ID: previewID(by, now), Text: als.Command(req), Request: req, Effect: op.Effect(req), By: by, Asked: now, State: runs.Planned}
-	if err := e.policy.admit(&r); err != nil {
+	if err := e.planner.admit(ctx, &r); err != nil {
 		return Preview{}, err
 	}
 	c, plan, err := e.planner.buildPlan(ctx, r)

@@ -177,6 +177,9 @@ func (p *planner) warnOfRecords(ctx context.Context, r runs.Run, plan *als.Plan)
 					Fix: als.Advise("To see what it did, type %s.", half.Do)})
 			}
 		}
+		if why, _ := p.frozen(tx, r); why != "" && r.Request.Dry { // any other is refused, or ends at its turn
+			plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Text: why})
+		}
 		if r.By.Source == runs.FromLocal && p.cfg.Admin.Users[r.By.ID] == "" && !r.Request.Dry &&
 			(policy{cfg: p.cfg, all: p.all}).needsApproval(r) {
 			plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Key: "unlinked", Volatile: true,

@@ -18,6 +18,9 @@ func Commands(cfg *config.Config) (all als.Catalogue, bad []config.Problem) {
 		bad = append(bad, config.Problem{Path: path, Text: fmt.Sprintf(format, args...)})
 	}
 	for i, p := range cfg.Procedures {
+		all = slices.DeleteFunc(all, func(op als.Operation) bool {
+			return op.Definition == "" && slices.Contains(yielding, op.Name) && overlapping(als.Catalogue{op}, p.Name) != ""
+		})
 		if taken := overlapping(all, p.Name); taken != "" {
 			wrong(fmt.Sprintf("procedures[%d].name", i), "%q is taken by the command `%s`: use another name", p.Name, taken)
 			continue
@@ -41,6 +44,9 @@ func Commands(cfg *config.Config) (all als.Catalogue, bad []config.Problem) {
 	}
 	return all, bad
 }
+
+// yielding are the commands that give way to a procedure: a release has accepted configs that use their names.
+var yielding = []string{"uptime", "freeze", "unfreeze"}
 
 // unasked are the commands that alsbot starts by itself, with nobody to approve them.
 var unasked = []string{"backups fetch", "backups prune"}

@@ -263,14 +263,19 @@ func (rs *rights) unknown(by runs.Principal, err error) error {
 // refuses a person who may see none, or whose rights cannot be looked up: a list
 // with gaps lies.
 func (rs *rights) visible(ctx context.Context, by runs.Principal, only string) (clusters, error) {
+	return rs.where(ctx, by, Viewer, only)
+}
+
+// where is visible for any role.
+func (rs *rights) where(ctx context.Context, by runs.Principal, role Role, only string) (clusters, error) {
 	if c, ok := rs.cfg.Cluster(only); ok {
-		return clusters{c}, rs.requireRole(ctx, by, Viewer, only)
+		return clusters{c}, rs.requireRole(ctx, by, role, only)
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookup)
 	defer cancel()
 	var seen clusters
 	for _, c := range rs.cfg.Clusters {
-		ok, err := rs.may(ctx, by, Viewer, c.Name, Cached)
+		ok, err := rs.may(ctx, by, role, c.Name, Cached)
 		if err != nil {
 			return nil, rs.unknown(by, err)
 		}
@@ -279,7 +284,7 @@ func (rs *rights) visible(ctx context.Context, by runs.Principal, only string) (
 		}
 	}
 	if len(seen) == 0 {
-		return nil, rs.requireRole(ctx, by, Viewer, "")
+		return nil, rs.requireRole(ctx, by, role, "")
 	}
 	return seen, nil
 }

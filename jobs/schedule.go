@@ -316,7 +316,15 @@ func between(ctx context.Context, at slots, last, now time.Time) (times []time.T
 func (sc *scheduler) slot(tx store.Tx, s config.Schedule, st runs.Schedule, at, now time.Time,
 	why func(slot, now time.Time) string) (runs.Slot, error) {
 	row := runs.Slot{At: at.UTC()}
+	r, err := scheduled(sc.all, s)
+	if err != nil {
+		return row, err
+	}
+	frozen, err := sc.frozen(tx, r)
 	switch late := now.Sub(at); {
+	case err != nil, frozen != "" && !r.Request.Dry:
+		row.Outcome, row.Why, row.Frozen = runs.SlotSkipped, frozen, true
+		return row, err
 	case st.Paused != nil:
 		row.Outcome, row.Why = runs.SlotSkipped, "paused by "+st.Paused.By.Name()
 		return row, nil
@@ -332,10 +340,6 @@ func (sc *scheduler) slot(tx store.Tx, s config.Schedule, st runs.Schedule, at, 
 				fmt.Sprintf("its last run, %s, was still %s", st.Run, strings.ReplaceAll(string(state), "_", " "))
 			return row, nil
 		}
-	}
-	r, err := scheduled(sc.all, s)
-	if err != nil {
-		return row, err
 	}
 	if r.ID, err = runs.SlotID(tx, s.Name, at); err != nil {
 		return row, err
@@ -359,7 +363,7 @@ func (sc *scheduler) slot(tx store.Tx, s config.Schedule, st runs.Schedule, at, 
 // complain tells the channel of slots that did not run and should have, and
 // targets beyond Slack of those that were missed.
 func (sc *scheduler) complain(tx store.Tx, s config.Schedule, zone *time.Location, row runs.Slot, paused bool, n int) error {
-	if row.Outcome == runs.SlotRan || paused {
+	if row.Outcome == runs.SlotRan || paused || row.Frozen {
 		return nil
 	}
 	text := slotComplaint(row, s.Name, zone, n-1)
@@ -378,6 +382,9 @@ func slotComplaint(row runs.Slot, name string, zone *time.Location, n int) strin
 		how = "skipped its run"
 	}
 	text := fmt.Sprintf("Schedule %s %s at %s: %s. ", name, how, row.At.In(zone).Format(slotTime), row.Why)
+	if row.Frozen {
+		return text
+	}
 	if n > 0 && row.Outcome == runs.SlotMissed {
 		text += fmt.Sprintf("Earlier missed runs: %d. ", n)
 	}

@@ -58,6 +58,11 @@ func (q *turns) startIfFree(tx store.Tx, r *runs.Run) error {
 	} else if r.State != runs.Queued || !free || q.policy.opensIn(*r) > 0 { // the window may have closed during the check
 		return runs.ErrUnchanged
 	}
+	if why, err := q.frozen(tx, *r); err != nil {
+		return err
+	} else if why != "" {
+		return runs.Invalidate(tx, r, why)
+	}
 	if a, asked, err := runs.GetApproval(tx, r.ID); err != nil {
 		return err
 	} else if !asked && q.policy.needsApproval(*r) { // policy did not ask for it when the run was queued

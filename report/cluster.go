@@ -31,6 +31,7 @@ type Cluster struct {
 	// Archives says, each as a clause, what was found wrong with its backups in the last day.
 	Archives []string `json:"archives,omitempty"`
 
+	Freezes []Freeze      `json:"freezes,omitempty"`
 	Lost    []string      `json:"lost,omitempty"`     // runs whose end nobody knows
 	Unheard string        `json:"unheard,omitempty"`  // a run whose node doesn't answer
 	OldCode []als.OldCode `json:"old_code,omitempty"` // what patches have left with the old code
@@ -73,7 +74,7 @@ const (
 // Read returns what the records tell of a cluster. Its looks are left out: see ReadLooks.
 func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
 	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band}
-	var bad [7]error
+	var bad [8]error
 	c.Met, _, bad[0] = Met.Get(tx, c.Name)
 	c.Lost, bad[1] = runs.LostOn(tx, c.Name)
 	c.OldCode, bad[2] = runs.OldCode(tx, c.Name)
@@ -86,6 +87,7 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cl
 	})
 	bad[5] = c.readBackups(tx, cfg, now)
 	c.Watches, bad[6] = c.watched(tx, now)
+	c.Freezes, bad[7] = FreezesAt(tx, cfg, in, now)
 	return c, errors.Join(bad[:]...)
 }
 

@@ -114,6 +114,9 @@ func (c Cluster) Concerns(now time.Time) []Concern {
 	if n := c.Roles.roles(); n != nil && n.Down > 0 {
 		list.add(Roles, "status @"+c.Name, "%s", strings.TrimSuffix(n.Text, ".")).Critical = true
 	}
+	if len(c.Freezes) > 0 {
+		list.add(other, "", "%s", c.Freezes[0])
+	}
 	for _, w := range c.recorded(now) {
 		if i := slices.IndexFunc(c.Watches, func(is Concern) bool { return is.Kind == w.Kind }); i >= 0 {
 			w.Since = c.Watches[i].Since

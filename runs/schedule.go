@@ -46,6 +46,8 @@ type Slot struct {
 	Run     string    `json:"run,omitempty"`
 	Why     string    `json:"why,omitempty"`
 	More    int       `json:"more,omitempty"` // earlier slots with the same outcome and no row of their own
+	// Frozen is true if a freeze has skipped it, of which the channel knows.
+	Frozen bool `json:"frozen,omitempty"`
 }
 
 // The buckets of schedules. The scheduler writes them, and
