@@ -111,6 +111,8 @@ approval:
   self: false
   # Whether a request needs --reason "…".
   reason: false
+  # Effects that an operator may start alone with --break-glass and a reason, such as [restart].
+  break_glass: []
 
 clusters:
   # Lower-case letters, digits, dots, - and _. Typed as @prod.

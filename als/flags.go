@@ -11,11 +11,13 @@ const flagNode = "node"
 
 // Flags that every change takes.
 const (
-	FlagAt = "at"
+	FlagAt         = "at"
+	FlagBreakGlass = "break-glass"
 )
 
 var commonFlags = []Flag{
 	{Name: FlagAt, Kind: KindTime, Common: true, Help: `start at this time of the cluster's zone: "Sat 02:00", "tomorrow 2am", "in 2h"`},
+	{Name: FlagBreakGlass, Common: true, Help: "break glass: start now without approval, and tell everybody"},
 }
 
 // WithCommonFlags returns the operation with the flags of every change, if it is one.

@@ -128,6 +128,9 @@ func (r *report) ids(p string, ids []string) {
 
 func (r *report) checkApproval(c *Config) {
 	a := c.Approval
+	for i, e := range a.BreakGlass {
+		r.oneOf(at("approval.break_glass", i), e, "change", "restart", "destroy")
+	}
 	for i, e := range a.Effects {
 		r.oneOf(at("approval.effects", i), e, "read", "change", "restart", "destroy")
 	}

@@ -111,6 +111,8 @@ type Approval struct {
 	Quorum       int           `koanf:"quorum"`
 	Self         bool          `koanf:"self"`   // the requester counts
 	Reason       bool          `koanf:"reason"` // --reason is required
+	// BreakGlass has the effects that a requester may start alone in an emergency.
+	BreakGlass []string `koanf:"break_glass" json:",omitempty"`
 }
 
 // Cluster is one ALS cluster and the way to reach its nodes.

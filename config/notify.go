@@ -30,10 +30,11 @@ const (
 var events = []string{"failed", "lost", "unconfirmed", OnMissed, OnOverdue, OnSlackAway}
 
 // Notified returns the names of the targets that hear of an event on a cluster.
-// Without a cluster, it concerns all of them.
+// Without a cluster, it concerns all of them; without an event, all targets that hear of any.
 func (c *Config) Notified(event, cluster string) (names []string) {
 	for _, n := range c.Notify {
-		if slices.Contains(n.On, event) && (cluster == "" || len(n.Clusters) == 0 || slices.Contains(n.Clusters, cluster)) {
+		hears := slices.Contains(n.On, event) || event == "" && len(n.On) > 0
+		if hears && (cluster == "" || len(n.Clusters) == 0 || slices.Contains(n.Clusters, cluster)) {
 			names = append(names, n.Name)
 		}
 	}

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -17,7 +18,8 @@ const aheadMost = 31 * 24 * time.Hour
 
 // admit completes a new run with the time at which it is to start, and refuses one that can't start then.
 func (p *planner) admit(ctx context.Context, r *runs.Run) error {
-	if err := (policy{p.cfg, p.all}).setStart(r); err != nil || readOnly(*r) {
+	rules := policy{p.cfg, p.all}
+	if err := cmp.Or(rules.mayBreakGlass(*r), rules.setStart(r)); err != nil || readOnly(*r) {
 		return err
 	}
 	return p.st.View(ctx, func(tx store.Tx) error {

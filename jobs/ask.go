@@ -189,7 +189,7 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) Answer {
 	if r.By.Source == runs.FromLocal { // a shell may have changed what was typed
 		text = run + r.Text
 	}
-	approved := e.policy.guarded(r.Request, r.Effect) && !r.Request.Dry && r.By.Source != runs.FromSchedule
+	approved := e.policy.needsApproval(r) && !r.Request.Dry
 	switch {
 	case r.Private: // the answer comes in a moment, with the run's ID
 		text = "Checking " + where + "…"

@@ -18,7 +18,8 @@ var acknowledgeCommand = builtin{reply: call.acknowledge, effect: als.Change, op
 		"If a run's node has been unreachable for 10 minutes, this gives up on the run and unblocks the queue. " +
 		"Its command may still run there.\n" +
 		"A change that had begun and didn't succeed is named by the daily report, monitoring and later requests for a week, " +
-		"until the same command succeeds, or until you acknowledge it.",
+		"until the same command succeeds, or until you acknowledge it.\n" +
+		"The daily report names a run with --break-glass until an approver other than its requester acknowledges it.",
 	Example: "acknowledge k3v9t2",
 	Params:  runParam,
 }}
@@ -33,6 +34,9 @@ const giveUpAfter = 10 * time.Minute
 // effect: acknowledging starts nothing, and what is guarded needs an approval
 // of its own.
 func (c call) acknowledge(ctx context.Context) (Answer, error) {
+	if ans, ok, err := c.review(ctx); ok || err != nil {
+		return ans, err
+	}
 	r, err := c.endable(ctx)
 	if err != nil {
 		return Answer{}, err

@@ -87,6 +87,9 @@ func (e *Engine) Form(ctx context.Context, by runs.Principal, req als.Request, c
 	offered := e.rights.offers(ctx, by, seen)
 	for _, op := range seen.catalogue(e.builtins.all) {
 		if words := len(op.Params) > 0 && op.Params[0].Kind == als.KindWords; !words && offered(op) {
+			if !slices.Contains(e.policy.cfg.Approval.BreakGlass, string(op.Effect(als.Request{Operation: op.Name}))) {
+				op.Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl als.Flag) bool { return fl.Name == als.FlagBreakGlass })
+			}
 			f.Operations = append(f.Operations, op)
 		}
 	}
@@ -232,5 +235,5 @@ func (e *Engine) Preview(ctx context.Context, by runs.Principal, text, channel s
 		return Preview{}, &als.Refusal{Text: why, Next: next}
 	}
 	r.Cluster, r.Plan = c, &plan
-	return Preview{Run: r, Guarded: e.policy.guarded(req, r.Effect)}, nil
+	return Preview{Run: r, Guarded: e.policy.needsApproval(r)}, nil
 }

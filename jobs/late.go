@@ -46,6 +46,8 @@ func (p policy) getsOnBy(r runs.Run, a runs.Approval) (by time.Time, why string)
 			fmt.Sprintf("for %s, alsbot couldn't look up the access of its requester or approvers in Slack", startBy)
 	case r.State == runs.Awaiting && len(a.Votes) > 0:
 		return since.Add(startBy), fmt.Sprintf("it was approved, but alsbot couldn't start it within %s", startBy)
+	case r.State == runs.Queued && p.breaksGlass(r): // by then, somebody can approve it
+		return r.Queued.Add(startBy), notInTime(r.Queued)
 	case r.State == runs.Queued && !r.At.IsZero():
 		return r.At.Add(startBy), notInTime(r.At)
 	case r.State == runs.Queued && (len(a.Votes) > 0 || badWhenLate(r)):

@@ -55,7 +55,7 @@ func isScratch(cfg *config.Config, name string) bool {
 // was approved with the config, as long as the config still has it as it was,
 // and so were the runs that follow others.
 func (p policy) needsApproval(r runs.Run) bool {
-	return p.guarded(r.Request, r.Effect) && !p.scheduled(r) && r.By != runs.System
+	return p.guarded(r.Request, r.Effect) && !p.scheduled(r) && r.By != runs.System && !p.breaksGlass(r)
 }
 
 // scheduled reports whether the config still has the schedule that asked for a
@@ -136,7 +136,7 @@ func (p policy) openFor(r runs.Run) time.Duration {
 // windowed reports whether a run may start in its cluster's windows only.
 func (p policy) windowed(r runs.Run) bool {
 	c, ok := p.cfg.Cluster(r.Request.Cluster)
-	return ok && len(c.Windows) > 0 && (r.Effect == als.Restart || r.Effect == als.Destroy)
+	return ok && len(c.Windows) > 0 && (r.Effect == als.Restart || r.Effect == als.Destroy) && !p.breaksGlass(r)
 }
 
 // enqueue queues a run. It joins its cluster's queue when its window opens, and

@@ -38,6 +38,7 @@ type Cluster struct {
 	// Unfinished has the changes that had begun and ended badly, if the same operation hasn't
 	// succeeded since.
 	Unfinished []Run `json:"unfinished,omitempty"`
+	Unreviewed []Run `json:"unreviewed,omitempty"`
 
 	Patches  *Reading  `json:"patches,omitempty"`  // the last list of patches that could be read
 	Roles    *Reading  `json:"roles,omitempty"`    // the last list of roles that could be read
@@ -63,6 +64,9 @@ func RunOf(r runs.Run) Run {
 		Good: r.State == runs.Succeeded, Effect: r.Effect, Why: r.Why()}
 }
 
+// Unreviewed holds, by cluster/ID, the runs that somebody has started alone until an approver has looked at them.
+var Unreviewed = store.Bucket[Run]{Name: "unreviewed"}
+
 // Met holds when alsbot came to know each cluster.
 var Met = store.Bucket[time.Time]{Name: "daily.met"}
 
@@ -74,7 +78,7 @@ const (
 // Read returns what the records tell of a cluster. Its looks are left out: see ReadLooks.
 func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
 	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band}
-	var bad [8]error
+	var bad [9]error
 	c.Met, _, bad[0] = Met.Get(tx, c.Name)
 	c.Lost, bad[1] = runs.LostOn(tx, c.Name)
 	c.OldCode, bad[2] = runs.OldCode(tx, c.Name)
@@ -88,6 +92,12 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cl
 	bad[5] = c.readBackups(tx, cfg, now)
 	c.Watches, bad[6] = c.watched(tx, now)
 	c.Freezes, bad[7] = FreezesAt(tx, cfg, in, now)
+	bad[8] = Unreviewed.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, r Run) bool {
+		if _, kept, _ := runs.Get(tx, r.ID); kept { // nobody can review what retention has removed
+			c.Unreviewed = append(c.Unreviewed, r)
+		}
+		return true
+	})
 	return c, errors.Join(bad[:]...)
 }
 

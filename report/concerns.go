@@ -114,6 +114,9 @@ func (c Cluster) Concerns(now time.Time) []Concern {
 	if n := c.Roles.roles(); n != nil && n.Down > 0 {
 		list.add(Roles, "status @"+c.Name, "%s", strings.TrimSuffix(n.Text, ".")).Critical = true
 	}
+	for _, r := range c.Unreviewed {
+		list.add(other, "run "+r.ID, "%s started `%s` alone. An approver should read it, then type `acknowledge %s`", r.By, r.Text, r.ID)
+	}
 	if len(c.Freezes) > 0 {
 		list.add(other, "", "%s", c.Freezes[0])
 	}

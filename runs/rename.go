@@ -13,7 +13,7 @@ import (
 // too. A slash, or besideIt, follows the name, or nothing.
 var keyedByCluster = []string{
 	byCluster.Name, queue.Name, changed.Name, archives.Name, durations.Name, cores.Name, oldCode.Name, unfinished.Name, "watches",
-	"daily.met", "daily.history", "looks", "maintenance.off", "freezes",
+	"daily.met", "daily.history", "looks", "maintenance.off", "freezes", "unreviewed",
 }
 
 // Rename moves everything on record of a cluster from its former name to the present one, and
