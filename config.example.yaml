@@ -219,6 +219,8 @@ notices:
     mention: [rejected, expired, void, failed, lost, unconfirmed]
     # Also when a run ends later than this after the request; 0s means never.
     after: 1m
+    # Clusters whose outages are announced in this channel, for the owners of their apps.
+    owners_of: []
 
 # Days on which no change starts, in each cluster's zone. Default: none.
 freezes:

@@ -240,3 +240,44 @@ func (l Level) weight() int {
 		return 0
 	}
 }
+
+// Disruption is what the owners of apps notice of a run.
+type Disruption struct {
+	What  string // a clause; "" if they notice nothing
+	Lasts string // a sentence
+	Stays bool   // after the run's end
+	Ends  bool   // the run doesn't cause it, but ends it
+}
+
+// DisruptionOf returns what the owners of apps notice of a plan. Roles that others stand in for are none of their business.
+func DisruptionOf(p Plan) Disruption {
+	impact := p.Impact()
+	d := Disruption{Lasts: impact.Last, Stays: onlyStops(p.Operation) || p.Operation == "maintenance on",
+		Ends: p.Operation == opStartName || p.Operation == "maintenance off"}
+	var clauses []string
+	roles, _ := byRole(p.Roles)
+	for _, role := range roles {
+		switch others := slices.Contains(p.elsewhere(), role); {
+		case p.Effect != Restart || p.Operation == opRoleAddName:
+		case others && role == "dea":
+			clauses = append(clauses, "some apps restart")
+		case !others && role != "base" && stopsWith[role] != "":
+			clauses = append(clauses, stopsWith[role])
+		}
+	}
+	if slices.ContainsFunc(p.Steps, func(s Step) bool { _, sets := SetsMaintenance(s); return sets }) {
+		clauses = append(clauses, "no one can deploy or change apps")
+	}
+	switch d.What = strings.Join(unique(clauses), "; "); {
+	case p.Effect == Destroy && len(roles) > 0:
+		d.What = "apps are down, and their data is replaced by that of a backup"
+	case slices.Contains(clauses, stopsWith["primary"]):
+		d.What = stopsWith["primary"]
+	case d.What == "" && !impact.Known:
+		d.What = "apps may be interrupted"
+	}
+	if d.Stays {
+		d.Lasts = "That lasts until further notice."
+	}
+	return d
+}

@@ -58,7 +58,7 @@ func (r *report) check(c *Config) {
 	for i, f := range c.Freezes {
 		f.check(r, at("freezes", i), names)
 	}
-	r.checkNotices(c.Notices)
+	r.checkNotices(c.Notices, names)
 	r.checkNotify(c.Notify, names)
 	r.checkProcedures(c, names)
 	r.oneOf("log.format", c.Log.Format, "text", "json")

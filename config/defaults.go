@@ -13,10 +13,8 @@ var defaults = map[string]any{
 	},
 	"approval": map[string]any{"effects": []any{"restart", "destroy"}, "expires_after": "1h", "quorum": 1},
 
-	"log": map[string]any{"format": "text", "level": "info"},
-	"notices": []any{map[string]any{
-		"channel": everyChannel, "after": "1m", "mention": []any{"rejected", "expired", "void", "failed", "lost", "unconfirmed"},
-	}},
+	"log":     map[string]any{"format": "text", "level": "info"},
+	"notices": []any{map[string]any{"channel": everyChannel, "after": usualNotice.After.String(), "mention": usualNotice.Mention}},
 	"monitoring": map[string]any{"newrelic": map[string]any{
 		"package": "newrelic-sysmond",
 		"source":  "deb http://apt.newrelic.com/debian/ newrelic non-free",

@@ -11,9 +11,13 @@ type Notice struct {
 	Channel string        `koanf:"channel"` // an ID, or "*" for every channel without an entry of its own
 	Mention []string      `koanf:"mention"` // the ends at which they are mentioned
 	After   time.Duration `koanf:"after"`   // and any end that comes later than this; 0 is never
+	// OwnersOf has the clusters whose outages are announced there, for the owners of their apps.
+	OwnersOf []string `koanf:"owners_of" json:",omitempty"`
 }
 
 const everyChannel = "*"
+
+var usualNotice = Notice{After: time.Minute, Mention: []string{"rejected", "expired", "void", "failed", "lost", "unconfirmed"}}
 
 // ends are the states in which a run can end.
 var ends = []string{"succeeded", "unconfirmed", "failed", "cancelled", "lost", "rejected", "expired", "void"}
@@ -21,6 +25,9 @@ var ends = []string{"succeeded", "unconfirmed", "failed", "cancelled", "lost", "
 // NoticeIn returns what counts in a channel.
 func (c *Config) NoticeIn(channel string) Notice {
 	var found Notice
+	if len(c.Notices) > 0 && !slices.ContainsFunc(c.Notices, func(n Notice) bool { return len(n.OwnersOf) == 0 }) {
+		found = usualNotice // who only adds a channel for owners still wants to be mentioned
+	}
 	for _, n := range c.Notices {
 		if n.Channel == channel {
 			return n
@@ -32,9 +39,19 @@ func (c *Config) NoticeIn(channel string) Notice {
 	return found
 }
 
+// OwnersOf returns the channels of those who own a cluster's apps.
+func (c *Config) OwnersOf(cluster string) (channels []string) {
+	for _, n := range c.Notices {
+		if slices.Contains(n.OwnersOf, cluster) {
+			channels = append(channels, n.Channel)
+		}
+	}
+	return channels
+}
+
 // ChannelsOf returns the channels that hear of a cluster.
 func (c *Config) ChannelsOf(cluster Cluster) []string {
-	all := []string{cluster.Channel, cluster.Approvals}
+	all := append(c.OwnersOf(cluster.Name), cluster.Channel, cluster.Approvals)
 	for _, s := range c.Schedules {
 		if s.Cluster == "" || s.Cluster == cluster.Name {
 			all = append(all, s.Channel)
@@ -44,11 +61,14 @@ func (c *Config) ChannelsOf(cluster Cluster) []string {
 	return slices.DeleteFunc(slices.Compact(all), func(channel string) bool { return channel == "" })
 }
 
-func (r *report) checkNotices(notices []Notice) {
+func (r *report) checkNotices(notices []Notice, clusters []string) {
 	for i, n := range notices {
 		p := at("notices", i)
 		r.required(p+".channel", n.Channel)
-		if n.Channel != everyChannel {
+		for k, name := range n.OwnersOf {
+			r.cluster(at(p+".owners_of", k), name, clusters)
+		}
+		if n.Channel != everyChannel || len(n.OwnersOf) > 0 {
 			r.channel(p+".channel", n.Channel)
 		}
 		r.unique(p+".channel", "notices", n.Channel)

@@ -147,7 +147,7 @@ func (p policy) enqueue(tx store.Tx, r *runs.Run) error {
 	if p.opensIn(*r) > 0 {
 		err := runs.Dequeue(tx, r)
 		r.Queued, r.Waited = time.Now().UTC().Round(0), true
-		return err
+		return errors.Join(err, TellOwners(p.cfg)(tx, r))
 	}
 	return runs.Enqueue(tx, r)
 }

@@ -71,7 +71,7 @@ func (q *turns) startIfFree(tx store.Tx, r *runs.Run) error {
 		return q.policy.requestMore(tx, r, a)
 	}
 	start(r)
-	return q.policy.tellOfBrokenGlass(tx, r)
+	return errors.Join(q.policy.tellOfBrokenGlass(tx, r), TellOwners(q.cfg)(tx, r))
 }
 
 // stepAside takes a run out of the queue when its window has closed before its

@@ -147,6 +147,8 @@ type Run struct {
 	// be made again before it starts.
 	Waited bool      `json:"waited,omitempty"`
 	Slot   time.Time `json:"slot,omitzero"` // the scheduled time
+	// Announced is true once the owners of the cluster's apps have been told of the run.
+	Announced bool `json:"announced,omitempty"`
 	// MayHaveRun is true of a run whose end was lost with a store that was restored since its
 	// request: what became of it isn't known.
 	MayHaveRun bool `json:"may_have_run,omitempty"`

@@ -54,7 +54,7 @@ func New(o Options) *Upkeep {
 // Hooks returns what has to be written with the end of a run.
 func Hooks(cfg *config.Config) []runs.EndHook {
 	return []runs.EndHook{followUp(cfg), reportFailedFollower, reportReading(cfg), noteRemoteFiles, planSecondLook,
-		mentionRequester(cfg), countFailures}
+		mentionRequester(cfg), countFailures, jobs.TellOwners(cfg)}
 }
 
 // Ended does what follows the end of a run: the runs that follow it start, and
