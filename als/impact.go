@@ -111,6 +111,9 @@ func (p Plan) ImpactLine() string {
 	if at := p.fact(FlagAt).Value; at != "" {
 		s = "On " + at + ": " + s
 	}
+	if p.Restore > 0 {
+		i.Last = strings.TrimSpace(strings.TrimSuffix(i.Last, neverDone) + " " + restoreWords(p))
+	}
 	return strings.TrimSpace(s + ". " + i.Last)
 }
 

@@ -80,6 +80,9 @@ func judged(end func(r Request, c Cluster, p Plan, rs Results, now state.State) 
 		if v.Outcome == Succeeded && !v.Idle && !v.Concern {
 			v.Next = v.Next.Or(wayBack(r, c, p))
 		}
+		if last := c.History.Backup; p.Restore > 0 && last != nil && last.Run != r.Arg(0) && !v.Idle {
+			v.Next = v.Next.And(Advise("The way back is backup %s. %s", last.Run, restoreWords(p)))
+		}
 		return v
 	}
 }

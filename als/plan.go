@@ -101,6 +101,8 @@ type Plan struct {
 	// "" if there is none. BackupAt is when it was made.
 	Backup   string    `json:"backup,omitempty"`
 	BackupAt time.Time `json:"backup_at,omitzero"`
+	// Restore is how long the last rehearsal took, for a plan that only a backup can undo.
+	Restore time.Duration `json:"restore,omitempty"`
 }
 
 // Target is how alsbot reaches a node and what it runs there, as the config

@@ -16,3 +16,5 @@ func wayBack(r Request, c Cluster, p Plan) Advice {
 	}
 	return offer("To undo this, type %s.", c.command(withNode(r, append([]string{back}, args...)...)...))
 }
+
+func restoreWords(p Plan) string { return "A restore took " + Duration(p.Restore) + " in rehearsal." }

@@ -63,7 +63,8 @@ type Archive struct {
 	Seen   string    `json:"seen,omitempty"`
 	SeenAt time.Time `json:"seen_at,omitzero"`
 	// Restored is when a rehearsal last restored it; zero if none has.
-	Restored time.Time `json:"restored,omitzero"`
+	Restored    time.Time     `json:"restored,omitzero"`
+	RestoreTook time.Duration `json:"restore_took,omitempty"`
 	// Copies are the other places where the archive is.
 	Copies []Copy `json:"copies,omitempty"`
 	// Held is true while an open run names the archive, as an import that waits for its
@@ -104,7 +105,7 @@ func (a Archive) With(news Archive) Archive {
 		a.Seen, a.SeenAt = news.Seen, news.SeenAt
 	}
 	if news.Restored.After(a.Restored) {
-		a.Restored = news.Restored
+		a.Restored, a.RestoreTook = news.Restored, news.RestoreTook
 	}
 	if news.Path != "" { // it was moved
 		a.Path, a.Replaced = news.Path, a.Replaced || a.By != "" && a.By == news.By

@@ -190,6 +190,9 @@ func (p *planner) warnOfRecords(ctx context.Context, r runs.Run, plan *als.Plan)
 			decided, err = p.begunSince(tx, r)
 			plan.Findings = append(plan.Findings, decided...)
 		}
+		if op, _ := p.all.Find(plan.Operation); err == nil && (r.Effect == als.Destroy || op.Relies) {
+			plan.Restore, err = runs.RestoreTime(tx, r.Request.Cluster)
+		}
 		if err != nil || r.Effect != als.Destroy {
 			return err
 		}

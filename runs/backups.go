@@ -103,6 +103,9 @@ func learn(tx store.Tx, r *Run) error {
 		if r.By.ID != UnknownAccount {
 			b.By = string(r.By.Source) + " " + r.By.ID
 		}
+		if !b.Restored.IsZero() {
+			b.RestoreTook = took
+		}
 		if b.Run != "" {
 			seen = append(seen, b)
 		} else {
