@@ -108,6 +108,9 @@ func (p Plan) ImpactLine() string {
 	} else if len(names) > 1 {
 		s = "Installs " + count(len(names), "patch") + ". " + s
 	}
+	if dea := p.fact(factFirst).Value; dea != "" {
+		s += ". " + dea + " goes first, the others only if it is well"
+	}
 	if at := p.fact(FlagAt).Value; at != "" {
 		s = "On " + at + ": " + s
 	}

@@ -1,6 +1,7 @@
 package als
 
 import (
+	"slices"
 	"strings"
 
 	"alsbot/als/kato"
@@ -54,7 +55,8 @@ func restarts(r Request) Effect {
 var opPatchInstall = Operation{
 	Name: "patch install", Also: "install update", Family: familyPatch, Effect: restarts, Changes: changesPatches, Survey: true,
 	Summary: "install all missing patches, or one, and restart the roles that they affect",
-	Detail:  "With --no-restart, the roles keep running the old code until you restart them.",
+	Detail: "With --no-restart, the roles keep running the old code until you restart them.\n" +
+		"With --first, the apps are back once the DEAs together run as many containers as before. alsbot waits 5 minutes for that.",
 	Proof: "a new `patch status` no longer lists the patches as missing, kato's history has " + newEntryWords +
 		", and the affected roles run; alsbot doesn't rely on kato's report.\n" +
 		"If only the list shows it, the restart of the roles is not confirmed. " +
@@ -62,11 +64,12 @@ var opPatchInstall = Operation{
 	Example: "patch install dea-memory-usage-reporting @prod",
 	Params: []Param{{Name: "NAME", Kind: KindName, Names: NamesPatch, Optional: true,
 		Help: patchNameWords + "; without it, all that are missing"}},
-	Flags:  patchFlags,
+	Flags:  append(slices.Clip(patchFlags), firstFlag),
 	Checks: patchChecks,
 	Shows:  showsPatches,
 	Plan:   planPatch,
-	Judge:  judged(patchEnding),
+	Holds:  firstHolds,
+	Judge:  judgeInstall,
 }
 
 // opPatchReinstall is proven by a new entry of the history and the running
@@ -149,6 +152,9 @@ func patchChecks(r Request, c Cluster) ([]Step, error) {
 	}
 	if r.Operation != opResetName { // the record itself shows the result
 		steps = append(steps, historyProbes(c, patchNode(r, c))...)
+	}
+	if r.Has(flagFirst) {
+		steps = append(steps, instanceProbes(c)...)
 	}
 	return append(steps, c.probesFor(patchNeeds(r, c))...), nil
 }
@@ -294,6 +300,9 @@ func planPatch(r Request, c Cluster, rs Results) (Plan, error) {
 			note += " (" + kato.QuotedName(pt.Severity, 40) + ")"
 		}
 		p.Notes = append(p.Notes, note)
+	}
+	if r.Has(flagFirst) {
+		return withFirstDEA(r, c, p, rs)
 	}
 	return p, nil
 }

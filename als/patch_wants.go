@@ -121,7 +121,7 @@ var patchDone = map[string]string{opInstallName: "Installed", opReinstallName: "
 func patchOutcome(c Cluster, p Plan, rs Results) state.Fact {
 	r, _ := rs.find(stepPatch, "")
 	_, bad := trouble(r)
-	return commandFact(c, p, rs, p.Steps[:1], 0, p.Operation, bad)
+	return commandFact(c, p, rs, p.Steps, len(p.Steps)-1, p.Operation, bad)
 }
 
 func patchEnding(r Request, c Cluster, p Plan, rs Results, now state.State) ending {

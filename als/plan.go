@@ -80,7 +80,8 @@ type Plan struct {
 	Version  string   `json:"version,omitempty"`
 	Effect   Effect   `json:"effect"`
 	Steps    []Step   `json:"steps,omitempty"`
-	Verify   []Step   `json:"verify,omitempty"` // probes after the steps
+	Verify   []Step   `json:"verify,omitempty"`  // probes after the steps
+	Between  []Step   `json:"between,omitempty"` // probes for Operation.Holds, besides RoleProbes
 	Facts    []Fact   `json:"facts,omitempty"`
 	Notes    []string `json:"notes,omitempty"` // shown, but not part of the digest: durations, free space
 	Findings Findings `json:"findings,omitempty"`

@@ -77,7 +77,7 @@ func (w *worker) held(ctx context.Context, d *driver, op als.Operation, r *runs.
 	}
 	probing, stop := d.cancelOnDecision(ctx, w.ledger, *r)
 	defer stop()
-	probes := tolerant(als.RoleProbes(r.Cluster))
+	probes := tolerant(append(als.RoleProbes(r.Cluster), r.Plan.Between...))
 	for i := range probes {
 		probes[i].Limit = heldProbe
 	}

@@ -32,7 +32,7 @@ import (
 //	starting   ROLE[=DURATION][,…]  roles stay STARTING, forever without a duration
 //	export     truncated|nofile|tiny|half|full|corrupt  how the archive is damaged
 //	import     half|PART[,PART…]    the import stops in the middle; these parts of it fail
-//	redeploy   APP[,APP…]           apps that an import can't redeploy
+//	redeploy   APP[,APP…]           apps that an import can't redeploy; one that doesn't come back on a restarted DEA
 //	upgrade    IP                   the upgrade halts at that node
 //	vanish     IP                   it breaks off there, and kato is gone from where it was started
 //	relocate   yes                  Device or resource busy

@@ -83,3 +83,14 @@ func reap(dir string) error {
 	}
 	return nil
 }
+
+// docker answers `docker ps -q`: a DEA that runs has a container of each app.
+func (t *tool) docker() int {
+	dea := t.s.Nodes[t.node].Roles["dea"]
+	for i, app := range t.s.Data.Apps {
+		if dea != nil && dea.Now(time.Now()) == "RUNNING" && (dea.Restarts == 0 || t.value("redeploy") != app) {
+			fmt.Printf("%012x\n", i+1)
+		}
+	}
+	return 0
+}
