@@ -55,6 +55,8 @@ func placeholder(k Kind) string {
 		return "FILE"
 	case KindVersion:
 		return "V"
+	case KindPerson:
+		return "PERSON"
 	case KindTime:
 		return "TIME"
 	case KindSeconds:

@@ -44,6 +44,7 @@ const (
 	KindSource  Kind = "source"  // an archive, the ID of a backup, or the host name of an old core
 	KindVersion Kind = "version" // digits and dots
 	KindSeconds Kind = "seconds" // a whole number, at most six digits
+	KindPerson  Kind = "person"  // a name or a mention
 	KindTime    Kind = "time"    // as package when reads it
 	KindWords   Kind = "words"   // the rest of the line: a command
 )

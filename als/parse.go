@@ -50,8 +50,8 @@ type parser struct {
 // takeClusters removes @cluster words, wherever they are.
 func (p *parser) takeClusters(words []word) ([]word, error) {
 	var rest []word
-	for _, w := range words {
-		if w.quoted || !strings.HasPrefix(w.text, "@") {
+	for i, w := range words {
+		if w.quoted || !strings.HasPrefix(w.text, "@") || i > 0 && words[i-1].text == "--by" {
 			rest = append(rest, w)
 			continue
 		}
@@ -328,6 +328,9 @@ func (p *parser) setFlag(op Operation, f Flag, value string) error {
 		return nil
 	case flagCluster:
 		return p.setCluster(value)
+	}
+	if f.Kind == KindPerson {
+		value = strings.TrimPrefix(mention.ReplaceAllString(value, "$1"), "@")
 	}
 	if f.Kind != "" {
 		if err := checkValue("--"+f.Name, f.Kind, value); err != nil {

@@ -136,21 +136,7 @@ func (ad *admin) local() http.Handler {
 		ans, err := e.Ask(r.Context(), jobs.Ask{Key: "local/" + q.Key, By: peer(r), Text: q.Text})
 		reply(w, ans, err)
 	})
-	mux.HandleFunc("GET /runs", func(w http.ResponseWriter, r *http.Request) {
-		n, err := strconv.Atoi(r.URL.Query().Get("n"))
-		if err != nil || n < 1 {
-			n = 20
-		}
-		cluster := r.URL.Query().Get("cluster")
-		list, err := ad.app.ledger.Recent(r.Context(), cluster, n)
-		if c, ok := ad.app.cfg.Cluster(cluster); ok && len(list) == 0 && err == nil { // by its former name
-			list, err = ad.app.ledger.Recent(r.Context(), c.Name, n)
-		}
-		for i := range list {
-			list[i].Origin.ResponseURL = "" // whoever has it can answer as alsbot
-		}
-		replyTo(r, w, list, err)
-	})
+	mux.HandleFunc("GET /runs", ad.listRuns)
 	mux.HandleFunc("GET /runs/{id}", func(w http.ResponseWriter, r *http.Request) {
 		run, _, err := ad.app.ledger.Load(r.Context(), r.PathValue("id"))
 		run.Origin.ResponseURL = ""
@@ -199,6 +185,24 @@ func reloading(reload func() error) http.HandlerFunc {
 	}
 }
 
+func (ad *admin) listRuns(w http.ResponseWriter, r *http.Request) {
+	q := r.URL.Query()
+	n, err := strconv.Atoi(q.Get("n"))
+	if err != nil || n < 1 {
+		n = 20
+	}
+	req := als.Request{Operation: "runs", Args: q["state"], Flags: q, Cluster: q.Get("cluster")}
+	found, err := ad.app.engine.FindRuns(r.Context(), peer(r), req, n)
+	if c, ok := ad.app.cfg.Cluster(req.Cluster); ok && c.Name != req.Cluster && len(found.Runs) == 0 && err == nil { // its former name
+		req.Cluster = c.Name
+		found, err = ad.app.engine.FindRuns(r.Context(), peer(r), req, n)
+	}
+	for i := range found.Runs {
+		found.Runs[i].Origin.ResponseURL = "" // whoever has it can answer as alsbot
+	}
+	replyTo(r, w, found.Runs, err)
+}
+
 func reply(w http.ResponseWriter, v any, err error) {
 	if errors.Is(err, context.Canceled) {
 		panic(http.ErrAbortHandler) // the bot stops, or the client is gone: that is no answer
@@ -209,7 +213,11 @@ func reply(w http.ResponseWriter, v any, err error) {
 			say(w, http.StatusNotFound, fmt.Sprintf("there is no run %q\n", nf.ID))
 			return
 		}
-		say(w, http.StatusInternalServerError, err.Error()+"\n")
+		code := http.StatusInternalServerError
+		if errors.As(err, new(*als.Refusal)) {
+			code = http.StatusBadRequest
+		}
+		say(w, code, err.Error()+"\n")
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

@@ -57,6 +57,7 @@ func homeView(c cleaner, h jobs.Home) slack.HomeTabViewRequest {
 			card.add(slack.NewActionBlock("mine-"+r.ID, button(actionRetry, r.ID+" ", buttonRunAgain, false)))
 		}
 	}
+	homeSearches(card)
 	card.context(homeNote)
 	return slack.HomeTabViewRequest{Type: slack.VTHomeTab, CallbackID: "home", Blocks: slack.Blocks{BlockSet: card.blocks}}
 }
@@ -66,6 +67,16 @@ func andMore(card *card, n int, noun, see string) {
 	if n > 0 {
 		card.line(card.say("and " + plural(n, "more "+noun, "more "+noun+"s") + see))
 	}
+}
+
+// homeSearches offers the form of `runs`, filled in for the usual questions.
+func homeSearches(card *card) {
+	var buttons []slack.BlockElement
+	for i, s := range [][2]string{{"Failed", "failed"}, {"Mine", "--by me"}, {"Scheduled", "--by schedules"}, {"Today", "--since today"}} {
+		buttons = append(buttons, button(fmt.Sprintf("%s-runs-%d", actionForm, i), noRun+" runs "+s[1], s[0], false))
+	}
+	card.header("Find runs")
+	card.add(slack.NewActionBlock("find", buttons...))
 }
 
 // noRun begins the value of a button that is about no run: others rely on a run's

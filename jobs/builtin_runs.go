@@ -3,20 +3,11 @@ package jobs
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
-	"time"
 
 	"alsbot/als"
 	"alsbot/runs"
 )
-
-var runsCommand = builtin{reply: call.listRuns, effect: als.Read, op: als.Operation{
-	Name:    "runs",
-	Also:    "failed failures errors jobs",
-	Summary: "list the last runs",
-	Example: "runs @prod",
-}}
 
 // runParam is the parameter of commands that name a run.
 var runParam = []als.Param{{Name: "ID", Kind: als.KindName, Names: als.NamesRun, Help: "the ID of a run, as `runs` shows it"}}
@@ -37,69 +28,6 @@ var outputCommand = builtin{reply: call.showOutput, effect: als.Read, op: als.Op
 }}
 
 const listed = 20 // rows of a list
-
-func (c call) listRuns(ctx context.Context) (Answer, error) {
-	seen, err := c.rights.visible(ctx, c.By, c.req.Cluster)
-	if err != nil {
-		return Answer{}, err
-	}
-	var list []runs.Run
-	for _, cluster := range seen {
-		some, err := c.ledger.Recent(ctx, cluster.Name, listed)
-		if err != nil {
-			return Answer{}, err
-		}
-		list = append(list, some...)
-	}
-	if c.req.Cluster == "" && c.rights.shows(seen, "") {
-		some, err := c.ledger.OnAll(ctx, listed)
-		if err != nil {
-			return Answer{}, err
-		}
-		list = append(list, some...)
-	}
-	slices.SortFunc(list, func(a, b runs.Run) int { return b.Asked.Compare(a.Asked) })
-	list = list[:min(len(list), listed)]
-	if len(list) == 0 {
-		return Answer{Text: "There are no runs on " + c.scope(seen, c.req.Cluster) + " yet. To see what alsbot can do, type `help`."}, nil
-	}
-	t := newTable("RUN", "STATE", "REQUESTED", "BY", "COMMAND")
-	for _, r := range list {
-		state := string(r.State)
-		if r.State == runs.Lost && r.Settled == nil {
-			state += ", not acknowledged"
-		}
-		t.row(r.ID, state, ago(r.Asked), r.By.Name(), r.Text)
-	}
-	return t.answer(tally(list) + " To see one, type `run ID`; for its output, `output ID`."), nil
-}
-
-// tally says how many runs go on or wait, and how many have failed since yesterday.
-func tally(list []runs.Run) string {
-	counts := map[string]int{}
-	for _, r := range list {
-		switch {
-		case r.State == runs.Running:
-			counts["running"]++
-		case !r.State.Final():
-			counts["waiting"]++
-		case r.State == runs.Lost && r.Settled == nil:
-			counts["with an unknown outcome"]++
-		case r.State == runs.Failed && !r.Misworded() && time.Since(r.Ended) < 24*time.Hour:
-			counts["failed since yesterday"]++
-		}
-	}
-	var says []string
-	for _, what := range []string{"running", "waiting", "with an unknown outcome", "failed since yesterday"} {
-		if n := counts[what]; n > 0 {
-			says = append(says, fmt.Sprintf("%d %s", n, what))
-		}
-	}
-	if len(says) == 0 {
-		return "Nothing is running, and nothing has failed since yesterday."
-	}
-	return strings.Join(says, ", ") + "."
-}
 
 // visibleRun returns the run that a command names, and its approval, to a
 // person who may see its cluster. For others there is no such run.

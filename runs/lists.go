@@ -110,22 +110,6 @@ func (l *Ledger) Recent(ctx context.Context, cluster string, n int) ([]Run, erro
 	return list, err
 }
 
-// OnAll returns the last n runs that concern all clusters, newest first.
-func (l *Ledger) OnAll(ctx context.Context, n int) (list []Run, err error) {
-	err = l.st.View(ctx, func(tx store.Tx) error {
-		var bad error
-		err := byCluster.Scan(tx, store.Range{Prefix: "/", Reverse: true}, func(_, id string) bool {
-			r, ok, err := records.Get(tx, id)
-			if bad = err; ok {
-				list = append(list, r)
-			}
-			return bad == nil && len(list) < n
-		})
-		return errors.Join(err, bad)
-	})
-	return list, err
-}
-
 // UnderWay returns the runs that are not final and change something, or wait
 // to. It leaves out reads and dry runs: their end is never far.
 func (l *Ledger) UnderWay(ctx context.Context) ([]Run, error) {

@@ -11,6 +11,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/app"
+	"alsbot/jobs"
 	"alsbot/runs"
 )
 
@@ -59,19 +60,20 @@ func printedBy(r runs.Run) []printed {
 
 func (c *cli) runs() *cobra.Command {
 	var n int
-	var cluster string
+	var cluster, by, since string
 	var asJSON bool
 	cmd := &cobra.Command{
-		Use: "runs", Short: "list the last runs", Args: cobra.NoArgs,
-		Example: `  alsbot runs --cluster prod
+		Use: "runs [STATE]", Short: "list the last runs", Args: cobra.MaximumNArgs(1), ValidArgs: jobs.RunStates,
+		Example: `  alsbot runs failed --by schedules --since Monday --cluster prod
   alsbot runs --json -n 100 | jq -r '.[] | select(.state == "failed") | .id'`,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			cfg, err := c.loadBare()
 			if err != nil {
 				return err
 			}
 			var list []runs.Run
-			q := url.Values{"n": {fmt.Sprint(n)}, "cluster": {strings.TrimPrefix(cluster, "@")}}
+			q := url.Values{"n": {fmt.Sprint(n)}, "cluster": {strings.TrimPrefix(cluster, "@")},
+				"state": args, "by": {strings.TrimPrefix(by, "@")}, "since": {since}}
 			if err := newLocal(cfg.Admin.Socket).decode(cmd.Context(), http.MethodGet, "/runs?"+q.Encode(), nil, &list); err != nil {
 				return err
 			}
@@ -84,7 +86,7 @@ func (c *cli) runs() *cobra.Command {
 				return printJSON(cmd.OutOrStdout(), append([]runs.Run{}, list...))
 			}
 			if len(list) == 0 {
-				show(cmd.ErrOrStderr(), "there are no runs yet")
+				show(cmd.ErrOrStderr(), map[bool]string{true: "there are no runs yet", false: "no run matches"}[len(args) == 0 && by+since == ""])
 				return nil
 			}
 			var rows [][]string
@@ -95,6 +97,8 @@ func (c *cli) runs() *cobra.Command {
 		},
 	}
 	cmd.Flags().IntVarP(&n, "number", "n", 20, "how many")
+	cmd.Flags().StringVar(&by, "by", "", "only those of a person, me, schedules, or one schedule")
+	cmd.Flags().StringVar(&since, "since", "", "only those requested since then: yesterday, Monday, 2h")
 	c.clusterFlag(cmd, &cluster, "only those of this cluster")
 	jsonFlag(cmd, &asJSON)
 	return cmd

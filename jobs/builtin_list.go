@@ -1,0 +1,157 @@
+package jobs
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/als/when"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+var runsCommand = builtin{reply: call.listRuns, effect: als.Read, op: als.Operation{
+	Name:    "runs",
+	Also:    "failed failures errors jobs",
+	Summary: "list the last runs, or only some of them",
+	Detail:  "`failed` has runs with an unknown or unconfirmed outcome too, and none that somebody mistyped.",
+	Example: "runs failed --by schedules --since Monday @prod",
+	Params:  []als.Param{{Name: "STATE", Kind: als.KindName, Optional: true, Help: "only runs in this state, such as failed or waiting", OneOf: RunStates}},
+	Flags: []als.Flag{
+		{Name: "by", Kind: als.KindPerson, Help: "a person, `me`, `schedules`, or the name of one"},
+		{Name: "since", Kind: als.KindTime, Help: `requested since then: "yesterday", "Monday", "2h"`},
+	},
+}}
+
+// RunStates are the words by which people choose runs.
+var RunStates = []string{"failed", "running", "waiting", "succeeded", "unconfirmed", "lost", "cancelled", "rejected", "expired", "void"}
+
+// searchedMost is how many runs a list passes over: Slack waits three seconds for it.
+const searchedMost = 5000
+
+// RunList is what a search has found, the newest first.
+type RunList struct {
+	Runs  []runs.Run
+	Since time.Time // as it was asked for
+	Cut   time.Time // runs before it weren't searched
+}
+
+// FindRuns returns up to n of the runs that a request for `runs` chooses, for the alsbot host: it sees all, and can wait.
+func (e *Engine) FindRuns(ctx context.Context, by runs.Principal, req als.Request, n int) (RunList, error) {
+	if _, err := als.Parse(als.Command(als.Request{Operation: req.Operation, Args: req.Args}), Operations); err != nil {
+		return RunList{}, err
+	}
+	return call{e.builtins, Ask{By: by}, req}.findRuns(ctx, func(string) bool { return true }, n, math.MaxInt)
+}
+
+func (c call) findRuns(ctx context.Context, shows func(cluster string) bool, n, most int) (found RunList, err error) {
+	if c.req.Flag("since") != "" {
+		in, named := c.cfg.Cluster(c.req.Cluster)
+		if !named && len(c.cfg.Clusters) > 0 {
+			in = c.cfg.Clusters[0]
+		}
+		if found.Since, err = timeOf(c.req, "since", when.Since, in.Now()); err != nil {
+			return found, err
+		}
+	}
+	err = c.st.View(ctx, func(tx store.Tx) error {
+		return runs.Latest(tx, c.req.Cluster, func(r runs.Run) bool {
+			if r.Asked.Before(found.Since) {
+				return false
+			}
+			if shows(r.Request.Cluster) && inState(r, c.req.Arg(0)) && c.requestedBy(r.By) {
+				found.Runs = append(found.Runs, r)
+			} else if most--; most == 0 {
+				found.Cut = r.Asked
+			}
+			return len(found.Runs) < n && most > 0
+		})
+	})
+	return found, err
+}
+
+func inState(r runs.Run, word string) bool {
+	switch word {
+	case "failed":
+		return r.State == runs.Failed && !r.Misworded() || r.State == runs.Lost || r.State == runs.Unconfirmed
+	case "waiting":
+		return !r.State.Final() && r.State != runs.Running
+	}
+	return word == "" || word == string(r.State)
+}
+
+func (c call) requestedBy(p runs.Principal) bool {
+	switch name := c.req.Flag("by"); name {
+	case "schedules":
+		return p.Source == runs.FromSchedule
+	case "me":
+		return c.rights.samePerson(p, c.By)
+	default:
+		return name == "" || name == p.ID || name == c.rights.account(p).ID || strings.EqualFold(name, p.Handle)
+	}
+}
+
+func (c call) listRuns(ctx context.Context) (Answer, error) {
+	seen, err := c.rights.visible(ctx, c.By, c.req.Cluster)
+	if err != nil {
+		return Answer{}, err
+	}
+	found, err := c.findRuns(ctx, func(cluster string) bool { return c.rights.shows(seen, cluster) }, listed, searchedMost)
+	says := tally(found.Runs)
+	switch chosen := len(c.req.Args)+len(c.req.Flags) > 0; {
+	case chosen && len(found.Runs) == listed:
+		says = fmt.Sprintf("The last %d that match.", listed)
+	case chosen:
+		says = "Found " + als.Count(len(found.Runs), "run") + "."
+	case len(found.Runs) == 0:
+		says = "There are no runs on " + c.scope(seen, c.req.Cluster) + " yet. To see what alsbot can do, type `help`."
+	}
+	if !found.Since.IsZero() {
+		says += " Since " + when.Full(found.Since) + "."
+	}
+	if !found.Cut.IsZero() {
+		says += " For runs before " + when.Full(found.Cut) + ", name a cluster or use `alsbot runs` on the alsbot host."
+	}
+	if len(found.Runs) == 0 {
+		return Answer{Text: says}, err
+	}
+	t := newTable("RUN", "STATE", "REQUESTED", "BY", "COMMAND")
+	for _, r := range found.Runs {
+		state := string(r.State)
+		if r.State == runs.Lost && r.Settled == nil {
+			state += ", not acknowledged"
+		}
+		t.row(r.ID, state, ago(r.Asked), r.By.Name(), r.Text)
+	}
+	return t.answer(says + " To see one, type `run ID`; for its output, `output ID`."), err
+}
+
+// tally says how many runs go on or wait, and how many have failed since yesterday.
+func tally(list []runs.Run) string {
+	counts := map[string]int{}
+	for _, r := range list {
+		switch {
+		case r.State == runs.Running:
+			counts["running"]++
+		case !r.State.Final():
+			counts["waiting"]++
+		case r.State == runs.Lost && r.Settled == nil:
+			counts["with an unknown outcome"]++
+		case r.State == runs.Failed && !r.Misworded() && time.Since(r.Ended) < 24*time.Hour:
+			counts["failed since yesterday"]++
+		}
+	}
+	var says []string
+	for _, what := range []string{"running", "waiting", "with an unknown outcome", "failed since yesterday"} {
+		if n := counts[what]; n > 0 {
+			says = append(says, fmt.Sprintf("%d %s", n, what))
+		}
+	}
+	if len(says) == 0 {
+		return "Nothing is running, and nothing has failed since yesterday."
+	}
+	return strings.Join(says, ", ") + "."
+}
