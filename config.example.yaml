@@ -225,8 +225,8 @@ notices:
 # Days on which no change starts, in each cluster's zone. Default: none.
 freezes:
   # The first and the last day: 2026-12-20, or 12-20 for every year.
-  - from: 12-24
-    to: 01-01
+  - from: 2025-12-24
+    to: 2026-01-01
     reason: holidays
     # Default: all.
     clusters: [prod]

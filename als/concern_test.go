@@ -63,7 +63,7 @@ func TestLooksTellWhetherAllIsWell(t *testing.T) {
 		{"backups", safe, said{"archives": failed(1, "")}, true, "1 archive of @prod."},
 	} {
 		_, v := tell(t, tt.c, tt.text, tt.s)
-		if v.Outcome != als.Succeeded || v.Concern != tt.concern || !strings.HasPrefix(v.Summary, tt.summary) {
+		if v.Outcome != als.Succeeded || v.Concern != tt.concern || !strings.Contains(v.Summary, tt.summary) {
 			t.Errorf("%s: %s, concern %t: %s\n%s", tt.text, v.Outcome, v.Concern, v.Summary, v.Report)
 		}
 	}

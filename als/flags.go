@@ -16,7 +16,8 @@ const (
 )
 
 var commonFlags = []Flag{
-	{Name: FlagAt, Kind: KindTime, Common: true, Help: `start at this time of the cluster's zone: "Sat 02:00", "tomorrow 2am", "in 2h"`},
+	{Name: FlagAt, Kind: KindTime, Common: true, Label: "Start later",
+		Help: `start at this time of the cluster's zone: "Sat 02:00", "tomorrow 2am", "in 2h"`},
 	{Name: FlagBreakGlass, Common: true, Help: "break glass: start now without approval, and tell everybody"},
 }
 

@@ -98,12 +98,13 @@ var opPatchRevert = Operation{
 		"With --no-restart, this needs approval, too: the next restart, whoever requests it, loads the code without the patches.",
 	Proof:   "a new `patch status` lists the patches as missing again, kato's history has " + newEntryWords + ", and the affected roles run.",
 	Example: "patch revert dea-memory-usage-reporting @prod",
-	Params:  []Param{{Name: "NAME", Kind: KindName, Optional: true, Help: "the name of an installed patch; without it, all that are installed"}},
-	Flags:   []Flag{patchFlags[0], patchFlags[2]},
-	Checks:  patchChecks,
-	Shows:   showsPatches,
-	Plan:    planPatch,
-	Judge:   judged(patchEnding),
+	Params: []Param{{Name: "NAME", Kind: KindName, Optional: true,
+		Help: "the name of an installed patch; without it, all that are installed"}},
+	Flags:  []Flag{patchFlags[0], patchFlags[2]},
+	Checks: patchChecks,
+	Shows:  showsPatches,
+	Plan:   planPatch,
+	Judge:  judged(patchEnding),
 }
 
 // opPatchUpdate is proven by a list that has changed, or by a new entry of the

@@ -23,7 +23,7 @@ const (
 )
 
 var (
-	firstFlag = Flag{Name: flagFirst, Help: "patch one DEA first, and go on once its roles run and the apps are back"}
+	firstFlag = Flag{Name: flagFirst, Label: "One DEA first", Help: "patch one DEA first, and go on once its roles run and the apps are back"}
 
 	stepFirst      = stepID{"patch-first", "patch one DEA first"}
 	probeInstances = stepID{"instances", "count the running instances of apps"}

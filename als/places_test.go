@@ -192,7 +192,7 @@ func TestABackupThatCannotBeSeen(t *testing.T) {
 		c := keeping("/mnt/nas", tt.last)
 		c.History.Backup = &tt.last
 		v := listing(t, c, tt.output)
-		if !strings.HasSuffix(v.Summary, tt.want) || (v.Data.Unseen == "") == strings.HasPrefix(tt.want, "but") {
+		if !strings.Contains(v.Summary, tt.want) || (v.Data.Unseen == "") == strings.HasPrefix(tt.want, "but") {
 			t.Errorf("%s: %s; %q", tt.name, v.Summary, v.Data.Unseen)
 		}
 	}

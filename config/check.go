@@ -36,7 +36,8 @@ func (r *report) check(c *Config) {
 	r.listen("admin.listen", c.Admin.Listen)
 	r.required("admin.socket", c.Admin.Socket)
 	if n := len(c.Admin.Socket); n > socketMost {
-		r.add("admin.socket", "has %d bytes, and a socket path can have at most %d: use a shorter one, such as /run/alsbot/alsbot.sock", n, socketMost)
+		r.add("admin.socket", "has %d bytes, and a socket path can have at most %d: use a shorter one, such as /run/alsbot/alsbot.sock", n,
+			socketMost)
 	}
 	r.checkStore(c.Store)
 	r.checkS3(c)
@@ -186,7 +187,8 @@ func (r *report) checkSchedule(p string, s Schedule, clusters []string) {
 }
 
 // cronFields are what the fields of a cron line can be. The first may be missing.
-var cronFields = []string{"a second (0-59)", "a minute (0-59)", "an hour (0-23)", "a day (1-31)", "a month (1-12 or jan-dec)", "a weekday (0-7 or sun-sat)"}
+var cronFields = []string{"a second (0-59)", "a minute (0-59)", "an hour (0-23)", "a day (1-31)", "a month (1-12 or jan-dec)",
+	"a weekday (0-7 or sun-sat)"}
 
 func (r *report) cron(p, line string) {
 	const write = `: write minute, hour, day, month and weekday, such as "0 3 * * *" for 03:00`

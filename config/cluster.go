@@ -35,7 +35,8 @@ func (r *report) checkCluster(p string, c Cluster) {
 	r.addresses(p+".addresses", c.Addresses)
 	r.nodes(p+".nodes", c)
 	if !isRunsDir(c.RunsDir) {
-		r.add(p+".runs_dir", "%s should be a clean path under the login user's home or an absolute one, of letters, digits and _./+@=-", shown(c.RunsDir))
+		r.add(p+".runs_dir", "%s should be a clean path under the login user's home or an absolute one, of letters, digits and _./+@=-",
+			shown(c.RunsDir))
 	}
 	if _, err := parseZone(c.Zone); err != nil {
 		r.add(p+".zone", "%v", err)

@@ -79,7 +79,8 @@ func (n Notify) Mail() (m Mail, ok bool, err error) {
 	to, badTo := mail.ParseAddressList(q.Get("to"))
 	m.Helo = q.Get("helo")
 	q.Del("helo")
-	if err != nil || badFrom != nil || badTo != nil || !isHost(m.Host) || len(q) != 2 || m.Helo != "" && !isHost(m.Helo) || strings.Trim(u.Path, "/") != "" {
+	if err != nil || badFrom != nil || badTo != nil || !isHost(m.Host) || len(q) != 2 || m.Helo != "" && !isHost(m.Helo) ||
+		strings.Trim(u.Path, "/") != "" {
 		return Mail{}, true, errMail
 	}
 	m.From = from.Address
@@ -138,11 +139,13 @@ func (r *report) checkPing(p string, s Schedule) {
 
 // inner are networks that netip doesn't call private: those of carriers, and
 // the ways through a gateway to any IPv4 address.
-var inner = []netip.Prefix{netip.MustParsePrefix("100.64.0.0/10"), netip.MustParsePrefix("64:ff9b::/96"), netip.MustParsePrefix("64:ff9b:1::/48"), netip.MustParsePrefix("2002::/16")}
+var inner = []netip.Prefix{netip.MustParsePrefix("100.64.0.0/10"), netip.MustParsePrefix("64:ff9b::/96"),
+	netip.MustParsePrefix("64:ff9b:1::/48"), netip.MustParsePrefix("2002::/16")}
 
 // IsPublic reports whether an address is on the internet, not on this host or in
 // a network of one's own.
 func IsPublic(ip netip.Addr) bool {
 	ip = ip.Unmap()
-	return ip.IsGlobalUnicast() && !ip.IsPrivate() && !slices.ContainsFunc(inner, func(n netip.Prefix) bool { return n.Contains(ip.WithZone("")) })
+	return ip.IsGlobalUnicast() && !ip.IsPrivate() &&
+		!slices.ContainsFunc(inner, func(n netip.Prefix) bool { return n.Contains(ip.WithZone("")) })
 }

@@ -27,7 +27,8 @@ func (p *planner) admit(ctx context.Context, r *runs.Run) error {
 		if why == "" {
 			return err
 		}
-		return &als.Refusal{Text: "Nothing started: " + why, Next: als.Offer("If it can't wait, type %s.", als.Typed("unfreeze @"+r.Request.Cluster))}
+		return &als.Refusal{Text: "Nothing started: " + why,
+			Next: als.Offer("If it can't wait, type %s.", als.Typed("unfreeze @"+r.Request.Cluster))}
 	})
 }
 

@@ -40,7 +40,7 @@ func (p policy) tellOfBrokenGlass(tx store.Tx, r *runs.Run) error {
 	if !p.breaksGlass(*r) {
 		return nil
 	}
-	text := fmt.Sprintf("🚨 %s started `%s` without approval: %s. Approvers: read `run %s`, then type `acknowledge %[4]s`.",
+	text := fmt.Sprintf("⚠️ %s started `%s` without approval: %s. Approvers: read `run %s`, then type `acknowledge %[4]s`.",
 		r.By.Name(), r.Brief(), als.Code(r.Request.Reason), r.ID)
 	return errors.Join(runs.Record(tx, r.By, "broke_glass", r.ID, r.Request.Reason),
 		report.Unreviewed.Put(tx, r.Request.Cluster+"/"+r.ID, report.RunOf(*r)), runs.Alarm(tx, r, text, p.cfg.Notified("", r.Request.Cluster)))

@@ -45,7 +45,7 @@ func (c call) freeze(ctx context.Context) (Answer, error) {
 		if f.Backups {
 			backups = "but backups go on"
 		}
-		return fmt.Sprintf("🧊 @%s is %s. No change starts, %s. To end that, type `unfreeze @%[1]s`.", in.Name, f, backups), err
+		return fmt.Sprintf("⛔ @%s is %s. No change starts, %s. To end that, type `unfreeze @%[1]s`.", in.Name, f, backups), err
 	})
 }
 
@@ -79,7 +79,8 @@ func (c call) editFreezes(ctx context.Context, action string, edit freezeEdit) (
 			says, refusal := edit(in, &f, present)
 			if err = errors.Join(err, unread, unknown, refusal); err == nil && says != "" {
 				said = append(said, says)
-				err = errors.Join(report.Freezes.Put(tx, in.Name, f), runs.Note(tx, runs.Entry{By: c.By, Action: action, Cluster: in.Name, Detail: says}),
+				err = errors.Join(report.Freezes.Put(tx, in.Name, f),
+					runs.Note(tx, runs.Entry{By: c.By, Action: action, Cluster: in.Name, Detail: says}),
 					runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: in.Name, Text: says}))
 			}
 		}

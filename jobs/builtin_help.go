@@ -52,14 +52,16 @@ func (c call) helpByTask(ctx context.Context, all als.Catalogue, offered func(al
 	}
 	var names []string
 	for _, op := range all {
-		names = append(names, op.Name)
+		if offered(op) {
+			names = append(names, op.Name)
+		}
 	}
 	forms := slices.DeleteFunc(slices.Clone(tasks), func(f Filled) bool {
 		op, _ := all.Find(f.Command)
 		return !offered(op)
 	})
 	return Answer{Forms: forms, Text: text + "\nTo see what a command does, type `help COMMAND`.",
-		Small: "All commands: " + strings.Join(names, ", ")}
+		Small: "Your commands: " + strings.Join(names, ", ")}
 }
 
 // mayHere says what a person may do on the cluster that a command without a name would

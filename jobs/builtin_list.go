@@ -19,9 +19,10 @@ var runsCommand = builtin{reply: call.listRuns, effect: als.Read, op: als.Operat
 	Summary: "list the last runs, or only some of them",
 	Detail:  "`failed` has runs with an unknown or unconfirmed outcome too, and none that somebody mistyped.",
 	Example: "runs failed --by schedules --since Monday @prod",
-	Params:  []als.Param{{Name: "STATE", Kind: als.KindName, Optional: true, Help: "only runs in this state, such as failed or waiting", OneOf: RunStates}},
+	Params: []als.Param{{Name: "STATE", Kind: als.KindName, Optional: true, Help: "only runs in this state, such as failed or waiting",
+		OneOf: RunStates}},
 	Flags: []als.Flag{
-		{Name: "by", Kind: als.KindPerson, Help: "a person, `me`, `schedules`, or the name of one"},
+		{Name: "by", Label: "Requested by", Kind: als.KindPerson, Help: "a person, `me`, `schedules`, or the name of one"},
 		{Name: "since", Kind: als.KindTime, Help: `requested since then: "yesterday", "Monday", "2h"`},
 	},
 }}

@@ -77,7 +77,8 @@ func (e *Engine) Form(ctx context.Context, by runs.Principal, req als.Request, c
 	if err != nil {
 		return Form{}, err
 	}
-	f := Form{Request: req, NeedReason: e.policy.cfg.Approval.Reason, Several: len(e.policy.cfg.Clusters) > 1, Known: Known{Named: map[als.Named][]Choice{}}}
+	f := Form{Request: req, NeedReason: e.policy.cfg.Approval.Reason, Several: len(e.policy.cfg.Clusters) > 1,
+		Known: Known{Named: map[als.Named][]Choice{}}}
 	if f.Request.Cluster, err = e.rights.cluster(ctx, by, req.Cluster, channel); err != nil || !seen.has(f.Request.Cluster) {
 		f.Request.Cluster = "" // the person chooses
 	}
@@ -221,7 +222,8 @@ func (e *Engine) Preview(ctx context.Context, by runs.Principal, text, channel s
 		return Preview{}, err
 	}
 	now := time.Now().UTC().Round(0)
-	r := runs.Run{ID: previewID(by, now), Text: als.Command(req), Request: req, Effect: op.Effect(req), By: by, Asked: now, State: runs.Planned}
+	r := runs.Run{ID: previewID(by, now), Text: als.Command(req), Request: req, Effect: op.Effect(req), By: by, Asked: now,
+		State: runs.Planned}
 	if err := e.planner.admit(ctx, &r); err != nil {
 		return Preview{}, err
 	}

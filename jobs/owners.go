@@ -43,9 +43,9 @@ func ownersNews(cfg *config.Config, r runs.Run) string {
 	case d.Ends:
 	case r.State == runs.Queued:
 		at := c.Now().Add(policy{cfg: cfg}.opensIn(r)).Round(time.Minute)
-		return fmt.Sprintf("🗓️ %s on %s: %s. %s", work, when.Full(at), d.What, d.Lasts)
+		return fmt.Sprintf("🕒 %s on %s: %s. %s", work, when.Full(at), d.What, d.Lasts)
 	case r.State == runs.Running:
-		return fmt.Sprintf("🔧 %s begins now: %s. %s", work, d.What, d.Lasts)
+		return fmt.Sprintf("▶️ %s begins now: %s. %s", work, d.What, d.Lasts)
 	case !r.Announced:
 	case r.Started.IsZero():
 		return fmt.Sprintf("%s is called off. It would have meant: %s.", work, d.What)

@@ -162,12 +162,13 @@ func (p policy) route(tx store.Tx, r *runs.Run) error {
 	switch {
 	case r.Plan.Nothing != "" && later && !p.needsApproval(*r): // as with maintenance off after a maintenance on that is to come
 		return p.enqueue(tx, r)
-	case r.Plan.Nothing != "" && later:
-		return runs.Invalidate(tx, r, "nothing will start later, because there is nothing to approve now: "+r.Plan.Nothing)
 	case r.Plan.Nothing != "":
 		r.State = runs.Succeeded
 		r.Next = r.Plan.Next
 		v := heed(als.Verdict{Outcome: als.Succeeded, Summary: "Nothing to do: " + r.Plan.Nothing, Whole: true, Next: r.Plan.Next}, *r.Plan)
+		if later {
+			v.Concern, v.Summary = true, v.Summary+". Nothing will start later, either."
+		}
 		r.Verdict = &v
 	case r.Request.Dry:
 		r.State = runs.Succeeded

@@ -46,7 +46,7 @@ func fortnight(tell map[int]func(n *report.Daily, c *report.Day)) []report.Daily
 func TestAFortnightOfReports(t *testing.T) {
 	t.Parallel()
 	said := map[int]string{
-		3: "@prod: its last export, run run3, failed. @prod: its last backup is 28h 50m old, the limit is 26 h.", 5: "1 scheduled run didn't start.",
+		3: "@prod: its last export, run run3, failed. @prod: its last backup is 28 h 50 min old, the limit is 26 h.", 5: "1 scheduled run didn't start.",
 		9: "@prod: its last backup has 100 MiB, and 1005 MiB are usual.", 12: "@prod: maintenance mode is on.",
 		13: "1 run failed. 2 runs not confirmed.", 14: "This report is 3 h late.",
 	}
@@ -124,7 +124,7 @@ func TestConcerns(t *testing.T) {
 		change           func(c *report.Cluster)
 	}{
 		{"all well", "", "", func(*report.Cluster) {}},
-		{"old", "backup", "its last backup is 28h 50m old, the limit is 26 h", func(c *report.Cluster) { c.Backup = &c.Exports[12] }},
+		{"old", "backup", "its last backup is 28 h 50 min old, the limit is 26 h", func(c *report.Cluster) { c.Backup = &c.Exports[12] }},
 		{"no copy", "copies", "backup run14 has 0 of 2 copies", func(c *report.Cluster) { c.Places = 2 }},
 		{"a copy on a disk that is away", "copies", "backup run14 has 1 of 2 copies within reach", func(c *report.Cluster) {
 			c.Places, c.Backup = 2, last(c)

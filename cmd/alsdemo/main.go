@@ -91,6 +91,8 @@ const extra = monitoring + `
 schedules:
   - {name: patch-check, cluster: prod, cron: "*/5 * * * *", timezone: UTC, command: "patch status"}
   - {name: nightly-backup, cluster: prod, cron: "0 3 * * *", timezone: UTC, command: "export cluster", catch_up: 6h}
+approval: {break_glass: [restart]}
+notices: [{channel: ` + scene.Elsewhere + `, owners_of: [prod]}]
 `
 
 func demo(ctx context.Context, listen, profile string, replicas bool) error {
