@@ -188,22 +188,18 @@ func (o *output) readPiece(ctx context.Context, name string, from piece, at int6
 	return n, nil
 }
 
-func (o *output) DeleteBlobs(ctx context.Context, prefix string) error {
-	if err := o.check(ctx, prefix); err != nil {
+func (o *output) DeleteBlob(ctx context.Context, name string) error {
+	if err := o.check(ctx, name); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	objects := o.core.Client.ListObjects(ctx, o.name, minio.ListObjectsOptions{Prefix: o.key(prefix), Recursive: true})
+	objects := o.core.Client.ListObjects(ctx, o.name, minio.ListObjectsOptions{Prefix: o.key(name) + "/", Recursive: true})
 	for bad := range o.core.RemoveObjects(ctx, o.name, objects, minio.RemoveObjectsOptions{}) {
-		return fmt.Errorf("deleting outputs %s*: %w (%w)", prefix, store.ErrUnavailable, o.explain("s3://"+o.name, bad.Err))
+		return o.trouble("deleting", name, bad.Err)
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	for name := range o.known {
-		if strings.HasPrefix(name, prefix) {
-			delete(o.known, name)
-		}
-	}
+	delete(o.known, name)
 	return nil
 }

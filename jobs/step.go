@@ -178,7 +178,7 @@ func (w *worker) forgetOutput(ctx context.Context, s *runs.StepRecord) error {
 	if err != nil || n == 0 {
 		return err
 	}
-	return w.st.DeleteBlobs(ctx, s.Blob)
+	return w.st.DeleteBlob(ctx, s.Blob)
 }
 
 // decided returns what people have decided about a step since it began:

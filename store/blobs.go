@@ -157,27 +157,14 @@ func (d *blobDir) BlobSize(ctx context.Context, name string) (int64, error) {
 	return info.Size(), nil
 }
 
-// DeleteBlobs reads the directory once, however many blobs it deletes. After a
-// power cut, deleted blobs may be back.
-func (d *blobDir) DeleteBlobs(ctx context.Context, prefix string) error {
-	if _, err := d.file(ctx, prefix); err != nil {
+// DeleteBlob doesn't wait for the disk: after a power cut, the blob may be back.
+func (d *blobDir) DeleteBlob(ctx context.Context, name string) error {
+	path, err := d.file(ctx, name)
+	if err != nil {
 		return err
 	}
-	dir, err := os.Open(d.dir)
-	if err != nil {
-		return fmt.Errorf("deleting outputs %s*: %w", prefix, err)
-	}
-	names, err := dir.Readdirnames(-1)
-	if err = errors.Join(err, dir.Close()); err != nil {
-		return fmt.Errorf("deleting outputs %s*: %w", prefix, err)
-	}
-	for _, name := range names {
-		if !strings.HasPrefix(name, prefix) {
-			continue
-		}
-		if err := os.Remove(filepath.Join(d.dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("deleting output %s: %w", name, err)
-		}
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("deleting output %s: %w", name, err)
 	}
 	return nil
 }

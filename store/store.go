@@ -53,9 +53,8 @@ type Blobs interface {
 	ReadBlob(ctx context.Context, name string, offset int64, p []byte) (int, error)
 	// BlobSize returns 0 for a blob that doesn't exist.
 	BlobSize(ctx context.Context, name string) (int64, error)
-	// DeleteBlobs deletes the blobs whose names begin with prefix. prefix must
-	// not be empty.
-	DeleteBlobs(ctx context.Context, prefix string) error
+	// DeleteBlob deletes a blob; a missing one is no error.
+	DeleteBlob(ctx context.Context, name string) error
 	// MaxBlob is how many bytes a blob can have. WriteBlob refuses more.
 	MaxBlob() int64
 }

@@ -67,8 +67,10 @@ func (u *Upkeep) prune(ctx context.Context, now time.Time) error {
 			return errors.Join(err, u.pruneRest(ctx, now, limit))
 		}
 		for _, r := range old {
-			if err := u.st.DeleteBlobs(ctx, r.ID+"-"); err != nil {
-				return err
+			for _, s := range r.Steps {
+				if err := u.st.DeleteBlob(ctx, s.Blob); err != nil {
+					return err
+				}
 			}
 		}
 		if err := u.st.Update(ctx, func(tx store.Tx) error { return forgetRuns(tx, old) }); err != nil {

@@ -143,12 +143,12 @@ func (b *blobs) WriteBlob(ctx context.Context, name string, offset int64, p []by
 	return nil
 }
 
-func (b *blobs) DeleteBlobs(ctx context.Context, prefix string) error {
-	if err := b.check(ctx, prefix); err != nil {
+func (b *blobs) DeleteBlob(ctx context.Context, name string) error {
+	if err := b.check(ctx, name); err != nil {
 		return err
 	}
-	if err := b.write([]clientv3.Op{clientv3.OpDelete(b.prefix(prefix), clientv3.WithPrefix())}); err != nil {
-		return fmt.Errorf("deleting outputs %s*: %w", prefix, err)
+	if err := b.write([]clientv3.Op{clientv3.OpDelete(b.prefix(name)+"/", clientv3.WithPrefix())}); err != nil {
+		return fmt.Errorf("deleting output %s: %w", name, err)
 	}
 	return nil
 }

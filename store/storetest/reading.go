@@ -193,14 +193,13 @@ func blobs(t *testing.T, s store.Blobs) {
 	want(t, "reading at a negative offset is refused", err != nil, true)
 	want(t, "size after what was refused", size("r1.0"), 12)
 
-	write("r1.1", 0, "x")
-	write("r2.0", 0, "x")
-	want(t, "delete of everything is refused", s.DeleteBlobs(ctx, "") != nil, true)
-	if err := errors.Join(s.DeleteBlobs(ctx, "r1"), s.DeleteBlobs(ctx, "none")); err != nil {
+	write("r1.01", 0, "x")
+	want(t, "delete without a name is refused", s.DeleteBlob(ctx, "") != nil, true)
+	if err := errors.Join(s.DeleteBlob(ctx, "r1.0"), s.DeleteBlob(ctx, "none")); err != nil {
 		t.Fatal(err)
 	}
-	want(t, "deleted", size("r1.0")+size("r1.1"), 0)
-	want(t, "not deleted", size("r2.0"), 1)
+	want(t, "deleted", size("r1.0"), 0)
+	want(t, "not deleted", size("r1.01"), 1)
 	write("r1.0", 0, "new")
 	want(t, "after delete", read("r1.0", 0, 9), "new")
 }

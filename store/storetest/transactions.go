@@ -254,7 +254,7 @@ func closed(t *testing.T, s store.Store) {
 		"view":     s.View(t.Context(), nothing),
 		"snapshot": s.Snapshot(t.Context(), &strings.Builder{}),
 		"write":    s.WriteBlob(t.Context(), "b", 0, nil),
-		"delete":   s.DeleteBlobs(t.Context(), "b"),
+		"delete":   s.DeleteBlob(t.Context(), "b"),
 		"ready":    s.Ready(),
 	}
 	for what, err := range errs {
