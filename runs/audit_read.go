@@ -18,6 +18,14 @@ func EachEntry(tx store.Tx, fn func(Entry) bool) error {
 	return audit.Scan(tx, store.Range{Reverse: true}, func(_ string, en Entry) bool { return fn(en) })
 }
 
+// field returns the first field with this name of a stored record, without decoding the others. Its value must be a
+// string that needs no escapes. No text can pass for a field: JSON escapes its quotes.
+func field(raw []byte, name string) string {
+	_, value, _ := bytes.Cut(raw, []byte(`"`+name+`":"`))
+	value, _, _ = bytes.Cut(value, []byte(`"`))
+	return string(value)
+}
+
 // OfRenaming reports whether an entry is one of many that say of each run what one entry says of its cluster.
 func (en Entry) OfRenaming() bool { return en.Action == actionRenamed && en.Run != "" }
 

@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -69,12 +70,20 @@ func CoresAt(ctx context.Context, path string) (all map[string][]string, err err
 // address tells: a cluster that was cloned has the host keys of the other.
 func namesOfCore(tx store.Tx, cluster string) ([]string, error) {
 	names := []string{cluster}
-	all, err := Cores(tx)
-	for name, marks := range all {
-		if own := all[cluster]; name != cluster && len(own) > 0 && slices.Contains(marks, own[0]) {
+	if cluster == "" {
+		return names, nil
+	}
+	own, err := Core(tx, cluster)
+	if len(own) == 0 {
+		return names, err
+	}
+	address, _ := json.Marshal(own[0]) // as it stands among the stored marks; a string has no error
+	err = tx.Scan(cores.Name, "", "", false, func(name string, marks []byte) bool {
+		if name != cluster && bytes.Contains(marks, address) {
 			names = append(names, name)
 		}
-	}
+		return true
+	})
 	return names, err
 }
 
@@ -278,11 +287,14 @@ func heldBackups(tx store.Tx) (map[string]bool, error) {
 		return nil
 	}
 	var bad error
-	err := queue.Scan(tx, store.Range{}, func(_, id string) bool {
-		r, _, err := records.Get(tx, id)
-		bad = errors.Join(bad, err, hold(r))
-		return true
-	})
+	open, err := Active(tx)
+	err = errors.Join(err, queue.Scan(tx, store.Range{}, func(_, id string) bool { open = append(open, id); return true }))
+	for _, id := range open {
+		if raw, err := tx.Get(records.Name, id); err != nil || bytes.Contains(raw, []byte(`"args":`)) { // saves decoding the others
+			r, _, err := records.Get(tx, id)
+			bad = errors.Join(bad, err, hold(r))
+		}
+	}
 	replaced := func(r Run) error { // its data
 		cluster := r.Request.Cluster + "/"
 		before := store.Range{Prefix: cluster, From: cluster + TimeKey(r.Started), Reverse: true}
@@ -308,7 +320,7 @@ func heldBackups(tx store.Tx) (map[string]bool, error) {
 		}
 		return true
 	})
-	return held, errors.Join(err, bad, last, half, EachActive(tx, func(State) bool { return true }, hold))
+	return held, errors.Join(err, bad, last, half)
 }
 
 // BackupsElsewhere returns the backups with these IDs that are not of a cluster.
@@ -388,7 +400,11 @@ func (l *Ledger) History(ctx context.Context, req als.Request, withArchives, ear
 	alike := map[string]int{} // archives of this kind by node
 	mended := false           // a good backup is newer
 	err := l.st.View(ctx, func(tx store.Tx) error {
-		held, unread := heldBackups(tx)
+		var held map[string]bool
+		var unread error
+		if withArchives || earlier { // it looks at every open run
+			held, unread = heldBackups(tx)
+		}
 		core, unknown := Core(tx, req.Cluster)
 		err := archives.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
 			b.Held = held[b.Run] || held[b.SHA256] || held[b.Path] && !earlier // an export names its own path

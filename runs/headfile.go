@@ -169,12 +169,14 @@ func (f HeadFile) Restored(ctx context.Context, st store.Store, found string, te
 
 // RestoredSince reports whether the store was replaced by an earlier one after a time.
 func RestoredSince(tx store.Tx, since time.Time) (restored bool, err error) {
-	err = EachEntry(tx, func(en Entry) bool {
-		later := en.At.After(since)
-		restored = later && en.Action == actionRestored
-		return later && !restored
+	var bad error
+	err = tx.Scan(audit.Name, "", "", true, func(_ string, raw []byte) bool {
+		var at time.Time
+		at, bad = time.Parse(time.RFC3339, field(raw, "at"))
+		restored = at.After(since) && field(raw, "action") == actionRestored
+		return at.After(since) && !restored
 	})
-	return restored, err
+	return restored, errors.Join(err, bad)
 }
 
 // Forgotten returns the time since a time that restored stores have lost; zero if none was

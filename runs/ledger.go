@@ -44,17 +44,20 @@ type Ledger struct {
 func NewLedger(st store.Store, onEnd ...EndHook) *Ledger { return &Ledger{st: st, onEnd: onEnd} }
 
 // Create writes a new run with its indexes, its audit entry and the row that
-// shows it.
+// shows it. A private read shows nothing before its end.
 func Create(tx store.Tx, r *Run) error {
 	at := TimeKey(r.Asked) + "/" + r.ID
-	return errors.Join(
+	err := errors.Join(
 		byTime.Put(tx, at, r.ID),
 		byCluster.Put(tx, r.Request.Cluster+"/"+at, r.ID),
 		records.Put(tx, r.ID, *r),
 		active.Put(tx, r.ID, r.State),
 		Record(tx, r.By, actionAsked, r.ID, r.Text),
-		Tell(tx, Outgoing{Kind: TellRun, Run: r.ID}),
 	)
+	if err != nil || r.Private {
+		return err
+	}
+	return Tell(tx, Outgoing{Kind: TellRun, Run: r.ID})
 }
 
 // Get reads a run; ok is false if the store has none with this ID.

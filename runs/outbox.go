@@ -2,6 +2,7 @@ package runs
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strconv"
@@ -95,13 +96,16 @@ const approvalsWithin = 20
 func (l *Ledger) Outbox(ctx context.Context, n int) ([]Outgoing, error) {
 	var rows []Outgoing
 	err := l.st.View(ctx, func(tx store.Tx) error {
+		var bad error
 		read := 0
-		return outbox.Scan(tx, store.Range{}, func(_ string, row Outgoing) bool {
-			if read++; read <= n || row.Kind == TellApproval {
-				rows = append(rows, row)
+		err := tx.Scan(outbox.Name, "", "", false, func(_ string, raw []byte) bool {
+			if read++; read <= n || Kind(field(raw, "kind")) == TellApproval {
+				rows = append(rows, Outgoing{})
+				bad = json.Unmarshal(raw, &rows[len(rows)-1])
 			}
-			return read < n*approvalsWithin
+			return bad == nil && read < n*approvalsWithin
 		})
+		return errors.Join(err, bad)
 	})
 	return rows, err
 }

@@ -15,10 +15,18 @@ func (b Bucket[T]) Get(tx Tx, key string) (T, bool, error) {
 	if err != nil || raw == nil {
 		return v, false, err
 	}
-	if err := json.Unmarshal(raw, &v); err != nil {
+	if err := decode(raw, &v); err != nil {
 		return v, false, fmt.Errorf("reading %s/%s from the store: %w", b.Name, key, err)
 	}
 	return v, true, nil
+}
+
+// decode is json.Unmarshal, which would scan the text twice before it hands it to a type that reads itself.
+func decode(raw []byte, v any) error {
+	if own, ok := v.(json.Unmarshaler); ok {
+		return own.UnmarshalJSON(raw)
+	}
+	return json.Unmarshal(raw, v)
 }
 
 // Put stores the value at key.
@@ -45,7 +53,7 @@ func (b Bucket[T]) Scan(tx Tx, r Range, fn func(key string, v T) bool) error {
 	var bad error
 	err := tx.Scan(b.Name, r.Prefix, r.From, r.Reverse, func(key string, raw []byte) bool {
 		var v T
-		if bad = json.Unmarshal(raw, &v); bad != nil {
+		if bad = decode(raw, &v); bad != nil {
 			bad = fmt.Errorf("reading %s/%s from the store: %w", b.Name, key, bad)
 			return false
 		}
