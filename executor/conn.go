@@ -141,7 +141,8 @@ func (c *conn) forward(ctx context.Context, addr string) (net.Conn, error) {
 type patientKey struct{}
 
 // Patient returns a context for calls that can wait. However many there are, a
-// part of a node's sessions stays free for calls without it.
+// part of a node's sessions stays free for calls without it. Equal calls of Exec that
+// wait together share an answer, but none gets one that began before it was made.
 func Patient(ctx context.Context) context.Context {
 	return context.WithValue(ctx, patientKey{}, true)
 }

@@ -109,7 +109,7 @@ func (x *Executor) callForHeader(ctx context.Context, t Target, silenceLimit tim
 		if h.state == "" || h.run != "" || h.len != 0 {
 			return badReply("not an answer to this")
 		}
-		_, err = r.body(0, nil, nil)
+		_, err = r.body(0, nil)
 		return err
 	})
 	return h, err

@@ -15,7 +15,11 @@ import (
 // signal n, is valid only without an error. Exec never retries. The node must
 // accept the command within 30 seconds; after that, ctx is the only limit.
 func (x *Executor) Exec(ctx context.Context, t Target, argv []string, out io.Writer) (int, error) {
-	return x.Feed(ctx, t, argv, nil, out)
+	ask := func(out io.Writer) (int, error) { return x.Feed(ctx, t, argv, nil, out) }
+	if ctx.Value(patientKey{}) == nil {
+		return ask(out)
+	}
+	return x.shared.do(ctx, question{t, Quote(argv)}, out, ask)
 }
 
 // Feed is Exec with a stdin: the command gets all of in, however long, and no

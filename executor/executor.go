@@ -80,7 +80,7 @@ type Sink interface {
 	// Started is called once, before any output of this call, when the command
 	// has begun or if it had begun earlier. An error ends Run.
 	Started() error
-	// Output receives the bytes at offset, at most 256 KiB. If it returns nil,
+	// Output receives the bytes at offset, at most 2 MiB. If it returns nil,
 	// the bytes count as kept and are not read again. It must not keep p. An
 	// error ends Run.
 	Output(offset int64, p []byte) error
@@ -103,6 +103,7 @@ type Executor struct {
 	log     *slog.Logger
 	pool    *pool
 	scripts scripts
+	shared  *shared
 }
 
 // New returns an executor without connections.
@@ -113,6 +114,7 @@ func New(log *slog.Logger) *Executor {
 		log:     log,
 		pool:    &pool{log: log, tcp: dialTCP, life: life, end: end, abandonTimeout: abandonTimeout, slots: make(map[endpoint]*slot), unread: make(map[string]string)},
 		scripts: newScripts(),
+		shared:  &shared{open: map[question]*askers{}},
 	}
 }
 

@@ -30,6 +30,6 @@ func ReadReply(r io.Reader, nonce string, emit func([]byte) error) (state string
 	if err != nil {
 		return "", 0, "", err
 	}
-	sum, err = reply.body(h.len, make([]byte, chunk), emit)
+	sum, err = reply.body(h.len, emit)
 	return h.state, h.rc, sum, err
 }

@@ -2,6 +2,7 @@ package executor
 
 import (
 	"bufio"
+	"bytes"
 	"crypto/ed25519"
 	"encoding/base64"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/skeema/knownhosts"
 	"golang.org/x/crypto/ssh"
@@ -28,14 +30,30 @@ func (l UnreadLine) String() string { return fmt.Sprintf("line %d: %s", l.Number
 type knownHosts struct {
 	*knownhosts.HostKeyDB
 	path   string
+	text   []byte
 	unread []UnreadLine
 	// mayRevoke has the hosts of unread lines that may revoke a key, as hosts
 	// with a key that nobody has; nil for none.
 	mayRevoke *knownhosts.HostKeyDB
 }
 
-// readKnown reads a known_hosts file.
+// parsed has the last knownHosts of each path: a thousand clusters may share one file.
+var parsed sync.Map
+
+// readKnown reads a known_hosts file, and parses it if its text has changed.
 func readKnown(path string) (knownHosts, error) {
+	text, err := os.ReadFile(path)
+	if last, ok := parsed.Load(path); ok && err == nil && bytes.Equal(last.(knownHosts).text, text) {
+		return last.(knownHosts), nil
+	}
+	k, err := loadKnown(path)
+	if k.text, _ = os.ReadFile(path); err == nil && bytes.Equal(k.text, text) { // else it has changed meanwhile
+		parsed.Store(path, k)
+	}
+	return k, err
+}
+
+func loadKnown(path string) (knownHosts, error) {
 	k := knownHosts{path: path}
 	var err error
 	var pathError *os.PathError

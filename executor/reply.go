@@ -8,6 +8,7 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // A node replies with
@@ -102,22 +103,29 @@ func (r *replyReader) header() (header, error) {
 	return parseHeader(text)
 }
 
-// body passes n bytes to emit, in pieces of at most len(buf), then reads the
+// gatherFor is how long output that keeps coming is gathered: each piece costs its receiver a wait for the disk.
+const gatherFor = 100 * time.Millisecond
+
+// body passes n bytes to emit, in pieces of at most a chunk, then reads the
 // last line and returns its sum.
-func (r *replyReader) body(n int64, buf []byte, emit func([]byte) error) (sum string, err error) {
-	have := 0
-	for n > 0 {
+func (r *replyReader) body(n int64, emit func([]byte) error) (sum string, err error) {
+	buf, have := make([]byte, min(n, chunk)), 0
+	for emitted := (time.Time{}); n > 0; {
 		m, err := r.Read(buf[have:min(int64(len(buf)), int64(have)+n)])
-		if err != nil {
-			return "", err
-		}
 		n -= int64(m)
 		have += m
-		if sure := have - heldBack; n > 0 && sure > 0 {
+		due := err != nil || have == len(buf) || time.Since(emitted) > gatherFor
+		if n == 0 {
+			due = have > readSize // else the rest comes in one piece
+		}
+		if sure := have - heldBack; sure > 0 && due {
 			if err := emit(buf[:sure]); err != nil {
 				return "", err
 			}
-			have = copy(buf, buf[sure:have])
+			have, emitted = copy(buf, buf[sure:have]), time.Now()
+		}
+		if err != nil {
+			return "", err
 		}
 	}
 	line, err := r.ReadSlice('\n')

@@ -56,7 +56,7 @@ func (x *Executor) Run(ctx context.Context, t Target, c Command, sink Sink) (Exi
 	if err := c.check(t); err != nil {
 		return Exit{}, err
 	}
-	r := &run{x: x, t: t, c: c, sink: sink, from: c.Offset, off: c.Offset, sum: sha256.New(), buf: make([]byte, chunk)}
+	r := &run{x: x, t: t, c: c, sink: sink, from: c.Offset, off: c.Offset, sum: sha256.New()}
 	wait := backoff.NewExponentialBackOff()
 	// Even after a day, people see within 5 s that a node is back. One attempt
 	// for all its runs is no burden.
@@ -120,7 +120,6 @@ type run struct {
 
 	from, off int64     // where this call started to read, and where it is
 	sum       hash.Hash // of the bytes between
-	buf       []byte
 
 	linkDown, started, orphan bool
 	mayHaveArrived            bool // a start may have arrived, though no reply came

@@ -61,7 +61,7 @@ func (l *recordingSink) Output(offset int64, p []byte) error {
 	switch {
 	case failing != nil:
 		return failing
-	case offset != want || len(p) > 256<<10:
+	case offset != want || len(p) > 2<<20:
 		return fmt.Errorf("%d bytes of output at %d, not at %d", len(p), offset, want)
 	}
 	return nil

@@ -21,12 +21,15 @@ const callTimeout = 30 * time.Second
 // any more.
 const abandonTimeout = 5 * time.Second
 
-// readSize is how much is read from a channel at once.
-const readSize = 128 << 10
+// readSize is how much is read from a channel at once, after a first read was full. Most commands print little.
+const (
+	firstRead = 4 << 10
+	readSize  = 128 << 10
+)
 
-// chunk is how much a caller gets at once. The SSH channel's window, 2 MiB,
-// bounds what has arrived and is not read yet.
-const chunk = 256 << 10
+// chunk is the most that a caller gets at once. It is the SSH channel's window: so much
+// can arrive while the caller waits for its disk.
+const chunk = 2 << 20
 
 // stream is one command line that a node runs. Read returns its stdout as it
 // arrives; after io.EOF, status returns how it ended. The caller must close the
@@ -74,8 +77,8 @@ func (c *conn) start(ctx context.Context, r request, silenceLimit time.Duration)
 		conn: c, silenceLimit: silenceLimit, ended: make(chan error, 1),
 		pieces: make(chan readResult, 2), spare: make(chan []byte, 2),
 	}
-	s.spare <- make([]byte, readSize)
-	s.spare <- make([]byte, readSize)
+	s.spare <- make([]byte, firstRead)
+	s.spare <- make([]byte, firstRead)
 	s.ctx, s.cancel = context.WithCancel(ctx)
 	begun := make(chan error, 1)
 	go func() {
@@ -223,6 +226,9 @@ func (s *stream) Read(p []byte) (int, error) {
 func (s *stream) next() error {
 	if s.last.err != nil {
 		return s.last.err
+	}
+	if s.last.n == firstRead && len(s.last.buf) == firstRead {
+		s.last.buf = make([]byte, readSize)
 	}
 	if s.last.buf != nil {
 		s.spare <- s.last.buf

@@ -286,7 +286,7 @@ func (t *tail) Write(p []byte) (int, error) {
 	if t.most > 0 && t.total > t.most {
 		return 0, tooMuch(t.most)
 	}
-	t.buf = append(t.buf, p...)
+	t.buf = append(t.buf, p[max(0, len(p)-t.max):]...)
 	if len(t.buf) > 2*t.max {
 		t.buf = append(t.buf[:0], t.buf[len(t.buf)-t.max:]...)
 	}

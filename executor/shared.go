@@ -1,0 +1,80 @@
+package executor
+
+import (
+	"context"
+	"io"
+	"sync"
+	"sync/atomic"
+)
+
+// sharedMost is the longest output that is kept for other callers.
+const sharedMost = 1 << 20
+
+// shared lets equal calls that wait for a node's sessions have one answer. Each gets either its own, or that of
+// a command which was sent after the call was made. So no caller depends on another's patience.
+type shared struct {
+	mu   sync.Mutex
+	open map[question]*askers
+}
+
+type question struct {
+	of      Target
+	command string
+}
+
+// askers are the calls with one question.
+type askers struct {
+	turns chan struct{}
+	came  atomic.Int64 // numbers them
+	left  int64
+	last  atomic.Pointer[answer]
+}
+
+type answer struct {
+	upTo   int64 // the last call that was there before it began
+	output []byte
+	status int
+	err    error
+}
+
+func (a *answer) Write(p []byte) (int, error) {
+	if len(a.output) <= sharedMost {
+		a.output = append(a.output, p...)
+	}
+	return len(p), nil
+}
+
+func (s *shared) do(ctx context.Context, q question, out io.Writer, ask func(io.Writer) (int, error)) (int, error) {
+	s.mu.Lock()
+	if s.open[q] == nil {
+		s.open[q] = &askers{turns: make(chan struct{}, patientPerConn)}
+	}
+	all := s.open[q]
+	number := all.came.Add(1)
+	s.mu.Unlock()
+	defer func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if all.left++; all.left == all.came.Load() {
+			delete(s.open, q)
+		}
+	}()
+	release, err := acquire(ctx, all.turns)
+	if err != nil {
+		return 0, contextError(ctx, q.of, err)
+	}
+	defer release()
+	if a := all.last.Load(); a != nil && number <= a.upTo {
+		if a.err != nil {
+			return 0, a.err
+		}
+		_, err := out.Write(a.output)
+		return a.status, withNode(q.of.Name, err)
+	}
+	a := &answer{upTo: all.came.Load()}
+	a.status, a.err = ask(io.MultiWriter(out, a))
+	if len(a.output) <= sharedMost && (a.err == nil || ctx.Err() == nil && kindOf(a.err) == Unreachable) {
+		all.last.Store(a)
+	}
+	return a.status, a.err
+}
