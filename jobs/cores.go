@@ -15,22 +15,32 @@ import (
 	"alsbot/store"
 )
 
-// KnowCore records by what the core of a configured cluster is known, and returns it. While an
-// address has shown no host key, it may be another one of the machine that was known before.
+// KnowCore records by what the core of a configured cluster is known, and returns it.
 func KnowCore(ctx context.Context, st store.Store, c config.Cluster) ([]string, error) {
-	now := append([]string{addressOf(c)}, executor.OwnKeys(core(c))...)
+	now := marksOf(c)
 	var before []string
 	err := st.View(ctx, func(tx store.Tx) (err error) { before, err = runs.Core(tx, c.Name); return err })
-	known := now
-	if len(now) == 1 && slices.Contains(before, now[0]) {
-		known = before
-	} else if len(now) == 1 {
-		known = append(before, now[0])
-	}
-	if err != nil || slices.Equal(before, known) {
+	if err != nil || slices.Equal(before, now) {
 		return now, err
 	}
-	return now, st.Update(ctx, func(tx store.Tx) error { return runs.SetCore(tx, c.Name, known) })
+	return now, st.Update(ctx, func(tx store.Tx) error { return recordCore(tx, c.Name, now) })
+}
+
+func marksOf(c config.Cluster) []string {
+	return append([]string{addressOf(c)}, executor.OwnKeys(core(c))...)
+}
+
+// recordCore records the marks of a core. While an address has shown no host key, it may be another one of the
+// machine that was known before.
+func recordCore(tx store.Tx, cluster string, now []string) error {
+	before, err := runs.Core(tx, cluster)
+	if err != nil || slices.Equal(before, now) || len(now) == 1 && slices.Contains(before, now[0]) {
+		return err
+	}
+	if len(now) == 1 {
+		now = append(before, now[0])
+	}
+	return runs.SetCore(tx, cluster, now)
 }
 
 func addressOf(c config.Cluster) string { return strings.TrimSpace(c.Core + " " + c.Via) }
@@ -40,8 +50,10 @@ func addressOf(c config.Cluster) string { return strings.TrimSpace(c.Core + " " 
 func LeftBehind(cfg *config.Config, cores map[string][]string) map[string]string {
 	present := map[string]string{}
 	for name, marks := range cores {
-		i := slices.IndexFunc(cfg.Clusters, func(c config.Cluster) bool { return slices.Contains(marks, addressOf(c)) })
-		if _, known := cfg.Cluster(name); !known && i >= 0 {
+		if _, known := cfg.Cluster(name); known {
+			continue
+		}
+		if i := slices.IndexFunc(cfg.Clusters, func(c config.Cluster) bool { return slices.Contains(marks, addressOf(c)) }); i >= 0 {
 			present[name] = cfg.Clusters[i].Name
 		}
 	}
@@ -56,13 +68,13 @@ func WhatStays(former, present string) string {
 
 // Meet records when alsbot came to know each of these clusters, and their cores.
 func Meet(ctx context.Context, st store.Store, seen []config.Cluster, now time.Time) error {
+	var marks [][]string
 	for _, c := range seen {
-		if _, err := KnowCore(ctx, st, c); err != nil {
-			return err
-		}
+		marks = append(marks, marksOf(c))
 	}
 	return st.Update(ctx, func(tx store.Tx) (err error) {
-		for _, c := range seen {
+		for i, c := range seen {
+			err = errors.Join(err, recordCore(tx, c.Name, marks[i]))
 			if _, known, bad := report.Met.Get(tx, c.Name); !known {
 				err = errors.Join(err, bad, report.Met.Put(tx, c.Name, now.UTC().Round(0)))
 			}

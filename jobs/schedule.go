@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/go-co-op/gocron/v2"
+	"golang.org/x/sync/errgroup"
 
 	"alsbot/als"
 	"alsbot/config"
@@ -20,6 +20,7 @@ import (
 const (
 	onTime    = time.Minute // a younger slot is not late
 	mostSlots = 500         // rows on the ledger for one gap
+	dueAtOnce = 1000        // schedules that are settled at the same time, and so share a commit
 )
 
 // scheduler runs the config's schedules and keeps the ledger of their slots.
@@ -187,9 +188,13 @@ func (sc *scheduler) timers() ([]*timer, error) {
 
 // partSchedules notes which schedules the config has no longer.
 func (sc *scheduler) partSchedules(tx store.Tx) error {
+	present := map[string]bool{}
+	for _, s := range sc.cfg.Schedules {
+		present[s.Name] = true
+	}
 	var gone []runs.Schedule
 	err := runs.Schedules.Scan(tx, store.Range{}, func(name string, s runs.Schedule) bool {
-		if !s.Gone && !slices.ContainsFunc(sc.cfg.Schedules, func(c config.Schedule) bool { return c.Name == name }) {
+		if !s.Gone && !present[name] {
 			gone = append(gone, s)
 		}
 		return true
@@ -204,18 +209,24 @@ func (sc *scheduler) partSchedules(tx store.Tx) error {
 // due settles what has become due for the schedules of a timer.
 func (sc *scheduler) due(ctx context.Context, t *timer) {
 	now := time.Now()
-	var bad error
-	for _, s := range t.names {
-		id, err := sc.settleSlots(ctx, s, t, now)
-		if err != nil && ctx.Err() == nil {
-			bad = err
-			sc.log.Error("keeping a schedule", "schedule", s.Name, "error", err)
-		}
+	ids := make([]string, len(t.names))
+	var g errgroup.Group
+	g.SetLimit(dueAtOnce)
+	for i, s := range t.names {
+		g.Go(func() (err error) {
+			ids[i], err = sc.settleSlots(ctx, s, t, now)
+			if err = ignoreIfDone(ctx, err); err != nil {
+				sc.log.Error("keeping a schedule", "schedule", s.Name, "error", err)
+			}
+			return err
+		})
+	}
+	t.checks.done(now, g.Wait())
+	for _, id := range ids {
 		if id != "" {
 			sc.kick(id)
 		}
 	}
-	t.checks.done(now, bad)
 }
 
 // settleSlots puts every slot up to now on the ledger, each once, and creates
