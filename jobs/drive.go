@@ -23,12 +23,12 @@ const retryStore = 2 * time.Second
 // in the store, so it can stop between any two lines and start again.
 func (e *Engine) drive(ctx context.Context, d *driver) {
 	defer e.drivers.remove(d)
-	defer d.releasePlaces()
 	for ctx.Err() == nil {
 		r, a, err := e.ledger.Load(ctx, d.run)
 		var gone *runs.NotFoundError
 		switch {
 		case errors.As(err, &gone), ctx.Err() != nil:
+			e.reads.leave(d.run)
 			return
 		case errors.Is(err, store.ErrUnavailable): // the store says so itself
 			d.rest(ctx, retryStore)
@@ -38,7 +38,7 @@ func (e *Engine) drive(ctx context.Context, d *driver) {
 			d.rest(ctx, longest)
 			continue
 		case r.State.Final():
-			if d.live { // else it ended before, and somebody kicked it again
+			if e.reads.leave(d.run) || d.live { // else it ended before, and somebody kicked it again
 				e.finish(ctx, r)
 			}
 			return
@@ -46,33 +46,36 @@ func (e *Engine) drive(ctx context.Context, d *driver) {
 		d.live = true
 		going := ctx
 		if readOnly(r) { // looks must not use up a node's sessions: anyone can make many
-			if !e.takePlaces(ctx, d, r) {
-				continue
-			}
 			going = executor.Patient(ctx)
+			if ok, late := e.reads.take(r); late != nil {
+				d.rest(ctx, e.pauseAfter(ctx, d, r, unplanned(ctx, e.ledger, r.ID, late)))
+				continue
+			} else if !ok {
+				return // places.go starts another driver
+			}
 		}
-		if pause := e.advanceLogged(going, d, r, a); pause > 0 {
+		pause, err := e.advance(going, d, r, a)
+		if pause = max(pause, e.pauseAfter(ctx, d, r, err)); pause > 0 {
 			d.rest(ctx, pause)
 		}
 	}
 }
 
-// advanceLogged does the next thing for a run and returns how long to rest. It
+// pauseAfter returns how long a run rests after an error, if there is one. It
 // logs an error once, as the same one may last for days.
-func (e *Engine) advanceLogged(ctx context.Context, d *driver, r runs.Run, a *runs.Approval) (pause time.Duration) {
-	pause, err := e.advance(ctx, d, r, a)
+func (e *Engine) pauseAfter(ctx context.Context, d *driver, r runs.Run, err error) time.Duration {
 	if errors.Is(err, store.ErrTooLong) { // and always will be: the cluster says more than a record holds
 		err = e.ledger.Fail(ctx, r.ID, fmt.Sprintf("@%s returned more than alsbot can store: %v", r.Request.Cluster, err), als.Advice{})
 	}
 	if err == nil || ctx.Err() != nil {
 		d.logged = ""
-		return pause
+		return 0
 	}
 	if text := err.Error(); text != d.logged {
 		d.logged = text
 		e.log.Error("carrying a run forward", "run", r.ID, "state", r.State, "error", err)
 	}
-	return max(pause, retryStore)
+	return retryStore
 }
 
 // advance does the next thing for a run. It returns how long there is nothing
@@ -190,8 +193,10 @@ func (e *Engine) plan(ctx context.Context, d *driver, r runs.Run) error {
 // finish does what follows the end of a run: it tells the rest of alsbot, and
 // the next run in the cluster's queue starts.
 func (e *Engine) finish(ctx context.Context, r runs.Run) {
-	for _, id := range e.queued(ctx, runs.QueueOf(r.Request)) {
-		e.Kick(id)
+	if !readOnly(r) {
+		for _, id := range e.queued(ctx, runs.QueueOf(r.Request)) {
+			e.Kick(id)
+		}
 	}
 	e.ended(ctx, r)
 }

@@ -54,21 +54,24 @@ func (ds *drivers) kick(id string) {
 	ds.start(d)
 }
 
+// remove forgets a driver that has returned. A kick that it hasn't seen starts another.
 func (ds *drivers) remove(d *driver) {
 	ds.mu.Lock()
-	defer ds.mu.Unlock()
 	delete(ds.byRun, d.run)
+	ds.mu.Unlock()
+	if len(d.wake) > 0 {
+		ds.kick(d.run)
+	}
 }
 
 // driver carries one run forward. A value in wake tells it to look again.
 type driver struct {
 	run    string
 	wake   chan struct{}
-	live   bool     // it has seen the run before its end
-	ours   bool     // no earlier store was put back since the request of a change
-	logged string   // the last error that it logged
-	places []places // those of a read, as far as it has them
-	waits  string   // what the queued run waited for last
+	live   bool   // it has seen the run before its end
+	ours   bool   // no earlier store was put back since the request of a change
+	logged string // the last error that it logged
+	waits  string // what the queued run waited for last
 }
 
 // nudge wakes the driver, now or when it rests next.

@@ -78,8 +78,9 @@ func New(o Options) (*Engine, error) {
 	e := &Engine{
 		log: o.Log, ledger: o.Ledger, ended: o.Ended,
 		policy: policy{o.Config, all}, rights: &rights{cfg: o.Config, dir: o.Directory, log: o.Log},
-		drivers: newDrivers(), reads: newReadPlaces(o.Config.Clusters),
+		drivers: newDrivers(),
 	}
+	e.reads = newReadPlaces(e.Kick)
 	if e.ended == nil {
 		e.ended = func(context.Context, runs.Run) {}
 	}

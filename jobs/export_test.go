@@ -2,11 +2,9 @@ package jobs
 
 import (
 	"context"
-	"strconv"
 	"time"
 
 	"alsbot/als"
-	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -32,19 +30,8 @@ func AnsweredCommands() (names []string) {
 	return names
 }
 
-// ReadsAtOnce returns how many reads of one cluster get a place if each of some
-// people asks for a number of them.
-func ReadsAtOnce(people, each int) (n int) {
-	rp := newReadPlaces([]config.Cluster{{Name: "prod"}})
-	for person := range people {
-		for range each {
-			r := runs.Run{Request: als.Request{Cluster: "prod"}, By: runs.Principal{ID: strconv.Itoa(person)}}
-			if needs := rp.of(r); len(needs[0]) < cap(needs[0]) && len(needs[1]) < cap(needs[1]) {
-				needs[0] <- struct{}{}
-				needs[1] <- struct{}{}
-				n++
-			}
-		}
-	}
-	return n
+// ReadPlaces returns the two methods of new places for reads.
+func ReadPlaces(kick func(run string)) (take func(runs.Run) (bool, error), leave func(run string) bool) {
+	rp := newReadPlaces(kick)
+	return rp.take, rp.leave
 }

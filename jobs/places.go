@@ -1,13 +1,11 @@
 package jobs
 
 import (
-	"context"
 	"fmt"
 	"sync"
 	"time"
 
 	"alsbot/als"
-	"alsbot/config"
 	"alsbot/runs"
 )
 
@@ -19,73 +17,99 @@ const (
 	readsOfOne  = 20
 )
 
-// places are the places for the reads of a cluster, or of one person there. A
-// read that is carried forward holds one of each.
-type places chan struct{}
+// places are those for the reads of a cluster, or of one person there.
+type places struct {
+	most, taken int
+	line        []*reader // who waits, first the longest
+}
+
+// reader is a read that has places or waits for one. While it waits it has no driver: this is all that it costs.
+type reader struct {
+	run   string
+	needs []*places // in the order in which it takes them
+	has   int
+	timer *time.Timer // ends the waiting
+	late  bool
+}
 
 // readPlaces holds the places of all clusters.
 type readPlaces struct {
-	mu       sync.Mutex
-	clusters map[string]places
-	people   map[string]places // by cluster and person; there are no more of them than people with rights
+	kick func(run string) // once it has its places, or has waited for too long
+
+	mu      sync.Mutex
+	places  map[string]*places // by cluster, and by cluster and person; there are no more of them than people with rights
+	readers map[string]*reader
 }
 
-func newReadPlaces(clusters []config.Cluster) *readPlaces {
-	rp := &readPlaces{clusters: map[string]places{}, people: map[string]places{}}
-	for _, c := range append([]config.Cluster{{}}, clusters...) { // one without a name is for what concerns all
-		rp.clusters[c.Name] = make(places, readsAtOnce)
-	}
-	return rp
-}
-
-// of returns the places that a read needs, in the order in which it takes them. A
-// cluster that left the config has none.
-func (rp *readPlaces) of(r runs.Run) []places {
-	all, ok := rp.clusters[r.Request.Cluster]
-	if !ok {
-		return nil
-	}
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	key := r.Request.Cluster + "/" + string(r.By.Source) + "/" + r.By.ID
-	if rp.people[key] == nil {
-		rp.people[key] = make(places, readsOfOne)
-	}
-	return []places{rp.people[key], all}
+func newReadPlaces(kick func(run string)) *readPlaces {
+	return &readPlaces{kick: kick, places: map[string]*places{}, readers: map[string]*reader{}}
 }
 
 // readOnly reports whether a run changes nothing.
 func readOnly(r runs.Run) bool { return r.Effect == als.Read || r.Request.Dry }
 
-// takePlaces waits until the driver has all places that a read needs. It returns false if the
-// driver was woken, and has to look at the run again. A read that waits for too long ends in words.
-func (e *Engine) takePlaces(ctx context.Context, d *driver, r runs.Run) bool {
-	timer := time.NewTimer(checkLimit)
-	defer timer.Stop()
-	for needs := e.reads.of(r); len(d.places) < len(needs); {
-		next := needs[len(d.places)]
-		select {
-		case next <- struct{}{}:
-			d.places = append(d.places, next)
-		case <-d.wake:
-			return false
-		case <-ctx.Done():
-			return false
-		case <-timer.C:
-			why := fmt.Sprintf("more than %d commands were waiting for @%s, and this one got no turn within %s. Nothing changed",
-				cap(next), r.Request.Cluster, checkLimit)
-			err := e.ledger.Fail(ctx, d.run, why, als.Advise("Check that the cluster's nodes are up, then try again"))
-			if err != nil && ctx.Err() == nil {
-				e.log.Error("ending a command that waits for too long", "run", d.run, "error", err)
-			}
+// take reports whether a read has its places. If not, it is in line for them. The error is for people.
+func (rp *readPlaces) take(r runs.Run) (ok bool, err error) {
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	rd := rp.readers[r.ID]
+	if rd == nil {
+		person := r.Request.Cluster + "/" + string(r.By.Source) + "/" + r.By.ID
+		rd = &reader{run: r.ID, needs: []*places{rp.of(person, readsOfOne), rp.of(r.Request.Cluster, readsAtOnce)}}
+		rd.timer = time.AfterFunc(checkLimit, func() {
+			rp.mu.Lock()
+			defer rp.mu.Unlock()
+			rd.late = true
+			rp.kick(rd.run)
+		})
+		rp.readers[r.ID] = rd
+		rd.moveUp()
+	}
+	if ok = rd.has == len(rd.needs); ok || !rd.late {
+		return ok, nil
+	}
+	return false, &als.Refusal{Next: als.Advise("Check that the cluster's nodes are up, then try again"),
+		Text: fmt.Sprintf("more than %d commands were waiting for @%s, and this one got no turn within %s. Nothing changed",
+			rd.needs[rd.has].most, r.Request.Cluster, checkLimit)}
+}
+
+func (rp *readPlaces) of(key string, most int) *places {
+	if rp.places[key] == nil {
+		rp.places[key] = &places{most: most}
+	}
+	return rp.places[key]
+}
+
+// moveUp takes places until it has all, which it reports, or has to join a line.
+func (rd *reader) moveUp() bool {
+	for _, p := range rd.needs[rd.has:] {
+		if p.taken == p.most {
+			p.line = append(p.line, rd)
 			return false
 		}
+		p.taken++
+		rd.has++
 	}
+	rd.timer.Stop()
 	return true
 }
 
-func (d *driver) releasePlaces() {
-	for _, p := range d.places {
-		<-p
+// leave passes on the places of a run that has ended. It reports whether the run had any, or was in line.
+func (rp *readPlaces) leave(run string) bool {
+	rp.mu.Lock()
+	defer rp.mu.Unlock()
+	rd := rp.readers[run]
+	if rd == nil {
+		return false
 	}
+	delete(rp.readers, run)
+	rd.timer.Stop()
+	for _, p := range rd.needs[:rd.has] {
+		for p.taken--; p.taken < p.most && len(p.line) > 0; p.line = p.line[1:] {
+			if next := p.line[0]; rp.readers[next.run] == next && next.moveUp() {
+				rp.kick(next.run)
+			}
+		}
+	}
+	return true
 }
