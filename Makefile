@@ -66,8 +66,12 @@ check: test race ## exactly what CI runs: the tests, the fault list in short, an
 lint: ## gofmt, go mod tidy, go vet and golangci-lint
 	@scripts/lint
 
-bench: ## the figures that matter, beside their limits, in one run
-	go test -run '^$$' -bench Figures -benchtime 1x -timeout 10m ./bench
+bench: tools bin/bolt/node_modules ## measure alsbot beside its peers and limits, into docs/performance.md; BENCH=-short only prints a few rows
+	go test ./bench -run '^$$' -bench Figures -benchtime 1x $(BENCH)
+
+bin/bolt/node_modules: sim/workspace/testdata/bolt/package-lock.json
+	mkdir -p bin/bolt && cp $(<D)/package*.json bin/bolt
+	cd bin/bolt && npm ci --no-audit --no-fund --ignore-scripts --prefer-offline
 
 faults: tools simnode ## break everything on purpose and show that no run is lost or doubled (25 minutes)
 	ALSBOT_FAULTS=ci go test -v -count 1 -parallel 64 -timeout 60m -run TestFaults ./faults

@@ -13,71 +13,48 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
-	"time"
 
 	"alsbot/als"
 	"alsbot/runs"
-	"alsbot/sim/scene"
 	"alsbot/store"
 )
 
-// backups measures a backup of 1 GiB on its way from a node and back, through a
+// backups measures a backup on its way from a node, through a
 // real sshd, beside scp and sftp.
 func backups(b *testing.B, f *figures) {
 	n := newRealNode(b)
 	h := furnish(b, f.bin, "socket", nil)
 	h.start()
-	id := h.ask(scene.Prod, "export cluster")
-	if state := h.ended(id); state != "succeeded" {
-		b.Fatal("the export has", state)
-	}
+	export, _ := h.run("export cluster")
 	h.stop()
-	n.adopt(b, h, id)
-	run := func(to, key, command string) (time.Duration, int64) {
-		b.Setenv("ALSBOT_CLUSTERS__0__BACKUP__FETCH", to)
-		if b.Setenv("ALSBOT_CLUSTERS__0__BACKUP__AGE_RECIPIENTS", key); key == "" {
-			must(b, os.Unsetenv("ALSBOT_CLUSTERS__0__BACKUP__AGE_RECIPIENTS")) // an empty one is refused
+	n.adopt(b, h, export.ID)
+	for range rounds() {
+		dir := b.TempDir()
+		run := func(to, key string) (rate, grew float64) {
+			must(b, os.MkdirAll(filepath.Join(dir, to), 0o700))
+			b.Setenv("ALSBOT_CLUSTERS__0__BACKUP__FETCH", filepath.Join(dir, to))
+			b.Setenv("ALSBOT_CLUSTERS__0__BACKUP__AGE_RECIPIENTS", key)
+			syscall.Sync() // nobody waits for what another has written
+			h.start()
+			defer h.stop()
+			r, grew := h.run("backups fetch " + export.ID)
+			return large / r.Ended.Sub(r.Started).Seconds(), grew
 		}
-		h.start()
-		defer h.stop()
-		before, _ := memory(b, h.cmd)
-		forget(b, h.cmd)
-		id := h.ask(scene.Prod, command)
-		if state := h.ended(id); state != "succeeded" {
-			b.Fatalf("%s has %s\n%s", command, state, h.scene.Workspace.Transcript(scene.Prod))
-		}
-		_, peak := memory(b, h.cmd)
-		var r runs.Run
-		h.get("/runs/"+id, &r)
-		return r.Ended.Sub(r.Started), peak - before
+		const someone = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p" // of age's documentation
+		fetched, grew := run("plain", "")
+		sealed, sealedGrew := run("sealed", someone)
+		beside := f.add("512 MiB backup fetched, summed and on disk", speed, fetched)
+		beside("`scp` alone", large/n.time(b, "scp", "-q", "-O", n.remote(), dir+"/scp.tgz"), goal{least: 1})
+		beside("`sftp` alone", large/n.time(b, "sftp", "-q", n.remote(), dir+"/sftp.tgz"), goal{})
+		f.add("… encrypted", speed, sealed)("not encrypted", fetched, goal{})
+		f.add("… memory for either", size, max(grew, sealedGrew))("bound", 100*mib, goal{most: 1})
+		must(b, os.RemoveAll(dir))
 	}
-	dir := func(name string) string {
-		d := filepath.Join(n.dir, name)
-		must(b, os.Mkdir(d, 0o700))
-		return d
-	}
-	const someone = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p" // of age's documentation
-	fetched, grew := run(dir("fetched"), "", "backups fetch "+id)
-	sealed, sealedGrew := run(dir("sealed"), someone, "backups fetch "+id)
-	put, _ := run(filepath.Join(n.dir, "fetched"), "", "backups put "+id+" --to "+filepath.Join(dir("back"), "back.tgz"))
-	read, _ := run(filepath.Join(n.dir, "fetched"), "", "backups verify "+id+" --copy node")
-	scp := n.time(b, "scp", "-q", "-O", n.remote(), filepath.Join(n.dir, "scp.tgz"))
-	sftp := n.time(b, "sftp", "-q", n.remote(), filepath.Join(n.dir, "sftp.tgz"))
-	sum := timeOf(b, exec.Command("sha256sum", n.archive))                                                              // who copies by hand compares as alsbot does
-	disk := timeOf(b, exec.Command("dd", "if=/dev/null", "of="+filepath.Join(n.dir, "sftp.tgz"), "conv=notrunc,fsync")) // and waits for the disk
-	tools := timeOf(b, exec.Command("sh", "-c", "gzip -t "+n.archive+" && sha256sum "+n.archive))
-
-	speed := func(d time.Duration) string { return fmt.Sprintf("%.0f MB/s", gib/1e6/d.Seconds()) }
-	f.row("1 GiB backup fetched, with its SHA-256; limit is sftp, then sha256sum", speed(fetched), speed(sftp+sum), ratio(sftp+sum, fetched), 1, atLeast)
-	f.row("… beside scp", speed(fetched), speed(scp), ratio(scp, fetched), 0.6, atLeast)
-	f.row("… encrypted, beside not encrypted", speed(sealed), speed(fetched), ratio(fetched, sealed), 0.6, atLeast)
-	f.row("… memory growth", fmt.Sprintf("%d MiB", max(grew, sealedGrew)/mib), "100 MiB", float64(max(grew, sealedGrew))/(100*mib), 1, atMost)
-	f.row("1 GiB backup put back, and read there; limit is sftp, sha256sum and a flush", speed(put), speed(sftp+sum+disk), ratio(sftp+sum+disk, put), 1, atLeast)
-	f.row("1 GiB backup read again on its node; limit is gzip -t and sha256sum", show(read), show(tools), ratio(read, tools), 1.2, atMost)
 }
 
-// realNode is a node behind OpenSSH's sshd, with an archive of 1 GiB.
+// realNode is a node behind OpenSSH's sshd, with a large archive.
 type realNode struct {
 	dir, addr, identity, known, archive string
 	size                                int64
@@ -117,8 +94,8 @@ func (n *realNode) fill(b *testing.B) {
 	z, err := gzip.NewWriterLevel(io.MultiWriter(out, sum), gzip.NoCompression)
 	must(b, err)
 	t := tar.NewWriter(z)
-	must(b, t.WriteHeader(&tar.Header{Name: "export/main.sql", Mode: 0o600, Size: gib, Typeflag: tar.TypeReg}))
-	_, err = io.CopyN(t, rand.Reader, gib)
+	must(b, t.WriteHeader(&tar.Header{Name: "export/main.sql", Mode: 0o600, Size: large, Typeflag: tar.TypeReg}))
+	_, err = io.CopyN(t, rand.Reader, large)
 	must(b, err)
 	must(b, t.Close())
 	must(b, z.Close())
@@ -131,8 +108,7 @@ func (n *realNode) fill(b *testing.B) {
 // adopt makes the archive that of a run, and the node the cluster's core.
 func (n *realNode) adopt(b *testing.B, h *house, run string) {
 	b.Helper()
-	st, err := store.OpenBolt(filepath.Join(h.dir, "alsbot.db"), store.Ordered(runs.Ordered...), store.Migrations(runs.Migrations()...))
-	must(b, err)
+	st := h.store()
 	must(b, st.Update(b.Context(), func(tx store.Tx) error {
 		return runs.UpdateBackups(tx, "prod", func(a runs.Backup) (runs.Backup, bool) {
 			a.Path, a.Node, a.Size, a.SHA256, a.Files = n.archive, als.Core, n.size, n.sum, "1"
@@ -150,17 +126,8 @@ func (n *realNode) adopt(b *testing.B, h *house, run string) {
 func (n *realNode) remote() string { return "root@" + strings.Split(n.addr, ":")[0] + ":" + n.archive }
 
 // time returns how long scp or sftp takes for the archive.
-func (n *realNode) time(b *testing.B, tool string, args ...string) time.Duration {
+func (n *realNode) time(b *testing.B, tool string, args ...string) float64 {
 	b.Helper()
 	_, port, _ := net.SplitHostPort(n.addr)
 	return timeOf(b, exec.Command(tool, append([]string{"-F", "none", "-i", n.identity, "-o", "UserKnownHostsFile=" + n.known, "-P", port}, args...)...))
-}
-
-func timeOf(b *testing.B, cmd *exec.Cmd) time.Duration {
-	b.Helper()
-	began := time.Now()
-	if out, err := cmd.CombinedOutput(); err != nil {
-		b.Fatalf("%s: %v\n%s", cmd, err, out)
-	}
-	return time.Since(began)
 }

@@ -1,18 +1,19 @@
-// Package bench_test measures alsbot beside its limits. A limit is the same
+// Package bench_test measures alsbot beside its peers and its limits. A limit is the same
 // work in bare Go with nothing around it, in the same run, on the same disk.
-// `make bench` prints one table; docs/performance.md explains it.
+// `make bench` writes the table of docs/performance.md, which explains it.
 package bench_test
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
-	"text/tabwriter"
 	"time"
 
 	"alsbot/sim/node"
@@ -22,82 +23,116 @@ import (
 func TestMain(m *testing.M) {
 	node.Main()
 	store.CheckMain()
-	limitMain()
 	os.Exit(m.Run())
 }
 
-// BenchmarkFigures runs once, whatever -benchtime says, and prints the table.
+// BenchmarkFigures runs once, whatever -benchtime says, and prints the table. A whole one goes into the document.
 func BenchmarkFigures(b *testing.B) {
-	if b.N > 1 {
-		return
+	f := &figures{bin: os.Getenv("BENCH_BINARY"), limit: build(b, "./testdata/limit")}
+	whole := f.bin == "" && !testing.Short()
+	if f.bin == "" {
+		f.bin = build(b, "alsbot/cmd/alsbot")
 	}
-	f := &figures{bin: build(b)}
 	for _, part := range []struct {
 		name    string
 		measure func(*testing.B, *figures)
+		short   bool
 	}{
-		{"acknowledgement", acknowledgement},
-		{"burst", burst},
-		{"read", warmRead},
-		{"output", output},
-		{"memory", idle},
-		{"start", startUp},
-		{"store", durableWrites},
-		{"backups", backups},
+		{"acknowledgement", acknowledgement, true}, {"crowd", crowd, false}, {"read", warmRead, true}, {"start", startUp, true},
+		{"store", durableWrites, false}, {"clusters", manyClusters, false}, {"schedules", manySchedules, false},
+		{"history", history, false}, {"output", output, false}, {"backups", backups, false},
 	} {
-		b.Run(part.name, func(b *testing.B) { part.measure(b, f) })
+		before := len(f.rows)
+		if part.short || !testing.Short() {
+			b.Run(part.name, func(b *testing.B) { part.measure(b, f) })
+		}
+		whole = whole && len(f.rows) > before
 	}
-	f.print()
+	table := f.table()
+	fmt.Print(table)
+	if whole && !b.Failed() {
+		const path, mark = "../docs/performance.md", "<!-- make bench -->\n"
+		text, err := os.ReadFile(path)
+		must(b, err)
+		parts := strings.Split(string(text), mark)
+		parts[1] = table
+		must(b, os.WriteFile(path, []byte(strings.Join(parts, mark)), 0o644))
+	}
+}
+
+// rounds is how often each row is measured.
+func rounds() int {
+	if testing.Short() {
+		return 1
+	}
+	return 3
 }
 
 // figures collects the rows of the table.
 type figures struct {
-	bin  string // path of the alsbot binary
-	rows [][]string
+	bin, limit string // the programs
+	rows       []*row
 }
 
-// row adds a row. A lower ratio is better, or a higher one with atLeast. A
-// goal of 0 means no goal.
-func (f *figures) row(what, alsbot, limit string, ratio float64, goal float64, is string) {
-	verdict := "ok"
+// row holds what alsbot and what stands beside it have come to in each round.
+type row struct {
+	what, beside string
+	unit         unit
+	goal         goal
+	ours, theirs []float64
+}
+
+// goal bounds the ratio of a row; 0 is no bound.
+type goal struct{ least, most float64 }
+
+// add records a round of alsbot, and returns a function that does so for what stands beside it.
+func (f *figures) add(what string, u unit, ours float64) func(beside string, theirs float64, g goal) {
+	return func(beside string, theirs float64, g goal) {
+		i := slices.IndexFunc(f.rows, func(r *row) bool { return r.what == what && r.beside == beside })
+		if i < 0 {
+			i, f.rows = len(f.rows), append(f.rows, &row{what: what, beside: beside, unit: u, goal: g})
+		}
+		r := f.rows[i]
+		r.ours, r.theirs = append(r.ours, ours), append(r.theirs, theirs)
+	}
+}
+
+func (f *figures) table() string {
+	info, _ := os.ReadFile("/proc/cpuinfo") // what is unknown stays empty
+	_, cpu, _ := strings.Cut(regexp.MustCompile(`model name.*`).FindString(string(info)), ": ")
+	commit, _ := exec.Command("git", "describe", "--always", "--dirty").Output()
+	text := fmt.Sprintf("\n%s, commit `%s`, %d cores (%s), %s, loopback.\n\n", time.Now().Format("2 January 2006"),
+		strings.TrimSpace(string(commit)), runtime.NumCPU(), cmp.Or(cpu, runtime.GOARCH), runtime.Version())
+	text += "| | alsbot | beside | | ratio | goal |\n|---|---|---|---|---|---|\n"
+	for i, r := range f.rows {
+		ours, theirs := median(r.ours), median(r.theirs)
+		first := r.what + " | " + r.unit(ours)
+		if i > 0 && f.rows[i-1].what == r.what {
+			first = "|"
+		}
+		text += fmt.Sprintf("| %s | %s | %s | %.2f | %s |\n", first, r.beside, r.unit(theirs), ours/theirs, r.goal.verdict(ours/theirs))
+	}
+	return text + "\n"
+}
+
+func (g goal) verdict(ratio float64) string {
+	met := map[bool]string{true: "met", false: "**missed**"}
 	switch {
-	case goal == 0:
-		verdict = "-"
-	case is == atMost && ratio > goal, is == atLeast && ratio < goal:
-		verdict = "OVER"
+	case g.most > 0:
+		return fmt.Sprintf("≤ %.4g, %s", g.most, met[ratio <= g.most])
+	case g.least > 0:
+		return fmt.Sprintf("≥ %.4g, %s", g.least, met[ratio >= g.least])
 	}
-	word := is + " " + strconv.FormatFloat(goal, 'g', 3, 64)
-	if goal == 0 {
-		word = "-"
-	}
-	f.rows = append(f.rows, []string{what, alsbot, limit, fmt.Sprintf("%.2f", ratio), word, verdict})
+	return ""
 }
 
-const (
-	atMost  = "<="
-	atLeast = ">="
-)
-
-func (f *figures) print() {
-	w := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	_, _ = fmt.Fprintln(w, "\nrow\talsbot\tlimit\tratio\tgoal\t")
-	for _, r := range f.rows {
-		_, _ = fmt.Fprintln(w, strings.Join(r, "\t"))
-	}
-	_ = w.Flush()
-}
-
-// build builds the binary as `make build` does.
-func build(b *testing.B) string {
+// build builds a program as `make build` does.
+func build(b *testing.B, pkg string) string {
 	b.Helper()
-	if bin := os.Getenv("BENCH_BINARY"); bin != "" {
-		return bin // a binary built differently, for a profile
-	}
-	bin := filepath.Join(b.TempDir(), "alsbot")
-	cmd := exec.CommandContext(b.Context(), "make", "-C", "..", "build", "PROGRAM="+bin)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		b.Fatalf("building alsbot: %v\n%s", err, out)
-	}
+	bin := filepath.Join(b.TempDir(), filepath.Base(pkg))
+	cmd := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w", "-o", bin, pkg)
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	timeOf(b, cmd)
 	return bin
 }
 
@@ -108,27 +143,50 @@ func must(b *testing.B, err error) {
 	}
 }
 
-// times holds the durations of many runs of one thing.
-type times []time.Duration
+func median(all []float64) float64 { return slices.Sorted(slices.Values(all))[len(all)/2] }
 
-func (t times) at(quantile float64) time.Duration {
-	s := slices.Sorted(slices.Values(t))
-	return s[min(len(s)-1, int(quantile*float64(len(s))))]
+// timed returns the median of n calls, in seconds, as all times here are.
+func timed(n int, fn func()) float64 {
+	all := make([]float64, n)
+	for i := range all {
+		began := time.Now()
+		fn()
+		all[i] = time.Since(began).Seconds()
+	}
+	return median(all)
 }
 
-func (t times) median() time.Duration { return t.at(0.5) }
+// timeOf runs a program and drops its output.
+func timeOf(b *testing.B, cmd *exec.Cmd) float64 {
+	b.Helper()
+	var said strings.Builder
+	cmd.Stderr = &said
+	return timed(1, func() {
+		if err := cmd.Run(); err != nil {
+			b.Fatalf("%s: %v\n%s", cmd, err, &said)
+		}
+	})
+}
 
-func ratio(a, b time.Duration) float64 { return float64(a) / float64(b) }
+// unit formats a figure.
+type unit func(float64) string
 
-// show formats a duration with three digits.
-func show(d time.Duration) string {
-	switch {
-	case d < time.Millisecond:
-		return fmt.Sprintf("%.0f µs", float64(d)/1e3)
-	case d < time.Second:
-		return fmt.Sprintf("%.2f ms", float64(d)/1e6)
+func perSecond(n float64) string { return fmt.Sprintf("%.0f/s", n) }
+func speed(n float64) string     { return fmt.Sprintf("%.0f MB/s", n/1e6) }
+func count(n float64) string     { return fmt.Sprintf("%.0f", n) }
+
+func seconds(s float64) string {
+	if s < 0.999 {
+		return fmt.Sprintf("%.3g ms", s*1e3)
 	}
-	return fmt.Sprintf("%.2f s", d.Seconds())
+	return fmt.Sprintf("%.3g s", s)
+}
+
+func size(n float64) string {
+	if n < mib {
+		return fmt.Sprintf("%.1f KiB", n/1024)
+	}
+	return fmt.Sprintf("%.1f MiB", n/mib)
 }
 
 const mib = 1 << 20

@@ -3,27 +3,29 @@ package bench_test
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"alsbot/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/store"
 )
 
-// house is a scene with alsbot in it, as a process of its own.
+// house is a server in a process of its own: alsbot in a scene, or a peer without one.
 type house struct {
 	b     *testing.B
 	scene *scene.Scene
-	bin   string
+	argv  []string
 	dir   string
 	admin string // address of health and metrics
 	slack string // address of the listener in HTTP mode
@@ -37,13 +39,15 @@ const patience = 2 * time.Minute // a safety limit
 // furnish starts a scene. change edits the text of the config.
 func furnish(b *testing.B, bin, mode string, change func(yaml string, c *node.Cluster) string) *house {
 	b.Helper()
-	h := &house{b: b, bin: bin, dir: b.TempDir(), admin: freeAddr(b), slack: freeAddr(b)}
+	h := &house{b: b, dir: b.TempDir(), admin: freeAddr(b), slack: freeAddr(b)}
 	var err error
 	h.scene, err = scene.Start(scene.Options{
-		Dir: h.dir, Profile: node.ALS11, Mode: mode, HTTP: h.slack, Extra: "approval: {effects: [destroy]}\n",
+		Dir: h.dir, Profile: node.ALS11, Mode: mode, HTTP: h.slack, Reads: "private", Crowd: people, Patience: patience,
+		Extra: "approval: {effects: [destroy]}\n",
 	})
 	must(b, err)
 	b.Cleanup(func() { h.stop(); _ = h.scene.Close() })
+	h.argv = []string{bin, "serve", "--config", h.scene.Config}
 	raw, err := os.ReadFile(h.scene.Config)
 	must(b, err)
 	yaml := strings.Replace(string(raw), `"127.0.0.1:0"`, h.admin, 1)
@@ -62,18 +66,25 @@ func freeAddr(b *testing.B) string {
 	return l.Addr().String()
 }
 
-// start starts alsbot and returns the time until it was ready: it is connected
-// to Slack, and its socket answers.
-func (h *house) start() time.Duration {
-	h.b.Helper()
-	h.cmd = exec.Command(h.bin, "serve", "--config", h.scene.Config)
-	h.cmd.Stderr = &h.log
-	return h.launch(h.cmd, "http://"+h.admin+"/readyz")
+// peer returns a server that takes ADDRESS FILE SECRET as its last arguments.
+func peer(b *testing.B, argv ...string) *house {
+	b.Helper()
+	addr := freeAddr(b)
+	h := &house{b: b, admin: addr, slack: addr, argv: append(argv, addr, filepath.Join(b.TempDir(), "commands"), secret)}
+	b.Cleanup(h.stop)
+	return h
 }
 
-// launch starts a process and waits until url answers 200.
-func (h *house) launch(cmd *exec.Cmd, url string) time.Duration {
+func boltJS(b *testing.B) *house {
+	return peer(b, "env", "NODE_PATH=../bin/bolt/node_modules", "node", "testdata/bolt.js")
+}
+
+// start returns the time until the server was ready: alsbot is then connected
+// to Slack, and its socket answers.
+func (h *house) start() float64 {
 	h.b.Helper()
+	cmd, url := exec.Command(h.argv[0], h.argv[1:]...), "http://"+h.admin+"/readyz"
+	h.cmd, cmd.Stderr = cmd, &h.log
 	gone := make(chan struct{})
 	h.gone = gone
 	began := time.Now()
@@ -88,7 +99,7 @@ func (h *house) launch(cmd *exec.Cmd, url string) time.Duration {
 		if err == nil {
 			_ = resp.Body.Close()
 			if resp.StatusCode == http.StatusOK {
-				return time.Since(began)
+				return time.Since(began).Seconds()
 			}
 		}
 		select {
@@ -120,78 +131,82 @@ func end(cmd *exec.Cmd, gone chan struct{}) {
 	}
 }
 
-// memory returns the resident bytes of a process, and their peak since its
-// start or since forget, as the kernel reports them.
-func memory(b *testing.B, cmd *exec.Cmd) (now, peak int64) {
-	b.Helper()
-	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", cmd.Process.Pid))
-	must(b, err)
-	for line := range strings.Lines(string(raw)) {
-		f := strings.Fields(line)
-		if len(f) != 3 {
-			continue
-		}
-		kib, err := strconv.ParseInt(f[1], 10, 64)
-		switch {
-		case err != nil:
-		case f[0] == "VmRSS:":
-			now = kib << 10
-		case f[0] == "VmHWM:":
-			peak = kib << 10
-		}
-	}
-	return now, peak
-}
-
-func forget(b *testing.B, cmd *exec.Cmd) {
-	b.Helper()
-	must(b, os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", cmd.Process.Pid), []byte("5"), 0o600))
-}
-
-// ask types a command in a channel.
-func (h *house) ask(channel, text string) string {
+// kernel returns a number that the kernel keeps of the process.
+func (h *house) kernel(file, name string) (n float64) {
 	h.b.Helper()
-	ack, err := h.scene.Workspace.Say(h.b.Context(), scene.Ann, channel, "/als "+text)
+	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", h.cmd.Process.Pid, file))
 	must(h.b, err)
-	_, id, ok := strings.Cut(string(ack.Payload), "Run `")
-	if !ok {
-		h.b.Fatalf("%s made no run: %s", text, ack.Payload)
-	}
-	id, _, _ = strings.Cut(id, "`")
-	return id
+	_, rest, _ := strings.Cut(string(raw), name+":")
+	_, err = fmt.Sscan(rest, &n)
+	must(h.b, err)
+	return n
 }
 
-// answered waits until a channel shows a message that contains all words.
-func (h *house) answered(channel string, words ...string) {
-	h.b.Helper()
+func (h *house) memory(kind string) float64 { return 1024 * h.kernel("status", kind) }
+
+// say types a command and returns its acknowledgement.
+func (h *house) say(who, text string) string {
+	ack, err := h.scene.Workspace.Say(h.b.Context(), who, scene.Prod, "/als "+text)
+	if err != nil {
+		h.b.Error(err)
+	}
+	return string(ack.Payload)
+}
+
+// answered waits until alsbot has sent so many private answers.
+func (h *house) answered(n int) {
 	ctx, cancel := context.WithTimeout(h.b.Context(), patience)
 	defer cancel()
-	err := h.scene.Workspace.Wait(ctx, func() bool {
-		for _, m := range h.scene.Workspace.Messages(channel) {
-			if hasAll(string(m.Blocks), words) {
-				return true
-			}
+	must(h.b, h.scene.Workspace.Wait(ctx, func() bool { return h.scene.Workspace.Calls("response_url") >= n }))
+}
+
+func (h *house) until(what string, every time.Duration, done func() bool) {
+	for began := time.Now(); !done(); time.Sleep(every) {
+		if time.Since(began) > patience {
+			h.b.Fatalf("waiting for %s\n%s", what, h.log.String())
 		}
-		return false
-	})
-	if err != nil {
-		h.b.Fatalf("no message with %q: %v\n%s\n%s", words, err, h.scene.Workspace.Transcript(channel), h.log.String())
 	}
 }
 
-func hasAll(s string, words []string) bool {
-	for _, w := range words {
-		if !strings.Contains(s, w) {
-			return false
-		}
+// run types a command that has to succeed. It returns the run, and by how much alsbot's memory grew at most.
+func (h *house) run(text string) (r runs.Run, grew float64) {
+	h.b.Helper()
+	before := h.memory("VmRSS")
+	must(h.b, os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", h.cmd.Process.Pid), []byte("5"), 0o600))
+	began := time.Now()
+	ack := h.say(scene.Ann, text)
+	var latest []runs.Run
+	h.get("/runs", &latest)
+	if len(latest) == 0 || latest[0].Asked.Before(began) {
+		h.b.Fatalf("%s made no run: %s", text, ack)
 	}
-	return true
+	h.until(text, 50*time.Millisecond, func() bool { h.get("/runs/"+latest[0].ID, &r); return r.State.Final() })
+	if r.State != runs.Succeeded {
+		h.b.Fatalf("%s has %s: %s", text, r.State, r.Why())
+	}
+	return r, h.memory("VmHWM") - before
+}
+
+// get sends a request to alsbot's socket, as the command line does.
+func (h *house) get(path string, into any) {
+	h.b.Helper()
+	resp, err := h.local().Get("http://alsbot" + path)
+	must(h.b, err)
+	defer func() { _ = resp.Body.Close() }()
+	must(h.b, json.NewDecoder(resp.Body).Decode(into))
+}
+
+// store opens the store while alsbot is stopped.
+func (h *house) store() store.Store {
+	st, err := store.OpenBolt(filepath.Join(h.dir, "alsbot.db"), store.Ordered(runs.Ordered...), store.Migrations(runs.Migrations()...))
+	must(h.b, err)
+	return st
 }
 
 // local returns a client for alsbot's socket, which the command line uses too.
 func (h *house) local() *http.Client {
 	socket := filepath.Join(h.dir, "alsbot.sock")
-	return &http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+	return &http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, "unix", socket)
 	}}}
 }

@@ -8,7 +8,9 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -47,7 +49,7 @@ func bareSSH(b *testing.B, c *node.Cluster) *ssh.Client {
 	return client
 }
 
-// warmRead measures from `version` to the answer in the channel, beside one
+// warmRead measures from `version` to the answer, beside one
 // bare exec through the same login shell and two calls of the Web API.
 func warmRead(b *testing.B, f *figures) {
 	h := furnish(b, f.bin, "http", standIn(b, saysVersion))
@@ -55,34 +57,57 @@ func warmRead(b *testing.B, f *figures) {
 	client := bareSSH(b, h.scene.Cluster)
 	kato := filepath.Join(h.scene.Cluster.Home(h.scene.Cluster.Core), "kato-stand-in")
 	slack := &http.Client{}
-	limit := func() time.Duration {
-		began := time.Now()
+	limit := func() {
 		session, err := client.NewSession()
 		must(b, err)
 		out, err := session.Output(`exec "$SHELL" -l -c 'exec ` + kato + ` version' </dev/null 2>&1`)
 		must(b, err)
-		v := url.Values{"channel": {scene.Elsewhere}, "text": {string(out)}, "blocks": {`[{"type":"section","text":{"type":"mrkdwn","text":"limit"}}]`}}
+		v := url.Values{"channel": {scene.Elsewhere}, "text": {string(out)},
+			"blocks": {`[{"type":"section","text":{"type":"mrkdwn","text":"limit"}}]`}}
 		v.Set("ts", call(b, slack, h.scene.Workspace.APIURL()+"chat.postMessage", v))
 		call(b, slack, h.scene.Workspace.APIURL()+"chat.update", v)
-		return time.Since(began)
 	}
-	ours := func(channel string) time.Duration {
-		began := time.Now()
-		id := h.ask(channel, "version")
-		h.answered(channel, id, "2.10.6")
-		return time.Since(began)
+	h.run("version") // dials
+	for i := range 30 * rounds() {
+		ours := timed(1, func() { h.say(scene.Ann, "version"); h.answered(i + 2) })
+		time.Sleep(10 * time.Millisecond) // lets the work after an answer finish
+		f.add("warm read, command to answer", seconds, ours)("limit", timed(1, limit), goal{most: 1.5})
+		time.Sleep(10 * time.Millisecond)
 	}
-	var mine, least times
-	const posts = 14 // what a channel accepts at once
-	for _, channel := range []string{scene.Prod, scene.Approve} {
-		for range posts {
-			mine = append(mine, ours(channel))
-			least = append(least, limit())
-			time.Sleep(30 * time.Millisecond) // lets the work after an answer finish
+}
+
+const people = 50
+
+// crowd has 50 people type ten reads each, of a kato that takes 50 ms.
+func crowd(b *testing.B, f *figures) {
+	const each = 10
+	for range rounds() {
+		calls := filepath.Join(b.TempDir(), "calls")
+		h := furnish(b, f.bin, "socket", standIn(b, "echo >>"+calls+"; sleep 0.05; "+saysVersion))
+		h.start()
+		acks := make([]float64, people*each)
+		took := timed(1, func() {
+			var wg sync.WaitGroup
+			for who := range people {
+				wg.Go(func() {
+					for i := range each {
+						acks[who*each+i] = timed(1, func() { h.say(fmt.Sprint("U0CROWD", who), "version") })
+					}
+				})
+			}
+			wg.Wait()
+			h.answered(len(acks))
+		})
+		h.stop()
+		if n := strings.Count(h.scene.Workspace.Transcript(scene.Prod), "2.10.6"); n < len(acks) {
+			b.Fatal(n, "answers have the version")
 		}
+		lines, err := os.ReadFile(calls)
+		must(b, err)
+		f.add("50 people at once, slowest acknowledgement", seconds, slices.Max(acks))("bound", 1, goal{most: 1})
+		f.add("… their 500 reads answered", seconds, took)("bound", 30, goal{most: 1})
+		f.add("… calls of kato", count, float64(len(lines)))("one a read", people*each, goal{})
 	}
-	mine, least = mine[1:], least[1:] // drop the first, which dials
-	f.row("warm read, command to posted answer", show(mine.median()), show(least.median()), ratio(mine.median(), least.median()), 2, atMost)
 }
 
 // call makes one call of the Web API and returns the message's ts.

@@ -2,7 +2,9 @@ package bench_test
 
 import (
 	"fmt"
+	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -19,14 +21,14 @@ func durableWrites(b *testing.B, f *figures) {
 	st, err := store.OpenBolt(filepath.Join(b.TempDir(), "a.db"), store.Ordered("runs"))
 	must(b, err)
 	defer func() { must(b, st.Close()) }()
-	db, err := openBare(filepath.Join(b.TempDir(), "bare.db"))
+	db, err := bolt.Open(filepath.Join(b.TempDir(), "bare.db"), 0o600, &bolt.Options{InitialMmapSize: 1 << 30})
 	must(b, err)
 	defer func() { must(b, db.Close()) }()
 	value := make([]byte, 600)
 	var seq atomic.Int64
 	key := func() string { return fmt.Sprintf("%012d", seq.Add(1)) }
-	var mine, least rates
-	for range 5 {
+	sql := sqlite(b)
+	for range rounds() {
 		began := time.Now()
 		var left atomic.Int64
 		left.Store(total)
@@ -42,19 +44,30 @@ func durableWrites(b *testing.B, f *figures) {
 			})
 		}
 		wg.Wait()
-		mine = append(mine, total/time.Since(began).Seconds())
+		beside := f.add("durable writes, 64 writers", perSecond, total/time.Since(began).Seconds())
 		began = time.Now()
 		for range total / writers {
 			must(b, db.Update(func(tx *bolt.Tx) error {
-				for range writers {
-					if err := tx.Bucket(bareRuns).Put([]byte(key()), value); err != nil {
-						return err
-					}
+				bucket, err := tx.CreateBucketIfNotExists([]byte("runs"))
+				for i := 0; i < writers && err == nil; i++ {
+					err = bucket.Put([]byte(key()), value)
 				}
-				return nil
+				return err
 			}))
 		}
-		least = append(least, total/time.Since(began).Seconds())
+		beside("limit", total/time.Since(began).Seconds(), goal{least: 0.85})
+		beside("SQLite WAL, one writer", 1/sql(2000, "INSERT INTO runs(run) VALUES (zeroblob(600));"), goal{})
 	}
-	f.row("durable writes, 64 writers", persec(mine), persec(least), mine.median()/least.median(), 0.5, atLeast)
+}
+
+// sqlite makes a database, and returns a function that times a statement as the mean of n.
+func sqlite(b *testing.B) func(n int, statement string) float64 {
+	path := filepath.Join(b.TempDir(), "sqlite.db")
+	sql := func(n int, statement string) float64 {
+		cmd := exec.Command("sqlite3", "-bail", path)
+		cmd.Stdin = strings.NewReader("PRAGMA synchronous=FULL;\n" + strings.Repeat(statement+"\n", n))
+		return timeOf(b, cmd) / float64(n)
+	}
+	sql(1, "PRAGMA journal_mode=WAL; CREATE TABLE runs(id INTEGER PRIMARY KEY, run);")
+	return sql
 }

@@ -48,6 +48,7 @@ type Options struct {
 	// Outsiders adds a guest and a person of another organization, who are in
 	// every group.
 	Outsiders bool
+	Crowd     int    // more viewers, from U0CROWD0 on
 	Mode      string // socket (the default) or http
 	Listen    string // address of the workspace; default 127.0.0.1:0
 	Pace      time.Duration
@@ -139,6 +140,9 @@ func cast(o Options) workspace.Options {
 		BotToken: "xoxb-scene", AppToken: "xapp-scene", SigningSecret: "scene-signing-secret",
 		AckTimeout: o.Patience, TriggerLife: o.Patience,
 		Suggest: o.Suggest, Controls: o.Controls, Hints: o.Hints,
+	}
+	for i := range o.Crowd {
+		w.Users = append(w.Users, workspace.User{ID: fmt.Sprint("U0CROWD", i), Name: fmt.Sprint("viewer", i)})
 	}
 	if o.Outsiders {
 		w.Users = append(w.Users, workspace.User{ID: Gus, Name: "gus", RealName: "Gus Guest", Title: "guest", Guest: true},

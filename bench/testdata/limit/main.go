@@ -1,4 +1,8 @@
-package bench_test
+// Limit is the least that a server can do for a slash command: it checks the signature, commits one row with all
+// that are queued, and answers. With "rows" it writes as many rows as alsbot does.
+//
+//	limit row|rows ADDRESS FILE SECRET
+package main
 
 import (
 	"crypto/hmac"
@@ -6,61 +10,23 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io"
+	"log"
 	"net/http"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync"
-	"testing"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
 )
 
-// limitEnv makes this binary a bare server in a process of its own: "ADDRESS
-// DATABASE update|rows|group".
-const limitEnv = "BENCH_LIMIT"
-
-func limitMain() {
-	addr, rest, ok := strings.Cut(os.Getenv(limitEnv), " ")
-	if !ok {
-		return
-	}
-	path, kind, _ := strings.Cut(rest, " ")
-	if err := serveLimit(addr, path, kind); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-	}
-	os.Exit(1)
-}
-
-var bareRuns = []byte("runs")
-
-func openBare(path string) (*bolt.DB, error) {
+func main() {
+	kind, addr, path, secret := os.Args[1], os.Args[2], os.Args[3], os.Args[4]
 	db, err := bolt.Open(path, 0o600, &bolt.Options{FreelistType: bolt.FreelistMapType, InitialMmapSize: 1 << 30, NoStatistics: true})
 	if err != nil {
-		return nil, err
+		log.Fatal(err)
 	}
-	return db, db.Update(func(tx *bolt.Tx) error { _, err := tx.CreateBucketIfNotExists(bareRuns); return err })
-}
-
-// serveLimit checks the signature, commits one bbolt transaction and answers.
-func serveLimit(addr, path, kind string) error {
-	db, err := openBare(path)
-	if err != nil {
-		return err
-	}
-	commit := func(key, value []byte) error {
-		return db.Update(func(tx *bolt.Tx) error { return tx.Bucket(bareRuns).Put(key, value) })
-	}
-	switch kind {
-	case "rows":
-		commit = func(key, value []byte) error {
-			return db.Update(func(tx *bolt.Tx) error { return sameRows(tx, key, value) })
-		}
-	case "group":
-		commit = newGroup(db).put
-	}
+	commit := newGroup(db, map[string]int{"row": 1, "rows": 5}[kind]).put
 	http.HandleFunc("GET /readyz", func(http.ResponseWriter, *http.Request) {})
 	http.HandleFunc("POST /slack/commands", func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
@@ -75,26 +41,25 @@ func serveLimit(addr, path, kind string) error {
 			http.Error(w, "not signed", http.StatusUnauthorized)
 			return
 		}
-		if err := commit(sum, body); err != nil {
+		if err := commit(sum[:10], body); err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 			return
 		}
 		_, _ = io.WriteString(w, `{"text":"taken"}`)
 	})
-	return http.ListenAndServe(addr, nil)
+	log.Fatal(http.ListenAndServe(addr, nil))
 }
 
-// sameRows writes the rows that alsbot writes for a command: the run, two
-// indexes by time, a row that marks it open, an audit entry and an outbox row.
-func sameRows(tx *bolt.Tx, key, value []byte) error {
+// putRows writes the first n of a command's rows: the run, two indexes, the mark that it is open, an audit entry.
+func putRows(tx *bolt.Tx, n int, key, value []byte) error {
 	now := []byte(time.Now().UTC().Format("20060102T150405.000000000Z"))
 	for _, row := range []struct {
 		bucket     string
 		key, value []byte
 	}{
 		{"runs", key, value}, {"time", now, key}, {"cluster", append([]byte("prod/"), now...), key}, {"active", key, []byte("planned")},
-		{"audit", now, value[:350]}, {"outbox", now, value[:150]},
-	} {
+		{"audit", now, value},
+	}[:n] {
 		b, err := tx.CreateBucketIfNotExists([]byte(row.bucket))
 		if err == nil {
 			err = b.Put(row.key, row.value)
@@ -119,7 +84,7 @@ type write struct {
 	done       chan error
 }
 
-func newGroup(db *bolt.DB) *group {
+func newGroup(db *bolt.DB, rows int) *group {
 	g := &group{db: db, wake: make(chan struct{}, 1)}
 	go func() {
 		for range g.wake {
@@ -127,9 +92,12 @@ func newGroup(db *bolt.DB) *group {
 			all := g.queue
 			g.queue = nil
 			g.mu.Unlock()
+			if len(all) == 0 {
+				continue
+			}
 			err := g.db.Update(func(tx *bolt.Tx) error {
 				for _, w := range all {
-					if err := tx.Bucket(bareRuns).Put(w.key, w.value); err != nil {
+					if err := putRows(tx, rows, w.key, w.value); err != nil {
 						return err
 					}
 				}
@@ -153,18 +121,4 @@ func (g *group) put(key, value []byte) error {
 	default:
 	}
 	return <-w.done
-}
-
-// limitServer starts a bare server and returns its address.
-func limitServer(b *testing.B, kind string) string {
-	b.Helper()
-	self, err := os.Executable()
-	must(b, err)
-	addr := freeAddr(b)
-	cmd := exec.Command(self)
-	cmd.Env = append(os.Environ(), limitEnv+"="+addr+" "+filepath.Join(b.TempDir(), "limit.db")+" "+kind)
-	h := &house{b: b}
-	h.launch(cmd, "http://"+addr+"/readyz")
-	b.Cleanup(func() { end(cmd, h.gone) })
-	return addr
 }
