@@ -25,6 +25,9 @@ func (s *sender) channelOf(ctx context.Context, key string, row runs.Outgoing) s
 	if err != nil {
 		return ""
 	}
+	if isPrivate(r) { // it takes nothing of the channel's rate, and needn't wait for other people's answers
+		return r.By.ID
+	}
 	if row.Kind == runs.TellApproval {
 		for _, channel := range s.approvalChannels(r) {
 			return channel

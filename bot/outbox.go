@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"golang.org/x/time/rate"
@@ -35,19 +36,19 @@ type sender struct {
 }
 
 const (
-	scanLimit       = 2000                  // rows that one scan reads
-	maxFiles        = 16                    // files that come from nodes at the same time: a node decides how long one takes
-	maxFilesOfOne   = 2                     // of those, from the nodes of one cluster
-	maxActive       = 64                    // channels that are sent to at the same time
-	postRate        = rate.Limit(1)         // posts per second and channel, which Slack allows
-	postBurst       = 15                    // posts that Slack accepts at once
-	updateRate      = rate.Limit(50.0 / 60) // chat.update is in Slack's tier 3
-	updateBurst     = 20                    // updates that Slack accepts at once
-	reservedUpdates = 5                     // updates that progress leaves for changes of state
-	progressEvery   = 3 * time.Second       // between two updates of one run's progress
-	backlog         = 20                    // up to this many waiting rows, the sender scans at every change
-	rescanPerRow    = 50 * time.Microsecond // above it, the pause between scans for each row: a few percent of one core
-	storePause      = 2 * time.Second       // after an error of the store
+	scanLimit       = 2000                   // rows that one scan reads
+	maxFiles        = 16                     // files that come from nodes at the same time: a node decides how long one takes
+	maxFilesOfOne   = 2                      // of those, from the nodes of one cluster
+	maxActive       = 64                     // channels that are sent to at the same time
+	postRate        = rate.Limit(1)          // posts per second and channel, which Slack allows
+	postBurst       = 15                     // posts that Slack accepts at once
+	updateRate      = rate.Limit(50.0 / 60)  // chat.update is in Slack's tier 3
+	updateBurst     = 20                     // updates that Slack accepts at once
+	reservedUpdates = 5                      // updates that progress leaves for changes of state
+	progressEvery   = 3 * time.Second        // between two updates of one run's progress
+	backlog         = 20                     // up to this many waiting rows, the sender scans at every change
+	rescanPerRow    = 200 * time.Microsecond // above it, the pause between scans for each row: a few percent of one core
+	storePause      = 2 * time.Second        // after an error of the store
 )
 
 // channelQueue has the messages that wait for one channel.
@@ -121,7 +122,9 @@ func (s *sender) run(ctx context.Context) error {
 			look = true
 		case o := <-s.finished:
 			s.finish(o)
-			look = !s.backlogged
+			if look = !s.backlogged; !look && o.err == nil {
+				s.goOn(ctx, o.msg)
+			}
 		case id := <-progress:
 			look = s.markDirty(runKey(id)) && !s.backlogged
 		}
@@ -154,10 +157,8 @@ func (s *sender) scan(ctx context.Context) time.Duration {
 			}
 		case q.notBefore.After(now):
 			again = min(again, q.notBefore.Sub(now))
-		case s.active < maxActive:
-			if msg := q.nextMessage(now); msg.kind != runs.TellFile || s.files[""] < maxFiles && s.files[msg.rows[0].Cluster] < maxFilesOfOne {
-				s.start(ctx, q, msg)
-			}
+		default:
+			s.startNext(ctx, q)
 		}
 	}
 	again = min(again, s.showDirty(ctx, now))
@@ -165,6 +166,30 @@ func (s *sender) scan(ctx context.Context) time.Duration {
 		again = min(again, time.Duration(len(rows))*rescanPerRow)
 	}
 	return again
+}
+
+// startNext starts the next message of an idle queue, if there is room for it.
+func (s *sender) startNext(ctx context.Context, q *channelQueue) {
+	msg := q.nextMessage(time.Now())
+	if s.active < maxActive && (msg.kind != runs.TellFile || s.files[""] < maxFiles && s.files[msg.rows[0].Cluster] < maxFilesOfOne) {
+		s.start(ctx, q, msg)
+	}
+}
+
+// goOn sends what the last scan has found behind a message that was sent: a backlog isn't read again for each of its rows.
+func (s *sender) goOn(ctx context.Context, sent *message) {
+	gone := map[uint64]bool{}
+	for _, row := range sent.rows {
+		gone[row.Seq] = true
+	}
+	q := s.queue(sent.queue)
+	q.messages = slices.DeleteFunc(q.messages, func(m *message) bool {
+		m.rows = slices.DeleteFunc(m.rows, func(row runs.Outgoing) bool { return gone[row.Seq] })
+		return len(m.rows) == 0
+	})
+	if len(gone) > 0 && len(q.messages) > 0 && s.active < maxActive-1 { // else other queues may wait for the room
+		s.startNext(ctx, q)
+	}
 }
 
 // enqueue puts the rows into their queues and merges rows about the same
