@@ -27,22 +27,23 @@ import (
 // nLogN is the goal for ten times as many as n. With a smaller n, fixed costs would hide what is quadratic.
 func nLogN(n float64) goal { return goal{most: 10 * math.Log(10*n) / math.Log(n)} }
 
-// manyClusters measures what looks at every cluster. Each has ten schedules, none of which comes due.
+// manyClusters measures what looks at every cluster. Each has five schedules, none of which comes due: a config has at most 1 MiB.
 func manyClusters(b *testing.B, f *figures) {
 	commands := []string{"clusters", "runs", "schedule list"}
 	measure := func(n int) []float64 {
 		h := furnish(b, f.bin, "http", func(yaml string, c *node.Cluster) string {
 			var clusters, schedules strings.Builder
 			for i := range n {
-				fmt.Fprintf(&clusters, "  - {name: c%d, core: c%[1]d.invalid:22, user: u, identity_file: %s, known_hosts: %s}\n",
-					i, c.IdentityFile, c.KnownHosts)
+				fmt.Fprintf(&clusters, "  - {name: c%d, core: '%s', user: u, identity_file: %s, known_hosts: %s}\n",
+					i, c.Addr(c.Core), c.IdentityFile, c.KnownHosts)
 			}
-			for i := range 10 * n {
+			for i := range 5 * n {
 				fmt.Fprintf(&schedules, "  - {name: s%d, cluster: c%d, cron: '%d 3 1 %d *', timezone: Europe/Berlin, command: version}\n",
 					i, i%n, i%60, time.Now().AddDate(0, 3, 0).Month())
 			}
 			return strings.Replace(yaml, "clusters:\n", "schedules:\n"+schedules.String()+"clusters:\n"+clusters.String(), 1)
 		})
+		must(b, h.scene.Cluster.Fault("hang", "accept")) // upkeep looks at each cluster after a start
 		defer h.stop()
 		took := []float64{h.start()}
 		for _, command := range commands {
@@ -52,7 +53,7 @@ func manyClusters(b *testing.B, f *figures) {
 	}
 	for range rounds() {
 		few, many := measure(100), measure(1000)
-		f.add("1,000 clusters, 10,000 schedules: start", seconds, many[0])("a tenth of both", few[0], nLogN(100))
+		f.add("1,000 clusters, 5,000 schedules: start", seconds, many[0])("a tenth of both", few[0], nLogN(100))
 		for i, command := range commands {
 			f.add("… `"+command+"`", seconds, many[i+1])("a tenth of both", few[i+1], nLogN(100))
 		}

@@ -84,7 +84,12 @@ func clusterWords(name string) string {
 type clusters []config.Cluster
 
 func (cs clusters) has(name string) bool {
-	return slices.ContainsFunc(cs, func(c config.Cluster) bool { return c.Name == name })
+	for i := range cs { // by index: a Cluster is too large to copy
+		if cs[i].Name == name {
+			return true
+		}
+	}
+	return false
 }
 
 // names returns the clusters as people type them.

@@ -3,6 +3,7 @@ package jobs
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/robfig/cron/v3"
@@ -20,9 +21,15 @@ type slots struct {
 	hourly bool
 }
 
+// parsedSlots has the slots of the config's lines and zones: a zone is a file to read.
+var parsedSlots sync.Map
+
 // parseSlots reads a cron line of five fields, six with seconds in front, or
 // a descriptor such as @daily.
 func parseSlots(line, zone string) (slots, error) {
+	if s, ok := parsedSlots.Load([2]string{line, zone}); ok {
+		return s.(slots), nil
+	}
 	loc, err := time.LoadLocation(zone)
 	if err != nil {
 		return slots{}, fmt.Errorf("unknown time zone %q: use a name such as Europe/Berlin or UTC: %w", zone, err)
@@ -43,6 +50,7 @@ func parseSlots(line, zone string) (slots, error) {
 	if s.Next(time.Date(2024, 1, 1, 0, 0, 0, 0, loc)).IsZero() {
 		return slots{}, fmt.Errorf("cron line %q never matches: no such date exists", line)
 	}
+	parsedSlots.Store([2]string{line, zone}, s)
 	return s, nil
 }
 

@@ -15,7 +15,6 @@ import (
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/backups"
-	"alsbot/config"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -248,5 +247,5 @@ func (rs *rights) shows(seen clusters, cluster string) bool {
 	if cluster != "" {
 		return seen.has(cluster)
 	}
-	return !slices.ContainsFunc(rs.cfg.Clusters, func(c config.Cluster) bool { return !seen.has(c.Name) })
+	return len(seen) == len(rs.cfg.Clusters)
 }

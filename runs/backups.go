@@ -66,25 +66,29 @@ func CoresAt(ctx context.Context, path string) (all map[string][]string, err err
 	return all, err
 }
 
-// namesOfCore returns a cluster's name and the others under which its core is on record. Only the
-// address tells: a cluster that was cloned has the host keys of the other.
-func namesOfCore(tx store.Tx, cluster string) ([]string, error) {
+// namesOfCore returns a cluster's name, and those under which its core is on record too and which begin a key of
+// a bucket. Only the address tells: a cluster that was cloned has the host keys of the other.
+func namesOfCore(tx store.Tx, cluster, bucket string) ([]string, error) {
 	names := []string{cluster}
 	if cluster == "" {
 		return names, nil
 	}
-	own, err := Core(tx, cluster)
+	own, bad := Core(tx, cluster)
 	if len(own) == 0 {
-		return names, err
+		return names, bad
 	}
-	address, _ := json.Marshal(own[0]) // as it stands among the stored marks; a string has no error
-	err = tx.Scan(cores.Name, "", "", false, func(name string, marks []byte) bool {
-		if name != cluster && bytes.Contains(marks, address) {
-			names = append(names, name)
+	address, bad := json.Marshal(own[0]) // as it stands among the stored marks
+	err := tx.Scan(bucket, "", "", false, func(key string, _ []byte) bool {
+		name, _, _ := strings.Cut(key, "/")
+		if name = strings.TrimSuffix(name, besideIt); name != "" && !slices.Contains(names, name) {
+			var marks []byte
+			if marks, bad = tx.Get(cores.Name, name); bytes.Contains(marks, address) {
+				names = append(names, name)
+			}
 		}
-		return true
+		return bad == nil
 	})
-	return names, err
+	return names, errors.Join(err, bad)
 }
 
 func durationKey(req als.Request) string {

@@ -63,7 +63,7 @@ func Enqueued(tx store.Tx, r *Run) (bool, error) {
 // their queue: two changes must never run there at once.
 func Queue(tx store.Tx, name string) (ids []string, err error) {
 	cluster, aside := strings.CutSuffix(name, besideIt)
-	names, err := namesOfCore(tx, cluster)
+	names, err := namesOfCore(tx, cluster, queue.Name)
 	var rows []string // the time and the ID
 	for _, name := range names {
 		if aside {
@@ -210,7 +210,7 @@ func recordChange(tx store.Tx, r *Run) error {
 	for _, of := range Changes(*r) {
 		subjects = append(subjects, "/"+string(of))
 	}
-	names, err := namesOfCore(tx, r.Request.Cluster)
+	names, err := namesOfCore(tx, r.Request.Cluster, cores.Name)
 	for _, name := range names {
 		for _, of := range subjects {
 			err = errors.Join(err, changed.Put(tx, name+of, r.ID))
