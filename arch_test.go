@@ -1,4 +1,3 @@
-// Package alsbot holds no code: only the tests that hold the house together.
 package alsbot
 
 import (

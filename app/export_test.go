@@ -6,6 +6,9 @@ import "github.com/prometheus/client_golang/prometheus"
 // permission error.
 var Ownership = ownership
 
+// VersionOf lets tests be several programs.
+var VersionOf = versionOf
+
 // Account lets tests say what the kernel knows of a process.
 var Account = account
 

@@ -1,33 +1,55 @@
 package app
 
 import (
+	"cmp"
+	"crypto/sha256"
 	"errors"
+	"fmt"
+	"io"
 	"os"
 	"runtime/debug"
+	"strings"
+	"sync"
 
+	"alsbot"
 	"alsbot/bot"
 	"alsbot/config"
 )
 
-// version is set by the Makefile's build. Without it, Version uses the build
-// info.
+// version is the commit as git told it to the Makefile.
 var version string
 
-// Version returns the commit that this binary was built from.
-func Version() string {
-	if version != "" {
+// Version returns the release and the commit, such as 1.0.0+fcf72885c1d0. Plans tell an update by
+// it, so a program whose source is no commit has a mark of its own.
+var Version = sync.OnceValue(func() string { return versionOf(commit(), "/proc/self/exe") })
+
+// commit returns what git or Go recorded of the source, if anything.
+func commit() (id string) {
+	info, ok := debug.ReadBuildInfo()
+	if version != "" || !ok {
 		return version
 	}
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "unknown"
-	}
 	for _, s := range info.Settings {
-		if s.Key == "vcs.revision" {
-			return s.Value[:min(12, len(s.Value))]
+		switch {
+		case s.Key == "vcs.revision":
+			id = fmt.Sprintf("%.12s%s", s.Value, id)
+		case s.Key == "vcs.modified" && s.Value == "true":
+			id += "-dirty"
 		}
 	}
-	return "devel"
+	return id
+}
+
+func versionOf(commit, program string) string {
+	if commit != "" && !strings.HasSuffix(commit, "-dirty") {
+		return alsbot.Release() + "+" + commit
+	}
+	mark := sha256.New()
+	if f, err := os.Open(program); err == nil {
+		_, _ = io.CopyN(mark, f, 32<<10) // Go's build ID is in there, and is a hash of the rest
+		_ = f.Close()
+	}
+	return fmt.Sprintf("%s+%s.%.4x", alsbot.Release(), cmp.Or(commit, "build"), mark.Sum(nil))
 }
 
 // Manifest returns the manifest of the Slack app for the config at path, or

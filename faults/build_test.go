@@ -36,7 +36,8 @@ func build(t testing.TB, name string, args ...string) string {
 		binaries.dir, binaries.path = dir, map[string]string{}
 	}
 	path := filepath.Join(binaries.dir, name)
-	cmd := exec.Command("go", append([]string{"build", "-ldflags=-w", "-o", path}, args...)...)
+	// All have one version, or a restart would be an update.
+	cmd := exec.Command("go", append([]string{"build", "-ldflags=-w -X alsbot/app.version=faults", "-o", path}, args...)...)
 	cmd.Dir = ".."
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
