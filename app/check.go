@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"time"
 
+	"al.essio.dev/pkg/shellescape"
+
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/bot"
@@ -43,6 +45,12 @@ type Checked struct {
 // serviceUser is the user whom the packages make for the service.
 const serviceUser = "alsbot"
 
+// asService reports whether this host has the service's user, and this runs as that user or as root.
+func asService() bool {
+	u, err := user.Lookup(serviceUser)
+	return err == nil && (os.Getuid() == 0 || u.Uid == strconv.Itoa(os.Getuid()))
+}
+
 // Check tells what is right and wrong with a config and, with connect, with
 // Slack and every node that the config names. It reports whether everything is
 // in order; a warning is.
@@ -62,7 +70,7 @@ func Check(ctx context.Context, cfg *config.Config, connect bool, tell func(Chec
 	if me := OwnAccount(); len(cfg.Approval.Effects) > 0 && len(cfg.Admin.Users) > 0 && cfg.Admin.Users[me] == "" {
 		c.say("warn", "config", "admin.users: doesn't list %s, your account on this host: on the command line, you can't request what needs approval", me)
 	}
-	if _, err := user.Lookup(serviceUser); err == nil && os.Getuid() == 0 {
+	if asService() && os.Getuid() == 0 {
 		c.say("warn", "config", "root can read everything, and the service runs as %s: to check as that user, run `runuser -u %s -- alsbot check`", serviceUser, serviceUser)
 	}
 	c.store(ctx, cfg, connect)
@@ -131,8 +139,16 @@ func count(n int, one string) string {
 // checked when it is used.
 func (c *checker) key(cl config.Cluster) {
 	f, err := os.Open(cl.IdentityFile)
-	if errors.Is(err, os.ErrNotExist) {
-		err = fmt.Errorf("%w. To create it, run `ssh-keygen -t ecdsa -N '' -f %s` as the user who runs alsbot. Then add its public key on every node", err, cl.IdentityFile)
+	file := shellescape.Quote(cl.IdentityFile)
+	create, give, who := "ssh-keygen -t ecdsa -N '' -f "+file, "chown "+serviceUser+" "+file, "the user who runs alsbot"
+	if asService() { // it can't write to /etc/alsbot
+		create, who = create+" && "+give, "root"
+	}
+	switch {
+	case errors.Is(err, os.ErrNotExist):
+		err = fmt.Errorf("%w. To create it, run `%s` as %s. Then add its public key on every node", err, create, who)
+	case errors.Is(err, os.ErrPermission) && asService():
+		err = fmt.Errorf("%w. Run `%s` as root", err, give)
 	}
 	if err != nil {
 		c.bad("clusters "+cl.Name, fmt.Errorf("identity_file: %w", err))

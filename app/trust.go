@@ -43,7 +43,9 @@ func Trust(ctx context.Context, cfg *config.Config, name string, add bool, note 
 			each(k)
 			switch k.Standing {
 			case executor.Changed:
-				bad = errors.Join(bad, fmt.Errorf("the %s key of %s has changed: find out why. If the node was rebuilt, run `ssh-keygen -f %s -R %q` as the bot's user, not as root. Then run this again", k.Type, k.Addr, cl.KnownHosts, knownName(k.Addr)))
+				bad = errors.Join(bad, fmt.Errorf("the %s key of %s has changed: find out why. If the node was rebuilt, "+
+					"run `ssh-keygen -f %s -R %q && chmod 644 %[3]s` as the owner of that directory. Then run this again",
+					k.Type, k.Addr, cl.KnownHosts, knownName(k.Addr)))
 			case executor.Unknown:
 				lines, names = append(lines, k.Line), append(names, fmt.Sprintf("%s %s %s", k.Addr, k.Type, k.Fingerprint))
 			case executor.Trusted:

@@ -108,7 +108,8 @@ func command() *cobra.Command {
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		return usageError{advised{err, "For help, run `" + cmd.CommandPath() + " --help`"}}
 	})
-	root.AddCommand(c.serve(), c.check(), c.trust(), c.do(), c.runs(), c.output(), c.backup(), c.audit(), c.daily(), c.snapshot(), c.reconcile(), c.nagios(), c.doctor(), c.manifest(), c.procedures(), c.reload(), c.replicas(), c.store(), version())
+	root.AddCommand(c.serve(), c.check(), c.trust(), c.do(), c.runs(), c.output(), c.backup(), c.audit(), c.daily(), c.snapshot(),
+		c.reconcile(), c.nagios(), c.doctor(), c.manifest(), c.procedures(), c.reload(), c.replicas(), c.store(), demo(), version())
 	family(root)
 	answerUsage(root)
 	inOneVoice(root)
@@ -268,7 +269,7 @@ func outlive(r *app.Reloader) (end func()) {
 }
 
 func (c *cli) check() *cobra.Command {
-	var connect, targets, asJSON bool
+	var connect, targets, verbose, asJSON bool
 	cmd := &cobra.Command{
 		Use: "check", Short: "check the config and, with --connect, Slack and every node", Args: cobra.NoArgs,
 		Example: `  alsbot check
@@ -282,9 +283,16 @@ func (c *cli) check() *cobra.Command {
 			p := working(cmd.ErrOrStderr(), "checking")
 			defer p.end()
 			var found []app.Checked
-			tell := app.PrintChecks(shown{p.above(cmd.OutOrStdout())})
-			if asJSON {
-				tell = func(c app.Checked) { found = append(found, c) }
+			well, line := 0, app.PrintChecks(shown{p.above(cmd.OutOrStdout())})
+			tell := func(c app.Checked) {
+				switch {
+				case asJSON:
+					found = append(found, c)
+				case c.Result == "ok" && connect && !verbose:
+					well++
+				default:
+					line(c)
+				}
 			}
 			good := app.Check(cmd.Context(), cfg, connect, tell)
 			good = app.CheckNames(cfg, coresOnRecord(cmd.Context(), cfg), tell) && good
@@ -294,6 +302,8 @@ func (c *cli) check() *cobra.Command {
 			switch {
 			case asJSON:
 				err = printJSON(p.above(cmd.OutOrStdout()), checks{good, found})
+			case well > 0:
+				show(p.above(cmd.OutOrStdout()), fmt.Sprintf("%d checks passed. To list them, add --verbose.", well))
 			case !connect:
 				show(p.above(cmd.OutOrStdout()), "Slack and the nodes weren't checked. To check them, run `alsbot check --connect`.")
 			}
@@ -307,6 +317,7 @@ func (c *cli) check() *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&connect, "connect", false, "also ask Slack for scopes and channels, and log in to every node")
+	cmd.Flags().BoolVar(&verbose, "verbose", false, "with --connect, also list the checks that passed")
 	cmd.Flags().BoolVar(&targets, "notify", false, "also send a test message to every target of notify")
 	jsonFlag(cmd, &asJSON)
 	return cmd

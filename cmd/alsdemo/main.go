@@ -112,7 +112,8 @@ func demo(ctx context.Context, listen, profile string, replicas bool) error {
 		Suggest: suggest, Controls: d.controls(), Hints: hints,
 	})
 	if errors.Is(err, syscall.EADDRINUSE) {
-		return fmt.Errorf("%s is in use: choose another address, as in make demo DEMO='--listen 127.0.0.1:8081': %w", listen, err)
+		return fmt.Errorf("%s is in use: choose another address, as in `alsbot demo --listen 127.0.0.1:8081` "+
+			"or make demo DEMO='--listen 127.0.0.1:8081': %w", listen, err)
 	}
 	if err != nil {
 		return err
@@ -165,7 +166,7 @@ While something runs: press "Kill the bot" on the page, wait, and start it again
 The run goes on where it was; the command ran once.
 Or let the core lose its power while a patch goes in: see what is told, and type acknowledge.
 
-The command line works here too:  make build && bin/alsbot --config %s do status
+The command line works here too, once installed:  alsbot --config %s do status
 The bot's log: %s
 Ctrl-C ends the demo and removes everything.
 `
