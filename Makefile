@@ -1,30 +1,47 @@
 # Everything a developer does here. `make help` lists it.
 SHELL   := /bin/sh
-VERSION := $(shell git describe --always --dirty 2>/dev/null)
-LDFLAGS := -s -w -X alsbot/app.version=$(VERSION)
+MODULE  := $(shell sed -n 's/^module //p' go.mod)
+GO_MIN  := $(shell sed -n 's/^go //p' go.mod)
+VERSION := $(shell git rev-parse --short=12 HEAD 2>/dev/null)$(if $(shell git status --porcelain 2>/dev/null),-dirty)
+PREFIX  ?= /usr/local
 GOBIN   := $(CURDIR)/bin
 
-.PHONY: help build simnode compile demo demo-replicas test race check lint bench faults soak fuzz generate pictures package release-check tools clean
+.PHONY: help go build alsdemo install simnode compile demo demo-replicas test race check lint bench faults soak fuzz
+.PHONY: generate pictures package release-check tools clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
+build alsdemo simnode tools package: go
+go:
+	@have=$$(go env GOVERSION); printf '%s\n' go$(GO_MIN) "$$have" | sort -CV || { \
+		echo "alsbot needs Go $(GO_MIN) or newer, and found $${have:-none}. Install it from https://go.dev/dl, first in PATH." >&2; exit 1; }
+
 # gRPC's debug pages bring text/template, with which the linker keeps every exported method (6 MiB). Code that
 # plans and then waits for a node does without inlining.
-PROGRAM := bin/alsbot
+SHIPPED = -trimpath -buildvcs=false -tags grpcnotrace $(foreach p,als jobs upkeep report,-gcflags $(MODULE)/$p=-l) \
+	-ldflags '-s -w -funcalign=16 -X $(MODULE)/app.version=$(VERSION)'
+BUILT   = $(GOBIN)
+PROGRAM = $(BUILT)/alsbot
 build: ## build bin/alsbot
-	CGO_ENABLED=0 go build -trimpath -tags grpcnotrace $(foreach p,als jobs upkeep report,-gcflags alsbot/$p=-l) \
-		-ldflags '$(LDFLAGS) -funcalign=16' -o '$(PROGRAM)' ./cmd/alsbot
+	CGO_ENABLED=0 go build $(SHIPPED) -o '$(PROGRAM)' ./cmd/alsbot
 
-package: ## build deb, rpm and tar.gz with checksums and an SBOM into dist/
-	scripts/package
+alsdemo:
+	@echo "Building the demo. The first time this takes a few minutes."
+	@CGO_ENABLED=0 go build $(SHIPPED) -o '$(BUILT)/alsdemo' ./cmd/alsdemo
 
-release-check: ## check a tagged commit before it is released: changelog, packages, lintian, rpmlint
+install: build alsdemo ## install programs, manual, completions and unit below PREFIX (/usr/local)
+	@rm -rf '$(BUILT)/man' && mkdir '$(BUILT)/man'
+	@CGO_ENABLED=0 GOARCH= go test $(SHIPPED) -vet=off -run '^TestEveryCommandHasAManualPage$$' ./cmd/alsbot -man '$(BUILT)/man'
+	scripts/install '$(BUILT)' '$(PREFIX)' '$(DESTDIR)'
+
+package: ## build deb, rpm and tar.gz into dist/; ARCH='amd64 arm64' for other machines, SBOM=yes for a list of parts
+	scripts/package $(ARCH)
+
+release-check: ## check a commit before it is released: changelog, fixture, packages, lintian, rpmlint
 	scripts/release-check
 
-demo: ## start a simulated cluster and workspace on http://127.0.0.1:8080
-	@echo "Building the demo. The first time this takes a minute or two; then it starts by itself."
-	@CGO_ENABLED=0 go build -trimpath -o bin/alsdemo ./cmd/alsdemo
+demo: alsdemo ## start a simulated cluster and workspace on http://127.0.0.1:8080
 	@exec bin/alsdemo $(DEMO)
 
 demo-replicas: ## the same with three bots on an etcd; the page can kill, pause and cut off each
@@ -41,10 +58,10 @@ compile: simnode
 
 # The race detector has nothing to see in PLAIN: no goroutines, or a program that is built without it. For all of LONG it
 # would take an hour, so it gets what -short leaves.
-PLAIN = alsbot $(addprefix alsbot/,als als/kato als/state bench config deploy releases report)
-LONG  = alsbot/cmd/alsbot alsbot/jobs
-RACED = $(filter-out $(PLAIN) $(LONG) alsbot/faults,$(shell go list ./...))
-UNITS = alsbot/jobs $(PLAIN) $(RACED)
+PLAIN = $(MODULE) $(addprefix $(MODULE)/,als als/kato als/state bench config deploy releases report)
+LONG  = $(MODULE)/cmd/alsbot $(MODULE)/jobs
+RACED = $(filter-out $(PLAIN) $(LONG) $(MODULE)/faults,$(shell go list ./...))
+UNITS = $(MODULE)/jobs $(PLAIN) $(RACED)
 RACE  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 
 # The scripts mostly wait, so they run beside the other tests. CI alone runs the long tests, lives the whole life of
@@ -59,7 +76,7 @@ race: tools simnode ## the tests with the race detector, without the slowest
 	$(RACE) scripts/test "$(LONG)" -race -short -parallel 8
 
 # What the race detector runs in full runs only there. The fault list mostly waits, and the linters take the time that it leaves.
-check: UNITS = alsbot/jobs $(PLAIN)
+check: UNITS = $(MODULE)/jobs $(PLAIN)
 check: test race ## exactly what CI runs: the tests, the fault list in short, and the linters
 	@nice scripts/lint & lint=$$!; scripts/test ./faults; faults=$$?; wait $$lint && exit $$faults
 

@@ -61,7 +61,10 @@ func TestTheWayOfACommandExists(t *testing.T) {
 }
 
 // Every file and every anchor that a document links to exists.
-func TestLinksOfDocuments(t *testing.T) {
+func TestLinksOfDocuments(t *testing.T) { followLinks(t) }
+
+func followLinks(t *testing.T) {
+	t.Helper()
 	for _, doc := range documents(t) {
 		for _, m := range link.FindAllStringSubmatch(read(t, doc), -1) {
 			file, part, _ := strings.Cut(m[1], "#")

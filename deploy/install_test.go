@@ -145,3 +145,24 @@ func TestThePackageFromInstallToPurge(t *testing.T) {
 /var/lib/alsbot/copies/one.tgz
 alsbot`)
 }
+
+// follow does as root what check tells the service's user about the key, and checks again.
+const follow = `check="runuser -u alsbot env ALSBOT_SLACK__APP_TOKEN=xapp-1 ALSBOT_SLACK__BOT_TOKEN=xoxb-1 alsbot check"
+$check | sed -n 's/^bad .*identity_file.*\x60\(.*\)\x60 as root.*/\1/p' | sh -e
+$check`
+
+// demo starts the demo as nobody, and ends it once it has greeted.
+const demo = `setpriv --reuid nobody alsbot demo --listen 127.0.0.2:0 >/tmp/demo.log 2>&1 &
+for i in $(seq 1200); do grep -qs Ctrl-C /tmp/demo.log && break; kill -0 $! || break; sleep 0.1; done
+cat /tmp/demo.log; kill $!; wait $!`
+
+func TestTheFirstStepsWithThePackage(t *testing.T) {
+	s := start(t, filepath.Dir(built(t, "*.deb")))
+	s.run("dpkg --no-triggers --install /packages/*.deb")
+	s.run(`dpkg --compare-versions "$(dpkg-query -W -f '${Version}' alsbot)" gt 0.20261224.235959`)
+	if said := s.run(demo); !strings.HasPrefix(said, "\nalsbot's demo is at http://127.0.0.2:") {
+		t.Errorf("alsbot demo:\n%s", said)
+	}
+	s.run(follow)
+	s.run("chown root /etc/alsbot/id_ecdsa\n" + follow)
+}

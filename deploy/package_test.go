@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -29,8 +28,8 @@ func TestMain(m *testing.M) {
 
 // build makes the packages for this machine, once, and returns what was said.
 var build = sync.OnceValues(func() (string, error) {
-	cmd := exec.Command("../scripts/package", runtime.GOARCH)
-	cmd.Env = append(os.Environ(), "DIST="+dist, "SBOM=no", "SOURCE_DATE_EPOCH=1000000000")
+	cmd := exec.Command("../scripts/package")
+	cmd.Env = append(os.Environ(), "DIST="+dist, "SOURCE_DATE_EPOCH=1800000000")
 	said, err := cmd.CombinedOutput()
 	return string(said), err
 })
@@ -71,7 +70,7 @@ func TestPackagesHaveTheTimeOfTheCommit(t *testing.T) {
 			t.Fatalf("%s: %v\n%s", list, err, out)
 		}
 		for line := range strings.Lines(string(out)) {
-			if !strings.Contains(line, " 2001-09-09 01:46 ") {
+			if !strings.Contains(line, " 2027-01-15 08:00 ") {
 				t.Errorf("%s: %s", list, line)
 			}
 		}
@@ -85,5 +84,5 @@ func program(t *testing.T) string {
 	if out, err := exec.Command("tar", "-xzf", built(t, "*.tar.gz"), "-C", dir, "--strip-components=1").CombinedOutput(); err != nil {
 		t.Fatalf("unpacking the archive: %v\n%s", err, out)
 	}
-	return filepath.Join(dir, "alsbot")
+	return filepath.Join(dir, "bin", "alsbot")
 }

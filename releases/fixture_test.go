@@ -22,7 +22,7 @@ import (
 	"alsbot/sim/workspace"
 )
 
-// releases lists the fixtures, oldest first: each is a directory.
+// releases lists the fixtures: each is a directory.
 func releases(t *testing.T) (names []string) {
 	entries, err := os.ReadDir(".")
 	if err != nil {

@@ -24,9 +24,7 @@ import (
 )
 
 // TestRecord makes the fixture of a release. It builds the release at its commit, and has it live
-// through everything that a later release must take over:
-//
-//	RELEASE=2026-12-24 COMMIT=fcf7288 go test -tags record ./releases -run TestRecord -v -timeout 1h
+// through everything that a later release must take over. CONTRIBUTING.md has the command.
 func TestRecord(t *testing.T) {
 	release, commit := os.Getenv("RELEASE"), os.Getenv("COMMIT")
 	if release == "" || commit == "" {

@@ -16,7 +16,7 @@ import (
 var runnable = regexp.MustCompile("(?ms)^ *<!-- (run|file \\S+) -->\n( *)```[a-z]*\n(.*?)^ *```$")
 
 // What README.md and docs have readers paste works, in this order: alsbot is in
-// the path and as bin/alsbot, the tokens are in the environment, and a directory
+// the path, the tokens are in the environment, and a directory
 // of the test's own stands for /etc/alsbot and is the working directory.
 func TestBlocksOfDocuments(t *testing.T) {
 	docs, err := filepath.Glob("../../docs/*.md")
@@ -29,7 +29,7 @@ func TestBlocksOfDocuments(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		dir := scratch(t)
+		dir := t.TempDir()
 		for _, m := range runnable.FindAllStringSubmatch(string(raw), -1) {
 			blocks++
 			text := strings.ReplaceAll("\n"+m[3], "\n"+m[2], "\n")
@@ -53,22 +53,6 @@ func TestBlocksOfDocuments(t *testing.T) {
 	if blocks == 0 {
 		t.Error("no block is marked")
 	}
-}
-
-func scratch(t *testing.T) string {
-	t.Helper()
-	dir := t.TempDir()
-	alsbot, err := exec.LookPath("alsbot")
-	if err == nil {
-		err = os.Mkdir(filepath.Join(dir, "bin"), 0o755)
-	}
-	if err == nil {
-		err = os.Symlink(alsbot, filepath.Join(dir, "bin", "alsbot"))
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return dir
 }
 
 // The first script of whoever contributes runs as CONTRIBUTING.md prints it.

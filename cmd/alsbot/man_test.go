@@ -15,7 +15,7 @@ import (
 
 // A test writes these files because only this package knows the commands, and
 // alsbot itself has no use for what writes the pages.
-var manDir = flag.String("man", "", "keep manual pages and shell completions in this `directory`; scripts/package does")
+var manDir = flag.String("man", "", "keep manual pages and shell completions in this `directory`; make install does")
 
 func TestEveryCommandHasAManualPage(t *testing.T) {
 	dir := cmp.Or(*manDir, t.TempDir())

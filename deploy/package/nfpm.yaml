@@ -1,5 +1,5 @@
-# The deb and the rpm. scripts/package runs nfpm in a directory that holds the
-# files in alsbot/, and these scripts.
+# The deb and the rpm. scripts/package runs nfpm in a directory that holds what
+# `make install` has put in usr/, and these scripts.
 name: alsbot
 arch: ${ARCH}
 version: ${PACKAGE_VERSION}
@@ -19,6 +19,7 @@ scripts:
 overrides:
   deb:
     depends: [ca-certificates, passwd]
+    recommends: [openssh-client] # for ssh-keygen
     scripts:
       preinstall: preinstall.sh
       postinstall: postinstall.sh
@@ -29,20 +30,19 @@ overrides:
 rpm:
   buildhost: localhost # not the name of the machine that builds it
 contents:
-  - {src: alsbot/alsbot, dst: /usr/bin/alsbot, file_info: {mode: 0755}}
-  - {src: alsbot/alsbot.service, dst: /usr/lib/systemd/system/alsbot.service}
-  - {src: alsbot/man/*, dst: /usr/share/man/man1/}
-  - {src: alsbot/completions/alsbot.bash, dst: /usr/share/bash-completion/completions/alsbot}
-  - {src: alsbot/completions/alsbot.fish, dst: /usr/share/fish/vendor_completions.d/alsbot.fish}
-  - {src: alsbot/completions/alsbot.zsh, dst: /usr/share/zsh/vendor-completions/_alsbot, packager: deb}
-  - {src: alsbot/completions/alsbot.zsh, dst: /usr/share/zsh/site-functions/_alsbot, packager: rpm}
-  - {src: alsbot/install.md, dst: /usr/share/doc/alsbot/install.md}
-  - {src: alsbot/docs/*, dst: /usr/share/doc/alsbot/docs/}
+  - {src: usr/bin/*, dst: /usr/bin/}
+  - {src: usr/lib/systemd/system/*, dst: /usr/lib/systemd/system/}
+  - {src: usr/share/man/man1/*, dst: /usr/share/man/man1/}
+  - {src: usr/share/bash-completion/completions/*, dst: /usr/share/bash-completion/completions/}
+  - {src: usr/share/fish/vendor_completions.d/*, dst: /usr/share/fish/vendor_completions.d/}
+  - {src: usr/share/zsh/site-functions/*, dst: /usr/share/zsh/vendor-completions/, packager: deb}
+  - {src: usr/share/zsh/site-functions/*, dst: /usr/share/zsh/site-functions/, packager: rpm}
+  - {src: usr/share/doc/alsbot, dst: /usr/share/doc/alsbot, type: tree}
   - {src: copyright, dst: /usr/share/doc/alsbot/copyright, packager: deb}
   - {src: changelog.gz, dst: /usr/share/doc/alsbot/changelog.gz, packager: deb}
   - {src: lintian-overrides, dst: /usr/share/lintian/overrides/alsbot, packager: deb}
-  - {src: alsbot/LICENSE, dst: /usr/share/doc/alsbot/LICENSE, packager: rpm}
   # alsbot reads what is here; only root changes it.
   - {dst: /etc/alsbot, type: dir, file_info: {mode: 0750, group: alsbot}}
-  - {src: alsbot/config.yaml, dst: /etc/alsbot/config.yaml, type: config|noreplace, file_info: {mode: 0640, group: alsbot}}
+  - {src: usr/share/doc/alsbot/config.yaml, dst: /etc/alsbot/config.yaml, type: config|noreplace, file_info: {mode: 0640, group: alsbot}}
+  - {src: /usr/share/doc/alsbot/config.example.yaml, dst: /etc/alsbot/config.example.yaml, type: symlink}
   - {dst: /var/lib/alsbot, type: dir, file_info: {mode: 0700, owner: alsbot, group: alsbot}}

@@ -3,7 +3,7 @@
 # versions that are installed now.
 set -e
 case "$1 $2" in
-"configure " | "1 ") echo "alsbot is installed. To set it up, read /usr/share/doc/alsbot/install.md" ;;
+"configure " | "1 ") echo "alsbot is installed. To try it, run 'alsbot demo'. To set it up, read /usr/share/doc/alsbot/README.md" ;;
 esac
 if [ -d /run/systemd/system ]; then
 	systemctl daemon-reload

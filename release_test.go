@@ -1,0 +1,74 @@
+package alsbot
+
+import (
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// sh runs a script that has to succeed, and returns what it printed.
+func sh(t *testing.T, script string, args ...string) string {
+	t.Helper()
+	out, err := exec.CommandContext(t.Context(), "sh", append([]string{"-ec", script, "sh"}, args...)...).CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s\n%v: %s", script, err, out)
+	}
+	return string(out)
+}
+
+func contains(t *testing.T, text, want string) {
+	t.Helper()
+	if !strings.Contains(text, want) {
+		t.Errorf("there is no %q in:\n%s", want, text)
+	}
+}
+
+func TestAnOlderGoIsToldWhatToInstall(t *testing.T) {
+	needed := "Go " + regexp.MustCompile(`(?m)^go (\d+\.\d+)`).FindStringSubmatch(read(t, "go.mod"))[1]
+	contains(t, read(t, "README.md"), needed)
+	const older = `cp Makefile go.mod "$1"; cd "$1"; printf '#!/bin/sh\necho go1.19.8' >go; chmod +x go; ! PATH=$1:$PATH make $2`
+	for _, target := range []string{"demo", "test", "install", "package"} {
+		contains(t, sh(t, older, t.TempDir(), target), "alsbot needs "+needed)
+	}
+}
+
+// The program and the scripts read the same release in the changelog, and it needs its fixture.
+func TestTheChangelogNamesTheRelease(t *testing.T) {
+	defer func(was string) { changelog = was }(changelog)
+	changelog = "## Unreleased\n## 1.10.0 (2027-03-01)\n## 1.9.0\n## 2026-12-24\n"
+	if got := Release(); got != "1.10.0" {
+		t.Errorf("the release is %s", got)
+	}
+	said := sh(t, `cp -r scripts "$1"; cd "$1"; echo "$2" >CHANGELOG.md; ! scripts/release-check`, t.TempDir(), changelog)
+	contains(t, said, "releases/1.10.0 has no store.tgz")
+}
+
+// What is installed fits its prefix, and has no page for builders and no dead link.
+func TestInstalledDocuments(t *testing.T) {
+	dir := t.TempDir()
+	sh(t, `(cd "$1"; mkdir man; touch alsbot alsdemo man/alsbot.1 man/alsbot.bash man/alsbot.fish man/alsbot.zsh)
+		scripts/install "$1" /opt "$1"`, dir)
+	contains(t, read(t, dir+"/opt/lib/systemd/system/alsbot.service"), "ExecStart=/opt/bin/alsbot serve")
+	t.Chdir(dir + "/opt/share/doc/alsbot")
+	followLinks(t)
+	contains(t, read(t, "config.yaml"), regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(read(t, "README.md"))[1])
+	if _, err := os.Stat("CONTRIBUTING.md"); err == nil {
+		t.Error("CONTRIBUTING.md is installed")
+	}
+}
+
+// The tree builds after the line of ARCHITECTURE.md that gives the module a home.
+func TestTheModuleCanMove(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it compiles the tree once more")
+	}
+	line := regexp.MustCompile(`go mod edit -module .*`).FindString(read(t, "ARCHITECTURE.md"))
+	said := sh(t, `tar -c --exclude=./bin --exclude=./dist --exclude=.git --exclude=node_modules . | tar -x -C "$1"; cd "$1"
+		new=example.org/team/bot sh -c "$2"
+		go list -deps -test ./... >/dev/null
+		go build -gcflags='-N -l -dwarf=false' ./...
+		make -n build`, t.TempDir(), line)
+	contains(t, said, "-X example.org/team/bot/app.version=")
+}
