@@ -20,6 +20,8 @@ type Advice struct {
 	// Reword is true if only other words than were typed help: the same words
 	// would be refused again.
 	Reword bool `json:"reword,omitempty"`
+	// Undo is true if all that it offers is the way back.
+	Undo bool `json:"undo,omitempty"`
 	// Generic is true if nothing better was known than to read the output. Text
 	// begins with that advice then; Specific is the rest.
 	Generic bool `json:"generic,omitempty"`

@@ -69,8 +69,7 @@ func backupFinding(c Cluster, why string) Finding {
 				Duration(c.MaxAge), last.Origin(), last.ButUnseen()), Fix: fix}
 	}
 	return Finding{Level: Warn, Key: "backup-age", Volatile: true,
-		Text: fmt.Sprintf("%s: the last verified one is %s old (%s)%s", why, age(c.now(), last.At), last.Origin(), last.ButUnseen()),
-		Fix:  Advise("If in doubt, verify it again: type %s.", c.command("backups", "verify", last.Run))}
+		Text: fmt.Sprintf("%s: the last verified one is %s old (%s)%s", why, age(c.now(), last.At), last.Origin(), last.ButUnseen())}
 }
 
 // formerBackup returns the last verified backup of a cluster that has none of its present core.

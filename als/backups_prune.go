@@ -35,6 +35,7 @@ var opBackupsPrune = Operation{
 		"alsbot does this after every verified export. To see what would go, type `plan backups prune`; to see why the others stay, `backups`.",
 	Proof:   "a new check no longer finds the files.",
 	Example: "plan backups prune @prod",
+	Asks:    "Delete old backups of {@}: {total}",
 	Checks: func(_ Request, c Cluster) ([]Step, error) {
 		return ArchiveProbes(c), nil
 	},

@@ -43,6 +43,7 @@ var opBackupsPut = Operation{
 		"With --node, this always needs approval: a backup has the cluster's passwords and keys.",
 	Proof:   "the archive on the node has the recorded SHA-256.",
 	Example: "backups put k3v9t2m7xq --to /mnt/nas/restored.tgz @prod",
+	Asks:    "Copy {backup} to {target}",
 	Params:  archiveParam,
 	Flags: []Flag{
 		{Name: flagNode, Kind: KindIP, Help: "this node; without it, the core"},

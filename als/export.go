@@ -83,6 +83,7 @@ func exportOp(name, summary string, flags []Flag) Operation {
 		Summary: summary, Detail: exportDetail,
 		Proof:   "the node reads the whole archive with gzip and tar, nothing makes it suspect, and FILE has the size that was read.",
 		Example: name + " /mnt/nas/helion-backup.tgz @prod",
+		Asks:    "Back up {target}",
 		Params:  []Param{{Name: "FILE", Kind: KindArchive, Optional: true, Help: "an absolute path on the node that ends in .tgz"}},
 		Flags:   append(flags, contentFlags()...),
 		Checks:  exportChecks,

@@ -1,8 +1,6 @@
 package als
 
 import (
-	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -72,52 +70,6 @@ func stopsElse(p Plan) string {
 		return "nothing, unless a hook does"
 	}
 	return "nothing"
-}
-
-// ImpactLine says the impact in two or three sentences, such as "Restarts 15 roles on 4 nodes.
-// Meanwhile, the whole cluster is down. It took 4 min last time."
-func (p Plan) ImpactLine() string {
-	i := p.Impact()
-	var s string
-	roles, nodes := 0, map[string]bool{}
-	for _, o := range i.Stops {
-		roles += len(o.Nodes)
-		for _, n := range o.Nodes {
-			nodes[n] = true
-		}
-	}
-	switch op, _ := Operations.Find(p.Operation); {
-	case p.Effect == Destroy:
-		s = cmp.Or(op.Loses, "Overwrites or discards data")
-	case !i.Known:
-		s = "Stops roles, and the plan can't tell which"
-	case roles == 0:
-		s = "Stops " + i.Else
-	default:
-		verb, so := "Restarts", ". Meanwhile, "
-		if onlyStops(p.Operation) {
-			verb, so = "Stops", ": "
-		}
-		s = fmt.Sprintf("%s %s on %s", verb, count(roles, "role"), count(len(nodes), "node"))
-		if why := i.Stops[0].For; why != "" {
-			s += so + why
-		}
-	}
-	if names := installs(p); len(names) == 1 {
-		s = "Installs " + names[0] + ". " + s
-	} else if len(names) > 1 {
-		s = "Installs " + count(len(names), "patch") + ". " + s
-	}
-	if dea := p.fact(factFirst).Value; dea != "" {
-		s += ". " + dea + " goes first, the others only if it is well"
-	}
-	if at := p.fact(FlagAt).Value; at != "" {
-		s = "On " + at + ": " + s
-	}
-	if p.Restore > 0 {
-		i.Last = strings.TrimSpace(strings.TrimSuffix(i.Last, neverDone) + " " + restoreWords(p))
-	}
-	return strings.TrimSpace(s + ". " + i.Last)
 }
 
 // installs returns the patches that the plan installs.

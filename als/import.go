@@ -65,9 +65,10 @@ func importOp(name, summary string, flags []Flag) Operation {
 		Relies: true, AnyCluster: true,
 		Leaves:  func(r Request) bool { return !fromArchive(r) && !fromBackup(r) },
 		Summary: summary, Detail: importDetail,
-		Loses:   "Wipes the users, apps and services that are there, and imports others",
+		Loses:   "Its present users, apps and service data are lost. External databases aren't restored",
 		Proof:   importProof,
 		Example: name + " /mnt/nas/helion-backup.tgz @fresh",
+		Asks:    "WIPE {target} and restore {backup}",
 		Params: []Param{{Name: "SOURCE", Kind: KindSource, Names: NamesBackup,
 			Help: "an archive on the node, the ID of a backup, or the old core's host name"}},
 		Flags: append(flags, slices.DeleteFunc(contentFlags(), func(f Flag) bool {
@@ -209,7 +210,7 @@ func planImport(r Request, c Cluster, rs Results) (Plan, error) {
 // restore it.
 func wipeWarning(c Cluster) Finding {
 	f := Finding{Level: Warn, Key: "wipe-without-backup", Text: "there is no verified backup of what this wipes",
-		Fix: Advise("To take one first, type %s.", c.command("export", "cluster"))}
+		Fix: Advise("To save the present state first, type %s.", c.command("export", "cluster"))}
 	if last := c.History.Backup; last != nil {
 		f.Key = "wipe"
 		f.Text = fmt.Sprintf("the last verified backup of what this wipes is %s old (%s)%s", age(c.now(), last.Taken()),

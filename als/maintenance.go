@@ -56,7 +56,8 @@ func maintenanceSwitch(word string, on bool) Operation {
 		Name: "maintenance " + word, Family: familyMaintenance, Effect: always(Change),
 		Shell:   []string{"config set cloud_controller_ng maintenance_mode " + strconv.FormatBool(on)},
 		Summary: "turn maintenance mode " + word, Detail: maintenanceDetail, Proof: "a new check shows that the mode is " + word + ".",
-		Example: "maintenance " + word + " @prod",
+		Example: "maintenance  " + word + " @prod",
+		Asks:    "Turn maintenance mode " + word + " for {@}",
 		Shows:   shows("maintenance status"),
 		Checks: func(_ Request, c Cluster) ([]Step, error) {
 			steps := []Step{c.probeMaintenance(probeMaintenance)}

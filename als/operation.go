@@ -107,7 +107,8 @@ type Operation struct {
 	Family  string // its heading in help
 	Summary string // one sentence, lower case, no full stop
 	Detail  string // what people should know before using it; may be empty
-	Loses   string // what approvers have to know first of an operation that destroys data
+	Asks    string // what approvers are asked, with the placeholders of Question; "" is the command
+	Loses   string // what approvers have to know first if that isn't which roles stop
 	Proof   string // what has to be seen after a run so that it has worked, one or more sentences; "" for reads
 	Example string // one whole command
 	Params  []Param

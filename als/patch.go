@@ -62,6 +62,7 @@ var opPatchInstall = Operation{
 		"If only the list shows it, the restart of the roles is not confirmed. " +
 		"If you patch one node but the list covers the whole cluster, only the history counts.",
 	Example: "patch install dea-memory-usage-reporting @prod",
+	Asks:    "Install {patches} on {target}",
 	Params: []Param{{Name: "NAME", Kind: KindName, Names: NamesPatch, Optional: true,
 		Help: patchNameWords + "; without it, all that are missing"}},
 	Flags:  append(slices.Clip(patchFlags), firstFlag),
@@ -80,6 +81,7 @@ var opPatchReinstall = Operation{
 	Detail:  "This doesn't change the list of patches.",
 	Proof:   "kato's history has " + newEntryWords + ", the list still has the patch as installed, and the affected roles run.",
 	Example: "patch reinstall dea-memory-usage-reporting @prod",
+	Asks:    "Install {patches} on {target} again",
 	Params:  []Param{{Name: "NAME", Kind: KindName, Help: "the name of an installed patch"}},
 	Flags:   patchFlags,
 	Checks:  patchChecks,
@@ -98,6 +100,7 @@ var opPatchRevert = Operation{
 		"With --no-restart, this needs approval, too: the next restart, whoever requests it, loads the code without the patches.",
 	Proof:   "a new `patch status` lists the patches as missing again, kato's history has " + newEntryWords + ", and the affected roles run.",
 	Example: "patch revert dea-memory-usage-reporting @prod",
+	Asks:    "Uninstall {patches} from {target}",
 	Params: []Param{{Name: "NAME", Kind: KindName, Optional: true,
 		Help: "the name of an installed patch; without it, all that are installed"}},
 	Flags:  []Flag{patchFlags[0], patchFlags[2]},
@@ -125,11 +128,12 @@ var opPatchUpdate = Operation{
 var opPatchReset = Operation{
 	Name: opResetName, Family: familyPatch, Effect: always(Destroy), Changes: changesPatches, Survey: true,
 	Summary: "make kato forget which patches are installed",
-	Loses:   "Makes kato forget which patches are installed",
+	Loses:   "The patches stay and apps keep running, but nobody can tell any more which are installed",
 	Detail: "This deletes only kato's record, not the patches on the nodes. kato then offers every patch again. " +
 		"Use it only when the record is wrong.",
 	Proof:   "a new `patch status` offers every recorded patch again.",
 	Example: "patch reset @prod",
+	Asks:    "Erase the patch record of {target}",
 	Flags:   []Flag{patchFlags[2]},
 	Checks:  patchChecks,
 	Shows:   showsPatches,

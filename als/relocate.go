@@ -67,6 +67,7 @@ func relocateOp(what, summary, example string) Operation {
 		Proof: "the new place holds as much as the old one did, the old one is empty or links to the new one, " +
 			"and a new `kato status` says that the roles run.",
 		Example: "relocate " + what + " " + example + " --node 10.0.0.11 @prod",
+		Asks:    "Move the " + what + " of {target} to {PATH}",
 		Params:  []Param{{Name: "PATH", Kind: KindPath, Help: "an existing directory on the node, empty or with one named " + what}},
 		Flags:   nodeFlag("this node; without it, the only one that holds them"),
 		Checks: func(r Request, c Cluster) ([]Step, error) {

@@ -37,6 +37,7 @@ func setRoles(name, summary, detail, proof string) Operation {
 		Name: name, Family: familyRoles, Effect: always(Restart), Survey: true,
 		Summary: summary, Detail: detail, Proof: proof,
 		Example: name + " dea --node 10.0.0.12 @prod",
+		Asks:    map[string]string{opRoleAddName: "Add {roles} to", opRoleRemoveName: "Remove {roles} from"}[name] + " {target}",
 		Params:  []Param{{Name: "ROLE", Kind: KindRole, Many: true, Help: "roles or role groups (data-services, microcloud)"}},
 		Flags:   nodeFlag("this node; needed where there are several"),
 		Checks: func(r Request, c Cluster) ([]Step, error) {

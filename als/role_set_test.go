@@ -40,8 +40,8 @@ func TestRoleRemove(t *testing.T) {
 	unread := testCluster()
 	unread.Nodes[3].Roles = nil // its line in kato's list is damaged, and the status has it
 	tellAll(t, []telling{
-		{"good", remove, testCluster(), good, "warn: dea stops: the apps there stop; other DEAs must have room for them", als.Succeeded, "Removed: dea on 10.0.0.12."},
-		{"the status knows another one", remove, unread, good, "warn: dea stops: the apps there stop; other DEAs must have room for them", als.Succeeded, ""},
+		{"good", remove, testCluster(), good, "warn: dea stops: apps there go down", als.Succeeded, "Removed: dea on 10.0.0.12."},
+		{"the status knows another one", remove, unread, good, "warn: dea stops: apps there go down", als.Succeeded, ""},
 		{"the last one", "role remove mysql --node 10.0.0.11", testCluster(), good.with(said{"nodes-after": out(strings.Replace(nodeList, " mysql", "", 1)), "roles-after": out(strings.Replace(running, "  mysql RUNNING\n", "", 1))}),
 			"warn: mysql stops: apps can't reach MySQL", als.Succeeded, "Removed: mysql on 10.0.0.11."},
 		{"the last one that runs", remove, testCluster(), good.with(said{"roles": out(strings.Replace(running, "Node 10.0.0.13\n  base RUNNING\n  dea RUNNING", "Node 10.0.0.13\n  base RUNNING\n  dea FATAL", 1))}),

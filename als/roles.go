@@ -17,6 +17,7 @@ func turn(name, summary, detail, proof string) Operation {
 		Name: name, Family: familyRoles, Effect: always(Restart), Survey: true, Wide: name != opStartName,
 		Summary: summary, Detail: detail, Proof: proof,
 		Example: name + " dea --node 10.0.0.12 @prod",
+		Asks:    capitalized(name) + " {roles} on {target}",
 		Params: []Param{{Name: "ROLE", Kind: KindRole, Optional: true, Many: true,
 			Help: "roles or role groups (data-services, microcloud); without any, all roles"}},
 		Flags: []Flag{{Name: flagNode, Kind: KindIP, Help: "on this node only; without it, on every node that has the role"}},
@@ -79,7 +80,7 @@ var sharedProcesses = map[string][]string{
 func stopsWithout(role string, elsewhere []string) string {
 	switch others := slices.Contains(elsewhere, role); {
 	case others && role == "dea":
-		return "the apps there stop; other DEAs must have room for them"
+		return "apps there go down until another DEA has room to start them"
 	case others:
 		return "the other nodes with this role must take over"
 	}
@@ -113,7 +114,7 @@ var stopsWith = map[string]string{
 	"router":        "no app can be reached",
 	"load_balancer": "no app can be reached",
 	"dea":           "all apps are down",
-	"filesystem":    "apps can't reach their files, and exports can't run",
+	"filesystem":    "apps can't reach their files",
 	"harbor":        "apps can't be reached at harbor's ports",
 	"mysql":         "apps can't reach MySQL",
 	"postgresql":    "apps can't reach PostgreSQL",
@@ -344,7 +345,8 @@ func sharedFindings(c Cluster, pairs []roleOn) []Finding {
 				}
 			}
 			if len(stopping) > 0 && len(staying) > 0 {
-				out.warn(fmt.Sprintf("on %s, the process %s belongs to %s, but also to %s", n.IP, process, list(stopping), list(staying)), Advice{})
+				out.warn(fmt.Sprintf("this may also interrupt %s on %s: they share the process %s with %s", list(staying), n.IP, process,
+					list(stopping)), Advice{})
 			}
 		}
 	}

@@ -38,7 +38,7 @@ func TestTurns(t *testing.T) {
 		summary       string
 		finding       string
 	}{
-		{"restart", "restart dea", all, both, als.Succeeded, "Restarted: dea on 10.0.0.12, 10.0.0.13", "dea stops: the apps there stop"},
+		{"restart", "restart dea", all, both, als.Succeeded, "Restarted: dea on 10.0.0.12, 10.0.0.13", "dea stops: apps there go down"},
 		{"restart what was stopped", "restart dea", all.with(deaDown), both, als.Succeeded, "Restarted", "stopped now, and the restart starts them: dea on 10.0.0.12"},
 		{"restart, not up", "restart dea", all, both.with(status("dea", "FATAL")), als.Failed, "dea on 10.0.0.12 is FATAL", ""},
 		{"restart, one node fails", "restart dea", all.with(replies{"core$ " + on12: {"Error: no route to host", 1}}), both, als.Failed, "restart on 10.0.0.12", ""},
@@ -62,7 +62,7 @@ func TestTurns(t *testing.T) {
 		{"stop, no longer listed", "stop dea --node 10.0.0.12", all, replies{"core$ kato status": {strings.Replace(running, "  dea RUNNING\n", "", 1), 0}}, als.Waiting, "dea on 10.0.0.12", ""},
 		{"restart, unseen", "restart dea", all, both.with(replies{"core$ kato status": {"", 1}}), als.Unconfirmed, "Restarted: dea on 10.0.0.12, 10.0.0.13", ""},
 		{"stop the router", "stop router", all, status("router", "STOPPING"), als.Waiting, "router on 10.0.0.10", "no app can be reached, until it starts again"},
-		{"stop a shared process", "stop mysql", all, status("mysql", "STOPPED"), als.Succeeded, "Stopped: mysql", "redis_server belongs to mysql, but also to postgresql, redis"},
+		{"stop a shared process", "stop mysql", all, status("mysql", "STOPPED"), als.Succeeded, "Stopped: mysql", "may also interrupt postgresql, redis"},
 		{"stop everything", "stop", all, stoppedAll, als.Succeeded, "Stopped: ", "this affects everything, on all 4 nodes"},
 		{"start", "start dea --node 10.0.0.12", all.with(deaDown), all, als.Succeeded, "The role is running", ""},
 		{"somebody else's job, start", "start dea --node 10.0.0.12", all.with(deaDown).with(busy), all, als.Succeeded, "The role is running", "`kato data export` is already running on the core, as process 4712"},

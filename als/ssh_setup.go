@@ -46,6 +46,8 @@ var opSSHSetup = handwork(Operation{
 		"compare the key's fingerprint with the core's console.",
 	Proof:   "the core logs in to every node without a prompt.",
 	Example: "ssh setup @prod",
+	Loses:   "Whoever controls the core then controls every node",
+	Asks:    "Let the core of {@} log in to every node without a password",
 }, Procedure{
 	Once: true, Words: sshWords,
 	Facts: []Fact{{"key", "the core's key", "{FINGERPRINT}"}, {"nodes", "nodes", "{AWAY}"}},

@@ -38,6 +38,7 @@ var opStoragePrepare = handwork(Operation{
 		"alsbot keeps the previous /etc/fstab next to it. Needs sudo without a password, or root.",
 	Proof:   "a new check finds the device mounted at PATH, its line in /etc/fstab, and its quotas on.",
 	Example: "storage prepare /mnt/data --device /dev/vdb --node 10.0.0.11 @prod",
+	Asks:    "Set up {device} as {PATH} on {target}",
 	Params:  []Param{{Name: "PATH", Kind: KindPath, Help: "where to mount it; a new or empty directory"}},
 	Flags:   append([]Flag{{Name: flagDevice, Kind: KindPath, Required: true, Help: "the whole volume, such as /dev/vdb"}}, quotaNode...),
 }, Procedure{

@@ -14,7 +14,9 @@ func wayBack(r Request, c Cluster, p Plan) Advice {
 	if back == "" || r.Operation == opInstallName && (len(args) != 1 || c.Generation == ALS10) {
 		return Advice{}
 	}
-	return offer("To undo this, type %s.", c.command(withNode(r, append([]string{back}, args...)...)...))
+	next := offer("To undo this, type %s.", c.command(withNode(r, append([]string{back}, args...)...)...))
+	next.Undo = true
+	return next
 }
 
 func restoreWords(p Plan) string { return "A restore took " + Duration(p.Restore) + " in rehearsal." }

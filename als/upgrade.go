@@ -52,6 +52,7 @@ func upgradeOp(name, summary string, flags []Flag) Operation {
 		Summary: summary, Detail: upgradeDetail,
 		Proof:   "a new `kato node version` on the core reports the new version for every node, and a new `kato status` says that the roles run.",
 		Example: name + " --version 3.4.2 @prod",
+		Asks:    "Upgrade {target} to {to}",
 		Flags: append(flags,
 			Flag{Name: "version", Kind: KindVersion, Help: "to this version; without it, to the newest that kato knows"},
 			Flag{Name: "resume", Help: "resume an interrupted upgrade; only when kato says so"},
@@ -270,6 +271,9 @@ func planUpgrade(r Request, c Cluster, rs Results) (Plan, error) {
 	return p, nil
 }
 
+// newestKnown stands in stored plans.
+const newestKnown = "the newest that kato knows"
+
 func orNewest(r Request) string {
 	switch {
 	case r.Has("rollback"):
@@ -277,7 +281,7 @@ func orNewest(r Request) string {
 	case r.Has("version"):
 		return r.Flag("version")
 	}
-	return "the newest that kato knows"
+	return newestKnown
 }
 
 func upgradeFindings(c Cluster, nodes []string, s kato.Status) []Finding {

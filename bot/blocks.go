@@ -19,8 +19,8 @@ const (
 	maxFallback = 3000  // the text beside the blocks
 	maxHeader   = 150
 	maxContext  = 1500
-	maxLine     = 800 // one line of a card: a command, a reason
-	maxButton   = 75  // also of an option, and of its description
+	maxLine     = 800  // one line of a card: a command, a reason
+	maxButton   = 75   // also of an option, and of its description
 	maxElement  = 3000 // one text element of rich text
 	maxCodes    = 100  // code-styled pieces in one line
 	maxBlocks   = 48

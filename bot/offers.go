@@ -81,8 +81,11 @@ func offers(card *card, r runs.Run) {
 				label = short.label + about
 			}
 		}
+		if r.Next.Undo {
+			label = "Undo…"
+		}
 		b := slack.NewButtonBlockElement(actionOffer+n, r.ID+" "+n, plainText(label, maxButton))
-		b.AccessibilityLabel = defuse(shorten("Run "+label, maxButton))
+		b.AccessibilityLabel = defuse(shorten("Run "+card.cleaner.line(command), maxButton))
 		buttons = append(buttons, b)
 	}
 	if len(buttons) > 0 {

@@ -377,7 +377,7 @@ func TestARequestForApprovalComesFirst(t *testing.T) {
 	s.setOpenRequest()
 	s.start()
 	s.waitAllSent()
-	if all := s.ws.Messages(approve); len(all) != 13 || !strings.Contains(all[0].Text(), "Approval needed") {
+	if all := s.ws.Messages(approve); len(all) != 13 || !strings.Contains(all[0].Text(), "🔐") {
 		t.Errorf("the channel reads\n%s", s.ws.Transcript(approve))
 	}
 }

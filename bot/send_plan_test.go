@@ -135,7 +135,7 @@ func TestRefusedBlocksLeaveAWayToDecide(t *testing.T) {
 		s.engine.setApproval(t, r, a)
 		s.waitAllSent()
 		m := s.card(approve)
-		for _, w := range []string{want, "Approval needed", r.Text, "the last warning", r.Plan.Steps[0].Line()} {
+		for _, w := range []string{want, "🔐", r.Text, "the last warning", r.Plan.Steps[0].Line()} {
 			if !strings.Contains(m, w) {
 				t.Errorf("refused %d times, it lacks %q:\n%s", refused, w, m)
 			}

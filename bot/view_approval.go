@@ -1,6 +1,7 @@
 package bot
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -44,7 +45,11 @@ func approvalMessage(c cleaner, r runs.Run, a runs.Approval) content {
 		icon, words = stateWords(r.State) // no one has to decide any more
 	}
 	card := newCard(c)
-	card.header(fmt.Sprintf("%s %s: %s @%s", icon, words, subjectOf(r.Request), a.Cluster))
+	if question := als.Question(r.Request, r.Cluster, *cmp.Or(r.Plan, &als.Plan{})); open {
+		card.header(icon + " " + question + "?")
+	} else {
+		card.header(icon + " " + words + ": " + question)
+	}
 	if r.Plan != nil && a.State != runs.ApprovalVoid && a.State != runs.ApprovalExpired { // hide the plan of a request that no one decided about
 		boundOn(card, r, a)
 	} else {
@@ -74,30 +79,12 @@ func openRequest(r runs.Run, a runs.Approval) bool {
 	return a.State == runs.ApprovalWaiting && r.State == runs.Awaiting
 }
 
-// subjectOf names the operation of a request, with its roles.
-func subjectOf(req als.Request) string {
-	if op, _ := als.Operations.Find(req.Operation); len(req.Args) > 0 && len(op.Params) > 0 && op.Params[0].Kind == als.KindRole {
-		return req.Operation + " " + counted(req.Args, "roles", maxButton)
-	}
-	return req.Operation
-}
-
-// purposeOf says what a request does, unless its impact says that, or a switch such as --rollback may make it untrue.
-func purposeOf(req als.Request) string {
-	op, _ := als.Operations.Find(req.Operation)
-	said := op.Loses != "" || slices.Contains([]string{"patch install", "stop", "restart"}, op.Name)
-	if said || slices.ContainsFunc(op.Flags, func(f als.Flag) bool { return f.Kind == "" && req.Has(f.Name) }) {
-		return ""
-	}
-	return strings.TrimLeft(sentence(op.Summary)+" ", " ")
-}
-
 // impactOf says what approvers have to know first.
 func impactOf(r runs.Run) string {
 	if r.Plan == nil {
 		return sentence(effectWords(r.Effect))
 	}
-	return r.Plan.ImpactLine()
+	return als.Question(r.Request, r.Cluster, *r.Plan) + ". " + r.Plan.ImpactLine()
 }
 
 // boundOn draws what an approval of the run binds, and reports whether all of
@@ -107,8 +94,7 @@ func boundOn(card *card, r runs.Run, a runs.Approval) (whole bool) {
 	if r.Plan != nil {
 		plan = *r.Plan
 	}
-	last := plan.Impact().Last
-	card.line(card.say(purposeOf(r.Request)), card.bold(strings.TrimSuffix(impactOf(r), last)), card.say(strings.TrimRight(" "+last, " ")))
+	card.line(card.bold(als.Risk(plan)), card.say(strings.TrimRight(" "+als.Extent(plan), " ")))
 	whole = card.within(headRoom, func() { requestOn(card, r) })
 	room := planRoom
 	whole = card.within(planRoom, func() { room -= warningsOn(card, plan) }) && whole
@@ -216,7 +202,7 @@ func approveButton(r runs.Run, a runs.Approval) slack.BlockElement {
 	}
 	b.Confirm = slack.NewConfirmationBlockObject(
 		plainText(approveOn+a.Cluster+"?", 100),
-		plainText(impactOf(r)+" "+r.Brief(), 300),
+		plainText(impactOf(r), 300),
 		plainText(wordApprove, 30), plainText(wordNotNow, 30))
 	return b
 }

@@ -23,13 +23,18 @@ const (
 	maxCounted = 400 // code points of a list that is counted
 	maxNotes   = 600 // notes, if not all fits
 
+	advisedMost  = 3  // warnings that say what to do; the others stay in sight, since each could change a mind
 	findingsPart = 45 // percent of the room that warnings may take
 )
 
 // warningsOn draws the warnings that no approver may miss, and returns what they take of
 // the plan's room.
 func warningsOn(c *card, p als.Plan) (room int) {
-	found := findingTexts(c, p.Warnings())
+	warnings := p.Warnings()
+	for i := advisedMost; i < len(warnings); i++ {
+		warnings[i].Fix = als.Advice{}
+	}
+	found := findingTexts(c, warnings)
 	room = min(lengths(found), planRoom*findingsPart/100)
 	c.lines(c.fittingFindings(found, room)...)
 	return room

@@ -83,7 +83,7 @@ func (h *testbed) outsider(who workspace.User, says, slash string, r *report) {
 		r.trial(err)
 		return
 	}
-	m, err := h.approvalOf(id, "Approval needed")
+	m, err := h.approvalOf(id, "🔐")
 	if err != nil {
 		r.trial(err)
 		return

@@ -102,7 +102,7 @@ func (h *testbed) waiting(quorum int, do func(workspace.Message) error) func() e
 // uncounted returns an error unless the approval that do gives doesn't count,
 // even if all the others that the request needs are there.
 func (h *testbed) uncounted(id string, quorum int, do func(workspace.Message) error) error {
-	m, err := h.approvalOf(id, "Approval needed")
+	m, err := h.approvalOf(id, "🔐")
 	if err != nil {
 		return err
 	}

@@ -55,7 +55,7 @@ func (h *testbed) backAndForth(side int) (request string, before, after []string
 	if no != nil {
 		return "", nil, nil, no
 	}
-	_, err = h.approvalOf(request, "Approval needed")
+	_, err = h.approvalOf(request, "🔐")
 	before = ask(side)
 	for _, id := range before { // what hasn't begun in the snapshot is void after the restore
 		_, no := h.until(id, "begun", func(r runs.Run) bool { return slices.ContainsFunc(r.Steps, runs.StepRecord.OnNode) || r.State.Final() })
@@ -77,7 +77,7 @@ func (h *testbed) backAndForth(side int) (request string, before, after []string
 // approved presses the button of a request and waits until its run has
 // succeeded.
 func (h *testbed) approved(id string) error {
-	card, err := h.approvalOf(id, "Approval needed")
+	card, err := h.approvalOf(id, "🔐")
 	if err != nil {
 		return fmt.Errorf("no card of run %s has a button: %w", id, err)
 	}

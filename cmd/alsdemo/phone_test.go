@@ -109,7 +109,7 @@ func (p phone) arguments() map[string][]string {
 	p.must(p.Cluster.AddDevice(worker, "/dev/vdf", node.Device{Size: 100 << 30}))
 	onWorker := " --node " + worker
 	return map[string][]string{
-		"patch reinstall": {patch}, "patch revert": {patch},
+		"patch install": {"", `--at "in 2h"`}, "patch reinstall": {patch}, "patch revert": {patch},
 		"import cluster": {p.backup}, "import node": {p.backup + " --node " + scene.Filesystem},
 		"backups fetch": {p.backup}, "backups put": {p.backup + onWorker + " --to " + p.volume(worker) + "/backup.tgz"},
 		"upgrade node":        {"", onWorker},
@@ -146,6 +146,7 @@ func (p phone) measure(selector, name string) (px int, text string) {
 	p.must(err)
 	if *shots != "" {
 		p.until("(document.querySelectorAll('article').forEach((a) => a.style.display = a === " + element + " ? '' : 'none'), true)")
+		p.until("document.getAnimations().every((a) => (a.finish(), true))")
 		png, err := chromedp.Run(p.ctx, chromedp.CaptureScreenshot())
 		p.must(errors.Join(err, os.WriteFile(filepath.Join(*shots, name+".png"), png, 0o644)))
 	}

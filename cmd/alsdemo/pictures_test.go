@@ -198,7 +198,7 @@ func TestTheConversationInPictures(t *testing.T) {
 	f.sees("Request approval")
 	f.press("Request approval")
 	f.become(scene.Bob, inApprove)
-	f.sees("Approval needed")
+	f.sees("on @prod?")
 	f.picture("request")
 	f.press("Approve")
 	f.sees("Not now")
