@@ -105,7 +105,7 @@ func (b *Bot) requestOf(ctx context.Context, d delivery) als.Request {
 		if r.By.ID != d.user {
 			r.Request.Reason = ""
 		}
-		text = als.Command(r.Request)
+		text = als.Command(r.Request.Plain())
 	}
 	req, _ := als.Parse(text, b.engine.Commands()) // what can't be read is not filled in
 	return req

@@ -27,6 +27,9 @@ func (p *planner) admit(ctx context.Context, r *runs.Run) error {
 		if why == "" {
 			return err
 		}
+		if rules.opensIn(*r) > 0 {
+			return &als.Refusal{Text: "When this would start, " + why, Next: als.Advise("Choose another time with --at.")}
+		}
 		return &als.Refusal{Text: "Nothing started: " + why,
 			Next: als.Offer("If it can't wait, type %s.", als.Typed("unfreeze @"+r.Request.Cluster))}
 	})

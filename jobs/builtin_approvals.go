@@ -31,7 +31,10 @@ func (c call) listApprovals(ctx context.Context) (Answer, error) {
 	err = c.st.View(ctx, func(tx store.Tx) error {
 		return runs.EachActive(tx, func(s runs.State) bool { return s == runs.Awaiting || s == runs.Queued }, func(r runs.Run) error {
 			if r.State == runs.Queued && !r.At.IsZero() && seen.has(r.Request.Cluster) {
-				later += fmt.Sprintf("Will start: `%s`, by %s. To withdraw it, type `cancel %s`.\n", r.Brief(), r.By.Name(), r.ID)
+				frozen, err := c.frozen(tx, r)
+				will := map[bool]string{true: "Will start", false: "Frozen, won't start"}[frozen == ""]
+				later += fmt.Sprintf("%s: `%s`, by %s. To withdraw it, type `cancel %s`.\n", will, r.Brief(), r.By.Name(), r.ID)
+				return err
 			}
 			a, ok, err := runs.GetApproval(tx, r.ID)
 			if err != nil || !ok || a.State != runs.ApprovalWaiting || !seen.has(r.Request.Cluster) {

@@ -54,6 +54,10 @@ func (c call) retry(ctx context.Context) (command string, err error) {
 	req := r.Request.Plain()
 	if time.Now().Before(r.At) {
 		req = r.Request
+	} else if !r.At.IsZero() && time.Since(r.At) > time.Hour { // the night's change isn't meant for the day
+		req.Reason = ""
+		return "", &als.Refusal{Text: "Run " + r.ID + " was meant for " + r.Request.Flag(als.FlagAt),
+			Next: als.Offer("To start it now, type %s. For another time, add --at.", als.Typed(als.Command(req)))}
 	}
 	if r.By.Source != runs.FromSchedule && !c.rights.samePerson(c.By, r.By) {
 		req.Reason = "" // it is another person's

@@ -39,8 +39,12 @@ var unfreezeCommand = builtin{reply: call.unfreeze, effect: als.Change, op: als.
 
 func (c call) freeze(ctx context.Context) (Answer, error) {
 	return c.editFreezes(ctx, "frozen", func(in config.Cluster, f *report.Freeze, _ []report.Freeze) (says string, err error) {
-		f.Until, err = timeOf(c.req, "until", when.End, in.Now())
-		f.By, f.Reason, f.Backups = c.By.Name(), c.req.Reason, c.req.Has("allow-backups")
+		until, err := timeOf(c.req, "until", when.End, in.Now())
+		if until.Before(f.Until) { // it may be a colleague's
+			f.Until = f.Until.In(until.Location())
+			return fmt.Sprintf("⛔ @%s stays %s. For a shorter freeze, first type `unfreeze @%[1]s`.", in.Name, f), err
+		}
+		f.Until, f.By, f.Reason, f.Backups = until, c.By.Name(), c.req.Reason, c.req.Has("allow-backups")
 		backups := "nor does a backup"
 		if f.Backups {
 			backups = "but backups go on"
@@ -84,7 +88,16 @@ func (c call) editFreezes(ctx context.Context, action string, edit freezeEdit) (
 					runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: in.Name, Text: says}))
 			}
 		}
-		return err
+		return errors.Join(err, runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(r runs.Run) error {
+			if !operated.has(r.Request.Cluster) {
+				return nil
+			}
+			why, err := c.frozen(tx, r)
+			if why != "" {
+				said = append(said, fmt.Sprintf("Run %s (`%s`) won't start.", r.ID, r.Brief()))
+			}
+			return errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
+		}))
 	})
 	return Answer{Text: cmp.Or(strings.Join(said, "\n"), "Nothing is frozen.")}, err
 }
@@ -96,11 +109,20 @@ func (p parts) frozen(tx store.Tx, r runs.Run) (string, error) {
 	if !ok || r.Effect == als.Read || r.By == runs.System {
 		return "", nil
 	}
-	all, err := report.FreezesAt(tx, p.cfg, c, time.Now().Add(policy{cfg: p.cfg}.opensIn(r)))
-	for _, f := range all {
-		if !f.Backups || !als.BacksUp(r.Request) {
-			return "@" + c.Name + " is " + f.String(), err
+	at := policy{cfg: p.cfg}.startsAt(r, time.Now())
+	for _, same := range p.cfg.Clusters {
+		if same.Core != c.Core || same.Via != c.Via { // a cluster may have several names
+			continue
+		}
+		all, err := report.FreezesAt(tx, p.cfg, same, at)
+		if err != nil {
+			return "", err
+		}
+		for _, f := range all {
+			if !f.Backups || !als.BacksUp(r.Request) {
+				return "@" + same.Name + " is " + f.String(), nil
+			}
 		}
 	}
-	return "", err
+	return "", nil
 }

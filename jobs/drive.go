@@ -144,7 +144,7 @@ func (e *Engine) current(ctx context.Context, r runs.Run) (ok bool, err error) {
 		if err != nil {
 			return err
 		}
-		late := a.State == runs.ApprovalWaiting && time.Now().After(a.Expires)
+		late := a.State == runs.ApprovalWaiting && now.After(a.Expires) || !r.At.IsZero() && now.After(r.At)
 		if err := runs.Invalidate(tx, r, "alsbot's store was restored since this was requested"); err != nil || late || r.Cancel != nil ||
 			!e.policy.needsApproval(*r) {
 			return err

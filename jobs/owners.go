@@ -42,7 +42,7 @@ func ownersNews(cfg *config.Config, r runs.Run) string {
 		return fmt.Sprintf("✅ On @%s, this is over: %s.", c.Name, d.What)
 	case d.Ends:
 	case r.State == runs.Queued:
-		at := c.Now().Add(policy{cfg: cfg}.opensIn(r)).Round(time.Minute)
+		at := policy{cfg: cfg}.startsAt(r, time.Now()).In(c.Now().Location())
 		return fmt.Sprintf("🕒 %s on %s: %s. %s", work, when.Full(at), d.What, d.Lasts)
 	case r.State == runs.Running:
 		return fmt.Sprintf("▶️ %s begins now: %s. %s", work, d.What, d.Lasts)

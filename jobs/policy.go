@@ -101,17 +101,20 @@ func (p policy) outdated(r runs.Run) string {
 	return ""
 }
 
-// opensIn returns how long a run has to wait for its time, or for one of its cluster's windows:
-// 0 when it may start now. Windows bind what restarts or destroys.
-func (p policy) opensIn(r runs.Run) time.Duration {
-	if wait := time.Until(r.At); wait > 0 {
-		return wait
-	}
-	if !p.windowed(r) {
-		return 0
+// startsAt returns when a run may start: at its time, in one of its cluster's windows, or now. Windows bind what
+// restarts or destroys.
+func (p policy) startsAt(r runs.Run, now time.Time) time.Time {
+	if r.At.After(now) || !p.windowed(r) {
+		return latest(r.At, now)
 	}
 	c, _ := p.cfg.Cluster(r.Request.Cluster)
-	return c.Opens(time.Now())
+	return now.Add(c.Opens(now))
+}
+
+// opensIn returns how long a run has to wait until then.
+func (p policy) opensIn(r runs.Run) time.Duration {
+	now := time.Now()
+	return p.startsAt(r, now).Sub(now)
 }
 
 // startWords ends a sentence with when a run starts; "" if it waits for no time.

@@ -132,6 +132,10 @@ func (q *turns) Waiting(ctx context.Context, id string) (string, error) {
 	if present := q.policy.outdated(r); present != "" {
 		return "waiting: " + WhatStays(r.Request.Cluster, present), nil
 	}
+	var frozen string
+	if err := q.st.View(ctx, func(tx store.Tx) (err error) { frozen, err = q.frozen(tx, r); return err }); err != nil || frozen != "" {
+		return "won't start while " + frozen, err
+	}
 	if time.Now().Before(r.At) {
 		return "starts" + q.policy.startWords(r) + ", if the cluster is still as planned", nil
 	}

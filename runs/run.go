@@ -166,7 +166,7 @@ func (r Run) Brief() string {
 
 // MissedItsTime reports whether a run that waited for its time has ended without a start, and nobody has decided so.
 func (r Run) MissedItsTime() bool {
-	return !r.At.IsZero() && !r.Queued.IsZero() && (r.State == Void || r.State == Expired)
+	return !r.At.IsZero() && !r.Queued.IsZero() && (r.State == Void || r.State == Expired || r.State == Failed && r.Started.IsZero())
 }
 
 // OutputTitle goes above the run's output wherever it is posted: without it, what a node

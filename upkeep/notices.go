@@ -18,7 +18,7 @@ import (
 // needs no second word.
 func mentionRequester(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
-		if r.MissedItsTime() { // people count on it, and aren't watching
+		if r.MissedItsTime() && !r.MayHaveRun { // people count on it, and aren't watching
 			text := fmt.Sprintf("⛔ `%s` didn't start: %s. To request it again, type `retry %s`.", r.Brief(), r.Trouble, r.ID)
 			if err := runs.Alarm(tx, r, text, cfg.Notified(string(runs.Failed), r.Request.Cluster)); err != nil {
 				return err

@@ -78,9 +78,10 @@ type phrase struct {
 	ago            bool
 	days           []func(day time.Time) bool // all hold of its day
 	from           time.Time                  // a day near it, in its zone
-	offset         string                     // such as CEST: it tells apart the hours that a day has twice
+	offset         *time.Location             // such as CEST: it tells apart the hours that a day has twice
 	hours          []int                      // two if it may be morning or evening
 	minute, second int
+	explicit       bool // it says which half of the day
 	yearly         bool // a date without its year
 	twofold        bool // it names two days
 }
@@ -118,6 +119,9 @@ func read(text string, now time.Time) (p phrase, err error) {
 			return p, errNoTime
 		}
 	}
+	if strings.Contains(strings.ToLower(text), "tonight") && p.hours != nil && !p.explicit {
+		p.hours = []int{((p.hours[0]+6)%12 + 18) % 24} // from 18:00 to 05:59
+	}
 	if p.days == nil && p.hours == nil {
 		return p, errNoTime
 	}
@@ -131,8 +135,8 @@ func (p *phrase) takeZone(words []string) []string {
 	}
 	last, rest := words[len(words)-1], words[:len(words)-1]
 	for month := range 12 {
-		if name, _ := p.from.AddDate(0, month, 0).Zone(); strings.EqualFold(name, last) {
-			p.offset = name
+		if name, seconds := p.from.AddDate(0, month, 0).Zone(); strings.EqualFold(name, last) {
+			p.offset = time.FixedZone(name, seconds)
 			return rest
 		}
 	}
@@ -198,6 +202,7 @@ func (p *phrase) takeClock(word string) bool {
 	hour, _ := strconv.Atoi(m[1])
 	p.minute, _ = strconv.Atoi(m[2])
 	p.second, _ = strconv.Atoi(m[3])
+	p.explicit = m[4] != "" || hour > 12 || word[0] == '0'
 	switch half := hour >= 1 && hour <= 12; {
 	case m[4] != "":
 		p.hours = []int{hour%12 + map[string]int{"pm": 12}[m[4]]}
@@ -234,16 +239,20 @@ func (p phrase) on(day time.Time) (readings []time.Time) {
 		return []time.Time{time.Date(day.Year(), day.Month(), day.Day(), 0, 0, 0, 0, day.Location())}
 	}
 	for _, hour := range p.hours {
-		var both []time.Time
-		for _, side := range []time.Time{noon(day, -1), noon(day, 1)} {
-			name, offset := side.Zone()
-			if p.offset == "" || p.offset == name {
-				both = append(both, time.Date(day.Year(), day.Month(), day.Day(), hour, p.minute, p.second, 0, time.FixedZone(name, offset)))
-			}
+		in := func(zone *time.Location) time.Time {
+			return time.Date(day.Year(), day.Month(), day.Day(), hour, p.minute, p.second, 0, zone)
 		}
-		shown := slices.DeleteFunc(slices.Clone(both), func(t time.Time) bool { return t.In(day.Location()).Hour() != hour })
-		if len(shown) == 0 {
+		hidden := func(t time.Time) bool { return t.In(day.Location()).Hour() != hour }
+		both := []time.Time{in(time.FixedZone(noon(day, -1).Zone())), in(time.FixedZone(noon(day, 1).Zone()))}
+		shown := slices.DeleteFunc(slices.Clone(both), hidden)
+		switch {
+		case len(shown) == 0:
 			shown = both
+		case p.offset == nil:
+		case hidden(in(p.offset)): // people say CET in summer, too
+			shown = append(shown, in(p.offset))
+		default:
+			shown = []time.Time{in(p.offset)}
 		}
 		readings = append(readings, shown...)
 	}

@@ -27,6 +27,8 @@ func TestTimesAsPeopleTypeThem(t *testing.T) {
 		{when.Start, 17, "Saturday at 2 AM", night},
 		{when.Start, 17, "tonight 2am", night},
 		{when.Start, 17, "02:00", night},
+		{when.Start, 9, "tonight 11:30", "Fri 2026-12-25 23:30 CET"},
+		{when.Start, 17, "Sat 02:00 CEST", "can mean Sat 2026-12-26 01:00 CET or " + night},
 		{when.Start, 17, "Dec 26, 01:00 UTC", night},
 		{when.Start, 17, "2026-12-26T02:00", night},
 		{when.Start, 17, "8pm America/New_York", night},
