@@ -207,7 +207,7 @@ func TestTheLastDEAHasNoOthers(t *testing.T) {
 		must(t, err)
 		plan.NoteElsewhere(testCluster(), seen)
 		for _, said := range []string{plan.ImpactLine(), plan.Findings[0].Text} {
-			if strings.Contains(said, "other DEAs must have room") != tt.others {
+			if strings.Contains(said, "another DEA has room") != tt.others {
 				t.Errorf("%s, others %t: %s", tt.text, tt.others, said)
 			}
 		}
@@ -225,7 +225,7 @@ func TestTheGravestStandsFirst(t *testing.T) {
 		req, op := asked(t, command)
 		p, err := op.Plan(req, testCluster(), nil)
 		must(t, err)
-		if line := p.ImpactLine(); !strings.Contains(line, ": "+first) {
+		if line := p.ImpactLine(); !strings.Contains(line, "From then on, "+first) {
 			t.Errorf("%s: %s", command, line)
 		}
 	}

@@ -78,7 +78,7 @@ var opPatchInstall = Operation{
 var opPatchReinstall = Operation{
 	Name: opReinstallName, Family: familyPatch, Effect: restarts, Changes: changesPatches, Survey: true,
 	Summary: "install a patch again, and restart the roles that it affects",
-	Detail:  "This doesn't change the list of patches.",
+	Detail:  "`patch status --all` lists the installed patches. This doesn't change that list.",
 	Proof:   "kato's history has " + newEntryWords + ", the list still has the patch as installed, and the affected roles run.",
 	Example: "patch reinstall dea-memory-usage-reporting @prod",
 	Asks:    "Install {patches} on {target} again",
@@ -96,7 +96,7 @@ var opPatchRevert = Operation{
 	Name: opRevertName, Also: "undo rollback uninstall", Family: familyPatch, Effect: restarts, Changes: changesPatches, Survey: true,
 	GuardedWith: flagNoRestart, // the next restart, whoever's it is, takes the patches out
 	Summary:     "remove installed patches, and restart the roles that they affect",
-	Detail: "Without NAME, this removes every installed patch. ALS 1.0 has no revert.\n" +
+	Detail: "Without NAME, this removes every installed patch: see `patch status --all`. ALS 1.0 has no revert.\n" +
 		"With --no-restart, this needs approval, too: the next restart, whoever requests it, loads the code without the patches.",
 	Proof:   "a new `patch status` lists the patches as missing again, kato's history has " + newEntryWords + ", and the affected roles run.",
 	Example: "patch revert dea-memory-usage-reporting @prod",

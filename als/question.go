@@ -71,6 +71,9 @@ func Risk(p Plan) string {
 			worst = unreachable + english.WordSeries(unique(slices.Clone(services)), "or")
 		}
 	}
+	if role := i.Stops[0].Role; (role == "dea" || role == "router") && !slices.Contains(p.elsewhere(), role) {
+		worst += ": no other " + role + " runs"
+	}
 	if onlyStops(p.Operation) {
 		return "From then on, " + worst + "."
 	}

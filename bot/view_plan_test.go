@@ -33,7 +33,7 @@ func TestBigRequestShowsWhatMatters(t *testing.T) {
 		}
 		shown := string(raw)
 		last := 0
-		for _, want := range []string{"While this runs, no app can be reached.", "Restarts dea and router on 100 nodes.", "It took 41 min last time.", "patch install @prod", "THE GRAVE ONE", "warning 0:", "warning 38:",
+		for _, want := range []string{"While this runs, no app can be reached: no other router runs.", "Restarts dea and router on 100 nodes.", "It took 41 min last time.", "patch install @prod", "THE GRAVE ONE", "warning 0:", "warning 38:",
 			"router on 10.20.30.0: no app can be reached", "dea on 100 nodes, of which 10.20.30.0, ", "100 nodes", "75 patches, of which " + longName + "0", "dea on 100 nodes", "1. run kato patch on 10.20.30.0", "more commands"} {
 			at := strings.Index(shown[last:], want)
 			if at < 0 {

@@ -77,6 +77,9 @@ func cmdTakeOver(ts *testscript.TestScript, _ bool, _ []string) {
 		}
 		return st.scene.Workspace.Sockets() > 0
 	})
+	if first := st.bot; first != nil { // after a reload, it stands by
+		ts.Defer(func() { _ = first.Process.Kill() })
+	}
 	st.bot, st.exited, st.next = next.bot, next.exited, nil
 	ts.Setenv("ALSBOT_ADMIN__SOCKET", filepath.Join(next.dir, "alsbot.sock"))
 }
