@@ -88,18 +88,30 @@ func (c call) editFreezes(ctx context.Context, action string, edit freezeEdit) (
 					runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: in.Name, Text: says}))
 			}
 		}
-		return errors.Join(err, runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(r runs.Run) error {
-			if !operated.has(r.Request.Cluster) {
-				return nil
-			}
-			why, err := c.frozen(tx, r)
-			if why != "" {
-				said = append(said, fmt.Sprintf("Run %s (`%s`) won't start.", r.ID, r.Brief()))
-			}
-			return errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
-		}))
+		stopped, unread := c.showQueued(tx, operated)
+		said = append(said, stopped...)
+		return errors.Join(err, unread)
 	})
 	return Answer{Text: cmp.Or(strings.Join(said, "\n"), "Nothing is frozen.")}, err
+}
+
+// showQueued has the messages of the runs that wait on some clusters say whether they will start, and names those that won't.
+func (p parts) showQueued(tx store.Tx, on clusters) (stopped []string, err error) {
+	var queued []runs.Run
+	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(r runs.Run) error {
+		if on.has(r.Request.Cluster) {
+			queued = append(queued, r)
+		}
+		return nil
+	})
+	for _, r := range queued {
+		why, unread := p.frozen(tx, r)
+		if why != "" {
+			stopped = append(stopped, fmt.Sprintf("Run %s (`%s`) won't start.", r.ID, r.Brief()))
+		}
+		err = errors.Join(err, unread, runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
+	}
+	return stopped, err
 }
 
 // frozen says, as a clause, which freeze keeps a run from starting at its time; "" if none does. What follows a run
