@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -65,6 +66,8 @@ func variables(name string, v any) (all []string) {
 		if words != nil {
 			all = append(all, name+"="+strings.Join(words, ","))
 		}
+	case time.Time:
+		all = append(all, name+"="+v.Format(time.DateOnly))
 	default:
 		if text := fmt.Sprint(v); text != "" {
 			all = append(all, name+"="+text)

@@ -34,10 +34,10 @@ func TestOutsideStays(t *testing.T) {
 			s := play(t, release)
 			s.start()
 			now := s.outside()
-			for _, op := range jobs.Operations { // the reference prints what commands share only once
+			for _, op := range jobs.Operations {
 				help, err := als.Help(jobs.Operations, op.Name)
 				s.check(err)
-				now.catalogue([]byte("\n### " + op.Name + "\n" + help))
+				now.catalogue(op.Name, help)
 			}
 			unit, err := os.ReadFile("../deploy/alsbot.service")
 			s.check(err)
@@ -166,14 +166,11 @@ func (s *stage) commands(f facts, path ...string) {
 	}
 }
 
-// catalogue adds what people type, with its flags, from the release's docs/commands.md.
-func (f facts) catalogue(doc []byte) {
-	for _, section := range strings.Split(string(doc), "\n### ")[1:] {
-		name, text, _ := strings.Cut(section, "\n")
-		f.add("type %s", name)
-		for _, flag := range regexp.MustCompile(`--[a-z][a-z0-9-]*`).FindAllString(text, -1) {
-			f.add("type %s %s", name, flag)
-		}
+// catalogue adds a command that people type, with the flags that its help names.
+func (f facts) catalogue(name, help string) {
+	f.add("type %s", name)
+	for _, flag := range regexp.MustCompile(`--[a-z][a-z0-9-]*`).FindAllString(help, -1) {
+		f.add("type %s %s", name, flag)
 	}
 }
 

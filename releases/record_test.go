@@ -71,7 +71,11 @@ func TestRecord(t *testing.T) {
 		s.program = old
 		s.start()
 		f := s.outside()
-		f.catalogue(committed(t, "docs/commands.md"))
+		for _, section := range strings.Split(string(committed(t, "docs/commands.md")), "\n### ")[1:] {
+			name, _, _ := strings.Cut(section, "\n")
+			help, _ := s.cli("do", "help "+name) // the reference prints what commands share only once
+			f.catalogue(name, section+help)
+		}
 		manifest, _ := s.cli("manifest")
 		f.installed(committed(t, "deploy/alsbot.service"), []byte(manifest))
 		write(t, "outside.txt", []byte(strings.Join(slices.Sorted(maps.Keys(f)), "\n")+"\n"))
