@@ -83,7 +83,7 @@ check: test race ## exactly what CI runs: the tests, the fault list in short, an
 lint: ## gofmt, go mod tidy, go vet and golangci-lint
 	@scripts/lint
 
-bench: tools bin/bolt/node_modules ## measure alsbot beside its peers and limits, into docs/performance.md; BENCH=-short only prints a few rows
+bench: tools build bin/bolt/node_modules ## measure alsbot beside its peers and limits, into docs/performance.md; BENCH=-short only prints a few rows
 	go test ./bench -run '^$$' -bench Figures -benchtime 1x $(BENCH)
 
 bin/bolt/node_modules: sim/workspace/testdata/bolt/package-lock.json

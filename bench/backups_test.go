@@ -45,7 +45,7 @@ func backups(b *testing.B, f *figures) {
 		const someone = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p" // of age's documentation
 		fetched, grew := run("plain", "")
 		sealed, sealedGrew := run("sealed", someone)
-		beside := f.add("512 MiB backup fetched, summed and on disk", speed, fetched)
+		beside := f.add("256 MiB backup fetched, summed and on disk", speed, fetched)
 		beside("`scp` alone", large/n.time(b, "scp", "-q", "-O", n.remote(), dir+"/scp.tgz"), goal{least: 1})
 		beside("`sftp` alone", large/n.time(b, "sftp", "-q", n.remote(), dir+"/sftp.tgz"), goal{})
 		f.add("… encrypted", speed, sealed)("not encrypted", fetched, goal{})

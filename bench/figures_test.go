@@ -28,11 +28,9 @@ func TestMain(m *testing.M) {
 
 // BenchmarkFigures runs once, whatever -benchtime says, and prints the table. A whole one goes into the document.
 func BenchmarkFigures(b *testing.B) {
-	f := &figures{bin: os.Getenv("BENCH_BINARY"), limit: build(b, "./testdata/limit")}
-	whole := f.bin == "" && !testing.Short()
-	if f.bin == "" {
-		f.bin = build(b, "alsbot/cmd/alsbot")
-	}
+	other := os.Getenv("BENCH_BINARY")
+	f := &figures{bin: cmp.Or(other, "../bin/alsbot"), limit: build(b, "./testdata/limit")}
+	whole := other == ""
 	for _, part := range []struct {
 		name    string
 		measure func(*testing.B, *figures)
@@ -126,7 +124,7 @@ func (g goal) verdict(ratio float64) string {
 	return ""
 }
 
-// build builds a program as `make build` does.
+// build builds a program that is static and stripped, as alsbot is.
 func build(b *testing.B, pkg string) string {
 	b.Helper()
 	bin := filepath.Join(b.TempDir(), filepath.Base(pkg))

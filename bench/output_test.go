@@ -8,7 +8,7 @@ import (
 )
 
 // large is the size of an output and of a backup.
-const large = 512 * mib
+const large = 256 * mib
 
 // output measures a durable command that prints into the store, beside sessions that drop what it prints.
 func output(b *testing.B, f *figures) {
@@ -22,7 +22,7 @@ func output(b *testing.B, f *figures) {
 		session, err := bareSSH(b, c).NewSession()
 		must(b, err)
 		session.Stdout = io.Discard
-		beside := f.add("512 MiB of output to disk", speed, float64(r.Printed())/r.Steps[len(r.Steps)-1].Ended.Sub(r.Started).Seconds())
+		beside := f.add("256 MiB of output to disk", speed, float64(r.Printed())/r.Steps[len(r.Steps)-1].Ended.Sub(r.Started).Seconds())
 		beside("limit: SSH into nothing", large/timed(1, func() { must(b, session.Run(prints)) }), goal{least: 0.65})
 		ssh := exec.Command("ssh", "-F", "none", "-i", c.IdentityFile, "-o", "UserKnownHostsFile="+c.KnownHosts,
 			"ssh://"+c.User+"@"+c.Addr(c.Core), prints)
