@@ -1,6 +1,7 @@
 package bot
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -142,7 +143,7 @@ func (b *Bot) signedBody(w http.ResponseWriter, r *http.Request) ([]byte, bool) 
 // isCertificateCheck reports whether Slack only looks at the certificate. It wants status
 // 200, signs some of these requests and not others, and nothing follows from them.
 func isCertificateCheck(r *http.Request, body []byte) bool {
-	if !strings.HasPrefix(r.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
+	if !bytes.Contains(body, []byte("ssl_check")) || !strings.HasPrefix(r.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
 		return false
 	}
 	form, err := url.ParseQuery(string(body))

@@ -44,6 +44,7 @@ type Config struct {
 
 	secretFiles map[string]uint64 `koanf:"-"` // see NewSecrets
 	renamed     map[string]string `koanf:"-"` // see Renamed
+	index       map[string]int    `koanf:"-"` // where Load has put each cluster, which saves a search
 }
 
 // Slack sets how alsbot reaches the workspace.
@@ -224,12 +225,13 @@ func (s Schedule) Daily() bool { return strings.HasPrefix(s.Command+" ", "daily 
 // Cluster returns the cluster that has this name, or had it before: people go on typing it, and
 // so do messages and programs.
 func (c *Config) Cluster(name string) (Cluster, bool) {
-	for i := range c.Clusters { // by index: a Cluster is too large to copy
-		if c.Clusters[i].Name == name {
-			return c.Clusters[i], true
-		}
+	if i := c.index[name]; i < len(c.Clusters) && c.Clusters[i].Name == name {
+		return c.Clusters[i], true
 	}
-	i := slices.IndexFunc(c.Clusters, func(cl Cluster) bool { return name != "" && (cl.Formerly == name || c.renamed[name] == cl.Name) })
+	i := slices.IndexFunc(c.Clusters, func(cl Cluster) bool { return cl.Name == name })
+	if i < 0 && name != "" {
+		i = slices.IndexFunc(c.Clusters, func(cl Cluster) bool { return cl.Formerly == name || c.renamed[name] == cl.Name })
+	}
 	if i < 0 {
 		return Cluster{}, false
 	}

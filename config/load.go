@@ -177,8 +177,10 @@ func (c *Config) complete() {
 	for _, f := range files {
 		*f = inHome(*f)
 	}
+	c.index = map[string]int{}
 	for i := range c.Clusters {
 		cl := &c.Clusters[i]
+		c.index[cl.Name] = i
 		cl.Approvals = cmp.Or(cl.Approvals, cl.Channel)
 		zone, err := parseZone(cl.Zone)
 		for k := range cl.Windows {

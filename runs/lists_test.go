@@ -47,3 +47,21 @@ func TestARequestIsReadBehindABacklog(t *testing.T) {
 		t.Errorf("%+v %v", rows, err)
 	}
 }
+
+// A row that shows nothing would cost a commit to delete, for which the next command waits.
+func TestAPrivateReadIsToldAtItsEnd(t *testing.T) {
+	st, err := store.OpenBolt(t.TempDir()+"/db", store.Ballast(0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = st.Close() }()
+	l := runs.NewLedger(st)
+	if err := l.Begin(t.Context(), runs.Run{ID: "r", Effect: "read", State: runs.Planned, Private: true}); err != nil {
+		t.Fatal(err)
+	}
+	_, bad := l.Transition(t.Context(), "r", runs.System, func(_ store.Tx, r *runs.Run) error { r.State = runs.Cancelled; return nil })
+	rows, err := l.Outbox(t.Context(), 5)
+	if err != nil || bad != nil || len(rows) != 1 {
+		t.Errorf("%+v %v %v", rows, err, bad)
+	}
+}

@@ -9,12 +9,12 @@ import (
 type Bucket[T any] struct{ Name string }
 
 // Get returns the value at key and whether it exists.
-func (b Bucket[T]) Get(tx Tx, key string) (T, bool, error) {
-	var v T
+func (b Bucket[T]) Get(tx Tx, key string) (none T, _ bool, _ error) {
 	raw, err := tx.Get(b.Name, key)
 	if err != nil || raw == nil {
-		return v, false, err
+		return none, false, err
 	}
+	var v T
 	if err := decode(raw, &v); err != nil {
 		return v, false, fmt.Errorf("reading %s/%s from the store: %w", b.Name, key, err)
 	}
