@@ -206,6 +206,9 @@ func TestTheLastDEAHasNoOthers(t *testing.T) {
 		plan, err := op.Plan(req, testCluster(), seen)
 		must(t, err)
 		plan.NoteElsewhere(testCluster(), seen)
+		if one := tt.others && req.Has("node"); strings.Contains(plan.ImpactLine(), "Other DEAs known to run: 1.") != one {
+			t.Errorf("%s: %s", tt.text, plan.ImpactLine())
+		}
 		for _, said := range []string{plan.ImpactLine(), plan.Findings[0].Text} {
 			if strings.Contains(said, "another DEA has room") != tt.others {
 				t.Errorf("%s, others %t: %s", tt.text, tt.others, said)

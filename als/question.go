@@ -2,6 +2,7 @@ package als
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -91,6 +92,9 @@ func Extent(p Plan) string {
 		verb := map[bool]string{true: "Stops ", false: "Restarts "}[onlyStops(p.Operation)]
 		said = append(said, verb+few(roles, "role")+" on "+few(nodesOf(p.Roles), "node")+".")
 	}
+	if len(i.Stops) > 0 && i.Stops[0].Role == "dea" {
+		said = append(said, fmt.Sprintf("Other DEAs known to run: %d.", otherDEAs(p)))
+	}
 	if p.Operation == opRestartName && len(i.Nodes) > 1 {
 		said = append(said, "One node at a time.")
 	}
@@ -108,3 +112,13 @@ func Extent(p Plan) string {
 
 // ImpactLine is Risk and Extent, for a place that names the command itself.
 func (p Plan) ImpactLine() string { return strings.TrimSpace(Risk(p) + " " + Extent(p)) }
+
+// otherDEAs counts the running DEAs that a plan leaves alone.
+func otherDEAs(p Plan) (n int) {
+	for _, on := range otherRoles(p.Before, p.Roles) {
+		if on.Role == "dea" && p.Before[on.subject()].Value == "running" {
+			n++
+		}
+	}
+	return n
+}
