@@ -30,7 +30,7 @@ linters:
         - (io.ReadCloser).Close
     exhaustive:
       default-signifies-exhaustive: true
-      ignore-types: ^reflect\.Kind$
+      ignore-enum-types: ^reflect\.Kind$
     forbidigo:
       forbid:
         - pattern: ^print(ln)?$

@@ -219,7 +219,7 @@ var ownName = regexp.MustCompile(`^helion-export-.+-[0-9]{8}T[0-9]{6}Z(-before-[
 // archives.
 func OwnName(base string) bool { return ownName.MatchString(base) }
 
-// sealedName is the end of an encrypted copy's name.
+// SealedSuffix is the end of an encrypted copy's name.
 const SealedSuffix = ".age"
 
 // OwnCopy reports whether a file name has the form that alsbot gives to copies

@@ -21,7 +21,7 @@ func demo() *cobra.Command {
 				return fmt.Errorf("looking for alsdemo: %w", err)
 			}
 			program := filepath.Join(filepath.Dir(self), "alsdemo")
-			err = syscall.Exec(program, []string{program, "--listen", listen}, os.Environ()) //nolint:gosec // installed with this program
+			err = syscall.Exec(program, []string{program, "--listen", listen}, os.Environ())
 			return advised{fmt.Errorf("starting %s: %w", program, err), "Every package brings it. In a clone, run `make demo`"}
 		},
 	}
