@@ -149,6 +149,7 @@ func readFile(path, bucket string) (r reading) {
 		// here. Without it, the reference may reach other memory and look sound.
 		const reach = 8 << 30
 		opts.PreLoadFreelist, opts.Timeout, opts.InitialMmapSize = true, lockWait, int(info.Size())+reach
+		opts.MmapFlags = readWhole
 	}
 	db, err := bolt.Open(path, 0o600, &opts)
 	if err != nil {

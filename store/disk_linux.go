@@ -7,6 +7,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// readWhole has a mapped file read in order. bbolt turns reading ahead off: after a reboot, each page would be a wait for the disk.
+const readWhole = unix.MAP_POPULATE
+
 // fdatasync makes the content and the size of f durable.
 func fdatasync(f *os.File) error {
 	return ignoringEINTR(func() error { return unix.Fdatasync(int(f.Fd())) })

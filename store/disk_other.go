@@ -17,3 +17,5 @@ func allocate(f *os.File, size int64) error {
 	}
 	return nil
 }
+
+const readWhole = 0
