@@ -174,7 +174,9 @@ func (e *Engine) accept(ctx context.Context, r runs.Run) (Answer, error) {
 	if err := e.ledger.Begin(ctx, r); err != nil {
 		return Answer{}, fmt.Errorf("storing the command: %w", err)
 	}
-	e.Kick(r.ID)
+	if ok, late := e.reads.take(r); ok || late != nil { // else its turn kicks it
+		e.Kick(r.ID)
+	}
 	return e.accepted(ctx, r), nil
 }
 

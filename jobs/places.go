@@ -50,6 +50,9 @@ func readOnly(r runs.Run) bool { return r.Effect == als.Read || r.Request.Dry }
 
 // take reports whether a read has its places. If not, it is in line for them. The error is for people.
 func (rp *readPlaces) take(r runs.Run) (ok bool, err error) {
+	if !readOnly(r) {
+		return true, nil // it needs none
+	}
 	rp.mu.Lock()
 	defer rp.mu.Unlock()
 	rd := rp.readers[r.ID]

@@ -51,7 +51,7 @@ func TestReadsAtOnce(t *testing.T) {
 		kicked := make(chan string, 30*25)
 		take, leave := jobs.ReadPlaces(func(run string) { kicked <- run })
 		read := func(person, n int) (bool, error) {
-			return take(runs.Run{ID: fmt.Sprint(person, "/", n), By: runs.Principal{ID: fmt.Sprint(person)}})
+			return take(runs.Run{ID: fmt.Sprint(person, "/", n), Effect: "read", By: runs.Principal{ID: fmt.Sprint(person)}})
 		}
 		for i := range 30 * 25 {
 			if ok, err := read(i/25, i%25); err != nil || ok != (i/25 < 10 && i%25 < 20) {

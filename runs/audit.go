@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -135,8 +136,7 @@ func appendEntry(tx store.Tx, en Entry) error {
 	if err != nil {
 		return fmt.Errorf("hashing audit entry %d: %w", en.Seq, err)
 	}
-	en.Hash = hexSum(unhashed)
-	return audit.Put(tx, auditKey(en.Seq), en)
+	return tx.Put(audit.Name, auditKey(en.Seq), bytes.Replace(unhashed, []byte(`"hash":"`), []byte(`"hash":"`+hexSum(unhashed)), 1))
 }
 
 // LastEntry returns the newest entry, the zero Entry if there is none.
