@@ -206,7 +206,8 @@ func (h *house) store() store.Store {
 // local returns a client for alsbot's socket, which the command line uses too.
 func (h *house) local() *http.Client {
 	socket := filepath.Join(h.dir, "alsbot.sock")
-	return &http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, "unix", socket)
-	}}}
+	return &http.Client{Transport: &http.Transport{DisableKeepAlives: true,
+		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return (&net.Dialer{}).DialContext(ctx, "unix", socket)
+		}}}
 }
