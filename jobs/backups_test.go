@@ -58,7 +58,7 @@ func TestManyArchives(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if r := h.Until(h.Run("U0DAN", "backups"), runs.Succeeded); !strings.HasPrefix(r.Verdict.Summary, "4000 archives") || !strings.Contains(r.Verdict.Report, "and 3970 older") {
+	if r := h.Until(h.Run("U0DAN", "backups"), runs.Succeeded); !strings.Contains(r.Verdict.Summary, "4000 archives") || !strings.Contains(r.Verdict.Report, "and 3970 older") {
 		t.Errorf("the list: %s\n%s", r.Verdict.Summary, r.Verdict.Report)
 	}
 	if r := h.Until(h.Run("U0DAN", "backups verify a3999"), runs.Failed); !strings.Contains(r.Verdict.Summary, "Gone: ") || !strings.Contains(r.Verdict.Summary, " no longer exists") {

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"strconv"
 	"strings"
+	"time"
 
 	"alsbot/als"
 	"alsbot/als/kato"
@@ -146,7 +147,11 @@ func (co courier) send(ctx context.Context, k *stepRecorder, l als.Load, from pl
 		if bad != nil {
 			return 0, placeTrouble(from.name, bad)
 		}
-	case <-ctx.Done(): // a disk may never answer
+	case <-ctx.Done():
+		select { // until it ends, the reader has the transfer and the recorder
+		case <-done:
+		case <-time.After(time.Second): // a disk may never answer
+		}
 		return 0, ctx.Err()
 	}
 	switch {

@@ -128,7 +128,9 @@ func TestSlotsThatPassedWhileAway(t *testing.T) {
 			if len(says) != test.says {
 				t.Errorf("the channel hears %q", says)
 			}
-			if ans := h.Ask("U0ANN", "schedule list"); ans.Text != strings.ReplaceAll(strings.Join(says, ""), " Earlier missed runs: 3.", "") {
+			ans := h.Ask("U0ANN", "schedule list")
+			next, rest, _ := strings.Cut(ans.Text, "\n")
+			if strings.HasPrefix(next, "Next: yearly, ") == (name == "paused") || rest != strings.ReplaceAll(strings.Join(says, ""), " Earlier missed runs: 3.", "") {
 				t.Errorf("the list says %q, the channel hears %q", ans.Text, says)
 			}
 			if name == "missed" && (!strings.Contains(says[0], ": alsbot started later, at ") || !strings.Contains(says[0], "Earlier missed runs: 3.")) {
