@@ -172,7 +172,8 @@ func judgeBackups(_ Request, c Cluster, _ Plan, rs Results) Verdict {
 	for _, a := range shown {
 		rows = append(rows, backupRow(c, a))
 	}
-	v := Verdict{Outcome: Succeeded, Whole: true, Summary: lastBackup(c) + failedSince(c) + " " + count(len(all)+c.History.Older, "archive") + " of @" + c.Name + ".", Report: table(rows), Table: rows, Archives: news}
+	v := Verdict{Outcome: Succeeded, Whole: true, Summary: lastBackup(c) + failedSince(c) + " " + count(len(all)+c.History.Older,
+		"archive") + " of @" + c.Name + ".", Report: table(rows), Table: rows, Archives: news}
 	if n := len(all) - len(shown) + c.History.Older; n > 0 {
 		v.Report += fmt.Sprintf("and %d older\n", n)
 	}

@@ -118,7 +118,8 @@ func contentFlags() []Flag {
 		exclude = append(exclude, "exclude-"+n+"-data", "exclude-"+n+"-metadata")
 	}
 	exclude = append(exclude, "exclude-filesystem-data", "exclude-filesystem-user-creation")
-	add("CONTENT", "what to include; without any, all but resources and aok-config; only exports take the last", append(contents, onlyUsers)...)
+	add("CONTENT", "what to include; without any, all but resources and aok-config; only exports take the last",
+		append(contents, onlyUsers)...)
 	out[len(out)-1].Since = "3.4.2"
 	add("exclude-CONTENT", "what to leave out", exclude...)
 	return out

@@ -154,7 +154,7 @@ func (ad *admin) local() http.Handler {
 	})
 	mux.HandleFunc("GET /known", func(w http.ResponseWriter, r *http.Request) {
 		f, err := e.Form(r.Context(), peer(r), als.Request{Cluster: r.URL.Query().Get("cluster")}, "")
-		reply(w, f.Known, err)
+		reply(w, f.Names, err)
 	})
 	mux.HandleFunc("GET /cores", func(w http.ResponseWriter, r *http.Request) {
 		cores, err := ad.app.cores(r.Context())

@@ -303,7 +303,7 @@ func (c *checker) backupDirectory(ctx context.Context, exec *executor.Executor, 
 		on = n.IP
 	}
 	probe := als.Step{Node: on, Argv: []string{"sh", "-c", `cd -- "$1" 2>/dev/null && test -w .`, "alsbot-look", cl.Backup.Directory}}
-	switch _, status, err := look(ctx, exec, cfg, cl, nodes, probe); {
+	switch _, status, err := readOnNode(ctx, exec, cfg, cl, nodes, probe); {
 	case err != nil: // the node's own line says why
 	case status == 0:
 		c.say("ok", "@"+cl.Name, "backup.directory: %s on %s can be written to", cl.Backup.Directory, on)
@@ -317,7 +317,7 @@ func (c *checker) backupDirectory(ctx context.Context, exec *executor.Executor, 
 func (c *checker) node(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster, nodes []kato.Node, ip string) {
 	what := "@" + cl.Name + " " + ip
 	probe := als.Step{Node: ip, Argv: []string{"sh", "-c", "id -un; date +%s"}}
-	if _, _, err := look(ctx, exec, cfg, cl, nodes, probe); err != nil {
+	if _, _, err := readOnNode(ctx, exec, cfg, cl, nodes, probe); err != nil {
 		if _, mapped := cl.Addresses[ip]; !mapped && errors.Is(err, syscall.ECONNREFUSED) {
 			err = fmt.Errorf("%w. If its SSH has another address or port, set clusters[].addresses", err)
 		}
@@ -325,7 +325,7 @@ func (c *checker) node(ctx context.Context, exec *executor.Executor, cfg *config
 		return
 	}
 	asked := time.Now()
-	out, status, err := look(ctx, exec, cfg, cl, nodes, probe)
+	out, status, err := readOnNode(ctx, exec, cfg, cl, nodes, probe)
 	took := time.Since(asked)
 	if err != nil {
 		c.bad(what, err)
@@ -361,7 +361,7 @@ func (c *checker) preconditions(ctx context.Context, exec *executor.Executor, cf
 			}
 			r := s.Result()
 			var err error
-			if r.Output, r.Exit, err = look(ctx, exec, cfg, cl, seen.nodes, s); err != nil {
+			if r.Output, r.Exit, err = readOnNode(ctx, exec, cfg, cl, seen.nodes, s); err != nil {
 				r.Trouble = err.Error()
 			}
 			rs = append(rs, r)

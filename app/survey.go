@@ -34,7 +34,7 @@ func survey(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl
 	seen.host, _, _ = net.SplitHostPort(cl.Core)
 	var results als.Results
 	for _, s := range als.SurveySteps(cl.Kato) {
-		out, status, err := look(ctx, exec, cfg, cl, nil, s)
+		out, status, err := readOnNode(ctx, exec, cfg, cl, nil, s)
 		if err != nil {
 			return seen, err
 		}
@@ -57,8 +57,9 @@ func survey(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl
 	return seen, nil
 }
 
-// look runs a read on a node and returns its output and exit status.
-func look(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster, nodes []kato.Node, s als.Step) ([]byte, int, error) {
+// readOnNode runs a read on a node and returns its output and exit status.
+func readOnNode(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster, nodes []kato.Node,
+	s als.Step) ([]byte, int, error) {
 	t, err := jobs.Target(cl, nodes, s.Node)
 	if err != nil {
 		return nil, 0, err

@@ -220,7 +220,8 @@ func (s *attempt) sendNotice(ctx context.Context, _ runs.Run, _ *runs.Approval) 
 		text = fmt.Sprintf("@%s, %d updates:\n%s", s.msg.rows[0].Cluster, n, text)
 	}
 	_, err := s.post(ctx, messageRef{Channel: s.msg.queue}, textMessage(s.cleaner, text))
-	if own := s.clusterChannel(s.msg.rows[0].Cluster); classify(err).fate == refused && own != "" && own != s.msg.queue { // of a schedule with another channel
+	// of a schedule with another channel
+	if own := s.clusterChannel(s.msg.rows[0].Cluster); classify(err).fate == refused && own != "" && own != s.msg.queue {
 		_, err = s.post(ctx, messageRef{Channel: own}, textMessage(s.cleaner, text))
 	}
 	return err

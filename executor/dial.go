@@ -41,14 +41,16 @@ func (t Target) endpoint() endpoint {
 func (ep endpoint) bastion() (endpoint, error) {
 	user, addr, ok := strings.Cut(ep.Via, "@")
 	if _, _, err := net.SplitHostPort(addr); !ok || user == "" || err != nil {
-		return endpoint{}, &Error{Kind: Setup, Doing: "reading via", Cause: fmt.Sprintf("%q isn't user@host:port", ep.Via), Next: "correct via in the config"}
+		return endpoint{}, &Error{Kind: Setup, Doing: "reading via", Cause: fmt.Sprintf("%q isn't user@host:port", ep.Via),
+			Next: "correct via in the config"}
 	}
 	return endpoint{Addr: addr, User: user, IdentityFile: ep.IdentityFile, KnownHosts: ep.KnownHosts, Legacy: ep.Legacy}, nil
 }
 
 // dial makes an SSH connection over the stream that open returns. Its errors
 // are of type *Error, without a node's name.
-func dial(ctx context.Context, ep endpoint, signer ssh.Signer, hosts knownHosts, open func(context.Context, string) (net.Conn, error)) (*ssh.Client, *activityConn, error) {
+func dial(ctx context.Context, ep endpoint, signer ssh.Signer, hosts knownHosts,
+	open func(context.Context, string) (net.Conn, error)) (*ssh.Client, *activityConn, error) {
 	config, err := clientConfig(ep, signer, hosts)
 	if err != nil {
 		return nil, nil, err
@@ -121,7 +123,8 @@ func hostKeyCheck(hosts knownHosts, ep endpoint) ssh.HostKeyCallback {
 		case knownhosts.IsHostKeyChanged(err):
 			e.Cause = fmt.Sprintf("HOST KEY CHANGED: alsbot sent nothing; the host shows %s, which isn't the key in %s", shown, ep.KnownHosts)
 		case knownhosts.IsHostUnknown(err) && len(hosts.unread) > 0:
-			e.Cause = fmt.Sprintf("no readable line of %s names this host: alsbot sent nothing; the host shows %s; unreadable: %s", ep.KnownHosts, shown, hosts.unreadText())
+			e.Cause = fmt.Sprintf("no readable line of %s names this host: alsbot sent nothing; the host shows %s; unreadable: %s", ep.KnownHosts,
+				shown, hosts.unreadText())
 			e = e.advised("correct those lines, or compare the key with the node's own console and run %s", trustCommand)
 		case knownhosts.IsHostUnknown(err):
 			e.Cause = fmt.Sprintf("its host key isn't in %s: alsbot sent nothing; the host shows %s", ep.KnownHosts, shown)

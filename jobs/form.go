@@ -23,11 +23,11 @@ type Form struct {
 	Clusters   []string      // those that the person may see
 	Several    bool          // more clusters than one are configured, so a command has to name one
 	NeedReason bool          // where policy asks for approval
-	Known
+	Names
 }
 
-// Known has the names that the store knows for what people type.
-type Known struct {
+// Names has the names that the store knows for what people type.
+type Names struct {
 	Nodes []Choice               `json:"nodes,omitempty"`
 	Roles []Choice               `json:"roles,omitempty"`
 	Named map[als.Named][]Choice `json:"named,omitempty"`
@@ -53,7 +53,7 @@ func (f Form) ChoicesOf(p als.Param) []Choice {
 
 // Choices returns what is known to fit an argument or a flag. Where nothing is
 // known, the person types it.
-func (k Known) Choices(kind als.Kind, names als.Named) []Choice {
+func (k Names) Choices(kind als.Kind, names als.Named) []Choice {
 	if kind == als.KindIP {
 		return k.Nodes
 	}
@@ -78,7 +78,7 @@ func (e *Engine) Form(ctx context.Context, by runs.Principal, req als.Request, c
 		return Form{}, err
 	}
 	f := Form{Request: req, NeedReason: e.policy.cfg.Approval.Reason, Several: len(e.policy.cfg.Clusters) > 1,
-		Known: Known{Named: map[als.Named][]Choice{}}}
+		Names: Names{Named: map[als.Named][]Choice{}}}
 	if f.Request.Cluster, err = e.rights.cluster(ctx, by, req.Cluster, channel); err != nil || !seen.has(f.Request.Cluster) {
 		f.Request.Cluster = "" // the person chooses
 	}

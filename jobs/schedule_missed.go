@@ -1,9 +1,14 @@
 package jobs
 
 import (
+	"errors"
 	"fmt"
 	"sync"
 	"time"
+
+	"alsbot/config"
+	"alsbot/runs"
+	"alsbot/store"
 )
 
 // slotChecks records when the slots of a timer were checked, to say why one was
@@ -48,4 +53,35 @@ func (l *slotChecks) why(slot, now time.Time) string {
 		return fmt.Sprintf("alsbot couldn't record it (%v)", l.failed)
 	}
 	return "alsbot only got to it at " + clock(now) + ": its host was suspended or busy, or its clock was set forward"
+}
+
+// complain tells the channel of slots that did not run and should have, and
+// targets beyond Slack of those that were missed.
+func (sc *scheduler) complain(tx store.Tx, s config.Schedule, zone *time.Location, row runs.Slot, paused bool, n int) error {
+	if row.Outcome == runs.SlotRan || paused || row.Frozen {
+		return nil
+	}
+	text := slotComplaint(row, s.Name, zone, n-1)
+	err := runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: s.Cluster, Origin: runs.Origin{Channel: s.Channel}, Text: text})
+	if row.Outcome == runs.SlotMissed {
+		err = errors.Join(err, runs.Notify(tx, runs.Notification{Cluster: s.Cluster, Text: text}, sc.cfg.Notified(config.OnMissed, s.Cluster)...))
+	}
+	return err
+}
+
+// slotComplaint says that a schedule's slot did not run, with n slots before
+// it, why, and what to type.
+func slotComplaint(row runs.Slot, name string, zone *time.Location, n int) string {
+	how := "missed its run"
+	if row.Outcome == runs.SlotSkipped {
+		how = "skipped its run"
+	}
+	text := fmt.Sprintf("Schedule %s %s at %s: %s. ", name, how, row.At.In(zone).Format(slotTime), row.Why)
+	if row.Frozen {
+		return text
+	}
+	if n > 0 && row.Outcome == runs.SlotMissed {
+		text += fmt.Sprintf("Earlier missed runs: %d. ", n)
+	}
+	return text + "To run it now, type `schedule run " + name + "`."
 }

@@ -3,8 +3,6 @@ package runs
 import (
 	"bytes"
 	"cmp"
-	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -22,74 +20,9 @@ var (
 	archives = store.Bucket[Backup]{Name: "backups"} // cluster/time
 	// durations hold how long the last successful run of an operation took, and in earlier versions
 	// without the scope.
-	durations = store.Bucket[time.Duration]{Name: "durations"} // cluster/operation#scope, with /part before the # if it wasn't on the whole cluster
+	// cluster/operation#scope, with /part before the # if it wasn't on the whole cluster
+	durations = store.Bucket[time.Duration]{Name: "durations"}
 )
-
-// cores holds by what the core of each cluster is known: its address and its host keys. The
-// config may give a cluster's name to another one.
-var cores = store.Bucket[[]string]{Name: "cores"}
-
-// Core returns by what the core of a cluster is known; nil if that isn't on record.
-func Core(tx store.Tx, cluster string) (marks []string, err error) {
-	marks, _, err = cores.Get(tx, cluster)
-	return marks, err
-}
-
-// SetCore records by what the core of a cluster is known.
-func SetCore(tx store.Tx, cluster string, marks []string) error { return cores.Put(tx, cluster, marks) }
-
-// SameCore reports whether two cores may be one machine: they have the address or a host key
-// in common, or one of them isn't on record.
-func SameCore(a, b []string) bool {
-	return len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(mark string) bool { return slices.Contains(b, mark) })
-}
-
-// Cores returns by what the core of each cluster on record is known, first its address.
-func Cores(tx store.Tx) (all map[string][]string, err error) {
-	all = map[string][]string{}
-	err = cores.Scan(tx, store.Range{}, func(name string, marks []string) bool {
-		all[name] = marks
-		return true
-	})
-	return all, err
-}
-
-// CoresAt does what Cores does in the file of a store that no bot uses.
-func CoresAt(ctx context.Context, path string) (all map[string][]string, err error) {
-	records, err := store.Records(ctx, path, cores.Name)
-	all = map[string][]string{}
-	for name, raw := range records {
-		var marks []string
-		err = errors.Join(err, json.Unmarshal(raw, &marks))
-		all[name] = marks
-	}
-	return all, err
-}
-
-// namesOfCore returns a cluster's name, and those under which its core is on record too and which begin a key of
-// a bucket. Only the address tells: a cluster that was cloned has the host keys of the other.
-func namesOfCore(tx store.Tx, cluster, bucket string) ([]string, error) {
-	names := []string{cluster}
-	if cluster == "" {
-		return names, nil
-	}
-	own, bad := Core(tx, cluster)
-	if len(own) == 0 {
-		return names, bad
-	}
-	address, bad := json.Marshal(own[0]) // as it stands among the stored marks
-	err := tx.Scan(bucket, "", "", false, func(key string, _ []byte) bool {
-		name, _, _ := strings.Cut(key, "/")
-		if name = strings.TrimSuffix(name, besideIt); name != "" && !slices.Contains(names, name) {
-			var marks []byte
-			if marks, bad = tx.Get(cores.Name, name); bytes.Contains(marks, address) {
-				names = append(names, name)
-			}
-		}
-		return bad == nil
-	})
-	return names, errors.Join(err, bad)
-}
 
 func durationKey(req als.Request) string {
 	key := req.Cluster + "/" + req.Operation
@@ -218,7 +151,8 @@ func addBackup(tx store.Tx, r *Run, b Backup, after time.Duration) error {
 	if b.Path != "" {
 		gone := Backup{Gone: "replaced by that of run " + r.ID, GoneAt: r.Ended}
 		if err := UpdateBackups(tx, b.Cluster, func(old Backup) (Backup, bool) {
-			if (old.Seen == backups.Missing || old.Seen == backups.Altered) && old.By != b.By && old.Path == b.Path && old.Node == b.Node && old.Gone == "" {
+			if (old.Seen == backups.Missing || old.Seen == backups.Altered) && old.By != b.By && old.Path == b.Path &&
+				old.Node == b.Node && old.Gone == "" {
 				old.Path = als.AsideName(b.Path, r.ID) // where it would be now
 				return old, true
 			}
@@ -387,104 +321,6 @@ func newest(tx store.Tx, cluster string, core []string, wanted func(Backup) bool
 		return found == nil
 	})
 	return found, err
-}
-
-const (
-	archivesMost = 1000 // archives that an operation gets, and its record holds
-	scopesMost   = 1000 // durations of one operation
-	sizesMost    = 7    // verified exports whose sizes an operation gets
-)
-
-// History returns what the store knows of an operation on a cluster, with the
-// archives that are there, and with those that a new one is compared with, if
-// they are asked for.
-func (l *Ledger) History(ctx context.Context, req als.Request, withArchives, earlier bool) (als.History, error) {
-	var h als.History
-	contents := als.Contents(req)
-	alike := map[string]int{} // archives of this kind by node
-	mended := false           // a good backup is newer
-	err := l.st.View(ctx, func(tx store.Tx) error {
-		var held map[string]bool
-		var unread error
-		if withArchives || earlier { // it looks at every open run
-			held, unread = heldBackups(tx)
-		}
-		core, unknown := Core(tx, req.Cluster)
-		err := archives.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
-			b.Held = held[b.Run] || held[b.SHA256] || held[b.Path] && !earlier // an export names its own path
-			same := SameCore(b.Core, core)
-			b.Core = nil
-			kind := same && b.File == "" && b.Verdict == "verified" && b.Operation == req.Operation && b.Contents == contents
-			if kind && len(h.Sizes) < sizesMost {
-				h.Sizes = append(h.Sizes, b.Size)
-			}
-			if kind = kind && alike[b.Node] < sizesMost; kind {
-				alike[b.Node]++
-			} else {
-				b.Members = nil
-			}
-			if earlier && same && b.Path != "" && b.File == "" && len(h.Earlier) < archivesMost {
-				h.Earlier = append(h.Earlier, b)
-			}
-			b.Members = nil
-			mended = mended || b.Whole() && b.Good()
-			switch somewhere := b.Path != "" && (b.Gone == "" || len(b.Copies) > 0); {
-			case !withArchives:
-			case slices.Contains(req.Args, b.Run), (somewhere || !mended && b.Verdict == backups.Failed) && len(h.Archives) < archivesMost:
-				h.Archives = append(h.Archives, b)
-			case somewhere:
-				h.Older++
-			}
-			return withArchives || earlier || len(h.Sizes) < sizesMost
-		})
-		if h.Foreign, h.Elsewhere = nil, nil; earlier {
-			err = errors.Join(err, archives.Scan(tx, store.Range{Reverse: true}, func(_ string, b Backup) bool {
-				if b.Cluster != req.Cluster && b.SHA256 != "" && b.File == "" && len(h.Elsewhere) < archivesMost {
-					h.Elsewhere = append(h.Elsewhere, b.SHA256)
-				}
-				if b.Cluster != req.Cluster && b.Gone == "" && slices.Contains(req.Args, b.Path) {
-					b.Members = nil
-					h.Foreign = append(h.Foreign, b)
-				}
-				return true
-			}))
-		}
-		last, ok, bad := LastBackup(tx, req.Cluster)
-		if ok && withArchives {
-			h.Backup = &last
-		}
-		var worse error
-		if h.Last, _, worse = durations.Get(tx, durationKey(req)); worse == nil {
-			worse = durations.Scan(tx, store.Range{Prefix: durationKey(req) + "#"}, func(key string, took time.Duration) bool {
-				if h.Took == nil {
-					h.Took = map[string]time.Duration{}
-				}
-				h.Took[key[strings.LastIndex(key, "#")+1:]] = took
-				return len(h.Took) < scopesMost
-			})
-		}
-		var worst error
-		h.OldCode, worst = OldCode(tx, req.Cluster)
-		return errors.Join(err, bad, worse, unread, unknown, worst)
-	})
-	return h, err
-}
-
-// Files returns the last verified files that hooks or the procedure have made for a command,
-// newest first: as many of each as exports are compared with.
-func (l *Ledger) Files(ctx context.Context, req als.Request) (files []Backup, err error) {
-	alike := map[string]int{}
-	err = l.st.View(ctx, func(tx store.Tx) error {
-		return archives.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
-			of := b.Node + "/" + b.File
-			if b.File != "" && b.Verdict == "verified" && b.Operation == req.Operation && b.Contents == strings.Join(req.Args, " ") && alike[of] < sizesMost {
-				alike[of]++
-				files = append(files, Backup{Run: b.Run, File: b.File, Node: b.Node, Size: b.Size})
-			}
-			return true
-		})
-	})
-	return files, err
 }
 
 // ForgetBackups removes up to most archives that are gone, and failed exports,

@@ -124,15 +124,3 @@ func Unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err err
 	slices.SortStableFunc(list, func(a, b Run) int { return cmp.Compare(effect(b), effect(a)) })
 	return list, errors.Join(err, bad)
 }
-
-// RestoreTime returns how long the last rehearsal of one of a cluster's backups took; 0 if that isn't on record.
-func RestoreTime(tx store.Tx, cluster string) (time.Duration, error) {
-	var last Backup
-	err := archives.Scan(tx, store.Range{Prefix: cluster + "/"}, func(_ string, b Backup) bool {
-		if b.RestoreTook > 0 && b.Whole() && b.Restored.After(last.Restored) {
-			last = b
-		}
-		return true
-	})
-	return last.RestoreTook, err
-}

@@ -20,11 +20,11 @@ const completeWait = 2 * time.Second
 // names returns what there is of a kind, as far as it is known.
 type names func(als.Kind, als.Named) []als.Suggestion
 
-// known returns all commands, and the names that the running bot's store has for a
+// vocabulary returns all commands, and the names that the running bot's store has for a
 // cluster, "" for the only one. No cluster is asked. Without a bot the names are
 // those in the config, and without a config there are none: a completion has no
 // place for errors.
-func (c *cli) known(ctx context.Context, cluster string) (als.Catalogue, names) {
+func (c *cli) vocabulary(ctx context.Context, cluster string) (als.Catalogue, names) {
 	cfg, err := c.loadBare()
 	if err != nil {
 		return jobs.Operations, func(als.Kind, als.Named) []als.Suggestion { return nil }
@@ -32,7 +32,7 @@ func (c *cli) known(ctx context.Context, cluster string) (als.Catalogue, names) 
 	commands, _ := jobs.Commands(cfg) // a mistake leaves out its own procedure
 	ctx, cancel := context.WithTimeout(ctx, completeWait)
 	defer cancel()
-	var k jobs.Known
+	var k jobs.Names
 	if err := newLocal(cfg.Admin.Socket).decode(ctx, http.MethodGet, "/known?"+url.Values{"cluster": {cluster}}.Encode(), nil, &k); err != nil {
 		k = configured(cfg, cluster)
 	}
@@ -53,8 +53,8 @@ func (c *cli) known(ctx context.Context, cluster string) (als.Catalogue, names) 
 }
 
 // configured has the names that are in the config.
-func configured(cfg *config.Config, cluster string) jobs.Known {
-	k := jobs.Known{Named: map[als.Named][]jobs.Choice{}}
+func configured(cfg *config.Config, cluster string) jobs.Names {
+	k := jobs.Names{Named: map[als.Named][]jobs.Choice{}}
 	for _, s := range cfg.Schedules {
 		k.Named[als.NamesSchedule] = append(k.Named[als.NamesSchedule], jobs.Choice{Value: s.Name, Label: s.Command})
 	}
@@ -89,7 +89,7 @@ func (c *cli) completeCommand(cmd *cobra.Command, args []string, last string) ([
 			cluster = name
 		}
 	}
-	commands, there := c.known(cmd.Context(), cluster)
+	commands, there := c.vocabulary(cmd.Context(), cluster)
 	var out []string
 	for _, s := range als.CompleteWord(typed, last, commands, there) {
 		out = append(out, cobra.CompletionWithDesc(strings.TrimPrefix(s.Text, before), s.Help))
@@ -104,7 +104,7 @@ func (c *cli) completeNames(named als.Named, before string) cobra.CompletionFunc
 		if len(args) > 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		_, there := c.known(cmd.Context(), "")
+		_, there := c.vocabulary(cmd.Context(), "")
 		for _, s := range there(als.KindName, named) {
 			if strings.HasPrefix(before+s.Text, last) {
 				out = append(out, cobra.CompletionWithDesc(before+s.Text, s.Help))

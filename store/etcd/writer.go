@@ -109,7 +109,7 @@ func (s *Session) write(ops []clientv3.Op) error {
 			s.sequence = s.tried
 			return nil
 		case err == nil:
-			n, err := s.found(resp)
+			n, err := s.sequenceIn(resp)
 			if err != nil {
 				s.Lose(err)
 				return err
@@ -144,9 +144,9 @@ func (s *Session) try(ops []clientv3.Op) (*clientv3.TxnResponse, error) {
 
 func number(n int64) string { return strconv.FormatInt(n, 10) }
 
-// found returns the sequence number that kept a write from counting, if it is
+// sequenceIn returns the sequence number that kept a write from counting, if it is
 // one of ours.
-func (s *Session) found(resp *clientv3.TxnResponse) (int64, error) {
+func (s *Session) sequenceIn(resp *clientv3.TxnResponse) (int64, error) {
 	lock, sequence := resp.Responses[0].GetResponseRange(), resp.Responses[1].GetResponseRange()
 	if len(lock.Kvs) == 0 || lock.Kvs[0].CreateRevision != s.lock.Load() {
 		return 0, fmt.Errorf("%w: the lock in etcd is gone, or another replica has it", store.ErrLost)
