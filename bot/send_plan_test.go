@@ -83,7 +83,7 @@ func TestApproveComesWithTheFile(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	r, a := bigRequest(t)
-	s.ws.Fail("files.getUploadURLExternal", 2, workspace.Refused("missing_scope"))
+	mend := s.ws.Fail("files.getUploadURLExternal", 1000, workspace.Refused("missing_scope"))
 	s.engine.setApproval(t, r, a)
 	s.until("the message says why there is no button", func() bool {
 		m := s.card(approve)
@@ -92,6 +92,7 @@ func TestApproveComesWithTheFile(t *testing.T) {
 	if _, a, err := s.engine.Load(s.ctx, "r1"); err != nil || a.Unshown == "" || a.Filed {
 		t.Errorf("meanwhile the approval is %+v, %v", a, err)
 	}
+	mend()
 	s.untilApprovable(approve)
 	s.waitAllSent()
 	if _, a, err := s.engine.Load(s.ctx, "r1"); err != nil || a.Unshown != "" || !a.Filed {

@@ -2,6 +2,7 @@ package workspace
 
 import (
 	"net/http"
+	"slices"
 	"strconv"
 )
 
@@ -47,12 +48,18 @@ type fault struct {
 // Fail makes the next calls of a method fail; an empty method means any.
 // Faults for the same method apply in the order in which they were set. The
 // method "upload" means posts to upload URLs, "response_url" means posts to
-// response URLs.
-func (w *Workspace) Fail(method string, times int, f Fault) {
+// response URLs. mend ends the fault early.
+func (w *Workspace) Fail(method string, times int, f Fault) (mend func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.faults = append(w.faults, &fault{Fault: f, method: method, left: times})
+	set := &fault{Fault: f, method: method, left: times}
+	w.faults = append(w.faults, set)
 	w.touch()
+	return func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.faults = slices.DeleteFunc(w.faults, func(other *fault) bool { return other == set })
+	}
 }
 
 // Outage is the state of everything that Slack serves.
