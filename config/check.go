@@ -29,7 +29,7 @@ const socketMost = 107
 
 // check reports every value that isn't allowed. Of several checks of one key, the first that fails counts.
 func (r *report) check(c *Config) {
-	r.checkSlack(c.Slack)
+	c.Slack.check(r)
 	if c.Slack.Mode == "http" {
 		r.listen("http.listen", c.HTTP.Listen)
 	}
@@ -39,10 +39,10 @@ func (r *report) check(c *Config) {
 		r.add("admin.socket", "has %d bytes, and a socket path can have at most %d: use a shorter one, such as /run/alsbot/alsbot.sock", n,
 			socketMost)
 	}
-	r.checkStore(c.Store)
+	c.Store.check(r)
 	r.checkS3(c)
 	r.users("admin.users", c.Admin.Users)
-	r.members("access", c.Access)
+	c.Access.check(r, "access")
 	r.checkApproval(c)
 	if len(c.Clusters) == 0 {
 		r.add("clusters", "there is none: alsbot needs at least one cluster")
@@ -52,10 +52,10 @@ func (r *report) check(c *Config) {
 		p := at("clusters", i)
 		r.name(p, "clusters", cl.Name)
 		names = append(names, cl.Name)
-		r.checkCluster(p, cl)
+		cl.check(r, p)
 	}
 	r.checkFormerNames(c.Clusters, names)
-	r.checkNewRelic("monitoring.newrelic", c.Monitoring.NewRelic)
+	c.Monitoring.NewRelic.check(r, "monitoring.newrelic")
 	for i, f := range c.Freezes {
 		f.check(r, at("freezes", i), names)
 	}
@@ -64,11 +64,11 @@ func (r *report) check(c *Config) {
 	r.checkProcedures(c, names)
 	r.oneOf("log.format", c.Log.Format, "text", "json")
 	for i, s := range c.Schedules {
-		r.checkSchedule(at("schedules", i), s, names)
+		s.check(r, at("schedules", i), names)
 	}
 }
 
-func (r *report) checkSlack(s Slack) {
+func (s Slack) check(r *report) {
 	r.oneOf("slack.mode", s.Mode, "socket", "http")
 	r.secret("slack.bot_token", s.BotToken, "")
 	switch s.Mode {
@@ -96,11 +96,11 @@ func loopback(host string) bool {
 	return host == "localhost" || err == nil && ip.IsLoopback()
 }
 
-func (r *report) checkStore(s Store) {
+func (s Store) check(r *report) {
 	r.oneOf("store.engine", s.Engine, "bolt", "etcd")
 	r.required("store.path", s.Path)
-	r.checkEtcd(s.Etcd, s.Engine == "etcd")
-	r.checkOutput(s)
+	s.Etcd.check(r, s.Engine == "etcd")
+	s.checkOutput(r)
 	if s.KeepRuns <= 0 {
 		r.add("store.keep_runs", "must be more than zero, such as 90d")
 	}
@@ -113,7 +113,7 @@ func (r *report) users(p string, users map[string]string) {
 	}
 }
 
-func (r *report) members(p string, a Access) {
+func (a Access) check(r *report, p string) {
 	r.ids(p+".viewer", a.Viewer)
 	r.ids(p+".operator", a.Operator)
 	r.ids(p+".approver", a.Approver)
@@ -165,7 +165,7 @@ func people(ids []string) (n int, known bool) {
 	return len(distinct), len(distinct) > 0
 }
 
-func (r *report) checkSchedule(p string, s Schedule, clusters []string) {
+func (s Schedule) check(r *report, p string, clusters []string) {
 	r.name(p, "schedules", s.Name)
 	r.channel(p+".channel", s.Channel)
 	r.oneOf(p+".report", s.Report, ReportChannel, ReportDaily, ReportBoth)
@@ -183,7 +183,7 @@ func (r *report) checkSchedule(p string, s Schedule, clusters []string) {
 		r.add(p+".timezone", "%v", err)
 	}
 	r.cron(p+".cron", s.Cron)
-	r.checkPing(p+".ping", s)
+	s.checkPing(r, p+".ping")
 }
 
 // cronFields are what the fields of a cron line can be. The first may be missing.

@@ -15,7 +15,7 @@ import (
 // follows within the searched span.
 var anyDay = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
-func (r *report) checkCluster(p string, c Cluster) {
+func (c Cluster) check(r *report, p string) {
 	r.required(p+".core", c.Core)
 	r.hostPort(p+".core", c.Core)
 	r.required(p+".user", c.User)
@@ -33,7 +33,7 @@ func (r *report) checkCluster(p string, c Cluster) {
 		r.via(p+".via", c.Via)
 	}
 	r.addresses(p+".addresses", c.Addresses)
-	r.nodes(p+".nodes", c)
+	c.checkNodes(r, p+".nodes")
 	if !isRunsDir(c.RunsDir) {
 		r.add(p+".runs_dir", "%s should be a clean path under the login user's home or an absolute one, of letters, digits and _./+@=-",
 			shown(c.RunsDir))
@@ -42,12 +42,12 @@ func (r *report) checkCluster(p string, c Cluster) {
 		r.add(p+".zone", "%v", err)
 	}
 	r.oneOf(p+".reads", c.Reads, ReadsPrivate, ReadsChannel)
-	r.members(p+".access", c.Access)
+	c.Access.check(r, p+".access")
 	r.channel(p+".channel", c.Channel)
 	if c.Approvals != c.Channel {
 		r.channel(p+".approvals", c.Approvals)
 	}
-	r.checkBackup(p+".backup", c.Backup)
+	c.Backup.check(r, p+".backup")
 }
 
 // checkFormerNames checks that what is on record under a former name belongs to one cluster.
@@ -69,12 +69,12 @@ func (r *report) checkFormerNames(all []Cluster, present []string) {
 	}
 }
 
-func (r *report) checkBackup(p string, b Backup) {
+func (b Backup) check(r *report, p string) {
 	if b.Directory != "" && !isClean(b.Directory) {
 		r.add(p+".directory", "%s should be a clean absolute path, such as /mnt/nas", shown(b.Directory))
 	}
-	r.checkPlaces(p+".fetch", b.Fetch)
-	r.checkAge(p, b)
+	b.Fetch.check(r, p+".fetch")
+	b.checkAge(r, p)
 	for f, n := range reflect.ValueOf(b.Keep).Fields() {
 		if n.CanInt() && n.Int() < 0 {
 			r.add(p+".keep."+f.Tag.Get("koanf"), "%d is negative: write how many to keep, or 0", n.Int())
@@ -100,8 +100,8 @@ func (r *report) addresses(p string, addresses map[string]string) {
 	}
 }
 
-// nodes checks which nodes a cluster's core may name.
-func (r *report) nodes(p string, c Cluster) {
+// checkNodes checks which nodes a cluster's core may name.
+func (c Cluster) checkNodes(r *report, p string) {
 	for i, entry := range c.Nodes {
 		network, err := netip.ParsePrefix(entry)
 		switch {

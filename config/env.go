@@ -14,7 +14,7 @@ const envPrefix = "ALSBOT_"
 // store.path, ALSBOT_CLUSTERS__0__CORE is clusters[0].core. Commas separate a
 // list of words; a map is written KEY=VALUE,KEY=VALUE. A variable may add one
 // element after the last.
-func (r *report) applyEnv(tree map[string]any, environ []string) {
+func (r *reader) applyEnv(tree map[string]any, environ []string) {
 	for _, v := range slices.SortedFunc(slices.Values(environ), inOrder) {
 		name, value, _ := strings.Cut(v, "=")
 		switch rest, ours := strings.CutPrefix(name, envPrefix); {
@@ -54,7 +54,7 @@ func inOrder(a, b string) int {
 // variable returns old, the value at path, changed by the variable. After a
 // mistake it returns nil. An empty variable, as a template leaves it whose own isn't set, is no
 // decision: else nothing would need approval, or commands would run as root.
-func (r *report) variable(path, name, value string, words []string, old any, t reflect.Type) any {
+func (r *reader) variable(path, name, value string, words []string, old any, t reflect.Type) any {
 	switch {
 	case len(words) == 0 && len(split(value)) == 0 && (old != nil || !isScalar(t)):
 		r.empty = append(r.empty, name)
@@ -102,7 +102,7 @@ func envName(path string) string {
 }
 
 // whole reads a variable's value as type t.
-func (r *report) whole(path, value string, t reflect.Type) any {
+func (r *reader) whole(path, value string, t reflect.Type) any {
 	switch {
 	case isScalar(t):
 		return r.scalar(path, value, t)

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// checkEtcd checks the settings of engine etcd, also while another one is used.
-func (r *report) checkEtcd(e Etcd, used bool) {
+// check checks the settings of engine etcd, also while another one is used.
+func (e Etcd) check(r *report, used bool) {
 	const p = "store.etcd"
 	if used && len(e.Endpoints) == 0 {
 		r.add(p+".endpoints", "is required with engine etcd, such as [https://10.0.0.2:2379]")
@@ -40,7 +40,7 @@ func (r *report) checkEtcd(e Etcd, used bool) {
 }
 
 // checkOutput checks where output goes: to a place that all replicas share.
-func (r *report) checkOutput(s Store) {
+func (s Store) checkOutput(r *report) {
 	const p = "store.output.url"
 	switch {
 	case s.Output.URL == "":

@@ -21,6 +21,16 @@ import (
 // maxFile is far more than a configuration or a secret needs, in bytes.
 const maxFile = 1 << 20
 
+// reader turns files and variables into a tree of values.
+type reader struct {
+	*report
+	foreign     []string          // variables that a container platform made
+	empty       []string          // empty variables, which leave a value as it is
+	referred    map[string]bool   // secrets that are in files of their own
+	secretFiles map[string]uint64 // by absolute name: the fingerprint of what was read
+	credentials string            // the directory of secrets with a relative name
+}
+
 // Load reads the YAML file at path ("" means none), and overrides it with the
 // variables of environ that begin with ALSBOT_. environ has the form of
 // os.Environ(). Unless it can't read the file, Load goes on after a mistake
@@ -28,7 +38,7 @@ const maxFile = 1 << 20
 // it returns a Config without those, which lists them as Broken. checks find the
 // mistakes that only other packages can tell; they get a Config that may have others.
 func Load(path string, environ []string, checks ...func(*Config) []Problem) (*Config, error) {
-	return load(path, environ, func(r *report, c *Config) {
+	return load(path, environ, func(r *reader, c *Config) {
 		for _, check := range checks {
 			for _, p := range check(c) {
 				r.add(p.Path, "%s", p.Text)
@@ -40,18 +50,19 @@ func Load(path string, environ []string, checks ...func(*Config) []Problem) (*Co
 // LoadWithoutSecrets is like Load but allows missing secrets: a supervisor may
 // give them to the bot only.
 func LoadWithoutSecrets(path string, environ []string) (*Config, error) {
-	return load(path, environ, (*report).forgiveMissing)
+	return load(path, environ, (*reader).forgiveMissing)
 }
 
 // forgiveMissing removes the problems about missing secrets.
-func (r *report) forgiveMissing(c *Config) {
+func (r *reader) forgiveMissing(c *Config) {
 	c.eachSecret(func(key string, s Secret) {
 		r.problems = slices.DeleteFunc(r.problems, func(p Problem) bool { return s == "" && p.Path == key })
 	})
 }
 
-func load(path string, environ []string, more func(*report, *Config)) (*Config, error) {
-	r := &report{places: map[string]string{}, listed: map[[2]string]bool{}, referred: map[string]bool{}, secretFiles: map[string]uint64{}}
+func load(path string, environ []string, more func(*reader, *Config)) (*Config, error) {
+	r := &reader{referred: map[string]bool{}, secretFiles: map[string]uint64{}}
+	r.report = &report{places: map[string]string{}, listed: map[[2]string]bool{}}
 	for _, v := range environ {
 		if dir, ok := strings.CutPrefix(v, "CREDENTIALS_DIRECTORY="); ok {
 			r.credentials = dir
@@ -86,7 +97,7 @@ func load(path string, environ []string, more func(*report, *Config)) (*Config, 
 
 // file reads the config file, if there is one. The error is for a file of which nothing can be used: every key
 // would be reported as missing.
-func (r *report) file(path string) (map[string]any, error) {
+func (r *reader) file(path string) (map[string]any, error) {
 	if path == "" {
 		return map[string]any{}, nil
 	}

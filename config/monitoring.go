@@ -27,7 +27,7 @@ var (
 	sourceForm  = form(`^deb [A-Za-z0-9_./+@=:,\[\]-]+( [A-Za-z0-9_./+@=:,\[\]-]+)*$`)
 )
 
-func (r *report) checkNewRelic(p string, n NewRelic) {
+func (n NewRelic) check(r *report, p string) {
 	if n.LicenseKey != "" && !keyForm().MatchString(n.LicenseKey.Reveal()) {
 		r.add(p+".license_key", "should be 40 letters and digits (the value isn't shown)")
 	}

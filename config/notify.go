@@ -123,7 +123,7 @@ func problemOfTarget(n Notify) string {
 	return ""
 }
 
-func (r *report) checkPing(p string, s Schedule) {
+func (s Schedule) checkPing(r *report, p string) {
 	if s.Ping == "" {
 		return
 	}

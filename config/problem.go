@@ -35,13 +35,6 @@ type report struct {
 	problems []Problem
 	places   map[string]string  // by path
 	listed   map[[2]string]bool // see unique
-	foreign  []string           // variables that a container platform made
-	empty    []string           // empty variables, which leave a value as it is
-	// referred has the secrets that are in files of their own. A relative name is in
-	// the directory credentials.
-	referred    map[string]bool
-	secretFiles map[string]uint64 // by absolute name: the fingerprint of what was read
-	credentials string
 }
 
 // add records a problem with the key at path. If the key has no place, the

@@ -126,7 +126,7 @@ func (c *Config) taskSecret(path string) Secret {
 
 // procedureFiles adds what the *.yaml files of procedures_dir define to the tree.
 // Each has one procedure, or a list of them.
-func (r *report) procedureFiles(tree map[string]any) {
+func (r *reader) procedureFiles(tree map[string]any) {
 	dir, _ := tree["procedures_dir"].(string)
 	dir = inHome(dir)
 	if dir == "" {

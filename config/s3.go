@@ -52,8 +52,8 @@ func (r *report) checkS3(c *Config) {
 	}
 }
 
-// checkPlaces checks where copies of archives go.
-func (r *report) checkPlaces(p string, places Places) {
+// check checks where copies of archives go.
+func (places Places) check(r *report, p string) {
 	for i, place := range places {
 		r.checkPlace(at(p, i), place, "/var/backups/als")
 		r.unique(at(p, i), p, place)
@@ -72,7 +72,7 @@ func (r *report) checkPlace(p, place, example string) {
 
 // checkAge checks the keys that copies are encrypted with. An identity that
 // belongs to none of the recipients could read no copy.
-func (r *report) checkAge(p string, b Backup) {
+func (b Backup) checkAge(r *report, p string) {
 	var recipients []string
 	for i, text := range b.AgeRecipients {
 		if _, err := age.ParseRecipients(strings.NewReader(text)); err != nil {

@@ -81,7 +81,7 @@ func parse(text string, t reflect.Type) (any, error) {
 }
 
 // scalar returns the text of one value if it fits type t. Otherwise it reports it, and returns nil.
-func (r *report) scalar(path, text string, t reflect.Type) any {
+func (r *reader) scalar(path, text string, t reflect.Type) any {
 	if t == secretType {
 		return r.secretValue(path, text)
 	}
@@ -94,7 +94,7 @@ func (r *report) scalar(path, text string, t reflect.Type) any {
 
 // key returns the type of the value at a key of t. It reports a key that doesn't exist, and returns nil. It doesn't
 // show the value, which may be a token under a misspelt name.
-func (r *report) key(place, path, key string, t reflect.Type) reflect.Type {
+func (r *reader) key(place, path, key string, t reflect.Type) reflect.Type {
 	if t.Kind() == reflect.Map {
 		return t.Elem()
 	}

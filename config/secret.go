@@ -99,7 +99,7 @@ func shown(value string) string {
 }
 
 // secretValue reads a secret: as it was written, or from its file.
-func (r *report) secretValue(path, text string) any {
+func (r *reader) secretValue(path, text string) any {
 	if name, referred := strings.CutPrefix(text, "file:"); referred {
 		if text = r.secretFile(path, name); text == "" {
 			return nil
@@ -122,7 +122,7 @@ var plusSign = form(`\+[\w.+-]*(@|%40)`)
 // secretFile returns the secret in a file: its one line, beside those that begin
 // with #, as age-keygen writes them. A relative name is one of systemd's
 // credentials.
-func (r *report) secretFile(path, name string) string {
+func (r *reader) secretFile(path, name string) string {
 	r.referred[path] = true
 	name = inHome(name)
 	if !filepath.IsAbs(name) {

@@ -12,7 +12,7 @@ import (
 )
 
 // warnSources warns of the files and variables that the config came from.
-func (c *Config) warnSources(r *report, path string) {
+func (c *Config) warnSources(r *reader, path string) {
 	secrets := false
 	c.eachSecret(func(key string, s Secret) {
 		secrets = secrets || s != "" && !r.referred[key] && strings.HasPrefix(r.places[key], path+":")

@@ -17,7 +17,7 @@ import (
 )
 
 // document returns the root of a file; nil if it has only comments, or isn't YAML, which is reported.
-func (r *report) document(file string, raw []byte) *yaml.Node {
+func (r *reader) document(file string, raw []byte) *yaml.Node {
 	dec := yaml.NewDecoder(bytes.NewReader(raw))
 	var doc, more yaml.Node
 	switch err := dec.Decode(&doc); {
@@ -39,7 +39,7 @@ var curly = form(`^[“”„«»‘’‚](.*)[“”«»‘’]$`)
 
 // node reads a piece of YAML as type t; it returns nil for an empty or wrong
 // one. The depth is that of the schema, whatever anchors the file uses.
-func (r *report) node(file, path string, n *yaml.Node, t reflect.Type) any {
+func (r *reader) node(file, path string, n *yaml.Node, t reflect.Type) any {
 	for n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
@@ -66,7 +66,7 @@ func (r *report) node(file, path string, n *yaml.Node, t reflect.Type) any {
 }
 
 // list appends elements of type t. A wrong one keeps its index, so that those after it are reported with their own lines.
-func (r *report) list(file, path string, list []any, elements []*yaml.Node, t reflect.Type) []any {
+func (r *reader) list(file, path string, list []any, elements []*yaml.Node, t reflect.Type) []any {
 	for _, e := range elements {
 		if isScalar(t) && e.ShortTag() == "!!null" {
 			continue
@@ -81,7 +81,7 @@ func (r *report) list(file, path string, list []any, elements []*yaml.Node, t re
 	return list
 }
 
-func (r *report) mapping(file, path string, n *yaml.Node, t reflect.Type) map[string]any {
+func (r *reader) mapping(file, path string, n *yaml.Node, t reflect.Type) map[string]any {
 	out, seen := map[string]any{}, map[string]bool{}
 	for _, m := range merged(n, nil) {
 		for i := 0; m.Kind == yaml.MappingNode && i < len(m.Content); i += 2 {
@@ -106,7 +106,7 @@ func (r *report) mapping(file, path string, n *yaml.Node, t reflect.Type) map[st
 
 // commented explains what YAML makes of `channel: #prod` and `password: #1`: an
 // empty value with a comment.
-func (r *report) commented(path string, key, value *yaml.Node, t reflect.Type) {
+func (r *reader) commented(path string, key, value *yaml.Node, t reflect.Type) {
 	name, _, _ := strings.Cut(key.LineComment, " ")
 	switch {
 	case value.Tag != "!!null" || len(name) < 2:
@@ -155,7 +155,7 @@ var slips = []struct {
 
 // syntax reports what isn't YAML. The parser names the line in which a block begins, or none:
 // the mistake is in the line after which the parser complains as it does about the whole file.
-func (r *report) syntax(file string, raw []byte, err error) {
+func (r *reader) syntax(file string, raw []byte, err error) {
 	lines := bytes.SplitAfter(raw, []byte("\n"))
 	n := sort.Search(len(lines)-1, func(n int) bool {
 		before := yaml.Unmarshal(bytes.Join(lines[:n+1], nil), &yaml.Node{})
