@@ -81,9 +81,15 @@ func explain(err error) error {
 	return fmt.Errorf("etcd: %w: %s", err, advice)
 }
 
+// keys names and reads what is below the prefix.
+type keys struct {
+	cfg    Config
+	client *clientv3.Client
+}
+
 // get reads keys. Its error says what to do.
-func (s *Session) get(ctx context.Context, key string, opts ...clientv3.OpOption) (*clientv3.GetResponse, error) {
-	resp, err := within(ctx, func(ctx context.Context) (*clientv3.GetResponse, error) { return s.client.Get(ctx, key, opts...) })
+func (k *keys) get(ctx context.Context, key string, opts ...clientv3.OpOption) (*clientv3.GetResponse, error) {
+	resp, err := within(ctx, func(ctx context.Context) (*clientv3.GetResponse, error) { return k.client.Get(ctx, key, opts...) })
 	if err != nil {
 		return nil, explain(err)
 	}
@@ -91,8 +97,8 @@ func (s *Session) get(ctx context.Context, key string, opts ...clientv3.OpOption
 }
 
 // value returns the value of a key; nil if there is none.
-func (s *Session) value(ctx context.Context, key string) ([]byte, error) {
-	resp, err := s.get(ctx, key)
+func (k *keys) value(ctx context.Context, key string) ([]byte, error) {
+	resp, err := k.get(ctx, key)
 	if err != nil || len(resp.Kvs) == 0 {
 		return nil, err
 	}

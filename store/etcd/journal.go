@@ -59,16 +59,16 @@ func (s *Session) refused(err error) error {
 	return err
 }
 
-func (s *Session) pieceKey(n int) string {
-	return fmt.Sprintf("%s%s/%06d", s.cfg.Prefix, keyJournal, n)
+func (k *keys) pieceKey(n int) string {
+	return fmt.Sprintf("%s%s/%06d", k.cfg.Prefix, keyJournal, n)
 }
 
-func (s *Session) dropJournal() clientv3.Op {
-	return clientv3.OpDelete(s.cfg.Prefix+keyJournal, clientv3.WithPrefix())
+func (k *keys) dropJournal() clientv3.Op {
+	return clientv3.OpDelete(k.cfg.Prefix+keyJournal, clientv3.WithPrefix())
 }
 
 // pieces divides changes into requests. The last one removes the journal.
-func (s *Session) pieces(todo []change) (all [][]clientv3.Op) {
+func (k *keys) pieces(todo []change) (all [][]clientv3.Op) {
 	var ops []clientv3.Op
 	size := 0
 	for _, c := range todo {
@@ -78,7 +78,7 @@ func (s *Session) pieces(todo []change) (all [][]clientv3.Op) {
 		}
 		ops, size = append(ops, c.op()), size+more
 	}
-	return append(all, append(ops, s.dropJournal()))
+	return append(all, append(ops, k.dropJournal()))
 }
 
 // takeOver reads the sequence number, notes whose records these are and deals

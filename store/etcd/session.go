@@ -9,12 +9,10 @@ import (
 	"os"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"golang.org/x/sys/unix"
 
 	"alsbot/store"
 )
@@ -35,25 +33,17 @@ type Replica struct {
 // Session is a replica's place among the others. Join opens it, Serve waits
 // until this replica is the one that serves, and Open opens the store.
 type Session struct {
-	cfg    Config
-	client *clientv3.Client
-	self   Replica
+	term
+	writer
+
 	stop   context.CancelFunc
 	close  sync.Once
 	closed error // result of Close
 	done   chan struct{}
 
-	lease atomic.Int64 // clientv3.LeaseID
-	until atomic.Int64 // the lease surely lives until then; see clock
-	lock  atomic.Int64 // create revision of the lock that we hold; 0 while standing by
-	lost  chan struct{}
-	why   atomic.Pointer[error] // why we no longer serve
-
 	beating sync.Mutex
 	beaten  chan struct{} // closed and replaced at the end of each beat
 	poke    chan struct{} // asks for a beat now
-
-	writer
 }
 
 // Join makes this replica known to the others. It fails if etcd can't be
@@ -66,8 +56,8 @@ func Join(ctx context.Context, cfg Config, self Replica) (*Session, error) {
 	self.ID, self.PID, self.Since = rand.Text()[:10], os.Getpid(), time.Now().UTC().Truncate(time.Second)
 	self.Host, _ = os.Hostname()
 	s := &Session{
-		cfg: cfg, client: client, self: self, done: make(chan struct{}),
-		lost: make(chan struct{}), beaten: make(chan struct{}), poke: make(chan struct{}, 1),
+		term: term{keys: keys{cfg, client}, self: self, lost: make(chan struct{})},
+		done: make(chan struct{}), beaten: make(chan struct{}), poke: make(chan struct{}, 1),
 	}
 	err = s.checkOwner(ctx)
 	if err == nil {
@@ -99,37 +89,6 @@ func (s *Session) checkOwner(ctx context.Context) error {
 	}
 	return fmt.Errorf("%w: it looks after %q, and this one after %q. Set another prefix. If the clusters of one alsbot were all replaced, run `etcdctl del %s%s`",
 		ErrForeign, theirs, s.self.Clusters, s.cfg.Prefix, keyClusters)
-}
-
-// register takes a new lease and enters this replica under it.
-func (s *Session) register(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	asked := clock()
-	lease, err := s.client.Grant(ctx, int64(s.cfg.Lease/time.Second))
-	if err != nil {
-		return explain(err)
-	}
-	me, err := json.Marshal(s.self)
-	if err != nil {
-		return err
-	}
-	if _, err := s.client.Put(ctx, s.cfg.Prefix+keyReplicas+s.self.ID, string(me), clientv3.WithLease(lease.ID)); err != nil {
-		return explain(err)
-	}
-	s.lease.Store(int64(lease.ID))
-	s.until.Store(int64(asked + time.Duration(lease.TTL)*time.Second))
-	return nil
-}
-
-// clock returns the time since the host started. Unlike Go's monotonic time, it
-// goes on while the host is suspended.
-func clock() time.Duration {
-	var ts unix.Timespec
-	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &ts); err != nil {
-		panic(err) // every Linux since 2.6.39 has it
-	}
-	return time.Duration(ts.Nano())
 }
 
 // live keeps the lease alive until ctx ends.
@@ -179,25 +138,12 @@ func (s *Session) beat(ctx context.Context) error {
 	return err
 }
 
-// renew gets another term of the lease from etcd's leader. The library's own
-// KeepAlive doesn't say when it asked: an answer that waited while this process
-// stood still would count from now.
-func (s *Session) renew(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), tryFor)
-	defer cancel()
-	asked := clock()
-	term, err := s.client.KeepAliveOnce(ctx, s.leaseID())
-	if err == nil {
-		s.until.Store(int64(asked + time.Duration(term.TTL)*time.Second))
-	}
-	return err
-}
-
 // Current returns nil while the lease surely lives. After a pause it first asks
 // etcd, so a process that stood still notices before it does anything.
 func (s *Session) Current() error {
 	for beats := 0; s.Why() == nil && clock() >= time.Duration(s.until.Load()); beats++ {
-		if beats == 2 { // the first may have begun before the pause
+		// The first beat may have begun before the pause. If etcd is known to be away, nobody waits: Slack doesn't.
+		if beats == 2 || s.Ready() != nil {
 			return fmt.Errorf("%w: no answer from etcd for longer than store.etcd.lease, so another replica may serve", store.ErrUnavailable)
 		}
 		s.beating.Lock()
@@ -214,24 +160,6 @@ func (s *Session) Current() error {
 		}
 	}
 	return s.Why()
-}
-
-// Lose ends the use of the store by this process. The first reason counts.
-func (s *Session) Lose(why error) {
-	if s.why.CompareAndSwap(nil, &why) {
-		close(s.lost)
-	}
-}
-
-// Lost is closed when this replica no longer serves. Why says why.
-func (s *Session) Lost() <-chan struct{} { return s.lost }
-
-// Why returns why this replica no longer serves, or nil.
-func (s *Session) Why() error {
-	if why := s.why.Load(); why != nil {
-		return *why
-	}
-	return nil
 }
 
 // Close gives the lock back and leaves.
@@ -257,5 +185,3 @@ func (s *Session) leave() error {
 	}
 	return err
 }
-
-func (s *Session) leaseID() clientv3.LeaseID { return clientv3.LeaseID(s.lease.Load()) }

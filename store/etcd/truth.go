@@ -36,12 +36,12 @@ func (c change) op() clientv3.Op {
 }
 
 // dataKey returns the key of a record. A bucket's name may have any byte.
-func (s *Session) dataKey(bucket, key string) string {
-	return s.cfg.Prefix + keyData + url.PathEscape(bucket) + "/" + key
+func (k *keys) dataKey(bucket, key string) string {
+	return k.cfg.Prefix + keyData + url.PathEscape(bucket) + "/" + key
 }
 
 // ownKeys returns how the keys of the store's own buckets begin.
-func (s *Session) ownKeys() string { return s.cfg.Prefix + keyData + url.PathEscape(ownBuckets) }
+func (k *keys) ownKeys() string { return k.cfg.Prefix + keyData + url.PathEscape(ownBuckets) }
 
 // Commit writes a transaction: in one request if it and what would take it back
 // fit in, and by the journal otherwise.

@@ -1,0 +1,87 @@
+package etcd
+
+import (
+	"context"
+	"encoding/json"
+	"sync/atomic"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/sys/unix"
+)
+
+// term is a replica's lease, and the lock that it may hold under it.
+type term struct {
+	keys
+	self  Replica
+	lease atomic.Int64 // clientv3.LeaseID
+	until atomic.Int64 // the lease surely lives until then; see clock
+	lock  atomic.Int64 // create revision of the lock that we hold; 0 while standing by
+	lost  chan struct{}
+	why   atomic.Pointer[error] // why we no longer serve
+}
+
+// register takes a new lease and enters this replica under it.
+func (t *term) register(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	asked := clock()
+	lease, err := t.client.Grant(ctx, int64(t.cfg.Lease/time.Second))
+	if err != nil {
+		return explain(err)
+	}
+	me, err := json.Marshal(t.self)
+	if err != nil {
+		return err
+	}
+	if _, err := t.client.Put(ctx, t.cfg.Prefix+keyReplicas+t.self.ID, string(me), clientv3.WithLease(lease.ID)); err != nil {
+		return explain(err)
+	}
+	t.lease.Store(int64(lease.ID))
+	t.until.Store(int64(asked + time.Duration(lease.TTL)*time.Second))
+	return nil
+}
+
+// renew gets another term of the lease from etcd's leader. The library's own
+// KeepAlive doesn't say when it asked: an answer that waited while this process
+// stood still would count from now.
+func (t *term) renew(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), tryFor)
+	defer cancel()
+	asked := clock()
+	lease, err := t.client.KeepAliveOnce(ctx, t.leaseID())
+	if err == nil {
+		t.until.Store(int64(asked + time.Duration(lease.TTL)*time.Second))
+	}
+	return err
+}
+
+func (t *term) leaseID() clientv3.LeaseID { return clientv3.LeaseID(t.lease.Load()) }
+
+// Lose ends the use of the store by this process. The first reason counts.
+func (t *term) Lose(why error) {
+	if t.why.CompareAndSwap(nil, &why) {
+		close(t.lost)
+	}
+}
+
+// Lost is closed when this replica no longer serves. Why says why.
+func (t *term) Lost() <-chan struct{} { return t.lost }
+
+// Why returns why this replica no longer serves, or nil.
+func (t *term) Why() error {
+	if why := t.why.Load(); why != nil {
+		return *why
+	}
+	return nil
+}
+
+// clock returns the time since the host started. Unlike Go's monotonic time, it
+// goes on while the host is suspended.
+func clock() time.Duration {
+	var ts unix.Timespec
+	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &ts); err != nil {
+		panic(err) // every Linux since 2.6.39 has it
+	}
+	return time.Duration(ts.Nano())
+}
