@@ -158,12 +158,8 @@ func planRelocate(r Request, c Cluster, rs Results) (Plan, error) {
 			Advise("Check that every controller sees the new place."))
 	}
 	node := c.at(ip)
-	p.Facts = []Fact{{"node", "node", nodeWords(ip)}, {"from", "from", what}, {"to", "to",
-		to + " on " + kato.QuotedName(seen["mount"], 100)}, {"stopping-roles", "roles that stop and start", orNoneText(allPairWords(pairs))}}
-	if len(pairs) < len(all) {
-		p.Facts = append(p.Facts, Fact{"stopped-roles", "roles that are stopped, and stay so",
-			allPairWords(slices.DeleteFunc(all, func(w roleOn) bool { return slices.Contains(pairs, w) }))})
-	}
+	p.Facts = append([]Fact{{"node", "node", nodeWords(ip)}, {"from", "from", what},
+		{"to", "to", to + " on " + kato.QuotedName(seen["mount"], 100)}}, pausedFacts(all, pairs)...)
 	p.Steps = []Step{
 		stepStopNode.on(node, stop),
 		dataStep(stepBefore, node, oldPlaces(what)...),
@@ -182,6 +178,16 @@ func planRelocate(r Request, c Cluster, rs Results) (Plan, error) {
 	}
 	p.Notes = append(p.lastTime(c), movesNotes(source, seen["free"])...)
 	return p, nil
+}
+
+// pausedFacts says which of a node's roles stop and start, and which stay stopped.
+func pausedFacts(all, running []roleOn) []Fact {
+	facts := []Fact{{"stopping-roles", "roles that stop and start", orNoneText(allPairWords(running))}}
+	if len(running) >= len(all) {
+		return facts
+	}
+	stopped := slices.DeleteFunc(all, func(w roleOn) bool { return slices.Contains(running, w) })
+	return append(facts, Fact{"stopped-roles", "roles that are stopped, and stay so", allPairWords(stopped)})
 }
 
 // stopAndStart returns the roles that run, and how to stop them and start them again. What was stopped

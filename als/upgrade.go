@@ -223,21 +223,6 @@ func planUpgrade(r Request, c Cluster, rs Results) (Plan, error) {
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
-	argv := c.kato("node", "upgrade")
-	if r.Operation == "upgrade cluster" {
-		argv = append(argv, "--cluster")
-	} else if kato.IsIP(nodes[0]) {
-		argv = append(argv, "--node", nodes[0])
-	}
-	if r.Has("version") {
-		argv = append(argv, "--version", r.Flag("version"))
-	}
-	for _, f := range []string{"resume", "rollback"} {
-		if r.Has(f) {
-			argv = append(argv, "--"+f)
-		}
-	}
-	argv = append(argv, "--skip-confirmation")
 	var versions []string
 	for _, ip := range nodes {
 		v, err := readStep(rs, versionID(probeVersion, ip), kato.ReadVersion)
@@ -259,7 +244,7 @@ func planUpgrade(r Request, c Cluster, rs Results) (Plan, error) {
 	p.Facts = []Fact{{"upgrade-order", "nodes, in this order", allOf(versions)}, {"to", "to", orNewest(r)},
 		{"restarting-roles", "roles that restart", orNoneText(allPairWords(p.Roles))}}
 	p.Verify = append(p.Verify, c.probe(probeRolesAfter, "status"), c.probe(probeUpgradeAfter, "node", "upgrade", "--status"))
-	p.Steps = []Step{stepUpgrade.on(Core, argv).within(12 * time.Hour)}
+	p.Steps = []Step{stepUpgrade.on(Core, upgradeLine(r, c, nodes)).within(12 * time.Hour)}
 	if !withMaintenance(c, &p, rs) {
 		return p, nil
 	}
@@ -269,6 +254,24 @@ func planUpgrade(r Request, c Cluster, rs Results) (Plan, error) {
 		"Nodes restart. The core downloads from the vendor's hosts; if it needs a proxy, set it in the environment of kato's user."),
 		deaRoom(c, rs, nodes)...)
 	return p, nil
+}
+
+func upgradeLine(r Request, c Cluster, nodes []string) []string {
+	argv := c.kato("node", "upgrade")
+	if r.Operation == "upgrade cluster" {
+		argv = append(argv, "--cluster")
+	} else if kato.IsIP(nodes[0]) {
+		argv = append(argv, "--node", nodes[0])
+	}
+	if r.Has("version") {
+		argv = append(argv, "--version", r.Flag("version"))
+	}
+	for _, f := range []string{"resume", "rollback"} {
+		if r.Has(f) {
+			argv = append(argv, "--"+f)
+		}
+	}
+	return append(argv, "--skip-confirmation")
 }
 
 // newestKnown stands in stored plans.

@@ -43,9 +43,7 @@ func Trust(ctx context.Context, cfg *config.Config, name string, add bool, note 
 			each(k)
 			switch k.Standing {
 			case executor.Changed:
-				bad = errors.Join(bad, fmt.Errorf("the %s key of %s has changed: find out why. If the node was rebuilt, "+
-					"run `ssh-keygen -f %s -R %q && chmod 644 %[3]s` as the owner of that directory. Then run this again",
-					k.Type, k.Addr, cl.KnownHosts, knownName(k.Addr)))
+				bad = errors.Join(bad, changedKey(k, cl.KnownHosts))
 			case executor.Unknown:
 				lines, names = append(lines, k.Line), append(names, fmt.Sprintf("%s %s %s", k.Addr, k.Type, k.Fingerprint))
 			case executor.Trusted:
@@ -74,16 +72,27 @@ func Trust(ctx context.Context, cfg *config.Config, name string, add bool, note 
 		_, err := fmt.Fprintf(out, "\nCompare the fingerprints with the nodes' consoles (ssh-keygen -lf /etc/ssh/ssh_host_ecdsa_key.pub), then run `alsbot trust %s --yes`.\n", cl.Name)
 		return err
 	}
-	trusted := Trusted{Cluster: cl.Name, File: cl.KnownHosts, Keys: names}
+	return addKeys(Trusted{Cluster: cl.Name, File: cl.KnownHosts, Keys: names}, lines, note, out)
+}
+
+// addKeys writes lines to known_hosts, after note has put them on record.
+func addKeys(trusted Trusted, lines []string, note func(Trusted) error, out io.Writer) error {
 	if err := note(trusted); err != nil {
 		return fmt.Errorf("no key was added, because the audit log can't be written: %w", err)
 	}
-	if err := appendLines(cl.KnownHosts, lines); err != nil {
+	if err := appendLines(trusted.File, lines); err != nil {
 		trusted.Failed = err.Error()
 		return errors.Join(err, note(trusted))
 	}
-	_, err = fmt.Fprintf(out, "\nAdded to %s: %s. Run this again to see the nodes that the core names.\n", cl.KnownHosts, count(len(lines), "key"))
+	_, err := fmt.Fprintf(out, "\nAdded to %s: %s. Run this again to see the nodes that the core names.\n", trusted.File,
+		count(len(lines), "key"))
 	return err
+}
+
+func changedKey(k executor.HostKeyOf, file string) error {
+	return fmt.Errorf("the %s key of %s has changed: find out why. If the node was rebuilt, "+
+		"run `ssh-keygen -f %s -R %q && chmod 644 %[3]s` as the owner of that directory. Then run this again",
+		k.Type, k.Addr, file, knownName(k.Addr))
 }
 
 // unreadLine warns of a line of known_hosts that counts for nothing.
