@@ -17,6 +17,9 @@ import (
 // completeWait is how long a person who pressed Tab waits for the bot.
 const completeWait = 2 * time.Second
 
+// completer answers a shell's Tab with what the config and the running bot know.
+type completer struct{ configFile }
+
 // names returns what there is of a kind, as far as it is known.
 type names func(als.Kind, als.Named) []als.Suggestion
 
@@ -24,7 +27,7 @@ type names func(als.Kind, als.Named) []als.Suggestion
 // cluster, "" for the only one. No cluster is asked. Without a bot the names are
 // those in the config, and without a config there are none: a completion has no
 // place for errors.
-func (c *cli) vocabulary(ctx context.Context, cluster string) (als.Catalogue, names) {
+func (c *completer) vocabulary(ctx context.Context, cluster string) (als.Catalogue, names) {
 	cfg, err := c.loadBare()
 	if err != nil {
 		return jobs.Operations, func(als.Kind, als.Named) []als.Suggestion { return nil }
@@ -70,7 +73,7 @@ func configured(cfg *config.Config, cluster string) jobs.Names {
 }
 
 // completeCommand completes the next word of a command for do.
-func (c *cli) completeCommand(cmd *cobra.Command, args []string, last string) ([]string, cobra.ShellCompDirective) {
+func (c *completer) completeCommand(cmd *cobra.Command, args []string, last string) ([]string, cobra.ShellCompDirective) {
 	typed, err := ownFlags(cmd, args)
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveNoFileComp
@@ -99,7 +102,7 @@ func (c *cli) completeCommand(cmd *cobra.Command, args []string, last string) ([
 
 // completeNames completes the one argument of a command with names; before stands
 // in front of each.
-func (c *cli) completeNames(named als.Named, before string) cobra.CompletionFunc {
+func (c *completer) completeNames(named als.Named, before string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, last string) (out []string, _ cobra.ShellCompDirective) {
 		if len(args) > 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
@@ -115,7 +118,7 @@ func (c *cli) completeNames(named als.Named, before string) cobra.CompletionFunc
 }
 
 // clusterFlag adds --cluster to a command, with its completion.
-func (c *cli) clusterFlag(cmd *cobra.Command, cluster *string, usage string) {
+func (c *completer) clusterFlag(cmd *cobra.Command, cluster *string, usage string) {
 	cmd.Flags().StringVar(cluster, "cluster", "", usage)
 	complete := c.completeNames(als.NamesCluster, "")
 	_ = cmd.RegisterFlagCompletionFunc("cluster", func(cmd *cobra.Command, _ []string, last string) ([]string, cobra.ShellCompDirective) {

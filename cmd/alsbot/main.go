@@ -88,7 +88,10 @@ func where(files ...string) string {
 }
 
 // cli holds what the subcommands share.
-type cli struct{ path string }
+type cli struct{ completer }
+
+// configFile is the file that --config names.
+type configFile struct{ path string }
 
 func command() *cobra.Command {
 	c := &cli{}
@@ -171,7 +174,7 @@ func answerUsage(cmd *cobra.Command) {
 	}
 }
 
-func (c *cli) load() (*config.Config, error) {
+func (c *configFile) load() (*config.Config, error) {
 	return c.loadBy(func(path string, environ []string) (*config.Config, error) {
 		return config.Load(path, environ, jobs.CheckCommands)
 	})
@@ -179,9 +182,9 @@ func (c *cli) load() (*config.Config, error) {
 
 // loadBare is like load but needs no secrets: people who type commands on the
 // alsbot host don't have them, and these commands don't use them.
-func (c *cli) loadBare() (*config.Config, error) { return c.loadBy(config.LoadWithoutSecrets) }
+func (c *configFile) loadBare() (*config.Config, error) { return c.loadBy(config.LoadWithoutSecrets) }
 
-func (c *cli) loadBy(load func(string, []string) (*config.Config, error)) (*config.Config, error) {
+func (c *configFile) loadBy(load func(string, []string) (*config.Config, error)) (*config.Config, error) {
 	environ := slices.DeleteFunc(os.Environ(), func(kv string) bool { // cobra's, not the config's
 		return strings.HasPrefix(kv, "ALSBOT_ACTIVE_HELP=") || strings.HasPrefix(kv, "ALSBOT_COMPLETION_")
 	})
