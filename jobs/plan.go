@@ -207,28 +207,25 @@ func (p *planner) warnOfRecords(ctx context.Context, r runs.Run, plan *als.Plan)
 // begunSince warns the approvers of a run if another approval has begun the same since the request, or destroyed
 // other data: one approval mustn't repeat it unseen.
 func (p *planner) begunSince(tx store.Tx, r runs.Run) (found []als.Finding, err error) {
-	if readOnly(r) {
+	if readOnly(r) || r.Effect == als.Change || !(policy{cfg: p.cfg, all: p.all}).needsApproval(r) {
 		return nil, nil
 	}
-	rules := policy{cfg: p.cfg, all: p.all}
-	approvable, holds := rules.needsApproval(r), rules.holds(r)
-	var bad error
-	err = runs.Latest(tx, r.Request.Cluster, func(other runs.Run) bool {
-		since := r.Asked.Sub(other.Asked)
-		if other.ID == r.ID || act(other) != act(r) || since >= holds {
-			return since < holds
+	ids, err := runs.BegunSince(tx, r.Asked)
+	for _, id := range ids {
+		a, _, bad := runs.GetApproval(tx, id)
+		n := len(a.Votes)
+		if err = errors.Join(err, bad); n == 0 || id == r.ID {
+			continue
 		}
-		var a runs.Approval
-		a, _, bad = runs.GetApproval(tx, other.ID)
-		if n := len(a.Votes); n > 0 && approvable && other.Started.After(r.Asked) &&
-			(r.Effect == als.Destroy || r.Effect == als.Restart && sameFacts(other, r)) {
+		other, _, bad := runs.Get(tx, id)
+		err = errors.Join(err, bad)
+		if other.Request.Cluster == r.Request.Cluster && act(other) == act(r) && (r.Effect == als.Destroy || sameFacts(other, r)) {
 			found = append(found, als.Finding{Level: als.Warn, Key: "ran-since", Subjects: []string{other.ID},
 				Text: fmt.Sprintf("%s approved run %s (`%s`) in the meantime, and it began at %s", a.Votes[n-1].By.Name(), other.ID, other.Brief(),
 					other.Started.UTC().Format(slotTime))})
 		}
-		return bad == nil
-	})
-	return found, errors.Join(err, bad)
+	}
+	return found, err
 }
 
 // act returns what a run does, whether to a cluster or to one of its nodes.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 	"unicode"
 
 	"alsbot/store"
@@ -16,6 +17,18 @@ import (
 // returns false.
 func EachEntry(tx store.Tx, fn func(Entry) bool) error {
 	return audit.Scan(tx, store.Range{Reverse: true}, func(_ string, en Entry) bool { return fn(en) })
+}
+
+// BegunSince returns the IDs of the runs that have begun since a time, the last one first.
+func BegunSince(tx store.Tx, since time.Time) (ids []string, err error) {
+	err = tx.Scan(audit.Name, "", "", true, func(_ string, raw []byte) bool {
+		at, _ := time.Parse(time.RFC3339Nano, field(raw, "at"))
+		if at.After(since) && field(raw, "action") == string(Running) {
+			ids = append(ids, field(raw, "run"))
+		}
+		return at.After(since)
+	})
+	return ids, err
 }
 
 // field returns the first field with this name of a stored record, without decoding the others. Its value must be a

@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"errors"
 	"time"
 
 	"alsbot/store"
@@ -86,9 +87,15 @@ func SlotsBetween(tx store.Tx, schedule string, from, to time.Time) (rows []Slot
 // ForgetSlots removes all but the newest keep rows of a schedule, at most most
 // at once.
 func ForgetSlots(tx store.Tx, schedule string, keep, most int) error {
-	n := 0
-	return slots.DeleteFunc(tx, store.Range{Prefix: schedule + "/", Reverse: true}, most, func(string, Slot) bool {
-		n++
-		return n > keep
+	var old []string
+	err := tx.Scan(slots.Name, schedule+"/", "", true, func(key string, _ []byte) bool { // no row is decoded: other writes wait
+		if keep--; keep < 0 {
+			old = append(old, key)
+		}
+		return len(old) < most
 	})
+	for _, key := range old {
+		err = errors.Join(err, slots.Delete(tx, key))
+	}
+	return err
 }
