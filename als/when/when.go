@@ -59,9 +59,13 @@ func End(text string, now time.Time) (time.Time, error) {
 	return coming[0], nil
 }
 
-// Since reads a time that has passed: "2h", "yesterday", "Mon".
+// Since reads a time that has passed: "2h", "yesterday", "Mon", "last week".
 func Since(text string, now time.Time) (time.Time, error) {
-	p, err := read(text, now)
+	rest, last := strings.CutPrefix(text, "last ")
+	if last && spanForm.FindString("1 "+rest) == "1 "+rest {
+		rest = "1 " + rest
+	}
+	p, err := read(rest, now)
 	if err != nil || p.span > 0 {
 		return now.Add(-p.span).Truncate(time.Second), err
 	}

@@ -53,6 +53,8 @@ func TestTimesAsPeopleTypeThem(t *testing.T) {
 		{when.Since, 17, "yesterday", "Thu 2026-12-24 00:00 CET"},
 		{when.Since, 17, "Mon", "Mon 2026-12-21 00:00 CET"},
 		{when.Since, 17, "3 days", "Tue 2026-12-22 17:00 CET"},
+		{when.Since, 17, "last week", "Fri 2026-12-18 17:00 CET"},
+		{when.Since, 17, "last Monday", "Mon 2026-12-21 00:00 CET"},
 		{when.Since, 17, "tomorrow", "hasn't come yet"},
 	} {
 		at, err := tt.read(tt.text, friday(t, tt.hour))
