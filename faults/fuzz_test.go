@@ -10,7 +10,7 @@ import (
 )
 
 // fuzzed gives the readers of foreign data random inputs, for so many seconds
-// each, one at a time because other rows run beside it. Go keeps an input that
+// each. Beside other rows it would get no processor. Go keeps an input that
 // fails as a file in the package's testdata. A trial is a reader.
 func fuzzed(t *testing.T, r *report) {
 	inputs := 0
@@ -22,8 +22,8 @@ func fuzzed(t *testing.T, r *report) {
 		{"./jobs", "FuzzSlots"},         // cron lines
 		{"./config", "FuzzLoad"},        // the config
 	} {
-		cmd := exec.Command("nice", "-n", "10", "go", "test", "-run", "^$", "-fuzz", "^"+reader.target+"$",
-			"-fuzztime", strconv.Itoa(r.n)+"s", "-fuzzminimizetime", "5x", "-parallel", "1", reader.dir)
+		cmd := exec.Command("go", "test", "-run", "^$", "-fuzz", "^"+reader.target+"$",
+			"-fuzztime", strconv.Itoa(r.n)+"s", "-fuzzminimizetime", "5x", reader.dir)
 		cmd.Dir = ".."
 		cmd.Env = environ()
 		out, err := cmd.CombinedOutput()

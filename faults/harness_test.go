@@ -171,6 +171,8 @@ func TestFaults(t *testing.T) {
 	}
 	// The table has the rows that ran, also if -run chose some.
 	t.Cleanup(func() { show(t, reports) })
+	last := make(chan struct{}) // closed when the row before has its slot: parallel tests go on in any order
+	close(last)
 	for turn := range 3 {
 		for _, r := range reports {
 			if r.turn() != turn {
@@ -178,10 +180,14 @@ func TestFaults(t *testing.T) {
 			}
 			t.Run(r.id, func(t *testing.T) {
 				if !r.alone {
+					before, begun := last, make(chan struct{})
+					last = begun
 					t.Parallel()
-				}
-				if !r.alone && !r.parts {
-					r.beside(t)
+					<-before
+					if !r.parts {
+						r.beside(t)
+					}
+					close(begun)
 				}
 				r.t = t
 				started := time.Now()

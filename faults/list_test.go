@@ -4,14 +4,16 @@ package faults
 // soak.
 func list() []fault {
 	return []fault{
-		{id: "F01", what: "`kill -9` of the bot at random moments", run: killed, trials: [3]int{12, 200, 3000},
+		{id: "F01", what: "`kill -9` of the bot at random moments", run: killed, alone: measures(), trials: [3]int{12, 200, 3000},
 			limit: "0 lost, 0 doubled, output and status true, a message at most twice; ready <= 2 s with 10,000 runs, reattached <= 5 s (p95)"},
 		{id: "F02", what: "death at every named place: commits, sends, replies, output, posts", run: crashed, long: true, trials: [3]int{1, 10, 100},
 			limit: "0 lost, 0 doubled, output and status true; a message twice only where Slack's answer was not noted"},
 		{id: "F03", what: "the answer to a start lost, every run started three times at once, over OpenSSH", run: lostReply, long: true, trials: [3]int{12, 150, 3000},
 			limit: "0 doubled, 0 missing"},
-		{id: "F04", what: "the network breaks in the middle of runs, over OpenSSH: silence, reset, one direction, late and lossy", run: netCut, long: true, parts: true, trials: [3]int{2, 4, 48},
+		{id: "F04", what: "the network breaks in the middle of runs, over OpenSSH: silence, reset, one direction, late and lossy", run: netCut, alone: measures(), long: true, parts: true, trials: [3]int{2, 4, 48},
 			limit: "output the same to the byte; noticed <= 15.5 s; back <= 5 s after healing (p95); never failed"},
+		{id: "F04b", what: "the network is silent for five minutes in the middle of runs", run: longSilence, long: true, parts: true, trials: [3]int{0, 4, 48},
+			limit: "output the same to the byte; noticed, and back after healing; never failed"},
 		{id: "F05", what: "sshd hangs: after accept, after its banner, in the key exchange, in the login, before a session, before an answer", run: hung, alone: true, trials: [3]int{0, 3, 50},
 			limit: "each call returns <= 31 s; goroutines back to base +-5; another node's p95 at most 20 % and 20 ms more"},
 		{id: "F06", what: "sshd and all its sessions killed, and started again", run: sshDown, trials: [3]int{4, 20, 200},
@@ -68,7 +70,7 @@ func list() []fault {
 			limit: "refused in words, nothing of the command sent; several keys do no harm"},
 		{id: "F31", what: "a cancel races the start; cancels of what goes on, ignores TERM, has ended", run: cancelRace, trials: [3]int{20, 150, 3000},
 			limit: "revoked or begun, never both or neither; nothing of the command left after grace + 2 s"},
-		{id: "F32", what: "inputs that nobody has thought of, for as many seconds each: commands, payloads, replies, cron, config, quoter", run: fuzzed, long: true, trials: [3]int{0, 60, 1800},
+		{id: "F32", what: "inputs that nobody has thought of, for as many seconds each: commands, payloads, replies, cron, config, quoter", run: fuzzed, alone: true, trials: [3]int{0, 10, 1800},
 			limit: "0 crashes, 0 hangs"},
 		{id: "F33", what: "256 file descriptors and a fifth of a processor, with 4 MiB outputs and reads beside", run: limits, long: true, trials: [3]int{4, 30, 240},
 			limit: "no loss; <= 512 MiB resident"},

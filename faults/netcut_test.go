@@ -31,7 +31,6 @@ func netCases() []netCase {
 		{name: "reset, and for 6 s nobody knows its key", mood: passing, cut: true, lasts: 6 * time.Second, noticed: true, healed: true, strange: true},
 		{name: "reset and refused for 20 s", mood: refusing, cut: true, lasts: 20 * time.Second, noticed: true, healed: true, from: ci},
 		{name: "silence of 30 s", mood: holding, lasts: 30 * time.Second, noticed: true, healed: true, from: ci},
-		{name: "silence of 300 s", mood: holding, lasts: 300 * time.Second, noticed: true, healed: true, from: ci},
 		{name: "nothing reaches the node for 40 s", mood: deafOut, lasts: 40 * time.Second, healed: true, from: ci},
 		{name: "nothing comes back for 30 s", mood: deafBack, lasts: 30 * time.Second, noticed: true, healed: true},
 		{name: "200 ms late and a fifth lost", mood: bad, lasts: 10 * time.Second},
@@ -58,6 +57,14 @@ func netCut(t *testing.T, r *report) {
 	})
 	r.atMost("noticed, at most", percentile(m.noticed, 100), 15*time.Second+500*time.Millisecond)
 	r.atMost("back after healing p95", percentile(m.back, 95), 5*time.Second)
+}
+
+// longSilence takes too long to have the machine to itself, so its times don't count.
+func longSilence(t *testing.T, r *report) {
+	c := netCase{name: "silence of 300 s", mood: holding, lasts: 300 * time.Second, noticed: true, healed: true}
+	for range r.n / netRuns {
+		c.try(t, r, &healing{}, netRuns)
+	}
 }
 
 // netRuns is how many runs one break hits: as many as one connection can poll

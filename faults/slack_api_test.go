@@ -145,7 +145,7 @@ func (h *testbed) through(r *report, channel int, c apiTrouble) int {
 		}
 		r.trial(err)
 	}
-	if err := errors.Join(h.inOrder(channelOf(channel), ids), patient(h.slack.Record()[before:], c.seconds)); err != nil {
+	if err := errors.Join(h.checkAudit(), h.inOrder(channelOf(channel), ids), patient(h.slack.Record()[before:], c.seconds)); err != nil {
 		r.trial(fmt.Errorf("%s: %w", c.name, err))
 	}
 	return again
@@ -163,7 +163,7 @@ func (h *testbed) sayIn(i int, text string) (string, error) {
 	return runIn(ack.Text)
 }
 
-// truth is verify, but it returns how many messages show the run.
+// truth is verify without the audit log, and returns how many messages show the run.
 func (h *testbed) truth(id string) (int, error) {
 	r, err := h.end(id)
 	if err != nil {
@@ -178,7 +178,7 @@ func (h *testbed) truth(id string) (int, error) {
 	}
 	step := r.Steps[0]
 	n, err := h.countMessages(r)
-	return n, errors.Join(err, h.oracle.checkRan(step.ID, 1), h.oracle.checkOutput(step.ID, out, step.Exit), h.checkAudit())
+	return n, errors.Join(err, h.oracle.checkRan(step.ID, 1), h.oracle.checkOutput(step.ID, out, step.Exit))
 }
 
 // quiet waits until nothing has been called for a while, so that the next fault

@@ -48,6 +48,7 @@ func twice(t *testing.T, r *report) {
 	if n, err := h.oracle.begun(); err != nil || n != r.n {
 		r.trial(fmt.Errorf("%d commands were delivered three times each, and kato was called %d times: %w", r.n, n, err))
 	}
+	r.trial(h.checkAudit())
 	r.atMost("answered at most after", slowest, 3*time.Second)
 }
 

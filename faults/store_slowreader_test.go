@@ -3,8 +3,8 @@ package faults
 import (
 	"fmt"
 	"net"
-	"os"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -20,10 +20,10 @@ func slowReader(t *testing.T, r *report) {
 	must(t, h.age(2000)) // so that there is something to read
 	h.start()
 	base := h.answers(r)
-	before := h.fileSize()
+	before := h.written()
 	stop := h.readSlowly()
 	with := h.answers(r)
-	grown := h.fileSize() - before
+	grown := h.written() - before
 	stop()
 	r.figure("answered p99 %v, without a reader %v; %d KiB more", percentile(with, 99).Round(time.Millisecond), percentile(base, 99).Round(time.Millisecond), grown>>10)
 	if grown > before/10 {
@@ -49,10 +49,11 @@ func (h *testbed) answers(r *report) (took []time.Duration) {
 	return took
 }
 
-func (h *testbed) fileSize() int64 {
-	info, err := os.Stat(h.store())
-	must(h.t, err)
-	return info.Size()
+// written returns how much of the store's file has been written: its size grows in steps of up to 16 MiB.
+func (h *testbed) written() int64 {
+	var info syscall.Stat_t
+	must(h.t, syscall.Stat(h.store(), &info))
+	return info.Blocks * 512
 }
 
 // readSlowly reads a snapshot at 1 KiB a second, until stop.
