@@ -4,7 +4,7 @@
 // message is and which mentions it has answered.
 //
 // A delivery comes in through http.go or socket.go, is parsed in delivery.go,
-// handled in dispatch.go, and kept from being answered twice by dedup.go. A
+// let in by gate.go and dedup.go, and handled in dispatch.go. A
 // message goes out through outbox.go and send.go, looks as view_*.go and
 // text.go say, and reaches Slack through post.go; slack_errors.go says what an error
 // of Slack means.
@@ -56,20 +56,23 @@ type engine interface {
 
 // Bot connects one Slack workspace to the engine. New builds it, Run starts it.
 type Bot struct {
+	*services
+	gate    gate
+	threads threads
+	homes   homes
+	quick   pool
+	slow    pool
+}
+
+// services are what all parts of the bot work with.
+type services struct {
 	cfg     *config.Config
 	client  *Client
 	engine  engine
 	st      store.Store
 	log     *slog.Logger
 	cleaner cleaner
-	quick   pool
-	slow    pool
-	dedup   dedup
-	presses pressLimits
-	typing  pressLimits // into lists
-	talk    pressLimits // mentions
 	health  health
-	homes   homes
 	timing  timing
 }
 
@@ -84,10 +87,13 @@ type timing struct {
 
 // New returns a bot that has started nothing yet.
 func New(cfg *config.Config, client *Client, engine engine, st store.Store, log *slog.Logger) *Bot {
-	return &Bot{
+	s := &services{
 		cfg: cfg, client: client, engine: engine, st: st, log: log, cleaner: client.cleaner,
-		quick: newPool(workers, maxWaiting), slow: newPool(workers, maxWaiting),
 		timing: timing{idleTimeout: idleTimeout, renewalOverlap: renewalOverlap, stagger: stagger, ghostsGone: ghostsGone, retryFirst: retryFirst},
+	}
+	return &Bot{
+		services: s, gate: gate{services: s}, threads: threads{s}, homes: homes{services: s},
+		quick: newPool(workers, maxWaiting), slow: newPool(workers, maxWaiting),
 	}
 }
 
@@ -101,14 +107,14 @@ func (b *Bot) Run(ctx context.Context) error {
 	g.Go(func() error { b.client.identify(gctx, b.timing.retryFirst, b.health.identity); return nil })
 	g.Go(func() error { return b.quick.run(gctx) })
 	g.Go(func() error { return b.slow.run(gctx) })
-	g.Go(func() error { return newSender(b).run(gctx) })
-	g.Go(func() error { return b.refreshHomes(gctx) })
+	g.Go(func() error { return newSender(b.services).run(gctx) })
+	g.Go(func() error { return b.homes.refreshHomes(gctx) })
 	g.Go(func() error {
 		messageIndex{st: b.st, engine: b.engine}.sweepDaily(gctx, func(err error) { b.log.Error("deleting the message records of old runs", "error", err) })
 		return nil
 	})
 	if b.cfg.Slack.Mode == "http" {
-		g.Go(func() error { return b.listen(gctx) })
+		g.Go(func() error { return listener{b.services, b.accept}.listen(gctx) })
 	} else {
 		g.Go(func() error { return b.connect(gctx) })
 	}
@@ -157,7 +163,7 @@ func withGrace(ctx context.Context, d time.Duration) (context.Context, context.C
 }
 
 // recovered logs a panic with its stack and returns it as an error.
-func (b *Bot) recovered(doing string, p any) error {
-	b.log.Error("panic while "+doing, "panic", p, "stack", string(debug.Stack()))
+func (s *services) recovered(doing string, p any) error {
+	s.log.Error("panic while "+doing, "panic", p, "stack", string(debug.Stack()))
 	return fmt.Errorf("panic while %s: %v", doing, p)
 }

@@ -21,27 +21,25 @@ import (
 // Client calls Slack: the Web API and the response URLs that Slack hands out.
 // It is safe for concurrent use.
 type Client struct {
-	api            *slack.Client // for calls that must not be repeated blindly: it retries nothing
-	lookups        *slack.Client // for look-ups: it retries until the caller's context ends
-	web            *http.Client  // sends the requests of both, and those to response URLs
-	base           *url.URL
-	log            *slog.Logger
-	outage         outage
-	cleaner        cleaner
-	pauses         pauses
-	members        *lookups[[]string]
-	people         *lookups[jobs.Person]
-	self           atomic.Pointer[slack.AuthTestResponse]
-	identifiedOnce chan struct{} // closed when self is set
-	company        company
-	closed         sync.Map     // channels that refuse messages → Slack's code
-	classicUntil   atomic.Int64 // in ns since 1970: until then, newer blocks are sent in a classic form
+	identity
+	api          *slack.Client // for calls that must not be repeated blindly: it retries nothing
+	lookups      *slack.Client // for look-ups: it retries until the caller's context ends
+	web          *http.Client  // sends the requests of both, and those to response URLs
+	base         *url.URL
+	log          *slog.Logger
+	outage       outage
+	cleaner      cleaner
+	pauses       pauses
+	members      *lookups[[]string]
+	people       *lookups[jobs.Person]
+	company      company
+	closed       sync.Map     // channels that refuse messages → Slack's code
+	classicUntil atomic.Int64 // in ns since 1970: until then, newer blocks are sent in a classic form
 }
 
 const (
-	callLimit     = 20 * time.Second // one call of the Web API
-	uploadLimit   = 10 * time.Minute // one upload
-	identifyLimit = time.Second      // for deliveries that arrive before Slack has said which workspace the bot belongs to
+	callLimit   = 20 * time.Second // one call of the Web API
+	uploadLimit = 10 * time.Minute // one upload
 )
 
 // Dial returns a client for the workspace in cfg. It sends nothing yet. The
@@ -54,11 +52,11 @@ func Dial(cfg config.Slack, log *slog.Logger, secrets ...config.Secret) (*Client
 	}
 	known := append([]config.Secret{cfg.AppToken, cfg.BotToken, cfg.SigningSecret}, secrets...)
 	c := &Client{
-		base:           base,
-		log:            log,
-		outage:         outage{log: log},
-		cleaner:        cleaner{secrets: newSecrets(known), slash: cfg.Command},
-		identifiedOnce: make(chan struct{}),
+		base:     base,
+		log:      log,
+		outage:   outage{log: log},
+		cleaner:  cleaner{secrets: newSecrets(known), slash: cfg.Command},
+		identity: identity{identifiedOnce: make(chan struct{})},
 	}
 	c.web = &http.Client{Transport: transport(), CheckRedirect: noRedirects}
 	retry := slack.DefaultRetryConfig()
@@ -126,45 +124,6 @@ func (c *Client) whoAmI(ctx context.Context) error {
 		close(c.identifiedOnce)
 	}
 	return nil
-}
-
-// identified reports whether Slack has said who the bot is. During a start it
-// waits for that, for less time than Slack waits for an acknowledgement.
-func (c *Client) identified(ctx context.Context) bool {
-	select {
-	case <-c.identifiedOnce:
-	case <-time.After(identifyLimit):
-	case <-ctx.Done():
-	}
-	return c.self.Load() != nil
-}
-
-// isOwnWorkspace reports whether a delivery comes from the bot's own workspace.
-// Before Slack has said which one that is, it reports false.
-func (c *Client) isOwnWorkspace(team, enterprise string) bool {
-	self := c.self.Load()
-	switch {
-	case self == nil:
-		return false
-	case self.TeamID != "" && team == self.TeamID:
-		return true
-	}
-	return c.isOwnOrganization(enterprise) && (team == "" || self.TeamID == "")
-}
-
-// isOwnOrganization reports whether an organization is the one that the bot's
-// workspace belongs to.
-func (c *Client) isOwnOrganization(enterprise string) bool {
-	self := c.self.Load()
-	return self != nil && self.EnterpriseID != "" && enterprise == self.EnterpriseID
-}
-
-// botUser returns the bot's user ID, "" before Slack has said it.
-func (c *Client) botUser() string {
-	if self := c.self.Load(); self != nil {
-		return self.UserID
-	}
-	return ""
 }
 
 // explain adds the meaning of Slack's error code to err.

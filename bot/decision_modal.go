@@ -68,7 +68,7 @@ func (b *Bot) submitDecision(ctx context.Context, d delivery, ack ack) {
 		b.answer(ctx, d, ack, b.failure(d, err))
 	case d.action == actionApprove && jobs.NeedsName(r) && !strings.EqualFold(name, r.Request.Cluster):
 		ack(encoded(slack.NewErrorsViewSubmissionResponse(map[string]string{inputName: textOtherName})))
-	case b.dedup.firstTime(d.key(), time.Now()):
+	case b.gate.dedup.firstTime(d.key(), time.Now()):
 		b.press(ctx, d, func(json.RawMessage) bool { return ack(closeAll) })
 	default:
 		ack(closeAll)
@@ -83,7 +83,7 @@ func (b *Bot) pressDecision(ctx context.Context, d delivery, run, digest string)
 		return jobs.Answer{}, err
 	}
 	if a != nil && digestPrefix(a.Digest) != digest && (a.Same == "" || digestPrefix(a.Same) != digest) {
-		return b.noteRefused(ctx, d, jobs.Answer{Bad: true, Text: textStaleButton}), nil
+		return b.gate.noteRefused(ctx, d, jobs.Answer{Bad: true, Text: textStaleButton}), nil
 	}
 	by, approve := d.principal(), d.action != actionReject
 	if d.kind == kindPress && (d.action != actionApprove || err != nil || jobs.NeedsName(r)) {
@@ -91,12 +91,12 @@ func (b *Bot) pressDecision(ctx context.Context, d delivery, run, digest string)
 		case approve && err != nil:
 			return no, err
 		case approve && no.Bad:
-			return b.noteRefused(ctx, d, no), nil
+			return b.gate.noteRefused(ctx, d, no), nil
 		case err == nil && !no.Bad && r.State == runs.Awaiting:
 			if err = b.client.openView(ctx, d, decisionModal(b.cleaner, d, r, approve)); err == nil {
 				return jobs.Answer{}, nil
 			}
-			b.logOf(d).Warn("opening the modal of a decision", "run", r.ID, "error", err)
+			d.logIn(b.log).Warn("opening the modal of a decision", "run", r.ID, "error", err)
 			if approve || classify(err).fate == unknown { // a rejection counts without a reason, unless the modal may be there
 				return jobs.Answer{Bad: true, Text: textNoDecision}, nil
 			}

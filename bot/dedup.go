@@ -31,15 +31,15 @@ const (
 var mentions = store.Bucket[bool]{Name: "mentions"}
 
 // isNew reports whether a delivery arrives for the first time.
-func (b *Bot) isNew(ctx context.Context, d delivery) bool {
+func (g *gate) isNew(ctx context.Context, d delivery) bool {
 	switch d.kind {
 	case kindPress:
-		if begins(d.action) && !b.dedup.firstWithin(doubleClick, strings.Join([]string{d.user, d.action, d.value}, " "), time.Now()) {
+		if begins(d.action) && !g.dedup.firstWithin(doubleClick, strings.Join([]string{d.user, d.action, d.value}, " "), time.Now()) {
 			return false
 		}
-		return b.dedup.firstTime(d.key(), time.Now())
+		return g.dedup.firstTime(d.key(), time.Now())
 	case kindMention:
-		return b.dedup.firstTime(d.key(), time.Now()) && !b.mentionSeen(ctx, d)
+		return g.dedup.firstTime(d.key(), time.Now()) && !g.mentionSeen(ctx, d)
 	case kindDecision: // a modal comes again until its name is right
 	case kindIgnored, kindCommand, kindForm, kindHome, kindSuggest: // the engine recognizes a repeated command
 	}
@@ -74,12 +74,12 @@ func (d *dedup) firstWithin(limit time.Duration, key string, now time.Time) bool
 // mentionSeen reports whether a mention was answered before. Slack repeats a
 // mention for minutes, also to the next process. If the store fails, the
 // mention counts as new: the person gets an answer.
-func (b *Bot) mentionSeen(ctx context.Context, d delivery) (known bool) {
-	if err := b.st.View(ctx, func(tx store.Tx) (err error) {
+func (g *gate) mentionSeen(ctx context.Context, d delivery) (known bool) {
+	if err := g.st.View(ctx, func(tx store.Tx) (err error) {
 		_, known, err = mentions.Get(tx, d.mentionKey())
 		return err
 	}); err != nil {
-		b.log.Error("looking up a mention", "error", err)
+		g.log.Error("looking up a mention", "error", err)
 	}
 	return known
 }
@@ -87,14 +87,14 @@ func (b *Bot) mentionSeen(ctx context.Context, d delivery) (known bool) {
 // recordMention stores that the engine has taken a mention. Storing it earlier
 // would lose a mention after a crash: Slack delivers it again, and it would
 // count as answered.
-func (b *Bot) recordMention(ctx context.Context, d delivery) {
-	if err := b.st.Update(ctx, func(tx store.Tx) error {
+func (g *gate) recordMention(ctx context.Context, d delivery) {
+	if err := g.st.Update(ctx, func(tx store.Tx) error {
 		if err := deleteOldMentions(tx, time.Now().Add(-mentionsKeptFor)); err != nil {
 			return err
 		}
 		return mentions.Put(tx, d.mentionKey(), true)
 	}); err != nil {
-		b.log.Error("noting a mention", "error", err)
+		g.log.Error("noting a mention", "error", err)
 	}
 }
 

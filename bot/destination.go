@@ -15,13 +15,19 @@ import (
 	"alsbot/store"
 )
 
+// destinations knows where messages go.
+type destinations struct {
+	config *config.Config
+	index  messageIndex
+}
+
 // channelOf returns the channel, and so the queue, of a row about a run: the
 // one that has the message already, else the one that will have it.
-func (s *sender) channelOf(ctx context.Context, key string, row runs.Outgoing) string {
-	if at, ok, err := s.index.find(ctx, key); err == nil && ok {
+func (ds destinations) channelOf(ctx context.Context, key string, row runs.Outgoing) string {
+	if at, ok, err := ds.index.find(ctx, key); err == nil && ok {
 		return at.Channel
 	}
-	r, _, err := s.engine.Load(ctx, row.Run)
+	r, _, err := ds.index.engine.Load(ctx, row.Run)
 	if err != nil {
 		return ""
 	}
@@ -29,27 +35,27 @@ func (s *sender) channelOf(ctx context.Context, key string, row runs.Outgoing) s
 		return r.By.ID
 	}
 	if row.Kind == runs.TellApproval {
-		for _, channel := range s.approvalChannels(r) {
+		for _, channel := range ds.approvalChannels(r) {
 			return channel
 		}
 	}
-	channel, _ := s.runDestination(ctx, r)
+	channel, _ := ds.runDestination(ctx, r)
 	return channel
 }
 
 // runDestination returns where a run's message goes: to where the run was
 // requested, else to its cluster's channel. A run that follows another one, or
 // another failure of its schedule, goes into that one's thread.
-func (s *sender) runDestination(ctx context.Context, r runs.Run) (channel, thread string) {
+func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel, thread string) {
 	channel, thread = r.Origin.Channel, r.Origin.Thread
-	if own := s.clusterChannel(r.Request.Cluster); channel == "" || own != "" && changedInPrivate(r) {
+	if own := ds.clusterChannel(r.Request.Cluster); channel == "" || own != "" && changedInPrivate(r) {
 		channel, thread = own, ""
 	}
 	first := cmp.Or(r.After, r.Series)
 	if first == "" || thread != "" {
 		return channel, thread
 	}
-	if at, ok, err := s.index.find(ctx, runKey(first)); err == nil && ok && at.TS != "" {
+	if at, ok, err := ds.index.find(ctx, runKey(first)); err == nil && ok && at.TS != "" {
 		return at.Channel, at.TS
 	}
 	return channel, ""
@@ -64,7 +70,7 @@ func changedInPrivate(r runs.Run) bool {
 // leftToDaily reports whether only the daily report tells of a run: it, or the
 // one that it follows, is of a schedule with `report: daily`, and nothing is
 // wrong. That a schedule works again is always said.
-func (s *sender) leftToDaily(ctx context.Context, r runs.Run) bool {
+func (ds destinations) leftToDaily(ctx context.Context, r runs.Run) bool {
 	if fine := !r.State.Final() || r.State == runs.Succeeded && (r.Verdict == nil || !r.Verdict.Concern); !fine {
 		return false
 	}
@@ -72,10 +78,10 @@ func (s *sender) leftToDaily(ctx context.Context, r runs.Run) bool {
 		return false
 	}
 	if r.After != "" {
-		first, _, err := s.engine.Load(ctx, r.After)
-		return err == nil && s.leftToDaily(ctx, first)
+		first, _, err := ds.index.engine.Load(ctx, r.After)
+		return err == nil && ds.leftToDaily(ctx, first)
 	}
-	return r.By.Source == runs.FromSchedule && slices.ContainsFunc(s.cfg.Schedules, func(c config.Schedule) bool {
+	return r.By.Source == runs.FromSchedule && slices.ContainsFunc(ds.config.Schedules, func(c config.Schedule) bool {
 		return c.Name == r.By.ID && c.Report == config.ReportDaily
 	})
 }
@@ -96,15 +102,15 @@ func sayable(r runs.Run, channel string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-func (s *sender) clusterChannel(name string) string {
-	c, _ := s.cfg.Cluster(name)
+func (ds destinations) clusterChannel(name string) string {
+	c, _ := ds.config.Cluster(name)
 	return c.Channel
 }
 
 // approvalChannels returns the channels that an approval request can go to,
 // best first.
-func (s *sender) approvalChannels(r runs.Run) []string {
-	c, _ := s.cfg.Cluster(r.Request.Cluster)
+func (ds destinations) approvalChannels(r runs.Run) []string {
+	c, _ := ds.config.Cluster(r.Request.Cluster)
 	var some []string
 	for _, channel := range []string{c.Approvals, c.Channel, r.Origin.Channel} {
 		if channel != "" {
@@ -116,9 +122,9 @@ func (s *sender) approvalChannels(r runs.Run) []string {
 
 // approvalRef returns where a run's approval request is, or the channel it will
 // go to.
-func (s *sender) approvalRef(ctx context.Context, r runs.Run) (messageRef, error) {
-	at, known, err := s.index.find(ctx, approvalKey(r.ID))
-	if some := s.approvalChannels(r); !known && len(some) > 0 {
+func (ds destinations) approvalRef(ctx context.Context, r runs.Run) (messageRef, error) {
+	at, known, err := ds.index.find(ctx, approvalKey(r.ID))
+	if some := ds.approvalChannels(r); !known && len(some) > 0 {
 		at.Channel = some[0]
 	}
 	return at, err

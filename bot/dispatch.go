@@ -45,20 +45,20 @@ func (b *Bot) handle(ctx context.Context, d delivery, ack ack) {
 		ack(b.suggest(ctx, d))
 		return
 	}
-	if b.isTalk(ctx, d) {
+	if b.gate.isTalk(ctx, d) {
 		b.hint(ctx, d, ack)
 		return
 	}
-	if d.kind == kindIgnored || !b.isNew(ctx, d) {
+	if d.kind == kindIgnored || !b.gate.isNew(ctx, d) {
 		ack(nil)
 		return
 	}
-	if no, refused := b.refuseSender(ctx, d); refused {
+	if no, refused := b.gate.refuseSender(ctx, d); refused {
 		if no.Text == "" {
 			ack(nil)
 			return
 		}
-		b.answerPrivately(ctx, d, ack, b.noteRefused(ctx, d, no))
+		b.answerPrivately(ctx, d, ack, b.gate.noteRefused(ctx, d, no))
 		return
 	}
 	switch d.kind {
@@ -77,15 +77,15 @@ func (b *Bot) handle(ctx context.Context, d delivery, ack ack) {
 		b.form(ctx, d, ack)
 	case kindHome:
 		ack(nil)
-		b.openHome(ctx, d)
+		b.homes.openHome(ctx, d)
 	case kindMention:
-		text := b.meant(ctx, d)
-		a, late := b.tooLate(d, text)
+		text := b.threads.meant(ctx, d)
+		a, late := b.threads.tooLate(d, text)
 		if !late {
 			a = b.ask(ctx, d, text)
 		}
 		ack(nil) // an event takes no answer: the answer goes into the thread
-		b.recordMention(ctx, d)
+		b.gate.recordMention(ctx, d)
 		b.reply(ctx, d, a)
 	case kindDecision:
 		b.submitDecision(ctx, d, ack)
@@ -109,17 +109,11 @@ func (b *Bot) openFormFor(d delivery, ack ack, a jobs.Answer) {
 	ack(nil)
 }
 
-// isTalk reports whether a mention gives no command: the message doesn't begin with
-// the mention of the bot, or the bot wrote it.
-func (b *Bot) isTalk(ctx context.Context, d delivery) bool {
-	return d.kind == kindMention && (d.mentioned == "" || b.client.identified(ctx) && (d.mentioned != b.client.botUser() || d.user == b.client.botUser()))
-}
-
 // hint tells a person whose mention gave no command how to give one: not again for
 // some minutes, as people also talk about alsbot.
 func (b *Bot) hint(ctx context.Context, d delivery, ack ack) {
-	if d.user != b.client.botUser() && b.dedup.firstTime("hint "+d.user, time.Now()) {
-		if _, refused := b.refuseSender(ctx, d); !refused {
+	if d.user != b.client.botUser() && b.gate.dedup.firstTime("hint "+d.user, time.Now()) {
+		if _, refused := b.gate.refuseSender(ctx, d); !refused {
 			b.answerPrivately(ctx, d, ack, jobs.Answer{Text: fmt.Sprintf(textNoCommand, b.cfg.Slack.Command)})
 			return
 		}
@@ -127,87 +121,20 @@ func (b *Bot) hint(ctx context.Context, d delivery, ack ack) {
 	ack(nil)
 }
 
-// refuseSender refuses a delivery that is not from a person of the bot's own
-// workspace, or that comes from one who presses or speaks too often. An answer without a
-// text is none: the person has been told a moment ago.
-func (b *Bot) refuseSender(ctx context.Context, d delivery) (no jobs.Answer, refused bool) {
-	if !b.client.identified(ctx) {
-		return jobs.Answer{Bad: true, Text: textNotIdentified}, true
-	}
-	if no, tooMany := b.limitSender(d); tooMany {
-		return no, true
-	}
-	if !b.client.isOwnWorkspace(d.team, d.enterprise) {
-		b.logOf(d).Warn("a delivery from another workspace", "team", d.team)
-		if b.client.isOwnOrganization(d.enterprise) {
-			return jobs.Answer{Bad: true, Text: textOtherWorkspace}, true
-		}
-		return jobs.Answer{Bad: true, Text: textStranger}, true
-	}
-	ctx, cancel := context.WithTimeout(ctx, personLimit)
-	defer cancel()
-	stranger, err := b.client.isStranger(ctx, d)
-	switch {
-	case err != nil:
-		b.logOf(d).Warn("looking up the workspace of a person", "error", err)
-		return jobs.Answer{Bad: true, Text: textPersonUnknown}, true
-	case stranger:
-		b.logOf(d).Warn("a delivery from a person of another organization", "teams", d.home)
-		return jobs.Answer{Bad: true, Text: textStranger}, true
-	}
-	return jobs.Answer{}, false
-}
-
-// noteRefused puts a refusal that never reached the engine into the audit log, and returns it.
-func (b *Bot) noteRefused(ctx context.Context, d delivery, no jobs.Answer) jobs.Answer {
-	what := d.text
-	if d.action != "" {
-		what = d.action + " " + d.value
-	}
-	if err := b.engine.Refused(ctx, runs.Refusal{By: d.principal(), What: what, Why: no.Text}); err != nil && ctx.Err() == nil {
-		b.logOf(d).Error("recording a refusal in the audit log", "error", err)
-	}
-	return no
-}
-
-// limitSender refuses a press, or a mention, of a person who has made too many.
-// A slash command costs Slack nothing: its answer goes with the acknowledgement.
-func (b *Bot) limitSender(d delivery) (no jobs.Answer, tooMany bool) {
-	limits, words := &b.presses, textTooMany
-	switch d.kind {
-	case kindPress, kindDecision, kindForm, kindHome:
-	case kindMention:
-		limits, words = &b.talk, textTooManyMentions
-	case kindSuggest:
-		limits = &b.typing
-	case kindCommand, kindIgnored:
-		return jobs.Answer{}, false
-	}
-	ok, tell := limits.allow(d.user, time.Now())
-	if ok {
-		return jobs.Answer{}, false
-	}
-	b.logOf(d).Warn("a person presses buttons or mentions alsbot too often")
-	if tell {
-		no = jobs.Answer{Bad: true, Text: words}
-	}
-	return no, true
-}
-
 // ask passes a command to the engine. If the engine fails, ask returns a
 // sentence that says so.
-func (b *Bot) ask(ctx context.Context, d delivery, text string) jobs.Answer {
+func (s *services) ask(ctx context.Context, d delivery, text string) jobs.Answer {
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	origin := runs.Origin{Channel: d.channel, Thread: d.thread}
-	if b.client.checkResponseURL(d.responseURL) == nil {
+	if s.client.checkResponseURL(d.responseURL) == nil {
 		origin.ResponseURL = d.responseURL
 	}
-	a, err := b.engine.Ask(ctx, jobs.Ask{
+	a, err := s.engine.Ask(ctx, jobs.Ask{
 		Key: d.key(), By: d.principal(), Text: text, Origin: origin, Shown: parseShown(d.shown),
 	})
 	if err != nil {
-		return b.failure(d, err)
+		return s.failure(d, err)
 	}
 	return a
 }
@@ -249,17 +176,19 @@ func (b *Bot) decide(ctx context.Context, d delivery) (jobs.Answer, error) {
 	return jobs.Answer{}, errUnknownButton
 }
 
-// logOf returns the log for what concerns a delivery.
-func (b *Bot) logOf(d delivery) *slog.Logger { return b.log.With("delivery", d.id, "user", d.user) }
+// logIn returns the log for what concerns the delivery.
+func (d delivery) logIn(log *slog.Logger) *slog.Logger {
+	return log.With("delivery", d.id, "user", d.user)
+}
 
 // failure returns the answer to an error. One of alsbot's own is logged, and the answer has a number that
 // finds it there.
-func (b *Bot) failure(d delivery, err error) jobs.Answer {
+func (s *services) failure(d delivery, err error) jobs.Answer {
 	if errors.As(err, new(*als.Refusal)) || isGone(err) {
 		return jobs.Answer{Bad: true, Text: err.Error()}
 	}
 	id := strings.ToLower(rand.Text()[:8])
-	b.logOf(d).Error("answering a delivery", "id", id, "channel", d.channel, "text", b.cleaner.line(d.text), "action", d.action, "error", err)
+	d.logIn(s.log).Error("answering a delivery", "id", id, "channel", d.channel, "text", s.cleaner.line(d.text), "action", d.action, "error", err)
 	if errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrLost) {
 		return jobs.Answer{Bad: true, Text: textNoStore(id)}
 	}
@@ -276,7 +205,7 @@ func (b *Bot) answer(ctx context.Context, d delivery, ack ack, a jobs.Answer) {
 	}
 	payload, err := b.ackPayload(a)
 	if err != nil {
-		b.logOf(d).Error("writing an acknowledgement", "error", err)
+		d.logIn(b.log).Error("writing an acknowledgement", "error", err)
 	}
 	if carried := ack(payload); !carried || !d.came.IsZero() && time.Since(d.came) > ackTooLate {
 		b.reply(ctx, d, a)
@@ -333,6 +262,6 @@ func (b *Bot) reply(ctx context.Context, d delivery, a jobs.Answer) {
 		}
 	}
 	if err != nil {
-		b.logOf(d).Warn("answering", "channel", d.channel, "error", err, "answer", a.Text)
+		d.logIn(b.log).Warn("answering", "channel", d.channel, "error", err, "answer", a.Text)
 	}
 }

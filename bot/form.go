@@ -88,7 +88,7 @@ func (b *Bot) offerForm(ctx context.Context, d delivery, req als.Request, instea
 		err = b.client.openView(ctx, d, formView(b.cleaner, f, d.channel))
 	}
 	if err != nil {
-		b.logOf(d).Warn("opening a form", "error", err)
+		d.logIn(b.log).Warn("opening a form", "error", err)
 		b.reply(ctx, d, instead)
 	}
 }
@@ -98,7 +98,7 @@ func (b *Bot) offerForm(ctx context.Context, d delivery, req als.Request, instea
 func (b *Bot) requestOf(ctx context.Context, d delivery) als.Request {
 	text := d.text
 	if d.ts != "" {
-		r, _, err := b.engine.Visible(ctx, d.principal(), b.runAt(ctx, d, d.ts))
+		r, _, err := b.engine.Visible(ctx, d.principal(), b.threads.runAt(ctx, d, d.ts))
 		if err != nil {
 			return als.Request{}
 		}
@@ -119,17 +119,17 @@ func (b *Bot) rebuildForm(ctx context.Context, d delivery) {
 		err = b.client.updateView(ctx, d.view, d.hash, formView(b.cleaner, f, d.channel))
 	}
 	if err != nil && classify(err).code != "hash_conflict" {
-		b.logOf(d).Warn("building a form again", "error", err)
+		d.logIn(b.log).Warn("building a form again", "error", err)
 	}
 }
 
 // suggest returns the options of a long list that match what a person types.
 func (b *Bot) suggest(ctx context.Context, d delivery) json.RawMessage {
 	options := []*slack.OptionBlockObject{}
-	if _, refused := b.refuseSender(ctx, d); !refused {
+	if _, refused := b.gate.refuseSender(ctx, d); !refused {
 		f, err := b.engine.Form(ctx, d.principal(), formRequest(d.values, b.engine.Commands()), d.channel)
 		if err != nil {
-			b.logOf(d).Warn("suggesting options", "error", err)
+			d.logIn(b.log).Warn("suggesting options", "error", err)
 		}
 		typed := strings.ToLower(strings.TrimSpace(d.text))
 		for _, ch := range choicesIn(f, d.action) {
@@ -172,7 +172,7 @@ func (b *Bot) submitForm(ctx context.Context, d delivery, ack ack) {
 		view = previewView(b.cleaner, p, d.channel)
 	}
 	if err := b.client.updateView(ctx, d.view, "", view); err != nil {
-		b.logOf(d).Warn("showing a plan in a form", "error", err)
+		d.logIn(b.log).Warn("showing a plan in a form", "error", err)
 		b.reply(ctx, d, jobs.Answer{Bad: true, Text: textNoPlan})
 	}
 }

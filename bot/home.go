@@ -32,6 +32,7 @@ const (
 
 // homes has the Home tabs that somebody may be looking at.
 type homes struct {
+	*services
 	mu   sync.Mutex
 	open map[string]home // user ID
 }
@@ -42,23 +43,23 @@ type home struct {
 }
 
 // openHome publishes a person's Home tab and keeps it up to date for a while.
-func (b *Bot) openHome(ctx context.Context, d delivery) {
-	b.homes.mu.Lock()
-	if b.homes.open == nil {
-		b.homes.open = map[string]home{}
+func (hs *homes) openHome(ctx context.Context, d delivery) {
+	hs.mu.Lock()
+	if hs.open == nil {
+		hs.open = map[string]home{}
 	}
-	maps.DeleteFunc(b.homes.open, func(_ string, h home) bool { return time.Since(h.opened) > homeStays })
-	if len(b.homes.open) < homesAtMost {
-		b.homes.open[d.user] = home{opened: time.Now()}
+	maps.DeleteFunc(hs.open, func(_ string, h home) bool { return time.Since(h.opened) > homeStays })
+	if len(hs.open) < homesAtMost {
+		hs.open[d.user] = home{opened: time.Now()}
 	}
-	b.homes.mu.Unlock()
-	b.publishHome(ctx, d, [sha256.Size]byte{})
+	hs.mu.Unlock()
+	hs.publishHome(ctx, d, [sha256.Size]byte{})
 }
 
 // refreshHomes publishes the open Home tabs whose content has changed, until ctx
 // ends.
-func (b *Bot) refreshHomes(ctx context.Context) error {
-	changed, schedules := b.engine.OutboxChanged(ctx), b.st.Watch(ctx, runs.Schedules.Name)
+func (hs *homes) refreshHomes(ctx context.Context) error {
+	changed, schedules := hs.engine.OutboxChanged(ctx), hs.st.Watch(ctx, runs.Schedules.Name)
 	for pause(ctx, homeEvery) {
 		select {
 		case <-changed:
@@ -66,12 +67,12 @@ func (b *Bot) refreshHomes(ctx context.Context) error {
 		default:
 			continue
 		}
-		b.homes.mu.Lock()
-		open := maps.Clone(b.homes.open)
-		b.homes.mu.Unlock()
+		hs.mu.Lock()
+		open := maps.Clone(hs.open)
+		hs.mu.Unlock()
 		for user, h := range open {
 			if time.Since(h.opened) < homeStays {
-				b.publishHome(ctx, delivery{user: user}, h.shown)
+				hs.publishHome(ctx, delivery{user: user}, h.shown)
 			}
 		}
 	}
@@ -79,39 +80,39 @@ func (b *Bot) refreshHomes(ctx context.Context) error {
 }
 
 // publishHome publishes a person's Home tab unless it is as it was.
-func (b *Bot) publishHome(ctx context.Context, d delivery, shown [sha256.Size]byte) {
-	h, err := b.engine.Home(ctx, d.principal())
+func (hs *homes) publishHome(ctx context.Context, d delivery, shown [sha256.Size]byte) {
+	h, err := hs.engine.Home(ctx, d.principal())
 	var no *als.Refusal
 	view := slack.HomeTabViewRequest{}
 	switch {
 	case errors.As(err, &no):
-		note := noteView(b.cleaner, "", sentence(no.Error()))
+		note := noteView(hs.cleaner, "", sentence(no.Error()))
 		view = slack.HomeTabViewRequest{Type: slack.VTHomeTab, Blocks: note.Blocks}
 	case err != nil:
-		b.logOf(d).Error("making a Home tab", "error", err)
+		d.logIn(hs.log).Error("making a Home tab", "error", err)
 		return
 	default:
-		view = homeView(b.cleaner, h)
+		view = homeView(hs.cleaner, h)
 	}
 	now := sha256.Sum256(encoded(view))
 	if now == shown {
 		return
 	}
-	card := newCard(b.cleaner) // the page may stay open for days
-	card.line(card.say(homeAsOf), date(time.Now()), card.say("."))
+	card := newCard(hs.cleaner) // the page may stay open for days
+	card.line(card.say(homeAsOf), date(time.Now()), card.say(homeNote))
 	view.Blocks.BlockSet = append(view.Blocks.BlockSet, card.blocks...)
-	if err := b.client.call(ctx, methodPublish, callLimit, func(ctx context.Context) error {
-		_, err := b.client.api.PublishViewContext(ctx, slack.PublishViewContextRequest{UserID: d.user, View: view})
+	if err := hs.client.call(ctx, methodPublish, callLimit, func(ctx context.Context) error {
+		_, err := hs.client.api.PublishViewContext(ctx, slack.PublishViewContextRequest{UserID: d.user, View: view})
 		return err
 	}); err != nil {
-		b.logOf(d).Warn("publishing a Home tab", "error", err)
+		d.logIn(hs.log).Warn("publishing a Home tab", "error", err)
 		return
 	}
-	b.homes.mu.Lock()
-	defer b.homes.mu.Unlock()
-	if h, ok := b.homes.open[d.user]; ok {
+	hs.mu.Lock()
+	defer hs.mu.Unlock()
+	if h, ok := hs.open[d.user]; ok {
 		h.shown = now
-		b.homes.open[d.user] = h
+		hs.open[d.user] = h
 	}
 }
 
@@ -161,7 +162,7 @@ func (b *Bot) review(ctx context.Context, d delivery, run string) (jobs.Answer, 
 	}
 	view := reviewView(m, run)
 	if err := b.client.openView(ctx, delivery{trigger: d.trigger}, view); err != nil {
-		b.logOf(d).Warn("showing a request", "run", run, "error", err)
+		d.logIn(b.log).Warn("showing a request", "run", run, "error", err)
 		return jobs.Answer{Bad: true, Text: textNoForm}, nil
 	}
 	return jobs.Answer{}, nil
@@ -174,6 +175,6 @@ func (b *Bot) refreshReview(ctx context.Context, d delivery, run string) {
 		err = b.client.updateView(ctx, d.view, "", reviewView(m, run))
 	}
 	if err != nil {
-		b.logOf(d).Warn("showing a request again", "run", run, "error", err)
+		d.logIn(b.log).Warn("showing a request again", "run", run, "error", err)
 	}
 }

@@ -25,26 +25,32 @@ const (
 	writeTimeout   = 10 * time.Second
 )
 
+// listener takes what Slack delivers over HTTP.
+type listener struct {
+	*services
+	accept func(context.Context, delivery, ack) bool
+}
+
 // listen serves what Slack delivers over HTTP, until ctx ends.
-func (b *Bot) listen(ctx context.Context) error {
-	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", b.cfg.HTTP.Listen)
+func (l listener) listen(ctx context.Context) error {
+	port, err := (&net.ListenConfig{}).Listen(ctx, "tcp", l.cfg.HTTP.Listen)
 	if err != nil {
-		return fmt.Errorf("listening for Slack on %s (http.listen): %w", b.cfg.HTTP.Listen, err)
+		return fmt.Errorf("listening for Slack on %s (http.listen): %w", l.cfg.HTTP.Listen, err)
 	}
 	server := &http.Server{
-		Handler:        b.Handler(),
+		Handler:        l.routes(),
 		ReadTimeout:    readTimeout,
 		WriteTimeout:   writeTimeout,
 		IdleTimeout:    time.Minute,
 		MaxHeaderBytes: maxHeaderBytes,
-		ErrorLog:       slog.NewLogLogger(b.log.Handler(), slog.LevelWarn),
+		ErrorLog:       slog.NewLogLogger(l.log.Handler(), slog.LevelWarn),
 		BaseContext:    func(net.Listener) context.Context { return context.WithoutCancel(ctx) },
 	}
-	b.health.up()
+	l.health.up()
 	g, gctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
 		<-gctx.Done()
-		b.health.down()
+		l.health.down()
 		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownGrace)
 		defer cancel()
 		if err := server.Shutdown(last); err != nil {
@@ -53,34 +59,34 @@ func (b *Bot) listen(ctx context.Context) error {
 		return nil
 	})
 	g.Go(func() error {
-		if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-			return fmt.Errorf("listening for Slack on %s (http.listen): %w", b.cfg.HTTP.Listen, err)
+		if err := server.Serve(port); !errors.Is(err, http.ErrServerClosed) {
+			return fmt.Errorf("listening for Slack on %s (http.listen): %w", l.cfg.HTTP.Listen, err)
 		}
 		return nil
 	})
 	return g.Wait()
 }
 
-// Handler serves the three addresses that Slack calls in HTTP mode.
-func (b *Bot) Handler() http.Handler {
+// routes serves the three addresses that Slack calls in HTTP mode.
+func (l listener) routes() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /slack/commands", func(http.ResponseWriter, *http.Request) {}) // as isCertificateCheck
-	mux.HandleFunc("POST /slack/commands", b.signedOnly(parseForm))
-	mux.HandleFunc("POST /slack/interactions", b.signedOnly(func(body []byte, fallbackID string) (delivery, error) {
+	mux.HandleFunc("POST /slack/commands", l.signedOnly(parseForm))
+	mux.HandleFunc("POST /slack/interactions", l.signedOnly(func(body []byte, fallbackID string) (delivery, error) {
 		v, err := url.ParseQuery(string(body))
 		if err != nil {
 			return delivery{}, errPayload
 		}
 		return parseInteraction([]byte(v.Get("payload")), fallbackID)
 	}))
-	mux.HandleFunc("POST /slack/events", b.events)
+	mux.HandleFunc("POST /slack/events", l.events)
 	return mux
 }
 
 // signedOnly passes a body to parse only if Slack has signed it.
-func (b *Bot) signedOnly(parse func(body []byte, fallbackID string) (delivery, error)) http.HandlerFunc {
+func (l listener) signedOnly(parse func(body []byte, fallbackID string) (delivery, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		body, ok := b.signedBody(w, r)
+		body, ok := l.signedBody(w, r)
 		if !ok {
 			return
 		}
@@ -89,12 +95,12 @@ func (b *Bot) signedOnly(parse func(body []byte, fallbackID string) (delivery, e
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
-		b.serve(r.Context(), w, d)
+		l.serve(r.Context(), w, d)
 	}
 }
 
-func (b *Bot) events(w http.ResponseWriter, r *http.Request) {
-	body, ok := b.signedBody(w, r)
+func (l listener) events(w http.ResponseWriter, r *http.Request) {
+	body, ok := l.signedBody(w, r)
 	if !ok {
 		return
 	}
@@ -107,7 +113,7 @@ func (b *Bot) events(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Content-Type-Options", "nosniff")
 		_, _ = io.WriteString(w, challenge) // a caller that hangs up asks again
 	default:
-		b.serve(r.Context(), w, d)
+		l.serve(r.Context(), w, d)
 	}
 }
 
@@ -119,7 +125,7 @@ const (
 // signedBody reads the body and checks Slack's signature before anything else
 // looks at it. If the signature is wrong or Slack only checks the certificate,
 // it answers the request itself.
-func (b *Bot) signedBody(w http.ResponseWriter, r *http.Request) ([]byte, bool) {
+func (l listener) signedBody(w http.ResponseWriter, r *http.Request) ([]byte, bool) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 	var long *http.MaxBytesError
 	switch {
@@ -132,8 +138,8 @@ func (b *Bot) signedBody(w http.ResponseWriter, r *http.Request) ([]byte, bool) 
 	if isCertificateCheck(r, body) {
 		return nil, false
 	}
-	if err := checkSignature(r.Header, body, b.cfg.Slack.SigningSecret.Reveal()); err != nil {
-		b.log.Warn("a request that Slack has not signed", "from", r.RemoteAddr, "path", r.URL.Path, "error", err)
+	if err := checkSignature(r.Header, body, l.cfg.Slack.SigningSecret.Reveal()); err != nil {
+		l.log.Warn("a request that Slack has not signed", "from", r.RemoteAddr, "path", r.URL.Path, "error", err)
 		http.Error(w, "not signed by Slack", http.StatusUnauthorized)
 		return nil, false
 	}
@@ -170,9 +176,9 @@ func checkSignature(h http.Header, body []byte, secret string) error {
 }
 
 // serve handles a delivery and answers the request when it is acknowledged.
-func (b *Bot) serve(ctx context.Context, w http.ResponseWriter, d delivery) {
+func (l listener) serve(ctx context.Context, w http.ResponseWriter, d delivery) {
 	acked := make(chan json.RawMessage, 1)
-	if !b.accept(ctx, d, func(payload json.RawMessage) bool { acked <- payload; return true }) {
+	if !l.accept(ctx, d, func(payload json.RawMessage) bool { acked <- payload; return true }) {
 		http.Error(w, textBusy, http.StatusServiceUnavailable)
 		return
 	}

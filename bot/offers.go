@@ -32,7 +32,17 @@ var runCommands = []string{actionRetry, actionOutput, actionAcknowledge, actionC
 
 // reportLabels has what the buttons of a report say instead of the beginning of a command.
 var reportLabels = []struct{ command, label string }{
+	{"run ", buttonShowRun},
 	{"export cluster @", "Back up @"}, {"status @", "Roles of @"}, {"patch status @", "Patches of @"}, {"backups @", "Backups of @"},
+}
+
+func reportLabel(command string) string {
+	for _, short := range reportLabels {
+		if about, ok := strings.CutPrefix(command, short.command); ok {
+			return short.label + about
+		}
+	}
+	return command
 }
 
 // again returns the buttons by which people go on from a run's end.
@@ -73,13 +83,8 @@ func offers(card *card, r runs.Run) {
 			continue
 		}
 		n := strconv.Itoa(i)
-		if id, shows := strings.CutPrefix(label, "run "); shows {
-			label = buttonShowRun + id
-		}
-		for _, short := range reportLabels {
-			if about, ok := strings.CutPrefix(label, short.command); ok && r.Verdict != nil && r.Verdict.Lines != nil {
-				label = short.label + about
-			}
+		if strings.HasPrefix(label, "run ") || r.Verdict != nil && r.Verdict.Lines != nil {
+			label = reportLabel(label)
 		}
 		if r.Next.Undo {
 			label = "Undo…"

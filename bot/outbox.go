@@ -21,13 +21,13 @@ import (
 // One goroutine decides what to send next (run). One goroutine per channel
 // sends (send.go).
 type sender struct {
-	*Bot
+	*services
+	destinations
 	queues     map[string]*channelQueue
 	finished   chan result
 	active     int
-	files      map[string]int  // files that come from nodes, by cluster; "" counts all
-	inFlight   map[string]bool // keys of messages that are being sent
-	index      messageIndex
+	files      map[string]int       // files that come from nodes, by cluster; "" counts all
+	inFlight   map[string]bool      // keys of messages that are being sent
 	updates    *rate.Limiter        // of chat.update, for the whole workspace
 	dirty      map[string]time.Time // messages that have news and no row: key → when they were last shown
 	shownAt    map[string]time.Time // when messages were last shown, for progressEvery
@@ -94,10 +94,10 @@ type result struct {
 	err error
 }
 
-func newSender(b *Bot) *sender {
+func newSender(b *services) *sender {
 	return &sender{
-		Bot: b, queues: map[string]*channelQueue{}, files: map[string]int{}, finished: make(chan result, maxActive),
-		index: messageIndex{st: b.st, engine: b.engine}, updates: rate.NewLimiter(updateRate, updateBurst),
+		services: b, queues: map[string]*channelQueue{}, files: map[string]int{}, finished: make(chan result, maxActive),
+		destinations: destinations{b.cfg, messageIndex{st: b.st, engine: b.engine}}, updates: rate.NewLimiter(updateRate, updateBurst),
 		inFlight: map[string]bool{}, dirty: map[string]time.Time{}, shownAt: map[string]time.Time{}, queueOf: map[string]string{},
 	}
 }

@@ -79,18 +79,6 @@ func userHandle(s string) string {
 	return s
 }
 
-// isOwnTeam reports whether a workspace that a payload names as a person's is
-// the bot's own, or its organization.
-func (c *Client) isOwnTeam(team string) bool {
-	self := c.self.Load()
-	return self != nil && team != "" && (team == self.TeamID || team == self.EnterpriseID)
-}
-
-// namesOther reports whether a payload names another workspace as the person's.
-func (c *Client) namesOther(home []string) bool {
-	return slices.ContainsFunc(home, func(team string) bool { return team != "" && !c.isOwnTeam(team) })
-}
-
 // isStranger reports whether the person of a delivery belongs to another
 // organization: in a channel that is shared by Slack Connect, everyone can
 // mention the bot and press its buttons. Slack names the person's workspace. In

@@ -39,6 +39,9 @@ var stateSigns = map[runs.State]struct{ icon, words string }{
 // nothingRan ends the words for a run that has certainly never begun.
 const nothingRan = ": nothing ran"
 
+// notStarted is the state of what somebody has mistyped.
+const notStarted = "Not started"
+
 // concernIcon marks a look that found something amiss.
 const concernIcon = "⚠️"
 
@@ -306,7 +309,7 @@ var listLabels = map[als.Named]string{
 
 // Home.
 const (
-	homeNote          = "As last seen. alsbot doesn't check the clusters when you open this page."
+	homeNote          = ". Opening this page doesn't check the clusters."
 	homeAsOf          = "As of "
 	headWaiting       = "Waiting for approval"
 	headRunning       = "Running now"

@@ -13,6 +13,9 @@ import (
 	"alsbot/store"
 )
 
+// threads reads a mention in the light of its thread.
+type threads struct{ *services }
+
 // ofThread maps a word to what it means in the thread of a run.
 var ofThread = map[string]string{
 	"retry": "retry ", "output": "output ", "cancel": "cancel ", "acknowledge": "acknowledge ", "run": "run ", "status": "run ",
@@ -20,23 +23,23 @@ var ofThread = map[string]string{
 
 // meant returns the command that a mention stands for: a word alone in the thread
 // of a run means that run.
-func (b *Bot) meant(ctx context.Context, d delivery) string {
+func (t threads) meant(ctx context.Context, d delivery) string {
 	command, short := ofThread[strings.ToLower(strings.TrimSpace(d.text))]
 	if !short {
 		return d.text
 	}
-	op, _ := b.engine.Commands().Find(strings.TrimSpace(command))
+	op, _ := t.engine.Commands().Find(strings.TrimSpace(command))
 	changes := op.Effect(als.Request{}) != als.Read
-	if run := b.runAt(ctx, d, d.thread); run != "" && (!changes || !b.hasOthers(ctx, d)) {
-		return command + b.lastOf(ctx, d, run)
+	if run := t.runAt(ctx, d, d.thread); run != "" && (!changes || !t.hasOthers(ctx, d)) {
+		return command + t.lastOf(ctx, d, run)
 	}
 	return d.text
 }
 
 // hasOthers reports whether something else was requested in the thread of a run that a person
 // may want to cancel or to retry.
-func (b *Bot) hasOthers(ctx context.Context, d delivery) (others bool) {
-	if err := b.st.View(ctx, func(tx store.Tx) error {
+func (t threads) hasOthers(ctx context.Context, d delivery) (others bool) {
+	if err := t.st.View(ctx, func(tx store.Tx) error {
 		var bad error
 		err := messages.Scan(tx, store.Range{}, func(key string, at messageRef) bool {
 			if at.Channel != d.channel || at.TS <= d.thread {
@@ -50,7 +53,7 @@ func (b *Bot) hasOthers(ctx context.Context, d delivery) (others bool) {
 		})
 		return errors.Join(err, bad)
 	}); err != nil {
-		b.logOf(d).Error("looking up the runs of a thread", "error", err)
+		d.logIn(t.log).Error("looking up the runs of a thread", "error", err)
 		return true
 	}
 	return others
@@ -62,13 +65,13 @@ func (b *Bot) hasOthers(ctx context.Context, d delivery) (others bool) {
 const mentionHolds = 10 * time.Minute
 
 // tooLate refuses the command of a mention that was written too long ago. A read does no harm.
-func (b *Bot) tooLate(d delivery, command string) (no jobs.Answer, late bool) {
+func (t threads) tooLate(d delivery, command string) (no jobs.Answer, late bool) {
 	written := time.Unix(seconds(d.ts), 0)
-	req, err := als.Parse(command, b.engine.Commands())
+	req, err := als.Parse(command, t.engine.Commands())
 	if err != nil || d.ts == "" || time.Since(written) < mentionHolds {
 		return no, false
 	}
-	if op, _ := b.engine.Commands().Find(req.Operation); req.Dry || op.Effect(req) == als.Read {
+	if op, _ := t.engine.Commands().Find(req.Operation); req.Dry || op.Effect(req) == als.Read {
 		return no, false
 	}
 	return jobs.Answer{Bad: true, Text: fmt.Sprintf(textLateMention, written.UTC().Format("2006-01-02 15:04 MST"))}, true
@@ -76,9 +79,9 @@ func (b *Bot) tooLate(d delivery, command string) (no jobs.Answer, late bool) {
 
 // lastOf returns the last run of the thread that a run has begun: the failures of a schedule
 // share one.
-func (b *Bot) lastOf(ctx context.Context, d delivery, run string) string {
+func (t threads) lastOf(ctx context.Context, d delivery, run string) string {
 	last := run
-	if err := b.st.View(ctx, func(tx store.Tx) error {
+	if err := t.st.View(ctx, func(tx store.Tx) error {
 		first, _, err := runs.Get(tx, run)
 		if err != nil || first.By.Source != runs.FromSchedule {
 			return err
@@ -93,15 +96,15 @@ func (b *Bot) lastOf(ctx context.Context, d delivery, run string) string {
 		}
 		return err
 	}); err != nil {
-		b.logOf(d).Error("looking up the last run of a thread", "run", run, "error", err)
+		d.logIn(t.log).Error("looking up the last run of a thread", "run", run, "error", err)
 	}
 	return last
 }
 
 // runAt returns the run whose message has this timestamp in the delivery's channel, or
 // "".
-func (b *Bot) runAt(ctx context.Context, d delivery, ts string) (run string) {
-	err := b.st.View(ctx, func(tx store.Tx) error {
+func (t threads) runAt(ctx context.Context, d delivery, ts string) (run string) {
+	err := t.st.View(ctx, func(tx store.Tx) error {
 		return messages.Scan(tx, store.Range{}, func(key string, at messageRef) bool {
 			if at.Channel == d.channel && at.TS == ts {
 				_, run, _ = strings.Cut(key, "/")
@@ -110,7 +113,7 @@ func (b *Bot) runAt(ctx context.Context, d delivery, ts string) (run string) {
 		})
 	})
 	if err != nil {
-		b.logOf(d).Error("looking up the run of a message", "error", err)
+		d.logIn(t.log).Error("looking up the run of a message", "error", err)
 	}
 	return run
 }

@@ -142,7 +142,11 @@ func firstSentence(s string) (first, rest string) {
 func requestedBy(card *card, r runs.Run, a *runs.Approval) {
 	line := []part{card.say("Requested by ")}
 	if resultOf(r) != "" {
-		line = []part{card.code(shorten(r.Brief(), maxTyped)), card.say("  "), card.say(string(r.State) + ", requested by ")}
+		state := string(r.State)
+		if r.Mistyped() {
+			state = strings.ToLower(notStarted)
+		}
+		line = []part{card.code(shorten(r.Brief(), maxTyped)), card.say("  "), card.say(state + ", requested by ")}
 	}
 	line = append(line, who(card, r.By)...)
 	if a != nil && a.State == runs.ApprovalGiven {
@@ -185,6 +189,8 @@ func runWords(r runs.Run) (icon, words string) {
 	switch {
 	case r.Verifying():
 		return verifyingWords()
+	case r.Mistyped():
+		return concernIcon, notStarted
 	case r.State == runs.Awaiting && !r.Unsure.IsZero(): // it is approved, and alsbot tries to look people up again
 		return approvalWords(runs.ApprovalChecking)
 	case r.Request.Dry && r.State == runs.Succeeded:
@@ -275,6 +281,11 @@ func became(card *card, r runs.Run) {
 	}
 	if !next.Empty() {
 		card.line(card.bold(wordNext), card.say(" "+next.Text))
+	}
+	// Of a change that went well, the report is only evidence.
+	if r.State == runs.Succeeded && r.Effect != als.Read && !r.Request.Dry && r.Verdict != nil && !r.Verdict.Concern && rows == nil {
+		card.folded(wordDetails, func() { card.pre(report, maxReport) })
+		return
 	}
 	card.report(report, rows)
 }

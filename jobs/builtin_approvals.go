@@ -52,7 +52,8 @@ func (c call) listApprovals(ctx context.Context) (Answer, error) {
 		return Answer{Text: later + "Nothing is waiting for approval on " + c.scope(seen,
 			c.req.Cluster) + ". To see the last runs, type `runs`."}, err
 	}
-	text := later + "To see one, type `run ID`; to withdraw it, `cancel ID`. Approve or reject with its buttons"
+	text := later + als.Count(n, "request") + " to decide on. To see one, type `run ID`; to withdraw it, `cancel ID`. " +
+		"Approve or reject with its buttons"
 	if len(channels) > 0 {
 		text += ", in:"
 	}

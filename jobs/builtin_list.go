@@ -105,6 +105,8 @@ func (c call) listRuns(ctx context.Context) (Answer, error) {
 	switch chosen := len(c.req.Args)+len(c.req.Flags) > 0; {
 	case chosen && len(found.Runs) == listed:
 		says = fmt.Sprintf("The last %d that match.", listed)
+	case chosen && len(found.Runs) == 0:
+		says = "No run matches."
 	case chosen:
 		says = "Found " + als.Count(len(found.Runs), "run") + "."
 	case len(found.Runs) == 0:
@@ -121,13 +123,22 @@ func (c call) listRuns(ctx context.Context) (Answer, error) {
 	}
 	t := newTable("RUN", "STATE", "REQUESTED", "BY", "COMMAND")
 	for _, r := range found.Runs {
-		state := string(r.State)
-		if r.State == runs.Lost && r.Settled == nil {
-			state += ", not acknowledged"
-		}
-		t.row(r.ID, state, ago(r.Asked), r.By.Name(), r.Text)
+		t.row(r.ID, c.stateOf(r), ago(r.Asked), r.By.Name(), r.Text)
 	}
 	return t.answer(says + " To see one, type `run ID`; for its output, `output ID`."), err
+}
+
+// stateOf returns a run's state in words. On the command line, programs read its name.
+func (c call) stateOf(r runs.Run) string {
+	switch {
+	case r.State == runs.Lost && r.Settled == nil:
+		return "lost, not acknowledged"
+	case c.By.Source != runs.FromSlack:
+		return string(r.State)
+	case r.Mistyped():
+		return "not started"
+	}
+	return strings.ReplaceAll(string(r.State), "_", " ")
 }
 
 // tally says how many runs go on or wait, and how many have failed since yesterday.

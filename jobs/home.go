@@ -34,6 +34,7 @@ type Request struct {
 // NextRun is a schedule and when it runs next.
 type NextRun struct {
 	Name, Command string
+	Cluster       string // "" for all
 	Next          time.Time
 	Paused        bool
 }
@@ -122,7 +123,8 @@ func nextRuns(tx store.Tx, rs *rights, seen clusters) (next []NextRun, err error
 		if err != nil {
 			return nil, err
 		}
-		next = append(next, NextRun{Name: s.Name, Command: CommandOf(s), Next: at.Next(time.Now()), Paused: st.Paused != nil})
+		next = append(next, NextRun{Name: s.Name, Command: CommandOf(s), Cluster: s.Cluster,
+			Next: at.Next(time.Now()), Paused: st.Paused != nil})
 	}
 	slices.SortStableFunc(next, func(a, b NextRun) int { return cmp.Or(boolOrder(b.Paused, a.Paused), a.Next.Compare(b.Next)) })
 	return next, nil

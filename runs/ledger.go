@@ -305,6 +305,11 @@ func (r *Run) refused() bool {
 	return r.Plan == nil || r.Misworded()
 }
 
+// Mistyped reports whether a run was refused for its words before it began. It is on record as failed, but nothing is wrong.
+func (r *Run) Mistyped() bool {
+	return r.State == Failed && r.Trouble != "" && r.Started.IsZero() && r.By.Source != FromSchedule && r.Misworded()
+}
+
 // Misworded reports whether only other words than were typed help: the same would
 // be refused again.
 func (r *Run) Misworded() bool {

@@ -1,0 +1,70 @@
+package bot
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/slack-go/slack"
+)
+
+// identifyLimit is how long a delivery waits if it arrives before Slack has said which workspace the bot belongs to.
+const identifyLimit = time.Second
+
+// identity is who the bot is, and in which workspace.
+type identity struct {
+	self           atomic.Pointer[slack.AuthTestResponse]
+	identifiedOnce chan struct{} // closed when self is set
+}
+
+// identified reports whether Slack has said who the bot is. During a start it
+// waits for that, for less time than Slack waits for an acknowledgement.
+func (id *identity) identified(ctx context.Context) bool {
+	select {
+	case <-id.identifiedOnce:
+	case <-time.After(identifyLimit):
+	case <-ctx.Done():
+	}
+	return id.self.Load() != nil
+}
+
+// isOwnWorkspace reports whether a delivery comes from the bot's own workspace.
+// Before Slack has said which one that is, it reports false.
+func (id *identity) isOwnWorkspace(team, enterprise string) bool {
+	self := id.self.Load()
+	switch {
+	case self == nil:
+		return false
+	case self.TeamID != "" && team == self.TeamID:
+		return true
+	}
+	return id.isOwnOrganization(enterprise) && (team == "" || self.TeamID == "")
+}
+
+// isOwnOrganization reports whether an organization is the one that the bot's
+// workspace belongs to.
+func (id *identity) isOwnOrganization(enterprise string) bool {
+	self := id.self.Load()
+	return self != nil && self.EnterpriseID != "" && enterprise == self.EnterpriseID
+}
+
+// botUser returns the bot's user ID, "" before Slack has said it.
+func (id *identity) botUser() string {
+	if self := id.self.Load(); self != nil {
+		return self.UserID
+	}
+	return ""
+}
+
+// isOwnTeam reports whether a workspace that a payload names as a person's is
+// the bot's own, or its organization.
+func (id *identity) isOwnTeam(team string) bool {
+	self := id.self.Load()
+	return self != nil && team != "" && (team == self.TeamID || team == self.EnterpriseID)
+}
+
+// namesOther reports whether a payload names another workspace as the person's.
+func (id *identity) namesOther(home []string) bool {
+	return slices.ContainsFunc(home, func(team string) bool { return team != "" && !id.isOwnTeam(team) })
+}
