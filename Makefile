@@ -18,8 +18,9 @@ go:
 		echo "alsbot needs Go $(GO_MIN) or newer, and found $${have:-none}. Install it from https://go.dev/dl, first in PATH." >&2; exit 1; }
 
 # gRPC's debug pages bring text/template, with which the linker keeps every exported method (6 MiB). Code that
-# plans and then waits for a node does without inlining.
-SHIPPED = -trimpath -buildvcs=false -tags grpcnotrace $(foreach p,als jobs upkeep report,-gcflags $(MODULE)/$p=-l) \
+# runs once, or mostly waits for the network, does without inlining.
+SLOW    = $(addprefix $(MODULE)/,als als/kato app backups cmd/... config copies jobs notify report upkeep) github.com/minio/minio-go/v7
+SHIPPED = -trimpath -buildvcs=false -tags grpcnotrace $(foreach p,$(SLOW),-gcflags $p=-l) \
 	-ldflags '-s -w -funcalign=16 -X $(MODULE)/app.version=$(VERSION)'
 BUILT   = $(GOBIN)
 PROGRAM = $(BUILT)/alsbot
@@ -90,8 +91,8 @@ bin/bolt/node_modules: sim/workspace/testdata/bolt/package-lock.json
 	mkdir -p bin/bolt && cp $(<D)/package*.json bin/bolt
 	cd bin/bolt && npm ci --no-audit --no-fund --ignore-scripts --prefer-offline
 
-faults: tools simnode ## break everything on purpose and show that no run is lost or doubled (25 minutes)
-	ALSBOT_FAULTS=ci go test -v -count 1 -parallel 64 -timeout 60m -run TestFaults ./faults
+faults: tools simnode ## break everything on purpose and show that no run is lost or doubled (an hour on two cores)
+	ALSBOT_FAULTS=ci go test -v -count 1 -parallel 64 -timeout 2h -run TestFaults ./faults
 
 soak: tools simnode ## the same with the counts for a release (many hours)
 	ALSBOT_FAULTS=soak go test -v -count 1 -parallel 64 -timeout 48h -run TestFaults ./faults
