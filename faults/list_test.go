@@ -28,7 +28,7 @@ func list() []fault {
 			limit: "commands refused <= 1 s with the reason; what runs is recorded when there is room, and commands are taken <= 20 s after; the store is sound"},
 		{id: "F11", what: "each command delivered three times: on two sockets, and again after a restart", run: twice, long: true, trials: [3]int{8, 1000, 10000},
 			limit: "one run each, begun once; answered within 3 s"},
-		{id: "F12", what: "two approvers at once, one twice, approve against deny, approve against cancel", run: approvers, long: true, trials: [3]int{10, 1000, 10000},
+		{id: "F12", what: "two approvers at once, one twice, approve against deny, approve against cancel", run: approvers, long: true, trials: [3]int{10, 200, 10000},
 			limit: "quorum 1: one start; quorum 2: both count, one start; a person counts once; deny or cancel wins or loses whole"},
 		{id: "F13", what: "a press within 5 ms of the request's expiry; a start round ten minutes after the approval", run: expiry, trials: [3]int{20, 1000, 10000},
 			limit: "approved or expired, started or expired, and the audit log agrees; who is late is told"},

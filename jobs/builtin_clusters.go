@@ -69,7 +69,7 @@ func queueState(tx store.Tx, cluster string) (says, next string, err error) {
 	}
 	var first runs.Run
 	for i, id := range ids {
-		r, _, err := runs.Get(tx, id)
+		r, _, err := runs.Head(tx, id)
 		if err != nil {
 			return "", "", err
 		}

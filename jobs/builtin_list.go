@@ -45,10 +45,12 @@ func (e *Engine) FindRuns(ctx context.Context, by runs.Principal, req als.Reques
 	if _, err := als.Parse(als.Command(als.Request{Operation: req.Operation, Args: req.Args}), Operations); err != nil {
 		return RunList{}, err
 	}
-	return call{e.builtins, Ask{By: by}, req}.findRuns(ctx, func(string) bool { return true }, n, math.MaxInt)
+	return call{e.builtins, Ask{By: by}, req}.findRuns(ctx, runs.Latest, func(string) bool { return true }, n, math.MaxInt)
 }
 
-func (c call) findRuns(ctx context.Context, shows func(cluster string) bool, n, most int) (found RunList, err error) {
+func (c call) findRuns(ctx context.Context, latest func(store.Tx, string, func(runs.Run) bool) error, shows func(cluster string) bool,
+	n, most int,
+) (found RunList, err error) {
 	if c.req.Flag("since") != "" {
 		in, named := c.cfg.Cluster(c.req.Cluster)
 		if !named && len(c.cfg.Clusters) > 0 {
@@ -59,7 +61,7 @@ func (c call) findRuns(ctx context.Context, shows func(cluster string) bool, n, 
 		}
 	}
 	err = c.st.View(ctx, func(tx store.Tx) error {
-		return runs.Latest(tx, c.req.Cluster, func(r runs.Run) bool {
+		return latest(tx, c.req.Cluster, func(r runs.Run) bool {
 			if r.Asked.Before(found.Since) {
 				return false
 			}
@@ -77,7 +79,7 @@ func (c call) findRuns(ctx context.Context, shows func(cluster string) bool, n, 
 func inState(r runs.Run, word string) bool {
 	switch word {
 	case "failed":
-		return r.State == runs.Failed && !r.Misworded() || r.State == runs.Lost || r.State == runs.Unconfirmed
+		return r.State == runs.Failed && !r.Mistyped() || r.State == runs.Lost || r.State == runs.Unconfirmed
 	case "waiting":
 		return !r.State.Final() && r.State != runs.Running
 	}
@@ -100,7 +102,8 @@ func (c call) listRuns(ctx context.Context) (Answer, error) {
 	if err != nil {
 		return Answer{}, err
 	}
-	found, err := c.findRuns(ctx, func(cluster string) bool { return c.rights.shows(seen, cluster) }, listed, searchedMost)
+	shows := func(cluster string) bool { return c.rights.shows(seen, cluster) }
+	found, err := c.findRuns(ctx, runs.LatestHeads, shows, listed, searchedMost)
 	says := tally(found.Runs)
 	switch chosen := len(c.req.Args)+len(c.req.Flags) > 0; {
 	case chosen && len(found.Runs) == listed:
@@ -152,7 +155,7 @@ func tally(list []runs.Run) string {
 			counts["waiting"]++
 		case r.State == runs.Lost && r.Settled == nil:
 			counts["with an unknown outcome"]++
-		case r.State == runs.Failed && !r.Misworded() && time.Since(r.Ended) < 24*time.Hour:
+		case r.State == runs.Failed && !r.Mistyped() && time.Since(r.Ended) < 24*time.Hour:
 			counts["failed since yesterday"]++
 		}
 	}

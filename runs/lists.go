@@ -84,13 +84,43 @@ func EachActive(tx store.Tx, keep func(State) bool, fn func(Run) error) error {
 // Latest calls fn with the runs of a cluster, or with "" of all clusters, from
 // the newest on, until it returns false.
 func Latest(tx store.Tx, cluster string, fn func(Run) bool) error {
+	return latest(tx, cluster, Get, fn)
+}
+
+// LatestHeads is Latest for lists: see Head.
+func LatestHeads(tx store.Tx, cluster string, fn func(Run) bool) error {
+	return latest(tx, cluster, Head, fn)
+}
+
+// head has the fields of a stored run that lists show. It is read several times as fast.
+type head struct {
+	ID, Text              string
+	Request               als.Request
+	By                    Principal
+	State                 State
+	Asked, Started, Ended time.Time
+	Unheard               time.Time
+	Settled               *Decision
+}
+
+// Head is Get without plan, steps and verdict. A run that failed before it began is whole: Mistyped asks its plan.
+func Head(tx store.Tx, id string) (Run, bool, error) {
+	h, ok, err := store.Bucket[head]{Name: records.Name}.Get(tx, id)
+	if h.State == Failed && h.Started.IsZero() {
+		return Get(tx, id)
+	}
+	return Run{ID: h.ID, Text: h.Text, Request: h.Request, By: h.By, State: h.State, Asked: h.Asked, Started: h.Started,
+		Ended: h.Ended, Unheard: h.Unheard, Settled: h.Settled}, ok, err
+}
+
+func latest(tx store.Tx, cluster string, get func(store.Tx, string) (Run, bool, error), fn func(Run) bool) error {
 	index, prefix := byTime, ""
 	if cluster != "" {
 		index, prefix = byCluster, cluster+"/"
 	}
 	var bad error
 	err := index.Scan(tx, store.Range{Prefix: prefix, Reverse: true}, func(_, id string) bool {
-		r, ok, err := records.Get(tx, id)
+		r, ok, err := get(tx, id)
 		bad = err
 		return err == nil && (!ok || fn(r))
 	})

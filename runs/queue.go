@@ -231,7 +231,7 @@ func LostOn(tx store.Tx, cluster string) ([]string, error) {
 func LostRuns(tx store.Tx, name string) (lost []string, err error) {
 	ids, err := Queue(tx, name)
 	for _, id := range ids {
-		r, _, bad := records.Get(tx, id)
+		r, _, bad := Head(tx, id)
 		if err == nil {
 			err = bad
 		}
