@@ -62,7 +62,7 @@ func list() []fault {
 			limit: "kept to the byte; nothing of it works, no secret is shown or sent"},
 		{id: "F27", what: "exports that end in cut, damaged or hostile archives: each 1 % of the gzip, and of the tar in a sound one, single bits, names, a bomb (10 GiB; 1 in short), a million entries", run: archives, trials: [3]int{40, 1000, 10000},
 			limit: "100 % of the damage found; <= 100 MiB for each process; the bomb stopped; nothing else written"},
-		{id: "F28", what: "two simulated years of schedules in five zones; the bot down for 3 h; the clock jumps by 1 h and 1 day; runs longer than their period", run: schedules, long: true, parts: true, trials: [3]int{1, 1, 1},
+		{id: "F28", what: "schedules in five zones while their clocks change (two years in soak); the bot down for 3 h; the clock jumps by 1 h and 1 day; runs longer than their period", run: schedules, long: true, parts: true, trials: [3]int{1, 1, 1},
 			limit: "daily once a local day, hourly once a real hour; at most one caught up; nothing twice; what overlaps is skipped and told"},
 		{id: "F29", what: "SIGTERM while runs go on, and the next start; a start on what earlier versions left in the store and on nodes", run: sigterm, trials: [3]int{2, 20, 100},
 			limit: "exit <= 5 s; no effect on the runs; what was left is read"},

@@ -19,8 +19,8 @@ import (
 	"alsbot/upkeep/enginetest"
 )
 
-// schedules lets two simulated years pass (in the short profile, two days
-// around a change of the clocks) for daily and hourly schedules in zones with
+// schedules lets simulated time pass (two days around a change of the clocks, ten
+// around both of a year, in soak two years) for daily and hourly schedules in zones with
 // all kinds of changes. A trial is a slot. Nodes are unreachable: only the
 // slots count, not how their runs end.
 func schedules(t *testing.T, r *report) {
@@ -29,7 +29,11 @@ func schedules(t *testing.T, r *report) {
 			t.Run(zone, func(t *testing.T) {
 				t.Parallel()
 				r.beside(t)
-				synctest.Test(t, func(t *testing.T) { years(t, r, zone) })
+				p, err := chosen()
+				must(t, err)
+				for change := range [...]int{short: 1, ci: 2, soak: 1}[p] {
+					synctest.Test(t, func(t *testing.T) { around(t, r, zone, change, [...]int{short: 2, ci: 10, soak: 731}[p]) })
+				}
 			})
 		}
 	})
@@ -98,19 +102,16 @@ func schedule(name, cron, zone string, catchUp time.Duration) config.Schedule {
 	return config.Schedule{Name: name, Cluster: "c0", Cron: cron, Timezone: zone, Command: "version", CatchUp: catchUp}
 }
 
-// years lets time pass in one zone and checks every slot against the calendar.
-func years(t *testing.T, r *report, zone string) {
-	p, err := chosen()
-	must(t, err)
+// around lets days pass from just before the nth change of a zone's clocks, if it has any, and checks every slot
+// against the calendar.
+func around(t *testing.T, r *report, zone string, nth, days int) {
 	loc, err := time.LoadLocation(zone)
 	must(t, err)
-	days := 731
-	if p == short { // around a change of the clocks, if the zone has any
-		days = 2
-		if _, change := time.Now().In(loc).ZoneBounds(); !change.IsZero() {
-			time.Sleep(time.Until(change.Add(-12 * time.Hour)))
-		}
+	_, change := time.Now().In(loc).ZoneBounds()
+	for ; nth > 0 && !change.IsZero(); nth-- {
+		_, change = change.ZoneBounds()
 	}
+	time.Sleep(time.Until(change.Add(-12 * time.Hour)))
 	o := newOffice(t, schedule("early", "30 2 * * *", zone, 0), schedule("midnight", "0 0 * * *", zone, 0), schedule("hourly", "15 * * * *", zone, 0))
 	synctest.Wait()
 	began := time.Now()
