@@ -105,7 +105,7 @@ type head struct {
 
 // Head is Get without plan, steps and verdict. A run that failed before it began is whole: Mistyped asks its plan.
 func Head(tx store.Tx, id string) (Run, bool, error) {
-	h, ok, err := store.Bucket[head]{Name: records.Name}.Get(tx, id)
+	h, ok, err := store.Bucket[head](records).Get(tx, id)
 	if h.State == Failed && h.Started.IsZero() {
 		return Get(tx, id)
 	}
