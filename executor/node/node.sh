@@ -50,7 +50,7 @@ full() {
 }
 # put NAME TEXT: create the file NAME, unless it is there
 put() {
-	rm -f ".t.$$"
+	[ ! -e ".t.$$" ] || rm -f ".t.$$"
 	printf '%s\n' "$2" >".t.$$" && [ "$(cat ".t.$$")" = "$2" ] && ln ".t.$$" "$1" 2>/dev/null
 	rm -f ".t.$$"
 	[ -e "$1" ]
@@ -132,7 +132,7 @@ members() {
 				continue
 			fi
 			sessions="$sessions$wassession "
-			case $who in su) su=$pid ;; cmd) cmd=$pid ;; esac
+			case $who in su) su=$pid ;; cmd) cmd=$pid; break ;; esac
 		done <inner
 	} 2>/dev/null
 	[ "$sessions" != ' ' ] || return 0
@@ -245,8 +245,9 @@ start() {
 	fi
 	[ ! -e cmd ] || [ "$(cat cmd)" = "$same" ] || die conflict "$here/$id holds another command"
 	if [ ! -e claim ]; then
+		room=$(printf '\n\n%4093s.' ' ') # read takes a line byte by byte: the first two are empty
 		for f in state inner exit; do
-			why=$( (put $f "$(printf '%4095s.' ' ')") 2>&1) || full "$why"
+			why=$( (put $f "$room") 2>&1) || full "$why"
 		done
 		if [ -z "${8-}" ]; then
 			why=$(launch "$@" </dev/null &)
@@ -275,8 +276,9 @@ poll() {
 		case $is in running | orphan) ;; *) break ;; esac
 		# a byte now and then, or nobody would notice that the reader has left
 		beat=$((beat + 1))
-		[ $((beat % 20)) -ne 0 ] || printf '\n' || exit 1
-		if [ $beat -lt 5 ]; then nap 0.02; else nap; fi
+		[ $beat -lt 15 ] || [ $((beat % 4)) -ne 0 ] || printf '\n' || exit 1
+		# each look starts two processes, and a command may be silent for hours
+		if [ $beat -lt 5 ]; then nap 0.02; elif [ $beat -lt 15 ]; then nap; else nap 0.5; fi
 		look
 		measure
 		now

@@ -20,7 +20,7 @@ exec 5>>login 6<>inner 7<>state 8<>exit 9>>out
 # this one, lest it be the pipe below, which our caller waits on
 exec 9>>out
 
-rm -f ".c.$$"
+[ ! -e ".c.$$" ] || rm -f ".c.$$"
 printf 'run %s %s %s %s end\n' "$$" "$begun" "$session" "$boot" >".c.$$"
 complete=
 read -r line <".c.$$" && complete=${line##* }
@@ -45,7 +45,7 @@ dd if=/dev/null of=state conv=notrunc,fsync
 setsid /bin/sh -c "$1" alsb-cmd "$2" "$3" "$4" "$5" "$6" "$oom" 3>&6 4>&9 >&5 2>&1 5>&- 6>&- 7>&- 8>&- 9>&-
 rc=$?
 reached=
-{ while read -r who rest; do [ "$who" != cmd ] || reached=yes; done <inner; } 2>/dev/null
+{ while read -r who rest; do [ "$who" != cmd ] || { reached=yes; break; }; done <inner; } 2>/dev/null
 if [ -z "$reached" ]; then
 	# the login ended first; its output is all there is to show
 	[ $rc -ne 0 ] || rc=126
