@@ -28,10 +28,15 @@ func cmdStart(ts *testscript.TestScript, _ bool, args []string) {
 		ts.Fatalf("the bot is running: crash or halt it first")
 	}
 	st.launch(ts, args)
-	st.await(ts, "the bot to be ready", func() bool {
-		return st.listening("unix", filepath.Join(st.dir, "alsbot.sock")) &&
-			(st.http == "" && st.scene.Workspace.Sockets() > 0 || st.http != "" && st.listening("tcp", st.http))
-	})
+	st.await(ts, "the bot to be ready", st.serves)
+}
+
+// serves reports whether Slack and the command line reach the bot. A replica listens before it serves, too.
+func (st *stage) serves() bool {
+	if st.http == "" {
+		return st.scene.Workspace.Sockets() > 0 && st.listening("unix", filepath.Join(st.dir, "alsbot.sock"))
+	}
+	return strings.Contains(st.log(), "alsbot is starting") && st.listening("unix", filepath.Join(st.dir, "alsbot.sock")) && st.listening("tcp", st.http)
 }
 
 // launch starts a bot and waits for nothing.
@@ -74,7 +79,7 @@ func (st *stage) log() string {
 // await asks again and again until cond is true, for what the workspace doesn't
 // report.
 func (st *stage) await(ts *testscript.TestScript, what string, cond func() bool) {
-	for pause, until := 10*time.Millisecond, time.Now().Add(patience); !cond(); pause = min(pause*5/4, 200*time.Millisecond) {
+	for pause, until := 10*time.Millisecond, time.Now().Add(patience); !cond(); pause = min(pause*5/4, time.Second) {
 		select {
 		case err := <-st.exited:
 			st.bot = nil

@@ -33,6 +33,7 @@ func cmdSay(ts *testscript.TestScript, _ bool, args []string) {
 	if len(args) < 2 {
 		ts.Fatalf("usage: say PERSON TEXT")
 	}
+	st.await(ts, "a socket, as after a reload", func() bool { return st.http != "" || st.scene.Workspace.Sockets() > 0 })
 	st.speaker, st.channel = person(ts, args[0]), channel(ts)
 	st.seenBefore = len(st.scene.Workspace.Ephemerals(st.speaker, st.channel))
 	ctx, cancel := context.WithTimeout(context.Background(), patience)

@@ -71,12 +71,7 @@ func cmdStandBy(ts *testscript.TestScript, _ bool, _ []string) {
 func cmdTakeOver(ts *testscript.TestScript, _ bool, _ []string) {
 	st := stageOf(ts)
 	next := st.next
-	next.await(ts, "the second replica to serve", func() bool {
-		if next.http != "" {
-			return strings.Contains(next.log(), "alsbot is starting") && next.listening("tcp", next.http)
-		}
-		return st.scene.Workspace.Sockets() > 0
-	})
+	next.await(ts, "the second replica to serve", next.serves)
 	if first := st.bot; first != nil { // after a reload, it stands by
 		ts.Defer(func() { _ = first.Process.Kill() })
 	}
