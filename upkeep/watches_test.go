@@ -88,6 +88,10 @@ func TestTheChannelIsReminded(t *testing.T) {
 				}
 			})
 			if tt.paused {
+				h.Eventually(runs.Schedules.Name, "the schedule", func(tx store.Tx) (bool, error) {
+					_, there, err := runs.Schedules.Get(tx, "morning")
+					return there, err
+				})
 				h.Ask("U0ANN", "schedule pause morning")
 			}
 			told := time.Now().Add(tt.told).UTC()
