@@ -53,24 +53,24 @@ test race check faults soak: export SIM_NODE_PROGRAM = $(GOBIN)/simnode
 simnode:
 	@CGO_ENABLED=0 go build -ldflags '-s -w' -o $(GOBIN)/simnode ./sim/node/simnode
 
-# Two go commands that run at once would each compile what both need.
+# Two go commands that run at once would each compile what both need. Nothing is linked.
 compile: simnode
-	@GOGC=400 go build ./...
+	@GOGC=400 go list -export ./... >/dev/null
 
 # The race detector has nothing to see in PLAIN: no goroutines, or a program that is built without it. For all of LONG it
 # would take an hour, so it gets what -short leaves.
 PLAIN = $(MODULE) $(addprefix $(MODULE)/,als als/kato als/state bench config deploy releases report)
 LONG  = $(MODULE)/cmd/alsbot $(MODULE)/jobs
 RACED = $(filter-out $(PLAIN) $(LONG) $(MODULE)/faults,$(shell go list ./...))
-UNITS = $(MODULE)/jobs $(PLAIN) $(RACED)
+UNITS = $(MODULE)/jobs $(RACED) $(PLAIN)
 RACE  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 
-# The scripts mostly wait, so they run beside the other tests. CI alone runs the long tests, lives the whole life of
-# each version of kato, and runs scripts on etcd.
+# CI alone runs what -short leaves out: the same for each release and each version of kato, on etcd, and with each fault.
+SHORT = $(if $(CI),,-short)
+test race: export GOGC = 400
 test: tools compile ## run the tests, in CI the long ones too; installs what they need (sshd, Chromium, shells, npm packages)
-	@scripts/test "$(UNITS)" $(if $(CI),,-short) -p 4 -parallel 8 & others=$$!; \
-	scripts/test ./cmd/alsbot $(if $(CI),,-skip 'TestScripts$$/^(on_etcd|li(fe|es)_(als1[012]|stackato3[026]))$$'); \
-	scripts=$$?; wait $$others && exit $$scripts
+	@scripts/test "$(UNITS)" $(SHORT) -p 3 -parallel 4 & others=$$!; \
+	scripts/test ./cmd/alsbot $(SHORT); scripts=$$?; wait $$others && exit $$scripts
 
 race: tools simnode ## the tests with the race detector, without the slowest
 	$(RACE) scripts/test "$(RACED)" -race -p 4 -parallel 6
@@ -81,7 +81,7 @@ check: UNITS = $(MODULE)/jobs $(PLAIN)
 check: test race ## exactly what CI runs: the tests, the fault list in short, and the linters
 	@nice scripts/lint & lint=$$!; scripts/test ./faults; faults=$$?; wait $$lint && exit $$faults
 
-lint: ## gofmt, go mod tidy, go vet and golangci-lint
+lint: ## gofmt, go mod tidy, and golangci-lint with vet
 	@scripts/lint
 
 bench: tools build bin/bolt/node_modules ## measure alsbot beside its peers and limits, into docs/performance.md; BENCH=-short only prints a few rows

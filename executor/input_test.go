@@ -97,7 +97,7 @@ func checkSecretAbsent(t *testing.T, dir string, processes bool) (looked int) {
 // of the input, and the same start again neither loses the command nor runs it
 // twice.
 func TestScriptInputKilled(t *testing.T) {
-	t.Parallel()
+	long(t)
 	need(t, "dash")
 	node := scriptsThatDie(executor.NodeScript, "start() {", "look\n")
 	runner := scriptsThatDie(executor.RunnerScript, "read -r boot", "rc=$?")

@@ -36,7 +36,7 @@ var unreadLines = map[string]string{
 // A line of known_hosts that cannot be read, about another host, keeps nobody
 // from this one: OpenSSH passes over it.
 func TestKnownHostsBadLine(t *testing.T) {
-	t.Parallel()
+	long(t)
 	needRoot(t)
 	s := startSSHD(t, "", "ecdsa", "ecdsa")
 	good := read(t, s.known)

@@ -140,6 +140,15 @@ func need(t testing.TB, command string) {
 	}
 }
 
+// long begins a test that starts hundreds of processes, beside others. -short leaves it out.
+func long(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("-short leaves it out")
+	}
+	t.Parallel()
+}
+
 func sh(script string) []string { return []string{"/bin/sh", "-c", script} }
 
 func eventually(t testing.TB, what string, ok func() bool) {

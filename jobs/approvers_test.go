@@ -13,7 +13,7 @@ import (
 
 // A request that can't get its approvals says so when it is posted.
 func TestARequestThatNobodyCanApproveSaysSo(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, func(c *config.Config) {
 		prod := c.Clusters[0]
 		named := func(name string, approver ...string) config.Cluster {

@@ -23,7 +23,7 @@ func changed(h *enginetest.Rig, change func(c *config.Config)) {
 }
 
 func TestAnApprovalBindsTheTarget(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	for setting, change := range map[string]func(c *config.Cluster){
 		"runs_dir": func(c *config.Cluster) { c.RunsDir = ".alsbot/others" },
 		"run_as":   func(c *config.Cluster) { c.RunAs = c.User },
@@ -59,7 +59,7 @@ func TestAnApprovalBindsTheFindings(t *testing.T) {
 
 // A finding that has gone by the time of the press is no reason to ask again.
 func TestABetterFindingVoidsNothing(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	if err := h.Cluster.SetRole("10.0.0.12", "dea", "FATAL"); err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func TestABetterFindingVoidsNothing(t *testing.T) {
 }
 
 func TestTheLargerQuorumCounts(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	id := h.Run("U0ANN", "restart router")
 	h.Until(id, runs.Awaiting)
@@ -95,7 +95,7 @@ func TestTheLargerQuorumCounts(t *testing.T) {
 // A schedule's run that waits in the queue asks for approval if the config no
 // longer has the schedule, or has it with another command.
 func TestAScheduleThatLeftTheConfigApprovesNothing(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	for name, change := range map[string]func(c *config.Config){
 		"gone":    func(c *config.Config) { c.Schedules = nil },
 		"another": func(c *config.Config) { c.Schedules[0].Command = "restart dea" },
@@ -135,7 +135,7 @@ func TestAScheduleThatLeftTheConfigApprovesNothing(t *testing.T) {
 
 // What a run is judged by comes from the last probe before its start.
 func TestTheBaselineIsThatOfTheLastProbe(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	id := h.Run("U0ANN", "restart router")
 	shown := h.Until(id, runs.Awaiting)
@@ -154,7 +154,7 @@ func TestTheBaselineIsThatOfTheLastProbe(t *testing.T) {
 // What was approved and waits for its turn needs as many approvals as the config asks for
 // when the turn comes.
 func TestTheQuorumIsLookedAtBeforeTheStart(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h, first := enginetest.Installing(t)
 	id := h.Run("U0ANN", "restart router")
 	h.Until(id, runs.Awaiting)

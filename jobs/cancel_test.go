@@ -17,7 +17,7 @@ import (
 // alsbot dies when a cancel is on record and the node has not heard of it: the
 // next start ends what runs there, before it cleans up behind it.
 func TestACancelOutlivesAlsbot(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	for _, begun := range []bool{true, false} {
 		h := enginetest.New(t, nil)
 		h.Fault("silent", "yes:data export")
@@ -70,7 +70,7 @@ func cancelledOnTheWay(h *enginetest.Rig, before func(*runs.Run)) (id string) {
 
 // A start that never came to its node is not made up for by a cancelled run.
 func TestACancelledRunBeginsNothingAnew(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	id := cancelledOnTheWay(h, func(*runs.Run) {})
 	r := h.Until(id, runs.Cancelled)
@@ -83,7 +83,7 @@ func TestACancelledRunBeginsNothingAnew(t *testing.T) {
 // Nor is it if the node does not take the word at once: here it cannot revoke
 // the command, and a start would find its way.
 func TestACancelThatTheNodeRefusesBeginsNothing(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	var dir string
 	id := cancelledOnTheWay(h, func(r *runs.Run) {
@@ -131,7 +131,7 @@ func TestCancelEndsALookThatHangs(t *testing.T) {
 
 // While it is verified, by a look that hangs or by one that waits for roles.
 func TestCancelEndsTheVerification(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	for fault, value := range map[string]string{"silent": "yes:patch status", "starting": "router,dea"} {
 		h := enginetest.New(t, nil)
 		id := h.Run("U0ANN", "patch install")
@@ -177,7 +177,7 @@ func TestAViewerCancelsTheirOwnDryRun(t *testing.T) {
 
 // Whoever cancels a run whose steps have ended is told that no command is left to stop.
 func TestACancelAfterTheLastStepStopsNoCommand(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	h.Fault("starting", "router")
 	id := h.Run("U0ANN", "restart router")

@@ -14,7 +14,7 @@ import (
 // A clock that is half a day ahead when alsbot starts again ends nothing that
 // runs on a node.
 func TestAWrongClockEndsNoStep(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	h.Fault("slow", "200ms:data export")
 	id := h.Run("U0ANN", "export cluster")

@@ -16,7 +16,7 @@ import (
 
 // A small export that leaves out the databases is a backup, and no one may take it for all.
 func TestWhatABackupLeavesOutIsSaid(t *testing.T) {
-	t.Parallel()
+	enginetest.Long(t)
 	v := enginetest.NewVault(t, config.Keep{})
 	v.Export("export cluster --exclude-main-db --exclude-mysql")
 	if says := v.Ask("U0DAN", "clusters").Pre; !strings.Contains(says, ", without main-db, mysql)") {
@@ -31,7 +31,7 @@ func TestWhatABackupLeavesOutIsSaid(t *testing.T) {
 // still tells of the run that failed before, and of the request that waits. What was mistyped, or
 // only planned, is no failure.
 func TestReadsHideNothingFromTheDailyReport(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	failed, mistyped, waits := h.Run("U0ANN", "maintenance on"), h.Run("U0ANN", "restart no-such-role"), h.Run("U0ANN", "restart router")
 	h.Until(failed, runs.Succeeded)

@@ -15,7 +15,7 @@ import (
 // The file of a run comes as it was made or not at all, and goes from its node
 // only as it was made.
 func TestFileOfARun(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	r := h.Until(h.Run("U0ANN", "report"), runs.Succeeded)
 	if r.Verdict.File == nil {

@@ -17,7 +17,7 @@ import (
 // A run that is kept by one and the same trouble is tried every few seconds,
 // and the log says so once.
 func TestWhatKeepsARunIsLoggedOnce(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	log := &enginetest.Log{}
 	cfg := &config.Config{Clusters: []config.Cluster{{Name: "prod", Core: "127.0.0.1:1", User: "helion", RunsDir: ".alsbot/runs", IdentityFile: "no such key", KnownHosts: "no such file"}}}
 	step := runs.StepRecord{ID: "r1-1", Blob: "r1-1", Sent: true, Step: als.Step{Name: "one", Node: als.Core, Argv: []string{"kato"}}}

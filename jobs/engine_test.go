@@ -16,16 +16,6 @@ import (
 
 func TestMain(m *testing.M) { enginetest.Main(m) }
 
-// long begins a test that runs beside others and takes seconds of a whole core.
-// -short leaves it out.
-func long(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("-short leaves it out")
-	}
-	t.Parallel()
-}
-
 func TestRead(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, nil)
@@ -111,7 +101,7 @@ func TestManyPressesOneEffect(t *testing.T) {
 }
 
 func TestQuorumCountsPeople(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, func(c *config.Config) { c.Approval.Quorum = 2 })
 	id := h.Run("U0ANN", "patch install")
 	h.Until(id, runs.Awaiting)
@@ -126,7 +116,7 @@ func TestQuorumCountsPeople(t *testing.T) {
 }
 
 func TestApprovalIsVoidWhenTheClusterMoves(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	id := h.Run("U0ANN", "patch install")
 	h.Until(id, runs.Awaiting)
@@ -174,7 +164,7 @@ func TestExpiry(t *testing.T) {
 }
 
 func TestSameDeliveryOnce(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	ask := jobs.Ask{Key: "one", By: enginetest.Slack("U0ANN"), Text: "export cluster", Origin: runs.Origin{Channel: "C0PROD"}}
 	var first jobs.Answer
@@ -197,7 +187,7 @@ func TestSameDeliveryOnce(t *testing.T) {
 }
 
 func TestCancelBeforeAndDuring(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	id := h.Run("U0ANN", "patch install")
 	h.Until(id, runs.Awaiting)

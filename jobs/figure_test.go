@@ -11,7 +11,7 @@ import (
 // Another export ends while one waits for its approval: how large archives
 // usually are has changed by itself, and nothing that was approved.
 func TestAnotherExportLeavesAnApprovalAsItIs(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, func(c *config.Config) { c.Approval.Effects = []string{"change"} })
 	waits := h.Run("U0ANN", "export cluster "+h.Cluster.Path("10.0.0.11", "/mnt/nas/first.tgz"))
 	h.Until(waits, runs.Awaiting)

@@ -20,7 +20,7 @@ import (
 // What cannot be put on record ends in words all the same, instead of looking
 // at the cluster over and over.
 func TestMoreThanARecordHoldsEndsInWords(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	approved := h.Run("U0ANN", "restart")
 	h.Until(approved, runs.Awaiting)
@@ -92,7 +92,7 @@ func TestOutputWithoutEndIsNotKept(t *testing.T) {
 
 // A read that prints without end ends in words, and so does a check.
 func TestAReadWithoutEndEnds(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	kato := filepath.Join(h.Cluster.Home(h.Cluster.Core), "bin", "kato")
 	if err := os.Remove(kato); err != nil {

@@ -77,7 +77,7 @@ func commenced(_ store.Tx, r *runs.Run) error {
 
 // What had begun on record, and on no node, begins there hours later no more.
 func TestALongStopBeforeTheFirstCommand(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	id := halfway(h, commenced)
 	if r := h.Until(id, runs.Expired); !strings.Contains(r.Next.Text, "retry "+id) {
@@ -90,7 +90,7 @@ func TestALongStopBeforeTheFirstCommand(t *testing.T) {
 // Nor does what may have been sent, and never came to its node: alsbot sees to
 // that before it says so.
 func TestALongStopDuringTheFirstCommand(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	id := halfway(h, func(tx store.Tx, r *runs.Run) error {
 		err := commenced(tx, r)
@@ -241,7 +241,7 @@ func TestALongStopBetweenTwoNodes(t *testing.T) {
 // Nor does it go on if the first node's command ended while alsbot was away. The node knows when.
 // What was behind it in the queue was due then, and doesn't begin either.
 func TestALongStopDuringTheFirstNode(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	h.Fault("slow", "200ms:restart")
 	id := h.Run("U0ANN", "restart dea")

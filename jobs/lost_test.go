@@ -86,7 +86,7 @@ func TestAnOperationLeavesDuringARun(t *testing.T) {
 // much goes on around it; acknowledging it opens the line, whose next run sees
 // whether that command is at work still.
 func TestAcknowledgeOpensTheLine(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h, id := enginetest.Lost(t)
 	if ans := h.Ask("U0DAN", "acknowledge "+id); !ans.Bad {
 		t.Errorf("a viewer acknowledged it: %s", ans.Text)
@@ -136,7 +136,7 @@ func TestAnEndIsCountedOnce(t *testing.T) {
 
 // A copy has a queue of its own: a lost run doesn't hold it up, and no one is told so.
 func TestALostRunHoldsUpNoCopy(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	v := enginetest.NewVault(t, config.Keep{})
 	b := v.Export("export cluster")
 	v.Fetching(t.TempDir())

@@ -30,7 +30,7 @@ func gated(t *testing.T) (wait config.Step, open func()) {
 
 // The words of a request that waits mean something else by a changed config: it ends.
 func TestARequestMeansWhatItMeantThen(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	wait, open := gated(t)
 	h := enginetest.New(t, func(c *config.Config) {
 		c.Procedures = []config.Procedure{
@@ -61,7 +61,7 @@ func TestARequestMeansWhatItMeantThen(t *testing.T) {
 
 // A step goes to the machine of the plan, with the secret that was shown, or nowhere.
 func TestAStepGoesWhereThePlanSays(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	for name, tt := range map[string]struct {
 		change func(*config.Config)
 		want   string
@@ -92,7 +92,7 @@ func TestAStepGoesWhereThePlanSays(t *testing.T) {
 // Hooks before a command may take hours. What has changed until then was approved by
 // nobody.
 func TestTheClusterChangesWhileHooksRun(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	wait, open := gated(t)
 	h := enginetest.New(t, func(c *config.Config) {
 		c.Approval.Effects = nil

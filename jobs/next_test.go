@@ -11,7 +11,7 @@ import (
 
 // Whatever ends otherwise than somebody wanted says what to type next.
 func TestEveryEndSaysWhatToTypeNext(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, func(c *config.Config) { c.Clusters[0].Windows = nil })
 	ends := map[string]runs.State{}
 	rejected := h.Run("U0ANN", "patch install")
@@ -48,7 +48,7 @@ func TestEveryEndSaysWhatToTypeNext(t *testing.T) {
 // What was refused for its words is not to be asked again with the same ones;
 // everything else is, when it is mended.
 func TestTheSameWordsAreOfferedAgainWhereTheyMayHelp(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	for text, again := range map[string]bool{
 		"patch install nosuchpatch":     false,

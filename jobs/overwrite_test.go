@@ -16,7 +16,7 @@ import (
 // An export that has the file name of another kind of backup replaces neither that
 // backup nor its copy.
 func TestAnExportReplacesNoOtherBackup(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	key, err := age.GenerateX25519Identity()
 	must(t, err)
 	dir := t.TempDir()

@@ -17,7 +17,7 @@ import (
 // One person's reads that hang leave room for those of others, and one that has
 // no place yet can be cancelled.
 func TestOnePersonsReadsLeaveRoom(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	const ofOne = 20
 	h := enginetest.New(t, nil)
 	if err := h.Cluster.Fault("hang", "session"); err != nil {
@@ -73,7 +73,7 @@ func TestReadsAtOnce(t *testing.T) {
 // A viewer's reads that hang take no changing command's way to the node: it is
 // planned, approved, run and cancelled beside them.
 func TestReadsThatHangHoldUpNoChange(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	h.Fault("silent", "yes:inspect")
 	for range 12 {

@@ -17,7 +17,7 @@ import (
 // has been cleaned since; what it printed is still beside the store, whole,
 // and so the run ends as it did.
 func TestARestoredRunHasItsOutput(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	h.Fault("slow", "20ms:data export")
 	id := h.Run("U0ANN", "export cluster")
@@ -54,7 +54,7 @@ func TestARestoredRunHasItsOutput(t *testing.T) {
 // Where nothing tells how such a run went on, it may have succeeded: it isn't called failed, and
 // nobody is told to run it again. Nothing of it begins that hadn't begun.
 func TestARestoredRunWhoseEndIsLost(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	for _, c := range []struct {
 		name, command, slow string
 		was                 func(first *runs.StepRecord) // in the snapshot
@@ -126,7 +126,7 @@ func TestARestoredRunWhoseEndIsLost(t *testing.T) {
 // command has printed so far is fetched again from its node, and the run goes
 // on to its end.
 func TestARunGoesOnThatHasLostItsOutput(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	h.Fault("slow", "300ms:data export")
 	id := h.Run("U0ANN", "export cluster")

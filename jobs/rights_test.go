@@ -26,7 +26,7 @@ func inLine(t *testing.T) (h *enginetest.Rig, first, second string) {
 // Slack is down when the turn of an approved run comes: it waits in words,
 // and starts when the rights of everybody are known again.
 func TestARunWaitsWhileRightsCannotBeLookedUp(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h, first, second := inLine(t)
 	h.Groups.Silent(true)
 	h.Ask("U0ANN", "cancel "+first) // is an operator by name
@@ -44,7 +44,7 @@ func TestARunWaitsWhileRightsCannotBeLookedUp(t *testing.T) {
 
 // When it has waited for too long it expires, and the line goes on.
 func TestARunWhoseRightsStayUnknownExpires(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h, first, second := inLine(t)
 	h.Groups.Silent(true)
 	h.Ask("U0ANN", "cancel "+first)
@@ -69,7 +69,7 @@ func TestARunWhoseRightsStayUnknownExpires(t *testing.T) {
 // Policy comes to ask for approval while a run waits in line: it does not
 // start without.
 func TestPolicyIsLookedAtBeforeTheStart(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, func(c *config.Config) { c.Approval.Effects = nil })
 	h.Fault("silent", "yes:patch install")
 	first := h.Run("U0ANN", "patch install")

@@ -23,7 +23,7 @@ import (
 
 // Whatever an earlier try has left, the copy is the archive or there is none.
 func TestFetchGoesOn(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	v := enginetest.NewVault(t, config.Keep{})
 	b := v.Export("export cluster")
 	v.Fetching(v.Dir)
@@ -70,7 +70,7 @@ func TestFetchGoesOn(t *testing.T) {
 
 // A file that has changed on its node is not kept, however much has come.
 func TestFetchOfAnotherFile(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	v := enginetest.NewVault(t, config.Keep{})
 	b := v.Export("export cluster")
 	v.Fetching(v.Dir)
@@ -91,7 +91,7 @@ func TestFetchOfAnotherFile(t *testing.T) {
 
 // Connections break and the engine is restarted while a copy comes.
 func TestFetchOverBreaks(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	v := enginetest.NewVault(t, config.Keep{})
 	if err := v.Cluster.Update(func(s *node.State) { s.ExportSize = 12 << 20 }); err != nil {
 		t.Fatal(err)
@@ -135,7 +135,7 @@ func grown(v *enginetest.Vault, part string, size int64) {
 }
 
 func TestFetchIsCancelled(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	v := enginetest.NewVault(t, config.Keep{})
 	b := v.Export("export cluster")
 	v.Fetching(v.Dir)
@@ -153,7 +153,7 @@ func TestFetchIsCancelled(t *testing.T) {
 
 // A node that sends a byte at a time is not asked for the next one without end.
 func TestFetchOfDripsIsInNoHurry(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	v := enginetest.NewVault(t, config.Keep{})
 	b := v.Export("export cluster")
 	v.Fetching(v.Dir)
@@ -213,7 +213,7 @@ func stored(t *testing.T, v *enginetest.Vault, also ...string) *s3test.Server {
 // An upload outlives lost connections to the node, and starts again after a
 // restart of alsbot.
 func TestFetchToBucketOverBreaks(t *testing.T) {
-	t.Parallel()
+	enginetest.Long(t)
 	v := enginetest.NewVault(t, config.Keep{})
 	if err := v.Cluster.Update(func(s *node.State) { s.ExportSize = 40 << 20 }); err != nil {
 		t.Fatal(err)
@@ -244,7 +244,7 @@ func TestFetchToBucketOverBreaks(t *testing.T) {
 
 // A file that has changed on its node becomes no object.
 func TestFetchOfAnotherFileToBucket(t *testing.T) {
-	t.Parallel()
+	enginetest.Long(t)
 	v := enginetest.NewVault(t, config.Keep{})
 	b := v.Export("export cluster")
 	server := stored(t, v)
@@ -261,7 +261,7 @@ func TestFetchOfAnotherFileToBucket(t *testing.T) {
 
 // With recipients every copy is encrypted, and the plan shows to whom.
 func TestFetchEncrypted(t *testing.T) {
-	t.Parallel()
+	enginetest.Long(t)
 	key, err := age.GenerateX25519Identity()
 	if err != nil {
 		t.Fatal(err)

@@ -77,7 +77,7 @@ func TestAnotherCommandIsNoRecovery(t *testing.T) {
 // What passed in years is counted while others write, and in the way of
 // nobody who stops alsbot.
 func TestALongGapHoldsUpNobody(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, func(c *config.Config) {
 		c.Schedules = []config.Schedule{{Name: "often", Cluster: "prod", Cron: "* * * * * *", Timezone: "UTC", Command: "version"}}
 	})

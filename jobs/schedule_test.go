@@ -54,7 +54,7 @@ func settled(h *enginetest.Rig, name string, after time.Time) []runs.Slot {
 
 // Four yearly slots passed while alsbot was away.
 func TestSlotsThatPassedWhileAway(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	now := time.Now().UTC()
 	yesterday := now.AddDate(0, 0, -1)
 	if yesterday.Month() == time.February && yesterday.Day() == 29 {

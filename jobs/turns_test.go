@@ -25,7 +25,7 @@ func closedNow(t *testing.T) []config.Window {
 }
 
 func TestARestartWaitsForItsWindowAndSaysSo(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, func(c *config.Config) { c.Clusters[0].Windows = closedNow(t) })
 	id := h.Run("U0ANN", "restart router")
 	if text := h.Until(id, runs.Awaiting).Plan.Text(); !strings.Contains(text, closedNow(t)[0].String()) {
@@ -60,7 +60,7 @@ func TestARestartWaitsForItsWindowAndSaysSo(t *testing.T) {
 // A window that closes while a run stands in line takes it out of the line:
 // what is behind it, a backup for one, does not wait for days.
 func TestAClosedWindowHoldsUpNobody(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	if err := h.Cluster.Fault("silent", "yes:patch install"); err != nil {
 		t.Fatal(err)
@@ -89,7 +89,7 @@ func TestAClosedWindowHoldsUpNobody(t *testing.T) {
 // What needs no approval goes on with a new plan when the cluster has changed
 // before its turn, and not behind those who came later.
 func TestANewPlanKeepsItsPlaceInLine(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h, first := enginetest.Installing(t)
 	h.Kato("patch", "install")
 	h.Fault("silent", "") // for the next
@@ -109,7 +109,7 @@ func TestANewPlanKeepsItsPlaceInLine(t *testing.T) {
 
 // A clock that was set back puts what is new before what is lost. It still waits for that.
 func TestWhatWaitsForALostRunSaysSoAfterTheClockWasSetBack(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h, lost := enginetest.Lost(t)
 	id := h.Run("U0ANN", "maintenance on")
 	h.Until(id, runs.Queued)
@@ -127,7 +127,7 @@ func TestWhatWaitsForALostRunSaysSoAfterTheClockWasSetBack(t *testing.T) {
 // Everyone sees in a run's message what it waits for: that is another run once the first has
 // ended.
 func TestAMessageSaysWhatARunWaitsForNow(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h, first := enginetest.Installing(t)
 	second := h.Run("U0ANN", "patch install --no-restart")
 	h.Until(second, runs.Queued)

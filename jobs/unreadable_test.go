@@ -17,7 +17,7 @@ import (
 // What a command has printed cannot be read any more on alsbot's host: the run
 // ends in words all the same, and its cluster's line is open.
 func TestARunWhoseOutputCannotBeReadEnds(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	id := h.Run("U0ANN", "export cluster")
 	blob := filepath.Join(h.Config.Store.Path+".output", h.Until(id, runs.Succeeded).Steps[1].Blob)

@@ -50,7 +50,7 @@ func TestAChangeThatWaitedForDaysOutdatesALook(t *testing.T) {
 
 // A look of a clock that was ahead is not the newest one until that day.
 func TestALookOfAClockThatWasAheadHidesNoLaterOne(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	wrong := h.Until(h.Run("U0ANN", "status"), runs.Succeeded)
 	must(t, h.Ledger.Amend(t.Context(), wrong.ID, func(r *runs.Run) {
@@ -69,7 +69,7 @@ func TestALookOfAClockThatWasAheadHidesNoLaterOne(t *testing.T) {
 
 // What was seen an hour ago says nothing once a later look has failed.
 func TestALookThatFailedOutdatesTheOneBefore(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h := enginetest.New(t, nil)
 	h.Until(h.Run("U0ANN", "status"), runs.Succeeded)
 	h.Down("10.0.0.10")

@@ -60,7 +60,7 @@ func unanswered(h *enginetest.Rig, id string) {
 // nobody look: that does not say that nothing was begun. The run stays what it
 // is until the node answers.
 func TestANodeThatRefusesDoesNotSayThatNothingBegan(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h, id := enginetest.Installing(t)
 	dir := filepath.Join(h.Cluster.Home(h.Cluster.Core), ".alsbot/runs")
 	if err := os.Chmod(dir, 0o755); err != nil {
@@ -86,7 +86,7 @@ func TestANodeThatRefusesDoesNotSayThatNothingBegan(t *testing.T) {
 // alsbot dies before it hears that the node has begun, and comes back with a
 // config by which the core is another machine: there nothing is begun.
 func TestAStartIsNotSentAgainToAnotherPlace(t *testing.T) {
-	long(t)
+	enginetest.Long(t)
 	h, id := enginetest.Installing(t)
 	h.Kato("patch", "install") // a claim may be some time before the command
 	was := h.Config.Clusters[0].Core

@@ -22,8 +22,11 @@ import (
 	"alsbot/sim/workspace"
 )
 
-// releases lists the fixtures: each is a directory.
+// releases lists the fixtures: each is a directory. With -short it is only the oldest, which has the longest way.
 func releases(t *testing.T) (names []string) {
+	if testing.Short() {
+		return []string{"2026-11-24"}
+	}
 	entries, err := os.ReadDir(".")
 	if err != nil {
 		t.Fatal(err)

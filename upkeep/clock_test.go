@@ -59,7 +59,7 @@ func TestAWrongClockForgetsNothing(t *testing.T) {
 
 // After alsbot was down for long, what is old goes all the same, in time.
 func TestWhatIsOldGoesAfterALongStop(t *testing.T) {
-	t.Parallel()
+	enginetest.Long(t)
 	cfg := &config.Config{Store: config.Store{KeepRuns: 9 * 24 * time.Hour}}
 	enginetest.Simulated(t, cfg, slog.New(slog.DiscardHandler), func(tx store.Tx) error {
 		long := time.Now().UTC().AddDate(0, 0, -10)

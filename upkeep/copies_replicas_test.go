@@ -15,7 +15,7 @@ import (
 // Another replica may have served when a copy was made: that it isn't on this host doesn't mean
 // that it is gone.
 func TestACopyOnTheHostOfAnotherReplicaIsNotGone(t *testing.T) {
-	t.Parallel()
+	enginetest.Long(t)
 	v := enginetest.NewVault(t, config.Keep{Last: 5})
 	v.Config.Store.Engine = "etcd"
 	disk := v.Dir

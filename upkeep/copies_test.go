@@ -81,7 +81,7 @@ func TestCopiesComeUnderRetention(t *testing.T) {
 
 // A file name in a schedule's command is no person's wish to keep the archive.
 func TestAScheduledNameComesUnderRetention(t *testing.T) {
-	t.Parallel()
+	enginetest.Long(t)
 	v := enginetest.NewVault(t, config.Keep{Last: 1})
 	scheduled := v.Nightly("export cluster " + v.Cluster.Path(enginetest.Filesystem, "/mnt/nas/helion-backup.tgz"))
 	named := v.Export("export cluster " + v.Cluster.Path(enginetest.Filesystem, "/mnt/nas/mine.tgz"))
@@ -114,7 +114,7 @@ func TestCopiesArePrivate(t *testing.T) {
 
 // To look at it by a clock that is ahead is to have all that is on record a month before.
 func TestAClockThatIsAheadAgesNoCopy(t *testing.T) {
-	t.Parallel()
+	enginetest.Long(t)
 	v := enginetest.NewVault(t, config.Keep{Within: [4]int{2: 30}})
 	v.Fetching(v.Dir)
 	for range 2 {
@@ -148,7 +148,7 @@ func TestAClockThatIsAheadAgesNoCopy(t *testing.T) {
 // Retention removes copies from a bucket as from a directory, encrypted ones
 // too, and forgets those that are gone.
 func TestCopiesInABucketComeUnderRetention(t *testing.T) {
-	t.Parallel()
+	enginetest.Long(t)
 	key, err := age.GenerateX25519Identity()
 	if err != nil {
 		t.Fatal(err)
@@ -187,7 +187,7 @@ func TestCopiesInABucketComeUnderRetention(t *testing.T) {
 // Where a disk isn't mounted any more, its copies are still on it, also if there is a newer
 // one in the empty directory.
 func TestCopiesOnADiskThatIsAwayStayOnRecord(t *testing.T) {
-	t.Parallel()
+	enginetest.Long(t)
 	v := enginetest.NewVault(t, config.Keep{Last: 9})
 	v.Fetching(v.Dir)
 	first := v.Export("export cluster")
@@ -214,7 +214,7 @@ func TestCopiesOnADiskThatIsAwayStayOnRecord(t *testing.T) {
 // backup.fetch is often a directory on a NAS, not the place where that is mounted. While the
 // NAS is away, a directory of that name may be there all the same. The other places get theirs.
 func TestADirectoryOnADiskThatIsAwayGetsNoCopy(t *testing.T) {
-	t.Parallel()
+	enginetest.Long(t)
 	nas, err := os.MkdirTemp("/dev/shm", "data") // another filesystem
 	if err != nil {
 		t.Fatal(err)
@@ -344,7 +344,7 @@ func TestADiskThatHangsHoldsUpNoAnswer(t *testing.T) {
 // Retention removes no copy in favour of one that can't be read any more: as on the nodes, the
 // newest one that stays is read first.
 func TestADamagedCopyReplacesNoOther(t *testing.T) {
-	t.Parallel()
+	enginetest.Long(t)
 	v := enginetest.NewVault(t, config.Keep{Last: 9})
 	v.Fetching(v.Dir)
 	first, last := v.Nightly("export cluster"), v.Nightly("export cluster")
@@ -369,7 +369,7 @@ func TestADamagedCopyReplacesNoOther(t *testing.T) {
 
 // A copy that alsbot can see and has no key for is as unreadable as it was.
 func TestACopyWithoutAKeyIsNotBack(t *testing.T) {
-	t.Parallel()
+	enginetest.Long(t)
 	v := enginetest.NewVault(t, config.Keep{Last: 9})
 	v.Fetching(v.Dir)
 	sealed, plain := v.Export("export cluster"), v.Export("export cluster")

@@ -9,7 +9,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
+	"runtime/debug"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -127,12 +130,11 @@ import (
 func TestMain(m *testing.M) {
 	node.Main()
 	store.CheckMain()
-	// Scripts mostly wait, for the bot keeps to Slack's rate limits.
-	if err := flag.Set("test.parallel", "24"); err != nil {
+	// A script waits two thirds of its time. More at once only make each other slow, and then poll for longer.
+	if err := flag.Set("test.parallel", strconv.Itoa(4*runtime.GOMAXPROCS(0))); err != nil {
 		panic(err)
 	}
-	// The bots and command lines of scripts collect less garbage, and don't sleep for the race detector when they exit.
-	os.Setenv("GOGC", "400")
+	// The bots and command lines of scripts don't sleep for the race detector when they exit.
 	os.Setenv("GORACE", "atexit_sleep_ms=0")
 	testscript.Main(m, map[string]func(){"alsbot": main})
 }
@@ -149,9 +151,9 @@ func TestScripts(t *testing.T) {
 	objectStorage = sync.OnceValue(func() *s3test.Server { return s3test.Start(t) })
 	etcdServer = sync.OnceValue(func() *etcdtest.Cluster { return etcdtest.Start(t, 1) })
 	params := testscript.Params{Dir: "../../testdata", Setup: setUp, Cmds: scriptWords()}
-	if testing.Short() {
+	if build, _ := debug.ReadBuildInfo(); slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		params.Dir, params.Files = "", busiest()
-	} else {
+	} else if !testing.Short() {
 		t.Run("on_etcd", scriptsOnEtcd)
 	}
 	testscript.Run(t, params)

@@ -186,6 +186,9 @@ const (
 // out what failed, without typing a command: only the two commands that fail are
 // typed. The pictures in docs are of this conversation.
 func TestTheConversationInPictures(t *testing.T) {
+	if testing.Short() {
+		t.Skip("-short leaves it out")
+	}
 	f := shoot(t)
 	f.become(scene.Ann, inProd)
 	f.sees("the production cluster")

@@ -38,6 +38,7 @@ func furnish(root, user string) error {
 	// than a shell.
 	files["usr/bin/sh"] = "#!/bin/sh\ncase $* in */etc/* | */proc/mounts* | */var/helion/* | */var/stackato/*) ;; *) exec /bin/sh \"$@\" ;; esac\n" + strings.TrimPrefix(files["usr/bin/sh"], "#!/bin/sh\n")
 	files["bin/sh"] = loginShell
+	files["usr/bin/ssh-keygen"] = quickKeygen
 	boot := bootScript(user)
 	if _, err := os.Stat(filepath.Join(root, boot)); os.IsNotExist(err) {
 		files[boot] = "#!/bin/bash\n# sets up containers\necho setting up\nexit 0\n"
@@ -64,6 +65,12 @@ const loginShell = `#!/bin/sh
 [ "${1-}" != -l ] || { shift; . "$HOME/.profile"; }
 [ "$#${1-}" = 2-c ] || exec /bin/sh "$@"
 eval "set --; $2"
+`
+
+// quickKeygen makes a short RSA key for any that is asked for: one of 4096 bits takes seconds.
+const quickKeygen = `#!/bin/sh
+case $* in *'-t rsa'*) set -- "$@" -b 1024 ;; esac
+exec /usr/bin/ssh-keygen "$@"
 `
 
 // bootScript returns the script that turns a node's quotas on after a reboot.

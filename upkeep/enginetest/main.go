@@ -21,3 +21,12 @@ func Main(m *testing.M) {
 	}
 	os.Exit(m.Run())
 }
+
+// Long begins a test that runs beside others and takes seconds of a whole core. -short leaves it out.
+func Long(t *testing.T) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("-short leaves it out")
+	}
+	t.Parallel()
+}
