@@ -153,7 +153,9 @@ func (s *stage) approve(id string) {
 		if m, ok := s.offering(id, "approve"); ok && string(m.Blocks) != pressed {
 			pressed, named = string(m.Blocks), false
 			_, err := s.Workspace.Press(ctx, approver, m.Channel, m.TS, "approve")
-			s.check(err)
+			if now, _ := s.offering(id, "approve"); string(now.Blocks) == pressed { // else the button may have gone under the finger
+				s.check(err)
+			}
 		}
 		if v, open := s.Workspace.Modal(approver); open && !named {
 			cluster := "prod"
