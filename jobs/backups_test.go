@@ -68,7 +68,7 @@ func TestManyArchives(t *testing.T) {
 
 // What is on record of an archive counts for its import by a path as for that by its ID.
 func TestAnArchiveIsKnownAtAnyPath(t *testing.T) {
-	enginetest.Long(t)
+	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	b := v.Export("export cluster")
 	file := v.Cluster.Path("10.0.0.10", "/home/last-night.tgz")
@@ -103,7 +103,7 @@ func TestAnArchiveIsKnownAtAnyPath(t *testing.T) {
 // What the checks of a command find out about an archive counts from then on, also if they
 // stop it.
 func TestChecksAreOnRecord(t *testing.T) {
-	enginetest.Long(t)
+	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	for command, want := range map[string]string{
 		"backups fetch ID": backups.Altered,
@@ -126,7 +126,7 @@ func TestChecksAreOnRecord(t *testing.T) {
 // What destroys data relies on the last verified backup: an import looks whether that is still
 // somewhere, and its approval is void if it was lost since.
 func TestAnImportLooksForTheLastBackup(t *testing.T) {
-	enginetest.Long(t)
+	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	v.Fetching(v.Dir)
 	var made []runs.Backup
@@ -175,7 +175,7 @@ func TestAnImportLooksForTheLastBackup(t *testing.T) {
 
 // A backup that was missing may be back: what uses it looks again.
 func TestABackupThatIsBackCanBeUsed(t *testing.T) {
-	enginetest.Long(t)
+	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	b := v.Export("export cluster")
 	for _, command := range []string{"backups", "daily", "import cluster " + b.Run, "backups verify latest", "backups verify " + b.Run, "backups put " + b.Run + " --node 10.0.0.12 --to " + place(v, "10.0.0.12") + "/back.tgz"} {

@@ -16,7 +16,7 @@ import (
 
 // A small export that leaves out the databases is a backup, and no one may take it for all.
 func TestWhatABackupLeavesOutIsSaid(t *testing.T) {
-	enginetest.Long(t)
+	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	v.Export("export cluster --exclude-main-db --exclude-mysql")
 	if says := v.Ask("U0DAN", "clusters").Pre; !strings.Contains(says, ", without main-db, mysql)") {

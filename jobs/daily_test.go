@@ -204,7 +204,7 @@ func TestAScheduledRunThatWaitsHasNotRun(t *testing.T) {
 
 // A backup that has vanished overnight is told, also if there is an older one.
 func TestAVanishedBackupIsNotFine(t *testing.T) {
-	enginetest.Long(t)
+	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	v.Export("export cluster")
 	last := v.Export("export cluster")

@@ -70,7 +70,7 @@ func put(v *enginetest.Vault, text string) string {
 // The archive has gone from its node, connections break, and the engine is
 // restarted while it comes back.
 func TestPutOverBreaks(t *testing.T) {
-	enginetest.Long(t)
+	t.Parallel()
 	v, b, whole := kept(t, 24<<20)
 	if err := os.Remove(b.Path); err != nil {
 		t.Fatal(err)
@@ -95,7 +95,7 @@ func TestPutOverBreaks(t *testing.T) {
 // A copy that has changed is on record as altered, and the next one is taken;
 // without another, nothing is left on the node.
 func TestPutOfChangedCopies(t *testing.T) {
-	enginetest.Long(t)
+	t.Parallel()
 	second := t.TempDir()
 	v, b, whole := kept(t, 0, second)
 	if err := os.Remove(b.Path); err != nil {
@@ -132,7 +132,7 @@ func TestPutOfChangedCopies(t *testing.T) {
 
 // Without a copy, the archive comes from the node that made it.
 func TestPutFromAnotherNode(t *testing.T) {
-	enginetest.Long(t)
+	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	b := v.Export("export cluster")
 	dir := place(v, "10.0.0.12")

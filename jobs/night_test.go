@@ -18,7 +18,7 @@ import (
 // An import that its node never began, because the node went away just before, has wiped
 // nothing.
 func TestAnImportThatNeverBeganWipedNothing(t *testing.T) {
-	enginetest.Long(t)
+	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	archive := filepath.Join(v.Cluster.Path(enginetest.Filesystem, "/mnt/nas"), "old.tgz")
 	v.Export("export node " + archive)
@@ -50,7 +50,7 @@ func TestAnImportThatNeverBeganWipedNothing(t *testing.T) {
 
 // An import that has probably worked isn't offered again: it would wipe what came since.
 func TestAnImportThatMayHaveWorkedIsNotOfferedAgain(t *testing.T) {
-	enginetest.Long(t)
+	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	archive := filepath.Join(v.Cluster.Path(enginetest.Filesystem, "/mnt/nas"), "old.tgz")
 	v.Export("export node " + archive)

@@ -15,7 +15,7 @@ import (
 // Whatever becomes of a copy on this host is found, and is on record for that
 // copy alone.
 func TestVerifyReadsCopies(t *testing.T) {
-	enginetest.Long(t)
+	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	b := v.Export("export cluster")
 	v.Fetching(v.Dir)

@@ -213,7 +213,7 @@ func stored(t *testing.T, v *enginetest.Vault, also ...string) *s3test.Server {
 // An upload outlives lost connections to the node, and starts again after a
 // restart of alsbot.
 func TestFetchToBucketOverBreaks(t *testing.T) {
-	enginetest.Long(t)
+	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	if err := v.Cluster.Update(func(s *node.State) { s.ExportSize = 40 << 20 }); err != nil {
 		t.Fatal(err)
@@ -244,7 +244,7 @@ func TestFetchToBucketOverBreaks(t *testing.T) {
 
 // A file that has changed on its node becomes no object.
 func TestFetchOfAnotherFileToBucket(t *testing.T) {
-	enginetest.Long(t)
+	t.Parallel()
 	v := enginetest.NewVault(t, config.Keep{})
 	b := v.Export("export cluster")
 	server := stored(t, v)
@@ -261,7 +261,7 @@ func TestFetchOfAnotherFileToBucket(t *testing.T) {
 
 // With recipients every copy is encrypted, and the plan shows to whom.
 func TestFetchEncrypted(t *testing.T) {
-	enginetest.Long(t)
+	t.Parallel()
 	key, err := age.GenerateX25519Identity()
 	if err != nil {
 		t.Fatal(err)

@@ -130,7 +130,7 @@ import (
 func TestMain(m *testing.M) {
 	node.Main()
 	store.CheckMain()
-	// A script waits two thirds of its time. More at once only make each other slow, and then poll for longer.
+	// Scripts often wait. More than four for each core only make each other slow, and then poll for longer.
 	if err := flag.Set("test.parallel", strconv.Itoa(4*runtime.GOMAXPROCS(0))); err != nil {
 		panic(err)
 	}
