@@ -204,6 +204,7 @@ func TestNothingIsLostInARestart(t *testing.T) {
 		}
 	})
 	h := newRig(t, &config.Config{Notify: []config.Notify{hook("a", rc)}})
+	h.Hasten(time.Hour, time.Minute) // a second try could arrive after the halt, and count twice
 	h.start()
 	h.notify("kept", "a")
 	h.until(func() bool { rc.mu.Lock(); defer rc.mu.Unlock(); return rc.n > 0 })
