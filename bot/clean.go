@@ -27,7 +27,7 @@ func Masked(text string, secrets ...config.Secret) string {
 
 // text cleans text of several lines.
 func (c cleaner) text(s string) string {
-	return visible(c.secrets.mask(&keyBlock{}, newlines(kato.StripANSI(s))))
+	return visible(c.secrets.mask(&openSecrets{}, newlines(kato.StripANSI(s))))
 }
 
 // command cleans a command that people approve. What only looks like a secret stays:

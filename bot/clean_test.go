@@ -88,6 +88,11 @@ func TestSecretsAreMasked(t *testing.T) {
 		`db_password: !binary "aHVudGVyMg=="`:                                                       "aHVudGVyMg",
 		"password=“correct hunter2”":                                                                "hunter2",
 		`password = """correct hunter2"""`:                                                          "hunter2",
+		"db:\n  password: |-\n    correct\n\n    hunter2\n  host: x":                                "hunter2",
+		"03:00 web: db_password: >\n03:00 web:   hunter2\n03:00 web: host: x":                       "hunter2",
+		"ssh_key: |2 # of the deployer\n  hunter2":                                                  "hunter2",
+		"secret: token: [correct, hunter2]":                                                         "hunter2",
+		"Bearer AKIAABCDEFGHIJKLMNOP.hunter2":                                                       "hunter2",
 		"GRANT ALL TO u IDENTIFIED BY 'it''s-hunter2'":                                              "hunter2",
 		"curl -u 'admin:correct hunter2' https://api":                                               "hunter2",
 		`{"key":"-----BEGIN PRIVATE KEY-----\nMIIEow\n-----END PRIVATE KEY-----"}`:                  "MIIEow",
@@ -97,8 +102,10 @@ func TestSecretsAreMasked(t *testing.T) {
 		}
 	}
 	for in, want := range map[string]string{
-		"it hung at a prompt: “Password:”. Next: try": "it hung at a prompt: “Password:”. Next: try",
-		"kato said “password=a”. alsbot kept it":      "kato said “password=••••••”. alsbot kept it",
+		"it hung at a prompt: “Password:”. Next: try":       "it hung at a prompt: “Password:”. Next: try",
+		"a:\n  ssh_key: |\n    one\n\n    two\n  host: x\n": "a:\n  ssh_key: ••••••\n  host: x\n",
+		"motd: |\n  welcome\n":                              "motd: |\n  welcome\n",
+		"kato said “password=a”. alsbot kept it":            "kato said “password=••••••”. alsbot kept it",
 	} {
 		if got := bot.Clean(in); got != want {
 			t.Errorf("%q: %q", in, got)
@@ -146,6 +153,33 @@ func TestCleanStreamEqualsCleanWhole(t *testing.T) {
 		}
 		if out.String() != want {
 			t.Fatalf("cut at %d: %q, not %q", at, out.String(), want)
+		}
+	}
+}
+
+// Long output is cleaned in parts. A secret of several lines is masked wherever one part ends.
+func TestSecretOfSeveralLinesIsMaskedAcrossParts(t *testing.T) {
+	t.Parallel()
+	filler := strings.Repeat(strings.Repeat("x", 1023)+"\n", 64) // enough for the stream to clean what it has
+	const text = "db:\n  password: |\n    LEAK1\n\n    LEAK2\n  host: db1\n" +
+		"-----BEGIN PRIVATE KEY-----\nLEAK3\nLEAK4\n-----END PRIVATE KEY-----\ntoken: >\n  LEAK5\nend\n"
+	const want = "db:\n  password: ••••••\n  host: db1\n[private key: ••••••]\ntoken: ••••••\nend\n"
+	for at := range len(text) {
+		if at > 0 && text[at-1] != '\n' && text[at] != '\n' {
+			continue
+		}
+		var out bytes.Buffer
+		w := bot.CleanStream(&out)
+		for _, part := range []string{filler + text[:at], text[at:]} {
+			if _, err := w.Write([]byte(part)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := w.Close(); err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.TrimPrefix(out.String(), filler); got != want {
+			t.Errorf("cut after %q: %q", text[:at], got)
 		}
 	}
 }
@@ -229,13 +263,17 @@ func TestWhatIsApprovedIsNotMasked(t *testing.T) {
 	}
 }
 
-// JSON, URLs and shells escape characters of a secret.
+// JSON, URLs, HTML, SQL and shells escape characters of a secret.
 func TestSecretsAreMaskedWhenEscaped(t *testing.T) {
 	t.Parallel()
 	const odd, token, quoted = `Xk9"q<7mLEAKvw8tz`, "q7/Zk+LEAKwP0a9Lm5Rt==", "Tr0ub'LEAKdor and-3"
 	for _, in := range []string{
 		`{"with":"Xk9\"q<7mLEAKvw8tz"}`, `{"with":"Xk9\"q\u003c7mLEAKvw8tz"}`, "GET /login?t=q7%2FZk%2BLEAKwP0a9Lm5Rt%3D%3D",
 		`login 'Tr0ub'\''LEAKdor and-3'`, "?p=Tr0ub%27LEAKdor+and-3", "GET /Tr0ub%27LEAKdor%20and-3",
+		`{"with":"Xk9\"q\u003C7mLEAKvw8tz"}`, `"q7\/Zk+LEAKwP0a9Lm5Rt=="`,
+		"<td>Xk9&quot;q&lt;7mLEAKvw8tz</td>", "<td>Xk9&#34;q&#x3C;7mLEAKvw8tz</td>",
+		"GET /login/q7/Zk%2BLEAKwP0a9Lm5Rt%3D%3D", "GET /login?t=q7%2fZk%2bLEAKwP0a9Lm5Rt%3d%3d",
+		`login 'Tr0ub'"'"'LEAKdor and-3'`, "'Tr0ub''LEAKdor and-3'",
 	} {
 		if got := bot.Clean(in, odd, token, quoted); strings.Contains(got, "LEAK") || !strings.Contains(got, "••••••") {
 			t.Errorf("%s: %s", in, got)

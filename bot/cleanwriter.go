@@ -12,7 +12,7 @@ import (
 type cleanWriter struct {
 	cleaner cleaner
 	to      io.Writer
-	key     keyBlock
+	open    openSecrets
 	buf     []byte
 }
 
@@ -63,7 +63,7 @@ func (w *cleanWriter) pass(p []byte) error {
 	if len(p) == 0 {
 		return nil
 	}
-	text := w.cleaner.secrets.mask(&w.key, newlines(kato.StripANSI(string(p))))
+	text := w.cleaner.secrets.mask(&w.open, newlines(kato.StripANSI(string(p))))
 	_, err := io.WriteString(w.to, visible(text))
 	return err
 }
