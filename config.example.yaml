@@ -118,7 +118,7 @@ clusters:
   # Lower-case letters, digits, dots, - and _. Typed as @prod.
   - name: prod
     # The name that the cluster had in this file before. Its runs, queue, schedules and
-    # backups then come along. Default: none.
+    # backups then come along, also if another cluster takes that name. Default: none.
     formerly: ""            # e.g. production
     # The core node: host and port of its SSH server.
     core: 10.0.0.10:22

@@ -16,7 +16,8 @@ import (
 
 // takeAlong moves what is on record of renamed clusters to their present names, where the config says
 // `formerly`. Where it doesn't, what runs under the old name ends there. The log and the
-// cluster's channel hear of both once.
+// cluster's channel hear of both once. If records would pass to another cluster, takeAlong changes
+// nothing and returns a *config.Error.
 func takeAlong(ctx context.Context, cfg *config.Config, st store.Store, log *slog.Logger) error {
 	var came, stay []string
 	var left map[string]string
@@ -28,20 +29,17 @@ func takeAlong(ctx context.Context, cfg *config.Config, st store.Store, log *slo
 			}
 			return runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: c.Name, Text: text + "."})
 		}
+		moved, err := moveRecords(tx, cfg)
+		if err != nil {
+			return err
+		}
+		cores, err := runs.Cores(tx)
 		for _, c := range cfg.Clusters {
-			if c.Formerly == "" {
-				continue
-			}
-			found, err := runs.Rename(tx, c.Formerly, c.Name)
-			if found {
+			if slices.Contains(moved, c.Formerly) {
 				came = append(came, fmt.Sprintf("@%s is now @%s. Its runs, queue and backups came along", c.Formerly, c.Name))
 				err = errors.Join(err, tell(c, came[len(came)-1]))
 			}
-			if err != nil {
-				return fmt.Errorf("moving the records of @%s to @%s: %w", c.Formerly, c.Name, err)
-			}
 		}
-		cores, err := runs.Cores(tx)
 		left = jobs.LeftBehind(cfg, cores)
 		for _, c := range cfg.Clusters {
 			for _, name := range slices.Sorted(maps.Keys(left)) {
@@ -63,10 +61,31 @@ func takeAlong(ctx context.Context, cfg *config.Config, st store.Store, log *slo
 	return err
 }
 
-// CheckNames tells what would stay behind under former names of the config's clusters, and reports whether
-// nothing would. cores are those on record: see runs.Cores.
+// moveRecords moves the records of renamed clusters, and returns the former names that had records.
+func moveRecords(tx store.Tx, cfg *config.Config) ([]string, error) {
+	cores, err := runs.Cores(tx)
+	if err != nil {
+		return nil, err
+	}
+	present, problems := jobs.Renames(cfg, cores)
+	if len(problems) > 0 {
+		return nil, &config.Error{Problems: problems}
+	}
+	moved, err := runs.RenameAll(tx, present)
+	if err != nil {
+		return nil, fmt.Errorf("moving the records of renamed clusters: %w", err)
+	}
+	return moved, nil
+}
+
+// CheckNames tells which records would stay behind under former names of the config's clusters, or pass to another
+// cluster, and reports whether none would. cores are those on record: see runs.Cores.
 func CheckNames(cfg *config.Config, cores map[string][]string, tell func(Checked)) bool {
 	c := &checker{tell: tell, good: true}
+	_, problems := jobs.Renames(cfg, cores)
+	for _, p := range problems {
+		c.bad("config", errors.New(p.String()))
+	}
 	left := jobs.LeftBehind(cfg, cores)
 	for _, name := range slices.Sorted(maps.Keys(left)) {
 		c.bad("clusters "+left[name], errors.New(jobs.WhatStays(name, left[name])))
@@ -81,7 +100,7 @@ func (a *App) namesFit(cfg *config.Config) error {
 	left := jobs.LeftBehind(cfg, cores)
 	maps.DeleteFunc(cores, func(name string, _ []string) bool {
 		c, known := a.cfg.Cluster(name)
-		return known && c.Name != name // it has stayed behind already
+		return known && c.Name != name && left[name] != "" // it has stayed behind already
 	})
 	CheckNames(cfg, cores, func(c Checked) { err = errors.Join(err, errors.New(c.Text)) })
 	return errors.Join(err, a.store.View(context.Background(), func(tx store.Tx) (lost error) {

@@ -50,8 +50,9 @@ func (c Cluster) check(r *report, p string) {
 	c.Backup.check(r, p+".backup")
 }
 
-// checkFormerNames checks that what is on record under a former name belongs to one cluster.
-func (r *report) checkFormerNames(all []Cluster, present []string) {
+// checkFormerNames checks that what is on record under a former name belongs to one cluster. Another cluster
+// may have taken that name: only the records tell whether that is right.
+func (r *report) checkFormerNames(all []Cluster, _ []string) {
 	before := map[string]string{}
 	for i, c := range all {
 		p := at("clusters", i) + ".formerly"
@@ -60,7 +61,7 @@ func (r *report) checkFormerNames(all []Cluster, present []string) {
 			continue
 		case !nameForm().MatchString(name):
 			r.add(p, "%s isn't a name: write the cluster's former one, such as prod", shown(name))
-		case slices.Contains(present, name):
+		case name == c.Name:
 			r.add(p, "%s is still the name of a cluster in the config: remove this line", shown(name))
 		case before[name] != "":
 			r.add(p, "%s is also the former name of %s: remove one of the two lines", shown(name), before[name])

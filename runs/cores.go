@@ -42,7 +42,12 @@ func Cores(tx store.Tx) (all map[string][]string, err error) {
 
 // CoresAt does what Cores does in the file of a store that no bot uses.
 func CoresAt(ctx context.Context, path string) (all map[string][]string, err error) {
-	records, err := store.Records(ctx, path, cores.Name)
+	return CoresFrom(func(bucket string) (map[string]json.RawMessage, error) { return store.Records(ctx, path, bucket) })
+}
+
+// CoresFrom does what Cores does with a function that returns the records of a bucket.
+func CoresFrom(read func(bucket string) (map[string]json.RawMessage, error)) (all map[string][]string, err error) {
+	records, err := read(cores.Name)
 	all = map[string][]string{}
 	for name, raw := range records {
 		var marks []string

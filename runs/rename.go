@@ -4,8 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"maps"
+	"regexp"
+	"slices"
 	"strings"
 
+	"alsbot/als"
 	"alsbot/store"
 )
 
@@ -17,66 +21,148 @@ var keyedByCluster = []string{
 }
 
 // Rename moves everything on record of a cluster from its former name to the present one, and
-// reports whether there was anything. What is already there under the present name is newer, and
-// stays. IDs stay too, and so does what a run has sent to nodes. The audit log keeps
-// its entries, and gets one for each record that now reads differently.
+// reports whether there was anything. See RenameAll.
 func Rename(tx store.Tx, from, to string) (found bool, err error) {
-	old, err := OldCode(tx, from)
-	if len(old) > 0 && err == nil { // a restart since then shows in kato's history
-		newer, bad := OldCode(tx, to)
-		err = errors.Join(bad, oldCode.Put(tx, to, append(old, newer...)))
-	}
+	moved, err := RenameAll(tx, map[string]string{from: to})
+	return len(moved) > 0, err
+}
+
+// RenameAll moves everything on record of clusters from their former names, the keys of present, to
+// their present ones. All move at once, so one cluster may take the name that another gives up. It
+// returns the former names that had records. What stays under a present name is newer than what
+// arrives, and is kept. IDs stay too, and so does what a run has sent to nodes. The audit log keeps
+// its entries, and gets one for each record that now reads differently.
+func RenameAll(tx store.Tx, present map[string]string) (found []string, err error) {
+	err = joinOldCode(tx, present)
+	names := newNames{}
 	for _, bucket := range keyedByCluster {
-		moved, bad := moveKeys(tx, bucket, from, to)
-		found, err = found || moved, errors.Join(err, bad)
+		moved, bad := moveKeys(tx, bucket, present)
+		for _, from := range moved {
+			names[from] = present[from]
+		}
+		err = errors.Join(err, bad)
 	}
-	if !found || err != nil {
-		return false, err
+	if len(names) == 0 || err != nil {
+		return nil, err
 	}
-	// Values name a cluster in fields of this name only. In a text, JSON escapes the quotes.
-	fields := func(raw []byte) []byte {
-		raw = bytes.ReplaceAll(raw, []byte(`"cluster":"`+from+`"`), []byte(`"cluster":"`+to+`"`))
-		return bytes.ReplaceAll(raw, []byte(`"cluster":{"name":"`+from+`"`), []byte(`"cluster":{"name":"`+to+`"`))
+	for _, bucket := range []string{"looks", outbox.Name, notifications.Name} {
+		err = errors.Join(err, eachNaming(tx, bucket, names.inJSON, func(key string, now []byte) error { return tx.Put(bucket, key, now) }))
 	}
-	err = UpdateBackups(tx, to, func(b Backup) (Backup, bool) {
+	err = errors.Join(err, renameSchedules(tx, names), eachNaming(tx, records.Name, names.inJSON, func(id string, now []byte) error {
+		r, err := must(tx, id)
+		if err != nil {
+			return err
+		}
+		return revise(tx, r, System, func(tx store.Tx) error { return renameRun(tx, id, r.Request.Cluster, names, now) })
+	}))
+	found = slices.Sorted(maps.Keys(names))
+	for _, from := range found {
+		to := names[from]
+		err = errors.Join(err, renameBackups(tx, from, to), Note(tx, Entry{By: System, Action: actionRenamed, Cluster: to, Detail: names.say(from)}))
+	}
+	return found, err
+}
+
+// newNames holds the present names of clusters by their former ones.
+type newNames map[string]string
+
+var (
+	// Values name a cluster in these fields only. In a text, JSON escapes the quotes.
+	clusterField = regexp.MustCompile(`"cluster":(\{"name":)?"[^"]+"`)
+	offersField  = regexp.MustCompile(`"offers":\[("(\\.|[^"\\])*",?)*\]`)
+	clusterWord  = regexp.MustCompile(` @[a-z0-9._-]+`)
+)
+
+// inJSON returns a record with the present names. That includes the commands behind a run's buttons,
+// which would otherwise reach the cluster that has taken a former name.
+func (n newNames) inJSON(raw []byte) []byte {
+	raw = clusterField.ReplaceAllFunc(raw, func(field []byte) []byte {
+		name := bytes.LastIndexByte(field[:len(field)-1], '"') + 1
+		if to, ok := n[string(field[name:len(field)-1])]; ok {
+			return []byte(string(field[:name]) + to + `"`)
+		}
+		return field
+	})
+	return offersField.ReplaceAllFunc(raw, func(offers []byte) []byte {
+		return clusterWord.ReplaceAllFunc(offers, func(word []byte) []byte { return []byte(n.inCommand(string(word))) })
+	})
+}
+
+// inCommand returns a command with the present name of the cluster at its end.
+func (n newNames) inCommand(command string) string {
+	for from, to := range n {
+		if words, ok := strings.CutSuffix(command, " @"+from); ok {
+			return words + " @" + to
+		}
+	}
+	return command
+}
+
+// say returns what the audit log says of a record of a cluster. A record of another cluster, or of none,
+// only refers to renamed ones.
+func (n newNames) say(cluster string) string {
+	var all []string
+	for _, from := range slices.Sorted(maps.Keys(n)) {
+		if from == cluster || n[cluster] == "" {
+			all = append(all, "@"+from+" is now @"+n[from])
+		}
+	}
+	return strings.Join(all, ", ")
+}
+
+// joinOldCode adds what patches left undone under a former name to what stays under the present one. A
+// restart since then shows in kato's history.
+func joinOldCode(tx store.Tx, present map[string]string) (err error) {
+	for from, to := range present {
+		old, bad := OldCode(tx, from)
+		if _, leaves := present[to]; len(old) > 0 && bad == nil && !leaves {
+			var newer []als.OldCode
+			newer, bad = OldCode(tx, to)
+			bad = errors.Join(bad, oldCode.Put(tx, to, append(old, newer...)))
+		}
+		err = errors.Join(err, bad)
+	}
+	return err
+}
+
+// moveKeys gives the keys of clusters their present names, and returns the former names that had keys.
+func moveKeys(tx store.Tx, bucket string, present map[string]string) (found []string, err error) {
+	var leave []string
+	arrive := map[string][]byte{}
+	for from, to := range present {
+		before := len(leave)
+		err = errors.Join(err, tx.Scan(bucket, from, "", false, func(key string, value []byte) bool {
+			if rest := key[len(from):]; rest == "" || rest[0] == '/' || strings.HasPrefix(rest, besideIt+"/") {
+				leave, arrive[to+rest] = append(leave, key), value
+			}
+			return true
+		}))
+		if len(leave) > before {
+			found = append(found, from)
+		}
+	}
+	for _, key := range leave {
+		err = errors.Join(err, tx.Delete(bucket, key))
+	}
+	for key, value := range arrive {
+		newer, bad := tx.Get(bucket, key)
+		if newer == nil && bad == nil {
+			bad = tx.Put(bucket, key, value)
+		}
+		err = errors.Join(err, bad)
+	}
+	return found, err
+}
+
+// renameBackups corrects the backups whose keys have moved to a cluster's present name.
+func renameBackups(tx store.Tx, from, to string) error {
+	return UpdateBackups(tx, to, func(b Backup) (Backup, bool) {
 		old := b.Cluster == from
 		if old {
 			b.Cluster, b.Former = to, cmp.Or(b.Former, from) // which the archive's name has in it
 		}
 		return b, old
 	})
-	for _, bucket := range []string{"looks", outbox.Name, notifications.Name} {
-		err = errors.Join(err, eachNaming(tx, bucket, fields, func(key string, now []byte) error { return tx.Put(bucket, key, now) }))
-	}
-	err = errors.Join(err, eachNaming(tx, records.Name, fields, func(id string, now []byte) error {
-		r, err := must(tx, id)
-		if err != nil {
-			return err
-		}
-		return revise(tx, r, System, func(tx store.Tx) error { return renameRun(tx, id, from, to, now, fields) })
-	}))
-	return true, errors.Join(err, renameSchedules(tx, from, to), Note(tx, Entry{By: System, Action: actionRenamed, Cluster: to, Detail: renaming(from, to)}))
-}
-
-func renaming(from, to string) string { return "@" + from + " is now @" + to }
-
-// moveKeys gives the keys of a cluster its present name.
-func moveKeys(tx store.Tx, bucket, from, to string) (found bool, err error) {
-	rows := map[string][]byte{}
-	err = tx.Scan(bucket, from, "", false, func(key string, value []byte) bool {
-		if rest := key[len(from):]; rest == "" || rest[0] == '/' || strings.HasPrefix(rest, besideIt+"/") {
-			rows[rest] = value
-		}
-		return true
-	})
-	for rest, value := range rows {
-		newer, bad := tx.Get(bucket, to+rest)
-		if newer == nil && bad == nil {
-			bad = tx.Put(bucket, to+rest, value)
-		}
-		err = errors.Join(err, bad, tx.Delete(bucket, from+rest))
-	}
-	return len(rows) > 0, err
 }
 
 // eachNaming calls fn for each value that fields changes, with what it becomes.
@@ -96,10 +182,10 @@ func eachNaming(tx store.Tx, bucket string, fields func([]byte) []byte, fn func(
 }
 
 // renameRun writes a run with the present name of its cluster, and its approval.
-func renameRun(tx store.Tx, id, from, to string, now []byte, fields func([]byte) []byte) error {
+func renameRun(tx store.Tx, id, from string, names newNames, now []byte) error {
 	approval, err := tx.Get(approvals.Name, id)
 	if approval != nil {
-		err = tx.Put(approvals.Name, id, fields(approval))
+		err = tx.Put(approvals.Name, id, names.inJSON(approval))
 	}
 	if err = errors.Join(err, tx.Put(records.Name, id, now)); err != nil {
 		return err
@@ -108,21 +194,19 @@ func renameRun(tx store.Tx, id, from, to string, now []byte, fields func([]byte)
 	if err != nil {
 		return err
 	}
-	if command, ok := strings.CutSuffix(r.Text, " @"+from); ok {
-		r.Text = command + " @" + to
-	}
-	if r.State == Running {
+	r.Text = names.inCommand(r.Text)
+	if r.State == Running && names[from] != "" {
 		r.Former = cmp.Or(r.Former, from)
 	}
-	return errors.Join(records.Put(tx, id, r), Record(tx, System, actionRenamed, id, renaming(from, to)))
+	return errors.Join(records.Put(tx, id, r), Record(tx, System, actionRenamed, id, names.say(from)))
 }
 
 // renameSchedules keeps a schedule's history: with another command, it would begin anew.
-func renameSchedules(tx store.Tx, from, to string) error {
+func renameSchedules(tx store.Tx, names newNames) error {
 	var of []Schedule
 	err := Schedules.Scan(tx, store.Range{}, func(_ string, s Schedule) bool {
-		if command, ok := strings.CutSuffix(s.Command, " @"+from); ok {
-			s.Command = command + " @" + to
+		if command := names.inCommand(s.Command); command != s.Command {
+			s.Command = command
 			of = append(of, s)
 		}
 		return true

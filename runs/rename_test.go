@@ -26,7 +26,7 @@ func TestNothingKeepsAFormerName(t *testing.T) {
 		c.Notify = []config.Notify{{Name: "oncall", On: []string{"failed"}}}
 	})
 	var ids []string
-	for _, command := range []string{"export cluster", "status", "patch install", "daily"} {
+	for _, command := range []string{"export cluster", "patch status", "patch install", "daily", "status"} {
 		ids = append(ids, h.Run("U0ANN", command))
 		h.Until(ids[len(ids)-1], runs.Succeeded, runs.Awaiting)
 	}
@@ -55,6 +55,10 @@ func TestNothingKeepsAFormerName(t *testing.T) {
 	rename(false)
 	if v, err := runs.VerifyAudit(t.Context(), st, runs.AuditHead{}); err != nil || v.Runs < len(ids) {
 		t.Errorf("the audit log: %+v, %v", v, err)
+	}
+	patches, _, err := runs.NewLedger(st).Load(t.Context(), ids[1])
+	if offers := patches.Offers(); err != nil || len(offers) == 0 || !strings.HasSuffix(offers[0], " @prod-eu") {
+		t.Errorf("its buttons ask for %q, %v", offers, err)
 	}
 	if err := st.Close(); err != nil {
 		t.Fatal(err)
