@@ -65,8 +65,8 @@ func listen(ctx context.Context, cfg config.Admin, health, local http.Handler, t
 // listenSocket replaces a socket that an earlier bot left. The store's lock
 // has already ruled out that another bot of this installation is alive.
 func listenSocket(ctx context.Context, path string) (net.Listener, error) {
-	if info, err := os.Lstat(path); err == nil && info.Mode().Type() != os.ModeSocket {
-		return nil, fmt.Errorf("admin.socket: %s exists but isn't a socket: set another path, or move that file away", path)
+	if err := notASocket(path); err != nil {
+		return nil, err
 	}
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("taking over the socket %s (admin.socket): %w", path, err)
@@ -78,6 +78,14 @@ func listenSocket(ctx context.Context, path string) (net.Listener, error) {
 		return nil, fmt.Errorf("listening on the socket %s (admin.socket): %w", path, err)
 	}
 	return l, nil
+}
+
+// notASocket returns an error if a file of another kind has the socket's path.
+func notASocket(path string) error {
+	if info, err := os.Lstat(path); err == nil && info.Mode().Type() != os.ModeSocket {
+		return fmt.Errorf("admin.socket: %s exists but isn't a socket: set another path, or move that file away", path)
+	}
+	return nil
 }
 
 // AtSocket returns a client of the bot that listens on a socket, whatever the host of its URLs.

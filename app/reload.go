@@ -6,12 +6,11 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
 
-	"alsbot/bot"
 	"alsbot/config"
 )
 
@@ -23,7 +22,10 @@ var ErrReload = errors.New("the config is reloaded")
 type Reloader struct {
 	Load func() (*config.Config, error)
 	Log  *slog.Logger
+	// Running is the config that this process was started with. Reload refuses one with another store.
+	Running *config.Config
 
+	alone  sync.Mutex // two checks at once would find each other's trial of a port
 	stop   context.CancelCauseFunc
 	wanted atomic.Bool
 	serves atomic.Pointer[App]
@@ -83,27 +85,33 @@ func (r *Reloader) TakeUpSecrets(ctx context.Context, cfg *config.Config) {
 			done = now
 			if edited, err := r.changed(cfg); err == nil && edited {
 				r.Log.Warn("the file of a secret has changed, and so has the config: to use both, run `alsbot reload`")
-			} else if r.Reload() == nil { // which says what is wrong
+			} else if err := r.Reload(); err == nil { // which says what is wrong
 				return
+			} else if errors.As(err, new(etcdError)) {
+				done = 0 // etcd may be back, or know the new password, at the next look
 			}
 		}
 		last = now
 	}
 }
 
-// Reload stops the bot so that it starts again, if the config has no mistake. Else
+// Reload stops the bot so that it starts again, if it can start with the config. Else
 // the bot continues with the config that it has. Only the function that Run calls,
 // and what it starts, may call Reload.
 func (r *Reloader) Reload() error {
+	r.alone.Lock()
+	defer r.alone.Unlock()
 	cfg, err := r.Load()
+	why := "the config has mistakes"
 	if err == nil {
-		err = canStart(cfg)
-	}
-	if a := r.serves.Load(); err == nil && a != nil {
-		err = a.namesFit(cfg)
+		s := restart{running: r.Running, serving: r.serves.Load(), next: cfg}
+		if s.serving != nil {
+			s.running = s.serving.cfg
+		}
+		why, err = "a start with this config would fail or lose records", s.check(context.Background())
 	}
 	if err != nil {
-		err = fmt.Errorf("the config has mistakes, so alsbot keeps using the previous one: %w", err)
+		err = fmt.Errorf("%s, so alsbot keeps using the previous one: %w", why, err)
 		r.Log.Error("not reloaded", "error", err)
 		return err
 	}
@@ -113,19 +121,12 @@ func (r *Reloader) Reload() error {
 	return nil
 }
 
-// canStart returns what would keep a bot with this config from starting.
-func canStart(cfg *config.Config) error {
-	_, err := bot.Dial(cfg.Slack, slog.New(slog.DiscardHandler))
-	return errors.Join(err, storeRoom(cfg))
-}
-
 // startAgain starts the program anew, also if it was replaced by another version. It
 // returns only after an error.
 func startAgain() error {
-	program, err := os.Executable()
+	program, err := ownProgram()
 	if err != nil {
-		return fmt.Errorf("finding the program to start again: %w", err)
+		return err
 	}
-	program = strings.TrimSuffix(program, " (deleted)")
 	return fmt.Errorf("starting %s again: %w", program, syscall.Exec(program, os.Args, os.Environ())) //nolint:gosec // it is this program, as it was called
 }

@@ -215,7 +215,7 @@ func (c *cli) serve() *cobra.Command {
 			for _, w := range cfg.Warnings {
 				log.Warn(w)
 			}
-			r := &app.Reloader{Load: c.load, Log: log}
+			r := &app.Reloader{Load: c.load, Log: log, Running: cfg}
 			how.Reload, how.Changed = r.Reload, func() bool { return r.Changed(cfg) }
 			err = r.Run(cmd.Context(), func(ctx context.Context) error {
 				defer outlive(r)()
@@ -298,7 +298,7 @@ func (c *cli) check() *cobra.Command {
 				}
 			}
 			good := app.Check(cmd.Context(), cfg, connect, tell)
-			good = app.CheckNames(cfg, coresOnRecord(cmd.Context(), cfg), tell) && good
+			good = app.CheckNames(cfg, coresOnRecord(cmd.Context(), cfg, connect), tell) && good
 			if targets {
 				good = app.CheckNotify(cmd.Context(), cfg, tell) && good
 			}
@@ -329,14 +329,16 @@ func (c *cli) check() *cobra.Command {
 // answerTime is how long the check waits for the running bot.
 const answerTime = 5 * time.Second
 
-// coresOnRecord returns what runs.Cores does, from the running bot or the file of its store; nil if
-// neither tells.
-func coresOnRecord(ctx context.Context, cfg *config.Config) (cores map[string][]string) {
+// coresOnRecord returns what runs.Cores does, from the running bot or its store; nil if neither tells.
+// etcd is asked only with connect.
+func coresOnRecord(ctx context.Context, cfg *config.Config, connect bool) (cores map[string][]string) {
 	asking, stop := context.WithTimeout(ctx, answerTime)
 	defer stop()
 	err := newLocal(cfg.Admin.Socket).decode(asking, http.MethodGet, "/cores", nil, &cores)
 	if err != nil && cfg.Store.Engine == "bolt" {
 		cores, _ = runs.CoresAt(ctx, cfg.Store.Path) // the check of the store says what is wrong with it
+	} else if err != nil && connect {
+		cores, _ = app.CoresInEtcd(ctx, cfg)
 	}
 	return cores
 }

@@ -19,7 +19,12 @@ func (c *cli) reload() *cobra.Command {
 				return err
 			}
 			var mistakes string
-			if err := l.decode(cmd.Context(), http.MethodPost, "/reload", nil, &mistakes); err != nil {
+			err = l.decode(cmd.Context(), http.MethodPost, "/reload", nil, &mistakes)
+			if said := (advised{}); errors.Is(err, errNotRunning) && errors.As(err, &said) {
+				said.next += ". If it runs and you have changed admin.socket, restart it"
+				return said
+			}
+			if err != nil {
 				return err
 			}
 			if mistakes != "" {

@@ -64,7 +64,8 @@ func bot(ctx context.Context, path string) error {
 		return err
 	}
 	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
-	r := &app.Reloader{Load: func() (*config.Config, error) { return config.Load(path, os.Environ(), jobs.CheckCommands) }, Log: log}
+	load := func() (*config.Config, error) { return config.Load(path, os.Environ(), jobs.CheckCommands) }
+	r := &app.Reloader{Load: load, Log: log, Running: cfg}
 	return r.Run(ctx, func(ctx context.Context) error {
 		how := app.Start{Reload: r.Reload}
 		if err := how.StandBy(ctx, cfg, log); ctx.Err() != nil {
@@ -76,6 +77,7 @@ func bot(ctx context.Context, path string) error {
 		if err != nil {
 			return err
 		}
+		r.Serves(a)
 		return a.Run(ctx)
 	})
 }
