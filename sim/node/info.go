@@ -26,6 +26,10 @@ func (k *kato) version() int {
 	if k.faults.down(node) {
 		return k.fail("ssh: connect to host %s port 22: Connection refused", node)
 	}
+	if k.s.Foreign {
+		k.out.raw("kato, the administration tool\nRelease:\tv" + lastWord(m.Version) + " (build 1187)")
+		return 0
+	}
 	k.out.line("%s", m.Version)
 	return 0
 }
@@ -37,6 +41,10 @@ func (k *kato) nodeList() int {
 			nodes[ip] = m.roles()
 		}
 		k.out.json(nodes)
+		return 0
+	}
+	if k.s.Foreign {
+		k.foreignNodes()
 		return 0
 	}
 	between := " "

@@ -82,6 +82,7 @@ func runKato(root string, argv []string) int {
 	k.gen = k.gen.at(k.bareVersion())
 	k.faults = faults{all: s.Faults, node: k.node, line: strings.Join(argv, " ")}
 	k.out = newOutput(os.Stdout, k.faults)
+	k.out.foreign = s.Foreign
 	status := k.dispatch()
 	if forced, ok := k.faults.exit(); ok {
 		return forced
@@ -240,7 +241,7 @@ func (k *kato) target() string {
 
 // log records an administrative command in kato.log and the history.
 func (k *kato) log(status int) {
-	if !k.cmd.admin || k.has("status") {
+	if !k.cmd.admin || k.has("status") || k.dry {
 		return
 	}
 	word := "succeeded"
@@ -254,6 +255,9 @@ func (k *kato) log(status int) {
 			s.History = s.History[len(s.History)-500:]
 		}
 	})
+	if k.s.Foreign { // The only real sample of the log has a command without arguments.
+		line = "kato " + k.cmd.words
+	}
 	k.appendLog(k.node, "kato.log", fmt.Sprintf("[info] (%d) INVOKE-ADMIN-ACTION {\"command\": %q,\"status\": %q}", os.Getpid(), line, word))
 }
 

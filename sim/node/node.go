@@ -43,6 +43,7 @@ type Options struct {
 	Fresh   bool          // the first user isn't set up, and the cluster is empty
 	Version string        // as kato version prints it; the default is the profile's
 	Shape   string        // of patch status: A, B or C; the default is the profile's
+	Foreign bool          // kato prints every invented layout in a second style: see foreign.go
 	Seed    int64         // for the content of exports
 	Pace    time.Duration // how long one task of kato takes; 0 for tests, a second for people
 	// ExportSize is the approximate size of an exported archive in bytes;

@@ -20,6 +20,7 @@ type output struct {
 	lines   int
 	hostile string // not yet printed
 	noise   noise
+	foreign bool // see foreign.go
 }
 
 func newOutput(w *os.File, f faults) *output {
@@ -33,6 +34,9 @@ func newOutput(w *os.File, f faults) *output {
 
 // line prints one line.
 func (o *output) line(format string, args ...any) {
+	if other, has := foreignLines[format]; has && o.foreign {
+		format = other
+	}
 	o.begin()
 	o.write(fmt.Sprintf(format, args...))
 	o.end()
@@ -40,21 +44,26 @@ func (o *output) line(format string, args ...any) {
 
 // heading prints a section's heading.
 func (o *output) heading(format string, args ...any) {
+	if o.foreign {
+		o.line("")
+		o.line("=== %s ===", foreignVerbs.Replace(fmt.Sprintf(format, args...)))
+		return
+	}
 	o.line("-----> "+format, args...)
 }
 
 // task prints a task, runs it for at least the pace of a task, and prints its
 // result.
 func (o *output) task(pace time.Duration, what string, do func() bool) bool {
+	text, results := fmt.Sprintf("%-*s", okColumn, what), map[bool]string{true: "ok", false: "failed"}
+	if o.foreign {
+		text, results = foreignTask(what), map[bool]string{true: "[ OK ]", false: "[FAIL]"}
+	}
 	o.begin()
-	o.write(fmt.Sprintf("%-*s", okColumn, what))
+	o.write(text)
 	time.Sleep(pace)
 	ok := do()
-	if ok {
-		o.write(o.noise.paint("ok"))
-	} else {
-		o.write(o.noise.paint("failed"))
-	}
+	o.write(o.noise.paint(results[ok]))
 	o.end()
 	return ok
 }
@@ -66,14 +75,17 @@ func (o *output) raw(text string) {
 	}
 }
 
-// json prints a value as JSON on one line.
+// json prints a value as JSON: on one line, or in the foreign style with a line for each value.
 func (o *output) json(v any) {
 	b, err := json.Marshal(v)
+	if o.foreign {
+		b, err = json.MarshalIndent(v, "", "  ")
+	}
 	if err != nil {
 		o.line("%s", err)
 		return
 	}
-	o.line("%s", b)
+	o.raw(string(b))
 }
 
 func (o *output) begin() {

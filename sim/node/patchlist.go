@@ -65,6 +65,10 @@ func (k *kato) patchJSON(list []listed) {
 	if !k.has("quiet") {
 		k.out.heading("Updating patch manifest")
 	}
+	if k.s.Foreign {
+		k.foreignPatchJSON(list)
+		return
+	}
 	objects := []object{}
 	for _, p := range list {
 		objects = append(objects, object{p.ID, p.Name, p.Description, p.Severity, p.Roles, orEmpty(p.Installed), orEmpty(p.missing)})

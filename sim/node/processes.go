@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -18,6 +19,9 @@ var jobCommands = map[string]string{"export": "data export --cluster /mnt/nas/by
 // each kato on this node, and the job of the fault busy. That job is on the
 // core unless the fault names another node. ps reveals nothing about the host.
 func (t *tool) ps() int {
+	if slices.Contains(t.args, "axeww") {
+		return t.supervised()
+	}
 	fmt.Println("    1 /sbin/init\n  812 /usr/sbin/sshd -D")
 	line := "%5d ruby /home/" + t.s.User + "/bin/kato %s\n"
 	if job := t.all["busy@"+t.node]; job != "" || t.node == t.s.Core && t.all["busy"] != "" {
@@ -29,6 +33,31 @@ func (t *tool) ps() int {
 	for _, p := range processesUnder(t.root) {
 		if _, args, ok := strings.Cut(p.commandLine(), "\x00"); ok && strings.Contains(p.env, "\x00"+toolEnv+"=kato\x00") {
 			fmt.Printf(line, p.pid, strings.ReplaceAll(args, "\x00", " "))
+		}
+	}
+	return 0
+}
+
+// supervised lists supervisord and the processes of the node's roles as `ps axeww -o pid= -o ppid= -o args=` does. A
+// process gets a new ID at each start of its role. Servers that overwrite their title show no environment, as real ones.
+func (t *tool) supervised() int {
+	const supervisord = 900
+	fmt.Printf("    1     0 /sbin/init\n%5d     1 /usr/bin/python /usr/bin/supervisord -n HOME=/home/%s\n", supervisord, t.s.User)
+	listed := map[string]bool{}
+	for i, r := range allRoles() {
+		role := t.machine().Roles[r.name]
+		if role == nil || !slices.Contains([]string{"RUNNING", "STARTING"}, role.Now(time.Now())) {
+			continue
+		}
+		for j, name := range r.processes {
+			command := "ruby bin/server SUPERVISOR_ENABLED=1 SUPERVISOR_PROCESS_NAME=" + name + " SUPERVISOR_GROUP_NAME=" + name
+			if strings.Contains(name, "nginx") || strings.HasSuffix(name, "_redis") {
+				command = name + ": master process"
+			}
+			if !listed[name] {
+				fmt.Printf("%5d %5d %s\n", 1000+role.Restarts*200+i*10+j, supervisord, command)
+			}
+			listed[name] = true
 		}
 	}
 	return 0

@@ -107,7 +107,7 @@ func (g generation) at(version string) generation {
 // firstState returns the state of a healthy cluster on its first day.
 func firstState(o Options, g generation) *State {
 	s := &State{
-		Profile: o.Profile, User: o.User, Pace: o.Pace, Shape: o.Shape, Seed: o.Seed, ExportSize: o.ExportSize,
+		Profile: o.Profile, User: o.User, Pace: o.Pace, Shape: o.Shape, Foreign: o.Foreign, Seed: o.Seed, ExportSize: o.ExportSize,
 		Core:   o.Nodes[0].IP,
 		Nodes:  map[string]*Machine{},
 		Faults: map[string]string{},

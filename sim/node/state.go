@@ -21,8 +21,9 @@ type State struct {
 	Profile string              `json:"profile"`
 	Core    string              `json:"core"`
 	User    string              `json:"user"`
-	Pace    time.Duration       `json:"pace,omitempty"`  // how long one task of kato takes
-	Shape   string              `json:"shape,omitempty"` // of patch status: A, B or C
+	Pace    time.Duration       `json:"pace,omitempty"`    // how long one task of kato takes
+	Shape   string              `json:"shape,omitempty"`   // of patch status: A, B or C
+	Foreign bool                `json:"foreign,omitempty"` // kato prints in the style of foreign.go
 	Seed    int64               `json:"seed,omitempty"`
 	Nodes   map[string]*Machine `json:"nodes"`
 	Config  map[string]any      `json:"config"` // component, then nested keys

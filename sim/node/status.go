@@ -43,6 +43,10 @@ func (k *kato) status() int {
 		k.out.json(all)
 		return 0
 	}
+	if k.s.Foreign {
+		k.foreignStatus(all)
+		return 0
+	}
 	for _, ip := range k.s.ips() {
 		if k.faults.value("variant") == "table" {
 			for _, name := range k.s.Nodes[ip].roles() {
@@ -120,11 +124,11 @@ func (k *kato) processList() int {
 	wanted := func(p string) bool {
 		return len(k.args) == 0 || strings.Contains(" "+strings.Join(k.args, " ")+" ", " "+p+" ")
 	}
-	result := map[string]map[string]string{}
+	result, text := map[string]map[string]string{}, !k.has("json") && !k.s.Foreign
 	for _, ip := range nodes {
 		order, all := k.processes(ip, states[ip])
 		result[ip] = map[string]string{}
-		if k.has("cluster") && !k.has("json") {
+		if k.has("cluster") && text {
 			k.out.line("%s", ip)
 		}
 		for _, p := range order {
@@ -132,10 +136,13 @@ func (k *kato) processList() int {
 				continue
 			}
 			result[ip][p] = all[p]
-			if !k.has("json") {
+			if text {
 				k.out.line("%-30s %s", p, k.out.noise.paint(all[p]))
 			}
 		}
+	}
+	if k.s.Foreign {
+		return k.foreignProcesses(nodes, result)
 	}
 	if k.has("json") {
 		k.out.json(result)

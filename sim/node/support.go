@@ -27,6 +27,10 @@ func (k *kato) history() int {
 	if node := k.flags["node"]; node != "" {
 		events = slices.DeleteFunc(events, func(e Event) bool { return e.Node != node })
 	}
+	if k.s.Foreign {
+		k.foreignHistory(events)
+		return 0
+	}
 	if k.has("json") {
 		k.out.json(events)
 		return 0

@@ -41,6 +41,7 @@ type Options struct {
 	Profile string // kato's profile; see package node
 	Version string // kato's version; the default is the profile's
 	Shape   string // shape of patch status; the default is the profile's
+	Foreign bool   // kato prints its invented layouts in a second style
 	User    string // the system user; default helion
 	// Fresh adds a second cluster, @fresh, that isn't set up yet and has no
 	// rabbit role. Its nodes know the first cluster's core as OldCore.
@@ -103,7 +104,8 @@ const OldCore = "old-core.example.com"
 
 // nodes starts the clusters.
 func (s *Scene) nodes(o Options) (err error) {
-	n := node.Options{Dir: filepath.Join(o.Dir, "nodes"), Profile: o.Profile, Version: o.Version, Shape: o.Shape, User: o.User, Pace: o.Pace}
+	n := node.Options{Dir: filepath.Join(o.Dir, "nodes"), Profile: o.Profile, Version: o.Version, Shape: o.Shape, User: o.User,
+		Pace: o.Pace, Foreign: o.Foreign}
 	if s.Cluster, err = node.Start(n); err != nil || !o.Fresh {
 		return err
 	}
