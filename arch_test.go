@@ -18,8 +18,9 @@ var below = map[string][]string{
 	"alsbot/backups":           {"alsbot/als/kato"},
 	"alsbot/als/kato":          nil,
 	"alsbot/als/state":         nil,
-	"alsbot/als/when":          nil,
-	"alsbot/config":            nil,
+	"alsbot/als/when":          {"alsbot/internal/calendar"},
+	"alsbot/config":            {"alsbot/internal/calendar"},
+	"alsbot/internal/calendar": nil,
 	"alsbot/copies":            {"alsbot/als", "alsbot/backups", "alsbot/config", "alsbot/store"},
 	"alsbot/copies/s3test":     {"alsbot/config"}, // for tests
 	"alsbot/executor":          {"alsbot/crashpoint"},

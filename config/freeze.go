@@ -1,10 +1,15 @@
 package config
 
-import "time"
+import (
+	"errors"
+	"time"
+
+	"alsbot/internal/calendar"
+)
 
 // Freeze is a span of days on which no change starts.
 type Freeze struct {
-	From         string   `koanf:"from"` // the first day: 2026-12-20, or 12-20 for every year
+	From         string   `koanf:"from"` // the first day: 2026-12-20 or 20 Dec 2026; without a year, that of every year
 	To           string   `koanf:"to"`   // the last day
 	Reason       string   `koanf:"reason"`
 	Clusters     []string `koanf:"clusters"` // none means all
@@ -13,10 +18,10 @@ type Freeze struct {
 
 // Ends returns the end of the freeze if a time is in it, and else the zero time. Days are those of that time's zone.
 func (f Freeze) Ends(at time.Time) time.Time {
-	from, _ := parseDay(f.From)
-	to, _ := parseDay(f.To)
+	from, _ := calendar.Read(f.From)
+	to, _ := calendar.Read(f.To)
 	years := []int{0}
-	if from.Year() == 0 {
+	if calendar.Yearly(from) {
 		years = []int{at.Year() - 1, at.Year()}
 	}
 	for _, year := range years {
@@ -31,25 +36,25 @@ func (f Freeze) Ends(at time.Time) time.Time {
 	return time.Time{}
 }
 
-func parseDay(text string) (time.Time, error) {
-	if day, err := time.Parse("01-02", text); err == nil {
-		return day, nil
+// day reads a day. It reports a text that has no reading, or several.
+func (r *report) day(p, text string) (d time.Time, ok bool) {
+	d, err := calendar.Read(text)
+	if errors.Is(err, calendar.ErrNoDay) {
+		r.add(p, "%s %v: write it like 2026-12-20 or 20 Dec 2026, or like 20 Dec for every year", shown(text), err)
+	} else if err != nil {
+		r.add(p, "%s %v: write the one that you mean", shown(text), err)
 	}
-	return time.Parse(time.DateOnly, text)
+	return d, err == nil
 }
 
 func (f Freeze) check(r *report, p string, clusters []string) {
-	const noDay = "%q isn't a day: write it like 2026-12-20, or 12-20 for every year"
-	from, badFrom := parseDay(f.From)
-	switch to, badTo := parseDay(f.To); {
-	case badFrom != nil:
-		r.add(p+".from", noDay, f.From)
-	case badTo != nil:
-		r.add(p+".to", noDay, f.To)
-	case len(f.From) != len(f.To):
+	from, hasFrom := r.day(p+".from", f.From)
+	switch to, hasTo := r.day(p+".to", f.To); {
+	case !hasFrom || !hasTo:
+	case calendar.Yearly(from) != calendar.Yearly(to):
 		r.add(p+".to", "write both days with their year, or both without")
-	case from.Year() > 0 && to.Before(from):
-		r.add(p+".to", "%s is before the first day, %s", f.To, f.From)
+	case !calendar.Yearly(from) && to.Before(from):
+		r.add(p+".to", "%s is before the first day, %s", to.Format("2 Jan 2006"), from.Format("2 Jan 2006"))
 	}
 	r.required(p+".reason", f.Reason)
 	for i, name := range f.Clusters {

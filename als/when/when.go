@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"alsbot/internal/calendar"
 )
 
 // Full writes a time with its day and its zone. Start, End and Since read it back in that zone.
@@ -113,15 +115,15 @@ func read(text string, now time.Time) (p phrase, err error) {
 		return p, nil
 	}
 	words := p.takeZone(strings.Fields(text))
-	for i := 0; i < len(words); i++ {
-		word := strings.ToLower(words[i])
-		switch {
-		case i+1 < len(words) && p.takeDate(word+" "+words[i+1], "2 Jan", "Jan 2", "2 January", "January 2"):
-			i++
-		case word == "at", word == "on", p.takeDate(word, time.DateOnly, "2.1.2006", "2.1.", "1/2", "2/1"), p.takeDay(word), p.takeClock(word):
-		default:
+	for len(words) > 0 {
+		taken, err := p.takeDate(words)
+		if err != nil {
+			return p, err
+		}
+		if word := strings.ToLower(words[0]); taken == 0 && word != "at" && word != "on" && !p.takeDay(word) && !p.takeClock(word) {
 			return p, errNoTime
 		}
+		words = words[max(taken, 1):]
 	}
 	if strings.Contains(strings.ToLower(text), "tonight") && p.hours != nil && !p.explicit {
 		p.hours = []int{((p.hours[0]+6)%12 + 18) % 24} // from 18:00 to 05:59
@@ -151,25 +153,33 @@ func (p *phrase) takeZone(words []string) []string {
 	return words
 }
 
-func (p *phrase) takeDate(text string, layouts ...string) bool {
-	var dates []time.Time
-	for _, layout := range layouts {
-		if date, err := time.Parse(layout, text); err == nil && !slices.Contains(dates, date) {
-			dates = append(dates, date)
+// dateForm matches the words that can be a date beside a time of day. It leaves out what can be an hour or a range of hours:
+// the 11 of "20 Dec 11", 14.10 and 10-12.
+var dateForm = regexp.MustCompile(`(?i)^(\S+ \S+ \d{4}|\d\S* [a-z]\S+|[a-z]\S+ \d\S*|\d+/\d+|\d+\.\d+\.|\d+[./-]\w+[./-]\d+)$`)
+
+// takeDate reads the date that the words begin with, and returns how many words it has: 0 if there is no date.
+func (p *phrase) takeDate(words []string) (taken int, err error) {
+	for n := min(len(words), 3); n > 0; n-- {
+		text := strings.Join(words[:n], " ")
+		dates := calendar.Readings(text)
+		if dates == nil || !dateForm.MatchString(text) {
+			continue
 		}
-	}
-	if dates == nil {
-		return false
-	}
-	if p.twofold, p.yearly = len(dates) > 1, dates[0].Year() == 0; !p.yearly {
-		p.from = dates[0].In(p.from.Location())
-	}
-	p.days = append(p.days, func(day time.Time) bool {
-		return slices.ContainsFunc(dates, func(d time.Time) bool {
-			return d.Month() == day.Month() && d.Day() == day.Day() && (d.Year() == 0 || d.Year() == day.Year())
+		if p.twofold, p.yearly = len(dates) > 1, calendar.Yearly(dates[0]); !p.yearly {
+			date, err := calendar.Read(text)
+			if err != nil {
+				return 0, err
+			}
+			p.from = date.In(p.from.Location())
+		}
+		p.days = append(p.days, func(t time.Time) bool {
+			return slices.ContainsFunc(dates, func(d time.Time) bool {
+				return d.Month() == t.Month() && d.Day() == t.Day() && (calendar.Yearly(d) || d.Year() == t.Year())
+			})
 		})
-	})
-	return true
+		return n, nil
+	}
+	return 0, nil
 }
 
 // smallHours is until when people who haven't slept may call the day that has begun "tomorrow".
