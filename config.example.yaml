@@ -6,8 +6,9 @@
 # An environment variable sets or overrides any key: ALSBOT_ and the path in
 # capitals, joined by two underscores, such as ALSBOT_SLACK__BOT_TOKEN or
 # ALSBOT_CLUSTERS__0__CORE. There, separate a list of words with commas, and
-# write a map as KEY=VALUE,KEY=VALUE. An empty variable sets no list and no map,
-# and leaves a value of the file as it is.
+# write a map as KEY=VALUE,KEY=VALUE. An empty variable sets nothing: the key
+# keeps the file's value or its default. Only for monitoring.newrelic.source does
+# an empty variable replace the default.
 #
 # Durations have a unit: 90s, 15m, 26h, 30d. So do sizes: 500GiB, 1.5TiB. On the
 # alsbot host, ~/ is the home directory of alsbot's user. `alsbot check` reports
@@ -224,7 +225,9 @@ notices:
 
 # Days on which no change starts, in each cluster's zone. Default: none.
 freezes:
-  # The first and the last day: 2026-12-20, or 12-20 for every year.
+  # The first and the last day: 2026-12-20, 20 Dec 2026, 20.12.2026, or any other
+  # form that has one reading. 03/01/2027 has two, and alsbot refuses it. Without
+  # a year (20 Dec, or month first as in 12-20), the freeze applies every year.
   - from: 2025-12-24
     to: 2026-01-01
     reason: holidays

@@ -108,8 +108,13 @@ func (s Store) check(r *report) {
 
 func (r *report) users(p string, users map[string]string) {
 	for _, name := range slices.Sorted(maps.Keys(users)) {
-		r.match(join(p, name), name, accountForm, "isn't a user on this host")
 		r.match(join(p, name), users[name], userForm, "isn't a Slack user ID (U… or W…)")
+		if strings.HasPrefix(name, "(") { // as in "(unknown account)", which stands for anyone whom alsbot can't identify
+			r.doubt(join(p, name), "isn't a user on this host, so alsbot ignores it")
+			delete(users, name)
+		} else if !accountForm().MatchString(name) {
+			r.doubt(join(p, name), "doesn't look like a user on this host: write the name that `id -un` prints")
+		}
 	}
 }
 
@@ -184,37 +189,6 @@ func (s Schedule) check(r *report, p string, clusters []string) {
 	}
 	r.cron(p+".cron", s.Cron)
 	s.checkPing(r, p+".ping")
-}
-
-// cronFields are what the fields of a cron line can be. The first may be missing.
-var cronFields = []string{"a second (0-59)", "a minute (0-59)", "an hour (0-23)", "a day (1-31)", "a month (1-12 or jan-dec)",
-	"a weekday (0-7 or sun-sat)"}
-
-func (r *report) cron(p, line string) {
-	const write = `: write minute, hour, day, month and weekday, such as "0 3 * * *" for 03:00`
-	fields := strings.Fields(line)
-	switch n := len(fields); {
-	case strings.Contains(line, "="):
-		r.add(p, "%s should have no time zone: set it with timezone", shown(line))
-		return
-	case n == 7 || n == 6 && (fields[2] == "?" || fields[4] == "?" || strings.HasPrefix(fields[5], "20")): // as in AWS and Quartz
-		r.add(p, "%s has a field for the year, which alsbot doesn't know"+write, shown(line))
-		return
-	case n != 5 && n != 6:
-		r.add(p, "%s should have five fields, or six with seconds in front"+write, shown(line))
-		return
-	}
-	for i, field := range fields {
-		alone := slices.Repeat([]string{"*"}, len(fields))
-		alone[i] = field
-		if _, err := ParseCron(strings.Join(alone, " ")); err != nil {
-			r.add(p, "%s isn't a cron line: %s isn't %s", shown(line), shown(field), cronFields[i+6-len(fields)])
-			return
-		}
-	}
-	if s, err := ParseCron(line); err != nil || s.Next(anyDay).IsZero() {
-		r.add(p, "%s never matches", shown(line))
-	}
 }
 
 // The checks below are shared by several keys.

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -77,4 +78,47 @@ func weekday(word string) (int, bool) {
 	}
 	n, err := strconv.Atoi(word)
 	return n, err == nil && n >= 0 && n <= 7
+}
+
+// cronFields are what the fields of a cron line can be. The first may be missing.
+var cronFields = []string{"a second (0-59)", "a minute (0-59)", "an hour (0-23)", "a day (1-31)", "a month (1-12 or jan-dec)",
+	"a weekday (0-7 or sun-sat)"}
+
+// cron checks a schedule's cron line.
+func (r *report) cron(p, line string) {
+	const write = `: write minute, hour, day, month and weekday, such as "0 3 * * *" for 03:00`
+	if strings.Contains(line, "=") { // the library panics on a zone that no field follows
+		r.add(p, "%s should have no time zone: set it with timezone", shown(line))
+		return
+	}
+	fields := strings.Fields(line)
+	n := len(fields)
+	// AWS writes six fields with the year last, and ? for the day or the weekday.
+	likeAWS := n == 6 && (fields[2] == "?" || fields[4] == "?" || strings.HasPrefix(fields[5], "20"))
+	schedule, err := ParseCron(line)
+	switch {
+	case n == 7 || likeAWS && err != nil:
+		r.add(p, "%s has a field for the year, which alsbot doesn't know"+write, shown(line))
+	case n != 5 && n != 6:
+		r.add(p, "%s should have five fields, or six with seconds in front"+write, shown(line))
+	case err != nil:
+		r.add(p, "%s isn't a cron line%s", shown(line), wrongField(fields))
+	case schedule.Next(anyDay).IsZero():
+		r.add(p, "%s never matches", shown(line))
+	case likeAWS:
+		r.doubt(p, "alsbot reads %s as second %s, minute %s, hour %s. If the last field is a year, as in AWS, remove it",
+			shown(line), fields[0], fields[1], fields[2])
+	}
+}
+
+// wrongField returns a clause about the first field of a cron line that can't be read, or "".
+func wrongField(fields []string) string {
+	for i, field := range fields {
+		alone := slices.Repeat([]string{"*"}, len(fields))
+		alone[i] = field
+		if _, err := ParseCron(strings.Join(alone, " ")); err != nil {
+			return ": " + shown(field) + " isn't " + cronFields[i+6-len(fields)]
+		}
+	}
+	return ""
 }

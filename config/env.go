@@ -51,6 +51,9 @@ func inOrder(a, b string) int {
 	})
 }
 
+// emptiable is the only key with a default for which an empty text is a choice: it adds no source of packages.
+const emptiable = "monitoring.newrelic.source"
+
 // variable returns old, the value at path, changed by the variable. After a
 // mistake it returns nil. An empty variable, as a template leaves it whose own isn't set, is no
 // decision: else nothing would need approval, or commands would run as root.
@@ -59,6 +62,8 @@ func (r *reader) variable(path, name, value string, words []string, old any, t r
 	case len(words) == 0 && len(split(value)) == 0 && (old != nil || !isScalar(t)):
 		r.empty = append(r.empty, name)
 		return old
+	case len(words) == 0 && strings.TrimSpace(value) == "" && path != emptiable:
+		return nil // the key keeps its default
 	case len(words) == 0:
 		maps.DeleteFunc(r.places, func(p, _ string) bool { return within(p, path) })
 		r.places[path] = name

@@ -12,17 +12,21 @@ func (e Etcd) check(r *report, used bool) {
 	if used && len(e.Endpoints) == 0 {
 		r.add(p+".endpoints", "is required with engine etcd, such as [https://10.0.0.2:2379]")
 	}
+	unfit := r.add // an installation on engine bolt may have had such a value since before alsbot could use etcd
+	if !used {
+		unfit = r.doubt
+	}
 	for i, endpoint := range e.Endpoints {
 		u, err := url.Parse(endpoint)
 		switch {
 		case err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" || strings.Trim(u.Path, "/") != "" || u.User != nil:
-			r.add(at(p+".endpoints", i), "%s isn't the URL of a member of etcd: write it like https://10.0.0.2:2379", shown(endpoint))
+			unfit(at(p+".endpoints", i), "%s isn't the URL of a member of etcd: write it like https://10.0.0.2:2379", shown(MaskURLs(endpoint)))
 		case u.Scheme == "http" && e.CertFile != "":
-			r.add(at(p+".endpoints", i), "%s uses no certificate: write https://, or remove cert_file", shown(endpoint))
+			unfit(at(p+".endpoints", i), "%s uses no certificate: write https://, or remove cert_file", shown(endpoint))
 		}
 	}
 	if !strings.HasSuffix(e.Prefix, "/") || strings.TrimLeft(e.Prefix, "/") == "" {
-		r.add(p+".prefix", "%s should be a name that ends in /, such as /alsbot/", shown(e.Prefix))
+		unfit(p+".prefix", "%s should be a name that ends in /, such as /alsbot/", shown(e.Prefix))
 	}
 	if (e.CertFile == "") != (e.KeyFile == "") {
 		r.add(p, "cert_file and key_file go together: set both or none")

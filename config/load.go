@@ -85,10 +85,14 @@ func load(path string, environ []string, more func(*reader, *Config)) (*Config, 
 	c.complete()
 	r.check(c)
 	more(r, c)
+	r.explainProblems()
 	if err := r.err(); slices.ContainsFunc(r.problems, func(p Problem) bool { return !strings.HasPrefix(p.Path, "schedules[") }) {
 		return nil, err
 	}
 	c.secretFiles = r.secretFiles
+	for _, d := range r.doubts {
+		c.warnf("%s", d)
+	}
 	c.warnSources(r, path)
 	c.warn()
 	c.leaveOut(r.problems)

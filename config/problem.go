@@ -33,6 +33,7 @@ func (e *Error) Error() string {
 // report collects problems and knows where each key was set.
 type report struct {
 	problems []Problem
+	doubts   []Problem          // see doubt
 	places   map[string]string  // by path
 	listed   map[[2]string]bool // see unique
 }
@@ -45,6 +46,20 @@ func (r *report) add(path, format string, args ...any) {
 		return
 	}
 	r.problems = append(r.problems, Problem{Place: r.place(path), Path: path, Text: fmt.Sprintf(format, args...)})
+}
+
+// doubt records what is probably a mistake, in a value that a release has accepted. It becomes a warning.
+func (r *report) doubt(path, format string, args ...any) {
+	r.doubts = append(r.doubts, Problem{Path: path, Text: fmt.Sprintf(format, args...)})
+}
+
+// explainProblems adds to each problem the doubt about its key, which is the likely cause.
+func (r *report) explainProblems() {
+	for _, d := range r.doubts {
+		if i := slices.IndexFunc(r.problems, func(p Problem) bool { return p.Path == d.Path }); i >= 0 {
+			r.problems[i].Text += ". It " + d.Text
+		}
+	}
 }
 
 // within reports whether path equals other or is below it.

@@ -89,6 +89,9 @@ func (r *reader) scalar(path, text string, t reflect.Type) any {
 		r.add(path, "%s %v", shown(text), err)
 		return nil
 	}
+	if t == reflect.TypeFor[Size]() {
+		r.doubtSize(path, text)
+	}
 	return text
 }
 

@@ -105,13 +105,14 @@ func (r *reader) secretValue(path, text string) any {
 			return nil
 		}
 	}
-	switch u, err := url.Parse(text); {
-	case strings.ContainsAny(text, " \t\r\n"):
+	if strings.ContainsAny(text, " \t\r\n") {
 		r.add(path, "has a space or a line break in it (the value isn't shown)")
 		return nil
-	case strings.Contains(text, "://") && (err != nil || strings.Contains(u.Fragment, "@") || plusSign().MatchString(u.RawQuery)):
-		r.add(path, "has a character that means something else in a URL. In a password or an address, write %% as %%25, # as %%23, / as %%2F, ? as %%3F, @ as %%40 and + as %%2B (the value isn't shown)")
-		return nil
+	}
+	called := strings.HasSuffix(path, ".url") || strings.HasSuffix(path, ".ping") // alsbot parses no other secret as a URL
+	if u, err := url.Parse(text); called && (err != nil || strings.Contains(u.Fragment, "@") || plusSign().MatchString(u.RawQuery)) {
+		r.doubt(path, "has a character that means something else in a URL. In a password or an address, "+
+			"write %% as %%25, # as %%23, / as %%2F, ? as %%3F, @ as %%40 and + as %%2B")
 	}
 	return text
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strings"
 
 	"github.com/dustin/go-humanize"
 )
@@ -15,18 +16,39 @@ type Size int64
 // MarshalText writes what UnmarshalText reads.
 func (s Size) MarshalText() ([]byte, error) { return fmt.Appendf(nil, "%dB", int64(s)), nil }
 
-var sizeForm = form(`^\d+(\.\d+)? ?([A-Za-z]+)?$`)
+var (
+	// decimalComma matches a size whose only comma can't separate thousands: 1,5TiB, 0,500TiB or 1.000,5GB.
+	decimalComma = form(`^(0*,\d+|[\d.]*,(\d\d?|\d{4,}))([^\d.,]|$)`)
+	// threeDigits matches a size whose only separator stands for thousands in some countries, and for a fraction in others.
+	threeDigits = form(`^([1-9]\d{0,2})([.,])(\d{3})([^\d.,].*)$`)
+)
 
 // plainLeast is the least number that is taken for bytes without a unit.
 const plainLeast = 1 << 20
 
 // UnmarshalText implements encoding.TextUnmarshaler.
 func (s *Size) UnmarshalText(text []byte) error {
-	n, err := humanize.ParseBytes(string(text))
-	parts := sizeForm().FindSubmatch(text)
-	if err != nil || n > math.MaxInt64 || parts == nil || len(parts[2]) == 0 && n < plainLeast {
+	size := string(text)
+	if decimalComma().MatchString(size) {
+		size = strings.NewReplacer(".", "", ",", ".").Replace(size)
+	}
+	n, err := humanize.ParseBytes(size)
+	if plain := strings.Trim(size, "0123456789., ") == ""; err != nil || n > math.MaxInt64 || plain && n < plainLeast {
 		return errors.New("isn't a size: write a number and a unit, such as 500GiB or 1.5TiB")
 	}
 	*s = Size(n)
 	return nil
+}
+
+// doubtSize warns of a size that has another value in some countries.
+func (r *report) doubtSize(path, text string) {
+	m := threeDigits().FindStringSubmatch(text)
+	if m == nil {
+		return
+	}
+	read, other := m[1]+m[3], strings.TrimSuffix(strings.TrimRight(m[1]+"."+m[3], "0"), ".")
+	if m[2] == "." {
+		read, other = other, read
+	}
+	r.doubt(path, "is %s, which alsbot reads as %s. If you mean %s, write that", shown(text), read+m[4], other+m[4])
 }
