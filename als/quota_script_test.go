@@ -27,6 +27,7 @@ func TestQuotaScript(t *testing.T) {
 			for _, cmd := range []string{"mount", "quotacheck", "quotaon"} {
 				stand(t, dir, cmd, "0")
 			}
+			must(t, os.WriteFile(filepath.Join(dir, "findmnt"), []byte("#!/bin/sh\ncase $* in *SOURCE*) echo /dev/x ;; *) echo rw ;; esac\n"), 0o700))
 			must(t, os.WriteFile(filepath.Join(dir, "sudo"), []byte("#!/bin/sh\nshift\nexec \"$@\"\n"), 0o700))
 			t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 			file, old := filepath.Join(dir, "setup_helion_lxc"), filepath.Join(dir, "setup_helion_lxc.before-k3v9t2")

@@ -11,7 +11,11 @@ options=usrjquota=aquota.user,grpjquota=aquota.group,jqfmt=vfsv0
 if [ "$(quotaon -p "$mount" 2>/dev/null | grep -c ') is on$')" = 2 ]; then
   say done had-been-on
 else
-  root mount -o "remount,$options" "$mount" || failed "mounting $mount again with quotas"
+  # Given only the directory, mount adds the options from /etc/fstab, and the kernel refuses nobootwait.
+  # Given the device too, mount drops options such as nosuid unless they are named again.
+  device=$(findmnt -n -o SOURCE "$mount" | tail -n 1) present=$(findmnt -n -o OPTIONS "$mount" | tail -n 1)
+  [ -n "$device" ] && [ -n "$present" ] || failed "findmnt doesn't show how $mount is mounted"
+  root mount -o "remount,$present,$options" "$device" "$mount" || failed "mounting $mount again with quotas"
   say done remount
   root quotacheck -vgumb "$mount" || failed "checking the quotas of $mount"
   say done quotacheck
@@ -33,7 +37,9 @@ awk -v m="$mount" -v o="$options" '
   function block() {
     print "# quotas for " m
     print "if [ -f \"" m "/aquota.user\" ]; then"
-    print "  mount -o remount," o " " m
+    print "  quota_device=$(findmnt -n -o SOURCE " m " | tail -n 1)" # its name can change at a reboot
+    print "  quota_options=$(findmnt -n -o OPTIONS " m " | tail -n 1)"
+    print "  mount -o \"remount,$quota_options," o "\" \"$quota_device\" " m
     print "  quotaon -v " m
     print "fi"
   }

@@ -17,7 +17,8 @@ type=$(root blkid -p -o value -s TYPE "$dev" 2>/dev/null)
 if [ "$held" = empty ]; then
   # the plan's check read only its beginning
   [ -z "$type" ] && root cmp -s -n "$(lsblk -b -d -n -o SIZE "$dev" | tr -d ' ')" "$dev" /dev/zero || failed "$dev isn't empty"
-  root mkfs.ext4 -q "$dev" || failed "making a filesystem on $dev"
+  # Without -F, mkfs.ext4 1.42 asks before it formats a whole disk. It still refuses a mounted one.
+  root mkfs.ext4 -q -F "$dev" || failed "making a filesystem on $dev"
   type=ext4
   say done filesystem
 fi
@@ -30,8 +31,13 @@ if ! awk -v p="$path" '$1 !~ /^#/ && $2 == p { found = 1 } END { exit !found }' 
   new=$(mktemp) || failed 'no temporary file'
   trap 'rm -f "$new"; root rm -f /etc/fstab.alsbot' EXIT
   trap 'exit 1' HUP INT TERM
-  # a missing volume must not keep the node from booting; awk ends a last line that has no end
-  { awk 1 /etc/fstab && printf 'UUID=%s %s %s defaults,nofail,nobootwait,%s 0 2\n' "$uuid" "$path" "$type" "$quotas"; } >"$new" || failed 'writing the line for /etc/fstab'
+  # A missing volume must not keep the node from booting. Ubuntu's mountall needs nobootwait for that,
+  # and systems without mountall refuse to mount a filesystem with this option.
+  optional=nofail
+  if command -v mountall >/dev/null; then optional=nofail,nobootwait; fi
+  # awk ends a last line that has no end
+  { awk 1 /etc/fstab && printf 'UUID=%s %s %s defaults,%s,%s 0 2\n' "$uuid" "$path" "$type" "$optional" "$quotas"; } >"$new" ||
+    failed 'writing the line for /etc/fstab'
   root cp -p /etc/fstab "/etc/fstab.before-$run" || failed "keeping the old /etc/fstab"
   # it appears whole, with its owner and mode, or not at all
   root cp -p /etc/fstab /etc/fstab.alsbot && root cp "$new" /etc/fstab.alsbot && root mv -f /etc/fstab.alsbot /etc/fstab || failed 'writing /etc/fstab; it is as it was'

@@ -30,7 +30,9 @@ while read -r what where rest; do
   if [ "$what" = "$real" ]; then same=yes
   elif [ -n "$uuid" ] && [ "$what" = "UUID=$uuid" ]; then same=yes
   elif [ -n "$label" ] && [ "$what" = "LABEL=$label" ]; then same=yes; fi
-  if [ "$where" = "$path" ] && [ "$same" = yes ] && [ "$rest" = "${rest#*noauto}" ]; then fstab=yes
+  if [ "$where" = "$path" ] && [ "$same" = yes ] && [ "$rest" = "${rest#*noauto}" ]; then
+    fstab=yes
+    if [ "$rest" != "${rest#*nobootwait}" ] && ! command -v mountall >/dev/null; then fstab=nobootwait; fi
   elif [ "$where" = "$path" ] || [ "$same" = yes ]; then fstab=other; fi
 done </etc/fstab
 say fstab "$fstab"

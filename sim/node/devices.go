@@ -1,11 +1,13 @@
 package node
 
 import (
+	"bufio"
 	"context"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -99,10 +101,25 @@ func (t *tool) cmp() int {
 	return 0
 }
 
+// wholeDisk matches the disks before which mke2fs 1.42 asks: IDE and SCSI disks, but not their partitions.
+var wholeDisk = regexp.MustCompile(`^/dev/[hs]d[a-z]+$`)
+
+// mkfs behaves as mke2fs 1.42 does: -F skips the question, but doesn't format a mounted device.
 func (t *tool) mkfs() int {
 	name, d := t.device(0)
 	if d == nil || !t.mayMount() {
 		return t.fail(1, "mkfs.ext4: Permission denied while trying to determine filesystem size")
+	}
+	if wholeDisk.MatchString(name) && !slices.Contains(t.args, "-F") {
+		fmt.Printf("%s is entire device, not just one partition!\nProceed anyway? (y,n) ", name)
+		if answer, _ := bufio.NewReader(os.Stdin).ReadString('\n'); !strings.HasPrefix(answer, "y") {
+			return 1
+		}
+	}
+	for _, m := range t.machine().Mounts {
+		if m.Device == name {
+			return t.fail(1, "%s is mounted; will not make a filesystem here!", name)
+		}
 	}
 	err := t.disk.update(func(s *State) { s.Nodes[t.node].Devices[name].Type = "ext4" })
 	if err != nil {
@@ -117,7 +134,7 @@ func (t *tool) attach(name, at string, options []string) int {
 	if info, err := os.Stat(at); err != nil || !info.IsDir() {
 		return t.fail(32, "mount: mount point %s does not exist", at)
 	}
-	if d == nil || d.Type == "" {
+	if d == nil || d.Type == "" || slices.Contains(options, bootOnly) {
 		return t.fail(32, "mount: wrong fs type, bad option, bad superblock on %s", name)
 	}
 	err := t.disk.update(func(s *State) {

@@ -106,7 +106,7 @@ func (t *tool) words() (flags string, values, rest []string) {
 	return flags, values, rest
 }
 
-// mount lists mounts, mounts a device, or remounts one with more options.
+// mount lists mounts, mounts a device, or remounts one.
 func (t *tool) mount() int {
 	_, options, rest := t.words()
 	if len(options) == 0 && len(rest) == 0 {
@@ -119,25 +119,15 @@ func (t *tool) mount() int {
 	if !t.mayMount() {
 		return t.fail(1, "mount: only root can do that")
 	}
-	if len(rest) == 2 {
+	switch {
+	case slices.Contains(options, "remount") && (len(rest) == 1 || len(rest) == 2):
+		return t.remount(rest[len(rest)-1], options, len(rest) == 1)
+	case len(rest) == 2:
 		return t.attach(rest[0], rest[1], options)
-	}
-	if len(rest) != 1 || t.machine().Mounts[rest[0]] == nil {
-		return t.fail(32, "mount: %s not mounted already, or bad option", strings.Join(rest, " "))
-	}
-	if !slices.Contains(options, "remount") {
+	case len(rest) == 1 && t.machine().Mounts[rest[0]] != nil:
 		return t.fail(32, "mount: %s already mounted or busy", rest[0])
 	}
-	if m := t.machine().Mounts[rest[0]]; !strings.HasPrefix(m.Type, "ext") && slices.ContainsFunc(options, func(o string) bool { return strings.Contains(o, "jquota") }) {
-		return t.fail(32, "mount: wrong fs type, bad option, bad superblock on %s", m.Device)
-	}
-	return t.change(rest[0], func(m *Mount) {
-		for _, o := range options {
-			if o != "remount" && !slices.Contains(strings.Split(m.Options, ","), o) {
-				m.Options += "," + o
-			}
-		}
-	})
+	return t.fail(32, "mount: %s not mounted already, or bad option", strings.Join(rest, " "))
 }
 
 func (t *tool) change(point string, change func(*Mount)) int {
