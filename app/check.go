@@ -82,6 +82,12 @@ func Check(ctx context.Context, cfg *config.Config, connect bool, tell func(Chec
 		}
 		c.fetch(ctx, cfg, cl, connect)
 	}
+	for _, n := range cfg.Notify {
+		m, _, _ := n.Mail() // the config has checked it
+		if _, err := m.CAs(); err != nil {
+			c.bad("notify "+n.Name, err)
+		}
+	}
 	for _, b := range cfg.Broken {
 		c.bad("schedules "+b.Name, errors.New(b.String()))
 	}

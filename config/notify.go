@@ -2,11 +2,14 @@ package config
 
 import (
 	"cmp"
+	"crypto/x509"
 	"errors"
+	"fmt"
 	"net"
 	"net/mail"
 	"net/netip"
 	"net/url"
+	"path/filepath"
 	"slices"
 	"strings"
 )
@@ -54,6 +57,8 @@ type Mail struct {
 	From       string
 	To         []string
 	Helo       string // the name by which alsbot greets the server; "" for the host's
+	CAFile     string // has the certificates that the server's must be signed by; "" for the system's
+	AnyCert    bool   // the server's certificate isn't verified
 }
 
 // Addr returns the server's host and port.
@@ -62,8 +67,8 @@ func (m Mail) Addr() string { return net.JoinHostPort(m.Host, m.Port) }
 var errMail = errors.New("should look like smtps://USER:PASSWORD@mail.example.com/?from=alsbot@example.com&to=oncall@example.com")
 
 // Mail reads a URL such as
-// smtps://USER:PASSWORD@HOST:PORT/?from=ADDRESS&to=ADDRESS,ADDRESS&helo=NAME, of
-// which helo is optional. ok is false if it isn't one of mail. The error doesn't
+// smtps://USER:PASSWORD@HOST:PORT/?from=ADDRESS&to=ADDRESS,ADDRESS. It may also have
+// helo=NAME, and ca=FILE or verify=no. ok is false if it isn't one of mail. The error doesn't
 // show the URL.
 func (n Notify) Mail() (m Mail, ok bool, err error) {
 	u, err := url.Parse(n.URL.Reveal())
@@ -79,6 +84,9 @@ func (n Notify) Mail() (m Mail, ok bool, err error) {
 	to, badTo := mail.ParseAddressList(q.Get("to"))
 	m.Helo = q.Get("helo")
 	q.Del("helo")
+	if err := m.readTrust(q); err != nil {
+		return Mail{}, true, err
+	}
 	if err != nil || badFrom != nil || badTo != nil || !isHost(m.Host) || len(q) != 2 || m.Helo != "" && !isHost(m.Helo) ||
 		strings.Trim(u.Path, "/") != "" {
 		return Mail{}, true, errMail
@@ -90,6 +98,43 @@ func (n Notify) Mail() (m Mail, ok bool, err error) {
 		}
 	}
 	return m, true, nil
+}
+
+// readTrust takes ca and verify out of a URL's query.
+func (m *Mail) readTrust(q url.Values) error {
+	defer q.Del("ca")
+	defer q.Del("verify")
+	m.CAFile = inHome(q.Get("ca"))
+	switch strings.ToLower(q.Get("verify")) {
+	case "", "yes", "true":
+	case "no", "false":
+		m.AnyCert = true
+	default:
+		return errors.New("should have verify=no or verify=yes")
+	}
+	switch {
+	case q.Has("ca") && !filepath.IsAbs(m.CAFile):
+		return errors.New("should have an absolute path in ca, such as ca=/etc/alsbot/mail-ca.pem")
+	case q.Has("ca") && m.AnyCert:
+		return errors.New("has both ca and verify=no, which would ignore that file: remove one of them")
+	}
+	return nil
+}
+
+// CAs reads the certificates of CAFile. Without one it returns nil, which stands for the system's.
+func (m Mail) CAs() (*x509.CertPool, error) {
+	if m.CAFile == "" {
+		return nil, nil
+	}
+	text, err := read(m.CAFile)
+	if err != nil {
+		return nil, fmt.Errorf("alsbot can't read the file that ca names: %w. Correct the path, or let alsbot's user read it", err)
+	}
+	pool := x509.NewCertPool()
+	if !pool.AppendCertsFromPEM(text) {
+		return nil, fmt.Errorf("%s, which ca names, has no certificate in PEM form. To convert one, run `openssl x509 -inform der -in FILE`", m.CAFile)
+	}
+	return pool, nil
 }
 
 func (r *report) checkNotify(targets []Notify, clusters []string) {

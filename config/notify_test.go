@@ -32,6 +32,18 @@ func TestNotify(t *testing.T) {
 	}
 }
 
+func TestHowAMailServerIsTrusted(t *testing.T) {
+	for more, want := range map[string]string{
+		"&verify=No": "", "&verify=yes&ca=/etc/ca.pem": "", "&verify=never": "verify=no or verify=yes",
+		"&ca=ca.pem": "an absolute path", "&ca=": "an absolute path", "&ca=/etc/ca.pem&verify=no": "remove one of them",
+	} {
+		_, err := config.Load(write(t, minimal+`notify: [{name: a, url: "smtp://relay/?from=a@example.com&to=b@example.com`+more+`"}]`), nil)
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", more, err, want)
+		}
+	}
+}
+
 func TestIsPublic(t *testing.T) {
 	for ip, want := range map[string]bool{
 		"93.184.215.14": true, "2606:2800:21f::1": true,

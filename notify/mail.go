@@ -32,11 +32,8 @@ func (m mailer) send(ctx context.Context, n runs.Notification) error {
 		return err
 	}
 	server, err := client.DialToSMTPClientWithContext(ctx)
-	if err != nil && strings.Contains(err.Error(), "does not support STARTTLS") {
-		return errors.New("the mail server offers no encryption, and alsbot sends no password without it")
-	}
 	if err != nil {
-		return smtpAnswer(fmt.Errorf("connecting to the mail server: %w", err))
+		return m.explain(err)
 	}
 	if err := server.Mail("<" + m.From + ">"); err != nil {
 		return smtpAnswer(err)
@@ -56,6 +53,25 @@ func (m mailer) send(ctx context.Context, n runs.Notification) error {
 	}
 	_ = server.Quit() // the server has taken the mail
 	return nil
+}
+
+// explain says why there is no connection to the server, and what to do.
+func (m mailer) explain(err error) error {
+	var certificate *tls.CertificateVerificationError
+	plain := strings.Contains(err.Error(), "does not support STARTTLS")
+	switch unverified := errors.As(err, &certificate); {
+	case plain && m.CAFile != "":
+		return errors.New("the mail server offers no encryption, so alsbot can't verify it with the file that ca names")
+	case plain:
+		return errors.New("the mail server offers no encryption, and alsbot sends no password without it")
+	case unverified && m.CAFile != "":
+		return fmt.Errorf("the mail server's certificate doesn't fit the file that ca names, or the URL's host (%w). Correct them, or "+
+			"replace &ca=… by &verify=no to accept any certificate", certificate.Err)
+	case unverified:
+		return fmt.Errorf("alsbot can't verify the mail server's certificate (%w). If your own CA has signed it, add &ca=/path/to/ca.pem "+
+			"to the URL. To accept any certificate, add &verify=no", certificate.Err)
+	}
+	return smtpAnswer(fmt.Errorf("connecting to the mail server: %w", err))
 }
 
 // smtpAnswer returns what the server said, if it did. A 5xx is final, also of a login: trying it
@@ -80,7 +96,11 @@ func (m mailer) client(ctx context.Context) (*mail.Client, error) {
 	}
 	// Nobody on the way to a relay on this host can read along, and its certificate is seldom for such a name.
 	here := slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, m.Host)
-	secure := &tls.Config{ServerName: m.Host, MinVersion: tls.VersionTLS12, InsecureSkipVerify: here} //nolint:gosec // see above
+	secure := &tls.Config{ServerName: m.Host, MinVersion: tls.VersionTLS12}
+	secure.InsecureSkipVerify = m.AnyCert || here && m.CAFile == ""
+	if secure.RootCAs, err = m.CAs(); err != nil { // read for each mail, so that a renewed file needs no reload
+		return nil, err
+	}
 	dial := func(dialing context.Context, network, addr string) (conn net.Conn, err error) {
 		if m.TLS {
 			conn, err = (&tls.Dialer{Config: secure}).DialContext(dialing, network, addr)
@@ -92,16 +112,20 @@ func (m mailer) client(ctx context.Context) (*mail.Client, error) {
 		}
 		return conn, err
 	}
-	opts := []mail.Option{mail.WithPort(port), mail.WithHELO(m.helo()), mail.WithTLSConfig(secure), mail.WithTLSPolicy(mail.TLSOpportunistic), mail.WithDialContextFunc(dial)}
+	policy := mail.TLSOpportunistic
+	if m.CAFile != "" || m.User != nil && !here {
+		policy = mail.TLSMandatory
+	}
+	opts := []mail.Option{
+		mail.WithPort(port), mail.WithHELO(m.helo()), mail.WithTLSConfig(secure), mail.WithTLSPolicy(policy), mail.WithDialContextFunc(dial),
+		mail.WithTimeout(sendLimit),
+	}
 	if m.TLS {
 		opts = append(opts, mail.WithSSL())
 	}
 	if m.User != nil {
 		password, _ := m.User.Password()
 		opts = append(opts, mail.WithUsername(m.User.Username()), mail.WithPassword(password), mail.WithOpportunisticSMTPAuth(mail.SMTPAuthPlain, mail.SMTPAuthLogin))
-		if !here {
-			opts = append(opts, mail.WithTLSPolicy(mail.TLSMandatory))
-		}
 	}
 	return mail.NewClient(m.Host, opts...)
 }
