@@ -46,9 +46,9 @@ func (r *report) checkS3(c *Config) {
 	uses := output || slices.ContainsFunc(c.Clusters, func(cl Cluster) bool {
 		return slices.ContainsFunc(cl.Backup.Fetch, func(place string) bool { _, _, remote := Bucket(place); return remote })
 	})
-	if uses {
-		r.secret("s3.access_key", c.S3.AccessKey, " for s3://")
-		r.secret("s3.secret_key", c.S3.SecretKey, " for s3://")
+	if uses && (c.S3.AccessKey != "" || c.S3.SecretKey != "") { // without both, the environment or the host's role has them
+		r.secret("s3.access_key", c.S3.AccessKey, " with s3.secret_key")
+		r.secret("s3.secret_key", c.S3.SecretKey, " with s3.access_key")
 	}
 }
 

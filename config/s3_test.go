@@ -24,7 +24,8 @@ func TestCopiesAreChecked(t *testing.T) {
 	for _, tt := range []struct{ name, top, backup, want string }{
 		{"a bucket", keys, "fetch: s3://bucket", ""},
 		{"both kinds", keys, "fetch: [/var/backups, s3://bucket/als/prod]", ""},
-		{"no keys", "", "fetch: s3://bucket/als", "s3.secret_key: is required for s3://"},
+		{"no keys", "", "fetch: s3://bucket/als", ""},
+		{"one key", "s3: {access_key: a}\n", "fetch: s3://bucket/als", "s3.secret_key: is required with s3.access_key"},
 		{"no bucket", keys, "fetch: s3://", "clusters[0].backup.fetch[0]: "},
 		{"a prefix that ends in a slash", keys, "fetch: [s3://bucket/als/]", "clusters[0].backup.fetch[0]: "},
 		{"twice", keys, "fetch: [s3://bucket, s3://bucket]", "clusters[0].backup.fetch[1]: "},
@@ -47,7 +48,7 @@ func TestCopiesAreChecked(t *testing.T) {
 			}
 		})
 	}
-	if _, err := config.LoadWithoutSecrets(write(t, minimal+"    backup: {fetch: s3://bucket/als}\n"), nil); err != nil {
+	if _, err := config.LoadWithoutSecrets(write(t, "s3: {access_key: a}\n"+minimal+"    backup: {fetch: s3://bucket/als}\n"), nil); err != nil {
 		t.Errorf("without secrets: %v", err)
 	}
 }

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"alsbot/als"
 	"alsbot/backups"
@@ -24,6 +23,7 @@ import (
 type bucket struct {
 	core         minio.Core
 	name, prefix string
+	keys         keyNames
 }
 
 // The keys of an object's metadata: the run that made the archive, and the
@@ -48,14 +48,17 @@ func openBucket(s config.S3, name, prefix string) (*bucket, error) {
 	if s.PathStyle {
 		how = minio.BucketLookupPath
 	}
+	creds, keys, err := credentialsOf(s)
+	if err != nil {
+		return nil, err
+	}
 	core, err := minio.NewCore(u.Host, &minio.Options{
-		Creds: credentials.NewStaticV4(s.AccessKey.Reveal(), s.SecretKey.Reveal(), ""), Secure: u.Scheme == "https",
-		Region: s.Region, BucketLookup: how, MaxRetries: 6,
+		Creds: creds, Secure: u.Scheme == "https", Region: s.Region, BucketLookup: how, MaxRetries: 6,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("s3.endpoint %s: %w", endpoint, err)
 	}
-	return &bucket{core: *core, name: name, prefix: prefix}, nil
+	return &bucket{core: *core, name: name, prefix: prefix, keys: keys}, nil
 }
 
 func (b *bucket) key(name string) string   { return path.Join(b.prefix, name) }
@@ -86,8 +89,7 @@ type upload struct {
 	name   string
 	in     *io.PipeWriter
 	cancel context.CancelFunc
-	ended  chan struct{} // closed once info and err are set
-	info   minio.UploadInfo
+	ended  chan struct{} // closed once err is set
 	err    error
 	sent   int64
 }
@@ -106,7 +108,7 @@ func (b *bucket) Begin(ctx context.Context, s als.Save) (Draft, error) {
 	part := partSize(s.Size)
 	go func() {
 		defer close(u.ended)
-		u.info, u.err = b.core.Client.PutObject(ctx, b.name, b.key(s.Name), out, -1, minio.PutObjectOptions{
+		u.err = b.put(ctx, b.key(s.Name), out, minio.PutObjectOptions{
 			PartSize: part, NumThreads: partsPair, ConcurrentStreamParts: part <= pairedMost,
 			SendContentMd5: true, ContentType: "application/octet-stream",
 			UserMetadata: map[string]string{metaRun: s.Run, metaSum: s.SHA256},

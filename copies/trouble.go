@@ -28,7 +28,7 @@ const rights = "s3:ListBucket, s3:GetObject, s3:PutObject, s3:DeleteObject, s3:L
 
 // explain says what an error of the storage means and what to do.
 func (b *bucket) explain(doing string, err error) error {
-	if errors.Is(err, context.Canceled) {
+	if errors.Is(err, context.Canceled) || errors.As(err, new(noCredentialsError)) {
 		return fmt.Errorf("%s: %w", doing, err)
 	}
 	var r minio.ErrorResponse
@@ -40,11 +40,11 @@ func (b *bucket) explain(doing string, err error) error {
 	case "NoSuchBucket":
 		what = fmt.Sprintf("there is no bucket %s. Create it, or correct backup.fetch", b.name)
 	case "InvalidAccessKeyId", "XAdminUserNotFound":
-		what = "the storage doesn't know s3.access_key"
+		what = "the storage doesn't know " + b.keys.access
 	case "SignatureDoesNotMatch":
-		what = "s3.secret_key doesn't belong to s3.access_key"
+		what = b.keys.secret + " doesn't belong to " + b.keys.access
 	case "AccessDenied":
-		what = "s3.access_key has no right to do this. It needs " + rights
+		what = b.keys.access + " has no right to do this. It needs " + rights
 	case "AuthorizationHeaderMalformed", "PermanentRedirect", "IllegalLocationConstraintException":
 		what = "the bucket is in another region. Set s3.region"
 	case "RequestTimeTooSkewed":

@@ -131,6 +131,7 @@ import (
 func TestMain(m *testing.M) {
 	node.Main()
 	store.CheckMain()
+	s3test.Isolate() // also in the bots and command lines of scripts, which are this program
 	// Scripts often wait. More than four for each core only make each other slow, and then poll for longer.
 	if err := flag.Set("test.parallel", strconv.Itoa(4*runtime.GOMAXPROCS(0))); err != nil {
 		panic(err)
