@@ -3,13 +3,10 @@ package executor
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net"
-	"os"
-	"strings"
+	"slices"
 	"time"
 
-	"github.com/skeema/knownhosts"
 	"golang.org/x/crypto/ssh"
 )
 
@@ -27,40 +24,45 @@ const (
 
 // endpoint is the part of a Target that its connection depends on. Targets with
 // the same endpoint share a connection.
-type endpoint struct {
-	Addr, User, IdentityFile, KnownHosts, Via string
-	Legacy                                    bool
-}
+type endpoint Target
 
 func (t Target) endpoint() endpoint {
-	return endpoint{t.Addr, t.User, t.IdentityFile, t.KnownHosts, t.Via, t.Legacy}
+	t.Name, t.RunAs, t.RunsDir = "", "", ""
+	return endpoint(t)
 }
 
-// bastion returns the endpoint of ep.Via. It uses the same key and the same
-// known_hosts, and its host key is checked like any other.
-func (ep endpoint) bastion() (endpoint, error) {
-	user, addr, ok := strings.Cut(ep.Via, "@")
-	if _, _, err := net.SplitHostPort(addr); !ok || user == "" || err != nil {
-		return endpoint{}, &Error{Kind: Setup, Doing: "reading via", Cause: fmt.Sprintf("%q isn't user@host:port", ep.Via),
-			Next: "correct via in the config"}
-	}
-	return endpoint{Addr: addr, User: user, IdentityFile: ep.IdentityFile, KnownHosts: ep.KnownHosts, Legacy: ep.Legacy}, nil
-}
-
-// dial makes an SSH connection over the stream that open returns. Its errors
-// are of type *Error, without a node's name.
-func dial(ctx context.Context, ep endpoint, signer ssh.Signer, hosts knownHosts,
-	open func(context.Context, string) (net.Conn, error)) (*ssh.Client, *activityConn, error) {
-	config, err := clientConfig(ep, signer, hosts)
+// dial makes an SSH connection. Its errors are of type *Error, without a node's name.
+func (p *pool) dial(ctx context.Context, ep endpoint) (*ssh.Client, *activityConn, error) {
+	l, err := readLogin(ctx, ep.IdentityFile)
 	if err != nil {
 		return nil, nil, err
 	}
-	raw, err := open(ctx, ep.Addr)
-	if kindOf(err) != "" { // an error of the bastion
-		return nil, nil, err
+	defer l.close()
+	hosts, err := p.knownHosts(ep.KnownHosts)
+	if err == nil {
+		err = hosts.checkRevoked(ep.Addr)
 	}
 	if err != nil {
-		return nil, nil, dialError(ep.Addr, err)
+		return nil, nil, err
+	}
+	// Offer only types that known_hosts can vouch for: else the node would show
+	// its best key, which may be one that we don't know.
+	listed := hosts.keyAlgorithms(ep.Addr)
+	if len(hosts.authorities(ep.Addr)) == 0 {
+		return p.handshake(ctx, ep, l, hosts, listed)
+	}
+	client, nc, err := p.handshake(ctx, ep, l, hosts, slices.Concat(certificateAlgorithms, listed))
+	if errors.Is(err, errCertificate) && len(listed) > 0 { // a key that is listed for the host needs no certificate
+		return p.handshake(ctx, ep, l, hosts, listed)
+	}
+	return client, nc, err
+}
+
+// handshake connects, checks the host's key, which is of one of these types, and logs in.
+func (p *pool) handshake(ctx context.Context, ep endpoint, l *login, hosts knownHosts, types []string) (*ssh.Client, *activityConn, error) {
+	raw, err := p.open(ctx, ep)
+	if err != nil {
+		return nil, nil, err
 	}
 	nc := &activityConn{Conn: raw, born: time.Now()}
 	nc.touch()
@@ -69,30 +71,24 @@ func dial(ctx context.Context, ep endpoint, signer ssh.Signer, hosts knownHosts,
 	shake, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	stop := context.AfterFunc(shake, func() { _ = nc.Close() })
-	conn, channels, requests, err := ssh.NewClientConn(nc, ep.Addr, config)
+	conn, channels, requests, err := ssh.NewClientConn(nc, ep.Addr, &ssh.ClientConfig{
+		Config:            ep.algorithms(),
+		User:              ep.User,
+		Auth:              []ssh.AuthMethod{ssh.PublicKeys(l.signers...)},
+		HostKeyCallback:   func(_ string, _ net.Addr, key ssh.PublicKey) error { return hosts.checkHost(ep.Addr, key) },
+		HostKeyAlgorithms: types,
+	})
 	if err == nil && !stop() { // closed at the last moment
 		err = context.Cause(shake)
 	}
-	if err != nil {
-		_ = nc.Close()
-		return nil, nil, handshakeError(ep, hosts, errors.Is(shake.Err(), context.DeadlineExceeded), err)
+	if err == nil {
+		return ssh.NewClient(conn, channels, requests), nc, nil
 	}
-	return ssh.NewClient(conn, channels, requests), nc, nil
-}
-
-func clientConfig(ep endpoint, signer ssh.Signer, hosts knownHosts) (*ssh.ClientConfig, error) {
-	if err := hosts.checkRevoked(ep.Addr); err != nil {
-		return nil, err
+	_ = nc.Close()
+	if refusal := l.refusal(ep, err); refusal != nil && kindOf(err) == "" {
+		return nil, nil, refusal
 	}
-	return &ssh.ClientConfig{
-		Config:          ep.algorithms(),
-		User:            ep.User,
-		Auth:            []ssh.AuthMethod{ssh.PublicKeys(signer)},
-		HostKeyCallback: hostKeyCheck(hosts, ep),
-		// Offer only types that known_hosts has for this host: else the node
-		// would show its best key, which may be one that we don't know.
-		HostKeyAlgorithms: hosts.HostKeyAlgorithms(ep.Addr),
-	}, nil
+	return nil, nil, handshakeError(ep, hosts, errors.Is(shake.Err(), context.DeadlineExceeded), err)
 }
 
 // algorithms returns what alsbot offers the endpoint: the library's choice, or
@@ -105,61 +101,4 @@ func (ep endpoint) algorithms() (c ssh.Config) {
 		c.MACs = append(good.MACs, bad.MACs...)
 	}
 	return c
-}
-
-// hostKeyCheck accepts only keys in the file. Any other key ends the handshake
-// before anything is sent.
-func hostKeyCheck(hosts knownHosts, ep endpoint) ssh.HostKeyCallback {
-	check := hosts.HostKeyCallback()
-	return func(host string, remote net.Addr, key ssh.PublicKey) error {
-		err := check(host, remote, key)
-		if err == nil {
-			return nil
-		}
-		shown := key.Type() + " " + ssh.FingerprintSHA256(key)
-		e := &Error{Kind: HostKey, Doing: "connecting to " + ep.Addr, Cause: err.Error(), Err: err}
-		e = e.advised(trustHint, trustCommand)
-		switch {
-		case knownhosts.IsHostKeyChanged(err):
-			e.Cause = fmt.Sprintf("HOST KEY CHANGED: alsbot sent nothing; the host shows %s, which isn't the key in %s", shown, ep.KnownHosts)
-		case knownhosts.IsHostUnknown(err) && len(hosts.unread) > 0:
-			e.Cause = fmt.Sprintf("no readable line of %s names this host: alsbot sent nothing; the host shows %s; unreadable: %s", ep.KnownHosts,
-				shown, hosts.unreadText())
-			e = e.advised("correct those lines, or compare the key with the node's own console and run %s", trustCommand)
-		case knownhosts.IsHostUnknown(err):
-			e.Cause = fmt.Sprintf("its host key isn't in %s: alsbot sent nothing; the host shows %s", ep.KnownHosts, shown)
-			e = e.advised("compare that with the node's own console, then run %s", trustCommand)
-		}
-		return e
-	}
-}
-
-// identity reads a private key, and refuses one that others can read.
-func identity(path string) (ssh.Signer, error) {
-	fail := func(err error, cause, next string, commands ...string) (ssh.Signer, error) {
-		e := &Error{Kind: Setup, Doing: "reading identity_file " + path, Cause: cause, Err: err}
-		return nil, e.advised(next, commands...)
-	}
-	info, err := os.Stat(path)
-	switch {
-	case errors.Is(err, os.ErrNotExist):
-		return fail(err, "there is no such file", "make a key with %s, or correct identity_file", "ssh-keygen -t ecdsa -f "+path)
-	case err != nil:
-		return fail(err, err.Error(), "correct identity_file or its directory's rights")
-	case info.Mode().Perm()&0o077 != 0:
-		return fail(nil, fmt.Sprintf("others can read it (mode %04o)", info.Mode().Perm()), "run %s", "chmod 600 "+path)
-	}
-	pem, err := os.ReadFile(path)
-	if err != nil {
-		return fail(err, err.Error(), "let alsbot's user read it")
-	}
-	signer, err := ssh.ParsePrivateKey(pem)
-	var locked *ssh.PassphraseMissingError
-	switch {
-	case errors.As(err, &locked):
-		return fail(err, "it has a passphrase", "give alsbot a key of its own without one")
-	case err != nil:
-		return fail(err, "it isn't a readable private key: "+err.Error(), "make one with %s", "ssh-keygen -t ecdsa")
-	}
-	return signer, nil
 }

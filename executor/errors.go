@@ -88,8 +88,9 @@ func kindOf(err error) Kind {
 	return ""
 }
 
-// dialError explains why TCP could not reach addr.
-func dialError(addr string, err error) *Error {
+// dialError explains why TCP could not reach addr from a bastion, or from alsbot's
+// host if that is "".
+func dialError(addr, bastion string, err error) *Error {
 	e := &Error{Kind: Unreachable, Doing: "connecting to " + addr, Cause: err.Error(), Err: err}
 	var dns *net.DNSError
 	var timeout net.Error
@@ -99,7 +100,7 @@ func dialError(addr string, err error) *Error {
 		e.Cause = "there is no address for " + dns.Name
 		e.Next = "check the name, or set clusters.addresses"
 	case errors.As(err, &refused):
-		e.Cause = "the bastion can't connect to it: " + quoted(refused.Message)
+		e.Cause = fmt.Sprintf("the bastion %s can't connect to it: %s", bastion, quoted(refused.Message))
 		e.Next = "check clusters.via, and that the bastion may forward there"
 	case errors.Is(err, syscall.ECONNREFUSED):
 		e.Cause = "connection refused"
@@ -130,6 +131,10 @@ func handshakeError(ep endpoint, hosts knownHosts, timedOut bool, err error) *Er
 		e.Next = "check that the port is sshd's, and that the node lets this host in (hosts.deny, a firewall, MaxStartups in its sshd_config)"
 	case errors.As(err, &algo) && algo.What == "host key" && hosts.HostKeyDB != nil:
 		e.Kind = HostKey
+		if len(hosts.authorities(ep.Addr)) > 0 && len(hosts.keyAlgorithms(ep.Addr)) == 0 {
+			e.Cause = fmt.Sprintf("it shows no host certificate, and %s has only an authority for it: alsbot sent nothing", ep.KnownHosts)
+			return e.advised("set HostCertificate in its sshd_config, or check its key and run %s", trustCommand)
+		}
 		e.Cause = fmt.Sprintf("alsbot sent nothing: the node offers no host key of a type that is in %s", ep.KnownHosts)
 		if len(hosts.unread) > 0 {
 			e.Cause += "; unreadable there: " + hosts.unreadText()
@@ -142,10 +147,6 @@ func handshakeError(ep endpoint, hosts knownHosts, timedOut bool, err error) *Er
 		if !ep.Legacy {
 			e.Next = "if it can't be updated, set legacy_ssh: true for the cluster"
 		}
-	case strings.Contains(err.Error(), "unable to authenticate"), strings.Contains(err.Error(), "no common public key signature algorithm"):
-		e.Kind = Denied
-		e.Cause = fmt.Sprintf("%s doesn't accept the key %s", ep.User, ep.IdentityFile)
-		e.Next = "put its public half in that user's authorized_keys on the node (Ubuntu 12.04 takes no Ed25519 keys)"
 	}
 	return e
 }

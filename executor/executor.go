@@ -18,12 +18,14 @@ type Target struct {
 	Name         string // for people: the node's IP and the cluster
 	Addr         string // host:port to dial
 	User         string
-	IdentityFile string
+	IdentityFile string // "" for the keys of the SSH agent
 	KnownHosts   string
-	Via          string // bastion, user@host:port; "" for none
+	Via          string // bastions as user@host:port, separated by commas, the nearest to alsbot first; "" for none
 	RunAs        string // the user for `su - RunAs -c`; "" for a login shell of User
 	Legacy       bool   // also offers the algorithms that x/crypto calls insecure
 	RunsDir      string // absolute, or under the login user's home
+
+	viaKeys string // see Through; without them, the bastions get IdentityFile
 }
 
 // Command is a durable command: what to run, and what the caller knows of it.

@@ -242,24 +242,24 @@ func UnreadLines(path string) []UnreadLine {
 }
 
 // KnownKeys returns the fingerprints of the host keys that known_hosts has for
-// a target and for its bastion, sorted. A file that can't be read has none:
+// a target and for its bastions, sorted. A file that can't be read has none:
 // then alsbot connects to nothing.
 func KnownKeys(t Target) []string {
-	ep := t.endpoint()
-	k, err := readKnown(ep.KnownHosts)
+	k, err := readKnown(t.KnownHosts)
 	if err != nil {
 		return nil
 	}
-	hosts := []string{ep.Addr}
-	if ep.Via != "" {
-		if b, err := ep.bastion(); err == nil {
-			hosts = append(hosts, b.Addr)
-		}
-	}
+	bastions, _ := t.Bastions() // the connection says what is wrong with them
 	var prints []string
-	for _, host := range hosts {
-		for _, key := range k.HostKeys(host) {
+	for _, host := range append(bastions, t) {
+		keys := k.HostKeys(host.Addr)
+		for _, key := range keys {
 			prints = append(prints, ssh.FingerprintSHA256(key.PublicKey))
+		}
+		if len(keys) == 0 { // an authority may be listed without the port
+			for _, key := range k.authorities(host.Addr) {
+				prints = append(prints, ssh.FingerprintSHA256(key))
+			}
 		}
 	}
 	slices.Sort(prints)

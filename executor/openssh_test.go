@@ -231,7 +231,7 @@ func TestOpenSSHBastion(t *testing.T) {
 		node := node
 		node.Addr = freeAddr(t)
 		_, err := x.Exec(ctx, node, sh("echo"), &bytes.Buffer{})
-		checkRefused(t, err, executor.Unreachable, "the bastion can't connect to it")
+		checkRefused(t, err, executor.Unreachable, "the bastion "+node.Via+" can't connect to it")
 	})
 	t.Run("has another key", func(t *testing.T) {
 		other := startSSHD(t, "", "ecdsa", "ecdsa")

@@ -88,17 +88,7 @@ func (p *pool) connections() (n int) {
 
 func (p *pool) connect(s *slot, ep endpoint) {
 	defer close(s.ready)
-	signer, err := identity(ep.IdentityFile)
-	if err != nil {
-		s.err = err
-		return
-	}
-	hosts, err := p.knownHosts(ep.KnownHosts)
-	if err != nil {
-		s.err = err
-		return
-	}
-	client, nc, err := dial(p.life, ep, signer, hosts, p.opener(ep))
+	client, nc, err := p.dial(p.life, ep)
 	if err != nil {
 		s.err = err
 		p.log.Debug("no connection", "node", ep.Addr, "user", ep.User, "err", err)
@@ -138,37 +128,6 @@ func (p *pool) knownHosts(path string) (knownHosts, error) {
 func dialTCP(ctx context.Context, addr string) (net.Conn, error) {
 	d := net.Dialer{Timeout: dialTimeout}
 	return d.DialContext(ctx, "tcp", addr)
-}
-
-// opener returns a function that opens ep's byte stream: over TCP, or through
-// the connection to its bastion, which is shared like any other.
-func (p *pool) opener(ep endpoint) func(context.Context, string) (net.Conn, error) {
-	if ep.Via == "" {
-		return p.tcp
-	}
-	return func(ctx context.Context, addr string) (net.Conn, error) {
-		b, err := ep.bastion()
-		if err != nil {
-			return nil, err
-		}
-		for {
-			c, warm, err := p.get(ctx, b)
-			if err != nil {
-				var e *Error
-				if errors.As(err, &e) {
-					through := *e
-					through.Doing = "via the bastion: " + e.Doing
-					return nil, &through
-				}
-				return nil, err
-			}
-			nc, err := c.forward(ctx, addr)
-			if err != nil && warm && !c.alive() {
-				continue // it had died unnoticed
-			}
-			return nc, err
-		}
-	}
 }
 
 // close ends all connections and attempts.

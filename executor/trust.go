@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"strings"
 
 	"github.com/skeema/knownhosts"
 	"golang.org/x/crypto/ssh"
@@ -28,47 +29,99 @@ type HostKeyOf struct {
 	Fingerprint string // SHA256:…
 	Standing    Standing
 	Line        string // for known_hosts, without a newline
+	// Note says which authority vouches for the key, or why the host's certificate doesn't count.
+	Note string
 }
 
 var errKeySeen = errors.New("the key was shown")
 
 // HostKeys asks a node for its host keys without logging in: the handshake ends
-// when the node has shown the key. A bastion has to be trusted already. The
-// file KnownHosts need not exist yet.
+// when the node has shown the key. A node with a valid certificate has just that
+// one, which is trusted. Its bastions have to be trusted already. The file
+// KnownHosts need not exist yet.
 func (x *Executor) HostKeys(ctx context.Context, t Target) ([]HostKeyOf, error) {
-	ep := t.endpoint()
-	var keys []HostKeyOf
+	keys, err := x.hostKeys(ctx, t.endpoint())
+	return keys, withNode(t.Name, err)
+}
+
+func (x *Executor) hostKeys(ctx context.Context, ep endpoint) (keys []HostKeyOf, err error) {
+	hosts, err := readKnown(ep.KnownHosts)
+	if errors.Is(err, os.ErrNotExist) {
+		hosts.HostKeyDB, err = knownhosts.NewDB()
+	}
+	if err != nil {
+		return nil, &Error{Kind: Setup, Doing: "reading known_hosts", Cause: err.Error(), Err: err, Next: "fix " + ep.KnownHosts}
+	}
+	if err := hosts.checkRevoked(ep.Addr); err != nil {
+		return nil, err
+	}
+	cert, note, err := x.validCertificate(ctx, ep, hosts)
+	if err != nil {
+		return nil, err
+	}
+	if cert != nil {
+		return []HostKeyOf{{Addr: ep.Addr, Type: cert.Type(), Fingerprint: ssh.FingerprintSHA256(cert.Key), Standing: Trusted,
+			Line: knownhosts.Line([]string{ep.Addr}, cert.Key), Note: note}}, nil
+	}
 	var last error
-	for _, algo := range []string{ssh.KeyAlgoECDSA256, ssh.KeyAlgoED25519, ssh.KeyAlgoRSA} {
-		key, err := x.offeredKey(ctx, ep, algo)
+	for _, types := range [][]string{
+		{ssh.KeyAlgoECDSA256, ssh.KeyAlgoECDSA384, ssh.KeyAlgoECDSA521}, {ssh.KeyAlgoED25519},
+		{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256, ssh.KeyAlgoRSA},
+	} {
+		raw, err := x.pool.open(ctx, ep)
+		if err != nil {
+			return nil, err
+		}
+		key, err := offeredKey(ctx, raw, ep, types)
 		if err != nil {
 			last = err
 			continue
 		}
-		standing, err := standingOf(ep, key)
+		standing, err := hosts.standingOf(ep.Addr, key)
 		if err != nil {
 			return nil, err
 		}
 		keys = append(keys, HostKeyOf{
 			Addr: ep.Addr, Type: key.Type(), Fingerprint: ssh.FingerprintSHA256(key), Standing: standing,
-			Line: knownhosts.Line([]string{ep.Addr}, key),
+			Line: knownhosts.Line([]string{ep.Addr}, key), Note: note,
 		})
+		note = ""
 	}
 	if len(keys) == 0 {
-		return nil, withNode(t.Name, last)
+		return nil, last
 	}
 	return keys, nil
 }
 
-// offeredKey makes the handshake with one type of host key, up to the key.
-func (x *Executor) offeredKey(ctx context.Context, ep endpoint, algo string) (ssh.PublicKey, error) {
-	raw, err := x.pool.opener(ep)(ctx, ep.Addr)
-	if kindOf(err) != "" { // an error of the bastion
-		return nil, err
+// validCertificate returns the certificate of a host for which known_hosts has an
+// authority, if that is valid. The note says who signed it, or why there is none.
+func (x *Executor) validCertificate(ctx context.Context, ep endpoint, hosts knownHosts) (_ *ssh.Certificate, note string, _ error) {
+	if len(hosts.authorities(ep.Addr)) == 0 {
+		return nil, "", nil
 	}
+	raw, err := x.pool.open(ctx, ep)
 	if err != nil {
-		return nil, dialError(ep.Addr, err)
+		return nil, "", err
 	}
+	key, err := offeredKey(ctx, raw, ep, certificateAlgorithms)
+	if kindOf(err) == Unreachable {
+		return nil, "", err
+	}
+	cert, ok := key.(*ssh.Certificate)
+	if !ok {
+		return nil, "it shows no host certificate", nil
+	}
+	var e *Error
+	if err = hosts.checkCertificate(ep.Addr, cert); errors.Is(err, errCertificate) && errors.As(err, &e) {
+		return nil, strings.TrimSuffix(e.Cause, sentNothing) + "; " + e.Next, nil
+	} else if err != nil {
+		return nil, "", err
+	}
+	return cert, fmt.Sprintf("its host certificate is signed by %s, and valid %s", ssh.FingerprintSHA256(cert.SignatureKey), validUntil(cert)), nil
+}
+
+// offeredKey makes the handshake with some types of host key, up to the key, and closes raw.
+func offeredKey(ctx context.Context, raw net.Conn, ep endpoint, types []string) (ssh.PublicKey, error) {
 	defer raw.Close() //nolint:errcheck // it has served its purpose
 	shake, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
@@ -81,49 +134,30 @@ func (x *Executor) offeredKey(ctx context.Context, ep endpoint, algo string) (ss
 			key = k
 			return errKeySeen
 		},
-		HostKeyAlgorithms: []string{algo},
+		HostKeyAlgorithms: types,
 	}
-	if algo == ssh.KeyAlgoRSA {
-		config.HostKeyAlgorithms = []string{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256, ssh.KeyAlgoRSA}
-	}
-	_, _, _, err = ssh.NewClientConn(raw, ep.Addr, config)
+	_, _, _, err := ssh.NewClientConn(raw, ep.Addr, config)
 	if key == nil {
 		return nil, handshakeError(ep, knownHosts{}, errors.Is(shake.Err(), context.DeadlineExceeded), err)
 	}
 	return key, nil
 }
 
-// standingOf looks a key up in the endpoint's known_hosts.
-func standingOf(ep endpoint, key ssh.PublicKey) (Standing, error) {
-	db, err := readKnown(ep.KnownHosts)
-	if errors.Is(err, os.ErrNotExist) {
-		return Unknown, nil
-	}
-	if err != nil {
-		return "", &Error{Kind: Setup, Doing: "reading known_hosts", Cause: err.Error(), Err: err, Next: "fix " + ep.KnownHosts}
-	}
-	if err := db.checkRevoked(ep.Addr); err != nil {
-		return "", err
-	}
-	err = db.HostKeyCallback()(ep.Addr, noAddr{}, key)
+// standingOf looks a plain key up.
+func (k knownHosts) standingOf(addr string, key ssh.PublicKey) (Standing, error) {
+	err := k.HostKeyCallback()(addr, noAddr{}, key)
 	switch {
 	case err == nil:
 		return Trusted, nil
 	case knownhosts.IsHostUnknown(err):
 		return Unknown, nil
 	case knownhosts.IsHostKeyChanged(err):
-		for _, known := range db.HostKeys(ep.Addr) {
-			if known.Type() == key.Type() {
+		for _, known := range k.HostKeys(addr) {
+			if !known.Cert && known.Type() == key.Type() {
 				return Changed, nil
 			}
 		}
 		return Unknown, nil // another type of key, of a host that we know
 	}
-	return "", fmt.Errorf("looking up %s in %s: %w", ep.Addr, ep.KnownHosts, err)
+	return "", fmt.Errorf("looking up %s in %s: %w", addr, k.path, err)
 }
-
-// noAddr is an address that is in no known_hosts: look-ups use the name.
-type noAddr struct{}
-
-func (noAddr) Network() string { return "tcp" }
-func (noAddr) String() string  { return "0.0.0.0:0" }

@@ -27,7 +27,7 @@ func TestUnreachable(t *testing.T) {
 		{"no key in it", func(n *executor.Target) { n.IdentityFile = empty(t) }, executor.Setup, "isn't a readable private key"},
 		{"no known_hosts", func(n *executor.Target) { n.KnownHosts += "-none" }, executor.Setup, "alsbot trust"},
 		{"bad via", func(n *executor.Target) { n.Via = "bastion" }, executor.Setup, "user@host:port"},
-		{"bastion refused", func(n *executor.Target) { n.Via = "u@" + freeAddr(t) }, executor.Unreachable, "via the bastion: connecting"},
+		{"bastion refused", func(n *executor.Target) { n.Via = "u@" + freeAddr(t) }, executor.Unreachable, "via the bastion u@127."},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			node := s.target()

@@ -1,0 +1,96 @@
+package executor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+)
+
+// keyEnd ends each file name in Target.viaKeys. No file name contains it.
+const keyEnd = "\x00"
+
+// Through returns the target with a key file for each bastion of Via, in the same
+// order. "" stands for the keys of the SSH agent.
+func (t Target) Through(identityFiles ...string) Target {
+	t.viaKeys = ""
+	for _, file := range identityFiles {
+		t.viaKeys += file + keyEnd
+	}
+	return t
+}
+
+// Bastions returns the bastions on the way to a target, the nearest to alsbot
+// first. Each is reached through those before it. They share the target's
+// known_hosts, and their host keys are checked like any other.
+func (t Target) Bastions() ([]Target, error) {
+	if t.Via == "" {
+		return nil, nil
+	}
+	hops, own := strings.Split(t.Via, ","), strings.Split(t.viaKeys, keyEnd)
+	var all []Target
+	var keys []string
+	for i, hop := range hops {
+		user, addr, ok := strings.Cut(hop, "@")
+		if _, _, err := net.SplitHostPort(addr); !ok || user == "" || err != nil {
+			return nil, &Error{Kind: Setup, Doing: "reading via", Cause: fmt.Sprintf("%q isn't user@host:port", hop),
+				Next: "correct via in the config"}
+		}
+		b := Target{Name: "bastion " + hop, Addr: addr, User: user, IdentityFile: t.IdentityFile, KnownHosts: t.KnownHosts,
+			Via: strings.Join(hops[:i], ","), Legacy: t.Legacy}
+		if i < len(own)-1 {
+			b.IdentityFile = own[i]
+		}
+		all, keys = append(all, b.Through(keys...)), append(keys, b.IdentityFile)
+	}
+	return all, nil
+}
+
+// open opens the byte stream to ep: over TCP, or through the connection to its
+// last bastion, which is shared like any other. Its errors are of type *Error.
+func (p *pool) open(ctx context.Context, ep endpoint) (net.Conn, error) {
+	bastions, err := Target(ep).Bastions()
+	if err != nil {
+		return nil, err
+	}
+	if len(bastions) == 0 {
+		nc, err := p.tcp(ctx, ep.Addr)
+		if err != nil {
+			return nil, dialError(ep.Addr, "", err)
+		}
+		return nc, nil
+	}
+	last := bastions[len(bastions)-1]
+	login := last.User + "@" + last.Addr
+	for {
+		c, warm, err := p.get(ctx, last.endpoint())
+		if kindOf(err) != "" {
+			return nil, atBastion(login, err)
+		}
+		if err != nil {
+			return nil, dialError(ep.Addr, login, err)
+		}
+		nc, err := c.forward(ctx, ep.Addr)
+		switch {
+		case err == nil:
+			return nc, nil
+		case warm && !c.alive(): // it had died unnoticed
+		default:
+			return nil, dialError(ep.Addr, login, err)
+		}
+	}
+}
+
+// atBastion returns err with the bastion at which it arose. An error that names
+// an earlier bastion stays as it is.
+func atBastion(login string, err error) error {
+	const via = "via the bastion "
+	var e *Error
+	if !errors.As(err, &e) || strings.HasPrefix(e.Doing, via) {
+		return err
+	}
+	named := *e
+	named.Doing = via + login + ": " + e.Doing
+	return &named
+}

@@ -1,0 +1,69 @@
+package executor_test
+
+import (
+	"net"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"alsbot/executor"
+)
+
+// A host certificate counts as it does for ssh, for a connection and for HostKeys.
+func TestOpenSSHHostCertificate(t *testing.T) {
+	t.Setenv("SSH_AUTH_SOCK", "")
+	authority, stranger := keygen(t, "ed25519"), keygen(t, "ed25519")
+	for _, c := range []struct {
+		name, kind string
+		by, sign   string // the authority, "" for no certificate, and ssh-keygen's arguments
+		known      string // CA, KEY and OTHER are keys; HOST and NAME are the address without and with its port
+		refusal    string
+		standing   executor.Standing // "" for an error
+	}{
+		{"of the authority's type", "ed25519", authority, "-h -n HOST", "@cert-authority NAME CA", "", executor.Trusted},
+		{"of another type", "ecdsa", authority, "-h -n HOST", "@cert-authority * CA", "", executor.Trusted},
+		{"of RSA", "rsa", authority, "-h -n HOST", "@cert-authority 127.* CA", "", executor.Trusted},
+		{"an authority without the port", "ecdsa", authority, "-h -n HOST", "@cert-authority HOST CA", "", executor.Trusted},
+		{"a wildcard as principal", "ecdsa", authority, "-h -n 127.*", "@cert-authority NAME CA", "not for 127.", executor.Unknown},
+		{"beside a former key", "ecdsa", authority, "-h -n HOST", "NAME OTHER\n@cert-authority * CA", "", executor.Trusted},
+		{"expired, of a listed key", "ecdsa", authority, "-h -n HOST -V " + longAgo, "@cert-authority NAME CA\nNAME KEY", "", executor.Trusted},
+		{"none, and a listed key", "ed25519", "", "", "@cert-authority NAME CA\nNAME KEY", "", executor.Trusted},
+		{"expired", "ed25519", authority, "-h -n HOST -V " + longAgo, "@cert-authority NAME CA", "expired at 2020-01-02 03:04 UTC", executor.Unknown},
+		{"of another host", "ecdsa", authority, "-h -n db", "@cert-authority NAME CA", `is for "db", not for 127.`, executor.Unknown},
+		{"of another authority", "ecdsa", stranger, "-h -n HOST", "@cert-authority NAME CA", "isn't its authority", executor.Unknown},
+		{"none", "ed25519", "", "", "@cert-authority NAME CA", "shows no host certificate", executor.Unknown},
+		{"an authority of other hosts", "ecdsa", authority, "-h -n HOST", "@cert-authority *.example CA", "its host key isn't in", executor.Unknown},
+		{"a revoked key", "ecdsa", authority, "-h -n HOST", "@cert-authority NAME CA\n@revoked * KEY", "is revoked", ""},
+		{"a revoked authority", "ecdsa", authority, "-h -n HOST", "@cert-authority NAME CA\n@revoked * CA", "is revoked", ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			key := keygen(t, c.kind)
+			s := startSSHD(t, "HostKey "+key+"\n", "ecdsa")
+			host, _, _ := net.SplitHostPort(s.addr)
+			public := func(file string) string { return strings.TrimSpace(read(t, file+".pub")) }
+			fill := strings.NewReplacer("HOST", host, "NAME", knownName(s.addr), "CA", public(authority), "KEY", public(key),
+				"OTHER", public(keygen(t, "ecdsa"))).Replace
+			if c.by != "" { // the certificate needs the server's address
+				sign(t, c.by, key, strings.Fields(fill(c.sign))...)
+				config := filepath.Join(s.dir, "sshd_config")
+				write(t, config, read(t, config)+"HostCertificate "+key+"-cert.pub\n", 0o644)
+				s.stop()
+				s.start(t)
+			}
+			write(t, s.known, fill(c.known)+"\n", 0o644)
+			if c.refusal == "" {
+				likeSSH(t, s.target(), "")
+			} else {
+				likeSSH(t, s.target(), executor.HostKey, c.refusal, "alsbot sent nothing")
+			}
+			keys, err := newExecutor(t).HostKeys(testContext(t), s.target())
+			if c.standing == "" {
+				checkRefused(t, err, executor.HostKey, c.refusal)
+			} else if err != nil || len(keys) != 1 || keys[0].Standing != c.standing {
+				t.Errorf("%+v, %v", keys, err)
+			} else if keys[0].Note != "" && !strings.Contains(keys[0].Note, c.refusal) {
+				t.Errorf("the note is %q", keys[0].Note)
+			}
+		})
+	}
+}
