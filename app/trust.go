@@ -17,66 +17,103 @@ import (
 	"alsbot/jobs"
 )
 
-// Trust calls each with the host keys that a cluster's bastion and nodes offer, and
+// Trust calls each with the host keys that a cluster's bastions and nodes offer, and
 // prints what to do next. With add, it writes the unknown ones to known_hosts,
 // after note has the audit log know of them. It never writes a changed key.
+//
+// It logs in only to hosts that were trusted before the call. So a call with add
+// accepts no host that the same call without add wouldn't have shown.
 func Trust(ctx context.Context, cfg *config.Config, name string, add bool, note func(Trusted) error, each func(executor.HostKeyOf), out io.Writer) error {
 	cl, err := ClusterNamed(cfg, name)
-	if err != nil {
-		return err
-	}
-	exec := executor.New(slog.New(slog.DiscardHandler))
-	defer exec.Close() //nolint:errcheck // the process ends here
-	targets, err := trustTargets(cfg, cl)
 	if err != nil {
 		return err
 	}
 	for _, l := range executor.UnreadLines(cl.KnownHosts) {
 		_, _ = fmt.Fprintf(out, "%s\n", unreadLine(cl.KnownHosts, l))
 	}
-	var bad error
-	var lines, names []string
-	seen := func(t executor.Target) {
-		keys, err := exec.HostKeys(ctx, t)
-		bad = errors.Join(bad, err)
-		for _, k := range keys {
-			each(k)
-			switch k.Standing {
-			case executor.Changed:
-				bad = errors.Join(bad, changedKey(k, cl.KnownHosts))
-			case executor.Unknown:
-				lines, names = append(lines, k.Line), append(names, fmt.Sprintf("%s %s %s", k.Addr, k.Type, k.Fingerprint))
-			case executor.Trusted:
-			}
+	s := &keySurvey{exec: executor.New(slog.New(slog.DiscardHandler)), each: each, next: "the nodes that the core names"}
+	defer s.exec.Close() //nolint:errcheck // the process ends here
+	if err := s.cluster(ctx, cfg, cl); err != nil {
+		return err
+	}
+	switch {
+	case len(s.lines) == 0:
+		_, err = fmt.Fprintf(out, "\nEvery key of @%s is trusted. To check everything else, run `alsbot check --connect`.\n", cl.Name)
+	case !add:
+		_, err = fmt.Fprintf(out, "\nCompare the fingerprints with the hosts' consoles (ssh-keygen -lf /etc/ssh/ssh_host_ecdsa_key.pub), "+
+			"then run `alsbot trust %s --yes`.\n", cl.Name)
+	default:
+		if err = addKeys(Trusted{Cluster: cl.Name, File: cl.KnownHosts, Keys: s.names}, s.lines, note); err == nil {
+			_, err = fmt.Fprintf(out, "\nAdded to %s: %s. Run `alsbot trust %s` again to see %s.\n", cl.KnownHosts, count(len(s.lines), "key"),
+				cl.Name, s.next)
 		}
 	}
-	for _, t := range targets {
-		seen(t)
+	return err
+}
+
+// keySurvey collects the unknown host keys of a cluster.
+type keySurvey struct {
+	exec         *executor.Executor
+	each         func(executor.HostKeyOf)
+	lines, names []string // of each unknown key: for known_hosts, and for the audit log
+	next         string   // which hosts can be asked once those keys are trusted
+}
+
+// cluster asks the bastions in their order, then the nodes, as far as trusted hosts lead.
+func (s *keySurvey) cluster(ctx context.Context, cfg *config.Config, cl config.Cluster) error {
+	targets, err := trustTargets(cl)
+	if err != nil {
+		return err
+	}
+	bastions, err := targets[0].Bastions()
+	if err != nil {
+		return err
+	}
+	for _, b := range bastions {
+		if trusted, err := s.host(ctx, b); err != nil || !trusted {
+			s.next = "the hosts behind the " + b.Name
+			return err
+		}
+	}
+	if err := s.hosts(ctx, targets); err != nil || len(s.lines) > 0 {
+		return err
 	}
 	// Only a trusted core can name the other nodes.
-	if len(lines) == 0 && bad == nil {
-		more, err := others(ctx, exec, cfg, cl, targets)
+	more, err := others(ctx, s.exec, cfg, cl, targets)
+	return errors.Join(err, s.hosts(ctx, more))
+}
+
+// hosts asks every host. It stops at a bastion's refusal: more failed logins could lock alsbot out.
+func (s *keySurvey) hosts(ctx context.Context, targets []executor.Target) (bad error) {
+	for _, t := range targets {
+		_, err := s.host(ctx, t)
 		bad = errors.Join(bad, err)
-		for _, t := range more {
-			seen(t)
+		if e := (*executor.Error)(nil); errors.As(err, &e) && e.Kind == executor.Denied {
+			break
 		}
 	}
-	if bad != nil {
-		return bad
+	return bad
+}
+
+// host asks a host for its keys, and reports whether one of them is trusted.
+func (s *keySurvey) host(ctx context.Context, t executor.Target) (trusted bool, bad error) {
+	keys, bad := s.exec.HostKeys(ctx, t)
+	for _, k := range keys {
+		s.each(k)
+		switch k.Standing {
+		case executor.Changed:
+			bad = errors.Join(bad, changedKey(k, t.KnownHosts))
+		case executor.Unknown:
+			s.lines, s.names = append(s.lines, k.Line), append(s.names, fmt.Sprintf("%s %s %s", k.Addr, k.Type, k.Fingerprint))
+		case executor.Trusted:
+			trusted = true
+		}
 	}
-	if len(lines) == 0 {
-		_, err := fmt.Fprintf(out, "\nEvery key of @%s is trusted. To check everything else, run `alsbot check --connect`.\n", cl.Name)
-		return err
-	}
-	if !add {
-		_, err := fmt.Fprintf(out, "\nCompare the fingerprints with the nodes' consoles (ssh-keygen -lf /etc/ssh/ssh_host_ecdsa_key.pub), then run `alsbot trust %s --yes`.\n", cl.Name)
-		return err
-	}
-	return addKeys(Trusted{Cluster: cl.Name, File: cl.KnownHosts, Keys: names}, lines, note, out)
+	return trusted, bad
 }
 
 // addKeys writes lines to known_hosts, after note has put them on record.
-func addKeys(trusted Trusted, lines []string, note func(Trusted) error, out io.Writer) error {
+func addKeys(trusted Trusted, lines []string, note func(Trusted) error) error {
 	if err := note(trusted); err != nil {
 		return fmt.Errorf("no key was added, because the audit log can't be written: %w", err)
 	}
@@ -84,9 +121,7 @@ func addKeys(trusted Trusted, lines []string, note func(Trusted) error, out io.W
 		trusted.Failed = err.Error()
 		return errors.Join(err, note(trusted))
 	}
-	_, err := fmt.Fprintf(out, "\nAdded to %s: %s. Run this again to see the nodes that the core names.\n", trusted.File,
-		count(len(lines), "key"))
-	return err
+	return nil
 }
 
 func changedKey(k executor.HostKeyOf, file string) error {
@@ -108,20 +143,13 @@ func knownName(addr string) string {
 	return "[" + host + "]:" + port
 }
 
-// trustTargets returns the bastion, the core and the nodes with an address in the
-// config.
-func trustTargets(cfg *config.Config, cl config.Cluster) ([]executor.Target, error) {
+// trustTargets returns the core, and then the nodes with an address in the config.
+func trustTargets(cl config.Cluster) ([]executor.Target, error) {
 	core, err := jobs.Target(cl, nil, als.Core)
 	if err != nil {
 		return nil, err
 	}
-	var targets []executor.Target
-	if _, addr, ok := strings.Cut(cl.Via, "@"); ok {
-		bastion := core
-		bastion.Via, bastion.Addr, bastion.Name = "", addr, "bastion"
-		targets = append(targets, bastion)
-	}
-	targets = append(targets, core)
+	targets := []executor.Target{core}
 	for ip := range cl.Addresses {
 		t, err := jobs.Target(cl, nil, ip)
 		if err != nil {

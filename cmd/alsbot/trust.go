@@ -30,7 +30,12 @@ func (c *cli) trust() *cobra.Command {
 			keys := []map[string]string{}
 			each := func(k executor.HostKeyOf) {
 				_, _ = fmt.Fprintf(out, "%-9s  %-22s  %-20s  %s\n", k.Standing, k.Addr, k.Type, k.Fingerprint)
-				keys = append(keys, map[string]string{"standing": string(k.Standing), "address": k.Addr, "type": k.Type, "fingerprint": k.Fingerprint})
+				key := map[string]string{"standing": string(k.Standing), "address": k.Addr, "type": k.Type, "fingerprint": k.Fingerprint}
+				if k.Note != "" {
+					_, _ = fmt.Fprintf(out, "%-9s  %s\n", "", k.Note)
+					key["note"] = k.Note
+				}
+				keys = append(keys, key)
 			}
 			if !asJSON {
 				return app.Trust(cmd.Context(), cfg, args[0], yes, note, each, out)
