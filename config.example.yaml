@@ -125,6 +125,8 @@ clusters:
     core: 10.0.0.10:22
     # The login user and its key. `alsbot trust prod` shows the nodes' host
     # keys and adds them to known_hosts; alsbot refuses an unknown key.
+    # A certificate beside the key, id_ecdsa-cert.pub, is offered too. The agent in
+    # SSH_AUTH_SOCK signs if identity_file isn't set, has a passphrase or is a public key.
     user: helion
     identity_file: /etc/alsbot/id_ecdsa
     known_hosts: /etc/alsbot/known_hosts
@@ -135,7 +137,11 @@ clusters:
     kato: kato
     # als10, als11, als13, or auto to detect it.
     generation: auto
-    # A bastion to connect through, as user@host:port.
+    # A bastion to connect through, as user@host:port, or a list of them, the nearest
+    # to alsbot first. Each gets the cluster's key unless it has its own:
+    #   via:
+    #     - ops@gate.example.com:22
+    #     - {host: ops@10.0.0.2:22, identity_file: /etc/alsbot/id_inner}
     via: ""
     # true also offers algorithms that are no longer safe. OpenSSH 5.9 doesn't
     # need them.

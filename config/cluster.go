@@ -20,7 +20,6 @@ func (c Cluster) check(r *report, p string) {
 	r.hostPort(p+".core", c.Core)
 	r.required(p+".user", c.User)
 	r.match(p+".user", c.User, loginForm, "isn't a login name")
-	r.required(p+".identity_file", c.IdentityFile)
 	r.required(p+".known_hosts", c.KnownHosts)
 	if c.RunAs != "" && !loginForm().MatchString(c.RunAs) {
 		r.add(p+".run_as", "%s isn't a login name", shown(c.RunAs))
@@ -29,9 +28,7 @@ func (c Cluster) check(r *report, p string) {
 		r.add(p+".kato", "%s should be a clean absolute path such as /home/helion/bin/kato, or one word", shown(c.Kato))
 	}
 	r.oneOf(p+".generation", c.Generation, "auto", "als10", "als11", "als13")
-	if c.Via != "" {
-		r.via(p+".via", c.Via)
-	}
+	c.Bastions.check(r, p+".via")
 	r.addresses(p+".addresses", c.Addresses)
 	c.checkNodes(r, p+".nodes")
 	if !isRunsDir(c.RunsDir) {
@@ -112,15 +109,6 @@ func (c Cluster) checkNodes(r *report, p string) {
 			r.add(at(p, i), "%s should be an IP address, a network such as 10.0.0.0/24, or a host name", shown(entry))
 		}
 	}
-}
-
-func (r *report) via(p, via string) {
-	user, addr, ok := strings.Cut(via, "@")
-	if !ok || !loginForm().MatchString(user) {
-		r.add(p, "%s should be a login name, a host and a port, such as ops@bastion.example.com:22", shown(via))
-		return
-	}
-	r.hostPort(p, addr)
 }
 
 func (r *report) channel(p, id string) {

@@ -122,12 +122,13 @@ type Cluster struct {
 	Formerly     string            `koanf:"formerly"` // the name that it had in the config before
 	Core         string            `koanf:"core"`     // host:port
 	User         string            `koanf:"user"`
-	IdentityFile string            `koanf:"identity_file"`
+	IdentityFile string            `koanf:"identity_file"` // "" for the keys of the SSH agent
 	KnownHosts   string            `koanf:"known_hosts"`
 	RunAs        string            `koanf:"run_as"`
 	Kato         string            `koanf:"kato"`
 	Generation   string            `koanf:"generation"` // auto, als10, als11, als13
-	Via          string            `koanf:"via"`
+	Via          string            `koanf:"-"`          // Load sets it to the hosts of Bastions, separated by commas
+	Bastions     Bastions          `koanf:"via" json:",omitzero"`
 	LegacySSH    bool              `koanf:"legacy_ssh"`
 	Addresses    map[string]string `koanf:"addresses"`
 	Nodes        []string          `koanf:"nodes"` // addresses, networks or names; if set, the core may name no others

@@ -59,7 +59,7 @@ const emptiable = "monitoring.newrelic.source"
 // decision: else nothing would need approval, or commands would run as root.
 func (r *reader) variable(path, name, value string, words []string, old any, t reflect.Type) any {
 	switch {
-	case len(words) == 0 && len(split(value)) == 0 && (old != nil || !isScalar(t)):
+	case len(words) == 0 && len(split(value)) == 0 && (old != nil || !isScalar(t) && t != bastionsType):
 		r.empty = append(r.empty, name)
 		return old
 	case len(words) == 0 && strings.TrimSpace(value) == "" && path != emptiable:
@@ -111,6 +111,8 @@ func (r *reader) whole(path, value string, t reflect.Type) any {
 	switch {
 	case isScalar(t):
 		return r.scalar(path, value, t)
+	case hasShortForm(t):
+		return spelledOut(value, t)
 	case t.Kind() == reflect.Slice && isScalar(t.Elem()):
 		list := []any{}
 		for i, part := range split(value) {

@@ -74,7 +74,8 @@ func paths(prefix string, t reflect.Type) (all []string) {
 	if t.Kind() == reflect.Slice {
 		t = t.Elem()
 	}
-	if t.Kind() != reflect.Struct || t == reflect.TypeFor[config.Window]() || strings.HasSuffix(prefix, "clusters.access.") {
+	if t.Kind() != reflect.Struct || t == reflect.TypeFor[config.Window]() || t == reflect.TypeFor[config.Bastion]() ||
+		strings.HasSuffix(prefix, "clusters.access.") {
 		return []string{strings.TrimSuffix(prefix, ".")}
 	}
 	for f := range t.Fields() {

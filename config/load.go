@@ -185,6 +185,9 @@ func (c *Config) complete() {
 	files := []*string{&c.Store.Path, &c.Store.Output.URL, &c.Store.Etcd.CertFile, &c.Store.Etcd.KeyFile, &c.Store.Etcd.CAFile, &c.Admin.Socket}
 	for i := range c.Clusters {
 		files = append(files, &c.Clusters[i].IdentityFile, &c.Clusters[i].KnownHosts)
+		for k := range c.Clusters[i].Bastions {
+			files = append(files, &c.Clusters[i].Bastions[k].IdentityFile)
+		}
 		for k := range c.Clusters[i].Backup.Fetch {
 			files = append(files, &c.Clusters[i].Backup.Fetch[k])
 		}
@@ -196,6 +199,7 @@ func (c *Config) complete() {
 	for i := range c.Clusters {
 		cl := &c.Clusters[i]
 		c.index[cl.Name] = i
+		cl.Via = cl.Bastions.String()
 		cl.Approvals = cmp.Or(cl.Approvals, cl.Channel)
 		zone, err := parseZone(cl.Zone)
 		for k := range cl.Windows {

@@ -31,6 +31,8 @@ func written(v reflect.Value) (*yaml.Node, error) {
 	switch {
 	case v.Type() == spanType:
 		return n, n.Encode(spanText(v.Interface().([4]int)))
+	case v.Type() == bastionsType && v.Interface().(Bastions).IsZero():
+		return n, n.Encode(v.Interface().(Bastions).String())
 	case v.Kind() == reflect.Slice && v.IsNil(): // not []: a list of access that isn't set replaces none
 		return n, n.Encode(nil)
 	case isScalar(v.Type()) || v.Kind() == reflect.Map:

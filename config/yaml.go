@@ -47,6 +47,11 @@ func (r *reader) node(file, path string, n *yaml.Node, t reflect.Type) any {
 	case one && (n.Tag == "!!null" || t == placesType && n.Value == ""):
 	case one && t == placesType:
 		return r.list(file, path, nil, []*yaml.Node{n}, t.Elem())
+	case one && hasShortForm(t):
+		text, _ := r.node(file, path, n, reflect.TypeFor[string]()).(string)
+		return spelledOut(text, t)
+	case t == bastionsType && n.Kind == yaml.MappingNode:
+		return r.list(file, path, nil, []*yaml.Node{n}, t.Elem())
 	case one && isScalar(t) && n.Style == 0: // YAML knows only the quotation marks of a keyboard
 		return r.scalar(path, curly().ReplaceAllString(n.Value, "$1"), t)
 	case one && isScalar(t):

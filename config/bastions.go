@@ -1,0 +1,70 @@
+package config
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// Bastion is a host through which alsbot reaches a cluster's nodes, or the next bastion.
+type Bastion struct {
+	Host         string `koanf:"host"`          // user@host:port
+	IdentityFile string `koanf:"identity_file"` // "" for the cluster's
+}
+
+// Bastions are the way to a cluster, the nearest to alsbot first. They are written as
+// a list, or as one text with commas. A bastion without a key of its own may be
+// written as its host alone.
+type Bastions []Bastion
+
+var (
+	bastionType  = reflect.TypeFor[Bastion]()
+	bastionsType = reflect.TypeFor[Bastions]()
+)
+
+// IsZero reports whether Cluster.Via says everything about the bastions. The config's
+// digest and its printed form then have only that text.
+func (all Bastions) IsZero() bool {
+	return !slices.ContainsFunc(all, func(b Bastion) bool { return b.IdentityFile != "" })
+}
+
+// String returns the hosts, separated by commas.
+func (all Bastions) String() string {
+	var hosts []string
+	for _, b := range all {
+		hosts = append(hosts, b.Host)
+	}
+	return strings.Join(hosts, ",")
+}
+
+// hasShortForm reports whether a type that has several values may also be written as one text.
+func hasShortForm(t reflect.Type) bool { return t == bastionType || t == bastionsType }
+
+// spelledOut returns what one text of such a type stands for.
+func spelledOut(text string, t reflect.Type) any {
+	switch {
+	case t == bastionType:
+		return map[string]any{"host": strings.TrimSpace(text)}
+	case text == "":
+		return nil
+	}
+	var list []any
+	for host := range strings.SplitSeq(text, ",") {
+		list = append(list, spelledOut(host, bastionType))
+	}
+	return list
+}
+
+func (all Bastions) check(r *report, p string) {
+	for i, b := range all {
+		place := p
+		if len(all) > 1 {
+			place = at(p, i)
+		}
+		if user, addr, ok := strings.Cut(b.Host, "@"); ok && loginForm().MatchString(user) {
+			r.hostPort(place, addr)
+		} else {
+			r.add(place, "%s should be a login name, a host and a port, such as ops@bastion.example.com:22", shown(b.Host))
+		}
+	}
+}
