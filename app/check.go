@@ -16,8 +16,6 @@ import (
 	"syscall"
 	"time"
 
-	"al.essio.dev/pkg/shellescape"
-
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/bot"
@@ -76,7 +74,7 @@ func Check(ctx context.Context, cfg *config.Config, connect bool, tell func(Chec
 	c.store(ctx, cfg, connect)
 	for _, cl := range cfg.Clusters {
 		c.say("ok", "clusters "+cl.Name, "people read and type times in %s; to change that, set zone", cl.Zone)
-		c.key(cl)
+		c.keys(ctx, cl)
 		for _, l := range executor.UnreadLines(cl.KnownHosts) {
 			c.say("warn", "clusters "+cl.Name, "known_hosts: %s", unreadLine(cl.KnownHosts, l))
 		}
@@ -139,28 +137,6 @@ func count(n int, one string) string {
 		return "1 " + one
 	}
 	return fmt.Sprintf("%d %ss", n, one)
-}
-
-// key checks that there is a private key to log in with. Its content is
-// checked when it is used.
-func (c *checker) key(cl config.Cluster) {
-	f, err := os.Open(cl.IdentityFile)
-	file := shellescape.Quote(cl.IdentityFile)
-	create, give, who := "ssh-keygen -t ecdsa -N '' -f "+file, "chown "+serviceUser+" "+file, "the user who runs alsbot"
-	if asService() { // it can't write to /etc/alsbot
-		create, who = create+" && "+give, "root"
-	}
-	switch {
-	case errors.Is(err, os.ErrNotExist):
-		err = fmt.Errorf("%w. To create it, run `%s` as %s. Then add its public key on every node", err, create, who)
-	case errors.Is(err, os.ErrPermission) && asService():
-		err = fmt.Errorf("%w. Run `%s` as root", err, give)
-	}
-	if err != nil {
-		c.bad("clusters "+cl.Name, fmt.Errorf("identity_file: %w", err))
-		return
-	}
-	_ = f.Close() // nothing was written
 }
 
 // store prints the schema of the store's file if it exists and no bot uses it.
