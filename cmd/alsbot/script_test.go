@@ -112,6 +112,12 @@ import (
 //	reboot IP                          restart a node: mounts lose their options, then its boot script runs
 //	power-off IP                       cut a node's power: what runs there ends, and it is down until fault down@IP is off
 //
+// What procedures work on:
+//
+//	postgres                           start a real PostgreSQL; $PGHOST and $PGUSER are set, for its superuser
+//	backup-id FILE                     set $BACKUP to the ID that the `backups` requested last shows for the file of this name
+//	serve-tls FILE                     serve the certificate and key that FILE has at each connection; $TLS is set to the address
+//
 // Time, moved in the store while the bot is down:
 //
 //	use-s3                             give the bot an S3 server with the bucket als, before start
@@ -195,6 +201,8 @@ func scriptWords() map[string]func(*testscript.TestScript, bool, []string) {
 		"reboot": cmdReboot, "power-off": cmdPowerOff,
 
 		"age-backup": cmdAgeBackup, "nights": cmdNights, "use-s3": cmdUseS3, "age-unreachable": cmdAgeUnreachable, "its-time": cmdItsTime,
+
+		"postgres": cmdPostgres, "backup-id": cmdBackupID, "serve-tls": cmdServeTLS,
 
 		"edit-record": cmdEditRecord, "drop-record": cmdDropRecord,
 	}
