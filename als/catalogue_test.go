@@ -47,7 +47,7 @@ func TestHelp(t *testing.T) {
 		}
 		golden(t, "help-"+strings.ReplaceAll(topic, " ", "-")+".txt", text)
 	}
-	if _, err := als.Help(als.Operations, "patch instal"); err == nil || !strings.Contains(err.Error(), "Did you mean `patch install`") {
+	if _, err := als.Help(als.Operations, "patch instal"); err == nil || !strings.Contains(err.Error(), "Did you mean `help patch install`") {
 		t.Errorf("help for an unknown command: %v", err)
 	}
 }

@@ -19,7 +19,7 @@ func ExampleParse() {
 	// Output:
 	// patch install [dea-memory] true prod <nil>
 	// patch install dea-memory --no-restart --reason "ticket 4711" @prod
-	// true there is no command `patch instal`. Did you mean `patch install`, `patch reinstall`?
+	// true there is no command `patch instal`. Did you mean `patch install @prod`, `patch reinstall @prod`?
 }
 
 // A plan is made from a request, a cluster and the results of the checks. It is

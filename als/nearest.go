@@ -70,9 +70,9 @@ func DidYouMean(s string, names []string) string {
 	return "Did you mean " + strings.Join(near, " or ") + "?"
 }
 
-// suggest offers the commands for which people type these words: other words for them, their own
-// in another order, or a misspelling. The advice is empty if there are none.
-func (c Catalogue) suggest(typed string) Advice {
+// meant returns the commands for which people type these words: other words for them, their own
+// in another order, or a misspelling.
+func (c Catalogue) meant(typed string) []string {
 	words := strings.Fields(strings.ToLower(typed))
 	var names, found []string
 	for _, op := range c {
@@ -86,12 +86,17 @@ func (c Catalogue) suggest(typed string) Advice {
 	if found == nil {
 		found = nearest(typed, names)
 	}
-	if found == nil {
-		return Advice{}
-	}
+	return found
+}
+
+// suggest offers help on the commands that are meant. The advice is empty if there are none.
+func (c Catalogue) suggest(typed string) Advice {
 	var commands []Typed
-	for _, name := range found {
-		commands = append(commands, Typed(name))
+	for _, name := range c.meant(typed) {
+		commands = append(commands, Typed("help "+name))
+	}
+	if commands == nil {
+		return Advice{}
 	}
 	return offer("Did you mean %s?", commands...)
 }

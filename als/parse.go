@@ -25,16 +25,8 @@ const (
 // missing, the request has all others. Parse checks only the
 // form of the cluster's name; "" means that the command names none.
 func Parse(text string, c Catalogue) (Request, error) {
-	words, err := split(text)
-	if err != nil {
-		return Request{}, err
-	}
-	var p parser
-	p.catalogue = c
-	if words, err = p.takeClusters(words); err != nil {
-		return Request{}, err
-	}
-	err = p.parse(words)
+	p := parser{catalogue: c}
+	err := p.read(text)
 	var no *Refusal
 	if err != nil && (!errors.As(err, &no) || !no.Lacks) {
 		return Request{}, err
@@ -45,6 +37,19 @@ func Parse(text string, c Catalogue) (Request, error) {
 type parser struct {
 	catalogue Catalogue
 	req       Request
+	loose     []string // the arguments that follow a reason without quotation marks
+	looseAt   int      // where they begin among all arguments
+}
+
+func (p *parser) read(text string) error {
+	words, err := split(text)
+	if err != nil {
+		return err
+	}
+	if words, err = p.takeClusters(words); err != nil {
+		return err
+	}
+	return p.parse(words)
 }
 
 // takeClusters removes @cluster words, wherever they are.
@@ -63,7 +68,7 @@ func (p *parser) takeClusters(words []word) ([]word, error) {
 }
 
 func (p *parser) setCluster(name string) error {
-	if err := checkValue("the cluster's name", KindName, name); err != nil {
+	if err := checkForm("the cluster's name", KindName, name); err != nil { // the config decides which names exist
 		return err
 	}
 	if p.req.Cluster != "" && p.req.Cluster != name {
@@ -171,52 +176,11 @@ func cutWords(words []word, first []string) (rest []word, ok bool) {
 	return rest, true
 }
 
-// unknown refuses words that no operation's name begins with.
-func (p *parser) unknown(words []word) error {
-	if len(words) == 0 {
-		return refuse(Advise("Type %s.", Typed("help")), "the command is empty")
-	}
-	first := words[0].text
-	if strings.HasPrefix(first, "-") {
-		return refuse(Advise("Start with a command, e.g. status %s.", first), "a command can't begin with the flag %s", first)
-	}
-	if err := checkMention(first); err != nil {
-		return err
-	}
-	for _, r := range first {
-		if r > 127 {
-			return refuse(Advise("Type it again by hand."), "%q isn't a command: it contains %s", first, describeRune(r))
-		}
-	}
-	var family []Typed
-	for _, op := range p.catalogue {
-		if verb, _, _ := strings.Cut(op.Name, " "); strings.EqualFold(verb, first) {
-			family = append(family, Typed(op.Name))
-		}
-	}
-	typed := first
-	if len(words) > 1 {
-		typed += " " + words[1].text
-	}
-	next := p.catalogue.suggest(typed)
-	switch {
-	case len(family) > 0 && len(words) == 1:
-		return refuse(Advise("Type one of: %s.", family).offering(family...), "%q needs a second word", first)
-	case next.Empty() && len(family) > 0:
-		next = Advise("Type one of: %s.", family).offering(family...)
-	case next.Empty():
-		_, second, _ := strings.Cut(typed, " ")
-		next = p.catalogue.suggest(first).Or(p.catalogue.suggest(second)).Or(Advise("To see all commands, type %s.", Typed("help")))
-	}
-	return refuse(next, "there is no command %q", typed)
-}
-
 // timeGoesOn matches a further word of a time that has no quotation marks.
 var timeGoesOn = regexp.MustCompile(`^(\d[\d:]*[a-z]{0,3}|(?i:at|ago|am|pm|noon|(min|minute|hour|day|week)s?)|UTC|[A-Z]{2,3}T)$`)
 
 // rest reads the arguments and flags of an operation.
 func (p *parser) rest(op Operation, words []word) error {
-	loose := false // words of the reason are outside quotation marks
 	for len(words) > 0 {
 		w := words[0]
 		words = words[1:]
@@ -234,8 +198,9 @@ func (p *parser) rest(op Operation, words []word) error {
 		if len(left) < len(words) {
 			w = words[0] // the flag's value
 		}
-		for flag.Name == flagReason && !w.quotes && len(left) > 0 && !left[0].quotes && !strings.HasPrefix(left[0].text, "-") {
-			value, left, loose = value+" "+left[0].text, left[1:], true
+		if flag.Name == flagReason && !w.quotes {
+			p.loose, p.looseAt = looseWords(left), len(p.req.Args)
+			p.req.Args, left = append(p.req.Args, p.loose...), left[len(p.loose):]
 		}
 		for flag.Kind == KindTime && !w.quotes && len(left) > 0 && timeGoesOn.MatchString(left[0].text) {
 			value, left = value+" "+left[0].text, left[1:]
@@ -246,10 +211,7 @@ func (p *parser) rest(op Operation, words []word) error {
 		words = left
 	}
 	if err := p.checkArgs(op); err != nil {
-		return err
-	}
-	if loose {
-		return refuse(offer("To put the reason in quotation marks, type %s.", Typed(Command(p.req))), "alsbot can't tell where the reason ends")
+		return p.looseRefusal(op, err)
 	}
 	for _, f := range op.Flags {
 		if f.Required && !p.req.Has(f.Name) {

@@ -45,6 +45,10 @@ func TestParse(t *testing.T) {
 		{"plan --help", als.Request{Operation: "help", Args: []string{"plan"}}},
 		{`stop --reason "full" dea`, als.Request{Operation: "stop", Args: []string{"dea"}, Reason: "full"}},
 		{`stop --reason='full' dea`, als.Request{Operation: "stop", Args: []string{"dea"}, Reason: "full"}},
+		{"restart --reason CHG1234 dea", als.Request{Operation: "restart", Args: []string{"dea"}, Reason: "CHG1234"}},
+		{"stop dea --reason=CHG1234 router", als.Request{Operation: "stop", Args: []string{"dea", "router"}, Reason: "CHG1234"}},
+		{"status @xapp-production", als.Request{Operation: "status", Cluster: "xapp-production"}},
+		{"patch install xapp-fix", als.Request{Operation: "patch install", Args: []string{"xapp-fix"}}},
 
 		// as a handbook or a shell has it
 		{"$ kato patch status", als.Request{Operation: "patch status"}},
@@ -63,6 +67,11 @@ func TestParse(t *testing.T) {
 		{"`status @prod`", als.Request{Operation: "status", Cluster: "prod"}},
 		{"```\nstatus @prod\n```", als.Request{Operation: "status", Cluster: "prod"}},
 		{"*`patch install`* `dea-x` @prod", als.Request{Operation: "patch install", Args: []string{"dea-x"}, Cluster: "prod"}},
+		{"*restart dea @prod*", als.Request{Operation: "restart", Args: []string{"dea"}, Cluster: "prod"}},
+		{"**`restart dea`** *@prod*", als.Request{Operation: "restart", Args: []string{"dea"}, Cluster: "prod"}},
+		{"*restart dea", als.Request{Operation: "restart", Args: []string{"dea"}}},
+		{`*stop dea --reason "a* b"*`, als.Request{Operation: "stop", Args: []string{"dea"}, Reason: "a* b"}},
+		{"stop dea --reason CHG*", als.Request{Operation: "stop", Args: []string{"dea"}, Reason: "CHG*"}},
 		{"stop dea --reason '*now*'", als.Request{Operation: "stop", Args: []string{"dea"}, Reason: "*now*"}},
 	} {
 		got, err := als.Parse(tt.text, als.Operations)
@@ -91,7 +100,6 @@ func TestRefusals(t *testing.T) {
 		{"kato data export", "Did you mean `export cluster`, `export node`"},
 		{"rollback", "Did you mean `patch revert`?"},
 		{"kato node remove 10.0.0.12", "there is no command `node remove`"},
-		{"plan stop dea --reason replace router @prod", "type `plan stop dea --reason \"replace router\" @prod`"},
 		{"patch install dea-x --reason=release day --no-restart", "`patch install dea-x --no-restart --reason \"release day\"`"},
 		{"patch", "`patch` needs a second word. Type one of: `patch status`, `patch install`"},
 		{"patch instal", "Did you mean `patch install`"},
@@ -118,6 +126,15 @@ func TestRefusals(t *testing.T) {
 		{"patch install ''", "NAME is empty"},
 		{"раtch status", "(U+0440)"},
 		{"status @prоd", "the character о (U+043E)"},
+		{"status @prod*", "the cluster's name can't contain `*`: `prod*`. Type it in full: alsbot has no wildcards"},
+		{"status --cluster prod*", "can't contain `*`"},
+		{"restart dea*", "can't contain `*`"},
+		{"restart *dea", "can't contain `*`"},
+		{"restart *", "can't contain `*`"},
+		{"`restart dea*`", "can't contain `*`"},
+		{"*restart dea**", "can't contain `*`"},
+		{"*restart* dea*", "can't contain `*`"},
+		{"restart --node 10.0.0.1*", "can't contain `*`"},
 		{"status @", "the cluster's name is empty"},
 		{"status @a @b", "two clusters are named"},
 		{"status <@U012|prod>", "the mention of a person"},
@@ -162,6 +179,35 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
+// A button that corrects a command never does more than what was typed.
+func TestACorrectionWidensNothing(t *testing.T) {
+	for text, want := range map[string]string{
+		"restrat dea --node 10.0.0.12 @test":               "restart dea --node 10.0.0.12 @test",
+		"plan restrat dea":                                 "plan restart dea",
+		"dea restart":                                      "restart dea",
+		"restrat dea --nod 10.0.0.12":                      "",
+		"restrat DEA":                                      "",
+		"rollback router-fix @test":                        "patch revert router-fix @test",
+		"patch instal router-fix --no-restart":             "patch install router-fix --no-restart; patch reinstall router-fix --no-restart",
+		"maintenance @test":                                "maintenance status @test; maintenance on @test; maintenance off @test",
+		"stauts of everything @test":                       "status @test",
+		"restart --reason CHG1234 dea now!":                "",
+		"restart --reason CHG1234 DEA":                     "",
+		"patch install --reason release day today":         "",
+		"export cluster --reason nightly a.tgz":            "",
+		"export cluster --reason before the upgrade":       `export cluster --reason "before the upgrade"`,
+		"restart dea --reason it hangs! --node 10.0.0.12":  `restart dea --node 10.0.0.12 --reason "it hangs!"`,
+		"plan maintenance on --reason ask <@U1|bob> @test": `plan maintenance on --reason "ask @bob" @test`,
+	} {
+		_, err := als.Parse(text, als.Operations)
+		if no, ok := errors.AsType[*als.Refusal](err); !ok {
+			t.Errorf("%s isn't refused: %v", text, err)
+		} else if got := strings.Join(no.Next.Offers, "; "); got != want {
+			t.Errorf("%s: %v\noffers %q, want %q", text, err, got, want)
+		}
+	}
+}
+
 func TestCrontab(t *testing.T) {
 	const export = "data export --cluster /mnt/nas/b.tgz"
 	for _, tt := range []struct{ text, times, command string }{
@@ -170,6 +216,9 @@ func TestCrontab(t *testing.T) {
 		{"0 3 * * * helion kato " + export + " 2>&1 | logger", "0 3 * * *", export},
 		{"0 3 * * * kato " + export, "0 3 * * *", export},
 		{"su - helion -c 'kato patch install'", "", "patch install"},
+		{`su - helion -c 'kato restart "dea"' &>/dev/null`, "", `restart "dea"`},
+		{"0 3 * * * kato restart 'dea' >>/tmp/log --node 10.0.0.12>/dev/null", "0 3 * * *", "restart 'dea' --node 10.0.0.12"},
+		{"0 3 * * * kato stop dea >/dev/null && kato start dea", "0 3 * * *", "stop dea && kato start dea"},
 		{"kato patch install", "", ""},
 		{"stop dea --reason 'su -c kato status'", "", ""},
 		{"0 3 * * * rm -r /", "", ""},

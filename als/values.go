@@ -20,7 +20,7 @@ var (
 	versionPattern = regexp.MustCompile(`^[0-9]{1,6}(\.[0-9]{1,6}){0,3}$`)
 	secondsPattern = regexp.MustCompile(`^[1-9][0-9]{0,5}$`)
 	secretPattern  = regexp.MustCompile(`(?i)(pass|pwd|secret|token|key)[^/=:]*[=:]`)
-	tokenPattern   = regexp.MustCompile(`(^|[^A-Za-z0-9_])(xox[a-z]-|xapp-|xoxe\.|AKIA)`)
+	tokenPattern   = regexp.MustCompile(`(^|[^A-Za-z0-9_])((xox[a-z]|xapp)-[0-9A-Za-z-]{6}|xoxe\.xox|AKIA[0-9A-Z]{16})`)
 	hostPattern    = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9-]{0,62}[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9-]{0,62}[A-Za-z0-9])?)*$`)
 )
 
@@ -63,12 +63,20 @@ func describeKind(k Kind) Advice {
 // checkValue accepts a value, or refuses it with words for the mistake. name
 // is what the usage calls the value.
 func checkValue(name string, k Kind, v string) error {
+	if k != KindWords && k != KindTime && tokenPattern.MatchString(v) { // approvers have to read it
+		return refuse(Advise("Type %s.", describeKind(k)), "%s looks like an access token, which is masked wherever it is shown", name)
+	}
+	return checkForm(name, k, v)
+}
+
+// checkForm is checkValue for a value that may look like an access token.
+func checkForm(name string, k Kind, v string) error {
 	if err := checkText(name, k, v); err != nil || k == KindWords || k == KindTime {
 		return err
 	}
 	next := Advise("Type %s.", describeKind(k))
-	if tokenPattern.MatchString(v) { // approvers have to read it
-		return refuse(next, "%s looks like an access token, which is masked wherever it is shown", name)
+	if strings.Contains(v, "*") {
+		next = Advise("Type it in full: alsbot has no wildcards.")
 	}
 	if v[0] == '-' {
 		return refuse(next, "%s can't begin with a dash: %q", name, v)

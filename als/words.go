@@ -63,19 +63,6 @@ func unmarked(text string) string {
 	return strings.TrimSpace(strings.Trim(strings.TrimSpace(unslack(text)), "`"))
 }
 
-// crontab matches what a crontab or su runs with kato: the times, su, and kato's words.
-var crontab = regexp.MustCompile(`^(?:([\d*]\S*(?:\s+[\w*/,-]+){4})\s+(?:\w+\s+)?)?(\S*su\s[^'"‘’“”]*-c\s+['"‘’“”])?(?:\S*/)?kato\s+([^'"‘’“”>|;&]+?)\s*(?:\d?[>|;&'"‘’“”].*)?$`)
-
-// Crontab returns the times of a line of a crontab, and its command of kato. The times are "" for what
-// only su runs, and both for any other text.
-func Crontab(text string) (times, command string) {
-	m := crontab.FindStringSubmatch(unmarked(text))
-	if m == nil || m[1]+m[2] == "" {
-		return "", ""
-	}
-	return m[1], m[3]
-}
-
 // named writes the mentions of people in a sentence as names.
 func named(text string) string {
 	return mention.ReplaceAllStringFunc(text, func(m string) string {
@@ -93,8 +80,11 @@ const (
 	singleQuotes = "'‘’‚‛"
 )
 
-// marks stand around what was copied as code or as bold text, and don't count.
-const marks = "ˋ*"
+// Marks stand around what was copied as code or as bold text.
+const (
+	codeMark = "ˋ"
+	marks    = codeMark + "*"
+)
 
 // split cuts a command into words as a shell would, but expands nothing.
 func split(text string) ([]word, error) {
@@ -105,7 +95,7 @@ func split(text string) ([]word, error) {
 		return nil, refuse(Advise("Type it again instead of pasting it."), "the command isn't valid UTF-8 text")
 	}
 	var s splitter
-	for _, r := range unmarked(text) {
+	for _, r := range withoutBold(unmarked(text)) {
 		if r = plainBlank(r); r == '`' {
 			r = 'ˋ' // looks the same, but begins or ends no code in a message that repeats the word
 		}
@@ -123,7 +113,7 @@ func split(text string) ([]word, error) {
 	}
 	for i, w := range s.words {
 		if !w.quotes {
-			w.text = cmp.Or(strings.Trim(w.text, marks), w.text)
+			w.text = cmp.Or(strings.Trim(w.text, codeMark), w.text)
 		}
 		if !w.quoted {
 			s.words[i].text = restoreDashes(w.text)

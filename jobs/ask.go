@@ -108,7 +108,7 @@ func (e *Engine) Ask(ctx context.Context, a Ask) (ans Answer, err error) {
 	if err != nil {
 		return refused(err)
 	}
-	return e.accept(ctx, runs.Run{
+	ans, err = e.accept(ctx, runs.Run{
 		ID:      id,
 		Text:    als.Command(req),
 		Request: req,
@@ -120,6 +120,10 @@ func (e *Engine) Ask(ctx context.Context, a Ask) (ans Answer, err error) {
 		Shown:   a.Shown.Digest,
 		Private: e.policy.answersPrivately(a, req, op.Effect(req)),
 	})
+	if note := als.ReasonNote(a.Text, e.builtins.all); note != "" && ans.Run != "" && a.By.Source != runs.FromLocal {
+		ans.Text += " " + note // the answer on the command line repeats the command as alsbot has read it
+	}
+	return ans, err
 }
 
 func parse(all als.Catalogue, text string) (als.Request, als.Operation, error) {
