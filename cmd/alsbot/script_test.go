@@ -46,6 +46,10 @@ import (
 //	stand-by                           start a second replica, which stands by, in the directory standby; in HTTP mode, Slack
 //	                                   calls that one from now on
 //	take-over                          wait until the second replica serves; from now on it is the bot
+//	sshd NAME|IP [signed-by=KEY] [OPTION=VALUE…]
+//	                                   start a real sshd with its files in sshd-NAME. With a node's IP, it takes that node's place
+//	                                   in the config; else it is a bastion at $NAME. KEY signs its host certificate
+//	ssh-agent                          start a real ssh-agent for the script and the bot, before start
 //	alsbot ARG…                        run the command line, in the directory of the scene's config.yaml
 //
 // What people do:
@@ -184,7 +188,7 @@ func scripts(names ...string) (files []string) {
 func scriptWords() map[string]func(*testscript.TestScript, bool, []string) {
 	return map[string]func(*testscript.TestScript, bool, []string){
 		"scene": cmdScene, "cluster": cmdCluster, "bot-env": cmdBotEnv, "start": cmdStart, "crash": cmdCrash, "halt": cmdHalt,
-		"use-etcd": cmdUseEtcd, "stand-by": cmdStandBy, "take-over": cmdTakeOver,
+		"use-etcd": cmdUseEtcd, "stand-by": cmdStandBy, "take-over": cmdTakeOver, "sshd": cmdSSHD, "ssh-agent": cmdSSHAgent,
 
 		"say": cmdSay, "press": cmdPress, "give-reason": cmdGiveReason, "use": cmdUse, "submit": cmdSubmit, "shortcut": cmdShortcut, "see-form": cmdSeeForm, "see-home": cmdSeeHome, "close-form": cmdCloseForm, "open-home": cmdOpenHome, "deliver-twice": cmdDeliverTwice, "set-group": cmdSetGroup,
 
