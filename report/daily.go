@@ -153,7 +153,8 @@ func (d Daily) Verdict() als.Verdict {
 		}
 	}
 	wrong = append(wrong, d.events()...)
-	v := als.Verdict{Outcome: als.Succeeded, Concern: len(wrong) > 0, Lines: []als.Line{}, Charts: d.charts()}
+	v := als.Verdict{Outcome: als.Succeeded, Concern: len(wrong) > 0, Lines: []als.Line{}, Charts: d.charts(), Table: d.table()}
+	v.Report = als.TableText(v.Table)
 	if len(wrong) > 0 {
 		v.Summary = brief(wrong, saidMost)
 	} else {

@@ -1,0 +1,72 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"alsbot/als"
+	"alsbot/runs"
+)
+
+// table has a row for each cluster, those with the most concerns first. Programs read it as `verdict.table`, so its columns
+// keep their names and their order.
+func (d Daily) table() [][]string {
+	clusters := slices.Clone(d.Clusters)
+	slices.SortStableFunc(clusters, func(a, b Day) int { return cmp.Compare(len(b.concerns(d.To)), len(a.concerns(d.To))) })
+	rows := [][]string{{"CLUSTER", "BACKUP", "PATCHES", "ROLES", "COPIES", "SIZE"}}
+	for _, c := range clusters {
+		backup, copies, size := c.backupCells(d.To)
+		rows = append(rows, []string{"@" + c.Name, backup, c.patchesCell(), c.rolesCell(), copies, size})
+	}
+	return rows
+}
+
+func (d Day) backupCells(now time.Time) (backup, copies, size string) {
+	b := d.Backup
+	if b == nil {
+		return "none", "", ""
+	}
+	proof, _ := b.Proof()
+	backup, size = als.Age(now, cmp.Or(b.Begun, b.At))+", "+string(proof), als.Size(b.Size)
+	if b.LeftOut() != "" {
+		backup += ", partial"
+	}
+	if last, usual, ok := d.usual(func(b runs.Backup) int64 { return b.Size }); ok && d.Exports[len(d.Exports)-1].Run == b.Run {
+		size += fmt.Sprintf(" %+d%%", (last-usual)*100/usual)
+	}
+	if d.Places > 0 {
+		copies = fmt.Sprintf("%d of %d", b.Reachable(), d.Places)
+	}
+	return backup, copies, size
+}
+
+func (d Day) patchesCell() string {
+	p := d.Patches
+	if p == nil {
+		return "?"
+	}
+	cell := "none"
+	if p.Waiting > 0 {
+		cell = strconv.Itoa(p.Waiting)
+	}
+	if p.Urgent > 0 {
+		cell += fmt.Sprintf(" (%d urgent)", p.Urgent)
+	}
+	if p.Doubt != "" {
+		cell += "?"
+	}
+	return cell
+}
+
+func (d Day) rolesCell() string {
+	switch {
+	case d.Roles == nil:
+		return "?"
+	case d.Roles.Down > 0:
+		return fmt.Sprintf("%d down", d.Roles.Down)
+	}
+	return "run"
+}
