@@ -148,7 +148,7 @@ func (ad *admin) local() http.Handler {
 	mux.HandleFunc("GET /runs/{id}", func(w http.ResponseWriter, r *http.Request) {
 		run, _, err := ad.app.ledger.Load(r.Context(), r.PathValue("id"))
 		run.Origin.ResponseURL = ""
-		replyTo(r, w, run, err)
+		ad.replyRun(r, w, run, err)
 	})
 	mux.HandleFunc("GET /runs/{id}/output", func(w http.ResponseWriter, r *http.Request) {
 		if _, _, err := ad.app.ledger.Load(r.Context(), r.PathValue("id")); err != nil {

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+
+	"alsbot/runs"
 )
 
 // VersionHeader is the header in which a command line says its version.
@@ -17,6 +19,25 @@ func replyTo(r *http.Request, w http.ResponseWriter, v any, err error) {
 		v, err = early(v)
 	}
 	reply(w, v, err)
+}
+
+// replyRun answers with one run. `daily --json` of December 2026 prints the facts of a daily report, which the form of replyTo
+// has no place for.
+func (ad *admin) replyRun(r *http.Request, w http.ResponseWriter, run runs.Run, err error) {
+	if run.Verdict != nil && run.Verdict.Data.Night != nil && ad.callerOf(r) == decemberCaller {
+		reply(w, run, err)
+		return
+	}
+	replyTo(r, w, run, err)
+}
+
+// replyAudit answers `audit verify`. The command line of November 2026 reads only the number of entries.
+func (ad *admin) replyAudit(r *http.Request, w http.ResponseWriter, found runs.Verified, err error) {
+	if err == nil && ad.callerOf(r) == novemberCaller {
+		reply(w, found.Entries, nil)
+		return
+	}
+	reply(w, found, err)
 }
 
 func early(v any) (tree any, err error) {
