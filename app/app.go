@@ -150,7 +150,8 @@ func storeRoom(cfg *config.Config) error {
 	return nil
 }
 
-// OpenStore opens the store that the config names, for as long as no bot has it.
+// OpenStore opens the store that the config names, for as long as no bot has it. It migrates a store of an earlier schema,
+// so commands that only read use OpenCopy or OpenToRead.
 func OpenStore(cfg *config.Config, opts ...store.Option) (store.Store, error) {
 	opts = append(opts, store.Ordered(runs.Ordered...), store.Migrations(runs.Migrations()...))
 	if cfg.Store.Engine == "etcd" {
@@ -161,37 +162,6 @@ func OpenStore(cfg *config.Config, opts ...store.Option) (store.Store, error) {
 	}
 	st, err := store.OpenBolt(cfg.Store.Path, opts...)
 	return st, ownership(err, cfg.Store.Path, os.Getuid())
-}
-
-// OpenCopy opens a copy of the store that the config names, for as long as no bot has it. The store
-// stays as it is, also if another version wrote it.
-func OpenCopy(cfg *config.Config) (_ store.Store, err error) {
-	if cfg.Store.Engine == "etcd" {
-		return OpenStore(cfg)
-	}
-	dir, err := os.MkdirTemp("", "alsbot-store-")
-	if err != nil {
-		return nil, err
-	}
-	defer func() {
-		if err != nil {
-			err = errors.Join(err, os.RemoveAll(dir))
-		}
-	}()
-	own := *cfg
-	own.Store.Path = filepath.Join(dir, "records")
-	f, err := os.OpenFile(own.Store.Path, os.O_CREATE|os.O_WRONLY, 0o600)
-	if err != nil {
-		return nil, err
-	}
-	if err := errors.Join(store.Copy(cfg.Store.Path, f), f.Close()); err != nil {
-		return nil, ownership(err, cfg.Store.Path, os.Getuid())
-	}
-	st, err := OpenStore(&own, store.Ballast(0))
-	if err != nil {
-		return nil, err
-	}
-	return &idleStore{st, dir}, nil
 }
 
 // ownership adds advice to a permission error. Most often someone has used the

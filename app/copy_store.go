@@ -31,8 +31,8 @@ type Copied struct {
 
 // CopyStore copies a store into another one, which must be empty or, with replace,
 // loses its records. Each is "bolt:PATH" or "etcd:", which cfg describes. Both must
-// be out of use. What is copied is read back and compared. Output that the first
-// store doesn't have, as next to a snapshot, stays as it is in the second.
+// be out of use. Both keep the schema that the first one has. What is copied is read back and
+// compared. Output that the first store doesn't have, as next to a snapshot, stays as it is in the second.
 func CopyStore(ctx context.Context, cfg *config.Config, from, to string, replace bool, w io.Writer) (n Copied, err error) {
 	source, err := atStore(cfg, from)
 	if err != nil {
@@ -50,14 +50,16 @@ func CopyStore(ctx context.Context, cfg *config.Config, from, to string, replace
 			return n, err
 		}
 	}
-	st, err := OpenStore(source, store.Ballast(0))
+	st, _, err := openUnmigrated(source, store.Ballast(0))
 	if err != nil {
 		return n, err
 	}
 	c := storeCopy{ctx: ctx, from: st, told: w, replace: replace}
-	if target.Store.Engine == "etcd" {
+	switch c.blobs, err = blobNames(ctx, st); {
+	case err != nil:
+	case target.Store.Engine == "etcd":
 		err = c.intoEtcd(target)
-	} else {
+	default:
 		err = c.intoFile(target.Store.Path)
 	}
 	err = errors.Join(err, st.Close())
@@ -95,6 +97,7 @@ type storeCopy struct {
 	Copied
 	ctx     context.Context
 	from    store.Store
+	blobs   []string  // the names of its outputs
 	told    io.Writer // receives what is copied
 	replace bool
 }
@@ -161,10 +164,13 @@ func (c *storeCopy) intoEtcd(cfg *config.Config) (err error) {
 	return err
 }
 
-// outputs copies what the commands of all runs have printed.
-func (c *storeCopy) outputs(to store.Output) error {
-	var names []string
-	err := c.from.View(c.ctx, func(tx store.Tx) error {
+// blobNames returns the names of the outputs of all runs. It reads them from a copy, which has this version's schema.
+func blobNames(ctx context.Context, of store.Store) (names []string, err error) {
+	st, err := openTemporary(func(w io.Writer) error { return of.Snapshot(ctx, w) })
+	if err != nil {
+		return nil, err
+	}
+	err = st.View(ctx, func(tx store.Tx) error {
 		return runs.Latest(tx, "", func(r runs.Run) bool {
 			for _, s := range r.Steps {
 				if s.Blob != "" {
@@ -174,10 +180,12 @@ func (c *storeCopy) outputs(to store.Output) error {
 			return true
 		})
 	})
-	if err != nil {
-		return err
-	}
-	for _, name := range names {
+	return names, errors.Join(err, st.Close())
+}
+
+// outputs copies what the commands of all runs have printed.
+func (c *storeCopy) outputs(to store.Output) error {
+	for _, name := range c.blobs {
 		if err := c.output(to, name); err != nil {
 			return err
 		}

@@ -120,7 +120,7 @@ func stored(ctx context.Context, cfg *config.Config) (text string, err error) {
 	} else if n != Schema() {
 		return "", fmt.Errorf("the store has schema %d, and this alsbot would bring it to %d", n, Schema())
 	}
-	st, err := OpenStore(cfg)
+	st, _, err := OpenToRead(ctx, cfg)
 	if err != nil {
 		return "", err
 	}

@@ -200,7 +200,7 @@ func openEtcd(s *etcd.Session, cfg *config.Config, path string, opts []store.Opt
 			return nil, errors.Join(fmt.Errorf("store.output.url: %w", err), s.Close())
 		}
 	}
-	return s.Open(path, output, opts...)
+	return s.Open(path, output, append(opts, store.CopyBeside(cfg.Store.Path))...)
 }
 
 // follow returns an error once another replica may serve.

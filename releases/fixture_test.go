@@ -216,6 +216,14 @@ func play(t *testing.T, release string) *stage {
 	return set(t, release)
 }
 
+// playAsRecorded is play without moving any time. The audit log then still matches the records, but requests have expired.
+func playAsRecorded(t *testing.T, release string) *stage {
+	t.Helper()
+	takePlace(t)
+	unpack(t, filepath.Join(release, "store.tgz"))
+	return set(t, release)
+}
+
 // set starts the cluster and the workspace of an installation that is in its place.
 func set(t *testing.T, release string) *stage {
 	t.Helper()

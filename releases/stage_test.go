@@ -95,6 +95,25 @@ func (s *stage) command(args ...string) *exec.Cmd {
 	return cmd
 }
 
+// succeeds runs a command that has to end with 0.
+func (s *stage) succeeds(args ...string) {
+	s.t.Helper()
+	if out, err := s.command(append(args, "--config", s.Config)...).CombinedOutput(); err != nil {
+		s.t.Fatalf("alsbot %s: %v\n%s", strings.Join(args, " "), err, out)
+	}
+}
+
+// editConfig replaces the first occurrence of a text in the config.
+func (s *stage) editConfig(from, to string) {
+	s.t.Helper()
+	config, err := os.ReadFile(s.Config)
+	s.check(err)
+	if !strings.Contains(string(config), from) {
+		s.t.Fatalf("the config has no %q", from)
+	}
+	s.check(os.WriteFile(s.Config, []byte(strings.Replace(string(config), from, to, 1)), 0o600))
+}
+
 // start starts the bot and waits until it is ready.
 func (s *stage) start(args ...string) {
 	s.t.Helper()

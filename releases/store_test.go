@@ -1,7 +1,6 @@
 package releases
 
 import (
-	"bytes"
 	"encoding/json"
 	"errors"
 	"os"
@@ -17,19 +16,29 @@ import (
 // kept are the buckets of which no release loses a record.
 var kept = []string{"runs", "approvals", "schedules", "slots", "backups", "audit", "installation"}
 
-// stored returns the records of a store that no bot has open, by bucket and key.
-func stored(t *testing.T, file string) map[string]map[string][]byte {
+// records are the values of a store, by bucket and key.
+type records map[string]map[string][]byte
+
+func (r records) put(bucket, key string, value []byte) {
+	if r[bucket] == nil {
+		r[bucket] = map[string][]byte{}
+	}
+	r[bucket][key] = append([]byte{}, value...)
+}
+
+func (r records) schema() string { return string(r["\x00store"]["schema"]) }
+
+// stored returns the records of a store that no bot has open.
+func stored(t *testing.T, file string) records {
 	t.Helper()
 	db, err := bolt.Open(file, 0o600, &bolt.Options{ReadOnly: true, Timeout: time.Second})
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := map[string]map[string][]byte{}
+	all := records{}
 	err = db.View(func(tx *bolt.Tx) error {
 		return tx.ForEach(func(name []byte, b *bolt.Bucket) error {
-			records := map[string][]byte{}
-			all[string(name)] = records
-			return b.ForEach(func(k, v []byte) error { records[string(k)] = bytes.Clone(v); return nil })
+			return b.ForEach(func(k, v []byte) error { all.put(string(name), string(k), v); return nil })
 		})
 	})
 	if err := errors.Join(err, db.Close()); err != nil {

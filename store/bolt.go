@@ -26,6 +26,8 @@ type settings struct {
 	ordered    map[string]bool
 	migrations []Migration
 	migrated   func(from, to int)
+	unmigrated func(schema int) // nil if the store may be migrated
+	beside     string           // the path beside which a copy is kept before a migration; "" is the database's own
 	slow       func(commit time.Duration)
 	committed  func(commit time.Duration)
 	ballast    int64

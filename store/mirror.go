@@ -114,7 +114,7 @@ func load(db *bolt.DB, set settings) error {
 	}
 	return db.Update(func(btx *bolt.Tx) error {
 		t := newTx(btx, set)
-		if err := t.setSchema(len(set.migrations)); err != nil {
+		if err := t.setSchema(len(set.migrations)); err != nil || set.unmigrated != nil { // a reader leaves an empty truth empty
 			return err
 		}
 		return t.publish(set.truth)

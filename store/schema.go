@@ -24,6 +24,18 @@ var (
 	schemaKey  = []byte(SchemaKey)
 )
 
+// Unmigrated opens a store with the schema that it has, and calls report if that isn't this program's. The caller must not
+// write to such a store.
+func Unmigrated(report func(schema int)) Option {
+	return func(s *settings) { s.unmigrated = report }
+}
+
+// CopyBeside has the copy from before a migration written to path.schema-N. Without this option the copy is beside the
+// database's file, which is temporary for a mirror.
+func CopyBeside(path string) Option {
+	return func(s *settings) { s.beside = path }
+}
+
 // setSchema records how many migrations the file has seen.
 func (t *boltTx) setSchema(steps int) error {
 	b, err := t.tx.CreateBucketIfNotExists(metaBucket)
@@ -54,13 +66,17 @@ func migrate(db *bolt.DB, set settings) error {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
 	known := len(set.migrations)
+	if seen != known && set.unmigrated != nil {
+		set.unmigrated(seen)
+		return nil
+	}
 	if seen > known {
 		return fmt.Errorf("%w: it has schema %d, but this alsbot supports only up to %d; start the newer alsbot, or restore an older snapshot", ErrNewer, seen, known)
 	}
 	if seen == known {
 		return nil
 	}
-	aside := fmt.Sprintf("%s.schema-%d", db.Path(), seen) // for a return to the earlier version
+	aside := fmt.Sprintf("%s.schema-%d", cmp.Or(set.beside, db.Path()), seen) // for a return to the earlier version
 	if err := db.View(func(tx *bolt.Tx) error { return cmp.Or(tx.CopyFile(aside, 0o600), syncPath(aside)) }); err != nil {
 		return fmt.Errorf("keeping a copy of it before its migration: %w", err)
 	}

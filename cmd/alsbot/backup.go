@@ -46,7 +46,8 @@ func (c *cli) backupCat() *cobra.Command {
 				return err
 			}
 			sum, p := sha256.New(), working(cmd.ErrOrStderr(), "reading the archive")
-			b, err := catBackup(cmd.Context(), cfg, args[0], strings.TrimPrefix(cluster, "@"), io.MultiWriter(out, sum, p))
+			b, err := catBackup(cmd.Context(), cfg, args[0], strings.TrimPrefix(cluster, "@"),
+				io.MultiWriter(out, sum, p), p.above(cmd.ErrOrStderr()))
 			p.end()
 			if err != nil {
 				return fmt.Errorf("reading backup %s: %w", args[0], err)
@@ -63,11 +64,11 @@ func (c *cli) backupCat() *cobra.Command {
 
 // catBackup writes an archive through the bot, which has the secrets, or, if no
 // bot runs, by the store's file.
-func catBackup(ctx context.Context, cfg *config.Config, id, cluster string, out io.Writer) (b runs.Backup, err error) {
+func catBackup(ctx context.Context, cfg *config.Config, id, cluster string, out, errOut io.Writer) (b runs.Backup, err error) {
 	l, path, query := newLocal(cfg.Admin.Socket), "/backups/"+url.PathEscape(id), "?"+url.Values{"cluster": {cluster}}.Encode()
 	err = l.decode(ctx, http.MethodGet, path+query, nil, &b)
 	if errors.Is(err, errNotRunning) {
-		err = offline(cfg, func(st store.Store) error {
+		err = offlineRead(ctx, cfg, errOut, func(st store.Store) error {
 			if b, err = app.FindBackup(ctx, st, id, cluster); err != nil {
 				return err
 			}

@@ -84,13 +84,12 @@ func takeSnapshot(ctx context.Context, cfg *config.Config, file string, p *progr
 
 // copyStore copies the store while no bot runs, and leaves it as it is.
 func copyStore(ctx context.Context, cfg *config.Config, w io.Writer) error {
-	if cfg.Store.Engine == "etcd" {
-		return offline(cfg, func(st store.Store) error { return st.Snapshot(ctx, w) })
+	if cfg.Store.Engine == "bolt" {
+		if err := hasFile(cfg.Store.Path); err != nil {
+			return err
+		}
 	}
-	if err := hasFile(cfg.Store.Path); err != nil {
-		return err
-	}
-	return store.Copy(cfg.Store.Path, w)
+	return app.WriteRecords(ctx, cfg, w)
 }
 
 // same reports whether both names exist and refer to the same file.
@@ -115,6 +114,24 @@ func offline(cfg *config.Config, fn func(store.Store) error) error {
 // offlineCopy is offline for what only reads: fn gets a copy.
 func offlineCopy(cfg *config.Config, fn func(store.Store) error) error {
 	return withStore(cfg, func() (store.Store, error) { return app.OpenCopy(cfg) }, fn)
+}
+
+// offlineRead is offline for a reading that the audit log records. A store of an earlier schema stays as it is: fn then gets
+// a copy, and a warning goes to errOut.
+func offlineRead(ctx context.Context, cfg *config.Config, errOut io.Writer, fn func(store.Store) error) error {
+	copied := false
+	open := func() (st store.Store, err error) {
+		st, copied, err = app.OpenToRead(ctx, cfg)
+		return st, err
+	}
+	return withStore(cfg, open, func(st store.Store) error {
+		if copied {
+			show(errOut, "The store is from an earlier alsbot and stays unchanged. Neither this reading nor any damage that it finds is "+
+				"recorded. To record them, start alsbot first.")
+			return fn(st)
+		}
+		return errors.Join(fn(st), app.KeepHead(cfg, st))
+	})
 }
 
 func withStore(cfg *config.Config, open func() (store.Store, error), fn func(store.Store) error) error {

@@ -1,0 +1,115 @@
+package releases
+
+import (
+	"encoding/json"
+	"maps"
+	"net/url"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"alsbot/store/etcdtest"
+)
+
+// earlierSchema is a release whose store today's program migrates, and which has backups with copies.
+const earlierSchema = "2026-12-24"
+
+// Commands that only read leave the store of a stopped bot as it was, so the release that wrote it can still start.
+func TestReadingLeavesAnEarlierStore(t *testing.T) {
+	s := playAsRecorded(t, earlierSchema)
+	db := s.path("alsbot.db")
+	s.readsLeave("bolt:"+db, func() records { return stored(t, db) })
+}
+
+// The same holds on etcd. There, too, the bot writes a copy before it migrates the store.
+func TestAnEarlierStoreOnEtcd(t *testing.T) {
+	s := playAsRecorded(t, earlierSchema)
+	before := stored(t, s.path("alsbot.db"))
+	inEtcd := s.useEtcd()
+	s.cli("snapshot", "empty.db")
+	if got := inEtcd(); len(got) > 0 {
+		t.Errorf("a snapshot has written %v into an empty etcd", got)
+	}
+	s.succeeds("store", "copy", "--from", "bolt:"+s.path("alsbot.db"), "--to", "etcd:")
+	if !reflect.DeepEqual(inEtcd(), before) || !reflect.DeepEqual(stored(t, s.path("alsbot.db.moved")), before) {
+		t.Fatal("store copy has changed the records")
+	}
+	s.readsLeave("etcd:", inEtcd)
+	s.start()
+	if inEtcd().schema() == before.schema() {
+		t.Fatalf("the bot has left schema %s", before.schema())
+	}
+	if !reflect.DeepEqual(stored(t, s.path("alsbot.db.schema-"+before.schema())), before) {
+		t.Error("the copy from before the migration is another store")
+	}
+}
+
+// readsLeave runs every command that reads the store without a bot, and fails the test if one changes a record or the kept head.
+func (s *stage) readsLeave(store string, read func() records) {
+	s.t.Helper()
+	head := func() string {
+		content, err := os.ReadFile(s.path("alsbot.db.head"))
+		s.check(err)
+		return string(content)
+	}
+	before, headBefore := read(), head()
+	commands := [][]string{
+		{"snapshot", "copy.db"}, {"backup", "cat", s.copiedBackup(before)}, {"audit", "verify"}, {"audit", "export"}, {"check"}, {"doctor"},
+		{"store", "copy", "--from", "bolt:copy.db", "--to", "bolt:second.db"},
+	}
+	if store == "etcd:" { // a file at store.path would be renamed
+		commands = append(commands, []string{"store", "copy", "--from", store, "--to", "bolt:third.db"}, []string{"replicas"})
+	}
+	for _, args := range commands {
+		s.succeeds(args...)
+		if !reflect.DeepEqual(read(), before) || head() != headBefore {
+			s.t.Fatalf("alsbot %s has changed the store", strings.Join(args, " "))
+		}
+	}
+	for _, file := range []string{"copy.db", "second.db"} {
+		if !reflect.DeepEqual(stored(s.t, s.path(file)), before) {
+			s.t.Errorf("%s has other records than the store", file)
+		}
+	}
+}
+
+// copiedBackup returns the ID of the newest backup that has a copy on the alsbot host.
+func (s *stage) copiedBackup(all records) string {
+	s.t.Helper()
+	for _, key := range slices.Backward(slices.Sorted(maps.Keys(all["backups"]))) {
+		var b struct{ Run, Path string }
+		s.check(json.Unmarshal(all["backups"][key], &b))
+		if _, err := os.Stat(s.path("copies/" + filepath.Base(b.Path))); b.Path != "" && err == nil {
+			return b.Run
+		}
+	}
+	s.t.Fatal("the fixture has no backup with a copy")
+	return ""
+}
+
+// useEtcd starts an empty etcd and changes the config to use it. It returns a function that reads the records there.
+func (s *stage) useEtcd() func() records {
+	endpoints := etcdtest.Start(s.t, 1).Endpoints()
+	s.editConfig("store: {", "store: {engine: etcd, etcd: {endpoints: ["+endpoints[0]+"]}, ")
+	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints})
+	s.check(err)
+	s.t.Cleanup(func() { _ = client.Close() })
+	return func() records {
+		const prefix = "/alsbot/data/"
+		found, err := client.Get(s.t.Context(), prefix, clientv3.WithPrefix())
+		s.check(err)
+		all := records{}
+		for _, kv := range found.Kvs {
+			escaped, key, _ := strings.Cut(strings.TrimPrefix(string(kv.Key), prefix), "/")
+			bucket, err := url.PathUnescape(escaped)
+			s.check(err)
+			all.put(bucket, key, kv.Value)
+		}
+		return all
+	}
+}
