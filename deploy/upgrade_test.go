@@ -10,10 +10,10 @@ import (
 	"alsbot/sim/scene"
 )
 
-// serve starts the bot by the unit's command line, as the unit's user.
+// serve starts the bot by the unit's command line, as its user and in its directory.
 const serve = `cat >/tmp/serve <<'END'
 #!/bin/sh
-cd /var/lib/alsbot
+cd /
 exec setpriv --reuid alsbot --regid alsbot --init-groups $(sed -n 's/^ExecStart=\(.*\) \$SERVE_ARGS/\1/p' /usr/lib/systemd/system/alsbot.service)
 END
 chmod +x /tmp/serve

@@ -17,7 +17,7 @@ var runnable = regexp.MustCompile("(?ms)^ *<!-- (run|file \\S+) -->\n( *)```[a-z
 
 // What README.md and docs have readers paste works, in this order: alsbot is in
 // the path, the tokens are in the environment, and a directory
-// of the test's own stands for /etc/alsbot and is the working directory.
+// of the test's own stands for the service's directories and is the working directory.
 func TestBlocksOfDocuments(t *testing.T) {
 	docs, err := filepath.Glob("../../docs/*.md")
 	if err != nil {
@@ -33,7 +33,7 @@ func TestBlocksOfDocuments(t *testing.T) {
 		for _, m := range runnable.FindAllStringSubmatch(string(raw), -1) {
 			blocks++
 			text := strings.ReplaceAll("\n"+m[3], "\n"+m[2], "\n")
-			text = strings.ReplaceAll(text[1:], "/etc/alsbot", dir)
+			text = strings.NewReplacer("/etc/alsbot", dir, "/var/lib/alsbot", dir, "/run/alsbot", dir).Replace(text[1:])
 			if name, ok := strings.CutPrefix(m[1], "file "); ok {
 				if err := os.WriteFile(strings.ReplaceAll(name, "/etc/alsbot", dir), []byte(text), 0o600); err != nil {
 					t.Error(err)
