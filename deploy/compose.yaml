@@ -16,9 +16,11 @@ services:
     pids_limit: 512
     environment:
       CREDENTIALS_DIRECTORY: /etc/alsbot
-    tmpfs: ["/run/alsbot:uid=10001,gid=10001,mode=0700"]
     volumes:
       - /etc/alsbot:/etc/alsbot:ro
       - state:/var/lib/alsbot
+      # Not a tmpfs, whose owner podman can't set. A volume gets that of the image's directory.
+      - run:/run/alsbot
 volumes:
   state: {}
+  run: {}

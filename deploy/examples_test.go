@@ -168,6 +168,17 @@ func TestCompose(t *testing.T) {
 	if service["read_only"] != true {
 		t.Error("the root of the container can be written to")
 	}
+	// podman refuses uid= on a tmpfs, and without it only root could write there.
+	volumes := parse(t, "compose.yaml")[0]["volumes"].(map[string]any)
+	for name, dir := range map[string]string{"state": "/var/lib/alsbot", "run": "/run/alsbot"} {
+		_, declared := volumes[name]
+		if !declared || !slices.Contains(service["volumes"].([]any), any(name+":"+dir)) || service["tmpfs"] != nil {
+			t.Errorf("%s isn't the named volume %s", dir, name)
+		}
+		if !strings.Contains(read(t, "Containerfile"), "--chown=10001:10001 /empty "+dir+"\n") {
+			t.Errorf("the image doesn't give %s to alsbot's user", dir)
+		}
+	}
 	build := service["build"].(map[string]any)
 	if _, err := os.Stat(filepath.Join(build["context"].(string), build["dockerfile"].(string))); err != nil {
 		t.Error(err)
