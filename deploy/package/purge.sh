@@ -3,7 +3,9 @@
 # tokens, by their names: the directories may also hold copies of backups, or the
 # age key without which no one can read those.
 set -e
+[ "$1" != remove ] || [ ! -d /run/systemd/system ] || systemctl daemon-reload || true
 [ "$1" = purge ] || exit 0
+deb-systemd-helper purge alsbot.service >/dev/null || true
 rm -rf /var/lib/alsbot/alsbot.db /var/lib/alsbot/alsbot.db.* /var/lib/alsbot/.alsbot.db.*
 cd /etc/alsbot 2>/dev/null || exit 0
 rm -f id_ecdsa id_ecdsa.pub known_hosts known_hosts.old app_token bot_token signing_secret
