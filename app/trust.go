@@ -40,8 +40,8 @@ func Trust(ctx context.Context, cfg *config.Config, name string, add bool, note 
 	case len(s.lines) == 0:
 		_, err = fmt.Fprintf(out, "\nEvery key of @%s is trusted. To check everything else, run `alsbot check --connect`.\n", cl.Name)
 	case !add:
-		_, err = fmt.Fprintf(out, "\nCompare the fingerprints with the hosts' consoles (ssh-keygen -lf /etc/ssh/ssh_host_ecdsa_key.pub), "+
-			"then run `alsbot trust %s --yes`.\n", cl.Name)
+		_, err = fmt.Fprintf(out, "\nCompare the fingerprints with the hosts' consoles "+
+			"(ssh-keygen -lf /etc/ssh/ssh_host_ecdsa_key.pub), then run `alsbot trust %s --yes`.\n", cl.Name)
 	default:
 		if err = addKeys(Trusted{Cluster: cl.Name, File: cl.KnownHosts, Keys: s.names}, s.lines, note); err == nil {
 			_, err = fmt.Fprintf(out, "\nAdded to %s: %s. Run `alsbot trust %s` again to see %s.\n", cl.KnownHosts, count(len(s.lines), "key"),

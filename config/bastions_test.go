@@ -27,7 +27,8 @@ func loadVia(t *testing.T, via string, variables ...string) (*config.Config, err
 // Every way to write bastions gives the same Via, by which clusters and plans are compared.
 func TestFormsOfVia(t *testing.T) {
 	const a, b = "ops@a:22", "ops@[::1]:2222"
-	one, two, keyed := config.Bastions{{Host: a}}, config.Bastions{{Host: a}, {Host: b}}, config.Bastions{{Host: a}, {Host: b, IdentityFile: "k"}}
+	one, two := config.Bastions{{Host: a}}, config.Bastions{{Host: a}, {Host: b}}
+	keyed := config.Bastions{{Host: a}, {Host: b, IdentityFile: "k"}}
 	for _, c := range []struct {
 		via  string
 		env  []string
@@ -36,7 +37,8 @@ func TestFormsOfVia(t *testing.T) {
 		{`""`, nil, nil}, {"[]", nil, nil}, {"", []string{"="}, nil},
 		{a, nil, one}, {"[" + a + "]", nil, one}, {"{host: " + a + "}", nil, one}, {a, []string{"="}, one},
 		{"[x@y:1, x@z:1]", []string{"=" + a}, one},
-		{a + ", " + b, nil, two}, {"[" + a + ", '" + b + "']", nil, two}, {"", []string{"=" + a + "," + b}, two}, {a, []string{"__1=" + b}, two},
+		{a + ", " + b, nil, two}, {"[" + a + ", '" + b + "']", nil, two},
+		{"", []string{"=" + a + "," + b}, two}, {a, []string{"__1=" + b}, two},
 		{"[" + a + ", {host: '" + b + "', identity_file: k}]", nil, keyed},
 		{"", []string{"__1__IDENTITY_FILE=k", "=" + a + "," + b}, keyed},
 		{"", []string{"__0__HOST=" + a, "__1__HOST=" + b, "__1__IDENTITY_FILE=k"}, keyed},
@@ -74,6 +76,22 @@ func TestMistakesInVia(t *testing.T) {
 	} {
 		if _, err := loadVia(t, via); err == nil || !strings.Contains(err.Error(), "clusters[0]."+want) {
 			t.Errorf("%s: %v", via, err)
+		}
+	}
+}
+
+func TestNoKeyAndNoAgentIsAWarning(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "c.yaml")
+	if err := os.WriteFile(file, []byte(strings.Replace(minimal, "identity_file: id", "", 1)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for socket, want := range map[string]bool{"": true, "/run/agent": false} {
+		cfg, err := config.Load(file, []string{"SSH_AUTH_SOCK=" + socket})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(strings.Join(cfg.Warnings, "\n"), "neither it nor SSH_AUTH_SOCK is set") != want {
+			t.Errorf("%q: %q", socket, cfg.Warnings)
 		}
 	}
 }

@@ -94,6 +94,7 @@ func load(path string, environ []string, more func(*reader, *Config)) (*Config, 
 		c.warnf("%s", d)
 	}
 	c.warnSources(r, path)
+	c.warnNoAgent(environ)
 	c.warn()
 	c.leaveOut(r.problems)
 	return c, nil

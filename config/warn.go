@@ -30,6 +30,20 @@ func (c *Config) warnSources(r *reader, path string) {
 	}
 }
 
+// warnNoAgent warns of clusters that have nothing to log in with. Only the bot sees its own
+// environment, so its log has to say this.
+func (c *Config) warnNoAgent(environ []string) {
+	const agent = "SSH_AUTH_SOCK="
+	if slices.ContainsFunc(environ, func(v string) bool { return strings.HasPrefix(v, agent) && v != agent }) {
+		return
+	}
+	for i, cl := range c.Clusters {
+		if cl.IdentityFile == "" {
+			c.warnf("%s.identity_file: neither it nor SSH_AUTH_SOCK is set: alsbot can't log in to %s", at("clusters", i), cl.Name)
+		}
+	}
+}
+
 // warn collects settings that are odd but may be intended.
 func (c *Config) warn() {
 	c.eachSecret(c.warnSecret)

@@ -40,7 +40,7 @@ const certificateLayout = "2006-01-02 15:04 MST"
 
 // certificateTime reads a time of a certificate. It maps "for ever" to a far year.
 func certificateTime(seconds uint64) time.Time {
-	return time.Unix(int64(min(seconds, math.MaxInt64>>24)), 0).UTC() //nolint:gosec // min keeps it in range
+	return time.Unix(int64(min(seconds, math.MaxInt64>>24)), 0).UTC()
 }
 
 func validUntil(cert *ssh.Certificate) string {

@@ -83,7 +83,8 @@ func keyError(file, cause string, err error) *Error {
 
 func unreadableKey(file string, err error) *Error {
 	if errors.Is(err, os.ErrNotExist) {
-		return keyError(file, "there is no such file", err).advised("make a key with %s, or correct identity_file", "ssh-keygen -t ecdsa -f "+file)
+		return keyError(file, "there is no such file", err).
+			advised("make a key with %s, or correct identity_file", "ssh-keygen -t ecdsa -f "+file)
 	}
 	return keyError(file, err.Error(), err).advised("let alsbot's user read it, or correct identity_file")
 }
@@ -104,8 +105,8 @@ func (l *login) usePrivateKey(ctx context.Context, text []byte) error {
 		public := locked.PublicKey
 		if public == nil { // the older format encrypts the public half too
 			if public, err = readPublicKey(l.file + ".pub"); err != nil {
-				return keyError(l.file, "it has a passphrase, and alsbot needs its public half to find it in the SSH agent: "+err.Error(), err).
-					advised("run %s", fmt.Sprintf("ssh-keygen -y -f %s >%[1]s.pub", l.file))
+				const cause = "it has a passphrase, and alsbot needs its public half to find it in the SSH agent: "
+				return keyError(l.file, cause+err.Error(), err).advised("run %s", fmt.Sprintf("ssh-keygen -y -f %s >%[1]s.pub", l.file))
 			}
 		}
 		return l.useAgent(ctx, "it has a passphrase", public)
@@ -213,15 +214,16 @@ func (l *login) renewal() string {
 func (l *login) refusal(ep endpoint, err error) *Error {
 	e := &Error{Kind: Denied, Doing: "connecting to " + ep.Addr, Cause: fmt.Sprintf("%s doesn't accept %s", ep.User, l), Err: err}
 	says := func(words string) bool { return strings.Contains(err.Error(), words) }
+	tooMany := says("Too many authentication failures")
 	switch {
 	case l.agent != nil && says("agent: "):
 		e.Kind, e.Cause = Setup, fmt.Sprintf("the SSH agent at %s didn't sign: %s", l.agent.socket, quoted(err.Error()))
 		return e.advised("check that it runs, and add the key without %s: no one is there to confirm", "ssh-add -c")
-	case says("Too many authentication failures") && l.file == "":
+	case tooMany && l.file == "":
 		e.Cause = fmt.Sprintf("the host ended the login before alsbot had tried all of %s", l)
 		e.Next = "set identity_file to the public half of the right key"
 		return e
-	case !says("unable to authenticate") && !says("no common public key signature algorithm") && !says("Too many authentication failures"):
+	case !says("unable to authenticate") && !says("no common public key signature algorithm") && !tooMany:
 		return nil
 	}
 	e.Next = "put its public half in that user's authorized_keys on that host (Ubuntu 12.04 takes no Ed25519 keys)"

@@ -13,6 +13,7 @@ import (
 func TestOpenSSHHostCertificate(t *testing.T) {
 	t.Setenv("SSH_AUTH_SOCK", "")
 	authority, stranger := keygen(t, "ed25519"), keygen(t, "ed25519")
+	const expired = "-h -n HOST -V " + longAgo
 	for _, c := range []struct {
 		name, kind string
 		by, sign   string // the authority, "" for no certificate, and ssh-keygen's arguments
@@ -26,13 +27,13 @@ func TestOpenSSHHostCertificate(t *testing.T) {
 		{"an authority without the port", "ecdsa", authority, "-h -n HOST", "@cert-authority HOST CA", "", executor.Trusted},
 		{"a wildcard as principal", "ecdsa", authority, "-h -n 127.*", "@cert-authority NAME CA", "not for 127.", executor.Unknown},
 		{"beside a former key", "ecdsa", authority, "-h -n HOST", "NAME OTHER\n@cert-authority * CA", "", executor.Trusted},
-		{"expired, of a listed key", "ecdsa", authority, "-h -n HOST -V " + longAgo, "@cert-authority NAME CA\nNAME KEY", "", executor.Trusted},
+		{"expired, of a listed key", "ecdsa", authority, expired, "@cert-authority NAME CA\nNAME KEY", "", executor.Trusted},
 		{"none, and a listed key", "ed25519", "", "", "@cert-authority NAME CA\nNAME KEY", "", executor.Trusted},
-		{"expired", "ed25519", authority, "-h -n HOST -V " + longAgo, "@cert-authority NAME CA", "expired at 2020-01-02 03:04 UTC", executor.Unknown},
+		{"expired", "ed25519", authority, expired, "@cert-authority NAME CA", "expired at 2020-01-02 03:04 UTC", executor.Unknown},
 		{"of another host", "ecdsa", authority, "-h -n db", "@cert-authority NAME CA", `is for "db", not for 127.`, executor.Unknown},
 		{"of another authority", "ecdsa", stranger, "-h -n HOST", "@cert-authority NAME CA", "isn't its authority", executor.Unknown},
 		{"none", "ed25519", "", "", "@cert-authority NAME CA", "shows no host certificate", executor.Unknown},
-		{"an authority of other hosts", "ecdsa", authority, "-h -n HOST", "@cert-authority *.example CA", "its host key isn't in", executor.Unknown},
+		{"no authority for it", "ecdsa", authority, "-h -n HOST", "@cert-authority *.example CA", "key isn't in", executor.Unknown},
 		{"a revoked key", "ecdsa", authority, "-h -n HOST", "@cert-authority NAME CA\n@revoked * KEY", "is revoked", ""},
 		{"a revoked authority", "ecdsa", authority, "-h -n HOST", "@cert-authority NAME CA\n@revoked * CA", "is revoked", ""},
 	} {

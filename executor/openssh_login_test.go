@@ -210,7 +210,8 @@ func TestOpenSSHKeyBesideUselessCertificate(t *testing.T) {
 	sign(t, authority, node.IdentityFile, "-V", longAgo)
 	file := node.IdentityFile + "-cert.pub"
 	for want, text := range map[string]string{
-		"expired at": read(t, file), "of another key": read(t, other+"-cert.pub"), "isn't a certificate": read(t, other+".pub"), "can't be read": "",
+		"expired at": read(t, file), "of another key": read(t, other+"-cert.pub"),
+		"isn't a certificate": read(t, other+".pub"), "can't be read": "",
 	} {
 		write(t, file, text, 0o644)
 		must(t, logIn(t, node))

@@ -117,7 +117,8 @@ func (x *Executor) validCertificate(ctx context.Context, ep endpoint, hosts know
 	} else if err != nil {
 		return nil, "", err
 	}
-	return cert, fmt.Sprintf("its host certificate is signed by %s, and valid %s", ssh.FingerprintSHA256(cert.SignatureKey), validUntil(cert)), nil
+	authority := ssh.FingerprintSHA256(cert.SignatureKey)
+	return cert, fmt.Sprintf("its host certificate is signed by %s, and valid %s", authority, validUntil(cert)), nil
 }
 
 // offeredKey makes the handshake with some types of host key, up to the key, and closes raw.
