@@ -47,7 +47,7 @@ var opBackupsPut = Operation{
 	Params:  archiveParam,
 	Flags: []Flag{
 		{Name: flagNode, Kind: KindIP, Help: "this node; without it, the core"},
-		{Name: flagTo, Label: "Target file", Kind: KindArchive, Help: "an absolute path on the node that ends in .tgz"},
+		{Name: flagTo, Label: "Target file", Kind: kindFile, Help: "an absolute path on the node that ends like the backup's file, such as .tgz"},
 	},
 	Checks: func(r Request, c Cluster) ([]Step, error) {
 		put, err := deliveryOf(r, c)
@@ -82,6 +82,9 @@ func deliveryOf(r Request, c Cluster) (delivery, error) {
 	}
 	put.base = localName(put.archive)
 	if put.to != "" {
+		if err := checkEnding(put.archive, put.to); err != nil {
+			return put, err
+		}
 		put.dir, put.base = path.Split(put.to)
 		put.dir = path.Clean(put.dir)
 	}
@@ -89,6 +92,16 @@ func deliveryOf(r Request, c Cluster) (delivery, error) {
 		return put, refuseSystemDir(put.dir, s)
 	}
 	return put, nil
+}
+
+// checkEnding refuses a target that ends neither like the backup's file nor in .tgz. An import needs the ending
+// .tgz, and a dump must not get the name of a file that the node acts on, such as authorized_keys.
+func checkEnding(a backups.Archive, to string) error {
+	ending := path.Ext(localName(a))
+	if strings.HasSuffix(to, ending) || strings.HasSuffix(to, ".tgz") || path.Base(to) == path.Base(a.Path) {
+		return nil
+	}
+	return refuse(Advise("Type a path such as %s.", to+ending), "--to must end in %s for backup %s: %q", ending, a.Run, to)
 }
 
 // usableBackup returns the archive that a command names by its run's ID, if it can
@@ -155,8 +168,8 @@ func (t *delivery) readTarget(rs Results) (there bool, mount backups.Mount, out 
 			Text: "the free space in " + t.real + " on " + who + " couldn't be read", Fix: Advise("Check with %s there.", Typed("df"))})
 	case free < t.archive.Size:
 		fix := Advise("Make room, or name a path on another filesystem with %s.", Typed("--to"))
-		if strings.HasPrefix(t.base, t.temp) { // an import has no --to
-			fix = Advise("Make room there: alsbot imports a private copy.")
+		if strings.HasPrefix(t.base, t.temp) { // an import or a procedure has no --to
+			fix = Advise("Make room there: alsbot works with a private copy.")
 		}
 		out = append(out, Finding{Level: Stop, Key: "free-space", Subjects: []string{t.node}, Volatile: true,
 			Text: fmt.Sprintf("%s is free in %s on %s, but the backup needs %s", size(free), t.real, who, size(t.archive.Size)), Fix: fix})

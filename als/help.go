@@ -51,7 +51,7 @@ func placeholder(k Kind) string {
 		return "ROLE"
 	case KindPath:
 		return "DIR"
-	case KindArchive:
+	case KindArchive, kindFile:
 		return "FILE"
 	case KindVersion:
 		return "V"

@@ -41,6 +41,7 @@ const (
 	KindIP      Kind = "ip"      // a node, as kato names it
 	KindPath    Kind = "path"    // a clean absolute path
 	KindArchive Kind = "archive" // a clean absolute path that ends in .tgz
+	kindFile    Kind = "file"    // a clean absolute path whose last part doesn't begin with a dot
 	KindSource  Kind = "source"  // an archive, the ID of a backup, or the host name of an old core
 	KindVersion Kind = "version" // digits and dots
 	KindSeconds Kind = "seconds" // a whole number, at most six digits
@@ -74,6 +75,10 @@ type Param struct {
 	OneOf []string
 	// Pattern is a regular expression that the whole value has to match; "" is none.
 	Pattern string
+	// Files makes a procedure's parameter the ID of a produced file whose name matches this pattern of
+	// path.Match. In the steps, the parameter then stands for the file's path. An empty value
+	// is left out of the JSON, so that it doesn't change a procedure's Definition.
+	Files string `json:",omitempty"`
 }
 
 // Flag is one --flag of an operation.

@@ -27,7 +27,7 @@ var (
 // maxLength returns how many bytes a value of a kind may have.
 func maxLength(k Kind) int {
 	switch k {
-	case KindPath, KindArchive, KindSource:
+	case KindPath, KindArchive, KindSource, kindFile:
 		return 255
 	case KindWords:
 		return MaxText
@@ -47,6 +47,8 @@ func describeKind(k Kind) Advice {
 		return Advise("an absolute path such as /mnt/nas/data")
 	case KindArchive:
 		return Advise("an absolute path that ends in .tgz, such as /mnt/nas/helion-backup.tgz")
+	case kindFile:
+		return Advise("the absolute path of a file, such as /mnt/nas/helion-backup.tgz")
 	case KindSource:
 		return Advise("an archive on the node such as /mnt/nas/helion-backup.tgz, the ID of a backup, or the host name of the old core")
 	case KindVersion:
@@ -97,7 +99,7 @@ func checkForm(name string, k Kind, v string) error {
 			return refuse(next, "%s isn't an IP address: %q", name, v)
 		}
 		return nil
-	case KindPath, KindArchive, KindSource:
+	case KindPath, KindArchive, KindSource, kindFile:
 		return checkTypedPath(name, k, v, next)
 	default:
 		return checkPattern(kato.NamePattern, Advise("Use %s.", describeKind(k)), name, "isn't a name", v)
@@ -112,7 +114,9 @@ func checkTypedPath(name string, k Kind, v string, next Advice) error {
 		return refuse(next, "%s can't contain %q, because what follows it would be masked as a secret: %q", name, m[0], v)
 	}
 	switch {
-	case k == KindPath:
+	case k == kindFile && strings.HasPrefix(path.Base(v), ".") && path.Clean(v) == v:
+		return refuse(next, "the file name in %s can't begin with a dot: %q", name, v)
+	case k == KindPath, k == kindFile:
 		return checkPath(name, k, v)
 	case k == KindArchive, strings.Contains(v, "/"), strings.HasSuffix(v, ".tgz"):
 		return checkArchive(name, k, v)
