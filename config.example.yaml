@@ -299,11 +299,13 @@ procedures:
     effect: change                 # read, change, restart or destroy
     clusters: []                   # those that have it; none means all
     who: []                        # the operators who may request it, as user or group IDs; none means all
-    # kind: name, role, ip, path, archive, version, seconds, or one_of with
-    # values. {NAME} stands for the argument, {RUN} for the run's ID and {CLUSTER}
-    # for the cluster's name, each inside one word: no shell reads them.
+    # kind: name, role, ip, path, archive, version, seconds, one_of with values,
+    # or backup with files, a pattern for the name of a produced file such as
+    # customers-*.dump. {NAME} stands for the argument (for a backup: the path of
+    # its file), {RUN} for the run's ID and {CLUSTER} for the cluster's name, each
+    # inside one word: no shell reads them.
     params:
-      - {name: NAME, kind: one_of, values: [customers, orders], pattern: "", help: the database}
+      - {name: NAME, kind: one_of, values: [customers, orders], pattern: "", files: "", help: the database}
     # They only read, before anyone is asked for approval. expect has the exit
     # status, and a regular expression for the output: ^ and $ match at each line.
     checks:
@@ -318,7 +320,8 @@ procedures:
     steps:
       - name: write the dump
         on: role:filesystem
-        run: [pg_dump, -h, db1, -Fc, -f, "/mnt/nas/{NAME}-{RUN}.dump", "{NAME}"]
+        # The password is in ~/.pgpass on that node. Only the owner may read the dump.
+        run: [sh, -c, 'umask 077; exec pg_dump "$@"', pg_dump, -w, -h, db1, -Fc, -f, "/mnt/nas/{NAME}-{RUN}.dump", "{NAME}"]
         limit: 1h                  # default 12h
         always: false              # run it even after a failure, to clean up
         tolerate: false            # go on if it fails
@@ -326,11 +329,11 @@ procedures:
         produces: "/mnt/nas/{NAME}-{RUN}.dump"   # a file that it makes, which then counts as a backup
     # They only read, and prove that it has worked.
     verify:
-      - name: list the dump
+      - name: read the whole dump
         on: role:filesystem
-        run: [pg_restore, -l, "/mnt/nas/{NAME}-{RUN}.dump"]
-        expect: {exit: 0, match: TABLE}
-        limit: 2m
+        run: [pg_restore, -f, /dev/null, "/mnt/nas/{NAME}-{RUN}.dump"]
+        expect: {exit: 0, match: ""}
+        limit: 1h                  # default 2m
         patience: 0s               # how long to repeat it until it is as expected
 
 # Steps before and after a command. Approvers see them as part of its plan.
@@ -338,7 +341,15 @@ procedures:
 hooks:
   - around: export cluster
     before:
-      - {name: dump the customers, on: "role:filesystem", run: [pg_dump, -h, db1, -Fc, -f, "/mnt/nas/customers-{RUN}.dump", customers], limit: 1h, always: false, tolerate: false, secret: "", produces: "/mnt/nas/customers-{RUN}.dump"}
+      - name: dump the customers
+        on: role:filesystem
+        # A hook has no verify, so the step itself reads the whole dump.
+        run: [sh, -c, 'umask 077; pg_dump -w -h db1 -Fc -f "$1" customers && pg_restore -f /dev/null "$1"', dump-customers, "/mnt/nas/customers-{RUN}.dump"]
+        limit: 1h
+        always: false
+        tolerate: false
+        secret: ""
+        produces: "/mnt/nas/customers-{RUN}.dump"
     # They run in any case.
     after:
       - {name: say so, on: core, run: [logger, "alsbot exported {CLUSTER}"], limit: 1m, always: false, tolerate: false, secret: "", produces: ""}

@@ -86,7 +86,8 @@ func (s Step) OfHook() bool { return isHook(s.Key) }
 // One that only reads, or is about backups, doesn't.
 func (s Step) Halves(operation string, effect Effect) bool {
 	op, _ := Operations.Find(operation) // a procedure has only its effect
-	return effect != Read && (op.Family != familyData || s.Key == stepImport.key) && !s.Repeatable && !s.OfHook()
+	temporary := s.Key == stepPrepare.key || s.Key == stepClean.key
+	return effect != Read && (op.Family != familyData || s.Key == stepImport.key) && !s.Repeatable && !s.OfHook() && !temporary
 }
 
 // withoutHooks returns the plan that an operation has made, which is the one that it

@@ -47,7 +47,11 @@ func (p Procedure) Operation() Operation {
 			}
 			return p.probes(r, c)
 		},
-		Plan: p.plan, Judge: judgeProcedure, Definition: digestOf(p)[:12], Leaves: func(Request) bool { return p.checksParams() },
+		Plan: p.plan, Definition: digestOf(p)[:12], Leaves: func(Request) bool { return p.checksParams() },
+		Archives: slices.ContainsFunc(p.Params, Param.takesBackup),
+		Judge: func(r Request, c Cluster, plan Plan, rs Results) Verdict {
+			return judgeProcedure(r, c, plan, rs).withDelivery(c, plan, rs)
+		},
 	}
 	words := []string{p.Name}
 	op.Params = slices.Clone(p.Params)
@@ -72,10 +76,13 @@ func (p Procedure) Operation() Operation {
 // checksParams reports whether a check runs with what the requester has typed.
 func (p Procedure) checksParams() bool {
 	return slices.ContainsFunc(p.Checks, func(t Task) bool {
-		return slices.ContainsFunc(p.Params, func(param Param) bool {
-			return strings.Contains(strings.Join(t.Run, " "), "{"+param.Name+"}")
-		})
+		return slices.ContainsFunc(p.Params, func(param Param) bool { return t.uses("{" + param.Name + "}") })
 	})
+}
+
+// uses reports whether a task's command contains a placeholder.
+func (t Task) uses(placeholder string) bool {
+	return strings.Contains(strings.Join(t.Run, " "), placeholder)
 }
 
 func taskNames(tasks []Task) string {
@@ -97,12 +104,16 @@ func (p Procedure) probes(r Request, c Cluster) ([]Step, error) {
 	if err != nil {
 		return nil, err
 	}
+	file, err := p.neededFile(r, c, w)
+	if err != nil {
+		return nil, err
+	}
 	tasks := p.Checks
 	if p.Once {
 		tasks = slices.Concat(tasks, p.Verify)
 	}
 	steps, err := p.steps("check", tasks, c, w)
-	return onlyOnce(steps), err
+	return append(onlyOnce(steps), file.probes()...), err
 }
 
 // nothing says what is so already, if that is all that the procedure is for.
@@ -142,9 +153,23 @@ func (p Procedure) plan(r Request, c Cluster, rs Results) (Plan, error) {
 	if err := p.check(&out, c, w, rs); err != nil {
 		return out, err
 	}
+	file, err := p.neededFile(r, c, w)
+	if err != nil {
+		return out, err
+	}
+	w, before, after := file.provide(&out, c, w, rs)
 	if _, stopped := out.Stopped(); stopped {
 		return out, nil
 	}
+	if out, err = p.withSteps(out, c, w); err != nil {
+		return out, err
+	}
+	out.Steps = slices.Concat(before, out.Steps, after)
+	return out, nil
+}
+
+// withSteps returns a plan with the procedure's steps and verifications.
+func (p Procedure) withSteps(out Plan, c Cluster, w placeholders) (_ Plan, err error) {
 	if out.Steps, err = p.steps("step", p.Steps, c, w); err != nil {
 		return out, err
 	}

@@ -4,6 +4,7 @@ import (
 	_ "embed" // the script that runs on a node
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"alsbot/backups"
@@ -26,8 +27,8 @@ func (t Task) reading(s Step, file string) Step {
 }
 
 // produced returns the files that a run's commands have made. One whose command failed
-// may be half a file, or an old one. but says which are too large to be a backup, or suspiciously
-// small: a shell takes no notice of the first command of a pipe that fails.
+// may be half a file, or an old one. but says which are too large to be a backup, have failed their verification,
+// or are suspiciously small: a shell takes no notice of the first command of a pipe that fails.
 func produced(p Plan, c Cluster, rs Results) (out []backups.Archive, but string) {
 	for i, s := range p.Steps {
 		if s.Produces == "" || i == 0 {
@@ -56,8 +57,19 @@ func produced(p Plan, c Cluster, rs Results) (out []backups.Archive, but string)
 		if least := leastSize(c); bytes < least {
 			a.Verdict = backups.Suspect
 			but += fmt.Sprintf(" But %s is suspect: it has only %d bytes; going by earlier ones, the minimum is %d.", s.Produces, bytes, least)
+		} else if !s.OfHook() && failsVerification(s.Produces, p, rs) {
+			a.Verdict = backups.Suspect
+			but += fmt.Sprintf(" %s is suspect, and replaces no earlier backup.", s.Produces)
 		}
 		out = append(out, a)
 	}
 	return out, but
+}
+
+// failsVerification reports whether a verification that names a file didn't end as expected.
+func failsVerification(file string, p Plan, rs Results) bool {
+	return slices.ContainsFunc(p.Verify, func(s Step) bool {
+		res, _ := rs.Find(s.ResultKey(), s.Node)
+		return strings.Contains(strings.Join(s.Argv, " "), file) && s.Expect.missed(res) != ""
+	})
 }

@@ -38,7 +38,7 @@ type trialAnswer struct {
 // with status 0 and prints nothing. It reports whether all ended as the file wants.
 // No node is asked and nothing runs.
 func TryProcedures(cfg *config.Config, file string, out io.Writer) (good bool, err error) {
-	all, bad := jobs.Commands(cfg)
+	all, bad := jobs.Commands(withoutBackups(cfg))
 	if len(bad) > 0 {
 		return false, &config.Error{Problems: bad}
 	}
@@ -67,6 +67,22 @@ func TryProcedures(cfg *config.Config, file string, out io.Writer) (good bool, e
 		}
 	}
 	return good, nil
+}
+
+// withoutBackups returns a config in which a param of kind backup is a plain name: a trial has no backups on record.
+func withoutBackups(cfg *config.Config) *config.Config {
+	out := *cfg
+	out.Procedures = slices.Clone(cfg.Procedures)
+	for i, p := range out.Procedures {
+		params := slices.Clone(p.Params)
+		for k := range params {
+			if params[k].Files != "" {
+				params[k].Kind, params[k].Files = string(als.KindName), ""
+			}
+		}
+		out.Procedures[i].Params = params
+	}
+	return &out
 }
 
 // run returns how the command ended, and what is said of it.

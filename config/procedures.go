@@ -33,6 +33,7 @@ type Param struct {
 	Kind    string   `koanf:"kind"`
 	Values  []string `koanf:"values"`  // of the kind one_of
 	Pattern string   `koanf:"pattern"` // that the whole value has to match
+	Files   string   `koanf:"files"`   // of the kind backup: a pattern for the file's name, such as customers-*.dump
 	Help    string   `koanf:"help"`
 }
 

@@ -18,10 +18,13 @@ var (
 	insertForm    = form(`(\$?)\{([A-Z][A-Z0-9_]*)\}`)
 )
 
-// kinds are the catalogue's kinds of values, and one_of.
-var kinds = []string{"name", "role", "ip", "path", "archive", "version", "seconds", kindOneOf}
+// kinds are the catalogue's kinds of values, one_of and backup.
+var kinds = []string{"name", "role", "ip", "path", "archive", "version", "seconds", kindOneOf, kindBackup}
 
-const kindOneOf = "one_of"
+const (
+	kindOneOf  = "one_of"
+	kindBackup = "backup"
+)
 
 // inserts are what {…} may stand for besides a procedure's params.
 var inserts = []string{"RUN", "CLUSTER"}
@@ -38,6 +41,7 @@ func (r *report) checkProcedures(c *Config, clusters []string) {
 		}
 		r.ids(p+".who", proc.Who)
 		known := r.checkParams(p+".params", proc.Params)
+		r.checkBackupParam(p, proc)
 		if len(proc.Steps) == 0 {
 			r.add(p+".steps", "is required: a procedure needs at least one step")
 		}

@@ -44,6 +44,29 @@ func TestMistakesInProcedures(t *testing.T) {
 	}
 }
 
+func TestMistakesInBackupParams(t *testing.T) {
+	const ok = `procedures: [{name: db load, summary: s, effect: destroy, params: [{name: DUMP, kind: backup, files: db-*.dump}], ` +
+		`steps: [{name: a, run: [pg_restore, "{DUMP}"]}]}]` + "\n"
+	load(t, minimal+ok)
+	for _, tt := range []struct{ old, new, want string }{
+		{", files: db-*.dump", "", "params[0].files: must be a pattern"},
+		{"db-*.dump", "/mnt/nas/db-*.dump", "without its directory"},
+		{"db-*.dump", `"db-[.dump"`, "params[0].files: must be a pattern"},
+		{"kind: backup", "kind: name", "goes with the kind backup"},
+		{"dump}]", "dump}, {name: MORE, kind: backup, files: x}]", "a procedure takes one backup"},
+		{"effect: destroy", "effect: read", "use effect: change"},
+		{`, "{DUMP}"`, "", "no step uses {DUMP}"},
+		{"steps: [", `checks: [{name: c, run: [ls, "{DUMP}"]}], steps: [`, "checks[0].run: can't use {DUMP}"},
+		{"steps: [", `verify: [{name: v, run: [ls, "{DUMP}"]}], steps: [`, "verify[0].run: can't use {DUMP}"},
+		{"{name: a, ", `{name: a, produces: "/mnt/{DUMP}-{RUN}", `, "steps[0].produces: can't use {DUMP}"},
+	} {
+		_, err := config.Load(write(t, minimal+strings.Replace(ok, tt.old, tt.new, 1)), nil)
+		if err == nil || !strings.Contains(err.Error(), tt.want) {
+			t.Errorf("%s: got %v, want %s", tt.new, err, tt.want)
+		}
+	}
+}
+
 // Secrets and results are found by the names of steps.
 func TestMistakesInHooks(t *testing.T) {
 	for text, want := range map[string]string{

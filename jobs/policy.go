@@ -25,7 +25,8 @@ type policy struct {
 func (p policy) guarded(req als.Request, effect als.Effect) bool {
 	op, _ := als.Operations.Find(req.Operation) // no procedure is for a scratch cluster only
 	c, _ := p.cfg.Cluster(req.Cluster)
-	if op.Guarded || op.GuardedWith != "" && req.Has(op.GuardedWith) || namedSecret(p.cfg, req.Operation) {
+	if op.Guarded || op.GuardedWith != "" && req.Has(op.GuardedWith) || namedSecret(p.cfg, req.Operation) ||
+		sendsBackup(p.cfg, req.Operation) {
 		return true
 	}
 	return slices.Contains(p.cfg.Approval.Effects, string(effect)) && (!op.Scratch || !c.Scratch)

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -65,11 +66,7 @@ func overlapping(all als.Catalogue, name string) string {
 func procedure(p config.Procedure) als.Procedure {
 	out := als.Procedure{Name: p.Name, Summary: p.Summary, Effect: als.Effect(p.Effect), Clusters: p.Clusters, Who: p.Who}
 	for _, param := range p.Params {
-		kind := als.Kind(param.Kind)
-		if len(param.Values) > 0 {
-			kind = als.KindName
-		}
-		out.Params = append(out.Params, als.Param{Name: param.Name, Kind: kind, OneOf: param.Values, Pattern: param.Pattern, Help: param.Help})
+		out.Params = append(out.Params, parameter(param))
 	}
 	for _, c := range p.Checks {
 		out.Checks = append(out.Checks, als.Task{
@@ -85,6 +82,26 @@ func procedure(p config.Procedure) als.Procedure {
 			Expect: als.Expect{Exit: v.Expect.Exit, Match: v.Expect.Match}, Patience: v.Patience})
 	}
 	return out
+}
+
+func parameter(p config.Param) als.Param {
+	out := als.Param{Name: p.Name, Kind: als.Kind(p.Kind), OneOf: p.Values, Pattern: p.Pattern, Files: p.Files, Help: p.Help}
+	if len(p.Values) > 0 {
+		out.Kind = als.KindName
+	}
+	if p.Files != "" {
+		out.Kind, out.Names, out.Help = als.KindName, als.NamesBackup, cmp.Or(p.Help, "the ID of a backup, as `backups` shows it")
+	}
+	return out
+}
+
+// sendsBackup reports whether a procedure may bring a backup to another node than the core. As with
+// `backups put --node`, an approver has to see where the backup goes.
+func sendsBackup(cfg *config.Config, operation string) bool {
+	return slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool {
+		return p.Name == operation && slices.ContainsFunc(p.Params, func(param config.Param) bool { return param.Files != "" }) &&
+			slices.ContainsFunc(p.Steps, func(s config.Step) bool { return s.On != als.Core })
+	})
 }
 
 func task(s config.Step, secret string) als.Task {

@@ -188,7 +188,7 @@ func UpdateBackups(tx store.Tx, cluster string, fn func(Backup) (Backup, bool)) 
 func Backups(tx store.Tx, cluster string) (list []Backup, err error) {
 	held, bad := heldBackups(tx)
 	err = archives.Scan(tx, store.Range{Prefix: cluster + "/"}, func(_ string, b Backup) bool {
-		b.Held = held[b.Run] || held[b.SHA256] || held[b.Path]
+		b.Held = held[b.Run] || held[b.Of] || held[b.SHA256] || held[b.Path]
 		list = append(list, b)
 		return true
 	})

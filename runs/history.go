@@ -49,7 +49,7 @@ func ownArchives(tx store.Tx, req als.Request, withArchives, earlier bool) (h al
 	}
 	core, unknown := Core(tx, req.Cluster)
 	err = archives.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
-		b.Held = held[b.Run] || held[b.SHA256] || held[b.Path] && !earlier // an export names its own path
+		b.Held = held[b.Run] || held[b.Of] || held[b.SHA256] || held[b.Path] && !earlier // an export names its own path
 		same := SameCore(b.Core, core)
 		b.Core = nil
 		kind := same && b.File == "" && b.Verdict == "verified" && b.Operation == req.Operation && b.Contents == contents
