@@ -1,21 +1,63 @@
 # The customers' PostgreSQL isn't an ALS service, so `export cluster` leaves it
 # out. db1 has the server; the node with the role filesystem has the NAS.
+#
+# That node needs PostgreSQL's client programs, and the password of the database
+# user alsbot, who owns the database. Put this line into ~/.pgpass of the user
+# that runs kato, and give the file mode 0600:
+#
+#     db1:5432:customers:alsbot:PASSWORD
 - name: customers dump
   summary: dump the external customers database
   effect: change
   checks:
-    - {name: is the database up, on: role:filesystem, run: [pg_isready, -h, db1], why: the database must accept connections, mend: start PostgreSQL on db1}
+    - &up
+      name: is the database up
+      on: role:filesystem
+      run: [pg_isready, -h, db1]
+      why: the database must accept connections
+      mend: start PostgreSQL on db1
+    - &login
+      name: can alsbot log in
+      on: role:filesystem
+      run: [psql, -X, -w, -h, db1, -U, alsbot, -At, -c, select 1, customers]
+      why: the user alsbot must be able to log in to the database customers
+      mend: check that the database exists, and that ~/.pgpass on that node has the password and mode 0600
   steps:
-    - {name: write the dump, on: role:filesystem, run: [pg_dump, -h, db1, -U, alsbot, -Fc, -f, "/mnt/nas/customers-{RUN}.dump", customers], limit: 2h, produces: "/mnt/nas/customers-{RUN}.dump"}
+    # Only the owner may read the dump, and a dump that fails leaves no file.
+    - name: write the dump
+      on: role:filesystem
+      run:
+        - sh
+        - -c
+        - umask 077; file=$1; shift; pg_dump -Fc -f "$file" "$@" || { rm -f "$file"; exit 1; }
+        - pg_dump
+        - &dump "/mnt/nas/customers-{RUN}.dump"
+        - -w
+        - --host=db1
+        - --username=alsbot
+        - customers
+      limit: 2h
+      produces: *dump
   verify:
-    - {name: list the dump, on: role:filesystem, run: [pg_restore, -l, "/mnt/nas/customers-{RUN}.dump"], expect: {match: TABLE DATA}}
+    - {name: list the dump, on: role:filesystem, run: [pg_restore, -l, *dump], expect: {match: TABLE DATA}}
+    # The list is at the beginning of the file, so it says nothing about the rest.
+    - {name: read the whole dump, on: role:filesystem, run: [pg_restore, -f, /dev/null, *dump], limit: 2h}
+
+# If the NAS has lost or damaged the dump, alsbot brings its copy to the node.
+# Tables that the dump doesn't have stay as they are.
 - name: customers restore
-  summary: replace the external customers database with a dump
+  summary: replace the tables of the external customers database with those of a dump
   effect: destroy
-  params: [{name: DUMP, kind: name, help: "the run that wrote the dump"}]
-  checks:
-    - {name: is the dump there, on: role:filesystem, run: [pg_restore, -l, "/mnt/nas/customers-{DUMP}.dump"], expect: {match: TABLE DATA}, why: the dump must be readable, mend: name another run}
+  params: [{name: DUMP, kind: backup, files: customers-*.dump}]
+  checks: [*up, *login]
   steps:
-    - {name: restore the dump, on: role:filesystem, run: [pg_restore, -h, db1, -U, alsbot, --clean, --if-exists, --single-transaction, -d, customers, "/mnt/nas/customers-{DUMP}.dump"], limit: 4h}
+    - {name: read the whole dump, on: role:filesystem, run: [pg_restore, -f, /dev/null, "{DUMP}"], limit: 2h}
+    - name: restore the dump
+      on: role:filesystem
+      run: [pg_restore, -w, -h, db1, -U, alsbot, --clean, --if-exists, --single-transaction, -d, customers, "{DUMP}"]
+      limit: 4h
   verify:
-    - {name: count the customers, on: role:filesystem, run: [psql, -h, db1, -U, alsbot, -At, -c, select count(*) from customers, customers], expect: {match: "^[1-9]"}}
+    - name: count the customers
+      on: role:filesystem
+      run: [psql, -X, -w, -h, db1, -U, alsbot, -At, -c, select count(*) from customers, customers]
+      expect: {match: "^[1-9]"}

@@ -10,4 +10,4 @@ steps:
   - {name: stop the DEA, on: "{NODE}", run: [kato, stop, dea], limit: 15m}
   - {name: order the reboot, on: "{NODE}", run: [sudo, -n, sh, -c, "cat /proc/sys/kernel/random/boot_id >/var/tmp/before-reboot; shutdown -r +1 >/dev/null 2>&1 &"]}
 verify:
-  - {name: has it restarted, on: "{NODE}", run: [sh, -c, 'test "$(cat /proc/sys/kernel/random/boot_id)" != "$(cat /var/tmp/before-reboot)" && kato process ready dea_ng'], expect: {match: "^READY$"}, patience: 15m}
+  - {name: has it restarted, on: "{NODE}", run: [sh, -c, 'before=$(cat /var/tmp/before-reboot) && test "$(cat /proc/sys/kernel/random/boot_id)" != "$before" && kato process ready dea_ng'], expect: {match: "^READY$"}, patience: 15m}
