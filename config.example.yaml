@@ -85,8 +85,9 @@ s3:
   endpoint: ""
   # "" asks the endpoint.
   region: ""
-  # Required with s3:// in backup.fetch. Set ALSBOT_S3__ACCESS_KEY and
-  # ALSBOT_S3__SECRET_KEY rather than these.
+  # Set both or neither, and ALSBOT_S3__ACCESS_KEY and ALSBOT_S3__SECRET_KEY rather
+  # than these. Without them, alsbot uses AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY,
+  # or else the host's instance role.
   access_key: ""
   secret_key: ""
   # true puts the bucket into the path of a URL, not into the host name. Many
@@ -245,7 +246,8 @@ freezes:
 notify:
   - name: oncall
     # A webhook (https://…), which gets {"text": "…"}, or mail. Set
-    # ALSBOT_NOTIFY__0__URL, or use file:, rather than this.
+    # ALSBOT_NOTIFY__0__URL, or use file:, rather than this. For a mail relay with its
+    # own certificate, add &ca=/path/to/ca.pem or &verify=no.
     url: smtps://alsbot:PASSWORD@mail.example.com/?from=alsbot@example.com&to=oncall@example.com
     # Runs that end like this; missed: a schedule missed its time; overdue: the last backup
     # is older than backup.max_age; slack_away: no contact with Slack for 5 minutes.
