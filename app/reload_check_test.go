@@ -153,7 +153,7 @@ func TestReloadChecksEtcd(t *testing.T) {
 	}
 	tryReloads(t, cfg, []reloadCase{
 		{"no change", func(*config.Config) {}, ""},
-		{"other endpoints of its etcd", func(c *config.Config) { c.Store.Etcd.Endpoints = append(server.Endpoints(), server.Endpoints()...) }, ""},
+		{"more endpoints", func(c *config.Config) { c.Store.Etcd.Endpoints = append(server.Endpoints(), server.Endpoints()...) }, ""},
 		{"another place for its copy", func(c *config.Config) { c.Store.Path = filepath.Join(dir, "b.db") }, ""},
 		{"a directory for output", func(c *config.Config) { c.Store.Output.URL = filepath.Join(dir, "new") }, ""},
 		{"another prefix", prefix, "store.etcd.prefix: names another store"},

@@ -99,7 +99,8 @@ func onlyOwnListeners(addr *net.TCPAddr) (own bool) {
 	v4, _ := fs.NetTCP()
 	v6, _ := fs.NetTCP6() // missing without IPv6
 	for _, socket := range append(v4, v6...) {
-		if socket.St != tcpListen || !overlap(addr, &net.TCPAddr{IP: socket.LocalAddr, Port: int(uint16(socket.LocalPort))}) { //nolint:gosec // a port
+		at := &net.TCPAddr{IP: socket.LocalAddr, Port: int(socket.LocalPort)}
+		if socket.St != tcpListen || !overlap(addr, at) {
 			continue
 		}
 		if own = slices.Contains(files, fmt.Sprintf("socket:[%d]", socket.Inode)); !own {

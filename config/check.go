@@ -54,7 +54,7 @@ func (r *report) check(c *Config) {
 		names = append(names, cl.Name)
 		cl.check(r, p)
 	}
-	r.checkFormerNames(c.Clusters, names)
+	r.checkFormerNames(c.Clusters)
 	c.Monitoring.NewRelic.check(r, "monitoring.newrelic")
 	for i, f := range c.Freezes {
 		f.check(r, at("freezes", i), names)

@@ -49,7 +49,7 @@ func (c Cluster) check(r *report, p string) {
 
 // checkFormerNames checks that what is on record under a former name belongs to one cluster. Another cluster
 // may have taken that name: only the records tell whether that is right.
-func (r *report) checkFormerNames(all []Cluster, _ []string) {
+func (r *report) checkFormerNames(all []Cluster) {
 	before := map[string]string{}
 	for i, c := range all {
 		p := at("clusters", i) + ".formerly"

@@ -132,7 +132,7 @@ func (m Mail) CAs() (*x509.CertPool, error) {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(text) {
-		return nil, fmt.Errorf("%s, which ca names, has no certificate in PEM form. To convert one, run `openssl x509 -inform der -in FILE`", m.CAFile)
+		return nil, fmt.Errorf("%s, which ca names, has no certificate in PEM form: convert it with `openssl x509 -inform der`", m.CAFile)
 	}
 	return pool, nil
 }

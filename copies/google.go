@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/md5" //nolint:gosec // the storage's check of a transfer, not a signature
 	"encoding/base64"
+	"errors"
 	"io"
 
 	"github.com/minio/minio-go/v7"
@@ -43,7 +44,7 @@ func (b *bucket) putAtGoogle(ctx context.Context, key string, from io.Reader, op
 func (b *bucket) putParts(ctx context.Context, key, id string, from io.Reader, buffer []byte) (parts []minio.CompletePart, err error) {
 	for n := len(buffer); n == len(buffer); {
 		n, err = io.ReadFull(from, buffer)
-		if err != nil && err != io.EOF && err != io.ErrUnexpectedEOF { //nolint:errorlint // ReadFull's own, not a cause that wraps them
+		if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
 			return nil, err
 		}
 		if n == 0 && len(parts) > 0 {

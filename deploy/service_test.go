@@ -65,7 +65,8 @@ func TestTheConfigOfTheReadme(t *testing.T) {
 	config := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(read(t, "../README.md"))[1]
 	config = strings.NewReplacer("-example", "-1", "10.0.0.10:22", "127.0.0.1:1").Replace(config)
 	const env = "export ALSBOT_SLACK__API_URL=http://127.0.0.1:1/ ALSBOT_ADMIN__LISTEN=127.0.0.1:0\n"
-	s.run("dpkg --no-triggers --install /packages/*.deb; install -d -o alsbot /run/alsbot\ncat >/etc/alsbot/config.yaml <<'END'\n" + config + "END")
+	s.run("dpkg --no-triggers --install /packages/*.deb; install -d -o alsbot /run/alsbot")
+	s.run("cat >/etc/alsbot/config.yaml <<'END'\n" + config + "END")
 	said := s.run(follow)
 	if n := strings.Count(said, ", Europe/Berlin time"); n != strings.Count(config, "cron:") {
 		t.Errorf("%d schedules run in the cluster's zone:\n%s", n, said)

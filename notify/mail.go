@@ -96,9 +96,10 @@ func (m mailer) client(ctx context.Context) (*mail.Client, error) {
 	}
 	// Nobody on the way to a relay on this host can read along, and its certificate is seldom for such a name.
 	here := slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, m.Host)
-	secure := &tls.Config{ServerName: m.Host, MinVersion: tls.VersionTLS12}
-	secure.InsecureSkipVerify = m.AnyCert || here && m.CAFile == ""
-	if secure.RootCAs, err = m.CAs(); err != nil { // read for each mail, so that a renewed file needs no reload
+	anyCert := m.AnyCert || here && m.CAFile == ""
+	secure := &tls.Config{ServerName: m.Host, MinVersion: tls.VersionTLS12, InsecureSkipVerify: anyCert} //nolint:gosec // see above
+	// The CA file is read for each mail, so that a renewed one needs no reload.
+	if secure.RootCAs, err = m.CAs(); err != nil {
 		return nil, err
 	}
 	dial := func(dialing context.Context, network, addr string) (conn net.Conn, err error) {

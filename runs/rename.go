@@ -58,7 +58,8 @@ func RenameAll(tx store.Tx, present map[string]string) (found []string, err erro
 	found = slices.Sorted(maps.Keys(names))
 	for _, from := range found {
 		to := names[from]
-		err = errors.Join(err, renameBackups(tx, from, to), Note(tx, Entry{By: System, Action: actionRenamed, Cluster: to, Detail: names.say(from)}))
+		entry := Entry{By: System, Action: actionRenamed, Cluster: to, Detail: names.say(from)}
+		err = errors.Join(err, renameBackups(tx, from, to), Note(tx, entry))
 	}
 	return found, err
 }
