@@ -11,7 +11,8 @@ import (
 // A request whose plan doesn't fit on its message is posted without an Approve
 // button. In the transaction that records where it is, its approval gets the
 // reason, and a row asks for the file with the whole plan (send_plan.go). Once
-// Slack has the file, the reason goes and the button comes.
+// Slack has the file, the reason goes and the button comes. A request that shows another plan after
+// an update of alsbot begins this again.
 
 // sendApproval shows an approval's present state in its message. If approvers'
 // own channel refuses the message, it goes to the next channel that takes it: a
@@ -31,13 +32,18 @@ func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval
 	m := s.approvalMessage(r, *a)
 	a.Unshown, a.Filed = unshownAtFirst(s.cleaner, r), false
 	fresh, code := s.approvalMessage(r, *a), noApprovalChannel
+	if a.Outdated {
+		m = fresh
+	}
 	for _, channel := range channels {
 		err := s.updateOrPost(ctx, at, messageRef{Channel: channel}, m, fresh)
 		if now := s.msg.at; now != nil {
 			s.msg.misplaced = now.Channel != channels[0]
 			s.msg.also = func(tx store.Tx) error {
-				return errors.Join(runs.SetPosted(tx, r.ID, now.Channel), recordUnshown(tx, r.ID, a.Unshown))
+				return errors.Join(runs.SetPosted(tx, r.ID, now.Channel), recordUnshown(tx, *a))
 			}
+		} else if a.Outdated && err == nil {
+			s.msg.also = func(tx store.Tx) error { return recordUnshown(tx, *a) }
 		}
 		if !s.rejected(err, channel) {
 			return err
@@ -58,11 +64,14 @@ func unshownAtFirst(c cleaner, r runs.Run) string {
 	return textPlanComes
 }
 
-// recordUnshown records what a new message of a request doesn't show, and asks
-// for the file that does.
-func recordUnshown(tx store.Tx, run, unshown string) error {
-	if _, err := runs.SetShown(tx, run, unshown, false); err != nil || unshown == "" {
+// recordUnshown records what the message of a request doesn't show of a plan that is new to it, and asks
+// for the file that does. shown is the approval as the message has it.
+func recordUnshown(tx store.Tx, shown runs.Approval) error {
+	if current, err := runs.SetCurrent(tx, shown.Run, shown.Digest); err != nil || !current {
+		return err // another row of the outbox shows the newer plan
+	}
+	if _, err := runs.SetShown(tx, shown.Run, shown.Unshown, false); err != nil || shown.Unshown == "" {
 		return err
 	}
-	return runs.Tell(tx, runs.Outgoing{Kind: runs.TellPlan, Run: run})
+	return runs.Tell(tx, runs.Outgoing{Kind: runs.TellPlan, Run: shown.Run})
 }

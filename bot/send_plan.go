@@ -21,20 +21,26 @@ func (s *attempt) sendPlan(ctx context.Context, r runs.Run, a *runs.Approval) er
 	if a == nil || !openRequest(r, *a) || a.Unshown == "" {
 		return nil // no one waits for it any more
 	}
+	if a.Outdated {
+		return nil // the request asks for the file once it shows the new plan
+	}
 	at, _, err := s.index.find(ctx, approvalKey(r.ID))
 	if err != nil || at.TS == "" {
 		return err // a message that is posted later asks again
 	}
-	text := planFile(s.cleaner, r, *a)
+	text, advice := planFile(s.cleaner, r, *a), readBeforeApproving
+	if r.Changed != "" {
+		advice += replacesEarlierFile
+	}
 	err = s.upload(ctx, at, slack.UploadFileParameters{
 		Filename:       "plan-" + r.ID + ".txt",
 		Title:          shorten(wholePlanOf+r.ID, maxHeader),
-		InitialComment: escape(wholePlanOf + r.ID + ", plan " + digestPrefix(a.Digest) + readBeforeApproving),
+		InitialComment: escape(wholePlanOf + r.ID + ", plan " + digestPrefix(a.Digest) + advice),
 		FileSize:       len(text),
 		SnippetType:    "text",
 	}, func(_ context.Context, w io.Writer) error { _, err := io.WriteString(w, text); return err })
 	if err == nil {
-		s.msg.also = func(tx store.Tx) error { return recordFiled(tx, r.ID, at) }
+		s.msg.also = func(tx store.Tx) error { return recordFiled(tx, r.ID, a.Digest, at) }
 		return nil
 	}
 	if ctx.Err() != nil {
@@ -66,11 +72,16 @@ func (s *sender) planRefused(ctx context.Context, r runs.Run, refusal error) err
 }
 
 // recordFiled records that the message at has the whole plan in its thread. A
-// message that has taken its place meanwhile gets a file of its own.
-func recordFiled(tx store.Tx, run string, at messageRef) error {
+// message that has taken its place meanwhile gets a file of its own, and so does a
+// plan that has replaced the one with this digest.
+func recordFiled(tx store.Tx, run, digest string, at messageRef) error {
 	now, _, err := messages.Get(tx, approvalKey(run))
 	if err != nil || now != at {
 		return err
+	}
+	a, _, err := runs.GetApproval(tx, run)
+	if err != nil || a.Digest != digest && a.Same != digest {
+		return errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellPlan, Run: run}))
 	}
 	if _, err := runs.SetShown(tx, run, "", true); err != nil {
 		return err

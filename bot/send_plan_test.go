@@ -226,6 +226,42 @@ func TestNewMessageNeedsItsOwnFile(t *testing.T) {
 	checkWhole(t, s.files(approve, s.roots(approve)[1].TS), r)
 }
 
+// A request whose plan differs after an update has no Approve button until its thread has a file with the new plan.
+func TestAnotherPlanNeedsItsOwnFile(t *testing.T) {
+	t.Parallel()
+	for name, before := range map[string]*als.Plan{"after a long plan": bigPlan(t), "after a short plan": aPlan()} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newStage(t, nil)
+			r, a := bigRequest(t)
+			r.Plan = before
+			s.engine.setApproval(t, r, a)
+			s.untilApprovable(approve)
+			s.waitAllSent()
+
+			r.Plan, r.Changed = bigPlan(t), "alsbot was updated"
+			r.Plan.Steps[0].Argv = append(r.Plan.Steps[0].Argv, "--since-the-update")
+			r.Digest = r.Plan.Digest()
+			a.Digest, a.Outdated = r.Digest, true
+			mend := s.ws.Fail("files.getUploadURLExternal", 1000, workspace.Refused("missing_scope"))
+			s.engine.setApproval(t, r, a)
+			s.until("the button is gone", func() bool {
+				m := s.card(approve)
+				return strings.Contains(m, "lacks a permission") && !strings.Contains(m, "[Approve]")
+			})
+			mend()
+			s.untilApprovable(approve)
+			s.waitAllSent()
+			thread := s.ws.Thread(approve, s.roots(approve)[0].TS)
+			last := thread[len(thread)-1]
+			if len(s.roots(approve)) != 1 || len(last.Files) != 1 || !strings.Contains(last.Text(), "replaces any earlier file") {
+				t.Fatalf("the channel reads\n%s", s.ws.Transcript(approve))
+			}
+			checkWhole(t, string(last.Files[0].Content), r)
+		})
+	}
+}
+
 // A request that an earlier version has posted, with its button, keeps it.
 func TestRequestOfEarlierVersionKeepsItsButton(t *testing.T) {
 	t.Parallel()

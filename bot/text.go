@@ -209,6 +209,7 @@ const (
 	wholePlanOf         = "The whole plan of run "
 	warnedAfter         = "The warnings are of the last check before the start, after the approval."
 	readBeforeApproving = ". Read it before you approve."
+	replacesEarlierFile = " It replaces any earlier file in this thread."
 	slackSilent         = "Slack didn't answer"
 	noApprovalChannel   = "no channel is configured for approvals"
 	replacesRun         = "Replaces run `"

@@ -38,6 +38,8 @@ func (rc *rechecker) afterUpdate(ctx context.Context, d *driver, r runs.Run) (ma
 		}
 		if a.Same, a.Digest = "", now.Digest; len(diff) == 0 {
 			a.Same = r.Digest
+		} else {
+			a.Outdated, a.Filed = true, false
 		}
 		if len(diff) == 0 || len(a.Votes) == 0 && als.SameCommands(*r.Plan, plan) { // who approves sees the present plan
 			return runs.PutApproval(tx, a)

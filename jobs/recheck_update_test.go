@@ -41,6 +41,9 @@ func TestAnUpdateLosesNoRequest(t *testing.T) {
 				if err != nil || a.Digest != r.Digest || strings.Contains(r.Changed, "alsbot was updated") != (argv != "") {
 					t.Errorf("%s: %v; changed: %q; the approval is for %s, the plan is %s", r.Text, err, r.Changed, a.Digest, r.Digest)
 				}
+				if other := argv != ""; a.Outdated != other || a.Filed == other {
+					t.Errorf("%s: outdated: %t, the plan's file counts: %t", r.Text, a.Outdated, a.Filed)
+				}
 				if r.State == runs.Awaiting {
 					h.Press("U0BOB", id, true)
 				}
@@ -79,7 +82,7 @@ func earlier(tx store.Tx, argv string, ids ...string) error {
 		if err != nil {
 			return err
 		}
-		a.Digest = r.Digest
+		a.Digest, a.Filed = r.Digest, true
 		if err := records.Put(tx, id, r); err != nil {
 			return err
 		}

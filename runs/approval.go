@@ -42,6 +42,8 @@ type Approval struct {
 	Unshown string `json:"unshown,omitempty"`
 	// Filed is true if the whole plan is a file in the request's thread.
 	Filed bool `json:"filed,omitempty"`
+	// Outdated is true while the request in Slack, and the file in its thread, show an earlier plan that differs.
+	Outdated bool `json:"outdated,omitempty"`
 	// Channel is where the request is in Slack, once it is there.
 	Channel string `json:"channel,omitempty"`
 }
@@ -54,6 +56,17 @@ func SetPosted(tx store.Tx, run, channel string) error {
 	}
 	a.Channel = channel
 	return approvals.Put(tx, run, a)
+}
+
+// SetCurrent records that the request in Slack shows the plan with this digest. It reports false, and changes
+// nothing, if the plan has changed again.
+func SetCurrent(tx store.Tx, run, digest string) (current bool, err error) {
+	a, ok, err := approvals.Get(tx, run)
+	if err != nil || !ok || !a.Outdated || a.Digest != digest {
+		return !a.Outdated, err
+	}
+	a.Outdated = false
+	return true, approvals.Put(tx, run, a)
 }
 
 // SetShown records whether approvers can read all that they would approve:
