@@ -165,7 +165,7 @@ func (e *Engine) plan(ctx context.Context, d *driver, r runs.Run) error {
 	if r.Request.Operation == dailyName {
 		return e.reporter.write(ctx, d, r)
 	}
-	cluster, plan, err := e.planner.planFor(ctx, d, r)
+	cluster, plan, err := e.planner.planForApprovers(ctx, d, r)
 	if errors.Is(err, errDecided) {
 		return nil // it is cancelled, or the next start plans again
 	}

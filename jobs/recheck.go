@@ -42,7 +42,7 @@ func (rc *rechecker) unchanged(ctx context.Context, d *driver, r runs.Run) (adop
 	case why != "":
 		return nil, 0, rc.void(ctx, r.ID, why)
 	}
-	cluster, plan, err := rc.planner.planFor(ctx, d, r)
+	cluster, plan, err := rc.planner.planForApprovers(ctx, d, r)
 	var refusal *als.Refusal
 	switch {
 	case errors.Is(err, errDecided):

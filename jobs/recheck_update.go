@@ -18,7 +18,7 @@ func (rc *rechecker) afterUpdate(ctx context.Context, d *driver, r runs.Run) (ma
 	if !open || r.Plan == nil || r.Plan.Version == rc.planner.version {
 		return false, nil
 	}
-	cluster, plan, err := rc.planner.planFor(ctx, d, r)
+	cluster, plan, err := rc.planner.planForApprovers(ctx, d, r)
 	if err != nil { // the next look tries again, and the one before the start tells people
 		return false, ctx.Err()
 	}
