@@ -86,7 +86,7 @@ func Help(c Catalogue, topic string) (string, error) {
 	if b.Len() > 0 {
 		return b.String(), nil
 	}
-	return "", refuse(c.suggest(topic).Or(Advise("To see all commands, type %s.", Typed("help"))), "there is no command %q", topic)
+	return "", refuse(c.suggestHelp(topic).Or(Advise("To see all commands, type %s.", Typed("help"))), "there is no command %q", topic)
 }
 
 // overview returns one screen with the names of all commands, by family and
@@ -221,6 +221,8 @@ func Markdown(c Catalogue) string {
 	b.WriteString("# Commands\n\nWritten by `make generate` from the catalogue in `als/`; do not edit.\n\n")
 	b.WriteString("The same commands work in Slack, in a schedule's `command:` and on the command line:\n\n")
 	b.WriteString("    [verb …] [argument …] [--flag[=value] …] [--reason \"…\"] [@cluster]\n")
+	b.WriteString("\nA reason without quotation marks is one word, and the words after it are arguments. " +
+		"Names have no wildcards: alsbot refuses `dea*` and `@prod*`.\n")
 	b.WriteString("\nEvery command that changes a cluster also takes:\n\n")
 	for _, f := range commonFlags {
 		fmt.Fprintf(&b, "    %-16s %s\n", flagWords(f), f.Help)

@@ -89,8 +89,8 @@ func (c Catalogue) meant(typed string) []string {
 	return found
 }
 
-// suggest offers help on the commands that are meant. The advice is empty if there are none.
-func (c Catalogue) suggest(typed string) Advice {
+// suggestHelp offers help on the commands that are meant. The advice is empty if there are none.
+func (c Catalogue) suggestHelp(typed string) Advice {
 	var commands []Typed
 	for _, name := range c.meant(typed) {
 		commands = append(commands, Typed("help "+name))
