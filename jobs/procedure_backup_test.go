@@ -1,11 +1,13 @@
 package jobs_test
 
 import (
+	"crypto/rand"
 	"os"
 	"strings"
 	"testing"
 
 	"alsbot/config"
+	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/upkeep/enginetest"
 )
@@ -35,11 +37,17 @@ func newDumps(t *testing.T, on string) dumps {
 	return d
 }
 
-// dump returns the run that has dumped a database, and its file.
+// dump returns the run that has dumped a database, and its file. A schedule requests it, because retention
+// keeps a person's dump for a day.
 func (d dumps) dump(name string) (run, file string) {
-	run = d.Run("U0ANN", "db dump "+name)
-	d.Until(run, runs.Unconfirmed)
-	return run, d.nas + "/" + name + "-" + run + ".dump"
+	d.T.Helper()
+	by := runs.Principal{Source: runs.FromSchedule, ID: "nightly"}
+	ans, err := d.Engine.Ask(d.T.Context(), jobs.Ask{Key: rand.Text(), By: by, Text: "db dump " + name + " @prod"})
+	if err != nil || ans.Run == "" {
+		d.T.Fatalf("%+v, %v", ans, err)
+	}
+	d.Until(ans.Run, runs.Unconfirmed)
+	return ans.Run, d.nas + "/" + name + "-" + ans.Run + ".dump"
 }
 
 // Nobody is asked to approve the restore of a wrong, lost or changed file.
