@@ -13,14 +13,15 @@ import (
 func withSockets(t *testing.T, tune func(*bot.Bot)) *stage {
 	t.Helper()
 	s := newStageWith(t, stageOptions{tune: tune})
-	s.until("both sockets are open", func() bool { return s.ws.Sockets() == 2 })
+	s.until("both sockets are open", func() bool { return s.ws.Opened() >= 2 && s.ws.Sockets() == 2 })
 	return s
 }
 
 func TestRenewedSocketLosesNoCommand(t *testing.T) {
 	t.Parallel()
 	for _, reason := range []string{"warning", "refresh_requested"} {
-		s := withSockets(t, quickRetries)
+		// The workspace never closes a renewed socket, so the bot must not do it while commands come, however slowly.
+		s := withSockets(t, func(b *bot.Bot) { quickRetries(b); b.SetRenewalOverlap(time.Hour) })
 		s.ws.Disconnect(reason)
 		for i := 0; s.ws.Opened() < 4 || i < 100; i++ {
 			if _, err := s.ws.Say(s.ctx, ann, prod, "/als status"); err != nil {

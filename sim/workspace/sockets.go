@@ -48,6 +48,11 @@ type socket struct {
 func (s *socket) send(raw []byte) {
 	s.write.Lock()
 	defer s.write.Unlock()
+	s.sendLocked(raw)
+}
+
+// sendLocked is send for a caller that holds s.write.
+func (s *socket) sendLocked(raw []byte) {
 	_ = s.conn.SetWriteDeadline(time.Now().Add(5 * time.Second))
 	_ = s.conn.WriteMessage(websocket.TextMessage, raw)
 }
@@ -90,6 +95,8 @@ func (w *Workspace) serveSocket(rw http.ResponseWriter, r *http.Request) {
 // register adds the socket, sends hello on it, and redelivers what is due. It
 // refuses a socket beyond the limit.
 func (w *Workspace) register(s *socket) bool {
+	s.write.Lock() // other goroutines find the socket before it is greeted, and hello has to be its first message
+	defer s.write.Unlock()
 	w.mu.Lock()
 	if len(w.hub.sockets) >= maxSockets || w.ctx.Err() != nil {
 		w.mu.Unlock()
@@ -104,9 +111,9 @@ func (w *Workspace) register(s *socket) bool {
 	again := w.hub.again
 	w.hub.again = nil
 	w.mu.Unlock()
-	s.send(hello)
+	s.sendLocked(hello)
 	for _, raw := range again {
-		s.send(raw)
+		s.sendLocked(raw)
 	}
 	w.mu.Lock()
 	w.hub.opened++
