@@ -131,6 +131,9 @@ func (b *Bot) Posts() (bad error) {
 	if b.client.self.Load() == nil {
 		return errors.New("Slack hasn't answered alsbot yet, so alsbot refuses all commands") //nolint:staticcheck // a name begins it
 	}
+	if orgWide(b.client.self.Load()) {
+		return errOrgWide
+	}
 	if company := b.client.Company(); company != "" {
 		bad = errors.New(company)
 	}

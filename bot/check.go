@@ -30,6 +30,9 @@ func (c *Client) Check(ctx context.Context, cfg *config.Config, running bool) []
 	if err != nil {
 		return []Finding{{What: "slack", Err: fmt.Errorf("asking Slack at %s who the bot is: %w", cfg.Slack.APIURL, explain(err))}}
 	}
+	if orgWide(self) {
+		return []Finding{{What: "slack", Err: errOrgWide}} // the other checks need a workspace
+	}
 	found := []Finding{{What: "slack", Text: fmt.Sprintf("%s in workspace %s, answered in %s", self.User, self.Team, time.Since(asked).Round(time.Millisecond))}}
 	found = append(found, checkScopes(self.Header.Get("X-OAuth-Scopes")))
 	if cfg.Slack.Mode != "http" {
@@ -62,7 +65,7 @@ func checkScopes(header string) Finding {
 	}
 	for _, s := range optionalScopes {
 		if !slices.Contains(granted, s.name) {
-			optional = append(optional, s.name)
+			optional = append(optional, fmt.Sprintf("%s (for %s)", s.name, s.use))
 		}
 	}
 	const add = "missing: %s. Add them under the app's OAuth & Permissions, then reinstall the app"

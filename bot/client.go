@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/url"
 	"sync"
@@ -25,7 +24,9 @@ type Client struct {
 	api          *slack.Client // for calls that must not be repeated blindly: it retries nothing
 	lookups      *slack.Client // for look-ups: it retries until the caller's context ends
 	web          *http.Client  // sends the requests of both, and those to response URLs
+	route        route
 	base         *url.URL
+	appToken     config.Secret
 	log          *slog.Logger
 	outage       outage
 	cleaner      cleaner
@@ -52,17 +53,19 @@ func Dial(cfg config.Slack, log *slog.Logger, secrets ...config.Secret) (*Client
 	}
 	known := append([]config.Secret{cfg.AppToken, cfg.BotToken, cfg.SigningSecret}, secrets...)
 	c := &Client{
+		route:    route{proxy: http.ProxyFromEnvironment},
 		base:     base,
+		appToken: cfg.AppToken,
 		log:      log,
 		outage:   outage{log: log},
 		cleaner:  cleaner{secrets: newSecrets(known), slash: cfg.Command},
 		identity: identity{identifiedOnce: make(chan struct{})},
 	}
-	c.web = &http.Client{Transport: transport(), CheckRedirect: noRedirects}
+	c.web = &http.Client{Transport: c.route.transport(), CheckRedirect: noRedirects}
 	retry := slack.DefaultRetryConfig()
 	retry.Handlers = append(slack.AllBuiltinRetryHandlers(retry), slack.NewServerErrorRetryHandler(retry))
 	address, via := slack.OptionAPIURL(cfg.APIURL), slack.OptionHTTPClient(c.web)
-	c.api = slack.New(cfg.BotToken.Reveal(), address, via, slack.OptionAppLevelToken(cfg.AppToken.Reveal()))
+	c.api = slack.New(cfg.BotToken.Reveal(), address, via)
 	c.lookups = slack.New(cfg.BotToken.Reveal(), address, via, slack.OptionRetryConfig(retry))
 	limit := newLookupLimit()
 	c.members, c.people = &lookups[[]string]{fetch: c.fetchMembers, limit: limit}, &lookups[jobs.Person]{fetch: c.fetchPerson, limit: limit}
@@ -73,20 +76,6 @@ func Dial(cfg config.Slack, log *slog.Logger, secrets ...config.Secret) (*Client
 // before the first request.
 func (c *Client) Measure(wrap func(http.RoundTripper) http.RoundTripper) {
 	c.web.Transport = wrap(c.web.Transport)
-}
-
-// transport returns a transport that limits each single wait. The caller's
-// context limits the whole call.
-func transport() *http.Transport {
-	return &http.Transport{
-		Proxy:                 http.ProxyFromEnvironment,
-		DialContext:           (&net.Dialer{Timeout: 5 * time.Second, KeepAlive: 15 * time.Second}).DialContext,
-		ForceAttemptHTTP2:     true,
-		TLSHandshakeTimeout:   5 * time.Second,
-		ResponseHeaderTimeout: 15 * time.Second,
-		IdleConnTimeout:       60 * time.Second,
-		MaxIdleConnsPerHost:   16,
-	}
 }
 
 // noRedirects stops the client at a redirect: Slack's API has none, and no

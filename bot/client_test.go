@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -192,8 +193,18 @@ func TestManifest(t *testing.T) {
 			(m.Features.SlashCommands[0].Url != "") != (mode == "http") || (m.Settings.EventSubscriptions.RequestUrl != "") != (mode == "http") {
 			t.Errorf("%s:\n%s", mode, raw)
 		}
-		if strings.Contains(string(raw), "history") {
-			t.Errorf("%s asks to read what people write:\n%s", mode, raw)
+		if strings.Contains(strings.ReplaceAll(string(raw), "- im:history", ""), "history") {
+			t.Errorf("%s asks to read what people write to each other:\n%s", mode, raw)
+		}
+		scopes := m.OAuthConfig.Scopes
+		for _, optional := range scopes.BotOptional {
+			if !slices.Contains(scopes.Bot, optional) {
+				t.Errorf("Slack wants the optional scope %s under bot too:\n%s", optional, raw)
+			}
+		}
+		if home := m.Features.AppHome; !home.MessagesTabEnabled || !bytes.Contains(raw, []byte("read_only_enabled: false")) ||
+			!slices.Contains(m.Settings.EventSubscriptions.BotEvents, "message.im") || !slices.Contains(scopes.BotOptional, "im:history") {
+			t.Errorf("%s: people can't write in the Messages tab, or get no answer there:\n%s", mode, raw)
 		}
 		if n := len([]rune(m.Display.LongDescription)); n < 175 || n > 4000 {
 			t.Errorf("the long description has %d characters; Slack takes 175 to 4,000", n)

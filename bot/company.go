@@ -81,14 +81,16 @@ func (c *Client) Company() string {
 // as Slack then says how many others there are.
 func (c *Client) checkAppToken(ctx context.Context, running bool) Finding {
 	f := Finding{What: "slack socket mode", Text: "Slack accepts the app token"}
-	_, url, err := c.api.StartSocketModeContext(ctx)
-	if err != nil {
-		f.Err = fmt.Errorf("slack.app_token: %w. It must begin with xapp- and have connections:write, and Socket Mode must be on", explain(err))
+	url, err := c.requestSocket(ctx)
+	if errors.Is(err, errSocketModeOff) {
+		f.Err = err
+	} else if err != nil {
+		f.Err = fmt.Errorf("slack.app_token: %w. It must begin with xapp- and have connections:write", explain(err))
 	}
 	if err != nil || running {
 		return f
 	}
-	switch all, err := countSockets(ctx, url); {
+	switch all, err := c.countSockets(ctx, url); {
 	case err != nil:
 		f.Err = fmt.Errorf("opening a socket to Slack: %w. Check that this host reaches wss-primary.slack.com", err)
 	case all > 1:
@@ -100,8 +102,8 @@ func (c *Client) checkAppToken(ctx context.Context, running bool) Finding {
 }
 
 // countSockets opens a socket and closes it after Slack's greeting.
-func countSockets(ctx context.Context, url string) (int, error) {
-	conn, err := dialSocket(ctx, url)
+func (c *Client) countSockets(ctx context.Context, url string) (int, error) {
+	conn, err := c.route.dialSocket(ctx, url)
 	if err != nil {
 		return 0, err
 	}

@@ -34,6 +34,7 @@ type delivery struct {
 	came        time.Time
 	ts          string // of the message: a mention, or what a shortcut was used on
 	mentioned   string // the user ID that a mention begins with; "" if it is further on
+	direct      bool   // of kindMention: it is a direct message to the bot, which needn't have a mention
 
 	// Of what happens in a modal, or opens one.
 	step   formStep
@@ -54,7 +55,7 @@ type deliveryKind int
 const (
 	kindIgnored  deliveryKind = iota // acknowledged, and nothing else
 	kindCommand                      // a slash command
-	kindMention                      // a message that mentions the bot
+	kindMention                      // a message that mentions the bot, or a direct message to it
 	kindPress                        // a press of a button
 	kindDecision                     // a submitted modal of Approve or Reject; action and value are the button's, text is the reason
 	kindForm                         // what a person did with a form: see step
@@ -239,26 +240,27 @@ type event struct {
 	TeamID    string `json:"team_id"`
 	EventID   string `json:"event_id"`
 	Event     struct {
-		Type       string            `json:"type"`
-		Subtype    string            `json:"subtype"`
-		BotID      string            `json:"bot_id"`
-		AppID      string            `json:"app_id"`
-		User       string            `json:"user"`
-		Text       string            `json:"text"`
-		Channel    string            `json:"channel"`
-		TS         string            `json:"ts"`
-		ThreadTS   string            `json:"thread_ts"`
-		Tab        string            `json:"tab"`
-		UserTeam   string            `json:"user_team"`
-		SourceTeam string            `json:"source_team"`
-		Team       string            `json:"team"`
-		Edited     json.RawMessage   `json:"edited"`
-		Files      []json.RawMessage `json:"files"`
+		Type        string            `json:"type"`
+		Subtype     string            `json:"subtype"`
+		BotID       string            `json:"bot_id"`
+		AppID       string            `json:"app_id"`
+		User        string            `json:"user"`
+		Text        string            `json:"text"`
+		Channel     string            `json:"channel"`
+		ChannelType string            `json:"channel_type"`
+		TS          string            `json:"ts"`
+		ThreadTS    string            `json:"thread_ts"`
+		Tab         string            `json:"tab"`
+		UserTeam    string            `json:"user_team"`
+		SourceTeam  string            `json:"source_team"`
+		Team        string            `json:"team"`
+		Edited      json.RawMessage   `json:"edited"`
+		Files       []json.RawMessage `json:"files"`
 	} `json:"event"`
 }
 
-// parseEvent parses a message that names the bot, and the opening of the Home tab.
-// It ignores messages of bots
+// parseEvent parses a message that names the bot, a direct message to it, and the
+// opening of the Home tab. It ignores messages of bots
 // and workflows, edited messages and messages with files: no person typed them
 // here and now. challenge is what Slack's URL verification wants back.
 func parseEvent(raw []byte) (d delivery, challenge string, err error) {
@@ -273,7 +275,8 @@ func parseEvent(raw []byte) (d delivery, challenge string, err error) {
 	if e.Type == "event_callback" && m.Type == "app_home_opened" && m.Tab == "home" && m.User != "" {
 		return delivery{kind: kindHome, id: e.EventID, team: e.TeamID, user: m.User}, "", nil
 	}
-	if e.Type != "event_callback" || m.Type != "app_mention" || m.Subtype != "" || m.BotID != "" || m.AppID != "" ||
+	direct := m.Type == "message" && m.ChannelType == "im"
+	if e.Type != "event_callback" || m.Type != "app_mention" && !direct || m.Subtype != "" || m.BotID != "" || m.AppID != "" ||
 		len(m.Edited) > 0 || len(m.Files) > 0 || m.User == "" || m.Channel == "" {
 		return delivery{}, "", nil
 	}
@@ -282,7 +285,7 @@ func parseEvent(raw []byte) (d delivery, challenge string, err error) {
 	// place does not.
 	return delivery{
 		kind: kindMention, id: m.Channel + " " + m.TS, team: e.TeamID, user: m.User, channel: m.Channel,
-		home: []string{m.UserTeam, m.SourceTeam, m.Team}, mentioned: mentioned,
+		home: []string{m.UserTeam, m.SourceTeam, m.Team}, mentioned: mentioned, direct: direct,
 		ts: m.TS, thread: cmp.Or(m.ThreadTS, m.TS), text: unescape(rest),
 	}, "", nil
 }

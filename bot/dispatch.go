@@ -45,9 +45,13 @@ func (b *Bot) handle(ctx context.Context, d delivery, ack ack) {
 		ack(b.suggest(ctx, d))
 		return
 	}
-	if b.gate.isTalk(ctx, d) {
+	talk := b.gate.isTalk(ctx, d)
+	if talk && (!d.direct || d.user == b.client.botUser()) {
 		b.hint(ctx, d, ack)
 		return
+	}
+	if talk {
+		d.text = "help" // what was written is no command, so it is neither run nor recorded
 	}
 	if d.kind == kindIgnored || !b.gate.isNew(ctx, d) {
 		ack(nil)
@@ -79,20 +83,35 @@ func (b *Bot) handle(ctx context.Context, d delivery, ack ack) {
 		ack(nil)
 		b.homes.openHome(ctx, d)
 	case kindMention:
-		text := b.threads.meant(ctx, d)
-		a, late := b.threads.tooLate(d, text)
-		if !late {
-			a = b.ask(ctx, d, text)
-		}
-		ack(nil) // an event takes no answer: the answer goes into the thread
-		b.gate.recordMention(ctx, d)
-		b.reply(ctx, d, a)
+		b.mention(ctx, d, ack, talk)
 	case kindDecision:
 		b.submitDecision(ctx, d, ack)
 	case kindPress:
 		b.press(ctx, d, ack)
 	case kindIgnored, kindSuggest: // acknowledged above
 	}
+}
+
+// textTypeCommands goes above the help that answers plain text in the Messages tab.
+const textTypeCommands = "Nothing started. Begin a command with `%[1]s`, as in `%[1]s status`.\n"
+
+// mention answers a message that begins with the bot's mention, in its thread. Plain text in a direct message (talk)
+// gets the help, in a thread only if it was written in one.
+func (b *Bot) mention(ctx context.Context, d delivery, ack ack, talk bool) {
+	text := b.threads.meant(ctx, d)
+	a, late := b.threads.tooLate(d, text)
+	if !late {
+		a = b.ask(ctx, d, text)
+	}
+	if talk && !a.Bad {
+		a.Text = fmt.Sprintf(textTypeCommands, b.cfg.Slack.Command) + a.Text
+	}
+	if talk && d.thread == d.ts {
+		d.thread = ""
+	}
+	ack(nil) // an event takes no answer
+	b.gate.recordMention(ctx, d)
+	b.reply(ctx, d, a)
 }
 
 // openFormFor opens a form for a command that lacks something. It acknowledges the
@@ -237,7 +256,8 @@ func (b *Bot) ackPayload(a jobs.Answer) (json.RawMessage, error) {
 }
 
 // reply sends an answer after the acknowledgement: to the response URL, into
-// the thread of a mention, or privately in the channel.
+// the thread of a mention, or privately in the channel. If that fails, or there
+// is no channel, the answer is a direct message.
 func (b *Bot) reply(ctx context.Context, d delivery, a jobs.Answer) {
 	if a.Text == "" && a.Pre == "" {
 		return
@@ -255,13 +275,14 @@ func (b *Bot) reply(ctx context.Context, d delivery, a jobs.Answer) {
 		err = b.client.postEphemeral(ctx, d.channel, d.user, m)
 	case d.onHome && b.client.openView(ctx, delivery{trigger: d.trigger}, noteView(b.cleaner, "alsbot", a.Text)) == nil:
 		return
-	case d.kind == kindForm || d.view != "": // from the Home tab, or a shortcut
-		var at messageRef
-		if at, err = b.client.direct(ctx, d.user); err == nil {
-			_, err = b.client.post(ctx, at, m)
+	}
+	if err != nil && d.user != "" {
+		if d.channel != "" {
+			d.logIn(b.log).Warn("an answer can't be shown where it was asked for; sending a direct message", "channel", d.channel, "error", err)
 		}
+		err = b.client.postDirect(ctx, d.user, m)
 	}
 	if err != nil {
-		d.logIn(b.log).Warn("answering", "channel", d.channel, "error", err, "answer", a.Text)
+		d.logIn(b.log).Warn("answering", "channel", d.channel, "error", err, "answer", b.cleaner.line(a.Text))
 	}
 }

@@ -2,10 +2,12 @@ package bot
 
 import (
 	"context"
+	"crypto/x509"
 	"encoding/json"
 	"io"
 	"log/slog"
 	"net/http"
+	"net/url"
 	"time"
 
 	"github.com/slack-go/slack"
@@ -93,6 +95,19 @@ func CheckSignature(h http.Header, body []byte, secret string) error {
 }
 
 func (c *Client) CheckResponseURL(u string) error { return c.checkResponseURL(u) }
+
+// SetProxy stands for HTTPS_PROXY, which Go reads once and doesn't use for this host, and for the system's certificates.
+func (c *Client) SetProxy(proxy *url.URL, roots *x509.CertPool) {
+	c.route = route{proxy: http.ProxyURL(proxy), roots: roots}
+	c.web.Transport = c.route.transport()
+}
+
+// CountSockets opens a socket and returns the number in its greeting.
+func (c *Client) CountSockets(ctx context.Context, address string) (int, error) {
+	return c.countSockets(ctx, address)
+}
+
+func (b *Bot) Client() *Client { return b.client }
 
 // SetIdleTimeout makes sockets that are silent for d count as dead.
 func (b *Bot) SetIdleTimeout(d time.Duration) { b.timing.idleTimeout = d }

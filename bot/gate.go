@@ -35,6 +35,9 @@ func (g *gate) refuseSender(ctx context.Context, d delivery) (no jobs.Answer, re
 	}
 	if !g.client.isOwnWorkspace(d.team, d.enterprise) {
 		d.logIn(g.log).Warn("a delivery from another workspace", "team", d.team)
+		if orgWide(g.client.self.Load()) {
+			return jobs.Answer{Bad: true, Text: "Nothing changed: " + errOrgWide.Error()}, true
+		}
 		if g.client.isOwnOrganization(d.enterprise) {
 			return jobs.Answer{Bad: true, Text: textOtherWorkspace}, true
 		}

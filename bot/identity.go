@@ -2,7 +2,9 @@ package bot
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -27,6 +29,16 @@ func (id *identity) identified(ctx context.Context) bool {
 	case <-ctx.Done():
 	}
 	return id.self.Load() != nil
+}
+
+// errOrgWide says why alsbot refuses everybody, and how to fix that.
+var errOrgWide = errors.New("the Slack app is installed for the whole organization (Enterprise Grid), so alsbot refuses all commands. " +
+	"A Slack admin has to install it in one workspace instead; that installation's token goes into slack.bot_token")
+
+// orgWide reports whether a token is one of a whole organization. Slack then gives the organization's ID, E…,
+// in place of a workspace's, and no delivery comes from that.
+func orgWide(self *slack.AuthTestResponse) bool {
+	return self != nil && strings.HasPrefix(self.TeamID, "E")
 }
 
 // isOwnWorkspace reports whether a delivery comes from the bot's own workspace.

@@ -3,6 +3,7 @@ package bot
 import (
 	"fmt"
 	"regexp"
+	"slices"
 
 	"github.com/slack-go/slack"
 	"go.yaml.in/yaml/v3"
@@ -18,12 +19,13 @@ var (
 		{"usergroups:read", "access by user group", ""},
 		{"app_mentions:read", "commands in threads, by mention", ""},
 		{"users:read", "telling full members from guests and bots", "guests and bots count like full members, and people are shown by their IDs"},
-		{"im:write", "files for one person, by direct message", "the file of `report` is kept on the alsbot host"},
+		{"im:write", "direct messages", "the file of `report` is kept on the alsbot host, and some private answers are lost"},
 	}
 	optionalScopes = []scope{
 		{"channels:read", "checking the configured channels", ""},
 		{"groups:read", "checking the configured private channels", ""},
 		{"chat:write.public", "answers in public channels that alsbot wasn't invited to", ""},
+		{"im:history", "answers to plain text and mentions in the Messages tab", ""},
 	}
 )
 
@@ -47,7 +49,8 @@ const placeholderURL = "https://alsbot.example.com"
 
 // Manifest returns Slack's app manifest as YAML, for the slash command and the
 // mode (socket or http). It requests no scope that alsbot doesn't use, and none
-// that reads what people write to each other.
+// that reads what people write to each other: im:history covers only direct messages
+// with alsbot.
 func Manifest(command, mode string) ([]byte, error) {
 	if !commandPattern.MatchString(command) {
 		return nil, fmt.Errorf("slack.command %q isn't a slash command: use a slash and up to 31 lower-case letters, digits, - or _", command)
@@ -61,7 +64,7 @@ func Manifest(command, mode string) ([]byte, error) {
 				"To see what it can do, type " + command + " help.",
 		},
 		Features: slack.Features{
-			AppHome: slack.AppHome{HomeTabEnabled: true, MessagesTabEnabled: true, MessagesTabReadOnlyEnabled: true},
+			AppHome: slack.AppHome{HomeTabEnabled: true, MessagesTabEnabled: true},
 			Shortcuts: []slack.Shortcut{
 				{Name: "Run a command", CallbackID: shortcutCommand, Description: "Choose a command in a form", Type: slack.GlobalShortcut},
 				{Name: "Run again", CallbackID: shortcutAgain, Description: "Open a form with this run's command", Type: slack.MessageShortcut},
@@ -72,9 +75,12 @@ func Manifest(command, mode string) ([]byte, error) {
 				UsageHint: "help | status @cluster | patch status | export cluster | runs",
 			}},
 		},
-		OAuthConfig: slack.OAuthConfig{Scopes: slack.OAuthScopes{Bot: scopeNames(requiredScopes), BotOptional: scopeNames(optionalScopes)}},
+		OAuthConfig: slack.OAuthConfig{Scopes: slack.OAuthScopes{
+			Bot:         scopeNames(slices.Concat(requiredScopes, optionalScopes)), // Slack wants an optional scope in both lists
+			BotOptional: scopeNames(optionalScopes),
+		}},
 		Settings: slack.Settings{
-			EventSubscriptions: &slack.EventSubscriptions{BotEvents: []string{"app_mention", "app_home_opened"}},
+			EventSubscriptions: &slack.EventSubscriptions{BotEvents: []string{"app_mention", "app_home_opened", "message.im"}},
 			Interactivity:      &slack.Interactivity{IsEnabled: true},
 			SocketModeEnabled:  mode != "http",
 		},
@@ -85,5 +91,9 @@ func Manifest(command, mode string) ([]byte, error) {
 		m.Settings.Interactivity.MessageMenuOptionsUrl = placeholderURL + "/slack/interactions"
 		m.Settings.EventSubscriptions.RequestUrl = placeholderURL + "/slack/events"
 	}
-	return yaml.Marshal(m)
+	text, err := yaml.Marshal(m)
+	// slack-go leaves out what is false. Written out, the setting also changes an app whose tab is read-only.
+	return messagesTab.ReplaceAll(text, []byte("${0}${1}messages_tab_read_only_enabled: false\n")), err
 }
+
+var messagesTab = regexp.MustCompile(`(?m)^( +)messages_tab_enabled: true\n`)

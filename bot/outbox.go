@@ -68,7 +68,7 @@ type channelQueue struct {
 type tally struct {
 	pieces           int // of output, that Slack has
 	unread           int // attempts to read the output
-	failed, deferred int // uploads, and those to which Slack said "later"
+	failed, deferred int // uploads or answers at a response URL, and uploads to which Slack said "later"
 }
 
 // message is one message to send, and the outbox rows that it settles.

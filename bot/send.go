@@ -136,7 +136,7 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	}
 	err = s.updateOrPost(ctx, at, messageRef{Channel: channel, TS: thread}, m, m)
 	t := classify(err)
-	if err == nil && r.State.Final() && changedInPrivate(r) {
+	if err == nil && r.State.Final() && changedInPrivate(r) && channel != r.Origin.Channel {
 		s.notifyRequester(s.long, r, m, "") // who waits for the answer there
 	}
 	if !s.rejected(err, channel) {
@@ -174,16 +174,16 @@ func (s *attempt) updateOrPost(ctx context.Context, at, to messageRef, m, fresh 
 }
 
 // notifyRequester tells the requester privately what their channel doesn't
-// show.
+// show: at the response URL, else by direct message. A form has no response URL.
 func (s *sender) notifyRequester(ctx context.Context, r runs.Run, m content, code string) {
-	if r.Origin.ResponseURL == "" || time.Since(r.Asked) > responseURLLife-time.Minute {
-		return
-	}
 	if !r.State.Final() {
 		m = textMessage(s.cleaner, textNotShown(r.ID, codeAdvice(code)))
 	}
-	if err := s.client.respond(ctx, r.Origin.ResponseURL, m); err != nil {
-		s.log.Warn("notifying the requester", "run", r.ID, "error", err)
+	if s.respondToRequester(ctx, r, m) || r.By.Source != runs.FromSlack {
+		return
+	}
+	if err := s.client.postDirect(ctx, r.By.ID, m); err != nil {
+		s.log.Warn("notifying the requester by direct message", "run", r.ID, "error", err)
 	}
 }
 

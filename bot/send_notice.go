@@ -124,7 +124,7 @@ func (s *attempt) sendFollowUp(ctx context.Context, r runs.Run, _ *runs.Approval
 	switch {
 	case at.TS == "" && isPrivate(r):
 		if at, err = s.directTo(ctx, r); err != nil {
-			s.notifyRequester(s.long, r, m, classify(err).code)
+			s.respondToRequester(s.long, r, m)
 			return nil
 		}
 	case at.TS == "":

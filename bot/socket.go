@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net"
-	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -118,24 +116,6 @@ type envelope struct {
 	Reason     string          `json:"reason"`          // of disconnect
 }
 
-func dialSocket(ctx context.Context, address string) (*websocket.Conn, error) {
-	ctx, cancel := withGrace(ctx, time.Second) // a socket that Slack counts already is opened, to be closed properly
-	defer cancel()
-	// The buffer takes any acknowledgement whole: Slack doesn't join fragments.
-	dialer := websocket.Dialer{Proxy: http.ProxyFromEnvironment, HandshakeTimeout: callLimit, WriteBufferSize: 2 * maxAck}
-	release := func() bool { return false }
-	defer func() { release() }()
-	dialer.NetDialContext = func(dialing context.Context, network, host string) (net.Conn, error) {
-		conn, err := (&net.Dialer{}).DialContext(dialing, network, host)
-		if err == nil {
-			release = context.AfterFunc(ctx, func() { _ = conn.Close() }) // the handshake heeds only deadlines
-		}
-		return conn, err
-	}
-	conn, _, err := dialer.DialContext(ctx, address, http.Header{"Origin": {"https://api.slack.com"}}) //nolint:bodyclose // conn has it
-	return conn, err
-}
-
 // goodbye sends a close frame: Slack goes on delivering to a socket that just vanishes.
 func goodbye(conn *websocket.Conn) {
 	frame := websocket.FormatCloseMessage(websocket.CloseNormalClosure, "")
@@ -156,9 +136,9 @@ func (s *socket) serve(ctx context.Context) error {
 	defer s.client.company.begin(-1)
 	opening, cancel := context.WithTimeout(ctx, callLimit)
 	defer cancel()
-	_, address, err := s.client.api.StartSocketModeContext(opening)
+	address, err := s.client.requestSocket(opening)
 	if err == nil {
-		s.conn, err = dialSocket(opening, address)
+		s.conn, err = s.client.route.dialSocket(opening, address)
 	}
 	if err != nil {
 		return fmt.Errorf("connecting to Slack: %w", explain(err))
@@ -203,6 +183,8 @@ func (s *socket) read(ctx context.Context) error {
 			s.client.outage.over()
 			s.log.Info("connected to Slack", "sockets", e.Sockets)
 			s.hello <- s.client.company.counted(e.Sockets, s.timing.ghostsGone, s.log)
+		case e.Type == "disconnect" && e.Reason == "link_disabled": // nothing arrives any more; the next request for a socket says why
+			return errors.New("Slack has disabled it") //nolint:staticcheck // a name begins it
 		case e.Type == "disconnect" && !greeted:
 			return errors.New(codeAdvice(e.Reason))
 		case e.Type == "disconnect":

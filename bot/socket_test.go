@@ -62,17 +62,23 @@ func TestTooManySocketsAreOpenedSlowly(t *testing.T) {
 	}
 }
 
-func TestRefusedSocketsAreOpenedSlowly(t *testing.T) {
+// With Socket Mode off, Slack opens sockets with a warning and sends nothing on them. The bot is not
+// ready, check says why, and the bot asks again slowly.
+func TestSocketModeOffIsReported(t *testing.T) {
 	t.Parallel()
 	s := withSockets(t, nil)
 	before, began := s.ws.Calls("apps.connections.open"), time.Now()
 	s.until("the bot knows that it reaches Slack", func() bool { return !s.bot.Away() })
 	s.ws.Disconnect("link_disabled")
-	s.ws.CutSockets()
 	s.until("the bot says why it is not ready", func() bool {
-		return s.bot.Away() && s.bot.Ready() != nil && strings.Contains(s.bot.Ready().Error(), "socket_mode_disabled")
+		return s.bot.Away() && s.bot.Ready() != nil && strings.Contains(s.bot.Ready().Error(), "Socket Mode is off")
 	})
 	s.checkPace(before, began)
+	for _, running := range []bool{true, false} {
+		if got := failures(s.client.Check(s.ctx, s.cfg, running)); !strings.Contains(got, "Socket Mode is off") {
+			t.Errorf("check finds %q", got)
+		}
+	}
 }
 
 func TestHalfOpenSocketIsNoticed(t *testing.T) {

@@ -48,6 +48,9 @@ func classify(err error) trouble {
 	if errors.Is(err, errNotSlackURL) {
 		return trouble{fate: refused, code: "untrusted_url"}
 	}
+	if errors.Is(err, errSocketModeOff) {
+		return trouble{fate: refused, code: "socket_mode_off"}
+	}
 	var rate *slack.RateLimitedError
 	if errors.As(err, &rate) {
 		return trouble{fate: limited, after: max(rate.RetryAfter, time.Second)}

@@ -7,9 +7,13 @@ import (
 )
 
 func (w *Workspace) authTest(params) (object, error) {
+	team := teamID
+	if w.opts.OrgWide {
+		team = w.opts.Org
+	}
 	return object{
-		"url": w.base + "/", "team": "Simulated workspace", "user": w.opts.BotName, "team_id": teamID,
-		"user_id": BotUser, "bot_id": botID, "is_enterprise_install": false, "enterprise_id": w.opts.Org,
+		"url": w.base + "/", "team": "Simulated workspace", "user": w.opts.BotName, "team_id": team,
+		"user_id": BotUser, "bot_id": botID, "is_enterprise_install": w.opts.OrgWide, "enterprise_id": w.opts.Org,
 	}, nil
 }
 

@@ -71,9 +71,9 @@ func (w *Workspace) deliverSocket(ctx context.Context, d delivery) (json.RawMess
 	}))
 	acked := make(chan []byte, 1)
 	w.mu.Lock()
-	if len(w.hub.sockets) == 0 {
+	if len(w.hub.sockets) == 0 || w.hub.disabled {
 		w.mu.Unlock()
-		return nil, fmt.Errorf("%w: the app has no open socket", ErrDispatch)
+		return nil, fmt.Errorf("%w: the app has no open socket, or Socket Mode is off", ErrDispatch)
 	}
 	w.hub.pending[id] = acked
 	targets, cut := w.route(raw)

@@ -13,6 +13,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -89,8 +90,8 @@ func translate(r *httputil.ProxyRequest) {
 	}
 }
 
-// manifestScopes returns the permissions that alsbot's manifest requests, as
-// YAML.
+// manifestScopes returns the permissions that alsbot's manifest requires, as
+// YAML. It leaves out the optional ones.
 func manifestScopes(t *testing.T) string {
 	t.Helper()
 	raw, err := bot.Manifest("/als", "http")
@@ -99,11 +100,15 @@ func manifestScopes(t *testing.T) string {
 	}
 	var m struct {
 		OAuth struct {
-			Scopes struct{ Bot []string }
+			Scopes struct {
+				Bot      []string
+				Optional []string `yaml:"bot_optional"`
+			}
 		} `yaml:"oauth_config"`
 	}
 	if err := yaml.Unmarshal(raw, &m); err != nil || len(m.OAuth.Scopes.Bot) == 0 {
 		t.Fatalf("the manifest's scopes are %q, %v", m.OAuth.Scopes.Bot, err)
 	}
-	return "[" + strings.Join(m.OAuth.Scopes.Bot, ", ") + "]"
+	required := slices.DeleteFunc(m.OAuth.Scopes.Bot, func(s string) bool { return slices.Contains(m.OAuth.Scopes.Optional, s) })
+	return "[" + strings.Join(required, ", ") + "]"
 }

@@ -3,7 +3,6 @@ package workspace_test
 import (
 	"errors"
 	"net/http"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -139,12 +138,13 @@ func TestDisconnectReasons(t *testing.T) {
 			t.Errorf("%s: the client did not come back: %v", reason, err)
 		}
 	}
+	before := w.Opened()
 	w.Disconnect("link_disabled")
-	err := w.Wait(within(t), func() bool {
-		return slices.ContainsFunc(w.Record(), func(c workspace.Call) bool { return c.Error == "socket_mode_disabled" })
-	})
-	if err != nil {
-		t.Errorf("link_disabled: %v", err)
+	if err := w.Wait(within(t), func() bool { return w.Opened() > before }); err != nil {
+		t.Errorf("link_disabled: no socket opens: %v", err)
+	}
+	if _, err := w.Say(within(t), ann, ops, "/als status"); !errors.Is(err, workspace.ErrDispatch) {
+		t.Errorf("a command with Socket Mode off: %v", err)
 	}
 }
 

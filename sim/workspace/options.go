@@ -31,6 +31,8 @@ type Options struct {
 	// Org is the ID of the organization that the workspace belongs to (E…); ""
 	// is none.
 	Org string
+	// OrgWide installs the app for all of Org, not in one workspace.
+	OrgWide bool
 
 	// Scopes are the scopes granted to the app. nil means those of alsbot's
 	// manifest, without the optional ones. A call that lacks its scope is

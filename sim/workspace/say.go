@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -23,8 +25,9 @@ type Ack struct {
 
 // Say types text into a channel. Text that starts with "/" is a slash command,
 // and "@alsbot …" is a mention, which the app receives. Other text is a
-// message that the app doesn't receive. If the app doesn't answer, Say returns
-// ErrTimeout or ErrDispatch, and the person sees it too.
+// message that the app doesn't receive. In a direct message the app receives no
+// mentions, but every message if it has the scope im:history. If the app doesn't
+// answer, Say returns ErrTimeout or ErrDispatch, and the person sees it too.
 func (w *Workspace) Say(ctx context.Context, userID, channelID, text string) (Ack, error) {
 	return w.SayInThread(ctx, userID, channelID, "", text)
 }
@@ -74,11 +77,15 @@ func (w *Workspace) say(ctx context.Context, user User, ch *channel, ts, text st
 	if m.thread != "" {
 		event["thread_ts"] = m.thread
 	}
-	mentioned := strings.Contains(encoded, "<@"+BotUser+">") && ch.botIn() && ch.dm == ""
+	received := strings.Contains(encoded, "<@"+BotUser+">") && ch.botIn()
+	if ch.dm != "" {
+		event["type"], event["channel_type"] = "message", "im"
+		received = slices.Contains(w.opts.Scopes, "im:history")
+	}
 	w.mu.Unlock()
 	started := time.Now()
 	var err error
-	if mentioned {
+	if received {
 		err = w.deliverEvent(ctx, event)
 	}
 	return Ack{TS: m.ts, Took: time.Since(started)}, err
@@ -89,7 +96,7 @@ func (w *Workspace) command(ctx context.Context, user User, ch *channel, text st
 	payload := object{
 		"token": "simulated", "team_id": user.team(), "team_domain": "simulated", "enterprise_id": w.opts.Org, "channel_id": ch.ID, "channel_name": channelName(ch),
 		"user_id": user.ID, "user_name": user.Name, "command": w.opts.Command, "text": w.encode(text, true), "api_app_id": appID,
-		"is_enterprise_install": "false", "trigger_id": w.newTrigger(user.ID),
+		"is_enterprise_install": strconv.FormatBool(w.opts.OrgWide), "trigger_id": w.newTrigger(user.ID),
 		"response_url": w.newResponseURL("commands", &responseURL{user: user.ID, channel: ch.ID}),
 	}
 	w.mu.Unlock()

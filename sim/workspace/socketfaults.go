@@ -50,7 +50,8 @@ func (w *Workspace) RedeliverOnReconnect(n int) {
 
 // Disconnect announces the end of every socket, with one of Slack's reasons:
 // "warning", "refresh_requested", "link_disabled" or "too_many_websockets".
-// The client must close. After link_disabled, no socket opens again.
+// The client must close. After link_disabled, Socket Mode is off: sockets still
+// open, with a warning, and receive no payloads.
 func (w *Workspace) Disconnect(reason string) {
 	w.mu.Lock()
 	sockets := append([]*socket(nil), w.hub.sockets...)

@@ -58,12 +58,13 @@ func (s *socket) sendLocked(raw []byte) {
 }
 
 func (w *Workspace) connectionsOpen(params) (object, error) {
-	if w.hub.disabled {
-		return nil, refuse("socket_mode_disabled")
-	}
 	ticket := secret()
 	w.hub.tickets[ticket] = true
-	return object{"url": "ws" + strings.TrimPrefix(w.base, "http") + "/link/?ticket=" + ticket + "&app_id=" + appID}, nil
+	answer := object{"url": "ws" + strings.TrimPrefix(w.base, "http") + "/link/?ticket=" + ticket + "&app_id=" + appID}
+	if w.hub.disabled { // Slack only warns: the socket opens, and nothing arrives on it
+		answer["response_metadata"] = object{"messages": []string{"[WARN] Socket Mode is not turned on."}}
+	}
+	return answer, nil
 }
 
 func (w *Workspace) serveSocket(rw http.ResponseWriter, r *http.Request) {
