@@ -108,6 +108,25 @@ func TestFormInAChannelWithoutAlsbot(t *testing.T) {
 	}
 }
 
+// Who requested a file on the command line learns by direct message where it was left. Only if Slack
+// refuses that message does the cluster's channel hear it.
+func TestFileOfTheCommandLineThatWasNotSent(t *testing.T) {
+	t.Parallel()
+	for code, inChannel := range map[string]int{"internal_error": 0, "missing_scope": 1} {
+		s := newStage(t, func(c *config.Config) { c.Admin.Users = map[string]string{"root": ann} })
+		r := newRun("r1", runs.Succeeded, "")
+		r.Effect, r.Private, r.By = als.Read, true, runs.Principal{Source: runs.FromLocal, ID: "root"}
+		r.Verdict = &als.Verdict{File: &als.File{Name: "report.tgz"}}
+		s.ws.Fail("conversations.open", 1, workspace.Refused(code))
+		s.engine.set(t, r, runs.TellRun)
+		s.engine.tell(t, runs.Outgoing{Kind: runs.TellFollowUp, Run: r.ID, Text: "The file is at /srv/report.tgz."})
+		s.waitAllSent()
+		if channel, direct := len(s.ws.Messages(prod)), len(s.ws.Messages(s.ws.Direct(ann))); channel != inChannel || direct != 1-inChannel {
+			t.Errorf("%s: %d messages in the channel, %d direct ones", code, channel, direct)
+		}
+	}
+}
+
 func TestMessagesTab(t *testing.T) {
 	t.Parallel()
 	for name, mode := range map[string]func(*config.Config){"socket": nil, "http": httpMode} {

@@ -150,7 +150,7 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	if changedInPrivate(r) {
 		own = r.Origin.Channel
 	}
-	if own == "" || own == channel || r.Effect == als.Read && r.By.Source != runs.FromSchedule {
+	if own == "" || own == channel || (r.Effect == als.Read || r.Request.Dry) && r.By.Source != runs.FromSchedule {
 		return nil
 	}
 	return s.updateOrPost(ctx, messageRef{}, messageRef{Channel: own}, m, m)

@@ -123,7 +123,14 @@ func (s *attempt) sendFollowUp(ctx context.Context, r runs.Run, _ *runs.Approval
 	m := followUpMessage(s.cleaner, r, strings.Join(s.msg.texts(), "\n"))
 	switch {
 	case at.TS == "" && isPrivate(r):
-		if at, err = s.directTo(ctx, r); err != nil {
+		switch at, err = s.directTo(ctx, r); {
+		case err == nil:
+		case classify(err).fate != refused:
+			return err
+		case r.By.Source == runs.FromLocal && r.Verdict != nil && r.Verdict.File != nil:
+			// The update says where a file with passwords was left, and nothing of its content. Somebody has to delete that file.
+			at.Channel, _ = s.runDestination(ctx, r)
+		default:
 			s.respondToRequester(s.long, r, m)
 			return nil
 		}

@@ -26,7 +26,7 @@ func isPrivate(r runs.Run) bool { return r.Private && r.Shared == nil }
 
 // sendPrivate sends the result of a private read.
 func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m content) error {
-	if !r.State.Final() {
+	if !r.State.Final() || r.By.Source == runs.FromLocal { // the command line prints the result
 		return nil
 	}
 	if r.Origin.Channel != "" {

@@ -197,7 +197,7 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) Answer {
 	}
 	approved := e.policy.needsApproval(r) && !r.Request.Dry
 	switch {
-	case r.Private: // the answer comes in a moment, with the run's ID
+	case r.Private && r.By.Source == runs.FromSlack: // the answer comes in a moment, with the run's ID
 		text = "Checking " + where + "…"
 	case r.Request.Operation == "stop" && len(r.Request.Args) == 0 && !r.Request.Has("node") && !r.Request.Dry:
 		text = run + r.Text + ". This will stop all roles on " + where

@@ -12,10 +12,11 @@ import (
 	"alsbot/store"
 )
 
-// answersPrivately reports whether only the person who typed a read sees what it
-// finds.
+// answersPrivately reports whether only the person who typed a read, in Slack or on
+// the command line, sees what it finds.
 func (p policy) answersPrivately(a Ask, req als.Request, effect als.Effect) bool {
-	if effect != als.Read && !req.Dry || a.By.Source != runs.FromSlack || a.Origin.Thread != "" { // a mention is answered in its thread
+	person := a.By.Source == runs.FromSlack || a.By.Source == runs.FromLocal
+	if effect != als.Read && !req.Dry || !person || a.Origin.Thread != "" { // a mention is answered in its thread
 		return false
 	}
 	return slices.ContainsFunc(p.cfg.Clusters, func(c config.Cluster) bool {
