@@ -85,7 +85,8 @@ func TestAnEmptyVariableLeavesTheDefault(t *testing.T) {
 func TestTheDaysOfAFreeze(t *testing.T) {
 	freeze := func(days string) string { return quiet + "freezes: [{" + days + ", reason: holidays}]\n" }
 	for _, days := range []string{
-		"from: 20 Dec 2027, to: 3.1.2028", "from: 2027/12/20, to: 'Jan 3, 2028'", "from: 20/12/2027, to: 20280103", "from: 20 Dec, to: 01-03",
+		"from: 20 Dec 2027, to: 3.1.2028", "from: 2027/12/20, to: 'Jan 3, 2028'",
+		"from: 20/12/2027, to: 20280103", "from: 20 Dec, to: 01-03",
 	} {
 		f, first := load(t, freeze(days)).Freezes[0], time.Date(2027, 12, 20, 0, 0, 0, 0, time.UTC)
 		if end := f.Ends(first); end.Format(time.DateOnly) != "2028-01-04" || !f.Ends(first.Add(-time.Second)).IsZero() {

@@ -20,7 +20,8 @@ func (e Etcd) check(r *report, used bool) {
 		u, err := url.Parse(endpoint)
 		switch {
 		case err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" || strings.Trim(u.Path, "/") != "" || u.User != nil:
-			unfit(at(p+".endpoints", i), "%s isn't the URL of a member of etcd: write it like https://10.0.0.2:2379", shown(MaskURLs(endpoint)))
+			unfit(at(p+".endpoints", i), "%s isn't the URL of a member of etcd: write it like https://10.0.0.2:2379",
+				shown(MaskURLs(endpoint)))
 		case u.Scheme == "http" && e.CertFile != "":
 			unfit(at(p+".endpoints", i), "%s uses no certificate: write https://, or remove cert_file", shown(endpoint))
 		}
