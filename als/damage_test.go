@@ -150,7 +150,6 @@ func TestDamagedProofProvesNothing(t *testing.T) {
 	}{
 		{"patch install dea-memory", "core$ kato patch status", clusterPatches, nil, replies{whereLine: {where, 0}, historyLine: ended("kato patch install dea-memory")}, ""},
 		{"patch install dea-memory", "core$ kato status", down, nil, patched().with(replies{historyLine: ended("kato patch install dea-memory")}), ""},
-		{"patch install dea-memory", historyLine, started + "\n", nil, patched(), ""},
 		{"patch revert dea-memory", "core$ kato patch status", allInstalled, patched(), replies{historyLine: ended("kato patch revert dea-memory")}, ""},
 		{"patch reset", "core$ kato patch status", allInstalled, patched(), nil, ""},
 		{"restart dea --node 10.0.0.12", "core$ kato status", down, nil, replies{historyLine: ended("kato restart dea --node 10.0.0.12")}, ""},

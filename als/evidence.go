@@ -16,7 +16,8 @@ import (
 // in the list that was read just before, and its time, by the clock of the node
 // that wrote it, is not before that. It must be of the same node and the same
 // command: people run kato too. The history can contradict what kato printed.
-// Alone it proves nothing.
+// Nobody knows its real layout, so it is the last source: see evidence_processes.go
+// and evidence_log.go for the better ones.
 
 var (
 	probeHistory      = stepID{"history", "read kato's history"}
@@ -24,16 +25,18 @@ var (
 	probeClock        = stepID{"clock", "read the node's clock"}
 )
 
-// newEntryWords says for people what counts as evidence.
-const newEntryWords = "a new entry that says this command succeeded (new: " +
-	"it wasn't in the list just before the run and isn't older than that by the node's clock)"
+// These say for people what counts as evidence.
+const (
+	newEntryWords     = "kato's log or its history has a new entry that says this command succeeded"
+	newProcessesWords = "the affected roles run in new processes, as `ps` shows on their nodes"
+)
 
 // probeHistory returns a probe of the history.
 func (c Cluster) probeHistory(id stepID) Step {
 	return c.probe(id, "history", "--json").tolerated()
 }
 
-// historyProbes returns the probes that tell later whether an entry of the
+// historyProbes returns the probes that tell later whether an entry of kato's log or
 // history is newer than a step on this node. They run last: what somebody does
 // between them and the step looks like the step's own work.
 func historyProbes(c Cluster, node string) []Step {
@@ -41,7 +44,12 @@ func historyProbes(c Cluster, node string) []Step {
 	clock.Last = true
 	history := c.probeHistory(probeHistory)
 	history.Last = true
-	return []Step{clock, history}
+	return []Step{clock, history, logProbe(node)}
+}
+
+// historyAfter returns the probes that read what kato has recorded about a command since historyProbes ran.
+func historyAfter(c Cluster, rs Results, command string) []Step {
+	return append([]Step{c.probeHistory(probeHistoryAfter)}, logAfter(rs, command)...)
 }
 
 // ProbeClock returns the probe that ReadClock reads.
@@ -68,7 +76,7 @@ const (
 	factClock   = "the node's clock"
 )
 
-// noteHistory notes what probesBefore found about a command.
+// noteHistory notes what historyProbes found about a command.
 func noteHistory(p *Plan, rs Results, command string) {
 	p.note(factHistory, baseline(rs, probeHistory, command))
 	if at := ReadClock(rs, ""); !at.IsZero() {
@@ -212,19 +220,29 @@ func namesStep(a kato.Action, s Step) bool {
 
 // tellsArguments reports whether this kato records commands with their arguments: some
 // entry has them. A bare `kato restart` is of everything then, and somebody else's.
-func tellsArguments(rs Results, command string) bool {
-	all, _ := readStep(rs, probeHistoryAfter, kato.ReadHistory)
+func tellsArguments(all []kato.Action, command string) bool {
 	return slices.ContainsFunc(all, func(a kato.Action) bool {
 		return strings.Contains(a.Command, " --") || strings.Contains(a.Command, " "+command+" ")
 	})
 }
 
-// entriesOf finds the new entry of each step, in order. Each entry counts
-// once. known is false if it cannot be told which entries are new.
-func entriesOf(c Cluster, p Plan, rs Results, steps []Step, command string) (found []kato.Action, known bool) {
+// recordedOf returns what kato has recorded of one of the steps that run a command: in its log, or else in its history.
+func recordedOf(c Cluster, p Plan, rs Results, steps []Step, step int, command string) evidence {
+	if logged := loggedOf(c, rs, steps, step, command); logged == evidenceSuccess || logged == evidenceFailure {
+		return logged
+	}
 	fresh, known := newEntries(p, rs, command)
+	if !known {
+		return evidenceNone
+	}
+	all, _ := readStep(rs, probeHistoryAfter, kato.ReadHistory)
+	return evidenceOf(matchEntries(c, fresh, steps, command, tellsArguments(all, command))[step])
+}
+
+// matchEntries finds the entry of each step among new ones, in order. Each entry counts once.
+func matchEntries(c Cluster, fresh []kato.Action, steps []Step, command string, withArguments bool) []kato.Action {
 	found, counted := make([]kato.Action, len(steps)), make([]bool, len(fresh))
-	if tellsArguments(rs, command) {
+	if withArguments {
 		command = ""
 	}
 	for i, s := range steps {
@@ -239,7 +257,7 @@ func entriesOf(c Cluster, p Plan, rs Results, steps []Step, command string) (fou
 			}
 		}
 	}
-	return found, known
+	return found
 }
 
 // evidenceOf returns what an entry says.

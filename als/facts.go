@@ -25,11 +25,12 @@ const (
 )
 
 // readingOf names the probes of one reading of the cluster.
-type readingOf struct{ roles, mode, version, patches, patchNodes stepID }
+type readingOf struct{ roles, mode, version, patches, patchNodes, allPatches stepID }
 
 var (
-	readingBefore = readingOf{probeRoles, probeMaintenance, probeVersion, probePatches, probePatchNodes}
-	readingAfter  = readingOf{probeRolesAfter, probeMaintenanceAfter, probeVersionAfter, probePatchesAfter, probePatchNodesAfter}
+	readingBefore = readingOf{probeRoles, probeMaintenance, probeVersion, probePatches, probePatchNodes, probeAllPatches}
+	readingAfter  = readingOf{probeRolesAfter, probeMaintenanceAfter, probeVersionAfter, probePatchesAfter, probePatchNodesAfter,
+		probeAllPatchesAfter}
 )
 
 func (on roleOn) subject() state.Subject {
@@ -75,7 +76,7 @@ func (c Cluster) read(rs Results, in readingOf, wants []state.Want) state.State 
 func readNodes(c Cluster, s state.State, rs Results, in readingOf, wants []state.Want) {
 	nodes, err := c.Nodes, error(nil)
 	if in != readingBefore {
-		nodes, err = readPart(rs, probeNodesAfter, kato.ReadNodes)
+		nodes, err = nodeListIn(rs, probeNodesAfter)
 	}
 	for _, w := range wants {
 		if w.Subject.Kind == factRoles {
@@ -92,7 +93,11 @@ func readNodes(c Cluster, s state.State, rs Results, in readingOf, wants []state
 	}
 }
 
+// rolesValue lists a node's roles. It always has base, which one of kato's lists may show and another may not.
 func rolesValue(roles []string) string {
+	if !slices.Contains(roles, "load_balancer") {
+		roles = append(slices.Clone(roles), "base")
+	}
 	return strings.Join(slices.Sorted(slices.Values(unique(roles))), ", ")
 }
 
@@ -183,14 +188,15 @@ func differing(versions []string) string {
 }
 
 // unfinishedUpgrades returns the nodes that are wanted to have a version and that kato's report on the progress
-// doesn't call complete. A word that alsbot doesn't know counts, too.
+// calls unfinished. A word that alsbot doesn't know counts only in a report that calls another node complete.
 func unfinishedUpgrades(c Cluster, rs Results, wants []state.Want) (left []string) {
 	progress, _ := readPart(rs, probeUpgradeAfter, kato.ReadUpgrade)
+	knownLayout := slices.ContainsFunc(progress, kato.Progress.Complete)
 	for _, n := range progress {
 		asked := func(w state.Want) bool {
 			return w.Subject == state.Subject{Kind: factVersion, Node: c.machine(n.Node)}
 		}
-		if !n.Complete() && slices.ContainsFunc(wants, asked) {
+		if (n.Unfinished() || knownLayout && !n.Complete()) && slices.ContainsFunc(wants, asked) {
 			left = append(left, n.Node+" ("+kato.QuotedName(n.State, 40)+")")
 		}
 	}

@@ -24,6 +24,8 @@ func (s said) of(t *testing.T, step als.Step) als.Result {
 	case ok:
 	case step.Key == "clock":
 		r, ok = out("2026-11-23T03:30:00Z"), true
+	case step.Key == "log", step.Key == "supervised", step.Key == "patches-all-after": // sources that this node doesn't have
+		r, ok = failed(1, ""), true
 	case step.Key == "nodes":
 		r, ok = out(nodeList), true
 	}

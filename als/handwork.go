@@ -1,6 +1,10 @@
 package als
 
-import "slices"
+import (
+	"slices"
+
+	"alsbot/als/kato"
+)
 
 // Handwork is what kato leaves to the administrator, once in a cluster's life: quotas, volumes, SSH between nodes and
 // monitoring agents. Each is a procedure like those of the config, and alsbot brings it along.
@@ -19,9 +23,22 @@ func handwork(op Operation, p Procedure) Operation {
 				}
 			}
 		}
-		return judgeProcedure(r, c, plan, rs)
+		return judgeProcedure(r, c, plan, withUnread(plan.Verify, rs))
 	}
 	return op
+}
+
+// withUnread marks the results of alsbot's own checks that have none of the lines which those scripts print. Such a result
+// leaves the effect unknown. It doesn't show that the effect is missing.
+func withUnread(checks []Step, rs Results) Results {
+	rs = slices.Clone(rs)
+	for i, r := range rs {
+		ofCheck := slices.ContainsFunc(checks, func(s Step) bool { return s.ResultKey() == r.Key && s.Node == r.Node })
+		if ofCheck && r.Trouble == "" && len(keyValues(r.Output)) == 0 {
+			rs[i].Trouble = "its answer couldn't be read" + kato.LastLine(r.Output)
+		}
+	}
+	return rs
 }
 
 // sudoTask checks that a step which needs root can have it.

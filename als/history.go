@@ -33,6 +33,9 @@ func judgeHistory(_ Request, _ Cluster, _ Plan, rs Results) Verdict {
 	if err == nil && len(actions) == 0 {
 		return Verdict{Outcome: Succeeded, Summary: "kato's history is empty."}
 	}
+	if shown, only := shownAsItIs(rs[0]); err != nil && len(actions) == 0 && only {
+		return shown
+	}
 	if newestFirst(actions) {
 		slices.Reverse(actions)
 	}

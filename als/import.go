@@ -41,8 +41,8 @@ const importDetail = "This first wipes the cluster's data. Use a new cluster, or
 	"An import doesn't include external databases or DEAs. Applications with database settings from staging must be staged again; " +
 	"a restart isn't enough."
 
-const importProof = "kato reports no failed part or application, its history has " + newEntryWords +
-	", and the roles run. If the history can't be read, the import is not confirmed."
+const importProof = "kato reports no failed part or application, " + newEntryWords +
+	", and the roles run. If neither the log nor the history can be read, the import is not confirmed."
 
 var legacyFlags = []Flag{
 	{Name: "fix-app-paths", Help: "rewrite /app paths of applications from an old version", Since: "3.4"},
@@ -56,7 +56,7 @@ var opImportNode = importOp(opImportNodeName, "replace one node's data with data
 	[]Flag{{Name: flagNode, Kind: KindIP, Help: "this node; without it, the core"}})
 
 // importOp returns an import. It is proven by what kato names, a new entry of
-// the history and the running roles. Only the owners of the applications can
+// its log or history and the running roles. Only the owners of the applications can
 // see more.
 func importOp(name, summary string, flags []Flag) Operation {
 	flags = append(flags, legacyFlags...)
@@ -189,7 +189,7 @@ func planImport(r Request, c Cluster, rs Results) (Plan, error) {
 	if !r.rehearses() {
 		p.Findings.add(wipeWarning(c))
 	}
-	p.Verify = []Step{c.probe(probeRolesAfter, "status"), c.probeHistory(probeHistoryAfter)}
+	p.Verify = append([]Step{c.probe(probeRolesAfter, "status")}, historyAfter(c, rs, dataImport)...)
 	var pairs []roleOn
 	status, _ := c.status(rs, probeRoles)
 	for _, ip := range status.Nodes("") {

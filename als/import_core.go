@@ -34,11 +34,15 @@ func oldCoreProbes(host, node string) []Step {
 		id   stepID
 		kato string
 	}{{probeOldVersion, "version"}, {probeOldNodes, "node list"}, {probeOldRoles, "status"}} {
-		probes = append(probes, onOldCore(l.id, host, node, `exec bash -lc 'PATH="$HOME/bin:$PATH"; kato `+l.kato+`'`))
+		probes = append(probes, katoOnOldCore(l.id, host, node, l.kato))
 	}
 	measure := onOldCore(probeOldData, host, node, "exec sh -c '"+oldDataWords()+"'")
 	measure.Limit = 10 * time.Minute
 	return append(probes, measure)
+}
+
+func katoOnOldCore(id stepID, host, node, words string) Step {
+	return onOldCore(id, host, node, `exec bash -lc 'PATH="$HOME/bin:$PATH"; kato `+words+`'`)
 }
 
 // onOldCore returns a probe that runs words in the old core's shell. The words
@@ -78,7 +82,7 @@ func oldCoreHolds(rs Results) importSize {
 			}
 		}
 	}
-	nodes, err := readStep(rs, probeOldNodes, kato.ReadNodes)
+	nodes, err := whole(nodeListIn(rs, probeOldNodes))
 	held := size(bytes) + " of services and droplets"
 	switch {
 	case !probe.OK() || bytes == 0:
@@ -119,7 +123,7 @@ func oldCoreFindings(r Request, c Cluster, rs Results, p *Plan) importSize {
 		version = "unknown"
 	}
 	p.Facts = append(p.Facts, Fact{"old-version", "old core's version", version})
-	nodes, err := readStep(rs, probeOldNodes, kato.ReadNodes)
+	nodes, err := whole(nodeListIn(rs, probeOldNodes))
 	if err != nil {
 		p.Findings.warn("the old cluster's nodes couldn't be listed: "+err.Error(),
 			Advise("Check that kato answers there: %s.", Typed("kato node list")))
@@ -139,7 +143,7 @@ func oldCoreFindings(r Request, c Cluster, rs Results, p *Plan) importSize {
 		}
 	}
 	heldFindings(r, c, held, "the old cluster", p)
-	status, err := readStep(rs, probeOldRoles, kato.ReadStatus)
+	status, err := whole(rolesIn(rs, probeOldRoles))
 	if err != nil {
 		p.Findings.warn("the old cluster's roles couldn't be checked: "+err.Error(),
 			Advise("Check that they run: %s there.", Typed("kato status")))

@@ -51,14 +51,14 @@ func importEnding(r Request, c Cluster, p Plan, rs Results, now state.State) end
 	said := commandFact(c, p, rs, only, 0, dataImport, bad)
 	unread := ""
 	if err != nil {
-		unread = err.Error()
+		unread = kato.ImportDoubt(res.Output)
 	}
 	switch {
 	case said.Value != commandDone, len(in.Failed)+len(in.Lost) > 0: // that says it
 		unread = ""
 	case res.Cut:
 		unread = "alsbot reads only the last 1 MiB"
-	case unread == "" && len(in.Done)+len(in.Redeployed) == 0: // as with an archive without data
+	case err == nil && len(in.Done)+len(in.Redeployed) == 0: // as with an archive without data
 		unread = "kato named nothing that it imported"
 	}
 	now[state.Subject{Kind: dataImport}] = said
@@ -70,6 +70,10 @@ func importEnding(r Request, c Cluster, p Plan, rs Results, now state.State) end
 	if n := len(in.Redeployed); n > 0 {
 		end.done += ", " + count(n, "application") + " deployed again"
 	}
+	if err != nil {
+		end.report, end.more = "", end.more+" alsbot doesn't know the layout of kato's report."
+		end.next = Advise("Read the output of this run for applications that weren't deployed again.").And(end.next)
+	}
 	if w := strings.Fields(p.noted(factWithout)); len(w) > 0 {
 		end.more += " Not imported, because a role is missing: " + list(w) + "."
 	}
@@ -80,6 +84,8 @@ func importAgain(r Request, said state.Fact, in kato.Imported) Advice {
 	switch {
 	case said.Value == notInHistory:
 		return Advise("Check the console for the applications. Import again only if they are missing: that wipes what is there.")
+	case said.Value == "", said.Value == commandDone && len(in.Failed)+len(in.Lost) == 0:
+		return Advise("Read the output of this run, and check the console for the applications.")
 	case said.Value == commandDone && len(in.Failed) == 0:
 		return Advise("Deploy these applications again by hand.")
 	case r.rehearses():

@@ -17,6 +17,8 @@ var opRoles = reading(Operation{
 	Params:  []Param{{Name: "ROLE", Kind: KindRole, Optional: true, Many: true, Help: "roles; without any, all of them"}},
 }, func(r Request) []string { return append([]string{"role", "info"}, r.Args...) })
 
+var probeProcesses = runKato.of("processes", " processes")
+
 var opProcesses = withNodes(reading(Operation{
 	Name: "processes", Shell: []string{"process list"}, Summary: "show the processes of every node, or of one, and whether they run",
 	Example: "processes --node 10.0.0.12 @prod",
@@ -43,9 +45,9 @@ func withNodes(op Operation) Operation {
 }
 
 func judgeProcesses(r Request, c Cluster, p Plan, rs Results) Verdict {
-	s, err := readPart(rs, stepID{rs[0].Key, rs[0].Step}, kato.ReadProcesses)
+	s, err := processesIn(rs, probeProcesses)
 	if len(c.Nodes) == 0 { // without a survey
-		c.Nodes, _ = readStep(rs, probeNodes, kato.ReadNodes)
+		c.Nodes, _ = whole(nodeListIn(rs, probeNodes))
 	}
 	s = c.oneStatus(s)
 	if err == nil {
@@ -112,6 +114,9 @@ func judgeInspect(_ Request, _ Cluster, _ Plan, rs Results) Verdict {
 	in, err := readPart(rs, stepID{rs[0].Key, rs[0].Step}, kato.ReadTests)
 	if rs[0].Trouble == "" && rs[0].Exit == 1 && !missingKato(rs[0]) && !rs[0].Cut && len(in.Failed) > 0 { // this is what the status means
 		in, err = kato.ReadTests(rs[0].Output)
+	}
+	if shown, only := shownAsItIs(rs[0]); err != nil && len(in.Rows) == 0 && only {
+		return shown
 	}
 	v := Verdict{Outcome: Succeeded, Report: table(in.Rows), Summary: fmt.Sprintf("All %d tests passed.", in.Passed)}
 	switch {

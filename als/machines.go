@@ -25,6 +25,11 @@ func CoreOf(nodes []kato.Node, host string) string {
 
 // machine returns the name under which a node counts.
 func (c Cluster) machine(name string) string {
+	for _, n := range c.Nodes {
+		if slices.Contains(n.Also, name) {
+			return n.IP
+		}
+	}
 	if core := c.CoreIP(); kato.IsLoopback(name) && core != Core {
 		return core
 	}
@@ -33,27 +38,37 @@ func (c Cluster) machine(name string) string {
 
 // status reads a probe of the roles.
 func (c Cluster) status(rs Results, id stepID) (kato.Status, error) {
-	s, err := readStep(rs, id, kato.ReadStatus)
+	s, err := whole(rolesIn(rs, id))
 	return c.oneStatus(s), err
 }
 
 // oneStatus gives the nodes of a status the names that they have in the list of nodes: the only
-// node, and the core, which may call itself 127.0.0.1.
+// node, the core, which may call itself 127.0.0.1, and a machine with two addresses.
 func (c Cluster) oneStatus(s kato.Status) kato.Status {
-	out := kato.Status{}
-	for name, roles := range s {
+	return s.Renamed(func(name string) string {
 		if len(s) == 1 && len(c.Nodes) == 1 && c.Nodes[0].IP != Core {
-			name = c.Nodes[0].IP
+			return c.Nodes[0].IP
 		}
-		out[c.machine(name)] = roles
+		return c.machine(name)
+	})
+}
+
+// twoCores warns of a list of nodes in which more than one has the role of the core.
+func twoCores(nodes []kato.Node) []Finding {
+	cores := Cluster{Nodes: Cluster{Nodes: nodes}.NodesWith("primary")}.ips()
+	if len(cores) < 2 {
+		return nil
 	}
-	return out
+	return []Finding{{Level: Warn, Key: "two-cores", Subjects: cores,
+		Text: "kato lists " + list(cores) + " with the role primary, but a cluster has one core",
+		Fix: Advise("If they are one machine, give both the same address in %s of the cluster in alsbot's config. "+
+			"If one is gone, run %s on the core.", Typed("addresses"), Typed("kato node remove --skip-detach IP"))}}
 }
 
 // patches reads a list of patches. A machine has one name in it, whatever kato calls
 // it there: the core may stand as 127.0.0.1.
 func (c Cluster) patches(rs Results, id stepID) (kato.PatchList, error) {
-	list, err := readStep(rs, id, kato.ReadPatches)
+	list, err := whole(patchesIn(rs, id))
 	for i, p := range list.Patches {
 		for _, nodes := range []*[]string{&p.InstalledOn, &p.MissingOn} {
 			var named []string

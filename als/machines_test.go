@@ -7,6 +7,36 @@ import (
 	"alsbot/backups"
 )
 
+// Loopback in kato's list is the core, and counts once.
+func TestOneMachineIsOneNode(t *testing.T) {
+	t.Parallel()
+	for out, want := range map[string]string{
+		"10.0.0.10 base primary\n127.0.0.1 base primary dea\n":   "10.0.0.10",
+		"127.0.0.1 base dea\n::1 base\n10.0.0.10 base primary\n": "10.0.0.10",
+		"localhost base primary\n10.0.0.11 base dea\n":           "10.0.0.11, localhost",
+		"127.0.0.1 base primary controller\n":                    "127.0.0.1",
+	} {
+		if nodes, err := kato.ReadNodes([]byte(out)); err != nil || allOf(Cluster{Nodes: nodes}.ips()) != want {
+			t.Errorf("%q: %v %v", out, nodes, err)
+		}
+	}
+	if nodes, err := kato.ReadNodes([]byte("fd00::10 base primary\nfd00:0:0::10 base dea\n")); err == nil {
+		t.Errorf("one address twice was read: %v", nodes)
+	}
+}
+
+// What a status says of two names of one machine counts as one node, with the worse condition.
+func TestStatusOfOneMachine(t *testing.T) {
+	t.Parallel()
+	c := Cluster{Nodes: []kato.Node{{IP: "10.0.0.10", Roles: []string{"base", "primary"}, Also: []string{"10.1.0.10"}}, {IP: "10.0.0.11"}}}
+	for _, other := range []string{"10.1.0.10", "127.0.0.1"} {
+		s := c.oneStatus(kato.Status{"10.0.0.10": {"router": "FATAL"}, other: {"router": "RUNNING"}, "10.0.0.11": {"dea": "RUNNING"}})
+		if len(s) != 2 || s.Of("10.0.0.10", "router") != "FATAL" {
+			t.Errorf("%s: %v", other, s)
+		}
+	}
+}
+
 // A single node is the one that the status tells of, however it names it.
 func TestStatusOfTheOnlyNode(t *testing.T) {
 	t.Parallel()

@@ -132,15 +132,21 @@ func (o OldCode) onlyOf(patches []string) bool {
 // unturned returns the roles that kato patch has changed and not restarted. What doesn't run
 // loads the new code when it starts.
 func unturned(r Request, c Cluster, p Plan, rs Results) rolePairs {
-	if _, ran := rs.find(stepPatch, ""); !ran ||
-		!r.Has(flagNoRestart) && (p.Effect != Restart || patchOutcome(c, p, rs).Value != commandFailed) {
+	if _, ran := rs.find(stepPatch, ""); !ran {
 		return nil
+	}
+	seen, roles := restartsOf(c, p, rs, p.Roles), p.Roles
+	if !r.Has(flagNoRestart) && (p.Effect != Restart || patchOutcome(c, p, rs).Value != commandFailed) {
+		if roles = seen.same; len(roles) == 0 {
+			return nil
+		}
 	}
 	after, unread := locatedPatches(c, rs, probePatchesAfter, probePatchNodesAfter)
 	where, _ := c.patches(rs, probePatchNodesAfter)
 	status, unseen := c.status(rs, probeRolesAfter)
-	turned := turnedRoles(c, p, rs, nil)
-	return slices.DeleteFunc(slices.Clone(p.Roles), func(on roleOn) bool {
+	claimed := slices.DeleteFunc(turnedRoles(c, p, rs, nil), func(on roleOn) bool { return slices.Contains(seen.same, on) })
+	turned := append(claimed, seen.renewed...)
+	return slices.DeleteFunc(slices.Clone(roles), func(on roleOn) bool {
 		changed := func(name string) bool {
 			known, listed := where.Find(name)
 			pt, waits := after.Find(name)

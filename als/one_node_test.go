@@ -69,8 +69,8 @@ func TestPatchOneNode(t *testing.T) {
 		{"als10, by the history of the core", "patch install --only-this-node --node 10.0.0.12", c10, before10, after10(deaListed, of("10.0.0.10")), als.Failed, "dea-memory", "failed patch/dea-memory@10.0.0.12 +patch/router-fix@:", ""},
 		{"als10, it failed", "patch install --only-this-node --node 10.0.0.12", c10, before10, after10(deaListed, history("kato patch install --only-this-node", "failed")), als.Failed, "dea-memory", "failed patch/dea-memory@10.0.0.12 +patch/router-fix@:", ""},
 		{"als10, no history", "patch install --only-this-node --node 10.0.0.12", c10, before10, after10(deaListed, "none\n"), als.Unconfirmed, "dea-memory", "unconfirmed patch/dea-memory@10.0.0.12 +patch/router-fix@:", ""},
-		{"als10, the last node that lacked it", "patch install --only-this-node --node 10.0.0.12", c10, before10, after10(noPatches, started), als.Unconfirmed, "dea-memory", "unconfirmed restart/@ +patch/router-fix@:", ""},
-		{"als10, a role that one node has", "patch install --only-this-node", c10, before10, after10(deaListed, started), als.Unconfirmed, "router-fix", "unconfirmed restart/@:", ""},
+		{"als10, the last node that lacked it", "patch install --only-this-node --node 10.0.0.12", c10, before10, after10(noPatches, started), als.Succeeded, "dea-memory", "succeeded +patch/router-fix@:", ""},
+		{"als10, a role that one node has", "patch install --only-this-node", c10, before10, after10(deaListed, started), als.Succeeded, "router-fix", "succeeded:", ""},
 		{"als10, a role that one node has, a lie", "patch install --only-this-node", c10, before10, after10(listB, started), als.Failed, "router-fix", "failed patch/router-fix@10.0.0.10:", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -21,6 +21,7 @@ const (
 var (
 	probePatches         = stepID{"patches", "list the patches"}
 	probeAllPatches      = stepID{"patches-all", "list all patches"}
+	probeAllPatchesAfter = stepID{"patches-all-after", "list all patches again"}
 	probePatchNodes      = stepID{"patches-by-node", "see on which nodes the patches are"}
 	probePatchNodesAfter = stepID{"patches-by-node-after", "see again on which nodes the patches are"}
 	probePatchesAfter    = stepID{"patches-after", "list the patches again"}
@@ -50,17 +51,15 @@ func restarts(r Request) Effect {
 	return Restart
 }
 
-// opPatchInstall is proven by a fresh list, a new entry of the history and the
-// running roles.
+// opPatchInstall is proven by a fresh list and the restarted roles.
 var opPatchInstall = Operation{
 	Name: "patch install", Also: "install update", Family: familyPatch, Effect: restarts, Changes: changesPatches, Survey: true,
 	Summary: "install all missing patches, or one, and restart the roles that they affect",
 	Detail: "With --no-restart, the roles keep running the old code until you restart them.\n" +
 		"With --first, the apps are back once the DEAs together run as many containers as before. alsbot waits 5 minutes for that.",
-	Proof: "a new `patch status` no longer lists the patches as missing, kato's history has " + newEntryWords +
-		", and the affected roles run; alsbot doesn't rely on kato's report.\n" +
-		"If only the list shows it, the restart of the roles is not confirmed. " +
-		"If you patch one node but the list covers the whole cluster, only the history counts.",
+	Proof: "a new `patch status` no longer lists the patches as missing, and " + newProcessesWords + ".\n" +
+		"Where alsbot can't see the processes, it is enough that the roles run and kato reports no error. " +
+		"If you patch one node but the list covers the whole cluster, it counts that " + newEntryWords + ".",
 	Example: "patch install dea-memory-usage-reporting @prod",
 	Asks:    "Install {patches} on {target}",
 	Params: []Param{{Name: "NAME", Kind: KindName, Names: NamesPatch, Optional: true,
@@ -79,7 +78,7 @@ var opPatchReinstall = Operation{
 	Name: opReinstallName, Family: familyPatch, Effect: restarts, Changes: changesPatches, Survey: true,
 	Summary: "install a patch again, and restart the roles that it affects",
 	Detail:  "`patch status --all` lists the installed patches. This doesn't change that list.",
-	Proof:   "kato's history has " + newEntryWords + ", the list still has the patch as installed, and the affected roles run.",
+	Proof:   newEntryWords + ", the list still has the patch as installed, and " + newProcessesWords + ".",
 	Example: "patch reinstall dea-memory-usage-reporting @prod",
 	Asks:    "Install {patches} on {target} again",
 	Params:  []Param{{Name: "NAME", Kind: KindName, Help: "the name of an installed patch"}},
@@ -90,15 +89,14 @@ var opPatchReinstall = Operation{
 	Judge:   judged(patchEnding),
 }
 
-// opPatchRevert is proven by a fresh list, a new entry of the history and the
-// running roles.
+// opPatchRevert is proven by a fresh list and the restarted roles.
 var opPatchRevert = Operation{
 	Name: opRevertName, Also: "undo rollback uninstall", Family: familyPatch, Effect: restarts, Changes: changesPatches, Survey: true,
 	GuardedWith: flagNoRestart, // the next restart, whoever's it is, takes the patches out
 	Summary:     "remove installed patches, and restart the roles that they affect",
 	Detail: "Without NAME, this removes every installed patch: see `patch status --all`. ALS 1.0 has no revert.\n" +
 		"With --no-restart, this needs approval, too: the next restart, whoever requests it, loads the code without the patches.",
-	Proof:   "a new `patch status` lists the patches as missing again, kato's history has " + newEntryWords + ", and the affected roles run.",
+	Proof:   "a new `patch status` lists the patches as missing again, and " + newProcessesWords + ".",
 	Example: "patch revert dea-memory-usage-reporting @prod",
 	Asks:    "Uninstall {patches} from {target}",
 	Params: []Param{{Name: "NAME", Kind: KindName, Optional: true,
@@ -115,7 +113,7 @@ var opPatchRevert = Operation{
 var opPatchUpdate = Operation{
 	Name: opUpdateName, Family: familyPatch, Effect: always(Change), Changes: changesPatches, Survey: true,
 	Summary: "fetch the current list of patches from the patch server",
-	Proof:   "the list has changed, or kato's history has " + newEntryWords + ".",
+	Proof:   "the list has changed, or " + newEntryWords + ".",
 	Example: "patch update @prod",
 	Flags:   patchFlags[1:],
 	Checks:  patchChecks,
@@ -157,6 +155,9 @@ func patchChecks(r Request, c Cluster) ([]Step, error) {
 	}
 	if r.Operation != opResetName { // the record itself shows the result
 		steps = append(steps, historyProbes(c, patchNode(r, c))...)
+	}
+	if r.Operation != opUpdateName && r.Operation != opResetName && !r.Has(flagNoRestart) {
+		steps = append(steps, c.supervisedProbes(nil, patchTarget(r, c))...)
 	}
 	if r.Has(flagFirst) {
 		steps = append(steps, instanceProbes(c)...)
@@ -291,13 +292,13 @@ func planPatch(r Request, c Cluster, rs Results) (Plan, error) {
 	}
 	p.Facts = append(p.Facts, Fact{key, label, orNoneText(allPairWords(pairs))})
 	p.Steps = []Step{stepPatch.on(patchNode(r, c), patchArgv(r, c))}
-	p.Verify = append([]Step{patchesProbe(r, c, probePatchesAfter), c.probe(probeRolesAfter, "status"), c.probeHistory(probeHistoryAfter)},
-		patchNodesProbe(c, probePatchNodesAfter)...)
+	p.Verify = patchVerify(r, c, rs)
 	p.Patience = patience
 	p.Roles = pairs
 	noteOldCode(&p, c, rs, target)
 	noteHistory(&p, rs, r.Operation)
 	p.want(c, rs, "", patchWants(r, patchNames(patches), target, pairs)...)
+	noteProcesses(&p, c, rs)
 	p.Notes = append(p.Notes, p.lastTime(c)...)
 	for _, pt := range patches {
 		note := "Patch " + pt.Name + ": " + kato.Quotation(pt.Description, 300)
@@ -310,6 +311,16 @@ func planPatch(r Request, c Cluster, rs Results) (Plan, error) {
 		return withFirstDEA(r, c, p, rs)
 	}
 	return p, nil
+}
+
+// patchVerify returns the probes after install, reinstall and revert. The list of all patches shows one that went in unasked.
+func patchVerify(r Request, c Cluster, rs Results) []Step {
+	all := patchNodesProbe(c, probePatchNodesAfter)
+	if c.Generation == ALS10 {
+		all = []Step{c.probe(probeAllPatchesAfter, "patch", "status", "--all").tolerated()}
+	}
+	lists := []Step{patchesProbe(r, c, probePatchesAfter), c.probe(probeRolesAfter, "status")}
+	return slices.Concat(lists, historyAfter(c, rs, r.Operation), all)
 }
 
 // planUpdate plans `patch update`.
@@ -325,7 +336,7 @@ func planUpdate(r Request, c Cluster, rs Results) (Plan, error) {
 	}
 	p.want(c, rs, "", patchWants(r, nil, "", nil)...)
 	p.Steps = []Step{stepPatch.on(patchNode(r, c), patchArgv(r, c))}
-	p.Verify = []Step{patchesProbe(r, c, probePatchesAfter), c.probeHistory(probeHistoryAfter)}
+	p.Verify = append([]Step{patchesProbe(r, c, probePatchesAfter)}, historyAfter(c, rs, r.Operation)...)
 	return p, nil
 }
 

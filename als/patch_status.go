@@ -24,7 +24,7 @@ var opPatchStatus = Operation{
 }
 
 func judgePatchStatus(r Request, c Cluster, _ Plan, rs Results) Verdict {
-	list, err := readPart(rs, probePatches, kato.ReadPatches)
+	list, err := patchesIn(rs, probePatches)
 	if err != nil {
 		part := partRead(err, count(len(list.Patches), "patch"), Verdict{Report: patchTable(list.Patches)})
 		if part.Next.Generic {

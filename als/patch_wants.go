@@ -8,8 +8,8 @@ import (
 	"alsbot/als/state"
 )
 
-// What patch commands are to bring about. A new list shows where a patch is. That its roles have restarted, only
-// kato's history can tell: they ran before, too.
+// What patch commands are to bring about. A new list shows where a patch is. Their processes show that
+// its roles have restarted.
 
 const (
 	factPatch   = "patch"
@@ -20,6 +20,7 @@ const (
 
 	patchThere = "installed"
 	patchGone  = "missing"
+	notByNode  = "kato's list covers the whole cluster"
 )
 
 func patchOn(name, node string) state.Subject {
@@ -67,10 +68,7 @@ func (p Plan) patches() (names []string) {
 // readPatches notes where each patch is that kato lists or a want names.
 func readPatches(c Cluster, s state.State, rs Results, in readingOf, wants []state.Want) {
 	waiting, err := c.patches(rs, in.patches)
-	all, unread := c.patches(rs, in.patchNodes)
-	if unread != nil {
-		all, unread = c.patches(rs, probeAllPatches) // after a change, that isn't read
-	}
+	all, unread := allPatches(c, rs, in)
 	for _, w := range wants {
 		if on := w.Subject; on.Kind == factPatch {
 			s[on] = patchFact(c, on, waiting, all, err)
@@ -94,12 +92,22 @@ func readPatches(c Cluster, s state.State, rs Results, in readingOf, wants []sta
 	}
 }
 
+// allPatches reads the list that has the installed patches too, from the first source that can be read.
+func allPatches(c Cluster, rs Results, in readingOf) (all kato.PatchList, err error) {
+	for _, id := range []stepID{in.patchNodes, in.allPatches, patchText.id(in.patchNodes)} {
+		if all, err = c.patches(rs, id); err == nil {
+			break
+		}
+	}
+	return all, err
+}
+
 // patchFact tells whether a node has a patch, or without one, all that it is for. The list of what waits says it
 // for the whole cluster in old versions of kato, and the list of all by node.
 func patchFact(c Cluster, on state.Subject, waiting, all kato.PatchList, err error) state.Fact {
 	pt, waits := waiting.Find(on.Name)
 	if known, ok := all.Find(on.Name); ok && known.Nodes && !pt.Nodes && (known.Pending() || !waits) {
-		pt, waits = known, true
+		pt, waits, err = known, true, nil
 	}
 	left := slices.DeleteFunc(slices.Clone(pt.MissingOn), func(ip string) bool { return on.Node != "" && ip != on.Node })
 	switch {
@@ -110,7 +118,7 @@ func patchFact(c Cluster, on state.Subject, waiting, all kato.PatchList, err err
 	case on.Node == "" && len(pt.InstalledOn) > 0:
 		return state.Fact{Value: patchGone + " on " + list(left)}
 	case on.Node != "" && !pt.Nodes && !onlyFor(c, pt, on.Node):
-		return state.Fact{Unread: "kato's list covers the whole cluster"}
+		return state.Fact{Unread: notByNode}
 	}
 	return state.Fact{Value: patchGone}
 }
@@ -126,20 +134,17 @@ func patchOutcome(c Cluster, p Plan, rs Results) state.Fact {
 
 func patchEnding(r Request, c Cluster, p Plan, rs Results, now state.State) ending {
 	said := patchOutcome(c, p, rs)
-	now[state.Subject{Kind: r.Operation}], now[restartOf("")] = said, said
-	if said.Value == notInHistory && r.Operation != opReinstallName { // the list shows whether kato did something
-		now[restartOf("")] = state.Fact{Unread: "kato's history doesn't have it"}
+	seen := restartsOf(c, p, rs, p.Roles)
+	if r.Operation == opReinstallName && said.Value != commandFailed { // The list is the same before and after a reinstall.
+		said = seen.fact(said)
 	}
-	for subject, fact := range now {
-		if subject.Kind == factPatch && subject.Node != "" && fact.Unread != "" && said.Value != "" {
-			now[subject] = state.Fact{Value: map[bool]string{true: patchThere, false: patchGone}[said.Value == commandDone]}
-		}
-	}
-	if len(missingPatches(now, p)) > 0 { // that says it
+	now[state.Subject{Kind: r.Operation}], now[restartOf("")] = said, patchRestart(seen, said)
+	patchesByRecord(p, said, seen, now)
+	if len(missingPatches(now, p)) > 0 { // A missing patch explains the failure. Don't report the missing restart as well.
 		now[restartOf("")] = state.Fact{Value: commandDone}
 	}
-	noteUnshown(p, rs, now)
-	end := ending{done: patchDone[r.Operation] + ": " + list(p.patches()), again: patchAgain(r, c, p, rs, now),
+	noteUnshown(c, p, rs, now)
+	end := ending{done: patchDone[r.Operation] + ": " + list(p.patches()), again: patchAgain(r, c, p, rs, now, seen),
 		wants: sameCount(p.Before, now)}
 	if !r.Has(flagNoRestart) {
 		end.more = " No role had to restart."
@@ -157,6 +162,33 @@ func patchEnding(r Request, c Cluster, p Plan, rs Results, now state.State) endi
 	return end
 }
 
+// patchRestart returns what became of the restart that ends a patch command. kato is documented to restart the roles of a
+// patch. So where the list shows the patch and nothing speaks against the restart, it is done.
+func patchRestart(seen restarted, said state.Fact) state.Fact {
+	switch became := seen.fact(said); became.Value {
+	case notRestarted:
+		return state.Fact{Value: notRestarted + " for " + pairWords(seen.same)}
+	case "", notInHistory: // The list shows that the command ran, so a history without it is of no use.
+		return state.Fact{Value: commandDone}
+	default:
+		return became
+	}
+}
+
+// patchesByRecord decides about one node's patches where kato's list, though readable, covers only the whole cluster.
+// kato's record of the command tells then, or the restart that ends the command.
+func patchesByRecord(p Plan, said state.Fact, seen restarted, now state.State) {
+	for _, w := range p.Wants {
+		switch {
+		case now[w.Subject].Unread != notByNode:
+		case said.Value == commandDone, seen.fact(said).Value == commandDone:
+			now[w.Subject] = state.Fact{Value: w.Value}
+		case said.Value != "":
+			now[w.Subject] = state.Fact{Value: map[string]string{patchThere: patchGone, patchGone: patchThere}[w.Value]}
+		}
+	}
+}
+
 // sameCount wants kato's lists to be as whole as they were. That a list which has lost patches lacks one as missing
 // proves nothing.
 func sameCount(before, now state.State) (wants []state.Want) {
@@ -170,11 +202,27 @@ func sameCount(before, now state.State) (wants []state.Want) {
 	return wants
 }
 
-// noteUnshown notes the patches that kato names and nobody was shown: one that was published after the last look is
-// fetched by kato itself.
-func noteUnshown(p Plan, rs Results, now state.State) {
+// noteUnshown notes the patches that went in although nobody was shown them: kato itself fetches one that was published
+// after the last check. Either kato's output names it, or the list of all patches has it as new and installed.
+func noteUnshown(c Cluster, p Plan, rs Results, now state.State) {
 	r, _ := rs.find(stepPatch, "")
-	for _, name := range kato.ReadPatched(r.Output) {
+	names := kato.ReadPatched(r.Output)
+	if p.noted(factListed) != "" && p.Operation == opInstallName {
+		for _, name := range patchesOf(now) {
+			if _, known := p.Before[patchOn(name, "")]; !known && now[patchOn(name, "")].Value != patchGone && forSomeNode(c, rs, name) {
+				names = append(names, name)
+			}
+		}
+	}
+	_, waitingRead := now[state.Subject{Kind: factCounted}]
+	if _, allRead := now[state.Subject{Kind: factListed}]; waitingRead && !allRead && p.Operation == opInstallName {
+		for _, name := range patchesOf(p.Before) { // A patch that no longer waits has gone in.
+			if _, waits := now[patchOn(name, "")]; !waits && !slices.Contains(p.patches(), name) {
+				now[patchOn(name, "")] = state.Fact{Value: patchThere}
+			}
+		}
+	}
+	for _, name := range names {
 		if slices.Contains(p.patches(), name) {
 			continue
 		}
@@ -186,15 +234,25 @@ func noteUnshown(p Plan, rs Results, now state.State) {
 	}
 }
 
+// forSomeNode reports whether a patch may be on a node. kato also lists patches for roles that no node has.
+func forSomeNode(c Cluster, rs Results, name string) bool {
+	all, _ := allPatches(c, rs, readingAfter)
+	pt, _ := all.Find(name)
+	return slices.ContainsFunc(c.Nodes, func(n kato.Node) bool { return appliesTo(c, pt, n.IP) })
+}
+
 // patchAgain says what to type if the patches aren't where they should be.
-func patchAgain(r Request, c Cluster, p Plan, rs Results, now state.State) Advice {
+func patchAgain(r Request, c Cluster, p Plan, rs Results, now state.State, seen restarted) Advice {
 	missing := missingPatches(now, p)
 	wrong := len(missing) > 0
+	old := slices.DeleteFunc(slices.Clone(p.Roles), func(on roleOn) bool { return slices.Contains(seen.renewed, on) })
 	switch {
 	case wrong && !missing[0].Proven, len(now.Misses(sameCount(p.Before, now))) > 0:
 		return Advise("To check, type %s.", c.command("patch", "status", "--all"))
-	case !wrong && r.Operation != opReinstallName && len(p.Roles) > 0:
-		return loadNew("Their", c, p)
+	case !wrong && r.Operation == opReinstallName && now[state.Subject{Kind: r.Operation}].Value == "":
+		return Advise("To check, type %s.", c.command("logs", "kato"))
+	case !wrong && r.Operation != opReinstallName && len(old) > 0:
+		return loadNew("Their", c, old)
 	case r.Operation != opInstallName && !wrong:
 		return Advise("Read the output of this run, then try again.")
 	case r.Operation == opRevertName || r.Operation == opResetName:
@@ -206,14 +264,14 @@ func patchAgain(r Request, c Cluster, p Plan, rs Results, now state.State) Advic
 		next = bug
 	}
 	in := func(name string) bool { return now[patchOn(name, patchTarget(r, c))].Value == patchThere }
-	if p.broken(rs) && slices.ContainsFunc(p.patches(), in) {
-		next = next.And(loadNew("The others are in, but their", c, p))
+	if p.broken(rs) && slices.ContainsFunc(p.patches(), in) && len(old) > 0 {
+		next = next.And(loadNew("The others are in, but their", c, old))
 	}
 	return next
 }
 
-func loadNew(whose string, c Cluster, p Plan) Advice {
-	return offer(whose+" roles may still run the old code. To load the new code, type %s.", turnCommands(c, opRestartName, p.Roles)...)
+func loadNew(whose string, c Cluster, old []roleOn) Advice {
+	return offer(whose+" roles may still run the old code. To load the new code, type %s.", turnCommands(c, opRestartName, old)...)
 }
 
 // missingPatches returns the patches that aren't where they should be.
@@ -236,7 +294,7 @@ func installAgain(r Request, c Cluster) Typed {
 
 // updateEnding tells a list that was fetched from one that is as it was.
 func updateEnding(_ Request, c Cluster, p Plan, rs Results, now state.State) ending {
-	noteUnshown(p, rs, now)
+	noteUnshown(c, p, rs, now)
 	fetched, listed := patchOutcome(c, p, rs), patchesOf(now)
 	_, read := p.Before[state.Subject{Kind: factCounted}]
 	changed := read && !slices.Equal(patchesOf(p.Before), listed)

@@ -104,6 +104,8 @@ type Plan struct {
 	BackupAt time.Time `json:"backup_at,omitzero"`
 	// Restore is how long the last rehearsal took, for a plan that only a backup can undo.
 	Restore time.Duration `json:"restore,omitempty"`
+	// Earlier is what a release before 1.0.0 noted for the verdict, in place of Before.
+	Earlier earlierNotes `json:"hints,omitzero"`
 }
 
 // Target is how alsbot reaches a node and what it runs there, as the config

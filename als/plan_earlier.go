@@ -2,25 +2,45 @@ package als
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"alsbot/als/state"
 )
 
+// earlierNotes are those notes of the releases before 1.0.0 that the facts of their plans can't replace.
+type earlierNotes struct {
+	History string    `json:"history,omitempty"` // the baseline of kato's history
+	Clock   string    `json:"clock,omitempty"`
+	Roles   rolePairs `json:"restarts,omitempty"`
+	Without string    `json:"without,omitempty"` // services of an import for which no node has a role
+	Listed  *string   `json:"before,omitempty"`  // the patches on kato's list before an update, if it could be read
+}
+
 // withEarlierWants completes the plan of a run that was started by a release which stored no wants. They follow from the
-// facts that its approvers saw. What only kato's history proves, a restart or an import, stays unconfirmed.
+// facts that its approvers saw. kato's history proves a restart or an import, as it did in that release.
 func withEarlierWants(r Request, c Cluster, p Plan) Plan {
 	p.Before = state.State{}
+	p.note(factHistory, p.Earlier.History)
+	p.note(factClock, p.Earlier.Clock)
+	p.note(factWithout, p.Earlier.Without)
 	patches := cmp.Or(p.fact("patches"), p.fact("recorded-patches"))
 	switch verb, word, _ := strings.Cut(r.Operation, " "); {
 	case verb == "maintenance":
 		p.Wants = []state.Want{mode(word)}
 	case verb == "export":
 		p.Wants = append([]state.Want{exportWant(c.at(exportNode(r, c)), r.Arg(0))}, modeWants(p)...)
+	case verb == "import", r.rehearses():
+		p.Wants = importWants(p.Roles)
+	case r.Operation == opUpdateName:
+		p.Wants = patchWants(r, nil, "", nil)
+		if listed := p.Earlier.Listed; listed != nil {
+			p.note(factCounted, state.None)
+			for name := range strings.FieldsSeq(*listed) {
+				p.Before[patchOn(name, "")] = state.Fact{Unread: "it wasn't noted whether it is installed"}
+			}
+		}
 	case verb == "patch" && patches.Value != "":
 		p.Wants = patchWants(r, patches.Items(), patchTarget(r, c), p.Roles)
-		p.Wants = slices.DeleteFunc(p.Wants, func(w state.Want) bool { return w.Subject == restartOf("") })
 	case verb == "upgrade":
 		for _, item := range p.fact("upgrade-order").Items() {
 			if ip, version, ok := strings.Cut(item, " "); ok && version != "unknown" {
@@ -39,7 +59,7 @@ func withEarlierWants(r Request, c Cluster, p Plan) Plan {
 	return p
 }
 
-// earlierRoles reads the roles of such a plan from the fact that allPairWords has written.
+// earlierRoles reads the roles of such a plan from the fact that allPairWords has written, or else from its notes.
 func earlierRoles(p Plan) (pairs []roleOn) {
 	f := cmp.Or(p.fact("roles"), p.fact("restarting-roles"), p.fact("old-code-roles"), p.fact("stopping-roles"))
 	for item := range strings.SplitSeq(f.Value, "; ") {
@@ -48,6 +68,9 @@ func earlierRoles(p Plan) (pairs []roleOn) {
 				pairs = append(pairs, roleOn{role, node})
 			}
 		}
+	}
+	if pairs == nil {
+		return p.Earlier.Roles
 	}
 	return pairs
 }

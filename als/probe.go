@@ -39,12 +39,7 @@ func readPlan(r Request, steps ...Step) Plan {
 // readStep reads the result of a step: all of it, or it returns an error. What
 // is wrong with the step itself goes before what the reader says.
 func readStep[T any](rs Results, step stepID, read func([]byte) (T, error)) (T, error) {
-	v, err := readPart(rs, step, read)
-	if err != nil {
-		var none T
-		return none, err
-	}
-	return v, nil
+	return whole(readPart(rs, step, read))
 }
 
 // readPart is like readStep. With an error it also returns what the reader

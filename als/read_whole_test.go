@@ -56,7 +56,7 @@ func TestPatchMismatchOfNone(t *testing.T) {
 // What stands behind a node's address and cannot be its roles is no list of
 // roles, and a list with such a line is not whole.
 func TestReadNodesRefusesSentences(t *testing.T) {
-	for _, words := range []string{"dea router", "base Dea", "is not reachable", "base d/a", ""} {
+	for _, words := range []string{"dea is down", "base Dea", "is not reachable", "base d/a", ""} {
 		got, err := kato.ReadNodes([]byte("10.0.0.10 " + words + "\n10.0.0.12 base dea\n"))
 		if err == nil || len(got) != 2 || len(got[0].Roles) > 0 {
 			t.Errorf("%q: got %+v, %v", words, got, err)

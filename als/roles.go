@@ -27,7 +27,7 @@ func turn(name, summary, detail, proof string) Operation {
 			}
 			probes := []Step{c.probeRoles()}
 			if name == opRestartName {
-				probes = append(probes, historyProbes(c, Core)...)
+				probes = slices.Concat(probes, historyProbes(c, Core), c.supervisedProbes(expandGroups(r.Args), r.Flag(flagNode)))
 			}
 			return append(probes, c.probesFor(turnNeeds(r, c))...), nil
 		},
@@ -54,25 +54,18 @@ const (
 	opRestartName = "restart"
 )
 
-// opRestart is proven by new entries of kato's history and a new status. The
+// opRestart is proven by new processes and a new status. The
 // status alone proves nothing, since the roles ran before too.
 var opRestart = turn(opRestartName, "stop roles and start them again",
 	"alsbot restarts node after node. It stops at kato's first error, and where a role doesn't run again within 2 minutes: "+
 		"it leaves the other nodes as they are.",
-	"kato's history has "+newEntryWords+
-		" for every node, and a new `kato status` says that the roles run. Running roles alone prove nothing.\n"+
-		"If the history can't be read, the restart is not confirmed.")
+	newProcessesWords+", and a new `kato status` says that they run. Running roles alone prove nothing.\n"+
+		"Where alsbot can't see the processes, it is enough that "+newEntryWords+". Without either, the restart is not confirmed.")
 
 // roleGroups are kato's role groups.
 var roleGroups = map[string][]string{
 	"data-services": {"mysql", "postgresql", "redis", "mongodb", "rabbit", "memcached", "filesystem"},
 	"microcloud":    {"base", "primary", "controller", "router", "dea", "filesystem", "mysql", "postgresql"},
-}
-
-// sharedProcesses maps processes to the several roles that they belong to.
-var sharedProcesses = map[string][]string{
-	"redis_server": {"primary", "mysql", "postgresql", "redis", "mongodb"},
-	"postgresql":   {"primary", "postgresql"},
 }
 
 // stopsWithout says what stops working if a role stops on some nodes; "" if that
@@ -173,8 +166,9 @@ func planTurn(r Request, c Cluster, rs Results) (Plan, error) {
 	p.Verify = []Step{c.probe(probeRolesAfter, "status")}
 	p.Roles = pairs
 	if r.Operation == opRestartName {
-		p.Verify = append(p.Verify, c.probeHistory(probeHistoryAfter))
+		p.Verify = append(p.Verify, historyAfter(c, rs, opRestartName)...)
 		noteHistory(&p, rs, opRestartName)
+		noteProcesses(&p, c, rs)
 	}
 	p.Notes = p.lastTime(c)
 	p.checkNeeds(c, turnNeeds(r, c), rs)
@@ -332,7 +326,7 @@ func stopFindings(c Cluster, operation string, pairs []roleOn, s kato.Status) (o
 func sharedFindings(c Cluster, pairs []roleOn) []Finding {
 	var out Findings
 	for _, process := range []string{"postgresql", "redis_server"} {
-		users := sharedProcesses[process]
+		users := kato.RolesSharing(process)
 		for _, n := range c.Nodes {
 			var stopping, staying []string
 			for _, role := range n.Roles {

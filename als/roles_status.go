@@ -25,9 +25,9 @@ func orNoneRoles(roles []string) string {
 }
 
 func judgeStatus(r Request, c Cluster, p Plan, rs Results) Verdict {
-	status, err := readPart(rs, probeRoles, kato.ReadStatus)
+	status, err := rolesIn(rs, probeRoles)
 	if len(c.Nodes) == 0 { // without a survey
-		c.Nodes, _ = readStep(rs, probeNodes, kato.ReadNodes)
+		c.Nodes, _ = whole(nodeListIn(rs, probeNodes))
 	}
 	status = c.oneStatus(status)
 	rows := [][]string{{"NODE", "ROLE", "STATE"}}
@@ -55,7 +55,7 @@ func judgeStatus(r Request, c Cluster, p Plan, rs Results) Verdict {
 	v.Data.Roles = countRoles(status)
 	v.Summary = v.Data.Roles.Text
 	v.Concern = v.Data.Roles.Down > 0
-	if nodes, unread := readStep(rs, probeNodes, kato.ReadNodes); unread == nil {
+	if nodes, unread := whole(nodeListIn(rs, probeNodes)); unread == nil {
 		if more := strangers(nodes, status); len(more) > 0 {
 			v.Concern = true
 			v.Summary += " In kato's status but not in its list of nodes: " + list(more) + "."
@@ -77,7 +77,7 @@ func missingInStatus(p Plan, rs Results, status kato.Status, roles bool) error {
 	if !slices.ContainsFunc(p.Steps, func(s Step) bool { return s.ResultKey() == probeNodes.key }) {
 		return nil // the plan of an earlier version
 	}
-	nodes, err := readStep(rs, probeNodes, kato.ReadNodes)
+	nodes, err := whole(nodeListIn(rs, probeNodes))
 	if err != nil {
 		return fmt.Errorf("alsbot couldn't check whether these are all nodes: %w", err)
 	}
@@ -181,7 +181,7 @@ var opNodes = Operation{
 		return readPlan(r, c.probe(probeNodes, "node", "list")), nil
 	},
 	Judge: func(_ Request, c Cluster, _ Plan, rs Results) Verdict {
-		nodes, err := readPart(rs, probeNodes, kato.ReadNodes)
+		nodes, err := nodeListIn(rs, probeNodes)
 		rows := [][]string{{"NODE", "CORE", "ROLES"}}
 		core := 0
 		for _, n := range nodes {

@@ -10,7 +10,7 @@ import (
 )
 
 // What start, stop and restart are to bring about. The roles' state proves a start or a stop. It doesn't prove a
-// restart, since the roles ran before too: kato's history must have it.
+// restart, since the roles ran before too: their processes must be new, or else kato must have recorded it.
 
 func turnWants(operation string, pairs []roleOn) []state.Want {
 	if operation == opStopName {
@@ -36,7 +36,10 @@ func turnEnding(r Request, c Cluster, p Plan, rs Results, now state.State) endin
 	case opRestartName:
 		end.done = "Restarted: " + pairWords(pairs)
 		end.wants = restartWants(c, p, rs, now)
-		end.again = offer("Read the output of this run, then type %s.", turnCommands(c, opRestartName, stillToRestart(pairs, now))...)
+		end.again = Advise("To check, type %s.", c.command("logs", "supervisord"))
+		if left := stillToRestart(pairs, now); len(left) > 0 {
+			end.again = offer("Read the output of this run, then type %s.", turnCommands(c, opRestartName, left)...)
+		}
 	}
 	return end
 }
@@ -69,7 +72,7 @@ func stoppedOrFallen(now state.State, pairs []roleOn) (fallen []roleOn) {
 
 func restartOf(node string) state.Subject { return state.Subject{Kind: "restart", Node: node} }
 
-// What became of a command, by kato and its history.
+// What became of a command, by kato and its records.
 const (
 	commandDone   = "done"
 	commandFailed = "failed"
@@ -78,37 +81,42 @@ const (
 )
 
 // commandFact returns what became of one of the steps that run a kato command. Only if neither kato (bad) nor its
-// history denies it, it is done.
+// records deny it, it is done.
 func commandFact(c Cluster, p Plan, rs Results, steps []Step, step int, command string, bad bool) state.Fact {
 	s := steps[step]
-	entries, known := entriesOf(c, p, rs, steps, command)
 	r, ran := rs.Find(s.ResultKey(), s.Node)
-	switch said := evidenceOf(entries[step]); {
+	switch said := recordedOf(c, p, rs, steps, step, command); {
 	case !ran || r.NotBegun:
 		return state.Fact{Value: notBegun}
-	case bad, known && said == evidenceFailure:
+	case bad, said == evidenceFailure:
 		return state.Fact{Value: commandFailed}
-	case known && said == evidenceMissing:
+	case said == evidenceMissing:
 		return state.Fact{Value: notInHistory}
-	case known && said == evidenceSuccess:
+	case said == evidenceSuccess:
 		return state.Fact{Value: commandDone}
 	}
-	return state.Fact{Unread: "kato's history doesn't tell how it ended"}
+	return state.Fact{Unread: "kato's log and history don't tell how it ended"}
 }
 
-// restartWants wants kato to report each restart as done, and its history to have it.
+// restartWants wants the roles of each node to have restarted.
 func restartWants(c Cluster, p Plan, rs Results, now state.State) (wants []state.Want) {
 	for i, s := range p.Steps {
 		r, _ := rs.Find(s.ResultKey(), s.Node)
 		_, bad := trouble(r)
-		now[restartOf(turnedNode(c, s))] = commandFact(c, p, rs, p.Steps, i, p.Operation, bad)
-		wants = append(wants, state.Want{Subject: restartOf(turnedNode(c, s)), Value: commandDone})
+		node := turnedNode(c, s)
+		there := slices.DeleteFunc(slices.Clone(p.Roles), func(on roleOn) bool { return on.Node != node })
+		now[restartOf(node)] = restartsOf(c, p, rs, there).fact(commandFact(c, p, rs, p.Steps, i, p.Operation, bad))
+		wants = append(wants, state.Want{Subject: restartOf(node), Value: commandDone})
 	}
 	return wants
 }
 
+// stillToRestart returns the roles that are known not to have restarted. What can't be known is no reason for a restart.
 func stillToRestart(pairs []roleOn, now state.State) []roleOn {
-	return slices.DeleteFunc(slices.Clone(pairs), func(on roleOn) bool { return now[restartOf(on.Node)].Value == commandDone })
+	return slices.DeleteFunc(slices.Clone(pairs), func(on roleOn) bool {
+		became := now[restartOf(on.Node)].Value
+		return became == commandDone || became == ""
+	})
 }
 
 // turnedNode returns the node whose roles a step starts, stops or restarts.

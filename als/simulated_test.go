@@ -5,11 +5,13 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"alsbot/als"
+	"alsbot/als/state"
 	"alsbot/executor"
 	"alsbot/sim/node"
 )
@@ -37,18 +39,19 @@ type bench struct {
 	earlier bool
 }
 
-func newBench(t *testing.T, profile string) *bench {
+// foreign, behind a profile, has its kato print in the simulator's second style.
+const foreign = "-foreign"
+
+func newBench(t *testing.T, style string) *bench {
 	t.Helper()
-	sim, err := node.Start(node.Options{Dir: filepath.Join(t.TempDir(), "sim"), Profile: profile})
+	profile, isForeign := strings.CutSuffix(style, foreign)
+	sim, err := node.Start(node.Options{Dir: filepath.Join(t.TempDir(), "sim"), Profile: profile, Foreign: isForeign})
 	must(t, err)
 	t.Cleanup(func() { must(t, sim.Close()) })
 	b := &bench{sim: sim, x: executor.New(slog.New(slog.DiscardHandler))}
 	t.Cleanup(func() { must(t, b.x.Close()) })
 	b.c = als.Cluster{Name: "sim", Kato: "kato", Run: "k3v9t2", Asked: time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)}
-	var rs als.Results
-	for _, s := range als.SurveySteps("kato") {
-		rs = append(rs, b.run(t, s))
-	}
+	rs := b.probe(t, als.SurveySteps("kato"))
 	var findings []als.Finding
 	b.c.Generation, b.c.Version, b.c.Nodes, findings = als.ReadSurvey(rs, "")
 	if string(b.c.Generation) != profile || len(b.c.Nodes) != 4 || len(findings) > 0 {
@@ -73,6 +76,33 @@ func (b *bench) run(t *testing.T, s als.Step) als.Result {
 	return r
 }
 
+// probe runs reads and their second sources, as the engine does.
+func (b *bench) probe(t *testing.T, steps []als.Step) (rs als.Results) {
+	t.Helper()
+	for _, s := range steps {
+		rs = append(rs, b.run(t, s))
+	}
+	for _, s := range b.c.SecondSources(steps, rs) {
+		rs = append(rs, b.run(t, s))
+	}
+	return rs
+}
+
+// runSteps runs a plan's steps and adds their results to others. After a failure only clean-up steps run.
+func (b *bench) runSteps(t *testing.T, req als.Request, plan als.Plan, rs als.Results) als.Results {
+	t.Helper()
+	broken := false
+	for _, s := range plan.Steps {
+		if broken && !s.Always {
+			continue
+		}
+		r := b.run(t, s.Weighed(req, b.c, rs))
+		rs = append(rs, r)
+		broken = broken || !r.OK() && !s.Tolerate
+	}
+	return rs
+}
+
 // do runs a command on the simulated cluster.
 func (b *bench) do(t *testing.T, text string) (als.Plan, als.Verdict) {
 	t.Helper()
@@ -83,9 +113,7 @@ func (b *bench) do(t *testing.T, text string) (als.Plan, als.Verdict) {
 		if err != nil {
 			return als.Plan{Nothing: err.Error()}, als.Verdict{}
 		}
-		for _, s := range steps {
-			rs = append(rs, b.run(t, s))
-		}
+		rs = b.probe(t, steps)
 	}
 	plan, err := op.Plan(req, b.c, rs)
 	if err != nil {
@@ -94,26 +122,17 @@ func (b *bench) do(t *testing.T, text string) (als.Plan, als.Verdict) {
 	if _, stopped := plan.Stopped(); stopped || plan.Nothing != "" {
 		return plan, als.Verdict{}
 	}
-	broken := false
-	for _, s := range plan.Steps {
-		if broken && !s.Always {
-			continue
-		}
-		r := b.run(t, s.Weighed(req, b.c, rs))
-		rs = append(rs, r)
-		broken = broken || !r.OK() && !s.Tolerate
-	}
+	rs = b.runSteps(t, req, plan, rs)
+	rs = append(rs, b.probe(t, b.c.SecondSources(plan.Steps, rs))...)
 	judge := op.Judge
 	if b.earlier {
+		plan.Earlier.History, plan.Earlier.Roles = plan.Before[state.Subject{Kind: "kato's history"}].Value, plan.Roles
+		plan.Verify = slices.DeleteFunc(plan.Verify, func(s als.Step) bool { return s.Key == "log-after" || s.Key == "supervised-after" })
 		plan.Format, plan.Wants, plan.Before, plan.Roles, judge = 1, nil, nil, nil, op.Conclude
 	}
 	var v als.Verdict
 	for range 300 { // roles are starting for a moment
-		seen := rs
-		for _, s := range plan.Verify {
-			seen = append(seen, b.run(t, s))
-		}
-		if v = judge(req, b.c, plan, seen); v.Outcome != als.Waiting {
+		if v = judge(req, b.c, plan, slices.Concat(rs, b.probe(t, plan.Verify))); v.Outcome != als.Waiting {
 			break
 		}
 	}
@@ -138,19 +157,23 @@ func long(t *testing.T) {
 	}
 }
 
-// profiles returns the generations of kato; with -short only the newest.
+// profiles returns the generations of kato, each in both styles; with -short only the newest.
 func profiles() []string {
 	if testing.Short() {
-		return []string{node.ALS13}
+		return []string{node.ALS13, node.ALS13 + foreign}
 	}
-	return []string{node.ALS10, node.ALS11, node.ALS13}
+	return []string{node.ALS10, node.ALS11, node.ALS13, node.ALS10 + foreign, node.ALS11 + foreign, node.ALS13 + foreign}
 }
 
 func TestLifeOfACluster(t *testing.T) {
-	for _, profile := range profiles() {
-		t.Run(profile, func(t *testing.T) {
+	for _, style := range profiles() {
+		t.Run(style, func(t *testing.T) {
 			t.Parallel()
-			b := newBench(t, profile)
+			b := newBench(t, style)
+			profile, isForeign := strings.CutSuffix(style, foreign)
+			ifRead := func(summary string) string { // Of some foreign answers, alsbot can only show the output.
+				return map[bool]string{false: summary, true: "a layout that alsbot doesn't know"}[isForeign]
+			}
 			b.good(t, "status", "running.")
 			b.good(t, "nodes", "4 nodes.")
 			b.good(t, "version", profile)
@@ -173,8 +196,8 @@ func TestLifeOfACluster(t *testing.T) {
 				b.good(t, "processes", "running.")
 				b.good(t, "roles mysql", "")
 				b.good(t, "info --node 10.0.0.12", "")
-				b.good(t, "inspect", "passed")
-				b.good(t, "history", "action")
+				b.good(t, "inspect", ifRead("passed"))
+				b.good(t, "history", ifRead("action"))
 				b.good(t, "report", "The report is")
 				b.relocate(t)
 				b.quota(t)
@@ -184,10 +207,10 @@ func TestLifeOfACluster(t *testing.T) {
 			must(t, err)
 			must(t, os.WriteFile(home+"/b.tgz", data, 0o600))
 			b.good(t, "import cluster "+home+"/b.tgz", "All roles are running")
-			b.good(t, "upgrade status", "No upgrade is in progress.")
+			b.good(t, "upgrade status", ifRead("No upgrade is in progress."))
 			b.good(t, "upgrade node --node 10.0.0.12", "1 node is at")
 			b.good(t, "upgrade cluster", "4 nodes are at")
-			b.good(t, "upgrade status", "complete")
+			b.good(t, "upgrade status", ifRead("complete"))
 		})
 	}
 }
@@ -207,7 +230,14 @@ func TestARunOfAnEarlierReleaseIsJudgedByTheState(t *testing.T) {
 	for _, text := range []string{"patch install", "patch revert", "stop dea", "start dea", "role add router --node 10.0.0.12", "upgrade cluster"} {
 		ends(text, als.Succeeded)
 	}
-	ends("restart dea", als.Unconfirmed)
+	ends("restart dea", als.Succeeded)
+	archive := b.sim.Home(b.sim.Core) + "/b.tgz"
+	must(t, os.Rename(b.good(t, "export cluster", "is good").Archives[0].Path, archive))
+	ends("import cluster "+archive, als.Succeeded)
+	must(t, b.sim.Fault("pretend", "yes"))
+	ends("restart dea", als.Failed)
+	ends("import cluster "+archive, als.Failed)
+	must(t, b.sim.Fault("pretend", ""))
 	b.relocate(t)
 }
 
@@ -227,7 +257,7 @@ func TestSimulatedLies(t *testing.T) {
 			}
 			must(t, b.sim.Fault("missing", ""))
 			must(t, b.sim.SetRole("10.0.0.12", "dea", "FATAL"))
-			if _, v := b.do(t, "status"); !strings.Contains(v.Summary, "dea on 10.0.0.12 is FATAL") {
+			if _, v := b.do(t, "status"); v.Data.Roles.Down != 1 || !strings.Contains(v.Summary, "dea on 10.0.0.12 is ") {
 				t.Errorf("a role down: %s", v.Summary)
 			}
 		})

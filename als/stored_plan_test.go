@@ -129,9 +129,6 @@ func TestStoredPlanIsJudgedAsBefore(t *testing.T) {
 		}
 		for _, plan := range plans {
 			v := op.Conclude(req, s.Cluster, plan, rs)
-			if plan.Wants == nil && v.Outcome == als.Unconfirmed { // the state alone doesn't tell
-				continue
-			}
 			if v.Outcome != s.Verdict.Outcome || v.Summary != cmp.Or(reworded[s.Verdict.Summary], s.Verdict.Summary) {
 				t.Errorf("format %d: %s: %s\nwas %s: %s", plan.Format, v.Outcome, v.Summary, s.Verdict.Outcome, s.Verdict.Summary)
 			}

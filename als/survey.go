@@ -42,7 +42,7 @@ func ReadSurvey(rs Results, configured Generation) (Generation, string, []kato.N
 		f, _ := trouble(r)
 		return g, version, nil, append(findings, f)
 	}
-	nodes, err := readPart(rs, probeNodes, kato.ReadNodes)
+	nodes, err := nodeListIn(rs, probeNodes)
 	if err != nil && len(nodes) > 0 && !(Cluster{Nodes: nodes}).Micro() { // the nodes that could not be read may be all others
 		return g, version, nodes, append(findings,
 			Finding{Level: Warn, Text: err.Error() + "; alsbot knows only the nodes that it could read, and there may be others",
@@ -53,7 +53,7 @@ func ReadSurvey(rs Results, configured Generation) (Generation, string, []kato.N
 			append(findings, Finding{Level: Warn, Text: err.Error() + "; alsbot knows only the core, and there may be other nodes",
 				Fix: Advise("Run %s on the core by hand and see what it prints.", Typed("kato node list"))})
 	}
-	return g, version, nodes, findings
+	return g, version, nodes, append(findings, twoCores(nodes)...)
 }
 
 var fixGeneration = Advise("Set %s of the cluster in alsbot's config to als10, als11 or als13.", Typed("generation"))

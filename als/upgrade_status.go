@@ -17,6 +17,11 @@ var opUpgradeStatus = Operation{
 	Judge: func(_ Request, c Cluster, _ Plan, rs Results) Verdict {
 		nodes, err := readPart(rs, probeUpgrade, kato.ReadUpgrade)
 		if err != nil {
+			r, _ := rs.find(probeUpgrade, "")
+			known := func(p kato.Progress) bool { return p.Complete() || p.Unfinished() }
+			if shown, only := shownAsItIs(r); only && !slices.ContainsFunc(nodes, known) {
+				return shown
+			}
 			return partRead(err, count(len(nodes), "node"), Verdict{Report: progressTable(nodes)})
 		}
 		if len(nodes) == 0 {
@@ -41,7 +46,7 @@ var opUpgradeStatus = Operation{
 		if len(failed) > 0 {
 			v.Summary = "The upgrade of " + list(failed) + " failed, according to kato. " + v.Summary
 		}
-		if known, err := readStep(rs, probeNodes, kato.ReadNodes); err == nil {
+		if known, err := whole(nodeListIn(rs, probeNodes)); err == nil {
 			c.Nodes = slices.Clone(known)
 			known = slices.DeleteFunc(known, func(n kato.Node) bool {
 				return slices.ContainsFunc(nodes, func(p kato.Progress) bool { return c.machine(p.Node) == n.IP })

@@ -2,10 +2,13 @@ package app
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"net"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"alsbot/als"
 	"alsbot/als/kato"
@@ -25,6 +28,7 @@ type surveyed struct {
 	host       string // of the core, as the config has it
 	nodes      []kato.Node
 	warnings   []error
+	answered   bool // the core was reached, whatever it said
 }
 
 // survey asks a cluster's core for its version, generation and nodes. An error
@@ -32,22 +36,19 @@ type surveyed struct {
 func survey(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster) (surveyed, error) {
 	var seen surveyed
 	seen.host, _, _ = net.SplitHostPort(cl.Core)
-	var results als.Results
-	for _, s := range als.SurveySteps(cl.Kato) {
-		out, status, err := readOnNode(ctx, exec, cfg, cl, nil, s)
-		if err != nil {
-			return seen, err
-		}
-		r := s.Result()
-		r.Exit, r.Output = status, out
-		results = append(results, r)
+	results, err := probeAll(ctx, exec, cfg, cl, als.Cluster{}, als.SurveySteps(cl.Kato))
+	if err != nil {
+		return seen, err
 	}
+	seen.answered = true
 	if cl.Generation != "auto" {
 		seen.generation = als.Generation(cl.Generation)
 	}
 	var findings []als.Finding
 	seen.generation, seen.version, seen.nodes, findings = als.ReadSurvey(results, seen.generation)
-	for _, f := range append(findings, jobs.Strangers(cl, seen.nodes)...) {
+	machines, more := jobs.Machines(cl, seen.nodes)
+	seen.nodes = machines
+	for _, f := range append(findings, more...) {
 		err := fmt.Errorf("%s. %s", f.Text, f.Fix)
 		if f.Level == als.Stop {
 			return seen, err
@@ -56,6 +57,39 @@ func survey(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl
 	}
 	return seen, nil
 }
+
+// cluster returns the surveyed cluster as operations see it.
+func (seen surveyed) cluster(cl config.Cluster) als.Cluster {
+	return als.Cluster{Name: cl.Name, Host: seen.host, Kato: cl.Kato, Generation: seen.generation, Version: seen.version, Nodes: seen.nodes}
+}
+
+// probeAll runs reads at once, and then the second sources of the answers that can't be read. The result of a read that
+// didn't end says why, and the first such reason is also the error.
+func probeAll(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster, cluster als.Cluster,
+	steps []als.Step) (als.Results, error) {
+	if len(steps) == 0 {
+		return nil, nil
+	}
+	results, errs := make(als.Results, len(steps)), make([]error, len(steps))
+	var reads errgroup.Group
+	reads.SetLimit(readsAtOnce)
+	for i, s := range steps {
+		reads.Go(func() error {
+			r := s.Result()
+			if r.Output, r.Exit, errs[i] = readOnNode(ctx, exec, cfg, cl, cluster.Nodes, s); errs[i] != nil {
+				r.Trouble = errs[i].Error()
+			}
+			results[i] = r
+			return nil
+		})
+	}
+	_ = reads.Wait() // The errors are in errs, in the order of the steps.
+	second, _ := probeAll(ctx, exec, cfg, cl, cluster, cluster.SecondSources(steps, results))
+	return append(results, second...), cmp.Or(errs...)
+}
+
+// readsAtOnce is how many kato processes a check starts on a node at the same time.
+const readsAtOnce = 4
 
 // readOnNode runs a read on a node and returns its output and exit status.
 func readOnNode(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster, nodes []kato.Node,

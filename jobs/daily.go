@@ -146,7 +146,7 @@ func (rp *reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, 
 	for _, command := range []string{"status", "patch status", "maintenance status", "history", "backups"} {
 		began := time.Now().UTC().Round(0)
 		v, seen, err := rp.read(ctx, r, c.Name, command)
-		if err == nil && command == "history" {
+		if err == nil && command == "history" && v.Table != nil { // Without a table, the history is empty or in an unknown layout.
 			err = rp.noteOthers(ctx, c, seen[0].Output, ours, since)
 		}
 		if err != nil {

@@ -97,7 +97,8 @@ func (p *planner) buildPlan(ctx context.Context, r runs.Run) (als.Cluster, als.P
 		}
 		cluster.Generation, cluster.Version, cluster.Nodes, findings = als.ReadSurvey(seen, cluster.Generation)
 		c, _ := p.cfg.Cluster(cluster.Name)
-		findings = append(findings, Strangers(c, cluster.Nodes)...)
+		machines, more := Machines(c, cluster.Nodes)
+		cluster.Nodes, findings = machines, append(findings, more...)
 		if surveyed := (als.Plan{Operation: op.Name, Version: p.version, Effect: r.Effect, Findings: findings}); isStopped(surveyed) {
 			return cluster, surveyed, nil
 		}

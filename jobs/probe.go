@@ -31,7 +31,8 @@ func NewProber(cfg *config.Config, exec *executor.Executor) *Prober { return &Pr
 
 // Probe runs read-only steps, several at once and those that are Last after all
 // others, and returns their results in the order of the steps. A node that can't
-// be asked is an error, unless the step tolerates it.
+// be asked is an error, unless the step tolerates it. Where an answer can't be read,
+// the results of its second sources follow.
 func (p *Prober) Probe(ctx context.Context, cluster als.Cluster, steps []als.Step) (als.Results, error) {
 	results := make(als.Results, len(steps))
 	read := func(which func(als.Step) bool) error {
@@ -53,10 +54,22 @@ func (p *Prober) Probe(ctx context.Context, cluster als.Cluster, steps []als.Ste
 		return g.Wait()
 	}
 	err := read(func(s als.Step) bool { return !s.Last })
-	if err == nil {
-		err = read(func(s als.Step) bool { return s.Last })
+	if err != nil {
+		return results, err
 	}
-	return results, err
+	second := p.secondSources(ctx, cluster, steps, results)
+	err = read(func(s als.Step) bool { return s.Last })
+	return append(results, second...), err
+}
+
+// secondSources asks kato in another form for what it has answered unreadably.
+func (p *Prober) secondSources(ctx context.Context, cluster als.Cluster, steps []als.Step, results als.Results) als.Results {
+	more := cluster.SecondSources(steps, results)
+	if len(more) == 0 {
+		return nil
+	}
+	second, _ := p.Probe(ctx, cluster, more) // These probes tolerate every failure, and their results say what went wrong.
+	return second
 }
 
 // probe runs one read-only step over a plain exec, and once more if the
@@ -112,7 +125,8 @@ func (p *Prober) Nodes(ctx context.Context, c config.Cluster) ([]kato.Node, erro
 	}
 	_, _, nodes, findings := als.ReadSurvey(seen, generation)
 	if len(nodes) > 0 {
-		return nodes, nil // one that the config doesn't allow is refused where it is dialled
+		nodes, _ = Machines(c, nodes) // A node that the config doesn't allow is refused where it is dialled.
+		return nodes, nil
 	}
 	for _, f := range findings {
 		err = errors.Join(err, errors.New(f.Text))

@@ -63,6 +63,29 @@ func coreHost(c config.Cluster) string {
 	return host
 }
 
+// Machines makes one node of those that alsbot dials at the same address, so that nothing runs twice on one machine. Its
+// findings say so, and stop for each node that the config doesn't allow.
+func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, found []als.Finding) {
+	at := map[string]int{} // the index in machines, by address
+	for _, n := range nodes {
+		t, _ := Target(c, nodes, n.IP)
+		i, twice := at[t.Addr]
+		if !twice {
+			at[t.Addr], machines = len(machines), append(machines, n)
+			continue
+		}
+		kept, other := machines[i], n
+		if other.IP == als.CoreOf(nodes, coreHost(c)) {
+			kept, other = other, kept
+		}
+		machines[i] = kept.Merge(other)
+		found = append(found, als.Finding{Level: als.Warn, Key: "one-machine", Subjects: []string{kept.IP, other.IP},
+			Text: fmt.Sprintf("alsbot reaches %s and %s at the same address, so they count as one node, %[1]s", kept.IP, other.IP),
+			Fix:  als.Advise("If they are two nodes, correct %s of the cluster in alsbot's config.", als.Typed("addresses"))})
+	}
+	return machines, append(found, Strangers(c, nodes)...)
+}
+
 // Strangers returns a finding that stops for each node that the config doesn't allow: the core of
 // a cluster that was cloned from another one still names the other's nodes.
 func Strangers(c config.Cluster, nodes []kato.Node) (found []als.Finding) {

@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"strings"
 	"testing"
 
 	"alsbot/als"
@@ -35,5 +36,15 @@ func TestLoopbackIsTheCore(t *testing.T) {
 		if err != nil || got.Addr != "10.0.0.10:22" {
 			t.Errorf("%s: %v %v", name, got, err)
 		}
+	}
+}
+
+func TestNodesAtOneAddressAreOneMachine(t *testing.T) {
+	t.Parallel()
+	c := config.Cluster{Name: "prod", Core: "10.0.0.10:22", Addresses: map[string]string{"10.0.0.12": "192.0.2.1:22", "10.1.0.12": "192.0.2.1:22"}}
+	nodes, findings := Machines(c, []kato.Node{{IP: "10.0.0.10", Roles: []string{"base", "primary"}},
+		{IP: "10.0.0.12", Roles: []string{"base", "dea"}}, {IP: "10.1.0.12", Roles: []string{"base", "router"}}})
+	if len(nodes) != 2 || strings.Join(nodes[1].Roles, " ") != "base dea router" || len(findings) != 1 || findings[0].Level != als.Warn {
+		t.Errorf("%+v %+v", nodes, findings)
 	}
 }

@@ -135,6 +135,7 @@ func (w *worker) verify(ctx, probing context.Context, op als.Operation, r runs.R
 	if moved := w.unseen(r); moved != nil {
 		return op.Conclude(r.Request, r.Cluster, *r.Plan, append(results[:len(results):len(results)], moved...)), nil
 	}
+	results = append(results, w.prober.secondSources(probing, r.Cluster, r.Plan.Steps, results)...)
 	until := time.Now().Add(r.Plan.Patience)
 	for {
 		seen, err := w.prober.Probe(probing, r.Cluster, tolerant(r.Plan.Verify))

@@ -28,7 +28,9 @@ func Prompt(tail []byte) (text string, ok bool) {
 var notFound = regexp.MustCompile(`(?i)(^|[:/ ])kato:? (command )?not found$|/kato: No such file or directory$|^env: .*kato.*No such file`)
 
 // Gone reports whether an output says that the node has no kato.
-func Gone(out []byte) bool { return slices.ContainsFunc(Lines(out), notFound.MatchString) }
+func Gone(out []byte) bool {
+	return slices.ContainsFunc(Lines(out), func(l string) bool { return strings.Contains(l, "kato") && notFound.MatchString(l) })
+}
 
 // complaints match the lines with which kato, Ruby and the programs that kato calls report an error.
 var complaints = []*regexp.Regexp{

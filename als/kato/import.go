@@ -45,6 +45,24 @@ func ReadImport(out []byte) (Imported, error) {
 	return in, err
 }
 
+var failure = regexp.MustCompile(`(?i)\b(fail(s|ed|ures?)?|errors?|fatal|abort(ed)?|exception|denied|refused|nok)\b`)
+
+// ImportDoubt says why the report of an import that ReadImport can't read casts doubt on the import: it is empty, is cut
+// off, or has a word of failure. It returns "" if only its layout is unknown.
+func ImportDoubt(out []byte) string {
+	lines := slices.DeleteFunc(Lines(out), isNoise)
+	if len(lines) == 0 {
+		return "kato named nothing that it imported"
+	}
+	if err := Ended(out); err != nil {
+		return err.Error()
+	}
+	if i := slices.IndexFunc(lines, func(l string) bool { return failure.MatchString(l) || doubtful.MatchString(l) }); i >= 0 {
+		return "kato printed " + Quotation(lines[i], 120)
+	}
+	return ""
+}
+
 func (in *Imported) task(text string, well bool) {
 	list := &in.Failed
 	if app := redeployTask.FindStringSubmatch(text); app != nil {

@@ -31,6 +31,37 @@ func SameName(a, b string) bool {
 type Node struct {
 	IP    string   `json:"ip"` // as kato names it
 	Roles []string `json:"roles"`
+	Also  []string `json:"also,omitempty"` // other names of the same machine in kato's list
+}
+
+// Merge returns one node for two entries of kato's list that are the same machine. It keeps the name of n.
+func (n Node) Merge(other Node) Node {
+	n.Also = slices.Concat(n.Also, []string{other.IP}, other.Also)
+	n.Roles = slices.Clone(n.Roles)
+	for _, role := range other.Roles {
+		if !slices.Contains(n.Roles, role) {
+			n.Roles = append(n.Roles, role)
+		}
+	}
+	return n
+}
+
+// oneCore makes one node of all names of the core. A cluster that began as a micro cloud still lists 127.0.0.1, with the
+// roles of that time. Only the entry with the core's own address is kept up to date.
+func oneCore(nodes []Node) []Node {
+	machines := slices.DeleteFunc(slices.Clone(nodes), func(n Node) bool { return IsLoopback(n.IP) })
+	core := slices.IndexFunc(machines, func(n Node) bool { return slices.Contains(n.Roles, "primary") })
+	for _, n := range nodes {
+		switch {
+		case !IsLoopback(n.IP):
+		case core < 0:
+			core, machines = len(machines), append(machines, n)
+		default:
+			machines[core].Also = append(machines[core].Also, n.IP)
+		}
+	}
+	slices.SortFunc(machines, func(a, b Node) int { return ByIP(a.IP, b.IP) })
+	return machines
 }
 
 // ReadNodes reads the output of `kato node list`: a line for each node with
@@ -42,25 +73,34 @@ func ReadNodes(out []byte) ([]Node, error) {
 	err := readLines(out, "the list of nodes", func(line string) bool {
 		ip, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
 		ip = strings.TrimRight(ip, ":,")
-		if !isNodeName(ip) || slices.ContainsFunc(nodes, func(n Node) bool { return n.IP == ip }) {
+		if !isNodeName(ip) || slices.ContainsFunc(nodes, func(n Node) bool { return SameName(n.IP, ip) }) {
 			return false
 		}
-		// Every node has the role base; only a load balancer may stand alone. So a
-		// sentence about a node is no list of roles.
 		roles := strings.FieldsFunc(rest, func(r rune) bool { return strings.ContainsRune(", []", r) })
-		are := (slices.Contains(roles, "base") || slices.Contains(roles, "load_balancer")) &&
-			!slices.ContainsFunc(roles, func(r string) bool { return !RolePattern.MatchString(r) })
+		are := areRoles(roles)
 		if !are {
 			roles = nil
 		}
 		nodes = append(nodes, Node{IP: ip, Roles: roles})
 		return are
 	})
-	slices.SortFunc(nodes, func(a, b Node) int { return ByIP(a.IP, b.IP) })
 	if !slices.ContainsFunc(nodes, func(n Node) bool { return len(n.Roles) > 0 }) {
 		return nil, err
 	}
-	return nodes, err
+	return oneCore(nodes), err
+}
+
+// areRoles tells a list of roles from a sentence about a node. The list has base, which every node has but a load
+// balancer, or else only roles that the product ships.
+func areRoles(words []string) bool {
+	if slices.Contains(words, "base") || slices.Contains(words, "load_balancer") {
+		return allRoleNames(words)
+	}
+	return len(words) > 0 && !slices.ContainsFunc(words, func(w string) bool { _, known := roleProcesses[w]; return !known })
+}
+
+func allRoleNames(words []string) bool {
+	return !slices.ContainsFunc(words, func(w string) bool { return !RolePattern.MatchString(w) })
 }
 
 // Names that kato uses.

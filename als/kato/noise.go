@@ -30,6 +30,14 @@ var noise = []*regexp.Regexp{
 	regexp.MustCompile(`^\d+ (packages can be updated|updates are security updates)\.$`),
 }
 
+// Calm reports whether an answer says something, ends with a whole line, and has no word of bad news. That is all that
+// can be told of an answer in an unknown layout.
+func Calm(out []byte) bool {
+	lines := slices.DeleteFunc(Lines(out), isNoise)
+	_, asks := Prompt(out)
+	return len(lines) > 0 && Ended(out) == nil && !asks && Complaint(out) == "" && !slices.ContainsFunc(lines, alarming.MatchString)
+}
+
 // isNoise reports whether a line says nothing about the cluster.
 func isNoise(line string) bool {
 	l := strings.TrimSpace(line)

@@ -79,7 +79,8 @@ func ReadPatches(out []byte) (PatchList, error) {
 			err = unreadable(out, what)
 		}
 	} else {
-		err = readLines(out, what, list.line)
+		text := patchText{list: &list}
+		err = readLines(out, what, text.line)
 		if err == nil && list.Count != 0 && len(list.Patches) == 0 {
 			err = unreadable(out, what)
 		}
@@ -106,19 +107,40 @@ var (
 	patchCount = regexp.MustCompile(`(?i)^ *(\d+|no) updates? (?:are |is )?available(?: to be installed)?(?: for .*)?\.?$`)
 )
 
-// line reads a line of text: the count, a patch's name, or what is below the name.
-func (l *PatchList) line(line string) bool {
+// noPatches matches the usual ways to say that nothing waits. No sample shows kato's own.
+var noPatches = regexp.MustCompile(`(?i)^ *(` +
+	`(there (are|is) )?(no|0) (new |pending |further |more |known )?(updates?|patch(es)?)( (are|is|were))?` +
+	`( (available|pending|found|needed|required))?( to (be )?(install|apply|applied|installed))?( for [\w .]+)?|` +
+	`((your|this|the) )?((system|cluster|node|everything|stackato|kato) )?(is )?(already )?up[ -]to[ -]date|` +
+	`all (known )?(updates|patches) (are|have been) (already )?(installed|applied)|nothing to (install|update|patch))[.!]? *$`)
+
+// patchText reads the text of `kato patch status`, line by line.
+type patchText struct {
+	list  *PatchList
+	depth int // of the newest patch's name
+}
+
+// line reads the count, a patch's name, or what is below the name.
+func (t *patchText) line(line string) bool {
+	l, depth := t.list, len(line)-len(strings.TrimLeft(line, " "))
+	if noPatches.MatchString(line) {
+		l.Count = 0
+		return true
+	}
 	if m := patchCount.FindStringSubmatch(line); m != nil {
 		l.Count, _ = strconv.Atoi(m[1]) // "no" is 0
 		return true
 	}
-	key, value, _ := strings.Cut(strings.TrimSpace(line), ":")
+	key, value, keyed := strings.Cut(strings.TrimSpace(line), ":")
 	if n := len(l.Patches); n > 0 && l.Patches[n-1].set(key, strings.TrimSpace(value)) {
 		return true
 	}
+	if len(l.Patches) > 0 && depth > t.depth { // Another kato may tell more of a patch, such as its date.
+		return keyed && !alarming.MatchString(line)
+	}
 	m := patchHead.FindStringSubmatch(line)
 	if m != nil {
-		l.Patches = append(l.Patches, Patch{Name: m[1], Description: Printable(m[2], 300)})
+		l.Patches, t.depth = append(l.Patches, Patch{Name: m[1], Description: Printable(m[2], 300)}), depth
 	}
 	return m != nil || patchTitle.MatchString(line)
 }

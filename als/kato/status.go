@@ -2,6 +2,7 @@ package kato
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -68,6 +69,9 @@ func ReadProcesses(out []byte) (Status, error) {
 func readConditions(out []byte, what string) (Status, error) {
 	s, node, role, indent := Status{}, "", "", -1
 	err := readLines(out, what, func(line string) bool {
+		if node == "" && len(s) == 0 && isHeading(line) {
+			return true
+		}
 		words := strings.Fields(strings.TrimPrefix(line, "Node "))
 		for i, w := range words {
 			words[i] = strings.TrimRight(w, ":")
@@ -107,6 +111,18 @@ func readConditions(out []byte, what string) (Status, error) {
 	return s, err
 }
 
+var notInHeadings = regexp.MustCompile(`\d+\.\d+\.\d+\.\d+|[0-9a-f]:[0-9a-f:]|localhost|\d+ of \d`)
+
+// isHeading reports whether a line above a status is only a title: it names no node, role or condition, and has no bad news.
+func isHeading(line string) bool {
+	tells := func(word string) bool {
+		_, role := roleProcesses[word]
+		return role || slices.Contains(conditions, Condition(strings.ToUpper(word)))
+	}
+	words := strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(" :,|[](){}\"", r) })
+	return !isNoise(line) && !notInHeadings.MatchString(line) && !slices.ContainsFunc(words, tells) && Calm([]byte(line+"\n"))
+}
+
 func (s Status) add(node, role string, is Condition) {
 	if s[node] == nil {
 		s[node] = map[string]Condition{}
@@ -115,6 +131,17 @@ func (s Status) add(node, role string, is Condition) {
 		is = Worse(old, is)
 	}
 	s[node][role] = is
+}
+
+// Renamed returns the status with other names for its nodes. Where two names become one, the worse condition counts.
+func (s Status) Renamed(name func(node string) string) Status {
+	out := Status{}
+	for _, node := range s.Nodes("") {
+		for role, is := range s[node] {
+			out.add(name(node), role, is)
+		}
+	}
+	return out
 }
 
 // Of returns the condition of a role on a node, or Unknown if the status lacks
@@ -161,7 +188,7 @@ func (s Status) Lacks(nodes []Node) (absent, missing []string) {
 			continue
 		}
 		for _, role := range n.Roles {
-			if _, has := seen[role]; !has {
+			if _, has := seen[role]; !has && role != "base" { // Not every kato has to show the role that all nodes have.
 				missing = append(missing, role+" on "+n.IP)
 			}
 		}

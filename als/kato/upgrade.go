@@ -19,6 +19,12 @@ type Progress struct {
 // node's own version proves it.
 func (p Progress) Complete() bool { return p.State == "complete" || p.State == "completed" }
 
+// Unfinished reports whether kato says that the node's upgrade goes on or went wrong. An unknown word is neither
+// this nor Complete.
+func (p Progress) Unfinished() bool {
+	return p.State == "in progress" || p.State == "pending" || alarming.MatchString(p.State)
+}
+
 var (
 	upgradeLine = regexp.MustCompile(`(?i)^([0-9a-f.:]+?):?\s+([a-z][a-z -]*?)(?:\s+\((.*)\))?(?:\s+(\d[\d.]*)\s*->\s*(\d[\d.]*))?$`)
 	upgradeNone = regexp.MustCompile(`(?i)^no upgrade (is )?(in progress|running|pending)\.?$`)
@@ -41,14 +47,32 @@ func ReadUpgrade(out []byte) (nodes []Progress, err error) {
 	return nodes, err
 }
 
+var versionWord = regexp.MustCompile(`^\(?v?(\d+(?:\.\d+){1,3})[.,)]?$`)
+
+// versionsIn returns the words of an answer that may be a version, each once.
+func versionsIn(out []byte) (found []string) {
+	for word := range strings.FieldsSeq(strings.Join(slices.DeleteFunc(Lines(out), isNoise), " ")) {
+		if m := versionWord.FindStringSubmatch(word); m != nil && isVersion(m[1]) && !slices.Contains(found, m[1]) {
+			found = append(found, m[1])
+		}
+	}
+	return found
+}
+
+// isVersion tells a version from an address. Only the versions of ALS's images have four parts, as 1.1.0.19 has.
+func isVersion(number string) bool { return !IsIP(number) || strings.HasPrefix(number, "1.") }
+
 var versionIn = regexp.MustCompile(`^(?:[A-Za-z]+ )*v?(\d+(?:\.\d+){1,3})\.?$`)
 
-// ReadVersion reads the output of `kato version`: one line that ends with a
-// number with one to three dots, as in 1.3, 3.4.2 and 1.1.0.19.
+// ReadVersion reads the output of `kato version`: a number with one to three dots, as in 1.3, 3.4.2 and 1.1.0.19. Other
+// words may stand around it, if they have no bad news and no second such number.
 func ReadVersion(out []byte) (version string, err error) {
+	if found := versionsIn(out); len(found) == 1 && Calm(out) {
+		return found[0], nil
+	}
 	err = readLines(out, "kato's version", func(line string) bool {
 		m := versionIn.FindStringSubmatch(strings.TrimSpace(line))
-		if m == nil || version != "" || IsIP(m[1]) && !strings.HasPrefix(m[1], "1.") { // 1.1.0.19 is the version of an image
+		if m == nil || version != "" || !isVersion(m[1]) || alarming.MatchString(line) {
 			return false
 		}
 		version = m[1]
