@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"os"
 	"os/user"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -268,6 +269,7 @@ func (c *checker) cluster(ctx context.Context, exec *executor.Executor, cfg *con
 		return
 	}
 	c.say("ok", "@"+cl.Name, "kato %s, generation %s, %d nodes", seen.version, seen.generation, len(seen.nodes))
+	c.answers(ctx, exec, cfg, cl, seen)
 	for _, n := range seen.nodes {
 		c.node(ctx, exec, cfg, cl, seen.nodes, n.IP)
 	}
@@ -334,20 +336,12 @@ func (c *checker) node(ctx context.Context, exec *executor.Executor, cfg *config
 // preconditions runs the checks that several operations share. An unmet one is
 // a warning: the operations that need it refuse.
 func (c *checker) preconditions(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster, seen surveyed) {
-	cluster := als.Cluster{Name: cl.Name, Host: seen.host, Kato: cl.Kato, Generation: seen.generation, Version: seen.version, Nodes: seen.nodes}
+	cluster := seen.cluster(cl)
 	var rs als.Results
 	for _, need := range als.Preconditions(cluster) {
-		for _, s := range need.Probes(cluster) {
-			if _, had := rs.Find(s.ResultKey(), s.Node); had {
-				continue
-			}
-			r := s.Result()
-			var err error
-			if r.Output, r.Exit, err = readOnNode(ctx, exec, cfg, cl, seen.nodes, s); err != nil {
-				r.Trouble = err.Error()
-			}
-			rs = append(rs, r)
-		}
+		asked := func(s als.Step) bool { _, had := rs.Find(s.ResultKey(), s.Node); return had }
+		more, _ := probeAll(ctx, exec, cfg, cl, cluster, slices.DeleteFunc(need.Probes(cluster), asked)) // The finding says what failed.
+		rs = append(rs, more...)
 		what := "@" + cl.Name + " " + need.Node
 		if f, amiss := need.Finding(cluster, rs); amiss {
 			c.say("warn", what, "%s", strings.TrimSpace(f.Text+". "+f.Fix.Text))

@@ -30,8 +30,8 @@ type Patient struct {
 }
 
 // Doctor returns a report for people who look for a mistake in alsbot or its
-// setup. It masks secrets, says what it leaves out, and changes no record. With
-// connect, it also asks Slack and every node.
+// setup. It masks secrets, says what it leaves out, and changes no record. It
+// asks each cluster's core for kato's answers, and with connect also Slack and every node.
 func Doctor(ctx context.Context, p Patient, connect bool) string {
 	r := &sections{}
 	r.WriteString("A report of `alsbot doctor`. Secrets are masked; hosts, channels and people are not: read it before you share it.\n")
@@ -45,6 +45,7 @@ func Doctor(ctx context.Context, p Patient, connect bool) string {
 	var checked strings.Builder
 	Check(ctx, p.Config, connect, PrintChecks(&checked))
 	r.section("Check", checked.String(), nil)
+	r.section("Answers of kato that alsbot doesn't understand", unreadAnswers(ctx, p.Config), nil)
 	text, err = storeFiles(p.Config.Store.Path)
 	r.section("Files of the store", text, err)
 	figures, err := p.Ask(ctx, "/metrics")

@@ -23,8 +23,9 @@ func (c *cli) doctor() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "doctor [FILE]", Short: "write a report for a bug report: versions, config, store, last errors; no secrets",
 		Long: "Write a text file to attach to a bug report. It has the versions, the config with its secrets masked, what `alsbot check` finds,\n" +
-			"and the metrics and last errors of the running bot. Without a running bot it reads the store. It names your hosts, channels and\n" +
-			"people's Slack IDs: read it before you share it. Run it as the bot's user or as root. It never overwrites a file. Use - as FILE for stdout.",
+			"and the metrics and last errors of the running bot. Without a running bot it reads the store. It also runs kato's read-only\n" +
+			"commands on each core, and adds the answers that alsbot doesn't understand. It names your hosts, channels and people's Slack IDs:\n" +
+			"read it before you share it. Run it as the bot's user or as root. It never overwrites a file. Use - as FILE for stdout.",
 		Example: "  alsbot doctor\n  alsbot doctor --connect /tmp/report.txt",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -291,7 +291,7 @@ func (c *cli) check() *cobra.Command {
 				switch {
 				case asJSON:
 					found = append(found, c)
-				case c.Result == "ok" && connect && !verbose:
+				case c.Result == "ok" && connect && !verbose && !strings.HasSuffix(c.What, app.KatoAnswers):
 					well++
 				default:
 					line(c)

@@ -49,12 +49,13 @@ func run(ctx context.Context, args []string) error {
 	listen := flags.String("listen", "127.0.0.1:8080", "where the page is served; loopback only")
 	replicas := flags.Bool("replicas", false, "run three bots on an etcd of three members, which has to be installed")
 	profile := flags.String("profile", node.ALS13, "the cluster's kato: als10, als11 or als13")
+	foreign := flags.Bool("foreign", false, "have kato print in layouts that alsbot doesn't know")
 	if err := flags.Parse(args); errors.Is(err, flag.ErrHelp) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	return demo(ctx, *listen, *profile, *replicas)
+	return demo(ctx, scene.Options{Listen: *listen, Profile: *profile, Foreign: *foreign}, *replicas)
 }
 
 // bot runs alsbot serve. The demo starts it as a process of its own.
@@ -97,7 +98,8 @@ approval: {break_glass: [restart]}
 notices: [{channel: ` + scene.Elsewhere + `, owners_of: [prod]}]
 `
 
-func demo(ctx context.Context, listen, profile string, replicas bool) error {
+// demo runs the scene, of which the flags have chosen the address and the kato.
+func demo(ctx context.Context, chosen scene.Options, replicas bool) error {
 	dir, err := os.MkdirTemp("", "alsdemo-")
 	if err != nil {
 		return fmt.Errorf("making the demo's directory: %w", err)
@@ -110,12 +112,13 @@ func demo(ctx context.Context, listen, profile string, replicas bool) error {
 		}
 	}
 	d.scene, err = scene.Start(scene.Options{
-		Dir: dir, Listen: listen, Profile: profile, Pace: pace, Extra: extra, Reads: "private",
+		Dir: dir, Listen: chosen.Listen, Profile: chosen.Profile, Foreign: chosen.Foreign,
+		Pace: pace, Extra: extra, Reads: "private",
 		Suggest: suggest, Controls: d.controls(), Hints: hints,
 	})
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return fmt.Errorf("%s is in use: choose another address, as in `alsbot demo --listen 127.0.0.1:8081` "+
-			"or make demo DEMO='--listen 127.0.0.1:8081': %w", listen, err)
+			"or make demo DEMO='--listen 127.0.0.1:8081': %w", chosen.Listen, err)
 	}
 	if err != nil {
 		return err

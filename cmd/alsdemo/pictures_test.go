@@ -53,7 +53,7 @@ func shoot(t *testing.T) film {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- demo(ctx, address, node.ALS13, false) }()
+	go func() { ended <- demo(ctx, scene.Options{Listen: address, Profile: node.ALS13}, false) }()
 	t.Cleanup(func() {
 		stop()
 		if err := <-ended; err != nil {
