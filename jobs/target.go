@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -45,10 +46,14 @@ func Target(c config.Cluster, nodes []kato.Node, node string) (executor.Target, 
 
 // core returns how the core of a cluster is reached.
 func core(c config.Cluster) executor.Target {
+	var keys []string
+	for _, b := range c.Bastions {
+		keys = append(keys, cmp.Or(b.IdentityFile, c.IdentityFile))
+	}
 	return executor.Target{
 		Addr: c.Core, User: c.User, IdentityFile: c.IdentityFile, KnownHosts: c.KnownHosts,
 		Via: c.Via, RunAs: c.RunAs, Legacy: c.LegacySSH, RunsDir: c.RunsDir,
-	}
+	}.Through(keys...)
 }
 
 // coreHost returns the name by which kato may know a cluster's core: that of the node whose
