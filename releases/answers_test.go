@@ -1,10 +1,10 @@
 package releases
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,6 +19,7 @@ type exchange struct {
 	Method  string `json:"method"`
 	Path    string `json:"path"` // {RUN} is the run that the command has asked for just before
 	Body    string `json:"body,omitempty"`
+	Version string `json:"version,omitempty"` // that the command line says
 	// Needs are the fields without which the command prints something else.
 	Needs []string `json:"needs,omitempty"`
 	// Kinds are the kinds of value that it can read. It fails on any other.
@@ -30,49 +31,63 @@ func TestEarlierCommandLinesAreAnswered(t *testing.T) {
 	for _, release := range releases(t) {
 		t.Run(release, func(t *testing.T) {
 			var all []exchange
-			b, err := os.ReadFile(filepath.Join(release, "answers.json"))
-			if err != nil {
+			if err := json.Unmarshal([]byte(text(t, filepath.Join(release, "answers.json"))), &all); err != nil {
 				t.Fatal(err)
 			}
-			if err := json.Unmarshal(b, &all); err != nil {
-				t.Fatal(err)
-			}
-			s := play(t, release)
-			s.start()
-			asked := ""
-			for _, e := range all {
-				if strings.Contains(e.Path, "{RUN}") {
-					s.reaches(asked)
-				}
-				status, answer, err := s.request(e.Method, strings.ReplaceAll(e.Path, "{RUN}", asked), e.Body)
-				s.check(err)
-				if status != 200 {
-					t.Errorf("%s: %s %s: %d %s", e.Command, e.Method, e.Path, status, answer)
-					continue
-				}
-				if e.Kinds == nil {
-					continue
-				}
-				var v any
-				s.check(json.Unmarshal(answer, &v))
-				if got, ok := v.(map[string]any); ok && e.Path == "/ask" {
-					asked, _ = got["Run"].(string)
-				}
-				now := kindsOf(v)
-				for _, field := range e.Needs {
-					if now[field] == nil {
-						t.Errorf("%s: %s %s has no %s", e.Command, e.Method, e.Path, field)
-					}
-				}
-				for field, kind := range e.Kinds {
-					for is := range now[field] {
-						if is != kind && is != "null" {
-							t.Errorf("%s: %s %s has %s as %s: it reads %s", e.Command, e.Method, e.Path, field, is, kind)
-						}
-					}
-				}
-			}
+			audits := slices.DeleteFunc(slices.Clone(all), func(e exchange) bool { return !e.aboutAudit() })
+			t.Run("runs", func(t *testing.T) { play(t, release).replay(slices.DeleteFunc(all, exchange.aboutAudit)) })
+			t.Run("audit", func(t *testing.T) { playAsRecorded(t, release).replay(audits) })
 		})
+	}
+}
+
+// aboutAudit reports whether an exchange needs a store whose times weren't moved: moved times don't match the audit log.
+func (e exchange) aboutAudit() bool { return strings.HasPrefix(e.Command, "audit ") }
+
+// replay starts the bot, sends it the requests of a command line, and checks each answer.
+func (s *stage) replay(all []exchange) {
+	if len(all) == 0 {
+		s.t.Fatal("the release has no recorded requests of this kind")
+	}
+	s.start()
+	asked := ""
+	for _, e := range all {
+		if strings.Contains(e.Path, "{RUN}") {
+			s.reaches(asked)
+		}
+		got := s.send("unix", s.path("alsbot.sock"), e.Method, strings.ReplaceAll(e.Path, "{RUN}", asked), e.Body, e.Version)
+		s.check(got.err)
+		if got.status != 200 {
+			s.t.Errorf("%s: %s %s: %d %s", e.Command, e.Method, e.Path, got.status, got.body)
+			continue
+		}
+		if e.Kinds == nil {
+			continue
+		}
+		var v any
+		s.check(json.Unmarshal(got.body, &v))
+		if answer, ok := v.(map[string]any); ok && e.Path == "/ask" {
+			asked, _ = answer["Run"].(string)
+		}
+		e.understands(s.t, v)
+	}
+}
+
+// understands fails the test unless the command line can read an answer and finds in it what it needs.
+func (e exchange) understands(t *testing.T, answer any) {
+	t.Helper()
+	now := kindsOf(answer)
+	for _, field := range e.Needs {
+		if now[field] == nil {
+			t.Errorf("%s: %s %s has no %s", e.Command, e.Method, e.Path, field)
+		}
+	}
+	for field, kind := range e.Kinds {
+		for is := range now[field] {
+			if is != kind && is != "null" {
+				t.Errorf("%s: %s %s has %s as %s: it reads %s", e.Command, e.Method, e.Path, cmp.Or(field, "its answer"), is, kind)
+			}
+		}
 	}
 }
 

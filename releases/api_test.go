@@ -42,11 +42,7 @@ func TestNoGoNameIsLost(t *testing.T) {
 // lines returns the lines of a file that has at least one.
 func lines(t *testing.T, file string) []string {
 	t.Helper()
-	content, err := os.ReadFile(file)
-	if err != nil || len(content) == 0 {
-		t.Fatalf("%s is empty or can't be read: %v", file, err)
-	}
-	return strings.Split(strings.TrimSpace(string(content)), "\n")
+	return find(t, `(?m)^(.+)$`, text(t, file))
 }
 
 // exportedNames returns the type of every exported name, field and method of the shipped packages, and which names are

@@ -28,6 +28,7 @@ func TestOldButtonsAct(t *testing.T) {
 			unknown.Blocks = regexp.MustCompile(`"action_id":\s*"cancel"`).ReplaceAll(unknown.Blocks, []byte(`"action_id":"nonsense"`))
 			refused := s.pressOld(unknown, "nonsense")
 			for _, action := range slices.Sorted(maps.Keys(old)) {
+				hasEffectTest(t, action)
 				if answer := s.pressOld(old[action], action); answer == refused {
 					t.Errorf("%s: %s", action, answer)
 				}

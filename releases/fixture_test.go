@@ -22,11 +22,19 @@ import (
 	"alsbot/sim/workspace"
 )
 
-// releases lists the fixtures: each is a directory. With -short it is only the oldest, which has the longest way.
-func releases(t *testing.T) (names []string) {
+// releases lists the fixtures to play. With -short it is only the oldest, which has the longest way.
+func releases(t *testing.T) []string {
 	if testing.Short() {
 		return []string{"2026-11-24"}
 	}
+	return allReleases(t)
+}
+
+// typical is the fixture for tests that need only one.
+const typical = "1.0.0"
+
+// allReleases lists the fixtures: each is a directory.
+func allReleases(t *testing.T) (names []string) {
 	entries, err := os.ReadDir(".")
 	if err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -22,6 +23,7 @@ type desk struct {
 
 type heard struct {
 	method, path, body string
+	version            string
 	status             int
 	answer             []byte
 	instead            []byte // the answer that the desk gives alone
@@ -34,14 +36,15 @@ func (d *desk) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	path := r.URL.RequestURI()
 	i := slices.IndexFunc(d.heard, func(h heard) bool { return h.method == r.Method && h.path == path })
 	if !d.alone {
-		status, answer, err := d.s.request(r.Method, path, string(body))
-		if err != nil {
-			status = http.StatusBadGateway
+		version := r.Header.Get(versionHeader)
+		got := d.s.send("unix", d.s.path("alsbot.sock"), r.Method, path, string(body), version)
+		if got.err != nil {
+			got.status = http.StatusBadGateway
 		}
 		if i < 0 {
 			i, d.heard = len(d.heard), append(d.heard, heard{})
 		}
-		d.heard[i] = heard{r.Method, path, string(body), status, answer, answer} // of several looks at a run, the last
+		d.heard[i] = heard{r.Method, path, string(body), version, got.status, got.body, got.body} // of several looks at a run, the last
 	}
 	if i < 0 {
 		w.WriteHeader(http.StatusNotFound)
@@ -50,6 +53,9 @@ func (d *desk) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(d.heard[i].status)
 	_, _ = w.Write(d.heard[i].instead) // the command line may have ended
 }
+
+// ages matches what a command prints differently each second, whatever the answer was.
+var ages = regexp.MustCompile(`age=\d+s|is \S+ old`)
 
 // learn runs a command of the release and finds out, by taking fields away and by changing their
 // kinds, what the command relies on in the bot's answers.
@@ -65,7 +71,8 @@ func (s *stage) learn(args ...string) (all []exchange) {
 	s.check(err)
 	s.check(os.WriteFile(s.path("desk.yaml"), []byte(strings.Replace(string(config), "alsbot.sock", "desk.sock", 1)), 0o600))
 	said := func() string {
-		out, err := s.command(append(slices.Clone(args), "--config", s.path("desk.yaml"))...).CombinedOutput()
+		out, err := s.command(slices.Insert(slices.Clone(args), 1, "--config="+s.path("desk.yaml"))...).CombinedOutput()
+		out = ages.ReplaceAll(out, nil)
 		if err != nil {
 			return string(out) + err.Error()
 		}
@@ -79,7 +86,7 @@ func (s *stage) learn(args ...string) (all []exchange) {
 	normal, run := said(), ""
 	for i := range d.heard {
 		h := &d.heard[i]
-		e := exchange{Command: strings.Join(args, " "), Method: h.method, Path: h.path, Body: h.body}
+		e := exchange{Command: strings.Join(args, " "), Method: h.method, Path: h.path, Body: h.body, Version: h.version}
 		if run != "" {
 			e.Path = strings.ReplaceAll(e.Path, run, "{RUN}")
 		}
@@ -89,6 +96,9 @@ func (s *stage) learn(args ...string) (all []exchange) {
 				run, _ = got["Run"].(string)
 			}
 			e.Kinds = map[string]string{}
+			if v != nil {
+				e.Kinds[""] = kindOf(v)
+			}
 			try := func(field string, put any) bool {
 				h.instead, err = json.Marshal(changed(v, field, put))
 				s.check(err)
@@ -114,7 +124,7 @@ func (s *stage) learn(args ...string) (all []exchange) {
 					}
 					e.Kinds[field] = kind
 					switch {
-					case slices.ContainsFunc(unseen, within):
+					case slices.ContainsFunc(unseen, within), slices.Contains(args, "--json") && !s.documentedInDaily(field):
 					case try(field, nil):
 						e.Needs = append(e.Needs, field)
 					default:
@@ -126,4 +136,11 @@ func (s *stage) learn(args ...string) (all []exchange) {
 		all = append(all, e)
 	}
 	return all
+}
+
+// documentedInDaily reports whether a field of a run leads to something that `daily --json` is documented to print.
+func (s *stage) documentedInDaily(field string) bool {
+	known := append(documentedWords(s.t, "daily"), "verdict", "data", "night")
+	names := strings.FieldsFunc(field, func(r rune) bool { return strings.ContainsRune(".[]", r) })
+	return !slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(known, name) })
 }

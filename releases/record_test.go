@@ -78,25 +78,98 @@ func TestRecord(t *testing.T) {
 		}
 		manifest, _ := s.cli("manifest")
 		f.installed(committed(t, "deploy/alsbot.service"), []byte(manifest))
-		write(t, "outside.txt", []byte(strings.Join(slices.Sorted(maps.Keys(f)), "\n")+"\n"))
+		write(t, "outside.txt", f.sorted())
+	})
+	t.Run("behaviour", func(t *testing.T) {
+		example := string(committed(t, "config.example.yaml"))
+		defaults, f := defaultsAt(t, commit, example), behaviourOf(t, old, example)
+		f.defaults(t, defaults)
+		write(t, "behaviour.txt", f.sorted())
 	})
 	t.Run("answers", func(t *testing.T) {
-		s := play(t, release)
-		s.program = old
-		s.start()
-		var all []exchange
-		runs := s.runs()
-		export := slices.IndexFunc(runs, func(r record) bool { return r.State == "succeeded" && strings.HasPrefix(r.Text, "export cluster") })
-		for _, args := range [][]string{
-			{"runs"}, {"output", runs[export].ID}, {"do", "version @prod"}, {"reconcile"}, {"snapshot", "copy.db"}, {"daily"},
-			{"nagios", "backup", "--cluster", "prod"}, {"nagios", "patches", "--cluster", "prod"}, {"nagios", "roles", "--cluster", "prod"}, {"nagios", "alsbot", "--cluster", "prod"},
-		} {
-			all = append(all, s.learn(args...)...)
+		b, err := json.MarshalIndent(exchangesOf(t, release, old), "", "\t")
+		if err != nil {
+			t.Fatal(err)
 		}
-		b, err := json.MarshalIndent(all, "", "\t")
-		s.check(err)
 		write(t, "answers.json", append(b, '\n'))
 	})
+	t.Run("names", func(t *testing.T) { // of the work tree, which is at the release's commit
+		f := facts{}
+		for _, line := range lines(t, releasedAPI) {
+			f[line] = true
+		}
+		names, _ := exportedNames(t)
+		for name, kind := range names {
+			f.add("%s %s", name, kind)
+		}
+		if err := os.WriteFile(releasedAPI, f.sorted(), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	})
+}
+
+func (f facts) sorted() []byte { return []byte(strings.Join(slices.Sorted(maps.Keys(f)), "\n") + "\n") }
+
+// exchangesOf returns what the command line of a release sends to its own bot, and what it relies on in the answers.
+func exchangesOf(t *testing.T, release, program string) (all []exchange) {
+	t.Run("runs", func(t *testing.T) {
+		s := play(t, release)
+		s.program = program
+		s.start()
+		runs := s.runs()
+		export := runs[slices.IndexFunc(runs, func(r record) bool { return r.State == "succeeded" && r.Text == "export cluster @prod" })].ID
+		commands := [][]string{
+			{"runs"}, {"output", export}, {"do", "version @prod"}, {"reconcile"}, {"snapshot", "copy.db"}, {"daily"}, {"daily", "--json"},
+			{"backup", "cat", export}, {"check"}, {"doctor", "-"}, {"__complete", "do", "restart", "@prod", ""},
+		}
+		for _, check := range []string{"backup", "patches", "roles", "alsbot"} {
+			commands = append(commands, []string{"nagios", check, "--cluster", "prod"})
+		}
+		for _, args := range append(commands, []string{"reload"}) { // the last one, because the bot is away after it
+			all = append(all, s.learn(args...)...)
+		}
+	})
+	t.Run("audit", func(t *testing.T) {
+		s := playAsRecorded(t, release)
+		s.program = program
+		s.start()
+		all = slices.Concat(all, s.learn("audit", "verify"), s.learn("audit", "export"))
+	})
+	return all
+}
+
+// printsConfig is a program that prints a config as the package config beside it understands it.
+const printsConfig = `package main
+
+import ("fmt"; "os"; "alsbot/config")
+
+func main() {
+	cfg, err := config.LoadWithoutSecrets(os.Args[1], nil)
+	if err != nil {
+		panic(err)
+	}
+	if printer, ok := any(cfg).(interface{ Masked() (string, error) }); ok { // the first release can't print its config
+		text, err := printer.Masked()
+		if err != nil {
+			panic(err)
+		}
+		fmt.Print(text)
+	}
+}
+`
+
+// defaultsAt is todaysDefaults for the source of a commit.
+func defaultsAt(t *testing.T, commit, example string) string {
+	t.Helper()
+	file := writeLeastConfig(t, example)
+	const script = `git archive "$1" | tar -x -C "$2"; cd "$2"; mkdir printer; cat >printer/main.go; go run ./printer "$3"`
+	cmd := exec.CommandContext(t.Context(), "sh", "-ec", script, "sh", commit, t.TempDir(), file)
+	cmd.Dir, cmd.Stdin, cmd.Stderr = "..", strings.NewReader(printsConfig), t.Output()
+	printed, err := cmd.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.ReplaceAll(string(printed), filepath.Dir(file), "DIR")
 }
 
 // build returns the program of a commit.

@@ -16,6 +16,7 @@ import (
 
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/store"
 )
 
 // place is where every fixture was recorded, and is played again. Steps name paths below it,
@@ -30,6 +31,7 @@ var program string
 
 func TestMain(m *testing.M) {
 	node.Main()
+	store.CheckMain()
 	os.Exit(run(m))
 }
 
@@ -75,6 +77,7 @@ type stage struct {
 	*scene.Scene
 	t       *testing.T
 	program string
+	http    string // where the bot listens for Slack; "" in Socket Mode
 	bot     *exec.Cmd
 	ended   chan error
 
@@ -132,11 +135,13 @@ func (s *stage) start(args ...string) {
 			s.t.Fatalf("the bot has ended: %v\n%s", err, s.log())
 		default:
 		}
-		c, err := new(net.Dialer).DialContext(s.t.Context(), "unix", s.path("alsbot.sock"))
-		if err == nil {
-			_ = c.Close()
+		if status, _, err := s.request(http.MethodGet, "/runs?n=1", ""); err != nil || status != http.StatusOK {
+			return false
 		}
-		return err == nil && s.Workspace.Sockets() > 0
+		if s.http != "" {
+			return s.send("tcp", s.http, http.MethodGet, "/", "", "").err == nil
+		}
+		return s.Workspace.Sockets() > 0
 	})
 }
 
@@ -189,19 +194,40 @@ func (s *stage) await(what string, cond func() bool) {
 	}
 }
 
-// request sends a request to the bot's socket, as its command line does.
+// request sends a request to the bot's socket, as the command lines of early releases do.
 func (s *stage) request(method, path, body string) (status int, answer []byte, err error) {
-	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, "unix", s.path("alsbot.sock"))
-	}}}
+	got := s.send("unix", s.path("alsbot.sock"), method, path, body, "")
+	return got.status, got.body, got.err
+}
+
+// response is what one of the bot's listeners has answered.
+type response struct {
+	status int
+	allow  string // the methods of the route, if the request had another one
+	body   []byte
+	err    error
+}
+
+// versionHeader is where command lines from 1.0.0 on say their version.
+const versionHeader = "Alsbot-Version"
+
+// send sends a request to one of the bot's listeners. version is that of the command line, or "" if it says none.
+func (s *stage) send(network, address, method, path, body, version string) response {
+	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
+	client := http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: dial}}
 	req, err := http.NewRequestWithContext(s.t.Context(), method, "http://alsbot"+path, strings.NewReader(body))
 	if err != nil {
-		return 0, nil, err
+		return response{err: err}
+	}
+	if version != "" {
+		req.Header.Set(versionHeader, version)
 	}
 	resp, err := client.Do(req)
 	if err != nil {
-		return 0, nil, err
+		return response{err: err}
 	}
-	answer, err = io.ReadAll(resp.Body)
-	return resp.StatusCode, answer, errors.Join(err, resp.Body.Close())
+	answer, err := io.ReadAll(resp.Body)
+	return response{resp.StatusCode, resp.Header.Get("Allow"), answer, errors.Join(err, resp.Body.Close())}
 }

@@ -6,15 +6,22 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
+
+	"alsbot/runs"
+	"alsbot/store"
 )
 
 // kept are the buckets of which no release loses a record.
 var kept = []string{"runs", "approvals", "schedules", "slots", "backups", "audit", "installation"}
+
+// rewritten are the buckets that a migration may change or drop. A kept one comes here only together with a test of its migration.
+var rewritten = []string{"\x00store"}
 
 // records are the values of a store, by bucket and key.
 type records map[string]map[string][]byte
@@ -47,60 +54,93 @@ func stored(t *testing.T, file string) records {
 	return all
 }
 
-// The newest program opens the store of every release, and loses nothing of it.
+// The newest program opens the store of every release, and loses no value of it.
 func TestStoreOpensWhole(t *testing.T) {
 	for _, release := range releases(t) {
 		t.Run(release, func(t *testing.T) {
 			takePlace(t)
 			age := unpack(t, filepath.Join(release, "store.tgz"))
 			s := set(t, release)
-			if out, err := s.command("audit", "verify", "--config", s.Config).CombinedOutput(); err != nil {
-				t.Errorf("alsbot audit verify: %v\n%s", err, out)
-			}
+			s.succeeds("audit", "verify")
 			db := s.path("alsbot.db")
 			rejuvenate(t, db, age)
 			before := stored(t, db)
-			s.start()
-			s.compareRuns(before["runs"])
-			s.kill()
-			after := stored(t, db)
-			const meta, schema = "\x00store", "schema"
-			if was := string(before[meta][schema]); was != string(after[meta][schema]) {
-				if copies := stored(t, db+".schema-"+was); !reflect.DeepEqual(copies, before) {
-					t.Error("the copy from before the migration is another store")
-				}
-			}
 			for _, bucket := range kept {
 				if len(before[bucket]) == 0 {
 					t.Errorf("the fixture has nothing in %s", bucket)
 				}
-				for key := range before[bucket] {
-					if after[bucket][key] == nil {
-						t.Errorf("%s has lost %s", bucket, key)
-					}
+			}
+			for _, lost := range before.losses(s.migrated(db)) {
+				if !slices.Contains(rewritten, lost.bucket) {
+					t.Errorf("after the migrations, %s", lost)
+				}
+			}
+			s.editConfig("daily: 1", "daily: 0") // retention then removes no backup
+			s.start()
+			s.compareRuns(before["runs"])
+			s.compareBackups(before["backups"])
+			s.kill()
+			after := stored(t, db)
+			if before.schema() != after.schema() && !reflect.DeepEqual(stored(t, db+".schema-"+before.schema()), before) {
+				t.Error("the copy from before the migration is another store")
+			}
+			for _, lost := range before.losses(after) {
+				if slices.Contains(kept, lost.bucket) && !before.mayChange(lost) {
+					t.Errorf("after the bot has run, %s", lost)
 				}
 			}
 		})
 	}
 }
 
+// migrated returns the records of a copy of the store after today's migrations, and nothing else, have worked on it.
+func (s *stage) migrated(db string) records {
+	file := filepath.Join(s.t.TempDir(), "copy.db")
+	s.check(os.WriteFile(file, []byte(text(s.t, db)), 0o600))
+	st, err := store.OpenBolt(file, store.Ballast(0), store.Migrations(runs.Migrations()...))
+	s.check(err)
+	s.check(st.Close())
+	return stored(s.t, file)
+}
+
+// mayChange reports whether a value may be another one after the bot has run: open runs go on, and so do schedules.
+func (r records) mayChange(l loss) bool {
+	switch {
+	case l.field == "": // the record is gone
+	case slices.Contains(rewritten, l.bucket):
+		return true
+	case l.bucket == "runs", l.bucket == "approvals":
+		var run record
+		return json.Unmarshal(r["runs"][l.key], &run) == nil && !run.ended()
+	case l.bucket == "schedules":
+		return slices.Contains([]string{".last", ".run", ".good"}, l.field)
+	}
+	return false
+}
+
 // compareRuns holds what the bot says of ended runs against their old records.
-func (s *stage) compareRuns(records map[string][]byte) {
+func (s *stage) compareRuns(old map[string][]byte) {
 	type step struct {
 		ID   string
 		Step struct {
-			Node string
-			Argv []string
+			Name, Node string
+			Argv       []string
 		}
 		Exit *int
+		Size int64
 	}
 	type run struct {
-		ID, Text, State string
-		By              struct{ Source, ID string }
-		Asked, Ended    time.Time
-		Steps           []step
+		ID, Text, Effect, State, Trouble string
+		By                               struct{ Source, ID, Handle string }
+		Asked, Queued, Started, Ended    time.Time
+		Steps                            []step
+		Verdict                          struct {
+			Summary, Report string
+			Table           [][]string
+			Concern         bool
+		}
 	}
-	for id, raw := range records {
+	for id, raw := range old {
 		var was, is run
 		s.check(json.Unmarshal(raw, &was))
 		if !(record{State: was.State}).ended() {
@@ -113,10 +153,48 @@ func (s *stage) compareRuns(records map[string][]byte) {
 		}
 		_, output, err := s.request("GET", "/runs/"+id+"/output", "")
 		s.check(err)
+		var steps []printedStep
 		for _, step := range was.Steps {
+			steps = append(steps, printedStep{step.Step.Name, step.Step.Node, step.Exit, step.Size})
 			printed, err := os.ReadFile(s.path("alsbot.db.output/" + step.ID))
 			if err == nil && !strings.Contains(string(output), string(printed)) {
 				s.t.Errorf("run %s has lost output of %s", id, step.ID)
+			}
+		}
+		if strings.HasPrefix(was.Text, "export ") { // one kind is enough, as each takes a process
+			s.compareSteps(id, steps)
+		}
+	}
+}
+
+// printedStep is a step as `output --json` prints it.
+type printedStep struct {
+	Step, Node string
+	Exit       *int
+	Bytes      int64
+}
+
+func (s *stage) compareSteps(id string, want []printedStep) {
+	var got []printedStep
+	out, _ := s.cli("output", id, "--json")
+	if err := json.Unmarshal([]byte(out), &got); err != nil || !reflect.DeepEqual(got, want) {
+		s.t.Errorf("output %s --json has other steps than the record (%v): %s", id, err, out)
+	}
+}
+
+// compareBackups holds what the bot reads of each backup against its old record.
+func (s *stage) compareBackups(old map[string][]byte) {
+	for key, raw := range old {
+		var b struct{ Run, Fetched string }
+		s.check(json.Unmarshal(raw, &b))
+		_, answer, err := s.request("GET", "/backups/"+b.Run, "")
+		s.check(err)
+		for _, lost := range (records{"backups": {key: raw}}).losses(records{"backups": {key: answer}}) {
+			switch {
+			case lost.field == ".members": // lists of backups leave it out
+			case lost.field == ".fetched" && strings.Contains(string(answer), b.Fetched): // the first release's one copy is read as a list
+			default:
+				s.t.Errorf("as the bot reads it, %s", lost)
 			}
 		}
 	}

@@ -1,0 +1,121 @@
+package releases
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"alsbot/sim/node"
+	"alsbot/sim/scene"
+)
+
+// A new installation behaves as one of every release did: in its JSON, its exit statuses, its routes and its defaults.
+func TestBehaviourStays(t *testing.T) {
+	now := behaviourOf(t, program, text(t, "../config.example.yaml"))
+	now.defaults(t, todaysDefaults(t))
+	for _, release := range allReleases(t) {
+		for _, fact := range lines(t, filepath.Join(release, "behaviour.txt")) {
+			if !now[fact] {
+				t.Errorf("%s: no longer so: %s", release, fact)
+			}
+		}
+	}
+	t.Run("documented", func(t *testing.T) { now.coverDocuments(t) })
+}
+
+// unverified is a procedure that changes something and has no proof of its effect, so its runs end as unconfirmed.
+const unverified = `procedures:
+  - {name: leave note, summary: leave a note, effect: change, steps: [{name: write it, on: core, run: ["true"]}]}
+`
+
+// behaviourOf starts a program with a new store, uses it as people and their scripts do, and returns what they can rely on.
+// example is the program's config.example.yaml, which tells what features it has.
+func behaviourOf(t *testing.T, program, example string) facts {
+	t.Helper()
+	takePlace(t)
+	s, f := &stage{t: t, program: program, http: freeAddress(t)}, facts{}
+	options := scene.Options{Dir: place, Profile: node.ALS13, Patience: patience, Fresh: true, Mode: "http", HTTP: s.http}
+	if strings.Contains(example, "\nprocedures:") {
+		options.Extra = unverified
+	}
+	var err error
+	s.Scene, err = scene.Start(options)
+	s.check(err)
+	t.Cleanup(s.close)
+	admin := freeAddress(t)
+	s.editConfig(`"127.0.0.1:0"`, admin)
+	for range 2 { // a key that the first release doesn't have
+		s.editConfig("    reads: channel\n", "")
+	}
+	s.start()
+	export := s.runsOfEveryEnd(f)
+	s.slackRoutes(f)
+	s.routes(f, admin, export)
+	s.reports(f, export)
+	s.end()
+	if help, _ := s.cli("--help"); strings.Contains(help, "replicas") {
+		s.editConfig("alsbot.db", "replica.db") // the kept head of the first store doesn't match an empty etcd
+		s.useEtcd()
+		s.start()
+		s.observe(f, "replicas")
+	}
+	return f
+}
+
+// runsOfEveryEnd makes runs that between them have every documented field. It returns the ID of an export.
+func (s *stage) runsOfEveryEnd(f facts) (export string) {
+	s.check(s.Cluster.Update(func(st *node.State) { st.ExportSize = 2 << 10 }))
+	s.observe(f, "do", "export cluster @prod")
+	for _, r := range s.runs() {
+		if strings.HasPrefix(r.Text, "export cluster") {
+			export = r.ID
+		}
+	}
+	s.observe(f, "do", "leave note @prod")
+	s.check(s.Fresh.SetRole("10.0.1.12", "dea", "FATAL")) // a concern with a next step
+	s.observe(f, "do", "status @fresh")
+	s.check(s.Fresh.Fault("missing", "yes")) // without kato a run fails, and the daily report has something unread
+	s.observe(f, "do", "patch status @fresh")
+	s.cli("do", "export cluster --at 'in 2h' @prod", "--wait=false") // for the field at; early releases refuse it
+	s.await("every run to be planned", func() bool {
+		return !slices.ContainsFunc(s.runs(), func(r record) bool { return r.State == "planned" })
+	})
+	return export
+}
+
+// reports runs the commands that only read.
+func (s *stage) reports(f facts, export string) {
+	for _, args := range [][]string{
+		{"version"}, {"check"}, {"trust", "prod"}, {"runs"}, {"do", "runs"}, {"daily"}, {"do", "daily"}, {"audit", "verify"},
+		{"output", "nonsense"}, {"do", "nonsense"},
+	} {
+		s.observe(f, args...)
+	}
+	s.observeAs(f, "output RUN", "output", export)
+	commands := filepath.Join(s.Cluster.Home(scene.Filesystem), ".alsbot/runs")
+	known, err := filepath.Glob(filepath.Join(commands, export+"-*"))
+	if err != nil || len(known) == 0 {
+		s.t.Fatalf("the export has left no command on its node: %v", err)
+	}
+	s.check(os.CopyFS(filepath.Join(commands, "zzzzzzzzzz-1"), os.DirFS(known[0]))) // a command that the store doesn't know
+	s.observe(f, "reconcile")
+}
+
+// freeAddress returns a loopback address on which nothing listens. Its IP is random, so no other test takes the port meanwhile.
+func freeAddress(t *testing.T) string {
+	t.Helper()
+	address := fmt.Sprintf("127.%d.%d.%d:0", 1+rand.IntN(254), rand.IntN(256), 1+rand.IntN(254))
+	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", address)
+	if err == nil {
+		err = l.Close()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return l.Addr().String()
+}
