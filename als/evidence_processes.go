@@ -26,8 +26,9 @@ const (
 	factProcesses = "processes before the run" // of a node, as NAME=PID
 	notRestarted  = "the same processes still run"
 
-	// supervisedLimit is short because alsbot may reach only the core, and can do without this evidence.
+	// alsbot may reach only the core, and can do without this evidence. These limits bound what it then waits in vain.
 	supervisedLimit = 15 * time.Second
+	supervisedNodes = 40
 )
 
 func (c Cluster) supervisedProbe(id stepID, ip string) Step {
@@ -44,6 +45,9 @@ func (c Cluster) supervisedProbes(roles []string, node string) (probes []Step) {
 			probe.Last = true
 			probes = append(probes, probe)
 		}
+	}
+	if len(probes) > supervisedNodes {
+		return nil
 	}
 	return probes
 }

@@ -81,7 +81,12 @@ func (s secondSource) probe(id stepID, first Step) Step {
 // nodeListIn reads a list of nodes. With an error it returns what could be made out, for people only.
 func nodeListIn(rs Results, id stepID) ([]kato.Node, error) {
 	nodes, err := readPart(rs, id, kato.ReadNodes)
-	if second, unread := readStep(rs, nodeMap.id(id), kato.ReadNodeConfig); err != nil && unread == nil {
+	second, unread := readStep(rs, nodeMap.id(id), kato.ReadNodeConfig)
+	stranger := func(n kato.Node) bool { // The text names a node that the second source lacks, so neither is whole.
+		_, has := Cluster{Nodes: second}.Node(n.IP)
+		return !has && !kato.IsLoopback(n.IP)
+	}
+	if err != nil && unread == nil && !slices.ContainsFunc(nodes, stranger) {
 		return second, nil
 	}
 	return nodes, err
@@ -95,7 +100,8 @@ func rolesIn(rs Results, id stepID) (kato.Status, error) {
 	}
 	nodes, noNodes := readStep(rs, nodeMap.id(id), kato.ReadNodeConfig)
 	processes, noProcesses := readStep(rs, processMap.id(id), kato.ReadProcessStates)
-	if second := processes.ByRole(nodes); noNodes == nil && len(second) > 0 {
+	first, _ := rs.find(id, "")
+	if second := processes.ByRole(nodes); noNodes == nil && len(second) > 0 && !second.DeniedBy(first.Output) {
 		return second, nil
 	}
 	if r, asked := rs.find(processMap.id(id), ""); asked && kato.Complaint(r.Output) != "" && !complains(rs, id) {

@@ -55,6 +55,7 @@ func TestAnImportThatMayHaveWorkedIsNotOfferedAgain(t *testing.T) {
 	archive := filepath.Join(v.Cluster.Path(enginetest.Filesystem, "/mnt/nas"), "old.tgz")
 	v.Export("export node " + archive)
 	v.Fault("exit", "1:history")
+	v.Fault("nolog", "yes")
 	id := v.Run("U0ANN", "import node "+archive+" --node "+enginetest.Filesystem)
 	v.Until(id, runs.Awaiting)
 	v.Press("U0BOB", id, true)

@@ -16,7 +16,7 @@ import (
 func TestAnUnreadListOfNodesIsNoClusterOfOne(t *testing.T) {
 	t.Parallel()
 	kato := filepath.Join(t.TempDir(), "kato")
-	must(t, os.WriteFile(kato, []byte("#!/bin/sh\n[ \"$1 $2\" = \"node list\" ] && { echo 'Error: connection refused'; exit 1; }\nexec kato \"$@\"\n"), 0o755))
+	must(t, os.WriteFile(kato, []byte("#!/bin/sh\n[ \"$1 $2\" = \"node list\" -o \"$3\" = node ] && { echo 'Error: connection refused'; exit 1; }\nexec kato \"$@\"\n"), 0o755))
 	h := enginetest.New(t, func(c *config.Config) {
 		c.Clusters[0].Kato = kato
 		c.Procedures = []config.Procedure{

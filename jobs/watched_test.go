@@ -185,6 +185,7 @@ func TestWhatTheDailyReportCouldNotReadCounts(t *testing.T) {
 	h.Until(h.Run("U0ANN", "status"), runs.Succeeded)
 	h.Until(h.Run("U0ANN", "patch status"), runs.Succeeded)
 	h.Fault("crash", "yes:status")
+	h.Fault("exit", "1:process list")
 	daily := h.Run("U0ANN", "daily")
 	h.Until(daily, runs.Succeeded)
 	w, err := h.Engine.Watched(t.Context(), "prod")

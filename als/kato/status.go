@@ -119,8 +119,26 @@ func isHeading(line string) bool {
 		_, role := roleProcesses[word]
 		return role || slices.Contains(conditions, Condition(strings.ToUpper(word)))
 	}
-	words := strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(" :,|[](){}\"", r) })
-	return !isNoise(line) && !notInHeadings.MatchString(line) && !slices.ContainsFunc(words, tells) && Calm([]byte(line+"\n"))
+	return !isNoise(line) && !notInHeadings.MatchString(line) && !slices.ContainsFunc(wordsOf(line), tells) && Calm([]byte(line+"\n"))
+}
+
+// DeniedBy reports whether all roles run by this status, while a text that couldn't be read has bad news of a role.
+func (s Status) DeniedBy(text []byte) bool {
+	for _, roles := range s {
+		for _, is := range roles {
+			if !is.Healthy() {
+				return false
+			}
+		}
+	}
+	return slices.ContainsFunc(Lines(text), func(line string) bool {
+		return alarming.MatchString(line) && !strings.Contains(line, "not configured") && Complaint([]byte(line)) == "" &&
+			slices.ContainsFunc(wordsOf(line), func(word string) bool { return len(s.Nodes(word)) > 0 })
+	})
+}
+
+func wordsOf(line string) []string {
+	return strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(" :,|[](){}\"", r) })
 }
 
 func (s Status) add(node, role string, is Condition) {

@@ -291,7 +291,9 @@ func (c *cli) check() *cobra.Command {
 				switch {
 				case asJSON:
 					found = append(found, c)
-				case c.Result == "ok" && connect && !verbose && !strings.HasSuffix(c.What, app.KatoAnswers):
+				case c.Result == "ok" && !verbose && strings.HasSuffix(c.What, app.KatoAnswers):
+					show(p.above(cmd.OutOrStdout()), c.What+": "+c.Text)
+				case c.Result == "ok" && connect && !verbose:
 					well++
 				default:
 					line(c)

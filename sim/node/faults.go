@@ -27,6 +27,7 @@ import (
 //	core-only  yes                  patches install on the core only and fail elsewhere
 //	forget     PATCH|all            kato loses the record of an installed patch
 //	unknown-ok yes                  kato accepts an unknown patch name silently
+//	nolog      yes                  kato writes nothing to kato.log
 //	manifest   yes                  the patch server is unreachable
 //	fatal      ROLE[,ROLE…]         roles become FATAL when they are started
 //	starting   ROLE[=DURATION][,…]  roles stay STARTING, forever without a duration
@@ -48,7 +49,7 @@ import (
 func faultNames() []string {
 	return []string{"down", "hang", "missing", "slow", "silent", "prompt", "pretend", "exit", "crash", "busy", "core-only",
 		"forget", "unknown-ok", "manifest", "fatal", "starting", "export", "import", "redeploy", "upgrade", "vanish", "relocate",
-		"noise", "hostile", "variant"}
+		"nolog", "noise", "hostile", "variant"}
 }
 
 // named returns the value of a fault that is limited to this exact command.

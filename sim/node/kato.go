@@ -255,6 +255,9 @@ func (k *kato) log(status int) {
 			s.History = s.History[len(s.History)-500:]
 		}
 	})
+	if k.faults.is("nolog") {
+		return
+	}
 	if k.s.Foreign { // The only real sample of the log has a command without arguments.
 		line = "kato " + k.cmd.words
 	}
