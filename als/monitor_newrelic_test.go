@@ -43,7 +43,7 @@ func TestNewRelic(t *testing.T) {
 		{"everybody reads it", text, c, with(look+"-after", out("agent=yes\nmode=644\nkey=yes\n")), "", als.Waiting, "everyone on the core can read the agent's config"},
 		{"no key in it", text, c, with(look+"-after", out("agent=yes\nmode=640\nkey=missing\n")), "", als.Waiting, "its licence key is missing"},
 		{"cannot be seen", text, c, with(look+"-after", als.Result{Trouble: "refused"}), "", als.Waiting, "refused"},
-		{"says nothing", text, c, with(look+"-after", out("")), "", als.Waiting, "no agent runs"},
+		{"says nothing", text, c, with(look+"-after", out("")), "", als.Waiting, "its answer couldn't be read"},
 	})
 }
 

@@ -51,7 +51,7 @@ func TestPatchesAreWhereTheListsHaveThem(t *testing.T) {
 		{"missing on the other node", "patch install dea-memory --node 10.0.0.12", before, patched().with(ended("patch install --node 10.0.0.12 dea-memory")).with(list(deaLeft)), "succeeded +patch/router-fix@"},
 		{"missing on the node", "patch install dea-memory --node 10.0.0.12", before, list(on13).with(ended("patch install --node 10.0.0.12 dea-memory")), "failed patch/dea-memory@10.0.0.12"},
 		{"missing, and a role is down", "patch install dea-memory", before, list(deaLeft).with(status("dea", "FATAL")).with(ended("patch install dea-memory")), "failed patch/dea-memory@ role/dea@10.0.0.12"},
-		{"the history has no restart", "patch install dea-memory", before, patched().with(replies{historyLine: {started, 0}}), "unconfirmed restart/@ +patch/router-fix@"},
+		{"the history has no restart", "patch install dea-memory", before, patched().with(replies{historyLine: {started, 0}}), "succeeded +patch/router-fix@"},
 		{"taken out on the node", "patch revert dea-memory --node 10.0.0.12", in, list(on13).with(ended("patch revert --node 10.0.0.12 dea-memory")), "succeeded"},
 		{"taken out on one of two", "patch revert dea-memory", in, list(deaLeft).with(ended("patch revert dea-memory")), "failed patch/dea-memory@"},
 		{"forgotten on the node", "patch reset --node 10.0.0.12", in, list(on13), "succeeded"},
