@@ -242,6 +242,12 @@ freezes:
     clusters: [prod]
     allow_backups: false
 
+# alsbot checks each cluster with one `status`, and tells the cluster's channel when
+# it is unreachable or roles are down at two checks in a row, and when that is over.
+watch:
+  # The time between two checks; 0 turns them off.
+  every: 5m
+
 # Notices outside Slack: see docs/notices.md. Default: no one.
 notify:
   - name: oncall
@@ -252,7 +258,8 @@ notify:
     # Runs that end like this; missed: a schedule missed its time; overdue: the last backup
     # is older than backup.max_age; slack_away: no contact with Slack for 5 minutes.
     # Default: [failed, lost, unconfirmed, missed, overdue, slack_away]. With [], the
-    # target gets no messages.
+    # target gets no messages. The alerts of `watch`, unreachable and roles_down, go
+    # only to targets that list them.
     on: []
     # Default: all clusters.
     clusters: []            # e.g. [prod]
@@ -379,8 +386,9 @@ schedules:
     # How late alsbot still runs a missed time, once; 0s means never.
     catch_up: 6h
     # Where successful runs are reported: `channel` posts a message for each, `daily`
-    # leaves it to the daily report, `both` does both. Failures and missed times
-    # are always posted at once.
+    # leaves it to the daily report, `both` does both, `changes` posts only when
+    # the answer differs from the last one posted. Failures and missed times are
+    # always posted at once.
     report: channel
     # The URL of a check at healthchecks.io or a similar monitor, which alerts when
     # no run succeeds in time. alsbot calls URL/start, then URL or URL/fail. https

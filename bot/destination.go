@@ -3,8 +3,6 @@ package bot
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"slices"
 	"strings"
 	"time"
@@ -12,7 +10,6 @@ import (
 	"alsbot/als"
 	"alsbot/config"
 	"alsbot/runs"
-	"alsbot/store"
 )
 
 // destinations knows where messages go.
@@ -81,25 +78,14 @@ func (ds destinations) leftToDaily(ctx context.Context, r runs.Run) bool {
 		first, _, err := ds.index.engine.Load(ctx, r.After)
 		return err == nil && ds.leftToDaily(ctx, first)
 	}
+	return ds.reportsBy(r, config.ReportDaily)
+}
+
+// reportsBy reports whether a run is of a schedule whose key `report` has this value.
+func (ds destinations) reportsBy(r runs.Run, value string) bool {
 	return r.By.Source == runs.FromSchedule && slices.ContainsFunc(ds.config.Schedules, func(c config.Schedule) bool {
-		return c.Name == r.By.ID && c.Report == config.ReportDaily
+		return c.Name == r.By.ID && c.Report == value
 	})
-}
-
-// said holds what a schedule has posted last, for those that only post news.
-var said = store.Bucket[string]{Name: "messages.said"} // schedule
-
-// onlyNews reports whether a run's message is only posted if it says something
-// else than that of the schedule's run before: a list of patches is the same on
-// most days.
-func onlyNews(r runs.Run) bool {
-	return r.By.Source == runs.FromSchedule && r.Request.Operation == "patch status" && r.State == runs.Succeeded && r.Series == ""
-}
-
-// sayable identifies what a run has to say to a channel.
-func sayable(r runs.Run, channel string) string {
-	sum := sha256.Sum256([]byte(channel + "\n" + r.Text + "\n" + r.Verdict.Summary + "\n" + r.Verdict.Report))
-	return hex.EncodeToString(sum[:])
 }
 
 func (ds destinations) clusterChannel(name string) string {

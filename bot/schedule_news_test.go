@@ -99,3 +99,33 @@ func TestAChannelThatGetsNoMessagesIsKnown(t *testing.T) {
 		}
 	}
 }
+
+// A schedule with `report: changes` posts an answer that differs from the last one in the channel, every failure, and the success after it.
+func TestReportChanges(t *testing.T) {
+	t.Parallel()
+	s := newStage(t, func(c *config.Config) { c.Schedules = []config.Schedule{{Name: "roles", Report: config.ReportChanges}} })
+	for i, tt := range []struct {
+		name, answer, series string
+		state                runs.State
+		want                 int
+	}{
+		{"the first answer", "a", "", runs.Succeeded, 1},
+		{"a run that has no answer yet", "", "", runs.Running, 0},
+		{"the same answer", "a", "", runs.Succeeded, 0},
+		{"another answer", "b", "", runs.Succeeded, 1},
+		{"a failure", "b", "", runs.Failed, 1},
+		{"the same answer after a failure", "b", "earlier", runs.Succeeded, 1},
+		{"another answer after a failure", "c", "earlier", runs.Succeeded, 1},
+		{"the answer from before that failure", "b", "", runs.Succeeded, 1},
+		{"that answer again", "b", "", runs.Succeeded, 0},
+	} {
+		r := scheduled(fmt.Sprint("r", i), "roles", "status", tt.answer)
+		r.State, r.Series, r.Verdict.Whole = tt.state, tt.series, true
+		before := len(s.ws.Messages(prod))
+		s.engine.set(t, r, runs.TellRun)
+		s.waitAllSent()
+		if got := len(s.ws.Messages(prod)) - before; got != tt.want {
+			t.Errorf("%s: %d messages, not %d", tt.name, got, tt.want)
+		}
+	}
+}

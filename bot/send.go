@@ -128,11 +128,8 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	if at.TS == "" && s.leftToDaily(ctx, r) {
 		return nil
 	}
-	if at.TS == "" && onlyNews(r) {
-		if known, err := s.index.lastSaid(ctx, r); err != nil || known == sayable(r, channel) {
-			return err
-		}
-		s.msg.also = func(tx store.Tx) error { return said.Put(tx, r.By.ID, sayable(r, channel)) }
+	if news, err := s.isNews(ctx, r, channel); err != nil || at.TS == "" && !news {
+		return err
 	}
 	err = s.updateOrPost(ctx, at, messageRef{Channel: channel, TS: thread}, m, m)
 	t := classify(err)

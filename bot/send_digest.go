@@ -78,7 +78,7 @@ func (s *sender) digestible(ctx context.Context, msg *message) (runs.Run, bool, 
 	if isGone(err) {
 		return r, false, nil
 	}
-	if err != nil || !r.State.Final() || r.Origin.Thread != "" || r.After != "" || isPrivate(r) {
+	if err != nil || !r.State.Final() || r.Origin.Thread != "" || r.After != "" || isPrivate(r) || s.onlyNews(r) {
 		return r, false, err
 	}
 	at, _, err := s.index.find(ctx, msg.key)

@@ -61,6 +61,7 @@ func (r *report) check(c *Config) {
 	}
 	r.checkNotices(c.Notices, names)
 	r.checkNotify(c.Notify, names)
+	c.Watch.check(r)
 	r.checkProcedures(c, names)
 	r.oneOf("log.format", c.Log.Format, "text", "json")
 	for i, s := range c.Schedules {
@@ -173,7 +174,7 @@ func people(ids []string) (n int, known bool) {
 func (s Schedule) check(r *report, p string, clusters []string) {
 	r.name(p, "schedules", s.Name)
 	r.channel(p+".channel", s.Channel)
-	r.oneOf(p+".report", s.Report, ReportChannel, ReportDaily, ReportBoth)
+	r.oneOf(p+".report", s.Report, ReportChannel, ReportDaily, ReportBoth, ReportChanges)
 	if s.Cluster == "" && s.Daily() {
 		r.required(p+".channel", s.Channel)
 	} else if s.Cluster == "" {

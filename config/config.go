@@ -26,6 +26,7 @@ type Config struct {
 	Freezes   []Freeze   `koanf:"freezes" json:",omitempty"`
 	Notices   []Notice   `koanf:"notices"`
 	Notify    []Notify   `koanf:"notify"`
+	Watch     Watch      `koanf:"watch"`
 
 	ProceduresDir string      `koanf:"procedures_dir"` // *.yaml with more procedures
 	Procedures    []Procedure `koanf:"procedures"`
@@ -183,7 +184,7 @@ type Schedule struct {
 	Command  string        `koanf:"command"`
 	CatchUp  time.Duration `koanf:"catch_up"`
 	Channel  string        `koanf:"channel"` // for its reports; "" is the cluster's
-	Report   string        `koanf:"report"`  // who tells of a success: channel, daily, both
+	Report   string        `koanf:"report"`  // who tells of a success: channel, daily, both, changes
 	// Ping is called when a run starts and ends, so that a monitor notices if none
 	// does. PingPrivate allows an address that isn't on the internet.
 	Ping        Secret `koanf:"ping"`
@@ -218,6 +219,7 @@ const (
 	ReportChannel = "channel" // a message of their own
 	ReportDaily   = "daily"   // only the daily report
 	ReportBoth    = "both"
+	ReportChanges = "changes" // a message of their own, if the answer differs from the last one posted
 )
 
 // Daily reports whether the schedule makes the daily report.

@@ -13,6 +13,7 @@ var defaults = map[string]any{
 	},
 	"approval": map[string]any{"effects": []any{"restart", "destroy"}, "expires_after": "1h", "quorum": 1},
 
+	"watch":   map[string]any{"every": usualWatchEvery.String()},
 	"log":     map[string]any{"format": "text", "level": "info"},
 	"notices": []any{map[string]any{"channel": everyChannel, "after": usualNotice.After.String(), "mention": usualNotice.Mention}},
 	"monitoring": map[string]any{"newrelic": map[string]any{
@@ -41,5 +42,5 @@ var elementDefaults = map[reflect.Type]map[string]any{
 		},
 	},
 	reflect.TypeFor[Schedule](): {"report": ReportChannel},
-	reflect.TypeFor[Notify]():   {"on": events},
+	reflect.TypeFor[Notify]():   {"on": defaultEvents},
 }

@@ -18,7 +18,14 @@ func MaskURLs(text string) string { return userInfo().ReplaceAllString(text, ":/
 // hashed, so nobody can guess one from the digest, and a new secret alone
 // doesn't change it. It is a SHA-256 in hex.
 func (c *Config) Digest() (string, error) {
-	told := *c
+	// The default of watch is left out, so that a config without that key has the same digest in every release. Replicas compare it.
+	told := struct {
+		Config
+		Watch *Watch `json:",omitempty"`
+	}{Config: *c}
+	if c.Watch.Every != usualWatchEvery {
+		told.Watch = &c.Watch
+	}
 	told.Path, told.Warnings, told.Broken = "", nil, nil
 	b, err := json.Marshal(told)
 	if err != nil {

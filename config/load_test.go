@@ -55,6 +55,7 @@ func TestDefaults(t *testing.T) {
 		HTTP:     config.HTTP{Listen: "127.0.0.1:8080"},
 		Admin:    config.Admin{Listen: "127.0.0.1:9464", Socket: "alsbot.sock"},
 		Store:    config.Store{Engine: "bolt", Path: "alsbot.db", Etcd: config.Etcd{Prefix: "/alsbot/", Lease: 10 * time.Second}, KeepRuns: 2160 * time.Hour},
+		Watch:    config.Watch{Every: 5 * time.Minute},
 		Access:   config.Access{Viewer: []string{"*"}, Operator: []string{"U123"}, Approver: []string{"S0LEADS"}},
 		Approval: config.Approval{Effects: []string{"restart", "destroy"}, ExpiresAfter: time.Hour, Quorum: 1},
 		Clusters: []config.Cluster{{
@@ -384,7 +385,7 @@ func TestOneMistake(t *testing.T) {
 		{"notice state", "access:", "notices: [{channel: '*', mention: [fail]}]\naccess:", "notices[0].mention[0]: \"fail\" should be one of"},
 		{"notice channel", "access:", "notices: [{channel: ops}]\naccess:", "notices[0].channel"},
 		{"notice twice", "access:", "notices: [{channel: '*'}, {channel: '*'}]\naccess:", "notices[1].channel: \"*\" appears twice"},
-		{"notify event", "access:", "notify: [{name: a, url: 'https://a.example/x', on: [fail]}]\naccess:", `notify[0].on[0]: "fail" should be one of failed, lost, unconfirmed, missed, overdue, slack_away`},
+		{"notify event", "access:", "notify: [{name: a, url: 'https://a.example/x', on: [fail]}]\naccess:", `notify[0].on[0]: "fail" should be one of failed, lost, unconfirmed, missed, overdue, slack_away, unreachable, roles_down`},
 		{"notify cluster", "access:", "notify: [{name: a, url: 'https://a.example/x', clusters: [prd]}]\naccess:", `notify[0].clusters[0]: "prd" isn't configured (did you mean prod?)`},
 		{"notify without url", "access:", "notify: [{name: a}]\naccess:", "notify[0].url: is required"},
 		{"notify unknown service", "access:", "notify: [{name: a, url: 'telegram://hush@telegram'}]\naccess:", "notify[0].url: should begin with https:// for a webhook"},

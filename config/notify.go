@@ -28,9 +28,17 @@ const (
 	OnMissed    = "missed"     // a schedule missed its time
 	OnOverdue   = "overdue"    // a cluster's last verified backup is too old
 	OnSlackAway = "slack_away" // Slack can't be reached
+
+	OnUnreachable = "unreachable" // a cluster's core can't be reached
+	OnRolesDown   = "roles_down"  // roles of a cluster don't run
 )
 
-var events = []string{"failed", "lost", "unconfirmed", OnMissed, OnOverdue, OnSlackAway}
+var (
+	defaultEvents = []string{"failed", "lost", "unconfirmed", OnMissed, OnOverdue, OnSlackAway}
+	// watchEvents go only to targets that list them: most clusters have another monitor that already pages for these.
+	watchEvents = []string{OnUnreachable, OnRolesDown}
+	events      = slices.Concat(defaultEvents, watchEvents)
+)
 
 // Notified returns the names of the targets that hear of an event on a cluster.
 // Without a cluster, it concerns all of them; without an event, all targets that hear of any.

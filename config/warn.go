@@ -69,6 +69,7 @@ func (c *Config) warn() {
 		}
 	}
 	c.warnProcedures()
+	c.warnWatch()
 	if len(c.Approval.Effects) > 0 {
 		c.warnUsers()
 		c.warnEffects()

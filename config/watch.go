@@ -1,0 +1,33 @@
+package config
+
+import "time"
+
+// Watch sets how alsbot checks the clusters' contact and roles by itself.
+type Watch struct {
+	Every time.Duration `koanf:"every"` // 0 turns the checks off
+}
+
+const (
+	usualWatchEvery = 5 * time.Minute
+	// shortWatchEvery is the interval below which a role's ordinary start can last for two checks, which is an alert.
+	shortWatchEvery = time.Minute
+	// leastWatchEvery keeps a wrong unit, as in 5ms, from flooding the nodes with checks.
+	leastWatchEvery = time.Second
+)
+
+func (w Watch) check(r *report) {
+	if w.Every > 0 && w.Every < leastWatchEvery {
+		r.add("watch.every", "%s is less than a second: write 5m for five minutes, or 0 to turn the checks off", w.Every)
+	}
+}
+
+func (c *Config) warnWatch() {
+	if every := c.Watch.Every; every > 0 && every < shortWatchEvery {
+		c.warnf("watch.every: is only %s: a role that is starting, or a short network failure, can cause an alert", every)
+	}
+	for _, event := range watchEvents {
+		if names := c.Notified(event, ""); c.Watch.Every == 0 && len(names) > 0 {
+			c.warnf("watch.every: is 0, which turns the checks off: %s never gets the event %s", names[0], event)
+		}
+	}
+}
