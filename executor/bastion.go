@@ -92,5 +92,6 @@ func atBastion(login string, err error) error {
 	}
 	named := *e
 	named.Doing = via + login + ": " + e.Doing
+	_, named.bastion, _ = strings.Cut(login, "@")
 	return &named
 }

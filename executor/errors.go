@@ -40,7 +40,15 @@ type Error struct {
 	Err   error  // the cause, or nil
 	// Commands are those that Next names, without back-ticks.
 	Commands []string
+
+	symptom string // of Unreachable: what the machine does, as in "refuses connections"
+	bastion string // the address of the bastion at which the call failed, if it did
 }
+
+const (
+	openingSession = "opening a session"
+	noAnswer       = "doesn't answer"
+)
 
 func (e *Error) Error() string {
 	var b strings.Builder
@@ -97,19 +105,19 @@ func dialError(addr, bastion string, err error) *Error {
 	var refused *ssh.OpenChannelError
 	switch {
 	case errors.As(err, &dns) && dns.IsNotFound:
-		e.Cause = "there is no address for " + dns.Name
+		e.Cause, e.symptom = "there is no address for "+dns.Name, "has no address in DNS"
 		e.Next = "check the name, or set clusters.addresses"
 	case errors.As(err, &refused):
 		e.Cause = fmt.Sprintf("the bastion %s can't connect to it: %s", bastion, quoted(refused.Message))
 		e.Next = "check clusters.via, and that the bastion may forward there"
 	case errors.Is(err, syscall.ECONNREFUSED):
-		e.Cause = "connection refused"
+		e.Cause, e.symptom = "connection refused", "refuses connections"
 		e.Next = "check that sshd is running there"
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
-		e.Cause = "no route to that network"
+		e.Cause, e.symptom = "no route to that network", "has no route from the alsbot host"
 		e.Next = "check the route, or set clusters.via to a bastion"
 	case errors.As(err, &timeout) && timeout.Timeout():
-		e.Cause = fmt.Sprintf("no answer within %v", dialTimeout)
+		e.Cause, e.symptom = fmt.Sprintf("no answer within %v", dialTimeout), noAnswer
 		e.Next = "check that the node is up and its port is open"
 	}
 	return e
@@ -125,9 +133,11 @@ func handshakeError(ep endpoint, hosts knownHosts, timedOut bool, err error) *Er
 		return known
 	case timedOut:
 		e.Cause = fmt.Sprintf("the SSH handshake didn't finish within %v", handshakeTimeout)
+		e.symptom = "accepts connections, but its sshd doesn't answer"
 		e.Next = "check that the port is sshd's and the node isn't overloaded"
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		e.Cause = "the other side closed the connection during the SSH handshake"
+		e.symptom = "closes connections before the login"
 		e.Next = "check that the port is sshd's, and that the node lets this host in (hosts.deny, a firewall, MaxStartups in its sshd_config)"
 	case errors.As(err, &algo) && algo.What == "host key" && hosts.HostKeyDB != nil:
 		e.Kind = HostKey
@@ -180,7 +190,7 @@ func isFormat(r rune) bool {
 // one, the connection is dead, and is so for everyone when sessionError
 // returns.
 func sessionError(c *conn, err error) *Error {
-	e := &Error{Kind: Unreachable, Doing: "opening a session", Err: err}
+	e := &Error{Kind: Unreachable, Doing: openingSession, Err: err, symptom: noAnswer}
 	var refused *ssh.OpenChannelError
 	if errors.As(err, &refused) {
 		e.Cause = "the node allows no more sessions: " + quoted(refused.Message)

@@ -142,7 +142,7 @@ func (x *Executor) connection(ctx context.Context, t Target, poll bool) (c *conn
 	defer cancel()
 	c, warm, err = x.pool.get(short, t.endpoint())
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-		err = &Error{Kind: Unreachable, Doing: "connecting to " + t.Addr, Err: err,
+		err = &Error{Kind: Unreachable, Doing: "connecting to " + t.Addr, Err: err, symptom: noAnswer,
 			Cause: fmt.Sprintf("there is no connection after %v", pollPatience), Next: "alsbot keeps trying"}
 	}
 	return c, warm, err

@@ -14,12 +14,13 @@ import (
 func TestATroubleAndItsAdviceAreSaidOnce(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, nil)
+	const says = "@prod is unreachable: 10.0.0.10 refuses connections"
 	h.Down("10.0.0.10")
 	r := h.Until(h.Run("U0ANN", "version"), runs.Failed)
-	if r.Trouble != "" || strings.Count(r.Verdict.Summary, "connection refused") != 1 || strings.Contains(r.Verdict.Summary, "sshd") {
+	if r.Trouble != "" || r.Verdict.Summary != says+"." {
 		t.Errorf("%s\n%s", r.Verdict.Summary, r.Trouble)
 	}
-	if !strings.HasPrefix(r.Next.Text, "Check that sshd is running there. ") || strings.Contains(r.Next.Text, "heck that the node is up") || !strings.HasSuffix(r.Next.Text, "`retry "+r.ID+"`.") {
+	if r.Next.Text != "Check that sshd is running there, then type `retry "+r.ID+"`." {
 		t.Errorf("next: %s", r.Next.Text)
 	}
 	if s := r.Steps[0]; !strings.HasSuffix(s.Trouble, "connection refused") || s.Fix.Text != "check that sshd is running there" {
@@ -33,11 +34,11 @@ func TestATroubleAndItsAdviceAreSaidOnce(t *testing.T) {
 			}
 			return true
 		})
-	}); err != nil || !strings.Contains(why, "connection refused") {
+	}); err != nil || !strings.Contains(why, says) {
 		t.Errorf("the audit log: %q, %v", why, err)
 	}
 	r = h.Until(h.Run("U0ANN", "patch install"), runs.Failed)
-	if strings.Contains(r.Trouble, "sshd") || !strings.HasPrefix(r.Next.Text, "check that sshd is running there. When that is fixed, type `retry "+r.ID) {
+	if r.Trouble != says+". Nothing changed" || r.Next.Text != "Check that sshd is running there, then type `retry "+r.ID+"`." {
 		t.Errorf("%s\n%s", r.Trouble, r.Next.Text)
 	}
 }

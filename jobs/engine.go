@@ -85,6 +85,7 @@ func New(o Options) (*Engine, error) {
 		e.ended = func(context.Context, runs.Run) {}
 	}
 	prober := NewProber(o.Config, o.Executor)
+	prober.contacts = &contacts{cfg: o.Config, st: o.Store, log: o.Log}
 	shared := parts{cfg: o.Config, st: o.Store, ledger: o.Ledger, log: o.Log, all: all, kick: e.Kick}
 	e.planner = &planner{parts: shared, prober: prober, rights: e.rights, version: o.Version}
 	recheck := &rechecker{parts: shared, policy: e.policy, rights: e.rights, planner: e.planner}

@@ -46,6 +46,10 @@ func unplanned(ctx context.Context, ledger *runs.Ledger, id string, err error) e
 	if errors.As(err, &ref) {
 		return ledger.Fail(ctx, id, ref.Text, ref.Next)
 	}
+	var away *unreachableError
+	if errors.As(err, &away) {
+		return ledger.Fail(ctx, id, away.says+". Nothing changed", away.next(id))
+	}
 	what, fix := err.Error(), als.Advice{}
 	var node *executor.Error
 	if errors.As(err, &node) {

@@ -22,12 +22,15 @@ const (
 
 // Prober runs read-only steps on the nodes of the config's clusters.
 type Prober struct {
-	cfg  *config.Config
-	exec *executor.Executor
+	cfg      *config.Config
+	exec     *executor.Executor
+	contacts *contacts // nil if there is no store
 }
 
-// NewProber returns a Prober.
-func NewProber(cfg *config.Config, exec *executor.Executor) *Prober { return &Prober{cfg, exec} }
+// NewProber returns a Prober that records nothing. Engine.Prober returns one that records contact with the cores.
+func NewProber(cfg *config.Config, exec *executor.Executor) *Prober {
+	return &Prober{cfg: cfg, exec: exec}
+}
 
 // Probe runs read-only steps, several at once and those that are Last after all
 // others, and returns their results in the order of the steps. A node that can't
@@ -99,6 +102,7 @@ func (p *Prober) probe(ctx context.Context, cluster als.Cluster, s als.Step) (al
 	if errors.As(err, &broken) && broken.Kind == executor.Interrupted && sctx.Err() == nil {
 		err = read()
 	}
+	p.contacts.note(ctx, cluster.Name, t, err)
 	if err != nil && sctx.Err() != nil && ctx.Err() == nil {
 		err = tooSlow(limit, res.Output)
 	}
@@ -113,7 +117,7 @@ func (p *Prober) probe(ctx context.Context, cluster als.Cluster, s als.Step) (al
 	if errors.As(err, &slow) {
 		err = &als.Refusal{Text: fmt.Sprintf("%s on %s: %s", s.Name, t.Name, slow.Text), Next: slow.Next}
 	}
-	return res, err
+	return res, unreachable(p.cfg, cluster.Name, t, err)
 }
 
 // Nodes asks a cluster for its nodes.

@@ -35,7 +35,8 @@ func (w *worker) step(ctx context.Context, d *driver, r *runs.Run, i int) (execu
 	}
 	target, err := w.target(r.Cluster, s.Step)
 	target = Sent(target, *s)
-	rec := &stepRecorder{w: w, ctx: ctx, run: r.ID, i: i, rec: s, target: target, maybeSent: s.Sent, stale: r.Remark != ""}
+	rec := &stepRecorder{w: w, ctx: ctx, run: r.ID, cluster: r.Request.Cluster, i: i, rec: s, target: target,
+		maybeSent: s.Sent, stale: r.Remark != ""}
 	if err == nil {
 		err = planned(r, *s, target)
 	}
@@ -61,6 +62,7 @@ func (w *worker) step(ctx context.Context, d *driver, r *runs.Run, i int) (execu
 	if ctx.Err() != nil || exit.State == executor.Lost {
 		return exit, nil
 	}
+	w.prober.contacts.note(ctx, r.Request.Cluster, target, err)
 	if of := (*executor.Error)(nil); errors.As(err, &of) && of.Kind == executor.Conflict {
 		return executor.Exit{State: executor.Lost,
 			Why: "the node holds another command of this run, so it ran before alsbot's store was restored"}, nil
@@ -81,6 +83,9 @@ func (w *worker) step(ctx context.Context, d *driver, r *runs.Run, i int) (execu
 	}
 	if why := rec.why(); why != nil {
 		err = why
+	}
+	if away := (*unreachableError)(nil); errors.As(unreachable(w.cfg, r.Request.Cluster, target, err), &away) && w.needsCore(*r, i) {
+		return exit, w.endUnreachable(ctx, r, away)
 	}
 	if err == nil && (resumed || rec.lostSight()) && exit.State == executor.Finished && !s.Step.Repeatable {
 		s.Ended = w.endOnNode(ctx, target, *s)

@@ -27,12 +27,13 @@ const (
 // blob, and the offset that is safe there is committed after it. After a crash,
 // output beyond the committed offset is fetched again and overwrites itself.
 type stepRecorder struct {
-	w      *worker
-	ctx    context.Context
-	run    string
-	i      int
-	rec    *runs.StepRecord
-	target executor.Target
+	cluster string // the name of the run's cluster
+	w       *worker
+	ctx     context.Context
+	run     string
+	i       int
+	rec     *runs.StepRecord
+	target  executor.Target
 
 	committed, signalled time.Time
 	stale                bool // an earlier try has left a remark on record
@@ -191,6 +192,7 @@ func (k *stepRecorder) Link(err error) {
 		k.mu.Unlock()
 		k.w.log.Warn("node out of reach during a run", "run", k.run, "node", k.target.Name, "error", err)
 	}
+	k.w.prober.contacts.note(k.ctx, k.cluster, k.target, err)
 	k.showLink(err)
 }
 

@@ -1,5 +1,5 @@
-// Package report decides what is wrong with a cluster. The daily report, the Home tab, Nagios, metrics and the
-// cluster's channel all print its list of concerns.
+// Package report decides how a cluster is. The daily report, the Home tab, `clusters`, Nagios, metrics and the
+// alerts in the cluster's channel all print its Health.
 package report
 
 import (
@@ -40,6 +40,8 @@ type Cluster struct {
 	Unfinished []Run `json:"unfinished,omitempty"`
 	Unreviewed []Run `json:"unreviewed,omitempty"`
 
+	Contact  Contact   `json:"contact,omitzero"`
+	Mode     *Reading  `json:"mode,omitempty"`     // the last reading of maintenance mode
 	Patches  *Reading  `json:"patches,omitempty"`  // the last list of patches that could be read
 	Roles    *Reading  `json:"roles,omitempty"`    // the last list of roles that could be read
 	Watches  []Concern `json:"watches,omitempty"`  // what the records say is wrong
@@ -78,7 +80,7 @@ const (
 // Read returns what the records tell of a cluster. Its looks are left out: see ReadLooks.
 func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
 	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band}
-	var bad [9]error
+	var bad [10]error
 	c.Met, _, bad[0] = Met.Get(tx, c.Name)
 	c.Lost, bad[1] = runs.LostOn(tx, c.Name)
 	c.OldCode, bad[2] = runs.OldCode(tx, c.Name)
@@ -98,6 +100,7 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cl
 		}
 		return true
 	})
+	c.Contact, bad[9] = ReadContact(tx, c.Name)
 	return c, errors.Join(bad[:]...)
 }
 

@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"time"
 
 	"alsbot/als"
@@ -20,7 +21,19 @@ type Reading struct {
 	Since string `json:"since,omitempty"`
 	// Failed names a later run that was to look again and failed, if there is one.
 	Failed string `json:"failed,omitempty"`
-	knows  string // the last change before it, whatever the clock says
+	// FailedAt is when that attempt began. It is also set for a check of alsbot's own, which is no run.
+	FailedAt time.Time `json:"failed_at,omitzero"`
+	knows    string    // the last change before it, whatever the clock says
+}
+
+// subjectMode is maintenance mode as the subject of a reading.
+const subjectMode als.Subject = "maintenance"
+
+func (l *Reading) at() time.Time {
+	if l == nil {
+		return time.Time{}
+	}
+	return l.At
 }
 
 func (l *Reading) roles() *als.RoleCount {
@@ -60,7 +73,15 @@ func RecordLook(tx store.Tx, run string, c als.Cluster, d als.Data) (err error) 
 	return err
 }
 
-// RecordFailure records that a part of a run was to look at a cluster, as a command does, and failed.
+// RecordMode records whether maintenance mode was "on" or "off" in a reading that began at a time.
+func RecordMode(tx store.Tx, run, cluster, mode string, began time.Time) error {
+	core, err := runs.Core(tx, cluster)
+	return errors.Join(err, looked.Put(tx, cluster+"/"+string(subjectMode), runs.Run{ID: run, Effect: als.Read, Asked: began, Started: began,
+		Cluster: als.Cluster{Core: core}, Verdict: &als.Verdict{Data: als.Data{Maintenance: mode}}}))
+}
+
+// RecordFailure records that a part of a run was to look at a cluster, as a command does, and failed. run is "" for a
+// check of alsbot's own.
 func RecordFailure(tx store.Tx, run, cluster, command string, began time.Time) error {
 	core, err := runs.Core(tx, cluster)
 	return errors.Join(err, looked.Put(tx, cluster+"/failed "+command, runs.Run{ID: run, State: runs.Failed, Effect: als.Read,
@@ -75,7 +96,7 @@ const (
 	longestWait = 24 * time.Hour
 )
 
-// ReadLooks finds the newest looks at roles and patches, and whether a run has outdated them. What a run
+// ReadLooks finds the newest looks at roles, patches and maintenance mode, and whether a run has outdated them. What a run
 // verified at its end is a look too, also if the run failed: a verdict has these numbers only where they
 // could be read.
 func (c *Cluster) ReadLooks(tx store.Tx) error {
@@ -91,7 +112,7 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 			failed[op] = r
 		}
 		c.see(r, now)
-		for _, of := range runs.Changes(r) {
+		for _, of := range changedBy(r) {
 			changes[of] = append(changes[of], runs.Run{ID: r.ID, Ended: lastAct(r)})
 		}
 		known := c.Roles != nil && c.Patches != nil && r.Asked.Before(c.Roles.At.Add(-longestWait)) &&
@@ -113,7 +134,17 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 		}))
 	c.Roles.outdatedBy(changes[als.SubjectRoles], failed["status"])
 	c.Patches.outdatedBy(changes[als.SubjectPatches], failed["patch status"])
+	c.Mode.outdatedBy(changes[subjectMode], failed["maintenance status"])
 	return err
+}
+
+// changedBy returns the subjects whose readings a run outdates. kato itself turns maintenance mode on while it replaces data.
+func changedBy(r runs.Run) []als.Subject {
+	switches := func(s runs.StepRecord) bool { _, ok := als.SetsMaintenance(s.Step); return ok && s.Sent }
+	if r.Effect == als.Destroy && !r.Started.IsZero() || slices.ContainsFunc(r.Steps, switches) {
+		return append(slices.Clip(runs.Changes(r)), subjectMode)
+	}
+	return runs.Changes(r)
 }
 
 // see takes what a run has seen if nothing newer is known. A time after now is of a clock that was
@@ -128,6 +159,9 @@ func (c *Cluster) see(r runs.Run, now time.Time) {
 	}
 	if look.At.After(now) {
 		return
+	}
+	if look.Data.Maintenance != "" {
+		c.Mode = newer(c.Mode, look)
 	}
 	if patches := look.Data.Patches; patches != nil {
 		of := look
@@ -175,7 +209,7 @@ func (l *Reading) outdatedBy(changes []runs.Run, failed runs.Run) {
 		return
 	}
 	if began(failed).After(l.At) {
-		l.Failed = failed.ID
+		l.Failed, l.FailedAt = failed.ID, began(failed)
 	}
 	for _, r := range changes {
 		if r.ID != l.Run && r.ID != l.knows && (r.Ended.IsZero() || r.Ended.After(l.At)) {

@@ -44,6 +44,9 @@ type Options struct {
 // New returns an Upkeep that has not started anything.
 func New(o Options) *Upkeep {
 	prober := jobs.NewProber(o.Config, o.Executor)
+	if o.Engine != nil {
+		prober = o.Engine.Prober()
+	}
 	return &Upkeep{
 		reconciler: reconciler{o.Config, o.Store, o.Executor, prober},
 		cfg:        o.Config, st: o.Store, ledger: o.Ledger, exec: o.Executor, engine: o.Engine,

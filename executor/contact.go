@@ -1,0 +1,25 @@
+package executor
+
+import (
+	"cmp"
+	"strings"
+)
+
+// NoContact says, as a clause about host, why alsbot can't connect or log in to a node: "10.0.0.10 refuses connections".
+// It returns "" for every other error, such as that of a command, or of a node that has no session free.
+func (e *Error) NoContact(host string) string {
+	if e.bastion != "" {
+		host = "the bastion " + e.bastion
+	}
+	switch {
+	case e.Kind == Unreachable && e.Doing == openingSession && isSessionRefused(e.Err):
+		return ""
+	case e.Kind == Unreachable:
+		return host + " " + cmp.Or(e.symptom, "can't be reached: "+e.Cause)
+	case e.Kind == HostKey, e.Kind == Denied, e.Kind == Setup && strings.Contains(e.Doing, "connecting to "):
+		return "alsbot can't log in to " + host + ": " + e.Cause
+	case e.Kind == Setup && e.Doing != "running a command":
+		return "alsbot can't log in to " + host + ": " + e.Doing + ": " + e.Cause
+	}
+	return ""
+}

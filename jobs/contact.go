@@ -1,0 +1,86 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"alsbot/config"
+	"alsbot/executor"
+	"alsbot/report"
+	"alsbot/store"
+)
+
+// contacts records whether alsbot reaches the cores. It writes when the answer changes, and a few times an hour
+// otherwise, so that reads cost no durable writes.
+type contacts struct {
+	cfg   *config.Config
+	st    store.Store
+	log   *slog.Logger
+	cores sync.Map // *coreContact by the cluster's name
+}
+
+// coreContact keeps the attempts to reach one core in order.
+type coreContact struct {
+	sync.Mutex
+	reached time.Time // the core's last answer, which may not be on record
+}
+
+// note records what a call to a node says about contact; err is nil if the node answered. Calls to other nodes than
+// the core are ignored, and so is every call if cs is nil.
+func (cs *contacts) note(ctx context.Context, cluster string, t executor.Target, err error) {
+	if cs == nil || ctx.Err() != nil {
+		return
+	}
+	c, ok := cs.cfg.Cluster(cluster)
+	if !ok || t.Addr != c.Core {
+		return
+	}
+	attempt := noContact(c, t, err)
+	if err != nil && !attempt.Lost() {
+		return
+	}
+	entry, _ := cs.cores.LoadOrStore(c.Name, &coreContact{})
+	core, _ := entry.(*coreContact)
+	core.Lock()
+	defer core.Unlock()
+	if attempt.At = time.Now().UTC().Round(0); err == nil {
+		core.reached = attempt.At
+	}
+	attempt.Reached = core.reached
+	if err := cs.record(ctx, c.Name, attempt); err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrUnavailable) {
+		cs.log.Error("recording contact with a core", "cluster", c.Name, "error", err)
+	}
+}
+
+func (cs *contacts) record(ctx context.Context, cluster string, attempt report.Contact) error {
+	var known report.Contact
+	err := cs.st.View(ctx, func(tx store.Tx) (err error) {
+		known, err = report.ReadContact(tx, cluster)
+		return err
+	})
+	if err != nil || known.Covers(attempt) {
+		return err
+	}
+	return cs.st.Update(ctx, func(tx store.Tx) error { return report.RecordContact(tx, cluster, attempt) })
+}
+
+// noContact returns the cause and the fix if an error means that alsbot can't connect or log in to t, a cluster's core.
+// For any other error it returns the zero value.
+func noContact(c config.Cluster, t executor.Target, err error) report.Contact {
+	var e *executor.Error
+	if !errors.As(err, &e) || e.Node != t.Name { // A step that copies an archive calls a second node.
+		return report.Contact{}
+	}
+	cause := e.NoContact(coreHost(c))
+	if cause == "" {
+		return report.Contact{}
+	}
+	_, fix := withoutAdvice(e)
+	return report.Contact{Cause: cause, Fix: fix, Login: e.Kind != executor.Unreachable}
+}
+
+// Prober returns the engine's prober, which records contact with the cores.
+func (e *Engine) Prober() *Prober { return e.planner.prober }

@@ -1,0 +1,247 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/als"
+)
+
+// State says how a cluster, or a part of its health, is. The zero value is Unknown.
+type State int
+
+// The states. Unknown is never shown as good.
+const (
+	Unknown State = iota
+	Good
+	Bad
+)
+
+func (s State) String() string { return [...]string{"unknown", "good", "bad"}[s] }
+
+// Part is one part of a cluster's health.
+type Part struct {
+	Name  string
+	State State
+	At    time.Time // when the part was last seen; zero if it never was
+	// Why says, as a clause, why the state is Unknown.
+	Why string
+	// Concerns has what was wrong when the part was last seen, also if the cluster is unreachable now.
+	Concerns []Concern
+}
+
+// Health is how a cluster is. Every screen, check, metric and alert prints this value, and none judges for itself.
+type Health struct {
+	Contact, Roles, Backup, Patches, Queue, Freeze, Maintenance Part
+
+	// Problems has what is wrong, the worst first. Without contact, that is the only problem.
+	Problems []Concern
+}
+
+// The kinds of concerns about contact and freezes.
+const (
+	Unreachable = "unreachable"
+	Frozen      = "freeze"
+)
+
+// Intended reports whether people have probably chosen this state: a freeze, or maintenance mode that the hourly watch
+// hasn't found left on. Screens show it, and it raises no alarm.
+func (c Concern) Intended() bool {
+	return c.Kind == Frozen || c.Kind == Maintenance && c.Since.IsZero()
+}
+
+// How old a reading may be before its part is unknown.
+const (
+	RolesFresh   = time.Hour
+	PatchesFresh = 26 * time.Hour // a daily schedule, with a margin
+	hourlyFresh  = 3 * time.Hour  // alsbot reads maintenance mode every hour, which also proves contact
+)
+
+// Parts returns all parts in a fixed order.
+func (h Health) Parts() []Part {
+	return []Part{h.Contact, h.Roles, h.Backup, h.Patches, h.Queue, h.Freeze, h.Maintenance}
+}
+
+// Unreachable reports whether there is no contact with the cluster's core.
+func (h Health) Unreachable() bool { return h.Contact.State == Bad }
+
+// State is Bad if there is a problem, Good if every part is good, and Unknown otherwise.
+func (h Health) State() State {
+	switch {
+	case len(h.Problems) > 0:
+		return Bad
+	case slices.ContainsFunc(h.Parts(), func(p Part) bool { return p.State != Good }):
+		return Unknown
+	}
+	return Good
+}
+
+// Rank orders clusters, the lowest first: by their worst problem, then those with an unknown part, then the healthy ones.
+func (h Health) Rank() int {
+	switch h.State() {
+	case Bad:
+		return h.Problems[0].Rank()
+	case Unknown:
+		return rankUnknown
+	default:
+		return rankGood
+	}
+}
+
+// The one order of problems, followed by the ranks of clusters that have none.
+const (
+	rankUnreachable = iota
+	rankLost
+	rankRoles
+	rankBackup
+	rankChange
+	rankPatches
+	rankRest
+	rankUnknown
+	rankGood
+)
+
+// Rank orders problems, the lowest first: unreachable; a run with an unknown outcome; roles down; a backup that failed,
+// is late or is missing; a change that broke off; urgent patches; the rest.
+func (c Concern) Rank() int {
+	switch {
+	case c.Kind == Unreachable:
+		return rankUnreachable
+	case c.Kind == Lost, c.Kind == Node:
+		return rankLost
+	case c.Kind == Roles:
+		return rankRoles
+	case c.Kind == Backup, c.Kind == export:
+		return rankBackup
+	case c.Kind == Change:
+		return rankChange
+	case c.Kind == Patches && c.Critical:
+		return rankPatches
+	}
+	return rankRest
+}
+
+// Health judges what is known of a cluster. Times in its texts are in the zone of now.
+func (c Cluster) Health(now time.Time) Health {
+	all := c.allConcerns(now)
+	slices.SortStableFunc(all, func(a, b Concern) int { return cmp.Compare(a.Rank(), b.Rank()) })
+	part := func(name string, at time.Time, why string, kinds ...string) Part {
+		p := Part{Name: name, State: Good, At: at, Why: why}
+		p.Concerns = slices.DeleteFunc(slices.Clone(all), func(w Concern) bool { return !slices.Contains(kinds, w.Kind) })
+		if why != "" {
+			p.State = Unknown
+		} else if len(p.Concerns) > 0 {
+			p.State = Bad
+		}
+		return p
+	}
+	var backedUp time.Time
+	if c.Backup != nil {
+		backedUp = c.Backup.At
+	}
+	h := Health{
+		Contact:     part("contact", c.Contact.At, c.contactDoubt(now), Unreachable),
+		Roles:       part("roles", c.Roles.at(), c.doubt(c.Roles, "status", RolesFresh, now), Roles, Change),
+		Backup:      part("backup", backedUp, "", Backup, export, archives, copies, sizes, duration, rehearsal),
+		Patches:     part("patches", c.Patches.at(), c.doubt(c.Patches, "patch status", PatchesFresh, now), Patches, oldCode),
+		Queue:       part("queue", now, "", Lost, Node, other),
+		Freeze:      part("freeze", now, "", Frozen),
+		Maintenance: part("maintenance", c.Mode.at(), c.doubt(c.Mode, "maintenance status", hourlyFresh, now), Maintenance),
+		Problems:    all,
+	}
+	if h.Unreachable() {
+		h.Problems = h.Contact.Concerns
+	}
+	return h
+}
+
+// contactDoubt says why it is unknown whether the core can be reached; "" if it is known.
+func (c Cluster) contactDoubt(now time.Time) string {
+	switch {
+	case c.Contact.Lost():
+		return ""
+	case c.Contact.At.IsZero():
+		return "not checked yet"
+	case now.Sub(c.Contact.At) > hourlyFresh:
+		return "the last check is " + als.Age(now, c.Contact.At) + " old"
+	}
+	return ""
+}
+
+// doubt says why the reading of a command doesn't tell how the cluster is now; "" if it does.
+func (c Cluster) doubt(l *Reading, command string, fresh time.Duration, now time.Time) string {
+	switch {
+	case c.Contact.Lost():
+		return c.Contact.Sentence(c.Name)
+	case l == nil:
+		return "no `" + command + "` has succeeded yet"
+	case l.Failed != "":
+		return fmt.Sprintf("the last `%s` failed, in run %s", command, l.Failed)
+	case !l.FailedAt.IsZero():
+		return fmt.Sprintf("the last `%s` failed", command)
+	case now.Sub(l.At) > fresh:
+		return "the last check is " + als.Age(now, l.At) + " old"
+	case l.Since != "":
+		return fmt.Sprintf("run %s may have changed the cluster since the last check", l.Since)
+	case l == c.Roles && c.Contact.Since.After(l.At): // The core may have restarted.
+		return "the cluster was unreachable after the last check"
+	}
+	return ""
+}
+
+// allConcerns lists what is wrong with every part, in no particular order.
+func (c Cluster) allConcerns(now time.Time) []Concern {
+	var list concerns
+	if c.Contact.Lost() {
+		w := list.add(Unreachable, string(CheckAgain(c.Name)), "unreachable since %s: %s", clock(c.Contact.Since, now), c.Contact.Cause)
+		w.Since, w.Critical = c.Contact.Since, true
+	}
+	for _, id := range c.Lost {
+		list.add(Lost, "run "+id, "nobody knows how run %s ended, so changes wait", id)
+	}
+	if n := c.Roles.roles(); n != nil && n.Down > 0 {
+		list.add(Roles, "status @"+c.Name, "%s", strings.TrimSuffix(n.Text, ".")).Critical = true
+	}
+	for _, r := range c.Unreviewed {
+		list.add(other, "run "+r.ID, "%s started `%s` alone. An approver should read it, then type `acknowledge %s`", r.By, r.Text, r.ID)
+	}
+	if len(c.Freezes) > 0 {
+		list.add(Frozen, "", "%s", c.Freezes[0])
+	}
+	list = c.withMaintenance(append(list, c.lasting(now)...))
+	if n := c.Patches.patches(); n != nil && n.Urgent > 0 {
+		list.add(Patches, "patch status @"+c.Name, "%s missing", als.Count(n.Urgent, "urgent patch")).Critical = true
+	} else if n != nil && n.Doubt != "" {
+		list.add(Patches, "patch status @"+c.Name, "%s", n.Doubt)
+	}
+	return list
+}
+
+// lasting returns the concerns that the hourly watch follows, each with the time at which it began.
+func (c Cluster) lasting(now time.Time) []Concern {
+	list := c.recorded(now)
+	for _, w := range c.Watches {
+		if i := slices.IndexFunc(list, func(is Concern) bool { return is.Kind == w.Kind }); i >= 0 {
+			list[i].Since = w.Since
+		} else {
+			list = append(list, w)
+		}
+	}
+	return list
+}
+
+// withMaintenance corrects the hourly watch's concern about maintenance mode by the newest reading.
+func (c Cluster) withMaintenance(list concerns) concerns {
+	i := slices.IndexFunc(list, func(w Concern) bool { return w.Kind == Maintenance })
+	switch {
+	case c.Mode == nil:
+	case i >= 0 && c.Mode.Data.Maintenance == "off" && c.Mode.At.After(list[i].Since):
+		return slices.Delete(list, i, i+1)
+	case i < 0 && c.Mode.Data.Maintenance == "on" && c.Mode.Since == "":
+		list.add(Maintenance, "maintenance status @"+c.Name, "maintenance mode is on")
+	}
+	return list
+}
