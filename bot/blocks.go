@@ -141,6 +141,15 @@ func date(t time.Time) part {
 	return part{slack.NewRichTextSectionDateElement(t.Unix(), "{date_short_pretty} at {time}", nil, &fallback)}
 }
 
+// dateAfter is date for a time that follows another in one sentence. It leaves out the day if the two are close.
+func dateAfter(before, t time.Time) part {
+	if t.Sub(before).Abs() > time.Hour {
+		return date(t)
+	}
+	fallback := t.UTC().Format("at 15:04 UTC")
+	return part{slack.NewRichTextSectionDateElement(t.Unix(), "at {time}", nil, &fallback)}
+}
+
 // add appends a block unless the message is full.
 func (c *card) add(b slack.Block) {
 	if len(c.blocks) == cmp.Or(c.most, maxBlocks) {

@@ -137,24 +137,29 @@ func firstSentence(s string) (first, rest string) {
 	return s[:i+1], s[i+1:]
 }
 
-// requestedBy says who wanted a run, and who approved it. Where the headline is the result,
-// the command stands here.
+// requestedBy says who asked for a run and who approved it, each with the time, and since when it runs. Where the
+// headline is the result, the command stands here.
 func requestedBy(card *card, r runs.Run, a *runs.Approval) {
-	line := []part{card.say("Requested by ")}
+	var line []part
 	if resultOf(r) != "" {
 		state := string(r.State)
 		if r.Mistyped() {
 			state = strings.ToLower(notStarted)
 		}
-		line = []part{card.code(shorten(r.Brief(), maxTyped)), card.say("  "), card.say(state + ", requested by ")}
+		line = []part{card.code(shorten(r.Brief(), maxTyped)), card.say("  "), card.say(state + " · ")}
 	}
-	line = append(line, who(card, r.By)...)
+	line = append(append(line, who(card, r.By)...), card.say(" asked "), date(r.Asked))
+	last := r.Asked
 	if a != nil && a.State == runs.ApprovalGiven {
-		for i, v := range a.Votes {
-			line = append(append(line, card.say(map[bool]string{true: ", approved by ", false: ", "}[i == 0])), who(card, v.By)...)
+		for _, v := range a.Votes {
+			line = append(append(line, card.say(", ")), who(card, v.By)...)
+			line, last = append(line, card.say(" approved "), dateAfter(last, v.At)), v.At
 		}
 	}
-	card.line(append(line, card.say(", "), date(r.Asked))...)
+	if !r.Started.IsZero() && elapsed(r) == "" {
+		line = append(line, card.say(", started "), dateAfter(last, r.Started))
+	}
+	card.line(line...)
 }
 
 // smallPrint returns the last line of a run's message.
@@ -349,16 +354,12 @@ func exitWords(r runs.Run) string {
 	return fmt.Sprintf(exitStatus, *counts.Exit, counts.Step.Name, counts.Step.Node)
 }
 
-// elapsed says how long a run took or, while it runs, since when: its message may stay as
-// it is for hours.
+// elapsed says how long a run took; "" if it hasn't begun or hasn't ended. No one knows when a lost run ended.
 func elapsed(r runs.Run) string {
-	switch {
-	case r.Started.IsZero():
+	if r.Started.IsZero() || r.Ended.IsZero() || r.State == runs.Lost {
 		return ""
-	case !r.Ended.IsZero() && r.State != runs.Lost: // no one knows when that one ended
-		return "took " + als.Duration(r.Ended.Sub(r.Started))
 	}
-	return "started " + r.Started.UTC().Format("2006-01-02 15:04 MST")
+	return "took " + als.Duration(r.Ended.Sub(r.Started))
 }
 
 // digestMessage renders a digest: runs that have ended, a line each.
