@@ -204,7 +204,7 @@ var fileEnd = regexp.MustCompile(`^\.[A-Za-z0-9]{1,16}$`)
 
 func ownCopyName(a backups.Archive) string {
 	suspect := ""
-	if a.Verdict == backups.Suspect {
+	if a.Verdict == backups.Suspect || a.AcceptedBy != "" { // a copy from before the acceptance has this name
 		suspect = ".suspect"
 	}
 	end := ".tgz"

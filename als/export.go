@@ -60,6 +60,7 @@ const exportDetail = "kato writes the archive to a private directory next to FIL
 	"the SHA-256 is that of an earlier archive, something is missing that all recent archives had, " +
 	"it contains no files or an empty database dump, it is under backup.band of the usual size (by default half), " +
 	"it unpacks to over 200 times its size, or the file at FILE changed after planning.\n" +
+	"If its size is the only doubt, an approver can accept it with `backups accept ID`.\n" +
 	"Failed: gzip or tar can't read it, the two zero blocks at the tar's end are missing, data follows the tar or the gzip, " +
 	"or it is larger than backup.max_size.\n" +
 	"A scheduled export replaces an earlier scheduled one at FILE, unless an import needs that. " +

@@ -169,7 +169,9 @@ func comparableHistory(r Request, c Cluster) History {
 	h.Sizes = nil
 	for _, a := range h.Earlier {
 		if a.Verdict == backups.Verified && a.Series() == own.Series() && len(h.Sizes) < usualOf {
-			h.Sizes = append(h.Sizes, a.Size)
+			if h.Sizes = append(h.Sizes, a.Size); a.AcceptedBy != "" {
+				break
+			}
 		}
 	}
 	return h
@@ -182,9 +184,20 @@ const (
 
 // leastSize returns the size below which an archive is suspect: a part of the median of earlier ones.
 func leastSize(c Cluster) int64 {
-	if len(c.History.Sizes) == 0 {
+	return int64(float64(c.History.usualSize()) * cmp.Or(c.Band, halfBand))
+}
+
+// usualSize returns the median of the earlier sizes; 0 if there are none.
+func (h History) usualSize() int64 {
+	if len(h.Sizes) == 0 {
 		return 0
 	}
-	s := slices.Sorted(slices.Values(c.History.Sizes))
-	return int64(float64(s[len(s)/2]) * cmp.Or(c.Band, halfBand))
+	return slices.Sorted(slices.Values(h.Sizes))[len(h.Sizes)/2]
+}
+
+// shrunk says, as a clause, why an archive is suspect whose sole doubt is its size, and offers to accept it.
+func shrunk(c Cluster, h History, a backups.Archive) (why string, next Advice) {
+	return fmt.Sprintf("the archive is suspect, its size is %s, and the usual size is %s", size(a.Size), size(h.usualSize())),
+		offer("If the data has shrunk for good, an approver can accept this backup with %s. The config's backup.band sets the limit.",
+			c.command("backups", "accept", c.Run))
 }

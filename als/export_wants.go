@@ -48,7 +48,8 @@ func newArchive(r Request, c Cluster, rs Results) (a backups.Archive, found stat
 	found = state.Judge(nil, now, wants, false)
 	a.Verdict = map[state.Outcome]string{state.Succeeded: backups.Verified, state.Unconfirmed: backups.Suspect,
 		state.Failed: backups.Failed}[found.Outcome()]
-	if a.Verdict == backups.Verified {
+	a.OnlySmall = len(found.Misses) == 1 && found.Misses[0].Want.Subject.Kind == factSize
+	if a.Verdict == backups.Verified || a.OnlySmall {
 		a.Lacks = lackingParts(c, a)
 	}
 	return a, found
@@ -216,6 +217,8 @@ func exportEnding(r Request, c Cluster, p Plan, rs Results, now state.State) end
 		why = found.Misses[0].Found.Value
 	case a.Path == "":
 		a.Verdict, why = backups.Failed, stepKeep.label+" didn't run"
+	case a.OnlySmall:
+		why, end.again = shrunk(c, comparableHistory(r, c), a)
 	case a.Verdict == backups.Suspect:
 		end.again = Advise("To see what is in it, type %s on %s. To check that all data roles run, type %s.", Typed("tar -tzf "+a.Path),
 			nodeWords(a.Node), c.command("status"))

@@ -54,10 +54,14 @@ func produced(p Plan, c Cluster, rs Results) (out []backups.Archive, but string)
 				c.History.Sizes = append(c.History.Sizes, old.Size)
 			}
 		}
+		refuted := !s.OfHook() && failsVerification(s.Produces, p, rs)
 		if least := leastSize(c); bytes < least {
-			a.Verdict = backups.Suspect
+			a.Verdict, a.OnlySmall = backups.Suspect, !refuted
 			but += fmt.Sprintf(" But %s is suspect: it has only %d bytes; going by earlier ones, the minimum is %d.", s.Produces, bytes, least)
-		} else if !s.OfHook() && failsVerification(s.Produces, p, rs) {
+			if a.OnlySmall {
+				but += " If the data has shrunk for good, an approver can type `backups accept ID`."
+			}
+		} else if refuted {
 			a.Verdict = backups.Suspect
 			but += fmt.Sprintf(" %s is suspect, and replaces no earlier backup.", s.Produces)
 		}

@@ -28,9 +28,14 @@ type Archive struct {
 	Node      string    `json:"node"`               // an IP as kato names it, or Core; "" if an early version made the archive
 	Size      int64     `json:"size"`               // bytes
 	SHA256    string    `json:"sha256"`             // in hex
-	Verdict   string    `json:"verdict"`            // when it was made: verified, suspect or failed
+	Verdict   string    `json:"verdict"`            // verified, suspect or failed; see AcceptedBy
 	Begun     time.Time `json:"begun,omitzero"`     // when the export began: the data is of that time
 	At        time.Time `json:"at"`                 // when it was verified
+
+	// OnlySmall is true if its size was the sole reason to call it suspect. AcceptedBy names the approver
+	// who has accepted that size. The archive is verified then, and earlier sizes no longer say what is usual.
+	OnlySmall  bool   `json:"only_small,omitempty"`
+	AcceptedBy string `json:"accepted_by,omitempty"`
 
 	// Scheduled is true if a schedule requested the export. Early versions
 	// didn't record that.

@@ -40,6 +40,7 @@ var builtinCommands = []builtin{
 	helpCommand, clustersCommand, whoamiCommand, dailyCommand,
 	runsCommand, runCommand, outputCommand, cancelCommand, retryCommand, acknowledgeCommand, approvalsCommand, auditCommand,
 	scheduleListCommand, scheduleRunCommand, schedulePauseCommand, scheduleResumeCommand, freezeCommand, unfreezeCommand,
+	acceptCommand,
 }
 
 // Operations is everything that can be asked for, in the order of help: what

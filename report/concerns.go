@@ -234,6 +234,9 @@ func took(b runs.Backup) int64 {
 func (c Cluster) usual(of func(runs.Backup) int64) (last, median int64, ok bool) {
 	var all []int64
 	for _, b := range c.Exports[max(len(c.Exports)-usualOf-1, 0):] {
+		if b.AcceptedBy != "" { // the data has shrunk for good, so earlier figures aren't usual
+			all = nil
+		}
 		all = append(all, of(b))
 	}
 	if len(all) <= usualLeast {

@@ -136,6 +136,7 @@ func TestConcerns(t *testing.T) {
 		{"twice the size", "", "", func(c *report.Cluster) { last(c).Size = 2 * c.Exports[9].Size }},
 		{"more than that", "size", "its last backup has 3.0 GiB, and 1010 MiB are usual", func(c *report.Cluster) { last(c).Size = 3 << 30 }},
 		{"a narrow band", "size", "its last backup has 900 MiB, and 1010 MiB are usual", func(c *report.Cluster) { c.Band, last(c).Size = 0.95, 900<<20 }},
+		{"an accepted size", "", "", func(c *report.Cluster) { last(c).Size, last(c).AcceptedBy = 1, "@bob" }},
 		{"too few to compare", "", "", func(c *report.Cluster) { c.Exports = c.Exports[11:]; last(c).Size = 1 }},
 		{"slow", "duration", "its last export took 1 h, and 10 min are usual", func(c *report.Cluster) { last(c).Begun = last(c).At.Add(-time.Hour) }},
 		{"no rehearsal", "rehearsal", "its backups haven't been rehearsed for 50 days", func(c *report.Cluster) { c.Restored = now.AddDate(0, 0, -50) }},

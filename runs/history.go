@@ -42,6 +42,7 @@ func ownArchives(tx store.Tx, req als.Request, withArchives, earlier bool) (h al
 	contents := als.Contents(req)
 	alike := map[string]int{} // archives of this kind by node
 	mended := false           // a good backup is newer
+	resized := false          // an accepted backup is newer, so older sizes aren't usual
 	var held map[string]bool
 	var unread error
 	if withArchives || earlier { // it looks at every open run
@@ -53,8 +54,8 @@ func ownArchives(tx store.Tx, req als.Request, withArchives, earlier bool) (h al
 		same := SameCore(b.Core, core)
 		b.Core = nil
 		kind := same && b.File == "" && b.Verdict == "verified" && b.Operation == req.Operation && b.Contents == contents
-		if kind && len(h.Sizes) < sizesMost {
-			h.Sizes = append(h.Sizes, b.Size)
+		if kind && !resized && len(h.Sizes) < sizesMost {
+			h.Sizes, resized = append(h.Sizes, b.Size), b.AcceptedBy != ""
 		}
 		if kind = kind && alike[b.Node] < sizesMost; kind {
 			alike[b.Node]++
@@ -73,7 +74,7 @@ func ownArchives(tx store.Tx, req als.Request, withArchives, earlier bool) (h al
 		case somewhere:
 			h.Older++
 		}
-		return withArchives || earlier || len(h.Sizes) < sizesMost
+		return withArchives || earlier || !resized && len(h.Sizes) < sizesMost
 	})
 	return h, errors.Join(err, unread, unknown)
 }
@@ -114,7 +115,9 @@ func (l *Ledger) Files(ctx context.Context, req als.Request) (files []Backup, er
 			of := b.Node + "/" + b.File
 			if b.File != "" && b.Verdict == "verified" && b.Operation == req.Operation && b.Contents == strings.Join(req.Args, " ") &&
 				alike[of] < sizesMost {
-				alike[of]++
+				if alike[of]++; b.AcceptedBy != "" { // older sizes aren't usual
+					alike[of] = sizesMost
+				}
 				files = append(files, Backup{Run: b.Run, File: b.File, Node: b.Node, Size: b.Size})
 			}
 			return true

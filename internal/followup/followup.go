@@ -1,0 +1,85 @@
+// Package followup creates the runs that follow a new backup without a request: the backup is copied off its node, and
+// retention removes what it replaces. Each is a run of its own, shown in the thread of the run that made the backup.
+package followup
+
+import (
+	"errors"
+	"time"
+
+	"alsbot/als"
+	"alsbot/backups"
+	"alsbot/config"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+const (
+	fetch = "backups fetch"
+	prune = "backups prune"
+)
+
+// Backups are backups of one run that have begun to count at the same moment.
+type Backups struct {
+	of       *runs.Run
+	ids      []string
+	occasion string // keeps the IDs of these runs apart from those of other runs that follow the same one
+}
+
+// Made returns the backups that a run has verified. A run that itself follows another one has none.
+func Made(r *runs.Run) Backups {
+	if r.After != "" {
+		return Backups{}
+	}
+	return Backups{of: r, ids: runs.NewBackups(r)}
+}
+
+// Accepted returns a suspect backup of a run that an approver has accepted.
+func Accepted(r *runs.Run, id string) Backups {
+	return Backups{of: r, ids: []string{id}, occasion: "/accepted/" + id}
+}
+
+// Create records the runs that the config wants after the backups.
+func (b Backups) Create(tx store.Tx, cfg *config.Config) error {
+	if len(b.ids) == 0 {
+		return nil
+	}
+	c, _ := cfg.Cluster(b.of.Request.Cluster)
+	archives, err := runs.Backups(tx, c.Name)
+	if err != nil {
+		return err
+	}
+	for _, id := range b.ids {
+		if len(c.Backup.Fetch) > 0 {
+			err = errors.Join(err, runs.Create(tx, b.run(fetch, id)))
+		}
+	}
+	if backups.Prunable(backups.Keep(c.Backup.Keep), archives, time.Now()) {
+		err = errors.Join(err, runs.Create(tx, b.run(prune)))
+	}
+	return err
+}
+
+// Kick calls kick with the ID of each run that Create may have recorded.
+func (b Backups) Kick(kick func(id string)) {
+	for _, id := range b.ids {
+		kick(b.runID(prune))
+		kick(b.runID(fetch, id))
+	}
+}
+
+func (b Backups) run(operation string, args ...string) *runs.Run {
+	req := als.Request{Operation: operation, Args: args, Cluster: b.of.Request.Cluster}
+	op, _ := als.Operations.Find(operation)
+	return &runs.Run{
+		ID: b.runID(operation, args...), Text: als.Command(req), Request: req, Effect: op.Effect(req), By: runs.System, State: runs.Planned,
+		Asked: time.Now().UTC().Round(0), After: b.of.ID, Origin: runs.Origin{Channel: b.of.Origin.Channel, Thread: b.of.Origin.Thread},
+	}
+}
+
+func (b Backups) runID(operation string, args ...string) string {
+	key := b.of.ID + b.occasion + "/" + operation
+	if len(args) > 0 && args[0] != b.of.ID {
+		key += "/" + args[0]
+	}
+	return runs.NewID(key)
+}
