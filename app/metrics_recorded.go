@@ -43,6 +43,11 @@ var (
 	backupCopies = desc("backup_copies", "Sound copies of the last verified backup that alsbot can reach, besides the archive on its node.", "cluster")
 	watched      = desc("watch_seconds", "How long something has been wrong with a cluster; absent if all is well. `kind` is backup, copies, size, duration, rehearsal, change, export, archives, old-code, node or maintenance.", "cluster", "kind")
 
+	health = desc("health", "1 for the present `state` (good, bad or unknown) of each `part` of a cluster's health: contact, roles, backup, patches, "+
+		"queue, freeze and maintenance.", "cluster", "part", "state")
+	healthAge       = desc("health_age_seconds", "Time since a part of a cluster's health was last seen; absent if it never was.", "cluster", "part")
+	coreUnreachable = desc("unreachable_seconds", "How long the cluster's core has been unreachable; 0 if it isn't.", "cluster")
+
 	outboxRows = desc("outbox_rows", "Messages that Slack hasn't accepted yet.")
 	outboxAge  = desc("outbox_age_seconds", "How long the oldest message that Slack hasn't accepted has waited; 0 if none waits.")
 	storeSize  = desc("store_bytes", "Size of the store's database, without the output of runs.")
@@ -52,7 +57,8 @@ var (
 func (recorded) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		runsOpen, runsUnreachable, queueWaiting, queueLost, approvals, approvalAge, scheduleAge, scheduleFailures, scheduleMissed,
-		backupAge, backupMax, backupLevel, backupSize, backupCopies, watched, outboxRows, outboxAge, storeSize,
+		backupAge, backupMax, backupLevel, backupSize, backupCopies, watched, health, healthAge, coreUnreachable,
+		outboxRows, outboxAge, storeSize,
 	} {
 		ch <- d
 	}
@@ -67,7 +73,7 @@ func (c recorded) Collect(ch chan<- prometheus.Metric) {
 	err := c.st.View(context.Background(), func(tx store.Tx) error {
 		err := errors.Join(s.runs(tx, c.cfg.Clusters), s.outbox(tx))
 		for _, cl := range c.cfg.Clusters {
-			err = errors.Join(err, s.backups(tx, cl), s.queue(tx, cl.Name))
+			err = errors.Join(err, s.cluster(tx, cl), s.queue(tx, cl.Name))
 		}
 		for _, sched := range c.cfg.Schedules {
 			err = errors.Join(err, s.schedule(tx, sched.Name))
@@ -149,9 +155,12 @@ func (s scrape) schedule(tx store.Tx, name string) error {
 	return err
 }
 
-func (s scrape) backups(tx store.Tx, c config.Cluster) error {
+// cluster reports a cluster's health, and the figures of its backups.
+func (s scrape) cluster(tx store.Tx, c config.Cluster) error {
 	s.gauge(backupMax, c.Backup.MaxAge.Seconds(), c.Name)
 	known, err := report.Read(tx, s.cfg, c, s.now)
+	err = errors.Join(err, known.ReadLooks(tx))
+	s.health(known)
 	if last := known.Backup; last != nil {
 		s.gauge(backupAge, s.since(last.At), c.Name)
 		s.gauge(backupSize, float64(last.Size), c.Name)
@@ -164,6 +173,21 @@ func (s scrape) backups(tx store.Tx, c config.Cluster) error {
 		s.gauge(watched, s.since(w.Since), c.Name, w.Kind)
 	}
 	return err
+}
+
+func (s scrape) health(c report.Cluster) {
+	h := c.Health(s.now)
+	for _, p := range h.Parts() {
+		s.gauge(health, 1, c.Name, p.Name, p.State.String())
+		if !p.At.IsZero() {
+			s.gauge(healthAge, s.since(p.At), c.Name, p.Name)
+		}
+	}
+	var since time.Time
+	if h.Unreachable() {
+		since = c.Contact.Since
+	}
+	s.gauge(coreUnreachable, s.since(since), c.Name)
 }
 
 // level says how much is known of a backup; see backupLevel.

@@ -18,6 +18,7 @@ import (
 	"alsbot/als"
 	"alsbot/config"
 	"alsbot/jobs"
+	"alsbot/report"
 	"alsbot/runs"
 )
 
@@ -60,10 +61,13 @@ func (hs *homes) openHome(ctx context.Context, d delivery) {
 // ends.
 func (hs *homes) refreshHomes(ctx context.Context) error {
 	changed, schedules := hs.engine.OutboxChanged(ctx), hs.st.Watch(ctx, runs.Schedules.Name)
+	contacts, readings := hs.st.Watch(ctx, report.ContactsBucket), hs.st.Watch(ctx, report.ReadingsBucket)
 	for pause(ctx, homeEvery) {
 		select {
 		case <-changed:
 		case <-schedules:
+		case <-contacts:
+		case <-readings:
 		default:
 			continue
 		}

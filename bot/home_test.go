@@ -117,3 +117,17 @@ func TestHomeNamesRolesThatAreDownOnce(t *testing.T) {
 		t.Errorf("%s, %v", raw, err)
 	}
 }
+
+// The worst cluster stands first, also if the config names it after all those that fit on the page.
+func TestHomeHasTheWorstClusterFirst(t *testing.T) {
+	t.Parallel()
+	var h jobs.Home
+	for i := range 20 {
+		h.Clusters = append(h.Clusters, report.Cluster{Name: fmt.Sprintf("test-%02d", i)})
+	}
+	h.Clusters = append(h.Clusters, report.Cluster{Name: "prod", Contact: report.Contact{Cause: "10.0.0.10 doesn't answer", Since: time.Now()}})
+	raw, err := json.Marshal(bot.HomeView(h))
+	if first := regexp.MustCompile(`"@[a-z0-9-]+"`).Find(raw); err != nil || string(first) != `"@prod"` {
+		t.Errorf("the first cluster is %s (%v)", first, err)
+	}
+}

@@ -330,11 +330,8 @@ const (
 	seeClusters       = ". To see them, type `clusters`."
 	seeRuns           = ". To see them, type `runs`."
 	seeSchedules      = ". To see them, type `schedule list`."
-	patchesMissing    = " missing"
 	seeDaily          = ". To see all, type `daily`."
 	lastBackup        = "Last backup: "
-	changedSince      = " may have changed the cluster since)"
-	lookFailedSince   = " was to look again and failed)"
 	requestTitle      = "Request"
 )
 

@@ -1,15 +1,12 @@
 package bot
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/slack-go/slack"
 
 	"alsbot/jobs"
-	"alsbot/report"
 	"alsbot/runs"
 )
 
@@ -54,7 +51,9 @@ func homeView(c cleaner, h jobs.Home) slack.HomeTabViewRequest {
 		for _, r := range h.Mine {
 			icon, words := runWords(r)
 			card.line(card.say(icon+" "+words+": "), card.code(shorten(r.Text, maxDigest)), card.say(" "), date(r.Ended))
-			card.add(slack.NewActionBlock("mine-"+r.ID, button(actionRetry, r.ID+" ", buttonRunAgain, false)))
+			if !outOfContact(h, r.Request.Cluster) {
+				card.add(slack.NewActionBlock("mine-"+r.ID, button(actionRetry, r.ID+" ", buttonRunAgain, false)))
+			}
 		}
 	}
 	homeSearches(card)
@@ -123,79 +122,6 @@ func homeRunning(card *card, running []runs.Run) {
 	andMore(card, len(running)-homeRequests, "run", seeRuns)
 }
 
-func homeClustersOn(card *card, h jobs.Home) {
-	card.header(headClusters)
-	for _, w := range h.Clusters[:min(len(h.Clusters), homeClusters)] {
-		wrong := w.Concerns(time.Now())
-		card.lines(clusterLines(card, w, wrong)...)
-		buttons := []slack.BlockElement{button(actionStatus, noRun+" "+w.Name, buttonStatus, false)}
-		if slices.Contains(h.Roles[w.Name], jobs.Operator) {
-			buttons = append(buttons, button(actionBackup, noRun+" "+w.Name, buttonBackUp, false))
-			if b := cmp.Or(w.Backup, w.Former); b != nil {
-				buttons = append(buttons, button(actionForm+"-restore", noRun+" import cluster "+b.Run+" @"+w.Name, buttonRestore, false))
-			}
-		}
-		card.add(slack.NewActionBlock("cluster-"+w.Name, append(concernButtons(w.Name, wrong), buttons...)...))
-	}
-	andMore(card, len(h.Clusters)-homeClusters, "cluster", seeClusters)
-}
-
-// concernButtons offers the forms of the commands that help, unless the cluster always has a button for them.
-func concernButtons(cluster string, wrong []report.Concern) (buttons []slack.BlockElement) {
-	offered := []string{"", fmt.Sprintf(homeCommands[actionStatus], cluster), fmt.Sprintf(homeCommands[actionBackup], cluster)}
-	for i, about := range wrong[:min(len(wrong), homeConcerns)] {
-		if do := string(about.Do); !slices.Contains(offered, do) {
-			offered = append(offered, do)
-			buttons = append(buttons, button(fmt.Sprintf("%s-do-%d", actionForm, i), noRun+" "+do, reportLabel(do), false))
-		}
-	}
-	return buttons
-}
-
-// clusterLines says what is wrong with a cluster, and then what else was last seen of it.
-func clusterLines(card *card, w report.Cluster, wrong []report.Concern) [][]part {
-	lines := [][]part{{card.say("✅ "), card.bold("@" + w.Name)}}
-	for i, about := range wrong[:min(len(wrong), homeConcerns)] {
-		line := []part{card.say(concernIcon + " "), card.say(sentence(about.Text))}
-		if i == 0 {
-			lines, line = nil, []part{card.say(concernIcon + " "), card.bold("@" + w.Name), card.say(": " + about.Text + ".")}
-		}
-		if about.Kind == report.Roles {
-			line, w.Roles = append(line, seenAt(card, w.Roles)...), nil
-		}
-		if about.Kind == report.Patches {
-			line, w.Patches = append(line, seenAt(card, w.Patches)...), nil
-		}
-		lines = append(lines, line)
-	}
-	if more := len(wrong) - homeConcerns; more > 0 {
-		lines = append(lines, []part{card.say(fmt.Sprintf("and %d more", more) + seeDaily)})
-	}
-	if w.Roles != nil {
-		lines = append(lines, append([]part{card.say(sentence(w.Roles.Summary))}, seenAt(card, w.Roles)...))
-	}
-	if w.Patches != nil && w.Patches.Data.Patches != nil {
-		missing := plural(w.Patches.Data.Patches.Waiting, "patch", "patches") + patchesMissing
-		lines = append(lines, append([]part{card.say(missing)}, seenAt(card, w.Patches)...))
-	}
-	if w.Backup != nil {
-		lines = append(lines, []part{card.say(lastBackup), date(w.Backup.At), card.say(w.Backup.LeftOut() + ".")})
-	}
-	return lines
-}
-
-// seenAt says when a look was taken, and which run has changed the cluster since.
-func seenAt(card *card, l *report.Reading) []part {
-	since := ")"
-	switch {
-	case l.Since != "":
-		since = "; run " + l.Since + changedSince
-	case l.Failed != "":
-		since = "; run " + l.Failed + lookFailedSince
-	}
-	return []part{card.say(" ("), date(l.At), card.say(since)}
-}
-
 func homeSchedulesOn(card *card, h jobs.Home) {
 	next := h.Schedules
 	if len(next) == 0 {
@@ -209,8 +135,11 @@ func homeSchedulesOn(card *card, h jobs.Home) {
 		}
 		card.line(append([]part{card.bold(s.Name), card.say(": "), card.code(shorten(s.Command, maxDigest))}, when...)...)
 		if s.Cluster == "" || slices.Contains(h.Roles[s.Cluster], jobs.Operator) {
-			now := button(actionRunNow, noRun+" "+s.Name+" "+commandDigest(s.Command), buttonRunSchedule, false)
-			card.add(slack.NewActionBlock("schedule-"+s.Name, now, stop))
+			buttons := []slack.BlockElement{button(actionRunNow, noRun+" "+s.Name+" "+commandDigest(s.Command), buttonRunSchedule, false), stop}
+			if outOfContact(h, s.Cluster) {
+				buttons = buttons[1:]
+			}
+			card.add(slack.NewActionBlock("schedule-"+s.Name, buttons...))
 		}
 	}
 	andMore(card, len(next)-homeSchedules, "schedule", seeSchedules)

@@ -1,11 +1,17 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 
 	"alsbot/als"
+	"alsbot/als/kato"
+	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -16,48 +22,72 @@ var clustersCommand = builtin{reply: call.listClusters, effect: als.Read, op: al
 	Example: "clusters",
 }}
 
-// listClusters lists the clusters that a person may see: where each is, what is
-// in its queue, and how old its backup is. What a person has to do comes first.
+// problemMost is how many characters of a cluster's worst problem the list shows.
+const problemMost = 120
+
+// listClusters lists the clusters that a person may see, the worst first: where each is, what is in its queue, how old
+// its backup is, and its health. What a person has to do comes first.
 func (c call) listClusters(ctx context.Context) (Answer, error) {
 	seen, err := c.rights.visible(ctx, c.By, c.req.Cluster)
 	if err != nil {
 		return Answer{}, err
 	}
-	t := newTable("CLUSTER", "CORE", "QUEUE", "LAST VERIFIED BACKUP")
+	type row struct {
+		rank  int
+		cells []string
+	}
+	var rows []row
 	var todo []string
 	err = c.st.View(ctx, func(tx store.Tx) error {
 		for _, cluster := range seen {
 			queue, next, err := queueState(tx, cluster.Name)
-			if err != nil {
+			known, unread := report.Read(tx, c.cfg, cluster, time.Now())
+			if err := errors.Join(err, unread, known.ReadLooks(tx)); err != nil {
 				return err
 			}
 			if next != "" {
 				todo = append(todo, next)
 			}
-			lost, err := runs.LostOn(tx, cluster.Name)
-			if err != nil {
-				return err
-			}
-			for _, id := range lost { // one of copies blocks only copies
+			for _, id := range known.Lost { // one of copies blocks only copies
 				todo = append(todo, "The "+blocked(cluster.Name, id)+".")
 			}
-			last, ok, err := runs.LastBackup(tx, cluster.Name)
-			if err != nil {
-				return err
-			}
-			backup := "none known"
-			if ok {
-				backup = ago(last.At) + " (run " + last.Run + last.LeftOut() + ")"
-			} else if former, err := runs.FormerBackup(tx, cluster.Name); err != nil {
-				return err
-			} else if former != nil {
-				backup = ago(former.At) + " (run " + former.Run + ", of another core)"
-			}
-			t.row("@"+cluster.Name, cluster.Core, queue, backup)
+			h := known.Health(cluster.Now())
+			rows = append(rows, row{h.Rank(), []string{"@" + cluster.Name, cluster.Core, queue, lastBackupWords(known), healthWords(h)}})
 		}
 		return nil
 	})
+	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(a.rank, b.rank) })
+	t := newTable("CLUSTER", "CORE", "QUEUE", "LAST VERIFIED BACKUP", "HEALTH")
+	for _, r := range rows {
+		t.row(r.cells...)
+	}
 	return t.answer(strings.Join(todo, "\n")), err
+}
+
+func lastBackupWords(c report.Cluster) string {
+	switch {
+	case c.Backup != nil:
+		return ago(c.Backup.At) + " (run " + c.Backup.Run + c.Backup.LeftOut() + ")"
+	case c.Former != nil:
+		return ago(c.Former.At) + " (run " + c.Former.Run + ", of another core)"
+	}
+	return "none known"
+}
+
+// healthWords says a cluster's worst problem and counts the others. Without a problem, it says what is unknown.
+func healthWords(h report.Health) string {
+	switch h.State() {
+	case report.Bad:
+		worst := kato.Printable(h.Problems[0].Text, problemMost)
+		if more := len(h.Problems) - 1; more > 0 {
+			worst += " (and " + als.Count(more, "other problem") + ")"
+		}
+		return worst
+	case report.Unknown:
+		return strings.Join(h.Doubts(), "; ")
+	default:
+		return "good"
+	}
 }
 
 // queueState says in words what is in a cluster's queue and, if its node doesn't answer,

@@ -36,11 +36,15 @@ func (m *monitoring) Watched(ctx context.Context, cluster string) (w report.Clus
 
 // recordReading records what a part of a run has seen of a cluster: d, and kato's history.
 func (p *planner) recordReading(ctx context.Context, run string, c als.Cluster, d als.Data, seen als.Results) error {
-	if d.Roles == nil && d.Patches == nil && len(c.History.OldCode) == 0 {
+	if d.Roles == nil && d.Patches == nil && d.Maintenance == "" && len(c.History.OldCode) == 0 {
 		return nil
 	}
 	return p.st.Update(ctx, func(tx store.Tx) error {
-		return errors.Join(runs.RecordRestarts(tx, c, seen), report.RecordLook(tx, run, c, d))
+		err := errors.Join(runs.RecordRestarts(tx, c, seen), report.RecordLook(tx, run, c, d))
+		if d.Maintenance != "" && len(seen) > 0 {
+			err = errors.Join(err, report.RecordMode(tx, run, c.Name, d.Maintenance, seen[0].Began))
+		}
+		return err
 	})
 }
 

@@ -44,6 +44,7 @@ func (rc *rechecker) unchanged(ctx context.Context, d *driver, r runs.Run) (adop
 	}
 	cluster, plan, err := rc.planner.planForApprovers(ctx, d, r)
 	var refusal *als.Refusal
+	var away *unreachableError
 	switch {
 	case errors.Is(err, errDecided):
 		return nil, 0, nil // it is cancelled, or the next start checks again
@@ -51,6 +52,8 @@ func (rc *rechecker) unchanged(ctx context.Context, d *driver, r runs.Run) (adop
 		return nil, 0, err
 	case errors.As(err, &refusal):
 		return nil, 0, rc.void(ctx, r.ID, refusal.Text)
+	case errors.As(err, &away):
+		return nil, 0, rc.void(ctx, r.ID, away.says)
 	case err != nil:
 		return nil, 0, rc.void(ctx, r.ID, "alsbot couldn't check the cluster again: "+err.Error())
 	}

@@ -44,10 +44,12 @@ var Recorded = []string{Change, export, Backup, copies, sizes, duration, rehears
 
 // The other kinds are only as old as the look or the person that shows them.
 const (
-	Lost    = "lost"
-	Roles   = "roles"
-	Patches = "patches"
-	other   = "other"
+	Unreachable = "unreachable"
+	Frozen      = "freeze"
+	Lost        = "lost"
+	Roles       = "roles"
+	Patches     = "patches"
+	other       = "other"
 )
 
 // Quiet reports whether a run's own message has told of a concern: the cluster's channel hears of it
@@ -103,40 +105,6 @@ func (c Cluster) watched(tx store.Tx, now time.Time) (list []Concern, err error)
 		}
 	}
 	return list, err
-}
-
-// Concerns lists all that is wrong with a cluster, the worst first.
-func (c Cluster) Concerns(now time.Time) []Concern {
-	var list concerns
-	for _, id := range c.Lost {
-		list.add(Lost, "run "+id, "nobody knows how run %s ended, so changes wait", id)
-	}
-	if n := c.Roles.roles(); n != nil && n.Down > 0 {
-		list.add(Roles, "status @"+c.Name, "%s", strings.TrimSuffix(n.Text, ".")).Critical = true
-	}
-	for _, r := range c.Unreviewed {
-		list.add(other, "run "+r.ID, "%s started `%s` alone. An approver should read it, then type `acknowledge %s`", r.By, r.Text, r.ID)
-	}
-	if len(c.Freezes) > 0 {
-		list.add(other, "", "%s", c.Freezes[0])
-	}
-	for _, w := range c.recorded(now) {
-		if i := slices.IndexFunc(c.Watches, func(is Concern) bool { return is.Kind == w.Kind }); i >= 0 {
-			w.Since = c.Watches[i].Since
-		}
-		list = append(list, w)
-	}
-	for _, w := range c.Watches {
-		if !slices.ContainsFunc(list, func(is Concern) bool { return is.Kind == w.Kind }) {
-			list = append(list, w)
-		}
-	}
-	if n := c.Patches.patches(); n != nil && n.Urgent > 0 {
-		list.add(Patches, "patch status @"+c.Name, "%s missing", als.Count(n.Urgent, "urgent patch")).Critical = true
-	} else if n != nil && n.Doubt != "" {
-		list.add(Patches, "patch status @"+c.Name, "%s", n.Doubt)
-	}
-	return list
 }
 
 // recorded judges what is on record.

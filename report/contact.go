@@ -28,7 +28,7 @@ type Contact struct {
 }
 
 // contacts holds the contact with each cluster, by its name.
-var contacts = store.Bucket[Contact]{Name: "contacts"}
+var contacts = store.Bucket[Contact]{Name: ContactsBucket}
 
 // contactRefresh is how often an unchanged contact is written again, to keep its time recent.
 const contactRefresh = 15 * time.Minute

@@ -29,6 +29,8 @@ type Part struct {
 	At    time.Time // when the part was last seen; zero if it never was
 	// Why says, as a clause, why the state is Unknown.
 	Why string
+	// Check is the command that reads the part; "" if alsbot knows the part from its own records.
+	Check als.Typed
 	// Concerns has what was wrong when the part was last seen, also if the cluster is unreachable now.
 	Concerns []Concern
 }
@@ -41,10 +43,10 @@ type Health struct {
 	Problems []Concern
 }
 
-// The kinds of concerns about contact and freezes.
+// The buckets in which a cluster's health can change without a run or a message. A screen that stays open watches them.
 const (
-	Unreachable = "unreachable"
-	Frozen      = "freeze"
+	ContactsBucket = "contacts"
+	ReadingsBucket = "looks"
 )
 
 // Intended reports whether people have probably chosen this state: a freeze, or maintenance mode that the hourly watch
@@ -77,6 +79,34 @@ func (h Health) State() State {
 		return Unknown
 	}
 	return Good
+}
+
+// Doubts says, each as a clause, which parts are unknown and why. Without contact it is empty, because that is the reason for all.
+func (h Health) Doubts() (clauses []string) {
+	if h.Unreachable() {
+		return nil
+	}
+	var reasons []string
+	names := map[string][]string{}
+	for _, p := range h.Parts() {
+		if p.State != Unknown {
+			continue
+		}
+		why := "unknown: " + p.Why
+		if p.At.IsZero() {
+			why = "not read yet"
+		}
+		if p.Name == h.Maintenance.Name {
+			p.Name += " mode"
+		}
+		if names[why] = append(names[why], p.Name); len(names[why]) == 1 {
+			reasons = append(reasons, why)
+		}
+	}
+	for _, why := range reasons {
+		clauses = append(clauses, strings.Join(names[why], ", ")+" "+why)
+	}
+	return clauses
 }
 
 // Rank orders clusters, the lowest first: by their worst problem, then those with an unknown part, then the healthy ones.
@@ -124,6 +154,9 @@ func (c Concern) Rank() int {
 	return rankRest
 }
 
+// Concerns lists what is wrong with a cluster, the worst first. It returns the Problems of its Health.
+func (c Cluster) Concerns(now time.Time) []Concern { return c.Health(now).Problems }
+
 // Health judges what is known of a cluster. Times in its texts are in the zone of now.
 func (c Cluster) Health(now time.Time) Health {
 	all := c.allConcerns(now)
@@ -152,10 +185,26 @@ func (c Cluster) Health(now time.Time) Health {
 		Maintenance: part("maintenance", c.Mode.at(), c.doubt(c.Mode, "maintenance status", hourlyFresh, now), Maintenance),
 		Problems:    all,
 	}
+	h.Contact.Check, h.Roles.Check = CheckAgain(c.Name), CheckAgain(c.Name)
+	h.Patches.Check, h.Maintenance.Check = als.Typed("patch status @"+c.Name), als.Typed("maintenance status @"+c.Name)
 	if h.Unreachable() {
 		h.Problems = h.Contact.Concerns
 	}
 	return h
+}
+
+// Alert returns a concern as the hourly alerts report it, and whether they report it now. While a cluster is unreachable,
+// most concerns wait until it is back. A run whose node is silent doesn't wait, because somebody has to decide about it.
+// Nor does an overdue backup, because notify targets rely on that event.
+func (c Cluster) Alert(about Concern) (_ Concern, due bool) {
+	switch {
+	case !c.Contact.Lost(), about.Kind == Node:
+		return about, true
+	case about.Kind == Backup:
+		about.Do = CheckAgain(c.Name)
+		return about, true
+	}
+	return about, false
 }
 
 // contactDoubt says why it is unknown whether the core can be reached; "" if it is known.
@@ -166,7 +215,7 @@ func (c Cluster) contactDoubt(now time.Time) string {
 	case c.Contact.At.IsZero():
 		return "not checked yet"
 	case now.Sub(c.Contact.At) > hourlyFresh:
-		return "the last check is " + als.Age(now, c.Contact.At) + " old"
+		return olderThan(hourlyFresh)
 	}
 	return ""
 }
@@ -183,13 +232,18 @@ func (c Cluster) doubt(l *Reading, command string, fresh time.Duration, now time
 	case !l.FailedAt.IsZero():
 		return fmt.Sprintf("the last `%s` failed", command)
 	case now.Sub(l.At) > fresh:
-		return "the last check is " + als.Age(now, l.At) + " old"
+		return olderThan(fresh)
 	case l.Since != "":
 		return fmt.Sprintf("run %s may have changed the cluster since the last check", l.Since)
 	case l == c.Roles && c.Contact.Since.After(l.At): // The core may have restarted.
 		return "the cluster was unreachable after the last check"
 	}
 	return ""
+}
+
+// olderThan says that a check is outdated, in words that stay true on a page that is open for hours.
+func olderThan(fresh time.Duration) string {
+	return "the last check is more than " + als.Duration(fresh) + " old"
 }
 
 // allConcerns lists what is wrong with every part, in no particular order.

@@ -52,7 +52,7 @@ func (l *Reading) patches() *als.PatchCount {
 
 // looked holds the last look at roles, and at patches, that was only a part of its run: as
 // a run of its own with nothing but that.
-var looked = store.Bucket[runs.Run]{Name: "looks"} // cluster/subject
+var looked = store.Bucket[runs.Run]{Name: ReadingsBucket} // cluster/subject
 
 // RecordLook records what a part of a run has seen of a cluster.
 func RecordLook(tx store.Tx, run string, c als.Cluster, d als.Data) (err error) {

@@ -27,8 +27,8 @@ const (
 // didn't leave it on.
 var seenOff = store.Bucket[time.Time]{Name: "maintenance.off"} // cluster
 
-// watchMaintenance looks whether maintenance mode is on while no run needs it. It
-// passes over an unreachable cluster: others say that it is down.
+// watchMaintenance looks whether maintenance mode is on while no run needs it. If the mode
+// can't be read, it becomes unknown, and the channel gets no alert about that.
 func (u *Upkeep) watchMaintenance(ctx context.Context) error {
 	errs := make([]error, len(u.cfg.Clusters))
 	g := errgroup.Group{}
@@ -36,38 +36,51 @@ func (u *Upkeep) watchMaintenance(ctx context.Context) error {
 	for i, c := range u.cfg.Clusters {
 		g.Go(func() error {
 			began := time.Now()
-			on, known := u.maintenance(ctx, c)
-			if known {
-				errs[i] = u.st.Update(ctx, func(tx store.Tx) error { return u.noteMaintenance(tx, c, on, began) })
+			mode, needed := u.maintenance(ctx, c)
+			if ctx.Err() != nil {
+				return nil
 			}
+			errs[i] = u.st.Update(ctx, func(tx store.Tx) error {
+				if mode == "" {
+					return report.RecordFailure(tx, "", c.Name, readMaintenance, began.UTC().Round(0))
+				}
+				if err := report.RecordMode(tx, "", c.Name, mode, began.UTC().Round(0)); err != nil || mode == "on" && needed {
+					return err
+				}
+				return u.noteMaintenance(tx, c, mode == "on", began)
+			})
 			return nil
 		})
 	}
 	return errors.Join(append(errs, g.Wait())...)
 }
 
-// maintenance probes whether a cluster's maintenance mode is on. It isn't known to be left on
-// while kato does something for which somebody may have turned it on.
-func (u *Upkeep) maintenance(ctx context.Context, c config.Cluster) (on, known bool) {
-	req := als.Request{Operation: "maintenance status", Cluster: c.Name}
+const readMaintenance = "maintenance status"
+
+// maintenance reads a cluster's maintenance mode: "on", "off", or "" if it can't be read. needed is true
+// while kato does something for which somebody may have turned the mode on.
+func (u *Upkeep) maintenance(ctx context.Context, c config.Cluster) (mode string, needed bool) {
+	req := als.Request{Operation: readMaintenance, Cluster: c.Name}
 	op, ok := als.Operations.Find(req.Operation)
 	if !ok {
-		return false, false
+		return "", false
 	}
 	cluster := als.Cluster{Name: c.Name, Kato: c.Kato}
 	plan, err := op.Plan(req, cluster, nil)
 	if err != nil {
-		return false, false
+		return "", false
 	}
 	seen, err := u.prober.Probe(ctx, cluster, append(plan.Steps, als.NoneNeedsMaintenance.Probes(cluster)...))
 	if err != nil {
 		u.log.Debug("looking at maintenance mode", "cluster", c.Name, "error", err)
-		return false, false
+		return "", false
 	}
 	v := op.Judge(req, cluster, plan, seen)
-	on = v.Data.Maintenance == "on"
-	_, needed := als.NoneNeedsMaintenance.Finding(cluster, seen)
-	return on, v.Outcome == als.Succeeded && (!on || !needed)
+	if v.Outcome != als.Succeeded {
+		return "", false
+	}
+	_, needed = als.NoneNeedsMaintenance.Finding(cluster, seen)
+	return v.Data.Maintenance, needed
 }
 
 // noteMaintenance records what a probe has seen that began at some time.

@@ -32,7 +32,9 @@ func (u *Upkeep) watch(ctx context.Context, now time.Time) error {
 				if i := slices.IndexFunc(known.Watches, func(w report.Concern) bool { return w.Kind == kind }); i >= 0 {
 					about = known.Watches[i]
 				}
-				err = errors.Join(err, u.observe(tx, c, about, now))
+				if about, due := known.Alert(about); due {
+					err = errors.Join(err, u.observe(tx, c, about, now))
+				}
 			}
 			return err
 		}))

@@ -28,11 +28,8 @@ const (
 	nagiosUnknown
 )
 
-const (
-	nagiosPatience = 8 * time.Second // Nagios and NRPE may kill a plugin after 10 s, and then nobody learns why
-	rolesFresh     = time.Hour       // how old a look at the roles may be
-	patchesFresh   = 26 * time.Hour  // and one at the patches: a daily schedule, and some
-)
+// nagiosPatience limits a check. Nagios and NRPE may kill a plugin after 10 s, and then nobody learns why.
+const nagiosPatience = 8 * time.Second
 
 // nagios is a plugin: one line, performance data behind a |, and the state as
 // exit status. It reads what the bot knows and asks no node. Whatever goes
@@ -126,13 +123,14 @@ var kindsOf = map[string][]string{
 
 func judged(check string, w report.Cluster, now time.Time) finding {
 	var f finding
+	h := w.Health(now)
 	switch check {
 	case "backup":
 		f = backupFinding(w, now)
 	case "patches":
-		f = patchesFinding(w, now)
+		f = patchesFinding(w, h, now)
 	case "roles":
-		f = rolesFinding(w, now)
+		f = rolesFinding(w, h, now)
 	case "alsbot":
 		return ownFinding(w)
 	default:
@@ -141,8 +139,8 @@ func judged(check string, w report.Cluster, now time.Time) finding {
 	if f.state == nagiosUnknown {
 		return f
 	}
-	for _, about := range w.Concerns(now) {
-		if !slices.Contains(kindsOf[check], about.Kind) {
+	for _, about := range slices.Concat(h.Backup.Concerns, h.Patches.Concerns, h.Roles.Concerns, h.Queue.Concerns, h.Maintenance.Concerns) {
+		if !slices.Contains(kindsOf[check], about.Kind) || about.Intended() {
 			continue
 		}
 		f.state, f.text = max(f.state, nagiosWarning), strings.TrimPrefix(f.text+"; "+about.Text, "; ")
@@ -169,9 +167,9 @@ func backupFinding(w report.Cluster, now time.Time) finding {
 	}
 }
 
-func patchesFinding(w report.Cluster, now time.Time) finding {
-	if bad := outdated(w.Patches, "patch status", patchesFresh, now); bad.text != "" {
-		return bad
+func patchesFinding(w report.Cluster, h report.Health, now time.Time) finding {
+	if h.Patches.State == report.Unknown {
+		return unknown(h, h.Patches, "patch status", report.PatchesFresh, now)
 	}
 	n := w.Patches.Data.Patches
 	if n == nil {
@@ -220,17 +218,16 @@ func severities(counts map[string]int) (words, perf string) {
 }
 
 // rolesFinding is critical while a role is known to be down, whatever else is unknown.
-func rolesFinding(w report.Cluster, now time.Time) finding {
-	doubt := outdated(w.Roles, "status", rolesFresh, now)
-	if w.Roles == nil {
-		return doubt
+func rolesFinding(w report.Cluster, h report.Health, now time.Time) finding {
+	var doubt finding
+	down := slices.ContainsFunc(h.Roles.Concerns, func(about report.Concern) bool { return about.Kind == report.Roles })
+	if h.Roles.State == report.Unknown {
+		if doubt = unknown(h, h.Roles, "status", report.RolesFresh, now); !down {
+			return doubt
+		}
 	}
 	n := w.Roles.Data.Roles
-	down := n != nil && n.Down > 0
-	switch {
-	case doubt.text != "" && !down:
-		return doubt
-	case n == nil:
+	if n == nil {
 		return noNumber(w.Roles, "down")
 	}
 	f := finding{text: w.Roles.Summary, perf: fmt.Sprintf("down=%d;;0;0", n.Down)}
@@ -243,21 +240,13 @@ func rolesFinding(w report.Cluster, now time.Time) finding {
 	return f
 }
 
-// outdated is the finding that there is no recent look; its text is "" if
-// there is one.
-func outdated(l *report.Reading, command string, fresh time.Duration, now time.Time) finding {
-	schedule := fmt.Sprintf(": check that a schedule runs `%s` at least every %s", command, fresh)
-	switch {
-	case l == nil:
-		return finding{state: nagiosUnknown, text: "no one has run `" + command + "` yet" + schedule}
-	case now.Sub(l.At) > fresh:
-		return finding{state: nagiosUnknown, text: fmt.Sprintf("the last check is %s old%s", now.Sub(l.At).Round(time.Minute), schedule)}
-	case l.Failed != "":
-		return finding{state: nagiosUnknown, text: fmt.Sprintf("the last `%s` failed, in run %s", command, l.Failed)}
-	case l.Since != "":
-		return finding{state: nagiosUnknown, text: fmt.Sprintf("run %s may have changed the cluster since the last check", l.Since)}
+// unknown is the finding about a part of the health that is unknown. If a schedule seems to be missing, it says which.
+func unknown(h report.Health, p report.Part, command string, fresh time.Duration, now time.Time) finding {
+	f := finding{state: nagiosUnknown, text: p.Why}
+	if !h.Unreachable() && now.Sub(p.At) > fresh {
+		f.text += fmt.Sprintf(": check that a schedule runs `%s` at least every %s", command, als.Duration(fresh))
 	}
-	return finding{}
+	return f
 }
 
 func noNumber(l *report.Reading, what string) finding {

@@ -74,7 +74,9 @@ func TestNagiosStates(t *testing.T) {
 		{"a change that broke off", "roles", func(w *report.Cluster) {
 			w.Watches = []report.Concern{{Kind: "change", Text: "run x (import cluster) failed"}}
 		}, nagiosWarning, "run x (import cluster) failed"},
-		{"an old look", "roles", func(w *report.Cluster) { w.Roles.At = now.Add(-2 * time.Hour) }, nagiosUnknown, "2h0m0s old"},
+		{"an old look", "roles", func(w *report.Cluster) { w.Roles.At = now.Add(-2 * time.Hour) }, nagiosUnknown, "more than 1 h old: check that"},
+		{"unreachable", "patches", func(w *report.Cluster) { w.Contact.Cause = "10.0.0.10 doesn't answer" }, nagiosUnknown, "@prod is unreachable: 10.0.0.10 doesn't answer\n"},
+		{"unreachable, and no backup", "backup", func(w *report.Cluster) { w.Contact.Cause, w.Backup = "10.0.0.10 doesn't answer", nil }, nagiosCritical, "no backup"},
 		{"changed since", "roles", func(w *report.Cluster) { w.Roles.Since = "y" }, nagiosUnknown, "run y may have changed the cluster since the last check\n"},
 		{"down, and changed since", "roles", func(w *report.Cluster) {
 			w.Roles.Data.Roles.Down, w.Roles.Summary, w.Roles.Since = 1, "dea is FATAL.", "y"

@@ -55,6 +55,12 @@ groups:
         annotations:
           summary: "The queue of @{{ $labels.cluster }} is blocked: the outcome of a run is unknown."
           runbook: docs/operating.md#lost-runs
+      - alert: AlsbotClusterUnreachable
+        expr: alsbot_unreachable_seconds > 600
+        labels: {severity: critical}
+        annotations:
+          summary: "@{{ $labels.cluster }} is unreachable. `clusters` says why."
+          runbook: docs/operating.md#what-is-watched
       - alert: AlsbotNodeUnreachable
         expr: alsbot_runs_unreachable > 0
         for: 15m

@@ -2,6 +2,19 @@
 rule_files: [alerts.yml]
 evaluation_interval: 5m
 tests:
+  - name: a core stays unreachable
+    interval: 5m
+    input_series:
+      - {series: 'alsbot_unreachable_seconds{cluster="prod"}', values: 0+300x4}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: AlsbotClusterUnreachable}
+      - eval_time: 15m
+        alertname: AlsbotClusterUnreachable
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: prod}
+            exp_annotations:
+              summary: "@prod is unreachable. `clusters` says why."
+              runbook: docs/operating.md#what-is-watched
   - name: a backup grows too old, and then far too old
     interval: 5m
     input_series:
