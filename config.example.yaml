@@ -228,6 +228,7 @@ notices:
     # Also when a run ends later than this after the request; 0s means never.
     after: 1m
     # Clusters whose outages are announced in this channel, for the owners of their apps.
+    # An entry that sets only this doesn't change who is mentioned in its channel.
     owners_of: []
 
 # Days on which no change starts, in each cluster's zone. Default: none.

@@ -29,6 +29,9 @@ func (c *Config) NoticeIn(channel string) Notice {
 		found = usualNotice // who only adds a channel for owners still wants to be mentioned
 	}
 	for _, n := range c.Notices {
+		if len(n.OwnersOf) > 0 && n.Mention == nil && n.After == 0 { // the entry says nothing about mentions
+			continue
+		}
 		if n.Channel == channel {
 			return n
 		}
