@@ -54,6 +54,10 @@ func (c call) showAudit(ctx context.Context) (Answer, error) {
 	if err != nil {
 		return Answer{}, err
 	}
+	if len(list) == 0 && more {
+		return Answer{Text: "No recent entry of the audit log is one that you can see. " +
+			"To print the whole log, run `alsbot audit export --format jsonl` on the alsbot host."}, nil
+	}
 	if len(list) == 0 {
 		return Answer{Text: "The audit log has no entries that you can see yet. To see which clusters you operate, type `whoami`."}, nil
 	}

@@ -2,12 +2,15 @@ package jobs
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
 	"alsbot/als"
+	"alsbot/als/kato"
 	"alsbot/als/when"
 	"alsbot/runs"
 	"alsbot/store"
@@ -104,8 +107,13 @@ func (c call) listRuns(ctx context.Context) (Answer, error) {
 	}
 	shows := func(cluster string) bool { return c.rights.shows(seen, cluster) }
 	found, err := c.findRuns(ctx, runs.LatestHeads, shows, listed, searchedMost)
-	says := tally(found.Runs)
+	if err != nil {
+		return Answer{}, err
+	}
+	var says string
 	switch chosen := len(c.req.Args)+len(c.req.Flags) > 0; {
+	case len(found.Runs) == 0 && !found.Cut.IsZero():
+		says = "No recent run matches."
 	case chosen && len(found.Runs) == listed:
 		says = fmt.Sprintf("The last %d that match.", listed)
 	case chosen && len(found.Runs) == 0:
@@ -114,6 +122,12 @@ func (c call) listRuns(ctx context.Context) (Answer, error) {
 		says = "Found " + als.Count(len(found.Runs), "run") + "."
 	case len(found.Runs) == 0:
 		says = "There are no runs on " + c.scope(seen, c.req.Cluster) + " yet. To see what alsbot can do, type `help`."
+	default:
+		err = c.st.View(ctx, func(tx store.Tx) error {
+			all, err := c.tally(tx, seen, shows)
+			says = all.String()
+			return err
+		})
 	}
 	if !found.Since.IsZero() {
 		says += " Since " + when.Full(found.Since) + "."
@@ -124,11 +138,34 @@ func (c call) listRuns(ctx context.Context) (Answer, error) {
 	if len(found.Runs) == 0 {
 		return Answer{Text: says}, err
 	}
-	t := newTable("RUN", "STATE", "REQUESTED", "BY", "COMMAND")
-	for _, r := range found.Runs {
-		t.row(r.ID, c.stateOf(r), ago(r.Asked), r.By.Name(), r.Text)
+	t, unread := c.runTable(ctx, found.Runs)
+	return t.answer(says + " To see one, type `run ID`; for its output, `output ID`."), errors.Join(err, unread)
+}
+
+// causeMost is how many characters of a failure's cause a list shows. A cause may begin with a long path.
+const causeMost = 250
+
+// runTable lists runs. If one of them has failed, a last column has the first sentence of each cause.
+func (c call) runTable(ctx context.Context, list []runs.Run) (*table, error) {
+	failed := func(r runs.Run) bool { return inState(r, "failed") }
+	heads := []string{"RUN", "STATE", "REQUESTED", "BY", "COMMAND"}
+	if slices.ContainsFunc(list, failed) {
+		heads = append(heads, "CAUSE")
 	}
-	return t.answer(says + " To see one, type `run ID`; for its output, `output ID`."), err
+	t := newTable(heads...)
+	for _, r := range list {
+		cause := ""
+		if failed(r) {
+			whole, _, err := c.ledger.Load(ctx, r.ID) // a list has only the heads of runs
+			if err != nil {
+				return t, err
+			}
+			cause, _, _ = strings.Cut(whole.Why(), ". ")
+		}
+		row := []string{r.ID, c.stateOf(r), ago(r.Asked), r.By.Name(), r.Text, kato.Printable(strings.TrimSuffix(cause, "."), causeMost)}
+		t.row(row[:len(heads)]...)
+	}
+	return t, nil
 }
 
 // stateOf returns a run's state in words. On the command line, programs read its name.
@@ -142,31 +179,4 @@ func (c call) stateOf(r runs.Run) string {
 		return "not started"
 	}
 	return strings.ReplaceAll(string(r.State), "_", " ")
-}
-
-// tally says how many runs go on or wait, and how many have failed since yesterday.
-func tally(list []runs.Run) string {
-	counts := map[string]int{}
-	for _, r := range list {
-		switch {
-		case r.State == runs.Running:
-			counts["running"]++
-		case !r.State.Final():
-			counts["waiting"]++
-		case r.State == runs.Lost && r.Settled == nil:
-			counts["with an unknown outcome"]++
-		case r.State == runs.Failed && !r.Mistyped() && time.Since(r.Ended) < 24*time.Hour:
-			counts["failed since yesterday"]++
-		}
-	}
-	var says []string
-	for _, what := range []string{"running", "waiting", "with an unknown outcome", "failed since yesterday"} {
-		if n := counts[what]; n > 0 {
-			says = append(says, fmt.Sprintf("%d %s", n, what))
-		}
-	}
-	if len(says) == 0 {
-		return "Nothing is running, and nothing has failed since yesterday."
-	}
-	return strings.Join(says, ", ") + "."
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 	"unicode"
 
@@ -21,9 +22,19 @@ func EachEntry(tx store.Tx, fn func(Entry) bool) error {
 
 // BegunSince returns the IDs of the runs that have begun since a time, the last one first.
 func BegunSince(tx store.Tx, since time.Time) (ids []string, err error) {
+	return enteredSince(tx, since, Running)
+}
+
+// FailedSince returns the IDs of the runs that have ended as failed or unconfirmed since a time, the last one first.
+func FailedSince(tx store.Tx, since time.Time) (ids []string, err error) {
+	return enteredSince(tx, since, Failed, Unconfirmed)
+}
+
+// enteredSince returns the IDs of the runs that have entered one of the states since a time, however long ago they were requested.
+func enteredSince(tx store.Tx, since time.Time, states ...State) (ids []string, err error) {
 	err = tx.Scan(audit.Name, "", "", true, func(_ string, raw []byte) bool {
 		at, _ := time.Parse(time.RFC3339Nano, field(raw, "at"))
-		if at.After(since) && field(raw, "action") == string(Running) {
+		if at.After(since) && slices.Contains(states, State(field(raw, "action"))) {
 			ids = append(ids, field(raw, "run"))
 		}
 		return at.After(since)
