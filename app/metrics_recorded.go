@@ -43,9 +43,10 @@ var (
 	backupCopies = desc("backup_copies", "Sound copies of the last verified backup that alsbot can reach, besides the archive on its node.", "cluster")
 	watched      = desc("watch_seconds", "How long something has been wrong with a cluster; absent if all is well. `kind` is backup, copies, size, duration, rehearsal, change, export, archives, old-code, node or maintenance.", "cluster", "kind")
 
-	health = desc("health", "1 for the present `state` (good, bad or unknown) of each `part` of a cluster's health: contact, roles, backup, patches, "+
-		"queue, freeze and maintenance.", "cluster", "part", "state")
-	healthAge       = desc("health_age_seconds", "Time since a part of a cluster's health was last seen; absent if it never was.", "cluster", "part")
+	health = desc("health", "1 for the present `state` (good, bad or unknown) of each `part` of a cluster's health: "+
+		"contact, roles, backup, patches, queue, freeze and maintenance.", "cluster", "part", "state")
+	healthAge = desc("health_age_seconds", "Time since a part of a cluster's health was last seen; absent if it never was.",
+		"cluster", "part")
 	coreUnreachable = desc("unreachable_seconds", "How long the cluster's core has been unreachable; 0 if it isn't.", "cluster")
 
 	outboxRows = desc("outbox_rows", "Messages that Slack hasn't accepted yet.")

@@ -17,7 +17,7 @@ func TestATroubleAndItsAdviceAreSaidOnce(t *testing.T) {
 	const says = "@prod is unreachable: 10.0.0.10 refuses connections"
 	h.Down("10.0.0.10")
 	r := h.Until(h.Run("U0ANN", "version"), runs.Failed)
-	if r.Trouble != "" || r.Verdict.Summary != says+"." {
+	if r.Trouble != "" || r.Verdict.Summary != says+". Nothing changed." {
 		t.Errorf("%s\n%s", r.Verdict.Summary, r.Trouble)
 	}
 	if r.Next.Text != "Check that sshd is running there, then type `retry "+r.ID+"`." {

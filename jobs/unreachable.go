@@ -60,7 +60,7 @@ func (w *worker) endUnreachable(ctx context.Context, r *runs.Run, away *unreacha
 			return runs.ErrUnchanged
 		}
 		now.Steps = r.Steps
-		conclude(now, als.Verdict{Outcome: als.Failed, Summary: away.says + ".", Next: away.next(r.ID)})
+		conclude(now, als.Verdict{Outcome: als.Failed, Summary: away.says + ". Nothing changed.", Next: away.next(r.ID)})
 		return nil
 	})
 	return cmp.Or(err, errEnded)
