@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"alsbot/als/kato"
 )
 
 // Differences says in words, each a clause, what an approver of the shown plan
@@ -27,7 +25,7 @@ func Differences(shown, now Plan) []string {
 	if updated {
 		was, is = knownTo(is, was), knownTo(was, is)
 	}
-	diff := append(factDifferences(was, is), targetDifferences(shown.Targets, now.Targets)...)
+	diff := append(factDifferences(now.Operation, was, is), targetDifferences(shown.Targets, now.Targets)...)
 	if !updated {
 		diff = append(diff, worseFindings(shown.Findings, now.Findings)...)
 		if shown.Backup != "" && now.Backup == "" {
@@ -40,6 +38,18 @@ func Differences(shown, now Plan) []string {
 		diff = append(diff, "the commands or nodes differ from those shown")
 	}
 	return diff
+}
+
+// InSentences joins the clauses of Differences into one text, which begins and ends as a clause does.
+func InSentences(clauses []string) string {
+	var text []string
+	for i, clause := range clauses {
+		if clause = strings.TrimSuffix(clause, "."); i > 0 {
+			clause = capitalized(clause)
+		}
+		text = append(text, clause)
+	}
+	return strings.Join(text, ". ")
 }
 
 // knownTo returns those of the facts that others have too.
@@ -56,58 +66,35 @@ func SameCommands(a, b Plan) bool {
 	})
 }
 
-func factDifferences(shown, now []Fact) (diff []string) {
+// factDifferences says how facts differ, in the order of the present plan, which has the main fact first.
+func factDifferences(operation string, shown, now []Fact) (diff []string) {
 	was := map[string]Fact{}
 	for _, f := range shown {
 		was[f.StableKey()] = f
 	}
 	for _, f := range now {
 		if before := was[f.StableKey()]; before.Value != f.Value {
-			diff = append(diff, factDifference(before, f))
+			diff = append(diff, factDifference(operation, before, f)...)
 		}
 		delete(was, f.StableKey())
 	}
-	for _, gone := range was {
-		diff = append(diff, factDifference(gone, Fact{Name: gone.Name}))
+	var gone []string
+	for _, f := range was {
+		gone = append(gone, factDifference(operation, f, Fact{Key: f.Key, Name: f.Name})...)
 	}
-	slices.Sort(diff)
-	return diff
+	slices.Sort(gone)
+	return append(diff, gone...)
 }
 
 // wholeMost is how many bytes of a fact's two values are told whole.
 const wholeMost = 400
 
-// factDifference says how a fact differs. Of a long list it tells only what has
-// come and what has gone: people would not find that between the two lists, and
-// a node decides how long they are.
-func factDifference(before, now Fact) string {
-	if len(before.Value)+len(now.Value) <= wholeMost {
-		return fmt.Sprintf("%s was %s, is now %s", now.Name, orNoneText(before.Value), orNoneText(now.Value))
+// factDifference says how a fact differs. Of a list, and of a long value, it tells only what has come and what has gone.
+func factDifference(operation string, before, now Fact) []string {
+	if now.isList() || len(before.Value)+len(now.Value) > wholeMost {
+		return listDifference(operation, before, now)
 	}
-	var parts []string
-	had, has := before.Items(), now.Items()
-	for _, p := range []struct {
-		word        string
-		these, than []string
-	}{{"added ", has, had}, {"removed ", had, has}} {
-		other := map[string]bool{}
-		for _, item := range p.than {
-			other[item] = true
-		}
-		var only []string
-		for _, item := range p.these {
-			if item != "" && !other[item] {
-				only = append(only, kato.Printable(item, wholeMost/4))
-			}
-		}
-		if len(only) > 0 {
-			parts = append(parts, p.word+list(only))
-		}
-	}
-	if len(parts) == 0 {
-		parts = []string{"in another order"}
-	}
-	return fmt.Sprintf("%s changed (now %d): %s", now.Name, len(has), strings.Join(parts, "; "))
+	return []string{fmt.Sprintf("%s was %s, is now %s", now.Name, orNoneText(before.Value), orNoneText(now.Value))}
 }
 
 // worseFindings names the findings that are new, of a worse level or about more
@@ -150,7 +137,7 @@ func (p Plan) Moved(now Target) string {
 func targetDifferences(shown, now []Target) (diff []string) {
 	for _, before := range shown {
 		if i := slices.IndexFunc(now, func(t Target) bool { return t.Node == before.Node }); i >= 0 {
-			diff = append(diff, factDifferences(before.settings(), now[i].settings())...)
+			diff = append(diff, factDifferences("", before.settings(), now[i].settings())...)
 		}
 	}
 	return diff

@@ -43,8 +43,8 @@ func TestDifferences(t *testing.T) {
 		"a worse level":             {func(p *als.Plan) { p.Findings[1].Level = als.Stop }, "a sentence"},
 		"a volatile one that stops": {func(p *als.Plan) { p.Findings[2].Level = als.Stop }, "2 GiB is free"},
 		"no backup any more":        {func(p *als.Plan) { p.Backup = "" }, "last verified backup was run b1"},
-		"a fact":                    {func(p *als.Plan) { p.Facts[0].Value = "dea" }, "roles was router, is now dea"},
-		"a fact less":               {func(p *als.Plan) { p.Facts = nil }, "roles was router, is now none"},
+		"a fact":                    {func(p *als.Plan) { p.Facts[0].Value = "dea" }, "roles now include dea; roles no longer include router"},
+		"a fact less":               {func(p *als.Plan) { p.Facts = nil }, "roles no longer include router"},
 		"an argument":               {func(p *als.Plan) { p.Steps[0].Argv = []string{"kato", "stop"} }, "the commands or nodes differ"},
 		"a node":                    {func(p *als.Plan) { p.Steps[0].Node = "10.0.0.11" }, "the commands or nodes differ"},
 		"an address":                {func(p *als.Plan) { p.Targets[0].Addr = "10.9.9.9:22" }, "the address of 10.0.0.10 was 10.0.0.10:22, is now 10.9.9.9:22"},
@@ -81,7 +81,7 @@ func TestDifferencesFromAnEarlierVersion(t *testing.T) {
 	}
 	now.Facts = []als.Fact{{Key: "roles", Name: "the roles", Value: "dea"}}
 	now.Steps = []als.Step{{Name: "restart", Node: "10.0.0.11", Argv: []string{"kato", "restart"}}}
-	if diff := strings.Join(als.Differences(shown, now), "; "); diff != "the roles was router, is now dea" {
+	if diff := strings.Join(als.Differences(shown, now), "; "); diff != "the roles now include dea; the roles no longer include router" {
 		t.Errorf("%q", diff)
 	}
 }
@@ -110,16 +110,29 @@ func TestDifferencesOfLongLists(t *testing.T) {
 		now  als.Plan
 		want string
 	}{
-		"one more":      {plan(append(slices.Clone(many[:2500]), append([]string{"evil"}, many[2500:]...)...)...), "patches changed (now 5001): added evil"},
-		"one less":      {plan(many[1:]...), "patches changed (now 4999): removed patch-with-a-long-name-0000"},
-		"another order": {plan(reversed...), "patches changed (now 5000): in another order"},
-		"all others":    {plan(others...), "patches changed (now 5000): added other-0000, other-0001,"},
-		"none":          {als.Plan{Operation: "patch install", Format: 1}, "patches changed (now 1): removed patch-with-a-long-name-0000,"},
-		"one long word": {plan(strings.Repeat("x", 1<<20)), "patches changed (now 1): added xxx"},
+		"one more":      {plan(append(slices.Clone(many[:2500]), append([]string{"evil"}, many[2500:]...)...)...), "a new patch has appeared: evil"},
+		"one less":      {plan(many[1:]...), "it no longer installs patch-with-a-long-name-0000"},
+		"another order": {plan(reversed...), "the order of patches has changed"},
+		"all others":    {plan(others...), "new patches have appeared: other-0000, other-0001,"},
+		"none":          {als.Plan{Operation: "patch install", Format: 1}, "it no longer installs patch-with-a-long-name-0000,"},
+		"one long word": {plan(strings.Repeat("x", 1<<20)), "a new patch has appeared: xxx"},
 	} {
 		diff := strings.Join(als.Differences(plan(many...), c.now), "; ")
 		if !strings.HasPrefix(diff, c.want) || len(diff) > 1500 {
 			t.Errorf("%s: %d bytes: %.200s", name, len(diff), diff)
 		}
+	}
+}
+
+// A difference names what is new, and nothing that the approver has already seen.
+func TestDifferencesSayWhatIsNew(t *testing.T) {
+	plan := func(patches, roles string) als.Plan {
+		return als.Plan{Operation: "patch install", Format: 1, Facts: []als.Fact{
+			{Key: "patches", Name: "patches", Value: patches}, {Key: "restarting-roles", Name: "roles that restart", Value: roles}}}
+	}
+	got := als.Differences(plan("a, b", "dea on 10.0.0.12"), plan("a, b, c", "dea on 10.0.0.12, 10.0.0.13; router on 10.0.0.10, 10.0.0.11"))
+	want := []string{"a new patch has appeared: c", "it also restarts dea on 10.0.0.13, router on 10.0.0.10, 10.0.0.11"}
+	if !slices.Equal(got, want) {
+		t.Errorf("%q, not %q", got, want)
 	}
 }

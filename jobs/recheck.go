@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"alsbot/als"
@@ -58,7 +57,7 @@ func (rc *rechecker) unchanged(ctx context.Context, d *driver, r runs.Run) (adop
 		return nil, 0, rc.void(ctx, r.ID, "alsbot couldn't check the cluster again: "+err.Error())
 	}
 	if diff := als.Differences(*r.Plan, plan); len(diff) > 0 {
-		return nil, 0, rc.changed(ctx, r, cluster, plan, strings.Join(diff, "; "))
+		return nil, 0, rc.changed(ctx, r, cluster, plan, als.InSentences(diff))
 	}
 	return adoption(r, cluster, plan), 0, nil
 }
@@ -82,7 +81,7 @@ func (rc *rechecker) afterHooks(ctx context.Context, d *driver, r runs.Run) (run
 		case rc.policy.opensIn(r) > 0:
 			err = errors.New("it wasn't sent, because the maintenance window closed while the hooks ran")
 		case len(diff) > 0:
-			err = errors.New("it wasn't sent, because the cluster changed while the hooks ran: " + strings.Join(diff, "; "))
+			err = errors.New("it wasn't sent, because the cluster changed while the hooks ran: " + als.InSentences(diff))
 		default:
 			err = rc.ledger.Amend(ctx, r.ID, adoption(r, cluster, plan))
 		}
@@ -186,18 +185,26 @@ func (rc *rechecker) changed(ctx context.Context, old runs.Run, cluster als.Clus
 		if r.State != old.State {
 			return runs.ErrUnchanged
 		}
-		_, approved, err := runs.GetApproval(tx, r.ID)
+		a, approved, err := runs.GetApproval(tx, r.ID)
 		if err != nil {
 			return err
 		}
 		if approved {
-			return runs.Invalidate(tx, r, "the cluster has changed since the approval: "+why)
+			return runs.Invalidate(tx, r, why+". This changed after "+approvedBy(a))
 		}
 		if !r.At.IsZero() && r.Plan.Nothing == "" {
-			return runs.Invalidate(tx, r, "the cluster has changed since the request: "+why)
+			return runs.Invalidate(tx, r, why+". This changed after the request")
 		}
 		r.Cluster, r.Plan, r.Digest, r.Waited, r.Changed = cluster, &plan, plan.Digest(), false, why
 		return rc.policy.route(tx, r)
 	})
 	return err
+}
+
+// approvedBy says who approved a request, to end a sentence that has "after".
+func approvedBy(a runs.Approval) string {
+	if len(a.Votes) != 1 {
+		return "the approval"
+	}
+	return a.Votes[0].By.Name() + " approved"
 }
