@@ -28,7 +28,7 @@ var (
 var backupsProbe string
 
 var archiveParam = []Param{{Name: "ID", Kind: KindName, Names: NamesBackup,
-	Help: "the ID of an archive, as `backups` shows it: that of the run that exported it"}}
+	Help: "`latest`, or the ID of an archive, as `backups` shows it: that of the run that exported it"}}
 
 var opBackups = Operation{
 	Name: "backups", Also: "exports archives", Family: familyData, Effect: always(Read), Archives: true, Relies: true,

@@ -17,7 +17,6 @@ var (
 )
 
 const (
-	latest   = "latest" // stands for the ID of the last verified backup
 	flagCopy = "copy"
 	// unreachable is a reading's state if nothing could be learned of the copy.
 	unreachable = "unreachable"
@@ -54,16 +53,12 @@ var opBackupsVerify = Operation{
 // verifiable returns the backup that a request names, and the copy to read; nil
 // is the archive on its node.
 func verifiable(r Request, c Cluster) (backups.Archive, *backups.Copy, error) {
-	if r.Arg(0) == latest {
-		if a, ok := formerBackup(c); ok {
-			return backups.Archive{}, nil, refuse(Advise("To read it again, type %s.", c.command("backups", "verify", a.Run)),
-				"@%s has no verified backup of its present core: %s", c.Name, a.OfFormerCore())
+	if r.Arg(0) == latest { // as earlier versions stored it
+		id, err := latestBackup(r, c, false)
+		if err != nil {
+			return backups.Archive{}, nil, err
 		}
-		if c.History.Backup == nil {
-			return backups.Archive{}, nil,
-				refuse(Advise("To take one, type %s.", c.command("export", "cluster")), "@%s has no verified backup of the whole cluster yet", c.Name)
-		}
-		r.Args = []string{c.History.Backup.Run}
+		r.Args = []string{id}
 	}
 	a, err := recordedArchive(c, r.Arg(0))
 	if err != nil {

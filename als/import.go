@@ -32,6 +32,7 @@ var (
 
 const importDetail = "This first wipes the cluster's data. Use a new cluster, or export first.\n" +
 	"SOURCE is a .tgz on the core (on the node, for `import node`), the ID of a backup, or the host name of the old, running core.\n" +
+	"`latest` is the cluster's own last verified backup. It becomes that backup's ID before anyone approves.\n" +
 	"Ten lower-case letters and digits are always an ID, so write a host name with its domain. " +
 	"A backup may belong to another cluster if you are an operator there too.\n" +
 	"A backup that isn't on the node is copied to the login user's home there, and removed afterwards.\n" +
@@ -63,14 +64,14 @@ func importOp(name, summary string, flags []Flag) Operation {
 	return Operation{
 		Name: name, Also: "restore recover", Shell: katoData(name), Family: familyData, Effect: always(Destroy), Survey: true, Archives: true,
 		Relies: true, AnyCluster: true,
-		Leaves:  func(r Request) bool { return !fromArchive(r) && !fromBackup(r) },
+		Leaves:  func(r Request) bool { return !fromArchive(r) && !fromBackup(r) && r.Arg(0) != latest },
 		Summary: summary, Detail: importDetail,
-		Loses:   "Its present users, apps and service data are lost. External databases aren't restored",
+		Loses:   "Present users, apps and service data are lost. External databases aren't restored",
 		Proof:   importProof,
 		Example: name + " /mnt/nas/helion-backup.tgz @fresh",
 		Asks:    "WIPE {target} and restore {backup}",
 		Params: []Param{{Name: "SOURCE", Kind: KindSource, Names: NamesBackup,
-			Help: "an archive on the node, the ID of a backup, or the old core's host name"}},
+			Help: "an archive on the node, the ID of a backup, `latest`, or the old core's host name"}},
 		Flags: append(flags, slices.DeleteFunc(contentFlags(), func(f Flag) bool {
 			return f.Name == onlyUsers
 		})...),
@@ -93,7 +94,7 @@ func wholeCluster(r Request) bool { return r.Operation != opImportNodeName }
 // OldCore returns the host of the old core from which a request imports; "" if it names
 // none.
 func (op Operation) OldCore(r Request) string {
-	if len(op.Params) == 0 || op.Params[0].Kind != KindSource || fromArchive(r) || fromBackup(r) {
+	if len(op.Params) == 0 || op.Params[0].Kind != KindSource || fromArchive(r) || fromBackup(r) || r.Arg(0) == latest {
 		return ""
 	}
 	return r.Arg(0)
@@ -107,13 +108,6 @@ func importChecks(r Request, c Cluster) ([]Step, error) {
 	}
 	if err := c.hasFlags(r, legacyFlags); err != nil {
 		return nil, err
-	}
-	if r.Arg(0) == latest { // which one that is may change before the approval
-		next := offer("To see the backups, type %s.", c.command("backups"))
-		if last := c.History.Backup; last != nil {
-			next = offer("To restore the last verified one, type %s.", c.command(append(strings.Fields(r.Operation), last.Run)...)).And(next)
-		}
-		return nil, refuse(next, "an import needs the ID of a backup, not the word latest")
 	}
 	on := importNode(r, c)
 	source := []Step{archiveProbe(on, r.Arg(0))}

@@ -62,6 +62,9 @@ func (p Procedure) Operation() Operation {
 		} else if param.Help == "" {
 			op.Params[i].Help = describeKind(param.Kind).Text
 		}
+		if param.takesBackup() {
+			op.Params[i].Help = strings.TrimSuffix(op.Params[i].Help, ".") + "; or `latest`"
+		}
 	}
 	op.Example = strings.Join(words, " ")
 	if len(p.Clusters) > 0 { // not everyone may know their names

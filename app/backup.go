@@ -17,9 +17,14 @@ import (
 	"alsbot/store"
 )
 
-// FindBackup returns the record of a backup. cluster may be "".
+// FindBackup returns the record of a backup. cluster may be "", unless the ID is `latest`.
 func FindBackup(ctx context.Context, st store.Store, id, cluster string) (found runs.Backup, err error) {
-	err = st.View(ctx, func(tx store.Tx) error {
+	err = st.View(ctx, func(tx store.Tx) (err error) {
+		if id == "latest" {
+			found, _, err = runs.LastBackup(tx, cluster)
+			found.Members = nil
+			return err
+		}
 		list, err := runs.BackupsElsewhere(tx, "", []string{id}) // also of one that has left the config
 		for _, b := range list {
 			if cluster == "" || b.Cluster == cluster || b.Former == cluster {

@@ -143,7 +143,11 @@ func (b *builtins) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (
 		if !r.Asked.After(since) || read > runsRead {
 			return false
 		}
-		last, r.Request.Reason = r, ""
+		last = r
+		if r.Typed != "" {
+			r.Request, _ = als.Parse(r.Typed, b.all) // a command that no longer exists isn't the schedule's
+		}
+		r.Request.Reason = ""
 		found = r.By.Source != runs.FromSchedule && als.Command(r.Request) == als.Command(own.Request)
 		return !found
 	})

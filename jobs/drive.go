@@ -131,7 +131,7 @@ func harmless(r runs.Run) bool {
 func (e *Engine) current(ctx context.Context, r runs.Run) (ok bool, err error) {
 	now := time.Now().UTC().Round(0)
 	again := runs.Run{ // with another ID: nodes may hold commands of this one
-		ID: runs.NewID(r.ID + "/again/" + runs.TimeKey(now)), Text: r.Text, Request: r.Request, Effect: r.Effect,
+		ID: runs.NewID(r.ID + "/again/" + runs.TimeKey(now)), Text: r.Text, Typed: r.Typed, Request: r.Request, Effect: r.Effect,
 		By: r.By, Origin: r.Origin, State: runs.Planned, Asked: now, At: r.At, Replaces: r.ID,
 		Changed: "alsbot's store was restored, so this may have run already. To find out, run `alsbot reconcile` on the alsbot host",
 	}
@@ -165,7 +165,12 @@ func (e *Engine) plan(ctx context.Context, d *driver, r runs.Run) error {
 	if r.Request.Operation == dailyName {
 		return e.reporter.write(ctx, d, r)
 	}
-	cluster, plan, err := e.planner.planForApprovers(ctx, d, r)
+	var cluster als.Cluster
+	var plan als.Plan
+	r, err := e.planner.settleLatest(ctx, r)
+	if err == nil {
+		cluster, plan, err = e.planner.planForApprovers(ctx, d, r)
+	}
 	if errors.Is(err, errDecided) {
 		return nil // it is cancelled, or the next start plans again
 	}

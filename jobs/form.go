@@ -227,7 +227,11 @@ func (e *Engine) Preview(ctx context.Context, by runs.Principal, text, channel s
 	if err := e.planner.admit(ctx, &r); err != nil {
 		return Preview{}, err
 	}
-	c, plan, err := e.planner.buildPlan(ctx, r)
+	var c als.Cluster
+	var plan als.Plan
+	if r, err = e.planner.withBackupID(ctx, r); err == nil {
+		c, plan, err = e.planner.buildPlan(ctx, r)
+	}
 	if ctx.Err() != nil {
 		return Preview{}, &als.Refusal{Text: "The checks take longer than " + previewLimit.String() + ", so there is no preview",
 			Next: als.Advise("To request it, type %s. Approvers see the plan", als.Typed(r.Text))}

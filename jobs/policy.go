@@ -70,7 +70,7 @@ func (p policy) scheduled(r runs.Run) bool {
 			return false
 		}
 		now, err := scheduled(p.all, s)
-		return err == nil && now.Text == r.Text
+		return err == nil && now.Text == asRequested(r)
 	})
 }
 

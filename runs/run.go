@@ -154,6 +154,8 @@ type Run struct {
 	MayHaveRun bool `json:"may_have_run,omitempty"`
 	// Former is the cluster's name when the run started, if it has got another one since.
 	Former string `json:"former,omitempty"`
+	// Typed is the command as it was requested, if it named a backup as `latest`. Text and Request have that backup's ID.
+	Typed string `json:"typed,omitempty"`
 }
 
 // Brief returns the command without its reason, for a sentence: what a person wrote there would

@@ -34,7 +34,7 @@ func (c *cli) backupCat() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "cat ID", Short: "write the archive of a backup to stdout from its best copy, and check its SHA-256", Args: cobra.ExactArgs(1),
 		Example: `  alsbot backup cat k3v9t2m4qd >backup.tgz
-  alsbot backup cat k3v9t2m4qd | tar -tz`,
+  alsbot backup cat latest --cluster prod | tar -tz`,
 		ValidArgsFunction: c.completeNames(als.NamesBackup, ""),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			out := cmd.OutOrStdout()
@@ -45,9 +45,15 @@ func (c *cli) backupCat() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			of := strings.TrimPrefix(cluster, "@")
+			if args[0] == "latest" && of == "" {
+				if len(cfg.Clusters) != 1 {
+					return usageError{errors.New("`latest` needs a cluster. Add `--cluster NAME`")}
+				}
+				of = cfg.Clusters[0].Name
+			}
 			sum, p := sha256.New(), working(cmd.ErrOrStderr(), "reading the archive")
-			b, err := catBackup(cmd.Context(), cfg, args[0], strings.TrimPrefix(cluster, "@"),
-				io.MultiWriter(out, sum, p), p.above(cmd.ErrOrStderr()))
+			b, err := catBackup(cmd.Context(), cfg, args[0], of, io.MultiWriter(out, sum, p), p.above(cmd.ErrOrStderr()))
 			p.end()
 			if err != nil {
 				return fmt.Errorf("reading backup %s: %w", args[0], err)
@@ -79,7 +85,7 @@ func catBackup(ctx context.Context, cfg *config.Config, id, cluster string, out,
 	if err != nil {
 		return b, err
 	}
-	body, err := l.ask(ctx, http.MethodGet, path+"/archive"+query, nil)
+	body, err := l.ask(ctx, http.MethodGet, "/backups/"+url.PathEscape(b.Run)+"/archive"+query, nil) // `latest` may be another by now
 	if err != nil {
 		return b, err
 	}
