@@ -15,6 +15,11 @@ func CompleteWord(typed []string, last string, c Catalogue, values func(Kind, Na
 		return w.suggestions
 	}
 	words := commandWords(typed)
+	if len(words) > 0 {
+		if op, ok := c.aliased(words[0]); ok {
+			words = append(strings.Fields(op.Name), words[1:]...)
+		}
+	}
 	w.addVerbs(c, words)
 	op, ok := operationTyped(words, c)
 	if !ok || typed[0] == "help" {
@@ -81,6 +86,9 @@ func (w *wordTyping) addFlagValues(before string, f Flag) {
 // words before it.
 func (w *wordTyping) addVerbs(c Catalogue, words []string) {
 	for _, op := range c {
+		if len(words) == 0 && op.Alias != "" {
+			w.add(op.Alias, op.Summary)
+		}
 		name := strings.Fields(op.Name)
 		if len(name) <= len(words) || !slices.Equal(name[:len(words)], words) {
 			continue

@@ -77,6 +77,9 @@ func Help(c Catalogue, topic string) (string, error) {
 	if op, ok := c.Find(topic); ok {
 		return describe(op), nil
 	}
+	if op, ok := c.aliased(topic); ok {
+		return describe(op), nil
+	}
 	var b strings.Builder
 	for _, op := range c {
 		if verb, _, _ := strings.Cut(op.Name, " "); verb == topic || strings.ToLower(op.Family) == topic {
@@ -157,6 +160,9 @@ func wrap(list string, width int) []string {
 func describe(op Operation) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\n%s.\nEffect: %s\n", Usage(op), capitalized(op.Summary), effects(op))
+	if op.Alias != "" {
+		fmt.Fprintf(&b, "Short form: %s\n", op.Alias)
+	}
 	if len(op.Params)+len(op.Flags) > 0 {
 		b.WriteString("\n")
 	}

@@ -51,7 +51,8 @@ var legacyFlags = []Flag{
 		Help: "the time limit for staging each application from an old version", Since: "3.4"},
 }
 
-var opImportCluster = importOp("import cluster", "replace the whole cluster's data with data from a backup or an old core", nil)
+var opImportCluster = importOp("import cluster", "replace the whole cluster's data with data from a backup or an old core", nil).
+	withAlias("restore")
 
 var opImportNode = importOp(opImportNodeName, "replace one node's data with data from a backup or an old core",
 	[]Flag{{Name: flagNode, Kind: KindIP, Help: "this node; without it, the core"}})

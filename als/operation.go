@@ -107,6 +107,8 @@ type Flag struct {
 type Operation struct {
 	Name string // the words to type, e.g. "patch install"
 	Also string // other words that people type for it, separated by blanks
+	// Alias is one word that stands for Name; "" if there is none.
+	Alias string
 	// Shell has the command lines of a node that do the same, where more than "kato" is in front of Name.
 	Shell   []string
 	Family  string // its heading in help

@@ -134,6 +134,9 @@ func (p *parser) operation(words []word) (Operation, []word, error) {
 			return op, words[n:], nil
 		}
 	}
+	if op, ok := p.catalogue.byAlias(words); ok {
+		return op, words[1:], nil
+	}
 	if ours, ok := p.catalogue.fromShell(words); ok {
 		return p.operation(ours)
 	}

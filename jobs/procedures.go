@@ -22,6 +22,11 @@ func Commands(cfg *config.Config) (all als.Catalogue, bad []config.Problem) {
 		all = slices.DeleteFunc(all, func(op als.Operation) bool {
 			return op.Definition == "" && slices.Contains(yielding, op.Name) && overlapping(als.Catalogue{op}, p.Name) != ""
 		})
+		for j, op := range all { // every alias gives way, like the commands in yielding
+			if verb, _, _ := strings.Cut(p.Name, " "); verb == op.Alias {
+				all[j].Alias = ""
+			}
+		}
 		if taken := overlapping(all, p.Name); taken != "" {
 			wrong(fmt.Sprintf("procedures[%d].name", i), "%q is taken by the command `%s`: use another name", p.Name, taken)
 			continue
