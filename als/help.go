@@ -92,42 +92,6 @@ func Help(c Catalogue, topic string) (string, error) {
 	return "", refuse(c.suggestHelp(topic).Or(Advise("To see all commands, type %s.", Typed("help"))), "there is no command %q", topic)
 }
 
-// overview returns one screen with the names of all commands, by family and
-// effect.
-func overview(c Catalogue) string {
-	var b strings.Builder
-	for _, family := range families(c) {
-		heading := family
-		for _, effect := range Effects {
-			names := c.named(family, effect)
-			if len(names) == 0 {
-				continue
-			}
-			word := string(effect)
-			for _, line := range wrap(strings.Join(names, ", "), 50) {
-				fmt.Fprintf(&b, "%-12s %-8s %s\n", heading, word, line)
-				heading, word = "", ""
-			}
-		}
-	}
-	b.WriteString("\nread: changes nothing. change: no roles restart. restart: roles stop, start or restart. destroy: overwrites data.\n")
-	b.WriteString("help COMMAND shows details. plan COMMAND… shows what would happen. @cluster chooses the cluster. " +
-		"--reason \"…\" adds a reason.\n")
-	return b.String()
-}
-
-// named returns the names of a family's operations with this effect, when they
-// are typed without flags.
-func (c Catalogue) named(family string, effect Effect) []string {
-	var names []string
-	for _, op := range c {
-		if op.Family == family && op.Effect(Request{Operation: op.Name}) == effect {
-			names = append(names, op.Name)
-		}
-	}
-	return names
-}
-
 // families returns the families in the order in which they first appear.
 func families(c Catalogue) []string {
 	var out []string

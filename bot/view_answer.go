@@ -9,6 +9,7 @@ import (
 
 	"github.com/slack-go/slack"
 
+	"alsbot/als"
 	"alsbot/jobs"
 )
 
@@ -62,8 +63,31 @@ func answerOn(card *card, a jobs.Answer, max int) content {
 	if len(forms) > 0 {
 		card.add(slack.NewActionBlock("forms", forms...))
 	}
+	groupsOn(card, a.Groups)
 	card.context(card.cleaner.typed(a.Small))
 	return card.message(icon + shorten(cmp.Or(a.Text, a.Pre), maxLine))
+}
+
+// groupsOn draws groups of commands, a line for each command. The commands that find no room are counted.
+func groupsOn(card *card, groups []als.HelpGroup) {
+	left := 0
+	for _, g := range groups {
+		lines := [][]part{{card.bold(g.Title)}}
+		for _, command := range g.Commands {
+			does := shorten(command.Does, maxButton)
+			if left > 0 || card.left < len(command.Name)+len(does)+roomForCut {
+				left++
+				continue
+			}
+			lines = append(lines, []part{card.code(command.Name), card.say(" " + does)})
+		}
+		if len(lines) > 1 {
+			card.lines(lines...)
+		}
+	}
+	if left > 0 {
+		card.context("… and " + plural(left, "more command", "more commands") + ". The form lists all of them.")
+	}
 }
 
 // textMessage renders plain text.

@@ -54,6 +54,8 @@ type Answer struct {
 	// Forms are commands that the person may want; Slack shows each as a button that
 	// fills a form.
 	Forms []Filled `json:",omitempty"`
+	// Groups list commands, each with a few words.
+	Groups []als.HelpGroup `json:",omitempty"`
 	// Small is a line of small print.
 	Small string `json:",omitempty"`
 	// Form is the command as far as it was given, if only an argument is missing.

@@ -50,18 +50,12 @@ func (c call) helpByTask(ctx context.Context, all als.Catalogue, offered func(al
 	if may := c.mayHere(ctx); may != "" {
 		text += "\n" + may
 	}
-	var names []string
-	for _, op := range all {
-		if offered(op) {
-			names = append(names, op.Name)
-		}
-	}
 	forms := slices.DeleteFunc(slices.Clone(tasks), func(f Filled) bool {
 		op, _ := all.Find(f.Command)
 		return !offered(op)
 	})
-	return Answer{Forms: forms, Text: text + "\nTo see what a command does, type `help COMMAND`.",
-		Small: "Your commands: " + strings.Join(names, ", ")}
+	yours := slices.DeleteFunc(slices.Clone(all), func(op als.Operation) bool { return !offered(op) })
+	return Answer{Forms: forms, Text: text + "\nFor the details of a command, type `help COMMAND`.", Groups: als.Overview(yours)}
 }
 
 // mayHere says what a person may do on the cluster that a command without a name would

@@ -14,7 +14,7 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files")
 
-func TestHelpFitsOnAScreen(t *testing.T) {
+func TestHelpIsGroupedAndFitsOnAPhone(t *testing.T) {
 	t.Parallel()
 	overview, err := als.Help(jobs.Operations, "")
 	if err != nil {
@@ -33,8 +33,20 @@ func TestHelpFitsOnAScreen(t *testing.T) {
 	if diff := cmp.Diff(string(want), overview); diff != "" {
 		t.Errorf("%s (run the test with -update to accept):\n%s", file, diff)
 	}
-	if n := strings.Count(overview, "\n"); n > 45 {
-		t.Errorf("help has %d lines: more than a screen", n)
+	listed := 0
+	for _, group := range als.Overview(jobs.Operations) {
+		for _, line := range group.Commands {
+			listed++
+			if strings.Contains(group.Title, "procedures") {
+				t.Errorf("%s is in no group: add it to helpGroups in als/help_overview.go", line.Name)
+			}
+			if len(line.Name+" "+line.Does) > 45 {
+				t.Errorf("%s: %q needs a second line on a phone", line.Name, line.Does)
+			}
+		}
+	}
+	if listed != len(jobs.Operations) {
+		t.Errorf("help lists %d of %d commands", listed, len(jobs.Operations))
 	}
 }
 

@@ -1,6 +1,7 @@
 package jobs_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -59,10 +60,10 @@ func TestHelpHidesOthersProcedures(t *testing.T) {
 			Steps:  []config.Step{{Name: "x", On: "core", Run: []string{"true"}}}}}
 	})
 	for _, text := range []string{"help", "help tenant wipe", "help tenant"} {
-		if a := h.Ask("U0EVE", text); strings.Contains(a.Text+a.Pre+a.Small, "tenant wipe") && !strings.Contains(a.Text, "there is no command") || strings.Contains(a.Text+a.Pre+a.Small, "acme") {
+		if a := h.Ask("U0EVE", text); strings.Contains(a.Text+a.Pre+fmt.Sprint(a.Groups), "tenant wipe") && !strings.Contains(a.Text, "there is no command") || strings.Contains(a.Text+a.Pre+fmt.Sprint(a.Groups), "acme") {
 			t.Errorf("%s: %s%s", text, a.Text, a.Pre)
 		}
-		if a := h.Ask("U0BOSS", text); !strings.Contains(a.Text+a.Pre+a.Small, "tenant wipe") {
+		if a := h.Ask("U0BOSS", text); !strings.Contains(a.Text+a.Pre+fmt.Sprint(a.Groups), "tenant wipe") {
 			t.Errorf("%s, of who sees the cluster: %s%s", text, a.Text, a.Pre)
 		}
 	}
