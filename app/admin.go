@@ -160,6 +160,10 @@ func (ad *admin) local() http.Handler {
 			panic(http.ErrAbortHandler) // a partial output must not look complete
 		}
 	})
+	mux.HandleFunc("GET /runs/{id}/written", func(w http.ResponseWriter, r *http.Request) {
+		bytes, err := e.Written(r.Context(), r.PathValue("id"))
+		reply(w, bytes, err)
+	})
 	mux.HandleFunc("GET /known", func(w http.ResponseWriter, r *http.Request) {
 		f, err := e.Form(r.Context(), peer(r), als.Request{Cluster: r.URL.Query().Get("cluster")}, "")
 		reply(w, f.Names, err)

@@ -40,9 +40,9 @@ func (c *cli) daily() *cobra.Command {
 				return advised{errors.New(strings.TrimSuffix(ans.Text, ". "+ans.Next)), ans.Next}
 			}
 			if !asJSON {
-				return follow(ctx, l, ans.Run, out, cmd.ErrOrStderr())
+				return follow(ctx, l, ans.Run, "", out, cmd.ErrOrStderr())
 			}
-			if err := follow(ctx, l, ans.Run, io.Discard, cmd.ErrOrStderr()); err != nil {
+			if err := follow(ctx, l, ans.Run, "", io.Discard, cmd.ErrOrStderr()); err != nil {
 				return err
 			}
 			var r runs.Run

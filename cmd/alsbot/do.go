@@ -100,14 +100,20 @@ func (l *local) do(cmd *cobra.Command, text string, wait, asJSON bool) error {
 	if asJSON {
 		out = io.Discard
 	}
-	show(out, said)
-	showRaw(out, ans.Pre)
 	var end error
-	switch {
-	case ans.Bad:
+	if ans.Run != "" && wait && !ans.Bad {
+		accepted := said
+		if als.ReasonNote(text, jobs.Operations) != "" { // the words can be read in two ways, so even a quick run repeats them
+			show(out, said)
+			accepted = ""
+		}
+		end = follow(ctx, l, ans.Run, accepted, out, cmd.ErrOrStderr())
+	} else {
+		show(out, said)
+		showRaw(out, ans.Pre)
+	}
+	if ans.Bad {
 		return exitError(1)
-	case ans.Run != "" && wait:
-		end = follow(ctx, l, ans.Run, out, cmd.ErrOrStderr())
 	}
 	if status := exitError(0); !asJSON || end != nil && !errors.As(end, &status) {
 		return end

@@ -12,7 +12,6 @@ import (
 	"os"
 	"strings"
 	"syscall"
-	"time"
 
 	"alsbot/app"
 	"alsbot/runs"
@@ -108,54 +107,6 @@ func (c *cli) local() (*local, error) {
 // unconfirmedStatus is the exit status of do for a run whose steps ended and
 // whose effect could not be seen.
 const unconfirmedStatus = 5
-
-// restartTime is how long alsbot may be away before it counts as stopped: it is when it
-// reloads its config, or is updated.
-const restartTime = 10 * time.Second
-
-// follow waits for the end of a run and prints the result. The run doesn't
-// depend on follow: if the waiting ends early, the error says how to go on.
-func follow(ctx context.Context, l *local, id string, out, errOut io.Writer) error {
-	p := working(errOut, "run "+id)
-	defer p.end()
-	out = p.above(out)
-	tick := time.NewTicker(300 * time.Millisecond)
-	defer tick.Stop()
-	var last runs.State
-	there := time.Now()
-	for ; ; <-tick.C {
-		var r runs.Run
-		err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id), nil, &r)
-		var cut *url.Error // the bot stopped, or restarted, in the middle of an answer
-		switch {
-		case ctx.Err() != nil:
-			return fmt.Errorf("run %s continues in the background; to see it, run `alsbot do \"run %s\"`", id, id)
-		case (errors.Is(err, errNotRunning) || errors.As(err, &standsByError{})) && time.Since(there) < restartTime:
-			continue
-		case errors.Is(err, errNotRunning):
-			return fmt.Errorf("alsbot has stopped. Run %s isn't lost: commands that it has started on nodes continue, and alsbot will resume it at the next start. "+
-				"Do not request it again; when alsbot is back, run `alsbot do \"run %s\"`", id, id)
-		case errors.As(err, &standsByError{}):
-			return fmt.Errorf("run %s isn't lost: the replica that serves continues it. Do not request it again; on the host that serves, run `alsbot do \"run %s\"`. Here, %w", id, id, err)
-		case errors.As(err, &cut):
-			continue
-		case err != nil:
-			return err
-		}
-		there = time.Now()
-		if r.State != last {
-			last = r.State
-			show(out, "run "+id+": "+string(r.State))
-			if r.State == runs.Awaiting {
-				show(out, "Waiting for an approver in Slack; to see open requests, run `alsbot do \"approvals\"`. "+
-					"Ctrl-C leaves it waiting; to withdraw it, run `alsbot do \"cancel "+id+"\"`")
-			}
-		}
-		if r.State.Final() {
-			return ended(ctx, l, r, out)
-		}
-	}
-}
 
 func ended(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
 	if r.Verdict != nil {

@@ -19,6 +19,7 @@ type progress struct {
 	over  sync.WaitGroup
 
 	mu    sync.Mutex
+	step  string
 	bytes int64
 	shown bool
 }
@@ -43,6 +44,9 @@ func (p *progress) run() {
 		case <-tick.C:
 			p.mu.Lock()
 			text := fmt.Sprintf("%s: %s", p.what, time.Since(p.began).Round(time.Second))
+			if p.step != "" {
+				text += ", " + p.step
+			}
 			if p.bytes > 0 {
 				text += ", " + humanize.IBytes(uint64(p.bytes))
 			}
@@ -54,6 +58,13 @@ func (p *progress) run() {
 			p.mu.Unlock()
 		}
 	}
+}
+
+// at sets the step that the command is at, and the bytes of that step.
+func (p *progress) at(step string, bytes int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.step, p.bytes = inert(step), bytes
 }
 
 // removeLine empties the line that the cursor is on.

@@ -1,0 +1,150 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"time"
+
+	"alsbot/als"
+	"alsbot/runs"
+)
+
+const (
+	// restartTime is how long alsbot may be away before it counts as stopped: it is when it
+	// reloads its config, or is updated.
+	restartTime = 10 * time.Second
+
+	quickRun     = time.Second      // a run or a step that takes less isn't narrated
+	measureEvery = 3 * time.Second  // how often a node is asked for the size of a growing archive
+	repeatEvery  = 30 * time.Second // how often a line repeats a step for its new size
+)
+
+// follow waits for the end of a run and prints the result; accepted is the bot's answer to the command. The run doesn't
+// depend on follow: if the waiting ends early, the error says how to go on.
+func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.Writer) error {
+	p := working(errOut, "run "+id)
+	defer p.end()
+	out = p.above(out)
+	tick := time.NewTicker(300 * time.Millisecond)
+	defer tick.Stop()
+	n, m, there := narrator{out: out, accepted: accepted}, meter{}, time.Now()
+	for ; ; <-tick.C {
+		var r runs.Run
+		err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id), nil, &r)
+		var cut *url.Error // the bot stopped, or restarted, in the middle of an answer
+		switch {
+		case ctx.Err() != nil:
+			return fmt.Errorf("run %s continues in the background; to see it, run `alsbot do \"run %s\"`", id, id)
+		case (errors.Is(err, errNotRunning) || errors.As(err, &standsByError{})) && time.Since(there) < restartTime:
+			continue
+		case errors.Is(err, errNotRunning):
+			return fmt.Errorf("alsbot has stopped. Run %s isn't lost: commands that it has started on nodes continue, "+
+				"and alsbot will resume it at the next start. Do not request it again; when alsbot is back, run `alsbot do \"run %s\"`", id, id)
+		case errors.As(err, &standsByError{}):
+			return fmt.Errorf("run %s isn't lost: the replica that serves continues it. Do not request it again; "+
+				"on the host that serves, run `alsbot do \"run %s\"`. Here, %w", id, id, err)
+		case errors.As(err, &cut):
+			continue
+		case err != nil:
+			return err
+		}
+		there = time.Now()
+		n.state(r, there)
+		if r.State.Final() {
+			return ended(ctx, l, r, out)
+		}
+		step := longStep(r, there)
+		bytes := m.written(ctx, l, id, step)
+		n.step(id, step, bytes, there)
+		p.at(step, bytes)
+	}
+}
+
+// narrator prints what happens to a run before its result. It prints nothing about a quick success.
+type narrator struct {
+	out      io.Writer
+	accepted string // printed before the first line
+
+	lastState runs.State
+	lastStep  string
+	lastBytes int64
+	lastAt    time.Time
+}
+
+// state prints a run's state if that has changed.
+func (n *narrator) state(r runs.Run, now time.Time) {
+	if r.State == n.lastState || n.lastState == "" && quiet(r, now) {
+		return
+	}
+	if n.lastState == "" && !quick(r, now) {
+		show(n.out, n.accepted)
+	}
+	n.lastState = r.State
+	show(n.out, "run "+r.ID+": "+string(r.State))
+	if r.State == runs.Awaiting {
+		show(n.out, "Waiting for an approver in Slack; to see open requests, run `alsbot do \"approvals\"`. "+
+			"Ctrl-C leaves it waiting; to withdraw it, run `alsbot do \"cancel "+r.ID+"\"`")
+	}
+}
+
+// quick reports whether a run has ended within quickRun, or still may.
+func quick(r runs.Run, now time.Time) bool {
+	if r.State.Final() {
+		now = r.Ended
+	}
+	return r.State != runs.Awaiting && now.Sub(r.Asked) < quickRun
+}
+
+// quiet reports whether a run's state goes without saying. An end other than success is part of the answer.
+func quiet(r runs.Run, now time.Time) bool {
+	return quick(r, now) && (!r.State.Final() || r.State == runs.Succeeded)
+}
+
+// step prints a step when it is new, and again when its archive has appeared or has grown for a while.
+func (n *narrator) step(id, step string, bytes int64, now time.Time) {
+	grown := bytes > n.lastBytes && (n.lastBytes == 0 || now.Sub(n.lastAt) >= repeatEvery)
+	if step == "" || step == n.lastStep && !grown {
+		return
+	}
+	n.lastStep, n.lastBytes, n.lastAt = step, bytes, now
+	if bytes > 0 {
+		step += ", " + als.Size(bytes) + " written"
+	}
+	show(n.out, "run "+id+": "+step)
+}
+
+// longStep names the step that a run has been at for longer than a moment; "" if there is none.
+func longStep(r runs.Run, now time.Time) string {
+	for i, s := range r.Steps {
+		if !s.Started.IsZero() && s.Ended.IsZero() && now.Sub(s.Started) >= quickRun {
+			return fmt.Sprintf("step %d/%d: %s on %s", i+1, len(r.Steps), s.Step.Name, s.Step.Node)
+		}
+	}
+	return ""
+}
+
+// meter asks the bot how much of an archive a step has written.
+type meter struct {
+	step   string
+	bytes  int64
+	at     time.Time
+	failed bool // the node didn't answer, or the bot is of an earlier version: the step is shown without a size
+}
+
+func (m *meter) written(ctx context.Context, l *local, id, step string) int64 {
+	if step != m.step {
+		*m = meter{step: step}
+	}
+	if step == "" || m.failed || time.Since(m.at) < measureEvery {
+		return m.bytes
+	}
+	if err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id)+"/written", nil, &m.bytes); err != nil {
+		m.bytes, m.failed = 0, true
+	}
+	m.at = time.Now()
+	return m.bytes
+}
