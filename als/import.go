@@ -204,12 +204,11 @@ func planImport(r Request, c Cluster, rs Results) (Plan, error) {
 // wipeWarning warns of what an import wipes, and tells whether a backup could
 // restore it.
 func wipeWarning(c Cluster) Finding {
-	f := Finding{Level: Warn, Key: "wipe-without-backup", Text: "there is no verified backup of what this wipes",
-		Fix: Advise("To save the present state first, type %s.", c.command("export", "cluster"))}
+	f := Finding{Level: Warn, Key: "wipe-without-backup", Text: "@" + c.Name + " has no verified backup",
+		Fix: Advise("To back up first, type %s.", c.command("export", "cluster"))}
 	if last := c.History.Backup; last != nil {
 		f.Key = "wipe"
-		f.Text = fmt.Sprintf("the last verified backup of what this wipes is %s old (%s)%s", age(c.now(), last.Taken()),
-			last.Origin(), last.ButUnseen())
+		f.Text = fmt.Sprintf("@%s's last verified backup is %s old%s%s", c.Name, age(c.now(), last.Taken()), last.LeftOut(), last.ButUnseen())
 		if last.Unseen() != "" { // who approved relied on it
 			f.Key = "wipe-unseen-backup"
 		}

@@ -32,7 +32,7 @@ func Question(r Request, c Cluster, p Plan) string {
 		w["{target}"] = []string{"the core of @" + r.Cluster}
 	}
 	for _, a := range c.History.Archives {
-		if a.Run == r.Arg(0) {
+		if a.Run == r.Arg(0) || fromArchive(r) && a.SHA256 != "" && a.SHA256 == p.fact("sha256").Value {
 			w["{backup}"] = []string{"@" + a.Cluster + "'s backup of " + c.clock(a.Taken())}
 		}
 	}

@@ -24,6 +24,19 @@ func (c *card) folded(title string, draw func()) {
 	}
 }
 
+// foldedLast moves the folded blocks behind all others that are drawn so far.
+func (c *card) foldedLast() {
+	var plain, folded []slack.Block
+	for _, b := range c.blocks {
+		if b.BlockType() == slack.MBTContainer {
+			folded = append(folded, b)
+		} else {
+			plain = append(plain, b)
+		}
+	}
+	c.blocks = slices.Concat(plain, folded)
+}
+
 // unfolded returns blocks with those of containers in their place.
 func unfolded(blocks []slack.Block) (out []slack.Block, found bool) {
 	for _, block := range blocks {

@@ -104,10 +104,11 @@ func (s *sender) approvers(r runs.Run) (mentions []part) {
 // Only the first posting notifies them.
 func (s *sender) approvalMessage(r runs.Run, a runs.Approval) content {
 	m := approvalMessage(s.cleaner, r, a)
-	if some := s.approvers(r); len(some) > 0 && openRequest(r, a) && len(m.blocks) > 2 {
+	buttons := slices.IndexFunc(m.blocks, func(b slack.Block) bool { return b.BlockType() == slack.MBTAction })
+	if some := s.approvers(r); len(some) > 0 && openRequest(r, a) && buttons >= 0 {
 		card := newCard(s.cleaner)
 		card.line(append(some, card.say(askReview))...)
-		m.blocks = slices.Insert(m.blocks, len(m.blocks)-2, card.blocks...) // above small print and buttons
+		m.blocks = slices.Insert(m.blocks, buttons, card.blocks...)
 	}
 	return m
 }

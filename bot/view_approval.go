@@ -66,11 +66,12 @@ func approvalMessage(c cleaner, r runs.Run, a runs.Approval) content {
 	if open && a.Unshown != "" {
 		card.line(card.bold(notApprovableYet), card.say(" "+a.Unshown+keepsTrying+a.Run+"`."))
 	}
-	card.context("run "+a.Run, "plan "+digestPrefix(a.Digest))
 	if open {
 		card.typed = fmt.Sprintf(textNoButtons, a.Run, a.Run)
 		card.add(slack.NewActionBlock("approval-"+a.Run, decisionButtons(r, a)...))
+		card.foldedLast()
 	}
+	card.context("run "+a.Run, "plan "+digestPrefix(a.Digest))
 	return card.message(fmt.Sprintf("%s %s: %s, run %s. %s", icon, words, shorten(r.Brief(), maxLine), a.Run, impactOf(r)))
 }
 

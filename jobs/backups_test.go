@@ -150,26 +150,26 @@ func TestAnImportLooksForTheLastBackup(t *testing.T) {
 			}
 		}
 	}
-	asked := func(want string) string {
+	asked := func(backup, want string) string {
 		t.Helper()
 		id := v.Run("U0ANN", "import cluster "+source)
-		if r := v.Until(id, runs.Awaiting); !strings.Contains(fmt.Sprint(r.Plan.Findings), want) {
-			t.Errorf("%q isn't in %+v", want, r.Plan.Findings)
+		if r := v.Until(id, runs.Awaiting); r.Plan.Backup != backup || !strings.Contains(fmt.Sprint(r.Plan.Findings), want) {
+			t.Errorf("want backup %s and %q, got %s and %+v", backup, want, r.Plan.Backup, r.Plan.Findings)
 		}
 		return id
 	}
 	lose(made[2].Path)
-	id := asked("(run " + made[2].Run + ")")
+	id := asked(made[2].Run, "last verified backup is")
 	lose(made[2].Copies[0].Place, made[1].Path)
 	v.Press("U0BOB", id, true)
 	if r := v.Until(id, runs.Void, runs.Succeeded); !strings.Contains(r.Why(), "which is no longer usable; it is now run "+made[1].Run) {
 		t.Errorf("%s: %s", r.State, r.Why())
 	}
-	asked("(run " + made[1].Run + ")")
+	asked(made[1].Run, "last verified backup is")
 	lose(made[1].Copies[0].Place, made[0].Path)
-	asked("(run " + made[0].Run + ")")
+	asked(made[0].Run, "last verified backup is")
 	lose(made[0].Copies[0].Place) // the directory may be away
-	asked("(run " + made[0].Run + "), but alsbot can't see it now: " + made[0].Copies[0].Place + " can't be reached")
+	asked(made[0].Run, "old, but alsbot can't see it now: "+made[0].Copies[0].Place+" can't be reached")
 	v.Called(0, "data", "import")
 }
 

@@ -71,6 +71,7 @@ import (
 //	see REGEXP                         wait for a message in #prod or $CHANNEL, or in a thread there
 //	see-once REGEXP                    exactly one message in any channel matches
 //	see-none REGEXP                    no message in any channel matches
+//	words-before BUTTON MOST           wait for a message with this button in #prod or $CHANNEL; at most MOST words stand before it
 //	run-shows REGEXP                   wait until the message of the run requested last matches, in any channel
 //	ended STATE [SUBJECT…]             wait until the run requested last has ended in this state. Each SUBJECT is not as
 //	                                   wanted, or has changed besides: role/dea@10.0.0.12, maintenance mode/@
@@ -191,6 +192,8 @@ func scriptWords() map[string]func(*testscript.TestScript, bool, []string) {
 		"use-etcd": cmdUseEtcd, "stand-by": cmdStandBy, "take-over": cmdTakeOver, "sshd": cmdSSHD, "ssh-agent": cmdSSHAgent,
 
 		"say": cmdSay, "press": cmdPress, "give-reason": cmdGiveReason, "use": cmdUse, "submit": cmdSubmit, "shortcut": cmdShortcut, "see-form": cmdSeeForm, "see-home": cmdSeeHome, "close-form": cmdCloseForm, "open-home": cmdOpenHome, "deliver-twice": cmdDeliverTwice, "set-group": cmdSetGroup,
+
+		"words-before": cmdWordsBefore,
 
 		"answer": cmdAnswer, "see": cmdSee, "see-once": cmdSeeOnce, "see-none": cmdSeeNone, "run-shows": cmdRunShows, "ended": cmdEnded, "offers": cmdOffers, "all-sent": cmdAllSent,
 
