@@ -3,7 +3,6 @@ package bot
 import (
 	"cmp"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/slack-go/slack"
@@ -120,11 +119,11 @@ func (c *card) phrase(s string, words *slack.RichTextSectionTextStyle) part {
 	s = lead + c.spend(c.cleaner.typed(c.cleaner.line(s)), maxLine*2) + trail
 	var p part
 	for i, piece := range strings.SplitN(s, "`", maxCodes) {
-		style := words
 		if i%2 == 1 && piece != "" {
-			style = &slack.RichTextSectionTextStyle{Code: true}
+			p = append(p, richText(piece, &slack.RichTextSectionTextStyle{Code: true})...)
+		} else {
+			p = append(p, withDates(piece, words)...)
 		}
-		p = append(p, richText(piece, style)...)
 	}
 	return p
 }
@@ -134,21 +133,6 @@ func user(id string) part { return part{slack.NewRichTextSectionUserElement(id, 
 
 // channel shows a channel as a link with its name.
 func channel(id string) part { return part{slack.NewRichTextSectionChannelElement(id, nil)} }
-
-// date shows a time in the reader's time zone.
-func date(t time.Time) part {
-	fallback := t.UTC().Format("2006-01-02 15:04 UTC")
-	return part{slack.NewRichTextSectionDateElement(t.Unix(), "{date_short_pretty} at {time}", nil, &fallback)}
-}
-
-// dateAfter is date for a time that follows another in one sentence. It leaves out the day if the two are close.
-func dateAfter(before, t time.Time) part {
-	if t.Sub(before).Abs() > time.Hour {
-		return date(t)
-	}
-	fallback := t.UTC().Format("at 15:04 UTC")
-	return part{slack.NewRichTextSectionDateElement(t.Unix(), "at {time}", nil, &fallback)}
-}
 
 // add appends a block unless the message is full.
 func (c *card) add(b slack.Block) {
