@@ -29,6 +29,8 @@ type Data struct {
 type RoleCount struct {
 	Down int    `json:"down"`
 	Text string `json:"text"` // which roles, in one sentence
+	// Outage says, as a clause, what the owners of apps notice of those roles; "" if nothing.
+	Outage string `json:"outage,omitempty"`
 	// At is when alsbot began to read them; the zero time if an earlier version did.
 	At time.Time `json:"at,omitzero"`
 }
@@ -105,7 +107,7 @@ func countRoles(status kato.Status) *RoleCount {
 	case roles == 1:
 		text = "The only role is running."
 	}
-	return &RoleCount{Down: len(bad), Text: text}
+	return &RoleCount{Down: len(bad), Text: text, Outage: outageOf(status)}
 }
 
 // roleFindings says in one sentence which nodes cannot be reached, how many

@@ -3,6 +3,8 @@ package als
 import (
 	"slices"
 	"strings"
+
+	"alsbot/als/kato"
 )
 
 // Impact is what an approver has to know first: what stops, for whom, on which
@@ -238,4 +240,22 @@ func DisruptionOf(p Plan) Disruption {
 		d.Lasts = "That lasts until further notice."
 	}
 	return d
+}
+
+// outageOf says, as a clause, what the owners of apps notice of the roles that don't run; "" if nothing.
+func outageOf(status kato.Status) string {
+	var clauses []string
+	for _, node := range status.Nodes("") {
+		for _, role := range status.Roles(node) {
+			healthy := func(ip string) bool { return status.Of(ip, role).Healthy() }
+			replaced := slices.Contains(interchangeable, role) && slices.ContainsFunc(status.Nodes(role), healthy)
+			if !healthy(node) && !replaced && role != "base" && stopsWith[role] != "" {
+				clauses = append(clauses, stopsWith[role])
+			}
+		}
+	}
+	if slices.Contains(clauses, stopsWith["primary"]) {
+		return stopsWith["primary"]
+	}
+	return strings.Join(unique(clauses), ", and ")
 }

@@ -83,7 +83,7 @@ func stopsWithout(role string, elsewhere []string) string {
 // rolesElsewhere returns the roles for which any node will do, and that also run on other nodes
 // than these. DEAs that restart one after the other have each other.
 func rolesElsewhere(c Cluster, operation string, pairs []roleOn, s kato.Status) (roles []string) {
-	for _, role := range []string{"controller", "router", "load_balancer", "dea"} {
+	for _, role := range interchangeable {
 		stopping := 0
 		goesOn := slices.ContainsFunc(nodesWithRole(c, s, role), func(ip string) bool {
 			if slices.Contains(pairs, roleOn{role, ip}) {
@@ -98,6 +98,9 @@ func rolesElsewhere(c Cluster, operation string, pairs []roleOn, s kato.Status) 
 	}
 	return roles
 }
+
+// interchangeable are the roles whose work another node with the same role takes over.
+var interchangeable = []string{"controller", "router", "load_balancer", "dea"}
 
 // stopsWith says what stops working if no node has a role any more.
 var stopsWith = map[string]string{
