@@ -131,6 +131,17 @@ func cmdAllSent(ts *testscript.TestScript, _ bool, _ []string) {
 	})
 }
 
+// cmdMetric waits until the bot's metrics match.
+func cmdMetric(ts *testscript.TestScript, _ bool, args []string) {
+	if len(args) != 1 {
+		ts.Fatalf("usage: metric REGEXP")
+	}
+	want, err := regexp.Compile(args[0])
+	ts.Check(err)
+	st := stageOf(ts)
+	st.await(ts, "the metric "+args[0], func() bool { return want.Match(st.get(ts, "/metrics")) })
+}
+
 // get asks the bot's socket.
 func (st *stage) get(ts *testscript.TestScript, path string) []byte {
 	client := &http.Client{Timeout: patience, Transport: &http.Transport{

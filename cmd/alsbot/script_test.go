@@ -77,6 +77,7 @@ import (
 //	                                   wanted, or has changed besides: role/dea@10.0.0.12, maintenance mode/@
 //	offers COMMAND                     that run offers this command as the next one
 //	all-sent                           wait until the bot has recorded that Slack has taken every message
+//	metric REGEXP                      wait until the bot's metrics match
 //
 // What others hear:
 //
@@ -196,6 +197,7 @@ func scriptWords() map[string]func(*testscript.TestScript, bool, []string) {
 		"words-before": cmdWordsBefore,
 
 		"answer": cmdAnswer, "see": cmdSee, "see-once": cmdSeeOnce, "see-none": cmdSeeNone, "run-shows": cmdRunShows, "ended": cmdEnded, "offers": cmdOffers, "all-sent": cmdAllSent,
+		"metric": cmdMetric,
 
 		"outside": cmdOutside, "heard": cmdHeard,
 
