@@ -1,7 +1,7 @@
 // Package upkeep does what needs no request: it removes old records and
-// copies, cleans up what runs leave on nodes, warns of old backups and of
-// maintenance mode that was left on, starts what follows an export, and
-// compares the nodes with the store. It changes a cluster only by runs.
+// copies, cleans up what runs leave on nodes, checks contact and roles, warns of
+// old backups and of maintenance mode that was left on, starts what follows an
+// export, and compares the nodes with the store. It changes a cluster only by runs.
 package upkeep
 
 import (
@@ -75,10 +75,11 @@ const (
 	cleanupEvery      = 10 * time.Minute
 )
 
-// Run works at once and then at intervals, until ctx ends.
+// Run works at once and then at intervals, until ctx ends. Only the check of contact and roles waits for its first interval.
 func (u *Upkeep) Run(ctx context.Context) error {
 	g, gctx := errgroup.WithContext(ctx)
 	g.Go(func() error { every(gctx, housekeepingEvery, u.housekeeping); return nil })
+	g.Go(func() error { u.checkClusters(gctx); return nil })
 	g.Go(func() error { // apart: a disk may take long, or not answer at all
 		keeper := &copyKeeper{u.cfg, u.st, u.log, &u.logged}
 		every(gctx, housekeepingEvery, func(ctx context.Context, _ time.Duration) {

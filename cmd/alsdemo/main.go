@@ -95,6 +95,7 @@ schedules:
   - {name: patch-check, cluster: prod, cron: "*/5 * * * *", timezone: UTC, command: "patch status"}
   - {name: nightly-backup, cluster: prod, cron: "0 3 * * *", timezone: UTC, command: "export cluster", catch_up: 6h}
 approval: {break_glass: [restart]}
+watch: {every: 10s}
 notices: [{channel: ` + scene.Elsewhere + `, owners_of: [prod]}]
 `
 
@@ -155,6 +156,7 @@ var hints = []string{
 	"Switch to Bob, open #approvals and press Approve.",
 	"Press “Kill the bot” while it runs, then “Start the bot”: the run goes on, and the command ran once.",
 	"Make a backup that is read back before it counts: /als export cluster",
+	"Press “The core loses its power”: alsbot notices by itself, and tells #prod within half a minute.",
 	"Find the rest: /als help",
 }
 

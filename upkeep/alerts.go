@@ -1,0 +1,196 @@
+package upkeep
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"alsbot/als"
+	"alsbot/als/kato"
+	"alsbot/config"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// The periodic check of contact and roles, and its alerts. A problem is an alert once two checks in a row have found it.
+
+// alertState is what the checks of a cluster remember. It is written in one transaction with the messages that it causes, so
+// a restart or another replica neither repeats an alert nor forgets its end.
+type alertState struct {
+	Missed      bool      `json:"missed,omitempty"`     // the last check had no contact
+	Unreachable time.Time `json:"unreachable,omitzero"` // when the outage began, while its alert is open
+
+	Checked   time.Time `json:"checked,omitzero"`     // when the last check with contact began
+	Stopped   []string  `json:"stopped,omitempty"`    // roles that a run has stopped on purpose
+	Found     []string  `json:"found,omitempty"`      // roles that were unexpectedly down at the last check
+	Told      []string  `json:"told,omitempty"`       // roles that an alert has named, and that haven't run since
+	RolesDown bool      `json:"roles_down,omitempty"` // an alert about roles is open
+}
+
+var alerts = store.Bucket[alertState]{Name: "alerts"} // cluster
+
+// unreadable takes the place of a role in Found and Told if the core answers and the roles can't be read.
+const unreadable = "?"
+
+// checkClusters checks each cluster at the config's interval until ctx ends, for the first time after one interval.
+// Each cluster has its own goroutine, so one that hangs delays no other.
+func (u *Upkeep) checkClusters(ctx context.Context) {
+	interval := u.cfg.Watch.Every
+	if interval == 0 {
+		return
+	}
+	var all sync.WaitGroup
+	for i, c := range u.cfg.Clusters {
+		// The checks are spread over a tenth of the interval, because a bastion refuses many logins at once.
+		offset := interval / 10 / time.Duration(len(u.cfg.Clusters)) * time.Duration(i)
+		all.Go(func() {
+			for wait := interval + offset; ; wait = interval {
+				select {
+				case <-ctx.Done():
+					return
+				case <-time.After(wait):
+				}
+				u.logUnlessDone(ctx, "checking contact and roles of @"+c.Name, u.checkCluster(ctx, c))
+			}
+		})
+	}
+	all.Wait()
+}
+
+// rolesCheck is what one check has found of a cluster's roles.
+type rolesCheck struct {
+	began   time.Time
+	verdict als.Verdict
+	down    roleStates // nil if the roles couldn't be read
+	changes []runs.Run // since the check before; read only if not all roles run
+}
+
+func (u *Upkeep) checkCluster(ctx context.Context, c config.Cluster) (err error) {
+	check := rolesCheck{began: time.Now().UTC().Round(0)}
+	if check.verdict, err = u.engine.CheckRoles(ctx, c.Name); err != nil {
+		return err
+	}
+	if check.verdict.Data.Roles != nil {
+		check.down = notRunning(check.verdict.Table)
+	}
+	var was alertState
+	var contact report.Contact
+	if err := u.st.View(ctx, func(tx store.Tx) error { // Searching the runs can take long, and must not hold up writes.
+		var bad [3]error
+		was, _, bad[0] = alerts.Get(tx, c.Name)
+		contact, bad[1] = report.ReadContact(tx, c.Name)
+		if !contact.Lost() && (check.down == nil || len(check.down) > 0) {
+			since := check.began.Add(-stopsBack)
+			if was.Checked.After(since) && was.Checked.Before(check.began) {
+				since = was.Checked
+			}
+			check.changes, bad[2] = changesSince(tx, c.Name, since)
+		}
+		return errors.Join(bad[:]...)
+	}); err != nil {
+		return err
+	}
+	return u.st.Update(ctx, func(tx store.Tx) error {
+		a := alerter{cfg: u.cfg, tx: tx, cluster: c, alertState: was, now: time.Now()}
+		if zone, err := time.LoadLocation(c.Zone); err == nil {
+			a.now = a.now.In(zone)
+		}
+		err := a.noteContact(contact)
+		if !contact.Lost() {
+			err = errors.Join(err, a.noteRoles(check))
+		}
+		return errors.Join(err, alerts.Put(tx, c.Name, a.alertState))
+	})
+}
+
+// alerter takes one check into a cluster's alertState, and tells people what is new.
+type alerter struct {
+	alertState
+	cfg     *config.Config
+	tx      store.Tx
+	cluster config.Cluster
+	now     time.Time // in the cluster's zone
+}
+
+func (a *alerter) noteContact(contact report.Contact) error {
+	missedBefore, open, name := a.Missed, !a.Unreachable.IsZero(), a.cluster.Name
+	if a.Missed = contact.Lost(); a.Missed {
+		a.Found = nil
+	}
+	switch {
+	case a.Missed && missedBefore && !open:
+		a.Unreachable = contact.Since
+		return a.tell(config.OnUnreachable, "❌", fmt.Sprintf("%s. %s To check again, type %s.",
+			contact.Headline(name, a.now), contact.Detail(a.now), report.CheckAgain(name)))
+	case !a.Missed && open:
+		lasted := a.now.Sub(a.Unreachable)
+		a.Unreachable = time.Time{}
+		return a.tell(config.OnUnreachable, "✅", fmt.Sprintf("@%s is reachable again after %s.", name, als.Duration(lasted)))
+	}
+	return nil
+}
+
+func (a *alerter) noteRoles(check rolesCheck) error {
+	a.Stopped = stoppedOnPurpose(a.Stopped, check.changes, check.down)
+	if check.down != nil {
+		a.Stopped = stillStopped(a.Stopped, check.down)
+		a.Told = slices.DeleteFunc(slices.Clone(a.Told), func(role string) bool { _, down := check.down[role]; return !down })
+	}
+	found := check.unexpected(a.Stopped)
+	news := slices.ContainsFunc(found, func(role string) bool { return slices.Contains(a.Found, role) && !slices.Contains(a.Told, role) })
+	a.Checked, a.Found = check.began, found
+	switch {
+	case news:
+		return a.alertRoles(check)
+	case a.RolesDown && check.down != nil && len(found)+len(a.Told) == 0:
+		a.RolesDown = false
+		return a.tell(config.OnRolesDown, "✅", recovered(a.cluster.Name, check))
+	}
+	return nil
+}
+
+// alertRoles tells people what the cluster's health says of its roles.
+func (a *alerter) alertRoles(check rolesCheck) error {
+	known, err := report.Read(a.tx, a.cfg, a.cluster, a.now)
+	if err = errors.Join(err, known.ReadLooks(a.tx)); err != nil {
+		return err
+	}
+	text := rolesProblem(known.Health(a.now).Roles, check)
+	if text == "" { // A newer reading has found that all roles run.
+		return nil
+	}
+	a.RolesDown, a.Told = true, slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Told, a.Found))))
+	name := a.cluster.Name
+	return a.tell(config.OnRolesDown, "❌", fmt.Sprintf("@%s: %s. To see more, type %s.", name, text, report.CheckAgain(name)))
+}
+
+// rolesProblem returns what a cluster's health says is wrong with its roles, without a full stop; "" if nothing is.
+func rolesProblem(roles report.Part, check rolesCheck) string {
+	if check.down == nil {
+		return "its roles can't be read: " + strings.TrimSuffix(kato.Printable(check.verdict.Summary, 300), ".")
+	}
+	if i := slices.IndexFunc(roles.Concerns, func(c report.Concern) bool { return c.Kind == report.Roles }); i >= 0 {
+		return roles.Concerns[i].Text
+	}
+	return ""
+}
+
+// recovered says that an alert about roles is over.
+func recovered(cluster string, check rolesCheck) string {
+	text := "@" + cluster + " has recovered. " + check.verdict.Data.Roles.Text
+	if len(check.down) > 0 {
+		text += " That is expected after a run that stops or restarts roles."
+	}
+	return text
+}
+
+// tell says a text in the cluster's channel, and to the targets that list the event.
+func (a *alerter) tell(event, icon, text string) error {
+	return errors.Join(tellChannel(a.tx, a.cluster, icon+" "+text),
+		runs.Notify(a.tx, runs.Notification{Cluster: a.cluster.Name, Text: text}, a.cfg.Notified(event, a.cluster.Name)...))
+}

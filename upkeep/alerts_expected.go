@@ -1,0 +1,119 @@
+package upkeep
+
+import (
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/als/kato"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// Which roles are down because a run wants it so. They are no reason for an alert.
+
+// stopsBack is how far the first check of a cluster looks for runs that stopped roles.
+const stopsBack = 30 * 24 * time.Hour
+
+// roleStates has the state of each role that doesn't run, by its name and node: "dea on 10.0.0.12".
+type roleStates map[string]kato.Condition
+
+// notRunning returns the roles that don't run from the table of a `status`, whose columns are node, role and state.
+func notRunning(table [][]string) roleStates {
+	down := roleStates{}
+	for _, row := range table[min(1, len(table)):] {
+		if state := kato.Condition(row[2]); !state.Healthy() {
+			down[row[1]+" on "+row[0]] = state
+		}
+	}
+	return down
+}
+
+// unexpected returns the roles that are down although no run has stopped them or is restarting them, or else unreadable.
+func (c rolesCheck) unexpected(stopped []string) (found []string) {
+	atWork := slices.DeleteFunc(slices.Clone(c.changes), func(r runs.Run) bool { return r.State != runs.Running && r.Ended.Before(c.began) })
+	if c.down == nil && len(atWork) == 0 && !hasPrimary(stopped) {
+		return []string{unreadable}
+	}
+	for role, state := range c.down {
+		if !slices.Contains(stopped, role) && !slices.ContainsFunc(atWork, func(r runs.Run) bool { return restarts(r, role, state) }) {
+			found = append(found, role)
+		}
+	}
+	slices.Sort(found)
+	return found
+}
+
+// changesSince returns the runs that have changed a cluster's roles since a time, in the order in which they started.
+func changesSince(tx store.Tx, cluster string, since time.Time) (changes []runs.Run, err error) {
+	err = runs.EachTouched(tx, cluster, since, func(r runs.Run) {
+		if r.Plan != nil && slices.Contains(runs.Changes(r), als.SubjectRoles) && (r.State == runs.Running || !r.Ended.Before(since)) {
+			changes = append(changes, r)
+		}
+	})
+	slices.SortFunc(changes, func(a, b runs.Run) int { return a.Started.Compare(b.Started) })
+	return changes, err
+}
+
+// stoppedOnPurpose returns the roles that a run has stopped, and that nobody has started since. before are those of the last check.
+// down is nil if the check couldn't read the roles.
+func stoppedOnPurpose(before []string, changes []runs.Run, down roleStates) []string {
+	stopped := slices.Clone(before)
+	for _, r := range changes {
+		switch r.Request.Operation {
+		case "stop":
+			stopped = append(stopped, plannedRoles(r)...)
+		case "start", "restart":
+			planned := plannedRoles(r)
+			stopped = slices.DeleteFunc(stopped, func(role string) bool { return slices.Contains(planned, role) })
+		default:
+			for role := range down {
+				if slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Sent && stopsRole(s.Step.Argv, role) }) {
+					stopped = append(stopped, role)
+				}
+			}
+		}
+	}
+	slices.Sort(stopped)
+	return slices.Compact(stopped)
+}
+
+// stillStopped returns the stopped roles without those that have run since: if they stop again, no run wanted that.
+func stillStopped(stopped []string, down roleStates) []string {
+	return slices.DeleteFunc(stopped, func(role string) bool {
+		state := down[role]
+		return !state.Down() && !state.Silent() && state != "STOPPING"
+	})
+}
+
+func plannedRoles(r runs.Run) (roles []string) {
+	for _, role := range r.Plan.Roles {
+		roles = append(roles, role.String())
+	}
+	return roles
+}
+
+// stopsRole reports whether a command, such as a step of a procedure, is a `kato stop` that names the role or names no role.
+func stopsRole(argv []string, role string) bool {
+	i := slices.IndexFunc(argv, func(word string) bool { return path.Base(word) == "kato" })
+	if i < 0 || i+1 == len(argv) || argv[i+1] != "stop" {
+		return false
+	}
+	name, _, _ := strings.Cut(role, " ")
+	named := slices.DeleteFunc(slices.Clone(argv[i+2:]), func(word string) bool { return strings.HasPrefix(word, "-") || kato.IsIP(word) })
+	return len(named) == 0 || slices.Contains(named, name)
+}
+
+// hasPrimary reports whether the role primary is among some roles. Without it, no other role works, and kato may not answer.
+func hasPrimary(roles []string) bool {
+	return slices.ContainsFunc(roles, func(role string) bool { return strings.HasPrefix(role, "primary ") })
+}
+
+// restarts reports whether a run that is at work explains the state of a role. kato restarts more roles than a plan
+// can tell, so only a crash or a silent node outside the plan is unexpected.
+func restarts(r runs.Run, role string, state kato.Condition) bool {
+	planned := plannedRoles(r)
+	return len(planned) == 0 || hasPrimary(planned) || slices.Contains(planned, role) || state.Moving() || state.Down()
+}
