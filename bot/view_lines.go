@@ -20,7 +20,7 @@ func linesMessage(card *card, r runs.Run) content {
 			case icon != "" && i == 0:
 				line, icon = []part{card.say(icon + " "), card.sayBold(l.Text)}, ""
 			case !l.At.IsZero():
-				line = []part{date(l.At), card.say(" " + l.Text)}
+				line = []part{card.say(l.Text + ", "), date(l.At)}
 			}
 			all = append(all, line)
 		}

@@ -159,7 +159,7 @@ func (rp *reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, 
 					c.Unread = append(c.Unread, err.Error())
 				}
 			}
-			if ctx.Err() != nil {
+			if ctx.Err() != nil || errors.As(err, new(*unreachableError)) { // Each further read would only wait for the core again.
 				return news
 			}
 			continue

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/config"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -31,6 +32,9 @@ func (rp *reporter) recorded(ctx context.Context, r runs.Run, seen clusters) (d 
 	}
 	err = rp.st.View(ctx, func(tx store.Tx) error {
 		d, ours = report.Daily{From: from, To: to, Late: late, Own: rp.rights.dir.Company()}, map[string][]report.Ran{}
+		if r.Slot.IsZero() { // A schedule has its own zone.
+			d.Zone = sharedZone(seen)
+		}
 		lostFrom, lostTo, err := runs.Forgotten(tx, from)
 		for _, c := range seen {
 			day := report.Day{Cluster: report.Cluster{Name: c.Name}}
@@ -54,6 +58,15 @@ func (rp *reporter) recorded(ctx context.Context, r runs.Run, seen clusters) (d 
 	})
 	slices.SortStableFunc(d.Coming, func(a, b report.Event) int { return a.At.Compare(b.At) })
 	return d, ours, err
+}
+
+// sharedZone returns the zone that all of some clusters have; nil if they differ.
+func sharedZone(seen clusters) *time.Location {
+	if len(seen) == 0 || slices.ContainsFunc(seen, func(c config.Cluster) bool { return c.Zone != seen[0].Zone }) {
+		return nil
+	}
+	zone, _ := time.LoadLocation(seen[0].Zone) // The config has checked it.
+	return zone
 }
 
 // span returns the time that a report covers: up to its slot, or to now, since
@@ -97,7 +110,7 @@ func (rp *reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[s
 		case r.State == runs.Queued && r.At.After(d.To):
 			d.Coming = append(d.Coming, report.Event{At: r.At, What: r.Request.Operation + " @" + cluster})
 		case r.Request.Dry:
-		case r.Started.IsZero() && !r.MissedItsTime() && (r.By.Source == runs.FromSlack || r.By.Source == runs.FromLocal): // a person knows why
+		case rp.typedInVain(r):
 		case !r.State.Final() || r.Ended.Before(d.From) || !r.Ended.Before(d.To): // the next report has what ended later
 		case r.Effect == als.Read && told.Good:
 			d.Looks++
@@ -105,6 +118,20 @@ func (rp *reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[s
 			d.Runs = append(d.Runs, told)
 		}
 	})
+}
+
+// typedInVain reports whether a person's command came to nothing, for a reason that the person was told: it never began, or
+// it is a read whose arguments kato refused, such as the name of a setting that doesn't exist. That is no failed run.
+func (rp *reporter) typedInVain(r runs.Run) bool {
+	if r.By.Source != runs.FromSlack && r.By.Source != runs.FromLocal {
+		return false
+	}
+	if r.Started.IsZero() {
+		return !r.MissedItsTime()
+	}
+	op, builtIn := als.Operations.Find(r.Request.Operation)
+	refused := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Exit != nil && *s.Exit != 0 })
+	return r.State == runs.Failed && r.Effect == als.Read && (r.Next.Reword || builtIn && !op.Archives && len(r.Request.Args) > 0 && refused)
 }
 
 // lastSeen returns until when a command of a run may have ended on its node: alsbot has

@@ -18,7 +18,7 @@ func TestTheTableOfTheDailyReport(t *testing.T) {
 	troubled := unread
 	troubled.Name, troubled.Maintenance = "eu", "on"
 	troubled.Roles, troubled.Patches = &als.RoleCount{Down: 2}, &als.PatchCount{Waiting: 3, Urgent: 1}
-	day.Clusters = append(day.Clusters, unread, troubled)
+	day.Clusters = append(day.Clusters, unread, read(troubled, day.To))
 	want := [][]string{
 		{"CLUSTER", "BACKUP", "PATCHES", "ROLES", "COPIES", "SIZE"},
 		{"@eu", "none", "3 (1 urgent)", "2 down", "", ""},

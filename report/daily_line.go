@@ -1,0 +1,116 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"alsbot/als"
+)
+
+// What the daily report says of every cluster, on good days too.
+
+// details returns the cluster's line in the details, which has the backup's age, all patches, and the roles.
+func (d Day) details(now time.Time) string {
+	names, roles := 0, "roles unknown"
+	if d.Patches != nil {
+		names = len(d.Patches.Names)
+	}
+	if d.Roles != nil {
+		roles = als.Count(d.Roles.Down, "role") + " down"
+	}
+	return "@" + d.Name + ": " + d.backupWords(now, true) + " · " + patchWords(d.Patches, names) + " · " + roles
+}
+
+// backupWords says how the last backup went: "backup 03:04 UTC, 1.2 GiB, verified, 2 copies". If the last export isn't good, the
+// last good backup has only its age, unless whole is true.
+func (d Day) backupWords(now time.Time, whole bool) string {
+	b, n := d.Backup, d.Newest
+	if n == nil || n.Verdict == "verified" || b != nil && !n.At.After(b.At) {
+		if b == nil {
+			return "no backup"
+		}
+		return "backup " + d.goodBackup(now, whole)
+	}
+	text := "backup " + n.Verdict + " " + timeWords(n.At, now, "at ") + "; "
+	switch {
+	case b == nil:
+		return text + "there is no good one"
+	case whole:
+		return text + "the last good one: " + d.goodBackup(now, true)
+	}
+	return text + "the last good one is " + als.Age(now, cmp.Or(b.Begun, b.At)) + " old"
+}
+
+func (d Day) goodBackup(now time.Time, withAge bool) string {
+	b := d.Backup
+	made := cmp.Or(b.Begun, b.At) // A backup has the data from when its export began.
+	text := timeWords(made, now, "")
+	if withAge {
+		text += ", " + als.Age(now, made) + " old"
+	}
+	text += b.LeftOut() + ", " + als.Size(b.Size) + ", verified"
+	if !b.Restored.IsZero() {
+		text += ", restored in a rehearsal"
+	}
+	switch have := b.Reachable(); {
+	case have < d.Places:
+		text += fmt.Sprintf(", %d of %d copies", have, d.Places)
+	case have == 1:
+		text += ", 1 copy"
+	case have > 1:
+		text += fmt.Sprintf(", %d copies", have)
+	}
+	if b.Unseen() != "" {
+		text += ", out of reach"
+	}
+	return text
+}
+
+// timeWords writes a past time in the zone of now, with its day unless that is today. today goes before a time of today.
+func timeWords(t, now time.Time, today string) string {
+	switch t = t.In(now.Location()); t.Format(time.DateOnly) {
+	case now.Format(time.DateOnly):
+		return today + t.Format("15:04 MST")
+	case now.AddDate(0, 0, -1).Format(time.DateOnly):
+		return "yesterday " + t.Format("15:04 MST")
+	}
+	return t.Format("2 Jan 15:04 MST")
+}
+
+// patchWords says which patches wait, with at most so many names.
+func patchWords(p *als.PatchCount, names int) string {
+	switch {
+	case p == nil, p.Waiting == 0 && p.Doubt != "":
+		return "patches unknown"
+	case p.Waiting == 0:
+		return "no patches waiting"
+	case len(p.Names) == 0, names == 0:
+		return als.Count(p.Waiting, "patch") + " waiting"
+	}
+	return "patches: " + named(p.Names, p.Waiting, names, ", ")
+}
+
+// samePatches reports whether patches wait on both clusters, and the same ones.
+func (d Day) samePatches(other judgedDay) bool {
+	a, b := d.Patches, other.Patches
+	return a != nil && b != nil && a.Waiting > 0 && a.Waiting == len(a.Names) && a.Waiting == b.Waiting && slices.Equal(a.Names, b.Names)
+}
+
+// together returns one line for clusters that are fine: the oldest of their backups, and the patches that wait on any of them.
+func together(fine []judgedDay, now time.Time, names int) string {
+	oldest, waiting := now, als.PatchCount{}
+	for _, c := range fine {
+		if b := c.Backup; b != nil && cmp.Or(b.Begun, b.At).Before(oldest) {
+			oldest = cmp.Or(b.Begun, b.At)
+		}
+		if c.Patches != nil {
+			waiting.Names, waiting.Waiting = append(waiting.Names, c.Patches.Names...), max(waiting.Waiting, c.Patches.Waiting)
+		}
+	}
+	slices.Sort(waiting.Names)
+	waiting.Names = slices.Compact(waiting.Names)
+	waiting.Waiting = max(waiting.Waiting, len(waiting.Names))
+	return "Their backups are verified, and at most " + als.Age(now, oldest) + " old · " + patchWords(&waiting, names)
+}

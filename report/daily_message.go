@@ -1,0 +1,188 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"alsbot/als"
+	"alsbot/backups"
+)
+
+const (
+	problemsMost = 8  // lines of problems in a message
+	saidMost     = 3  // problems in a notification
+	clustersMost = 12 // lines of clusters in a message
+	namesMost    = 3  // of patches or clusters in a line
+
+	// Two screens of a phone, 390 by 700 px each, have room for about phoneRows rows of phoneColumns characters, besides the
+	// buttons and the small print.
+	phoneRows, phoneColumns = 47, 40
+	chartRows               = 12
+)
+
+// layout says how much a message shows.
+type layout struct {
+	problems, names int  // at most; names are those of patches in a line
+	refer           bool // a cluster that waits for the same patches as one above it refers to that cluster
+}
+
+// layouts go from the longest to the shortest, and a message takes the first that fits on a phone. The details leave nothing out.
+var layouts = []layout{
+	{problemsMost, namesMost, false}, {problemsMost, namesMost, true}, {problemsMost, 1, true}, {5, 1, true}, {5, 0, false}, {saidMost, 0, false},
+}
+
+// Verdict writes the report as a message: the problems with their buttons, a line for each cluster, and what comes next.
+// Text has the rest.
+func (d Daily) Verdict() als.Verdict {
+	clusters := d.judged()
+	problems := problemsOf(clusters, d.now())
+	for _, text := range d.events() {
+		problems = append(problems, problem{headline: text})
+	}
+	v := als.Verdict{Outcome: als.Succeeded, Concern: len(problems) > 0, Summary: d.fine(clusters), Table: d.table()}
+	v.Report = als.TableText(v.Table)
+	if v.Concern {
+		v.Summary = brief(problems)
+	}
+	var todo []als.Typed
+	for _, p := range problems {
+		if p.do != "" && !slices.Contains(todo, p.do) && len(todo) < als.MaxOffers {
+			todo = append(todo, p.do)
+		}
+	}
+	if len(todo) > 0 {
+		v.Next = als.Offer("Begin with %s.", todo...)
+	}
+	for _, l := range layouts {
+		v.Lines = slices.Concat(problemLines(problems, l.problems), d.clusterLines(clusters, v.Concern, l), d.closingLines())
+		if rows(v.Lines) <= phoneRows {
+			break
+		}
+	}
+	charts := d.charts()
+	v.Charts = charts[:min(len(charts), max(phoneRows-rows(v.Lines), 0)/chartRows)]
+	return v
+}
+
+// rows estimates how many rows some lines take on a phone, which breaks them after a blank or a hyphen.
+func rows(lines []als.Line) (n int) {
+	for _, l := range lines {
+		used, text := phoneColumns, strings.ReplaceAll(l.Text, "-", " ")
+		if !l.At.IsZero() {
+			text += ", tomorrow at 03:00 AM"
+		}
+		for word := range strings.SplitAfterSeq(text, " ") {
+			width := utf8.RuneCountInString(word)
+			if used += width; used > phoneColumns {
+				n, used = n+1, width
+			}
+		}
+	}
+	return n
+}
+
+// brief returns the worst problems as sentences, and counts the others.
+func brief(problems []problem) string {
+	var texts []string
+	for _, p := range problems[:min(len(problems), saidMost)] {
+		texts = append(texts, p.headline)
+	}
+	if more := len(problems) - saidMost; more > 0 {
+		texts = append(texts, fmt.Sprintf("%d more", more))
+	}
+	return strings.Join(texts, ". ") + "."
+}
+
+func problemLines(problems []problem, most int) (lines []als.Line) {
+	for _, p := range problems[:min(len(problems), most)] {
+		text := p.headline
+		if p.cause != "" {
+			text += ": " + p.cause
+		}
+		lines = append(lines, als.Line{Text: text, Wrong: true})
+	}
+	if more := len(problems) - most; more > 0 {
+		lines = append(lines, als.Line{Text: "and " + als.Count(more, "more problem"), Wrong: true})
+	}
+	return lines
+}
+
+// clusterLines returns a line for each cluster. Of a large fleet, only the worst clusters have one, and the others are counted.
+func (d Daily) clusterLines(clusters []judgedDay, bad bool, l layout) (lines []als.Line) {
+	say := func(text string) { lines = append(lines, als.Line{Text: text}) }
+	if !bad {
+		say(d.fine(clusters))
+	}
+	shown, healthy := clusters, fineOf(clusters)
+	large, unwell := len(clusters) > clustersMost, len(clusters)-len(healthy)
+	if large {
+		shown = clusters[:min(unwell, clustersMost)]
+	}
+	for i, c := range shown {
+		patches := patchWords(c.Patches, l.names)
+		if k := slices.IndexFunc(shown[:i], c.samePatches); k >= 0 && l.refer {
+			patches = "patches: as on @" + shown[k].Name
+		}
+		say("@" + c.Name + ": " + c.backupWords(d.now(), false) + " · " + patches)
+	}
+	if !large {
+		return lines
+	}
+	if more := unwell - len(shown); more > 0 {
+		say("The details have " + als.Count(more, "more cluster") + " with problems.")
+	}
+	if len(healthy) > 0 {
+		if bad {
+			say(d.fine(clusters))
+		}
+		say(together(healthy, d.now(), namesMost))
+	}
+	return lines
+}
+
+// fine says how many clusters are fine.
+func (d Daily) fine(clusters []judgedDay) string {
+	if len(clusters) != 1 {
+		return fmt.Sprintf("%d of %d clusters are fine.", len(fineOf(clusters)), len(clusters))
+	}
+	return "@" + clusters[0].Name + " is fine."
+}
+
+// closingLines says what else happened, and what comes next.
+func (d Daily) closingLines() (lines []als.Line) {
+	say := func(format string, args ...any) { lines = append(lines, als.Line{Text: fmt.Sprintf(format, args...)}) }
+	others := 0
+	for _, c := range d.Clusters {
+		others += len(c.Others)
+	}
+	if len(d.Runs) > 0 {
+		say("Last %.0f h: %s.", d.To.Sub(d.From).Hours(), als.Count(len(d.Runs), "run"))
+	}
+	if others > 0 {
+		say("Others ran %s of kato.", als.Count(others, "command"))
+	}
+	if n := len(d.Waiting); n > 0 {
+		say("%s for approval: type `approvals`.", als.Count(n, "open request"))
+	}
+	for i, next := range d.Coming[:min(len(d.Coming), 2)] {
+		lines = append(lines, als.Line{At: next.At, Text: []string{"Next: ", "Then: "}[i] + strings.Replace(next.What, ": ", ", ", 1)})
+	}
+	return lines
+}
+
+// charts shows the last backups of the clusters whose last one has an unusual size.
+func (d Daily) charts() (out []als.Chart) {
+	for _, c := range d.Clusters {
+		if last, usual, ok := c.usual(func(b backups.Archive) int64 { return b.Size }); !ok || !c.outside(last, usual) || len(out) == 2 {
+			continue
+		}
+		ch := als.Chart{Title: "Backups of @" + c.Name, Unit: "MiB"}
+		for _, b := range c.Exports[max(len(c.Exports)-usualOf-1, 0):] {
+			ch.Labels, ch.Values = append(ch.Labels, b.At.Format("2 Jan 15:04")), append(ch.Values, float64(b.Size>>20))
+		}
+		out = append(out, ch)
+	}
+	return out
+}

@@ -1,0 +1,70 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"alsbot/als"
+	"alsbot/als/kato"
+)
+
+// Text returns the whole report, with the worst clusters first.
+func (d Daily) Text() string {
+	var b strings.Builder
+	say := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
+	for _, c := range d.judged() {
+		say("%s", c.details(d.now()))
+		for _, w := range c.problems {
+			say("  ⚠️ %s%s", w.Text, map[bool]string{true: ": " + string(w.Do)}[w.Do != ""])
+		}
+		for _, a := range c.Others {
+			say("  run by others: %s on %s, %s %s", kato.Printable(a.Command, 100), cmp.Or(kato.Printable(a.Node, 45), "a node"),
+				kato.Printable(a.Status, 40), kato.Printable(a.When, 40))
+		}
+	}
+	say("\nLast %.0f h: %s, %s", d.To.Sub(d.From).Hours(), als.Count(len(d.Runs), "run"), als.Count(d.Looks, "check"))
+	for _, r := range d.Runs {
+		why := ""
+		if !r.Good && r.Why != "" {
+			why = ": " + strings.TrimSuffix(kato.Printable(r.Why, 150), ".")
+		}
+		say("  %s %s%s (%s, run %s)", kato.Printable(r.Text, 60), r.State, why, kato.Printable(r.By, 40), r.ID)
+	}
+	if d.Slots.Came > 0 {
+		say("  %s", d.Slots.words())
+	}
+	if len(d.Slots.Paused) > 0 {
+		say("  Paused: %s", strings.Join(d.Slots.Paused, ", "))
+	}
+	if len(d.Waiting)+len(d.Coming) > 0 {
+		say("\nComing up")
+	}
+	for _, r := range d.Waiting {
+		say("  needs approval: %s (%s, run %s)", kato.Printable(r.Text, 60), kato.Printable(r.By, 40), r.ID)
+	}
+	for _, c := range d.Coming {
+		say("  %s  %s", c.At.In(d.now().Location()).Format("Mon 15:04 MST"), c.What)
+	}
+	say("\nAudit log: %s", d.Audit)
+	return b.String()
+}
+
+// words says what became of the scheduled times. The numbers add up.
+func (s Slots) words() string {
+	var parts []string
+	for _, one := range []struct {
+		n    int
+		word string
+	}{{s.Ran, "ran"}, {s.Idle, "not started"}, {s.Skipped, "skipped"}, {s.Came - s.Ran - s.Idle - s.Skipped - s.Missed, "not recorded"},
+		{s.Missed, "missed"}} {
+		if one.n != 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", one.n, one.word))
+		}
+	}
+	missed := ""
+	if len(s.Misses) > 0 {
+		missed = " (" + strings.Join(s.Misses, ", ") + ")"
+	}
+	return als.Count(s.Came, "scheduled run") + " due: " + strings.Join(parts, ", ") + missed
+}
