@@ -2,6 +2,7 @@ package bot_test
 
 import (
 	"encoding/json"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -50,7 +51,7 @@ func TestLateMentionsSayOfWhenTheyAre(t *testing.T) {
 	for _, by := range []runs.Principal{{Source: runs.FromSlack, ID: ann}, {Source: runs.FromSchedule, ID: "nightly"}} {
 		r := run(runs.Succeeded, func(r *runs.Run) { r.By = by })
 		_, blocks, _ := bot.View(bot.MentionMessage(r, time.Date(2026, 1, 2, 3, 4, 0, 0, time.UTC)))
-		if raw, _ := json.Marshal(blocks); !strings.Contains(string(raw), "As of 2026-01-02 03:04 UTC") {
+		if raw, _ := json.Marshal(blocks); !regexp.MustCompile(`As of .*"fallback":"2026-01-02 03:04 UTC"`).Match(raw) {
 			t.Errorf("%s", raw)
 		}
 	}
