@@ -17,7 +17,7 @@ import (
 // too. A slash, or besideIt, follows the name, or nothing.
 var keyedByCluster = []string{
 	byCluster.Name, queue.Name, changed.Name, archives.Name, durations.Name, cores.Name, oldCode.Name, unfinished.Name, "watches",
-	"daily.met", "daily.history", "looks", "maintenance.off", "freezes", "unreviewed", "contacts", "alerts",
+	"daily.met", "daily.history", "looks", "maintenance.off", "freezes", "unreviewed", "contacts", "alerts", "owners.waiting",
 }
 
 // Rename moves everything on record of a cluster from its former name to the present one, and
