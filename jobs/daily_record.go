@@ -121,7 +121,7 @@ func (rp *reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[s
 }
 
 // typedInVain reports whether a person's command came to nothing, for a reason that the person was told: it never began, or
-// it is a read whose arguments kato refused, such as the name of a setting that doesn't exist. That is no failed run.
+// it is a read for whose arguments kato had no answer, such as a role that doesn't exist. That is no failed run.
 func (rp *reporter) typedInVain(r runs.Run) bool {
 	if r.By.Source != runs.FromSlack && r.By.Source != runs.FromLocal {
 		return false
@@ -130,8 +130,8 @@ func (rp *reporter) typedInVain(r runs.Run) bool {
 		return !r.MissedItsTime()
 	}
 	op, builtIn := als.Operations.Find(r.Request.Operation)
-	refused := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Exit != nil && *s.Exit != 0 })
-	return r.State == runs.Failed && r.Effect == als.Read && (r.Next.Reword || builtIn && !op.Archives && len(r.Request.Args) > 0 && refused)
+	answered := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Exit != nil })
+	return r.State == runs.Failed && r.Effect == als.Read && (r.Next.Reword || builtIn && !op.Archives && len(r.Request.Args) > 0 && answered)
 }
 
 // lastSeen returns until when a command of a run may have ended on its node: alsbot has

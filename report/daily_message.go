@@ -30,7 +30,8 @@ type layout struct {
 
 // layouts go from the longest to the shortest, and a message takes the first that fits on a phone. The details leave nothing out.
 var layouts = []layout{
-	{problemsMost, namesMost, false}, {problemsMost, namesMost, true}, {problemsMost, 1, true}, {5, 1, true}, {5, 0, false}, {saidMost, 0, false},
+	{problemsMost, namesMost, false}, {problemsMost, namesMost, true}, {problemsMost, 1, true},
+	{5, 1, true}, {5, 0, false}, {saidMost, 0, false},
 }
 
 // Verdict writes the report as a message: the problems with their buttons, a line for each cluster, and what comes next.
