@@ -321,7 +321,7 @@ func deliveryVerdict(c Cluster, a backups.Archive, p Plan, rs Results) Verdict {
 	}
 	if res.OK() && seen["state"] == "there" {
 		if len(bad) > 0 {
-			v.Summary = "But " + list(bad) + "."
+			v.Summary = "Not used: " + list(bad) + "."
 		}
 		return v
 	}

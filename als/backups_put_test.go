@@ -280,8 +280,8 @@ func TestAnImportWithoutItsPrivateCopy(t *testing.T) {
 		"sudo": out(""), "history": out(started), "archive": out("state=missing\n"), "put-target": place("/home/helion"), "prepare": out(""), "put": out("state=there"), "clean": out(""),
 		"import": out("10.0.0.11: importing mysql...    ok\nImport complete.\n"), "roles-after": out(running), "history-after": out(imported("succeeded"))}
 	for step, want := range map[string]string{
-		"prepare": "Nothing was imported, and nothing was wiped: make a private directory on the core ended with status 1: “mkdir: cannot”",
-		"clean":   "But remove the temporary archive in /home/helion/.alsbot-k3v9t2 on the core ended with status 1: “mkdir: cannot”.",
+		"prepare": "Nothing was imported, and nothing was wiped. Make a private directory on the core ended with status 1: “mkdir: cannot”",
+		"clean":   "Remove the temporary archive in /home/helion/.alsbot-k3v9t2 on the core ended with status 1: “mkdir: cannot”.",
 	} {
 		plan, v := tell(t, keeping("/mnt/nas", copied("k3v9t2aaaa", today, copyDir)), "import cluster k3v9t2aaaa", good.with(said{step: failed(1, "mkdir: cannot\n")}))
 		if (v.Outcome == als.Failed) != (step == "prepare") || !strings.Contains(v.Summary, want) || strings.Contains(v.Next.Text, "only part") {

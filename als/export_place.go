@@ -197,7 +197,7 @@ func (h History) usualSize() int64 {
 
 // shrunk says, as a clause, why an archive is suspect whose sole doubt is its size, and offers to accept it.
 func shrunk(c Cluster, h History, a backups.Archive) (why string, next Advice) {
-	return fmt.Sprintf("the archive is suspect, its size is %s, and the usual size is %s", size(a.Size), size(h.usualSize())),
+	return fmt.Sprintf("its size is %s, and the usual size is %s", size(a.Size), size(h.usualSize())),
 		offer("If the data has shrunk for good, an approver can accept this backup with %s. The config's backup.band sets the limit.",
 			c.command("backups", "accept", c.Run))
 }

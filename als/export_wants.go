@@ -201,7 +201,7 @@ func (s Step) Weighed(r Request, c Cluster, rs Results) Step {
 }
 
 // exportEnding adds the archive to what is known, and says what became of it.
-func exportEnding(r Request, c Cluster, p Plan, rs Results, now state.State) ending {
+func exportEnding(r Request, c Cluster, p Plan, rs Results, _ state.State) ending {
 	a, found := newArchive(r, c, rs)
 	keep, ran := rs.find(stepKeep, "")
 	if !ran { // early versions read an archive and named it in one step
@@ -209,7 +209,7 @@ func exportEnding(r Request, c Cluster, p Plan, rs Results, now state.State) end
 	}
 	probe, _ := rs.find(probeTargetAfter, "")
 	named, again := keyValues(keep.Output), fileFact(keyValues(probe.Output))
-	why, file := "the archive is "+a.Verdict+", "+found.Missing(), p.Wants[0].Subject
+	why, file := found.Missing(), p.Wants[0].Subject
 	_, began := rs.find(stepPrepare, "")
 	end := ending{told: began, again: exportAgain(a, rs)}
 	switch a.Path = named["path"]; {
@@ -225,7 +225,7 @@ func exportEnding(r Request, c Cluster, p Plan, rs Results, now state.State) end
 	case probe.OK() && again.Value != "" && again.Value != bytesWords(a.Size):
 		a.Verdict, why = backups.Failed, "the archive was good, but is no longer there"
 	default:
-		why, end.report, end.archives = backups.Verified, exportReport(a), displaced(c, a, p.Before[file].Value, named["aside"])
+		why, end.report, end.archives = "", exportReport(a), displaced(c, a, p.Before[file].Value, named["aside"])
 		end.done = fmt.Sprintf("Backup %s is good: %s", c.Run, size(a.Size))
 		end.more, end.next = openModes(rs)
 		if aside := named["aside"]; aside != "" {
@@ -241,9 +241,21 @@ func exportEnding(r Request, c Cluster, p Plan, rs Results, now state.State) end
 	if a.Verdict == backups.Failed {
 		a = backups.Archive{Verdict: backups.Failed}
 	}
-	now[file] = state.Fact{Value: why}
+	became := map[string]string{backups.Verified: backups.Verified, backups.Suspect: "this backup is suspect", backups.Failed: "no backup was made"}
+	end.facts, end.touched = state.State{file: {Value: became[a.Verdict]}}, lastGood(c)
+	if export, ran := rs.find(stepExport, ""); (began || ran) && a.Verdict != backups.Verified && !strings.HasPrefix(export.Trouble, "cancelled") {
+		end.cause = "Cause: " + why
+	}
 	end.archives = append([]backups.Archive{a}, end.archives...)
 	return end
+}
+
+// lastGood says what an export that has failed leaves people with.
+func lastGood(c Cluster) string {
+	if i := slices.IndexFunc(c.History.Earlier, func(a backups.Archive) bool { return a.Good() && a.Whole() }); i >= 0 {
+		return "The last good backup is " + age(c.now(), c.History.Earlier[i].Taken()) + " old"
+	}
+	return ""
 }
 
 // fileFact returns what a probe has found at FILE.

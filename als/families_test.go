@@ -325,7 +325,7 @@ func TestRelocate(t *testing.T) {
 		{"the system's", "relocate services /usr/share", testCluster(), good, "is part of the node's operating system", "", ""},
 		{"fails", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"relocate": failed(1, "Device or resource busy - /var/helion/services\n"), "place-after": out(nothing), "data-after": out(source)}), "", als.Failed, "what has arrived"},
 		{"a lie", "relocate services /mnt/ebs/services", testCluster(), good.with(lie), "", als.Failed, "what has arrived"},
-		{"not up again", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"roles-after": out(strings.Replace(running, "mysql RUNNING", "mysql STARTING", 1))}), "", als.Waiting, "mysql on 10.0.0.11 is STARTING"},
+		{"not up again", "relocate services /mnt/ebs/services", testCluster(), good.with(said{"roles-after": out(strings.Replace(running, "mysql RUNNING", "mysql STARTING", 1))}), "", als.Waiting, "mysql is still STARTING on 10.0.0.11"},
 	})
 }
 

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 )
 
 // Usage returns the usage line of an operation: its words, arguments and
@@ -181,7 +183,8 @@ func capitalized(s string) string {
 	if s == "" || strings.HasPrefix(s, "kato") || strings.HasPrefix(s, "alsbot ") {
 		return s // these names are lower case even at the beginning of a sentence
 	}
-	return strings.ToUpper(s[:1]) + s[1:]
+	first, n := utf8.DecodeRuneInString(s)
+	return string(unicode.ToUpper(first)) + s[n:]
 }
 
 // Markdown returns the text of docs/commands.md: every command of the

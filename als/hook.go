@@ -116,29 +116,27 @@ func hookSteps(c Cluster, when string, tasks []Task, h Hook, values placeholders
 	return steps, err
 }
 
-// judgeHooks adds to a verdict what has become of the hooks. The operation's own
-// judge knows nothing of them.
-func judgeHooks(p Plan, v Verdict, rs Results) Verdict {
+// noteHooks adds to a verdict's account what has become of the hooks. The operation's own judge knows nothing of them.
+func (v *Verdict) noteHooks(p Plan, rs Results) {
 	for _, s := range p.Steps {
 		if !isHook(s.Key) {
 			continue
 		}
 		r, ran := rs.Find(s.Key, s.Node)
 		why, told, _ := s.missed(r)
-		if why == "" || !ran && !s.Always { // the one before it has failed
+		if why == "" || !ran && !s.Always { // A hook that didn't run follows one that has failed.
 			continue
 		}
-		text := strings.TrimPrefix(told, "hook ") + "."
+		told = strings.TrimPrefix(told, "hook ")
 		switch {
-		case s.Tolerate:
-			v.Concern = true
-			v.Summary += " But a hook failed: " + text
+		case s.Tolerate, s.Always && v.Outcome != Succeeded:
+			v.remark("A hook failed: "+told, Advice{})
 		case s.Always:
-			v = v.atMost(Failed)
-			v.Summary += " But a hook failed: " + text
+			v.Outcome, v.Next = Failed, ReadOutput
+			v.account.wrong, v.account.touched = []string{"A hook failed: " + told}, []string{v.account.result}
 		default:
-			v.Outcome, v.Summary, v.Next = Failed, "The command itself didn't run, because a hook failed: "+text, ReadOutput
+			v.Outcome, v.Next, v.Report = Failed, ReadOutput, ""
+			v.account = account{wrong: []string{"The command itself didn't run, because a hook failed: " + told}}
 		}
 	}
-	return v
 }

@@ -78,7 +78,7 @@ func importOp(name, summary string, flags []Flag) Operation {
 		})...),
 		Checks: importChecks,
 		Plan:   planImport,
-		Judge:  judgeImport,
+		Judge:  judged(importEnding),
 	}
 }
 

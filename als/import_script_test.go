@@ -100,8 +100,8 @@ func TestImportOfAnotherArchive(t *testing.T) {
 			then       []byte // what the archive is from the approval on
 		}{
 			{"unchanged", "Imported.", approved},
-			{"overwritten", "Nothing was imported, and nothing was wiped: the archive is no longer the one that was approved. Its SHA-256 is now ", other},
-			{"gone", "Nothing was imported, and nothing was wiped: compare the archive's SHA-256", nil},
+			{"overwritten", "Nothing was imported, and nothing was wiped. The archive is no longer the one that was approved. Its SHA-256 is now ", other},
+			{"gone", "Nothing was imported, and nothing was wiped. Compare the archive's SHA-256", nil},
 		} {
 			file := t.TempDir() + "/b.tgz"
 			req, op := asked(t, "import cluster "+file)

@@ -40,7 +40,7 @@ func importWants(pairs []roleOn) []state.Want {
 	return append(wants, roleWants(pairs, "running")...)
 }
 
-func importEnding(r Request, c Cluster, p Plan, rs Results, now state.State) ending {
+func importEnding(r Request, c Cluster, p Plan, rs Results, _ state.State) ending {
 	res, _ := rs.find(stepImport, "")
 	in, err := kato.ReadImport(res.Output)
 	_, bad := trouble(res)
@@ -61,12 +61,13 @@ func importEnding(r Request, c Cluster, p Plan, rs Results, now state.State) end
 	case err == nil && len(in.Done)+len(in.Redeployed) == 0: // as with an archive without data
 		unread = "kato named nothing that it imported"
 	}
-	now[state.Subject{Kind: dataImport}] = said
-	now[state.Subject{Kind: factParts}] = state.Fact{Value: orNone(kato.QuotedNames(in.Failed))}
-	now[state.Subject{Kind: factApps}] = state.Fact{Value: orNone(kato.QuotedNames(in.Lost))}
-	now[state.Subject{Kind: factNothing}] = state.Fact{Value: orNoneText(unread)}
 	end := ending{done: "Imported", more: " All roles are running.", report: importReport(r, p, in), again: importAgain(r, said, in),
 		next: Advise("Ask the owners to check their applications; those with database settings from staging must be staged again.")}
+	end.facts = state.State{{Kind: dataImport}: said, {Kind: factNothing}: {Value: orNoneText(unread)},
+		{Kind: factParts}: {Value: orNone(kato.QuotedNames(in.Failed))}, {Kind: factApps}: {Value: orNone(kato.QuotedNames(in.Lost))}}
+	if said.Value == commandFailed || len(in.Failed) > 0 {
+		end.touched = "The cluster may have only part of the data"
+	}
 	if n := len(in.Redeployed); n > 0 {
 		end.done += ", " + count(n, "application") + " deployed again"
 	}
@@ -77,13 +78,14 @@ func importEnding(r Request, c Cluster, p Plan, rs Results, now state.State) end
 	if w := strings.Fields(p.noted(factWithout)); len(w) > 0 {
 		end.more += " Not imported, because a role is missing: " + list(w) + "."
 	}
+	importSource(&end, c, p, rs)
 	return end
 }
 
 func importAgain(r Request, said state.Fact, in kato.Imported) Advice {
 	switch {
 	case said.Value == notInHistory:
-		return Advise("Check the console for the applications. Import again only if they are missing: that wipes what is there.")
+		return Advise("Check the console for the applications.")
 	case said.Value == "", said.Value == commandDone && len(in.Failed)+len(in.Lost) == 0:
 		return Advise("Read the output of this run, and check the console for the applications.")
 	case said.Value == commandDone && len(in.Failed) == 0:
@@ -91,7 +93,7 @@ func importAgain(r Request, said state.Fact, in kato.Imported) Advice {
 	case r.rehearses():
 		return Advise("Fix the cause, then rehearse again.")
 	}
-	return Advise("The cluster may have only part of the data. Fix the cause, then import again from the same source.")
+	return Advise("Fix the cause, then import again from the same source.")
 }
 
 // importReport returns the table of what was imported and what was not.
@@ -121,30 +123,30 @@ func partWords(words []string) string {
 	return strings.Join(short, ", ")
 }
 
-// judgeImport adds to the verdict what is news of archives: copies that were found changed on the way, and an
-// archive that is no longer the approved one.
-func judgeImport(r Request, c Cluster, p Plan, rs Results) Verdict {
-	v := judged(importEnding)(r, c, p, rs)
+// importSource adds to an ending what became of the archive before the import: copies that were found changed on the way, an
+// archive that is no longer the approved one, or another step that kept the import from beginning.
+func importSource(end *ending, c Cluster, p Plan, rs Results) {
 	if res, ran := rs.find(stepImport, ""); !ran || res.NotBegun {
-		end, _ := badSteps(p, rs)
-		v = Verdict{Outcome: Failed, Found: state.Verdict{Misses: v.Found.Misses[:1]},
-			Summary: "Nothing was imported, and nothing was wiped: " + end.Text + ".",
-			Next:    end.Fix.And(Advise("When that is fixed, request it again."))}
+		end.halted, end.touched = "Nothing was imported, and nothing was wiped", ""
+		end.again = Advise("When that is fixed, request it again.")
+		for _, w := range p.Wants[1:] {
+			end.moot = append(end.moot, w.Subject)
+		}
 	}
-	if slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Load != nil }) {
-		a, _ := usableBackup(c, r.Arg(0)) // the plan was made with it
+	if i := slices.IndexFunc(p.Steps, func(s Step) bool { return s.Load != nil }); i >= 0 {
+		a, _ := recordedArchive(c, p.Steps[i].Load.Archive) // The plan was made with this record.
 		brought := deliveryVerdict(c, a, p, rs)
-		v.Archives, v.News, v.Concern = brought.Archives, brought.News, v.Concern || brought.Concern
-		v.Summary = strings.TrimSpace(v.Summary + " " + brought.Summary)
+		end.archives, end.news, end.concern = brought.Archives, brought.News, brought.Concern
+		if brought.Concern {
+			end.remarks = append(end.remarks, brought.Summary)
+		}
 	}
 	check, _ := rs.find(stepSame, "")
 	if now := kato.QuotedName(keyValues(check.Output)["now"], 64); now != "" {
-		v.Summary = "Nothing was imported, and nothing was wiped: the archive is no longer the one that was approved. Its SHA-256 is now " +
-			now + "."
-		v.Next = Advise("Find out what wrote to it, then make the request again.")
+		end.told, end.again = true, Advise("Find out what wrote to it, then make the request again.")
+		end.remarks = append(end.remarks, "The archive is no longer the one that was approved. Its SHA-256 is now "+now)
 		for _, run := range strings.Fields(p.noted(factRecorded)) {
-			v.Archives, v.News, v.Concern = append(v.Archives, backups.Archive{Run: run, Seen: backups.Altered}), true, true
+			end.archives, end.news, end.concern = append(end.archives, backups.Archive{Run: run, Seen: backups.Altered}), true, true
 		}
 	}
-	return v
 }

@@ -1,6 +1,7 @@
 package als
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -11,19 +12,29 @@ import (
 
 // The verdict on every operation that says what it wants. No such operation has a judge of its own.
 
-// ending is what an operation adds to the verdict.
+// ending is what an operation knows of a run beyond the common reading of the cluster. It is data for the verdict.
 type ending struct {
-	done   string       // what has worked if all is as wanted, without a full stop
-	more   string       // said of it then
-	report string       // below it
-	next   Advice       // what to do then
-	again  Advice       // what to do if it hasn't worked
-	idle   bool         // kato said that there was nothing to do
-	wants  []state.Want // what only the steps could tell
-	// told is true if the wants say already what went wrong in a step.
-	told     bool
+	facts   state.State     // that only the operation can tell; they take the place of the reading's
+	wants   []state.Want    // that only the steps could tell
+	moot    []state.Subject // wants that say nothing, since another miss explains them or their subject is harmless
+	besides []state.Change  // that nobody asked for, and that no two readings show
+	idle    bool            // kato said that there was nothing to do
+
+	done   string // what has worked if all is as wanted, without a full stop
+	more   string // said of it then
+	report string // below it
+	next   Advice // what to do then
+
+	halted  string // why the change didn't begin or go on. The run has failed then, and only missed roles are told besides.
+	touched string // what a run that hasn't worked has and hasn't touched
+	again   Advice // what to do then, if no role and no mode needs attention first
+	cause   string // why it hasn't worked, if the operation knows that better than a step's end says it
+	told    bool   // the ending says already what went wrong in a step
+
+	remarks  []string          // whatever the outcome
 	concern  bool              // not all is well, though it has worked
 	archives []backups.Archive // news of archives
+	news     bool              // the cluster's channel has to hear of them
 }
 
 // want makes the plan one that is judged by what it wants. It has nothing to do if all of that is so
@@ -58,33 +69,41 @@ func roleWants(pairs []roleOn, value string) (wants []state.Want) {
 	return wants
 }
 
-// judged returns the Judge of an operation whose plan has wants: a new reading is held against them. end may add
-// to the reading what only this operation can tell.
+// judged returns the Judge of an operation whose plan has wants: a new reading is held against them. end gets that reading,
+// and must not change it.
 func judged(end func(r Request, c Cluster, p Plan, rs Results, now state.State) ending) func(Request, Cluster, Plan, Results) Verdict {
 	return func(r Request, c Cluster, p Plan, rs Results) Verdict {
 		if p.Wants == nil {
 			p = withEarlierWants(r, c, p)
 		}
 		now := c.read(rs, readingAfter, p.Wants)
-		p.Before = maps.Clone(p.Before)
 		noteGone(p.Before, now)
 		end := end(r, c, p, rs, now)
+		now = with(now, end.facts)
 		p.Wants = slices.Concat(p.Wants, end.wants)
 		if end.idle {
 			p.Wants = asBefore(p.Wants)
 		}
-		v := verdictOf(c, p, now, state.Judge(p.Before, now, p.Wants, p.broken(rs)), end)
-		if !end.told {
-			v = v.withTrouble(p, rs)
-		}
+		found := state.Judge(p.Before, now, p.Wants, p.broken(rs))
+		found.Misses = slices.DeleteFunc(found.Misses, func(m state.Miss) bool { return slices.Contains(end.moot, m.Want.Subject) })
+		found.Besides = append(found.Besides, end.besides...)
+		slices.SortFunc(found.Besides, func(a, b state.Change) int { return cmp.Compare(a.Subject.String(), b.Subject.String()) })
+		v := verdictOf(c, p, rs, now, found, end)
 		if v.Outcome == Succeeded && !v.Idle && !v.Concern {
 			v.Next = v.Next.Or(wayBack(r, c, p))
 		}
 		if last := c.History.Backup; p.Restore > 0 && last != nil && last.Run != r.Arg(0) && !v.Idle {
 			v.Next = v.Next.And(Advise("The way back is backup %s. %s", last.Run, restoreWords(p)))
 		}
-		return v
+		return v.written()
 	}
+}
+
+// with returns a state with some more facts.
+func with(s, facts state.State) state.State {
+	s = maps.Clone(s)
+	maps.Copy(s, facts)
+	return s
 }
 
 // noteGone notes the roles that kato's status had before a run and no longer has.
@@ -110,41 +129,102 @@ func asBefore(wants []state.Want) []state.Want {
 	return wants
 }
 
-// verdictOf renders what was found, for people and for monitoring.
-func verdictOf(c Cluster, p Plan, now state.State, found state.Verdict, end ending) Verdict {
-	v := Verdict{Found: found, Outcome: Outcome(found.Outcome()), Summary: capitalized(found.Sentence(end.done)), Next: end.next,
-		Report: missTable(found.Misses),
-		Whole:  !end.told || len(found.Misses) == 0, Concern: end.concern || len(found.Besides) > 0, Archives: end.archives}
-	if started := startedAlong(p, now); len(started) > 0 {
-		v.Summary += " Started along, though stopped before: " + pairWords(started) + "."
-	}
-	if slices.ContainsFunc(found.Besides, func(c state.Change) bool { return c.Subject.Kind == factRole }) {
-		v.Next = v.Next.And(offer("To see all roles, type %s.", c.command("status")))
-	}
-	if found.Moving() {
+// verdictOf returns the verdict on what was found, with its account.
+func verdictOf(c Cluster, p Plan, rs Results, now state.State, found state.Verdict, end ending) Verdict {
+	v := Verdict{Found: found, Outcome: Outcome(found.Outcome()), Concern: end.concern, Archives: end.archives, News: end.news}
+	switch {
+	case end.halted != "":
+		v.Outcome = Failed
+	case found.Moving():
 		v.Outcome, v.Unseen = Waiting, found.Outcome() == state.Unconfirmed
 	}
-	if len(found.Misses) > 0 {
-		v.Summary += rolesAsWell(p.Wants, found.Misses)
-		v.Next = remedy(c, found.Misses).And(end.again)
+	step, others, bad := stepFailure(p, rs)
+	if v.Whole = !bad && (!end.told || v.Outcome == Succeeded); end.told {
+		step, others = Finding{}, nil
 	}
-	if onlyRoles(found.Misses) && !onlyRoles(state.State{}.Misses(p.Wants)) { // the rest has worked
-		v.Summary, v.Next = end.done+". But "+found.Missing()+"."+found.Beyond(), remedy(c, found.Misses).Or(end.again)
+	if v.Outcome == Succeeded {
+		v.Idle = end.idle && len(p.Before.Changes(now, nil)) == 0
+		v.account.result = map[bool]string{true: "Nothing to do: "}[v.Idle] + capitalized(end.done) + "." + end.more
+		v.account.cause, v.Concern = step.Text, v.Concern || step.Text != ""
+		v.Report, v.Next = end.report, step.Fix.And(end.next)
+	} else {
+		v.account = failureOf(p, rs, found, end, step)
+		v.Next = step.Fix.And(nextStep(c, found.Misses, end))
+		if len(v.account.wrong) > wrongMost {
+			v.Report = missTable(found.Misses)
+		}
 	}
+	v.noteBesides(c, p, now, others)
+	v.account.remarks = append(v.account.remarks, end.remarks...)
 	if len(end.archives) > 0 {
 		v.Data.Files = end.archives[0].Files
-	}
-	if len(found.Misses) == 0 {
-		v.Summary += end.more
-		v.Report = end.report
-	}
-	if v.Idle = end.idle && v.Outcome == Succeeded && len(p.Before.Changes(now, nil)) == 0; v.Idle {
-		v.Summary = "Nothing to do: " + v.Summary
 	}
 	if versions := versionsOf(now, p.Wants); len(versions) == 1 && versions[0] != katoGone && v.Outcome != Waiting {
 		v.Data.Version = strings.TrimPrefix(versions[0], "ALS ")
 	}
 	return v
+}
+
+// failureOf returns the account of a run that hasn't brought about all that was wanted.
+func failureOf(p Plan, rs Results, found state.Verdict, end ending, step Finding) account {
+	misses := found.Misses
+	if end.halted != "" {
+		misses = slices.DeleteFunc(slices.Clone(misses), func(m state.Miss) bool { return m.Want.Subject.Kind != factRole || m.Found.Value == "" })
+	}
+	groups := groupMisses(misses)
+	wrong, untouched, unread := told(groups, p)
+	a := account{wrong: wrong, cause: cmp.Or(end.cause, step.Text, unread), log: fallenLog(rs, misses)}
+	if slices.ContainsFunc(misses, func(m state.Miss) bool { return repeats(step.Text, m) }) {
+		a.cause = ""
+	}
+	switch {
+	case end.halted != "":
+		a.wrong = append([]string{end.halted}, wrong...)
+	case len(wrong) == 0:
+		a.wrong = []string{"Nothing was restarted"}
+	case groups[0].Proven && groups[0].Found.Value != "" && !groups[0].silent() && !groups[0].Found.Moving:
+		fell := groups[0].Want.Value == "running" && (groups[0].Found.Value != "stopped" || !onlyStarts(p.Operation))
+		a.claimed = !fell && groups[0].Found.Value != commandFailed && groups[0].Want.Subject.Kind != factRestored && katoClaimedSuccess(p, rs)
+	}
+	if end.halted == "" && onlyRoles(found.Misses) && !onlyRoles(state.State{}.Misses(p.Wants)) { // The rest has worked.
+		a.touched = append(a.touched, capitalized(end.done))
+	}
+	if len(untouched) > 0 {
+		a.touched = append(a.touched, upToThree(untouched)+map[bool]string{true: " wasn't", false: " weren't"}[len(untouched) == 1]+" touched")
+	}
+	a.touched = append(a.touched, end.touched)
+	if end.halted == "" {
+		a.touched = append(a.touched, rolesAsWell(p.Wants, found.Misses))
+	}
+	return a
+}
+
+// repeats reports whether the reason why a run stopped between two steps is only that a role is in the state of a miss.
+func repeats(reason string, m state.Miss) bool {
+	return m.Want.Subject.Kind == factRole && m.Found.Value != "" &&
+		strings.Contains(strings.ToLower(reason), strings.ToLower(m.Want.Subject.String()+" is "+m.Found.Value))
+}
+
+// noteBesides remarks on what a run has changed without being asked to, and on further steps that failed.
+func (v *Verdict) noteBesides(c Cluster, p Plan, now state.State, failedToo []string) {
+	if len(failedToo) > 0 {
+		v.remark("These steps failed too: "+list(failedToo), Advice{})
+	}
+	if started := startedAlong(p, now); len(started) > 0 {
+		v.account.remarks = append(v.account.remarks, "Started along, though stopped before: "+pairWords(started))
+	}
+	besides := slices.DeleteFunc(slices.Clone(v.Found.Besides), func(change state.Change) bool { // An unreachable node is said once.
+		return change.After == factSilent && slices.ContainsFunc(groupMisses(v.Found.Misses), func(g missGroup) bool {
+			return g.silent() && slices.Contains(g.nodes, change.Subject.Node)
+		})
+	})
+	next := Advice{}
+	if slices.ContainsFunc(besides, func(c state.Change) bool { return c.Subject.Kind == factRole }) {
+		next = offer("To see all roles, type %s.", c.command("status"))
+	}
+	if len(besides) > 0 {
+		v.remark(state.Verdict{Besides: besides}.Beyond(), next)
+	}
 }
 
 // startedAlong returns the roles that run as wanted, and had been stopped: somebody may have had a reason.
@@ -158,7 +238,7 @@ func startedAlong(p Plan, now state.State) (started []roleOn) {
 }
 
 func onlyRoles(misses []state.Miss) bool {
-	other := func(m state.Miss) bool { return m.Want.Subject.Kind != factRole && m.Want.Subject != restartOf("") }
+	other := func(m state.Miss) bool { return m.Want.Subject.Kind != factRole && m.Want.Subject.Kind != factRestart }
 	return len(misses) > 0 && !slices.ContainsFunc(misses, other)
 }
 
@@ -169,7 +249,7 @@ func rolesAsWell(wants []state.Want, misses []state.Miss) string {
 		!slices.ContainsFunc(wants, func(w state.Want) bool { return role(w) && w.Value == "running" }) {
 		return ""
 	}
-	return " The roles are running."
+	return "The roles are running"
 }
 
 // broken reports whether a step that changes something has failed.
@@ -181,20 +261,8 @@ func (p Plan) broken(rs Results) bool {
 	})
 }
 
-// withTrouble adds what went wrong in a step, whatever came of it.
-func (v Verdict) withTrouble(p Plan, rs Results) Verdict {
-	if f, bad := badSteps(p, rs); bad {
-		v.Summary += " But " + f.Text + "."
-		v.Whole, v.Concern, v.Next = false, true, f.Fix.And(v.Next)
-	}
-	return v
-}
-
 // missTable shows what the summary has no room for.
 func missTable(misses []state.Miss) string {
-	if len(misses) < 3 {
-		return ""
-	}
 	var rows [][]string
 	for _, m := range misses {
 		rows = append(rows, []string{m.Want.Subject.String(), m.Found.String()})
@@ -202,37 +270,40 @@ func missTable(misses []state.Miss) string {
 	return table(rows)
 }
 
-// remedy says what to type for what is missing.
-func remedy(c Cluster, misses []state.Miss) (next Advice) {
-	var silent []roleOn
+// nextStep returns the one thing to do after a failure. A role that is down, or a mode that is left on, comes before another try.
+func nextStep(c Cluster, misses []state.Miss, end ending) Advice {
+	if end.halted != "" {
+		return end.again
+	}
+	var silent []string
+	var mode Advice
 	roles := map[string][]roleOn{}
 	for _, m := range misses {
 		switch subject := m.Want.Subject; {
-		case subject.Kind == factRole:
-			on := roleOn{subject.Name, subject.Node}
-			roles[m.Want.Value] = append(roles[m.Want.Value], on)
-			if m.Found.Value == factSilent || m.Found.Unread != "" {
-				silent = append(silent, on)
-			}
-		case subject.Kind == factMode && m.Found.Value != "":
-			next = offer("To turn maintenance mode "+m.Want.Value+", type %s.", c.command("maintenance", m.Want.Value))
-		case subject.Kind == factMode:
-			next = offer("To check, type %s.", c.command("maintenance", "status"))
 		case m.Found.Value == katoGone:
 			return fixVanished
+		case (missGroup{Miss: m}).silent():
+			silent = append(silent, subject.Node)
+		case (missGroup{Miss: m}).followsRoleList() && slices.ContainsFunc(groupMisses(misses), missGroup.isRoleList):
+		case subject.Kind == factRole:
+			wanted := map[bool]string{true: m.Want.Value}[m.Found.Value != ""]
+			roles[wanted] = append(roles[wanted], roleOn{subject.Name, subject.Node})
+		case subject.Kind == factMode && m.Found.Value != "":
+			mode = offer("To turn maintenance mode "+m.Want.Value+", type %s.", c.command("maintenance", m.Want.Value))
+		case subject.Kind == factMode:
+			mode = offer("To check, type %s.", c.command("maintenance", "status"))
 		}
 	}
-	for _, turn := range [][2]string{{"running", opStartName}, {"stopped", opStopName}} {
-		pairs := roles[turn[0]]
-		if len(pairs) == 0 {
-			continue
-		}
-		commands := turnCommands(c, turn[1], pairs)
-		if len(silent) > 0 {
-			next = next.And(offer("Check the connection to "+list(nodesOf(silent))+", then type %s.", commands...))
-			continue
-		}
-		next = next.And(seeWhy(c, pairs[0])).And(offer("Then type %s.", commands...))
+	switch down := roles["running"]; {
+	case len(silent) > 0:
+		return offer("Check the connection to "+upToThree(unique(silent))+", then type %s.", c.command("status")).And(mode)
+	case len(down) > 0:
+		start, logs := turnCommands(c, opStartName, down), logsOf(c, down[0])
+		return Advise("Type %s, or first %s to see why.", start, logs).offering(append(start, logs)...).And(mode)
+	case len(roles["stopped"]) > 0:
+		return offer("To try again, type %s.", turnCommands(c, opStopName, roles["stopped"])...)
+	case len(roles[""]) > 0 && onlyRoles(misses):
+		return offer("To check, type %s.", c.command("status"))
 	}
-	return next
+	return mode.Or(end.again).Or(ReadOutput)
 }

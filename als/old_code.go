@@ -160,13 +160,28 @@ func unturned(r Request, c Cluster, p Plan, rs Results) rolePairs {
 	})
 }
 
+// untouched returns the roles that a patch run which hasn't succeeded was to restart, and of which nothing shows a restart.
+// A role that doesn't run loads the new code when it starts.
+func untouched(c Cluster, p Plan, rs Results, outcome Outcome) rolePairs {
+	if outcome == Succeeded || len(p.patches()) == 0 {
+		return nil
+	}
+	seen, claimed := restartsOf(c, p, rs, p.Roles), turnedRoles(c, p, rs, nil)
+	status, unread := c.status(rs, probeRolesAfter)
+	done := patchOutcome(c, p, rs).Value == commandDone
+	return slices.DeleteFunc(slices.Clone(p.Roles), func(on roleOn) bool {
+		turned := done || slices.Contains(claimed, on) || slices.Contains(seen.renewed, on)
+		return turned && !slices.Contains(seen.same, on) || unread == nil && status.Of(on.Node, on.Role) == "FATAL"
+	})
+}
+
 // OldCodeAfter returns which roles run the old code once another run has ended.
 func OldCodeAfter(c Cluster, before []OldCode, run string, started time.Time, p Plan, v Verdict) (left []OldCode) {
 	patched := slices.ContainsFunc(p.Steps, func(s Step) bool { return s.ResultKey() == stepPatch.key })
 	restarted := p.Effect == Restart && !onlyStarts(p.Operation) && (patched || v.Outcome == Succeeded)
 	for _, o := range before {
 		if o = o.without(func(on roleOn) bool {
-			return restarted && slices.Contains(p.Roles, on) || slices.Contains(v.Unturned, on)
+			return restarted && slices.Contains(p.Roles, on) && !slices.Contains(v.Untouched, on) || slices.Contains(v.Unturned, on)
 		}); len(o.Roles)+len(o.Away) > 0 && o.Run != run {
 			left = append(left, o)
 		}
@@ -271,7 +286,7 @@ func noteOldCode(p *Plan, c Cluster, rs Results, target string) {
 	next := offer("To restart them, type %s.", turnCommands(c, opRestartName, all)...)
 	text := strings.Join(said, ". Also, ")
 	if p.Nothing != "" {
-		p.Nothing, p.Next = p.Nothing+". But "+text, p.Next.And(next)
+		p.Nothing, p.Next = p.Nothing+". However, "+text, p.Next.And(next)
 		return
 	}
 	p.Findings.add(Finding{Level: Warn, Key: oldCodeKey, Subjects: []string{allPairWords(all)}, Text: text, Fix: next})

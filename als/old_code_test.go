@@ -34,12 +34,12 @@ func TestWhatAnInterruptedRunLeavesWithTheOldCode(t *testing.T) {
 		t.Error(got)
 	}
 	v := end(onlyOn12, patched().with(replies{historyLine: {history("kato "+install, "succeeded"), 0}}))
-	if v.Outcome != als.Succeeded || !v.Concern || !strings.Contains(v.Summary, "But dea on 10.0.0.12 may still run the old code") || len(v.Next.Offers) != 1 {
+	if v.Outcome != als.Succeeded || !v.Concern || !strings.Contains(v.Summary, "dea on 10.0.0.12 may still run the old code") || len(v.Next.Offers) != 1 {
 		t.Errorf("%+v", v)
 	}
 	for command, says := range map[string]bool{"kato patch install": true, "kato restart dea --node 10.0.0.13": true, "kato restart dea --node 10.0.0.12": false, "kato restart --all": false} {
 		for _, text := range []string{install, "patch install"} {
-			if got := planned(t, c, text, restarted(command)); strings.Contains(got, "But dea on 10.0.0.12 may still run the old code") != says {
+			if got := planned(t, c, text, restarted(command)); strings.Contains(got, "dea on 10.0.0.12 may still run the old code") != says {
 				t.Errorf("%s: %s", command, got)
 			}
 		}

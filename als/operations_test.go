@@ -31,8 +31,8 @@ func TestPatchInstall(t *testing.T) {
 		{"the history says otherwise", "patch install", fresh(), patched().with(replies{historyLine: {history("kato patch install", "failed"), 0}}), als.Failed, "failed restart/@:", "restart dea router @prod"},
 		{"the history misses it", "patch install", fresh(), patched().with(replies{historyLine: {started, 0}}), als.Succeeded, "succeeded:", ""},
 		{"no history", "patch install", fresh(), patched().with(replies{historyLine: {"Usage: kato", 1}}), als.Succeeded, "succeeded:", ""},
-		{"a role is starting", "patch install", fresh(), patched().with(status("dea", "STARTING")), als.Waiting, "dea on 10.0.0.12 is STARTING", ""},
-		{"a role is down", "patch install", fresh(), patched().with(status("dea", "FATAL")), als.Failed, "dea on 10.0.0.12 is FATAL", "start dea --node 10.0.0.12 @prod"},
+		{"a role is starting", "patch install", fresh(), patched().with(status("dea", "STARTING")), als.Waiting, "dea is still STARTING on 10.0.0.12", ""},
+		{"a role is down", "patch install", fresh(), patched().with(status("dea", "FATAL")), als.Failed, "dea didn't come back on 10.0.0.12 (FATAL)", "start dea --node 10.0.0.12 @prod"},
 		{"a role is stopped", "patch install", fresh(), patched().with(status("router", "STOPPED")), als.Failed, "failed role/router@10.0.0.10:", "start router --node 10.0.0.10"},
 		{"a role is unknown", "patch install", fresh(), patched().with(status("router", "WOBBLY")), als.Unconfirmed, `alsbot can't read “router WOBBLY”`, ""},
 		{"a prompt", "patch install", fresh().with(replies{"core$ kato patch install": {"helion@10.0.0.12's password: ", 255}}), fresh(), als.Failed, "failed patch/dea-memory@ patch/router-fix@:", "ssh setup"},
@@ -243,7 +243,7 @@ func TestMaintenance(t *testing.T) {
 	}{
 		{"maintenance on", off, on, als.Succeeded, "is on."},
 		{"maintenance off", on, off, als.Succeeded, "is off."},
-		{"maintenance on", off, off, als.Failed, "maintenance mode is off"},
+		{"maintenance on", off, off, als.Failed, "maintenance mode is still off"},
 		{"maintenance off", on, replies{get: {"", 0}}, als.Unconfirmed, "Not confirmed"},
 	} {
 		_, v, err := drive(t, testCluster(), tt.text, tt.before, tt.after)
@@ -330,7 +330,7 @@ func TestExportMaintenance(t *testing.T) {
 			continue
 		}
 		v := op.Judge(req, c, plan, append(rs, last.Result(), als.Result{Key: "maintenance-after", Node: als.Core, Output: []byte("true\n")}))
-		if v.Outcome != als.Failed || !strings.Contains(v.Summary, "maintenance mode is on, not off") || !strings.Contains(v.Next.Text, "maintenance off @prod") {
+		if v.Outcome != als.Failed || !strings.Contains(v.Summary, "Maintenance mode is still on") || !strings.Contains(v.Next.Text, "maintenance off @prod") {
 			t.Errorf("left on: %s %s, %s", v.Outcome, v.Summary, v.Next.Text)
 		}
 	}

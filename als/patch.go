@@ -69,7 +69,7 @@ var opPatchInstall = Operation{
 	Shows:  showsPatches,
 	Plan:   planPatch,
 	Holds:  firstHolds,
-	Judge:  judgeInstall,
+	Judge:  judged(patchEnding),
 }
 
 // opPatchReinstall is proven by a new entry of the history and the running
@@ -308,7 +308,7 @@ func planPatch(r Request, c Cluster, rs Results) (Plan, error) {
 		p.Notes = append(p.Notes, note)
 	}
 	if r.Has(flagFirst) {
-		return withFirstDEA(r, c, p, rs)
+		return withFirstDEA(r, c, p, rs, patches)
 	}
 	return p, nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"alsbot/als/kato"
@@ -53,7 +54,11 @@ func instances(c Cluster, rs Results) (n int, err error) {
 }
 
 // withFirstDEA puts the step for one DEA before a plan's own.
-func withFirstDEA(r Request, c Cluster, p Plan, rs Results) (Plan, error) {
+func withFirstDEA(r Request, c Cluster, p Plan, rs Results, patches []kato.Patch) (Plan, error) {
+	if f, unwell := unwellWithPatch(c, rs, patches); unwell {
+		p.Findings, p.Steps = append(p.Findings, f), nil
+		return p, nil
+	}
 	i := slices.IndexFunc(p.Roles, func(on roleOn) bool {
 		n, _ := c.Node(on.Node)
 		return slices.Contains(n.Roles, "dea") && c.at(on.Node) != Core
@@ -103,16 +108,58 @@ func firstHolds(c Cluster, p Plan, after Step, rs Results) (why string, waits bo
 	return "", false
 }
 
-// judgeInstall says first if the patches went no further than one DEA.
-func judgeInstall(r Request, c Cluster, p Plan, rs Results) Verdict {
-	v := judged(patchEnding)(r, c, p, rs)
-	first, _ := rs.find(stepFirst, "")
-	f, bad := trouble(first)
-	if _, wentOn := rs.find(stepPatch, ""); bad && !wentOn {
-		v.Outcome, v.Report = Failed, ""
-		v.Summary = fmt.Sprintf("Stopped at the first DEA, %s: %s. The other nodes weren't touched.", first.Node, cmp.Or(first.Trouble, f.Text))
-		r.Flags = map[string][]string{flagNode: {first.Node}}
-		v.Next = f.Fix.And(seeWhy(c, roleOn{"dea", first.Node})).And(wayBack(r, c, p))
+// stoppedAtFirst returns the result of the first DEA's step, and whether the patches went no further.
+func stoppedAtFirst(rs Results) (first Result, stopped bool) {
+	first, ran := rs.find(stepFirst, "")
+	rest, wentOn := rs.find(stepPatch, "")
+	return first, ran && (!wentOn || rest.NotBegun)
+}
+
+// haltedAtFirst adds to an ending that the patches went no further than one DEA. The next step is then the way back for
+// that DEA, and never to patch the others.
+func haltedAtFirst(end *ending, c Cluster, p Plan, rs Results) {
+	first, stopped := stoppedAtFirst(rs)
+	if !stopped {
+		return
 	}
-	return v
+	end.halted, end.touched = "Stopped at the first DEA, "+first.Node, "The other nodes weren't touched"
+	for _, on := range p.Roles {
+		if on.Node != first.Node {
+			end.moot = append(end.moot, on.subject())
+		}
+	}
+	logs := logsOf(c, roleOn{"dea", first.Node})
+	there := c.read(rs, readingAfter, patchWants(Request{}, p.patches(), first.Node, nil))
+	var back []Typed
+	for _, name := range p.patches() {
+		if there[patchOn(name, first.Node)].Value != patchGone {
+			back = append(back, c.command(opRevertName, name, "--node", first.Node))
+		}
+	}
+	end.again = Advise("To go back, type %s. To see why, type %s.", back, logs).offering(append(back, logs)...)
+	switch {
+	case len(back) == 0:
+		end.again = ReadOutput
+		if first.Exit == 0 && strings.Contains(first.Trouble, " is "+patchGone) {
+			end.told, end.cause = true, "kato reported success, but "+upToThree(p.patches())+" "+be(len(p.patches()))+" missing there"
+		}
+	case c.Generation == ALS10: // ALS 1.0 has no revert.
+		end.again = offer("To see why, type %s.", logs)
+	}
+}
+
+// unwellWithPatch returns a finding that stops if a DEA that has one of the patches isn't healthy. The patch may be the cause,
+// and would then bring down the next DEA too.
+func unwellWithPatch(c Cluster, rs Results, patches []kato.Patch) (Finding, bool) {
+	status, _ := c.status(rs, probeRoles)
+	for _, n := range c.NodesWith("dea") {
+		for _, pt := range patches {
+			down, moving := notRunning(status, []roleOn{{"dea", n.IP}})
+			if unwell := append(down, moving...); slices.Contains(pt.InstalledOn, n.IP) && len(status) > 0 && len(unwell) > 0 {
+				return Finding{Level: Stop, Text: unwell[0] + ", and has " + pt.Name + " already. No other DEA gets that patch first",
+					Fix: offer("To go back, type %s.", c.command(opRevertName, pt.Name, "--node", n.IP))}, true
+			}
+		}
+	}
+	return Finding{}, false
 }

@@ -54,8 +54,9 @@ func judgePatchStatus(r Request, c Cluster, _ Plan, rs Results) Verdict {
 	v.Data.Patches = countPatches(list)
 	v.Concern = v.Data.Patches.Urgent > 0 || list.Mismatch() != ""
 	if old, run := OldCodeWords(c.History.OldCode); old != "" {
-		v.Concern, v.Summary = true, v.Summary+" But "+old+"."
-		v.Next = v.Next.And(Advise("To see more of that, type %s.", Typed("run "+run)))
+		v = v.accounted()
+		v.remark(old, Advise("To see more of that, type %s.", Typed("run "+run)))
+		return v.written()
 	}
 	return v
 }

@@ -1,6 +1,7 @@
 package als
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -138,14 +139,15 @@ func patchEnding(r Request, c Cluster, p Plan, rs Results, now state.State) endi
 	if r.Operation == opReinstallName && said.Value != commandFailed { // The list is the same before and after a reinstall.
 		said = seen.fact(said)
 	}
-	now[state.Subject{Kind: r.Operation}], now[restartOf("")] = said, patchRestart(seen, said)
-	patchesByRecord(p, said, seen, now)
-	if len(missingPatches(now, p)) > 0 { // A missing patch explains the failure. Don't report the missing restart as well.
-		now[restartOf("")] = state.Fact{Value: commandDone}
+	end := ending{done: patchDone[r.Operation] + ": " + list(p.patches()), facts: patchesByRecord(p, said, seen, now)}
+	end.facts[state.Subject{Kind: r.Operation}], end.facts[restartOf("")] = said, patchRestart(seen, said)
+	end.besides, end.wants = unshown(c, p, rs, now), sameCount(p.Before, now)
+	now = with(now, end.facts)
+	end.again = patchAgain(r, c, p, rs, now, seen)
+	if missing := missingPatches(now, p); len(missing) > 0 { // A missing patch explains the missing restart.
+		end.moot, end.touched = []state.Subject{restartOf("")}, patchTouched(p, missing, seen)
 	}
-	noteUnshown(c, p, rs, now)
-	end := ending{done: patchDone[r.Operation] + ": " + list(p.patches()), again: patchAgain(r, c, p, rs, now, seen),
-		wants: sameCount(p.Before, now)}
+	haltedAtFirst(&end, c, p, rs)
 	if !r.Has(flagNoRestart) {
 		end.more = " No role had to restart."
 		if len(p.Roles) > 0 {
@@ -177,16 +179,35 @@ func patchRestart(seen restarted, said state.Fact) state.Fact {
 
 // patchesByRecord decides about one node's patches where kato's list, though readable, covers only the whole cluster.
 // kato's record of the command tells then, or the restart that ends the command.
-func patchesByRecord(p Plan, said state.Fact, seen restarted, now state.State) {
+func patchesByRecord(p Plan, said state.Fact, seen restarted, now state.State) state.State {
+	facts := state.State{}
 	for _, w := range p.Wants {
 		switch {
 		case now[w.Subject].Unread != notByNode:
 		case said.Value == commandDone, seen.fact(said).Value == commandDone:
-			now[w.Subject] = state.Fact{Value: w.Value}
+			facts[w.Subject] = state.Fact{Value: w.Value}
 		case said.Value != "":
-			now[w.Subject] = state.Fact{Value: map[string]string{patchThere: patchGone, patchGone: patchThere}[w.Value]}
+			facts[w.Subject] = state.Fact{Value: map[string]string{patchThere: patchGone, patchGone: patchThere}[w.Value]}
 		}
 	}
+	return facts
+}
+
+// patchTouched says what a run has done that missed some of its patches.
+func patchTouched(p Plan, missing []state.Miss, seen restarted) (said string) {
+	others := slices.DeleteFunc(p.patches(), func(name string) bool {
+		return slices.ContainsFunc(missing, func(m state.Miss) bool { return m.Want.Subject.Name == name })
+	})
+	if len(others) > 0 {
+		said = patchDone[p.Operation] + ": " + upToThree(others) + ". "
+	}
+	if turned := slices.Concat(seen.renewed, seen.partly); len(turned) > 0 {
+		return said + "Restarted: " + pairWords(turned)
+	}
+	if len(seen.same) > 0 && len(seen.unseen) == 0 {
+		return said + "Nothing was restarted"
+	}
+	return said
 }
 
 // sameCount wants kato's lists to be as whole as they were. That a list which has lost patches lacks one as missing
@@ -202,36 +223,38 @@ func sameCount(before, now state.State) (wants []state.Want) {
 	return wants
 }
 
-// noteUnshown notes the patches that went in although nobody was shown them: kato itself fetches one that was published
-// after the last check. Either kato's output names it, or the list of all patches has it as new and installed.
-func noteUnshown(c Cluster, p Plan, rs Results, now state.State) {
+// unshown returns the patches that went in although nobody was shown them, as far as the two readings don't differ in them:
+// kato itself fetches a patch that was published after the last check. Either kato's output names it, or its lists do.
+func unshown(c Cluster, p Plan, rs Results, now state.State) (changes []state.Change) {
 	r, _ := rs.find(stepPatch, "")
 	names := kato.ReadPatched(r.Output)
-	if p.noted(factListed) != "" && p.Operation == opInstallName {
-		for _, name := range patchesOf(now) {
-			if _, known := p.Before[patchOn(name, "")]; !known && now[patchOn(name, "")].Value != patchGone && forSomeNode(c, rs, name) {
-				names = append(names, name)
-			}
-		}
+	if p.Operation == opInstallName {
+		names = append(names, newlyInstalled(c, p, rs, now)...)
 	}
-	_, waitingRead := now[state.Subject{Kind: factCounted}]
-	if _, allRead := now[state.Subject{Kind: factListed}]; waitingRead && !allRead && p.Operation == opInstallName {
-		for _, name := range patchesOf(p.Before) { // A patch that no longer waits has gone in.
-			if _, waits := now[patchOn(name, "")]; !waits && !slices.Contains(p.patches(), name) {
-				now[patchOn(name, "")] = state.Fact{Value: patchThere}
-			}
-		}
-	}
-	for _, name := range names {
-		if slices.Contains(p.patches(), name) {
-			continue
-		}
+	for _, name := range unique(names) {
 		on := patchOn(name, "")
-		p.Before[on] = state.Fact{Value: "not in the plan"}
-		if now[on].Value == "" {
-			now[on] = state.Fact{Value: patchThere}
+		was, is := p.Before[on].Value, now[on].Value
+		if !slices.Contains(p.patches(), name) && (was == "" || is == "" || was == is) {
+			changes = append(changes, state.Change{Subject: on, Before: cmp.Or(was, "not in the plan"), After: cmp.Or(is, patchThere)})
 		}
 	}
+	return changes
+}
+
+// newlyInstalled returns the patches that the list of all patches has as new and installed. Without that list it returns those
+// that no longer wait.
+func newlyInstalled(c Cluster, p Plan, rs Results, now state.State) []string {
+	_, waitingRead := now[state.Subject{Kind: factCounted}]
+	if _, allRead := now[state.Subject{Kind: factListed}]; !allRead {
+		return slices.DeleteFunc(patchesOf(p.Before), func(name string) bool {
+			_, waits := now[patchOn(name, "")]
+			return waits || !waitingRead || p.Before[patchOn(name, "")].Value == patchThere
+		})
+	}
+	return slices.DeleteFunc(patchesOf(now), func(name string) bool {
+		_, known := p.Before[patchOn(name, "")]
+		return known || p.noted(factListed) == "" || now[patchOn(name, "")].Value == patchGone || !forSomeNode(c, rs, name)
+	})
 }
 
 // forSomeNode reports whether a patch may be on a node. kato also lists patches for roles that no node has.
@@ -254,12 +277,12 @@ func patchAgain(r Request, c Cluster, p Plan, rs Results, now state.State, seen 
 	case !wrong && r.Operation != opReinstallName && len(old) > 0:
 		return loadNew("Their", c, old)
 	case r.Operation != opInstallName && !wrong:
-		return Advise("Read the output of this run, then try again.")
+		return ReadOutput
 	case r.Operation == opRevertName || r.Operation == opResetName:
-		return Advise("Read the output of this run. To check the patches, type %s.", c.command("patch", "status", "--all"))
+		return ReadOutput
 	}
 	again := installAgain(r, c)
-	next := offer("Read the output of this run, then type %s; kato goes on with what is missing.", again)
+	next := offer("To install what is missing, type %s.", again)
 	if bug, is := knownBug(r, c, p, rs, now); is {
 		next = bug
 	}
@@ -294,7 +317,6 @@ func installAgain(r Request, c Cluster) Typed {
 
 // updateEnding tells a list that was fetched from one that is as it was.
 func updateEnding(_ Request, c Cluster, p Plan, rs Results, now state.State) ending {
-	noteUnshown(c, p, rs, now)
 	fetched, listed := patchOutcome(c, p, rs), patchesOf(now)
 	_, read := p.Before[state.Subject{Kind: factCounted}]
 	changed := read && !slices.Equal(patchesOf(p.Before), listed)
@@ -308,12 +330,11 @@ func updateEnding(_ Request, c Cluster, p Plan, rs Results, now state.State) end
 	if err != nil {
 		fetched = factOf("", err)
 	}
-	now[state.Subject{Kind: factFetched}] = fetched
 	missing := waiting.Pending()
 	fresh := slices.DeleteFunc(patchNames(missing), func(name string) bool { return slices.Contains(patchesOf(p.Before), name) })
 	end := ending{done: fmt.Sprintf("The list was fetched: %s missing, %d of them new", isAre(len(missing), "patch"), len(fresh)),
-		report: patchTable(missing),
-		again:  Advise("Check that the core reaches the patch server (a proxy may be needed), then try again.")}
+		report: patchTable(missing), facts: state.State{{Kind: factFetched}: fetched}, besides: unshown(c, p, rs, now),
+		again: Advise("Check that the core reaches the patch server (a proxy may be needed), then try again.")}
 	if len(missing) > 0 {
 		end.next = offer("To install, type %s.", c.command("patch", "install"))
 	}

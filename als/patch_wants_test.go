@@ -101,7 +101,7 @@ func TestKnownBugsOfPatches(t *testing.T) {
 		next  string
 	}{
 		{newer, left.with(done), "`kato patch mark --installed dea-memory`"},
-		{newer, left, "then type `patch install dea-memory @prod`"},
+		{newer, left, "type `patch install dea-memory @prod`"},
 		{old, left, "`patch install --only-this-node --node IP @prod`"},
 	} {
 		_, v, err := drive(t, tt.c, "patch install dea-memory", fresh(), fresh().with(tt.after))

@@ -219,7 +219,8 @@ func TestARehearsalOfAPartIsNoProof(t *testing.T) {
 			t.Errorf("%s: %s %s %+v\n%s", parts, v.Outcome, v.Summary, v.Archives, plan)
 		}
 		said["clean"] = als.Result{Trouble: "no route to host"}
-		if _, v = tell(t, c, "backups rehearse "+a.Run, said); v.Outcome != want || !v.Concern || !strings.Contains(v.Summary, "in /home/helion/.alsbot-k3v9t2") {
+		if _, v = tell(t, c, "backups rehearse "+a.Run, said); v.Outcome != want || !v.Concern && want == als.Succeeded ||
+			!strings.Contains(v.Summary, "in /home/helion/.alsbot-k3v9t2") {
 			t.Errorf("%s, and the archive stays there: %s", parts, v.Summary)
 		}
 	}

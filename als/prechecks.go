@@ -164,7 +164,7 @@ var rolesRun = Check{
 		}
 		bad, _ := unhealthy(status)
 		if len(bad) > 0 {
-			o := problem(Stop, "not all roles are running, "+list(bad)).about(bad)
+			o := problem(Stop, "not all roles are running, "+list(byNodeIfSilent(status, bad))).about(bad)
 			o.Volatile = onlyMoving(status)
 			if slices.ContainsFunc(status.Nodes(""), status.Silent) {
 				o.Fix = statusAdvice(c, status).And(Advise("If a node is gone for good, take it out of the cluster: run %s on the core.",
@@ -184,6 +184,17 @@ var rolesRun = Check{
 		}
 		return Finding{}
 	},
+}
+
+// byNodeIfSilent replaces the roles of each node that doesn't answer by one clause about that node.
+func byNodeIfSilent(status kato.Status, roles []string) (clauses []string) {
+	for _, node := range status.Nodes("") {
+		if status.Silent(node) {
+			clauses = append(clauses, nodeWords(node)+" is unreachable")
+			roles = slices.DeleteFunc(slices.Clone(roles), func(role string) bool { return strings.Contains(role, " on "+nodeWords(node)+" is ") })
+		}
+	}
+	return append(clauses, roles...)
 }
 
 var notInMaintenance = Check{

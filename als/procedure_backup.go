@@ -5,7 +5,6 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"strings"
 
 	"alsbot/backups"
 )
@@ -132,9 +131,10 @@ func (v Verdict) withDelivery(c Cluster, p Plan, rs Results) Verdict {
 	brought := deliveryVerdict(c, a, p, rs)
 	v.Archives, v.News, v.Concern = brought.Archives, brought.News, v.Concern || brought.Concern
 	if brought.Outcome != Succeeded {
-		v.Outcome, v.Summary, v.Next = Failed, brought.Summary+" Nothing was restored.", brought.Next
-		return v
+		v.Outcome, v.Next = Failed, brought.Next
+		v.account = account{wrong: []string{brought.Summary}, touched: []string{"Nothing was restored"}}
+		return v.written()
 	}
-	v.Summary = strings.TrimSpace(fmt.Sprintf("%s alsbot used a copy of backup %s. %s", v.Summary, a.Run, brought.Summary))
-	return v
+	v.account.remarks = append(v.account.remarks, "alsbot used a copy of backup "+a.Run, brought.Summary)
+	return v.written()
 }

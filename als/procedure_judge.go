@@ -13,7 +13,7 @@ const asExpected = "as expected"
 // judgeProcedure judges by what the plan expects, so a run that is under way is
 // judged by the definition that was approved.
 func judgeProcedure(r Request, c Cluster, p Plan, rs Results) Verdict {
-	rows, but, status := [][]string{{"COMMAND", "NODE", "RESULT"}}, "", " with status 0"
+	rows, tolerated, status := [][]string{{"COMMAND", "NODE", "RESULT"}}, []string(nil), " with status 0"
 	now, wants, mend := state.State{}, []state.Want{}, Advice{}
 	misses := func(steps []Step, good string) (bad []string) {
 		for _, s := range steps {
@@ -29,12 +29,14 @@ func judgeProcedure(r Request, c Cluster, p Plan, rs Results) Verdict {
 			case s.Repeatable || !s.Tolerate || s.Expect != nil && s.Expect.Counts:
 				bad, mend = append(bad, told), mend.Or(fix)
 			default:
-				but, status = but+" But "+told+".", ""
+				tolerated, status = append(tolerated, "A tolerated step failed: "+told), ""
 			}
 		}
 		return bad
 	}
-	failed, unmet := misses(p.Steps, "done"), misses(p.Verify, asExpected)
+	failed := misses(p.Steps, "done")
+	stepFix := mend
+	unmet := misses(p.Verify, asExpected)
 	for _, s := range p.Verify {
 		wants = append(wants, s.want())
 	}
@@ -42,7 +44,9 @@ func judgeProcedure(r Request, c Cluster, p Plan, rs Results) Verdict {
 	switch {
 	case len(failed) > 0:
 		v.Outcome, v.Summary = Failed, fullSentence(failed[0])
-		v.Next = mend.Or(ReadOutput).And(Advise("When that is fixed, type %s.", Typed(Command(r.Plain()))))
+		if v.Next = ReadOutput; !stepFix.Empty() {
+			v.Next = stepFix.And(Advise("When that is fixed, type %s.", Typed(Command(r.Plain()))))
+		}
 	case len(unmet) > 0:
 		v.Outcome, v.Summary, v.Next = Outcome(v.Found.Outcome()), "Every step ended, but "+unmet[0]+".", mend.Or(ReadOutput)
 		if p.Patience > 0 {
@@ -60,8 +64,11 @@ func judgeProcedure(r Request, c Cluster, p Plan, rs Results) Verdict {
 			v.Next = offer("Then type %s again.", c.command(e.Then))
 		}
 	}
-	v.Summary, v.Concern = v.Summary+but, but != ""
-	return v
+	v = v.accounted()
+	for _, text := range tolerated {
+		v.remark(text, Advice{})
+	}
+	return v.written()
 }
 
 func stepNames(steps []Step) []string {

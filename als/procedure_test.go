@@ -141,7 +141,7 @@ func TestATolerableFailureIsTold(t *testing.T) {
 			rs = append(rs, s.Result())
 		}
 		v := op.Conclude(req, dumpCluster, plan, rs)
-		if strings.Contains(v.Summary, "Every step ended with status 0") || !strings.Contains(v.Summary, "But drain on the core: it ended with status 5") || !v.Concern {
+		if strings.Contains(v.Summary, "Every step ended with status 0") || !strings.Contains(v.Summary, "step failed: drain on the core: it ended with status 5") || !v.Concern {
 			t.Errorf("%s: %s", v.Outcome, v.Summary)
 		}
 	}

@@ -27,9 +27,9 @@ func (t Task) reading(s Step, file string) Step {
 }
 
 // produced returns the files that a run's commands have made. One whose command failed
-// may be half a file, or an old one. but says which are too large to be a backup, have failed their verification,
+// may be half a file, or an old one. doubts says which are too large to be a backup, have failed their verification,
 // or are suspiciously small: a shell takes no notice of the first command of a pipe that fails.
-func produced(p Plan, c Cluster, rs Results) (out []backups.Archive, but string) {
+func produced(p Plan, c Cluster, rs Results) (out []backups.Archive, doubts []string) {
 	for i, s := range p.Steps {
 		if s.Produces == "" || i == 0 {
 			continue
@@ -43,7 +43,7 @@ func produced(p Plan, c Cluster, rs Results) (out []backups.Archive, but string)
 			continue
 		}
 		if c.MaxSize > 0 && bytes > c.MaxSize {
-			but += fmt.Sprintf(" But %s is no backup: its size, %s, is more than backup.max_size.", s.Produces, size(bytes))
+			doubts = append(doubts, fmt.Sprintf("%s is no backup: its size, %s, is more than backup.max_size.", s.Produces, size(bytes)))
 			continue
 		}
 		a := backups.Archive{File: strings.TrimPrefix(maker.Name, "hook "), Node: s.Node, Path: s.Produces, Size: bytes, SHA256: seen["sha256"],
@@ -57,17 +57,18 @@ func produced(p Plan, c Cluster, rs Results) (out []backups.Archive, but string)
 		refuted := !s.OfHook() && failsVerification(s.Produces, p, rs)
 		if least := leastSize(c); bytes < least {
 			a.Verdict, a.OnlySmall = backups.Suspect, !refuted
-			but += fmt.Sprintf(" But %s is suspect: it has only %d bytes; going by earlier ones, the minimum is %d.", s.Produces, bytes, least)
+			doubts = append(doubts, fmt.Sprintf("%s is suspect: it has only %d bytes; going by earlier ones, the minimum is %d.",
+				s.Produces, bytes, least))
 			if a.OnlySmall {
-				but += " If the data has shrunk for good, an approver can type `backups accept ID`."
+				doubts = append(doubts, "If the data has shrunk for good, an approver can type `backups accept ID`.")
 			}
 		} else if refuted {
 			a.Verdict = backups.Suspect
-			but += fmt.Sprintf(" %s is suspect, and replaces no earlier backup.", s.Produces)
+			doubts = append(doubts, fmt.Sprintf("%s is suspect, and replaces no earlier backup.", s.Produces))
 		}
 		out = append(out, a)
 	}
-	return out, but
+	return out, doubts
 }
 
 // failsVerification reports whether a verification that names a file didn't end as expected.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"alsbot/als/kato"
+	"alsbot/als/state"
 	"alsbot/backups"
 )
 
@@ -85,39 +86,44 @@ func rehearsal(r Request, c Cluster) (Request, error) {
 	return r, nil
 }
 
-// judgeRehearsal judges the import, and puts on record that the backup can be
-// restored.
+// judgeRehearsal judges the import, and puts on record that the backup can be restored.
 func judgeRehearsal(r Request, c Cluster, p Plan, rs Results) Verdict {
 	r, err := rehearsal(r, c)
 	if err != nil {
 		return nothingRead(findingOf(Stop, err))
 	}
-	v := judgeImport(r, c, p, rs)
-	a, _ := usableBackup(c, r.Arg(0))
-	what := fmt.Sprintf("backup %s of @%s, begun %s", a.Run, a.Cluster, c.clock(a.Taken()))
-	switch without := strings.Fields(p.noted(factWithout)); {
-	case v.Outcome == Succeeded && len(without) > 0:
-		v = Verdict{Outcome: Failed, Report: v.Report, Found: v.Found,
-			Summary: fmt.Sprintf("Not all of it was restored: %s. No node of @%s has the role %s, so kato skipped that data.", what,
-				c.Name, list(without)),
-			Next: Advise("Add the role on a node of @%s with %s, then rehearse again.", c.Name, Typed("kato role add "+without[0]))}.withTrouble(p,
-			rs)
-	case v.Outcome == Succeeded && a.Services == nil:
-		v = Verdict{Outcome: Unconfirmed, Report: v.Report, Found: v.Found, Summary: "Imported: " + what +
-			". Not confirmed that all of it was restored: it was made before alsbot recorded which services a backup holds.",
-			Next: Advise("Rehearse a newer backup.")}.withTrouble(p, rs)
-	case v.Outcome == Succeeded && len(unnamed(a.Services, rs)) > 0:
-		v = Verdict{Outcome: Unconfirmed, Report: v.Report, Found: v.Found, Summary: "Imported: " + what +
-			". Not confirmed that all of it was restored: kato names other parts, but not " + list(unnamed(a.Services, rs)) + ".",
-			Next: ReadOutput}.withTrouble(p, rs)
-	case v.Outcome == Succeeded:
-		v.Summary = "Restored: " + what + ". " + v.Summary
+	v := judged(rehearsalEnding)(r, c, p, rs)
+	if a, _ := usableBackup(c, r.Arg(0)); v.Outcome == Succeeded {
 		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Cluster: a.Cluster, Restored: c.Asked})
-		v.Next = Advice{}
-	case v.Outcome == Failed:
-		v.Summary = "Not restored: " + what + ". " + v.Summary
 	}
 	return v
+}
+
+// factRestored is what an import that has worked may have left out of a backup all the same.
+const factRestored = "data that wasn't restored"
+
+// rehearsalEnding wants of an import that it has also restored every service of the backup.
+func rehearsalEnding(r Request, c Cluster, p Plan, rs Results, now state.State) ending {
+	end := importEnding(r, c, p, rs, now)
+	a, _ := usableBackup(c, r.Arg(0))
+	what := fmt.Sprintf("backup %s of @%s, begun %s", a.Run, a.Cluster, c.clock(a.Taken()))
+	if len(with(now, end.facts).Misses(p.Wants)) > 0 || end.halted != "" {
+		end.remarks = append(end.remarks, "Not restored: "+what)
+		return end
+	}
+	gap, want := "", none(factRestored, true)
+	switch without := strings.Fields(p.noted(factWithout)); {
+	case len(without) > 0:
+		gap, want.Doubt = fmt.Sprintf("no node of @%s has the role %s, so kato skipped that data", c.Name, list(without)), false
+		end.again = Advise("Add the role on a node of @%s with %s, then rehearse again.", c.Name, Typed("kato role add "+without[0]))
+	case a.Services == nil:
+		gap, end.again = "the backup is older than alsbot's record of which services a backup holds", Advise("Rehearse a newer backup.")
+	case len(unnamed(a.Services, rs)) > 0:
+		gap, end.again = "kato names other parts, but not "+list(unnamed(a.Services, rs)), ReadOutput
+	}
+	end.facts[want.Subject], end.wants = state.Fact{Value: orNoneText(gap)}, append(end.wants, want)
+	end.done, end.touched, end.next = "Restored: "+what+". "+end.done, "Imported: "+what, Advice{}
+	return end
 }
 
 // unnamed returns the services that kato doesn't name among the parts that it imported. It

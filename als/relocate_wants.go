@@ -84,7 +84,7 @@ func roomFindings(seen map[string]string, source measure, path, what string) []F
 	return nil
 }
 
-var findTheData = Advise("Read the output of this run; find the data before you try again.")
+var findTheData = Advise("Find the data on the node before you try again.")
 
 // relocateWants wants the new place to be the one that was looked at: a filesystem that isn't mounted any more
 // leaves an empty directory.
@@ -108,30 +108,31 @@ const (
 )
 
 // relocateEnding adds what can be known only once the roles have stopped: how much there was to move.
-func relocateEnding(_ Request, _ Cluster, _ Plan, rs Results, now state.State) ending {
+func relocateEnding(_ Request, _ Cluster, _ Plan, rs Results, _ state.State) ending {
+	facts := state.State{}
 	before, after := measured(rs, stepBefore), measured(rs, stepAfter)
 	there, old := measured(rs, probePlaceAfter), measured(rs, probeDataAfter)
 	if !after.known {
 		after = there
 	}
-	now[state.Subject{Kind: factPlace}] = after.fact(kato.QuotedName(after.real, 200))
-	now[state.Subject{Kind: factDevice}] = there.fact(strings.Join(unique([]string{kato.QuotedName(cmp.Or(after.device, there.device), 200),
+	facts[state.Subject{Kind: factPlace}] = after.fact(kato.QuotedName(after.real, 200))
+	facts[state.Subject{Kind: factDevice}] = there.fact(strings.Join(unique([]string{kato.QuotedName(cmp.Or(after.device, there.device), 200),
 		kato.QuotedName(there.device, 200)}), ", then "))
 	link := state.Want{Subject: state.Subject{Kind: factOld}, Value: linksThere, Doubt: old.entries == 0 && before.entries > 0}
-	switch now[link.Subject] = old.fact(old.String()); {
+	switch facts[link.Subject] = old.fact(old.String()); {
 	case !there.known:
-		now[link.Subject] = there.fact("")
+		facts[link.Subject] = there.fact("")
 	case old.known && old.real == there.real:
-		now[link.Subject] = state.Fact{Value: linksThere}
+		facts[link.Subject] = state.Fact{Value: linksThere}
 	}
-	return ending{done: "The data has moved", again: findTheData, wants: append(arrived(before, after, now), link)}
+	return ending{done: "The data has moved", again: findTheData, facts: facts, wants: append(arrived(before, after, facts), link)}
 }
 
-// arrived wants as much at the new place as there was before the move.
-func arrived(before, after measure, now state.State) (wants []state.Want) {
+// arrived wants as much at the new place as there was before the move. It adds what is there to facts.
+func arrived(before, after measure, facts state.State) (wants []state.Want) {
 	want := func(unit string, was, is int64) {
 		subject := state.Subject{Kind: unit, Name: factArrived}
-		now[subject] = after.fact(fmt.Sprintf("%d %s", is, unit))
+		facts[subject] = after.fact(fmt.Sprintf("%d %s", is, unit))
 		wants = append(wants, state.Want{Subject: subject, Relation: state.AtLeast, Value: fmt.Sprintf("%d %s", was, unit)})
 	}
 	want("entries", int64(before.entries), int64(after.entries))
@@ -139,7 +140,7 @@ func arrived(before, after measure, now state.State) (wants []state.Want) {
 		return wants
 	}
 	if !before.known || before.partly || after.partly {
-		now[state.Subject{Kind: factArrived}] = state.Fact{Unread: "alsbot couldn't measure everything"}
+		facts[state.Subject{Kind: factArrived}] = state.Fact{Unread: "alsbot couldn't measure everything"}
 		return append(wants, state.Want{Subject: state.Subject{Kind: factArrived}, Value: "all"})
 	}
 	want("files", int64(before.files), int64(after.files))

@@ -19,6 +19,8 @@ var (
 const (
 	opRoleAddName    = "role add"
 	opRoleRemoveName = "role remove"
+
+	roleAbsent = "missing" // the state of a role that its node doesn't have
 )
 
 // onlyStarts and onlyStops tell the operations that turn roles one way from those
@@ -156,8 +158,8 @@ func setWants(c Cluster, operation string, pairs []roleOn) []state.Want {
 }
 
 func setEnding(r Request, c Cluster, p Plan, rs Results, now state.State) ending {
-	end := ending{done: "Added: " + pairWords(p.Roles), again: Advise("Read the output of this run, then try again.")}
-	gone := state.Fact{Value: "missing"}
+	end := ending{done: "Added: " + pairWords(p.Roles), again: ReadOutput, facts: state.State{}}
+	gone := state.Fact{Value: roleAbsent}
 	if r.Operation == opRoleRemoveName {
 		end.done, gone.Value = "Removed: "+pairWords(p.Roles), "stopped"
 	}
@@ -172,10 +174,10 @@ func setEnding(r Request, c Cluster, p Plan, rs Results, now state.State) ending
 				end.wants = append(end.wants, roleWants([]roleOn{on}, "running")...)
 			}
 		case unread == nil && !shown: // the status won't list it any more
-			now[on.subject()] = gone
+			end.facts[on.subject()] = gone
 		case found.Value == "running": // it may take a moment to stop
 			found.Moving = true
-			now[on.subject()] = found
+			end.facts[on.subject()] = found
 		}
 	}
 	return end

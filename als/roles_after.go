@@ -30,7 +30,9 @@ func notRunning(s kato.Status, want []roleOn) (down, moving []string) {
 }
 
 // seeWhy names the command that shows the logs of a role.
-func seeWhy(c Cluster, w roleOn) Advice {
+func seeWhy(c Cluster, w roleOn) Advice { return offer("To see why, type %s.", logsOf(c, w)) }
+
+func logsOf(c Cluster, w roleOn) Typed {
 	words := []string{"logs"}
 	if w.Role != "base" && w.Role != "primary" { // whose processes have other names
 		words = append(words, w.Role)
@@ -38,7 +40,7 @@ func seeWhy(c Cluster, w roleOn) Advice {
 	if kato.IsIP(w.Node) {
 		words = append(words, "--node", w.Node)
 	}
-	return offer("To see why, type %s.", c.command(words...))
+	return c.command(words...)
 }
 
 // RoleProbes returns the probes that Fallen and Holds read.
@@ -92,13 +94,17 @@ func turnedRoles(c Cluster, p Plan, rs Results, shown []roleOn) (roles []roleOn)
 	return roles
 }
 
-// afterTurned puts first which roles kato's output says it stopped or restarted beyond those
-// that were shown.
-func (v Verdict) afterTurned(c Cluster, p Plan, rs Results, shown ...roleOn) Verdict {
-	if roles := turnedRoles(c, p, rs, shown); len(roles) > 0 {
-		v.Concern = true
-		v.Summary = "kato's output says that it stopped or restarted roles that were to keep running: " + pairWords(roles) + ". " + v.Summary
-		v.Next = offer("To check the roles, type %s.", c.command("status")).And(v.Next)
+// noteTurned remarks on the roles that kato's output names as stopped or restarted, although the plan didn't show them.
+func (v *Verdict) noteTurned(c Cluster, p Plan, rs Results) {
+	if p.Effect != Restart || p.Format != planFormat && p.Roles == nil {
+		return
 	}
-	return v
+	roles := slices.DeleteFunc(turnedRoles(c, p, rs, p.Roles), func(on roleOn) bool {
+		was, known := p.Before[on.subject()] // Where kato stops all roles, it also names those that didn't run.
+		return p.Before != nil && (!known || was.Value == "stopped")
+	})
+	if len(roles) > 0 {
+		v.remark("kato's output says that it stopped or restarted roles that were to keep running: "+pairWords(roles),
+			offer("To check the roles, type %s.", c.command("status")))
+	}
 }

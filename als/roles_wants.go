@@ -30,15 +30,30 @@ func turnEnding(r Request, c Cluster, p Plan, rs Results, now state.State) endin
 	case opStopName:
 		end.done = "Stopped: " + pairWords(pairs)
 		end.next = offer("To start again, type %s.", turnCommands(c, opStartName, pairs)...)
-		if fallen := stoppedOrFallen(now, pairs); len(fallen) > 0 {
+		var fallen []roleOn
+		if end.facts, fallen = afterStop(now, pairs); len(fallen) > 0 {
 			end.done += ". Failed before: " + pairWords(fallen)
+		}
+		for _, on := range fallen {
+			end.moot = append(end.moot, on.subject())
+		}
+		stopped := slices.DeleteFunc(slices.Clone(pairs), func(on roleOn) bool { return now[on.subject()].Value != "stopped" })
+		if len(stopped) > 0 && len(stopped)+len(fallen) < len(pairs) {
+			end.touched = "Stopped: " + pairWords(stopped)
 		}
 	case opRestartName:
 		end.done = "Restarted: " + pairWords(pairs)
-		end.wants = restartWants(c, p, rs, now)
+		end.facts, end.wants = restartWants(c, p, rs)
 		end.again = Advise("To check, type %s.", c.command("logs", "supervisord"))
-		if left := stillToRestart(pairs, now); len(left) > 0 {
-			end.again = offer("Read the output of this run, then type %s.", turnCommands(c, opRestartName, left)...)
+		if left := stillToRestart(pairs, end.facts); len(left) > 0 {
+			end.again = offer("To try again, type %s.", turnCommands(c, opRestartName, left)...)
+		}
+		done := slices.DeleteFunc(slices.Clone(pairs), func(on roleOn) bool {
+			is := now[on.subject()].Value
+			return end.facts[restartOf(on.Node)].Value != commandDone || is != "running" && is != ""
+		})
+		if len(done) > 0 {
+			end.touched = "Restarted: " + pairWords(done)
 		}
 	}
 	return end
@@ -55,22 +70,27 @@ func otherRoles(now state.State, pairs []roleOn) (others []roleOn) {
 	return others
 }
 
-// stoppedOrFallen takes a role that has failed for one that has stopped, and returns those. Whether a role runs whose
-// node doesn't answer is unknown.
-func stoppedOrFallen(now state.State, pairs []roleOn) (fallen []roleOn) {
+// afterStop returns the roles that had failed, and so needn't stop. Its facts say that a role is in an unknown state while its
+// node doesn't answer.
+func afterStop(now state.State, pairs []roleOn) (facts state.State, fallen []roleOn) {
+	facts = state.State{}
 	for _, on := range pairs {
 		switch now[on.subject()].Value {
 		case "FATAL":
-			now[on.subject()] = state.Fact{Value: "stopped"}
 			fallen = append(fallen, on)
 		case factSilent:
-			now[on.subject()] = state.Fact{Unread: "its node doesn't answer"}
+			facts[on.subject()] = state.Fact{Unread: nodeSilent}
 		}
 	}
-	return fallen
+	return facts, fallen
 }
 
-func restartOf(node string) state.Subject { return state.Subject{Kind: "restart", Node: node} }
+const (
+	factRestart = "restart"
+	nodeSilent  = "its node doesn't answer"
+)
+
+func restartOf(node string) state.Subject { return state.Subject{Kind: factRestart, Node: node} }
 
 // What became of a command, by kato and its records.
 const (
@@ -99,16 +119,17 @@ func commandFact(c Cluster, p Plan, rs Results, steps []Step, step int, command 
 }
 
 // restartWants wants the roles of each node to have restarted.
-func restartWants(c Cluster, p Plan, rs Results, now state.State) (wants []state.Want) {
+func restartWants(c Cluster, p Plan, rs Results) (facts state.State, wants []state.Want) {
+	facts = state.State{}
 	for i, s := range p.Steps {
 		r, _ := rs.Find(s.ResultKey(), s.Node)
 		_, bad := trouble(r)
 		node := turnedNode(c, s)
 		there := slices.DeleteFunc(slices.Clone(p.Roles), func(on roleOn) bool { return on.Node != node })
-		now[restartOf(node)] = restartsOf(c, p, rs, there).fact(commandFact(c, p, rs, p.Steps, i, p.Operation, bad))
+		facts[restartOf(node)] = restartsOf(c, p, rs, there).fact(commandFact(c, p, rs, p.Steps, i, p.Operation, bad))
 		wants = append(wants, state.Want{Subject: restartOf(node), Value: commandDone})
 	}
-	return wants
+	return facts, wants
 }
 
 // stillToRestart returns the roles that are known not to have restarted. What can't be known is no reason for a restart.

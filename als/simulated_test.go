@@ -247,7 +247,7 @@ func TestSimulatedLies(t *testing.T) {
 			t.Parallel()
 			b := newBench(t, profile)
 			must(t, b.sim.Fault("core-only", "yes"))
-			if _, v := b.do(t, "patch install"); v.Outcome != als.Failed || !strings.Contains(v.Summary, "is missing, not installed") {
+			if _, v := b.do(t, "patch install"); v.Outcome != als.Failed || !strings.Contains(v.Summary, "is not installed") {
 				t.Errorf("patches on the core only: %s %s", v.Outcome, v.Summary)
 			}
 			must(t, b.sim.Fault("core-only", ""))

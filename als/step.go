@@ -156,6 +156,8 @@ type Result struct {
 	// Fix is what to do about Trouble, as a clause. It is "" if there is nothing
 	// to do, as after a cancel, or if alsbot does not know.
 	Fix Advice `json:"mend,omitzero"`
+	// Unreachable is true if Trouble is that the node can't be reached. Only the results of probes have it.
+	Unreachable bool `json:"unreachable,omitempty"`
 	// NotBegun is true if the node never began the command.
 	NotBegun bool `json:"not_begun,omitempty"`
 	// Began is when alsbot sent the step.

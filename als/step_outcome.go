@@ -115,30 +115,3 @@ func lastWords(out []byte) string {
 func missingKato(r Result) bool { return r.Exit == 127 || kato.Gone(r.Output) }
 
 var nodeWords = kato.NodeName
-
-// badSteps is like failedStep for several steps: it describes the first that
-// failed, and names the others and those that were not begun.
-func badSteps(p Plan, rs Results) (first Finding, bad bool) {
-	var others, left []string
-	for _, s := range p.Steps {
-		r, ran := rs.Find(s.ResultKey(), s.Node)
-		f, wrong := trouble(r)
-		switch {
-		case !ran && !bad:
-			first, bad = Finding{Text: s.Name + " didn't run"}, true
-		case !ran:
-			left = append(left, s.Name)
-		case wrong && !bad:
-			first, bad = f, true
-		case wrong:
-			others = append(others, s.Name)
-		}
-	}
-	if len(others) > 0 {
-		first.Text += "; these failed too: " + list(others)
-	}
-	if len(left) > 0 {
-		first.Text += "; not started: " + list(left)
-	}
-	return first, bad
-}

@@ -58,10 +58,10 @@ func judgeReport(_ Request, c Cluster, _ Plan, rs Results) Verdict {
 		Report: table([][]string{{"file", seen["file"]}, {"size", size(bytes)}, {"sha256", seen["sha256"]}})}
 	if said := kato.Complaint(r.Output); r.Exit != 0 {
 		v.Concern = true
-		v.Summary += fmt.Sprintf(" But kato ended with status %d: it may be incomplete.", r.Exit)
+		v.Summary += fmt.Sprintf(" kato ended with status %d, so it may be incomplete.", r.Exit)
 	} else if said != "" {
 		v.Concern = true
-		v.Summary += " But kato said: " + said + ": it may be incomplete."
+		v.Summary += " kato said " + said + ", so it may be incomplete."
 	}
 	switch {
 	case seen["sound"] != "yes":

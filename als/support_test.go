@@ -39,7 +39,7 @@ func TestReportIsDelivered(t *testing.T) {
 // kato may leave out a node and end well.
 func TestAReportThatMayBeIncomplete(t *testing.T) {
 	_, v := tell(t, testCluster(), "report", said{"report": out("Could not reach 10.0.0.13\nsound=yes\nsize=10\nsha256=" + strings.Repeat("a", 64) + "\nfile=/tmp/stackato-report.tgz\n")})
-	if !v.Concern || !strings.Contains(v.Summary, "“Could not reach 10.0.0.13”: it may be incomplete") {
+	if !v.Concern || !strings.Contains(v.Summary, "“Could not reach 10.0.0.13”, so it may be incomplete") {
 		t.Errorf("%t: %s", v.Concern, v.Summary)
 	}
 }

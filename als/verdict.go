@@ -65,6 +65,10 @@ type Verdict struct {
 	Lines []Line `json:"lines,omitempty"`
 	// Charts are shown below the report.
 	Charts []Chart `json:"charts,omitempty"`
+	// Untouched are the roles that a patch run was to restart, and that still run as they did before.
+	Untouched rolePairs `json:"untouched,omitempty"`
+
+	account account // of which Summary is written
 }
 
 // Line is a line of a message. A place that knows its reader's time zone shows At in it.
@@ -93,33 +97,30 @@ type File struct {
 	Remove []string `json:"remove"` // argv that removes it once it was posted, unless it has changed
 }
 
-// Conclude calls Judge. It also counts the patches and roles that the
+// Conclude calls Judge, and adds to its account what is the same for all operations, such as hooks. It also counts the patches and roles that the
 // verification read, if that is whole, and notes maintenance mode: they are as good
 // for monitoring as a `patch status` and a `status`.
 func (op Operation) Conclude(r Request, c Cluster, p Plan, rs Results) Verdict {
 	if p.Format < planFormat && p.Roles == nil {
 		p.Roles = earlierRoles(p)
 	}
-	v := op.Judge(r, c, p.withoutHooks(), rs.withoutHooks())
-	if p.Effect == Restart && op.Family != familyProcedures && (p.Format == planFormat || p.Roles != nil) {
-		shown := slices.Clone(p.Roles)
-		for _, on := range turnedRoles(c, p, rs, shown) { // kato names those, too, that don't run, where it stops all
-			if was, known := p.Before[on.subject()]; p.Before != nil && (!known || was.Value == "stopped") {
-				shown = append(shown, on)
-			}
-		}
-		v = v.afterTurned(c, p.withoutHooks(), rs.withoutHooks(), shown...)
+	own, results := p.withoutHooks(), rs.withoutHooks()
+	v := op.Judge(r, c, own, results).accounted()
+	if op.Family != familyProcedures {
+		v.noteTurned(c, own, results)
 	}
-	v.Unturned = unturned(r, c, p.withoutHooks(), rs.withoutHooks())
-	// this run hasn't restarted them either
+	v.Unturned, v.Untouched = unturned(r, c, own, results), untouched(c, own, results, v.Outcome)
 	if i := slices.IndexFunc(p.Findings, func(f Finding) bool { return f.Key == oldCodeKey }); i >= 0 && v.Outcome == Succeeded {
-		v.Concern = true
-		v.Summary += " But " + p.Findings[i].Text + "."
-		v.Next = v.Next.And(p.Findings[i].Fix)
+		v.remark(p.Findings[i].Text, p.Findings[i].Fix) // This run hasn't restarted those roles either.
 	}
-	v = judgeHooks(p, v, rs)
-	files, but := produced(p, c, rs)
-	v.Archives, v.Summary, v.Concern = append(v.Archives, files...), v.Summary+but, v.Concern || but != ""
+	v.noteHooks(p, rs)
+	files, doubts := produced(p, c, rs)
+	v.Archives = append(v.Archives, files...)
+	for _, doubt := range doubts {
+		v.remark(doubt, Advice{})
+	}
+	v = v.written()
+	v.account = account{}
 	if list, err := c.patches(rs, probePatchesAfter); err == nil {
 		v.Data.Patches = countPatches(list)
 	}
@@ -131,14 +132,6 @@ func (op Operation) Conclude(r Request, c Cluster, p Plan, rs Results) Verdict {
 		v.Data.Maintenance = onOff(on)
 	}
 	return v.bounded()
-}
-
-// atMost returns the verdict with a success lowered to an outcome.
-func (v Verdict) atMost(o Outcome) Verdict {
-	if v.Outcome == Succeeded {
-		v.Outcome = o
-	}
-	return v
 }
 
 // Counts counts the patches and roles that a plan's checks have read, if that is whole.

@@ -16,7 +16,7 @@ func TestAStartThatCannotSeeAllNodes(t *testing.T) {
 	stopped := strings.ReplaceAll(running, "RUNNING", "STOPPED")
 	after := strings.Replace(stopped, "base STOPPED\n  controller STOPPED\n  primary STOPPED\n  router STOPPED", "base RUNNING\n  controller RUNNING\n  primary RUNNING\n  router RUNNING", 1)
 	_, v := tellWith(t, c, "start", said{"jobs": out(idle), "roles": {Exit: 1}, "start:10.0.0.10": out(""), "roles-after": out(after)}, op.Conclude)
-	if v.Outcome != als.Failed || !strings.Contains(v.Summary, "base on 10.0.0.11") {
+	if v.Outcome != als.Failed || !strings.Contains(v.Summary, "base didn't start on 10.0.0.11") {
 		t.Errorf("%s: %s", v.Outcome, v.Summary)
 	}
 	told := planned(t, c, "start", replies{"core$ kato status": {stopped, 0}})

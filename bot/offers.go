@@ -8,6 +8,7 @@ import (
 
 	"github.com/slack-go/slack"
 
+	"alsbot/als"
 	"alsbot/jobs"
 	"alsbot/runs"
 )
@@ -33,7 +34,7 @@ var runCommands = []string{actionRetry, actionOutput, actionAcknowledge, actionC
 // reportLabels has what the buttons of a report say instead of the beginning of a command.
 var reportLabels = []struct{ command, label string }{
 	{"run ", buttonShowRun},
-	{"export cluster @", "Back up @"}, {"status @", "Roles of @"}, {"patch status @", "Patches of @"}, {"backups @", "Backups of @"},
+	{"export cluster @", "Back up @"}, {"status @", "Check @"}, {"patch status @", "Patches of @"}, {"backups @", "Backups of @"},
 }
 
 func reportLabel(command string) string {
@@ -56,7 +57,7 @@ func again(r runs.Run) []slack.BlockElement {
 		buttons = append(buttons, b)
 	case !r.State.Final() || r.State == runs.Succeeded || r.After != "":
 		return nil
-	case !r.Misworded() && !replaced(r) && r.Repeats():
+	case !r.Misworded() && !replaced(r) && r.Repeats() && !offersChange(r):
 		buttons = append(buttons, button(actionRetry, r.ID+" ", buttonRetry, false))
 	}
 	if r.Printed() > 0 {
@@ -65,18 +66,40 @@ func again(r runs.Run) []slack.BlockElement {
 	return buttons
 }
 
+// offersChange reports whether a run that was carried out offers a change as its next step. Retry would be a second next step
+// then, and the worse one.
+func offersChange(r runs.Run) bool {
+	return r.Verdict != nil && slices.ContainsFunc(r.Offers(), func(command string) bool {
+		req, err := als.Parse(command, als.Operations)
+		op, known := als.Operations.Find(req.Operation)
+		return err == nil && known && op.Effect(req) != als.Read
+	})
+}
+
 // replaced reports whether a void run was requested again by alsbot, with its new plan.
 func replaced(r runs.Run) bool {
 	return r.State == runs.Void && slices.ContainsFunc(r.Offers(), func(command string) bool { return strings.HasPrefix(command, "run ") })
 }
 
-// offers adds a button for each command that the run offers, and those by which
-// people go on.
+// buttonsMost is how many buttons a run's last message has. The text names every command, with or without a button.
+const buttonsMost = 3
+
+// offers adds the buttons of a run's end. If there are too many, offered reads give way, or Output to offered changes.
 func offers(card *card, r runs.Run) {
-	if some := again(r); len(some) > 0 {
-		card.add(slack.NewActionBlock("again-"+r.ID, some...))
+	offered, others := offeredButtons(card, r), again(r)
+	if r.State == runs.Lost || !offersChange(r) {
+		offered = offered[:min(len(offered), buttonsMost-len(others))]
 	}
-	var buttons []slack.BlockElement
+	if len(offered) > 0 {
+		card.add(slack.NewActionBlock("offers-"+r.ID, offered...))
+	}
+	if others = others[:min(len(others), buttonsMost-len(offered))]; len(others) > 0 {
+		card.add(slack.NewActionBlock("again-"+r.ID, others...))
+	}
+}
+
+// offeredButtons returns a button for each command that a run offers.
+func offeredButtons(card *card, r runs.Run) (buttons []slack.BlockElement) {
 	for i, command := range r.Offers() {
 		label := card.cleaner.line(command)
 		if label == "" {
@@ -93,9 +116,7 @@ func offers(card *card, r runs.Run) {
 		b.AccessibilityLabel = defuse(shorten("Run "+card.cleaner.line(command), maxButton))
 		buttons = append(buttons, b)
 	}
-	if len(buttons) > 0 {
-		card.add(slack.NewActionBlock("offers-"+r.ID, buttons...))
-	}
+	return buttons
 }
 
 // acceptOffer requests the command that a button offers, for the person who

@@ -40,8 +40,10 @@ func mentionMessage(c cleaner, r runs.Run, at time.Time) content {
 		return card.message(fallback(r))
 	}
 	line := []part{user(r.By.ID), card.say(fmt.Sprintf(" %s %s: ", icon, words)), card.code(shorten(r.Text, maxLine))}
-	if why := r.Why(); why != "" {
-		line = append(line, card.say(". "+sentence(why)))
+	if r.Trouble != "" {
+		line = append(line, card.say(". "+sentence(r.Trouble)))
+	} else if r.Why() != "" {
+		line = append(line, card.say(". "+summaryOf(r)))
 	}
 	card.line(append(line, card.say(runs.AsOf(at)))...)
 	return card.message(fallback(r))

@@ -331,6 +331,8 @@ const (
 	seeRuns           = ". To see them, type `runs`."
 	seeSchedules      = ". To see them, type `schedule list`."
 	seeDaily          = ". To see all, type `daily`."
+	seeForm           = ". The form lists all of them."
+	unreachableSince  = " is unreachable since "
 	lastBackup        = "Last backup: "
 	requestTitle      = "Request"
 )

@@ -86,7 +86,7 @@ func groupsOn(card *card, groups []als.HelpGroup) {
 		}
 	}
 	if left > 0 {
-		card.context("… and " + plural(left, "more command", "more commands") + ". The form lists all of them.")
+		card.context("… and " + plural(left, "more command", "more commands") + seeForm)
 	}
 }
 

@@ -90,7 +90,7 @@ func (c clusterHealth) unreachableLines(card *card) [][]part {
 	if !c.Contact.Reached.IsZero() {
 		cause = append(cause, card.say(" Last reached "), date(c.Contact.Reached), card.say("."))
 	}
-	lines := [][]part{{card.say("❌ "), card.bold("@" + c.Name), card.say(" is unreachable since "), date(c.Contact.Since)}, cause}
+	lines := [][]part{{card.say("❌ "), card.bold("@" + c.Name), card.say(unreachableSince), date(c.Contact.Since)}, cause}
 	if c.Contact.Login && !c.Contact.Fix.Empty() {
 		lines = append(lines, []part{card.say(sentence(c.Contact.Fix.Text))})
 	}

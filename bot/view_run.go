@@ -103,7 +103,13 @@ func headline(card *card, r runs.Run) {
 	icon, words := runWords(r)
 	if result := resultOf(r); result != "" {
 		first, rest := firstSentence(result)
-		card.line(card.say(icon+" "), card.sayBold(first), card.say(rest))
+		if r.State == runs.Succeeded {
+			card.line(card.say(icon+" "), card.sayBold(first), card.say(rest))
+			return
+		}
+		first, rest = shortFirst(first, rest)
+		card.line(card.say(icon+" "), card.sayBold(first))
+		card.line(card.say(strings.TrimSpace(rest)))
 		return
 	}
 	command := card.code(shorten(r.Text, maxLine))
@@ -119,13 +125,22 @@ func resultOf(r runs.Run) string {
 	_, words := stateWords(r.State)
 	switch {
 	case !r.Request.Dry && strings.HasPrefix(verdictSummary(r), words): // it says so itself
-		return sentence(verdictSummary(r))
+		return summaryOf(r)
 	case r.Request.Dry, r.State != runs.Succeeded && r.State != runs.Failed:
 		return ""
 	case verdictSummary(r) != "":
-		return sentence(verdictSummary(r))
+		return summaryOf(r)
 	}
 	return sentence(r.Trouble)
+}
+
+// summaryOf returns the summary of a run's verdict. One about what a change has missed may begin with the name of a role
+// or a patch, which stays as it is written.
+func summaryOf(r runs.Run) string {
+	if summary := r.Verdict.Summary; len(r.Verdict.Found.Misses) > 0 && strings.HasSuffix(summary, ".") {
+		return summary
+	}
+	return sentence(r.Verdict.Summary)
 }
 
 // firstSentence splits a text behind its first sentence. A command in back-ticks stays whole.
@@ -135,6 +150,18 @@ func firstSentence(s string) (first, rest string) {
 		return s, ""
 	}
 	return s[:i+1], s[i+1:]
+}
+
+// firstLineWords is how many words a person who was just woken takes in at once.
+const firstLineWords = 20
+
+// shortFirst ends a first sentence that is too long at its colon, and moves what follows to the rest.
+func shortFirst(first, rest string) (string, string) {
+	head, tail, has := strings.Cut(first, ": ")
+	if !has || len(strings.Fields(first)) <= firstLineWords || strings.Count(head, "`")%2 == 1 || strings.Contains(head, "“") {
+		return first, rest
+	}
+	return head + ":", tail + rest
 }
 
 // requestedBy says who asked for a run and who approved it, each with the time, and since when it runs. Where the
@@ -271,7 +298,7 @@ func became(card *card, r runs.Run) {
 	next, report, rows := r.Next, "", [][]string(nil)
 	if v := r.Verdict; v != nil {
 		if v.Summary != "" && resultOf(r) == "" {
-			card.line(card.say(sentence(v.Summary)))
+			card.line(card.say(summaryOf(r)))
 		}
 		next, report, rows = r.Next.Or(v.Next), v.Report, v.Table
 	}
@@ -287,8 +314,9 @@ func became(card *card, r runs.Run) {
 	if !next.Empty() {
 		card.line(card.bold(wordNext), card.say(" "+next.Text))
 	}
-	// Of a change that went well, the report is only evidence.
-	if r.State == runs.Succeeded && r.Effect != als.Read && !r.Request.Dry && r.Verdict != nil && !r.Verdict.Concern && rows == nil {
+	// Of a change that went well the report is only evidence, and the summary of one that failed has said what matters.
+	evidence := r.State == runs.Succeeded && r.Verdict != nil && !r.Verdict.Concern && rows == nil
+	if r.Effect != als.Read && !r.Request.Dry && (evidence || r.State != runs.Succeeded) {
 		card.folded(wordDetails, func() { card.pre(report, maxReport) })
 		return
 	}

@@ -316,7 +316,7 @@ func TestALongStopBeforeMaintenanceModeEnds(t *testing.T) {
 	})
 	endedAway(h, id, at, pid, time.Now().UTC().Add(-3*time.Hour), func(store.Tx) error { return nil })
 	r := h.Until(id, runs.Succeeded, runs.Failed, runs.Unconfirmed)
-	if r.Steps[len(r.Steps)-1].Sent || !strings.Contains(r.Why(), "maintenance mode is on") || !strings.Contains(r.Next.Text, "`maintenance off @prod`") {
+	if r.Steps[len(r.Steps)-1].Sent || !strings.Contains(r.Why(), "Maintenance mode is still on") || !strings.Contains(r.Next.Text, "`maintenance off @prod`") {
 		t.Errorf("%s: %s\nNext: %s", r.State, r.Why(), r.Next.Text)
 	}
 	t.Log(r.State, r.Why(), r.Next.Text)

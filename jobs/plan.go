@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"alsbot/als"
+	"alsbot/als/kato"
 	"alsbot/executor"
 	"alsbot/report"
 	"alsbot/runs"
@@ -54,7 +55,11 @@ func unplanned(ctx context.Context, ledger *runs.Ledger, id string, err error) e
 	var node *executor.Error
 	if errors.As(err, &node) {
 		bare, advice := withoutAdvice(node)
-		what, fix = bare.Error(), advice.Ended()
+		if what, fix = bare.Error(), advice.Ended(); node.Kind == executor.Unreachable && node.Node != "" {
+			name, _, _ := strings.Cut(node.Node, " (@")
+			away = &unreachableError{fix: advice}
+			return ledger.Fail(ctx, id, kato.NodeName(name)+" is unreachable: "+node.NoContact("it")+". Nothing changed", away.next(id))
+		}
 	}
 	return ledger.Fail(ctx, id, what+". Nothing changed",
 		fix.And(als.Advise("When that is fixed, type %s. To check every node, run %s on the alsbot host", als.Typed("retry "+id),
@@ -124,6 +129,7 @@ func (p *planner) buildPlan(ctx context.Context, r runs.Run) (als.Cluster, als.P
 		return cluster, plan, err
 	}
 	plan.NoteElsewhere(cluster, seen)
+	plan.SayUnreachableOnce(cluster, seen)
 	if plan, err = plan.WithHooks(cluster, hooks); err != nil {
 		return cluster, plan, err
 	}

@@ -195,9 +195,7 @@ func (p policy) route(tx store.Tx, r *runs.Run) error {
 // that the list of nodes could not be read.
 func heed(v als.Verdict, p als.Plan) als.Verdict {
 	if found := p.WorstFirst(); v.Outcome == als.Succeeded && len(found) > 0 {
-		v.Concern = true
-		v.Summary = strings.TrimSuffix(v.Summary, ".") + ". But " + found[0].Text
-		v.Next = found[0].Fix.Or(v.Next)
+		return v.WithFinding(found[0])
 	}
 	return v
 }

@@ -113,6 +113,7 @@ func (p *Prober) probe(ctx context.Context, cluster als.Cluster, s als.Step) (al
 		return res, nil
 	}
 	res.Trouble, res.Fix = inWords(err)
+	res.Unreachable = errors.As(err, &broken) && broken.Kind == executor.Unreachable
 	var slow *als.Refusal
 	if errors.As(err, &slow) {
 		err = &als.Refusal{Text: fmt.Sprintf("%s on %s: %s", s.Name, t.Name, slow.Text), Next: slow.Next}

@@ -142,8 +142,13 @@ func (w *worker) verify(ctx, probing context.Context, op als.Operation, r runs.R
 		if err != nil || ctx.Err() != nil {
 			return als.Verdict{}, ignoreIfDone(ctx, err)
 		}
-		verdict := op.Conclude(r.Request, r.Cluster, *r.Plan, append(results[:len(results):len(results)], seen...))
+		seen = append(results[:len(results):len(results)], seen...)
+		verdict := op.Conclude(r.Request, r.Cluster, *r.Plan, seen)
 		if verdict.Outcome != als.Waiting || r.Cancel != nil || time.Now().After(until) {
+			if probes := verdict.LogProbes(r.Cluster); len(probes) > 0 {
+				logs, _ := w.prober.Probe(probing, r.Cluster, probes) // The verdict stands without the log.
+				verdict = op.Conclude(r.Request, r.Cluster, *r.Plan, append(seen, logs...))
+			}
 			return verdict, nil
 		}
 		select {

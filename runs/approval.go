@@ -132,7 +132,7 @@ func notBegun(tx store.Tx, r *Run, state State, approval ApprovalState, why stri
 	if r.State.Final() {
 		return ErrUnchanged
 	}
-	r.State, r.Trouble, r.Next = state, why, als.Advise("nothing ran; to request it again, type %s", als.Typed("retry "+r.ID))
+	r.State, r.Trouble, r.Next = state, why, als.Advise("To request it again, type %s.", als.Typed("retry "+r.ID))
 	a, ok, err := approvals.Get(tx, r.ID)
 	if err != nil || !ok {
 		return err

@@ -264,16 +264,13 @@ func (r *Run) nextAdvice() als.Advice {
 		if !r.Next.Empty() && r.refused() {
 			return als.Advice{}
 		}
-		if !r.Repeats() {
-			return als.Advise("To see the output, type %s. Check %s.", als.Typed("output "+r.ID), r.ShownBy())
-		}
 		switch unknown := r.Next.Generic && r.Next.Specific().Empty(); {
-		case r.Printed() == 0 && unknown:
-			return als.Advise("It printed nothing. Check %s. To request it again, type %s.", r.ShownBy(), retry)
-		case r.Printed() == 0:
-			return als.Advise("When that is fixed, type %s.", retry)
+		case r.Printed() > 0:
+			return als.Advise("To see the output, type %s.", als.Typed("output "+r.ID))
+		case !r.Repeats() || unknown:
+			return als.Advise("Check %s.", r.ShownBy())
 		}
-		return als.Advise("To see the output, type %s. Check %s. To request it again, type %s.", als.Typed("output "+r.ID), r.ShownBy(), retry)
+		return als.Advise("When that is fixed, type %s.", retry)
 	case Cancelled, Rejected, Expired, Void:
 		return als.Advise("To request it again, type %s.", retry)
 	default:

@@ -57,8 +57,25 @@ func ImportDoubt(out []byte) string {
 	if err := Ended(out); err != nil {
 		return err.Error()
 	}
-	if i := slices.IndexFunc(lines, func(l string) bool { return failure.MatchString(l) || doubtful.MatchString(l) }); i >= 0 {
+	if i := slices.IndexFunc(lines, tellsOfFailure); i >= 0 {
 		return "kato printed " + Quotation(lines[i], 120)
+	}
+	return ""
+}
+
+func tellsOfFailure(line string) bool {
+	return !isNoise(line) && (failure.MatchString(line) || doubtful.MatchString(line))
+}
+
+// TellsOfFailure reports whether an output, in whatever layout, has a word of failure.
+func TellsOfFailure(out []byte) bool { return slices.ContainsFunc(Lines(out), tellsOfFailure) }
+
+// LastError quotes the last line of a log that has a word of failure; "" if none has.
+func LastError(log []byte) string {
+	for _, line := range slices.Backward(Lines(log)) {
+		if !strings.HasPrefix(line, "==> ") && !isNoise(line) && (failure.MatchString(line) || Complaint([]byte(line)) != "") {
+			return Quotation(line, 160)
+		}
 	}
 	return ""
 }

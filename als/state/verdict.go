@@ -59,7 +59,7 @@ func (v Verdict) Moving() bool {
 	return slices.ContainsFunc(v.Misses, func(m Miss) bool { return m.Found.Moving })
 }
 
-// Sentence says what became of the run: done if all is as wanted, or else what isn't.
+// Sentence says in one line what became of the run: done if all is as wanted, or else what isn't.
 func (v Verdict) Sentence(done string) string {
 	s := map[Outcome]string{Succeeded: done, Failed: "Not done: ", Unconfirmed: "Not confirmed: "}[v.Outcome()]
 	if v.Moving() {

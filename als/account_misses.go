@@ -1,0 +1,228 @@
+package als
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"alsbot/als/state"
+)
+
+// What a run has missed, in the reader's terms: a sentence for each kind of problem, with the names that it is about.
+
+// missGroup are misses that differ only in names and nodes.
+type missGroup struct {
+	state.Miss
+	names, nodes []string
+}
+
+// groupMisses merges the misses that one sentence can tell, and orders them: what is known comes before what isn't, and a
+// node that doesn't answer comes first, since it explains the rest.
+func groupMisses(misses []state.Miss) (groups []missGroup) {
+	for _, m := range misses {
+		about := m.Want.Subject
+		i := slices.IndexFunc(groups, func(g missGroup) bool { return g.takes(m) })
+		if i < 0 {
+			i, groups = len(groups), append(groups, missGroup{Miss: m})
+		}
+		groups[i].names, groups[i].nodes = unique(append(groups[i].names, about.Name)), unique(append(groups[i].nodes, about.Node))
+	}
+	rank := func(g missGroup) int {
+		switch {
+		case g.silent():
+			return 0
+		case g.Found.Value == "":
+			return 3
+		case g.Want.Subject.Kind == factRole && g.Want.Value == "running" && g.Found.Value != roleAbsent, g.Found.Value == katoGone:
+			return 1
+		}
+		return 2
+	}
+	slices.SortStableFunc(groups, func(a, b missGroup) int { return cmp.Compare(rank(a), rank(b)) })
+	return groups
+}
+
+// takes reports whether a miss fits the group's sentence. "A, B on X, Y" is true only of one name, or of one node.
+func (g missGroup) takes(m state.Miss) bool {
+	about := m.Want.Subject
+	if g.Want.Subject.Kind != about.Kind || g.Found.Value != m.Found.Value || g.Want.Value != m.Want.Value {
+		return false
+	}
+	only := func(all []string, one string) bool { return len(all) == 1 && all[0] == one }
+	named := about.Kind == factRole || about.Kind == factPatch
+	return only(g.names, about.Name) || named && (only(g.nodes, about.Node) || g.Found.Value == "" || g.silent())
+}
+
+func (g missGroup) silent() bool {
+	return g.Want.Subject.Kind == factRole && (g.Found.Value == factSilent || g.Found.Unread == nodeSilent)
+}
+
+// on returns " on NODES", or "" for what is about the whole cluster.
+func (g missGroup) on() string {
+	if g.nodes[0] == "" {
+		return ""
+	}
+	return " on " + upToThree(g.nodes)
+}
+
+// sentence says what is wrong.
+func (g missGroup) sentence(p Plan) string {
+	switch kind, found := g.Want.Subject.Kind, g.Found.Value; {
+	case g.silent():
+		return upToThree(g.nodes) + " " + be(len(g.nodes)) + " unreachable"
+	case found == "":
+		return g.unknown(p)
+	case kind == factRole:
+		return g.ofRoles(p)
+	case kind == factPatch:
+		return g.ofPatches(p)
+	case kind == factRestart:
+		return g.ofRestart(p)
+	case kind == factMode:
+		return "Maintenance mode is still " + found
+	case kind == factMeanwhile:
+		return "Maintenance mode was " + found + " during the run"
+	case kind == factVersion && found == katoGone:
+		return "kato is gone from " + upToThree(g.nodes)
+	case kind == factVersion:
+		return upToThree(g.nodes) + " " + be(len(g.nodes)) + " at " + found + ", not " + wantedVersion(g.Want)
+	case kind == factRoles:
+		return g.ofRoleList(p)
+	case kind == factParts:
+		return "These parts weren't imported: " + found
+	case kind == factApps:
+		return "These applications weren't deployed again: " + found
+	case kind == factFile, kind == factNothing, kind == factRestored:
+		return capitalized(found)
+	case g.names[0] == factArrived:
+		return "Not all data has arrived at the new place (" + strings.Fields(found)[0] + " of " + g.Want.Value + ")"
+	case kind == factOld:
+		return "The old place is no link to the new one, and holds " + found
+	case acts[kind] != "":
+		return acts[kind] + map[bool]string{true: " didn't finish", false: " didn't happen"}[found == commandFailed]
+	}
+	return capitalized(g.String())
+}
+
+// acts are the commands whose effect only kato's own records show, as the subject of a sentence.
+var acts = map[string]string{dataImport: "The import", opReinstallName: "The reinstall", factFetched: "The update of the patch list"}
+
+func wantedVersion(w state.Want) string {
+	return map[state.Relation]string{state.Above: "a newer version", state.Below: "an older version"}[w.Relation] +
+		map[bool]string{true: w.Value}[w.Relation != state.Above && w.Relation != state.Below]
+}
+
+// unknown says what nobody can tell.
+func (g missGroup) unknown(p Plan) string {
+	switch kind := g.Want.Subject.Kind; {
+	case kind == factRole:
+		return "The state of " + upToThree(g.names) + " is unknown"
+	case kind == factPatch:
+		return "It is unknown whether " + upToThree(g.names) + " " + be(len(g.names)) + " installed" + g.on()
+	case kind == factRestart:
+		return "It is unknown whether " + upToThree(g.rolesOf(p)) + " restarted" + g.on()
+	case acts[kind] != "":
+		return "It is unknown whether " + lowered(acts[kind]) + " worked"
+	case kind == factVersion, kind == factRoles:
+		return "The " + kind + g.on() + map[bool]string{true: " are", false: " is"}[kind == factRoles] + " unknown"
+	}
+	return capitalized(cmp.Or(g.names[0], g.Want.Subject.Kind)) + " is unknown"
+}
+
+func (g missGroup) ofRoles(p Plan) string {
+	roles := upToThree(g.names)
+	switch found := g.Found.Value; {
+	case g.Want.Value == "stopped":
+		return roles + " didn't stop" + g.on()
+	case g.Found.Moving:
+		return roles + " " + be(len(g.names)) + " still " + found + g.on()
+	case onlyStarts(p.Operation):
+		return roles + " didn't start" + g.on() + " (" + found + ")"
+	case p.Operation == opRoleRemoveName:
+		return roles + " " + be(len(g.names)) + " " + found + g.on()
+	default:
+		return roles + " didn't come back" + g.on() + " (" + found + ")"
+	}
+}
+
+func (g missGroup) ofPatches(p Plan) string {
+	patches := upToThree(g.names) + " " + be(len(g.names))
+	switch where := strings.TrimPrefix(g.Found.Value, patchGone); {
+	case p.Operation == opResetName:
+		return patches + " still on record as installed" + g.on()
+	case g.Want.Value == patchGone && g.Found.Value != patchThere:
+		return patches + " removed only" + where
+	case g.Want.Value == patchGone:
+		return patches + " still installed" + g.on()
+	default:
+		return patches + " not installed" + g.on() + where
+	}
+}
+
+// rolesOf returns the roles that a plan restarts on the group's nodes.
+func (g missGroup) rolesOf(p Plan) []string {
+	roles, _ := byRole(slices.DeleteFunc(slices.Clone(p.Roles), func(on roleOn) bool {
+		return g.nodes[0] != "" && !slices.Contains(g.nodes, on.Node)
+	}))
+	return roles
+}
+
+func (g missGroup) ofRestart(p Plan) string {
+	if which, named := strings.CutPrefix(g.Found.Value, notRestarted+" for "); named {
+		return which + " didn't restart: " + notRestarted
+	}
+	switch g.Found.Value {
+	case commandFailed:
+		return "The restart of " + upToThree(g.rolesOf(p)) + " failed" + g.on()
+	case notRestarted:
+		return upToThree(g.rolesOf(p)) + " didn't restart" + g.on() + ": " + notRestarted
+	}
+	return upToThree(g.rolesOf(p)) + " didn't restart" + g.on()
+}
+
+func (g missGroup) ofRoleList(p Plan) string {
+	has, wanted := strings.Split(g.Found.Value, ", "), strings.Split(g.Want.Value, ", ")
+	without := func(all, some []string) []string {
+		return slices.DeleteFunc(slices.Clone(all), func(role string) bool { return slices.Contains(some, role) })
+	}
+	if lacking := without(wanted, has); len(lacking) > 0 {
+		return upToThree(g.nodes) + " doesn't have the role " + upToThree(lacking)
+	}
+	still := map[bool]string{true: " still"}[p.Operation == opRoleRemoveName]
+	return upToThree(g.nodes) + still + " has the role " + upToThree(without(has, wanted))
+}
+
+// told says what is wrong with each group, and leaves out those that another one explains. cause is why the first unknown
+// fact couldn't be read.
+func told(groups []missGroup, p Plan) (wrong, untouched []string, cause string) {
+	var down []string // nodes whose roles are in a sentence
+	for _, g := range groups {
+		kind := g.Want.Subject.Kind
+		explained := !slices.ContainsFunc(g.nodes, func(node string) bool { return !slices.Contains(down, node) })
+		switch {
+		case g.Found.Value == notBegun && kind == factRestart && g.nodes[0] != "":
+			untouched = append(untouched, g.nodes...)
+			continue
+		case explained && (kind == factRestart || kind == factVersion || kind == factVersions || kind == factUpgrading):
+			continue
+		case kind == factRole && (g.silent() || g.Found.Value != ""):
+			down = append(down, g.nodes...)
+		case kind == factVersion:
+			down = append(down, "") // The versions explain that they differ, and that the upgrade isn't over.
+		}
+		if g.followsRoleList() && slices.ContainsFunc(groups, missGroup.isRoleList) {
+			continue
+		}
+		if wrong = append(wrong, g.sentence(p)); g.Found.Value == "" && !g.silent() {
+			cause = cmp.Or(cause, g.Found.Unread)
+		}
+	}
+	return wrong, untouched, capitalized(cause)
+}
+
+func (g missGroup) isRoleList() bool { return g.Want.Subject.Kind == factRoles }
+
+// followsRoleList reports whether a role is only as it must be while it hasn't been added or removed.
+func (g missGroup) followsRoleList() bool {
+	return g.Want.Subject.Kind == factRole && (g.Found.Value == roleAbsent || g.Want.Value == "stopped" && g.Found.Value == "running")
+}
