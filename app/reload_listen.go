@@ -96,8 +96,9 @@ func onlyOwnListeners(addr *net.TCPAddr) (own bool) {
 		return false
 	}
 	files, _ := self.FileDescriptorTargets()
-	v4, _ := fs.NetTCP()
-	v6, _ := fs.NetTCP6() // missing without IPv6
+	// One reading for each reload needs no netlink library. A host without IPv6 has no second table.
+	v4, _ := fs.NetTCP()  //nolint:staticcheck // deprecated in favor of netlink
+	v6, _ := fs.NetTCP6() //nolint:staticcheck // deprecated in favor of netlink
 	for _, socket := range append(v4, v6...) {
 		at := &net.TCPAddr{IP: socket.LocalAddr, Port: int(socket.LocalPort)}
 		if socket.St != tcpListen || !overlap(addr, at) {

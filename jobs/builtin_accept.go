@@ -105,7 +105,8 @@ func (c call) acceptable(tx store.Tx, cluster, id string) (b runs.Backup, err er
 	})
 	// Retention follows, which a freeze may forbid.
 	frozen, err := c.frozen(tx, runs.Run{By: c.By, Effect: als.Change, Request: als.Request{Operation: "backups prune", Cluster: cluster}})
-	why, next := "", als.Advise("To see the backups, type %s", als.Typed("backups @"+cluster))
+	var why string
+	next := als.Advise("To see the backups, type %s", als.Typed("backups @"+cluster))
 	switch {
 	case err != nil:
 		return b, err
