@@ -98,8 +98,10 @@ func (g missGroup) sentence(p Plan) string {
 		return "Not all data has arrived at the new place (" + strings.Fields(found)[0] + " of " + g.Want.Value + ")"
 	case kind == factOld:
 		return "The old place is no link to the new one, and holds " + found
+	case acts[kind] != "" && found == commandFailed:
+		return acts[kind] + " didn't finish"
 	case acts[kind] != "":
-		return acts[kind] + map[bool]string{true: " didn't finish", false: " didn't happen"}[found == commandFailed]
+		return acts[kind] + " didn't happen"
 	}
 	return capitalized(g.String())
 }
@@ -108,8 +110,14 @@ func (g missGroup) sentence(p Plan) string {
 var acts = map[string]string{dataImport: "The import", opReinstallName: "The reinstall", factFetched: "The update of the patch list"}
 
 func wantedVersion(w state.Want) string {
-	return map[state.Relation]string{state.Above: "a newer version", state.Below: "an older version"}[w.Relation] +
-		map[bool]string{true: w.Value}[w.Relation != state.Above && w.Relation != state.Below]
+	switch w.Relation {
+	case state.Above:
+		return "a newer version"
+	case state.Below:
+		return "an older version"
+	default:
+		return w.Value
+	}
 }
 
 // unknown says what nobody can tell.
@@ -123,8 +131,10 @@ func (g missGroup) unknown(p Plan) string {
 		return "It is unknown whether " + upToThree(g.rolesOf(p)) + " restarted" + g.on()
 	case acts[kind] != "":
 		return "It is unknown whether " + lowered(acts[kind]) + " worked"
-	case kind == factVersion, kind == factRoles:
-		return "The " + kind + g.on() + map[bool]string{true: " are", false: " is"}[kind == factRoles] + " unknown"
+	case kind == factVersion:
+		return "The " + kind + g.on() + " is unknown"
+	case kind == factRoles:
+		return "The " + kind + g.on() + " are unknown"
 	}
 	return capitalized(cmp.Or(g.names[0], g.Want.Subject.Kind)) + " is unknown"
 }
@@ -188,8 +198,10 @@ func (g missGroup) ofRoleList(p Plan) string {
 	if lacking := without(wanted, has); len(lacking) > 0 {
 		return upToThree(g.nodes) + " doesn't have the role " + upToThree(lacking)
 	}
-	still := map[bool]string{true: " still"}[p.Operation == opRoleRemoveName]
-	return upToThree(g.nodes) + still + " has the role " + upToThree(without(has, wanted))
+	if p.Operation == opRoleRemoveName {
+		return upToThree(g.nodes) + " still has the role " + upToThree(without(has, wanted))
+	}
+	return upToThree(g.nodes) + " has the role " + upToThree(without(has, wanted))
 }
 
 // told says what is wrong with each group, and leaves out those that another one explains. cause is why the first unknown

@@ -53,7 +53,7 @@ var opBackupsVerify = Operation{
 // verifiable returns the backup that a request names, and the copy to read; nil
 // is the archive on its node.
 func verifiable(r Request, c Cluster) (backups.Archive, *backups.Copy, error) {
-	if r.Arg(0) == latest { // as earlier versions stored it
+	if r.Arg(0) == latest { // Earlier versions stored the word, not the ID.
 		id, err := latestBackup(r, c, false)
 		if err != nil {
 			return backups.Archive{}, nil, err

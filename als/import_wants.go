@@ -58,7 +58,7 @@ func importEnding(r Request, c Cluster, p Plan, rs Results, _ state.State) endin
 		unread = ""
 	case res.Cut:
 		unread = "alsbot reads only the last 1 MiB"
-	case err == nil && len(in.Done)+len(in.Redeployed) == 0: // as with an archive without data
+	case err == nil && len(in.Done)+len(in.Redeployed) == 0: // An archive without data prints no parts.
 		unread = "kato named nothing that it imported"
 	}
 	end := ending{done: "Imported", more: " All roles are running.", report: importReport(r, p, in), again: importAgain(r, said, in),

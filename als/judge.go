@@ -14,10 +14,10 @@ import (
 
 // ending is what an operation knows of a run beyond the common reading of the cluster. It is data for the verdict.
 type ending struct {
-	facts   state.State     // that only the operation can tell; they take the place of the reading's
-	wants   []state.Want    // that only the steps could tell
+	facts   state.State     // facts that only the operation can tell; they replace the reading's
+	wants   []state.Want    // wants that were unknown until the steps had run
 	moot    []state.Subject // wants that say nothing, since another miss explains them or their subject is harmless
-	besides []state.Change  // that nobody asked for, and that no two readings show
+	besides []state.Change  // changes that nobody asked for, and that no two readings show
 	idle    bool            // kato said that there was nothing to do
 
 	done   string // what has worked if all is as wanted, without a full stop
@@ -189,8 +189,10 @@ func failureOf(p Plan, rs Results, found state.Verdict, end ending, step Finding
 	if end.halted == "" && onlyRoles(found.Misses) && !onlyRoles(state.State{}.Misses(p.Wants)) { // The rest has worked.
 		a.touched = append(a.touched, capitalized(end.done))
 	}
-	if len(untouched) > 0 {
-		a.touched = append(a.touched, upToThree(untouched)+map[bool]string{true: " wasn't", false: " weren't"}[len(untouched) == 1]+" touched")
+	if len(untouched) == 1 {
+		a.touched = append(a.touched, untouched[0]+" wasn't touched")
+	} else if len(untouched) > 1 {
+		a.touched = append(a.touched, upToThree(untouched)+" weren't touched")
 	}
 	a.touched = append(a.touched, end.touched)
 	if end.halted == "" {

@@ -21,7 +21,7 @@ type logPlace struct {
 const (
 	rankFallen = iota
 	rankStopped
-	rankRunning // or nobody knows
+	rankRunning // The role runs, or its state is unknown.
 	rankSilent
 )
 

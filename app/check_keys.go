@@ -63,7 +63,7 @@ func canOpenKey(path string) error {
 	f, err := os.Open(path)
 	file := shellescape.Quote(path)
 	create, give, who := "ssh-keygen -t ecdsa -N '' -f "+file, "chown "+serviceUser+" "+file, "the user who runs alsbot"
-	if asService() { // it can't write to /etc/alsbot
+	if asService() { // The service can't write to /etc/alsbot.
 		create, who = create+" && "+give, "root"
 	}
 	switch {

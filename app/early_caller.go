@@ -18,7 +18,7 @@ type caller int
 const (
 	otherCaller    caller = iota // a command line that says its version, or a program such as curl
 	novemberCaller               // the command line of 2026-11-24
-	decemberCaller               // that of 2026-12-23 or 2026-12-24
+	decemberCaller               // the command line of 2026-12-23 or 2026-12-24
 )
 
 // callerOf tells the early command lines apart. They send identical requests, and some answers can't be put into a form that

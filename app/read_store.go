@@ -41,7 +41,7 @@ func OpenToRead(ctx context.Context, cfg *config.Config) (_ store.Store, copied 
 	}
 	temporary, err := openTemporary(func(w io.Writer) error { return errors.Join(st.Snapshot(ctx, w), st.Close()) })
 	if err != nil {
-		_ = st.Close() // it is still open if the copy failed early; a second Close does nothing
+		_ = st.Close() // The store is still open if the copy failed early. A second Close does nothing.
 	}
 	return temporary, true, err
 }

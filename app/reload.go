@@ -85,7 +85,7 @@ func (r *Reloader) TakeUpSecrets(ctx context.Context, cfg *config.Config) {
 			done = now
 			if edited, err := r.changed(cfg); err == nil && edited {
 				r.Log.Warn("the file of a secret has changed, and so has the config: to use both, run `alsbot reload`")
-			} else if err := r.Reload(); err == nil { // which says what is wrong
+			} else if err := r.Reload(); err == nil { // Reload logs what is wrong.
 				return
 			} else if errors.As(err, new(etcdError)) {
 				done = 0 // etcd may be back, or know the new password, at the next look

@@ -56,7 +56,7 @@ type keySurvey struct {
 	exec         *executor.Executor
 	each         func(executor.HostKeyOf)
 	lines, names []string // of each unknown key: for known_hosts, and for the audit log
-	next         string   // which hosts can be asked once those keys are trusted
+	next         string   // the hosts that can be asked once those keys are trusted
 }
 
 // cluster asks the bastions in their order, then the nodes, as far as trusted hosts lead.

@@ -95,7 +95,7 @@ func spellings(char string) string {
 	case '\'':
 		ways = append(ways, "&apos;", `''`, `'\\''`, `'"'"'`)
 	}
-	slices.SortFunc(ways, longestFirst) // so that the mask covers all of an escape at the end of a secret
+	slices.SortFunc(ways, longestFirst) // The mask has to cover all of an escape at the end of a secret.
 	inURL := ""
 	for _, c := range []byte(char) {
 		inURL += fmt.Sprintf("%%%02x", c)

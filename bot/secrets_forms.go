@@ -30,7 +30,7 @@ func maskPatterns(text string) string {
 // pattern is a form that secrets have on one line; its two groups stay before and after the mask. It is
 // tried only on lines that have a marker: that keeps long output cheap.
 type pattern struct {
-	markers []string // as markable writes them
+	markers []string // in the form that markable writes
 	re      func() *regexp.Regexp
 }
 

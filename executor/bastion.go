@@ -75,7 +75,7 @@ func (p *pool) open(ctx context.Context, ep endpoint) (net.Conn, error) {
 		switch {
 		case err == nil:
 			return nc, nil
-		case warm && !c.alive(): // it had died unnoticed
+		case warm && !c.alive(): // The connection had died unnoticed.
 		default:
 			return nil, dialError(ep.Addr, login, err)
 		}

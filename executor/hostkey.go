@@ -94,7 +94,7 @@ func (k knownHosts) checkCertificate(addr string, cert *ssh.Certificate) error {
 	}
 	host, _, _ := net.SplitHostPort(addr)
 	if !slices.Contains(cert.ValidPrincipals, host) {
-		host = strings.ToLower(host) // as ssh does
+		host = strings.ToLower(host) // ssh compares host names in lower case.
 	}
 	if len(cert.ValidPrincipals) > 0 && !slices.Contains(cert.ValidPrincipals, host) {
 		return refuse(fmt.Sprintf("is for %s, not for %s", principals(cert), host), errCertificate).

@@ -170,7 +170,7 @@ func (p policy) route(tx store.Tx, r *runs.Run) error {
 		r.State = runs.Succeeded
 		r.Next = r.Plan.Next
 		v := heed(als.Verdict{Outcome: als.Succeeded, Summary: "Nothing to do: " + r.Plan.Nothing, Whole: true, Next: r.Plan.Next}, *r.Plan)
-		v.Data.Maintenance = map[string]string{"maintenance on": "on", "maintenance off": "off"}[r.Request.Operation] // as the checks found it
+		v.Data.Maintenance = map[string]string{"maintenance on": "on", "maintenance off": "off"}[r.Request.Operation] // The checks found this mode.
 		if later {
 			v.Concern, v.Summary = true, v.Summary+". Nothing will start later, either."
 		}

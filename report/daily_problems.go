@@ -118,7 +118,7 @@ func (d Daily) events() (said []string) {
 	if n := ended["failed"]; n > 0 {
 		said = append(said, als.Count(n, "run")+" failed")
 	}
-	if n := ended["lost"] + ended["unconfirmed"]; n > 0 { // it may have worked
+	if n := ended["lost"] + ended["unconfirmed"]; n > 0 { // Such a run may have worked.
 		said = append(said, als.Count(n, "run")+" not confirmed")
 	}
 	if n := d.Slots.Missed; n > 0 {

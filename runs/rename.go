@@ -160,7 +160,7 @@ func renameBackups(tx store.Tx, from, to string) error {
 	return UpdateBackups(tx, to, func(b Backup) (Backup, bool) {
 		old := b.Cluster == from
 		if old {
-			b.Cluster, b.Former = to, cmp.Or(b.Former, from) // which the archive's name has in it
+			b.Cluster, b.Former = to, cmp.Or(b.Former, from) // The archive's name keeps the former name.
 		}
 		return b, old
 	})

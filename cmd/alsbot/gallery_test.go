@@ -38,8 +38,8 @@ type exhibit struct {
 	// work is the command of kato, or with tool of the node, that fails, lies or hangs; "" if it has none.
 	work string
 	tool bool
-	node string // that becomes unreachable; "" if the change needs only the core
-	role string // that stays down; "" if the change starts none
+	node string // the node that becomes unreachable; "" if the change needs only the core
+	role string // the role that stays down; "" if the change starts none
 }
 
 func exhibits() []exhibit {
