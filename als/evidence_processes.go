@@ -66,7 +66,12 @@ func (c Cluster) supervised(rs Results, id stepID, ip string) (processes []strin
 
 // noteProcesses notes the processes of the nodes whose roles a plan restarts, and has them listed again afterwards.
 func noteProcesses(p *Plan, c Cluster, rs Results) {
+	asked := map[string]bool{}
 	for _, on := range p.Roles {
+		if asked[on.Node] {
+			continue
+		}
+		asked[on.Node] = true
 		subject := state.Subject{Kind: factProcesses, Node: on.Node}
 		if processes, known := c.supervised(rs, probeSupervised, on.Node); known && p.Before[subject].Value == "" {
 			p.Before[subject] = state.Fact{Value: orNoneText(strings.Join(processes, " "))}

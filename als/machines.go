@@ -30,8 +30,8 @@ func (c Cluster) machine(name string) string {
 			return n.IP
 		}
 	}
-	if core := c.CoreIP(); kato.IsLoopback(name) && core != Core {
-		return core
+	if kato.IsLoopback(name) && c.CoreIP() != Core {
+		return c.CoreIP()
 	}
 	return name
 }

@@ -40,23 +40,23 @@ func TestMoreThanARecordHoldsEndsInWords(t *testing.T) {
 // crowd makes kato tell of 400 nodes with 50 roles each.
 func crowd(t *testing.T, h *enginetest.Rig) {
 	t.Helper()
-	list, status := "", ""
+	var list, status []byte
 	for n := range 400 {
 		ip := fmt.Sprintf("10.1.%d.%d", n/250, n%250)
-		list += ip + " base"
-		status += "Node " + ip + "\n  base RUNNING\n"
+		list = fmt.Appendf(list, "%s base", ip)
+		status = fmt.Appendf(status, "Node %s\n  base RUNNING\n", ip)
 		for r := range 50 {
 			role := fmt.Sprintf("a-role-with-a-name-%02d", r)
-			list += " " + role
-			status += "  " + role + " RUNNING\n"
+			list = fmt.Appendf(list, " %s", role)
+			status = fmt.Appendf(status, "  %s RUNNING\n", role)
 		}
-		list += "\n"
+		list = append(list, '\n')
 	}
 	home := h.Cluster.Home(h.Cluster.Core)
 	kato := filepath.Join(home, "bin", "kato")
 	script := "#!/bin/sh\ncase \"$*\" in 'node list') exec cat " + home + "/list ;; status) exec cat " + home + "/status ;; esac\nexec " + kato + ".sim \"$@\"\n"
 	if err := errors.Join(os.Rename(kato, kato+".sim"), os.WriteFile(kato, []byte(script), 0o755),
-		os.WriteFile(filepath.Join(home, "list"), []byte(list), 0o600), os.WriteFile(filepath.Join(home, "status"), []byte(status), 0o600)); err != nil {
+		os.WriteFile(filepath.Join(home, "list"), list, 0o600), os.WriteFile(filepath.Join(home, "status"), status, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 }
