@@ -121,7 +121,7 @@ func (c clusterHealth) lines(card *card) (lines [][]part) {
 		lines = append(lines, []part{card.say(fmt.Sprintf("and %d more", more) + seeDaily)})
 	}
 	for _, doubt := range c.health.Doubts() {
-		add("❔", doubt)
+		add("❓", doubt)
 	}
 	if c.health.State() == report.Good {
 		lines = [][]part{{card.say("✅ "), card.bold("@" + c.Name)}}
