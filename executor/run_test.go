@@ -298,8 +298,9 @@ func TestRunBoundsMemoryForLargeOutput(t *testing.T) {
 	s.handle = func(_ *server, line string, ch ssh.Channel) (int, bool) {
 		const size = 200 << 20
 		_, _ = ch.Write([]byte(withNonce(line, fmt.Sprintf("ALSB1 NONCE state=finished rc=0 size=%d off=0 len=%[1]d\n", size))))
+		piece := make([]byte, 1<<20)
 		for range size >> 20 {
-			_, _ = ch.Write(make([]byte, 1<<20))
+			_, _ = ch.Write(piece)
 		}
 		_, _ = ch.Write([]byte(withNonce(line, "ALSB1 NONCE end sum=-\n")))
 		return 0, true
@@ -310,7 +311,7 @@ func TestRunBoundsMemoryForLargeOutput(t *testing.T) {
 	if err != nil || exit.Size != 200<<20 || n != 200<<20 {
 		t.Fatal(exit, err, n)
 	}
-	if grown := rss(t) - before; grown > 64<<20 {
+	if grown := rss(t) - before; grown > 128<<20 { // Keeping the output would take 200 MiB. The race detector alone takes up to 70.
 		t.Errorf("%d MiB more", grown>>20)
 	}
 }
