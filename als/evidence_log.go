@@ -27,7 +27,7 @@ var (
 // logProbe returns the probe of the end of the log on the node where kato will run.
 func logProbe(node string) Step {
 	probe := probeLog.probe(node, script(katoLogScript, "alsbot-kato-log")).tolerated()
-	probe.Last = true
+	probe.Last, probe.VeryLast = true, true
 	return probe
 }
 

@@ -42,7 +42,7 @@ func (c Cluster) supervisedProbes(roles []string, node string) (probes []Step) {
 		has := len(roles) == 0 || slices.ContainsFunc(roles, func(role string) bool { return slices.Contains(n.Roles, role) })
 		if node == n.IP || node == "" && has {
 			probe := c.supervisedProbe(probeSupervised, n.IP)
-			probe.Last = true
+			probe.Last, probe.VeryLast = true, true
 			probes = append(probes, probe)
 		}
 	}

@@ -41,6 +41,9 @@ type Step struct {
 	// Last marks a check that runs when all others of its list have ended, so
 	// that its answer is as new as it can be: others may take hours.
 	Last bool `json:"last,omitempty"`
+	// VeryLast makes a probe that is Last wait for the others that are. The best evidence has to be the newest: what somebody
+	// does by hand while kato lists its history would otherwise count as the work of the step.
+	VeryLast bool `json:"very_last,omitempty"`
 	// Save stores what the step prints as a file on the alsbot host. The step's
 	// recorded output is then what became of the file, as key=value lines.
 	Save *Save `json:"save,omitempty"`

@@ -61,7 +61,9 @@ func (p *Prober) Probe(ctx context.Context, cluster als.Cluster, steps []als.Ste
 		return results, err
 	}
 	second := p.secondSources(ctx, cluster, steps, results)
-	err = read(func(s als.Step) bool { return s.Last })
+	if err = read(func(s als.Step) bool { return s.Last && !s.VeryLast }); err == nil {
+		err = read(func(s als.Step) bool { return s.Last && s.VeryLast })
+	}
 	return append(results, second...), err
 }
 
