@@ -58,6 +58,7 @@ type Options struct {
 	Store     store.Store
 	Ledger    *runs.Ledger // nil is one on Store, without hooks
 	Executor  *executor.Executor
+	Runner    executor.Runner // if set, it takes the place of Executor
 	Directory Directory
 	Log       *slog.Logger
 	Version   string // of this alsbot
@@ -70,6 +71,9 @@ type Options struct {
 func New(o Options) (*Engine, error) {
 	if o.Ledger == nil {
 		o.Ledger = runs.NewLedger(o.Store)
+	}
+	if o.Runner == nil {
+		o.Runner = o.Executor
 	}
 	all, bad := Commands(o.Config)
 	if len(bad) > 0 {
@@ -84,15 +88,15 @@ func New(o Options) (*Engine, error) {
 	if e.ended == nil {
 		e.ended = func(context.Context, runs.Run) {}
 	}
-	prober := NewProber(o.Config, o.Executor)
+	prober := NewProberOn(o.Config, o.Runner)
 	prober.contacts = &contacts{cfg: o.Config, st: o.Store, log: o.Log}
 	shared := parts{cfg: o.Config, st: o.Store, ledger: o.Ledger, log: o.Log, all: all, kick: e.Kick}
 	e.planner = &planner{parts: shared, prober: prober, rights: e.rights, version: o.Version}
 	recheck := &rechecker{parts: shared, policy: e.policy, rights: e.rights, planner: e.planner}
 	e.outputs = &outputs{st: o.Store, ledger: o.Ledger}
-	e.courier = courier{shared, o.Executor, prober}
+	e.courier = courier{shared, o.Runner, prober}
 	e.monitoring = &monitoring{cfg: o.Config, st: o.Store}
-	e.worker = &worker{parts: shared, exec: o.Executor, prober: prober, outputs: e.outputs, recheck: recheck, courier: e.courier,
+	e.worker = &worker{parts: shared, exec: o.Runner, prober: prober, outputs: e.outputs, recheck: recheck, courier: e.courier,
 		moved: make(chan string, 256)}
 	e.turns = &turns{parts: shared, policy: e.policy, recheck: recheck, signal: e.worker.signal}
 	e.approver = &approver{parts: shared, policy: e.policy, rights: e.rights, recheck: recheck}

@@ -23,12 +23,15 @@ const (
 // Prober runs read-only steps on the nodes of the config's clusters.
 type Prober struct {
 	cfg      *config.Config
-	exec     *executor.Executor
+	exec     executor.Runner
 	contacts *contacts // nil if there is no store
 }
 
 // NewProber returns a Prober that records nothing. Engine.Prober returns one that records contact with the cores.
-func NewProber(cfg *config.Config, exec *executor.Executor) *Prober {
+func NewProber(cfg *config.Config, exec *executor.Executor) *Prober { return NewProberOn(cfg, exec) }
+
+// NewProberOn is NewProber for any Runner.
+func NewProberOn(cfg *config.Config, exec executor.Runner) *Prober {
 	return &Prober{cfg: cfg, exec: exec}
 }
 

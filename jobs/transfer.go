@@ -23,7 +23,7 @@ import (
 // courier carries files: archives between nodes and their copies, and what a run has made to its requester.
 type courier struct {
 	parts
-	exec   *executor.Executor
+	exec   executor.Runner
 	prober *Prober
 }
 
@@ -92,7 +92,7 @@ func (e *exitError) Is(target error) bool {
 }
 
 // fromNode reads a file on its node. The argv gets the number of the first byte as one more word.
-func fromNode(x *executor.Executor, t executor.Target, argv []string) source {
+func fromNode(x executor.Runner, t executor.Target, argv []string) source {
 	return func(ctx context.Context, offset int64, to io.Writer) error {
 		status, err := x.Exec(ctx, t, append(argv[:len(argv):len(argv)], strconv.FormatInt(offset+1, 10)), to)
 		if err == nil && status != 0 {

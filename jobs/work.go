@@ -15,7 +15,7 @@ import (
 // worker runs the steps of runs on their nodes and judges the result.
 type worker struct {
 	parts
-	exec    *executor.Executor
+	exec    executor.Runner
 	prober  *Prober
 	outputs *outputs
 	recheck *rechecker

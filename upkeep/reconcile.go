@@ -52,7 +52,7 @@ type NodeCommand struct {
 type reconciler struct {
 	cfg    *config.Config
 	st     store.Store
-	exec   *executor.Executor
+	exec   executor.Runner
 	prober *jobs.Prober
 }
 

@@ -24,7 +24,7 @@ type Upkeep struct {
 	cfg    *config.Config
 	st     store.Store
 	ledger *runs.Ledger
-	exec   *executor.Executor
+	exec   executor.Runner
 	engine *jobs.Engine
 	prober *jobs.Prober
 	log    *slog.Logger
@@ -37,19 +37,23 @@ type Options struct {
 	Store    store.Store
 	Ledger   *runs.Ledger // made with Hooks
 	Executor *executor.Executor
-	Engine   *jobs.Engine // whose Ended calls Upkeep.Ended
+	Runner   executor.Runner // if set, it takes the place of Executor
+	Engine   *jobs.Engine    // whose Ended calls Upkeep.Ended
 	Log      *slog.Logger
 }
 
 // New returns an Upkeep that has not started anything.
 func New(o Options) *Upkeep {
-	prober := jobs.NewProber(o.Config, o.Executor)
+	if o.Runner == nil {
+		o.Runner = o.Executor
+	}
+	prober := jobs.NewProberOn(o.Config, o.Runner)
 	if o.Engine != nil {
 		prober = o.Engine.Prober()
 	}
 	return &Upkeep{
-		reconciler: reconciler{o.Config, o.Store, o.Executor, prober},
-		cfg:        o.Config, st: o.Store, ledger: o.Ledger, exec: o.Executor, engine: o.Engine,
+		reconciler: reconciler{o.Config, o.Store, o.Runner, prober},
+		cfg:        o.Config, st: o.Store, ledger: o.Ledger, exec: o.Runner, engine: o.Engine,
 		prober: prober, log: o.Log, logged: logOnce{said: map[string]string{}},
 	}
 }
