@@ -17,6 +17,10 @@ import (
 	"alsbot/runs"
 )
 
+func homeWithSchedule(command string) jobs.Home {
+	return jobs.Home{Coming: []report.Event{{At: time.Now(), Schedule: "nightly"}}, Schedules: []jobs.NextRun{{Name: "nightly", Command: command}}}
+}
+
 // A Home tab can stay open for days. Run now means the command that stands beside it, not
 // what the config has under the schedule's name by now.
 func TestRunNowRunsWhatHomeShows(t *testing.T) {
@@ -26,7 +30,7 @@ func TestRunNowRunsWhatHomeShows(t *testing.T) {
 		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Command: "maintenance on"}}
 	})
 	for i, command := range []string{"export cluster @prod", "maintenance on @prod"} {
-		raw, err := json.Marshal(bot.HomeView(jobs.Home{Schedules: []jobs.NextRun{{Name: "nightly", Command: command, Next: time.Now()}}}))
+		raw, err := json.Marshal(bot.HomeView(homeWithSchedule(command)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -89,7 +93,7 @@ func TestARequestThatIsGoneIsNoUnknownButton(t *testing.T) {
 // On a bad day the clusters have much to say. What follows them still stands beside its buttons.
 func TestHomeHasNoButtonsWithoutWords(t *testing.T) {
 	t.Parallel()
-	h := jobs.Home{Schedules: []jobs.NextRun{{Name: "nightly", Command: "restart router @prod", Next: time.Now()}}}
+	h := homeWithSchedule("restart router @prod")
 	for i := range 12 {
 		w := report.Cluster{Name: fmt.Sprintf("cluster-%02d", i)}
 		for range 7 {

@@ -315,7 +315,7 @@ const (
 	headWaiting       = "Waiting for approval"
 	headRunning       = "Running now"
 	headClusters      = "Clusters"
-	headSchedules     = "Schedules"
+	headComing        = "Coming up"
 	headRuns          = "Your last runs"
 	buttonRunAgain    = "Run again"
 	buttonShowPlan    = "Show the plan"

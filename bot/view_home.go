@@ -43,9 +43,10 @@ func homeView(c cleaner, h jobs.Home) slack.HomeTabViewRequest {
 	card.most, card.left = homeBlocks-1, homeText // the last block says of when the page is
 	card.add(slack.NewActionBlock("do", button(actionForm, noRun, formTitle, true)))
 	homeWaiting(card, h.Waiting)
-	homeRunning(card, h.Running)
+	running := slices.DeleteFunc(slices.Clone(h.Running), func(r runs.Run) bool { return r.State == runs.Queued })
+	homeRunning(card, running)
 	homeClustersOn(card, h)
-	homeSchedulesOn(card, h)
+	homeComing(card, h, max(homeRequests-len(running), 0))
 	if len(h.Mine) > 0 {
 		card.header(headRuns)
 		for _, r := range h.Mine {
@@ -120,29 +121,6 @@ func homeRunning(card *card, running []runs.Run) {
 		card.add(slack.NewActionBlock("run-"+r.ID, cancelButton(r)))
 	}
 	andMore(card, len(running)-homeRequests, "run", seeRuns)
-}
-
-func homeSchedulesOn(card *card, h jobs.Home) {
-	next := h.Schedules
-	if len(next) == 0 {
-		return
-	}
-	card.header(headSchedules)
-	for _, s := range next[:min(len(next), homeSchedules)] {
-		when, stop := []part{card.say(", next "), date(s.Next)}, button(actionPause, noRun+" "+s.Name, buttonPause, false)
-		if s.Paused {
-			when, stop = []part{card.say(", paused")}, button(actionContinue, noRun+" "+s.Name, buttonResume, false)
-		}
-		card.line(append([]part{card.bold(s.Name), card.say(": "), card.code(shorten(s.Command, maxDigest))}, when...)...)
-		if s.Cluster == "" || slices.Contains(h.Roles[s.Cluster], jobs.Operator) {
-			buttons := []slack.BlockElement{button(actionRunNow, noRun+" "+s.Name+" "+commandDigest(s.Command), buttonRunSchedule, false), stop}
-			if outOfContact(h, s.Cluster) {
-				buttons = buttons[1:]
-			}
-			card.add(slack.NewActionBlock("schedule-"+s.Name, buttons...))
-		}
-	}
-	andMore(card, len(next)-homeSchedules, "schedule", seeSchedules)
 }
 
 // reviewView shows a request as its card does, with its buttons, in a modal.

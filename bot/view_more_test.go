@@ -63,7 +63,12 @@ func TestViewsGolden(t *testing.T) {
 	waits := run(runs.Awaiting, nil)
 	home := jobs.Home{
 		Waiting: []jobs.Request{{Run: waits, Approval: runs.Approval{Run: waits.ID, Digest: waits.Digest, Expires: at(61)}, May: true}},
-		Running: []runs.Run{run(runs.Running, func(r *runs.Run) { r.Started = at(1) })},
+		Running: []runs.Run{run(runs.Running, func(r *runs.Run) { r.Started = at(1) }), run(runs.Queued, func(r *runs.Run) { r.ID = "b7q4k2m9xw" })},
+		Coming: []report.Event{
+			{At: at(60), What: "restart dea @prod", Run: "b7q4k2m9xw"},
+			{At: at(90), Schedule: "nightly-backup", Skipped: "@prod is frozen until Mon 2026-11-23 08:00 UTC by @ann: `audit`", Resumes: at(1530)},
+			{At: at(120), Schedule: "patch-check", Paused: true, Skipped: "paused by @ann"},
+		},
 		Clusters: []report.Cluster{{Name: "prod", Lost: []string{"a7q4k2m9xw"}, Backup: &runs.Backup{At: at(0).Add(-5 * time.Hour)},
 			Roles: &report.Reading{At: at(0), Summary: "All 15 roles on 4 nodes are running"}}},
 		Schedules: []jobs.NextRun{{Name: "nightly-backup", Command: "export cluster", Next: at(90)}, {Name: "patch-check", Command: "patch status", Paused: true}},
@@ -99,6 +104,7 @@ func TestHomeIsNotTheWholeList(t *testing.T) {
 	for i := range 20 {
 		h.Running[i] = run(runs.Queued, func(r *runs.Run) { r.ID = strings.Repeat("a", i+1) })
 		h.Schedules[i].Name = strings.Repeat("a", i+1)
+		h.Coming = append(h.Coming, report.Event{Run: h.Running[i].ID}, report.Event{Schedule: h.Schedules[i].Name})
 	}
 	raw, err := json.Marshal(bot.HomeView(h))
 	for _, want := range []string{"and 12 more runs", "and 10 more schedules"} {

@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"alsbot/als"
+	"alsbot/als/when"
+	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -26,16 +28,14 @@ func (c call) listApprovals(ctx context.Context) (Answer, error) {
 		return Answer{}, err
 	}
 	t := newTable("RUN", "APPROVED", "EXPIRES", "BY", "COMMAND")
-	n, later := 0, ""
+	n := 0
+	var coming []report.Event
 	var channels []string
 	err = c.st.View(ctx, func(tx store.Tx) error {
-		return runs.EachActive(tx, func(s runs.State) bool { return s == runs.Awaiting || s == runs.Queued }, func(r runs.Run) error {
-			if r.State == runs.Queued && !r.At.IsZero() && seen.has(r.Request.Cluster) {
-				frozen, err := c.frozen(tx, r)
-				will := map[bool]string{true: "Will start", false: "Frozen, won't start"}[frozen == ""]
-				later += fmt.Sprintf("%s: `%s`, by %s. To withdraw it, type `cancel %s`.\n", will, r.Brief(), r.By.Name(), r.ID)
-				return err
-			}
+		if coming, err = c.coming(tx, seen.has); err != nil {
+			return err
+		}
+		return runs.EachActive(tx, func(s runs.State) bool { return s == runs.Awaiting }, func(r runs.Run) error {
 			a, ok, err := runs.GetApproval(tx, r.ID)
 			if err != nil || !ok || a.State != runs.ApprovalWaiting || !seen.has(r.Request.Cluster) {
 				return err
@@ -48,7 +48,11 @@ func (c call) listApprovals(ctx context.Context) (Answer, error) {
 			return nil
 		})
 	})
+	later := waitingRuns(coming)
 	if n == 0 {
+		if later != "" {
+			later += "To withdraw one, type `cancel ID`.\n"
+		}
 		return Answer{Text: later + "Nothing is waiting for approval on " + c.scope(seen,
 			c.req.Cluster) + ". To see the last runs, type `runs`."}, err
 	}
@@ -60,6 +64,26 @@ func (c call) listApprovals(ctx context.Context) (Answer, error) {
 	ans := t.answer(text)
 	ans.Channels = channels
 	return ans, err
+}
+
+// waitingRuns returns a line for each run in a list of what is coming.
+func waitingRuns(coming []report.Event) string {
+	var b strings.Builder
+	reasons := report.Reasons{}
+	for _, e := range coming {
+		if e.Run == "" {
+			continue
+		}
+		will, at, why := "Will start", when.Full(e.At.UTC()), ""
+		if e.InQueue {
+			at = "in the queue"
+		}
+		if e.Skipped != "" {
+			will, why = "Won't start", ": "+reasons.Of(e)
+		}
+		fmt.Fprintf(&b, "%s: `%s`, %s (%s, run %s)%s\n", will, e.What, at, e.By, e.Run, why)
+	}
+	return b.String()
 }
 
 // approvalsChannel returns the channel in which a run's approval request is, or will be.

@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/als/when"
 	"alsbot/config"
+	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -55,27 +57,14 @@ func (c call) listSchedules(ctx context.Context) (Answer, error) {
 		return Answer{}, err
 	}
 	t := newTable("SCHEDULE", "CRON", "NEXT", "LAST", "COMMAND")
-	n := 0
+	var coming []report.Event
 	var todo []string // what did not run the last time
 	err = c.st.View(ctx, func(tx store.Tx) error {
-		for _, s := range c.cfg.Schedules {
-			if !c.rights.shows(seen, s.Cluster) {
-				continue
-			}
-			n++
-			next, last, complaint, err := c.scheduleState(tx, s)
-			if err != nil {
-				return err
-			}
-			if complaint != "" {
-				todo = append(todo, complaint)
-			}
-			t.row(s.Name, s.Cron+" "+s.Timezone, next, last, CommandOf(s))
+		if coming, err = c.coming(tx, c.rights.showing(seen)); err != nil {
+			return err
 		}
-		coming, err := nextRuns(tx, c.rights, seen)
-		if len(coming) > 0 && !coming[0].Paused {
-			todo = slices.Insert(todo, 0, "Next: "+coming[0].Name+", "+coming[0].Next.Format("Mon "+slotTime)+".")
-		}
+		coming = slices.DeleteFunc(coming, func(e report.Event) bool { return e.Schedule == "" })
+		todo, err = c.scheduleRows(tx, t, coming)
 		return err
 	})
 	for _, s := range c.cfg.Broken {
@@ -83,38 +72,78 @@ func (c call) listSchedules(ctx context.Context) (Answer, error) {
 			todo = append(todo, s.Says())
 		}
 	}
-	if n+len(todo) == 0 {
+	if len(coming)+len(todo) == 0 {
 		return Answer{Text: "No schedules are configured for " + c.scope(seen,
 			c.req.Cluster) + ". To add one, edit `schedules:` in alsbot's config."}, err
 	}
-	return t.answer(strings.Join(todo, "\n")), err
+	return t.answer(strings.Join(slices.Concat(nextSchedule(coming), todo, skippedSchedules(coming)), "\n")), err
 }
 
-// scheduleState says in words when a schedule runs next, what its last slot, or a later run by
-// hand, became and, unless that ran or the schedule is paused, what to do about it.
-func (b *builtins) scheduleState(tx store.Tx, s config.Schedule) (next, last, complaint string, err error) {
-	st, _, err := runs.Schedules.Get(tx, s.Name)
-	if err != nil {
-		return "", "", "", err
+// scheduleRows adds a row for each coming schedule to a table. It returns what to do about those that didn't run the last time.
+func (b *builtins) scheduleRows(tx store.Tx, t *table, coming []report.Event) (todo []string, err error) {
+	byName := map[string]config.Schedule{}
+	for _, s := range b.cfg.Schedules {
+		byName[s.Name] = s
 	}
-	at, err := parseSlots(s.Cron, s.Timezone)
-	if err != nil {
-		return "", "", "", err
+	for _, e := range coming {
+		s := byName[e.Schedule]
+		last, complaint, err := b.lastTime(tx, s, e.At.Location())
+		if err != nil {
+			return nil, err
+		}
+		if complaint != "" && !e.Paused {
+			todo = append(todo, complaint)
+		}
+		t.row(s.Name, s.Cron+" "+s.Timezone, nextCell(e), last, CommandOf(s))
 	}
-	next, last = at.Next(time.Now()).Format("Mon "+slotTime), "never"
-	if st.Paused != nil {
-		next = "paused by " + st.Paused.By.Name()
+	return todo, nil
+}
+
+// nextCell says when a schedule really runs next, in its own zone.
+func nextCell(e report.Event) string {
+	switch {
+	case e.Paused:
+		return e.Skipped
+	case e.Skipped == "":
+		return e.At.Format("Mon " + slotTime)
+	case e.Resumes.IsZero():
+		return "skipped"
 	}
+	return e.Resumes.Format("Mon " + slotTime)
+}
+
+// nextSchedule returns a line about the first schedule that will run, if there is one. Slack shows a time in UTC in the reader's zone.
+func nextSchedule(coming []report.Event) []string {
+	starting := report.Starting(coming)
+	if len(starting) == 0 {
+		return nil
+	}
+	return []string{"Next: " + starting[0].Schedule + ", " + when.Full(starting[0].At.UTC()) + "."}
+}
+
+// skippedSchedules returns a line for each schedule whose next time will be skipped. The table already shows which are paused.
+func skippedSchedules(coming []report.Event) (lines []string) {
+	reasons := report.Reasons{}
+	for _, e := range coming {
+		if e.Skipped != "" && !e.Paused {
+			lines = append(lines, fmt.Sprintf("Won't start: %s, %s: %s", e.Schedule, when.Full(e.At.UTC()), reasons.Of(e)))
+		}
+	}
+	return lines
+}
+
+// lastTime says in words what became of a schedule's last slot, or of a later run by hand. Unless that ran, complaint says what to do.
+func (b *builtins) lastTime(tx store.Tx, s config.Schedule, zone *time.Location) (last, complaint string, err error) {
 	row, ok, err := runs.LastSlot(tx, s.Name)
 	if err != nil {
-		return next, last, "", err
+		return "", "", err
 	}
 	if r, found, err := b.lastByHand(tx, s, row.At); found || err != nil {
-		return next, fmt.Sprintf("%s %s %s, by %s", r.Asked.In(at.loc).Format(slotTime), strings.ReplaceAll(string(r.State), "_", " "), r.ID,
+		return fmt.Sprintf("%s %s %s, by %s", r.Asked.In(zone).Format(slotTime), strings.ReplaceAll(string(r.State), "_", " "), r.ID,
 			r.By.Name()), "", err
 	}
 	if !ok {
-		return next, last, "", nil
+		return "never", "", nil
 	}
 	became := string(row.Outcome)
 	if row.Run != "" {
@@ -123,11 +152,10 @@ func (b *builtins) scheduleState(tx store.Tx, s config.Schedule) (next, last, co
 			became = strings.ReplaceAll(string(r.State), "_", " ")
 		}
 	}
-	last = fmt.Sprintf("%s %s %s", row.At.In(at.loc).Format(slotTime), became, row.Run)
-	if row.Outcome != runs.SlotRan && st.Paused == nil {
-		complaint = slotComplaint(row, s.Name, at.loc, 0)
+	if row.Outcome != runs.SlotRan {
+		complaint = slotComplaint(row, s.Name, zone, 0)
 	}
-	return next, last, complaint, err
+	return fmt.Sprintf("%s %s %s", row.At.In(zone).Format(slotTime), became, row.Run), complaint, err
 }
 
 // lastByHand returns the last run of a schedule's command that somebody has requested since a time.

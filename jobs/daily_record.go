@@ -16,12 +16,9 @@ import (
 
 // What the daily report takes from the store.
 
-const (
-	comingWithin = 24 * time.Hour
-	// touchedBefore is how long before the day a run may have ended whose commands kato's
-	// history has in it: clocks differ.
-	touchedBefore = time.Hour
-)
+// touchedBefore is how long before the day a run may have ended whose commands kato's
+// history has in it: clocks differ.
+const touchedBefore = time.Hour
 
 // recorded returns the day as far as the store knows it, and the commands that
 // alsbot has sent to each cluster.
@@ -47,17 +44,27 @@ func (rp *reporter) recorded(ctx context.Context, r runs.Run, seen clusters) (d 
 				ours[c.Name] = []report.Ran{{From: lostFrom, To: lostTo}}
 				day.Unread = []string{"alsbot's store was restored, so alsbot can't tell which commands others ran before"}
 			}
-			if wait := c.Opens(to); wait > 0 && wait < comingWithin {
-				d.Coming = append(d.Coming, report.Event{At: to.Add(wait), What: "window of @" + c.Name})
-			}
 			d.Clusters = append(d.Clusters, day)
 		}
 		head, bad := runs.LastEntry(tx)
 		d.Audit = fmt.Sprintf("%d:%s", head.Seq, head.Hash)
-		return errors.Join(err, bad, rp.runsOf(tx, r.ID, &d, ours, covered), rp.slotsOf(ctx, tx, &d, covered))
+		return errors.Join(err, bad, rp.runsOf(tx, r.ID, &d, ours, covered), rp.slotsOf(ctx, tx, &d, covered),
+			rp.comingOf(tx, &d, seen, covered))
 	})
-	slices.SortStableFunc(d.Coming, func(a, b report.Event) int { return a.At.Compare(b.At) })
 	return d, ours, err
+}
+
+// comingOf adds what is coming, without the schedules that are more than a day away, and the windows that open within a day.
+func (rp *reporter) comingOf(tx store.Tx, d *report.Daily, seen clusters, covered func(string) bool) error {
+	events, err := rp.coming(tx, covered)
+	d.Coming = slices.DeleteFunc(events, func(e report.Event) bool { return e.Schedule != "" && e.At.Sub(d.To) > report.ComingWithin })
+	for _, c := range seen {
+		if wait := c.Opens(d.To); wait > 0 && wait < report.ComingWithin {
+			opens := report.Event{At: d.To.Add(wait), What: "window of @" + c.Name, Cluster: c.Name}
+			d.Coming = report.InsertEvent(d.Coming, opens)
+		}
+	}
+	return err
 }
 
 // sharedZone returns the zone that all of some clusters have; nil if they differ.
@@ -107,8 +114,6 @@ func (rp *reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[s
 		switch {
 		case r.State == runs.Awaiting && r.Unsure.IsZero(): // else it is approved
 			d.Waiting = append(d.Waiting, told)
-		case r.State == runs.Queued && r.At.After(d.To):
-			d.Coming = append(d.Coming, report.Event{At: r.At, What: r.Request.Operation + " @" + cluster})
 		case r.Request.Dry:
 		case rp.typedInVain(r):
 		case !r.State.Final() || r.Ended.Before(d.From) || !r.Ended.Before(d.To): // the next report has what ended later
@@ -150,7 +155,7 @@ func latest(a, b time.Time) time.Time {
 	return b
 }
 
-// slotsOf counts what became of the scheduled times, and adds the next ones.
+// slotsOf counts what became of the scheduled times.
 func (rp *reporter) slotsOf(ctx context.Context, tx store.Tx, d *report.Daily, covered func(string) bool) error {
 	for _, s := range rp.cfg.Schedules {
 		if !covered(s.Cluster) {
@@ -163,9 +168,6 @@ func (rp *reporter) slotsOf(ctx context.Context, tx store.Tx, d *report.Daily, c
 		st, ok, err := runs.Schedules.Get(tx, s.Name)
 		if err != nil {
 			return err
-		}
-		if next := at.Next(d.To); st.Paused == nil && next.Sub(d.To) <= comingWithin {
-			d.Coming = append(d.Coming, report.Event{At: next, What: s.Name + ": " + s.Command})
 		}
 		if !ok {
 			continue

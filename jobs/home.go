@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/config"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -16,8 +17,9 @@ import (
 // Home is what concerns one person, from the store alone: no cluster is asked
 // because a page is opened.
 type Home struct {
-	Waiting   []Request // for approval, those that the person may decide about first
-	Running   []runs.Run
+	Waiting   []Request      // for approval, those that the person may decide about first
+	Running   []runs.Run     // the open changes that need no decision, including the queued ones
+	Coming    []report.Event // as Engine.Coming returns it
 	Clusters  []report.Cluster
 	Schedules []NextRun
 	Mine      []runs.Run        // the person's last runs
@@ -64,7 +66,8 @@ func (e *Engine) Home(ctx context.Context, by runs.Principal) (h Home, err error
 		h.Clusters = append(h.Clusters, w)
 	}
 	err = e.planner.st.View(ctx, func(tx store.Tx) error {
-		h.Schedules, err = nextRuns(tx, e.rights, seen)
+		h.Coming, err = e.planner.coming(tx, e.rights.showing(seen))
+		h.Schedules = schedulesIn(e.planner.cfg, h.Coming)
 		return errors.Join(err, e.homeRuns(tx, by, seen, &h))
 	})
 	slices.SortStableFunc(h.Waiting, func(a, b Request) int {
@@ -109,23 +112,17 @@ func (e *Engine) homeRuns(tx store.Tx, by runs.Principal, seen clusters, h *Home
 	}))
 }
 
-// nextRuns returns the schedules of these clusters, first the one that runs next.
-func nextRuns(tx store.Tx, rs *rights, seen clusters) (next []NextRun, err error) {
-	for _, s := range rs.cfg.Schedules {
-		if !rs.shows(seen, s.Cluster) {
-			continue
-		}
-		at, err := parseSlots(s.Cron, s.Timezone)
-		if err != nil {
-			return nil, err
-		}
-		st, _, err := runs.Schedules.Get(tx, s.Name)
-		if err != nil {
-			return nil, err
-		}
-		next = append(next, NextRun{Name: s.Name, Command: CommandOf(s), Cluster: s.Cluster,
-			Next: at.Next(time.Now()), Paused: st.Paused != nil})
+// schedulesIn returns the schedules in a list of what is coming, with the paused ones last.
+func schedulesIn(cfg *config.Config, coming []report.Event) (next []NextRun) {
+	commands := map[string]string{}
+	for _, s := range cfg.Schedules {
+		commands[s.Name] = CommandOf(s)
 	}
-	slices.SortStableFunc(next, func(a, b NextRun) int { return cmp.Or(boolOrder(b.Paused, a.Paused), a.Next.Compare(b.Next)) })
-	return next, nil
+	for _, e := range coming {
+		if e.Schedule != "" {
+			next = append(next, NextRun{Name: e.Schedule, Command: commands[e.Schedule], Cluster: e.Cluster, Next: e.At, Paused: e.Paused})
+		}
+	}
+	slices.SortStableFunc(next, func(a, b NextRun) int { return boolOrder(b.Paused, a.Paused) })
+	return next
 }

@@ -22,7 +22,7 @@ type Daily struct {
 	Looks    int           `json:"looks"` // that ended well
 	Slots    Slots         `json:"slots"`
 	Waiting  []Run         `json:"waiting"`       // requests that wait for approval
-	Coming   []Event       `json:"coming"`        // what begins within a day, in order
+	Coming   []Event       `json:"coming"`        // the runs that wait, and the schedules and windows of the next day, in order
 	Audit    string        `json:"audit"`         // the head of the audit log, as SEQ:HASH
 	Own      string        `json:"own,omitempty"` // says what is wrong with alsbot itself
 
@@ -63,12 +63,6 @@ type Slots struct {
 	// Misses has the schedules that missed a time.
 	Misses []string `json:"misses,omitempty"`
 	Paused []string `json:"paused,omitempty"` // schedules
-}
-
-// Event is something that begins by itself.
-type Event struct {
-	At   time.Time `json:"at"`
-	What string    `json:"what"`
 }
 
 // Count counts what became of a schedule's times. Those before since are of a cron line that it has no longer.

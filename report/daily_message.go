@@ -167,10 +167,7 @@ func (d Daily) closingLines() (lines []als.Line) {
 	if n := len(d.Waiting); n > 0 {
 		say("%s for approval: type `approvals`.", als.Count(n, "open request"))
 	}
-	for i, next := range d.Coming[:min(len(d.Coming), 2)] {
-		lines = append(lines, als.Line{At: next.At, Text: []string{"Next: ", "Then: "}[i] + strings.Replace(next.What, ": ", ", ", 1)})
-	}
-	return lines
+	return slices.Concat(lines, d.nextLines(), d.skippedLines())
 }
 
 // charts shows the last backups of the clusters whose last one has an unusual size.

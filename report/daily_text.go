@@ -34,8 +34,8 @@ func (d Daily) Text() string {
 	if d.Slots.Came > 0 {
 		say("  %s", d.Slots.words())
 	}
-	if len(d.Slots.Paused) > 0 {
-		say("  Paused: %s", strings.Join(d.Slots.Paused, ", "))
+	if paused := d.pausedBesides(); len(paused) > 0 {
+		say("  Paused: %s", strings.Join(paused, ", "))
 	}
 	if len(d.Waiting)+len(d.Coming) > 0 {
 		say("\nComing up")
@@ -43,8 +43,8 @@ func (d Daily) Text() string {
 	for _, r := range d.Waiting {
 		say("  needs approval: %s (%s, run %s)", kato.Printable(r.Text, 60), kato.Printable(r.By, 40), r.ID)
 	}
-	for _, c := range d.Coming {
-		say("  %s  %s", c.At.In(d.now().Location()).Format("Mon 15:04 MST"), c.What)
+	for _, line := range d.comingText() {
+		say("  %s", line)
 	}
 	say("\nAudit log: %s", d.Audit)
 	return b.String()

@@ -1,0 +1,164 @@
+package jobs
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"alsbot/config"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// What is coming is one list. The gate says when each entry is due, whether it will start, and in which order.
+// Home, the daily report, `approvals` and `schedule list` only print the list.
+
+// slotsAhead is how many times of a skipped schedule are tried to find its next run.
+const slotsAhead = 50
+
+// Coming returns the runs that wait and the next time of each schedule, on the clusters that a person may see. Runs that are in
+// a queue come first, and the rest is in the order in which it will start. Requests that still need approval aren't listed.
+func (e *Engine) Coming(ctx context.Context, by runs.Principal) (events []report.Event, err error) {
+	seen, err := e.rights.visible(ctx, by, "")
+	if err != nil {
+		return nil, err
+	}
+	err = e.planner.st.View(ctx, func(tx store.Tx) error {
+		events, err = e.planner.coming(tx, e.rights.showing(seen))
+		return err
+	})
+	return events, err
+}
+
+// showing returns shows for one person's clusters.
+func (rs *rights) showing(seen clusters) func(cluster string) bool {
+	return func(cluster string) bool { return rs.shows(seen, cluster) }
+}
+
+// comingEntry is an event with what decides its position in the list.
+type comingEntry struct {
+	report.Event
+	place   tempPlace
+	inQueue int // the position in its queue
+}
+
+// coming returns the list for the clusters that shown accepts.
+func (p parts) coming(tx store.Tx, shown func(cluster string) bool) ([]report.Event, error) {
+	entries, err := p.comingRuns(tx, shown)
+	if err != nil {
+		return nil, err
+	}
+	waiting := map[string]report.Event{}
+	for _, e := range entries {
+		waiting[e.Run] = e.Event
+	}
+	for _, s := range p.cfg.Schedules {
+		if !shown(s.Cluster) {
+			continue
+		}
+		e, err := p.comingSchedule(tx, s, waiting)
+		if err != nil {
+			return nil, err
+		}
+		entries = append(entries, e)
+	}
+	slices.SortStableFunc(entries, func(a, b comingEntry) int {
+		return cmp.Or(boolOrder(a.InQueue, b.InQueue), cmp.Compare(a.inQueue, b.inQueue), tempCompare(a.place, b.place))
+	})
+	var events []report.Event
+	for _, e := range entries {
+		events = append(events, e.Event)
+	}
+	return events, nil
+}
+
+// comingRuns returns the runs that wait for their time, their window or their turn.
+func (p parts) comingRuns(tx store.Tx, shown func(cluster string) bool) (entries []comingEntry, err error) {
+	queues := map[string][]string{}
+	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(r runs.Run) error {
+		c, ok := p.cfg.Cluster(r.Request.Cluster) // The cluster may have another name by now.
+		if !ok || !shown(c.Name) {
+			return nil
+		}
+		e, err := p.foresee(tx, r)
+		if err != nil {
+			return err
+		}
+		e.What, e.Run, e.By, e.Cluster = r.BriefWithoutTime(), r.ID, r.By.Name(), c.Name
+		name := runs.QueueOf(r.Request)
+		if _, read := queues[name]; !read {
+			queues[name], err = runs.Queue(tx, name)
+		}
+		if i := slices.Index(queues[name], r.ID); i >= 0 {
+			e.InQueue, e.inQueue = true, i
+		}
+		entries = append(entries, e)
+		return err
+	})
+	return entries, err
+}
+
+// comingSchedule returns the next time of a schedule. waiting has the events of the runs that wait, by ID.
+func (p parts) comingSchedule(tx store.Tx, s config.Schedule, waiting map[string]report.Event) (comingEntry, error) {
+	times, err := parseSlots(s.Cron, s.Timezone)
+	if err != nil {
+		return comingEntry{}, err
+	}
+	st, _, err := runs.Schedules.Get(tx, s.Name)
+	if err != nil {
+		return comingEntry{}, err
+	}
+	slot := times.Next(time.Now())
+	e, err := p.foreseeSlot(tx, s, slot, waiting[st.Run])
+	e.What, e.Schedule, e.Cluster = s.Name+": "+s.Command, s.Name, s.Cluster
+	if st.Paused != nil {
+		e.Paused, e.Skipped = true, "paused by "+st.Paused.By.Name()
+		return e, err
+	}
+	for i := 0; i < slotsAhead && err == nil && e.Skipped != "" && e.Resumes.IsZero(); i++ {
+		if slot = times.Next(slot); slot.IsZero() {
+			break
+		}
+		var later comingEntry
+		if later, err = p.foreseeSlot(tx, s, slot, waiting[st.Run]); later.Skipped == "" {
+			e.Resumes = later.At
+		}
+	}
+	return e, err
+}
+
+// foreseeSlot says what will become of one time of a schedule. last is the schedule's last run, if that still waits.
+func (p parts) foreseeSlot(tx store.Tx, s config.Schedule, slot time.Time, last report.Event) (comingEntry, error) {
+	r, bad := scheduled(p.all, s)
+	r.Slot, r.Asked = slot.UTC(), slot.UTC()
+	if bad != nil {
+		return comingEntry{Event: report.Event{At: slot, Skipped: bad.Error()}, place: p.tempPlace(r)}, nil
+	}
+	e, err := p.foresee(tx, r)
+	e.At = e.At.In(slot.Location())
+	if e.Skipped == "" && last.At.After(slot) { // A schedule has one open run at most.
+		e.Skipped = fmt.Sprintf("its last run, %s, will still be waiting", last.Run)
+	}
+	return e, err
+}
+
+// foresee asks the gate when a run is due and whether it will start then.
+func (p parts) foresee(tx store.Tx, r runs.Run) (e comingEntry, err error) {
+	e.place = p.tempPlace(r)
+	e.At = e.place.due
+	if r.At = e.At; !r.Request.Dry {
+		e.Skipped, err = p.frozen(tx, r)
+	}
+	return e, err
+}
+
+type tempPlace struct{ due, asked time.Time }
+
+func (p parts) tempPlace(r runs.Run) tempPlace {
+	return tempPlace{policy{p.cfg, p.all}.startsAt(r, latest(time.Now(), r.Slot)), r.Asked}
+}
+
+func tempCompare(a, b tempPlace) int { return cmp.Or(a.due.Compare(b.due), a.asked.Compare(b.asked)) }

@@ -1,0 +1,93 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/als/kato"
+	"alsbot/als/when"
+)
+
+// ComingWithin is how far a daily report looks ahead for schedules and windows.
+const ComingWithin = 24 * time.Hour
+
+const reasonsMost = 2 // lines of skipped events in a message
+
+// nextLines names the first two events that will start.
+func (d Daily) nextLines() (lines []als.Line) {
+	starting := slices.DeleteFunc(Starting(d.Coming), func(e Event) bool { return e.Schedule != "" && e.At.Sub(d.To) > ComingWithin })
+	for i, e := range starting[:min(len(starting), 2)] {
+		if e.Run == "" {
+			e.What = strings.Replace(e.What, ": ", ", ", 1)
+		}
+		line := als.Line{At: e.At, Text: []string{"Next: ", "Then: "}[i] + e.What}
+		if e.InQueue {
+			line = als.Line{Text: line.Text + ", in the queue"}
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// skippedLines names the events that won't start, in one line for each reason.
+func (d Daily) skippedLines() (lines []als.Line) {
+	var reasons []string
+	names := map[string][]string{}
+	for _, e := range d.Coming {
+		if why := e.shortReason(); why != "" {
+			if names[why] == nil {
+				reasons = append(reasons, why)
+			}
+			names[why] = append(names[why], cmp.Or(e.Schedule, e.What))
+		}
+	}
+	more := 0
+	for i, why := range reasons {
+		if i >= reasonsMost {
+			more += len(names[why])
+			continue
+		}
+		lines = append(lines, als.Line{Text: fmt.Sprintf("Won't start: %s (%s)", named(names[why], len(names[why]), namesMost, ", "), why)})
+	}
+	if more > 0 {
+		lines = append(lines, als.Line{Text: fmt.Sprintf("The details have %d more that won't start.", more)})
+	}
+	return lines
+}
+
+// comingText returns a line of the details for each event.
+func (d Daily) comingText() (lines []string) {
+	zone, reasons := d.now().Location(), Reasons{}
+	for _, e := range d.Coming {
+		at := e.At.In(zone).Format("Mon 15:04 MST")
+		switch {
+		case e.InQueue:
+			at = "in the queue"
+		case e.At.Sub(d.To) > 6*ComingWithin: // The name of the day would be ambiguous.
+			at = when.Full(e.At.In(zone))
+		}
+		line := at + "  " + kato.Printable(e.What, 150)
+		if e.Run != "" {
+			line += fmt.Sprintf(" (%s, run %s)", kato.Printable(e.By, 40), e.Run)
+		}
+		if e.Skipped != "" {
+			line += " won't start: " + reasons.Of(e)
+		}
+		if !e.Resumes.IsZero() {
+			line += ". Next run: " + when.Full(e.Resumes.In(zone))
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// pausedBesides returns the paused schedules that the list of what is coming doesn't name.
+func (d Daily) pausedBesides() []string {
+	return slices.DeleteFunc(slices.Clone(d.Slots.Paused), func(name string) bool {
+		return slices.ContainsFunc(d.Coming, func(e Event) bool { return e.Schedule == name })
+	})
+}
