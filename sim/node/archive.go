@@ -10,7 +10,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 )
 
 // archive describes the file that an export writes.
@@ -105,11 +104,11 @@ func mainDB(d Data) string {
 }
 
 func addDir(out *tar.Writer, name string) error {
-	return out.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: name, Mode: 0o755, ModTime: time.Now()})
+	return out.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: name, Mode: 0o755, ModTime: clock()})
 }
 
 func addFile(out *tar.Writer, name, text string) error {
-	err := out.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: int64(len(text)), ModTime: time.Now()})
+	err := out.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: int64(len(text)), ModTime: clock()})
 	if err != nil {
 		return err
 	}
@@ -119,7 +118,7 @@ func addFile(out *tar.Writer, name, text string) error {
 
 // addNoise adds a file of bytes that do not compress.
 func addNoise(out *tar.Writer, name string, noise io.Reader, size int64) error {
-	if err := out.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: size, ModTime: time.Now()}); err != nil {
+	if err := out.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: size, ModTime: clock()}); err != nil {
 		return err
 	}
 	_, err := io.CopyN(out, noise, size)

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -121,7 +120,7 @@ func (k *kato) current() (any, bool) {
 func (k *kato) configSet() int {
 	text := k.arg(2)
 	if len(k.args) < 3 {
-		b, err := io.ReadAll(os.Stdin)
+		b, err := io.ReadAll(k.stdin)
 		if err != nil {
 			return k.fail("%s", err)
 		}

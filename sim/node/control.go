@@ -104,7 +104,7 @@ func (c *Cluster) applyFault(name, value string) error {
 		}
 		switch name {
 		case "down":
-			if err := s.setDown(value != ""); err != nil {
+			if err := s.setDown(value != "" || !c.listens); err != nil {
 				return err
 			}
 		case "hang":

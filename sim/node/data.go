@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 )
 
 // content is one part of an export and the role that holds it.
@@ -100,7 +99,7 @@ func (k *kato) export() int {
 	}
 	name := k.arg(0)
 	if name == "" {
-		name = fmt.Sprintf("helion-export-%010d.tgz", time.Now().Unix())
+		name = fmt.Sprintf("helion-export-%010d.tgz", clock().Unix())
 	}
 	file, wrong := k.place(name)
 	if wrong != "" {
@@ -142,7 +141,7 @@ func (k *kato) canExport(name, node string) bool {
 	for _, c := range contents() {
 		if c.name == name {
 			r := k.s.Nodes[node].Roles[c.role]
-			running := r == nil || r.Now(time.Now()) == "RUNNING"
+			running := r == nil || r.Now(clock()) == "RUNNING"
 			return running && !k.faults.down(node) && (name != "filesystem" || node == k.node)
 		}
 	}

@@ -36,7 +36,8 @@ func furnish(root, user string) error {
 	delete(files, "usr/bin/kato")
 	// Only a script that names one of the node's own directories needs more
 	// than a shell.
-	files["usr/bin/sh"] = "#!/bin/sh\ncase $* in */etc/* | */proc/mounts* | */var/helion/* | */var/stackato/*) ;; *) exec /bin/sh \"$@\" ;; esac\n" + strings.TrimPrefix(files["usr/bin/sh"], "#!/bin/sh\n")
+	files["usr/bin/sh"] = "#!/bin/sh\ncase $* in *" + strings.Join(ownPlaces(), "* | *") + "*) ;; *) exec /bin/sh \"$@\" ;; esac\n" +
+		strings.TrimPrefix(files["usr/bin/sh"], "#!/bin/sh\n")
 	files["bin/sh"] = loginShell
 	files["usr/bin/ssh-keygen"] = quickKeygen
 	boot := bootScript(user)
@@ -72,6 +73,12 @@ const quickKeygen = `#!/bin/sh
 case $* in *'-t rsa'*) set -- "$@" -b 1024 ;; esac
 exec /usr/bin/ssh-keygen "$@"
 `
+
+// furnishDate gives a node a date that tells the time of clockFile.
+func furnishDate(root string) error {
+	text := "#!/bin/sh\nread -r now <" + quote(filepath.Join(filepath.Dir(root), clockFile)) + "\nexec /bin/date -d \"@$now\" \"$@\"\n"
+	return os.WriteFile(filepath.Join(root, "usr/bin/date"), []byte(text), 0o755)
+}
 
 // bootScript returns the script that turns a node's quotas on after a reboot.
 // Stackato's has another name.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 )
 
 // importData replaces the cluster's data with an archive's, or with an old
@@ -82,7 +81,7 @@ func (k *kato) importParts(names []string) bool {
 		ok := k.out.task(k.s.Pace/2, fmt.Sprintf("%s: importing %s...", nodes[name], name), func() bool {
 			r := k.s.Nodes[nodes[name]].Roles[name]
 			_, bad := k.faults.lists("import", k.node, name)
-			return !bad && !k.faults.down(nodes[name]) && (r == nil || r.Now(time.Now()) == "RUNNING")
+			return !bad && !k.faults.down(nodes[name]) && (r == nil || r.Now(clock()) == "RUNNING")
 		})
 		if ok {
 			k.update(func(s *State) { s.Data.Parts = append(s.Data.Parts, name) })

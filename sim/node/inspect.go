@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 )
 
 func (k *kato) inspect() int {
@@ -61,7 +60,7 @@ func (k *kato) trouble(test string) string {
 		}
 	case "roles/processes":
 		for _, name := range m.roles() {
-			if state := m.Roles[name].Now(time.Now()); state != "RUNNING" {
+			if state := m.Roles[name].Now(clock()); state != "RUNNING" {
 				return fmt.Sprintf("role %s is %s", name, state)
 			}
 		}

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 )
 
 // A node's wrapper scripts pass these variables to the process that they
@@ -33,20 +32,23 @@ var standsIn bool
 func Main() {
 	standsIn = true
 	name, root := os.Getenv(toolEnv), os.Getenv(rootEnv)
-	switch {
-	case name == "":
+	if name == "" {
 		return
+	}
+	adoptClock(disk{filepath.Dir(root)})
+	switch {
 	case name == "kato":
-		os.Exit(runKato(root, os.Args[1:]))
+		os.Exit(statusOf(func() int { return runKato(ownSetting(), root, os.Args[1:]) }))
 	case tools()[name] == nil && packaged()[name] == nil:
 		fmt.Fprintf(os.Stderr, "%s=%s: no such command of a simulated node\n", toolEnv, name)
 		os.Exit(127)
 	}
-	os.Exit(runTool(name, root, os.Args[1:]))
+	os.Exit(statusOf(func() int { return runTool(ownSetting(), name, root, os.Args[1:]) }))
 }
 
 // kato is one invocation.
 type kato struct {
+	setting
 	disk disk
 	root string // of this node
 	node string // its address
@@ -66,22 +68,22 @@ func commands() []command {
 		configCommands(), upgradeCommands(), storageCommands(), supportCommands())
 }
 
-func runKato(root string, argv []string) int {
-	k := &kato{root: root, node: filepath.Base(root), disk: disk{filepath.Dir(root)}, argv: argv}
-	if err := record(k.disk, "calls.jsonl", k.node, argv); err != nil {
-		fmt.Fprintln(os.Stderr, err)
+func runKato(in setting, root string, argv []string) int {
+	k := &kato{setting: in, root: root, node: filepath.Base(root), disk: disk{filepath.Dir(root)}, argv: argv}
+	if err := record(k.disk, "calls.jsonl", Call{Node: k.node, Argv: argv, PID: k.pid}); err != nil {
+		k.complain("%s\n", err)
 		return 255
 	}
 	s, err := k.disk.read()
 	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
+		k.complain("%s\n", err)
 		return 255
 	}
 	k.s = s
 	k.gen, _ = generationOf(s.Profile)
 	k.gen = k.gen.at(k.bareVersion())
 	k.faults = faults{all: s.Faults, node: k.node, line: strings.Join(argv, " ")}
-	k.out = newOutput(os.Stdout, k.faults)
+	k.out = newOutput(in, k.faults)
 	k.out.foreign = s.Foreign
 	status := k.dispatch()
 	if forced, ok := k.faults.exit(); ok {
@@ -98,7 +100,7 @@ func runKato(root string, argv []string) int {
 func (k *kato) dispatch() int {
 	cmd, rest, ok := k.lookup()
 	if !ok {
-		fmt.Fprintf(os.Stderr, "kato: '%s' is not a kato command. See 'kato --help'.\n", strings.Join(k.argv, " "))
+		k.complain("kato: '%s' is not a kato command. See 'kato --help'.\n", strings.Join(k.argv, " "))
 		return 1
 	}
 	p, ok := cmd.parse(rest)
@@ -108,14 +110,14 @@ func (k *kato) dispatch() int {
 		return 0
 	}
 	if !ok {
-		fmt.Fprint(os.Stderr, cmd.usage())
+		k.complain("%s", cmd.usage())
 		return 1
 	}
 	if node := k.flags["node"]; node != "" && k.s.Nodes[node] == nil {
 		return k.fail("Node '%s' not found in this cluster.", node)
 	}
 	if k.faults.is("silent") {
-		forever()
+		k.forever()
 	}
 	if status, stop := k.prompts(); stop {
 		return status
@@ -126,6 +128,7 @@ func (k *kato) dispatch() int {
 		return k.fail("%s", refused)
 	}
 	defer release()
+	k.sleep(k.takes)
 	status := cmd.run(k)
 	k.log(status)
 	return status
@@ -220,8 +223,8 @@ func (k *kato) update(change func(*State)) {
 		k.s = s
 	})
 	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(255)
+		k.complain("%s\n", err)
+		panic(exited(255))
 	}
 }
 
@@ -250,7 +253,7 @@ func (k *kato) log(status int) {
 	}
 	line := "kato " + strings.Join(k.argv, " ")
 	k.update(func(s *State) {
-		s.History = append(s.History, Event{Time: time.Now().UTC(), Node: k.node, Command: line, Status: word})
+		s.History = append(s.History, Event{Time: clock().UTC(), Node: k.node, Command: line, Status: word})
 		if len(s.History) > 500 {
 			s.History = s.History[len(s.History)-500:]
 		}
@@ -261,12 +264,12 @@ func (k *kato) log(status int) {
 	if k.s.Foreign { // The only real sample of the log has a command without arguments.
 		line = "kato " + k.cmd.words
 	}
-	k.appendLog(k.node, "kato.log", fmt.Sprintf("[info] (%d) INVOKE-ADMIN-ACTION {\"command\": %q,\"status\": %q}", os.Getpid(), line, word))
+	k.appendLog(k.node, "kato.log", fmt.Sprintf("[info] (%d) INVOKE-ADMIN-ACTION {\"command\": %q,\"status\": %q}", k.pid, line, word))
 }
 
 func (k *kato) appendLog(node, name, line string) {
 	if err := k.disk.appendLog(node, name, line); err != nil {
-		fmt.Fprintln(os.Stderr, err)
+		k.complain("%s\n", err)
 	}
 }
 
@@ -288,11 +291,4 @@ func (d disk) logFall(node, role string) error {
 	return errors.Join(
 		d.appendLog(node, process+".log", "[error] Address already in use - bind(2) (Errno::EADDRINUSE)"),
 		d.appendLog(node, "supervisord.log", "INFO exited: "+process+" (exit status 1; not expected)\nINFO gave up: "+process+" entered FATAL state, too many start retries too quickly"))
-}
-
-// forever waits until a signal ends the process.
-func forever() {
-	for {
-		time.Sleep(time.Hour)
-	}
 }

@@ -22,8 +22,9 @@ type Call struct {
 // record adds a call to a ledger before the command does anything else. It
 // uses one write to a file opened with O_APPEND, so simultaneous calls don't
 // mix.
-func record(d disk, ledger, node string, argv []string) error {
-	b, err := json.Marshal(Call{Node: node, Argv: argv, At: time.Now().UTC(), PID: os.Getpid()})
+func record(d disk, ledger string, call Call) error {
+	call.At = clock().UTC()
+	b, err := json.Marshal(call)
 	if err != nil {
 		return fmt.Errorf("recording the call: %w", err)
 	}

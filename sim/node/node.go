@@ -2,7 +2,7 @@
 // a real SSH server on loopback that runs real commands with /bin/sh in a
 // directory of its own. Its kato keeps its state in one file for the whole
 // cluster. The package needs no root and no network, and leaves nothing
-// outside its directory.
+// outside its directory. Package direct runs a cluster without SSH, in simulated time.
 //
 //	func TestMain(m *testing.M) {
 //		node.Main() // this binary is also the nodes' kato
@@ -16,7 +16,8 @@
 // To add a command to kato, add an entry to the list at the top of its
 // family's file (roles.go, patch.go, data.go, …): words, options as the usage
 // shows them, the profiles that have it, and a method of kato. Print only
-// through k.out, and change the state only through k.update.
+// through k.out, wait only through k.sleep, read the time from clock, and
+// change the state only through k.update.
 //
 // To add a fault, add a line in faults.go and check it with k.faults at the
 // place of its effect.
@@ -62,6 +63,8 @@ type Cluster struct {
 
 	disk    disk
 	servers map[string]*server
+	listens bool // false if the servers only hold the nodes' addresses and keys
+	called  called
 	end     context.CancelFunc
 
 	mu     sync.Mutex
@@ -95,7 +98,13 @@ func (o *Options) defaults() error {
 }
 
 // Start starts a cluster in a directory, which it creates if necessary.
-func Start(o Options) (*Cluster, error) {
+func Start(o Options) (*Cluster, error) { return open(o, true) }
+
+// StartWithoutSSH starts a cluster whose nodes are reached only through Do. Their addresses are names that no DNS knows,
+// made of their IPs and the last part of Dir.
+func StartWithoutSSH(o Options) (*Cluster, error) { return open(o, false) }
+
+func open(o Options, listens bool) (*Cluster, error) {
 	if err := o.defaults(); err != nil {
 		return nil, err
 	}
@@ -109,7 +118,7 @@ func Start(o Options) (*Cluster, error) {
 	}
 	c := &Cluster{
 		User: o.User, KnownHosts: filepath.Join(dir, "known_hosts"), IdentityFile: filepath.Join(dir, "identity"),
-		disk: disk{dir}, servers: map[string]*server{},
+		disk: disk{dir}, servers: map[string]*server{}, listens: listens,
 	}
 	ctx, end := context.WithCancel(context.Background()) // until Close
 	c.end = end
@@ -147,7 +156,12 @@ func (c *Cluster) start(ctx context.Context, o Options) error {
 		srv := newServer(ctx, spec, c.disk.path(spec.IP), s.User, client, keys, c.resolve)
 		srv.host = host
 		c.servers[spec.IP] = srv
-		if err := srv.listen(s.Nodes[spec.IP].Addr); err != nil {
+		if c.listens {
+			err = srv.listen(s.Nodes[spec.IP].Addr)
+		} else {
+			srv.addr, err = spec.IP+"."+filepath.Base(c.disk.dir)+".invalid:22", furnishDate(srv.root)
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -3,7 +3,7 @@ package node
 import (
 	"encoding/json"
 	"fmt"
-	"os"
+	"io"
 	"strings"
 	"time"
 )
@@ -14,7 +14,7 @@ const okColumn = 43
 // output prints for kato: lines, headings and tasks, each as soon as it is
 // known, altered by the faults.
 type output struct {
-	w       *os.File
+	setting
 	faults  faults
 	delay   time.Duration // before every line
 	lines   int
@@ -23,8 +23,8 @@ type output struct {
 	foreign bool // see foreign.go
 }
 
-func newOutput(w *os.File, f faults) *output {
-	o := &output{w: w, faults: f, delay: f.duration("slow"), noise: f.noise()}
+func newOutput(in setting, f faults) *output {
+	o := &output{setting: in, faults: f, delay: f.duration("slow"), noise: f.noise()}
 	if o.noise.motd {
 		o.write("Welcome to Ubuntu 12.04.5 LTS (GNU/Linux 3.2.0-23-virtual x86_64)\n\n * Documentation:  https://help.ubuntu.com/\n\n2 packages can be updated.\n\n")
 	}
@@ -61,7 +61,7 @@ func (o *output) task(pace time.Duration, what string, do func() bool) bool {
 	}
 	o.begin()
 	o.write(text)
-	time.Sleep(pace)
+	o.sleep(pace)
 	ok := do()
 	o.write(o.noise.paint(results[ok]))
 	o.end()
@@ -92,7 +92,7 @@ func (o *output) begin() {
 	if o.lines > 0 && o.faults.is("crash") {
 		o.crash()
 	}
-	time.Sleep(o.delay)
+	o.sleep(o.delay)
 	if o.noise.sizes && o.lines%3 == 0 {
 		o.write("error getting sizes\n")
 	}
@@ -113,13 +113,13 @@ func (o *output) end() {
 
 // crash ends kato as a Ruby exception does.
 func (o *output) crash() {
-	fmt.Fprint(os.Stderr, "/home/helion/helion/kato/lib/kato/util/process_util.rb:71:in `block in run': undefined method `[]' for nil:NilClass (NoMethodError)\n"+
+	o.complain("/home/helion/helion/kato/lib/kato/util/process_util.rb:71:in `block in run': undefined method `[]' for nil:NilClass (NoMethodError)\n" +
 		"\tfrom /home/helion/helion/kato/bin/kato:19:in `<main>'\n")
-	os.Exit(1)
+	panic(exited(1))
 }
 
 // write prints at once. A reader that is gone ends kato by SIGPIPE, as it
 // ends any program.
 func (o *output) write(text string) {
-	_, _ = o.w.WriteString(text)
+	_, _ = io.WriteString(o.stdout, text)
 }

@@ -43,12 +43,12 @@ func (t *tool) sshOut(p *Peer, user, host string, strict bool, command []string)
 		return t.fail(255, "No ECDSA host key is known for %s and you have requested strict checking.\nHost key verification failed.", host)
 	case !p.Known:
 		t.fail(0, "The authenticity of host '%s' can't be established.\nAre you sure you want to continue connecting (yes/no)? ", host)
-		forever()
+		t.forever()
 	case !p.Trust && strict:
 		return t.fail(255, "Permission denied (publickey,password).")
 	case !p.Trust:
 		t.fail(0, "%s@%s's password: ", user, host)
-		forever()
+		t.forever()
 	}
 	return t.enter(disk{p.Dir}.path(other.Core), user, command)
 }

@@ -10,7 +10,7 @@ import (
 // ones of the host, so it refuses everything outside the node's own directory,
 // with the error of an ordinary user without rights there.
 func (k *kato) place(path string) (string, string) {
-	abs, err := filepath.Abs(path)
+	abs, err := k.abs(path)
 	if err != nil {
 		return "", "No such file or directory - " + path
 	}

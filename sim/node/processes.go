@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"slices"
 	"strconv"
@@ -22,31 +23,41 @@ func (t *tool) ps() int {
 	if slices.Contains(t.args, "axeww") {
 		return t.supervised()
 	}
-	fmt.Println("    1 /sbin/init\n  812 /usr/sbin/sshd -D")
+	t.say("    1 /sbin/init\n  812 /usr/sbin/sshd -D\n")
 	line := "%5d ruby /home/" + t.s.User + "/bin/kato %s\n"
 	if job := t.all["busy@"+t.node]; job != "" || t.node == t.s.Core && t.all["busy"] != "" {
 		if job == "" {
 			job = t.all["busy"]
 		}
-		fmt.Printf(line, 4712, jobCommands[job])
+		t.say(line, 4712, jobCommands[job])
 	}
-	for _, p := range processesUnder(t.root) {
-		if _, args, ok := strings.Cut(p.commandLine(), "\x00"); ok && strings.Contains(p.env, "\x00"+toolEnv+"=kato\x00") {
-			fmt.Printf(line, p.pid, strings.ReplaceAll(args, "\x00", " "))
-		}
+	katos := t.katos(t.root)
+	for _, pid := range slices.Sorted(maps.Keys(katos)) {
+		t.say(line, pid, katos[pid])
 	}
 	return 0
+}
+
+// katoProcesses finds each kato that is a process on a node: see setting.katos.
+func katoProcesses(root string) map[int]string {
+	found := map[int]string{}
+	for _, p := range processesUnder(root) {
+		if _, args, ok := strings.Cut(p.commandLine(), "\x00"); ok && strings.Contains(p.env, "\x00"+toolEnv+"=kato\x00") {
+			found[p.pid] = strings.ReplaceAll(args, "\x00", " ")
+		}
+	}
+	return found
 }
 
 // supervised lists supervisord and the processes of the node's roles as `ps axeww -o pid= -o ppid= -o args=` does. A
 // process gets a new ID at each start of its role. Servers that overwrite their title show no environment, as real ones.
 func (t *tool) supervised() int {
 	const supervisord = 900
-	fmt.Printf("    1     0 /sbin/init\n%5d     1 /usr/bin/python /usr/bin/supervisord -n HOME=/home/%s\n", supervisord, t.s.User)
+	t.say("    1     0 /sbin/init\n%5d     1 /usr/bin/python /usr/bin/supervisord -n HOME=/home/%s\n", supervisord, t.s.User)
 	listed := map[string]bool{}
 	for i, r := range allRoles() {
 		role := t.machine().Roles[r.name]
-		if role == nil || !slices.Contains([]string{"RUNNING", "STARTING"}, role.Now(time.Now())) {
+		if role == nil || !slices.Contains([]string{"RUNNING", "STARTING"}, role.Now(clock())) {
 			continue
 		}
 		for j, name := range r.processes {
@@ -55,7 +66,7 @@ func (t *tool) supervised() int {
 				command = name + ": master process"
 			}
 			if !listed[name] {
-				fmt.Printf("%5d %5d %s\n", 1000+role.Restarts*200+i*10+j, supervisord, command)
+				t.say("%5d %5d %s\n", 1000+role.Restarts*200+i*10+j, supervisord, command)
 			}
 			listed[name] = true
 		}
@@ -117,8 +128,8 @@ func reap(dir string) error {
 func (t *tool) docker() int {
 	dea := t.s.Nodes[t.node].Roles["dea"]
 	for i, app := range t.s.Data.Apps {
-		if dea != nil && dea.Now(time.Now()) == "RUNNING" && (dea.Restarts == 0 || t.value("redeploy") != app) {
-			fmt.Printf("%012x\n", i+1)
+		if dea != nil && dea.Now(clock()) == "RUNNING" && (dea.Restarts == 0 || t.value("redeploy") != app) {
+			t.say("%012x\n", i+1)
 		}
 	}
 	return 0

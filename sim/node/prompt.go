@@ -2,7 +2,6 @@ package node
 
 import (
 	"bufio"
-	"os"
 	"strings"
 )
 
@@ -44,7 +43,7 @@ func (k *kato) prompts() (int, bool) {
 		}
 	case "forever":
 		k.out.write(sudo)
-		forever()
+		k.forever()
 	}
 	return 0, false
 }
@@ -52,7 +51,7 @@ func (k *kato) prompts() (int, bool) {
 // ask prints a question and reads one line; "" may mean no answer.
 func (k *kato) ask(question string) string {
 	k.out.write(question)
-	line, err := bufio.NewReader(os.Stdin).ReadString('\n')
+	line, err := bufio.NewReader(k.stdin).ReadString('\n')
 	if err != nil && line == "" {
 		return ""
 	}

@@ -2,7 +2,6 @@ package node
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -138,13 +137,13 @@ func (k *kato) run(ip, name string, r *Role) {
 	if _, ok := k.faults.lists("fatal", ip, name); ok {
 		r.State = "FATAL"
 		if err := k.disk.logFall(ip, name); err != nil {
-			fmt.Fprintln(os.Stderr, err)
+			k.complain("%s\n", err)
 		}
 	}
 	if how, ok := k.faults.lists("starting", ip, name); ok {
 		r.State = "STARTING"
 		if d, err := time.ParseDuration(how); err == nil {
-			r.Then, r.At = "RUNNING", time.Now().Add(d)
+			r.Then, r.At = "RUNNING", clock().Add(d)
 		}
 	}
 }

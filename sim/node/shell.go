@@ -2,7 +2,6 @@ package node
 
 import (
 	"bytes"
-	"context"
 	"io"
 	"os"
 	"os/exec"
@@ -29,20 +28,38 @@ func (t *tool) sh() int {
 			args[i] = strings.ReplaceAll(args[i], procMounts, t.root+procMounts)
 		}
 	}
-	cmd := exec.CommandContext(context.Background(), "/bin/sh", args...)
-	cmd.Env = t.inner()
-	cmd.Stdin = os.Stdin
-	out := &renamer{to: os.Stdout, from: []byte(t.root + "/etc/"), by: []byte("/etc/")}
+	in := t.setting
+	out := &renamer{to: t.stdout, from: []byte(t.root + "/etc/"), by: []byte("/etc/")}
 	errs := out // one pipe keeps the order
-	if !sameFile(os.Stdout, os.Stderr) {
-		errs = &renamer{to: os.Stderr, from: out.from, by: out.by}
+	if !sameFile(t.stdout, t.stderr) {
+		errs = &renamer{to: t.stderr, from: out.from, by: out.by}
 	}
-	cmd.Stdout, cmd.Stderr = out, errs
+	in.stdout, in.stderr = out, errs
+	defer errs.flush()
+	defer out.flush()
+	return in.shell(args)
+}
+
+// ownPlaces returns what a script must name to need the tool sh.
+func ownPlaces() []string { return []string{"/etc/", procMounts, "/var/helion/", "/var/stackato/"} }
+
+func namesOwn(args []string) bool {
+	line := strings.Join(args, " ")
+	return slices.ContainsFunc(ownPlaces(), func(place string) bool { return strings.Contains(line, place) })
+}
+
+// shell runs the real /bin/sh and returns its exit status.
+func (s setting) shell(args []string) int {
+	cmd := exec.CommandContext(s.ctx, "/bin/sh", args...)
+	cmd.Env, cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = s.inner(), s.dir, s.stdin, s.stdout, s.stderr
+	if s.ctx.Done() != nil { // The shell's children must end with it. Those of a process end with its session.
+		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+		cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM) }
+	}
 	err := cmd.Run()
-	out.flush()
-	errs.flush()
 	if cmd.ProcessState == nil {
-		return t.fail(126, "sh: %s", err)
+		s.complain("sh: %s\n", err)
+		return 126
 	}
 	if status, ok := cmd.ProcessState.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 		return 128 + int(status.Signal())
@@ -52,13 +69,18 @@ func (t *tool) sh() int {
 
 // inner returns the environment for what a tool starts, without the variables
 // that make this program a tool.
-func (t *tool) inner() []string {
-	return slices.DeleteFunc(os.Environ(), func(v string) bool {
+func (s setting) inner() []string {
+	return slices.DeleteFunc(slices.Clone(s.env), func(v string) bool {
 		return strings.HasPrefix(v, "SIM_NODE_") || strings.HasPrefix(v, "GORACE=")
 	})
 }
 
-func sameFile(a, b *os.File) bool {
+func sameFile(one, other io.Writer) bool {
+	a, isFile := one.(*os.File)
+	b, too := other.(*os.File)
+	if !isFile || !too {
+		return one == other
+	}
 	x, errX := a.Stat()
 	y, errY := b.Stat()
 	return errX == nil && errY == nil && os.SameFile(x, y)

@@ -230,6 +230,16 @@ func (d disk) save(s *State) error {
 	return os.Rename(tmp, d.path("state.json"))
 }
 
+// overwrite gives a file new content without ever making it empty.
+func overwrite(file string, content []byte) error {
+	f, err := os.OpenFile(file, os.O_CREATE|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(content)
+	return errors.Join(err, f.Truncate(int64(len(content))), f.Close())
+}
+
 func (d disk) exists() bool {
 	_, err := os.Stat(d.path("state.json"))
 	return !errors.Is(err, fs.ErrNotExist)

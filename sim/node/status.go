@@ -1,8 +1,6 @@
 package node
 
 import (
-	"fmt"
-	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -19,7 +17,7 @@ func statusCommands() []command {
 
 // states returns the state of every role of every node: node, role, state.
 func (k *kato) states() map[string]map[string]string {
-	now := time.Now()
+	now := clock()
 	all := map[string]map[string]string{}
 	for ip, m := range k.s.Nodes {
 		all[ip] = map[string]string{}
@@ -35,7 +33,7 @@ func (k *kato) states() map[string]map[string]string {
 
 func (k *kato) status() int {
 	if !k.gen.honest && k.aDeadNode() {
-		fmt.Fprint(os.Stderr, "/home/helion/helion/kato/lib/kato/process_manager.rb:44:in `connect': Connection refused - connect(2) (Errno::ECONNREFUSED)\n")
+		k.complain("/home/helion/helion/kato/lib/kato/process_manager.rb:44:in `connect': Connection refused - connect(2) (Errno::ECONNREFUSED)\n")
 		return 1
 	}
 	all := k.states()
@@ -158,7 +156,7 @@ func (k *kato) processReady() int {
 		if err != nil || seconds < 0 {
 			return k.fail("Invalid number of seconds: '%s'.", text)
 		}
-		if deadline = time.Now().Add(time.Duration(seconds) * time.Second); seconds == 0 {
+		if deadline = clock().Add(time.Duration(seconds) * time.Second); seconds == 0 {
 			deadline = deadline.AddDate(1, 0, 0)
 		}
 	}
@@ -168,10 +166,10 @@ func (k *kato) processReady() int {
 			k.out.line("READY")
 			return 0
 		}
-		if !time.Now().Before(deadline) {
+		if !clock().Before(deadline) {
 			return k.fail("NOT READY: %s", strings.Join(missing, ", "))
 		}
-		time.Sleep(50 * time.Millisecond)
+		k.sleep(50 * time.Millisecond)
 		k.update(func(*State) {})
 	}
 }

@@ -16,6 +16,7 @@ import (
 // tool is one run of a stand-in for a system command. The real command would
 // need root or another machine, or would reveal the host.
 type tool struct {
+	setting
 	disk disk
 	root string // of the node
 	node string
@@ -38,8 +39,8 @@ func tools() map[string]func(*tool) int {
 	return all
 }
 
-func runTool(name, root string, args []string) int {
-	t := &tool{disk: disk{filepath.Dir(root)}, root: root, node: filepath.Base(root), name: name, args: args}
+func runTool(in setting, name, root string, args []string) int {
+	t := &tool{setting: in, disk: disk{filepath.Dir(root)}, root: root, node: filepath.Base(root), name: name, args: args}
 	s, err := t.disk.read()
 	if err != nil {
 		return t.fail(255, "%s", err)
@@ -47,7 +48,7 @@ func runTool(name, root string, args []string) int {
 	t.s = s
 	line := append([]string{name}, args...)
 	t.faults = faults{all: s.Faults, node: t.node, line: strings.Join(line, " ")}
-	if err := record(t.disk, "tools.jsonl", t.node, line); err != nil {
+	if err := record(t.disk, "tools.jsonl", Call{Node: t.node, Argv: line, PID: t.pid}); err != nil {
 		return t.fail(255, "%s", err)
 	}
 	if status, struck := t.struck(); struck {
@@ -69,14 +70,14 @@ func (t *tool) struck() (int, bool) {
 		status, _ := strconv.Atoi(t.named("exit"))
 		return t.fail(status, "%s: Input/output error", t.name), true
 	case t.named("prompt") == "forever":
-		fmt.Print("Do you want to continue (yes/no)? ")
-		forever()
+		t.say("Do you want to continue (yes/no)? ")
+		t.forever()
 	}
 	return 0, false
 }
 
 func (t *tool) fail(status int, format string, args ...any) int {
-	fmt.Fprintf(os.Stderr, format+"\n", args...)
+	t.complain(format+"\n", args...)
 	return status
 }
 
@@ -198,7 +199,7 @@ func (t *tool) ssh() int {
 		return t.fail(255, "ssh: connect to host %s port 22: Connection refused", host)
 	case !t.trusted(host) && !batch:
 		fmt.Fprintf(os.Stderr, "%s@%s's password: ", user, host)
-		forever()
+		t.forever()
 	case !t.trusted(host):
 		return t.fail(255, "Permission denied (publickey,password).")
 	}
