@@ -32,13 +32,14 @@ var below = map[string][]string{
 	"alsbot/report":            {"alsbot/als", "alsbot/als/when", "alsbot/backups", "alsbot/als/kato", "alsbot/config", "alsbot/runs", "alsbot/store"},
 	"alsbot/internal/followup": {"alsbot/als", "alsbot/backups", "alsbot/config", "alsbot/runs", "alsbot/store"},
 	"alsbot/jobs":              {"alsbot/als", "alsbot/als/when", "alsbot/backups", "alsbot/als/kato", "alsbot/config", "alsbot/copies", "alsbot/executor", "alsbot/internal/followup", "alsbot/report", "alsbot/runs", "alsbot/store"},
-	"alsbot/upkeep/enginetest": {"alsbot/config", "alsbot/executor", "alsbot/jobs", "alsbot/runs", "alsbot/store", "alsbot/sim/node", "alsbot/upkeep"}, // for tests
+	"alsbot/upkeep/enginetest": {"alsbot/config", "alsbot/executor", "alsbot/jobs", "alsbot/runs", "alsbot/store", "alsbot/sim/direct", "alsbot/sim/node", "alsbot/upkeep"}, // for tests
 	"alsbot/upkeep":            {"alsbot/als", "alsbot/backups", "alsbot/als/kato", "alsbot/config", "alsbot/copies", "alsbot/executor", "alsbot/internal/followup", "alsbot/jobs", "alsbot/report", "alsbot/runs", "alsbot/store"},
 	"alsbot/notify":            {"alsbot/als", "alsbot/config", "alsbot/runs", "alsbot/store"},
 	"alsbot/bot":               {"alsbot/crashpoint", "alsbot/als", "alsbot/als/kato", "alsbot/config", "alsbot/jobs", "alsbot/report", "alsbot/runs", "alsbot/store"},
 	"alsbot/app":               {"alsbot/als", "alsbot/backups", "alsbot/als/kato", "alsbot/bot", "alsbot/config", "alsbot/copies", "alsbot/executor", "alsbot/jobs", "alsbot/notify", "alsbot/report", "alsbot/runs", "alsbot/store", "alsbot/store/etcd", "alsbot/upkeep"},
 	"alsbot/cmd/alsbot":        {"alsbot/als", "alsbot/als/kato", "alsbot/app", "alsbot/config", "alsbot/copies", "alsbot/executor", "alsbot/jobs", "alsbot/report", "alsbot/runs", "alsbot/store", "alsbot/upkeep"},
 	"alsbot/cmd/alsdemo":       {"alsbot/als", "alsbot/app", "alsbot/config", "alsbot/jobs", "alsbot/store", "alsbot/sim/node", "alsbot/sim/scene", "alsbot/sim/workspace"},
+	"alsbot/sim/direct":        {"alsbot/config", "alsbot/executor", "alsbot/sim/node"},
 	"alsbot/sim/node":          nil,
 	"alsbot/sim/node/simnode":  {"alsbot/sim/node"},
 	"alsbot/sim/scene":         {"alsbot/sim/node", "alsbot/sim/workspace"},

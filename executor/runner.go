@@ -3,6 +3,7 @@ package executor
 import (
 	"context"
 	"io"
+	"syscall"
 	"time"
 )
 
@@ -16,3 +17,9 @@ type Runner interface {
 	List(ctx context.Context, t Target) ([]Held, error)
 	Clean(ctx context.Context, t Target, id string) error
 }
+
+// Refused returns the error of a call to a node that refuses connections, for a Runner that makes none.
+func Refused(t Target) error { return withNode(t.Name, dialError(t.Addr, "", syscall.ECONNREFUSED)) }
+
+// Broken returns the error of a call whose connection broke after the command was sent.
+func Broken(t Target) error { return withNode(t.Name, interrupted(io.ErrUnexpectedEOF)) }

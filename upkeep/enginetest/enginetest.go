@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"path/filepath"
@@ -15,13 +16,13 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/jobs"
 	"alsbot/runs"
+	"alsbot/sim/direct"
 	"alsbot/sim/node"
 	"alsbot/store"
 	"alsbot/upkeep"
@@ -39,6 +40,7 @@ var Records = store.Bucket[runs.Run]{Name: "runs"}
 type Rig struct {
 	T       *testing.T
 	Cluster *node.Cluster
+	Direct  *direct.Cluster // the same cluster, if the Rig is in a Bubble
 	Config  *config.Config
 	Groups  *Groups
 	Parts
@@ -60,16 +62,20 @@ type Parts struct {
 // then closes the executor and the store.
 func Assemble(t *testing.T, cfg *config.Config, st store.Store, dir jobs.Directory, log *slog.Logger, ended func(runs.Run)) (p Parts, halt func() error) {
 	t.Helper()
+	return assemble(t, jobs.Options{Config: cfg, Store: st, Directory: dir, Log: log}, ended)
+}
+
+func assemble(t *testing.T, o jobs.Options, ended func(runs.Run)) (p Parts, halt func() error) {
+	t.Helper()
+	cfg, st, log := o.Config, o.Store, o.Log
 	p.Store, p.Exec, p.Ledger = st, executor.New(log), runs.NewLedger(st, upkeep.Hooks(cfg)...)
+	o.Ledger, o.Executor = p.Ledger, p.Exec
+	o.Ended = func(ctx context.Context, r runs.Run) { ended(r); p.Upkeep.Ended(ctx, r) }
 	var err error
-	p.Engine, err = jobs.New(jobs.Options{
-		Config: cfg, Store: st, Ledger: p.Ledger, Executor: p.Exec, Directory: dir, Log: log,
-		Ended: func(ctx context.Context, r runs.Run) { ended(r); p.Upkeep.Ended(ctx, r) },
-	})
-	if err != nil {
+	if p.Engine, err = jobs.New(o); err != nil {
 		t.Fatal(err)
 	}
-	p.Upkeep = upkeep.New(upkeep.Options{Config: cfg, Store: st, Ledger: p.Ledger, Executor: p.Exec, Engine: p.Engine, Log: log})
+	p.Upkeep = upkeep.New(upkeep.Options{Config: cfg, Store: st, Ledger: p.Ledger, Executor: p.Exec, Runner: o.Runner, Engine: p.Engine, Log: log})
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 2)
 	go func() { done <- p.Engine.Run(ctx) }()
@@ -92,27 +98,35 @@ func New(t *testing.T, change func(*config.Config)) *Rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg := &config.Config{
+	h := &Rig{T: t, Cluster: c}
+	h.begin(dir, config.Cluster{
+		Name: "prod", Core: c.Addr(c.Core), User: c.User, IdentityFile: c.IdentityFile, KnownHosts: c.KnownHosts,
+		Kato: "kato", Generation: "auto", Addresses: c.Addresses(), RunsDir: ".alsbot/runs",
+	}, c, change)
+	return h
+}
+
+// begin runs the first engine, with its store in dir. The end of the test closes the nodes.
+func (h *Rig) begin(dir string, prod config.Cluster, nodes io.Closer, change func(*config.Config)) {
+	h.T.Helper()
+	prod.Channel = "C0PROD"
+	h.Config = &config.Config{
 		Store:    config.Store{Engine: "bolt", Path: filepath.Join(dir, "alsbot.db"), KeepRuns: 2160 * time.Hour},
 		Access:   config.Access{Viewer: []string{"*"}, Operator: []string{"U0ANN", "S0OPS"}, Approver: []string{"S0LEADS"}},
 		Approval: config.Approval{Effects: []string{"restart", "destroy"}, ExpiresAfter: time.Hour, Quorum: 1},
-		Clusters: []config.Cluster{{
-			Name: "prod", Core: c.Addr(c.Core), User: c.User, IdentityFile: c.IdentityFile, KnownHosts: c.KnownHosts,
-			Kato: "kato", Generation: "auto", Addresses: c.Addresses(), RunsDir: ".alsbot/runs", Channel: "C0PROD",
-		}},
+		Clusters: []config.Cluster{prod},
 	}
 	if change != nil {
-		change(cfg)
+		change(h.Config)
 	}
-	h := &Rig{T: t, Cluster: c, Config: cfg, ended: map[string]int{}, Groups: &Groups{members: map[string][]string{"S0LEADS": {"U0BOB", "U0CAT"}}}}
+	h.ended, h.Groups = map[string]int{}, &Groups{members: map[string][]string{"S0LEADS": {"U0BOB", "U0CAT"}}}
 	h.Open()
-	t.Cleanup(func() {
+	h.T.Cleanup(func() {
 		h.Stop()
-		if err := h.Cluster.Close(); err != nil {
-			t.Error(err)
+		if err := nodes.Close(); err != nil {
+			h.T.Error(err)
 		}
 	})
-	return h
 }
 
 // Open opens the store and runs an engine on it.
@@ -122,16 +136,24 @@ func (h *Rig) Open() {
 	if err != nil {
 		h.T.Fatal(err)
 	}
-	h.Parts, h.halt = Assemble(h.T, h.Config, st, h.Groups, slog.New(slog.DiscardHandler), func(r runs.Run) {
+	o := jobs.Options{Config: h.Config, Store: st, Directory: h.Groups, Log: slog.New(slog.DiscardHandler)}
+	if h.Direct != nil {
+		o.Runner = h.Direct
+	}
+	h.Parts, h.halt = assemble(h.T, o, func(r runs.Run) {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		h.ended[r.ID]++
 	})
 }
 
-// Stop ends the engine and closes the store.
+// Stop ends the engine and closes the store, unless that has been done.
 func (h *Rig) Stop() {
 	h.T.Helper()
+	if h.halt == nil {
+		return
+	}
+	defer func() { h.halt = nil }()
 	if err := errors.Join(h.halt(), h.Close()); err != nil {
 		h.T.Error(err)
 	}
@@ -302,7 +324,11 @@ func (h *Rig) Posted() (texts []string) {
 // Fault sets a fault of the simulated cluster; "" removes it.
 func (h *Rig) Fault(name, value string) {
 	h.T.Helper()
-	if err := h.Cluster.Fault(name, value); err != nil {
+	fault := h.Cluster.Fault
+	if h.Direct != nil {
+		fault = h.Direct.Fault
+	}
+	if err := fault(name, value); err != nil {
 		h.T.Fatal(err)
 	}
 }
@@ -360,87 +386,6 @@ func Installing(t *testing.T) (*Rig, string) {
 	return h, id
 }
 
-// Simulated runs an engine without nodes in a bubble of simulated time, on
-// what before has written to the store, until then returns.
-func Simulated(t *testing.T, cfg *config.Config, log *slog.Logger, before func(store.Tx) error, then func(*Rig)) {
-	t.Helper()
-	synctest.Test(t, func(t *testing.T) {
-		st, err := store.OpenBolt(filepath.Join(t.TempDir(), "alsbot.db"), store.Ballast(0))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := st.Update(t.Context(), before); err != nil {
-			t.Fatal(err)
-		}
-		h := &Rig{T: t, Config: cfg, ended: map[string]int{}}
-		h.Parts, h.halt = Assemble(t, cfg, st, &Groups{}, log, func(runs.Run) {})
-		then(h)
-		h.Stop()
-	})
-}
-
-// Groups is a directory whose members can be changed.
-type Groups struct {
-	mu      sync.Mutex
-	members map[string][]string
-	people  map[string]jobs.Person
-	down    bool
-}
-
-// Members implements jobs.Directory.
-func (g *Groups) Members(_ context.Context, group string, _ jobs.Freshness) ([]string, error) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.down {
-		return nil, errors.New("slack does not answer")
-	}
-	return g.members[group], nil
-}
-
-// Person implements jobs.Directory: everyone is a full member, unless SetPerson
-// says something else. Who somebody is stays in the cache while Slack is down.
-func (g *Groups) Person(_ context.Context, user string, f jobs.Freshness) (jobs.Person, error) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.down && f != jobs.Cached {
-		return jobs.Person{}, errors.New("slack does not answer")
-	}
-	if p, ok := g.people[user]; ok {
-		return p, nil
-	}
-	return jobs.Person{Standing: jobs.FullMember}, nil
-}
-
-// Closed implements jobs.Directory: every channel takes messages.
-func (g *Groups) Closed(string) string { return "" }
-
-// Company implements jobs.Directory: no other program uses the Slack app.
-func (g *Groups) Company() string { return "" }
-
-// SetPerson says who a user is.
-func (g *Groups) SetPerson(user string, p jobs.Person) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.people == nil {
-		g.people = map[string]jobs.Person{}
-	}
-	g.people[user] = p
-}
-
-// Set replaces the members of a group.
-func (g *Groups) Set(group string, users ...string) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.members[group] = users
-}
-
-// Silent makes the directory answer nothing, or answer again.
-func (g *Groups) Silent(down bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.down = down
-}
-
 // Lost returns a rig on which `patch install` was lost.
 func Lost(t *testing.T) (*Rig, string) {
 	t.Helper()
@@ -461,7 +406,7 @@ func Lost(t *testing.T) (*Rig, string) {
 func (h *Rig) Down(ip string) {
 	h.T.Helper()
 	h.Fault("down@"+ip, "yes")
-	for limit := time.Now().Add(Safety); ; time.Sleep(10 * time.Millisecond) {
+	for limit := time.Now().Add(Safety); h.Direct == nil; time.Sleep(10 * time.Millisecond) {
 		conn, err := new(net.Dialer).DialContext(h.T.Context(), "tcp", h.Cluster.Addr(ip))
 		if errors.Is(err, syscall.ECONNREFUSED) {
 			return

@@ -1,0 +1,57 @@
+package direct_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"alsbot/runs"
+	"alsbot/upkeep/enginetest"
+)
+
+func TestMain(m *testing.M) { enginetest.Main(m) }
+
+// carryOut requests a command, approves it if need be, and returns its ID.
+func carryOut(h *enginetest.Rig, command string) string {
+	h.T.Helper()
+	id := h.Run("U0ANN", command)
+	if h.Until(id, runs.Awaiting, runs.Running, runs.Succeeded).State == runs.Awaiting {
+		h.Press("U0BOB", id, true)
+	}
+	return id
+}
+
+var everyday = []string{"status", "restart router", "restart dea", "stop router", "start router", "maintenance on", "maintenance off",
+	"patch status", "patch install", "export cluster", "backups"}
+
+// Success is judged by kato's history, its log and the processes, so their clock must be alsbot's.
+func TestEverydayCommandsSucceedInSimulatedTime(t *testing.T) {
+	t.Parallel()
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		for _, command := range everyday {
+			h.Pass(time.Hour)
+			h.Until(carryOut(h, command), runs.Succeeded)
+		}
+	})
+}
+
+func TestACommandOutlivesAlsbotAndAnOutage(t *testing.T) {
+	t.Parallel()
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		h.Direct.Takes(time.Hour, "patch", "install")
+		began := time.Now()
+		id := carryOut(h, "patch install")
+		h.Away(20 * time.Minute)
+		h.Direct.SetDown(h.Cluster.Core, true)
+		h.Pass(20 * time.Minute)
+		if r := h.Until(id, runs.Running); !strings.Contains(r.Remark, "10.0.0.10") {
+			t.Errorf("it says %q", r.Remark)
+		}
+		h.Direct.SetDown(h.Cluster.Core, false)
+		h.Pass(20 * time.Minute)
+		if r := h.Until(id, runs.Succeeded); r.Ended.Sub(began) != time.Hour {
+			t.Errorf("it took %s", r.Ended.Sub(began))
+		}
+		h.Called(1, "patch", "install")
+	})
+}
