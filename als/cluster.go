@@ -121,12 +121,15 @@ type Host struct {
 const clockForm = "2006-01-02 15:04 MST"
 
 // clock returns a time as the cluster's people read it.
-func (c Cluster) clock(t time.Time) string {
+func (c Cluster) clock(t time.Time) string { return t.In(c.location()).Format(clockForm) }
+
+// location returns the cluster's time zone.
+func (c Cluster) location() *time.Location {
 	zone, err := time.LoadLocation(c.Zone)
 	if err != nil { // a record of a host that knew more zones
-		zone = time.UTC
+		return time.UTC
 	}
-	return t.In(zone).Format(clockForm)
+	return zone
 }
 
 // now returns when the cluster was looked at.

@@ -81,12 +81,9 @@ func Risk(p Plan) string {
 	return "While this runs, " + worst + "."
 }
 
-// Extent says when a plan starts, which roles it stops, and how long that takes.
+// Extent says which roles a plan stops, and how long that takes.
 func Extent(p Plan) string {
 	var said []string
-	if at := p.fact(FlagAt).Value; at != "" {
-		said = append(said, "Starts "+at+".")
-	}
 	i := p.Impact()
 	if roles, _ := byRole(p.Roles); len(i.Stops) > 0 {
 		verb := map[bool]string{true: "Stops ", false: "Restarts "}[onlyStops(p.Operation)]

@@ -308,6 +308,12 @@ var listLabels = map[als.Named]string{
 	als.NamesPatch: "Patch", als.NamesBackup: "Backup", als.NamesSchedule: "Schedule", als.NamesRun: wordRun, als.NamesOpenRun: wordRun,
 }
 
+// Requests for later.
+const (
+	startsOnTime     = "Starts on time"
+	ifStillAsPlanned = ", if the cluster is still as planned."
+)
+
 // Home.
 const (
 	homeNote          = ". Opening this page doesn't check the clusters."

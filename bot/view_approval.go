@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/slack-go/slack"
 
@@ -45,11 +46,11 @@ func approvalMessage(c cleaner, r runs.Run, a runs.Approval) content {
 		icon, words = stateWords(r.State) // no one has to decide any more
 	}
 	card := newCard(c)
-	if question := als.Question(r.Request, r.Cluster, *cmp.Or(r.Plan, &als.Plan{})); open {
-		card.header(icon + " " + question + "?")
-	} else {
-		card.header(icon + " " + words + ": " + question)
+	before, after := icon+" "+words+": ", ""
+	if open {
+		before, after = icon+" ", "?"
 	}
+	card.header(before + titleOf(r, maxHeader-utf8.RuneCountInString(before+after)) + after)
 	if r.Plan != nil && a.State != runs.ApprovalVoid && a.State != runs.ApprovalExpired { // hide the plan of a request that no one decided about
 		boundOn(card, r, a)
 	} else {
@@ -85,7 +86,7 @@ func impactOf(r runs.Run) string {
 	if r.Plan == nil {
 		return sentence(effectWords(r.Effect))
 	}
-	return als.Question(r.Request, r.Cluster, *r.Plan) + ". " + r.Plan.ImpactLine()
+	return titleOf(r, maxLine) + ". " + cmp.Or(nothingYet(r), r.Plan.ImpactLine())
 }
 
 // boundOn draws what an approval of the run binds, and reports whether all of
@@ -95,10 +96,17 @@ func boundOn(card *card, r runs.Run, a runs.Approval) (whole bool) {
 	if r.Plan != nil {
 		plan = *r.Plan
 	}
-	card.line(card.bold(als.Risk(plan)), card.say(strings.TrimRight(" "+als.Extent(plan), " ")))
+	if nothing := nothingYet(r); nothing != "" {
+		card.line(card.say(nothing))
+	} else {
+		card.line(card.bold(als.Risk(plan)), card.say(strings.TrimRight(" "+als.Extent(plan), " ")))
+	}
 	whole = card.within(headRoom, func() { requestOn(card, r) })
 	room := planRoom
 	whole = card.within(planRoom, func() { room -= warningsOn(card, plan) }) && whole
+	if nothingYet(r) != "" && len(plan.Steps) == 0 {
+		return whole
+	}
 	card.folded("Plan: "+plural(len(plan.Steps), "step", "steps"), func() {
 		whole = card.within(maxImpact, func() { impactOn(card, plan) }) && whole
 		whole = card.within(room, func() { planOn(card, plan, room) }) && whole
@@ -117,9 +125,12 @@ func boundOn(card *card, r runs.Run, a runs.Approval) (whole bool) {
 // approval binds.
 func planFits(c cleaner, r runs.Run) bool { return boundOn(newCard(c), r, runs.Approval{}) }
 
-// requestOn draws what was requested, by whom, and why.
+// requestOn draws what was requested, by whom, for when in the reader's time zone, and why.
 func requestOn(card *card, r runs.Run) {
-	line := append([]part{card.code(r.Brief()), card.say(", requested by ")}, who(card, r.By)...)
+	line := append([]part{card.code(r.BriefWithoutTime()), card.say(", requested by ")}, who(card, r.By)...)
+	if !r.At.IsZero() {
+		line = append(line, card.say(" for "), date(r.At))
+	}
 	if r.Request.Reason != "" {
 		line = append(line, card.say(". "+wordWhy+" "), card.quote(r.Request.Reason))
 	}

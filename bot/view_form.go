@@ -319,7 +319,7 @@ func previewView(c cleaner, p jobs.Preview, channel string) slack.ModalViewReque
 	card.line(card.code(r.Text))
 	_, stopped := r.Plan.Stopped()
 	switch {
-	case r.Plan.Nothing != "":
+	case r.Plan.Nothing != "" && r.At.IsZero():
 		card.line(card.say(nothingToDo + r.Plan.Nothing + "."))
 	case stopped:
 		card.lines(card.fittingFindings(findingTexts(card, r.Plan.WorstFirst()), maxFindings)...)

@@ -50,7 +50,7 @@ func runMessage(c cleaner, v runView) content {
 	}
 	changeOn(card, r)
 	if r.State == runs.Queued {
-		card.line(card.say(sentence(v.Waits)))
+		waitsOn(card, r, v.Waits)
 	}
 	if a := v.Approval; a != nil && r.State == runs.Awaiting && a.State == runs.ApprovalWaiting {
 		askedFor(card, v.Asked, a.Expires)

@@ -21,6 +21,10 @@ func headline(card *card, r runs.Run) {
 		card.line(card.say(strings.TrimSpace(rest)))
 		return
 	}
+	if aheadOfItsStart(r) {
+		card.line(card.say(icon+" "), card.bold(words), card.say("  "), card.code(shorten(r.BriefWithoutTime(), maxLine)), card.say(", "), date(r.At))
+		return
+	}
 	command := card.code(shorten(r.Text, maxLine))
 	if strings.EqualFold(words, string(r.State)) {
 		card.line(card.say(icon+" "), command, card.say("  "), card.say(string(r.State)))

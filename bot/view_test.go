@@ -52,6 +52,17 @@ func run(state runs.State, change func(*runs.Run)) runs.Run {
 	return r
 }
 
+func forLater(r *runs.Run) {
+	r.At, r.Cluster.Zone, r.Request.Flags = at(22*60), "Europe/Berlin", map[string][]string{als.FlagAt: {"Tue 2026-11-24 02:00 CET"}}
+}
+
+func startBehindAStop(r *runs.Run) {
+	r.Request = als.Request{Operation: "start", Args: []string{"mysql"}, Cluster: "prod"}
+	r.Plan = &als.Plan{Operation: "start", Effect: als.Restart, Nothing: "these roles run already: mysql on 10.0.0.13"}
+	forLater(r)
+	r.Text = als.Command(r.Request)
+}
+
 func TestRunGolden(t *testing.T) {
 	t.Parallel()
 	for name, v := range map[string]bot.RunView{
@@ -64,7 +75,9 @@ func TestRunGolden(t *testing.T) {
 			Approval: &runs.Approval{State: runs.ApprovalWaiting, Expires: at(61)}},
 		"unsure": {Run: run(runs.Awaiting, func(r *runs.Run) { r.Unsure, r.Remark = at(2), "alsbot couldn't look up the access of @ann in Slack" }),
 			Approval: &runs.Approval{State: runs.ApprovalChecking, Expires: at(61)}},
-		"queued": {Run: run(runs.Queued, nil), Waits: "number 1 in line on @prod, behind run abc (export cluster @prod)"},
+		"queued":        {Run: run(runs.Queued, nil), Waits: "number 1 in line on @prod, behind run abc (export cluster @prod)"},
+		"later":         {Run: run(runs.Queued, forLater), Waits: "starts on Tue 2026-11-24 02:00 CET, if the cluster is still as planned"},
+		"later-nothing": {Run: run(runs.Queued, startBehindAStop), Waits: "starts on Tue 2026-11-24 02:00 CET, if the cluster is still as planned"},
 		"running": {Run: run(runs.Running, func(r *runs.Run) {
 			r.Started, r.Remark = at(1), "10.0.0.11 cannot be reached; trying again"
 			r.Steps = []runs.StepRecord{{Step: r.Plan.Steps[0], Started: at(1), Exit: exit(0)}, {Step: r.Plan.Steps[1], Started: at(2)}}
@@ -154,7 +167,9 @@ func TestApprovalGolden(t *testing.T) {
 				t.Error(err)
 			}
 		},
-		"cancelled": func(r *runs.Run, _ *runs.Approval) { r.State = runs.Cancelled },
+		"later":         func(r *runs.Run, _ *runs.Approval) { forLater(r) },
+		"later-nothing": func(r *runs.Run, _ *runs.Approval) { startBehindAStop(r) },
+		"cancelled":     func(r *runs.Run, _ *runs.Approval) { r.State = runs.Cancelled },
 	} {
 		r := run(runs.Awaiting, nil)
 		a := runs.Approval{Run: r.ID, Cluster: "prod", Digest: r.Digest, State: runs.ApprovalWaiting, Quorum: 1, Posted: at(1), Expires: at(61)}
