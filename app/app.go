@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -40,6 +41,7 @@ type App struct {
 	head     runs.HeadFile
 	recent   *recentLog
 	replica  *replica // nil with engine bolt
+	offline  bool     // opens no socket: see InProcess
 }
 
 // Start is what a start depends on besides the config.
@@ -50,6 +52,9 @@ type Start struct {
 
 	// Changed reports whether the config has changed since this start.
 	Changed func() bool
+
+	// InProcess is nil, except in tests.
+	InProcess *InProcess
 
 	replica *replica // of engine etcd, once StandBy has returned
 }
@@ -85,16 +90,20 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 	if err != nil {
 		return nil, err
 	}
+	exec := executor.New(log)
+	var nodes executor.Runner = exec
+	if in := how.InProcess; in != nil {
+		nodes = in.Nodes
+		client.Measure(func(http.RoundTripper) http.RoundTripper { return in.Slack })
+	}
 	client.Measure(m.asked)
-	owner, err := runs.Installation(context.Background(), st)
-	if err != nil {
+	if exec.Owner, err = runs.Installation(context.Background(), st); err != nil {
 		return nil, err
 	}
-	exec := executor.New(log)
-	exec.Owner = owner
-	a := &App{cfg: cfg, log: log, store: st, exec: exec, head: headOf(cfg), recent: recent, replica: how.replica, ledger: runs.NewLedger(st, append(upkeep.Hooks(cfg), notify.Ended(cfg))...)}
+	a := &App{cfg: cfg, log: log, store: st, exec: exec, head: headOf(cfg), recent: recent, replica: how.replica,
+		offline: how.InProcess != nil, ledger: runs.NewLedger(st, append(upkeep.Hooks(cfg), notify.Ended(cfg))...)}
 	a.engine, err = jobs.New(jobs.Options{
-		Config: cfg, Store: st, Ledger: a.ledger, Executor: exec, Directory: client, Log: log, Version: Version(),
+		Config: cfg, Store: st, Ledger: a.ledger, Runner: nodes, Directory: client, Log: log, Version: Version(),
 		Ended: func(ctx context.Context, r runs.Run) {
 			m.ended(r)
 			a.upkeep.Ended(ctx, r)
@@ -103,7 +112,7 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 	if err != nil {
 		return nil, err
 	}
-	a.upkeep = upkeep.New(upkeep.Options{Config: cfg, Store: st, Ledger: a.ledger, Executor: exec, Engine: a.engine, Log: log})
+	a.upkeep = upkeep.New(upkeep.Options{Config: cfg, Store: st, Ledger: a.ledger, Runner: nodes, Engine: a.engine, Log: log})
 	a.bot = bot.New(cfg, client, desk{a.engine, a.ledger}, st, log)
 	a.notifier = notify.New(notify.Options{Config: cfg, Store: st, Log: log, Clean: client.Clean, Away: a.bot.Away})
 	m.watch(a)
@@ -116,7 +125,7 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 
 // openStore opens the store, and has it log what happens to it. lost says that its file was missing.
 func (how *Start) openStore(cfg *config.Config, m *metrics, log *slog.Logger) (st store.Store, lost bool, err error) {
-	st, err = how.replica.open(cfg, store.Committed(m.committed),
+	opts := []store.Option{store.Committed(m.committed),
 		store.Lost(func(output string) {
 			lost = true
 			log.Warn("the store's file is missing, so alsbot starts with an empty one and keeps the output of earlier runs", "output", output)
@@ -128,7 +137,11 @@ func (how *Start) openStore(cfg *config.Config, m *metrics, log *slog.Logger) (s
 				advice = "etcd is slow, which delays every answer: check its members' disks, and the network between them"
 			}
 			log.Warn(advice, "commit", commit.Round(time.Millisecond), "path", cfg.Store.Path)
-		}))
+		})}
+	if how.InProcess != nil {
+		opts = append(opts, store.Ballast(0)) // A test keeps its store in memory.
+	}
+	st, err = how.replica.open(cfg, opts...)
 	return st, lost, err
 }
 
@@ -191,10 +204,14 @@ func (a *App) Run(ctx context.Context) error {
 			return nil
 		})
 	}
-	part("admin", a.admin.run)
+	if a.offline {
+		part("slack", a.bot.RunWithoutListening)
+	} else {
+		part("admin", a.admin.run)
+		part("slack", a.bot.Run)
+	}
 	part("jobs", a.engine.Run)
 	part("upkeep", a.upkeep.Run)
-	part("slack", a.bot.Run)
 	part("notify", a.notifier.Run)
 	part("store", a.replica.follow)
 	part("head", func(ctx context.Context) error { return a.head.Follow(ctx, a.store, a.headTrouble) })

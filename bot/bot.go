@@ -16,6 +16,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"net/http"
 	"runtime/debug"
 	"time"
 
@@ -103,6 +104,27 @@ func New(cfg *config.Config, client *Client, engine engine, st store.Store, log 
 // the deliveries that it has taken and finishes the messages that it is
 // sending, for at most 3 seconds.
 func (b *Bot) Run(ctx context.Context) error {
+	if b.cfg.Slack.Mode == "http" {
+		return b.run(ctx, listener{b.services, b.accept}.listen)
+	}
+	return b.run(ctx, b.connect)
+}
+
+// RunWithoutListening is like Run in HTTP mode, but the caller serves Deliveries.
+func (b *Bot) RunWithoutListening(ctx context.Context) error {
+	return b.run(ctx, func(ctx context.Context) error {
+		b.health.up()
+		defer b.health.down()
+		<-ctx.Done()
+		return nil
+	})
+}
+
+// Deliveries returns the handler for the requests that Slack sends in HTTP mode.
+func (b *Bot) Deliveries() http.Handler { return listener{b.services, b.accept}.routes() }
+
+// run runs the parts of the bot. receive is the part that takes Slack's deliveries.
+func (b *Bot) run(ctx context.Context, receive func(context.Context) error) error {
 	g, gctx := errgroup.WithContext(ctx)
 	g.Go(func() error { b.client.identify(gctx, b.timing.retryFirst, b.health.identity); return nil })
 	g.Go(func() error { return b.quick.run(gctx) })
@@ -113,11 +135,7 @@ func (b *Bot) Run(ctx context.Context) error {
 		messageIndex{st: b.st, engine: b.engine}.sweepDaily(gctx, func(err error) { b.log.Error("deleting the message records of old runs", "error", err) })
 		return nil
 	})
-	if b.cfg.Slack.Mode == "http" {
-		g.Go(func() error { return listener{b.services, b.accept}.listen(gctx) })
-	} else {
-		g.Go(func() error { return b.connect(gctx) })
-	}
+	g.Go(func() error { return receive(gctx) })
 	return g.Wait()
 }
 

@@ -89,7 +89,7 @@ func Start(o Options) (_ *Scene, err error) {
 	if o.Listen == "" {
 		o.Listen = "127.0.0.1:0"
 	}
-	s.Workspace = workspace.New(cast(o))
+	s.Workspace = workspace.New(Cast(o))
 	if err := s.Workspace.Start(o.Listen); err != nil {
 		return nil, err
 	}
@@ -121,8 +121,8 @@ func (s *Scene) nodes(o Options) (err error) {
 	return s.Fresh.Know(OldCore, s.Cluster, true, true)
 }
 
-// cast returns the people and channels of the workspace.
-func cast(o Options) workspace.Options {
+// Cast returns the people and channels of the workspace.
+func Cast(o Options) workspace.Options {
 	w := workspace.Options{
 		Users: []workspace.User{
 			{ID: Ann, Name: "ann", RealName: "Ann Operator", Title: "operator"},

@@ -148,7 +148,7 @@ func (w *Workspace) deliverHTTP(ctx context.Context, base string, d delivery) (j
 		req.Header.Set("X-Slack-Retry-Reason", d.reason)
 	}
 	req.Close = true // a kept connection may be to a server that is just leaving
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := w.toApp.Do(req)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrDispatch, err)
 	}

@@ -1,0 +1,29 @@
+package app
+
+import (
+	"net/http"
+
+	"alsbot/executor"
+	"alsbot/jobs"
+	"alsbot/runs"
+)
+
+// InProcess replaces the network by calls within the process, so that a whole alsbot can run on the clock of
+// testing/synctest. alsbot then opens no socket: the caller passes Slack's deliveries to Parts.Deliveries, and what is
+// typed on the command line to Parts.Engine. The config must set slack.mode to http.
+type InProcess struct {
+	Nodes executor.Runner   // runs the commands of all nodes
+	Slack http.RoundTripper // takes every request to Slack
+}
+
+// Parts are the parts of an App that its caller uses instead of the sockets: see InProcess.
+type Parts struct {
+	Deliveries http.Handler
+	Engine     *jobs.Engine
+	Ledger     *runs.Ledger
+}
+
+// Parts returns the parts that take requests.
+func (a *App) Parts() Parts {
+	return Parts{Deliveries: a.bot.Deliveries(), Engine: a.engine, Ledger: a.ledger}
+}
