@@ -26,7 +26,7 @@ const (
 	callbackReview = "review"
 	methodPublish  = "views.publish"
 
-	homeEvery   = 10 * time.Second // between two looks at what has changed
+	homeEvery   = 10 * time.Second // from a change until open pages show it
 	homeStays   = 15 * time.Minute // how long a page that was opened is kept up to date
 	homesAtMost = 50
 )
@@ -62,14 +62,16 @@ func (hs *homes) openHome(ctx context.Context, d delivery) {
 func (hs *homes) refreshHomes(ctx context.Context) error {
 	changed, schedules := hs.engine.OutboxChanged(ctx), hs.st.Watch(ctx, runs.Schedules.Name)
 	contacts, readings := hs.st.Watch(ctx, report.ContactsBucket), hs.st.Watch(ctx, report.ReadingsBucket)
-	for pause(ctx, homeEvery) {
+	for {
 		select {
 		case <-changed:
 		case <-schedules:
 		case <-contacts:
 		case <-readings:
-		default:
-			continue
+		case <-ctx.Done():
+		}
+		if !pause(ctx, homeEvery) { // Changes come in bursts.
+			return nil
 		}
 		hs.mu.Lock()
 		open := maps.Clone(hs.open)
@@ -80,7 +82,6 @@ func (hs *homes) refreshHomes(ctx context.Context) error {
 			}
 		}
 	}
-	return nil
 }
 
 // publishHome publishes a person's Home tab unless it is as it was.

@@ -12,13 +12,16 @@ import (
 	"alsbot/store"
 )
 
+// ApprovalsBucket is the bucket that changes when a request for approval is made or decided.
+const ApprovalsBucket = "approvals"
+
 // The buckets of runs. Keys that hold times are in UTC and sort as text.
 var (
-	records   = store.Bucket[Run]{Name: "runs"}            // run ID
-	byTime    = store.Bucket[string]{Name: "runs.time"}    // time/ID → ID
-	byCluster = store.Bucket[string]{Name: "runs.cluster"} // cluster/time/ID → ID
-	active    = store.Bucket[State]{Name: "runs.active"}   // ID, while not final
-	approvals = store.Bucket[Approval]{Name: "approvals"}  // run ID
+	records   = store.Bucket[Run]{Name: "runs"}               // run ID
+	byTime    = store.Bucket[string]{Name: "runs.time"}       // time/ID → ID
+	byCluster = store.Bucket[string]{Name: "runs.cluster"}    // cluster/time/ID → ID
+	active    = store.Bucket[State]{Name: "runs.active"}      // ID, while not final
+	approvals = store.Bucket[Approval]{Name: ApprovalsBucket} // run ID
 )
 
 // TimeKey renders a time as a key that sorts by it.

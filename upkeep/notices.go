@@ -69,13 +69,14 @@ const (
 )
 
 // remindApprovers mentions the approvers once more when half of a request's time
-// is over.
-func (u *Upkeep) remindApprovers(ctx context.Context, now time.Time) error {
-	return u.st.Update(ctx, func(tx store.Tx) error {
+// is over. It reports whether any request is open.
+func (u *Upkeep) remindApprovers(ctx context.Context) (pending bool, err error) {
+	now := time.Now()
+	err = u.st.Update(ctx, func(tx store.Tx) error {
 		var due []string
 		open := map[string]bool{}
 		err := runs.EachActive(tx, func(s runs.State) bool { return s == runs.Awaiting }, func(r runs.Run) error {
-			open[r.ID] = true
+			open[r.ID], pending = true, true
 			a, ok, err := runs.GetApproval(tx, r.ID)
 			_, done, bad := reminded.Get(tx, r.ID)
 			if span := a.Expires.Sub(a.Posted); ok && !done && span >= remindLeast && now.After(a.Posted.Add(span/2)) && now.Before(a.Expires) {
@@ -89,4 +90,5 @@ func (u *Upkeep) remindApprovers(ctx context.Context, now time.Time) error {
 		}
 		return err
 	})
+	return pending, err
 }

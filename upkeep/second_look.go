@@ -33,24 +33,24 @@ func planSecondLook(tx store.Tx, r *runs.Run) error {
 	return secondLooks.Put(tx, r.ID, r.Ended.Add(secondLookAfter))
 }
 
-// lookAgain takes the second looks that are due.
-func (u *Upkeep) lookAgain(ctx context.Context) error {
+// lookAgain takes the second looks that are due. It reports whether any was planned.
+func (u *Upkeep) lookAgain(ctx context.Context) (pending bool, _ error) {
 	var due []string
 	if err := u.st.View(ctx, func(tx store.Tx) error {
 		return secondLooks.Scan(tx, store.Range{}, func(id string, at time.Time) bool {
-			if !time.Now().Before(at) {
+			if pending = true; !time.Now().Before(at) {
 				due = append(due, id)
 			}
 			return len(due) < pruneAtOnce
 		})
 	}); err != nil {
-		return err
+		return pending, err
 	}
 	var bad error
 	for _, id := range due {
 		bad = errors.Join(bad, u.lookAgainAt(ctx, id))
 	}
-	return bad
+	return pending, bad
 }
 
 // lookAgainAt probes what verified a run once more. What it finds otherwise is

@@ -99,15 +99,11 @@ func (u *Upkeep) Run(ctx context.Context) error {
 		return nil
 	})
 	g.Go(func() error {
-		every(gctx, secondLookEvery, func(ctx context.Context, _ time.Duration) {
-			u.logUnlessDone(ctx, "looking again at what runs have restarted", u.lookAgain(ctx))
-		})
+		u.whilePending(gctx, secondLooks.Name, secondLookEvery, "looking again at what runs have restarted", u.lookAgain)
 		return nil
 	})
 	g.Go(func() error {
-		every(gctx, remindEvery, func(ctx context.Context, _ time.Duration) {
-			u.logUnlessDone(ctx, "reminding approvers", u.remindApprovers(ctx, time.Now()))
-		})
+		u.whilePending(gctx, runs.ApprovalsBucket, remindEvery, "reminding approvers", u.remindApprovers)
 		return nil
 	})
 	return g.Wait()
@@ -126,6 +122,20 @@ func every(ctx context.Context, interval time.Duration, fn func(ctx context.Cont
 		case <-tick.C:
 		}
 	}
+}
+
+// whilePending calls fn at each interval until ctx ends. When fn reports that no work is pending, the next call waits for a
+// change of the bucket, so that an idle alsbot doesn't wake up. doing names the work in the log.
+func (u *Upkeep) whilePending(ctx context.Context, bucket string, interval time.Duration, doing string,
+	fn func(context.Context) (pending bool, err error)) {
+	changed := u.st.Watch(ctx, bucket)
+	every(ctx, interval, func(ctx context.Context, _ time.Duration) {
+		pending, err := fn(ctx)
+		u.logUnlessDone(ctx, doing, err)
+		if !pending && err == nil {
+			<-changed // The channel closes when ctx ends.
+		}
+	})
 }
 
 // housekeeping removes what is old and warns of what is overdue. passed is the
