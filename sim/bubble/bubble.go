@@ -1,0 +1,231 @@
+// Package bubble runs a whole alsbot, a simulated Slack and a simulated cluster in one process, on the clock of
+// testing/synctest. Nothing opens a socket, and waiting costs no real time. The people and channels are those of package scene.
+//
+//	func TestMain(m *testing.M) {
+//		bubble.Main()
+//		os.Exit(m.Run())
+//	}
+//
+//	bubble.Test(t, bubble.Options{}, func(t *testing.T, b *bubble.Bubble) {
+//		id := b.Say(scene.Ann, `restart router --at "in 6 days"`).Run
+//		b.Press(scene.Bob, "Approve", id)
+//		b.Sleep(7 * 24 * time.Hour)
+//		b.Ended(id, runs.Succeeded)
+//	})
+//
+// Every method that acts returns when alsbot has done all that it can do without waiting.
+package bubble
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"log/slog"
+	"net/http"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"alsbot/app"
+	"alsbot/executor"
+	"alsbot/jobs"
+	"alsbot/sim/direct"
+	"alsbot/sim/node"
+	"alsbot/sim/scene"
+	"alsbot/sim/workspace"
+	"alsbot/store"
+)
+
+// Main must be the first call in TestMain. The test's program is also the nodes' tools and the child process that checks the store.
+func Main() {
+	node.Main()
+	store.CheckMain()
+}
+
+// Monday is when a test begins, unless its options say otherwise.
+var Monday = time.Date(2027, time.January, 11, 9, 0, 0, 0, time.UTC)
+
+// Options describe how a test begins. The zero value is one cluster, @prod, with the default config.
+type Options struct {
+	Now    time.Time // after the year 1999; the default is Monday
+	Config Config
+	Nodes  node.Options // without Dir
+	// Between, if set, returns what alsbot calls instead of the nodes. A test can watch the commands with it.
+	Between func(nodes executor.Runner) executor.Runner
+}
+
+// Bubble is an alsbot with its Slack and its cluster. Only the test's own goroutine may use it.
+type Bubble struct {
+	Slack *workspace.Workspace
+	Nodes *direct.Cluster
+
+	t       *testing.T
+	dir     string
+	config  Config
+	toNodes executor.Runner
+	toSlack http.RoundTripper
+	log     logBuffer
+	typed   int // counts the commands of the command line
+
+	running atomic.Pointer[process] // nil while alsbot is stopped
+}
+
+// process is alsbot from one start to the next stop.
+type process struct {
+	app.Parts
+	stop  context.CancelFunc
+	ended chan error
+}
+
+// Test starts everything in a new bubble, calls test, and stops everything. The test fails if alsbot has broken a rule of Slack.
+func Test(t *testing.T, o Options, test func(*testing.T, *Bubble)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(cmp.Or(o.Now, Monday)))
+		b := &Bubble{t: t, dir: fastDir(t), config: o.Config}
+		o.Nodes.Dir = filepath.Join(b.dir, "nodes")
+		var err error
+		b.Nodes, err = direct.Start(o.Nodes)
+		b.must(err)
+		if b.toNodes = b.Nodes; o.Between != nil {
+			b.toNodes = o.Between(b.Nodes)
+		}
+		b.Slack = workspace.New(scene.Cast(scene.Options{Mode: "http"}))
+		b.toSlack = b.Slack.StartInProcess(http.HandlerFunc(b.deliver))
+		defer b.close()
+		b.Start()
+		test(t, b)
+	})
+}
+
+// fastDir returns a directory for the test. It is in memory where the system offers that, because the store syncs every commit.
+func fastDir(t *testing.T) string {
+	dir, err := os.MkdirTemp("/dev/shm", "alsbot-test-")
+	if err != nil {
+		return t.TempDir()
+	}
+	t.Cleanup(func() {
+		if err := os.RemoveAll(dir); err != nil {
+			t.Error(err)
+		}
+	})
+	return dir
+}
+
+func (b *Bubble) close() {
+	b.Stop()
+	for _, broken := range b.Slack.Violations() {
+		b.t.Errorf("alsbot has broken a rule of Slack: %s", broken)
+	}
+	b.must(b.Slack.Close())
+	b.must(b.Nodes.Close())
+	time.Sleep(time.Hour) // Look-ups in Slack outlive alsbot until their time limit, and a bubble must not end before them.
+	if log := b.Log(); b.t.Failed() && log != "" {
+		b.t.Logf("alsbot's log:\n%s", log)
+	}
+}
+
+// deliver passes a request of Slack to alsbot, or answers as a proxy does while alsbot is stopped.
+func (b *Bubble) deliver(w http.ResponseWriter, r *http.Request) {
+	if p := b.running.Load(); p != nil {
+		p.Deliveries.ServeHTTP(w, r)
+		return
+	}
+	w.WriteHeader(http.StatusBadGateway)
+}
+
+// Start starts alsbot again after Stop.
+func (b *Bubble) Start() {
+	b.t.Helper()
+	cfg, err := b.load(b.config)
+	b.must(err)
+	log := slog.New(slog.NewTextHandler(&b.log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	a, err := app.New(cfg, log, app.Start{InProcess: &app.InProcess{Nodes: b.toNodes, Slack: b.toSlack}})
+	b.must(err)
+	ctx, stop := context.WithCancel(context.Background())
+	p := &process{Parts: a.Parts(), stop: stop, ended: make(chan error, 1)}
+	go func() { p.ended <- a.Run(ctx) }()
+	b.running.Store(p)
+	synctest.Wait()
+}
+
+// Stop stops alsbot as SIGTERM does, if it runs. Commands on the nodes go on.
+func (b *Bubble) Stop() {
+	b.t.Helper()
+	if p := b.running.Swap(nil); p != nil {
+		p.stop()
+		if err := <-p.ended; err != nil {
+			b.t.Errorf("alsbot has ended with an error: %v", err)
+		}
+	}
+}
+
+// Reload has alsbot start again with another config.
+func (b *Bubble) Reload(c Config) {
+	b.t.Helper()
+	b.config = c
+	b.Stop()
+	b.Start()
+}
+
+// Running reports whether alsbot runs.
+func (b *Bubble) Running() bool { return b.running.Load() != nil }
+
+// Engine returns the engine of the alsbot that runs now.
+func (b *Bubble) Engine() *jobs.Engine { return b.process().Engine }
+
+func (b *Bubble) process() *process {
+	b.t.Helper()
+	p := b.running.Load()
+	if p == nil {
+		b.t.Fatal("alsbot is stopped")
+	}
+	return p
+}
+
+// Sleep lets time pass.
+func (b *Bubble) Sleep(d time.Duration) {
+	time.Sleep(d)
+	synctest.Wait()
+}
+
+// SleepUntil lets time pass until a moment, if that is still to come.
+func (b *Bubble) SleepUntil(at time.Time) { b.Sleep(time.Until(at)) }
+
+// SlackDown makes every request to Slack fail, or ends that. People can still type and press.
+func (b *Bubble) SlackDown(down bool) {
+	if down {
+		b.Slack.SetOutage(workspace.Outage503)
+	} else {
+		b.Slack.SetOutage(workspace.OutageOff)
+	}
+}
+
+// Log returns the warnings and errors that alsbot has logged since the test began.
+func (b *Bubble) Log() string {
+	b.log.mu.Lock()
+	defer b.log.mu.Unlock()
+	return b.log.text.String()
+}
+
+type logBuffer struct {
+	mu   sync.Mutex
+	text bytes.Buffer
+}
+
+func (l *logBuffer) Write(p []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(p)
+}
+
+func (b *Bubble) must(err error) {
+	b.t.Helper()
+	if err != nil {
+		b.t.Fatal(err)
+	}
+}

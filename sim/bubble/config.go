@@ -1,0 +1,49 @@
+package bubble
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"alsbot/config"
+	"alsbot/jobs"
+	"alsbot/sim/scene"
+)
+
+// Config is what a test adds to alsbot's config. The group S0OPS (ann) operates, S0LEADS (bob and cat) approves, and everybody views.
+type Config struct {
+	Name    string // of the cluster; the default is prod
+	Cluster string // YAML without indentation: more keys of the cluster, such as `zone: Europe/Berlin`
+	More    string // YAML: more top-level keys, such as `approval: {quorum: 2}`
+}
+
+// load writes the config's file, and reads it as `alsbot serve` does.
+func (b *Bubble) load(c Config) (*config.Config, error) {
+	var text strings.Builder
+	line := func(format string, args ...any) { fmt.Fprintf(&text, format+"\n", args...) }
+	line("slack: {mode: http, bot_token: xoxb-scene, signing_secret: scene-signing-secret, api_url: %q}", b.Slack.APIURL())
+	line("store: {path: %q}", filepath.Join(b.dir, "alsbot.db"))
+	line(`access: {viewer: ["*"], operator: [S0OPS], approver: [S0LEADS]}`)
+	cluster := b.Nodes.Config(cmp.Or(c.Name, "prod"))
+	line("clusters:\n  - name: %s\n    core: %q\n    user: %s", cluster.Name, cluster.Core, cluster.User)
+	line("    identity_file: %q\n    known_hosts: %q", cluster.IdentityFile, cluster.KnownHosts)
+	line("    channel: %s\n    approvals: %s\n    reads: channel", scene.Prod, scene.Approve)
+	line("    backup: {directory: %q}", b.Nodes.Path(scene.Filesystem, "/mnt/nas"))
+	line("    addresses:")
+	for ip, address := range cluster.Addresses {
+		line("      %s: %q", ip, address)
+	}
+	line("    %s", strings.ReplaceAll(c.Cluster, "\n", "\n    "))
+	line("%s", c.More)
+	path := filepath.Join(b.dir, "config.yaml")
+	if err := os.WriteFile(path, []byte(text.String()), 0o600); err != nil {
+		return nil, fmt.Errorf("writing the config: %w", err)
+	}
+	cfg, err := config.Load(path, nil, jobs.CheckCommands)
+	if err == nil && len(cfg.Broken) > 0 {
+		err = fmt.Errorf("a schedule of the test's config has a mistake: %v", cfg.Broken)
+	}
+	return cfg, err
+}
