@@ -16,25 +16,19 @@ import (
 // day: nobody expects what they approved yesterday to start now.
 func TestAnApprovalOfYesterdayStartsNothing(t *testing.T) {
 	t.Parallel()
-	h := enginetest.New(t, nil)
-	id := h.Run("U0ANN", "patch install")
-	h.Until(id, runs.Awaiting)
-	approvalsOf := store.Bucket[runs.Approval]{Name: "approvals"}
-	h.Offline(func(tx store.Tx) error {
-		a, _, err := approvalsOf.Get(tx, id)
-		if err != nil {
-			return err
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		id := h.Run("U0ANN", "patch install")
+		h.Until(id, runs.Awaiting)
+		h.DiesWhen(id, func(_ runs.Run, a runs.Approval) bool { return len(a.Votes) > 0 })
+		h.Press("U0BOB", id, true)
+		h.Away(24 * time.Hour)
+		r := h.Until(id, runs.Expired)
+		if !strings.Contains(r.Trouble, "approved, but alsbot couldn't start it") || // its clock may have jumped
+			!strings.Contains(r.Next.Text, "retry "+id) {
+			t.Errorf("%s\n%s", r.Trouble, r.Next.Text)
 		}
-		a.Votes = []runs.Decision{{By: enginetest.Slack("U0BOB"), At: time.Now().Add(-24 * time.Hour)}}
-		a.Expires, a.State = time.Now().Add(-23*time.Hour), runs.ApprovalChecking
-		return approvalsOf.Put(tx, id, a)
+		h.Called(0, "patch", "install")
 	})
-	r := h.Until(id, runs.Expired)
-	if !strings.Contains(r.Trouble, "approved, but alsbot couldn't start it") || // its clock may have jumped
-		!strings.Contains(r.Next.Text, "retry "+id) {
-		t.Errorf("%s\n%s", r.Trouble, r.Next.Text)
-	}
-	h.Called(0, "patch", "install")
 }
 
 // A reason reaches who asked, everybody who sees the request, and the audit log.

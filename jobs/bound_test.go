@@ -95,41 +95,31 @@ func TestTheLargerQuorumCounts(t *testing.T) {
 // A schedule's run that waits in the queue asks for approval if the config no
 // longer has the schedule, or has it with another command.
 func TestAScheduleThatLeftTheConfigApprovesNothing(t *testing.T) {
-	enginetest.Long(t)
+	t.Parallel()
 	for name, change := range map[string]func(c *config.Config){
 		"gone":    func(c *config.Config) { c.Schedules = nil },
 		"another": func(c *config.Config) { c.Schedules[0].Command = "restart dea" },
 	} {
-		h, first := enginetest.Installing(t)
-		changed(h, func(c *config.Config) {
-			c.Schedules = []config.Schedule{{Name: "weekly", Cluster: "prod", Cron: "0 0 1 1 *", Timezone: "UTC", Command: "restart router", CatchUp: 10 * 24 * time.Hour * 365}}
+		enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+			first := h.Install()
+			changed(h, func(c *config.Config) {
+				c.Schedules = []config.Schedule{{Name: "weekly", Cluster: "prod", Cron: "0 13 * * 1", Timezone: "UTC", Command: "restart router"}}
+			})
+			h.Pass(time.Hour)
+			var id string
+			h.Eventually("slots", "the slot", func(tx store.Tx) (bool, error) {
+				row, ok, err := runs.LastSlot(tx, "weekly")
+				id = row.Run
+				return ok && id != "", err
+			})
+			h.Until(id, runs.Queued)
+			changed(h, change)
+			h.Ask("U0ANN", "cancel "+first)
+			h.Until(first, runs.Cancelled)
+			h.Until(id, runs.Awaiting)
+			h.Called(0, "restart")
+			t.Log(name)
 		})
-		slots := store.Bucket[runs.Schedule]{Name: "schedules"}
-		h.Eventually("schedules", "the schedule", func(tx store.Tx) (bool, error) {
-			_, met, err := slots.Get(tx, "weekly")
-			return met, err
-		})
-		h.Offline(func(tx store.Tx) error {
-			s, _, err := slots.Get(tx, "weekly")
-			if err != nil {
-				return err
-			}
-			s.Last = s.Last.AddDate(-1, 0, -1)
-			return slots.Put(tx, "weekly", s)
-		})
-		var id string
-		h.Eventually("slots", "the slot", func(tx store.Tx) (bool, error) {
-			row, ok, err := runs.LastSlot(tx, "weekly")
-			id = row.Run
-			return ok && id != "", err
-		})
-		h.Until(id, runs.Queued)
-		changed(h, change)
-		h.Ask("U0ANN", "cancel "+first)
-		h.Until(first, runs.Cancelled)
-		h.Until(id, runs.Awaiting)
-		h.Called(0, "restart")
-		t.Log(name)
 	}
 }
 

@@ -1,32 +1,27 @@
 package jobs_test
 
 import (
-	"errors"
 	"strings"
 	"testing"
 	"time"
 
 	"alsbot/runs"
-	"alsbot/store"
 	"alsbot/upkeep/enginetest"
 )
 
 // A clock that is half a day ahead when alsbot starts again ends nothing that
 // runs on a node.
 func TestAWrongClockEndsNoStep(t *testing.T) {
-	enginetest.Long(t)
-	h := enginetest.New(t, nil)
-	h.Fault("slow", "200ms:data export")
-	id := h.Run("U0ANN", "export cluster")
-	h.Begun(id)
-	h.Offline(func(tx store.Tx) error {
-		r, _, err := enginetest.Records.Get(tx, id)
-		r.Steps[0].Started = r.Steps[0].Started.Add(-13 * time.Hour)
-		return errors.Join(err, enginetest.Records.Put(tx, id, r))
+	t.Parallel()
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		h.Direct.Takes(13*time.Hour+time.Minute, "data", "export")
+		id := h.Run("U0ANN", "export cluster")
+		h.Begun(id)
+		h.Away(13 * time.Hour)
+		if r := h.Until(id, runs.Succeeded); r.Steps[1].Trouble != "" {
+			t.Errorf("the record: %+v", r.Steps[1])
+		}
 	})
-	if r := h.Until(id, runs.Succeeded); r.Steps[0].Trouble != "" {
-		t.Errorf("the record: %+v", r.Steps[0])
-	}
 }
 
 // What was requested when the clock was ahead has no age yet.

@@ -162,44 +162,35 @@ func TestTheFutureIsNotTheLastDay(t *testing.T) {
 // times.
 func TestScheduledTimesAddUp(t *testing.T) {
 	t.Parallel()
-	h := enginetest.New(t, func(c *config.Config) {
-		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Command: "status", Cron: "0 3 1 1 *", Timezone: "UTC"}}
+	enginetest.Bubble(t, func(c *config.Config) {
+		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Command: "status", Cron: "0 13-15 * * *", Timezone: "UTC"}}
+	}, func(t *testing.T, h *enginetest.Rig) {
+		h.Pass(90 * time.Minute)
+		h.Away(2 * time.Hour)
+		h.Pass(0)
+		changed(h, func(c *config.Config) { c.Schedules[0].Cron = "0 13-15 * * *" })
+		h.Pass(time.Hour)
+		r := h.Until(h.Run("U0DAN", "daily"), runs.Succeeded)
+		if !strings.Contains(details(h, r), "3 scheduled runs due: 1 ran, 2 missed (nightly)") {
+			t.Error(details(h, r))
+		}
 	})
-	now := time.Now().UTC()
-	h.Offline(func(tx store.Tx) error {
-		s, _, err := runs.Schedules.Get(tx, "nightly")
-		s.Since = now.Add(-time.Hour) // since then it has this line
-		return errors.Join(err, runs.Schedules.Put(tx, "nightly", s),
-			runs.PutSlot(tx, "nightly", runs.Slot{At: now.Add(-5 * time.Hour), Outcome: runs.SlotRan}),
-			runs.PutSlot(tx, "nightly", runs.Slot{At: now.Add(-4 * time.Hour), Outcome: runs.SlotMissed, More: 1}))
-	})
-	r := h.Until(h.Run("U0DAN", "daily"), runs.Succeeded)
-	if !strings.Contains(details(h, r), "3 scheduled runs due: 1 ran, 2 missed (nightly)") {
-		t.Error(details(h, r))
-	}
 }
 
 // A scheduled run that waits for its turn hasn't run.
 func TestAScheduledRunThatWaitsHasNotRun(t *testing.T) {
 	t.Parallel()
-	h := enginetest.New(t, func(c *config.Config) {
-		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Command: "export cluster", Cron: "0 3 1 1 *", Timezone: "UTC"}}
+	enginetest.Bubble(t, func(c *config.Config) {
+		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Command: "export cluster", Cron: "0 13,14 * * *", Timezone: "UTC"}}
+	}, func(t *testing.T, h *enginetest.Rig) {
+		h.Pass(90 * time.Minute)
+		h.Install()
+		h.Pass(time.Hour)
+		r := h.Until(h.Run("U0DAN", "daily"), runs.Succeeded)
+		if !strings.Contains(details(h, r), "2 scheduled runs due: 1 ran, 1 not started") {
+			t.Error(details(h, r))
+		}
 	})
-	ran, waits := h.Run("U0ANN", "maintenance on"), h.Run("U0ANN", "restart dea")
-	h.Until(ran, runs.Succeeded)
-	h.Until(waits, runs.Awaiting)
-	now := time.Now().UTC()
-	h.Offline(func(tx store.Tx) error {
-		s, _, err := runs.Schedules.Get(tx, "nightly")
-		s.Since = now.Add(-time.Hour)
-		return errors.Join(err, runs.Schedules.Put(tx, "nightly", s),
-			runs.PutSlot(tx, "nightly", runs.Slot{At: now.Add(-5 * time.Hour), Outcome: runs.SlotRan, Run: ran}),
-			runs.PutSlot(tx, "nightly", runs.Slot{At: now.Add(-4 * time.Hour), Outcome: runs.SlotRan, Run: waits}))
-	})
-	r := h.Until(h.Run("U0DAN", "daily"), runs.Succeeded)
-	if !strings.Contains(details(h, r), "2 scheduled runs due: 1 ran, 1 not started") {
-		t.Error(details(h, r))
-	}
 }
 
 // A backup that has vanished overnight is told, also if there is an older one.
@@ -222,17 +213,18 @@ func TestAVanishedBackupIsNotFine(t *testing.T) {
 // A run that ended after the report's time is for the next report, which would count it again.
 func TestALateDailyReportLeavesLaterRunsToTheNext(t *testing.T) {
 	t.Parallel()
-	h := enginetest.New(t, nil)
-	id := h.Run("U0ANN", "maintenance on")
-	h.Until(id, runs.Succeeded)
-	h.Offline(func(tx store.Tx) error {
-		r, _, err := enginetest.Records.Get(tx, id)
-		r.Ended = time.Now().Add(time.Hour)
-		return errors.Join(err, enginetest.Records.Put(tx, id, r))
+	dir := t.TempDir()
+	enginetest.BubbleAt(t, enginetest.Monday.Add(-time.Minute), dir, nil, func(_ *testing.T, h *enginetest.Rig) {
+		h.Direct.Takes(90*time.Second, "config", "set")
+		id := h.Run("U0ANN", "maintenance on")
+		h.Pass(2 * time.Minute)
+		h.Until(id, runs.Succeeded)
 	})
-	if n, _ := daily(h); len(n.Runs) > 0 {
-		t.Errorf("up to %s, it counts %+v", n.To, n.Runs)
-	}
+	enginetest.BubbleAt(t, enginetest.Monday, dir, nil, func(t *testing.T, h *enginetest.Rig) {
+		if n, _ := daily(h); len(n.Runs) > 0 {
+			t.Errorf("up to %s, it counts %+v", n.To, n.Runs)
+		}
+	})
 }
 
 // An approved request waits for Slack, not for an approver.

@@ -11,7 +11,6 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
-	"alsbot/store"
 	"alsbot/upkeep/enginetest"
 )
 
@@ -56,53 +55,44 @@ func TestAChangeDuringTheLastLookIsSeen(t *testing.T) {
 // window since.
 func TestAChangeThatWaitedForItsWindowOutdatesALook(t *testing.T) {
 	t.Parallel()
-	h := enginetest.New(t, nil)
-	for _, look := range []string{"patch status", "status"} {
-		h.Until(h.Run("U0DAN", look), runs.Succeeded)
-	}
-	old, stop := h.Run("U0DAN", "version"), h.Run("U0ANN", "stop router")
-	h.Until(old, runs.Succeeded)
-	h.Until(stop, runs.Awaiting)
-	h.Press("U0BOB", stop, true)
-	h.Until(stop, runs.Succeeded)
-	h.Offline(func(tx store.Tx) error {
-		at := store.Bucket[string]{Name: "runs.cluster"}
-		for days, id := range map[int]string{2: old, 5: stop} {
-			r, _, err := enginetest.Records.Get(tx, id)
-			was := "prod/" + runs.TimeKey(r.Asked) + "/" + id
-			r.Asked = r.Asked.AddDate(0, 0, -days)
-			if err := errors.Join(err, at.Delete(tx, was), at.Put(tx, "prod/"+runs.TimeKey(r.Asked)+"/"+id, id), enginetest.Records.Put(tx, id, r)); err != nil {
-				return err
-			}
+	enginetest.Bubble(t, func(c *config.Config) { c.Approval.ExpiresAfter = 7 * 24 * time.Hour }, func(t *testing.T, h *enginetest.Rig) {
+		stop := h.Until(h.Run("U0ANN", "stop router"), runs.Awaiting).ID
+		h.Away(3 * 24 * time.Hour)
+		h.Until(h.Run("U0DAN", "version"), runs.Succeeded)
+		h.Away(2 * 24 * time.Hour)
+		for _, look := range []string{"patch status", "status"} {
+			h.Until(h.Run("U0DAN", look), runs.Succeeded)
 		}
-		return nil
+		h.Pass(time.Second)
+		h.Press("U0BOB", stop, true)
+		h.Until(stop, runs.Succeeded)
+		w, err := h.Engine.Watched(t.Context(), "prod")
+		if err != nil || w.Roles == nil || w.Roles.Run != stop && w.Roles.Since != stop {
+			t.Errorf("run %s has stopped the router since, and Home says %+v (%v)", stop, w.Roles, err)
+		}
 	})
-	w, err := h.Engine.Watched(t.Context(), "prod")
-	if err != nil || w.Roles == nil || w.Roles.Run != stop && w.Roles.Since != stop {
-		t.Errorf("run %s has stopped the router since, and Home says %+v (%v)", stop, w.Roles, err)
-	}
 }
 
 // A look that began before a change doesn't know of it, however late it ended: a node can
 // take long over its last answer.
 func TestAChangeDuringALookOutdatesIt(t *testing.T) {
 	t.Parallel()
-	h := enginetest.New(t, nil)
-	look := h.Run("U0DAN", "status")
-	h.Until(look, runs.Succeeded)
-	stop := h.Run("U0ANN", "stop router")
-	h.Until(stop, runs.Awaiting)
-	h.Press("U0BOB", stop, true)
-	h.Until(stop, runs.Succeeded)
-	h.Offline(func(tx store.Tx) error {
-		r, _, err := enginetest.Records.Get(tx, look)
-		r.Ended = time.Now()
-		return errors.Join(err, enginetest.Records.Put(tx, look, r))
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		h.Fault("slow", "1s:status")
+		look := h.Run("U0DAN", "status")
+		h.Pass(time.Second)
+		h.Fault("slow", "")
+		stop := h.Run("U0ANN", "stop router")
+		h.Until(stop, runs.Awaiting)
+		h.Press("U0BOB", stop, true)
+		h.Until(stop, runs.Succeeded)
+		h.Until(look, runs.Running)
+		h.Until(look, runs.Succeeded)
+		w, err := h.Engine.Watched(t.Context(), "prod")
+		if err != nil || w.Roles == nil || w.Roles.Run != stop && w.Roles.Since != stop {
+			t.Errorf("run %s has stopped the router since, and Home says %+v (%v)", stop, w.Roles, err)
+		}
 	})
-	w, err := h.Engine.Watched(t.Context(), "prod")
-	if err != nil || w.Roles == nil || w.Roles.Run != stop && w.Roles.Since != stop {
-		t.Errorf("run %s has stopped the router since, and Home says %+v (%v)", stop, w.Roles, err)
-	}
 }
 
 // How long one role took says nothing of the whole cluster.

@@ -11,7 +11,6 @@ import (
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/sim/node"
-	"alsbot/store"
 	"alsbot/upkeep/enginetest"
 )
 
@@ -206,30 +205,21 @@ func TestALookDuringAChange(t *testing.T) {
 
 // A run whose turn comes days after its approval needs a new one.
 func TestAnOldApprovalStartsNothing(t *testing.T) {
-	h := enginetest.New(t, nil)
-	h.Fault("silent", "yes:data export")
-	busy := h.Run("U0ANN", "export cluster")
-	h.Begun(busy)
-	id := h.Run("U0ANN", "restart router")
-	h.Until(id, runs.Awaiting)
-	h.Press("U0BOB", id, true)
-	h.Until(id, runs.Queued)
-	h.Offline(func(tx store.Tx) error {
-		approvals := store.Bucket[runs.Approval]{Name: "approvals"}
-		a, _, err := approvals.Get(tx, id)
-		if err != nil {
-			return err
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		h.Fault("silent", "yes:data export")
+		busy := h.Run("U0ANN", "export cluster")
+		h.Begun(busy)
+		id := h.Run("U0ANN", "restart router")
+		h.Until(id, runs.Awaiting)
+		h.Press("U0BOB", id, true)
+		h.Until(id, runs.Queued)
+		h.Away(25 * time.Hour)
+		h.Ask("U0ANN", "cancel "+busy)
+		r := h.Until(id, runs.Succeeded, runs.Failed, runs.Expired, runs.Void)
+		if r.State != runs.Expired || !strings.Contains(r.Trouble, "within 24 hours after it was approved") {
+			t.Errorf("%s: %s", r.State, r.Why())
 		}
-		for i := range a.Votes {
-			a.Votes[i].At = a.Votes[i].At.Add(-25 * time.Hour)
-		}
-		return approvals.Put(tx, id, a)
 	})
-	h.Ask("U0ANN", "cancel "+busy)
-	r := h.Until(id, runs.Succeeded, runs.Failed, runs.Expired, runs.Void)
-	if r.State != runs.Expired || !strings.Contains(r.Trouble, "within 24 hours after it was approved") {
-		t.Errorf("%s: %s", r.State, r.Why())
-	}
 }
 
 // Hooks may take hours. Who loses all rights meanwhile doesn't get the command any more.

@@ -1,7 +1,7 @@
 package jobs_test
 
 import (
-	"errors"
+	"bytes"
 	"os"
 	"path/filepath"
 	"strings"
@@ -19,33 +19,21 @@ import (
 // nothing.
 func TestAnImportThatNeverBeganWipedNothing(t *testing.T) {
 	t.Parallel()
-	v := enginetest.NewVault(t, config.Keep{})
-	archive := filepath.Join(v.Cluster.Path(enginetest.Filesystem, "/mnt/nas"), "old.tgz")
-	v.Export("export node " + archive)
-	id := v.Run("U0ANN", "import node "+archive+" --node "+enginetest.Filesystem)
-	v.Until(id, runs.Awaiting)
-	v.Offline(func(tx store.Tx) error {
-		r, _, err := enginetest.Records.Get(tx, id)
-		if err != nil {
-			return err
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		v := h.Vault(config.Keep{})
+		archive := filepath.Join(v.Cluster.Path(enginetest.Filesystem, "/mnt/nas"), "old.tgz")
+		v.Export("export node " + archive)
+		id := v.Run("U0ANN", "import node "+archive+" --node "+enginetest.Filesystem)
+		v.Until(id, runs.Awaiting)
+		v.DiesWhen(id, func(r runs.Run, _ runs.Approval) bool { return len(r.Steps) > 1 && !r.Steps[1].Started.IsZero() })
+		v.Press("U0BOB", id, true)
+		v.Away(time.Hour)
+		r := v.Until(id, runs.Failed)
+		v.Called(0, "data", "import")
+		if why := r.Why(); !strings.Contains(why, "Nothing was imported, and nothing was wiped") || strings.Contains(r.Next.Text, "part of the data") {
+			t.Errorf("%s\nNext: %s", why, r.Next)
 		}
-		r.Queued = time.Now().UTC()
-		if err := commenced(tx, &r); err != nil {
-			return err
-		}
-		done, long := 0, r.Queued.Add(-time.Hour)
-		r.Steps[0].Sent, r.Steps[0].Begun, r.Steps[0].Exit, r.Steps[0].Started, r.Steps[0].Ended = true, true, &done, long, long
-		r.Steps[1].Started = long
-		if err := enginetest.Records.Put(tx, id, r); err != nil {
-			return err
-		}
-		return store.Bucket[runs.State]{Name: "runs.active"}.Put(tx, id, r.State)
 	})
-	r := v.Until(id, runs.Failed)
-	v.Called(0, "data", "import")
-	if why := r.Why(); !strings.Contains(why, "Nothing was imported, and nothing was wiped") || strings.Contains(r.Next.Text, "part of the data") {
-		t.Errorf("%s\nNext: %s", why, r.Next)
-	}
 }
 
 // An import that has probably worked isn't offered again: it would wipe what came since.
@@ -87,29 +75,25 @@ func TestAWrongClockOfANodeMakesNoOthers(t *testing.T) {
 // that, and doesn't call a backup failed that is there.
 func TestARestoredStoreCatchesUpOnNothing(t *testing.T) {
 	t.Parallel()
-	v := enginetest.NewVault(t, config.Keep{})
-	v.Offline(func(store.Tx) error {
-		v.Config.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Cron: "0 0 * * *", Timezone: "UTC", Command: "export cluster", CatchUp: 72 * time.Hour}}
-		return nil
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		v := h.Vault(config.Keep{})
+		changed(h, func(c *config.Config) {
+			c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Cron: "0 0 * * *", Timezone: "UTC", Command: "export cluster", CatchUp: 72 * time.Hour}}
+		})
+		v.Pass(0)
+		var snapshot bytes.Buffer
+		must(t, v.Store.Snapshot(t.Context(), &snapshot))
+		midnight := enginetest.Monday.Add(12 * time.Hour)
+		v.Away(13 * time.Hour)
+		id := settled(v.Rig, "nightly", midnight.Add(-time.Second))[0].Run
+		v.Until(id, runs.Succeeded)
+		v.Stop()
+		must(t, os.WriteFile(v.Config.Store.Path, snapshot.Bytes(), 0o600))
+		v.Offline(func(tx store.Tx) error { return runs.Note(tx, runs.Entry{By: runs.System, Action: "restored"}) })
+		rows := settled(v.Rig, "nightly", midnight.Add(-time.Second))
+		if rows[0].Run != "" {
+			r := v.Until(id, runs.Succeeded, runs.Failed, runs.Unconfirmed, runs.Lost)
+			t.Errorf("%s %s: %s\nNext: %s", rows[0].Outcome, r.State, r.Why(), r.Next)
+		}
 	})
-	settled(v.Rig, "nightly", time.Now().Add(-time.Hour))
-	v.Offline(func(tx store.Tx) error {
-		s, _, err := schedulesOf.Get(tx, "nightly")
-		s.Last = s.Last.AddDate(0, 0, -1)
-		return errors.Join(err, schedulesOf.Put(tx, "nightly", s))
-	})
-	midnight := time.Now().UTC().Truncate(24 * time.Hour)
-	id := settled(v.Rig, "nightly", midnight.Add(-time.Second))[0].Run
-	v.Until(id, runs.Succeeded)
-	v.Offline(func(tx store.Tx) error {
-		s, _, err := schedulesOf.Get(tx, "nightly")
-		s.Last, s.Run = s.Last.AddDate(0, 0, -1), ""
-		return errors.Join(err, schedulesOf.Put(tx, "nightly", s), enginetest.Records.Delete(tx, id),
-			slotsOf.Delete(tx, "nightly/"+runs.TimeKey(midnight)), runs.Note(tx, runs.Entry{By: runs.System, Action: "restored"}))
-	})
-	rows := settled(v.Rig, "nightly", midnight.Add(-time.Second))
-	if rows[0].Run != "" {
-		r := v.Until(id, runs.Succeeded, runs.Failed, runs.Unconfirmed, runs.Lost)
-		t.Errorf("%s %s: %s\nNext: %s", rows[0].Outcome, r.State, r.Why(), r.Next)
-	}
 }

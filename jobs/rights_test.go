@@ -8,26 +8,26 @@ import (
 	"alsbot/config"
 	"alsbot/jobs"
 	"alsbot/runs"
-	"alsbot/store"
 	"alsbot/upkeep/enginetest"
 )
 
 // inLine is an approved run that waits behind one which does not end.
-func inLine(t *testing.T) (h *enginetest.Rig, first, second string) {
-	t.Helper()
-	h, first = enginetest.Installing(t)
+func inLine(h *enginetest.Rig) (first, second string) {
+	h.T.Helper()
+	first = h.Install()
 	second = h.Run("U0ANN", "restart router")
 	h.Until(second, runs.Awaiting)
 	h.Press("U0BOB", second, true)
 	h.Until(second, runs.Queued)
-	return h, first, second
+	return first, second
 }
 
 // Slack is down when the turn of an approved run comes: it waits in words,
 // and starts when the rights of everybody are known again.
 func TestARunWaitsWhileRightsCannotBeLookedUp(t *testing.T) {
 	enginetest.Long(t)
-	h, first, second := inLine(t)
+	h := enginetest.New(t, nil)
+	first, second := inLine(h)
 	h.Groups.Silent(true)
 	h.Ask("U0ANN", "cancel "+first) // is an operator by name
 	h.Until(first, runs.Cancelled)
@@ -44,26 +44,21 @@ func TestARunWaitsWhileRightsCannotBeLookedUp(t *testing.T) {
 
 // When it has waited for too long it expires, and the line goes on.
 func TestARunWhoseRightsStayUnknownExpires(t *testing.T) {
-	enginetest.Long(t)
-	h, first, second := inLine(t)
-	h.Groups.Silent(true)
-	h.Ask("U0ANN", "cancel "+first)
-	h.Until(first, runs.Cancelled)
-	h.Remarked(second, "alsbot couldn't look up the access of ")
-	h.Offline(func(tx store.Tx) error {
-		r, _, err := enginetest.Records.Get(tx, second)
-		if err != nil {
-			return err
+	t.Parallel()
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		first, second := inLine(h)
+		h.Groups.Silent(true)
+		h.Ask("U0ANN", "cancel "+first)
+		h.Until(first, runs.Cancelled)
+		h.Remarked(second, "alsbot couldn't look up the access of ")
+		h.Pass(time.Hour)
+		r := h.Until(second, runs.Expired)
+		if !strings.Contains(r.Trouble, "couldn't look up the access of ") || !strings.Contains(r.Next.Text, "retry "+second) {
+			t.Errorf("%s\n%s", r.Trouble, r.Next.Text)
 		}
-		r.Unsure = time.Now().Add(-time.Hour)
-		return enginetest.Records.Put(tx, second, r)
+		h.Until(h.Run("U0ANN", "export cluster"), runs.Succeeded)
+		h.Called(0, "restart")
 	})
-	r := h.Until(second, runs.Expired)
-	if !strings.Contains(r.Trouble, "couldn't look up the access of ") || !strings.Contains(r.Next.Text, "retry "+second) {
-		t.Errorf("%s\n%s", r.Trouble, r.Next.Text)
-	}
-	h.Until(h.Run("U0ANN", "export cluster"), runs.Succeeded)
-	h.Called(0, "restart")
 }
 
 // Policy comes to ask for approval while a run waits in line: it does not

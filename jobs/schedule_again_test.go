@@ -19,31 +19,28 @@ import (
 // somebody has paused it still holds.
 func TestAScheduleThatComesBackHasMissedNothing(t *testing.T) {
 	t.Parallel()
-	h := enginetest.New(t, func(c *config.Config) {
+	enginetest.Bubble(t, func(c *config.Config) {
 		c.Schedules = []config.Schedule{{Name: "often", Cluster: "prod", Cron: "0 0 1 1 *", Timezone: "UTC", Command: "version"}}
+	}, func(t *testing.T, h *enginetest.Rig) {
+		settled(h, "often", time.Now().Add(-time.Hour)) // it has been met
+		kept := h.Config.Schedules
+		h.Ask("U0ANN", "schedule pause often")
+		changed(h, func(c *config.Config) { c.Schedules = nil })
+		h.Eventually("schedules", "the note that it is gone", func(tx store.Tx) (bool, error) {
+			s, _, err := schedulesOf.Get(tx, "often")
+			return s.Gone, err
+		})
+		h.Stop()
+		h.Pass(3 * 366 * 24 * time.Hour)
+		h.Config.Schedules = kept
+		h.Open()
+		if rows := settled(h, "often", time.Now().Add(-time.Hour)); len(rows) != 0 {
+			t.Errorf("it has a past: %+v", rows)
+		}
+		if ans := h.Ask("U0ANN", "schedule pause often"); !strings.Contains(ans.Text, "already paused by") {
+			t.Errorf("%+v", ans)
+		}
 	})
-	settled(h, "often", time.Now().Add(-time.Hour)) // it has been met
-	kept := h.Config.Schedules
-	h.Offline(func(tx store.Tx) error {
-		s, _, err := schedulesOf.Get(tx, "often")
-		s.Last = time.Now().AddDate(-3, 0, 0)
-		s.Paused = &runs.Decision{By: enginetest.Slack("U0ANN"), At: time.Now()}
-		h.Config.Schedules = nil
-		return errors.Join(err, schedulesOf.Put(tx, "often", s))
-	})
-	h.Eventually("schedules", "the note that it is gone", func(tx store.Tx) (bool, error) {
-		s, _, err := schedulesOf.Get(tx, "often")
-		return s.Gone, err
-	})
-	h.Stop()
-	h.Config.Schedules = kept
-	h.Open()
-	if rows := settled(h, "often", time.Now().Add(-time.Hour)); len(rows) != 0 {
-		t.Errorf("it has a past: %+v", rows)
-	}
-	if ans := h.Ask("U0ANN", "schedule pause often"); !strings.Contains(ans.Text, "already paused by") {
-		t.Errorf("%+v", ans)
-	}
 }
 
 // A backup that fails each night is not well again because the schedule of its name now does
@@ -77,27 +74,15 @@ func TestAnotherCommandIsNoRecovery(t *testing.T) {
 // What passed in years is counted while others write, and in the way of
 // nobody who stops alsbot.
 func TestALongGapHoldsUpNobody(t *testing.T) {
-	enginetest.Long(t)
-	h := enginetest.New(t, func(c *config.Config) {
+	t.Parallel()
+	enginetest.Bubble(t, func(c *config.Config) {
 		c.Schedules = []config.Schedule{{Name: "often", Cluster: "prod", Cron: "* * * * * *", Timezone: "UTC", Command: "version"}}
-	})
-	settled(h, "often", time.Now().Add(-time.Hour))
-	h.Offline(func(tx store.Tx) error {
-		s, _, err := schedulesOf.Get(tx, "often")
-		s.Last = time.Now().AddDate(-50, 0, 0)
-		return errors.Join(err, schedulesOf.Put(tx, "often", s))
-	})
-	over := make(chan struct{})
-	go func() {
-		defer close(over)
-		h.Until(h.Run("U0ANN", "export cluster"), runs.Succeeded)
+	}, func(t *testing.T, h *enginetest.Rig) {
+		settled(h, "often", time.Now().Add(-time.Hour))
+		h.Away(50 * 365 * 24 * time.Hour)
+		h.Until(h.Run("U0ANN", "export cluster"), runs.Succeeded) // To count them all would take longer than a test may.
 		h.Restart()
-	}()
-	select {
-	case <-over:
-	case <-time.After(enginetest.Safety):
-		t.Fatal("nothing goes on while slots are counted")
-	}
+	})
 }
 
 // Whoever may not see a cluster learns nothing of its schedules either.
@@ -150,23 +135,18 @@ func TestAScheduleOutlivesAWrongClock(t *testing.T) {
 // What kept a schedule from its run may be over when people read of it.
 func TestWhatASkippedRunWaitedForMayHaveEnded(t *testing.T) {
 	t.Parallel()
-	h := enginetest.New(t, func(c *config.Config) {
-		c.Schedules = []config.Schedule{{Name: "yearly", Cluster: "prod", Cron: "0 0 1 1 *", Timezone: "UTC", Command: "version", CatchUp: 400 * 24 * time.Hour}}
+	enginetest.Bubble(t, func(c *config.Config) {
+		c.Schedules = []config.Schedule{{Name: "yearly", Cluster: "prod", Cron: "0 13,14 3 1 *", Timezone: "UTC", Command: "export cluster"}}
+	}, func(t *testing.T, h *enginetest.Rig) {
+		h.Fault("silent", "yes:data export")
+		h.Pass(150 * time.Minute)
+		before := settled(h, "yearly", enginetest.Monday)[0].Run
+		h.Ask("U0ANN", "cancel "+before)
+		h.Until(before, runs.Cancelled)
+		if ans := h.Ask("U0ANN", "schedule list"); !strings.Contains(ans.Text, before) || strings.Contains(ans.Text, "is still") {
+			t.Errorf("run %s has ended: %s", before, ans.Text)
+		}
 	})
-	settled(h, "yearly", time.Now().Add(-time.Hour))
-	before := h.Run("U0ANN", "patch install")
-	h.Until(before, runs.Awaiting)
-	h.Offline(func(tx store.Tx) error {
-		s, _, err := schedulesOf.Get(tx, "yearly")
-		s.Run, s.Last = before, time.Now().AddDate(-1, 0, 0)
-		return errors.Join(err, schedulesOf.Put(tx, "yearly", s))
-	})
-	settled(h, "yearly", time.Now().AddDate(-1, 0, 0))
-	h.Ask("U0ANN", "cancel "+before)
-	h.Until(before, runs.Cancelled)
-	if ans := h.Ask("U0ANN", "schedule list"); !strings.Contains(ans.Text, before) || strings.Contains(ans.Text, "is still") {
-		t.Errorf("run %s has ended: %s", before, ans.Text)
-	}
 }
 
 // The schedule of that name does something else now: what it did before has failed.
@@ -210,19 +190,18 @@ func TestTheLastRunOfAScheduleIsListedAsItEnded(t *testing.T) {
 // A store that was put back to an earlier snapshot doesn't know what ran since.
 func TestARestoredStoreDoesNotKnowWhatRan(t *testing.T) {
 	t.Parallel()
-	h := enginetest.New(t, func(c *config.Config) {
+	enginetest.Bubble(t, func(c *config.Config) {
 		c.Schedules = []config.Schedule{{Name: "nightly", Cluster: "prod", Cron: "0 3 * * *", Timezone: "UTC", Command: "version"}}
+	}, func(t *testing.T, h *enginetest.Rig) {
+		settled(h, "nightly", time.Now().Add(-time.Hour))
+		h.Stop()
+		h.Pass(3 * 24 * time.Hour)
+		h.Offline(func(tx store.Tx) error { return runs.Note(tx, runs.Entry{By: runs.System, Action: "restored"}) })
+		settled(h, "nightly", time.Now().AddDate(0, 0, -2))
+		if says := strings.Join(h.Posted(), "\n"); !strings.Contains(says, "alsbot's store was restored since, so it may have run all the same") {
+			t.Errorf("the channel hears %q", says)
+		}
 	})
-	settled(h, "nightly", time.Now().Add(-time.Hour))
-	h.Offline(func(tx store.Tx) error {
-		s, _, err := schedulesOf.Get(tx, "nightly")
-		s.Last = time.Now().AddDate(0, 0, -3)
-		return errors.Join(err, schedulesOf.Put(tx, "nightly", s), runs.Note(tx, runs.Entry{By: runs.System, Action: "restored"}))
-	})
-	settled(h, "nightly", time.Now().AddDate(0, 0, -2))
-	if says := strings.Join(h.Posted(), "\n"); !strings.Contains(says, "alsbot's store was restored since, so it may have run all the same") {
-		t.Errorf("the channel hears %q", says)
-	}
 }
 
 // Who pauses a schedule on the Home tab, in a form, or in a direct message, has its channel know: nobody
@@ -271,23 +250,19 @@ func TestAPauseNamesTheRunThatContinues(t *testing.T) {
 // A run that alsbot left running may have ended when the next was due: until its node has said so,
 // nobody knows if that one has to wait.
 func TestARunThatEndedMeanwhileHoldsUpNoOther(t *testing.T) {
-	now := time.Now().UTC()
-	slot := now.Add(-2 * time.Hour).Truncate(time.Minute)
-	h := enginetest.New(t, func(c *config.Config) {
-		c.Schedules = []config.Schedule{{Name: "yearly", Cluster: "prod", Cron: slot.Format("4 15 2 1 *"), Timezone: "UTC", Command: "version", CatchUp: 24 * time.Hour}}
+	t.Parallel()
+	enginetest.Bubble(t, func(c *config.Config) {
+		c.Schedules = []config.Schedule{{Name: "yearly", Cluster: "prod", Cron: "0 13,15 3 1 *", Timezone: "UTC", Command: "export cluster", CatchUp: 24 * time.Hour}}
+	}, func(t *testing.T, h *enginetest.Rig) {
+		h.Direct.Takes(time.Hour, "data", "export")
+		h.Pass(90 * time.Minute)
+		run := settled(h, "yearly", enginetest.Monday)[0].Run
+		h.Until(run, runs.Running)
+		h.Away(3 * time.Hour)
+		h.Until(run, runs.Succeeded)
+		h.Pass(time.Minute)
+		if rows := settled(h, "yearly", enginetest.Monday); len(rows) != 2 || rows[1].Outcome != runs.SlotRan {
+			t.Errorf("it was caught up on as %+v", rows)
+		}
 	})
-	settled(h, "yearly", now.Add(-time.Hour))
-	h.Fault("slow", "200ms:data export")
-	run := h.Run("U0ANN", "export cluster")
-	h.Until(run, runs.Running)
-	h.Offline(func(tx store.Tx) error {
-		st, _, err := schedulesOf.Get(tx, "yearly")
-		st.Last, st.Run = slot.Add(-time.Hour), run
-		return errors.Join(err, schedulesOf.Put(tx, "yearly", st))
-	})
-	h.Until(run, runs.Succeeded)
-	h.Restart() // or it looks again within half a minute
-	if rows := settled(h, "yearly", slot.Add(-time.Second)); len(rows) != 1 || rows[0].Outcome != runs.SlotRan {
-		t.Errorf("it was caught up on as %+v", rows)
-	}
 }

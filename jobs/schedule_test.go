@@ -1,7 +1,6 @@
 package jobs_test
 
 import (
-	"context"
 	"errors"
 	"slices"
 	"strings"
@@ -54,88 +53,79 @@ func settled(h *enginetest.Rig, name string, after time.Time) []runs.Slot {
 
 // Four yearly slots passed while alsbot was away.
 func TestSlotsThatPassedWhileAway(t *testing.T) {
-	enginetest.Long(t)
-	now := time.Now().UTC()
-	yesterday := now.AddDate(0, 0, -1)
-	if yesterday.Month() == time.February && yesterday.Day() == 29 {
-		yesterday = now.AddDate(0, 0, -2) // that day is not in every year
-	}
-	line := yesterday.Format("0 0 2 1 *") // 00:00 of one day of the year
-	slot := time.Date(yesterday.Year(), yesterday.Month(), yesterday.Day(), 0, 0, 0, 0, time.UTC)
-	person := runs.Decision{By: enginetest.Slack("U0ANN"), At: now}
+	t.Parallel()
+	slot := enginetest.Monday.AddDate(4, 0, 0).Add(-time.Hour) // the last of them
 	for name, test := range map[string]struct {
-		change func(h *enginetest.Rig, s *runs.Schedule)
+		change func(h *enginetest.Rig)
 		catch  time.Duration
 		newest string
 		others string
 		says   int
 	}{
-		"missed":    {func(*enginetest.Rig, *runs.Schedule) {}, 0, "missed", "missed", 1},
-		"caught up": {func(*enginetest.Rig, *runs.Schedule) {}, 72 * time.Hour, "ran", "missed", 0},
-		"paused":    {func(_ *enginetest.Rig, s *runs.Schedule) { s.Paused = &person }, 72 * time.Hour, "skipped", "skipped", 0},
-		"busy": {func(h *enginetest.Rig, s *runs.Schedule) {
-			s.Run = h.Run("U0ANN", "patch install")
-			h.Until(s.Run, runs.Awaiting)
+		"missed":    {func(*enginetest.Rig) {}, 0, "missed", "missed", 1},
+		"caught up": {func(*enginetest.Rig) {}, 72 * time.Hour, "ran", "missed", 0},
+		"paused":    {func(h *enginetest.Rig) { h.Ask("U0ANN", "schedule pause yearly") }, 72 * time.Hour, "skipped", "skipped", 0},
+		"busy": {func(h *enginetest.Rig) {
+			id := h.Until(h.Run("U0ANN", "patch install"), runs.Awaiting).ID
+			h.Offline(func(tx store.Tx) error { // as if the schedule had requested it
+				s, _, err := schedulesOf.Get(tx, "yearly")
+				s.Run = id
+				return errors.Join(err, schedulesOf.Put(tx, "yearly", s))
+			})
 		}, 72 * time.Hour, "skipped", "skipped", 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			h := enginetest.New(t, func(c *config.Config) {
-				c.Schedules = []config.Schedule{{Name: "yearly", Cluster: "prod", Cron: line, Timezone: "UTC", Command: "version"}}
+			enginetest.Bubble(t, func(c *config.Config) {
+				c.Schedules = []config.Schedule{{Name: "yearly", Cluster: "prod", Cron: "0 11 3 1 *", Timezone: "UTC", Command: "version", CatchUp: test.catch}}
+				c.Approval.ExpiresAfter = 10 * 365 * 24 * time.Hour
+			}, func(t *testing.T, h *enginetest.Rig) {
+				var st runs.Schedule
+				settled(h, "yearly", time.Now().Add(-time.Hour)) // it has been met
+				test.change(h)
+				h.Away(time.Until(slot.Add(24 * time.Hour)))
+				rows := settled(h, "yearly", slot.Add(-time.Second))
+				h.Restart()
+				if again := settled(h, "yearly", slot.Add(-time.Second)); len(again) != len(rows) || len(rows) != 4 {
+					t.Fatalf("%d lines, then %d: %+v", len(rows), len(again), rows)
+				}
+				missed := 0
+				for i, row := range rows {
+					if row.Outcome == runs.SlotMissed {
+						missed++
+					}
+					want := test.others
+					if i == 3 {
+						want = test.newest
+					}
+					if string(row.Outcome) != want || (row.Run != "") != (want == "ran") {
+						t.Errorf("slot %s: %+v, not %s", row.At, row, want)
+					}
+				}
+				if err := h.Store.View(t.Context(), func(tx store.Tx) (err error) {
+					st, _, err = schedulesOf.Get(tx, "yearly")
+					return err
+				}); err != nil || st.Missed != missed {
+					t.Errorf("%d are counted as missed, not %d; %v", st.Missed, missed, err)
+				}
+				if run := rows[3].Run; run != "" {
+					h.Until(run, runs.Succeeded)
+					h.Called(1, "version")
+				}
+				says := slices.DeleteFunc(h.Posted(), func(s string) bool { // After years, the cluster also lacks a backup.
+					return strings.HasPrefix(s, "Schedule yearly paused by") || strings.Contains(s, "no backup")
+				})
+				if len(says) != test.says {
+					t.Errorf("the channel hears %q", says)
+				}
+				ans := h.Ask("U0ANN", "schedule list")
+				next, rest, _ := strings.Cut(ans.Text, "\n")
+				if strings.HasPrefix(next, "Next: yearly, ") == (name == "paused") || rest != strings.ReplaceAll(strings.Join(says, ""), " Earlier missed runs: 3.", "") {
+					t.Errorf("the list says %q, the channel hears %q", ans.Text, says)
+				}
+				if name == "missed" && (!strings.Contains(says[0], ": alsbot started later, at ") || !strings.Contains(says[0], "Earlier missed runs: 3.")) {
+					t.Errorf("the channel hears %q", says)
+				}
 			})
-			var st runs.Schedule
-			settled(h, "yearly", now.Add(-time.Hour)) // it has been met
-			if err := h.Store.View(t.Context(), func(tx store.Tx) (err error) {
-				st, _, err = schedulesOf.Get(tx, "yearly")
-				return err
-			}); err != nil {
-				t.Fatal(err)
-			}
-			st.Last = slot.AddDate(-3, 0, -1)
-			test.change(h, &st)
-			h.Offline(func(tx store.Tx) error {
-				h.Config.Schedules[0].CatchUp = test.catch
-				return schedulesOf.Put(tx, "yearly", st)
-			})
-			rows := settled(h, "yearly", slot.Add(-time.Second))
-			h.Restart()
-			if again := settled(h, "yearly", slot.Add(-time.Second)); len(again) != len(rows) || len(rows) != 4 {
-				t.Fatalf("%d lines, then %d: %+v", len(rows), len(again), rows)
-			}
-			missed := 0
-			for i, row := range rows {
-				if row.Outcome == runs.SlotMissed {
-					missed++
-				}
-				want := test.others
-				if i == 3 {
-					want = test.newest
-				}
-				if string(row.Outcome) != want || (row.Run != "") != (want == "ran") {
-					t.Errorf("slot %s: %+v, not %s", row.At, row, want)
-				}
-			}
-			if err := h.Store.View(t.Context(), func(tx store.Tx) (err error) {
-				st, _, err = schedulesOf.Get(tx, "yearly")
-				return err
-			}); err != nil || st.Missed != missed {
-				t.Errorf("%d are counted as missed, not %d; %v", st.Missed, missed, err)
-			}
-			if run := rows[3].Run; run != "" {
-				h.Until(run, runs.Succeeded)
-				h.Called(1, "version")
-			}
-			says := h.Posted()
-			if len(says) != test.says {
-				t.Errorf("the channel hears %q", says)
-			}
-			ans := h.Ask("U0ANN", "schedule list")
-			next, rest, _ := strings.Cut(ans.Text, "\n")
-			if strings.HasPrefix(next, "Next: yearly, ") == (name == "paused") || rest != strings.ReplaceAll(strings.Join(says, ""), " Earlier missed runs: 3.", "") {
-				t.Errorf("the list says %q, the channel hears %q", ans.Text, says)
-			}
-			if name == "missed" && (!strings.Contains(says[0], ": alsbot started later, at ") || !strings.Contains(says[0], "Earlier missed runs: 3.")) {
-				t.Errorf("the channel hears %q", says)
-			}
 		})
 	}
 }
@@ -143,53 +133,35 @@ func TestSlotsThatPassedWhileAway(t *testing.T) {
 // A clock that was years ahead for a while does not silence a schedule until then.
 func TestAScheduleLooksAgainAfterAClockFarAhead(t *testing.T) {
 	t.Parallel()
-	h := enginetest.New(t, func(c *config.Config) {
-		c.Schedules = []config.Schedule{{Name: "often", Cluster: "prod", Cron: "* * * * * *", Timezone: "UTC", Command: "version"}}
-	})
-	settled(h, "often", time.Now().Add(-time.Hour)) // it has been met
-	h.Offline(func(tx store.Tx) error {
-		s, _, err := schedulesOf.Get(tx, "often")
-		s.Last = time.Now().AddDate(5, 0, 0)
-		return errors.Join(err, schedulesOf.Put(tx, "often", s))
-	})
+	dir := t.TempDir()
+	enginetest.BubbleAt(t, enginetest.Monday.AddDate(5, 0, 0), dir, hourly, func(_ *testing.T, h *enginetest.Rig) { h.Pass(0) })
+	enginetest.BubbleAt(t, enginetest.Monday, dir, hourly, ranWithinAnHour)
+}
+
+func hourly(c *config.Config) {
+	c.Schedules = []config.Schedule{{Name: "often", Cluster: "prod", Cron: "30 * * * *", Timezone: "UTC", Command: "version"}}
+}
+
+func ranWithinAnHour(t *testing.T, h *enginetest.Rig) {
 	from := time.Now()
-	ctx, cancel := context.WithTimeout(t.Context(), enginetest.Safety)
-	defer cancel()
-	changed := h.Store.Watch(ctx, "slots")
-	for {
-		rows := settled(h, "often", from.Add(-time.Minute))
-		if len(rows) > 0 && rows[len(rows)-1].At.After(from) {
-			return
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			t.Fatalf("no slot comes any more: %+v", rows)
-		}
+	h.Pass(time.Hour)
+	rows := settled(h, "often", from)
+	if !slices.ContainsFunc(rows, func(row runs.Slot) bool { return row.At.Equal(from.Add(30*time.Minute)) && row.Outcome == runs.SlotRan }) {
+		t.Errorf("its time has passed without a run: %+v", rows)
 	}
 }
 
 // Nor do the times that such a clock has missed: they come after all.
 func TestWhatAClockThatWasAheadHasMissedRuns(t *testing.T) {
 	t.Parallel()
-	h := enginetest.New(t, func(c *config.Config) {
-		c.Schedules = []config.Schedule{{Name: "often", Cluster: "prod", Cron: "* * * * * *", Timezone: "UTC", Command: "version"}}
-	})
-	settled(h, "often", time.Now().Add(-time.Hour)) // it has been met
-	until := time.Now().Truncate(time.Second).Add(10 * time.Minute)
-	h.Offline(func(tx store.Tx) error {
-		s, _, err := schedulesOf.Get(tx, "often")
-		s.Last = time.Now().AddDate(0, 0, 7)
-		for at := until; at.After(time.Now()); at = at.Add(-time.Second) {
-			err = errors.Join(err, runs.PutSlot(tx, "often", runs.Slot{At: at.UTC(), Outcome: runs.SlotMissed}))
+	dir := t.TempDir()
+	enginetest.BubbleAt(t, enginetest.Monday, dir, hourly, func(t *testing.T, h *enginetest.Rig) {
+		h.Away(2 * 24 * time.Hour)
+		if rows := settled(h, "often", enginetest.Monday); rows[0].Outcome != runs.SlotMissed {
+			t.Fatalf("the first time is not missed: %+v", rows[0])
 		}
-		return errors.Join(err, schedulesOf.Put(tx, "often", s))
 	})
-	from := time.Now()
-	h.Eventually("slots", "a run at a time that was missed", func(tx store.Tx) (ran bool, err error) {
-		rows, err := runs.SlotsBetween(tx, "often", from, until)
-		return slices.ContainsFunc(rows, func(row runs.Slot) bool { return row.Outcome == runs.SlotRan }), err
-	})
+	enginetest.BubbleAt(t, enginetest.Monday, dir, hourly, ranWithinAnHour)
 }
 
 // Two alsbots whose configs have the same names export at the same time to one server. What a run

@@ -1,7 +1,6 @@
 package jobs_test
 
 import (
-	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -9,7 +8,6 @@ import (
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/sim/node"
-	"alsbot/store"
 	"alsbot/upkeep/enginetest"
 )
 
@@ -109,19 +107,17 @@ func TestANewPlanKeepsItsPlaceInLine(t *testing.T) {
 
 // A clock that was set back puts what is new before what is lost. It still waits for that.
 func TestWhatWaitsForALostRunSaysSoAfterTheClockWasSetBack(t *testing.T) {
-	enginetest.Long(t)
-	h, lost := enginetest.Lost(t)
-	id := h.Run("U0ANN", "maintenance on")
-	h.Until(id, runs.Queued)
-	h.Offline(func(tx store.Tx) error {
-		r, _, err := enginetest.Records.Get(tx, id)
-		err = errors.Join(err, runs.Dequeue(tx, &r), runs.EnqueueAt(tx, &r, r.Queued.Add(-time.Hour)))
-		return errors.Join(err, enginetest.Records.Put(tx, id, r))
+	t.Parallel()
+	dir, lost := t.TempDir(), ""
+	enginetest.BubbleAt(t, enginetest.Monday.Add(time.Hour), dir, nil, func(_ *testing.T, h *enginetest.Rig) { lost = h.Lose() })
+	enginetest.BubbleAt(t, enginetest.Monday, dir, nil, func(t *testing.T, h *enginetest.Rig) {
+		id := h.Run("U0ANN", "maintenance on")
+		h.Pass(time.Second)
+		h.Until(id, runs.Queued)
+		if says, err := h.Engine.Waiting(t.Context(), id); err != nil || !strings.Contains(says, "acknowledge "+lost) {
+			t.Errorf("it says %q, %v", says, err)
+		}
 	})
-	h.Until(id, runs.Queued)
-	if says, err := h.Engine.Waiting(t.Context(), id); err != nil || !strings.Contains(says, "acknowledge "+lost) {
-		t.Errorf("it says %q, %v", says, err)
-	}
 }
 
 // Everyone sees in a run's message what it waits for: that is another run once the first has

@@ -1,14 +1,12 @@
 package jobs_test
 
 import (
-	"errors"
 	"net"
 	"os"
 	"strings"
 	"testing"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
 	"alsbot/jobs"
 	"alsbot/runs"
@@ -20,32 +18,23 @@ import (
 // began no longer holds.
 func TestAChangeThatWaitedForDaysOutdatesALook(t *testing.T) {
 	t.Parallel()
-	h := enginetest.New(t, nil)
-	old, id := h.Run("U0ANN", "version"), h.Run("U0ANN", "stop dea")
-	h.Until(old, runs.Succeeded)
-	h.Until(id, runs.Awaiting)
-	h.Until(h.Run("U0ANN", "status"), runs.Succeeded)
-	h.Until(h.Run("U0ANN", "patch status"), runs.Succeeded)
-	h.Offline(func(tx store.Tx) (err error) { // as if it had been requested for Saturday
-		for run, days := range map[string]int{old: 3, id: 5} {
-			r, _, bad := enginetest.Records.Get(tx, run)
-			byTime, byCluster := store.Bucket[string]{Name: "runs.time"}, store.Bucket[string]{Name: "runs.cluster"}
-			at := runs.TimeKey(r.Asked) + "/" + run
-			err = errors.Join(err, bad, byTime.Delete(tx, at), byCluster.Delete(tx, "prod/"+at))
-			r.Asked = r.Asked.Add(-time.Duration(days) * 24 * time.Hour)
-			at = runs.TimeKey(r.Asked) + "/" + run
-			err = errors.Join(err, byTime.Put(tx, at, run), byCluster.Put(tx, "prod/"+at, run), enginetest.Records.Put(tx, run, r))
+	enginetest.Bubble(t, func(c *config.Config) { c.Approval.ExpiresAfter = 7 * 24 * time.Hour }, func(t *testing.T, h *enginetest.Rig) {
+		id := h.Until(h.Run("U0ANN", "stop dea"), runs.Awaiting).ID
+		h.Away(2 * 24 * time.Hour)
+		h.Until(h.Run("U0ANN", "version"), runs.Succeeded)
+		h.Away(3 * 24 * time.Hour)
+		h.Until(h.Run("U0ANN", "status"), runs.Succeeded)
+		h.Until(h.Run("U0ANN", "patch status"), runs.Succeeded)
+		h.Pass(time.Second)
+		h.Fault("silent", "yes:stop")
+		h.Press("U0BOB", id, true)
+		h.Begun(id)
+		if w, err := h.Engine.Watched(t.Context(), "prod"); err != nil || w.Roles == nil || w.Roles.Since != id {
+			t.Errorf("%v, %+v", err, w.Roles)
 		}
-		return err
+		h.Ask("U0ANN", "cancel "+id)
+		h.Until(id, runs.Cancelled)
 	})
-	h.Fault("silent", "yes:stop")
-	h.Press("U0BOB", id, true)
-	h.Begun(id)
-	if w, err := h.Engine.Watched(t.Context(), "prod"); err != nil || w.Roles == nil || w.Roles.Since != id {
-		t.Errorf("%v, %+v", err, w.Roles)
-	}
-	h.Ask("U0ANN", "cancel "+id)
-	h.Until(id, runs.Cancelled)
 }
 
 // A look of a clock that was ahead is not the newest one until that day.
@@ -159,23 +148,22 @@ func TestALookAtTheEndOfARunHidesNoNewerOne(t *testing.T) {
 // Nor does what a plan or the daily report has read, and a report that got an old answer tells the newer one.
 func TestAnOlderLookReplacesNoNewerOne(t *testing.T) {
 	t.Parallel()
-	h := enginetest.New(t, nil)
-	h.Until(h.Run("U0ANN", "plan restart dea"), runs.Succeeded)
-	looks := store.Bucket[runs.Run]{Name: "looks"}
-	h.Offline(func(tx store.Tx) error {
-		r, _, err := looks.Get(tx, "prod/roles")
-		r.ID, r.Started = "newer", time.Now().UTC().Add(40*time.Second)
-		r.Verdict.Data.Roles = &als.RoleCount{Down: 1, Text: "mysql on 10.0.0.11 is FATAL.", At: r.Started}
-		return errors.Join(err, looks.Put(tx, "prod/roles", r))
+	dir, newer := t.TempDir(), ""
+	enginetest.BubbleAt(t, enginetest.Monday.Add(40*time.Second), dir, nil, func(t *testing.T, h *enginetest.Rig) {
+		must(t, h.Cluster.SetRole("10.0.0.11", "mysql", "FATAL"))
+		newer = h.Until(h.Run("U0ANN", "plan restart dea"), runs.Succeeded).ID
+		must(t, h.Cluster.SetRole("10.0.0.11", "mysql", "RUNNING"))
 	})
-	h.Until(h.Run("U0ANN", "plan restart dea"), runs.Succeeded)
-	daily := h.Until(h.Run("U0ANN", "daily"), runs.Succeeded)
-	if w, err := h.Engine.Watched(t.Context(), "prod"); err != nil || w.Roles == nil || w.Roles.Run != "newer" {
-		t.Errorf("%+v, %v", w.Roles, err)
-	}
-	if text := details(h, daily); !strings.Contains(text, "mysql on 10.0.0.11 is FATAL") {
-		t.Error(text)
-	}
+	enginetest.BubbleAt(t, enginetest.Monday, dir, nil, func(t *testing.T, h *enginetest.Rig) {
+		h.Until(h.Run("U0ANN", "plan restart dea"), runs.Succeeded)
+		daily := h.Until(h.Run("U0ANN", "daily"), runs.Succeeded)
+		if w, err := h.Engine.Watched(t.Context(), "prod"); err != nil || w.Roles == nil || w.Roles.Run != newer {
+			t.Errorf("%+v, %v", w.Roles, err)
+		}
+		if text := details(h, daily); !strings.Contains(text, "mysql on 10.0.0.11 is FATAL") {
+			t.Error(text)
+		}
+	})
 }
 
 // What the daily report couldn't read isn't known to be as it was before.

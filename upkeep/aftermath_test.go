@@ -2,7 +2,6 @@ package upkeep_test
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"runtime"
 	"strings"
@@ -20,22 +19,19 @@ var (
 	leftoversOf = store.Bucket[struct{}]{Name: "leftovers"}
 )
 
-// givenUp is a house with an export that was given up, as its node is gone;
-// kato is its process there.
-func givenUp(t *testing.T, export string) (h *enginetest.Rig, id string, kato int) {
-	t.Helper()
-	h = enginetest.New(t, nil)
+// givenUp returns an export that was given up, as its node is gone.
+func givenUp(h *enginetest.Rig, export string) (id string) {
+	h.T.Helper()
 	h.Fault("silent", "yes:data export")
 	id = h.Run("U0ANN", export)
-	h.Begun(id)
-	kato = h.Kato("data", "export") // a claim may be some time before the command
+	h.Pass(time.Second)
 	h.Fault("down@10.0.0.11", "yes")
 	h.Remarked(id, "10.0.0.11")
-	h.Unreachable(id)
+	h.Away(time.Hour)
 	h.Remarked(id, "acknowledge "+id)
 	h.Ask("U0ANN", "acknowledge "+id)
 	h.Until(id, runs.Lost)
-	return h, id, kato
+	return id
 }
 
 // back brings a given-up run's node back, until nothing of the run is left to be done there.
@@ -52,72 +48,65 @@ func back(h *enginetest.Rig, id string) {
 // The node comes back and knows nothing of the run.
 func TestANodeThatWasSetUpAnewIsSaid(t *testing.T) {
 	t.Parallel()
-	h, id, _ := givenUp(t, "export cluster")
-	if err := os.RemoveAll(h.Cluster.Path("10.0.0.11", "/home/"+h.Cluster.User+"/.alsbot")); err != nil {
-		t.Fatal(err)
-	}
-	back(h, id)
-	if says := strings.Join(h.Posted(), "\n"); !strings.Contains(says, "which can't say how it ended") {
-		t.Errorf("the channel hears %s", says)
-	}
-	if r := h.Until(id, runs.Lost); !strings.Contains(r.Trouble, "set up again") || !strings.Contains(r.Next.Text, "output "+id) {
-		t.Errorf("the record: %s %s", r.Trouble, r.Next.Text)
-	}
-	h.Called(1, "data", "export")
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		id := givenUp(h, "export cluster")
+		h.Direct.Forget("10.0.0.11")
+		back(h, id)
+		if says := strings.Join(h.Posted(), "\n"); !strings.Contains(says, "which can't say how it ended") {
+			t.Errorf("the channel hears %s", says)
+		}
+		if r := h.Until(id, runs.Lost); !strings.Contains(r.Trouble, "set up again") || !strings.Contains(r.Next.Text, "output "+id) {
+			t.Errorf("the record: %s %s", r.Trouble, r.Next.Text)
+		}
+		h.Called(1, "data", "export")
+	})
 }
 
 // The node comes back after a power cut: nothing of the run is left there, and
 // people who wait for word of it hear that.
 func TestANodeThatLostItsPowerIsSaid(t *testing.T) {
 	t.Parallel()
-	h, id, kato := givenUp(t, "export cluster")
-	claim, err := os.ReadFile(h.Cluster.Path("10.0.0.11", "/home/"+h.Cluster.User+"/.alsbot/runs/"+id+"-2/claim"))
-	var wrapper int
-	if _, bad := fmt.Sscanf(string(claim), "run %d", &wrapper); err != nil || bad != nil {
-		t.Fatal(err, bad)
-	}
-	for _, pid := range []int{wrapper, kato} {
-		if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
-			t.Fatal(err)
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		id := givenUp(h, "export cluster")
+		must(t, h.Direct.Die("10.0.0.11"))
+		private := h.Cluster.Path("10.0.0.11", "/home/"+h.Cluster.User+"/.alsbot-"+id)
+		if _, err := os.Stat(private); err != nil {
+			t.Error(err)
 		}
-	}
-	private := h.Cluster.Path("10.0.0.11", "/home/"+h.Cluster.User+"/.alsbot-"+id)
-	if _, err := os.Stat(private); err != nil {
-		t.Error(err)
-	}
-	back(h, id)
-	if _, err := os.Stat(private); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("the private directory of the export: %v", err)
-	}
-	if says := strings.Join(h.Posted(), "\n"); !strings.Contains(says, "Run "+id+" (export cluster @prod) no longer runs on") {
-		t.Errorf("the channel hears %s", says)
-	}
-	h.Called(1, "data", "export")
+		back(h, id)
+		if _, err := os.Stat(private); !errors.Is(err, os.ErrNotExist) {
+			t.Errorf("the private directory of the export: %v", err)
+		}
+		if says := strings.Join(h.Posted(), "\n"); !strings.Contains(says, "Run "+id+" (export cluster @prod) no longer runs on") {
+			t.Errorf("the channel hears %s", says)
+		}
+		h.Called(1, "data", "export")
+	})
 }
 
 // That somebody gave up on a run doesn't bring its node back.
 func TestGivingUpBringsNoNodeBack(t *testing.T) {
 	t.Parallel()
-	h, id, _ := givenUp(t, "export cluster")
-	h.Eventually(report.Watches.Name, "the watch of the node", func(tx store.Tx) (bool, error) {
-		_, there, err := report.Watches.Get(tx, "prod/node")
-		return there, err
-	})
-	h.Restart()
-	h.Eventually(report.Watches.Name, "another look", func(tx store.Tx) (bool, error) {
-		w, there, err := report.Watches.Get(tx, "prod/node")
-		return !there || strings.Contains(w.Text, "gave up"), err
-	})
-	if says := strings.Join(h.Posted(), "\n"); strings.Contains(says, "✅") || !strings.Contains(says, id) {
-		t.Errorf("the channel hears %s", says)
-	}
-	if err := os.RemoveAll(h.Cluster.Path("10.0.0.11", "/home/"+h.Cluster.User+"/.alsbot")); err != nil {
-		t.Fatal(err)
-	}
-	back(h, id)
-	h.Restart()
-	h.Eventually("outbox", "the end of it", func(store.Tx) (bool, error) {
-		return strings.Contains(strings.Join(h.Posted(), "\n"), "✅ Solved on @prod: the node of run "), nil
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		id := givenUp(h, "export cluster")
+		h.Eventually(report.Watches.Name, "the watch of the node", func(tx store.Tx) (bool, error) {
+			_, there, err := report.Watches.Get(tx, "prod/node")
+			return there, err
+		})
+		h.Restart()
+		h.Eventually(report.Watches.Name, "another look", func(tx store.Tx) (bool, error) {
+			w, there, err := report.Watches.Get(tx, "prod/node")
+			return !there || strings.Contains(w.Text, "gave up"), err
+		})
+		if says := strings.Join(h.Posted(), "\n"); strings.Contains(says, "✅") || !strings.Contains(says, id) {
+			t.Errorf("the channel hears %s", says)
+		}
+		h.Direct.Forget("10.0.0.11")
+		back(h, id)
+		h.Restart()
+		h.Eventually("outbox", "the end of it", func(store.Tx) (bool, error) {
+			return strings.Contains(strings.Join(h.Posted(), "\n"), "✅ Solved on @prod: the node of run "), nil
+		})
 	})
 }
 
@@ -125,18 +114,20 @@ func TestGivingUpBringsNoNodeBack(t *testing.T) {
 // ten minutes.
 func TestWhatBecameOfALostRunIsSaidOnce(t *testing.T) {
 	t.Parallel()
-	h, id, _ := givenUp(t, "export cluster --maintenance")
-	must(t, os.RemoveAll(h.Cluster.Path("10.0.0.11", "/home/"+h.Cluster.User+"/.alsbot")))
-	h.Fault("down@10.0.0.10", "yes")
-	h.Fault("down@10.0.0.11", "")
-	h.Restart()
-	said := func() int { return strings.Count(strings.Join(h.Posted(), "\n"), "which can't say how it ended") }
-	h.Eventually("outbox", "the word of it", func(store.Tx) (bool, error) { return said() > 0, nil })
-	h.Fault("down@10.0.0.10", "")
-	back(h, id)
-	if r := h.Until(id, runs.Lost); said() != 1 || strings.Count(r.Trouble, "Later, alsbot found") != 1 {
-		t.Errorf("said %d times; the record: %s", said(), r.Trouble)
-	}
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		id := givenUp(h, "export cluster --maintenance")
+		h.Direct.Forget("10.0.0.11")
+		h.Fault("down@10.0.0.10", "yes")
+		h.Fault("down@10.0.0.11", "")
+		h.Restart()
+		said := func() int { return strings.Count(strings.Join(h.Posted(), "\n"), "which can't say how it ended") }
+		h.Eventually("outbox", "the word of it", func(store.Tx) (bool, error) { return said() > 0, nil })
+		h.Fault("down@10.0.0.10", "")
+		back(h, id)
+		if r := h.Until(id, runs.Lost); said() != 1 || strings.Count(r.Trouble, "Later, alsbot found") != 1 {
+			t.Errorf("said %d times; the record: %s", said(), r.Trouble)
+		}
+	})
 }
 
 func must(t *testing.T, err error) {

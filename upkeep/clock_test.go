@@ -13,48 +13,21 @@ import (
 	"alsbot/upkeep/enginetest"
 )
 
-// A clock that is a year ahead when alsbot starts makes no record old. To
-// look at it by a wrong clock is to have all that is on record a year before.
+// A clock that is a year ahead when alsbot starts makes no record old.
 func TestAWrongClockForgetsNothing(t *testing.T) {
 	t.Parallel()
-	h := enginetest.New(t, nil)
-	id := h.Run("U0DAN", "version")
-	h.Until(id, runs.Succeeded)
-	ancient := store.Bucket[map[string]time.Time]{Name: "deliveries"}
-	marks := store.Bucket[time.Time]{Name: "house"}
-	h.Offline(func(tx store.Tx) error {
-		year := func(at time.Time) time.Time { return at.AddDate(-1, 0, 0) }
-		r, _, err := enginetest.Records.Get(tx, id)
-		if err != nil {
-			return err
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		id := h.Run("U0DAN", "version")
+		h.Until(id, runs.Succeeded)
+		h.Away(365 * 24 * time.Hour)
+		h.Pass(0)
+		if r, _, err := h.Ledger.Load(t.Context(), id); err != nil || len(r.Steps) != 1 {
+			t.Errorf("its record: %v", err)
 		}
-		key := func() string { return r.Asked.UTC().Format("20060102T150405.000000000Z") + "/" + id }
-		at := store.Bucket[string]{Name: "runs.time"}
-		if err := at.Delete(tx, key()); err != nil {
-			return err
+		if out, _, err := h.Engine.Output(t.Context(), id, 100); len(out) == 0 || err != nil {
+			t.Errorf("its output: %q, %v", out, err)
 		}
-		r.Asked, r.Ended = year(r.Asked), year(r.Ended)
-		if err := at.Put(tx, key(), id); err != nil {
-			return err
-		}
-		if err := marks.Put(tx, "old by", year(time.Now())); err != nil {
-			return err
-		}
-		if err := ancient.Put(tx, "ancient", map[string]time.Time{"at": year(year(time.Now()))}); err != nil {
-			return err
-		}
-		return enginetest.Records.Put(tx, id, r)
 	})
-	h.Eventually("deliveries", "the look after old records", func(tx store.Tx) (bool, error) {
-		_, there, err := ancient.Get(tx, "ancient")
-		return !there, err
-	})
-	if r, _, err := h.Ledger.Load(t.Context(), id); err != nil || len(r.Steps) != 1 {
-		t.Errorf("its record: %v", err)
-	}
-	if out, _, err := h.Engine.Output(t.Context(), id, 100); len(out) == 0 || err != nil {
-		t.Errorf("its output: %q, %v", out, err)
-	}
 }
 
 // After alsbot was down for long, what is old goes all the same, in time.

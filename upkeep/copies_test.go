@@ -112,37 +112,26 @@ func TestCopiesArePrivate(t *testing.T) {
 	})
 }
 
-// To look at it by a clock that is ahead is to have all that is on record a month before.
+// A clock that jumps a month ahead ages no copy.
 func TestAClockThatIsAheadAgesNoCopy(t *testing.T) {
-	enginetest.Long(t)
-	v := enginetest.NewVault(t, config.Keep{Within: [4]int{2: 30}})
-	v.Fetching(v.Dir)
-	for range 2 {
-		b := v.Export("export cluster")
-		v.Eventually("backups", "the copy of "+b.Run, func(tx store.Tx) (bool, error) {
-			b, err := enginetest.FindBackup(tx, b.Run)
-			return len(b.Copies) > 0, err
-		})
-	}
-	v.Offline(func(tx store.Tx) error { // all but the second export is 31 days back
-		long, first := time.Now().AddDate(0, 0, -31), true
-		return errors.Join(store.Bucket[time.Time]{Name: "house"}.Put(tx, "old by", long), runs.UpdateBackups(tx, "prod", func(b runs.Backup) (runs.Backup, bool) {
-			was := first
-			first = false
-			b.Begun = long
-			return b, was
-		}))
+	t.Parallel()
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		v := h.Vault(config.Keep{Within: [4]int{2: 30}})
+		v.Fetching(v.Dir)
+		copied(v, v.Export("export cluster"))
+		v.Away(31 * 24 * time.Hour)
+		copied(v, v.Export("export cluster"))
+		v.Write(".helion-export-prod-20200101T000000Z.tgz.part", []byte("x"))
+		long := time.Now().AddDate(-1, 0, 0)
+		if err := os.Chtimes(filepath.Join(v.Dir, ".helion-export-prod-20200101T000000Z.tgz.part"), long, long); err != nil {
+			t.Fatal(err)
+		}
+		v.Restart()
+		v.Eventually("backups", "the end of the old part, which goes last", func(store.Tx) (bool, error) { return len(v.Names()) < 3, nil })
+		if names := v.Names(); len(names) != 2 {
+			t.Errorf("there are left: %v", names)
+		}
 	})
-	v.Write(".helion-export-prod-20200101T000000Z.tgz.part", []byte("x"))
-	long := time.Now().AddDate(-1, 0, 0)
-	if err := os.Chtimes(filepath.Join(v.Dir, ".helion-export-prod-20200101T000000Z.tgz.part"), long, long); err != nil {
-		t.Fatal(err)
-	}
-	v.Restart()
-	v.Eventually("backups", "the end of the old part, which goes last", func(store.Tx) (bool, error) { return len(v.Names()) < 3, nil })
-	if names := v.Names(); len(names) != 2 {
-		t.Errorf("there are left: %v", names)
-	}
 }
 
 // Retention removes copies from a bucket as from a directory, encrypted ones
@@ -305,29 +294,33 @@ func TestABackupWhoseCopiesAreAwayIsUnseen(t *testing.T) {
 // A disk that takes long over a copy keeps nobody from hearing of anything else.
 func TestASlowDiskHoldsUpNoWatch(t *testing.T) {
 	t.Parallel()
-	v := enginetest.NewVault(t, config.Keep{Last: 1})
-	v.Fetching(v.Dir)
-	first := v.Export("export cluster")
-	copied(v, first, v.Export("export cluster"))
-	on := v.Run("U0ANN", "maintenance on")
-	v.Until(on, runs.Succeeded)
-	const long = 1 << 42 // it takes an hour to read
-	if err := os.Truncate(v.Archive(first.Run).Copies[0].Place, long); err != nil {
-		t.Fatal(err)
-	}
-	v.Offline(func(tx store.Tx) error {
-		runsIn := store.Bucket[runs.Run]{Name: "runs"}
-		r, _, err := runsIn.Get(tx, on)
-		r.Steps[0].Ended = r.Steps[0].Ended.Add(-3 * time.Hour)
-		return errors.Join(err, runsIn.Put(tx, on, r), store.Bucket[time.Time]{Name: "maintenance.off"}.Delete(tx, "prod"),
-			runs.UpdateBackups(tx, "prod", func(b runs.Backup) (runs.Backup, bool) {
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		v := h.Vault(config.Keep{Last: 1})
+		v.Fetching(v.Dir)
+		v.Pass(time.Second)
+		first := v.Export("export cluster")
+		v.Pass(time.Second)
+		copied(v, first, v.Export("export cluster"))
+		place := v.Archive(first.Run).Copies[0].Place
+		on := v.Run("U0ANN", "maintenance on")
+		v.Until(on, runs.Succeeded)
+		v.Pass(0)
+		v.Stop()
+		v.Pass(3 * time.Hour)
+		const long = 1 << 42 // it takes an hour to read
+		if err := os.Truncate(place, long); err != nil {
+			t.Fatal(err)
+		}
+		v.Offline(func(tx store.Tx) error {
+			return runs.UpdateBackups(tx, "prod", func(b runs.Backup) (runs.Backup, bool) {
 				b.Copies[0].Size = long
 				return b, b.Run == first.Run
-			}))
-	})
-	v.Eventually(report.Watches.Name, "the word about maintenance mode", func(tx store.Tx) (bool, error) {
-		w, err := tx.Get(report.Watches.Name, "prod/maintenance")
-		return w != nil, err
+			})
+		})
+		v.Eventually(report.Watches.Name, "the word about maintenance mode", func(tx store.Tx) (bool, error) {
+			w, err := tx.Get(report.Watches.Name, "prod/maintenance")
+			return w != nil, err
+		})
 	})
 }
 

@@ -19,53 +19,23 @@ import (
 // on, also after a restart; not while a run holds it, and not in its first hour.
 func TestMaintenanceModeLeftOnIsSaid(t *testing.T) {
 	t.Parallel()
-	h := enginetest.New(t, nil)
-	id := h.Run("U0ANN", "maintenance on")
-	h.Until(id, runs.Succeeded)
-	runsIn := store.Bucket[runs.Run]{Name: "runs"}
-	looked := func(n int) {
-		h.T.Helper()
-		for limit := time.After(enginetest.Safety); ; {
-			calls, err := h.Cluster.Called("config", "get")
-			if err != nil {
-				h.T.Fatal(err)
-			}
-			if len(calls) >= n {
-				return
-			}
-			select {
-			case <-time.After(5 * time.Millisecond):
-			case <-limit:
-				h.T.Fatalf("%d looks, not %d", len(calls), n)
-			}
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		h.Pass(time.Second)
+		id := h.Run("U0ANN", "maintenance on")
+		h.Until(id, runs.Succeeded)
+		h.Restart()
+		h.Pass(59 * time.Minute)
+		if says := h.Posted(); len(says) > 0 {
+			t.Errorf("it is said in the first hour: %q", says)
 		}
-	}
-	looked(3) // at the start, and by the run before and after
-	h.Restart()
-	looked(4)
-	h.Offline(func(tx store.Tx) error {
-		if v, err := tx.Get(report.Watches.Name, "prod/maintenance"); v != nil || err != nil {
-			t.Errorf("it is said in the first hour: %s %v", v, err)
+		h.Pass(2 * time.Hour)
+		h.Restart()
+		h.Pass(0)
+		says := h.Posted()
+		if len(says) != 1 || !strings.Contains(says[0], "run "+id+" (`maintenance on") || !strings.Contains(says[0], "maintenance off @prod") {
+			t.Errorf("the channel hears %q", says)
 		}
-		r, _, err := runsIn.Get(tx, id)
-		r.Steps[0].Ended = r.Steps[0].Ended.Add(-3 * time.Hour)
-		seenOff := store.Bucket[time.Time]{Name: "maintenance.off"} // by the look at the start
-		return errors.Join(err, runsIn.Put(tx, id, r), seenOff.Delete(tx, "prod"))
 	})
-	seen := func() {
-		h.T.Helper()
-		h.Eventually(report.Watches.Name, "the word about maintenance mode", func(tx store.Tx) (bool, error) {
-			v, err := tx.Get(report.Watches.Name, "prod/maintenance")
-			return v != nil, err
-		})
-	}
-	seen()
-	h.Restart()
-	looked(6)
-	says := h.Posted()
-	if len(says) != 1 || !strings.Contains(says[0], "run "+id+" (`maintenance on") || !strings.Contains(says[0], "maintenance off @prod") {
-		t.Errorf("the channel hears %q", says)
-	}
 }
 
 // Who is named as having turned maintenance mode on is the one who did: not a run that was
@@ -114,22 +84,17 @@ func TestWhoTurnedMaintenanceModeOn(t *testing.T) {
 // An export on which somebody gave up may still need the maintenance mode that it turned on.
 func TestAGivenUpRunMayNeedMaintenanceMode(t *testing.T) {
 	t.Parallel()
-	h, id, _ := givenUp(t, "export cluster --maintenance")
-	h.Offline(func(tx store.Tx) error { // as if it had begun this morning
-		r, _, err := enginetest.Records.Get(tx, id)
-		for i := range r.Steps {
-			r.Steps[i].Ended = r.Steps[i].Ended.Add(-3 * time.Hour)
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		givenUp(h, "export cluster --maintenance")
+		h.Away(2 * time.Hour)
+		h.Eventually(report.Watches.Name, "the word about maintenance mode", func(tx store.Tx) (bool, error) {
+			v, err := tx.Get(report.Watches.Name, "prod/maintenance")
+			return v != nil, err
+		})
+		if says := strings.Join(h.Posted(), "\n"); strings.Contains(says, "no run needs it") || strings.Contains(says, "type `maintenance off") {
+			t.Errorf("the channel hears %s", says)
 		}
-		r.Ended = r.Ended.Add(-2 * time.Hour)
-		return errors.Join(err, enginetest.Records.Put(tx, id, r), store.Bucket[time.Time]{Name: "maintenance.off"}.Delete(tx, "prod")) // seen before the run
 	})
-	h.Eventually(report.Watches.Name, "the word about maintenance mode", func(tx store.Tx) (bool, error) {
-		v, err := tx.Get(report.Watches.Name, "prod/maintenance")
-		return v != nil, err
-	})
-	if says := strings.Join(h.Posted(), "\n"); strings.Contains(says, "no run needs it") || strings.Contains(says, "type `maintenance off") {
-		t.Errorf("the channel hears %s", says)
-	}
 }
 
 // Monitoring sees it also of a cluster that has no channel.

@@ -17,18 +17,20 @@ func TestAnotherPlaceSaysNothingOfAGivenUpRun(t *testing.T) {
 	for name, change := range map[string]func(*config.Cluster){
 		"addresses": func(c *config.Cluster) { c.Addresses[enginetest.Filesystem] = c.Addresses["10.0.0.12"] },
 	} {
-		h, id, _ := givenUp(t, "export cluster")
-		h.Stop()
-		change(&h.Config.Clusters[0])
-		h.Fault("down@10.0.0.11", "")
-		h.Open()
-		var says string
-		h.Eventually("outbox", "a word of the run", func(store.Tx) (bool, error) {
-			says = strings.Join(h.Posted(), "\n")
-			return strings.Contains(says, "run "+id+" (export cluster @prod)"), nil
+		enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+			id := givenUp(h, "export cluster")
+			h.Stop()
+			change(&h.Config.Clusters[0])
+			h.Fault("down@10.0.0.11", "")
+			h.Open()
+			var says string
+			h.Eventually("outbox", "a word of the run", func(store.Tx) (bool, error) {
+				says = strings.Join(h.Posted(), "\n")
+				return strings.Contains(says, "run "+id+" (export cluster @prod)"), nil
+			})
+			if r := h.Until(id, runs.Lost); strings.Contains(says+r.Trouble, "no record") || !strings.Contains(says, "It may still be running at the old place") {
+				t.Errorf("%s: the channel hears %s\nthe record: %s", name, says, r.Trouble)
+			}
 		})
-		if r := h.Until(id, runs.Lost); strings.Contains(says+r.Trouble, "no record") || !strings.Contains(says, "It may still be running at the old place") {
-			t.Errorf("%s: the channel hears %s\nthe record: %s", name, says, r.Trouble)
-		}
 	}
 }

@@ -93,35 +93,32 @@ func TestFailuresOfAScheduleAreCounted(t *testing.T) {
 // Approvers are reminded once, when half of a request's time is over.
 func TestApproversAreReminded(t *testing.T) {
 	t.Parallel()
-	h := enginetest.New(t, nil)
-	id := h.Until(h.Run("U0ANN", "patch install"), runs.Awaiting).ID
-	reminders := func() (n int) {
-		rows, err := h.Ledger.Outbox(t.Context(), 1000)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, row := range rows {
-			if row.Kind == runs.TellReminder && row.Run == id {
-				n++
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		id := h.Until(h.Run("U0ANN", "patch install"), runs.Awaiting).ID
+		reminders := func() (n int) {
+			rows, err := h.Ledger.Outbox(t.Context(), 1000)
+			if err != nil {
+				t.Fatal(err)
 			}
+			for _, row := range rows {
+				if row.Kind == runs.TellReminder && row.Run == id {
+					n++
+				}
+			}
+			return n
 		}
-		return n
-	}
-	if reminders() > 0 {
-		t.Error("they are reminded at once")
-	}
-	h.Offline(func(tx store.Tx) error {
-		a, _, err := runs.GetApproval(tx, id)
-		a.Posted = a.Posted.Add(-40 * time.Minute)
-		a.Expires = a.Expires.Add(-20 * time.Minute)
-		return errors.Join(err, runs.PutApproval(tx, a))
+		if h.Pass(29 * time.Minute); reminders() > 0 {
+			t.Error("they are reminded too early")
+		}
+		h.Pass(2 * time.Minute)
+		h.Eventually("reminded", "the reminder", func(tx store.Tx) (bool, error) {
+			v, err := tx.Get("reminded", id)
+			return v != nil, err
+		})
+		h.Restart()
+		h.Pass(5 * time.Minute)
+		if n := reminders(); n != 1 {
+			t.Errorf("they are reminded %d times", n)
+		}
 	})
-	h.Eventually("reminded", "the reminder", func(tx store.Tx) (bool, error) {
-		v, err := tx.Get("reminded", id)
-		return v != nil, err
-	})
-	h.Restart()
-	if n := reminders(); n != 1 {
-		t.Errorf("they are reminded %d times", n)
-	}
 }

@@ -16,64 +16,28 @@ import (
 // stays, however long ago it was asked for.
 func TestRetention(t *testing.T) {
 	t.Parallel()
-	h := enginetest.New(t, nil)
-	made := map[string]string{}
-	for _, name := range []string{"old", "lost", "just ended"} {
-		made[name] = h.Run("U0DAN", "version")
-		h.Until(made[name], runs.Succeeded)
-	}
-	made["open"] = h.Run("U0ANN", "patch install")
-	h.Until(made["open"], runs.Awaiting)
-	blob := h.Until(made["old"], runs.Succeeded).Steps[0].Blob
-	runsOf := store.Bucket[runs.Run]{Name: "runs"}
-	at := store.Bucket[string]{Name: "runs.time"}
-	of := store.Bucket[string]{Name: "runs.cluster"}
-	h.Offline(func(tx store.Tx) error {
-		long := time.Now().UTC().AddDate(-1, 0, 0).Truncate(time.Second)
-		for name, id := range made {
-			r, _, err := runsOf.Get(tx, id)
-			if err != nil {
-				return err
-			}
-			key := func() string { return r.Asked.UTC().Format("20060102T150405.000000000Z") + "/" + id }
-			if err := at.Delete(tx, key()); err != nil {
-				return err
-			}
-			if err := of.Delete(tx, "prod/"+key()); err != nil {
-				return err
-			}
-			r.Asked = long
-			if name == "old" || name == "lost" {
-				r.Ended = long
-			}
-			if name == "lost" {
-				r.State = runs.Lost
-			}
-			if err := at.Put(tx, key(), id); err != nil {
-				return err
-			}
-			if err := of.Put(tx, "prod/"+key(), id); err != nil {
-				return err
-			}
-			if err := runsOf.Put(tx, id, r); err != nil {
-				return err
+	enginetest.Bubble(t, func(c *config.Config) { c.Store.KeepRuns, c.Approval.ExpiresAfter = 24*time.Hour, 100*time.Hour }, func(t *testing.T, h *enginetest.Rig) {
+		old := h.Until(h.Run("U0DAN", "version"), runs.Succeeded)
+		justEnded := h.Until(h.Run("U0ANN", "restart router"), runs.Awaiting).ID
+		h.Until(h.Run("U0ANN", "restart dea"), runs.Awaiting)
+		h.Lose()
+		h.Pass(23 * time.Hour)
+		h.Ask("U0ANN", "cancel "+justEnded)
+		h.Pass(3 * time.Hour)
+		h.Eventually("runs", "the end of the old run", func(tx store.Tx) (bool, error) {
+			_, there, err := enginetest.Records.Get(tx, old.ID)
+			return !there, err
+		})
+		if n, err := h.Store.BlobSize(t.Context(), old.Steps[0].Blob); n != 0 || err != nil {
+			t.Errorf("its output is still there: %d bytes, %v", n, err)
+		}
+		for _, cluster := range []string{"", "prod"} {
+			list, err := h.Ledger.Recent(t.Context(), cluster, 10)
+			if err != nil || len(list) != 3 {
+				t.Errorf("of %q are left: %d runs, %v", cluster, len(list), err)
 			}
 		}
-		return nil
 	})
-	h.Eventually("runs", "the end of the old run", func(tx store.Tx) (bool, error) {
-		_, there, err := runsOf.Get(tx, made["old"])
-		return !there, err
-	})
-	if n, err := h.Store.BlobSize(t.Context(), blob); n != 0 || err != nil {
-		t.Errorf("its output is still there: %d bytes, %v", n, err)
-	}
-	for _, cluster := range []string{"", "prod"} {
-		list, err := h.Ledger.Recent(t.Context(), cluster, 10)
-		if err != nil || len(list) != 3 {
-			t.Errorf("of %q are left: %d runs, %v", cluster, len(list), err)
-		}
-	}
 }
 
 // The audit log says what retention has removed, and misses nothing of it.

@@ -150,6 +150,19 @@ func (c *Cluster) Die(ip string) error {
 	return err
 }
 
+// Forget empties a node's runs_dir, as on a node that was set up anew. Its commands end.
+func (c *Cluster) Forget(ip string) {
+	c.change(func() {
+		m := c.machines[c.Addr(ip)]
+		for _, d := range m.commands {
+			if d.state == executor.Running {
+				d.kill()
+			}
+		}
+		clear(m.commands)
+	})
+}
+
 func (c *Cluster) disconnect(m *machine) {
 	m.cut()
 	m.link, m.cut = context.WithCancel(c.life)

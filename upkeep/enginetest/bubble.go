@@ -14,13 +14,21 @@ import (
 	"alsbot/store"
 )
 
-// Bubble is New in simulated time, on a cluster without SSH. The test begins on Monday, 3 January 2000, at noon UTC.
-// Time passes only while the test and alsbot both wait.
+// Monday is when a Bubble begins.
+var Monday = time.Date(2000, time.January, 3, 12, 0, 0, 0, time.UTC)
+
+// Bubble is New in simulated time, on a cluster without SSH. Time passes only while the test and alsbot both wait.
 func Bubble(t *testing.T, change func(*config.Config), test func(t *testing.T, h *Rig)) {
 	t.Helper()
+	BubbleAt(t, Monday, t.TempDir(), change, test)
+}
+
+// BubbleAt is a Bubble that begins at another time, from the year 2000 on, with the store and the nodes that an earlier one has left
+// in dir. That is how a clock is set back. The nodes have forgotten their durable commands.
+func BubbleAt(t *testing.T, at time.Time, dir string, change func(*config.Config), test func(t *testing.T, h *Rig)) {
+	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		time.Sleep(60 * time.Hour)
-		dir := t.TempDir()
+		time.Sleep(time.Until(at))
 		c, err := direct.Start(node.Options{Dir: filepath.Join(dir, "nodes")})
 		if err != nil {
 			t.Fatal(err)
@@ -42,6 +50,9 @@ func (h *Rig) Pass(d time.Duration) {
 func (h *Rig) Away(d time.Duration) {
 	h.T.Helper()
 	h.Pass(0)
+	if h.life.fatal != nil && !h.life.over.Load() {
+		h.T.Fatal("the moment at which alsbot was to die has not come")
+	}
 	h.Stop()
 	h.Pass(d)
 	h.Open()

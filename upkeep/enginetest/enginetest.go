@@ -45,6 +45,7 @@ type Rig struct {
 	Groups  *Groups
 	Parts
 	halt  func() error
+	life  *life // only in a Bubble
 	mu    sync.Mutex
 	ended map[string]int
 }
@@ -138,7 +139,8 @@ func (h *Rig) Open() {
 	}
 	o := jobs.Options{Config: h.Config, Store: st, Directory: h.Groups, Log: slog.New(slog.DiscardHandler)}
 	if h.Direct != nil {
-		o.Runner = h.Direct
+		h.life = new(life)
+		o.Store, o.Runner = mortalStore{st, h.life}, mortalRunner{h.Direct, h.life}
 	}
 	h.Parts, h.halt = assemble(h.T, o, func(r runs.Run) {
 		h.mu.Lock()
@@ -360,36 +362,35 @@ func (h *Rig) Kato(words ...string) int {
 	}
 }
 
-// Unreachable makes the record say that a run's node has been unreachable for
-// an hour.
-func (h *Rig) Unreachable(id string) {
-	h.T.Helper()
-	h.Offline(func(tx store.Tx) error {
-		r, _, err := Records.Get(tx, id)
-		if err != nil {
-			return err
-		}
-		r.Unheard = time.Now().UTC().Add(-time.Hour)
-		return Records.Put(tx, id, r)
-	})
-}
-
 // Installing returns a rig on which `patch install` runs and does not end.
 func Installing(t *testing.T) (*Rig, string) {
 	t.Helper()
 	h := New(t, nil)
+	return h, h.Install()
+}
+
+// Install begins a `patch install` that does not end, and returns its ID.
+func (h *Rig) Install() string {
+	h.T.Helper()
 	h.Fault("silent", "yes:patch install")
 	id := h.Run("U0ANN", "patch install")
 	h.Until(id, runs.Awaiting)
 	h.Press("U0BOB", id, true)
 	h.Begun(id)
-	return h, id
+	return id
 }
 
 // Lost returns a rig on which `patch install` was lost.
 func Lost(t *testing.T) (*Rig, string) {
 	t.Helper()
-	h, id := Installing(t)
+	h := New(t, nil)
+	return h, h.Lose()
+}
+
+// Lose makes a `patch install` that is lost, and returns its ID.
+func (h *Rig) Lose() string {
+	h.T.Helper()
+	id := h.Install()
 	h.Stop()
 	name := h.Config.Clusters[0].Name
 	h.Config.Clusters[0].Name = "other"
@@ -398,7 +399,7 @@ func Lost(t *testing.T) (*Rig, string) {
 	h.Stop()
 	h.Config.Clusters[0].Name = name
 	h.Open()
-	return h, id
+	return id
 }
 
 // Down takes a node's sshd down and waits until connections are refused: one

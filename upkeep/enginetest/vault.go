@@ -25,9 +25,15 @@ type Vault struct {
 // NewVault starts a rig whose archives retention keeps by keep.
 func NewVault(t *testing.T, keep config.Keep) *Vault {
 	t.Helper()
-	v := &Vault{Dir: t.TempDir()}
-	v.Rig = New(t, func(c *config.Config) { c.Clusters[0].Backup.Keep = keep })
+	return New(t, nil).Vault(keep)
+}
+
+// Vault makes a vault of a rig, and starts its engine again.
+func (h *Rig) Vault(keep config.Keep) *Vault {
+	h.T.Helper()
+	v := &Vault{Rig: h, Dir: h.T.TempDir()}
 	v.Stop()
+	v.Config.Clusters[0].Backup.Keep = keep
 	v.Config.Clusters[0].Backup.Directory = v.Cluster.Path(Filesystem, "/mnt/nas")
 	v.Open()
 	return v
