@@ -87,7 +87,7 @@ func Test(t *testing.T, o Options, test func(*testing.T, *Bubble)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(cmp.Or(o.Now, Monday)))
 		b := &Bubble{t: t, dir: fastDir(t), config: o.Config}
-		o.Nodes.Dir = filepath.Join(b.dir, "nodes")
+		o.Nodes.Dir = filepath.Join(t.TempDir(), "nodes") // alsbot refuses to put archives below /dev.
 		var err error
 		b.Nodes, err = direct.Start(o.Nodes)
 		b.must(err)
@@ -102,7 +102,7 @@ func Test(t *testing.T, o Options, test func(*testing.T, *Bubble)) {
 	})
 }
 
-// fastDir returns a directory for the test. It is in memory where the system offers that, because the store syncs every commit.
+// fastDir returns a directory for the store. It is in memory where the system offers that, because the store syncs every commit.
 func fastDir(t *testing.T) string {
 	dir, err := os.MkdirTemp("/dev/shm", "alsbot-test-")
 	if err != nil {

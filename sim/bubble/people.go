@@ -147,11 +147,18 @@ func (b *Bubble) Run(id string) runs.Run {
 }
 
 // Runs returns the records of all runs, the newest first.
-func (b *Bubble) Runs() []runs.Run {
+func (b *Bubble) Runs() []runs.Run { return b.RunsSince(time.Time{}) }
+
+// RunsSince returns the records of the runs that were requested at a time or later, the newest first.
+func (b *Bubble) RunsSince(since time.Time) []runs.Run {
 	b.t.Helper()
-	all, err := b.process().Ledger.Recent(b.t.Context(), "", 10_000)
-	b.must(err)
-	return all
+	for n := 1; ; n *= 4 {
+		newest, err := b.process().Ledger.Recent(b.t.Context(), "", n)
+		b.must(err)
+		if len(newest) < n || newest[n-1].Asked.Before(since) {
+			return slices.DeleteFunc(newest, func(r runs.Run) bool { return r.Asked.Before(since) })
+		}
+	}
 }
 
 // Ended waits until a run has ended, and fails the test unless it has ended in this state.
