@@ -4,6 +4,7 @@ package when
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -52,13 +53,24 @@ func End(text string, now time.Time) (time.Time, error) {
 	case len(coming) == 0 && past.IsZero():
 		return now, errNoDay
 	case len(coming) == 0:
-		return now, &DoubtError{[]time.Time{past}}
-	case len(coming) > 1 && (p.twofold || coming[1].Sub(coming[0]) <= 13*time.Hour):
+		return now, p.whyPast(past)
+	case len(coming) > 1 && (p.twofold || coming[1].Sub(coming[0]) <= halfADay):
 		return now, &DoubtError{coming[:2]}
 	case p.hours != nil && now.Sub(past) < 12*time.Hour, p.yearly && now.Sub(past) < coming[0].Sub(now): // it has only just passed
 		return now, &DoubtError{[]time.Time{past, coming[0]}}
 	}
 	return coming[0], nil
+}
+
+// halfADay is how far apart a morning and an evening reading can be, on a day with a change of the clocks.
+const halfADay = 13 * time.Hour
+
+// whyPast refuses a phrase whose last reading has passed. It names an earlier reading too, if the phrase has one.
+func (p phrase) whyPast(last time.Time) error {
+	if before, _ := p.around(last.Add(-time.Second)); !before.IsZero() && (p.twofold || last.Sub(before) <= halfADay) {
+		return fmt.Errorf("%w, and both are past", &DoubtError{[]time.Time{before, last}})
+	}
+	return &DoubtError{[]time.Time{last}}
 }
 
 // Since reads a time that has passed: "2h", "yesterday", "Mon", "last week".
@@ -250,7 +262,7 @@ func (p phrase) around(now time.Time) (past time.Time, coming []time.Time) {
 // on returns the readings on a day, in order. A time that a change of the clocks skips or repeats has two.
 func (p phrase) on(day time.Time) (readings []time.Time) {
 	if p.hours == nil {
-		return []time.Time{time.Date(day.Year(), day.Month(), day.Day(), 0, 0, 0, 0, day.Location())}
+		return []time.Time{calendar.Begins(day.Year(), day.Month(), day.Day(), day.Location())}
 	}
 	for _, hour := range p.hours {
 		in := func(zone *time.Location) time.Time {

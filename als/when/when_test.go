@@ -51,6 +51,12 @@ func TestTimesAsPeopleTypeThem(t *testing.T) {
 		{when.Start, 17, "2027-10-31 02:30 CET", "Sun 2027-10-31 02:30 CET"},
 		{when.Start, 17, "2027-03-28 02:30", "can mean Sun 2027-03-28 01:30 CET or Sun 2027-03-28 03:30 CEST"},
 		{when.Start, 17, "today 9am", "is Fri 2026-12-25 09:00 CET, which is past"},
+		{when.Start, 22, "today 9:00", "can mean Fri 2026-12-25 09:00 CET or Fri 2026-12-25 21:00 CET, and both are past"},
+		{when.Start, 17, "2026-10-25 02:30", "can mean Sun 2026-10-25 02:30 CEST or Sun 2026-10-25 02:30 CET, and both are past"},
+		{when.End, 17, "2027-10-31 02:30", "can mean Sun 2027-10-31 02:30 CEST or Sun 2027-10-31 02:30 CET"},
+		{when.End, 17, "2027-03-28 02:30", "can mean Sun 2027-03-28 01:30 CET or Sun 2027-03-28 03:30 CEST"},
+		{when.End, 17, "2027-09-05 America/Santiago", "Sun 2027-09-05 06:00 CEST"}, // that day has no midnight there
+		{when.End, 17, "today", "is Fri 2026-12-25 00:00 CET, which is past"},
 		{when.Start, 17, "2h ago", "is Fri 2026-12-25 15:00 CET, which is past"},
 		{when.Start, 17, "Sun 2026-12-26 02:00", "is on no calendar"},
 		{when.Start, 17, "Monday", "has no time of day"},

@@ -34,6 +34,15 @@ func Read(text string) (time.Time, error) {
 // Yearly reports whether a reading was written without its year.
 func Yearly(reading time.Time) bool { return reading.Year() == 0 }
 
+// Begins returns the first moment of a day in a zone. That is 01:00 where a change of the clocks skips midnight.
+func Begins(year int, month time.Month, day int, zone *time.Location) time.Time {
+	t := time.Date(year, month, day, 0, 0, 0, 0, zone)
+	if t.Day() != time.Date(year, month, day, 12, 0, 0, 0, zone).Day() { // time.Date has chosen the evening before
+		_, t = t.ZoneBounds()
+	}
+	return t
+}
+
 var (
 	// compact matches the basic form of ISO 8601, 20271220.
 	compact = regexp.MustCompile(`^(\d{4})(\d\d)(\d\d)$`)
