@@ -259,3 +259,17 @@ func TestDumpsOfAllNodesStay(t *testing.T) {
 		}
 	}
 }
+
+// Retention leaves alone what a person has named, so it has to know every name that alsbot gives.
+func TestEveryNameThatAlsbotGivesIsItsOwn(t *testing.T) {
+	for name, own := range map[string]bool{
+		"helion-export-prod-20261226T065248Z.tgz":                    true,
+		"helion-export-prod-yqy5gvt2qr-20261226T065248Z.suspect.tgz": true,
+		"helion-export-prod-20261226T065248Z-yqy5gvt2qr.suspect.tgz": true,
+		"helion-export-prod-20261226T065248Z-forever123.tgz":         false,
+	} {
+		if backups.OwnName(name) != own {
+			t.Errorf("OwnName(%s) is %t", name, !own)
+		}
+	}
+}
