@@ -93,6 +93,7 @@ func Check(ctx context.Context, cfg *config.Config, connect bool, tell func(Chec
 	for _, s := range cfg.Schedules {
 		c.say("ok", "schedules "+s.Name, "`%s` runs next on %s, %s time", jobs.CommandOf(s), strings.Join(jobs.NextTimes(s, time.Now(), 3), ", "), s.Timezone)
 	}
+	c.freezes(cfg)
 	if !connect {
 		return c.good
 	}
