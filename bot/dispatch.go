@@ -189,6 +189,8 @@ func (b *Bot) decide(ctx context.Context, d delivery) (jobs.Answer, error) {
 		return b.ask(ctx, d, d.action+" "+run), nil
 	case strings.HasPrefix(d.action, actionOffer):
 		return b.acceptOffer(ctx, d, run, rest)
+	case strings.HasPrefix(d.action, actionChoice):
+		return b.acceptChoice(ctx, d, rest)
 	case homeCommands[d.action] != "":
 		return b.pressHome(ctx, d, rest)
 	}

@@ -63,6 +63,7 @@ func answerOn(card *card, a jobs.Answer, max int) content {
 	if len(forms) > 0 {
 		card.add(slack.NewActionBlock("forms", forms...))
 	}
+	choices(card, a.Buttons)
 	groupsOn(card, a.Groups)
 	card.context(card.cleaner.typed(a.Small))
 	return card.message(icon + shorten(cmp.Or(a.Text, a.Pre), maxLine))

@@ -54,6 +54,8 @@ type Answer struct {
 	// Forms are commands that the person may want; Slack shows each as a button that
 	// fills a form.
 	Forms []Filled `json:",omitempty"`
+	// Buttons are commands of alsbot's own that the person may choose; Slack shows each as a button that gives the command at once.
+	Buttons []Filled `json:",omitempty"`
 	// Groups list commands, each with a few words.
 	Groups []als.HelpGroup `json:",omitempty"`
 	// Small is a line of small print.
@@ -65,7 +67,7 @@ type Answer struct {
 	Public bool
 }
 
-// Filled is a command for a form.
+// Filled is a command for a form or a button.
 type Filled struct{ Label, Command string }
 
 // Ask takes a command. It parses it, finds its cluster and checks its author's

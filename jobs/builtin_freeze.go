@@ -1,7 +1,6 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,7 +20,9 @@ var freezeCommand = builtin{reply: call.freeze, effect: als.Change, op: als.Oper
 	Name:    "freeze",
 	Summary: "let no change start until a time",
 	Detail: "What runs finishes, and reads go on. Schedules are skipped, and a run whose turn comes meanwhile is no longer valid.\n" +
-		"Without a cluster, this freezes all that you operate. Times are those of each cluster's zone.",
+		"Without a cluster, this freezes all that you operate, in any channel. Times are those of each cluster's zone.\n" +
+		"A cluster can have several freezes, and the strictest holds. To extend your own freeze, or to change --allow-backups, " +
+		"repeat it with the same reason or the same end.",
 	Example:  `freeze --until Monday --reason "year-end closing" @prod`,
 	Reasoned: true,
 	Flags: []als.Flag{
@@ -30,69 +31,122 @@ var freezeCommand = builtin{reply: call.freeze, effect: als.Change, op: als.Oper
 	},
 }}
 
-var unfreezeCommand = builtin{reply: call.unfreeze, effect: als.Change, op: als.Operation{
-	Name: "unfreeze", Also: "thaw",
-	Summary: "end a freeze now",
-	Detail:  "Without a cluster, this covers all that you operate. A yearly freeze of the config comes again next year.",
-	Example: "unfreeze @prod",
-}}
-
+// freeze adds a freeze to all clusters that the call means, or to none. A channel doesn't narrow the command to its cluster:
+// people rely on a bare `freeze` to stop everything.
 func (c call) freeze(ctx context.Context) (Answer, error) {
-	return c.editFreezes(ctx, "frozen", func(in config.Cluster, f *report.Freeze, _ []report.Freeze) (says string, err error) {
-		until, err := timeOf(c.req, "until", when.End, in.Now())
-		if until.Before(f.Until) { // it may be a colleague's
-			f.Until = f.Until.In(until.Location())
-			return fmt.Sprintf("⛔ @%s stays %s. For a shorter freeze, first type `unfreeze @%[1]s`.", in.Name, f), err
-		}
-		f.Until, f.By, f.Reason, f.Backups = until, c.By.Name(), c.req.Reason, c.req.Has("allow-backups")
-		backups := "nor does a backup"
-		if f.Backups {
-			backups = "but backups go on"
-		}
-		return fmt.Sprintf("⛔ @%s is %s. No change starts, %s. To end that, type `unfreeze @%[1]s`.", in.Name, f, backups), err
-	})
-}
-
-func (c call) unfreeze(ctx context.Context) (Answer, error) {
-	return c.editFreezes(ctx, "unfrozen", func(in config.Cluster, f *report.Freeze, present []report.Freeze) (says string, err error) {
-		*f = report.Freeze{Lifted: slices.DeleteFunc(f.Lifted, time.Now().After)}
-		for _, one := range present {
-			if says = c.By.Name() + " has ended the freeze of @" + in.Name + "."; one.By == report.ByConfig {
-				f.Lifted = append(f.Lifted, one.Until)
-			}
-		}
-		return says, nil
-	})
-}
-
-// freezeEdit changes the record of a cluster, which has the present freezes. It returns what people hear; "" changes nothing.
-type freezeEdit func(in config.Cluster, f *report.Freeze, present []report.Freeze) (says string, err error)
-
-// editFreezes edits the records of all clusters that a call means, or of none.
-func (c call) editFreezes(ctx context.Context, action string, edit freezeEdit) (Answer, error) {
 	operated, err := c.rights.where(ctx, c.By, Operator, c.req.Cluster)
 	if err != nil {
 		return Answer{}, err
 	}
 	var said []string
-	err = c.st.Update(ctx, func(tx store.Tx) (err error) {
-		said = nil
-		for _, in := range operated {
-			f, _, unread := report.Freezes.Get(tx, in.Name)
-			present, unknown := report.FreezesAt(tx, c.cfg, in, time.Now())
-			says, refusal := edit(in, &f, present)
-			if err = errors.Join(err, unread, unknown, refusal); err == nil && says != "" {
-				said = append(said, says)
-				err = errors.Join(report.Freezes.Put(tx, in.Name, f),
-					runs.Note(tx, runs.Entry{By: c.By, Action: action, Cluster: in.Name, Detail: says}),
-					runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: in.Name, Text: says}))
-			}
+	err = c.st.Update(ctx, func(tx store.Tx) error {
+		if said = nil; len(operated) > 1 {
+			said = append(said, "This freezes every cluster that you operate: "+strings.Join(operated.names(), ", ")+".")
 		}
-		stopped, unread := c.showQueued(tx, operated)
+		for _, in := range operated {
+			until, err := c.freezeEnd(in, operated)
+			if err != nil {
+				return err
+			}
+			says, err := c.addFreeze(tx, in, report.Freeze{
+				ID: runs.NewID("freeze/" + c.Key), Until: until, By: c.By.Name(), Reason: c.req.Reason, Backups: c.req.Has("allow-backups"),
+			})
+			if err != nil {
+				return err
+			}
+			said = append(said, says)
+		}
+		stopped, err := c.showQueued(tx, operated)
 		said = append(said, stopped...)
-		return errors.Join(err, unread)
+		return err
 	})
-	return Answer{Text: cmp.Or(strings.Join(said, "\n"), "Nothing is frozen.")}, err
+	return Answer{Text: strings.Join(said, "\n")}, err
+}
+
+// freezeEnd reads --until in the zone of a cluster. A time that names the zone of another one of the clusters, such as CEST,
+// means that moment on all of them: the refusal of a time with two readings offers such times.
+func (c call) freezeEnd(in config.Cluster, all clusters) (time.Time, error) {
+	until, refusal := timeOf(c.req, "until", when.End, in.Now())
+	if refusal == nil {
+		return until, nil
+	}
+	for _, other := range all {
+		if t, err := when.End(c.req.Flag("until"), other.Now()); err == nil && when.Full(t) == c.req.Flag("until") {
+			return t.In(in.Now().Location()), nil
+		}
+	}
+	return until, refusal
+}
+
+// addFreeze adds a freeze to those of a cluster, in place of any that it repeats. It returns what holds now, in words.
+func (c call) addFreeze(tx store.Tx, in config.Cluster, f report.Freeze) (says string, err error) {
+	present, err := report.FreezesAt(tx, c.cfg, in, time.Now())
+	says = fmt.Sprintf("⛔ @%s is %s.", in.Name, f)
+	for _, old := range replacedBy(f, present) {
+		says += fmt.Sprintf(" This replaces the freeze %s.", freezeWords(old))
+		err = errors.Join(err, report.EndFreeze(tx, in.Name, old))
+	}
+	err = errors.Join(err, report.AddFreeze(tx, in.Name, f))
+	holding, unread := c.freezesOn(tx, in)
+	says += " " + whatHolds(in.Name, f, holding)
+	return says, errors.Join(err, unread, c.announce(tx, "frozen", in.Name, says))
+}
+
+// sameEnd is how far apart two ends can be and still mean the same: "in 3 days" is later each time that it is typed.
+const sameEnd = 10 * time.Minute
+
+// replacedBy returns the freezes that a new one corrects: those of its author with the same reason or the same end. Whoever
+// corrects a freeze to allow backups wants them to run, so that also replaces the author's shorter freezes that stop them.
+// A colleague's freeze, and one that lasts longer, always stays.
+func replacedBy(f report.Freeze, present []report.Freeze) []report.Freeze {
+	own := slices.DeleteFunc(present, func(old report.Freeze) bool { return old.By != f.By || old.Until.After(f.Until) })
+	repeated := func(old report.Freeze) bool { return old.Reason == f.Reason || f.Until.Sub(old.Until) <= sameEnd }
+	allows := f.Backups && slices.ContainsFunc(own, func(old report.Freeze) bool { return repeated(old) && !old.Backups })
+	return slices.DeleteFunc(own, func(old report.Freeze) bool { return !repeated(old) && (!allows || old.Backups) })
+}
+
+// whatHolds says what a new freeze and the others that hold on its cluster mean together, and how to end the new one.
+func whatHolds(cluster string, f report.Freeze, holding []report.Freeze) string {
+	others := slices.DeleteFunc(slices.Clone(holding), func(other report.Freeze) bool { return other.ID == f.ID })
+	strict := slices.IndexFunc(others, func(other report.Freeze) bool { return !other.Backups })
+	says, end := "No change starts, nor does a backup.", "unfreeze"
+	switch {
+	case f.Backups && strict < 0:
+		says = "No change starts, but backups go on."
+	case f.Backups:
+		says += " Backups are stopped by the freeze " + freezeWords(others[strict]) + "."
+	}
+	if len(others) > 0 {
+		end += " --id " + f.ID
+		if others[0].Until.After(f.Until) && (!f.Backups || strict != 0) {
+			says += fmt.Sprintf(" After that, @%s stays %s.", cluster, others[0])
+		}
+	}
+	return fmt.Sprintf("%s To end this freeze, type `%s @%s`.", says, end, cluster)
+}
+
+// freezeWords tells a freeze from the others, after the words "the freeze".
+func freezeWords(f report.Freeze) string {
+	return fmt.Sprintf("by %s until %s: %s", f.By, when.Full(f.Until), als.Code(f.Reason))
+}
+
+// freezesOn returns the freezes that hold on a cluster now, the longest first. The config may list the cluster under several
+// names, and a freeze of any of them holds.
+func (c call) freezesOn(tx store.Tx, in config.Cluster) (all []report.Freeze, err error) {
+	for _, same := range c.cfg.Clusters {
+		if same.Core == in.Core && same.Via == in.Via {
+			some, unread := report.FreezesAt(tx, c.cfg, same, time.Now())
+			all, err = append(all, some...), errors.Join(err, unread)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b report.Freeze) int { return b.Until.Compare(a.Until) })
+	return all, err
+}
+
+// announce records a change of a cluster's freezes in the audit log, and posts it in the cluster's channel.
+func (c call) announce(tx store.Tx, action, cluster, says string) error {
+	return errors.Join(runs.Note(tx, runs.Entry{By: c.By, Action: action, Cluster: cluster, Detail: says}),
+		runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: cluster, Text: says}))
 }
 
 // showQueued has the messages of the runs that wait on some clusters say whether they will start, and names those that won't.

@@ -21,12 +21,7 @@ func (rs *rights) cluster(ctx context.Context, by runs.Principal, named, channel
 			return c.Name, err
 		}
 	}
-	var here clusters
-	for _, c := range rs.cfg.Clusters {
-		if channel != "" && (c.Channel == channel || c.Approvals == channel) {
-			here = append(here, c)
-		}
-	}
+	here := rs.ofChannel(channel)
 	switch {
 	case named != "":
 	case len(here) == 1:
@@ -39,6 +34,16 @@ func (rs *rights) cluster(ctx context.Context, by runs.Principal, named, channel
 		return "", err
 	}
 	return "", notClear(named, seen, slices.DeleteFunc(here, func(c config.Cluster) bool { return !seen.has(c.Name) }))
+}
+
+// ofChannel returns the clusters that a channel belongs to.
+func (rs *rights) ofChannel(channel string) (here clusters) {
+	for _, c := range rs.cfg.Clusters {
+		if channel != "" && (c.Channel == channel || c.Approvals == channel) {
+			here = append(here, c)
+		}
+	}
+	return here
 }
 
 // hides reports whether a person was refused because a cluster is none of those

@@ -1,18 +1,25 @@
 package report
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"path"
 	"slices"
+	"strings"
 	"time"
 
 	"alsbot/als"
 	"alsbot/als/when"
 	"alsbot/config"
+	"alsbot/runs"
 	"alsbot/store"
 )
 
-// Freeze is a time in which no change of a cluster starts.
+// Freeze is a time in which no change of a cluster starts. A cluster can have several, and the strictest holds.
 type Freeze struct {
+	// ID names the freeze for `unfreeze --id`. A freeze of several clusters has the same ID on each of them.
+	ID      string    `json:"id,omitempty"`
 	Until   time.Time `json:"until,omitzero"`
 	By      string    `json:"by,omitempty"`
 	Reason  string    `json:"reason,omitempty"`
@@ -24,24 +31,70 @@ type Freeze struct {
 // ByConfig is the By of a freeze that nobody has typed.
 const ByConfig = "the config"
 
-// Freezes holds, by cluster, what people have frozen and unfrozen.
+// Freezes holds what people have frozen and unfrozen. The key CLUSTER/ID has a typed freeze, or says with Lifted that the
+// config's freeze with that ID was ended. The key CLUSTER has what was lifted before freezes had IDs.
 var Freezes = store.Bucket[Freeze]{Name: "freezes"}
 
 // FreezesAt returns the freezes of a cluster at a time, people's and the config's, first the one that lasts longest.
 func FreezesAt(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) (all []Freeze, err error) {
-	typed, _, err := Freezes.Get(tx, c.Name)
-	if at.Before(typed.Until) {
-		typed.Until = typed.Until.In(c.Now().Location())
-		all = append(all, typed)
-	}
-	for _, f := range cfg.Freezes {
-		end := f.Ends(at.In(c.Now().Location()))
-		if !end.IsZero() && !slices.ContainsFunc(typed.Lifted, end.Equal) && (len(f.Clusters) == 0 || slices.Contains(f.Clusters, c.Name)) {
-			all = append(all, Freeze{Until: end, By: ByConfig, Reason: f.Reason, Backups: f.AllowBackups})
+	zone := c.Now().Location()
+	var stored []Freeze
+	err = Freezes.Scan(tx, store.Range{Prefix: c.Name}, func(key string, f Freeze) bool {
+		if isKeyOf(c.Name, key) {
+			stored = append(stored, f)
+		}
+		return true
+	})
+	for _, f := range stored {
+		if at.Before(f.Until) {
+			f.Until = f.Until.In(zone)
+			all = append(all, f)
 		}
 	}
-	slices.SortFunc(all, func(a, b Freeze) int { return b.Until.Compare(a.Until) })
+	for _, entry := range cfg.Freezes {
+		end := entry.Ends(at.In(zone))
+		if end.IsZero() || !entry.Covers(c.Name) {
+			continue
+		}
+		if f := configured(entry, end); !slices.ContainsFunc(stored, f.liftedBy) {
+			all = append(all, f)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Freeze) int { return cmp.Or(b.Until.Compare(a.Until), cmp.Compare(a.Reason, b.Reason)) })
 	return all, err
+}
+
+func isKeyOf(cluster, key string) bool {
+	name, _, _ := strings.Cut(key, "/")
+	return name == cluster
+}
+
+// configured returns a freeze of the config that ends at a time. Its ID is the same in every zone, and another one each year.
+func configured(entry config.Freeze, end time.Time) Freeze {
+	id := runs.NewID(fmt.Sprintf("freeze/%s/%t/%s", end.Format(time.DateOnly), entry.AllowBackups, entry.Reason))
+	return Freeze{ID: id, Until: end, By: ByConfig, Reason: entry.Reason, Backups: entry.AllowBackups}
+}
+
+// liftedBy reports whether a stored record says that somebody has ended this freeze of the config.
+func (f Freeze) liftedBy(record Freeze) bool {
+	return record.ID == f.ID || record.ID == "" && slices.ContainsFunc(record.Lifted, f.Until.Equal)
+}
+
+// AddFreeze stores a typed freeze beside the others of a cluster. It removes the cluster's records that have run out.
+func AddFreeze(tx store.Tx, cluster string, f Freeze) error {
+	now := time.Now()
+	err := Freezes.DeleteFunc(tx, store.Range{Prefix: cluster}, 0, func(key string, old Freeze) bool {
+		return isKeyOf(cluster, key) && !now.Before(old.Until) && !slices.ContainsFunc(old.Lifted, now.Before)
+	})
+	return errors.Join(err, Freezes.Put(tx, path.Join(cluster, f.ID), f))
+}
+
+// EndFreeze ends one of the freezes that FreezesAt has returned for a cluster. A yearly one of the config comes again next year.
+func EndFreeze(tx store.Tx, cluster string, f Freeze) error {
+	if f.By == ByConfig {
+		return Freezes.Put(tx, path.Join(cluster, f.ID), Freeze{ID: f.ID, Lifted: []time.Time{f.Until}})
+	}
+	return Freezes.Delete(tx, path.Join(cluster, f.ID))
 }
 
 func (f Freeze) String() string {

@@ -14,7 +14,9 @@ import (
 // Migrations are the changes to stored records, oldest first; their number is
 // the store's schema. A migration that has shipped stays as it is. A record
 // that only gains a field needs none.
-func Migrations() []store.Migration { return []store.Migration{adviceIsData, startsWait} }
+func Migrations() []store.Migration {
+	return []store.Migration{adviceIsData, startsWait, freezesAreAList}
+}
 
 // adviceIsData changes nothing: this version reads the advice of earlier ones,
 // which was a sentence. An earlier version can't read the advice of this one,
