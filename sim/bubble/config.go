@@ -16,6 +16,7 @@ import (
 type Config struct {
 	Name    string // of the cluster; the default is prod
 	Cluster string // YAML without indentation: more keys of the cluster, such as `zone: Europe/Berlin`
+	Backup  string // YAML on one line: more keys of the cluster's backup, such as `max_age: 8h`
 	More    string // YAML: more top-level keys, such as `approval: {quorum: 2}`
 }
 
@@ -30,7 +31,7 @@ func (b *Bubble) load(c Config) (*config.Config, error) {
 	line("clusters:\n  - name: %s\n    core: %q\n    user: %s", cluster.Name, cluster.Core, cluster.User)
 	line("    identity_file: %q\n    known_hosts: %q", cluster.IdentityFile, cluster.KnownHosts)
 	line("    channel: %s\n    approvals: %s\n    reads: channel", scene.Prod, scene.Approve)
-	line("    backup: {directory: %q}", b.Nodes.Path(scene.Filesystem, "/mnt/nas"))
+	line("    backup: {directory: %q, %s}", b.Nodes.Path(scene.Filesystem, "/mnt/nas"), c.Backup)
 	line("    addresses:")
 	for ip, address := range cluster.Addresses {
 		line("      %s: %q", ip, address)
