@@ -37,8 +37,7 @@ func (st *stage) onEtcd(setenv func(name, value string)) {
 
 // scriptsOnEtcd holds that what people do is the same on both engines.
 func scriptsOnEtcd(t *testing.T) {
-	t.Parallel()
-	testscript.Run(t, testscript.Params{
+	play(t, testscript.Params{
 		Files: scripts("approvals", "backups", "cancel", "crash", "daily", "forms", "patch_install", "schedule"),
 		Cmds:  scriptWords(),
 		Setup: func(env *testscript.Env) error {

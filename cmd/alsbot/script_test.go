@@ -144,8 +144,8 @@ func TestMain(m *testing.M) {
 	node.Main()
 	store.CheckMain()
 	s3test.Isolate() // also in the bots and command lines of scripts, which are this program
-	// Scripts often wait. More than four for each core only make each other slow, and then poll for longer.
-	if err := flag.Set("test.parallel", strconv.Itoa(4*runtime.GOMAXPROCS(0))); err != nil {
+	// Scripts often wait. Six for each core keep it busy; more only make each other slow, and then poll for longer.
+	if err := flag.Set("test.parallel", strconv.Itoa(6*runtime.GOMAXPROCS(0))); err != nil {
 		panic(err)
 	}
 	// The bots and command lines of scripts don't sleep for the race detector when they exit.
@@ -164,13 +164,13 @@ func TestScripts(t *testing.T) {
 	t.Cleanup(func() { checkNoProcessLeft(t) })
 	objectStorage = sync.OnceValue(func() *s3test.Server { return s3test.Start(t) })
 	etcdServer = sync.OnceValue(func() *etcdtest.Cluster { return etcdtest.Start(t, 1) })
-	params := testscript.Params{Dir: "../../testdata", Setup: setUp, Cmds: scriptWords()}
+	params := testscript.Params{Files: scriptsIn(t, "../../testdata"), Setup: setUp, Cmds: scriptWords()}
 	if build, _ := debug.ReadBuildInfo(); slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
-		params.Dir, params.Files = "", busiest()
+		params.Files = busiest()
 	} else if !testing.Short() {
 		t.Run("on_etcd", scriptsOnEtcd)
 	}
-	testscript.Run(t, params)
+	play(t, params)
 }
 
 // busiest returns the scripts in which most happens at once: for the race
