@@ -62,23 +62,24 @@ compile: simnode
 PLAIN = $(MODULE) $(addprefix $(MODULE)/,als als/kato als/state bench config deploy releases report)
 LONG  = $(MODULE)/cmd/alsbot $(MODULE)/jobs
 RACED = $(filter-out $(PLAIN) $(LONG) $(MODULE)/faults,$(shell go list ./...))
-UNITS = $(MODULE)/jobs $(RACED) $(PLAIN)
 RACE  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 
-# CI alone runs what -short leaves out: the same for each release and each version of kato, on etcd, and with each fault.
-SHORT = $(if $(CI),,-short)
-test race: export GOGC = 400
-test: tools compile ## run the tests, in CI the long ones too; installs what they need (sshd, Chromium, shells, npm packages)
-	@scripts/test "$(UNITS)" $(SHORT) -p 3 -parallel 4 & others=$$!; \
-	scripts/test ./cmd/alsbot $(SHORT); scripts=$$?; wait $$others && exit $$scripts
+# The conversations have a go command of their own, since more of them run at once. Of the others, the longest start first.
+FIRST = $(addprefix $(MODULE)/,releases jobs als)
+UNITS = $(RACED) $(PLAIN)
+test race check: export GOGC = 400
+test: tools compile ## run every conversation and every test but those of deploy and faults; installs what they need (sshd, Chromium, …)
+	@scripts/test "$(FIRST) $(filter-out $(FIRST) $(MODULE)/deploy,$(UNITS))" -p 4 -parallel 4 & others=$$!; \
+	scripts/test ./cmd/alsbot; scripts=$$?; wait $$others && exit $$scripts
 
 race: tools simnode ## the tests with the race detector, without the slowest
 	$(RACE) scripts/test "$(RACED)" -race -p 4 -parallel 6
 	$(RACE) scripts/test "$(LONG)" -race -short -parallel 8
 
 # What the race detector runs in full runs only there. The fault list mostly waits, and the linters take the time that it leaves.
-check: UNITS = $(MODULE)/jobs $(PLAIN)
-check: test race ## exactly what CI runs: the tests, the fault list in short, and the linters
+check: UNITS = $(PLAIN)
+check: test race ## exactly what CI runs: the tests, also with the race detector, the packages, the fault list in short, and the linters
+	scripts/test ./deploy
 	@nice scripts/lint & lint=$$!; scripts/test ./faults; faults=$$?; wait $$lint && exit $$faults
 
 lint: ## gofmt, go mod tidy, and golangci-lint with vet

@@ -37,8 +37,8 @@ var build = sync.OnceValues(func() (string, error) {
 // built returns the one file among the packages whose name matches.
 func built(t *testing.T, pattern string) string {
 	t.Helper()
-	if testing.Short() || os.Getenv("CI") == "" {
-		t.Skip("building the packages compiles nfpm: `make check` does it")
+	if testing.Short() {
+		t.Skip("building the packages compiles nfpm")
 	}
 	if said, err := build(); err != nil {
 		t.Fatalf("scripts/package: %v\n%s", err, said)
