@@ -30,8 +30,9 @@ var below = map[string][]string{
 	"alsbot/store/storetest":   {"alsbot/store"},
 	"alsbot/runs":              {"alsbot/als", "alsbot/backups", "alsbot/store"},
 	"alsbot/report":            {"alsbot/als", "alsbot/als/when", "alsbot/backups", "alsbot/als/kato", "alsbot/config", "alsbot/runs", "alsbot/store"},
+	"alsbot/internal/gate":     {"alsbot/als", "alsbot/config", "alsbot/runs"},
 	"alsbot/internal/followup": {"alsbot/als", "alsbot/backups", "alsbot/config", "alsbot/runs", "alsbot/store"},
-	"alsbot/jobs":              {"alsbot/als", "alsbot/als/when", "alsbot/backups", "alsbot/als/kato", "alsbot/config", "alsbot/copies", "alsbot/executor", "alsbot/internal/followup", "alsbot/report", "alsbot/runs", "alsbot/store"},
+	"alsbot/jobs":              {"alsbot/als", "alsbot/als/when", "alsbot/backups", "alsbot/als/kato", "alsbot/config", "alsbot/copies", "alsbot/executor", "alsbot/internal/followup", "alsbot/internal/gate", "alsbot/report", "alsbot/runs", "alsbot/store"},
 	"alsbot/upkeep/enginetest": {"alsbot/config", "alsbot/executor", "alsbot/jobs", "alsbot/runs", "alsbot/store", "alsbot/sim/direct", "alsbot/sim/node", "alsbot/upkeep"}, // for tests
 	"alsbot/upkeep":            {"alsbot/als", "alsbot/backups", "alsbot/als/kato", "alsbot/config", "alsbot/copies", "alsbot/executor", "alsbot/internal/followup", "alsbot/jobs", "alsbot/report", "alsbot/runs", "alsbot/store"},
 	"alsbot/notify":            {"alsbot/als", "alsbot/config", "alsbot/runs", "alsbot/store"},

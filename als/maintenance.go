@@ -53,7 +53,7 @@ var opMaintenanceOff = maintenanceSwitch("off", false)
 // the mode again.
 func maintenanceSwitch(word string, on bool) Operation {
 	return Operation{
-		Name: "maintenance " + word, Family: familyMaintenance, Effect: always(Change),
+		Name: "maintenance " + word, Family: familyMaintenance, Effect: always(Change), Resumes: !on,
 		Shell:   []string{"config set cloud_controller_ng maintenance_mode " + strconv.FormatBool(on)},
 		Summary: "turn maintenance mode " + word, Detail: maintenanceDetail, Proof: "a new check shows that the mode is " + word + ".",
 		Example: "maintenance  " + word + " @prod",

@@ -178,6 +178,8 @@ type Operation struct {
 	// Wide is true for an operation that takes the whole cluster unless the request
 	// names a role or a node.
 	Wide bool
+	// Resumes is true for an operation that brings service back. It is welcome late, and after another run has failed.
+	Resumes bool
 	// Aside is true for an operation that leaves the cluster as it is, although it
 	// changes something. It and the changes of the cluster don't wait for each
 	// other.

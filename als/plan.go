@@ -98,6 +98,8 @@ type Plan struct {
 	Roles rolePairs `json:"roles,omitempty"`
 	// Targets are where the steps run and as whom, by node.
 	Targets []Target `json:"targets,omitempty"`
+	// Unreached has the nodes that didn't answer the checks.
+	Unreached []string `json:"unreached,omitempty"`
 	// Backup is the run of the last good backup, for a plan that destroys data;
 	// "" if there is none. BackupAt is when it was made.
 	Backup   string    `json:"backup,omitempty"`

@@ -14,7 +14,7 @@ const familyRoles = "roles"
 // turn returns the operation start, stop or restart.
 func turn(name, summary, detail, proof string) Operation {
 	op := Operation{
-		Name: name, Family: familyRoles, Effect: always(Restart), Survey: true, Wide: name != opStartName,
+		Name: name, Family: familyRoles, Effect: always(Restart), Survey: true, Wide: name != opStartName, Resumes: name == opStartName,
 		Summary: summary, Detail: detail, Proof: proof,
 		Example: name + " dea --node 10.0.0.12 @prod",
 		Asks:    capitalized(name) + " {roles} on {target}",

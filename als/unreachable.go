@@ -5,16 +5,22 @@ import (
 	"slices"
 )
 
+// Unreached returns the nodes that some probe couldn't reach.
+func (rs Results) Unreached() (nodes []string) {
+	for _, r := range rs {
+		if r.Unreachable && !slices.Contains(nodes, r.Node) {
+			nodes = append(nodes, r.Node)
+		}
+	}
+	return nodes
+}
+
 // SayUnreachableOnce replaces the findings about unreachable nodes by one, if one of them stops the plan. Each check that
 // needs such a node would otherwise report it in its own words.
 func (p *Plan) SayUnreachableOnce(c Cluster, checks Results) {
 	status, _ := c.status(checks, probeRoles)
 	nodes := slices.DeleteFunc(status.Nodes(""), func(node string) bool { return !status.Silent(node) })
-	for _, r := range checks {
-		if r.Unreachable && r.Node != Core {
-			nodes = unique(append(nodes, r.Node))
-		}
-	}
+	nodes = unique(append(nodes, slices.DeleteFunc(checks.Unreached(), func(node string) bool { return node == Core })...))
 	about := func(f Finding) bool {
 		return slices.ContainsFunc(nodes, func(node string) bool {
 			return regexp.MustCompile(`\b` + regexp.QuoteMeta(node) + `\b`).MatchString(f.Text)

@@ -156,7 +156,7 @@ func runWords(r runs.Run) (icon, words string) {
 		return verifyingWords()
 	case r.Mistyped():
 		return concernIcon, notStarted
-	case r.State == runs.Awaiting && !r.Unsure.IsZero(): // it is approved, and alsbot tries to look people up again
+	case r.State == runs.Awaiting && r.Stalled(): // The run is approved, and waits for Slack or for a node.
 		return approvalWords(runs.ApprovalChecking)
 	case r.Request.Dry && r.State == runs.Succeeded:
 		return dryWords()

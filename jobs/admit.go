@@ -9,8 +9,8 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/when"
+	"alsbot/internal/gate"
 	"alsbot/runs"
-	"alsbot/store"
 )
 
 // aheadMost is how far ahead a run may start: nobody can judge the cluster of next year.
@@ -19,20 +19,34 @@ const aheadMost = 31 * 24 * time.Hour
 // admit completes a new run with the time at which it is to start, and refuses one that can't start then.
 func (p *planner) admit(ctx context.Context, r *runs.Run) error {
 	rules := policy{p.cfg, p.all}
-	if err := cmp.Or(rules.mayBreakGlass(*r), rules.setStart(r)); err != nil || readOnly(*r) {
+	if err := cmp.Or(rules.needsGlass(*r), rules.setStart(r)); err != nil {
 		return err
 	}
-	return p.st.View(ctx, func(tx store.Tx) error {
-		why, err := p.frozen(tx, *r)
-		if why == "" {
-			return err
-		}
-		if rules.opensIn(*r) > 0 {
-			return &als.Refusal{Text: "When this would start, " + why, Next: als.Advise("Choose another time with --at.")}
-		}
-		return &als.Refusal{Text: "Nothing started: " + why,
-			Next: als.Offer("If it can't wait, type %s.", als.Typed("unfreeze @"+r.Request.Cluster))}
-	})
+	if readOnly(*r) && !r.Request.Has(als.FlagAt) && !r.Request.Has(als.FlagBreakGlass) {
+		return nil
+	}
+	switch ans, err := p.consultGate(ctx, *r, gate.Request, gate.Found{}); {
+	case err != nil:
+		return err
+	case ans.Ends():
+		return rules.refusalOf(*r, ans)
+	}
+	return checkGlassRequest(*r)
+}
+
+// refusalOf adds the next step to the gate's refusal of a request.
+func (p policy) refusalOf(r runs.Run, ans gate.Answer) *als.Refusal {
+	switch c, _ := p.cfg.Cluster(r.Request.Cluster); {
+	case ans.Rule == gate.GlassAllowed:
+		return &als.Refusal{Text: "Nothing started: " + ans.Why, Next: requestAsUsual(r)}
+	case ans.Rule == gate.TimeInWindow:
+		next := withTime(r.Request, als.FlagAt, r.At.Add(c.Opens(r.At)).In(c.Now().Location()))
+		return &als.Refusal{Text: ans.Why, Next: als.Offer("For the next one, type %s.", als.Typed(als.Command(next)))}
+	case p.opensIn(r) > 0:
+		return &als.Refusal{Text: "When this would start, " + ans.Why, Next: als.Advise("Choose another time with --at.")}
+	}
+	return &als.Refusal{Text: "Nothing started: " + ans.Why,
+		Next: als.Offer("If it can't wait, type %s.", als.Typed("unfreeze @"+r.Request.Cluster))}
 }
 
 func (p policy) setStart(r *runs.Run) error {
@@ -46,9 +60,6 @@ func (p policy) setStart(r *runs.Run) error {
 		return err
 	case time.Until(at) > aheadMost:
 		return &als.Refusal{Text: when.Full(at) + " is more than 31 days ahead", Next: als.Advise("Request it nearer to that day.")}
-	case p.windowed(*r) && c.Opens(at) > 0:
-		return &als.Refusal{Text: when.Full(at) + " is outside the maintenance windows of @" + c.Name,
-			Next: als.Offer("For the next one, type %s.", als.Typed(als.Command(withTime(r.Request, als.FlagAt, at.Add(c.Opens(at))))))}
 	}
 	r.At, r.Request = at.UTC(), withTime(r.Request, als.FlagAt, at)
 	r.Text = als.Command(r.Request)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/internal/gate"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -17,9 +18,8 @@ import (
 // wait.
 type approver struct {
 	parts
-	policy  policy
-	rights  *rights
-	recheck *rechecker
+	policy policy
+	rights *rights
 }
 
 // Decide takes an approver's decision on a run, with a comment or a reason that goes on
@@ -87,9 +87,12 @@ func (ap *approver) MayDecide(ctx context.Context, id string, approve bool, by r
 		return r, Answer{Bad: true, Text: "Nothing changed: you requested this, so someone else must approve it. " +
 			"To withdraw it, type `cancel " + id + "`."}, nil
 	}
-	var frozen string
-	if err = ap.st.View(ctx, func(tx store.Tx) (err error) { frozen, err = ap.frozen(tx, r); return err }); approve && frozen != "" {
-		return r, Answer{Bad: true, Text: "Nothing changed: " + frozen + "."}, err
+	if !approve {
+		return r, Answer{}, nil
+	}
+	ans, err := ap.consultGate(ctx, r, gate.Press, gate.Found{})
+	if ans.Ends() {
+		return r, Answer{Bad: true, Text: "Nothing changed: " + ans.Why + "."}, nil
 	}
 	return r, Answer{}, err
 }
@@ -129,7 +132,7 @@ func (ap *approver) decide(ctx context.Context, id string, approve bool, why str
 			ans = Answer{Text: "Your approval already counts."}
 			return runs.ErrUnchanged
 		}
-		if r.Unsure.IsZero() {
+		if !r.Stalled() {
 			r.Remark = "" // that nobody can approve it, if it said so
 		}
 		a.Votes = append(a.Votes, runs.Decision{By: by, At: now, Why: why})
@@ -182,21 +185,9 @@ func decided(r runs.Run, a runs.Approval) string {
 	return text + ". Nothing changed. To see the run, type `run " + r.ID + "`."
 }
 
-// await watches over a run that waits for approval. Once the quorum is reached, the
-// cluster is checked again.
-func (ap *approver) await(ctx context.Context, d *driver, r runs.Run, a *runs.Approval) (time.Duration, error) {
-	switch {
-	case a == nil:
-		return 0, ap.ledger.Fail(ctx, r.ID, "the approval request is missing from the store", als.Advise("type %s", als.Typed("retry "+r.ID)))
-	case a.State == runs.ApprovalChecking:
-		return ap.checkAgain(ctx, d, r)
-	}
-	return min(time.Until(a.Expires), longest), ap.countAgain(ctx, r)
-}
-
 // countAgain looks whether enough people can still approve a request, and has it say so if not.
 func (ap *approver) countAgain(ctx context.Context, r runs.Run) error {
-	if !r.Unsure.IsZero() {
+	if r.Stalled() {
 		return nil
 	}
 	says := ap.rights.unapprovable(ctx, r)
@@ -212,32 +203,4 @@ func (ap *approver) countAgain(ctx context.Context, r runs.Run) error {
 			runs.Tell(tx, runs.Outgoing{Kind: runs.TellApproval, Run: r.ID}))
 	})
 	return err
-}
-
-// checkAgain puts an approved run into its cluster's queue, if the cluster and
-// everybody's rights are still as they were.
-func (ap *approver) checkAgain(ctx context.Context, d *driver, r runs.Run) (time.Duration, error) {
-	adopt, pause, err := ap.recheck.unchanged(ctx, d, r)
-	if err != nil || adopt == nil {
-		return pause, err
-	}
-	_, err = ap.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
-		a, _, err := runs.GetApproval(tx, r.ID)
-		if err != nil {
-			return err
-		}
-		if r.State != runs.Awaiting || a.State != runs.ApprovalChecking {
-			return runs.ErrUnchanged
-		}
-		if len(a.Votes) < ap.policy.quorum(a) { // the config has changed since the press
-			return ap.policy.requestMore(tx, r, a)
-		}
-		if r.Digest == "" || a.Digest != r.Digest {
-			return runs.Invalidate(tx, r, "the approval is for another plan")
-		}
-		adopt(r) // with the end of the request: the next start would find another plan than was approved
-		a.State = runs.ApprovalGiven
-		return errors.Join(ap.policy.enqueue(tx, r), runs.PutApproval(tx, a))
-	})
-	return 0, err
 }

@@ -179,7 +179,7 @@ func (e *Engine) accept(ctx context.Context, r runs.Run) (Answer, error) {
 	if err := e.planner.admit(ctx, &r); err != nil {
 		return refused(err)
 	}
-	if err := e.ledger.Begin(ctx, r); err != nil {
+	if err := e.ledger.BeginWith(ctx, r, e.planner.create); err != nil {
 		return Answer{}, fmt.Errorf("storing the command: %w", err)
 	}
 	if ok, late := e.reads.take(r); ok || late != nil { // else its turn kicks it

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"alsbot/als"
 	"alsbot/executor"
+	"alsbot/internal/gate"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -23,7 +23,7 @@ func (w *worker) mayBegin(ctx context.Context, d *driver, op als.Operation, r *r
 		r.Steps[i].Step.Tolerate = false
 		return w.endStep(ctx, r, i, executor.Exit{}, why)
 	}
-	if since, away := leftOff(*r, i); away {
+	if ans := w.gateOfStep(*r, i); ans.Ends() {
 		restored, err := w.restoredSince(ctx, r.Asked)
 		if err == nil && restored && !r.Steps[i].Step.Always {
 			err = cmp.Or(w.lose(ctx, r.ID, i, executor.Exit{Why: storeRestored}), errEnded)
@@ -31,11 +31,10 @@ func (w *worker) mayBegin(ctx context.Context, d *driver, op als.Operation, r *r
 		if err != nil {
 			return false, err
 		}
-		return false, withhold(fmt.Errorf("it wasn't sent, because a step before it ended at %s, and alsbot learned of that only now",
-			since.Format("2006-01-02 15:04 MST")))
+		return false, withhold(notSent(ans))
 	}
 	if r.Plan.FollowsHooks(i) {
-		again, err := w.recheck.afterHooks(ctx, d, *r)
+		again, err := w.afterHooks(ctx, d, *r)
 		switch {
 		case errors.Is(err, store.ErrUnavailable), ctx.Err() != nil:
 			return false, err
@@ -49,6 +48,38 @@ func (w *worker) mayBegin(ctx context.Context, d *driver, op als.Operation, r *r
 		return !held, err
 	}
 	return true, nil
+}
+
+func notSent(ans gate.Answer) error { return errors.New("it wasn't sent, because " + ans.Why) }
+
+// afterHooks asks the gate before the command of a run whose hooks have run: they may have taken hours.
+// It returns the run with its present plan, or an error that says what has changed.
+func (w *worker) afterHooks(ctx context.Context, d *driver, r runs.Run) (runs.Run, error) {
+	for {
+		ans, found, err := w.recheck.decide(ctx, d, r, gate.AfterHooks, gate.Found{})
+		switch {
+		case errors.Is(err, errDecided): // If the run is cancelled, the step's start sees that.
+			err = nil
+		case err != nil:
+		case ans.Ends():
+			err = notSent(ans)
+		case ans.Starts():
+			err = w.ledger.Amend(ctx, r.ID, func(now *runs.Run) {
+				if now.State == r.State && now.Digest == r.Digest {
+					adopt(now, found.Reading)
+				}
+			})
+		default:
+			d.rest(ctx, pauseFor(ans, r))
+		}
+		if err != nil {
+			return r, err
+		}
+		now, _, err := w.ledger.Load(ctx, r.ID)
+		if err != nil || ans.For != gate.Contact || now.Cancel != nil || now.State.Final() {
+			return now, err
+		}
+	}
 }
 
 // changedBefore returns the last step of the operation that has changed something before step i

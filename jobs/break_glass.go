@@ -18,15 +18,24 @@ func (p policy) breaksGlass(r runs.Run) bool {
 	return r.Request.Has(als.FlagBreakGlass) && slices.Contains(p.cfg.Approval.BreakGlass, string(r.Effect))
 }
 
-// mayBreakGlass refuses a --break-glass that the config doesn't allow, or that is no emergency.
-func (p policy) mayBreakGlass(r runs.Run) error {
-	usual := als.Offer("To request it as usual, type %s.", als.Typed(als.Command(r.Request.Plain())))
+// needsGlass refuses a --break-glass for a run that waits for no approval and no window anyway.
+func (p policy) needsGlass(r runs.Run) error {
+	usual := r
+	usual.Request = r.Request.Plain()
+	if !r.Request.Has(als.FlagBreakGlass) || p.guarded(r.Request, r.Effect) || p.of(usual).Windowed(usual) {
+		return nil
+	}
+	return &als.Refusal{Text: "This needs no approval, so there is no glass to break", Next: requestAsUsual(r)}
+}
+
+func requestAsUsual(r runs.Run) als.Advice {
+	return als.Offer("To request it as usual, type %s.", als.Typed(als.Command(r.Request.Plain())))
+}
+
+// checkGlassRequest refuses a --break-glass that is no emergency, or has no reason.
+func checkGlassRequest(r runs.Run) error {
 	switch {
 	case !r.Request.Has(als.FlagBreakGlass):
-	case !p.guarded(r.Request, r.Effect):
-		return &als.Refusal{Text: "This needs no approval, so there is no glass to break", Next: usual}
-	case !p.breaksGlass(r):
-		return &als.Refusal{Text: "Nothing started: `approval.break_glass` in alsbot's config doesn't have " + string(r.Effect), Next: usual}
 	case r.Request.Has(als.FlagAt):
 		return &als.Refusal{Text: "What starts later can wait for an approver", Next: als.Advise("Leave out --break-glass or --at.")}
 	case r.Request.Reason == "":

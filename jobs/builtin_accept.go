@@ -104,7 +104,8 @@ func (c call) acceptable(tx store.Tx, cluster, id string) (b runs.Backup, err er
 		return o.Series() == b.Series() && o.Good() && o.At.After(b.At) && !o.At.After(time.Now())
 	})
 	// Retention follows, which a freeze may forbid.
-	frozen, err := c.frozen(tx, runs.Run{By: c.By, Effect: als.Change, Request: als.Request{Operation: "backups prune", Cluster: cluster}})
+	prune, err := c.forecast(tx, runs.Run{By: c.By, Effect: als.Change, State: runs.Planned,
+		Request: als.Request{Operation: "backups prune", Cluster: cluster}})
 	var why string
 	next := als.Advise("To see the backups, type %s", als.Typed("backups @"+cluster))
 	switch {
@@ -121,8 +122,8 @@ func (c call) acceptable(tx store.Tx, cluster, id string) (b runs.Backup, err er
 		why = "the file of backup " + id + " is gone or has changed"
 	case later >= 0:
 		why = "a later backup, " + all[later].Run + ", is verified"
-	case frozen != "":
-		why, next = frozen, als.Advise("Accept the backup after the freeze")
+	case prune.Ends():
+		why, next = prune.Why, als.Advise("Accept the backup after the freeze")
 	default:
 		return b, nil
 	}

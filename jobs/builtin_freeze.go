@@ -11,6 +11,7 @@ import (
 	"alsbot/als"
 	"alsbot/als/when"
 	"alsbot/config"
+	"alsbot/internal/gate"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -159,36 +160,11 @@ func (p parts) showQueued(tx store.Tx, on clusters) (stopped []string, err error
 		return nil
 	})
 	for _, r := range queued {
-		why, unread := p.frozen(tx, r)
-		if why != "" {
+		ans, unread := p.forecast(tx, r)
+		if ans.Rule == gate.NotFrozen {
 			stopped = append(stopped, fmt.Sprintf("Run %s (`%s`) won't start.", r.ID, r.Brief()))
 		}
 		err = errors.Join(err, unread, runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
 	}
 	return stopped, err
-}
-
-// frozen says, as a clause, which freeze keeps a run from starting at its time; "" if none does. What follows a run
-// without a request belongs to that one.
-func (p parts) frozen(tx store.Tx, r runs.Run) (string, error) {
-	c, ok := p.cfg.Cluster(r.Request.Cluster)
-	if !ok || r.Effect == als.Read || r.By == runs.System {
-		return "", nil
-	}
-	at := policy{cfg: p.cfg}.startsAt(r, time.Now())
-	for _, same := range p.cfg.Clusters {
-		if same.Core != c.Core || same.Via != c.Via { // a cluster may have several names
-			continue
-		}
-		all, err := report.FreezesAt(tx, p.cfg, same, at)
-		if err != nil {
-			return "", err
-		}
-		for _, f := range all {
-			if !f.Backups || !als.BacksUp(r.Request) {
-				return "@" + same.Name + " is " + f.String(), nil
-			}
-		}
-	}
-	return "", nil
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/config"
+	"alsbot/internal/gate"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -41,7 +42,7 @@ func (rs *rights) showing(seen clusters) func(cluster string) bool {
 // comingEntry is an event with what decides its position in the list.
 type comingEntry struct {
 	report.Event
-	place   tempPlace
+	place   gate.Position
 	inQueue int // the position in its queue
 }
 
@@ -66,7 +67,7 @@ func (p parts) coming(tx store.Tx, shown func(cluster string) bool) ([]report.Ev
 		entries = append(entries, e)
 	}
 	slices.SortStableFunc(entries, func(a, b comingEntry) int {
-		return cmp.Or(boolOrder(a.InQueue, b.InQueue), cmp.Compare(a.inQueue, b.inQueue), tempCompare(a.place, b.place))
+		return cmp.Or(boolOrder(a.InQueue, b.InQueue), cmp.Compare(a.inQueue, b.inQueue), gate.Compare(a.place, b.place))
 	})
 	var events []report.Event
 	for _, e := range entries {
@@ -135,7 +136,7 @@ func (p parts) foreseeSlot(tx store.Tx, s config.Schedule, slot time.Time, last 
 	r, bad := scheduled(p.all, s)
 	r.Slot, r.Asked = slot.UTC(), slot.UTC()
 	if bad != nil {
-		return comingEntry{Event: report.Event{At: slot, Skipped: bad.Error()}, place: p.tempPlace(r)}, nil
+		return comingEntry{Event: report.Event{At: slot, Skipped: bad.Error()}, place: p.position(r)}, nil
 	}
 	e, err := p.foresee(tx, r)
 	e.At = e.At.In(slot.Location())
@@ -147,18 +148,9 @@ func (p parts) foreseeSlot(tx store.Tx, s config.Schedule, slot time.Time, last 
 
 // foresee asks the gate when a run is due and whether it will start then.
 func (p parts) foresee(tx store.Tx, r runs.Run) (e comingEntry, err error) {
-	e.place = p.tempPlace(r)
-	e.At = e.place.due
-	if r.At = e.At; !r.Request.Dry {
-		e.Skipped, err = p.frozen(tx, r)
+	ans, err := p.forecast(tx, r)
+	if e.place, e.At = p.position(r), ans.Until; ans.Ends() {
+		e.Skipped = ans.Why
 	}
 	return e, err
 }
-
-type tempPlace struct{ due, asked time.Time }
-
-func (p parts) tempPlace(r runs.Run) tempPlace {
-	return tempPlace{policy{p.cfg, p.all}.startsAt(r, latest(time.Now(), r.Slot)), r.Asked}
-}
-
-func tempCompare(a, b tempPlace) int { return cmp.Or(a.due.Compare(b.due), a.asked.Compare(b.asked)) }

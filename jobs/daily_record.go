@@ -112,7 +112,7 @@ func (rp *reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[s
 		}
 		told := report.RunOf(r)
 		switch {
-		case r.State == runs.Awaiting && r.Unsure.IsZero(): // else it is approved
+		case r.State == runs.Awaiting && !r.Stalled(): // else it is approved
 			d.Waiting = append(d.Waiting, told)
 		case r.Request.Dry:
 		case rp.typedInVain(r):

@@ -11,6 +11,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/executor"
+	"alsbot/internal/gate"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -94,27 +95,38 @@ func (e *Engine) advance(ctx context.Context, d *driver, r runs.Run, a *runs.App
 			return 0, err
 		}
 	}
-	approval := runs.Approval{}
-	if a != nil {
-		approval = *a
+	switch {
+	case readOnly(r) && r.State == runs.Planned:
+		return e.plan(ctx, d, r)
+	case readOnly(r):
+		return 0, e.worker.work(ctx, d, r)
+	case a == nil && r.State == runs.Awaiting:
+		return 0, e.ledger.Fail(ctx, r.ID, "the approval request is missing from the store", als.Advise("type %s", als.Typed("retry "+r.ID)))
 	}
-	if _, late := e.policy.tooLate(r, approval); late {
-		return 0, e.expire(ctx, r.ID)
-	}
-	if made, err := e.approver.recheck.afterUpdate(ctx, d, r); made || err != nil {
+	return e.advanceChange(ctx, d, r, momentOf(r, *cmp.Or(a, &runs.Approval{})))
+}
+
+// advanceChange is advance for a run that changes something. The gate has the first word.
+func (e *Engine) advanceChange(ctx context.Context, d *driver, r runs.Run, moment gate.Moment) (time.Duration, error) {
+	ans, err := e.turns.consultGate(ctx, r, moment, gate.Found{})
+	if err != nil {
 		return 0, err
 	}
-	switch r.State {
-	case runs.Planned:
-		return 0, e.plan(ctx, d, r)
-	case runs.Awaiting:
-		return e.await(ctx, d, r, a)
-	case runs.Queued:
-		return e.begin(ctx, d, r)
-	case runs.Running:
+	if ans.Ends() {
+		return 0, e.turns.obey(ctx, r, moment, gate.Found{})
+	}
+	if made, err := e.turns.recheck.afterUpdate(ctx, d, r); made || err != nil {
+		return 0, err
+	}
+	switch moment {
+	case gate.Planning:
+		return e.plan(ctx, d, r)
+	case gate.Asking:
+		return min(time.Until(ans.Until), longest), e.countAgain(ctx, r)
+	case gate.Started:
 		return 0, e.worker.work(ctx, d, r)
 	default:
-		return 0, nil
+		return e.turns.proceed(ctx, d, r, moment)
 	}
 }
 
@@ -161,9 +173,9 @@ func (e *Engine) current(ctx context.Context, r runs.Run) (ok bool, err error) {
 
 // plan probes the cluster, makes the run's plan and decides what comes next:
 // an end, an approval, the cluster's queue, or, for a read, the steps.
-func (e *Engine) plan(ctx context.Context, d *driver, r runs.Run) error {
+func (e *Engine) plan(ctx context.Context, d *driver, r runs.Run) (pause time.Duration, _ error) {
 	if r.Request.Operation == dailyName {
-		return e.reporter.write(ctx, d, r)
+		return 0, e.reporter.write(ctx, d, r)
 	}
 	var cluster als.Cluster
 	var plan als.Plan
@@ -172,21 +184,33 @@ func (e *Engine) plan(ctx context.Context, d *driver, r runs.Run) error {
 		cluster, plan, err = e.planner.planForApprovers(ctx, d, r)
 	}
 	if errors.Is(err, errDecided) {
-		return nil // it is cancelled, or the next start plans again
+		return 0, nil // it is cancelled, or the next start plans again
+	}
+	if found := (gate.Found{Reading: reading(r, cluster, plan, err)}); found.Reading.NoContact != "" {
+		if ans, err := e.turns.consultGate(ctx, r, gate.Planning, found); err != nil {
+			return 0, err
+		} else if !ans.Starts() {
+			return pauseFor(ans, r), e.turns.obey(ctx, r, gate.Planning, found)
+		}
 	}
 	if err != nil {
-		return unplanned(ctx, e.ledger, r.ID, err)
+		return 0, unplanned(ctx, e.ledger, r.ID, err)
 	}
+	return 0, e.recordPlan(ctx, r, cluster, plan)
+}
+
+// recordPlan gives a run its first plan, and sends it on its way.
+func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster als.Cluster, plan als.Plan) error {
 	nobody := ""
 	if !r.Request.Dry && e.policy.needsApproval(r) && plan.Nothing == "" && !isStopped(plan) {
 		nobody = e.rights.unapprovable(ctx, r)
 	}
-	_, err = e.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
+	_, err := e.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
 		if r.State != runs.Planned {
 			return runs.ErrUnchanged // cancelled meanwhile
 		}
 		r.Cluster, r.Plan, r.Digest = cluster, &plan, plan.Digest()
-		err := e.policy.route(tx, r)
+		err := e.planner.route(tx, r)
 		if r.State == runs.Awaiting {
 			r.Remark = nobody
 		}
@@ -199,9 +223,7 @@ func (e *Engine) plan(ctx context.Context, d *driver, r runs.Run) error {
 // the next run in the cluster's queue starts.
 func (e *Engine) finish(ctx context.Context, r runs.Run) {
 	if !readOnly(r) {
-		for _, id := range e.queued(ctx, runs.QueueOf(r.Request)) {
-			e.Kick(id)
-		}
+		e.turns.wakeQueue(ctx, runs.QueueOf(r.Request))
 	}
 	e.ended(ctx, r)
 }

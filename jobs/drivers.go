@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"alsbot/internal/gate"
 	"alsbot/runs"
 )
 
@@ -72,6 +73,8 @@ type driver struct {
 	ours   bool   // no earlier store was put back since the request of a change
 	logged string // the last error that it logged
 	waits  string // what the queued run waited for last
+	// rights is what the check after the run's approval has found, for the next question to the gate only.
+	rights *gate.Rights
 }
 
 // nudge wakes the driver, now or when it rests next.
@@ -82,14 +85,20 @@ func (d *driver) nudge() {
 	}
 }
 
-// rest waits until the driver is woken, the time is over or ctx ends.
+// rest waits until the driver is woken, the time is over or ctx ends. Timers don't notice when the clock is set,
+// so a long rest looks at the clock now and then.
 func (d *driver) rest(ctx context.Context, t time.Duration) {
-	timer := time.NewTimer(t)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-	case <-d.wake:
-	case <-timer.C:
+	for until := time.Now().Round(0).Add(t); ; t = time.Until(until) {
+		select {
+		case <-ctx.Done():
+			return
+		case <-d.wake:
+			return
+		case <-time.After(min(t, longest)):
+		}
+		if t <= longest {
+			return
+		}
 	}
 }
 

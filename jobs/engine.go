@@ -98,10 +98,10 @@ func New(o Options) (*Engine, error) {
 	e.monitoring = &monitoring{cfg: o.Config, st: o.Store}
 	e.worker = &worker{parts: shared, exec: o.Runner, prober: prober, outputs: e.outputs, recheck: recheck, courier: e.courier,
 		moved: make(chan string, 256)}
-	e.turns = &turns{parts: shared, policy: e.policy, recheck: recheck, signal: e.worker.signal}
-	e.approver = &approver{parts: shared, policy: e.policy, rights: e.rights, recheck: recheck}
+	e.scheduler = &scheduler{parts: shared, caughtUp: make(chan struct{})}
+	e.turns = &turns{parts: shared, policy: e.policy, recheck: recheck, signal: e.worker.signal, caughtUp: e.scheduler.caughtUp}
+	e.approver = &approver{parts: shared, policy: e.policy, rights: e.rights}
 	e.reporter = &reporter{shared, e.rights, e.planner}
-	e.scheduler = &scheduler{shared}
 	e.builtins = &builtins{parts: shared, rights: e.rights, turns: e.turns, outputs: e.outputs}
 	return e, nil
 }
@@ -160,5 +160,5 @@ func (e *Engine) Kick(id string) { e.drivers.kick(id) }
 // steps have moved. Slow readers miss some.
 func (e *Engine) Progress() <-chan string { return e.worker.moved }
 
-// longest is how long a driver sleeps at most before it looks again.
+// longest is how long a driver sleeps at most before it looks at the clock again: the clock may have been set.
 const longest = time.Minute

@@ -10,6 +10,7 @@ import (
 	"alsbot/als"
 	"alsbot/als/when"
 	"alsbot/config"
+	"alsbot/internal/gate"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -48,7 +49,7 @@ func announcement(cfg *config.Config, r runs.Run) string {
 	switch d := als.DisruptionOf(*r.Plan); {
 	case d.What == "" || d.Ends:
 	case r.State == runs.Queued:
-		at := policy{cfg: cfg}.startsAt(r, time.Now()).In(c.Now().Location())
+		at := gate.StartsAt(r, time.Now(), policy{cfg: cfg}.of(r)).In(c.Now().Location())
 		return fmt.Sprintf("🕒 Maintenance of @%s on %s: %s. %s", c.Name, when.Full(at), d.What, d.Lasts)
 	case r.State == runs.Running:
 		return fmt.Sprintf("▶️ Maintenance of @%s begins now: %s. %s", c.Name, d.What, d.Lasts)

@@ -109,6 +109,7 @@ func (p *planner) buildPlan(ctx context.Context, r runs.Run) (als.Cluster, als.P
 		machines, more := Machines(c, cluster.Nodes)
 		cluster.Nodes, findings = machines, append(findings, more...)
 		if surveyed := (als.Plan{Operation: op.Name, Version: p.version, Effect: r.Effect, Findings: findings}); isStopped(surveyed) {
+			surveyed.Unreached = seen.Unreached()
 			return cluster, surveyed, nil
 		}
 	}
@@ -130,6 +131,7 @@ func (p *planner) buildPlan(ctx context.Context, r runs.Run) (als.Cluster, als.P
 	}
 	plan.NoteElsewhere(cluster, seen)
 	plan.SayUnreachableOnce(cluster, seen)
+	plan.Unreached = seen.Unreached()
 	if plan, err = plan.WithHooks(cluster, hooks); err != nil {
 		return cluster, plan, err
 	}
@@ -141,6 +143,9 @@ func (p *planner) buildPlan(ctx context.Context, r runs.Run) (als.Cluster, als.P
 	plan.Findings, plan.Version = append(findings, plan.Findings...), p.version
 	return cluster, plan, p.bind(ctx, r, cluster, &plan)
 }
+
+// factWindow is the key of the fact that has the maintenance windows.
+const factWindow = "window"
 
 // bind adds to a plan what an approval of it binds besides: how each node is
 // reached, and when it may start.
@@ -159,12 +164,12 @@ func (p *planner) bind(ctx context.Context, r runs.Run, cluster als.Cluster, pla
 		bound.HostKeys, bound.RunsDir, bound.Kato = executor.KnownKeys(t), t.RunsDir, cluster.Kato
 		plan.Targets = append(plan.Targets, bound)
 	}
-	if c, _ := p.cfg.Cluster(cluster.Name); (policy{cfg: p.cfg}).windowed(r) {
+	if rules := (policy{p.cfg, p.all}).of(r); rules.Windowed(r) {
 		var windows []string
-		for _, w := range c.Windows {
+		for _, w := range rules.Cluster.Windows {
 			windows = append(windows, w.String())
 		}
-		plan.Facts = append(plan.Facts, als.Fact{Key: "window", Name: "maintenance window", Value: strings.Join(windows, "; ")})
+		plan.Facts = append(plan.Facts, als.Fact{Key: factWindow, Name: "maintenance window", Value: strings.Join(windows, "; ")})
 	}
 	if !r.At.IsZero() {
 		plan.Facts = append(plan.Facts, als.Fact{Key: als.FlagAt, Name: "start", Value: r.Request.Flag(als.FlagAt)})
@@ -188,18 +193,16 @@ func (p *planner) warnOfRecords(ctx context.Context, r runs.Run, plan *als.Plan)
 					Fix: als.Advise("To see what it did, type %s.", half.Do)})
 			}
 		}
-		if why, _ := p.frozen(tx, r); why != "" && r.Request.Dry { // any other is refused, or ends at its turn
-			plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Text: why})
+		if meant := r; r.Request.Dry { // A run that isn't dry is refused, or ends at its turn.
+			meant.Request.Dry = false
+			if ans, _ := p.forecast(tx, meant); ans.Ends() {
+				plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Text: ans.Why})
+			}
 		}
 		if r.By.Source == runs.FromLocal && p.cfg.Admin.Users[r.By.ID] == "" && !r.Request.Dry &&
 			(policy{cfg: p.cfg, all: p.all}).needsApproval(r) {
 			plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Key: "unlinked", Volatile: true,
 				Text: "From the alsbot host, by Unix user " + r.By.ID + ", not linked to Slack"})
-		}
-		if err == nil && plan.Nothing == "" {
-			var decided []als.Finding
-			decided, err = p.begunSince(tx, r)
-			plan.Findings = append(plan.Findings, decided...)
 		}
 		if op, _ := p.all.Find(plan.Operation); err == nil && (r.Effect == als.Destroy || op.Relies) {
 			plan.Restore, err = runs.RestoreTime(tx, r.Request.Cluster)
@@ -213,43 +216,6 @@ func (p *planner) warnOfRecords(ctx context.Context, r runs.Run, plan *als.Plan)
 		}
 		return err
 	})
-}
-
-// begunSince warns the approvers of a run if another approval has begun the same since the request, or destroyed
-// other data: one approval mustn't repeat it unseen.
-func (p *planner) begunSince(tx store.Tx, r runs.Run) (found []als.Finding, err error) {
-	if readOnly(r) || r.Effect == als.Change || !(policy{cfg: p.cfg, all: p.all}).needsApproval(r) {
-		return nil, nil
-	}
-	ids, err := runs.BegunSince(tx, r.Asked)
-	for _, id := range ids {
-		a, _, bad := runs.GetApproval(tx, id)
-		n := len(a.Votes)
-		if err = errors.Join(err, bad); n == 0 || id == r.ID {
-			continue
-		}
-		other, _, bad := runs.Get(tx, id)
-		err = errors.Join(err, bad)
-		if other.Request.Cluster == r.Request.Cluster && act(other) == act(r) && (r.Effect == als.Destroy || sameFacts(other, r)) {
-			found = append(found, als.Finding{Level: als.Warn, Key: "ran-since", Subjects: []string{other.ID},
-				Text: fmt.Sprintf("%s approved run %s (`%s`) in the meantime, and it began at %s", a.Votes[n-1].By.Name(), other.ID, other.Brief(),
-					other.Started.UTC().Format(slotTime))})
-		}
-	}
-	return found, err
-}
-
-// act returns what a run does, whether to a cluster or to one of its nodes.
-func act(r runs.Run) string {
-	return strings.TrimSuffix(strings.TrimSuffix(r.Request.Operation, " cluster"), " node")
-}
-
-// sameFacts reports whether two runs do the same, however they were typed and whenever they start.
-func sameFacts(a, b runs.Run) bool {
-	facts := func(p *als.Plan) []als.Fact {
-		return slices.DeleteFunc(slices.Clone(p.Facts), func(f als.Fact) bool { return f.Key == als.FlagAt })
-	}
-	return a.Plan != nil && b.Plan != nil && slices.Equal(facts(a.Plan), facts(b.Plan))
 }
 
 // TargetOf returns the machine, and the account there, that a target leads to.

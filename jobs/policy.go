@@ -2,19 +2,17 @@ package jobs
 
 import (
 	"errors"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/gate"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
-// policy answers from the config which runs need approval and when they may
-// start.
+// policy answers from the config and the catalogue which runs need approval, and requests it.
 type policy struct {
 	cfg *config.Config
 	all als.Catalogue
@@ -80,142 +78,36 @@ func (p policy) quorum(a runs.Approval) int { return max(a.Quorum, p.cfg.Approva
 
 // requestApproval makes a run wait for approval of its plan, and not in the queue.
 func (p policy) requestApproval(tx store.Tx, r *runs.Run) error {
-	return errors.Join(runs.Dequeue(tx, r), runs.RequestApproval(tx, r, p.cfg.Approval.Quorum, p.openFor(*r)))
+	open := gate.OpenFor(*r, time.Now(), p.cfg.Approval.ExpiresAfter)
+	r.Unstall()
+	return errors.Join(runs.Dequeue(tx, r), runs.RequestApproval(tx, r, p.cfg.Approval.Quorum, open))
 }
 
 // requestMore opens the request of an approved run again: the config asks for more approvals
 // now. Approvers see the present plan, which does what the approved one does.
 func (p policy) requestMore(tx store.Tx, r *runs.Run, a runs.Approval) error {
-	r.State = runs.Awaiting
-	r.RightsKnown()
+	now := time.Now().UTC().Round(0)
 	a.State, a.Quorum, a.Digest = runs.ApprovalWaiting, p.quorum(a), r.Digest
-	a.Expires = time.Now().UTC().Round(0).Add(p.openFor(*r))
+	a.Expires = now.Add(gate.OpenFor(*r, now, p.cfg.Approval.ExpiresAfter))
+	r.State = runs.Awaiting
+	r.Unstall()
 	return errors.Join(runs.Dequeue(tx, r), runs.PutApproval(tx, a))
 }
 
-// outdated returns the present name of a run's cluster if that has another one since, and the run
-// stayed behind; "" if not. Such a run ends, but doesn't start.
-func (p policy) outdated(r runs.Run) string {
-	if c, _ := p.cfg.Cluster(r.Request.Cluster); c.Name != r.Request.Cluster {
-		return c.Name
-	}
-	return ""
-}
-
-// startsAt returns when a run may start: at its time, in one of its cluster's windows, or now. Windows bind what
-// restarts or destroys.
-func (p policy) startsAt(r runs.Run, now time.Time) time.Time {
-	if r.At.After(now) || !p.windowed(r) {
-		return latest(r.At, now)
-	}
-	c, _ := p.cfg.Cluster(r.Request.Cluster)
-	return now.Add(c.Opens(now))
-}
-
-// opensIn returns how long a run has to wait until then.
+// opensIn returns how long a run has to wait for its time or its window.
 func (p policy) opensIn(r runs.Run) time.Duration {
 	now := time.Now()
-	return p.startsAt(r, now).Sub(now)
+	return gate.StartsAt(r, now, p.of(r)).Sub(now)
 }
 
 // startWords ends a sentence with when a run starts; "" if it waits for no time.
 func (p policy) startWords(r runs.Run) string {
-	switch wait := p.opensIn(r); {
-	case time.Now().Before(r.At):
+	now := time.Now()
+	switch at := gate.StartsAt(r, now, p.of(r)); {
+	case now.Before(r.At):
 		return " on " + r.Request.Flag(als.FlagAt)
-	case wait > 0:
-		return " when its window opens, at " + opening(wait)
+	case at.After(now):
+		return " when its window opens, at " + opening(at)
 	}
 	return ""
-}
-
-// openFor returns how long the request for a run's approval stays open.
-func (p policy) openFor(r runs.Run) time.Duration {
-	if r.At.IsZero() {
-		return p.cfg.Approval.ExpiresAfter
-	}
-	return min(p.cfg.Approval.ExpiresAfter, time.Until(r.At.Add(startBy)))
-}
-
-// windowed reports whether a run may start in its cluster's windows only.
-func (p policy) windowed(r runs.Run) bool {
-	c, ok := p.cfg.Cluster(r.Request.Cluster)
-	return ok && len(c.Windows) > 0 && (r.Effect == als.Restart || r.Effect == als.Destroy) && !p.breaksGlass(r)
-}
-
-// enqueue queues a run. It joins its cluster's queue when its window opens, and
-// blocks nobody before.
-func (p policy) enqueue(tx store.Tx, r *runs.Run) error {
-	r.State = runs.Queued
-	r.RightsKnown()
-	if p.opensIn(*r) > 0 {
-		err := runs.Dequeue(tx, r)
-		r.Queued, r.Waited = time.Now().UTC().Round(0), true
-		return errors.Join(err, TellOwners(p.cfg)(tx, r))
-	}
-	return runs.Enqueue(tx, r)
-}
-
-// route decides where a run with a new plan goes.
-func (p policy) route(tx store.Tx, r *runs.Run) error {
-	if f, stop := r.Plan.Stopped(); stop {
-		r.State, r.Trouble, r.Next = runs.Failed, f.Text, f.Fix
-		return nil
-	}
-	later := time.Now().Before(r.At) && !r.Request.Dry
-	switch {
-	case r.Plan.Nothing != "" && later && !p.needsApproval(*r): // as with maintenance off after a maintenance on that is to come
-		return p.enqueue(tx, r)
-	case r.Plan.Nothing != "":
-		r.State = runs.Succeeded
-		r.Next = r.Plan.Next
-		v := heed(als.Verdict{Outcome: als.Succeeded, Summary: "Nothing to do: " + r.Plan.Nothing, Whole: true, Next: r.Plan.Next}, *r.Plan)
-		v.Data.Maintenance = map[string]string{"maintenance on": "on", "maintenance off": "off"}[r.Request.Operation] // The checks found this mode.
-		if later {
-			v.Concern, v.Summary = true, v.Summary+". Nothing will start later, either."
-		}
-		r.Verdict = &v
-	case r.Request.Dry:
-		r.State = runs.Succeeded
-		r.Verdict = &als.Verdict{Outcome: als.Succeeded, Summary: "This is what would happen. Nothing ran.",
-			Report: describe(*r.Plan), Whole: true}
-	case r.Effect == als.Read:
-		start(r)
-	case p.needsApproval(*r):
-		return p.requestApproval(tx, r)
-	case r.Shown != "" && r.Shown != r.Digest:
-		return runs.Invalidate(tx, r, "the cluster has changed since the form showed the plan")
-	default:
-		return p.enqueue(tx, r)
-	}
-	return nil
-}
-
-// heed adds to good news the worst that the checks before it found, such as
-// that the list of nodes could not be read.
-func heed(v als.Verdict, p als.Plan) als.Verdict {
-	if found := p.WorstFirst(); v.Outcome == als.Succeeded && len(found) > 0 {
-		return v.WithFinding(found[0])
-	}
-	return v
-}
-
-// start makes a run running, with a record for each of its plan's steps.
-func start(r *runs.Run) {
-	r.State, r.Started = runs.Running, time.Now().UTC().Round(0)
-	r.RightsKnown()
-	r.Steps = make([]runs.StepRecord, len(r.Plan.Steps))
-	for i, s := range r.Plan.Steps {
-		id := fmt.Sprintf("%s-%d", r.ID, i+1)
-		r.Steps[i] = runs.StepRecord{Step: s, ID: id, Blob: id}
-	}
-}
-
-// describe shows the findings and the plan as text.
-func describe(p als.Plan) string {
-	var b strings.Builder
-	for _, f := range p.Findings {
-		fmt.Fprintf(&b, "%s: %s\n", f.Level, strings.TrimSuffix(f.Text+". "+f.Fix.Text, ". "))
-	}
-	return b.String() + p.Text()
 }

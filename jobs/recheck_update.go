@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"alsbot/als"
+	"alsbot/internal/gate"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -22,7 +23,7 @@ func (rc *rechecker) afterUpdate(ctx context.Context, d *driver, r runs.Run) (ma
 	if err != nil { // the next look tries again, and the one before the start tells people
 		return false, ctx.Err()
 	}
-	if plan.Nothing != "" || isStopped(plan) { // as the look before the start will find
+	if plan.Nothing != "" || r.Plan.Nothing != "" || isStopped(plan) { // as the look before the start will find
 		cluster, plan = r.Cluster, *r.Plan
 		plan.Version = rc.planner.version
 	}
@@ -31,7 +32,7 @@ func (rc *rechecker) afterUpdate(ctx context.Context, d *driver, r runs.Run) (ma
 		if now.State != r.State || now.Digest != r.Digest {
 			return runs.ErrUnchanged
 		}
-		adoption(r, cluster, plan)(now)
+		adopt(now, &gate.Reading{Cluster: cluster, Plan: plan})
 		a, asked, err := runs.GetApproval(tx, r.ID)
 		if err != nil || !asked {
 			return err

@@ -60,18 +60,12 @@ func (p *planner) decisionsOn(tx store.Tx, r runs.Run) (all []otherDecision, err
 		}
 		if d.At.After(since) {
 			d.run, _, unread = runs.Get(tx, id)
-			d.identical = typedAlike(d.run.Request, r.Request) || sameFacts(d.run, r)
+			d.identical = sameAct(d.run, r)
 			all, err = append(all, d), errors.Join(err, unread)
 		}
 	}
 	slices.SortFunc(all, func(a, b otherDecision) int { return b.At.Compare(a.At) })
 	return all, err
-}
-
-// typedAlike reports whether two requests differ at most in their reasons and in how they start.
-func typedAlike(a, b als.Request) bool {
-	a.Reason, a.Dry = b.Reason, b.Dry
-	return als.Command(a.Plain()) == als.Command(b.Plain())
 }
 
 // rejectionWarning warns of the last decision on an identical request, or else of the last of all decisions, if that was

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/go-co-op/gocron/v2"
-	"golang.org/x/sync/errgroup"
 
 	"alsbot/als"
 	"alsbot/config"
@@ -20,11 +20,13 @@ import (
 const (
 	onTime    = time.Minute // a younger slot is not late
 	mostSlots = 500         // rows on the ledger for one gap
-	dueAtOnce = 1000        // schedules that are settled at the same time, and so share a commit
 )
 
 // scheduler runs the config's schedules and keeps the ledger of their slots.
-type scheduler struct{ parts }
+type scheduler struct {
+	parts
+	caughtUp chan struct{} // closed once the slots that passed while alsbot was down are settled
+}
 
 // CheckCommands returns what only the catalogue can tell of a config: names of
 // procedures that are taken, and schedules whose command can't be scheduled.
@@ -89,6 +91,9 @@ type timer struct {
 	checks *slotChecks
 }
 
+// idle reports whether no slot has come since the timer's schedules were last settled.
+func (t *timer) idle() bool { return t.at.Next(t.checks.lastGood()).After(time.Now()) }
+
 // gocronLog is alsbot's log for gocron, whose news is news for nobody else.
 type gocronLog struct{ *slog.Logger }
 
@@ -105,13 +110,21 @@ func (sc *scheduler) run(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("making the scheduler: %w", err)
 	}
+	// Every timer rings the same bell, so that the schedules of one moment are settled together and in order.
+	bell := make(chan struct{}, 1)
+	ring := gocron.NewTask(func() {
+		select {
+		case bell <- struct{}{}:
+		default:
+		}
+	})
 	for _, t := range timers {
-		_, err := sched.NewJob(gocron.CronJob("", false), gocron.NewTask(func() { sc.due(ctx, t) }), gocron.WithCronImplementation(t.at))
-		if err != nil {
+		if _, err := sched.NewJob(gocron.CronJob("", false), ring, gocron.WithCronImplementation(t.at)); err != nil {
 			return fmt.Errorf("scheduling %s: %w", t.names[0].Name, err)
 		}
-		sc.due(ctx, t)
 	}
+	sc.due(ctx, timers)
+	close(sc.caughtUp)
 	sched.Start()
 	// Timers run on the monotonic clock. When the wall clock jumps, this
 	// look finds what has become due.
@@ -120,10 +133,10 @@ func (sc *scheduler) run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
+		case <-bell:
+			sc.due(ctx, slices.DeleteFunc(slices.Clone(timers), (*timer).idle))
 		case <-tick.C:
-			for _, t := range timers {
-				sc.due(ctx, t)
-			}
+			sc.due(ctx, timers)
 		}
 	}
 	if err := sched.Shutdown(); err != nil {
@@ -204,169 +217,4 @@ func (sc *scheduler) partSchedules(tx store.Tx) error {
 		err = errors.Join(err, runs.Schedules.Put(tx, s.Name, s))
 	}
 	return err
-}
-
-// due settles what has become due for the schedules of a timer.
-func (sc *scheduler) due(ctx context.Context, t *timer) {
-	now := time.Now()
-	ids := make([]string, len(t.names))
-	var g errgroup.Group
-	g.SetLimit(dueAtOnce)
-	for i, s := range t.names {
-		g.Go(func() (err error) {
-			ids[i], err = sc.settleSlots(ctx, s, t, now)
-			if err = ignoreIfDone(ctx, err); err != nil {
-				sc.log.Error("keeping a schedule", "schedule", s.Name, "error", err)
-			}
-			return err
-		})
-	}
-	t.checks.done(now, g.Wait())
-	for _, id := range ids {
-		if id != "" {
-			sc.kick(id)
-		}
-	}
-}
-
-// settleSlots puts every slot up to now on the ledger, each once, and creates
-// the run of the newest if it is due. It returns the run's ID.
-func (sc *scheduler) settleSlots(ctx context.Context, s config.Schedule, t *timer, now time.Time) (id string, err error) {
-	var known runs.Schedule
-	if err := sc.st.View(ctx, func(tx store.Tx) (err error) { known, _, err = runs.Schedules.Get(tx, s.Name); return err }); err != nil {
-		return "", err
-	}
-	from := known.Last
-	if from.After(now) { // the clock was ahead, or is behind
-		from = t.checks.lastGood()
-	}
-	times, more := between(ctx, t.at, from, now) // years of seconds take a while: not in a transaction
-	if len(times) == 0 || ctx.Err() != nil {
-		return "", ctx.Err()
-	}
-	err = sc.st.Update(ctx, func(tx store.Tx) error {
-		id = ""
-		st, ok, err := runs.Schedules.Get(tx, s.Name)
-		if err != nil || !ok || !st.Last.Equal(known.Last) {
-			return err // somebody else has settled them
-		}
-		if newest := times[len(times)-1]; now.Sub(newest) > onTime && now.Sub(newest) <= s.CatchUp && st.Paused == nil && st.Run != "" {
-			// The last run may have ended while alsbot was down, which only its node knows.
-			if state, _, err := runs.ActiveState(tx, st.Run); err != nil || state == runs.Running {
-				return err
-			}
-		}
-		id, err = sc.settle(tx, s, st, t, now, times, more)
-		return err
-	})
-	return id, err
-}
-
-// settle writes the rows of some slots, of which only the newest may run, and
-// returns the run's ID. more counts the slots before them.
-func (sc *scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t *timer, now time.Time, times []time.Time,
-	more int) (id string, err error) {
-	newest, older := times[len(times)-1], times[:len(times)-1]
-	why := t.checks.why
-	if now.Sub(times[0]) > onTime {
-		if restored, err := runs.RestoredSince(tx, st.Last); err != nil {
-			return "", err
-		} else if restored {
-			why = func(time.Time, time.Time) string {
-				return "alsbot's store was restored since, so it may have run all the same"
-			}
-			if r, err := scheduled(sc.all, s); err != nil || r.Effect != als.Read {
-				s.CatchUp = 0 // the nodes know its commands
-			}
-		}
-	}
-	last, err := sc.slot(tx, s, st, newest, now, why)
-	if err != nil {
-		return "", err
-	}
-	for i, at := range older {
-		row := runs.Slot{At: at.UTC(), Outcome: runs.SlotMissed, Why: why(at, now)}
-		if last.Outcome == runs.SlotSkipped {
-			row.Outcome, row.Why = last.Outcome, last.Why
-		}
-		if i == 0 {
-			row.More = more
-		}
-		if err := runs.PutSlot(tx, s.Name, row); err != nil {
-			return "", err
-		}
-	}
-	if last.Outcome != runs.SlotSkipped {
-		st.Missed += len(older) + more
-	}
-	if last.Outcome == runs.SlotMissed {
-		st.Missed++
-	}
-	st.Last = newest.UTC()
-	if last.Run != "" {
-		st.Run = last.Run
-	}
-	return last.Run, errors.Join(
-		sc.complain(tx, s, t.at.loc, last, st.Paused != nil, len(times)+more),
-		runs.PutSlot(tx, s.Name, last), runs.Schedules.Put(tx, s.Name, st))
-}
-
-// between lists the slots after last and up to now: the newest mostSlots, and
-// how many there were before those. It stops when ctx ends.
-func between(ctx context.Context, at slots, last, now time.Time) (times []time.Time, more int) {
-	for t := at.Next(last); !t.IsZero() && !t.After(now) && ctx.Err() == nil; t = at.Next(t) {
-		times = append(times, t)
-		if len(times) > mostSlots {
-			times, more = times[1:], more+1
-		}
-	}
-	return times, more
-}
-
-// slot decides what becomes of a slot that has come.
-func (sc *scheduler) slot(tx store.Tx, s config.Schedule, st runs.Schedule, at, now time.Time,
-	why func(slot, now time.Time) string) (runs.Slot, error) {
-	row := runs.Slot{At: at.UTC()}
-	r, err := scheduled(sc.all, s)
-	if err != nil {
-		return row, err
-	}
-	frozen, err := sc.frozen(tx, r)
-	switch late := now.Sub(at); {
-	case err != nil, frozen != "" && !r.Request.Dry:
-		row.Outcome, row.Why, row.Frozen = runs.SlotSkipped, frozen, true
-		return row, err
-	case st.Paused != nil:
-		row.Outcome, row.Why = runs.SlotSkipped, "paused by "+st.Paused.By.Name()
-		return row, nil
-	case late > onTime && late > s.CatchUp:
-		row.Outcome, row.Why = runs.SlotMissed, why(at, now)
-		return row, nil
-	}
-	if st.Run != "" {
-		if state, busy, err := runs.ActiveState(tx, st.Run); err != nil {
-			return row, err
-		} else if busy {
-			row.Outcome, row.Why = runs.SlotSkipped,
-				fmt.Sprintf("its last run, %s, was still %s", st.Run, strings.ReplaceAll(string(state), "_", " "))
-			return row, nil
-		}
-	}
-	if r.ID, err = runs.SlotID(tx, s.Name, at); err != nil {
-		return row, err
-	}
-	r.Slot, r.Asked = row.At, now.UTC().Round(0)
-	if st.Failing != "" {
-		r.Series, r.Nth = st.Failing, st.Failures+1
-	}
-	row.Outcome, row.Run = runs.SlotRan, r.ID
-	if _, ok, err := runs.Get(tx, r.ID); ok || err != nil {
-		return row, err
-	}
-	err = runs.Create(tx, &r)
-	if s.Ping != "" {
-		err = errors.Join(err, runs.Notify(tx, runs.Notification{Signal: runs.SignalStart, Run: r.ID, Cluster: s.Cluster,
-			Text: "Started: " + r.Text + ", run " + r.ID}, runs.PingOf(s.Name)))
-	}
-	return row, err
 }

@@ -10,6 +10,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/executor"
+	"alsbot/internal/gate"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -101,7 +102,7 @@ func (w *worker) endOnNode(ctx context.Context, t executor.Target, s runs.StepRe
 	if i := slices.IndexFunc(held, func(h executor.Held) bool { return h.ID == s.ID }); err == nil && i >= 0 {
 		at = held[i].At
 	}
-	if at.Before(s.Started) || time.Since(at) < startBy { // it is now, or the clocks differ
+	if at.Before(s.Started) || time.Since(at) < gate.StartBy { // it is now, or the clocks differ
 		return time.Time{}
 	}
 	return at

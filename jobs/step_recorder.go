@@ -13,6 +13,7 @@ import (
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/executor"
+	"alsbot/internal/gate"
 	"alsbot/runs"
 )
 
@@ -86,7 +87,7 @@ func (k *stepRecorder) startBy() time.Time {
 	if k.rec.Step.Always {
 		return time.Time{}
 	}
-	return k.rec.Started.Add(startBy)
+	return k.rec.Started.Add(gate.StartBy)
 }
 
 func (k *stepRecorder) setCut(err error) {

@@ -1,194 +1,225 @@
 package jobs
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
+	"alsbot/internal/gate"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
-// turns starts queued runs when their window is open and their turn has come.
+const (
+	// rightsAgain is when alsbot looks rights up again after Slack did not answer.
+	rightsAgain = 5 * time.Second
+	// contactAgain is how soon alsbot first tries a node again that did not answer. The pause grows with the outage.
+	contactAgain = 3 * time.Second
+	// longestSleep is how long a run that waits for its time or its window goes without asking the gate.
+	longestSleep = time.Hour
+)
+
+// turns does what the gate says about runs that have a plan and have not started.
 type turns struct {
 	parts
 	policy  policy
 	recheck *rechecker
-	signal  func(run string) // that its message has news
+	signal  func(run string) // tells the bot that a run's message has news
+	// caughtUp is closed once the schedules' times that passed while alsbot was down have their runs.
+	caughtUp <-chan struct{}
 }
 
-// begin starts a queued run when its window is open and its turn has come. A
-// run that had to wait is planned again first: alsbot starts what was approved,
-// or nothing.
-func (q *turns) begin(ctx context.Context, d *driver, r runs.Run) (time.Duration, error) {
-	if wait := q.policy.opensIn(r); wait > 0 || q.policy.outdated(r) != "" {
-		return min(cmp.Or(wait, longest), longest), q.stepAside(ctx, r.ID)
+// proceed asks the gate about a run that is approved or queued, and acts on the answer. It returns how long
+// there is nothing to do unless the driver is woken.
+func (q *turns) proceed(ctx context.Context, d *driver, r runs.Run, moment gate.Moment) (time.Duration, error) {
+	found := gate.Found{Rights: d.rights}
+	d.rights = nil
+	ans, found, err := q.recheck.decide(ctx, d, r, moment, found)
+	if errors.Is(err, errDecided) { // The run is cancelled, or the next start of alsbot asks again.
+		return 0, nil
 	}
-	turn, waited, err := q.turn(ctx, r.ID)
-	if err == nil && !turn {
-		var waits string
-		if waits, err = q.Waiting(ctx, r.ID); waits != d.waits {
-			d.waits = waits
-			q.signal(r.ID)
+	if err == nil && ans.For == gate.Place {
+		select {
+		case <-q.caughtUp:
+		case <-ctx.Done():
+			return 0, nil
 		}
 	}
-	if err != nil || !turn {
-		return longest, err
+	if err == nil {
+		err = q.obey(ctx, r, moment, found)
 	}
-	if waited {
-		adopt, pause, err := q.recheck.unchanged(ctx, d, r)
-		if err != nil || adopt == nil {
-			return pause, err
-		}
-		if err := q.ledger.Amend(ctx, r.ID, adopt); err != nil {
-			return 0, err
-		}
+	switch {
+	case err != nil:
+		return 0, err
+	case ans.Starts() && moment == gate.Approved:
+		d.rights = found.Rights // If the run's turn has come already, they are fresh enough for its start.
+	case ans.For == gate.Turn:
+		err = q.showWait(ctx, d)
+	case ans.For == gate.Window || ans.For == gate.Name || ans.For == gate.Approval:
+		q.wakeQueue(ctx, runs.QueueOf(r.Request)) // The run may have left its queue just now.
 	}
-	_, err = q.ledger.Transition(ctx, r.ID, runs.System, q.startIfFree)
-	return 0, err
+	return pauseFor(ans, r), err
 }
 
-// startIfFree starts a queued run whose turn it is.
-func (q *turns) startIfFree(tx store.Tx, r *runs.Run) error {
-	if free, err := runs.TryAcquire(tx, r); err != nil {
-		return err
-	} else if r.State != runs.Queued || !free || q.policy.opensIn(*r) > 0 { // the window may have closed during the check
-		return runs.ErrUnchanged
+// pauseFor returns how long a run rests after an answer of the gate.
+func pauseFor(ans gate.Answer, r runs.Run) (pause time.Duration) {
+	switch ans.For {
+	case gate.Time, gate.Window:
+		pause = min(time.Until(ans.Until), longestSleep)
+	case gate.Turn, gate.Name:
+		pause = longest
+	case gate.Slack:
+		pause = rightsAgain
+	case gate.Contact:
+		if pause = contactAgain; r.NoContact != nil {
+			pause = min(max(pause, time.Since(r.NoContact.Since)/8), longest)
+		}
+		pause = min(pause, time.Until(ans.Until))
+	default:
+		return 0
 	}
-	if why, err := q.frozen(tx, *r); err != nil {
-		return err
-	} else if why != "" {
-		return runs.Invalidate(tx, r, why)
+	if ans.Deadline.IsZero() {
+		return pause
 	}
-	if a, asked, err := runs.GetApproval(tx, r.ID); err != nil {
-		return err
-	} else if !asked && q.policy.needsApproval(*r) { // policy did not ask for it when the run was queued
-		return q.policy.requestApproval(tx, r)
-	} else if asked && q.policy.needsApproval(*r) && len(a.Votes) < q.policy.quorum(a) { // nor for so many
-		return q.policy.requestMore(tx, r, a)
-	}
-	start(r)
-	return errors.Join(q.policy.tellOfBrokenGlass(tx, r), TellOwners(q.cfg)(tx, r))
+	return min(pause, time.Until(ans.Deadline))
 }
 
-// stepAside takes a run out of the queue when its window has closed before its
-// turn came: the next window may open in a week, and backups wait behind it. So it does with one
-// whose cluster has another name.
-func (q *turns) stepAside(ctx context.Context, id string) error {
-	_, err := q.ledger.Transition(ctx, id, runs.System, func(tx store.Tx, r *runs.Run) error {
-		in, err := runs.Enqueued(tx, r)
+// showWait has a run's message updated if it now waits for something else.
+func (q *turns) showWait(ctx context.Context, d *driver) error {
+	waits, err := q.Waiting(ctx, d.run)
+	if waits != d.waits {
+		d.waits = waits
+		q.signal(d.run)
+	}
+	return err
+}
+
+// obey asks the gate and records what it says in one transaction, so that no freeze, cancel or other run comes between the two.
+func (q *turns) obey(ctx context.Context, seen runs.Run, moment gate.Moment, found gate.Found) error {
+	_, err := q.ledger.Transition(ctx, seen.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
+		a, _, err := runs.GetApproval(tx, r.ID)
 		if err != nil {
 			return err
 		}
-		if r.State != runs.Queued || (r.Waited && !in) {
+		if r.State != seen.State || r.Digest != seen.Digest || momentOf(*r, a) != moment {
 			return runs.ErrUnchanged
 		}
-		r.Waited = true
-		r.RightsKnown()
-		return errors.Join(runs.Dequeue(tx, r), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
+		ans, err := q.askGate(tx, *r, moment, found)
+		switch {
+		case err != nil:
+			return err
+		case ans.Ends():
+			return endUnstarted(tx, r, ans)
+		case !ans.Starts():
+			return q.meetNeed(tx, r, a, ans, found)
+		case moment == gate.Approved:
+			return q.closeRequest(tx, r, a, found)
+		case moment == gate.Queued:
+			adopt(r, found.Reading)
+			start(r)
+			return errors.Join(q.policy.tellOfBrokenGlass(tx, r), TellOwners(q.cfg)(tx, r))
+		}
+		return runs.ErrUnchanged
 	})
 	return err
 }
 
-// turn joins the queue if need be. It reports whether it is the run's turn, and
-// whether the run had to wait: it was another's turn, alsbot was down, or another
-// run has changed the cluster since alsbot began to look at it for the plan.
-func (q *turns) turn(ctx context.Context, id string) (mine, waited bool, err error) {
-	_, err = q.ledger.Transition(ctx, id, runs.System, func(tx store.Tx, r *runs.Run) error {
-		mine, waited = false, false
-		if r.State != runs.Queued {
+// endUnstarted ends a run that has sent nothing, in the state and with the reason that the gate has given.
+func endUnstarted(tx store.Tx, r *runs.Run, ans gate.Answer) error {
+	r.Unstall()
+	if ans.State == runs.Expired {
+		return runs.Expire(tx, r, ans.Why)
+	}
+	return runs.Invalidate(tx, r, ans.Why)
+}
+
+// closeRequest queues a run that has its approvals. It gets its present plan in the same transaction: otherwise the
+// check before its start would compare with an older plan than was approved.
+func (q *turns) closeRequest(tx store.Tx, r *runs.Run, a runs.Approval, found gate.Found) error {
+	if r.Plan.Nothing == "" { // Otherwise what there is to do is decided when the run is due.
+		adopt(r, found.Reading)
+	}
+	a.State = runs.ApprovalGiven
+	return errors.Join(q.enqueue(tx, r), runs.PutApproval(tx, a))
+}
+
+// meetNeed records what a run waits for, and does what alsbot can do about it.
+func (q *turns) meetNeed(tx store.Tx, r *runs.Run, a runs.Approval, ans gate.Answer, found gate.Found) error {
+	switch ans.For {
+	case gate.Place:
+		return q.join(tx, r)
+	case gate.Time, gate.Window, gate.Name:
+		return stepAside(tx, r)
+	case gate.Turn:
+		if r.Waited {
 			return runs.ErrUnchanged
 		}
-		shown := r.Waited
-		r.Waited = r.Waited || time.Since(r.Queued) > longest
-		err := runs.Enqueue(tx, r)
-		if err == nil {
-			mine, err = runs.TryAcquire(tx, r)
+		r.Waited = true
+		return showAnew(tx, r)
+	case gate.Slack, gate.Contact:
+		return stall(tx, r, ans)
+	case gate.NewPlan:
+		return q.replan(tx, r, ans, found.Reading)
+	case gate.Approval:
+		if r.State == runs.Awaiting && a.State == runs.ApprovalWaiting {
+			return runs.ErrUnchanged
 		}
-		if err == nil && mine {
-			var last string
-			last, err = runs.LastChange(tx, r.Request.Cluster)
-			r.Waited = r.Waited || last != r.Cluster.Changed
+		if r.State == runs.Queued { // The config asked for less when the run was queued.
+			adopt(r, found.Reading)
 		}
-		if err == nil && !mine && !shown {
-			r.Waited = true
-			err = runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: id})
+		if a.Run == "" {
+			return q.policy.requestApproval(tx, r)
 		}
-		waited = r.Waited
-		return err
-	})
-	return mine, waited, err
+		return q.policy.requestMore(tx, r, a)
+	default: // The facts have changed since the driver asked, and it asks again.
+		return runs.ErrUnchanged
+	}
 }
 
-// Waiting says in words what a queued run waits for; "" if it is not queued.
-func (q *turns) Waiting(ctx context.Context, id string) (string, error) {
-	r, _, err := q.ledger.Load(ctx, id)
-	if err != nil || r.State != runs.Queued {
-		return "", err
-	}
-	if present := q.policy.outdated(r); present != "" {
-		return "waiting: " + WhatStays(r.Request.Cluster, present), nil
-	}
-	var frozen string
-	if err := q.st.View(ctx, func(tx store.Tx) (err error) { frozen, err = q.frozen(tx, r); return err }); err != nil || frozen != "" {
-		return "won't start while " + frozen, err
-	}
-	if time.Now().Before(r.At) {
-		return "starts" + q.policy.startWords(r) + ", if the cluster is still as planned", nil
-	}
-	if wait := q.policy.opensIn(r); wait > 0 {
-		return "waiting for its window, which opens at " + opening(wait), nil
-	}
-	var lost []string // wherever they stand: the clock may have been set back
-	if err := q.st.View(ctx, func(tx store.Tx) (err error) {
-		lost,
-			err = runs.LostRuns(tx, runs.QueueOf(r.Request))
-		return err
-	}); err != nil {
-		return "", err
-	}
-	if len(lost) > 0 {
-		return "the " + blocked(r.Request.Cluster, lost[0]), nil
-	}
-	ids := q.queued(ctx, runs.QueueOf(r.Request))
-	i := slices.Index(ids, id)
-	if i <= 0 {
-		return "next in the queue", nil
-	}
-	first, _, err := q.ledger.Load(ctx, ids[0])
+func showAnew(tx store.Tx, r *runs.Run) error {
+	return runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID})
+}
+
+// stepAside takes a run out of its queue if it can't start for a long time: the next window may open in a week,
+// and backups would wait behind the run.
+func stepAside(tx store.Tx, r *runs.Run) error {
+	in, err := runs.Enqueued(tx, r)
 	if err != nil {
-		return "", err
-	}
-	says := fmt.Sprintf("number %d in the @%s queue, behind run %s (%s)", i, r.Request.Cluster, ids[0], first.Brief())
-	if first.State == runs.Running && !first.Unheard.IsZero() {
-		says += fmt.Sprintf(". No contact with its node since %s: to see what you can do, type `run %s`",
-			first.Unheard.UTC().Format(slotTime), ids[0])
-	}
-	return says, nil
-}
-
-// blocked says that a lost run keeps others from their turn.
-func blocked(cluster, lost string) string {
-	return fmt.Sprintf("@%s queue is blocked: the outcome of run %s is unknown. Check the cluster, then type `acknowledge %s`",
-		cluster, lost, lost)
-}
-
-// opening renders when a window opens.
-func opening(in time.Duration) string {
-	return time.Now().Add(in).UTC().Format("Mon 2006-01-02 15:04 MST")
-}
-
-// queued lists the runs in a queue. It logs an error and returns none.
-func (q *turns) queued(ctx context.Context, name string) (ids []string) {
-	err := q.st.View(ctx, func(tx store.Tx) (err error) {
-		ids, err = runs.Queue(tx, name)
 		return err
-	})
-	if err != nil && ctx.Err() == nil {
-		q.log.Error("reading a queue", "queue", name, "error", err)
 	}
-	return ids
+	if r.Waited && !in {
+		return runs.ErrUnchanged
+	}
+	r.Unstall()
+	return errors.Join(leaveQueue(tx, r), showAnew(tx, r))
+}
+
+// stall records since when a run waits for Slack or for a node, and has its message say so.
+func stall(tx store.Tx, r *runs.Run, ans gate.Answer) error {
+	now := time.Now().UTC().Round(0)
+	if ans.For == gate.Slack && !r.Unsure.IsZero() || ans.For == gate.Contact && r.NoContact != nil {
+		return runs.ErrUnchanged
+	}
+	r.Unstall()
+	until, words := ans.Until, "%s. alsbot keeps trying. The run will start once there is contact, or end at %s"
+	if ans.For == gate.Slack {
+		r.Unsure, until, words = now, now.Add(gate.StartBy), "%s. The run will start once that works, or expire at %s"
+	} else {
+		r.NoContact = &runs.Outage{Since: now, Cause: ans.Why}
+	}
+	if !ans.Deadline.IsZero() && ans.Deadline.Before(until) {
+		until = ans.Deadline
+	}
+	r.Remark = fmt.Sprintf(words, ans.Why, until.UTC().Format("15:04 MST"))
+	return showAnew(tx, r)
+}
+
+// replan gives a run another plan than it had. The run keeps its place in the queue.
+func (q *turns) replan(tx store.Tx, r *runs.Run, ans gate.Answer, now *gate.Reading) error {
+	if r.Plan.Nothing != "" { // A form has shown no steps that the new plan could differ from.
+		r.Shown = ""
+	}
+	r.Cluster, r.Plan, r.Digest, r.Waited, r.Changed = now.Cluster, &now.Plan, now.Plan.Digest(), false, ans.Why
+	return q.route(tx, r)
 }

@@ -24,8 +24,10 @@ var (
 	approvals = store.Bucket[Approval]{Name: ApprovalsBucket} // run ID
 )
 
+const timeKeyLayout = "20060102T150405.000000000Z"
+
 // TimeKey renders a time as a key that sorts by it.
-func TimeKey(t time.Time) string { return t.UTC().Format("20060102T150405.000000000Z") }
+func TimeKey(t time.Time) string { return t.UTC().Format(timeKeyLayout) }
 
 // ErrUnchanged ends a transition that would change nothing. Transition does
 // not return it.
@@ -210,12 +212,16 @@ func (l *Ledger) Amend(ctx context.Context, id string, fn func(r *Run)) error {
 }
 
 // Begin creates a run unless the store has one with its ID.
-func (l *Ledger) Begin(ctx context.Context, r Run) error {
+func (l *Ledger) Begin(ctx context.Context, r Run) error { return l.BeginWith(ctx, r, Create) }
+
+// BeginWith is Begin with a function that calls Create and writes more in the same transaction.
+func (l *Ledger) BeginWith(ctx context.Context, r Run, create func(store.Tx, *Run) error) error {
 	return l.st.Update(ctx, func(tx store.Tx) error {
 		if _, ok, err := records.Get(tx, r.ID); ok || err != nil {
 			return err
 		}
-		return Create(tx, &r)
+		fresh := r // The store may call this function again.
+		return create(tx, &fresh)
 	})
 }
 

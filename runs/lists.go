@@ -99,7 +99,7 @@ type head struct {
 	By                    Principal
 	State                 State
 	Asked, Started, Ended time.Time
-	Unheard               time.Time
+	Queued, Unheard       time.Time
 	Settled               *Decision
 }
 
@@ -110,7 +110,7 @@ func Head(tx store.Tx, id string) (Run, bool, error) {
 		return Get(tx, id)
 	}
 	return Run{ID: h.ID, Text: h.Text, Request: h.Request, By: h.By, State: h.State, Asked: h.Asked, Started: h.Started,
-		Ended: h.Ended, Unheard: h.Unheard, Settled: h.Settled}, ok, err
+		Ended: h.Ended, Queued: h.Queued, Unheard: h.Unheard, Settled: h.Settled}, ok, err
 }
 
 func latest(tx store.Tx, cluster string, get func(store.Tx, string) (Run, bool, error), fn func(Run) bool) error {

@@ -28,12 +28,31 @@ func QueueOf(req als.Request) string {
 
 func queueKey(name string, r *Run) string { return name + "/" + TimeKey(r.Queued) + "/" + r.ID }
 
-// Enqueue puts a run at the end of its queue, unless it is in it.
+// Enqueue puts a run at the end of its queue, unless it is in it. It overtakes no run, even after the clock was set back.
 func Enqueue(tx store.Tx, r *Run) error {
 	if in, err := Enqueued(tx, r); in || err != nil {
 		return err
 	}
-	return errors.Join(Dequeue(tx, r), EnqueueAt(tx, r, time.Now().UTC().Round(0)))
+	if err := Dequeue(tx, r); err != nil {
+		return err
+	}
+	now := time.Now().UTC().Round(0)
+	ahead, last, err := readQueue(tx, QueueOf(r.Request))
+	if !r.At.IsZero() {
+		r.Joined, r.Ahead = now, ahead
+	}
+	if !now.After(last) {
+		now = last.Add(time.Nanosecond)
+	}
+	return errors.Join(err, EnqueueAt(tx, r, now))
+}
+
+// EnqueueStored is Enqueue for another run than the one that the transaction is about. It writes the run's record too.
+func EnqueueStored(tx store.Tx, r *Run) error {
+	if err := Enqueue(tx, r); err != nil {
+		return err
+	}
+	return records.Put(tx, r.ID, *r)
 }
 
 // EnqueueAt puts a run into its queue at the place that it had when it joined at
@@ -62,6 +81,12 @@ func Enqueued(tx store.Tx, r *Run) (bool, error) {
 // those that change a cluster has the cluster's name. Several names of one core share
 // their queue: two changes must never run there at once.
 func Queue(tx store.Tx, name string) (ids []string, err error) {
+	ids, _, err = readQueue(tx, name)
+	return ids, err
+}
+
+// readQueue is Queue, and also returns the time in the key of the last run.
+func readQueue(tx store.Tx, name string) (ids []string, last time.Time, err error) {
 	cluster, aside := strings.CutSuffix(name, besideIt)
 	names, err := namesOfCore(tx, cluster, queue.Name)
 	var rows []string // the time and the ID
@@ -75,11 +100,13 @@ func Queue(tx store.Tx, name string) (ids []string, err error) {
 		}))
 	}
 	slices.Sort(rows)
+	var at, id string
 	for _, row := range rows {
-		_, id, _ := strings.Cut(row, "/")
+		at, id, _ = strings.Cut(row, "/")
 		ids = append(ids, id)
 	}
-	return ids, err
+	last, _ = time.Parse(timeKeyLayout, at) // An empty queue has no time.
+	return ids, last, err
 }
 
 // InQueue counts the runs in a cluster's queue that wait for their turn, and the

@@ -109,6 +109,12 @@ type Run struct {
 	Started time.Time `json:"started,omitzero"` // first step
 	Ended   time.Time `json:"ended,omitzero"`
 
+	// Joined and Ahead are set when a run with At joins its queue: the time by the clock, and the runs that are there.
+	Joined time.Time `json:"joined,omitzero"`
+	Ahead  []string  `json:"ahead,omitempty"`
+	// NoContact is set while the run waits to start because a node doesn't answer.
+	NoContact *Outage `json:"no_contact,omitempty"`
+
 	Cluster als.Cluster  `json:"cluster"` // as surveyed when it was planned
 	Plan    *als.Plan    `json:"plan,omitempty"`
 	Digest  string       `json:"digest,omitempty"`
@@ -261,6 +267,22 @@ func (r Run) Verifying() bool {
 func (r *Run) RightsKnown() {
 	if !r.Unsure.IsZero() {
 		r.Remark, r.Unsure = "", time.Time{}
+	}
+}
+
+// Outage says since when, and why, alsbot has no contact with a node.
+type Outage struct {
+	Since time.Time `json:"since"`
+	Cause string    `json:"cause"`
+}
+
+// Stalled reports whether a run that could start waits for an answer of Slack or of a node.
+func (r Run) Stalled() bool { return !r.Unsure.IsZero() || r.NoContact != nil }
+
+// Unstall clears the note that the run waits for Slack or for a node.
+func (r *Run) Unstall() {
+	if r.RightsKnown(); r.NoContact != nil {
+		r.Remark, r.NoContact = "", nil
 	}
 }
 

@@ -1,0 +1,126 @@
+package gate
+
+import (
+	"fmt"
+	"time"
+
+	"alsbot/als"
+	"alsbot/runs"
+)
+
+const (
+	// planHolds is how long a plan counts as a reading of the cluster.
+	planHolds = time.Minute
+	// blip is how long a run waits for a node other than the core while that holds up people or other runs.
+	// One of those may be the repair of that node.
+	blip = time.Minute
+)
+
+// needsReading reports whether the cluster may have changed since the run's plan was made.
+func (q question) needsReading() bool {
+	r := q.run
+	return q.Moment != Queued || r.Waited || q.now.Sub(r.Queued) > planHolds || q.Queue.LastChange != r.Cluster.Changed
+}
+
+// inContact waits for a node that doesn't answer. When that patience is over, the next rule ends the run with what was found.
+func (q question) inContact() *Answer {
+	switch {
+	case q.Reading == nil && q.needsReading():
+		return wait(Read, q.now, "")
+	case q.Reading == nil || q.Reading.NoContact == "":
+		return nil
+	}
+	if until := q.contactBy(); q.now.Before(until) {
+		return wait(Contact, until, q.Reading.NoContact)
+	}
+	return nil
+}
+
+// contactBy returns until when the run waits for contact.
+func (q question) contactBy() time.Time {
+	r, since := q.run, q.now
+	if r.NoContact != nil {
+		since = r.NoContact.Since
+	}
+	scheduled := r.By.Source == runs.FromSchedule
+	until := since.Add(StartBy)
+	switch {
+	case q.Moment == Planning && (!scheduled || r.Effect == als.Read || r.Request.Dry): // Somebody waits for the answer.
+		return time.Time{}
+	case q.Moment == AfterHooks:
+		return lastEnd(r.Steps).Add(StartBy - blip) // The command must still be in time afterwards.
+	case !q.Reading.CoreDown && (q.Moment == Approved || q.Queue.Behind > 0):
+		until = since.Add(blip)
+	case scheduled && q.Backup:
+		until = latest(until, r.Slot.Add(q.CatchUp))
+	}
+	if scheduled && !q.NextSlot.IsZero() { // The schedule's next run takes over.
+		until = earliest(until, q.NextSlot.Add(-blip))
+	}
+	return until
+}
+
+// samePlan ends a run whose cluster has changed since people saw its plan. A run that nobody has
+// approved, or planned for a certain time, goes on with the new plan.
+func (q question) samePlan() *Answer {
+	if q.Reading == nil {
+		return nil
+	}
+	if q.Reading.Failed != "" {
+		return q.end(runs.Void, q.Reading.Failed)
+	}
+	shown, now := *q.run.Plan, q.Reading.Plan
+	diff := als.InSentences(als.Differences(shown, now))
+	_, stopped := now.Stopped()
+	timed := !q.run.At.IsZero()
+	switch {
+	case diff == "":
+		return nil
+	case q.Moment == AfterHooks:
+		return q.end(runs.Failed, "the cluster changed while the hooks ran: "+diff)
+	case q.Moment == Approved && shown.Nothing != "" && !stopped: // What there is to do is decided when the run is due.
+		return nil
+	case q.Moment == Queued && timed && now.Nothing != "" && !stopped,
+		shown.Nothing != "" && (!q.approved() || q.Resumes && !stopped):
+		return wait(NewPlan, q.now, "")
+	case q.approved():
+		return q.end(runs.Void, diff+". This changed after "+approvedBy(q.Approval))
+	case timed:
+		return q.end(runs.Void, diff+". This changed after the request")
+	}
+	return wait(NewPlan, q.now, diff)
+}
+
+// approvedBy says who approved a request, to end a sentence that has "after".
+func approvedBy(a runs.Approval) string {
+	if len(a.Votes) != 1 {
+		return "the approval"
+	}
+	return a.Votes[0].By.Name() + " approved"
+}
+
+// wayBack ends a run that only a backup can undo, if people decided about it with a recent backup and there is none now.
+func (q question) wayBack() *Answer {
+	limit := q.Cluster.Backup.MaxAge
+	if !q.NeedsBackup || limit <= 0 || q.Reading == nil || !q.approved() && q.run.At.IsZero() {
+		return nil
+	}
+	decided, what := q.decided()
+	was, is := lastBackup(q.run.Cluster, *q.run.Plan), lastBackup(q.Reading.Cluster, q.Reading.Plan)
+	if was.IsZero() || decided.Sub(was) > limit || q.now.Sub(is) <= limit {
+		return nil
+	}
+	now := "there is no verified backup"
+	if !is.IsZero() {
+		now = fmt.Sprintf("the last verified backup is %s old, more than the limit of %s", als.Duration(q.now.Sub(is)), als.Duration(limit))
+	}
+	return q.end(runs.Void, "only a backup can undo it, and "+now+". There was a recent backup when it was "+what)
+}
+
+// lastBackup returns the time of the newest verified backup that a plan knows of; the zero time if there is none.
+func lastBackup(c als.Cluster, p als.Plan) time.Time {
+	if b := c.History.Backup; b != nil {
+		return b.At
+	}
+	return p.BackupAt
+}

@@ -1,0 +1,113 @@
+package gate
+
+import (
+	"time"
+
+	"alsbot/als"
+	"alsbot/config"
+	"alsbot/runs"
+)
+
+// Facts are all that the gate knows beside the run and the time.
+type Facts struct {
+	Moment Moment
+	Policy
+	Approval runs.Approval // the zero value if no approval was requested
+	Freezes  []Freeze      // the freezes at the time that StartsAt returns
+	Queue    Queue
+	Twin     *runs.Run // a run of the same act that has begun since this run was requested
+	Step     int       // the index of the step that is to be sent
+	Found
+}
+
+// Policy is what the config and the catalogue say about a run.
+type Policy struct {
+	Cluster       config.Cluster // the zero value if the config no longer has the cluster
+	NeedsApproval bool
+	Quorum        int
+	BreaksGlass   bool // the run has --break-glass, and the config allows that
+	Backup        bool // the run only takes backups, or looks after them
+	Resumes       bool // the run brings service back, as `start` does
+	NeedsBackup   bool // only a backup can undo the run
+
+	// These are set for the run of a schedule.
+	CatchUp  time.Duration
+	NextSlot time.Time
+}
+
+// Freeze is a time in which no change starts.
+type Freeze struct {
+	Says          string // a clause, such as "@prod is frozen until …"
+	AllowsBackups bool
+}
+
+// Queue is how a run stands in its cluster's queue.
+type Queue struct {
+	Joined bool
+	Free   bool // the run is first, and no other run is at work or lost
+	Behind int  // how many runs stand behind it
+	// Ahead has, for a run with --at, the runs that stood ahead of it when it joined, as they are now and in their order.
+	Ahead []runs.Run
+	// MissedTurn is when the run's turn came, if alsbot was down then.
+	MissedTurn time.Time
+	// LastChange is the ID of the run that was the last to change the cluster.
+	LastChange string
+}
+
+// Found is what alsbot has just asked Slack and the cluster. Each part is nil until the gate has asked for it.
+type Found struct {
+	Rights  *Rights
+	Reading *Reading
+}
+
+// Rights is the result of looking up the access of a run's requester and approvers. The zero value means that all have it.
+type Rights struct {
+	Lost    string // who no longer has access
+	Unknown string // why the lookup failed
+}
+
+// Reading is the result of planning a run again.
+type Reading struct {
+	Cluster als.Cluster
+	Plan    als.Plan
+	Failed  string // why there is no plan
+
+	// NoContact says which node didn't answer, if that may be why there is no plan or another plan.
+	NoContact string
+	CoreDown  bool // that node is the core
+}
+
+// Windowed reports whether a run may start only in its cluster's maintenance windows.
+func (p Policy) Windowed(r runs.Run) bool {
+	return len(p.Cluster.Windows) > 0 && disrupts(r) && !p.BreaksGlass
+}
+
+// disrupts reports whether a run restarts roles or destroys data.
+func disrupts(r runs.Run) bool { return r.Effect == als.Restart || r.Effect == als.Destroy }
+
+func (q question) approved() bool { return len(q.Approval.Votes) > 0 }
+
+// decided returns when people last decided about the run, and what they did then.
+func (q question) decided() (at time.Time, what string) {
+	if n := len(q.Approval.Votes); n > 0 {
+		return q.Approval.Votes[n-1].At, "approved"
+	}
+	return q.run.Asked, "requested"
+}
+
+func latest(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
+}
+
+func earliest(a, b time.Time) time.Time {
+	if a.Before(b) {
+		return a
+	}
+	return b
+}
+
+// clock renders a time for people.
+func clock(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 MST") }

@@ -1,0 +1,158 @@
+// Package gate decides whether a run may start. Decide is a pure function of
+// the run, the time and the facts. Every place that starts a run, or says what
+// is coming, asks it and adds no check of its own.
+package gate
+
+import (
+	"time"
+
+	"alsbot/runs"
+)
+
+// Moment is the point in a run's life at which the gate is asked.
+type Moment uint
+
+// The moments, in the order in which a run meets them.
+const (
+	Request    Moment = 1 << iota // somebody requests the run, or its schedule's time has come
+	Planning                      // the run is on record and has no plan yet
+	Asking                        // the run waits for approvers
+	Press                         // an approver presses Approve
+	Approved                      // the run has all its approvals and is not queued yet
+	Queued                        // the run waits for its time, its window or its turn
+	Started                       // the run has started, and may not have sent a command yet
+	Step                          // the next step is to be sent, such as that for the next node
+	AfterHooks                    // the hooks have run, and the command itself is to be sent
+	Forecast                      // a screen says what is coming
+)
+
+// rules is the whole gate. The first rule that has an answer decides. If none has, the run may go on.
+var rules = []rule{
+	{GlassAllowed, Request, question.glassAllowed},
+	{TimeInWindow, Request, question.timeInWindow},
+	{TakesItsPlace, Queued, question.takesItsPlace},
+	{InTime, Planning | Asking | Approved | Queued | Started, question.inTime},
+	{StepInTime, Step, question.stepInTime},
+	{NoTwinRan, Asking | Approved | Queued | Forecast, question.noTwinRan},
+	{NoFailureBefore, Queued | Forecast, question.noFailureBefore},
+	{SameName, Queued | Forecast, question.sameName},
+	{TimeHasCome, Queued, question.timeHasCome},
+	{WindowOpen, Queued | AfterHooks, question.windowOpen},
+	{TurnHasCome, Queued, question.turnHasCome},
+	{NotFrozen, Request | Press | Queued | AfterHooks | Forecast, question.notFrozen},
+	{RightsHold, Approved | Queued | AfterHooks, question.rightsHold},
+	{InContact, Planning | Approved | Queued | AfterHooks, question.inContact},
+	{SamePlan, Approved | Queued | AfterHooks, question.samePlan},
+	{WayBack, Queued, question.wayBack},
+	{HasApprovals, Asking | Approved | Queued, question.hasApprovals},
+	{Announce, Forecast, question.announce},
+}
+
+// Rule names a rule of the gate by what the rule demands.
+type Rule string
+
+// The rules.
+const (
+	GlassAllowed    Rule = "only what the config lists may break the glass"
+	TimeInWindow    Rule = "the time of --at lies in a window"
+	TakesItsPlace   Rule = "a run that is due joins the queue"
+	InTime          Rule = "nothing starts long after its turn has come"
+	StepInTime      Rule = "no role stops long after the step before"
+	NoTwinRan       Rule = "the same act is not repeated unseen"
+	NoFailureBefore Rule = "a planned restart doesn't follow a failure"
+	SameName        Rule = "the cluster still has its name"
+	TimeHasCome     Rule = "nothing starts before its time"
+	WindowOpen      Rule = "what restarts or destroys needs an open window"
+	TurnHasCome     Rule = "one change at a time, and no run overtakes another"
+	NotFrozen       Rule = "no change starts in a freeze"
+	RightsHold      Rule = "requester and approvers still have their access"
+	InContact       Rule = "no contact is a reason to wait"
+	SamePlan        Rule = "what starts is what was shown"
+	WayBack         Rule = "the backup that could undo the run is still recent"
+	HasApprovals    Rule = "what is guarded has its approvals"
+	Announce        Rule = "a run that is coming starts when it is due"
+)
+
+type rule struct {
+	name    Rule
+	moments Moment
+	answer  func(question) *Answer // returns nil if the rule has no objection
+}
+
+// question is what a rule decides about.
+type question struct {
+	Facts
+	run runs.Run
+	now time.Time
+}
+
+// Decide says whether a run may go on now, has to wait, or ends.
+func Decide(r runs.Run, now time.Time, f Facts) Answer {
+	q := question{Facts: f, run: r, now: now}
+	for _, rule := range rules {
+		if rule.moments&f.Moment == 0 {
+			continue
+		}
+		if a := rule.answer(q); a != nil {
+			a.Rule = rule.name
+			a.Deadline, _ = q.deadline()
+			return *a
+		}
+	}
+	return Answer{Verdict: Start, Until: now}
+}
+
+// Verdict is the kind of an answer.
+type Verdict int
+
+// The verdicts. The zero value is none, and starts nothing.
+const (
+	Start Verdict = iota + 1
+	Wait
+	End
+)
+
+// Need is what a run waits for.
+type Need int
+
+// The engine can meet the needs from Place on by itself, and then asks again.
+const (
+	Time Need = iota + 1
+	Window
+	Turn
+	Name     // the config has to say that the cluster was renamed
+	Slack    // Slack didn't say who has access
+	Contact  // a node didn't answer
+	Approval // the engine asks approvers, unless it has done so
+	Place    // the engine puts the run into its queue
+	Lookup   // the engine looks up Found.Rights
+	Read     // the engine reads the cluster for Found.Reading
+	NewPlan  // the engine gives the run the plan of Found.Reading
+)
+
+// Answer is the gate's decision.
+type Answer struct {
+	Verdict Verdict
+	Rule    Rule   // the rule that has decided; "" for Start
+	Why     string // a clause for people; "" where For says it all
+
+	For      Need      // what a waiting run needs
+	Until    time.Time // when the wait is over, or is given up; zero if that isn't known. A forecast has when the run is due.
+	Deadline time.Time // when a waiting run expires; zero means never
+
+	State runs.State // the state in which a run ends
+}
+
+// Starts reports whether the run may go on now.
+func (a Answer) Starts() bool { return a.Verdict == Start }
+
+// Ends reports whether the run must not start.
+func (a Answer) Ends() bool { return a.Verdict == End }
+
+func wait(need Need, until time.Time, why string) *Answer {
+	return &Answer{Verdict: Wait, For: need, Until: until, Why: why}
+}
+
+func (q question) end(state runs.State, why string) *Answer {
+	return &Answer{Verdict: End, State: state, Why: why, Until: q.startsAt()}
+}

@@ -1,0 +1,165 @@
+package gate
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/runs"
+)
+
+// Position is what decides the order of runs that join a queue.
+type Position struct {
+	Due, Asked time.Time
+	Schedule   int // the index in the config of the run's schedule
+	ID         string
+}
+
+// PositionOf returns the position of a run that is not in its queue yet. schedule is the index of its schedule, if it has one.
+func PositionOf(r runs.Run, p Policy, schedule int) Position {
+	due := r.Asked
+	switch {
+	case !r.At.IsZero():
+		due = r.At
+	case !r.Queued.IsZero(): // The run has waited for its window since then.
+		due = r.Queued
+	case !r.Slot.IsZero():
+		due = r.Slot
+	}
+	return Position{Due: StartsAt(r, due, p), Asked: r.Asked, Schedule: schedule, ID: r.ID}
+}
+
+// Compare orders runs by when they are due, then by their requests. Schedules of one moment have the order of the config.
+func Compare(a, b Position) int {
+	return cmp.Or(a.Due.Compare(b.Due), a.Asked.Compare(b.Asked), cmp.Compare(a.Schedule, b.Schedule), strings.Compare(a.ID, b.ID))
+}
+
+// StartsAt returns the earliest time at which a run may start: its --at, the opening of a window, or now.
+func StartsAt(r runs.Run, now time.Time, p Policy) time.Time {
+	if r.State == runs.Planned {
+		now = latest(now, r.Slot) // A forecast asks about a schedule's time that is still to come.
+	}
+	if r.At.After(now) || !p.Windowed(r) {
+		return latest(r.At, now)
+	}
+	return now.Add(p.Cluster.Opens(now))
+}
+
+// HoldsPlace reports whether a new run joins its queue at once, before it has a plan. Otherwise a run that is
+// planned more quickly would overtake it. A run that waits for approval, its time or its window holds no place.
+func HoldsPlace(r runs.Run, now time.Time, p Policy) bool {
+	return r.Effect != als.Read && !r.Request.Dry && !p.NeedsApproval && !StartsAt(r, now, p).After(now)
+}
+
+// IsDue reports whether a queued run belongs in its queue now. A run whose cluster has another name since doesn't.
+func IsDue(r runs.Run, now time.Time, p Policy) bool {
+	return !renamed(r, p) && !StartsAt(r, now, p).After(now)
+}
+
+func (q question) startsAt() time.Time { return StartsAt(q.run, q.now, q.Policy) }
+
+func renamed(r runs.Run, p Policy) bool {
+	return p.Cluster.Name != "" && p.Cluster.Name != r.Request.Cluster
+}
+
+// takesItsPlace comes before the rules that end a run, so that the runs which are due with this one learn how it ends.
+func (q question) takesItsPlace() *Answer {
+	if q.Queue.Joined || !IsDue(q.run, q.now, q.Policy) {
+		return nil
+	}
+	return wait(Place, q.now, "")
+}
+
+func (q question) sameName() *Answer {
+	if !renamed(q.run, q.Policy) {
+		return nil
+	}
+	why := fmt.Sprintf("@%s is now @%s", q.run.Request.Cluster, q.Cluster.Name)
+	if q.Moment == Forecast {
+		return q.end(runs.Expired, why)
+	}
+	return wait(Name, time.Time{}, why)
+}
+
+func (q question) timeHasCome() *Answer {
+	if !q.run.At.After(q.now) {
+		return nil
+	}
+	return wait(Time, q.run.At, "")
+}
+
+func (q question) timeInWindow() *Answer {
+	if !q.outsideWindows(q.run.At) {
+		return nil
+	}
+	return q.end(runs.Void, q.run.Request.Flag(als.FlagAt)+" is outside the maintenance windows of @"+q.Cluster.Name)
+}
+
+func (q question) outsideWindows(at time.Time) bool {
+	return !at.IsZero() && q.Windowed(q.run) && q.Cluster.Opens(at) > 0
+}
+
+// windowOpen lets a run wait for the next window, unless the run was meant for a certain time or has begun.
+func (q question) windowOpen() *Answer {
+	switch {
+	case !q.outsideWindows(q.now):
+		return nil
+	case q.Moment == AfterHooks:
+		return q.end(runs.Failed, "the maintenance window closed while the hooks ran")
+	case !q.run.At.IsZero():
+		return q.end(runs.Expired, "its maintenance window closed before it could start")
+	}
+	return wait(Window, q.startsAt(), "")
+}
+
+func (q question) turnHasCome() *Answer {
+	if q.Queue.Free {
+		return nil
+	}
+	return wait(Turn, time.Time{}, "")
+}
+
+// noFailureBefore keeps a patch from starting after the backup that was planned before it has failed.
+func (q question) noFailureBefore() *Answer {
+	if !q.plannedDisruption() {
+		return nil
+	}
+	for _, other := range q.Queue.Ahead {
+		if how := failures[other.State]; how != "" && q.dueWith(other) && !other.Mistyped() {
+			return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) came before it and %s", other.ID, other.Brief(), how))
+		}
+	}
+	return nil
+}
+
+// failures has the words for each end that isn't known to be good, and that no person has chosen.
+var failures = map[runs.State]string{
+	runs.Failed: "failed", runs.Unconfirmed: "couldn't be confirmed", runs.Lost: "has an unknown outcome",
+	runs.Void: "didn't start", runs.Expired: "didn't start",
+}
+
+// plannedDisruption reports whether the run is to stop roles, or destroy data, at a time that somebody has chosen.
+func (q question) plannedDisruption() bool {
+	return !q.run.At.IsZero() && disrupts(q.run) && !q.Resumes
+}
+
+// dueWith reports whether another run was still open at this run's time.
+func (q question) dueWith(other runs.Run) bool {
+	return !other.State.Final() || !other.Ended.Before(q.run.At)
+}
+
+// announce says when a run that nothing stops is due. The windows may have changed since the request.
+func (q question) announce() *Answer {
+	switch at := q.startsAt(); {
+	case q.outsideWindows(q.run.At):
+		return q.timeInWindow()
+	case !at.After(q.now):
+		return nil
+	case at.Equal(q.run.At) || at.Equal(q.run.Slot):
+		return wait(Time, at, "")
+	default:
+		return wait(Window, at, "")
+	}
+}

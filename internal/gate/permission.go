@@ -1,0 +1,74 @@
+package gate
+
+import (
+	"fmt"
+	"time"
+
+	"alsbot/als"
+	"alsbot/runs"
+)
+
+func (q question) glassAllowed() *Answer {
+	if !q.run.Request.Has(als.FlagBreakGlass) || q.BreaksGlass {
+		return nil
+	}
+	return q.end(runs.Void, "`approval.break_glass` in alsbot's config doesn't have "+string(q.run.Effect))
+}
+
+// notFrozen lets the strictest freeze decide. A run that follows another one without a request belongs to that run.
+func (q question) notFrozen() *Answer {
+	if q.run.Effect == als.Read || q.run.Request.Dry || q.run.By == runs.System {
+		return nil
+	}
+	for _, f := range q.Freezes {
+		if !f.AllowsBackups || !q.Backup {
+			return q.end(runs.Void, f.Says)
+		}
+	}
+	return nil
+}
+
+func (q question) rightsHold() *Answer {
+	switch rights := q.Rights; {
+	case rights == nil:
+		return wait(Lookup, q.now, "")
+	case rights.Lost != "" && q.Moment == AfterHooks:
+		return q.end(runs.Failed, "someone's access changed while the hooks ran: "+rights.Lost)
+	case rights.Lost != "":
+		return q.end(runs.Void, rights.Lost)
+	case rights.Unknown != "" && q.Moment == AfterHooks:
+		return q.end(runs.Failed, "alsbot couldn't look up people's access again after the hooks: "+rights.Unknown)
+	case rights.Unknown != "":
+		return wait(Slack, time.Time{}, rights.Unknown)
+	}
+	return nil
+}
+
+// hasApprovals asks for as many approvals as the config asks for now, or asked for at the request if that was more.
+func (q question) hasApprovals() *Answer {
+	switch a := q.Approval; {
+	case q.Moment == Asking:
+		return wait(Approval, a.Expires, "")
+	case q.Moment == Queued && !q.NeedsApproval:
+		return nil
+	case len(a.Votes) < max(a.Quorum, q.Quorum, 1):
+		return wait(Approval, time.Time{}, "")
+	case q.Moment == Approved && (q.run.Digest == "" || a.Digest != q.run.Digest):
+		return q.end(runs.Void, "the approval is for another plan")
+	}
+	return nil
+}
+
+// WatchesForTwins reports whether a run ends if its twin begins first. One approval, or one broken glass, must not
+// repeat a restart that its people haven't seen.
+func WatchesForTwins(r runs.Run, p Policy) bool {
+	return disrupts(r) && !r.Request.Dry && (p.NeedsApproval || p.BreaksGlass)
+}
+
+func (q question) noTwinRan() *Answer {
+	if q.Twin == nil {
+		return nil
+	}
+	return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) by %s began at %s, after this was requested",
+		q.Twin.ID, q.Twin.Brief(), q.Twin.By.Name(), clock(q.Twin.Started)))
+}

@@ -1,0 +1,158 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"alsbot/als"
+	"alsbot/config"
+	"alsbot/internal/gate"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// The gate decides whether a run may start. This file gathers the facts for it, and decides nothing.
+
+// momentOf returns the moment that an open run's state stands for.
+func momentOf(r runs.Run, a runs.Approval) gate.Moment {
+	switch {
+	case r.State == runs.Planned:
+		return gate.Planning
+	case r.State == runs.Awaiting && a.State == runs.ApprovalChecking:
+		return gate.Approved
+	case r.State == runs.Awaiting:
+		return gate.Asking
+	case r.State == runs.Queued:
+		return gate.Queued
+	}
+	return gate.Started
+}
+
+// askGate asks the gate about a run, with the facts that are on record and those that were just found.
+func (p parts) askGate(tx store.Tx, r runs.Run, moment gate.Moment, found gate.Found) (gate.Answer, error) {
+	now := time.Now()
+	f := gate.Facts{Moment: moment, Policy: policy{p.cfg, p.all}.of(r), Found: found}
+	var errs [4]error
+	if r.State != runs.Planned {
+		f.Approval, _, errs[0] = runs.GetApproval(tx, r.ID)
+	}
+	startsAt := gate.StartsAt(r, now, f.Policy)
+	f.Freezes, errs[1] = p.freezesAt(tx, f.Cluster, startsAt)
+	if !r.Queued.IsZero() && r.State != runs.Running {
+		f.Queue, errs[2] = queueFacts(tx, r)
+	}
+	// The search for a twin reads the audit log since the request, so a run for later is spared it until it is due.
+	if open := r.State == runs.Awaiting || r.State == runs.Queued; open && gate.WatchesForTwins(r, f.Policy) &&
+		(moment != gate.Queued || !startsAt.After(now)) {
+		f.Twin, errs[3] = begunTwin(tx, r)
+	}
+	if err := errors.Join(errs[:]...); err != nil {
+		return gate.Answer{}, err
+	}
+	return gate.Decide(r, now, f), nil
+}
+
+// consultGate is askGate in a transaction of its own, which only reads.
+func (p parts) consultGate(ctx context.Context, r runs.Run, moment gate.Moment, found gate.Found) (ans gate.Answer, err error) {
+	err = p.st.View(ctx, func(tx store.Tx) error {
+		ans, err = p.askGate(tx, r, moment, found)
+		return err
+	})
+	return ans, err
+}
+
+// gateOfStep asks the gate whether step i of a running run may be sent.
+func (p parts) gateOfStep(r runs.Run, i int) gate.Answer {
+	if readOnly(r) {
+		return gate.Answer{Verdict: gate.Start}
+	}
+	return gate.Decide(r, time.Now(), gate.Facts{Moment: gate.Step, Policy: policy{p.cfg, p.all}.of(r), Step: i})
+}
+
+// forecast says when a run is due, and whether it will start then if nothing changes. The run need not be on record.
+func (p parts) forecast(tx store.Tx, r runs.Run) (gate.Answer, error) {
+	return p.askGate(tx, r, gate.Forecast, gate.Found{})
+}
+
+// of returns what the config and the catalogue say about a run.
+func (p policy) of(r runs.Run) gate.Policy {
+	op, _ := p.all.Find(r.Request.Operation)
+	out := gate.Policy{
+		NeedsApproval: p.needsApproval(r), Quorum: p.cfg.Approval.Quorum, BreaksGlass: p.breaksGlass(r),
+		Backup: als.BacksUp(r.Request) || p.producesBackup(r), Resumes: op.Resumes, NeedsBackup: op.Relies || r.Effect == als.Destroy,
+	}
+	out.Cluster, _ = p.cfg.Cluster(r.Request.Cluster)
+	if i := p.scheduleOf(r); i >= 0 {
+		s := p.cfg.Schedules[i]
+		out.CatchUp = s.CatchUp
+		if times, err := parseSlots(s.Cron, s.Timezone); err == nil { // The config has checked the line.
+			out.NextSlot = times.Next(latest(r.Slot, r.Asked))
+		}
+	}
+	return out
+}
+
+// scheduleOf returns the index in the config of the schedule that has requested a run; -1 if there is none.
+func (p policy) scheduleOf(r runs.Run) int {
+	if r.By.Source != runs.FromSchedule {
+		return -1
+	}
+	return slices.IndexFunc(p.cfg.Schedules, func(s config.Schedule) bool { return s.Name == r.By.ID })
+}
+
+// producesBackup reports whether a run is a procedure that produces a file. One that also restarts or destroys
+// does more than take a backup.
+func (p policy) producesBackup(r runs.Run) bool {
+	produces := func(s config.Step) bool { return s.Produces != "" }
+	return r.Effect == als.Change && slices.ContainsFunc(p.cfg.Procedures, func(one config.Procedure) bool {
+		return one.Name == r.Request.Operation && slices.ContainsFunc(one.Steps, produces)
+	})
+}
+
+// position returns what decides a run's order among those that are not in their queue yet.
+func (p parts) position(r runs.Run) gate.Position {
+	rules := policy{p.cfg, p.all}
+	return gate.PositionOf(r, rules.of(r), rules.scheduleOf(r))
+}
+
+// freezesAt returns the freezes of a cluster at a time, under all names that the config has for its core.
+func (p parts) freezesAt(tx store.Tx, c config.Cluster, at time.Time) (all []gate.Freeze, err error) {
+	for i := range p.cfg.Clusters {
+		same := &p.cfg.Clusters[i]
+		if same.Core != c.Core || same.Via != c.Via {
+			continue
+		}
+		freezes, err := report.FreezesAt(tx, p.cfg, *same, at)
+		if err != nil {
+			return nil, err
+		}
+		for _, f := range freezes {
+			all = append(all, gate.Freeze{Says: "@" + same.Name + " is " + f.String(), AllowsBackups: f.Backups})
+		}
+	}
+	return all, nil
+}
+
+// queueFacts says how a run stands in its queue.
+func queueFacts(tx store.Tx, r runs.Run) (q gate.Queue, err error) {
+	if q.Joined, err = runs.Enqueued(tx, &r); !q.Joined || err != nil {
+		return q, err
+	}
+	ids, err := runs.Queue(tx, runs.QueueOf(r.Request))
+	q.Behind = len(ids) - 1 - slices.Index(ids, r.ID)
+	var errs [3]error
+	if q.Free, errs[0] = runs.TryAcquire(tx, &r); q.Free {
+		q.MissedTurn, errs[1] = runs.MissedTurn(tx, &r)
+		q.LastChange, errs[2] = runs.LastChange(tx, r.Request.Cluster)
+	}
+	for _, id := range r.Ahead {
+		other, ok, unread := runs.Head(tx, id)
+		if err = errors.Join(err, unread); ok {
+			q.Ahead = append(q.Ahead, other)
+		}
+	}
+	return q, errors.Join(err, errors.Join(errs[:]...))
+}

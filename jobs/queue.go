@@ -1,0 +1,168 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"alsbot/internal/gate"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// create puts a new run on record. A change that is due joins its queue at once, and keeps that place while it is planned.
+func (p parts) create(tx store.Tx, r *runs.Run) error {
+	if !readOnly(*r) && gate.HoldsPlace(*r, time.Now(), policy{p.cfg, p.all}.of(*r)) {
+		if err := p.join(tx, r); err != nil {
+			return err
+		}
+	}
+	return runs.Create(tx, r)
+}
+
+// enqueue makes a run queued. It joins its cluster's queue when it is due, and holds up nobody before.
+func (p parts) enqueue(tx store.Tx, r *runs.Run) error {
+	r.State = runs.Queued
+	r.Unstall()
+	if (policy{p.cfg, p.all}).opensIn(*r) > 0 {
+		return errors.Join(leaveQueue(tx, r), TellOwners(p.cfg)(tx, r))
+	}
+	return p.join(tx, r)
+}
+
+// leaveQueue has a queued run wait outside its queue. Its plan will be made again before it starts.
+func leaveQueue(tx store.Tx, r *runs.Run) error {
+	err := runs.Dequeue(tx, r)
+	r.Queued, r.Waited, r.Ahead = time.Now().UTC().Round(0), true, nil
+	return err
+}
+
+// join puts a run that is due into its queue, unless it is there. The runs that have waited for their time or their
+// window and are due too join with it, all in the gate's order: which driver wakes first decides nothing.
+func (p parts) join(tx store.Tx, r *runs.Run) error {
+	if in, err := runs.Enqueued(tx, r); in || err != nil {
+		return err
+	}
+	due, err := p.dueBeside(tx, *r)
+	if err != nil {
+		return err
+	}
+	due = append(due, r)
+	positions := map[string]gate.Position{}
+	for _, one := range due {
+		positions[one.ID] = p.position(*one)
+	}
+	slices.SortFunc(due, func(a, b *runs.Run) int { return gate.Compare(positions[a.ID], positions[b.ID]) })
+	for _, one := range due {
+		if one != r {
+			err = errors.Join(err, runs.EnqueueStored(tx, one))
+			continue
+		}
+		// After a stop of alsbot, other schedules may still have times to catch up on that come before the later runs.
+		if err = errors.Join(err, runs.Enqueue(tx, r)); r.State == runs.Planned && !r.Slot.IsZero() {
+			break
+		}
+	}
+	return err
+}
+
+// dueBeside returns the other runs of a run's cluster that are due and have yet to join their queue.
+func (p parts) dueBeside(tx store.Tx, r runs.Run) (due []*runs.Run, err error) {
+	own, _ := p.cfg.Cluster(r.Request.Cluster)
+	rules := policy{p.cfg, p.all}
+	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(other runs.Run) error {
+		c, _ := p.cfg.Cluster(other.Request.Cluster)
+		if other.ID == r.ID || addressOf(c) != addressOf(own) || !gate.IsDue(other, time.Now(), rules.of(other)) {
+			return nil
+		}
+		in, err := runs.Enqueued(tx, &other)
+		if !in {
+			due = append(due, &other)
+		}
+		return err
+	})
+	return due, err
+}
+
+// Waiting says in words what a queued run waits for; "" if it is not queued.
+func (q *turns) Waiting(ctx context.Context, id string) (says string, err error) {
+	r, _, err := q.ledger.Load(ctx, id)
+	if err != nil || r.State != runs.Queued {
+		return "", err
+	}
+	err = q.st.View(ctx, func(tx store.Tx) error {
+		says, err = q.waiting(tx, r)
+		return err
+	})
+	return says, err
+}
+
+func (q *turns) waiting(tx store.Tx, r runs.Run) (string, error) {
+	switch ans, err := q.forecast(tx, r); {
+	case err != nil:
+		return "", err
+	case ans.Rule == gate.SameName:
+		c, _ := q.cfg.Cluster(r.Request.Cluster)
+		return "waiting: " + WhatStays(r.Request.Cluster, c.Name), nil
+	case ans.Rule == gate.NotFrozen:
+		return "won't start while " + ans.Why, nil
+	case ans.Ends():
+		return "won't start: " + ans.Why, nil
+	case ans.For == gate.Time:
+		return "starts" + q.policy.startWords(r) + ", if the cluster is still as planned", nil
+	case ans.For == gate.Window:
+		return "waiting for its window, which opens at " + opening(ans.Until), nil
+	}
+	return placeInWords(tx, r)
+}
+
+// placeInWords says what stands before a run in its queue.
+func placeInWords(tx store.Tx, r runs.Run) (string, error) {
+	name := runs.QueueOf(r.Request)
+	lost, err := runs.LostRuns(tx, name) // They block the queue wherever they stand: the clock may have been set back.
+	if len(lost) > 0 {
+		return "the " + blocked(r.Request.Cluster, lost[0]), err
+	}
+	ids, unread := runs.Queue(tx, name)
+	i := slices.Index(ids, r.ID)
+	if err = errors.Join(err, unread); i <= 0 || err != nil {
+		return "next in the queue", err
+	}
+	first, _, err := runs.Head(tx, ids[0])
+	says := fmt.Sprintf("number %d in the @%s queue, behind run %s (%s)", i, r.Request.Cluster, ids[0], first.Brief())
+	if first.State == runs.Running && !first.Unheard.IsZero() {
+		says += fmt.Sprintf(". No contact with its node since %s: to see what you can do, type `run %s`",
+			first.Unheard.UTC().Format(slotTime), ids[0])
+	}
+	return says, err
+}
+
+// blocked says that a lost run keeps others from their turn.
+func blocked(cluster, lost string) string {
+	return fmt.Sprintf("@%s queue is blocked: the outcome of run %s is unknown. Check the cluster, then type `acknowledge %s`",
+		cluster, lost, lost)
+}
+
+// opening renders when a window opens.
+func opening(at time.Time) string { return at.UTC().Format("Mon " + slotTime) }
+
+// queued lists the runs in a queue. It logs an error and returns none.
+func (p parts) queued(ctx context.Context, name string) (ids []string) {
+	err := p.st.View(ctx, func(tx store.Tx) (err error) {
+		ids, err = runs.Queue(tx, name)
+		return err
+	})
+	if err != nil && ctx.Err() == nil {
+		p.log.Error("reading a queue", "queue", name, "error", err)
+	}
+	return ids
+}
+
+// wakeQueue has the runs of a queue ask the gate again, after one has left it.
+func (p parts) wakeQueue(ctx context.Context, name string) {
+	for _, id := range p.queued(ctx, name) {
+		p.kick(id)
+	}
+}
