@@ -9,8 +9,8 @@ import (
 // Noise is what the nodes print between the lines of an answer and what says
 // nothing about the cluster. Only this file decides what is noise.
 
-// progress matches kato's log lines, headings and progress.
-var progress = regexp.MustCompile(`(?i)^\[(info|debug)\] |^-{2,}> |^(\S+: )?[a-z]+ing( \S+)*\.\.\.$|^\S.*\.\.\.\s+(ok|done)$`)
+// progress matches kato's log lines, headings and progress. With a ^ in each alternative, regexp would try all of them at every character.
+var progress = regexp.MustCompile(`(?i)^(?:\[(info|debug)\] |-{2,}> |(\S+: )?[a-z]+ing( \S+)*\.\.\.$|\S.*\.\.\.\s+(ok|done)$)`)
 
 // alarming matches words with which they tell bad news. They are not noise then.
 var alarming = regexp.MustCompile(`(?i)fail|error|fatal|abort|cannot|can't|could ?n[o']t|unable|unreach|` +

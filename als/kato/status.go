@@ -132,8 +132,9 @@ func (s Status) DeniedBy(text []byte) bool {
 		}
 	}
 	return slices.ContainsFunc(Lines(text), func(line string) bool {
-		return alarming.MatchString(line) && !strings.Contains(line, "not configured") && Complaint([]byte(line)) == "" &&
-			slices.ContainsFunc(wordsOf(line), func(word string) bool { return len(s.Nodes(word)) > 0 })
+		return !strings.Contains(line, "not configured") &&
+			slices.ContainsFunc(wordsOf(line), func(word string) bool { return len(s.Nodes(word)) > 0 }) &&
+			alarming.MatchString(line) && Complaint([]byte(line)) == ""
 	})
 }
 

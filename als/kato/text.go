@@ -127,4 +127,9 @@ var sequences = regexp.MustCompile(`\x1b(\[[0-?]*[ -/]*[@-~]|\][^\n\a\x1b]*(\a|\
 // StripANSI drops complete control sequences (CSI, OSC and the short ones) that
 // end on the same line. It leaves the escape character of incomplete ones, so
 // that none can swallow the text after it.
-func StripANSI(s string) string { return sequences.ReplaceAllString(s, "") }
+func StripANSI(s string) string {
+	if !strings.Contains(s, "\x1b") {
+		return s
+	}
+	return sequences.ReplaceAllString(s, "")
+}
