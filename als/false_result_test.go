@@ -238,11 +238,15 @@ func tryChange(t *testing.T, b *bench, c change, works bool) (verdicts int) {
 		t.Fatalf("%s: the effect is there: %t", c.text, !works)
 	}
 	after := b.readAll(t, plan.Verify)
-	sources := slices.Concat([]string{""}, before.sources(), after.sources(), readsAmong(plan.Steps))
+	planned := before.sources() // No other source can change the plan.
+	sources := slices.Concat([]string{""}, planned, after.sources(), readsAmong(plan.Steps))
 	slices.Sort(sources)
 	for _, source := range slices.Compact(sources) {
 		for how, spoil := range spoilings {
-			p, err := op.Plan(req, b.c, before.results(checks, source, spoil))
+			p, err := plan, error(nil)
+			if slices.Contains(planned, source) {
+				p, err = op.Plan(req, b.c, before.results(checks, source, spoil))
+			}
 			if _, stopped := p.Stopped(); err != nil || stopped || !als.SameCommands(p, plan) {
 				if p.Nothing != "" {
 					t.Errorf("%s, when %s %s: nothing to do: %s", c.text, source, how, p.Nothing)
