@@ -67,7 +67,8 @@ func TestGivingUpOnANodeThatIsGone(t *testing.T) {
 
 		// Not in the first minutes: most nodes come back.
 		next := c.shows("maintenance on", "number 1 in the @prod queue")
-		c.answers(scene.Dan, "run "+next, `now +number 1 in the @prod queue, behind run `+first+`.*next +to cancel it, type .cancel [0-9a-z]{10}.`)
+		c.answers(scene.Dan, "run "+next,
+			`now +number 1 in the @prod queue, behind run `+first+`.*next +to cancel it, type .cancel [0-9a-z]{10}.`)
 		c.answers(scene.Ann, "acknowledge "+first, `alsbot keeps trying; you can give up on the run from [0-9]+:[0-9]+ UTC`)
 
 		c.away(time.Hour)

@@ -73,7 +73,8 @@ func (c talk) pruneByHand(one string) (two string) {
 	c.away(2 * day)
 	two = c.succeeds("export cluster")
 	c.Reload(keeping(1))
-	c.shows("plan backups prune", "removes "+one+".*verified, of .*in all.*1 archive.*stays: the last verified, daily.*stays: someone named it")
+	c.shows("plan backups prune",
+		"removes "+one+".*verified, of .*in all.*1 archive.*stays: the last verified, daily.*stays: someone named it")
 	c.answers(scene.Dan, "backups prune", "You need operator access")
 
 	// alsbot stops in the middle of it, and goes on.

@@ -65,7 +65,8 @@ func reads(c *caller) {
 }
 
 func onceForEachID(c *caller) {
-	count := executor.Command{ID: "count", Argv: []string{"sh", "-c", `read -r line; echo "$line" >>lines; cat lines; exit 4`}, Input: "secret"}
+	const script = `read -r line; echo "$line" >>lines; cat lines; exit 4`
+	count := executor.Command{ID: "count", Argv: []string{"sh", "-c", script}, Input: "secret"}
 	c.run(count, nil)
 	c.run(count, nil)
 	c.run(executor.Command{ID: "count", Argv: count.Argv, Offset: 3, Started: true}, nil)

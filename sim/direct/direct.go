@@ -223,7 +223,7 @@ func (c *Cluster) Feed(ctx context.Context, t executor.Target, argv []string, in
 	c.mu.Unlock()
 	var status int
 	if ctx.Err() == nil {
-		status = c.Do(reading, cmd)
+		status = c.read(reading, cmd)
 	}
 	switch {
 	case ctx.Err() != nil:

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/als"
+	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/upkeep/enginetest"
 )
@@ -53,5 +55,31 @@ func TestACommandOutlivesAlsbotAndAnOutage(t *testing.T) {
 			t.Errorf("it took %s", r.Ended.Sub(began))
 		}
 		h.Called(1, "patch", "install")
+	})
+}
+
+// What is remembered of a script's output saves its processes, and never hides a change.
+func TestRememberedOutputFollowsTheCluster(t *testing.T) {
+	t.Parallel()
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		core, err := jobs.Target(h.Config.Clusters[0], nil, als.Core)
+		must(t, err)
+		processes := func() string {
+			var out strings.Builder
+			_, err := h.Direct.Exec(t.Context(), core, []string{"sh", "-c", "ps axeww", "alsbot-processes"}, &out)
+			must(t, err)
+			return out.String()
+		}
+		before := processes()
+		calls, err := h.Cluster.Did("ps", "axeww")
+		must(t, err)
+		again := processes()
+		if now, _ := h.Cluster.Did("ps", "axeww"); again != before || len(now) != len(calls) {
+			t.Errorf("ps ran %d more times, and says:\n%s", len(now)-len(calls), again)
+		}
+		h.Until(carryOut(h, "restart router"), runs.Succeeded)
+		if processes() == before {
+			t.Errorf("after a restart, the processes are the same:\n%s", before)
+		}
 	})
 }

@@ -1,7 +1,9 @@
 package node
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"io"
 	"maps"
 	"os"
@@ -27,7 +29,7 @@ type Command struct {
 func (c *Cluster) Do(ctx context.Context, cmd Command) int {
 	root := c.disk.path(cmd.Node)
 	s := setting{ctx: ctx, stdin: cmd.Stdin, stdout: cmd.Out, stderr: cmd.Out, dir: userHome(root, cmd.User), env: loginEnv(root, cmd.User),
-		takes: cmd.Takes, pid: c.called.newPID(), katos: c.called.on}
+		takes: cmd.Takes, pid: c.called.newPID(), look: c.called.look, katos: c.called.on}
 	name, args := cmd.Argv[0], cmd.Argv[1:]
 	return statusOf(func() int {
 		if isKato(root, cmd.User, name) {
@@ -82,6 +84,22 @@ type called struct {
 	count int
 	katos map[string]map[int]string // see setting.katos
 	told  int64                     // the time in clockFile
+	text  []byte                    // of the state file, when it was last read
+	state *State                    // what text says
+}
+
+// look returns the state, and decodes it only if it has changed: that is most of what a reading kato costs.
+func (c *called) look(d disk) (*State, error) {
+	text, err := os.ReadFile(d.path("state.json")) // The file is replaced whole, so this needs no lock.
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if err == nil && !bytes.Equal(text, c.text) {
+		s := new(State)
+		if err = json.Unmarshal(text, s); err == nil {
+			c.text, c.state = text, s
+		}
+	}
+	return c.state, err
 }
 
 // newPID returns a number above those of Linux, so that a signal to it reaches nobody.

@@ -74,7 +74,7 @@ func runKato(in setting, root string, argv []string) int {
 		k.complain("%s\n", err)
 		return 255
 	}
-	s, err := k.disk.read()
+	s, err := k.look(k.disk)
 	if err != nil {
 		k.complain("%s\n", err)
 		return 255
@@ -123,6 +123,12 @@ func (k *kato) dispatch() int {
 		return status
 	}
 	k.dry = k.faults.is("pretend")
+	if cmd.admin || k.dry { // It may change k.s in place, so it needs its own.
+		var err error
+		if k.s, err = k.disk.read(); err != nil {
+			return k.fail("%s", err)
+		}
+	}
 	release, refused := k.enter()
 	if refused != "" {
 		return k.fail("%s", refused)

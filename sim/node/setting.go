@@ -21,13 +21,14 @@ type setting struct {
 	env            []string
 	pid            int
 	takes          time.Duration                    // how long kato works before it does anything
+	look           func(disk) (*State, error)       // reads the state, which other commands may share
 	katos          func(root string) map[int]string // the arguments of each kato that runs on a node, by process ID
 }
 
 // ownSetting is the setting of a command that has this process to itself.
 func ownSetting() setting {
 	return setting{ctx: context.Background(), stdin: os.Stdin, stdout: os.Stdout, stderr: os.Stderr, env: os.Environ(), pid: os.Getpid(),
-		katos: katoProcesses}
+		look: disk.read, katos: katoProcesses}
 }
 
 // exited is the panic with which a command ends at once, with this status.

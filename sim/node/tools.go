@@ -41,7 +41,7 @@ func tools() map[string]func(*tool) int {
 
 func runTool(in setting, name, root string, args []string) int {
 	t := &tool{setting: in, disk: disk{filepath.Dir(root)}, root: root, node: filepath.Base(root), name: name, args: args}
-	s, err := t.disk.read()
+	s, err := t.look(t.disk)
 	if err != nil {
 		return t.fail(255, "%s", err)
 	}
