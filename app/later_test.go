@@ -24,15 +24,21 @@ func TestARunForLaterHoldsUpNothingAndOutlivesAlsbot(t *testing.T) {
 	})
 }
 
-func TestARunForLaterDoesNotStartWithAnotherPlanOrLongAfterItsTime(t *testing.T) {
+func TestARunForLaterDoesNotStartWithAnotherPlan(t *testing.T) {
 	converse(t, bubble.Config{}, func(c talk) {
-		c.about(c.approved(`patch install --at "in 8h"`), "Starts on", scene.Prod)
-		late := c.shows(`maintenance on --at "in 1h"`, "Starts on")
+		c.about(c.approved(`patch install --at "in 1h"`), "Starts on", scene.Prod)
 		c.must(c.Nodes.Publish(node.Patch{Name: "late-fix", Severity: "required", Roles: []string{"router"}}))
-		c.away(8 * time.Hour)
+		c.away(time.Hour)
 		c.about("", `patch install --at .* didn.t start: a new patch has appeared: late-fix.*@leads @ann`, scene.Approve)
-		c.about("", `maintenance on --at .* didn.t start: it was due`, scene.Approve)
 		c.katoRan(0, "patch", "install")
+	})
+}
+
+func TestARunForLaterDoesNotStartLongAfterItsTime(t *testing.T) {
+	converse(t, bubble.Config{}, func(c talk) {
+		late := c.shows(`maintenance on --at "in 1h"`, "Starts on")
+		c.away(8 * time.Hour)
+		c.about("", `maintenance on --at .* didn.t start: it was due`, scene.Approve)
 		c.answers(scene.Ann, "retry "+late, "was meant for .*To start it now")
 	})
 }
