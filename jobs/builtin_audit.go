@@ -110,17 +110,13 @@ func (c call) auditScope(ctx context.Context) (auditScope, error) {
 	if only := c.req.Cluster; only != "" {
 		return auditScope{operates: map[string]bool{only: true}}, c.rights.requireRole(ctx, c.By, Operator, only)
 	}
-	s := auditScope{operates: map[string]bool{}, all: true}
-	rctx, cancel := context.WithTimeout(ctx, lookup)
-	defer cancel()
-	for _, cl := range c.cfg.Clusters {
-		ok, err := c.rights.may(rctx, c.By, Operator, cl.Name, Cached)
-		if err != nil {
-			return s, c.rights.unknown(c.By, err)
-		}
-		if s.all = s.all && ok; ok {
-			s.operates[cl.Name] = true
-		}
+	operated, err := c.rights.having(ctx, c.By, Operator)
+	if err != nil {
+		return auditScope{}, err
+	}
+	s := auditScope{operates: map[string]bool{}, all: len(operated) == len(c.cfg.Clusters)}
+	for _, cl := range operated {
+		s.operates[cl.Name] = true
 	}
 	if len(s.operates) == 0 && len(c.cfg.Clusters) > 0 {
 		return s, lacks(Operator, "")

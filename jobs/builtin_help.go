@@ -90,15 +90,16 @@ func (c call) whoami(ctx context.Context) (Answer, error) {
 	}
 	n := 0
 	t := newTable("CLUSTER", "VIEWER", "OPERATOR", "APPROVER")
-	for _, cluster := range c.cfg.Clusters {
+	roles := []Role{Viewer, Operator, Approver}
+	rulings := c.rights.judge(ctx, c.By, Cached, c.rights.onEachCluster(roles...)...)
+	for i, cluster := range c.cfg.Clusters {
 		row, some := []string{"@" + cluster.Name}, false
-		for _, role := range []Role{Viewer, Operator, Approver} {
-			ok, err := c.rights.may(ctx, c.By, role, cluster.Name, Cached)
+		for _, v := range rulings[i*len(roles):][:len(roles)] {
 			word := "no"
 			switch {
-			case err != nil:
+			case v.err != nil:
 				word = "unknown (Slack didn't answer)"
-			case ok:
+			case v.no == nil:
 				word = "yes"
 			}
 			row, some = append(row, word), some || word != "no"

@@ -2,11 +2,9 @@ package jobs
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"time"
 
 	"alsbot/als"
@@ -25,8 +23,8 @@ const (
 	Approver Role = "approver"
 )
 
-// lookup is how long rights may take to look up before an answer: people
-// (and Slack) wait for it.
+// lookup is how long one round of look-ups may take before an answer: people (and Slack) wait for it. A command takes up to
+// four rounds: the name, who may see the cluster, who may operate it, and who may request the procedure.
 const lookup = 700 * time.Millisecond
 
 // rights decides who may do what, from the config and the directory.
@@ -46,34 +44,75 @@ type rights struct {
 // do the runs that follow others. In Slack only full members of the workspace
 // count, however the config names them.
 func (rs *rights) deny(ctx context.Context, p runs.Principal, role Role, cluster string, f Freshness) (*als.Refusal, error) {
-	no := lacks(role, cluster)
+	v := rs.judge(ctx, p, f, grant{role, cluster})[0]
+	return v.no, v.err
+}
+
+// grant is a role on a cluster.
+type grant struct {
+	role    Role
+	cluster string
+}
+
+// ruling is what deny returns for one grant.
+type ruling struct {
+	no  *als.Refusal
+	err error
+}
+
+// judge is deny for several grants, in the time that one takes.
+func (rs *rights) judge(ctx context.Context, p runs.Principal, f Freshness, grants ...grant) []ruling {
+	rulings := make([]ruling, len(grants))
 	if p.Source == runs.FromLocal || p.Source == runs.FromSchedule || p == runs.System {
-		if role == Approver {
-			return no, nil
+		for i, g := range grants {
+			if g.role == Approver {
+				rulings[i].no = lacks(g.role, g.cluster)
+			}
 		}
-		return nil, nil
+		return rulings
 	}
-	acc := rs.access(cluster)
-	lists := [][]string{acc.Approver}
-	switch role {
+	lists := make([][]string, len(grants))
+	for i, g := range grants {
+		lists[i] = rs.holders(g)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	q := inquire(ctx, rs.dir, p.ID, f, lists...)
+	for i, g := range grants {
+		if listed, err := q.listed(lists[i]); err != nil {
+			rulings[i].err = err
+		} else if !listed {
+			rulings[i].no = lacks(g.role, g.cluster)
+		} else if who, err := q.person(); err != nil {
+			rulings[i].err = err
+		} else {
+			rulings[i].no = who.Standing.refusal()
+		}
+	}
+	return rulings
+}
+
+// holders returns the IDs of the users and groups to which the config gives a grant.
+func (rs *rights) holders(g grant) []string {
+	acc := rs.access(g.cluster)
+	switch g.role {
 	case Operator:
-		lists = [][]string{acc.Operator}
+		return acc.Operator
 	case Viewer:
-		lists = [][]string{acc.Viewer, acc.Operator, acc.Approver}
+		return slices.Concat(acc.Viewer, acc.Operator, acc.Approver)
 	case Approver:
 	}
-	listed, err := rs.listed(ctx, p.ID, slices.Concat(lists...), f)
-	switch {
-	case err != nil:
-		return nil, err
-	case !listed:
-		return no, nil
+	return acc.Approver
+}
+
+// onEachCluster returns the roles on every cluster of the config, cluster by cluster.
+func (rs *rights) onEachCluster(roles ...Role) (grants []grant) {
+	for _, c := range rs.cfg.Clusters {
+		for _, role := range roles {
+			grants = append(grants, grant{role, c.Name})
+		}
 	}
-	who, err := rs.dir.Person(ctx, p.ID, f)
-	if err != nil {
-		return nil, fmt.Errorf("looking up who %s is: %w", p.ID, err)
-	}
-	return who.Standing.refusal(), nil
+	return grants
 }
 
 // lacks refuses a person who does not have a role.
@@ -145,25 +184,6 @@ func (rs *rights) access(cluster string) config.Access {
 	return general
 }
 
-// listed reports whether a user is among the IDs, by name or by group. It looks
-// groups up only when nothing cheaper decides.
-func (rs *rights) listed(ctx context.Context, user string, ids []string, f Freshness) (listed bool, trouble error) {
-	if user == "" || slices.Contains(ids, user) || slices.Contains(ids, "*") {
-		return user != "", nil
-	}
-	for _, id := range ids {
-		if !strings.HasPrefix(id, "S") {
-			continue
-		}
-		users, err := rs.dir.Members(ctx, id, f)
-		if slices.Contains(users, user) {
-			return true, nil
-		}
-		trouble = errors.Join(trouble, err)
-	}
-	return false, trouble
-}
-
 // authorize refuses, in words, a request that its author may not make, or that
 // lacks the reason which policy asks for.
 func (rs *rights) authorize(ctx context.Context, by runs.Principal, op als.Operation, req als.Request) error {
@@ -206,7 +226,7 @@ func (rs *rights) invited(ctx context.Context, by runs.Principal, op als.Operati
 	ctx, cancel := context.WithTimeout(ctx, lookup)
 	defer cancel()
 	id, _ := rs.inSlack(by)
-	return rs.listed(ctx, id, op.Who, f)
+	return inquire(ctx, rs.dir, id, f, op.Who).listed(op.Who)
 }
 
 // inSlack returns the user ID in Slack of a person who asks.
@@ -271,20 +291,24 @@ func (rs *rights) where(ctx context.Context, by runs.Principal, role Role, only 
 	if c, ok := rs.cfg.Cluster(only); ok {
 		return clusters{c}, rs.requireRole(ctx, by, role, only)
 	}
-	ctx, cancel := context.WithTimeout(ctx, lookup)
-	defer cancel()
-	var seen clusters
-	for _, c := range rs.cfg.Clusters {
-		ok, err := rs.may(ctx, by, role, c.Name, Cached)
-		if err != nil {
-			return nil, rs.unknown(by, err)
-		}
-		if ok {
-			seen = append(seen, c)
-		}
-	}
-	if len(seen) == 0 {
+	seen, err := rs.having(ctx, by, role)
+	if err == nil && len(seen) == 0 {
 		return nil, rs.requireRole(ctx, by, role, "")
 	}
-	return seen, nil
+	return seen, err
+}
+
+// having lists the clusters on which a person has a role. It refuses a person whose rights cannot be looked up.
+func (rs *rights) having(ctx context.Context, by runs.Principal, role Role) (on clusters, err error) {
+	ctx, cancel := context.WithTimeout(ctx, lookup)
+	defer cancel()
+	for i, v := range rs.judge(ctx, by, Cached, rs.onEachCluster(role)...) {
+		if v.err != nil {
+			return nil, rs.unknown(by, v.err)
+		}
+		if v.no == nil {
+			on = append(on, rs.cfg.Clusters[i])
+		}
+	}
+	return on, nil
 }

@@ -54,6 +54,8 @@ type Options struct {
 	Now    time.Time // after the year 1999; the default is Monday
 	Config Config
 	Nodes  node.Options // without Dir
+	// SlackDelay is how long Slack takes for each answer to alsbot.
+	SlackDelay time.Duration
 	// Between, if set, returns what alsbot calls instead of the nodes. A test can watch the commands with it.
 	Between func(nodes executor.Runner) executor.Runner
 }
@@ -96,10 +98,24 @@ func Test(t *testing.T, o Options, test func(*testing.T, *Bubble)) {
 		}
 		b.Slack = workspace.New(scene.Cast(scene.Options{Mode: "http"}))
 		b.toSlack = b.Slack.StartInProcess(http.HandlerFunc(b.deliver))
+		if o.SlackDelay > 0 {
+			b.toSlack = farAway{b.toSlack, o.SlackDelay}
+		}
 		defer b.close()
 		b.Start()
 		test(t, b)
 	})
+}
+
+// farAway delays every request.
+type farAway struct {
+	next  http.RoundTripper
+	delay time.Duration
+}
+
+func (f farAway) RoundTrip(r *http.Request) (*http.Response, error) {
+	time.Sleep(f.delay)
+	return f.next.RoundTrip(r)
 }
 
 // fastDir returns a directory for the store. It is in memory where the system offers that, because the store syncs every commit.
