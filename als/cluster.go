@@ -69,6 +69,8 @@ type Cluster struct {
 	// planned again.
 	Run   string    `json:"run"`
 	Asked time.Time `json:"asked"`
+	// Starts is when the run starts, as far as that is known when it is planned; zero stands for Asked. Archives are named by it.
+	Starts time.Time `json:"starts,omitzero"`
 	// Scheduled is true if a schedule requested the run.
 	Scheduled bool `json:"scheduled,omitempty"`
 	// Now is when it is planned, which may be days later; zero stands for Asked.

@@ -3,7 +3,6 @@ package als
 import (
 	"cmp"
 	_ "embed"
-	"fmt"
 	"path"
 	"strings"
 	"time"
@@ -67,7 +66,7 @@ const exportDetail = "kato writes the archive to a private directory next to FIL
 	"Any other file there is kept next to it, with -before- and the run's ID in its name. " +
 	"Retention applies to it if you or a schedule exported it.\n" +
 	"alsbot refuses to export if the directory's filesystem was mounted at the last export there and isn't now.\n" +
-	"Without FILE, the archive goes to the cluster's backup directory or, without one, the login user's home, with the time in its name.\n" +
+	"Without FILE, the archive goes to the cluster's backup directory or, without one, the login user's home, with its start time in its name.\n" +
 	"It doesn't include external databases, applications' database settings from staging, or DEAs."
 
 var opExportCluster = exportOp("export cluster", "export the whole cluster to an archive, and read it back", nil).withAlias("backup")
@@ -206,7 +205,7 @@ func planExport(r Request, c Cluster, rs Results) (Plan, error) {
 	if r.Arg(0) == "" && seen["target"] == "file" {
 		// Another export began in the same second. An archive may replace another
 		// one only if a person named the file.
-		base, seen["target"] = fmt.Sprintf("helion-export-%s-%s-%s.tgz", c.Name, c.Run, c.Asked.UTC().Format(exportTime)), "absent"
+		base, seen["target"] = archiveName(c, true), "absent"
 	}
 	x := destinationOf(c, c.at(exportNode(r, c)), base, temp, seen)
 	if of := otherBackup(r, c, x.node, x.target, x.mount); of != "" && seen["target"] == "file" {

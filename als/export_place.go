@@ -14,12 +14,10 @@ import (
 
 // Where archives go: what stands there, whether it may, and how much room there is.
 
-const exportTime = "20060102T150405Z"
-
 // exportNames returns the directory ("" is the login user's home) and the base
 // names of the target and of the private directory.
 func exportNames(r Request, c Cluster) (dir, base, temp string, err error) {
-	base = fmt.Sprintf("helion-export-%s-%s.tgz", c.Name, c.Asked.UTC().Format(exportTime))
+	base = archiveName(c, false)
 	dir = c.BackupDir
 	if file := r.Arg(0); file != "" {
 		dir, base = path.Split(file)

@@ -9,8 +9,8 @@ import (
 // Differences says in words, each a clause, what an approver of the shown plan
 // would have to know of the present one: what it does otherwise, where and as
 // whom, and which findings are new or worse. Better findings, and volatile ones
-// that don't stop, are no difference. Without any, the approval holds for the
-// present plan.
+// that don't stop, are no difference, nor is the time in an archive's name. Without
+// any, the approval holds for the present plan.
 //
 // A newer version of alsbot may find and say more, which is no difference either:
 // what counts is what runs where, and the facts that both know.
@@ -21,6 +21,7 @@ func Differences(shown, now Plan) []string {
 	if now.Nothing != "" {
 		return []string{now.Nothing}
 	}
+	shown = shown.withArchiveNameOf(now)
 	was, is, updated := shown.Facts, now.Facts, shown.Version != now.Version
 	if updated {
 		was, is = knownTo(is, was), knownTo(was, is)

@@ -26,7 +26,7 @@ var runsCommand = builtin{reply: call.listRuns, effect: als.Read, op: als.Operat
 		OneOf: RunStates}},
 	Flags: []als.Flag{
 		{Name: "by", Label: "Requested by", Kind: als.KindPerson, Help: "a person, `me`, `schedules`, or the name of one"},
-		{Name: "since", Kind: als.KindTime, Help: `requested since then: "yesterday", "Monday", "2h"`},
+		{Name: "since", Kind: als.KindTime, Help: `requested, running or ended since then: "yesterday", "Monday", "2h"`},
 	},
 }}
 
@@ -48,12 +48,10 @@ func (e *Engine) FindRuns(ctx context.Context, by runs.Principal, req als.Reques
 	if _, err := als.Parse(als.Command(als.Request{Operation: req.Operation, Args: req.Args}), Operations); err != nil {
 		return RunList{}, err
 	}
-	return call{e.builtins, Ask{By: by}, req}.findRuns(ctx, runs.Latest, func(string) bool { return true }, n, math.MaxInt)
+	return call{e.builtins, Ask{By: by}, req}.findRuns(ctx, runs.Get, func(string) bool { return true }, n, math.MaxInt)
 }
 
-func (c call) findRuns(ctx context.Context, latest func(store.Tx, string, func(runs.Run) bool) error, shows func(cluster string) bool,
-	n, most int,
-) (found RunList, err error) {
+func (c call) findRuns(ctx context.Context, read runs.Reader, shows func(cluster string) bool, n, most int) (found RunList, err error) {
 	if c.req.Flag("since") != "" {
 		in, named := c.cfg.Cluster(c.req.Cluster)
 		if !named && len(c.cfg.Clusters) > 0 {
@@ -64,10 +62,7 @@ func (c call) findRuns(ctx context.Context, latest func(store.Tx, string, func(r
 		}
 	}
 	err = c.st.View(ctx, func(tx store.Tx) error {
-		return latest(tx, c.req.Cluster, func(r runs.Run) bool {
-			if r.Asked.Before(found.Since) {
-				return false
-			}
+		return runs.LatestSince(tx, c.req.Cluster, found.Since, read, func(r runs.Run) bool {
 			if shows(r.Request.Cluster) && inState(r, c.req.Arg(0)) && c.requestedBy(r.By) {
 				found.Runs = append(found.Runs, r)
 			} else if most--; most == 0 {
@@ -106,7 +101,7 @@ func (c call) listRuns(ctx context.Context) (Answer, error) {
 		return Answer{}, err
 	}
 	shows := func(cluster string) bool { return c.rights.shows(seen, cluster) }
-	found, err := c.findRuns(ctx, runs.LatestHeads, shows, listed, searchedMost)
+	found, err := c.findRuns(ctx, runs.Head, shows, listed, searchedMost)
 	if err != nil {
 		return Answer{}, err
 	}

@@ -26,7 +26,7 @@ func (p *planner) clusterOf(ctx context.Context, op als.Operation, r runs.Run) (
 	}
 	cluster = als.Cluster{
 		Name: c.Name, Host: coreHost(c), Kato: c.Kato, BackupDir: c.Backup.Directory, Config: p.cfg.Path, Run: r.ID, Asked: r.Asked,
-		Now:        time.Now().UTC().Round(0),
+		Now: time.Now().UTC().Round(0), Starts: expectedStart(r),
 		Generation: configured(c), Keep: backups.Keep(c.Backup.Keep), MaxAge: c.Backup.MaxAge, MaxSize: int64(c.Backup.MaxSize),
 		Scratch: isScratch(p.cfg, c.Name), Scheduled: r.By.Source == runs.FromSchedule, Zone: c.Zone, Band: c.Backup.Band,
 	}
@@ -68,6 +68,22 @@ func (p *planner) clusterOf(ctx context.Context, op als.Operation, r runs.Run) (
 	}
 	cluster.Busy, err = p.holder(ctx, r)
 	return cluster, err
+}
+
+// expectedStart returns the time by which a run's plan names an archive. A run that has waited is planned again before it
+// starts, so its last plan has the true time.
+func expectedStart(r runs.Run) time.Time {
+	start := time.Now().UTC().Round(0)
+	switch {
+	case r.State == runs.Running: // its hooks have been given the name
+		return r.Cluster.Starts
+	case r.Plan == nil && r.ID == previewID(r.By, r.Asked): // a form's preview and the request that it becomes have the same plan
+		start = r.Asked
+	}
+	if r.At.After(start) {
+		return r.At
+	}
+	return start
 }
 
 // elsewhere adds the backup of another cluster that a request names, and for a

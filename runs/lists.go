@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -92,6 +93,45 @@ func LatestHeads(tx store.Tx, cluster string, fn func(Run) bool) error {
 	return latest(tx, cluster, Head, fn)
 }
 
+// Reader reads a run. It is Get or Head.
+type Reader func(tx store.Tx, id string) (Run, bool, error)
+
+// LatestSince is Latest for the runs that were requested, have run or have ended since a time. The zero time chooses all runs.
+func LatestSince(tx store.Tx, cluster string, since time.Time, get Reader, fn func(Run) bool) error {
+	older := false
+	err := latest(tx, cluster, get, func(r Run) bool {
+		older = r.Asked.Before(since)
+		return !older && fn(r)
+	})
+	if err != nil || !older {
+		return err
+	}
+	return olderThatRanSince(tx, cluster, since, get, fn)
+}
+
+// olderThatRanSince is the part of LatestSince for runs that were requested before the time, which no index finds.
+func olderThatRanSince(tx store.Tx, cluster string, since time.Time, get Reader, fn func(Run) bool) error {
+	ended, err := enteredSince(tx, since.Add(-time.Nanosecond), Succeeded, Unconfirmed, Failed, Cancelled, Lost, Rejected, Expired, Void)
+	open, bad := Active(tx)
+	err = errors.Join(err, bad)
+	var found []Run
+	for _, id := range slices.Compact(slices.Sorted(slices.Values(append(open, ended...)))) {
+		h, ok, bad := Head(tx, id)
+		err = errors.Join(err, bad)
+		if ok && h.Asked.Before(since) && (h.State == Running || h.State.Final()) && (cluster == "" || h.Request.Cluster == cluster) {
+			found = append(found, h)
+		}
+	}
+	slices.SortStableFunc(found, func(a, b Run) int { return b.Asked.Compare(a.Asked) })
+	for _, h := range found {
+		r, _, bad := get(tx, h.ID)
+		if bad != nil || !fn(r) {
+			return errors.Join(err, bad)
+		}
+	}
+	return err
+}
+
 // head has the fields of a stored run that lists show. It is read several times as fast.
 type head struct {
 	ID, Text              string
@@ -113,7 +153,7 @@ func Head(tx store.Tx, id string) (Run, bool, error) {
 		Ended: h.Ended, Queued: h.Queued, Unheard: h.Unheard, Settled: h.Settled}, ok, err
 }
 
-func latest(tx store.Tx, cluster string, get func(store.Tx, string) (Run, bool, error), fn func(Run) bool) error {
+func latest(tx store.Tx, cluster string, get Reader, fn func(Run) bool) error {
 	index, prefix := byTime, ""
 	if cluster != "" {
 		index, prefix = byCluster, cluster+"/"

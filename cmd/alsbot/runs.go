@@ -98,7 +98,7 @@ func (c *cli) runs() *cobra.Command {
 	}
 	cmd.Flags().IntVarP(&n, "number", "n", 20, "how many")
 	cmd.Flags().StringVar(&by, "by", "", "only those of a person, me, schedules, or one schedule")
-	cmd.Flags().StringVar(&since, "since", "", "only those requested since then: yesterday, Monday, 2h")
+	cmd.Flags().StringVar(&since, "since", "", "only those requested, running or ended since then: yesterday, Monday, 2h")
 	c.clusterFlag(cmd, &cluster, "only those of this cluster")
 	jsonFlag(cmd, &asJSON)
 	return cmd
