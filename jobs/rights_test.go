@@ -56,6 +56,7 @@ func TestARunWhoseRightsStayUnknownExpires(t *testing.T) {
 		if !strings.Contains(r.Trouble, "couldn't look up the access of ") || !strings.Contains(r.Next.Text, "retry "+second) {
 			t.Errorf("%s\n%s", r.Trouble, r.Next.Text)
 		}
+		h.Groups.Silent(false)
 		h.Until(h.Run("U0ANN", "export cluster"), runs.Succeeded)
 		h.Called(0, "restart")
 	})
