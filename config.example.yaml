@@ -384,7 +384,8 @@ schedules:
     # As you would type it in Slack. alsbot refuses commands that can destroy
     # data, except `backups rehearse` on a scratch cluster.
     command: export cluster
-    # How late alsbot still runs a missed time, once; 0s means never.
+    # How late alsbot still runs a missed time, once; 0s means never. A backup also
+    # waits this long for an unreachable cluster, and at least 10 minutes.
     catch_up: 6h
     # Where successful runs are reported: `channel` posts a message for each, `daily`
     # leaves it to the daily report, `both` does both, `changes` posts only when
