@@ -161,6 +161,7 @@ const patience = 2 * time.Minute
 const slackWaits = 30 * time.Second
 
 func TestScripts(t *testing.T) {
+	t.Parallel() // Else the tests that only wait would begin after the last script.
 	t.Cleanup(func() { checkNoProcessLeft(t) })
 	objectStorage = sync.OnceValue(func() *s3test.Server { return s3test.Start(t) })
 	etcdServer = sync.OnceValue(func() *etcdtest.Cluster { return etcdtest.Start(t, 1) })
