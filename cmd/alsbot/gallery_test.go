@@ -271,7 +271,9 @@ func TestGallery(t *testing.T) {
 			t.Errorf("%s isn't in the gallery", op.Name)
 		}
 	}
-	t.Run("exhibits", func(t *testing.T) { play(t, testscript.Params{Files: scriptsIn(t, dir), Setup: setUp, Cmds: g.words()}) })
+	t.Run("exhibits", func(t *testing.T) {
+		play(t, testscript.Params{Files: scriptsIn(t, dir), Setup: setUp, Cmds: g.words()})
+	})
 	var got strings.Builder
 	for _, title := range slices.Sorted(maps.Keys(g.messages)) {
 		fmt.Fprintf(&got, "== %s\n%s\n\n", title, g.messages[title])
