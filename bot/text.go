@@ -311,6 +311,7 @@ var listLabels = map[als.Named]string{
 // Requests for later.
 const (
 	startsOnTime     = "Starts on time"
+	approvalThen     = " If that needs approval, alsbot asks for it then."
 	ifStillAsPlanned = ", if the cluster is still as planned."
 )
 

@@ -37,6 +37,8 @@ func comingRun(card *card, h jobs.Home, e report.Event, reasons report.Reasons) 
 		line = append(line, card.say(", in the queue"))
 	case e.Skipped != "":
 		line = append(line, card.say(", planned for "), date(e.At))
+	case e.Asks:
+		line = append(line, card.say(", will need approval "), date(e.At))
 	default:
 		line = append(line, card.say(", starts "), date(e.At))
 	}

@@ -35,9 +35,12 @@ func nothingYet(r runs.Run) string {
 }
 
 // waitsOn says what a queued run waits for. It doesn't repeat a start time, which the headline has.
-func waitsOn(card *card, r runs.Run, waits string) {
+func waitsOn(card *card, v runView) {
+	r, waits := v.Run, v.Waits
 	onTime := aheadOfItsStart(r) && strings.HasPrefix(waits, "starts on ")
 	switch {
+	case onTime && nothingYet(r) != "" && v.Approval == nil && r.Effect != als.Change:
+		card.line(card.say(startsOnTime + ". " + nothingYet(r) + approvalThen))
 	case onTime && nothingYet(r) != "":
 		card.line(card.say(startsOnTime + ". " + nothingYet(r)))
 	case onTime:

@@ -50,7 +50,7 @@ func runMessage(c cleaner, v runView) content {
 	}
 	changeOn(card, r)
 	if r.State == runs.Queued {
-		waitsOn(card, r, v.Waits)
+		waitsOn(card, v)
 	}
 	if a := v.Approval; a != nil && r.State == runs.Awaiting && a.State == runs.ApprovalWaiting {
 		askedFor(card, v.Asked, a.Expires)

@@ -78,6 +78,9 @@ func waitingRuns(coming []report.Event) string {
 		if e.InQueue {
 			at = "in the queue"
 		}
+		if e.Asks {
+			will = "Will need approval"
+		}
 		if e.Skipped != "" {
 			will, why = "Won't start", ": "+reasons.Of(e)
 		}

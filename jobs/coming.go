@@ -88,6 +88,9 @@ func (p parts) comingRuns(tx store.Tx, shown func(cluster string) bool) (entries
 		if err != nil {
 			return err
 		}
+		if e.Asks, err = p.asksWhenDue(tx, r); err != nil {
+			return err
+		}
 		e.What, e.Run, e.By, e.Cluster = r.BriefWithoutTime(), r.ID, r.By.Name(), c.Name
 		name := runs.QueueOf(r.Request)
 		if _, read := queues[name]; !read {
@@ -100,6 +103,14 @@ func (p parts) comingRuns(tx store.Tx, shown func(cluster string) bool) (entries
 		return err
 	})
 	return entries, err
+}
+
+// asksWhenDue reports whether a queued run needs an approval that it doesn't have. Its plan had nothing to approve, or the config
+// has changed since its request.
+func (p parts) asksWhenDue(tx store.Tx, r runs.Run) (bool, error) {
+	a, _, err := runs.GetApproval(tx, r.ID)
+	rules := policy{p.cfg, p.all}
+	return rules.needsApproval(r) && len(a.Votes) < max(rules.quorum(a), 1), err
 }
 
 // comingSchedule returns the next time of a schedule. waiting has the events of the runs that wait, by ID.

@@ -9,16 +9,17 @@ import (
 // Event is an entry in the list of what is coming: a run that waits, or the next time of a schedule. The daily report
 // also has an event for each maintenance window that opens, with neither Run nor Schedule.
 type Event struct {
-	At       time.Time `json:"at"` // when it is due; in the past for a run in the queue
+	At       time.Time `json:"at"` // when it is due; the present for a run in the queue
 	What     string    `json:"what"`
-	Run      string    `json:"run,omitempty"`      // the ID of a run that waits, even if a schedule has requested it
-	By       string    `json:"by,omitempty"`       // who requested the run
-	InQueue  bool      `json:"in_queue,omitempty"` // the run is due, and waits for its turn
-	Schedule string    `json:"schedule,omitempty"` // the name of a schedule whose run doesn't exist yet
-	Paused   bool      `json:"paused,omitempty"`   // the schedule is paused
-	Cluster  string    `json:"cluster,omitempty"`  // "" for a schedule that covers all clusters
-	Skipped  string    `json:"skipped,omitempty"`  // why it won't start, as a clause; "" if it will
-	Resumes  time.Time `json:"resumes,omitzero"`   // when a skipped schedule runs again, if that is known
+	Run      string    `json:"run,omitempty"`                // the ID of a run that waits, even if a schedule has requested it
+	By       string    `json:"by,omitempty"`                 // who requested the run
+	InQueue  bool      `json:"in_queue,omitempty"`           // the run is due, and waits for its turn
+	Asks     bool      `json:"will_need_approval,omitempty"` // the run asks for approval when it is due
+	Schedule string    `json:"schedule,omitempty"`           // the name of a schedule whose run doesn't exist yet
+	Paused   bool      `json:"paused,omitempty"`             // the schedule is paused
+	Cluster  string    `json:"cluster,omitempty"`            // "" for a schedule that covers all clusters
+	Skipped  string    `json:"skipped,omitempty"`            // why it won't start, as a clause; "" if it will
+	Resumes  time.Time `json:"resumes,omitzero"`             // when a skipped schedule runs again, if that is known
 }
 
 // Starting returns the events that will start, in order. A skipped schedule stands at the time when it runs again.

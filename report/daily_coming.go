@@ -24,6 +24,9 @@ func (d Daily) nextLines() (lines []als.Line) {
 		if e.Run == "" {
 			e.What = strings.Replace(e.What, ": ", ", ", 1)
 		}
+		if e.Asks {
+			e.What += " (will need approval)"
+		}
 		line := als.Line{At: e.At, Text: []string{"Next: ", "Then: "}[i] + e.What}
 		if e.InQueue {
 			line = als.Line{Text: line.Text + ", in the queue"}
@@ -76,6 +79,8 @@ func (d Daily) comingText() (lines []string) {
 		}
 		if e.Skipped != "" {
 			line += " won't start: " + reasons.Of(e)
+		} else if e.Asks {
+			line += " will need approval"
 		}
 		if !e.Resumes.IsZero() {
 			line += ". Next run: " + when.Full(e.Resumes.In(zone))
