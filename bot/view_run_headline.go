@@ -22,7 +22,8 @@ func headline(card *card, r runs.Run) {
 		return
 	}
 	if aheadOfItsStart(r) {
-		card.line(card.say(icon+" "), card.bold(words), card.say("  "), card.code(shorten(r.BriefWithoutTime(), maxLine)), card.say(", "), date(r.At))
+		command := card.code(shorten(r.BriefWithoutTime(), maxLine))
+		card.line(card.say(icon+" "), card.bold(words), card.say("  "), command, card.say(", "), date(r.At))
 		return
 	}
 	command := card.code(shorten(r.Text, maxLine))
