@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
@@ -74,7 +75,7 @@ func (t *tool) writeMounts() error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 		return err
 	}
-	temp := fmt.Sprintf("%s.%d", file, os.Getpid())
+	temp := file + "." + rand.Text() // Several commands may share this process.
 	if err := os.WriteFile(temp, []byte(b.String()), 0o600); err != nil {
 		return err
 	}
