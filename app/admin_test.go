@@ -16,6 +16,7 @@ import (
 
 	"alsbot/app"
 	"alsbot/config"
+	"alsbot/copies/s3test"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
 	"alsbot/store"
@@ -24,6 +25,7 @@ import (
 func TestMain(m *testing.M) {
 	node.Main()
 	store.CheckMain()
+	s3test.Isolate()
 	os.Exit(m.Run())
 }
 

@@ -30,9 +30,27 @@ type Server struct {
 // Start starts a server with an empty bucket called als.
 func Start(t *testing.T) *Server {
 	t.Helper()
+	return start(t, false)
+}
+
+// StartForBubble is Start for clients on the clock of testing/synctest. Call it outside the bubble. The server takes requests
+// of any date, and closes each connection after its answer, because simulated time stands still while one is open.
+func StartForBubble(t *testing.T) *Server {
+	t.Helper()
+	return start(t, true)
+}
+
+func start(t *testing.T, forBubble bool) *Server {
+	t.Helper()
+	options := []gofakes3.Option{gofakes3.WithLogger(gofakes3.DiscardLog())}
+	if forBubble {
+		options = append(options, gofakes3.WithTimeSkewLimit(0))
+	}
 	s := &Server{Config: config.S3{Region: "us-east-1", AccessKey: "tester", SecretKey: "testsecret", PathStyle: true}}
-	front := &locks{next: gofakes3.New(s3mem.New(), gofakes3.WithLogger(gofakes3.DiscardLog())).Server(), held: map[string]string{}}
-	server := httptest.NewServer(s.keys(front))
+	front := &locks{next: gofakes3.New(s3mem.New(), options...).Server(), held: map[string]string{}}
+	server := httptest.NewUnstartedServer(s.keys(front))
+	server.Config.SetKeepAlivesEnabled(!forBubble)
+	server.Start()
 	t.Cleanup(server.Close)
 	s.Config.Endpoint = server.URL
 	var err error

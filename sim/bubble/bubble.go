@@ -20,6 +20,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"log/slog"
 	"net/http"
 	"os"
@@ -33,6 +34,7 @@ import (
 	"alsbot/app"
 	"alsbot/executor"
 	"alsbot/jobs"
+	"alsbot/runs"
 	"alsbot/sim/direct"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
@@ -54,6 +56,8 @@ type Options struct {
 	Now    time.Time // after the year 1999; the default is Monday
 	Config Config
 	Nodes  node.Options // without Dir
+	// Fresh adds the cluster @fresh of package scene, which shares the channels of the first.
+	Fresh bool
 	// SlackDelay is how long Slack takes for each answer to alsbot.
 	SlackDelay time.Duration
 	// Between, if set, returns what alsbot calls instead of the nodes. A test can watch the commands with it.
@@ -64,6 +68,7 @@ type Options struct {
 type Bubble struct {
 	Slack *workspace.Workspace
 	Nodes *direct.Cluster
+	Fresh *direct.Cluster // nil without Options.Fresh
 
 	t       *testing.T
 	dir     string
@@ -93,8 +98,13 @@ func Test(t *testing.T, o Options, test func(*testing.T, *Bubble)) {
 		var err error
 		b.Nodes, err = direct.Start(o.Nodes)
 		b.must(err)
-		if b.toNodes = b.Nodes; o.Between != nil {
-			b.toNodes = o.Between(b.Nodes)
+		if b.toNodes = b.Nodes; o.Fresh {
+			b.Fresh, err = direct.Start(scene.FreshNodes(o.Nodes, filepath.Join(t.TempDir(), "fresh")))
+			b.must(err)
+			b.toNodes = direct.Fleet{b.Nodes, b.Fresh}
+		}
+		if o.Between != nil {
+			b.toNodes = o.Between(b.toNodes)
 		}
 		b.Slack = workspace.New(scene.Cast(scene.Options{Mode: "http"}))
 		b.toSlack = b.Slack.StartInProcess(http.HandlerFunc(b.deliver))
@@ -139,6 +149,9 @@ func (b *Bubble) close() {
 	}
 	b.must(b.Slack.Close())
 	b.must(b.Nodes.Close())
+	if b.Fresh != nil {
+		b.must(b.Fresh.Close())
+	}
 	time.Sleep(time.Hour) // Look-ups in Slack outlive alsbot until their time limit, and a bubble must not end before them.
 	if log := b.Log(); b.t.Failed() && log != "" {
 		b.t.Logf("alsbot's log:\n%s", log)
@@ -186,6 +199,18 @@ func (b *Bubble) Reload(c Config) {
 	b.config = c
 	b.Stop()
 	b.Start()
+}
+
+// VerifyAudit stops alsbot, and fails the test unless `alsbot audit verify` would find the audit log intact.
+func (b *Bubble) VerifyAudit() {
+	b.t.Helper()
+	b.Stop()
+	cfg, err := b.load(b.config)
+	b.must(err)
+	st, err := app.OpenCopy(cfg)
+	b.must(err)
+	_, err = app.VerifyAudit(b.t.Context(), cfg, st, runs.AuditHead{})
+	b.must(errors.Join(err, st.Close()))
 }
 
 // Running reports whether alsbot runs.

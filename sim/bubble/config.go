@@ -27,16 +27,22 @@ func (b *Bubble) load(c Config) (*config.Config, error) {
 	line("slack: {mode: http, bot_token: xoxb-scene, signing_secret: scene-signing-secret, api_url: %q}", b.Slack.APIURL())
 	line("store: {path: %q}", filepath.Join(b.dir, "alsbot.db"))
 	line(`access: {viewer: ["*"], operator: [S0OPS], approver: [S0LEADS]}`)
-	cluster := b.Nodes.Config(cmp.Or(c.Name, "prod"))
-	line("clusters:\n  - name: %s\n    core: %q\n    user: %s", cluster.Name, cluster.Core, cluster.User)
-	line("    identity_file: %q\n    known_hosts: %q", cluster.IdentityFile, cluster.KnownHosts)
-	line("    channel: %s\n    approvals: %s\n    reads: channel", scene.Prod, scene.Approve)
-	line("    backup: {directory: %q, %s}", b.Nodes.Path(scene.Filesystem, "/mnt/nas"), c.Backup)
-	line("    addresses:")
-	for ip, address := range cluster.Addresses {
-		line("      %s: %q", ip, address)
+	add := func(cluster config.Cluster) {
+		line("  - name: %s\n    core: %q\n    user: %s", cluster.Name, cluster.Core, cluster.User)
+		line("    identity_file: %q\n    known_hosts: %q", cluster.IdentityFile, cluster.KnownHosts)
+		line("    channel: %s\n    approvals: %s\n    reads: channel", scene.Prod, scene.Approve)
+		line("    addresses:")
+		for ip, address := range cluster.Addresses {
+			line("      %s: %q", ip, address)
+		}
 	}
+	line("clusters:")
+	add(b.Nodes.Config(cmp.Or(c.Name, "prod")))
+	line("    backup: {directory: %q, %s}", b.Nodes.Path(scene.Filesystem, "/mnt/nas"), c.Backup)
 	line("    %s", strings.ReplaceAll(c.Cluster, "\n", "\n    "))
+	if b.Fresh != nil {
+		add(b.Fresh.Config("fresh"))
+	}
 	line("%s", c.More)
 	path := filepath.Join(b.dir, "config.yaml")
 	if err := os.WriteFile(path, []byte(text.String()), 0o600); err != nil {

@@ -109,16 +109,21 @@ func (s *Scene) nodes(o Options) (err error) {
 	if s.Cluster, err = node.Start(n); err != nil || !o.Fresh {
 		return err
 	}
-	n.Dir, n.Fresh = filepath.Join(o.Dir, "fresh"), true
+	if s.Fresh, err = node.Start(FreshNodes(n, filepath.Join(o.Dir, "fresh"))); err != nil {
+		return err
+	}
+	return s.Fresh.Know(OldCore, s.Cluster, true, true)
+}
+
+// FreshNodes describes the second cluster, in a directory of its own, by the options of the first.
+func FreshNodes(n node.Options, dir string) node.Options {
+	n.Dir, n.Fresh = dir, true
 	n.Nodes = []node.Spec{
 		{IP: "10.0.1.10", Roles: []string{"base", "primary", "controller", "router"}},
 		{IP: "10.0.1.11", Roles: []string{"base", "filesystem", "mysql", "postgresql", "memcached", "redis"}},
 		{IP: "10.0.1.12", Roles: []string{"base", "dea"}},
 	}
-	if s.Fresh, err = node.Start(n); err != nil {
-		return err
-	}
-	return s.Fresh.Know(OldCore, s.Cluster, true, true)
+	return n
 }
 
 // Cast returns the people and channels of the workspace.
