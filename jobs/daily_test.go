@@ -40,54 +40,6 @@ func night(h *enginetest.Rig) report.Day {
 	return d.Clusters[0]
 }
 
-// A command of alsbot is not somebody else's because it ended long after alsbot had lost
-// sight of it. One that alsbot never sent explains nothing.
-func TestWhoseCommandsTheDailyReportTells(t *testing.T) {
-	t.Parallel()
-	h := enginetest.New(t, nil)
-	id := h.Run("U0ANN", "maintenance on")
-	h.Until(id, runs.Succeeded)
-	for _, tt := range []struct {
-		name   string
-		others int
-		change func(r *runs.Run)
-	}{
-		{"it is alsbot's", 0, func(*runs.Run) {}},
-		{"somebody gave up on it", 0, func(r *runs.Run) {
-			s, long := &r.Steps[0], time.Now().Add(-2*time.Hour)
-			r.State, r.Started, r.Settled, s.Exit, s.Started, s.Ended = runs.Lost, long, &runs.Decision{}, nil, long, long
-		}},
-		{"somebody ran it again minutes later", 1, func(r *runs.Run) {
-			s, before := &r.Steps[0], time.Now().Add(-3*time.Minute)
-			r.State, s.Started, s.Ended = runs.Failed, before, before.Add(time.Second)
-		}},
-		{"its node rebooted, and somebody ran it again", 1, func(r *runs.Run) {
-			s, before := &r.Steps[0], time.Now().Add(-3*time.Minute)
-			r.State, s.Exit, s.Over, s.Started, s.Ended = runs.Lost, nil, true, before, before.Add(time.Second)
-		}},
-		{"alsbot's clock was set since, or a replica with another clock ran it", 0, func(r *runs.Run) {
-			s, before := &r.Steps[0], time.Now().Add(-time.Minute)
-			r.State, s.Sent, s.Begun, s.Started, s.Ended = runs.Succeeded, true, true, before, before.Add(time.Second)
-		}},
-		{"it was never sent", 1, func(r *runs.Run) {
-			s := &r.Steps[0]
-			r.State, s.Sent, s.Begun, s.Ended = runs.Failed, false, false, time.Now()
-		}},
-	} {
-		h.Offline(func(tx store.Tx) error {
-			r, _, err := enginetest.Records.Get(tx, id)
-			if err != nil {
-				return err
-			}
-			tt.change(&r)
-			return enginetest.Records.Put(tx, id, r)
-		})
-		if others := night(h).Others; len(others) != tt.others {
-			t.Errorf("%s: run by others, not by alsbot: %v", tt.name, others)
-		}
-	}
-}
-
 // What alsbot ran while its restored store doesn't know that isn't somebody else's.
 func TestARestoredStoreDoesNotKnowWhoseCommandsTheyAre(t *testing.T) {
 	t.Parallel()

@@ -61,7 +61,6 @@ func TestARestoredRunWhoseEndIsLost(t *testing.T) {
 		want                runs.State
 	}{
 		{"its output is gone", "export cluster", "20ms:data export", func(*runs.StepRecord) {}, runs.Lost},
-		{"between two steps", "restart", "100ms:restart", func(s *runs.StepRecord) { s.Ended, s.Exit = time.Now().Add(-time.Hour), new(int) }, runs.Lost},
 		{"before the first change", "restart", "100ms:restart", func(s *runs.StepRecord) { s.Step.Repeatable = true }, runs.Void},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -74,52 +73,68 @@ func TestARestoredRunWhoseEndIsLost(t *testing.T) {
 				h.Press("U0BOB", id, true)
 			}
 			h.Begun(id)
-			path := h.Config.Store.Path
-			copied, err := os.Create(path + ".copy")
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := errors.Join(h.Store.Snapshot(t.Context(), copied), copied.Close()); err != nil {
-				t.Fatal(err)
-			}
-			h.Until(id, runs.Succeeded)
-			h.Eventually("leftovers", "a clean node", func(tx store.Tx) (bool, error) {
-				_, there, err := store.Bucket[struct{}]{Name: "leftovers"}.Get(tx, id)
-				return !there, err
-			})
-			ran, err := h.Cluster.Called("restart")
-			if err != nil {
-				t.Fatal(err)
-			}
-			h.Stop()
-			if err := errors.Join(os.Rename(copied.Name(), path), os.RemoveAll(path+".output")); err != nil {
-				t.Fatal(err)
-			}
-			st, err := store.OpenBolt(path, store.Ballast(0))
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := errors.Join(st.Update(t.Context(), func(tx store.Tx) error {
-				r, _, err := enginetest.Records.Get(tx, id)
-				c.was(&r.Steps[0])
-				return errors.Join(err, enginetest.Records.Put(tx, id, r), runs.Note(tx, runs.Entry{By: runs.System, Action: "restored"}))
-			}), st.Close()); err != nil {
-				t.Fatal(err)
-			}
-			h.Open()
-			r := h.Until(id, runs.Lost, runs.Unconfirmed, runs.Failed, runs.Succeeded, runs.Void)
-			if r.State != c.want || r.State == runs.Void && r.Repeats() || strings.Contains(r.Next.Text, "retry") || !strings.Contains(r.Why(), "store was restored") {
-				t.Errorf("%s: %s\nNext: %s", r.State, r.Why(), r.Next)
-			}
-			if r.State == runs.Void { // the approvers are asked again, for a run that begins anew
-				again := h.Until(strings.TrimPrefix(strings.Join(r.Next.Offers, ""), "run "), runs.Awaiting)
-				if !again.Started.IsZero() || len(again.Steps) > 0 {
-					t.Errorf("the new request has begun: %v, %d steps", again.Started, len(again.Steps))
-				}
-			}
-			h.Called(len(ran), "restart")
+			putBack(h, id, snapshotOf(h), c.was, c.want)
 		})
 	}
+}
+
+// The snapshot is of the moment between two steps, and is put back an hour later.
+func TestARunThatIsRestoredBetweenTwoStepsIsLost(t *testing.T) {
+	t.Parallel()
+	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
+		id := h.Run("U0ANN", "restart")
+		h.Until(id, runs.Awaiting)
+		h.DiesWhen(id, func(r runs.Run, _ runs.Approval) bool { return len(r.Steps) > 1 && !r.Steps[0].Ended.IsZero() })
+		h.Press("U0BOB", id, true)
+		h.Pass(0)
+		if r := h.Until(id, runs.Running); r.Steps[0].Ended.IsZero() || r.Steps[1].Sent {
+			t.Fatalf("it is not between two steps: %+v", r.Steps)
+		}
+		snapshot := snapshotOf(h)
+		h.Away(0)
+		h.Pass(time.Hour)
+		putBack(h, id, snapshot, func(*runs.StepRecord) {}, runs.Lost)
+	})
+}
+
+// snapshotOf takes a snapshot of the store, and returns its file.
+func snapshotOf(h *enginetest.Rig) string {
+	h.T.Helper()
+	copied, err := os.Create(h.Config.Store.Path + ".copy")
+	must(h.T, err)
+	must(h.T, errors.Join(h.Store.Snapshot(h.T.Context(), copied), copied.Close()))
+	return copied.Name()
+}
+
+// putBack lets a run succeed and its node be cleaned, restores a snapshot without the output, and checks how the run ends then.
+func putBack(h *enginetest.Rig, id, snapshot string, was func(first *runs.StepRecord), want runs.State) {
+	t, path := h.T, h.Config.Store.Path
+	h.Until(id, runs.Succeeded)
+	h.Eventually("leftovers", "a clean node", func(tx store.Tx) (bool, error) {
+		_, there, err := store.Bucket[struct{}]{Name: "leftovers"}.Get(tx, id)
+		return !there, err
+	})
+	ran, err := h.Cluster.Called("restart")
+	must(t, err)
+	h.Stop()
+	must(t, errors.Join(os.Rename(snapshot, path), os.RemoveAll(path+".output")))
+	h.Offline(func(tx store.Tx) error {
+		r, _, err := enginetest.Records.Get(tx, id)
+		was(&r.Steps[0])
+		return errors.Join(err, enginetest.Records.Put(tx, id, r), runs.Note(tx, runs.Entry{By: runs.System, Action: "restored"}))
+	})
+	r := h.Until(id, runs.Lost, runs.Unconfirmed, runs.Failed, runs.Succeeded, runs.Void)
+	if r.State != want || r.State == runs.Void && r.Repeats() || strings.Contains(r.Next.Text, "retry") ||
+		!strings.Contains(r.Why(), "store was restored") {
+		t.Errorf("%s: %s\nNext: %s", r.State, r.Why(), r.Next)
+	}
+	if r.State == runs.Void { // the approvers are asked again, for a run that begins anew
+		again := h.Until(strings.TrimPrefix(strings.Join(r.Next.Offers, ""), "run "), runs.Awaiting)
+		if !again.Started.IsZero() || len(again.Steps) > 0 {
+			t.Errorf("the new request has begun: %v, %d steps", again.Started, len(again.Steps))
+		}
+	}
+	h.Called(len(ran), "restart")
 }
 
 // A snapshot has no outputs. Where they were lost with the disk, what a

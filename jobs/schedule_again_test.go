@@ -108,7 +108,8 @@ func TestASchedulesNameOfAClusterThatOneMayNotSee(t *testing.T) {
 }
 
 // The clock is far ahead for a moment, and right again while alsbot runs: the
-// schedule does not fall silent until it is that late.
+// schedule does not fall silent until it is that late. Simulated time can't go back under a
+// running alsbot, so the test writes the record that such a moment leaves.
 func TestAScheduleOutlivesAWrongClock(t *testing.T) {
 	t.Parallel()
 	h := enginetest.New(t, func(c *config.Config) {
