@@ -45,6 +45,24 @@ func cmdNights(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
+// cmdScheduled makes the running run of a schedule the one that other words mean.
+func cmdScheduled(ts *testscript.TestScript, _ bool, args []string) {
+	if len(args) != 1 {
+		ts.Fatalf("usage: scheduled NAME")
+	}
+	st := stageOf(ts)
+	st.await(ts, "a run of the schedule "+args[0], func() bool {
+		var latest []runs.Run
+		ts.Check(json.Unmarshal(st.get(ts, "/runs?n=8"), &latest))
+		i := slices.IndexFunc(latest, func(r runs.Run) bool { return r.By.ID == args[0] && r.State == runs.Running })
+		if i >= 0 {
+			st.run = latest[i].ID
+		}
+		return i >= 0
+	})
+	ts.Setenv("RUN", st.run)
+}
+
 // waitIdle waits until no run is under way.
 func waitIdle(ts *testscript.TestScript) {
 	st := stageOf(ts)

@@ -43,6 +43,7 @@ import (
 //	bot-env KEY=VALUE                  set an environment variable of the bot, before start
 //	start [FLAG…] | crash | halt       start the bot; kill it with SIGKILL; stop it with SIGTERM
 //	use-etcd                           give the bot an etcd for its store, before start
+//	use-s3                             give the bot an S3 server with the bucket als, before start
 //	stand-by                           start a second replica, which stands by, in the directory standby; in HTTP mode, Slack
 //	                                   calls that one from now on
 //	take-over                          wait until the second replica serves; from now on it is the bot
@@ -76,6 +77,7 @@ import (
 //	ended STATE [SUBJECT…]             wait until the run requested last has ended in this state. Each SUBJECT is not as
 //	                                   wanted, or has changed besides: role/dea@10.0.0.12, maintenance mode/@
 //	offers COMMAND                     that run offers this command as the next one
+//	scheduled NAME                     wait for a running run of this schedule; it counts as the run requested last, and is $RUN
 //	all-sent                           wait until the bot has recorded that Slack has taken every message
 //	metric REGEXP                      wait until the bot's metrics match
 //
@@ -124,9 +126,8 @@ import (
 //	backup-id FILE                     set $BACKUP to the ID that the `backups` requested last shows for the file of this name
 //	serve-tls FILE                     serve the certificate and key that FILE has at each connection; $TLS is set to the address
 //
-// Time, moved in the store while the bot is down:
+// Time, moved in the store while the bot is down. New tests let time pass in package bubble instead:
 //
-//	use-s3                             give the bot an S3 server with the bucket als, before start
 //	nights COUNT DURATION              for each night: export @prod, wait until nothing runs, and let DURATION pass
 //	age-backup RUN DURATION            make the run's archive older by DURATION
 //	age-unreachable RUN DURATION       make the run's node unreachable since DURATION ago
@@ -198,7 +199,7 @@ func scriptWords() map[string]func(*testscript.TestScript, bool, []string) {
 		"words-before": cmdWordsBefore,
 
 		"answer": cmdAnswer, "see": cmdSee, "see-once": cmdSeeOnce, "see-none": cmdSeeNone, "run-shows": cmdRunShows, "ended": cmdEnded, "offers": cmdOffers, "all-sent": cmdAllSent,
-		"metric": cmdMetric,
+		"metric": cmdMetric, "scheduled": cmdScheduled,
 
 		"outside": cmdOutside, "heard": cmdHeard,
 
