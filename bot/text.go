@@ -362,3 +362,9 @@ const (
 	factChanged     = "What changed"
 	factDigest      = "Digest"
 )
+
+// These follow the command of a run that is coming.
+const (
+	comingInQueue = ", in the queue"
+	comingAsks    = ", will need approval "
+)

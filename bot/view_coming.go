@@ -34,11 +34,11 @@ func comingRun(card *card, h jobs.Home, e report.Event, reasons report.Reasons) 
 	line := []part{card.code(shorten(e.What, maxDigest))}
 	switch {
 	case e.InQueue:
-		line = append(line, card.say(", in the queue"))
+		line = append(line, card.say(comingInQueue))
 	case e.Skipped != "":
 		line = append(line, card.say(", planned for "), date(e.At))
 	case e.Asks:
-		line = append(line, card.say(", will need approval "), date(e.At))
+		line = append(line, card.say(comingAsks), date(e.At))
 	default:
 		line = append(line, card.say(", starts "), date(e.At))
 	}

@@ -214,7 +214,7 @@ func TestAnApprovalStartsNothingTwice(t *testing.T) {
 	h.Until(other, runs.Succeeded)
 	h.Press("U0CAT", second, true)
 	r := h.Until(second, runs.Void)
-	if !strings.Contains(r.Trouble, "@U0BOB approved run "+first+" (`restart controller") {
+	if !strings.Contains(r.Trouble, "run "+first+" (`restart controller") {
 		t.Error(r.Trouble)
 	}
 	h.Called(1, "restart", "controller")

@@ -39,13 +39,12 @@ type awayAtLast struct {
 }
 
 func (a *awayAtLast) Update(ctx context.Context, fn func(store.Tx) error) error {
-	pc, checks, rechecks := make([]uintptr, 30), false, false
+	pc := make([]uintptr, 30)
 	frames := runtime.CallersFrames(pc[:runtime.Callers(1, pc)])
 	for f, more := frames.Next(); more; f, more = frames.Next() {
-		checks, rechecks = checks || strings.Contains(f.Function, "approver).checkAgain"), rechecks || strings.Contains(f.Function, "rechecker)")
-	}
-	if checks && !rechecks && a.armed.CompareAndSwap(true, false) {
-		return fmt.Errorf("%w: no answer from etcd", store.ErrUnavailable)
+		if strings.Contains(f.Function, "turns).obey") && a.armed.CompareAndSwap(true, false) {
+			return fmt.Errorf("%w: no answer from etcd", store.ErrUnavailable)
+		}
 	}
 	return a.Store.Update(ctx, fn)
 }

@@ -134,11 +134,9 @@ func freezeWords(f report.Freeze) string {
 // freezesOn returns the freezes that hold on a cluster now, the longest first. The config may list the cluster under several
 // names, and a freeze of any of them holds.
 func (c call) freezesOn(tx store.Tx, in config.Cluster) (all []report.Freeze, err error) {
-	for _, same := range c.cfg.Clusters {
-		if same.Core == in.Core && same.Via == in.Via {
-			some, unread := report.FreezesAt(tx, c.cfg, same, time.Now())
-			all, err = append(all, some...), errors.Join(err, unread)
-		}
+	for _, same := range namesOfCore(c.cfg, in) {
+		some, unread := report.FreezesAt(tx, c.cfg, same, time.Now())
+		all, err = append(all, some...), errors.Join(err, unread)
 	}
 	slices.SortStableFunc(all, func(a, b report.Freeze) int { return b.Until.Compare(a.Until) })
 	return all, err

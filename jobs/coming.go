@@ -88,9 +88,6 @@ func (p parts) comingRuns(tx store.Tx, shown func(cluster string) bool) (entries
 		if err != nil {
 			return err
 		}
-		if e.Asks, err = p.asksWhenDue(tx, r); err != nil {
-			return err
-		}
 		e.What, e.Run, e.By, e.Cluster = r.BriefWithoutTime(), r.ID, r.By.Name(), c.Name
 		name := runs.QueueOf(r.Request)
 		if _, read := queues[name]; !read {
@@ -103,14 +100,6 @@ func (p parts) comingRuns(tx store.Tx, shown func(cluster string) bool) (entries
 		return err
 	})
 	return entries, err
-}
-
-// asksWhenDue reports whether a queued run needs an approval that it doesn't have. Its plan had nothing to approve, or the config
-// has changed since its request.
-func (p parts) asksWhenDue(tx store.Tx, r runs.Run) (bool, error) {
-	a, _, err := runs.GetApproval(tx, r.ID)
-	rules := policy{p.cfg, p.all}
-	return rules.needsApproval(r) && len(a.Votes) < max(rules.quorum(a), 1), err
 }
 
 // comingSchedule returns the next time of a schedule. waiting has the events of the runs that wait, by ID.
@@ -160,7 +149,7 @@ func (p parts) foreseeSlot(tx store.Tx, s config.Schedule, slot time.Time, last 
 // foresee asks the gate when a run is due and whether it will start then.
 func (p parts) foresee(tx store.Tx, r runs.Run) (e comingEntry, err error) {
 	ans, err := p.forecast(tx, r)
-	if e.place, e.At = p.position(r), ans.Until; ans.Ends() {
+	if e.place, e.At, e.Asks = p.position(r), ans.Until, ans.Asks; ans.Ends() {
 		e.Skipped = ans.Why
 	}
 	return e, err

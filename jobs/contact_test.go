@@ -82,16 +82,3 @@ func TestAnUnknownHostKeyKeepsItsFix(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 }
-
-// An approved change whose core has gone says that, and nothing runs.
-func TestTheCoreIsGoneAtTheApproval(t *testing.T) {
-	t.Parallel()
-	h := enginetest.New(t, nil)
-	id := h.Run("U0ANN", "restart dea")
-	h.Until(id, runs.Awaiting)
-	h.Down("10.0.0.10")
-	h.Press("U0BOB", id, true)
-	if r := h.Until(id, runs.Void); !strings.Contains(r.Why(), "@prod is unreachable: 10.0.0.10 refuses connections") {
-		t.Error(r.Why())
-	}
-}

@@ -45,6 +45,16 @@ func recordCore(tx store.Tx, cluster string, now []string) error {
 
 func addressOf(c config.Cluster) string { return strings.TrimSpace(c.Core + " " + c.Via) }
 
+// namesOfCore returns the entries of the config that lead to a cluster's core, the cluster's own included.
+func namesOfCore(cfg *config.Config, c config.Cluster) (same []config.Cluster) {
+	for i := range cfg.Clusters {
+		if other := &cfg.Clusters[i]; other.Core == c.Core && other.Via == c.Via {
+			same = append(same, *other)
+		}
+	}
+	return same
+}
+
 // LeftBehind returns, by the names on record, the present ones of clusters that the config has under
 // another name and doesn't say so. cores are those on record: see runs.Cores.
 func LeftBehind(cfg *config.Config, cores map[string][]string) map[string]string {

@@ -47,7 +47,9 @@ func (p parts) askGate(tx store.Tx, r runs.Run, moment gate.Moment, found gate.F
 	// The search for a twin reads the audit log since the request, so a run for later is spared it until it is due.
 	if open := r.State == runs.Awaiting || r.State == runs.Queued; open && gate.WatchesForTwins(r, f.Policy) &&
 		(moment != gate.Queued || !startsAt.After(now)) {
-		f.Twin, errs[3] = begunTwin(tx, r)
+		if f.Twin, errs[3] = begunTwin(tx, r); f.Twin == nil && errs[3] == nil && moment == gate.Forecast {
+			f.Twin, errs[3] = p.queuedTwin(tx, r)
+		}
 	}
 	if err := errors.Join(errs[:]...); err != nil {
 		return gate.Answer{}, err
@@ -120,12 +122,8 @@ func (p parts) position(r runs.Run) gate.Position {
 
 // freezesAt returns the freezes of a cluster at a time, under all names that the config has for its core.
 func (p parts) freezesAt(tx store.Tx, c config.Cluster, at time.Time) (all []gate.Freeze, err error) {
-	for i := range p.cfg.Clusters {
-		same := &p.cfg.Clusters[i]
-		if same.Core != c.Core || same.Via != c.Via {
-			continue
-		}
-		freezes, err := report.FreezesAt(tx, p.cfg, *same, at)
+	for _, same := range namesOfCore(p.cfg, c) {
+		freezes, err := report.FreezesAt(tx, p.cfg, same, at)
 		if err != nil {
 			return nil, err
 		}

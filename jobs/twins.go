@@ -6,14 +6,27 @@ import (
 	"strings"
 
 	"alsbot/als"
+	"alsbot/internal/gate"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
 // Twins are runs of the same act: the same operation with the same arguments on the same cluster.
 
-// begunTwin returns a twin that has begun since a run was requested; nil if there is none. Runs for two different times
-// are two acts. For a run that destroys data, other arguments don't matter: the data that it was meant for is gone.
+// isTwin reports whether another run makes a run needless. Runs for two different times are two acts. For a run that
+// destroys data, other arguments don't matter: the data that it was meant for is gone.
+func isTwin(other, r runs.Run) bool {
+	its := cmp.Or(other.At, other.Slot)
+	twoTimes := !r.At.IsZero() && !its.IsZero() && !its.Equal(r.At)
+	return mayBeTwin(other, r) && !twoTimes && (r.Effect == als.Destroy || sameAct(other, r))
+}
+
+// mayBeTwin is the part of isTwin for which the head of a record is enough.
+func mayBeTwin(other, r runs.Run) bool {
+	return other.ID != r.ID && other.Request.Cluster == r.Request.Cluster && act(other) == act(r)
+}
+
+// begunTwin returns a twin that has begun since a run was requested; nil if there is none.
 func begunTwin(tx store.Tx, r runs.Run) (*runs.Run, error) {
 	ids, err := runs.BegunSince(tx, r.Asked)
 	if err != nil {
@@ -24,19 +37,29 @@ func begunTwin(tx store.Tx, r runs.Run) (*runs.Run, error) {
 		if err != nil {
 			return nil, err
 		}
-		if id == r.ID || other.Request.Cluster != r.Request.Cluster || act(other) != act(r) {
+		if !mayBeTwin(other, r) {
 			continue
 		}
 		if other, _, err = runs.Get(tx, id); err != nil {
 			return nil, err
 		}
-		its := cmp.Or(other.At, other.Slot)
-		twoTimes := !r.At.IsZero() && !its.IsZero() && !its.Equal(r.At)
-		if !twoTimes && (r.Effect == als.Destroy || sameAct(other, r)) {
+		if isTwin(other, r) {
 			return &other, nil
 		}
 	}
 	return nil, nil
+}
+
+// queuedTwin returns a twin that is queued to start before a run; nil if there is none.
+func (p parts) queuedTwin(tx store.Tx, r runs.Run) (twin *runs.Run, err error) {
+	own := p.position(r)
+	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(other runs.Run) error {
+		if twin == nil && isTwin(other, r) && other.Plan.Nothing == "" && gate.Compare(p.position(other), own) < 0 {
+			twin = &other
+		}
+		return nil
+	})
+	return twin, err
 }
 
 // act returns what a run does, whether to a cluster or to one of its nodes.

@@ -63,6 +63,18 @@ func TestAnApprovalOutlastsABlip(t *testing.T) {
 	})
 }
 
+func TestAnApprovedRunWhoseCoreStaysAwaySaysSo(t *testing.T) {
+	bubble.Test(t, bubble.Options{}, func(t *testing.T, b *bubble.Bubble) {
+		id := b.Say(scene.Ann, "restart dea").Run
+		b.See("Approve")
+		b.Nodes.SetDown(core, true)
+		b.Press(scene.Bob, "Approve", id)
+		b.Sleep(10 * time.Minute)
+		says(t, b.Ended(id, runs.Expired), "@prod is unreachable")
+		called(t, b, 0, "restart")
+	})
+}
+
 func TestABackupThatWaitsForANodeHoldsUpNobody(t *testing.T) {
 	bubble.Test(t, bubble.Options{Config: backupAtNight}, func(t *testing.T, b *bubble.Bubble) {
 		b.Nodes.SetDown(scene.Filesystem, true)

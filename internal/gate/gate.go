@@ -141,6 +141,7 @@ type Answer struct {
 	Deadline time.Time // when a waiting run expires; zero means never
 
 	State runs.State // the state in which a run ends
+	Asks  bool       // in a forecast: the run will need an approval that it doesn't have, if it has something to do
 }
 
 // Starts reports whether the run may go on now.

@@ -152,14 +152,16 @@ func (q question) dueWith(other runs.Run) bool {
 
 // announce says when a run that nothing stops is due. The windows may have changed since the request.
 func (q question) announce() *Answer {
-	switch at := q.startsAt(); {
-	case q.outsideWindows(q.run.At):
+	if q.outsideWindows(q.run.At) {
 		return q.timeInWindow()
-	case !at.After(q.now):
-		return nil
-	case at.Equal(q.run.At) || at.Equal(q.run.Slot):
-		return wait(Time, at, "")
-	default:
-		return wait(Window, at, "")
 	}
+	a := wait(Window, q.startsAt(), "")
+	switch {
+	case !a.Until.After(q.now):
+		a.For = Turn
+	case a.Until.Equal(q.run.At) || a.Until.Equal(q.run.Slot):
+		a.For = Time
+	}
+	a.Asks = q.NeedsApproval && q.lacksVotes()
+	return a
 }

@@ -39,6 +39,9 @@ func TestBrokenGlassEndsTheOpenRequest(t *testing.T) {
 func TestTwoTimesAreTwoActs(t *testing.T) {
 	bubble.Test(t, bubble.Options{}, func(t *testing.T, b *bubble.Bubble) {
 		ids := requestAll(t, b, "", "restart router"+atNight, "restart router"+atNight, `restart router --at "Wed 02:00"`)
+		if list := b.Say(scene.Ann, "approvals").Text; strings.Count(list, "run "+ids[0]+" will do the same") != 1 {
+			t.Error(list)
+		}
 		b.SleepUntil(night.Add(25 * time.Hour))
 		ranInOrder(t, b, ids[0], ids[2])
 		says(t, b.Ended(ids[1], runs.Void), ids[0])

@@ -44,14 +44,18 @@ func (q question) rightsHold() *Answer {
 	return nil
 }
 
-// hasApprovals asks for as many approvals as the config asks for now, or asked for at the request if that was more.
+// lacksVotes compares with as many approvals as the config asks for now, or asked for at the request if that was more.
+func (q question) lacksVotes() bool {
+	return len(q.Approval.Votes) < max(q.Approval.Quorum, q.Quorum, 1)
+}
+
 func (q question) hasApprovals() *Answer {
 	switch a := q.Approval; {
 	case q.Moment == Asking:
 		return wait(Approval, a.Expires, "")
 	case q.Moment == Queued && !q.NeedsApproval:
 		return nil
-	case len(a.Votes) < max(a.Quorum, q.Quorum, 1):
+	case q.lacksVotes():
 		return wait(Approval, time.Time{}, "")
 	case q.Moment == Approved && (q.run.Digest == "" || a.Digest != q.run.Digest):
 		return q.end(runs.Void, "the approval is for another plan")
@@ -66,8 +70,11 @@ func WatchesForTwins(r runs.Run, p Policy) bool {
 }
 
 func (q question) noTwinRan() *Answer {
-	if q.Twin == nil {
+	switch {
+	case q.Twin == nil:
 		return nil
+	case q.Twin.Started.IsZero():
+		return q.end(runs.Void, "run "+q.Twin.ID+" will do the same before it")
 	}
 	return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) by %s began at %s, after this was requested",
 		q.Twin.ID, q.Twin.Brief(), q.Twin.By.Name(), clock(q.Twin.Started)))
