@@ -33,6 +33,7 @@ type sender struct {
 	shownAt    map[string]time.Time // when messages were last shown, for progressEvery
 	queueOf    map[string]string    // run ID and kind → queue, while rows wait
 	backlogged bool                 // so many rows wait that the sender doesn't scan them at every change
+	rested     time.Time            // the earliest time for the next scan of a backlog
 }
 
 const (
@@ -110,10 +111,14 @@ func (s *sender) run(ctx context.Context) error {
 	wake := time.NewTimer(0)
 	defer wake.Stop()
 	look := true
+	var due time.Time // of the next scan
 	for ctx.Err() == nil {
 		if look {
-			wake.Reset(s.scan(ctx))
+			due = time.Now().Add(s.scan(ctx))
+		} else if s.backlogged && s.rested.Before(due) { // Something has happened, and a backlog isn't read for each event.
+			due = s.rested
 		}
+		wake.Reset(time.Until(due))
 		select {
 		case <-ctx.Done():
 		case <-changed:
@@ -162,9 +167,7 @@ func (s *sender) scan(ctx context.Context) time.Duration {
 		}
 	}
 	again = min(again, s.showDirty(ctx, now))
-	if s.backlogged = len(rows) > backlog; s.backlogged {
-		again = min(again, time.Duration(len(rows))*rescanPerRow)
-	}
+	s.backlogged, s.rested = len(rows) > backlog, now.Add(time.Duration(len(rows))*rescanPerRow)
 	return again
 }
 
