@@ -89,6 +89,13 @@ type timer struct {
 	at     slots
 	names  []config.Schedule
 	checks *slotChecks
+	// The last check has found nothing to settle, and the next slot is at quietUntil.
+	quietFrom, quietUntil time.Time
+}
+
+// quiet reports whether a check would find nothing again. That is no longer known once the clock has been set back.
+func (t *timer) quiet(now time.Time) bool {
+	return !now.Before(t.quietFrom) && now.Before(t.quietUntil)
 }
 
 // idle reports whether no slot has come since the timer's schedules were last settled.

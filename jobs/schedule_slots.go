@@ -37,9 +37,13 @@ func (sc *scheduler) due(ctx context.Context, timers []*timer) {
 	now := time.Now()
 	var all []*dueSlots
 	for _, t := range timers {
+		if t.quiet(now) {
+			continue
+		}
+		t.quietFrom, t.quietUntil = now.Round(0), t.at.Next(now)
 		for _, s := range t.names {
 			if d := sc.findDue(ctx, s, t, now); len(d.times) > 0 || d.err != nil {
-				all = append(all, d)
+				all, t.quietUntil = append(all, d), time.Time{}
 			}
 		}
 	}

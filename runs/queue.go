@@ -148,7 +148,7 @@ func Holder(tx store.Tx, name, except string) (id string, err error) {
 		return "", err
 	}
 	for _, other := range ids {
-		r, ok, err := records.Get(tx, other)
+		r, ok, err := Head(tx, other)
 		if err != nil {
 			return "", err
 		}
