@@ -96,6 +96,7 @@ faults: tools simnode ## break everything on purpose and show that no run is los
 	ALSBOT_FAULTS=ci go test -v -count 1 -parallel 64 -timeout 2h -run TestFaults ./faults
 
 soak: tools simnode ## the same with the counts for a release (many hours)
+	go test -v -count 1 -timeout 6h ./sim/week -weeks 2000
 	ALSBOT_FAULTS=soak go test -v -count 1 -parallel 64 -timeout 48h -run TestFaults ./faults
 
 fuzz: ## every fuzz target for 20 seconds

@@ -46,6 +46,7 @@ var below = map[string][]string{
 	"alsbot/sim/scene":         {"alsbot/sim/node", "alsbot/sim/workspace"},
 	"alsbot/sim/workspace":     nil,
 	"alsbot/sim/bubble":        {"alsbot/app", "alsbot/config", "alsbot/executor", "alsbot/jobs", "alsbot/runs", "alsbot/sim/direct", "alsbot/sim/node", "alsbot/sim/scene", "alsbot/sim/workspace", "alsbot/store"},
+	"alsbot/sim/week":          nil, // tests only
 	"alsbot/faults":            nil, // tests only
 	"alsbot/bench":             nil, // tests only
 	"alsbot/deploy":            nil, // tests only
