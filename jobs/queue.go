@@ -131,7 +131,7 @@ func placeInWords(tx store.Tx, r runs.Run) (string, error) {
 		return "next in the queue", err
 	}
 	first, _, err := runs.Head(tx, ids[0])
-	says := fmt.Sprintf("number %d in the @%s queue, behind run %s (%s)", i, r.Request.Cluster, ids[0], first.Brief())
+	says := fmt.Sprintf("number %d in the @%s queue, behind run %s (%s)", i, r.Request.Cluster, ids[0], first.BriefWithoutTime())
 	if first.State == runs.Running && !first.Unheard.IsZero() {
 		says += fmt.Sprintf(". No contact with its node since %s: to see what you can do, type `run %s`",
 			first.Unheard.UTC().Format(slotTime), ids[0])

@@ -4,10 +4,13 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"alsbot/report"
 )
 
 // coverDocuments fails the test for whatever the documents promise and the suite doesn't observe. Such a promise would be missing
@@ -65,7 +68,8 @@ var listedValues = strings.Fields(`ok warn bad trusted unknown changed read chan
 // jsonWords returns the quoted words that the documents have for each subcommand's JSON. Those of a run are under "runs".
 func jsonWords(t *testing.T) map[string][]string {
 	t.Helper()
-	commands, run, _ := strings.Cut(section(t, "../docs/command-line.md", "JSON"), "A run has:")
+	observed, _, _ := strings.Cut(section(t, "../docs/command-line.md", "JSON"), comingHeading)
+	commands, run, _ := strings.Cut(observed, "A run has:")
 	all := map[string][]string{"runs": find(t, quotedWord, strings.Join(find(t, `(?m)^(\|.*)`, run), "\n"))}
 	for _, row := range find(t, "(?m)^\\| `(.*)", commands) {
 		command := find(t, `^(\w+)`, row)[0]
@@ -74,6 +78,23 @@ func jsonWords(t *testing.T) map[string][]string {
 		}
 	}
 	return all
+}
+
+// comingHeading begins the last table of the documents' JSON section. No entry has all of its fields at once.
+const comingHeading = "An entry of `coming`"
+
+func TestAnEntryOfComingHasItsDocumentedFields(t *testing.T) {
+	_, table, _ := strings.Cut(section(t, "../docs/command-line.md", "JSON"), comingHeading)
+	documented := find(t, quotedWord, strings.Join(find(t, `(?m)^\|([^|]*)`, table), "\n"))
+	var fields []string
+	for field := range reflect.TypeFor[report.Event]().Fields() {
+		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		fields = append(fields, name)
+	}
+	slices.Sort(documented)
+	if slices.Sort(fields); !slices.Equal(documented, fields) {
+		t.Errorf("the documents have the fields %v, and an entry has %v", documented, fields)
+	}
 }
 
 // documentedWords returns the quoted words for the JSON of one subcommand.
