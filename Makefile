@@ -19,7 +19,7 @@ go:
 
 # gRPC's debug pages bring text/template, with which the linker keeps every exported method (6 MiB). Code that
 # runs once, or mostly waits for the network, does without inlining.
-SLOW    = $(addprefix $(MODULE)/,als als/kato app backups cmd/... config copies jobs notify report upkeep) github.com/minio/minio-go/v7
+SLOW    = $(addprefix $(MODULE)/,als/... app/... backups cmd/... config copies jobs/... notify report upkeep) github.com/minio/minio-go/v7
 SHIPPED = -trimpath -buildvcs=false -tags grpcnotrace $(foreach p,$(SLOW),-gcflags $p=-l) \
 	-ldflags '-s -w -funcalign=16 -X $(MODULE)/app.version=$(VERSION)'
 BUILT   = $(GOBIN)
@@ -58,14 +58,16 @@ compile: simnode
 	@GOGC=400 go list -export ./... >/dev/null
 
 # The race detector has nothing to see in PLAIN: no goroutines, or a program that is built without it. For all of LONG it
-# would take an hour, so it gets what -short leaves.
-PLAIN = $(MODULE) $(addprefix $(MODULE)/,als als/kato als/state bench config deploy releases report)
-LONG  = $(MODULE)/cmd/alsbot $(MODULE)/jobs
-RACED = $(filter-out $(PLAIN) $(LONG) $(MODULE)/faults,$(shell go list ./...))
+# would take an hour, so it gets what -short leaves. Of the random weeks it gets two.
+ALL   = $(eval ALL := $$(shell go list ./...))$(ALL)
+only  = $(foreach p,$1,$(filter $(MODULE)/$p,$(ALL)))
+PLAIN = $(call only,als als/% config deploy report test test/bench test/releases test/week)
+LONG  = $(call only,cmd/alsbot jobs jobs/%)
+RACED = $(filter-out $(PLAIN) $(LONG) $(MODULE)/test/faults,$(ALL))
 RACE  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 
 # The conversations have a go command of their own, since more of them run at once. Of the others, the longest start first.
-FIRST = $(addprefix $(MODULE)/,releases jobs als)
+FIRST = $(call only,test/releases jobs als test/week jobs/% als/%)
 UNITS = $(RACED) $(PLAIN)
 test race check: export GOGC = 400
 test: tools compile ## run every conversation and every test but those of deploy and faults; installs what they need (sshd, Chromium, …)
@@ -75,29 +77,30 @@ test: tools compile ## run every conversation and every test but those of deploy
 race: tools simnode ## the tests with the race detector, without the slowest
 	$(RACE) scripts/test "$(RACED)" -race -p 4 -parallel 6
 	$(RACE) scripts/test "$(LONG)" -race -short -parallel 8
+	$(RACE) scripts/test ./test/week -race -args -weeks 2
 
 # What the race detector runs in full runs only there. The fault list mostly waits, and the linters take the time that it leaves.
 check: UNITS = $(PLAIN)
 check: test race ## exactly what CI runs: the tests, also with the race detector, the packages, the fault list in short, and the linters
 	scripts/test ./deploy
-	@nice scripts/lint & lint=$$!; scripts/test ./faults; faults=$$?; wait $$lint && exit $$faults
+	@nice scripts/lint & lint=$$!; scripts/test ./test/faults; faults=$$?; wait $$lint && exit $$faults
 
 lint: ## gofmt, go mod tidy, and golangci-lint with vet
 	@scripts/lint
 
 bench: tools build bin/bolt/node_modules ## measure alsbot beside its peers and limits, into docs/performance.md; BENCH=-short only prints a few rows
-	go test ./bench -run '^$$' -bench Figures -benchtime 1x $(BENCH)
+	go test ./test/bench -run '^$$' -bench Figures -benchtime 1x $(BENCH)
 
 bin/bolt/node_modules: sim/workspace/testdata/bolt/package-lock.json
 	mkdir -p bin/bolt && cp $(<D)/package*.json bin/bolt
 	cd bin/bolt && npm ci --no-audit --no-fund --ignore-scripts --prefer-offline
 
 faults: tools simnode ## break everything on purpose and show that no run is lost or doubled (an hour on two cores)
-	ALSBOT_FAULTS=ci go test -v -count 1 -parallel 64 -timeout 2h -run TestFaults ./faults
+	ALSBOT_FAULTS=ci go test -v -count 1 -parallel 64 -timeout 2h -run TestFaults ./test/faults
 
 soak: tools simnode ## the same with the counts for a release (many hours)
-	go test -v -count 1 -timeout 6h ./sim/week -weeks 2000
-	ALSBOT_FAULTS=soak go test -v -count 1 -parallel 64 -timeout 48h -run TestFaults ./faults
+	go test -v -count 1 -timeout 6h ./test/week -weeks 2000
+	ALSBOT_FAULTS=soak go test -v -count 1 -parallel 64 -timeout 48h -run TestFaults ./test/faults
 
 fuzz: ## every fuzz target for 20 seconds
 	scripts/fuzz 20s

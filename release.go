@@ -1,4 +1,4 @@
-// Package alsbot knows the number of the release. Its tests hold the house together.
+// Package alsbot knows the number of the release.
 package alsbot
 
 import (

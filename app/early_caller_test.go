@@ -25,7 +25,7 @@ func main() {
 }
 `
 
-// The same request gets a number or an object, as the program that sent it needs. The suite in releases covers callers whose
+// The same request gets a number or an object, as the program that sent it needs. The suite in test/releases covers callers whose
 // program says nothing.
 func TestAuditAnswersByTheCallersProgram(t *testing.T) {
 	dir := t.TempDir()

@@ -70,7 +70,7 @@ func TestProceduresToStartFrom(t *testing.T) {
 // An open request is valid only while its procedure has the Definition that the request has stored.
 func TestCopiedProceduresKeepTheirDefinition(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "config.yaml")
-	if err := os.WriteFile(file, []byte("procedures_dir: ../releases/1.0.0/procedures\n"+tried), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte("procedures_dir: ../test/releases/1.0.0/procedures\n"+tried), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	cfg, err := config.Load(file, nil)

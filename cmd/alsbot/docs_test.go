@@ -61,7 +61,7 @@ func TestTheScriptOfContributing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sample := regexp.MustCompile(`(?m)^    # testdata/(\w+\.txtar)(.*\n(?:    .*\n)+)`).FindSubmatch(raw)
+	sample := regexp.MustCompile(`(?m)^    # test/testdata/(\w+\.txtar)(.*\n(?:    .*\n)+)`).FindSubmatch(raw)
 	if sample == nil {
 		t.Fatal("CONTRIBUTING.md has no script")
 	}

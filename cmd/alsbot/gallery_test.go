@@ -27,9 +27,9 @@ import (
 //
 //	go test ./cmd/alsbot -run TestGallery -update-gallery
 
-var updateGallery = flag.Bool("update-gallery", false, "write testdata/gallery.golden anew")
+var updateGallery = flag.Bool("update-gallery", false, "write test/testdata/gallery.golden anew")
 
-const galleryFile = "../../testdata/gallery.golden"
+const galleryFile = "../../test/testdata/gallery.golden"
 
 // exhibit is a change, and what goes wrong for it.
 type exhibit struct {

@@ -29,7 +29,7 @@ import (
 	"alsbot/store/etcdtest"
 )
 
-// The scripts in testdata read like the channel. Each script has a cluster, a
+// The scripts in test/testdata read like the channel. Each script has a cluster, a
 // workspace, and alsbot as a process of its own, which the script can kill.
 //
 // The scene and the bot:
@@ -166,7 +166,7 @@ func TestScripts(t *testing.T) {
 	t.Cleanup(func() { checkNoProcessLeft(t) })
 	objectStorage = sync.OnceValue(func() *s3test.Server { return s3test.Start(t) })
 	etcdServer = sync.OnceValue(func() *etcdtest.Cluster { return etcdtest.Start(t, 1) })
-	params := testscript.Params{Files: scriptsIn(t, "../../testdata"), Setup: setUp, Cmds: scriptWords()}
+	params := testscript.Params{Files: scriptsIn(t, "../../test/testdata"), Setup: setUp, Cmds: scriptWords()}
 	if build, _ := debug.ReadBuildInfo(); slices.Contains(build.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		params.Files = busiest()
 	} else if !testing.Short() {
@@ -184,7 +184,7 @@ func busiest() []string {
 
 func scripts(names ...string) (files []string) {
 	for _, name := range names {
-		files = append(files, filepath.Join("../../testdata", name+".txtar"))
+		files = append(files, filepath.Join("../../test/testdata", name+".txtar"))
 	}
 	return files
 }

@@ -77,7 +77,13 @@ func TestPageHasEmoji(t *testing.T) {
 	}
 	used := map[rune]string{}
 	for _, room := range []string{"als", "app", "bot", "jobs", "runs", "upkeep"} {
-		files, err := filepath.Glob("../../" + room + "/*.go")
+		var files []string
+		err := filepath.WalkDir("../../"+room, func(name string, _ os.DirEntry, err error) error {
+			if strings.HasSuffix(name, ".go") {
+				files = append(files, name)
+			}
+			return err
+		})
 		if err != nil || len(files) == 0 {
 			t.Fatalf("no source in %s, %v", room, err)
 		}

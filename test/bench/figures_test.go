@@ -29,7 +29,7 @@ func TestMain(m *testing.M) {
 // BenchmarkFigures runs once, whatever -benchtime says, and prints the table. A whole one goes into the document.
 func BenchmarkFigures(b *testing.B) {
 	other := os.Getenv("BENCH_BINARY")
-	f := &figures{bin: cmp.Or(other, "../bin/alsbot"), limit: build(b, "./testdata/limit")}
+	f := &figures{bin: cmp.Or(other, "../../bin/alsbot"), limit: build(b, "./testdata/limit")}
 	whole := other == ""
 	for _, part := range []struct {
 		name    string
@@ -49,7 +49,7 @@ func BenchmarkFigures(b *testing.B) {
 	table := f.table()
 	fmt.Print(table)
 	if whole && !b.Failed() {
-		const path, mark = "../docs/performance.md", "<!-- make bench -->\n"
+		const path, mark = "../../docs/performance.md", "<!-- make bench -->\n"
 		text, err := os.ReadFile(path)
 		must(b, err)
 		parts := strings.Split(string(text), mark)

@@ -39,7 +39,7 @@ func TestOutsideStays(t *testing.T) {
 				s.check(err)
 				now.catalogue(op.Name, help)
 			}
-			unit, err := os.ReadFile("../deploy/alsbot.service")
+			unit, err := os.ReadFile("../../deploy/alsbot.service")
 			s.check(err)
 			manifest, _ := s.cli("manifest")
 			now.installed(unit, []byte(manifest))

@@ -68,7 +68,7 @@ var listedValues = strings.Fields(`ok warn bad trusted unknown changed read chan
 // jsonWords returns the quoted words that the documents have for each subcommand's JSON. Those of a run are under "runs".
 func jsonWords(t *testing.T) map[string][]string {
 	t.Helper()
-	observed, _, _ := strings.Cut(section(t, "../docs/command-line.md", "JSON"), comingHeading)
+	observed, _, _ := strings.Cut(section(t, "../../docs/command-line.md", "JSON"), comingHeading)
 	commands, run, _ := strings.Cut(observed, "A run has:")
 	all := map[string][]string{"runs": find(t, quotedWord, strings.Join(find(t, `(?m)^(\|.*)`, run), "\n"))}
 	for _, row := range find(t, "(?m)^\\| `(.*)", commands) {
@@ -84,7 +84,7 @@ func jsonWords(t *testing.T) map[string][]string {
 const comingHeading = "An entry of `coming`"
 
 func TestAnEntryOfComingHasItsDocumentedFields(t *testing.T) {
-	_, table, _ := strings.Cut(section(t, "../docs/command-line.md", "JSON"), comingHeading)
+	_, table, _ := strings.Cut(section(t, "../../docs/command-line.md", "JSON"), comingHeading)
 	documented := find(t, quotedWord, strings.Join(find(t, `(?m)^\|([^|]*)`, table), "\n"))
 	var fields []string
 	for field := range reflect.TypeFor[report.Event]().Fields() {
@@ -110,7 +110,7 @@ func documentedWords(t *testing.T, command string) []string {
 // documentedErrorWords returns the fields of the object that a failed command prints.
 func documentedErrorWords(t *testing.T) []string {
 	t.Helper()
-	return find(t, quotedWord, find(t, `stderr has one object:([^.]*)`, section(t, "../docs/command-line.md", "JSON"))[0])
+	return find(t, quotedWord, find(t, `stderr has one object:([^.]*)`, section(t, "../../docs/command-line.md", "JSON"))[0])
 }
 
 // The functions below return the promises of one kind, each with a pattern for the fact that covers it.
@@ -134,10 +134,10 @@ func documentedFields(t *testing.T) map[string]string {
 func documentedStatuses(t *testing.T) map[string]string {
 	t.Helper()
 	all := map[string]string{}
-	for _, status := range find(t, `(?m)^\| (\d+) \|`, section(t, "../docs/operating.md", "Exit statuses")) {
+	for _, status := range find(t, `(?m)^\| (\d+) \|`, section(t, "../../docs/operating.md", "Exit statuses")) {
 		all["exit status "+status] = "exit .*: " + status
 	}
-	for _, status := range find(t, `(\d)\s(?:OK|WARNING|CRITICAL|UNKNOWN)`, section(t, "../docs/operating.md", "Watching it")) {
+	for _, status := range find(t, `(\d)\s(?:OK|WARNING|CRITICAL|UNKNOWN)`, section(t, "../../docs/operating.md", "Watching it")) {
 		all["exit status "+status+" of nagios"] = "nagios .* ends with " + status
 	}
 	return all
@@ -146,10 +146,10 @@ func documentedStatuses(t *testing.T) map[string]string {
 func documentedRoutes(t *testing.T) map[string]string {
 	t.Helper()
 	all := map[string]string{}
-	for _, path := range find(t, "`(/[a-z]+)`", section(t, "../docs/operating.md", "Watching it")) {
+	for _, path := range find(t, "`(/[a-z]+)`", section(t, "../../docs/operating.md", "Watching it")) {
 		all["the route "+path] = "route GET " + path + " on admin.listen answers 200"
 	}
-	for _, path := range find(t, `(/slack/\w+)`, text(t, "../config.example.yaml")) {
+	for _, path := range find(t, `(/slack/\w+)`, text(t, "../../config.example.yaml")) {
 		all["the route "+path] = "route " + path + " takes .*"
 	}
 	return all
@@ -161,7 +161,7 @@ var secretKey = regexp.MustCompile(`(token|secret|password|_key|age_identity|pin
 func documentedKeys(t *testing.T) map[string]string {
 	t.Helper()
 	all := map[string]string{}
-	for key := range configValues(t, text(t, "../config.example.yaml")) {
+	for key := range configValues(t, text(t, "../../config.example.yaml")) {
 		if !secretKey.MatchString(key) {
 			all["a default for "+key] = "default " + regexp.QuoteMeta(key) + `(\.\S+)? = .*`
 		}

@@ -164,7 +164,7 @@ func defaultsAt(t *testing.T, commit, example string) string {
 	file := writeLeastConfig(t, example)
 	const script = `git archive "$1" | tar -x -C "$2"; cd "$2"; mkdir printer; cat >printer/main.go; go run ./printer "$3"`
 	cmd := exec.CommandContext(t.Context(), "sh", "-ec", script, "sh", commit, t.TempDir(), file)
-	cmd.Dir, cmd.Stdin, cmd.Stderr = "..", strings.NewReader(printsConfig), t.Output()
+	cmd.Dir, cmd.Stdin, cmd.Stderr = "../..", strings.NewReader(printsConfig), t.Output()
 	printed, err := cmd.Output()
 	if err != nil {
 		t.Fatal(err)

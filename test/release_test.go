@@ -1,4 +1,4 @@
-package alsbot
+package test
 
 import (
 	"os"
@@ -36,13 +36,15 @@ func TestAnOlderGoIsToldWhatToInstall(t *testing.T) {
 
 // The program and the scripts read the same release in the changelog, and it needs its fixture.
 func TestTheChangelogNamesTheRelease(t *testing.T) {
-	defer func(was string) { changelog = was }(changelog)
-	changelog = "## Unreleased\n## 1.10.0 (2027-03-01)\n## 1.9.0\n## 2026-12-24\n"
-	if got := Release(); got != "1.10.0" {
+	const changelog = "## Unreleased\n## 1.10.0 (2027-03-01)\n## 1.9.0\n## 2026-12-24\n"
+	const program = `package main; import ("fmt"; "example"); func main() { fmt.Print(alsbot.Release()) }`
+	got := sh(t, `cp release.go "$1"; cd "$1"; echo "$2" >CHANGELOG.md; mkdir print; echo "$3" >print/main.go
+		go mod init example 2>/dev/null; go run ./print`, t.TempDir(), changelog, program)
+	if got != "1.10.0" {
 		t.Errorf("the release is %s", got)
 	}
 	said := sh(t, `cp -r scripts "$1"; cd "$1"; echo "$2" >CHANGELOG.md; ! scripts/release-check`, t.TempDir(), changelog)
-	contains(t, said, "releases/1.10.0 has no store.tgz")
+	contains(t, said, "test/releases/1.10.0 has no store.tgz")
 }
 
 // What is installed fits its prefix, and has no page for builders and no dead link.

@@ -76,7 +76,7 @@ func peer(b *testing.B, argv ...string) *house {
 }
 
 func boltJS(b *testing.B) *house {
-	return peer(b, "env", "NODE_PATH=../bin/bolt/node_modules", "node", "testdata/bolt.js")
+	return peer(b, "env", "NODE_PATH=../../bin/bolt/node_modules", "node", "testdata/bolt.js")
 }
 
 // start returns the time until the server was ready: alsbot is then connected

@@ -24,7 +24,7 @@ func fuzzed(t *testing.T, r *report) {
 	} {
 		cmd := exec.Command("go", "test", "-run", "^$", "-fuzz", "^"+reader.target+"$",
 			"-fuzztime", strconv.Itoa(r.n)+"s", "-fuzzminimizetime", "5x", reader.dir)
-		cmd.Dir = ".."
+		cmd.Dir = "../.."
 		cmd.Env = environ()
 		out, err := cmd.CombinedOutput()
 		if err == nil || deadline.Match(out) {

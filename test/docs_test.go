@@ -1,4 +1,4 @@
-package alsbot
+package test
 
 import (
 	"go/ast"
@@ -119,7 +119,7 @@ func sentences(t *testing.T) (all []string) {
 		if err != nil {
 			return err
 		}
-		if d.IsDir() && slices.Contains([]string{".git", "sim", "faults", "bench"}, name) {
+		if d.IsDir() && slices.Contains([]string{".git", "sim", "test"}, name) {
 			return fs.SkipDir
 		}
 		if !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {

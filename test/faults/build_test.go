@@ -38,7 +38,7 @@ func build(t testing.TB, name string, args ...string) string {
 	path := filepath.Join(binaries.dir, name)
 	// All have one version, or a restart would be an update.
 	cmd := exec.Command("go", append([]string{"build", "-ldflags=-w -X alsbot/app.version=faults", "-o", path}, args...)...)
-	cmd.Dir = ".."
+	cmd.Dir = "../.."
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("building %s: %v\n%s", name, err, out)

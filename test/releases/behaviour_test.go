@@ -16,7 +16,7 @@ import (
 
 // A new installation behaves as one of every release did: in its JSON, its exit statuses, its routes and its defaults.
 func TestBehaviourStays(t *testing.T) {
-	now := behaviourOf(t, program, text(t, "../config.example.yaml"))
+	now := behaviourOf(t, program, text(t, "../../config.example.yaml"))
 	now.defaults(t, todaysDefaults(t))
 	for _, release := range allReleases(t) {
 		for _, fact := range lines(t, filepath.Join(release, "behaviour.txt")) {

@@ -79,7 +79,7 @@ func shippedPackages(t *testing.T) map[string]*types.Package {
 	list := func(args ...string) []string {
 		var complaints strings.Builder
 		cmd := exec.CommandContext(t.Context(), "go", append([]string{"list"}, args...)...)
-		cmd.Dir, cmd.Stderr = "..", &complaints
+		cmd.Dir, cmd.Stderr = "../..", &complaints
 		out, err := cmd.Output()
 		if err != nil {
 			t.Fatalf("go list: %v\n%s", err, &complaints)

@@ -44,7 +44,7 @@ func writeLeastConfig(t *testing.T, example string) string {
 // todaysDefaults returns the least config as today's program understands it, in YAML.
 func todaysDefaults(t *testing.T) string {
 	t.Helper()
-	file := writeLeastConfig(t, text(t, "../config.example.yaml"))
+	file := writeLeastConfig(t, text(t, "../../config.example.yaml"))
 	cfg, err := config.LoadWithoutSecrets(file, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-package alsbot
+package test
 
 import (
 	"fmt"
@@ -12,7 +12,7 @@ import (
 var (
 	namedTest   = regexp.MustCompile("`([a-z0-9/]+)\\.((?:Test|Fuzz)[A-Za-z0-9]+)`")
 	namedFault  = regexp.MustCompile(`\bF\d{2}b?\b`)
-	namedScript = regexp.MustCompile("`(testdata/[a-z0-9_]+\\.txtar)`")
+	namedScript = regexp.MustCompile("`(test/testdata/[a-z0-9_]+\\.txtar)`")
 	threatRow   = regexp.MustCompile(`(?m)^\| [A-Z].*$`)
 )
 
@@ -30,7 +30,7 @@ func TestSecurityDocument(t *testing.T) {
 			t.Errorf("package %s has no %s", dir, name)
 		}
 	}
-	faults := read(t, "faults/list_test.go")
+	faults := read(t, "test/faults/list_test.go")
 	for _, id := range namedFault.FindAllString(doc, -1) {
 		if !strings.Contains(faults, fmt.Sprintf("{id: %q", id)) {
 			t.Errorf("the fault list has no %s", id)
@@ -63,13 +63,4 @@ func sourceOfTests(t *testing.T, dir string) string {
 		}
 	}
 	return all.String()
-}
-
-func read(t *testing.T, name string) string {
-	t.Helper()
-	b, err := os.ReadFile(name)
-	if err != nil {
-		t.Error(err)
-	}
-	return string(b)
 }

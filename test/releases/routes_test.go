@@ -43,8 +43,8 @@ func (s *stage) routes(f facts, admin, id string) {
 // registeredRoutes returns the paths of the routes in today's source, by method.
 func (s *stage) registeredRoutes() map[string][]string {
 	all := map[string][]string{}
-	for _, pattern := range []string{"../app/*.go", "../bot/*.go", "../internal/*/*.go"} {
-		files, err := filepath.Glob(pattern)
+	for _, dir := range []string{"app", "app/internal/*", "bot", "bot/*", "bot/internal/*", "internal/*"} {
+		files, err := filepath.Glob("../../" + dir + "/*.go")
 		s.check(err)
 		for _, file := range slices.DeleteFunc(files, func(name string) bool { return strings.HasSuffix(name, "_test.go") }) {
 			for _, m := range registered.FindAllStringSubmatch(text(s.t, file), -1) {
