@@ -10,6 +10,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/gate"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -25,20 +26,13 @@ type approver struct {
 // Decide takes an approver's decision on a run, with a comment or a reason that goes on
 // record; "" is none. The answer is for the person who decided; everybody sees the approval
 // request change. The same decision again has no second effect.
-func (ap *approver) Decide(ctx context.Context, id string, approve bool, why string, by runs.Principal) (ans Answer, err error) {
+func (ap *approver) Decide(ctx context.Context, id string, approve bool, why string, by runs.Principal) (ans reply.Answer, err error) {
 	defer func() { ap.noteRefused(ctx, id, approve, by, ans) }()
 	_, no, err := ap.MayDecide(ctx, id, approve, by)
 	if err != nil || no.Bad {
 		return no, err
 	}
 	return ap.decide(ctx, id, approve, plain(why), ap.rights.named(ctx, by))
-}
-
-// NeedsName reports whether whoever approves a run should type the name of its
-// cluster.
-func NeedsName(r runs.Run) bool {
-	op, ok := Operations.Find(r.Request.Operation)
-	return ok && op.NeedsName(r.Request) || !ok && r.Effect == als.Destroy // a procedure
 }
 
 // plain returns typed text as one line without invisible characters.
@@ -56,50 +50,50 @@ func plain(text string) string {
 // MayDecide returns a run whose approval a person wants to decide about. The answer
 // is bad if they may not. A cached no is enough, as anyone can press a button; an
 // approver's rights are looked up now.
-func (ap *approver) MayDecide(ctx context.Context, id string, approve bool, by runs.Principal) (runs.Run, Answer, error) {
+func (ap *approver) MayDecide(ctx context.Context, id string, approve bool, by runs.Principal) (runs.Run, reply.Answer, error) {
 	r, a, err := ap.ledger.Load(ctx, id)
 	var nf *runs.NotFoundError
 	switch {
 	case errors.As(err, &nf):
-		return r, Answer{Bad: true, Text: nf.Error()}, nil
+		return r, reply.Answer{Bad: true, Text: nf.Error()}, nil
 	case err != nil:
-		return r, Answer{}, err
+		return r, reply.Answer{}, err
 	case a == nil:
-		return r, Answer{Bad: true, Text: fmt.Sprintf("Run %s needs no approval. To see its state, type `run %s`.", id, id)}, nil
+		return r, reply.Answer{Bad: true, Text: fmt.Sprintf("Run %s needs no approval. To see its state, type `run %s`.", id, id)}, nil
 	}
-	refusal, err := ap.rights.deny(ctx, by, Approver, r.Request.Cluster, Cached)
+	refusal, err := ap.rights.deny(ctx, by, reply.Approver, r.Request.Cluster, Cached)
 	if err != nil || refusal == nil {
-		refusal, err = ap.rights.deny(ctx, by, Approver, r.Request.Cluster, Fresh)
+		refusal, err = ap.rights.deny(ctx, by, reply.Approver, r.Request.Cluster, Fresh)
 	}
 	if err != nil {
 		ap.log.Warn("looking up rights", "run", id, "user", by.ID, "error", err)
-		return r, Answer{Bad: true, Text: "Nothing changed: alsbot couldn't look up your access in Slack. Press again in a minute."}, nil
+		return r, reply.Answer{Bad: true, Text: "Nothing changed: alsbot couldn't look up your access in Slack. Press again in a minute."}, nil
 	}
 	if refusal != nil {
-		return r, Answer{Bad: true, Text: refusal.Error() + "."}, nil
+		return r, reply.Answer{Bad: true, Text: refusal.Error() + "."}, nil
 	}
 	if approve && !ap.rights.told(r.By) && r.By.Source == runs.FromLocal {
-		return r, Answer{Bad: true, Text: fmt.Sprintf("Nothing changed: %s requested this on the command line, "+
+		return r, reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing changed: %s requested this on the command line, "+
 			"and alsbot can't tell whether that is you. "+
 			"Type `cancel %s`, then have someone request it in Slack.", r.By.ID, id)}, nil
 	}
 	if approve && ap.rights.samePerson(by, r.By) && !ap.policy.cfg.Approval.Self {
-		return r, Answer{Bad: true, Text: "Nothing changed: you requested this, so someone else must approve it. " +
+		return r, reply.Answer{Bad: true, Text: "Nothing changed: you requested this, so someone else must approve it. " +
 			"To withdraw it, type `cancel " + id + "`."}, nil
 	}
 	if !approve {
-		return r, Answer{}, nil
+		return r, reply.Answer{}, nil
 	}
 	ans, err := ap.consultGate(ctx, r, gate.Press, gate.Found{})
 	if ans.Ends() {
-		return r, Answer{Bad: true, Text: "Nothing changed: " + ans.Why + "."}, nil
+		return r, reply.Answer{Bad: true, Text: "Nothing changed: " + ans.Why + "."}, nil
 	}
-	return r, Answer{}, err
+	return r, reply.Answer{}, err
 }
 
 // decide records a decision, if the request is still open.
-func (ap *approver) decide(ctx context.Context, id string, approve bool, why string, by runs.Principal) (Answer, error) {
-	var ans Answer
+func (ap *approver) decide(ctx context.Context, id string, approve bool, why string, by runs.Principal) (reply.Answer, error) {
+	var ans reply.Answer
 	now := time.Now().UTC().Round(0)
 	_, err := ap.ledger.Transition(ctx, id, by, func(tx store.Tx, r *runs.Run) error {
 		a, _, err := runs.GetApproval(tx, id)
@@ -109,14 +103,14 @@ func (ap *approver) decide(ctx context.Context, id string, approve bool, why str
 		open := r.State == runs.Awaiting && (a.State == runs.ApprovalWaiting || a.State == runs.ApprovalChecking)
 		switch {
 		case !open:
-			ans = Answer{Bad: true, Text: decided(*r, a)}
+			ans = reply.Answer{Bad: true, Text: decided(*r, a)}
 			return runs.ErrUnchanged
 		case !now.Before(a.Expires) && a.State == runs.ApprovalWaiting:
-			ans = Answer{Bad: true, Text: "This request expired at " + a.Expires.Format("15:04 MST") +
+			ans = reply.Answer{Bad: true, Text: "This request expired at " + a.Expires.Format("15:04 MST") +
 				". Nothing ran. To request it again, type `retry " + r.ID + "`."}
 			return runs.ErrUnchanged // the run's driver writes it down
 		case !approve:
-			ans = Answer{Text: "Rejected. Nothing ran."}
+			ans = reply.Answer{Text: "Rejected. Nothing ran."}
 			a.State, a.Closed = runs.ApprovalRejected, &runs.Decision{By: by, At: now}
 			r.State = runs.Rejected
 			r.Trouble = "rejected by " + by.Name()
@@ -126,10 +120,10 @@ func (ap *approver) decide(ctx context.Context, id string, approve bool, why str
 			}
 			return runs.PutApproval(tx, a)
 		case a.Unshown != "":
-			ans = Answer{Bad: true, Text: notShown(*r, a)}
+			ans = reply.Answer{Bad: true, Text: notShown(*r, a)}
 			return runs.ErrUnchanged
 		case slices.ContainsFunc(a.Votes, func(d runs.Decision) bool { return d.By.ID == by.ID }):
-			ans = Answer{Text: "Your approval already counts."}
+			ans = reply.Answer{Text: "Your approval already counts."}
 			return runs.ErrUnchanged
 		}
 		if !r.Stalled() {
@@ -137,7 +131,7 @@ func (ap *approver) decide(ctx context.Context, id string, approve bool, why str
 		}
 		a.Votes = append(a.Votes, runs.Decision{By: by, At: now, Why: why})
 		a.Quorum = ap.policy.quorum(a)
-		ans = Answer{Text: fmt.Sprintf("Approved: %d of %d. It can't start until %s.", len(a.Votes), a.Quorum, others(a.Quorum-len(a.Votes)))}
+		ans = reply.Answer{Text: fmt.Sprintf("Approved: %d of %d. It can't start until %s.", len(a.Votes), a.Quorum, others(a.Quorum-len(a.Votes)))}
 		if len(a.Votes) >= a.Quorum {
 			a.State = runs.ApprovalChecking
 			ans.Text = "Approved. alsbot will check the cluster again, then start"

@@ -3,32 +3,14 @@ package jobs
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"alsbot/als"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
-
-// Ask is a command as a person or a schedule gave it.
-type Ask struct {
-	// Key names this delivery: the same key again has no second effect and
-	// gets the same answer.
-	Key    string
-	By     runs.Principal
-	Text   string
-	Origin runs.Origin
-	// Shown is the plan that a form has shown for the command; the zero value is none.
-	Shown Shown
-}
-
-// Shown identifies a plan that Preview made.
-type Shown struct {
-	At     time.Time
-	Digest string
-}
 
 // shownFor is how long a form's plan may be sent. The run then has the time of the plan,
 // which names files by it.
@@ -39,42 +21,11 @@ func previewID(by runs.Principal, at time.Time) string {
 	return runs.NewID("preview/" + by.ID + at.UTC().String())
 }
 
-// Answer is the immediate reply to a command.
-type Answer struct {
-	Text string // a sentence or a short paragraph, plain text
-	// Channels are named after Text, by ID; Slack shows each as a link.
-	Channels []string `json:",omitempty"`
-	Pre      string   // several lines, monospace, plain text; may be empty
-	// Table has the rows of Pre if it is a table, the first with the heads.
-	Table [][]string `json:",omitempty"`
-	Run   string     // ID of the run that was created, if one was
-	Bad   bool       // the command was refused
-	// Next is the part of Text that says what to do about a refusal.
-	Next string `json:",omitempty"`
-	// Forms are commands that the person may want; Slack shows each as a button that
-	// fills a form.
-	Forms []Filled `json:",omitempty"`
-	// Buttons are commands of alsbot's own that the person may choose; Slack shows each as a button that gives the command at once.
-	Buttons []Filled `json:",omitempty"`
-	// Groups list commands, each with a few words.
-	Groups []als.HelpGroup `json:",omitempty"`
-	// Small is a line of small print.
-	Small string `json:",omitempty"`
-	// Form is the command as far as it was given, if only an argument is missing.
-	Form *als.Request `json:",omitempty"`
-	// Public is true when the channel should see the answer, not only the
-	// person who asked.
-	Public bool
-}
-
-// Filled is a command for a form or a button.
-type Filled struct{ Label, Command string }
-
 // Ask takes a command. It parses it, finds its cluster and checks its author's
 // rights; then it either answers from the store or makes a run that is on disk
 // when Ask returns. It never waits for a cluster. An error means that alsbot
 // itself is in trouble; what is wrong with the command is in the answer.
-func (e *Engine) Ask(ctx context.Context, a Ask) (ans Answer, err error) {
+func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err error) {
 	a.By = e.rights.named(ctx, a.By)
 	req, op, err := parse(e.builtins.all, a.Text)
 	defer func() { e.builtins.noteRefused(ctx, a, req, ans) }()
@@ -87,30 +38,30 @@ func (e *Engine) Ask(ctx context.Context, a Ask) (ans Answer, err error) {
 			return ans, err
 		}
 		if req, op, err = parse(e.builtins.all, instead); err != nil {
-			return refused(err)
+			return reply.Refused(err)
 		}
 	}
 	if ans, meant := e.stopsRun(ctx, a.By, req); meant {
 		return ans, nil
 	}
 	id, asked := runs.NewID(a.Key), time.Now().UTC().Round(0)
-	if a.Shown != (Shown{}) {
+	if a.Shown != (reply.Shown{}) {
 		id, asked = previewID(a.By, a.Shown.At), a.Shown.At.UTC()
 	}
 	if r, _, err := e.ledger.Load(ctx, id); err == nil {
 		return e.accepted(ctx, r), nil // whatever keeps alsbot from taking new work now
 	}
 	if time.Since(asked) > shownFor {
-		return Answer{Bad: true, Text: "Nothing started: the form showed this plan more than " + shownFor.String() +
-			" ago. Open the form again to see the current plan.", Forms: []Filled{{"Open the form", als.Command(req)}}}, nil
+		return reply.Answer{Bad: true, Text: "Nothing started: the form showed this plan more than " + shownFor.String() +
+			" ago. Open the form again to see the current plan.", Forms: []reply.Filled{{Label: "Open the form", Command: als.Command(req)}}}, nil
 	}
-	if coversAll(req) {
+	if reply.ForAllClusters(req) {
 		_, err = e.rights.visible(ctx, a.By, "")
 	} else if req.Cluster, err = e.rights.cluster(ctx, a.By, req.Cluster, a.Origin.Channel); err == nil {
 		err = e.rights.authorize(ctx, a.By, op, req)
 	}
 	if err != nil {
-		return refused(err)
+		return reply.Refused(err)
 	}
 	ans, err = e.accept(ctx, runs.Run{
 		ID:      id,
@@ -145,7 +96,7 @@ func parse(all als.Catalogue, text string) (als.Request, als.Operation, error) {
 
 // notUnderstood answers what isn't a command: with what may be meant or, for a command that lacks
 // something, with its form.
-func (e *Engine) notUnderstood(ctx context.Context, a Ask, req *als.Request, why error) (Answer, error) {
+func (e *Engine) notUnderstood(ctx context.Context, a reply.Ask, req *als.Request, why error) (reply.Answer, error) {
 	if ans, decides, err := e.builtins.typedDecision(ctx, a.By, a.Text); decides {
 		return ans, err
 	}
@@ -154,12 +105,12 @@ func (e *Engine) notUnderstood(ctx context.Context, a Ask, req *als.Request, why
 	}
 	seen, err := e.rights.visible(ctx, a.By, "")
 	if err != nil {
-		return refused(err)
+		return reply.Refused(err)
 	}
 	if own, _, bad := parse(seen.catalogue(e.builtins.all), a.Text); bad != nil {
 		*req, why = own, bad // which name nothing that is hidden from them
 	}
-	ans, err := refused(why)
+	ans, err := reply.Refused(why)
 	if req.Operation != "" {
 		ans.Form = req
 	}
@@ -168,19 +119,19 @@ func (e *Engine) notUnderstood(ctx context.Context, a Ask, req *als.Request, why
 
 // accept records a new run and has it driven. The same ID again gets the same
 // answer and nothing else.
-func (e *Engine) accept(ctx context.Context, r runs.Run) (Answer, error) {
+func (e *Engine) accept(ctx context.Context, r runs.Run) (reply.Answer, error) {
 	if e.drivers.closed() {
-		return Answer{Bad: true, Text: "Nothing started: alsbot is shutting down. Try again in a minute."}, nil
+		return reply.Answer{Bad: true, Text: "Nothing started: alsbot is shutting down. Try again in a minute."}, nil
 	}
 	if err := e.outputs.st.Ready(); err != nil {
-		return Answer{Bad: true, Text: "Nothing started: alsbot's store accepts no new runs: " + err.Error() +
+		return reply.Answer{Bad: true, Text: "Nothing started: alsbot's store accepts no new runs: " + err.Error() +
 			". Runs in progress continue. Fix the store, then try again."}, nil
 	}
 	if err := e.planner.admit(ctx, &r); err != nil {
-		return refused(err)
+		return reply.Refused(err)
 	}
 	if err := e.ledger.BeginWith(ctx, r, e.planner.create); err != nil {
-		return Answer{}, fmt.Errorf("storing the command: %w", err)
+		return reply.Answer{}, fmt.Errorf("storing the command: %w", err)
 	}
 	if ok, late := e.reads.take(r); ok || late != nil { // else its turn kicks it
 		e.Kick(r.ID)
@@ -189,8 +140,8 @@ func (e *Engine) accept(ctx context.Context, r runs.Run) (Answer, error) {
 }
 
 // accepted returns the answer to a command that has become a run.
-func (e *Engine) accepted(ctx context.Context, r runs.Run) Answer {
-	var forms []Filled
+func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
+	var forms []reply.Filled
 	run, where := fmt.Sprintf("Run `%s`: ", r.ID), cmp.Or(r.Request.Cluster, "all clusters")
 	if r.Request.Cluster != "" {
 		where = "@" + where
@@ -217,22 +168,5 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) Answer {
 	if !r.At.IsZero() && !r.Request.Dry {
 		text += " Start: " + r.Request.Flag(als.FlagAt) + "."
 	}
-	return Answer{Text: text, Run: r.ID, Forms: forms}
-}
-
-// refused turns what is wrong with a command into the answer.
-func refused(err error) (Answer, error) {
-	var ref *als.Refusal
-	var unknown *runs.NotFoundError
-	switch {
-	case errors.As(err, &ref):
-		var forms []Filled
-		for _, command := range ref.Next.Offers {
-			forms = append(forms, Filled{command, command})
-		}
-		return Answer{Text: ref.Error(), Next: ref.Next.Text, Bad: true, Forms: forms}, nil
-	case errors.As(err, &unknown):
-		return Answer{Text: unknown.Error(), Bad: true}, nil
-	}
-	return Answer{}, err
+	return reply.Answer{Text: text, Run: r.ID, Forms: forms}
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"alsbot/als"
+	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -57,12 +58,12 @@ func (p policy) tellOfBrokenGlass(tx store.Tx, r *runs.Run) error {
 
 // review records that an approver has looked at a run that somebody else started alone. ok is false if the call means
 // something else: the run waits for no review, or it has an outcome that can be acknowledged.
-func (c call) review(ctx context.Context) (ans Answer, ok bool, err error) {
+func (c call) review(ctx context.Context) (ans reply.Answer, ok bool, err error) {
 	r, _, err := c.namedRun(ctx)
 	if err != nil || !r.Request.Has(als.FlagBreakGlass) || !r.State.Final() || r.State == runs.Lost && r.Settled == nil {
 		return ans, false, err
 	}
-	no := c.rights.requireRole(ctx, c.By, Approver, r.Request.Cluster)
+	no := c.rights.requireRole(ctx, c.By, reply.Approver, r.Request.Cluster)
 	if c.rights.samePerson(c.By, r.By) {
 		no = &als.Refusal{Text: "You started this alone, so another approver has to review it"}
 	}
@@ -79,5 +80,5 @@ func (c call) review(ctx context.Context) (ans Answer, ok bool, err error) {
 		}
 		return errors.Join(report.Unreviewed.Delete(tx, key), runs.Record(tx, c.By, "reviewed", r.ID, c.req.Reason))
 	})
-	return Answer{Text: fmt.Sprintf("%s has reviewed run %s, which %s started alone.", c.By.Name(), r.ID, r.By.Name()), Public: true}, ok, err
+	return reply.Answer{Text: fmt.Sprintf("%s has reviewed run %s, which %s started alone.", c.By.Name(), r.ID, r.By.Name()), Public: true}, ok, err
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/jobs/reply"
 	"alsbot/store"
 )
 
@@ -24,14 +25,14 @@ type builtins struct {
 type builtin struct {
 	op      als.Operation
 	effect  als.Effect
-	reply   func(call, context.Context) (Answer, error)
+	reply   func(call, context.Context) (reply.Answer, error)
 	instead func(call, context.Context) (command string, err error)
 }
 
 // call is one of alsbot's own commands, as it was asked for.
 type call struct {
 	*builtins
-	Ask
+	reply.Ask
 	req als.Request
 }
 
@@ -67,8 +68,8 @@ func catalogue(own []builtin) als.Catalogue {
 // storedAnswer is the answer to a delivery, so the same delivery gets the same
 // answer and has no second effect.
 type storedAnswer struct {
-	At     time.Time `json:"at"`
-	Answer Answer    `json:"answer"`
+	At     time.Time    `json:"at"`
+	Answer reply.Answer `json:"answer"`
 }
 
 var storedAnswers = store.Bucket[storedAnswer]{Name: "deliveries"} // key of a delivery
@@ -76,7 +77,7 @@ var storedAnswers = store.Bucket[storedAnswer]{Name: "deliveries"} // key of a d
 // answer answers one of alsbot's own commands, or returns the command to ask
 // for instead. A command that changes something stores its answer, so the same
 // delivery changes nothing twice.
-func (b *builtins) answer(ctx context.Context, a Ask, req als.Request) (ans Answer, instead string, err error) {
+func (b *builtins) answer(ctx context.Context, a reply.Ask, req als.Request) (ans reply.Answer, instead string, err error) {
 	command := b.find(req.Operation)
 	changes := command.effect != als.Read
 	if changes {
@@ -91,7 +92,7 @@ func (b *builtins) answer(ctx context.Context, a Ask, req als.Request) (ans Answ
 	}
 	ans, instead, err = b.call(ctx, command, call{b, a, req})
 	if err != nil {
-		ans, err = refused(err)
+		ans, err = reply.Refused(err)
 		return ans, "", err
 	}
 	if ans.Bad || !changes || instead != "" {
@@ -108,7 +109,7 @@ func (b *builtins) find(name string) builtin {
 	return builtinCommands[i]
 }
 
-func (b *builtins) call(ctx context.Context, command builtin, c call) (ans Answer, instead string, err error) {
+func (b *builtins) call(ctx context.Context, command builtin, c call) (ans reply.Answer, instead string, err error) {
 	if c.req.Cluster != "" {
 		if c.req.Cluster, err = b.rights.cluster(ctx, c.By, c.req.Cluster, ""); err != nil {
 			return ans, "", err

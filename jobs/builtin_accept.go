@@ -11,6 +11,7 @@ import (
 	"alsbot/als"
 	"alsbot/backups"
 	"alsbot/internal/followup"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -27,14 +28,14 @@ var acceptCommand = builtin{reply: call.acceptBackup, effect: als.Change, op: al
 }}
 
 // acceptBackup makes a verified backup of one that is suspect only because of its size.
-func (c call) acceptBackup(ctx context.Context) (Answer, error) {
+func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 	id := c.req.Arg(0)
 	maker, err := c.makerOf(ctx, id)
 	if err == nil {
-		err = c.rights.requireRole(ctx, c.By, Approver, maker.Request.Cluster)
+		err = c.rights.requireRole(ctx, c.By, reply.Approver, maker.Request.Cluster)
 	}
 	if err != nil {
-		return Answer{}, err
+		return reply.Answer{}, err
 	}
 	var b runs.Backup
 	cluster := maker.Request.Cluster
@@ -60,10 +61,10 @@ func (c call) acceptBackup(ctx context.Context) (Answer, error) {
 			runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
 	})
 	if err != nil {
-		return Answer{}, err
+		return reply.Answer{}, err
 	}
 	followup.Accepted(&maker, id).Kick(c.kick)
-	return Answer{Public: true, Text: fmt.Sprintf("%s has accepted backup %s of @%s. Later backups are compared with its size, %s.",
+	return reply.Answer{Public: true, Text: fmt.Sprintf("%s has accepted backup %s of @%s. Later backups are compared with its size, %s.",
 		c.By.Name(), id, cluster, als.Size(b.Size))}, nil
 }
 

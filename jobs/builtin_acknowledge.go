@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -33,15 +34,15 @@ const giveUpAfter = 10 * time.Minute
 // it becomes lost and acknowledged at once. An operator may, whatever the
 // effect: acknowledging starts nothing, and what is guarded needs an approval
 // of its own.
-func (c call) acknowledge(ctx context.Context) (Answer, error) {
+func (c call) acknowledge(ctx context.Context) (reply.Answer, error) {
 	if ans, ok, err := c.review(ctx); ok || err != nil {
 		return ans, err
 	}
 	r, err := c.endable(ctx)
 	if err != nil {
-		return Answer{}, err
+		return reply.Answer{}, err
 	}
-	var ans Answer
+	var ans reply.Answer
 	_, err = c.ledger.Transition(ctx, r.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
 		ans, err = acknowledgeRun(tx, r, runs.Decision{By: c.By, At: time.Now().UTC().Round(0)})
 		return err
@@ -54,19 +55,19 @@ func (c call) acknowledge(ctx context.Context) (Answer, error) {
 	return ans, err
 }
 
-func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans Answer, err error) {
+func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer, err error) {
 	queue, err := queueWithout(tx, r)
 	text := fmt.Sprintf("Run %s is acknowledged. The %s.", r.ID, queue)
 	switch {
 	case err != nil:
 		return ans, err
 	case r.State == runs.Lost && r.Settled != nil:
-		return Answer{Text: fmt.Sprintf("Run %s was already acknowledged by %s. The %s.", r.ID, r.Settled.By.Name(), queue)}, runs.ErrUnchanged
+		return reply.Answer{Text: fmt.Sprintf("Run %s was already acknowledged by %s. The %s.", r.ID, r.Settled.By.Name(), queue)}, runs.ErrUnchanged
 	case r.Unfinished():
 		text = fmt.Sprintf("Run %s is acknowledged. The daily report and monitoring no longer name it.", r.ID)
 	case r.State != runs.Lost:
 		if why := notGivenUp(r, d.At); why != "" {
-			return Answer{Bad: true, Text: why}, runs.ErrUnchanged
+			return reply.Answer{Bad: true, Text: why}, runs.ErrUnchanged
 		}
 		i := r.InFlight()
 		text = fmt.Sprintf("Gave up on run %s: its outcome is unknown, and the %s. ", r.ID, queue) +
@@ -77,7 +78,7 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans Answer, err 
 	if r.Settled = &d; r.State == runs.Lost {
 		r.Next = als.Advise("check %s and the output (type %s), then request what is left to do", r.ShownBy(), als.Typed("output "+r.ID))
 	}
-	return Answer{Text: text, Public: true}, errors.Join(runs.Dequeue(tx, r),
+	return reply.Answer{Text: text, Public: true}, errors.Join(runs.Dequeue(tx, r),
 		runs.Record(tx, d.By, "acknowledged", r.ID, ""), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/when"
+	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -22,10 +23,10 @@ var approvalsCommand = builtin{reply: call.listApprovals, effect: als.Read, op: 
 	Example: "approvals",
 }}
 
-func (c call) listApprovals(ctx context.Context) (Answer, error) {
+func (c call) listApprovals(ctx context.Context) (reply.Answer, error) {
 	seen, err := c.rights.visible(ctx, c.By, c.req.Cluster)
 	if err != nil {
-		return Answer{}, err
+		return reply.Answer{}, err
 	}
 	t := newTable("RUN", "APPROVED", "EXPIRES", "BY", "COMMAND")
 	n := 0
@@ -53,7 +54,7 @@ func (c call) listApprovals(ctx context.Context) (Answer, error) {
 		if later != "" {
 			later += "To withdraw one, type `cancel ID`.\n"
 		}
-		return Answer{Text: later + "Nothing is waiting for approval on " + c.scope(seen,
+		return reply.Answer{Text: later + "Nothing is waiting for approval on " + c.scope(seen,
 			c.req.Cluster) + ". To see the last runs, type `runs`."}, err
 	}
 	text := later + als.Count(n, "request") + " to decide on. To see one, type `run ID`; to withdraw it, `cancel ID`. " +
@@ -102,19 +103,19 @@ const byButton = "Nothing changed: you can't approve or reject by typing. Use th
 // typedDecision answers a decision on a run that was typed like a command. It
 // says where the run's request is and who may press. ok is false for any other
 // text.
-func (b *builtins) typedDecision(ctx context.Context, by runs.Principal, text string) (ans Answer, ok bool, err error) {
+func (b *builtins) typedDecision(ctx context.Context, by runs.Principal, text string) (ans reply.Answer, ok bool, err error) {
 	words := decisionWords(text)
 	if words == nil {
 		return ans, false, nil
 	}
 	if len(words) == 1 {
-		return Answer{Bad: true, Text: byButton + " To find open requests, type `approvals`."}, true, nil
+		return reply.Answer{Bad: true, Text: byButton + " To find open requests, type `approvals`."}, true, nil
 	}
 	r, a, err := b.visibleRun(ctx, by, strings.ToLower(words[1]))
 	if err != nil {
 		var unknown *runs.NotFoundError
 		isUnknown := errors.As(err, &unknown)
-		if ans, err = refused(err); isUnknown {
+		if ans, err = reply.Refused(err); isUnknown {
 			ans.Text = byButton + " Also, " + ans.Text + "."
 		}
 		return ans, true, err
@@ -124,7 +125,7 @@ func (b *builtins) typedDecision(ctx context.Context, by runs.Principal, text st
 		if r.State == runs.Awaiting {
 			now = "approved, and alsbot is checking the cluster again"
 		}
-		return Answer{Bad: true, Text: fmt.Sprintf("Run %s isn't waiting for approval: it is %s. To see it, type `run %s`.", r.ID, now, r.ID)},
+		return reply.Answer{Bad: true, Text: fmt.Sprintf("Run %s isn't waiting for approval: it is %s. To see it, type `run %s`.", r.ID, now, r.ID)},
 			true, nil
 	}
 	return b.whereToApprove(r, *a), true, nil
@@ -141,7 +142,7 @@ func decisionWords(text string) []string {
 }
 
 // whereToApprove says where a request waits, and for whom.
-func (b *builtins) whereToApprove(r runs.Run, a runs.Approval) Answer {
+func (b *builtins) whereToApprove(r runs.Run, a runs.Approval) reply.Answer {
 	other := " other than the requester"
 	if b.cfg.Approval.Self {
 		other = ""
@@ -150,7 +151,7 @@ func (b *builtins) whereToApprove(r runs.Run, a runs.Approval) Answer {
 	if n := a.Quorum - len(a.Votes); n > 1 {
 		needs = fmt.Sprintf("%d approvals", n)
 	}
-	ans := Answer{Bad: true, Text: fmt.Sprintf("%s Run %s (%s) still needs %s from approvers on @%s%s.", byButton, r.ID, r.Brief(), needs,
+	ans := reply.Answer{Bad: true, Text: fmt.Sprintf("%s Run %s (%s) still needs %s from approvers on @%s%s.", byButton, r.ID, r.Brief(), needs,
 		r.Request.Cluster, other)}
 	if at := b.approvalsChannel(r, a); at != "" {
 		ans.Text, ans.Channels = ans.Text+" Its request is in:", []string{at}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"alsbot/als"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -28,10 +29,10 @@ const (
 	detailOfRun  = 400
 )
 
-func (c call) showAudit(ctx context.Context) (Answer, error) {
+func (c call) showAudit(ctx context.Context) (reply.Answer, error) {
 	seen, err := c.auditScope(ctx)
 	if err != nil {
-		return Answer{}, err
+		return reply.Answer{}, err
 	}
 	if id := c.req.Arg(0); id != "" {
 		return c.auditOf(ctx, seen, id)
@@ -52,14 +53,14 @@ func (c call) showAudit(ctx context.Context) (Answer, error) {
 		})
 	})
 	if err != nil {
-		return Answer{}, err
+		return reply.Answer{}, err
 	}
 	if len(list) == 0 && more {
-		return Answer{Text: "No recent entry of the audit log is one that you can see. " +
+		return reply.Answer{Text: "No recent entry of the audit log is one that you can see. " +
 			"To print the whole log, run `alsbot audit export --format jsonl` on the alsbot host."}, nil
 	}
 	if len(list) == 0 {
-		return Answer{Text: "The audit log has no entries that you can see yet. To see which clusters you operate, type `whoami`."}, nil
+		return reply.Answer{Text: "The audit log has no entries that you can see yet. To see which clusters you operate, type `whoami`."}, nil
 	}
 	text := fmt.Sprintf("Newest entries first. For all of one run, type `audit RUN`. The log's head is `%s`.", head.Head())
 	if more {
@@ -69,7 +70,7 @@ func (c call) showAudit(ctx context.Context) (Answer, error) {
 }
 
 // auditOf shows the entries of one run, also of one that retention has removed.
-func (b *builtins) auditOf(ctx context.Context, seen auditScope, id string) (Answer, error) {
+func (b *builtins) auditOf(ctx context.Context, seen auditScope, id string) (reply.Answer, error) {
 	var list []runs.Entry
 	older, cluster := false, ""
 	err := b.st.View(ctx, func(tx store.Tx) (err error) {
@@ -80,10 +81,10 @@ func (b *builtins) auditOf(ctx context.Context, seen auditScope, id string) (Ans
 		return err
 	})
 	if err != nil {
-		return Answer{}, err
+		return reply.Answer{}, err
 	}
 	if len(list) == 0 || !seen.shows(cluster) {
-		return Answer{}, &als.Refusal{
+		return reply.Answer{}, &als.Refusal{
 			Text: fmt.Sprintf("The audit log has no run %s on a cluster that you operate", als.Code(id)),
 			Next: als.Advise("To see the last runs, type %s; to see your access, %s", als.Typed("runs"), als.Typed("whoami")),
 		}
@@ -108,9 +109,9 @@ func (s auditScope) shows(cluster string) bool { return s.operates[cluster] || s
 // they name, or whose rights cannot be looked up.
 func (c call) auditScope(ctx context.Context) (auditScope, error) {
 	if only := c.req.Cluster; only != "" {
-		return auditScope{operates: map[string]bool{only: true}}, c.rights.requireRole(ctx, c.By, Operator, only)
+		return auditScope{operates: map[string]bool{only: true}}, c.rights.requireRole(ctx, c.By, reply.Operator, only)
 	}
-	operated, err := c.rights.having(ctx, c.By, Operator)
+	operated, err := c.rights.having(ctx, c.By, reply.Operator)
 	if err != nil {
 		return auditScope{}, err
 	}
@@ -119,7 +120,7 @@ func (c call) auditScope(ctx context.Context) (auditScope, error) {
 		s.operates[cl.Name] = true
 	}
 	if len(s.operates) == 0 && len(c.cfg.Clusters) > 0 {
-		return s, lacks(Operator, "")
+		return s, lacks(reply.Operator, "")
 	}
 	return s, nil
 }

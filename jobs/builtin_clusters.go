@@ -11,6 +11,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -27,10 +28,10 @@ const problemMost = 120
 
 // listClusters lists the clusters that a person may see, the worst first: where each is, what is in its queue, how old
 // its backup is, and its health. What a person has to do comes first.
-func (c call) listClusters(ctx context.Context) (Answer, error) {
+func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 	seen, err := c.rights.visible(ctx, c.By, c.req.Cluster)
 	if err != nil {
-		return Answer{}, err
+		return reply.Answer{}, err
 	}
 	type row struct {
 		rank  int

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -38,7 +39,7 @@ func (c call) endable(ctx context.Context) (runs.Run, error) {
 	if err != nil || c.rights.samePerson(c.By, r.By) && readOnly(r) {
 		return r, err
 	}
-	return r, c.rights.requireRole(ctx, c.By, Operator, r.Request.Cluster)
+	return r, c.rights.requireRole(ctx, c.By, reply.Operator, r.Request.Cluster)
 }
 
 // retry asks again, as the person who types it, for what a final run was.
@@ -67,12 +68,12 @@ func (c call) retry(ctx context.Context) (command string, err error) {
 
 // cancel ends a run: at once before it began, else by ending its commands on
 // the nodes.
-func (c call) cancel(ctx context.Context) (Answer, error) {
+func (c call) cancel(ctx context.Context) (reply.Answer, error) {
 	r, err := c.endable(ctx)
 	if err != nil {
-		return Answer{}, err
+		return reply.Answer{}, err
 	}
-	var ans Answer
+	var ans reply.Answer
 	by := &runs.Decision{By: c.By, At: time.Now().UTC().Round(0)}
 	_, err = c.ledger.Transition(ctx, r.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
 		ans, err = cancelRun(tx, r, by)
@@ -84,19 +85,19 @@ func (c call) cancel(ctx context.Context) (Answer, error) {
 	return ans, err
 }
 
-func cancelRun(tx store.Tx, r *runs.Run, d *runs.Decision) (Answer, error) {
+func cancelRun(tx store.Tx, r *runs.Run, d *runs.Decision) (reply.Answer, error) {
 	switch {
 	case r.State == runs.Lost:
-		return Answer{Bad: true, Text: fmt.Sprintf("Nothing was cancelled: the outcome of run %s is unknown, "+
+		return reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing was cancelled: the outcome of run %s is unknown, "+
 			"and its command may still run on the node. To see what you can do, type `run %s`.", r.ID, r.ID)}, runs.ErrUnchanged
 	case r.State.Final():
-		return Answer{Bad: true, Text: fmt.Sprintf("Run %s has already ended (%s). To see the result, type `run %s`.", r.ID, r.State, r.ID)},
+		return reply.Answer{Bad: true, Text: fmt.Sprintf("Run %s has already ended (%s). To see the result, type `run %s`.", r.ID, r.State, r.ID)},
 			runs.ErrUnchanged
 	case r.Cancel != nil:
-		return Answer{Text: fmt.Sprintf("Run %s is already being cancelled. To see why it hasn't ended, type `run %s`.", r.ID, r.ID)},
+		return reply.Answer{Text: fmt.Sprintf("Run %s is already being cancelled. To see why it hasn't ended, type `run %s`.", r.ID, r.ID)},
 			runs.ErrUnchanged
 	case r.State == runs.Running:
-		ans := Answer{Text: fmt.Sprintf("Stopping run %s. Its command has %s to end; clean-up steps still run.", r.ID, grace)}
+		ans := reply.Answer{Text: fmt.Sprintf("Stopping run %s. Its command has %s to end; clean-up steps still run.", r.ID, grace)}
 		verifying := r.Verifying()
 		r.Cancel = d
 		if verifying {
@@ -106,7 +107,7 @@ func cancelRun(tx store.Tx, r *runs.Run, d *runs.Decision) (Answer, error) {
 		}
 		return ans, errors.Join(runs.Record(tx, d.By, "cancel", r.ID, ""), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
 	}
-	ans := Answer{Text: fmt.Sprintf("Run %s is cancelled. Nothing ran.", r.ID)}
+	ans := reply.Answer{Text: fmt.Sprintf("Run %s is cancelled. Nothing ran.", r.ID)}
 	r.State, r.Cancel, r.Trouble = runs.Cancelled, d, "cancelled by "+d.By.Name()
 	a, ok, err := runs.GetApproval(tx, r.ID)
 	if err != nil || !ok {

@@ -12,6 +12,7 @@ import (
 	"alsbot/als/when"
 	"alsbot/config"
 	"alsbot/internal/gate"
+	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -34,10 +35,10 @@ var freezeCommand = builtin{reply: call.freeze, effect: als.Change, op: als.Oper
 
 // freeze adds a freeze to all clusters that the call means, or to none. A channel doesn't narrow the command to its cluster:
 // people rely on a bare `freeze` to stop everything.
-func (c call) freeze(ctx context.Context) (Answer, error) {
-	operated, err := c.rights.where(ctx, c.By, Operator, c.req.Cluster)
+func (c call) freeze(ctx context.Context) (reply.Answer, error) {
+	operated, err := c.rights.where(ctx, c.By, reply.Operator, c.req.Cluster)
 	if err != nil {
-		return Answer{}, err
+		return reply.Answer{}, err
 	}
 	var said []string
 	err = c.st.Update(ctx, func(tx store.Tx) error {
@@ -61,7 +62,7 @@ func (c call) freeze(ctx context.Context) (Answer, error) {
 		said = append(said, stopped...)
 		return err
 	})
-	return Answer{Text: strings.Join(said, "\n")}, err
+	return reply.Answer{Text: strings.Join(said, "\n")}, err
 }
 
 // freezeEnd reads --until in the zone of a cluster. A time that names the zone of another one of the clusters, such as CEST,

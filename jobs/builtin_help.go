@@ -8,6 +8,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"alsbot/als"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
 
@@ -20,42 +21,46 @@ var whoamiCommand = builtin{reply: call.whoami, effect: als.Read, op: als.Operat
 	Example: "whoami",
 }}
 
-func (c call) help(ctx context.Context) (Answer, error) {
+func (c call) help(ctx context.Context) (reply.Answer, error) {
 	topic := strings.Join(c.req.Args, " ")
 	seen, err := c.rights.visible(ctx, c.By, "")
 	if err != nil {
-		return Answer{}, err
+		return reply.Answer{}, err
 	}
 	offered, all := c.rights.offers(ctx, c.By, seen), seen.catalogue(c.all)
 	if topic == "" && c.By.Source == runs.FromSlack {
 		return c.helpByTask(ctx, all, offered), nil
 	}
 	text, err := als.Help(all, topic)
-	ans := Answer{Pre: text}
+	ans := reply.Answer{Pre: text}
 	if op, ok := all.Find(strings.ToLower(topic)); ok && !op.Builtin && offered(op) {
-		ans.Forms = []Filled{{"Fill in the example", op.Example}}
+		ans.Forms = []reply.Filled{{Label: "Fill in the example", Command: op.Example}}
 	}
 	return ans, err
 }
 
 // tasks are what most people come for.
-var tasks = []Filled{
-	{"See the status", "status"}, {"See patches", "patch status"}, {"Install patches", "patch install"},
-	{"Back up", "export cluster"}, {"See backups", "backups"}, {"Restart roles", "restart"},
+var tasks = []reply.Filled{
+	{Label: "See the status", Command: "status"},
+	{Label: "See patches", Command: "patch status"},
+	{Label: "Install patches", Command: "patch install"},
+	{Label: "Back up", Command: "export cluster"},
+	{Label: "See backups", Command: "backups"},
+	{Label: "Restart roles", Command: "restart"},
 }
 
 // helpByTask answers `help` where there are buttons.
-func (c call) helpByTask(ctx context.Context, all als.Catalogue, offered func(als.Operation) bool) Answer {
+func (c call) helpByTask(ctx context.Context, all als.Catalogue, offered func(als.Operation) bool) reply.Answer {
 	text := "What do you want to do? Each button opens a form. Nothing runs until you submit it."
 	if may := c.mayHere(ctx); may != "" {
 		text += "\n" + may
 	}
-	forms := slices.DeleteFunc(slices.Clone(tasks), func(f Filled) bool {
+	forms := slices.DeleteFunc(slices.Clone(tasks), func(f reply.Filled) bool {
 		op, _ := all.Find(f.Command)
 		return !offered(op)
 	})
 	yours := slices.DeleteFunc(slices.Clone(all), func(op als.Operation) bool { return !offered(op) })
-	return Answer{Forms: forms, Text: text + "\nFor the details of a command, type `help COMMAND`.", Groups: als.Overview(yours)}
+	return reply.Answer{Forms: forms, Text: text + "\nFor the details of a command, type `help COMMAND`.", Groups: als.Overview(yours)}
 }
 
 // mayHere says what a person may do on the cluster that a command without a name would
@@ -67,9 +72,9 @@ func (c call) mayHere(ctx context.Context) string {
 	}
 	var may []string
 	for _, can := range []struct {
-		role Role
+		role reply.Role
 		what string
-	}{{Viewer, "read"}, {Operator, "request changes"}, {Approver, "approve other people's requests"}} {
+	}{{reply.Viewer, "read"}, {reply.Operator, "request changes"}, {reply.Approver, "approve other people's requests"}} {
 		if ok, err := c.rights.may(ctx, c.By, can.role, cluster, Cached); err == nil && ok {
 			may = append(may, can.what)
 		}
@@ -80,17 +85,17 @@ func (c call) mayHere(ctx context.Context) string {
 	return "On @" + cluster + " you can " + english.WordSeries(may, "and") + "."
 }
 
-func (c call) whoami(ctx context.Context) (Answer, error) {
+func (c call) whoami(ctx context.Context) (reply.Answer, error) {
 	who := "You are " + c.By.Name() + ". "
 	if c.By.Source == runs.FromSlack {
 		p, err := c.rights.dir.Person(ctx, c.By.ID, Cached)
 		if no := p.Standing.refusal(); err == nil && no != nil {
-			return Answer{Text: who + no.Error() + "."}, nil
+			return reply.Answer{Text: who + no.Error() + "."}, nil
 		}
 	}
 	n := 0
 	t := newTable("CLUSTER", "VIEWER", "OPERATOR", "APPROVER")
-	roles := []Role{Viewer, Operator, Approver}
+	roles := []reply.Role{reply.Viewer, reply.Operator, reply.Approver}
 	rulings := c.rights.judge(ctx, c.By, Cached, c.rights.onEachCluster(roles...)...)
 	for i, cluster := range c.cfg.Clusters {
 		row, some := []string{"@" + cluster.Name}, false
@@ -110,7 +115,7 @@ func (c call) whoami(ctx context.Context) (Answer, error) {
 		}
 	}
 	if n == 0 {
-		return Answer{Text: who + "You have no access to any cluster. The `access` section of alsbot's config controls this."}, nil
+		return reply.Answer{Text: who + "You have no access to any cluster. The `access` section of alsbot's config controls this."}, nil
 	}
 	return t.answer(who + "Viewers can only read, operators can request commands, approvers can approve. " +
 		"`access` in alsbot's config sets who can do what."), nil

@@ -12,6 +12,7 @@ import (
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/als/when"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -48,7 +49,7 @@ func (e *Engine) FindRuns(ctx context.Context, by runs.Principal, req als.Reques
 	if _, err := als.Parse(als.Command(als.Request{Operation: req.Operation, Args: req.Args}), Operations); err != nil {
 		return RunList{}, err
 	}
-	return call{e.builtins, Ask{By: by}, req}.findRuns(ctx, runs.Get, func(string) bool { return true }, n, math.MaxInt)
+	return call{e.builtins, reply.Ask{By: by}, req}.findRuns(ctx, runs.Get, func(string) bool { return true }, n, math.MaxInt)
 }
 
 func (c call) findRuns(ctx context.Context, read runs.Reader, shows func(cluster string) bool, n, most int) (found RunList, err error) {
@@ -95,15 +96,15 @@ func (c call) requestedBy(p runs.Principal) bool {
 	}
 }
 
-func (c call) listRuns(ctx context.Context) (Answer, error) {
+func (c call) listRuns(ctx context.Context) (reply.Answer, error) {
 	seen, err := c.rights.visible(ctx, c.By, c.req.Cluster)
 	if err != nil {
-		return Answer{}, err
+		return reply.Answer{}, err
 	}
 	shows := func(cluster string) bool { return c.rights.shows(seen, cluster) }
 	found, err := c.findRuns(ctx, runs.Head, shows, listed, searchedMost)
 	if err != nil {
-		return Answer{}, err
+		return reply.Answer{}, err
 	}
 	var says string
 	switch chosen := len(c.req.Args)+len(c.req.Flags) > 0; {
@@ -131,7 +132,7 @@ func (c call) listRuns(ctx context.Context) (Answer, error) {
 		says += " For runs before " + when.Full(found.Cut) + ", name a cluster or use `alsbot runs` on the alsbot host."
 	}
 	if len(found.Runs) == 0 {
-		return Answer{Text: says}, err
+		return reply.Answer{Text: says}, err
 	}
 	t, unread := c.runTable(ctx, found.Runs)
 	return t.answer(says + " To see one, type `run ID`; for its output, `output ID`."), errors.Join(err, unread)

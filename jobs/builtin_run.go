@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
 
@@ -17,8 +18,8 @@ func newTable(heads ...string) *table { return &table{heads} }
 func (t *table) row(cells ...string) { *t = append(*t, cells) }
 
 // answer returns the table below a text.
-func (t *table) answer(text string) Answer {
-	return Answer{Text: text, Table: *t, Pre: strings.TrimRight(als.TableText(*t), "\n")}
+func (t *table) answer(text string) reply.Answer {
+	return reply.Answer{Text: text, Table: *t, Pre: strings.TrimRight(als.TableText(*t), "\n")}
 }
 
 // ago renders how long ago a time was, in the largest unit that fits.

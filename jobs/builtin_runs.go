@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"alsbot/als"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
 
@@ -36,12 +37,12 @@ func (b *builtins) visibleRun(ctx context.Context, by runs.Principal, id string)
 	if err != nil {
 		return r, a, err
 	}
-	if coversAll(r.Request) {
+	if reply.ForAllClusters(r.Request) {
 		var seen clusters
 		if seen, err = b.rights.visible(ctx, by, ""); err == nil && !b.rights.shows(seen, "") {
 			err = &runs.NotFoundError{ID: id}
 		}
-	} else if err = b.rights.requireRole(ctx, by, Viewer, r.Request.Cluster); hides(err, r.Request.Cluster) {
+	} else if err = b.rights.requireRole(ctx, by, reply.Viewer, r.Request.Cluster); hides(err, r.Request.Cluster) {
 		err = &runs.NotFoundError{ID: id}
 	}
 	if err != nil {
@@ -61,13 +62,13 @@ func (c call) namedRun(ctx context.Context) (runs.Run, *runs.Approval, error) {
 	return r, a, err
 }
 
-func (c call) showRun(ctx context.Context) (Answer, error) {
+func (c call) showRun(ctx context.Context) (reply.Answer, error) {
 	r, a, err := c.namedRun(ctx)
 	if err != nil {
-		return Answer{}, err
+		return reply.Answer{}, err
 	}
 	waits, err := c.turns.Waiting(ctx, r.ID)
-	ans := Answer{}
+	ans := reply.Answer{}
 	if c.By.Source == runs.FromSlack { // on the command line, programs read the record from its first line
 		ans.Text = resultLine(r, a)
 	}
@@ -86,30 +87,30 @@ const atOnce = 6000
 // mayRead refuses the output of a read to a person who may not request it. On alsbot's host,
 // `alsbot output` prints it.
 func (b *builtins) mayRead(ctx context.Context, by runs.Principal, r runs.Run) error {
-	if r.Effect != als.Read || by.Source == runs.FromLocal || b.rights.samePerson(by, r.By) || coversAll(r.Request) {
+	if r.Effect != als.Read || by.Source == runs.FromLocal || b.rights.samePerson(by, r.By) || reply.ForAllClusters(r.Request) {
 		return nil
 	}
 	op, ok := b.all.Find(r.Request.Operation)
 	if !ok { // nobody knows who could
-		return b.rights.requireRole(ctx, by, Operator, r.Request.Cluster)
+		return b.rights.requireRole(ctx, by, reply.Operator, r.Request.Cluster)
 	}
 	return b.rights.authorize(ctx, by, op, r.Request)
 }
 
-func (c call) showOutput(ctx context.Context) (Answer, error) {
+func (c call) showOutput(ctx context.Context) (reply.Answer, error) {
 	r, _, err := c.namedRun(ctx)
 	if err == nil {
 		err = c.mayRead(ctx, c.By, r)
 	}
 	if err != nil {
-		return Answer{}, err
+		return reply.Answer{}, err
 	}
 	out, size, whole, err := c.outputs.ends(ctx, r.ID, atOnce)
 	if err != nil {
-		return Answer{}, err
+		return reply.Answer{}, err
 	}
 	if size == 0 {
-		return Answer{Text: fmt.Sprintf("Run %s has printed nothing. To see its state, type `run %s`.", r.ID, r.ID)}, nil
+		return reply.Answer{Text: fmt.Sprintf("Run %s has printed nothing. To see its state, type `run %s`.", r.ID, r.ID)}, nil
 	}
 	var says []string
 	if c.By.Source != runs.FromLocal { // programs read it there
@@ -119,5 +120,5 @@ func (c call) showOutput(ctx context.Context) (Answer, error) {
 		says = append(says, fmt.Sprintf("Long output is cut: only its end is shown. "+
 			"To see all %d bytes, run `alsbot output %s` on the alsbot host.", size, r.ID))
 	}
-	return Answer{Text: strings.Join(says, " "), Pre: string(out)}, nil
+	return reply.Answer{Text: strings.Join(says, " "), Pre: string(out)}, nil
 }

@@ -12,6 +12,7 @@ import (
 	"alsbot/als"
 	"alsbot/als/when"
 	"alsbot/config"
+	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -51,10 +52,10 @@ var scheduleResumeCommand = builtin{reply: call.resumeSchedule, effect: als.Chan
 // slotTime is how a schedule's times are shown, in its own zone.
 const slotTime = "2006-01-02 15:04 MST"
 
-func (c call) listSchedules(ctx context.Context) (Answer, error) {
+func (c call) listSchedules(ctx context.Context) (reply.Answer, error) {
 	seen, err := c.rights.visible(ctx, c.By, c.req.Cluster)
 	if err != nil {
-		return Answer{}, err
+		return reply.Answer{}, err
 	}
 	t := newTable("SCHEDULE", "CRON", "NEXT", "LAST", "COMMAND")
 	var coming []report.Event
@@ -73,7 +74,7 @@ func (c call) listSchedules(ctx context.Context) (Answer, error) {
 		}
 	}
 	if len(coming)+len(todo) == 0 {
-		return Answer{Text: "No schedules are configured for " + c.scope(seen,
+		return reply.Answer{Text: "No schedules are configured for " + c.scope(seen,
 			c.req.Cluster) + ". To add one, edit `schedules:` in alsbot's config."}, err
 	}
 	return t.answer(strings.Join(slices.Concat(nextSchedule(coming), todo, skippedSchedules(coming)), "\n")), err
@@ -202,11 +203,11 @@ func CommandOf(s config.Schedule) string {
 	return s.Command + " @" + s.Cluster
 }
 
-func (c call) pauseSchedule(ctx context.Context) (Answer, error) {
+func (c call) pauseSchedule(ctx context.Context) (reply.Answer, error) {
 	return c.setPaused(ctx, true)
 }
 
-func (c call) resumeSchedule(ctx context.Context) (Answer, error) {
+func (c call) resumeSchedule(ctx context.Context) (reply.Answer, error) {
 	return c.setPaused(ctx, false)
 }
 
@@ -238,15 +239,15 @@ func (c call) visibleSchedule(ctx context.Context) (config.Schedule, error) {
 
 // setPaused pauses a schedule or resumes it. The store keeps that, so it
 // survives a restart.
-func (c call) setPaused(ctx context.Context, stop bool) (Answer, error) {
+func (c call) setPaused(ctx context.Context, stop bool) (reply.Answer, error) {
 	s, err := c.visibleSchedule(ctx)
 	if err == nil {
-		err = c.rights.requireRole(ctx, c.By, Operator, s.Cluster)
+		err = c.rights.requireRole(ctx, c.By, reply.Operator, s.Cluster)
 	}
 	if err != nil {
-		return Answer{}, err
+		return reply.Answer{}, err
 	}
-	var ans Answer
+	var ans reply.Answer
 	err = c.st.Update(ctx, func(tx store.Tx) error {
 		st, ok, err := runs.Schedules.Get(tx, s.Name)
 		if err != nil {
@@ -256,12 +257,12 @@ func (c call) setPaused(ctx context.Context, stop bool) (Answer, error) {
 			return &als.Refusal{Text: fmt.Sprintf("Schedule %s hasn't started yet", s.Name), Next: als.Advise("Try again in a moment")}
 		}
 		if (st.Paused != nil) == stop {
-			ans = Answer{Text: alreadySo(st, stop)}
+			ans = reply.Answer{Text: alreadySo(st, stop)}
 			return nil
 		}
 		action := "resumed"
 		st.Paused = nil
-		ans = Answer{Text: fmt.Sprintf("Schedule %s resumed by %s. To see its next run, type `schedule list`.", s.Name, c.By.Name()),
+		ans = reply.Answer{Text: fmt.Sprintf("Schedule %s resumed by %s. To see its next run, type `schedule list`.", s.Name, c.By.Name()),
 			Public: true}
 		if stop {
 			action = "paused"

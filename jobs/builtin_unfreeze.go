@@ -10,6 +10,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/config"
+	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -32,7 +33,7 @@ type spreadFreeze struct {
 }
 
 // unfreeze ends the freezes that the call means. In Slack it ends one at most, and lets the person choose among several.
-func (c call) unfreeze(ctx context.Context) (ans Answer, err error) {
+func (c call) unfreeze(ctx context.Context) (ans reply.Answer, err error) {
 	meant, beside, err := c.toUnfreeze(ctx)
 	if err != nil {
 		return ans, err
@@ -58,7 +59,7 @@ func (c call) unfreeze(ctx context.Context) (ans Answer, err error) {
 		}
 		elsewhere, unknown := c.stillFrozen(tx, beside)
 		stopped, unread := c.showQueued(tx, meant)
-		ans = Answer{Text: strings.Join(slices.Concat(said, elsewhere, stopped), "\n")}
+		ans = reply.Answer{Text: strings.Join(slices.Concat(said, elsewhere, stopped), "\n")}
 		return errors.Join(err, unknown, unread)
 	})
 	return ans, err
@@ -66,7 +67,7 @@ func (c call) unfreeze(ctx context.Context) (ans Answer, err error) {
 
 // toUnfreeze returns the clusters that the call means. If its channel has chosen them, beside has the others that the person operates.
 func (c call) toUnfreeze(ctx context.Context) (meant, beside clusters, err error) {
-	operated, err := c.rights.where(ctx, c.By, Operator, c.req.Cluster)
+	operated, err := c.rights.where(ctx, c.By, reply.Operator, c.req.Cluster)
 	here := c.rights.ofChannel(c.Origin.Channel)
 	if err != nil || c.req.Cluster != "" || len(here) == 0 {
 		return operated, nil, err
@@ -145,8 +146,8 @@ func (c call) stillFrozen(tx store.Tx, on clusters) (lines []string, err error) 
 const freezesListed = 20
 
 // chooseFreeze lists freezes, with a button for each. A button names its freeze by the ID, so an old button never ends another one.
-func chooseFreeze(found []spreadFreeze) Answer {
-	ans := Answer{Text: fmt.Sprintf("Nothing changed yet: %d freezes hold. Choose the one to end.", len(found))}
+func chooseFreeze(found []spreadFreeze) reply.Answer {
+	ans := reply.Answer{Text: fmt.Sprintf("Nothing changed yet: %d freezes hold. Choose the one to end.", len(found))}
 	for i, f := range found[:min(len(found), freezesListed)] {
 		backups := ""
 		if f.Backups {
@@ -157,7 +158,7 @@ func chooseFreeze(found []spreadFreeze) Answer {
 		if len(f.on) == 1 {
 			req.Cluster = f.on[0].Name
 		}
-		ans.Buttons = append(ans.Buttons, Filled{Label: fmt.Sprintf("End %d: %s", i+1, f.Reason), Command: als.Command(req)})
+		ans.Buttons = append(ans.Buttons, reply.Filled{Label: fmt.Sprintf("End %d: %s", i+1, f.Reason), Command: als.Command(req)})
 	}
 	if more := len(found) - freezesListed; more > 0 {
 		ans.Small = fmt.Sprintf("To see the other %d, name a cluster.", more)

@@ -9,6 +9,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/config"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
 
@@ -17,7 +18,7 @@ import (
 // clusters that the person may see, and a guess of another one's name is none.
 func (rs *rights) cluster(ctx context.Context, by runs.Principal, named, channel string) (string, error) {
 	if c, ok := rs.cfg.Cluster(named); ok {
-		if err := rs.requireRole(ctx, by, Viewer, c.Name); !hides(err, c.Name) {
+		if err := rs.requireRole(ctx, by, reply.Viewer, c.Name); !hides(err, c.Name) {
 			return c.Name, err
 		}
 	}
@@ -50,7 +51,7 @@ func (rs *rights) ofChannel(channel string) (here clusters) {
 // that they may see. For them it does not exist, and neither do its runs.
 func hides(refusal error, cluster string) bool {
 	var no *als.Refusal
-	return errors.As(refusal, &no) && no.Text == lacks(Viewer, cluster).Text
+	return errors.As(refusal, &no) && no.Text == lacks(reply.Viewer, cluster).Text
 }
 
 // notClear refuses a command of which it isn't clear which cluster it means.

@@ -13,6 +13,7 @@ import (
 	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -108,7 +109,7 @@ func (p *planner) elsewhere(ctx context.Context, op als.Operation, r runs.Run, h
 		return err
 	}
 	for _, b := range found {
-		ok, err := p.rights.may(ctx, r.By, Operator, b.Cluster, Fresh)
+		ok, err := p.rights.may(ctx, r.By, reply.Operator, b.Cluster, Fresh)
 		if err != nil {
 			return p.rights.unknown(r.By, err)
 		}
@@ -134,7 +135,7 @@ func (p *planner) ofPath(ctx context.Context, r runs.Run, sum string, h *als.His
 		ok := b.Cluster == r.Request.Cluster
 		if !ok {
 			var err error
-			if ok, err = p.rights.may(ctx, r.By, Operator, b.Cluster, Fresh); err != nil {
+			if ok, err = p.rights.may(ctx, r.By, reply.Operator, b.Cluster, Fresh); err != nil {
 				return p.rights.unknown(r.By, err)
 			}
 		}
@@ -162,7 +163,7 @@ func (p *planner) mayImport(ctx context.Context, op als.Operation, r runs.Run) e
 		if !owns(c, host) {
 			continue
 		}
-		ok, err := p.rights.may(ctx, r.By, Operator, c.Name, Fresh)
+		ok, err := p.rights.may(ctx, r.By, reply.Operator, c.Name, Fresh)
 		if err != nil {
 			return p.rights.unknown(r.By, err)
 		}

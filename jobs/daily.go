@@ -15,6 +15,7 @@ import (
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/backups"
+	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -24,10 +25,8 @@ import (
 // has no plan and no steps: it looks at every cluster once and takes the rest
 // from the store.
 
-const dailyName = "daily"
-
 var dailyCommand = builtin{effect: als.Read, op: als.Operation{
-	Name:    dailyName,
+	Name:    reply.Daily,
 	Summary: "report on the last day: backups, patches, roles, runs, and what comes next",
 	Detail: "Without a cluster, it covers all that you can see. " +
 		"alsbot checks each for at most 30 seconds, and names those that don't answer.\n" +
@@ -43,12 +42,6 @@ const (
 	clustersOnce = 24
 	foldedMost   = 5000 // bytes of details in the answer itself
 )
-
-// coversAll reports whether a request concerns all clusters.
-func coversAll(req als.Request) bool { return req.Operation == dailyName && req.Cluster == "" }
-
-// CoversAll reports whether an operation without a cluster concerns all of them.
-func CoversAll(op als.Operation) bool { return coversAll(als.Request{Operation: op.Name}) }
 
 // reporter writes the daily report.
 type reporter struct {

@@ -12,6 +12,7 @@ import (
 	"alsbot/als"
 	"alsbot/executor"
 	"alsbot/internal/gate"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -174,7 +175,7 @@ func (e *Engine) current(ctx context.Context, r runs.Run) (ok bool, err error) {
 // plan probes the cluster, makes the run's plan and decides what comes next:
 // an end, an approval, the cluster's queue, or, for a read, the steps.
 func (e *Engine) plan(ctx context.Context, d *driver, r runs.Run) (pause time.Duration, _ error) {
-	if r.Request.Operation == dailyName {
+	if r.Request.Operation == reply.Daily {
 		return 0, e.reporter.write(ctx, d, r)
 	}
 	var cluster als.Cluster

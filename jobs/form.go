@@ -12,59 +12,10 @@ import (
 	"alsbot/als"
 	"alsbot/backups"
 	"alsbot/config"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
-
-// Form has what a person can fill in instead of typing a command.
-type Form struct {
-	Request    als.Request   // as far as it is filled in
-	Operations als.Catalogue // those that the person may request somewhere
-	Clusters   []string      // those that the person may see
-	Several    bool          // more clusters than one are configured, so a command has to name one
-	NeedReason bool          // where policy asks for approval
-	Names
-}
-
-// Names has the names that the store knows for what people type.
-type Names struct {
-	Nodes []Choice               `json:"nodes,omitempty"`
-	Roles []Choice               `json:"roles,omitempty"`
-	Named map[als.Named][]Choice `json:"named,omitempty"`
-}
-
-// Choice is a value that a form offers.
-type Choice struct {
-	Value string `json:"value"`
-	Label string `json:"label"`
-}
-
-// ChoicesOf returns what is known to fit an argument.
-func (f Form) ChoicesOf(p als.Param) []Choice {
-	var all []Choice
-	for _, v := range p.OneOf {
-		all = append(all, Choice{v, v})
-	}
-	if all != nil {
-		return all[:min(len(all), choicesMost)]
-	}
-	return f.Choices(p.Kind, p.Names)
-}
-
-// Choices returns what is known to fit an argument or a flag. Where nothing is
-// known, the person types it.
-func (k Names) Choices(kind als.Kind, names als.Named) []Choice {
-	if kind == als.KindIP {
-		return k.Nodes
-	}
-	if kind == als.KindRole {
-		return k.Roles
-	}
-	return k.Named[names]
-}
-
-// choicesMost is how many names of a kind a form knows.
-const choicesMost = 1000
 
 // runsRead is how many runs are read for a form: Slack waits three seconds for it.
 const runsRead = 300
@@ -72,13 +23,13 @@ const runsRead = 300
 // Form returns what a form offers a person, from the store alone. req is what the
 // person has given, which may be nothing. A person who may do nothing gets a
 // refusal.
-func (e *Engine) Form(ctx context.Context, by runs.Principal, req als.Request, channel string) (Form, error) {
+func (e *Engine) Form(ctx context.Context, by runs.Principal, req als.Request, channel string) (reply.Form, error) {
 	seen, err := e.rights.visible(ctx, by, "")
 	if err != nil {
-		return Form{}, err
+		return reply.Form{}, err
 	}
-	f := Form{Request: req, NeedReason: e.policy.cfg.Approval.Reason, Several: len(e.policy.cfg.Clusters) > 1,
-		Names: Names{Named: map[als.Named][]Choice{}}}
+	f := reply.Form{Request: req, NeedReason: e.policy.cfg.Approval.Reason, Several: len(e.policy.cfg.Clusters) > 1,
+		Names: reply.Names{Named: map[als.Named][]reply.Choice{}}}
 	if f.Request.Cluster, err = e.rights.cluster(ctx, by, req.Cluster, channel); err != nil || !seen.has(f.Request.Cluster) {
 		f.Request.Cluster = "" // the person chooses
 	}
@@ -94,7 +45,7 @@ func (e *Engine) Form(ctx context.Context, by runs.Principal, req als.Request, c
 			f.Operations = append(f.Operations, op)
 		}
 	}
-	return f, e.planner.st.View(ctx, func(tx store.Tx) error { return f.fill(tx, e.policy.cfg, e.rights, seen) })
+	return f, e.planner.st.View(ctx, func(tx store.Tx) error { return fillForm(&f, tx, e.policy.cfg, e.rights, seen) })
 }
 
 // catalogue leaves out the procedures that only other clusters have.
@@ -108,7 +59,7 @@ func (seen clusters) catalogue(all als.Catalogue) als.Catalogue {
 // others if the person is an operator of a cluster.
 func (rs *rights) offers(ctx context.Context, by runs.Principal, seen clusters) func(als.Operation) bool {
 	operator := slices.ContainsFunc(seen, func(c config.Cluster) bool {
-		ok, err := rs.may(ctx, by, Operator, c.Name, Cached)
+		ok, err := rs.may(ctx, by, reply.Operator, c.Name, Cached)
 		return ok && err == nil
 	})
 	return func(op als.Operation) bool {
@@ -116,18 +67,18 @@ func (rs *rights) offers(ctx context.Context, by runs.Principal, seen clusters) 
 	}
 }
 
-// fill adds what the store knows of the chosen cluster.
-func (f *Form) fill(tx store.Tx, cfg *config.Config, rs *rights, seen clusters) error {
+// fillForm adds what the store knows of the chosen cluster.
+func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *rights, seen clusters) error {
 	for _, s := range cfg.Schedules {
 		if rs.shows(seen, s.Cluster) {
-			f.add(als.NamesSchedule, s.Name, s.Name+": "+CommandOf(s))
+			addChoice(f, als.NamesSchedule, s.Name, s.Name+": "+CommandOf(s))
 		}
 	}
-	err := f.addBackups(tx, f.Request.Cluster, "")
+	err := addBackups(f, tx, f.Request.Cluster, "")
 	if op, _ := f.Operations.Find(f.Request.Operation); op.AnyCluster { // a new cluster is restored from another's backup
 		for _, c := range seen {
 			if c.Name != f.Request.Cluster {
-				err = errors.Join(err, f.addBackups(tx, c.Name, "@"+c.Name+": "))
+				err = errors.Join(err, addBackups(f, tx, c.Name, "@"+c.Name+": "))
 			}
 		}
 	}
@@ -136,29 +87,29 @@ func (f *Form) fill(tx store.Tx, cfg *config.Config, rs *rights, seen clusters) 
 		read++
 		if seen.has(r.Request.Cluster) {
 			label := fmt.Sprintf("%s, %s: %s", r.ID, r.State, r.Text)
-			f.add(als.NamesRun, r.ID, label)
+			addChoice(f, als.NamesRun, r.ID, label)
 			if !r.State.Final() {
-				f.add(als.NamesOpenRun, r.ID, label)
+				addChoice(f, als.NamesOpenRun, r.ID, label)
 			}
 		}
 		if r.Request.Cluster == "" || r.Request.Cluster != f.Request.Cluster {
 			return read < runsRead
 		}
 		if f.Nodes == nil {
-			f.survey(r.Cluster)
+			addSurvey(f, r.Cluster)
 		}
 		if r.Verdict != nil && r.Verdict.Data.Patches != nil && f.Named[als.NamesPatch] == nil {
 			for _, name := range r.Verdict.Data.Patches.Names {
-				f.add(als.NamesPatch, name, name)
+				addChoice(f, als.NamesPatch, name, name)
 			}
 		}
-		return read < choicesMost
+		return read < reply.MaxChoices
 	})
 	return errors.Join(err, bad)
 }
 
 // addBackups offers the good backups of a cluster, the newest first.
-func (f *Form) addBackups(tx store.Tx, cluster, prefix string) error {
+func addBackups(f *reply.Form, tx store.Tx, cluster, prefix string) error {
 	archives, err := runs.Backups(tx, cluster)
 	slices.Reverse(archives)
 	for _, b := range archives {
@@ -167,32 +118,32 @@ func (f *Form) addBackups(tx store.Tx, cluster, prefix string) error {
 			b.Seen, label = "", label+", was missing"
 		}
 		if b.Good() {
-			f.add(als.NamesBackup, b.Run, prefix+label)
+			addChoice(f, als.NamesBackup, b.Run, prefix+label)
 		}
 	}
 	return err
 }
 
-func (f *Form) add(what als.Named, value, label string) {
-	if len(f.Named[what]) < choicesMost {
-		f.Named[what] = append(f.Named[what], Choice{value, label})
+func addChoice(f *reply.Form, what als.Named, value, label string) {
+	if len(f.Named[what]) < reply.MaxChoices {
+		f.Named[what] = append(f.Named[what], reply.Choice{Value: value, Label: label})
 	}
 }
 
-// survey offers the nodes, the roles and kato's flags of a cluster as it was surveyed.
-func (f *Form) survey(c als.Cluster) {
+// addSurvey offers the nodes, the roles and kato's flags of a cluster as it was surveyed.
+func addSurvey(f *reply.Form, c als.Cluster) {
 	for i, op := range f.Operations {
 		f.Operations[i].Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl als.Flag) bool { return !c.HasFlag(fl) })
 	}
 	var roles []string
-	for _, n := range c.Nodes[:min(len(c.Nodes), choicesMost)] {
-		f.Nodes = append(f.Nodes, Choice{n.IP, n.IP})
+	for _, n := range c.Nodes[:min(len(c.Nodes), reply.MaxChoices)] {
+		f.Nodes = append(f.Nodes, reply.Choice{Value: n.IP, Label: n.IP})
 		roles = append(roles, n.Roles...)
 	}
 	slices.Sort(roles)
 	for _, role := range slices.Compact(roles) {
-		if len(f.Roles) < choicesMost {
-			f.Roles = append(f.Roles, Choice{role, role})
+		if len(f.Roles) < reply.MaxChoices {
+			f.Roles = append(f.Roles, reply.Choice{Value: role, Label: role})
 		}
 	}
 }
@@ -200,32 +151,26 @@ func (f *Form) survey(c als.Cluster) {
 // previewLimit is how long a form waits for its plan.
 const previewLimit = time.Minute
 
-// Preview is what a command would do, as a form shows it before it is sent.
-type Preview struct {
-	Run     runs.Run // with its plan; it is not on record
-	Guarded bool     // it needs approval
-}
-
 // Preview plans a command without a run. Whoever may not request it gets a
 // refusal.
-func (e *Engine) Preview(ctx context.Context, by runs.Principal, text, channel string) (Preview, error) {
+func (e *Engine) Preview(ctx context.Context, by runs.Principal, text, channel string) (reply.Preview, error) {
 	ctx, cancel := context.WithTimeout(ctx, previewLimit)
 	defer cancel()
 	req, op, err := parse(e.builtins.all, text)
 	if err != nil {
-		return Preview{}, err
+		return reply.Preview{}, err
 	}
 	if req.Cluster, err = e.rights.cluster(ctx, by, req.Cluster, channel); err != nil {
-		return Preview{}, err
+		return reply.Preview{}, err
 	}
 	if err := e.rights.authorize(ctx, by, op, req); err != nil {
-		return Preview{}, err
+		return reply.Preview{}, err
 	}
 	now := time.Now().UTC().Round(0)
 	r := runs.Run{ID: previewID(by, now), Text: als.Command(req), Request: req, Effect: op.Effect(req), By: by, Asked: now,
 		State: runs.Planned}
 	if err := e.planner.admit(ctx, &r); err != nil {
-		return Preview{}, err
+		return reply.Preview{}, err
 	}
 	var c als.Cluster
 	var plan als.Plan
@@ -233,13 +178,13 @@ func (e *Engine) Preview(ctx context.Context, by runs.Principal, text, channel s
 		c, plan, err = e.planner.buildPlan(ctx, r)
 	}
 	if ctx.Err() != nil {
-		return Preview{}, &als.Refusal{Text: "The checks take longer than " + previewLimit.String() + ", so there is no preview",
+		return reply.Preview{}, &als.Refusal{Text: "The checks take longer than " + previewLimit.String() + ", so there is no preview",
 			Next: als.Advise("To request it, type %s. Approvers see the plan", als.Typed(r.Text))}
 	}
 	if err != nil {
 		why, next := inWords(err)
-		return Preview{}, &als.Refusal{Text: why, Next: next}
+		return reply.Preview{}, &als.Refusal{Text: why, Next: next}
 	}
 	r.Cluster, r.Plan = c, &plan
-	return Preview{Run: r, Guarded: e.policy.needsApproval(r)}, nil
+	return reply.Preview{Run: r, Guarded: e.policy.needsApproval(r)}, nil
 }

@@ -5,41 +5,14 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"alsbot/als"
 	"alsbot/config"
+	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
 )
-
-// Home is what concerns one person, from the store alone: no cluster is asked
-// because a page is opened.
-type Home struct {
-	Waiting   []Request      // for approval, those that the person may decide about first
-	Running   []runs.Run     // the open changes that need no decision, including the queued ones
-	Coming    []report.Event // as Engine.Coming returns it
-	Clusters  []report.Cluster
-	Schedules []NextRun
-	Mine      []runs.Run        // the person's last runs
-	Roles     map[string][]Role // on each cluster
-}
-
-// Request is a run that waits for approval.
-type Request struct {
-	Run      runs.Run
-	Approval runs.Approval
-	May      bool // the person may decide about it
-}
-
-// NextRun is a schedule and when it runs next.
-type NextRun struct {
-	Name, Command string
-	Cluster       string // "" for all
-	Next          time.Time
-	Paused        bool
-}
 
 const (
 	homeRuns     = 5
@@ -47,14 +20,14 @@ const (
 )
 
 // Home returns what concerns a person.
-func (e *Engine) Home(ctx context.Context, by runs.Principal) (h Home, err error) {
+func (e *Engine) Home(ctx context.Context, by runs.Principal) (h reply.Home, err error) {
 	seen, err := e.rights.visible(ctx, by, "")
 	if err != nil {
 		return h, err
 	}
-	h.Roles = map[string][]Role{}
+	h.Roles = map[string][]reply.Role{}
 	for _, c := range seen {
-		for _, role := range []Role{Viewer, Operator, Approver} {
+		for _, role := range []reply.Role{reply.Viewer, reply.Operator, reply.Approver} {
 			if ok, err := e.rights.may(ctx, by, role, c.Name, Cached); err == nil && ok {
 				h.Roles[c.Name] = append(h.Roles[c.Name], role)
 			}
@@ -70,7 +43,7 @@ func (e *Engine) Home(ctx context.Context, by runs.Principal) (h Home, err error
 		h.Schedules = schedulesIn(e.planner.cfg, h.Coming)
 		return errors.Join(err, e.homeRuns(tx, by, seen, &h))
 	})
-	slices.SortStableFunc(h.Waiting, func(a, b Request) int {
+	slices.SortStableFunc(h.Waiting, func(a, b reply.Request) int {
 		return cmp.Or(boolOrder(a.May, b.May), a.Approval.Expires.Compare(b.Approval.Expires))
 	})
 	return h, err
@@ -87,7 +60,7 @@ func boolOrder(a, b bool) int {
 	return 1
 }
 
-func (e *Engine) homeRuns(tx store.Tx, by runs.Principal, seen clusters, h *Home) error {
+func (e *Engine) homeRuns(tx store.Tx, by runs.Principal, seen clusters, h *reply.Home) error {
 	err := runs.EachActive(tx, func(runs.State) bool { return true }, func(r runs.Run) error {
 		if !seen.has(r.Request.Cluster) {
 			return nil
@@ -95,8 +68,8 @@ func (e *Engine) homeRuns(tx store.Tx, by runs.Principal, seen clusters, h *Home
 		a, ok, err := runs.GetApproval(tx, r.ID)
 		switch {
 		case r.State == runs.Awaiting && ok && a.State == runs.ApprovalWaiting:
-			may := slices.Contains(h.Roles[r.Request.Cluster], Approver) && (e.policy.cfg.Approval.Self || !e.rights.samePerson(by, r.By))
-			h.Waiting = append(h.Waiting, Request{Run: r, Approval: a, May: may})
+			may := slices.Contains(h.Roles[r.Request.Cluster], reply.Approver) && (e.policy.cfg.Approval.Self || !e.rights.samePerson(by, r.By))
+			h.Waiting = append(h.Waiting, reply.Request{Run: r, Approval: a, May: may})
 		case r.Effect != als.Read && !r.Request.Dry:
 			h.Running = append(h.Running, r)
 		}
@@ -113,16 +86,16 @@ func (e *Engine) homeRuns(tx store.Tx, by runs.Principal, seen clusters, h *Home
 }
 
 // schedulesIn returns the schedules in a list of what is coming, with the paused ones last.
-func schedulesIn(cfg *config.Config, coming []report.Event) (next []NextRun) {
+func schedulesIn(cfg *config.Config, coming []report.Event) (next []reply.NextRun) {
 	commands := map[string]string{}
 	for _, s := range cfg.Schedules {
 		commands[s.Name] = CommandOf(s)
 	}
 	for _, e := range coming {
 		if e.Schedule != "" {
-			next = append(next, NextRun{Name: e.Schedule, Command: commands[e.Schedule], Cluster: e.Cluster, Next: e.At, Paused: e.Paused})
+			next = append(next, reply.NextRun{Name: e.Schedule, Command: commands[e.Schedule], Cluster: e.Cluster, Next: e.At, Paused: e.Paused})
 		}
 	}
-	slices.SortStableFunc(next, func(a, b NextRun) int { return boolOrder(b.Paused, a.Paused) })
+	slices.SortStableFunc(next, func(a, b reply.NextRun) int { return boolOrder(b.Paused, a.Paused) })
 	return next
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"alsbot/als"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -13,13 +14,13 @@ import (
 // What people type for another command of alsbot.
 
 // crontab answers a line of a crontab with the command that it is here, and how to schedule it.
-func (e *Engine) crontab(ctx context.Context, a Ask, times, line string) (Answer, error) {
+func (e *Engine) crontab(ctx context.Context, a reply.Ask, times, line string) (reply.Answer, error) {
 	req, _, err := parse(e.builtins.all, line)
 	if err != nil {
-		return refused(err)
+		return reply.Refused(err)
 	}
 	command := als.Command(req)
-	ans := Answer{Bad: true, Text: fmt.Sprintf("Nothing started. For this line, type `%s`.", command), Forms: []Filled{{command, command}}}
+	ans := reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing started. For this line, type `%s`.", command), Forms: []reply.Filled{{Label: command, Command: command}}}
 	if times == "" {
 		return ans, nil
 	}
@@ -34,7 +35,7 @@ func (e *Engine) crontab(ctx context.Context, a Ask, times, line string) (Answer
 }
 
 // stopsRun answers who types `stop` with the ID of a run: roles are stopped, runs cancelled.
-func (e *Engine) stopsRun(ctx context.Context, by runs.Principal, req als.Request) (ans Answer, meant bool) {
+func (e *Engine) stopsRun(ctx context.Context, by runs.Principal, req als.Request) (ans reply.Answer, meant bool) {
 	if req.Operation != "stop" || len(req.Args) != 1 {
 		return ans, false
 	}
@@ -42,14 +43,16 @@ func (e *Engine) stopsRun(ctx context.Context, by runs.Principal, req als.Reques
 	if err != nil {
 		return ans, false // it is a role
 	}
-	return Answer{Bad: true, Text: fmt.Sprintf("Nothing stopped: %s is a run. To cancel it, type `cancel %s`.", r.ID, r.ID),
-		Forms: []Filled{cancelForm(r)}}, true
+	return reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing stopped: %s is a run. To cancel it, type `cancel %s`.", r.ID, r.ID),
+		Forms: []reply.Filled{cancelForm(r)}}, true
 }
 
-func cancelForm(r runs.Run) Filled { return Filled{"Cancel " + r.Request.Operation, "cancel " + r.ID} }
+func cancelForm(r runs.Run) reply.Filled {
+	return reply.Filled{Label: "Cancel " + r.Request.Operation, Command: "cancel " + r.ID}
+}
 
 // atWork offers to cancel what runs on a cluster.
-func (e *Engine) atWork(ctx context.Context, cluster string) (forms []Filled) {
+func (e *Engine) atWork(ctx context.Context, cluster string) (forms []reply.Filled) {
 	if err := e.planner.st.View(ctx, func(tx store.Tx) error {
 		return runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
 			if r.Request.Cluster == cluster && r.Effect != als.Read && len(forms) < als.MaxOffers {

@@ -13,6 +13,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/executor"
 	"alsbot/internal/gate"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -51,10 +52,10 @@ func (rc *rechecker) lookUp(ctx context.Context, r runs.Run) (*gate.Rights, erro
 	if err != nil {
 		return nil, err
 	}
-	checks := []func() gate.Rights{func() gate.Rights { return rc.stillHas(ctx, r, r.By, Operator) }}
+	checks := []func() gate.Rights{func() gate.Rights { return rc.stillHas(ctx, r, r.By, reply.Operator) }}
 	if a != nil {
 		for _, vote := range a.Votes {
-			checks = append(checks, func() gate.Rights { return rc.stillHas(ctx, r, vote.By, Approver) })
+			checks = append(checks, func() gate.Rights { return rc.stillHas(ctx, r, vote.By, reply.Approver) })
 		}
 	}
 	checks = append(checks, func() gate.Rights { return rc.stillInvited(ctx, r) })
@@ -77,8 +78,8 @@ func (rc *rechecker) lookUp(ctx context.Context, r runs.Run) (*gate.Rights, erro
 }
 
 // stillHas looks up whether a person has the role with which they have made a run possible.
-func (rc *rechecker) stillHas(ctx context.Context, r runs.Run, person runs.Principal, role Role) gate.Rights {
-	if why := rc.rights.ownVote(person, r.By); role == Approver && why != "" {
+func (rc *rechecker) stillHas(ctx context.Context, r runs.Run, person runs.Principal, role reply.Role) gate.Rights {
+	if why := rc.rights.ownVote(person, r.By); role == reply.Approver && why != "" {
 		return gate.Rights{Lost: why}
 	}
 	switch ok, err := rc.rights.may(ctx, person, role, r.Request.Cluster, Fresh); {

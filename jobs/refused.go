@@ -5,12 +5,13 @@ import (
 	"strings"
 
 	"alsbot/als"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
 
 // noteRefused has the audit log know of a command that was understood and
 // refused, and of a decision that was typed. A typing mistake is neither.
-func (b *builtins) noteRefused(ctx context.Context, a Ask, req als.Request, ans Answer) {
+func (b *builtins) noteRefused(ctx context.Context, a reply.Ask, req als.Request, ans reply.Answer) {
 	if !ans.Bad {
 		return
 	}
@@ -32,7 +33,7 @@ func (b *builtins) noteRefused(ctx context.Context, a Ask, req als.Request, ans 
 }
 
 // noteRefused has the audit log know of a press that changed nothing.
-func (ap *approver) noteRefused(ctx context.Context, id string, approve bool, by runs.Principal, ans Answer) {
+func (ap *approver) noteRefused(ctx context.Context, id string, approve bool, by runs.Principal, ans reply.Answer) {
 	if !ans.Bad {
 		return
 	}

@@ -9,18 +9,8 @@ import (
 
 	"alsbot/als"
 	"alsbot/config"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
-)
-
-// Role is the access that a person has to a cluster. Operators and approvers
-// also view; an approver is no operator.
-type Role string
-
-// The roles.
-const (
-	Viewer   Role = "viewer"
-	Operator Role = "operator"
-	Approver Role = "approver"
 )
 
 // lookup is how long one round of look-ups may take before an answer: people (and Slack) wait for it. A command takes up to
@@ -43,14 +33,14 @@ type rights struct {
 // an approver. A schedule has the rights of the reviewed config file, and so
 // do the runs that follow others. In Slack only full members of the workspace
 // count, however the config names them.
-func (rs *rights) deny(ctx context.Context, p runs.Principal, role Role, cluster string, f Freshness) (*als.Refusal, error) {
+func (rs *rights) deny(ctx context.Context, p runs.Principal, role reply.Role, cluster string, f Freshness) (*als.Refusal, error) {
 	v := rs.judge(ctx, p, f, grant{role, cluster})[0]
 	return v.no, v.err
 }
 
 // grant is a role on a cluster.
 type grant struct {
-	role    Role
+	role    reply.Role
 	cluster string
 }
 
@@ -65,7 +55,7 @@ func (rs *rights) judge(ctx context.Context, p runs.Principal, f Freshness, gran
 	rulings := make([]ruling, len(grants))
 	if p.Source == runs.FromLocal || p.Source == runs.FromSchedule || p == runs.System {
 		for i, g := range grants {
-			if g.role == Approver {
+			if g.role == reply.Approver {
 				rulings[i].no = lacks(g.role, g.cluster)
 			}
 		}
@@ -96,11 +86,11 @@ func (rs *rights) judge(ctx context.Context, p runs.Principal, f Freshness, gran
 func (rs *rights) holders(g grant) []string {
 	acc := rs.access(g.cluster)
 	switch g.role {
-	case Operator:
+	case reply.Operator:
 		return acc.Operator
-	case Viewer:
+	case reply.Viewer:
 		return slices.Concat(acc.Viewer, acc.Operator, acc.Approver)
-	case Approver:
+	case reply.Approver:
 	}
 	return acc.Approver
 }
@@ -116,9 +106,9 @@ func (rs *rights) onEachCluster(roles ...Role) (grants []grant) {
 }
 
 // lacks refuses a person who does not have a role.
-func lacks(role Role, cluster string) *als.Refusal {
+func lacks(role reply.Role, cluster string) *als.Refusal {
 	what, where, after := "You need", "", ""
-	if role == Approver {
+	if role == reply.Approver {
 		what, after = "To decide this, you need", ". Nothing changed"
 	}
 	if cluster != "" {
@@ -129,7 +119,7 @@ func lacks(role Role, cluster string) *als.Refusal {
 }
 
 // may reports whether a person has a role.
-func (rs *rights) may(ctx context.Context, p runs.Principal, role Role, cluster string, f Freshness) (bool, error) {
+func (rs *rights) may(ctx context.Context, p runs.Principal, role reply.Role, cluster string, f Freshness) (bool, error) {
 	no, err := rs.deny(ctx, p, role, cluster, f)
 	return err == nil && no == nil, err
 }
@@ -188,10 +178,10 @@ func (rs *rights) access(cluster string) config.Access {
 // lacks the reason which policy asks for.
 func (rs *rights) authorize(ctx context.Context, by runs.Principal, op als.Operation, req als.Request) error {
 	effect := op.Effect(req)
-	role := Operator
+	role := reply.Operator
 	leaves := op.Leaves != nil && op.Leaves(req)
 	if !leaves && (req.Dry || effect == als.Read && !op.Private) {
-		role = Viewer
+		role = reply.Viewer
 	}
 	if err := rs.requireRole(ctx, by, role, req.Cluster); err != nil {
 		return err
@@ -261,7 +251,7 @@ func (rs *rights) unmapped(by runs.Principal, why string) error {
 }
 
 // requireRole refuses, in words, a person who does not have the role.
-func (rs *rights) requireRole(ctx context.Context, by runs.Principal, role Role, cluster string) error {
+func (rs *rights) requireRole(ctx context.Context, by runs.Principal, role reply.Role, cluster string) error {
 	ctx, cancel := context.WithTimeout(ctx, lookup)
 	defer cancel()
 	no, err := rs.deny(ctx, by, role, cluster, Cached)
@@ -283,11 +273,11 @@ func (rs *rights) unknown(by runs.Principal, err error) error {
 // refuses a person who may see none, or whose rights cannot be looked up: a list
 // with gaps lies.
 func (rs *rights) visible(ctx context.Context, by runs.Principal, only string) (clusters, error) {
-	return rs.where(ctx, by, Viewer, only)
+	return rs.where(ctx, by, reply.Viewer, only)
 }
 
 // where is visible for any role.
-func (rs *rights) where(ctx context.Context, by runs.Principal, role Role, only string) (clusters, error) {
+func (rs *rights) where(ctx context.Context, by runs.Principal, role reply.Role, only string) (clusters, error) {
 	if c, ok := rs.cfg.Cluster(only); ok {
 		return clusters{c}, rs.requireRole(ctx, by, role, only)
 	}
@@ -299,7 +289,7 @@ func (rs *rights) where(ctx context.Context, by runs.Principal, role Role, only 
 }
 
 // having lists the clusters on which a person has a role. It refuses a person whose rights cannot be looked up.
-func (rs *rights) having(ctx context.Context, by runs.Principal, role Role) (on clusters, err error) {
+func (rs *rights) having(ctx context.Context, by runs.Principal, role reply.Role) (on clusters, err error) {
 	ctx, cancel := context.WithTimeout(ctx, lookup)
 	defer cancel()
 	for i, v := range rs.judge(ctx, by, Cached, rs.onEachCluster(role)...) {

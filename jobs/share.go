@@ -8,13 +8,14 @@ import (
 
 	"alsbot/als"
 	"alsbot/config"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
 // answersPrivately reports whether only the person who typed a read, in Slack or on
 // the command line, sees what it finds.
-func (p policy) answersPrivately(a Ask, req als.Request, effect als.Effect) bool {
+func (p policy) answersPrivately(a reply.Ask, req als.Request, effect als.Effect) bool {
 	person := a.By.Source == runs.FromSlack || a.By.Source == runs.FromLocal
 	if effect != als.Read && !req.Dry || !person || a.Origin.Thread != "" { // a mention is answered in its thread
 		return false
@@ -31,13 +32,13 @@ func (e *Engine) Visible(ctx context.Context, by runs.Principal, id string) (run
 }
 
 // Share shows the result of a private read in the channel where it was requested.
-func (e *Engine) Share(ctx context.Context, id string, by runs.Principal) (Answer, error) {
+func (e *Engine) Share(ctx context.Context, id string, by runs.Principal) (reply.Answer, error) {
 	r, _, err := e.builtins.visibleRun(ctx, by, id)
 	if err != nil {
-		return refused(err)
+		return reply.Refused(err)
 	}
 	if !e.rights.samePerson(by, r.By) {
-		return Answer{Bad: true, Text: fmt.Sprintf("Nothing was shared: only %s, who requested run %s, can share it.", r.By.Name(), id)}, nil
+		return reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing was shared: only %s, who requested run %s, can share it.", r.By.Name(), id)}, nil
 	}
 	_, err = e.ledger.Transition(ctx, id, by, func(tx store.Tx, r *runs.Run) error {
 		if !r.Private || r.Shared != nil {
@@ -46,5 +47,5 @@ func (e *Engine) Share(ctx context.Context, id string, by runs.Principal) (Answe
 		r.Shared = &runs.Decision{By: by, At: time.Now().UTC().Round(0)}
 		return runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: id})
 	})
-	return Answer{}, err
+	return reply.Answer{}, err
 }

@@ -1,0 +1,74 @@
+// Package reply has the values that pass between the engine and its user interfaces: a command and its answer, a form, a preview
+// and the Home page. It has no state and calls nothing, so a view can import it without depending on the engine.
+package reply
+
+import (
+	"errors"
+	"time"
+
+	"alsbot/als"
+	"alsbot/runs"
+)
+
+// Ask is a command as a person or a schedule gave it.
+type Ask struct {
+	// Key identifies this delivery. A second Ask with the same key has no effect and gets the same answer.
+	Key    string
+	By     runs.Principal
+	Text   string
+	Origin runs.Origin
+	// Shown is the plan that a form has shown for the command. It is zero if the command didn't come from a form.
+	Shown Shown
+}
+
+// Shown identifies the plan of a Preview.
+type Shown struct {
+	At     time.Time
+	Digest string
+}
+
+// Answer is the immediate reply to a command. It is stored and sent as JSON under its Go names, so its fields can't be renamed.
+type Answer struct {
+	Text string // a sentence or a short paragraph, plain text
+	// Channels has the IDs of channels that follow Text. Slack shows each as a link.
+	Channels []string `json:",omitempty"`
+	Pre      string   // several lines, monospace, plain text; may be empty
+	// Table has the rows of Pre if Pre is a table. The first row has the headings.
+	Table [][]string `json:",omitempty"`
+	Run   string     // ID of the run that the command created, if any
+	Bad   bool       // the command was refused
+	// Next is the part of Text that says what to do about a refusal.
+	Next string `json:",omitempty"`
+	// Forms are commands that the person may want. Slack shows each as a button that opens a filled form.
+	Forms []Filled `json:",omitempty"`
+	// Buttons are built-in commands that the person may choose. Slack shows each as a button that sends the command at once.
+	Buttons []Filled `json:",omitempty"`
+	// Groups list commands, each with a short summary.
+	Groups []als.HelpGroup `json:",omitempty"`
+	// Small is a line of small print.
+	Small string `json:",omitempty"`
+	// Form is the command as far as it was given, if only an argument is missing.
+	Form *als.Request `json:",omitempty"`
+	// Public is true when the channel should see the answer, not only the person who asked.
+	Public bool
+}
+
+// Filled is a command for a form or a button.
+type Filled struct{ Label, Command string }
+
+// Refused turns a refusal or an unknown run ID into an answer. Any other error is alsbot's own, and is returned as it is.
+func Refused(err error) (Answer, error) {
+	var ref *als.Refusal
+	var unknown *runs.NotFoundError
+	switch {
+	case errors.As(err, &ref):
+		var forms []Filled
+		for _, command := range ref.Next.Offers {
+			forms = append(forms, Filled{command, command})
+		}
+		return Answer{Text: ref.Error(), Next: ref.Next.Text, Bad: true, Forms: forms}, nil
+	case errors.As(err, &unknown):
+		return Answer{Text: unknown.Error(), Bad: true}, nil
+	}
+	return Answer{}, err
+}

@@ -1,0 +1,78 @@
+package reply
+
+import (
+	"alsbot/als"
+	"alsbot/runs"
+)
+
+// MaxChoices is the most choices that a form offers for one input.
+const MaxChoices = 1000
+
+// Daily is the name of the command that writes the daily report.
+const Daily = "daily"
+
+// Form has what a person can fill in instead of typing a command.
+type Form struct {
+	Request    als.Request   // the command, as far as it is filled in
+	Operations als.Catalogue // the operations that the person may request on at least one cluster
+	Clusters   []string      // the clusters that the person may see
+	Several    bool          // more than one cluster is configured, so a command has to name one
+	NeedReason bool          // a request that needs approval must give a reason
+	Names
+}
+
+// Names has the values that the store knows for the arguments of commands.
+type Names struct {
+	Nodes []Choice               `json:"nodes,omitempty"`
+	Roles []Choice               `json:"roles,omitempty"`
+	Named map[als.Named][]Choice `json:"named,omitempty"`
+}
+
+// Choice is a value that a form offers.
+type Choice struct {
+	Value string `json:"value"`
+	Label string `json:"label"`
+}
+
+// ChoicesOf returns the known values of an argument.
+func (f Form) ChoicesOf(p als.Param) []Choice {
+	var all []Choice
+	for _, v := range p.OneOf {
+		all = append(all, Choice{v, v})
+	}
+	if all != nil {
+		return all[:min(len(all), MaxChoices)]
+	}
+	return f.Choices(p.Kind, p.Names)
+}
+
+// Choices returns the known values of an argument or a flag. If there are none, the person types the value.
+func (k Names) Choices(kind als.Kind, names als.Named) []Choice {
+	if kind == als.KindIP {
+		return k.Nodes
+	}
+	if kind == als.KindRole {
+		return k.Roles
+	}
+	return k.Named[names]
+}
+
+// Preview is what a command would do, as a form shows it before it is sent.
+type Preview struct {
+	Run     runs.Run // has a plan, but is not stored
+	Guarded bool     // the command needs approval
+}
+
+// CoversAll reports whether an operation concerns all clusters when its command names none.
+func CoversAll(op als.Operation) bool { return op.Name == Daily }
+
+// ForAllClusters reports whether a request concerns all clusters.
+func ForAllClusters(req als.Request) bool { return req.Operation == Daily && req.Cluster == "" }
+
+// NeedsName reports whether an approver must type the name of the run's cluster to confirm the approval.
+func NeedsName(r runs.Run) bool {
+	if op, ok := als.Operations.Find(r.Request.Operation); ok {
+		return op.NeedsName(r.Request)
+	}
+	return r.Effect == als.Destroy // The operation is a procedure from the config.
+}
