@@ -3,6 +3,8 @@ package als
 import (
 	"slices"
 	"strings"
+
+	"alsbot/internal/spelling"
 )
 
 // nearest returns at most three names that s is probably a misspelling of, the
@@ -18,7 +20,7 @@ func nearest(s string, names []string) []string {
 	}
 	var found []near
 	for _, n := range names {
-		far := distance(s, strings.ToLower(n))
+		far := spelling.Distance(s, strings.ToLower(n), spelling.SwapIsOneEdit)
 		if len(s) >= 3 && strings.HasPrefix(strings.ToLower(n), s) {
 			far = min(far, 1)
 		}
@@ -34,30 +36,6 @@ func nearest(s string, names []string) []string {
 		}
 	}
 	return out
-}
-
-// distance counts the letters to add, drop, change or swap with a neighbour to
-// get from a to b.
-func distance(a, b string) int {
-	before, prev, cur := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
-	for j := range prev {
-		prev[j] = j
-	}
-	for i := 1; i <= len(a); i++ {
-		cur[0] = i
-		for j := 1; j <= len(b); j++ {
-			cost := 1
-			if a[i-1] == b[j-1] {
-				cost = 0
-			}
-			cur[j] = min(prev[j]+1, cur[j-1]+1, prev[j-1]+cost)
-			if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
-				cur[j] = min(cur[j], before[j-2]+1)
-			}
-		}
-		before, prev, cur = prev, cur, before
-	}
-	return prev[len(b)]
 }
 
 // DidYouMean returns a sentence with the names that s may have meant, or "" if

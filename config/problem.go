@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"alsbot/internal/spelling"
 )
 
 // Problem is one mistake in the configuration.
@@ -94,12 +96,20 @@ func (r *report) err() error {
 	return &Error{r.problems}
 }
 
+// longestCompared is the length of the longest word that suggest compares, which limits the time that it takes.
+const longestCompared = 64
+
 // suggest returns " (did you mean X?)" with the known word nearest to typed,
 // or "".
 func suggest(typed string, known []string) string {
 	best, at := "", max(2, len(typed)/3)+1
+	typed = strings.ToLower(typed)
 	for _, k := range known {
-		if d := distance(strings.ToLower(typed), strings.ToLower(k)); d < at && d < len(k) {
+		word := strings.ToLower(k)
+		if len(typed) > longestCompared || len(word) > longestCompared {
+			continue
+		}
+		if d := spelling.Distance(typed, word, spelling.SwapIsTwoEdits); d < at && d < len(k) {
 			best, at = k, d
 		}
 	}
@@ -107,27 +117,4 @@ func suggest(typed string, known []string) string {
 		return ""
 	}
 	return fmt.Sprintf(" (did you mean %s?)", best)
-}
-
-// distance returns the number of letters to add, drop or change.
-func distance(a, b string) int {
-	if len(a) > 64 || len(b) > 64 {
-		return 64
-	}
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			cost := 1
-			if a[i] == b[j] {
-				cost = 0
-			}
-			diagonal, row[j+1] = row[j+1], min(row[j]+1, row[j+1]+1, diagonal+cost)
-		}
-	}
-	return row[len(b)]
 }
