@@ -11,12 +11,16 @@ import (
 // kato's history lists the commands that were run on the cluster, by alsbot or
 // by anyone else.
 
-var opHistory = reading(Operation{
-	Name: "history", Summary: "show the kato commands that anyone ran in the cluster",
+var stepHistory = katoStepID("history")
+
+var opHistory = Operation{
+	Name: "history", Family: familyRoles, Effect: always(Read),
+	Summary: "show the kato commands that anyone ran in the cluster",
 	Example: "history @prod",
 	Flags:   nodeFlag("this node only"),
-	Judge:   judgeHistory,
-}, func(r Request) []string { return withNode(r, "history", "--json") })
+	Plan:    planKatoRead(stepHistory, func(r Request) []string { return withNode(r, "history", "--json") }),
+	Judge:   judgeAnswer(stepHistory, judgeHistory),
+}
 
 // toSecond shortens a time that kato wrote to seconds. It returns a text that
 // is no such time unchanged.
@@ -28,12 +32,12 @@ func toSecond(when string) string {
 	return t.UTC().Format("2006-01-02 15:04:05 UTC")
 }
 
-func judgeHistory(_ Request, _ Cluster, _ Plan, rs Results) Verdict {
-	actions, err := readPart(rs, stepID{rs[0].Key, rs[0].Step}, kato.ReadHistory)
+func judgeHistory(answer Result) Verdict {
+	actions, err := readAnswer(answer, answer.Step, kato.ReadHistory)
 	if err == nil && len(actions) == 0 {
 		return Verdict{Outcome: Succeeded, Summary: "kato's history is empty."}
 	}
-	if shown, only := shownAsItIs(rs[0]); err != nil && len(actions) == 0 && only {
+	if shown, only := shownAsItIs(answer); err != nil && len(actions) == 0 && only {
 		return shown
 	}
 	if newestFirst(actions) {

@@ -9,44 +9,50 @@ import (
 	"alsbot/als/kato"
 )
 
-// Details of roles and processes, and kato's own health tests.
+// This file has the reads that show details of roles, processes and nodes, and the read that runs kato's own health tests.
 
-var opRoles = reading(Operation{
-	Name: "roles", Shell: []string{"role info"}, Summary: "show which processes make up a role",
+var (
+	stepRoleInfo   = katoStepID("roles")
+	probeProcesses = katoStepID("processes")
+	stepInfo       = katoStepID("info")
+	stepInspect    = katoStepID("inspect")
+	stepUptime     = stepID{"uptime", "ask how long the node has been up"}
+)
+
+var opRoles = Operation{
+	Name: "roles", Family: familyRoles, Effect: always(Read),
+	Shell:   []string{"role info"},
+	Summary: "show which processes make up a role",
 	Example: "roles mysql @prod",
 	Params:  []Param{{Name: "ROLE", Kind: KindRole, Optional: true, Many: true, Help: "roles; without any, all of them"}},
-}, func(r Request) []string { return append([]string{"role", "info"}, r.Args...) })
+	Plan:    planKatoRead(stepRoleInfo, func(r Request) []string { return append([]string{"role", "info"}, r.Args...) }),
+	Judge:   judgeAnswer(stepRoleInfo, showAnswer),
+}
 
-var probeProcesses = runKato.of("processes", " processes")
-
-var opProcesses = withNodes(reading(Operation{
-	Name: "processes", Shell: []string{"process list"}, Summary: "show the processes of every node, or of one, and whether they run",
+var opProcesses = Operation{
+	Name: "processes", Family: familyRoles, Effect: always(Read),
+	Shell:   []string{"process list"},
+	Summary: "show the processes of every node, or of one, and whether they run",
 	Example: "processes --node 10.0.0.12 @prod",
 	Flags:   nodeFlag("this node only"),
+	Plan:    planProcesses,
 	Judge:   judgeProcesses,
-}, func(r Request) []string {
-	if r.Has(flagNode) {
-		return withNode(r, "process", "list")
-	}
-	return []string{"process", "list", "--cluster"}
-}))
+}
 
-// withNodes adds the list of nodes to a look at the whole cluster.
-func withNodes(op Operation) Operation {
-	plan := op.Plan
-	op.Plan = func(r Request, c Cluster, rs Results) (Plan, error) {
-		p, err := plan(r, c, rs)
-		if !r.Has(flagNode) {
-			p.Steps = append(p.Steps, c.probeNodes())
-		}
-		return p, err
+// planProcesses also lists the nodes if the request is for the whole cluster, so that a node which kato leaves out is noticed.
+func planProcesses(r Request, c Cluster, _ Results) (Plan, error) {
+	if r.Has(flagNode) {
+		return readPlan(r, c.probe(probeProcesses, withNode(r, "process", "list")...)), nil
 	}
-	return op
+	return readPlan(r, c.probe(probeProcesses, "process", "list", "--cluster"), c.probeNodes()), nil
 }
 
 func judgeProcesses(r Request, c Cluster, p Plan, rs Results) Verdict {
+	if _, ok := rs.find(probeProcesses, ""); !ok {
+		return noAnswer()
+	}
 	s, err := processesIn(rs, probeProcesses)
-	if len(c.Nodes) == 0 { // without a survey
+	if len(c.Nodes) == 0 { // The operation has no survey, so the nodes come from the plan's own step.
 		c.Nodes, _ = whole(nodeListIn(rs, probeNodes))
 	}
 	s = c.oneStatus(s)
@@ -95,27 +101,47 @@ func judgeProcesses(r Request, c Cluster, p Plan, rs Results) Verdict {
 	return v
 }
 
-var opInfo = reading(Operation{
-	Name: "info", Summary: "show a node's roles, the roles it could have, and the cluster's endpoint",
+var opInfo = Operation{
+	Name: "info", Family: familyRoles, Effect: always(Read),
+	Summary: "show a node's roles, the roles it could have, and the cluster's endpoint",
 	Example: "info --node 10.0.0.12 @prod",
 	Flags:   nodeFlag("this node; without it, the core"),
-}, func(r Request) []string { return withNode(r, "info") })
+	Plan:    planKatoRead(stepInfo, func(r Request) []string { return withNode(r, "info") }),
+	Judge:   judgeAnswer(stepInfo, showAnswer),
+}
 
-var opInspect = reading(Operation{
-	Name: "inspect", Summary: "run kato's health tests on the core",
+var opUptime = Operation{
+	Name: "uptime", Family: familyRoles, Effect: always(Read), Survey: true,
+	Summary: "show how long each node has been up, and its load",
+	Example: "uptime @prod",
+	Plan:    planOnEveryNode(stepUptime, func(Cluster) []string { return []string{"uptime"} }),
+	Judge:   judgeEveryNode(stepUptime, uptimeRow, ""),
+}
+
+// uptimeRow returns what the command uptime prints after the time of day.
+func uptimeRow(output []byte) (text string, healthy bool) {
+	_, up, _ := strings.Cut(kato.Printable(strings.Join(kato.Lines(output), " "), 200), " up ")
+	return up, true
+}
+
+var opInspect = Operation{
+	Name: "inspect", Family: familyRoles, Effect: always(Read),
+	Summary: "run kato's health tests on the core",
 	Example: "inspect @prod",
-	Judge:   judgeInspect,
-}, func(Request) []string { return []string{"inspect"} })
+	Plan:    planKatoRead(stepInspect, func(Request) []string { return []string{"inspect"} }),
+	Judge:   judgeAnswer(stepInspect, judgeInspect),
+}
 
 // judgeInspect counts the tests by their lines, and holds that against kato's
 // own count. kato's exit status says only whether a test failed, and in old
 // versions not even that.
-func judgeInspect(_ Request, _ Cluster, _ Plan, rs Results) Verdict {
-	in, err := readPart(rs, stepID{rs[0].Key, rs[0].Step}, kato.ReadTests)
-	if rs[0].Trouble == "" && rs[0].Exit == 1 && !missingKato(rs[0]) && !rs[0].Cut && len(in.Failed) > 0 { // this is what the status means
-		in, err = kato.ReadTests(rs[0].Output)
+func judgeInspect(answer Result) Verdict {
+	in, err := readAnswer(answer, answer.Step, kato.ReadTests)
+	if answer.Trouble == "" && answer.Exit == 1 && !missingKato(answer) && !answer.Cut && len(in.Failed) > 0 {
+		// Status 1 only says that a test has failed, so the answer is valid.
+		in, err = kato.ReadTests(answer.Output)
 	}
-	if shown, only := shownAsItIs(rs[0]); err != nil && len(in.Rows) == 0 && only {
+	if shown, only := shownAsItIs(answer); err != nil && len(in.Rows) == 0 && only {
 		return shown
 	}
 	v := Verdict{Outcome: Succeeded, Report: table(in.Rows), Summary: fmt.Sprintf("All %d tests passed.", in.Passed)}

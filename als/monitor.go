@@ -19,19 +19,24 @@ var monitorProbe string
 // configuration calls.
 var NagiosChecks = []string{"backup", "patches", "roles", "alsbot"}
 
-var opMonitorStatus = eachNode(Operation{
-	Name: "monitor status", Family: familyMonitor, Agent: true,
+var stepAgents = stepID{"agents", "look for monitoring agents"}
+
+var opMonitorStatus = Operation{
+	Name: "monitor status", Family: familyMonitor, Effect: always(Read), Survey: true, Agent: true,
 	Summary: "show which monitoring agents run on which node",
 	Example: "monitor status @prod",
-}, stepID{"agents", "look for monitoring agents"},
-	func(c Cluster) []string { return script(monitorProbe, "alsbot-agents", c.Agent.Process) },
-	func(out []byte) (string, bool) {
-		agents, said := keyValues(out)["agents"]
-		if said && agents == "" {
-			return "none", false
-		}
-		return kato.Printable(agents, 120), true
-	}, "have no monitoring agent")
+	Plan:    planOnEveryNode(stepAgents, func(c Cluster) []string { return script(monitorProbe, "alsbot-agents", c.Agent.Process) }),
+	Judge:   judgeEveryNode(stepAgents, agentsRow, "have no monitoring agent"),
+}
+
+// agentsRow returns the monitoring agents that run on a node. A node without any needs attention.
+func agentsRow(output []byte) (text string, healthy bool) {
+	agents, said := keyValues(output)["agents"]
+	if said && agents == "" {
+		return "none", false
+	}
+	return kato.Printable(agents, 120), true
+}
 
 var opMonitorNagios = Operation{
 	Name: "monitor nagios", Family: familyMonitor, Effect: always(Read), Survey: true,

@@ -28,8 +28,8 @@ type Agent struct {
 	Process string   `json:"process,omitempty"`
 }
 
-var opNewRelicInstall = handwork(Operation{
-	Name: "monitor newrelic install", Family: familyMonitor, Agent: true,
+var opNewRelicInstall = Operation{
+	Name: "monitor newrelic install", Family: familyMonitor, Agent: true, Effect: always(newRelicTasks.Effect), Survey: true,
 	Summary: "install New Relic's server agent on every node and start it",
 	Detail: "Set monitoring.newrelic.license_key in alsbot's config. " +
 		"Because the vendor has retired the agent, you can also set its package, source and steps there.\n" +
@@ -38,7 +38,13 @@ var opNewRelicInstall = handwork(Operation{
 	Proof:   "on every node, a new check finds the agent running, and its config has the key and is unreadable to other users.",
 	Example: "monitor newrelic install @prod",
 	Shows:   shows("monitor status"),
-}, Procedure{
+	Checks:  procedureChecks(newRelicTasks),
+	Plan:    procedurePlan(newRelicTasks),
+	Judge:   procedureJudge(newRelicTasks),
+}
+
+var newRelicTasks = Procedure{
+	Effect: Change,
 	Words: func(_ Request, c Cluster, _ Results) (placeholders, error) {
 		a := c.Agent
 		if !a.Key {
@@ -68,4 +74,4 @@ var opNewRelicInstall = handwork(Operation{
 			{Match: "^mode=[0-7]*0$", Else: "everyone on {HERE} can read the agent's config"},
 		}},
 	}},
-})
+}

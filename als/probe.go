@@ -45,25 +45,30 @@ func readStep[T any](rs Results, step stepID, read func([]byte) (T, error)) (T, 
 // readPart is like readStep. With an error it also returns what the reader
 // could make out, for people only.
 func readPart[T any](rs Results, step stepID, read func([]byte) (T, error)) (T, error) {
-	var none T
 	r, ok := rs.find(step, "")
 	if !ok {
+		var none T
 		return none, fmt.Errorf("%s: no answer", step.label)
 	}
+	return readAnswer(r, step.label, read)
+}
+
+// readAnswer is like readPart for a result that the caller has found already. Errors call the step by label.
+func readAnswer[T any](r Result, label string, read func([]byte) (T, error)) (T, error) {
 	v, err := read(r.Output)
 	if r.Trouble != "" || missingKato(r) {
 		f, _ := trouble(r)
 		return v, &Refusal{Text: f.Text, Next: f.Fix}
 	}
 	if p, asks := kato.Prompt(r.Output); asks && (err != nil || r.Exit != 0) {
-		return v, &Refusal{Text: step.label + " hung at a prompt: " + p, Next: promptFix(p)}
+		return v, &Refusal{Text: label + " hung at a prompt: " + p, Next: promptFix(p)}
 	}
 	var why []string
 	if err != nil {
 		why = append(why, err.Error())
 	}
 	if r.Cut {
-		why = append(why, step.label+": alsbot reads only the last 1 MiB of what kato printed")
+		why = append(why, label+": alsbot reads only the last 1 MiB of what kato printed")
 	}
 	if r.Exit != 0 {
 		why = append(why, fmt.Sprintf("kato ended with status %d", r.Exit))
@@ -72,7 +77,7 @@ func readPart[T any](rs Results, step stepID, read func([]byte) (T, error)) (T, 
 		return v, nil
 	}
 	if err == nil && len(why) == 1 && r.Exit != 0 {
-		why[0] = fmt.Sprintf("%s on %s ended with status %d", step.label, nodeWords(r.Node), r.Exit)
+		why[0] = fmt.Sprintf("%s on %s ended with status %d", label, nodeWords(r.Node), r.Exit)
 	}
 	return v, errors.New(strings.Join(why, "; "))
 }
@@ -96,38 +101,7 @@ func findingOf(level Level, err error) Finding {
 	return Finding{Level: level, Text: err.Error()}
 }
 
-// runKato is the step of an operation that shows what one kato command prints. It is of the
-// command's first word.
-var runKato = stepID{"kato", "run kato"}
-
-// reading returns an operation that shows what one kato command prints.
-func reading(op Operation, argv func(Request) []string) Operation {
-	op.Family, op.Effect = familyRoles, always(Read)
-	word := strings.Fields(op.Name)[0]
-	run := runKato.of(word, " "+word)
-	op.Plan = func(r Request, c Cluster, _ Results) (Plan, error) {
-		return readPlan(r, c.probe(run, argv(r)...)), nil
-	}
-	judge := op.Judge
-	op.Judge = func(r Request, c Cluster, p Plan, rs Results) Verdict {
-		res, ok := rs.find(run, "")
-		if !ok {
-			return Verdict{Outcome: Failed, Summary: "No answer.", Next: Advise("Try again.")}
-		}
-		if judge != nil {
-			return judge(r, c, p, append(Results{res}, rs...))
-		}
-		if f, bad := unread(res); bad {
-			return nothingRead(f)
-		}
-		if shownLines(res.Output) == 0 {
-			return nothingRead(Finding{Text: "kato printed nothing"})
-		}
-		return Verdict{Outcome: Succeeded, Summary: fmt.Sprintf("kato's answer: %d lines.", shownLines(res.Output))}
-	}
-	return op
-}
-
+// shownLines counts the lines of an output that are not blank.
 func shownLines(out []byte) int {
 	n := 0
 	for _, l := range kato.Lines(out) {

@@ -39,8 +39,8 @@ var quotaSteps = []Task{
 	removeTask("boot-script-copy", "{NODE}", "/etc/init.d/setup_helion_lxc.alsbot", "/etc/init.d/setup_stackato_lxc.alsbot"),
 }
 
-var opQuotaEnable = handwork(Operation{
-	Name: "quota enable", Family: familyStorage,
+var opQuotaEnable = Operation{
+	Name: "quota enable", Family: familyStorage, Effect: always(quotaTasks.Effect), Survey: true,
 	Shell:   []string{"mount -o remount,usrjquota=aquota.user,grpjquota=aquota.group,jqfmt=vfsv0", "quotacheck -vgumb", "quotaon -v"},
 	Summary: "turn a filesystem's quotas on, now and after every reboot",
 	Detail: "alsbot remounts the filesystem with quota options, checks it and turns its quotas on. " +
@@ -48,13 +48,20 @@ var opQuotaEnable = handwork(Operation{
 		"alsbot keeps the boot script's previous version next to it. Needs sudo without a password, or root.",
 	Proof:   "a new check finds the quotas in the mount options, `quotaon -p` and the boot script.",
 	Example: "quota enable /mnt/containers --node 10.0.0.12 @prod",
-	Params:  quotaParam,
+	Params:  quotaTasks.Params,
 	Flags:   quotaNode,
 	Shows: func(r Request) []string {
 		return []string{Command(Request{Operation: "quota status", Args: r.Args, Flags: r.Plain().Flags})}
 	},
-}, Procedure{
-	Once: true,
+	Checks: procedureChecks(quotaTasks),
+	Plan:   procedurePlan(quotaTasks),
+	Judge:  procedureJudge(quotaTasks),
+}
+
+var quotaTasks = Procedure{
+	Effect: Change,
+	Params: quotaParam,
+	Once:   true,
 	Words: func(r Request, c Cluster, rs Results) (placeholders, error) {
 		node, err := namedNode(r, c)
 		seen, _ := rs.Find(quotasOn.Key, c.at(node))
@@ -72,7 +79,7 @@ var opQuotaEnable = handwork(Operation{
 	},
 	Steps:  quotaSteps,
 	Verify: []Task{quotasOn},
-})
+}
 
 var opQuotaStatus = Operation{
 	Name: "quota status", Family: familyStorage, Effect: always(Read), Survey: true,

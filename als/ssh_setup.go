@@ -35,8 +35,8 @@ var coreReachesAll = Task{
 }
 
 // opSSHSetup makes only a key for the core if that has none: approvers have to see the key that the nodes then accept.
-var opSSHSetup = handwork(Operation{
-	Name: "ssh setup", Family: familyRoles,
+var opSSHSetup = Operation{
+	Name: "ssh setup", Family: familyRoles, Effect: always(sshSetupTasks.Effect), Survey: true,
 	Guarded: true, // whoever owns the core chooses the key that every node accepts then
 	Summary: "let the core reach every node by SSH without a password",
 	Detail: "The core's public key is added to each node's authorized_keys, and each node's host keys to the core's known_hosts. " +
@@ -48,8 +48,14 @@ var opSSHSetup = handwork(Operation{
 	Example: "ssh setup @prod",
 	Loses:   "Whoever controls the core then controls every node",
 	Asks:    "Let the core of {@} log in to every node without a password",
-}, Procedure{
-	Once: true, Words: sshWords,
+	Checks:  procedureChecks(sshSetupTasks),
+	Plan:    procedurePlan(sshSetupTasks),
+	Judge:   procedureJudge(sshSetupTasks),
+}
+
+var sshSetupTasks = Procedure{
+	Effect: Change,
+	Once:   true, Words: sshWords,
 	Facts: []Fact{{"key", "the core's key", "{FINGERPRINT}"}, {"nodes", "nodes", "{AWAY}"}},
 	Checks: []Task{{
 		Name: "every node has a host key", Key: "keys", On: "all", Run: script(sshLook, "alsbot-keys"), Level: Stop,
@@ -66,7 +72,7 @@ var opSSHSetup = handwork(Operation{
 		Name: "the core has a key, which the nodes don't accept yet", Key: "keys", On: "{KEYLESS}", Run: script(sshLook, "alsbot-keys"),
 		Expect: Expect{Match: "^own=" + publicKey + "$", Else: "the core has no key", Then: "ssh setup"},
 	}},
-})
+}
 
 func sshWords(_ Request, c Cluster, rs Results) (placeholders, error) {
 	w := placeholders{"{ASKING}": {Core}, "{KEYLESS}": nil,

@@ -28,8 +28,8 @@ var volumeMounted = Task{
 	},
 }
 
-var opStoragePrepare = handwork(Operation{
-	Name: "storage prepare", Family: familyStorage,
+var opStoragePrepare = Operation{
+	Name: "storage prepare", Family: familyStorage, Effect: always(storageTasks.Effect), Survey: true,
 	Summary: "make a filesystem on an empty volume, and mount it with quotas",
 	Detail: "A device that isn't empty gets no new filesystem: " +
 		"alsbot mounts an ext3 or ext4 filesystem as it is, and refuses anything else.\n" +
@@ -39,10 +39,17 @@ var opStoragePrepare = handwork(Operation{
 	Proof:   "a new check finds the device mounted at PATH, its line in /etc/fstab, and its quotas on.",
 	Example: "storage prepare /mnt/data --device /dev/vdb --node 10.0.0.11 @prod",
 	Asks:    "Set up {device} as {PATH} on {target}",
-	Params:  []Param{{Name: "PATH", Kind: KindPath, Help: "where to mount it; a new or empty directory"}},
+	Params:  storageTasks.Params,
 	Flags:   append([]Flag{{Name: flagDevice, Kind: KindPath, Required: true, Help: "the whole volume, such as /dev/vdb"}}, quotaNode...),
-}, Procedure{
-	Once: true, Words: storageWords,
+	Checks:  procedureChecks(storageTasks),
+	Plan:    procedurePlan(storageTasks),
+	Judge:   procedureJudge(storageTasks),
+}
+
+var storageTasks = Procedure{
+	Effect: Change,
+	Params: []Param{{Name: "PATH", Kind: KindPath, Help: "where to mount it; a new or empty directory"}},
+	Once:   true, Words: storageWords,
 	Facts: []Fact{{"node", "node", "{NODE}"}, {"device", "device", "{DEVICE}"},
 		{"holds", "it holds", "{HOLDS}"}, {"to", "mounted at", "{PATH}"}},
 	Checks: []Task{sudoTask("{NODE}"), {
@@ -65,7 +72,7 @@ var opStoragePrepare = handwork(Operation{
 		removeTask("fstab-copy", "{NODE}", "/etc/fstab.alsbot"),
 	}, quotaSteps...),
 	Verify: []Task{volumeMounted, quotasOn},
-})
+}
 
 func storageWords(r Request, c Cluster, rs Results) (placeholders, error) {
 	to, device := r.Arg(0), r.Flag(flagDevice)
