@@ -33,6 +33,7 @@ var archiveParam = []Param{{Name: "ID", Kind: KindName, Names: NamesBackup,
 var opBackups = Operation{
 	Name: "backups", Also: "exports archives", Family: familyData, Effect: always(Read), Archives: true, Relies: true,
 	Summary: "list the backups, where they are, and when each was last read in full",
+	Listing: Listing{Topic: TopicBackup, Rank: 20, Text: "list the backups"},
 	Detail: "PLACES are the node that made the archive, the alsbot host and S3. A question mark means that the place didn't answer.\n" +
 		"PROOF is `restored` or `read`, with the date of the last successful rehearsal or reading, or `listed`: on record only. " +
 		"To read a backup again, type `backups verify ID`; to rehearse it, `backups rehearse ID @scratch`.\n" +

@@ -25,6 +25,7 @@ const (
 var opBackupsVerify = Operation{
 	Name: "backups verify", Family: familyData, Effect: always(Read), Archives: true,
 	Summary: "read a backup again in full, and compare it with its record",
+	Listing: Listing{Topic: TopicBackup, Rank: 60, Text: "read a backup again"},
 	Detail: "`latest` is the last verified backup of the whole cluster. " +
 		"alsbot reads the archive on its node or, if that is gone, the best copy.\n" +
 		"On the node, gzip and tar must read it in full. Its SHA-256 must match the export's. alsbot records the result.\n" +

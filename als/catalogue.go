@@ -27,3 +27,9 @@ func (c Catalogue) Find(name string) (Operation, bool) {
 	}
 	return Operation{}, false
 }
+
+// OperationOf returns the operation of a request. For a procedure or a command of alsbot itself, it returns the zero Operation.
+func OperationOf(r Request) Operation {
+	op, _ := Operations.Find(r.Operation)
+	return op
+}

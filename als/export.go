@@ -69,10 +69,12 @@ const exportDetail = "kato writes the archive to a private directory next to FIL
 	"Without FILE, the archive goes to the cluster's backup directory or, without one, the login user's home, with its start time in its name.\n" +
 	"It doesn't include external databases, applications' database settings from staging, or DEAs."
 
-var opExportCluster = exportOp("export cluster", "export the whole cluster to an archive, and read it back", nil).withAlias("backup")
+var opExportCluster = exportOp("export cluster", "export the whole cluster to an archive, and read it back", nil).withAlias("backup").
+	listed(TopicBackup, 10, "take a backup")
 
 var opExportNode = exportOp("export node", "export one node to an archive, and read it back",
-	[]Flag{{Name: flagNode, Kind: KindIP, Help: "this node; without it, the node with the filesystem role"}})
+	[]Flag{{Name: flagNode, Kind: KindIP, Help: "this node; without it, the node with the filesystem role"}}).
+	listed(TopicBackup, 40, "back up one node")
 
 // exportOp returns an export. It is proven by the archive, read back to its
 // end.

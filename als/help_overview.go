@@ -1,6 +1,7 @@
 package als
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,73 +16,36 @@ type HelpGroup struct {
 // HelpLine is a command, and what it does in a few words.
 type HelpLine struct{ Name, Does string }
 
-// helpGroups orders the commands by what people come for, the most frequent first. A name and its words fit on one line of
-// a phone; a test holds that, and that every command is here.
-var helpGroups = []HelpGroup{
-	{"Check a cluster", []HelpLine{
-		{"status", "which roles are running"}, {"logs", "the end of a role's log"}, {"daily", "the daily report"},
-		{"clusters", "the health of all clusters"}, {"nodes", "nodes and their roles"}, {"processes", "which processes are running"},
-		{"roles", "the processes of a role"}, {"info", "a node's roles and endpoint"}, {"version", "the version of kato"},
-		{"uptime", "uptime and load of each node"}, {"inspect", "run kato's health tests"}, {"history", "who ran which kato command"},
-		{"report", "make a report for support"},
-	}},
-	{"Patch and upgrade", []HelpLine{
-		{"patch status", "which patches are waiting"}, {"patch install", "install, and restart roles"},
-		{"patch revert", "remove patches"}, {"patch reinstall", "install a patch again"}, {"patch update", "fetch the list of patches"},
-		{"patch reset", "forget what is installed"}, {"upgrade status", "an upgrade's progress"},
-		{"upgrade cluster", "upgrade every node"}, {"upgrade node", "upgrade one node"},
-	}},
-	{"Back up and restore", []HelpLine{
-		{"export cluster", "take a backup"}, {"backups", "list the backups"}, {"import cluster", "WIPE, restore"},
-		{"export node", "back up one node"}, {"import node", "WIPE and restore one node"}, {"backups verify", "read a backup again"},
-		{"backups rehearse", "test a restore"}, {"backups fetch", "copy a backup off its node"}, {"backups put", "copy a backup to a node"},
-		{"backups prune", "remove old backups"}, {"backups accept", "accept a smaller backup"},
-	}},
-	{"Start and stop", []HelpLine{
-		{"restart", "restart roles"}, {"start", "start roles"}, {"stop", "stop roles"}, {"maintenance on", "block changes to apps"},
-		{"maintenance off", "allow changes to apps"}, {"maintenance status", "on or off"},
-	}},
-	{"Runs and approvals", []HelpLine{
-		{"runs", "list the last runs"}, {"run", "show one run"}, {"output", "what a run printed"}, {"approvals", "requests that are waiting"},
-		{"plan", "what a command would do"}, {"cancel", "stop or withdraw a run"}, {"retry", "request a run again"},
-		{"acknowledge", "accept an unknown outcome"}, {"audit", "who requested and approved"},
-	}},
-	{"Schedules", []HelpLine{
-		{"schedule list", "last and next runs"}, {"schedule run", "run a schedule now"}, {"schedule pause", "pause a schedule"},
-		{"schedule resume", "resume a schedule"}, {"freeze", "allow no changes until a time"}, {"unfreeze", "end a freeze"},
-	}},
-	{"Set up nodes", []HelpLine{
-		{"role add", "add roles to a node"}, {"role remove", "remove roles from a node"}, {"ssh setup", "let the core reach all nodes"},
-		{"storage prepare", "format and mount a volume"}, {"relocate services", "move service data"},
-		{"relocate droplets", "move app droplets"}, {"relocate containers", "move DEA containers"},
-		{"quota status", "whether quotas are on"}, {"quota enable", "turn quotas on"}, {"monitor status", "which agents are running"},
-		{"monitor newrelic install", "install the agent"}, {"monitor nagios", "print a Nagios config"},
-	}},
-	{"Help", []HelpLine{{"help", "explain a command"}, {"whoami", "what you may do"}}},
-}
+// topics has the headings of the overview in their order: the most frequent work comes first.
+var topics = []Topic{TopicCheck, TopicPatch, TopicBackup, TopicStartStop, TopicRuns, TopicSchedules, TopicSetup, TopicHelp}
 
 // Overview returns the commands of a catalogue in groups. Procedures come last, with their summaries.
 func Overview(c Catalogue) (groups []HelpGroup) {
-	rest := slices.Clone(c)
-	for _, g := range helpGroups {
-		group := HelpGroup{Title: g.Title}
-		for _, line := range g.Commands {
-			i := slices.IndexFunc(rest, func(op Operation) bool { return op.Name == line.Name && op.Family != familyProcedures })
-			if i < 0 {
-				continue
+	ranked := slices.Clone(c)
+	slices.SortStableFunc(ranked, func(a, b Operation) int { return cmp.Compare(a.Listing.Rank, b.Listing.Rank) })
+	for _, topic := range topics {
+		group := HelpGroup{Title: string(topic)}
+		for _, op := range ranked {
+			if op.Listing.Topic == topic {
+				group.Commands = append(group.Commands, helpLine(op))
 			}
-			if alias := rest[i].Alias; alias != "" {
-				line.Does += " (or: " + alias + ")"
-			}
-			group.Commands, rest = append(group.Commands, line), slices.Delete(rest, i, i+1)
 		}
 		groups = append(groups, group)
 	}
 	own := HelpGroup{Title: "Your team's procedures"}
-	for _, op := range rest {
-		own.Commands = append(own.Commands, HelpLine{op.Name, op.Summary})
+	for _, op := range c {
+		if !slices.Contains(topics, op.Listing.Topic) {
+			own.Commands = append(own.Commands, HelpLine{op.Name, op.Summary})
+		}
 	}
 	return slices.DeleteFunc(append(groups, own), func(g HelpGroup) bool { return len(g.Commands) == 0 })
+}
+
+func helpLine(op Operation) HelpLine {
+	if op.Alias != "" {
+		return HelpLine{op.Name, op.Listing.Text + " (or: " + op.Alias + ")"}
+	}
+	return HelpLine{op.Name, op.Listing.Text}
 }
 
 // overview returns the groups of commands as plain text.

@@ -16,6 +16,7 @@ var stepHistory = katoStepID("history")
 var opHistory = Operation{
 	Name: "history", Family: familyRoles, Effect: always(Read),
 	Summary: "show the kato commands that anyone ran in the cluster",
+	Listing: Listing{Topic: TopicCheck, Rank: 120, Text: "who ran which kato command"},
 	Example: "history @prod",
 	Flags:   nodeFlag("this node only"),
 	Plan:    planKatoRead(stepHistory, func(r Request) []string { return withNode(r, "history", "--json") }),

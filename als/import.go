@@ -51,20 +51,22 @@ var legacyFlags = []Flag{
 		Help: "the time limit for staging each application from an old version", Since: "3.4"},
 }
 
-var opImportCluster = importOp("import cluster", "replace the whole cluster's data with data from a backup or an old core", nil).
-	withAlias("restore")
+var opImportCluster = importOp("import cluster", "replace the whole cluster's data with data from a backup or an old core", "", nil).
+	withAlias("restore").
+	listed(TopicBackup, 30, "WIPE, restore")
 
-var opImportNode = importOp(opImportNodeName, "replace one node's data with data from a backup or an old core",
-	[]Flag{{Name: flagNode, Kind: KindIP, Help: "this node; without it, the core"}})
+var opImportNode = importOp(opImportNodeName, "replace one node's data with data from a backup or an old core", "export node",
+	[]Flag{{Name: flagNode, Kind: KindIP, Help: "this node; without it, the core"}}).
+	listed(TopicBackup, 50, "WIPE and restore one node")
 
 // importOp returns an import. It is proven by what kato names, a new entry of
 // its log or history and the running roles. Only the owners of the applications can
 // see more.
-func importOp(name, summary string, flags []Flag) Operation {
+func importOp(name, summary, restores string, flags []Flag) Operation {
 	flags = append(flags, legacyFlags...)
 	return Operation{
 		Name: name, Also: "restore recover", Shell: katoData(name), Family: familyData, Effect: always(Destroy), Survey: true, Archives: true,
-		Relies: true, AnyCluster: true,
+		Relies: true, AnyCluster: true, Restores: restores,
 		Leaves:  func(r Request) bool { return !fromArchive(r) && !fromBackup(r) && r.Arg(0) != latest },
 		Summary: summary, Detail: importDetail,
 		Loses:   "Present users, apps and service data are lost. External databases aren't restored",

@@ -23,6 +23,7 @@ var opRoles = Operation{
 	Name: "roles", Family: familyRoles, Effect: always(Read),
 	Shell:   []string{"role info"},
 	Summary: "show which processes make up a role",
+	Listing: Listing{Topic: TopicCheck, Rank: 70, Text: "the processes of a role"},
 	Example: "roles mysql @prod",
 	Params:  []Param{{Name: "ROLE", Kind: KindRole, Optional: true, Many: true, Help: "roles; without any, all of them"}},
 	Plan:    planKatoRead(stepRoleInfo, func(r Request) []string { return append([]string{"role", "info"}, r.Args...) }),
@@ -33,6 +34,7 @@ var opProcesses = Operation{
 	Name: "processes", Family: familyRoles, Effect: always(Read),
 	Shell:   []string{"process list"},
 	Summary: "show the processes of every node, or of one, and whether they run",
+	Listing: Listing{Topic: TopicCheck, Rank: 60, Text: "which processes are running"},
 	Example: "processes --node 10.0.0.12 @prod",
 	Flags:   nodeFlag("this node only"),
 	Plan:    planProcesses,
@@ -104,6 +106,7 @@ func judgeProcesses(r Request, c Cluster, p Plan, rs Results) Verdict {
 var opInfo = Operation{
 	Name: "info", Family: familyRoles, Effect: always(Read),
 	Summary: "show a node's roles, the roles it could have, and the cluster's endpoint",
+	Listing: Listing{Topic: TopicCheck, Rank: 80, Text: "a node's roles and endpoint"},
 	Example: "info --node 10.0.0.12 @prod",
 	Flags:   nodeFlag("this node; without it, the core"),
 	Plan:    planKatoRead(stepInfo, func(r Request) []string { return withNode(r, "info") }),
@@ -112,10 +115,12 @@ var opInfo = Operation{
 
 var opUptime = Operation{
 	Name: "uptime", Family: familyRoles, Effect: always(Read), Survey: true,
-	Summary: "show how long each node has been up, and its load",
-	Example: "uptime @prod",
-	Plan:    planOnEveryNode(stepUptime, func(Cluster) []string { return []string{"uptime"} }),
-	Judge:   judgeEveryNode(stepUptime, uptimeRow, ""),
+	Summary:     "show how long each node has been up, and its load",
+	Listing:     Listing{Topic: TopicCheck, Rank: 100, Text: "uptime and load of each node"},
+	Overridable: true,
+	Example:     "uptime @prod",
+	Plan:        planOnEveryNode(stepUptime, func(Cluster) []string { return []string{"uptime"} }),
+	Judge:       judgeEveryNode(stepUptime, uptimeRow, ""),
 }
 
 // uptimeRow returns what the command uptime prints after the time of day.
@@ -127,6 +132,7 @@ func uptimeRow(output []byte) (text string, healthy bool) {
 var opInspect = Operation{
 	Name: "inspect", Family: familyRoles, Effect: always(Read),
 	Summary: "run kato's health tests on the core",
+	Listing: Listing{Topic: TopicCheck, Rank: 110, Text: "run kato's health tests"},
 	Example: "inspect @prod",
 	Plan:    planKatoRead(stepInspect, func(Request) []string { return []string{"inspect"} }),
 	Judge:   judgeAnswer(stepInspect, judgeInspect),

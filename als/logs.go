@@ -18,6 +18,7 @@ var logsEnd string
 var opLogs = Operation{
 	Name: "logs", Family: familySupport, Effect: always(Read), Survey: true,
 	Summary: "show the end of a node's logs, with passwords hidden",
+	Listing: Listing{Topic: TopicCheck, Rank: 20, Text: "the end of a role's log"},
 	Detail: "Without --node, alsbot reads the nodes on which NAME runs: at most three, and first those where it is down. " +
 		"Other logs are read on the core.\nThe answer shows the last lines. The run's output has up to 200 lines from each node.",
 	Example: "logs dea @prod",

@@ -27,6 +27,7 @@ var opMaintenanceStatus = Operation{
 	Name: "maintenance status", Shell: []string{"config get cloud_controller_ng maintenance_mode"}, Family: familyMaintenance,
 	Effect:  always(Read),
 	Summary: "show whether maintenance mode is on", Detail: maintenanceDetail,
+	Listing: Listing{Topic: TopicStartStop, Rank: 60, Text: "on or off"},
 	Example: "maintenance status @prod",
 	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
 		return readPlan(r, c.probeMaintenance(probeMaintenance)), nil
@@ -45,15 +46,17 @@ var opMaintenanceStatus = Operation{
 	},
 }
 
-var opMaintenanceOn = maintenanceSwitch("on", true)
+var opMaintenanceOn = maintenanceSwitch("on", true).
+	listed(TopicStartStop, 40, "block changes to apps")
 
-var opMaintenanceOff = maintenanceSwitch("off", false)
+var opMaintenanceOff = maintenanceSwitch("off", false).
+	listed(TopicStartStop, 50, "allow changes to apps")
 
 // maintenanceSwitch returns `maintenance on` or `off`. It is proven by reading
 // the mode again.
 func maintenanceSwitch(word string, on bool) Operation {
 	return Operation{
-		Name: "maintenance " + word, Family: familyMaintenance, Effect: always(Change), Resumes: !on,
+		Name: "maintenance " + word, Family: familyMaintenance, Effect: always(Change), Resumes: !on, SetsMode: word,
 		Shell:   []string{"config set cloud_controller_ng maintenance_mode " + strconv.FormatBool(on)},
 		Summary: "turn maintenance mode " + word, Detail: maintenanceDetail, Proof: "a new check shows that the mode is " + word + ".",
 		Example: "maintenance  " + word + " @prod",

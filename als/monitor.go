@@ -24,6 +24,7 @@ var stepAgents = stepID{"agents", "look for monitoring agents"}
 var opMonitorStatus = Operation{
 	Name: "monitor status", Family: familyMonitor, Effect: always(Read), Survey: true, Agent: true,
 	Summary: "show which monitoring agents run on which node",
+	Listing: Listing{Topic: TopicSetup, Rank: 100, Text: "which agents are running"},
 	Example: "monitor status @prod",
 	Plan:    planOnEveryNode(stepAgents, func(c Cluster) []string { return script(monitorProbe, "alsbot-agents", c.Agent.Process) }),
 	Judge:   judgeEveryNode(stepAgents, agentsRow, "have no monitoring agent"),
@@ -41,6 +42,7 @@ func agentsRow(output []byte) (text string, healthy bool) {
 var opMonitorNagios = Operation{
 	Name: "monitor nagios", Family: familyMonitor, Effect: always(Read), Survey: true,
 	Summary: "print a Nagios configuration for this cluster",
+	Listing: Listing{Topic: TopicSetup, Rank: 120, Text: "print a Nagios config"},
 	Detail:  "Hosts by role, free disk, load and SSH of every node, and alsbot's own checks of backups, patches and roles.",
 	Example: "monitor nagios @prod",
 	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {

@@ -31,6 +31,7 @@ type Agent struct {
 var opNewRelicInstall = Operation{
 	Name: "monitor newrelic install", Family: familyMonitor, Agent: true, Effect: always(newRelicTasks.Effect), Survey: true,
 	Summary: "install New Relic's server agent on every node and start it",
+	Listing: Listing{Topic: TopicSetup, Rank: 110, Text: "install the agent"},
 	Detail: "Set monitoring.newrelic.license_key in alsbot's config. " +
 		"Because the vendor has retired the agent, you can also set its package, source and steps there.\n" +
 		"Each node gets the key on a command's stdin: it is never in an argument, output or record. Needs sudo without a password, or root.\n" +

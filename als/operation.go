@@ -135,6 +135,22 @@ type Operation struct {
 	// effect is Read, besides the roles that its effect tells. What monitoring knew
 	// of it before is then out of date.
 	Changes []Subject
+	// Listing is the operation's line in the overview of help. Procedures have none.
+	Listing Listing
+	// Overridable lets a procedure of the same name replace the operation. Every new operation sets it, because an
+	// existing config may already use the name.
+	Overridable bool
+	// Automatic is true if alsbot also starts the operation by itself, without approval.
+	Automatic bool
+	// PostsOnlyNews is true if a schedule posts the operation's answer only when the answer has changed.
+	PostsOnlyNews bool
+	// RoleAction is what the operation does to the roles that a request names; "" if it names none.
+	RoleAction RoleAction
+	// SetsMode is the maintenance mode, "on" or "off", that the operation exists to set; "" for all other operations.
+	SetsMode string
+	// Restores names the export whose archives have all that this import needs, although they don't cover the cluster.
+	Restores string
+
 	// Builtin is true for the commands of alsbot itself (help, runs, cancel, …).
 	// The engine answers them from the store. They run nothing on a node, and
 	// have only grammar and effect here.

@@ -55,6 +55,7 @@ func restarts(r Request) Effect {
 var opPatchInstall = Operation{
 	Name: "patch install", Also: "install update", Family: familyPatch, Effect: restarts, Changes: changesPatches, Survey: true,
 	Summary: "install all missing patches, or one, and restart the roles that they affect",
+	Listing: Listing{Topic: TopicPatch, Rank: 20, Text: "install, and restart roles"},
 	Detail: "With --no-restart, the roles keep running the old code until you restart them.\n" +
 		"With --first, the apps are back once the DEAs together run as many containers as before. alsbot waits 5 minutes for that.",
 	Proof: "a new `patch status` no longer lists the patches as missing, and " + newProcessesWords + ".\n" +
@@ -77,6 +78,7 @@ var opPatchInstall = Operation{
 var opPatchReinstall = Operation{
 	Name: opReinstallName, Family: familyPatch, Effect: restarts, Changes: changesPatches, Survey: true,
 	Summary: "install a patch again, and restart the roles that it affects",
+	Listing: Listing{Topic: TopicPatch, Rank: 40, Text: "install a patch again"},
 	Detail:  "`patch status --all` lists the installed patches. This doesn't change that list.",
 	Proof:   newEntryWords + ", the list still has the patch as installed, and " + newProcessesWords + ".",
 	Example: "patch reinstall dea-memory-usage-reporting @prod",
@@ -94,6 +96,7 @@ var opPatchRevert = Operation{
 	Name: opRevertName, Also: "undo rollback uninstall", Family: familyPatch, Effect: restarts, Changes: changesPatches, Survey: true,
 	GuardedWith: flagNoRestart, // the next restart, whoever's it is, takes the patches out
 	Summary:     "remove installed patches, and restart the roles that they affect",
+	Listing:     Listing{Topic: TopicPatch, Rank: 30, Text: "remove patches"},
 	Detail: "Without NAME, this removes every installed patch: see `patch status --all`. ALS 1.0 has no revert.\n" +
 		"With --no-restart, this needs approval, too: the next restart, whoever requests it, loads the code without the patches.",
 	Proof:   "a new `patch status` lists the patches as missing again, and " + newProcessesWords + ".",
@@ -113,6 +116,7 @@ var opPatchRevert = Operation{
 var opPatchUpdate = Operation{
 	Name: opUpdateName, Family: familyPatch, Effect: always(Change), Changes: changesPatches, Survey: true,
 	Summary: "fetch the current list of patches from the patch server",
+	Listing: Listing{Topic: TopicPatch, Rank: 50, Text: "fetch the list of patches"},
 	Proof:   "the list has changed, or " + newEntryWords + ".",
 	Example: "patch update @prod",
 	Flags:   patchFlags[1:],
@@ -126,6 +130,7 @@ var opPatchUpdate = Operation{
 var opPatchReset = Operation{
 	Name: opResetName, Family: familyPatch, Effect: always(Destroy), Changes: changesPatches, Survey: true,
 	Summary: "make kato forget which patches are installed",
+	Listing: Listing{Topic: TopicPatch, Rank: 60, Text: "forget what is installed"},
 	Loses:   "The patches stay and apps keep running, but nobody can tell any more which are installed",
 	Detail: "This deletes only kato's record, not the patches on the nodes. kato then offers every patch again. " +
 		"Use it only when the record is wrong.",

@@ -10,9 +10,11 @@ import (
 
 var opPatchStatus = Operation{
 	Name: "patch status", Also: "patches updates", Family: familyPatch, Effect: always(Read),
-	Summary: "list the patches that aren't installed",
-	Example: "patch status @prod",
-	Flags:   []Flag{{Name: "all", Help: "include installed patches"}},
+	Summary:       "list the patches that aren't installed",
+	Listing:       Listing{Topic: TopicPatch, Rank: 10, Text: "which patches are waiting"},
+	PostsOnlyNews: true,
+	Example:       "patch status @prod",
+	Flags:         []Flag{{Name: "all", Help: "include installed patches"}},
 	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
 		argv := c.kato("patch", "status")
 		if r.Has("all") {

@@ -43,6 +43,7 @@ var opQuotaEnable = Operation{
 	Name: "quota enable", Family: familyStorage, Effect: always(quotaTasks.Effect), Survey: true,
 	Shell:   []string{"mount -o remount,usrjquota=aquota.user,grpjquota=aquota.group,jqfmt=vfsv0", "quotacheck -vgumb", "quotaon -v"},
 	Summary: "turn a filesystem's quotas on, now and after every reboot",
+	Listing: Listing{Topic: TopicSetup, Rank: 90, Text: "turn quotas on"},
 	Detail: "alsbot remounts the filesystem with quota options, checks it and turns its quotas on. " +
 		"A block in the boot script repeats this.\n" +
 		"alsbot keeps the boot script's previous version next to it. Needs sudo without a password, or root.",
@@ -84,6 +85,7 @@ var quotaTasks = Procedure{
 var opQuotaStatus = Operation{
 	Name: "quota status", Family: familyStorage, Effect: always(Read), Survey: true,
 	Summary: "show whether a filesystem's quotas are on, and set in the boot script",
+	Listing: Listing{Topic: TopicSetup, Rank: 80, Text: "whether quotas are on"},
 	Example: "quota status /mnt/containers --node 10.0.0.12 @prod",
 	Params:  quotaParam,
 	Flags:   quotaNode,

@@ -19,6 +19,7 @@ const flagFrom = "from"
 var opBackupsRehearse = Operation{
 	Name: "backups rehearse", Family: familyData, Effect: always(Destroy), Survey: true, Archives: true, AnyCluster: true, Scratch: true,
 	Summary: "restore a backup into a scratch cluster, to prove that it can be restored",
+	Listing: Listing{Topic: TopicBackup, Rank: 70, Text: "test a restore"},
 	Detail: "This works only on a cluster with `scratch: true` in the config, and wipes its data. " +
 		"It needs no approval there, and can be scheduled.\n" +
 		"`latest` is the last verified backup of the cluster that --from names. You must be an operator of both clusters.\n" +

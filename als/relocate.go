@@ -47,12 +47,15 @@ func dataStep(id stepID, node string, places ...string) Step {
 	return id.probe(node, script(dataProbe, "alsbot-data", places...)).tolerated().within(10 * time.Minute)
 }
 
-var opRelocateServices = relocateOp("services", "move the data services' files on a node to another filesystem", "/mnt/ebs/services")
+var opRelocateServices = relocateOp("services", "move the data services' files on a node to another filesystem", "/mnt/ebs/services").
+	listed(TopicSetup, 50, "move service data")
 
 var opRelocateDroplets = relocateOp("droplets", "move the applications' droplets on a controller to another filesystem",
-	"/mnt/ebs/droplets")
+	"/mnt/ebs/droplets").
+	listed(TopicSetup, 60, "move app droplets")
 
-var opRelocateContainers = relocateOp("containers", "move the containers on a DEA to another filesystem", "/mnt/containers")
+var opRelocateContainers = relocateOp("containers", "move the containers on a DEA to another filesystem", "/mnt/containers").
+	listed(TopicSetup, 70, "move DEA containers")
 
 // relocateOp returns a relocation. It is proven by measuring both places and
 // by a new status.

@@ -34,10 +34,10 @@ func onlyStops(operation string) bool {
 }
 
 // setRoles returns the operation that adds roles to a node, or removes them.
-func setRoles(name, summary, detail, proof string) Operation {
+func setRoles(name string, action RoleAction, summary, detail, proof string) Operation {
 	return Operation{
 		Name: name, Family: familyRoles, Effect: always(Restart), Survey: true,
-		Summary: summary, Detail: detail, Proof: proof,
+		Summary: summary, Detail: detail, Proof: proof, RoleAction: action,
 		Example: name + " dea --node 10.0.0.12 @prod",
 		Asks:    map[string]string{opRoleAddName: "Add {roles} to", opRoleRemoveName: "Remove {roles} from"}[name] + " {target}",
 		Params:  []Param{{Name: "ROLE", Kind: KindRole, Many: true, Help: "roles or role groups (data-services, microcloud)"}},
@@ -55,14 +55,16 @@ func setRoles(name, summary, detail, proof string) Operation {
 }
 
 // opRoleAdd is proven by a new list of nodes and a new status.
-var opRoleAdd = setRoles(opRoleAddName, "add roles to a node and start them",
+var opRoleAdd = setRoles(opRoleAddName, AddsRoles, "add roles to a node and start them",
 	"A new data service begins empty. Applications can use it once its role runs.",
-	"a new `kato node list` has the roles on the node, and a new `kato status` says that they run.")
+	"a new `kato node list` has the roles on the node, and a new `kato status` says that they run.").
+	listed(TopicSetup, 10, "add roles to a node")
 
 // opRoleRemove is proven by a new list of nodes.
-var opRoleRemove = setRoles(opRoleRemoveName, "stop roles on a node and remove them from it",
+var opRoleRemove = setRoles(opRoleRemoveName, RemovesRoles, "stop roles on a node and remove them from it",
 	"Their data stays on the node. `role add` brings a role back.",
-	"a new `kato node list` doesn't have the roles on the node, and a new `kato status` doesn't say that they run there.")
+	"a new `kato node list` doesn't have the roles on the node, and a new `kato status` doesn't say that they run there.").
+	listed(TopicSetup, 20, "remove roles from a node")
 
 func planSetRoles(r Request, c Cluster, rs Results) (Plan, error) {
 	p := newPlan(r, Restart)

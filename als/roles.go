@@ -12,10 +12,10 @@ import (
 const familyRoles = "roles"
 
 // turn returns the operation start, stop or restart.
-func turn(name, summary, detail, proof string) Operation {
+func turn(name string, action RoleAction, summary, detail, proof string) Operation {
 	op := Operation{
 		Name: name, Family: familyRoles, Effect: always(Restart), Survey: true, Wide: name != opStartName, Resumes: name == opStartName,
-		Summary: summary, Detail: detail, Proof: proof,
+		Summary: summary, Detail: detail, Proof: proof, RoleAction: action,
 		Example: name + " dea --node 10.0.0.12 @prod",
 		Asks:    capitalized(name) + " {roles} on {target}",
 		Params: []Param{{Name: "ROLE", Kind: KindRole, Optional: true, Many: true,
@@ -41,12 +41,14 @@ func turn(name, summary, detail, proof string) Operation {
 }
 
 // opStart is proven by a new status.
-var opStart = turn(opStartName, "start roles", "", "a new `kato status` says that the roles run.")
+var opStart = turn(opStartName, StartsRoles, "start roles", "", "a new `kato status` says that the roles run.").
+	listed(TopicStartStop, 20, "start roles")
 
 // opStop is proven by a new status.
-var opStop = turn(opStopName, "stop roles",
+var opStop = turn(opStopName, StopsRoles, "stop roles",
 	"Without ROLE and --node, everything on every node stops, including applications.",
-	"a new `kato status` says that the roles are stopped.")
+	"a new `kato status` says that the roles are stopped.").
+	listed(TopicStartStop, 30, "stop roles")
 
 const (
 	opStartName   = "start"
@@ -56,11 +58,12 @@ const (
 
 // opRestart is proven by new processes and a new status. The
 // status alone proves nothing, since the roles ran before too.
-var opRestart = turn(opRestartName, "stop roles and start them again",
+var opRestart = turn(opRestartName, RestartsRoles, "stop roles and start them again",
 	"alsbot restarts node after node. It stops at kato's first error, and where a role doesn't run again within 2 minutes: "+
 		"it leaves the other nodes as they are.",
 	newProcessesWords+", and a new `kato status` says that they run. Running roles alone prove nothing.\n"+
-		"Where alsbot can't see the processes, it is enough that "+newEntryWords+". Without either, the restart is not confirmed.")
+		"Where alsbot can't see the processes, it is enough that "+newEntryWords+". Without either, the restart is not confirmed.").
+	listed(TopicStartStop, 10, "restart roles")
 
 // roleGroups are kato's role groups.
 var roleGroups = map[string][]string{

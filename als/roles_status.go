@@ -161,6 +161,7 @@ var probeNodes = stepID{"nodes", "list the nodes"}
 var opStatus = Operation{
 	Name: "status", Also: "health healthy check ok state", Family: familyRoles, Effect: always(Read),
 	Summary: "show the roles of every node and whether they run",
+	Listing: Listing{Topic: TopicCheck, Rank: 10, Text: "which roles are running"},
 	Example: "status @prod",
 	Flags:   []Flag{{Name: "all", Help: "include roles that no node has"}},
 	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
@@ -176,6 +177,7 @@ var opStatus = Operation{
 var opNodes = Operation{
 	Name: "nodes", Shell: []string{"node list"}, Family: familyRoles, Effect: always(Read),
 	Summary: "list the nodes and their roles",
+	Listing: Listing{Topic: TopicCheck, Rank: 50, Text: "nodes and their roles"},
 	Example: "nodes @prod",
 	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
 		return readPlan(r, c.probe(probeNodes, "node", "list")), nil
@@ -207,6 +209,7 @@ var opNodes = Operation{
 var opVersion = Operation{
 	Name: "version", Shell: []string{"node version"}, Family: familyRoles, Effect: always(Read),
 	Summary: "show the version of kato on the core",
+	Listing: Listing{Topic: TopicCheck, Rank: 90, Text: "the version of kato"},
 	Example: "version @prod",
 	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
 		return readPlan(r, c.probe(probeVersion, "version")), nil

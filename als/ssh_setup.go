@@ -39,6 +39,7 @@ var opSSHSetup = Operation{
 	Name: "ssh setup", Family: familyRoles, Effect: always(sshSetupTasks.Effect), Survey: true,
 	Guarded: true, // whoever owns the core chooses the key that every node accepts then
 	Summary: "let the core reach every node by SSH without a password",
+	Listing: Listing{Topic: TopicSetup, Rank: 30, Text: "let the core reach all nodes"},
 	Detail: "The core's public key is added to each node's authorized_keys, and each node's host keys to the core's known_hosts. " +
 		"alsbot reads the host keys on\n" +
 		"the nodes themselves. Nothing is overwritten: if the core knows another host key of a node, alsbot leaves that to you.\n" +

@@ -31,6 +31,7 @@ var volumeMounted = Task{
 var opStoragePrepare = Operation{
 	Name: "storage prepare", Family: familyStorage, Effect: always(storageTasks.Effect), Survey: true,
 	Summary: "make a filesystem on an empty volume, and mount it with quotas",
+	Listing: Listing{Topic: TopicSetup, Rank: 40, Text: "format and mount a volume"},
 	Detail: "A device that isn't empty gets no new filesystem: " +
 		"alsbot mounts an ext3 or ext4 filesystem as it is, and refuses anything else.\n" +
 		"It then makes a directory in PATH for all that the node holds and `relocate` can move, such as PATH/services, " +

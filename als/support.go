@@ -26,6 +26,7 @@ var reportMake string
 var opReport = Operation{
 	Name: "report", Family: familySupport, Effect: always(Read), Private: true, Survey: true,
 	Summary: "make kato's report of the cluster, or of one node, for support",
+	Listing: Listing{Topic: TopicCheck, Rank: 130, Text: "make a report for support"},
 	Detail: "It is a .tgz of logs and configuration. alsbot sends it by direct message to the requester, who must be an operator, " +
 		"or keeps it on its host if Slack doesn't take it. Then it removes it from the core. A report over 50 MiB stays there.\n" +
 		"It can contain passwords, so share it with care.",

@@ -38,10 +38,12 @@ const upgradeDetail = "alsbot first checks every node's free disk and memory, SS
 const upgradeLoses = "An upgrade loses custom buildpacks, files under /s/code, edits in /s/etc and /s/static, " +
 	"proxy settings of the app store, and health-check timeouts that were changed. Windows DEAs can't be upgraded."
 
-var opUpgradeCluster = upgradeOp("upgrade cluster", "upgrade every node to a new version", nil)
+var opUpgradeCluster = upgradeOp("upgrade cluster", "upgrade every node to a new version", nil).
+	listed(TopicPatch, 80, "upgrade every node")
 
 var opUpgradeNode = upgradeOp("upgrade node", "upgrade one node to a new version",
-	[]Flag{{Name: flagNode, Kind: KindIP, Help: "this node; without it, the core"}})
+	[]Flag{{Name: flagNode, Kind: KindIP, Help: "this node; without it, the core"}}).
+	listed(TopicPatch, 90, "upgrade one node")
 
 // upgradeOp returns an upgrade. It is proven by the version that every node
 // tells, and by a new status.

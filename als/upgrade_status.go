@@ -10,6 +10,7 @@ import (
 var opUpgradeStatus = Operation{
 	Name: "upgrade status", Family: familyUpgrade, Effect: always(Read),
 	Summary: "show an upgrade's progress, node by node",
+	Listing: Listing{Topic: TopicPatch, Rank: 70, Text: "an upgrade's progress"},
 	Example: "upgrade status @prod",
 	Plan: func(r Request, c Cluster, _ Results) (Plan, error) {
 		return readPlan(r, c.probe(probeUpgrade, "node", "upgrade", "--status"), c.probeNodes()), nil

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 
+	"alsbot/als"
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/store"
@@ -16,7 +17,7 @@ var said = store.Bucket[string]{Name: "messages.said"} // schedule
 // onlyNews reports whether a run is of a schedule that posts an answer only if it has changed. A scheduled
 // `patch status` always is: a list of patches is the same on most days.
 func (ds destinations) onlyNews(r runs.Run) bool {
-	return ds.reportsBy(r, config.ReportChanges) || r.By.Source == runs.FromSchedule && r.Request.Operation == "patch status"
+	return ds.reportsBy(r, config.ReportChanges) || r.By.Source == runs.FromSchedule && als.OperationOf(r.Request).PostsOnlyNews
 }
 
 // isNews reports whether a run is worth a new message in a channel. Of a schedule that only posts news, these are its failures, the

@@ -154,7 +154,7 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 	switch {
 	case r.Private && r.By.Source == runs.FromSlack: // the answer comes in a moment, with the run's ID
 		text = "Checking " + where + "…"
-	case r.Request.Operation == "stop" && len(r.Request.Args) == 0 && !r.Request.Has("node") && !r.Request.Dry:
+	case als.OperationOf(r.Request).RoleAction == als.StopsRoles && len(r.Request.Args) == 0 && !r.Request.Has("node") && !r.Request.Dry:
 		text = run + r.Text + ". This will stop all roles on " + where
 		forms = e.atWork(ctx, r.Request.Cluster)
 		if approved {

@@ -20,6 +20,7 @@ import (
 var acceptCommand = builtin{reply: call.acceptBackup, effect: als.Change, op: als.Operation{
 	Name:    "backups accept",
 	Summary: "accept a backup that is smaller because the data has shrunk",
+	Listing: als.Listing{Topic: als.TopicBackup, Rank: 110, Text: "accept a smaller backup"},
 	Detail: "Only an approver can accept a backup, and only if its size is the sole reason why it is suspect.\n" +
 		"The backup then counts as verified: alsbot copies it, applies retention, and compares later backups with its size. " +
 		"Its file keeps its name. The audit log records who accepted it.",

@@ -15,6 +15,7 @@ import (
 var acknowledgeCommand = builtin{reply: call.acknowledge, effect: als.Change, op: als.Operation{
 	Name:    "acknowledge",
 	Summary: "accept a run's unknown outcome, so the next run can start",
+	Listing: als.Listing{Topic: als.TopicRuns, Rank: 80, Text: "accept an unknown outcome"},
 	Detail: "A run is `lost` when alsbot can't tell whether it finished. Check the cluster first: `status` and `history` show what it did. " +
 		"If a run's node has been unreachable for 10 minutes, this gives up on the run and unblocks the queue. " +
 		"Its command may still run there.\n" +

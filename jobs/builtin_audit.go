@@ -16,6 +16,7 @@ import (
 var auditCommand = builtin{reply: call.showAudit, effect: als.Read, op: als.Operation{
 	Name:    "audit",
 	Summary: "show the audit log: requests, decisions and refusals, with names",
+	Listing: als.Listing{Topic: als.TopicRuns, Rank: 90, Text: "who requested and approved"},
 	Detail: "You need operator access on the run's cluster. Without RUN it shows the newest entries of the clusters that you operate. " +
 		"Only people who operate every cluster see entries without a cluster, such as alsbot starts and snapshots.",
 	Example: "audit k3v9t2",

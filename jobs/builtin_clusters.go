@@ -20,6 +20,7 @@ import (
 var clustersCommand = builtin{reply: call.listClusters, effect: als.Read, op: als.Operation{
 	Name:    "clusters",
 	Summary: "list the clusters, their queues and the age of their last verified backups",
+	Listing: als.Listing{Topic: als.TopicCheck, Rank: 40, Text: "the health of all clusters"},
 	Example: "clusters",
 }}
 

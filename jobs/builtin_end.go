@@ -17,6 +17,7 @@ var cancelCommand = builtin{reply: call.cancel, effect: als.Change, op: als.Oper
 	Name:    "cancel",
 	Also:    "abort kill",
 	Summary: "stop a run, or withdraw it before it starts",
+	Listing: als.Listing{Topic: als.TopicRuns, Rank: 60, Text: "stop or withdraw a run"},
 	Detail: "alsbot ends the command and its child processes on the node. " +
 		"A process that started a session of its own, as daemons do, goes on: check the cluster afterwards. Clean-up steps still run.",
 	Example: "cancel k3v9t2",
@@ -26,6 +27,7 @@ var cancelCommand = builtin{reply: call.cancel, effect: als.Change, op: als.Oper
 var retryCommand = builtin{instead: call.retry, effect: als.Change, op: als.Operation{
 	Name:    "retry",
 	Summary: "request a finished run's command again",
+	Listing: als.Listing{Topic: als.TopicRuns, Rank: 70, Text: "request a run again"},
 	Detail:  "This makes a new request, with new checks and, if needed, a new approval. It keeps an --at that is still to come.",
 	Example: "retry k3v9t2",
 	Params:  runParam,

@@ -19,8 +19,10 @@ import (
 )
 
 var freezeCommand = builtin{reply: call.freeze, effect: als.Change, op: als.Operation{
-	Name:    "freeze",
-	Summary: "let no change start until a time",
+	Name:        "freeze",
+	Summary:     "let no change start until a time",
+	Listing:     als.Listing{Topic: als.TopicSchedules, Rank: 50, Text: "allow no changes until a time"},
+	Overridable: true,
 	Detail: "What runs finishes, and reads go on. Schedules are skipped, and a run whose turn comes meanwhile is no longer valid.\n" +
 		"Without a cluster, this freezes all that you operate, in any channel. Times are those of each cluster's zone.\n" +
 		"A cluster can have several freezes, and the strictest holds. To extend your own freeze, or to change --allow-backups, " +

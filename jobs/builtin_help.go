@@ -18,6 +18,7 @@ var helpCommand = builtin{reply: call.help, effect: als.Read, op: als.Operation{
 var whoamiCommand = builtin{reply: call.whoami, effect: als.Read, op: als.Operation{
 	Name:    "whoami",
 	Summary: "show what you may do, and on which clusters",
+	Listing: als.Listing{Topic: als.TopicHelp, Rank: 20, Text: "what you may do"},
 	Example: "whoami",
 }}
 

@@ -21,6 +21,7 @@ var runsCommand = builtin{reply: call.listRuns, effect: als.Read, op: als.Operat
 	Name:    "runs",
 	Also:    "failed failures errors jobs",
 	Summary: "list the last runs, or only some of them",
+	Listing: als.Listing{Topic: als.TopicRuns, Rank: 10, Text: "list the last runs"},
 	Detail:  "`failed` has runs with an unknown or unconfirmed outcome too, and none that somebody mistyped.",
 	Example: "runs failed --by schedules --since Monday @prod",
 	Params: []als.Param{{Name: "STATE", Kind: als.KindName, Optional: true, Help: "only runs in this state, such as failed or waiting",

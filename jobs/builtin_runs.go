@@ -16,6 +16,7 @@ var runParam = []als.Param{{Name: "ID", Kind: als.KindName, Names: als.NamesRun,
 var runCommand = builtin{reply: call.showRun, effect: als.Read, op: als.Operation{
 	Name:    "run",
 	Summary: "show one run: its requester, approvers, plan, steps and outcome",
+	Listing: als.Listing{Topic: als.TopicRuns, Rank: 20, Text: "show one run"},
 	Example: "run k3v9t2",
 	Params:  runParam,
 	Flags:   []als.Flag{{Name: "scripts", Help: "show the text of each script in the plan"}},
@@ -24,6 +25,7 @@ var runCommand = builtin{reply: call.showRun, effect: als.Read, op: als.Operatio
 var outputCommand = builtin{reply: call.showOutput, effect: als.Read, op: als.Operation{
 	Name:    "output",
 	Summary: "show a run's output",
+	Listing: als.Listing{Topic: als.TopicRuns, Rank: 30, Text: "what a run printed"},
 	Example: "output k3v9t2",
 	Params:  runParam,
 }}

@@ -22,6 +22,7 @@ var scheduleListCommand = builtin{reply: call.listSchedules, effect: als.Read, o
 	Name:    "schedule list",
 	Also:    "schedules cron crontab",
 	Summary: "list the schedules: last run, next run, paused or not",
+	Listing: als.Listing{Topic: als.TopicSchedules, Rank: 10, Text: "last and next runs"},
 	Example: "schedule list",
 }}
 
@@ -31,6 +32,7 @@ var scheduleParam = []als.Param{{Name: "NAME", Kind: als.KindName, Names: als.Na
 var scheduleRunCommand = builtin{instead: call.runSchedule, effect: als.Change, op: als.Operation{
 	Name:    "schedule run",
 	Summary: "run a schedule's command now",
+	Listing: als.Listing{Topic: als.TopicSchedules, Rank: 20, Text: "run a schedule now"},
 	Example: "schedule run nightly-backup",
 	Params:  scheduleParam,
 }}
@@ -38,6 +40,7 @@ var scheduleRunCommand = builtin{instead: call.runSchedule, effect: als.Change, 
 var schedulePauseCommand = builtin{reply: call.pauseSchedule, effect: als.Change, op: als.Operation{
 	Name:    "schedule pause",
 	Summary: "pause a schedule",
+	Listing: als.Listing{Topic: als.TopicSchedules, Rank: 30, Text: "pause a schedule"},
 	Example: "schedule pause nightly-backup",
 	Params:  scheduleParam,
 }}
@@ -45,6 +48,7 @@ var schedulePauseCommand = builtin{reply: call.pauseSchedule, effect: als.Change
 var scheduleResumeCommand = builtin{reply: call.resumeSchedule, effect: als.Change, op: als.Operation{
 	Name:    "schedule resume",
 	Summary: "resume a paused schedule",
+	Listing: als.Listing{Topic: als.TopicSchedules, Rank: 40, Text: "resume a schedule"},
 	Example: "schedule resume nightly-backup",
 	Params:  scheduleParam,
 }}

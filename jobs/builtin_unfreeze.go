@@ -18,7 +18,9 @@ import (
 
 var unfreezeCommand = builtin{reply: call.unfreeze, effect: als.Change, op: als.Operation{
 	Name: "unfreeze", Also: "thaw",
-	Summary: "end a freeze now",
+	Summary:     "end a freeze now",
+	Listing:     als.Listing{Topic: als.TopicSchedules, Rank: 60, Text: "end a freeze"},
+	Overridable: true,
 	Detail: "In a cluster's channel, this applies to that cluster. Elsewhere, without a cluster, it covers all that you operate.\n" +
 		"If there are several freezes, Slack lists them with a button for each. The command line ends them all, and names each.\n" +
 		"A yearly freeze of the config comes again next year.",

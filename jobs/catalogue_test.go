@@ -38,7 +38,7 @@ func TestHelpIsGroupedAndFitsOnAPhone(t *testing.T) {
 		for _, line := range group.Commands {
 			listed++
 			if strings.Contains(group.Title, "procedures") {
-				t.Errorf("%s is in no group: add it to helpGroups in als/help_overview.go", line.Name)
+				t.Errorf("%s is in no group: give it a Listing", line.Name)
 			}
 			if len(line.Name+" "+line.Does) > 45 {
 				t.Errorf("%s: %q needs a second line on a phone", line.Name, line.Does)

@@ -28,6 +28,7 @@ import (
 var dailyCommand = builtin{effect: als.Read, op: als.Operation{
 	Name:    reply.Daily,
 	Summary: "report on the last day: backups, patches, roles, runs, and what comes next",
+	Listing: als.Listing{Topic: als.TopicCheck, Rank: 30, Text: "the daily report"},
 	Detail: "Without a cluster, it covers all that you can see. " +
 		"alsbot checks each for at most 30 seconds, and names those that don't answer.\n" +
 		"What is wrong stands first, with buttons. " +

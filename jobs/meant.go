@@ -36,7 +36,7 @@ func (e *Engine) crontab(ctx context.Context, a reply.Ask, times, line string) (
 
 // stopsRun answers who types `stop` with the ID of a run: roles are stopped, runs cancelled.
 func (e *Engine) stopsRun(ctx context.Context, by runs.Principal, req als.Request) (ans reply.Answer, meant bool) {
-	if req.Operation != "stop" || len(req.Args) != 1 {
+	if als.OperationOf(req).RoleAction != als.StopsRoles || len(req.Args) != 1 {
 		return ans, false
 	}
 	r, _, err := e.builtins.visibleRun(ctx, by, req.Arg(0))

@@ -20,9 +20,9 @@ func Commands(cfg *config.Config) (all als.Catalogue, bad []config.Problem) {
 	}
 	for i, p := range cfg.Procedures {
 		all = slices.DeleteFunc(all, func(op als.Operation) bool {
-			return op.Definition == "" && slices.Contains(yielding, op.Name) && overlapping(als.Catalogue{op}, p.Name) != ""
+			return op.Overridable && overlapping(als.Catalogue{op}, p.Name) != ""
 		})
-		for j, op := range all { // every alias gives way, like the commands in yielding
+		for j, op := range all { // every alias gives way, like an overridable command
 			if verb, _, _ := strings.Cut(p.Name, " "); verb == op.Alias {
 				all[j].Alias = ""
 			}
@@ -41,21 +41,15 @@ func Commands(cfg *config.Config) (all als.Catalogue, bad []config.Problem) {
 			wrong(hook+".around", "there is no command %q: write one without its arguments, such as export cluster", h.Around)
 		case op.Builtin || op.Effect(als.Request{Operation: op.Name}) == als.Read:
 			wrong(hook+".around", "`%s` changes nothing on a cluster, so it can't have hooks", h.Around)
-		case slices.Contains(unasked, h.Around) &&
+		case op.Automatic &&
 			slices.ContainsFunc(slices.Concat(h.Before, h.After), func(s config.Step) bool { return s.Produces != "" }):
 			wrong(hook, "`%s` copies and removes backups, so its hooks can't produce any", h.Around)
-		case namedSecret(&config.Config{Hooks: []config.Hook{h}}, h.Around) && slices.Contains(unasked, h.Around):
+		case namedSecret(&config.Config{Hooks: []config.Hook{h}}, h.Around) && op.Automatic:
 			wrong(hook, "alsbot starts `%s` after an export without approval, so its hooks can send a secret only to the core", h.Around)
 		}
 	}
 	return all, bad
 }
-
-// yielding are the commands that give way to a procedure: a release has accepted configs that use their names.
-var yielding = []string{"uptime", "freeze", "unfreeze"}
-
-// unasked are the commands that alsbot starts by itself, with nobody to approve them.
-var unasked = []string{"backups fetch", "backups prune"}
 
 // overlapping returns a command that a name would hide, or that would hide it:
 // the parser takes the longest name that the words begin with.

@@ -73,7 +73,7 @@ func tooEarlyToTell(tx store.Tx, r runs.Run) (bool, error) {
 
 func endWithNothingToDo(r *runs.Run) {
 	v := heed(als.Verdict{Outcome: als.Succeeded, Summary: "Nothing to do: " + r.Plan.Nothing, Whole: true, Next: r.Plan.Next}, *r.Plan)
-	v.Data.Maintenance = map[string]string{"maintenance on": "on", "maintenance off": "off"}[r.Request.Operation] // The checks found this mode.
+	v.Data.Maintenance = als.OperationOf(r.Request).SetsMode // The checks found this mode.
 	r.State, r.Next, r.Verdict = runs.Succeeded, r.Plan.Next, &v
 }
 

@@ -91,7 +91,7 @@ func enough(tx store.Tx, r *Run, source string) (func(key string) bool, error) {
 	known := false
 	err := archives.Scan(tx, store.Range{}, func(_ string, b Backup) bool {
 		known = known || b.Run == source
-		if b.Verdict == "verified" && (b.Whole() || b.Operation == "export node" && op.Name == "import node") {
+		if b.Verdict == "verified" && (b.Whole() || op.Restores != "" && b.Operation == op.Restores) {
 			contents[b.Run], contents[b.SHA256] = b.Contents, b.Contents
 		}
 		return true

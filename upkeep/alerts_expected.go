@@ -62,10 +62,10 @@ func changesSince(tx store.Tx, cluster string, since time.Time) (changes []runs.
 func stoppedOnPurpose(before []string, changes []runs.Run, down roleStates) []string {
 	stopped := slices.Clone(before)
 	for _, r := range changes {
-		switch r.Request.Operation {
-		case "stop":
+		switch als.OperationOf(r.Request).RoleAction {
+		case als.StopsRoles:
 			stopped = append(stopped, plannedRoles(r)...)
-		case "start", "restart":
+		case als.StartsRoles, als.RestartsRoles:
 			planned := plannedRoles(r)
 			stopped = slices.DeleteFunc(stopped, func(role string) bool { return slices.Contains(planned, role) })
 		default:
