@@ -99,7 +99,7 @@ func upToThree(names []string) string {
 func stepFailure(p Plan, rs Results) (first Finding, others []string, bad bool) {
 	for _, s := range p.Steps {
 		r, ran := rs.Find(s.ResultKey(), s.Node)
-		f, wrong := trouble(r)
+		f, wrong := whyFailed(r, cleanExit)
 		switch {
 		case !ran || !wrong:
 		case bad && !s.Tolerate: // What a tolerated step has missed, the wants say.
@@ -141,7 +141,7 @@ func katoClaimedSuccess(p Plan, rs Results) (claimed bool) {
 			continue
 		}
 		r, ran := rs.Find(s.ResultKey(), s.Node)
-		if _, bad := trouble(r); !ran || bad || kato.TellsOfFailure(r.Output) {
+		if !ran || hasFailed(r, cleanExit) || kato.TellsOfFailure(r.Output) {
 			return false
 		}
 		claimed = true

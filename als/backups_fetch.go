@@ -231,7 +231,7 @@ func judgeBackupsFetch(r Request, c Cluster, p Plan, rs Results) Verdict {
 	var missed []string
 	for i, s := range p.Steps {
 		res, _ := rs.find(fetchStep(i), "")
-		made, why, next := fetchedCopy(c, a, *s.Save, res, rs, fetchStep(i))
+		made, why, next := fetchedCopy(c, a, *s.Save, res)
 		if why != "" {
 			if keyValues(res.Output)["state"] == "different" { // it came whole
 				got.Seen, v.News = backups.Altered, a.Seen != backups.Altered
@@ -266,12 +266,13 @@ func judgeBackupsFetch(r Request, c Cluster, p Plan, rs Results) Verdict {
 
 // fetchedCopy returns the copy that a step made, or why there is none and what to
 // do next.
-func fetchedCopy(c Cluster, a backups.Archive, want Save, res Result, rs Results, id stepID) (backups.Copy, string, Advice) {
+func fetchedCopy(c Cluster, a backups.Archive, want Save, res Result) (backups.Copy, string, Advice) {
 	seen := keyValues(res.Output)
 	switch {
 	case res.Trouble != "":
+		f, _ := whyFailed(res, cleanExit)
 		return backups.Copy{}, kato.Printable(res.Trouble, 300),
-			fixFirst(rs, id, Advise("When that is fixed, resume with %s.", c.command("backups", "fetch", a.Run)))
+			f.Fix.And(Advise("When that is fixed, resume with %s.", c.command("backups", "fetch", a.Run)))
 	case res.Exit == 44:
 		return backups.Copy{}, fmt.Sprintf("%s is gone", a.Place()), Advise("To see others, type %s.", c.command("backups"))
 	case res.Exit == 45 || seen["state"] == "different":

@@ -158,7 +158,7 @@ func judgeBackupsPrune(_ Request, c Cluster, p Plan, rs Results) Verdict {
 	for _, b := range batches(stepPrune, going) {
 		res, _ := rs.find(b.id, b.node)
 		said := keyValues(res.Output)
-		f, _ := trouble(res)
+		f, _ := whyFailed(res, cleanExit)
 		fix = fix.Or(f.Fix)
 		for _, a := range c.History.Archives {
 			if said["altered"] != "" && a.Node == b.node && a.Path == said["altered"] && a.Gone == "" {

@@ -328,7 +328,7 @@ func deliveryVerdict(c Cluster, a backups.Archive, p Plan, rs Results) Verdict {
 	}
 	v.Outcome = Failed
 	again := Advise("When that is fixed, try again.")
-	if f, failed := failedStep(p, rs); failed && len(bad) == 0 {
+	if f, failed := putFailure(p, rs); failed && len(bad) == 0 {
 		why := f.Text
 		if seen["why"] != "" {
 			why = kato.Quotation(seen["why"], 300)
@@ -346,4 +346,14 @@ func deliveryVerdict(c Cluster, a backups.Archive, p Plan, rs Results) Verdict {
 	}
 	v.Next = Advise("To see other backups, type %s.", c.command("backups"))
 	return v
+}
+
+// putFailure says why the first step of a transfer failed. It ignores clean-up steps and tolerated steps.
+func putFailure(p Plan, rs Results) (failure, bool) {
+	for _, s := range p.Steps {
+		if r, ran := rs.Find(s.ResultKey(), s.Node); ran && !s.Always && !s.Tolerate && !r.OK() {
+			return whyFailed(r, cleanExit)
+		}
+	}
+	return failure{}, false
 }

@@ -83,8 +83,8 @@ func judgeBackupsVerify(r Request, c Cluster, _ Plan, rs Results) Verdict {
 	}
 	res, _ := rs.find(step, "")
 	if !res.OK() {
-		f, _ := trouble(res)
-		return nothingRead(f)
+		f, _ := whyFailed(res, cleanExit)
+		return nothingRead(f.Finding)
 	}
 	seen := keyValues(res.Output)
 	state, found := archiveReading(a, where, seen)

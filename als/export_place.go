@@ -100,8 +100,8 @@ func (t targetArg) finding(probe Result, seen map[string]string, base string) (F
 	}
 	who := nodeWords(probe.Node)
 	if probe.Trouble != "" || probe.Exit != 0 || seen["dir"] == "" {
-		if f, bad := trouble(probe); bad {
-			return f, true
+		if f, bad := whyFailed(probe, cleanExit); bad {
+			return f.Finding, true
 		}
 		return stop(Advice{}, "%s on %s gave no answer", cmp.Or(probe.Step, probeTarget.label), who)
 	}

@@ -116,14 +116,14 @@ func exportFailure(a backups.Archive, rs Results) Finding {
 		if !ran || r.OK() || id == stepExport && said != "" {
 			continue
 		}
-		f, _ := trouble(r)
+		f, _ := whyFailed(r, cleanExit)
 		if why := kato.Quotation(keyValues(r.Output)["why"], 300); why != "" {
 			f.Text = why
 		}
 		if said != "" {
 			f.Text += "; " + factReport + ": " + said
 		}
-		return f
+		return f.Finding
 	}
 	if settle, _ := rs.find(stepSettle, ""); settle.Cut || a.Size <= 0 || !sumPattern.MatchString(a.SHA256) {
 		return Finding{Text: "it wasn't read back"}

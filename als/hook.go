@@ -123,11 +123,11 @@ func (v *Verdict) noteHooks(p Plan, rs Results) {
 			continue
 		}
 		r, ran := rs.Find(s.Key, s.Node)
-		why, told, _ := s.missed(r)
-		if why == "" || !ran && !s.Always { // A hook that didn't run follows one that has failed.
+		f, failed := whyFailed(r, expectationOf(s))
+		if !failed || !ran && !s.Always { // A hook that didn't run follows one that has failed.
 			continue
 		}
-		told = strings.TrimPrefix(told, "hook ")
+		told := strings.TrimPrefix(f.Text, "hook ")
 		switch {
 		case s.Tolerate, s.Always && v.Outcome != Succeeded:
 			v.remark("A hook failed: "+told, Advice{})

@@ -308,8 +308,8 @@ func archiveFindings(r Request, c Cluster, rs Results, p *Plan) (file string, co
 		another(Advise("Use a different archive."), "%s on %s is damaged: %s", r.Arg(0), who,
 			cmp.Or(kato.Quotation(seen["why"], 200), "it can't be read in full"))
 	case seen["state"] != "read" || !sumPattern.MatchString(seen["sha256"]):
-		if f, bad := trouble(probe); bad {
-			p.Findings.add(f)
+		if f, bad := whyFailed(probe, cleanExit); bad {
+			p.Findings.add(f.Finding)
 			break
 		}
 		stop(Advise("Try again."), "%s on %s couldn't be checked", r.Arg(0), who)

@@ -190,8 +190,8 @@ func oldCoreReach(rs Results, host, from string) (Finding, bool) {
 		return stop("the old core "+host+" is unreachable by SSH from "+from+": "+orNoneText(said),
 			Advise("Check that it is up and that its firewall lets %s in on port 22.", from))
 	}
-	if f, bad := trouble(probe); ok && bad {
-		return f, true
+	if f, bad := whyFailed(probe, cleanExit); ok && bad {
+		return f.Finding, true
 	}
 	return stop("alsbot couldn't check whether "+from+" reaches the old core "+host, Advise("Try again."))
 }

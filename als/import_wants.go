@@ -43,7 +43,7 @@ func importWants(pairs []roleOn) []state.Want {
 func importEnding(r Request, c Cluster, p Plan, rs Results, _ state.State) ending {
 	res, _ := rs.find(stepImport, "")
 	in, err := kato.ReadImport(res.Output)
-	_, bad := trouble(res)
+	bad := hasFailed(res, cleanExit)
 	if _, asked := kato.Prompt(res.Output); bad && res.OK() && !asked && !missingKato(res) { // it may only have named an application
 		bad = err != nil
 	}

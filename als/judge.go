@@ -258,7 +258,7 @@ func rolesAsWell(wants []state.Want, misses []state.Miss) string {
 func (p Plan) broken(rs Results) bool {
 	return slices.ContainsFunc(p.Steps, func(s Step) bool {
 		r, ran := rs.Find(s.ResultKey(), s.Node)
-		_, bad := trouble(r)
+		bad := hasFailed(r, cleanExit)
 		return ran && bad && !s.Always && !s.Repeatable
 	})
 }

@@ -101,13 +101,13 @@ func judgeLogs(r Request, c Cluster, p Plan, rs Results) Verdict {
 func logTrouble(r Request, c Cluster, res Result, ran bool) (Verdict, bool) {
 	switch {
 	case !ran || res.Trouble != "":
-		f, _ := trouble(res)
-		return nothingRead(f), true
+		f, _ := whyFailed(res, cleanExit)
+		return nothingRead(f.Finding), true
 	case res.Exit != 0:
 		return noLog(r, c, res), true
 	case res.Cut:
-		f, _ := unread(res)
-		return nothingRead(f), true
+		f, _ := whyFailed(res, completeOutput)
+		return nothingRead(f.Finding), true
 	}
 	return Verdict{}, false
 }

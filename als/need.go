@@ -5,33 +5,36 @@ import (
 	"strings"
 )
 
-// Preconditions that several operations share. Each is a Check in
-// prechecks.go. An operation names those that it needs, and on which node.
+// A Need is the only kind of precondition. An operation lists its needs, returns c.probesFor(needs) from its Checks, and calls
+// checkNeeds in its Plan. The checks that several operations share are in prechecks.go. commandNeed makes a Need from one
+// command and the result that it must have, which is how the checks of a Procedure become needs.
 
-// Check is one precondition.
+// Check says what a precondition is and how to read it. A Need applies it to one node.
 type Check struct {
-	Name string // the precondition, as a clause
-	Key  string // of its findings; never changes
-	Why  string // what would happen without it, as a clause
-	// Fix is what to do if the check fails. NODE and @CLUSTER stand for the
-	// place.
+	Name string // Name states the precondition as a clause, such as "all roles are running".
+	Key  string // Key identifies the check's findings, and never changes.
+	Why  string // Why is a clause that says what would happen without the precondition.
+	// Fix is what to do if the check fails. In its text, NODE stands for the node and @CLUSTER for the cluster.
 	Fix Advice
 
-	probes func(c Cluster, node string) []Step              // nil if the survey is enough
-	read   func(c Cluster, node string, rs Results) Finding // without a level if it is met
+	// probes returns the read-only steps whose results read needs. It is nil if the survey of the cluster is enough.
+	probes func(c Cluster, node string) []Step
+	// read returns an empty Finding if the precondition is met. A finding without a Key gets the check's Key, Why and Fix.
+	read func(c Cluster, node string, rs Results) Finding
 }
 
-// unseenKey marks a finding that a precondition couldn't be seen.
+// unseenKey begins the key of a finding which says that a precondition couldn't be checked.
 const unseenKey = "unseen"
 
 // problem says that a precondition isn't met. The check's Why and Fix complete it.
 func problem(level Level, text string) Finding { return Finding{Level: level, Text: text} }
 
+// unseen says that a precondition couldn't be checked.
 func unseen(level Level, text string, fix Advice) Finding {
 	return Finding{Level: level, Text: text, Fix: fix, Key: unseenKey}
 }
 
-// about returns the finding with what it is about, where the node alone doesn't say it.
+// about sets the subjects of a finding. Without it, the subject is the node of the Need.
 func (f Finding) about(subjects []string) Finding {
 	f.Subjects = subjects
 	return f
@@ -40,9 +43,29 @@ func (f Finding) about(subjects []string) Finding {
 // Need is a precondition on one node.
 type Need struct {
 	Check
-	Node string // as steps name it
+	Node string // Node is an IP or Core, as in a Step.
 	// Warn is true if the operation may begin although the check fails.
 	Warn bool
+}
+
+// commandNeed returns the precondition that a read-only step ends as its Expect says. If it doesn't, the finding has this level,
+// and its text begins with why. fix replaces the advice of the Expect. why and fix may be empty.
+func commandNeed(s Step, level Level, why, fix string) Need {
+	return Need{Node: s.Node, Check: Check{
+		Name: s.Name, Key: s.Key,
+		probes: func(Cluster, string) []Step { return []Step{s} },
+		read: func(_ Cluster, _ string, rs Results) Finding {
+			r, _ := rs.Find(s.Key, s.Node)
+			f, failed := whyFailed(r, expectationOf(s))
+			if !failed {
+				return Finding{}
+			}
+			return Finding{
+				Level: level, Key: s.Key, Subjects: []string{nodeWords(s.Node), f.reason},
+				Text: strings.TrimPrefix(why+": ", ": ") + f.Text, Fix: Advice{Text: fullSentence(fix)}.Or(f.Fix),
+			}
+		},
+	}}
 }
 
 // Probes returns the read-only steps whose results Finding needs.
@@ -58,11 +81,11 @@ func (n Need) Probes(c Cluster) []Step {
 func (n Need) Finding(c Cluster, rs Results) (Finding, bool) {
 	f := n.read(c, n.Node, rs)
 	switch {
-	case f.Level == "":
+	case f.Text == "":
 		return Finding{}, false
 	case f.Key == unseenKey:
 		f.Key += "-" + n.Key
-	default:
+	case f.Key == "":
 		f.Key, f.Text = n.Key, f.Text+": "+n.Why
 		f.Fix = f.Fix.Or(n.Fix.replace(strings.NewReplacer("NODE", nodeWords(n.Node), "@CLUSTER", "@"+c.Name)))
 	}
@@ -84,7 +107,7 @@ func (c Cluster) probesFor(needs []Need) []Step {
 	return onlyOnce(out)
 }
 
-// onlyOnce leaves out the steps that a list has already, on the same node.
+// onlyOnce keeps only the first of the steps that have the same key and node.
 func onlyOnce(steps []Step) (out []Step) {
 	for _, s := range steps {
 		if !slices.ContainsFunc(out, func(have Step) bool { return have.Key == s.Key && have.Node == s.Node }) {
@@ -94,24 +117,33 @@ func onlyOnce(steps []Step) (out []Step) {
 	return out
 }
 
-// checkNeeds adds a finding to the plan for each need that is not met, and one
-// note that names those that are.
-func (p *Plan) checkNeeds(c Cluster, needs []Need, rs Results) {
-	var names, bad, where []string
+// evaluateNeeds returns a finding for each need that isn't met, and the names of the checks that are met on all of their nodes.
+func evaluateNeeds(c Cluster, needs []Need, rs Results) (findings []Finding, met []string) {
+	var unmet []string
 	for _, n := range needs {
-		if place := nodeWords(n.Node); strings.HasSuffix(n.Name, " there") && !slices.Contains(where, place) {
-			where = append(where, place)
-		}
 		if f, found := n.Finding(c, rs); found {
-			p.Findings, bad = append(p.Findings, f), append(bad, n.Name)
+			findings, unmet = append(findings, f), append(unmet, n.Name)
 		}
-		if !slices.Contains(names, n.Name) {
-			names = append(names, n.Name)
+		if !slices.Contains(met, n.Name) {
+			met = append(met, n.Name)
 		}
 	}
-	well := slices.DeleteFunc(names, func(name string) bool { return slices.Contains(bad, name) })
-	if len(well) > 0 {
-		p.Notes = append(p.Notes, "Checked: "+strings.ReplaceAll(strings.Join(well, "; "), " there", " on "+list(where))+".")
+	return findings, slices.DeleteFunc(met, func(name string) bool { return slices.Contains(unmet, name) })
+}
+
+// checkNeeds adds a finding to the plan for each need that is not met, and one note that names those that are. In the note, the
+// word "there" at the end of a check's name becomes the list of nodes.
+func (p *Plan) checkNeeds(c Cluster, needs []Need, rs Results) {
+	findings, met := evaluateNeeds(c, needs, rs)
+	p.Findings = append(p.Findings, findings...)
+	var nodes []string
+	for _, n := range needs {
+		if node := nodeWords(n.Node); strings.HasSuffix(n.Name, " there") && !slices.Contains(nodes, node) {
+			nodes = append(nodes, node)
+		}
+	}
+	if len(met) > 0 {
+		p.Notes = append(p.Notes, "Checked: "+strings.ReplaceAll(strings.Join(met, "; "), " there", " on "+list(nodes))+".")
 	}
 }
 

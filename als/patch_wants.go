@@ -129,7 +129,7 @@ var patchDone = map[string]string{opInstallName: "Installed", opReinstallName: "
 // patchOutcome returns what became of the command that patches.
 func patchOutcome(c Cluster, p Plan, rs Results) state.Fact {
 	r, _ := rs.find(stepPatch, "")
-	_, bad := trouble(r)
+	bad := hasFailed(r, cleanExit)
 	return commandFact(c, p, rs, p.Steps, len(p.Steps)-1, p.Operation, bad)
 }
 

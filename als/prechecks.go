@@ -85,7 +85,7 @@ var sudoAsksNothing = Check{
 		if ok && r.OK() {
 			return Finding{}
 		}
-		if f, bad := trouble(r); bad && r.Trouble != "" {
+		if f, bad := whyFailed(r, cleanExit); bad && r.Trouble != "" {
 			return unseen(f.Level, f.Text, f.Fix)
 		}
 		return problem(Stop, "sudo on "+nodeWords(node)+" asks for a password first")

@@ -57,7 +57,7 @@ func readPart[T any](rs Results, step stepID, read func([]byte) (T, error)) (T, 
 func readAnswer[T any](r Result, label string, read func([]byte) (T, error)) (T, error) {
 	v, err := read(r.Output)
 	if r.Trouble != "" || missingKato(r) {
-		f, _ := trouble(r)
+		f, _ := whyFailed(r, cleanExit)
 		return v, &Refusal{Text: f.Text, Next: f.Fix}
 	}
 	if p, asks := kato.Prompt(r.Output); asks && (err != nil || r.Exit != 0) {
@@ -110,4 +110,9 @@ func shownLines(out []byte) int {
 		}
 	}
 	return n
+}
+
+// nothingRead returns the verdict on a read whose result is missing or can't be used.
+func nothingRead(f Finding) Verdict {
+	return Verdict{Outcome: Failed, Summary: fullSentence(f.Text), Next: f.Fix.Or(ReadOutput)}
 }

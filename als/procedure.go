@@ -101,7 +101,7 @@ func survey(lists ...[]Task) bool {
 	return slices.ContainsFunc(slices.Concat(lists...), func(t Task) bool { return t.On != Core })
 }
 
-// probes returns the steps that the plan needs, each once.
+// probes returns the read-only steps whose results the plan needs, each once.
 func (p Procedure) probes(r Request, c Cluster) ([]Step, error) {
 	w, err := p.wordsFor(r, c, nil)
 	if err != nil {
@@ -115,30 +115,43 @@ func (p Procedure) probes(r Request, c Cluster) ([]Step, error) {
 	if p.Once {
 		tasks = slices.Concat(tasks, p.Verify)
 	}
-	steps, err := p.steps("check", tasks, c, w)
-	return append(onlyOnce(steps), file.probes()...), err
+	needs, err := p.needs(tasks, c, w)
+	return append(c.probesFor(needs), file.probes()...), err
 }
 
-// nothing says what is so already, if that is all that the procedure is for.
-func (p Procedure) nothing(r Request, c Cluster, rs Results) string {
+// needs turns tasks into preconditions, one for each node of each task.
+func (p Procedure) needs(tasks []Task, c Cluster, w placeholders) ([]Need, error) {
+	var needs []Need
+	for _, t := range tasks {
+		steps, err := p.steps("check", []Task{t}, c, w)
+		if err != nil {
+			return nil, err
+		}
+		for _, s := range steps {
+			needs = append(needs, commandNeed(s, t.Level, t.Why, t.Fix))
+		}
+	}
+	return needs, nil
+}
+
+// alreadyDone returns the names of the verifications if the procedure has Once set and all of them are met before it runs.
+// Otherwise it returns "".
+func (p Procedure) alreadyDone(r Request, c Cluster, rs Results) string {
 	if !p.Once {
 		return ""
 	}
-	w, _ := p.wordsFor(r, c, nil) // as when the nodes were asked
-	steps, err := p.steps("check", p.Verify, c, w)
-	missing := func(s Step) bool {
-		res, _ := rs.Find(s.Key, s.Node)
-		return s.Expect.missed(res) != ""
-	}
-	if err != nil || slices.ContainsFunc(steps, missing) {
+	w, _ := p.wordsFor(r, c, nil) // The probes were made without results too, so this gives the same steps.
+	needs, err := p.needs(p.Verify, c, w)
+	findings, met := evaluateNeeds(c, needs, rs)
+	if err != nil || len(findings) > 0 {
 		return ""
 	}
-	return strings.Join(unique(stepNames(steps)), ", and ")
+	return strings.Join(met, ", and ")
 }
 
 func (p Procedure) plan(r Request, c Cluster, rs Results) (Plan, error) {
 	out := newPlan(r, p.Effect)
-	if out.Nothing = p.nothing(r, c, rs); out.Nothing != "" {
+	if out.Nothing = p.alreadyDone(r, c, rs); out.Nothing != "" {
 		return out, nil
 	}
 	w, err := p.wordsFor(r, c, rs)
@@ -195,33 +208,15 @@ func (p Procedure) withSteps(out Plan, c Cluster, w placeholders) (_ Plan, err e
 	return out, nil
 }
 
-// check adds to a plan what the checks have found.
+// check adds a finding to the plan for each check that has failed, and one note that names the others.
 func (p Procedure) check(out *Plan, c Cluster, w placeholders, rs Results) error {
-	var met, unmet []string
-	for _, t := range p.Checks {
-		steps, err := p.steps("check", []Task{t}, c, w)
-		if err != nil {
-			return err
-		}
-		for _, s := range steps {
-			res, _ := rs.Find(s.Key, s.Node)
-			why, told, fix := s.missed(res)
-			if why == "" {
-				met = append(met, s.Name)
-				continue
-			}
-			out.Findings = append(out.Findings, Finding{
-				Level: t.Level, Key: s.Key, Subjects: []string{nodeWords(s.Node), why},
-				Text: strings.TrimPrefix(t.Why+": ", ": ") + told, Fix: Advice{Text: fullSentence(t.Fix)}.Or(fix),
-			})
-			unmet = append(unmet, s.Name)
-		}
-	}
-	met = slices.DeleteFunc(met, func(name string) bool { return slices.Contains(unmet, name) })
+	needs, err := p.needs(p.Checks, c, w)
+	findings, met := evaluateNeeds(c, needs, rs)
+	out.Findings = append(out.Findings, findings...)
 	if len(met) > 0 {
-		out.Notes = append(out.Notes, "Checked: "+allOf(unique(met))+".")
+		out.Notes = append(out.Notes, "Checked: "+allOf(met)+".")
 	}
-	return nil
+	return err
 }
 
 // want is that a command which verifies a procedure ends as expected.

@@ -18,7 +18,8 @@ func judgeProcedure(r Request, c Cluster, p Plan, rs Results) Verdict {
 	misses := func(steps []Step, good string) (bad []string) {
 		for _, s := range steps {
 			res, ran := rs.Find(s.ResultKey(), s.Node)
-			why, told, fix := s.missed(res)
+			f, _ := whyFailed(res, expectationOf(s))
+			why := f.reason
 			rows = append(rows, []string{s.Name, nodeWords(s.Node), cmp.Or(why, good)})
 			now[s.want().Subject] = state.Fact{Value: cmp.Or(why, asExpected)}
 			if !ran || res.Trouble != "" {
@@ -27,9 +28,9 @@ func judgeProcedure(r Request, c Cluster, p Plan, rs Results) Verdict {
 			switch {
 			case why == "":
 			case s.Repeatable || !s.Tolerate || s.Expect != nil && s.Expect.Counts:
-				bad, mend = append(bad, told), mend.Or(fix)
+				bad, mend = append(bad, f.Text), mend.Or(f.Fix)
 			default:
-				tolerated, status = append(tolerated, "A tolerated step failed: "+told), ""
+				tolerated, status = append(tolerated, "A tolerated step failed: "+f.Text), ""
 			}
 		}
 		return bad

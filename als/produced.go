@@ -39,7 +39,7 @@ func produced(p Plan, c Cluster, rs Results) (out []backups.Archive, doubts []st
 		read, ok := rs.Find(s.Key, s.Node)
 		seen := keyValues(read.Output)
 		bytes := bytesOf(seen["size"])
-		if !ok || !read.OK() || read.Cut || maker.Expect.missed(made) != "" || bytes <= 0 || !sumPattern.MatchString(seen["sha256"]) {
+		if !ok || !read.OK() || read.Cut || hasFailed(made, expectationOf(maker)) || bytes <= 0 || !sumPattern.MatchString(seen["sha256"]) {
 			continue
 		}
 		if c.MaxSize > 0 && bytes > c.MaxSize {
@@ -75,6 +75,6 @@ func produced(p Plan, c Cluster, rs Results) (out []backups.Archive, doubts []st
 func failsVerification(file string, p Plan, rs Results) bool {
 	return slices.ContainsFunc(p.Verify, func(s Step) bool {
 		res, _ := rs.Find(s.ResultKey(), s.Node)
-		return strings.Contains(strings.Join(s.Argv, " "), file) && s.Expect.missed(res) != ""
+		return strings.Contains(strings.Join(s.Argv, " "), file) && hasFailed(res, expectationOf(s))
 	})
 }

@@ -96,9 +96,8 @@ var opQuotaStatus = Operation{
 	Judge: func(r Request, c Cluster, _ Plan, rs Results) Verdict {
 		probe, _ := rs.Find(quotasOn.Key, "")
 		want := aFilesystem()
-		if why, by := want.filled(placeholders{"{PATH}": r.Args}).unmet(probe); why != "" {
-			return Verdict{Outcome: Failed, Summary: fullSentence(why),
-				Next: Advice{Text: fullSentence(by.Fix)}.Or(probe.Fix.sentence()).Or(ReadOutput)}
+		if f, failed := whyFailed(probe, expectationOf(Step{Expect: want.filled(placeholders{"{PATH}": r.Args})})); failed {
+			return Verdict{Outcome: Failed, Summary: fullSentence(f.reason), Next: f.Fix.Or(ReadOutput)}
 		}
 		var rows [][]string
 		seen := keyValues(probe.Output)
@@ -106,8 +105,8 @@ var opQuotaStatus = Operation{
 			rows = append(rows, []string{key, kato.Printable(seen[key], 160)})
 		}
 		v := Verdict{Outcome: Succeeded, Whole: true, Report: table(rows), Summary: capitalized(quotasOn.Name) + "."}
-		if why := quotasOn.Expect.missed(probe); why != "" {
-			v.Concern, v.Summary = true, fullSentence(why)
+		if f, off := whyFailed(probe, expectationOf(Step{Expect: &quotasOn.Expect})); off {
+			v.Concern, v.Summary = true, fullSentence(f.reason)
 			v.Next = offer("To turn them on, type %s.", c.command(Command(Request{Operation: "quota enable", Args: r.Args, Flags: r.Flags})))
 		}
 		return v

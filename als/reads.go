@@ -37,8 +37,8 @@ func noAnswer() Verdict {
 
 // showAnswer accepts any complete answer of kato that is not empty. The verdict has no report, so people see the output itself.
 func showAnswer(answer Result) Verdict {
-	if f, bad := unread(answer); bad {
-		return nothingRead(f)
+	if f, bad := whyFailed(answer, completeOutput); bad {
+		return nothingRead(f.Finding)
 	}
 	if shownLines(answer.Output) == 0 {
 		return nothingRead(Finding{Text: "kato printed nothing"})
@@ -71,7 +71,7 @@ func judgeEveryNode(id stepID, row nodeRow, unhealthy string) func(Request, Clus
 		for _, ip := range c.ips() {
 			r, _ := rs.find(id, c.at(ip))
 			text, healthy := row(r.Output)
-			if f, bad := unread(r); bad || text == "" {
+			if f, bad := whyFailed(r, completeOutput); bad || text == "" {
 				silent++
 				text, fix = "no answer: "+orNoneText(f.Text), fix.Or(f.Fix)
 			} else if !healthy {

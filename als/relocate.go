@@ -248,8 +248,8 @@ func placeFindings(probe Result, seen map[string]string, path, what string, quot
 		add(Stop, Advise("Mount the filesystem and make the directory first."), "there is no directory %s on %s", path, who)
 		return out
 	case "":
-		if f, bad := trouble(probe); bad {
-			return append(out, f)
+		if f, bad := whyFailed(probe, cleanExit); bad {
+			return append(out, f.Finding)
 		}
 		add(Stop, Advise("Try again."), "%s on %s couldn't be checked", path, who)
 		return out

@@ -123,7 +123,7 @@ func restartWants(c Cluster, p Plan, rs Results) (facts state.State, wants []sta
 	facts = state.State{}
 	for i, s := range p.Steps {
 		r, _ := rs.Find(s.ResultKey(), s.Node)
-		_, bad := trouble(r)
+		bad := hasFailed(r, cleanExit)
 		node := turnedNode(c, s)
 		there := slices.DeleteFunc(slices.Clone(p.Roles), func(on roleOn) bool { return on.Node != node })
 		facts[restartOf(node)] = restartsOf(c, p, rs, there).fact(commandFact(c, p, rs, p.Steps, i, p.Operation, bad))

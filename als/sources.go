@@ -143,8 +143,7 @@ func unknownLayout(r Result) bool { return r.OK() && !r.Cut && kato.Calm(r.Outpu
 
 func complains(rs Results, id stepID) bool {
 	r, _ := rs.find(id, "")
-	_, bad := trouble(r)
-	return bad
+	return hasFailed(r, cleanExit)
 }
 
 // whole drops what a reader has made out of an answer that it couldn't read whole.
@@ -159,7 +158,7 @@ func whole[T any](v T, err error) (T, error) {
 // shownAsItIs returns the verdict on a read whose answer only people can understand, and false if the answer isn't of that
 // kind. Its output is shown. It is no good news, since alsbot can't tell what it says.
 func shownAsItIs(r Result) (Verdict, bool) {
-	_, bad := unread(r)
+	bad := hasFailed(r, completeOutput)
 	return Verdict{Outcome: Succeeded, Concern: true, Summary: "kato answered in a layout that alsbot doesn't know. Read its output.",
 		Next: fixLayout}, !bad && shownLines(r.Output) > 0
 }

@@ -50,8 +50,8 @@ func judgeReport(_ Request, c Cluster, _ Plan, rs Results) Verdict {
 	seen := keyValues(r.Output)
 	bytes, err := strconv.ParseInt(seen["size"], 10, 64)
 	if err != nil || bytes <= 0 || checkPath("the report", KindPath, seen["file"]) != nil || !sumPattern.MatchString(seen["sha256"]) {
-		if f, bad := trouble(r); bad {
-			return nothingRead(f)
+		if f, bad := whyFailed(r, cleanExit); bad {
+			return nothingRead(f.Finding)
 		}
 		return Verdict{Outcome: Failed, Summary: "kato ended, but alsbot found no new report.", Next: ReadOutput}
 	}

@@ -39,8 +39,8 @@ func ReadSurvey(rs Results, configured Generation) (Generation, string, []kato.N
 			append(findings, Finding{Level: Warn, Text: "kato didn't list the nodes: alsbot knows only the core, and there may be other nodes"})
 	}
 	if r.Trouble != "" || missingKato(r) {
-		f, _ := trouble(r)
-		return g, version, nil, append(findings, f)
+		f, _ := whyFailed(r, cleanExit)
+		return g, version, nil, append(findings, f.Finding)
 	}
 	nodes, err := nodeListIn(rs, probeNodes)
 	if err != nil && len(nodes) > 0 && !(Cluster{Nodes: nodes}).Micro() { // the nodes that could not be read may be all others
@@ -69,8 +69,8 @@ func surveyVersion(rs Results) (string, error) {
 // wrong with the step, or else what the reader says.
 func stopFor(rs Results, step stepID, err error, fix Advice) Finding {
 	if r, ok := rs.find(step, ""); ok {
-		if f, bad := trouble(r); bad {
-			return f
+		if f, bad := whyFailed(r, cleanExit); bad {
+			return f.Finding
 		}
 	}
 	return Finding{Level: Stop, Text: err.Error(), Fix: fix}

@@ -2,7 +2,6 @@ package als
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -52,55 +51,6 @@ type Expect struct {
 	Counts bool `json:"counts,omitempty"`
 }
 
-var quotations = regexp.MustCompile(`“[^”]*”`)
-
-// missed says why a result isn't as expected, as a clause; "" if it is. A result
-// that is missing, or cut where the pattern may have matched, isn't.
-func (e *Expect) missed(r Result) string {
-	why, _ := e.unmet(r)
-	return why
-}
-
-// unmet also returns the expectation that isn't met.
-func (e *Expect) unmet(r Result) (string, Expect) {
-	want := Expect{}
-	if e != nil {
-		want = *e
-	}
-	last := lastWords(r.Output)
-	if want.Private {
-		last, r.Trouble = "", quotations.ReplaceAllString(r.Trouble, "“…”")
-	}
-	switch {
-	case r.Key == "":
-		return "it didn't run", Expect{}
-	case r.Trouble != "":
-		return kato.Printable(r.Trouble, 200), Expect{}
-	case r.Exit != want.Exit && (want.Else == "" || want.Match != ""):
-		return fmt.Sprintf("it ended with status %d%s", r.Exit, last), Expect{}
-	case r.Exit == want.Exit && want.matches(r.Output):
-		for _, also := range want.Also {
-			if why, part := also.unmet(r); why != "" {
-				return why, part
-			}
-		}
-		return "", want
-	case want.Else != "":
-		return want.otherwise(r), want
-	case r.Cut:
-		return fmt.Sprintf("the last 1 MiB of its output doesn't match %q", want.Match), Expect{}
-	}
-	return fmt.Sprintf("its output doesn't match %q%s", want.Match, last), Expect{}
-}
-
-func (e Expect) otherwise(r Result) string {
-	said := []string{"{HERE}", nodeWords(r.Node)}
-	for key, value := range keyValues(r.Output) {
-		said = append(said, "{"+key+"}", kato.QuotedName(value, 100))
-	}
-	return strings.NewReplacer(said...).Replace(e.Else)
-}
-
 // filled returns the expectation with the placeholders of one of alsbot's own procedures filled in.
 func (e Expect) filled(w placeholders) *Expect {
 	literal := placeholders{}
@@ -117,18 +67,6 @@ func (e Expect) filled(w placeholders) *Expect {
 func (e Expect) matches(out []byte) bool {
 	pattern, err := regexp.Compile("(?m)" + e.Match)
 	return err == nil && pattern.MatchString(strings.Join(kato.Lines(out), "\n"))
-}
-
-// missed says why a result isn't what the step expects, as a clause, and as one that names step and node; "" if it is.
-func (s Step) missed(r Result) (why, told string, fix Advice) {
-	why, by := s.Expect.unmet(r)
-	switch {
-	case why == "":
-		return "", "", Advice{}
-	case by.Else != "":
-		return why, why, Advice{Text: fullSentence(by.Fix)}
-	}
-	return why, s.Name + " on " + nodeWords(s.Node) + ": " + why, r.Fix.sentence()
 }
 
 // placeholders are the words that {NAME} stands for in a task.

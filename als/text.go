@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/dustin/go-humanize"
+
+	"alsbot/als/kato"
 )
 
 // TableText lays out rows as Verdict.Report has them.
@@ -188,3 +190,6 @@ func age(now, t time.Time) string {
 		return fmt.Sprintf("%d days", int(d.Hours())/24)
 	}
 }
+
+// nodeWords returns how a sentence names a node: by its IP, or as "the core".
+var nodeWords = kato.NodeName
