@@ -104,6 +104,14 @@ type Flag struct {
 // policy, planning, schedules, metrics and the table in the docs all read this
 // value. A new operation is written in its family's file and listed in the
 // catalogue.
+//
+// Every operation is one literal of this type, and three functions do its work: Checks reads the cluster, Plan turns the
+// readings into steps, and Judge says how the run went. Write each by hand, or take a ready-made one and combine them freely:
+//
+//	one kato command that reads   Plan: planKatoRead, Judge: judgeAnswer
+//	one read on every node        Plan: planOnEveryNode, Judge: judgeEveryNode
+//	a change to a wanted state    Judge: judged, with a Plan that calls Plan.want
+//	a list of commands            Checks: procedureChecks, Plan: procedurePlan, Judge: procedureJudge
 type Operation struct {
 	Name string // the words to type, e.g. "patch install"
 	Also string // other words that people type for it, separated by blanks

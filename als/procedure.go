@@ -14,24 +14,28 @@ import (
 
 const familyProcedures = "procedures"
 
-// Procedure is a command that the config defines. The config has checked its
-// values.
+// Procedure is an operation as lists of commands. Most come from the config, which has checked their values.
+//
+// The names and the order of the fields are hashed into Operation.Definition. Changing them voids open requests.
 type Procedure struct {
 	Name     string
 	Summary  string
 	Effect   Effect
-	Clusters []string // that have it; none stands for all
-	Who      []string // Slack's IDs of those who may request it; none stands for all
+	Clusters []string // Only these clusters have the procedure. An empty list means all.
+	Who      []string // Only these Slack IDs may request the procedure. An empty list means everyone.
 	Params   []Param
-	Checks   []Task // before the approval; they only read
+	Checks   []Task // Checks run before the approval, and only read.
 	Steps    []Task
-	Verify   []Task // after the steps; they only read
+	Verify   []Task // Verifications run after the steps, and only read.
 
-	// These are for alsbot's own procedures. Facts are for approvers. Words returns what else {NAME} stands for: the
-	// results are those of the checks, of which there are none before them. An error refuses the request. Once is true if
-	// there is nothing to do where all that verifies it is met already.
-	Facts []Fact                                                `json:",omitempty"`
-	Once  bool                                                  `json:",omitempty"`
+	// The config can't set the remaining fields. They are for alsbot's own procedures.
+
+	// Facts are shown to approvers. Their values may have placeholders.
+	Facts []Fact `json:",omitempty"`
+	// Once is true if there is nothing to do when all verifications are met before the run.
+	Once bool `json:",omitempty"`
+	// Words returns the values of further placeholders, such as {NODE}. It is called before the checks with nil, and after
+	// them with their results. An error refuses the request.
 	Words func(Request, Cluster, Results) (placeholders, error) `json:"-"`
 }
 
@@ -67,7 +71,7 @@ func (p Procedure) Operation() Operation {
 		}
 	}
 	op.Example = strings.Join(words, " ")
-	if len(p.Clusters) > 0 { // not everyone may know their names
+	if len(p.Clusters) > 0 { // The clusters aren't named, because not everyone may know of them.
 		op.Detail += " Not every cluster has it."
 	}
 	if p.Effect != Read && len(p.Verify) > 0 {
@@ -158,7 +162,7 @@ func (p Procedure) plan(r Request, c Cluster, rs Results) (Plan, error) {
 	if err != nil {
 		return out, err
 	}
-	if r.Definition != "" { // it also says how the steps are judged, so an approval binds it
+	if r.Definition != "" { // The definition also says how the steps are judged, so the approval must cover it.
 		out.Facts = []Fact{{"definition", "definition", r.Definition}}
 	}
 	for _, f := range p.Facts {
@@ -219,7 +223,7 @@ func (p Procedure) check(out *Plan, c Cluster, w placeholders, rs Results) error
 	return err
 }
 
-// want is that a command which verifies a procedure ends as expected.
+// want returns the wanted state of a procedure's verification: its command ends as expected.
 func (s Step) want() state.Want {
 	return state.Want{Subject: state.Subject{Kind: s.Name, Node: nodeWords(s.Node)}, Value: asExpected}
 }

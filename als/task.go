@@ -14,40 +14,47 @@ import (
 // Task is one command of a procedure or a hook, on one node or several. {PARAM}
 // in On and Run stands for an argument, {RUN} for the run's ID and {CLUSTER} for
 // the cluster's name.
+//
+// The names and the order of the fields are hashed into Operation.Definition. Changing them voids open requests.
 type Task struct {
-	Name string // unique among the tasks beside it
-	// Key is that of its steps; "" is made of Name. Checks with the same key read one answer.
+	Name string // Name must be unique within its list of tasks.
+	// Key is the key of the task's steps. If it is empty, the key is made from Name. Checks with the same key run only once.
 	Key string `json:",omitempty"`
 	// On is core, all, role:NAME or an IP.
 	On     string
 	Run    []string
 	Expect Expect
-	Limit  time.Duration // 0 is the default of Step.Limit
+	Limit  time.Duration // 0 means the default of Step.Limit.
 
-	Level    Level  // of the finding of a check that isn't met
-	Why, Fix string // of that finding
+	// Level, Why and Fix apply only to a check. They go into the finding if the check fails.
+	Level    Level
+	Why, Fix string
 
-	Always, Tolerate bool          // of a step: see Step
-	Secret           string        // of a step: see Step
-	Patience         time.Duration // of a verification: how long it is repeated until it is met
-	Produces         string        // the file that it makes, which is a backup; "" is none
+	// Always, Tolerate and Secret apply only to a step, and mean the same as in Step.
+	Always, Tolerate bool
+	Secret           string
+	// Patience applies only to a verification. It says how long alsbot repeats the verification until it is met.
+	Patience time.Duration
+	// Produces is the path of a file that the step makes, and that alsbot records as a backup. It may be empty.
+	Produces string
 }
 
 // Expect says how a command has to end.
 type Expect struct {
-	Exit  int    `json:"exit,omitempty"`
-	Match string `json:"match,omitempty"` // a regular expression for a part of the output, where ^ and $ match at each line; "" is any output
+	Exit int `json:"exit,omitempty"`
+	// Match is a regular expression that a part of the output must match. ^ and $ match at each line. "" accepts any output.
+	Match string `json:"match,omitempty"`
 	// Private is true if not everyone may see the output.
 	Private bool `json:"private,omitempty"`
-	// Else says what it means if this isn't met, and Fix what to do. In it {HERE} stands for the node and {key} for
-	// what the command has printed as key=value. "" says what differs.
+	// Else says what is wrong if the expectation isn't met, and Fix says what to do then. In Else, {HERE} stands for the node,
+	// and {key} for what the command has printed as key=value. Without Else, alsbot reports the status or the pattern.
 	Else string `json:"else,omitempty"`
 	Fix  string `json:"fix,omitempty"`
-	// Also has further expectations. Only the first that isn't met is told.
+	// Also has further expectations. alsbot reports only the first that isn't met.
 	Also []Expect `json:"also,omitempty"`
-	// Then is the command to type once a verification is as expected.
+	// Then is the command that people should type after the verification has succeeded.
 	Then string `json:"then,omitempty"`
-	// Counts is true of a step whose failure is the run's, though the steps after it still run.
+	// Counts makes the failure of a tolerated step a failure of the run. The steps after it still run.
 	Counts bool `json:"counts,omitempty"`
 }
 
@@ -107,7 +114,7 @@ func (p Procedure) wordsFor(r Request, c Cluster, rs Results) (placeholders, err
 func (p Procedure) steps(part string, tasks []Task, c Cluster, w placeholders) ([]Step, error) {
 	steps, err := tasksOn(c, part, tasks, w)
 	for i := range steps {
-		if reads := part != "step"; reads { // what can't be read is judged
+		if reads := part != "step"; reads { // A failed read must not stop the run: the plan or the verdict reports it.
 			steps[i].Tolerate, steps[i].Repeatable = true, true
 		}
 		if e := steps[i].Expect; e != nil && len(p.Who) > 0 && p.Effect == Read {
@@ -117,7 +124,7 @@ func (p Procedure) steps(part string, tasks []Task, c Cluster, w placeholders) (
 	return steps, err
 }
 
-// key returns the key of a task's steps. What verifies a procedure has another one than the same look before it.
+// key returns the key of a task's steps. A task that is both a check and a verification gets a different key for each use.
 func (t Task) key(part string) string {
 	if t.Key != "" && part == "verify" {
 		return t.Key + "-after"
@@ -125,6 +132,7 @@ func (t Task) key(part string) string {
 	return cmp.Or(t.Key, part+":"+t.Name)
 }
 
+// tasksOn returns one step for each task and node, with the placeholders filled in.
 func tasksOn(c Cluster, part string, tasks []Task, w placeholders) ([]Step, error) {
 	var out []Step
 	for _, t := range tasks {
