@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"alsbot/als"
+	"alsbot/app/internal/metrics"
 	"alsbot/config"
 	"alsbot/jobs"
 	"alsbot/runs"
@@ -25,11 +26,11 @@ import (
 // and root can open.
 type admin struct {
 	app     *App
-	metrics *metrics
+	metrics *metrics.Set
 	reload  func() error
 }
 
-func newAdmin(a *App, m *metrics) *admin { return &admin{app: a, metrics: m} }
+func newAdmin(a *App, m *metrics.Set) *admin { return &admin{app: a, metrics: m} }
 
 // stopWait is how long requests in progress may take when alsbot stops.
 const stopWait = 2 * time.Second
@@ -127,7 +128,7 @@ func (ad *admin) health() http.Handler {
 		}
 		say(w, http.StatusOK, "ready\n")
 	})
-	mux.Handle("GET /metrics", ad.metrics.handler())
+	mux.Handle("GET /metrics", ad.metrics.Handler())
 	return mux
 }
 
@@ -180,7 +181,7 @@ func (ad *admin) local() http.Handler {
 		found, err := ad.app.upkeep.Reconcile(r.Context())
 		reply(w, found, err)
 	})
-	mux.Handle("GET /metrics", ad.metrics.handler())
+	mux.Handle("GET /metrics", ad.metrics.Handler())
 	ad.auditRoutes(mux)
 	ad.backupRoutes(mux)
 	return mux

@@ -16,6 +16,7 @@ import (
 	"al.essio.dev/pkg/shellescape"
 	"golang.org/x/sync/errgroup"
 
+	"alsbot/app/internal/metrics"
 	"alsbot/bot"
 	"alsbot/config"
 	"alsbot/executor"
@@ -70,7 +71,7 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 	}()
 	recent := &recentLog{}
 	log = slog.New(slog.NewMultiHandler(log.Handler(), slog.NewTextHandler(recent, &slog.HandlerOptions{Level: slog.LevelWarn})))
-	m := newMetrics()
+	m := metrics.New()
 	st, lost, err := how.openStore(cfg, m, log)
 	if err != nil {
 		return nil, err
@@ -96,7 +97,7 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 		nodes = in.Nodes
 		client.Measure(func(http.RoundTripper) http.RoundTripper { return in.Slack })
 	}
-	client.Measure(m.asked)
+	client.Measure(m.TimeSlack)
 	if exec.Owner, err = runs.Installation(context.Background(), st); err != nil {
 		return nil, err
 	}
@@ -105,7 +106,7 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 	a.engine, err = jobs.New(jobs.Options{
 		Config: cfg, Store: st, Ledger: a.ledger, Runner: nodes, Directory: client, Log: log, Version: Version(),
 		Ended: func(ctx context.Context, r runs.Run) {
-			m.ended(r)
+			m.Ended(r)
 			a.upkeep.Ended(ctx, r)
 		},
 	})
@@ -115,7 +116,7 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 	a.upkeep = upkeep.New(upkeep.Options{Config: cfg, Store: st, Ledger: a.ledger, Runner: nodes, Engine: a.engine, Log: log})
 	a.bot = bot.New(cfg, client, desk{a.engine, a.ledger}, st, log)
 	a.notifier = notify.New(notify.Options{Config: cfg, Store: st, Log: log, Clean: client.Clean, Away: a.bot.Away})
-	m.watch(a)
+	m.Watch(cfg, st, a.bot.Ready, exec.Connections)
 	a.admin = newAdmin(a, m)
 	if a.admin.reload = how.Reload; how.Reload == nil {
 		a.admin.reload = func() error { return errors.New("this alsbot can't reload its config: restart it") }
@@ -124,8 +125,8 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 }
 
 // openStore opens the store, and has it log what happens to it. lost says that its file was missing.
-func (how *Start) openStore(cfg *config.Config, m *metrics, log *slog.Logger) (st store.Store, lost bool, err error) {
-	opts := []store.Option{store.Committed(m.committed),
+func (how *Start) openStore(cfg *config.Config, m *metrics.Set, log *slog.Logger) (st store.Store, lost bool, err error) {
+	opts := []store.Option{store.Committed(m.Committed),
 		store.Lost(func(output string) {
 			lost = true
 			log.Warn("the store's file is missing, so alsbot starts with an empty one and keeps the output of earlier runs", "output", output)

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"strings"
 
 	"alsbot/runs"
 	"alsbot/store"
@@ -61,23 +60,6 @@ func NoteIn(ctx context.Context, st store.Store, en runs.Entry) error {
 // SnapshotEntry is the entry of a snapshot. It is in the snapshot too.
 func SnapshotEntry(by runs.Principal, file string) runs.Entry {
 	return runs.Entry{By: by, Action: runs.ActionSnapshot, Detail: file}
-}
-
-// Trusted are host keys that a person adds to known_hosts.
-type Trusted struct {
-	Cluster string
-	File    string
-	Keys    []string // address, type and fingerprint of each
-	Failed  string   // why they could not be added after all
-}
-
-// Entry is the entry of trusted keys.
-func (t Trusted) Entry(by runs.Principal) runs.Entry {
-	en := runs.Entry{By: by, Action: "trusted", Cluster: t.Cluster, Detail: fmt.Sprintf("into %s: %s", t.File, strings.Join(t.Keys, ", "))}
-	if t.Failed != "" {
-		en.Action, en.Detail = "not trusted", t.Failed+": "+en.Detail
-	}
-	return en
 }
 
 // auditRoutes answers the command line about the audit log.

@@ -11,14 +11,14 @@ import (
 	"net/url"
 	"os"
 	"os/user"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
 	"alsbot/als"
-	"alsbot/als/kato"
+	"alsbot/app/internal/survey"
+	"alsbot/app/internal/trust"
 	"alsbot/bot"
 	"alsbot/config"
 	"alsbot/copies"
@@ -77,7 +77,7 @@ func Check(ctx context.Context, cfg *config.Config, connect bool, tell func(Chec
 		c.say("ok", "clusters "+cl.Name, "people read and type times in %s; to change that, set zone", cl.Zone)
 		c.keys(ctx, cl)
 		for _, l := range executor.UnreadLines(cl.KnownHosts) {
-			c.say("warn", "clusters "+cl.Name, "known_hosts: %s", unreadLine(cl.KnownHosts, l))
+			c.say("warn", "clusters "+cl.Name, "known_hosts: %s", trust.IgnoredLine(cl.KnownHosts, l))
 		}
 		c.fetch(ctx, cfg, cl, connect)
 	}
@@ -101,7 +101,7 @@ func Check(ctx context.Context, cfg *config.Config, connect bool, tell func(Chec
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // the process ends here
 	for _, cl := range cfg.Clusters {
-		c.cluster(ctx, exec, cfg, cl)
+		c.cluster(ctx, survey.Reader{Exec: exec, Cluster: cl})
 	}
 	return c.good
 }
@@ -254,100 +254,4 @@ func (c *checker) running(ctx context.Context, cfg *config.Config) bool {
 		c.say("warn", "the running alsbot", "%s", seen.NotReady)
 	}
 	return true
-}
-
-// maxSkew is the largest allowed error of a node's clock. Beyond it, the
-// node's cron lines and certificates disagree with the times that people see.
-const maxSkew = 30 * time.Second
-
-func (c *checker) cluster(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster) {
-	seen, err := survey(ctx, exec, cfg, cl)
-	for _, w := range seen.warnings {
-		c.say("warn", "@"+cl.Name, "%v", w)
-	}
-	if err != nil {
-		c.bad("@"+cl.Name, err)
-		return
-	}
-	c.say("ok", "@"+cl.Name, "kato %s, generation %s, %d nodes", seen.version, seen.generation, len(seen.nodes))
-	c.answers(ctx, exec, cfg, cl, seen)
-	for _, n := range seen.nodes {
-		c.node(ctx, exec, cfg, cl, seen.nodes, n.IP)
-	}
-	c.preconditions(ctx, exec, cfg, cl, seen)
-	c.backupDirectory(ctx, exec, cfg, cl, seen.nodes)
-}
-
-// backupDirectory looks for the directory in which exports go, on the node that makes them.
-func (c *checker) backupDirectory(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster, nodes []kato.Node) {
-	if cl.Backup.Directory == "" {
-		return
-	}
-	on := als.Core
-	if n, ok := (als.Cluster{Nodes: nodes}).NodeWith("filesystem"); ok {
-		on = n.IP
-	}
-	probe := als.Step{Node: on, Argv: []string{"sh", "-c", `cd -- "$1" 2>/dev/null && test -w .`, "alsbot-look", cl.Backup.Directory}}
-	switch _, status, err := readOnNode(ctx, exec, cfg, cl, nodes, probe); {
-	case err != nil: // the node's own line says why
-	case status == 0:
-		c.say("ok", "@"+cl.Name, "backup.directory: %s on %s can be written to", cl.Backup.Directory, on)
-	default:
-		c.say("warn", "@"+cl.Name, "backup.directory: %s on %s isn't a directory that %s can write to, so exports will fail: mount or create it", cl.Backup.Directory, on, cl.User)
-	}
-}
-
-// node checks the login and the clock of one node, and how fast it answers once
-// alsbot is connected.
-func (c *checker) node(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster, nodes []kato.Node, ip string) {
-	what := "@" + cl.Name + " " + ip
-	probe := als.Step{Node: ip, Argv: []string{"sh", "-c", "id -un; date +%s"}}
-	if _, _, err := readOnNode(ctx, exec, cfg, cl, nodes, probe); err != nil {
-		if _, mapped := cl.Addresses[ip]; !mapped && errors.Is(err, syscall.ECONNREFUSED) {
-			err = fmt.Errorf("%w. If its SSH has another address or port, set clusters[].addresses", err)
-		}
-		c.bad(what, err)
-		return
-	}
-	asked := time.Now()
-	out, status, err := readOnNode(ctx, exec, cfg, cl, nodes, probe)
-	took := time.Since(asked)
-	if err != nil {
-		c.bad(what, err)
-		return
-	}
-	lines := strings.Fields(string(out))
-	if status != 0 || len(lines) < 2 {
-		c.bad(what, fmt.Errorf("the login works, but its shell doesn't: exit %d, %q", status, out))
-		return
-	}
-	lines = lines[len(lines)-2:]
-	at, err := strconv.ParseInt(lines[1], 10, 64)
-	if err != nil {
-		c.bad(what, fmt.Errorf("its clock can't be read: `date +%%s` printed %q", lines[1]))
-		return
-	}
-	skew := time.Unix(at, 0).Sub(asked).Truncate(time.Second)
-	c.say("ok", what, "logs in, commands run as %s, answers in %s, clock off by %s", lines[0], took.Round(time.Millisecond), skew)
-	if skew.Abs() > maxSkew {
-		c.say("warn", what, "its clock and that of this host differ by %s: find out which is wrong, and set up NTP there", skew.Abs())
-	}
-}
-
-// preconditions runs the checks that several operations share. An unmet one is
-// a warning: the operations that need it refuse.
-func (c *checker) preconditions(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster, seen surveyed) {
-	cluster := seen.cluster(cl)
-	var rs als.Results
-	for _, need := range als.Preconditions(cluster) {
-		asked := func(s als.Step) bool { _, had := rs.Find(s.ResultKey(), s.Node); return had }
-		more, _ := probeAll(ctx, exec, cfg, cl, cluster, slices.DeleteFunc(need.Probes(cluster), asked)) // The finding says what failed.
-		rs = append(rs, more...)
-		what := "@" + cl.Name + " " + need.Node
-		if f, amiss := need.Finding(cluster, rs); amiss {
-			c.say("warn", what, "%s", strings.TrimSpace(f.Text+". "+f.Fix.Text))
-		} else {
-			c.say("ok", what, "%s", need.Name)
-		}
-	}
 }

@@ -11,18 +11,17 @@ import (
 	"strings"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/common/expfmt"
 	"golang.org/x/sys/unix"
 
+	"alsbot/app/internal/metrics"
 	"alsbot/bot"
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
-// Patient is what Doctor reports on.
-type Patient struct {
+// DoctorInput is the installation that Doctor reports on.
+type DoctorInput struct {
 	Config *config.Config // nil if it can't be read
 	Unread error          // why not
 	// Ask gets a page of the running bot, such as /metrics.
@@ -126,16 +125,9 @@ func stored(ctx context.Context, cfg *config.Config) (text string, err error) {
 		return "", err
 	}
 	defer func() { err = errors.Join(err, st.Close()) }()
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(recorded{cfg, st})
-	families, err := registry.Gather()
-	var figures strings.Builder
-	for _, f := range families {
-		_, bad := expfmt.MetricFamilyToText(&figures, f)
-		err = errors.Join(err, bad)
-	}
+	figures, err := metrics.FromStore(cfg, st)
 	facts, bad := records(ctx, st)
-	return brief(figures.String()) + facts, errors.Join(err, bad)
+	return brief(figures) + facts, errors.Join(err, bad)
 }
 
 // records counts the records, and lists the last starts and stops of alsbot, with

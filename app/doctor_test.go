@@ -51,7 +51,7 @@ func TestDoctorTellsNoSecret(t *testing.T) {
 	stopped := func(context.Context, string) (string, error) {
 		return "", errors.New("no bot runs: " + secrets[2] + " http://url-token@127.0.0.1/")
 	}
-	tells(t, app.Doctor(t.Context(), app.Patient{Config: cfg, Ask: stopped}, true), secrets,
+	tells(t, app.Doctor(t.Context(), app.DoctorInput{Config: cfg, Ask: stopped}, true), secrets,
 		"== Versions ==", "kernel", "clusters:", "deb http://", "no bot runs", "left out: ", "in workspace ", "answers in ", "clock off by 0s")
 
 	serve(t, cfg)
@@ -64,7 +64,7 @@ func TestDoctorTellsNoSecret(t *testing.T) {
 		}
 		return body, nil
 	}
-	tells(t, app.Doctor(t.Context(), app.Patient{Config: cfg, Ask: running}, false), secrets,
+	tells(t, app.Doctor(t.Context(), app.DoctorInput{Config: cfg, Ask: running}, false), secrets,
 		"Metrics of the running bot", `alsbot_runs_open{state="running"}`, "audit 1", "started: version")
 }
 
@@ -81,9 +81,9 @@ func TestDoctorWithoutABot(t *testing.T) {
 		t.Fatal("it runs")
 	}
 	stopped := func(context.Context, string) (string, error) { return "", errors.New("no bot runs") }
-	tells(t, app.Doctor(t.Context(), app.Patient{Config: cfg, Ask: stopped}, false), nil,
+	tells(t, app.Doctor(t.Context(), app.DoctorInput{Config: cfg, Ask: stopped}, false), nil,
 		"no bot runs", "alsbot_queue_waiting", "audit 2", "stopped: after an error: admin: listening on 192.0.2.1:1", "MiB free")
-	tells(t, app.Doctor(t.Context(), app.Patient{Unread: os.ErrPermission, Ask: stopped}, false), nil, "== Versions ==", "permission denied")
+	tells(t, app.Doctor(t.Context(), app.DoctorInput{Unread: os.ErrPermission, Ask: stopped}, false), nil, "== Versions ==", "permission denied")
 }
 
 // tells fails unless a report has all of these texts and none of the secrets.

@@ -16,4 +16,4 @@ var Account = account
 var NoteConfigOf = noteConfigOf
 
 // Metrics lets tests compare the metrics with their document.
-func (a *App) Metrics() *prometheus.Registry { return a.admin.metrics.registry }
+func (a *App) Metrics() *prometheus.Registry { return a.admin.metrics.Registry() }

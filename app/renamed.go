@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 
 	"alsbot/config"
 	"alsbot/jobs"
@@ -117,4 +118,18 @@ func (a *App) namesFit(cfg *config.Config) error {
 func (a *App) cores(ctx context.Context) (all map[string][]string, err error) {
 	err = a.store.View(ctx, func(tx store.Tx) error { all, err = runs.Cores(tx); return err })
 	return all, err
+}
+
+// ClusterNamed returns a cluster of the config by its name. It accepts the
+// form that people type in Slack, with an @ in front.
+func ClusterNamed(cfg *config.Config, name string) (config.Cluster, error) {
+	cl, ok := cfg.Cluster(strings.TrimPrefix(name, "@"))
+	if ok {
+		return cl, nil
+	}
+	var names []string
+	for _, c := range cfg.Clusters {
+		names = append(names, c.Name)
+	}
+	return cl, fmt.Errorf("there is no cluster %q in the config; it has: %s", name, strings.Join(names, ", "))
 }

@@ -59,7 +59,7 @@ func (c *cli) doctor() *cobra.Command {
 // examine returns the report. A config that can't be read is part of it.
 func (c *cli) examine(ctx context.Context, connect bool) string {
 	cfg, err := c.loadBare()
-	return app.Doctor(ctx, app.Patient{Config: cfg, Unread: err, Ask: func(ctx context.Context, path string) (string, error) {
+	return app.Doctor(ctx, app.DoctorInput{Config: cfg, Unread: err, Ask: func(ctx context.Context, path string) (string, error) {
 		ctx, cancel := context.WithTimeout(ctx, botPatience)
 		defer cancel()
 		body, err := newLocal(cfg.Admin.Socket).ask(ctx, http.MethodGet, path, nil)

@@ -1,4 +1,5 @@
-package app
+// Package trust shows the SSH host keys of a cluster, and adds those that a person has accepted to known_hosts.
+package trust
 
 import (
 	"context"
@@ -12,28 +13,43 @@ import (
 	"strings"
 
 	"alsbot/als"
+	"alsbot/app/internal/survey"
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/jobs"
+	"alsbot/runs"
 )
 
-// Trust calls each with the host keys that a cluster's bastions and nodes offer, and
-// prints what to do next. With add, it writes the unknown ones to known_hosts,
-// after note has the audit log know of them. It never writes a changed key.
-//
-// It logs in only to hosts that were trusted before the call. So a call with add
-// accepts no host that the same call without add wouldn't have shown.
-func Trust(ctx context.Context, cfg *config.Config, name string, add bool, note func(Trusted) error, each func(executor.HostKeyOf), out io.Writer) error {
-	cl, err := ClusterNamed(cfg, name)
-	if err != nil {
-		return err
+// Addition describes host keys that a person adds to known_hosts.
+type Addition struct {
+	Cluster string
+	File    string
+	Keys    []string // Each key is its address, type and fingerprint.
+	Failed  string   // Failed is the error if the file could not be written.
+}
+
+// Entry returns the audit entry for the keys.
+func (t Addition) Entry(by runs.Principal) runs.Entry {
+	en := runs.Entry{By: by, Action: "trusted", Cluster: t.Cluster, Detail: fmt.Sprintf("into %s: %s", t.File, strings.Join(t.Keys, ", "))}
+	if t.Failed != "" {
+		en.Action, en.Detail = "not trusted", t.Failed+": "+en.Detail
 	}
+	return en
+}
+
+// Cluster calls each with the host keys that a cluster's bastions and nodes offer, and prints what to do next. With add, it writes
+// the unknown keys to known_hosts, after note has recorded them in the audit log. It never writes a changed key.
+//
+// It logs in only to hosts that were trusted before the call. A call with add therefore accepts only the hosts that the same call
+// without add would have shown.
+func Cluster(ctx context.Context, cl config.Cluster, add bool, note func(Addition) error, each func(executor.HostKeyOf),
+	out io.Writer) (err error) {
 	for _, l := range executor.UnreadLines(cl.KnownHosts) {
-		_, _ = fmt.Fprintf(out, "%s\n", unreadLine(cl.KnownHosts, l))
+		_, _ = fmt.Fprintf(out, "%s\n", IgnoredLine(cl.KnownHosts, l))
 	}
 	s := &keySurvey{exec: executor.New(slog.New(slog.DiscardHandler)), each: each, next: "the nodes that the core names"}
 	defer s.exec.Close() //nolint:errcheck // the process ends here
-	if err := s.cluster(ctx, cfg, cl); err != nil {
+	if err := s.cluster(ctx, cl); err != nil {
 		return err
 	}
 	switch {
@@ -43,8 +59,8 @@ func Trust(ctx context.Context, cfg *config.Config, name string, add bool, note 
 		_, err = fmt.Fprintf(out, "\nCompare the fingerprints with the hosts' consoles "+
 			"(ssh-keygen -lf /etc/ssh/ssh_host_ecdsa_key.pub), then run `alsbot trust %s --yes`.\n", cl.Name)
 	default:
-		if err = addKeys(Trusted{Cluster: cl.Name, File: cl.KnownHosts, Keys: s.names}, s.lines, note); err == nil {
-			_, err = fmt.Fprintf(out, "\nAdded to %s: %s. Run `alsbot trust %s` again to see %s.\n", cl.KnownHosts, count(len(s.lines), "key"),
+		if err = addKeys(Addition{Cluster: cl.Name, File: cl.KnownHosts, Keys: s.names}, s.lines, note); err == nil {
+			_, err = fmt.Fprintf(out, "\nAdded to %s: %s. Run `alsbot trust %s` again to see %s.\n", cl.KnownHosts, als.Count(len(s.lines), "key"),
 				cl.Name, s.next)
 		}
 	}
@@ -55,13 +71,13 @@ func Trust(ctx context.Context, cfg *config.Config, name string, add bool, note 
 type keySurvey struct {
 	exec         *executor.Executor
 	each         func(executor.HostKeyOf)
-	lines, names []string // of each unknown key: for known_hosts, and for the audit log
-	next         string   // the hosts that can be asked once those keys are trusted
+	lines, names []string // Each unknown key has a line for known_hosts and a name for the audit log.
+	next         string   // next describes the hosts that can be asked once the unknown keys are trusted.
 }
 
 // cluster asks the bastions in their order, then the nodes, as far as trusted hosts lead.
-func (s *keySurvey) cluster(ctx context.Context, cfg *config.Config, cl config.Cluster) error {
-	targets, err := trustTargets(cl)
+func (s *keySurvey) cluster(ctx context.Context, cl config.Cluster) error {
+	targets, err := configuredNodes(cl)
 	if err != nil {
 		return err
 	}
@@ -79,7 +95,7 @@ func (s *keySurvey) cluster(ctx context.Context, cfg *config.Config, cl config.C
 		return err
 	}
 	// Only a trusted core can name the other nodes.
-	more, err := others(ctx, s.exec, cfg, cl, targets)
+	more, err := otherNodes(ctx, s.exec, cl, targets)
 	return errors.Join(err, s.hosts(ctx, more))
 }
 
@@ -112,8 +128,8 @@ func (s *keySurvey) host(ctx context.Context, t executor.Target) (trusted bool, 
 	return trusted, bad
 }
 
-// addKeys writes lines to known_hosts, after note has put them on record.
-func addKeys(trusted Trusted, lines []string, note func(Trusted) error) error {
+// addKeys writes lines to known_hosts, after note has recorded them in the audit log.
+func addKeys(trusted Addition, lines []string, note func(Addition) error) error {
 	if err := note(trusted); err != nil {
 		return fmt.Errorf("no key was added, because the audit log can't be written: %w", err)
 	}
@@ -130,8 +146,8 @@ func changedKey(k executor.HostKeyOf, file string) error {
 		k.Type, k.Addr, file, knownName(k.Addr))
 }
 
-// unreadLine warns of a line of known_hosts that counts for nothing.
-func unreadLine(path string, l executor.UnreadLine) string {
+// IgnoredLine returns the warning for a line of known_hosts that alsbot can't parse.
+func IgnoredLine(path string, l executor.UnreadLine) string {
 	return fmt.Sprintf("%s: %s, so alsbot ignores that line: correct or remove it", path, l)
 }
 
@@ -143,8 +159,8 @@ func knownName(addr string) string {
 	return "[" + host + "]:" + port
 }
 
-// trustTargets returns the core, and then the nodes with an address in the config.
-func trustTargets(cl config.Cluster) ([]executor.Target, error) {
+// configuredNodes returns the core, and then the nodes with an address in the config.
+func configuredNodes(cl config.Cluster) ([]executor.Target, error) {
 	core, err := jobs.Target(cl, nil, als.Core)
 	if err != nil {
 		return nil, err
@@ -163,15 +179,15 @@ func trustTargets(cl config.Cluster) ([]executor.Target, error) {
 	return targets, nil
 }
 
-// others returns the nodes that the core names and the config doesn't.
-func others(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster, known []executor.Target) ([]executor.Target, error) {
-	seen, err := survey(ctx, exec, cfg, cl)
+// otherNodes returns the nodes that the core names and the config doesn't.
+func otherNodes(ctx context.Context, exec *executor.Executor, cl config.Cluster, known []executor.Target) ([]executor.Target, error) {
+	seen, err := survey.Reader{Exec: exec, Cluster: cl}.Survey(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var more []executor.Target
-	for _, n := range seen.nodes {
-		t, err := jobs.Target(cl, seen.nodes, n.IP)
+	for _, n := range seen.Cluster.Nodes {
+		t, err := jobs.Target(cl, seen.Cluster.Nodes, n.IP)
 		if err != nil {
 			return nil, err
 		}
@@ -194,25 +210,11 @@ func appendLines(path string, lines []string) error {
 	return nil
 }
 
-// lastLineEnd returns what ends the last line of a file, if it has no newline.
+// lastLineEnd returns a newline if the last line of a file lacks one, and otherwise "".
 func lastLineEnd(path string) string {
 	text, err := os.ReadFile(path)
 	if err != nil || len(text) == 0 || text[len(text)-1] == '\n' {
 		return ""
 	}
 	return "\n"
-}
-
-// ClusterNamed returns a cluster of the config by its name. It accepts the
-// form that people type in Slack, with an @ in front.
-func ClusterNamed(cfg *config.Config, name string) (config.Cluster, error) {
-	cl, ok := cfg.Cluster(strings.TrimPrefix(name, "@"))
-	if ok {
-		return cl, nil
-	}
-	var names []string
-	for _, c := range cfg.Clusters {
-		names = append(names, c.Name)
-	}
-	return cl, fmt.Errorf("there is no cluster %q in the config; it has: %s", name, strings.Join(names, ", "))
 }

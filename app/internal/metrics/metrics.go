@@ -1,4 +1,8 @@
-package app
+// Package metrics exposes alsbot's Prometheus metrics: those that it counts as things happen, and those that a scrape reads from the
+// store. docs/metrics.md lists them, and a test keeps that list equal to the code.
+//
+// A label is a name from the config or one of alsbot's own words. It is never what a node prints or a person types.
+package metrics
 
 import (
 	"net/http"
@@ -8,13 +12,13 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"alsbot/config"
 	"alsbot/runs"
+	"alsbot/store"
 )
 
-// metrics has what alsbot counts as it happens. docs/metrics.md lists all
-// metrics; a test holds it and the code equal. A label is a name from the
-// config or a word of alsbot's own, never what a node prints or a person types.
-type metrics struct {
+// Set is the metrics of one bot.
+type Set struct {
 	registry *prometheus.Registry
 	runs     *prometheus.CounterVec
 	took     *prometheus.HistogramVec
@@ -22,8 +26,9 @@ type metrics struct {
 	slack    *prometheus.HistogramVec
 }
 
-func newMetrics() *metrics {
-	m := &metrics{
+// New returns the metrics that are counted. Watch adds the others.
+func New() *Set {
+	m := &Set{
 		registry: prometheus.NewRegistry(),
 		runs: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "alsbot_runs_total", Help: "Runs that have ended since alsbot started.",
@@ -46,12 +51,12 @@ func newMetrics() *metrics {
 	return m
 }
 
-// watch adds what a scrape reads from the parts of a bot. It asks no node.
-func (m *metrics) watch(a *App) {
+// Watch adds the metrics that a scrape reads from the parts of a bot. A scrape contacts no node.
+func (m *Set) Watch(cfg *config.Config, st store.Store, slackReady func() error, connections func() int) {
 	gauge := func(name, help string, labels prometheus.Labels, value func() float64) {
 		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help, ConstLabels: labels}, value))
 	}
-	for part, ready := range map[string]func() error{"store": a.store.Ready, "slack": a.bot.Ready} {
+	for part, ready := range map[string]func() error{"store": st.Ready, "slack": slackReady} {
 		gauge("alsbot_ready", "1 if the store takes new work, and if Slack can reach alsbot; otherwise 0, and /readyz says why.",
 			prometheus.Labels{"part": part}, func() float64 {
 				if ready() != nil {
@@ -61,26 +66,30 @@ func (m *metrics) watch(a *App) {
 			})
 	}
 	gauge("alsbot_node_connections", "Open SSH connections to nodes and bastions. alsbot connects when a run needs a node, and stays connected.",
-		nil, func() float64 { return float64(a.exec.Connections()) })
-	m.registry.MustRegister(recorded{a.cfg, a.store})
+		nil, func() float64 { return float64(connections()) })
+	m.registry.MustRegister(recorded{cfg, st})
 }
 
-// handler serves what can be read, even if something can't: a store that fails
-// must not hide that it does.
-func (m *metrics) handler() http.Handler {
+// Registry returns the registry that has all metrics.
+func (m *Set) Registry() *prometheus.Registry { return m.registry }
+
+// Handler serves the readable metrics even if others fail, so that a failing store still shows in alsbot_ready.
+func (m *Set) Handler() http.Handler {
 	return promhttp.HandlerFor(m.registry, promhttp.HandlerOpts{ErrorHandling: promhttp.ContinueOnError})
 }
 
-// ended counts a run that has ended.
-func (m *metrics) ended(r runs.Run) {
+// Ended counts a run that has ended.
+func (m *Set) Ended(r runs.Run) {
 	m.runs.WithLabelValues(r.Request.Operation, r.Request.Cluster, string(r.State)).Inc()
 	if !r.Started.IsZero() {
 		m.took.WithLabelValues(r.Request.Operation).Observe(r.Ended.Sub(r.Started).Seconds())
 	}
 }
 
-func (m *metrics) committed(took time.Duration) { m.commits.Observe(took.Seconds()) }
+// Committed records how long a commit of the store took.
+func (m *Set) Committed(took time.Duration) { m.commits.Observe(took.Seconds()) }
 
-func (m *metrics) asked(next http.RoundTripper) http.RoundTripper {
+// TimeSlack wraps the transport to Slack, and records how long each request takes.
+func (m *Set) TimeSlack(next http.RoundTripper) http.RoundTripper {
 	return promhttp.InstrumentRoundTripperDuration(m.slack, next)
 }

@@ -1,4 +1,5 @@
-package app
+// Package trial tests the procedures of a config without a cluster: a file supplies the answers of the nodes.
+package trial
 
 import (
 	"bytes"
@@ -18,14 +19,13 @@ import (
 	"alsbot/jobs"
 )
 
-// trial is a command whose nodes are a file: it has what each of the command's
-// parts answers, by its name.
+// trial is one test case: a command, the answer of each of its steps by name, and the expected outcome.
 type trial struct {
 	Command string                 `yaml:"command"`
-	Nodes   map[string][]string    `yaml:"nodes"` // roles by IP; none is a core with every role
+	Nodes   map[string][]string    `yaml:"nodes"` // Nodes has the roles by IP. The default is one core with every role.
 	Answers map[string]trialAnswer `yaml:"answers"`
 	Want    string                 `yaml:"want"` // stopped, succeeded, unconfirmed or failed
-	Says    string                 `yaml:"says"` // a part of the summary, or of the finding that stops it
+	Says    string                 `yaml:"says"` // Says is a part of the summary, or of the finding that stops the command.
 }
 
 type trialAnswer struct {
@@ -33,11 +33,9 @@ type trialAnswer struct {
 	Output string `yaml:"output"`
 }
 
-// TryProcedures plans and judges the commands in a file, with the answers that the
-// file has in place of nodes, and prints how each ended. What has no answer ends
-// with status 0 and prints nothing. It reports whether all ended as the file wants.
-// No node is asked and nothing runs.
-func TryProcedures(cfg *config.Config, file string, out io.Writer) (good bool, err error) {
+// Run plans and judges the commands in a file, and prints how each ended. A step that has no answer in the file exits with
+// status 0 and prints nothing. Run reports whether all commands ended as the file expects.
+func Run(cfg *config.Config, file string, out io.Writer) (good bool, err error) {
 	all, bad := jobs.Commands(withoutBackups(cfg))
 	if len(bad) > 0 {
 		return false, &config.Error{Problems: bad}
@@ -85,7 +83,7 @@ func withoutBackups(cfg *config.Config) *config.Config {
 	return &out
 }
 
-// run returns how the command ended, and what is said of it.
+// run returns the outcome of the command and its summary.
 func (t trial) run(cfg *config.Config, all als.Catalogue) (ended, says string, err error) {
 	req, err := als.Parse(t.Command, all)
 	if err != nil {
@@ -118,7 +116,7 @@ func (t trial) run(cfg *config.Config, all als.Catalogue) (ended, says string, e
 		results = append(results, r...)
 	}
 	v := op.Conclude(req, c, plan, append(results, t.answers(plan.Verify)...))
-	if v.Outcome == als.Waiting { // the answers don't change
+	if v.Outcome == als.Waiting { // Waiting is pointless, because the answers never change.
 		v.Outcome = als.Failed
 	}
 	return string(v.Outcome), v.Summary, nil

@@ -10,24 +10,18 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/app/internal/survey"
 	"alsbot/config"
 	"alsbot/executor"
 )
-
-// Which of kato's answers alsbot understands: `check --connect` says it, and `doctor` adds the others to its report.
-
-func katoAnswers(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster, cluster als.Cluster) ([]als.Answer, error) {
-	results, err := probeAll(ctx, exec, cfg, cl, cluster, cluster.AnswerProbes())
-	return cluster.Answers(results), err
-}
 
 // KatoAnswers is the end of the What of the check that says which of kato's answers alsbot understands.
 const KatoAnswers = " kato"
 
 // answers says which of a cluster's answers alsbot understands, and warns of each other one.
-func (c *checker) answers(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster, seen surveyed) {
-	what := "@" + cl.Name + KatoAnswers
-	answers, _ := katoAnswers(ctx, exec, cfg, cl, seen.cluster(cl)) // An answer that didn't come says why.
+func (c *checker) answers(ctx context.Context, r survey.Reader, cluster als.Cluster) {
+	what := "@" + cluster.Name + KatoAnswers
+	answers := r.Answers(ctx, cluster)
 	var understood []string
 	for _, a := range answers {
 		if a.Problem == "" {
@@ -70,11 +64,12 @@ func unreadAnswers(ctx context.Context, cfg *config.Config) string {
 }
 
 func unreadAnswersOf(ctx context.Context, exec *executor.Executor, cfg *config.Config, cl config.Cluster) string {
-	seen, err := survey(ctx, exec, cfg, cl)
-	if !seen.answered {
+	r := survey.Reader{Exec: exec, Cluster: cl}
+	seen, err := r.Survey(ctx)
+	if !seen.Answered {
 		return fmt.Sprintf("@%s couldn't be asked: %v\n", cl.Name, err)
 	}
-	answers, _ := katoAnswers(ctx, exec, cfg, cl, seen.cluster(cl)) // An answer that didn't come says why.
+	answers := r.Answers(ctx, seen.Cluster)
 	var b strings.Builder
 	for _, a := range answers {
 		if a.Problem == "" {

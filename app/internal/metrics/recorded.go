@@ -1,12 +1,14 @@
-package app
+package metrics
 
 import (
 	"context"
 	"errors"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/common/expfmt"
 
 	"alsbot/config"
 	"alsbot/report"
@@ -18,6 +20,19 @@ import (
 type recorded struct {
 	cfg *config.Config
 	st  store.Store
+}
+
+// FromStore returns the metrics that can be read from a store while no bot runs, in Prometheus' text format.
+func FromStore(cfg *config.Config, st store.Store) (string, error) {
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(recorded{cfg, st})
+	families, err := registry.Gather()
+	var text strings.Builder
+	for _, f := range families {
+		_, bad := expfmt.MetricFamilyToText(&text, f)
+		err = errors.Join(err, bad)
+	}
+	return text.String(), err
 }
 
 func desc(name, help string, labels ...string) *prometheus.Desc {
@@ -105,7 +120,7 @@ func (s scrape) since(t time.Time) float64 {
 	return max(s.now.Sub(t).Seconds(), 0)
 }
 
-// runs tells of the open runs. It reads the records of running ones only.
+// runs reports the open runs. To stay cheap, it decodes only the records of running runs.
 func (s scrape) runs(tx store.Tx, clusters []config.Cluster) error {
 	open, err := runs.Open(tx)
 	for _, state := range []runs.State{runs.Planned, runs.Awaiting, runs.Queued, runs.Running} {
@@ -148,7 +163,7 @@ func (s scrape) outbox(tx store.Tx) error {
 
 func (s scrape) schedule(tx store.Tx, name string) error {
 	known, _, err := runs.Schedules.Get(tx, name)
-	if !known.Good.IsZero() && known.Good.Sub(s.now) < time.Minute { // else the clock was ahead, and no one knows when that was
+	if !known.Good.IsZero() && known.Good.Sub(s.now) < time.Minute { // A time in the future comes from a wrong clock, and has no age.
 		s.gauge(scheduleAge, s.since(known.Good), name)
 	}
 	s.gauge(scheduleFailures, float64(known.Failures), name)
@@ -191,7 +206,7 @@ func (s scrape) health(c report.Cluster) {
 	s.gauge(coreUnreachable, s.since(since), c.Name)
 }
 
-// level says how much is known of a backup; see backupLevel.
+// level returns the value of the metric backupLevel for a backup.
 func level(b runs.Backup) float64 {
 	switch {
 	case b.Good() && !b.Restored.IsZero():

@@ -1,4 +1,4 @@
-package app_test
+package trial_test
 
 import (
 	"os"
@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/app"
+	"alsbot/app/internal/trial"
 	"alsbot/config"
 	"alsbot/jobs"
 )
@@ -34,7 +34,7 @@ const trials = `
 func TestProceduresToStartFrom(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "config.yaml")
-	if err := os.WriteFile(file, []byte("procedures_dir: ../deploy/procedures\n"+tried), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte("procedures_dir: ../../../deploy/procedures\n"+tried), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	cfg, err := config.Load(file, nil)
@@ -50,7 +50,7 @@ func TestProceduresToStartFrom(t *testing.T) {
 			t.Fatal(err)
 		}
 		var out strings.Builder
-		good, err := app.TryProcedures(cfg, name, &out)
+		good, err := trial.Run(cfg, name, &out)
 		if err != nil {
 			return false, err.Error()
 		}
@@ -70,7 +70,7 @@ func TestProceduresToStartFrom(t *testing.T) {
 // An open request is valid only while its procedure has the Definition that the request has stored.
 func TestCopiedProceduresKeepTheirDefinition(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "config.yaml")
-	if err := os.WriteFile(file, []byte("procedures_dir: ../test/releases/1.0.0/procedures\n"+tried), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte("procedures_dir: ../../../test/releases/1.0.0/procedures\n"+tried), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	cfg, err := config.Load(file, nil)

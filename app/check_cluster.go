@@ -1,0 +1,113 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"alsbot/als"
+	"alsbot/als/kato"
+	"alsbot/app/internal/survey"
+)
+
+// maxSkew is the largest allowed error of a node's clock. Beyond it, the
+// node's cron lines and certificates disagree with the times that people see.
+const maxSkew = 30 * time.Second
+
+func (c *checker) cluster(ctx context.Context, r survey.Reader) {
+	seen, err := r.Survey(ctx)
+	for _, w := range seen.Warnings {
+		c.say("warn", "@"+r.Cluster.Name, "%v", w)
+	}
+	if err != nil {
+		c.bad("@"+r.Cluster.Name, err)
+		return
+	}
+	cluster := seen.Cluster
+	c.say("ok", "@"+r.Cluster.Name, "kato %s, generation %s, %d nodes", cluster.Version, cluster.Generation, len(cluster.Nodes))
+	c.answers(ctx, r, cluster)
+	for _, n := range cluster.Nodes {
+		c.node(ctx, r, cluster.Nodes, n.IP)
+	}
+	c.preconditions(ctx, r, cluster)
+	c.backupDirectory(ctx, r, cluster.Nodes)
+}
+
+// backupDirectory looks for the directory in which exports go, on the node that makes them.
+func (c *checker) backupDirectory(ctx context.Context, r survey.Reader, nodes []kato.Node) {
+	cl := r.Cluster
+	if cl.Backup.Directory == "" {
+		return
+	}
+	on := als.Core
+	if n, ok := (als.Cluster{Nodes: nodes}).NodeWith("filesystem"); ok {
+		on = n.IP
+	}
+	probe := als.Step{Node: on, Argv: []string{"sh", "-c", `cd -- "$1" 2>/dev/null && test -w .`, "alsbot-look", cl.Backup.Directory}}
+	switch _, status, err := r.Read(ctx, nodes, probe); {
+	case err != nil: // the node's own line says why
+	case status == 0:
+		c.say("ok", "@"+cl.Name, "backup.directory: %s on %s can be written to", cl.Backup.Directory, on)
+	default:
+		c.say("warn", "@"+cl.Name, "backup.directory: %s on %s isn't a directory that %s can write to, so exports will fail: mount or create it", cl.Backup.Directory, on, cl.User)
+	}
+}
+
+// node checks the login and the clock of one node, and how fast it answers once
+// alsbot is connected.
+func (c *checker) node(ctx context.Context, r survey.Reader, nodes []kato.Node, ip string) {
+	what := "@" + r.Cluster.Name + " " + ip
+	probe := als.Step{Node: ip, Argv: []string{"sh", "-c", "id -un; date +%s"}}
+	if _, _, err := r.Read(ctx, nodes, probe); err != nil {
+		if _, mapped := r.Cluster.Addresses[ip]; !mapped && errors.Is(err, syscall.ECONNREFUSED) {
+			err = fmt.Errorf("%w. If its SSH has another address or port, set clusters[].addresses", err)
+		}
+		c.bad(what, err)
+		return
+	}
+	asked := time.Now()
+	out, status, err := r.Read(ctx, nodes, probe)
+	took := time.Since(asked)
+	if err != nil {
+		c.bad(what, err)
+		return
+	}
+	lines := strings.Fields(string(out))
+	if status != 0 || len(lines) < 2 {
+		c.bad(what, fmt.Errorf("the login works, but its shell doesn't: exit %d, %q", status, out))
+		return
+	}
+	lines = lines[len(lines)-2:]
+	at, err := strconv.ParseInt(lines[1], 10, 64)
+	if err != nil {
+		c.bad(what, fmt.Errorf("its clock can't be read: `date +%%s` printed %q", lines[1]))
+		return
+	}
+	skew := time.Unix(at, 0).Sub(asked).Truncate(time.Second)
+	c.say("ok", what, "logs in, commands run as %s, answers in %s, clock off by %s", lines[0], took.Round(time.Millisecond), skew)
+	if skew.Abs() > maxSkew {
+		c.say("warn", what, "its clock and that of this host differ by %s: find out which is wrong, and set up NTP there", skew.Abs())
+	}
+}
+
+// preconditions runs the checks that several operations share. An unmet one is
+// a warning: the operations that need it refuse.
+func (c *checker) preconditions(ctx context.Context, r survey.Reader, cluster als.Cluster) {
+	var rs als.Results
+	for _, need := range als.Preconditions(cluster) {
+		asked := func(s als.Step) bool { _, had := rs.Find(s.ResultKey(), s.Node); return had }
+		more, _ := r.Probe(ctx, cluster, slices.DeleteFunc(need.Probes(cluster), asked)) // The finding says what failed.
+		rs = append(rs, more...)
+		what := "@" + r.Cluster.Name + " " + need.Node
+		if f, amiss := need.Finding(cluster, rs); amiss {
+			c.say("warn", what, "%s", strings.TrimSpace(f.Text+". "+f.Fix.Text))
+		} else {
+			c.say("ok", what, "%s", need.Name)
+		}
+	}
+}

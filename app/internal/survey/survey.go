@@ -1,0 +1,121 @@
+// Package survey reads a cluster over SSH without the engine and the store, for the commands check, doctor and trust.
+package survey
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"fmt"
+	"net"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"alsbot/als"
+	"alsbot/als/kato"
+	"alsbot/config"
+	"alsbot/executor"
+	"alsbot/jobs"
+)
+
+const (
+	probeLimit  = time.Minute // A probe may take this long, unless it sets a longer limit.
+	readsAtOnce = 4           // At most this many kato processes run on a node at the same time.
+	maxOutput   = 1 << 20     // A probe may print this many bytes.
+)
+
+// Reader runs read-only commands on the nodes of one cluster.
+type Reader struct {
+	Exec    *executor.Executor
+	Cluster config.Cluster
+}
+
+// Result is what a cluster's core reports about the cluster.
+type Result struct {
+	Cluster  als.Cluster
+	Warnings []error
+	Answered bool // The core was reached, even if its answers were unusable.
+}
+
+// Survey asks the core for its version, generation and nodes. An error says why alsbot can't plan anything on the cluster, and how
+// to fix that.
+func (r Reader) Survey(ctx context.Context) (Result, error) {
+	seen := Result{Cluster: als.Cluster{Name: r.Cluster.Name, Kato: r.Cluster.Kato}}
+	c := &seen.Cluster
+	c.Host, _, _ = net.SplitHostPort(r.Cluster.Core)
+	results, err := r.Probe(ctx, als.Cluster{}, als.SurveySteps(r.Cluster.Kato))
+	if err != nil {
+		return seen, err
+	}
+	seen.Answered = true
+	if r.Cluster.Generation != "auto" {
+		c.Generation = als.Generation(r.Cluster.Generation)
+	}
+	var findings, more []als.Finding
+	c.Generation, c.Version, c.Nodes, findings = als.ReadSurvey(results, c.Generation)
+	c.Nodes, more = jobs.Machines(r.Cluster, c.Nodes)
+	for _, f := range append(findings, more...) {
+		err := fmt.Errorf("%s. %s", f.Text, f.Fix)
+		if f.Level == als.Stop {
+			return seen, err
+		}
+		seen.Warnings = append(seen.Warnings, err)
+	}
+	return seen, nil
+}
+
+// Answers runs every kato command whose output alsbot parses. An answer that is missing or isn't understood has a Problem.
+func (r Reader) Answers(ctx context.Context, cluster als.Cluster) []als.Answer {
+	results, _ := r.Probe(ctx, cluster, cluster.AnswerProbes()) // Each result has its own error.
+	return cluster.Answers(results)
+}
+
+// Probe runs steps in parallel, and then the second sources of the answers that can't be parsed. The result of a step that
+// didn't finish has the reason, and the first such reason is also returned as the error.
+func (r Reader) Probe(ctx context.Context, cluster als.Cluster, steps []als.Step) (als.Results, error) {
+	if len(steps) == 0 {
+		return nil, nil
+	}
+	results, errs := make(als.Results, len(steps)), make([]error, len(steps))
+	var reads errgroup.Group
+	reads.SetLimit(readsAtOnce)
+	for i, s := range steps {
+		reads.Go(func() error {
+			result := s.Result()
+			if result.Output, result.Exit, errs[i] = r.Read(ctx, cluster.Nodes, s); errs[i] != nil {
+				result.Trouble = errs[i].Error()
+			}
+			results[i] = result
+			return nil
+		})
+	}
+	_ = reads.Wait() // The errors are in errs, in the order of the steps.
+	second, _ := r.Probe(ctx, cluster, cluster.SecondSources(steps, results))
+	return append(results, second...), cmp.Or(errs...)
+}
+
+// Read runs one step on its node, and returns the output and the exit status.
+func (r Reader) Read(ctx context.Context, nodes []kato.Node, s als.Step) ([]byte, int, error) {
+	t, err := jobs.Target(r.Cluster, nodes, s.Node)
+	if err != nil {
+		return nil, 0, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, max(probeLimit, s.Limit))
+	defer cancel()
+	out := boundedBuffer{left: maxOutput}
+	status, err := r.Exec.Exec(ctx, t, s.Command(), &out)
+	return out.Bytes(), status, err
+}
+
+// boundedBuffer is a buffer that refuses more than a given number of bytes.
+type boundedBuffer struct {
+	bytes.Buffer
+	left int
+}
+
+func (b *boundedBuffer) Write(p []byte) (int, error) {
+	if b.left -= len(p); b.left < 0 {
+		return 0, fmt.Errorf("the answer is longer than %d bytes", maxOutput)
+	}
+	return b.Buffer.Write(p)
+}
