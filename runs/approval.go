@@ -14,7 +14,7 @@ type ApprovalState string
 // The states of an approval.
 const (
 	ApprovalWaiting  ApprovalState = "waiting"
-	ApprovalChecking ApprovalState = "checking" // the quorum is reached; alsbot checks the cluster again
+	ApprovalChecking ApprovalState = "checking" // The quorum is reached, and alsbot is checking the cluster again.
 	ApprovalGiven    ApprovalState = "approved"
 	ApprovalRejected ApprovalState = "rejected"
 	ApprovalExpired  ApprovalState = "expired"
@@ -25,30 +25,28 @@ const (
 type Approval struct {
 	Run     string `json:"run"`
 	Cluster string `json:"cluster"`
-	Digest  string `json:"digest"` // of the plan that was shown; never empty
-	// Same is the digest by which an earlier version of alsbot showed the same plan; a button may
-	// still have it.
+	Digest  string `json:"digest"` // Digest identifies the plan that approvers saw. It is never empty.
+	// Same is the digest that an earlier version of alsbot gave the same plan. An old button may still carry it.
 	Same    string        `json:"same,omitempty"`
 	State   ApprovalState `json:"state"`
 	Quorum  int           `json:"quorum"`
 	Posted  time.Time     `json:"posted"`
 	Expires time.Time     `json:"expires"`
-	Votes   []Decision    `json:"votes,omitempty"`  // who approved
-	Closed  *Decision     `json:"closed,omitempty"` // who rejected, or when it expired or became void
+	Votes   []Decision    `json:"votes,omitempty"`  // Votes has one entry for each person who approved.
+	Closed  *Decision     `json:"closed,omitempty"` // Closed records the rejection, or when the request expired or became void.
 	Why     string        `json:"why,omitempty"`
-	// Unshown says, as a clause, why approvers can't read all that they would
-	// approve; "" if they can. Nobody can approve then. It says where the
-	// request stands in Slack and is no decision: the audit log doesn't cover it.
+	// Unshown is a clause that says why approvers can't read the whole plan, or "" if they can. While it is set, nobody can
+	// approve. It describes the Slack message and is not a decision, so the audit log doesn't cover it.
 	Unshown string `json:"unshown,omitempty"`
 	// Filed is true if the whole plan is a file in the request's thread.
 	Filed bool `json:"filed,omitempty"`
 	// Outdated is true while the request in Slack, and the file in its thread, show an earlier plan that differs.
 	Outdated bool `json:"outdated,omitempty"`
-	// Channel is where the request is in Slack, once it is there.
+	// Channel is the Slack channel of the request. It is empty until the request is posted.
 	Channel string `json:"channel,omitempty"`
 }
 
-// SetPosted records where a request is. It shows nothing by itself.
+// SetPosted records the channel in which a request was posted. It sends no message.
 func SetPosted(tx store.Tx, run, channel string) error {
 	a, ok, err := approvals.Get(tx, run)
 	if err != nil || !ok {
@@ -69,10 +67,8 @@ func SetCurrent(tx store.Tx, run, digest string) (current bool, err error) {
 	return true, approvals.Put(tx, run, a)
 }
 
-// SetShown records whether approvers can read all that they would approve:
-// unshown is why not, filed whether the whole plan is a file in the request's
-// thread. Call it in the transaction that records where the request is. It
-// shows nothing by itself, and reports whether the record changed.
+// SetShown sets Approval.Unshown and Approval.Filed, and reports whether the record changed. Call it in the transaction that
+// records where the request was posted. It sends no message.
 func SetShown(tx store.Tx, run, unshown string, filed bool) (changed bool, err error) {
 	a, ok, err := approvals.Get(tx, run)
 	if err != nil || !ok || a.Unshown == unshown && a.Filed == filed {
@@ -102,7 +98,7 @@ func EachWaiting(tx store.Tx, fn func(Approval)) error {
 	return err
 }
 
-// PutApproval writes an approval and the row that shows it.
+// PutApproval writes an approval, and the outbox row that updates its message.
 func PutApproval(tx store.Tx, a Approval) error {
 	return errors.Join(approvals.Put(tx, a.Run, a), Tell(tx, Outgoing{Kind: TellApproval, Run: a.Run}))
 }
@@ -117,18 +113,18 @@ func RequestApproval(tx store.Tx, r *Run, quorum int, expiresAfter time.Duration
 	})
 }
 
-// Invalidate ends a run that isn't what was requested any more, and closes its
-// approval. It returns ErrUnchanged for a run that has ended.
+// Invalidate voids a run that no longer matches what was requested, and closes its approval. It returns ErrUnchanged for a run that
+// has ended.
 func Invalidate(tx store.Tx, r *Run, why string) error {
-	return notBegun(tx, r, Void, ApprovalVoid, why)
+	return endBeforeStart(tx, r, Void, ApprovalVoid, why)
 }
 
 // Expire ends a run that nobody approved in time, or that could not start in time.
 func Expire(tx store.Tx, r *Run, why string) error {
-	return notBegun(tx, r, Expired, ApprovalExpired, why)
+	return endBeforeStart(tx, r, Expired, ApprovalExpired, why)
 }
 
-func notBegun(tx store.Tx, r *Run, state State, approval ApprovalState, why string) error {
+func endBeforeStart(tx store.Tx, r *Run, state State, approval ApprovalState, why string) error {
 	if r.State.Final() {
 		return ErrUnchanged
 	}

@@ -10,9 +10,10 @@ import (
 	"alsbot/store"
 )
 
-var audit = store.Bucket[Entry]{Name: "audit"} // sequence
+var audit = store.Bucket[Entry]{Name: "audit"} // The key is the sequence number.
 
-// Entry is one link in the hash chain of the audit log. Its hash is of the bytes that are stored, so fields can come and go.
+// Entry is one link in the hash chain of the audit log. The hash covers the stored bytes, so fields can be added or removed without
+// breaking older entries.
 type Entry struct {
 	Seq     uint64    `json:"seq"`
 	At      time.Time `json:"at"`
@@ -20,14 +21,15 @@ type Entry struct {
 	Action  string    `json:"action"` // asked, a state, approved, refused, paused, started, removed, …
 	Run     string    `json:"run,omitempty"`
 	Detail  string    `json:"detail,omitempty"`
-	Cluster string    `json:"cluster,omitempty"` // "" for what concerns none, and in entries of earlier versions
-	// Covers is the digest of the run's record after this entry, and Was the one before: a decision can't
-	// hide an edit. Both are empty where nothing was decided.
+	Cluster string    `json:"cluster,omitempty"` // Cluster is "" if no cluster is concerned, and in entries of earlier versions.
+	// Was and Covers are the digests of the run's record before and after this entry, so that a later decision can't hide an edit.
+	// Both are empty in an entry that records no decision.
 	Was    string `json:"was,omitempty"`
 	Covers string `json:"covers,omitempty"`
-	Form   int    `json:"form,omitempty"` // digestForm; 0 where no run is named, and from the first release, which had no digests
-	Prev   string `json:"prev"`           // Hash of the entry before; "" for the first
-	Hash   string `json:"hash"`           // SHA-256, in hex, of this entry's JSON with an empty Hash
+	// Form is digestForm. It is 0 in entries that name no run, and in those of the first release, which had no digests.
+	Form int    `json:"form,omitempty"`
+	Prev string `json:"prev"` // Prev is the Hash of the previous entry, or "" in the first entry.
+	Hash string `json:"hash"` // Hash is the hex SHA-256 of this entry's JSON with an empty Hash.
 }
 
 // Head returns the head of a log that ends with this entry.
@@ -35,20 +37,20 @@ func (en Entry) Head() AuditHead { return AuditHead{en.Seq, en.Hash} }
 
 // The actions that this package looks for in the log.
 const (
-	actionAsked   = "asked"   // the first entry of a run
-	actionChanged = "changed" // what is covered changed without a decision of its own
-	actionRefused = "refused" // nothing changed
-	actionRemoved = "removed" // retention removed the record
-	actionRenamed = "renamed" // its cluster has another name
+	actionAsked   = "asked"   // This is the first entry of every run.
+	actionChanged = "changed" // The record's digest changed without a recorded decision.
+	actionRefused = "refused" // A command or a button press was refused, and nothing changed.
+	actionRemoved = "removed" // Retention removed the record.
+	actionRenamed = "renamed" // The run's cluster was renamed.
 
-	actionRestored = "restored" // alsbot started with an earlier store, or an empty one
+	actionRestored = "restored" // alsbot started with an older or empty store.
 )
 
 // ActionSnapshot is the action of the last entry that a snapshot holds.
 const ActionSnapshot = "snapshot"
 
-// Record appends a decision about a run to the audit log, in the transaction of what it records. Within a
-// transition of that run, the entry covers all that the transition changes.
+// Record appends a decision about a run to the audit log, in the transaction that makes the decision. Within a transition of that
+// run, the entry covers everything that the transition changes.
 func Record(tx store.Tx, by Principal, action, run, detail string) error {
 	en := Entry{By: by, Action: action, Detail: detail}
 	if rev, ok := tx.(*revision); ok && rev.run == run {
@@ -61,12 +63,12 @@ func Record(tx store.Tx, by Principal, action, run, detail string) error {
 // Note appends an entry that decides nothing about a run, though it may name
 // one. The caller sets By, Action, Run, Cluster and Detail.
 func Note(tx store.Tx, en Entry) error {
-	en.Detail = cut(en.Detail, detailAtMost)
+	en.Detail = cut(en.Detail, maxDetailBytes)
 	return appendEntry(tx, en)
 }
 
-// detailAtMost is how long the detail of a note may be, in bytes.
-const detailAtMost = 2000
+// maxDetailBytes is the maximum length of a note's detail, in bytes.
+const maxDetailBytes = 2000
 
 func cut(text string, most int) string {
 	if len(text) <= most {
@@ -79,12 +81,12 @@ func cut(text string, most int) string {
 type revision struct {
 	store.Tx
 	run       string
-	was       string // the digest before
+	was       string // was is the run's digest before the change.
 	decisions []Entry
 }
 
-// revise lets fn change the stored run r and its approval, and then writes the entries that fn has recorded.
-// A change of the digest gets an entry in any case.
+// revise lets fn change the stored run r and its approval, and then writes the entries that fn has recorded. If the digest changes
+// and fn has recorded nothing, revise writes an entry of its own.
 func revise(tx store.Tx, r Run, by Principal, fn func(tx store.Tx) error) error {
 	was, err := digestOf(tx, r)
 	if err != nil {
@@ -127,7 +129,8 @@ func appendEntry(tx store.Tx, en Entry) error {
 	}
 	en.Seq, en.Prev, en.At = head.Seq+1, head.Hash, time.Now().UTC().Round(0)
 	for _, s := range []*string{&en.By.ID, &en.By.Handle, &en.Action, &en.Run, &en.Cluster, &en.Detail} {
-		*s = strings.ToValidUTF8(*s, "\uFFFD") // so that who decodes an export and encodes it again gets the same hash
+		// With valid UTF-8, an exported entry keeps its hash when it is decoded and encoded again.
+		*s = strings.ToValidUTF8(*s, "\uFFFD")
 	}
 	if en.Run != "" {
 		en.Form = digestForm

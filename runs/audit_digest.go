@@ -11,11 +11,11 @@ import (
 	"alsbot/store"
 )
 
-// digestForm numbers the formula of digestOf.
+// digestForm is the version of the formula in digestOf.
 const digestForm = 1
 
-// digestOf returns the SHA-256, in hex, of what is decided about a run and its approval: not of sizes, remarks, output or
-// the place of its messages. r must have been read from the store, or invalid UTF-8 makes a difference.
+// digestOf returns the hex SHA-256 of the decisions about a run and its approval. Sizes, remarks, output and the location of
+// messages are left out. r must have been read from the store, because storing replaces invalid UTF-8.
 //
 // Stored entries depend on every byte that is hashed here. A new field of a record changes no digest, since the
 // lists are explicit. To cover one, append it to a list only where it is set, as coveredVerdict does.
@@ -81,8 +81,7 @@ func coveredCommand(r Run) any {
 		string(r.Effect), stamp(r.At)}
 }
 
-// coveredPlan covers what the plan does by its own digest, and beside it what
-// people were shown.
+// coveredPlan covers the plan's own digest, and the findings and facts that people were shown.
 func coveredPlan(r Run) any {
 	if r.Plan == nil {
 		return []string{r.Digest}
@@ -102,8 +101,8 @@ type coveredStep struct {
 	Argv             []string `json:",omitempty"`
 	Secret           string
 	Always, Tolerate bool
-	Save             []string    `json:",omitempty"` // directory, name, SHA-256, recipients
-	Load             []string    `json:",omitempty"` // run, cluster, node and SHA-256, and where the copies are
+	Save             []string    `json:",omitempty"` // Save has the directory, name, SHA-256 and recipients.
+	Load             []string    `json:",omitempty"` // Load has the run, cluster, node, SHA-256 and the locations of the copies.
 	Expect           *als.Expect `json:",omitempty"`
 }
 
@@ -133,8 +132,7 @@ func coveredSteps(r Run) any {
 	return []any{ids, coveredArgv(steps)}
 }
 
-// coveredExits covers how the steps ended, once the run has: until then they
-// are progress.
+// coveredExits covers how the steps ended, but only for a final run. While a run is open, its steps change without audit entries.
 func coveredExits(r Run) any {
 	type exit struct {
 		Exit           *int

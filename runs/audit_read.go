@@ -53,10 +53,10 @@ func field(raw []byte, name string) string {
 // OfRenaming reports whether an entry is one of many that say of each run what one entry says of its cluster.
 func (en Entry) OfRenaming() bool { return en.Action == actionRenamed && en.Run != "" }
 
-// EntriesOf returns the newest entries about a run, at most most, oldest
-// first; older says that there are more. It reads back to the run's request.
+// EntriesOf returns the newest entries about a run, oldest first. It returns no more than most, and older reports that there are
+// more.
 func EntriesOf(tx store.Tx, run string, most int) (list []Entry, older bool, err error) {
-	needle := []byte(`"run":"` + run + `"`) // saves decoding the others
+	needle := []byte(`"run":"` + run + `"`) // Searching the raw bytes avoids decoding the entries of other runs.
 	var bad error
 	err = tx.Scan(audit.Name, "", "", true, func(_ string, raw []byte) bool {
 		if !bytes.Contains(raw, needle) {
@@ -72,13 +72,11 @@ func EntriesOf(tx store.Tx, run string, most int) (list []Entry, older bool, err
 	return list, older, errors.Join(err, bad)
 }
 
-// exportAtOnce is how many bytes ExportAudit reads in one transaction: a
-// slow reader must not keep one open.
+// exportAtOnce is how many bytes ExportAudit reads in one transaction, so that a slow reader doesn't keep a transaction open.
 const exportAtOnce = 256 << 10
 
-// ExportAudit writes the audit log as JSON Lines, one entry a line and each with
-// its hash, so that the chain can be checked elsewhere. What is added
-// meanwhile may or may not be in it.
+// ExportAudit writes the audit log as JSON Lines. Each entry has its hash, so the chain can be checked elsewhere. Entries that are
+// added during the export may be missing.
 func ExportAudit(ctx context.Context, st store.Store, w io.Writer) error {
 	for from := ""; ; {
 		var page bytes.Buffer

@@ -16,9 +16,8 @@ import (
 	"alsbot/store"
 )
 
-// AuditHead names an entry of the audit log by its number and hash. Kept
-// elsewhere, it is a witness: nobody can rewrite the log up to that entry
-// without being noticed. The zero head names none.
+// AuditHead identifies an entry of the audit log by its number and hash. If a head is kept elsewhere, nobody can rewrite the log up
+// to that entry without being noticed. The zero value identifies no entry.
 type AuditHead struct {
 	Seq  uint64 `json:"seq"`
 	Hash string `json:"hash"`
@@ -50,23 +49,22 @@ func (h AuditHead) lackedBy(tx store.Tx, last Entry) (string, error) {
 	return fmt.Sprintf("it is a different store, or it was rewritten. Entry %d of its log (%s) has another hash", h.Seq, at(en)), nil
 }
 
-// Verified says what VerifyAudit has found whole.
+// Verified describes what VerifyAudit has found intact.
 type Verified struct {
 	Entries uint64    `json:"entries"`
-	Head    AuditHead `json:"head"`    // the newest entry
-	Runs    int       `json:"runs"`    // whose records are what their newest entries cover
-	Earlier int       `json:"earlier"` // runs whose entries an earlier version wrote: they cover no record
+	Head    AuditHead `json:"head"`    // Head is the newest entry.
+	Runs    int       `json:"runs"`    // Runs counts the records that match their newest entries.
+	Earlier int       `json:"earlier"` // Earlier counts the runs whose entries come from a version without digests.
 }
 
-// VerifyAudit checks the hash chain of the audit log, and the records of runs
-// and approvals against it. The error names the first entry that was changed,
-// removed or inserted, or else the runs whose records were. If head is not
-// zero, the log must contain exactly that entry.
+// VerifyAudit checks the hash chain of the audit log, and compares the records of runs and approvals with it. The error names the
+// first entry that was changed, removed or inserted. If the chain is intact, it names the runs whose records were tampered with. If
+// head is not zero, the log must contain exactly that entry.
 func VerifyAudit(ctx context.Context, st store.Store, head AuditHead) (Verified, error) {
 	v := verifier{newest: map[string]Entry{}}
 	err := st.View(ctx, func(tx store.Tx) error {
 		if err := tx.Scan(audit.Name, "", "", false, v.link); err != nil || v.broken {
-			return err // what is behind a break is unknown
+			return err // After a break in the chain, nothing can be verified.
 		}
 		why, err := head.lackedBy(tx, v.last)
 		if why != "" {
@@ -78,22 +76,22 @@ func VerifyAudit(ctx context.Context, st store.Store, head AuditHead) (Verified,
 	if len(v.complaints) == 0 {
 		return v.Verified, err
 	}
-	if more := len(v.complaints) - namedAtMost; more > 0 {
-		v.complaints = append(v.complaints[:namedAtMost], fmt.Sprintf("and %d more", more))
+	if more := len(v.complaints) - maxComplaints; more > 0 {
+		v.complaints = append(v.complaints[:maxComplaints], fmt.Sprintf("and %d more", more))
 	}
 	v.complain("Keep the store as it is (`alsbot snapshot FILE`), and compare it with an earlier snapshot or export")
 	return v.Verified, errors.Join(err, errors.New(strings.Join(v.complaints, "\n")))
 }
 
-// namedAtMost is how many complaints are printed.
-const namedAtMost = 20
+// maxComplaints is how many complaints are printed.
+const maxComplaints = 20
 
 // verifier is one reading of the log and of the records.
 type verifier struct {
 	Verified
-	last       Entry            // of the chain, as far as it is whole
-	broken     bool             // the entry after last
-	newest     map[string]Entry // of each run: its newest entry that decides
+	last       Entry            // last is the end of the intact part of the chain.
+	broken     bool             // broken is true if the entry after last is damaged.
+	newest     map[string]Entry // newest has the newest decision about each run.
 	complaints []string
 }
 
@@ -101,7 +99,7 @@ func (v *verifier) complain(format string, args ...any) {
 	v.complaints = append(v.complaints, fmt.Sprintf(format, args...))
 }
 
-// link checks the next entry byte by byte, and reports whether the chain is still whole.
+// link checks the next entry byte by byte, and reports whether the chain is still intact.
 func (v *verifier) link(key string, raw []byte) bool {
 	var en Entry
 	switch n, err := v.last.Seq+1, json.Unmarshal(raw, &en); {
@@ -125,7 +123,7 @@ func (v *verifier) link(key string, raw []byte) bool {
 // decision follows the digest of a run from one entry to the next.
 func (v *verifier) decision(en Entry) {
 	if en.Run == "" || en.Form != 0 && en.Covers == "" {
-		return // a note
+		return // A note has no digest.
 	}
 	if before := v.newest[en.Run]; before.Covers != "" && en.Covers != "" && en.Was != before.Covers {
 		v.complain("run %s: its record was changed between audit entry %d (%s) and entry %d (%s)", en.Run, before.Seq, at(before), en.Seq, at(en))
@@ -136,7 +134,7 @@ func (v *verifier) decision(en Entry) {
 	}
 }
 
-// records holds the records against the newest entries.
+// records compares every record with the newest entry about it.
 func (v *verifier) records(tx store.Tx) error {
 	err := tx.Scan(records.Name, "", "", false, func(id string, raw []byte) bool {
 		if err := v.record(tx, id, raw); err != nil {

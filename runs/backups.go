@@ -13,14 +13,13 @@ import (
 	"alsbot/store"
 )
 
-// Backup is one export and what is known of it; one that failed has no path.
+// Backup is the record of one export. A failed export has no path.
 type Backup = backups.Archive
 
 var (
-	archives = store.Bucket[Backup]{Name: "backups"} // cluster/time
-	// durations hold how long the last successful run of an operation took, and in earlier versions
-	// without the scope.
-	// cluster/operation#scope, with /part before the # if it wasn't on the whole cluster
+	archives = store.Bucket[Backup]{Name: "backups"} // The key is cluster/time.
+	// durations holds how long the last successful run of an operation took. The key is cluster/operation#scope, or
+	// cluster/operation/part#scope for a run on a part of the cluster. Keys of earlier versions have no #scope.
 	durations = store.Bucket[time.Duration]{Name: "durations"}
 )
 
@@ -32,10 +31,9 @@ func durationKey(req als.Request) string {
 	return key
 }
 
-// learn records what later runs want to know of a finished one: how long it
-// took, and which archives it made or found changed.
-func learn(tx store.Tx, r *Run) error {
-	took := r.workedUntil().Sub(r.Started) // less than nothing if the clock was set back
+// recordResults stores what later runs need from a finished run: its duration, and the archives that it made or found changed.
+func recordResults(tx store.Tx, r *Run) error {
+	took := r.workedUntil().Sub(r.Started) // This is negative if the clock was set back.
 	if r.State == Succeeded && r.Plan != nil && r.Verdict != nil && !r.Verdict.Idle && len(r.Steps) > 0 && r.Effect != als.Read && took > 0 {
 		if err := durations.Put(tx, durationKey(r.Request)+"#"+r.Plan.Scope(), took); err != nil {
 			return err
@@ -58,30 +56,30 @@ func learn(tx store.Tx, r *Run) error {
 			made = append(made, b)
 		}
 	}
-	err := RecordBackupReadings(tx, r.Request.Cluster, seen, r.Ended) // first: a new one may have the path of one that was moved
+	// Record the readings first, because a new archive may have the path of an archive that was moved.
+	err := RecordBackupReadings(tx, r.Request.Cluster, seen, r.Ended)
 	for i, b := range made {
 		err = errors.Join(err, addBackup(tx, r, b, time.Duration(i)))
 	}
 	return err
 }
 
-// pauseMost is how long nothing happens between two steps, or after the last, unless alsbot was
-// away.
-const pauseMost = 10 * time.Minute
+// maxPause is the longest normal pause between two steps, or after the last step. A longer pause means that alsbot was down.
+const maxPause = 10 * time.Minute
 
-// workedUntil returns the end of a run, or of the step after which alsbot was away for long: what
-// the run has made is of that time.
+// workedUntil returns when a run ended. If alsbot was down for long during the run, it returns the end of the last step before the
+// outage, which is the true age of what the run has made.
 func (r *Run) workedUntil() (last time.Time) {
 	for _, s := range r.Steps {
 		switch {
 		case s.Ended.IsZero():
-		case !last.IsZero() && s.Started.Sub(last) > pauseMost:
+		case !last.IsZero() && s.Started.Sub(last) > maxPause:
 			return last
 		default:
 			last = s.Ended
 		}
 	}
-	verifying := pauseMost
+	verifying := maxPause
 	if r.Plan != nil {
 		verifying += r.Plan.Patience
 	}
@@ -91,10 +89,11 @@ func (r *Run) workedUntil() (last time.Time) {
 	return r.Ended
 }
 
-// RecordBackupReadings records what was found at a time of backups that are on record. They are of
-// this cluster unless they name another.
+// RecordBackupReadings updates recorded backups with what was found at a time. A reading belongs to the given cluster unless it
+// names another cluster.
 func RecordBackupReadings(tx store.Tx, cluster string, found []Backup, at time.Time) error {
-	of := map[string]map[string][]Backup{} // by cluster and ID: a look may be about a thousand
+	// Index the readings by cluster and ID, because there may be a thousand.
+	of := map[string]map[string][]Backup{}
 	for _, news := range found {
 		news.SeenAt, news.GoneAt = at, at
 		name := cmp.Or(news.Cluster, cluster)
@@ -138,9 +137,9 @@ func idOf(r *Run, b Backup) string {
 	return NewID(r.ID + "/file/" + b.Node + b.Path)
 }
 
-// addBackup records a new archive, or a file. An earlier one at its path is gone, but if it was lost
-// before, it stays on record as that, unless who made it has made the new one too. The
-// time of each of a run's has to be its own; after tells them apart.
+// addBackup records a new archive or file, and marks an earlier backup at the same path as replaced. If the earlier backup was
+// already missing or altered and somebody else made it, it stays on record in that state. after is added to the time, so that each
+// backup of one run has its own key.
 func addBackup(tx store.Tx, r *Run, b Backup, after time.Duration) error {
 	b.Run, b.Operation, b.Cluster, b.Contents = idOf(r, b), r.Request.Operation, r.Request.Cluster, als.Contents(r.Request)
 	b.Core, b.Former = r.Cluster.Core, r.Former
@@ -153,7 +152,7 @@ func addBackup(tx store.Tx, r *Run, b Backup, after time.Duration) error {
 		if err := UpdateBackups(tx, b.Cluster, func(old Backup) (Backup, bool) {
 			if (old.Seen == backups.Missing || old.Seen == backups.Altered) && old.By != b.By && old.Path == b.Path &&
 				old.Node == b.Node && old.Gone == "" {
-				old.Path = als.AsideName(b.Path, r.ID) // where it would be now
+				old.Path = als.AsideName(b.Path, r.ID) // The export would have moved the old archive to this name.
 				return old, true
 			}
 			return old.With(gone), old.Path == b.Path && old.Node == b.Node && old.Gone == ""
@@ -195,9 +194,9 @@ func Backups(tx store.Tx, cluster string) (list []Backup, err error) {
 	return list, errors.Join(err, bad)
 }
 
-// readAt returns the SHA-256 of the archive that an import has found at a path, where another one
-// may come later; "" if it has found none.
-func (r Run) readAt(word string) string {
+// checksumAt returns the SHA-256 that the run's plan found for the archive at a path, or "". The checksum identifies the archive
+// even if another file takes its path later.
+func (r Run) checksumAt(word string) string {
 	if r.Plan == nil || !strings.HasPrefix(word, "/") {
 		return ""
 	}
@@ -208,18 +207,16 @@ func (r Run) readAt(word string) string {
 	return r.Plan.Facts[i].Value
 }
 
-// heldBackups returns the words of all requests for a change that are open, or lost and
-// not acknowledged: among them are the IDs, the SHA-256 or the paths of the backups that they need. A
-// reading needs none, and may wait long for its node. The last import into each cluster counts
-// too, as it may have to be repeated, and so does the last backup from before it, as it may have
-// to be undone. So does each that began and didn't succeed, until the same succeeds or somebody
-// acknowledges it.
+// heldBackups returns the IDs, checksums and paths of the backups that retention must keep. These are the arguments of every change
+// that is open, or lost and not acknowledged. Reads hold nothing. The last run that replaced a cluster's data holds its source, in
+// case it has to be repeated, and the last good backup before it, in case it has to be undone. An unfinished run of that kind holds
+// both until the same command succeeds or somebody acknowledges it.
 func heldBackups(tx store.Tx) (map[string]bool, error) {
 	held := map[string]bool{}
 	hold := func(r Run) error {
 		if r.Effect != als.Read && r.After == "" {
 			for _, word := range r.Request.Args {
-				held[cmp.Or(r.readAt(word), word)] = true
+				held[cmp.Or(r.checksumAt(word), word)] = true
 			}
 		}
 		return nil
@@ -228,12 +225,14 @@ func heldBackups(tx store.Tx) (map[string]bool, error) {
 	open, err := Active(tx)
 	err = errors.Join(err, queue.Scan(tx, store.Range{}, func(_, id string) bool { open = append(open, id); return true }))
 	for _, id := range open {
-		if raw, err := tx.Get(records.Name, id); err != nil || bytes.Contains(raw, []byte(`"args":`)) { // saves decoding the others
+		// A run without arguments holds nothing, and isn't decoded.
+		if raw, err := tx.Get(records.Name, id); err != nil || bytes.Contains(raw, []byte(`"args":`)) {
 			r, _, err := records.Get(tx, id)
 			bad = errors.Join(bad, err, hold(r))
 		}
 	}
-	replaced := func(r Run) error { // its data
+	// A run that replaced data holds its source and the last good backup before its start.
+	replaced := func(r Run) error {
 		cluster := r.Request.Cluster + "/"
 		before := store.Range{Prefix: cluster, From: cluster + TimeKey(r.Started), Reverse: true}
 		return errors.Join(hold(r), archives.Scan(tx, before, func(_ string, b Backup) bool {
@@ -261,12 +260,12 @@ func heldBackups(tx store.Tx) (map[string]bool, error) {
 	return held, errors.Join(err, bad, last, half)
 }
 
-// BackupsElsewhere returns the backups with these IDs that are not of a cluster.
+// BackupsElsewhere returns the backups with these IDs that don't belong to the given cluster.
 func BackupsElsewhere(tx store.Tx, cluster string, ids []string) ([]Backup, error) {
 	return backupsOf(tx, func(b Backup) bool { return b.Cluster != cluster && slices.Contains(ids, b.Run) })
 }
 
-// BackupsOf returns the records of an archive, of all clusters.
+// BackupsOf returns the records of the archive with this checksum, from all clusters.
 func BackupsOf(tx store.Tx, sha256 string) ([]Backup, error) {
 	return backupsOf(tx, func(b Backup) bool { return b.SHA256 == sha256 && b.File == "" })
 }
@@ -292,7 +291,7 @@ func LastBackup(tx store.Tx, cluster string) (last Backup, ok bool, err error) {
 	return last, found != nil, errors.Join(err, bad)
 }
 
-// FormerBackup returns what LastBackup would if the cluster's core were still the one before.
+// FormerBackup is like LastBackup, but also considers backups from a former core of the cluster.
 func FormerBackup(tx store.Tx, cluster string) (*Backup, error) {
 	last, err := newest(tx, cluster, nil, Backup.Good)
 	if last != nil {
@@ -309,9 +308,8 @@ func NewestBackup(tx store.Tx, cluster string) (*Backup, error) {
 	return last, errors.Join(err, bad)
 }
 
-// newest returns the newest backup of a whole cluster that is wanted; nil if there is none. One that
-// a wrong clock has dated in the future doesn't count: it would never become too old. Nor does one of
-// another core, if that is given.
+// newest returns the newest wanted backup of a whole cluster, or nil. It ignores a backup that a wrong clock has dated in the
+// future, which would never become too old. If core is given, it also ignores the backups of other cores.
 func newest(tx store.Tx, cluster string, core []string, wanted func(Backup) bool) (found *Backup, err error) {
 	now := time.Now().Add(time.Minute)
 	err = archives.Scan(tx, store.Range{Prefix: cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
@@ -323,8 +321,8 @@ func newest(tx store.Tx, cluster string, core []string, wanted func(Backup) bool
 	return found, err
 }
 
-// ForgetBackups removes up to most archives that are gone, and failed exports,
-// of before limit.
+// ForgetBackups removes the records of archives that were gone before limit, and of exports that failed before limit. One call
+// removes no more than most.
 func ForgetBackups(tx store.Tx, limit time.Time, most int) error {
 	return archives.DeleteFunc(tx, store.Range{}, most, func(_ string, b Backup) bool {
 		return b.Gone != "" && len(b.Copies) == 0 && b.GoneAt.Before(limit) || b.Path == "" && b.At.Before(limit)

@@ -11,17 +11,17 @@ import (
 	"alsbot/store"
 )
 
-// cores holds by what the core of each cluster is known: its address and its host keys. The
-// config may give a cluster's name to another one.
+// cores holds the marks of each cluster's core: its address and its host keys. They reveal when the config gives a cluster's name
+// to another machine.
 var cores = store.Bucket[[]string]{Name: "cores"}
 
-// Core returns by what the core of a cluster is known; nil if that isn't on record.
+// Core returns the address and host keys of a cluster's core, or nil if they aren't recorded.
 func Core(tx store.Tx, cluster string) (marks []string, err error) {
 	marks, _, err = cores.Get(tx, cluster)
 	return marks, err
 }
 
-// SetCore records by what the core of a cluster is known.
+// SetCore records the address and host keys of a cluster's core.
 func SetCore(tx store.Tx, cluster string, marks []string) error { return cores.Put(tx, cluster, marks) }
 
 // SameCore reports whether two cores may be one machine: they have the address or a host key
@@ -30,7 +30,7 @@ func SameCore(a, b []string) bool {
 	return len(a) == 0 || len(b) == 0 || slices.ContainsFunc(a, func(mark string) bool { return slices.Contains(b, mark) })
 }
 
-// Cores returns by what the core of each cluster on record is known, first its address.
+// Cores returns the marks of every recorded core by cluster. The first mark is the address, and the others are host keys.
 func Cores(tx store.Tx) (all map[string][]string, err error) {
 	all = map[string][]string{}
 	err = cores.Scan(tx, store.Range{}, func(name string, marks []string) bool {
@@ -57,8 +57,8 @@ func CoresFrom(read func(bucket string) (map[string]json.RawMessage, error)) (al
 	return all, err
 }
 
-// namesOfCore returns a cluster's name, and those under which its core is on record too and which begin a key of
-// a bucket. Only the address tells: a cluster that was cloned has the host keys of the other.
+// namesOfCore returns a cluster's name, and the other names in the keys of a bucket that belong to the same core. It compares only
+// addresses, because a cloned cluster has the host keys of its original.
 func namesOfCore(tx store.Tx, cluster, bucket string) ([]string, error) {
 	names := []string{cluster}
 	if cluster == "" {
@@ -68,10 +68,10 @@ func namesOfCore(tx store.Tx, cluster, bucket string) ([]string, error) {
 	if len(own) == 0 {
 		return names, bad
 	}
-	address, bad := json.Marshal(own[0]) // as it stands among the stored marks
+	address, bad := json.Marshal(own[0]) // The stored marks are searched as JSON, without decoding them.
 	err := tx.Scan(bucket, "", "", false, func(key string, _ []byte) bool {
 		name, _, _ := strings.Cut(key, "/")
-		if name = strings.TrimSuffix(name, besideIt); name != "" && !slices.Contains(names, name) {
+		if name = strings.TrimSuffix(name, ownQueueSuffix); name != "" && !slices.Contains(names, name) {
 			var marks []byte
 			if marks, bad = tx.Get(cores.Name, name); bytes.Contains(marks, address) {
 				names = append(names, name)

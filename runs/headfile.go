@@ -18,17 +18,16 @@ import (
 // ErrHead means that the store isn't the one whose head was kept beside it.
 var ErrHead = errors.New("the store does not match the head of its audit log that is kept beside it")
 
-// HeadFile keeps the head of the audit log in a file beside the store. It may
-// lag behind the log, by a second while alsbot runs; it never leads. So a
-// store that lacks the entry is older than what alsbot has told.
+// HeadFile keeps the head of the audit log in a file beside the store. While alsbot runs, the file may be a second behind the log,
+// but it is never ahead. A store that lacks the file's entry has therefore been replaced by an older store.
 type HeadFile struct {
 	Path  string
-	Store string // the database; the file gets its owner
-	// Shared means that other replicas write to the store, whose heads are kept elsewhere.
+	Store string // Store is the path of the database, whose owner the file gets.
+	// Shared is true if other replicas write to the store too. Each replica has its own head file.
 	Shared bool
 }
 
-// keepEvery is how often Follow writes at most.
+// keepEvery is the shortest time between two writes of Follow.
 const keepEvery = time.Second / 2
 
 // Read returns the zero head if there is no file: an earlier version wrote
@@ -54,9 +53,8 @@ func (f HeadFile) Check(ctx context.Context, st store.Store) error {
 	return err
 }
 
-// Keep writes the present head, unless Check would fail. It reads in an
-// update: what a view reads may not be on disk yet, and the file must not
-// lead.
+// Keep writes the current head, unless Check would fail. It reads the head in a write transaction: a read transaction may see
+// entries that aren't on disk yet, and the file must never be ahead of the store.
 func (f HeadFile) Keep(ctx context.Context, st store.Store) error {
 	kept, last, err := f.compare(ctx, st)
 	if err != nil || last == kept {
@@ -118,8 +116,8 @@ func (f HeadFile) compare(ctx context.Context, st store.Store) (kept, last Audit
 	return kept, last, err
 }
 
-// agrees returns an error unless the log has the kept entry. A snapshot's log ends with the entry
-// of the snapshot, and that of a store in use doesn't for long.
+// agrees returns an error unless the log has the kept entry. Without a kept entry, it recognizes a restored snapshot: only a
+// snapshot's log still ends with the snapshot's own entry.
 func (f HeadFile) agrees(tx store.Tx, kept AuditHead, last Entry) error {
 	if kept == (AuditHead{}) && last.Action == ActionSnapshot && !f.Shared {
 		return fmt.Errorf("%w: the store is a snapshot of %s", ErrHead, at(last))
@@ -131,8 +129,8 @@ func (f HeadFile) agrees(tx store.Tx, kept AuditHead, last Entry) error {
 	return err
 }
 
-// recorded reports whether the log has a restore since the file was written: alsbot was killed
-// before it wrote the file again, or the file is that of a replica that has stood by since.
+// recorded reports whether the log has recorded a restore since the file was written. That happens if alsbot was killed before it
+// updated the file, or if the file belongs to a replica that has been on standby.
 func (f HeadFile) recorded(tx store.Tx) (bool, error) {
 	info, err := os.Stat(f.Path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -144,8 +142,8 @@ func (f HeadFile) recorded(tx store.Tx) (bool, error) {
 	return RestoredSince(tx, info.ModTime())
 }
 
-// Restored records that alsbot goes on with another store than the one whose head was kept. tell
-// is part of the transaction; it gets the time of the store's last entry, zero for an empty store.
+// Restored records that alsbot continues with a store that doesn't match the kept head. tell runs in the same transaction, and gets
+// the time of the store's last entry, which is zero for an empty store.
 func (f HeadFile) Restored(ctx context.Context, st store.Store, found string, tell func(tx store.Tx, last time.Time) error) error {
 	var last Entry
 	err := st.Update(ctx, func(tx store.Tx) error {
@@ -179,8 +177,7 @@ func RestoredSince(tx store.Tx, since time.Time) (restored bool, err error) {
 	return restored, errors.Join(err, bad)
 }
 
-// Forgotten returns the time since a time that restored stores have lost; zero if none was
-// restored since.
+// Forgotten returns the period whose records were lost by restores after since. Both times are zero if there was no restore.
 func Forgotten(tx store.Tx, since time.Time) (from, to time.Time, err error) {
 	restored := false
 	err = EachEntry(tx, func(en Entry) bool {
@@ -195,9 +192,8 @@ func Forgotten(tx store.Tx, since time.Time) (from, to time.Time, err error) {
 	return from, to, err
 }
 
-// Follow keeps the head, and again after each change of the log, until ctx
-// ends. It tries again after a failure. It reports what goes wrong, and nil
-// once that is over.
+// Follow writes the head at once and after each change of the log, until ctx ends. It retries after a failure. It calls report with
+// the error when writing starts to fail, and with nil when writing works again.
 func (f HeadFile) Follow(ctx context.Context, st store.Store, report func(error)) error {
 	changed := st.Watch(ctx, audit.Name)
 	for failed := false; ctx.Err() == nil; {

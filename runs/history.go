@@ -13,14 +13,13 @@ import (
 )
 
 const (
-	archivesMost = 1000 // archives that an operation gets, and its record holds
-	scopesMost   = 1000 // durations of one operation
-	sizesMost    = 7    // verified exports whose sizes an operation gets
+	maxArchives = 1000 // An operation gets at most this many archives, which its run stores.
+	maxScopes   = 1000 // An operation gets at most this many durations.
+	maxSizes    = 7    // A new backup is compared with the sizes of this many verified backups.
 )
 
-// History returns what the store knows of an operation on a cluster, with the
-// archives that are there, and with those that a new one is compared with, if
-// they are asked for.
+// History returns what the store knows about an operation on a cluster. withArchives adds the existing archives and the last good
+// backup. earlier adds the archives with which a new archive is compared.
 func (l *Ledger) History(ctx context.Context, req als.Request, withArchives, earlier bool) (h als.History, err error) {
 	err = l.st.View(ctx, func(tx store.Tx) (err error) {
 		if h, err = ownArchives(tx, req, withArchives, earlier); err == nil && earlier {
@@ -40,49 +39,51 @@ func (l *Ledger) History(ctx context.Context, req als.Request, withArchives, ear
 // ownArchives returns a history with the archives of the request's cluster.
 func ownArchives(tx store.Tx, req als.Request, withArchives, earlier bool) (h als.History, err error) {
 	contents := als.Contents(req)
-	alike := map[string]int{} // archives of this kind by node
-	mended := false           // a good backup is newer
-	resized := false          // an accepted backup is newer, so older sizes aren't usual
+	alike := map[string]int{} // alike counts the comparable archives by node.
+	recovered := false        // The scan has passed a good backup, so older failures don't matter.
+	resized := false          // The scan has passed an accepted backup, so older sizes are no baseline.
 	var held map[string]bool
 	var unread error
-	if withArchives || earlier { // it looks at every open run
+	// heldBackups reads every open run, so it is called only when needed.
+	if withArchives || earlier {
 		held, unread = heldBackups(tx)
 	}
 	core, unknown := Core(tx, req.Cluster)
 	err = archives.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
-		b.Held = held[b.Run] || held[b.Of] || held[b.SHA256] || held[b.Path] && !earlier // an export names its own path
+		// An export must not be blocked by the path in its own request.
+		b.Held = held[b.Run] || held[b.Of] || held[b.SHA256] || held[b.Path] && !earlier
 		same := SameCore(b.Core, core)
 		b.Core = nil
 		kind := same && b.File == "" && b.Verdict == "verified" && b.Operation == req.Operation && b.Contents == contents
-		if kind && !resized && len(h.Sizes) < sizesMost {
+		if kind && !resized && len(h.Sizes) < maxSizes {
 			h.Sizes, resized = append(h.Sizes, b.Size), b.AcceptedBy != ""
 		}
-		if kind = kind && alike[b.Node] < sizesMost; kind {
+		if kind = kind && alike[b.Node] < maxSizes; kind {
 			alike[b.Node]++
 		} else {
 			b.Members = nil
 		}
-		if earlier && same && b.Path != "" && b.File == "" && len(h.Earlier) < archivesMost {
+		if earlier && same && b.Path != "" && b.File == "" && len(h.Earlier) < maxArchives {
 			h.Earlier = append(h.Earlier, b)
 		}
 		b.Members = nil
-		mended = mended || b.Whole() && b.Good()
+		recovered = recovered || b.Whole() && b.Good()
 		switch somewhere := b.Path != "" && (b.Gone == "" || len(b.Copies) > 0); {
 		case !withArchives:
-		case slices.Contains(req.Args, b.Run), (somewhere || !mended && b.Verdict == backups.Failed) && len(h.Archives) < archivesMost:
+		case slices.Contains(req.Args, b.Run), (somewhere || !recovered && b.Verdict == backups.Failed) && len(h.Archives) < maxArchives:
 			h.Archives = append(h.Archives, b)
 		case somewhere:
 			h.Older++
 		}
-		return withArchives || earlier || !resized && len(h.Sizes) < sizesMost
+		return withArchives || earlier || !resized && len(h.Sizes) < maxSizes
 	})
 	return h, errors.Join(err, unread, unknown)
 }
 
-// othersArchives adds the archives of other clusters that a new one may equal or replace.
+// othersArchives adds the archives of other clusters that a new archive may equal or replace.
 func othersArchives(tx store.Tx, req als.Request, h *als.History) error {
 	return archives.Scan(tx, store.Range{Reverse: true}, func(_ string, b Backup) bool {
-		if b.Cluster != req.Cluster && b.SHA256 != "" && b.File == "" && len(h.Elsewhere) < archivesMost {
+		if b.Cluster != req.Cluster && b.SHA256 != "" && b.File == "" && len(h.Elsewhere) < maxArchives {
 			h.Elsewhere = append(h.Elsewhere, b.SHA256)
 		}
 		if b.Cluster != req.Cluster && b.Gone == "" && slices.Contains(req.Args, b.Path) {
@@ -102,21 +103,22 @@ func pastDurations(tx store.Tx, req als.Request, h *als.History) (err error) {
 			h.Took = map[string]time.Duration{}
 		}
 		h.Took[key[strings.LastIndex(key, "#")+1:]] = took
-		return len(h.Took) < scopesMost
+		return len(h.Took) < maxScopes
 	})
 }
 
-// Files returns the last verified files that hooks or the procedure have made for a command,
-// newest first: as many of each as exports are compared with.
+// Files returns the last verified files that hooks or a procedure have made for a command, newest first. It returns up to maxSizes
+// of each file.
 func (l *Ledger) Files(ctx context.Context, req als.Request) (files []Backup, err error) {
 	alike := map[string]int{}
 	err = l.st.View(ctx, func(tx store.Tx) error {
 		return archives.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
 			of := b.Node + "/" + b.File
 			if b.File != "" && b.Verdict == "verified" && b.Operation == req.Operation && b.Contents == strings.Join(req.Args, " ") &&
-				alike[of] < sizesMost {
-				if alike[of]++; b.AcceptedBy != "" { // older sizes aren't usual
-					alike[of] = sizesMost
+				alike[of] < maxSizes {
+				// Sizes from before an accepted backup are no baseline.
+				if alike[of]++; b.AcceptedBy != "" {
+					alike[of] = maxSizes
 				}
 				files = append(files, Backup{Run: b.Run, File: b.File, Node: b.Node, Size: b.Size})
 			}

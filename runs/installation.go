@@ -18,12 +18,11 @@ func Migrations() []store.Migration {
 	return []store.Migration{adviceIsData, startsWait, freezesAreAList}
 }
 
-// adviceIsData changes nothing: this version reads the advice of earlier ones,
-// which was a sentence. An earlier version can't read the advice of this one,
-// so it must refuse the store.
+// adviceIsData only raises the schema. Advice used to be stored as a sentence, which this version still reads. Earlier versions
+// can't read the new form, so they must refuse the store.
 func adviceIsData(store.Tx) error { return nil }
 
-// startsWait changes nothing either. An earlier version would start at once what waits for its time, and know of no freeze.
+// startsWait only raises the schema. Earlier versions would start delayed runs at once and ignore freezes.
 func startsWait(store.Tx) error { return nil }
 
 // Ordered names the buckets whose keys only grow.
@@ -32,9 +31,8 @@ var Ordered = []string{byTime.Name, audit.Name, outbox.Name}
 // installation holds one row: the name by which nodes know this store.
 var installation = store.Bucket[string]{Name: "installation"}
 
-// Installation returns the name of this installation. It is made once and
-// stays with the store. Nodes keep it beside their commands, so two stores
-// never look after the same ones.
+// Installation returns the name of this installation, which is created once and stays with the store. Nodes record it with each
+// command, so that two installations never manage each other's commands.
 func Installation(ctx context.Context, st store.Store) (string, error) {
 	var name string
 	err := st.Update(ctx, func(tx store.Tx) error {
@@ -49,12 +47,11 @@ func Installation(ctx context.Context, st store.Store) (string, error) {
 	return name, err
 }
 
-// ids are 10 characters, without those that people confuse.
+// ids encodes run IDs without the characters that people confuse.
 var ids = base32.NewEncoding("0123456789abcdefghjkmnpqrstvwxyz").WithPadding(base32.NoPadding)
 
-// SlotID derives the ID of a schedule's run. Every replica makes the same one, and another
-// installation another one: with the same names and times, both may write to one server, and
-// what a run makes there is named after it.
+// SlotID derives the ID of a scheduled run. All replicas derive the same ID. Another installation derives a different ID even for
+// the same schedule and time, because both may write files that are named after the run to one server.
 func SlotID(tx store.Tx, schedule string, at time.Time) (string, error) {
 	of, _, err := installation.Get(tx, "name")
 	return NewID("schedule/" + schedule + "/" + TimeKey(at) + "/" + of), err

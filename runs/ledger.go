@@ -17,11 +17,11 @@ const ApprovalsBucket = "approvals"
 
 // The buckets of runs. Keys that hold times are in UTC and sort as text.
 var (
-	records   = store.Bucket[Run]{Name: "runs"}               // run ID
+	records   = store.Bucket[Run]{Name: "runs"}               // The key is the run's ID.
 	byTime    = store.Bucket[string]{Name: "runs.time"}       // time/ID → ID
 	byCluster = store.Bucket[string]{Name: "runs.cluster"}    // cluster/time/ID → ID
-	active    = store.Bucket[State]{Name: "runs.active"}      // ID, while not final
-	approvals = store.Bucket[Approval]{Name: ApprovalsBucket} // run ID
+	active    = store.Bucket[State]{Name: "runs.active"}      // The keys are the IDs of the runs that aren't final.
+	approvals = store.Bucket[Approval]{Name: ApprovalsBucket} // The key is the run's ID.
 )
 
 const timeKeyLayout = "20060102T150405.000000000Z"
@@ -48,8 +48,8 @@ type Ledger struct {
 // run that becomes final.
 func NewLedger(st store.Store, onEnd ...EndHook) *Ledger { return &Ledger{st: st, onEnd: onEnd} }
 
-// Create writes a new run with its indexes, its audit entry and the row that
-// shows it. A private read shows nothing before its end.
+// Create writes a new run with its indexes, its audit entry and the outbox row for its message. A private read gets no message
+// until it ends.
 func Create(tx store.Tx, r *Run) error {
 	at := TimeKey(r.Asked) + "/" + r.ID
 	err := errors.Join(
@@ -68,14 +68,13 @@ func Create(tx store.Tx, r *Run) error {
 // Get reads a run; ok is false if the store has none with this ID.
 func Get(tx store.Tx, id string) (r Run, ok bool, err error) { return records.Get(tx, id) }
 
-// mostID is how long an ID that a person gives can be. No run's ID is longer, and
-// the store takes keys of any kind only up to a length.
-const mostID = 64
+// maxIDLength limits an ID that a person types, because the store refuses long keys. No run has a longer ID.
+const maxIDLength = 64
 
 // must reads a run and returns a *NotFoundError if there is none.
 func must(tx store.Tx, id string) (Run, error) {
-	if id == "" || len(id) > mostID {
-		return Run{}, &NotFoundError{ID: strings.ToValidUTF8(id[:min(len(id), mostID)], "")}
+	if id == "" || len(id) > maxIDLength {
+		return Run{}, &NotFoundError{ID: strings.ToValidUTF8(id[:min(len(id), maxIDLength)], "")}
 	}
 	r, ok, err := records.Get(tx, id)
 	if err == nil && !ok {
@@ -100,11 +99,9 @@ func (l *Ledger) Load(ctx context.Context, id string) (r Run, a *Approval, err e
 	return r, a, err
 }
 
-// Transition changes a run in one transaction: fn changes the record, and the
-// indexes, the audit entry and the outgoing rows follow from the difference. A
-// change of what an entry covers is never without an entry, even if fn changes
-// no state and records nothing. fn may return ErrUnchanged to leave everything as it is. Transition returns
-// the run as it is now.
+// Transition changes a run in one transaction. fn changes the record, and Transition derives the indexes, the audit entry and the
+// outbox rows from the difference. Any change of the run's digest gets an audit entry, even if fn records none. fn may return
+// ErrUnchanged to leave everything as it is. Transition returns the run after the change.
 func (l *Ledger) Transition(ctx context.Context, id string, by Principal, fn func(tx store.Tx, r *Run) error) (Run, error) {
 	var now Run
 	err := l.st.Update(ctx, func(tx store.Tx) error {
@@ -151,8 +148,7 @@ func write(tx store.Tx, by Principal, before State, r *Run) error {
 
 // enter writes what follows from a run's new state.
 func (l *Ledger) enter(tx store.Tx, r *Run) error {
-	// A read passes from planned to running in a moment: its message shows the
-	// end, or is updated as progress.
+	// A read goes from planned to running at once, so its message is sent only at the end, or as a progress update.
 	if r.Effect != als.Read || r.State.Final() {
 		if err := Tell(tx, Outgoing{Kind: TellRun, Run: r.ID}); err != nil {
 			return err
@@ -164,8 +160,8 @@ func (l *Ledger) enter(tx store.Tx, r *Run) error {
 	return l.end(tx, r)
 }
 
-// end takes a final run off the active list and, unless it is lost, out of its
-// cluster's queue. It calls the hooks and has the run's file and output shown.
+// end takes a final run off the active list and, unless it is lost, out of its queue. It records what later runs need to know,
+// calls the hooks, and adds outbox rows for the run's file and output.
 func (l *Ledger) end(tx store.Tx, r *Run) error {
 	if err := active.Delete(tx, r.ID); err != nil {
 		return err
@@ -175,7 +171,7 @@ func (l *Ledger) end(tx store.Tx, r *Run) error {
 			return err
 		}
 	}
-	if err := errors.Join(recordChange(tx, r), leaves(tx, r), learn(tx, r)); err != nil {
+	if err := errors.Join(recordChange(tx, r), recordLeftovers(tx, r), recordResults(tx, r)); err != nil {
 		return err
 	}
 	for _, hook := range l.onEnd {
@@ -195,9 +191,8 @@ func (l *Ledger) end(tx store.Tx, r *Run) error {
 	return Tell(tx, Outgoing{Kind: TellOutput, Run: r.ID})
 }
 
-// Amend changes a run's details without a change of state or message. It has
-// no audit entry unless it changes what entries cover, as a step does that
-// ends after its run.
+// Amend changes a run's details without changing its state or its message. It writes an audit entry only if the run's digest
+// changes, for example when a step ends after its run.
 func (l *Ledger) Amend(ctx context.Context, id string, fn func(r *Run)) error {
 	return l.st.Update(ctx, func(tx store.Tx) error {
 		r, err := must(tx, id)
@@ -225,9 +220,8 @@ func (l *Ledger) BeginWith(ctx context.Context, r Run, create func(store.Tx, *Ru
 	})
 }
 
-// Fail ends a run in words. A run whose command may be running on a node
-// becomes lost instead: nothing else changes the cluster until a person has
-// looked. A run that waits for approval becomes void, with its request.
+// Fail ends a run with an explanation and advice. If a command may still be running on a node, the run becomes lost instead, which
+// blocks the cluster's queue until a person has checked. A run that waits for approval becomes void, and so does its request.
 func (l *Ledger) Fail(ctx context.Context, id, trouble string, next als.Advice) error {
 	_, err := l.Transition(ctx, id, System, func(tx store.Tx, r *Run) error {
 		if r.State.Final() {
@@ -253,8 +247,7 @@ func (n *NotFoundError) Error() string {
 	return fmt.Sprintf("there is no run %q. Type `runs` to see the latest", n.ID)
 }
 
-// completeAdvice adds what to type next to the advice of a final run that
-// names no command.
+// completeAdvice adds a command to type next, if the advice of a final run has none.
 func (r *Run) completeAdvice() {
 	if len(r.Next.Commands) > 0 {
 		return
@@ -264,8 +257,7 @@ func (r *Run) completeAdvice() {
 	}
 }
 
-// nextAdvice says what to type after an end that nobody wanted, where nothing
-// better is known.
+// nextAdvice returns the default advice for a run that didn't succeed.
 func (r *Run) nextAdvice() als.Advice {
 	retry := als.Typed("retry " + r.ID)
 	switch r.State {
@@ -287,39 +279,40 @@ func (r *Run) nextAdvice() als.Advice {
 	}
 }
 
-// doubtRestored takes back that a run never began, and the advice to request it again, if the
-// store was restored since its request.
+// doubtRestored sets MayHaveRun for a void run if the store was restored since the request. The lost records may have shown a
+// start, so the advice is to reconcile and not to retry.
 func (r *Run) doubtRestored(tx store.Tx) (err error) {
 	if r.State != Void || slices.ContainsFunc(r.Steps, StepRecord.OnNode) {
 		return nil
 	}
-	if r.MayHaveRun, err = RestoredSince(tx, r.Asked); r.MayHaveRun && len(r.Next.Offers) == 0 { // no new request says so
+	// A run that offers a new request keeps its own advice.
+	if r.MayHaveRun, err = RestoredSince(tx, r.Asked); r.MayHaveRun && len(r.Next.Offers) == 0 {
 		r.Next = als.Advise("It may have run before the store was restored, and may still run. To find out, run %s on the alsbot host.", als.Typed("alsbot reconcile"))
 	}
 	return err
 }
 
-// Repeats reports whether it may help to request the run's command again. One that destroys
-// data, and has probably worked, would destroy what came since.
+// Repeats reports whether it is safe to suggest the run's command again. A destructive command that has probably worked would
+// destroy the data written since.
 func (r *Run) Repeats() bool {
 	return !r.MayHaveRun && (r.State != Unconfirmed || r.Effect != als.Destroy)
 }
 
-// refused reports whether a run ended because of its words: the same words
-// would be refused again.
+// refused reports whether a run ended without a plan, or because its command has to be reworded.
 func (r *Run) refused() bool {
 	return r.Plan == nil || r.Misworded()
 }
 
-// Mistyped reports whether a run was refused for its words before it began. It is on record as failed, but nothing is wrong.
+// Mistyped reports whether a person's command was refused for its wording before it began. The run is recorded as failed, but
+// nothing is wrong with the cluster.
 func (r *Run) Mistyped() bool {
 	return r.State == Failed && r.Trouble != "" && r.Started.IsZero() && r.By.Source != FromSchedule && r.Misworded()
 }
 
-// Misworded reports whether only other words than were typed help: the same would
-// be refused again.
+// Misworded reports whether the command has to be reworded, because the same command would be refused again.
 func (r *Run) Misworded() bool {
-	if r.Plan == nil { // what had another cause says to retry
+	// If planning failed for any other reason, the advice is to retry.
+	if r.Plan == nil {
 		return !slices.Contains(r.Next.Commands, "retry "+r.ID)
 	}
 	f, stopped := r.Plan.Stopped()

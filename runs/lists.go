@@ -21,9 +21,8 @@ func Active(tx store.Tx) (ids []string, err error) {
 	return ids, err
 }
 
-// EachTouched calls fn with the runs of a cluster, or with "" of all clusters, that are not
-// final or of which the audit log has entries since a time, the last touched first. However
-// long ago a run was requested, what it does now is among them.
+// EachTouched calls fn with the runs that are open or have audit entries since a time, however long ago they were requested. The
+// most recently changed run comes first. An empty cluster selects all clusters.
 func EachTouched(tx store.Tx, cluster string, since time.Time, fn func(Run)) error {
 	var ids []string
 	known := map[string]bool{"": true}
@@ -33,7 +32,8 @@ func EachTouched(tx store.Tx, cluster string, since time.Time, fn func(Run)) err
 		}
 	}
 	err := EachEntry(tx, func(en Entry) bool {
-		if cluster == "" || en.Cluster == "" || en.Cluster == cluster { // an early version named none
+		// Entries of early versions name no cluster.
+		if cluster == "" || en.Cluster == "" || en.Cluster == cluster {
 			add(en.Run)
 		}
 		return !en.At.Before(since)
@@ -82,8 +82,7 @@ func EachActive(tx store.Tx, keep func(State) bool, fn func(Run) error) error {
 	return errors.Join(err, bad)
 }
 
-// Latest calls fn with the runs of a cluster, or with "" of all clusters, from
-// the newest on, until it returns false.
+// Latest calls fn with the runs of a cluster, newest first, until fn returns false. An empty cluster selects all clusters.
 func Latest(tx store.Tx, cluster string, fn func(Run) bool) error {
 	return latest(tx, cluster, Get, fn)
 }
@@ -132,7 +131,7 @@ func olderThatRanSince(tx store.Tx, cluster string, since time.Time, get Reader,
 	return err
 }
 
-// head has the fields of a stored run that lists show. It is read several times as fast.
+// head has the fields of a stored run that lists show. It decodes several times faster than a Run.
 type head struct {
 	ID, Text              string
 	Request               als.Request
@@ -143,7 +142,8 @@ type head struct {
 	Settled               *Decision
 }
 
-// Head is Get without plan, steps and verdict. A run that failed before it began is whole: Mistyped asks its plan.
+// Head is Get without the plan, the steps and the verdict. A run that failed before it began is returned in full, because Mistyped
+// needs its plan.
 func Head(tx store.Tx, id string) (Run, bool, error) {
 	h, ok, err := store.Bucket[head](records).Get(tx, id)
 	if h.State == Failed && h.Started.IsZero() {
@@ -180,8 +180,7 @@ func (l *Ledger) Recent(ctx context.Context, cluster string, n int) ([]Run, erro
 	return list, err
 }
 
-// UnderWay returns the runs that are not final and change something, or wait
-// to. It leaves out reads and dry runs: their end is never far.
+// UnderWay returns the open runs that change something or wait to. It leaves out reads and dry runs, which end soon.
 func (l *Ledger) UnderWay(ctx context.Context) ([]Run, error) {
 	var open []Run
 	err := l.st.View(ctx, func(tx store.Tx) error {
@@ -195,8 +194,8 @@ func (l *Ledger) UnderWay(ctx context.Context) ([]Run, error) {
 	return open, err
 }
 
-// EndedBefore returns up to most of the runs that ended before limit, oldest
-// first. A lost run that nobody has acknowledged doesn't count.
+// EndedBefore returns the runs that ended before limit, oldest first and no more than most. It leaves out lost runs that nobody has
+// acknowledged.
 func (l *Ledger) EndedBefore(ctx context.Context, limit time.Time, most int) (old []Run, err error) {
 	err = l.st.View(ctx, func(tx store.Tx) error {
 		var bad error
@@ -215,9 +214,8 @@ func (l *Ledger) EndedBefore(ctx context.Context, limit time.Time, most int) (ol
 	return old, err
 }
 
-// Forget removes runs with their indexes and approvals. The audit log keeps
-// its entries, and gets one for each run: it covers the record as it was
-// removed, so retention can't hide that a record was edited before.
+// Forget removes runs with their indexes and approvals. The audit log keeps its entries, and gets a new entry with the last digest
+// of each run. Retention therefore can't hide that a record was edited.
 func Forget(tx store.Tx, old []Run) error {
 	for _, r := range old {
 		if err := recordRemoval(tx, r.ID); err != nil {

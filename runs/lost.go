@@ -8,8 +8,7 @@ import (
 	"alsbot/als"
 )
 
-// Lose ends a run whose outcome is unknown: its step i was begun. It blocks its
-// cluster's queue until a person acknowledges it.
+// Lose ends a run because the outcome of step i is unknown. The run blocks its queue until a person acknowledges it.
 func (r *Run) Lose(i int, why string) {
 	s := &r.Steps[i]
 	s.Ended, s.Trouble = time.Now().UTC().Round(0), why
@@ -32,7 +31,7 @@ func (r *Run) LostStep() int {
 	return -1
 }
 
-// ShownBy names, for a sentence, the commands that show what a run has changed.
+// ShownBy returns a phrase with the commands that show what a run has changed.
 func (r *Run) ShownBy() als.Advice {
 	words := []string{"status"}
 	if op, ok := als.Operations.Find(r.Request.Operation); ok && op.Shows != nil {
@@ -45,8 +44,7 @@ func (r *Run) ShownBy() als.Advice {
 	return als.Advise("the cluster (type %s)", commands)
 }
 
-// notCleaned names the clean-up steps after step i, which a lost run leaves to
-// people.
+// notCleaned returns a sentence that lists the clean-up steps after step i. After a lost run, people have to run them.
 func (r *Run) notCleaned(i int) string {
 	var left []string
 	for _, s := range r.Steps[i+1:] {

@@ -7,13 +7,12 @@ import (
 	"alsbot/store"
 )
 
-// Notification is a message for a target beyond Slack, committed with the state
-// that it speaks of. Each target has rows of its own, so none waits for another
-// one or for Slack.
+// Notification is a message for a target outside Slack. It is committed together with the change that it reports. Each target has
+// its own rows, so no target waits for another target or for Slack.
 type Notification struct {
 	Seq     uint64    `json:"seq"`
-	To      string    `json:"to"`               // a target's name in the config, RecipientOf one, or PingOf a schedule
-	Signal  Signal    `json:"signal,omitempty"` // of a ping
+	To      string    `json:"to"`               // To is a target's name in the config, or a result of RecipientOf or PingOf.
+	Signal  Signal    `json:"signal,omitempty"` // Signal is set only for pings.
 	Run     string    `json:"run,omitempty"`
 	Cluster string    `json:"cluster,omitempty"`
 	Text    string    `json:"text"`
@@ -30,14 +29,13 @@ const (
 	SignalFail    Signal = "fail"
 )
 
-// PingOf returns the target that the pings of a schedule are for. No target's
-// name in the config has a colon.
+// PingOf returns the target name for the pings of a schedule. It can't collide with a name in the config, which has no colon.
 func PingOf(schedule string) string { return "ping:" + schedule }
 
-// RecipientOf returns the target that the mails of a target for one address are for.
+// RecipientOf returns the target name for one address of a mail target.
 func RecipientOf(target, address string) string { return target + ":" + address }
 
-var notifications = store.Bucket[Notification]{Name: "notifications"} // target/sequence
+var notifications = store.Bucket[Notification]{Name: "notifications"} // The key is target/sequence.
 
 // Notify adds a row for each target, and gives it its sequence number and, if it
 // has none, its time.

@@ -16,20 +16,20 @@ type Kind string
 
 // The kinds of outbox rows.
 const (
-	TellRun      Kind = "run"      // show the run's present state in its message
-	TellApproval Kind = "approval" // show the approval's present state in its message
-	TellOutput   Kind = "output"   // put the run's output into its thread
-	TellFile     Kind = "file"     // send the file of the run's verdict to the requester
-	TellPlan     Kind = "plan"     // put the whole plan, as a file, into the thread of the approval request
-	TellFollowUp Kind = "followup" // say Text in the run's thread, after its end
-	TellNotice   Kind = "notice"   // mention the requester, in the run's thread
-	TellReminder Kind = "reminder" // mention the approvers, in the request's thread
-	TellAlarm    Kind = "alarm"    // say Text where approvers read, and mention them and the requester
-	TellChannel  Kind = "channel"  // say Text in the cluster's channel
+	TellRun      Kind = "run"      // Update the run's message.
+	TellApproval Kind = "approval" // Update the message of the approval request.
+	TellOutput   Kind = "output"   // Post the run's output in its thread.
+	TellFile     Kind = "file"     // Send the file of the run's verdict to the requester.
+	TellPlan     Kind = "plan"     // Post the whole plan as a file in the thread of the approval request.
+	TellFollowUp Kind = "followup" // Post Text in the thread of a run that has ended.
+	TellNotice   Kind = "notice"   // Mention the requester in the run's thread.
+	TellReminder Kind = "reminder" // Mention the approvers in the request's thread.
+	TellAlarm    Kind = "alarm"    // Post Text where approvers read, and mention them and the requester.
+	TellChannel  Kind = "channel"  // Post Text in the cluster's channel.
 )
 
-// Outgoing is one row of the outbox: a message to be sent, committed with the
-// state that it speaks of. The sender deletes a row once it is sent.
+// Outgoing is one row of the outbox: a message to send, committed together with the change that it reports. The sender deletes the
+// row once the message is sent.
 type Outgoing struct {
 	Seq     uint64    `json:"seq"`
 	Kind    Kind      `json:"kind"`
@@ -40,7 +40,7 @@ type Outgoing struct {
 	At      time.Time `json:"at"`
 }
 
-var outbox = store.Bucket[Outgoing]{Name: "outbox"} // sequence
+var outbox = store.Bucket[Outgoing]{Name: "outbox"} // The key is the sequence number.
 
 // Tell adds a row to the outbox and gives it its sequence number and time.
 func Tell(tx store.Tx, row Outgoing) (err error) {
@@ -51,14 +51,14 @@ func Tell(tx store.Tx, row Outgoing) (err error) {
 	return outbox.Put(tx, outboxKey(row.Seq), row)
 }
 
-// Alarm tells everybody whom a run concerns: its requester and approvers, and some targets beyond Slack.
+// Alarm notifies a run's requester and approvers in Slack, and the given targets outside Slack.
 func Alarm(tx store.Tx, r *Run, text string, targets []string) error {
 	return errors.Join(Tell(tx, Outgoing{Kind: TellAlarm, Run: r.ID, Cluster: r.Request.Cluster, Text: text}),
 		Notify(tx, Notification{Run: r.ID, Cluster: r.Request.Cluster, Text: text}, targets...))
 }
 
-// nextSeq returns a number above those of the keys that begin with prefix. A
-// number never returns, even after there were no keys.
+// nextSeq returns a number above those of the keys that begin with prefix. It starts from the clock, so that no number is used
+// again after the bucket was empty.
 func nextSeq(tx store.Tx, bucket, prefix string) (uint64, error) {
 	next := uint64(time.Now().UnixNano())
 	var bad error
@@ -88,11 +88,11 @@ func Unsent(tx store.Tx) (n int, since time.Time, err error) {
 	return n, since, err
 }
 
-// approvalsWithin is how many times further Outbox looks for requests for approval.
+// approvalsWithin is how far Outbox searches for approval requests, as a multiple of the rows that were asked for.
 const approvalsWithin = 20
 
-// Outbox returns the first n rows, oldest first, and requests for approval that stand
-// behind them: one channel's backlog must not hold up another's.
+// Outbox returns the first n rows, oldest first, and the approval requests behind them. A backlog in one channel must not delay
+// approvals in another channel.
 func (l *Ledger) Outbox(ctx context.Context, n int) ([]Outgoing, error) {
 	var rows []Outgoing
 	err := l.st.View(ctx, func(tx store.Tx) error {
@@ -115,10 +115,10 @@ func (l *Ledger) OutboxChanged(ctx context.Context) <-chan struct{} {
 	return l.st.Watch(ctx, outbox.Name)
 }
 
-// lateNews is how old a text may be and still speak of the present.
+// lateNews is the age from which a message needs a timestamp.
 const lateNews = 10 * time.Minute
 
-// AsOf says, for the end of a text, of when it is; "" if it doesn't come late.
+// AsOf returns a timestamp to append to a message that is sent late, or "" if the message is still fresh.
 func AsOf(at time.Time) string {
 	if time.Since(at) <= lateNews {
 		return ""

@@ -10,25 +10,24 @@ import (
 	"alsbot/store"
 )
 
-// queue holds who may change a cluster, in order. One run at a time changes a
-// cluster; the queue is in the store, so its order survives a restart. Runs that
-// leave the cluster as it is have a queue of their own.
+// queue orders the runs that change a cluster, so that only one runs at a time. It is in the store, so the order survives a
+// restart. Operations that don't affect the cluster's service have a second queue.
 var queue = store.Bucket[string]{Name: "line"} // cluster/time/ID → ID
 
-// besideIt ends the name of the queue of what leaves a cluster as it is.
-const besideIt = "+aside"
+// ownQueueSuffix follows the cluster's name in the name of its second queue.
+const ownQueueSuffix = "+aside"
 
 // QueueOf returns the name of the queue that a request belongs to.
 func QueueOf(req als.Request) string {
 	if op, _ := als.Operations.Find(req.Operation); op.Aside {
-		return req.Cluster + besideIt
+		return req.Cluster + ownQueueSuffix
 	}
 	return req.Cluster
 }
 
 func queueKey(name string, r *Run) string { return name + "/" + TimeKey(r.Queued) + "/" + r.ID }
 
-// Enqueue puts a run at the end of its queue, unless it is in it. It overtakes no run, even after the clock was set back.
+// Enqueue puts a run at the end of its queue, unless it is queued already. It overtakes no run, even after the clock was set back.
 func Enqueue(tx store.Tx, r *Run) error {
 	if in, err := Enqueued(tx, r); in || err != nil {
 		return err
@@ -47,7 +46,7 @@ func Enqueue(tx store.Tx, r *Run) error {
 	return errors.Join(err, EnqueueAt(tx, r, now))
 }
 
-// EnqueueStored is Enqueue for another run than the one that the transaction is about. It writes the run's record too.
+// EnqueueStored is Enqueue for a run that isn't the subject of the current transition. It also writes the run's record.
 func EnqueueStored(tx store.Tx, r *Run) error {
 	if err := Enqueue(tx, r); err != nil {
 		return err
@@ -55,15 +54,13 @@ func EnqueueStored(tx store.Tx, r *Run) error {
 	return records.Put(tx, r.ID, *r)
 }
 
-// EnqueueAt puts a run into its queue at the place that it had when it joined at
-// a time.
+// EnqueueAt puts a run into its queue at the position that belongs to the time joined.
 func EnqueueAt(tx store.Tx, r *Run, joined time.Time) error {
 	r.Queued = joined
 	return queue.Put(tx, queueKey(QueueOf(r.Request), r), r.ID)
 }
 
-// Dequeue takes a run out of its queue, if it is in it. Early versions had every
-// run in its cluster's.
+// Dequeue takes a run out of its queue, if it is there. It also tries the cluster's main queue, where early versions put every run.
 func Dequeue(tx store.Tx, r *Run) error {
 	if r.Queued.IsZero() {
 		return nil
@@ -77,9 +74,8 @@ func Enqueued(tx store.Tx, r *Run) (bool, error) {
 	return ok && id == r.ID, err
 }
 
-// Queue lists the runs in a queue, first the one whose turn it is. The queue of
-// those that change a cluster has the cluster's name. Several names of one core share
-// their queue: two changes must never run there at once.
+// Queue lists the runs in a queue, beginning with the run whose turn it is. The main queue of a cluster has the cluster's name.
+// Clusters with the same core share their queue, because two changes must never run on one core at once.
 func Queue(tx store.Tx, name string) (ids []string, err error) {
 	ids, _, err = readQueue(tx, name)
 	return ids, err
@@ -87,12 +83,12 @@ func Queue(tx store.Tx, name string) (ids []string, err error) {
 
 // readQueue is Queue, and also returns the time in the key of the last run.
 func readQueue(tx store.Tx, name string) (ids []string, last time.Time, err error) {
-	cluster, aside := strings.CutSuffix(name, besideIt)
+	cluster, aside := strings.CutSuffix(name, ownQueueSuffix)
 	names, err := namesOfCore(tx, cluster, queue.Name)
-	var rows []string // the time and the ID
+	var rows []string // Each row is time/ID.
 	for _, name := range names {
 		if aside {
-			name += besideIt
+			name += ownQueueSuffix
 		}
 		err = errors.Join(err, queue.Scan(tx, store.Range{Prefix: name + "/"}, func(key, _ string) bool {
 			rows = append(rows, strings.TrimPrefix(key, name+"/"))
@@ -140,8 +136,7 @@ func TryAcquire(tx store.Tx, r *Run) (bool, error) {
 	return holder == "" && err == nil, err
 }
 
-// Holder returns the run in a queue, other than except, that is at work now, or
-// may be because it is lost; "" if none.
+// Holder returns the run that blocks a queue because it is running or lost, or "". It ignores the run except.
 func Holder(tx store.Tx, name, except string) (id string, err error) {
 	ids, err := Queue(tx, name)
 	if err != nil {
@@ -159,24 +154,21 @@ func Holder(tx store.Tx, name, except string) (id string, err error) {
 	return id, nil
 }
 
-// changed holds, by cluster, the ID of the run that was the last to change it, and by
-// cluster/subject that of the last one that may have changed the subject.
+// changed holds the ID of the last run that changed a cluster, under the key cluster. Under cluster/subject, it holds the last run
+// that may have changed that subject.
 var changed = store.Bucket[string]{Name: "runs.changed"}
 
-// replacedData is behind a cluster's name in changed for the last run that destroyed data, as an
-// import does.
+// replacedData is the suffix of the key in changed for the last run that destroyed data.
 const replacedData = "/data"
 
-// LastChange returns the run that was the last to end of those that changed a
-// cluster, or may have; "" if none.
+// LastChange returns the last finished run that changed a cluster or may have changed it, or "".
 func LastChange(tx store.Tx, cluster string) (id string, err error) {
 	id, _, err = changed.Get(tx, cluster)
 	return id, err
 }
 
-// MissedTurn returns when the turn of a queued run came if alsbot didn't see it: the command of
-// the run before it had ended on its node long before alsbot learned of that. Else it returns
-// the zero time.
+// MissedTurn returns when a queued run's turn came while alsbot was not watching: the previous run's command ended on its node long
+// before alsbot saw that. Otherwise it returns the zero time.
 func MissedTurn(tx store.Tx, r *Run) (came time.Time, err error) {
 	id, err := LastChange(tx, r.Request.Cluster)
 	if id == "" || err != nil || QueueOf(r.Request) != r.Request.Cluster {
@@ -184,16 +176,16 @@ func MissedTurn(tx store.Tx, r *Run) (came time.Time, err error) {
 	}
 	last, _, err := records.Get(tx, id)
 	for _, s := range last.Steps {
-		if s.Late && s.Ended.After(r.Queued) && last.State != Lost { // whose end a person decides
+		// A lost run frees the queue only when a person acknowledges it.
+		if s.Late && s.Ended.After(r.Queued) && last.State != Lost {
 			came = s.Ended
 		}
 	}
 	return came, err
 }
 
-// ChangedBy returns the runs that were the last to change something of a cluster, each
-// subject by one, and the one that may be changing it now. They may have been requested
-// long ago, and have waited for a window since.
+// ChangedBy returns the run that may be changing a cluster now, and the last run that changed each subject. These runs may have
+// been requested long ago, and have waited for a window.
 func ChangedBy(tx store.Tx, cluster string) (list []Run, err error) {
 	now, err := Holder(tx, cluster, "")
 	ids := []string{now}
@@ -213,12 +205,12 @@ func ChangedBy(tx store.Tx, cluster string) (list []Run, err error) {
 	return list, err
 }
 
-// Changes lists what a run may have changed of its cluster.
+// Changes lists the subjects that a run may have changed on its cluster.
 func Changes(r Run) []als.Subject {
 	if r.Effect == als.Read || r.Started.IsZero() {
 		return nil
 	}
-	op, _ := als.Operations.Find(r.Request.Operation) // a procedure has only its effect
+	op, _ := als.Operations.Find(r.Request.Operation) // A procedure isn't in the catalogue, so only its effect counts.
 	if r.Effect == als.Restart || r.Effect == als.Destroy {
 		return append([]als.Subject{als.SubjectRoles}, op.Changes...)
 	}
@@ -249,7 +241,7 @@ func recordChange(tx store.Tx, r *Run) error {
 // LostOn returns the lost runs in both queues of a cluster.
 func LostOn(tx store.Tx, cluster string) ([]string, error) {
 	lost, err := LostRuns(tx, cluster)
-	more, bad := LostRuns(tx, cluster+besideIt)
+	more, bad := LostRuns(tx, cluster+ownQueueSuffix)
 	return append(lost, more...), errors.Join(err, bad)
 }
 

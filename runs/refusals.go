@@ -9,39 +9,37 @@ import (
 	"alsbot/store"
 )
 
-// The bounds of what refusals add to the audit log within one window: a flood
-// of them must not grow it. What is beyond is counted.
+// These limits keep a flood of refusals from growing the audit log. Within one window, refusals beyond the limits are only counted.
 const (
 	refusalWindow     = 10 * time.Minute
 	refusalsPerPerson = 10
-	refusalsAtMost    = 100
+	maxRefusals       = 100
 )
 
 // Refusal is a command or a press of a button that was refused: nothing has
 // changed.
 type Refusal struct {
 	By      Principal
-	Run     string // the run that it is about, if that exists
+	Run     string // Run is the run that was referred to, if it exists.
 	Cluster string
-	What    string // the command, or the button
-	Why     string // what the person was told
+	What    string // What is the command or the button.
+	Why     string // Why is the answer that the person got.
 }
 
-// refusals folds repeated refusals. One person's with one reason and subject
-// share an entry: the first is written at once, and when the window is over a
-// second entry counts the rest.
+// refusals merges repeated refusals of one person with the same subject and reason. The first is written at once. When the window
+// is over, a second entry counts the repetitions.
 type refusals struct {
 	mu      sync.Mutex
-	until   time.Time // the end of the window, which the first tally opens
+	until   time.Time // until is the end of the window that the first refusal has opened.
 	tallies []tally
-	entries int // written in this window
+	entries int // entries counts the entries written in this window.
 }
 
 // tally counts the refusals that have no entry of their own.
 type tally struct {
 	Refusal
 	more int
-	rest bool // it stands for all that are beyond the bounds
+	rest bool // rest is true for a tally of all refusals beyond the limits.
 }
 
 // Refused records a refusal, or counts it if it is in the log already. Most
@@ -52,8 +50,8 @@ func (l *Ledger) Refused(ctx context.Context, f Refusal) error {
 	return l.noteAll(ctx, l.refusals.count(f, time.Now()))
 }
 
-// FlushRefusals writes down how often refusals were repeated whose window is
-// over; with all, also those whose window is open, as when alsbot stops.
+// FlushRefusals writes the counts of repeated refusals if their window is over. With all, it writes them in any case, as alsbot
+// does when it stops.
 func (l *Ledger) FlushRefusals(ctx context.Context, all bool) error {
 	l.refusals.mu.Lock()
 	entries := l.refusals.flush(time.Now(), all)
@@ -84,7 +82,8 @@ func (rs *refusals) count(f Refusal, now time.Time) (due []Entry) {
 	}
 	own := 0
 	for i, t := range rs.tallies {
-		if t.By.Source != f.By.Source || t.By.ID != f.By.ID { // a new name makes no new person
+		// The handle isn't compared, because people can change it.
+		if t.By.Source != f.By.Source || t.By.ID != f.By.ID {
 			continue
 		}
 		own++
@@ -94,13 +93,13 @@ func (rs *refusals) count(f Refusal, now time.Time) (due []Entry) {
 		}
 	}
 	switch n := len(rs.tallies); {
-	case own < refusalsPerPerson && rs.entries < refusalsAtMost:
+	case own < refusalsPerPerson && rs.entries < maxRefusals:
 		rs.entries++
 		rs.tallies = append(rs.tallies, tally{Refusal: f})
 		return append(due, f.entry(f.What+": "+f.Why))
-	case n < 2*refusalsAtMost:
+	case n < 2*maxRefusals:
 		rs.tallies = append(rs.tallies, tally{Refusal{By: f.By, What: "other commands or presses"}, 1, true})
-	case n == 2*refusalsAtMost:
+	case n == 2*maxRefusals:
 		rs.tallies = append(rs.tallies, tally{Refusal{By: System, What: "commands or presses of other people"}, 1, true})
 	default:
 		rs.tallies[n-1].more++

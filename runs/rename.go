@@ -13,8 +13,8 @@ import (
 	"alsbot/store"
 )
 
-// keyedByCluster lists the buckets whose keys begin with a cluster's name, those of other packages
-// too. A slash, or besideIt, follows the name, or nothing.
+// keyedByCluster lists the buckets whose keys begin with a cluster's name, including the buckets of other packages. The name is the
+// whole key, or is followed by a slash or by ownQueueSuffix.
 var keyedByCluster = []string{
 	byCluster.Name, queue.Name, changed.Name, archives.Name, durations.Name, cores.Name, oldCode.Name, unfinished.Name, "watches",
 	"daily.met", "daily.history", "looks", "maintenance.off", "freezes", "unreviewed", "contacts", "alerts", "owners.waiting",
@@ -27,11 +27,10 @@ func Rename(tx store.Tx, from, to string) (found bool, err error) {
 	return len(moved) > 0, err
 }
 
-// RenameAll moves everything on record of clusters from their former names, the keys of present, to
-// their present ones. All move at once, so one cluster may take the name that another gives up. It
-// returns the former names that had records. What stays under a present name is newer than what
-// arrives, and is kept. IDs stay too, and so does what a run has sent to nodes. The audit log keeps
-// its entries, and gets one for each record that now reads differently.
+// RenameAll moves all records of clusters to new names. present maps each former name to the present name. All clusters move at
+// once, so one cluster may take the name that another gives up. A record that already exists under the present name is newer, and
+// is kept. IDs and the commands that were sent to nodes don't change. The audit log keeps its entries, and gets a new entry for
+// each changed record. RenameAll returns the former names that had records.
 func RenameAll(tx store.Tx, present map[string]string) (found []string, err error) {
 	err = joinOldCode(tx, present)
 	names := newNames{}
@@ -68,7 +67,7 @@ func RenameAll(tx store.Tx, present map[string]string) (found []string, err erro
 type newNames map[string]string
 
 var (
-	// Values name a cluster in these fields only. In a text, JSON escapes the quotes.
+	// These are the only JSON fields that name a cluster. The patterns can't match inside a text, where JSON escapes the quotes.
 	clusterField = regexp.MustCompile(`"cluster":(\{"name":)?"[^"]+"`)
 	offersField  = regexp.MustCompile(`"offers":\[("(\\.|[^"\\])*",?)*\]`)
 	clusterWord  = regexp.MustCompile(` @[a-z0-9._-]+`)
@@ -99,8 +98,8 @@ func (n newNames) inCommand(command string) string {
 	return command
 }
 
-// say returns what the audit log says of a record of a cluster. A record of another cluster, or of none,
-// only refers to renamed ones.
+// say returns the audit detail for a changed record of a cluster. If that cluster wasn't renamed, the record only refers to renamed
+// clusters, and the detail lists all renames.
 func (n newNames) say(cluster string) string {
 	var all []string
 	for _, from := range slices.Sorted(maps.Keys(n)) {
@@ -111,8 +110,8 @@ func (n newNames) say(cluster string) string {
 	return strings.Join(all, ", ")
 }
 
-// joinOldCode adds what patches left undone under a former name to what stays under the present one. A
-// restart since then shows in kato's history.
+// joinOldCode merges the roles with old code under a former name into those under the present name. A restart in the meantime is
+// found later, in kato's history.
 func joinOldCode(tx store.Tx, present map[string]string) (err error) {
 	for from, to := range present {
 		old, bad := OldCode(tx, from)
@@ -133,7 +132,7 @@ func moveKeys(tx store.Tx, bucket string, present map[string]string) (found []st
 	for from, to := range present {
 		before := len(leave)
 		err = errors.Join(err, tx.Scan(bucket, from, "", false, func(key string, value []byte) bool {
-			if rest := key[len(from):]; rest == "" || rest[0] == '/' || strings.HasPrefix(rest, besideIt+"/") {
+			if rest := key[len(from):]; rest == "" || rest[0] == '/' || strings.HasPrefix(rest, ownQueueSuffix+"/") {
 				leave, arrive[to+rest] = append(leave, key), value
 			}
 			return true
@@ -166,7 +165,7 @@ func renameBackups(tx store.Tx, from, to string) error {
 	})
 }
 
-// eachNaming calls fn for each value that fields changes, with what it becomes.
+// eachNaming applies fields to each value of a bucket, and calls fn with the result if that differs.
 func eachNaming(tx store.Tx, bucket string, fields func([]byte) []byte, fn func(key string, now []byte) error) error {
 	var keys []string
 	err := tx.Scan(bucket, "", "", false, func(key string, value []byte) bool {
@@ -175,14 +174,15 @@ func eachNaming(tx store.Tx, bucket string, fields func([]byte) []byte, fn func(
 		}
 		return true
 	})
-	for _, key := range keys { // one at a time: there may be thousands
+	// There may be thousands of values, so only one is held in memory at a time.
+	for _, key := range keys {
 		value, bad := tx.Get(bucket, key)
 		err = errors.Join(err, bad, fn(key, fields(value)))
 	}
 	return err
 }
 
-// renameRun writes a run with the present name of its cluster, and its approval.
+// renameRun writes a run and its approval with the present name of their cluster.
 func renameRun(tx store.Tx, id, from string, names newNames, now []byte) error {
 	approval, err := tx.Get(approvals.Name, id)
 	if approval != nil {
@@ -202,7 +202,8 @@ func renameRun(tx store.Tx, id, from string, names newNames, now []byte) error {
 	return errors.Join(records.Put(tx, id, r), Record(tx, System, actionRenamed, id, names.say(from)))
 }
 
-// renameSchedules keeps a schedule's history: with another command, it would begin anew.
+// renameSchedules updates the cluster's name in the stored commands of schedules. A schedule whose command differs from the
+// config's would lose its history.
 func renameSchedules(tx store.Tx, names newNames) error {
 	var of []Schedule
 	err := Schedules.Scan(tx, store.Range{}, func(_ string, s Schedule) bool {

@@ -7,6 +7,7 @@ package runs
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -23,13 +24,13 @@ const (
 	Queued      State = "queued"
 	Running     State = "running"
 	Succeeded   State = "succeeded"
-	Unconfirmed State = "unconfirmed" // the steps ended, their effect could not be seen
+	Unconfirmed State = "unconfirmed" // The steps ended, but their effect could not be verified.
 	Failed      State = "failed"
 	Cancelled   State = "cancelled"
-	Lost        State = "lost" // the outcome is unknown; a person decides
+	Lost        State = "lost" // The outcome is unknown, and a person has to decide.
 	Rejected    State = "rejected"
 	Expired     State = "expired"
-	Void        State = "void" // the cluster or the rights have changed
+	Void        State = "void" // The cluster or somebody's rights have changed since the request.
 )
 
 // Final reports whether a run in this state stays in it.
@@ -49,23 +50,22 @@ type Source string
 const (
 	FromSlack    Source = "slack"
 	FromSchedule Source = "schedule"
-	FromLocal    Source = "local" // the command line, by the admin socket
+	FromLocal    Source = "local" // The request came from the command line, over the admin socket.
 )
 
 // Principal is the author of a request or a decision.
 type Principal struct {
 	Source Source `json:"source"`
-	ID     string `json:"id"` // Slack user ID, schedule name, or local user name
-	// Handle is the person's name in Slack, for people to read. It decides
-	// nothing.
+	ID     string `json:"id"` // ID is a Slack user ID, a schedule's name or a local user name.
+	// Handle is the person's name in Slack. It is only displayed, and never used to check rights.
 	Handle string `json:"handle,omitempty"`
 }
 
-// UnknownAccount is the ID of an author on the command line of whom the kernel
-// does not say who it is. The config refuses to map it to a person.
+// UnknownAccount is the ID of a command-line user whom the operating system can't identify. The config refuses to map it to a
+// person.
 const UnknownAccount = "(unknown account)"
 
-// System is the author of what follows without a person.
+// System is the author of what alsbot does by itself.
 var System = Principal{Source: "alsbot", ID: "alsbot"}
 
 // Name returns the principal's name for answers and records.
@@ -96,7 +96,7 @@ type Origin struct {
 // Run is the record of one request and of the plan that it became.
 type Run struct {
 	ID      string      `json:"id"`
-	Text    string      `json:"text"` // as typed, normalised
+	Text    string      `json:"text"` // Text is the typed command, normalised.
 	Request als.Request `json:"request"`
 	Effect  als.Effect  `json:"effect"`
 	By      Principal   `json:"by"`
@@ -104,81 +104,89 @@ type Run struct {
 	State   State       `json:"state"`
 
 	Asked   time.Time `json:"asked"`
-	At      time.Time `json:"at,omitzero"`      // when it is to start, if its request says so
-	Queued  time.Time `json:"queued,omitzero"`  // when it joined its cluster's queue
-	Started time.Time `json:"started,omitzero"` // first step
+	At      time.Time `json:"at,omitzero"`      // At is the requested start, if there is one.
+	Queued  time.Time `json:"queued,omitzero"`  // Queued is when the run joined its queue.
+	Started time.Time `json:"started,omitzero"` // Started is when the first step began.
 	Ended   time.Time `json:"ended,omitzero"`
 
-	// Joined and Ahead are set when a run with At joins its queue: the time by the clock, and the runs that are there.
+	// Joined and Ahead are set when a run with At joins its queue. Joined is the clock's time, and Ahead lists the runs that were
+	// already in the queue.
 	Joined time.Time `json:"joined,omitzero"`
 	Ahead  []string  `json:"ahead,omitempty"`
 	// NoContact is set while the run waits to start because a node doesn't answer.
 	NoContact *Outage `json:"no_contact,omitempty"`
 
-	Cluster als.Cluster  `json:"cluster"` // as surveyed when it was planned
+	Cluster als.Cluster  `json:"cluster"` // Cluster is what the survey found when the run was planned.
 	Plan    *als.Plan    `json:"plan,omitempty"`
 	Digest  string       `json:"digest,omitempty"`
 	Steps   []StepRecord `json:"steps,omitempty"`
 	Verdict *als.Verdict `json:"verdict,omitempty"`
-	Trouble string       `json:"trouble,omitempty"` // why it failed, is lost or void, in words for people; "" where the verdict says it: see Why
-	Next    als.Advice   `json:"next,omitzero"`     // what to do about it
-	Remark  string       `json:"remark,omitempty"`  // while it runs: what people should know, e.g. that a node is unreachable
-	Unheard time.Time    `json:"unheard,omitzero"`  // while it runs: since when its node is unreachable
-	Unsure  time.Time    `json:"unsure,omitzero"`   // before it starts: since when the rights of its requester or approvers are unknown
-	Cancel  *Decision    `json:"cancel,omitempty"`  // who requested the cancellation
-	Settled *Decision    `json:"settled,omitempty"` // who acknowledged a lost run, or gave up on one with an unreachable node
-	// Shown is the digest of the plan that a form showed to the requester; "" if
-	// there was none. A run without approval has to do the same.
+	// Trouble explains why the run failed, is lost or is void. It is "" if the verdict has the explanation: use Why.
+	Trouble string `json:"trouble,omitempty"`
+	// Next is the advice on what to do now.
+	Next als.Advice `json:"next,omitzero"`
+	// Remark is a note for people while the run is open, for example that a node is unreachable.
+	Remark string `json:"remark,omitempty"`
+	// Unheard is the time since which the node of a running run is unreachable.
+	Unheard time.Time `json:"unheard,omitzero"`
+	// Unsure is the time since which a waiting run can't look up the rights of its requester or approvers.
+	Unsure time.Time `json:"unsure,omitzero"`
+	// Cancel records who requested the cancellation.
+	Cancel *Decision `json:"cancel,omitempty"`
+	// Settled records who acknowledged a lost run, or gave up on a run whose node is unreachable.
+	Settled *Decision `json:"settled,omitempty"`
+	// Shown is the digest of the plan that a form showed to the requester, or "" without a form. A run that needs no approval must
+	// still match this plan.
 	Shown string `json:"shown,omitempty"`
 	// Replaces names the void run whose request this run repeats. Changed says
 	// what has changed since.
 	Replaces string `json:"replaces,omitempty"`
 	Changed  string `json:"changed,omitempty"`
-	// After names the run that this one follows without a request. Its
-	// messages go to that run's thread.
+	// After names the run that triggered this automatic run. The messages of this run go to that run's thread.
 	After string `json:"after,omitempty"`
-	// Series names the first run of its schedule that has failed in a row, up to
-	// this one; its messages go to that run's thread. Nth is this run's number in
-	// that row.
+	// Series names the first run in a series of failures of one schedule. The messages of this run go to that run's thread. Nth is
+	// this run's position in the series.
 	Series string `json:"series,omitempty"`
 	Nth    int    `json:"nth,omitempty"`
-	// Private is true if only the requester sees what was found; Shared says since
-	// when the channel does too.
+	// Private is true if only the requester sees the result. Shared records who has shown it to the channel, and when.
 	Private bool      `json:"private,omitempty"`
 	Shared  *Decision `json:"shared,omitempty"`
-	// LookedAgain is what a look some time after the run's end has found, where
-	// it differs from the verdict.
+	// LookedAgain is the result of a check after the run's end, if that result differs from the verdict.
 	LookedAgain *Later `json:"looked_again,omitempty"`
 	// Waited is true when the run could not start at once, so its plan has to
 	// be made again before it starts.
 	Waited bool      `json:"waited,omitempty"`
-	Slot   time.Time `json:"slot,omitzero"` // the scheduled time
+	Slot   time.Time `json:"slot,omitzero"` // Slot is the scheduled time of a scheduled run.
 	// Announced is true once the owners of the cluster's apps have been told of the run.
 	Announced bool `json:"announced,omitempty"`
-	// MayHaveRun is true of a run whose end was lost with a store that was restored since its
-	// request: what became of it isn't known.
+	// MayHaveRun is true if the store was restored since the request, so the record of the run's start may have been lost.
 	MayHaveRun bool `json:"may_have_run,omitempty"`
-	// Former is the cluster's name when the run started, if it has got another one since.
+	// Former is the cluster's name when the run started, if the cluster has been renamed since.
 	Former string `json:"former,omitempty"`
 	// Typed is the command as it was requested, if it named a backup as `latest`. Text and Request have that backup's ID.
 	Typed string `json:"typed,omitempty"`
 }
 
-// Brief returns the command without its reason, for a sentence: what a person wrote there would
-// read as a part of it.
+// Brief returns the command without its reason. Use it inside sentences, where the reason would read as alsbot's own words.
 func (r Run) Brief() string {
 	req := r.Request
 	req.Reason = ""
 	return als.Command(req)
 }
 
-// MissedItsTime reports whether a run that waited for its time has ended without a start, and nobody has decided so.
+// BriefWithoutTime is Brief without --at, for a place that shows the time beside the command.
+func (r Run) BriefWithoutTime() string {
+	r.Request.Flags = maps.Clone(r.Request.Flags)
+	delete(r.Request.Flags, als.FlagAt)
+	return r.Brief()
+}
+
+// MissedItsTime reports whether a delayed run has ended without starting, although nobody cancelled or rejected it.
 func (r Run) MissedItsTime() bool {
 	return !r.At.IsZero() && !r.Queued.IsZero() && (r.State == Void || r.State == Expired || r.State == Failed && r.Started.IsZero())
 }
 
-// OutputTitle goes above the run's output wherever it is posted: without it, what a node
-// printed could pass for an answer of alsbot's.
+// OutputTitle returns the heading for the run's output. Without a heading, a node's output could be mistaken for alsbot's answer.
 func (r Run) OutputTitle() string {
 	if !slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Step.Node != als.Here }) {
 		return "Details of run " + r.ID
@@ -186,7 +194,7 @@ func (r Run) OutputTitle() string {
 	return "Output of run " + r.ID + ", from the nodes"
 }
 
-// Why says in words why the run didn't end well; "" if it did.
+// Why explains why the run didn't succeed. It returns "" for a run that succeeded.
 func (r Run) Why() string {
 	if r.Trouble == "" && (r.State == Failed || r.State == Unconfirmed) && r.Verdict != nil {
 		return r.Verdict.Summary
@@ -194,8 +202,7 @@ func (r Run) Why() string {
 	return r.Trouble
 }
 
-// Offers returns the commands that the run's end leads to, each whole, at most
-// als.MaxOffers. It returns none before the end.
+// Offers returns up to als.MaxOffers complete commands that are suggested after the run's end. An open run has none.
 func (r Run) Offers() []string {
 	if !r.State.Final() {
 		return nil
@@ -203,8 +210,8 @@ func (r Run) Offers() []string {
 	return r.Next.Offers[:min(len(r.Next.Offers), als.MaxOffers)]
 }
 
-// UnmarshalJSON also reads a run of an earlier version, whose offers were only
-// in its verdict. They were the run's where both had the same advice.
+// UnmarshalJSON also reads runs of earlier versions, which stored offers only in the verdict. Those offers become the run's if the
+// run and the verdict have the same advice.
 func (r *Run) UnmarshalJSON(b []byte) error {
 	type plain Run
 	if err := json.Unmarshal(b, (*plain)(r)); err != nil {
@@ -225,8 +232,7 @@ func (r *Run) Printed() int64 {
 	return n
 }
 
-// InFlight returns the index of the step whose command may be running on its
-// node, -1 if none. Steps that can be repeated at no cost don't count.
+// InFlight returns the index of the step whose command may be running on its node, or -1. Repeatable steps don't count.
 func (r *Run) InFlight() int {
 	return slices.IndexFunc(r.Steps, func(s StepRecord) bool {
 		return s.Sent && s.Ended.IsZero() && !s.Step.Repeatable
@@ -239,9 +245,8 @@ func (r *Run) Broken(i int) bool {
 	return r.Cancel != nil || slices.ContainsFunc(r.Steps[:i], StepRecord.Bad)
 }
 
-// Skips reports whether step i doesn't run because of a failure before it, or a cancel.
-// What tidies up runs nevertheless, if the command has begun: else it would undo what
-// somebody else has done. Hooks after the command run in any case.
+// Skips reports whether step i is skipped because of an earlier failure or a cancellation. A clean-up step still runs if the
+// command has begun. Before that, it could undo somebody else's work. Hooks after the command always run.
 func (r *Run) Skips(i int) bool {
 	began := func(s StepRecord) bool { return s.Begun && !s.Step.OfHook() }
 	s := r.Steps[i].Step
@@ -289,19 +294,19 @@ func (r *Run) Unstall() {
 // StepRecord is the record of one step of a run.
 type StepRecord struct {
 	Step    als.Step   `json:"step"`
-	ID      string     `json:"id"`   // of the durable command on the node
-	Blob    string     `json:"blob"` // of its output in the store
-	Size    int64      `json:"size"` // bytes of output
+	ID      string     `json:"id"`   // ID identifies the durable command on the node.
+	Blob    string     `json:"blob"` // Blob names the step's output in the store.
+	Size    int64      `json:"size"` // Size is the length of the output in bytes.
 	Sent    bool       `json:"sent,omitempty"`
-	Place   string     `json:"place,omitempty"` // to which it was sent
-	Begun   bool       `json:"begun,omitempty"` // the node has claimed it
+	Place   string     `json:"place,omitempty"` // Place identifies the runs directory to which the command was sent.
+	Begun   bool       `json:"begun,omitempty"` // Begun is true once the node has claimed the command.
 	Exit    *int       `json:"exit,omitempty"`
-	Trouble string     `json:"trouble,omitempty"` // why it did not end by itself
-	Fix     als.Advice `json:"mend,omitzero"`     // what to do about that, as a clause
+	Trouble string     `json:"trouble,omitempty"` // Trouble says why the command didn't end by itself.
+	Fix     als.Advice `json:"mend,omitzero"`     // Fix is a clause that says how to fix the trouble.
 	Started time.Time  `json:"started,omitzero"`
 	Ended   time.Time  `json:"ended,omitzero"`
-	Over    bool       `json:"over,omitempty"` // of a lost command: no process of it was left at Ended
-	Late    bool       `json:"late,omitempty"` // alsbot learned of its end more than ten minutes after Ended
+	Over    bool       `json:"over,omitempty"` // Over is true if a lost command had no process left at Ended.
+	Late    bool       `json:"late,omitempty"` // Late is true if alsbot saw the end more than ten minutes after Ended.
 }
 
 // Bad reports whether a step has failed in a way that ends the run.
@@ -315,7 +320,7 @@ func (s StepRecord) Bad() bool {
 // OnNode reports whether a step may have files on its node.
 func (s StepRecord) OnNode() bool { return s.Sent && !s.Step.Repeatable }
 
-// Later is what was found of a run's effect after its end.
+// Later is the result of checking a run's effect again after its end.
 type Later struct {
 	At   time.Time `json:"at"`
 	Text string    `json:"text"`
@@ -325,5 +330,5 @@ type Later struct {
 type Decision struct {
 	By  Principal `json:"by"`
 	At  time.Time `json:"at"`
-	Why string    `json:"why,omitempty"` // a comment
+	Why string    `json:"why,omitempty"` // Why is the person's comment.
 }

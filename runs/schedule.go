@@ -10,16 +10,16 @@ import (
 // Schedule is what the store knows of a schedule of the config.
 type Schedule struct {
 	Name string `json:"name"`
-	Line string `json:"line"` // cron line and zone; a new one starts over
-	// Command is the schedule's, with its cluster; "" by an early version. What became of
-	// another one says nothing of it.
+	Line string `json:"line"` // Line is the cron line with its zone. If it changes, the schedule starts over.
+	// Command is the schedule's command with its cluster. Early versions left it empty. If it changes, the results of earlier runs
+	// no longer count.
 	Command string    `json:"command,omitempty"`
-	From    time.Time `json:"from,omitzero"`  // when it got another command
-	Since   time.Time `json:"since,omitzero"` // its slots count from here on
-	Last    time.Time `json:"last"`           // every slot up to this time is on the ledger
+	From    time.Time `json:"from,omitzero"`  // From is when Command last changed.
+	Since   time.Time `json:"since,omitzero"` // Since is the time from which slots count.
+	Last    time.Time `json:"last"`           // Every slot up to Last is recorded.
 	Paused  *Decision `json:"paused,omitempty"`
-	Run     string    `json:"run,omitempty"`  // the last run
-	Gone    bool      `json:"gone,omitempty"` // the config no longer has it
+	Run     string    `json:"run,omitempty"`  // Run is the ID of the last run.
+	Gone    bool      `json:"gone,omitempty"` // Gone is true if the config no longer has the schedule.
 	// Failing names the first of the runs that have failed in a row; Failures
 	// counts them.
 	Failing  string `json:"failing,omitempty"`
@@ -36,8 +36,8 @@ type Outcome string
 // The outcomes of a slot.
 const (
 	SlotRan     Outcome = "ran"
-	SlotSkipped Outcome = "skipped" // paused, or the last run was still active
-	SlotMissed  Outcome = "missed"  // alsbot was down or late
+	SlotSkipped Outcome = "skipped" // The schedule was paused, or its last run was still open.
+	SlotMissed  Outcome = "missed"  // alsbot was down or late.
 )
 
 // Slot is one row of the slot ledger: the outcome of one scheduled time.
@@ -46,16 +46,15 @@ type Slot struct {
 	Outcome Outcome   `json:"outcome"`
 	Run     string    `json:"run,omitempty"`
 	Why     string    `json:"why,omitempty"`
-	More    int       `json:"more,omitempty"` // earlier slots with the same outcome and no row of their own
-	// Frozen is true if a freeze has skipped it, of which the channel knows.
+	More    int       `json:"more,omitempty"` // More counts earlier slots that had the same outcome and have no row.
+	// Frozen is true if a freeze caused the skip. The channel already knows about the freeze.
 	Frozen bool `json:"frozen,omitempty"`
 }
 
-// The buckets of schedules. The scheduler writes them, and
-// the end of a scheduled run.
+// The buckets of schedules are written by the scheduler, and at the end of a scheduled run.
 var (
-	Schedules = store.Bucket[Schedule]{Name: "schedules"} // name
-	slots     = store.Bucket[Slot]{Name: "slots"}         // name/time
+	Schedules = store.Bucket[Schedule]{Name: "schedules"} // The key is the schedule's name.
+	slots     = store.Bucket[Slot]{Name: "slots"}         // The key is name/time.
 )
 
 // PutSlot writes the row of one scheduled time.
@@ -72,8 +71,7 @@ func LastSlot(tx store.Tx, schedule string) (s Slot, ok bool, err error) {
 	return s, ok, err
 }
 
-// SlotsBetween returns the rows of a schedule from one time up to, but not at,
-// another one, newest first.
+// SlotsBetween returns the rows of a schedule whose time is at or after from, and before to. The newest comes first.
 func SlotsBetween(tx store.Tx, schedule string, from, to time.Time) (rows []Slot, err error) {
 	err = slots.Scan(tx, store.Range{Prefix: schedule + "/", Reverse: true}, func(_ string, row Slot) bool {
 		if row.At.Before(to) && !row.At.Before(from) {
@@ -84,11 +82,11 @@ func SlotsBetween(tx store.Tx, schedule string, from, to time.Time) (rows []Slot
 	return rows, err
 }
 
-// ForgetSlots removes all but the newest keep rows of a schedule, at most most
-// at once.
+// ForgetSlots removes the rows of a schedule except for the newest keep. One call removes no more than most.
 func ForgetSlots(tx store.Tx, schedule string, keep, most int) error {
 	var old []string
-	err := tx.Scan(slots.Name, schedule+"/", "", true, func(key string, _ []byte) bool { // no row is decoded: other writes wait
+	// No row is decoded, because other writes wait for this transaction.
+	err := tx.Scan(slots.Name, schedule+"/", "", true, func(key string, _ []byte) bool {
 		if keep--; keep < 0 {
 			old = append(old, key)
 		}

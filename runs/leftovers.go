@@ -12,18 +12,16 @@ import (
 	"alsbot/store"
 )
 
-// What changes have left behind on a cluster.
-
-// oldCode holds, by cluster, which roles run the code from before a patch.
+// oldCode holds, by cluster, the roles that still run the code from before a patch.
 var oldCode = store.Bucket[[]als.OldCode]{Name: "runs.interrupted"}
 
-// OldCode returns which roles of a cluster patches have left with the old code.
+// OldCode returns the roles of a cluster that still run the code from before a patch.
 func OldCode(tx store.Tx, cluster string) ([]als.OldCode, error) {
 	list, _, err := oldCode.Get(tx, cluster)
 	return list, err
 }
 
-// RecordRestarts records which of these roles others have restarted or removed.
+// RecordRestarts removes roles from OldCode that were restarted or removed without alsbot, according to the results in seen.
 func RecordRestarts(tx store.Tx, c als.Cluster, seen als.Results) error {
 	before, _, err := oldCode.Get(tx, c.Name)
 	if err != nil || len(before) == 0 {
@@ -32,20 +30,20 @@ func RecordRestarts(tx store.Tx, c als.Cluster, seen als.Results) error {
 	return oldCode.Put(tx, c.Name, als.StillOld(c, before, seen))
 }
 
-// unfinished holds, by cluster/operation/what it was about, the ID of the last run that may have
-// left that half changed.
+// unfinished holds the ID of the last run that may have left a partial change. The key is cluster/operation/target, followed by
+// /source for a run that replaces data.
 var unfinished = store.Bucket[string]{Name: "runs.unfinished"}
 
-// unfinishedFor is how long an unfinished change is told of if nobody acknowledges it.
+// unfinishedFor is how long an unfinished change is reported if nobody acknowledges it.
 const unfinishedFor = 7 * 24 * time.Hour
 
-// leaves records what the end of a run leaves on its cluster. One that found nothing to do has
-// succeeded too.
-func leaves(tx store.Tx, r *Run) error {
+// recordLeftovers records what a finished run leaves on its cluster: a partial change, and roles with old code. A run that found
+// nothing to do counts as a success.
+func recordLeftovers(tx store.Tx, r *Run) error {
 	if r.Effect == als.Read || r.Request.Dry {
 		return nil
 	}
-	err := finishes(tx, r)
+	err := updateUnfinished(tx, r)
 	if r.Started.IsZero() || r.Plan == nil || r.Verdict == nil {
 		return err
 	}
@@ -57,14 +55,14 @@ func unfinishedKey(r *Run) string {
 	return r.Request.Cluster + "/" + r.Request.Operation + "/" + als.About(r.Request)
 }
 
-// finishes records what a run hasn't finished, and removes what it has: the same command, or if it
-// was about the whole cluster, all of its operation. Imports from several archives may be unfinished:
-// each archive may still be needed.
-func finishes(tx store.Tx, r *Run) error {
+// updateUnfinished records a run that left a partial change. After a success, it removes the entry of the same command, or all
+// entries of the operation if the run covered the whole cluster. Each source of data has its own entry, because each archive may
+// still be needed.
+func updateUnfinished(tx store.Tx, r *Run) error {
 	own, source := unfinishedKey(r), ""
 	same := own
 	if r.Effect == als.Destroy && len(r.Request.Args) > 0 {
-		source = cmp.Or(r.readAt(r.Request.Args[0]), r.Request.Args[0])
+		source = cmp.Or(r.checksumAt(r.Request.Args[0]), r.Request.Args[0])
 		same += "/" + source
 	}
 	switch {
@@ -73,21 +71,21 @@ func finishes(tx store.Tx, r *Run) error {
 	case r.State != Succeeded:
 		return nil
 	}
-	finished, err := enough(tx, r, source)
+	finished, err := supersedes(tx, r, source)
 	return errors.Join(err, unfinished.DeleteFunc(tx, store.Range{Prefix: own}, 0, func(key, _ string) bool {
 		return key == same || finished(key) && (key == own || als.About(r.Request) == "" || strings.HasPrefix(key, own+"/"))
 	}))
 }
 
-// enough returns whether a run has brought all that an unfinished one, of this key, was to bring. An
-// import has if it was from an old core, or from an archive that is on record as a whole one with
-// nothing left out, or with the same left out as in the other's.
-func enough(tx store.Tx, r *Run, source string) (func(key string) bool, error) {
+// supersedes returns a function that reports whether the successful run r makes up for the unfinished run with a given key. A
+// restore does so if its source is an old core, or a verified and complete backup. That backup may exclude nothing, or the same
+// parts as the unfinished run's backup.
+func supersedes(tx store.Tx, r *Run, source string) (func(key string) bool, error) {
 	op, _ := als.Operations.Find(r.Request.Operation)
 	if !op.AnyCluster || op.Scratch || source == "" {
 		return func(string) bool { return true }, nil
 	}
-	contents := map[string]string{} // by ID and SHA-256
+	contents := map[string]string{} // Each backup is entered by its ID and by its SHA-256.
 	known := false
 	err := archives.Scan(tx, store.Range{}, func(_ string, b Backup) bool {
 		known = known || b.Run == source
@@ -102,15 +100,15 @@ func enough(tx store.Tx, r *Run, source string) (func(key string) bool, error) {
 	}, err
 }
 
-// Unfinished reports whether a run may have left its cluster half changed. The outcome of a lost
-// run is unknown instead. Nobody needs to hear of what somebody has acknowledged.
+// Unfinished reports whether a run may have left a partial change on its cluster. It is false for a lost run, whose outcome is
+// unknown, and for a run that somebody has acknowledged.
 func (r Run) Unfinished() bool {
 	return r.State.Final() && r.State != Succeeded && r.State != Lost && r.Settled == nil && !r.Request.Dry &&
 		slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Begun && s.Step.Halves(r.Request.Operation, r.Effect) })
 }
 
-// Unfinished returns the runs that may have left a cluster half changed, if the same wasn't done
-// since: the strongest effect first.
+// Unfinished returns the runs that may have left a partial change on a cluster and haven't been repeated successfully. The run with
+// the strongest effect comes first.
 func Unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err error) {
 	var bad error
 	err = unfinished.Scan(tx, store.Range{Prefix: cluster + "/"}, func(_ string, id string) bool {
