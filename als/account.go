@@ -151,9 +151,9 @@ func katoClaimedSuccess(p Plan, rs Results) (claimed bool) {
 
 var probeFallen = stepID{"fallen-log", "read the log of the role that is down"}
 
-// LogProbes returns the probe of the log of a role that didn't come up, or none. Conclude quotes the log's last error if it
+// logProbes returns the probe of the log of a role that didn't come up, or none. Conclude quotes the log's last error if it
 // gets the result.
-func (v Verdict) LogProbes(c Cluster) []Step {
+func logProbes(v Verdict, c Cluster) []Step {
 	on, fell := firstFallen(v.Found.Misses)
 	if !fell {
 		return nil

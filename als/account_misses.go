@@ -107,7 +107,7 @@ func (g missGroup) sentence(p Plan) string {
 }
 
 // acts are the commands whose effect only kato's own records show, as the subject of a sentence.
-var acts = map[string]string{dataImport: "The import", opReinstallName: "The reinstall", factFetched: "The update of the patch list"}
+var acts = map[string]string{dataImport: "The import", factReinstall: "The reinstall", factFetched: "The update of the patch list"}
 
 func wantedVersion(w state.Want) string {
 	switch w.Relation {
@@ -146,9 +146,9 @@ func (g missGroup) ofRoles(p Plan) string {
 		return roles + " didn't stop" + g.on()
 	case g.Found.Moving:
 		return roles + " " + be(len(g.names)) + " still " + found + g.on()
-	case onlyStarts(p.Operation):
+	case p.roleAction().OnlyStarts():
 		return roles + " didn't start" + g.on() + " (" + found + ")"
-	case p.Operation == opRoleRemoveName:
+	case p.roleAction() == RemovesRoles:
 		return roles + " " + be(len(g.names)) + " " + found + g.on()
 	default:
 		return roles + " didn't come back" + g.on() + " (" + found + ")"
@@ -158,7 +158,7 @@ func (g missGroup) ofRoles(p Plan) string {
 func (g missGroup) ofPatches(p Plan) string {
 	patches := upToThree(g.names) + " " + be(len(g.names))
 	switch where := strings.TrimPrefix(g.Found.Value, patchGone); {
-	case p.Operation == opResetName:
+	case lookup(p.Operation).PatchAction == ForgetsPatches:
 		return patches + " still on record as installed" + g.on()
 	case g.Want.Value == patchGone && g.Found.Value != patchThere:
 		return patches + " removed only" + where
@@ -198,7 +198,7 @@ func (g missGroup) ofRoleList(p Plan) string {
 	if lacking := without(wanted, has); len(lacking) > 0 {
 		return upToThree(g.nodes) + " doesn't have the role " + upToThree(lacking)
 	}
-	if p.Operation == opRoleRemoveName {
+	if p.roleAction() == RemovesRoles {
 		return upToThree(g.nodes) + " still has the role " + upToThree(without(has, wanted))
 	}
 	return upToThree(g.nodes) + " has the role " + upToThree(without(has, wanted))

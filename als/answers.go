@@ -80,16 +80,16 @@ func unless(holds bool, problem string) error {
 	return errors.New(problem)
 }
 
-// AnswerProbes returns a probe of each source that alsbot reads on a cluster's core.
-func (c Cluster) AnswerProbes() (probes []Step) {
+// answerProbes returns a probe of each source that alsbot reads on a cluster's core.
+func answerProbes(c Cluster) (probes []Step) {
 	for _, t := range c.sourceTests() {
 		probes = append(probes, t.probe)
 	}
 	return probes
 }
 
-// Answers says which results of AnswerProbes, and of their second sources, alsbot understands.
-func (c Cluster) Answers(rs Results) (answers []Answer) {
+// checkAnswers says which results of AnswerProbes, and of their second sources, alsbot understands.
+func checkAnswers(c Cluster, rs Results) (answers []Answer) {
 	for _, t := range c.sourceTests() {
 		r, _ := rs.Find(t.probe.Key, "")
 		a := Answer{Source: t.source, Consequence: t.consequence, Output: r.Output}
@@ -106,7 +106,7 @@ func (c Cluster) Answers(rs Results) (answers []Answer) {
 			continue
 		}
 		answers = append(answers, a)
-		for _, s := range c.SecondSources([]Step{t.probe}, rs) {
+		for _, s := range secondSources(c, []Step{t.probe}, rs) {
 			second, _ := rs.Find(s.Key, "")
 			answers = append(answers, Answer{Source: "kato " + strings.Join(s.Argv[1:], " "), Output: second.Output,
 				Problem: "it doesn't make up for `" + t.source + "`"})

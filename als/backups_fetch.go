@@ -29,9 +29,10 @@ var stepFetch = stepID{"fetch", "fetch the archive"}
 // opBackupsFetch is proven by the copy's SHA-256.
 var opBackupsFetch = Operation{
 	Name: "backups fetch", Family: familyData, Effect: always(Change), Archives: true, Aside: true,
-	Summary:   "copy an archive to the alsbot host or S3, and verify the copy",
-	Listing:   Listing{Topic: TopicBackup, Rank: 80, Text: "copy a backup off its node"},
-	Automatic: true,
+	Summary:             "copy an archive to the alsbot host or S3, and verify the copy",
+	Listing:             Listing{Topic: TopicBackup, Rank: 80, Text: "copy a backup off its node"},
+	LeavesPartialChange: noStep,
+	Automatic:           true,
 	Detail: "alsbot copies it to each place in the cluster's backup.fetch: a directory or s3://bucket/prefix. " +
 		"The copy gets its name once its SHA-256 matches the archive's.\n" +
 		"After an interruption, an unencrypted copy to a directory resumes. " +

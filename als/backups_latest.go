@@ -20,15 +20,15 @@ func (op Operation) latestArg(r Request) int {
 	return i
 }
 
-// WithBackupID returns the request with the ID of the backup that `latest` stands for. The caller stores that request, so
+// withBackupID returns the request with the ID of the backup that `latest` stands for. The caller stores that request, so
 // that a newer backup can't take the place of the one that was planned and approved. An error is a refusal.
-func (op Operation) WithBackupID(r Request, c Cluster) (Request, error) {
+func withBackupID(op Operation, r Request, c Cluster) (Request, error) {
 	i := op.latestArg(r)
 	if i < 0 {
 		return r, nil
 	}
-	if r.rehearses() {
-		return rehearsal(r, c)
+	if op.ChooseLatest != nil {
+		return op.ChooseLatest(r, c)
 	}
 	id, err := latestBackup(r, c, op.AnyCluster)
 	if op.Params[i].takesBackup() {

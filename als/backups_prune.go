@@ -26,9 +26,10 @@ var stepPrune = stepID{"prune", "remove what retention does not keep"}
 // opBackupsPrune is proven by a new look that no longer finds the files.
 var opBackupsPrune = Operation{
 	Name: "backups prune", Family: familyData, Effect: always(Change), Archives: true,
-	Summary:   "remove the archives that retention doesn't keep",
-	Listing:   Listing{Topic: TopicBackup, Rank: 100, Text: "remove old backups"},
-	Automatic: true,
+	Summary:             "remove the archives that retention doesn't keep",
+	Listing:             Listing{Topic: TopicBackup, Rank: 100, Text: "remove old backups"},
+	LeavesPartialChange: noStep,
+	Automatic:           true,
 	Detail: "backup.keep in the config sets which verified archives stay: " +
 		"the last ones, the newest of each hour, day, week, month or year, and all within a period. " +
 		"A suspect one stays for a week, and until a later one is verified.\n" +

@@ -34,9 +34,10 @@ const flagTo = "to"
 // opBackupsPut is proven by the SHA-256 that the node finds.
 var opBackupsPut = Operation{
 	Name: "backups put", Family: familyData, Effect: always(Change), Survey: true, Archives: true, AnyCluster: true,
-	GuardedWith: flagNode, // a backup has the cluster's passwords and keys
-	Summary:     "copy a backup back to a node",
-	Listing:     Listing{Topic: TopicBackup, Rank: 90, Text: "copy a backup to a node"},
+	GuardedWith:         flagNode, // a backup has the cluster's passwords and keys
+	Summary:             "copy a backup back to a node",
+	Listing:             Listing{Topic: TopicBackup, Rank: 90, Text: "copy a backup to a node"},
+	LeavesPartialChange: noStep,
 	Detail: "alsbot uses a copy that it kept or, if there is none, the archive on its node. The data passes through the alsbot host.\n" +
 		"The archive gets its name, with mode 0600, once its SHA-256 on the node matches the recorded one. An interrupted transfer resumes.\n" +
 		"Without --to, it goes to the cluster's backup directory or, without one, the login user's home. No file is overwritten.\n" +

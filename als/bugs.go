@@ -2,7 +2,6 @@ package als
 
 import (
 	"slices"
-	"strings"
 
 	"alsbot/als/kato"
 	"alsbot/als/state"
@@ -35,10 +34,6 @@ var bugs = []bug{
 		return next.And(Advise("If the list stays as it is and the patch is on the nodes, run %s on the core.",
 			Typed("kato patch mark --installed "+name)))
 	}},
-	{nil, []string{"import cluster", opImportNodeName, opBackupsRehearseName}, rabbitOff, func(c Cluster, _ Request) Advice {
-		return Advise("Data of RabbitMQ 2.4 needs the role rabbit, which is off by default: rabbit3 can't take it. First type %s.",
-			c.command("role", "add", "rabbit", "--node", "IP"))
-	}},
 }
 
 // knownBug says what to do about a bug of this kato that looks like what has happened.
@@ -66,8 +61,4 @@ func onlyCorePatched(c Cluster, p Plan, rs Results, _ state.State) bool {
 		!slices.ContainsFunc(left, func(pt kato.Patch) bool {
 			return !pt.Nodes || slices.ContainsFunc(pt.InstalledOn, elsewhere) || !slices.ContainsFunc(pt.MissingOn, elsewhere)
 		})
-}
-
-func rabbitOff(_ Cluster, p Plan, _ Results, _ state.State) bool {
-	return slices.Contains(strings.Fields(p.noted(factWithout)), "rabbit")
 }

@@ -29,7 +29,23 @@ func (c Catalogue) Find(name string) (Operation, bool) {
 }
 
 // OperationOf returns the operation of a request. For a procedure or a command of alsbot itself, it returns the zero Operation.
-func OperationOf(r Request) Operation {
-	op, _ := Operations.Find(r.Operation)
-	return op
+func OperationOf(r Request) Operation { return lookup(r.Operation) }
+
+// init connects the kernel to the catalogue and to the code that knows kato.
+func init() {
+	register(Platform{
+		Operations:         &Operations,
+		Conclude:           conclude,
+		Counts:             counts,
+		Impact:             impactOf,
+		ImpactLine:         impactLine,
+		NoteElsewhere:      addRestartImpact,
+		SayUnreachableOnce: mergeUnreachable,
+		SecondSources:      secondSources,
+		AnswerProbes:       answerProbes,
+		Answers:            checkAnswers,
+		LogProbes:          logProbes,
+		WithHooks:          withHooks,
+		WithBackupID:       withBackupID,
+	})
 }

@@ -91,6 +91,8 @@ func exportOp(name, summary string, flags []Flag) Operation {
 		Checks:  exportChecks,
 		Plan:    planExport,
 		Judge:   judged(exportEnding),
+
+		LeavesPartialChange: noStep, ComputeFigures: exportFigures, AlignPlan: withArchiveNameOf, EarlierWants: earlierExportWants,
 	}
 }
 

@@ -27,11 +27,10 @@ func archiveName(c Cluster, unique bool) string {
 var timedName = regexp.MustCompile(`/(helion-export-[a-z0-9._-]+-\d{8}T\d{6}Z)\.tgz$`)
 
 // withArchiveNameOf returns an export's plan with the archive's name of a later plan for the same request, so that the time in
-// the name is no difference between them. Any other plan is returned as it is.
-func (p Plan) withArchiveNameOf(later Plan) Plan {
+// the name is no difference between them. A plan whose request names the file is returned as it is.
+func withArchiveNameOf(p, later Plan) Plan {
 	was, is := timedName.FindStringSubmatch(p.fact("archive").Value), timedName.FindStringSubmatch(later.fact("archive").Value)
-	exports := p.Operation == opExportCluster.Name || p.Operation == opExportNode.Name
-	if !exports || was == nil || is == nil || was[1] == is[1] {
+	if was == nil || is == nil || was[1] == is[1] {
 		return p
 	}
 	var renamed Plan // The name stands in facts, steps, hooks and wants.

@@ -189,15 +189,11 @@ func keepFigures(a backups.Archive, stamp int64) []int64 {
 	return out
 }
 
-// Weighed returns a step that is about to begin, with the figures that come from the results of the steps before it: the
-// verdict on an archive decides which name it gets.
-func (s Step) Weighed(r Request, c Cluster, rs Results) Step {
-	if s.Weigh {
-		a, _ := newArchive(r, c, rs)
-		settle, _ := rs.find(stepSettle, "")
-		s.Figures = keepFigures(a, bytesOf(keyValues(settle.Output)["stamp"]))
-	}
-	return s
+// exportFigures returns the figures of the step that names the archive: the verdict on the archive decides which name it gets.
+func exportFigures(r Request, c Cluster, rs Results) []int64 {
+	a, _ := newArchive(r, c, rs)
+	settle, _ := rs.find(stepSettle, "")
+	return keepFigures(a, bytesOf(keyValues(settle.Output)["stamp"]))
 }
 
 // exportEnding adds the archive to what is known, and says what became of it.
@@ -375,4 +371,9 @@ func openModes(rs Results) (note string, fix Advice) {
 		}
 	}
 	return "", Advice{}
+}
+
+// earlierExportWants derives the wants of an old plan from its request.
+func earlierExportWants(r Request, c Cluster, p Plan) []state.Want {
+	return append([]state.Want{exportWant(c.at(exportNode(r, c)), r.Arg(0))}, modeWants(p)...)
 }

@@ -26,9 +26,9 @@ func HooksSurvey(hooks []Hook) bool {
 	return slices.ContainsFunc(hooks, func(h Hook) bool { return survey(h.Before, h.After) })
 }
 
-// WithHooks returns a plan with the steps of hooks around its own. Where there is
+// withHooks returns a plan with the steps of hooks around its own. Where there is
 // nothing to do, or the plan is stopped, there is none for them either.
-func (p Plan) WithHooks(c Cluster, hooks []Hook) (Plan, error) {
+func withHooks(p Plan, c Cluster, hooks []Hook) (Plan, error) {
 	if len(p.Steps) == 0 {
 		return p, nil
 	}
@@ -81,14 +81,6 @@ func isHook(key string) bool { return strings.HasPrefix(key, hookKey) }
 
 // OfHook reports whether a step is a hook's, and not the command's own.
 func (s Step) OfHook() bool { return isHook(s.Key) }
-
-// Halves reports whether an unfinished command of a run may leave the cluster half changed.
-// One that only reads, or is about backups, doesn't.
-func (s Step) Halves(operation string, effect Effect) bool {
-	op, _ := Operations.Find(operation) // a procedure has only its effect
-	temporary := s.Key == stepPrepare.key || s.Key == stepClean.key
-	return effect != Read && (op.Family != familyData || s.Key == stepImport.key) && !s.Repeatable && !s.OfHook() && !temporary
-}
 
 // withoutHooks returns the plan that an operation has made, which is the one that it
 // can judge.

@@ -31,22 +31,22 @@ type Outage struct {
 // gravest are the roles without which most stops, in this order.
 var gravest = []string{"primary", "router", "load_balancer", "dea", "filesystem", "mysql", "postgresql"}
 
-// NoteElsewhere notes which of the roles that stop also run on other nodes, which
+// addRestartImpact notes which of the roles that stop also run on other nodes, which
 // Impact needs, and warns of what the roles load when they start.
-func (p *Plan) NoteElsewhere(c Cluster, seen Results) {
+func addRestartImpact(p *Plan, c Cluster, seen Results) {
 	p.Findings.add(loadsCode(c, *p, seen)...)
 	status, _ := c.status(seen, probeRoles) // a plan that needs it has said why it can't be read
-	p.note(factElsewhere, strings.Join(rolesElsewhere(c, p.Operation, p.Roles, status), " "))
+	p.note(factElsewhere, strings.Join(rolesElsewhere(c, p.roleAction(), p.Roles, status), " "))
 }
 
 const factElsewhere = "roles that other nodes go on with"
 
 func (p Plan) elsewhere() []string { return strings.Fields(p.noted(factElsewhere)) }
 
-// Impact returns what the plan stops, the gravest first.
-func (p Plan) Impact() Impact {
+// impactOf returns what the plan stops, the gravest first.
+func impactOf(p Plan) Impact {
 	i := Impact{Known: true, Last: lastTimeNote(p), Else: stopsElse(p)}
-	stopping := p.Effect == Restart && !onlyStarts(p.Operation)
+	stopping := p.Effect == Restart && !p.roleAction().OnlyStarts()
 	if stopping {
 		roles, nodes := byRole(p.Roles)
 		slices.SortStableFunc(roles, func(a, b string) int { return gravity(p, a) - gravity(p, b) })
@@ -72,15 +72,6 @@ func stopsElse(p Plan) string {
 		return "nothing, unless a hook does"
 	}
 	return "nothing"
-}
-
-// installs returns the patches that the plan installs.
-func installs(p Plan) []string {
-	n := slices.IndexFunc(p.Facts, func(f Fact) bool { return f.Key == "patches" })
-	if n < 0 || p.Operation != opInstallName {
-		return nil
-	}
-	return p.Facts[n].Items()
 }
 
 // NeedsName reports whether whoever approves a request should type the cluster's
@@ -211,14 +202,14 @@ type Disruption struct {
 
 // DisruptionOf returns what the owners of apps notice of a plan. Roles that others stand in for are none of their business.
 func DisruptionOf(p Plan) Disruption {
-	impact := p.Impact()
-	d := Disruption{Lasts: impact.Last, Stays: onlyStops(p.Operation) || p.Operation == "maintenance on",
-		Ends: p.Operation == opStartName || p.Operation == "maintenance off"}
+	stops, mode := impactOf(p), lookup(p.Operation).SetsMode
+	d := Disruption{Lasts: stops.Last, Stays: p.roleAction().OnlyStops() || mode == "on",
+		Ends: p.roleAction() == StartsRoles || mode == "off"}
 	var clauses []string
 	roles, _ := byRole(p.Roles)
 	for _, role := range roles {
 		switch others := slices.Contains(p.elsewhere(), role); {
-		case p.Effect != Restart || p.Operation == opRoleAddName:
+		case p.Effect != Restart || p.roleAction() == AddsRoles:
 		case others && role == "dea":
 			clauses = append(clauses, "some apps restart")
 		case !others && role != "base" && stopsWith[role] != "":
@@ -233,7 +224,7 @@ func DisruptionOf(p Plan) Disruption {
 		d.What = "apps are down, and their data is replaced by that of a backup"
 	case slices.Contains(clauses, stopsWith["primary"]):
 		d.What = stopsWith["primary"]
-	case d.What == "" && !impact.Known:
+	case d.What == "" && !stops.Known:
 		d.What = "apps may be interrupted"
 	}
 	if d.Stays {

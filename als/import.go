@@ -81,8 +81,12 @@ func importOp(name, summary, restores string, flags []Flag) Operation {
 		Checks: importChecks,
 		Plan:   planImport,
 		Judge:  judged(importEnding),
+
+		LeavesPartialChange: isImportStep, EarlierWants: earlierImportWants,
 	}
 }
+
+func isImportStep(s Step) bool { return s.Key == stepImport.key }
 
 func importNode(r Request, c Cluster) string {
 	if r.Has(flagNode) {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"alsbot/als/kato"
-	"alsbot/als/state"
 )
 
 // An import from a running old core: kato logs in there from the new core by
@@ -225,8 +224,9 @@ func heldFindings(r Request, c Cluster, held []string, who string, p *Plan) {
 			continue
 		}
 		p.note(factWithout, strings.TrimSpace(p.noted(factWithout)+" "+service))
-		if workaround, is := knownBug(r, c, Plan{Before: state.State{{Kind: factWithout}: {Value: service}}}, nil, nil); is {
-			fix = workaround
+		if service == "rabbit" {
+			fix = Advise("Data of RabbitMQ 2.4 needs the role rabbit, which is off by default: rabbit3 can't take it. First type %s.",
+				c.command("role", "add", "rabbit", "--node", "IP"))
 		}
 		p.Findings.warn(who+" seems to hold "+service+" data, but no node here has that role: it won't be imported", fix)
 	}

@@ -150,3 +150,6 @@ func importSource(end *ending, c Cluster, p Plan, rs Results) {
 		}
 	}
 }
+
+// earlierImportWants derives the wants of an old plan from its roles.
+func earlierImportWants(_ Request, _ Cluster, p Plan) []state.Want { return importWants(p.Roles) }

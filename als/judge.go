@@ -183,7 +183,7 @@ func failureOf(p Plan, rs Results, found state.Verdict, end ending, step Finding
 	case len(wrong) == 0:
 		a.wrong = []string{"Nothing was restarted"}
 	case groups[0].Proven && groups[0].Found.Value != "" && !groups[0].silent() && !groups[0].Found.Moving:
-		fell := groups[0].Want.Value == "running" && (groups[0].Found.Value != "stopped" || !onlyStarts(p.Operation))
+		fell := groups[0].Want.Value == "running" && (groups[0].Found.Value != "stopped" || !p.roleAction().OnlyStarts())
 		a.claimed = !fell && groups[0].Found.Value != commandFailed && groups[0].Want.Subject.Kind != factRestored && katoClaimedSuccess(p, rs)
 	}
 	if end.halted == "" && onlyRoles(found.Misses) && !onlyRoles(state.State{}.Misses(p.Wants)) { // The rest has worked.
@@ -232,7 +232,7 @@ func (v *Verdict) noteBesides(c Cluster, p Plan, now state.State, failedToo []st
 // startedAlong returns the roles that run as wanted, and had been stopped: somebody may have had a reason.
 func startedAlong(p Plan, now state.State) (started []roleOn) {
 	for _, w := range p.Wants {
-		if on := w.Subject; on.Kind == factRole && !onlyStarts(p.Operation) && p.Before[on].Value == "stopped" && now[on].Value == "running" {
+		if on := w.Subject; on.Kind == factRole && !p.roleAction().OnlyStarts() && p.Before[on].Value == "stopped" && now[on].Value == "running" {
 			started = append(started, roleOn{on.Name, on.Node})
 		}
 	}
@@ -300,10 +300,10 @@ func nextStep(c Cluster, misses []state.Miss, end ending) Advice {
 	case len(silent) > 0:
 		return offer("Check the connection to "+upToThree(unique(silent))+", then type %s.", c.command("status")).And(mode)
 	case len(down) > 0:
-		start, logs := turnCommands(c, opStartName, down), logsOf(c, down[0])
+		start, logs := turnCommands(c, "start", down), logsOf(c, down[0])
 		return Advise("Type %s, or first %s to see why.", start, logs).offering(append(start, logs)...).And(mode)
 	case len(roles["stopped"]) > 0:
-		return offer("To try again, type %s.", turnCommands(c, opStopName, roles["stopped"])...)
+		return offer("To try again, type %s.", turnCommands(c, "stop", roles["stopped"])...)
 	case len(roles[""]) > 0 && onlyRoles(misses):
 		return offer("To check, type %s.", c.command("status"))
 	}

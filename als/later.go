@@ -16,14 +16,14 @@ func NothingYet(r Request, p Plan) string {
 	if len(r.Args) == 1 {
 		is, them, are = r.Args[0]+" is", "it", "it is"
 	}
-	switch r.Operation {
-	case opStartName:
+	switch op := lookup(r.Operation); {
+	case op.RoleAction == StartsRoles:
 		now, then = is+" running now", "starts "+them+" if "+are+" stopped"
-	case opStopName:
+	case op.RoleAction == StopsRoles:
 		now, then = is+" stopped now", "stops "+them+" if "+are+" running"
-	case "maintenance on":
+	case op.SetsMode == "on":
 		now, then = "Maintenance mode is on now", "turns it on if it is off"
-	case "maintenance off":
+	case op.SetsMode == "off":
 		now, then = "Maintenance mode is off now", "turns it off if it is on"
 	}
 	return now + ". alsbot checks again at that time, and " + then + "."

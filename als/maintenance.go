@@ -55,13 +55,19 @@ var opMaintenanceOff = maintenanceSwitch("off", false).
 // maintenanceSwitch returns `maintenance on` or `off`. It is proven by reading
 // the mode again.
 func maintenanceSwitch(word string, on bool) Operation {
+	var undo func(Request, Cluster, Plan) []string
+	if on {
+		undo = undoneBy("maintenance off")
+	}
 	return Operation{
 		Name: "maintenance " + word, Family: familyMaintenance, Effect: always(Change), Resumes: !on, SetsMode: word,
 		Shell:   []string{"config set cloud_controller_ng maintenance_mode " + strconv.FormatBool(on)},
 		Summary: "turn maintenance mode " + word, Detail: maintenanceDetail, Proof: "a new check shows that the mode is " + word + ".",
-		Example: "maintenance  " + word + " @prod",
-		Asks:    "Turn maintenance mode " + word + " for {@}",
-		Shows:   shows("maintenance status"),
+		Example:      "maintenance  " + word + " @prod",
+		Asks:         "Turn maintenance mode " + word + " for {@}",
+		Shows:        shows("maintenance status"),
+		Undo:         undo,
+		EarlierWants: func(Request, Cluster, Plan) []state.Want { return []state.Want{mode(word)} },
 		Checks: func(_ Request, c Cluster) ([]Step, error) {
 			steps := []Step{c.probeMaintenance(probeMaintenance)}
 			if !on {

@@ -105,7 +105,7 @@ type OldCode struct {
 // words says, as a clause, which roles these are.
 func (o OldCode) words() string {
 	code := "old"
-	if strings.HasPrefix(o.What, opRevertName) {
+	if words := strings.Fields(o.What); len(words) > 1 && lookup(words[0]+" "+words[1]).PatchAction == RevertsPatches {
 		code = "patched"
 	}
 	return fmt.Sprintf("%s may still run the %s code: run %s changed their patches and didn't restart them", pairWords(o.Roles), code, o.Run)
@@ -127,6 +127,11 @@ func OldCodeWords(all []OldCode) (text, run string) {
 func (o OldCode) onlyOf(patches []string) bool {
 	names := strings.Fields(o.What)
 	return len(names) > 2 && !slices.ContainsFunc(names[2:], func(name string) bool { return !slices.Contains(patches, name) })
+}
+
+// notRestartedBy returns the roles that a patch run has changed without a restart, and those that it hasn't touched.
+func notRestartedBy(r Request, c Cluster, p Plan, rs Results, outcome Outcome) (rolePairs, rolePairs) {
+	return unturned(r, c, p, rs), untouched(c, p, rs, outcome)
 }
 
 // unturned returns the roles that kato patch has changed and not restarted. What doesn't run
@@ -178,7 +183,7 @@ func untouched(c Cluster, p Plan, rs Results, outcome Outcome) rolePairs {
 // OldCodeAfter returns which roles run the old code once another run has ended.
 func OldCodeAfter(c Cluster, before []OldCode, run string, started time.Time, p Plan, v Verdict) (left []OldCode) {
 	patched := slices.ContainsFunc(p.Steps, func(s Step) bool { return s.ResultKey() == stepPatch.key })
-	restarted := p.Effect == Restart && !onlyStarts(p.Operation) && (patched || v.Outcome == Succeeded)
+	restarted := p.Effect == Restart && !p.roleAction().OnlyStarts() && (patched || v.Outcome == Succeeded)
 	for _, o := range before {
 		if o = o.without(func(on roleOn) bool {
 			return restarted && slices.Contains(p.Roles, on) && !slices.Contains(v.Untouched, on) || slices.Contains(v.Unturned, on)

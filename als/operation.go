@@ -4,6 +4,8 @@
 // store and no other package of alsbot.
 package als
 
+import "alsbot/als/state"
+
 // Effect says how much an operation disturbs a cluster. Policy, approval and
 // schedules depend on it.
 type Effect string
@@ -156,6 +158,8 @@ type Operation struct {
 	RoleAction RoleAction
 	// SetsMode is the maintenance mode, "on" or "off", that the operation exists to set; "" for all other operations.
 	SetsMode string
+	// PatchAction is what the operation does to patches; "" if it is about none.
+	PatchAction PatchAction
 	// Restores names the export whose archives have all that this import needs, although they don't cover the cluster.
 	Restores string
 
@@ -218,6 +222,24 @@ type Operation struct {
 	// this request has changed; nil stands for `status`. alsbot names them when
 	// a run's outcome is unknown.
 	Shows func(Request) []string
+
+	// Undo returns the words of the command that takes back a successful run, without the node and the cluster. It is nil,
+	// or returns nil, if there is no such command.
+	Undo func(Request, Cluster, Plan) []string
+	// LeavesPartialChange reports whether an interrupted step may leave the cluster half changed; nil stands for yes.
+	LeavesPartialChange func(Step) bool
+	// ComputeFigures returns the Figures of a step that has Weigh set, from the results of the steps before it.
+	ComputeFigures func(Request, Cluster, Results) []int64
+	// ChooseLatest replaces `latest` in a request by the ID of a backup; nil stands for the cluster's last verified backup.
+	ChooseLatest func(Request, Cluster) (Request, error)
+	// AlignPlan returns the plan that approvers saw, with those details of a later plan that may differ without a new
+	// approval; nil if there are none.
+	AlignPlan func(shown, later Plan) Plan
+	// NotRestarted returns Unturned and Untouched for the verdict on a run; nil if the operation leaves no role with old code.
+	NotRestarted func(Request, Cluster, Plan, Results, Outcome) (unturned, untouched rolePairs)
+	// EarlierWants derives the wants of a plan that a release before 1.0.0 stored without any. It may add to the plan's
+	// Before. A new operation has no such plans, and leaves it nil.
+	EarlierWants func(Request, Cluster, Plan) []state.Want
 
 	// Checks returns the read-only probes that Plan needs; nil stands for none.
 	Checks func(Request, Cluster) ([]Step, error)

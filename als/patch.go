@@ -70,25 +70,28 @@ var opPatchInstall = Operation{
 	Shows:  showsPatches,
 	Plan:   planPatch,
 	Holds:  firstHolds,
-	Judge:  judged(patchEnding),
+	Undo:   undoInstall, PatchAction: InstallsPatches,
+	Judge:        judged(patchEnding),
+	NotRestarted: notRestartedBy, EarlierWants: earlierPatchWants,
 }
 
 // opPatchReinstall is proven by a new entry of the history and the running
 // roles: the list is the same before and after.
 var opPatchReinstall = Operation{
 	Name: opReinstallName, Family: familyPatch, Effect: restarts, Changes: changesPatches, Survey: true,
-	Summary: "install a patch again, and restart the roles that it affects",
-	Listing: Listing{Topic: TopicPatch, Rank: 40, Text: "install a patch again"},
-	Detail:  "`patch status --all` lists the installed patches. This doesn't change that list.",
-	Proof:   newEntryWords + ", the list still has the patch as installed, and " + newProcessesWords + ".",
-	Example: "patch reinstall dea-memory-usage-reporting @prod",
-	Asks:    "Install {patches} on {target} again",
-	Params:  []Param{{Name: "NAME", Kind: KindName, Help: "the name of an installed patch"}},
-	Flags:   patchFlags,
-	Checks:  patchChecks,
-	Shows:   showsPatches,
-	Plan:    planPatch,
-	Judge:   judged(patchEnding),
+	Summary:      "install a patch again, and restart the roles that it affects",
+	Listing:      Listing{Topic: TopicPatch, Rank: 40, Text: "install a patch again"},
+	Detail:       "`patch status --all` lists the installed patches. This doesn't change that list.",
+	Proof:        newEntryWords + ", the list still has the patch as installed, and " + newProcessesWords + ".",
+	Example:      "patch reinstall dea-memory-usage-reporting @prod",
+	Asks:         "Install {patches} on {target} again",
+	Params:       []Param{{Name: "NAME", Kind: KindName, Help: "the name of an installed patch"}},
+	Flags:        patchFlags,
+	Checks:       patchChecks,
+	Shows:        showsPatches,
+	Plan:         planPatch,
+	Judge:        judged(patchEnding),
+	NotRestarted: notRestartedBy, EarlierWants: earlierPatchWants,
 }
 
 // opPatchRevert is proven by a fresh list and the restarted roles.
@@ -101,29 +104,31 @@ var opPatchRevert = Operation{
 		"With --no-restart, this needs approval, too: the next restart, whoever requests it, loads the code without the patches.",
 	Proof:   "a new `patch status` lists the patches as missing again, and " + newProcessesWords + ".",
 	Example: "patch revert dea-memory-usage-reporting @prod",
-	Asks:    "Uninstall {patches} from {target}",
+	Asks:    "Uninstall {patches} from {target}", PatchAction: RevertsPatches,
 	Params: []Param{{Name: "NAME", Kind: KindName, Optional: true,
 		Help: "the name of an installed patch; without it, all that are installed"}},
-	Flags:  []Flag{patchFlags[0], patchFlags[2]},
-	Checks: patchChecks,
-	Shows:  showsPatches,
-	Plan:   planPatch,
-	Judge:  judged(patchEnding),
+	Flags:        []Flag{patchFlags[0], patchFlags[2]},
+	Checks:       patchChecks,
+	Shows:        showsPatches,
+	Plan:         planPatch,
+	Judge:        judged(patchEnding),
+	NotRestarted: notRestartedBy, EarlierWants: earlierPatchWants,
 }
 
 // opPatchUpdate is proven by a list that has changed, or by a new entry of the
 // history.
 var opPatchUpdate = Operation{
 	Name: opUpdateName, Family: familyPatch, Effect: always(Change), Changes: changesPatches, Survey: true,
-	Summary: "fetch the current list of patches from the patch server",
-	Listing: Listing{Topic: TopicPatch, Rank: 50, Text: "fetch the list of patches"},
-	Proof:   "the list has changed, or " + newEntryWords + ".",
-	Example: "patch update @prod",
-	Flags:   patchFlags[1:],
-	Checks:  patchChecks,
-	Shows:   showsPatches,
-	Plan:    planUpdate,
-	Judge:   judged(updateEnding),
+	Summary:      "fetch the current list of patches from the patch server",
+	Listing:      Listing{Topic: TopicPatch, Rank: 50, Text: "fetch the list of patches"},
+	Proof:        "the list has changed, or " + newEntryWords + ".",
+	Example:      "patch update @prod",
+	Flags:        patchFlags[1:],
+	Checks:       patchChecks,
+	Shows:        showsPatches,
+	Plan:         planUpdate,
+	Judge:        judged(updateEnding),
+	NotRestarted: notRestartedBy, EarlierWants: earlierUpdateWants,
 }
 
 // opPatchReset is proven by a fresh list.
@@ -134,14 +139,16 @@ var opPatchReset = Operation{
 	Loses:   "The patches stay and apps keep running, but nobody can tell any more which are installed",
 	Detail: "This deletes only kato's record, not the patches on the nodes. kato then offers every patch again. " +
 		"Use it only when the record is wrong.",
-	Proof:   "a new `patch status` offers every recorded patch again.",
-	Example: "patch reset @prod",
-	Asks:    "Erase the patch record of {target}",
-	Flags:   []Flag{patchFlags[2]},
-	Checks:  patchChecks,
-	Shows:   showsPatches,
-	Plan:    planReset,
-	Judge:   judged(resetEnding),
+	Proof:        "a new `patch status` offers every recorded patch again.",
+	Example:      "patch reset @prod",
+	Asks:         "Erase the patch record of {target}",
+	Flags:        []Flag{patchFlags[2]},
+	Checks:       patchChecks,
+	Shows:        showsPatches,
+	Plan:         planReset,
+	Judge:        judged(resetEnding),
+	NotRestarted: notRestartedBy, EarlierWants: earlierPatchWants,
+	PatchAction: ForgetsPatches,
 }
 
 // patchChecks returns the probes before anything is patched.

@@ -13,11 +13,12 @@ import (
 // its roles have restarted.
 
 const (
-	factPatch   = "patch"
-	factListed  = "patches on kato's list"
-	factCounted = "patches that kato counts otherwise"
-	factRecord  = "the record of installed patches"
-	factFetched = "fetching the list of patches"
+	factPatch     = "patch"
+	factListed    = "patches on kato's list"
+	factCounted   = "patches that kato counts otherwise"
+	factRecord    = "the record of installed patches"
+	factReinstall = "patch reinstall"
+	factFetched   = "fetching the list of patches"
 
 	patchThere = "installed"
 	patchGone  = "missing"
@@ -39,7 +40,7 @@ func patchWants(r Request, names []string, node string, pairs []roleOn) (wants [
 	}
 	switch r.Operation {
 	case opReinstallName: // the list is the same before and after
-		wants = append(wants, state.Want{Subject: state.Subject{Kind: r.Operation}, Value: commandDone})
+		wants = append(wants, state.Want{Subject: state.Subject{Kind: factReinstall}, Value: commandDone})
 	case opUpdateName:
 		wants = append(wants, state.Want{Subject: state.Subject{Kind: factFetched}, Value: commandDone})
 	case opResetName:

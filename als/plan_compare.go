@@ -21,7 +21,9 @@ func Differences(shown, now Plan) []string {
 	if now.Nothing != "" {
 		return []string{now.Nothing}
 	}
-	shown = shown.withArchiveNameOf(now)
+	if align := lookup(shown.Operation).AlignPlan; align != nil {
+		shown = align(shown, now)
+	}
 	was, is, updated := shown.Facts, now.Facts, shown.Version != now.Version
 	if updated {
 		was, is = knownTo(is, was), knownTo(was, is)

@@ -66,12 +66,13 @@ func (f Fact) words(members []string) string {
 func listDifference(operation string, before, now Fact) (clauses []string) {
 	added, removed := now.beyond(before), before.beyond(now)
 	gain, loss := now.Name+" now include %s", now.Name+" no longer include %s"
+	installs := lookup(operation).PatchAction == InstallsPatches
 	switch key := now.StableKey(); {
 	case key == "restarting-roles":
 		gain, loss = "it also restarts %s", "it no longer restarts %s"
-	case key == "patches" && operation == opInstallName && len(added) > 1:
+	case key == "patches" && installs && len(added) > 1:
 		gain, loss = "new patches have appeared: %s", "it no longer installs %s"
-	case key == "patches" && operation == opInstallName:
+	case key == "patches" && installs:
 		gain, loss = "a new patch has appeared: %s", "it no longer installs %s"
 	case !now.isList():
 		gain, loss = now.Name+" now has %s", now.Name+" no longer has %s"

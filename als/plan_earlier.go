@@ -23,38 +23,15 @@ func withEarlierWants(r Request, c Cluster, p Plan) Plan {
 	p.note(factHistory, p.Earlier.History)
 	p.note(factClock, p.Earlier.Clock)
 	p.note(factWithout, p.Earlier.Without)
-	patches := cmp.Or(p.fact("patches"), p.fact("recorded-patches"))
-	switch verb, word, _ := strings.Cut(r.Operation, " "); {
-	case verb == "maintenance":
-		p.Wants = []state.Want{mode(word)}
-	case verb == "export":
-		p.Wants = append([]state.Want{exportWant(c.at(exportNode(r, c)), r.Arg(0))}, modeWants(p)...)
-	case verb == "import", r.rehearses():
-		p.Wants = importWants(p.Roles)
-	case r.Operation == opUpdateName:
-		p.Wants = patchWants(r, nil, "", nil)
-		if listed := p.Earlier.Listed; listed != nil {
-			p.note(factCounted, state.None)
-			for name := range strings.FieldsSeq(*listed) {
-				p.Before[patchOn(name, "")] = state.Fact{Unread: "it wasn't noted whether it is installed"}
-			}
-		}
-	case verb == "patch" && patches.Value != "":
-		p.Wants = patchWants(r, patches.Items(), patchTarget(r, c), p.Roles)
-	case verb == "upgrade":
-		for _, item := range p.fact("upgrade-order").Items() {
-			if ip, version, ok := strings.Cut(item, " "); ok && version != "unknown" {
-				p.Before[state.Subject{Kind: factVersion, Node: ip}] = state.Fact{Value: withNumbering(version)}
-			}
-		}
-		nodes := upgradeNodes(r, c)
-		p.Wants = append(upgradeWants(r, nodes, p.Before, allPairs(c, nodes, nil)), modeWants(p)...)
+	if derive := lookup(r.Operation).EarlierWants; derive != nil {
+		p.Wants = derive(r, c, p)
+	}
+	switch {
+	case len(p.Wants) > 0:
 	case len(p.Roles) == 0:
 		p.Wants = []state.Want{{Subject: state.Subject{Kind: "what " + r.Operation + " has changed"}}}
-	case verb == "role":
-		p.Wants = setWants(c, r.Operation, p.Roles)
 	default:
-		p.Wants = turnWants(r.Operation, p.Roles)
+		p.Wants = roleWants(p.Roles, "running")
 	}
 	return p
 }

@@ -15,7 +15,7 @@ import (
 // Question says in one line what a request does: "Install dea-fix on @prod". In Operation.Asks, {@} is the cluster, {target} that
 // or one of its nodes, {PATH} and {backup} the argument, and {KEY} a fact of the plan.
 func Question(r Request, c Cluster, p Plan) string {
-	op, _ := Operations.Find(r.Operation)
+	op := lookup(r.Operation)
 	w := placeholders{"{@}": {"@" + r.Cluster}, "{target}": {"@" + r.Cluster}, "{PATH}": r.Args, "{backup}": {"from " + r.Arg(0)}}
 	for _, f := range p.Facts {
 		w["{"+f.StableKey()+"}"] = []string{strings.Replace(f.Value, newestKnown, "the newest version", 1)}
@@ -54,8 +54,8 @@ func few(names []string, noun string) string {
 
 // Risk says what a plan takes away from people.
 func Risk(p Plan) string {
-	i := p.Impact()
-	switch op, _ := Operations.Find(p.Operation); {
+	i := impactOf(p)
+	switch op := lookup(p.Operation); {
 	case p.Effect == Destroy, op.Loses != "":
 		return cmp.Or(op.Loses, "Overwrites or discards data") + "."
 	case !i.Known:
@@ -75,7 +75,7 @@ func Risk(p Plan) string {
 	if role := i.Stops[0].Role; (role == "dea" || role == "router") && !slices.Contains(p.elsewhere(), role) {
 		worst += ": no other " + role + " runs"
 	}
-	if onlyStops(p.Operation) {
+	if p.roleAction().OnlyStops() {
 		return "From then on, " + worst + "."
 	}
 	return "While this runs, " + worst + "."
@@ -84,15 +84,15 @@ func Risk(p Plan) string {
 // Extent says which roles a plan stops, and how long that takes.
 func Extent(p Plan) string {
 	var said []string
-	i := p.Impact()
+	i := impactOf(p)
 	if roles, _ := byRole(p.Roles); len(i.Stops) > 0 {
-		verb := map[bool]string{true: "Stops ", false: "Restarts "}[onlyStops(p.Operation)]
+		verb := map[bool]string{true: "Stops ", false: "Restarts "}[p.roleAction().OnlyStops()]
 		said = append(said, verb+few(roles, "role")+" on "+few(nodesOf(p.Roles), "node")+".")
 	}
 	if len(i.Stops) > 0 && i.Stops[0].Role == "dea" {
 		said = append(said, fmt.Sprintf("Other DEAs known to run: %d.", otherDEAs(p)))
 	}
-	if p.Operation == opRestartName && len(i.Nodes) > 1 {
+	if p.roleAction() == RestartsRoles && len(i.Nodes) > 1 {
 		said = append(said, "One node at a time.")
 	}
 	if dea := p.fact(factFirst).Value; dea != "" {
@@ -107,8 +107,8 @@ func Extent(p Plan) string {
 	return strings.TrimSpace(strings.Join(said, " "))
 }
 
-// ImpactLine is Risk and Extent, for a place that names the command itself.
-func (p Plan) ImpactLine() string { return strings.TrimSpace(Risk(p) + " " + Extent(p)) }
+// impactLine is Risk and Extent, for a place that names the command itself.
+func impactLine(p Plan) string { return strings.TrimSpace(Risk(p) + " " + Extent(p)) }
 
 // otherDEAs counts the running DEAs that a plan leaves alone.
 func otherDEAs(p Plan) (n int) {

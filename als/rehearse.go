@@ -44,6 +44,8 @@ var opBackupsRehearse = Operation{
 		return planImport(r, c, rs)
 	},
 	Judge: judgeRehearsal,
+
+	ChooseLatest: rehearsal, LeavesPartialChange: isImportStep, EarlierWants: earlierImportWants,
 }
 
 // rehearses reports whether a request is a rehearsal.

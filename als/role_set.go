@@ -23,19 +23,9 @@ const (
 	roleAbsent = "missing" // the state of a role that its node doesn't have
 )
 
-// onlyStarts and onlyStops tell the operations that turn roles one way from those
-// that restart them.
-func onlyStarts(operation string) bool {
-	return operation == opStartName || operation == opRoleAddName
-}
-
-func onlyStops(operation string) bool {
-	return operation == opStopName || operation == opRoleRemoveName
-}
-
 // setRoles returns the operation that adds roles to a node, or removes them.
 func setRoles(name string, action RoleAction, summary, detail, proof string) Operation {
-	return Operation{
+	op := Operation{
 		Name: name, Family: familyRoles, Effect: always(Restart), Survey: true,
 		Summary: summary, Detail: detail, Proof: proof, RoleAction: action,
 		Example: name + " dea --node 10.0.0.12 @prod",
@@ -51,7 +41,17 @@ func setRoles(name string, action RoleAction, summary, detail, proof string) Ope
 		Plan:  planSetRoles,
 		Judge: judged(setEnding),
 		Shows: func(Request) []string { return []string{"nodes", "status"} },
+		EarlierWants: func(_ Request, c Cluster, p Plan) []state.Want {
+			if len(p.Roles) == 0 {
+				return nil
+			}
+			return setWants(c, name, p.Roles)
+		},
 	}
+	if action == AddsRoles {
+		op.Undo = undoneBy(opRoleRemoveName)
+	}
+	return op
 }
 
 // opRoleAdd is proven by a new list of nodes and a new status.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"alsbot/als/kato"
+	"alsbot/als/state"
 )
 
 // Roles: which run where, and `kato start`, `stop` and `restart`.
@@ -31,11 +32,15 @@ func turn(name string, action RoleAction, summary, detail, proof string) Operati
 			}
 			return append(probes, c.probesFor(turnNeeds(r, c))...), nil
 		},
-		Plan:  planTurn,
-		Judge: judged(turnEnding),
+		Plan:         planTurn,
+		Judge:        judged(turnEnding),
+		EarlierWants: func(_ Request, _ Cluster, p Plan) []state.Want { return turnWants(name, p.Roles) },
 	}
-	if name == opRestartName {
+	switch name {
+	case opRestartName:
 		op.Holds = restartHolds
+	case opStopName:
+		op.Undo = undoneBy(opStartName)
 	}
 	return op
 }
@@ -85,7 +90,7 @@ func stopsWithout(role string, elsewhere []string) string {
 
 // rolesElsewhere returns the roles for which any node will do, and that also run on other nodes
 // than these. DEAs that restart one after the other have each other.
-func rolesElsewhere(c Cluster, operation string, pairs []roleOn, s kato.Status) (roles []string) {
+func rolesElsewhere(c Cluster, action RoleAction, pairs []roleOn, s kato.Status) (roles []string) {
 	for _, role := range interchangeable {
 		stopping := 0
 		goesOn := slices.ContainsFunc(nodesWithRole(c, s, role), func(ip string) bool {
@@ -95,7 +100,7 @@ func rolesElsewhere(c Cluster, operation string, pairs []roleOn, s kato.Status) 
 			}
 			return len(s) == 0 || s.Of(ip, role).Healthy()
 		})
-		if goesOn || role == "dea" && stopping > 1 && !onlyStops(operation) {
+		if goesOn || role == "dea" && stopping > 1 && !action.OnlyStops() {
 			roles = append(roles, role)
 		}
 	}
@@ -320,7 +325,7 @@ func stopFindings(c Cluster, operation string, pairs []roleOn, s kato.Status) (o
 	until := map[string]string{opRestartName: ", while it restarts", opStopName: ", until it starts again"}[operation]
 	roles, _ := byRole(pairs)
 	for _, role := range roles {
-		if w := stopsWithout(role, rolesElsewhere(c, operation, pairs, s)); w != "" {
+		if w := stopsWithout(role, rolesElsewhere(c, lookup(operation).RoleAction, pairs, s)); w != "" {
 			out = append(out, Finding{Level: Warn, Text: role + " stops: " + w + until, Stops: true})
 		}
 	}

@@ -50,7 +50,7 @@ func RoleProbes(c Cluster) []Step { return []Step{c.probeRoles()} }
 // that have fallen since. It returns "" if all of them run or are starting, and
 // if the plan stops roles; an error if the probes could not be read.
 func Fallen(c Cluster, p Plan, rs Results) (string, error) {
-	if onlyStops(p.Operation) {
+	if p.roleAction().OnlyStops() {
 		return "", nil
 	}
 	status, err := c.status(rs, probeRoles)

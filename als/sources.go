@@ -43,9 +43,9 @@ var sources = []source{
 	{[]stepID{probePatchNodes, probePatchNodesAfter}, readable(kato.ReadPatches), []secondSource{patchText}},
 }
 
-// SecondSources returns the probes to run because the answers of some steps can't be read. The caller adds their results
+// secondSources returns the probes to run because the answers of some steps can't be read. The caller adds their results
 // to the others. It returns none for a node that didn't answer or has no kato: another question wouldn't help.
-func (c Cluster) SecondSources(steps []Step, rs Results) (more []Step) {
+func secondSources(c Cluster, steps []Step, rs Results) (more []Step) {
 	for _, step := range steps {
 		r, ran := rs.Find(step.ResultKey(), step.Node)
 		if !ran || r.Trouble != "" || missingKato(r) {

@@ -84,6 +84,24 @@ func (s Step) Command() []string {
 	return argv
 }
 
+// Weighed returns a step that is about to begin, with the Figures that its operation computes from the results so far.
+func (s Step) Weighed(r Request, c Cluster, rs Results) Step {
+	if compute := lookup(r.Operation).ComputeFigures; s.Weigh && compute != nil {
+		s.Figures = compute(r, c, rs)
+	}
+	return s
+}
+
+// Halves reports whether the step, if it is interrupted, may leave the cluster half changed. Reads, hooks and steps that
+// only handle temporary files never do.
+func (s Step) Halves(operation string, effect Effect) bool {
+	if effect == Read || s.Repeatable || s.OfHook() || s.Key == stepPrepare.key || s.Key == stepClean.key {
+		return false
+	}
+	partial := lookup(operation).LeavesPartialChange
+	return partial == nil || partial(s)
+}
+
 // RemovesTemporary reports whether the step only removes temporary files that
 // its run has made. It may then run after the end of a run whose outcome was
 // unknown, once a person has acknowledged it.

@@ -47,3 +47,21 @@ func (a RoleAction) OnlyStarts() bool { return a == StartsRoles || a == AddsRole
 
 // OnlyStops reports whether the action leaves its roles stopped.
 func (a RoleAction) OnlyStops() bool { return a == StopsRoles || a == RemovesRoles }
+
+// PatchAction is what an operation does to patches.
+type PatchAction string
+
+// The actions on patches.
+const (
+	InstallsPatches PatchAction = "install"
+	RevertsPatches  PatchAction = "revert"
+	ForgetsPatches  PatchAction = "forget" // The patches stay on the nodes, and only their record is erased.
+)
+
+// undoneBy returns the Undo of an operation that another one takes back with the same arguments.
+func undoneBy(operation string) func(Request, Cluster, Plan) []string {
+	return func(r Request, _ Cluster, _ Plan) []string { return append([]string{operation}, r.Args...) }
+}
+
+// noStep is the LeavesPartialChange of an operation that only handles backups.
+func noStep(Step) bool { return false }

@@ -15,9 +15,9 @@ func (rs Results) Unreached() (nodes []string) {
 	return nodes
 }
 
-// SayUnreachableOnce replaces the findings about unreachable nodes by one, if one of them stops the plan. Each check that
+// mergeUnreachable replaces the findings about unreachable nodes by one, if one of them stops the plan. Each check that
 // needs such a node would otherwise report it in its own words.
-func (p *Plan) SayUnreachableOnce(c Cluster, checks Results) {
+func mergeUnreachable(p *Plan, c Cluster, checks Results) {
 	status, _ := c.status(checks, probeRoles)
 	nodes := slices.DeleteFunc(status.Nodes(""), func(node string) bool { return !status.Silent(node) })
 	nodes = unique(append(nodes, slices.DeleteFunc(checks.Unreached(), func(node string) bool { return node == Core })...))

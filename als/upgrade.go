@@ -63,6 +63,8 @@ func upgradeOp(name, summary string, flags []Flag) Operation {
 		Plan:   planUpgrade,
 		Judge:  judged(upgradeEnding),
 		Shows:  shows("upgrade status", "status"),
+
+		EarlierWants: earlierUpgradeWants,
 	}
 }
 

@@ -78,3 +78,14 @@ func upgradeAgain(r Request, c Cluster, rs Results) Advice {
 	}
 	return Advise("kato asks to resume: fix the cause, then type %s.", c.command(withNode(r, r.Operation, "--resume")...))
 }
+
+// earlierUpgradeWants derives the wants of an old plan from the versions that its approvers saw.
+func earlierUpgradeWants(r Request, c Cluster, p Plan) []state.Want {
+	for _, item := range p.fact("upgrade-order").Items() {
+		if ip, version, ok := strings.Cut(item, " "); ok && version != "unknown" {
+			p.Before[state.Subject{Kind: factVersion, Node: ip}] = state.Fact{Value: withNumbering(version)}
+		}
+	}
+	nodes := upgradeNodes(r, c)
+	return append(upgradeWants(r, nodes, p.Before, allPairs(c, nodes, nil)), modeWants(p)...)
+}

@@ -97,19 +97,21 @@ type File struct {
 	Remove []string `json:"remove"` // argv that removes it once it was posted, unless it has changed
 }
 
-// Conclude calls Judge, and adds to its account what is the same for all operations, such as hooks. It also counts the patches and roles that the
+// conclude calls Judge, and adds to its account what is the same for all operations, such as hooks. It also counts the patches and roles that the
 // verification read, if that is whole, and notes maintenance mode: they are as good
 // for monitoring as a `patch status` and a `status`.
-func (op Operation) Conclude(r Request, c Cluster, p Plan, rs Results) Verdict {
+func conclude(op Operation, r Request, c Cluster, p Plan, rs Results) Verdict {
 	if p.Format < planFormat && p.Roles == nil {
 		p.Roles = earlierRoles(p)
 	}
 	own, results := p.withoutHooks(), rs.withoutHooks()
 	v := op.Judge(r, c, own, results).accounted()
-	if op.Family != familyProcedures {
+	if op.Definition == "" {
 		v.noteTurned(c, own, results)
 	}
-	v.Unturned, v.Untouched = unturned(r, c, own, results), untouched(c, own, results, v.Outcome)
+	if op.NotRestarted != nil {
+		v.Unturned, v.Untouched = op.NotRestarted(r, c, own, results, v.Outcome)
+	}
 	if i := slices.IndexFunc(p.Findings, func(f Finding) bool { return f.Key == oldCodeKey }); i >= 0 && v.Outcome == Succeeded {
 		v.remark(p.Findings[i].Text, p.Findings[i].Fix) // This run hasn't restarted those roles either.
 	}
@@ -134,8 +136,8 @@ func (op Operation) Conclude(r Request, c Cluster, p Plan, rs Results) Verdict {
 	return v.bounded()
 }
 
-// Counts counts the patches and roles that a plan's checks have read, if that is whole.
-func (c Cluster) Counts(checks Results) (d Data) {
+// counts counts the patches and roles that a plan's checks have read, if that is whole.
+func counts(c Cluster, checks Results) (d Data) {
 	if list, err := c.patches(checks, probePatches); err == nil {
 		d.Patches = countPatches(list)
 	}
