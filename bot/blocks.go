@@ -40,16 +40,16 @@ type content struct {
 
 // card builds the content of a message from cleaned text.
 type card struct {
-	cleaner cleaner
-	blocks  []slack.Block
-	left    int  // code points that still fit
-	cut     bool // something was left out
-	tabled  bool // it has a table
-	typed   string
-	most    int // blocks; 0 is maxBlocks
+	renderer
+	blocks []slack.Block
+	left   int  // code points that still fit
+	cut    bool // something was left out
+	tabled bool // it has a table
+	typed  string
+	most   int // blocks; 0 is maxBlocks
 }
 
-func newCard(c cleaner) *card { return &card{cleaner: c, left: maxMessage} }
+func (rd renderer) card() *card { return &card{renderer: rd, left: maxMessage} }
 
 // part is a piece of a line.
 type part []slack.RichTextSectionElement
@@ -116,7 +116,7 @@ func (c *card) phrase(s string, words *slack.RichTextSectionTextStyle) part {
 	if strings.HasSuffix(s, " ") && len(s) > 1 {
 		trail = " "
 	}
-	s = lead + c.spend(c.cleaner.typed(c.cleaner.line(s)), maxLine*2) + trail
+	s = lead + c.spend(c.withSlash(c.cleaner.line(s)), maxLine*2) + trail
 	var p part
 	for i, piece := range strings.SplitN(s, "`", maxCodes) {
 		if i%2 == 1 && piece != "" {
@@ -241,7 +241,7 @@ func defuse(s string) string {
 
 // message finishes the card. Notifications show the fallback.
 func (c *card) message(fallback string) content {
-	return content{text: escapeTo(c.cleaner.line(fallback), maxFallback), blocks: c.blocks, typed: c.cleaner.typed(c.typed)}
+	return content{text: escapeTo(c.cleaner.line(fallback), maxFallback), blocks: c.blocks, typed: c.withSlash(c.typed)}
 }
 
 // bare returns the same content in the simplest blocks that have its buttons,

@@ -1,7 +1,6 @@
 package bot
 
 import (
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
@@ -16,13 +15,6 @@ import (
 // markup comes after it (escape.go).
 type cleaner struct {
 	secrets secrets
-	slash   string // the command that people type before alsbot's own, if they do
-}
-
-// Masked makes text of several lines safe to show. It masks these secrets, and
-// whatever looks like one.
-func Masked(text string, secrets ...config.Secret) string {
-	return cleaner{secrets: newSecrets(secrets)}.text(text)
 }
 
 // text cleans text of several lines.
@@ -40,34 +32,6 @@ func (c cleaner) command(s string) string {
 func (c cleaner) line(s string) string {
 	return strings.Join(strings.Fields(c.text(s)), " ")
 }
-
-var (
-	// toType matches words before a command that people are to type.
-	toType = regexp.MustCompile(`(?i)\b(type|type one of:|mean|begin with|resume with) $`)
-	// notOurs matches what people type in a shell, or in a config.
-	notOurs = regexp.MustCompile(`^([^a-z]|(kato|alsbot|systemctl|sudo)\b)`)
-)
-
-// typed puts the slash command before those commands between back-ticks that a text tells
-// people to type: Slack sends alsbot nothing else.
-func (c cleaner) typed(s string) string {
-	if c.slash == "" {
-		return s
-	}
-	pieces, typing := strings.Split(s, "`"), false
-	for i, piece := range pieces {
-		switch {
-		case i%2 == 0:
-			typing = toType.MatchString(piece) || typing && !strings.Contains(piece, ". ")
-		case typing && piece != "" && !notOurs.MatchString(piece):
-			pieces[i] = c.slash + " " + piece
-		}
-	}
-	return strings.Join(pieces, "`")
-}
-
-// Clean makes text from nodes and people safe to show elsewhere, on one line.
-func (c *Client) Clean(s string) string { return c.cleaner.line(s) }
 
 // newlines turns all line ends into "\n". A lone carriage return, with which
 // progress bars overwrite themselves, starts a new line.
@@ -96,3 +60,6 @@ func expandTabs(s string) string {
 	}
 	return b.String()
 }
+
+// newCleaner returns a Cleaner that masks these secrets, and whatever looks like a secret.
+func newCleaner(secrets ...config.Secret) cleaner { return cleaner{secrets: newSecrets(secrets)} }

@@ -16,6 +16,9 @@ type cleanWriter struct {
 	buf     []byte
 }
 
+// writer returns a writer that cleans what it gets and passes it on to w. Close flushes the rest.
+func (c cleaner) writer(w io.Writer) io.WriteCloser { return &cleanWriter{cleaner: c, to: w} }
+
 const (
 	cleanChunk    = 64 << 10  // cleaned at once if it ends in a newline
 	maxLineBuffer = 256 << 10 // a longer line is cut

@@ -2,6 +2,7 @@ package bot
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -58,7 +59,7 @@ func Dial(cfg config.Slack, log *slog.Logger, secrets ...config.Secret) (*Client
 		appToken: cfg.AppToken,
 		log:      log,
 		outage:   outage{log: log},
-		cleaner:  cleaner{secrets: newSecrets(known), slash: cfg.Command},
+		cleaner:  newCleaner(known...),
 		identity: identity{identifiedOnce: make(chan struct{})},
 	}
 	c.web = &http.Client{Transport: c.route.transport(), CheckRedirect: noRedirects}
@@ -124,15 +125,12 @@ func explain(err error) error {
 	return err
 }
 
-// pause waits for d. It returns false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	if d <= 0 {
-		return ctx.Err() == nil
-	}
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
+// Clean makes text from nodes and people safe to show elsewhere, on one line.
+func (c *Client) Clean(s string) string { return c.cleaner.line(s) }
+
+// useProxy replaces the proxy of the environment and the system's root certificates. Call it before the first request.
+// Tests need it, because Go reads HTTPS_PROXY only once and ignores it for local addresses.
+func (c *Client) useProxy(proxy *url.URL, roots *x509.CertPool) {
+	c.route = route{proxy: http.ProxyURL(proxy), roots: roots}
+	c.web.Transport = c.route.transport()
 }

@@ -9,14 +9,9 @@ import (
 	"time"
 )
 
-const (
-	// ghostsGone is how long Slack may count sockets that ended without a
-	// goodbye, as those of a host that lost its power.
-	ghostsGone = 2 * time.Minute
-	// countEvery is how often alsbot renews a socket, to hear whether others have
-	// come or gone: Slack itself renews one every five hours.
-	countEvery = time.Hour
-)
+// countEvery is how often alsbot renews a socket to learn whether other programs have connected or left. Slack itself renews
+// a socket only every five hours.
+const countEvery = time.Hour
 
 // company knows whether other programs have sockets of the same Slack app.
 // Slack hands each delivery to only one socket, so each program answers a part
@@ -116,3 +111,6 @@ func (c *Client) countSockets(ctx context.Context, url string) (int, error) {
 	}
 	return hello.Sockets, err
 }
+
+// inCompany warns that another program uses the same Slack app.
+const inCompany = "another program, such as a second alsbot, uses this Slack app and gets part of what people type. Stop it, or give it a Slack app of its own"

@@ -18,7 +18,7 @@ func TestTimesInSentencesAreTheReaders(t *testing.T) {
 		"kato said “failed at 2026-11-23 03:00 UTC”.":                    "kato said “failed at 2026-11-23 03:00 UTC”.",
 		"At 2026-13-45 03:00 UTC, 0001-01-01 00:00 UTC or 03:00 in CET.": "At 2026-13-45 03:00 UTC, 0001-01-01 00:00 UTC or 03:00 in CET.",
 	} {
-		line, got := newCard(newCleaner()).say(text), ""
+		line, got := renderer{}.card().say(text), ""
 		for _, e := range line {
 			switch e := e.(type) {
 			case *slack.RichTextSectionDateElement:

@@ -2,6 +2,7 @@ package bot
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"strconv"
 	"strings"
@@ -46,11 +47,6 @@ func (g *gate) isNew(ctx context.Context, d delivery) bool {
 	return true
 }
 
-// begins reports whether a button begins a run.
-func begins(action string) bool {
-	return action == actionRetry || action == actionBackup || action == actionRunNow || strings.HasPrefix(action, actionOffer)
-}
-
 // firstTime reports whether a key is new, and remembers it.
 func (d *dedup) firstTime(key string, now time.Time) bool { return d.firstWithin(dedupFor, key, now) }
 
@@ -76,7 +72,7 @@ func (d *dedup) firstWithin(limit time.Duration, key string, now time.Time) bool
 // mention counts as new: the person gets an answer.
 func (g *gate) mentionSeen(ctx context.Context, d delivery) (known bool) {
 	if err := g.st.View(ctx, func(tx store.Tx) (err error) {
-		_, known, err = mentions.Get(tx, d.mentionKey())
+		_, known, err = mentions.Get(tx, mentionKey(d))
 		return err
 	}); err != nil {
 		g.log.Error("looking up a mention", "error", err)
@@ -92,14 +88,14 @@ func (g *gate) recordMention(ctx context.Context, d delivery) {
 		if err := deleteOldMentions(tx, time.Now().Add(-mentionsKeptFor)); err != nil {
 			return err
 		}
-		return mentions.Put(tx, d.mentionKey(), true)
+		return mentions.Put(tx, mentionKey(d), true)
 	}); err != nil {
 		g.log.Error("noting a mention", "error", err)
 	}
 }
 
 // mentionKey returns the mention's key in the store, which sorts by time.
-func (d delivery) mentionKey() string { return shorten(d.ts, 20) + " " + d.key() }
+func mentionKey(d delivery) string { return shorten(d.ts, 20) + " " + d.key() }
 
 // deleteOldMentions deletes up to 20 mentions that were written before a time.
 func deleteOldMentions(tx store.Tx, before time.Time) error {
@@ -114,7 +110,11 @@ func deleteOldMentions(tx store.Tx, before time.Time) error {
 	}); err != nil {
 		return err
 	}
-	return deleteKeys(tx, mentions, old)
+	var err error
+	for _, key := range old {
+		err = errors.Join(err, mentions.Delete(tx, key))
+	}
+	return err
 }
 
 // seconds returns the whole seconds of a Slack timestamp.

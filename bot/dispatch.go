@@ -6,39 +6,33 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
-	"slices"
+	"runtime/debug"
 	"strings"
 	"time"
 
 	"github.com/slack-go/slack"
 
 	"alsbot/als"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
 const (
-	askLimit      = 2500 * time.Millisecond // Slack waits 3 s for an acknowledgement
 	ackTooLate    = 2900 * time.Millisecond // by then Slack may have told the person that the command failed
 	pressAckAfter = 800 * time.Millisecond  // a press that takes longer is acknowledged before it is decided
 	pressLimit    = 15 * time.Second
 	replyLimit    = time.Minute
 	personLimit   = 700 * time.Millisecond // a look-up of who sent a delivery
-	maxAck        = 16 << 10               // bytes of an acknowledgement; Slack silently drops more than 20,480
 )
-
-// ack acknowledges a delivery once, with a payload or without one (nil). It
-// reports whether Slack got the payload.
-type ack func(payload json.RawMessage) bool
 
 // handle carries out one delivery and acknowledges it. Socket Mode and HTTP
 // both call it.
 func (b *Bot) handle(ctx context.Context, d delivery, ack ack) {
 	defer func() {
 		if p := recover(); p != nil {
-			b.answer(ctx, d, ack, b.failure(d, b.recovered("working on a delivery", p)))
+			b.log.Error("panic while working on a delivery", "panic", p, "stack", string(debug.Stack()))
+			b.answer(ctx, d, ack, b.failure(d, fmt.Errorf("panic while working on a delivery: %v", p)))
 		}
 	}()
 	if d.kind == kindSuggest {
@@ -68,7 +62,7 @@ func (b *Bot) handle(ctx context.Context, d delivery, ack ack) {
 	switch d.kind {
 	case kindCommand:
 		if d.command != b.cfg.Slack.Command {
-			b.answer(ctx, d, ack, jobs.Answer{Bad: true, Text: textOtherCommand})
+			b.answer(ctx, d, ack, reply.Answer{Bad: true, Text: textOtherCommand})
 			return
 		}
 		a := b.ask(ctx, d, d.text)
@@ -92,9 +86,6 @@ func (b *Bot) handle(ctx context.Context, d delivery, ack ack) {
 	}
 }
 
-// textTypeCommands goes above the help that answers plain text in the Messages tab.
-const textTypeCommands = "Nothing started. Begin a command with `%[1]s`, as in `%[1]s status`.\n"
-
 // mention answers a message that begins with the bot's mention, in its thread. Plain text in a direct message (talk)
 // gets the help, in a thread only if it was written in one.
 func (b *Bot) mention(ctx context.Context, d delivery, ack ack, talk bool) {
@@ -116,7 +107,7 @@ func (b *Bot) mention(ctx context.Context, d delivery, ack ack, talk bool) {
 
 // openFormFor opens a form for a command that lacks something. It acknowledges the
 // command at once and doesn't hold up others.
-func (b *Bot) openFormFor(d delivery, ack ack, a jobs.Answer) {
+func (b *Bot) openFormFor(d delivery, ack ack, a reply.Answer) {
 	req := als.Request{}
 	if a.Form != nil {
 		req = *a.Form
@@ -133,7 +124,7 @@ func (b *Bot) openFormFor(d delivery, ack ack, a jobs.Answer) {
 func (b *Bot) hint(ctx context.Context, d delivery, ack ack) {
 	if d.user != b.client.botUser() && b.gate.dedup.firstTime("hint "+d.user, time.Now()) {
 		if _, refused := b.gate.refuseSender(ctx, d); !refused {
-			b.answerPrivately(ctx, d, ack, jobs.Answer{Text: fmt.Sprintf(textNoCommand, b.cfg.Slack.Command)})
+			b.answerPrivately(ctx, d, ack, reply.Answer{Text: fmt.Sprintf(textNoCommand, b.cfg.Slack.Command)})
 			return
 		}
 	}
@@ -142,14 +133,14 @@ func (b *Bot) hint(ctx context.Context, d delivery, ack ack) {
 
 // ask passes a command to the engine. If the engine fails, ask returns a
 // sentence that says so.
-func (s *services) ask(ctx context.Context, d delivery, text string) jobs.Answer {
+func (s *services) ask(ctx context.Context, d delivery, text string) reply.Answer {
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	origin := runs.Origin{Channel: d.channel, Thread: d.thread}
 	if s.client.checkResponseURL(d.responseURL) == nil {
 		origin.ResponseURL = d.responseURL
 	}
-	a, err := s.engine.Ask(ctx, jobs.Ask{
+	a, err := s.engine.Ask(ctx, reply.Ask{
 		Key: d.key(), By: d.principal(), Text: text, Origin: origin, Shown: parseShown(d.shown),
 	})
 	if err != nil {
@@ -158,67 +149,23 @@ func (s *services) ask(ctx context.Context, d delivery, text string) jobs.Answer
 	return a
 }
 
-// press carries out a press of a button and sends the answer to the person who
-// pressed. It acknowledges within a second, even if looking up rights takes
-// longer.
-func (b *Bot) press(ctx context.Context, d delivery, ack ack) {
-	defer time.AfterFunc(pressAckAfter, func() { ack(nil) }).Stop()
-	a, err := b.decide(ctx, d)
-	if err != nil {
-		a = b.failure(d, err)
-	}
-	b.answer(ctx, d, ack, a)
-}
-
-var errUnknownButton = &als.Refusal{Text: textUnknownButton}
-
-// decide carries out what a button stands for. A button has only the run's ID
-// and the start of its plan's digest; the engine checks who may press it.
-func (b *Bot) decide(ctx context.Context, d delivery) (jobs.Answer, error) {
-	ctx, cancel := context.WithTimeout(ctx, pressLimit)
-	defer cancel()
-	switch run, rest, _ := strings.Cut(d.value, " "); {
-	case run == "":
-	case d.action == actionApprove, d.action == actionReject, d.action == actionComment:
-		return b.pressDecision(ctx, d, run, rest)
-	case d.action == actionShare:
-		return b.share(ctx, d, run)
-	case d.action == actionReview:
-		return b.review(ctx, d, run)
-	case slices.Contains(runCommands, d.action):
-		return b.ask(ctx, d, d.action+" "+run), nil
-	case strings.HasPrefix(d.action, actionOffer):
-		return b.acceptOffer(ctx, d, run, rest)
-	case strings.HasPrefix(d.action, actionChoice):
-		return b.acceptChoice(ctx, d, rest)
-	case homeCommands[d.action] != "":
-		return b.pressHome(ctx, d, rest)
-	}
-	return jobs.Answer{}, errUnknownButton
-}
-
-// logIn returns the log for what concerns the delivery.
-func (d delivery) logIn(log *slog.Logger) *slog.Logger {
-	return log.With("delivery", d.id, "user", d.user)
-}
-
 // failure returns the answer to an error. One of alsbot's own is logged, and the answer has a number that
 // finds it there.
-func (s *services) failure(d delivery, err error) jobs.Answer {
-	if errors.As(err, new(*als.Refusal)) || isGone(err) {
-		return jobs.Answer{Bad: true, Text: err.Error()}
+func (s *services) failure(d delivery, err error) reply.Answer {
+	if errors.As(err, new(*als.Refusal)) || isUnknownRun(err) {
+		return reply.Answer{Bad: true, Text: err.Error()}
 	}
 	id := strings.ToLower(rand.Text()[:8])
-	d.logIn(s.log).Error("answering a delivery", "id", id, "channel", d.channel, "text", s.cleaner.line(d.text), "action", d.action, "error", err)
+	d.logIn(s.log).Error("answering a delivery", "id", id, "channel", d.channel, "text", s.render.cleaner.line(d.text), "action", d.action, "error", err)
 	if errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrLost) {
-		return jobs.Answer{Bad: true, Text: textNoStore(id)}
+		return reply.Answer{Bad: true, Text: textNoStore(id)}
 	}
-	return jobs.Answer{Bad: true, Text: textTrouble(id)}
+	return reply.Answer{Bad: true, Text: textTrouble(id)}
 }
 
 // answer puts the answer to a command into the acknowledgement. If the
 // acknowledgement takes none, or comes too late, answer sends it afterwards.
-func (b *Bot) answer(ctx context.Context, d delivery, ack ack, a jobs.Answer) {
+func (b *Bot) answer(ctx context.Context, d delivery, ack ack, a reply.Answer) {
 	if d.kind != kindCommand {
 		ack(nil)
 		b.reply(ctx, d, a)
@@ -235,7 +182,7 @@ func (b *Bot) answer(ctx context.Context, d delivery, ack ack, a jobs.Answer) {
 
 // answerPrivately is answer for a person who gets none in the channel, not even
 // in a thread: else everyone who mentions the bot could make it write there.
-func (b *Bot) answerPrivately(ctx context.Context, d delivery, ack ack, a jobs.Answer) {
+func (b *Bot) answerPrivately(ctx context.Context, d delivery, ack ack, a reply.Answer) {
 	if d.kind == kindMention {
 		d.kind = kindPress // its answers are for one person
 		d.thread = ""
@@ -244,13 +191,13 @@ func (b *Bot) answerPrivately(ctx context.Context, d delivery, ack ack, a jobs.A
 }
 
 // ackPayload renders an answer so that it fits into an acknowledgement.
-func (b *Bot) ackPayload(a jobs.Answer) (json.RawMessage, error) {
+func (b *Bot) ackPayload(a reply.Answer) (json.RawMessage, error) {
 	as := slack.ResponseTypeEphemeral
 	if a.Public {
 		as = slack.ResponseTypeInChannel
 	}
 	for most := maxMessage; ; most /= 2 {
-		payload, err := json.Marshal(response(answerInAck(b.cleaner, a, most), as))
+		payload, err := json.Marshal(response(b.render.answerInAck(a, most), as))
 		if err != nil || len(payload) <= maxAck || most < 200 {
 			return payload, err
 		}
@@ -260,13 +207,13 @@ func (b *Bot) ackPayload(a jobs.Answer) (json.RawMessage, error) {
 // reply sends an answer after the acknowledgement: to the response URL, into
 // the thread of a mention, or privately in the channel. If that fails, or there
 // is no channel, the answer is a direct message.
-func (b *Bot) reply(ctx context.Context, d delivery, a jobs.Answer) {
+func (b *Bot) reply(ctx context.Context, d delivery, a reply.Answer) {
 	if a.Text == "" && a.Pre == "" {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, replyLimit)
 	defer cancel()
-	m := answerMessage(b.cleaner, a, maxMessage)
+	m := b.render.answerMessage(a, maxMessage)
 	err := errors.New("there is no way to answer")
 	switch {
 	case d.responseURL != "":
@@ -275,7 +222,7 @@ func (b *Bot) reply(ctx context.Context, d delivery, a jobs.Answer) {
 		_, err = b.client.post(ctx, messageRef{Channel: d.channel, TS: d.thread}, m)
 	case d.channel != "":
 		err = b.client.postEphemeral(ctx, d.channel, d.user, m)
-	case d.onHome && b.client.openView(ctx, delivery{trigger: d.trigger}, noteView(b.cleaner, "alsbot", a.Text)) == nil:
+	case d.onHome && b.client.openView(ctx, d.trigger, b.render.noteView("alsbot", a.Text)) == nil:
 		return
 	}
 	if err != nil && d.user != "" {
@@ -285,6 +232,9 @@ func (b *Bot) reply(ctx context.Context, d delivery, a jobs.Answer) {
 		err = b.client.postDirect(ctx, d.user, m)
 	}
 	if err != nil {
-		d.logIn(b.log).Warn("answering", "channel", d.channel, "error", err, "answer", b.cleaner.line(a.Text))
+		d.logIn(b.log).Warn("answering", "channel", d.channel, "error", err, "answer", b.render.cleaner.line(a.Text))
 	}
 }
+
+// isUnknownRun reports whether err says that the store has no such run.
+func isUnknownRun(err error) bool { return errors.As(err, new(*runs.NotFoundError)) }

@@ -1,7 +1,6 @@
 package bot
 
 import (
-	"cmp"
 	"regexp"
 	"strings"
 	"unicode/utf8"
@@ -53,33 +52,6 @@ func richText(s string, style *slack.RichTextSectionTextStyle) []slack.RichTextS
 	}
 	add(defuse(s))
 	return els
-}
-
-// reference matches how Slack writes mentions, channels and links in the text
-// that it delivers: <@U1|ann>, <#C1|ops>, <https://…|…>, <!subteam^S1|@ops>.
-var reference = regexp.MustCompile(`<([@#!]?)([^<>|]*)(?:\|([^<>]*))?>`)
-
-var unescaper = strings.NewReplacer("&lt;", "<", "&gt;", ">", "&amp;", "&")
-
-// unescape turns text that Slack delivers back into what the person typed. The
-// mention of a person stays: its label is the user name, while people see and
-// type the display name, which anyone can choose. A cluster must not be taken
-// from it.
-func unescape(s string) string {
-	s = reference.ReplaceAllStringFunc(s, func(m string) string {
-		part := reference.FindStringSubmatch(m)
-		sign, id, label := part[1], part[2], part[3]
-		switch sign {
-		case "@":
-			return m
-		case "#":
-			return sign + cmp.Or(label, id)
-		case "!":
-			return cmp.Or(label, "@"+id)
-		}
-		return cmp.Or(label, strings.TrimPrefix(id, "mailto:"))
-	})
-	return strings.TrimSpace(unescaper.Replace(s))
 }
 
 // cut shortens a text to at most max code points, at the end of a line if

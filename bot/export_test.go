@@ -21,7 +21,7 @@ import (
 
 type (
 	RunView    = runView
-	MessageRef = messageRef
+	MessageRef = requestLocation
 	Content    = content
 )
 
@@ -30,19 +30,21 @@ func View(m content) (text string, blocks []slack.Block, plain string) {
 }
 
 func RunMessage(v RunView, secrets ...string) content {
-	return runMessage(newCleaner(secrets...), v)
+	return renderer{cleaner: cleanerOf(secrets...)}.runMessage(v)
 }
 
 func ApprovalMessage(r runs.Run, a runs.Approval) content {
-	return approvalMessage(newCleaner(), r, a)
+	return renderer{cleaner: cleanerOf()}.approvalMessage(r, a)
 }
 
-func AnswerMessage(a jobs.Answer) content { return answerMessage(newCleaner(), a, maxMessage) }
+func AnswerMessage(a jobs.Answer) content {
+	return renderer{cleaner: cleanerOf()}.answerMessage(a, maxMessage)
+}
 
-func Clean(s string, secrets ...string) string { return newCleaner(secrets...).text(s) }
+func Clean(s string, secrets ...string) string { return cleanerOf(secrets...).text(s) }
 
 func CleanStream(w io.Writer, secrets ...string) io.WriteCloser {
-	return &cleanWriter{cleaner: newCleaner(secrets...), to: w}
+	return &cleanWriter{cleaner: cleanerOf(secrets...), to: w}
 }
 
 // Outage returns what records failed and good connections to Slack in a log.
@@ -127,7 +129,7 @@ func (c *Company) Begin(n int) { c.c.begin(n) }
 
 // Counted returns whether there are others, after Slack has counted all.
 func (c *Company) Counted(all int) bool {
-	c.c.counted(all, ghostsGone, slog.New(slog.DiscardHandler))
+	c.c.counted(all, defaultTiming().ghostsGone, slog.New(slog.DiscardHandler))
 	return c.c.others
 }
 
@@ -153,7 +155,7 @@ func MemberCache(fetch func(context.Context, string) ([]string, error)) *Client 
 
 // Sweep deletes the refs of runs that are no longer on record.
 func (b *Bot) Sweep(ctx context.Context) error {
-	return messageIndex{st: b.st, engine: b.engine}.sweep(ctx)
+	return b.sender().sweep(ctx)
 }
 
 // Sends reports whether the sender has a line for a kind of rows.
@@ -162,17 +164,27 @@ func Sends(k runs.Kind) bool {
 	return ok && kind.send != nil && kind.place != nil
 }
 
-func AnswerInAck(a jobs.Answer) content { return answerInAck(newCleaner(), a, maxMessage) }
+func AnswerInAck(a jobs.Answer) content {
+	return renderer{cleaner: cleanerOf()}.answerInAck(a, maxMessage)
+}
 
-func MentionMessage(r runs.Run, at time.Time) content { return mentionMessage(newCleaner(), r, at) }
+func MentionMessage(r runs.Run, at time.Time) content {
+	return renderer{cleaner: cleanerOf()}.mentionMessage(r, at)
+}
 
-func FollowUpMessage(r runs.Run, text string) content { return followUpMessage(newCleaner(), r, text) }
+func FollowUpMessage(r runs.Run, text string) content {
+	return renderer{cleaner: cleanerOf()}.followUpMessage(r, text)
+}
 
-func DigestMessage(all []runs.Run) content { return digestMessage(newCleaner(), all) }
+func DigestMessage(all []runs.Run) content { return renderer{cleaner: cleanerOf()}.digestMessage(all) }
 
-func HomeView(h jobs.Home) slack.HomeTabViewRequest { return homeView(newCleaner(), h) }
+func HomeView(h jobs.Home) slack.HomeTabViewRequest {
+	return renderer{cleaner: cleanerOf()}.homeView(h, time.Now())
+}
 
-func FormView(f jobs.Form) slack.ModalViewRequest { return formView(newCleaner(), f, "C0PROD") }
+func FormView(f jobs.Form) slack.ModalViewRequest {
+	return renderer{cleaner: cleanerOf()}.formView(f, "C0PROD")
+}
 
 // Review returns the modal in which a person reads a request.
 func (b *Bot) Review(ctx context.Context, run string) (slack.ModalViewRequest, error) {
@@ -181,10 +193,10 @@ func (b *Bot) Review(ctx context.Context, run string) (slack.ModalViewRequest, e
 }
 
 func DecisionModal(r runs.Run, approve bool) slack.ModalViewRequest {
-	return decisionModal(newCleaner(), delivery{value: r.ID + " 0123", channel: "C0APPROVE"}, r, approve)
+	return renderer{cleaner: cleanerOf()}.decisionModal(r, approve, r.ID+" 0123", "C0APPROVE")
 }
 
-func newCleaner(values ...string) cleaner {
+func cleanerOf(values ...string) cleaner {
 	var known []config.Secret
 	for _, v := range values {
 		known = append(known, config.Secret(v))

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
 
@@ -26,39 +26,39 @@ func (g *gate) isTalk(ctx context.Context, d delivery) bool {
 // refuseSender refuses a delivery that is not from a person of the bot's own
 // workspace, or that comes from one who presses or speaks too often. An answer without a
 // text is none: the person has been told a moment ago.
-func (g *gate) refuseSender(ctx context.Context, d delivery) (no jobs.Answer, refused bool) {
+func (g *gate) refuseSender(ctx context.Context, d delivery) (no reply.Answer, refused bool) {
 	if !g.client.identified(ctx) {
-		return jobs.Answer{Bad: true, Text: textNotIdentified}, true
+		return reply.Answer{Bad: true, Text: textNotIdentified}, true
 	}
 	if no, tooMany := g.limitSender(d); tooMany {
 		return no, true
 	}
 	if !g.client.isOwnWorkspace(d.team, d.enterprise) {
 		d.logIn(g.log).Warn("a delivery from another workspace", "team", d.team)
-		if orgWide(g.client.self.Load()) {
-			return jobs.Answer{Bad: true, Text: "Nothing changed: " + errOrgWide.Error()}, true
+		if g.client.isOrgWide() {
+			return reply.Answer{Bad: true, Text: "Nothing changed: " + errOrgWide.Error()}, true
 		}
 		if g.client.isOwnOrganization(d.enterprise) {
-			return jobs.Answer{Bad: true, Text: textOtherWorkspace}, true
+			return reply.Answer{Bad: true, Text: textOtherWorkspace}, true
 		}
-		return jobs.Answer{Bad: true, Text: textStranger}, true
+		return reply.Answer{Bad: true, Text: textStranger}, true
 	}
 	ctx, cancel := context.WithTimeout(ctx, personLimit)
 	defer cancel()
-	stranger, err := g.client.isStranger(ctx, d)
+	stranger, err := g.client.isStranger(ctx, d.user, d.home)
 	switch {
 	case err != nil:
 		d.logIn(g.log).Warn("looking up the workspace of a person", "error", err)
-		return jobs.Answer{Bad: true, Text: textPersonUnknown}, true
+		return reply.Answer{Bad: true, Text: textPersonUnknown}, true
 	case stranger:
 		d.logIn(g.log).Warn("a delivery from a person of another organization", "teams", d.home)
-		return jobs.Answer{Bad: true, Text: textStranger}, true
+		return reply.Answer{Bad: true, Text: textStranger}, true
 	}
-	return jobs.Answer{}, false
+	return reply.Answer{}, false
 }
 
 // noteRefused puts a refusal that never reached the engine into the audit log, and returns it.
-func (g *gate) noteRefused(ctx context.Context, d delivery, no jobs.Answer) jobs.Answer {
+func (g *gate) noteRefused(ctx context.Context, d delivery, no reply.Answer) reply.Answer {
 	what := d.text
 	if d.action != "" {
 		what = d.action + " " + d.value
@@ -71,7 +71,7 @@ func (g *gate) noteRefused(ctx context.Context, d delivery, no jobs.Answer) jobs
 
 // limitSender refuses a press, or a mention, of a person who has made too many.
 // A slash command costs Slack nothing: its answer goes with the acknowledgement.
-func (g *gate) limitSender(d delivery) (no jobs.Answer, tooMany bool) {
+func (g *gate) limitSender(d delivery) (no reply.Answer, tooMany bool) {
 	limits, words := &g.presses, textTooMany
 	switch d.kind {
 	case kindPress, kindDecision, kindForm, kindHome:
@@ -80,15 +80,15 @@ func (g *gate) limitSender(d delivery) (no jobs.Answer, tooMany bool) {
 	case kindSuggest:
 		limits = &g.typing
 	case kindCommand, kindIgnored:
-		return jobs.Answer{}, false
+		return reply.Answer{}, false
 	}
 	ok, tell := limits.allow(d.user, time.Now())
 	if ok {
-		return jobs.Answer{}, false
+		return reply.Answer{}, false
 	}
 	d.logIn(g.log).Warn("a person presses buttons or mentions alsbot too often")
 	if tell {
-		no = jobs.Answer{Bad: true, Text: words}
+		no = reply.Answer{Bad: true, Text: words}
 	}
 	return no, true
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"maps"
@@ -18,14 +17,12 @@ import (
 	"alsbot/als"
 	"alsbot/config"
 	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
 )
 
 const (
-	callbackReview = "review"
-	methodPublish  = "views.publish"
-
 	homeEvery   = 10 * time.Second // from a change until open pages show it
 	homeStays   = 15 * time.Minute // how long a page that was opened is kept up to date
 	homesAtMost = 50
@@ -88,28 +85,21 @@ func (hs *homes) refreshHomes(ctx context.Context) error {
 func (hs *homes) publishHome(ctx context.Context, d delivery, shown [sha256.Size]byte) {
 	h, err := hs.engine.Home(ctx, d.principal())
 	var no *als.Refusal
-	view := slack.HomeTabViewRequest{}
+	var view slack.HomeTabViewRequest
 	switch {
 	case errors.As(err, &no):
-		note := noteView(hs.cleaner, "", sentence(no.Error()))
-		view = slack.HomeTabViewRequest{Type: slack.VTHomeTab, Blocks: note.Blocks}
+		view = hs.render.homeRefused(no.Error())
 	case err != nil:
 		d.logIn(hs.log).Error("making a Home tab", "error", err)
 		return
 	default:
-		view = homeView(hs.cleaner, h)
+		view = hs.render.homeView(h, time.Now())
 	}
 	now := sha256.Sum256(encoded(view))
 	if now == shown {
 		return
 	}
-	card := newCard(hs.cleaner) // the page may stay open for days
-	card.line(card.say(homeAsOf), date(time.Now()), card.say(homeNote))
-	view.Blocks.BlockSet = append(view.Blocks.BlockSet, card.blocks...)
-	if err := hs.client.call(ctx, methodPublish, callLimit, func(ctx context.Context) error {
-		_, err := hs.client.api.PublishViewContext(ctx, slack.PublishViewContextRequest{UserID: d.user, View: view})
-		return err
-	}); err != nil {
+	if err := hs.client.publishHome(ctx, d.user, hs.render.withTimestamp(view, time.Now())); err != nil {
 		d.logIn(hs.log).Warn("publishing a Home tab", "error", err)
 		return
 	}
@@ -122,26 +112,20 @@ func (hs *homes) publishHome(ctx context.Context, d delivery, shown [sha256.Size
 }
 
 // pressHome carries out a button that is about a cluster or a schedule.
-func (b *Bot) pressHome(ctx context.Context, d delivery, name string) (jobs.Answer, error) {
+func (b *Bot) pressHome(ctx context.Context, d delivery, name string) (reply.Answer, error) {
 	shown := "" // by an earlier version
 	if d.action == actionRunNow {
 		name, shown, _ = strings.Cut(name, " ")
 	}
 	if name == "" || strings.ContainsAny(name, " \t\n") {
-		return jobs.Answer{}, errUnknownButton
+		return reply.Answer{}, errUnknownButton
 	}
 	if shown != "" && !slices.ContainsFunc(b.cfg.Schedules, func(s config.Schedule) bool {
 		return s.Name == name && commandDigest(jobs.CommandOf(s)) == shown
 	}) {
-		return jobs.Answer{Bad: true, Text: fmt.Sprintf(textOldSchedule, name)}, nil
+		return reply.Answer{Bad: true, Text: fmt.Sprintf(textOldSchedule, name)}, nil
 	}
-	return b.ask(ctx, d, fmt.Sprintf(homeCommands[d.action], name)), nil
-}
-
-// commandDigest is by what a button knows the command that stood beside it.
-func commandDigest(command string) string {
-	sum := sha256.Sum256([]byte(command))
-	return digestPrefix(hex.EncodeToString(sum[:]))
+	return b.ask(ctx, d, homeCommand(d.action, name)), nil
 }
 
 // requestFor renders a request for a person who may see its cluster. Before it is
@@ -154,23 +138,23 @@ func (b *Bot) requestFor(ctx context.Context, d delivery, run string) (content, 
 	case a == nil:
 		return content{}, &als.Refusal{Text: "this run needs no approval"}
 	case !a.Filed:
-		a.Unshown = cmp.Or(a.Unshown, unshownAtFirst(b.cleaner, r))
+		a.Unshown = cmp.Or(a.Unshown, b.render.unshownAtFirst(r))
 	}
-	return approvalMessage(b.cleaner, r, *a), nil
+	return b.render.approvalMessage(r, *a), nil
 }
 
 // review shows a request in a modal, or what became of it.
-func (b *Bot) review(ctx context.Context, d delivery, run string) (jobs.Answer, error) {
+func (b *Bot) review(ctx context.Context, d delivery, run string) (reply.Answer, error) {
 	m, err := b.requestFor(ctx, d, run)
 	if err != nil {
-		return jobs.Answer{}, err
+		return reply.Answer{}, err
 	}
 	view := reviewView(m, run)
-	if err := b.client.openView(ctx, delivery{trigger: d.trigger}, view); err != nil {
+	if err := b.client.openView(ctx, d.trigger, view); err != nil {
 		d.logIn(b.log).Warn("showing a request", "run", run, "error", err)
-		return jobs.Answer{Bad: true, Text: textNoForm}, nil
+		return reply.Answer{Bad: true, Text: textNoForm}, nil
 	}
-	return jobs.Answer{}, nil
+	return reply.Answer{}, nil
 }
 
 // refreshReview shows in the modal of a request what a press there has done.

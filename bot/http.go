@@ -25,12 +25,6 @@ const (
 	writeTimeout   = 10 * time.Second
 )
 
-// listener takes what Slack delivers over HTTP.
-type listener struct {
-	*services
-	accept func(context.Context, delivery, ack) bool
-}
-
 // listen serves what Slack delivers over HTTP, until ctx ends.
 func (l listener) listen(ctx context.Context) error {
 	port, err := (&net.ListenConfig{}).Listen(ctx, "tcp", l.cfg.HTTP.Listen)

@@ -80,3 +80,9 @@ func (id *identity) isOwnTeam(team string) bool {
 func (id *identity) namesOther(home []string) bool {
 	return slices.ContainsFunc(home, func(team string) bool { return team != "" && !id.isOwnTeam(team) })
 }
+
+// hasIdentity reports, without waiting, whether Slack has said who the bot is.
+func (id *identity) hasIdentity() bool { return id.self.Load() != nil }
+
+// isOrgWide reports whether the app is installed for a whole organization, which alsbot doesn't support.
+func (id *identity) isOrgWide() bool { return orgWide(id.self.Load()) }

@@ -15,7 +15,7 @@ import (
 // messageIndex stores where each message is in Slack.
 type messageIndex struct {
 	st     store.Store
-	engine engine
+	engine outboxEngine
 }
 
 // messages is the bot's bucket of messages: "run/ID" and "approval/ID" → where
@@ -83,38 +83,45 @@ const (
 	sweepPage  = 200 // keys per transaction
 )
 
-// sweepDaily deletes, once a day, the refs of runs that are no longer on
-// record.
-func (x messageIndex) sweepDaily(ctx context.Context, report func(error)) {
+// sweepDaily calls Sweep once a day, until ctx ends.
+func (s *sender) sweepDaily(ctx context.Context) {
 	for pause(ctx, sweepEvery) {
-		if err := x.sweep(ctx); err != nil && ctx.Err() == nil {
-			report(err)
+		if err := s.sweep(ctx); err != nil && ctx.Err() == nil {
+			s.log.Error("deleting the message records of old runs", "error", err)
 		}
 	}
 }
 
 // sweep deletes the refs of all runs that are no longer on record.
-func (x messageIndex) sweep(ctx context.Context) error {
+func (s *sender) sweep(ctx context.Context) error {
 	var keys []string
-	err := x.st.View(ctx, func(tx store.Tx) error {
+	err := s.st.View(ctx, func(tx store.Tx) error {
 		return messages.Scan(tx, store.Range{}, func(key string, _ messageRef) bool { keys = append(keys, key); return true })
 	})
 	keys = slices.DeleteFunc(keys, func(key string) bool {
 		_, run, _ := strings.Cut(key, "/")
-		_, _, err := x.engine.Load(ctx, run)
+		_, _, err := s.engine.Load(ctx, run)
 		return !isGone(err)
 	})
 	for page := range slices.Chunk(keys, sweepPage) {
-		if err := x.st.Update(ctx, func(tx store.Tx) error { return deleteKeys(tx, messages, page) }); err != nil {
+		if err := s.st.Update(ctx, func(tx store.Tx) error { return deleteLocations(tx, page) }); err != nil {
 			return err
 		}
 	}
 	return err
 }
 
-func deleteKeys[T any](tx store.Tx, from store.Bucket[T], keys []string) (err error) {
+func deleteLocations(tx store.Tx, keys []string) (err error) {
 	for _, key := range keys {
-		err = errors.Join(err, from.Delete(tx, key))
+		err = errors.Join(err, messages.Delete(tx, key))
 	}
 	return err
+}
+
+// eachMessage calls visit with the run and the location of each message that was sent, until visit returns false.
+func eachMessage(tx store.Tx, visit func(run string, at messageRef) bool) error {
+	return messages.Scan(tx, store.Range{}, func(key string, at messageRef) bool {
+		_, run, _ := strings.Cut(key, "/")
+		return visit(run, at)
+	})
 }

@@ -1,7 +1,6 @@
 package bot
 
 import (
-	"context"
 	"slices"
 	"strconv"
 	"strings"
@@ -9,42 +8,9 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/als"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
-
-// actionOffer starts the action ID of an offer; the offer's number, from 0,
-// follows, because Slack wants the ID unique in a block. An offer is a command
-// that a run's verdict suggests, shown as a button on the run's last message.
-// The button's value is the run's ID and the offer's number, never the command:
-// alsbot reads that from the store and treats it as if the person had typed it.
-const actionOffer = "offer-"
-
-// The buttons that a run has after an end that nobody wanted. Their value is the
-// run's ID.
-const (
-	actionRetry       = "retry"
-	actionOutput      = "output"
-	actionAcknowledge = "acknowledge"
-)
-
-// runCommands are the buttons that stand for the command of their name.
-var runCommands = []string{actionRetry, actionOutput, actionAcknowledge, actionCancel}
-
-// reportLabels has what the buttons of a report say instead of the beginning of a command.
-var reportLabels = []struct{ command, label string }{
-	{"run ", buttonShowRun},
-	{"export cluster @", "Back up @"}, {"status @", "Check @"}, {"patch status @", "Patches of @"}, {"backups @", "Backups of @"},
-}
-
-func reportLabel(command string) string {
-	for _, short := range reportLabels {
-		if about, ok := strings.CutPrefix(command, short.command); ok {
-			return short.label + about
-		}
-	}
-	return command
-}
 
 // again returns the buttons by which people go on from a run's end.
 func again(r runs.Run) []slack.BlockElement {
@@ -119,21 +85,45 @@ func offeredButtons(card *card, r runs.Run) (buttons []slack.BlockElement) {
 	return buttons
 }
 
-// acceptOffer requests the command that a button offers, for the person who
-// pressed it.
-func (b *Bot) acceptOffer(ctx context.Context, d delivery, run, which string) (jobs.Answer, error) {
-	r, _, err := b.engine.Load(ctx, run)
-	if err != nil && !isGone(err) {
-		return jobs.Answer{}, err
+// withShareButton returns m with a button that shares the private result of a run in its channel.
+func (m content) withShareButton(run string) content {
+	b := button(actionShare, run+" ", buttonShare, false)
+	b.Confirm = slack.NewConfirmationBlockObject(plainText(shareTitle, 100), plainText(shareText, 300),
+		plainText(shareYes, 30), plainText(wordNotNow, 30))
+	m.blocks = append(slices.Clip(m.blocks), slack.NewActionBlock("share-"+run, b))
+	return m
+}
+
+// choices adds a button for each command.
+func choices(card *card, commands []reply.Filled) {
+	var buttons []slack.BlockElement
+	for i, c := range commands {
+		buttons = append(buttons, button(actionChoice+strconv.Itoa(i), noRun+" "+c.Command, card.cleaner.line(c.Label), false))
 	}
-	n, err := strconv.Atoi(which)
-	some := r.Offers()
-	if err != nil || n < 0 || n >= len(some) {
-		return jobs.Answer{}, errUnknownButton
+	if len(buttons) > 0 {
+		card.add(slack.NewActionBlock("choices", buttons...))
 	}
-	a := b.ask(ctx, d, some[n])
-	if a.Bad { // the person has not typed the command, and may have to
-		a.Text = "`" + some[n] + "`: " + a.Text
+}
+
+func button(action, value, label string, primary bool) *slack.ButtonBlockElement {
+	b := slack.NewButtonBlockElement(action, value, plainText(label, maxButton))
+	if primary {
+		b.Style = slack.StylePrimary
 	}
-	return a, nil
+	return b
+}
+
+func cancelButton(r runs.Run) slack.BlockElement {
+	b := slack.NewButtonBlockElement(actionCancel, buttonValue(r.ID, r.Digest), plainText(wordCancel, maxButton))
+	b.AccessibilityLabel = shorten(cancelFor+r.ID, maxButton)
+	if r.Effect != als.Read && !r.Request.Dry {
+		b.Confirm = slack.NewConfirmationBlockObject(plainText(cancelTitle, 100),
+			plainText(cancelWords(r), 300),
+			plainText(cancelYes, 30), plainText(cancelNo, 30))
+	}
+	return b
+}
+
+func plainText(s string, max int) *slack.TextBlockObject {
+	return slack.NewTextBlockObject(slack.PlainTextType, defuse(shorten(s, max)), true, false)
 }

@@ -61,3 +61,9 @@ func outageAdvice(err error) string {
 	}
 	return slackUnreachable
 }
+
+// The log gives this advice when a connection fails.
+const (
+	slackRefuses     = "run `alsbot check --connect`, which names what Slack refuses"
+	slackUnreachable = "check that this host reaches slack.com, or set HTTPS_PROXY for alsbot; then run `alsbot check --connect`"
+)

@@ -4,14 +4,47 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"runtime/debug"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/time/rate"
 
+	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/store"
 )
+
+// outboxEngine has the methods of jobs.Engine that the sender calls. They are documented there.
+type outboxEngine interface {
+	Load(ctx context.Context, id string) (runs.Run, *runs.Approval, error)
+	Output(ctx context.Context, id string, max int) (tail []byte, size int64, err error)
+	WriteOutput(ctx context.Context, id string, w io.Writer, raw bool) error
+	WriteFile(ctx context.Context, id string, w io.Writer) error
+	Delivered(ctx context.Context, id string)
+	Waiting(ctx context.Context, id string) (string, error)
+	Progress() <-chan string
+	UnderWay(ctx context.Context) ([]runs.Run, error)
+	Outbox(ctx context.Context, n int) ([]runs.Outgoing, error)
+	OutboxChanged(ctx context.Context) <-chan struct{}
+	Sent(tx store.Tx, row runs.Outgoing) error
+}
+
+// senderOptions has what a sender works with. All fields are required.
+type senderOptions struct {
+	Config     *config.Config
+	Client     *Client
+	Engine     outboxEngine
+	Store      store.Store
+	Log        *slog.Logger
+	Renderer   renderer
+	Health     *health       // is told whether messages can be sent
+	RetryFirst time.Duration // the wait before the first retry; later waits double
+}
 
 // sender sends what the engine's outbox holds. It sends rows in order within a
 // channel; channels don't wait for each other. Rows about the same message
@@ -21,8 +54,16 @@ import (
 // One goroutine decides what to send next (run). One goroutine per channel
 // sends (send.go).
 type sender struct {
-	*services
+	cfg        *config.Config
+	client     *Client
+	engine     outboxEngine
+	st         store.Store
+	log        *slog.Logger
+	render     renderer
+	health     *health
+	retryFirst time.Duration
 	destinations
+
 	queues     map[string]*channelQueue
 	finished   chan result
 	active     int
@@ -95,16 +136,22 @@ type result struct {
 	err error
 }
 
-func newSender(b *services) *sender {
+// newSender returns a sender that has started nothing yet.
+func newSender(o senderOptions) *sender {
 	return &sender{
-		services: b, queues: map[string]*channelQueue{}, files: map[string]int{}, finished: make(chan result, maxActive),
-		destinations: destinations{b.cfg, messageIndex{st: b.st, engine: b.engine}}, updates: rate.NewLimiter(updateRate, updateBurst),
+		cfg: o.Config, client: o.Client, engine: o.Engine, st: o.Store, log: o.Log, render: o.Renderer, health: o.Health,
+		retryFirst: o.RetryFirst, queues: map[string]*channelQueue{}, files: map[string]int{}, finished: make(chan result, maxActive),
+		destinations: destinations{o.Config, messageIndex{st: o.Store, engine: o.Engine}}, updates: rate.NewLimiter(updateRate, updateBurst),
 		inFlight: map[string]bool{}, dirty: map[string]time.Time{}, shownAt: map[string]time.Time{}, queueOf: map[string]string{},
 	}
 }
 
 // run sends until ctx ends, then waits for the messages that are being sent.
 func (s *sender) run(ctx context.Context) error {
+	var sweeping sync.WaitGroup
+	defer sweeping.Wait()
+	sweeping.Go(func() { s.sweepDaily(ctx) })
+
 	changed := s.engine.OutboxChanged(ctx)
 	progress := s.engine.Progress()
 	s.resync(ctx)
@@ -254,7 +301,8 @@ func (s *sender) start(ctx context.Context, q *channelQueue, msg *message) {
 		var err error
 		defer func() {
 			if p := recover(); p != nil {
-				err = s.recovered("telling "+msg.key, p)
+				s.log.Error("panic while telling "+msg.key, "panic", p, "stack", string(debug.Stack()))
+				err = fmt.Errorf("panic while telling %s: %v", msg.key, p)
 			}
 			s.finished <- result{msg: msg, err: err}
 		}()
@@ -294,7 +342,7 @@ func (s *sender) finish(o result) {
 		s.log.Info("Slack rate-limited alsbot; waiting", "lane", o.msg.queue, "seconds", t.after.Seconds())
 		return
 	}
-	q.backoff = min(max(q.backoff*2, s.timing.retryFirst), retryMax)
+	q.backoff = min(max(q.backoff*2, s.retryFirst), retryMax)
 	q.notBefore = time.Now().Add(q.backoff)
 	q.unsure = q.unsure || t.fate == unknown
 	ours := errors.Is(o.err, store.ErrUnavailable) || errors.Is(o.err, store.ErrLost) // Slack may be well

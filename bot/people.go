@@ -84,11 +84,11 @@ func userHandle(s string) string {
 // mention the bot and press its buttons. Slack names the person's workspace. In
 // an organization with several, users.info says which it has; without it, only
 // the bot's own counts.
-func (c *Client) isStranger(ctx context.Context, d delivery) (bool, error) {
-	elsewhere := c.namesOther(d.home)
+func (c *Client) isStranger(ctx context.Context, user string, teams []string) (bool, error) {
+	elsewhere := c.namesOther(teams)
 	if self := c.self.Load(); !elsewhere || self == nil || self.EnterpriseID == "" {
 		return elsewhere, nil
 	}
-	p, err := c.Person(ctx, d.user, jobs.Cached)
+	p, err := c.Person(ctx, user, jobs.Cached)
 	return p.Standing == jobs.Stranger || p.Standing == jobs.NotLookedUp, err
 }

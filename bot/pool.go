@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 )
 
 const (
@@ -27,7 +27,7 @@ func (b *Bot) accept(ctx context.Context, d delivery, ack ack) bool {
 		return b.slow.submit(job)
 	}
 	if !b.quick.submit(job) {
-		b.answer(ctx, delivery{kind: kindCommand}, once, jobs.Answer{Bad: true, Text: textBusy})
+		b.answer(ctx, delivery{kind: kindCommand}, once, reply.Answer{Bad: true, Text: textBusy})
 	}
 	return true
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/url"
 	"strings"
 	"time"
@@ -26,6 +27,7 @@ const (
 	methodUpdate     = "chat.update"
 	methodEphemeral  = "chat.postEphemeral"
 	methodOpen       = "views.open"
+	methodPublish    = "views.publish"
 	methodOpenDirect = "conversations.open"
 	methodUpload     = "files.upload" // stands for the three calls of an upload
 	methodRespond    = "response_url"
@@ -217,3 +219,54 @@ func (c *Client) checkResponseURL(raw string) error {
 }
 
 var errNotSlackURL = errors.New("this response URL does not lead to Slack, so it is not called")
+
+// upload streams what copy writes into a file in the thread at.
+func (c *Client) upload(ctx context.Context, at messageRef, file slack.UploadFileParameters, copy func(context.Context, io.Writer) error) error {
+	if !pause(ctx, c.pauses.left(methodUpload)) { // before the time limit begins
+		return ctx.Err()
+	}
+	copying, stop := context.WithTimeout(ctx, uploadLimit)
+	defer stop()
+	pr, pw := io.Pipe()
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		pw.CloseWithError(copy(copying, pw))
+	}()
+	file.Reader, file.Channel, file.ThreadTimestamp = pr, at.Channel, at.TS
+	err := c.call(ctx, methodUpload, uploadLimit, func(ctx context.Context) error {
+		_, err := c.api.UploadFileContext(ctx, file)
+		return err
+	})
+	stop()
+	pr.CloseWithError(io.ErrClosedPipe) // stops the copy if Slack did not read all of it
+	<-done
+	return err
+}
+
+// direct returns the conversation with a person.
+func (c *Client) direct(ctx context.Context, user string) (at messageRef, err error) {
+	err = c.call(ctx, methodOpenDirect, callLimit, func(ctx context.Context) error {
+		ch, _, _, err := c.api.OpenConversationContext(ctx, &slack.OpenConversationParameters{Users: []string{user}})
+		if err == nil {
+			at.Channel = ch.ID
+		}
+		return err
+	})
+	return at, err
+}
+
+// postDirect sends m to a person as a direct message.
+func (c *Client) postDirect(ctx context.Context, user string, m content) error {
+	at, err := c.direct(ctx, user)
+	if err == nil {
+		_, err = c.post(ctx, at, m)
+	}
+	return err
+}
+
+func (c *Client) channelInfo(ctx context.Context, id string) (*slack.Channel, error) {
+	ctx, cancel := context.WithTimeout(ctx, callLimit)
+	defer cancel()
+	return c.lookups.GetConversationInfoContext(ctx, &slack.GetConversationInfoInput{ChannelID: id})
+}

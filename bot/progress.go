@@ -40,7 +40,7 @@ func (s *sender) showDirty(ctx context.Context, now time.Time) time.Duration {
 		}
 		q := s.queue(at.Channel)
 		busy := q.busy || len(q.messages) > 0 || q.notBefore.After(now) || s.active >= maxActive
-		if busy || s.updates.Tokens() < reservedUpdates || s.client.pauses.left(methodUpdate) > 0 {
+		if busy || s.updates.Tokens() < reservedUpdates || s.client.pausedFor(methodUpdate) > 0 {
 			again = min(again, max(time.Second, q.notBefore.Sub(now))) // In an outage, each scan reads a long outbox.
 			continue
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"html"
 	"regexp"
@@ -40,7 +41,8 @@ func newSecrets(values []config.Secret) (s secrets) {
 			continue
 		}
 		s.literal = append(s.literal, v, hex.EncodeToString([]byte(v)))
-		for _, quoted := range []string{strconv.Quote(v), string(encoded(v))} {
+		inJSON, _ := json.Marshal(v) // Encoding a string can't fail.
+		for _, quoted := range []string{strconv.Quote(v), string(inJSON)} {
 			s.literal = append(s.literal, quoted[1:len(quoted)-1])
 		}
 		s.literal = append(s.literal, base64Forms(v)...)

@@ -98,7 +98,7 @@ func (s *attempt) update(ctx context.Context, at messageRef, m content) error {
 // waitFor waits until Slack allows a method. It returns an error if another replica may serve by
 // then: nobody would correct what this one says.
 func (s *sender) waitFor(ctx context.Context, method string) error {
-	if !pause(ctx, s.client.pauses.left(method)) {
+	if !pause(ctx, s.client.pausedFor(method)) {
 		return ctx.Err()
 	}
 	return s.st.View(ctx, func(store.Tx) error { return nil })
@@ -174,7 +174,7 @@ func (s *attempt) updateOrPost(ctx context.Context, at, to messageRef, m, fresh 
 // show: at the response URL, else by direct message. A form has no response URL.
 func (s *sender) notifyRequester(ctx context.Context, r runs.Run, m content, code string) {
 	if !r.State.Final() {
-		m = textMessage(s.cleaner, textNotShown(r.ID, codeAdvice(code)))
+		m = s.render.textMessage(textNotShown(r.ID, codeAdvice(code)))
 	}
 	if s.respondToRequester(ctx, r, m) || r.By.Source != runs.FromSlack {
 		return
@@ -190,7 +190,12 @@ func (s *sender) runMessage(ctx context.Context, r runs.Run, a *runs.Approval) (
 	var err error
 	switch r.State {
 	case runs.Awaiting:
-		v.Asked, err = s.approvalRef(ctx, r)
+		var at messageRef
+		at, err = s.approvalRef(ctx, r)
+		v.Asked.Channel = at.Channel
+		if at.Refused != "" {
+			v.Asked.Refused = codeAdvice(at.Refused)
+		}
 	case runs.Queued:
 		v.Waits, err = s.engine.Waiting(ctx, r.ID)
 	case runs.Running:
@@ -201,7 +206,7 @@ func (s *sender) runMessage(ctx context.Context, r runs.Run, a *runs.Approval) (
 	case runs.Planned, runs.Succeeded, runs.Unconfirmed, runs.Failed, runs.Cancelled, runs.Lost, runs.Rejected, runs.Expired, runs.Void:
 		// the run itself has everything that its message shows
 	}
-	return runMessage(s.cleaner, v), err
+	return s.render.runMessage(v), err
 }
 
 // sendNotice posts the texts that wait for a cluster's channel as one message.
@@ -216,10 +221,10 @@ func (s *attempt) sendNotice(ctx context.Context, _ runs.Run, _ *runs.Approval) 
 	if n := len(lines); n > 1 {
 		text = fmt.Sprintf("@%s, %d updates:\n%s", s.msg.rows[0].Cluster, n, text)
 	}
-	_, err := s.post(ctx, messageRef{Channel: s.msg.queue}, textMessage(s.cleaner, text))
+	_, err := s.post(ctx, messageRef{Channel: s.msg.queue}, s.render.textMessage(text))
 	// of a schedule with another channel
 	if own := s.clusterChannel(s.msg.rows[0].Cluster); classify(err).fate == refused && own != "" && own != s.msg.queue {
-		_, err = s.post(ctx, messageRef{Channel: own}, textMessage(s.cleaner, text))
+		_, err = s.post(ctx, messageRef{Channel: own}, s.render.textMessage(text))
 	}
 	return err
 }

@@ -30,7 +30,7 @@ func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval
 		channels = append([]string{at.Channel}, channels...)
 	}
 	m := s.approvalMessage(r, *a)
-	a.Unshown, a.Filed = unshownAtFirst(s.cleaner, r), false
+	a.Unshown, a.Filed = s.render.unshownAtFirst(r), false
 	fresh, code := s.approvalMessage(r, *a), noApprovalChannel
 	if a.Outdated {
 		m = fresh
@@ -55,15 +55,6 @@ func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval
 	return nil
 }
 
-// unshownAtFirst says why approvers can't read all that they would approve when
-// the request has just been posted; "" if the message has it all.
-func unshownAtFirst(c cleaner, r runs.Run) string {
-	if planFits(c, r) {
-		return ""
-	}
-	return textPlanComes
-}
-
 // recordUnshown records what the message of a request doesn't show of a plan that is new to it, and asks
 // for the file that does. shown is the approval as the message has it.
 func recordUnshown(tx store.Tx, shown runs.Approval) error {
@@ -74,4 +65,15 @@ func recordUnshown(tx store.Tx, shown runs.Approval) error {
 		return err
 	}
 	return runs.Tell(tx, runs.Outgoing{Kind: runs.TellPlan, Run: shown.Run})
+}
+
+// approvers returns the IDs of the people and groups who can approve a run.
+func (s *sender) approvers(r runs.Run) []string {
+	c, _ := s.cfg.Cluster(r.Request.Cluster)
+	return c.AccessOf(s.cfg.Access).Approver
+}
+
+// approvalMessage renders a request that mentions its approvers. Slack notifies them only when it is first posted.
+func (s *sender) approvalMessage(r runs.Run, a runs.Approval) content {
+	return s.render.approvalMentioning(r, a, s.approvers(r))
 }

@@ -54,7 +54,7 @@ func (s *attempt) sendDigest(ctx context.Context, _ runs.Run, _ *runs.Approval) 
 		s.q.notDigested, s.msg.rows = s.msg.candidates[0].key, nil
 		return nil // the next scan sends the first message by itself
 	}
-	_, err := s.post(ctx, messageRef{Channel: s.msg.queue}, digestMessage(s.cleaner, ended))
+	_, err := s.post(ctx, messageRef{Channel: s.msg.queue}, s.render.digestMessage(ended))
 	if t := classify(err); t.fate == refused {
 		s.q.notDigested, s.msg.rows = s.msg.candidates[0].key, nil
 		return nil

@@ -36,9 +36,6 @@ func (s *attempt) sendAttachment(ctx context.Context, r runs.Run, _ *runs.Approv
 	return s.uploadAttachment(ctx, at, r)
 }
 
-// errNobody says that a run has no person in Slack whom its file could go to.
-var errNobody = errors.New("no one in Slack requested it")
-
 // directTo returns the conversation with the person who asked for a run.
 func (s *sender) directTo(ctx context.Context, r runs.Run) (messageRef, error) {
 	to := r.By.ID
@@ -49,18 +46,6 @@ func (s *sender) directTo(ctx context.Context, r runs.Run) (messageRef, error) {
 		return messageRef{}, errNobody
 	}
 	return s.client.direct(ctx, to)
-}
-
-// direct returns the conversation with a person.
-func (c *Client) direct(ctx context.Context, user string) (at messageRef, err error) {
-	err = c.call(ctx, methodOpenDirect, callLimit, func(ctx context.Context) error {
-		ch, _, _, err := c.api.OpenConversationContext(ctx, &slack.OpenConversationParameters{Users: []string{user}})
-		if err == nil {
-			at.Channel = ch.ID
-		}
-		return err
-	})
-	return at, err
 }
 
 // keepFile saves a file that could not be sent beside the store, where only alsbot's user can read
@@ -104,7 +89,7 @@ func (s *sender) saveFile(ctx context.Context, r runs.Run) (path string, err err
 func (s *attempt) uploadAttachment(ctx context.Context, at messageRef, r runs.Run) error {
 	f := r.Verdict.File
 	var lost error // why the file doesn't come from the node
-	err := s.upload(ctx, at, slack.UploadFileParameters{
+	err := s.client.upload(ctx, at, slack.UploadFileParameters{
 		Filename: f.Name, Title: f.Name, FileSize: int(f.Size),
 		InitialComment: escape(fmt.Sprintf(fileOf, r.ID, size(f.Size), f.SHA256)),
 	}, func(ctx context.Context, w io.Writer) error {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/slack-go/slack"
 
@@ -15,7 +14,6 @@ import (
 )
 
 const (
-	maxPiece    = 3500      // code points of output in one message
 	maxPieces   = 3         // messages; longer output becomes a file
 	maxFile     = 100 << 20 // bytes; of still longer output, the file has both ends
 	endBytes    = 64 << 10  // of each end
@@ -75,7 +73,7 @@ func (s *attempt) postUnreadable(ctx context.Context, at messageRef, r runs.Run,
 		return why
 	}
 	s.log.Error("the output of a run cannot be read", "run", r.ID, "error", why)
-	m := textMessage(s.cleaner, fmt.Sprintf(outputUnreadable, r.ID, why, r.ID))
+	m := s.render.textMessage(fmt.Sprintf(outputUnreadable, r.ID, why, r.ID))
 	_, err := s.post(ctx, at, m)
 	return err
 }
@@ -95,31 +93,11 @@ func (s *sender) threadOf(ctx context.Context, r runs.Run) (messageRef, error) {
 
 // copyOutput writes all output of a run, cleaned.
 func (s *sender) copyOutput(ctx context.Context, run string, w io.Writer) error {
-	c := &cleanWriter{cleaner: s.cleaner, to: w}
+	c := s.render.cleaner.writer(w)
 	if err := s.engine.WriteOutput(ctx, run, c, false); err != nil {
 		return err
 	}
 	return c.Close()
-}
-
-// pieces splits cleaned text into pieces that fit into one message each,
-// between lines.
-func pieces(text string) []string {
-	var out []string
-	for text != "" {
-		if utf8.RuneCountInString(text) <= maxPiece {
-			return append(out, text)
-		}
-		piece, goesOn := firstRunes(text, maxPiece), "…" // the rest of a line must not pass for a line
-		if i := strings.LastIndexByte(piece, '\n'); i > 0 {
-			piece, goesOn = piece[:i+1], ""
-		}
-		text = goesOn + text[len(piece):]
-		if piece = strings.TrimRight(piece, "\n"); piece != "" {
-			out = append(out, piece)
-		}
-	}
-	return out
 }
 
 // postPieces posts output as messages. After a failure it goes on with the
@@ -130,10 +108,7 @@ func (s *attempt) postPieces(ctx context.Context, at messageRef, r runs.Run, som
 		if len(some) > 1 {
 			title += fmt.Sprintf(outputPart, i+1, len(some))
 		}
-		m := content{
-			text:   escapeTo(s.cleaner.line(title+": "+some[i]), maxLine),
-			blocks: []slack.Block{slack.NewRichTextBlock("", slack.NewRichTextSection(newCard(s.cleaner).say(title+":")...)), preformatted(some[i])},
-		}
+		m := s.render.outputMessage(title, some[i])
 		if _, err := s.post(ctx, at, m); err != nil {
 			return err
 		}
@@ -153,14 +128,14 @@ func (s *attempt) uploadOutput(ctx context.Context, at messageRef, r runs.Run, m
 	length, copy := m.size, func(ctx context.Context, w io.Writer) error { return s.copyOutput(ctx, r.ID, w) }
 	if m.size > maxFile {
 		ends := m.head.String() + fmt.Sprintf(outputCut, size(total), r.ID) +
-			s.cleaner.text(string(tail))
+			s.render.cleaner.text(string(tail))
 		length, copy = int64(len(ends)), func(_ context.Context, w io.Writer) error { _, err := io.WriteString(w, ends); return err }
 		comment += outputEnds
 	}
-	err = s.upload(ctx, at, slack.UploadFileParameters{
+	err = s.client.upload(ctx, at, slack.UploadFileParameters{
 		Filename:       strings.ReplaceAll(r.Request.Operation, " ", "-") + "-" + r.Request.Cluster + "-" + r.ID + ".txt",
-		Title:          shorten(outputFile+r.Brief(), maxHeader),
-		InitialComment: escape(s.cleaner.line(comment)),
+		Title:          fileTitle(outputFile + r.Brief()),
+		InitialComment: escape(s.render.cleaner.line(comment)),
 		FileSize:       int(length),
 		SnippetType:    "text",
 	}, copy)
@@ -174,33 +149,9 @@ func (s *attempt) uploadOutput(ctx context.Context, at messageRef, r runs.Run, m
 	}
 	if t.fate == refused || s.tally.failed >= maxAttempts || s.tally.deferred >= maxLater {
 		s.log.Error("uploading a run's output; its end is posted instead", "run", r.ID, "error", err)
-		end := pieces(strings.Trim(s.cleaner.text(string(tail)), "\n"))
+		end := pieces(strings.Trim(s.render.cleaner.text(string(tail)), "\n"))
 		end = end[max(0, len(end)-1):]
 		return s.postPieces(ctx, at, r, end, outputNotSent+r.ID+outputEndOnly)
 	}
-	return err
-}
-
-// upload streams what copy writes into a file in the thread at.
-func (s *sender) upload(ctx context.Context, at messageRef, file slack.UploadFileParameters, copy func(context.Context, io.Writer) error) error {
-	if !pause(ctx, s.client.pauses.left(methodUpload)) { // before the time limit begins
-		return ctx.Err()
-	}
-	copying, stop := context.WithTimeout(ctx, uploadLimit)
-	defer stop()
-	pr, pw := io.Pipe()
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		pw.CloseWithError(copy(copying, pw))
-	}()
-	file.Reader, file.Channel, file.ThreadTimestamp = pr, at.Channel, at.TS
-	err := s.client.call(ctx, methodUpload, uploadLimit, func(ctx context.Context) error {
-		_, err := s.client.api.UploadFileContext(ctx, file)
-		return err
-	})
-	stop()
-	pr.CloseWithError(io.ErrClosedPipe) // stops the copy if Slack did not read all of it
-	<-done
 	return err
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
 
 	"github.com/slack-go/slack"
 
@@ -28,13 +27,13 @@ func (s *attempt) sendPlan(ctx context.Context, r runs.Run, a *runs.Approval) er
 	if err != nil || at.TS == "" {
 		return err // a message that is posted later asks again
 	}
-	text, advice := planFile(s.cleaner, r, *a), readBeforeApproving
+	text, advice := s.render.planFile(r, *a), readBeforeApproving
 	if r.Changed != "" {
 		advice += replacesEarlierFile
 	}
-	err = s.upload(ctx, at, slack.UploadFileParameters{
+	err = s.client.upload(ctx, at, slack.UploadFileParameters{
 		Filename:       "plan-" + r.ID + ".txt",
-		Title:          shorten(wholePlanOf+r.ID, maxHeader),
+		Title:          fileTitle(wholePlanOf + r.ID),
 		InitialComment: escape(wholePlanOf + r.ID + ", plan " + digestPrefix(a.Digest) + advice),
 		FileSize:       len(text),
 		SnippetType:    "text",
@@ -87,26 +86,4 @@ func recordFiled(tx store.Tx, run, digest string, at messageRef) error {
 		return err
 	}
 	return runs.Tell(tx, runs.Outgoing{Kind: runs.TellApproval, Run: run})
-}
-
-// planFile returns the file with everything that an approval of the run binds.
-func planFile(c cleaner, r runs.Run, a runs.Approval) string {
-	var b strings.Builder
-	row := func(name, value string) {
-		if value != "" {
-			fmt.Fprintf(&b, "%s: %s\n", name, value)
-		}
-	}
-	row(wordRun, r.ID)
-	row(wordCommand, r.Text)
-	row(wordCluster, "@"+a.Cluster)
-	row(factRequestedBy, r.By.Name())
-	row(wordReason, r.Request.Reason)
-	row(factReplaces, r.Replaces)
-	row(factChanged, r.Changed)
-	row(factDigest, a.Digest)
-	if r.Plan == nil {
-		return c.text(b.String())
-	}
-	return c.text(b.String()) + r.Plan.Shown(c.text, c.command) + "\n"
 }

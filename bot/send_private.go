@@ -5,9 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/slack-go/slack"
-
-	"alsbot/jobs"
 	"alsbot/runs"
 )
 
@@ -16,7 +13,6 @@ import (
 // message, which notifies and takes files.
 
 const (
-	actionShare         = "share"
 	privateShort        = time.Minute
 	maxResponseFailures = 2 // of a response URL, after which the answer is a direct message
 )
@@ -30,7 +26,7 @@ func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m content) error 
 		return nil
 	}
 	if r.Origin.Channel != "" {
-		m.blocks = append(m.blocks[:len(m.blocks):len(m.blocks)], slack.NewActionBlock("share-"+r.ID, shareButton(r.ID)))
+		m = m.withShareButton(r.ID)
 	}
 	more := r.State == runs.Succeeded && r.Printed() > 0 && (r.Verdict == nil || !r.Verdict.Whole)
 	answer := func(m content) error {
@@ -56,7 +52,7 @@ func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m content) error 
 		s.respondToRequester(s.long, r, m) // the output is behind its ID
 	}
 	if err == nil && more && soon && at.Channel != r.Origin.Channel { // who asked looks there
-		if bad := answer(textMessage(s.cleaner, fmt.Sprintf(textInDirect, r.Brief()))); bad != nil {
+		if bad := answer(s.render.textMessage(fmt.Sprintf(textInDirect, r.Brief()))); bad != nil {
 			s.log.Warn("saying where an answer is", "run", r.ID, "error", bad)
 		}
 	}
@@ -93,41 +89,4 @@ func (s *sender) respondToRequester(ctx context.Context, r runs.Run, m content) 
 		s.log.Warn("notifying the requester", "run", r.ID, "error", err)
 	}
 	return err == nil
-}
-
-// postDirect sends m to a person as a direct message.
-func (c *Client) postDirect(ctx context.Context, user string, m content) error {
-	at, err := c.direct(ctx, user)
-	if err == nil {
-		_, err = c.post(ctx, at, m)
-	}
-	return err
-}
-
-func shareButton(run string) slack.BlockElement {
-	b := button(actionShare, run+" ", buttonShare, false)
-	b.Confirm = slack.NewConfirmationBlockObject(plainText(shareTitle, 100), plainText(shareText, 300), plainText(shareYes, 30), plainText(wordNotNow, 30))
-	return b
-}
-
-// share shows a private result in its channel. In a channel that other
-// organizations see, it stays private. Without the scope that would tell, the
-// person decides, as they could copy the text.
-func (b *Bot) share(ctx context.Context, d delivery, run string) (jobs.Answer, error) {
-	r, _, err := b.engine.Load(ctx, run)
-	if err != nil {
-		return jobs.Answer{}, err
-	}
-	ch, err := b.client.channelInfo(ctx, r.Origin.Channel)
-	if code := classify(err).code; code != "missing_scope" && (err != nil || ch.IsExtShared || ch.IsPendingExtShared) {
-		b.log.Warn("a result is not shared", "run", run, "channel", r.Origin.Channel, "error", err)
-		return jobs.Answer{Bad: true, Text: textNotShared}, nil
-	}
-	return b.engine.Share(ctx, run, d.principal())
-}
-
-func (c *Client) channelInfo(ctx context.Context, id string) (*slack.Channel, error) {
-	ctx, cancel := context.WithTimeout(ctx, callLimit)
-	defer cancel()
-	return c.lookups.GetConversationInfoContext(ctx, &slack.GetConversationInfoInput{ChannelID: id})
 }

@@ -15,24 +15,21 @@ import (
 )
 
 const (
-	sockets        = 2                      // one is open while the other is renewed
-	stagger        = 2 * time.Second        // between the starts of the sockets: Slack then renews them that far apart
-	stableAfter    = 10 * time.Second       // a socket that lived this long is replaced at once
-	refusedPause   = time.Minute            // between attempts if Slack refuses the token
-	renewalOverlap = 30 * time.Second       // for Slack to close what it has announced to close
-	idleTimeout    = 35 * time.Second       // Slack pings more often, so a socket that is silent for longer is half-open
-	closeLimit     = 200 * time.Millisecond // for Slack's answer to a close frame
-	maxFrame       = 4 << 20                // bytes of one message from Slack
+	sockets      = 2                      // one is open while the other is renewed
+	stableAfter  = 10 * time.Second       // a socket that lived this long is replaced at once
+	refusedPause = time.Minute            // between attempts if Slack refuses the token
+	closeLimit   = 200 * time.Millisecond // for Slack's answer to a close frame
+	maxFrame     = 4 << 20                // bytes of one message from Slack
 )
 
 // connect keeps sockets to Slack open until ctx ends. No error of Slack or the
 // network makes it return.
-func (b *Bot) connect(ctx context.Context) error {
+func (l listener) connect(ctx context.Context) error {
 	var g errgroup.Group
 	for i := range sockets {
 		g.Go(func() error {
-			if pause(ctx, time.Duration(i)*b.timing.stagger) {
-				b.keepConnected(ctx)
+			if pause(ctx, time.Duration(i)*l.timing.stagger) {
+				l.keepConnected(ctx)
 			}
 			return nil
 		})
@@ -44,19 +41,19 @@ func (b *Bot) connect(ctx context.Context) error {
 // a socket, it opens the next one before that. It replaces the first socket
 // that ends at once, because people are typing; after sockets that end early it
 // waits longer each time.
-func (b *Bot) keepConnected(ctx context.Context) {
+func (l listener) keepConnected(ctx context.Context) {
 	var all sync.WaitGroup
 	defer all.Wait()
 	retire, wait := func() {}, time.Duration(0)
 	for {
 		began := time.Now()
 		life, end := context.WithCancel(ctx)
-		s := &socket{Bot: b, stop: ctx.Done(), hello: make(chan time.Duration), leaving: make(chan error, 1)}
+		s := &socket{listener: l, stop: ctx.Done(), hello: make(chan time.Duration), leaving: make(chan error, 1)}
 		all.Go(func() { defer end(); s.leave(s.serve(life)) })
 		var err error
 		select {
 		case recount := <-s.hello:
-			time.AfterFunc(b.timing.renewalOverlap, retire) // Slack may deliver to the last socket until it closes it
+			time.AfterFunc(l.timing.renewalOverlap, retire) // Slack may deliver to the last socket until it closes it
 			retire = end
 			select {
 			case err = <-s.leaving:
@@ -64,11 +61,11 @@ func (b *Bot) keepConnected(ctx context.Context) {
 			}
 		case err = <-s.leaving:
 			if ctx.Err() == nil {
-				b.client.outage.failure(err)
+				l.client.outage.failure(err)
 			}
 		}
 		if err != nil {
-			b.health.trouble(err)
+			l.health.trouble(err)
 		}
 		if time.Since(began) >= stableAfter {
 			wait = 0
@@ -76,7 +73,7 @@ func (b *Bot) keepConnected(ctx context.Context) {
 		if !pause(ctx, pauseAfter(err, wait)) {
 			return
 		}
-		wait = min(max(wait*2, b.timing.retryFirst), retryMax)
+		wait = min(max(wait*2, l.timing.retryFirst), retryMax)
 	}
 }
 
@@ -97,29 +94,13 @@ func pauseAfter(err error, rest time.Duration) time.Duration {
 // socket is one connection of Socket Mode. slack-go requests it, but its client doesn't serve it: that
 // drops a socket as soon as Slack announces its end, and sends no close frame. Both lose presses.
 type socket struct {
-	*Bot
+	listener
 	stop    <-chan struct{}    // closed when alsbot stops
 	hello   chan time.Duration // Slack has greeted; the value is when to have the sockets counted again
 	leaving chan error         // why the socket has ended, or nil if it will
 	conn    *websocket.Conn
 	writing sync.Mutex
 	unacked atomic.Int64 // deliveries
-}
-
-// envelope is what Slack sends on a socket.
-type envelope struct {
-	Type       string          `json:"type"`
-	ID         string          `json:"envelope_id"`
-	Payload    json.RawMessage `json:"payload"`
-	Answerable bool            `json:"accepts_response_payload"`
-	Sockets    int             `json:"num_connections"` // of hello
-	Reason     string          `json:"reason"`          // of disconnect
-}
-
-// goodbye sends a close frame: Slack goes on delivering to a socket that just vanishes.
-func goodbye(conn *websocket.Conn) {
-	frame := websocket.FormatCloseMessage(websocket.CloseNormalClosure, "")
-	_ = conn.WriteControl(websocket.CloseMessage, frame, time.Now().Add(time.Second)) // the other side may be gone
 }
 
 // leave has the next socket opened.
@@ -136,11 +117,8 @@ func (s *socket) serve(ctx context.Context) error {
 	defer s.client.company.begin(-1)
 	opening, cancel := context.WithTimeout(ctx, callLimit)
 	defer cancel()
-	address, err := s.client.requestSocket(opening)
-	if err == nil {
-		s.conn, err = s.client.route.dialSocket(opening, address)
-	}
-	if err != nil {
+	var err error
+	if s.conn, err = s.client.openSocket(opening); err != nil {
 		return fmt.Errorf("connecting to Slack: %w", explain(err))
 	}
 	defer s.conn.Close() //nolint:errcheck // nothing is left to send

@@ -8,7 +8,9 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"time"
 
+	"github.com/gorilla/websocket"
 	"github.com/slack-go/slack"
 )
 
@@ -50,4 +52,32 @@ func (c *copyingClient) Do(req *http.Request) (*http.Response, error) {
 		}{io.TeeReader(resp.Body, &c.body), resp.Body}
 	}
 	return resp, err
+}
+
+// openSocket asks Slack for the address of a socket, and connects to it.
+func (c *Client) openSocket(ctx context.Context) (*websocket.Conn, error) {
+	address, err := c.requestSocket(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return c.route.dialSocket(ctx, address)
+}
+
+// maxAck is the size limit of an acknowledgement, in bytes. Slack silently drops one above 20,480 bytes.
+const maxAck = 16 << 10
+
+// envelope is what Slack sends on a socket.
+type envelope struct {
+	Type       string          `json:"type"`
+	ID         string          `json:"envelope_id"`
+	Payload    json.RawMessage `json:"payload"`
+	Answerable bool            `json:"accepts_response_payload"`
+	Sockets    int             `json:"num_connections"` // of hello
+	Reason     string          `json:"reason"`          // of disconnect
+}
+
+// goodbye sends a close frame: Slack goes on delivering to a socket that just vanishes.
+func goodbye(conn *websocket.Conn) {
+	frame := websocket.FormatCloseMessage(websocket.CloseNormalClosure, "")
+	_ = conn.WriteControl(websocket.CloseMessage, frame, time.Now().Add(time.Second)) // the other side may be gone
 }

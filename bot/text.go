@@ -126,32 +126,6 @@ func leftOut(s string) string {
 	return fmt.Sprintf("[%s more]", size(int64(len(s))))
 }
 
-// These texts answer what alsbot can't do. Each ends with what to do next.
-const (
-	textOtherWorkspace  = "Nothing changed: alsbot takes commands only in its own workspace. Switch to that workspace, then try again."
-	textStranger        = "Nothing changed: you belong to another organization (Slack Connect). alsbot takes commands and decisions only from full members of its own workspace. Ask one of them."
-	textPersonUnknown   = "Nothing started: Slack didn't say which workspace you belong to. Try again in a minute."
-	textTooMany         = "Nothing changed: you pressed buttons too often. Wait a minute, then press again."
-	textTooManyMentions = "Nothing started: you mentioned alsbot too often. Wait a minute, then try again."
-	textNoCommand       = "Nothing started. To give alsbot a command, begin your message with its mention, or type `%s status`."
-	textLateMention     = "Nothing changed: you wrote this at %s, and Slack delivered it only now. If you still want it, write it again."
-	textNotIdentified   = "Nothing started: Slack hasn't told alsbot yet which workspace it belongs to. Try again in a minute."
-	textOtherCommand    = "Nothing started: alsbot uses another slash command here. Ask your alsbot admin which one, or see `slack.command` in its config."
-	textUnknownButton   = "alsbot doesn't know this button. It may come from an older version: type the command instead."
-	textStaleButton     = "Nothing was decided: this request has changed. Use the buttons on its current message."
-	textOldSchedule     = "Nothing started: schedule %s has changed in alsbot's config since this page was shown. To see it, type `schedule list`."
-	textPlanComes       = "the plan is too long for the request, and its file isn't in the request's thread yet"
-	textPlanRefused     = "the plan is too long for the request, and alsbot couldn't post its file in the request's thread: %s"
-	textNoButtons       = "Slack rejected this request's buttons, so no one can approve or reject it. To post a new request, type `cancel %s`, then `retry %s`."
-	textNoForm          = "The form couldn't be opened. Try again, or type the command; `help` lists all commands."
-	textInDirect        = "The answer to `%s` is in a direct message, with its output."
-	textNotShared       = "Nothing was shared: other organizations can see this channel, or Slack didn't say whether they can. To share it anyway, copy the text."
-	textOtherName       = "This name doesn't match the request's cluster."
-	textNoDecision      = "Nothing was decided. If no form has opened, press the button again."
-	textNoPlan          = "The form was closed before its plan was ready. Nothing started."
-	textBusy            = "Nothing started: alsbot is too busy. Try again in a minute."
-)
-
 // textMore ends a list of runs.
 const textMore = "To see one, type `run ID`; for its output, `output ID`."
 
@@ -159,21 +133,6 @@ const textMore = "To see one, type `run ID`; for its output, `output ID`."
 // taken the messages of many runs one by one.
 func textMeanwhile(n int) string {
 	return plural(n, "run", "runs") + " ended while messages had to wait"
-}
-
-// textTrouble answers if alsbot itself has failed.
-func textTrouble(id string) string {
-	return "alsbot had an internal error and can't tell whether it accepted this. To check, type `runs`, then try again. If it keeps failing, give your alsbot admin this number: " + id + "."
-}
-
-// textNoStore answers if the store of several replicas didn't answer in time.
-func textNoStore(id string) string {
-	return "alsbot's store, etcd, didn't answer, so alsbot can't tell whether it accepted this. Runs in progress continue. In a minute, type `runs` to check, then try again. In alsbot's log, this has the number " + id + "."
-}
-
-// textNotShown tells a person privately why their channel shows nothing.
-func textNotShown(run, why string) string {
-	return fmt.Sprintf("Run `%s` continues, but alsbot can't post in this channel: %s. To see it, type `run %s`.", run, why, run)
 }
 
 // Where the details of a short answer are.
@@ -196,24 +155,20 @@ const (
 
 // A request for approval.
 const (
-	askReview           = "please review this request."
-	stillWaiting        = "🔐 Still waiting for approval: "
-	openUntil           = ". Open until "
-	approveWithComment  = "Approve with a comment"
-	approveOn           = "Approve on @"
-	rejectRequestOn     = "Reject the request on "
-	notApprovableYet    = "⏳ No Approve button yet:"
-	keepsTrying         = ". alsbot keeps trying. To see the plan, type `run "
-	shortenedFile       = "📄 Shortened here. The whole plan is a file in the request's thread"
-	shortenedSeeRun     = "Shortened here. To see the whole plan, type `run "
-	wholePlanOf         = "The whole plan of run "
-	warnedAfter         = "The warnings are of the last check before the start, after the approval."
-	readBeforeApproving = ". Read it before you approve."
-	replacesEarlierFile = " It replaces any earlier file in this thread."
-	slackSilent         = "Slack didn't answer"
-	noApprovalChannel   = "no channel is configured for approvals"
-	replacesRun         = "Replaces run `"
-	changedMeanwhile    = "Changed since this was requested: "
+	askReview          = "please review this request."
+	stillWaiting       = "🔐 Still waiting for approval: "
+	openUntil          = ". Open until "
+	approveWithComment = "Approve with a comment"
+	approveOn          = "Approve on @"
+	rejectRequestOn    = "Reject the request on "
+	notApprovableYet   = "⏳ No Approve button yet:"
+	keepsTrying        = ". alsbot keeps trying. To see the plan, type `run "
+	shortenedFile      = "📄 Shortened here. The whole plan is a file in the request's thread"
+	shortenedSeeRun    = "Shortened here. To see the whole plan, type `run "
+	warnedAfter        = "The warnings are of the last check before the start, after the approval."
+	replacesRun        = "Replaces run `"
+	changedMeanwhile   = "Changed since this was requested: "
+	textNoButtons      = "Slack rejected this request's buttons, so no one can approve or reject it. To post a new request, type `cancel %s`, then `retry %s`."
 )
 
 // The windows in which somebody decides.
@@ -267,21 +222,6 @@ const (
 	buttonAcknowledge    = "Acknowledge"
 	buttonRetry          = "Retry"
 	buttonOutput         = "Output"
-	buttonShowRun        = "Show run "
-)
-
-// Output and files.
-const (
-	outputPart       = ", part %d of %d"
-	outputFile       = "Output of "
-	outputCut        = "\n\n[cut: the whole output is %s; to print it, run alsbot output %s]\n\n"
-	outputEnds       = ", start and end only"
-	outputUnreadable = "The output of run %s couldn't be read on the alsbot host: %v. To see how it ended, type `run %s`."
-	outputNotSent    = "The file couldn't be uploaded. To see more, type `output "
-	outputEndOnly    = "`. End only: "
-	fileOf           = "The file of run %s, %s, SHA-256 %s"
-	fileNotSent      = "Couldn't send the file of run %s: %s. The file is at %s."
-	filesNeedScope   = "the Slack app lacks the permission im:write, which direct messages need. To see what to add, run `alsbot check --connect` on the alsbot host"
 )
 
 // The form.
@@ -344,13 +284,6 @@ const (
 	requestTitle      = "Request"
 )
 
-// When Slack is out of reach.
-const (
-	slackRefuses     = "run `alsbot check --connect`, which names what Slack refuses"
-	inCompany        = "another program, such as a second alsbot, uses this Slack app and gets part of what people type. Stop it, or give it a Slack app of its own"
-	slackUnreachable = "check that this host reaches slack.com, or set HTTPS_PROXY for alsbot; then run `alsbot check --connect`"
-)
-
 // The facts in the file of a whole plan.
 const (
 	wordRun         = "Run"
@@ -368,3 +301,6 @@ const (
 	comingInQueue = ", in the queue"
 	comingAsks    = ", will need approval "
 )
+
+// textPlanComes explains why a request has no Approve button yet.
+const textPlanComes = "the plan is too long for the request, and its file isn't in the request's thread yet"

@@ -20,7 +20,7 @@ func TestTextsAreInOnePlace(t *testing.T) {
 		t.Fatal(files, err)
 	}
 	for _, file := range files {
-		if file == "text.go" || strings.HasSuffix(file, "_test.go") {
+		if strings.HasPrefix(file, "text") || strings.HasSuffix(file, "_test.go") {
 			continue
 		}
 		set := token.NewFileSet()

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"alsbot/als"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -41,11 +41,10 @@ func (t threads) meant(ctx context.Context, d delivery) string {
 func (t threads) hasOthers(ctx context.Context, d delivery) (others bool) {
 	if err := t.st.View(ctx, func(tx store.Tx) error {
 		var bad error
-		err := messages.Scan(tx, store.Range{}, func(key string, at messageRef) bool {
+		err := eachMessage(tx, func(id string, at messageRef) bool {
 			if at.Channel != d.channel || at.TS <= d.thread {
 				return true
 			}
-			_, id, _ := strings.Cut(key, "/")
 			var r runs.Run
 			r, _, bad = runs.Get(tx, id)
 			others = r.Origin.Thread == d.thread && (!r.State.Final() || r.Effect != als.Read && !r.Request.Dry)
@@ -65,7 +64,7 @@ func (t threads) hasOthers(ctx context.Context, d delivery) (others bool) {
 const mentionHolds = 10 * time.Minute
 
 // tooLate refuses the command of a mention that was written too long ago. A read does no harm.
-func (t threads) tooLate(d delivery, command string) (no jobs.Answer, late bool) {
+func (t threads) tooLate(d delivery, command string) (no reply.Answer, late bool) {
 	written := time.Unix(seconds(d.ts), 0)
 	req, err := als.Parse(command, t.engine.Commands())
 	if err != nil || d.ts == "" || time.Since(written) < mentionHolds {
@@ -74,7 +73,7 @@ func (t threads) tooLate(d delivery, command string) (no jobs.Answer, late bool)
 	if op, _ := t.engine.Commands().Find(req.Operation); req.Dry || op.Effect(req) == als.Read {
 		return no, false
 	}
-	return jobs.Answer{Bad: true, Text: fmt.Sprintf(textLateMention, written.UTC().Format("2006-01-02 15:04 MST"))}, true
+	return reply.Answer{Bad: true, Text: fmt.Sprintf(textLateMention, written.UTC().Format("2006-01-02 15:04 MST"))}, true
 }
 
 // lastOf returns the last run of the thread that a run has begun: the failures of a schedule
@@ -105,9 +104,9 @@ func (t threads) lastOf(ctx context.Context, d delivery, run string) string {
 // "".
 func (t threads) runAt(ctx context.Context, d delivery, ts string) (run string) {
 	err := t.st.View(ctx, func(tx store.Tx) error {
-		return messages.Scan(tx, store.Range{}, func(key string, at messageRef) bool {
+		return eachMessage(tx, func(id string, at messageRef) bool {
 			if at.Channel == d.channel && at.TS == ts {
-				_, run, _ = strings.Cut(key, "/")
+				run = id
 			}
 			return run == ""
 		})

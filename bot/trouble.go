@@ -12,12 +12,6 @@ import (
 	"github.com/slack-go/slack"
 )
 
-// These are the waits between attempts to send what Slack did not accept.
-const (
-	retryFirst = time.Second
-	retryMax   = 30 * time.Second
-)
-
 // fate is what an error of Slack means for the message.
 type fate int
 
@@ -118,3 +112,12 @@ func (p *pauses) left(method string) time.Duration {
 	defer p.mu.Unlock()
 	return max(time.Until(p.until[method]), 0)
 }
+
+// retryMax is the longest wait between two attempts to reach Slack.
+const retryMax = 30 * time.Second
+
+// pausedFor returns how long Slack's rate limit still forbids calls of a method.
+func (c *Client) pausedFor(method string) time.Duration { return c.pauses.left(method) }
+
+// errNobody says that a run has no person in Slack whom its file could go to.
+var errNobody = errors.New("no one in Slack requested it")

@@ -10,7 +10,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/als"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 )
 
 // maxParagraphs is how many lines of prose an answer has; more belongs into
@@ -18,17 +18,17 @@ import (
 const maxParagraphs = 60
 
 // answerMessage renders the answer to a command. It keeps paragraphs.
-func answerMessage(c cleaner, a jobs.Answer, max int) content { return answerOn(newCard(c), a, max) }
+func (rd renderer) answerMessage(a reply.Answer, max int) content { return answerOn(rd.card(), a, max) }
 
 // answerInAck is answerMessage for an acknowledgement. It has no table: if Slack refused
 // one there, the person would get no answer.
-func answerInAck(c cleaner, a jobs.Answer, max int) content {
-	card := newCard(c)
+func (rd renderer) answerInAck(a reply.Answer, max int) content {
+	card := rd.card()
 	card.tabled = true
 	return answerOn(card, a, max)
 }
 
-func answerOn(card *card, a jobs.Answer, max int) content {
+func answerOn(card *card, a reply.Answer, max int) content {
 	card.left = min(card.left, max)
 	icon := ""
 	if a.Bad {
@@ -65,7 +65,7 @@ func answerOn(card *card, a jobs.Answer, max int) content {
 	}
 	choices(card, a.Buttons)
 	groupsOn(card, a.Groups)
-	card.context(card.cleaner.typed(a.Small))
+	card.context(card.withSlash(a.Small))
 	return card.message(icon + shorten(cmp.Or(a.Text, a.Pre), maxLine))
 }
 
@@ -92,8 +92,8 @@ func groupsOn(card *card, groups []als.HelpGroup) {
 }
 
 // textMessage renders plain text.
-func textMessage(c cleaner, s string) content {
-	return answerMessage(c, jobs.Answer{Text: s}, maxMessage)
+func (rd renderer) textMessage(s string) content {
+	return rd.answerMessage(reply.Answer{Text: s}, maxMessage)
 }
 
 // sentence gives an error's text a capital letter and a full stop. It keeps
@@ -114,7 +114,7 @@ func sentence(s string) string {
 // written.
 func sentenceCase(s string) string {
 	r, n := utf8.DecodeRuneInString(s)
-	if n == 0 || strings.HasPrefix(s, "kato") || strings.HasPrefix(s, "alsbot") {
+	if n == 0 || startsWithProgram(s) {
 		return s
 	}
 	return string(unicode.ToUpper(r)) + s[n:]

@@ -10,21 +10,9 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/als"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
-
-// These are the buttons' action IDs. A button's value is the run's ID and the
-// start of its digest, never a command: alsbot reads from the store what to do.
-const (
-	actionApprove = "approve"
-	actionComment = "comment" // approve with a comment
-	actionReject  = "reject"
-	actionCancel  = "cancel"
-)
-
-// digestShown is how much of a plan's digest people and buttons see.
-const digestShown = 12
 
 // The room of an approval request, in code points. Together it is less than
 // maxMessage, so the plan's room never depends on who has voted.
@@ -39,13 +27,13 @@ const (
 
 // approvalMessage renders an approval request and, later, its outcome. Approve
 // is there only while approvers can read all that they would approve.
-func approvalMessage(c cleaner, r runs.Run, a runs.Approval) content {
+func (rd renderer) approvalMessage(r runs.Run, a runs.Approval) content {
 	icon, words := approvalWords(a.State)
 	open := openRequest(r, a)
 	if a.State == runs.ApprovalWaiting && !open {
 		icon, words = stateWords(r.State) // no one has to decide any more
 	}
-	card := newCard(c)
+	card := rd.card()
 	before, after := icon+" "+words+": ", ""
 	if open {
 		before, after = icon+" ", "?"
@@ -123,7 +111,7 @@ func boundOn(card *card, r runs.Run, a runs.Approval) (whole bool) {
 
 // planFits reports whether a request shows, on its message, all that an
 // approval binds.
-func planFits(c cleaner, r runs.Run) bool { return boundOn(newCard(c), r, runs.Approval{}) }
+func (rd renderer) planFits(r runs.Run) bool { return boundOn(rd.card(), r, runs.Approval{}) }
 
 // requestOn draws what was requested, by whom, for when in the reader's time zone, and why.
 func requestOn(card *card, r runs.Run) {
@@ -187,15 +175,6 @@ func closing(card *card, a runs.Approval) {
 	}
 }
 
-func digestPrefix(d string) string { return d[:min(len(d), digestShown)] }
-
-// buttonValue returns a button's value: the request, and which plan of it.
-func buttonValue(run, digest string) string { return run + " " + digestPrefix(digest) }
-
-func plainText(s string, max int) *slack.TextBlockObject {
-	return slack.NewTextBlockObject(slack.PlainTextType, defuse(shorten(s, max)), true, false)
-}
-
 // decisionButtons returns the buttons of an open request.
 func decisionButtons(r runs.Run, a runs.Approval) []slack.BlockElement {
 	if a.Unshown != "" {
@@ -209,7 +188,7 @@ func approveButton(r runs.Run, a runs.Approval) slack.BlockElement {
 	b := slack.NewButtonBlockElement(actionApprove, buttonValue(a.Run, a.Digest), plainText(wordApprove, maxButton))
 	b.Style = slack.StylePrimary
 	b.AccessibilityLabel = shorten("Approve "+r.Request.Operation+" on "+a.Cluster, maxButton)
-	if jobs.NeedsName(r) { // a modal asks for it
+	if reply.NeedsName(r) { // a modal asks for it
 		return b
 	}
 	b.Confirm = slack.NewConfirmationBlockObject(
@@ -226,13 +205,11 @@ func rejectButton(a runs.Approval) slack.BlockElement {
 	return b
 }
 
-func cancelButton(r runs.Run) slack.BlockElement {
-	b := slack.NewButtonBlockElement(actionCancel, buttonValue(r.ID, r.Digest), plainText(wordCancel, maxButton))
-	b.AccessibilityLabel = shorten(cancelFor+r.ID, maxButton)
-	if r.Effect != als.Read && !r.Request.Dry {
-		b.Confirm = slack.NewConfirmationBlockObject(plainText(cancelTitle, 100),
-			plainText(cancelWords(r), 300),
-			plainText(cancelYes, 30), plainText(cancelNo, 30))
+// unshownAtFirst says why approvers can't read all that they would approve when
+// the request has just been posted; "" if the message has it all.
+func (rd renderer) unshownAtFirst(r runs.Run) string {
+	if rd.planFits(r) {
+		return ""
 	}
-	return b
+	return textPlanComes
 }

@@ -5,13 +5,13 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
 )
 
 // homeComing draws the list of what is coming, each entry with its buttons. It shows at most room runs.
-func homeComing(card *card, h jobs.Home, room int) {
+func homeComing(card *card, h reply.Home, room int) {
 	if len(h.Coming) == 0 {
 		return
 	}
@@ -30,7 +30,7 @@ func homeComing(card *card, h jobs.Home, room int) {
 	andMore(card, schedules-homeSchedules, "schedule", seeSchedules)
 }
 
-func comingRun(card *card, h jobs.Home, e report.Event, reasons report.Reasons) {
+func comingRun(card *card, h reply.Home, e report.Event, reasons report.Reasons) {
 	line := []part{card.code(shorten(e.What, maxDigest))}
 	switch {
 	case e.InQueue:
@@ -48,8 +48,8 @@ func comingRun(card *card, h jobs.Home, e report.Event, reasons report.Reasons) 
 	}
 }
 
-func comingSchedule(card *card, h jobs.Home, e report.Event, reasons report.Reasons) {
-	i := slices.IndexFunc(h.Schedules, func(s jobs.NextRun) bool { return s.Name == e.Schedule })
+func comingSchedule(card *card, h reply.Home, e report.Event, reasons report.Reasons) {
+	i := slices.IndexFunc(h.Schedules, func(s reply.NextRun) bool { return s.Name == e.Schedule })
 	if i < 0 {
 		return
 	}
@@ -65,7 +65,7 @@ func comingSchedule(card *card, h jobs.Home, e report.Event, reasons report.Reas
 		line = append(line, card.say(", next "), date(e.At))
 	}
 	card.line(line...)
-	if s.Cluster == "" || slices.Contains(h.Roles[s.Cluster], jobs.Operator) {
+	if s.Cluster == "" || slices.Contains(h.Roles[s.Cluster], reply.Operator) {
 		buttons := []slack.BlockElement{button(actionRunNow, noRun+" "+s.Name+" "+commandDigest(s.Command), buttonRunSchedule, false), stop}
 		if outOfContact(h, s.Cluster) {
 			buttons = buttons[1:]

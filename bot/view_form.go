@@ -4,13 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/slack-go/slack"
 
 	"alsbot/als"
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 )
 
 // The form of a command is built from the catalogue, so a new operation has one by
@@ -35,13 +34,13 @@ const optionsMost = 100
 // boxesMost is how many check boxes Slack takes in a block.
 const boxesMost = 10
 
-func formView(c cleaner, f jobs.Form, channel string) slack.ModalViewRequest {
+func (rd renderer) formView(f reply.Form, channel string) slack.ModalViewRequest {
 	v := slack.ModalViewRequest{
 		Type: slack.VTModal, CallbackID: callbackForm, PrivateMetadata: channel,
 		Title: plainText(formTitle, 24), Submit: plainText(buttonNext, 24), Close: plainText(wordNotNow, 24),
 	}
 	if !f.Several && len(f.Clusters) == 1 { // with several, it is a choice below
-		card := newCard(c)
+		card := rd.card()
 		card.line(card.say(wordCluster+" "), card.bold("@"+f.Clusters[0]))
 		v.Blocks.BlockSet = card.blocks
 	}
@@ -57,7 +56,7 @@ func formView(c cleaner, f jobs.Form, channel string) slack.ModalViewRequest {
 	if op.Builtin {
 		v.Submit = plainText(sentenceCase(op.Name), 24)
 	}
-	card := newCard(c)
+	card := rd.card()
 	about := sentence(op.Summary)
 	if !op.Builtin || effect == als.Read { // others can stand for any command, as retry does
 		about += formEffect + effectWords(effect) + "."
@@ -65,13 +64,13 @@ func formView(c cleaner, f jobs.Form, channel string) slack.ModalViewRequest {
 	card.line(card.say(about))
 	v.Blocks.BlockSet = append(v.Blocks.BlockSet, card.blocks...)
 	if f.Several && len(f.Clusters) > 0 {
-		optional := op.Builtin || jobs.CoversAll(op)
-		v.Blocks.BlockSet = append(v.Blocks.BlockSet, changing(inputBlock(blockCluster, wordCluster, "", optional, choiceSelect(c, clusterChoices(f), f.Request.Cluster))))
+		optional := op.Builtin || reply.CoversAll(op)
+		v.Blocks.BlockSet = append(v.Blocks.BlockSet, changing(inputBlock(blockCluster, wordCluster, "", optional, rd.choiceSelect(clusterChoices(f), f.Request.Cluster))))
 	}
 	for i, p := range op.Params {
-		v.Blocks.BlockSet = append(v.Blocks.BlockSet, argBlocks(c, f, op, i, p)...)
+		v.Blocks.BlockSet = append(v.Blocks.BlockSet, rd.argBlocks(f, op, i, p)...)
 	}
-	v.Blocks.BlockSet = append(v.Blocks.BlockSet, flagBlocks(c, f, op)...)
+	v.Blocks.BlockSet = append(v.Blocks.BlockSet, rd.flagBlocks(f, op)...)
 	if op.Reasoned || !op.Builtin && effect != als.Read {
 		text := typedInput(f.Request.Reason)
 		text.MaxLength = als.MaxReason
@@ -96,7 +95,7 @@ func changing(b *slack.InputBlock) *slack.InputBlock {
 	return b
 }
 
-func operationSelect(f jobs.Form) slack.BlockElement {
+func operationSelect(f reply.Form) slack.BlockElement {
 	var groups []*slack.OptionGroupBlockObject
 	var chosen *slack.OptionBlockObject
 	for _, op := range f.Operations {
@@ -115,26 +114,26 @@ func operationSelect(f jobs.Form) slack.BlockElement {
 	return e
 }
 
-func clusterChoices(f jobs.Form) []jobs.Choice {
-	var all []jobs.Choice
+func clusterChoices(f reply.Form) []reply.Choice {
+	var all []reply.Choice
 	for _, name := range f.Clusters {
-		all = append(all, jobs.Choice{Value: name, Label: "@" + name})
+		all = append(all, reply.Choice{Value: name, Label: "@" + name})
 	}
 	return all
 }
 
-func choiceOptions(c cleaner, choices []jobs.Choice) []*slack.OptionBlockObject {
+func (rd renderer) choiceOptions(choices []reply.Choice) []*slack.OptionBlockObject {
 	var out []*slack.OptionBlockObject
 	for _, ch := range choices {
-		out = append(out, slack.NewOptionBlockObject(ch.Value, plainText(c.line(ch.Label), maxButton), nil))
+		out = append(out, slack.NewOptionBlockObject(ch.Value, plainText(rd.cleaner.line(ch.Label), maxButton), nil))
 	}
 	return out
 }
 
 // choiceSelect offers one of some choices. A first choice that isn't among them is
 // none.
-func choiceSelect(c cleaner, choices []jobs.Choice, first string) slack.BlockElement {
-	all := choiceOptions(c, choices)
+func (rd renderer) choiceSelect(choices []reply.Choice, first string) slack.BlockElement {
+	all := rd.choiceOptions(choices)
 	e := slack.NewOptionsSelectBlockElement(slack.OptTypeStatic, plainText(chooseOne, 150), "value", all...)
 	if len(all) > optionsMost {
 		none := 0
@@ -155,11 +154,11 @@ func typedInput(first string) *slack.PlainTextInputBlockElement {
 
 // argBlocks returns the inputs of an argument: a list where alsbot knows what there
 // is, a text field where it doesn't, both where a list can't have everything.
-func argBlocks(c cleaner, f jobs.Form, op als.Operation, i int, p als.Param) []slack.Block {
+func (rd renderer) argBlocks(f reply.Form, op als.Operation, i int, p als.Param) []slack.Block {
 	given, label := f.Request.Arg(i), capitalizedName(p.Name)
 	id := func(part string) string { return fmt.Sprintf("%s %d %s", part, i, op.Name) }
 	choices := f.ChoicesOf(p)
-	known := slices.ContainsFunc(choices, func(ch jobs.Choice) bool { return ch.Value == given })
+	known := slices.ContainsFunc(choices, func(ch reply.Choice) bool { return ch.Value == given })
 	switch {
 	case len(choices) == 0 || given != "" && !known && p.Kind != als.KindSource:
 		if p.Many {
@@ -167,7 +166,7 @@ func argBlocks(c cleaner, f jobs.Form, op als.Operation, i int, p als.Param) []s
 		}
 		return []slack.Block{inputBlock(id(partTyped), label, p.Help, p.Optional, typedInput(given))}
 	case p.Many:
-		e := slack.NewOptionsMultiSelectBlockElement(slack.MultiOptTypeStatic, plainText(chooseAny, 150), "value", choiceOptions(c, choices[:min(len(choices), optionsMost)])...)
+		e := slack.NewOptionsMultiSelectBlockElement(slack.MultiOptTypeStatic, plainText(chooseAny, 150), "value", rd.choiceOptions(choices[:min(len(choices), optionsMost)])...)
 		for _, o := range e.Options {
 			if slices.Contains(f.Request.Args, o.Value) {
 				e.InitialOptions = append(e.InitialOptions, o)
@@ -180,7 +179,7 @@ func argBlocks(c cleaner, f jobs.Form, op als.Operation, i int, p als.Param) []s
 		label = cmp.Or(listLabels[p.Names], label)
 		_, p.Help, _ = strings.Cut(p.Help, "; ")
 	}
-	blocks := []slack.Block{inputBlock(id(partArg), label, p.Help, p.Optional || both, choiceSelect(c, choices, given))}
+	blocks := []slack.Block{inputBlock(id(partArg), label, p.Help, p.Optional || both, rd.choiceSelect(choices, given))}
 	if both {
 		if known {
 			given = ""
@@ -199,7 +198,7 @@ func capitalizedName(s string) string {
 
 // flagBlocks returns the inputs of an operation's flags: one list for each group,
 // check boxes for the others without a value, and one input for each with a value.
-func flagBlocks(c cleaner, f jobs.Form, op als.Operation) []slack.Block {
+func (rd renderer) flagBlocks(f reply.Form, op als.Operation) []slack.Block {
 	var blocks []slack.Block
 	var groups []string
 	boxes, about := map[string][]*slack.OptionBlockObject{}, map[string]string{ungrouped: "Options"}
@@ -208,7 +207,7 @@ func flagBlocks(c cleaner, f jobs.Form, op als.Operation) []slack.Block {
 			id := partFlag + " " + fl.Name + " " + op.Name
 			var e slack.BlockElement = typedInput(f.Request.Flag(fl.Name))
 			if choices := f.Choices(fl.Kind, ""); len(choices) > 0 {
-				e = choiceSelect(c, choices, f.Request.Flag(fl.Name))
+				e = rd.choiceSelect(choices, f.Request.Flag(fl.Name))
 			}
 			blocks = append(blocks, inputBlock(id, cmp.Or(fl.Label, sentenceCase(fl.Name)), fl.Help, !fl.Required, e))
 			continue
@@ -238,101 +237,4 @@ func flagBlocks(c cleaner, f jobs.Form, op als.Operation) []slack.Block {
 		blocks = append(blocks, inputBlock(id, label, hint, true, e))
 	}
 	return blocks
-}
-
-// choicesIn returns the choices of an input, by the ID of its block.
-func choicesIn(f jobs.Form, block string) []jobs.Choice {
-	part, rest, _ := strings.Cut(block, " ")
-	which, name, _ := strings.Cut(rest, " ")
-	op, _ := f.Operations.Find(name)
-	switch part {
-	case blockCluster:
-		return clusterChoices(f)
-	case partArg:
-		if i, err := strconv.Atoi(which); err == nil && i >= 0 && i < len(op.Params) {
-			return f.ChoicesOf(op.Params[i])
-		}
-	case partFlag:
-		if i := slices.IndexFunc(op.Flags, func(fl als.Flag) bool { return fl.Name == which }); i >= 0 {
-			return f.Choices(op.Flags[i].Kind, "")
-		}
-	}
-	return nil
-}
-
-// formRequest returns the command that a form stands for. Parse then checks it
-// like one that was typed.
-func formRequest(values filled, catalogue als.Catalogue) als.Request {
-	req := als.Request{Operation: values.one(blockOperation), Cluster: values.one(blockCluster), Reason: values.one(blockReason)}
-	op, ok := catalogue.Find(req.Operation)
-	if !ok {
-		return req
-	}
-	for i, p := range op.Params {
-		n := strconv.Itoa(i)
-		words := values[partArg+" "+n+" "+op.Name]
-		if typed := values.one(partTyped + " " + n + " " + op.Name); typed != "" {
-			words = []string{typed}
-			if p.Many {
-				words = strings.Fields(typed)
-			}
-		}
-		if len(words) == 0 {
-			break // what comes after it would take its place
-		}
-		req.Args = append(req.Args, words...)
-	}
-	set := func(name, value string) {
-		if req.Flags == nil {
-			req.Flags = map[string][]string{}
-		}
-		req.Flags[name] = []string{value}
-	}
-	for _, fl := range op.Flags {
-		group := cmp.Or(fl.Group, ungrouped)
-		if fl.Kind == "" && slices.Contains(values[partGroup+" "+group+" "+op.Name], fl.Name) {
-			set(fl.Name, "")
-		}
-		if v := values.one(partFlag + " " + fl.Name + " " + op.Name); fl.Kind != "" && v != "" {
-			set(fl.Name, v)
-		}
-	}
-	return req
-}
-
-// noteView shows a text, and what is found there below it, in place of a form.
-func noteView(c cleaner, title, text string) slack.ModalViewRequest {
-	card := newCard(c)
-	card.line(card.say(text))
-	return slack.ModalViewRequest{
-		Type: slack.VTModal, CallbackID: callbackNote, Title: plainText(title, 24), Close: plainText(wordClose, 24),
-		Blocks: slack.Blocks{BlockSet: card.blocks},
-	}
-}
-
-// previewView shows what a command would do. Its button sends the command that
-// the metadata has, which is the one that is shown.
-func previewView(c cleaner, p jobs.Preview, channel string) slack.ModalViewRequest {
-	r := p.Run
-	v := noteView(c, formChecks, "")
-	card := newCard(c)
-	card.line(card.code(r.Text))
-	_, stopped := r.Plan.Stopped()
-	switch {
-	case r.Plan.Nothing != "" && r.At.IsZero():
-		card.line(card.say(nothingToDo + r.Plan.Nothing + "."))
-	case stopped:
-		card.lines(card.fittingFindings(findingTexts(card, r.Plan.WorstFirst()), maxFindings)...)
-	default:
-		card.line(card.bold(impactOf(r)))
-		impactOn(card, *r.Plan)
-		planOn(card, *r.Plan, planRoom-warningsOn(card, *r.Plan))
-		v.CallbackID, v.PrivateMetadata = callbackSend, channel+" "+shownPlan(r)+" "+r.Text
-		v.Submit = plainText(wordRunNow, 24)
-		if p.Guarded {
-			v.Submit = plainText(requestApproval, 24)
-		}
-	}
-	v.Blocks.BlockSet = card.blocks
-	return v
 }

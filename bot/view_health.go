@@ -9,7 +9,7 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/report"
 )
 
@@ -25,10 +25,10 @@ type clusterHealth struct {
 }
 
 // homeClustersOn shows the health of the clusters, the worst first.
-func homeClustersOn(card *card, h jobs.Home) {
+func homeClustersOn(card *card, h reply.Home, now time.Time) {
 	var all []clusterHealth
 	for _, w := range h.Clusters {
-		all = append(all, clusterHealth{w, w.Health(time.Now())})
+		all = append(all, clusterHealth{w, w.Health(now)})
 	}
 	slices.SortStableFunc(all, func(a, b clusterHealth) int { return cmp.Compare(a.health.Rank(), b.health.Rank()) })
 	card.header(headClusters)
@@ -38,13 +38,13 @@ func homeClustersOn(card *card, h jobs.Home) {
 			lines = c.unreachableLines
 		}
 		card.lines(append(lines(card), c.backupLine(card)...)...)
-		card.add(slack.NewActionBlock("cluster-"+c.Name, c.buttons(slices.Contains(h.Roles[c.Name], jobs.Operator))...))
+		card.add(slack.NewActionBlock("cluster-"+c.Name, c.buttons(slices.Contains(h.Roles[c.Name], reply.Operator))...))
 	}
 	andMore(card, len(all)-homeClusters, "cluster", seeClusters)
 }
 
 // outOfContact reports whether a cluster is unreachable. No button offers a command for it then, except "Check again".
-func outOfContact(h jobs.Home, cluster string) bool {
+func outOfContact(h reply.Home, cluster string) bool {
 	return slices.ContainsFunc(h.Clusters, func(w report.Cluster) bool { return w.Name == cluster && w.Contact.Lost() })
 }
 
@@ -56,7 +56,7 @@ func (c clusterHealth) buttons(operator bool) []slack.BlockElement {
 	if operator {
 		buttons = append(buttons, button(actionBackup, noRun+" "+c.Name, buttonBackUp, false))
 		if b := cmp.Or(c.Backup, c.Former); b != nil {
-			buttons = append(buttons, button(actionForm+"-restore", noRun+" import cluster "+b.Run+" @"+c.Name, buttonRestore, false))
+			buttons = append(buttons, button(actionForm+"-restore", noRun+" "+restoreCommand(b.Run, c.Name), buttonRestore, false))
 		}
 	}
 	return buttons
@@ -74,7 +74,7 @@ func (c clusterHealth) formButtons() (buttons []slack.BlockElement) {
 			commands = append(commands, string(p.Check))
 		}
 	}
-	offered := []string{"", fmt.Sprintf(homeCommands[actionStatus], c.Name), fmt.Sprintf(homeCommands[actionBackup], c.Name)}
+	offered := []string{"", homeCommand(actionStatus, c.Name), homeCommand(actionBackup, c.Name)}
 	for i, do := range commands {
 		if !slices.Contains(offered, do) {
 			offered = append(offered, do)

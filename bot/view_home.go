@@ -3,26 +3,16 @@ package bot
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/slack-go/slack"
 
-	"alsbot/jobs"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
 
-// The Home tab has what concerns one person. Its buttons carry the names of a run,
-// a cluster or a schedule, and never a command that would run: one that opens a form says
-// what to fill it with. Run now also has the digest of the command beside it: the config may
-// have another one since.
+// The limits of the Home tab.
 const (
-	actionReview   = "review"   // a request: its run's ID
-	actionForm     = "form"     // a form
-	actionStatus   = "status"   // a cluster
-	actionBackup   = "backup"   // a cluster
-	actionRunNow   = "run-now"  // a schedule
-	actionPause    = "pause"    // a schedule
-	actionContinue = "continue" // a schedule
-
 	homeBlocks    = 100     // that Slack takes on a Home tab
 	homeText      = 100_000 // code points: Slack takes 250 kB
 	homeClusters  = 12
@@ -31,21 +21,15 @@ const (
 	homeConcerns  = 5
 )
 
-// homeCommands has the command of each button that isn't about a run.
-var homeCommands = map[string]string{
-	actionStatus: "status @%s", actionBackup: "export cluster @%s",
-	actionRunNow: "schedule run %s", actionPause: "schedule pause %s", actionContinue: "schedule resume %s",
-}
-
 // homeView renders the page. It stays as it is for hours, so it has times and no ages.
-func homeView(c cleaner, h jobs.Home) slack.HomeTabViewRequest {
-	card := newCard(c)
+func (rd renderer) homeView(h reply.Home, now time.Time) slack.HomeTabViewRequest {
+	card := rd.card()
 	card.most, card.left = homeBlocks-1, homeText // the last block says of when the page is
 	card.add(slack.NewActionBlock("do", button(actionForm, noRun, formTitle, true)))
 	homeWaiting(card, h.Waiting)
 	running := slices.DeleteFunc(slices.Clone(h.Running), func(r runs.Run) bool { return r.State == runs.Queued })
 	homeRunning(card, running)
-	homeClustersOn(card, h)
+	homeClustersOn(card, h, now)
 	homeComing(card, h, max(homeRequests-len(running), 0))
 	if len(h.Mine) > 0 {
 		card.header(headRuns)
@@ -59,6 +43,19 @@ func homeView(c cleaner, h jobs.Home) slack.HomeTabViewRequest {
 	}
 	homeSearches(card)
 	return slack.HomeTabViewRequest{Type: slack.VTHomeTab, CallbackID: "home", Blocks: slack.Blocks{BlockSet: card.blocks}}
+}
+
+// homeRefused renders the Home tab of a person who has no access.
+func (rd renderer) homeRefused(why string) slack.HomeTabViewRequest {
+	return slack.HomeTabViewRequest{Type: slack.VTHomeTab, Blocks: rd.noteView("", sentence(why)).Blocks}
+}
+
+// withTimestamp adds a last line to a Home tab that says when it was made. A person may keep the tab open for days.
+func (rd renderer) withTimestamp(home slack.HomeTabViewRequest, now time.Time) slack.HomeTabViewRequest {
+	card := rd.card()
+	card.line(card.say(homeAsOf), date(now), card.say(homeNote))
+	home.Blocks.BlockSet = append(home.Blocks.BlockSet, card.blocks...)
+	return home
 }
 
 // andMore counts what a list leaves out.
@@ -78,19 +75,7 @@ func homeSearches(card *card) {
 	card.add(slack.NewActionBlock("find", buttons...))
 }
 
-// noRun begins the value of a button that is about no run: others rely on a run's
-// ID and a blank there.
-const noRun = "-"
-
-func button(action, value, label string, primary bool) *slack.ButtonBlockElement {
-	b := slack.NewButtonBlockElement(action, value, plainText(label, maxButton))
-	if primary {
-		b.Style = slack.StylePrimary
-	}
-	return b
-}
-
-func homeWaiting(card *card, waiting []jobs.Request) {
+func homeWaiting(card *card, waiting []reply.Request) {
 	if len(waiting) == 0 {
 		return
 	}
@@ -121,13 +106,4 @@ func homeRunning(card *card, running []runs.Run) {
 		card.add(slack.NewActionBlock("run-"+r.ID, cancelButton(r)))
 	}
 	andMore(card, len(running)-homeRequests, "run", seeRuns)
-}
-
-// reviewView shows a request as its card does, with its buttons, in a modal.
-func reviewView(m content, run string) slack.ModalViewRequest {
-	blocks, _ := unfolded(m.blocks) // a modal takes no containers
-	return slack.ModalViewRequest{
-		Type: slack.VTModal, CallbackID: callbackReview, PrivateMetadata: run, Title: plainText(requestTitle, 24), Close: plainText(wordClose, 24),
-		Blocks: slack.Blocks{BlockSet: blocks},
-	}
 }

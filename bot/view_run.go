@@ -18,9 +18,15 @@ import (
 type runView struct {
 	Run      runs.Run
 	Approval *runs.Approval
-	Asked    messageRef // where the approval request is, or why it is nowhere, while the run waits for approval
-	Waits    string     // what the run waits for, while it is queued
-	Tail     []byte     // the end of the run's output, while it runs
+	Asked    requestLocation // where the approval request is, or why it is nowhere, while the run waits for approval
+	Waits    string          // what the run waits for, while it is queued
+	Tail     []byte          // the end of the run's output, while it runs
+}
+
+// requestLocation says where an approval request was posted, or why it wasn't.
+type requestLocation struct {
+	Channel string
+	Refused string // the explanation for people, if no channel has accepted the request
 }
 
 const (
@@ -33,12 +39,12 @@ const (
 )
 
 // runMessage renders the one message of a run.
-func runMessage(c cleaner, v runView) content {
+func (rd renderer) runMessage(v runView) content {
 	r := v.Run
 	if a := v.Approval; a != nil && a.State == runs.ApprovalChecking { // it is approved, whether or not people can be looked up
 		r.Unsure = cmp.Or(r.Unsure, r.Asked)
 	}
-	card := newCard(c)
+	card := rd.card()
 	if r.State == runs.Succeeded && r.Verdict != nil && r.Verdict.Lines != nil {
 		return linesMessage(card, r)
 	}
@@ -171,11 +177,11 @@ func runWords(r runs.Run) (icon, words string) {
 }
 
 // askedFor says where the approval request is, and until when it is open.
-func askedFor(card *card, at messageRef, until time.Time) {
+func askedFor(card *card, at requestLocation, until time.Time) {
 	line := []part{card.say(approvalRequested)}
 	switch {
 	case at.Refused != "":
-		line = []part{card.say(approvalNotRequested + codeAdvice(at.Refused) + runWaits)}
+		line = []part{card.say(approvalNotRequested + at.Refused + runWaits)}
 	case at.Channel != "":
 		line = append(line, card.say(" in "), channel(at.Channel))
 	}
@@ -201,18 +207,6 @@ func fallback(r runs.Run) string {
 // fallbackOf returns how the fallback text of what speaks of a run begins.
 func fallbackOf(icon string, r runs.Run) string {
 	return fmt.Sprintf("%s %s: %s, run %s", icon, stateWord(r.State), shorten(r.Text, maxLine), r.ID)
-}
-
-// followUpMessage renders what was seen after a run's end.
-func followUpMessage(c cleaner, r runs.Run, text string) content {
-	card := newCard(c)
-	var lines [][]part
-	for line := range strings.Lines(text) {
-		lines = append(lines, []part{card.say(concernIcon + " " + sentence(line))})
-	}
-	card.lines(lines...)
-	card.context("run " + r.ID)
-	return card.message(fallbackOf(concernIcon, r) + ". " + text)
 }
 
 // cancelling explains what a cancellation does before the run has ended.
@@ -321,23 +315,6 @@ func elapsed(r runs.Run) string {
 		return ""
 	}
 	return "took " + als.Duration(r.Ended.Sub(r.Started))
-}
-
-// digestMessage renders a digest: runs that have ended, a line each.
-func digestMessage(c cleaner, runs []runs.Run) content {
-	card := newCard(c)
-	title := textMeanwhile(len(runs))
-	card.line(card.bold(title))
-	for _, r := range runs {
-		icon, words := runWords(r)
-		what := cmp.Or(r.Trouble, verdictSummary(r))
-		if what != "" {
-			what = ": " + shorten(what, maxDigest)
-		}
-		card.line(card.say(icon+" "+words+" "), card.code(shorten(r.Text, maxDigest)), card.say(" run "), card.code(r.ID), card.say(what))
-	}
-	card.line(card.say(textMore))
-	return card.message(title)
 }
 
 func verdictSummary(r runs.Run) string {

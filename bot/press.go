@@ -1,0 +1,94 @@
+package bot
+
+import (
+	"context"
+	"strconv"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/jobs/reply"
+)
+
+// press carries out a press of a button and sends the answer to the person who
+// pressed. It acknowledges within a second, even if looking up rights takes
+// longer.
+func (b *Bot) press(ctx context.Context, d delivery, ack ack) {
+	defer time.AfterFunc(pressAckAfter, func() { ack(nil) }).Stop()
+	a, err := b.decide(ctx, d)
+	if err != nil {
+		a = b.failure(d, err)
+	}
+	b.answer(ctx, d, ack, a)
+}
+
+var errUnknownButton = &als.Refusal{Text: textUnknownButton}
+
+// decide carries out what a button stands for. A button has only the run's ID
+// and the start of its plan's digest; the engine checks who may press it.
+func (b *Bot) decide(ctx context.Context, d delivery) (reply.Answer, error) {
+	ctx, cancel := context.WithTimeout(ctx, pressLimit)
+	defer cancel()
+	switch run, rest, _ := strings.Cut(d.value, " "); {
+	case run == "":
+	case d.action == actionApprove, d.action == actionReject, d.action == actionComment:
+		return b.pressDecision(ctx, d, run, rest)
+	case d.action == actionShare:
+		return b.share(ctx, d, run)
+	case d.action == actionReview:
+		return b.review(ctx, d, run)
+	case isRunButton(d.action):
+		return b.ask(ctx, d, d.action+" "+run), nil
+	case strings.HasPrefix(d.action, actionOffer):
+		return b.acceptOffer(ctx, d, run, rest)
+	case strings.HasPrefix(d.action, actionChoice):
+		return b.acceptChoice(ctx, d, rest)
+	case isHomeButton(d.action):
+		return b.pressHome(ctx, d, rest)
+	}
+	return reply.Answer{}, errUnknownButton
+}
+
+// acceptOffer requests the command that a button offers, for the person who
+// pressed it.
+func (b *Bot) acceptOffer(ctx context.Context, d delivery, run, which string) (reply.Answer, error) {
+	r, _, err := b.engine.Load(ctx, run)
+	if err != nil && !isUnknownRun(err) {
+		return reply.Answer{}, err
+	}
+	n, err := strconv.Atoi(which)
+	some := r.Offers()
+	if err != nil || n < 0 || n >= len(some) {
+		return reply.Answer{}, errUnknownButton
+	}
+	a := b.ask(ctx, d, some[n])
+	if a.Bad { // the person has not typed the command, and may have to
+		a.Text = "`" + some[n] + "`: " + a.Text
+	}
+	return a, nil
+}
+
+// acceptChoice gives the command of a button. It refuses if a procedure of the config has taken the command's name since.
+func (b *Bot) acceptChoice(ctx context.Context, d delivery, command string) (reply.Answer, error) {
+	req, err := als.Parse(command, b.engine.Commands())
+	if op, known := b.engine.Commands().Find(req.Operation); err != nil || !known || !op.Builtin {
+		return reply.Answer{}, errUnknownButton
+	}
+	return b.ask(ctx, d, command), nil
+}
+
+// share shows a private result in its channel. In a channel that other
+// organizations see, it stays private. Without the scope that would tell, the
+// person decides, as they could copy the text.
+func (b *Bot) share(ctx context.Context, d delivery, run string) (reply.Answer, error) {
+	r, _, err := b.engine.Load(ctx, run)
+	if err != nil {
+		return reply.Answer{}, err
+	}
+	ch, err := b.client.channelInfo(ctx, r.Origin.Channel)
+	if code := classify(err).code; code != "missing_scope" && (err != nil || ch.IsExtShared || ch.IsPendingExtShared) {
+		b.log.Warn("a result is not shared", "run", run, "channel", r.Origin.Channel, "error", err)
+		return reply.Answer{Bad: true, Text: textNotShared}, nil
+	}
+	return b.engine.Share(ctx, run, d.principal())
+}
