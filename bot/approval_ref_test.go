@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/bot/internal/bottest"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 	"alsbot/store"
@@ -14,7 +15,7 @@ import (
 // kinds into the outbox, in order, and waits until they are sent.
 func (s *stage) sendAwaitingRun(kinds ...runs.Kind) {
 	s.Helper()
-	r := newRun("r1", runs.Awaiting, prod)
+	r := bottest.NewRun("r1", runs.Awaiting, prod)
 	if err := s.engine.st.Update(s.ctx, func(tx store.Tx) error {
 		return approvalsOf.Put(tx, "r1", runs.Approval{Run: "r1", Cluster: "prod", Digest: r.Digest, State: runs.ApprovalWaiting, Quorum: 1, Posted: asked, Expires: asked.Add(time.Hour)})
 	}); err != nil {

@@ -1,13 +1,17 @@
-// Package bot connects alsbot to Slack. It turns commands, mentions and button
-// presses into calls of the engine, and sends the rows of the engine's outbox
-// as messages. It decides nothing: the engine does. It stores only where each
-// message is and which mentions it has answered.
+// Package bot connects a Slack workspace to the engine. It turns commands, mentions and button presses into calls of the
+// engine, and posts what the engine has put into its outbox. All decisions are the engine's. The bot stores only where each
+// message is, which mentions it has answered, and what each schedule has posted last.
 //
-// A delivery comes in through http.go or socket.go, is parsed in delivery.go,
-// let in by gate.go and dedup.go, and handled in dispatch.go. A
-// message goes out through outbox.go and send.go, looks as view_*.go and
-// text.go say, and reaches Slack through post.go; slack_errors.go says what an error
-// of Slack means.
+// This package decides what a delivery from Slack means: filter.go and dedup.go admit it, and dispatch.go handles it. The
+// rest is in the rooms below internal:
+//
+//   - inbox receives and parses deliveries, over Socket Mode or HTTP.
+//   - outbox sends the rows of the engine's outbox as messages.
+//   - slackapi calls Slack and classifies its errors.
+//   - view renders messages, modals and the Home tab.
+//   - action has the IDs of buttons and modals, and the commands behind the buttons.
+//   - mask hides secrets and control characters.
+//   - grace lets goroutines wait and finish their work during a shutdown.
 package bot
 
 import (
@@ -20,6 +24,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"alsbot/als"
+	"alsbot/bot/internal/inbox"
+	"alsbot/bot/internal/outbox"
+	"alsbot/bot/internal/slackapi"
+	"alsbot/bot/internal/view"
 	"alsbot/config"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -29,7 +37,7 @@ import (
 // engine has the methods of jobs.Engine that the bot calls; their contract is
 // there.
 type engine interface {
-	outboxEngine
+	outbox.Engine
 	Ask(ctx context.Context, a reply.Ask) (reply.Answer, error)
 	Decide(ctx context.Context, run string, approve bool, why string, by runs.Principal) (reply.Answer, error)
 	MayDecide(ctx context.Context, run string, approve bool, by runs.Principal) (runs.Run, reply.Answer, error)
@@ -45,35 +53,35 @@ type engine interface {
 // Bot connects one Slack workspace to the engine. New builds it, Run starts it.
 type Bot struct {
 	*services
-	gate    gate
-	threads threads
-	homes   homes
-	quick   pool
-	slow    pool
+	filter   senderFilter
+	threads  threads
+	homes    homeTabs
+	commands pool
+	others   pool
 }
 
 // services are what all parts of the bot work with.
 type services struct {
 	cfg    *config.Config
-	client *Client
+	client *slackapi.Client
 	engine engine
 	st     store.Store
 	log    *slog.Logger
-	render renderer
-	health health
-	timing timing
+	render view.Renderer
+	health slackapi.Health
+	timing inbox.Timing
 }
 
 // New returns a bot that has started nothing yet.
 func New(cfg *config.Config, client *Client, engine engine, st store.Store, log *slog.Logger) *Bot {
 	s := &services{
-		cfg: cfg, client: client, engine: engine, st: st, log: log,
-		render: renderer{cleaner: client.cleaner, slash: cfg.Slack.Command},
-		timing: defaultTiming(),
+		cfg: cfg, client: client.api, engine: engine, st: st, log: log,
+		render: view.Renderer{Cleaner: client.api.Cleaner, Slash: cfg.Slack.Command},
+		timing: inbox.DefaultTiming(),
 	}
 	return &Bot{
-		services: s, gate: gate{services: s}, threads: threads{s}, homes: homes{services: s},
-		quick: newPool(workers, maxWaiting), slow: newPool(workers, maxWaiting),
+		services: s, filter: senderFilter{services: s}, threads: threads{s}, homes: homeTabs{services: s},
+		commands: newPool(workers, maxWaiting), others: newPool(workers, maxWaiting),
 	}
 }
 
@@ -83,59 +91,59 @@ func New(cfg *config.Config, client *Client, engine engine, st store.Store, log 
 // the deliveries that it has taken and finishes the messages that it is
 // sending, for at most 3 seconds.
 func (b *Bot) Run(ctx context.Context) error {
-	return b.run(ctx, b.listener().run)
+	return b.run(ctx, b.listener().Run)
 }
 
 // RunWithoutListening is like Run in HTTP mode, but the caller serves Deliveries.
 func (b *Bot) RunWithoutListening(ctx context.Context) error {
 	return b.run(ctx, func(ctx context.Context) error {
-		b.health.up()
-		defer b.health.down()
+		b.health.Connected()
+		defer b.health.Disconnected()
 		<-ctx.Done()
 		return nil
 	})
 }
 
 // Deliveries returns the handler for the requests that Slack sends in HTTP mode.
-func (b *Bot) Deliveries() http.Handler { return b.listener().routes() }
+func (b *Bot) Deliveries() http.Handler { return b.listener().Handler() }
 
-func (b *Bot) listener() listener {
-	return listener{cfg: b.cfg, client: b.client, log: b.log, health: &b.health, timing: b.timing, accept: b.accept}
+func (b *Bot) listener() inbox.Listener {
+	return inbox.Listener{Config: b.cfg, Client: b.client, Log: b.log, Health: &b.health, Timing: b.timing, Accept: b.accept}
 }
 
-func (b *Bot) sender() *sender {
-	return newSender(senderOptions{
+func (b *Bot) sender() *outbox.Sender {
+	return outbox.NewSender(outbox.Options{
 		Config: b.cfg, Client: b.client, Engine: b.engine, Store: b.st, Log: b.log, Renderer: b.render, Health: &b.health,
-		RetryFirst: b.timing.retryFirst,
+		RetryFirst: b.timing.RetryFirst,
 	})
 }
 
 // run runs the parts of the bot. receive is the part that takes Slack's deliveries.
 func (b *Bot) run(ctx context.Context, receive func(context.Context) error) error {
 	g, gctx := errgroup.WithContext(ctx)
-	g.Go(func() error { b.client.identify(gctx, b.timing.retryFirst, b.health.identity); return nil })
-	g.Go(func() error { return b.quick.run(gctx) })
-	g.Go(func() error { return b.slow.run(gctx) })
-	g.Go(func() error { return b.sender().run(gctx) })
+	g.Go(func() error { b.client.Identify(gctx, b.timing.RetryFirst, b.health.SetIdentityError); return nil })
+	g.Go(func() error { return b.commands.run(gctx) })
+	g.Go(func() error { return b.others.run(gctx) })
+	g.Go(func() error { return b.sender().Run(gctx) })
 	g.Go(func() error { return b.homes.refreshHomes(gctx) })
 	g.Go(func() error { return receive(gctx) })
 	return g.Wait()
 }
 
 // Ready returns nil if Slack can reach the bot, else the reason why not.
-func (b *Bot) Ready() error { return b.health.ready() }
+func (b *Bot) Ready() error { return b.health.Ready() }
 
 // Posts returns nil unless a channel of a cluster has refused the last message: nobody there hears
 // of anything then, and takes that for good news. Nor does anybody until Slack has answered once,
 // or if another program gets what people type.
 func (b *Bot) Posts() (bad error) {
-	if !b.client.hasIdentity() {
+	if !b.client.HasIdentity() {
 		return errors.New("Slack hasn't answered alsbot yet, so alsbot refuses all commands") //nolint:staticcheck // a name begins it
 	}
-	if b.client.isOrgWide() {
-		return errOrgWide
+	if b.client.IsOrgWide() {
+		return slackapi.ErrOrgWide
 	}
-	if company := b.client.Company(); company != "" {
+	if company := b.client.SharedAppWarning(); company != "" {
 		bad = errors.New(company)
 	}
 	for _, c := range b.cfg.Clusters {
@@ -150,4 +158,4 @@ func (b *Bot) Posts() (bad error) {
 
 // Away reports whether nothing can be said in Slack now, as far as is known. Until Slack has
 // answered once, it is away: alsbot may have started during an outage.
-func (b *Bot) Away() bool { return !b.client.hasIdentity() || b.health.away() }
+func (b *Bot) Away() bool { return !b.client.HasIdentity() || b.health.Away() }

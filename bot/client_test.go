@@ -2,15 +2,10 @@ package bot_test
 
 import (
 	"bytes"
-	"context"
-	"errors"
 	"log/slog"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/slack-go/slack"
 	"go.yaml.in/yaml/v3"
@@ -20,78 +15,6 @@ import (
 	"alsbot/jobs"
 	"alsbot/sim/workspace"
 )
-
-// slackGroup counts how often Slack is asked for its members.
-type slackGroup struct {
-	mu    sync.Mutex
-	asked int
-	users []string
-	err   error
-}
-
-// fetch answers as Slack does, after a second.
-func (g *slackGroup) fetch(context.Context, string) ([]string, error) {
-	g.mu.Lock()
-	g.asked++
-	g.mu.Unlock()
-	time.Sleep(time.Second)
-	return g.users, g.err
-}
-
-func TestMembersAreCachedForFiveMinutes(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		g := &slackGroup{users: []string{"U1"}}
-		of := bot.MemberCache(g.fetch).Members
-		want := func(fresh jobs.Freshness, asked int, members string) {
-			t.Helper()
-			got, err := of(t.Context(), "S1", fresh)
-			if err != nil || strings.Join(got, " ") != members || g.asked != asked {
-				t.Errorf("got %v, %v; Slack was asked %d times, not %d", got, err, g.asked, asked)
-			}
-		}
-		var wg sync.WaitGroup
-		for range 10 {
-			wg.Go(func() {
-				if got, err := of(t.Context(), "S1", false); err != nil || len(got) != 1 {
-					t.Errorf("got %v, %v", got, err)
-				}
-			})
-		}
-		wg.Wait()
-		want(false, 1, "U1")
-		g.users = []string{"U1", "U2"}
-		time.Sleep(4 * time.Minute)
-		want(false, 1, "U1")
-		want(true, 2, "U1 U2")
-		want(false, 2, "U1 U2")
-	})
-}
-
-func TestMembersAreNotGuessedWithoutSlack(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		g := &slackGroup{users: []string{"U1"}}
-		of := bot.MemberCache(g.fetch).Members
-		if got, err := of(t.Context(), "S1", false); err != nil || len(got) != 1 {
-			t.Fatalf("got %v, %v", got, err)
-		}
-		time.Sleep(6 * time.Minute)
-		g.err = errors.New("no answer")
-		for _, fresh := range []jobs.Freshness{jobs.Fresh, jobs.Cached} {
-			if got, err := of(t.Context(), "S1", fresh); err == nil || got != nil {
-				t.Errorf("fresh %v: an old list was used: %v", fresh, got)
-			}
-		}
-		impatient, cancel := context.WithTimeout(t.Context(), time.Millisecond)
-		defer cancel()
-		if _, err := of(impatient, "S1", false); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("waited on: %v", err)
-		}
-		synctest.Wait()
-		time.Sleep(time.Second)
-	})
-}
 
 func TestMembersComeFromSlack(t *testing.T) {
 	t.Parallel()

@@ -9,6 +9,9 @@ import (
 	"sync"
 	"time"
 
+	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/inbox"
+	"alsbot/bot/internal/view"
 	"alsbot/store"
 )
 
@@ -32,17 +35,17 @@ const (
 var mentions = store.Bucket[bool]{Name: "mentions"}
 
 // isNew reports whether a delivery arrives for the first time.
-func (g *gate) isNew(ctx context.Context, d delivery) bool {
-	switch d.kind {
-	case kindPress:
-		if begins(d.action) && !g.dedup.firstWithin(doubleClick, strings.Join([]string{d.user, d.action, d.value}, " "), time.Now()) {
+func (g *senderFilter) isNew(ctx context.Context, d inbox.Delivery) bool {
+	switch d.Kind {
+	case inbox.KindPress:
+		if action.StartsRun(d.Action) && !g.dedup.firstWithin(doubleClick, strings.Join([]string{d.User, d.Action, d.Value}, " "), time.Now()) {
 			return false
 		}
-		return g.dedup.firstTime(d.key(), time.Now())
-	case kindMention:
-		return g.dedup.firstTime(d.key(), time.Now()) && !g.mentionSeen(ctx, d)
-	case kindDecision: // a modal comes again until its name is right
-	case kindIgnored, kindCommand, kindForm, kindHome, kindSuggest: // the engine recognizes a repeated command
+		return g.dedup.firstTime(d.Key(), time.Now())
+	case inbox.KindMention:
+		return g.dedup.firstTime(d.Key(), time.Now()) && !g.mentionSeen(ctx, d)
+	case inbox.KindDecision: // a modal comes again until its name is right
+	case inbox.KindIgnored, inbox.KindCommand, inbox.KindForm, inbox.KindHome, inbox.KindSuggest: // the engine recognizes a repeated command
 	}
 	return true
 }
@@ -70,7 +73,7 @@ func (d *dedup) firstWithin(limit time.Duration, key string, now time.Time) bool
 // mentionSeen reports whether a mention was answered before. Slack repeats a
 // mention for minutes, also to the next process. If the store fails, the
 // mention counts as new: the person gets an answer.
-func (g *gate) mentionSeen(ctx context.Context, d delivery) (known bool) {
+func (g *senderFilter) mentionSeen(ctx context.Context, d inbox.Delivery) (known bool) {
 	if err := g.st.View(ctx, func(tx store.Tx) (err error) {
 		_, known, err = mentions.Get(tx, mentionKey(d))
 		return err
@@ -83,7 +86,7 @@ func (g *gate) mentionSeen(ctx context.Context, d delivery) (known bool) {
 // recordMention stores that the engine has taken a mention. Storing it earlier
 // would lose a mention after a crash: Slack delivers it again, and it would
 // count as answered.
-func (g *gate) recordMention(ctx context.Context, d delivery) {
+func (g *senderFilter) recordMention(ctx context.Context, d inbox.Delivery) {
 	if err := g.st.Update(ctx, func(tx store.Tx) error {
 		if err := deleteOldMentions(tx, time.Now().Add(-mentionsKeptFor)); err != nil {
 			return err
@@ -95,14 +98,14 @@ func (g *gate) recordMention(ctx context.Context, d delivery) {
 }
 
 // mentionKey returns the mention's key in the store, which sorts by time.
-func mentionKey(d delivery) string { return shorten(d.ts, 20) + " " + d.key() }
+func mentionKey(d inbox.Delivery) string { return view.Shorten(d.TS, 20) + " " + d.Key() }
 
 // deleteOldMentions deletes up to 20 mentions that were written before a time.
 func deleteOldMentions(tx store.Tx, before time.Time) error {
 	var old []string
 	limit := before.Unix()
 	if err := mentions.Scan(tx, store.Range{}, func(key string, _ bool) bool {
-		if seconds(key) >= limit {
+		if unixSeconds(key) >= limit {
 			return false
 		}
 		old = append(old, key)
@@ -117,8 +120,8 @@ func deleteOldMentions(tx store.Tx, before time.Time) error {
 	return err
 }
 
-// seconds returns the whole seconds of a Slack timestamp.
-func seconds(ts string) int64 {
+// unixSeconds returns the whole seconds of a Slack timestamp.
+func unixSeconds(ts string) int64 {
 	whole, _, _ := strings.Cut(ts, ".")
 	n, _ := strconv.ParseInt(whole, 10, 64) // what is no time counts as long ago
 	return n

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"alsbot/als"
-	"alsbot/bot"
+	"alsbot/bot/internal/bottest"
 	"alsbot/config"
 	"alsbot/jobs"
 	"alsbot/runs"
@@ -27,7 +27,7 @@ func (s *stage) privateRead() runs.Run {
 	}
 	s.engine.mu.Lock()
 	defer s.engine.mu.Unlock()
-	r := newRun("r1", runs.Succeeded, prod)
+	r := bottest.NewRun("r1", runs.Succeeded, prod)
 	r.Effect, r.Private, r.Origin, r.Asked, r.Ended = als.Read, true, s.engine.asked[0].Origin, time.Now(), time.Now()
 	return r
 }
@@ -69,7 +69,7 @@ func TestPrivateAnswerWhenItsResponseURLFails(t *testing.T) {
 func TestAnswerToAPressWhenItsResponseURLFails(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	s.engine.set(t, newRun("r1", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.TellRun)
 	s.waitAllSent()
 	s.ws.Fail("response_url", 1<<30, workspace.Status(500))
 	if _, err := s.ws.Press(s.ctx, ann, prod, s.ws.Messages(prod)[0].TS, "cancel"); err != nil {
@@ -98,7 +98,7 @@ func TestFormInAChannelWithoutAlsbot(t *testing.T) {
 	s.waitDirect("heard version")
 
 	for id, private := range map[string]bool{"r1": true, "r2": false} {
-		r := newRun(id, runs.Succeeded, away)
+		r := bottest.NewRun(id, runs.Succeeded, away)
 		r.Effect, r.Private, r.Ended = als.Read, private, r.Asked
 		s.engine.set(t, r, runs.TellRun)
 		s.waitDirect(id)
@@ -114,7 +114,7 @@ func TestFileOfTheCommandLineThatWasNotSent(t *testing.T) {
 	t.Parallel()
 	for code, inChannel := range map[string]int{"internal_error": 0, "missing_scope": 1} {
 		s := newStage(t, func(c *config.Config) { c.Admin.Users = map[string]string{"root": ann} })
-		r := newRun("r1", runs.Succeeded, "")
+		r := bottest.NewRun("r1", runs.Succeeded, "")
 		r.Effect, r.Private, r.By = als.Read, true, runs.Principal{Source: runs.FromLocal, ID: "root"}
 		r.Verdict = &als.Verdict{File: &als.File{Name: "report.tgz"}}
 		s.ws.Fail("conversations.open", 1, workspace.Refused(code))
@@ -157,21 +157,5 @@ func TestMessagesTab(t *testing.T) {
 				t.Errorf("plain text was taken for a command:\n%s", all)
 			}
 		})
-	}
-}
-
-// Slack also reports alsbot's own direct messages to it. An answer to one of them would never end.
-func TestOnlyDirectMessagesOfPeopleAreRead(t *testing.T) {
-	t.Parallel()
-	for fields, read := range map[string]bool{
-		`"channel_type":"im"`:                             true,
-		`"channel_type":"im","bot_id":"B0ALSBOT"`:         false,
-		`"channel_type":"im","subtype":"message_changed"`: false,
-		`"channel_type":"channel"`:                        false,
-	} {
-		event := `{"type":"event_callback","event":{"type":"message","user":"U1","channel":"D1","ts":"1.2","text":"hi",` + fields + `}}`
-		if got, _, err := bot.ParseEvent([]byte(event)); err != nil || (got.Key != "") != read {
-			t.Errorf("%s: %+v, %v", fields, got, err)
-		}
 	}
 }

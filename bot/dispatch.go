@@ -13,6 +13,10 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/als"
+	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/inbox"
+	"alsbot/bot/internal/slackapi"
+	"alsbot/bot/internal/view"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
@@ -28,91 +32,91 @@ const (
 
 // handle carries out one delivery and acknowledges it. Socket Mode and HTTP
 // both call it.
-func (b *Bot) handle(ctx context.Context, d delivery, ack ack) {
+func (b *Bot) handle(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	defer func() {
 		if p := recover(); p != nil {
 			b.log.Error("panic while working on a delivery", "panic", p, "stack", string(debug.Stack()))
 			b.answer(ctx, d, ack, b.failure(d, fmt.Errorf("panic while working on a delivery: %v", p)))
 		}
 	}()
-	if d.kind == kindSuggest {
+	if d.Kind == inbox.KindSuggest {
 		ack(b.suggest(ctx, d))
 		return
 	}
-	talk := b.gate.isTalk(ctx, d)
-	if talk && (!d.direct || d.user == b.client.botUser()) {
+	talk := b.filter.isMentionWithoutCommand(ctx, d)
+	if talk && (!d.Direct || d.User == b.client.BotUser()) {
 		b.hint(ctx, d, ack)
 		return
 	}
 	if talk {
-		d.text = "help" // what was written is no command, so it is neither run nor recorded
+		d.Text = "help" // what was written is no command, so it is neither run nor recorded
 	}
-	if d.kind == kindIgnored || !b.gate.isNew(ctx, d) {
+	if d.Kind == inbox.KindIgnored || !b.filter.isNew(ctx, d) {
 		ack(nil)
 		return
 	}
-	if no, refused := b.gate.refuseSender(ctx, d); refused {
+	if no, refused := b.filter.refuseSender(ctx, d); refused {
 		if no.Text == "" {
 			ack(nil)
 			return
 		}
-		b.answerPrivately(ctx, d, ack, b.gate.noteRefused(ctx, d, no))
+		b.answerPrivately(ctx, d, ack, b.filter.auditRefusal(ctx, d, no))
 		return
 	}
-	switch d.kind {
-	case kindCommand:
-		if d.command != b.cfg.Slack.Command {
+	switch d.Kind {
+	case inbox.KindCommand:
+		if d.Command != b.cfg.Slack.Command {
 			b.answer(ctx, d, ack, reply.Answer{Bad: true, Text: textOtherCommand})
 			return
 		}
-		a := b.ask(ctx, d, d.text)
-		if a.Form != nil || strings.TrimSpace(d.text) == "" {
+		a := b.ask(ctx, d, d.Text)
+		if a.Form != nil || strings.TrimSpace(d.Text) == "" {
 			b.openFormFor(d, ack, a)
 			return
 		}
 		b.answer(ctx, d, ack, a)
-	case kindForm:
+	case inbox.KindForm:
 		b.form(ctx, d, ack)
-	case kindHome:
+	case inbox.KindHome:
 		ack(nil)
 		b.homes.openHome(ctx, d)
-	case kindMention:
+	case inbox.KindMention:
 		b.mention(ctx, d, ack, talk)
-	case kindDecision:
+	case inbox.KindDecision:
 		b.submitDecision(ctx, d, ack)
-	case kindPress:
+	case inbox.KindPress:
 		b.press(ctx, d, ack)
-	case kindIgnored, kindSuggest: // acknowledged above
+	case inbox.KindIgnored, inbox.KindSuggest: // acknowledged above
 	}
 }
 
 // mention answers a message that begins with the bot's mention, in its thread. Plain text in a direct message (talk)
 // gets the help, in a thread only if it was written in one.
-func (b *Bot) mention(ctx context.Context, d delivery, ack ack, talk bool) {
-	text := b.threads.meant(ctx, d)
-	a, late := b.threads.tooLate(d, text)
+func (b *Bot) mention(ctx context.Context, d inbox.Delivery, ack inbox.Ack, talk bool) {
+	text := b.threads.expandCommand(ctx, d)
+	a, late := b.threads.refuseLate(d, text)
 	if !late {
 		a = b.ask(ctx, d, text)
 	}
 	if talk && !a.Bad {
 		a.Text = fmt.Sprintf(textTypeCommands, b.cfg.Slack.Command) + a.Text
 	}
-	if talk && d.thread == d.ts {
-		d.thread = ""
+	if talk && d.Thread == d.TS {
+		d.Thread = ""
 	}
 	ack(nil) // an event takes no answer
-	b.gate.recordMention(ctx, d)
+	b.filter.recordMention(ctx, d)
 	b.reply(ctx, d, a)
 }
 
 // openFormFor opens a form for a command that lacks something. It acknowledges the
 // command at once and doesn't hold up others.
-func (b *Bot) openFormFor(d delivery, ack ack, a reply.Answer) {
+func (b *Bot) openFormFor(d inbox.Delivery, ack inbox.Ack, a reply.Answer) {
 	req := als.Request{}
 	if a.Form != nil {
 		req = *a.Form
 	}
-	if d.trigger == "" || !b.slow.submit(func(ctx context.Context) { b.offerForm(ctx, d, req, a) }) {
+	if d.Trigger == "" || !b.others.submit(func(ctx context.Context) { b.offerForm(ctx, d, req, a) }) {
 		b.answer(context.Background(), d, ack, a)
 		return
 	}
@@ -121,9 +125,9 @@ func (b *Bot) openFormFor(d delivery, ack ack, a reply.Answer) {
 
 // hint tells a person whose mention gave no command how to give one: not again for
 // some minutes, as people also talk about alsbot.
-func (b *Bot) hint(ctx context.Context, d delivery, ack ack) {
-	if d.user != b.client.botUser() && b.gate.dedup.firstTime("hint "+d.user, time.Now()) {
-		if _, refused := b.gate.refuseSender(ctx, d); !refused {
+func (b *Bot) hint(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
+	if d.User != b.client.BotUser() && b.filter.dedup.firstTime("hint "+d.User, time.Now()) {
+		if _, refused := b.filter.refuseSender(ctx, d); !refused {
 			b.answerPrivately(ctx, d, ack, reply.Answer{Text: fmt.Sprintf(textNoCommand, b.cfg.Slack.Command)})
 			return
 		}
@@ -133,15 +137,15 @@ func (b *Bot) hint(ctx context.Context, d delivery, ack ack) {
 
 // ask passes a command to the engine. If the engine fails, ask returns a
 // sentence that says so.
-func (s *services) ask(ctx context.Context, d delivery, text string) reply.Answer {
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
+func (s *services) ask(ctx context.Context, d inbox.Delivery, text string) reply.Answer {
+	ctx, cancel := context.WithTimeout(ctx, inbox.AskLimit)
 	defer cancel()
-	origin := runs.Origin{Channel: d.channel, Thread: d.thread}
-	if s.client.checkResponseURL(d.responseURL) == nil {
-		origin.ResponseURL = d.responseURL
+	origin := runs.Origin{Channel: d.Channel, Thread: d.Thread}
+	if s.client.CheckResponseURL(d.ResponseURL) == nil {
+		origin.ResponseURL = d.ResponseURL
 	}
 	a, err := s.engine.Ask(ctx, reply.Ask{
-		Key: d.key(), By: d.principal(), Text: text, Origin: origin, Shown: parseShown(d.shown),
+		Key: d.Key(), By: d.Principal(), Text: text, Origin: origin, Shown: action.ParseShown(d.ShownPlan),
 	})
 	if err != nil {
 		return s.failure(d, err)
@@ -151,41 +155,41 @@ func (s *services) ask(ctx context.Context, d delivery, text string) reply.Answe
 
 // failure returns the answer to an error. One of alsbot's own is logged, and the answer has a number that
 // finds it there.
-func (s *services) failure(d delivery, err error) reply.Answer {
+func (s *services) failure(d inbox.Delivery, err error) reply.Answer {
 	if errors.As(err, new(*als.Refusal)) || isUnknownRun(err) {
 		return reply.Answer{Bad: true, Text: err.Error()}
 	}
 	id := strings.ToLower(rand.Text()[:8])
-	d.logIn(s.log).Error("answering a delivery", "id", id, "channel", d.channel, "text", s.render.cleaner.line(d.text), "action", d.action, "error", err)
+	d.Logger(s.log).Error("answering a delivery", "id", id, "channel", d.Channel, "text", s.render.Cleaner.Line(d.Text), "action", d.Action, "error", err)
 	if errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrLost) {
 		return reply.Answer{Bad: true, Text: textNoStore(id)}
 	}
-	return reply.Answer{Bad: true, Text: textTrouble(id)}
+	return reply.Answer{Bad: true, Text: textInternalError(id)}
 }
 
 // answer puts the answer to a command into the acknowledgement. If the
 // acknowledgement takes none, or comes too late, answer sends it afterwards.
-func (b *Bot) answer(ctx context.Context, d delivery, ack ack, a reply.Answer) {
-	if d.kind != kindCommand {
+func (b *Bot) answer(ctx context.Context, d inbox.Delivery, ack inbox.Ack, a reply.Answer) {
+	if d.Kind != inbox.KindCommand {
 		ack(nil)
 		b.reply(ctx, d, a)
 		return
 	}
 	payload, err := b.ackPayload(a)
 	if err != nil {
-		d.logIn(b.log).Error("writing an acknowledgement", "error", err)
+		d.Logger(b.log).Error("writing an acknowledgement", "error", err)
 	}
-	if carried := ack(payload); !carried || !d.came.IsZero() && time.Since(d.came) > ackTooLate {
+	if carried := ack(payload); !carried || !d.Received.IsZero() && time.Since(d.Received) > ackTooLate {
 		b.reply(ctx, d, a)
 	}
 }
 
 // answerPrivately is answer for a person who gets none in the channel, not even
 // in a thread: else everyone who mentions the bot could make it write there.
-func (b *Bot) answerPrivately(ctx context.Context, d delivery, ack ack, a reply.Answer) {
-	if d.kind == kindMention {
-		d.kind = kindPress // its answers are for one person
-		d.thread = ""
+func (b *Bot) answerPrivately(ctx context.Context, d inbox.Delivery, ack inbox.Ack, a reply.Answer) {
+	if d.Kind == inbox.KindMention {
+		d.Kind = inbox.KindPress // its answers are for one person
+		d.Thread = ""
 	}
 	b.answer(ctx, d, ack, a)
 }
@@ -196,9 +200,9 @@ func (b *Bot) ackPayload(a reply.Answer) (json.RawMessage, error) {
 	if a.Public {
 		as = slack.ResponseTypeInChannel
 	}
-	for most := maxMessage; ; most /= 2 {
-		payload, err := json.Marshal(response(b.render.answerInAck(a, most), as))
-		if err != nil || len(payload) <= maxAck || most < 200 {
+	for most := view.MaxMessage; ; most /= 2 {
+		payload, err := json.Marshal(slackapi.Response(b.render.AnswerInAck(a, most), as))
+		if err != nil || len(payload) <= slackapi.MaxAck || most < 200 {
 			return payload, err
 		}
 	}
@@ -207,32 +211,32 @@ func (b *Bot) ackPayload(a reply.Answer) (json.RawMessage, error) {
 // reply sends an answer after the acknowledgement: to the response URL, into
 // the thread of a mention, or privately in the channel. If that fails, or there
 // is no channel, the answer is a direct message.
-func (b *Bot) reply(ctx context.Context, d delivery, a reply.Answer) {
+func (b *Bot) reply(ctx context.Context, d inbox.Delivery, a reply.Answer) {
 	if a.Text == "" && a.Pre == "" {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, replyLimit)
 	defer cancel()
-	m := b.render.answerMessage(a, maxMessage)
+	m := b.render.Answer(a, view.MaxMessage)
 	err := errors.New("there is no way to answer")
 	switch {
-	case d.responseURL != "":
-		err = b.client.respond(ctx, d.responseURL, m)
-	case d.kind == kindMention:
-		_, err = b.client.post(ctx, messageRef{Channel: d.channel, TS: d.thread}, m)
-	case d.channel != "":
-		err = b.client.postEphemeral(ctx, d.channel, d.user, m)
-	case d.onHome && b.client.openView(ctx, d.trigger, b.render.noteView("alsbot", a.Text)) == nil:
+	case d.ResponseURL != "":
+		err = b.client.Respond(ctx, d.ResponseURL, m)
+	case d.Kind == inbox.KindMention:
+		_, err = b.client.Post(ctx, slackapi.MessageRef{Channel: d.Channel, TS: d.Thread}, m)
+	case d.Channel != "":
+		err = b.client.PostEphemeral(ctx, d.Channel, d.User, m)
+	case d.OnHome && b.client.OpenView(ctx, d.Trigger, b.render.Note("alsbot", a.Text)) == nil:
 		return
 	}
-	if err != nil && d.user != "" {
-		if d.channel != "" {
-			d.logIn(b.log).Warn("an answer can't be shown where it was asked for; sending a direct message", "channel", d.channel, "error", err)
+	if err != nil && d.User != "" {
+		if d.Channel != "" {
+			d.Logger(b.log).Warn("an answer can't be shown where it was asked for; sending a direct message", "channel", d.Channel, "error", err)
 		}
-		err = b.client.postDirect(ctx, d.user, m)
+		err = b.client.PostDirect(ctx, d.User, m)
 	}
 	if err != nil {
-		d.logIn(b.log).Warn("answering", "channel", d.channel, "error", err, "answer", b.render.cleaner.line(a.Text))
+		d.Logger(b.log).Warn("answering", "channel", d.Channel, "error", err, "answer", b.render.Cleaner.Line(a.Text))
 	}
 }
 

@@ -231,17 +231,6 @@ func (e *engine) presses() []string {
 	return slices.Clone(e.pressed)
 }
 
-// newRun returns a run of patch install on prod that ann requested in channel.
-func newRun(id string, state runs.State, channel string) runs.Run {
-	return runs.Run{
-		ID: id, Text: "patch install @prod", State: state, Effect: als.Restart, Asked: asked,
-		Request: als.Request{Operation: "patch install", Cluster: "prod"},
-		By:      runs.Principal{Source: runs.FromSlack, ID: ann},
-		Origin:  runs.Origin{Channel: channel},
-		Digest:  "0123456789abcdef0123456789abcdef",
-	}
-}
-
 func (e *engine) Commands() als.Catalogue { return jobs.Operations }
 
 func (e *engine) Form(_ context.Context, _ runs.Principal, req als.Request, _ string) (jobs.Form, error) {

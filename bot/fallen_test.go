@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"alsbot/als"
+	"alsbot/bot/internal/bottest"
 	"alsbot/runs"
 )
 
@@ -13,7 +14,7 @@ import (
 func TestARoleThatHasFallenStandsOnTheRunsMessage(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	r := newRun("r1", runs.Succeeded, prod)
+	r := bottest.NewRun("r1", runs.Succeeded, prod)
 	r.Verdict = &als.Verdict{Outcome: als.Succeeded, Summary: "All roles run."}
 	s.engine.set(t, r, runs.TellRun)
 	s.waitAllSent()

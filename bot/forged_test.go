@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/bot/internal/bottest"
 	"alsbot/runs"
 )
 
@@ -17,7 +18,7 @@ func TestForgedPressesDecideNothing(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, httpMode)
 	s.setOpenRequest()
-	other := newRun("r2", runs.Awaiting, prod)
+	other := bottest.NewRun("r2", runs.Awaiting, prod)
 	s.engine.setApproval(t, other, runs.Approval{Run: "r2", Cluster: "prod", Digest: strings.Repeat("f", 64), State: runs.ApprovalWaiting, Quorum: 1, Expires: time.Now().Add(time.Hour)})
 	r, _, err := s.engine.Load(s.ctx, "r1")
 	if err != nil {

@@ -15,6 +15,10 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/als"
+	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/grace"
+	"alsbot/bot/internal/inbox"
+	"alsbot/bot/internal/view"
 	"alsbot/config"
 	"alsbot/jobs"
 	"alsbot/jobs/reply"
@@ -23,32 +27,32 @@ import (
 )
 
 const (
-	homeEvery   = 10 * time.Second // from a change until open pages show it
-	homeStays   = 15 * time.Minute // how long a page that was opened is kept up to date
-	homesAtMost = 50
+	homeRefreshDelay = 10 * time.Second // from a change until open pages show it
+	homeRefreshFor   = 15 * time.Minute // how long a page that was opened is kept up to date
+	maxOpenHomes     = 50
 )
 
-// homes has the Home tabs that somebody may be looking at.
-type homes struct {
+// homeTabs has the Home tabs that somebody may be looking at.
+type homeTabs struct {
 	*services
 	mu   sync.Mutex
-	open map[string]home // user ID
+	open map[string]homeTab // user ID
 }
 
-type home struct {
+type homeTab struct {
 	opened time.Time
 	shown  [sha256.Size]byte // what was published last
 }
 
 // openHome publishes a person's Home tab and keeps it up to date for a while.
-func (hs *homes) openHome(ctx context.Context, d delivery) {
+func (hs *homeTabs) openHome(ctx context.Context, d inbox.Delivery) {
 	hs.mu.Lock()
 	if hs.open == nil {
-		hs.open = map[string]home{}
+		hs.open = map[string]homeTab{}
 	}
-	maps.DeleteFunc(hs.open, func(_ string, h home) bool { return time.Since(h.opened) > homeStays })
-	if len(hs.open) < homesAtMost {
-		hs.open[d.user] = home{opened: time.Now()}
+	maps.DeleteFunc(hs.open, func(_ string, h homeTab) bool { return time.Since(h.opened) > homeRefreshFor })
+	if len(hs.open) < maxOpenHomes {
+		hs.open[d.User] = homeTab{opened: time.Now()}
 	}
 	hs.mu.Unlock()
 	hs.publishHome(ctx, d, [sha256.Size]byte{})
@@ -56,7 +60,7 @@ func (hs *homes) openHome(ctx context.Context, d delivery) {
 
 // refreshHomes publishes the open Home tabs whose content has changed, until ctx
 // ends.
-func (hs *homes) refreshHomes(ctx context.Context) error {
+func (hs *homeTabs) refreshHomes(ctx context.Context) error {
 	changed, schedules := hs.engine.OutboxChanged(ctx), hs.st.Watch(ctx, runs.Schedules.Name)
 	contacts, readings := hs.st.Watch(ctx, report.ContactsBucket), hs.st.Watch(ctx, report.ReadingsBucket)
 	for {
@@ -67,103 +71,103 @@ func (hs *homes) refreshHomes(ctx context.Context) error {
 		case <-readings:
 		case <-ctx.Done():
 		}
-		if !pause(ctx, homeEvery) { // Changes come in bursts.
+		if !grace.Sleep(ctx, homeRefreshDelay) { // Changes come in bursts.
 			return nil
 		}
 		hs.mu.Lock()
 		open := maps.Clone(hs.open)
 		hs.mu.Unlock()
 		for user, h := range open {
-			if time.Since(h.opened) < homeStays {
-				hs.publishHome(ctx, delivery{user: user}, h.shown)
+			if time.Since(h.opened) < homeRefreshFor {
+				hs.publishHome(ctx, inbox.Delivery{User: user}, h.shown)
 			}
 		}
 	}
 }
 
 // publishHome publishes a person's Home tab unless it is as it was.
-func (hs *homes) publishHome(ctx context.Context, d delivery, shown [sha256.Size]byte) {
-	h, err := hs.engine.Home(ctx, d.principal())
+func (hs *homeTabs) publishHome(ctx context.Context, d inbox.Delivery, shown [sha256.Size]byte) {
+	h, err := hs.engine.Home(ctx, d.Principal())
 	var no *als.Refusal
 	var view slack.HomeTabViewRequest
 	switch {
 	case errors.As(err, &no):
-		view = hs.render.homeRefused(no.Error())
+		view = hs.render.HomeRefused(no.Error())
 	case err != nil:
-		d.logIn(hs.log).Error("making a Home tab", "error", err)
+		d.Logger(hs.log).Error("making a Home tab", "error", err)
 		return
 	default:
-		view = hs.render.homeView(h, time.Now())
+		view = hs.render.Home(h, time.Now())
 	}
-	now := sha256.Sum256(encoded(view))
+	now := sha256.Sum256(toJSON(view))
 	if now == shown {
 		return
 	}
-	if err := hs.client.publishHome(ctx, d.user, hs.render.withTimestamp(view, time.Now())); err != nil {
-		d.logIn(hs.log).Warn("publishing a Home tab", "error", err)
+	if err := hs.client.PublishHome(ctx, d.User, hs.render.WithTimestamp(view, time.Now())); err != nil {
+		d.Logger(hs.log).Warn("publishing a Home tab", "error", err)
 		return
 	}
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
-	if h, ok := hs.open[d.user]; ok {
+	if h, ok := hs.open[d.User]; ok {
 		h.shown = now
-		hs.open[d.user] = h
+		hs.open[d.User] = h
 	}
 }
 
 // pressHome carries out a button that is about a cluster or a schedule.
-func (b *Bot) pressHome(ctx context.Context, d delivery, name string) (reply.Answer, error) {
+func (b *Bot) pressHome(ctx context.Context, d inbox.Delivery, name string) (reply.Answer, error) {
 	shown := "" // by an earlier version
-	if d.action == actionRunNow {
+	if d.Action == action.RunNow {
 		name, shown, _ = strings.Cut(name, " ")
 	}
 	if name == "" || strings.ContainsAny(name, " \t\n") {
 		return reply.Answer{}, errUnknownButton
 	}
 	if shown != "" && !slices.ContainsFunc(b.cfg.Schedules, func(s config.Schedule) bool {
-		return s.Name == name && commandDigest(jobs.CommandOf(s)) == shown
+		return s.Name == name && action.CommandDigest(jobs.CommandOf(s)) == shown
 	}) {
 		return reply.Answer{Bad: true, Text: fmt.Sprintf(textOldSchedule, name)}, nil
 	}
-	return b.ask(ctx, d, homeCommand(d.action, name)), nil
+	return b.ask(ctx, d, action.HomeCommand(d.Action, name)), nil
 }
 
-// requestFor renders a request for a person who may see its cluster. Before it is
+// renderRequest renders a request for a person who may see its cluster. Before it is
 // posted, or if no channel takes it, a long plan can't be approved here either.
-func (b *Bot) requestFor(ctx context.Context, d delivery, run string) (content, error) {
-	r, a, err := b.engine.Visible(ctx, d.principal(), run)
+func (b *Bot) renderRequest(ctx context.Context, d inbox.Delivery, run string) (view.Message, error) {
+	r, a, err := b.engine.Visible(ctx, d.Principal(), run)
 	switch {
 	case err != nil:
-		return content{}, err
+		return view.Message{}, err
 	case a == nil:
-		return content{}, &als.Refusal{Text: "this run needs no approval"}
+		return view.Message{}, &als.Refusal{Text: "this run needs no approval"}
 	case !a.Filed:
-		a.Unshown = cmp.Or(a.Unshown, b.render.unshownAtFirst(r))
+		a.Unshown = cmp.Or(a.Unshown, b.render.WhyPlanIsIncomplete(r))
 	}
-	return b.render.approvalMessage(r, *a), nil
+	return b.render.Approval(r, *a), nil
 }
 
 // review shows a request in a modal, or what became of it.
-func (b *Bot) review(ctx context.Context, d delivery, run string) (reply.Answer, error) {
-	m, err := b.requestFor(ctx, d, run)
+func (b *Bot) review(ctx context.Context, d inbox.Delivery, run string) (reply.Answer, error) {
+	m, err := b.renderRequest(ctx, d, run)
 	if err != nil {
 		return reply.Answer{}, err
 	}
-	view := reviewView(m, run)
-	if err := b.client.openView(ctx, d.trigger, view); err != nil {
-		d.logIn(b.log).Warn("showing a request", "run", run, "error", err)
+	modal := view.Review(m, run)
+	if err := b.client.OpenView(ctx, d.Trigger, modal); err != nil {
+		d.Logger(b.log).Warn("showing a request", "run", run, "error", err)
 		return reply.Answer{Bad: true, Text: textNoForm}, nil
 	}
 	return reply.Answer{}, nil
 }
 
 // refreshReview shows in the modal of a request what a press there has done.
-func (b *Bot) refreshReview(ctx context.Context, d delivery, run string) {
-	m, err := b.requestFor(ctx, d, run)
+func (b *Bot) refreshReview(ctx context.Context, d inbox.Delivery, run string) {
+	m, err := b.renderRequest(ctx, d, run)
 	if err == nil {
-		err = b.client.updateView(ctx, d.view, "", reviewView(m, run))
+		err = b.client.UpdateView(ctx, d.ViewID, "", view.Review(m, run))
 	}
 	if err != nil {
-		d.logIn(b.log).Warn("showing a request again", "run", run, "error", err)
+		d.Logger(b.log).Warn("showing a request again", "run", run, "error", err)
 	}
 }

@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/bot"
 	"alsbot/sim/workspace"
 )
 
@@ -65,49 +64,6 @@ func (s *stage) postAnswer(path, kind, body string, h http.Header) (code int, an
 
 func commandBody(trigger string) string {
 	return url.Values{"team_id": {"T0SIM"}, "user_id": {ann}, "channel_id": {prod}, "command": {"/als"}, "text": {"status"}, "trigger_id": {trigger}}.Encode()
-}
-
-func TestCheckSignature(t *testing.T) {
-	t.Parallel()
-	body := commandBody("1")
-	now := time.Now()
-	good := sign(now, body, signing)
-	with := func(name string, values ...string) http.Header {
-		h := good.Clone()
-		h[name] = values
-		return h
-	}
-	for name, h := range map[string]http.Header{
-		"none":             {},
-		"no signature":     with("X-Slack-Signature"),
-		"no timestamp":     with("X-Slack-Request-Timestamp"),
-		"empty signature":  with("X-Slack-Signature", ""),
-		"two signatures":   with("X-Slack-Signature", good.Get("X-Slack-Signature"), good.Get("X-Slack-Signature")),
-		"two timestamps":   with("X-Slack-Request-Timestamp", good.Get("X-Slack-Request-Timestamp"), "1"),
-		"other version":    with("X-Slack-Signature", "v1="+strings.TrimPrefix(good.Get("X-Slack-Signature"), "v0=")),
-		"no version":       with("X-Slack-Signature", strings.TrimPrefix(good.Get("X-Slack-Signature"), "v0=")),
-		"cut":              with("X-Slack-Signature", good.Get("X-Slack-Signature")[:20]),
-		"not hex":          with("X-Slack-Signature", "v0="+strings.Repeat("zz", 32)),
-		"zeros":            with("X-Slack-Signature", "v0="+strings.Repeat("00", 32)),
-		"other timestamp":  with("X-Slack-Request-Timestamp", strconv.FormatInt(now.Unix()-1, 10)),
-		"signed timestamp": with("X-Slack-Request-Timestamp", "+"+good.Get("X-Slack-Request-Timestamp")),
-		"float timestamp":  with("X-Slack-Request-Timestamp", good.Get("X-Slack-Request-Timestamp")+".0"),
-		"other secret":     sign(now, body, "another"),
-		"empty secret":     sign(now, body, ""),
-		"other body":       sign(now, body+"&x=1", signing),
-		"too old":          sign(now.Add(-5*time.Minute-2*time.Second), body, signing),
-		"too young":        sign(now.Add(10*time.Minute), body, signing),
-	} {
-		if err := bot.CheckSignature(h, []byte(body), signing); err == nil {
-			t.Errorf("%s: taken", name)
-		}
-	}
-	if err := bot.CheckSignature(good, []byte(body), signing); err != nil {
-		t.Errorf("the right one: %v", err)
-	}
-	if err := bot.CheckSignature(sign(now, body, ""), []byte(body), ""); err == nil {
-		t.Error("an empty secret takes anything")
-	}
 }
 
 func TestHTTPRefusals(t *testing.T) {
@@ -245,7 +201,7 @@ func TestCheckResponseURL(t *testing.T) {
 		"//hooks.slack.com/x":                         false,
 		"":                                            false,
 	} {
-		if err := s.client.CheckResponseURL(raw); (err == nil) != want {
+		if err := s.client.API().CheckResponseURL(raw); (err == nil) != want {
 			t.Errorf("%q: %v", raw, err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/bot"
+	"alsbot/bot/internal/bottest"
 	"alsbot/config"
 	"alsbot/jobs"
 	"alsbot/runs"
@@ -109,7 +110,7 @@ func TestDuplicatesHaveOneEffectAndOneAnswer(t *testing.T) {
 func TestAWordInARunsThreadMeansThatRun(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, httpMode)
-	s.engine.set(t, newRun("r1", runs.Failed, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Failed, prod), runs.TellRun)
 	s.waitAllSent()
 	m, err := s.ws.WaitMessage(s.ctx, prod, func(m workspaceMessage) bool { return strings.Contains(m.Text(), "run r1") })
 	if err != nil {
@@ -131,7 +132,7 @@ func TestAWordInARunsThreadMeansThatRun(t *testing.T) {
 func TestAWordInAThreadOfSeveralRunsEndsNone(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, httpMode)
-	s.engine.set(t, newRun("r1", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.TellRun)
 	s.waitAllSent()
 	thread := s.ws.Messages(prod)[0].TS
 	say := func(i int, text, want string) {
@@ -144,7 +145,7 @@ func TestAWordInAThreadOfSeveralRunsEndsNone(t *testing.T) {
 			t.Errorf("%s: asked %+v", text, asks)
 		}
 	}
-	look, change := newRun("r2", runs.Succeeded, prod), newRun("r3", runs.Awaiting, prod)
+	look, change := bottest.NewRun("r2", runs.Succeeded, prod), bottest.NewRun("r3", runs.Awaiting, prod)
 	look.Effect, look.Origin.Thread, change.Origin.Thread = als.Read, thread, thread
 	s.engine.set(t, look, runs.TellRun)
 	s.waitAllSent()
@@ -162,7 +163,7 @@ func TestAWordInTheThreadOfAScheduleMeansTheLastRun(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, httpMode)
 	nightly := runs.Principal{Source: runs.FromSchedule, ID: "nightly"}
-	first, last := newRun("r1", runs.Failed, prod), newRun("r2", runs.Failed, prod)
+	first, last := bottest.NewRun("r1", runs.Failed, prod), bottest.NewRun("r2", runs.Failed, prod)
 	first.By, last.By, last.Series, last.Nth = nightly, nightly, "r1", 2
 	s.engine.set(t, first, runs.TellRun)
 	s.waitAllSent()
@@ -301,7 +302,7 @@ func TestMentionsBeyondPoolAreRedelivered(t *testing.T) {
 func TestCancelButton(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	s.engine.set(t, newRun("r1", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.TellRun)
 	s.waitAllSent()
 	if _, err := s.ws.Press(s.ctx, ann, prod, s.ws.Messages(prod)[0].TS, "cancel"); err != nil {
 		t.Fatal(err)
@@ -321,7 +322,7 @@ func TestSlowPressIsAcknowledgedFirst(t *testing.T) {
 		<-release
 		return jobs.Answer{Text: "Approved."}, nil
 	}
-	r := newRun("r1", runs.Awaiting, prod)
+	r := bottest.NewRun("r1", runs.Awaiting, prod)
 	s.engine.setApproval(t, r, runs.Approval{Run: "r1", Cluster: "prod", Digest: r.Digest, State: runs.ApprovalWaiting, Quorum: 1, Expires: asked})
 	s.waitAllSent()
 	if _, err := s.ws.Press(s.ctx, ben, approve, s.ws.Messages(approve)[0].TS, "approve"); err != nil {

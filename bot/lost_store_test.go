@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/bot/internal/bottest"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 	"alsbot/store"
@@ -34,10 +35,10 @@ func TestAReplicaThatHasLostItsStoreSaysNothing(t *testing.T) {
 	s.engine.st = st
 	s.start()
 	s.ws.Fail("chat.postMessage", 1, workspace.RateLimited(3))
-	s.engine.set(t, newRun("r1", runs.Running, approve), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Running, approve), runs.TellRun)
 	s.until("Slack asks to wait", func() bool { return s.ws.Calls("chat.postMessage") == 1 })
 	time.Sleep(500 * time.Millisecond) // alsbot has read that
-	s.engine.set(t, newRun("r2", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r2", runs.Running, prod), runs.TellRun)
 	time.Sleep(500 * time.Millisecond) // it waits
 	st.lost.Store(true)
 	time.Sleep(3000 * time.Millisecond)

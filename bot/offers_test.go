@@ -4,29 +4,19 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
-	"unicode/utf8"
 
 	"alsbot/als"
-	"alsbot/bot"
+	"alsbot/bot/internal/bottest"
 	"alsbot/runs"
-	"alsbot/sim/workspace"
 )
 
 const restartDea = "restart dea --node 10.0.0.12 @prod"
-
-// runWithOffers returns a run that has ended and offers these commands.
-func runWithOffers(commands ...string) runs.Run {
-	r := newRun("r1", runs.Succeeded, prod)
-	r.Verdict = &als.Verdict{Outcome: als.Succeeded, Summary: "no role was restarted", Next: als.Advice{Text: "restart", Offers: commands}}
-	r.Next = r.Verdict.Next
-	return r
-}
 
 func TestOfferIsRequestedByPresser(t *testing.T) {
 	t.Parallel()
 	bothModes(t, func(t *testing.T, s *stage) {
 		s.until("both sockets are open", func() bool { return s.cfg.Slack.Mode == "http" || s.ws.Sockets() == 2 })
-		s.engine.set(t, runWithOffers("status @prod", restartDea), runs.TellRun)
+		s.engine.set(t, bottest.RunWithOffers("status @prod", restartDea), runs.TellRun)
 		s.waitAllSent()
 		on := s.ws.Messages(prod)[0]
 		if got := on.Buttons(); strings.Join(got, "; ") != "status @prod; "+restartDea || strings.Contains(string(on.Blocks), `"value":"restart`) {
@@ -65,7 +55,7 @@ func TestOfferIsRequestedByPresser(t *testing.T) {
 func TestOfferHasSameKeyAfterRestart(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, httpMode)
-	s.engine.set(t, runWithOffers(restartDea))
+	s.engine.set(t, bottest.RunWithOffers(restartDea))
 	body := `payload={"type":"block_actions","trigger_id":"1.2.3","team":{"id":"T0SIM"},"user":{"id":"U0ANN"},"channel":{"id":"C0PROD"},` +
 		`"actions":[{"action_id":"offer-0","value":"r1 0","type":"button"}]}`
 	for n := range 2 {
@@ -84,12 +74,12 @@ func TestOfferHasSameKeyAfterRestart(t *testing.T) {
 func TestUnknownOfferIsRefused(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	s.engine.set(t, runWithOffers(restartDea), runs.TellRun)
-	s.engine.set(t, newRun("r2", runs.Succeeded, prod)) // as older versions have stored it
-	running := runWithOffers(restartDea)
+	s.engine.set(t, bottest.RunWithOffers(restartDea), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r2", runs.Succeeded, prod)) // as older versions have stored it
+	running := bottest.RunWithOffers(restartDea)
 	running.ID, running.State = "r3", runs.Running
 	s.engine.set(t, running)
-	other := runWithOffers(restartDea)
+	other := bottest.RunWithOffers(restartDea)
 	other.ID, other.Next = "r4", als.Advise("check the cluster first")
 	s.engine.set(t, other)
 	s.waitAllSent()
@@ -109,35 +99,6 @@ func TestUnknownOfferIsRefused(t *testing.T) {
 	}
 }
 
-// Slack accepts the message however long and however many the offers are, and
-// an offer that can't be read is no button.
-func TestOffersStayWithinSlackLimits(t *testing.T) {
-	t.Parallel()
-	long := "restart " + strings.Repeat("ä<!channel> ", 1000) + "@prod"
-	for name, commands := range map[string][]string{"none": nil, "one": {restartDea}, "many": {long, "\x1b[31m", long, long, long, long}} {
-		r := runWithOffers(commands...)
-		r.Verdict.Report = strings.Repeat("x y\n", 1<<16)
-		_, blocks, _ := bot.View(bot.RunMessage(bot.RunView{Run: r}))
-		raw, err := json.Marshal(blocks)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, err := range workspace.Validate(raw) {
-			t.Errorf("%s: Slack would refuse it: %v", name, err)
-		}
-		m := workspace.Message{Blocks: raw}
-		want := map[string]int{"none": 0, "one": 1, "many": 2}[name]
-		if got := m.Buttons(); len(got) != want {
-			t.Errorf("%s: the buttons %q", name, got)
-		}
-		for _, b := range m.Buttons() {
-			if utf8.RuneCountInString(b) > 75 || live.MatchString(b) {
-				t.Errorf("%s: the button %q", name, b)
-			}
-		}
-	}
-}
-
 // Where a run is gone, its Share button isn't unknown.
 func TestARunThatIsGoneCannotBeShared(t *testing.T) {
 	t.Parallel()
@@ -148,48 +109,5 @@ func TestARunThatIsGoneCannotBeShared(t *testing.T) {
 	s.until("it is answered", func() bool { return len(s.ws.Ephemerals(ann, prod)) == 1 })
 	if got := s.ws.Ephemerals(ann, prod)[0].Text(); !strings.Contains(got, "no run “gone”") && !strings.Contains(got, `no run "gone"`) {
 		t.Errorf("it is answered with %q", got)
-	}
-}
-
-// A void run that alsbot has requested again with its new plan isn't there to be retried: a
-// second request would come of it.
-func TestAReplacedRunHasNoRetry(t *testing.T) {
-	t.Parallel()
-	for next, want := range map[string]bool{"run r2": false, "status @prod": true} {
-		r := newRun("r1", runs.Void, prod)
-		r.Plan = &als.Plan{}
-		r.Next = als.Advice{Text: "type", Offers: []string{next}}
-		_, blocks, _ := bot.View(bot.RunMessage(bot.RunView{Run: r}))
-		text, err := json.Marshal(blocks)
-		if err != nil || strings.Contains(string(text), `"retry"`) != want {
-			t.Errorf("%s: %v %s", next, err, text)
-		}
-	}
-}
-
-// What destroys data, and has probably worked, isn't there to be retried.
-func TestAnImportThatMayHaveWorkedHasNoRetry(t *testing.T) {
-	t.Parallel()
-	for effect, want := range map[als.Effect]bool{als.Destroy: false, als.Restart: true} {
-		r := newRun("r1", runs.Unconfirmed, prod)
-		r.Plan, r.Effect = &als.Plan{}, effect
-		_, blocks, _ := bot.View(bot.RunMessage(bot.RunView{Run: r}))
-		if text, err := json.Marshal(blocks); err != nil || strings.Contains(string(text), `"retry"`) != want {
-			t.Errorf("%s: %v %s", effect, err, text)
-		}
-	}
-}
-
-// Of a request that may have run before the store was restored, nobody knows that nothing ran.
-func TestARestoredRequestMayHaveRun(t *testing.T) {
-	t.Parallel()
-	for restored, want := range map[bool]bool{true: false, false: true} {
-		r := newRun("r1", runs.Expired, prod)
-		r.Plan, r.MayHaveRun = &als.Plan{}, restored
-		_, blocks, _ := bot.View(bot.RunMessage(bot.RunView{Run: r}))
-		text, err := json.Marshal(blocks)
-		if err != nil || strings.Contains(string(text), "nothing ran") != want || strings.Contains(string(text), `"retry"`) != want {
-			t.Errorf("restored %t: %v %s", restored, err, text)
-		}
 	}
 }

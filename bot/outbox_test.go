@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/bot/internal/bottest"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 	"alsbot/store"
@@ -15,7 +16,7 @@ import (
 func TestRunHasOneMessage(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	s.engine.set(t, newRun("r1", runs.Queued, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Queued, prod), runs.TellRun)
 	s.until("it is told", func() bool { return len(s.ws.Messages(prod)) == 1 })
 	s.waitAllSent()
 	m := s.ws.Messages(prod)[0]
@@ -24,7 +25,7 @@ func TestRunHasOneMessage(t *testing.T) {
 			t.Errorf("the message lacks %q:\n%s", want, m.Text())
 		}
 	}
-	done := newRun("r1", runs.Succeeded, prod)
+	done := bottest.NewRun("r1", runs.Succeeded, prod)
 	done.Started, done.Ended = asked, asked.Add(252*time.Second)
 	s.engine.set(t, done, runs.TellRun)
 	s.waitAllSent()
@@ -41,10 +42,10 @@ func TestRunHasOneMessage(t *testing.T) {
 func TestMessageIsUpdatedAfterRestart(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	s.engine.set(t, newRun("r1", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.TellRun)
 	s.waitAllSent()
 	s.stop()
-	s.engine.set(t, newRun("r1", runs.Succeeded, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Succeeded, prod), runs.TellRun)
 	s.start()
 	s.waitAllSent()
 	if all := s.ws.Messages(prod); len(all) != 1 || !strings.Contains(all[0].Text(), "succeeded") {
@@ -59,7 +60,7 @@ func TestSweepDeletesRefsOfMissingRuns(t *testing.T) {
 		id := fmt.Sprintf("r%03d", i)
 		if err := s.engine.st.Update(s.ctx, func(tx store.Tx) error {
 			if i%2 == 0 {
-				if err := runsOf.Put(tx, id, newRun(id, runs.Succeeded, prod)); err != nil {
+				if err := runsOf.Put(tx, id, bottest.NewRun(id, runs.Succeeded, prod)); err != nil {
 					return err
 				}
 			}
@@ -85,7 +86,7 @@ func TestSweepDeletesRefsOfMissingRuns(t *testing.T) {
 func TestScheduledRunGoesToItsClustersChannel(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	r := newRun("r1", runs.Running, "")
+	r := bottest.NewRun("r1", runs.Running, "")
 	r.By = runs.Principal{Source: runs.FromSchedule, ID: "nightly"}
 	s.engine.set(t, r, runs.TellRun)
 	s.waitAllSent()
@@ -100,7 +101,7 @@ func TestFollowUpRunIsPostedInThread(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	for _, origin := range []runs.Origin{{}, {Channel: prod}} {
-		first, next := newRun("first"+origin.Channel, runs.Succeeded, prod), newRun("next"+origin.Channel, runs.Succeeded, prod)
+		first, next := bottest.NewRun("first"+origin.Channel, runs.Succeeded, prod), bottest.NewRun("next"+origin.Channel, runs.Succeeded, prod)
 		first.Origin, next.Origin, next.After = origin, origin, first.ID
 		s.engine.set(t, first, runs.TellRun)
 		s.waitAllSent()
@@ -121,7 +122,7 @@ func TestFollowUpRunIsPostedInThread(t *testing.T) {
 func TestApprovalRequest(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	r := newRun("r1", runs.Awaiting, prod)
+	r := bottest.NewRun("r1", runs.Awaiting, prod)
 	a := runs.Approval{Run: "r1", Cluster: "prod", Digest: r.Digest, State: runs.ApprovalWaiting, Quorum: 1, Posted: asked, Expires: asked.Add(time.Hour)}
 	s.engine.setApproval(t, r, a)
 	s.waitAllSent()
@@ -166,7 +167,7 @@ func TestApprovalRequestFallsBackToOtherChannel(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	s.cfg.Clusters[0].Approvals = away
-	r := newRun("r1", runs.Awaiting, prod)
+	r := bottest.NewRun("r1", runs.Awaiting, prod)
 	s.engine.setApproval(t, r, runs.Approval{Run: "r1", Cluster: "prod", Digest: r.Digest, State: runs.ApprovalWaiting, Quorum: 1, Expires: asked})
 	s.waitAllSent()
 	if len(s.ws.Messages(prod)) != 1 {
@@ -193,7 +194,7 @@ func TestSlackErrorsLoseNoMessage(t *testing.T) {
 			t.Parallel()
 			s := newStage(t, nil)
 			s.ws.Fail("chat.postMessage", c.times, c.fault)
-			s.engine.set(t, newRun("r1", runs.Running, prod), runs.TellRun)
+			s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.TellRun)
 			s.engine.tell(t, runs.Outgoing{Kind: runs.TellChannel, Cluster: "prod", Text: "second"})
 			s.waitAllSent()
 			all := s.ws.Messages(prod)
@@ -228,7 +229,7 @@ func checkRetryAfter(t *testing.T, calls []workspace.Call) {
 func TestSlowChannelDelaysNobody(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	r := newRun("r1", runs.Running, approve)
+	r := bottest.NewRun("r1", runs.Running, approve)
 	s.engine.set(t, r, runs.TellRun)
 	s.waitAllSent()
 	s.ws.Fail("chat.update", 1, workspace.RateLimited(3600))
@@ -244,7 +245,7 @@ func TestBacklogIsMerged(t *testing.T) {
 	s.stop()
 	for _, state := range []runs.State{runs.Planned, runs.Queued, runs.Running, runs.Succeeded} {
 		for i := range 10 {
-			s.engine.set(t, newRun(fmt.Sprint("r", i), state, prod), runs.TellRun)
+			s.engine.set(t, bottest.NewRun(fmt.Sprint("r", i), state, prod), runs.TellRun)
 		}
 	}
 	for i := range 60 {
@@ -274,12 +275,12 @@ func TestDigestAfterOutage(t *testing.T) {
 		if i%10 == 9 {
 			state = runs.Failed
 		}
-		s.engine.set(t, newRun(id, state, prod))
+		s.engine.set(t, bottest.NewRun(id, state, prod))
 		s.engine.tell(t,
 			runs.Outgoing{Kind: runs.TellRun, Run: id, At: time.Now().Add(-10 * time.Minute)},
 			runs.Outgoing{Kind: runs.TellOutput, Run: id, At: time.Now().Add(-10 * time.Minute)})
 	}
-	s.engine.set(t, newRun("live", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("live", runs.Running, prod), runs.TellRun)
 	s.start()
 	s.waitAllSent()
 	all := s.ws.Messages(prod)
@@ -300,14 +301,14 @@ func TestDigestAfterOutage(t *testing.T) {
 func TestMessagesThatSlackRefuses(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	r := newRun("r1", runs.Running, away)
+	r := bottest.NewRun("r1", runs.Running, away)
 	r.Request.Cluster = "elsewhere" // which has no channel
 	s.engine.set(t, r, runs.TellRun)
 	s.engine.tell(t, runs.Outgoing{Kind: runs.TellRun, Run: "unknown"})
 	s.waitAllSent() // nothing blocks the queue
 
 	s.ws.Fail("chat.postMessage", 2, workspace.Refused("invalid_blocks"))
-	s.engine.set(t, newRun("r2", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r2", runs.Running, prod), runs.TellRun)
 	s.waitAllSent()
 	all := s.ws.Messages(prod)
 	if len(all) != 1 || string(all[0].Blocks) != "" && string(all[0].Blocks) != "[]" || !strings.Contains(all[0].Fallback, "patch install") || !strings.Contains(all[0].Fallback, "type `/als cancel r2`") {
@@ -315,14 +316,14 @@ func TestMessagesThatSlackRefuses(t *testing.T) {
 	}
 
 	s.ws.Fail("chat.update", 1, workspace.Refused("update_failed"))
-	s.engine.set(t, newRun("r2", runs.Cancelled, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r2", runs.Cancelled, prod), runs.TellRun)
 	s.waitAllSent()
 	if all := s.ws.Messages(prod); len(all) != 1 || !strings.Contains(all[0].Text(), "cancelled") {
 		t.Errorf("after an update that Slack failed to make the channel reads\n%s", s.ws.Transcript(prod))
 	}
 
 	s.ws.Fail("chat.update", 1, workspace.Refused("message_not_found"))
-	s.engine.set(t, newRun("r2", runs.Succeeded, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r2", runs.Succeeded, prod), runs.TellRun)
 	s.waitAllSent()
 	if all := s.ws.Messages(prod); len(all) != 2 || !strings.Contains(all[1].Text(), "succeeded") {
 		t.Errorf("after its message was deleted the channel reads\n%s", s.ws.Transcript(prod))
@@ -334,11 +335,11 @@ func TestMessagesThatSlackRefuses(t *testing.T) {
 func TestAChangeThatItsChannelRefuses(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	look := newRun("r1", runs.Succeeded, away)
+	look := bottest.NewRun("r1", runs.Succeeded, away)
 	look.Effect = als.Read
 	s.engine.set(t, look, runs.TellRun)
 	for _, state := range []runs.State{runs.Running, runs.Failed} {
-		s.engine.set(t, newRun("r2", state, away), runs.TellRun)
+		s.engine.set(t, bottest.NewRun("r2", state, away), runs.TellRun)
 		s.waitAllSent()
 		if all := s.ws.Messages(prod); len(all) != 1 || !strings.Contains(all[0].Text(), "run r2") || !strings.Contains(all[0].Text(), string(state)) {
 			t.Errorf("%s: the cluster's channel reads\n%s", state, s.ws.Transcript(prod))
@@ -357,7 +358,7 @@ func TestAChangeOfADirectMessage(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	for _, state := range []runs.State{runs.Running, runs.Failed} {
-		s.engine.set(t, newRun("r1", state, s.ws.Direct(ann)), runs.TellRun)
+		s.engine.set(t, bottest.NewRun("r1", state, s.ws.Direct(ann)), runs.TellRun)
 		s.waitAllSent()
 		if all := s.ws.Messages(prod); len(all) != 1 || !strings.Contains(all[0].Text(), string(state)) {
 			t.Errorf("%s: the cluster's channel reads\n%s", state, s.ws.Transcript(prod))
@@ -372,7 +373,7 @@ func TestARequestForApprovalComesFirst(t *testing.T) {
 	s := newStage(t, nil)
 	s.stop()
 	for i := range 12 {
-		s.engine.set(t, newRun(fmt.Sprintf("r%d", 10+i), runs.Running, approve), runs.TellRun)
+		s.engine.set(t, bottest.NewRun(fmt.Sprintf("r%d", 10+i), runs.Running, approve), runs.TellRun)
 	}
 	s.setOpenRequest()
 	s.start()

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/bot/internal/bottest"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
@@ -86,7 +87,7 @@ func TestStrangersPressIsRefused(t *testing.T) {
 }
 
 func (s *stage) setOpenRequest() {
-	r := newRun("r1", runs.Awaiting, prod)
+	r := bottest.NewRun("r1", runs.Awaiting, prod)
 	s.engine.setApproval(s.T, r, runs.Approval{Run: "r1", Cluster: "prod", Digest: r.Digest, State: runs.ApprovalWaiting, Quorum: 1, Expires: time.Now().Add(time.Hour)})
 }
 

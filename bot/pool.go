@@ -8,6 +8,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"alsbot/bot/internal/grace"
+	"alsbot/bot/internal/inbox"
 	"alsbot/jobs/reply"
 )
 
@@ -18,16 +20,16 @@ const (
 
 // accept has a delivery handled, and acknowledged once. If too many wait, it answers a command with that,
 // and reports false for anything else.
-func (b *Bot) accept(ctx context.Context, d delivery, ack ack) bool {
-	d.came = time.Now()
+func (b *Bot) accept(ctx context.Context, d inbox.Delivery, ack inbox.Ack) bool {
+	d.Received = time.Now()
 	var acked atomic.Bool
 	once := func(payload json.RawMessage) bool { return !acked.Swap(true) && ack(payload) }
 	job := func(ctx context.Context) { b.handle(ctx, d, once) }
-	if d.kind != kindCommand { // it waits for Slack, to look up rights and to answer; a command only for the store
-		return b.slow.submit(job)
+	if d.Kind != inbox.KindCommand { // it waits for Slack, to look up rights and to answer; a command only for the store
+		return b.others.submit(job)
 	}
-	if !b.quick.submit(job) {
-		b.answer(ctx, delivery{kind: kindCommand}, once, reply.Answer{Bad: true, Text: textBusy})
+	if !b.commands.submit(job) {
+		b.answer(ctx, inbox.Delivery{Kind: inbox.KindCommand}, once, reply.Answer{Bad: true, Text: inbox.TextBusy})
 	}
 	return true
 }
@@ -45,7 +47,7 @@ func newPool(size, backlog int) pool {
 // run works until ctx ends. It then finishes the deliveries that it has taken,
 // for at most shutdownGrace.
 func (p pool) run(ctx context.Context) error {
-	long, cancel := withGrace(ctx, shutdownGrace)
+	long, cancel := grace.Extend(ctx, grace.Period)
 	defer cancel()
 	var g errgroup.Group
 	g.SetLimit(p.size)

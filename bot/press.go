@@ -7,15 +7,18 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/inbox"
+	"alsbot/bot/internal/slackapi"
 	"alsbot/jobs/reply"
 )
 
 // press carries out a press of a button and sends the answer to the person who
 // pressed. It acknowledges within a second, even if looking up rights takes
 // longer.
-func (b *Bot) press(ctx context.Context, d delivery, ack ack) {
+func (b *Bot) press(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	defer time.AfterFunc(pressAckAfter, func() { ack(nil) }).Stop()
-	a, err := b.decide(ctx, d)
+	a, err := b.runButton(ctx, d)
 	if err != nil {
 		a = b.failure(d, err)
 	}
@@ -24,26 +27,26 @@ func (b *Bot) press(ctx context.Context, d delivery, ack ack) {
 
 var errUnknownButton = &als.Refusal{Text: textUnknownButton}
 
-// decide carries out what a button stands for. A button has only the run's ID
+// runButton carries out what a button stands for. A button has only the run's ID
 // and the start of its plan's digest; the engine checks who may press it.
-func (b *Bot) decide(ctx context.Context, d delivery) (reply.Answer, error) {
+func (b *Bot) runButton(ctx context.Context, d inbox.Delivery) (reply.Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, pressLimit)
 	defer cancel()
-	switch run, rest, _ := strings.Cut(d.value, " "); {
+	switch run, rest, _ := strings.Cut(d.Value, " "); {
 	case run == "":
-	case d.action == actionApprove, d.action == actionReject, d.action == actionComment:
+	case d.Action == action.Approve, d.Action == action.Reject, d.Action == action.Comment:
 		return b.pressDecision(ctx, d, run, rest)
-	case d.action == actionShare:
+	case d.Action == action.Share:
 		return b.share(ctx, d, run)
-	case d.action == actionReview:
+	case d.Action == action.Review:
 		return b.review(ctx, d, run)
-	case isRunButton(d.action):
-		return b.ask(ctx, d, d.action+" "+run), nil
-	case strings.HasPrefix(d.action, actionOffer):
+	case action.IsRunButton(d.Action):
+		return b.ask(ctx, d, d.Action+" "+run), nil
+	case strings.HasPrefix(d.Action, action.OfferPrefix):
 		return b.acceptOffer(ctx, d, run, rest)
-	case strings.HasPrefix(d.action, actionChoice):
+	case strings.HasPrefix(d.Action, action.ChoicePrefix):
 		return b.acceptChoice(ctx, d, rest)
-	case isHomeButton(d.action):
+	case action.IsHomeButton(d.Action):
 		return b.pressHome(ctx, d, rest)
 	}
 	return reply.Answer{}, errUnknownButton
@@ -51,7 +54,7 @@ func (b *Bot) decide(ctx context.Context, d delivery) (reply.Answer, error) {
 
 // acceptOffer requests the command that a button offers, for the person who
 // pressed it.
-func (b *Bot) acceptOffer(ctx context.Context, d delivery, run, which string) (reply.Answer, error) {
+func (b *Bot) acceptOffer(ctx context.Context, d inbox.Delivery, run, which string) (reply.Answer, error) {
 	r, _, err := b.engine.Load(ctx, run)
 	if err != nil && !isUnknownRun(err) {
 		return reply.Answer{}, err
@@ -69,7 +72,7 @@ func (b *Bot) acceptOffer(ctx context.Context, d delivery, run, which string) (r
 }
 
 // acceptChoice gives the command of a button. It refuses if a procedure of the config has taken the command's name since.
-func (b *Bot) acceptChoice(ctx context.Context, d delivery, command string) (reply.Answer, error) {
+func (b *Bot) acceptChoice(ctx context.Context, d inbox.Delivery, command string) (reply.Answer, error) {
 	req, err := als.Parse(command, b.engine.Commands())
 	if op, known := b.engine.Commands().Find(req.Operation); err != nil || !known || !op.Builtin {
 		return reply.Answer{}, errUnknownButton
@@ -80,15 +83,15 @@ func (b *Bot) acceptChoice(ctx context.Context, d delivery, command string) (rep
 // share shows a private result in its channel. In a channel that other
 // organizations see, it stays private. Without the scope that would tell, the
 // person decides, as they could copy the text.
-func (b *Bot) share(ctx context.Context, d delivery, run string) (reply.Answer, error) {
+func (b *Bot) share(ctx context.Context, d inbox.Delivery, run string) (reply.Answer, error) {
 	r, _, err := b.engine.Load(ctx, run)
 	if err != nil {
 		return reply.Answer{}, err
 	}
-	ch, err := b.client.channelInfo(ctx, r.Origin.Channel)
-	if code := classify(err).code; code != "missing_scope" && (err != nil || ch.IsExtShared || ch.IsPendingExtShared) {
+	ch, err := b.client.ChannelInfo(ctx, r.Origin.Channel)
+	if code := slackapi.Classify(err).Code; code != "missing_scope" && (err != nil || ch.IsExtShared || ch.IsPendingExtShared) {
 		b.log.Warn("a result is not shared", "run", run, "channel", r.Origin.Channel, "error", err)
 		return reply.Answer{Bad: true, Text: textNotShared}, nil
 	}
-	return b.engine.Share(ctx, run, d.principal())
+	return b.engine.Share(ctx, run, d.Principal())
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"alsbot/bot/internal/bottest"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 	"alsbot/store"
@@ -14,7 +15,7 @@ import (
 func TestProgress(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	r := newRun("r1", runs.Running, prod)
+	r := bottest.NewRun("r1", runs.Running, prod)
 	r.Started = asked
 	s.engine.set(t, r, runs.TellRun)
 	s.waitAllSent()
@@ -35,7 +36,7 @@ func TestProgress(t *testing.T) {
 func TestNewsDuringSendIsShownLater(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	r := newRun("r1", runs.Running, prod)
+	r := bottest.NewRun("r1", runs.Running, prod)
 	r.Remark = "it was heard of"
 	s.engine.beforeAck = func(tx store.Tx) {
 		s.engine.beforeAck = nil
@@ -58,7 +59,7 @@ func TestNewsDuringSendIsShownLater(t *testing.T) {
 func TestNewsIsShownAfterFailedUpdate(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	r := newRun("r1", runs.Running, prod)
+	r := bottest.NewRun("r1", runs.Running, prod)
 	s.engine.set(t, r, runs.TellRun)
 	s.waitAllSent()
 	r.Remark = "it is out of reach"

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"alsbot/bot/internal/bottest"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 )
@@ -37,8 +38,8 @@ func TestLogSaysHowToFixRefusal(t *testing.T) {
 	s.log = slog.NewTextHandler(&log, nil)
 	s.cfg.Clusters[0].Channel, s.cfg.Clusters[0].Approvals = away, away
 	s.start()
-	s.engine.set(t, newRun("r1", runs.Queued, away), runs.TellRun)
-	s.engine.setApproval(t, newRun("r2", runs.Awaiting, away), runs.Approval{Run: "r2", Cluster: "prod", State: runs.ApprovalWaiting, Quorum: 1, Expires: asked})
+	s.engine.set(t, bottest.NewRun("r1", runs.Queued, away), runs.TellRun)
+	s.engine.setApproval(t, bottest.NewRun("r2", runs.Awaiting, away), runs.Approval{Run: "r2", Cluster: "prod", State: runs.ApprovalWaiting, Quorum: 1, Expires: asked})
 	s.engine.tell(t, runs.Outgoing{Kind: runs.TellChannel, Cluster: "prod", Text: "a backup is old"})
 	s.engine.tell(t, runs.Outgoing{Kind: runs.TellChannel, Cluster: "gone", Text: "a backup is old"})
 	s.waitAllSent()
@@ -82,10 +83,10 @@ func TestUpdateWithOtherBlocks(t *testing.T) {
 	t.Parallel()
 	for refusals, messages := range map[int]int{1: 1, 2: 2} {
 		s := newStage(t, nil)
-		s.engine.set(t, newRun("r1", runs.Running, prod), runs.TellRun)
+		s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), runs.TellRun)
 		s.waitAllSent()
 		s.ws.Fail("chat.update", refusals, workspace.Refused("block_mismatch"))
-		s.engine.set(t, newRun("r1", runs.Succeeded, prod), runs.TellRun)
+		s.engine.set(t, bottest.NewRun("r1", runs.Succeeded, prod), runs.TellRun)
 		s.waitAllSent()
 		all := s.ws.Messages(prod)
 		if len(all) != messages || !strings.Contains(all[len(all)-1].Text(), "succeeded") {

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"alsbot/bot/internal/bottest"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 )
@@ -13,7 +14,7 @@ import (
 func stageWithRequest(t *testing.T) *stage {
 	t.Helper()
 	s := newStage(t, nil)
-	r := newRun("r1", runs.Awaiting, prod)
+	r := bottest.NewRun("r1", runs.Awaiting, prod)
 	s.engine.setApproval(t, r, runs.Approval{Run: "r1", Cluster: "prod", Digest: r.Digest, State: runs.ApprovalWaiting, Quorum: 1, Expires: asked})
 	s.waitAllSent()
 	return s

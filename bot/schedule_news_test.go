@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/bot/internal/bottest"
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
@@ -92,7 +93,7 @@ func TestAChannelThatGetsNoMessagesIsKnown(t *testing.T) {
 		says  string
 	}{{0, ""}, {1, "@prod's channel C0PROD gets no messages: alsbot isn't in the channel. Invite it"}, {0, ""}} {
 		s.ws.Fail("chat.postMessage", tt.fails, workspace.Refused("not_in_channel"))
-		s.engine.set(t, newRun(fmt.Sprint("r", i), runs.Failed, prod), runs.TellRun)
+		s.engine.set(t, bottest.NewRun(fmt.Sprint("r", i), runs.Failed, prod), runs.TellRun)
 		s.waitAllSent()
 		if got := fmt.Sprint(s.bot.Posts()); tt.says == "" && got != "<nil>" || !strings.Contains(got, tt.says) {
 			t.Errorf("%d: %s", i, got)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/bot/internal/bottest"
 	"alsbot/config"
 	"alsbot/jobs"
 	"alsbot/runs"
@@ -101,7 +102,7 @@ func TestFileOfARun(t *testing.T) {
 			if c.slack != "" {
 				s.ws.Fail(c.slack, 9, workspace.Refused("missing_scope"))
 			}
-			r := newRun("r1", runs.Succeeded, prod)
+			r := bottest.NewRun("r1", runs.Succeeded, prod)
 			if c.by.ID != "" {
 				r.By = c.by
 			}
@@ -150,11 +151,11 @@ func TestASlowFileDelaysNothing(t *testing.T) {
 	s.engine.file = nodeFile{content: "bytes", waits: make(chan struct{})}
 	comes := sync.OnceFunc(func() { close(s.engine.file.waits) })
 	defer comes()
-	r := newRun("r1", runs.Succeeded, prod)
+	r := bottest.NewRun("r1", runs.Succeeded, prod)
 	r.Verdict = &als.Verdict{Outcome: als.Succeeded, Summary: "made", File: &als.File{Name: "report-prod-r1.tgz", Place: "/tmp/x.tgz on the core", Node: als.Core, Size: 5, SHA256: strings.Repeat("a", 64)}}
 	s.engine.set(t, r, runs.TellRun, runs.TellFile)
 	s.until("the run's message", func() bool { return len(s.ws.Messages(prod)) == 1 })
-	s.engine.set(t, newRun("r2", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r2", runs.Running, prod), runs.TellRun)
 	s.until("the other run's message", func() bool { return len(s.ws.Messages(prod)) == 2 })
 	comes()
 	s.waitAllSent()
@@ -169,12 +170,12 @@ func TestManySlowFilesDelayNothing(t *testing.T) {
 	comes := sync.OnceFunc(func() { close(s.engine.file.waits) })
 	defer comes()
 	for i := range 64 {
-		r := newRun(fmt.Sprintf("r%d", i), runs.Succeeded, prod)
+		r := bottest.NewRun(fmt.Sprintf("r%d", i), runs.Succeeded, prod)
 		r.Verdict = &als.Verdict{Outcome: als.Succeeded, Summary: "made", File: &als.File{Name: "report.tgz", Place: "/tmp/x.tgz on the core", Node: als.Core, Size: 5, SHA256: strings.Repeat("a", 64)}}
 		s.engine.set(t, r, runs.TellFile)
 	}
 	time.Sleep(3 * time.Second)
-	s.engine.set(t, newRun("other", runs.Running, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("other", runs.Running, prod), runs.TellRun)
 	for end := time.Now().Add(20 * time.Second); len(s.ws.Messages(prod)) == 0; time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatal("after 20 s, the message of another run hasn't come")
@@ -189,7 +190,7 @@ func TestAnAnswerThatNoDirectMessageTakes(t *testing.T) {
 	if _, err := s.ws.Say(s.ctx, ann, prod, "/als logs @prod"); err != nil {
 		t.Fatal(err)
 	}
-	r := newRun("r1", runs.Succeeded, prod)
+	r := bottest.NewRun("r1", runs.Succeeded, prod)
 	r.Effect, r.Private, r.Origin, r.Asked = als.Read, true, s.engine.asks()[0].Origin, time.Now()
 	r.Ended = r.Asked.Add(time.Second)
 	r.Verdict = &als.Verdict{Outcome: als.Succeeded, Summary: "The last lines of the latest logs on the core"}

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"alsbot/bot/internal/bottest"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 )
@@ -13,7 +14,7 @@ import (
 func TestFollowUpGoesIntoThread(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	s.engine.set(t, newRun("r1", runs.Succeeded, prod), runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Succeeded, prod), runs.TellRun)
 	s.engine.tell(t, runs.Outgoing{Kind: runs.TellFollowUp, Run: "r1", Text: "router on 10.0.0.10 has fallen <!channel>"},
 		runs.Outgoing{Kind: runs.TellFollowUp, Run: "r1", Text: "dea on 10.0.0.12 has fallen"})
 	s.waitAllSent()
@@ -41,7 +42,7 @@ func TestFollowUpGoesIntoThread(t *testing.T) {
 func TestFollowUpWithoutThread(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	s.engine.set(t, newRun("r1", runs.Succeeded, prod))
+	s.engine.set(t, bottest.NewRun("r1", runs.Succeeded, prod))
 	s.engine.tell(t, runs.Outgoing{Kind: runs.TellFollowUp, Run: "gone", Text: "x"}, runs.Outgoing{Kind: runs.TellFollowUp, Run: "r1", Text: "a role has fallen"})
 	s.waitAllSent()
 	if all := s.roots(prod); len(all) != 1 || !strings.Contains(all[0].Text(), "A role has fallen") {

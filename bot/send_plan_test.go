@@ -5,57 +5,12 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"alsbot/als"
-	"alsbot/bot"
+	"alsbot/bot/internal/bottest"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 )
-
-const longName = "a-patch-with-a-name-as-long-as-the-vendor-makes-them-when-a-fix-is-urgent-"
-
-// bigPlan returns a plan of 75 patches with long names, 100 nodes and 40
-// findings, of which the last one stops the plan.
-func bigPlan(t *testing.T) *als.Plan {
-	t.Helper()
-	p := &als.Plan{Operation: "patch install", Effect: als.Restart, Format: 1}
-	var patches, nodes, pairs []string
-	for i := range 75 {
-		patches = append(patches, fmt.Sprintf("%s%d", longName, i))
-		p.Notes = append(p.Notes, fmt.Sprintf("%s%d: %s (critical)", longName, i, strings.Repeat("what it mends ", 8)))
-	}
-	for i := range 100 {
-		ip := fmt.Sprintf("10.20.30.%d", i)
-		nodes, pairs = append(nodes, ip), append(pairs, "dea@"+ip)
-		p.Steps = append(p.Steps, als.Step{Key: "patch:" + ip, Name: "run kato patch on " + ip, Node: als.Core, Argv: []string{"kato", "patch", "install", "--node", ip}})
-	}
-	for i := range 39 {
-		p.Findings = append(p.Findings, als.Finding{Level: als.Warn, Text: fmt.Sprintf("warning %d: %s", i, strings.Repeat("w", 600)), Fix: als.Advise("%s", strings.Repeat("m", 200))})
-	}
-	p.Findings = append(p.Findings, als.Finding{Level: als.Stop, Text: "THE GRAVE ONE"})
-	p.Facts = []als.Fact{
-		{Key: "patches", Name: "patches", Value: strings.Join(patches, ", ")}, {Key: "nodes", Name: "nodes", Value: strings.Join(nodes, ", ")},
-		{Key: "restarting-roles", Name: "roles that restart", Value: "dea on " + strings.Join(nodes, ", ")},
-	}
-	restarts, err := json.Marshal(strings.Join(append([]string{"router@10.20.30.0"}, pairs...), " "))
-	if err == nil {
-		err = json.Unmarshal(restarts, &p.Roles)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	p.Notes = append([]string{"It took 41 min last time."}, p.Notes...)
-	return p
-}
-
-func bigRequest(t *testing.T) (runs.Run, runs.Approval) {
-	t.Helper()
-	r := newRun("r1", runs.Awaiting, prod)
-	r.Plan = bigPlan(t)
-	r.Digest = r.Plan.Digest()
-	return r, runs.Approval{Run: "r1", Cluster: "prod", Digest: r.Digest, State: runs.ApprovalWaiting, Quorum: 1, Posted: asked, Expires: asked.Add(time.Hour)}
-}
 
 // checkWhole fails unless a text has everything that the plan binds.
 func checkWhole(t *testing.T, text string, r runs.Run) {
@@ -82,7 +37,7 @@ func checkWhole(t *testing.T, text string, r runs.Run) {
 func TestApproveComesWithTheFile(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	r, a := bigRequest(t)
+	r, a := bottest.BigRequest(t)
 	mend := s.ws.Fail("files.getUploadURLExternal", 1000, workspace.Refused("missing_scope"))
 	s.engine.setApproval(t, r, a)
 	s.until("the message says why there is no button", func() bool {
@@ -109,7 +64,7 @@ func TestApproveComesWithTheFile(t *testing.T) {
 func TestAModalSaysWhereTheWholePlanIs(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	r, a := bigRequest(t)
+	r, a := bottest.BigRequest(t)
 	s.engine.setApproval(t, r, a)
 	s.untilApprovable(approve)
 	s.waitAllSent()
@@ -126,8 +81,8 @@ func TestRefusedBlocksLeaveAWayToDecide(t *testing.T) {
 	t.Parallel()
 	for refused, want := range map[int]string{1: "[Approve]", 2: "[Approve]", 3: "type `/als cancel r1`, then `/als retry r1`"} {
 		s := newStage(t, nil)
-		r, a := bigRequest(t)
-		r.Plan = aPlan()
+		r, a := bottest.BigRequest(t)
+		r.Plan = bottest.NewPlan()
 		for range 20 {
 			r.Plan.Notes = append(r.Plan.Notes, strings.Repeat("a long note ", 20)+fmt.Sprint(len(r.Plan.Notes)))
 		}
@@ -154,8 +109,8 @@ func TestRefusedBlocksLeaveAWayToDecide(t *testing.T) {
 func TestSmallRequestNeedsNoFile(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	r, a := bigRequest(t)
-	r.Plan = aPlan()
+	r, a := bottest.BigRequest(t)
+	r.Plan = bottest.NewPlan()
 	r.Plan.Steps[0].Argv = []string{"redis-cli", "del", "token:ann-and-bob"} // it looks like a secret, and is what they approve
 	s.engine.setApproval(t, r, a)
 	s.waitAllSent()
@@ -174,8 +129,8 @@ func TestSmallRequestNeedsNoFile(t *testing.T) {
 func TestScriptNeedsFile(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	r, a := bigRequest(t)
-	r.Plan = aPlan()
+	r, a := bottest.BigRequest(t)
+	r.Plan = bottest.NewPlan()
 	r.Plan.Steps[0].Argv = []string{"sh", "-c", "echo one\nrm -r two", "alsbot-move", "/mnt"}
 	s.engine.setApproval(t, r, a)
 	s.untilApprovable(approve)
@@ -188,7 +143,7 @@ func TestScriptNeedsFile(t *testing.T) {
 func TestFileComesAfterCrash(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	r, a := bigRequest(t)
+	r, a := bottest.BigRequest(t)
 	s.ws.Fail("upload", 1, workspace.NoAnswer())
 	s.engine.setApproval(t, r, a)
 	s.until("an upload has begun", func() bool { return s.ws.Calls("files.getUploadURLExternal") == 1 })
@@ -209,7 +164,7 @@ func TestFileComesAfterCrash(t *testing.T) {
 func TestNewMessageNeedsItsOwnFile(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	r, a := bigRequest(t)
+	r, a := bottest.BigRequest(t)
 	s.engine.setApproval(t, r, a)
 	s.untilApprovable(approve)
 	s.waitAllSent()
@@ -229,17 +184,17 @@ func TestNewMessageNeedsItsOwnFile(t *testing.T) {
 // A request whose plan differs after an update has no Approve button until its thread has a file with the new plan.
 func TestAnotherPlanNeedsItsOwnFile(t *testing.T) {
 	t.Parallel()
-	for name, before := range map[string]*als.Plan{"after a long plan": bigPlan(t), "after a short plan": aPlan()} {
+	for name, before := range map[string]*als.Plan{"after a long plan": bottest.BigPlan(t), "after a short plan": bottest.NewPlan()} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := newStage(t, nil)
-			r, a := bigRequest(t)
+			r, a := bottest.BigRequest(t)
 			r.Plan = before
 			s.engine.setApproval(t, r, a)
 			s.untilApprovable(approve)
 			s.waitAllSent()
 
-			r.Plan, r.Changed = bigPlan(t), "alsbot was updated"
+			r.Plan, r.Changed = bottest.BigPlan(t), "alsbot was updated"
 			r.Plan.Steps[0].Argv = append(r.Plan.Steps[0].Argv, "--since-the-update")
 			r.Digest = r.Plan.Digest()
 			a.Digest, a.Outdated = r.Digest, true
@@ -266,9 +221,9 @@ func TestAnotherPlanNeedsItsOwnFile(t *testing.T) {
 func TestRequestOfEarlierVersionKeepsItsButton(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	r, a := bigRequest(t)
+	r, a := bottest.BigRequest(t)
 	small := r
-	small.Plan = aPlan()
+	small.Plan = bottest.NewPlan()
 	s.engine.setApproval(t, small, a)
 	s.waitAllSent()
 	s.engine.setApproval(t, r, a) // as if the earlier version had posted this
@@ -285,7 +240,7 @@ func TestRequestOfEarlierVersionKeepsItsButton(t *testing.T) {
 func TestClosedRequestNeedsNoFile(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	r, a := bigRequest(t)
+	r, a := bottest.BigRequest(t)
 	s.ws.Fail("files.getUploadURLExternal", 1000, workspace.Refused("missing_scope"))
 	s.engine.setApproval(t, r, a)
 	s.until("the upload is refused", func() bool { return strings.Contains(s.card(approve), "lacks a permission") })
@@ -336,15 +291,10 @@ func (s *stage) files(channel, ts string) (text string) {
 func TestRowOfLaterVersionDelaysNothing(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	s.engine.set(t, newRun("r1", runs.Running, prod), "of a later version", runs.TellRun)
+	s.engine.set(t, bottest.NewRun("r1", runs.Running, prod), "of a later version", runs.TellRun)
 	s.waitAllSent()
 	if n := len(s.ws.Messages(prod)); n != 1 {
 		t.Errorf("%d messages", n)
-	}
-	for _, k := range []runs.Kind{runs.TellRun, runs.TellApproval, runs.TellPlan, runs.TellOutput, runs.TellFile, runs.TellFollowUp, runs.TellChannel} {
-		if !bot.Sends(k) {
-			t.Errorf("nothing sends %s", k)
-		}
 	}
 }
 
@@ -352,7 +302,7 @@ func TestRowOfLaterVersionDelaysNothing(t *testing.T) {
 func TestARefusedPlanIsNoOutage(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
-	r, a := bigRequest(t)
+	r, a := bottest.BigRequest(t)
 	s.ws.Fail("files.getUploadURLExternal", 1000, workspace.Refused("missing_scope"))
 	s.engine.setApproval(t, r, a)
 	for tries := 2; tries < 5; tries++ {

@@ -6,6 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gorilla/websocket"
+	"github.com/slack-go/slack"
+
 	"alsbot/bot"
 )
 
@@ -99,4 +102,32 @@ func TestStopClosesSocketsProperly(t *testing.T) {
 	if got := fmt.Sprint(s.ws.CloseCodes()); got != "[1000 1000]" {
 		t.Errorf("closed with %s", got)
 	}
+}
+
+// A second bot on the same Slack app is noticed at a greeting of Slack, and so is its end.
+func TestASecondBotIsNoticed(t *testing.T) {
+	t.Parallel()
+	s := withSockets(t, func(b *bot.Bot) {
+		quickRetries(b)
+		b.SetStaleSockets(time.Millisecond)
+		b.SetRenewalOverlap(10 * time.Millisecond)
+	})
+	_, socket, err := slack.New(botToken, slack.OptionAppLevelToken(appToken), slack.OptionAPIURL(s.ws.APIURL())).StartSocketModeContext(s.ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	other, _, err := websocket.DefaultDialer.DialContext(s.ctx, socket, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.ws.Disconnect("refresh_requested")
+	s.until("the second bot is noticed", func() bool { return s.client.Company() != "" && s.bot.Posts() != nil })
+	if err := other.Close(); err != nil {
+		t.Fatal(err)
+	}
+	s.until("its end is noticed", func() bool {
+		s.ws.Disconnect("refresh_requested")
+		<-time.After(50 * time.Millisecond) // for the sockets to be renewed
+		return s.client.Company() == ""
+	})
 }

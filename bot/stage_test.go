@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"alsbot/bot"
+	"alsbot/bot/internal/bottest"
 	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
@@ -196,4 +197,4 @@ func freeAddr(t *testing.T) string {
 	return l.Addr().String()
 }
 
-var asked = time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)
+var asked = bottest.Asked

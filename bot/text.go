@@ -1,306 +1,35 @@
 package bot
 
-import (
-	"cmp"
-	"fmt"
-	"strings"
-
-	"github.com/dustin/go-humanize"
-
-	"alsbot/als"
-	"alsbot/runs"
-)
-
-// This file has the bot's words: sentence case, short, no jargon; first the
-// state, then what to do. A state has one icon and always a word beside it.
-// Sizes are in IEC units, durations look like 4 min, times are in the reader's
-// time zone.
-
-// stateWords returns the icon and the words for a state.
-func stateWords(s runs.State) (icon, words string) {
-	return cmp.Or(stateSigns[s].icon, "•"), cmp.Or(stateSigns[s].words, string(s))
-}
-
-var stateSigns = map[runs.State]struct{ icon, words string }{
-	runs.Planned:     {"🔎", "Checking the cluster"},
-	runs.Awaiting:    {"🔐", "Waiting for approval"},
-	runs.Queued:      {"🕒", "Queued"},
-	runs.Running:     {"▶️", "Running"},
-	runs.Succeeded:   {"✅", "Succeeded"},
-	runs.Unconfirmed: {"⚠️", "Not confirmed"},
-	runs.Failed:      {"❌", "Failed"},
-	runs.Cancelled:   {"🚫", "Cancelled"},
-	runs.Lost:        {"❓", "Outcome unknown"},
-	runs.Rejected:    {"⛔", "Rejected: nothing ran"},
-	runs.Expired:     {"⌛", "Expired: nothing ran"},
-	runs.Void:        {"♻️", "No longer valid: nothing ran"},
-}
-
-// nothingRan ends the words for a run that has certainly never begun.
-const nothingRan = ": nothing ran"
-
-// notStarted is the state of what somebody has mistyped.
-const notStarted = "Not started"
-
-// concernIcon marks a look that found something amiss.
-const concernIcon = "⚠️"
-
-// stateWord returns a state's own word, for the fallback text: programs and
-// screen readers find a run's state by it.
-func stateWord(s runs.State) string {
-	return sentenceCase(strings.ReplaceAll(string(s), "_", " "))
-}
-
-// dryWords returns the icon and the words for a dry run, which only shows its
-// plan.
-func dryWords() (icon, words string) { return "📋", "Plan only: nothing ran" }
-
-// verifyingWords returns the icon and the words for a run whose steps have
-// ended and whose verdict is not there yet.
-func verifyingWords() (icon, words string) {
-	return "🔎", "Steps finished, verifying"
-}
-
-// approvalWords returns the icon and the headline of an approval.
-func approvalWords(s runs.ApprovalState) (icon, words string) {
-	return cmp.Or(approvalSigns[s].icon, "•"), cmp.Or(approvalSigns[s].words, string(s))
-}
-
-var approvalSigns = map[runs.ApprovalState]struct{ icon, words string }{
-	runs.ApprovalWaiting:  {"🔐", "Approval needed"},
-	runs.ApprovalChecking: {"🔎", "Approved, checking the cluster again"},
-	runs.ApprovalGiven:    {"✅", "Approved"},
-	runs.ApprovalRejected: {"⛔", "Rejected"},
-	runs.ApprovalExpired:  {"⌛", "Expired"},
-	runs.ApprovalVoid:     {"♻️", "No longer valid"},
-}
-
-// effectWords explains an effect to a person who has to decide.
-func effectWords(e als.Effect) string {
-	switch e {
-	case als.Read:
-		return "changes nothing"
-	case als.Change:
-		return "makes changes"
-	case als.Restart:
-		return "stops, starts or restarts roles"
-	case als.Destroy:
-		return "overwrites or discards data"
-	}
-	return string(e)
-}
-
-// cancelWords explains what Cancel does to a run as it is now.
-func cancelWords(r runs.Run) string {
-	switch {
-	case r.Verifying():
-		return "Its steps have ended and aren't undone. alsbot will only stop verifying them."
-	case r.State == runs.Running:
-		return "alsbot will stop the command on the node. Clean-up steps still run."
-	}
-	return "The run won't start. If it has just started, alsbot will stop it."
-}
-
-// levelIcon returns the icon of a finding's level.
-func levelIcon(l als.Level) string {
-	if l == als.Stop {
-		return "⛔"
-	}
-	return "⚠️"
-}
-
-func size(n int64) string { return humanize.IBytes(uint64(max(n, 0))) }
-
-func plural(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
-}
-
-// leftOut says how much a cut has left out.
-func leftOut(s string) string {
-	if lines := strings.Count(strings.Trim(s, "\n"), "\n") + 1; lines > 1 {
-		return fmt.Sprintf("[%d more lines, %s]", lines, size(int64(len(s))))
-	}
-	return fmt.Sprintf("[%s more]", size(int64(len(s))))
-}
-
-// textMore ends a list of runs.
-const textMore = "To see one, type `run ID`; for its output, `output ID`."
-
-// textMeanwhile is the headline of a digest. Slack may have been out of reach, or have
-// taken the messages of many runs one by one.
-func textMeanwhile(n int) string {
-	return plural(n, "run", "runs") + " ended while messages had to wait"
-}
-
-// Where the details of a short answer are.
+// These texts say why alsbot didn't do something. Each ends with what to do next.
 const (
-	wordDetails     = "Details"
-	detailsInThread = "Details are in the thread."
+	textOtherWorkspace  = "Nothing changed: alsbot takes commands only in its own workspace. Switch to that workspace, then try again."
+	textStranger        = "Nothing changed: you belong to another organization (Slack Connect). alsbot takes commands and decisions only from full members of its own workspace. Ask one of them."
+	textPersonUnknown   = "Nothing started: Slack didn't say which workspace you belong to. Try again in a minute."
+	textTooMany         = "Nothing changed: you pressed buttons too often. Wait a minute, then press again."
+	textTooManyMentions = "Nothing started: you mentioned alsbot too often. Wait a minute, then try again."
+	textNoCommand       = "Nothing started. To give alsbot a command, begin your message with its mention, or type `%s status`."
+	textLateMention     = "Nothing changed: you wrote this at %s, and Slack delivered it only now. If you still want it, write it again."
+	textNotIdentified   = "Nothing started: Slack hasn't told alsbot yet which workspace it belongs to. Try again in a minute."
+	textOtherCommand    = "Nothing started: alsbot uses another slash command here. Ask your alsbot admin which one, or see `slack.command` in its config."
+	textUnknownButton   = "alsbot doesn't know this button. It may come from an older version: type the command instead."
+	textStaleButton     = "Nothing was decided: this request has changed. Use the buttons on its current message."
+	textOldSchedule     = "Nothing started: schedule %s has changed in alsbot's config since this page was shown. To see it, type `schedule list`."
+	textNoForm          = "The form couldn't be opened. Try again, or type the command; `help` lists all commands."
+	textNotShared       = "Nothing was shared: other organizations can see this channel, or Slack didn't say whether they can. To share it anyway, copy the text."
+	textOtherName       = "This name doesn't match the request's cluster."
+	textNoDecision      = "Nothing was decided. If no form has opened, press the button again."
+	textNoPlan          = "The form was closed before its plan was ready. Nothing started."
 )
 
-// What many buttons and windows share.
-const (
-	wordApprove = "Approve"
-	wordReject  = "Reject"
-	wordCancel  = "Cancel"
-	wordClose   = "Close"
-	wordNotNow  = "Not now"
-	wordRunNow  = "Run it now"
-	wordWhy     = "Why:"
-	wordNext    = "Next:"
-)
+// textTypeCommands goes above the help that answers plain text in the Messages tab.
+const textTypeCommands = "Nothing started. Begin a command with `%[1]s`, as in `%[1]s status`.\n"
 
-// A request for approval.
-const (
-	askReview          = "please review this request."
-	stillWaiting       = "🔐 Still waiting for approval: "
-	openUntil          = ". Open until "
-	approveWithComment = "Approve with a comment"
-	approveOn          = "Approve on @"
-	rejectRequestOn    = "Reject the request on "
-	notApprovableYet   = "⏳ No Approve button yet:"
-	keepsTrying        = ". alsbot keeps trying. To see the plan, type `run "
-	shortenedFile      = "📄 Shortened here. The whole plan is a file in the request's thread"
-	shortenedSeeRun    = "Shortened here. To see the whole plan, type `run "
-	warnedAfter        = "The warnings are of the last check before the start, after the approval."
-	replacesRun        = "Replaces run `"
-	changedMeanwhile   = "Changed since this was requested: "
-	textNoButtons      = "Slack rejected this request's buttons, so no one can approve or reject it. To post a new request, type `cancel %s`, then `retry %s`."
-)
-
-// The windows in which somebody decides.
-const (
-	rejectTitle      = "Reject this run?"
-	rejectLabel      = "Reason, shown to the requester"
-	rejectExample    = "Not before the release is out"
-	approveTitle     = "Approve this run?"
-	approveLabel     = "Comment, shown on the request"
-	approveExample   = "Agreed for tonight"
-	nameLabel        = "Cluster name"
-	nameHint         = "Type the cluster's name to confirm."
-	cancelTitle      = "Cancel this run?"
-	cancelYes        = "Cancel the run"
-	cancelNo         = "Keep the run"
-	cancelFor        = "Cancel run "
-	acknowledgeTitle = "Acknowledge this run?"
-	acknowledgeText  = "First find out whether its command finished. Acknowledging it lets other changes to the cluster start."
-	shareTitle       = "Share this?"
-	shareText        = "Everyone in the channel will see it, guests too."
-	shareYes         = "Share"
-	buttonShare      = "Share in the channel"
-	sharedAt         = "Shared later, on "
-	checkedAt        = ": alsbot found this on "
-)
-
-// What would run, and what it stops.
-const (
-	nodesHead         = "Nodes:"
-	evenAfterFailure  = "\n   always, even after a failure"
-	fromConfigOnStdin = " from the config on its stdin"
-)
-
-// A run.
-const (
-	cancelRequestedBy    = "🚫 Cancellation requested by "
-	cancelWhenReachable  = ". alsbot will stop the command when the node is reachable again."
-	cancelVerifying      = ". Its steps have ended; alsbot stops verifying them."
-	cancelUnderWay       = ". alsbot is stopping the command on the node; clean-up steps still run."
-	toCancelType         = "To cancel it, type `cancel "
-	failedInARow         = "%d runs in a row without success, since run `%s`."
-	worksAgain           = "%s Schedule `%s` works again, after %s without success."
-	approvalRequested    = "Approval requested"
-	approvalNotRequested = "Couldn't request approval: "
-	runWaits             = ". The run is waiting"
-	acknowledgedBy       = "Acknowledged by "
-	onCommandLine        = " on the command line"
-	stepOf               = "step %d/%d: %s on %s"
-	exitUnknown          = "exit status of %q on %s unknown"
-	exitStatus           = "exit status %d of %q on %s"
-	buttonAcknowledge    = "Acknowledge"
-	buttonRetry          = "Retry"
-	buttonOutput         = "Output"
-)
-
-// The form.
-const (
-	formTitle       = "Run a command"
-	buttonNext      = "Next"
-	formChecks      = "Check the plan"
-	formWait        = "Checking the cluster. This takes a few seconds."
-	formRefused     = "Can't run this"
-	formEffect      = " This command "
-	reasonHint      = "Approvers and the audit log see it."
-	chooseCommand   = "Choose a command"
-	chooseOne       = "Choose one"
-	chooseAny       = "Choose any"
-	typePart        = "Type part of the name"
-	otherSource     = "Or another source"
-	otherSourceHint = "A path on the node, or the old core's host name."
-	nothingToDo     = "Nothing to do: "
-	requestApproval = "Request approval"
-)
-
-// listLabels names what a list of the form has.
-var listLabels = map[als.Named]string{
-	als.NamesPatch: "Patch", als.NamesBackup: "Backup", als.NamesSchedule: "Schedule", als.NamesRun: wordRun, als.NamesOpenRun: wordRun,
+// textInternalError answers if alsbot itself has failed.
+func textInternalError(id string) string {
+	return "alsbot had an internal error and can't tell whether it accepted this. To check, type `runs`, then try again. If it keeps failing, give your alsbot admin this number: " + id + "."
 }
 
-// Requests for later.
-const (
-	startsOnTime     = "Starts on time"
-	approvalThen     = " If that needs approval, alsbot asks for it then."
-	ifStillAsPlanned = ", if the cluster is still as planned."
-)
-
-// Home.
-const (
-	homeNote          = ". Opening this page doesn't check the clusters."
-	homeAsOf          = "As of "
-	headWaiting       = "Waiting for approval"
-	headRunning       = "Running now"
-	headClusters      = "Clusters"
-	headComing        = "Coming up"
-	headRuns          = "Your last runs"
-	buttonRunAgain    = "Run again"
-	buttonShowPlan    = "Show the plan"
-	buttonReview      = "Review"
-	buttonStatus      = "Status"
-	buttonRestore     = "Restore…"
-	buttonBackUp      = "Back up"
-	buttonPause       = "Pause"
-	buttonResume      = "Resume"
-	buttonRunSchedule = "Run now"
-	seeApprovals      = ". To see them, type `approvals`."
-	seeClusters       = ". To see them, type `clusters`."
-	seeRuns           = ". To see them, type `runs`."
-	seeSchedules      = ". To see them, type `schedule list`."
-	seeDaily          = ". To see all, type `daily`."
-	seeForm           = ". The form lists all of them."
-	unreachableSince  = " is unreachable since "
-	lastBackup        = "Last backup: "
-	requestTitle      = "Request"
-)
-
-// The facts in the file of a whole plan.
-const (
-	wordRun         = "Run"
-	wordCommand     = "Command"
-	wordCluster     = "Cluster"
-	factRequestedBy = "Requested by"
-	wordReason      = "Reason"
-	factReplaces    = "Replaces run"
-	factChanged     = "What changed"
-	factDigest      = "Digest"
-)
-
-// These follow the command of a run that is coming.
-const (
-	comingInQueue = ", in the queue"
-	comingAsks    = ", will need approval "
-)
-
-// textPlanComes explains why a request has no Approve button yet.
-const textPlanComes = "the plan is too long for the request, and its file isn't in the request's thread yet"
+// textNoStore answers if the store of several replicas didn't answer in time.
+func textNoStore(id string) string {
+	return "alsbot's store, etcd, didn't answer, so alsbot can't tell whether it accepted this. Runs in progress continue. In a minute, type `runs` to check, then try again. In alsbot's log, this has the number " + id + "."
+}

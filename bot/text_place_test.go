@@ -11,16 +11,17 @@ import (
 	"testing"
 )
 
-// What people read is in text.go, where one look shows whether it is consistent.
+// What people read is in the text.go of each room, where one look shows whether it is consistent.
 func TestTextsAreInOnePlace(t *testing.T) {
-	shows := []string{"say", "bold", "header", "context", "plainText", "button", "inputBlock", "noteView"}
+	shows := []string{"text", "bold", "header", "context", "plainText", "button", "inputBlock", "Note"}
 	sentence := regexp.MustCompile(`[a-z']+ [a-z']+ [a-z']+`)
-	files, err := filepath.Glob("*.go")
-	if err != nil || len(files) < 20 {
+	files, _ := filepath.Glob("*.go")
+	inRooms, err := filepath.Glob("internal/*/*.go")
+	if files = append(files, inRooms...); err != nil || len(files) < 80 {
 		t.Fatal(files, err)
 	}
 	for _, file := range files {
-		if strings.HasPrefix(file, "text") || strings.HasSuffix(file, "_test.go") {
+		if filepath.Base(file) == "text.go" || strings.HasSuffix(file, "_test.go") {
 			continue
 		}
 		set := token.NewFileSet()

@@ -1,0 +1,70 @@
+package bot
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+	"time"
+
+	"github.com/slack-go/slack"
+
+	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/inbox"
+	"alsbot/bot/internal/slackapi"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+)
+
+// closeAll acknowledges a decision: the request below its modal, as on Home, would still say that
+// it waits.
+var closeAll = toJSON(slack.NewClearViewSubmissionResponse())
+
+// submitDecision keeps a modal open until it has the name that it asks for. Then it counts as a press.
+func (b *Bot) submitDecision(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
+	run, _, _ := strings.Cut(d.Value, " ")
+	name := strings.TrimPrefix(d.Inputs.First(action.InputName), "@")
+	switch r, _, err := b.engine.Load(ctx, run); {
+	case err != nil:
+		b.answer(ctx, d, ack, b.failure(d, err))
+	case d.Action == action.Approve && reply.NeedsName(r) && !strings.EqualFold(name, r.Request.Cluster):
+		ack(toJSON(slack.NewErrorsViewSubmissionResponse(map[string]string{action.InputName: textOtherName})))
+	case b.filter.dedup.firstTime(d.Key(), time.Now()):
+		b.press(ctx, d, func(json.RawMessage) bool { return ack(closeAll) })
+	default:
+		ack(closeAll)
+	}
+}
+
+// pressDecision carries out a press of Approve or Reject, unless it is of an earlier plan. What needs more
+// than a press opens a modal.
+func (b *Bot) pressDecision(ctx context.Context, d inbox.Delivery, run, digest string) (reply.Answer, error) {
+	r, a, err := b.engine.Load(ctx, run)
+	if err != nil && !isUnknownRun(err) { // the engine puts a press on no run on record
+		return reply.Answer{}, err
+	}
+	if a != nil && action.DigestPrefix(a.Digest) != digest && (a.Same == "" || action.DigestPrefix(a.Same) != digest) {
+		return b.filter.auditRefusal(ctx, d, reply.Answer{Bad: true, Text: textStaleButton}), nil
+	}
+	by, approve := d.Principal(), d.Action != action.Reject
+	if d.Kind == inbox.KindPress && (d.Action != action.Approve || err != nil || reply.NeedsName(r)) {
+		switch r, no, err := b.engine.MayDecide(ctx, run, approve, by); {
+		case approve && err != nil:
+			return no, err
+		case approve && no.Bad:
+			return b.filter.auditRefusal(ctx, d, no), nil
+		case err == nil && !no.Bad && r.State == runs.Awaiting:
+			if err = b.showModal(ctx, d, b.render.DecisionModal(r, approve, d.Value, d.Channel)); err == nil {
+				return reply.Answer{}, nil
+			}
+			d.Logger(b.log).Warn("opening the modal of a decision", "run", r.ID, "error", err)
+			if approve || slackapi.Classify(err).Class == slackapi.Unanswered { // a rejection counts without a reason, unless the modal may be there
+				return reply.Answer{Bad: true, Text: textNoDecision}, nil
+			}
+		}
+	}
+	ans, err := b.engine.Decide(ctx, run, approve, d.Text, by)
+	if d.Kind == inbox.KindPress && d.ViewID != "" {
+		b.refreshReview(ctx, d, run)
+	}
+	return ans, err
+}

@@ -1,0 +1,269 @@
+package inbox
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"net/url"
+	"regexp"
+	"strings"
+	"unicode"
+
+	"alsbot/bot/internal/action"
+)
+
+// errPayload reports a body that looks like nothing that Slack sends.
+var errPayload = errors.New("this isn't a Slack payload")
+
+// parseHTTPCommand parses the body of a slash command. fallbackID identifies the
+// delivery if the payload has no trigger.
+func parseHTTPCommand(body []byte, fallbackID string) (Delivery, error) {
+	v, err := url.ParseQuery(string(body))
+	if err != nil {
+		return Delivery{}, errPayload
+	}
+	return newCommand(v.Get, fallbackID)
+}
+
+// parseSocketCommand parses a slash command from Socket Mode, which has the form's
+// fields as JSON.
+func parseSocketCommand(raw []byte, fallbackID string) (Delivery, error) {
+	var m map[string]any
+	if json.Unmarshal(raw, &m) != nil {
+		return Delivery{}, errPayload
+	}
+	return newCommand(func(key string) string { s, _ := m[key].(string); return s }, fallbackID)
+}
+
+func newCommand(get func(string) string, fallbackID string) (Delivery, error) {
+	d := Delivery{
+		Kind: KindCommand, ID: cmp.Or(get("trigger_id"), fallbackID), Team: get("team_id"), Enterprise: get("enterprise_id"),
+		User: get("user_id"), Channel: get("channel_id"), Command: get("command"),
+		Text: unescape(get("text")), ResponseURL: get("response_url"), Trigger: get("trigger_id"),
+	}
+	if d.User == "" || d.Command == "" {
+		return Delivery{}, errPayload
+	}
+	return d, nil
+}
+
+type (
+	ref struct {
+		ID           string `json:"id"`
+		EnterpriseID string `json:"enterprise_id"`
+	}
+	interaction struct {
+		Type      string `json:"type"`
+		TriggerID string `json:"trigger_id"`
+		Team      ref    `json:"team"`
+		User      struct {
+			ID     string `json:"id"`
+			TeamID string `json:"team_id"`
+		} `json:"user"`
+		Channel   ref    `json:"channel"`
+		Response  string `json:"response_url"`
+		Container struct {
+			ChannelID string `json:"channel_id"`
+		} `json:"container"`
+		Actions []struct {
+			ActionID string `json:"action_id"`
+			Value    string `json:"value"`
+		} `json:"actions"`
+		Callback string `json:"callback_id"` // of a shortcut
+		Block    string `json:"block_id"`    // of a list that wants options, with what was typed
+		Value    string `json:"value"`
+		Message  struct {
+			TS string `json:"ts"`
+		} `json:"message"` // that a shortcut was used on
+		View struct {
+			ID       string `json:"id"`
+			Type     string `json:"type"`
+			Hash     string `json:"hash"`
+			Callback string `json:"callback_id"`
+			Private  string `json:"private_metadata"`
+			State    struct {
+				Values map[string]map[string]input `json:"values"`
+			} `json:"state"`
+		} `json:"view"`
+	}
+)
+
+// input is what is filled in for one element of a view.
+type input struct {
+	Value   string   `json:"value"`
+	Option  option   `json:"selected_option"`
+	Options []option `json:"selected_options"`
+}
+
+type option struct {
+	Value string `json:"value"`
+}
+
+func (i input) values() []string {
+	var all []string
+	for _, v := range append([]option{{i.Value}, i.Option}, i.Options...) {
+		if v.Value != "" {
+			all = append(all, v.Value)
+		}
+	}
+	return all
+}
+
+// parseInteraction parses a press of a button, a shortcut, or what is done in a
+// modal. It returns kindIgnored for other interactions.
+func parseInteraction(raw []byte, fallbackID string) (Delivery, error) {
+	var in interaction
+	if json.Unmarshal(raw, &in) != nil || in.Type == "" {
+		return Delivery{}, errPayload
+	}
+	d := Delivery{
+		ID: cmp.Or(in.View.ID, in.TriggerID, fallbackID), Trigger: in.TriggerID, ResponseURL: in.Response,
+		Team: cmp.Or(in.Team.ID, in.User.TeamID), Enterprise: in.Team.EnterpriseID, User: in.User.ID, UserTeams: []string{in.User.TeamID},
+		Channel: cmp.Or(in.Channel.ID, in.Container.ChannelID), ViewID: in.View.ID, ViewHash: in.View.Hash, Inputs: action.Inputs{},
+	}
+	for block, elements := range in.View.State.Values {
+		for _, e := range elements {
+			d.Inputs[block] = append(d.Inputs[block], e.values()...)
+		}
+	}
+	pressed, callback := in.Type == "block_actions" && len(in.Actions) > 0, in.View.Callback
+	switch {
+	case in.Type == "shortcut" && in.Callback == action.ShortcutCommand, in.Type == "message_action" && in.Callback == action.ShortcutAgain:
+		d.Kind, d.Step, d.TS = KindForm, FormOpen, in.Message.TS
+	case pressed && strings.HasPrefix(in.Actions[0].ActionID+"-", action.FormPrefix+"-"):
+		d.Kind, d.Step = KindForm, FormOpen
+		_, d.Text, _ = strings.Cut(in.Actions[0].Value, " ")
+	case callback == action.CallbackForm, callback == action.CallbackSend:
+		in.readForm(&d)
+	case in.Type == "view_submission" && decisionButtons[callback] != "":
+		at := max(strings.LastIndex(in.View.Private, " "), 0)
+		d.Kind, d.Action, d.Text = KindDecision, decisionButtons[callback], d.Inputs.First(action.InputReason)
+		d.Value, d.Channel = in.View.Private[:at], strings.TrimSpace(in.View.Private[at:])
+	case pressed:
+		d.Kind, d.ID, d.Action, d.Value = KindPress, cmp.Or(in.TriggerID, fallbackID), in.Actions[0].ActionID, in.Actions[0].Value
+		d.OnHome = in.View.Type == "home"
+	}
+	if d.Kind != KindIgnored && d.User == "" {
+		return Delivery{}, errPayload
+	}
+	return d, nil
+}
+
+// readForm reads what a person did with a form. Its metadata has the channel where it
+// was opened and, once there is a plan, the command.
+func (in interaction) readForm(d *Delivery) {
+	d.Channel, d.Text, _ = strings.Cut(in.View.Private, " ")
+	switch in.Type + " " + in.View.Callback {
+	case "block_suggestion " + action.CallbackForm:
+		d.Kind, d.Action, d.Text = KindSuggest, in.Block, in.Value
+	case "block_actions " + action.CallbackForm:
+		d.Kind, d.Step = KindForm, FormChange
+	case "view_submission " + action.CallbackForm:
+		d.Kind, d.Step = KindForm, FormNext
+	case "view_submission " + action.CallbackSend:
+		d.Kind, d.Step = KindForm, FormSend
+		if strings.HasPrefix(d.Text, action.ShownPrefix) { // a form of an earlier version has none
+			d.ShownPlan, d.Text, _ = strings.Cut(d.Text, " ")
+		}
+	}
+}
+
+type event struct {
+	Type      string `json:"type"`
+	Challenge string `json:"challenge"`
+	TeamID    string `json:"team_id"`
+	EventID   string `json:"event_id"`
+	Event     struct {
+		Type        string            `json:"type"`
+		Subtype     string            `json:"subtype"`
+		BotID       string            `json:"bot_id"`
+		AppID       string            `json:"app_id"`
+		User        string            `json:"user"`
+		Text        string            `json:"text"`
+		Channel     string            `json:"channel"`
+		ChannelType string            `json:"channel_type"`
+		TS          string            `json:"ts"`
+		ThreadTS    string            `json:"thread_ts"`
+		Tab         string            `json:"tab"`
+		UserTeam    string            `json:"user_team"`
+		SourceTeam  string            `json:"source_team"`
+		Team        string            `json:"team"`
+		Edited      json.RawMessage   `json:"edited"`
+		Files       []json.RawMessage `json:"files"`
+	} `json:"event"`
+}
+
+// parseEvent parses a message that names the bot, a direct message to it, and the
+// opening of the Home tab. It ignores messages of bots
+// and workflows, edited messages and messages with files: no person typed them
+// here and now. challenge is what Slack's URL verification wants back.
+func parseEvent(raw []byte) (d Delivery, challenge string, err error) {
+	var e event
+	if json.Unmarshal(raw, &e) != nil || e.Type == "" {
+		return Delivery{}, "", errPayload
+	}
+	if e.Type == "url_verification" {
+		return Delivery{}, e.Challenge, nil
+	}
+	m := e.Event
+	if e.Type == "event_callback" && m.Type == "app_home_opened" && m.Tab == "home" && m.User != "" {
+		return Delivery{Kind: KindHome, ID: e.EventID, Team: e.TeamID, User: m.User}, "", nil
+	}
+	direct := m.Type == "message" && m.ChannelType == "im"
+	if e.Type != "event_callback" || m.Type != "app_mention" && !direct || m.Subtype != "" || m.BotID != "" || m.AppID != "" ||
+		len(m.Edited) > 0 || len(m.Files) > 0 || m.User == "" || m.Channel == "" {
+		return Delivery{}, "", nil
+	}
+	mentioned, rest := splitMention(m.Text)
+	// The event's ID differs if Slack reports one message twice; the message's
+	// place does not.
+	return Delivery{
+		Kind: KindMention, ID: m.Channel + " " + m.TS, Team: e.TeamID, User: m.User, Channel: m.Channel,
+		UserTeams: []string{m.UserTeam, m.SourceTeam, m.Team}, Mentioned: mentioned, Direct: direct,
+		TS: m.TS, Thread: cmp.Or(m.ThreadTS, m.TS), Text: unescape(rest),
+	}, "", nil
+}
+
+// splitMention returns whom a message begins to speak to, and the text after
+// that. Only blanks can come before. A message that has a mention further on
+// speaks of a command and gives none, and so does one that begins with a quote
+// or with code.
+func splitMention(text string) (user, rest string) {
+	rest, first := strings.CutPrefix(strings.TrimSpace(text), "<@")
+	who, rest, ok := strings.Cut(rest, ">")
+	user, _, _ = strings.Cut(who, "|")
+	if !first || !ok || user == "" {
+		return "", text
+	}
+	return user, strings.TrimLeftFunc(rest, func(r rune) bool { return r == ':' || r == ',' || unicode.IsSpace(r) })
+}
+
+// decisionButtons has the button that each modal stands for.
+var decisionButtons = map[string]string{action.CallbackApprove: action.Approve, action.CallbackReject: action.Reject}
+
+// reference matches how Slack writes mentions, channels and links in the text
+// that it delivers: <@U1|ann>, <#C1|ops>, <https://…|…>, <!subteam^S1|@ops>.
+var reference = regexp.MustCompile(`<([@#!]?)([^<>|]*)(?:\|([^<>]*))?>`)
+
+var unescaper = strings.NewReplacer("&lt;", "<", "&gt;", ">", "&amp;", "&")
+
+// unescape turns text that Slack delivers back into what the person typed. The
+// mention of a person stays: its label is the user name, while people see and
+// type the display name, which anyone can choose. A cluster must not be taken
+// from it.
+func unescape(s string) string {
+	s = reference.ReplaceAllStringFunc(s, func(m string) string {
+		part := reference.FindStringSubmatch(m)
+		sign, id, label := part[1], part[2], part[3]
+		switch sign {
+		case "@":
+			return m
+		case "#":
+			return sign + cmp.Or(label, id)
+		case "!":
+			return cmp.Or(label, "@"+id)
+		}
+		return cmp.Or(label, strings.TrimPrefix(id, "mailto:"))
+	})
+	return strings.TrimSpace(unescaper.Replace(s))
+}

@@ -1,0 +1,221 @@
+package inbox
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/gorilla/websocket"
+	"golang.org/x/sync/errgroup"
+
+	"alsbot/bot/internal/grace"
+	"alsbot/bot/internal/slackapi"
+)
+
+const (
+	sockets      = 2                      // one is open while the other is renewed
+	stableAfter  = 10 * time.Second       // a socket that lived this long is replaced at once
+	refusedPause = time.Minute            // between attempts if Slack refuses the token
+	closeLimit   = 200 * time.Millisecond // for Slack's answer to a close frame
+	maxFrame     = 4 << 20                // bytes of one message from Slack
+)
+
+// connect keeps sockets to Slack open until ctx ends. No error of Slack or the
+// network makes it return.
+func (l Listener) connect(ctx context.Context) error {
+	var g errgroup.Group
+	for i := range sockets {
+		g.Go(func() error {
+			if grace.Sleep(ctx, time.Duration(i)*l.Timing.Stagger) {
+				l.keepConnected(ctx)
+			}
+			return nil
+		})
+	}
+	return g.Wait()
+}
+
+// keepConnected opens one socket after the other. If Slack announces the end of
+// a socket, it opens the next one before that. It replaces the first socket
+// that ends at once, because people are typing; after sockets that end early it
+// waits longer each time.
+func (l Listener) keepConnected(ctx context.Context) {
+	var all sync.WaitGroup
+	defer all.Wait()
+	retire, wait := func() {}, time.Duration(0)
+	for {
+		began := time.Now()
+		life, end := context.WithCancel(ctx)
+		s := &socket{Listener: l, stop: ctx.Done(), hello: make(chan time.Duration), leaving: make(chan error, 1)}
+		all.Go(func() { defer end(); s.requestSuccessor(s.serve(life)) })
+		var err error
+		select {
+		case recount := <-s.hello:
+			time.AfterFunc(l.Timing.RenewalOverlap, retire) // Slack may deliver to the last socket until it closes it
+			retire = end
+			select {
+			case err = <-s.leaving:
+			case <-time.After(recount): // the next greeting has the next count
+			}
+		case err = <-s.leaving:
+			if ctx.Err() == nil {
+				l.Client.Outages.Failed(err)
+			}
+		}
+		if err != nil {
+			l.Health.SetConnectionError(err)
+		}
+		if time.Since(began) >= stableAfter {
+			wait = 0
+		}
+		if !grace.Sleep(ctx, pauseAfter(err, wait)) {
+			return
+		}
+		wait = min(max(wait*2, l.Timing.RetryFirst), slackapi.RetryMax)
+	}
+}
+
+// pauseAfter returns how long to wait after an error; rest is for errors that
+// don't say.
+func pauseAfter(err error, rest time.Duration) time.Duration {
+	switch t := slackapi.Classify(err); {
+	case t.Class == slackapi.RateLimited:
+		return t.RetryAfter
+	case slackapi.IsPermanent(err):
+		return refusedPause
+	case rest > 0:
+		return rest/2 + rand.N(rest/2+1) //nolint:gosec // spreads tries, keeps no secret
+	}
+	return 0
+}
+
+// socket is one connection of Socket Mode. slack-go requests it, but its client doesn't serve it: that
+// drops a socket as soon as Slack announces its end, and sends no close frame. Both lose presses.
+type socket struct {
+	Listener
+	stop    <-chan struct{}    // closed when alsbot stops
+	hello   chan time.Duration // Slack has greeted; the value is when to have the sockets counted again
+	leaving chan error         // why the socket has ended, or nil if it will
+	conn    *websocket.Conn
+	writing sync.Mutex
+	unacked atomic.Int64 // deliveries
+}
+
+// requestSuccessor has the next socket opened.
+func (s *socket) requestSuccessor(why error) {
+	select {
+	case s.leaving <- why:
+	default:
+	}
+}
+
+// serve opens the socket and returns why it ended. When ctx ends, it acknowledges what it has taken first.
+func (s *socket) serve(ctx context.Context) error {
+	s.Client.Sockets.AddOpening(1)
+	defer s.Client.Sockets.AddOpening(-1)
+	opening, cancel := context.WithTimeout(ctx, slackapi.CallLimit)
+	defer cancel()
+	var err error
+	if s.conn, err = s.Client.OpenSocket(opening); err != nil {
+		return fmt.Errorf("connecting to Slack: %w", slackapi.Explain(err))
+	}
+	defer s.conn.Close() //nolint:errcheck // nothing is left to send
+	defer slackapi.SendClose(s.conn)
+	defer context.AfterFunc(ctx, func() {
+		for until := time.Now().Add(grace.Period); s.unacked.Load() > 0 && time.Now().Before(until); {
+			time.Sleep(10 * time.Millisecond)
+		}
+		slackapi.SendClose(s.conn)
+		time.AfterFunc(closeLimit, func() { _ = s.conn.Close() })
+	})()
+	if err = s.read(ctx); ctx.Err() == nil {
+		s.Log.Info("socket to Slack ended", "error", err)
+	}
+	return fmt.Errorf("the socket to Slack was closed: %w", err)
+}
+
+// read handles what Slack sends until the socket ends or falls silent.
+func (s *socket) read(ctx context.Context) error {
+	alive := func() { _ = s.conn.SetReadDeadline(time.Now().Add(s.Timing.IdleTimeout)) } // if it fails, so does reading
+	pong := s.conn.PingHandler()
+	s.conn.SetPingHandler(func(data string) error { alive(); return pong(data) })
+	s.conn.SetReadLimit(maxFrame)
+	for greeted := false; ; {
+		alive()
+		_, raw, err := s.conn.ReadMessage()
+		if err != nil {
+			return err
+		}
+		var e slackapi.Envelope
+		err = json.Unmarshal(raw, &e)
+		s.Log.Debug("a message on a socket", "type", e.Type, "envelope", e.ID, "error", err)
+		switch {
+		case e.Type == "hello" && !greeted:
+			greeted = true
+			s.Health.Connected()
+			defer s.Health.Disconnected()
+			s.Client.Sockets.AddGreeted(1)
+			defer s.Client.Sockets.AddGreeted(-1)
+			s.Client.Outages.Recovered()
+			s.Log.Info("connected to Slack", "sockets", e.Sockets)
+			s.hello <- s.Client.Sockets.Compare(e.Sockets, s.Timing.StaleSockets, s.Log)
+		case e.Type == "disconnect" && e.Reason == "link_disabled": // nothing arrives any more; the next request for a socket says why
+			return errors.New("Slack has disabled it") //nolint:staticcheck // a name begins it
+		case e.Type == "disconnect" && !greeted:
+			return errors.New(slackapi.Advice(e.Reason))
+		case e.Type == "disconnect":
+			s.Log.Info("Slack renews a socket", "reason", e.Reason)
+			s.requestSuccessor(nil)
+		case e.ID != "":
+			s.deliver(ctx, e)
+		}
+	}
+}
+
+// deliver hands an envelope to the pool and acknowledges it on this socket. Without an acknowledgement,
+// Slack delivers a mention again, and shows the person who pressed a button that it had no effect.
+func (s *socket) deliver(ctx context.Context, e slackapi.Envelope) {
+	select {
+	case <-s.stop:
+		return
+	default:
+	}
+	var d Delivery
+	var err error
+	switch e.Type {
+	case "slash_commands":
+		d, err = parseSocketCommand(e.Payload, e.ID)
+	case "interactive":
+		d, err = parseInteraction(e.Payload, e.ID)
+	case "events_api":
+		d, _, err = parseEvent(e.Payload)
+	}
+	if err != nil {
+		s.Log.Warn("an envelope that cannot be read", "type", e.Type, "envelope", e.ID, "error", err)
+	}
+	s.unacked.Add(1)
+	if !s.Accept(ctx, d, func(payload json.RawMessage) bool { defer s.unacked.Add(-1); return s.ack(e, payload) }) {
+		s.unacked.Add(-1)
+	}
+}
+
+// ack acknowledges an envelope and reports whether Slack got the payload.
+func (s *socket) ack(e slackapi.Envelope, payload json.RawMessage) bool {
+	answer := map[string]any{"envelope_id": e.ID}
+	if len(payload) > 0 && e.Answerable {
+		answer["payload"] = payload
+	}
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	if err := errors.Join(s.conn.SetWriteDeadline(time.Now().Add(writeTimeout)), s.conn.WriteJSON(answer)); err != nil {
+		s.Log.Warn("acknowledging an envelope", "envelope", e.ID, "error", err)
+		_ = s.conn.Close() // it takes no more writes
+		return false
+	}
+	return len(payload) == 0 || e.Answerable
+}

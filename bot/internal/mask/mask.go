@@ -1,0 +1,67 @@
+// Package mask makes text from nodes and people safe to show. It hides the secrets of the config and whatever looks like a
+// secret, removes terminal control sequences, and makes invisible characters visible. It knows nothing about Slack.
+package mask
+
+import (
+	"strings"
+	"unicode/utf8"
+
+	"alsbot/als"
+	"alsbot/als/kato"
+	"alsbot/config"
+)
+
+// Cleaner makes text from nodes and people safe to show: the result cannot
+// steer a terminal, change its direction, hide characters or show a secret. It
+// has printable characters, blanks and newlines only. Escaping for Slack's
+// markup comes after it (escape.go).
+type Cleaner struct {
+	secrets secrets
+}
+
+// Text cleans text of several lines.
+func (c Cleaner) Text(s string) string {
+	return showHidden(c.secrets.mask(&multilineSecrets{}, normalizeNewlines(kato.StripANSI(s))))
+}
+
+// Command cleans a command that people approve. What only looks like a secret stays:
+// they have to see what would run, and secrets come to it on its stdin.
+func (c Cleaner) Command(s string) string {
+	return showHidden(c.secrets.maskKnown(normalizeNewlines(kato.StripANSI(s))))
+}
+
+// Line cleans text and puts it on one line.
+func (c Cleaner) Line(s string) string {
+	return strings.Join(strings.Fields(c.Text(s)), " ")
+}
+
+// normalizeNewlines turns all line ends into "\n". A lone carriage return, with which
+// progress bars overwrite themselves, starts a new line.
+func normalizeNewlines(s string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(s, "\r\n", "\n"), "\r", "\n")
+}
+
+const tabWidth = 8
+
+// showHidden replaces every character that a reader would not see with its code,
+// and tabs with blanks.
+func showHidden(s string) string { return als.Visible(expandTabs(s)) }
+
+// expandTabs replaces tabs with the blanks that a terminal shows for them.
+func expandTabs(s string) string {
+	if strings.IndexByte(s, '\t') < 0 {
+		return s
+	}
+	var b strings.Builder
+	for piece := range strings.SplitAfterSeq(s, "\t") {
+		piece, tab := strings.CutSuffix(piece, "\t")
+		b.WriteString(piece)
+		if col := utf8.RuneCountInString(piece[strings.LastIndexByte(piece, '\n')+1:]); tab { // a piece begins at a tab stop
+			b.WriteString(strings.Repeat(" ", tabWidth-col%tabWidth))
+		}
+	}
+	return b.String()
+}
+
+// NewCleaner returns a Cleaner that masks these secrets, and whatever looks like a secret.
+func NewCleaner(secrets ...config.Secret) Cleaner { return Cleaner{secrets: newSecrets(secrets)} }

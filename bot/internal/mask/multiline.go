@@ -1,0 +1,131 @@
+package mask
+
+import (
+	"regexp"
+	"strings"
+)
+
+// multilineSecrets masks secrets that span several lines. It remembers those that have begun and not ended,
+// so that a text can be masked in parts.
+type multilineSecrets struct {
+	key   keyBlock
+	value yamlBlock
+}
+
+func (o *multilineSecrets) mask(text string) string { return o.value.mask(o.key.mask(text)) }
+
+// keyBlock masks private keys, which span many lines. Each may have a prefix, such as a log's time.
+type keyBlock struct {
+	inside      bool
+	prefixWords int // words
+}
+
+var (
+	keyBegin = regexp.MustCompile(`-----BEGIN [A-Z0-9 ]*PRIVATE KEY[A-Z ]*-----`)
+	keyEnd   = regexp.MustCompile(`-----END [A-Z0-9 ]*PRIVATE KEY[A-Z ]*-----`)
+	keyLine  = regexp.MustCompile(`^(?:[A-Za-z0-9+/=]*|[A-Za-z0-9-]+: .*)$`)
+)
+
+func (k *keyBlock) mask(text string) string {
+	if !k.inside && !strings.Contains(text, "PRIVATE KEY") {
+		return text
+	}
+	text, ended := strings.CutSuffix(text, "\n")
+	var out []string
+	for line := range strings.SplitSeq(text, "\n") {
+		if end := keyEnd.FindStringIndex(line); end != nil && !k.inside && !keyBegin.MatchString(line[:end[0]]) { // the text begins within a key
+			k.prefixWords = len(strings.Fields(line[:end[0]]))
+			for len(out) > 0 && k.isKeyLine(out[len(out)-1]) {
+				out = out[:len(out)-1]
+			}
+			line = line[:end[0]] + privateKey + line[end[1]:]
+		}
+		line, keep := k.maskLine(line)
+		if keep {
+			out = append(out, line)
+		}
+	}
+	if ended {
+		out = append(out, "")
+	}
+	return strings.Join(out, "\n")
+}
+
+const privateKey = "[private key: " + placeholder + "]"
+
+// isKeyLine reports whether a line, without its prefix, can be part of a key.
+func (k *keyBlock) isKeyLine(line string) bool {
+	words := strings.Fields(line)
+	return keyLine.MatchString(strings.Join(words[min(k.prefixWords, len(words)):], " "))
+}
+
+// maskLine returns what is left of one line, and whether anything is.
+func (k *keyBlock) maskLine(line string) (string, bool) {
+	if k.inside {
+		if end := keyEnd.FindStringIndex(line); end != nil {
+			k.inside = false
+			rest, _ := k.maskLine(line[end[1]:])
+			return rest, strings.TrimSpace(rest) != ""
+		}
+		if k.isKeyLine(line) {
+			return "", false
+		}
+		k.inside = false // no key any more: the block was cut short
+	}
+	begin := keyBegin.FindStringIndex(line)
+	if begin == nil {
+		return line, true
+	}
+	head, tail := line[:begin[0]]+privateKey, line[begin[1]:]
+	if end := keyEnd.FindStringIndex(tail); end != nil {
+		rest, _ := k.maskLine(tail[end[1]:])
+		return head + rest, true
+	}
+	k.inside, k.prefixWords = true, len(strings.Fields(line[:begin[0]]))
+	return head, true
+}
+
+// yamlBlock masks a secret that YAML writes as a block: after `name: |` or `name: >`, indented on the next lines.
+// All lines may have a prefix of one length, such as a log's time.
+type yamlBlock struct {
+	inside bool
+	column int // of the name
+}
+
+// blockStart matches the name of such a secret. Its group is the indicator of the block, with a comment if there is one.
+var blockStart = regexp.MustCompile(`(?i)["']?[\w.-]*(?:pass|pwd|secret|token|key)[\w.-]*["']?:\s+([|>][-+0-9]{0,2}(?:\s+#.*)?)\s*$`)
+
+func (y *yamlBlock) mask(text string) string {
+	if !y.inside && !strings.ContainsAny(text, "|>") {
+		return text
+	}
+	var b strings.Builder
+	for line := range strings.Lines(text) {
+		bare := strings.TrimSuffix(line, "\n")
+		if y.inside && (len(bare) <= y.column || bare[y.column] == ' ') {
+			continue
+		}
+		y.inside = false
+		if mayStartBlock(bare) {
+			if at := blockStart.FindStringSubmatchIndex(bare); at != nil {
+				y.inside, y.column = true, at[0]
+				line = line[:at[2]] + placeholder + line[at[3]:]
+			}
+		}
+		b.WriteString(line)
+	}
+	return b.String()
+}
+
+// mayStartBlock is a cheap test that spares most lines the search for blockStart.
+func mayStartBlock(line string) bool {
+	for {
+		_, rest, found := strings.Cut(line, ":")
+		if line = strings.TrimLeft(rest, " \t\f"); !found || line == "" {
+			return false
+		}
+		if line[0] == '|' || line[0] == '>' {
+			return true
+		}
+	}
+}

@@ -1,0 +1,130 @@
+package outbox
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"alsbot/als"
+	"alsbot/bot/internal/slackapi"
+	"alsbot/config"
+	"alsbot/runs"
+)
+
+// destinations knows where messages go.
+type destinations struct {
+	config *config.Config
+	index  messageIndex
+}
+
+// channelOf returns the channel, and so the queue, of a row about a run: the
+// one that has the message already, else the one that will have it.
+func (ds destinations) channelOf(ctx context.Context, key string, row runs.Outgoing) string {
+	if at, ok, err := ds.index.find(ctx, key); err == nil && ok {
+		return at.Channel
+	}
+	r, _, err := ds.index.engine.Load(ctx, row.Run)
+	if err != nil {
+		return ""
+	}
+	if isPrivate(r) { // it takes nothing of the channel's rate, and needn't wait for other people's answers
+		return r.By.ID
+	}
+	if row.Kind == runs.TellApproval {
+		for _, channel := range ds.approvalChannels(r) {
+			return channel
+		}
+	}
+	channel, _ := ds.runDestination(ctx, r)
+	return channel
+}
+
+// runDestination returns where a run's message goes: to where the run was
+// requested, else to its cluster's channel. A run that follows another one, or
+// another failure of its schedule, goes into that one's thread.
+func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel, thread string) {
+	channel, thread = r.Origin.Channel, r.Origin.Thread
+	if own := ds.clusterChannel(r.Request.Cluster); channel == "" || own != "" && isChangeByDirectMessage(r) {
+		channel, thread = own, ""
+	}
+	first := cmp.Or(r.After, r.Series)
+	if first == "" || thread != "" {
+		return channel, thread
+	}
+	if at, ok, err := ds.index.find(ctx, runKey(first)); err == nil && ok && at.TS != "" {
+		return at.Channel, at.TS
+	}
+	return channel, ""
+}
+
+// isChangeByDirectMessage reports whether a change was requested in a direct message. Those who work on
+// the cluster, and who have approved it, have to see how it ends.
+func isChangeByDirectMessage(r runs.Run) bool {
+	return strings.HasPrefix(r.Origin.Channel, "D") && r.Effect != als.Read && !r.Request.Dry
+}
+
+// onlyInDailyReport reports whether only the daily report tells of a run: it, or the
+// one that it follows, is of a schedule with `report: daily`, and nothing is
+// wrong. That a schedule works again is always said.
+func (ds destinations) onlyInDailyReport(ctx context.Context, r runs.Run) bool {
+	if fine := !r.State.Final() || r.State == runs.Succeeded && (r.Verdict == nil || !r.Verdict.Concern); !fine {
+		return false
+	}
+	if r.Series != "" {
+		return false
+	}
+	if r.After != "" {
+		first, _, err := ds.index.engine.Load(ctx, r.After)
+		return err == nil && ds.onlyInDailyReport(ctx, first)
+	}
+	return ds.reportsBy(r, config.ReportDaily)
+}
+
+// reportsBy reports whether a run is of a schedule whose key `report` has this value.
+func (ds destinations) reportsBy(r runs.Run, value string) bool {
+	return r.By.Source == runs.FromSchedule && slices.ContainsFunc(ds.config.Schedules, func(c config.Schedule) bool {
+		return c.Name == r.By.ID && c.Report == value
+	})
+}
+
+func (ds destinations) clusterChannel(name string) string {
+	c, _ := ds.config.Cluster(name)
+	return c.Channel
+}
+
+// approvalChannels returns the channels that an approval request can go to,
+// best first.
+func (ds destinations) approvalChannels(r runs.Run) []string {
+	c, _ := ds.config.Cluster(r.Request.Cluster)
+	var some []string
+	for _, channel := range []string{c.Approvals, c.Channel, r.Origin.Channel} {
+		if channel != "" {
+			some = append(some, channel)
+		}
+	}
+	return some
+}
+
+// approvalRef returns where a run's approval request is, or the channel it will
+// go to.
+func (ds destinations) approvalRef(ctx context.Context, r runs.Run) (slackapi.MessageRef, error) {
+	at, known, err := ds.index.find(ctx, approvalKey(r.ID))
+	if some := ds.approvalChannels(r); !known && len(some) > 0 {
+		at.Channel = some[0]
+	}
+	return at, err
+}
+
+// threadOf returns the thread that belongs to a run. Without a TS there is
+// none.
+func (s *Sender) threadOf(ctx context.Context, r runs.Run) (slackapi.MessageRef, error) {
+	at, _, err := s.index.find(ctx, runKey(r.ID))
+	if err != nil || at.TS == "" {
+		return slackapi.MessageRef{}, err
+	}
+	if channel, thread := s.runDestination(ctx, r); channel == at.Channel && thread != "" {
+		at.TS = thread // a reply can't have a thread of its own
+	}
+	return at, nil
+}

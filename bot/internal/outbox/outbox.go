@@ -1,0 +1,363 @@
+// Package outbox turns the rows of the engine's outbox into Slack messages. It chooses the channel, keeps the order within
+// each channel, retries until Slack has a message or refuses it for good, and records where each message is.
+//
+// kinds.go lists the kinds of rows, and the send_*.go files have the code for each kind.
+package outbox
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"alsbot/bot/internal/slackapi"
+	"alsbot/bot/internal/view"
+	"alsbot/config"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// Engine has the methods of jobs.Engine that the sender calls. They are documented there.
+type Engine interface {
+	Load(ctx context.Context, id string) (runs.Run, *runs.Approval, error)
+	Output(ctx context.Context, id string, max int) (tail []byte, size int64, err error)
+	WriteOutput(ctx context.Context, id string, w io.Writer, raw bool) error
+	WriteFile(ctx context.Context, id string, w io.Writer) error
+	Delivered(ctx context.Context, id string)
+	Waiting(ctx context.Context, id string) (string, error)
+	Progress() <-chan string
+	UnderWay(ctx context.Context) ([]runs.Run, error)
+	Outbox(ctx context.Context, n int) ([]runs.Outgoing, error)
+	OutboxChanged(ctx context.Context) <-chan struct{}
+	Sent(tx store.Tx, row runs.Outgoing) error
+}
+
+// Options has what a sender works with. All fields are required.
+type Options struct {
+	Config     *config.Config
+	Client     *slackapi.Client
+	Engine     Engine
+	Store      store.Store
+	Log        *slog.Logger
+	Renderer   view.Renderer
+	Health     *slackapi.Health // is told whether messages can be sent
+	RetryFirst time.Duration    // the wait before the first retry; later waits double
+}
+
+// Sender sends what the engine's outbox holds. It sends rows in order within a
+// channel; channels don't wait for each other. Rows about the same message
+// become one message that shows the present state. The sender deletes a row
+// only after Slack has the message, in the transaction that stores where it is.
+//
+// One goroutine decides what to send next (run). One goroutine per channel
+// sends (send.go).
+type Sender struct {
+	cfg        *config.Config
+	client     *slackapi.Client
+	engine     Engine
+	st         store.Store
+	log        *slog.Logger
+	render     view.Renderer
+	health     *slackapi.Health
+	retryFirst time.Duration
+	destinations
+
+	queues     map[string]*channelQueue
+	finished   chan result
+	active     int
+	files      map[string]int       // files that come from nodes, by cluster; "" counts all
+	inFlight   map[string]bool      // keys of messages that are being sent
+	updates    *rate.Limiter        // of chat.update, for the whole workspace
+	dirty      map[string]time.Time // messages that have news and no row: key → when they were last shown
+	shownAt    map[string]time.Time // when messages were last shown, for progressEvery
+	queueOf    map[string]string    // run ID and kind → queue, while rows wait
+	hasBacklog bool                 // so many rows wait that the sender doesn't scan them at every change
+	nextScan   time.Time            // the earliest time for the next scan of a backlog
+}
+
+const (
+	scanLimit          = 2000                   // rows that one scan reads
+	maxFiles           = 16                     // files that come from nodes at the same time: a node decides how long one takes
+	maxFilesPerCluster = 2                      // of those, from the nodes of one cluster
+	maxActive          = 64                     // channels that are sent to at the same time
+	postRate           = rate.Limit(1)          // posts per second and channel, which Slack allows
+	postBurst          = 15                     // posts that Slack accepts at once
+	updateRate         = rate.Limit(50.0 / 60)  // chat.update is in Slack's tier 3
+	updateBurst        = 20                     // updates that Slack accepts at once
+	reservedUpdates    = 5                      // updates that progress leaves for changes of state
+	progressEvery      = 3 * time.Second        // between two updates of one run's progress
+	backlog            = 20                     // up to this many waiting rows, the sender scans at every change
+	rescanPerRow       = 200 * time.Microsecond // above it, the pause between scans for each row: a few percent of one core
+	storePause         = 2 * time.Second        // after an error of the store
+)
+
+// channelQueue has the messages that wait for one channel.
+type channelQueue struct {
+	busy       bool
+	notBefore  time.Time     // don't send earlier
+	backoff    time.Duration // the wait after the last failure
+	answerLost bool          // the last answer was lost: check that Slack answers before sending it again
+	posts      *rate.Limiter
+	counts     map[string]*attemptCounts // by the key of the message
+	messages   []*message
+
+	notDigested string // key of a first message that is sent by itself
+}
+
+// attemptCounts is what the attempts to send a message have come to.
+type attemptCounts struct {
+	pieces           int // of output, that Slack has
+	unread           int // attempts to read the output
+	failed, deferred int // uploads or answers at a response URL, and uploads to which Slack said "later"
+}
+
+// message is one message to send, and the outbox rows that it settles.
+type message struct {
+	queue, key string
+	kind       runs.Kind
+	run        string
+	rows       []runs.Outgoing
+	misplaced  bool       // it is not where people expect it
+	candidates []*message // of a digest: the messages that it may include
+
+	// What sending leaves to be done. In the transaction that deletes the rows:
+	// where the message is (nil: as before), and what goes with that; then,
+	// after it.
+	at          *slackapi.MessageRef
+	inTx        func(store.Tx) error
+	afterCommit func()
+}
+
+// result is how sending a message ended.
+type result struct {
+	msg *message
+	err error
+}
+
+// NewSender returns a sender that has started nothing yet.
+func NewSender(o Options) *Sender {
+	return &Sender{
+		cfg: o.Config, client: o.Client, engine: o.Engine, st: o.Store, log: o.Log, render: o.Renderer, health: o.Health,
+		retryFirst: o.RetryFirst, queues: map[string]*channelQueue{}, files: map[string]int{}, finished: make(chan result, maxActive),
+		destinations: destinations{o.Config, messageIndex{st: o.Store, engine: o.Engine}}, updates: rate.NewLimiter(updateRate, updateBurst),
+		inFlight: map[string]bool{}, dirty: map[string]time.Time{}, shownAt: map[string]time.Time{}, queueOf: map[string]string{},
+	}
+}
+
+// Run sends until ctx ends, then waits for the messages that are being sent.
+func (s *Sender) Run(ctx context.Context) error {
+	var sweeping sync.WaitGroup
+	defer sweeping.Wait()
+	sweeping.Go(func() { s.sweepDaily(ctx) })
+
+	changed := s.engine.OutboxChanged(ctx)
+	progress := s.engine.Progress()
+	s.resync(ctx)
+	wake := time.NewTimer(0)
+	defer wake.Stop()
+	look := true
+	var due time.Time // of the next scan
+	for ctx.Err() == nil {
+		if look {
+			due = time.Now().Add(s.scan(ctx))
+		} else if s.hasBacklog && s.nextScan.Before(due) { // Something has happened, and a backlog isn't read for each event.
+			due = s.nextScan
+		}
+		wake.Reset(time.Until(due))
+		select {
+		case <-ctx.Done():
+		case <-changed:
+			look = !s.hasBacklog
+		case <-wake.C:
+			look = true
+		case o := <-s.finished:
+			s.finish(o)
+			if look = !s.hasBacklog; !look && o.err == nil {
+				s.continueQueue(ctx, o.msg)
+			}
+		case id := <-progress:
+			look = s.markDirty(runKey(id)) && !s.hasBacklog
+		}
+	}
+	for s.active > 0 {
+		s.finish(<-s.finished)
+	}
+	return nil
+}
+
+// scan reads the outbox, starts what can be sent now, and returns when to scan
+// again if nothing happens before.
+func (s *Sender) scan(ctx context.Context) time.Duration {
+	rows, err := s.engine.Outbox(ctx, scanLimit)
+	if err != nil {
+		if ctx.Err() == nil {
+			s.log.Error("reading the outbox", "error", err)
+		}
+		return storePause
+	}
+	s.enqueue(ctx, rows)
+	now := time.Now()
+	again := slackapi.RetryMax
+	for name, q := range s.queues {
+		switch {
+		case q.busy:
+		case len(q.messages) == 0:
+			if q.posts.Tokens() >= postBurst-1 {
+				delete(s.queues, name)
+			}
+		case q.notBefore.After(now):
+			again = min(again, q.notBefore.Sub(now))
+		default:
+			s.startNext(ctx, q)
+		}
+	}
+	again = min(again, s.showDirty(ctx, now))
+	s.hasBacklog, s.nextScan = len(rows) > backlog, now.Add(time.Duration(len(rows))*rescanPerRow)
+	return again
+}
+
+// startNext starts the next message of an idle queue, if there is room for it.
+func (s *Sender) startNext(ctx context.Context, q *channelQueue) {
+	msg := q.nextMessage(time.Now())
+	if s.active < maxActive && (msg.kind != runs.TellFile || s.files[""] < maxFiles && s.files[msg.rows[0].Cluster] < maxFilesPerCluster) {
+		s.start(ctx, q, msg)
+	}
+}
+
+// continueQueue sends what the last scan has found behind a message that was sent: a backlog isn't read again for each of its rows.
+func (s *Sender) continueQueue(ctx context.Context, sent *message) {
+	gone := map[uint64]bool{}
+	for _, row := range sent.rows {
+		gone[row.Seq] = true
+	}
+	q := s.queue(sent.queue)
+	q.messages = slices.DeleteFunc(q.messages, func(m *message) bool {
+		m.rows = slices.DeleteFunc(m.rows, func(row runs.Outgoing) bool { return gone[row.Seq] })
+		return len(m.rows) == 0
+	})
+	if len(gone) > 0 && len(q.messages) > 0 && s.active < maxActive-1 { // else other queues may wait for the room
+		s.startNext(ctx, q)
+	}
+}
+
+// enqueue puts the rows into their queues and merges rows about the same
+// message.
+func (s *Sender) enqueue(ctx context.Context, rows []runs.Outgoing) {
+	for _, q := range s.queues {
+		q.messages = nil
+	}
+	known := make(map[string]string, len(s.queueOf))
+	errands := make(map[string]*message)
+	for _, row := range rows {
+		msg := s.messageOf(ctx, row, known)
+		if same := errands[msg.queue+"\x00"+msg.key]; same != nil && len(same.rows) < cmp.Or(kindOf(row.Kind).maxTexts, scanLimit) {
+			same.rows = append(same.rows, row)
+			continue
+		}
+		errands[msg.queue+"\x00"+msg.key] = msg
+		q := s.queue(msg.queue)
+		q.messages = append(q.messages, msg)
+	}
+	s.queueOf = known
+}
+
+func (s *Sender) queue(name string) *channelQueue {
+	q := s.queues[name]
+	if q == nil {
+		q = &channelQueue{posts: rate.NewLimiter(postRate, postBurst), counts: map[string]*attemptCounts{}}
+		s.queues[name] = q
+	}
+	return q
+}
+
+// messageOf returns the message that a row asks for, with its queue.
+func (s *Sender) messageOf(ctx context.Context, row runs.Outgoing, known map[string]string) *message {
+	msg := &message{kind: row.Kind, run: row.Run, rows: []runs.Outgoing{row}}
+	msg.key, msg.queue = kindOf(row.Kind).route(ctx, s, row, known)
+	return msg
+}
+
+func (s *Sender) countFile(msg *message, n int) {
+	if msg.kind != runs.TellFile {
+		return
+	}
+	s.files[""] += n
+	if cluster := msg.rows[0].Cluster; cluster != "" { // an earlier version wrote none
+		s.files[cluster] += n
+	}
+}
+
+// start sends a message in a goroutine, which reports to finish.
+func (s *Sender) start(ctx context.Context, q *channelQueue, msg *message) {
+	q.busy = true
+	s.active++
+	s.countFile(msg, 1)
+	s.inFlight[msg.key] = true
+	q.counts[msg.key] = cmp.Or(q.counts[msg.key], &attemptCounts{})
+	try := &attempt{Sender: s, q: q, msg: msg, counts: q.counts[msg.key]}
+	go func() {
+		var err error
+		defer func() {
+			if p := recover(); p != nil {
+				s.log.Error("panic while telling "+msg.key, "panic", p, "stack", string(debug.Stack()))
+				err = fmt.Errorf("panic while telling %s: %v", msg.key, p)
+			}
+			s.finished <- result{msg: msg, err: err}
+		}()
+		err = try.send(ctx)
+	}()
+}
+
+// finish records how sending ended: the queue goes on, or waits.
+func (s *Sender) finish(o result) {
+	s.active--
+	s.countFile(o.msg, -1)
+	delete(s.inFlight, o.msg.key)
+	q := s.queue(o.msg.queue)
+	q.busy = false
+	if o.err == nil {
+		q.backoff, q.answerLost = 0, false
+		delete(q.counts, o.msg.key)
+		s.client.Outages.Recovered()
+		s.health.SetSendError(nil)
+		if o.msg.misplaced {
+			s.markDirty(runKey(o.msg.run)) // the run's message names the channel
+		}
+		return
+	}
+	if errors.Is(o.err, context.Canceled) {
+		return // alsbot is stopping: the next start sends it
+	}
+	t := slackapi.Classify(o.err)
+	if o.msg.kind == kindProgress {
+		if t.Class != slackapi.Refused {
+			s.dirty[o.msg.key] = time.Now() // try again in a while: the next news may take long
+		}
+		return
+	}
+	if t.Class == slackapi.RateLimited {
+		q.notBefore = time.Now().Add(t.RetryAfter)
+		s.log.Info("Slack rate-limited alsbot; waiting", "lane", o.msg.queue, "seconds", t.RetryAfter.Seconds())
+		return
+	}
+	q.backoff = min(max(q.backoff*2, s.retryFirst), slackapi.RetryMax)
+	q.notBefore = time.Now().Add(q.backoff)
+	q.answerLost = q.answerLost || t.Class == slackapi.Unanswered
+	ours := errors.Is(o.err, store.ErrUnavailable) || errors.Is(o.err, store.ErrLost) // Slack may be well
+	if !ours && o.msg.kind != runs.TellPlan && o.msg.kind != runs.TellFile {          // with a file, Slack may take messages all the same
+		s.health.SetSendError(slackapi.Explain(o.err))
+	}
+	if slackapi.IsUnreachable(o.err) {
+		s.client.Outages.Failed(o.err)
+		return
+	}
+	s.log.Warn("posting to Slack failed, trying again", "what", o.msg.key, "rows", len(o.msg.rows), "in", q.backoff, "error", o.err)
+}

@@ -1,0 +1,212 @@
+package outbox
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/bot/internal/grace"
+	"alsbot/bot/internal/slackapi"
+	"alsbot/bot/internal/view"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// attempt is one try to send a message.
+type attempt struct {
+	*Sender
+	q        *channelQueue
+	msg      *message
+	counts   *attemptCounts
+	graceCtx context.Context // for calls of Slack: outlives a stop, so that what Slack has taken gets on record
+}
+
+// send sends a message and deletes its rows. It returns an error if the message has to be sent again.
+// If Slack will never accept it, send logs that and deletes the rows.
+func (s *attempt) send(ctx context.Context) error {
+	if s.q.answerLost {
+		// The last answer was lost, so Slack may have the message. A network
+		// that is still down must not add a repetition: send again only once
+		// Slack answers.
+		if err := s.client.AuthTest(ctx); err != nil {
+			return err
+		}
+	}
+	var cancel context.CancelFunc
+	s.graceCtx, cancel = grace.Extend(ctx, grace.Period)
+	defer cancel()
+	var r runs.Run
+	var a *runs.Approval
+	var err error
+	if s.msg.run != "" && s.msg.kind != runs.TellChannel { // a channel's news stand without their runs
+		r, a, err = s.engine.Load(ctx, s.msg.run)
+	}
+	if err == nil {
+		err = kindOf(s.msg.kind).send(s, ctx, r, a)
+	}
+	if isUnknownRun(err) {
+		s.log.Warn("the run of this message is no longer in the store", "run", s.msg.run, "kind", s.msg.kind)
+	} else if err != nil && (s.msg.kind == kindProgress || !s.rejected(err, s.msg.queue)) {
+		return err
+	}
+	if err = s.index.ackRows(s.graceCtx, s.msg); err == nil && s.msg.afterCommit != nil {
+		s.msg.afterCommit()
+	}
+	return err
+}
+
+// isUnknownRun reports whether an error says that a run is not on record.
+func isUnknownRun(err error) bool { return errors.As(err, new(*runs.NotFoundError)) }
+
+// rejected reports whether Slack will never take the message in a channel, and logs what to do about that.
+func (s *attempt) rejected(err error, channel string) bool {
+	t := slackapi.Classify(err)
+	if t.Class == slackapi.Refused {
+		s.log.Error("Slack rejected a message", "kind", s.msg.kind, "run", s.msg.run, "channel", channel,
+			"code", t.Code, "next", slackapi.Advice(t.Code), "text", strings.Join(s.msg.texts(), " "))
+	}
+	return t.Class == slackapi.Refused
+}
+
+// post posts a new message when Slack's rates allow it.
+func (s *attempt) post(ctx context.Context, to slackapi.MessageRef, m view.Message) (slackapi.MessageRef, error) {
+	if err := s.q.posts.Wait(ctx); err != nil {
+		return slackapi.MessageRef{}, err
+	}
+	if err := s.waitFor(ctx, slackapi.MethodPost); err != nil {
+		return slackapi.MessageRef{}, err
+	}
+	if s.msg.kind != runs.TellChannel {
+		m.Run, m.Kind = s.msg.run, s.msg.kind
+	}
+	return s.client.Post(s.graceCtx, to, m)
+}
+
+// update replaces the message that the key names. It doesn't wait for the budget of updates; progress does.
+func (s *attempt) update(ctx context.Context, at slackapi.MessageRef, m view.Message) error {
+	if s.updates.Tokens() > -updateBurst {
+		s.updates.ReserveN(time.Now(), 1)
+	}
+	if err := s.waitFor(ctx, slackapi.MethodUpdate); err != nil {
+		return err
+	}
+	kind, run, _ := strings.Cut(s.msg.key, "/")
+	m.Run, m.Kind = run, runs.Kind(kind)
+	return s.client.Update(s.graceCtx, at, m)
+}
+
+// waitFor waits until Slack allows a method. It returns an error if another replica may serve by
+// then: nobody would correct what this one says.
+func (s *Sender) waitFor(ctx context.Context, method string) error {
+	if !grace.Sleep(ctx, s.client.PausedFor(method)) {
+		return ctx.Err()
+	}
+	return s.st.View(ctx, func(store.Tx) error { return nil })
+}
+
+// sendRun shows a run's present state in its one message. A change that can't be told where it
+// was requested is told in its cluster's channel: else nobody would hear how it ended.
+func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) error {
+	m, err := s.runMessage(ctx, r, a)
+	if err != nil {
+		return err
+	}
+	if isPrivate(r) {
+		return s.sendPrivate(ctx, r, m)
+	}
+	channel, thread := s.runDestination(ctx, r)
+	if channel == "" {
+		return nil // requested on the command line, and its cluster has no channel
+	}
+	at, _, err := s.index.find(ctx, s.msg.key)
+	if err != nil {
+		return err
+	}
+	if r.Shared != nil && at.Channel != channel { // it was a direct message
+		at = slackapi.MessageRef{}
+	}
+	if at.TS == "" && s.onlyInDailyReport(ctx, r) {
+		return nil
+	}
+	if news, err := s.isNews(ctx, r, channel); err != nil || at.TS == "" && !news {
+		return err
+	}
+	err = s.updateOrPost(ctx, at, slackapi.MessageRef{Channel: channel, TS: thread}, m, m)
+	t := slackapi.Classify(err)
+	if err == nil && r.State.Final() && isChangeByDirectMessage(r) && channel != r.Origin.Channel {
+		s.notifyRequester(s.graceCtx, r, m, "") // who waits for the answer there
+	}
+	if !s.rejected(err, channel) {
+		return err
+	}
+	if at.Refused == "" || r.State.Final() {
+		s.notifyRequester(s.graceCtx, r, m, t.Code)
+	}
+	s.msg.at, s.msg.inTx = &slackapi.MessageRef{Channel: channel, Refused: t.Code}, nil // nobody has read it
+	own := s.clusterChannel(r.Request.Cluster)
+	if isChangeByDirectMessage(r) {
+		own = r.Origin.Channel
+	}
+	if own == "" || own == channel || (r.Effect == als.Read || r.Request.Dry) && r.By.Source != runs.FromSchedule {
+		return nil
+	}
+	return s.updateOrPost(ctx, slackapi.MessageRef{}, slackapi.MessageRef{Channel: own}, m, m)
+}
+
+// updateOrPost updates the message at at. If there is none any more, it posts the fresh one, whose thread
+// is empty, and notes where that is.
+func (s *attempt) updateOrPost(ctx context.Context, at, to slackapi.MessageRef, m, fresh view.Message) error {
+	if at.TS != "" {
+		err := s.update(ctx, at, m)
+		if about := slackapi.Classify(err).Scope(); about != slackapi.ScopeTarget && about != slackapi.ScopeLayout {
+			return err
+		}
+		s.log.Warn("a message can't be updated any more; posting a new one", "run", s.msg.run, "kind", s.msg.kind, "error", err)
+	}
+	now, err := s.post(ctx, to, fresh)
+	if err == nil {
+		s.msg.at = &now
+	}
+	return err
+}
+
+// notifyRequester tells the requester privately what their channel doesn't
+// show: at the response URL, else by direct message. A form has no response URL.
+func (s *Sender) notifyRequester(ctx context.Context, r runs.Run, m view.Message, code string) {
+	if !r.State.Final() {
+		m = s.render.Text(textNotShown(r.ID, slackapi.Advice(code)))
+	}
+	if s.respondToRequester(ctx, r, m) || r.By.Source != runs.FromSlack {
+		return
+	}
+	if err := s.client.PostDirect(ctx, r.By.ID, m); err != nil {
+		s.log.Warn("notifying the requester by direct message", "run", r.ID, "error", err)
+	}
+}
+
+// runMessage renders a run as it is now.
+func (s *Sender) runMessage(ctx context.Context, r runs.Run, a *runs.Approval) (view.Message, error) {
+	v := view.RunStatus{Run: r, Approval: a}
+	var err error
+	switch r.State {
+	case runs.Awaiting:
+		var at slackapi.MessageRef
+		at, err = s.approvalRef(ctx, r)
+		v.Request.Channel = at.Channel
+		if at.Refused != "" {
+			v.Request.Refused = slackapi.Advice(at.Refused)
+		}
+	case runs.Queued:
+		v.WaitsFor, err = s.engine.Waiting(ctx, r.ID)
+	case runs.Running:
+		var bad error
+		if v.Tail, _, bad = s.engine.Output(ctx, r.ID, 16<<10); bad != nil { // the run is shown all the same
+			s.log.Warn("reading the output of a run that goes on", "run", r.ID, "error", bad)
+		}
+	case runs.Planned, runs.Succeeded, runs.Unconfirmed, runs.Failed, runs.Cancelled, runs.Lost, runs.Rejected, runs.Expired, runs.Void:
+		// the run itself has everything that its message shows
+	}
+	return s.render.Run(v), err
+}

@@ -1,0 +1,81 @@
+package outbox
+
+import (
+	"context"
+	"errors"
+
+	"alsbot/bot/internal/slackapi"
+	"alsbot/bot/internal/view"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// A request whose plan doesn't fit on its message is posted without an Approve
+// button. In the transaction that records where it is, its approval gets the
+// reason, and a row asks for the file with the whole plan (send_plan.go). Once
+// Slack has the file, the reason goes and the button comes. A request that shows another plan after
+// an update of alsbot begins this again.
+
+// sendApproval shows an approval's present state in its message. If approvers'
+// own channel refuses the message, it goes to the next channel that takes it: a
+// request that no one sees can't be approved.
+func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval) error {
+	if a == nil {
+		return nil
+	}
+	at, _, err := s.index.find(ctx, s.msg.key)
+	if err != nil {
+		return err
+	}
+	channels := s.approvalChannels(r)
+	if at.TS != "" {
+		channels = append([]string{at.Channel}, channels...)
+	}
+	m := s.approvalMessage(r, *a)
+	a.Unshown, a.Filed = s.render.WhyPlanIsIncomplete(r), false
+	fresh, code := s.approvalMessage(r, *a), noApprovalChannel
+	if a.Outdated {
+		m = fresh
+	}
+	for _, channel := range channels {
+		err := s.updateOrPost(ctx, at, slackapi.MessageRef{Channel: channel}, m, fresh)
+		if now := s.msg.at; now != nil {
+			s.msg.misplaced = now.Channel != channels[0]
+			s.msg.inTx = func(tx store.Tx) error {
+				return errors.Join(runs.SetPosted(tx, r.ID, now.Channel), recordUnshown(tx, *a))
+			}
+		} else if a.Outdated && err == nil {
+			s.msg.inTx = func(tx store.Tx) error { return recordUnshown(tx, *a) }
+		}
+		if !s.rejected(err, channel) {
+			return err
+		}
+		code, at = slackapi.Classify(err).Code, slackapi.MessageRef{}
+	}
+	s.notifyRequester(s.graceCtx, r, fresh, code)
+	s.msg.at, s.msg.misplaced = &slackapi.MessageRef{Channel: s.msg.queue, Refused: code}, true
+	return nil
+}
+
+// recordUnshown records what the message of a request doesn't show of a plan that is new to it, and asks
+// for the file that does. shown is the approval as the message has it.
+func recordUnshown(tx store.Tx, shown runs.Approval) error {
+	if current, err := runs.SetCurrent(tx, shown.Run, shown.Digest); err != nil || !current {
+		return err // another row of the outbox shows the newer plan
+	}
+	if _, err := runs.SetShown(tx, shown.Run, shown.Unshown, false); err != nil || shown.Unshown == "" {
+		return err
+	}
+	return runs.Tell(tx, runs.Outgoing{Kind: runs.TellPlan, Run: shown.Run})
+}
+
+// approvers returns the IDs of the people and groups who can approve a run.
+func (s *Sender) approvers(r runs.Run) []string {
+	c, _ := s.cfg.Cluster(r.Request.Cluster)
+	return c.AccessOf(s.cfg.Access).Approver
+}
+
+// approvalMessage renders a request that mentions its approvers. Slack notifies them only when it is first posted.
+func (s *Sender) approvalMessage(r runs.Run, a runs.Approval) view.Message {
+	return s.render.ApprovalWithMentions(r, a, s.approvers(r))
+}

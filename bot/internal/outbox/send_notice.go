@@ -1,0 +1,112 @@
+package outbox
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"alsbot/bot/internal/slackapi"
+	"alsbot/bot/internal/view"
+	"alsbot/runs"
+)
+
+// An edit of a message notifies no one. Whoever should know gets a short reply in
+// the message's thread that mentions them. It also stands in the channel where
+// something went wrong.
+
+// sendEndNotice tells a run's requester of its end, and a channel that a schedule
+// works again.
+func (s *attempt) sendEndNotice(ctx context.Context, r runs.Run, _ *runs.Approval) error {
+	at, err := s.threadOf(ctx, r)
+	if err != nil || at.TS == "" {
+		return err // the requester was told in another way
+	}
+	m := s.render.EndNotice(r, s.msg.rows[0].At)
+	m.Broadcast = r.Origin.Thread == "" && (r.State != runs.Succeeded || r.Series != "")
+	_, err = s.post(ctx, at, m)
+	return err
+}
+
+// sendReminder mentions those who can approve a request that is still open.
+func (s *attempt) sendReminder(ctx context.Context, r runs.Run, a *runs.Approval) error {
+	if a == nil || !view.IsOpenRequest(r, *a) {
+		return nil
+	}
+	at, _, err := s.index.find(ctx, approvalKey(r.ID))
+	if err != nil || at.TS == "" {
+		return err
+	}
+	m := s.render.Reminder(r, *a, s.approvers(r))
+	m.Broadcast = true
+	_, err = s.post(ctx, at, m)
+	return err
+}
+
+// sendAlarm mentions the requester and the approvers of a run, in the first of their channels that takes it.
+func (s *attempt) sendAlarm(ctx context.Context, r runs.Run, _ *runs.Approval) (err error) {
+	m := s.render.Alarm(r, s.msg.texts()[0], s.approvers(r))
+	c, _ := s.cfg.Cluster(r.Request.Cluster)
+	for _, channel := range slices.DeleteFunc([]string{c.Approvals, c.Channel, r.Origin.Channel}, func(id string) bool { return id == "" }) {
+		if _, err = s.post(ctx, slackapi.MessageRef{Channel: channel}, m); slackapi.Classify(err).Class != slackapi.Refused {
+			break
+		}
+	}
+	return err
+}
+
+// sendFollowUp says in a run's thread what was seen after the run's end: a role
+// that has fallen, for example. If the run has no message, it says so in the
+// channel that would have it: nobody looks into a thread that isn't there.
+func (s *attempt) sendFollowUp(ctx context.Context, r runs.Run, _ *runs.Approval) error {
+	at, err := s.threadOf(ctx, r)
+	if err != nil {
+		return err
+	}
+	m := s.render.FollowUp(r, strings.Join(s.msg.texts(), "\n"))
+	switch {
+	case at.TS == "" && isPrivate(r):
+		switch at, err = s.directTo(ctx, r); {
+		case err == nil:
+		case slackapi.Classify(err).Class != slackapi.Refused:
+			return err
+		case r.By.Source == runs.FromLocal && r.Verdict != nil && r.Verdict.File != nil:
+			// The update says where a file with passwords was left, and nothing of its content. Somebody has to delete that file.
+			at.Channel, _ = s.runDestination(ctx, r)
+		default:
+			s.respondToRequester(s.graceCtx, r, m)
+			return nil
+		}
+	case at.TS == "":
+		at.Channel, _ = s.runDestination(ctx, r)
+	}
+	if at.Channel == "" {
+		s.log.Warn("there is no channel for an update about a finished run", "run", r.ID, "text", m.Text)
+		return nil
+	}
+	_, err = s.post(ctx, at, m)
+	if t := slackapi.Classify(err); t.Class == slackapi.Refused {
+		s.notifyRequester(s.graceCtx, r, m, t.Code)
+	}
+	return err
+}
+
+// sendChannelNews posts the texts that wait for a cluster's channel as one message.
+func (s *attempt) sendChannelNews(ctx context.Context, _ runs.Run, _ *runs.Approval) error {
+	if s.msg.queue == "" {
+		s.log.Warn("no channel is configured for a cluster's message", "cluster", s.msg.rows[0].Cluster, "text", s.msg.rows[0].Text,
+			"next", "name a channel for it under clusters in the config")
+		return nil
+	}
+	lines := s.msg.texts()
+	text := strings.Join(lines, "\n")
+	if n := len(lines); n > 1 {
+		text = fmt.Sprintf("@%s, %d updates:\n%s", s.msg.rows[0].Cluster, n, text)
+	}
+	_, err := s.post(ctx, slackapi.MessageRef{Channel: s.msg.queue}, s.render.Text(text))
+	// of a schedule with another channel
+	if own := s.clusterChannel(s.msg.rows[0].Cluster); slackapi.Classify(err).Class == slackapi.Refused && own != "" && own != s.msg.queue {
+		_, err = s.post(ctx, slackapi.MessageRef{Channel: own}, s.render.Text(text))
+	}
+	return err
+}

@@ -1,0 +1,146 @@
+package outbox
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/slack-go/slack"
+
+	"alsbot/bot/internal/slackapi"
+	"alsbot/bot/internal/view"
+	"alsbot/runs"
+)
+
+const (
+	maxPieces    = 3         // messages; longer output becomes a file
+	maxFile      = 100 << 20 // bytes; of still longer output, the file has both ends
+	endBytes     = 64 << 10  // of each end
+	maxAttempts  = 3         // failed attempts, after which a message says so instead
+	maxDeferrals = 60        // the same for attempts to which Slack says "later", two a minute
+)
+
+// errTooLong stops measuring output that is longer than any file.
+var errTooLong = errors.New("longer than what is shown")
+
+// outputMeter measures cleaned output and keeps its start.
+type outputMeter struct {
+	size int64
+	head bytes.Buffer
+}
+
+func (m *outputMeter) Write(p []byte) (int, error) {
+	m.head.Write(p[:min(len(p), endBytes-m.head.Len())])
+	if m.size += int64(len(p)); m.size > maxFile {
+		return 0, errTooLong
+	}
+	return len(p), nil
+}
+
+// sendOutput posts a run's output into the thread of its message: a few
+// messages, or a file.
+func (s *attempt) sendOutput(ctx context.Context, r runs.Run, _ *runs.Approval) error {
+	at, err := s.threadOf(ctx, r)
+	if err != nil {
+		return err
+	}
+	if at.TS == "" {
+		s.log.Info("output is not shown: its run has no message in Slack", "run", r.ID)
+		return nil
+	}
+	var m outputMeter
+	err = s.copyOutput(ctx, r.ID, &m)
+	if err != nil && !errors.Is(err, errTooLong) {
+		return s.postUnreadable(ctx, at, r, err)
+	}
+	text := strings.Trim(m.head.String(), "\n")
+	switch {
+	case strings.TrimSpace(text) == "" && m.size < endBytes:
+		err = nil
+	case m.size < endBytes && len(view.SplitOutput(text)) <= maxPieces:
+		err = s.postPieces(ctx, at, r, view.SplitOutput(text), "")
+	default:
+		err = s.uploadOutput(ctx, at, r, &m)
+	}
+	return err
+}
+
+// postUnreadable posts that the output can't be read from the store, after
+// several attempts: the channel's other messages wait behind it.
+func (s *attempt) postUnreadable(ctx context.Context, at slackapi.MessageRef, r runs.Run, why error) error {
+	if s.counts.unread++; ctx.Err() != nil || s.counts.unread < maxAttempts {
+		return why
+	}
+	s.log.Error("the output of a run cannot be read", "run", r.ID, "error", why)
+	m := s.render.Text(fmt.Sprintf(outputUnreadable, r.ID, why, r.ID))
+	_, err := s.post(ctx, at, m)
+	return err
+}
+
+// copyOutput writes all output of a run, cleaned.
+func (s *Sender) copyOutput(ctx context.Context, run string, w io.Writer) error {
+	c := s.render.Cleaner.Writer(w)
+	if err := s.engine.WriteOutput(ctx, run, c, false); err != nil {
+		return err
+	}
+	return c.Close()
+}
+
+// postPieces posts output as messages. After a failure it goes on with the
+// first piece that Slack doesn't have.
+func (s *attempt) postPieces(ctx context.Context, at slackapi.MessageRef, r runs.Run, some []string, intro string) error {
+	for i := s.counts.pieces; i < len(some); i++ {
+		title := intro + r.OutputTitle()
+		if len(some) > 1 {
+			title += fmt.Sprintf(outputPart, i+1, len(some))
+		}
+		m := s.render.Output(title, some[i])
+		if _, err := s.post(ctx, at, m); err != nil {
+			return err
+		}
+		s.counts.pieces = i + 1
+	}
+	return nil
+}
+
+// uploadOutput uploads output into the thread: all of it, or both ends. If
+// files can't be uploaded, it posts the end.
+func (s *attempt) uploadOutput(ctx context.Context, at slackapi.MessageRef, r runs.Run, m *outputMeter) error {
+	tail, total, err := s.engine.Output(ctx, r.ID, endBytes)
+	if err != nil {
+		return err
+	}
+	comment := r.OutputTitle() + ", " + view.Size(total)
+	length, copy := m.size, func(ctx context.Context, w io.Writer) error { return s.copyOutput(ctx, r.ID, w) }
+	if m.size > maxFile {
+		ends := m.head.String() + fmt.Sprintf(outputCut, view.Size(total), r.ID) +
+			s.render.Cleaner.Text(string(tail))
+		length, copy = int64(len(ends)), func(_ context.Context, w io.Writer) error { _, err := io.WriteString(w, ends); return err }
+		comment += outputEnds
+	}
+	err = s.client.Upload(ctx, at, slack.UploadFileParameters{
+		Filename:       strings.ReplaceAll(r.Request.Operation, " ", "-") + "-" + r.Request.Cluster + "-" + r.ID + ".txt",
+		Title:          view.FileTitle(outputFile + r.Brief()),
+		InitialComment: view.Escape(s.render.Cleaner.Line(comment)),
+		FileSize:       int(length),
+		SnippetType:    "text",
+	}, copy)
+	t := slackapi.Classify(err)
+	switch t.Class {
+	case slackapi.Unanswered:
+		s.counts.failed++
+	case slackapi.Temporary:
+		s.counts.deferred++
+	case slackapi.Accepted, slackapi.Refused, slackapi.RateLimited:
+	}
+	if t.Class == slackapi.Refused || s.counts.failed >= maxAttempts || s.counts.deferred >= maxDeferrals {
+		s.log.Error("uploading a run's output; its end is posted instead", "run", r.ID, "error", err)
+		end := view.SplitOutput(strings.Trim(s.render.Cleaner.Text(string(tail)), "\n"))
+		end = end[max(0, len(end)-1):]
+		return s.postPieces(ctx, at, r, end, outputNotSent+r.ID+outputEndOnly)
+	}
+	return err
+}

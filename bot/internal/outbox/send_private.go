@@ -1,0 +1,97 @@
+package outbox
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"alsbot/bot/internal/slackapi"
+	"alsbot/bot/internal/view"
+	"alsbot/runs"
+)
+
+// A read answers only the person who asked. There is no living message: the answer
+// comes when there is one. What took long, or has more to show, comes as a direct
+// message, which notifies and takes files.
+
+const (
+	quickRead           = time.Minute
+	maxResponseFailures = 2 // of a response URL, after which the answer is a direct message
+)
+
+// isPrivate reports whether only its requester sees a run.
+func isPrivate(r runs.Run) bool { return r.Private && r.Shared == nil }
+
+// sendPrivate sends the result of a private read.
+func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m view.Message) error {
+	if !r.State.Final() || r.By.Source == runs.FromLocal { // the command line prints the result
+		return nil
+	}
+	if r.Origin.Channel != "" {
+		m = m.WithShareButton(r.ID)
+	}
+	more := r.State == runs.Succeeded && r.Printed() > 0 && (r.Verdict == nil || !r.Verdict.Whole)
+	answer := func(m view.Message) error {
+		if r.Origin.ResponseURL != "" {
+			return s.client.Respond(s.graceCtx, r.Origin.ResponseURL, m)
+		}
+		return s.client.PostEphemeral(s.graceCtx, r.Origin.Channel, r.By.ID, m) // it was requested in a form
+	}
+	soon := r.Ended.Sub(r.Asked) < quickRead && r.Origin != (runs.Origin{})
+	if r.Origin.ResponseURL != "" && !responseURLValid(r) {
+		soon = false
+	}
+	if !more && soon && s.counts.failed < maxResponseFailures {
+		if err := answer(m); !s.needsDirect(r, err) {
+			return err
+		}
+	}
+	at, err := s.client.OpenDirect(ctx, r.By.ID)
+	if err == nil {
+		err = s.updateOrPost(ctx, slackapi.MessageRef{}, at, m, m)
+	}
+	if t := slackapi.Classify(err); t.Class == slackapi.Refused {
+		s.respondToRequester(s.graceCtx, r, m) // the output is behind its ID
+	}
+	if err == nil && more && soon && at.Channel != r.Origin.Channel { // who asked looks there
+		if bad := answer(s.render.Text(fmt.Sprintf(textInDirect, r.Brief()))); bad != nil {
+			s.log.Warn("saying where an answer is", "run", r.ID, "error", bad)
+		}
+	}
+	return err
+}
+
+// needsDirect reports whether a private answer has to be a direct message after an attempt that ended with err.
+// Response URLs are on another host than the Web API, so a firewall may block only them, and for ever.
+func (s *attempt) needsDirect(r runs.Run, err error) bool {
+	fate := slackapi.Classify(err).Class
+	if r.Origin.ResponseURL == "" || fate != slackapi.Unanswered && fate != slackapi.Temporary {
+		return fate == slackapi.Refused
+	}
+	if s.counts.failed++; s.counts.failed < maxResponseFailures {
+		return false
+	}
+	s.log.Warn("a response URL doesn't work; sending a direct message", "run", r.ID, "error", err,
+		"next", "check that this host reaches hooks.slack.com, or set HTTPS_PROXY for alsbot")
+	return true
+}
+
+// responseURLValid reports whether a run has a response URL at which Slack still accepts answers.
+func responseURLValid(r runs.Run) bool {
+	return r.Origin.ResponseURL != "" && time.Since(r.Asked) < responseURLLife-time.Minute
+}
+
+// respondToRequester sends m to a run's response URL, once, and reports whether Slack has it.
+func (s *Sender) respondToRequester(ctx context.Context, r runs.Run, m view.Message) bool {
+	if !responseURLValid(r) {
+		return false
+	}
+	err := s.client.Respond(ctx, r.Origin.ResponseURL, m)
+	if err != nil {
+		s.log.Warn("notifying the requester", "run", r.ID, "error", err)
+	}
+	return err == nil
+}
+
+// responseURLLife is how long Slack accepts answers at a response URL.
+const responseURLLife = 30 * time.Minute

@@ -1,0 +1,202 @@
+package slackapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/bot/internal/view"
+	"alsbot/config"
+)
+
+// Finding is the result of one check.
+type Finding struct {
+	What string // what was checked
+	Text string // the result
+	Warn bool   // something is missing that alsbot can do without, or the check was not possible; Text says what to do
+	Err  error  // what is wrong and how to fix it; nil if nothing is known to be wrong
+}
+
+// Check checks that Slack accepts the tokens, grants the scopes that alsbot
+// needs, and lets the bot into the channels that cfg names. It posts nothing.
+// running says that a bot with this config may run now.
+func (c *Client) Check(ctx context.Context, cfg *config.Config, running bool) []Finding {
+	ctx, cancel := context.WithTimeout(ctx, 2*CallLimit)
+	defer cancel()
+	asked := time.Now()
+	self, err := c.retrying.AuthTestContext(ctx)
+	if err != nil {
+		return []Finding{{What: "slack", Err: fmt.Errorf("asking Slack at %s who the bot is: %w", cfg.Slack.APIURL, Explain(err))}}
+	}
+	if orgWide(self) {
+		return []Finding{{What: "slack", Err: ErrOrgWide}} // the other checks need a workspace
+	}
+	found := []Finding{{What: "slack", Text: fmt.Sprintf("%s in workspace %s, answered in %s", self.User, self.Team, time.Since(asked).Round(time.Millisecond))}}
+	found = append(found, checkScopes(self.Header.Get("X-OAuth-Scopes")))
+	if cfg.Slack.Mode != "http" {
+		found = append(found, c.checkAppToken(ctx, running))
+	}
+	found = append(found, c.checkGroups(ctx, cfg)...)
+	return append(found, c.checkChannels(ctx, cfg)...)
+}
+
+// checkScopes compares the scopes that Slack has granted with those that alsbot
+// needs.
+func checkScopes(header string) Finding {
+	f := Finding{What: "slack permissions"}
+	if header == "" {
+		f.Warn, f.Text = true, "Slack didn't list the app's permissions. Compare them with those in `alsbot manifest`"
+		return f
+	}
+	var granted, missing, worse, optional []string
+	for s := range strings.SplitSeq(header, ",") {
+		granted = append(granted, strings.TrimSpace(s))
+	}
+	for _, s := range requiredScopes {
+		switch {
+		case slices.Contains(granted, s.name):
+		case s.without != "":
+			worse = append(worse, fmt.Sprintf("%s (without it, %s)", s.name, s.without))
+		default:
+			missing = append(missing, fmt.Sprintf("%s (%s)", s.name, s.purpose))
+		}
+	}
+	for _, s := range optionalScopes {
+		if !slices.Contains(granted, s.name) {
+			optional = append(optional, fmt.Sprintf("%s (for %s)", s.name, s.purpose))
+		}
+	}
+	const add = "missing: %s. Add them under the app's OAuth & Permissions, then reinstall the app"
+	if len(missing) > 0 {
+		f.Err = fmt.Errorf(add, strings.Join(append(missing, worse...), ", "))
+		return f
+	}
+	if len(worse) > 0 {
+		f.Warn, f.Text = true, fmt.Sprintf(add, strings.Join(worse, ", "))
+		return f
+	}
+	f.Text = "all required ones granted"
+	if len(optional) > 0 {
+		f.Text += "; optional ones not granted: " + strings.Join(optional, ", ")
+	}
+	return f
+}
+
+// checkGroups looks up every user group that the config gives rights to.
+func (c *Client) checkGroups(ctx context.Context, cfg *config.Config) []Finding {
+	access := []config.Access{cfg.Access}
+	for _, cl := range cfg.Clusters {
+		access = append(access, cl.Access)
+	}
+	for _, p := range cfg.Procedures {
+		access = append(access, config.Access{Operator: p.Who})
+	}
+	var groups []string
+	for _, a := range access {
+		for _, id := range slices.Concat(a.Viewer, a.Operator, a.Approver) {
+			if strings.HasPrefix(id, "S") && !slices.Contains(groups, id) {
+				groups = append(groups, id)
+			}
+		}
+	}
+	var found []Finding
+	for _, id := range groups {
+		f := Finding{What: "slack group " + id}
+		users, err := c.fetchMembers(ctx, id)
+		switch {
+		case err != nil:
+			f.Err = err
+		case len(users) == 0:
+			f.Err = errors.New("has no members, so it gives no one access")
+		default:
+			f.Text = view.Plural(len(users), "member", "members")
+		}
+		found = append(found, f)
+	}
+	return found
+}
+
+// checkChannels checks that the bot is a member of every configured channel.
+func (c *Client) checkChannels(ctx context.Context, cfg *config.Config) []Finding {
+	var found []Finding
+	var seen []string
+	check := func(id, of string) {
+		if id != "" && !slices.Contains(seen, id) {
+			seen = append(seen, id)
+			found = append(found, c.checkChannel(ctx, of, id))
+		}
+	}
+	for _, cl := range cfg.Clusters {
+		check(cl.Channel, "@"+cl.Name)
+		check(cl.Approvals, "@"+cl.Name)
+	}
+	for _, s := range cfg.Schedules {
+		check(s.Channel, "schedule "+s.Name)
+	}
+	return found
+}
+
+func (c *Client) checkChannel(ctx context.Context, of, id string) Finding {
+	f := Finding{What: fmt.Sprintf("slack channel %s of %s", id, of)}
+	info, err := c.ChannelInfo(ctx, id)
+	switch t := Classify(err); {
+	case t.Code == "missing_scope":
+		f.Warn, f.Text = true, "not checked: without the scopes channels:read and groups:read, alsbot can't tell whether it is a member. To make sure: /invite @alsbot"
+	case t.Code == "channel_not_found":
+		f.Err = errors.New("alsbot can't see it. Check the ID. If the channel is private, invite the bot: /invite @alsbot")
+	case err != nil:
+		f.Err = Explain(err)
+	case info.IsArchived:
+		f.Err = errors.New("is archived: name another one in the config")
+	case !info.IsMember:
+		f.Err = fmt.Errorf("alsbot isn't in #%s. Invite it there: /invite @alsbot", info.Name)
+	case info.IsExtShared || info.IsPendingExtShared:
+		f.Warn, f.Text = true, "#"+info.Name+" is shared with another organization (Slack Connect): its people read everything that alsbot posts there"
+	default:
+		f.Text = "#" + info.Name
+	}
+	return f
+}
+
+// checkAppToken requests a socket. If no bot with this config runs, it also opens it,
+// as Slack then says how many others there are.
+func (c *Client) checkAppToken(ctx context.Context, running bool) Finding {
+	f := Finding{What: "slack socket mode", Text: "Slack accepts the app token"}
+	url, err := c.requestSocket(ctx)
+	if errors.Is(err, errSocketModeOff) {
+		f.Err = err
+	} else if err != nil {
+		f.Err = fmt.Errorf("slack.app_token: %w. It must begin with xapp- and have connections:write", Explain(err))
+	}
+	if err != nil || running {
+		return f
+	}
+	switch all, err := c.countSockets(ctx, url); {
+	case err != nil:
+		f.Err = fmt.Errorf("opening a socket to Slack: %w. Check that this host reaches wss-primary.slack.com", err)
+	case all > 1:
+		f.Warn, f.Text = true, sharedAppWarning
+	default:
+		f.Text += ", and no other program uses the app"
+	}
+	return f
+}
+
+// countSockets opens a socket and closes it after Slack's greeting.
+func (c *Client) countSockets(ctx context.Context, url string) (int, error) {
+	conn, err := c.route.dialSocket(ctx, url)
+	if err != nil {
+		return 0, err
+	}
+	defer conn.Close() //nolint:errcheck // the count is there
+	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+	defer SendClose(conn)
+	var hello Envelope
+	if err = conn.ReadJSON(&hello); err == nil && hello.Type != "hello" {
+		err = errors.New("Slack sent no greeting") //nolint:staticcheck // a name begins it
+	}
+	return hello.Sockets, err
+}

@@ -1,0 +1,98 @@
+package slackapi
+
+// Scope is what an error of Slack is about. It decides what alsbot does.
+type Scope int
+
+const (
+	ScopeMessage Scope = iota // Slack takes it in no form
+	ScopeLayout               // Slack may take it in simpler blocks, or as text
+	ScopeTarget               // the message to replace or to answer: a new one is taken
+	ScopeChannel              // it takes no messages of alsbot's until somebody changes that
+	ScopeApp                  // no message is taken until somebody repairs the app or its token: all wait
+	ScopeRate                 // too many: later ones are taken
+	ScopeSlack                // Slack's own trouble: send again
+)
+
+// errorMeaning is what an error code of Slack means.
+type errorMeaning struct {
+	scope  Scope
+	advice string // what is wrong and what to do, for people; "" if the code says enough
+}
+
+const (
+	notInvited   = "alsbot isn't in the channel. Invite it: /invite @alsbot"
+	closedToApps = "the channel's settings don't let apps post. Use another one, or change the settings"
+	tooLong      = "the message is too long for Slack"
+	badToken     = "Slack doesn't accept alsbot's token. Your alsbot admin must reinstall the app and put the new token in the config"
+	momentary    = "Slack has a problem that passes by itself"
+)
+
+// errorMeanings has the errors that mean more than that Slack refuses one message.
+var errorMeanings = map[string]errorMeaning{
+	"missing_scope": {ScopeMessage, "the Slack app lacks a permission. To see which one, your alsbot admin can run `alsbot check --connect`"},
+
+	"invalid_blocks":          {scope: ScopeLayout},
+	"invalid_blocks_format":   {scope: ScopeLayout},
+	"invalid_metadata_format": {scope: ScopeLayout},
+	"block_mismatch":          {scope: ScopeLayout}, // of an update: rich text can only be replaced by rich text
+	"msg_too_long":            {ScopeLayout, tooLong},
+	"msg_blocks_too_long":     {ScopeLayout, tooLong},
+	"http_400":                {scope: ScopeLayout}, // all that a response URL says
+
+	"message_not_found":                        {scope: ScopeTarget},
+	"cant_update_message":                      {scope: ScopeTarget},
+	"edit_window_closed":                       {scope: ScopeTarget},
+	"cannot_reply_to_message":                  {scope: ScopeTarget},
+	"thread_not_found":                         {scope: ScopeTarget},
+	"thread_locked":                            {scope: ScopeTarget},
+	"restricted_action_thread_locked":          {scope: ScopeTarget},
+	"restricted_action_non_threadable_channel": {scope: ScopeTarget},
+
+	"not_in_channel":                        {ScopeChannel, notInvited},
+	"channel_not_found":                     {ScopeChannel, notInvited + ". If there is no such channel, correct its ID in the config"},
+	"is_archived":                           {ScopeChannel, "the channel is archived. Use another one, or unarchive it"},
+	"restricted_action":                     {ScopeChannel, closedToApps},
+	"restricted_action_read_only_channel":   {ScopeChannel, closedToApps},
+	"restricted_action_thread_only_channel": {ScopeChannel, closedToApps},
+	"ekm_access_denied":                     {ScopeChannel, "your organization's key management (Slack EKM) has closed the channel. Use another one, or ask a Slack admin"},
+
+	"invalid_auth":     {ScopeApp, badToken},
+	"not_authed":       {ScopeApp, badToken},
+	"account_inactive": {ScopeApp, badToken},
+	"token_revoked":    {ScopeApp, badToken},
+	"token_expired":    {ScopeApp, badToken},
+	"accesslimited":    {ScopeApp, "Slack doesn't accept the app from this network. A Slack admin can allow alsbot's address"},
+
+	"ratelimited":            {scope: ScopeRate},
+	"rate_limited":           {scope: ScopeRate},
+	"message_limit_exceeded": {scope: ScopeRate},
+
+	"internal_error":             {ScopeSlack, momentary},
+	"fatal_error":                {ScopeSlack, momentary},
+	"service_unavailable":        {ScopeSlack, momentary},
+	"request_timeout":            {ScopeSlack, momentary},
+	"update_failed":              {ScopeSlack, momentary},
+	"team_added_to_org":          {ScopeSlack, momentary},
+	"org_login_required":         {ScopeSlack, momentary},
+	"external_channel_migrating": {ScopeSlack, momentary},
+}
+
+// Advice explains Slack's error code and what to do.
+func Advice(code string) string {
+	if advice := errorMeanings[code].advice; advice != "" {
+		return advice
+	}
+	return "Slack says " + code
+}
+
+// class returns what becomes of a message with such an error.
+func (c Scope) class() Class {
+	switch c {
+	case ScopeRate:
+		return RateLimited
+	case ScopeApp, ScopeSlack:
+		return Temporary
+	case ScopeMessage, ScopeLayout, ScopeTarget, ScopeChannel:
+	}
+	return Refused
+}

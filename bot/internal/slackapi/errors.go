@@ -1,0 +1,110 @@
+package slackapi
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/slack-go/slack"
+)
+
+// Class is what an error of Slack means for the message.
+type Class int
+
+const (
+	Accepted    Class = iota // no error
+	RateLimited              // too fast: send again later, not before
+	Temporary                // certainly not accepted: send again
+	Unanswered               // sent without an answer: Slack may have accepted it
+	Refused                  // never accepted in this form
+)
+
+// Failure is an error of Slack, classified.
+type Failure struct {
+	Class      Class
+	Code       string        // Slack's error code
+	RetryAfter time.Duration // of limited
+}
+
+// Classify says what an error means. Retry freely only what Slack can't have
+// accepted.
+func Classify(err error) Failure {
+	if err == nil {
+		return Failure{Class: Accepted}
+	}
+	if errors.Is(err, ErrNoRecipient) {
+		return Failure{Class: Refused, Code: "nobody"}
+	}
+	if errors.Is(err, errNotSlackURL) {
+		return Failure{Class: Refused, Code: "untrusted_url"}
+	}
+	if errors.Is(err, errSocketModeOff) {
+		return Failure{Class: Refused, Code: "socket_mode_off"}
+	}
+	var rate *slack.RateLimitedError
+	if errors.As(err, &rate) {
+		return Failure{Class: RateLimited, RetryAfter: max(rate.RetryAfter, time.Second)}
+	}
+	var status slack.StatusCodeError
+	if errors.As(err, &status) {
+		if status.Code >= 500 || status.Code == http.StatusRequestTimeout {
+			return Failure{Class: Temporary}
+		}
+		return Failure{Class: Refused, Code: fmt.Sprintf("http_%d", status.Code)}
+	}
+	var said slack.SlackErrorResponse
+	if errors.As(err, &said) {
+		return classifyCode(said.Err)
+	}
+	var op *net.OpError
+	var cert *tls.CertificateVerificationError
+	var record tls.RecordHeaderError
+	if errors.As(err, &op) && op.Op == "dial" || errors.As(err, &cert) || errors.As(err, &record) {
+		return Failure{Class: Temporary}
+	}
+	return Failure{Class: Unanswered}
+}
+
+// classifyCode classifies an error code.
+func classifyCode(code string) Failure {
+	t := Failure{Class: errorMeanings[code].scope.class(), Code: code}
+	if t.Class == RateLimited {
+		t.RetryAfter = RetryMax
+	}
+	return t
+}
+
+// Scope returns what Slack's error is about.
+func (t Failure) Scope() Scope { return errorMeanings[t.Code].scope }
+
+// IsPermanent reports whether Slack has refused something and goes on doing so until
+// somebody acts.
+func IsPermanent(err error) bool {
+	t := Classify(err)
+	return t.Code != "" && t.Scope() != ScopeSlack && t.Scope() != ScopeRate
+}
+
+// RetryMax is the longest wait between two attempts to reach Slack.
+const RetryMax = 30 * time.Second
+
+// ErrNoRecipient says that a run has no person in Slack whom its file could go to.
+var ErrNoRecipient = errors.New("no one in Slack requested it")
+
+// Explain adds the meaning of Slack's error code to err.
+func Explain(err error) error {
+	var e slack.SlackErrorResponse
+	if errors.As(err, &e) {
+		return fmt.Errorf("%s (%w)", Advice(e.Err), err)
+	}
+	return err
+}
+
+// IsUnreachable reports whether a call ended without an answer of Slack.
+func IsUnreachable(err error) bool {
+	var call *url.Error
+	return errors.As(err, &call)
+}

@@ -1,0 +1,61 @@
+package slackapi
+
+import (
+	"log/slog"
+	"sync"
+	"time"
+)
+
+// outageLogEvery is how often the log says that Slack still can't be reached.
+const outageLogEvery = 10 * time.Minute
+
+// OutageLog logs that alsbot can't reach Slack: once with what to do about it, then
+// now and then how many attempts have failed, and once when it is over.
+type OutageLog struct {
+	log *slog.Logger
+
+	mu       sync.Mutex
+	began    time.Time
+	logged   time.Time
+	attempts int // attempts
+}
+
+// Failed records an attempt that failed.
+func (o *OutageLog) Failed(err error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	now := time.Now()
+	if o.attempts++; o.attempts == 1 {
+		o.began, o.logged = now, now
+		o.log.Warn("can't connect to Slack; alsbot keeps trying, and runs continue", "error", err, "next", outageAdvice(err))
+	}
+	if now.Sub(o.logged) >= outageLogEvery {
+		o.logged = now
+		o.log.Warn("still can't connect to Slack", "attempts", o.attempts, "for", now.Sub(o.began).Round(time.Second), "error", err)
+	}
+}
+
+// Recovered records that Slack answers.
+func (o *OutageLog) Recovered() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.attempts > 0 {
+		o.log.Info("Slack answers again", "attempts", o.attempts, "after", time.Since(o.began).Round(time.Second))
+	}
+	o.attempts = 0
+}
+
+// outageAdvice says what to do about a failed connection. What Slack answers is
+// explained with the error.
+func outageAdvice(err error) string {
+	if IsPermanent(err) {
+		return slackRefuses
+	}
+	return slackUnreachable
+}
+
+// The log gives this advice when a connection fails.
+const (
+	slackRefuses     = "run `alsbot check --connect`, which names what Slack refuses"
+	slackUnreachable = "check that this host reaches slack.com, or set HTTPS_PROXY for alsbot; then run `alsbot check --connect`"
+)

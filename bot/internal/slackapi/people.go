@@ -1,0 +1,94 @@
+package slackapi
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slack-go/slack"
+
+	"alsbot/jobs"
+)
+
+// Members returns the user IDs of a group.
+func (c *Client) Members(ctx context.Context, group string, f jobs.Freshness) ([]string, error) {
+	users, err := c.members.get(ctx, group, f)
+	return slices.Clone(users), err
+}
+
+func (c *Client) fetchMembers(ctx context.Context, group string) ([]string, error) {
+	users, err := c.retrying.GetUserGroupMembersContext(ctx, group)
+	if err != nil {
+		return nil, fmt.Errorf("looking up the members of %s: %w", group, Explain(err))
+	}
+	return users, nil
+}
+
+// Person returns who a user ID is. Without the permission users:read, Person
+// returns jobs.NotLookedUp: then only the deliveries say from which workspace a
+// person is.
+func (c *Client) Person(ctx context.Context, user string, f jobs.Freshness) (jobs.Person, error) {
+	return c.people.get(ctx, user, f)
+}
+
+func (c *Client) fetchPerson(ctx context.Context, user string) (jobs.Person, error) {
+	if c.self.Load() == nil {
+		if err := c.AuthTest(ctx); err != nil {
+			return jobs.Person{}, err
+		}
+	}
+	u, err := c.retrying.GetUserInfoContext(ctx, user)
+	switch code := Classify(err).Code; {
+	case err == nil:
+		return jobs.Person{Name: userHandle(u.Name), Standing: standing(*u, *c.self.Load())}, nil
+	case code == "missing_scope":
+		return jobs.Person{Standing: jobs.NotLookedUp}, nil
+	case code == "user_not_found", code == "user_not_visible":
+		return jobs.Person{Standing: jobs.Stranger}, nil
+	}
+	return jobs.Person{}, fmt.Errorf("looking up user %s: %w", user, Explain(err))
+}
+
+// standing says what a user is in the bot's own workspace, or in the
+// organization that the workspace belongs to.
+func standing(u slack.User, self slack.AuthTestResponse) jobs.Standing {
+	own := u.TeamID != "" && u.TeamID == self.TeamID || self.EnterpriseID != "" && u.Enterprise.EnterpriseID == self.EnterpriseID
+	switch {
+	case u.Deleted:
+		return jobs.Deactivated
+	case u.IsBot || u.IsWorkflowBot || u.IsConnectorBot || u.ID == slackbotUser:
+		return jobs.BotAccount
+	case !own || u.IsStranger:
+		return jobs.Stranger
+	case u.IsRestricted || u.IsUltraRestricted:
+		return jobs.Guest
+	}
+	return jobs.FullMember
+}
+
+// slackbotUser is Slack's own user, whom users.info does not call a bot.
+const slackbotUser = "USLACKBOT"
+
+// userHandle returns s if it looks like a Slack user name, else "": alsbot puts
+// it into its own sentences.
+func userHandle(s string) string {
+	if len(s) > 80 || strings.Trim(s, "abcdefghijklmnopqrstuvwxyz0123456789._-") != "" {
+		return ""
+	}
+	return s
+}
+
+// IsStranger reports whether the person of a delivery belongs to another
+// organization: in a channel that is shared by Slack Connect, everyone can
+// mention the bot and press its buttons. Slack names the person's workspace. In
+// an organization with several, users.info says which it has; without it, only
+// the bot's own counts.
+func (c *Client) IsStranger(ctx context.Context, user string, teams []string) (bool, error) {
+	elsewhere := c.namesOtherTeam(teams)
+	if self := c.self.Load(); !elsewhere || self == nil || self.EnterpriseID == "" {
+		return elsewhere, nil
+	}
+	p, err := c.Person(ctx, user, jobs.Cached)
+	return p.Standing == jobs.Stranger || p.Standing == jobs.NotLookedUp, err
+}

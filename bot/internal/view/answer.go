@@ -1,0 +1,96 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/slack-go/slack"
+
+	"alsbot/als"
+	"alsbot/bot/internal/action"
+	"alsbot/jobs/reply"
+)
+
+// maxParagraphs is how many lines of prose an answer has; more belongs into
+// Pre.
+const maxParagraphs = 60
+
+// Answer renders the answer to a command. It keeps paragraphs.
+func (rd Renderer) Answer(a reply.Answer, max int) Message { return renderAnswer(rd.newCard(), a, max) }
+
+// AnswerInAck is answerMessage for an acknowledgement. It has no table: if Slack refused
+// one there, the person would get no answer.
+func (rd Renderer) AnswerInAck(a reply.Answer, max int) Message {
+	card := rd.newCard()
+	card.hasTable = true
+	return renderAnswer(card, a, max)
+}
+
+func renderAnswer(card *card, a reply.Answer, max int) Message {
+	card.remaining = min(card.remaining, max)
+	icon := ""
+	if a.Bad {
+		icon, a.Text = "⚠️ ", Sentence(a.Text)
+	}
+	var lines []span
+	paragraphs := strings.Split(strings.TrimSpace(a.Text), "\n")
+	for i, p := range paragraphs {
+		if i == maxParagraphs || card.remaining <= 0 {
+			lines = append(lines, richText("\n"+omissionNote(strings.Join(paragraphs[i:], "\n")), nil))
+			break
+		}
+		if i == 0 {
+			p = icon + p
+		} else {
+			lines = append(lines, richText("\n", nil))
+			card.remaining--
+		}
+		lines = append(lines, card.text(p))
+	}
+	for _, id := range a.Channels {
+		lines = append(lines, richText(" ", nil), channel(id))
+	}
+	card.line(lines...)
+	if !card.table(a.Table) && !card.rowList(a.Table) {
+		card.pre(a.Pre, max)
+	}
+	var forms []slack.BlockElement
+	for i, f := range a.Forms {
+		forms = append(forms, button(fmt.Sprintf("%s-%d", action.FormPrefix, i), action.NoRun+" "+f.Command, f.Label, false))
+	}
+	if len(forms) > 0 {
+		card.add(slack.NewActionBlock("forms", forms...))
+	}
+	addChoices(card, a.Buttons)
+	addCommandGroups(card, a.Groups)
+	card.context(card.withSlash(a.Small))
+	return card.finish(icon + Shorten(cmp.Or(a.Text, a.Pre), maxLine))
+}
+
+// addCommandGroups draws groups of commands, a line for each command. The commands that find no room are counted.
+func addCommandGroups(card *card, groups []als.HelpGroup) {
+	left := 0
+	for _, g := range groups {
+		lines := [][]span{{card.bold(g.Title)}}
+		for _, command := range g.Commands {
+			does := Shorten(command.Does, maxButton)
+			if left > 0 || card.remaining < len(command.Name)+len(does)+roomForOmission {
+				left++
+				continue
+			}
+			lines = append(lines, []span{card.code(command.Name), card.text(" " + does)})
+		}
+		if len(lines) > 1 {
+			card.lines(lines...)
+		}
+	}
+	if left > 0 {
+		card.context("… and " + Plural(left, "more command", "more commands") + seeForm)
+	}
+}
+
+// Text renders plain text.
+func (rd Renderer) Text(s string) Message {
+	return rd.Answer(reply.Answer{Text: s}, MaxMessage)
+}

@@ -1,0 +1,218 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/slack-go/slack"
+
+	"alsbot/als"
+	"alsbot/bot/internal/action"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+)
+
+// The room of an approval request, in code points. Together it is less than
+// maxMessage, so the plan's room never depends on who has voted.
+const (
+	headRoom    = 2400 // the command, who requested it, and why
+	planRoom    = 6000
+	votesRoom   = 500
+	closingRoom = 500
+	maxVotes    = 10 // votes that are named
+	maxComment  = 100
+)
+
+// Approval renders an approval request and, later, its outcome. Approve
+// is there only while approvers can read all that they would approve.
+func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
+	icon, words := approvalLabel(a.State)
+	open := IsOpenRequest(r, a)
+	if a.State == runs.ApprovalWaiting && !open {
+		icon, words = stateLabel(r.State) // no one has to decide any more
+	}
+	card := rd.newCard()
+	before, after := icon+" "+words+": ", ""
+	if open {
+		before, after = icon+" ", "?"
+	}
+	card.header(before + requestHeadline(r, maxHeader-utf8.RuneCountInString(before+after)) + after)
+	if r.Plan != nil && a.State != runs.ApprovalVoid && a.State != runs.ApprovalExpired { // hide the plan of a request that no one decided about
+		addApprovedPlan(card, r, a)
+	} else {
+		card.within(headRoom, func() { addRequest(card, r) })
+	}
+	card.within(votesRoom, func() { addVotes(card, a, open) })
+	card.within(closingRoom, func() { addClosing(card, a) })
+	if a.State == runs.ApprovalGiven && r.Plan != nil && slices.ContainsFunc(r.Plan.Findings, func(f als.Finding) bool { return f.Volatile }) {
+		card.within(closingRoom, func() { card.line(card.text(warnedAfter)) }) // the run has its present plan now
+	}
+	if open && r.Remark != "" { // such as that no one can approve it
+		card.within(closingRoom, func() { card.line(card.bold("⚠️ "), card.text(Sentence(r.Remark))) })
+	}
+	if open && a.Unshown != "" {
+		card.line(card.bold(notApprovableYet), card.text(" "+a.Unshown+keepsTrying+a.Run+"`."))
+	}
+	if open {
+		card.noButtonsHint = fmt.Sprintf(textNoButtons, a.Run, a.Run)
+		card.add(slack.NewActionBlock("approval-"+a.Run, decisionButtons(r, a)...))
+		card.moveFoldedToEnd()
+	}
+	card.context("run "+a.Run, "plan "+action.DigestPrefix(a.Digest))
+	return card.finish(fmt.Sprintf("%s %s: %s, run %s. %s", icon, words, Shorten(r.Brief(), maxLine), a.Run, impactText(r)))
+}
+
+// IsOpenRequest reports whether a request can still be decided.
+func IsOpenRequest(r runs.Run, a runs.Approval) bool {
+	return a.State == runs.ApprovalWaiting && r.State == runs.Awaiting
+}
+
+// impactText says what approvers have to know first.
+func impactText(r runs.Run) string {
+	if r.Plan == nil {
+		return Sentence(effectText(r.Effect))
+	}
+	return requestHeadline(r, maxLine) + ". " + cmp.Or(nothingToDoYet(r), r.Plan.ImpactLine())
+}
+
+// addApprovedPlan draws what an approval of the run binds, and reports whether all of
+// it fits. What fits depends on the run alone.
+func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
+	plan := als.Plan{}
+	if r.Plan != nil {
+		plan = *r.Plan
+	}
+	if nothing := nothingToDoYet(r); nothing != "" {
+		card.line(card.text(nothing))
+	} else {
+		card.line(card.bold(als.Risk(plan)), card.text(strings.TrimRight(" "+als.Extent(plan), " ")))
+	}
+	whole = card.within(headRoom, func() { addRequest(card, r) })
+	room := planRoom
+	whole = card.within(planRoom, func() { room -= addWarnings(card, plan) }) && whole
+	if nothingToDoYet(r) != "" && len(plan.Steps) == 0 {
+		return whole
+	}
+	card.folded("Plan: "+Plural(len(plan.Steps), "step", "steps"), func() {
+		whole = card.within(maxImpact, func() { addImpact(card, plan) }) && whole
+		whole = card.within(room, func() { addPlan(card, plan, room) }) && whole
+		switch {
+		case whole:
+		case a.Filed && a.Channel != "": // an earlier version didn't record the channel
+			card.line(card.text(shortenedFile+" in "), channel(a.Channel), card.text("."))
+		default:
+			card.line(card.text(shortenedSeeRun + a.Run + "`."))
+		}
+	})
+	return whole
+}
+
+// planFits reports whether a request shows, on its message, all that an
+// approval binds.
+func (rd Renderer) planFits(r runs.Run) bool {
+	return addApprovedPlan(rd.newCard(), r, runs.Approval{})
+}
+
+// addRequest draws what was requested, by whom, for when in the reader's time zone, and why.
+func addRequest(card *card, r runs.Run) {
+	line := append([]span{card.code(r.BriefWithoutTime()), card.text(", requested by ")}, principal(card, r.By)...)
+	if !r.At.IsZero() {
+		line = append(line, card.text(" for "), date(r.At))
+	}
+	if r.Request.Reason != "" {
+		line = append(line, card.text(". "+wordWhy+" "), card.quote(r.Request.Reason))
+	}
+	card.line(line...)
+	addPlanChange(card, r)
+}
+
+// addVotes shows who has approved and how many approvals are missing.
+func addVotes(card *card, a runs.Approval, open bool) {
+	if open && len(a.Votes) == 0 && a.Quorum == 1 {
+		card.line(card.text(strings.TrimPrefix(openUntil, ". ")), date(a.Expires))
+		return
+	}
+	line := []span{card.text(fmt.Sprintf("%d of %s", len(a.Votes), Plural(a.Quorum, "approval", "approvals")))}
+	for i, v := range a.Votes {
+		if i == maxVotes {
+			line = append(line, card.text(fmt.Sprintf(" and %d more", len(a.Votes)-i)))
+			break
+		}
+		between := ", "
+		if i == 0 {
+			between = ": "
+		}
+		line = append(line, card.text(between))
+		line = append(line, principal(card, v.By)...)
+		line = append(line, card.text(" "), date(v.At))
+		if v.Why != "" {
+			line = append(line, card.text(" (“"), card.quote(Shorten(v.Why, maxComment)), card.text("”)"))
+		}
+	}
+	if open {
+		line = append(line, card.text(openUntil), date(a.Expires))
+	}
+	card.line(line...)
+}
+
+// addClosing shows who ended the request, when, and why.
+func addClosing(card *card, a runs.Approval) {
+	_, words := approvalLabel(a.State)
+	if a.Closed != nil {
+		line := []span{card.bold(words)}
+		if a.Closed.By.ID != "" && a.State == runs.ApprovalRejected {
+			line = append(line, card.text(" by "))
+			line = append(line, principal(card, a.Closed.By)...)
+		}
+		card.line(append(line, card.text(" "), date(a.Closed.At))...)
+	}
+	switch {
+	case a.Why == "":
+	case a.State == runs.ApprovalRejected:
+		card.line(card.quote(Sentence(a.Why)))
+	default:
+		card.line(card.text(Sentence(a.Why)))
+	}
+}
+
+// decisionButtons returns the buttons of an open request.
+func decisionButtons(r runs.Run, a runs.Approval) []slack.BlockElement {
+	if a.Unshown != "" {
+		return []slack.BlockElement{rejectButton(a)}
+	}
+	comment := button(action.Comment, action.ButtonValue(a.Run, a.Digest), approveWithComment, false)
+	return []slack.BlockElement{approveButton(r, a), rejectButton(a), comment}
+}
+
+func approveButton(r runs.Run, a runs.Approval) slack.BlockElement {
+	b := slack.NewButtonBlockElement(action.Approve, action.ButtonValue(a.Run, a.Digest), plainText(wordApprove, maxButton))
+	b.Style = slack.StylePrimary
+	b.AccessibilityLabel = Shorten("Approve "+r.Request.Operation+" on "+a.Cluster, maxButton)
+	if reply.NeedsName(r) { // a modal asks for it
+		return b
+	}
+	b.Confirm = slack.NewConfirmationBlockObject(
+		plainText(approveOn+a.Cluster+"?", 100),
+		plainText(impactText(r), 300),
+		plainText(wordApprove, 30), plainText(wordNotNow, 30))
+	return b
+}
+
+func rejectButton(a runs.Approval) slack.BlockElement {
+	b := slack.NewButtonBlockElement(action.Reject, action.ButtonValue(a.Run, a.Digest), plainText(wordReject, maxButton))
+	b.Style = slack.StyleDanger
+	b.AccessibilityLabel = Shorten(rejectRequestOn+a.Cluster, maxButton)
+	return b
+}
+
+// WhyPlanIsIncomplete says why approvers can't read all that they would approve when
+// the request has just been posted; "" if the message has it all.
+func (rd Renderer) WhyPlanIsIncomplete(r runs.Run) string {
+	if rd.planFits(r) {
+		return ""
+	}
+	return textPlanComes
+}

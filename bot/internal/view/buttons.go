@@ -1,0 +1,130 @@
+package view
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slack-go/slack"
+
+	"alsbot/als"
+	"alsbot/bot/internal/action"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+)
+
+// retryButtons returns the buttons by which people go on from a run's end.
+func retryButtons(r runs.Run) []slack.BlockElement {
+	var buttons []slack.BlockElement
+	switch {
+	case r.State == runs.Lost && r.Settled == nil:
+		b := button(action.Acknowledge, r.ID+" ", buttonAcknowledge, false)
+		b.Confirm = slack.NewConfirmationBlockObject(plainText(acknowledgeTitle, 100),
+			plainText(acknowledgeText, 300), plainText(buttonAcknowledge, 30), plainText(wordNotNow, 30))
+		buttons = append(buttons, b)
+	case !r.State.Final() || r.State == runs.Succeeded || r.After != "":
+		return nil
+	case !r.Misworded() && !wasReplaced(r) && r.Repeats() && !suggestsChange(r):
+		buttons = append(buttons, button(action.Retry, r.ID+" ", buttonRetry, false))
+	}
+	if r.Printed() > 0 {
+		buttons = append(buttons, button(action.Output, r.ID+" ", buttonOutput, false))
+	}
+	return buttons
+}
+
+// suggestsChange reports whether a run that was carried out offers a change as its next step. Retry would be a second next step
+// then, and the worse one.
+func suggestsChange(r runs.Run) bool {
+	return r.Verdict != nil && slices.ContainsFunc(r.Offers(), func(command string) bool {
+		req, err := als.Parse(command, als.Operations)
+		op, known := als.Operations.Find(req.Operation)
+		return err == nil && known && op.Effect(req) != als.Read
+	})
+}
+
+// wasReplaced reports whether a void run was requested again by alsbot, with its new plan.
+func wasReplaced(r runs.Run) bool {
+	return r.State == runs.Void && slices.ContainsFunc(r.Offers(), func(command string) bool { return strings.HasPrefix(command, "run ") })
+}
+
+// maxEndButtons is how many buttons a run's last message has. The text names every command, with or without a button.
+const maxEndButtons = 3
+
+// addEndButtons adds the buttons of a run's end. If there are too many, offered reads give way, or Output to offered changes.
+func addEndButtons(card *card, r runs.Run) {
+	offered, others := suggestedButtons(card, r), retryButtons(r)
+	if r.State == runs.Lost || !suggestsChange(r) {
+		offered = offered[:min(len(offered), maxEndButtons-len(others))]
+	}
+	if len(offered) > 0 {
+		card.add(slack.NewActionBlock("offers-"+r.ID, offered...))
+	}
+	if others = others[:min(len(others), maxEndButtons-len(offered))]; len(others) > 0 {
+		card.add(slack.NewActionBlock("again-"+r.ID, others...))
+	}
+}
+
+// suggestedButtons returns a button for each command that a run offers.
+func suggestedButtons(card *card, r runs.Run) (buttons []slack.BlockElement) {
+	for i, command := range r.Offers() {
+		label := card.Cleaner.Line(command)
+		if label == "" {
+			continue
+		}
+		n := strconv.Itoa(i)
+		if strings.HasPrefix(label, "run ") || r.Verdict != nil && r.Verdict.Lines != nil {
+			label = action.Label(label)
+		}
+		if r.Next.Undo {
+			label = "Undo…"
+		}
+		b := slack.NewButtonBlockElement(action.OfferPrefix+n, r.ID+" "+n, plainText(label, maxButton))
+		b.AccessibilityLabel = defuseMentions(Shorten("Run "+card.Cleaner.Line(command), maxButton))
+		buttons = append(buttons, b)
+	}
+	return buttons
+}
+
+// WithShareButton returns m with a button that shares the private result of a run in its channel.
+func (m Message) WithShareButton(run string) Message {
+	b := button(action.Share, run+" ", buttonShare, false)
+	b.Confirm = slack.NewConfirmationBlockObject(plainText(shareTitle, 100), plainText(shareText, 300),
+		plainText(shareYes, 30), plainText(wordNotNow, 30))
+	m.Blocks = append(slices.Clip(m.Blocks), slack.NewActionBlock("share-"+run, b))
+	return m
+}
+
+// addChoices adds a button for each command.
+func addChoices(card *card, commands []reply.Filled) {
+	var buttons []slack.BlockElement
+	for i, c := range commands {
+		buttons = append(buttons, button(action.ChoicePrefix+strconv.Itoa(i), action.NoRun+" "+c.Command, card.Cleaner.Line(c.Label), false))
+	}
+	if len(buttons) > 0 {
+		card.add(slack.NewActionBlock("choices", buttons...))
+	}
+}
+
+func button(action, value, label string, primary bool) *slack.ButtonBlockElement {
+	b := slack.NewButtonBlockElement(action, value, plainText(label, maxButton))
+	if primary {
+		b.Style = slack.StylePrimary
+	}
+	return b
+}
+
+func cancelButton(r runs.Run) slack.BlockElement {
+	b := slack.NewButtonBlockElement(action.Cancel, action.ButtonValue(r.ID, r.Digest), plainText(wordCancel, maxButton))
+	b.AccessibilityLabel = Shorten(cancelFor+r.ID, maxButton)
+	if r.Effect != als.Read && !r.Request.Dry {
+		b.Confirm = slack.NewConfirmationBlockObject(plainText(cancelTitle, 100),
+			plainText(cancelText(r), 300),
+			plainText(cancelYes, 30), plainText(cancelNo, 30))
+	}
+	return b
+}
+
+func plainText(s string, max int) *slack.TextBlockObject {
+	return slack.NewTextBlockObject(slack.PlainTextType, defuseMentions(Shorten(s, max)), true, false)
+}

@@ -1,0 +1,224 @@
+package view
+
+import (
+	"cmp"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/slack-go/slack"
+)
+
+// These limits are Slack's, in code points. A card
+// counts what it takes and cuts the rest, so no message can break them.
+const (
+	MaxMessage        = 11500 // all blocks of a message; Slack refuses at about 13,200
+	smallPrintReserve = 500   // kept for the small print
+	maxFallback       = 3000  // the text beside the blocks
+	maxHeader         = 150
+	maxContext        = 1500
+	maxLine           = 800  // one line of a card: a command, a reason
+	maxButton         = 75   // also of an option, and of its description
+	maxElement        = 3000 // one text element of rich text
+	maxCodes          = 100  // code-styled pieces in one line
+	maxBlocks         = 48
+)
+
+// card builds the content of a message from cleaned text.
+type card struct {
+	Renderer
+	blocks        []slack.Block
+	remaining     int  // code points that still fit
+	truncated     bool // something was left out
+	hasTable      bool // it has a table
+	noButtonsHint string
+	blockLimit    int // blocks; 0 is maxBlocks
+}
+
+func (rd Renderer) newCard() *card { return &card{Renderer: rd, remaining: MaxMessage} }
+
+// span is a piece of a line.
+type span []slack.RichTextSectionElement
+
+// take returns as much of s as fits, at most max code points, and takes it off
+// what is left.
+func (c *card) take(s string, max int) string {
+	if c.remaining <= 0 {
+		c.truncated = c.truncated || s != ""
+		return ""
+	}
+	short := Shorten(s, min(max, c.remaining))
+	c.truncated = c.truncated || short != s
+	c.remaining -= utf8.RuneCountInString(short)
+	return short
+}
+
+// within draws a part of the message that takes at most max code points, and
+// reports whether all of it fits.
+func (c *card) within(max int, draw func()) (whole bool) {
+	rest, was := c.remaining-min(max, c.remaining), c.truncated
+	c.remaining, c.truncated = c.remaining-rest, false
+	draw()
+	whole = !c.truncated
+	c.remaining, c.truncated = c.remaining+rest, was || c.truncated
+	return whole
+}
+
+func (c *card) styled(s string, style *slack.RichTextSectionTextStyle) span {
+	return richText(c.take(c.Cleaner.Line(s), maxLine), style)
+}
+
+// quote returns what a person wrote, on one line. Only such words are in italics, so none can
+// pass for alsbot's.
+func (c *card) quote(s string) span {
+	return c.styled(s, &slack.RichTextSectionTextStyle{Italic: true})
+}
+
+func (c *card) bold(s string) span {
+	return c.styled(s, &slack.RichTextSectionTextStyle{Bold: true})
+}
+
+func (c *card) code(s string) span {
+	if s == "" {
+		return nil
+	}
+	return c.styled(s, &slack.RichTextSectionTextStyle{Code: true})
+}
+
+// text returns s on one line, with what stands between back-ticks as code. It
+// keeps the blanks at both ends.
+func (c *card) text(s string) span { return c.styledText(s, nil) }
+
+// boldText is say in bold.
+func (c *card) boldText(s string) span {
+	return c.styledText(s, &slack.RichTextSectionTextStyle{Bold: true})
+}
+
+func (c *card) styledText(s string, words *slack.RichTextSectionTextStyle) span {
+	lead, trail := "", ""
+	if strings.HasPrefix(s, " ") || strings.HasPrefix(s, "\n") {
+		lead = s[:1]
+	}
+	if strings.HasSuffix(s, " ") && len(s) > 1 {
+		trail = " "
+	}
+	s = lead + c.take(c.withSlash(c.Cleaner.Line(s)), maxLine*2) + trail
+	var p span
+	for i, piece := range strings.SplitN(s, "`", maxCodes) {
+		if i%2 == 1 && piece != "" {
+			p = append(p, richText(piece, &slack.RichTextSectionTextStyle{Code: true})...)
+		} else {
+			p = append(p, withDates(piece, words)...)
+		}
+	}
+	return p
+}
+
+// user shows a person under their Slack name.
+func user(id string) span { return span{slack.NewRichTextSectionUserElement(id, nil)} }
+
+// channel shows a channel as a link with its name.
+func channel(id string) span { return span{slack.NewRichTextSectionChannelElement(id, nil)} }
+
+// add appends a block unless the message is full.
+func (c *card) add(b slack.Block) {
+	if len(c.blocks) == cmp.Or(c.blockLimit, maxBlocks) {
+		c.truncated = true
+		return
+	}
+	c.blocks = append(c.blocks, b)
+}
+
+// lines appends paragraphs as one block, so that many of them are one block of
+// the few that Slack takes.
+func (c *card) lines(lines ...[]span) {
+	var all []span
+	for i, line := range lines {
+		if i > 0 {
+			all = append(all, richText("\n", nil))
+		}
+		all = append(all, line...)
+	}
+	c.line(all...)
+}
+
+// line appends a paragraph.
+func (c *card) line(parts ...span) {
+	var els []slack.RichTextSectionElement
+	for _, p := range parts {
+		els = append(els, p...)
+	}
+	if len(els) > 0 {
+		c.add(slack.NewRichTextBlock("", slack.NewRichTextSection(els...)))
+	}
+}
+
+// pre appends monospaced lines, at most max code points.
+func (c *card) pre(s string, max int) { c.monospaced(c.Cleaner.Text(s), max, cut) }
+
+// tail is pre for the last lines of a text. It cleans all of it first: part of a key passes for text.
+func (c *card) tail(s string, lines, max int) {
+	c.monospaced(lastLines(c.Cleaner.Text(s), lines), max, cutStart)
+}
+
+// monospaced shows text that is clean.
+func (c *card) monospaced(s string, max int, cut func(string, int) string) {
+	s = strings.Trim(s, "\n")
+	max = min(max, c.remaining)
+	if strings.TrimSpace(s) == "" {
+		return
+	}
+	if max < 100 {
+		c.truncated = true
+		return
+	}
+	short := cut(s, max)
+	c.truncated = c.truncated || short != s
+	c.remaining -= utf8.RuneCountInString(short)
+	c.add(preformatted(short))
+}
+
+// preformatted shows cleaned text literally: nothing in it is markup.
+func preformatted(s string) slack.Block {
+	var els []slack.RichTextSectionElement
+	for s != "" {
+		piece := firstRunes(s, maxElement)
+		els = append(els, richText(piece, nil)...)
+		s = s[len(piece):]
+	}
+	return slack.NewRichTextBlock("", &slack.RichTextPreformatted{Type: slack.RTEPreformatted, Elements: els})
+}
+
+// header appends a headline.
+func (c *card) header(s string) {
+	if s = c.take(c.Cleaner.Line(s), maxHeader); s == "" {
+		return
+	}
+	c.add(slack.NewHeaderBlock(slack.NewTextBlockObject(slack.PlainTextType, defuseMentions(s), true, false)))
+}
+
+// context appends a line of small print. Two blanks within a piece stay: they
+// stand between a command and its state.
+func (c *card) context(pieces ...string) {
+	const between = "  "
+	var some []string
+	for _, p := range pieces {
+		halves := strings.Split(p, between)
+		for i, h := range halves {
+			halves[i] = c.Cleaner.Line(h)
+		}
+		if p = strings.Join(halves, between); p != "" {
+			some = append(some, p)
+		}
+	}
+	if len(some) == 0 {
+		return
+	}
+	c.remaining = max(c.remaining, smallPrintReserve) // the small print has the run's ID
+	s := c.take(strings.Join(some, "  ·  "), maxContext)
+	c.add(slack.NewContextBlock("", slack.NewTextBlockObject(slack.PlainTextType, defuseMentions(s), true, false)))
+}
+
+// finish finishes the card. Notifications show the fallback.
+func (c *card) finish(fallback string) Message {
+	return Message{Text: escapeTo(c.Cleaner.Line(fallback), maxFallback), Blocks: c.blocks, noButtonsHint: c.withSlash(c.noButtonsHint)}
+}

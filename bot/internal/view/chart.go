@@ -1,0 +1,41 @@
+package view
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/slack-go/slack"
+
+	"alsbot/als"
+)
+
+const (
+	maxChartTitle = 50
+	chartCost     = 600 // code points that a chart is counted for
+)
+
+// chart appends a chart. Slack refuses one that breaks a limit, and the whole
+// message with it, so a chart that doesn't fit is left out.
+func (c *card) chart(ch als.Chart) {
+	points := make([]slack.DataVisualizationDataPoint, len(ch.Values))
+	for i, v := range ch.Values {
+		points[i] = slack.NewDataVisualizationDataPoint(ch.Labels[i], v)
+	}
+	chart := slack.NewDataVisualizationBarChart(slack.NewDataVisualizationAxisConfig(ch.Labels...).WithYLabel(ch.Unit), slack.NewDataVisualizationDataSeries(ch.Unit, points...))
+	if b := slack.NewDataVisualizationBlock(Shorten(ch.Title, maxChartTitle), chart); c.remaining >= chartCost && b.Validate() == nil {
+		c.remaining -= chartCost
+		c.add(b)
+	}
+}
+
+// chartText returns a chart as text: each label with its value.
+func chartText(b *slack.DataVisualizationBlock) string {
+	var out strings.Builder
+	out.WriteString(b.Title)
+	if chart, ok := b.Chart.(*slack.DataVisualizationBarChart); ok {
+		for _, p := range chart.Series[0].Data {
+			fmt.Fprintf(&out, "\n%s  %.0f %s", p.Label, p.Value, chart.AxisConfig.YLabel)
+		}
+	}
+	return out.String()
+}

@@ -1,0 +1,51 @@
+package view
+
+import (
+	"math"
+	"regexp"
+	"time"
+
+	"github.com/slack-go/slack"
+)
+
+// Times in messages. Slack shows each in the reader's time zone, in one format: "today at 14:05".
+
+// date shows a time in the reader's time zone.
+func date(t time.Time) span { return dateWithFallback(t, t.UTC().Format("2006-01-02 15:04 UTC")) }
+
+// dateWithFallback is date with the text for places that can't show the reader's time.
+func dateWithFallback(t time.Time, fallback string) span {
+	return span{slack.NewRichTextSectionDateElement(t.Unix(), "{date_short_pretty} at {time}", nil, &fallback)}
+}
+
+// dateAfter is date for a time that follows another in one sentence. It leaves out the day if the two are close.
+func dateAfter(before, t time.Time) span {
+	if t.Sub(before).Abs() > time.Hour {
+		return date(t)
+	}
+	fallback := t.UTC().Format("at 15:04 UTC")
+	return span{slack.NewRichTextSectionDateElement(t.Unix(), "at {time}", nil, &fallback)}
+}
+
+// writtenTime matches a time in UTC as alsbot's texts have it, with the preposition that "today at 14:05" doesn't need.
+// It also matches a quotation, so that a time in it isn't matched.
+var writtenTime = regexp.MustCompile(`“[^”]*”?|` +
+	`\b(?:(?:at|on) )?(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) )?(\d{4}-\d\d-\d\d \d\d:\d\d)(?::\d\d)? UTC\b`)
+
+// withDates returns a text in which each time in UTC is shown as date does. Texts are stored, and printed on the command
+// line too, so they can't know the reader's zone.
+func withDates(text string, style *slack.RichTextSectionTextStyle) (p span) {
+	done := 0
+	for _, at := range writtenTime.FindAllStringSubmatchIndex(text, -1) {
+		if at[2] < 0 { // a quotation
+			continue
+		}
+		t, err := time.Parse("2006-01-02 15:04", text[at[2]:at[3]])
+		if err != nil || t.Unix() <= 0 || t.Unix() > math.MaxInt32 { // Slack may refuse a message with such a date
+			continue
+		}
+		p = append(p, richText(text[done:at[0]], style)...)
+		p, done = append(p, dateWithFallback(t, text[at[0]:at[1]])...), at[1]
+	}
+	return append(p, richText(text[done:], style)...)
+}

@@ -1,0 +1,149 @@
+package view
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+// How parts of a message share its room, and how a list that is too long is
+// counted instead of cut.
+
+// fitLines returns the first lines that fit, and how many more there are.
+func (c *card) fitLines(lines []string, room int, one, many string) []string {
+	if totalLength(lines) <= room {
+		return lines
+	}
+	c.truncated = true
+	var out []string
+	for i, l := range lines {
+		n := utf8.RuneCountInString(l) + 1
+		if room -= n; room < roomForOmission && i > 0 {
+			return append(out, "… and "+Plural(len(lines)-i, one, many))
+		}
+		if room < roomForOmission {
+			l = Shorten(l, max(n+room-roomForOmission, roomForOmission))
+		}
+		out = append(out, l)
+	}
+	return out
+}
+
+// abbreviateList lists items in at most max code points: all of them, or their number
+// and the first of them. noun is used if it is a plain plural.
+func abbreviateList(items []string, noun string, max int) string {
+	whole := strings.Join(items, ", ")
+	if utf8.RuneCountInString(whole) <= max {
+		return whole
+	}
+	if len(items) == 1 {
+		return Shorten(whole, max)
+	}
+	s := fmt.Sprint(len(items))
+	if !strings.ContainsAny(noun, " ,") && strings.HasSuffix(noun, "s") {
+		s += " " + noun
+	}
+	for i, item := range items {
+		between := ", "
+		if i == 0 {
+			between = ", of which "
+		}
+		if utf8.RuneCountInString(s+between+item) > max-3 {
+			break
+		}
+		s += between + item
+	}
+	if strings.Contains(s, ", of which ") {
+		s += ", …"
+	}
+	return Shorten(s, max)
+}
+
+// totalLength returns the code points of lines, with their ends.
+func totalLength(lines []string) (n int) {
+	for _, l := range lines {
+		n += utf8.RuneCountInString(l) + 1
+	}
+	return n
+}
+
+// divideRoom divides room among needs. What needs less than its share gets what it
+// needs, and leaves the rest to the others.
+func divideRoom(needs []int, room int) []int {
+	order, share := make([]int, len(needs)), make([]int, len(needs))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortStableFunc(order, func(a, b int) int { return needs[a] - needs[b] })
+	for k, i := range order {
+		share[i] = min(needs[i], max(room, 0)/(len(order)-k))
+		room -= share[i]
+	}
+	return share
+}
+
+// cut shortens a text to at most max code points, at the end of a line if
+// possible, and says how much it left out.
+func cut(s string, max int) string {
+	if utf8.RuneCountInString(s) <= max {
+		return s
+	}
+	const room = 40 // for the note about what was left out
+	keep := firstRunes(s, max-room)
+	if i := strings.LastIndexByte(keep, '\n'); i > len(keep)/2 {
+		keep = keep[:i]
+	}
+	return keep + "\n" + omissionNote(s[len(keep):])
+}
+
+// cutStart is cut for text whose end matters most.
+func cutStart(s string, max int) string {
+	n := utf8.RuneCountInString(s)
+	if n <= max {
+		return s
+	}
+	const room = 40
+	keep, goesOn := s[len(firstRunes(s, n-max+room)):], ""
+	if i := strings.IndexByte(keep, '\n'); i >= 0 && i < len(keep)/2 {
+		keep = keep[i+1:]
+	} else {
+		goesOn = "…" // the rest of a line must not pass for a line
+	}
+	return omissionNote(s[:len(s)-len(keep)]) + "\n" + goesOn + keep
+}
+
+// Shorten shortens text on one line.
+func Shorten(s string, max int) string {
+	if utf8.RuneCountInString(s) <= max {
+		return s
+	}
+	return firstRunes(s, max-1) + "…"
+}
+
+// firstRunes returns the first n code points of s.
+func firstRunes(s string, n int) string {
+	if n <= 0 {
+		return ""
+	}
+	for i := range s {
+		if n == 0 {
+			return s[:i]
+		}
+		n--
+	}
+	return s
+}
+
+// lastLines returns the last n lines of s.
+func lastLines(s string, n int) string {
+	s = strings.TrimRight(s, "\r\n")
+	at := len(s)
+	for range n {
+		at = strings.LastIndexByte(s[:at], '\n')
+		if at < 0 {
+			return s
+		}
+	}
+	return s[at+1:]
+}

@@ -1,0 +1,241 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slack-go/slack"
+
+	"alsbot/als"
+	"alsbot/bot/internal/action"
+	"alsbot/jobs/reply"
+)
+
+// The form of a command is built from the catalogue, so a new operation has one by
+// itself. A block's ID says what its input is: the operation, the cluster, the
+// reason, or a part of the command followed by the operation's name. Slack keeps
+// what was typed into a block of the same ID, so another operation has other IDs.
+const (
+	blockOperation = "operation"
+	blockCluster   = "cluster"
+	blockReason    = "reason"
+	partArg        = "arg"   // and its number
+	partTyped      = "typed" // and its number: an argument that is in no list
+	partFlag       = "flag"  // and its name: one that takes a value
+	partGroup      = "group" // and its name: flags without a value, any number
+	ungrouped      = "options"
+)
+
+// maxOptions is how many options Slack takes in a list. With more, it asks alsbot for
+// those that match what the person types.
+const maxOptions = 100
+
+// maxCheckboxes is how many check boxes Slack takes in a block.
+const maxCheckboxes = 10
+
+func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
+	v := slack.ModalViewRequest{
+		Type: slack.VTModal, CallbackID: action.CallbackForm, PrivateMetadata: channel,
+		Title: plainText(formTitle, 24), Submit: plainText(buttonNext, 24), Close: plainText(wordNotNow, 24),
+	}
+	if !f.Several && len(f.Clusters) == 1 { // with several, it is a choice below
+		card := rd.newCard()
+		card.line(card.text(wordCluster+" "), card.bold("@"+f.Clusters[0]))
+		v.Blocks.BlockSet = card.blocks
+	}
+	v.Blocks.BlockSet = append(v.Blocks.BlockSet, rebuildsForm(inputBlock(blockOperation, wordCommand, "", false, operationSelect(f))))
+	op, chosen := f.Operations.Find(f.Request.Operation)
+	if !chosen {
+		return v
+	}
+	effect := op.Effect(f.Request)
+	if effect == als.Read || op.Builtin { // no plan follows
+		v.Submit = plainText(wordRunNow, 24)
+	}
+	if op.Builtin {
+		v.Submit = plainText(sentenceCase(op.Name), 24)
+	}
+	card := rd.newCard()
+	about := Sentence(op.Summary)
+	if !op.Builtin || effect == als.Read { // others can stand for any command, as retry does
+		about += formEffect + effectText(effect) + "."
+	}
+	card.line(card.text(about))
+	v.Blocks.BlockSet = append(v.Blocks.BlockSet, card.blocks...)
+	if f.Several && len(f.Clusters) > 0 {
+		optional := op.Builtin || reply.CoversAll(op)
+		v.Blocks.BlockSet = append(v.Blocks.BlockSet, rebuildsForm(inputBlock(blockCluster, wordCluster, "", optional, rd.choiceSelect(clusterChoices(f), f.Request.Cluster))))
+	}
+	for i, p := range op.Params {
+		v.Blocks.BlockSet = append(v.Blocks.BlockSet, rd.argBlocks(f, op, i, p)...)
+	}
+	v.Blocks.BlockSet = append(v.Blocks.BlockSet, rd.flagBlocks(f, op)...)
+	if op.Reasoned || !op.Builtin && effect != als.Read {
+		text := textInput(f.Request.Reason)
+		text.MaxLength = als.MaxReason
+		v.Blocks.BlockSet = append(v.Blocks.BlockSet, inputBlock(blockReason, wordReason, reasonHint, !f.NeedReason && !op.Reasoned, text))
+	}
+	return v
+}
+
+func inputBlock(id, label, hint string, optional bool, e slack.BlockElement) *slack.InputBlock {
+	b := slack.NewInputBlock(id, plainText(label, 150), nil, e)
+	if hint != "" {
+		b.Hint = plainText(Sentence(strings.ReplaceAll(hint, "`", "")), 300)
+	}
+	b.Optional = optional
+	return b
+}
+
+// rebuildsForm has the form built again when the input changes: other inputs depend on
+// it.
+func rebuildsForm(b *slack.InputBlock) *slack.InputBlock {
+	b.DispatchAction = true
+	return b
+}
+
+func operationSelect(f reply.Form) slack.BlockElement {
+	var groups []*slack.OptionGroupBlockObject
+	var chosen *slack.OptionBlockObject
+	for _, op := range f.Operations {
+		o := slack.NewOptionBlockObject(op.Name, plainText(op.Name, maxButton), plainText(sentenceCase(op.Summary), maxButton))
+		if op.Name == f.Request.Operation {
+			chosen = o
+		}
+		if n := len(groups); n == 0 || groups[n-1].Label.Text != op.Family {
+			groups = append(groups, slack.NewOptionGroupBlockElement(plainText(op.Family, maxButton)))
+		}
+		last := groups[len(groups)-1]
+		last.Options = append(last.Options, o)
+	}
+	e := slack.NewOptionsGroupSelectBlockElement(slack.OptTypeStatic, plainText(chooseCommand, 150), blockOperation, groups...)
+	e.InitialOption = chosen
+	return e
+}
+
+func clusterChoices(f reply.Form) []reply.Choice {
+	var all []reply.Choice
+	for _, name := range f.Clusters {
+		all = append(all, reply.Choice{Value: name, Label: "@" + name})
+	}
+	return all
+}
+
+func (rd Renderer) choiceOptions(choices []reply.Choice) []*slack.OptionBlockObject {
+	var out []*slack.OptionBlockObject
+	for _, ch := range choices {
+		out = append(out, slack.NewOptionBlockObject(ch.Value, plainText(rd.Cleaner.Line(ch.Label), maxButton), nil))
+	}
+	return out
+}
+
+// choiceSelect offers one of some choices. A first choice that isn't among them is
+// none.
+func (rd Renderer) choiceSelect(choices []reply.Choice, first string) slack.BlockElement {
+	all := rd.choiceOptions(choices)
+	e := slack.NewOptionsSelectBlockElement(slack.OptTypeStatic, plainText(chooseOne, 150), "value", all...)
+	if len(all) > maxOptions {
+		none := 0
+		e = slack.NewOptionsSelectBlockElement(slack.OptTypeExternal, plainText(typePart, 150), "value")
+		e.MinQueryLength = &none
+	}
+	if i := slices.IndexFunc(all, func(o *slack.OptionBlockObject) bool { return o.Value == first }); i >= 0 {
+		e.InitialOption = all[i]
+	}
+	return e
+}
+
+func textInput(first string) *slack.PlainTextInputBlockElement {
+	e := slack.NewPlainTextInputBlockElement(nil, "value")
+	e.InitialValue, e.MaxLength = firstRunes(first, maxLine), maxLine
+	return e
+}
+
+// argBlocks returns the inputs of an argument: a list where alsbot knows what there
+// is, a text field where it doesn't, both where a list can't have everything.
+func (rd Renderer) argBlocks(f reply.Form, op als.Operation, i int, p als.Param) []slack.Block {
+	given, label := f.Request.Arg(i), capitalizedName(p.Name)
+	id := func(part string) string { return fmt.Sprintf("%s %d %s", part, i, op.Name) }
+	choices := f.ChoicesOf(p)
+	known := slices.ContainsFunc(choices, func(ch reply.Choice) bool { return ch.Value == given })
+	switch {
+	case len(choices) == 0 || given != "" && !known && p.Kind != als.KindSource:
+		if p.Many {
+			given = strings.Join(f.Request.Args[min(i, len(f.Request.Args)):], " ")
+		}
+		return []slack.Block{inputBlock(id(partTyped), label, p.Help, p.Optional, textInput(given))}
+	case p.Many:
+		e := slack.NewOptionsMultiSelectBlockElement(slack.MultiOptTypeStatic, plainText(chooseAny, 150), "value", rd.choiceOptions(choices[:min(len(choices), maxOptions)])...)
+		for _, o := range e.Options {
+			if slices.Contains(f.Request.Args, o.Value) {
+				e.InitialOptions = append(e.InitialOptions, o)
+			}
+		}
+		return []slack.Block{inputBlock(id(partArg), label, p.Help, p.Optional, e)}
+	}
+	both := p.Kind == als.KindSource
+	if p.Names != "" { // how a name is spelled says nothing beside a list
+		label = cmp.Or(listLabels[p.Names], label)
+		_, p.Help, _ = strings.Cut(p.Help, "; ")
+	}
+	blocks := []slack.Block{inputBlock(id(partArg), label, p.Help, p.Optional || both, rd.choiceSelect(choices, given))}
+	if both {
+		if known {
+			given = ""
+		}
+		blocks = append(blocks, inputBlock(id(partTyped), otherSource, otherSourceHint, true, textInput(given)))
+	}
+	return blocks
+}
+
+func capitalizedName(s string) string {
+	if len(s) <= 2 {
+		return s
+	}
+	return s[:1] + strings.ToLower(s[1:])
+}
+
+// flagBlocks returns the inputs of an operation's flags: one list for each group,
+// check boxes for the others without a value, and one input for each with a value.
+func (rd Renderer) flagBlocks(f reply.Form, op als.Operation) []slack.Block {
+	var blocks []slack.Block
+	var groups []string
+	boxes, about := map[string][]*slack.OptionBlockObject{}, map[string]string{ungrouped: "Options"}
+	for _, fl := range op.Flags {
+		if fl.Kind != "" {
+			id := partFlag + " " + fl.Name + " " + op.Name
+			var e slack.BlockElement = textInput(f.Request.Flag(fl.Name))
+			if choices := f.Choices(fl.Kind, ""); len(choices) > 0 {
+				e = rd.choiceSelect(choices, f.Request.Flag(fl.Name))
+			}
+			blocks = append(blocks, inputBlock(id, cmp.Or(fl.Label, sentenceCase(fl.Name)), fl.Help, !fl.Required, e))
+			continue
+		}
+		group, label := cmp.Or(fl.Group, ungrouped), sentenceCase(cmp.Or(fl.Label, fl.Help))
+		if boxes[group] == nil {
+			groups = append(groups, group)
+			if group != ungrouped {
+				about[group] = sentenceCase(fl.Help)
+			}
+		}
+		boxes[group] = append(boxes[group], slack.NewOptionBlockObject(fl.Name, plainText(label, maxButton), nil))
+	}
+	for _, group := range groups {
+		all := boxes[group]
+		set := slices.DeleteFunc(slices.Clone(all), func(o *slack.OptionBlockObject) bool { return !f.Request.Has(o.Value) })
+		id := partGroup + " " + group + " " + op.Name
+		label, hint, _ := strings.Cut(about[group], "; ")
+		if group == ungrouped && len(all) <= maxCheckboxes {
+			e := slack.NewCheckboxGroupsBlockElement("value", all...)
+			e.InitialOptions = set
+			blocks = append(blocks, inputBlock(id, label, hint, true, e))
+			continue
+		}
+		e := slack.NewOptionsMultiSelectBlockElement(slack.MultiOptTypeStatic, plainText(chooseAny, 150), "value", all...)
+		e.InitialOptions = set
+		blocks = append(blocks, inputBlock(id, label, hint, true, e))
+	}
+	return blocks
+}

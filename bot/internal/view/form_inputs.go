@@ -1,0 +1,97 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/slack-go/slack"
+
+	"alsbot/als"
+	"alsbot/bot/internal/action"
+	"alsbot/jobs/reply"
+)
+
+// FormRequest returns the command that a form stands for. Parse then checks it
+// like one that was typed.
+func FormRequest(values action.Inputs, catalogue als.Catalogue) als.Request {
+	req := als.Request{Operation: values.First(blockOperation), Cluster: values.First(blockCluster), Reason: values.First(blockReason)}
+	op, ok := catalogue.Find(req.Operation)
+	if !ok {
+		return req
+	}
+	for i, p := range op.Params {
+		n := strconv.Itoa(i)
+		words := values[partArg+" "+n+" "+op.Name]
+		if typed := values.First(partTyped + " " + n + " " + op.Name); typed != "" {
+			words = []string{typed}
+			if p.Many {
+				words = strings.Fields(typed)
+			}
+		}
+		if len(words) == 0 {
+			break // what comes after it would take its place
+		}
+		req.Args = append(req.Args, words...)
+	}
+	set := func(name, value string) {
+		if req.Flags == nil {
+			req.Flags = map[string][]string{}
+		}
+		req.Flags[name] = []string{value}
+	}
+	for _, fl := range op.Flags {
+		group := cmp.Or(fl.Group, ungrouped)
+		if fl.Kind == "" && slices.Contains(values[partGroup+" "+group+" "+op.Name], fl.Name) {
+			set(fl.Name, "")
+		}
+		if v := values.First(partFlag + " " + fl.Name + " " + op.Name); fl.Kind != "" && v != "" {
+			set(fl.Name, v)
+		}
+	}
+	return req
+}
+
+// FormErrors attaches the reason for a refusal to an input of the form: the first argument if there is one, else the operation.
+func FormErrors(values action.Inputs, why string) map[string]string {
+	wrong := blockOperation
+	for id := range values {
+		if strings.HasPrefix(id, partArg+" 0 ") || strings.HasPrefix(id, partTyped+" 0 ") && wrong == blockOperation {
+			wrong = id
+		}
+	}
+	return map[string]string{wrong: Shorten(why, maxLine)}
+}
+
+// MatchingOptions returns the options of a long list that contain what a person has typed. block is the list's ID.
+func (rd Renderer) MatchingOptions(f reply.Form, block, typed string) []*slack.OptionBlockObject {
+	options := []*slack.OptionBlockObject{}
+	typed = strings.ToLower(strings.TrimSpace(typed))
+	for _, ch := range choicesIn(f, block) {
+		if len(options) < maxOptions && strings.Contains(strings.ToLower(ch.Value+" "+ch.Label), typed) {
+			options = append(options, rd.choiceOptions([]reply.Choice{ch})...)
+		}
+	}
+	return options
+}
+
+// choicesIn returns the choices of an input, by the ID of its block.
+func choicesIn(f reply.Form, block string) []reply.Choice {
+	part, rest, _ := strings.Cut(block, " ")
+	which, name, _ := strings.Cut(rest, " ")
+	op, _ := f.Operations.Find(name)
+	switch part {
+	case blockCluster:
+		return clusterChoices(f)
+	case partArg:
+		if i, err := strconv.Atoi(which); err == nil && i >= 0 && i < len(op.Params) {
+			return f.ChoicesOf(op.Params[i])
+		}
+	case partFlag:
+		if i := slices.IndexFunc(op.Flags, func(fl als.Flag) bool { return fl.Name == which }); i >= 0 {
+			return f.Choices(op.Flags[i].Kind, "")
+		}
+	}
+	return nil
+}

@@ -1,0 +1,37 @@
+package view_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"alsbot/als"
+	"alsbot/bot/internal/bottest"
+	"alsbot/jobs"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+)
+
+// What a schedule's command does, or that of an earlier run, the form can't know yet: it may
+// restart everything.
+func TestAFormPromisesNothingOfAnotherCommand(t *testing.T) {
+	t.Parallel()
+	for _, operation := range []string{"schedule run", "retry"} {
+		raw, err := json.Marshal(form(reply.Form{Operations: jobs.Operations, Request: als.Request{Operation: operation}}))
+		if err != nil || strings.Contains(string(raw), "restarts no roles") || !strings.Contains(string(raw), "command") {
+			t.Errorf("%s: %v, %s", operation, err, raw[max(0, len(raw)-600):])
+		}
+	}
+}
+
+// Only the team knows what its hooks restart.
+func TestARequestWithHooksPromisesNothing(t *testing.T) {
+	t.Parallel()
+	r := bottest.NewRun("r1", runs.Awaiting, prod)
+	r.Effect = als.Change
+	r.Plan = &als.Plan{Operation: "export cluster", Effect: als.Change, Steps: []als.Step{{Key: "hook-x", Name: "restart our router", Node: als.Core, Argv: []string{"kato", "restart", "router"}}}}
+	_, blocks, _ := parts(render.Approval(r, runs.Approval{Run: "r1", Cluster: "prod", State: runs.ApprovalWaiting, Quorum: 1, Expires: asked}))
+	if raw, err := json.Marshal(blocks); err != nil || strings.Contains(string(raw), "restarts no roles") {
+		t.Errorf("%v, %s", err, raw[:600])
+	}
+}

@@ -1,0 +1,110 @@
+package view
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/slack-go/slack"
+
+	"alsbot/bot/internal/action"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+)
+
+// The limits of the Home tab.
+const (
+	maxHomeBlocks    = 100     // that Slack takes on a Home tab
+	maxHomeText      = 100_000 // code points: Slack takes 250 kB
+	maxHomeClusters  = 12
+	maxHomeSchedules = 10
+	maxHomeRequests  = 8
+	maxHomeProblems  = 5
+)
+
+// Home renders the page. It stays as it is for hours, so it has times and no ages.
+func (rd Renderer) Home(h reply.Home, now time.Time) slack.HomeTabViewRequest {
+	card := rd.newCard()
+	card.blockLimit, card.remaining = maxHomeBlocks-1, maxHomeText // the last block says of when the page is
+	card.add(slack.NewActionBlock("do", button(action.FormPrefix, action.NoRun, formTitle, true)))
+	addWaiting(card, h.Waiting)
+	running := slices.DeleteFunc(slices.Clone(h.Running), func(r runs.Run) bool { return r.State == runs.Queued })
+	addRunning(card, running)
+	addClusters(card, h, now)
+	addComing(card, h, max(maxHomeRequests-len(running), 0))
+	if len(h.Mine) > 0 {
+		card.header(headRuns)
+		for _, r := range h.Mine {
+			icon, words := runLabel(r)
+			card.line(card.text(icon+" "+words+": "), card.code(Shorten(r.Text, maxListEntry)), card.text(" "), date(r.Ended))
+			if !isUnreachable(h, r.Request.Cluster) {
+				card.add(slack.NewActionBlock("mine-"+r.ID, button(action.Retry, r.ID+" ", buttonRunAgain, false)))
+			}
+		}
+	}
+	addSearches(card)
+	return slack.HomeTabViewRequest{Type: slack.VTHomeTab, CallbackID: "home", Blocks: slack.Blocks{BlockSet: card.blocks}}
+}
+
+// HomeRefused renders the Home tab of a person who has no access.
+func (rd Renderer) HomeRefused(why string) slack.HomeTabViewRequest {
+	return slack.HomeTabViewRequest{Type: slack.VTHomeTab, Blocks: rd.Note("", Sentence(why)).Blocks}
+}
+
+// WithTimestamp adds a last line to a Home tab that says when it was made. A person may keep the tab open for days.
+func (rd Renderer) WithTimestamp(home slack.HomeTabViewRequest, now time.Time) slack.HomeTabViewRequest {
+	card := rd.newCard()
+	card.line(card.text(homeAsOf), date(now), card.text(homeNote))
+	home.Blocks.BlockSet = append(home.Blocks.BlockSet, card.blocks...)
+	return home
+}
+
+// addOmitted counts what a list leaves out.
+func addOmitted(card *card, n int, noun, see string) {
+	if n > 0 {
+		card.line(card.text("and " + Plural(n, "more "+noun, "more "+noun+"s") + see))
+	}
+}
+
+// addSearches offers the form of `runs`, filled in for the usual questions.
+func addSearches(card *card) {
+	var buttons []slack.BlockElement
+	for i, s := range [][2]string{{"Failed", "failed"}, {"Mine", "--by me"}, {"Scheduled", "--by schedules"}, {"Today", "--since today"}} {
+		buttons = append(buttons, button(fmt.Sprintf("%s-runs-%d", action.FormPrefix, i), action.NoRun+" runs "+s[1], s[0], false))
+	}
+	card.header("Find runs")
+	card.add(slack.NewActionBlock("find", buttons...))
+}
+
+func addWaiting(card *card, waiting []reply.Request) {
+	if len(waiting) == 0 {
+		return
+	}
+	card.header(headWaiting)
+	for _, q := range waiting[:min(len(waiting), maxHomeRequests)] {
+		card.line(append([]span{card.text("🔐 "), card.code(Shorten(q.Run.Text, maxListEntry)), card.text(", requested by ")}, append(principal(card, q.Run.By), card.text(", open until "), date(q.Approval.Expires))...)...)
+		label := buttonShowPlan
+		if q.May {
+			label = buttonReview
+		}
+		card.add(slack.NewActionBlock("waits-"+q.Run.ID, button(action.Review, action.ButtonValue(q.Run.ID, q.Approval.Digest), label, q.May)))
+	}
+	addOmitted(card, len(waiting)-maxHomeRequests, "request", seeApprovals)
+}
+
+func addRunning(card *card, running []runs.Run) {
+	if len(running) == 0 {
+		return
+	}
+	card.header(headRunning)
+	for _, r := range running[:min(len(running), maxHomeRequests)] {
+		icon, words := runLabel(r)
+		line := []span{card.text(icon + " " + words + ": "), card.code(Shorten(r.Text, maxListEntry)), card.text(" " + stepProgress(r))}
+		if !r.Started.IsZero() {
+			line = append(line, card.text(", since "), date(r.Started))
+		}
+		card.line(line...)
+		card.add(slack.NewActionBlock("run-"+r.ID, cancelButton(r)))
+	}
+	addOmitted(card, len(running)-maxHomeRequests, "run", seeRuns)
+}

@@ -1,0 +1,171 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slack-go/slack"
+
+	"alsbot/bot/internal/action"
+	"alsbot/jobs/reply"
+	"alsbot/report"
+)
+
+const (
+	buttonCheckAgain = "Check again"
+	maxPatchNames    = 3
+)
+
+// clusterHealth is a cluster on the Home tab.
+type clusterHealth struct {
+	report.Cluster
+	health report.Health
+}
+
+// addClusters shows the health of the clusters, the worst first.
+func addClusters(card *card, h reply.Home, now time.Time) {
+	var all []clusterHealth
+	for _, w := range h.Clusters {
+		all = append(all, clusterHealth{w, w.Health(now)})
+	}
+	slices.SortStableFunc(all, func(a, b clusterHealth) int { return cmp.Compare(a.health.Rank(), b.health.Rank()) })
+	card.header(headClusters)
+	for _, c := range all[:min(len(all), maxHomeClusters)] {
+		lines := c.lines
+		if c.health.Unreachable() {
+			lines = c.unreachableLines
+		}
+		card.lines(append(lines(card), c.backupLine(card)...)...)
+		card.add(slack.NewActionBlock("cluster-"+c.Name, c.buttons(slices.Contains(h.Roles[c.Name], reply.Operator))...))
+	}
+	addOmitted(card, len(all)-maxHomeClusters, "cluster", seeClusters)
+}
+
+// isUnreachable reports whether a cluster is unreachable. No button offers a command for it then, except "Check again".
+func isUnreachable(h reply.Home, cluster string) bool {
+	return slices.ContainsFunc(h.Clusters, func(w report.Cluster) bool { return w.Name == cluster && w.Contact.Lost() })
+}
+
+func (c clusterHealth) buttons(operator bool) []slack.BlockElement {
+	if c.health.Unreachable() {
+		return []slack.BlockElement{button(action.Status, action.NoRun+" "+c.Name, buttonCheckAgain, false)}
+	}
+	buttons := append(c.formButtons(), button(action.Status, action.NoRun+" "+c.Name, buttonStatus, false))
+	if operator {
+		buttons = append(buttons, button(action.Backup, action.NoRun+" "+c.Name, buttonBackUp, false))
+		if b := cmp.Or(c.Backup, c.Former); b != nil {
+			buttons = append(buttons, button(action.FormPrefix+"-restore", action.NoRun+" "+action.RestoreCommand(b.Run, c.Name), buttonRestore, false))
+		}
+	}
+	return buttons
+}
+
+// formButtons offers the forms of the commands that help with a problem or, if there is none, that read an unknown part.
+// It leaves out the commands for which the cluster always has a button.
+func (c clusterHealth) formButtons() (buttons []slack.BlockElement) {
+	var commands []string
+	for _, about := range c.health.Problems[:min(len(c.health.Problems), maxHomeProblems)] {
+		commands = append(commands, string(about.Do))
+	}
+	for _, p := range c.health.Parts() {
+		if p.State == report.Unknown && len(c.health.Problems) == 0 {
+			commands = append(commands, string(p.Check))
+		}
+	}
+	offered := []string{"", action.HomeCommand(action.Status, c.Name), action.HomeCommand(action.Backup, c.Name)}
+	for i, do := range commands {
+		if !slices.Contains(offered, do) {
+			offered = append(offered, do)
+			buttons = append(buttons, button(fmt.Sprintf("%s-do-%d", action.FormPrefix, i), action.NoRun+" "+do, action.Label(do), false))
+		}
+	}
+	return buttons
+}
+
+// unreachableLines says since when a cluster is unreachable, and why.
+func (c clusterHealth) unreachableLines(card *card) [][]span {
+	cause := []span{card.text(c.Contact.Cause + ".")}
+	if !c.Contact.Reached.IsZero() {
+		cause = append(cause, card.text(" Last reached "), date(c.Contact.Reached), card.text("."))
+	}
+	lines := [][]span{{card.text("❌ "), card.bold("@" + c.Name), card.text(unreachableSince), date(c.Contact.Since)}, cause}
+	if c.Contact.Login && !c.Contact.Fix.Empty() {
+		lines = append(lines, []span{card.text(Sentence(c.Contact.Fix.Text))})
+	}
+	return lines
+}
+
+// lines says what is wrong with a cluster, then what is unknown, then what is good.
+func (c clusterHealth) lines(card *card) (lines [][]span) {
+	add := func(icon, clause string, more ...span) {
+		line := []span{card.text(icon + " " + Sentence(clause))}
+		if lines == nil {
+			line = []span{card.text(icon + " "), card.bold("@" + c.Name), card.text(": " + clause + ".")}
+		}
+		lines = append(lines, append(line, more...))
+	}
+	roles, patches := c.health.Roles.State != report.Unknown, c.health.Patches.State != report.Unknown
+	for _, about := range c.health.Problems[:min(len(c.health.Problems), maxHomeProblems)] {
+		var seen []span
+		switch about.Kind {
+		case report.Roles:
+			seen, roles = seenAt(card, c.health.Roles), false
+		case report.Patches:
+			seen, patches = seenAt(card, c.health.Patches), false
+		}
+		add(problemIcon(about), about.Text, seen...)
+	}
+	if more := len(c.health.Problems) - maxHomeProblems; more > 0 {
+		lines = append(lines, []span{card.text(fmt.Sprintf("and %d more", more) + seeDaily)})
+	}
+	for _, doubt := range c.health.Doubts() {
+		add("❓", doubt)
+	}
+	if c.health.State() == report.Good {
+		lines = [][]span{{card.text("✅ "), card.bold("@" + c.Name)}}
+	}
+	if roles {
+		lines = append(lines, append([]span{card.text(Sentence(c.Roles.Summary))}, seenAt(card, c.health.Roles)...))
+	}
+	if patches && c.Patches.Data.Patches != nil {
+		lines = append(lines, append([]span{card.text(c.waitingPatches())}, seenAt(card, c.health.Patches)...))
+	}
+	return lines
+}
+
+func problemIcon(about report.Concern) string {
+	if about.Kind == report.Roles || about.Kind == report.Lost {
+		return "❌"
+	}
+	return concernIcon
+}
+
+// waitingPatches names the first patches that aren't installed, and counts the others.
+func (c clusterHealth) waitingPatches() string {
+	n := c.Patches.Data.Patches
+	names := n.Names[:min(len(n.Names), maxPatchNames)]
+	switch {
+	case n.Waiting == 0:
+		return "No patches are waiting."
+	case len(names) == 0:
+		return Plural(n.Waiting, "patch is", "patches are") + " waiting."
+	case n.Waiting > len(names):
+		return fmt.Sprintf("Waiting patches: %s and %d more.", strings.Join(names, ", "), n.Waiting-len(names))
+	}
+	return "Waiting patches: " + strings.Join(names, ", ") + "."
+}
+
+func (c clusterHealth) backupLine(card *card) [][]span {
+	if c.Backup == nil {
+		return nil
+	}
+	return [][]span{{card.text(lastBackup), date(c.Backup.At), card.text(c.Backup.LeftOut() + ".")}}
+}
+
+// seenAt says when a part was last seen.
+func seenAt(card *card, p report.Part) []span {
+	return []span{card.text(" ("), date(p.At), card.text(")")}
+}

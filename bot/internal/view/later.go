@@ -1,0 +1,51 @@
+package view
+
+import (
+	"cmp"
+	"strings"
+	"unicode/utf8"
+
+	"alsbot/als"
+	"alsbot/runs"
+)
+
+// How a request for later is shown: its time is in the title, and its command doesn't repeat the time.
+
+// requestHeadline says in at most room code points what a request does, and when. Slack can't show the reader's time in a header, so
+// the time is that of the cluster's zone.
+func requestHeadline(r runs.Run, room int) string {
+	question, at := als.Question(r.Request, r.Cluster, *cmp.Or(r.Plan, &als.Plan{})), ""
+	if !r.At.IsZero() {
+		at = ", " + r.Cluster.TitleTime(r.At)
+	}
+	return Shorten(question, room-utf8.RuneCountInString(at)) + at
+}
+
+// startsLater reports whether a run was requested for later, and has neither started nor ended.
+func startsLater(r runs.Run) bool {
+	return !r.At.IsZero() && !r.Request.Dry && !r.State.Final() && r.Started.IsZero()
+}
+
+// nothingToDoYet explains a request for later that has nothing to do at present. It returns "" for any other.
+func nothingToDoYet(r runs.Run) string {
+	if r.At.IsZero() || r.Plan == nil || r.Plan.Nothing == "" {
+		return ""
+	}
+	return als.NothingYet(r.Request, *r.Plan)
+}
+
+// addWaitReason says what a queued run waits for. It doesn't repeat a start time, which the headline has.
+func addWaitReason(card *card, v RunStatus) {
+	r, waits := v.Run, v.WaitsFor
+	onTime := startsLater(r) && strings.HasPrefix(waits, "starts on ")
+	switch {
+	case onTime && nothingToDoYet(r) != "" && v.Approval == nil && r.Effect != als.Change:
+		card.line(card.text(startsOnTime + ". " + nothingToDoYet(r) + approvalThen))
+	case onTime && nothingToDoYet(r) != "":
+		card.line(card.text(startsOnTime + ". " + nothingToDoYet(r)))
+	case onTime:
+		card.line(card.text(startsOnTime + ifStillAsPlanned))
+	default:
+		card.line(card.text(Sentence(waits)))
+	}
+}

@@ -1,0 +1,92 @@
+package view
+
+import (
+	"github.com/slack-go/slack"
+
+	"alsbot/als"
+	"alsbot/bot/internal/action"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+)
+
+// Note shows a text, and what is found there below it, in place of a form.
+func (rd Renderer) Note(title, text string) slack.ModalViewRequest {
+	card := rd.newCard()
+	card.line(card.text(text))
+	return slack.ModalViewRequest{
+		Type: slack.VTModal, CallbackID: action.CallbackNote, Title: plainText(title, 24), Close: plainText(wordClose, 24),
+		Blocks: slack.Blocks{BlockSet: card.blocks},
+	}
+}
+
+// PlanPending renders the modal that a person sees while the plan is made.
+func (rd Renderer) PlanPending() slack.ModalViewRequest { return rd.Note(formChecks, formWait) }
+
+// PlanFailed renders the modal that says why there is no plan.
+func (rd Renderer) PlanFailed(why string) slack.ModalViewRequest {
+	return rd.Note(formRefused, Sentence(why))
+}
+
+// Preview shows what a command would do. Its button sends the command that
+// the metadata has, which is the one that is shown.
+func (rd Renderer) Preview(p reply.Preview, channel string) slack.ModalViewRequest {
+	r := p.Run
+	v := rd.Note(formChecks, "")
+	card := rd.newCard()
+	card.line(card.code(r.Text))
+	_, stopped := r.Plan.Stopped()
+	switch {
+	case r.Plan.Nothing != "" && r.At.IsZero():
+		card.line(card.text(nothingToDo + r.Plan.Nothing + "."))
+	case stopped:
+		card.lines(card.fitFindings(findingTexts(card, r.Plan.WorstFirst()), maxFindings)...)
+	default:
+		card.line(card.bold(impactText(r)))
+		addImpact(card, *r.Plan)
+		addPlan(card, *r.Plan, planRoom-addWarnings(card, *r.Plan))
+		v.CallbackID, v.PrivateMetadata = action.CallbackSend, channel+" "+action.ShownPlan(r)+" "+r.Text
+		v.Submit = plainText(wordRunNow, 24)
+		if p.Guarded {
+			v.Submit = plainText(requestApproval, 24)
+		}
+	}
+	v.Blocks.BlockSet = card.blocks
+	return v
+}
+
+// DecisionModal renders the modal that confirms an approval or a rejection. value and channel are those of the pressed button,
+// and come back with the submission.
+func (rd Renderer) DecisionModal(r runs.Run, approve bool, value, channel string) slack.ModalViewRequest {
+	card := rd.newCard()
+	card.line(card.bold(impactText(r)))
+	card.line(append([]span{card.code(r.Text), card.text(", requested by ")}, principal(card, r.By)...)...)
+	v := slack.ModalViewRequest{
+		Type: slack.VTModal, CallbackID: action.CallbackReject, PrivateMetadata: value + " " + channel,
+		Title: plainText(rejectTitle, 24), Submit: plainText(wordReject, 24), Close: plainText(wordNotNow, 24),
+		Blocks: slack.Blocks{BlockSet: card.finish("").Blocks},
+	}
+	add := func(b slack.Block) { v.Blocks.BlockSet = append(v.Blocks.BlockSet, b) }
+	label, example := rejectLabel, rejectExample
+	if approve {
+		v.CallbackID, v.Title, v.Submit = action.CallbackApprove, plainText(approveTitle, 24), plainText(wordApprove, 24)
+		label, example = approveLabel, approveExample
+		if reply.NeedsName(r) {
+			add(slack.NewInputBlock(action.InputName, plainText(nameLabel, 150), plainText(nameHint, 150), slack.NewPlainTextInputBlockElement(nil, action.InputName)))
+		}
+	}
+	text := slack.NewPlainTextInputBlockElement(plainText(example, 150), action.InputReason)
+	text.Multiline, text.MaxLength = true, als.MaxReason
+	why := slack.NewInputBlock(action.InputReason, plainText(label, 150), nil, text)
+	why.Optional = true
+	add(why)
+	return v
+}
+
+// Review shows a request as its card does, with its buttons, in a modal.
+func Review(m Message, run string) slack.ModalViewRequest {
+	blocks, _ := unfolded(m.Blocks) // a modal takes no containers
+	return slack.ModalViewRequest{
+		Type: slack.VTModal, CallbackID: action.CallbackReview, PrivateMetadata: run, Title: plainText(requestTitle, 24), Close: plainText(wordClose, 24),
+		Blocks: slack.Blocks{BlockSet: blocks},
+	}
+}

@@ -1,0 +1,109 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/slack-go/slack"
+
+	"alsbot/runs"
+)
+
+// maxApprovers is how many people and groups one message mentions.
+const maxApprovers = 5
+
+// mentionsOf mentions people and groups by their IDs. It mentions nobody if the list stands for everyone.
+func mentionsOf(ids []string) (mentions []span) {
+	for _, id := range ids {
+		if len(mentions) == 2*maxApprovers {
+			break
+		}
+		switch {
+		case id == "*":
+			return nil
+		case strings.HasPrefix(id, "S"):
+			mentions = append(mentions, span{slack.NewRichTextSectionUserGroupElement(id)}, richText(" ", nil))
+		default:
+			mentions = append(mentions, user(id), richText(" ", nil))
+		}
+	}
+	return mentions
+}
+
+func (rd Renderer) EndNotice(r runs.Run, at time.Time) Message {
+	card := rd.newCard()
+	icon, words := runLabel(r)
+	if r.By.Source == runs.FromSchedule {
+		card.line(card.text(fmt.Sprintf(worksAgain, icon, r.By.ID, Plural(r.Nth-1, "run", "runs")) + runs.AsOf(at)))
+		return card.finish(fallbackText(r))
+	}
+	line := []span{user(r.By.ID), card.text(fmt.Sprintf(" %s %s: ", icon, words)), card.code(Shorten(r.Text, maxLine))}
+	if r.Trouble != "" {
+		line = append(line, card.text(". "+Sentence(r.Trouble)))
+	} else if r.Why() != "" {
+		line = append(line, card.text(". "+summaryText(r)))
+	}
+	card.line(append(line, card.text(runs.AsOf(at)))...)
+	return card.finish(fallbackText(r))
+}
+
+// ApprovalWithMentions is like Approval, and asks the approvers by name to review an open request.
+func (rd Renderer) ApprovalWithMentions(r runs.Run, a runs.Approval, approvers []string) Message {
+	m := rd.Approval(r, a)
+	buttons := slices.IndexFunc(m.Blocks, func(b slack.Block) bool { return b.BlockType() == slack.MBTAction })
+	if mentions := mentionsOf(approvers); len(mentions) > 0 && IsOpenRequest(r, a) && buttons >= 0 {
+		card := rd.newCard()
+		card.line(append(mentions, card.text(askReview))...)
+		m.Blocks = slices.Insert(m.Blocks, buttons, card.blocks...)
+	}
+	return m
+}
+
+// Reminder reminds the approvers of a request that is still open.
+func (rd Renderer) Reminder(r runs.Run, a runs.Approval, approvers []string) Message {
+	card := rd.newCard()
+	line := append(mentionsOf(approvers), card.text(stillWaiting), card.code(Shorten(r.Text, maxLine)))
+	card.line(append(line, card.text("; expires "), date(a.Expires))...)
+	addPlanChange(card, r)
+	return card.finish(fallbackPrefix("🔐", r))
+}
+
+// Alarm renders an urgent text about a run, and mentions the approvers and the requester.
+func (rd Renderer) Alarm(r runs.Run, text string, approvers []string) Message {
+	card := rd.newCard()
+	card.line(card.text(text))
+	card.line(slices.Concat(mentionsOf(approvers), principal(card, r.By))...)
+	return card.finish(text)
+}
+
+// FollowUp renders what was seen after a run's end.
+func (rd Renderer) FollowUp(r runs.Run, text string) Message {
+	card := rd.newCard()
+	var lines [][]span
+	for line := range strings.Lines(text) {
+		lines = append(lines, []span{card.text(concernIcon + " " + Sentence(line))})
+	}
+	card.lines(lines...)
+	card.context("run " + r.ID)
+	return card.finish(fallbackPrefix(concernIcon, r) + ". " + text)
+}
+
+// Digest renders a digest: runs that have ended, a line each.
+func (rd Renderer) Digest(runs []runs.Run) Message {
+	card := rd.newCard()
+	title := digestTitle(len(runs))
+	card.line(card.bold(title))
+	for _, r := range runs {
+		icon, words := runLabel(r)
+		what := cmp.Or(r.Trouble, verdictSummary(r))
+		if what != "" {
+			what = ": " + Shorten(what, maxListEntry)
+		}
+		card.line(card.text(icon+" "+words+" "), card.code(Shorten(r.Text, maxListEntry)), card.text(" run "), card.code(r.ID), card.text(what))
+	}
+	card.line(card.text(digestHint))
+	return card.finish(title)
+}

@@ -1,0 +1,65 @@
+package view
+
+import (
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/slack-go/slack"
+
+	"alsbot/runs"
+)
+
+// maxPiece is how many code points of output one message shows.
+const maxPiece = 3500
+
+// SplitOutput splits cleaned text into pieces that fit into one message each,
+// between lines.
+func SplitOutput(text string) []string {
+	var out []string
+	for text != "" {
+		if utf8.RuneCountInString(text) <= maxPiece {
+			return append(out, text)
+		}
+		piece, goesOn := firstRunes(text, maxPiece), "…" // the rest of a line must not pass for a line
+		if i := strings.LastIndexByte(piece, '\n'); i > 0 {
+			piece, goesOn = piece[:i+1], ""
+		}
+		text = goesOn + text[len(piece):]
+		if piece = strings.TrimRight(piece, "\n"); piece != "" {
+			out = append(out, piece)
+		}
+	}
+	return out
+}
+
+// Output renders one piece of a run's output. The caller has cleaned the piece.
+func (rd Renderer) Output(title, piece string) Message {
+	heading := slack.NewRichTextBlock("", slack.NewRichTextSection(rd.newCard().text(title+":")...))
+	return Message{Text: escapeTo(rd.Cleaner.Line(title+": "+piece), maxLine), Blocks: []slack.Block{heading, preformatted(piece)}}
+}
+
+// FileTitle shortens a text to the length of a file's title.
+func FileTitle(s string) string { return Shorten(s, maxHeader) }
+
+// PlanFile returns the file with everything that an approval of the run binds.
+func (rd Renderer) PlanFile(r runs.Run, a runs.Approval) string {
+	var b strings.Builder
+	row := func(name, value string) {
+		if value != "" {
+			fmt.Fprintf(&b, "%s: %s\n", name, value)
+		}
+	}
+	row(wordRun, r.ID)
+	row(wordCommand, r.Text)
+	row(wordCluster, "@"+a.Cluster)
+	row(factRequestedBy, r.By.Name())
+	row(wordReason, r.Request.Reason)
+	row(factReplaces, r.Replaces)
+	row(factChanged, r.Changed)
+	row(factDigest, a.Digest)
+	if r.Plan == nil {
+		return rd.Cleaner.Text(b.String())
+	}
+	return rd.Cleaner.Text(b.String()) + r.Plan.Shown(rd.Cleaner.Text, rd.Cleaner.Command) + "\n"
+}

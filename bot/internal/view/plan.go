@@ -1,0 +1,166 @@
+package view
+
+import (
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"alsbot/als"
+)
+
+// The plan on an approval request: first what the checks found, the worst first
+// (warningsOn); then, folded, what stops, for whom, on which nodes, and how long it
+// took last time (impactOn); what it is about, the commands, and what they are to
+// bring about (planOn). Each part has a share of the room. A part that takes more is counted, so that the others keep
+// their place, and the card knows that it was cut.
+
+const (
+	maxImpact       = 1200
+	maxNamed        = 120 // code points of the nodes that one line names
+	minFinding      = 40  // a finding that is longer is never cut below that
+	roomForOmission = 70  // for the line that says how much was left out
+	maxListed       = 800 // a longer list is counted, because nobody reads it
+	maxCounted      = 400 // code points of a list that is counted
+	maxNotes        = 600 // notes, if not all fits
+
+	maxAdvised      = 3  // warnings that say what to do; the others stay in sight, since each could change a mind
+	findingsPercent = 45 // percent of the room that warnings may take
+)
+
+// addWarnings draws the warnings that no approver may miss, and returns what they take of
+// the plan's room.
+func addWarnings(c *card, p als.Plan) (room int) {
+	warnings := p.Warnings()
+	for i := maxAdvised; i < len(warnings); i++ {
+		warnings[i].Fix = als.Advice{}
+	}
+	found := findingTexts(c, warnings)
+	room = min(totalLength(found), planRoom*findingsPercent/100)
+	c.lines(c.fitFindings(found, room)...)
+	return room
+}
+
+// addPlan draws a plan in at most room code points.
+func addPlan(c *card, p als.Plan, room int) {
+	var steps, wants, notes []string
+	for i, s := range p.Steps {
+		steps = append(steps, stepText(c, i, s))
+		if _, script := s.Script(); script {
+			c.truncated = true // the line has its name only
+		}
+	}
+	for _, w := range p.Afterwards() {
+		wants = append(wants, c.oneLine(" - "+w))
+	}
+	for _, n := range p.Notes {
+		if n != p.Impact().Last {
+			notes = append(notes, c.oneLine(n))
+		}
+	}
+	rows := factRows(c, p.Bound())
+	needs := []int{totalLength(rows), totalLength(steps), totalLength(wants), totalLength(notes)}
+	room -= roomForOmission
+	if needs[0]+needs[1]+needs[2]+needs[3] > room {
+		needs[3] = min(needs[3], maxNotes) // they are not bound
+	}
+	share := divideRoom(needs, room)
+	text := c.fitLines(rows, share[0], "more fact", "more facts")
+	text = append(text, c.fitLines(steps, share[1], "more command", "more commands")...)
+	if len(wants) > 0 {
+		text = append(append(text, "Afterwards:"), c.fitLines(wants, share[2], "more", "more")...)
+	}
+	text = append(text, c.fitLines(notes, share[3], "more note", "more notes")...)
+	c.monospaced(strings.Join(text, "\n"), room, cut)
+}
+
+// addImpact draws what stops. It repeats what the plan has below, so what it
+// leaves out is not lost.
+func addImpact(c *card, p als.Plan) {
+	was, i := c.truncated, p.Impact()
+	c.within(maxImpact, func() {
+		var lines [][]span
+		for _, o := range i.Stops {
+			words := "• " + o.Role + " on " + abbreviateList(o.Nodes, "nodes", maxNamed)
+			if o.For != "" {
+				words += ": " + o.For
+			}
+			lines = append(lines, []span{c.text(words)})
+		}
+		if len(i.Nodes) > 0 {
+			lines = append(lines, []span{c.bold(nodesHead), c.text(" " + abbreviateList(i.Nodes, "nodes", maxNamed))})
+		}
+		c.lines(lines...)
+	})
+	c.truncated = was
+}
+
+// findingTexts returns a line for each finding.
+func findingTexts(c *card, found []als.Finding) []string {
+	var out []string
+	for _, f := range found {
+		s := levelIcon(f.Level) + " " + f.Text
+		if !f.Fix.Empty() {
+			s += " → " + f.Fix.Text
+		}
+		out = append(out, c.Cleaner.Line(s))
+	}
+	return out
+}
+
+// fitFindings cuts long findings, so that every one has its line.
+func (c *card) fitFindings(found []string, room int) [][]span {
+	needs := make([]int, len(found))
+	for i, f := range found {
+		needs[i] = utf8.RuneCountInString(f) + 1
+	}
+	share := divideRoom(needs, room)
+	var lines [][]span
+	for i, f := range found {
+		if share[i] < min(needs[i], minFinding) {
+			c.truncated = true
+			return append(lines, []span{c.text("… and " + Plural(len(found)-i, "more finding", "more findings"))})
+		}
+		short := Shorten(f, share[i]-1)
+		c.truncated = c.truncated || short != f
+		lines = append(lines, []span{c.text(short)})
+	}
+	return lines
+}
+
+// stepText returns what a step runs, and where.
+func stepText(c *card, i int, s als.Step) string {
+	text := fmt.Sprintf("%d. %s\n   %s", i+1, c.oneLine(fmt.Sprintf("%s, on %s", s.Name, s.Node)), strings.ReplaceAll(c.Cleaner.Command(s.Line()), "\n", "⏎"))
+	if s.Always {
+		text += evenAfterFailure
+	}
+	if s.Secret != "" {
+		text += "\n   " + c.oneLine("with "+s.Secret+fromConfigOnStdin)
+	}
+	return text
+}
+
+// oneLine cleans text for a monospaced line. It keeps blanks: in a command,
+// they count.
+func (c *card) oneLine(s string) string {
+	return strings.ReplaceAll(c.Cleaner.Text(s), "\n", "⏎")
+}
+
+// factRows returns a plan's facts in two columns. A list that is too long is counted.
+func factRows(c *card, facts []als.Fact) (rows []string) {
+	width := 0
+	for _, f := range facts {
+		width = max(width, utf8.RuneCountInString(f.Name))
+	}
+	for _, f := range facts {
+		if items := f.Items(); utf8.RuneCountInString(f.Value) > maxListed && strings.Contains(f.Value, ", ") {
+			for i, item := range items {
+				if role, nodes, _ := strings.Cut(item, " on "); strings.Contains(nodes, ", ") {
+					items[i] = fmt.Sprintf("%s on %d nodes", role, strings.Count(nodes, ", ")+1)
+				}
+			}
+			f.Value, c.truncated = abbreviateList(items, f.Name, min(maxCounted, maxListed/len(facts))), true
+		}
+		rows = append(rows, fmt.Sprintf("%-*s  %s", min(width, maxButton), c.oneLine(f.Name), c.oneLine(f.Value)))
+	}
+	return rows
+}

@@ -1,0 +1,66 @@
+package view
+
+import (
+	"fmt"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/dustin/go-humanize"
+
+	"alsbot/bot/internal/action"
+)
+
+// Sentence gives an error's text a capital letter and a full stop. It keeps
+// names as they are written.
+func Sentence(s string) string {
+	s = strings.TrimSpace(s)
+	if s == "" {
+		return ""
+	}
+	s = sentenceCase(s)
+	if strings.ContainsAny(s[len(s)-1:], ".!?:") {
+		return s
+	}
+	return s + "."
+}
+
+// sentenceCase gives a text a capital letter. It keeps names as they are
+// written.
+func sentenceCase(s string) string {
+	r, n := utf8.DecodeRuneInString(s)
+	if n == 0 || action.StartsWithProgram(s) {
+		return s
+	}
+	return string(unicode.ToUpper(r)) + s[n:]
+}
+
+// firstSentence splits a text behind its first sentence. A command in back-ticks stays whole.
+func firstSentence(s string) (first, rest string) {
+	i := strings.Index(s, ". ")
+	if i < 0 || strings.Count(s[:i], "`")%2 == 1 {
+		return s, ""
+	}
+	return s[:i+1], s[i+1:]
+}
+
+// firstLineWords is how many words a person who was just woken takes in at once.
+const firstLineWords = 20
+
+// splitLongSentence ends a first sentence that is too long at its colon, and moves what follows to the rest.
+func splitLongSentence(first, rest string) (string, string) {
+	head, tail, has := strings.Cut(first, ": ")
+	if !has || len(strings.Fields(first)) <= firstLineWords || strings.Count(head, "`")%2 == 1 || strings.Contains(head, "“") {
+		return first, rest
+	}
+	return head + ":", tail + rest
+}
+
+func Size(n int64) string { return humanize.IBytes(uint64(max(n, 0))) }
+
+func Plural(n int, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return fmt.Sprintf("%d %s", n, many)
+}

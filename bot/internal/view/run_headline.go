@@ -1,0 +1,108 @@
+package view
+
+import (
+	"fmt"
+	"strings"
+
+	"alsbot/runs"
+)
+
+// addHeadline says first what people want to know: what a run has found or done, else what
+// became of it.
+func addHeadline(card *card, r runs.Run) {
+	icon, words := runLabel(r)
+	if result := resultText(r); result != "" {
+		first, rest := firstSentence(result)
+		if r.State == runs.Succeeded {
+			card.line(card.text(icon+" "), card.boldText(first), card.text(rest))
+			return
+		}
+		first, rest = splitLongSentence(first, rest)
+		card.line(card.text(icon+" "), card.boldText(first))
+		card.line(card.text(strings.TrimSpace(rest)))
+		return
+	}
+	if startsLater(r) {
+		command := card.code(Shorten(r.BriefWithoutTime(), maxLine))
+		card.line(card.text(icon+" "), card.bold(words), card.text("  "), command, card.text(", "), date(r.At))
+		return
+	}
+	command := card.code(Shorten(r.Text, maxLine))
+	if strings.EqualFold(words, string(r.State)) {
+		card.line(card.text(icon+" "), command, card.text("  "), card.text(string(r.State)))
+		return
+	}
+	card.line(card.text(icon+" "), card.bold(words), card.text("  "), command)
+}
+
+// resultText returns the result of a run that has one and needs no other word before it.
+func resultText(r runs.Run) string {
+	_, words := stateLabel(r.State)
+	switch {
+	case !r.Request.Dry && strings.HasPrefix(verdictSummary(r), words): // it says so itself
+		return summaryText(r)
+	case r.Request.Dry, r.State != runs.Succeeded && r.State != runs.Failed:
+		return ""
+	case verdictSummary(r) != "":
+		return summaryText(r)
+	}
+	return Sentence(r.Trouble)
+}
+
+// summaryText returns the summary of a run's verdict. One about what a change has missed may begin with the name of a role
+// or a patch, which stays as it is written.
+func summaryText(r runs.Run) string {
+	if summary := r.Verdict.Summary; len(r.Verdict.Found.Misses) > 0 && strings.HasSuffix(summary, ".") {
+		return summary
+	}
+	return Sentence(r.Verdict.Summary)
+}
+
+// runLabel returns the icon and the words for a run as it is now.
+func runLabel(r runs.Run) (icon, words string) {
+	switch {
+	case r.Verifying():
+		return verifyingLabel()
+	case r.Mistyped():
+		return concernIcon, notStarted
+	case r.State == runs.Awaiting && r.Stalled(): // The run is approved, and waits for Slack or for a node.
+		return approvalLabel(runs.ApprovalChecking)
+	case r.Request.Dry && r.State == runs.Succeeded:
+		return dryRunLabel()
+	case r.MayHaveRun:
+		icon, words = stateLabel(r.State)
+		return icon, strings.TrimSuffix(words, nothingRan)
+	case r.State == runs.Succeeded && (r.Verdict != nil && r.Verdict.Concern || r.LookedAgain != nil):
+		_, words = stateLabel(r.State)
+		return concernIcon, words
+	}
+	return stateLabel(r.State)
+}
+
+func verdictSummary(r runs.Run) string {
+	if r.Verdict == nil {
+		return ""
+	}
+	return r.Verdict.Summary
+}
+
+// fallbackText returns the message in one line: ICON State: COMMAND, run ID.
+// SUMMARY. Programs read it, so the state is its own word.
+func fallbackText(r runs.Run) string {
+	icon, _ := runLabel(r)
+	s := fallbackPrefix(icon, r)
+	if r.Verdict != nil && r.Verdict.Summary != "" {
+		s += ". " + r.Verdict.Summary
+	} else if r.Trouble != "" {
+		s += ". " + r.Trouble
+	}
+	if r.LookedAgain != nil {
+		s = strings.TrimSuffix(s, ".") + ". " + r.LookedAgain.Text
+	}
+	return s
+}
+
+// fallbackPrefix returns how the fallback text of what speaks of a run begins.
+func fallbackPrefix(icon string, r runs.Run) string {
+	return fmt.Sprintf("%s %s: %s, run %s", icon, stateName(r.State), Shorten(r.Text, maxLine), r.ID)
+}

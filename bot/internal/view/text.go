@@ -1,0 +1,295 @@
+package view
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"alsbot/als"
+	"alsbot/runs"
+)
+
+// This file has the bot's words: sentence case, short, no jargon; first the
+// state, then what to do. A state has one icon and always a word beside it.
+// Sizes are in IEC units, durations look like 4 min, times are in the reader's
+// time zone.
+
+// stateLabel returns the icon and the words for a state.
+func stateLabel(s runs.State) (icon, words string) {
+	return cmp.Or(stateLabels[s].icon, "•"), cmp.Or(stateLabels[s].words, string(s))
+}
+
+var stateLabels = map[runs.State]struct{ icon, words string }{
+	runs.Planned:     {"🔎", "Checking the cluster"},
+	runs.Awaiting:    {"🔐", "Waiting for approval"},
+	runs.Queued:      {"🕒", "Queued"},
+	runs.Running:     {"▶️", "Running"},
+	runs.Succeeded:   {"✅", "Succeeded"},
+	runs.Unconfirmed: {"⚠️", "Not confirmed"},
+	runs.Failed:      {"❌", "Failed"},
+	runs.Cancelled:   {"🚫", "Cancelled"},
+	runs.Lost:        {"❓", "Outcome unknown"},
+	runs.Rejected:    {"⛔", "Rejected: nothing ran"},
+	runs.Expired:     {"⌛", "Expired: nothing ran"},
+	runs.Void:        {"♻️", "No longer valid: nothing ran"},
+}
+
+// nothingRan ends the words for a run that has certainly never begun.
+const nothingRan = ": nothing ran"
+
+// notStarted is the state of what somebody has mistyped.
+const notStarted = "Not started"
+
+// concernIcon marks a look that found something amiss.
+const concernIcon = "⚠️"
+
+// stateName returns a state's own word, for the fallback text: programs and
+// screen readers find a run's state by it.
+func stateName(s runs.State) string {
+	return sentenceCase(strings.ReplaceAll(string(s), "_", " "))
+}
+
+// dryRunLabel returns the icon and the words for a dry run, which only shows its
+// plan.
+func dryRunLabel() (icon, words string) { return "📋", "Plan only: nothing ran" }
+
+// verifyingLabel returns the icon and the words for a run whose steps have
+// ended and whose verdict is not there yet.
+func verifyingLabel() (icon, words string) {
+	return "🔎", "Steps finished, verifying"
+}
+
+// approvalLabel returns the icon and the headline of an approval.
+func approvalLabel(s runs.ApprovalState) (icon, words string) {
+	return cmp.Or(approvalLabels[s].icon, "•"), cmp.Or(approvalLabels[s].words, string(s))
+}
+
+var approvalLabels = map[runs.ApprovalState]struct{ icon, words string }{
+	runs.ApprovalWaiting:  {"🔐", "Approval needed"},
+	runs.ApprovalChecking: {"🔎", "Approved, checking the cluster again"},
+	runs.ApprovalGiven:    {"✅", "Approved"},
+	runs.ApprovalRejected: {"⛔", "Rejected"},
+	runs.ApprovalExpired:  {"⌛", "Expired"},
+	runs.ApprovalVoid:     {"♻️", "No longer valid"},
+}
+
+// effectText explains an effect to a person who has to decide.
+func effectText(e als.Effect) string {
+	switch e {
+	case als.Read:
+		return "changes nothing"
+	case als.Change:
+		return "makes changes"
+	case als.Restart:
+		return "stops, starts or restarts roles"
+	case als.Destroy:
+		return "overwrites or discards data"
+	}
+	return string(e)
+}
+
+// cancelText explains what Cancel does to a run as it is now.
+func cancelText(r runs.Run) string {
+	switch {
+	case r.Verifying():
+		return "Its steps have ended and aren't undone. alsbot will only stop verifying them."
+	case r.State == runs.Running:
+		return "alsbot will stop the command on the node. Clean-up steps still run."
+	}
+	return "The run won't start. If it has just started, alsbot will stop it."
+}
+
+// levelIcon returns the icon of a finding's level.
+func levelIcon(l als.Level) string {
+	if l == als.Stop {
+		return "⛔"
+	}
+	return "⚠️"
+}
+
+// omissionNote says how much a cut has left out.
+func omissionNote(s string) string {
+	if lines := strings.Count(strings.Trim(s, "\n"), "\n") + 1; lines > 1 {
+		return fmt.Sprintf("[%d more lines, %s]", lines, Size(int64(len(s))))
+	}
+	return fmt.Sprintf("[%s more]", Size(int64(len(s))))
+}
+
+// digestHint ends a list of runs.
+const digestHint = "To see one, type `run ID`; for its output, `output ID`."
+
+// digestTitle is the headline of a digest. Slack may have been out of reach, or have
+// taken the messages of many runs one by one.
+func digestTitle(n int) string {
+	return Plural(n, "run", "runs") + " ended while messages had to wait"
+}
+
+// Where the details of a short answer are.
+const (
+	wordDetails     = "Details"
+	detailsInThread = "Details are in the thread."
+)
+
+// What many buttons and windows share.
+const (
+	wordApprove = "Approve"
+	wordReject  = "Reject"
+	wordCancel  = "Cancel"
+	wordClose   = "Close"
+	wordNotNow  = "Not now"
+	wordRunNow  = "Run it now"
+	wordWhy     = "Why:"
+	wordNext    = "Next:"
+)
+
+// A request for approval.
+const (
+	askReview          = "please review this request."
+	stillWaiting       = "🔐 Still waiting for approval: "
+	openUntil          = ". Open until "
+	approveWithComment = "Approve with a comment"
+	approveOn          = "Approve on @"
+	rejectRequestOn    = "Reject the request on "
+	notApprovableYet   = "⏳ No Approve button yet:"
+	keepsTrying        = ". alsbot keeps trying. To see the plan, type `run "
+	shortenedFile      = "📄 Shortened here. The whole plan is a file in the request's thread"
+	shortenedSeeRun    = "Shortened here. To see the whole plan, type `run "
+	warnedAfter        = "The warnings are of the last check before the start, after the approval."
+	replacesRun        = "Replaces run `"
+	changedMeanwhile   = "Changed since this was requested: "
+	textNoButtons      = "Slack rejected this request's buttons, so no one can approve or reject it. To post a new request, type `cancel %s`, then `retry %s`."
+)
+
+// The windows in which somebody decides.
+const (
+	rejectTitle      = "Reject this run?"
+	rejectLabel      = "Reason, shown to the requester"
+	rejectExample    = "Not before the release is out"
+	approveTitle     = "Approve this run?"
+	approveLabel     = "Comment, shown on the request"
+	approveExample   = "Agreed for tonight"
+	nameLabel        = "Cluster name"
+	nameHint         = "Type the cluster's name to confirm."
+	cancelTitle      = "Cancel this run?"
+	cancelYes        = "Cancel the run"
+	cancelNo         = "Keep the run"
+	cancelFor        = "Cancel run "
+	acknowledgeTitle = "Acknowledge this run?"
+	acknowledgeText  = "First find out whether its command finished. Acknowledging it lets other changes to the cluster start."
+	shareTitle       = "Share this?"
+	shareText        = "Everyone in the channel will see it, guests too."
+	shareYes         = "Share"
+	buttonShare      = "Share in the channel"
+	sharedAt         = "Shared later, on "
+	checkedAt        = ": alsbot found this on "
+)
+
+// What would run, and what it stops.
+const (
+	nodesHead         = "Nodes:"
+	evenAfterFailure  = "\n   always, even after a failure"
+	fromConfigOnStdin = " from the config on its stdin"
+)
+
+// A run.
+const (
+	cancelRequestedBy    = "🚫 Cancellation requested by "
+	cancelWhenReachable  = ". alsbot will stop the command when the node is reachable again."
+	cancelVerifying      = ". Its steps have ended; alsbot stops verifying them."
+	cancelUnderWay       = ". alsbot is stopping the command on the node; clean-up steps still run."
+	toCancelType         = "To cancel it, type `cancel "
+	failedInARow         = "%d runs in a row without success, since run `%s`."
+	worksAgain           = "%s Schedule `%s` works again, after %s without success."
+	approvalRequested    = "Approval requested"
+	approvalNotRequested = "Couldn't request approval: "
+	runWaits             = ". The run is waiting"
+	acknowledgedBy       = "Acknowledged by "
+	onCommandLine        = " on the command line"
+	stepOf               = "step %d/%d: %s on %s"
+	exitUnknown          = "exit status of %q on %s unknown"
+	exitStatus           = "exit status %d of %q on %s"
+	buttonAcknowledge    = "Acknowledge"
+	buttonRetry          = "Retry"
+	buttonOutput         = "Output"
+)
+
+// The form.
+const (
+	formTitle       = "Run a command"
+	buttonNext      = "Next"
+	formChecks      = "Check the plan"
+	formWait        = "Checking the cluster. This takes a few seconds."
+	formRefused     = "Can't run this"
+	formEffect      = " This command "
+	reasonHint      = "Approvers and the audit log see it."
+	chooseCommand   = "Choose a command"
+	chooseOne       = "Choose one"
+	chooseAny       = "Choose any"
+	typePart        = "Type part of the name"
+	otherSource     = "Or another source"
+	otherSourceHint = "A path on the node, or the old core's host name."
+	nothingToDo     = "Nothing to do: "
+	requestApproval = "Request approval"
+)
+
+// listLabels names what a list of the form has.
+var listLabels = map[als.Named]string{
+	als.NamesPatch: "Patch", als.NamesBackup: "Backup", als.NamesSchedule: "Schedule", als.NamesRun: wordRun, als.NamesOpenRun: wordRun,
+}
+
+// Requests for later.
+const (
+	startsOnTime     = "Starts on time"
+	approvalThen     = " If that needs approval, alsbot asks for it then."
+	ifStillAsPlanned = ", if the cluster is still as planned."
+)
+
+// Home.
+const (
+	homeNote          = ". Opening this page doesn't check the clusters."
+	homeAsOf          = "As of "
+	headWaiting       = "Waiting for approval"
+	headRunning       = "Running now"
+	headClusters      = "Clusters"
+	headComing        = "Coming up"
+	headRuns          = "Your last runs"
+	buttonRunAgain    = "Run again"
+	buttonShowPlan    = "Show the plan"
+	buttonReview      = "Review"
+	buttonStatus      = "Status"
+	buttonRestore     = "Restore…"
+	buttonBackUp      = "Back up"
+	buttonPause       = "Pause"
+	buttonResume      = "Resume"
+	buttonRunSchedule = "Run now"
+	seeApprovals      = ". To see them, type `approvals`."
+	seeClusters       = ". To see them, type `clusters`."
+	seeRuns           = ". To see them, type `runs`."
+	seeSchedules      = ". To see them, type `schedule list`."
+	seeDaily          = ". To see all, type `daily`."
+	seeForm           = ". The form lists all of them."
+	unreachableSince  = " is unreachable since "
+	lastBackup        = "Last backup: "
+	requestTitle      = "Request"
+)
+
+// The facts in the file of a whole plan.
+const (
+	wordRun         = "Run"
+	wordCommand     = "Command"
+	wordCluster     = "Cluster"
+	factRequestedBy = "Requested by"
+	wordReason      = "Reason"
+	factReplaces    = "Replaces run"
+	factChanged     = "What changed"
+	factDigest      = "Digest"
+)
+
+// These follow the command of a run that is coming.
+const (
+	comingInQueue = ", in the queue"
+	comingAsks    = ", will need approval "
+)
+
+// textPlanComes explains why a request has no Approve button yet.
+const textPlanComes = "the plan is too long for the request, and its file isn't in the request's thread yet"

@@ -1,0 +1,21 @@
+// Package view renders runs, approval requests, answers, forms and the Home tab as Slack blocks. Views are pure: they call
+// nothing and read no clock, so equal input gives equal output. They name no operation: forms are built from the catalogue,
+// and the commands behind buttons come from package action.
+//
+// Every view is built on a card (card.go), which cleans all text and keeps the result within Slack's limits. The words that
+// people read are in text.go.
+package view
+
+import (
+	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/mask"
+)
+
+// Renderer makes messages, modals and the Home tab. It cleans all text from nodes and people.
+type Renderer struct {
+	Cleaner mask.Cleaner
+	Slash   string // the slash command, which is put before commands that people are told to type
+}
+
+// withSlash puts the slash command before the commands that a text tells people to type.
+func (rd Renderer) withSlash(s string) string { return action.WithSlash(rd.Slash, s) }
