@@ -17,19 +17,18 @@ import (
 const aheadMost = 31 * 24 * time.Hour
 
 // admit completes a new run with the time at which it is to start, and refuses one that can't start then.
-func (p *planner) admit(ctx context.Context, r *runs.Run) error {
-	rules := policy{p.cfg, p.all}
-	if err := cmp.Or(rules.needsGlass(*r), rules.setStart(r)); err != nil {
+func (q *queues) admit(ctx context.Context, r *runs.Run) error {
+	if err := cmp.Or(q.rules.needsGlass(*r), q.rules.setStart(r)); err != nil {
 		return err
 	}
 	if readOnly(*r) && !r.Request.Has(als.FlagAt) && !r.Request.Has(als.FlagBreakGlass) {
 		return nil
 	}
-	switch ans, err := p.consultGate(ctx, *r, gate.Request, gate.Found{}); {
+	switch ans, err := q.consultGate(ctx, *r, gate.Request, gate.Found{}); {
 	case err != nil:
 		return err
 	case ans.Ends():
-		return rules.refusalOf(*r, ans)
+		return q.rules.refusalOf(*r, ans)
 	}
 	return checkGlassRequest(*r)
 }

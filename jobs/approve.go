@@ -4,23 +4,26 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
-	"strings"
 	"time"
 
-	"alsbot/als"
+	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
-// approver takes decisions on approval requests and watches over those that
-// wait.
+// approver records approvals and rejections, and checks that waiting requests can still be approved.
 type approver struct {
-	parts
-	policy policy
+	cfg    *config.Config
+	ledger *runs.Ledger
+	log    *slog.Logger
+	rules  policy
 	rights *rights
+	queues *queues
+	kick   func(run string) // wakes the driver of a run
 }
 
 // Decide takes an approver's decision on a run, with a comment or a reason that goes on
@@ -32,19 +35,7 @@ func (ap *approver) Decide(ctx context.Context, id string, approve bool, why str
 	if err != nil || no.Bad {
 		return no, err
 	}
-	return ap.decide(ctx, id, approve, plain(why), ap.rights.named(ctx, by))
-}
-
-// plain returns typed text as one line without invisible characters.
-func plain(text string) string {
-	text = strings.Map(func(r rune) rune {
-		if als.Invisible(r) {
-			return ' '
-		}
-		return r
-	}, text)
-	text = strings.Join(strings.Fields(text), " ")
-	return strings.ToValidUTF8(text[:min(len(text), als.MaxReason)], "")
+	return ap.decide(ctx, id, approve, reply.OneLine(why), ap.rights.named(ctx, by))
 }
 
 // MayDecide returns a run whose approval a person wants to decide about. The answer
@@ -77,14 +68,14 @@ func (ap *approver) MayDecide(ctx context.Context, id string, approve bool, by r
 			"and alsbot can't tell whether that is you. "+
 			"Type `cancel %s`, then have someone request it in Slack.", r.By.ID, id)}, nil
 	}
-	if approve && ap.rights.samePerson(by, r.By) && !ap.policy.cfg.Approval.Self {
+	if approve && ap.rights.samePerson(by, r.By) && !ap.cfg.Approval.Self {
 		return r, reply.Answer{Bad: true, Text: "Nothing changed: you requested this, so someone else must approve it. " +
 			"To withdraw it, type `cancel " + id + "`."}, nil
 	}
 	if !approve {
 		return r, reply.Answer{}, nil
 	}
-	ans, err := ap.consultGate(ctx, r, gate.Press, gate.Found{})
+	ans, err := ap.queues.consultGate(ctx, r, gate.Press, gate.Found{})
 	if ans.Ends() {
 		return r, reply.Answer{Bad: true, Text: "Nothing changed: " + ans.Why + "."}, nil
 	}
@@ -130,7 +121,7 @@ func (ap *approver) decide(ctx context.Context, id string, approve bool, why str
 			r.Remark = "" // that nobody can approve it, if it said so
 		}
 		a.Votes = append(a.Votes, runs.Decision{By: by, At: now, Why: why})
-		a.Quorum = ap.policy.quorum(a)
+		a.Quorum = ap.rules.quorum(a)
 		ans = reply.Answer{Text: fmt.Sprintf("Approved: %d of %d. It can't start until %s.", len(a.Votes), a.Quorum, others(a.Quorum-len(a.Votes)))}
 		if len(a.Votes) >= a.Quorum {
 			a.State = runs.ApprovalChecking
@@ -139,7 +130,7 @@ func (ap *approver) decide(ctx context.Context, id string, approve bool, why str
 			if err = errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: id})); err != nil {
 				return err
 			}
-			if later := ap.policy.startWords(*r); later != "" {
+			if later := ap.rules.startWords(*r); later != "" {
 				ans.Text += later
 			} else if before != "" {
 				ans.Text += " when the run before it no longer blocks the queue. To see that one, type `run " + before + "`"
@@ -171,7 +162,7 @@ func others(n int) string {
 func decided(r runs.Run, a runs.Approval) string {
 	text := fmt.Sprintf("This request was already decided: %s", a.State)
 	if a.Closed != nil {
-		text += fmt.Sprintf(", by %s at %s", a.Closed.By.Name(), a.Closed.At.UTC().Format(slotTime))
+		text += fmt.Sprintf(", by %s at %s", a.Closed.By.Name(), a.Closed.At.UTC().Format(reply.TimeLayout))
 	}
 	if r.State == runs.Cancelled {
 		text = fmt.Sprintf("Run %s was cancelled", r.ID)

@@ -27,7 +27,7 @@ func previewID(by runs.Principal, at time.Time) string {
 // itself is in trouble; what is wrong with the command is in the answer.
 func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err error) {
 	a.By = e.rights.named(ctx, a.By)
-	req, op, err := parse(e.builtins.all, a.Text)
+	req, op, err := parse(e.all, a.Text)
 	defer func() { e.builtins.noteRefused(ctx, a, req, ans) }()
 	if err != nil {
 		return e.notUnderstood(ctx, a, &req, err)
@@ -37,7 +37,7 @@ func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err er
 		if err != nil || instead == "" {
 			return ans, err
 		}
-		if req, op, err = parse(e.builtins.all, instead); err != nil {
+		if req, op, err = parse(e.all, instead); err != nil {
 			return reply.Refused(err)
 		}
 	}
@@ -73,9 +73,9 @@ func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err er
 		State:   runs.Planned,
 		Asked:   asked,
 		Shown:   a.Shown.Digest,
-		Private: e.policy.answersPrivately(a, req, op.Effect(req)),
+		Private: e.rules.answersPrivately(a, req, op.Effect(req)),
 	})
-	if note := als.ReasonNote(a.Text, e.builtins.all); note != "" && ans.Run != "" && a.By.Source != runs.FromLocal {
+	if note := als.ReasonNote(a.Text, e.all); note != "" && ans.Run != "" && a.By.Source != runs.FromLocal {
 		ans.Text += " " + note // the answer on the command line repeats the command as alsbot has read it
 	}
 	return ans, err
@@ -107,7 +107,7 @@ func (e *Engine) notUnderstood(ctx context.Context, a reply.Ask, req *als.Reques
 	if err != nil {
 		return reply.Refused(err)
 	}
-	if own, _, bad := parse(seen.catalogue(e.builtins.all), a.Text); bad != nil {
+	if own, _, bad := parse(seen.catalogue(e.all), a.Text); bad != nil {
 		*req, why = own, bad // which name nothing that is hidden from them
 	}
 	ans, err := reply.Refused(why)
@@ -123,14 +123,14 @@ func (e *Engine) accept(ctx context.Context, r runs.Run) (reply.Answer, error) {
 	if e.drivers.closed() {
 		return reply.Answer{Bad: true, Text: "Nothing started: alsbot is shutting down. Try again in a minute."}, nil
 	}
-	if err := e.outputs.st.Ready(); err != nil {
+	if err := e.st.Ready(); err != nil {
 		return reply.Answer{Bad: true, Text: "Nothing started: alsbot's store accepts no new runs: " + err.Error() +
 			". Runs in progress continue. Fix the store, then try again."}, nil
 	}
-	if err := e.planner.admit(ctx, &r); err != nil {
+	if err := e.queues.admit(ctx, &r); err != nil {
 		return reply.Refused(err)
 	}
-	if err := e.ledger.BeginWith(ctx, r, e.planner.create); err != nil {
+	if err := e.ledger.BeginWith(ctx, r, e.queues.create); err != nil {
 		return reply.Answer{}, fmt.Errorf("storing the command: %w", err)
 	}
 	if ok, late := e.reads.take(r); ok || late != nil { // else its turn kicks it
@@ -150,7 +150,7 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 	if r.By.Source == runs.FromLocal { // a shell may have changed what was typed
 		text = run + r.Text
 	}
-	approved := e.policy.needsApproval(r) && !r.Request.Dry
+	approved := e.rules.needsApproval(r) && !r.Request.Dry
 	switch {
 	case r.Private && r.By.Source == runs.FromSlack: // the answer comes in a moment, with the run's ID
 		text = "Checking " + where + "…"
@@ -160,7 +160,7 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 		if approved {
 			text += " once someone approves it"
 		}
-		text += e.policy.startWords(r)
+		text += e.rules.startWords(r)
 		text += ". To stop a run instead, type `cancel ID`; to withdraw this, `cancel " + r.ID + "`."
 	case approved:
 		text = strings.TrimSuffix(text, ".") + ". It then needs approval."

@@ -23,7 +23,7 @@ func (w *worker) mayBegin(ctx context.Context, d *driver, op als.Operation, r *r
 		r.Steps[i].Step.Tolerate = false
 		return w.endStep(ctx, r, i, executor.Exit{}, why)
 	}
-	if ans := w.gateOfStep(*r, i); ans.Ends() {
+	if ans := w.rules.gateOfStep(*r, i); ans.Ends() {
 		restored, err := w.restoredSince(ctx, r.Asked)
 		if err == nil && restored && !r.Steps[i].Step.Always {
 			err = cmp.Or(w.lose(ctx, r.ID, i, executor.Exit{Why: storeRestored}), errEnded)

@@ -3,20 +3,28 @@ package jobs
 import (
 	"cmp"
 	"context"
+	"log/slog"
 	"slices"
 	"time"
 
 	"alsbot/als"
+	"alsbot/config"
 	"alsbot/jobs/reply"
+	"alsbot/runs"
 	"alsbot/store"
 )
 
-// builtins answers alsbot's own commands from the store and the config.
+// builtins answers the built-in commands from the store and the config.
 type builtins struct {
-	parts
+	cfg     *config.Config
+	st      store.Store
+	ledger  *runs.Ledger
+	log     *slog.Logger
+	all     als.Catalogue
 	rights  *rights
-	turns   *turns
+	queues  *queues
 	outputs *outputs
+	kick    func(run string) // wakes the driver of a run
 }
 
 // builtin is one of alsbot's own commands: its grammar, its help and its answer,

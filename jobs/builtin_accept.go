@@ -106,7 +106,7 @@ func (c call) acceptable(tx store.Tx, cluster, id string) (b runs.Backup, err er
 		return o.Series() == b.Series() && o.Good() && o.At.After(b.At) && !o.At.After(time.Now())
 	})
 	// Retention follows, which a freeze may forbid.
-	prune, err := c.forecast(tx, runs.Run{By: c.By, Effect: als.Change, State: runs.Planned,
+	prune, err := c.queues.forecast(tx, runs.Run{By: c.By, Effect: als.Change, State: runs.Planned,
 		Request: als.Request{Operation: "backups prune", Cluster: cluster}})
 	var why string
 	next := als.Advise("To see the backups, type %s", als.Typed("backups @"+cluster))

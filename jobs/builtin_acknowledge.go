@@ -49,7 +49,7 @@ func (c call) acknowledge(ctx context.Context) (reply.Answer, error) {
 		return err
 	})
 	if err == nil {
-		for _, id := range append(c.turns.queued(ctx, runs.QueueOf(r.Request)), r.ID) {
+		for _, id := range append(c.queues.queued(ctx, runs.QueueOf(r.Request)), r.ID) {
 			c.kick(id)
 		}
 	}

@@ -34,7 +34,7 @@ func (c call) listApprovals(ctx context.Context) (reply.Answer, error) {
 	var coming []report.Event
 	var channels []string
 	err = c.st.View(ctx, func(tx store.Tx) error {
-		if coming, err = c.coming(tx, seen.has); err != nil {
+		if coming, err = c.queues.coming(tx, seen.has); err != nil {
 			return err
 		}
 		return runs.EachActive(tx, func(s runs.State) bool { return s == runs.Awaiting }, func(r runs.Run) error {
@@ -46,7 +46,7 @@ func (c call) listApprovals(ctx context.Context) (reply.Answer, error) {
 			if at := c.approvalsChannel(r, a); at != "" && !slices.Contains(channels, at) {
 				channels = append(channels, at)
 			}
-			t.row(r.ID, fmt.Sprintf("%d of %d", len(a.Votes), a.Quorum), a.Expires.UTC().Format(slotTime), r.By.Name(), r.Text)
+			t.row(r.ID, fmt.Sprintf("%d of %d", len(a.Votes), a.Quorum), a.Expires.UTC().Format(reply.TimeLayout), r.By.Name(), r.Text)
 			return nil
 		})
 	})

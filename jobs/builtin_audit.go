@@ -142,11 +142,11 @@ func (b *builtins) clusterOf(tx store.Tx, en runs.Entry) string {
 func entryTable(list []runs.Entry, detail int) *table {
 	t := newTable("ENTRY", "AT", "BY", "WHAT", "RUN", "DETAIL")
 	for _, en := range list {
-		text := plain(en.Detail)
+		text := reply.OneLine(en.Detail)
 		if r := []rune(text); len(r) > detail {
 			text = string(r[:detail-1]) + "…"
 		}
-		t.row(strconv.FormatUint(en.Seq, 10), en.At.UTC().Format(slotTime), plain(en.By.Name()), strings.ReplaceAll(en.Action, "_", " "), en.Run, text)
+		t.row(strconv.FormatUint(en.Seq, 10), en.At.UTC().Format(reply.TimeLayout), reply.OneLine(en.By.Name()), strings.ReplaceAll(en.Action, "_", " "), en.Run, text)
 	}
 	return t
 }

@@ -112,10 +112,10 @@ func queueState(tx store.Tx, cluster string) (says, next string, err error) {
 	says = fmt.Sprintf("run %s (%s)", first.ID, first.State)
 	switch {
 	case first.State == runs.Lost:
-		says = fmt.Sprintf("blocked since %s by run %s (lost)", first.Ended.UTC().Format(slotTime), first.ID)
+		says = fmt.Sprintf("blocked since %s by run %s (lost)", first.Ended.UTC().Format(reply.TimeLayout), first.ID)
 	case !first.Unheard.IsZero():
 		next = fmt.Sprintf("No contact with the node of run %s (%s) since %s. To see what you can do, type `run %s`.",
-			first.ID, first.Brief(), first.Unheard.UTC().Format(slotTime), first.ID)
+			first.ID, first.Brief(), first.Unheard.UTC().Format(reply.TimeLayout), first.ID)
 	}
 	if n := len(ids) - 1; n > 0 {
 		says += fmt.Sprintf(", %d behind it", n)

@@ -152,7 +152,7 @@ func (c call) announce(tx store.Tx, action, cluster, says string) error {
 }
 
 // showQueued has the messages of the runs that wait on some clusters say whether they will start, and names those that won't.
-func (p parts) showQueued(tx store.Tx, on clusters) (stopped []string, err error) {
+func (b *builtins) showQueued(tx store.Tx, on clusters) (stopped []string, err error) {
 	var queued []runs.Run
 	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(r runs.Run) error {
 		if on.has(r.Request.Cluster) {
@@ -161,7 +161,7 @@ func (p parts) showQueued(tx store.Tx, on clusters) (stopped []string, err error
 		return nil
 	})
 	for _, r := range queued {
-		ans, unread := p.forecast(tx, r)
+		ans, unread := b.queues.forecast(tx, r)
 		if ans.Rule == gate.NotFrozen {
 			stopped = append(stopped, fmt.Sprintf("Run %s (`%s`) won't start.", r.ID, r.Brief()))
 		}

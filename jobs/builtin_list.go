@@ -46,11 +46,11 @@ type RunList struct {
 }
 
 // FindRuns returns up to n of the runs that a request for `runs` chooses, for the alsbot host: it sees all, and can wait.
-func (e *Engine) FindRuns(ctx context.Context, by runs.Principal, req als.Request, n int) (RunList, error) {
+func (b *builtins) FindRuns(ctx context.Context, by runs.Principal, req als.Request, n int) (RunList, error) {
 	if _, err := als.Parse(als.Command(als.Request{Operation: req.Operation, Args: req.Args}), Operations); err != nil {
 		return RunList{}, err
 	}
-	return call{e.builtins, reply.Ask{By: by}, req}.findRuns(ctx, runs.Get, func(string) bool { return true }, n, math.MaxInt)
+	return call{b, reply.Ask{By: by}, req}.findRuns(ctx, runs.Get, func(string) bool { return true }, n, math.MaxInt)
 }
 
 func (c call) findRuns(ctx context.Context, read runs.Reader, shows func(cluster string) bool, n, most int) (found RunList, err error) {

@@ -26,7 +26,7 @@ func (t *table) answer(text string) reply.Answer {
 func ago(t time.Time) string {
 	switch d := time.Since(t); {
 	case d < -time.Second: // of a clock that was ahead
-		return t.UTC().Format(slotTime)
+		return t.UTC().Format(reply.TimeLayout)
 	case d < time.Minute:
 		return fmt.Sprintf("%ds ago", int(d.Seconds()))
 	case d < time.Hour:

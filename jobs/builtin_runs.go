@@ -69,7 +69,7 @@ func (c call) showRun(ctx context.Context) (reply.Answer, error) {
 	if err != nil {
 		return reply.Answer{}, err
 	}
-	waits, err := c.turns.Waiting(ctx, r.ID)
+	waits, err := c.queues.Waiting(ctx, r.ID)
 	ans := reply.Answer{}
 	if c.By.Source == runs.FromSlack { // on the command line, programs read the record from its first line
 		ans.Text = resultLine(r, a)

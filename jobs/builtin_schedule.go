@@ -53,9 +53,6 @@ var scheduleResumeCommand = builtin{reply: call.resumeSchedule, effect: als.Chan
 	Params:  scheduleParam,
 }}
 
-// slotTime is how a schedule's times are shown, in its own zone.
-const slotTime = "2006-01-02 15:04 MST"
-
 func (c call) listSchedules(ctx context.Context) (reply.Answer, error) {
 	seen, err := c.rights.visible(ctx, c.By, c.req.Cluster)
 	if err != nil {
@@ -65,7 +62,7 @@ func (c call) listSchedules(ctx context.Context) (reply.Answer, error) {
 	var coming []report.Event
 	var todo []string // what did not run the last time
 	err = c.st.View(ctx, func(tx store.Tx) error {
-		if coming, err = c.coming(tx, c.rights.showing(seen)); err != nil {
+		if coming, err = c.queues.coming(tx, c.rights.showing(seen)); err != nil {
 			return err
 		}
 		coming = slices.DeleteFunc(coming, func(e report.Event) bool { return e.Schedule == "" })
@@ -110,11 +107,11 @@ func nextCell(e report.Event) string {
 	case e.Paused:
 		return e.Skipped
 	case e.Skipped == "":
-		return e.At.Format("Mon " + slotTime)
+		return e.At.Format("Mon " + reply.TimeLayout)
 	case e.Resumes.IsZero():
 		return "skipped"
 	}
-	return e.Resumes.Format("Mon " + slotTime)
+	return e.Resumes.Format("Mon " + reply.TimeLayout)
 }
 
 // nextSchedule returns a line about the first schedule that will run, if there is one. Slack shows a time in UTC in the reader's zone.
@@ -144,7 +141,7 @@ func (b *builtins) lastTime(tx store.Tx, s config.Schedule, zone *time.Location)
 		return "", "", err
 	}
 	if r, found, err := b.lastByHand(tx, s, row.At); found || err != nil {
-		return fmt.Sprintf("%s %s %s, by %s", r.Asked.In(zone).Format(slotTime), strings.ReplaceAll(string(r.State), "_", " "), r.ID,
+		return fmt.Sprintf("%s %s %s, by %s", r.Asked.In(zone).Format(reply.TimeLayout), strings.ReplaceAll(string(r.State), "_", " "), r.ID,
 			r.By.Name()), "", err
 	}
 	if !ok {
@@ -160,8 +157,11 @@ func (b *builtins) lastTime(tx store.Tx, s config.Schedule, zone *time.Location)
 	if row.Outcome != runs.SlotRan {
 		complaint = slotComplaint(row, s.Name, zone, 0)
 	}
-	return fmt.Sprintf("%s %s %s", row.At.In(zone).Format(slotTime), became, row.Run), complaint, err
+	return fmt.Sprintf("%s %s %s", row.At.In(zone).Format(reply.TimeLayout), became, row.Run), complaint, err
 }
+
+// maxRunsSearchedByHand is how many runs lastByHand reads at most, because Slack waits only three seconds for the list.
+const maxRunsSearchedByHand = 300
 
 // lastByHand returns the last run of a schedule's command that somebody has requested since a time.
 func (b *builtins) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (last runs.Run, found bool, err error) {
@@ -173,7 +173,7 @@ func (b *builtins) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (
 	read := 0
 	err = runs.Latest(tx, s.Cluster, func(r runs.Run) bool {
 		read++
-		if !r.Asked.After(since) || read > runsRead {
+		if !r.Asked.After(since) || read > maxRunsSearchedByHand {
 			return false
 		}
 		last = r

@@ -12,8 +12,8 @@ import (
 
 // CheckRoles reads a cluster's roles as `status` does, and records contact and roles for the cluster's health. It makes no run
 // and no audit entry. A cluster that can't be read is a failed verdict, and an error is of the store or of ctx.
-func (e *Engine) CheckRoles(ctx context.Context, cluster string) (als.Verdict, error) {
-	p, began := e.planner, time.Now().UTC().Round(0)
+func (p *planner) CheckRoles(ctx context.Context, cluster string) (als.Verdict, error) {
+	began := time.Now().UTC().Round(0)
 	r := runs.Run{Asked: began, Request: als.Request{Operation: "status", Cluster: cluster}, Effect: als.Read}
 	op, err := operation(p.all, r)
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -22,13 +23,13 @@ const slotsAhead = 50
 
 // Coming returns the runs that wait and the next time of each schedule, on the clusters that a person may see. Runs that are in
 // a queue come first, and the rest is in the order in which it will start. Requests that still need approval aren't listed.
-func (e *Engine) Coming(ctx context.Context, by runs.Principal) (events []report.Event, err error) {
-	seen, err := e.rights.visible(ctx, by, "")
+func (b *forms) Coming(ctx context.Context, by runs.Principal) (events []report.Event, err error) {
+	seen, err := b.rights.visible(ctx, by, "")
 	if err != nil {
 		return nil, err
 	}
-	err = e.planner.st.View(ctx, func(tx store.Tx) error {
-		events, err = e.planner.coming(tx, e.rights.showing(seen))
+	err = b.st.View(ctx, func(tx store.Tx) error {
+		events, err = b.queues.coming(tx, b.rights.showing(seen))
 		return err
 	})
 	return events, err
@@ -46,9 +47,17 @@ type comingEntry struct {
 	inQueue int // the position in its queue
 }
 
+// rank orders the entries that are in a queue by their position there, and before all others.
+func (e comingEntry) rank() int {
+	if e.InQueue {
+		return e.inQueue
+	}
+	return math.MaxInt
+}
+
 // coming returns the list for the clusters that shown accepts.
-func (p parts) coming(tx store.Tx, shown func(cluster string) bool) ([]report.Event, error) {
-	entries, err := p.comingRuns(tx, shown)
+func (q *queues) coming(tx store.Tx, shown func(cluster string) bool) ([]report.Event, error) {
+	entries, err := q.comingRuns(tx, shown)
 	if err != nil {
 		return nil, err
 	}
@@ -56,18 +65,18 @@ func (p parts) coming(tx store.Tx, shown func(cluster string) bool) ([]report.Ev
 	for _, e := range entries {
 		waiting[e.Run] = e.Event
 	}
-	for _, s := range p.cfg.Schedules {
+	for _, s := range q.cfg.Schedules {
 		if !shown(s.Cluster) {
 			continue
 		}
-		e, err := p.comingSchedule(tx, s, waiting)
+		e, err := q.comingSchedule(tx, s, waiting)
 		if err != nil {
 			return nil, err
 		}
 		entries = append(entries, e)
 	}
 	slices.SortStableFunc(entries, func(a, b comingEntry) int {
-		return cmp.Or(boolOrder(a.InQueue, b.InQueue), cmp.Compare(a.inQueue, b.inQueue), gate.Compare(a.place, b.place))
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()), gate.Compare(a.place, b.place))
 	})
 	var events []report.Event
 	for _, e := range entries {
@@ -77,14 +86,14 @@ func (p parts) coming(tx store.Tx, shown func(cluster string) bool) ([]report.Ev
 }
 
 // comingRuns returns the runs that wait for their time, their window or their turn.
-func (p parts) comingRuns(tx store.Tx, shown func(cluster string) bool) (entries []comingEntry, err error) {
+func (q *queues) comingRuns(tx store.Tx, shown func(cluster string) bool) (entries []comingEntry, err error) {
 	queues := map[string][]string{}
 	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(r runs.Run) error {
-		c, ok := p.cfg.Cluster(r.Request.Cluster) // The cluster may have another name by now.
+		c, ok := q.cfg.Cluster(r.Request.Cluster) // The cluster may have another name by now.
 		if !ok || !shown(c.Name) {
 			return nil
 		}
-		e, err := p.foresee(tx, r)
+		e, err := q.foresee(tx, r)
 		if err != nil {
 			return err
 		}
@@ -103,7 +112,7 @@ func (p parts) comingRuns(tx store.Tx, shown func(cluster string) bool) (entries
 }
 
 // comingSchedule returns the next time of a schedule. waiting has the events of the runs that wait, by ID.
-func (p parts) comingSchedule(tx store.Tx, s config.Schedule, waiting map[string]report.Event) (comingEntry, error) {
+func (q *queues) comingSchedule(tx store.Tx, s config.Schedule, waiting map[string]report.Event) (comingEntry, error) {
 	times, err := parseSlots(s.Cron, s.Timezone)
 	if err != nil {
 		return comingEntry{}, err
@@ -113,7 +122,7 @@ func (p parts) comingSchedule(tx store.Tx, s config.Schedule, waiting map[string
 		return comingEntry{}, err
 	}
 	slot := times.Next(time.Now())
-	e, err := p.foreseeSlot(tx, s, slot, waiting[st.Run])
+	e, err := q.foreseeSlot(tx, s, slot, waiting[st.Run])
 	e.What, e.Schedule, e.Cluster = s.Name+": "+s.Command, s.Name, s.Cluster
 	if st.Paused != nil {
 		e.Paused, e.Skipped = true, "paused by "+st.Paused.By.Name()
@@ -124,7 +133,7 @@ func (p parts) comingSchedule(tx store.Tx, s config.Schedule, waiting map[string
 			break
 		}
 		var later comingEntry
-		if later, err = p.foreseeSlot(tx, s, slot, waiting[st.Run]); later.Skipped == "" {
+		if later, err = q.foreseeSlot(tx, s, slot, waiting[st.Run]); later.Skipped == "" {
 			e.Resumes = later.At
 		}
 	}
@@ -132,13 +141,13 @@ func (p parts) comingSchedule(tx store.Tx, s config.Schedule, waiting map[string
 }
 
 // foreseeSlot says what will become of one time of a schedule. last is the schedule's last run, if that still waits.
-func (p parts) foreseeSlot(tx store.Tx, s config.Schedule, slot time.Time, last report.Event) (comingEntry, error) {
-	r, bad := scheduled(p.all, s)
+func (q *queues) foreseeSlot(tx store.Tx, s config.Schedule, slot time.Time, last report.Event) (comingEntry, error) {
+	r, bad := scheduled(q.all, s)
 	r.Slot, r.Asked = slot.UTC(), slot.UTC()
 	if bad != nil {
-		return comingEntry{Event: report.Event{At: slot, Skipped: bad.Error()}, place: p.position(r)}, nil
+		return comingEntry{Event: report.Event{At: slot, Skipped: bad.Error()}, place: q.position(r)}, nil
 	}
-	e, err := p.foresee(tx, r)
+	e, err := q.foresee(tx, r)
 	e.At = e.At.In(slot.Location())
 	if e.Skipped == "" && last.At.After(slot) { // A schedule has one open run at most.
 		e.Skipped = fmt.Sprintf("its last run, %s, will still be waiting", last.Run)
@@ -147,9 +156,9 @@ func (p parts) foreseeSlot(tx store.Tx, s config.Schedule, slot time.Time, last 
 }
 
 // foresee asks the gate when a run is due and whether it will start then.
-func (p parts) foresee(tx store.Tx, r runs.Run) (e comingEntry, err error) {
-	ans, err := p.forecast(tx, r)
-	if e.place, e.At, e.Asks = p.position(r), ans.Until, ans.Asks; ans.Ends() {
+func (q *queues) foresee(tx store.Tx, r runs.Run) (e comingEntry, err error) {
+	ans, err := q.forecast(tx, r)
+	if e.place, e.At, e.Asks = q.position(r), ans.Until, ans.Asks; ans.Ends() {
 		e.Skipped = ans.Why
 	}
 	return e, err

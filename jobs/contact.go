@@ -81,6 +81,3 @@ func noContact(c config.Cluster, t executor.Target, err error) report.Contact {
 	_, fix := withoutAdvice(e)
 	return report.Contact{Cause: cause, Fix: fix, Login: e.Kind != executor.Unreachable}
 }
-
-// Prober returns the engine's prober, which records contact with the cores.
-func (e *Engine) Prober() *Prober { return e.planner.prober }

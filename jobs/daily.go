@@ -15,6 +15,7 @@ import (
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/backups"
+	"alsbot/config"
 	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
@@ -46,9 +47,14 @@ const (
 
 // reporter writes the daily report.
 type reporter struct {
-	parts
+	cfg     *config.Config
+	st      store.Store
+	ledger  *runs.Ledger
+	all     als.Catalogue
 	rights  *rights
+	queues  *queues
 	planner *planner
+	prober  *Prober
 }
 
 // write makes the daily report and ends its run.
@@ -194,7 +200,7 @@ func (rp *reporter) noteOthers(ctx context.Context, c *report.Day, history []byt
 	for i := range clocks {
 		clocks[i].Limit = clockLimit
 	}
-	seen, _ := rp.planner.prober.Probe(ctx, als.Cluster{Name: c.Name}, clocks) // a clock that can't be read isn't known to be wrong
+	seen, _ := rp.prober.Probe(ctx, als.Cluster{Name: c.Name}, clocks) // a clock that can't be read isn't known to be wrong
 	off, now := map[string]time.Duration{}, time.Now()
 	for _, clock := range clocks {
 		if at := als.ReadClock(seen, clock.Node); !at.IsZero() {
@@ -224,7 +230,7 @@ func (rp *reporter) read(ctx context.Context, r runs.Run, cluster, command strin
 	if f, stopped := plan.Stopped(); stopped {
 		return als.Verdict{}, nil, errors.New(f.Text)
 	}
-	seen, err := rp.planner.prober.Probe(ctx, c, plan.Steps)
+	seen, err := rp.prober.Probe(ctx, c, plan.Steps)
 	if err != nil {
 		return als.Verdict{}, nil, err
 	}

@@ -56,7 +56,7 @@ func (rp *reporter) recorded(ctx context.Context, r runs.Run, seen clusters) (d 
 
 // comingOf adds what is coming, without the schedules that are more than a day away, and the windows that open within a day.
 func (rp *reporter) comingOf(tx store.Tx, d *report.Daily, seen clusters, covered func(string) bool) error {
-	events, err := rp.coming(tx, covered)
+	events, err := rp.queues.coming(tx, covered)
 	d.Coming = slices.DeleteFunc(events, func(e report.Event) bool { return e.Schedule != "" && e.At.Sub(d.To) > report.ComingWithin })
 	for _, c := range seen {
 		if wait := c.Opens(d.To); wait > 0 && wait < report.ComingWithin {
@@ -148,13 +148,6 @@ func lastSeen(r runs.Run, s runs.StepRecord) time.Time {
 	return s.Ended
 }
 
-func latest(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
-}
-
 // slotsOf counts what became of the scheduled times.
 func (rp *reporter) slotsOf(ctx context.Context, tx store.Tx, d *report.Daily, covered func(string) bool) error {
 	for _, s := range rp.cfg.Schedules {
@@ -175,7 +168,7 @@ func (rp *reporter) slotsOf(ctx context.Context, tx store.Tx, d *report.Daily, c
 		if st.Paused != nil {
 			d.Slots.Paused = append(d.Slots.Paused, s.Name)
 		}
-		since := latest(d.From, st.Since)
+		since := slices.MaxFunc([]time.Time{st.Since, d.From}, time.Time.Compare)
 		if err := d.Count(tx, s.Name, since); err != nil {
 			return err
 		}

@@ -109,21 +109,21 @@ func (e *Engine) advance(ctx context.Context, d *driver, r runs.Run, a *runs.App
 
 // advanceChange is advance for a run that changes something. The gate has the first word.
 func (e *Engine) advanceChange(ctx context.Context, d *driver, r runs.Run, moment gate.Moment) (time.Duration, error) {
-	ans, err := e.turns.consultGate(ctx, r, moment, gate.Found{})
+	ans, err := e.queues.consultGate(ctx, r, moment, gate.Found{})
 	if err != nil {
 		return 0, err
 	}
 	if ans.Ends() {
 		return 0, e.turns.obey(ctx, r, moment, gate.Found{})
 	}
-	if made, err := e.turns.recheck.afterUpdate(ctx, d, r); made || err != nil {
+	if made, err := e.recheck.afterUpdate(ctx, d, r); made || err != nil {
 		return 0, err
 	}
 	switch moment {
 	case gate.Planning:
 		return e.plan(ctx, d, r)
 	case gate.Asking:
-		return min(time.Until(ans.Until), longest), e.countAgain(ctx, r)
+		return min(time.Until(ans.Until), longest), e.approver.countAgain(ctx, r)
 	case gate.Started:
 		return 0, e.worker.work(ctx, d, r)
 	default:
@@ -159,7 +159,7 @@ func (e *Engine) current(ctx context.Context, r runs.Run) (ok bool, err error) {
 		}
 		late := a.State == runs.ApprovalWaiting && now.After(a.Expires) || !r.At.IsZero() && now.After(r.At)
 		if err := runs.Invalidate(tx, r, "alsbot's store was restored since this was requested"); err != nil || late || r.Cancel != nil ||
-			!e.policy.needsApproval(*r) {
+			!e.rules.needsApproval(*r) {
 			return err
 		}
 		r.Next = als.Advise("a new request says what changed: to see it, type %s", als.Typed("run "+again.ID))
@@ -188,7 +188,7 @@ func (e *Engine) plan(ctx context.Context, d *driver, r runs.Run) (pause time.Du
 		return 0, nil // it is cancelled, or the next start plans again
 	}
 	if found := (gate.Found{Reading: reading(r, cluster, plan, err)}); found.Reading.NoContact != "" {
-		if ans, err := e.turns.consultGate(ctx, r, gate.Planning, found); err != nil {
+		if ans, err := e.queues.consultGate(ctx, r, gate.Planning, found); err != nil {
 			return 0, err
 		} else if !ans.Starts() {
 			return pauseFor(ans, r), e.turns.obey(ctx, r, gate.Planning, found)
@@ -203,7 +203,7 @@ func (e *Engine) plan(ctx context.Context, d *driver, r runs.Run) (pause time.Du
 // recordPlan gives a run its first plan, and sends it on its way.
 func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster als.Cluster, plan als.Plan) error {
 	nobody := ""
-	if !r.Request.Dry && e.policy.needsApproval(r) && plan.Nothing == "" && !isStopped(plan) {
+	if !r.Request.Dry && e.rules.needsApproval(r) && plan.Nothing == "" && !isStopped(plan) {
 		nobody = e.rights.unapprovable(ctx, r)
 	}
 	_, err := e.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
@@ -211,7 +211,7 @@ func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster als.Cluster
 			return runs.ErrUnchanged // cancelled meanwhile
 		}
 		r.Cluster, r.Plan, r.Digest = cluster, &plan, plan.Digest()
-		err := e.planner.route(tx, r)
+		err := e.queues.route(tx, r)
 		if r.State == runs.Awaiting {
 			r.Remark = nobody
 		}
@@ -224,7 +224,7 @@ func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster als.Cluster
 // the next run in the cluster's queue starts.
 func (e *Engine) finish(ctx context.Context, r runs.Run) {
 	if !readOnly(r) {
-		e.turns.wakeQueue(ctx, runs.QueueOf(r.Request))
+		e.queues.wakeQueue(ctx, runs.QueueOf(r.Request))
 	}
 	e.ended(ctx, r)
 }

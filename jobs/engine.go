@@ -18,38 +18,33 @@ import (
 	"alsbot/store"
 )
 
-// Engine takes requests and carries runs to their end. New makes it and Run
-// starts it. Its parts carry the exported methods that they answer for.
+// Engine takes requests and carries runs to their end. New makes it and Run starts it.
 type Engine struct {
-	log    *slog.Logger
-	ledger *runs.Ledger
-	ended  func(context.Context, runs.Run)
-
-	*approver
-	*outputs
-	courier
-	*turns
-	*monitoring
-
-	policy    policy
-	rights    *rights
-	planner   *planner
-	worker    *worker
-	reporter  *reporter
-	builtins  *builtins
-	scheduler *scheduler
-	drivers   *drivers
-	reads     *readPlaces
-}
-
-// parts are what all parts of the engine work with.
-type parts struct {
 	cfg    *config.Config
 	st     store.Store
 	ledger *runs.Ledger
 	log    *slog.Logger
 	all    als.Catalogue // all commands of this config
-	kick   func(run string)
+	ended  func(context.Context, runs.Run)
+	moved  chan string // see Progress
+
+	rules     policy
+	rights    *rights
+	prober    *Prober
+	queues    *queues
+	planner   *planner
+	recheck   *rechecker
+	turns     *turns
+	approver  *approver
+	outputs   *outputs
+	courier   courier
+	worker    *worker
+	scheduler *scheduler
+	reporter  *reporter
+	builtins  *builtins
+	forms     *forms
+	drivers   *drivers
+	reads     *readPlaces
 }
 
 // Options are the parts and the callbacks of an Engine.
@@ -75,35 +70,71 @@ func New(o Options) (*Engine, error) {
 	if o.Runner == nil {
 		o.Runner = o.Executor
 	}
+	if o.Ended == nil {
+		o.Ended = func(context.Context, runs.Run) {}
+	}
 	all, bad := Commands(o.Config)
 	if len(bad) > 0 {
 		return nil, &config.Error{Problems: bad}
 	}
 	e := &Engine{
-		log: o.Log, ledger: o.Ledger, ended: o.Ended,
-		policy: policy{o.Config, all}, rights: &rights{cfg: o.Config, dir: o.Directory, log: o.Log},
-		drivers: newDrivers(),
+		cfg: o.Config, st: o.Store, ledger: o.Ledger, log: o.Log, all: all, ended: o.Ended,
+		moved: make(chan string, 256), drivers: newDrivers(),
 	}
 	e.reads = newReadPlaces(e.Kick)
-	if e.ended == nil {
-		e.ended = func(context.Context, runs.Run) {}
-	}
-	prober := NewProberOn(o.Config, o.Runner)
-	prober.contacts = &contacts{cfg: o.Config, st: o.Store, log: o.Log}
-	shared := parts{cfg: o.Config, st: o.Store, ledger: o.Ledger, log: o.Log, all: all, kick: e.Kick}
-	e.planner = &planner{parts: shared, prober: prober, rights: e.rights, version: o.Version}
-	recheck := &rechecker{parts: shared, policy: e.policy, rights: e.rights, planner: e.planner}
-	e.outputs = &outputs{st: o.Store, ledger: o.Ledger}
-	e.courier = courier{shared, o.Runner, prober}
-	e.monitoring = &monitoring{cfg: o.Config, st: o.Store}
-	e.worker = &worker{parts: shared, exec: o.Runner, prober: prober, outputs: e.outputs, recheck: recheck, courier: e.courier,
-		moved: make(chan string, 256)}
-	e.scheduler = &scheduler{parts: shared, caughtUp: make(chan struct{})}
-	e.turns = &turns{parts: shared, policy: e.policy, recheck: recheck, signal: e.worker.signal, caughtUp: e.scheduler.caughtUp}
-	e.approver = &approver{parts: shared, policy: e.policy, rights: e.rights}
-	e.reporter = &reporter{shared, e.rights, e.planner}
-	e.builtins = &builtins{parts: shared, rights: e.rights, turns: e.turns, outputs: e.outputs}
+	e.assemble(o)
 	return e, nil
+}
+
+// assemble makes the parts of the engine, each after those that it uses.
+func (e *Engine) assemble(o Options) {
+	contacts := &contacts{cfg: e.cfg, st: e.st, log: e.log}
+	caughtUp := make(chan struct{})
+	e.rules = policy{e.cfg, e.all}
+	e.rights = &rights{cfg: e.cfg, dir: o.Directory, log: e.log}
+	e.prober = newRecordingProber(o.Runner, contacts)
+	e.queues = &queues{
+		cfg: e.cfg, st: e.st, ledger: e.ledger, log: e.log, all: e.all, rules: e.rules, kick: e.Kick,
+	}
+	e.planner = &planner{
+		cfg: e.cfg, st: e.st, ledger: e.ledger, all: e.all, rules: e.rules, rights: e.rights,
+		queues: e.queues, prober: e.prober, version: o.Version,
+	}
+	e.recheck = &rechecker{
+		ledger: e.ledger, log: e.log, all: e.all, rules: e.rules, rights: e.rights, queues: e.queues,
+		planner: e.planner,
+	}
+	e.turns = &turns{
+		cfg: e.cfg, ledger: e.ledger, rules: e.rules, queues: e.queues, recheck: e.recheck,
+		signal: e.signal, caughtUp: caughtUp,
+	}
+	e.approver = &approver{
+		cfg: e.cfg, ledger: e.ledger, log: e.log, rules: e.rules, rights: e.rights, queues: e.queues,
+		kick: e.Kick,
+	}
+	e.outputs = &outputs{st: e.st, ledger: e.ledger}
+	e.courier = courier{cfg: e.cfg, ledger: e.ledger, log: e.log, exec: o.Runner, prober: e.prober}
+	e.worker = &worker{
+		cfg: e.cfg, st: e.st, ledger: e.ledger, log: e.log, all: e.all, rules: e.rules, exec: o.Runner,
+		prober: e.prober, contacts: contacts, outputs: e.outputs, recheck: e.recheck,
+		courier: e.courier, signal: e.signal,
+	}
+	e.scheduler = &scheduler{
+		cfg: e.cfg, st: e.st, log: e.log, all: e.all, queues: e.queues, kick: e.Kick,
+		caughtUp: caughtUp,
+	}
+	e.reporter = &reporter{
+		cfg: e.cfg, st: e.st, ledger: e.ledger, all: e.all, rights: e.rights, queues: e.queues,
+		planner: e.planner, prober: e.prober,
+	}
+	e.builtins = &builtins{
+		cfg: e.cfg, st: e.st, ledger: e.ledger, log: e.log, all: e.all, rights: e.rights,
+		queues: e.queues, outputs: e.outputs, kick: e.Kick,
+	}
+	e.forms = &forms{
+		cfg: e.cfg, st: e.st, all: e.all, rules: e.rules, rights: e.rights, queues: e.queues,
+		planner: e.planner,
+	}
 }
 
 // Run resumes the runs that are under way and keeps the schedules until ctx
@@ -132,15 +163,15 @@ func (e *Engine) Run(ctx context.Context) error {
 }
 
 // Commands returns everything that can be asked for.
-func (e *Engine) Commands() als.Catalogue { return e.builtins.all }
+func (e *Engine) Commands() als.Catalogue { return e.all }
 
 // resume starts a driver for every run that is not final.
 func (e *Engine) resume(ctx context.Context) error {
-	if err := Meet(ctx, e.planner.st, e.policy.cfg.Clusters, time.Now()); err != nil { // before anyone asks about them
+	if err := Meet(ctx, e.st, e.cfg.Clusters, time.Now()); err != nil { // before anyone asks about them
 		return err
 	}
 	var ids []string
-	if err := e.planner.st.View(ctx, func(tx store.Tx) (err error) {
+	if err := e.st.View(ctx, func(tx store.Tx) (err error) {
 		ids, err = runs.Active(tx)
 		return err
 	}); err != nil {
@@ -158,7 +189,15 @@ func (e *Engine) Kick(id string) { e.drivers.kick(id) }
 
 // Progress returns a channel that receives the IDs of runs whose output or
 // steps have moved. Slow readers miss some.
-func (e *Engine) Progress() <-chan string { return e.worker.moved }
+func (e *Engine) Progress() <-chan string { return e.moved }
+
+// signal sends the ID of a run to Progress, unless that channel is full.
+func (e *Engine) signal(run string) {
+	select {
+	case e.moved <- run:
+	default:
+	}
+}
 
 // longest is how long a driver sleeps at most before it looks at the clock again: the clock may have been set.
 const longest = time.Minute

@@ -15,7 +15,7 @@ const PrintedMost = printedMost
 // Print passes output at an offset to the recorder of a step, and returns why
 // the step counts as cut off.
 func Print(ctx context.Context, st store.Store, offset int64, text string) (cut, err error) {
-	k := &stepRecorder{w: &worker{parts: parts{st: st}}, ctx: ctx, rec: &runs.StepRecord{Step: als.Step{}, Blob: "x"}, committed: time.Now(), signalled: time.Now()}
+	k := &stepRecorder{w: &worker{st: st, signal: func(string) {}}, ctx: ctx, rec: &runs.StepRecord{Step: als.Step{}, Blob: "x"}, committed: time.Now(), signalled: time.Now()}
 	err = k.Output(offset, []byte(text))
 	return k.why(), err
 }

@@ -32,15 +32,15 @@ func momentOf(r runs.Run, a runs.Approval) gate.Moment {
 }
 
 // askGate asks the gate about a run, with the facts that are on record and those that were just found.
-func (p parts) askGate(tx store.Tx, r runs.Run, moment gate.Moment, found gate.Found) (gate.Answer, error) {
+func (q *queues) askGate(tx store.Tx, r runs.Run, moment gate.Moment, found gate.Found) (gate.Answer, error) {
 	now := time.Now()
-	f := gate.Facts{Moment: moment, Policy: policy{p.cfg, p.all}.of(r), Found: found}
+	f := gate.Facts{Moment: moment, Policy: q.rules.of(r), Found: found}
 	var errs [4]error
 	if r.State != runs.Planned {
 		f.Approval, _, errs[0] = runs.GetApproval(tx, r.ID)
 	}
 	startsAt := gate.StartsAt(r, now, f.Policy)
-	f.Freezes, errs[1] = p.freezesAt(tx, f.Cluster, startsAt)
+	f.Freezes, errs[1] = q.freezesAt(tx, f.Cluster, startsAt)
 	if !r.Queued.IsZero() && r.State != runs.Running {
 		f.Queue, errs[2] = queueFacts(tx, r)
 	}
@@ -48,7 +48,7 @@ func (p parts) askGate(tx store.Tx, r runs.Run, moment gate.Moment, found gate.F
 	if open := r.State == runs.Awaiting || r.State == runs.Queued; open && gate.WatchesForTwins(r, f.Policy) &&
 		(moment != gate.Queued || !startsAt.After(now)) {
 		if f.Twin, errs[3] = begunTwin(tx, r); f.Twin == nil && errs[3] == nil && moment == gate.Forecast {
-			f.Twin, errs[3] = p.queuedTwin(tx, r)
+			f.Twin, errs[3] = q.queuedTwin(tx, r)
 		}
 	}
 	if err := errors.Join(errs[:]...); err != nil {
@@ -58,25 +58,25 @@ func (p parts) askGate(tx store.Tx, r runs.Run, moment gate.Moment, found gate.F
 }
 
 // consultGate is askGate in a transaction of its own, which only reads.
-func (p parts) consultGate(ctx context.Context, r runs.Run, moment gate.Moment, found gate.Found) (ans gate.Answer, err error) {
-	err = p.st.View(ctx, func(tx store.Tx) error {
-		ans, err = p.askGate(tx, r, moment, found)
+func (q *queues) consultGate(ctx context.Context, r runs.Run, moment gate.Moment, found gate.Found) (ans gate.Answer, err error) {
+	err = q.st.View(ctx, func(tx store.Tx) error {
+		ans, err = q.askGate(tx, r, moment, found)
 		return err
 	})
 	return ans, err
 }
 
 // gateOfStep asks the gate whether step i of a running run may be sent.
-func (p parts) gateOfStep(r runs.Run, i int) gate.Answer {
+func (p policy) gateOfStep(r runs.Run, i int) gate.Answer {
 	if readOnly(r) {
 		return gate.Answer{Verdict: gate.Start}
 	}
-	return gate.Decide(r, time.Now(), gate.Facts{Moment: gate.Step, Policy: policy{p.cfg, p.all}.of(r), Step: i})
+	return gate.Decide(r, time.Now(), gate.Facts{Moment: gate.Step, Policy: p.of(r), Step: i})
 }
 
 // forecast says when a run is due, and whether it will start then if nothing changes. The run need not be on record.
-func (p parts) forecast(tx store.Tx, r runs.Run) (gate.Answer, error) {
-	return p.askGate(tx, r, gate.Forecast, gate.Found{})
+func (q *queues) forecast(tx store.Tx, r runs.Run) (gate.Answer, error) {
+	return q.askGate(tx, r, gate.Forecast, gate.Found{})
 }
 
 // of returns what the config and the catalogue say about a run.
@@ -91,7 +91,7 @@ func (p policy) of(r runs.Run) gate.Policy {
 		s := p.cfg.Schedules[i]
 		out.CatchUp = s.CatchUp
 		if times, err := parseSlots(s.Cron, s.Timezone); err == nil { // The config has checked the line.
-			out.NextSlot = times.Next(latest(r.Slot, r.Asked))
+			out.NextSlot = times.Next(slices.MaxFunc([]time.Time{r.Asked, r.Slot}, time.Time.Compare))
 		}
 	}
 	return out
@@ -115,15 +115,14 @@ func (p policy) producesBackup(r runs.Run) bool {
 }
 
 // position returns what decides a run's order among those that are not in their queue yet.
-func (p parts) position(r runs.Run) gate.Position {
-	rules := policy{p.cfg, p.all}
-	return gate.PositionOf(r, rules.of(r), rules.scheduleOf(r))
+func (q *queues) position(r runs.Run) gate.Position {
+	return gate.PositionOf(r, q.rules.of(r), q.rules.scheduleOf(r))
 }
 
 // freezesAt returns the freezes of a cluster at a time, under all names that the config has for its core.
-func (p parts) freezesAt(tx store.Tx, c config.Cluster, at time.Time) (all []gate.Freeze, err error) {
-	for _, same := range namesOfCore(p.cfg, c) {
-		freezes, err := report.FreezesAt(tx, p.cfg, same, at)
+func (q *queues) freezesAt(tx store.Tx, c config.Cluster, at time.Time) (all []gate.Freeze, err error) {
+	for _, same := range namesOfCore(q.cfg, c) {
+		freezes, err := report.FreezesAt(tx, q.cfg, same, at)
 		if err != nil {
 			return nil, err
 		}

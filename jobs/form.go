@@ -17,35 +17,46 @@ import (
 	"alsbot/store"
 )
 
+// forms builds forms, previews and the Home page for one person.
+type forms struct {
+	cfg     *config.Config
+	st      store.Store
+	all     als.Catalogue
+	rules   policy
+	rights  *rights
+	queues  *queues
+	planner *planner
+}
+
 // runsRead is how many runs are read for a form: Slack waits three seconds for it.
 const runsRead = 300
 
 // Form returns what a form offers a person, from the store alone. req is what the
 // person has given, which may be nothing. A person who may do nothing gets a
 // refusal.
-func (e *Engine) Form(ctx context.Context, by runs.Principal, req als.Request, channel string) (reply.Form, error) {
-	seen, err := e.rights.visible(ctx, by, "")
+func (b *forms) Form(ctx context.Context, by runs.Principal, req als.Request, channel string) (reply.Form, error) {
+	seen, err := b.rights.visible(ctx, by, "")
 	if err != nil {
 		return reply.Form{}, err
 	}
-	f := reply.Form{Request: req, NeedReason: e.policy.cfg.Approval.Reason, Several: len(e.policy.cfg.Clusters) > 1,
+	f := reply.Form{Request: req, NeedReason: b.cfg.Approval.Reason, Several: len(b.cfg.Clusters) > 1,
 		Names: reply.Names{Named: map[als.Named][]reply.Choice{}}}
-	if f.Request.Cluster, err = e.rights.cluster(ctx, by, req.Cluster, channel); err != nil || !seen.has(f.Request.Cluster) {
+	if f.Request.Cluster, err = b.rights.cluster(ctx, by, req.Cluster, channel); err != nil || !seen.has(f.Request.Cluster) {
 		f.Request.Cluster = "" // the person chooses
 	}
 	for _, c := range seen {
 		f.Clusters = append(f.Clusters, c.Name)
 	}
-	offered := e.rights.offers(ctx, by, seen)
-	for _, op := range seen.catalogue(e.builtins.all) {
+	offered := b.rights.offers(ctx, by, seen)
+	for _, op := range seen.catalogue(b.all) {
 		if words := len(op.Params) > 0 && op.Params[0].Kind == als.KindWords; !words && offered(op) {
-			if !slices.Contains(e.policy.cfg.Approval.BreakGlass, string(op.Effect(als.Request{Operation: op.Name}))) {
+			if !slices.Contains(b.cfg.Approval.BreakGlass, string(op.Effect(als.Request{Operation: op.Name}))) {
 				op.Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl als.Flag) bool { return fl.Name == als.FlagBreakGlass })
 			}
 			f.Operations = append(f.Operations, op)
 		}
 	}
-	return f, e.planner.st.View(ctx, func(tx store.Tx) error { return fillForm(&f, tx, e.policy.cfg, e.rights, seen) })
+	return f, b.st.View(ctx, func(tx store.Tx) error { return fillForm(&f, tx, b.cfg, b.rights, seen) })
 }
 
 // catalogue leaves out the procedures that only other clusters have.
@@ -153,29 +164,29 @@ const previewLimit = time.Minute
 
 // Preview plans a command without a run. Whoever may not request it gets a
 // refusal.
-func (e *Engine) Preview(ctx context.Context, by runs.Principal, text, channel string) (reply.Preview, error) {
+func (b *forms) Preview(ctx context.Context, by runs.Principal, text, channel string) (reply.Preview, error) {
 	ctx, cancel := context.WithTimeout(ctx, previewLimit)
 	defer cancel()
-	req, op, err := parse(e.builtins.all, text)
+	req, op, err := parse(b.all, text)
 	if err != nil {
 		return reply.Preview{}, err
 	}
-	if req.Cluster, err = e.rights.cluster(ctx, by, req.Cluster, channel); err != nil {
+	if req.Cluster, err = b.rights.cluster(ctx, by, req.Cluster, channel); err != nil {
 		return reply.Preview{}, err
 	}
-	if err := e.rights.authorize(ctx, by, op, req); err != nil {
+	if err := b.rights.authorize(ctx, by, op, req); err != nil {
 		return reply.Preview{}, err
 	}
 	now := time.Now().UTC().Round(0)
 	r := runs.Run{ID: previewID(by, now), Text: als.Command(req), Request: req, Effect: op.Effect(req), By: by, Asked: now,
 		State: runs.Planned}
-	if err := e.planner.admit(ctx, &r); err != nil {
+	if err := b.queues.admit(ctx, &r); err != nil {
 		return reply.Preview{}, err
 	}
 	var c als.Cluster
 	var plan als.Plan
-	if r, err = e.planner.withBackupID(ctx, r); err == nil {
-		c, plan, err = e.planner.buildPlan(ctx, r)
+	if r, err = b.planner.withBackupID(ctx, r); err == nil {
+		c, plan, err = b.planner.buildPlan(ctx, r)
 	}
 	if ctx.Err() != nil {
 		return reply.Preview{}, &als.Refusal{Text: "The checks take longer than " + previewLimit.String() + ", so there is no preview",
@@ -186,5 +197,5 @@ func (e *Engine) Preview(ctx context.Context, by runs.Principal, text, channel s
 		return reply.Preview{}, &als.Refusal{Text: why, Next: next}
 	}
 	r.Cluster, r.Plan = c, &plan
-	return reply.Preview{Run: r, Guarded: e.policy.needsApproval(r)}, nil
+	return reply.Preview{Run: r, Guarded: b.rules.needsApproval(r)}, nil
 }

@@ -20,31 +20,31 @@ const (
 )
 
 // Home returns what concerns a person.
-func (e *Engine) Home(ctx context.Context, by runs.Principal) (h reply.Home, err error) {
-	seen, err := e.rights.visible(ctx, by, "")
+func (b *forms) Home(ctx context.Context, by runs.Principal) (h reply.Home, err error) {
+	seen, err := b.rights.visible(ctx, by, "")
 	if err != nil {
 		return h, err
 	}
 	h.Roles = map[string][]reply.Role{}
 	for _, c := range seen {
 		for _, role := range []reply.Role{reply.Viewer, reply.Operator, reply.Approver} {
-			if ok, err := e.rights.may(ctx, by, role, c.Name, Cached); err == nil && ok {
+			if ok, err := b.rights.may(ctx, by, role, c.Name, Cached); err == nil && ok {
 				h.Roles[c.Name] = append(h.Roles[c.Name], role)
 			}
 		}
-		w, err := e.Watched(ctx, c.Name)
+		w, err := b.Watched(ctx, c.Name)
 		if err != nil {
 			return h, err
 		}
 		h.Clusters = append(h.Clusters, w)
 	}
-	err = e.planner.st.View(ctx, func(tx store.Tx) error {
-		h.Coming, err = e.planner.coming(tx, e.rights.showing(seen))
-		h.Schedules = schedulesIn(e.planner.cfg, h.Coming)
-		return errors.Join(err, e.homeRuns(tx, by, seen, &h))
+	err = b.st.View(ctx, func(tx store.Tx) error {
+		h.Coming, err = b.queues.coming(tx, b.rights.showing(seen))
+		h.Schedules = schedulesIn(b.cfg, h.Coming)
+		return errors.Join(err, b.homeRuns(tx, by, seen, &h))
 	})
-	slices.SortStableFunc(h.Waiting, func(a, b reply.Request) int {
-		return cmp.Or(boolOrder(a.May, b.May), a.Approval.Expires.Compare(b.Approval.Expires))
+	slices.SortStableFunc(h.Waiting, func(x, y reply.Request) int {
+		return cmp.Or(boolOrder(x.May, y.May), x.Approval.Expires.Compare(y.Approval.Expires))
 	})
 	return h, err
 }
@@ -60,7 +60,7 @@ func boolOrder(a, b bool) int {
 	return 1
 }
 
-func (e *Engine) homeRuns(tx store.Tx, by runs.Principal, seen clusters, h *reply.Home) error {
+func (b *forms) homeRuns(tx store.Tx, by runs.Principal, seen clusters, h *reply.Home) error {
 	err := runs.EachActive(tx, func(runs.State) bool { return true }, func(r runs.Run) error {
 		if !seen.has(r.Request.Cluster) {
 			return nil
@@ -68,7 +68,7 @@ func (e *Engine) homeRuns(tx store.Tx, by runs.Principal, seen clusters, h *repl
 		a, ok, err := runs.GetApproval(tx, r.ID)
 		switch {
 		case r.State == runs.Awaiting && ok && a.State == runs.ApprovalWaiting:
-			may := slices.Contains(h.Roles[r.Request.Cluster], reply.Approver) && (e.policy.cfg.Approval.Self || !e.rights.samePerson(by, r.By))
+			may := slices.Contains(h.Roles[r.Request.Cluster], reply.Approver) && (b.cfg.Approval.Self || !b.rights.samePerson(by, r.By))
 			h.Waiting = append(h.Waiting, reply.Request{Run: r, Approval: a, May: may})
 		case r.Effect != als.Read && !r.Request.Dry:
 			h.Running = append(h.Running, r)
@@ -77,7 +77,7 @@ func (e *Engine) homeRuns(tx store.Tx, by runs.Principal, seen clusters, h *repl
 	})
 	read := 0
 	return errors.Join(err, runs.Latest(tx, "", func(r runs.Run) bool {
-		if e.rights.samePerson(by, r.By) && r.State.Final() && seen.has(r.Request.Cluster) {
+		if b.rights.samePerson(by, r.By) && r.State.Final() && seen.has(r.Request.Cluster) {
 			h.Mine = append(h.Mine, r)
 		}
 		read++

@@ -15,7 +15,7 @@ import (
 
 // crontab answers a line of a crontab with the command that it is here, and how to schedule it.
 func (e *Engine) crontab(ctx context.Context, a reply.Ask, times, line string) (reply.Answer, error) {
-	req, _, err := parse(e.builtins.all, line)
+	req, _, err := parse(e.all, line)
 	if err != nil {
 		return reply.Refused(err)
 	}
@@ -53,7 +53,7 @@ func cancelForm(r runs.Run) reply.Filled {
 
 // atWork offers to cancel what runs on a cluster.
 func (e *Engine) atWork(ctx context.Context, cluster string) (forms []reply.Filled) {
-	if err := e.planner.st.View(ctx, func(tx store.Tx) error {
+	if err := e.st.View(ctx, func(tx store.Tx) error {
 		return runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
 			if r.Request.Cluster == cluster && r.Effect != als.Read && len(forms) < als.MaxOffers {
 				forms = append(forms, cancelForm(r))

@@ -6,28 +6,20 @@ import (
 	"time"
 
 	"alsbot/als"
-	"alsbot/config"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
-// monitoring answers from the store what is known of the clusters: it costs the
-// nodes nothing.
-type monitoring struct {
-	cfg *config.Config
-	st  store.Store
-}
-
 // Watched returns what is known of a configured cluster; a cluster that the
 // config does not name is a NotClusterError.
-func (m *monitoring) Watched(ctx context.Context, cluster string) (w report.Cluster, err error) {
-	c, ok := m.cfg.Cluster(cluster)
+func (b *forms) Watched(ctx context.Context, cluster string) (w report.Cluster, err error) {
+	c, ok := b.cfg.Cluster(cluster)
 	if !ok {
 		return w, &NotClusterError{cluster}
 	}
-	return w, m.st.View(ctx, func(tx store.Tx) (err error) {
-		if w, err = report.Read(tx, m.cfg, c, time.Now()); err != nil {
+	return w, b.st.View(ctx, func(tx store.Tx) (err error) {
+		if w, err = report.Read(tx, b.cfg, c, time.Now()); err != nil {
 			return err
 		}
 		return w.ReadLooks(tx)

@@ -12,19 +12,26 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
-// planner turns a run's request into a plan, from what the cluster is now.
+// planner makes the plan of a run from its request and the present state of its cluster.
 type planner struct {
-	parts
-	prober  *Prober
+	cfg     *config.Config
+	st      store.Store
+	ledger  *runs.Ledger
+	all     als.Catalogue
+	rules   policy
 	rights  *rights
-	version string             // of this alsbot
-	disks   singleflight.Group // looks at directories of this host, by path
+	queues  *queues
+	prober  *Prober
+	version string // the version of this alsbot
+
+	disks singleflight.Group // reads of directories on the alsbot host, by path
 }
 
 // operation returns the operation of a stored run; one that this version or its
@@ -164,7 +171,7 @@ func (p *planner) bind(ctx context.Context, r runs.Run, cluster als.Cluster, pla
 		bound.HostKeys, bound.RunsDir, bound.Kato = executor.KnownKeys(t), t.RunsDir, cluster.Kato
 		plan.Targets = append(plan.Targets, bound)
 	}
-	if rules := (policy{p.cfg, p.all}).of(r); rules.Windowed(r) {
+	if rules := p.rules.of(r); rules.Windowed(r) {
 		var windows []string
 		for _, w := range rules.Cluster.Windows {
 			windows = append(windows, w.String())
@@ -195,12 +202,12 @@ func (p *planner) warnOfRecords(ctx context.Context, r runs.Run, plan *als.Plan)
 		}
 		if meant := r; r.Request.Dry { // A run that isn't dry is refused, or ends at its turn.
 			meant.Request.Dry = false
-			if ans, _ := p.forecast(tx, meant); ans.Ends() {
+			if ans, _ := p.queues.forecast(tx, meant); ans.Ends() {
 				plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Text: ans.Why})
 			}
 		}
 		if r.By.Source == runs.FromLocal && p.cfg.Admin.Users[r.By.ID] == "" && !r.Request.Dry &&
-			(policy{cfg: p.cfg, all: p.all}).needsApproval(r) {
+			p.rules.needsApproval(r) {
 			plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Key: "unlinked", Volatile: true,
 				Text: "From the alsbot host, by Unix user " + r.By.ID + ", not linked to Slack"})
 		}
@@ -223,6 +230,7 @@ func TargetOf(node string, t executor.Target) als.Target {
 	return als.Target{Node: node, Addr: t.Addr, User: t.User, RunAs: t.RunAs, Via: t.Via}
 }
 
+// isStopped reports whether a plan has a finding that stops the run.
 func isStopped(p als.Plan) bool {
 	_, stopped := p.Stopped()
 	return stopped

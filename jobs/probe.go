@@ -158,3 +158,8 @@ func tooSlow(limit time.Duration, out []byte) error {
 		Next: als.Advise("Check whether the node is overloaded or kato hangs there, then try again"),
 	}
 }
+
+// newRecordingProber returns a Prober that records in contacts whether it reaches the cores.
+func newRecordingProber(exec executor.Runner, contacts *contacts) *Prober {
+	return &Prober{cfg: contacts.cfg, exec: exec, contacts: contacts}
+}

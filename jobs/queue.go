@@ -4,18 +4,33 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"time"
 
+	"alsbot/als"
+	"alsbot/config"
 	"alsbot/internal/gate"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
+// queues keeps the queue of each cluster, and asks the gate about runs with the facts that the store has.
+type queues struct {
+	cfg    *config.Config
+	st     store.Store
+	ledger *runs.Ledger
+	log    *slog.Logger
+	all    als.Catalogue
+	rules  policy
+	kick   func(run string) // wakes the driver of a run
+}
+
 // create puts a new run on record. A change that is due joins its queue at once, and keeps that place while it is planned.
-func (p parts) create(tx store.Tx, r *runs.Run) error {
-	if !readOnly(*r) && gate.HoldsPlace(*r, time.Now(), policy{p.cfg, p.all}.of(*r)) {
-		if err := p.join(tx, r); err != nil {
+func (q *queues) create(tx store.Tx, r *runs.Run) error {
+	if !readOnly(*r) && gate.HoldsPlace(*r, time.Now(), q.rules.of(*r)) {
+		if err := q.join(tx, r); err != nil {
 			return err
 		}
 	}
@@ -23,13 +38,13 @@ func (p parts) create(tx store.Tx, r *runs.Run) error {
 }
 
 // enqueue makes a run queued. It joins its cluster's queue when it is due, and holds up nobody before.
-func (p parts) enqueue(tx store.Tx, r *runs.Run) error {
+func (q *queues) enqueue(tx store.Tx, r *runs.Run) error {
 	r.State = runs.Queued
 	r.Unstall()
-	if (policy{p.cfg, p.all}).opensIn(*r) > 0 {
-		return errors.Join(leaveQueue(tx, r), TellOwners(p.cfg)(tx, r))
+	if q.rules.opensIn(*r) > 0 {
+		return errors.Join(leaveQueue(tx, r), TellOwners(q.cfg)(tx, r))
 	}
-	return p.join(tx, r)
+	return q.join(tx, r)
 }
 
 // leaveQueue has a queued run wait outside its queue. Its plan will be made again before it starts.
@@ -41,18 +56,18 @@ func leaveQueue(tx store.Tx, r *runs.Run) error {
 
 // join puts a run that is due into its queue, unless it is there. The runs that have waited for their time or their
 // window and are due too join with it, all in the gate's order: which driver wakes first decides nothing.
-func (p parts) join(tx store.Tx, r *runs.Run) error {
+func (q *queues) join(tx store.Tx, r *runs.Run) error {
 	if in, err := runs.Enqueued(tx, r); in || err != nil {
 		return err
 	}
-	due, err := p.dueBeside(tx, *r)
+	due, err := q.dueBeside(tx, *r)
 	if err != nil {
 		return err
 	}
 	due = append(due, r)
 	positions := map[string]gate.Position{}
 	for _, one := range due {
-		positions[one.ID] = p.position(*one)
+		positions[one.ID] = q.position(*one)
 	}
 	slices.SortFunc(due, func(a, b *runs.Run) int { return gate.Compare(positions[a.ID], positions[b.ID]) })
 	for _, one := range due {
@@ -69,12 +84,11 @@ func (p parts) join(tx store.Tx, r *runs.Run) error {
 }
 
 // dueBeside returns the other runs of a run's cluster that are due and have yet to join their queue.
-func (p parts) dueBeside(tx store.Tx, r runs.Run) (due []*runs.Run, err error) {
-	own, _ := p.cfg.Cluster(r.Request.Cluster)
-	rules := policy{p.cfg, p.all}
+func (q *queues) dueBeside(tx store.Tx, r runs.Run) (due []*runs.Run, err error) {
+	own, _ := q.cfg.Cluster(r.Request.Cluster)
 	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(other runs.Run) error {
-		c, _ := p.cfg.Cluster(other.Request.Cluster)
-		if other.ID == r.ID || addressOf(c) != addressOf(own) || !gate.IsDue(other, time.Now(), rules.of(other)) {
+		c, _ := q.cfg.Cluster(other.Request.Cluster)
+		if other.ID == r.ID || addressOf(c) != addressOf(own) || !gate.IsDue(other, time.Now(), q.rules.of(other)) {
 			return nil
 		}
 		in, err := runs.Enqueued(tx, &other)
@@ -87,7 +101,7 @@ func (p parts) dueBeside(tx store.Tx, r runs.Run) (due []*runs.Run, err error) {
 }
 
 // Waiting says in words what a queued run waits for; "" if it is not queued.
-func (q *turns) Waiting(ctx context.Context, id string) (says string, err error) {
+func (q *queues) Waiting(ctx context.Context, id string) (says string, err error) {
 	r, _, err := q.ledger.Load(ctx, id)
 	if err != nil || r.State != runs.Queued {
 		return "", err
@@ -99,7 +113,7 @@ func (q *turns) Waiting(ctx context.Context, id string) (says string, err error)
 	return says, err
 }
 
-func (q *turns) waiting(tx store.Tx, r runs.Run) (string, error) {
+func (q *queues) waiting(tx store.Tx, r runs.Run) (string, error) {
 	switch ans, err := q.forecast(tx, r); {
 	case err != nil:
 		return "", err
@@ -111,7 +125,7 @@ func (q *turns) waiting(tx store.Tx, r runs.Run) (string, error) {
 	case ans.Ends():
 		return "won't start: " + ans.Why, nil
 	case ans.For == gate.Time:
-		return "starts" + q.policy.startWords(r) + ", if the cluster is still as planned", nil
+		return "starts" + q.rules.startWords(r) + ", if the cluster is still as planned", nil
 	case ans.For == gate.Window:
 		return "waiting for its window, which opens at " + opening(ans.Until), nil
 	}
@@ -134,7 +148,7 @@ func placeInWords(tx store.Tx, r runs.Run) (string, error) {
 	says := fmt.Sprintf("number %d in the @%s queue, behind run %s (%s)", i, r.Request.Cluster, ids[0], first.BriefWithoutTime())
 	if first.State == runs.Running && !first.Unheard.IsZero() {
 		says += fmt.Sprintf(". No contact with its node since %s: to see what you can do, type `run %s`",
-			first.Unheard.UTC().Format(slotTime), ids[0])
+			first.Unheard.UTC().Format(reply.TimeLayout), ids[0])
 	}
 	return says, err
 }
@@ -146,23 +160,23 @@ func blocked(cluster, lost string) string {
 }
 
 // opening renders when a window opens.
-func opening(at time.Time) string { return at.UTC().Format("Mon " + slotTime) }
+func opening(at time.Time) string { return at.UTC().Format("Mon " + reply.TimeLayout) }
 
 // queued lists the runs in a queue. It logs an error and returns none.
-func (p parts) queued(ctx context.Context, name string) (ids []string) {
-	err := p.st.View(ctx, func(tx store.Tx) (err error) {
+func (q *queues) queued(ctx context.Context, name string) (ids []string) {
+	err := q.st.View(ctx, func(tx store.Tx) (err error) {
 		ids, err = runs.Queue(tx, name)
 		return err
 	})
 	if err != nil && ctx.Err() == nil {
-		p.log.Error("reading a queue", "queue", name, "error", err)
+		q.log.Error("reading a queue", "queue", name, "error", err)
 	}
 	return ids
 }
 
 // wakeQueue has the runs of a queue ask the gate again, after one has left it.
-func (p parts) wakeQueue(ctx context.Context, name string) {
-	for _, id := range p.queued(ctx, name) {
-		p.kick(id)
+func (q *queues) wakeQueue(ctx context.Context, name string) {
+	for _, id := range q.queued(ctx, name) {
+		q.kick(id)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 
@@ -18,11 +19,14 @@ import (
 	"alsbot/store"
 )
 
-// rechecker finds out for the gate what no record has: people's present rights, and the cluster as it is now.
+// rechecker gets the facts for the gate that the store doesn't have: people's present access, and the present state of the cluster.
 type rechecker struct {
-	parts
-	policy  policy
+	ledger  *runs.Ledger
+	log     *slog.Logger
+	all     als.Catalogue
+	rules   policy
 	rights  *rights
+	queues  *queues
 	planner *planner
 }
 
@@ -30,7 +34,7 @@ type rechecker struct {
 // if people have decided about the run meanwhile.
 func (rc *rechecker) decide(ctx context.Context, d *driver, r runs.Run, moment gate.Moment, found gate.Found) (gate.Answer, gate.Found, error) {
 	for {
-		ans, err := rc.consultGate(ctx, r, moment, found)
+		ans, err := rc.queues.consultGate(ctx, r, moment, found)
 		switch {
 		case err != nil:
 		case ans.For == gate.Lookup:

@@ -46,7 +46,7 @@ func (rc *rechecker) afterUpdate(ctx context.Context, d *driver, r runs.Run) (ma
 			return runs.PutApproval(tx, a)
 		}
 		now.Changed, a.Votes = "alsbot was updated: "+strings.Join(diff, "; "), nil
-		return errors.Join(rc.policy.requestMore(tx, now, a), runs.Tell(tx, runs.Outgoing{Kind: runs.TellReminder, Run: r.ID}))
+		return errors.Join(rc.rules.requestMore(tx, now, a), runs.Tell(tx, runs.Outgoing{Kind: runs.TellReminder, Run: r.ID}))
 	})
 	return true, err
 }

@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"context"
+	"log/slog"
 	"strings"
 
 	"alsbot/als"
@@ -25,11 +26,11 @@ func (b *builtins) noteRefused(ctx context.Context, a reply.Ask, req als.Request
 	if op, ok := b.all.Find(req.Operation); ok && op.Builtin {
 		about = req.Arg(0)
 	}
-	f := runs.Refusal{By: a.By, Cluster: req.Cluster, What: plain(a.Text), Why: ans.Text}
+	f := runs.Refusal{By: a.By, Cluster: req.Cluster, What: reply.OneLine(a.Text), Why: ans.Text}
 	if r, _, err := b.ledger.Load(ctx, about); err == nil {
 		f.Run, f.Cluster = r.ID, r.Request.Cluster
 	}
-	b.note(ctx, f)
+	recordRefusal(ctx, b.ledger, b.log, f)
 }
 
 // noteRefused has the audit log know of a press that changed nothing.
@@ -44,14 +45,14 @@ func (ap *approver) noteRefused(ctx context.Context, id string, approve bool, by
 	if r, _, err := ap.ledger.Load(ctx, id); err == nil {
 		f.Run, f.Cluster = r.ID, r.Request.Cluster
 	} else {
-		f.What += " of " + plain(id)
+		f.What += " of " + reply.OneLine(id)
 	}
-	ap.note(ctx, f)
+	recordRefusal(ctx, ap.ledger, ap.log, f)
 }
 
-// note writes a refusal down. The answer stands whether or not that works.
-func (p parts) note(ctx context.Context, f runs.Refusal) {
-	if err := p.ledger.Refused(context.WithoutCancel(ctx), f); err != nil {
-		p.log.Error("noting a refusal in the audit log", "user", f.By.ID, "refused", f.What, "error", err)
+// recordRefusal writes a refusal to the audit log. A failure is only logged, because the person gets the same answer anyway.
+func recordRefusal(ctx context.Context, ledger *runs.Ledger, log *slog.Logger, f runs.Refusal) {
+	if err := ledger.Refused(context.WithoutCancel(ctx), f); err != nil {
+		log.Error("noting a refusal in the audit log", "user", f.By.ID, "refused", f.What, "error", err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -19,7 +20,7 @@ const rejectionHolds = 24 * time.Hour
 // the warning, a person who was refused could ask again until an approver agrees who doesn't know of the rejection.
 func (p *planner) planForApprovers(ctx context.Context, d *driver, r runs.Run) (als.Cluster, als.Plan, error) {
 	cluster, plan, err := p.planFor(ctx, d, r)
-	if err != nil || plan.Nothing != "" || isStopped(plan) || !(policy{cfg: p.cfg, all: p.all}).needsApproval(r) {
+	if err != nil || plan.Nothing != "" || isStopped(plan) || !p.rules.needsApproval(r) {
 		return cluster, plan, err
 	}
 	r.Plan = &plan
@@ -80,7 +81,7 @@ func rejectionWarning(newestFirst []otherDecision, votes []runs.Decision) []als.
 		d := newestFirst[i]
 		known := len(votes) == 1 && votes[0].By.ID == d.By.ID
 		return []als.Finding{{Level: als.Warn, Key: "rejected", Subjects: []string{d.run.ID}, Volatile: !d.identical || known,
-			Text: fmt.Sprintf("run %s (`%s`) was %s, at %s", d.run.ID, d.run.Brief(), d.run.Trouble, d.At.UTC().Format(slotTime))}}
+			Text: fmt.Sprintf("run %s (`%s`) was %s, at %s", d.run.ID, d.run.Brief(), d.run.Trouble, d.At.UTC().Format(reply.TimeLayout))}}
 	}
 	return nil
 }

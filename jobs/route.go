@@ -12,7 +12,7 @@ import (
 )
 
 // route decides where a run with a new plan goes: to its end, to the approvers, into the queue or, for a read, to its steps.
-func (p parts) route(tx store.Tx, r *runs.Run) error {
+func (q *queues) route(tx store.Tx, r *runs.Run) error {
 	r.Unstall()
 	if f, stop := r.Plan.Stopped(); stop {
 		r.State, r.Trouble, r.Next = runs.Failed, f.Text, f.Fix
@@ -22,12 +22,11 @@ func (p parts) route(tx store.Tx, r *runs.Run) error {
 		routeRead(r)
 		return nil
 	}
-	rules := policy{p.cfg, p.all}
 	a, _, err := runs.GetApproval(tx, r.ID)
 	if err != nil {
 		return err
 	}
-	asks := rules.needsApproval(*r) && a.State != runs.ApprovalGiven
+	asks := q.rules.needsApproval(*r) && a.State != runs.ApprovalGiven
 	if r.Plan.Nothing != "" {
 		if early, err := tooEarlyToTell(tx, *r); err != nil || !early {
 			endWithNothingToDo(r)
@@ -35,15 +34,15 @@ func (p parts) route(tx store.Tx, r *runs.Run) error {
 		}
 		// Approvers can't judge a plan without steps, unless the command only brings service back.
 		// For any other command they are asked when it is due and has something to do.
-		asks = asks && rules.of(*r).Resumes
+		asks = asks && q.rules.of(*r).Resumes
 	}
 	switch {
 	case asks:
-		return rules.requestApproval(tx, r)
+		return q.rules.requestApproval(tx, r)
 	case r.Shown != "" && r.Shown != r.Digest && r.Plan.Nothing == "":
 		return runs.Invalidate(tx, r, "the cluster has changed since the form showed the plan")
 	}
-	return p.enqueue(tx, r)
+	return q.enqueue(tx, r)
 }
 
 // routeRead starts a read, and ends a dry run with its plan.

@@ -22,10 +22,16 @@ const (
 	mostSlots = 500         // rows on the ledger for one gap
 )
 
-// scheduler runs the config's schedules and keeps the ledger of their slots.
+// scheduler starts the runs of the config's schedules, and records what became of each slot.
 type scheduler struct {
-	parts
-	caughtUp chan struct{} // closed once the slots that passed while alsbot was down are settled
+	cfg    *config.Config
+	st     store.Store
+	log    *slog.Logger
+	all    als.Catalogue
+	queues *queues
+	kick   func(run string) // wakes the driver of a run
+	// caughtUp is closed once the slots that passed while alsbot was down are recorded.
+	caughtUp chan struct{}
 }
 
 // CheckCommands returns what only the catalogue can tell of a config: names of

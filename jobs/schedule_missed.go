@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/config"
+	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -45,7 +46,7 @@ func (l *slotChecks) lastGood() time.Time {
 func (l *slotChecks) why(slot, now time.Time) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	clock := func(t time.Time) string { return t.In(slot.Location()).Format(slotTime) }
+	clock := func(t time.Time) string { return t.In(slot.Location()).Format(reply.TimeLayout) }
 	switch {
 	case slot.Before(l.start):
 		return "alsbot started later, at " + clock(l.start)
@@ -76,7 +77,7 @@ func slotComplaint(row runs.Slot, name string, zone *time.Location, n int) strin
 	if row.Outcome == runs.SlotSkipped {
 		how = "skipped its run"
 	}
-	text := fmt.Sprintf("Schedule %s %s at %s: %s. ", name, how, row.At.In(zone).Format(slotTime), row.Why)
+	text := fmt.Sprintf("Schedule %s %s at %s: %s. ", name, how, row.At.In(zone).Format(reply.TimeLayout), row.Why)
 	if row.Frozen {
 		return text
 	}

@@ -60,7 +60,7 @@ func (sc *scheduler) due(ctx context.Context, timers []*timer) {
 	_ = g.Wait() // Each schedule has its own error.
 	failed := map[*timer]error{}
 	for _, d := range all {
-		if err := ignoreIfDone(ctx, d.err); err != nil {
+		if err := d.err; err != nil && ctx.Err() == nil {
 			sc.log.Error("keeping a schedule", "schedule", d.schedule.Name, "error", err)
 			failed[d.timer] = err
 		}
@@ -103,7 +103,7 @@ func (sc *scheduler) inOrder(all []*dueSlots) (series [][]*dueSlots) {
 		}
 		r.Slot = d.newest()
 		c, _ := sc.cfg.Cluster(d.schedule.Cluster)
-		changes[addressOf(c)], positions[d] = append(changes[addressOf(c)], d), sc.position(r)
+		changes[addressOf(c)], positions[d] = append(changes[addressOf(c)], d), sc.queues.position(r)
 	}
 	for _, ofCluster := range changes {
 		slices.SortFunc(ofCluster, func(a, b *dueSlots) int { return gate.Compare(positions[a], positions[b]) })
@@ -210,7 +210,7 @@ func (sc *scheduler) slot(tx store.Tx, s config.Schedule, st runs.Schedule, at, 
 	}
 	ans := gate.Answer{Verdict: gate.Start}
 	if !readOnly(r) {
-		ans, err = sc.askGate(tx, r, gate.Request, gate.Found{})
+		ans, err = sc.queues.askGate(tx, r, gate.Request, gate.Found{})
 	}
 	switch late := now.Sub(at); {
 	case !ans.Starts():
@@ -243,7 +243,7 @@ func (sc *scheduler) slot(tx store.Tx, s config.Schedule, st runs.Schedule, at, 
 	if _, ok, err := runs.Get(tx, r.ID); ok || err != nil {
 		return row, err
 	}
-	err = sc.create(tx, &r)
+	err = sc.queues.create(tx, &r)
 	if s.Ping != "" {
 		err = errors.Join(err, runs.Notify(tx, runs.Notification{Signal: runs.SignalStart, Run: r.ID, Cluster: s.Cluster,
 			Text: "Started: " + r.Text + ", run " + r.ID}, runs.PingOf(s.Name)))

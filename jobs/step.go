@@ -63,7 +63,7 @@ func (w *worker) step(ctx context.Context, d *driver, r *runs.Run, i int) (execu
 	if ctx.Err() != nil || exit.State == executor.Lost {
 		return exit, nil
 	}
-	w.prober.contacts.note(ctx, r.Request.Cluster, target, err)
+	w.contacts.note(ctx, r.Request.Cluster, target, err)
 	if of := (*executor.Error)(nil); errors.As(err, &of) && of.Kind == executor.Conflict {
 		return executor.Exit{State: executor.Lost,
 			Why: "the node holds another command of this run, so it ran before alsbot's store was restored"}, nil

@@ -193,7 +193,7 @@ func (k *stepRecorder) Link(err error) {
 		k.mu.Unlock()
 		k.w.log.Warn("node out of reach during a run", "run", k.run, "node", k.target.Name, "error", err)
 	}
-	k.w.prober.contacts.note(k.ctx, k.cluster, k.target, err)
+	k.w.contacts.note(k.ctx, k.cluster, k.target, err)
 	k.showLink(err)
 }
 

@@ -9,6 +9,7 @@ import (
 	"hash"
 	"io"
 	"io/fs"
+	"log/slog"
 	"strconv"
 	"time"
 
@@ -18,11 +19,14 @@ import (
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/executor"
+	"alsbot/runs"
 )
 
-// courier carries files: archives between nodes and their copies, and what a run has made to its requester.
+// courier transfers files: archives between nodes and their copies, and the file of a run to its requester.
 type courier struct {
-	parts
+	cfg    *config.Config
+	ledger *runs.Ledger
+	log    *slog.Logger
 	exec   executor.Runner
 	prober *Prober
 }

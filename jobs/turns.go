@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/runs"
 	"alsbot/store"
@@ -20,34 +21,36 @@ const (
 	longestSleep = time.Hour
 )
 
-// turns does what the gate says about runs that have a plan and have not started.
+// turns acts on the gate's answers about runs that have a plan and have not started.
 type turns struct {
-	parts
-	policy  policy
+	cfg     *config.Config
+	ledger  *runs.Ledger
+	rules   policy
+	queues  *queues
 	recheck *rechecker
-	signal  func(run string) // tells the bot that a run's message has news
-	// caughtUp is closed once the schedules' times that passed while alsbot was down have their runs.
+	signal  func(run string) // reports that the message of a run needs an update
+	// caughtUp is closed once the slots that passed while alsbot was down have their runs.
 	caughtUp <-chan struct{}
 }
 
 // proceed asks the gate about a run that is approved or queued, and acts on the answer. It returns how long
 // there is nothing to do unless the driver is woken.
-func (q *turns) proceed(ctx context.Context, d *driver, r runs.Run, moment gate.Moment) (time.Duration, error) {
+func (s *turns) proceed(ctx context.Context, d *driver, r runs.Run, moment gate.Moment) (time.Duration, error) {
 	found := gate.Found{Rights: d.rights}
 	d.rights = nil
-	ans, found, err := q.recheck.decide(ctx, d, r, moment, found)
+	ans, found, err := s.recheck.decide(ctx, d, r, moment, found)
 	if errors.Is(err, errDecided) { // The run is cancelled, or the next start of alsbot asks again.
 		return 0, nil
 	}
 	if err == nil && ans.For == gate.Place {
 		select {
-		case <-q.caughtUp:
+		case <-s.caughtUp:
 		case <-ctx.Done():
 			return 0, nil
 		}
 	}
 	if err == nil {
-		err = q.obey(ctx, r, moment, found)
+		err = s.obey(ctx, r, moment, found)
 	}
 	switch {
 	case err != nil:
@@ -55,9 +58,9 @@ func (q *turns) proceed(ctx context.Context, d *driver, r runs.Run, moment gate.
 	case ans.Starts() && moment == gate.Approved:
 		d.rights = found.Rights // If the run's turn has come already, they are fresh enough for its start.
 	case ans.For == gate.Turn:
-		err = q.showWait(ctx, d)
+		err = s.showWait(ctx, d)
 	case ans.For == gate.Window || ans.For == gate.Name || ans.For == gate.Approval:
-		q.wakeQueue(ctx, runs.QueueOf(r.Request)) // The run may have left its queue just now.
+		s.queues.wakeQueue(ctx, runs.QueueOf(r.Request)) // The run may have left its queue just now.
 	}
 	return pauseFor(ans, r), err
 }
@@ -86,18 +89,18 @@ func pauseFor(ans gate.Answer, r runs.Run) (pause time.Duration) {
 }
 
 // showWait has a run's message updated if it now waits for something else.
-func (q *turns) showWait(ctx context.Context, d *driver) error {
-	waits, err := q.Waiting(ctx, d.run)
+func (s *turns) showWait(ctx context.Context, d *driver) error {
+	waits, err := s.queues.Waiting(ctx, d.run)
 	if waits != d.waits {
 		d.waits = waits
-		q.signal(d.run)
+		s.signal(d.run)
 	}
 	return err
 }
 
 // obey asks the gate and records what it says in one transaction, so that no freeze, cancel or other run comes between the two.
-func (q *turns) obey(ctx context.Context, seen runs.Run, moment gate.Moment, found gate.Found) error {
-	_, err := q.ledger.Transition(ctx, seen.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
+func (s *turns) obey(ctx context.Context, seen runs.Run, moment gate.Moment, found gate.Found) error {
+	_, err := s.ledger.Transition(ctx, seen.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
 		a, _, err := runs.GetApproval(tx, r.ID)
 		if err != nil {
 			return err
@@ -105,20 +108,20 @@ func (q *turns) obey(ctx context.Context, seen runs.Run, moment gate.Moment, fou
 		if r.State != seen.State || r.Digest != seen.Digest || momentOf(*r, a) != moment {
 			return runs.ErrUnchanged
 		}
-		ans, err := q.askGate(tx, *r, moment, found)
+		ans, err := s.queues.askGate(tx, *r, moment, found)
 		switch {
 		case err != nil:
 			return err
 		case ans.Ends():
 			return endUnstarted(tx, r, ans)
 		case !ans.Starts():
-			return q.meetNeed(tx, r, a, ans, found)
+			return s.meetNeed(tx, r, a, ans, found)
 		case moment == gate.Approved:
-			return q.closeRequest(tx, r, a, found)
+			return s.closeRequest(tx, r, a, found)
 		case moment == gate.Queued:
 			adopt(r, found.Reading)
 			start(r)
-			return errors.Join(q.policy.tellOfBrokenGlass(tx, r), TellOwners(q.cfg)(tx, r))
+			return errors.Join(s.rules.tellOfBrokenGlass(tx, r), TellOwners(s.cfg)(tx, r))
 		}
 		return runs.ErrUnchanged
 	})
@@ -136,19 +139,19 @@ func endUnstarted(tx store.Tx, r *runs.Run, ans gate.Answer) error {
 
 // closeRequest queues a run that has its approvals. It gets its present plan in the same transaction: otherwise the
 // check before its start would compare with an older plan than was approved.
-func (q *turns) closeRequest(tx store.Tx, r *runs.Run, a runs.Approval, found gate.Found) error {
+func (s *turns) closeRequest(tx store.Tx, r *runs.Run, a runs.Approval, found gate.Found) error {
 	if r.Plan.Nothing == "" { // Otherwise what there is to do is decided when the run is due.
 		adopt(r, found.Reading)
 	}
 	a.State = runs.ApprovalGiven
-	return errors.Join(q.enqueue(tx, r), runs.PutApproval(tx, a))
+	return errors.Join(s.queues.enqueue(tx, r), runs.PutApproval(tx, a))
 }
 
 // meetNeed records what a run waits for, and does what alsbot can do about it.
-func (q *turns) meetNeed(tx store.Tx, r *runs.Run, a runs.Approval, ans gate.Answer, found gate.Found) error {
+func (s *turns) meetNeed(tx store.Tx, r *runs.Run, a runs.Approval, ans gate.Answer, found gate.Found) error {
 	switch ans.For {
 	case gate.Place:
-		return q.join(tx, r)
+		return s.queues.join(tx, r)
 	case gate.Time, gate.Window, gate.Name:
 		return stepAside(tx, r)
 	case gate.Turn:
@@ -160,7 +163,7 @@ func (q *turns) meetNeed(tx store.Tx, r *runs.Run, a runs.Approval, ans gate.Ans
 	case gate.Slack, gate.Contact:
 		return stall(tx, r, ans)
 	case gate.NewPlan:
-		return q.replan(tx, r, ans, found.Reading)
+		return s.replan(tx, r, ans, found.Reading)
 	case gate.Approval:
 		if r.State == runs.Awaiting && a.State == runs.ApprovalWaiting {
 			return runs.ErrUnchanged
@@ -169,9 +172,9 @@ func (q *turns) meetNeed(tx store.Tx, r *runs.Run, a runs.Approval, ans gate.Ans
 			adopt(r, found.Reading)
 		}
 		if a.Run == "" {
-			return q.policy.requestApproval(tx, r)
+			return s.rules.requestApproval(tx, r)
 		}
-		return q.policy.requestMore(tx, r, a)
+		return s.rules.requestMore(tx, r, a)
 	default: // The facts have changed since the driver asked, and it asks again.
 		return runs.ErrUnchanged
 	}
@@ -216,10 +219,10 @@ func stall(tx store.Tx, r *runs.Run, ans gate.Answer) error {
 }
 
 // replan gives a run another plan than it had. The run keeps its place in the queue.
-func (q *turns) replan(tx store.Tx, r *runs.Run, ans gate.Answer, now *gate.Reading) error {
+func (s *turns) replan(tx store.Tx, r *runs.Run, ans gate.Answer, now *gate.Reading) error {
 	if r.Plan.Nothing != "" { // A form has shown no steps that the new plan could differ from.
 		r.Shown = ""
 	}
 	r.Cluster, r.Plan, r.Digest, r.Waited, r.Changed = now.Cluster, &now.Plan, now.Plan.Digest(), false, ans.Why
-	return q.route(tx, r)
+	return s.queues.route(tx, r)
 }

@@ -51,10 +51,10 @@ func begunTwin(tx store.Tx, r runs.Run) (*runs.Run, error) {
 }
 
 // queuedTwin returns a twin that is queued to start before a run; nil if there is none.
-func (p parts) queuedTwin(tx store.Tx, r runs.Run) (twin *runs.Run, err error) {
-	own := p.position(r)
+func (q *queues) queuedTwin(tx store.Tx, r runs.Run) (twin *runs.Run, err error) {
+	own := q.position(r)
 	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(other runs.Run) error {
-		if twin == nil && isTwin(other, r) && other.Plan.Nothing == "" && gate.Compare(p.position(other), own) < 0 {
+		if twin == nil && isTwin(other, r) && other.Plan.Nothing == "" && gate.Compare(q.position(other), own) < 0 {
 			twin = &other
 		}
 		return nil

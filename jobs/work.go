@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"log/slog"
 	"time"
 
 	"alsbot/als"
+	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/runs"
 	"alsbot/store"
@@ -14,13 +16,19 @@ import (
 
 // worker runs the steps of runs on their nodes and judges the result.
 type worker struct {
-	parts
-	exec    executor.Runner
-	prober  *Prober
-	outputs *outputs
-	recheck *rechecker
-	courier courier
-	moved   chan string // IDs of runs whose output or steps have moved
+	cfg      *config.Config
+	st       store.Store
+	ledger   *runs.Ledger
+	log      *slog.Logger
+	all      als.Catalogue
+	rules    policy
+	exec     executor.Runner
+	prober   *Prober
+	contacts *contacts
+	outputs  *outputs
+	recheck  *rechecker
+	courier  courier
+	signal   func(run string) // reports that a run has new output or a new step
 }
 
 // work runs the steps of a running run from where they stand, verifies and
@@ -91,14 +99,6 @@ func (w *worker) restoredSince(ctx context.Context, since time.Time) (restored b
 		return err
 	})
 	return restored, err
-}
-
-// signal tells Progress of a run, if there is room.
-func (w *worker) signal(run string) {
-	select {
-	case w.moved <- run:
-	default:
-	}
 }
 
 // verifyPause is how long judge waits before it probes a cluster again that is

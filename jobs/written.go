@@ -12,8 +12,8 @@ import (
 
 // Written asks the node of a running export how many bytes of the archive it has written. It returns 0 for other runs, and
 // before the archive exists. It records nothing.
-func (e *Engine) Written(ctx context.Context, id string) (int64, error) {
-	r, _, err := e.ledger.Load(ctx, id)
+func (w *worker) Written(ctx context.Context, id string) (int64, error) {
+	r, _, err := w.ledger.Load(ctx, id)
 	i := r.InFlight()
 	if err != nil || r.State != runs.Running || i < 0 {
 		return 0, err
@@ -22,7 +22,7 @@ func (e *Engine) Written(ctx context.Context, id string) (int64, error) {
 	if !writes {
 		return 0, nil
 	}
-	seen, err := e.planner.prober.Probe(ctx, r.Cluster, []als.Step{probe})
+	seen, err := w.prober.Probe(ctx, r.Cluster, []als.Step{probe})
 	if err != nil || !seen[0].OK() {
 		return 0, err
 	}

@@ -4,6 +4,7 @@ package reply
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"alsbot/als"
@@ -55,6 +56,21 @@ type Answer struct {
 
 // Filled is a command for a form or a button.
 type Filled struct{ Label, Command string }
+
+// TimeLayout is how answers show a time.
+const TimeLayout = "2006-01-02 15:04 MST"
+
+// OneLine returns typed text as one line without invisible characters, cut to the length of a reason.
+func OneLine(text string) string {
+	text = strings.Map(func(r rune) rune {
+		if als.Invisible(r) {
+			return ' '
+		}
+		return r
+	}, text)
+	text = strings.Join(strings.Fields(text), " ")
+	return strings.ToValidUTF8(text[:min(len(text), als.MaxReason)], "")
+}
 
 // Refused turns a refusal or an unknown run ID into an answer. Any other error is alsbot's own, and is returned as it is.
 func Refused(err error) (Answer, error) {

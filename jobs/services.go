@@ -1,0 +1,99 @@
+package jobs
+
+import (
+	"context"
+	"io"
+
+	"alsbot/als"
+	"alsbot/executor"
+	"alsbot/jobs/reply"
+	"alsbot/report"
+	"alsbot/runs"
+)
+
+// The methods in this file pass a call on to the part of the engine that does the work.
+
+// Decide records an approval or a rejection of a run. why is an optional comment or reason. The answer is for the person who
+// decided. The same decision again has no second effect.
+func (e *Engine) Decide(ctx context.Context, id string, approve bool, why string, by runs.Principal) (reply.Answer, error) {
+	return e.approver.Decide(ctx, id, approve, why, by)
+}
+
+// MayDecide returns the run that a person wants to approve or reject. The answer is a refusal if the person may not do that.
+func (e *Engine) MayDecide(ctx context.Context, id string, approve bool, by runs.Principal) (runs.Run, reply.Answer, error) {
+	return e.approver.MayDecide(ctx, id, approve, by)
+}
+
+// Form returns what a form offers a person, from the store alone. req is what the person has entered so far.
+func (e *Engine) Form(ctx context.Context, by runs.Principal, req als.Request, channel string) (reply.Form, error) {
+	return e.forms.Form(ctx, by, req, channel)
+}
+
+// Preview plans a command without creating a run. A person who may not request the command gets a refusal.
+func (e *Engine) Preview(ctx context.Context, by runs.Principal, text, channel string) (reply.Preview, error) {
+	return e.forms.Preview(ctx, by, text, channel)
+}
+
+// Home returns the overview for a person, from the store alone.
+func (e *Engine) Home(ctx context.Context, by runs.Principal) (reply.Home, error) {
+	return e.forms.Home(ctx, by)
+}
+
+// Coming returns the runs that wait and the next time of each schedule, on the clusters that a person may see.
+func (e *Engine) Coming(ctx context.Context, by runs.Principal) ([]report.Event, error) {
+	return e.forms.Coming(ctx, by)
+}
+
+// Watched returns what the store knows of a cluster. The error is a *NotClusterError if the config has no such cluster.
+func (e *Engine) Watched(ctx context.Context, cluster string) (report.Cluster, error) {
+	return e.forms.Watched(ctx, cluster)
+}
+
+// CheckRoles reads the roles of a cluster as `status` does, and records them for the cluster's health. It creates no run.
+func (e *Engine) CheckRoles(ctx context.Context, cluster string) (als.Verdict, error) {
+	return e.planner.CheckRoles(ctx, cluster)
+}
+
+// Waiting says what a queued run waits for. It returns "" if the run is not queued.
+func (e *Engine) Waiting(ctx context.Context, id string) (string, error) {
+	return e.queues.Waiting(ctx, id)
+}
+
+// FindRuns returns up to n runs that match a request for `runs`. It checks no access, because it serves the alsbot host.
+func (e *Engine) FindRuns(ctx context.Context, by runs.Principal, req als.Request, n int) (RunList, error) {
+	return e.builtins.FindRuns(ctx, by, req, n)
+}
+
+// Output returns about the last max bytes that the steps of a run printed, and the size of the whole output.
+func (e *Engine) Output(ctx context.Context, id string, max int) (tail []byte, size int64, err error) {
+	return e.outputs.Output(ctx, id, max)
+}
+
+// WriteOutput copies the whole output of a run to w. Unless raw is set, the output of several steps is labelled by step and node.
+func (e *Engine) WriteOutput(ctx context.Context, id string, w io.Writer, raw bool) error {
+	return e.outputs.WriteOutput(ctx, id, w, raw)
+}
+
+// WriteFile copies the file that a run has made from its node to w. The error is a *NotThereError if the file is gone or changed.
+func (e *Engine) WriteFile(ctx context.Context, id string, w io.Writer) error {
+	return e.courier.WriteFile(ctx, id, w)
+}
+
+// Delivered removes the file that a run has made from its node, after the requester has received it.
+func (e *Engine) Delivered(ctx context.Context, id string) {
+	e.courier.Delivered(ctx, id)
+}
+
+// Written returns how many bytes of its archive a running export has written. It returns 0 for other runs.
+func (e *Engine) Written(ctx context.Context, id string) (int64, error) {
+	return e.worker.Written(ctx, id)
+}
+
+// Collect fetches the remaining output and the exit status of step i of a lost run. It updates r and the stored output, but not
+// the ledger.
+func (e *Engine) Collect(ctx context.Context, r *runs.Run, i int, t executor.Target) (executor.Exit, error) {
+	return e.worker.Collect(ctx, r, i, t)
+}
+
+// Prober returns the engine's prober, which records contact with the cores.
+func (e *Engine) Prober() *Prober { return e.prober }
