@@ -25,7 +25,7 @@ func (a *away) View(ctx context.Context, fn func(store.Tx) error) error {
 	pc := make([]uintptr, 30)
 	frames := runtime.CallersFrames(pc[:runtime.Callers(1, pc)])
 	for f, more := frames.Next(); more; f, more = frames.Next() {
-		if strings.Contains(f.Function, "planner).buildPlan") && a.armed.CompareAndSwap(true, false) {
+		if strings.HasSuffix(f.Function, "Planner).Build") && a.armed.CompareAndSwap(true, false) {
 			return fmt.Errorf("%w: no answer from etcd", store.ErrUnavailable)
 		}
 	}
@@ -42,7 +42,7 @@ func (a *awayAtLast) Update(ctx context.Context, fn func(store.Tx) error) error 
 	pc := make([]uintptr, 30)
 	frames := runtime.CallersFrames(pc[:runtime.Callers(1, pc)])
 	for f, more := frames.Next(); more; f, more = frames.Next() {
-		if strings.Contains(f.Function, "turns).obey") && a.armed.CompareAndSwap(true, false) {
+		if strings.Contains(f.Function, "Starter).Apply") && a.armed.CompareAndSwap(true, false) {
 			return fmt.Errorf("%w: no answer from etcd", store.ErrUnavailable)
 		}
 	}

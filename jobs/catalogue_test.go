@@ -50,23 +50,6 @@ func TestHelpIsGroupedAndFitsOnAPhone(t *testing.T) {
 	}
 }
 
-// Each command that only alsbot can answer has an answer, and no other has.
-func TestEveryBuiltinHasAnAnswer(t *testing.T) {
-	t.Parallel()
-	answered := map[string]bool{"plan": true} // the parser turns it into a dry run
-	for _, name := range jobs.AnsweredCommands() {
-		answered[name] = true
-	}
-	for _, op := range jobs.Operations {
-		if op.Builtin != answered[op.Name] {
-			t.Errorf("%s: builtin %t, answered %t", op.Name, op.Builtin, answered[op.Name])
-		}
-		if op.Builtin && (op.Summary == "" || op.Example == "" || op.Family != als.FamilyBuiltin) {
-			t.Errorf("%s has no help: %+v", op.Name, op)
-		}
-	}
-}
-
 func TestBuiltinsAreParsed(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]als.Request{

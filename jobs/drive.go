@@ -12,6 +12,11 @@ import (
 	"alsbot/als"
 	"alsbot/executor"
 	"alsbot/internal/gate"
+	"alsbot/jobs/internal/driver"
+	"alsbot/jobs/internal/planner"
+	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/internal/queue"
+	"alsbot/jobs/internal/starter"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
@@ -23,34 +28,34 @@ const retryStore = 2 * time.Second
 
 // drive carries a run from its stored state to its end. All that it knows is
 // in the store, so it can stop between any two lines and start again.
-func (e *Engine) drive(ctx context.Context, d *driver) {
-	defer e.drivers.remove(d)
+func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
+	defer e.drivers.Remove(d)
 	for ctx.Err() == nil {
-		r, a, err := e.ledger.Load(ctx, d.run)
+		r, a, err := e.ledger.Load(ctx, d.Run)
 		var gone *runs.NotFoundError
 		switch {
 		case errors.As(err, &gone), ctx.Err() != nil:
-			e.reads.leave(d.run)
+			e.reads.release(d.Run)
 			return
 		case errors.Is(err, store.ErrUnavailable): // the store says so itself
-			d.rest(ctx, retryStore)
+			d.Sleep(ctx, retryStore)
 			continue
 		case err != nil:
-			e.log.Error("reading a run", "run", d.run, "error", err)
-			d.rest(ctx, longest)
+			e.log.Error("reading a run", "run", d.Run, "error", err)
+			d.Sleep(ctx, driver.MaxSleep)
 			continue
 		case r.State.Final():
-			if e.reads.leave(d.run) || d.live { // else it ended before, and somebody kicked it again
+			if e.reads.release(d.Run) || d.SawOpen { // else it ended before, and somebody kicked it again
 				e.finish(ctx, r)
 			}
 			return
 		}
-		d.live = true
+		d.SawOpen = true
 		going := ctx
-		if readOnly(r) { // looks must not use up a node's sessions: anyone can make many
+		if policy.ReadOnly(r) { // looks must not use up a node's sessions: anyone can make many
 			going = executor.Patient(ctx)
-			if ok, late := e.reads.take(r); late != nil {
-				d.rest(ctx, e.pauseAfter(ctx, d, r, unplanned(ctx, e.ledger, r.ID, late)))
+			if ok, late := e.reads.acquire(r); late != nil {
+				d.Sleep(ctx, e.pauseAfter(ctx, d, r, planner.FailRun(ctx, e.ledger, r.ID, late)))
 				continue
 			} else if !ok {
 				return // places.go starts another driver
@@ -58,23 +63,23 @@ func (e *Engine) drive(ctx context.Context, d *driver) {
 		}
 		pause, err := e.advance(going, d, r, a)
 		if pause = max(pause, e.pauseAfter(ctx, d, r, err)); pause > 0 {
-			d.rest(ctx, pause)
+			d.Sleep(ctx, pause)
 		}
 	}
 }
 
 // pauseAfter returns how long a run rests after an error, if there is one. It
 // logs an error once, as the same one may last for days.
-func (e *Engine) pauseAfter(ctx context.Context, d *driver, r runs.Run, err error) time.Duration {
+func (e *Engine) pauseAfter(ctx context.Context, d *driver.Driver, r runs.Run, err error) time.Duration {
 	if errors.Is(err, store.ErrTooLong) { // and always will be: the cluster says more than a record holds
 		err = e.ledger.Fail(ctx, r.ID, fmt.Sprintf("@%s returned more than alsbot can store: %v", r.Request.Cluster, err), als.Advice{})
 	}
 	if err == nil || ctx.Err() != nil {
-		d.logged = ""
+		d.LastError = ""
 		return 0
 	}
-	if text := err.Error(); text != d.logged {
-		d.logged = text
+	if text := err.Error(); text != d.LastError {
+		d.LastError = text
 		e.log.Error("carrying a run forward", "run", r.ID, "state", r.State, "error", err)
 	}
 	return retryStore
@@ -82,7 +87,7 @@ func (e *Engine) pauseAfter(ctx context.Context, d *driver, r runs.Run, err erro
 
 // advance does the next thing for a run. It returns how long there is nothing
 // to do unless the driver is woken.
-func (e *Engine) advance(ctx context.Context, d *driver, r runs.Run, a *runs.Approval) (pause time.Duration, err error) {
+func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, a *runs.Approval) (pause time.Duration, err error) {
 	// A run whose handling panics ends in words; the others go on.
 	defer func() {
 		if p := recover(); p != nil {
@@ -91,57 +96,57 @@ func (e *Engine) advance(ctx context.Context, d *driver, r runs.Run, a *runs.App
 				als.Advise("report it with the log lines that name run %s; check the cluster before you try again", r.ID))
 		}
 	}()
-	if r.Effect != als.Read && harmless(r) && !d.ours {
-		if d.ours, err = e.current(ctx, r); !d.ours || err != nil {
+	if r.Effect != als.Read && hasChangedNothing(r) && !d.StoreChecked {
+		if d.StoreChecked, err = e.voidIfStoreRestored(ctx, r); !d.StoreChecked || err != nil {
 			return 0, err
 		}
 	}
 	switch {
-	case readOnly(r) && r.State == runs.Planned:
+	case policy.ReadOnly(r) && r.State == runs.Planned:
 		return e.plan(ctx, d, r)
-	case readOnly(r):
-		return 0, e.worker.work(ctx, d, r)
+	case policy.ReadOnly(r):
+		return 0, e.worker.Work(ctx, d, r)
 	case a == nil && r.State == runs.Awaiting:
 		return 0, e.ledger.Fail(ctx, r.ID, "the approval request is missing from the store", als.Advise("type %s", als.Typed("retry "+r.ID)))
 	}
-	return e.advanceChange(ctx, d, r, momentOf(r, *cmp.Or(a, &runs.Approval{})))
+	return e.advanceChange(ctx, d, r, queue.MomentOf(r, *cmp.Or(a, &runs.Approval{})))
 }
 
 // advanceChange is advance for a run that changes something. The gate has the first word.
-func (e *Engine) advanceChange(ctx context.Context, d *driver, r runs.Run, moment gate.Moment) (time.Duration, error) {
-	ans, err := e.queues.consultGate(ctx, r, moment, gate.Found{})
+func (e *Engine) advanceChange(ctx context.Context, d *driver.Driver, r runs.Run, moment gate.Moment) (time.Duration, error) {
+	ans, err := e.queues.ConsultGate(ctx, r, moment, gate.Found{})
 	if err != nil {
 		return 0, err
 	}
 	if ans.Ends() {
-		return 0, e.turns.obey(ctx, r, moment, gate.Found{})
+		return 0, e.starter.Apply(ctx, r, moment, gate.Found{})
 	}
-	if made, err := e.recheck.afterUpdate(ctx, d, r); made || err != nil {
+	if made, err := e.recheck.ReplanAfterUpdate(ctx, d, r); made || err != nil {
 		return 0, err
 	}
 	switch moment {
 	case gate.Planning:
 		return e.plan(ctx, d, r)
 	case gate.Asking:
-		return min(time.Until(ans.Until), longest), e.approver.countAgain(ctx, r)
+		return min(time.Until(ans.Until), driver.MaxSleep), e.approver.RecountApprovers(ctx, r)
 	case gate.Started:
-		return 0, e.worker.work(ctx, d, r)
+		return 0, e.worker.Work(ctx, d, r)
 	default:
-		return e.turns.proceed(ctx, d, r, moment)
+		return e.starter.Proceed(ctx, d, r, moment)
 	}
 }
 
-// harmless reports whether a run has yet to send what changes something: it has only read, or
+// hasChangedNothing reports whether a run has yet to send what changes something: it has only read, or
 // brought an archive to a node.
-func harmless(r runs.Run) bool {
+func hasChangedNothing(r runs.Run) bool {
 	changes := func(s runs.StepRecord) bool { return !s.Step.Repeatable }
 	return r.Started.IsZero() || slices.ContainsFunc(r.Steps, changes) && !slices.ContainsFunc(r.Steps, runs.StepRecord.OnNode)
 }
 
-// current ends a run that has changed nothing yet, if an earlier store was put back since its request:
+// voidIfStoreRestored ends a run that has changed nothing yet, if an earlier store was put back since its request:
 // it may have run, or been cancelled or rejected, and what the nodes still hold of it proves
 // nothing about the cluster as it is now. Where approvers decide, a new request asks them.
-func (e *Engine) current(ctx context.Context, r runs.Run) (ok bool, err error) {
+func (e *Engine) voidIfStoreRestored(ctx context.Context, r runs.Run) (ok bool, err error) {
 	now := time.Now().UTC().Round(0)
 	again := runs.Run{ // with another ID: nodes may hold commands of this one
 		ID: runs.NewID(r.ID + "/again/" + runs.TimeKey(now)), Text: r.Text, Typed: r.Typed, Request: r.Request, Effect: r.Effect,
@@ -159,7 +164,7 @@ func (e *Engine) current(ctx context.Context, r runs.Run) (ok bool, err error) {
 		}
 		late := a.State == runs.ApprovalWaiting && now.After(a.Expires) || !r.At.IsZero() && now.After(r.At)
 		if err := runs.Invalidate(tx, r, "alsbot's store was restored since this was requested"); err != nil || late || r.Cancel != nil ||
-			!e.rules.needsApproval(*r) {
+			!e.rules.NeedsApproval(*r) {
 			return err
 		}
 		r.Next = als.Advise("a new request says what changed: to see it, type %s", als.Typed("run "+again.ID))
@@ -174,28 +179,28 @@ func (e *Engine) current(ctx context.Context, r runs.Run) (ok bool, err error) {
 
 // plan probes the cluster, makes the run's plan and decides what comes next:
 // an end, an approval, the cluster's queue, or, for a read, the steps.
-func (e *Engine) plan(ctx context.Context, d *driver, r runs.Run) (pause time.Duration, _ error) {
+func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (pause time.Duration, _ error) {
 	if r.Request.Operation == reply.Daily {
-		return 0, e.reporter.write(ctx, d, r)
+		return 0, e.reporter.Write(ctx, d, r)
 	}
 	var cluster als.Cluster
 	var plan als.Plan
-	r, err := e.planner.settleLatest(ctx, r)
+	r, err := e.planner.ResolveLatest(ctx, r)
 	if err == nil {
-		cluster, plan, err = e.planner.planForApprovers(ctx, d, r)
+		cluster, plan, err = e.planner.BuildForApprovers(ctx, d, r)
 	}
-	if errors.Is(err, errDecided) {
+	if errors.Is(err, driver.ErrInterrupted) {
 		return 0, nil // it is cancelled, or the next start plans again
 	}
-	if found := (gate.Found{Reading: reading(r, cluster, plan, err)}); found.Reading.NoContact != "" {
-		if ans, err := e.queues.consultGate(ctx, r, gate.Planning, found); err != nil {
+	if found := (gate.Found{Reading: starter.Reading(r, cluster, plan, err)}); found.Reading.NoContact != "" {
+		if ans, err := e.queues.ConsultGate(ctx, r, gate.Planning, found); err != nil {
 			return 0, err
 		} else if !ans.Starts() {
-			return pauseFor(ans, r), e.turns.obey(ctx, r, gate.Planning, found)
+			return starter.PauseFor(ans, r), e.starter.Apply(ctx, r, gate.Planning, found)
 		}
 	}
 	if err != nil {
-		return 0, unplanned(ctx, e.ledger, r.ID, err)
+		return 0, planner.FailRun(ctx, e.ledger, r.ID, err)
 	}
 	return 0, e.recordPlan(ctx, r, cluster, plan)
 }
@@ -203,15 +208,15 @@ func (e *Engine) plan(ctx context.Context, d *driver, r runs.Run) (pause time.Du
 // recordPlan gives a run its first plan, and sends it on its way.
 func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster als.Cluster, plan als.Plan) error {
 	nobody := ""
-	if !r.Request.Dry && e.rules.needsApproval(r) && plan.Nothing == "" && !isStopped(plan) {
-		nobody = e.rights.unapprovable(ctx, r)
+	if !r.Request.Dry && e.rules.NeedsApproval(r) && plan.Nothing == "" && !planner.IsStopped(plan) {
+		nobody = e.rights.WhyUnapprovable(ctx, r)
 	}
 	_, err := e.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
 		if r.State != runs.Planned {
 			return runs.ErrUnchanged // cancelled meanwhile
 		}
 		r.Cluster, r.Plan, r.Digest = cluster, &plan, plan.Digest()
-		err := e.queues.route(tx, r)
+		err := e.queues.Route(tx, r)
 		if r.State == runs.Awaiting {
 			r.Remark = nobody
 		}
@@ -223,8 +228,8 @@ func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster als.Cluster
 // finish does what follows the end of a run: it tells the rest of alsbot, and
 // the next run in the cluster's queue starts.
 func (e *Engine) finish(ctx context.Context, r runs.Run) {
-	if !readOnly(r) {
-		e.queues.wakeQueue(ctx, runs.QueueOf(r.Request))
+	if !policy.ReadOnly(r) {
+		e.queues.Wake(ctx, runs.QueueOf(r.Request))
 	}
 	e.ended(ctx, r)
 }

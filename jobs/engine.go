@@ -1,7 +1,9 @@
-// Package jobs decides when and whether work is done: it takes requests,
-// checks rights, plans, asks for approval, drives runs to their end and keeps
-// the schedules. It knows no Slack. All that it knows of a run is on the
-// ledger of package runs, so it can stop between any two lines.
+// Package jobs is the engine: it decides when and whether work is done, and carries each run to its end. It knows nothing about
+// Slack. Everything that it knows of a run is on the ledger of package runs, so it can stop at any moment and continue later.
+//
+// Engine.Ask takes a command, and Engine.advance moves its run through the packages below internal: access and policy check the
+// request, planner makes the plan, approval records decisions, queue and starter wait until the gate lets the run start, and worker
+// runs the steps. Other packages import only jobs and jobs/reply.
 package jobs
 
 import (
@@ -14,6 +16,21 @@ import (
 	"alsbot/als"
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/approval"
+	"alsbot/jobs/internal/builtin"
+	"alsbot/jobs/internal/daily"
+	"alsbot/jobs/internal/driver"
+	"alsbot/jobs/internal/forms"
+	"alsbot/jobs/internal/identity"
+	"alsbot/jobs/internal/output"
+	"alsbot/jobs/internal/planner"
+	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/internal/queue"
+	"alsbot/jobs/internal/reach"
+	"alsbot/jobs/internal/schedule"
+	"alsbot/jobs/internal/starter"
+	"alsbot/jobs/internal/worker"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -28,23 +45,23 @@ type Engine struct {
 	ended  func(context.Context, runs.Run)
 	moved  chan string // see Progress
 
-	rules     policy
-	rights    *rights
-	prober    *Prober
-	queues    *queues
-	planner   *planner
-	recheck   *rechecker
-	turns     *turns
-	approver  *approver
-	outputs   *outputs
-	courier   courier
-	worker    *worker
-	scheduler *scheduler
-	reporter  *reporter
-	builtins  *builtins
-	forms     *forms
-	drivers   *drivers
-	reads     *readPlaces
+	rules     policy.Rules
+	rights    *access.Rights
+	prober    *reach.Prober
+	queues    *queue.Manager
+	planner   *planner.Planner
+	recheck   *starter.Rechecker
+	starter   *starter.Starter
+	approver  *approval.Desk
+	outputs   *output.Reader
+	courier   worker.Courier
+	worker    *worker.Worker
+	scheduler *schedule.Scheduler
+	reporter  *daily.Reporter
+	builtins  *builtin.Handler
+	forms     *forms.Builder
+	drivers   *driver.Pool
+	reads     *readLimiter
 }
 
 // Options are the parts and the callbacks of an Engine.
@@ -54,7 +71,7 @@ type Options struct {
 	Ledger    *runs.Ledger // nil is one on Store, without hooks
 	Executor  *executor.Executor
 	Runner    executor.Runner // if set, it takes the place of Executor
-	Directory Directory
+	Directory access.Directory
 	Log       *slog.Logger
 	Version   string // of this alsbot
 	// Ended, if set, is called with each run that has become final, by the
@@ -79,61 +96,61 @@ func New(o Options) (*Engine, error) {
 	}
 	e := &Engine{
 		cfg: o.Config, st: o.Store, ledger: o.Ledger, log: o.Log, all: all, ended: o.Ended,
-		moved: make(chan string, 256), drivers: newDrivers(),
+		moved: make(chan string, 256), drivers: driver.NewPool(),
 	}
-	e.reads = newReadPlaces(e.Kick)
+	e.reads = newReadLimiter(e.Kick)
 	e.assemble(o)
 	return e, nil
 }
 
 // assemble makes the parts of the engine, each after those that it uses.
 func (e *Engine) assemble(o Options) {
-	contacts := &contacts{cfg: e.cfg, st: e.st, log: e.log}
+	contacts := &reach.ContactLog{Config: e.cfg, Store: e.st, Log: e.log}
 	caughtUp := make(chan struct{})
-	e.rules = policy{e.cfg, e.all}
-	e.rights = &rights{cfg: e.cfg, dir: o.Directory, log: e.log}
-	e.prober = newRecordingProber(o.Runner, contacts)
-	e.queues = &queues{
-		cfg: e.cfg, st: e.st, ledger: e.ledger, log: e.log, all: e.all, rules: e.rules, kick: e.Kick,
+	e.rules = policy.Rules{Config: e.cfg, Commands: e.all}
+	e.rights = &access.Rights{Config: e.cfg, Directory: o.Directory, Log: e.log}
+	e.prober = reach.NewRecordingProber(o.Runner, contacts)
+	e.queues = &queue.Manager{
+		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rules: e.rules, Kick: e.Kick,
 	}
-	e.planner = &planner{
-		cfg: e.cfg, st: e.st, ledger: e.ledger, all: e.all, rules: e.rules, rights: e.rights,
-		queues: e.queues, prober: e.prober, version: o.Version,
+	e.planner = &planner.Planner{
+		Config: e.cfg, Store: e.st, Ledger: e.ledger, Commands: e.all, Rules: e.rules, Rights: e.rights,
+		Queues: e.queues, Prober: e.prober, Version: o.Version,
 	}
-	e.recheck = &rechecker{
-		ledger: e.ledger, log: e.log, all: e.all, rules: e.rules, rights: e.rights, queues: e.queues,
-		planner: e.planner,
+	e.recheck = &starter.Rechecker{
+		Ledger: e.ledger, Log: e.log, Commands: e.all, Rules: e.rules, Rights: e.rights, Queues: e.queues,
+		Planner: e.planner,
 	}
-	e.turns = &turns{
-		cfg: e.cfg, ledger: e.ledger, rules: e.rules, queues: e.queues, recheck: e.recheck,
-		signal: e.signal, caughtUp: caughtUp,
+	e.starter = &starter.Starter{
+		Config: e.cfg, Ledger: e.ledger, Rules: e.rules, Queues: e.queues, Recheck: e.recheck,
+		Signal: e.signal, CaughtUp: caughtUp,
 	}
-	e.approver = &approver{
-		cfg: e.cfg, ledger: e.ledger, log: e.log, rules: e.rules, rights: e.rights, queues: e.queues,
-		kick: e.Kick,
+	e.approver = &approval.Desk{
+		Config: e.cfg, Ledger: e.ledger, Log: e.log, Rules: e.rules, Rights: e.rights, Queues: e.queues,
+		Kick: e.Kick,
 	}
-	e.outputs = &outputs{st: e.st, ledger: e.ledger}
-	e.courier = courier{cfg: e.cfg, ledger: e.ledger, log: e.log, exec: o.Runner, prober: e.prober}
-	e.worker = &worker{
-		cfg: e.cfg, st: e.st, ledger: e.ledger, log: e.log, all: e.all, rules: e.rules, exec: o.Runner,
-		prober: e.prober, contacts: contacts, outputs: e.outputs, recheck: e.recheck,
-		courier: e.courier, signal: e.signal,
+	e.outputs = &output.Reader{Store: e.st, Ledger: e.ledger}
+	e.courier = worker.Courier{Config: e.cfg, Ledger: e.ledger, Log: e.log, Runner: o.Runner, Prober: e.prober}
+	e.worker = &worker.Worker{
+		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rules: e.rules, Runner: o.Runner,
+		Prober: e.prober, Contacts: contacts, Outputs: e.outputs, Recheck: e.recheck,
+		Courier: e.courier, Signal: e.signal,
 	}
-	e.scheduler = &scheduler{
-		cfg: e.cfg, st: e.st, log: e.log, all: e.all, queues: e.queues, kick: e.Kick,
-		caughtUp: caughtUp,
+	e.scheduler = &schedule.Scheduler{
+		Config: e.cfg, Store: e.st, Log: e.log, Commands: e.all, Queues: e.queues, Kick: e.Kick,
+		CaughtUp: caughtUp,
 	}
-	e.reporter = &reporter{
-		cfg: e.cfg, st: e.st, ledger: e.ledger, all: e.all, rights: e.rights, queues: e.queues,
-		planner: e.planner, prober: e.prober,
+	e.reporter = &daily.Reporter{
+		Config: e.cfg, Store: e.st, Ledger: e.ledger, Commands: e.all, Rights: e.rights, Queues: e.queues,
+		Planner: e.planner, Prober: e.prober,
 	}
-	e.builtins = &builtins{
-		cfg: e.cfg, st: e.st, ledger: e.ledger, log: e.log, all: e.all, rights: e.rights,
-		queues: e.queues, outputs: e.outputs, kick: e.Kick,
+	e.builtins = &builtin.Handler{
+		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rights: e.rights,
+		Queues: e.queues, Outputs: e.outputs, Kick: e.Kick,
 	}
-	e.forms = &forms{
-		cfg: e.cfg, st: e.st, all: e.all, rules: e.rules, rights: e.rights, queues: e.queues,
-		planner: e.planner,
+	e.forms = &forms.Builder{
+		Config: e.cfg, Store: e.st, Commands: e.all, Rules: e.rules, Rights: e.rights, Queues: e.queues,
+		Planner: e.planner,
 	}
 }
 
@@ -144,16 +161,16 @@ func (e *Engine) Run(ctx context.Context) error {
 	g, gctx := errgroup.WithContext(ctx)
 	g.Go(func() error { // before any driver, so that the group is never empty
 		<-gctx.Done()
-		e.drivers.close()
+		e.drivers.Close()
 		return nil
 	})
-	e.drivers.open(func(d *driver) { g.Go(func() error { e.drive(gctx, d); return nil }) })
-	defer e.drivers.close()
+	e.drivers.Open(func(d *driver.Driver) { g.Go(func() error { e.drive(gctx, d); return nil }) })
+	defer e.drivers.Close()
 	g.Go(func() error {
 		if err := e.resume(gctx); err != nil {
 			return err
 		}
-		return e.scheduler.run(gctx)
+		return e.scheduler.Run(gctx)
 	})
 	err := g.Wait()
 	if ctx.Err() != nil {
@@ -167,7 +184,7 @@ func (e *Engine) Commands() als.Catalogue { return e.all }
 
 // resume starts a driver for every run that is not final.
 func (e *Engine) resume(ctx context.Context) error {
-	if err := Meet(ctx, e.st, e.cfg.Clusters, time.Now()); err != nil { // before anyone asks about them
+	if err := identity.RegisterClusters(ctx, e.st, e.cfg.Clusters, time.Now()); err != nil { // before anyone asks about them
 		return err
 	}
 	var ids []string
@@ -185,7 +202,7 @@ func (e *Engine) resume(ctx context.Context) error {
 
 // Kick has a run looked at: by its driver, or by a new one. Before Run has
 // started it does nothing: the start resumes every run.
-func (e *Engine) Kick(id string) { e.drivers.kick(id) }
+func (e *Engine) Kick(id string) { e.drivers.Kick(id) }
 
 // Progress returns a channel that receives the IDs of runs whose output or
 // steps have moved. Slow readers miss some.
@@ -198,6 +215,3 @@ func (e *Engine) signal(run string) {
 	default:
 	}
 }
-
-// longest is how long a driver sleeps at most before it looks at the clock again: the clock may have been set.
-const longest = time.Minute

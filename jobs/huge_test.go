@@ -1,18 +1,14 @@
 package jobs_test
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
-	"alsbot/jobs"
 	"alsbot/runs"
-	"alsbot/store"
 	"alsbot/upkeep/enginetest"
 )
 
@@ -58,35 +54,6 @@ func crowd(t *testing.T, h *enginetest.Rig) {
 	if err := errors.Join(os.Rename(kato, kato+".sim"), os.WriteFile(kato, []byte(script), 0o755),
 		os.WriteFile(filepath.Join(home, "list"), list, 0o600), os.WriteFile(filepath.Join(home, "status"), status, 0o600)); err != nil {
 		t.Fatal(err)
-	}
-}
-
-// printing is a store that only counts what is kept of output.
-type printing struct {
-	store.Store
-	kept string
-}
-
-func (p *printing) WriteBlob(_ context.Context, _ string, _ int64, b []byte) error {
-	p.kept += string(b)
-	return nil
-}
-
-func (p *printing) MaxBlob() int64 { return math.MaxInt64 }
-
-// A node may print without end. What changes something is let go on, and is
-// judged as cut off; no more is kept than a share of the disk.
-func TestOutputWithoutEndIsNotKept(t *testing.T) {
-	t.Parallel()
-	for _, tt := range []struct {
-		offset int64
-		kept   string
-	}{{0, "abcdef"}, {jobs.PrintedMost - 6, "abcdef"}, {jobs.PrintedMost - 2, "ab"}, {jobs.PrintedMost, ""}, {jobs.PrintedMost + 9, ""}} {
-		st := &printing{}
-		cut, err := jobs.Print(t.Context(), st, tt.offset, "abcdef")
-		if err != nil || st.kept != tt.kept || (cut == nil) != (tt.kept == "abcdef") {
-			t.Errorf("at %d: kept %q, %v, %v", tt.offset, st.kept, cut, err)
-		}
 	}
 }
 

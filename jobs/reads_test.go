@@ -1,14 +1,9 @@
 package jobs_test
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
-	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
 	"alsbot/upkeep/enginetest"
@@ -42,32 +37,6 @@ func TestOnePersonsReadsLeaveRoom(t *testing.T) {
 	h.Until(h.Run("U0EVE", "version"), runs.Running)
 	h.Ask("U0DAN", "cancel "+waiting()[0])
 	h.Until(waiting()[0], runs.Cancelled)
-}
-
-// 20 reads of a person and 200 of a cluster have places. These pass to who has waited longest and is still there; the
-// others end in words.
-func TestReadsAtOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		kicked := make(chan string, 30*25)
-		take, leave := jobs.ReadPlaces(func(run string) { kicked <- run })
-		read := func(person, n int) (bool, error) {
-			return take(runs.Run{ID: fmt.Sprint(person, "/", n), Effect: "read", By: runs.Principal{ID: fmt.Sprint(person)}})
-		}
-		for i := range 30 * 25 {
-			if ok, err := read(i/25, i%25); err != nil || ok != (i/25 < 10 && i%25 < 20) {
-				t.Fatalf("read %d of person %d: %t, %v", i%25, i/25, ok, err)
-			}
-		}
-		leave("10/0")
-		leave("0/0")
-		if ok, _ := read(10, 1); !ok || len(kicked) != 1 || <-kicked != "10/1" {
-			t.Error("the place didn't pass to the next in line alone")
-		}
-		time.Sleep(time.Hour)
-		if _, err := read(10, 2); !strings.Contains(fmt.Sprint(err), "more than 200 commands") || len(kicked) != 30*25-202 {
-			t.Errorf("%d reads are told that they waited for too long: %v", len(kicked), err)
-		}
-	})
 }
 
 // A viewer's reads that hang take no changing command's way to the node: it is

@@ -1,0 +1,68 @@
+package jobs
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"alsbot/als"
+	"alsbot/jobs/internal/planner"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// What people type for another command of alsbot.
+
+// crontab answers a line of a crontab with the command that it is here, and how to schedule it.
+func (e *Engine) crontab(ctx context.Context, a reply.Ask, times, line string) (reply.Answer, error) {
+	req, _, err := planner.Parse(e.all, line)
+	if err != nil {
+		return reply.Refused(err)
+	}
+	command := als.Command(req)
+	ans := reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing started. For this line, type `%s`.", command), Forms: []reply.Filled{{Label: command, Command: command}}}
+	if times == "" {
+		return ans, nil
+	}
+	cluster, err := e.rights.ResolveCluster(ctx, a.By, "", a.Origin.Channel)
+	if err != nil {
+		cluster = "NAME"
+	}
+	ans.Text += " To schedule it, add this to alsbot's config:"
+	ans.Pre = fmt.Sprintf("schedules:\n  - name: %s\n    cluster: %s\n    cron: %q\n    command: %s\n",
+		strings.ReplaceAll(req.Operation, " ", "-"), cluster, times, command)
+	return ans, nil
+}
+
+// stopsRun answers who types `stop` with the ID of a run: roles are stopped, runs cancelled.
+func (e *Engine) stopsRun(ctx context.Context, by runs.Principal, req als.Request) (ans reply.Answer, meant bool) {
+	if als.OperationOf(req).RoleAction != als.StopsRoles || len(req.Args) != 1 {
+		return ans, false
+	}
+	r, _, err := e.builtins.VisibleRun(ctx, by, req.Arg(0))
+	if err != nil {
+		return ans, false // it is a role
+	}
+	return reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing stopped: %s is a run. To cancel it, type `cancel %s`.", r.ID, r.ID),
+		Forms: []reply.Filled{cancelForm(r)}}, true
+}
+
+func cancelForm(r runs.Run) reply.Filled {
+	return reply.Filled{Label: "Cancel " + r.Request.Operation, Command: "cancel " + r.ID}
+}
+
+// cancelForms offers to cancel what runs on a cluster.
+func (e *Engine) cancelForms(ctx context.Context, cluster string) (forms []reply.Filled) {
+	if err := e.st.View(ctx, func(tx store.Tx) error {
+		return runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
+			if r.Request.Cluster == cluster && r.Effect != als.Read && len(forms) < als.MaxOffers {
+				forms = append(forms, cancelForm(r))
+			}
+			return nil
+		})
+	}); err != nil {
+		return nil // the text says how to cancel
+	}
+	return forms
+}

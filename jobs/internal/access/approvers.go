@@ -1,0 +1,78 @@
+package access
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/runs"
+)
+
+// approversLookupLimit is how long alsbot looks up, before it posts a request, who
+// can approve it.
+const approversLookupLimit = 5 * time.Second
+
+// WhyUnapprovable says in words why a request can't get the approvals that it
+// needs, as things are; "" if it can, or if that can't be looked up: alsbot says
+// only what it has seen.
+func (rs *Rights) WhyUnapprovable(ctx context.Context, r runs.Run) string {
+	ctx, cancel := context.WithTimeout(ctx, approversLookupLimit)
+	defer cancel()
+	quorum, cluster := rs.Config.Approval.Quorum, r.Request.Cluster
+	able, own, err := rs.approvers(ctx, r, quorum, Cached)
+	if err == nil && able < quorum { // the cache may lack who was added since
+		able, own, err = rs.approvers(ctx, r, quorum, Fresh)
+	}
+	var says string
+	switch {
+	case err != nil:
+		rs.Log.Warn("looking up who can approve", "run", r.ID, "error", err)
+		return ""
+	case able >= quorum:
+		return ""
+	case able > 0:
+		says = fmt.Sprintf("only %d of the %d required approvers can approve on @%s", able, quorum, cluster)
+	case own:
+		says = "no one else can approve this: the requester is the only approver on @" + cluster
+	default:
+		says = "no one can approve this: no full member of the workspace is an approver on @" + cluster
+	}
+	return says + ". It will expire unless someone is added to `access.approver` or its user group"
+}
+
+// approvers counts the people who can approve a run, up to most, and reports
+// whether the requester would be one of them.
+func (rs *Rights) approvers(ctx context.Context, r runs.Run, most int, f Freshness) (able int, own bool, err error) {
+	var users []string
+	for _, id := range rs.access(r.Request.Cluster).Approver {
+		some := []string{id}
+		if id == "*" {
+			return most, false, nil
+		} else if strings.HasPrefix(id, "S") {
+			if some, err = rs.Directory.Members(ctx, id, f); err != nil {
+				return 0, false, fmt.Errorf("looking up user group %s: %w", id, err)
+			}
+		}
+		users = append(users, some...)
+	}
+	slices.Sort(users)
+	requester, _ := rs.inSlack(r.By)
+	for _, user := range slices.Compact(users) {
+		who, err := rs.Directory.Person(ctx, user, f)
+		switch {
+		case err != nil:
+			return 0, false, fmt.Errorf("looking up user %s: %w", user, err)
+		case !who.Standing.Counts():
+		case user == requester && !rs.Config.Approval.Self:
+			own = true
+		default:
+			able++
+		}
+		if able >= most {
+			break
+		}
+	}
+	return able, own, nil
+}

@@ -1,0 +1,133 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"alsbot/als"
+	"alsbot/config"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+)
+
+// ResolveCluster returns the cluster that is meant: the one that was named, else the
+// one that the channel belongs to, else the only one. A refusal names only
+// clusters that the person may see, and a guess of another one's name is none.
+func (rs *Rights) ResolveCluster(ctx context.Context, by runs.Principal, named, channel string) (string, error) {
+	if c, ok := rs.Config.Cluster(named); ok {
+		if err := rs.RequireRole(ctx, by, reply.Viewer, c.Name); !IsHidden(err, c.Name) {
+			return c.Name, err
+		}
+	}
+	here := rs.ClustersOfChannel(channel)
+	switch {
+	case named != "":
+	case len(here) == 1:
+		return here[0].Name, nil
+	case len(rs.Config.Clusters) == 1:
+		return rs.Config.Clusters[0].Name, nil
+	}
+	seen, err := rs.Visible(ctx, by, "")
+	if err != nil {
+		return "", err
+	}
+	return "", ambiguousCluster(named, seen, slices.DeleteFunc(here, func(c config.Cluster) bool { return !seen.Has(c.Name) }))
+}
+
+// ClustersOfChannel returns the clusters that a channel belongs to.
+func (rs *Rights) ClustersOfChannel(channel string) (here Clusters) {
+	for _, c := range rs.Config.Clusters {
+		if channel != "" && (c.Channel == channel || c.Approvals == channel) {
+			here = append(here, c)
+		}
+	}
+	return here
+}
+
+// IsHidden reports whether a person was refused because a cluster is none of those
+// that they may see. For them it does not exist, and neither do its runs.
+func IsHidden(refusal error, cluster string) bool {
+	var no *als.Refusal
+	return errors.As(refusal, &no) && no.Text == MissingRole(reply.Viewer, cluster).Text
+}
+
+// ambiguousCluster refuses a command of which it isn't clear which cluster it means.
+// here are the clusters of its channel.
+func ambiguousCluster(named string, seen, here Clusters) *als.Refusal {
+	no, names := &als.Refusal{Text: "No cluster named"}, seen.Names()
+	switch {
+	case named != "":
+		no.Text = fmt.Sprintf("There is no cluster %s that you can see", als.Code(named))
+	case len(here) > 1:
+		no.Text, names = "This channel belongs to several clusters", here.Names()
+	}
+	near := als.DidYouMean("@"+named, names)
+	switch {
+	case len(names) == 0:
+		no.Next = als.Advise("To see your access, type %s", als.Typed("whoami"))
+	case named == "":
+		no.Next = als.Advise("Add one of %s", strings.Join(names, ", "))
+	case near != "":
+		no.Next = als.Advise("%s To see all, type %s", near, als.Typed("clusters"))
+	default:
+		no.Next = als.Advise("The clusters are %s", strings.Join(names, ", "))
+	}
+	return no
+}
+
+// Clusters are some of the config's clusters.
+type Clusters []config.Cluster
+
+func (cs Clusters) Has(name string) bool {
+	for i := range cs { // by index: a Cluster is too large to copy
+		if cs[i].Name == name {
+			return true
+		}
+	}
+	return false
+}
+
+// Names returns the clusters as people type them.
+func (cs Clusters) Names() []string {
+	var names []string
+	for _, c := range cs {
+		names = append(names, "@"+c.Name)
+	}
+	return names
+}
+
+// Showing returns shows for one person's clusters.
+func (rs *Rights) Showing(seen Clusters) func(cluster string) bool {
+	return func(cluster string) bool { return rs.Shows(seen, cluster) }
+}
+
+// Shows reports whether a person who sees these clusters may see what concerns a
+// cluster. What concerns all of them, which is "", is for those who see them all.
+func (rs *Rights) Shows(seen Clusters, cluster string) bool {
+	if cluster != "" {
+		return seen.Has(cluster)
+	}
+	return len(seen) == len(rs.Config.Clusters)
+}
+
+// Catalogue leaves out the procedures that only other clusters have.
+func (seen Clusters) Catalogue(all als.Catalogue) als.Catalogue {
+	return slices.DeleteFunc(slices.Clone(all), func(op als.Operation) bool {
+		return len(op.Clusters) > 0 && !slices.ContainsFunc(op.Clusters, seen.Has)
+	})
+}
+
+// Offered returns which operations are worth offering to a person: the reads, and the
+// others if the person is an operator of a cluster.
+func (rs *Rights) Offered(ctx context.Context, by runs.Principal, seen Clusters) func(als.Operation) bool {
+	operator := slices.ContainsFunc(seen, func(c config.Cluster) bool {
+		ok, err := rs.May(ctx, by, reply.Operator, c.Name, Cached)
+		return ok && err == nil
+	})
+	return func(op als.Operation) bool {
+		return operator || op.Effect(als.Request{Operation: op.Name}) == als.Read
+	}
+}

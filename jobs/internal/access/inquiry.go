@@ -1,0 +1,90 @@
+package access
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// inquiry asks the directory about one user: for all groups at once, and for who the user is. Slack may be far away, and its
+// three seconds for an answer are too short for one question after the other. Only one goroutine may use an inquiry.
+type inquiry struct {
+	user string
+	// person waits until the directory has said who the user is.
+	person  func() (Person, error)
+	arrive  chan membership
+	arrived map[string]membership // by group
+}
+
+// membership is the directory's answer on whether the user is in a group.
+type membership struct {
+	group  string
+	member bool
+	err    error
+}
+
+// inquire starts the look-ups that decide whether a user is on each of some lists of user IDs and group IDs. It looks up the
+// groups of a list only if that list doesn't name the user. The look-ups end with ctx.
+func inquire(ctx context.Context, dir Directory, user string, f Freshness, lists ...[]string) *inquiry {
+	var groups []string
+	for _, ids := range lists {
+		if user != "" && !namesUser(ids, user) {
+			groups = append(groups, groupsAmong(ids)...)
+		}
+	}
+	slices.Sort(groups)
+	groups = slices.Compact(groups)
+	q := &inquiry{user: user, arrive: make(chan membership, len(groups)), arrived: map[string]membership{}}
+	q.person = sync.OnceValues(func() (Person, error) {
+		who, err := dir.Person(ctx, user, f)
+		if err != nil {
+			return who, fmt.Errorf("looking up who %s is: %w", user, err)
+		}
+		return who, nil
+	})
+	for _, group := range groups {
+		go func() {
+			users, err := dir.Members(ctx, group, f)
+			q.arrive <- membership{group, slices.Contains(users, user), err}
+		}()
+	}
+	if len(groups) > 0 { // otherwise there is nothing to wait for meanwhile
+		go q.person() //nolint:errcheck // the next call returns the same result
+	}
+	return q
+}
+
+// listed reports whether the user is on one of the inquiry's lists, by name or by group. It returns as soon as one group has the
+// user, so a group that can't be looked up holds up nobody who is in another.
+func (q *inquiry) listed(ids []string) (bool, error) {
+	if q.user == "" || namesUser(ids, q.user) {
+		return q.user != "", nil
+	}
+	for {
+		var trouble error
+		open := false
+		for _, group := range groupsAmong(ids) {
+			m, ok := q.arrived[group]
+			if m.member {
+				return true, nil
+			}
+			open, trouble = open || !ok, errors.Join(trouble, m.err)
+		}
+		if !open {
+			return false, trouble
+		}
+		m := <-q.arrive
+		q.arrived[m.group] = m
+	}
+}
+
+func namesUser(ids []string, user string) bool {
+	return slices.Contains(ids, user) || slices.Contains(ids, "*")
+}
+
+func groupsAmong(ids []string) []string {
+	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !strings.HasPrefix(id, "S") })
+}

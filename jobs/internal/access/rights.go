@@ -1,0 +1,313 @@
+// Package access decides who may see, request and approve what, from the config and from Slack's directory of people.
+package access
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"alsbot/als"
+	"alsbot/config"
+	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+)
+
+// lookupLimit is how long one round of look-ups may take before an answer: people (and Slack) wait for it. A command takes up to
+// four rounds: the name, who may see the cluster, who may operate it, and who may request the procedure.
+const lookupLimit = 700 * time.Millisecond
+
+// Rights decides who may do what, from the config and the directory.
+type Rights struct {
+	Config    *config.Config
+	Directory Directory
+	Log       *slog.Logger
+}
+
+// Deny is the one decision on rights: every way in asks it, and it denies what
+// it does not allow. It returns nil if the person has the role, else the
+// refusal. cluster may be "" for what concerns no cluster. An error means that
+// the rights could not be looked up; nothing is allowed then.
+//
+// A caller at the admin socket has passed the file's mode: an operator, never
+// an approver. A schedule has the rights of the reviewed config file, and so
+// do the runs that follow others. In Slack only full members of the workspace
+// count, however the config names them.
+func (rs *Rights) Deny(ctx context.Context, p runs.Principal, role reply.Role, cluster string, f Freshness) (*als.Refusal, error) {
+	v := rs.Check(ctx, p, f, grant{role, cluster})[0]
+	return v.Refusal, v.Err
+}
+
+// grant is a role on a cluster.
+type grant struct {
+	role    reply.Role
+	cluster string
+}
+
+// ruling is what deny returns for one grant.
+type ruling struct {
+	Refusal *als.Refusal
+	Err     error
+}
+
+// Check is deny for several grants, in the time that one takes.
+func (rs *Rights) Check(ctx context.Context, p runs.Principal, f Freshness, grants ...grant) []ruling {
+	rulings := make([]ruling, len(grants))
+	if p.Source == runs.FromLocal || p.Source == runs.FromSchedule || p == runs.System {
+		for i, g := range grants {
+			if g.role == reply.Approver {
+				rulings[i].Refusal = MissingRole(g.role, g.cluster)
+			}
+		}
+		return rulings
+	}
+	lists := make([][]string, len(grants))
+	for i, g := range grants {
+		lists[i] = rs.holders(g)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	q := inquire(ctx, rs.Directory, p.ID, f, lists...)
+	for i, g := range grants {
+		if listed, err := q.listed(lists[i]); err != nil {
+			rulings[i].Err = err
+		} else if !listed {
+			rulings[i].Refusal = MissingRole(g.role, g.cluster)
+		} else if who, err := q.person(); err != nil {
+			rulings[i].Err = err
+		} else {
+			rulings[i].Refusal = who.Standing.Refusal()
+		}
+	}
+	return rulings
+}
+
+// holders returns the IDs of the users and groups to which the config gives a grant.
+func (rs *Rights) holders(g grant) []string {
+	acc := rs.access(g.cluster)
+	switch g.role {
+	case reply.Operator:
+		return acc.Operator
+	case reply.Viewer:
+		return slices.Concat(acc.Viewer, acc.Operator, acc.Approver)
+	case reply.Approver:
+	}
+	return acc.Approver
+}
+
+// OnEachCluster returns the roles on every cluster of the config, cluster by cluster.
+func (rs *Rights) OnEachCluster(roles ...reply.Role) (grants []grant) {
+	for _, c := range rs.Config.Clusters {
+		for _, role := range roles {
+			grants = append(grants, grant{role, c.Name})
+		}
+	}
+	return grants
+}
+
+// MissingRole refuses a person who does not have a role.
+func MissingRole(role reply.Role, cluster string) *als.Refusal {
+	what, where, after := "You need", "", ""
+	if role == reply.Approver {
+		what, after = "To decide this, you need", ". Nothing changed"
+	}
+	if cluster != "" {
+		where = " on @" + cluster
+	}
+	return &als.Refusal{Text: fmt.Sprintf("%s %s access%s%s", what, role, where, after),
+		Next: als.Advise("To see your access, type %s. The %s section of alsbot's config sets it", als.Typed("whoami"), als.Typed("access"))}
+}
+
+// May reports whether a person has a role.
+func (rs *Rights) May(ctx context.Context, p runs.Principal, role reply.Role, cluster string, f Freshness) (bool, error) {
+	no, err := rs.Deny(ctx, p, role, cluster, f)
+	return err == nil && no == nil, err
+}
+
+// WithName gives a person the name that Slack knows by the ID: what a delivery
+// says of its author is no identity. Without Slack, the ID is the name.
+func (rs *Rights) WithName(ctx context.Context, p runs.Principal) runs.Principal {
+	if p.Source != runs.FromSlack {
+		return p
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
+	defer cancel()
+	who, err := rs.Directory.Person(ctx, p.ID, Cached)
+	if err != nil {
+		who.Name = ""
+	}
+	p.Handle = who.Name
+	return p
+}
+
+// SamePerson reports whether two principals are one person, who may have an
+// account on alsbot's host beside the one in Slack.
+func (rs *Rights) SamePerson(p, q runs.Principal) bool { return rs.Account(p) == rs.Account(q) }
+
+// OwnVote says in words that an approval is the requester's own and doesn't
+// count; "" if it counts. The config, which says who is who, can have changed
+// since the press.
+func (rs *Rights) OwnVote(voter, requester runs.Principal) string {
+	if rs.SamePerson(voter, requester) && !rs.Config.Approval.Self {
+		return voter.Name() + " requested this, so someone else must approve it"
+	}
+	return ""
+}
+
+func (rs *Rights) Account(p runs.Principal) runs.Principal {
+	if id := rs.Config.Admin.Users[p.ID]; p.Source == runs.FromLocal && id != "" {
+		return runs.Principal{Source: runs.FromSlack, ID: id}
+	}
+	return runs.Principal{Source: p.Source, ID: p.ID}
+}
+
+// access returns who may do what on a cluster. A cluster that has left the
+// config shows nothing to plain viewers: nobody knows whom it was closed to.
+func (rs *Rights) access(cluster string) config.Access {
+	if c, ok := rs.Config.Cluster(cluster); ok {
+		return c.AccessOf(rs.Config.Access)
+	}
+	general := rs.Config.Access
+	if cluster != "" {
+		general.Viewer = nil
+	}
+	return general
+}
+
+// Authorize refuses, in words, a request that its author may not make, or that
+// lacks the reason which policy asks for.
+func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op als.Operation, req als.Request) error {
+	effect := op.Effect(req)
+	role := reply.Operator
+	leaves := op.Leaves != nil && op.Leaves(req)
+	if !leaves && (req.Dry || effect == als.Read && !op.Private) {
+		role = reply.Viewer
+	}
+	if err := rs.RequireRole(ctx, by, role, req.Cluster); err != nil {
+		return err
+	}
+	if ok, err := rs.MayRequest(ctx, by, op, Cached); err != nil {
+		return rs.LookupFailed(by, err)
+	} else if !ok {
+		return &als.Refusal{Text: "You aren't on the list of people who can request `" + op.Name + "`",
+			Next: als.Advise("The list is `who` under that procedure in alsbot's config")}
+	}
+	if op.Private && !req.Dry {
+		if _, ok := rs.inSlack(by); !ok {
+			return rs.unmapped(by, "`"+op.Name+"` sends its file to the requester by direct message")
+		}
+	}
+	guarded := !req.Dry && by.Source != runs.FromSchedule && policy.Rules{Config: rs.Config}.Guards(req, effect)
+	if guarded && !rs.Identified(by) {
+		return rs.unmapped(by, "This needs approval from someone other than the requester")
+	}
+	if guarded && rs.Config.Approval.Reason && req.Reason == "" {
+		return &als.Refusal{Text: "This needs approval, and approvers need a reason",
+			Next: als.Advise("Add --reason \"…\"")}
+	}
+	return nil
+}
+
+// MayRequest reports whether a person is among those for whom the config has a procedure.
+func (rs *Rights) MayRequest(ctx context.Context, by runs.Principal, op als.Operation, f Freshness) (bool, error) {
+	if len(op.Who) == 0 || by.Source == runs.FromSchedule || by == runs.System {
+		return true, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
+	defer cancel()
+	id, _ := rs.inSlack(by)
+	return inquire(ctx, rs.Directory, id, f, op.Who).listed(op.Who)
+}
+
+// inSlack returns the user ID in Slack of a person who asks.
+func (rs *Rights) inSlack(p runs.Principal) (id string, ok bool) {
+	account := rs.Account(p)
+	return account.ID, account.Source == runs.FromSlack
+}
+
+// Identified reports whether a person can request what needs approval: alsbot must know that person in
+// Slack, who could approve it there too. Without admin.users, accounts of the alsbot host are
+// exempt, and their requests say so.
+func (rs *Rights) Identified(by runs.Principal) bool {
+	_, ok := rs.inSlack(by)
+	return ok || by.Source == runs.FromLocal && len(rs.Config.Admin.Users) == 0
+}
+
+// unmapped refuses what needs a person in Slack to somebody of whom alsbot
+// knows none.
+func (rs *Rights) unmapped(by runs.Principal, why string) error {
+	if by.Source != runs.FromLocal {
+		return &als.Refusal{Text: why + ", and " + by.Name() + " isn't a person in Slack", Next: als.Advise("Have someone request it in Slack")}
+	}
+	if by.ID == runs.UnknownAccount {
+		return &als.Refusal{Text: why + ", and the kernel didn't say whose command this is. Nothing started",
+			Next: als.Advise("Request it in Slack, or let alsbot's user read /proc/PID/loginuid (no hidepid, the same PID namespace)")}
+	}
+	return &als.Refusal{
+		Text: fmt.Sprintf("%s, and alsbot doesn't know who %s is in Slack. Nothing started", why, by.ID),
+		Next: als.Advise("Request it in Slack, or add `%s` with the person's Slack user ID (U…) to `admin.users` in alsbot's config and "+
+			"restart alsbot", by.ID),
+	}
+}
+
+// RequireRole refuses, in words, a person who does not have the role.
+func (rs *Rights) RequireRole(ctx context.Context, by runs.Principal, role reply.Role, cluster string) error {
+	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
+	defer cancel()
+	no, err := rs.Deny(ctx, by, role, cluster, Cached)
+	switch {
+	case err != nil:
+		return rs.LookupFailed(by, err)
+	case no != nil:
+		return no
+	}
+	return nil
+}
+
+func (rs *Rights) LookupFailed(by runs.Principal, err error) error {
+	rs.Log.Warn("looking up rights", "user", by.ID, "error", err)
+	return &als.Refusal{Text: "Nothing started: alsbot couldn't look up your access in Slack", Next: als.Advise("Try again in a minute")}
+}
+
+// Visible lists the clusters that a person may see, or only one of them. It
+// refuses a person who may see none, or whose rights cannot be looked up: a list
+// with gaps lies.
+func (rs *Rights) Visible(ctx context.Context, by runs.Principal, only string) (Clusters, error) {
+	return rs.RequireAnywhere(ctx, by, reply.Viewer, only)
+}
+
+// RequireAnywhere is visible for any role.
+func (rs *Rights) RequireAnywhere(ctx context.Context, by runs.Principal, role reply.Role, only string) (Clusters, error) {
+	if c, ok := rs.Config.Cluster(only); ok {
+		return Clusters{c}, rs.RequireRole(ctx, by, role, only)
+	}
+	seen, err := rs.ClustersWithRole(ctx, by, role)
+	if err == nil && len(seen) == 0 {
+		return nil, rs.RequireRole(ctx, by, role, "")
+	}
+	return seen, err
+}
+
+// ClustersWithRole lists the clusters on which a person has a role. It refuses a person whose rights cannot be looked up.
+func (rs *Rights) ClustersWithRole(ctx context.Context, by runs.Principal, role reply.Role) (on Clusters, err error) {
+	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
+	defer cancel()
+	for i, v := range rs.Check(ctx, by, Cached, rs.OnEachCluster(role)...) {
+		if v.Err != nil {
+			return nil, rs.LookupFailed(by, v.Err)
+		}
+		if v.Refusal == nil {
+			on = append(on, rs.Config.Clusters[i])
+		}
+	}
+	return on, nil
+}
+
+// RecordRefusal writes a refusal to the audit log. A failure is only logged, because the person gets the same answer anyway.
+func RecordRefusal(ctx context.Context, ledger *runs.Ledger, log *slog.Logger, f runs.Refusal) {
+	if err := ledger.Refused(context.WithoutCancel(ctx), f); err != nil {
+		log.Error("noting a refusal in the audit log", "user", f.By.ID, "refused", f.What, "error", err)
+	}
+}

@@ -1,0 +1,138 @@
+package builtin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"alsbot/als"
+	"alsbot/jobs/internal/worker"
+	"alsbot/jobs/reply"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+var acknowledgeCommand = definition{reply: call.acknowledge, effect: als.Change, op: als.Operation{
+	Name:    "acknowledge",
+	Summary: "accept a run's unknown outcome, so the next run can start",
+	Listing: als.Listing{Topic: als.TopicRuns, Rank: 80, Text: "accept an unknown outcome"},
+	Detail: "A run is `lost` when alsbot can't tell whether it finished. Check the cluster first: `status` and `history` show what it did. " +
+		"If a run's node has been unreachable for 10 minutes, this gives up on the run and unblocks the queue. " +
+		"Its command may still run there.\n" +
+		"A change that had begun and didn't succeed is named by the daily report, monitoring and later requests for a week, " +
+		"until the same command succeeds, or until you acknowledge it.\n" +
+		"The daily report names a run with --break-glass until an approver other than its requester acknowledges it.",
+	Example: "acknowledge k3v9t2",
+	Params:  runParam,
+}}
+
+// acknowledge accepts the unknown outcome of a lost run and unblocks its
+// cluster's queue. A run on a node that has long been unreachable is given up:
+// it becomes lost and acknowledged at once. An operator may, whatever the
+// effect: acknowledging starts nothing, and what is guarded needs an approval
+// of its own.
+func (c call) acknowledge(ctx context.Context) (reply.Answer, error) {
+	if ans, ok, err := c.review(ctx); ok || err != nil {
+		return ans, err
+	}
+	r, err := c.runToEnd(ctx)
+	if err != nil {
+		return reply.Answer{}, err
+	}
+	var ans reply.Answer
+	_, err = c.Ledger.Transition(ctx, r.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
+		ans, err = acknowledgeRun(tx, r, runs.Decision{By: c.By, At: time.Now().UTC().Round(0)})
+		return err
+	})
+	if err == nil {
+		for _, id := range append(c.Queues.List(ctx, runs.QueueOf(r.Request)), r.ID) {
+			c.Kick(id)
+		}
+	}
+	return ans, err
+}
+
+func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer, err error) {
+	queue, err := queueWithout(tx, r)
+	text := fmt.Sprintf("Run %s is acknowledged. The %s.", r.ID, queue)
+	switch {
+	case err != nil:
+		return ans, err
+	case r.State == runs.Lost && r.Settled != nil:
+		return reply.Answer{Text: fmt.Sprintf("Run %s was already acknowledged by %s. The %s.", r.ID, r.Settled.By.Name(), queue)}, runs.ErrUnchanged
+	case r.Unfinished():
+		text = fmt.Sprintf("Run %s is acknowledged. The daily report and monitoring no longer name it.", r.ID)
+	case r.State != runs.Lost:
+		if why := whyNotGiveUp(r, d.At); why != "" {
+			return reply.Answer{Bad: true, Text: why}, runs.ErrUnchanged
+		}
+		i := r.InFlight()
+		text = fmt.Sprintf("Gave up on run %s: its outcome is unknown, and the %s. ", r.ID, queue) +
+			"Its command may still run on " + r.Steps[i].Step.Node + "; alsbot checks every 10 minutes and will post the result here."
+		since := r.Unheard.Format("2006-01-02 15:04 MST")
+		r.Lose(i, fmt.Sprintf("the node has not answered since %s, and %s gave up on it", since, d.By.Name()))
+	}
+	if r.Settled = &d; r.State == runs.Lost {
+		r.Next = als.Advise("check %s and the output (type %s), then request what is left to do", r.ShownBy(), als.Typed("output "+r.ID))
+	}
+	return reply.Answer{Text: text, Public: true}, errors.Join(runs.Dequeue(tx, r),
+		runs.Record(tx, d.By, "acknowledged", r.ID, ""), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
+}
+
+// queueWithout says whether a cluster's queue is blocked even without a run.
+func queueWithout(tx store.Tx, r *runs.Run) (string, error) {
+	lost, err := runs.LostRuns(tx, r.Request.Cluster)
+	own, bad := runs.LostRuns(tx, runs.QueueOf(r.Request)) // copies have one of their own
+	for _, id := range append(lost, own...) {
+		if id != r.ID {
+			return fmt.Sprintf("@%s queue is still blocked: the outcome of run %s is unknown", r.Request.Cluster, id), errors.Join(err, bad)
+		}
+	}
+	return "@" + r.Request.Cluster + " queue is unblocked", errors.Join(err, bad)
+}
+
+// whyNotGiveUp says why nobody may give up on a running run now; "" if they may.
+func whyNotGiveUp(r *runs.Run, now time.Time) string {
+	from := r.Unheard.Add(worker.GiveUpAfter)
+	switch {
+	case r.State != runs.Running:
+		return fmt.Sprintf("Run %s isn't `lost` (%s), so there is nothing to acknowledge. To see it, type `run %s`.", r.ID, r.State, r.ID)
+	case r.Unheard.IsZero() || r.InFlight() < 0:
+		return fmt.Sprintf("Run %s is still running. Wait for it to end, or type `cancel %s`.", r.ID, r.ID)
+	case now.Before(from):
+		return fmt.Sprintf("No contact with the node of run %s since %s. Most nodes come back, and alsbot keeps trying; "+
+			"you can give up on the run from %s.",
+			r.ID, r.Unheard.Format("15:04 MST"), from.Format("15:04 MST"))
+	}
+	return ""
+}
+
+// review records that an approver has looked at a run that somebody else started alone. ok is false if the call means
+// something else: the run waits for no review, or it has an outcome that can be acknowledged.
+func (c call) review(ctx context.Context) (ans reply.Answer, ok bool, err error) {
+	r, _, err := c.namedRun(ctx)
+	if err != nil || !r.Request.Has(als.FlagBreakGlass) || !r.State.Final() || r.State == runs.Lost && r.Settled == nil {
+		return ans, false, err
+	}
+	no := c.Rights.RequireRole(ctx, c.By, reply.Approver, r.Request.Cluster)
+	if c.Rights.SamePerson(c.By, r.By) {
+		no = &als.Refusal{Text: "You started this alone, so another approver has to review it"}
+	}
+	if no != nil && r.Unfinished() {
+		return ans, false, nil
+	}
+	key := r.Request.Cluster + "/" + r.ID
+	_, err = c.Ledger.Transition(ctx, r.ID, c.By, func(tx store.Tx, _ *runs.Run) (err error) {
+		if _, ok, err = report.Unreviewed.Get(tx, key); !ok || err != nil {
+			return cmp.Or(err, runs.ErrUnchanged)
+		}
+		if no != nil {
+			return no
+		}
+		return errors.Join(report.Unreviewed.Delete(tx, key), runs.Record(tx, c.By, "reviewed", r.ID, c.req.Reason))
+	})
+	return reply.Answer{Text: fmt.Sprintf("%s has reviewed run %s, which %s started alone.", c.By.Name(), r.ID, r.By.Name()), Public: true}, ok, err
+}

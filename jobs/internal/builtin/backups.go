@@ -1,0 +1,133 @@
+package builtin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"alsbot/als"
+	"alsbot/backups"
+	"alsbot/internal/followup"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// No procedure can have this name, because it begins with that of the command `backups`.
+var acceptCommand = definition{reply: call.acceptBackup, effect: als.Change, op: als.Operation{
+	Name:    "backups accept",
+	Summary: "accept a backup that is smaller because the data has shrunk",
+	Listing: als.Listing{Topic: als.TopicBackup, Rank: 110, Text: "accept a smaller backup"},
+	Detail: "Only an approver can accept a backup, and only if its size is the sole reason why it is suspect.\n" +
+		"The backup then counts as verified: alsbot copies it, applies retention, and compares later backups with its size. " +
+		"Its file keeps its name. The audit log records who accepted it.",
+	Example: "backups accept k3v9t2",
+	Params:  []als.Param{{Name: "ID", Kind: als.KindName, Help: "the ID of a suspect backup, as `backups` shows it"}},
+}}
+
+// acceptBackup makes a verified backup of one that is suspect only because of its size.
+func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
+	id := c.req.Arg(0)
+	maker, err := c.makerOf(ctx, id)
+	if err == nil {
+		err = c.Rights.RequireRole(ctx, c.By, reply.Approver, maker.Request.Cluster)
+	}
+	if err != nil {
+		return reply.Answer{}, err
+	}
+	var b runs.Backup
+	cluster := maker.Request.Cluster
+	_, err = c.Ledger.Transition(ctx, maker.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
+		if b, err = c.acceptable(tx, cluster, id); err != nil {
+			return err
+		}
+		b.Verdict, b.AcceptedBy = backups.Verified, c.By.Name()
+		if err := runs.UpdateBackups(tx, cluster, func(old runs.Backup) (runs.Backup, bool) {
+			old.Verdict, old.AcceptedBy = b.Verdict, b.AcceptedBy
+			return old, old.Run == id
+		}); err != nil {
+			return err
+		}
+		if b.File == "" { // the archive is all that its export was for
+			r.Next = als.Advise("%s has accepted this backup, so it counts. To see it, type %s.", c.By.Name(), als.Typed("backups @"+cluster))
+		}
+		detail := fmt.Sprintf("backup %s, %s", id, als.Size(b.Size))
+		if c.req.Reason != "" {
+			detail += ": " + c.req.Reason
+		}
+		return errors.Join(runs.Record(tx, c.By, "backup_accepted", r.ID, detail), followup.Accepted(r, id).Create(tx, c.Config),
+			runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
+	})
+	if err != nil {
+		return reply.Answer{}, err
+	}
+	followup.Accepted(&maker, id).Kick(c.Kick)
+	return reply.Answer{Public: true, Text: fmt.Sprintf("%s has accepted backup %s of @%s. Later backups are compared with its size, %s.",
+		c.By.Name(), id, cluster, als.Size(b.Size))}, nil
+}
+
+// makerOf returns the run that made a backup. People who may not see its cluster are told that there is no such backup.
+func (c call) makerOf(ctx context.Context, id string) (r runs.Run, err error) {
+	var found []runs.Backup
+	if err := c.Store.View(ctx, func(tx store.Tx) (err error) {
+		found, err = runs.BackupsElsewhere(tx, "", []string{id})
+		return err
+	}); err != nil {
+		return r, err
+	}
+	unknown := noSuchBackup(id)
+	if len(found) == 0 || c.req.Cluster != "" && c.req.Cluster != found[0].Cluster {
+		return r, unknown
+	}
+	var gone *runs.NotFoundError
+	if r, _, err = c.VisibleRun(ctx, c.By, cmp.Or(found[0].Of, id)); errors.As(err, &gone) {
+		return r, unknown
+	}
+	return r, err
+}
+
+func noSuchBackup(id string) error {
+	return &als.Refusal{Text: "There is no backup " + als.Code(id) + " to accept",
+		Next: als.Advise("To see the backups, type %s", als.Typed("backups"))}
+}
+
+// acceptable returns a backup of a cluster, or the refusal that says why nobody can accept it now.
+func (c call) acceptable(tx store.Tx, cluster, id string) (b runs.Backup, err error) {
+	all, err := runs.Backups(tx, cluster)
+	i := slices.IndexFunc(all, func(b runs.Backup) bool { return b.Run == id })
+	if err != nil || i < 0 {
+		return b, cmp.Or(err, noSuchBackup(id))
+	}
+	b = all[i]
+	later := slices.IndexFunc(all, func(o runs.Backup) bool {
+		return o.Series() == b.Series() && o.Good() && o.At.After(b.At) && !o.At.After(time.Now())
+	})
+	// Retention follows, which a freeze may forbid.
+	prune, err := c.Queues.Forecast(tx, runs.Run{By: c.By, Effect: als.Change, State: runs.Planned,
+		Request: als.Request{Operation: "backups prune", Cluster: cluster}})
+	var why string
+	next := als.Advise("To see the backups, type %s", als.Typed("backups @"+cluster))
+	switch {
+	case err != nil:
+		return b, err
+	case b.AcceptedBy != "":
+		why = b.AcceptedBy + " has already accepted backup " + id
+	case b.Verdict == backups.Verified:
+		why = "backup " + id + " is already verified"
+	case !b.OnlySmall:
+		why = "only a backup whose sole doubt is its size can be accepted"
+		next = als.Advise("To see what is wrong with this one, type %s", als.Typed("run "+cmp.Or(b.Of, id)))
+	case !slices.ContainsFunc(b.Places(), backups.Copy.Good):
+		why = "the file of backup " + id + " is gone or has changed"
+	case later >= 0:
+		why = "a later backup, " + all[later].Run + ", is verified"
+	case prune.Ends():
+		why, next = prune.Why, als.Advise("Accept the backup after the freeze")
+	default:
+		return b, nil
+	}
+	return b, &als.Refusal{Text: "Nothing changed: " + why, Next: next}
+}

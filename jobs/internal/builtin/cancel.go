@@ -1,0 +1,122 @@
+package builtin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/internal/worker"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+var cancelCommand = definition{reply: call.cancel, effect: als.Change, op: als.Operation{
+	Name:    "cancel",
+	Also:    "abort kill",
+	Summary: "stop a run, or withdraw it before it starts",
+	Listing: als.Listing{Topic: als.TopicRuns, Rank: 60, Text: "stop or withdraw a run"},
+	Detail: "alsbot ends the command and its child processes on the node. " +
+		"A process that started a session of its own, as daemons do, goes on: check the cluster afterwards. Clean-up steps still run.",
+	Example: "cancel k3v9t2",
+	Params:  []als.Param{{Name: "ID", Kind: als.KindName, Names: als.NamesOpenRun, Help: "the ID of a run that hasn't ended"}},
+}}
+
+var retryCommand = definition{instead: call.retry, effect: als.Change, op: als.Operation{
+	Name:    "retry",
+	Summary: "request a finished run's command again",
+	Listing: als.Listing{Topic: als.TopicRuns, Rank: 70, Text: "request a run again"},
+	Detail:  "This makes a new request, with new checks and, if needed, a new approval. It keeps an --at that is still to come.",
+	Example: "retry k3v9t2",
+	Params:  runParam,
+}}
+
+// runToEnd returns the run that a command names to a person who may end it. The
+// requester of a read or a dry run may take it back; ending what changes a
+// cluster needs an operator, as rights can have been lost since.
+func (c call) runToEnd(ctx context.Context) (runs.Run, error) {
+	r, _, err := c.namedRun(ctx)
+	if err != nil || c.Rights.SamePerson(c.By, r.By) && policy.ReadOnly(r) {
+		return r, err
+	}
+	return r, c.Rights.RequireRole(ctx, c.By, reply.Operator, r.Request.Cluster)
+}
+
+// retry asks again, as the person who types it, for what a final run was.
+func (c call) retry(ctx context.Context) (command string, err error) {
+	r, _, err := c.namedRun(ctx)
+	if err != nil {
+		return "", err
+	}
+	if !r.State.Final() {
+		return "", &als.Refusal{Text: fmt.Sprintf("Run %s is still %s", r.ID, strings.ReplaceAll(string(r.State), "_", " ")),
+			Next: als.Advise("Wait for it to end, or type %s.", als.Typed("cancel "+r.ID))}
+	}
+	req := r.Request.Plain()
+	if time.Now().Before(r.At) {
+		req = r.Request
+	} else if !r.At.IsZero() && time.Since(r.At) > time.Hour { // the night's change isn't meant for the day
+		req.Reason = ""
+		return "", &als.Refusal{Text: "Run " + r.ID + " was meant for " + r.Request.Flag(als.FlagAt),
+			Next: als.Offer("To start it now, type %s. For another time, add --at.", als.Typed(als.Command(req)))}
+	}
+	if r.By.Source != runs.FromSchedule && !c.Rights.SamePerson(c.By, r.By) {
+		req.Reason = "" // it is another person's
+	}
+	return c.insteadOf(req), nil
+}
+
+// cancel ends a run: at once before it began, else by ending its commands on
+// the nodes.
+func (c call) cancel(ctx context.Context) (reply.Answer, error) {
+	r, err := c.runToEnd(ctx)
+	if err != nil {
+		return reply.Answer{}, err
+	}
+	var ans reply.Answer
+	by := &runs.Decision{By: c.By, At: time.Now().UTC().Round(0)}
+	_, err = c.Ledger.Transition(ctx, r.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
+		ans, err = cancelRun(tx, r, by)
+		return err
+	})
+	if err == nil {
+		c.Kick(r.ID)
+	}
+	return ans, err
+}
+
+func cancelRun(tx store.Tx, r *runs.Run, d *runs.Decision) (reply.Answer, error) {
+	switch {
+	case r.State == runs.Lost:
+		return reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing was cancelled: the outcome of run %s is unknown, "+
+			"and its command may still run on the node. To see what you can do, type `run %s`.", r.ID, r.ID)}, runs.ErrUnchanged
+	case r.State.Final():
+		return reply.Answer{Bad: true, Text: fmt.Sprintf("Run %s has already ended (%s). To see the result, type `run %s`.", r.ID, r.State, r.ID)},
+			runs.ErrUnchanged
+	case r.Cancel != nil:
+		return reply.Answer{Text: fmt.Sprintf("Run %s is already being cancelled. To see why it hasn't ended, type `run %s`.", r.ID, r.ID)},
+			runs.ErrUnchanged
+	case r.State == runs.Running:
+		ans := reply.Answer{Text: fmt.Sprintf("Stopping run %s. Its command has %s to end; clean-up steps still run.", r.ID, worker.CancelGrace)}
+		verifying := r.Verifying()
+		r.Cancel = d
+		if verifying {
+			ans.Text = fmt.Sprintf("Stopping run %s. Its steps have ended and aren't undone; alsbot only stops verifying them.", r.ID)
+		} else if !r.Unheard.IsZero() {
+			ans.Text += " Its node is unreachable: alsbot will stop it once the node is back."
+		}
+		return ans, errors.Join(runs.Record(tx, d.By, "cancel", r.ID, ""), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
+	}
+	ans := reply.Answer{Text: fmt.Sprintf("Run %s is cancelled. Nothing ran.", r.ID)}
+	r.State, r.Cancel, r.Trouble = runs.Cancelled, d, "cancelled by "+d.By.Name()
+	a, ok, err := runs.GetApproval(tx, r.ID)
+	if err != nil || !ok {
+		return ans, err
+	}
+	a.State, a.Why, a.Closed = runs.ApprovalVoid, "the request was cancelled", d
+	return ans, runs.PutApproval(tx, a)
+}

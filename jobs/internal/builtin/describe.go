@@ -1,0 +1,188 @@
+package builtin
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+)
+
+// table is rows below their heads.
+type table [][]string
+
+func newTable(heads ...string) *table { return &table{heads} }
+
+func (t *table) row(cells ...string) { *t = append(*t, cells) }
+
+// answer returns the table below a text.
+func (t *table) answer(text string) reply.Answer {
+	return reply.Answer{Text: text, Table: *t, Pre: strings.TrimRight(als.TableText(*t), "\n")}
+}
+
+// ago renders how long ago a time was, in the largest unit that fits.
+func ago(t time.Time) string {
+	switch d := time.Since(t); {
+	case d < -time.Second: // of a clock that was ahead
+		return t.UTC().Format(reply.TimeLayout)
+	case d < time.Minute:
+		return fmt.Sprintf("%ds ago", int(d.Seconds()))
+	case d < time.Hour:
+		return fmt.Sprintf("%dm ago", int(d.Minutes()))
+	case d < 48*time.Hour:
+		return fmt.Sprintf("%dh ago", int(d.Hours()))
+	}
+	return t.UTC().Format("2006-01-02")
+}
+
+// record is a text with a line for each thing that is known: its name and what it is.
+type record struct{ strings.Builder }
+
+// add leaves out what is "".
+func (d *record) add(name, is string) {
+	if is != "" {
+		_, _ = fmt.Fprintf(d, "%-10s %s\n", name, is)
+	}
+}
+
+// clock renders a time to the second; "" if there was none.
+func clock(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return t.UTC().Format("2006-01-02 15:04:05 MST")
+}
+
+// signed says who has decided something, and when; "" if nobody has.
+func signed(what any, d *runs.Decision) string {
+	if d == nil {
+		return ""
+	}
+	return fmt.Sprintf("%s by %s at %s", what, d.By.Name(), clock(d.At))
+}
+
+// resultLine says what became of a run, who requested it and who approved it.
+func resultLine(r runs.Run, a *runs.Approval) string {
+	says := fmt.Sprintf("`%s`: %s.", r.Brief(), strings.ReplaceAll(string(r.State), "_", " "))
+	if r.Verdict != nil {
+		says += " " + strings.TrimSuffix(r.Verdict.Summary, ".") + "."
+	}
+	says += " Requested by " + r.By.Name()
+	if a != nil {
+		for _, v := range a.Votes {
+			says += ", approved by " + v.By.Name()
+		}
+	}
+	return says + "."
+}
+
+// describeRun shows a whole run: who asked, who decided, its steps and its end,
+// and then its whole plan. waits says what a queued run waits for.
+func describeRun(r runs.Run, a *runs.Approval, waits string) string {
+	d := &record{}
+	d.add("run", r.ID)
+	d.add("command", r.Text)
+	d.add("cluster", clusterWords(r.Request.Cluster))
+	d.add("state", string(r.State))
+	d.add("requested", clock(r.Asked)+" by "+r.By.Name())
+	d.add("reason", r.Request.Reason)
+	if r.Replaces != "" {
+		d.add("replaces", r.Replaces+": "+r.Changed)
+	}
+	if a != nil {
+		describeApproval(d, r, *a)
+	}
+	d.add("digest", r.Digest)
+	for i, s := range r.Steps {
+		state := stepState(s)
+		if r.Effect == als.Read && r.State == runs.Running { // its steps are recorded at its end
+			state = "no result yet"
+		} else if r.MayHaveRun && !s.OnNode() {
+			state = "not known"
+		}
+		d.add(fmt.Sprintf("step %d", i+1), fmt.Sprintf("%q on %s: %s", s.Step.Name, s.Step.Node, state))
+	}
+	d.add("cancel", signed("requested", r.Cancel))
+	if r.State == runs.Lost { // no one knows when it ended
+		d.add("lost", clock(r.Ended))
+	} else {
+		d.add("ended", clock(r.Ended))
+	}
+	d.add("now", waits)
+	if !r.State.Final() {
+		d.add("now", r.Remark)
+	}
+	if r.Verdict != nil {
+		d.add("verdict", r.Verdict.Summary)
+	}
+	if r.LookedAgain != nil {
+		d.add("later", r.LookedAgain.Text)
+	}
+	d.add("trouble", r.Trouble)
+	d.add("outcome", signed("acknowledged", r.Settled))
+	if r.Unfinished() {
+		d.add("named", "by the daily report and monitoring; to end that, type `acknowledge "+r.ID+"`")
+	}
+	if r.Next.Empty() && !r.State.Final() && r.Cancel == nil && r.Remark == "" {
+		r.Next.Text = "to cancel it, type `cancel " + r.ID + "`"
+	}
+	d.add("next", r.Next.String())
+	if r.Plan != nil {
+		d.WriteString("\nThe plan\n" + r.Plan.Whole())
+	}
+	return strings.TrimRight(d.String(), "\n")
+}
+
+func describeApproval(d *record, r runs.Run, a runs.Approval) {
+	d.add("approval", fmt.Sprintf("%s, %d of %d", a.State, len(a.Votes), a.Quorum))
+	if r.State == runs.Awaiting {
+		if a.State == runs.ApprovalWaiting {
+			d.add("", "open until "+clock(a.Expires))
+		}
+		if a.Unshown != "" {
+			d.add("", "no Approve button: "+a.Unshown)
+		}
+	}
+	for _, v := range a.Votes {
+		d.add("", signed("approved", &v))
+	}
+	d.add("", signed(a.State, a.Closed))
+}
+
+// stepState says in words how far a step has come.
+func stepState(s runs.StepRecord) string {
+	switch {
+	case s.Exit != nil && s.Trouble != "":
+		return fmt.Sprintf("exit %d, %s", *s.Exit, s.Trouble)
+	case s.Exit != nil:
+		return fmt.Sprintf("exit %d, %s", *s.Exit, als.Duration(s.Ended.Sub(s.Started)))
+	case s.Trouble != "":
+		return s.Trouble
+	case !s.Started.IsZero():
+		return "running since " + clock(s.Started)
+	}
+	return "not run"
+}
+
+// clusterWords names a cluster for people; "" stands for all of them.
+func clusterWords(name string) string {
+	if name == "" {
+		return "all"
+	}
+	return "@" + name
+}
+
+// scope ends the sentence that a list of what concerns these clusters is empty:
+// there may be more on clusters that the person may not see.
+func (b *Handler) scope(seen access.Clusters, only string) string {
+	switch {
+	case only != "":
+		return "@" + only
+	case len(seen) == len(b.Config.Clusters):
+		return "any cluster"
+	}
+	return "the clusters that you can see"
+}

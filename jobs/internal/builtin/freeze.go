@@ -1,0 +1,174 @@
+package builtin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/als/when"
+	"alsbot/config"
+	"alsbot/internal/gate"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/identity"
+	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/reply"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+var freezeCommand = definition{reply: call.freeze, effect: als.Change, op: als.Operation{
+	Name:        "freeze",
+	Summary:     "let no change start until a time",
+	Listing:     als.Listing{Topic: als.TopicSchedules, Rank: 50, Text: "allow no changes until a time"},
+	Overridable: true,
+	Detail: "What runs finishes, and reads go on. Schedules are skipped, and a run whose turn comes meanwhile is no longer valid.\n" +
+		"Without a cluster, this freezes all that you operate, in any channel. Times are those of each cluster's zone.\n" +
+		"A cluster can have several freezes, and the strictest holds. To extend your own freeze, or to change --allow-backups, " +
+		"repeat it with the same reason or the same end.",
+	Example:  `freeze --until Monday --reason "year-end closing" @prod`,
+	Reasoned: true,
+	Flags: []als.Flag{
+		{Name: "until", Kind: als.KindTime, Required: true, Help: `when it ends: "Monday", "Mon 08:00", "in 2h"`},
+		{Name: "allow-backups", Help: "let backups go on"},
+	},
+}}
+
+// freeze adds a freeze to all clusters that the call means, or to none. A channel doesn't narrow the command to its cluster:
+// people rely on a bare `freeze` to stop everything.
+func (c call) freeze(ctx context.Context) (reply.Answer, error) {
+	operated, err := c.Rights.RequireAnywhere(ctx, c.By, reply.Operator, c.req.Cluster)
+	if err != nil {
+		return reply.Answer{}, err
+	}
+	var said []string
+	err = c.Store.Update(ctx, func(tx store.Tx) error {
+		if said = nil; len(operated) > 1 {
+			said = append(said, "This freezes every cluster that you operate: "+strings.Join(operated.Names(), ", ")+".")
+		}
+		for _, in := range operated {
+			until, err := c.freezeEnd(in, operated)
+			if err != nil {
+				return err
+			}
+			says, err := c.addFreeze(tx, in, report.Freeze{
+				ID: runs.NewID("freeze/" + c.Key), Until: until, By: c.By.Name(), Reason: c.req.Reason, Backups: c.req.Has("allow-backups"),
+			})
+			if err != nil {
+				return err
+			}
+			said = append(said, says)
+		}
+		stopped, err := c.showQueued(tx, operated)
+		said = append(said, stopped...)
+		return err
+	})
+	return reply.Answer{Text: strings.Join(said, "\n")}, err
+}
+
+// freezeEnd reads --until in the zone of a cluster. A time that names the zone of another one of the clusters, such as CEST,
+// means that moment on all of them: the refusal of a time with two readings offers such times.
+func (c call) freezeEnd(in config.Cluster, all access.Clusters) (time.Time, error) {
+	until, refusal := policy.FlagTime(c.req, "until", when.End, in.Now())
+	if refusal == nil {
+		return until, nil
+	}
+	for _, other := range all {
+		if t, err := when.End(c.req.Flag("until"), other.Now()); err == nil && when.Full(t) == c.req.Flag("until") {
+			return t.In(in.Now().Location()), nil
+		}
+	}
+	return until, refusal
+}
+
+// addFreeze adds a freeze to those of a cluster, in place of any that it repeats. It returns what holds now, in words.
+func (c call) addFreeze(tx store.Tx, in config.Cluster, f report.Freeze) (says string, err error) {
+	present, err := report.FreezesAt(tx, c.Config, in, time.Now())
+	says = fmt.Sprintf("⛔ @%s is %s.", in.Name, f)
+	for _, old := range replacedBy(f, present) {
+		says += fmt.Sprintf(" This replaces the freeze %s.", freezeWords(old))
+		err = errors.Join(err, report.EndFreeze(tx, in.Name, old))
+	}
+	err = errors.Join(err, report.AddFreeze(tx, in.Name, f))
+	holding, unread := c.freezesOn(tx, in)
+	says += " " + whatHolds(in.Name, f, holding)
+	return says, errors.Join(err, unread, c.announce(tx, "frozen", in.Name, says))
+}
+
+// sameEnd is how far apart two ends can be and still mean the same: "in 3 days" is later each time that it is typed.
+const sameEnd = 10 * time.Minute
+
+// replacedBy returns the freezes that a new one corrects: those of its author with the same reason or the same end. Whoever
+// corrects a freeze to allow backups wants them to run, so that also replaces the author's shorter freezes that stop them.
+// A colleague's freeze, and one that lasts longer, always stays.
+func replacedBy(f report.Freeze, present []report.Freeze) []report.Freeze {
+	own := slices.DeleteFunc(present, func(old report.Freeze) bool { return old.By != f.By || old.Until.After(f.Until) })
+	repeated := func(old report.Freeze) bool { return old.Reason == f.Reason || f.Until.Sub(old.Until) <= sameEnd }
+	allows := f.Backups && slices.ContainsFunc(own, func(old report.Freeze) bool { return repeated(old) && !old.Backups })
+	return slices.DeleteFunc(own, func(old report.Freeze) bool { return !repeated(old) && (!allows || old.Backups) })
+}
+
+// whatHolds says what a new freeze and the others that hold on its cluster mean together, and how to end the new one.
+func whatHolds(cluster string, f report.Freeze, holding []report.Freeze) string {
+	others := slices.DeleteFunc(slices.Clone(holding), func(other report.Freeze) bool { return other.ID == f.ID })
+	strict := slices.IndexFunc(others, func(other report.Freeze) bool { return !other.Backups })
+	says, end := "No change starts, nor does a backup.", "unfreeze"
+	switch {
+	case f.Backups && strict < 0:
+		says = "No change starts, but backups go on."
+	case f.Backups:
+		says += " Backups are stopped by the freeze " + freezeWords(others[strict]) + "."
+	}
+	if len(others) > 0 {
+		end += " --id " + f.ID
+		if others[0].Until.After(f.Until) && (!f.Backups || strict != 0) {
+			says += fmt.Sprintf(" After that, @%s stays %s.", cluster, others[0])
+		}
+	}
+	return fmt.Sprintf("%s To end this freeze, type `%s @%s`.", says, end, cluster)
+}
+
+// freezeWords tells a freeze from the others, after the words "the freeze".
+func freezeWords(f report.Freeze) string {
+	return fmt.Sprintf("by %s until %s: %s", f.By, when.Full(f.Until), als.Code(f.Reason))
+}
+
+// freezesOn returns the freezes that hold on a cluster now, the longest first. The config may list the cluster under several
+// names, and a freeze of any of them holds.
+func (c call) freezesOn(tx store.Tx, in config.Cluster) (all []report.Freeze, err error) {
+	for _, same := range identity.NamesOfCore(c.Config, in) {
+		some, unread := report.FreezesAt(tx, c.Config, same, time.Now())
+		all, err = append(all, some...), errors.Join(err, unread)
+	}
+	slices.SortStableFunc(all, func(a, b report.Freeze) int { return b.Until.Compare(a.Until) })
+	return all, err
+}
+
+// announce records a change of a cluster's freezes in the audit log, and posts it in the cluster's channel.
+func (c call) announce(tx store.Tx, action, cluster, says string) error {
+	return errors.Join(runs.Note(tx, runs.Entry{By: c.By, Action: action, Cluster: cluster, Detail: says}),
+		runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: cluster, Text: says}))
+}
+
+// showQueued has the messages of the runs that wait on some clusters say whether they will start, and names those that won't.
+func (b *Handler) showQueued(tx store.Tx, on access.Clusters) (stopped []string, err error) {
+	var queued []runs.Run
+	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(r runs.Run) error {
+		if on.Has(r.Request.Cluster) {
+			queued = append(queued, r)
+		}
+		return nil
+	})
+	for _, r := range queued {
+		ans, unread := b.Queues.Forecast(tx, r)
+		if ans.Rule == gate.NotFrozen {
+			stopped = append(stopped, fmt.Sprintf("Run %s (`%s`) won't start.", r.ID, r.Brief()))
+		}
+		err = errors.Join(err, unread, runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
+	}
+	return stopped, err
+}

@@ -1,0 +1,124 @@
+package builtin
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize/english"
+
+	"alsbot/als"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+)
+
+// helpCommand answers `help`, whose grammar the parser knows.
+var helpCommand = definition{reply: call.help, effect: als.Read, op: als.Operation{Name: "help"}}
+
+var whoamiCommand = definition{reply: call.whoami, effect: als.Read, op: als.Operation{
+	Name:    "whoami",
+	Summary: "show what you may do, and on which clusters",
+	Listing: als.Listing{Topic: als.TopicHelp, Rank: 20, Text: "what you may do"},
+	Example: "whoami",
+}}
+
+func (c call) help(ctx context.Context) (reply.Answer, error) {
+	topic := strings.Join(c.req.Args, " ")
+	seen, err := c.Rights.Visible(ctx, c.By, "")
+	if err != nil {
+		return reply.Answer{}, err
+	}
+	offered, all := c.Rights.Offered(ctx, c.By, seen), seen.Catalogue(c.Commands)
+	if topic == "" && c.By.Source == runs.FromSlack {
+		return c.helpByTask(ctx, all, offered), nil
+	}
+	text, err := als.Help(all, topic)
+	ans := reply.Answer{Pre: text}
+	if op, ok := all.Find(strings.ToLower(topic)); ok && !op.Builtin && offered(op) {
+		ans.Forms = []reply.Filled{{Label: "Fill in the example", Command: op.Example}}
+	}
+	return ans, err
+}
+
+// commonTasks are what most people come for.
+var commonTasks = []reply.Filled{
+	{Label: "See the status", Command: "status"},
+	{Label: "See patches", Command: "patch status"},
+	{Label: "Install patches", Command: "patch install"},
+	{Label: "Back up", Command: "export cluster"},
+	{Label: "See backups", Command: "backups"},
+	{Label: "Restart roles", Command: "restart"},
+}
+
+// helpByTask answers `help` where there are buttons.
+func (c call) helpByTask(ctx context.Context, all als.Catalogue, offered func(als.Operation) bool) reply.Answer {
+	text := "What do you want to do? Each button opens a form. Nothing runs until you submit it."
+	if may := c.accessSentence(ctx); may != "" {
+		text += "\n" + may
+	}
+	forms := slices.DeleteFunc(slices.Clone(commonTasks), func(f reply.Filled) bool {
+		op, _ := all.Find(f.Command)
+		return !offered(op)
+	})
+	yours := slices.DeleteFunc(slices.Clone(all), func(op als.Operation) bool { return !offered(op) })
+	return reply.Answer{Forms: forms, Text: text + "\nFor the details of a command, type `help COMMAND`.", Groups: als.Overview(yours)}
+}
+
+// accessSentence says what a person may do on the cluster that a command without a name would
+// mean; "" if it would mean none.
+func (c call) accessSentence(ctx context.Context) string {
+	cluster, err := c.Rights.ResolveCluster(ctx, c.By, "", c.Origin.Channel)
+	if err != nil {
+		return ""
+	}
+	var may []string
+	for _, can := range []struct {
+		role reply.Role
+		what string
+	}{{reply.Viewer, "read"}, {reply.Operator, "request changes"}, {reply.Approver, "approve other people's requests"}} {
+		if ok, err := c.Rights.May(ctx, c.By, can.role, cluster, access.Cached); err == nil && ok {
+			may = append(may, can.what)
+		}
+	}
+	if len(may) == 0 {
+		return ""
+	}
+	return "On @" + cluster + " you can " + english.WordSeries(may, "and") + "."
+}
+
+func (c call) whoami(ctx context.Context) (reply.Answer, error) {
+	who := "You are " + c.By.Name() + ". "
+	if c.By.Source == runs.FromSlack {
+		p, err := c.Rights.Directory.Person(ctx, c.By.ID, access.Cached)
+		if no := p.Standing.Refusal(); err == nil && no != nil {
+			return reply.Answer{Text: who + no.Error() + "."}, nil
+		}
+	}
+	n := 0
+	t := newTable("CLUSTER", "VIEWER", "OPERATOR", "APPROVER")
+	roles := []reply.Role{reply.Viewer, reply.Operator, reply.Approver}
+	rulings := c.Rights.Check(ctx, c.By, access.Cached, c.Rights.OnEachCluster(roles...)...)
+	for i, cluster := range c.Config.Clusters {
+		row, some := []string{"@" + cluster.Name}, false
+		for _, v := range rulings[i*len(roles):][:len(roles)] {
+			word := "no"
+			switch {
+			case v.Err != nil:
+				word = "unknown (Slack didn't answer)"
+			case v.Refusal == nil:
+				word = "yes"
+			}
+			row, some = append(row, word), some || word != "no"
+		}
+		if some { // the others' names are not for everyone
+			t.row(row...)
+			n++
+		}
+	}
+	if n == 0 {
+		return reply.Answer{Text: who + "You have no access to any cluster. The `access` section of alsbot's config controls this."}, nil
+	}
+	return t.answer(who + "Viewers can only read, operators can request commands, approvers can approve. " +
+		"`access` in alsbot's config sets who can do what."), nil
+}

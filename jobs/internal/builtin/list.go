@@ -1,0 +1,231 @@
+package builtin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/als/kato"
+	"alsbot/als/when"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// tally counts the runs that people have to know of. It is taken from all records, not from the rows that a list shows.
+type tally struct{ running, waiting, lost, failed, unconfirmed int }
+
+// tally counts the runs of the clusters that a person sees; shows says which runs those are.
+func (c call) tally(tx store.Tx, seen access.Clusters, shows func(cluster string) bool) (t tally, err error) {
+	open, unread := runs.Active(tx)
+	ended, unknown := runs.FailedSince(tx, time.Now().Add(-24*time.Hour))
+	err = errors.Join(unread, unknown)
+	for _, id := range append(open, ended...) {
+		r, ok, bad := runs.Head(tx, id)
+		err = errors.Join(err, bad)
+		switch on := r.Request.Cluster; {
+		case !ok || !shows(on) || c.req.Cluster != "" && on != c.req.Cluster:
+		case r.State == runs.Running:
+			t.running++
+		case !r.State.Final():
+			t.waiting++
+		case r.State == runs.Unconfirmed:
+			t.unconfirmed++
+		case r.State == runs.Failed && !r.Mistyped():
+			t.failed++
+		}
+	}
+	for _, in := range seen {
+		lost, bad := runs.LostOn(tx, in.Name)
+		t.lost, err = t.lost+len(lost), errors.Join(err, bad)
+	}
+	return t, err
+}
+
+// String says how many runs go on or wait, and how many have failed since yesterday.
+func (t tally) String() string {
+	var says []string
+	for _, count := range []struct {
+		n    int
+		what string
+	}{
+		{t.running, "running"}, {t.waiting, "waiting"}, {t.lost, "with an unknown outcome"},
+		{t.unconfirmed, "not confirmed since yesterday"}, {t.failed, "failed since yesterday"},
+	} {
+		if count.n > 0 {
+			says = append(says, fmt.Sprintf("%d %s", count.n, count.what))
+		}
+	}
+	if len(says) == 0 {
+		return "Nothing is running, and nothing has failed since yesterday."
+	}
+	return strings.Join(says, ", ") + "."
+}
+
+var runsCommand = definition{reply: call.listRuns, effect: als.Read, op: als.Operation{
+	Name:    "runs",
+	Also:    "failed failures errors jobs",
+	Summary: "list the last runs, or only some of them",
+	Listing: als.Listing{Topic: als.TopicRuns, Rank: 10, Text: "list the last runs"},
+	Detail:  "`failed` has runs with an unknown or unconfirmed outcome too, and none that somebody mistyped.",
+	Example: "runs failed --by schedules --since Monday @prod",
+	Params: []als.Param{{Name: "STATE", Kind: als.KindName, Optional: true, Help: "only runs in this state, such as failed or waiting",
+		OneOf: RunStates}},
+	Flags: []als.Flag{
+		{Name: "by", Label: "Requested by", Kind: als.KindPerson, Help: "a person, `me`, `schedules`, or the name of one"},
+		{Name: "since", Kind: als.KindTime, Help: `requested, running or ended since then: "yesterday", "Monday", "2h"`},
+	},
+}}
+
+// RunStates are the words by which people choose runs.
+var RunStates = []string{"failed", "running", "waiting", "succeeded", "unconfirmed", "lost", "cancelled", "rejected", "expired", "void"}
+
+// maxSearched is how many runs a list passes over: Slack waits three seconds for it.
+const maxSearched = 5000
+
+// RunList is what a search has found, the newest first.
+type RunList struct {
+	Runs  []runs.Run
+	Since time.Time // as it was asked for
+	Cut   time.Time // runs before it weren't searched
+}
+
+// FindRuns returns up to n of the runs that a request for `runs` chooses, for the alsbot host: it sees all, and can wait.
+func (b *Handler) FindRuns(ctx context.Context, by runs.Principal, req als.Request, n int) (RunList, error) {
+	if _, err := als.Parse(als.Command(als.Request{Operation: req.Operation, Args: req.Args}), Operations); err != nil {
+		return RunList{}, err
+	}
+	return call{b, reply.Ask{By: by}, req}.findRuns(ctx, runs.Get, func(string) bool { return true }, n, math.MaxInt)
+}
+
+func (c call) findRuns(ctx context.Context, read runs.Reader, shows func(cluster string) bool, n, most int) (found RunList, err error) {
+	if c.req.Flag("since") != "" {
+		in, named := c.Config.Cluster(c.req.Cluster)
+		if !named && len(c.Config.Clusters) > 0 {
+			in = c.Config.Clusters[0]
+		}
+		if found.Since, err = policy.FlagTime(c.req, "since", when.Since, in.Now()); err != nil {
+			return found, err
+		}
+	}
+	err = c.Store.View(ctx, func(tx store.Tx) error {
+		return runs.LatestSince(tx, c.req.Cluster, found.Since, read, func(r runs.Run) bool {
+			if shows(r.Request.Cluster) && inState(r, c.req.Arg(0)) && c.requestedBy(r.By) {
+				found.Runs = append(found.Runs, r)
+			} else if most--; most == 0 {
+				found.Cut = r.Asked
+			}
+			return len(found.Runs) < n && most > 0
+		})
+	})
+	return found, err
+}
+
+func inState(r runs.Run, word string) bool {
+	switch word {
+	case "failed":
+		return r.State == runs.Failed && !r.Mistyped() || r.State == runs.Lost || r.State == runs.Unconfirmed
+	case "waiting":
+		return !r.State.Final() && r.State != runs.Running
+	}
+	return word == "" || word == string(r.State)
+}
+
+func (c call) requestedBy(p runs.Principal) bool {
+	switch name := c.req.Flag("by"); name {
+	case "schedules":
+		return p.Source == runs.FromSchedule
+	case "me":
+		return c.Rights.SamePerson(p, c.By)
+	default:
+		return name == "" || name == p.ID || name == c.Rights.Account(p).ID || strings.EqualFold(name, p.Handle)
+	}
+}
+
+func (c call) listRuns(ctx context.Context) (reply.Answer, error) {
+	seen, err := c.Rights.Visible(ctx, c.By, c.req.Cluster)
+	if err != nil {
+		return reply.Answer{}, err
+	}
+	shows := func(cluster string) bool { return c.Rights.Shows(seen, cluster) }
+	found, err := c.findRuns(ctx, runs.Head, shows, maxRows, maxSearched)
+	if err != nil {
+		return reply.Answer{}, err
+	}
+	var says string
+	switch chosen := len(c.req.Args)+len(c.req.Flags) > 0; {
+	case len(found.Runs) == 0 && !found.Cut.IsZero():
+		says = "No recent run matches."
+	case chosen && len(found.Runs) == maxRows:
+		says = fmt.Sprintf("The last %d that match.", maxRows)
+	case chosen && len(found.Runs) == 0:
+		says = "No run matches."
+	case chosen:
+		says = "Found " + als.Count(len(found.Runs), "run") + "."
+	case len(found.Runs) == 0:
+		says = "There are no runs on " + c.scope(seen, c.req.Cluster) + " yet. To see what alsbot can do, type `help`."
+	default:
+		err = c.Store.View(ctx, func(tx store.Tx) error {
+			all, err := c.tally(tx, seen, shows)
+			says = all.String()
+			return err
+		})
+	}
+	if !found.Since.IsZero() {
+		says += " Since " + when.Full(found.Since) + "."
+	}
+	if !found.Cut.IsZero() {
+		says += " For runs before " + when.Full(found.Cut) + ", name a cluster or use `alsbot runs` on the alsbot host."
+	}
+	if len(found.Runs) == 0 {
+		return reply.Answer{Text: says}, err
+	}
+	t, unread := c.runTable(ctx, found.Runs)
+	return t.answer(says + " To see one, type `run ID`; for its output, `output ID`."), errors.Join(err, unread)
+}
+
+// maxCauseLength is how many characters of a failure's cause a list shows. A cause may begin with a long path.
+const maxCauseLength = 250
+
+// runTable lists runs. If one of them has failed, a last column has the first sentence of each cause.
+func (c call) runTable(ctx context.Context, list []runs.Run) (*table, error) {
+	failed := func(r runs.Run) bool { return inState(r, "failed") }
+	heads := []string{"RUN", "STATE", "REQUESTED", "BY", "COMMAND"}
+	if slices.ContainsFunc(list, failed) {
+		heads = append(heads, "CAUSE")
+	}
+	t := newTable(heads...)
+	for _, r := range list {
+		cause := ""
+		if failed(r) {
+			whole, _, err := c.Ledger.Load(ctx, r.ID) // a list has only the heads of runs
+			if err != nil {
+				return t, err
+			}
+			cause, _, _ = strings.Cut(whole.Why(), ". ")
+		}
+		row := []string{r.ID, c.stateOf(r), ago(r.Asked), r.By.Name(), r.Text, kato.Printable(strings.TrimSuffix(cause, "."), maxCauseLength)}
+		t.row(row[:len(heads)]...)
+	}
+	return t, nil
+}
+
+// stateOf returns a run's state in words. On the command line, programs read its name.
+func (c call) stateOf(r runs.Run) string {
+	switch {
+	case r.State == runs.Lost && r.Settled == nil:
+		return "lost, not acknowledged"
+	case c.By.Source != runs.FromSlack:
+		return string(r.State)
+	case r.Mistyped():
+		return "not started"
+	}
+	return strings.ReplaceAll(string(r.State), "_", " ")
+}

@@ -1,0 +1,127 @@
+package builtin
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"alsbot/als"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+)
+
+// runParam is the parameter of commands that name a run.
+var runParam = []als.Param{{Name: "ID", Kind: als.KindName, Names: als.NamesRun, Help: "the ID of a run, as `runs` shows it"}}
+
+var runCommand = definition{reply: call.showRun, effect: als.Read, op: als.Operation{
+	Name:    "run",
+	Summary: "show one run: its requester, approvers, plan, steps and outcome",
+	Listing: als.Listing{Topic: als.TopicRuns, Rank: 20, Text: "show one run"},
+	Example: "run k3v9t2",
+	Params:  runParam,
+	Flags:   []als.Flag{{Name: "scripts", Help: "show the text of each script in the plan"}},
+}}
+
+var outputCommand = definition{reply: call.showOutput, effect: als.Read, op: als.Operation{
+	Name:    "output",
+	Summary: "show a run's output",
+	Listing: als.Listing{Topic: als.TopicRuns, Rank: 30, Text: "what a run printed"},
+	Example: "output k3v9t2",
+	Params:  runParam,
+}}
+
+const maxRows = 20 // rows of a list
+
+// VisibleRun returns the run that a command names, and its approval, to a
+// person who may see its cluster. For others there is no such run.
+func (b *Handler) VisibleRun(ctx context.Context, by runs.Principal, id string) (runs.Run, *runs.Approval, error) {
+	r, a, err := b.Ledger.Load(ctx, id)
+	if err != nil {
+		return r, a, err
+	}
+	if reply.ForAllClusters(r.Request) {
+		var seen access.Clusters
+		if seen, err = b.Rights.Visible(ctx, by, ""); err == nil && !b.Rights.Shows(seen, "") {
+			err = &runs.NotFoundError{ID: id}
+		}
+	} else if err = b.Rights.RequireRole(ctx, by, reply.Viewer, r.Request.Cluster); access.IsHidden(err, r.Request.Cluster) {
+		err = &runs.NotFoundError{ID: id}
+	}
+	if err != nil {
+		return runs.Run{}, nil, err
+	}
+	return r, a, nil
+}
+
+// namedRun is visibleRun for a command that may name a cluster too: then the run
+// has to be of that one.
+func (c call) namedRun(ctx context.Context) (runs.Run, *runs.Approval, error) {
+	r, a, err := c.VisibleRun(ctx, c.By, c.req.Arg(0))
+	if named := c.req.Cluster; err == nil && named != "" && named != r.Request.Cluster {
+		err = &als.Refusal{Text: fmt.Sprintf("Run %s belongs to @%s, not to @%s. Nothing changed", r.ID, r.Request.Cluster, named),
+			Next: als.Advise("If you mean this run, leave out @%s", named)}
+	}
+	return r, a, err
+}
+
+func (c call) showRun(ctx context.Context) (reply.Answer, error) {
+	r, a, err := c.namedRun(ctx)
+	if err != nil {
+		return reply.Answer{}, err
+	}
+	waits, err := c.Queues.Waiting(ctx, r.ID)
+	ans := reply.Answer{}
+	if c.By.Source == runs.FromSlack { // on the command line, programs read the record from its first line
+		ans.Text = resultLine(r, a)
+	}
+	if r.Plan != nil && r.State != runs.Awaiting && !c.req.Has("scripts") { // who approves needs all of it
+		if brief := r.Plan.WithoutScripts(); brief.Whole() != r.Plan.Whole() {
+			r.Plan, ans.Small = &brief, fmt.Sprintf("To read the plan's scripts too, type `run %s --scripts`.", r.ID)
+		}
+	}
+	ans.Pre = describeRun(r, a, waits)
+	return ans, err
+}
+
+// maxOutputShown is how much output fits into an answer, in bytes.
+const maxOutputShown = 6000
+
+// mayRead refuses the output of a read to a person who may not request it. On alsbot's host,
+// `alsbot output` prints it.
+func (b *Handler) mayRead(ctx context.Context, by runs.Principal, r runs.Run) error {
+	if r.Effect != als.Read || by.Source == runs.FromLocal || b.Rights.SamePerson(by, r.By) || reply.ForAllClusters(r.Request) {
+		return nil
+	}
+	op, ok := b.Commands.Find(r.Request.Operation)
+	if !ok { // nobody knows who could
+		return b.Rights.RequireRole(ctx, by, reply.Operator, r.Request.Cluster)
+	}
+	return b.Rights.Authorize(ctx, by, op, r.Request)
+}
+
+func (c call) showOutput(ctx context.Context) (reply.Answer, error) {
+	r, _, err := c.namedRun(ctx)
+	if err == nil {
+		err = c.mayRead(ctx, c.By, r)
+	}
+	if err != nil {
+		return reply.Answer{}, err
+	}
+	out, size, whole, err := c.Outputs.Excerpt(ctx, r.ID, maxOutputShown)
+	if err != nil {
+		return reply.Answer{}, err
+	}
+	if size == 0 {
+		return reply.Answer{Text: fmt.Sprintf("Run %s has printed nothing. To see its state, type `run %s`.", r.ID, r.ID)}, nil
+	}
+	var says []string
+	if c.By.Source != runs.FromLocal { // programs read it there
+		says = append(says, r.OutputTitle()+".")
+	}
+	if !whole {
+		says = append(says, fmt.Sprintf("Long output is cut: only its end is shown. "+
+			"To see all %d bytes, run `alsbot output %s` on the alsbot host.", size, r.ID))
+	}
+	return reply.Answer{Text: strings.Join(says, " "), Pre: string(out)}, nil
+}

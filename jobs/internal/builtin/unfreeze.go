@@ -1,0 +1,170 @@
+package builtin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/config"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/reply"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+var unfreezeCommand = definition{reply: call.unfreeze, effect: als.Change, op: als.Operation{
+	Name: "unfreeze", Also: "thaw",
+	Summary:     "end a freeze now",
+	Listing:     als.Listing{Topic: als.TopicSchedules, Rank: 60, Text: "end a freeze"},
+	Overridable: true,
+	Detail: "In a cluster's channel, this applies to that cluster. Elsewhere, without a cluster, it covers all that you operate.\n" +
+		"If there are several freezes, Slack lists them with a button for each. The command line ends them all, and names each.\n" +
+		"A yearly freeze of the config comes again next year.",
+	Example: "unfreeze @prod",
+	Flags:   []als.Flag{{Name: "id", Label: "Freeze", Kind: als.KindName, Help: "end only the freeze with this ID"}},
+}}
+
+// spreadFreeze is one freeze with the clusters on which it holds.
+type spreadFreeze struct {
+	report.Freeze
+	on access.Clusters
+}
+
+// unfreeze ends the freezes that the call means. In Slack it ends one at most, and lets the person choose among several.
+func (c call) unfreeze(ctx context.Context) (ans reply.Answer, err error) {
+	meant, beside, err := c.toUnfreeze(ctx)
+	if err != nil {
+		return ans, err
+	}
+	err = c.Store.Update(ctx, func(tx store.Tx) error {
+		found, err := c.namedFreezes(tx, meant)
+		switch {
+		case err != nil:
+			return err
+		case len(found) == 0 && c.req.Has("id"):
+			return &als.Refusal{Text: "Nothing changed: no freeze with that ID holds now. It may have ended, or been replaced",
+				Next: als.Advise("To see what is frozen, type %s", als.Typed("clusters"))}
+		case len(found) > 1 && c.By.Source == runs.FromSlack:
+			ans = chooseFreeze(found)
+			return nil
+		}
+		said, err := c.endFreezes(tx, meant)
+		if len(found) == 0 {
+			said = []string{"Nothing is frozen."}
+			if len(meant) < len(c.Config.Clusters) {
+				said = []string{"Nothing is frozen on " + strings.Join(meant.Names(), ", ") + "."}
+			}
+		}
+		elsewhere, unknown := c.stillFrozen(tx, beside)
+		stopped, unread := c.showQueued(tx, meant)
+		ans = reply.Answer{Text: strings.Join(slices.Concat(said, elsewhere, stopped), "\n")}
+		return errors.Join(err, unknown, unread)
+	})
+	return ans, err
+}
+
+// toUnfreeze returns the clusters that the call means. If its channel has chosen them, beside has the others that the person operates.
+func (c call) toUnfreeze(ctx context.Context) (meant, beside access.Clusters, err error) {
+	operated, err := c.Rights.RequireAnywhere(ctx, c.By, reply.Operator, c.req.Cluster)
+	here := c.Rights.ClustersOfChannel(c.Origin.Channel)
+	if err != nil || c.req.Cluster != "" || len(here) == 0 {
+		return operated, nil, err
+	}
+	for _, in := range operated {
+		if here.Has(in.Name) {
+			meant = append(meant, in)
+		} else {
+			beside = append(beside, in)
+		}
+	}
+	if len(meant) == 0 {
+		return nil, nil, &als.Refusal{Text: "Nothing changed: you don't operate the cluster of this channel",
+			Next: als.Advise("Add one of %s", strings.Join(operated.Names(), ", "))}
+	}
+	return meant, beside, nil
+}
+
+// namedOn returns the present freezes of a cluster, or only the one that --id names.
+func (c call) namedOn(tx store.Tx, in config.Cluster) ([]report.Freeze, error) {
+	present, err := report.FreezesAt(tx, c.Config, in, time.Now())
+	return slices.DeleteFunc(present, func(f report.Freeze) bool { return c.req.Has("id") && f.ID != c.req.Flag("id") }), err
+}
+
+// namedFreezes returns the freezes that the call would end on some clusters. A freeze that holds on several of them counts once.
+func (c call) namedFreezes(tx store.Tx, on access.Clusters) (found []spreadFreeze, err error) {
+	for _, in := range on {
+		named, unread := c.namedOn(tx, in)
+		err = errors.Join(err, unread)
+		for _, f := range named {
+			i := slices.IndexFunc(found, func(s spreadFreeze) bool { return s.ID == f.ID })
+			if i < 0 {
+				i, found = len(found), append(found, spreadFreeze{Freeze: f})
+			}
+			if !found[i].on.Has(in.Name) {
+				found[i].on = append(found[i].on, in)
+			}
+		}
+	}
+	return found, err
+}
+
+// endFreezes ends the freezes that the call names. It returns a line for each, and says where another freeze still holds.
+func (c call) endFreezes(tx store.Tx, on access.Clusters) (said []string, err error) {
+	ended := map[string][]string{}
+	for _, in := range on {
+		named, unread := c.namedOn(tx, in)
+		err = errors.Join(err, unread)
+		for _, f := range named {
+			ended[in.Name] = append(ended[in.Name], fmt.Sprintf("%s has ended the freeze of @%s %s.", c.By.Name(), in.Name, freezeWords(f)))
+			err = errors.Join(err, report.EndFreeze(tx, in.Name, f))
+		}
+	}
+	for _, in := range on {
+		if lines := ended[in.Name]; len(lines) > 0 {
+			left, unread := c.stillFrozen(tx, access.Clusters{in})
+			says := strings.Join(append(lines, left...), "\n")
+			said, err = append(said, says), errors.Join(err, unread, c.announce(tx, "unfrozen", in.Name, says))
+		}
+	}
+	return said, err
+}
+
+// stillFrozen returns a line for each of some clusters on which a freeze holds.
+func (c call) stillFrozen(tx store.Tx, on access.Clusters) (lines []string, err error) {
+	for _, in := range on {
+		holding, unread := c.freezesOn(tx, in)
+		if err = errors.Join(err, unread); len(holding) > 0 {
+			lines = append(lines, fmt.Sprintf("⛔ @%s is still %s.", in.Name, holding[0]))
+		}
+	}
+	return lines, err
+}
+
+// freezesListed is how many freezes an answer offers to end. Slack takes 25 buttons in a row.
+const freezesListed = 20
+
+// chooseFreeze lists freezes, with a button for each. A button names its freeze by the ID, so an old button never ends another one.
+func chooseFreeze(found []spreadFreeze) reply.Answer {
+	ans := reply.Answer{Text: fmt.Sprintf("Nothing changed yet: %d freezes hold. Choose the one to end.", len(found))}
+	for i, f := range found[:min(len(found), freezesListed)] {
+		backups := ""
+		if f.Backups {
+			backups = " It allows backups."
+		}
+		ans.Text += fmt.Sprintf("\n%d. %s: %s.%s", i+1, strings.Join(f.on.Names(), ", "), f.Freeze, backups)
+		req := als.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {f.ID}}}
+		if len(f.on) == 1 {
+			req.Cluster = f.on[0].Name
+		}
+		ans.Buttons = append(ans.Buttons, reply.Filled{Label: fmt.Sprintf("End %d: %s", i+1, f.Reason), Command: als.Command(req)})
+	}
+	if more := len(found) - freezesListed; more > 0 {
+		ans.Small = fmt.Sprintf("To see the other %d, name a cluster.", more)
+	}
+	return ans
+}

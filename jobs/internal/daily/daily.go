@@ -1,0 +1,235 @@
+// Package daily writes the daily report. The report is a run without a plan or steps: it reads each cluster that its requester may
+// see once, and takes the rest from the store.
+package daily
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"alsbot/als"
+	"alsbot/als/kato"
+	"alsbot/backups"
+	"alsbot/config"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/driver"
+	"alsbot/jobs/internal/planner"
+	"alsbot/jobs/internal/queue"
+	"alsbot/jobs/internal/reach"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// The daily report is a run that covers all clusters that its author may see. It
+// has no plan and no steps: it looks at every cluster once and takes the rest
+// from the store.
+
+const (
+	readLimit        = 30 * time.Second // for all clusters together
+	clustersAtOnce   = 24
+	maxInlineDetails = 5000 // bytes of details in the answer itself
+)
+
+// Reporter writes the daily report.
+type Reporter struct {
+	Config   *config.Config
+	Store    store.Store
+	Ledger   *runs.Ledger
+	Commands als.Catalogue
+	Rights   *access.Rights
+	Queues   *queue.Manager
+	Planner  *planner.Planner
+	Prober   *reach.Prober
+}
+
+// Write makes the daily report and ends its run.
+func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) error {
+	seen, err := rp.Rights.Visible(ctx, r.By, r.Request.Cluster)
+	if err != nil {
+		return planner.FailRun(ctx, rp.Ledger, r.ID, err)
+	}
+	began := time.Now().UTC().Round(0)
+	day, ours, err := rp.recorded(ctx, r, seen)
+	if err != nil {
+		return err
+	}
+	probing, stop := d.CancelOnDecision(ctx, rp.Ledger, r)
+	limited, cancel := context.WithTimeout(probing, readLimit)
+	g := errgroup.Group{}
+	g.SetLimit(clustersAtOnce)
+	news := make([][]backups.Archive, len(seen))
+	for i := range seen {
+		g.Go(func() error {
+			news[i] = rp.readCluster(limited, r, &day.Clusters[i], ours[seen[i].Name], day.From)
+			return nil
+		})
+	}
+	_ = g.Wait() // what could not be read is in the report
+	cancel()
+	interrupted := probing.Err() != nil
+	stop()
+	if interrupted {
+		return nil
+	}
+	if err := rp.recordBackups(ctx, seen, &day, news, began); err != nil {
+		return err
+	}
+	verdict := day.Verdict()
+	if verdict.Data.Night, err = json.Marshal(day); err != nil {
+		return fmt.Errorf("writing the daily report: %w", err)
+	}
+	details := day.Text()
+	var whole []runs.StepRecord
+	if verdict.Whole = (r.Private || r.By.Source == runs.FromLocal) && len(details) < maxInlineDetails; verdict.Whole {
+		verdict.Report = details
+	} else if whole, err = rp.storeDetails(ctx, r.ID, details); err != nil {
+		return err
+	}
+	_, err = rp.Ledger.Transition(ctx, r.ID, runs.System, func(_ store.Tx, r *runs.Run) error {
+		if r.State != runs.Planned {
+			return runs.ErrUnchanged
+		}
+		r.State, r.Started, r.Verdict, r.Next, r.Steps = runs.Succeeded, began, &verdict, verdict.Next, whole
+		return nil
+	})
+	return err
+}
+
+// storeDetails keeps the details as the run's output, which goes into the thread.
+func (rp *Reporter) storeDetails(ctx context.Context, run, text string) ([]runs.StepRecord, error) {
+	id, now, done := run+"-1", time.Now().UTC().Round(0), 0
+	step := als.Step{Key: "report", Name: "write the report", Node: als.Here, Repeatable: true}
+	return []runs.StepRecord{{Step: step, ID: id, Blob: id, Size: int64(len(text)), Exit: &done, Started: now, Ended: now}},
+		rp.Store.WriteBlob(ctx, id, 0, []byte(text))
+}
+
+// recordBackups records what the looks have found of the archives, and completes the report by what is then
+// on record. Someone else may have looked at a cluster since.
+func (rp *Reporter) recordBackups(ctx context.Context, seen access.Clusters, day *report.Daily, news [][]backups.Archive, began time.Time) error {
+	return rp.Store.Update(ctx, func(tx store.Tx) (err error) {
+		for i, in := range seen {
+			c := &day.Clusters[i]
+			if err := runs.RecordBackupReadings(tx, c.Name, news[i], time.Now().UTC().Round(0)); err != nil {
+				return err
+			}
+			if c.Cluster, err = report.Read(tx, rp.Config, in, day.To); err != nil {
+				return err
+			}
+			if err := c.ReadLooks(tx); err != nil {
+				return err
+			}
+			c.Roles, c.Patches = c.SeenSince(began)
+		}
+		return nil
+	})
+}
+
+// readCluster asks a cluster how it is, and returns what is new of its archives. What it
+// could not read is written down.
+func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, ours []report.Ran,
+	since time.Time) (news []backups.Archive) {
+	for _, command := range []string{"status", "patch status", "maintenance status", "history", "backups"} {
+		began := time.Now().UTC().Round(0)
+		v, seen, err := rp.read(ctx, r, c.Name, command)
+		if err == nil && command == "history" && v.Table != nil { // Without a table, the history is empty or in an unknown layout.
+			err = rp.noteOthers(ctx, c, seen[0].Output, ours, since)
+		}
+		if err != nil {
+			why, _ := reach.Explain(err)
+			c.Unread = append(c.Unread, fmt.Sprintf("`%s` couldn't be read: %s", command, why))
+			if !errors.Is(ctx.Err(), context.Canceled) {
+				if err := rp.Store.Update(context.WithoutCancel(ctx), func(tx store.Tx) error {
+					return report.RecordFailure(tx, r.ID, c.Name, command, began)
+				}); err != nil {
+					c.Unread = append(c.Unread, err.Error())
+				}
+			}
+			if ctx.Err() != nil || errors.As(err, new(*reach.UnreachableError)) { // Each further read would only wait for the core again.
+				return news
+			}
+			continue
+		}
+		news = append(news, v.Archives...)
+		c.Maintenance = cmp.Or(c.Maintenance, v.Data.Maintenance)
+		if why := v.Data.Unseen; why != "" {
+			c.Unread = append(c.Unread, "its last verified backup can't be seen: "+why)
+		}
+		if roles := v.Data.Roles; command == "status" && v.Concern && (roles == nil || roles.Down == 0) {
+			c.Unread = append(c.Unread, strings.TrimSuffix(v.Summary, "."))
+		}
+	}
+	return news
+}
+
+const (
+	clockLimit  = 5 * time.Second  // that a node may take to tell the time
+	clocksApart = 10 * time.Minute // from which a report says that a clock is wrong
+)
+
+// noteOthers notes the commands in kato's history that others seem to have run.
+func (rp *Reporter) noteOthers(ctx context.Context, c *report.Day, history []byte, ours []report.Ran, since time.Time) error {
+	all, err := kato.ReadHistory(history)
+	if err != nil {
+		return err
+	}
+	some := report.ByOthers(all, ours, since, func(string) time.Duration { return 0 }) // at most these
+	if len(some) == 0 {
+		return nil
+	}
+	clocks := []als.Step{als.ProbeClock(als.Core)}
+	for _, a := range some {
+		if a.Node != "" && !slices.ContainsFunc(clocks, func(s als.Step) bool { return s.Node == a.Node }) {
+			clocks = append(clocks, als.ProbeClock(a.Node))
+		}
+	}
+	for i := range clocks {
+		clocks[i].Limit = clockLimit
+	}
+	seen, _ := rp.Prober.Probe(ctx, als.Cluster{Name: c.Name}, clocks) // a clock that can't be read isn't known to be wrong
+	off, now := map[string]time.Duration{}, time.Now()
+	for _, clock := range clocks {
+		if at := als.ReadClock(seen, clock.Node); !at.IsZero() {
+			off[clock.Node] = at.Sub(now).Abs()
+		}
+		if off[clock.Node] > clocksApart {
+			c.Unread = append(c.Unread, fmt.Sprintf("the clock of %s is %s off", clock.Node, als.Duration(off[clock.Node].Round(time.Minute))))
+		}
+	}
+	apart := func(node string) time.Duration { return max(off[als.Core], off[node]) } // either may have dated the entry
+	c.Others = report.ByOthers(all, ours, since, apart)
+	return nil
+}
+
+// read runs a read on a cluster, as its command would.
+func (rp *Reporter) read(ctx context.Context, r runs.Run, cluster, command string) (als.Verdict, als.Results, error) {
+	req := als.Request{Operation: command, Cluster: cluster}
+	one := runs.Run{ID: r.ID, By: r.By, Asked: r.Asked, Request: req, Effect: als.Read}
+	op, err := planner.OperationOf(rp.Commands, one)
+	if err != nil {
+		return als.Verdict{}, nil, err
+	}
+	c, plan, err := rp.Planner.Build(ctx, one)
+	if err != nil {
+		return als.Verdict{}, nil, err
+	}
+	if f, stopped := plan.Stopped(); stopped {
+		return als.Verdict{}, nil, errors.New(f.Text)
+	}
+	seen, err := rp.Prober.Probe(ctx, c, plan.Steps)
+	if err != nil {
+		return als.Verdict{}, nil, err
+	}
+	v := op.Conclude(req, c, plan, seen)
+	if v.Outcome != als.Succeeded {
+		return v, seen, errors.New(v.Summary)
+	}
+	return v, seen, rp.Planner.RecordReading(ctx, r.ID, c, v.Data, seen)
+}

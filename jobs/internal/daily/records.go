@@ -1,0 +1,181 @@
+package daily
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"alsbot/als"
+	"alsbot/config"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/timetable"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// What the daily report takes from the store.
+
+// touchedBefore is how long before the day a run may have ended whose commands kato's
+// history has in it: clocks differ.
+const touchedBefore = time.Hour
+
+// recorded returns the day as far as the store knows it, and the commands that
+// alsbot has sent to each cluster.
+func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Clusters) (d report.Daily, ours map[string][]report.Ran, err error) {
+	from, to, late := rp.span(r)
+	covered := func(cluster string) bool {
+		return seen.Has(cluster) || cluster == "" && r.Request.Cluster == "" && rp.Rights.Shows(seen, "")
+	}
+	err = rp.Store.View(ctx, func(tx store.Tx) error {
+		d, ours = report.Daily{From: from, To: to, Late: late, Own: rp.Rights.Directory.Company()}, map[string][]report.Ran{}
+		if r.Slot.IsZero() { // A schedule has its own zone.
+			d.Zone = sharedZone(seen)
+		}
+		lostFrom, lostTo, err := runs.Forgotten(tx, from)
+		for _, c := range seen {
+			day := report.Day{Cluster: report.Cluster{Name: c.Name}}
+			for _, channel := range rp.Config.ChannelsOf(c) {
+				if closed := rp.Rights.Directory.Closed(channel); closed != "" {
+					day.Closed = append(day.Closed, closed)
+				}
+			}
+			if !lostTo.IsZero() {
+				ours[c.Name] = []report.Ran{{From: lostFrom, To: lostTo}}
+				day.Unread = []string{"alsbot's store was restored, so alsbot can't tell which commands others ran before"}
+			}
+			d.Clusters = append(d.Clusters, day)
+		}
+		head, bad := runs.LastEntry(tx)
+		d.Audit = fmt.Sprintf("%d:%s", head.Seq, head.Hash)
+		return errors.Join(err, bad, rp.runsOf(tx, r.ID, &d, ours, covered), rp.slotsOf(ctx, tx, &d, covered),
+			rp.comingOf(tx, &d, seen, covered))
+	})
+	return d, ours, err
+}
+
+// comingOf adds what is coming, without the schedules that are more than a day away, and the windows that open within a day.
+func (rp *Reporter) comingOf(tx store.Tx, d *report.Daily, seen access.Clusters, covered func(string) bool) error {
+	events, err := rp.Queues.Coming(tx, covered)
+	d.Coming = slices.DeleteFunc(events, func(e report.Event) bool { return e.Schedule != "" && e.At.Sub(d.To) > report.ComingWithin })
+	for _, c := range seen {
+		if wait := c.Opens(d.To); wait > 0 && wait < report.ComingWithin {
+			opens := report.Event{At: d.To.Add(wait), What: "window of @" + c.Name, Cluster: c.Name}
+			d.Coming = report.InsertEvent(d.Coming, opens)
+		}
+	}
+	return err
+}
+
+// sharedZone returns the zone that all of some clusters have; nil if they differ.
+func sharedZone(seen access.Clusters) *time.Location {
+	if len(seen) == 0 || slices.ContainsFunc(seen, func(c config.Cluster) bool { return c.Zone != seen[0].Zone }) {
+		return nil
+	}
+	zone, _ := time.LoadLocation(seen[0].Zone) // The config has checked it.
+	return zone
+}
+
+// span returns the time that a report covers: up to its slot, or to now, since
+// the same time of the day before. On the days on which clocks change it has 23
+// or 25 hours.
+func (rp *Reporter) span(r runs.Run) (from, to time.Time, late time.Duration) {
+	zone := time.UTC
+	to = r.Asked
+	if !r.Slot.IsZero() {
+		to, late = r.Slot, r.Asked.Sub(r.Slot)
+		for _, s := range rp.Config.Schedules {
+			if at, err := timetable.Parse(s.Cron, s.Timezone); err == nil && s.Name == r.By.ID {
+				zone = at.Zone
+			}
+		}
+	}
+	to = to.In(zone)
+	return to.AddDate(0, 0, -1), to, late
+}
+
+// runsOf adds the runs of the day, and those that wait for approval. They may have been
+// requested weeks before, and there may be any number of reads among them.
+func (rp *Reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[string][]report.Ran, covered func(string) bool) error {
+	return runs.EachTouched(tx, "", d.From.Add(-touchedBefore), func(r runs.Run) {
+		if c, ok := rp.Config.Cluster(r.Request.Cluster); ok { // which may have another name by now
+			r.Request.Cluster = c.Name
+		}
+		cluster := r.Request.Cluster
+		if r.ID == self || !covered(cluster) {
+			return
+		}
+		for _, s := range r.Steps {
+			if s.Sent {
+				ours[cluster] = append(ours[cluster], report.Ran{Argv: s.Step.Command(), From: s.Started, To: lastSeen(r, s)})
+			}
+		}
+		told := report.RunOf(r)
+		switch {
+		case r.State == runs.Awaiting && !r.Stalled(): // else it is approved
+			d.Waiting = append(d.Waiting, told)
+		case r.Request.Dry:
+		case rp.isUserMistake(r):
+		case !r.State.Final() || r.Ended.Before(d.From) || !r.Ended.Before(d.To): // the next report has what ended later
+		case r.Effect == als.Read && told.Good:
+			d.Looks++
+		default:
+			d.Runs = append(d.Runs, told)
+		}
+	})
+}
+
+// isUserMistake reports whether a person's command came to nothing, for a reason that the person was told: it never began, or
+// it is a read for whose arguments kato had no answer, such as a role that doesn't exist. That is no failed run.
+func (rp *Reporter) isUserMistake(r runs.Run) bool {
+	if r.By.Source != runs.FromSlack && r.By.Source != runs.FromLocal {
+		return false
+	}
+	if r.Started.IsZero() {
+		return !r.MissedItsTime()
+	}
+	op, builtIn := als.Operations.Find(r.Request.Operation)
+	answered := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Exit != nil })
+	return r.State == runs.Failed && r.Effect == als.Read && (r.Next.Reword || builtIn && !op.Archives && len(r.Request.Args) > 0 && answered)
+}
+
+// lastSeen returns until when a command of a run may have ended on its node: alsbot has
+// lost sight of that of a lost run, unless the node says that nothing of it is left.
+func lastSeen(r runs.Run, s runs.StepRecord) time.Time {
+	if r.State == runs.Lost && !s.Over || s.Ended.IsZero() {
+		return time.Now()
+	}
+	return s.Ended
+}
+
+// slotsOf counts what became of the scheduled times.
+func (rp *Reporter) slotsOf(ctx context.Context, tx store.Tx, d *report.Daily, covered func(string) bool) error {
+	for _, s := range rp.Config.Schedules {
+		if !covered(s.Cluster) {
+			continue
+		}
+		at, err := timetable.Parse(s.Cron, s.Timezone)
+		if err != nil {
+			return err
+		}
+		st, ok, err := runs.Schedules.Get(tx, s.Name)
+		if err != nil {
+			return err
+		}
+		if !ok {
+			continue
+		}
+		if st.Paused != nil {
+			d.Slots.Paused = append(d.Slots.Paused, s.Name)
+		}
+		since := slices.MaxFunc([]time.Time{st.Since, d.From}, time.Time.Compare)
+		if err := d.Count(tx, s.Name, since); err != nil {
+			return err
+		}
+		times, more := timetable.Between(ctx, at, since.Add(-time.Nanosecond), d.To.Add(-time.Nanosecond))
+		d.Slots.Came += len(times) + more
+	}
+	return nil
+}

@@ -1,0 +1,189 @@
+// Package forms builds what a person sees before sending a command: forms, previews of plans, and the Home page.
+package forms
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/dustin/go-humanize"
+
+	"alsbot/als"
+	"alsbot/backups"
+	"alsbot/config"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/planner"
+	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/internal/queue"
+	"alsbot/jobs/internal/reach"
+	"alsbot/jobs/internal/schedule"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// Builder builds forms, previews and the Home page for one person.
+type Builder struct {
+	Config   *config.Config
+	Store    store.Store
+	Commands als.Catalogue
+	Rules    policy.Rules
+	Rights   *access.Rights
+	Queues   *queue.Manager
+	Planner  *planner.Planner
+}
+
+// maxRunsRead is how many runs are read for a form: Slack waits three seconds for it.
+const maxRunsRead = 300
+
+// Form returns what a form offers a person, from the store alone. req is what the
+// person has given, which may be nothing. A person who may do nothing gets a
+// refusal.
+func (b *Builder) Form(ctx context.Context, by runs.Principal, req als.Request, channel string) (reply.Form, error) {
+	seen, err := b.Rights.Visible(ctx, by, "")
+	if err != nil {
+		return reply.Form{}, err
+	}
+	f := reply.Form{Request: req, NeedReason: b.Config.Approval.Reason, Several: len(b.Config.Clusters) > 1,
+		Names: reply.Names{Named: map[als.Named][]reply.Choice{}}}
+	if f.Request.Cluster, err = b.Rights.ResolveCluster(ctx, by, req.Cluster, channel); err != nil || !seen.Has(f.Request.Cluster) {
+		f.Request.Cluster = "" // the person chooses
+	}
+	for _, c := range seen {
+		f.Clusters = append(f.Clusters, c.Name)
+	}
+	offered := b.Rights.Offered(ctx, by, seen)
+	for _, op := range seen.Catalogue(b.Commands) {
+		if words := len(op.Params) > 0 && op.Params[0].Kind == als.KindWords; !words && offered(op) {
+			if !slices.Contains(b.Config.Approval.BreakGlass, string(op.Effect(als.Request{Operation: op.Name}))) {
+				op.Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl als.Flag) bool { return fl.Name == als.FlagBreakGlass })
+			}
+			f.Operations = append(f.Operations, op)
+		}
+	}
+	return f, b.Store.View(ctx, func(tx store.Tx) error { return fillForm(&f, tx, b.Config, b.Rights, seen) })
+}
+
+// fillForm adds what the store knows of the chosen cluster.
+func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights, seen access.Clusters) error {
+	for _, s := range cfg.Schedules {
+		if rs.Shows(seen, s.Cluster) {
+			addChoice(f, als.NamesSchedule, s.Name, s.Name+": "+schedule.CommandOf(s))
+		}
+	}
+	err := addBackups(f, tx, f.Request.Cluster, "")
+	if op, _ := f.Operations.Find(f.Request.Operation); op.AnyCluster { // a new cluster is restored from another's backup
+		for _, c := range seen {
+			if c.Name != f.Request.Cluster {
+				err = errors.Join(err, addBackups(f, tx, c.Name, "@"+c.Name+": "))
+			}
+		}
+	}
+	read := 0
+	bad := runs.Latest(tx, f.Request.Cluster, func(r runs.Run) bool {
+		read++
+		if seen.Has(r.Request.Cluster) {
+			label := fmt.Sprintf("%s, %s: %s", r.ID, r.State, r.Text)
+			addChoice(f, als.NamesRun, r.ID, label)
+			if !r.State.Final() {
+				addChoice(f, als.NamesOpenRun, r.ID, label)
+			}
+		}
+		if r.Request.Cluster == "" || r.Request.Cluster != f.Request.Cluster {
+			return read < maxRunsRead
+		}
+		if f.Nodes == nil {
+			addSurvey(f, r.Cluster)
+		}
+		if r.Verdict != nil && r.Verdict.Data.Patches != nil && f.Named[als.NamesPatch] == nil {
+			for _, name := range r.Verdict.Data.Patches.Names {
+				addChoice(f, als.NamesPatch, name, name)
+			}
+		}
+		return read < reply.MaxChoices
+	})
+	return errors.Join(err, bad)
+}
+
+// addBackups offers the good backups of a cluster, the newest first.
+func addBackups(f *reply.Form, tx store.Tx, cluster, prefix string) error {
+	archives, err := runs.Backups(tx, cluster)
+	slices.Reverse(archives)
+	for _, b := range archives {
+		label := fmt.Sprintf("%s, %s, %s", b.At.UTC().Format("2 Jan 15:04 MST"), humanize.IBytes(uint64(max(b.Size, 0))), b.Operation)
+		if !b.Good() && b.Gone == "" && b.Seen == backups.Missing { // it may be back: the plan looks again
+			b.Seen, label = "", label+", was missing"
+		}
+		if b.Good() {
+			addChoice(f, als.NamesBackup, b.Run, prefix+label)
+		}
+	}
+	return err
+}
+
+func addChoice(f *reply.Form, what als.Named, value, label string) {
+	if len(f.Named[what]) < reply.MaxChoices {
+		f.Named[what] = append(f.Named[what], reply.Choice{Value: value, Label: label})
+	}
+}
+
+// addSurvey offers the nodes, the roles and kato's flags of a cluster as it was surveyed.
+func addSurvey(f *reply.Form, c als.Cluster) {
+	for i, op := range f.Operations {
+		f.Operations[i].Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl als.Flag) bool { return !c.HasFlag(fl) })
+	}
+	var roles []string
+	for _, n := range c.Nodes[:min(len(c.Nodes), reply.MaxChoices)] {
+		f.Nodes = append(f.Nodes, reply.Choice{Value: n.IP, Label: n.IP})
+		roles = append(roles, n.Roles...)
+	}
+	slices.Sort(roles)
+	for _, role := range slices.Compact(roles) {
+		if len(f.Roles) < reply.MaxChoices {
+			f.Roles = append(f.Roles, reply.Choice{Value: role, Label: role})
+		}
+	}
+}
+
+// previewLimit is how long a form waits for its plan.
+const previewLimit = time.Minute
+
+// Preview plans a command without a run. Whoever may not request it gets a
+// refusal.
+func (b *Builder) Preview(ctx context.Context, by runs.Principal, text, channel string) (reply.Preview, error) {
+	ctx, cancel := context.WithTimeout(ctx, previewLimit)
+	defer cancel()
+	req, op, err := planner.Parse(b.Commands, text)
+	if err != nil {
+		return reply.Preview{}, err
+	}
+	if req.Cluster, err = b.Rights.ResolveCluster(ctx, by, req.Cluster, channel); err != nil {
+		return reply.Preview{}, err
+	}
+	if err := b.Rights.Authorize(ctx, by, op, req); err != nil {
+		return reply.Preview{}, err
+	}
+	now := time.Now().UTC().Round(0)
+	r := runs.Run{ID: planner.PreviewID(by, now), Text: als.Command(req), Request: req, Effect: op.Effect(req), By: by, Asked: now,
+		State: runs.Planned}
+	if err := b.Queues.Admit(ctx, &r); err != nil {
+		return reply.Preview{}, err
+	}
+	var c als.Cluster
+	var plan als.Plan
+	if r, err = b.Planner.WithBackupID(ctx, r); err == nil {
+		c, plan, err = b.Planner.Build(ctx, r)
+	}
+	if ctx.Err() != nil {
+		return reply.Preview{}, &als.Refusal{Text: "The checks take longer than " + previewLimit.String() + ", so there is no preview",
+			Next: als.Advise("To request it, type %s. Approvers see the plan", als.Typed(r.Text))}
+	}
+	if err != nil {
+		why, next := reach.Explain(err)
+		return reply.Preview{}, &als.Refusal{Text: why, Next: next}
+	}
+	r.Cluster, r.Plan = c, &plan
+	return reply.Preview{Run: r, Guarded: b.Rules.NeedsApproval(r)}, nil
+}

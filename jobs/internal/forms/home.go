@@ -1,0 +1,138 @@
+package forms
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"alsbot/als"
+	"alsbot/config"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/schedule"
+	"alsbot/jobs/reply"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// Watched returns what is known of a configured cluster; a cluster that the
+// config does not name is a NotClusterError.
+func (b *Builder) Watched(ctx context.Context, cluster string) (w report.Cluster, err error) {
+	c, ok := b.Config.Cluster(cluster)
+	if !ok {
+		return w, &NotClusterError{cluster}
+	}
+	return w, b.Store.View(ctx, func(tx store.Tx) (err error) {
+		if w, err = report.Read(tx, b.Config, c, time.Now()); err != nil {
+			return err
+		}
+		return w.ReadLooks(tx)
+	})
+}
+
+// NotClusterError is a cluster that the config does not name.
+type NotClusterError struct{ Name string }
+
+func (n *NotClusterError) Error() string { return "the config names no cluster " + n.Name }
+
+const (
+	homeRuns     = 5
+	homeReadBack = 500 // runs among which to find the person's
+)
+
+// Home returns what concerns a person.
+func (b *Builder) Home(ctx context.Context, by runs.Principal) (h reply.Home, err error) {
+	seen, err := b.Rights.Visible(ctx, by, "")
+	if err != nil {
+		return h, err
+	}
+	h.Roles = map[string][]reply.Role{}
+	for _, c := range seen {
+		for _, role := range []reply.Role{reply.Viewer, reply.Operator, reply.Approver} {
+			if ok, err := b.Rights.May(ctx, by, role, c.Name, access.Cached); err == nil && ok {
+				h.Roles[c.Name] = append(h.Roles[c.Name], role)
+			}
+		}
+		w, err := b.Watched(ctx, c.Name)
+		if err != nil {
+			return h, err
+		}
+		h.Clusters = append(h.Clusters, w)
+	}
+	err = b.Store.View(ctx, func(tx store.Tx) error {
+		h.Coming, err = b.Queues.Coming(tx, b.Rights.Showing(seen))
+		h.Schedules = schedulesIn(b.Config, h.Coming)
+		return errors.Join(err, b.homeRuns(tx, by, seen, &h))
+	})
+	slices.SortStableFunc(h.Waiting, func(x, y reply.Request) int {
+		return cmp.Or(trueFirst(x.May, y.May), x.Approval.Expires.Compare(y.Approval.Expires))
+	})
+	return h, err
+}
+
+// trueFirst puts true first.
+func trueFirst(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return -1
+	}
+	return 1
+}
+
+func (b *Builder) homeRuns(tx store.Tx, by runs.Principal, seen access.Clusters, h *reply.Home) error {
+	err := runs.EachActive(tx, func(runs.State) bool { return true }, func(r runs.Run) error {
+		if !seen.Has(r.Request.Cluster) {
+			return nil
+		}
+		a, ok, err := runs.GetApproval(tx, r.ID)
+		switch {
+		case r.State == runs.Awaiting && ok && a.State == runs.ApprovalWaiting:
+			may := slices.Contains(h.Roles[r.Request.Cluster], reply.Approver) && (b.Config.Approval.Self || !b.Rights.SamePerson(by, r.By))
+			h.Waiting = append(h.Waiting, reply.Request{Run: r, Approval: a, May: may})
+		case r.Effect != als.Read && !r.Request.Dry:
+			h.Running = append(h.Running, r)
+		}
+		return err
+	})
+	read := 0
+	return errors.Join(err, runs.Latest(tx, "", func(r runs.Run) bool {
+		if b.Rights.SamePerson(by, r.By) && r.State.Final() && seen.Has(r.Request.Cluster) {
+			h.Mine = append(h.Mine, r)
+		}
+		read++
+		return len(h.Mine) < homeRuns && read < homeReadBack
+	}))
+}
+
+// schedulesIn returns the schedules in a list of what is coming, with the paused ones last.
+func schedulesIn(cfg *config.Config, coming []report.Event) (next []reply.NextRun) {
+	commands := map[string]string{}
+	for _, s := range cfg.Schedules {
+		commands[s.Name] = schedule.CommandOf(s)
+	}
+	for _, e := range coming {
+		if e.Schedule != "" {
+			next = append(next, reply.NextRun{Name: e.Schedule, Command: commands[e.Schedule], Cluster: e.Cluster, Next: e.At, Paused: e.Paused})
+		}
+	}
+	slices.SortStableFunc(next, func(a, b reply.NextRun) int { return trueFirst(b.Paused, a.Paused) })
+	return next
+}
+
+// Coming returns the runs that wait and the next time of each schedule, on the clusters that a person may see. Runs that are in
+// a queue come first, and the rest is in the order in which it will start. Requests that still need approval aren't listed.
+func (b *Builder) Coming(ctx context.Context, by runs.Principal) (events []report.Event, err error) {
+	seen, err := b.Rights.Visible(ctx, by, "")
+	if err != nil {
+		return nil, err
+	}
+	err = b.Store.View(ctx, func(tx store.Tx) error {
+		events, err = b.Queues.Coming(tx, b.Rights.Showing(seen))
+		return err
+	})
+	return events, err
+}

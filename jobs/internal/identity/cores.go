@@ -1,0 +1,97 @@
+// Package identity recognizes a cluster by the address and the host keys of its core, so that its records follow it when the config
+// renames it.
+package identity
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/config"
+	"alsbot/executor"
+	"alsbot/jobs/internal/reach"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// RecordCore records by what the core of a configured cluster is known, and returns it.
+func RecordCore(ctx context.Context, st store.Store, c config.Cluster) ([]string, error) {
+	now := marksOf(c)
+	var before []string
+	err := st.View(ctx, func(tx store.Tx) (err error) { before, err = runs.Core(tx, c.Name); return err })
+	if err != nil || slices.Equal(before, now) {
+		return now, err
+	}
+	return now, st.Update(ctx, func(tx store.Tx) error { return putMarks(tx, c.Name, now) })
+}
+
+func marksOf(c config.Cluster) []string {
+	return append([]string{Address(c)}, executor.OwnKeys(reach.CoreTarget(c))...)
+}
+
+// putMarks records the marks of a core. While an address has shown no host key, it may be another one of the
+// machine that was known before.
+func putMarks(tx store.Tx, cluster string, now []string) error {
+	before, err := runs.Core(tx, cluster)
+	if err != nil || slices.Equal(before, now) || len(now) == 1 && slices.Contains(before, now[0]) {
+		return err
+	}
+	if len(now) == 1 {
+		now = append(before, now[0])
+	}
+	return runs.SetCore(tx, cluster, now)
+}
+
+func Address(c config.Cluster) string { return strings.TrimSpace(c.Core + " " + c.Via) }
+
+// NamesOfCore returns the entries of the config that lead to a cluster's core, the cluster's own included.
+func NamesOfCore(cfg *config.Config, c config.Cluster) (same []config.Cluster) {
+	for i := range cfg.Clusters {
+		if other := &cfg.Clusters[i]; other.Core == c.Core && other.Via == c.Via {
+			same = append(same, *other)
+		}
+	}
+	return same
+}
+
+// UndeclaredRenames returns, by the names on record, the present ones of clusters that the config has under
+// another name and doesn't say so. cores are those on record: see runs.Cores.
+func UndeclaredRenames(cfg *config.Config, cores map[string][]string) map[string]string {
+	present := map[string]string{}
+	for name, marks := range cores {
+		if _, known := cfg.Cluster(name); known {
+			continue
+		}
+		if i := slices.IndexFunc(cfg.Clusters, func(c config.Cluster) bool { return slices.Contains(marks, Address(c)) }); i >= 0 {
+			present[name] = cfg.Clusters[i].Name
+		}
+	}
+	return present
+}
+
+// RenameAdvice says what becomes of a cluster that LeftBehind has found, and which line is missing.
+func RenameAdvice(former, present string) string {
+	return fmt.Sprintf("@%s is now @%s in the config, and its runs, queue and backups stay behind. To take them along, add `formerly: "+
+		"%s` below `name: %s`", former, present, former, present)
+}
+
+// RegisterClusters records when alsbot came to know each of these clusters, and their cores.
+func RegisterClusters(ctx context.Context, st store.Store, seen []config.Cluster, now time.Time) error {
+	var marks [][]string
+	for _, c := range seen {
+		marks = append(marks, marksOf(c))
+	}
+	return st.Update(ctx, func(tx store.Tx) (err error) {
+		for i, c := range seen {
+			err = errors.Join(err, putMarks(tx, c.Name, marks[i]))
+			if _, known, bad := report.Met.Get(tx, c.Name); !known {
+				err = errors.Join(err, bad, report.Met.Put(tx, c.Name, now.UTC().Round(0)))
+			}
+		}
+		return err
+	})
+}

@@ -1,0 +1,110 @@
+package identity
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"alsbot/config"
+)
+
+// Renames returns the present names of clusters by the former names whose records have to move. It also
+// returns a problem for each name whose records would pass to another cluster than the one that they are
+// of. cores are those on record: see runs.Cores.
+func Renames(cfg *config.Config, cores map[string][]string) (present map[string]string, problems []config.Problem) {
+	o := matcher{cores: cores, marks: map[string][]string{}}
+	for _, c := range cfg.Clusters {
+		o.marks[c.Name] = marksOf(c)
+	}
+	present = map[string]string{}
+	for i, c := range cfg.Clusters {
+		moves, problem := o.follows(c)
+		if moves {
+			present[c.Formerly] = c.Name
+		}
+		if problem != "" {
+			problems = append(problems, config.Problem{Path: fmt.Sprintf("clusters[%d].formerly", i), Text: problem})
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(cores)) {
+		gets, ok := present[name]
+		if !ok && o.marks[name] == nil {
+			continue // no cluster gets these records: see LeftBehind
+		} else if !ok {
+			gets = name
+		}
+		if i := slices.IndexFunc(cfg.Clusters, func(c config.Cluster) bool { return o.outranks(c.Name, gets, name) }); i >= 0 {
+			problems = append(problems, config.Problem{Path: fmt.Sprintf("clusters[%d]", i), Text: wrongOwnerProblem(name, gets, cfg.Clusters[i])})
+		}
+	}
+	return present, problems
+}
+
+func wrongOwnerProblem(name, gets string, owner config.Cluster) string {
+	fix := fmt.Sprintf("To keep them with their cluster, set `formerly: %s` below `name: %s`", name, owner.Name)
+	if owner.Name == name {
+		fix = fmt.Sprintf("Remove `formerly: %s` below `name: %s`", name, gets)
+	} else if gets != name {
+		fix += ", and not below `name: " + gets + "`"
+	}
+	return fmt.Sprintf("the runs and backups of @%s are of the core %s, which the config calls @%s. They would pass to another cluster, "+
+		"which it calls @%s. %s. If only addresses have changed, put the cores' host keys for the new addresses into known_hosts",
+		name, owner.Core, owner.Name, gets, fix)
+}
+
+// matcher tells which configured cluster the records under a name are of.
+type matcher struct {
+	cores map[string][]string // marks on record, by the name on record
+	marks map[string][]string // present marks, by the name in the config
+}
+
+// The evidence that two cores are one machine. A host key counts more than an address, which another
+// machine can take over. The address decides between clones, which have the same host keys.
+const (
+	sameAddress = 1 << iota
+	sameKey
+)
+
+// evidence returns what the core of a configured cluster has in common with the core on record under a name.
+func (o matcher) evidence(cluster, name string) (found int) {
+	for i, mark := range o.marks[cluster] {
+		switch {
+		case !slices.Contains(o.cores[name], mark):
+		case i == 0:
+			found |= sameAddress
+		default:
+			found |= sameKey
+		}
+	}
+	return found
+}
+
+// outranks reports whether the records under a name are of a cluster rather than of its rival. They aren't
+// if the cluster is only a clone of that core, and has records under its own name.
+func (o matcher) outranks(cluster, rival, name string) bool {
+	found, own := o.evidence(cluster, name), o.evidence(cluster, cluster)
+	return found > o.evidence(rival, name) && (found > own || found == own && (cluster == name || found&sameAddress != 0))
+}
+
+// follows reports whether the records under a cluster's former name have to move to it. If another cluster
+// has that name in the config, only the cores can tell whether they have moved at an earlier start.
+func (o matcher) follows(c config.Cluster) (moves bool, problem string) {
+	from := c.Formerly
+	if o.marks[from] == nil {
+		return from != "", ""
+	}
+	stays, known := o.evidence(from, from), o.cores[c.Name] != nil
+	switch {
+	case o.cores[from] == nil:
+		return false, ""
+	case o.outranks(c.Name, from, from), !known && stays == 0:
+		return true, ""
+	case !known:
+		return false, fmt.Sprintf("%s is still the name of the same cluster as before, so @%s can't take its runs and backups: remove this line",
+			from, c.Name)
+	case stays&sameAddress != 0, stays > o.evidence(c.Name, from), o.evidence(c.Name, c.Name)&sameAddress != 0:
+		return false, ""
+	}
+	return false, fmt.Sprintf("@%s and @%s both have new addresses, so alsbot can't tell whose records are whose. If the names were changed "+
+		"at an earlier start, remove this line. If not, change the names first and the addresses afterwards", c.Name, from)
+}

@@ -1,0 +1,200 @@
+// Package output reads back from the store what the steps of a run have printed.
+package output
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"alsbot/als"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// Reader reads back what the steps of runs printed.
+type Reader struct {
+	Store  store.Store
+	Ledger *runs.Ledger
+}
+
+// Output returns the end of what the run's steps printed, about max bytes, and
+// how many bytes there are in all.
+func (o *Reader) Output(ctx context.Context, id string, max int) (tail []byte, size int64, err error) {
+	tail, size, _, err = o.Excerpt(ctx, id, max)
+	return tail, size, err
+}
+
+// Excerpt is Output that also says whether that is all of it. Each of several steps gets
+// a share: none can push out what others printed.
+func (o *Reader) Excerpt(ctx context.Context, id string, max int) (tail []byte, size int64, whole bool, err error) {
+	r, _, err := o.Ledger.Load(ctx, id)
+	if err != nil {
+		return nil, 0, false, err
+	}
+	whole = true
+	parts, rooms := make([][]byte, len(r.Steps)), make([]int, len(r.Steps))
+	for i, s := range r.Steps {
+		if s.Size, err = o.Store.BlobSize(ctx, s.Blob); err != nil {
+			return nil, 0, false, err
+		}
+		if parts[i], err = o.Tail(ctx, s, max); err != nil {
+			return nil, 0, false, err
+		}
+		size += s.Size
+		cut := s.Size > int64(len(parts[i]))
+		whole = whole && !cut
+		if len(r.Steps) == 1 {
+			return parts[i], size, whole, nil
+		}
+		var b bytes.Buffer
+		if err := writeLabelled(&b, r, i, bytes.NewReader(parts[i])); err != nil {
+			return nil, 0, false, err
+		}
+		parts[i], rooms[i] = b.Bytes(), slackSize(b.Bytes())
+	}
+	most := 0 // for each step, so that all fit
+	for i, n := range slices.Sorted(slices.Values(rooms)) {
+		most = max / (len(rooms) - i)
+		max -= min(n, most)
+	}
+	for i, p := range parts {
+		if rooms[i] > most {
+			whole, p = false, shortened(p, most)
+		}
+		tail = append(tail, p...)
+	}
+	return tail, size, whole, nil
+}
+
+// slackSize returns how much text takes up in a message to Slack.
+func slackSize(text []byte) int {
+	sent, _ := json.Marshal(als.Visible(string(text)))
+	return len(sent) - len(`""`) + 7*bytes.Count(text, []byte("\t"))
+}
+
+// shortened returns the heading of a marked part and its last lines, or the end of its last.
+func shortened(part []byte, most int) []byte {
+	lines := bytes.SplitAfter(bytes.TrimSuffix(part, []byte("\n")), []byte("\n"))
+	at := len(lines)
+	for left := most - slackSize(lines[0]); at > 1; at-- {
+		if left -= slackSize(lines[at-1]); left < 0 {
+			break
+		}
+	}
+	if at == len(lines) {
+		at--
+		prefix, line, _ := bytes.Cut(lines[at], []byte(labelEnd))
+		for slackSize(line) > most {
+			line = dropPartialStart(line[(len(line)+1)/2:])
+		}
+		lines[at] = slices.Concat(prefix, []byte(labelEnd), line)
+	}
+	return append(bytes.Join(append(lines[:1], lines[at:]...), nil), '\n')
+}
+
+// labelEnd stands between a node's name and what it printed.
+const labelEnd = " | "
+
+// writeLabelled copies what a run's i-th step printed to w, below a heading and with the node's name
+// before each line: no node can print a line that passes for another's, or for alsbot's.
+func writeLabelled(w io.Writer, r runs.Run, i int, from io.Reader) error {
+	s := r.Steps[i].Step
+	m := &labeller{to: w, head: fmt.Sprintf("Step %d, %q on %s:\n", i+1, s.Name, s.Node), prefix: s.Node + labelEnd, last: '\n'}
+	if _, err := io.Copy(m, from); err != nil || m.last == '\n' {
+		return err
+	}
+	_, err := io.WriteString(w, "\n")
+	return err
+}
+
+// labeller writes the heading before the first byte, and the prefix before each line. A lone
+// carriage return ends a line, too: people see it so.
+type labeller struct {
+	to           io.Writer
+	head, prefix string
+	last         byte
+}
+
+func (m *labeller) Write(p []byte) (int, error) {
+	var b bytes.Buffer
+	for _, c := range p {
+		if m.last == '\n' || m.last == '\r' && c != '\n' {
+			b.WriteString(m.head + m.prefix)
+			m.head = ""
+		}
+		b.WriteByte(c)
+		m.last = c
+	}
+	_, err := m.to.Write(b.Bytes())
+	return len(p), err
+}
+
+// dropPartialStart drops the start of a text that was cut: the rest of a line, or else of a word. Nobody
+// would recognize half a secret.
+func dropPartialStart(p []byte) []byte {
+	for _, ends := range []string{"\n\r", " \t"} {
+		if i := bytes.IndexAny(p, ends); i >= 0 && i < len(p)-1 {
+			return p[i+1:]
+		}
+	}
+	return p[min(len(p), 1<<10):]
+}
+
+// Tail reads the last max bytes of a step's output. It leaves out the start of a line that it cuts.
+func (o *Reader) Tail(ctx context.Context, s runs.StepRecord, max int) ([]byte, error) {
+	p := make([]byte, min(s.Size, int64(max)))
+	n := 0
+	for n < len(p) {
+		m, err := o.Store.ReadBlob(ctx, s.Blob, s.Size-int64(len(p)-n), p[n:])
+		n += m
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return nil, fmt.Errorf("reading the output of %s: %w", s.ID, err)
+		}
+	}
+	if p = p[:n]; int64(n) < s.Size {
+		p = dropPartialStart(p)
+	}
+	return p, nil
+}
+
+// WriteOutput copies all that a run's steps printed to w, in order. Unless raw, it
+// marks what each of several steps printed.
+func (o *Reader) WriteOutput(ctx context.Context, id string, w io.Writer, raw bool) error {
+	r, _, err := o.Ledger.Load(ctx, id)
+	if err != nil {
+		return err
+	}
+	for i, s := range r.Steps {
+		from := &blobReader{st: o.Store, ctx: ctx, name: s.Blob}
+		if raw || len(r.Steps) == 1 {
+			_, err = io.Copy(w, from)
+		} else {
+			err = writeLabelled(w, r, i, from)
+		}
+		if err != nil {
+			return fmt.Errorf("reading the output of run %s: %w", id, err)
+		}
+	}
+	return nil
+}
+
+// blobReader reads a blob from its beginning; its context lives as long as one copy.
+type blobReader struct {
+	st   store.Store
+	ctx  context.Context
+	name string
+	off  int64
+}
+
+func (b *blobReader) Read(p []byte) (int, error) {
+	n, err := b.st.ReadBlob(b.ctx, b.name, b.off, p)
+	b.off += int64(n)
+	return n, err
+}

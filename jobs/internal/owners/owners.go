@@ -1,0 +1,144 @@
+// Package owners tells the owners of a cluster's apps when maintenance begins and ends, and what it means for their apps.
+package owners
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/als/when"
+	"alsbot/config"
+	"alsbot/internal/gate"
+	"alsbot/jobs/internal/policy"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// ownersWait holds the clusters whose app owners were told of an outage that outlasts its run. They wait to read that it is over.
+var ownersWait = store.Bucket[time.Time]{Name: "owners.waiting"} // cluster → since when
+
+// TellOwners tells the owners of a cluster's apps what a run means for them, without a word of nodes or commands: when it
+// is known to start later, at its start, and at its end.
+func TellOwners(cfg *config.Config) runs.EndHook {
+	return func(tx store.Tx, r *runs.Run) (err error) {
+		channels := cfg.OwnersOf(r.Request.Cluster)
+		if len(channels) == 0 || r.Plan == nil || r.Request.Dry {
+			return nil
+		}
+		text := announcement(cfg, *r)
+		if r.State.Final() {
+			text, err = closingNews(tx, *r)
+		}
+		if text == "" {
+			return err
+		}
+		r.Announced = true
+		for _, channel := range channels {
+			row := runs.Outgoing{Kind: runs.TellChannel, Cluster: r.Request.Cluster, Origin: runs.Origin{Channel: channel}, Text: text}
+			err = errors.Join(err, runs.Tell(tx, row))
+		}
+		return err
+	}
+}
+
+// announcement returns what owners read of a run that is queued for later or begins; "" if they won't notice it.
+func announcement(cfg *config.Config, r runs.Run) string {
+	c, _ := cfg.Cluster(r.Request.Cluster)
+	switch d := als.DisruptionOf(*r.Plan); {
+	case d.What == "" || d.Ends:
+	case r.State == runs.Queued:
+		at := gate.StartsAt(r, time.Now(), policy.Rules{Config: cfg}.GatePolicy(r)).In(c.Now().Location())
+		return fmt.Sprintf("🕒 Maintenance of @%s on %s: %s. %s", c.Name, when.Full(at), d.What, d.Lasts)
+	case r.State == runs.Running:
+		return fmt.Sprintf("▶️ Maintenance of @%s begins now: %s. %s", c.Name, d.What, d.Lasts)
+	}
+	return ""
+}
+
+// closingNews returns what owners read at the end of a run, "" if nothing, and records whether they wait for more.
+func closingNews(tx store.Tx, r runs.Run) (text string, err error) {
+	cluster, d := r.Request.Cluster, als.DisruptionOf(*r.Plan)
+	_, waiting, err := ownersWait.Get(tx, cluster)
+	noticed := !r.Started.IsZero() && (r.Announced || d.Ends && d.What != "")
+	switch {
+	case err != nil:
+		return "", err
+	case r.Announced && r.Started.IsZero():
+		return calledOff(cluster, d), nil
+	case d.Ends && r.State != runs.Succeeded, !noticed && (!d.Ends || !waiting):
+		return "", nil
+	}
+	apps, err := appsOf(tx, cluster)
+	if err != nil {
+		return "", err
+	}
+	text, over := apps.after(r, d)
+	if over {
+		return text, ownersWait.Delete(tx, cluster)
+	}
+	if !noticed { // the run found nothing to do, and what owners know still holds
+		text = ""
+	}
+	return text, ownersWait.Put(tx, cluster, r.Ended.UTC().Round(0))
+}
+
+// calledOff says that an announced run won't start. A run that was planned again may no longer mean anything for apps.
+func calledOff(cluster string, d als.Disruption) string {
+	text := "🚫 Maintenance of @" + cluster + " is called off."
+	if d.What != "" {
+		text += " It would have meant: " + d.What + "."
+	}
+	return text
+}
+
+// apps is what a cluster's health means for its apps.
+type apps struct {
+	lack []string // clauses that say what doesn't work, as far as the newest readings tell
+	read bool     // the reading of the roles is current
+}
+
+func appsOf(tx store.Tx, cluster string) (a apps, err error) {
+	now, c := time.Now(), report.Cluster{Name: cluster}
+	err = c.ReadLooks(tx)
+	a.read = c.Health(now).Roles.State != report.Unknown
+	if c.Roles != nil && c.Roles.Data.Roles.Outage != "" {
+		a.lack = append(a.lack, c.Roles.Data.Roles.Outage)
+	}
+	if c.Mode != nil && c.Mode.Data.Maintenance == "on" {
+		a.lack = append(a.lack, "no one can deploy or change apps")
+	}
+	unfinished, unread := runs.Unfinished(tx, cluster, now)
+	if slices.ContainsFunc(unfinished, func(r runs.Run) bool { return r.Effect == als.Destroy }) {
+		a.lack = append(a.lack, "apps may lack some of their data")
+	}
+	return a, errors.Join(err, unread)
+}
+
+// after says how apps are after a run that has ended, and whether the maintenance is over.
+func (a apps) after(r runs.Run, d als.Disruption) (text string, over bool) {
+	on, lack, running := "@"+r.Request.Cluster, strings.Join(a.lack, ", and "), ""
+	if a.read {
+		running = " Everything that apps need is running."
+	}
+	switch {
+	case r.State == runs.Cancelled && lack != "":
+		return fmt.Sprintf("🚫 Maintenance of %s was cancelled half-way. Until further notice, %s.", on, lack), false
+	case r.State == runs.Cancelled && a.read:
+		return fmt.Sprintf("🚫 Maintenance of %s was cancelled.%s", on, running), true
+	case r.State == runs.Cancelled:
+		return fmt.Sprintf("🚫 Maintenance of %s was cancelled half-way, and apps may still be affected.", on), false
+	case r.State != runs.Succeeded:
+		return "⚠️ Maintenance of " + on + " didn't go as planned, and apps may still be affected. Its operators have been told.", false
+	case d.Stays:
+		return "", false
+	case lack != "":
+		return fmt.Sprintf("⚠️ A part of the maintenance of %s is done. Until further notice, %s.", on, lack), false
+	case d.Ends:
+		return fmt.Sprintf("✅ %s was under maintenance, and this is over.%s", on, running), true
+	}
+	return fmt.Sprintf("✅ Maintenance of %s is over.%s It took %s.", on, running, als.Duration(r.Ended.Sub(r.Started))), true
+}

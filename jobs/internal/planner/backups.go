@@ -1,0 +1,239 @@
+package planner
+
+import (
+	"context"
+	"os"
+	"slices"
+	"time"
+
+	"alsbot/als"
+	"alsbot/backups"
+	"alsbot/copies"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/driver"
+	"alsbot/jobs/internal/reach"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// WithBackupID returns a run whose request has the ID of a backup in place of `latest`.
+func (p *Planner) WithBackupID(ctx context.Context, r runs.Run) (runs.Run, error) {
+	op, _ := p.Commands.Find(r.Request.Operation)
+	if !op.NamesLatest(r.Request) || op.Definition != r.Request.Definition { // buildPlan refuses a changed procedure
+		return r, nil
+	}
+	cluster, err := p.clusterOf(ctx, op, r)
+	if ctx.Err() != nil {
+		return r, driver.ErrInterrupted // alsbot stops, and the next start plans again
+	}
+	if err != nil {
+		return r, err
+	}
+	req, err := op.WithBackupID(r.Request, cluster)
+	if err != nil {
+		return r, err
+	}
+	r.Typed, r.Text, r.Request = r.Text, als.Command(req), req
+	return r, nil
+}
+
+// ResolveLatest stores the ID of the backup that a new run names as `latest`, before the run is planned. From then on the run
+// is about that backup, however long it waits, and retention keeps the backup.
+func (p *Planner) ResolveLatest(ctx context.Context, r runs.Run) (runs.Run, error) {
+	settled, err := p.WithBackupID(ctx, r)
+	if err != nil || settled.Text == r.Text {
+		return r, err
+	}
+	_, err = p.Ledger.Transition(ctx, r.ID, runs.System, func(_ store.Tx, r *runs.Run) error {
+		if r.State != runs.Planned {
+			return runs.ErrUnchanged // cancelled meanwhile
+		}
+		r.Typed, r.Text, r.Request = settled.Typed, settled.Text, settled.Request
+		return nil
+	})
+	return settled, err
+}
+
+// addForeignBackups adds the backup of another cluster that a request names, and for a
+// rehearsal the last good one of each, if the person is an operator there too.
+// To others they do not exist.
+func (p *Planner) addForeignBackups(ctx context.Context, op als.Operation, r runs.Run, h *als.History) error {
+	var found []runs.Backup
+	if err := p.Store.View(ctx, func(tx store.Tx) (err error) {
+		found, err = runs.BackupsElsewhere(tx, r.Request.Cluster, r.Request.Args)
+		for _, c := range p.Config.Clusters {
+			if !op.Scratch || c.Name == r.Request.Cluster || err != nil {
+				continue
+			}
+			last, ok, bad := runs.LastBackup(tx, c.Name)
+			if last.Members = nil; ok && !slices.Contains(r.Request.Args, last.Run) {
+				found = append(found, last)
+			}
+			err = bad
+		}
+		return err
+	}); err != nil {
+		return err
+	}
+	for _, b := range found {
+		ok, err := p.Rights.May(ctx, r.By, reply.Operator, b.Cluster, access.Fresh)
+		if err != nil {
+			return p.Rights.LookupFailed(r.By, err)
+		}
+		if ok {
+			h.Archives = append(h.Archives, b)
+		}
+	}
+	return nil
+}
+
+// addBackupsAtPath adds what is on record of the archive that an import has found at a path. That of
+// another cluster is refused to a person who is no operator there, as it is by its ID.
+func (p *Planner) addBackupsAtPath(ctx context.Context, r runs.Run, sum string, h *als.History) error {
+	if sum == "" {
+		return nil
+	}
+	var found []runs.Backup
+	if err := p.Store.View(ctx, func(tx store.Tx) (err error) { found, err = runs.BackupsOf(tx, sum); return err }); err != nil {
+		return err
+	}
+	own, foreign := false, false
+	for _, b := range found {
+		ok := b.Cluster == r.Request.Cluster
+		if !ok {
+			var err error
+			if ok, err = p.Rights.May(ctx, r.By, reply.Operator, b.Cluster, access.Fresh); err != nil {
+				return p.Rights.LookupFailed(r.By, err)
+			}
+		}
+		_, known := p.Config.Cluster(b.Cluster) // one that isn't may have got another name
+		own, foreign = own || ok, foreign || known && !ok
+		if ok && !slices.ContainsFunc(h.Archives, func(a backups.Archive) bool { return a.Run == b.Run }) {
+			h.Archives = append(h.Archives, b)
+		}
+	}
+	if foreign && !own {
+		return &als.Refusal{Text: r.Request.Arg(0) + " is a backup of another cluster, and you aren't an operator there",
+			Next: als.Advise("Ask one of its operators to run the import.")}
+	}
+	return nil
+}
+
+// mayImport refuses the host name of another cluster's core to a person who is no operator
+// there: its data is the same as in a backup.
+func (p *Planner) mayImport(ctx context.Context, op als.Operation, r runs.Run) error {
+	host := op.OldCore(r.Request)
+	if host == "" {
+		return nil
+	}
+	for _, c := range p.Config.Clusters {
+		if !reach.BelongsTo(c, host) {
+			continue
+		}
+		ok, err := p.Rights.May(ctx, r.By, reply.Operator, c.Name, access.Fresh)
+		if err != nil {
+			return p.Rights.LookupFailed(r.By, err)
+		}
+		if !ok {
+			return &als.Refusal{Text: "you aren't an operator of the cluster to which " + host + " belongs",
+				Next: als.Advise("Ask one of its operators to run the import.")}
+		}
+	}
+	return nil
+}
+
+// recordArchives records what the checks have found of archives. Where an operation relies on the last
+// verified backup, it looks whether that is still somewhere: else, one before it takes its place.
+func (p *Planner) recordArchives(ctx context.Context, op als.Operation, r runs.Run, seen als.Results, cluster *als.Cluster) error {
+	now, news := als.WithReadings(r.Request, *cluster, seen)
+	if !op.Relies {
+		return p.recordBackups(ctx, cluster, news)
+	}
+	seen, err := p.Prober.Probe(ctx, now, als.BackupProbes(now))
+	if err != nil {
+		return err
+	}
+	var all []backups.Copy
+	for _, a := range cluster.History.Archives {
+		all = append(all, a.Copies...)
+	}
+	var lost []backups.Archive
+	*cluster, lost = als.FindBackup(now, seen, func(c backups.Copy) backups.Copy {
+		found, _ := copies.Probe(ctx, p.Config, c, all) // why it is away, upkeep says
+		return found
+	})
+	return p.recordBackups(ctx, cluster, append(news, lost...))
+}
+
+// findMissing looks for the backups that were missing and that a request may use: someone may
+// have moved them back, or mounted their filesystem again.
+func (p *Planner) findMissing(ctx context.Context, op als.Operation, r runs.Run) error {
+	if !op.Archives {
+		return nil
+	}
+	for _, c := range p.Config.Clusters {
+		if c.Name != r.Request.Cluster && !op.AnyCluster {
+			continue
+		}
+		cluster := als.Cluster{Name: c.Name, Host: reach.CoreHost(c), BackupDir: c.Backup.Directory, Asked: r.Asked, Now: time.Now().UTC().Round(0)}
+		if err := p.Store.View(ctx, func(tx store.Tx) error {
+			all, err := runs.Backups(tx, c.Name)
+			cluster.History.Archives = slices.DeleteFunc(all, func(b runs.Backup) bool {
+				return b.Seen != backups.Missing || c.Name != r.Request.Cluster && !op.Scratch && !slices.Contains(r.Request.Args, b.Run)
+			})
+			return err
+		}); err != nil {
+			return err
+		}
+		seen, err := p.Prober.Probe(ctx, cluster, als.ArchiveProbes(cluster))
+		if err != nil {
+			return err
+		}
+		_, news := als.WithReadings(als.Request{}, cluster, seen)
+		if err := p.recordBackups(ctx, &cluster, news); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *Planner) recordBackups(ctx context.Context, cluster *als.Cluster, news []backups.Archive) error {
+	if len(news) == 0 || ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return p.Store.Update(ctx, func(tx store.Tx) error { return runs.RecordBackupReadings(tx, cluster.Name, news, cluster.Now) })
+}
+
+// diskLimit is how long a disk of this host may take to answer.
+const diskLimit = 5 * time.Second
+
+// copyDirectory returns what is known of a directory for copies of archives: nothing if its disk
+// doesn't answer, as that of a server that is away.
+func (p *Planner) copyDirectory(dir string) als.Host {
+	select {
+	case r := <-p.disks.DoChan(dir, func() (any, error) { return readCopyDirectory(dir), nil }):
+		return r.Val.(als.Host)
+	case <-time.After(diskLimit):
+		return als.Host{Dir: dir, Free: -1, Silent: true}
+	}
+}
+
+func readCopyDirectory(dir string) als.Host {
+	h := als.Host{Dir: dir, Free: copies.Free(dir), Point: copies.Point(dir)}
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return h // the fetch says what is wrong with it
+	}
+	for _, entry := range entries {
+		whole, ok := copies.PartOf(entry.Name())
+		info, err := entry.Info()
+		if ok && err == nil && info.Mode().IsRegular() {
+			if h.Parts == nil {
+				h.Parts = map[string]int64{}
+			}
+			h.Parts[whole] = info.Size()
+		}
+	}
+	return h
+}

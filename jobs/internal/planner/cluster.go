@@ -1,0 +1,127 @@
+package planner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"alsbot/als"
+	"alsbot/backups"
+	"alsbot/config"
+	"alsbot/jobs/internal/identity"
+	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/internal/reach"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// clusterOf returns what the config and the store know of a run's cluster.
+func (p *Planner) clusterOf(ctx context.Context, op als.Operation, r runs.Run) (cluster als.Cluster, err error) {
+	c, ok := p.Config.Cluster(r.Request.Cluster)
+	if !ok {
+		return cluster, &als.Refusal{Text: fmt.Sprintf("Cluster @%s is no longer in alsbot's config", r.Request.Cluster),
+			Next: als.Advise("To see the clusters, type %s", als.Typed("clusters"))}
+	}
+	cluster = als.Cluster{
+		Name: c.Name, Host: reach.CoreHost(c), Kato: c.Kato, BackupDir: c.Backup.Directory, Config: p.Config.Path, Run: r.ID, Asked: r.Asked,
+		Now: time.Now().UTC().Round(0), Starts: expectedStart(r),
+		Generation: reach.ConfiguredGeneration(c), Keep: backups.Keep(c.Backup.Keep), MaxAge: c.Backup.MaxAge, MaxSize: int64(c.Backup.MaxSize),
+		Scratch: policy.IsScratch(p.Config, c.Name), Scheduled: r.By.Source == runs.FromSchedule, Zone: c.Zone, Band: c.Backup.Band,
+	}
+	if cluster.Socket, err = filepath.Abs(p.Config.Admin.Socket); err != nil {
+		return cluster, fmt.Errorf("finding the socket %s: %w", p.Config.Admin.Socket, err)
+	}
+	if cluster.Core, err = identity.RecordCore(ctx, p.Store, c); err != nil {
+		return cluster, err
+	}
+	if op.Agent {
+		cluster.Agent = agent(p.Config.Monitoring.NewRelic)
+	}
+	if op.Archives {
+		cluster.Recipients = c.Backup.AgeRecipients
+		for _, dir := range c.Backup.Fetch {
+			cluster.CopyTo = append(cluster.CopyTo, p.copyDirectory(dir))
+		}
+	}
+	if err := p.findMissing(ctx, op, r); err != nil {
+		return cluster, err
+	}
+	if cluster.History, err = p.Ledger.History(ctx, r.Request, op.Archives, op.Earlier); err != nil {
+		return cluster, err
+	}
+	cluster.History.Foreign = slices.DeleteFunc(cluster.History.Foreign, func(a backups.Archive) bool { // its cluster may be this one
+		of, known := p.Config.Cluster(a.Cluster)
+		return !known || of.Name == c.Name
+	})
+	if err := p.Store.View(ctx, func(tx store.Tx) (err error) {
+		cluster.Changed, err = runs.LastChange(tx, c.Name)
+		return err
+	}); err != nil {
+		return cluster, err
+	}
+	if op.AnyCluster {
+		if err := errors.Join(p.addForeignBackups(ctx, op, r, &cluster.History), p.mayImport(ctx, op, r)); err != nil {
+			return cluster, err
+		}
+	}
+	cluster.Busy, err = p.holder(ctx, r)
+	return cluster, err
+}
+
+// expectedStart returns the time by which a run's plan names an archive. A run that has waited is planned again before it
+// starts, so its last plan has the true time.
+func expectedStart(r runs.Run) time.Time {
+	start := time.Now().UTC().Round(0)
+	switch {
+	case r.State == runs.Running: // its hooks have been given the name
+		return r.Cluster.Starts
+	case r.Plan == nil && r.ID == PreviewID(r.By, r.Asked): // a form's preview and the request that it becomes have the same plan
+		start = r.Asked
+	}
+	if r.At.After(start) {
+		return r.At
+	}
+	return start
+}
+
+// runChecks runs the operation's checks.
+func (p *Planner) runChecks(ctx context.Context, op als.Operation, r runs.Run, cluster *als.Cluster) (als.Results, error) {
+	if op.Checks == nil {
+		return nil, nil
+	}
+	checks, err := op.Checks(r.Request, *cluster)
+	if err != nil {
+		return nil, err
+	}
+	if r.Effect == als.Restart {
+		checks = als.ProbesOldCode(*cluster, checks)
+	}
+	seen, err := p.Prober.Probe(ctx, *cluster, checks)
+	if err == nil {
+		err = p.addBackupsAtPath(ctx, r, als.ReadAtPath(r.Request, seen), &cluster.History)
+	}
+	if err != nil || cluster.Busy != "" {
+		return seen, err
+	}
+	cluster.Busy, err = p.holder(ctx, r) // a run may have begun during the checks
+	return seen, err
+}
+
+// holder returns the other run of the same queue that is at work on the cluster,
+// or may be; "" if none. What comes after it waits, and is planned again then.
+func (p *Planner) holder(ctx context.Context, r runs.Run) (id string, err error) {
+	err = p.Store.View(ctx, func(tx store.Tx) error {
+		id, err = runs.Holder(tx, runs.QueueOf(r.Request), r.ID)
+		return err
+	})
+	return id, err
+}
+
+// agent returns what the config says of New Relic, without the key itself.
+func agent(n config.NewRelic) als.Agent {
+	return als.Agent{Key: n.LicenseKey != "", Package: n.Package, Source: n.Source, Install: n.Install, Config: n.ConfigFile, Start: n.Start,
+		Process: n.Process}
+}

@@ -1,0 +1,250 @@
+// Package planner turns a request into a plan. It reads the cluster and the store, and lets the operation choose the steps. It
+// changes nothing on a cluster.
+package planner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/singleflight"
+
+	"alsbot/als"
+	"alsbot/als/kato"
+	"alsbot/config"
+	"alsbot/executor"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/driver"
+	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/internal/queue"
+	"alsbot/jobs/internal/reach"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// Planner makes the plan of a run from its request and the present state of its cluster.
+type Planner struct {
+	Config   *config.Config
+	Store    store.Store
+	Ledger   *runs.Ledger
+	Commands als.Catalogue
+	Rules    policy.Rules
+	Rights   *access.Rights
+	Queues   *queue.Manager
+	Prober   *reach.Prober
+	Version  string // the version of this alsbot
+
+	disks singleflight.Group // reads of directories on the alsbot host, by path
+}
+
+// OperationOf returns the operation of a stored run; one that this version or its
+// config no longer has is an error in words.
+func OperationOf(all als.Catalogue, r runs.Run) (als.Operation, error) {
+	op, ok := all.Find(r.Request.Operation)
+	if !ok || op.Builtin {
+		return op, &als.Refusal{Text: fmt.Sprintf("alsbot no longer has the command `%s`", r.Request.Operation),
+			Next: als.Advise("To see all commands, type %s", als.Typed("help"))}
+	}
+	return op, nil
+}
+
+// FailRun ends a run that could not be planned.
+func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) error {
+	if errors.Is(err, store.ErrUnavailable) { // it says nothing about the request: the driver tries again
+		return err
+	}
+	var ref *als.Refusal
+	if errors.As(err, &ref) {
+		return ledger.Fail(ctx, id, ref.Text, ref.Next)
+	}
+	var away *reach.UnreachableError
+	if errors.As(err, &away) {
+		return ledger.Fail(ctx, id, away.Sentence+". Nothing changed", away.NextStep(id))
+	}
+	what, fix := err.Error(), als.Advice{}
+	var node *executor.Error
+	if errors.As(err, &node) {
+		bare, advice := reach.SplitAdvice(node)
+		if what, fix = bare.Error(), advice.Ended(); node.Kind == executor.Unreachable && node.Node != "" {
+			name, _, _ := strings.Cut(node.Node, " (@")
+			away = &reach.UnreachableError{Fix: advice}
+			return ledger.Fail(ctx, id, kato.NodeName(name)+" is unreachable: "+node.NoContact("it")+". Nothing changed", away.NextStep(id))
+		}
+	}
+	return ledger.Fail(ctx, id, what+". Nothing changed",
+		fix.And(als.Advise("When that is fixed, type %s. To check every node, run %s on the alsbot host", als.Typed("retry "+id),
+			als.Typed("alsbot check --connect"))))
+}
+
+// BuildUntilCancelled is buildPlan that ends with errDecided once people have decided about the run.
+func (p *Planner) BuildUntilCancelled(ctx context.Context, d *driver.Driver, r runs.Run) (als.Cluster, als.Plan, error) {
+	probing, stop := d.CancelOnDecision(ctx, p.Ledger, r)
+	defer stop()
+	cluster, plan, err := p.Build(probing, r)
+	if probing.Err() != nil {
+		err = driver.ErrInterrupted
+	}
+	return cluster, plan, err
+}
+
+// Build surveys the cluster, runs the operation's checks and plans. It
+// changes nothing, so it may be called again at any time.
+func (p *Planner) Build(ctx context.Context, r runs.Run) (als.Cluster, als.Plan, error) {
+	op, err := OperationOf(p.Commands, r)
+	if err != nil {
+		return als.Cluster{}, als.Plan{}, err
+	}
+	if op.Definition != r.Request.Definition {
+		return als.Cluster{}, als.Plan{},
+			&als.Refusal{Text: fmt.Sprintf("alsbot's config now defines `%s` differently than when this was requested", op.Name),
+				Next: als.Advise("To see what it does now, type %s.", als.Typed("help "+op.Name))}
+	}
+	cluster, err := p.clusterOf(ctx, op, r)
+	if err != nil {
+		return cluster, als.Plan{}, err
+	}
+	var findings []als.Finding
+	hooks := hooksOf(p.Config, op.Name)
+	if op.Survey || als.HooksSurvey(hooks) {
+		seen, err := p.Prober.Probe(ctx, cluster, als.SurveySteps(cluster.Kato))
+		if err != nil {
+			return cluster, als.Plan{}, err
+		}
+		cluster.Generation, cluster.Version, cluster.Nodes, findings = als.ReadSurvey(seen, cluster.Generation)
+		c, _ := p.Config.Cluster(cluster.Name)
+		machines, more := reach.Machines(c, cluster.Nodes)
+		cluster.Nodes, findings = machines, append(findings, more...)
+		if surveyed := (als.Plan{Operation: op.Name, Version: p.Version, Effect: r.Effect, Findings: findings}); IsStopped(surveyed) {
+			surveyed.Unreached = seen.Unreached()
+			return cluster, surveyed, nil
+		}
+	}
+	seen, err := p.runChecks(ctx, op, r, &cluster)
+	if err == nil && policy.ReadOnly(r) { // a change would outdate its own
+		err = p.RecordReading(ctx, r.ID, cluster, cluster.Counts(seen), seen)
+	}
+	if err != nil {
+		return cluster, als.Plan{}, err
+	}
+	if op.Archives {
+		if err := p.recordArchives(ctx, op, r, seen, &cluster); err != nil {
+			return cluster, als.Plan{}, err
+		}
+	}
+	plan, err := op.Plan(r.Request, cluster, seen)
+	if err != nil {
+		return cluster, plan, err
+	}
+	plan.NoteElsewhere(cluster, seen)
+	plan.SayUnreachableOnce(cluster, seen)
+	plan.Unreached = seen.Unreached()
+	if plan, err = plan.WithHooks(cluster, hooks); err != nil {
+		return cluster, plan, err
+	}
+	if slices.ContainsFunc(plan.Steps, func(s als.Step) bool { return s.Produces != "" }) {
+		if cluster.History.Files, err = p.Ledger.Files(ctx, r.Request); err != nil {
+			return cluster, plan, err
+		}
+	}
+	plan.Findings, plan.Version = append(findings, plan.Findings...), p.Version
+	return cluster, plan, p.addBindings(ctx, r, cluster, &plan)
+}
+
+// addBindings adds to a plan what an approval of it binds besides: how each node is
+// reached, and when it may start.
+func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster als.Cluster, plan *als.Plan) error {
+	seen := map[string]bool{}
+	for _, s := range slices.Concat(plan.Steps, plan.Verify) {
+		if seen[s.Node] || s.Copy != nil {
+			continue
+		}
+		seen[s.Node] = true
+		t, err := p.Prober.Target(cluster, s.Node)
+		if err != nil {
+			return err
+		}
+		bound := reach.TargetOf(s.Node, t)
+		bound.HostKeys, bound.RunsDir, bound.Kato = executor.KnownKeys(t), t.RunsDir, cluster.Kato
+		plan.Targets = append(plan.Targets, bound)
+	}
+	if rules := p.Rules.GatePolicy(r); rules.Windowed(r) {
+		var windows []string
+		for _, w := range rules.Cluster.Windows {
+			windows = append(windows, w.String())
+		}
+		plan.Facts = append(plan.Facts, als.Fact{Key: policy.FactWindow, Name: "maintenance window", Value: strings.Join(windows, "; ")})
+	}
+	if !r.At.IsZero() {
+		plan.Facts = append(plan.Facts, als.Fact{Key: als.FlagAt, Name: "start", Value: r.Request.Flag(als.FlagAt)})
+	}
+	return p.addWarnings(ctx, r, plan)
+}
+
+// addWarnings adds to a plan what approvers have to know of other runs and, where data is destroyed, the last good backup.
+func (p *Planner) addWarnings(ctx context.Context, r runs.Run, plan *als.Plan) error {
+	return p.Store.View(ctx, func(tx store.Tx) error {
+		lost, err := runs.LostRuns(tx, runs.QueueOf(r.Request))
+		if len(lost) > 0 && r.Effect != als.Read {
+			plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Key: "blocked", Volatile: true,
+				Text: fmt.Sprintf("this run must wait, because the outcome of run %s is unknown", lost[0]),
+				Fix:  als.Advise("Find out how that run ended, then type %s.", als.Typed("acknowledge "+lost[0]))})
+		}
+		if err == nil && plan.Nothing == "" && (r.Effect == als.Restart || r.Effect == als.Destroy) {
+			var half report.Concern
+			if half, err = report.HalfChanged(tx, r.Request.Cluster, time.Now()); half.Text != "" {
+				plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Key: half.Kind, Volatile: true, Text: half.Text,
+					Fix: als.Advise("To see what it did, type %s.", half.Do)})
+			}
+		}
+		if meant := r; r.Request.Dry { // A run that isn't dry is refused, or ends at its turn.
+			meant.Request.Dry = false
+			if ans, _ := p.Queues.Forecast(tx, meant); ans.Ends() {
+				plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Text: ans.Why})
+			}
+		}
+		if r.By.Source == runs.FromLocal && p.Config.Admin.Users[r.By.ID] == "" && !r.Request.Dry &&
+			p.Rules.NeedsApproval(r) {
+			plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Key: "unlinked", Volatile: true,
+				Text: "From the alsbot host, by Unix user " + r.By.ID + ", not linked to Slack"})
+		}
+		if op, _ := p.Commands.Find(plan.Operation); err == nil && (r.Effect == als.Destroy || op.Relies) {
+			plan.Restore, err = runs.RestoreTime(tx, r.Request.Cluster)
+		}
+		if err != nil || r.Effect != als.Destroy {
+			return err
+		}
+		last, ok, err := runs.LastBackup(tx, r.Request.Cluster)
+		if ok {
+			plan.Backup, plan.BackupAt = last.Run, last.At
+		}
+		return err
+	})
+}
+
+// IsStopped reports whether a plan has a finding that stops the run.
+func IsStopped(p als.Plan) bool {
+	_, stopped := p.Stopped()
+	return stopped
+}
+
+// PreviewID is the ID of the run that a preview becomes: a plan names files by it.
+func PreviewID(by runs.Principal, at time.Time) string {
+	return runs.NewID("preview/" + by.ID + at.UTC().String())
+}
+
+func Parse(all als.Catalogue, text string) (als.Request, als.Operation, error) {
+	req, err := als.Parse(text, all)
+	if err != nil {
+		return req, als.Operation{}, err // the request is empty unless only an argument is missing
+	}
+	op, ok := all.Find(req.Operation)
+	if !ok {
+		return req, op, &als.Refusal{Text: fmt.Sprintf("%s isn't an alsbot command", als.Code(req.Operation)),
+			Next: als.Advise("Type %s", als.Typed("help"))}
+	}
+	return req, op, nil
+}

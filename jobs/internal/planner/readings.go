@@ -1,0 +1,61 @@
+package planner
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"alsbot/als"
+	"alsbot/jobs/internal/reach"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// CheckRoles reads a cluster's roles as `status` does, and records contact and roles for the cluster's health. It makes no run
+// and no audit entry. A cluster that can't be read is a failed verdict, and an error is of the store or of ctx.
+func (p *Planner) CheckRoles(ctx context.Context, cluster string) (als.Verdict, error) {
+	began := time.Now().UTC().Round(0)
+	r := runs.Run{Asked: began, Request: als.Request{Operation: "status", Cluster: cluster}, Effect: als.Read}
+	op, err := OperationOf(p.Commands, r)
+	if err != nil {
+		return als.Verdict{}, err
+	}
+	c, err := p.clusterOf(ctx, op, r)
+	if err != nil {
+		return als.Verdict{}, err
+	}
+	plan, err := op.Plan(r.Request, c, nil)
+	if err != nil {
+		return als.Verdict{}, err
+	}
+	seen, err := p.Prober.Probe(ctx, c, plan.Steps)
+	if ctx.Err() != nil {
+		return als.Verdict{}, ctx.Err()
+	}
+	v := als.Verdict{Outcome: als.Failed}
+	if err != nil {
+		v.Summary, v.Next = reach.Explain(err)
+	} else {
+		v = op.Judge(r.Request, c, plan, seen) // Conclude would drop the table of a large cluster.
+	}
+	if v.Data.Roles == nil {
+		return v, p.Store.Update(ctx, func(tx store.Tx) error { return report.RecordFailure(tx, "", cluster, op.Name, began) })
+	}
+	v.Data.Roles.At = began
+	return v, p.RecordReading(ctx, "", c, v.Data, seen)
+}
+
+// RecordReading records what a part of a run has seen of a cluster: d, and kato's history.
+func (p *Planner) RecordReading(ctx context.Context, run string, c als.Cluster, d als.Data, seen als.Results) error {
+	if d.Roles == nil && d.Patches == nil && d.Maintenance == "" && len(c.History.OldCode) == 0 {
+		return nil
+	}
+	return p.Store.Update(ctx, func(tx store.Tx) error {
+		err := errors.Join(runs.RecordRestarts(tx, c, seen), report.RecordLook(tx, run, c, d))
+		if d.Maintenance != "" && len(seen) > 0 {
+			err = errors.Join(err, report.RecordMode(tx, run, c.Name, d.Maintenance, seen[0].Began))
+		}
+		return err
+	})
+}

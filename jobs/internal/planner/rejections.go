@@ -1,0 +1,89 @@
+package planner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"alsbot/als"
+	"alsbot/jobs/internal/driver"
+	"alsbot/jobs/internal/queue"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// rejectionMemory is how long approvers are told that a colleague has rejected such a command.
+const rejectionMemory = 24 * time.Hour
+
+// BuildForApprovers is planFor with a warning if such a command was rejected and nobody has approved it since. Without
+// the warning, a person who was refused could ask again until an approver agrees who doesn't know of the rejection.
+func (p *Planner) BuildForApprovers(ctx context.Context, d *driver.Driver, r runs.Run) (als.Cluster, als.Plan, error) {
+	cluster, plan, err := p.BuildUntilCancelled(ctx, d, r)
+	if err != nil || plan.Nothing != "" || IsStopped(plan) || !p.Rules.NeedsApproval(r) {
+		return cluster, plan, err
+	}
+	r.Plan = &plan
+	err = p.Store.View(ctx, func(tx store.Tx) error {
+		others, err := p.decisionsOn(tx, r)
+		own, _, unread := runs.GetApproval(tx, r.ID)
+		plan.Findings = append(rejectionWarning(others, own.Votes), plan.Findings...)
+		return errors.Join(err, unread)
+	})
+	return cluster, plan, err
+}
+
+// otherDecision is the approval or the rejection of another request for the same operation on the same cluster.
+type otherDecision struct {
+	runs.Decision
+	run       runs.Run
+	identical bool // the other request would do the same on the same nodes
+}
+
+// decisionsOn returns the recent decisions on requests like a run's, the newest first.
+func (p *Planner) decisionsOn(tx store.Tx, r runs.Run) (all []otherDecision, err error) {
+	since := r.Asked.Add(-rejectionMemory)
+	var ids []string
+	err = runs.LatestHeads(tx, r.Request.Cluster, func(other runs.Run) bool {
+		if other.ID != r.ID && queue.Action(other) == queue.Action(r) {
+			ids = append(ids, other.ID)
+		}
+		return other.Asked.Add(p.Config.Approval.ExpiresAfter).After(since)
+	})
+	for _, id := range ids {
+		a, _, unread := runs.GetApproval(tx, id)
+		err = errors.Join(err, unread)
+		var d otherDecision
+		if a.State == runs.ApprovalRejected && a.Closed != nil {
+			d.Decision = *a.Closed
+		} else if a.State == runs.ApprovalGiven && len(a.Votes) > 0 {
+			d.Decision = a.Votes[len(a.Votes)-1]
+		}
+		if d.At.After(since) {
+			d.run, _, unread = runs.Get(tx, id)
+			d.identical = queue.SameAction(d.run, r)
+			all, err = append(all, d), errors.Join(err, unread)
+		}
+	}
+	slices.SortFunc(all, func(a, b otherDecision) int { return b.At.Compare(a.At) })
+	return all, err
+}
+
+// rejectionWarning warns of the last decision on an identical request, or else of the last of all decisions, if that was
+// a rejection. votes are the approvals that the run has. They become invalid only by a warning that their approvers
+// haven't seen, and only if the rejected request is identical and somebody else rejected it.
+func rejectionWarning(newestFirst []otherDecision, votes []runs.Decision) []als.Finding {
+	identical := slices.IndexFunc(newestFirst, func(d otherDecision) bool { return d.identical })
+	for _, i := range []int{identical, 0} {
+		if i < 0 || i >= len(newestFirst) || newestFirst[i].run.State != runs.Rejected {
+			continue
+		}
+		d := newestFirst[i]
+		known := len(votes) == 1 && votes[0].By.ID == d.By.ID
+		return []als.Finding{{Level: als.Warn, Key: "rejected", Subjects: []string{d.run.ID}, Volatile: !d.identical || known,
+			Text: fmt.Sprintf("run %s (`%s`) was %s, at %s", d.run.ID, d.run.Brief(), d.run.Trouble, d.At.UTC().Format(reply.TimeLayout))}}
+	}
+	return nil
+}

@@ -1,0 +1,54 @@
+package policy
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"alsbot/als"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// breaksGlass reports whether a run starts without the approval that it would need, and outside the cluster's windows.
+func (p Rules) breaksGlass(r runs.Run) bool {
+	return r.Request.Has(als.FlagBreakGlass) && slices.Contains(p.Config.Approval.BreakGlass, string(r.Effect))
+}
+
+// CheckGlassNeeded refuses a --break-glass for a run that waits for no approval and no window anyway.
+func (p Rules) CheckGlassNeeded(r runs.Run) error {
+	usual := r
+	usual.Request = r.Request.Plain()
+	if !r.Request.Has(als.FlagBreakGlass) || p.Guards(r.Request, r.Effect) || p.GatePolicy(usual).Windowed(usual) {
+		return nil
+	}
+	return &als.Refusal{Text: "This needs no approval, so there is no glass to break", Next: requestAsUsual(r)}
+}
+
+func requestAsUsual(r runs.Run) als.Advice {
+	return als.Offer("To request it as usual, type %s.", als.Typed(als.Command(r.Request.Plain())))
+}
+
+// CheckGlassRequest refuses a --break-glass that is no emergency, or has no reason.
+func CheckGlassRequest(r runs.Run) error {
+	switch {
+	case !r.Request.Has(als.FlagBreakGlass):
+	case r.Request.Has(als.FlagAt):
+		return &als.Refusal{Text: "What starts later can wait for an approver", Next: als.Advise("Leave out --break-glass or --at.")}
+	case r.Request.Reason == "":
+		return &als.Refusal{Text: "Starting alone needs a reason, which everybody will read", Next: als.Advise(`Add --reason "…".`)}
+	}
+	return nil
+}
+
+// AnnounceBreakGlass tells everybody of a run that starts so, and leaves it for an approver to review.
+func (p Rules) AnnounceBreakGlass(tx store.Tx, r *runs.Run) error {
+	if !p.breaksGlass(*r) {
+		return nil
+	}
+	text := fmt.Sprintf("⚠️ %s started `%s` without approval: %s. Approvers: read `run %s`, then type `acknowledge %[4]s`.",
+		r.By.Name(), r.Brief(), als.Code(r.Request.Reason), r.ID)
+	return errors.Join(runs.Record(tx, r.By, "broke_glass", r.ID, r.Request.Reason),
+		report.Unreviewed.Put(tx, r.Request.Cluster+"/"+r.ID, report.RunOf(*r)), runs.Alarm(tx, r, text, p.Config.Notified("", r.Request.Cluster)))
+}

@@ -1,0 +1,86 @@
+package policy
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"alsbot/als"
+	"alsbot/config"
+	"alsbot/internal/gate"
+	"alsbot/jobs/internal/timetable"
+	"alsbot/runs"
+)
+
+// MaySendStep asks the gate whether step i of a running run may be sent.
+func (p Rules) MaySendStep(r runs.Run, i int) gate.Answer {
+	if ReadOnly(r) {
+		return gate.Answer{Verdict: gate.Start}
+	}
+	return gate.Decide(r, time.Now(), gate.Facts{Moment: gate.Step, Policy: p.GatePolicy(r), Step: i})
+}
+
+// GatePolicy returns what the config and the catalogue say about a run.
+func (p Rules) GatePolicy(r runs.Run) gate.Policy {
+	op, _ := p.Commands.Find(r.Request.Operation)
+	out := gate.Policy{
+		NeedsApproval: p.NeedsApproval(r), Quorum: p.Config.Approval.Quorum, BreaksGlass: p.breaksGlass(r),
+		Backup: als.BacksUp(r.Request) || p.producesBackup(r), Resumes: op.Resumes, NeedsBackup: op.Relies || r.Effect == als.Destroy,
+	}
+	out.Cluster, _ = p.Config.Cluster(r.Request.Cluster)
+	if i := p.ScheduleOf(r); i >= 0 {
+		s := p.Config.Schedules[i]
+		out.CatchUp = s.CatchUp
+		if times, err := timetable.Parse(s.Cron, s.Timezone); err == nil { // The config has checked the line.
+			out.NextSlot = times.Next(slices.MaxFunc([]time.Time{r.Asked, r.Slot}, time.Time.Compare))
+		}
+	}
+	return out
+}
+
+// ScheduleOf returns the index in the config of the schedule that has requested a run; -1 if there is none.
+func (p Rules) ScheduleOf(r runs.Run) int {
+	if r.By.Source != runs.FromSchedule {
+		return -1
+	}
+	return slices.IndexFunc(p.Config.Schedules, func(s config.Schedule) bool { return s.Name == r.By.ID })
+}
+
+// producesBackup reports whether a run is a procedure that produces a file. One that also restarts or destroys
+// does more than take a backup.
+func (p Rules) producesBackup(r runs.Run) bool {
+	produces := func(s config.Step) bool { return s.Produces != "" }
+	return r.Effect == als.Change && slices.ContainsFunc(p.Config.Procedures, func(one config.Procedure) bool {
+		return one.Name == r.Request.Operation && slices.ContainsFunc(one.Steps, produces)
+	})
+}
+
+// ScheduledRun parses a schedule's command and refuses one that needs a person.
+func ScheduledRun(catalogue als.Catalogue, s config.Schedule) (runs.Run, error) {
+	req, err := als.Parse(s.Command, catalogue)
+	if err != nil {
+		return runs.Run{}, err
+	}
+	op, _ := catalogue.Find(req.Operation)
+	switch {
+	case op.Builtin && !req.Dry:
+		return runs.Run{}, fmt.Errorf("%q answers a person, so it can't be scheduled", s.Command)
+	case op.Private && !req.Dry:
+		return runs.Run{}, fmt.Errorf("%q sends its file to the requester, so it can't be scheduled: "+
+			"remove the schedule and request it in Slack", s.Command)
+	case len(req.Plain().Flags) < len(req.Flags):
+		return runs.Run{}, fmt.Errorf("a schedule starts by its cron line, without approval: write %q", als.Command(req.Plain()))
+	case req.Cluster != "" && req.Cluster != s.Cluster:
+		return runs.Run{}, fmt.Errorf("%q names @%s, but the schedule's cluster is %s: leave @%s out", s.Command, req.Cluster,
+			s.Cluster, req.Cluster)
+	}
+	req.Cluster = s.Cluster
+	effect := op.Effect(req)
+	if effect == als.Destroy && !op.Scratch && !req.Dry {
+		return runs.Run{}, fmt.Errorf("%q can destroy data, so it can't be scheduled: remove the schedule and request it in Slack", s.Command)
+	}
+	return runs.Run{
+		Text: als.Command(req), Request: req, Effect: effect, State: runs.Planned,
+		By: runs.Principal{Source: runs.FromSchedule, ID: s.Name}, Origin: runs.Origin{Channel: s.Channel},
+	}, nil
+}

@@ -1,0 +1,97 @@
+package policy
+
+import (
+	"errors"
+	"maps"
+	"time"
+
+	"alsbot/als"
+	"alsbot/als/when"
+	"alsbot/internal/gate"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+)
+
+// maxAhead is how far ahead a run may start: nobody can judge the cluster of next year.
+const maxAhead = 31 * 24 * time.Hour
+
+// Refusal adds the next step to the gate's refusal of a request.
+func (p Rules) Refusal(r runs.Run, ans gate.Answer) *als.Refusal {
+	switch c, _ := p.Config.Cluster(r.Request.Cluster); {
+	case ans.Rule == gate.GlassAllowed:
+		return &als.Refusal{Text: "Nothing started: " + ans.Why, Next: requestAsUsual(r)}
+	case ans.Rule == gate.TimeInWindow:
+		next := withTime(r.Request, als.FlagAt, r.At.Add(c.Opens(r.At)).In(c.Now().Location()))
+		return &als.Refusal{Text: ans.Why, Next: als.Offer("For the next one, type %s.", als.Typed(als.Command(next)))}
+	case p.StartsIn(r) > 0:
+		return &als.Refusal{Text: "When this would start, " + ans.Why, Next: als.Advise("Choose another time with --at.")}
+	}
+	return &als.Refusal{Text: "Nothing started: " + ans.Why,
+		Next: als.Offer("If it can't wait, type %s.", als.Typed("unfreeze @"+r.Request.Cluster))}
+}
+
+func (p Rules) SetStart(r *runs.Run) error {
+	if !r.Request.Has(als.FlagAt) {
+		return nil
+	}
+	c, _ := p.Config.Cluster(r.Request.Cluster)
+	at, err := FlagTime(r.Request, als.FlagAt, when.Start, c.Now())
+	switch {
+	case err != nil:
+		return err
+	case time.Until(at) > maxAhead:
+		return &als.Refusal{Text: when.Full(at) + " is more than 31 days ahead", Next: als.Advise("Request it nearer to that day.")}
+	}
+	r.At, r.Request = at.UTC(), withTime(r.Request, als.FlagAt, at)
+	r.Text = als.Command(r.Request)
+	return nil
+}
+
+// FlagTime reads the time that a flag has. Its refusal offers the command with each reading that is to come.
+func FlagTime(req als.Request, flag string, read func(string, time.Time) (time.Time, error), now time.Time) (time.Time, error) {
+	at, err := read(req.Flag(flag), now)
+	if err == nil {
+		return at, nil
+	}
+	no := &als.Refusal{Text: als.Code(req.Flag(flag)) + " " + err.Error(), Next: als.Advise(`Type it like "Sat 02:00", "27 Dec 2am" or "2h".`)}
+	if doubt, ok := errors.AsType[*when.DoubtError](err); ok {
+		var commands []als.Typed
+		for _, t := range doubt.Readings {
+			if t.After(now) {
+				commands = append(commands, als.Typed(als.Command(withTime(req, flag, t))))
+				no.Next = als.Offer("Type it in full: %s.", commands...)
+			}
+		}
+	}
+	return at, no
+}
+
+func withTime(req als.Request, flag string, t time.Time) als.Request {
+	req.Flags = maps.Clone(req.Flags)
+	req.Flags[flag] = []string{when.Full(t)}
+	return req
+}
+
+// FactWindow is the key of the fact that has the maintenance windows.
+const FactWindow = "window"
+
+// StartsIn returns how long a run has to wait for its time or its window.
+func (p Rules) StartsIn(r runs.Run) time.Duration {
+	now := time.Now()
+	return gate.StartsAt(r, now, p.GatePolicy(r)).Sub(now)
+}
+
+// StartClause ends a sentence with when a run starts; "" if it waits for no time.
+func (p Rules) StartClause(r runs.Run) string {
+	now := time.Now()
+	switch at := gate.StartsAt(r, now, p.GatePolicy(r)); {
+	case now.Before(r.At):
+		return " on " + r.Request.Flag(als.FlagAt)
+	case at.After(now):
+		return " when its window opens, at " + FormatOpening(at)
+	}
+	return ""
+}
+
+// FormatOpening renders when a window opens.
+func FormatOpening(at time.Time) string { return at.UTC().Format("Mon " + reply.TimeLayout) }

@@ -1,0 +1,147 @@
+package queue
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"alsbot/config"
+	"alsbot/internal/gate"
+	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/internal/timetable"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// What is coming is one list. The gate says when each entry is due, whether it will start, and in which order.
+// Home, the daily report, `approvals` and `schedule list` only print the list.
+
+// slotsAhead is how many times of a skipped schedule are tried to find its next run.
+const slotsAhead = 50
+
+// comingEntry is an event with what decides its position in the list.
+type comingEntry struct {
+	report.Event
+	position gate.Position
+	inQueue  int // the position in its queue
+}
+
+// rank orders the entries that are in a queue by their position there, and before all others.
+func (e comingEntry) rank() int {
+	if e.InQueue {
+		return e.inQueue
+	}
+	return math.MaxInt
+}
+
+// Coming returns the list for the clusters that shown accepts.
+func (q *Manager) Coming(tx store.Tx, shown func(cluster string) bool) ([]report.Event, error) {
+	entries, err := q.comingRuns(tx, shown)
+	if err != nil {
+		return nil, err
+	}
+	waiting := map[string]report.Event{}
+	for _, e := range entries {
+		waiting[e.Run] = e.Event
+	}
+	for _, s := range q.Config.Schedules {
+		if !shown(s.Cluster) {
+			continue
+		}
+		e, err := q.comingSchedule(tx, s, waiting)
+		if err != nil {
+			return nil, err
+		}
+		entries = append(entries, e)
+	}
+	slices.SortStableFunc(entries, func(a, b comingEntry) int {
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()), gate.Compare(a.position, b.position))
+	})
+	var events []report.Event
+	for _, e := range entries {
+		events = append(events, e.Event)
+	}
+	return events, nil
+}
+
+// comingRuns returns the runs that wait for their time, their window or their turn.
+func (q *Manager) comingRuns(tx store.Tx, shown func(cluster string) bool) (entries []comingEntry, err error) {
+	queues := map[string][]string{}
+	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(r runs.Run) error {
+		c, ok := q.Config.Cluster(r.Request.Cluster) // The cluster may have another name by now.
+		if !ok || !shown(c.Name) {
+			return nil
+		}
+		e, err := q.forecastEntry(tx, r)
+		if err != nil {
+			return err
+		}
+		e.What, e.Run, e.By, e.Cluster = r.BriefWithoutTime(), r.ID, r.By.Name(), c.Name
+		name := runs.QueueOf(r.Request)
+		if _, read := queues[name]; !read {
+			queues[name], err = runs.Queue(tx, name)
+		}
+		if i := slices.Index(queues[name], r.ID); i >= 0 {
+			e.InQueue, e.inQueue = true, i
+		}
+		entries = append(entries, e)
+		return err
+	})
+	return entries, err
+}
+
+// comingSchedule returns the next time of a schedule. waiting has the events of the runs that wait, by ID.
+func (q *Manager) comingSchedule(tx store.Tx, s config.Schedule, waiting map[string]report.Event) (comingEntry, error) {
+	times, err := timetable.Parse(s.Cron, s.Timezone)
+	if err != nil {
+		return comingEntry{}, err
+	}
+	st, _, err := runs.Schedules.Get(tx, s.Name)
+	if err != nil {
+		return comingEntry{}, err
+	}
+	slot := times.Next(time.Now())
+	e, err := q.forecastSlot(tx, s, slot, waiting[st.Run])
+	e.What, e.Schedule, e.Cluster = s.Name+": "+s.Command, s.Name, s.Cluster
+	if st.Paused != nil {
+		e.Paused, e.Skipped = true, "paused by "+st.Paused.By.Name()
+		return e, err
+	}
+	for i := 0; i < slotsAhead && err == nil && e.Skipped != "" && e.Resumes.IsZero(); i++ {
+		if slot = times.Next(slot); slot.IsZero() {
+			break
+		}
+		var later comingEntry
+		if later, err = q.forecastSlot(tx, s, slot, waiting[st.Run]); later.Skipped == "" {
+			e.Resumes = later.At
+		}
+	}
+	return e, err
+}
+
+// forecastSlot says what will become of one time of a schedule. last is the schedule's last run, if that still waits.
+func (q *Manager) forecastSlot(tx store.Tx, s config.Schedule, slot time.Time, last report.Event) (comingEntry, error) {
+	r, bad := policy.ScheduledRun(q.Commands, s)
+	r.Slot, r.Asked = slot.UTC(), slot.UTC()
+	if bad != nil {
+		return comingEntry{Event: report.Event{At: slot, Skipped: bad.Error()}, position: q.Position(r)}, nil
+	}
+	e, err := q.forecastEntry(tx, r)
+	e.At = e.At.In(slot.Location())
+	if e.Skipped == "" && last.At.After(slot) { // A schedule has one open run at most.
+		e.Skipped = fmt.Sprintf("its last run, %s, will still be waiting", last.Run)
+	}
+	return e, err
+}
+
+// forecastEntry asks the gate when a run is due and whether it will start then.
+func (q *Manager) forecastEntry(tx store.Tx, r runs.Run) (e comingEntry, err error) {
+	ans, err := q.Forecast(tx, r)
+	if e.position, e.At, e.Asks = q.Position(r), ans.Until, ans.Asks; ans.Ends() {
+		e.Skipped = ans.Why
+	}
+	return e, err
+}

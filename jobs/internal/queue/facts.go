@@ -1,0 +1,112 @@
+package queue
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"alsbot/config"
+	"alsbot/internal/gate"
+	"alsbot/jobs/internal/identity"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// The gate decides whether a run may start. This file gathers the facts for it, and decides nothing.
+
+// MomentOf returns the moment that an open run's state stands for.
+func MomentOf(r runs.Run, a runs.Approval) gate.Moment {
+	switch {
+	case r.State == runs.Planned:
+		return gate.Planning
+	case r.State == runs.Awaiting && a.State == runs.ApprovalChecking:
+		return gate.Approved
+	case r.State == runs.Awaiting:
+		return gate.Asking
+	case r.State == runs.Queued:
+		return gate.Queued
+	}
+	return gate.Started
+}
+
+// AskGate asks the gate about a run, with the facts that are on record and those that were just found.
+func (q *Manager) AskGate(tx store.Tx, r runs.Run, moment gate.Moment, found gate.Found) (gate.Answer, error) {
+	now := time.Now()
+	f := gate.Facts{Moment: moment, Policy: q.Rules.GatePolicy(r), Found: found}
+	var errs [4]error
+	if r.State != runs.Planned {
+		f.Approval, _, errs[0] = runs.GetApproval(tx, r.ID)
+	}
+	startsAt := gate.StartsAt(r, now, f.Policy)
+	f.Freezes, errs[1] = q.freezesAt(tx, f.Cluster, startsAt)
+	if !r.Queued.IsZero() && r.State != runs.Running {
+		f.Queue, errs[2] = queueFacts(tx, r)
+	}
+	// The search for a twin reads the audit log since the request, so a run for later is spared it until it is due.
+	if open := r.State == runs.Awaiting || r.State == runs.Queued; open && gate.WatchesForTwins(r, f.Policy) &&
+		(moment != gate.Queued || !startsAt.After(now)) {
+		if f.Twin, errs[3] = begunTwin(tx, r); f.Twin == nil && errs[3] == nil && moment == gate.Forecast {
+			f.Twin, errs[3] = q.queuedTwin(tx, r)
+		}
+	}
+	if err := errors.Join(errs[:]...); err != nil {
+		return gate.Answer{}, err
+	}
+	return gate.Decide(r, now, f), nil
+}
+
+// ConsultGate is askGate in a transaction of its own, which only reads.
+func (q *Manager) ConsultGate(ctx context.Context, r runs.Run, moment gate.Moment, found gate.Found) (ans gate.Answer, err error) {
+	err = q.Store.View(ctx, func(tx store.Tx) error {
+		ans, err = q.AskGate(tx, r, moment, found)
+		return err
+	})
+	return ans, err
+}
+
+// Forecast says when a run is due, and whether it will start then if nothing changes. The run need not be on record.
+func (q *Manager) Forecast(tx store.Tx, r runs.Run) (gate.Answer, error) {
+	return q.AskGate(tx, r, gate.Forecast, gate.Found{})
+}
+
+// Position returns what decides a run's order among those that are not in their queue yet.
+func (q *Manager) Position(r runs.Run) gate.Position {
+	return gate.PositionOf(r, q.Rules.GatePolicy(r), q.Rules.ScheduleOf(r))
+}
+
+// freezesAt returns the freezes of a cluster at a time, under all names that the config has for its core.
+func (q *Manager) freezesAt(tx store.Tx, c config.Cluster, at time.Time) (all []gate.Freeze, err error) {
+	for _, same := range identity.NamesOfCore(q.Config, c) {
+		freezes, err := report.FreezesAt(tx, q.Config, same, at)
+		if err != nil {
+			return nil, err
+		}
+		for _, f := range freezes {
+			all = append(all, gate.Freeze{Says: "@" + same.Name + " is " + f.String(), AllowsBackups: f.Backups})
+		}
+	}
+	return all, nil
+}
+
+// queueFacts says how a run stands in its queue.
+func queueFacts(tx store.Tx, r runs.Run) (q gate.Queue, err error) {
+	if q.Joined, err = runs.Enqueued(tx, &r); !q.Joined || err != nil {
+		return q, err
+	}
+	ids, err := runs.Queue(tx, runs.QueueOf(r.Request))
+	q.Behind = len(ids) - 1 - slices.Index(ids, r.ID)
+	var errs [3]error
+	if q.Free, errs[0] = runs.TryAcquire(tx, &r); q.Free {
+		q.MissedTurn, errs[1] = runs.MissedTurn(tx, &r)
+		q.LastChange, errs[2] = runs.LastChange(tx, r.Request.Cluster)
+	}
+	for _, id := range r.Ahead {
+		other, ok, unread := runs.Head(tx, id)
+		if err = errors.Join(err, unread); ok {
+			q.Ahead = append(q.Ahead, other)
+		}
+	}
+	return q, errors.Join(err, errors.Join(errs[:]...))
+}

@@ -1,0 +1,184 @@
+// Package queue keeps the queue of each cluster, in which one change runs at a time. It collects the stored facts for the gate,
+// routes a planned run to its next state, and lists what is coming.
+package queue
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"alsbot/als"
+	"alsbot/config"
+	"alsbot/internal/gate"
+	"alsbot/jobs/internal/identity"
+	"alsbot/jobs/internal/owners"
+	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// Manager keeps the queue of each cluster, and asks the gate about runs with the facts that the store has.
+type Manager struct {
+	Config   *config.Config
+	Store    store.Store
+	Ledger   *runs.Ledger
+	Log      *slog.Logger
+	Commands als.Catalogue
+	Rules    policy.Rules
+	Kick     func(run string) // wakes the driver of a run
+}
+
+// Create puts a new run on record. A change that is due joins its queue at once, and keeps that place while it is planned.
+func (q *Manager) Create(tx store.Tx, r *runs.Run) error {
+	if !policy.ReadOnly(*r) && gate.HoldsPlace(*r, time.Now(), q.Rules.GatePolicy(*r)) {
+		if err := q.Join(tx, r); err != nil {
+			return err
+		}
+	}
+	return runs.Create(tx, r)
+}
+
+// Enqueue makes a run queued. It joins its cluster's queue when it is due, and holds up nobody before.
+func (q *Manager) Enqueue(tx store.Tx, r *runs.Run) error {
+	r.State = runs.Queued
+	r.Unstall()
+	if q.Rules.StartsIn(*r) > 0 {
+		return errors.Join(Leave(tx, r), owners.TellOwners(q.Config)(tx, r))
+	}
+	return q.Join(tx, r)
+}
+
+// Leave has a queued run wait outside its queue. Its plan will be made again before it starts.
+func Leave(tx store.Tx, r *runs.Run) error {
+	err := runs.Dequeue(tx, r)
+	r.Queued, r.Waited, r.Ahead = time.Now().UTC().Round(0), true, nil
+	return err
+}
+
+// Join puts a run that is due into its queue, unless it is there. The runs that have waited for their time or their
+// window and are due too join with it, all in the gate's order: which driver wakes first decides nothing.
+func (q *Manager) Join(tx store.Tx, r *runs.Run) error {
+	if in, err := runs.Enqueued(tx, r); in || err != nil {
+		return err
+	}
+	due, err := q.otherDueRuns(tx, *r)
+	if err != nil {
+		return err
+	}
+	due = append(due, r)
+	positions := map[string]gate.Position{}
+	for _, one := range due {
+		positions[one.ID] = q.Position(*one)
+	}
+	slices.SortFunc(due, func(a, b *runs.Run) int { return gate.Compare(positions[a.ID], positions[b.ID]) })
+	for _, one := range due {
+		if one != r {
+			err = errors.Join(err, runs.EnqueueStored(tx, one))
+			continue
+		}
+		// After a stop of alsbot, other schedules may still have times to catch up on that come before the later runs.
+		if err = errors.Join(err, runs.Enqueue(tx, r)); r.State == runs.Planned && !r.Slot.IsZero() {
+			break
+		}
+	}
+	return err
+}
+
+// otherDueRuns returns the other runs of a run's cluster that are due and have yet to join their queue.
+func (q *Manager) otherDueRuns(tx store.Tx, r runs.Run) (due []*runs.Run, err error) {
+	own, _ := q.Config.Cluster(r.Request.Cluster)
+	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(other runs.Run) error {
+		c, _ := q.Config.Cluster(other.Request.Cluster)
+		if other.ID == r.ID || identity.Address(c) != identity.Address(own) || !gate.IsDue(other, time.Now(), q.Rules.GatePolicy(other)) {
+			return nil
+		}
+		in, err := runs.Enqueued(tx, &other)
+		if !in {
+			due = append(due, &other)
+		}
+		return err
+	})
+	return due, err
+}
+
+// Waiting says in words what a queued run waits for; "" if it is not queued.
+func (q *Manager) Waiting(ctx context.Context, id string) (says string, err error) {
+	r, _, err := q.Ledger.Load(ctx, id)
+	if err != nil || r.State != runs.Queued {
+		return "", err
+	}
+	err = q.Store.View(ctx, func(tx store.Tx) error {
+		says, err = q.waiting(tx, r)
+		return err
+	})
+	return says, err
+}
+
+func (q *Manager) waiting(tx store.Tx, r runs.Run) (string, error) {
+	switch ans, err := q.Forecast(tx, r); {
+	case err != nil:
+		return "", err
+	case ans.Rule == gate.SameName:
+		c, _ := q.Config.Cluster(r.Request.Cluster)
+		return "waiting: " + identity.RenameAdvice(r.Request.Cluster, c.Name), nil
+	case ans.Rule == gate.NotFrozen:
+		return "won't start while " + ans.Why, nil
+	case ans.Ends():
+		return "won't start: " + ans.Why, nil
+	case ans.For == gate.Time:
+		return "starts" + q.Rules.StartClause(r) + ", if the cluster is still as planned", nil
+	case ans.For == gate.Window:
+		return "waiting for its window, which opens at " + policy.FormatOpening(ans.Until), nil
+	}
+	return describePosition(tx, r)
+}
+
+// describePosition says what stands before a run in its queue.
+func describePosition(tx store.Tx, r runs.Run) (string, error) {
+	name := runs.QueueOf(r.Request)
+	lost, err := runs.LostRuns(tx, name) // They block the queue wherever they stand: the clock may have been set back.
+	if len(lost) > 0 {
+		return "the " + BlockedText(r.Request.Cluster, lost[0]), err
+	}
+	ids, unread := runs.Queue(tx, name)
+	i := slices.Index(ids, r.ID)
+	if err = errors.Join(err, unread); i <= 0 || err != nil {
+		return "next in the queue", err
+	}
+	first, _, err := runs.Head(tx, ids[0])
+	says := fmt.Sprintf("number %d in the @%s queue, behind run %s (%s)", i, r.Request.Cluster, ids[0], first.BriefWithoutTime())
+	if first.State == runs.Running && !first.Unheard.IsZero() {
+		says += fmt.Sprintf(". No contact with its node since %s: to see what you can do, type `run %s`",
+			first.Unheard.UTC().Format(reply.TimeLayout), ids[0])
+	}
+	return says, err
+}
+
+// BlockedText says that a lost run keeps others from their turn.
+func BlockedText(cluster, lost string) string {
+	return fmt.Sprintf("@%s queue is blocked: the outcome of run %s is unknown. Check the cluster, then type `acknowledge %s`",
+		cluster, lost, lost)
+}
+
+// List lists the runs in a queue. It logs an error and returns none.
+func (q *Manager) List(ctx context.Context, name string) (ids []string) {
+	err := q.Store.View(ctx, func(tx store.Tx) (err error) {
+		ids, err = runs.Queue(tx, name)
+		return err
+	})
+	if err != nil && ctx.Err() == nil {
+		q.Log.Error("reading a queue", "queue", name, "error", err)
+	}
+	return ids
+}
+
+// Wake has the runs of a queue ask the gate again, after one has left it.
+func (q *Manager) Wake(ctx context.Context, name string) {
+	for _, id := range q.List(ctx, name) {
+		q.Kick(id)
+	}
+}

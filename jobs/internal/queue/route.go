@@ -1,0 +1,127 @@
+package queue
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/internal/gate"
+	"alsbot/jobs/internal/policy"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// Route decides where a run with a new plan goes: to its end, to the approvers, into the queue or, for a read, to its steps.
+func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
+	r.Unstall()
+	if f, stop := r.Plan.Stopped(); stop {
+		r.State, r.Trouble, r.Next = runs.Failed, f.Text, f.Fix
+		return nil
+	}
+	if policy.ReadOnly(*r) {
+		routeRead(r)
+		return nil
+	}
+	a, _, err := runs.GetApproval(tx, r.ID)
+	if err != nil {
+		return err
+	}
+	asks := q.Rules.NeedsApproval(*r) && a.State != runs.ApprovalGiven
+	if r.Plan.Nothing != "" {
+		if early, err := mayHaveWorkLater(tx, *r); err != nil || !early {
+			endWithNothingToDo(r)
+			return err
+		}
+		// Approvers can't judge a plan without steps, unless the command only brings service back.
+		// For any other command they are asked when it is due and has something to do.
+		asks = asks && q.Rules.GatePolicy(*r).Resumes
+	}
+	switch {
+	case asks:
+		return q.Rules.RequestApproval(tx, r)
+	case r.Shown != "" && r.Shown != r.Digest && r.Plan.Nothing == "":
+		return runs.Invalidate(tx, r, "the cluster has changed since the form showed the plan")
+	}
+	return q.Enqueue(tx, r)
+}
+
+// routeRead starts a read, and ends a dry run with its plan.
+func routeRead(r *runs.Run) {
+	switch {
+	case r.Plan.Nothing != "":
+		endWithNothingToDo(r)
+	case r.Request.Dry:
+		r.State = runs.Succeeded
+		r.Verdict = &als.Verdict{Outcome: als.Succeeded, Summary: "This is what would happen. Nothing ran.",
+			Report: describePlan(*r.Plan), Whole: true}
+	default:
+		MarkRunning(r)
+	}
+}
+
+// mayHaveWorkLater reports whether a run that has nothing to do now may have something to do at its turn, as
+// `maintenance off` has behind `maintenance on`. A lost run may hold the queue for days, so nobody waits for that answer.
+func mayHaveWorkLater(tx store.Tx, r runs.Run) (bool, error) {
+	if time.Now().Before(r.At) {
+		return true, nil
+	}
+	q, err := queueFacts(tx, r)
+	lost, unread := runs.LostRuns(tx, runs.QueueOf(r.Request))
+	return q.Joined && len(lost) == 0 && (!q.Free || q.LastChange != r.Cluster.Changed), errors.Join(err, unread)
+}
+
+func endWithNothingToDo(r *runs.Run) {
+	v := WithWorstFinding(als.Verdict{Outcome: als.Succeeded, Summary: "Nothing to do: " + r.Plan.Nothing, Whole: true, Next: r.Plan.Next}, *r.Plan)
+	v.Data.Maintenance = als.OperationOf(r.Request).SetsMode // The checks found this mode.
+	r.State, r.Next, r.Verdict = runs.Succeeded, r.Plan.Next, &v
+}
+
+// WithWorstFinding adds to good news the worst that the checks before it found, such as
+// that the list of nodes could not be read.
+func WithWorstFinding(v als.Verdict, p als.Plan) als.Verdict {
+	if found := p.WorstFirst(); v.Outcome == als.Succeeded && len(found) > 0 {
+		return v.WithFinding(found[0])
+	}
+	return v
+}
+
+// MarkRunning makes a run running, with a record for each of its plan's steps.
+func MarkRunning(r *runs.Run) {
+	r.State, r.Started = runs.Running, time.Now().UTC().Round(0)
+	r.Unstall()
+	r.Steps = make([]runs.StepRecord, len(r.Plan.Steps))
+	for i, s := range r.Plan.Steps {
+		id := fmt.Sprintf("%s-%d", r.ID, i+1)
+		r.Steps[i] = runs.StepRecord{Step: s, ID: id, Blob: id}
+	}
+}
+
+// describePlan shows the findings and the plan as text.
+func describePlan(p als.Plan) string {
+	var b strings.Builder
+	for _, f := range p.Findings {
+		fmt.Fprintf(&b, "%s: %s\n", f.Level, strings.TrimSuffix(f.Text+". "+f.Fix.Text, ". "))
+	}
+	return b.String() + p.Text()
+}
+
+// Admit completes a new run with the time at which it is to start, and refuses one that can't start then.
+func (q *Manager) Admit(ctx context.Context, r *runs.Run) error {
+	if err := cmp.Or(q.Rules.CheckGlassNeeded(*r), q.Rules.SetStart(r)); err != nil {
+		return err
+	}
+	if policy.ReadOnly(*r) && !r.Request.Has(als.FlagAt) && !r.Request.Has(als.FlagBreakGlass) {
+		return nil
+	}
+	switch ans, err := q.ConsultGate(ctx, *r, gate.Request, gate.Found{}); {
+	case err != nil:
+		return err
+	case ans.Ends():
+		return q.Rules.Refusal(*r, ans)
+	}
+	return policy.CheckGlassRequest(*r)
+}

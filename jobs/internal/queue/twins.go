@@ -1,0 +1,87 @@
+package queue
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"alsbot/als"
+	"alsbot/internal/gate"
+	"alsbot/jobs/internal/policy"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// Twins are runs of the same act: the same operation with the same arguments on the same cluster.
+
+// isTwin reports whether another run makes a run needless. Runs for two different times are two acts. For a run that
+// destroys data, other arguments don't matter: the data that it was meant for is gone.
+func isTwin(other, r runs.Run) bool {
+	its := cmp.Or(other.At, other.Slot)
+	twoTimes := !r.At.IsZero() && !its.IsZero() && !its.Equal(r.At)
+	return mayBeTwin(other, r) && !twoTimes && (r.Effect == als.Destroy || SameAction(other, r))
+}
+
+// mayBeTwin is the part of isTwin for which the head of a record is enough.
+func mayBeTwin(other, r runs.Run) bool {
+	return other.ID != r.ID && other.Request.Cluster == r.Request.Cluster && Action(other) == Action(r)
+}
+
+// begunTwin returns a twin that has begun since a run was requested; nil if there is none.
+func begunTwin(tx store.Tx, r runs.Run) (*runs.Run, error) {
+	ids, err := runs.BegunSince(tx, r.Asked)
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range ids {
+		other, _, err := runs.Head(tx, id)
+		if err != nil {
+			return nil, err
+		}
+		if !mayBeTwin(other, r) {
+			continue
+		}
+		if other, _, err = runs.Get(tx, id); err != nil {
+			return nil, err
+		}
+		if isTwin(other, r) {
+			return &other, nil
+		}
+	}
+	return nil, nil
+}
+
+// queuedTwin returns a twin that is queued to start before a run; nil if there is none.
+func (q *Manager) queuedTwin(tx store.Tx, r runs.Run) (twin *runs.Run, err error) {
+	own := q.Position(r)
+	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(other runs.Run) error {
+		if twin == nil && isTwin(other, r) && other.Plan.Nothing == "" && gate.Compare(q.Position(other), own) < 0 {
+			twin = &other
+		}
+		return nil
+	})
+	return twin, err
+}
+
+// Action returns what a run does, whether to a cluster or to one of its nodes.
+func Action(r runs.Run) string {
+	return strings.TrimSuffix(strings.TrimSuffix(r.Request.Operation, " cluster"), " node")
+}
+
+// SameAction reports whether two runs of one operation were typed alike, or do the same on the same nodes.
+func SameAction(a, b runs.Run) bool { return typedAlike(a.Request, b.Request) || sameFacts(a, b) }
+
+// typedAlike reports whether two requests differ at most in their reasons and in how they start.
+func typedAlike(a, b als.Request) bool {
+	a.Reason, a.Dry = b.Reason, b.Dry
+	return als.Command(a.Plain()) == als.Command(b.Plain())
+}
+
+// sameFacts reports whether two runs do the same, however they were typed and whenever they start.
+func sameFacts(a, b runs.Run) bool {
+	facts := func(p *als.Plan) []als.Fact {
+		return slices.DeleteFunc(slices.Clone(p.Facts), func(f als.Fact) bool { return f.Key == als.FlagAt || f.Key == policy.FactWindow })
+	}
+	planned := func(r runs.Run) bool { return r.Plan != nil && r.Plan.Nothing == "" }
+	return planned(a) && planned(b) && slices.Equal(facts(a.Plan), facts(b.Plan))
+}

@@ -1,0 +1,83 @@
+package reach
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"alsbot/config"
+	"alsbot/executor"
+	"alsbot/report"
+	"alsbot/store"
+)
+
+// ContactLog records whether alsbot reaches the cores. It writes when the answer changes, and a few times an hour
+// otherwise, so that reads cost no durable writes.
+type ContactLog struct {
+	Config *config.Config
+	Store  store.Store
+	Log    *slog.Logger
+	cores  sync.Map // *coreContact by the cluster's name
+}
+
+// coreContact keeps the attempts to reach one core in order.
+type coreContact struct {
+	sync.Mutex
+	reached time.Time // the core's last answer, which may not be on record
+}
+
+// Record records what a call to a node says about contact; err is nil if the node answered. Calls to other nodes than
+// the core are ignored, and so is every call if cs is nil.
+func (cs *ContactLog) Record(ctx context.Context, cluster string, t executor.Target, err error) {
+	if cs == nil || ctx.Err() != nil {
+		return
+	}
+	c, ok := cs.Config.Cluster(cluster)
+	if !ok || t.Addr != c.Core {
+		return
+	}
+	attempt := noContact(c, t, err)
+	if err != nil && !attempt.Lost() {
+		return
+	}
+	entry, _ := cs.cores.LoadOrStore(c.Name, &coreContact{})
+	core, _ := entry.(*coreContact)
+	core.Lock()
+	defer core.Unlock()
+	if attempt.At = time.Now().UTC().Round(0); err == nil {
+		core.reached = attempt.At
+	}
+	attempt.Reached = core.reached
+	if err := cs.store(ctx, c.Name, attempt); err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrUnavailable) {
+		cs.Log.Error("recording contact with a core", "cluster", c.Name, "error", err)
+	}
+}
+
+func (cs *ContactLog) store(ctx context.Context, cluster string, attempt report.Contact) error {
+	var known report.Contact
+	err := cs.Store.View(ctx, func(tx store.Tx) (err error) {
+		known, err = report.ReadContact(tx, cluster)
+		return err
+	})
+	if err != nil || known.Covers(attempt) {
+		return err
+	}
+	return cs.Store.Update(ctx, func(tx store.Tx) error { return report.RecordContact(tx, cluster, attempt) })
+}
+
+// noContact returns the cause and the fix if an error means that alsbot can't connect or log in to t, a cluster's core.
+// For any other error it returns the zero value.
+func noContact(c config.Cluster, t executor.Target, err error) report.Contact {
+	var e *executor.Error
+	if !errors.As(err, &e) || e.Node != t.Name { // A step that copies an archive calls a second node.
+		return report.Contact{}
+	}
+	cause := e.NoContact(CoreHost(c))
+	if cause == "" {
+		return report.Contact{}
+	}
+	_, fix := SplitAdvice(e)
+	return report.Contact{Cause: cause, Fix: fix, Login: e.Kind != executor.Unreachable}
+}

@@ -1,0 +1,175 @@
+// Package reach finds the address of a node, runs read-only steps there, and explains why a node can't be reached.
+package reach
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"alsbot/als"
+	"alsbot/als/kato"
+	"alsbot/config"
+	"alsbot/executor"
+	"alsbot/jobs/internal/driver"
+)
+
+const (
+	ProbeLimit    = 2 * time.Minute // for one probe
+	probesAtOnce  = 8
+	MaxResultSize = 1 << 20 // bytes of a step's output that readers get
+)
+
+// Prober runs read-only steps on the nodes of the config's clusters.
+type Prober struct {
+	cfg      *config.Config
+	exec     executor.Runner
+	contacts *ContactLog // nil if there is no store
+}
+
+// NewProber returns a Prober that records nothing. Engine.Prober returns one that records contact with the cores.
+func NewProber(cfg *config.Config, exec *executor.Executor) *Prober { return NewProberOn(cfg, exec) }
+
+// NewProberOn is NewProber for any Runner.
+func NewProberOn(cfg *config.Config, exec executor.Runner) *Prober {
+	return &Prober{cfg: cfg, exec: exec}
+}
+
+// Probe runs read-only steps, several at once and those that are Last after all
+// others, and returns their results in the order of the steps. A node that can't
+// be asked is an error, unless the step tolerates it. Where an answer can't be read,
+// the results of its second sources follow.
+func (p *Prober) Probe(ctx context.Context, cluster als.Cluster, steps []als.Step) (als.Results, error) {
+	results := make(als.Results, len(steps))
+	read := func(which func(als.Step) bool) error {
+		g, gctx := errgroup.WithContext(ctx)
+		g.SetLimit(probesAtOnce)
+		for i, s := range steps {
+			if !which(s) {
+				continue
+			}
+			g.Go(func() error {
+				r, err := p.probe(gctx, cluster, s)
+				if err != nil && !s.Tolerate {
+					return err
+				}
+				results[i] = r
+				return nil
+			})
+		}
+		return g.Wait()
+	}
+	err := read(func(s als.Step) bool { return !s.Last })
+	if err != nil {
+		return results, err
+	}
+	second := p.SecondSources(ctx, cluster, steps, results)
+	if err = read(func(s als.Step) bool { return s.Last && !s.VeryLast }); err == nil {
+		err = read(func(s als.Step) bool { return s.Last && s.VeryLast })
+	}
+	return append(results, second...), err
+}
+
+// SecondSources asks kato in another form for what it has answered unreadably.
+func (p *Prober) SecondSources(ctx context.Context, cluster als.Cluster, steps []als.Step, results als.Results) als.Results {
+	more := cluster.SecondSources(steps, results)
+	if len(more) == 0 {
+		return nil
+	}
+	second, _ := p.Probe(ctx, cluster, more) // These probes tolerate every failure, and their results say what went wrong.
+	return second
+}
+
+// probe runs one read-only step over a plain exec, and once more if the
+// connection breaks.
+func (p *Prober) probe(ctx context.Context, cluster als.Cluster, s als.Step) (als.Result, error) {
+	limit := s.Limit
+	if limit == 0 {
+		limit = ProbeLimit
+	}
+	res := s.Result()
+	t, err := p.Target(cluster, s.Node)
+	if err != nil {
+		res.Trouble = err.Error()
+		return res, err
+	}
+	sctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	read := func() (err error) {
+		res.Began = time.Now().UTC().Round(0)
+		out := &Tail{Keep: MaxResultSize, Limit: MaxReadSize}
+		res.Exit, err = p.exec.Exec(sctx, t, s.Command(), out)
+		res.Output, res.Cut = out.Bytes(), out.Truncated()
+		return err
+	}
+	err = read()
+	var broken *executor.Error
+	if errors.As(err, &broken) && broken.Kind == executor.Interrupted && sctx.Err() == nil {
+		err = read()
+	}
+	p.contacts.Record(ctx, cluster.Name, t, err)
+	if err != nil && sctx.Err() != nil && ctx.Err() == nil {
+		err = TooSlow(limit, res.Output)
+	}
+	if errors.Is(context.Cause(ctx), driver.ErrCancelled) {
+		err = errors.New("the run was cancelled before this check ended")
+	}
+	if err == nil {
+		return res, nil
+	}
+	res.Trouble, res.Fix = Explain(err)
+	res.Unreachable = errors.As(err, &broken) && broken.Kind == executor.Unreachable
+	var slow *als.Refusal
+	if errors.As(err, &slow) {
+		err = &als.Refusal{Text: fmt.Sprintf("%s on %s: %s", s.Name, t.Name, slow.Text), Next: slow.Next}
+	}
+	return res, AsUnreachable(p.cfg, cluster.Name, t, err)
+}
+
+// Nodes asks a cluster for its nodes.
+func (p *Prober) Nodes(ctx context.Context, c config.Cluster) ([]kato.Node, error) {
+	generation := ConfiguredGeneration(c)
+	seen, err := p.Probe(ctx, als.Cluster{Name: c.Name, Host: CoreHost(c), Kato: c.Kato, Generation: generation}, als.SurveySteps(c.Kato))
+	if err != nil {
+		return nil, err
+	}
+	_, _, nodes, findings := als.ReadSurvey(seen, generation)
+	if len(nodes) > 0 {
+		nodes, _ = Machines(c, nodes) // A node that the config doesn't allow is refused where it is dialled.
+		return nodes, nil
+	}
+	for _, f := range findings {
+		err = errors.Join(err, errors.New(f.Text))
+	}
+	return nil, err
+}
+
+// TooSlow says that a command did not end, and what it was waiting for if its
+// output shows that.
+func TooSlow(limit time.Duration, out []byte) error {
+	if q, ok := kato.Prompt(out); ok {
+		return &als.Refusal{
+			Text: fmt.Sprintf("it waited at a prompt (%s), and alsbot never answers prompts", q),
+			Next: als.Advise("Set up what it asks for (passwordless sudo or SSH keys between the nodes), then try again"),
+		}
+	}
+	return &als.Refusal{
+		Text: fmt.Sprintf("it didn't end within %s", limit),
+		Next: als.Advise("Check whether the node is overloaded or kato hangs there, then try again"),
+	}
+}
+
+// NewRecordingProber returns a Prober that records in contacts whether it reaches the cores.
+func NewRecordingProber(exec executor.Runner, contacts *ContactLog) *Prober {
+	return &Prober{cfg: contacts.Config, exec: exec, contacts: contacts}
+}
+
+// ConfiguredGeneration returns the generation that the config names, "" for auto.
+func ConfiguredGeneration(c config.Cluster) als.Generation {
+	if c.Generation == "auto" {
+		return ""
+	}
+	return als.Generation(c.Generation)
+}

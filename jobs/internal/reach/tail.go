@@ -1,0 +1,50 @@
+package reach
+
+import (
+	"bytes"
+	"fmt"
+
+	"github.com/dustin/go-humanize"
+
+	"alsbot/als"
+)
+
+const MaxReadSize = 64 << 20
+
+// TooMuchOutput says that a command printed more than is kept.
+func TooMuchOutput(most int64) error {
+	return &als.Refusal{
+		Text: fmt.Sprintf("it printed more than the %s that alsbot keeps", humanize.IBytes(uint64(most))),
+		Next: als.Advise("Find out on the node what prints so much"),
+	}
+}
+
+// Tail keeps the last max bytes that are written to it.
+type Tail struct {
+	Keep  int
+	Limit int64 // bytes after which nothing more is taken; 0 for no such limit
+	buf   []byte
+	total int64 // bytes written so far
+}
+
+// Truncated reports whether more was written than bytes returns.
+func (t *Tail) Truncated() bool { return t.total > int64(t.Keep) }
+
+func (t *Tail) Write(p []byte) (int, error) {
+	t.total += int64(len(p))
+	if t.Limit > 0 && t.total > t.Limit {
+		return 0, TooMuchOutput(t.Limit)
+	}
+	t.buf = append(t.buf, p[max(0, len(p)-t.Keep):]...)
+	if len(t.buf) > 2*t.Keep {
+		t.buf = append(t.buf[:0], t.buf[len(t.buf)-t.Keep:]...)
+	}
+	return len(p), nil
+}
+
+func (t *Tail) Bytes() []byte {
+	if len(t.buf) > t.Keep {
+		return bytes.Clone(t.buf[len(t.buf)-t.Keep:])
+	}
+	return t.buf
+}

@@ -1,0 +1,111 @@
+package reach
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+
+	"alsbot/als"
+	"alsbot/als/kato"
+	"alsbot/config"
+	"alsbot/executor"
+)
+
+// Target returns how a node of a cluster is reached; see Target below.
+func (p *Prober) Target(cluster als.Cluster, node string) (executor.Target, error) {
+	c, ok := p.cfg.Cluster(cluster.Name)
+	if !ok {
+		return executor.Target{}, fmt.Errorf("cluster @%s is no longer in alsbot's config", cluster.Name)
+	}
+	return Target(c, cluster.Nodes, node)
+}
+
+// Target returns how a node of a configured cluster is reached. Everything that
+// alsbot dials goes through here. The core is dialled at its own address;
+// another node at the address configured for it, else at its IP on the core's
+// port. A node that the config doesn't allow is an error, of type *als.Refusal.
+func Target(c config.Cluster, nodes []kato.Node, node string) (executor.Target, error) {
+	_, port, err := net.SplitHostPort(c.Core)
+	if err != nil {
+		return executor.Target{}, fmt.Errorf("clusters.%s.core: %w", c.Name, err)
+	}
+	t, host := CoreTarget(c), CoreHost(c)
+	t.Name = node + " (@" + c.Name + ")"
+	if node == als.Core || node == host || kato.IsLoopback(node) || node == als.CoreOf(nodes, host) {
+		return t, nil
+	}
+	t.Addr = net.JoinHostPort(node, port)
+	if addr, ok := c.Addresses[node]; ok {
+		t.Addr = addr
+	}
+	return t, checkNode(c, node)
+}
+
+// CoreTarget returns how the core of a cluster is reached.
+func CoreTarget(c config.Cluster) executor.Target {
+	var keys []string
+	for _, b := range c.Bastions {
+		keys = append(keys, cmp.Or(b.IdentityFile, c.IdentityFile))
+	}
+	return executor.Target{
+		Addr: c.Core, User: c.User, IdentityFile: c.IdentityFile, KnownHosts: c.KnownHosts,
+		Via: c.Via, RunAs: c.RunAs, Legacy: c.LegacySSH, RunsDir: c.RunsDir,
+	}.Through(keys...)
+}
+
+// CoreHost returns the name by which kato may know a cluster's core: that of the node whose
+// configured address is the core's, else the core's host.
+func CoreHost(c config.Cluster) string {
+	for _, node := range slices.Sorted(maps.Keys(c.Addresses)) {
+		if c.Addresses[node] == c.Core {
+			return node
+		}
+	}
+	host, _, _ := net.SplitHostPort(c.Core)
+	return host
+}
+
+// Machines makes one node of those that alsbot dials at the same address, so that nothing runs twice on one machine. Its
+// findings say so, and stop for each node that the config doesn't allow.
+func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, found []als.Finding) {
+	at := map[string]int{} // the index in machines, by address
+	for _, n := range nodes {
+		t, _ := Target(c, nodes, n.IP)
+		i, twice := at[t.Addr]
+		if !twice {
+			at[t.Addr], machines = len(machines), append(machines, n)
+			continue
+		}
+		kept, other := machines[i], n
+		if other.IP == als.CoreOf(nodes, CoreHost(c)) {
+			kept, other = other, kept
+		}
+		machines[i] = kept.Merge(other)
+		found = append(found, als.Finding{Level: als.Warn, Key: "one-machine", Subjects: []string{kept.IP, other.IP},
+			Text: fmt.Sprintf("alsbot reaches %s and %s at the same address, so they count as one node, %[1]s", kept.IP, other.IP),
+			Fix:  als.Advise("If they are two nodes, correct %s of the cluster in alsbot's config.", als.Typed("addresses"))})
+	}
+	return machines, append(found, ForeignNodes(c, nodes)...)
+}
+
+// ForeignNodes returns a finding that stops for each node that the config doesn't allow: the core of
+// a cluster that was cloned from another one still names the other's nodes.
+func ForeignNodes(c config.Cluster, nodes []kato.Node) (found []als.Finding) {
+	for _, n := range nodes {
+		var refusal *als.Refusal
+		if _, err := Target(c, nodes, n.IP); errors.As(err, &refusal) {
+			found = append(found, als.Finding{
+				Level: als.Stop, Key: "foreign-node", Subjects: []string{n.IP}, Text: refusal.Text, Fix: refusal.Next,
+			})
+		}
+	}
+	return found
+}
+
+// TargetOf returns the machine, and the account there, that a target leads to.
+func TargetOf(node string, t executor.Target) als.Target {
+	return als.Target{Node: node, Addr: t.Addr, User: t.User, RunAs: t.RunAs, Via: t.Via}
+}

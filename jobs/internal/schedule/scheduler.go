@@ -1,0 +1,197 @@
+// Package schedule starts the runs of the config's schedules. Each time of a schedule is a slot, and is recorded once: as run,
+// skipped or missed.
+package schedule
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/go-co-op/gocron/v2"
+
+	"alsbot/als"
+	"alsbot/config"
+	"alsbot/jobs/internal/queue"
+	"alsbot/jobs/internal/timetable"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+const (
+	onTime = time.Minute // a younger slot is not late
+)
+
+// Scheduler starts the runs of the config's schedules, and records what became of each slot.
+type Scheduler struct {
+	Config   *config.Config
+	Store    store.Store
+	Log      *slog.Logger
+	Commands als.Catalogue
+	Queues   *queue.Manager
+	Kick     func(run string) // wakes the driver of a run
+	// CaughtUp is closed once the slots that passed while alsbot was down are recorded.
+	CaughtUp chan struct{}
+}
+
+// NextTimes returns the next times of a schedule in its zone, as people read them.
+func NextTimes(s config.Schedule, now time.Time, n int) (times []string) {
+	at, err := timetable.Parse(s.Cron, s.Timezone)
+	for t := at.Next(now); err == nil && len(times) < n && !t.IsZero(); t = at.Next(t) {
+		times = append(times, strings.TrimSuffix(t.Format("Mon 2006-01-02 15:04:05"), ":00"))
+	}
+	return times
+}
+
+// timer is one cron line in one zone, and the schedules that share it.
+type timer struct {
+	at        timetable.Timetable
+	schedules []config.Schedule
+	checks    *slotChecks
+	// The last check has found nothing to settle, and the next slot is at quietUntil.
+	quietFrom, quietUntil time.Time
+}
+
+// quiet reports whether a check would find nothing again. That is no longer known once the clock has been set back.
+func (t *timer) quiet(now time.Time) bool {
+	return !now.Before(t.quietFrom) && now.Before(t.quietUntil)
+}
+
+// idle reports whether no slot has come since the timer's schedules were last settled.
+func (t *timer) idle() bool { return t.at.Next(t.checks.lastGood()).After(time.Now()) }
+
+// gocronLog is alsbot's log for gocron, whose news is news for nobody else.
+type gocronLog struct{ *slog.Logger }
+
+func (l gocronLog) Info(msg string, args ...any) { l.Debug(msg, args...) }
+
+// Run settles the slots that passed while alsbot was down, and then each slot
+// when it comes, until ctx ends.
+func (sc *Scheduler) Run(ctx context.Context) error {
+	timers, err := sc.registerSchedules(ctx)
+	if err != nil {
+		return err
+	}
+	sched, err := gocron.NewScheduler(gocron.WithLogger(gocronLog{sc.Log}))
+	if err != nil {
+		return fmt.Errorf("making the scheduler: %w", err)
+	}
+	// Every timer rings the same bell, so that the schedules of one moment are settled together and in order.
+	bell := make(chan struct{}, 1)
+	ring := gocron.NewTask(func() {
+		select {
+		case bell <- struct{}{}:
+		default:
+		}
+	})
+	for _, t := range timers {
+		if _, err := sched.NewJob(gocron.CronJob("", false), ring, gocron.WithCronImplementation(t.at)); err != nil {
+			return fmt.Errorf("scheduling %s: %w", t.schedules[0].Name, err)
+		}
+	}
+	sc.settleDue(ctx, timers)
+	close(sc.CaughtUp)
+	sched.Start()
+	// Timers run on the monotonic clock. When the wall clock jumps, this
+	// look finds what has become due.
+	tick := time.NewTicker(onTime / 2)
+	defer tick.Stop()
+	for ctx.Err() == nil {
+		select {
+		case <-ctx.Done():
+		case <-bell:
+			sc.settleDue(ctx, slices.DeleteFunc(slices.Clone(timers), (*timer).idle))
+		case <-tick.C:
+			sc.settleDue(ctx, timers)
+		}
+	}
+	if err := sched.Shutdown(); err != nil {
+		sc.Log.Warn("stopping the scheduler", "error", err)
+	}
+	return nil
+}
+
+// registerSchedules records the schedules that are new, have another cron line or
+// have returned to the config: their slots count from now on. One with another
+// command has not failed yet. Schedules with the same line and zone share a timer.
+func (sc *Scheduler) registerSchedules(ctx context.Context) ([]*timer, error) {
+	now := time.Now().UTC().Round(0)
+	if err := sc.Store.Update(ctx, func(tx store.Tx) error {
+		for _, s := range sc.Config.Schedules {
+			known, ok, err := runs.Schedules.Get(tx, s.Name)
+			if err != nil {
+				return err
+			}
+			before := known
+			if known.Command != "" && known.Command != CommandOf(s) {
+				known.Failing, known.Failures, known.Good, known.From = "", 0, time.Time{}, now
+			}
+			known.Command = CommandOf(s)
+			if line := cronLineOf(s); !ok || known.Gone || known.Line != line {
+				known.Name, known.Line, known.Since, known.Last, known.Gone = s.Name, line, now, now, false
+			}
+			if known == before {
+				continue
+			}
+			if err := runs.Schedules.Put(tx, s.Name, known); err != nil {
+				return err
+			}
+		}
+		return sc.markRemoved(tx)
+	}); err != nil {
+		return nil, err
+	}
+	return sc.timers()
+}
+
+func cronLineOf(s config.Schedule) string { return s.Cron + " " + s.Timezone }
+
+// timers returns a timer for each cron line and zone of the config.
+func (sc *Scheduler) timers() ([]*timer, error) {
+	byLine := map[string]*timer{}
+	var timers []*timer
+	for _, s := range sc.Config.Schedules {
+		line := cronLineOf(s)
+		if byLine[line] == nil {
+			at, err := timetable.Parse(s.Cron, s.Timezone)
+			if err != nil {
+				return nil, err
+			}
+			byLine[line] = &timer{at: at, checks: newSlotChecks()}
+			timers = append(timers, byLine[line])
+		}
+		byLine[line].schedules = append(byLine[line].schedules, s)
+	}
+	return timers, nil
+}
+
+// markRemoved notes which schedules the config has no longer.
+func (sc *Scheduler) markRemoved(tx store.Tx) error {
+	present := map[string]bool{}
+	for _, s := range sc.Config.Schedules {
+		present[s.Name] = true
+	}
+	var gone []runs.Schedule
+	err := runs.Schedules.Scan(tx, store.Range{}, func(name string, s runs.Schedule) bool {
+		if !s.Gone && !present[name] {
+			gone = append(gone, s)
+		}
+		return true
+	})
+	for _, s := range gone {
+		s.Gone = true
+		err = errors.Join(err, runs.Schedules.Put(tx, s.Name, s))
+	}
+	return err
+}
+
+// CommandOf returns a schedule's command as a person would type it.
+func CommandOf(s config.Schedule) string {
+	if s.Cluster == "" {
+		return s.Command
+	}
+	return s.Command + " @" + s.Cluster
+}

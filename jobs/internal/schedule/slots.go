@@ -1,0 +1,243 @@
+package schedule
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"alsbot/als"
+	"alsbot/config"
+	"alsbot/internal/gate"
+	"alsbot/jobs/internal/identity"
+	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/internal/timetable"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// dueAtOnce is how many schedules are settled at the same time, and so share a commit.
+const dueAtOnce = 1000
+
+// dueSlots are the slots of one schedule that have come and are not on the ledger.
+type dueSlots struct {
+	schedule config.Schedule
+	timer    *timer
+	last     time.Time   // the ledger has every slot up to this time
+	times    []time.Time // the newest mostSlots
+	more     int         // how many there are before those
+	err      error
+}
+
+func (d *dueSlots) newest() time.Time { return d.times[len(d.times)-1] }
+
+// settleDue puts every slot of some timers up to now on the ledger, each once, and creates the runs that are due.
+func (sc *Scheduler) settleDue(ctx context.Context, timers []*timer) {
+	now := time.Now()
+	var all []*dueSlots
+	for _, t := range timers {
+		if t.quiet(now) {
+			continue
+		}
+		t.quietFrom, t.quietUntil = now.Round(0), t.at.Next(now)
+		for _, s := range t.schedules {
+			if d := sc.findDue(ctx, s, t, now); len(d.times) > 0 || d.err != nil {
+				all, t.quietUntil = append(all, d), time.Time{}
+			}
+		}
+	}
+	var g errgroup.Group
+	g.SetLimit(dueAtOnce)
+	for _, series := range sc.inOrder(all) {
+		g.Go(func() error {
+			for _, d := range series {
+				d.err = sc.settleSlots(ctx, d, now)
+			}
+			return nil
+		})
+	}
+	_ = g.Wait() // Each schedule has its own error.
+	failed := map[*timer]error{}
+	for _, d := range all {
+		if err := d.err; err != nil && ctx.Err() == nil {
+			sc.Log.Error("keeping a schedule", "schedule", d.schedule.Name, "error", err)
+			failed[d.timer] = err
+		}
+	}
+	for _, t := range timers {
+		t.checks.done(now, failed[t])
+	}
+}
+
+// findDue returns the slots of a schedule that are to be settled.
+func (sc *Scheduler) findDue(ctx context.Context, s config.Schedule, t *timer, now time.Time) *dueSlots {
+	d := &dueSlots{schedule: s, timer: t}
+	d.err = sc.Store.View(ctx, func(tx store.Tx) error {
+		known, _, err := runs.Schedules.Get(tx, s.Name)
+		d.last = known.Last
+		return err
+	})
+	from := d.last
+	if from.After(now) { // The clock was ahead, or is behind.
+		from = t.checks.lastGood()
+	}
+	if d.err == nil {
+		d.times, d.more = timetable.Between(ctx, t.at, from, now) // Years of seconds take a while, so this is not in the transaction.
+	}
+	return d
+}
+
+// inOrder returns the schedules that have slots, in series that can be settled at the same time. The changes of one
+// cluster are one series in the gate's order, because their runs join the queue as they are created.
+func (sc *Scheduler) inOrder(all []*dueSlots) (series [][]*dueSlots) {
+	changes, positions := map[string][]*dueSlots{}, map[*dueSlots]gate.Position{}
+	for _, d := range all {
+		if len(d.times) == 0 {
+			continue
+		}
+		r, err := policy.ScheduledRun(sc.Commands, d.schedule)
+		if err != nil || policy.ReadOnly(r) {
+			series = append(series, []*dueSlots{d})
+			continue
+		}
+		r.Slot = d.newest()
+		c, _ := sc.Config.Cluster(d.schedule.Cluster)
+		changes[identity.Address(c)], positions[d] = append(changes[identity.Address(c)], d), sc.Queues.Position(r)
+	}
+	for _, ofCluster := range changes {
+		slices.SortFunc(ofCluster, func(a, b *dueSlots) int { return gate.Compare(positions[a], positions[b]) })
+		series = append(series, ofCluster)
+	}
+	return series
+}
+
+// settleSlots puts a schedule's slots on the ledger, and has the run of the newest driven if it is due.
+func (sc *Scheduler) settleSlots(ctx context.Context, d *dueSlots, now time.Time) error {
+	s, id := d.schedule, ""
+	if ctx.Err() != nil { // The list of slots may be incomplete.
+		return ctx.Err()
+	}
+	err := sc.Store.Update(ctx, func(tx store.Tx) error {
+		id = ""
+		st, ok, err := runs.Schedules.Get(tx, s.Name)
+		if err != nil || !ok || !st.Last.Equal(d.last) {
+			return err // Somebody else has settled them.
+		}
+		if late := now.Sub(d.newest()); late > onTime && late <= s.CatchUp && st.Paused == nil && st.Run != "" {
+			// The last run may have ended while alsbot was down, which only its node knows.
+			if state, _, err := runs.ActiveState(tx, st.Run); err != nil || state == runs.Running {
+				return err
+			}
+		}
+		id, err = sc.settle(tx, s, st, d.timer, now, d.times, d.more)
+		return err
+	})
+	if err == nil && id != "" {
+		sc.Kick(id)
+	}
+	return err
+}
+
+// settle writes the rows of some slots, of which only the newest may run, and
+// returns the run's ID. more counts the slots before them.
+func (sc *Scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t *timer, now time.Time, times []time.Time,
+	more int) (id string, err error) {
+	newest, older := times[len(times)-1], times[:len(times)-1]
+	why := t.checks.why
+	if now.Sub(times[0]) > onTime {
+		if restored, err := runs.RestoredSince(tx, st.Last); err != nil {
+			return "", err
+		} else if restored {
+			why = func(time.Time, time.Time) string {
+				return "alsbot's store was restored since, so it may have run all the same"
+			}
+			if r, err := policy.ScheduledRun(sc.Commands, s); err != nil || r.Effect != als.Read {
+				s.CatchUp = 0 // the nodes know its commands
+			}
+		}
+	}
+	last, err := sc.decideSlot(tx, s, st, newest, now, why)
+	if err != nil {
+		return "", err
+	}
+	for i, at := range older {
+		row := runs.Slot{At: at.UTC(), Outcome: runs.SlotMissed, Why: why(at, now)}
+		if last.Outcome == runs.SlotSkipped {
+			row.Outcome, row.Why = last.Outcome, last.Why
+		}
+		if i == 0 {
+			row.More = more
+		}
+		if err := runs.PutSlot(tx, s.Name, row); err != nil {
+			return "", err
+		}
+	}
+	if last.Outcome != runs.SlotSkipped {
+		st.Missed += len(older) + more
+	}
+	if last.Outcome == runs.SlotMissed {
+		st.Missed++
+	}
+	st.Last = newest.UTC()
+	if last.Run != "" {
+		st.Run = last.Run
+	}
+	return last.Run, errors.Join(
+		sc.reportMissed(tx, s, t.at.Zone, last, st.Paused != nil, len(times)+more),
+		runs.PutSlot(tx, s.Name, last), runs.Schedules.Put(tx, s.Name, st))
+}
+
+// decideSlot decides what becomes of a slot that has come.
+func (sc *Scheduler) decideSlot(tx store.Tx, s config.Schedule, st runs.Schedule, at, now time.Time,
+	why func(slot, now time.Time) string) (runs.Slot, error) {
+	row := runs.Slot{At: at.UTC()}
+	r, err := policy.ScheduledRun(sc.Commands, s)
+	if err != nil {
+		return row, err
+	}
+	ans := gate.Answer{Verdict: gate.Start}
+	if !policy.ReadOnly(r) {
+		ans, err = sc.Queues.AskGate(tx, r, gate.Request, gate.Found{})
+	}
+	switch late := now.Sub(at); {
+	case !ans.Starts():
+		row.Outcome, row.Why, row.Frozen = runs.SlotSkipped, ans.Why, ans.Rule == gate.NotFrozen
+		return row, err
+	case st.Paused != nil:
+		row.Outcome, row.Why = runs.SlotSkipped, "paused by "+st.Paused.By.Name()
+		return row, nil
+	case late > onTime && late > s.CatchUp:
+		row.Outcome, row.Why = runs.SlotMissed, why(at, now)
+		return row, nil
+	}
+	if st.Run != "" {
+		if state, busy, err := runs.ActiveState(tx, st.Run); err != nil {
+			return row, err
+		} else if busy {
+			row.Outcome, row.Why = runs.SlotSkipped,
+				fmt.Sprintf("its last run, %s, was still %s", st.Run, strings.ReplaceAll(string(state), "_", " "))
+			return row, nil
+		}
+	}
+	if r.ID, err = runs.SlotID(tx, s.Name, at); err != nil {
+		return row, err
+	}
+	r.Slot, r.Asked = row.At, now.UTC().Round(0)
+	if st.Failing != "" {
+		r.Series, r.Nth = st.Failing, st.Failures+1
+	}
+	row.Outcome, row.Run = runs.SlotRan, r.ID
+	if _, ok, err := runs.Get(tx, r.ID); ok || err != nil {
+		return row, err
+	}
+	err = sc.Queues.Create(tx, &r)
+	if s.Ping != "" {
+		err = errors.Join(err, runs.Notify(tx, runs.Notification{Signal: runs.SignalStart, Run: r.ID, Cluster: s.Cluster,
+			Text: "Started: " + r.Text + ", run " + r.ID}, runs.PingOf(s.Name)))
+	}
+	return row, err
+}

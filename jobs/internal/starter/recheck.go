@@ -1,0 +1,220 @@
+package starter
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"alsbot/als"
+	"alsbot/als/kato"
+	"alsbot/executor"
+	"alsbot/internal/gate"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/driver"
+	"alsbot/jobs/internal/planner"
+	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/internal/queue"
+	"alsbot/jobs/internal/reach"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// ReplanAfterUpdate plans anew what an earlier version of alsbot has planned and nobody has begun, and
+// reports whether it did. The request goes on with the present plan. If that does something
+// else, approvers are asked again and told why.
+func (rc *Rechecker) ReplanAfterUpdate(ctx context.Context, d *driver.Driver, r runs.Run) (made bool, err error) {
+	open := r.State == runs.Awaiting || r.State == runs.Queued
+	if !open || r.Plan == nil || r.Plan.Version == rc.Planner.Version {
+		return false, nil
+	}
+	cluster, plan, err := rc.Planner.BuildForApprovers(ctx, d, r)
+	if err != nil { // the next look tries again, and the one before the start tells people
+		return false, ctx.Err()
+	}
+	if plan.Nothing != "" || r.Plan.Nothing != "" || planner.IsStopped(plan) { // as the look before the start will find
+		cluster, plan = r.Cluster, *r.Plan
+		plan.Version = rc.Planner.Version
+	}
+	diff := als.Differences(*r.Plan, plan)
+	_, err = rc.Ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, now *runs.Run) error {
+		if now.State != r.State || now.Digest != r.Digest {
+			return runs.ErrUnchanged
+		}
+		AdoptPlan(now, &gate.Reading{Cluster: cluster, Plan: plan})
+		a, asked, err := runs.GetApproval(tx, r.ID)
+		if err != nil || !asked {
+			return err
+		}
+		if a.Same, a.Digest = "", now.Digest; len(diff) == 0 {
+			a.Same = r.Digest
+		} else {
+			a.Outdated, a.Filed = true, false
+		}
+		if len(diff) == 0 || len(a.Votes) == 0 && als.SameCommands(*r.Plan, plan) { // who approves sees the present plan
+			return runs.PutApproval(tx, a)
+		}
+		now.Changed, a.Votes = "alsbot was updated: "+strings.Join(diff, "; "), nil
+		return errors.Join(rc.Rules.RequestMore(tx, now, a), runs.Tell(tx, runs.Outgoing{Kind: runs.TellReminder, Run: r.ID}))
+	})
+	return true, err
+}
+
+// Rechecker gets the facts for the gate that the store doesn't have: people's present access, and the present state of the cluster.
+type Rechecker struct {
+	Ledger   *runs.Ledger
+	Log      *slog.Logger
+	Commands als.Catalogue
+	Rules    policy.Rules
+	Rights   *access.Rights
+	Queues   *queue.Manager
+	Planner  *planner.Planner
+}
+
+// Decide asks the gate, and again with each lookup or reading that the gate wants. The error is errDecided
+// if people have decided about the run meanwhile.
+func (rc *Rechecker) Decide(ctx context.Context, d *driver.Driver, r runs.Run, moment gate.Moment, found gate.Found) (gate.Answer, gate.Found, error) {
+	for {
+		ans, err := rc.Queues.ConsultGate(ctx, r, moment, found)
+		switch {
+		case err != nil:
+		case ans.For == gate.Lookup:
+			found.Rights, err = rc.lookUp(ctx, r)
+		case ans.For == gate.Read:
+			found.Reading, err = rc.read(ctx, d, r)
+		default:
+			return ans, found, nil
+		}
+		if err != nil {
+			return ans, found, err
+		}
+	}
+}
+
+// lookUp asks Slack afresh, and about all of them at once, whether the requester and the approvers still have their access.
+func (rc *Rechecker) lookUp(ctx context.Context, r runs.Run) (*gate.Rights, error) {
+	_, a, err := rc.Ledger.Load(ctx, r.ID)
+	if err != nil {
+		return nil, err
+	}
+	checks := []func() gate.Rights{func() gate.Rights { return rc.stillHas(ctx, r, r.By, reply.Operator) }}
+	if a != nil {
+		for _, vote := range a.Votes {
+			checks = append(checks, func() gate.Rights { return rc.stillHas(ctx, r, vote.By, reply.Approver) })
+		}
+	}
+	checks = append(checks, func() gate.Rights { return rc.mayStillRequest(ctx, r) })
+	found := make([]gate.Rights, len(checks))
+	var g errgroup.Group
+	for i, check := range checks {
+		g.Go(func() error { found[i] = check(); return ctx.Err() })
+	}
+	if g.Wait() != nil {
+		return nil, driver.ErrInterrupted
+	}
+	if i := slices.IndexFunc(found, func(one gate.Rights) bool { return one.Lost != "" }); i >= 0 {
+		return &found[i], nil
+	}
+	if i := slices.IndexFunc(found, func(one gate.Rights) bool { return one.Unknown != "" }); i >= 0 {
+		rc.Log.Warn("looking up rights", "run", r.ID, "error", found[i].Unknown)
+		return &found[i], nil
+	}
+	return &gate.Rights{}, nil
+}
+
+// stillHas looks up whether a person has the role with which they have made a run possible.
+func (rc *Rechecker) stillHas(ctx context.Context, r runs.Run, person runs.Principal, role reply.Role) gate.Rights {
+	if why := rc.Rights.OwnVote(person, r.By); role == reply.Approver && why != "" {
+		return gate.Rights{Lost: why}
+	}
+	switch ok, err := rc.Rights.May(ctx, person, role, r.Request.Cluster, access.Fresh); {
+	case err != nil:
+		return gate.Rights{Unknown: fmt.Sprintf("alsbot couldn't look up the access of %s in Slack (%v)", person.Name(), err)}
+	case !ok:
+		return gate.Rights{Lost: fmt.Sprintf("%s no longer has %s access on @%s", person.Name(), role, r.Request.Cluster)}
+	}
+	return gate.Rights{}
+}
+
+// mayStillRequest looks up whether the requester is among the people for whom the config has a procedure.
+func (rc *Rechecker) mayStillRequest(ctx context.Context, r runs.Run) gate.Rights {
+	op, _ := rc.Commands.Find(r.Request.Operation) // If the config no longer has the procedure, the plan says so.
+	switch ok, err := rc.Rights.MayRequest(ctx, r.By, op, access.Fresh); {
+	case err != nil:
+		return gate.Rights{Unknown: fmt.Sprintf("alsbot couldn't look up the access of %s in Slack (%v)", r.By.Name(), err)}
+	case !ok:
+		return gate.Rights{Lost: fmt.Sprintf("`%s` is no longer available to %s", op.Name, r.By.Name())}
+	}
+	return gate.Rights{}
+}
+
+// read plans a run again. It returns an error only for what says nothing about the cluster.
+func (rc *Rechecker) read(ctx context.Context, d *driver.Driver, r runs.Run) (*gate.Reading, error) {
+	plan := rc.Planner.BuildForApprovers
+	if r.State == runs.Running { // A rejection of a later request changes nothing for a run whose hooks have run.
+		plan = rc.Planner.BuildUntilCancelled
+	}
+	cluster, now, err := plan(ctx, d, r)
+	if errors.Is(err, driver.ErrInterrupted) || errors.Is(err, store.ErrUnavailable) {
+		return nil, err
+	}
+	return Reading(r, cluster, now, err), nil
+}
+
+// Reading puts the result of planning a run into the gate's terms.
+func Reading(r runs.Run, cluster als.Cluster, plan als.Plan, err error) *gate.Reading {
+	out := &gate.Reading{Cluster: cluster, Plan: plan}
+	var refusal *als.Refusal
+	var away *reach.UnreachableError
+	var node *executor.Error
+	switch {
+	case err == nil:
+		out.NoContact, out.CoreDown = missingNodes(r, plan)
+	case errors.As(err, &refusal):
+		out.Failed = refusal.Text
+	case errors.As(err, &away):
+		out.Failed, out.NoContact, out.CoreDown = away.Sentence, away.Sentence, true
+	default:
+		out.Failed = "alsbot couldn't check the cluster again: " + err.Error()
+		if errors.As(err, &node) && (node.Kind == executor.Unreachable || node.Kind == executor.Interrupted) {
+			name, _, _ := strings.Cut(node.Node, " (@")
+			out.NoContact = kato.NodeName(name) + " doesn't answer"
+		}
+	}
+	return out
+}
+
+// missingNodes names a node that didn't answer the checks of a plan, if that may be why the plan stops or differs
+// from the run's. A node that didn't answer for the run's plan either is no news.
+func missingNodes(r runs.Run, plan als.Plan) (says string, core bool) {
+	missing := plan.Unreached
+	if r.Plan != nil {
+		missing = slices.DeleteFunc(slices.Clone(missing), func(node string) bool { return slices.Contains(r.Plan.Unreached, node) })
+	}
+	switch differs := planner.IsStopped(plan) || r.Plan != nil && len(als.Differences(*r.Plan, plan)) > 0; {
+	case !differs || len(missing) == 0:
+		return "", false
+	case slices.Contains(missing, als.Core):
+		return "@" + r.Request.Cluster + " is unreachable", true
+	}
+	return missing[0] + " is unreachable", false
+}
+
+// AdoptPlan gives a run the plan of a reading, if there is one, which does what the run's plan does. The run is then
+// judged by the last probes before its start.
+func AdoptPlan(r *runs.Run, now *gate.Reading) {
+	if now == nil {
+		return
+	}
+	r.Cluster, r.Plan, r.Digest = now.Cluster, &now.Plan, now.Plan.Digest()
+	for i := range r.Steps {
+		if !r.Steps[i].Sent {
+			r.Steps[i].Step = now.Plan.Steps[i]
+		}
+	}
+}

@@ -1,0 +1,156 @@
+// Package timetable computes the times of a cron line in a time zone, so that a change of the clocks neither loses nor doubles a
+// time.
+package timetable
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/robfig/cron/v3"
+
+	"alsbot/config"
+)
+
+// Timetable are the times of a cron line in a time zone. They are alsbot's own
+// reading of daylight saving: a line with given hours has each of its times
+// once on every local day (in the gap, at the first instant after it; in the
+// repeated hour, the first time); a line for every hour goes by real hours.
+type Timetable struct {
+	spec   cron.SpecSchedule
+	Zone   *time.Location
+	hourly bool
+}
+
+// cache has the slots of the config's lines and zones: a zone is a file to read.
+var cache sync.Map
+
+// Parse reads a cron line of five fields, six with seconds in front, or
+// a descriptor such as @daily.
+func Parse(line, zone string) (Timetable, error) {
+	if s, ok := cache.Load([2]string{line, zone}); ok {
+		return s.(Timetable), nil
+	}
+	loc, err := time.LoadLocation(zone)
+	if err != nil {
+		return Timetable{}, fmt.Errorf("unknown time zone %q: use a name such as Europe/Berlin or UTC: %w", zone, err)
+	}
+	if strings.Contains(line, "=") {
+		return Timetable{}, fmt.Errorf("cron line %q has a time zone: move it to `timezone`", line)
+	}
+	parsed, err := config.ParseCron(line)
+	if err != nil {
+		return Timetable{}, fmt.Errorf("invalid cron line %q: %w", line, err)
+	}
+	spec, ok := parsed.(*cron.SpecSchedule)
+	if !ok {
+		return Timetable{}, fmt.Errorf("cron line %q has no clock times: use five fields, such as \"0 3 * * *\"", line)
+	}
+	const allDay = 1<<24 - 1
+	s := Timetable{spec: *spec, Zone: loc, hourly: spec.Hour&allDay == allDay}
+	if s.Next(time.Date(2024, 1, 1, 0, 0, 0, 0, loc)).IsZero() {
+		return Timetable{}, fmt.Errorf("cron line %q never matches: no such date exists", line)
+	}
+	cache.Store([2]string{line, zone}, s)
+	return s, nil
+}
+
+// Next is the first slot after t, or the zero time if there is none within
+// five years.
+func (s Timetable) Next(t time.Time) time.Time {
+	if s.hourly {
+		return s.nextReal(t)
+	}
+	return s.nextWall(t)
+}
+
+// IsValid makes slots a gocron.Cron; they were checked when they were parsed.
+func (s Timetable) IsValid(string, *time.Location, time.Time) error { return nil }
+
+// nextReal goes by real time: within one offset the zone is a fixed one.
+func (s Timetable) nextReal(t time.Time) time.Time {
+	for {
+		_, end := t.In(s.Zone).ZoneBounds()
+		name, offset := t.In(s.Zone).Zone()
+		spec := s.spec
+		spec.Location = time.FixedZone(name, offset)
+		next := spec.Next(t)
+		if next.IsZero() || end.IsZero() || next.Before(end) {
+			return inZone(next, s.Zone)
+		}
+		// Beyond the change of offset the wall clock reads otherwise.
+		t = end.Add(-time.Second)
+		name, offset = end.In(s.Zone).Zone()
+		spec.Location = time.FixedZone(name, offset)
+		next = spec.Next(t)
+		if _, after := end.In(s.Zone).ZoneBounds(); next.IsZero() || after.IsZero() || next.Before(after) {
+			return inZone(next, s.Zone)
+		}
+		t = end
+	}
+}
+
+func inZone(t time.Time, loc *time.Location) time.Time {
+	if t.IsZero() {
+		return t
+	}
+	return t.In(loc)
+}
+
+// maxClockChange is more than any zone's clock has ever been put forward or back at once.
+const maxClockChange = 3 * time.Hour
+
+// nextWall goes by the wall clock: slots are found on a clock without
+// changes, and each is then placed in the zone.
+func (s Timetable) nextWall(t time.Time) time.Time {
+	spec := s.spec
+	spec.Location = time.UTC
+	for wall := spec.Next(wallClock(t.In(s.Zone)).Add(-maxClockChange)); !wall.IsZero(); wall = spec.Next(wall) {
+		if real := s.instantOf(wall); real.After(t) {
+			return real
+		}
+	}
+	return time.Time{}
+}
+
+// wallClock is what the clock on the wall shows, as if it were UTC.
+func wallClock(t time.Time) time.Time {
+	return time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), 0, time.UTC)
+}
+
+// instantOf finds the instant at which the wall clock first shows, or jumps over,
+// a time.
+func (s Timetable) instantOf(wall time.Time) time.Time {
+	t := time.Date(wall.Year(), wall.Month(), wall.Day(), wall.Hour(), wall.Minute(), wall.Second(), 0, s.Zone)
+	start, end := t.ZoneBounds()
+	switch shown := wallClock(t); {
+	case shown.After(wall):
+		return start
+	case shown.Before(wall):
+		return end
+	case start.IsZero():
+		return t
+	}
+	_, now := t.Zone()
+	_, before := start.Add(-time.Second).Zone()
+	if earlier := t.Add(time.Duration(now-before) * time.Second); earlier.Before(start) && wallClock(earlier).Equal(wall) {
+		return earlier
+	}
+	return t
+}
+
+const MaxSlots = 500 // rows on the ledger for one gap
+
+// Between lists the slots after last and up to now: the newest mostSlots, and
+// how many there were before those. It stops when ctx ends.
+func Between(ctx context.Context, at Timetable, last, now time.Time) (times []time.Time, more int) {
+	for t := at.Next(last); !t.IsZero() && !t.After(now) && ctx.Err() == nil; t = at.Next(t) {
+		times = append(times, t)
+		if len(times) > MaxSlots {
+			times, more = times[1:], more+1
+		}
+	}
+	return times, more
+}

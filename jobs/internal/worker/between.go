@@ -1,0 +1,140 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"alsbot/als"
+	"alsbot/executor"
+	"alsbot/internal/gate"
+	"alsbot/jobs/internal/driver"
+	"alsbot/jobs/internal/starter"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// mayBegin reports whether a step may begin after those before it. If not, nothing else of the
+// command follows.
+func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op als.Operation, r *runs.Run, i int) (bool, error) {
+	if r.Steps[i].Sent {
+		return true, nil
+	}
+	withhold := func(why error) error {
+		r.Steps[i].Step.Tolerate = false
+		return w.endStep(ctx, r, i, executor.Exit{}, why)
+	}
+	if ans := w.Rules.MaySendStep(*r, i); ans.Ends() {
+		restored, err := w.restoredSince(ctx, r.Asked)
+		if err == nil && restored && !r.Steps[i].Step.Always {
+			err = cmp.Or(w.markLost(ctx, r.ID, i, executor.Exit{Why: storeRestored}), driver.ErrEnded)
+		}
+		if err != nil {
+			return false, err
+		}
+		return false, withhold(notSent(ans))
+	}
+	if r.Plan.FollowsHooks(i) {
+		again, err := w.afterHooks(ctx, d, *r)
+		switch {
+		case errors.Is(err, store.ErrUnavailable), ctx.Err() != nil:
+			return false, err
+		case err != nil:
+			return false, withhold(err)
+		}
+		*r = again
+	}
+	if last := changedBefore(*r, i); op.Holds != nil && last >= 0 {
+		held, err := w.checkBetweenSteps(ctx, d, op, r, last)
+		return !held, err
+	}
+	return true, nil
+}
+
+func notSent(ans gate.Answer) error { return errors.New("it wasn't sent, because " + ans.Why) }
+
+// afterHooks asks the gate before the command of a run whose hooks have run: they may have taken hours.
+// It returns the run with its present plan, or an error that says what has changed.
+func (w *Worker) afterHooks(ctx context.Context, d *driver.Driver, r runs.Run) (runs.Run, error) {
+	for {
+		ans, found, err := w.Recheck.Decide(ctx, d, r, gate.AfterHooks, gate.Found{})
+		switch {
+		case errors.Is(err, driver.ErrInterrupted): // If the run is cancelled, the step's start sees that.
+			err = nil
+		case err != nil:
+		case ans.Ends():
+			err = notSent(ans)
+		case ans.Starts():
+			err = w.Ledger.Amend(ctx, r.ID, func(now *runs.Run) {
+				if now.State == r.State && now.Digest == r.Digest {
+					starter.AdoptPlan(now, found.Reading)
+				}
+			})
+		default:
+			d.Sleep(ctx, starter.PauseFor(ans, r))
+		}
+		if err != nil {
+			return r, err
+		}
+		now, _, err := w.Ledger.Load(ctx, r.ID)
+		if err != nil || ans.For != gate.Contact || now.Cancel != nil || now.State.Final() {
+			return now, err
+		}
+	}
+}
+
+// changedBefore returns the last step of the operation that has changed something before step i
+// is to; -1 if there is none, or i changes nothing.
+func changedBefore(r runs.Run, i int) int {
+	changes := func(s runs.StepRecord) bool { return !s.Step.Repeatable && !s.Step.Always && !s.Step.OfHook() }
+	if !changes(r.Steps[i]) {
+		return -1
+	}
+	for i--; i >= 0 && !changes(r.Steps[i]); {
+		i--
+	}
+	return i
+}
+
+// betweenProbeLimit is how long a look between two steps may take: roles are down meanwhile, perhaps
+// the core's, and then nobody answers.
+const betweenProbeLimit = 30 * time.Second
+
+// checkBetweenSteps waits until the run may go on after a step. It reports whether that step has to count
+// as failed instead, so that nothing follows it.
+func (w *Worker) checkBetweenSteps(ctx context.Context, d *driver.Driver, op als.Operation, r *runs.Run, i int) (bool, error) {
+	results, err := w.results(ctx, *r)
+	if err != nil {
+		return false, err
+	}
+	probing, stop := d.CancelOnDecision(ctx, w.Ledger, *r)
+	defer stop()
+	probes := tolerant(append(als.RoleProbes(r.Cluster), r.Plan.Between...))
+	for i := range probes {
+		probes[i].Limit = betweenProbeLimit
+	}
+	for until := time.Now().Add(r.Plan.Patience); ; {
+		seen, err := w.Prober.Probe(probing, r.Cluster, probes)
+		if err != nil || ctx.Err() != nil {
+			return false, ignoreIfDone(ctx, err)
+		}
+		if probing.Err() != nil { // the step's start sees the decision
+			now, _, err := w.Ledger.Load(ctx, r.ID)
+			*r = now
+			return false, err
+		}
+		why, waits := op.Holds(r.Cluster, *r.Plan, r.Steps[i].Step, append(results[:len(results):len(results)], seen...))
+		if why == "" {
+			return false, nil
+		}
+		if !waits || time.Now().After(until) {
+			r.Steps[i].Trouble = why
+			return true, w.putStep(ctx, r.ID, i, r.Steps[i])
+		}
+		select {
+		case <-probing.Done():
+		case <-time.After(verifyPause):
+		}
+	}
+}

@@ -1,0 +1,70 @@
+package worker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"alsbot/als"
+	"alsbot/executor"
+)
+
+// NotThereError says that a run's file is no longer on its node as it was.
+type NotThereError struct{ Place string }
+
+func (n *NotThereError) Error() string {
+	return n.Place + " is gone, or has changed since the run made it"
+}
+
+// WriteFile copies the file of a run's verdict from its node to w. An error
+// says that w does not have the file: *NotThereError when it never will.
+func (co Courier) WriteFile(ctx context.Context, id string, w io.Writer) error {
+	f, t, err := co.fileOf(ctx, id)
+	if err != nil {
+		return err
+	}
+	all := newTransfer(w, f.Size)
+	err = fromNode(co.Runner, t, f.Send[:len(f.Send)-1])(ctx, 0, all) // its last word is the first byte
+	var ended *exitError
+	switch {
+	case errors.Is(err, errLonger), errors.As(err, &ended), err == nil && (all.off != f.Size || all.sha256() != f.SHA256):
+		return &NotThereError{f.Place}
+	case err != nil:
+		return fmt.Errorf("reading %s: %w", f.Place, err)
+	}
+	return nil
+}
+
+// removeLimit is how long the removal of a delivered file may take.
+const removeLimit = time.Minute
+
+// Delivered removes the file of a run's verdict from its node, once it has been
+// delivered. A file that can't be removed now stays, which is logged.
+func (co Courier) Delivered(ctx context.Context, id string) {
+	ctx, cancel := context.WithTimeout(ctx, removeLimit)
+	defer cancel()
+	f, t, err := co.fileOf(ctx, id)
+	if err == nil {
+		var status int
+		if status, err = co.Runner.Exec(ctx, t, f.Remove, io.Discard); err == nil && status != 0 {
+			err = &NotThereError{f.Place}
+		}
+	}
+	if err != nil {
+		co.Log.Warn("removing a file that was delivered from its node", "run", id, "error", err)
+	}
+}
+
+func (co Courier) fileOf(ctx context.Context, id string) (als.File, executor.Target, error) {
+	r, _, err := co.Ledger.Load(ctx, id)
+	if err != nil {
+		return als.File{}, executor.Target{}, err
+	}
+	if r.Verdict == nil || r.Verdict.File == nil {
+		return als.File{}, executor.Target{}, fmt.Errorf("run %s has no file", id)
+	}
+	t, err := co.Prober.Target(r.Cluster, r.Verdict.File.Node)
+	return *r.Verdict.File, t, err
+}

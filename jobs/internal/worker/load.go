@@ -1,0 +1,221 @@
+package worker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"strconv"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/als/kato"
+	"alsbot/backups"
+	"alsbot/config"
+	"alsbot/copies"
+	"alsbot/executor"
+	"alsbot/jobs/internal/reach"
+)
+
+// loadBlock is the unit in which a node says how much it has, and the obs of
+// node/backups_put.sh.
+const loadBlock = 1 << 20
+
+// location is where an archive can be read.
+type location struct {
+	key, name string
+	read      source
+}
+
+// load brings an archive to a step's node, from the first place where it is
+// still what it was. It goes on where an earlier call was cut off: the node
+// keeps what has come, and gives it its name only when it is whole. The step's
+// output says which of the places were found changed.
+func (co Courier) load(ctx context.Context, k *stepRecorder, l als.Load) (int, error) {
+	var unread error
+	for _, from := range co.locations(l) {
+		k.line("from=%s", from.name)
+		status, err := co.loadFrom(ctx, k, l, from)
+		var bad *locationError
+		if !errors.As(err, &bad) || ctx.Err() != nil {
+			return status, err
+		}
+		k.line("%s=%s", from.key, bad.state)
+		switch bad.state {
+		case unreadable:
+			unread = errors.Join(unread, bad)
+		case backups.Altered: // what has come of it is of no use to the next
+			if _, status, err := co.askLoad(ctx, k, "drop"); err != nil || status != 0 {
+				return status, err
+			}
+		}
+	}
+	return 1, unread
+}
+
+// locations lists where an archive can be read, the best place first.
+func (co Courier) locations(l als.Load) []location {
+	c, ok := co.Config.Cluster(l.Cluster)
+	if !ok {
+		c = config.Cluster{Name: l.Cluster} // it has left the config, its copies are still there
+	}
+	var all []location
+	for i, made := range l.Copies {
+		all = append(all, location{"c" + strconv.Itoa(i), made.Place, fromCopy(co.Config, c, made)})
+	}
+	if l.Node != "" {
+		all = append(all, location{"node", l.Node + " (@" + l.Cluster + ")", func(ctx context.Context, offset int64, to io.Writer) error {
+			t, err := co.Prober.Target(als.Cluster{Name: l.Cluster}, l.Node)
+			if err != nil {
+				return err
+			}
+			return fromNode(co.Runner, t, l.Send)(ctx, offset, to)
+		}})
+	}
+	return all
+}
+
+// loadFrom brings the archive from one place.
+func (co Courier) loadFrom(ctx context.Context, k *stepRecorder, l als.Load, from location) (status int, err error) {
+	t := newTransfer(nil, l.Size)
+	t.report = k.line
+	err = retryTransfer(ctx, k.remark, func() (int64, error) {
+		status, err = co.loadOnce(ctx, k, l, from, t)
+		return t.written, err
+	})
+	return status, err
+}
+
+// loadOnce sends what the node still lacks, and has the node sum it up.
+func (co Courier) loadOnce(ctx context.Context, k *stepRecorder, l als.Load, from location, t *transfer) (status int, err error) {
+	for {
+		said, status, err := co.askLoad(ctx, k, "look")
+		if err != nil || status != 0 || said["state"] == "there" {
+			return status, err
+		}
+		have, err := strconv.ParseInt(said["have"], 10, 64)
+		if err != nil || have < 0 || said["state"] != "partly" {
+			return 0, fmt.Errorf("%s doesn't say how much of the archive it has", k.target.Name)
+		}
+		if have > l.Size {
+			have = 0
+		}
+		block := have / loadBlock
+		if status, err = co.send(ctx, k, l, from, t, block); err != nil || status != 0 {
+			return status, err
+		}
+		said, status, err = co.askLoad(ctx, k, "keep")
+		if err != nil || status != 0 || said["state"] == "there" {
+			return status, err
+		}
+		// What an earlier try has left there may not be what it was. Once more.
+		if _, status, err = co.askLoad(ctx, k, "drop"); err != nil || status != 0 {
+			return status, err
+		}
+		if block == 0 {
+			k.line("why=the data on the node differs from what alsbot sent")
+			return 1, nil
+		}
+	}
+}
+
+// send sends the archive from a block on. It fails with a placeError if the
+// place has another archive, or none.
+func (co Courier) send(ctx context.Context, k *stepRecorder, l als.Load, from location, t *transfer, block int64) (int, error) {
+	in, to := io.Pipe()
+	t.to, t.written = to, block*loadBlock
+	t.off = min(t.summed, t.written) // after a restart of alsbot, what the node has is summed up here
+	reading, stop := context.WithCancel(ctx)
+	defer stop()
+	done := make(chan error, 1)
+	go func() { // ends when the place has sent all, or once the command on the node has ended
+		err := from.read(reading, t.off, t)
+		if reading.Err() != nil {
+			err = nil
+		}
+		_ = to.CloseWithError(err) // always nil
+		done <- err
+	}()
+	var out reach.Tail
+	out.Keep = reach.MaxResultSize
+	status, err := co.Runner.Feed(ctx, k.target, loadArgv(k, "take", strconv.FormatInt(block, 10)), in, &out)
+	stop()
+	_ = in.Close() // always nil
+	select {
+	case bad := <-done:
+		if bad != nil {
+			return 0, classifyReadError(from.name, bad)
+		}
+	case <-ctx.Done():
+		select { // until it ends, the reader has the transfer and the recorder
+		case <-done:
+		case <-time.After(time.Second): // a disk may never answer
+		}
+		return 0, ctx.Err()
+	}
+	switch {
+	case err != nil:
+		return status, err
+	case status != 0:
+		_, err := k.Write(out.Bytes())
+		return status, err
+	case t.summed != l.Size || t.sha256() != l.SHA256:
+		return 0, &locationError{backups.Altered, fmt.Errorf("%s isn't the archive that run %s made", from.name, l.Archive)}
+	}
+	return 0, nil
+}
+
+func loadArgv(k *stepRecorder, words ...string) []string {
+	argv := k.rec.Step.Argv
+	return append(argv[:len(argv):len(argv)], words...)
+}
+
+// askLoad runs one of the short parts of the node's script. If that fails, what
+// it prints is the step's output.
+func (co Courier) askLoad(ctx context.Context, k *stepRecorder, do string) (said map[string]string, status int, err error) {
+	var out reach.Tail
+	out.Keep = reach.MaxResultSize
+	status, err = co.Runner.Exec(ctx, k.target, loadArgv(k, do), &out)
+	if err != nil {
+		return nil, status, err
+	}
+	said = map[string]string{}
+	for _, line := range kato.Lines(out.Bytes()) {
+		if key, value, ok := strings.Cut(strings.TrimSpace(line), "="); ok {
+			said[key] = value
+		}
+	}
+	if status != 0 || said["state"] == "there" {
+		_, err = k.Write(out.Bytes())
+	}
+	return said, status, err
+}
+
+const unreadable = "unreadable"
+
+// locationError says that a place does not have the archive any more, or cannot be
+// read.
+type locationError struct {
+	state string // backups.Altered, backups.Missing or unreadable
+	err   error
+}
+
+func (b *locationError) Error() string { return b.err.Error() }
+func (b *locationError) Unwrap() error { return b.err }
+
+// classifyReadError returns what the end of a reading says of a place. A node that
+// is out of reach may be back soon.
+func classifyReadError(name string, err error) error {
+	var of *executor.Error
+	switch {
+	case errors.As(err, &of) && (of.Kind == executor.Unreachable || of.Kind == executor.Interrupted):
+		return err
+	case errors.Is(err, fs.ErrNotExist):
+		return &locationError{backups.Missing, err}
+	case errors.Is(err, errLonger), errors.Is(err, copies.ErrDamaged):
+		return &locationError{backups.Altered, err}
+	}
+	return &locationError{unreadable, fmt.Errorf("reading %s: %w", name, err)}
+}

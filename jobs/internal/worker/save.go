@@ -1,0 +1,99 @@
+package worker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"alsbot/als"
+	"alsbot/backups"
+	"alsbot/config"
+	"alsbot/copies"
+)
+
+// save brings a step's bytes into a copy. It goes on where a connection was cut
+// off and, with an unencrypted file on this host, where a crash was. The copy
+// gets its name only when it is whole: then it has the length and the SHA-256
+// that were asked for, and is on disk.
+func (co Courier) save(ctx context.Context, k *stepRecorder, s als.Save) (int, error) {
+	to, err := copies.Create(ctx, co.Config, s)
+	if err != nil {
+		return 0, err
+	}
+	defer to.Close() //nolint:errcheck // what is left, the next try or upkeep removes
+	t := newTransfer(to, s.Size)
+	t.report = k.line
+	earlier, err := to.Resume(ctx, t.sum)
+	if err != nil {
+		return 0, err
+	}
+	for {
+		t.off, t.summed, t.written = earlier, earlier, earlier
+		err := t.fetch(ctx, fromNode(co.Runner, k.target, k.rec.Step.Argv), k.remark)
+		var ended *exitError
+		switch {
+		case errors.As(err, &ended):
+			return ended.status, to.Drop()
+		case err != nil:
+			return 0, err
+		case t.sha256() == s.SHA256:
+			return 0, co.keepCopy(k, s, to)
+		case earlier == 0:
+			k.line("sha256=%s\nstate=different", t.sha256())
+			return 1, to.Drop()
+		}
+		// What was there of an earlier try may not be what it was. Once more.
+		if err := to.Restart(); err != nil {
+			return 0, err
+		}
+		t.sum.Reset()
+		earlier = 0
+	}
+}
+
+// keepCopy gives a copy that has the right SHA-256 its name.
+func (co Courier) keepCopy(k *stepRecorder, s als.Save, to *copies.Writer) error {
+	size, stored, err := to.Keep()
+	if err != nil {
+		return err
+	}
+	if _, _, remote := config.Bucket(s.Dir); !remote && co.Config.Store.Engine == "etcd" {
+		host, _ := os.Hostname()
+		k.line("host=%s", host)
+	}
+	k.line("path=%s\nsize=%d\nsha256=%s\nstoredsize=%d\nstoredsha256=%s\npoint=%s\nstate=saved", s.Place(), s.Size, s.SHA256, size, stored,
+		copies.Point(s.Dir))
+	return nil
+}
+
+// line adds to what is on record as the step's output.
+func (k *stepRecorder) line(format string, args ...any) {
+	if _, err := fmt.Fprintf(k, format+"\n", args...); err != nil {
+		k.w.Log.Error("noting how far a copy is", "run", k.run, "error", err)
+	}
+}
+
+// readCopy reads a copy of an archive to its end and records what it found. A
+// place that is unreachable is a finding too.
+func (co Courier) readCopy(ctx context.Context, k *stepRecorder, c backups.Copy) error {
+	r, _, err := co.Ledger.Load(ctx, k.run)
+	if err != nil {
+		return err
+	}
+	cluster, ok := co.Config.Cluster(r.Cluster.Name)
+	if !ok {
+		return fmt.Errorf("cluster @%s is no longer in alsbot's config", r.Cluster.Name)
+	}
+	found, err := copies.Read(ctx, co.Config, cluster, c)
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case err != nil:
+		k.line("why=%s\nstate=unreachable", strings.Join(strings.Fields(err.Error()), " "))
+	default:
+		k.line("tar=0\nsha256=%s\nstate=%s", found.SHA256, found.State)
+	}
+	return nil
+}

@@ -1,0 +1,288 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/executor"
+	"alsbot/internal/gate"
+	"alsbot/jobs/internal/driver"
+	"alsbot/jobs/internal/reach"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+const (
+	stepLimit   = 12 * time.Hour
+	CancelGrace = 10 * time.Second // between TERM and KILL when a step is cancelled
+)
+
+// storeRestored says why nobody knows how a run went on.
+const storeRestored = "alsbot's store was restored since this began"
+
+// runStep runs one step to its end and records what became of it.
+func (w *Worker) runStep(ctx context.Context, d *driver.Driver, r *runs.Run, i int) (executor.Exit, error) {
+	s := &r.Steps[i]
+	if s.Started.IsZero() {
+		s.Started = time.Now().UTC().Round(0)
+	}
+	target, err := w.target(r.Cluster, s.Step)
+	target = TargetAsSent(target, *s)
+	rec := &stepRecorder{w: w, ctx: ctx, run: r.ID, cluster: r.Request.Cluster, i: i, rec: s, target: target,
+		maybeSent: s.Sent, stale: r.Remark != ""}
+	if err == nil {
+		err = checkTarget(r, *s, target)
+	}
+	if err != nil {
+		if s.Sent && !s.Step.Repeatable {
+			return executor.Exit{State: executor.Lost, Why: err.Error()}, nil
+		}
+		return executor.Exit{}, w.endStep(ctx, r, i, executor.Exit{}, err)
+	}
+	resumed := s.Sent
+	s.Sent, s.Place = true, RunsDirID(target)
+	if r.Effect != als.Read {
+		if err := w.putStep(ctx, r.ID, i, *s); err != nil {
+			return executor.Exit{}, err
+		}
+		w.Signal(r.ID) // it may print nothing for hours
+	}
+	run := w.runDurably
+	if s.Step.Repeatable {
+		run = w.runPlainly
+	}
+	exit, err := run(ctx, d, rec, r.Cancel != nil && !s.Step.Always)
+	if ctx.Err() != nil || exit.State == executor.Lost {
+		return exit, nil
+	}
+	w.Contacts.Record(ctx, r.Request.Cluster, target, err)
+	if of := (*executor.Error)(nil); errors.As(err, &of) && of.Kind == executor.Conflict {
+		return executor.Exit{State: executor.Lost,
+			Why: "the node holds another command of this run, so it ran before alsbot's store was restored"}, nil
+	}
+	if errors.Is(err, store.ErrUnavailable) { // which says nothing about the command: the driver tries again
+		return exit, err
+	}
+	if err != nil && exit.State == executor.Finished && s.Size < exit.Size && !s.Step.Repeatable {
+		if restored, bad := w.restoredSince(ctx, r.Asked); restored || bad != nil {
+			return executor.Exit{State: executor.Lost, Why: storeRestored}, bad
+		}
+	}
+	if err != nil && exit.State == "" && rec.mayRun(err) {
+		// Whatever keeps alsbot from it, a key or a full disk of its own, is no
+		// end: the driver attaches again until there is one.
+		rec.showLink(err)
+		return exit, err
+	}
+	if why := rec.cutReason(); why != nil {
+		err = why
+	}
+	if away := (*reach.UnreachableError)(nil); errors.As(reach.AsUnreachable(w.Config, r.Request.Cluster, target, err), &away) && w.needsCore(*r, i) {
+		return exit, w.endUnreachable(ctx, r, away)
+	}
+	if err == nil && (resumed || rec.lostContact()) && exit.State == executor.Finished && !s.Step.Repeatable {
+		s.Ended = w.endOnNode(ctx, target, *s)
+		s.Late = !s.Ended.IsZero()
+	}
+	return exit, w.endStep(ctx, r, i, exit, err)
+}
+
+// endOnNode returns when a command had ended that alsbot had lost sight of, by the clock of its
+// node; the zero time if nobody can tell.
+func (w *Worker) endOnNode(ctx context.Context, t executor.Target, s runs.StepRecord) (at time.Time) {
+	held, err := w.Runner.List(ctx, t)
+	if i := slices.IndexFunc(held, func(h executor.Held) bool { return h.ID == s.ID }); err == nil && i >= 0 {
+		at = held[i].At
+	}
+	if at.Before(s.Started) || time.Since(at) < gate.StartBy { // it is now, or the clocks differ
+		return time.Time{}
+	}
+	return at
+}
+
+// mayRun reports whether the command may be running on its node although the
+// attempt to run it ended with err.
+func (k *stepRecorder) mayRun(err error) bool {
+	if k.rec.Step.Repeatable {
+		return false
+	}
+	return k.rec.Begun || k.maybeSent && !refusedByNode(err)
+}
+
+// refusedByNode reports an answer of the node that says: not begun. A node that
+// shows nothing, or has something else there, doesn't say that of a start that
+// was sent before.
+func refusedByNode(err error) bool {
+	var e *executor.Error
+	return errors.As(err, &e) && e.Kind == executor.Space
+}
+
+// RunsDirID names where a target keeps its commands.
+func RunsDirID(t executor.Target) string {
+	return fmt.Sprintf("%s of %s at %s", t.RunsDir, t.User, t.Addr)
+}
+
+// TargetAsSent returns the target of a step with the runs_dir to which the step was sent: the config may
+// name another by now.
+func TargetAsSent(t executor.Target, s runs.StepRecord) executor.Target {
+	if dir, _, ok := strings.Cut(s.Place, " of "); ok {
+		t.RunsDir = dir
+	}
+	return t
+}
+
+// checkTarget refuses to send a step elsewhere than the plan says: the config may
+// have changed since, and what was approved for one machine isn't for another. If a
+// start may have arrived there, the command would run twice.
+func checkTarget(r *runs.Run, s runs.StepRecord, t executor.Target) error {
+	if s.Begun || s.Step.Copy != nil || r.Effect == als.Read {
+		return nil
+	}
+	if moved := r.Plan.Moved(reach.TargetOf(s.Step.Node, t)); moved != "" {
+		return errors.New("the config has changed: " + moved)
+	}
+	return nil
+}
+
+// runPlainly runs a read over a plain exec; after a crash it simply runs again.
+func (w *Worker) runPlainly(ctx context.Context, d *driver.Driver, k *stepRecorder, cancelled bool) (executor.Exit, error) {
+	if cancelled {
+		return executor.Exit{}, driver.ErrCancelled
+	}
+	if err := w.forgetOutput(ctx, k.rec); err != nil {
+		return executor.Exit{}, err
+	}
+	sctx, cancel := context.WithTimeout(ctx, k.limit())
+	defer cancel()
+	r := runs.Run{ID: k.run}
+	if k.rec.Step.Always { // a cancel doesn't end it
+		r.Cancel = &runs.Decision{}
+	}
+	reading, stop := d.CancelOnDecision(sctx, w.Ledger, r)
+	status, err := w.read(reading, k)
+	if why := context.Cause(reading); errors.Is(why, driver.ErrCancelled) || errors.Is(why, driver.ErrEnded) {
+		k.setCut(why)
+	} else if err != nil && sctx.Err() != nil && ctx.Err() == nil {
+		err = reach.TooSlow(k.limit(), k.last.Bytes())
+	}
+	stop()
+	return executor.Exit{State: executor.Finished, Status: status, Size: k.rec.Size}, err
+}
+
+// forgetOutput removes what an earlier try of a step has printed, even what a
+// crash kept from being counted: the end of it would stand behind a shorter
+// output.
+func (w *Worker) forgetOutput(ctx context.Context, s *runs.StepRecord) error {
+	s.Size = 0
+	n, err := w.Store.BlobSize(ctx, s.Blob)
+	if err != nil || n == 0 {
+		return err
+	}
+	return w.Store.DeleteBlob(ctx, s.Blob)
+}
+
+// interruption returns what people have decided about a step since it began:
+// errCancelled, errEnded or nil.
+func (w *Worker) interruption(ctx context.Context, k *stepRecorder) error {
+	r, _, err := w.Ledger.Load(ctx, k.run)
+	switch {
+	case err != nil:
+		return nil
+	case r.State.Final():
+		return driver.ErrEnded
+	case r.Cancel != nil && !k.rec.Step.Always:
+		return driver.ErrCancelled
+	}
+	return nil
+}
+
+// putStep records one step. It returns errEnded for a step that has not ended
+// of a run that has: somebody gave up on the run meanwhile.
+func (w *Worker) putStep(ctx context.Context, id string, i int, s runs.StepRecord) error {
+	gone := false
+	err := w.Ledger.Amend(ctx, id, func(r *runs.Run) {
+		if gone = r.State.Final() && s.Ended.IsZero(); !gone {
+			r.Steps[i] = s
+		}
+	})
+	if err == nil && gone {
+		return driver.ErrEnded
+	}
+	return err
+}
+
+// endStep records how a step ended.
+func (w *Worker) endStep(ctx context.Context, r *runs.Run, i int, exit executor.Exit, trouble error) error {
+	s := &r.Steps[i]
+	if s.Ended.IsZero() {
+		s.Ended = time.Now().UTC().Round(0)
+	}
+	// The exit status of a durable command is known, whatever became of its
+	// output.
+	if exit.State == executor.Finished && (trouble == nil || !s.Step.Repeatable) {
+		s.Exit = &exit.Status
+	}
+	if trouble != nil {
+		s.Trouble, s.Fix = reach.Explain(trouble)
+	}
+	if r.Effect == als.Read {
+		return nil // it is recorded with the verdict
+	}
+	if err := w.putStep(ctx, r.ID, i, *s); err != nil {
+		return err
+	}
+	w.Signal(r.ID)
+	return nil
+}
+
+// target returns how the node of a step is reached. alsbot reads copies itself.
+func (w *Worker) target(cluster als.Cluster, s als.Step) (executor.Target, error) {
+	if s.Copy != nil {
+		return executor.Target{Name: als.Here}, nil
+	}
+	return w.Prober.Target(cluster, s.Node)
+}
+
+// read runs a step once over a plain exec. What it prints goes to the store,
+// or into the file that it is for. A step that loads an archive gets it.
+func (w *Worker) read(ctx context.Context, k *stepRecorder) (int, error) {
+	switch s := k.rec.Step; {
+	case s.Copy != nil:
+		return 0, w.Courier.readCopy(ctx, k, *s.Copy)
+	case s.Load != nil:
+		return w.Courier.load(ctx, k, *s.Load)
+	case s.Save != nil:
+		return w.Courier.save(ctx, k, *s.Save)
+	}
+	return w.Runner.Exec(ctx, k.target, k.rec.Step.Command(), k)
+}
+
+// needsCore reports whether step i is the first of a read that has nothing to report if the step can't be sent.
+// A read of archives does have something: its verdict records which archives are out of reach.
+func (w *Worker) needsCore(r runs.Run, i int) bool {
+	op, _ := w.Commands.Find(r.Request.Operation)
+	goesOn := func(s runs.StepRecord) bool { return s.Step.Always }
+	return r.Effect == als.Read && i == 0 && !r.Steps[i].Step.Tolerate && !op.Archives && !slices.ContainsFunc(r.Steps, goesOn)
+}
+
+// endUnreachable ends a read whose first step couldn't reach the core. It returns errEnded once the end is on record.
+func (w *Worker) endUnreachable(ctx context.Context, r *runs.Run, away *reach.UnreachableError) error {
+	if err := w.endStep(ctx, r, 0, executor.Exit{}, away); err != nil {
+		return err
+	}
+	_, err := w.Ledger.Transition(ctx, r.ID, runs.System, func(_ store.Tx, now *runs.Run) error {
+		if now.State.Final() {
+			return runs.ErrUnchanged
+		}
+		now.Steps = r.Steps
+		conclude(now, als.Verdict{Outcome: als.Failed, Summary: away.Sentence + ". Nothing changed.", Next: away.NextStep(r.ID)})
+		return nil
+	})
+	return cmp.Or(err, driver.ErrEnded)
+}

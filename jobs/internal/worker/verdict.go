@@ -1,0 +1,178 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"alsbot/als"
+	"alsbot/jobs/internal/driver"
+	"alsbot/jobs/internal/queue"
+	"alsbot/jobs/internal/reach"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// verifyPause is how long judge waits before it probes a cluster again that is
+// still starting.
+const verifyPause = 3 * time.Second
+
+// judge verifies by effect and ends the run.
+func (w *Worker) judge(ctx context.Context, d *driver.Driver, op als.Operation, r runs.Run) error {
+	results, err := w.results(ctx, r)
+	if err != nil {
+		return err
+	}
+	probing, stop := d.CancelOnDecision(ctx, w.Ledger, r)
+	defer stop()
+	verdict, err := w.verify(ctx, probing, op, r, results)
+	if err != nil || ctx.Err() != nil {
+		return err
+	}
+	_, err = w.Ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, now *runs.Run) error {
+		if now.State.Final() {
+			return runs.ErrUnchanged
+		}
+		now.Steps = r.Steps
+		conclude(now, verdict)
+		return nil
+	})
+	return err
+}
+
+// verify probes the cluster until the verdict is clear, the plan's patience is
+// over, or probing ends: then the last verdict stands. It returns no verdict
+// when ctx has ended.
+func (w *Worker) verify(ctx, probing context.Context, op als.Operation, r runs.Run, results als.Results) (als.Verdict, error) {
+	if moved := w.resultsIfMoved(r); moved != nil {
+		return op.Conclude(r.Request, r.Cluster, *r.Plan, append(results[:len(results):len(results)], moved...)), nil
+	}
+	results = append(results, w.Prober.SecondSources(probing, r.Cluster, r.Plan.Steps, results)...)
+	until := time.Now().Add(r.Plan.Patience)
+	for {
+		seen, err := w.Prober.Probe(probing, r.Cluster, tolerant(r.Plan.Verify))
+		if err != nil || ctx.Err() != nil {
+			return als.Verdict{}, ignoreIfDone(ctx, err)
+		}
+		seen = append(results[:len(results):len(results)], seen...)
+		verdict := op.Conclude(r.Request, r.Cluster, *r.Plan, seen)
+		if verdict.Outcome != als.Waiting || r.Cancel != nil || time.Now().After(until) {
+			if probes := verdict.LogProbes(r.Cluster); len(probes) > 0 {
+				logs, _ := w.Prober.Probe(probing, r.Cluster, probes) // The verdict stands without the log.
+				verdict = op.Conclude(r.Request, r.Cluster, *r.Plan, append(seen, logs...))
+			}
+			return verdict, nil
+		}
+		select {
+		case <-probing.Done():
+			return verdict, nil
+		case <-time.After(verifyPause):
+		}
+	}
+}
+
+// resultsIfMoved returns the results of a verification that can't be made, because the config
+// now leads to other machines than those of the steps; nil if it can.
+func (w *Worker) resultsIfMoved(r runs.Run) als.Results {
+	var out als.Results
+	moved := ""
+	for _, s := range r.Plan.Verify {
+		t, err := w.target(r.Cluster, s)
+		if err == nil && r.Effect != als.Read && s.Copy == nil {
+			moved = cmp.Or(moved, r.Plan.Moved(reach.TargetOf(s.Node, t)))
+		}
+		out = append(out, als.Result{Key: s.ResultKey(), Step: s.Name, Node: s.Node})
+	}
+	if moved == "" {
+		return nil
+	}
+	for i := range out {
+		out[i].Trouble = "the config has changed: " + moved
+	}
+	return out
+}
+
+func ignoreIfDone(ctx context.Context, err error) error {
+	if ctx.Err() != nil {
+		return nil
+	}
+	return err
+}
+
+// tolerant turns probes that fail into results that say so: the verdict has to
+// be given in any case.
+func tolerant(steps []als.Step) []als.Step {
+	out := make([]als.Step, len(steps))
+	for i, s := range steps {
+		s.Tolerate = true
+		out[i] = s
+	}
+	return out
+}
+
+// conclude turns a verdict into the run's final state. The verdict says what
+// became of the steps.
+func conclude(r *runs.Run, v als.Verdict) {
+	if r.Effect == als.Read && r.Plan != nil {
+		v = queue.WithWorstFinding(v, *r.Plan)
+	}
+	r.Verdict, r.Next = &v, v.Next
+	switch {
+	case r.Cancel != nil && (v.Outcome != als.Failed && v.Outcome != als.Succeeded || cutShort(*r)):
+		r.State, r.Trouble = runs.Cancelled, "cancelled by "+r.Cancel.By.Name()
+		if r.Effect != als.Read {
+			r.Trouble += "; steps already done aren't undone"
+		}
+	case v.Outcome == als.Succeeded:
+		r.State = runs.Succeeded
+	case (v.Outcome == als.Unconfirmed || v.Outcome == als.Waiting && v.Unseen) && r.Effect != als.Read:
+		r.State = runs.Unconfirmed
+	case v.Outcome == als.Waiting:
+		r.State, r.Trouble = runs.Failed, "the change didn't take effect in time"
+	default:
+		r.State = runs.Failed
+	}
+}
+
+// cutShort reports whether a cancel has kept a command of the run from its end. If not, the
+// run has come to its own end, if that is known.
+func cutShort(r runs.Run) bool {
+	cancelled := r.Cancel.At
+	r.Cancel = nil
+	for i, s := range r.Steps {
+		if !s.Step.Always && !r.Skips(i) && (s.Ended.IsZero() || !s.Ended.Before(cancelled)) {
+			return true
+		}
+	}
+	return false
+}
+
+// readPatience is how long alsbot tries to read a step's output back from its
+// own disk before the run ends without it: other runs wait for this one.
+const readPatience = time.Minute
+
+// results returns what the steps printed, read back from the store.
+func (w *Worker) results(ctx context.Context, r runs.Run) (als.Results, error) {
+	var rs als.Results
+	for _, s := range r.Steps {
+		if s.Ended.IsZero() {
+			continue
+		}
+		res := s.Step.Result()
+		res.Trouble, res.Fix, res.Began = s.Trouble, s.Fix, s.Started
+		if s.Exit != nil {
+			res.Exit = *s.Exit
+		}
+		res.Cut = s.Size > reach.MaxResultSize
+		res.NotBegun = s.Exit == nil && !s.Begun && !s.Step.Repeatable
+		var err error
+		if res.Output, err = w.Outputs.Tail(ctx, s, reach.MaxResultSize); err != nil {
+			if ctx.Err() != nil || time.Since(s.Ended) < readPatience {
+				return nil, err
+			}
+			res.Trouble, res.Fix = "its output couldn't be read on the alsbot host: "+err.Error(), als.Advise("check the alsbot host's disk")
+		}
+		rs = append(rs, res)
+	}
+	return rs, nil
+}
