@@ -34,8 +34,7 @@ import (
 	"alsbot/store"
 )
 
-// engine has the methods of jobs.Engine that the bot calls; their contract is
-// there.
+// engine has the methods of jobs.Engine that the bot calls. They are documented there.
 type engine interface {
 	outbox.Engine
 	Ask(ctx context.Context, a reply.Ask) (reply.Answer, error)
@@ -60,7 +59,7 @@ type Bot struct {
 	others   pool
 }
 
-// services are what all parts of the bot work with.
+// services holds what the handlers of this package share.
 type services struct {
 	cfg    *config.Config
 	client *slackapi.Client
@@ -85,11 +84,9 @@ func New(cfg *config.Config, client *Client, engine engine, st store.Store, log 
 	}
 }
 
-// Run handles what people type and press, over Socket Mode or HTTP as
-// configured, and sends what is in the outbox, until ctx ends. Errors of Slack
-// don't end it; an address that it can't listen on does. At the end Run answers
-// the deliveries that it has taken and finishes the messages that it is
-// sending, for at most 3 seconds.
+// Run handles what people type and press, and sends what is in the outbox, until ctx ends. It receives over Socket Mode or HTTP,
+// as the config says. Errors of Slack don't end it, but an address on which it can't listen does. Before it returns, it takes up
+// to 3 seconds to answer the deliveries that it has accepted and to finish the messages that it is sending.
 func (b *Bot) Run(ctx context.Context) error {
 	return b.run(ctx, b.listener().Run)
 }
@@ -130,12 +127,11 @@ func (b *Bot) run(ctx context.Context, receive func(context.Context) error) erro
 	return g.Wait()
 }
 
-// Ready returns nil if Slack can reach the bot, else the reason why not.
+// Ready returns nil if Slack can reach the bot, and otherwise the reason why it can't.
 func (b *Bot) Ready() error { return b.health.Ready() }
 
-// Posts returns nil unless a channel of a cluster has refused the last message: nobody there hears
-// of anything then, and takes that for good news. Nor does anybody until Slack has answered once,
-// or if another program gets what people type.
+// Posts returns an error if people would miss messages and take the silence for good news. That is the case if Slack hasn't
+// answered yet, if another program uses the same Slack app, or if a cluster's channel has refused the last message.
 func (b *Bot) Posts() (bad error) {
 	if !b.client.HasIdentity() {
 		return errors.New("Slack hasn't answered alsbot yet, so alsbot refuses all commands") //nolint:staticcheck // a name begins it
@@ -156,6 +152,6 @@ func (b *Bot) Posts() (bad error) {
 	return bad
 }
 
-// Away reports whether nothing can be said in Slack now, as far as is known. Until Slack has
-// answered once, it is away: alsbot may have started during an outage.
+// Away reports whether Slack is known to be unreachable. It also reports true until Slack has answered once, because alsbot may
+// have started during an outage.
 func (b *Bot) Away() bool { return !b.client.HasIdentity() || b.health.Away() }

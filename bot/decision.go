@@ -15,11 +15,11 @@ import (
 	"alsbot/runs"
 )
 
-// closeAll acknowledges a decision: the request below its modal, as on Home, would still say that
-// it waits.
+// closeAll acknowledges a decision and closes all modals. A request in a modal below would otherwise still show as waiting.
 var closeAll = toJSON(slack.NewClearViewSubmissionResponse())
 
-// submitDecision keeps a modal open until it has the name that it asks for. Then it counts as a press.
+// submitDecision handles the submitted modal of an approval or a rejection. If the approver had to type the cluster's name and
+// got it wrong, the modal stays open. Otherwise the submission counts as a press of the button.
 func (b *Bot) submitDecision(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	run, _, _ := strings.Cut(d.Value, " ")
 	name := strings.TrimPrefix(d.Inputs.First(action.InputName), "@")
@@ -35,11 +35,12 @@ func (b *Bot) submitDecision(ctx context.Context, d inbox.Delivery, ack inbox.Ac
 	}
 }
 
-// pressDecision carries out a press of Approve or Reject, unless it is of an earlier plan. What needs more
-// than a press opens a modal.
+// pressDecision handles a press of Approve or Reject. It refuses a button that belongs to an earlier plan, and opens a modal if
+// the decision needs a reason, a comment or the cluster's name.
 func (b *Bot) pressDecision(ctx context.Context, d inbox.Delivery, run, digest string) (reply.Answer, error) {
 	r, a, err := b.engine.Load(ctx, run)
-	if err != nil && !isUnknownRun(err) { // the engine puts a press on no run on record
+	// An unknown run goes on to the engine, which records the press in the audit log.
+	if err != nil && !isUnknownRun(err) {
 		return reply.Answer{}, err
 	}
 	if a != nil && action.DigestPrefix(a.Digest) != digest && (a.Same == "" || action.DigestPrefix(a.Same) != digest) {
@@ -57,7 +58,8 @@ func (b *Bot) pressDecision(ctx context.Context, d inbox.Delivery, run, digest s
 				return reply.Answer{}, nil
 			}
 			d.Logger(b.log).Warn("opening the modal of a decision", "run", r.ID, "error", err)
-			if approve || slackapi.Classify(err).Class == slackapi.Unanswered { // a rejection counts without a reason, unless the modal may be there
+			// If no modal has opened, a rejection still counts, without a reason. If the modal may be open, nothing is decided.
+			if approve || slackapi.Classify(err).Class == slackapi.Unanswered {
 				return reply.Answer{Bad: true, Text: textNoDecision}, nil
 			}
 		}

@@ -15,9 +15,8 @@ import (
 	"alsbot/store"
 )
 
-// dedup remembers deliveries, so that a press or a mention that Slack delivers
-// twice is answered once. It doesn't cover commands: the engine gives them the
-// same answer again.
+// dedup remembers deliveries, so that a press or a mention that Slack delivers twice is answered once. Slash commands don't need
+// it, because the engine recognizes a repeated command.
 type dedup struct {
 	mu    sync.Mutex
 	seen  map[string]time.Time
@@ -27,25 +26,26 @@ type dedup struct {
 const (
 	dedupFor        = 10 * time.Minute
 	mentionsKeptFor = 24 * time.Hour
-	doubleClick     = 2 * time.Second // two presses of a button that begins a run are one
+	doubleClick     = 2 * time.Second // Two presses within this time start only one run.
 )
 
-// mentions is the bot's bucket of answered mentions, with the message's time
-// first in the key.
+// mentions is the bucket of answered mentions. Its keys begin with the time of the message.
 var mentions = store.Bucket[bool]{Name: "mentions"}
 
 // isNew reports whether a delivery arrives for the first time.
-func (g *senderFilter) isNew(ctx context.Context, d inbox.Delivery) bool {
+func (f *senderFilter) isNew(ctx context.Context, d inbox.Delivery) bool {
 	switch d.Kind {
 	case inbox.KindPress:
-		if action.StartsRun(d.Action) && !g.dedup.firstWithin(doubleClick, strings.Join([]string{d.User, d.Action, d.Value}, " "), time.Now()) {
+		if action.StartsRun(d.Action) && !f.dedup.firstWithin(doubleClick, strings.Join([]string{d.User, d.Action, d.Value}, " "), time.Now()) {
 			return false
 		}
-		return g.dedup.firstTime(d.Key(), time.Now())
+		return f.dedup.firstTime(d.Key(), time.Now())
 	case inbox.KindMention:
-		return g.dedup.firstTime(d.Key(), time.Now()) && !g.mentionSeen(ctx, d)
-	case inbox.KindDecision: // a modal comes again until its name is right
-	case inbox.KindIgnored, inbox.KindCommand, inbox.KindForm, inbox.KindHome, inbox.KindSuggest: // the engine recognizes a repeated command
+		return f.dedup.firstTime(d.Key(), time.Now()) && !f.mentionSeen(ctx, d)
+	case inbox.KindDecision:
+		// A modal is submitted again until the name in it is right, so submitDecision checks for repetitions.
+	case inbox.KindIgnored, inbox.KindCommand, inbox.KindForm, inbox.KindHome, inbox.KindSuggest:
+		// Repeating these does no harm, or the engine recognizes the repetition.
 	}
 	return true
 }
@@ -70,30 +70,28 @@ func (d *dedup) firstWithin(limit time.Duration, key string, now time.Time) bool
 	return true
 }
 
-// mentionSeen reports whether a mention was answered before. Slack repeats a
-// mention for minutes, also to the next process. If the store fails, the
-// mention counts as new: the person gets an answer.
-func (g *senderFilter) mentionSeen(ctx context.Context, d inbox.Delivery) (known bool) {
-	if err := g.st.View(ctx, func(tx store.Tx) (err error) {
+// mentionSeen reports whether a mention was answered before. Slack repeats a mention for minutes, even after a restart of alsbot.
+// If the store fails, the mention counts as new, so that the person gets an answer.
+func (f *senderFilter) mentionSeen(ctx context.Context, d inbox.Delivery) (known bool) {
+	if err := f.st.View(ctx, func(tx store.Tx) (err error) {
 		_, known, err = mentions.Get(tx, mentionKey(d))
 		return err
 	}); err != nil {
-		g.log.Error("looking up a mention", "error", err)
+		f.log.Error("looking up a mention", "error", err)
 	}
 	return known
 }
 
-// recordMention stores that the engine has taken a mention. Storing it earlier
-// would lose a mention after a crash: Slack delivers it again, and it would
-// count as answered.
-func (g *senderFilter) recordMention(ctx context.Context, d inbox.Delivery) {
-	if err := g.st.Update(ctx, func(tx store.Tx) error {
+// recordMention records a mention after the engine has accepted it. Recording it earlier could lose it in a crash: Slack would
+// deliver it again, but it would count as answered.
+func (f *senderFilter) recordMention(ctx context.Context, d inbox.Delivery) {
+	if err := f.st.Update(ctx, func(tx store.Tx) error {
 		if err := deleteOldMentions(tx, time.Now().Add(-mentionsKeptFor)); err != nil {
 			return err
 		}
 		return mentions.Put(tx, mentionKey(d), true)
 	}); err != nil {
-		g.log.Error("noting a mention", "error", err)
+		f.log.Error("noting a mention", "error", err)
 	}
 }
 
@@ -123,6 +121,6 @@ func deleteOldMentions(tx store.Tx, before time.Time) error {
 // unixSeconds returns the whole seconds of a Slack timestamp.
 func unixSeconds(ts string) int64 {
 	whole, _, _ := strings.Cut(ts, ".")
-	n, _ := strconv.ParseInt(whole, 10, 64) // what is no time counts as long ago
+	n, _ := strconv.ParseInt(whole, 10, 64) // An invalid timestamp gives 0, which counts as long ago.
 	return n
 }

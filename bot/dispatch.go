@@ -23,11 +23,11 @@ import (
 )
 
 const (
-	ackTooLate    = 2900 * time.Millisecond // by then Slack may have told the person that the command failed
-	pressAckAfter = 800 * time.Millisecond  // a press that takes longer is acknowledged before it is decided
+	ackTooLate    = 2900 * time.Millisecond // After this time, Slack may have told the person that the command failed.
+	pressAckAfter = 800 * time.Millisecond  // A press that takes longer is acknowledged before it is handled.
 	pressLimit    = 15 * time.Second
 	replyLimit    = time.Minute
-	personLimit   = 700 * time.Millisecond // a look-up of who sent a delivery
+	personLimit   = 700 * time.Millisecond // Looking up the sender of a delivery may take this long.
 )
 
 // handle carries out one delivery and acknowledges it. Socket Mode and HTTP
@@ -43,13 +43,13 @@ func (b *Bot) handle(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		ack(b.suggest(ctx, d))
 		return
 	}
-	talk := b.filter.isMentionWithoutCommand(ctx, d)
-	if talk && (!d.Direct || d.User == b.client.BotUser()) {
+	plainText := b.filter.isMentionWithoutCommand(ctx, d)
+	if plainText && (!d.Direct || d.User == b.client.BotUser()) {
 		b.hint(ctx, d, ack)
 		return
 	}
-	if talk {
-		d.Text = "help" // what was written is no command, so it is neither run nor recorded
+	if plainText {
+		d.Text = "help" // The text is not a command, so it is neither run nor recorded.
 	}
 	if d.Kind == inbox.KindIgnored || !b.filter.isNew(ctx, d) {
 		ack(nil)
@@ -65,52 +65,57 @@ func (b *Bot) handle(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	}
 	switch d.Kind {
 	case inbox.KindCommand:
-		if d.Command != b.cfg.Slack.Command {
-			b.answer(ctx, d, ack, reply.Answer{Bad: true, Text: textOtherCommand})
-			return
-		}
-		a := b.ask(ctx, d, d.Text)
-		if a.Form != nil || strings.TrimSpace(d.Text) == "" {
-			b.openFormFor(d, ack, a)
-			return
-		}
-		b.answer(ctx, d, ack, a)
+		b.command(ctx, d, ack)
 	case inbox.KindForm:
 		b.form(ctx, d, ack)
 	case inbox.KindHome:
 		ack(nil)
 		b.homes.openHome(ctx, d)
 	case inbox.KindMention:
-		b.mention(ctx, d, ack, talk)
+		b.mention(ctx, d, ack, plainText)
 	case inbox.KindDecision:
 		b.submitDecision(ctx, d, ack)
 	case inbox.KindPress:
 		b.press(ctx, d, ack)
-	case inbox.KindIgnored, inbox.KindSuggest: // acknowledged above
+	case inbox.KindIgnored, inbox.KindSuggest: // These kinds were acknowledged above.
 	}
 }
 
-// mention answers a message that begins with the bot's mention, in its thread. Plain text in a direct message (talk)
-// gets the help, in a thread only if it was written in one.
-func (b *Bot) mention(ctx context.Context, d inbox.Delivery, ack inbox.Ack, talk bool) {
+// command answers a slash command. An empty or incomplete command opens a form.
+func (b *Bot) command(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
+	if d.Command != b.cfg.Slack.Command {
+		b.answer(ctx, d, ack, reply.Answer{Bad: true, Text: textOtherCommand})
+		return
+	}
+	a := b.ask(ctx, d, d.Text)
+	if a.Form != nil || strings.TrimSpace(d.Text) == "" {
+		b.openFormFor(d, ack, a)
+		return
+	}
+	b.answer(ctx, d, ack, a)
+}
+
+// mention answers a message that begins with the bot's mention, in the message's thread. plainText marks a direct message without
+// a command. Its answer is the help, which goes into a thread only if the message was written in one.
+func (b *Bot) mention(ctx context.Context, d inbox.Delivery, ack inbox.Ack, plainText bool) {
 	text := b.threads.expandCommand(ctx, d)
 	a, late := b.threads.refuseLate(d, text)
 	if !late {
 		a = b.ask(ctx, d, text)
 	}
-	if talk && !a.Bad {
+	if plainText && !a.Bad {
 		a.Text = fmt.Sprintf(textTypeCommands, b.cfg.Slack.Command) + a.Text
 	}
-	if talk && d.Thread == d.TS {
+	if plainText && d.Thread == d.TS {
 		d.Thread = ""
 	}
-	ack(nil) // an event takes no answer
+	ack(nil) // The acknowledgement of an event can't carry an answer.
 	b.filter.recordMention(ctx, d)
 	b.reply(ctx, d, a)
 }
 
-// openFormFor opens a form for a command that lacks something. It acknowledges the
-// command at once and doesn't hold up others.
+// openFormFor opens a form for an incomplete command. It acknowledges the command at once and opens the form in the background,
+// so that other commands don't wait.
 func (b *Bot) openFormFor(d inbox.Delivery, ack inbox.Ack, a reply.Answer) {
 	req := als.Request{}
 	if a.Form != nil {
@@ -123,8 +128,8 @@ func (b *Bot) openFormFor(d inbox.Delivery, ack inbox.Ack, a reply.Answer) {
 	ack(nil)
 }
 
-// hint tells a person whose mention gave no command how to give one: not again for
-// some minutes, as people also talk about alsbot.
+// hint explains how to give a command, to a person who has mentioned the bot without one. People also just talk about alsbot, so
+// each person gets at most one hint in ten minutes.
 func (b *Bot) hint(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	if d.User != b.client.BotUser() && b.filter.dedup.firstTime("hint "+d.User, time.Now()) {
 		if _, refused := b.filter.refuseSender(ctx, d); !refused {
@@ -135,8 +140,7 @@ func (b *Bot) hint(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	ack(nil)
 }
 
-// ask passes a command to the engine. If the engine fails, ask returns a
-// sentence that says so.
+// ask passes a command to the engine. If the engine fails, the answer says so.
 func (s *services) ask(ctx context.Context, d inbox.Delivery, text string) reply.Answer {
 	ctx, cancel := context.WithTimeout(ctx, inbox.AskLimit)
 	defer cancel()
@@ -153,22 +157,22 @@ func (s *services) ask(ctx context.Context, d inbox.Delivery, text string) reply
 	return a
 }
 
-// failure returns the answer to an error. One of alsbot's own is logged, and the answer has a number that
-// finds it there.
+// failure turns an error into an answer. An internal error is logged under a random ID, and the answer gives only that ID.
 func (s *services) failure(d inbox.Delivery, err error) reply.Answer {
 	if errors.As(err, new(*als.Refusal)) || isUnknownRun(err) {
 		return reply.Answer{Bad: true, Text: err.Error()}
 	}
 	id := strings.ToLower(rand.Text()[:8])
-	d.Logger(s.log).Error("answering a delivery", "id", id, "channel", d.Channel, "text", s.render.Cleaner.Line(d.Text), "action", d.Action, "error", err)
+	d.Logger(s.log).Error("answering a delivery", "id", id, "channel", d.Channel,
+		"text", s.render.Cleaner.Line(d.Text), "action", d.Action, "error", err)
 	if errors.Is(err, store.ErrUnavailable) || errors.Is(err, store.ErrLost) {
 		return reply.Answer{Bad: true, Text: textNoStore(id)}
 	}
 	return reply.Answer{Bad: true, Text: textInternalError(id)}
 }
 
-// answer puts the answer to a command into the acknowledgement. If the
-// acknowledgement takes none, or comes too late, answer sends it afterwards.
+// answer sends the answer to a delivery. The answer to a slash command travels in the acknowledgement. If that is impossible or
+// too late, the answer is sent separately.
 func (b *Bot) answer(ctx context.Context, d inbox.Delivery, ack inbox.Ack, a reply.Answer) {
 	if d.Kind != inbox.KindCommand {
 		ack(nil)
@@ -184,11 +188,11 @@ func (b *Bot) answer(ctx context.Context, d inbox.Delivery, ack inbox.Ack, a rep
 	}
 }
 
-// answerPrivately is answer for a person who gets none in the channel, not even
-// in a thread: else everyone who mentions the bot could make it write there.
+// answerPrivately is like answer, but never posts in a channel or a thread. Otherwise anybody who can mention the bot could make
+// it write there.
 func (b *Bot) answerPrivately(ctx context.Context, d inbox.Delivery, ack inbox.Ack, a reply.Answer) {
 	if d.Kind == inbox.KindMention {
-		d.Kind = inbox.KindPress // its answers are for one person
+		d.Kind = inbox.KindPress // The answer to a press is shown only to the person who pressed.
 		d.Thread = ""
 	}
 	b.answer(ctx, d, ack, a)

@@ -13,77 +13,80 @@ import (
 	"alsbot/runs"
 )
 
-// senderFilter decides whether a delivery is handled at all: it is new, and from a person of the bot's own workspace.
+// senderFilter decides whether a delivery is handled at all. The delivery must be new, and its sender must belong to the bot's
+// workspace and stay within the rate limits.
 type senderFilter struct {
 	*services
 	dedup    dedup
 	presses  userLimits
-	typing   userLimits // into lists
-	mentions userLimits // mentions
+	typing   userLimits // limits searches in the long lists of forms
+	mentions userLimits
 }
 
-// isMentionWithoutCommand reports whether a mention gives no command: the message doesn't begin with
-// the mention of the bot, or the bot wrote it.
-func (g *senderFilter) isMentionWithoutCommand(ctx context.Context, d inbox.Delivery) bool {
-	return d.Kind == inbox.KindMention && (d.Mentioned == "" || g.client.AwaitIdentity(ctx) && (d.Mentioned != g.client.BotUser() || d.User == g.client.BotUser()))
+// isMentionWithoutCommand reports whether a message mentions the bot but gives it no command: the message doesn't begin with the
+// mention, or the bot wrote it itself.
+func (f *senderFilter) isMentionWithoutCommand(ctx context.Context, d inbox.Delivery) bool {
+	if d.Kind != inbox.KindMention {
+		return false
+	}
+	return d.Mentioned == "" || f.client.AwaitIdentity(ctx) && (d.Mentioned != f.client.BotUser() || d.User == f.client.BotUser())
 }
 
-// refuseSender refuses a delivery that is not from a person of the bot's own
-// workspace, or that comes from one who presses or speaks too often. An answer without a
-// text is none: the person has been told a moment ago.
-func (g *senderFilter) refuseSender(ctx context.Context, d inbox.Delivery) (no reply.Answer, refused bool) {
-	if !g.client.AwaitIdentity(ctx) {
+// refuseSender refuses a delivery from a person outside the bot's workspace, or from a person who presses or mentions too often.
+// If the answer has no text, the person was told a moment ago and gets no answer.
+func (f *senderFilter) refuseSender(ctx context.Context, d inbox.Delivery) (no reply.Answer, refused bool) {
+	if !f.client.AwaitIdentity(ctx) {
 		return reply.Answer{Bad: true, Text: textNotIdentified}, true
 	}
-	if no, tooMany := g.limitSender(d); tooMany {
+	if no, tooMany := f.limitSender(d); tooMany {
 		return no, true
 	}
-	if !g.client.IsOwnWorkspace(d.Team, d.Enterprise) {
-		d.Logger(g.log).Warn("a delivery from another workspace", "team", d.Team)
-		if g.client.IsOrgWide() {
+	if !f.client.IsOwnWorkspace(d.Team, d.Enterprise) {
+		d.Logger(f.log).Warn("a delivery from another workspace", "team", d.Team)
+		if f.client.IsOrgWide() {
 			return reply.Answer{Bad: true, Text: "Nothing changed: " + slackapi.ErrOrgWide.Error()}, true
 		}
-		if g.client.IsOwnOrganization(d.Enterprise) {
+		if f.client.IsOwnOrganization(d.Enterprise) {
 			return reply.Answer{Bad: true, Text: textOtherWorkspace}, true
 		}
 		return reply.Answer{Bad: true, Text: textStranger}, true
 	}
 	ctx, cancel := context.WithTimeout(ctx, personLimit)
 	defer cancel()
-	stranger, err := g.client.IsStranger(ctx, d.User, d.UserTeams)
+	stranger, err := f.client.IsStranger(ctx, d.User, d.UserTeams)
 	switch {
 	case err != nil:
-		d.Logger(g.log).Warn("looking up the workspace of a person", "error", err)
+		d.Logger(f.log).Warn("looking up the workspace of a person", "error", err)
 		return reply.Answer{Bad: true, Text: textPersonUnknown}, true
 	case stranger:
-		d.Logger(g.log).Warn("a delivery from a person of another organization", "teams", d.UserTeams)
+		d.Logger(f.log).Warn("a delivery from a person of another organization", "teams", d.UserTeams)
 		return reply.Answer{Bad: true, Text: textStranger}, true
 	}
 	return reply.Answer{}, false
 }
 
 // auditRefusal puts a refusal that never reached the engine into the audit log, and returns it.
-func (g *senderFilter) auditRefusal(ctx context.Context, d inbox.Delivery, no reply.Answer) reply.Answer {
+func (f *senderFilter) auditRefusal(ctx context.Context, d inbox.Delivery, no reply.Answer) reply.Answer {
 	what := d.Text
 	if d.Action != "" {
 		what = d.Action + " " + d.Value
 	}
-	if err := g.engine.Refused(ctx, runs.Refusal{By: d.Principal(), What: what, Why: no.Text}); err != nil && ctx.Err() == nil {
-		d.Logger(g.log).Error("recording a refusal in the audit log", "error", err)
+	if err := f.engine.Refused(ctx, runs.Refusal{By: d.Principal(), What: what, Why: no.Text}); err != nil && ctx.Err() == nil {
+		d.Logger(f.log).Error("recording a refusal in the audit log", "error", err)
 	}
 	return no
 }
 
-// limitSender refuses a press, or a mention, of a person who has made too many.
-// A slash command costs Slack nothing: its answer goes with the acknowledgement.
-func (g *senderFilter) limitSender(d inbox.Delivery) (no reply.Answer, tooMany bool) {
-	limits, words := &g.presses, textTooMany
+// limitSender refuses a person who has pressed buttons or mentioned the bot too often. Slash commands have no limit, because
+// their answers travel in the acknowledgement and need no call of Slack.
+func (f *senderFilter) limitSender(d inbox.Delivery) (no reply.Answer, tooMany bool) {
+	limits, words := &f.presses, textTooMany
 	switch d.Kind {
 	case inbox.KindPress, inbox.KindDecision, inbox.KindForm, inbox.KindHome:
 	case inbox.KindMention:
-		limits, words = &g.mentions, textTooManyMentions
+		limits, words = &f.mentions, textTooManyMentions
 	case inbox.KindSuggest:
-		limits = &g.typing
+		limits = &f.typing
 	case inbox.KindCommand, inbox.KindIgnored:
 		return reply.Answer{}, false
 	}
@@ -91,7 +94,7 @@ func (g *senderFilter) limitSender(d inbox.Delivery) (no reply.Answer, tooMany b
 	if ok {
 		return reply.Answer{}, false
 	}
-	d.Logger(g.log).Warn("a person presses buttons or mentions alsbot too often")
+	d.Logger(f.log).Warn("a person presses buttons or mentions alsbot too often")
 	if tell {
 		no = reply.Answer{Bad: true, Text: words}
 	}
@@ -99,26 +102,24 @@ func (g *senderFilter) limitSender(d inbox.Delivery) (no reply.Answer, tooMany b
 }
 
 const (
-	pressEvery = 3 * time.Second  // a person's presses, on average
-	pressBurst = 20               // presses that a person can make at once
-	warnEvery  = 10 * time.Second // between two answers to presses too many
+	pressEvery = 3 * time.Second  // A person may press this often on average.
+	pressBurst = 20               // A person may press this many times at once.
+	warnEvery  = 10 * time.Second // A person above the limit is told so at most this often.
 )
 
-// userLimits limits each person's presses, or mentions. Each press that counts
-// looks rights up in Slack, each mention is answered in its channel, and everybody
-// can do both: one person must not use up what Slack allows to all.
+// userLimits is a rate limit for each person. Anybody can press a button or mention the bot, and each time alsbot calls Slack.
+// One person must not use up the calls that Slack allows for the whole workspace.
 type userLimits struct {
 	mu     sync.Mutex
-	people map[string]*userLimit // no more than have ever pressed
+	people map[string]*userLimit // has one entry for each person who has ever pressed
 }
 
 type userLimit struct {
 	limiter *rate.Limiter
-	warned  time.Time // when the person was last told
+	warned  time.Time // when the person was last told about the limit
 }
 
-// allow reports whether a person may press now. If not, tell reports whether
-// the person should be told: not at every press of a storm.
+// allow reports whether a person may press now. If not, tell reports whether to say so, which happens only once in warnEvery.
 func (l *userLimits) allow(user string, now time.Time) (ok, tell bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

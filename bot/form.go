@@ -16,11 +16,12 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// viewDelay is how long Slack may take to show the view that an acknowledgement
-// has: an update that comes before it would be lost.
+// viewDelay is how long Slack may take to show the modal that came with an acknowledgement. An earlier update would be lost.
 const viewDelay = 500 * time.Millisecond
 
-// form handles what a person did with a form.
+// form handles what a person did with a form. A form is opened by the slash command alone, by an incomplete command, by a
+// shortcut or by a button. A submitted form becomes the text of a command, which is checked, answered and recorded as if the
+// person had typed it.
 func (b *Bot) form(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	switch d.Step {
 	case inbox.FormOpen:
@@ -37,8 +38,7 @@ func (b *Bot) form(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	}
 }
 
-// offerForm opens a form with what is known of the command. If that fails, the
-// person gets the answer instead.
+// offerForm opens a form that is filled in with req. If that fails, the person gets the answer instead.
 func (b *Bot) offerForm(ctx context.Context, d inbox.Delivery, req als.Request, instead reply.Answer) {
 	f, err := b.engine.Form(ctx, d.Principal(), req, d.Channel)
 	var no *als.Refusal
@@ -55,8 +55,8 @@ func (b *Bot) offerForm(ctx context.Context, d inbox.Delivery, req als.Request, 
 	}
 }
 
-// formPrefill returns what a form is to be filled with: the command of a button, or
-// that of the run whose message a shortcut was used on. A reason is its author's.
+// formPrefill returns the request with which a form is filled in: the command of a button, or the command of the run on whose
+// message a shortcut was used. A run's reason is copied only for the person who wrote it.
 func (b *Bot) formPrefill(ctx context.Context, d inbox.Delivery) als.Request {
 	text := d.Text
 	if d.TS != "" {
@@ -69,12 +69,12 @@ func (b *Bot) formPrefill(ctx context.Context, d inbox.Delivery) als.Request {
 		}
 		text = als.Command(r.Request.Plain())
 	}
-	req, _ := als.Parse(text, b.engine.Commands()) // what can't be read is not filled in
+	req, _ := als.Parse(text, b.engine.Commands()) // What can't be parsed is not filled in.
 	return req
 }
 
-// rebuildForm builds a form again after a choice. If the person has chosen again
-// meanwhile, the later choice counts.
+// rebuildForm renders a form again after the person has chosen something. If they have chosen again meanwhile, Slack refuses this
+// update, and the later one counts.
 func (b *Bot) rebuildForm(ctx context.Context, d inbox.Delivery) {
 	f, err := b.engine.Form(ctx, d.Principal(), view.FormRequest(d.Inputs, b.engine.Commands()), d.Channel)
 	if err == nil {
@@ -98,13 +98,14 @@ func (b *Bot) suggest(ctx context.Context, d inbox.Delivery) json.RawMessage {
 	return toJSON(map[string]any{"options": options})
 }
 
-// submitForm answers a read at once, and shows the plan of anything else.
+// submitForm handles a submitted form. It runs a read or a built-in command at once, and shows the plan of any other command.
 func (b *Bot) submitForm(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	typed := als.Command(view.FormRequest(d.Inputs, b.engine.Commands()))
 	req, err := als.Parse(typed, b.engine.Commands())
 	if err != nil {
 		why := err.Error()
-		if no := (*als.Refusal)(nil); errors.As(err, &no) && no.Lacks { // how it is typed says nothing here
+		// Leave out the advice on how to type the command, which is useless in a form.
+		if no := (*als.Refusal)(nil); errors.As(err, &no) && no.Lacks {
 			why = view.Sentence(no.Text)
 		}
 		ack(toJSON(slack.NewErrorsViewSubmissionResponse(view.FormErrors(d.Inputs, why))))
@@ -113,7 +114,7 @@ func (b *Bot) submitForm(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	op, _ := b.engine.Commands().Find(req.Operation)
 	if op.Builtin || op.Effect(req) == als.Read {
 		ack(nil)
-		d.Text = typed // what was corrected is another command
+		d.Text = typed // The text is part of the delivery's key, so a corrected form counts as a new command.
 		b.reply(ctx, d, b.ask(ctx, d, typed))
 		return
 	}
@@ -136,7 +137,8 @@ func (b *Bot) submitForm(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 
 func toJSON(v any) json.RawMessage {
 	raw, err := json.Marshal(v)
-	if err != nil { // the library's own types can be written
+	// Encoding the types of slack-go doesn't fail.
+	if err != nil {
 		return nil
 	}
 	return raw

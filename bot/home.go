@@ -27,21 +27,21 @@ import (
 )
 
 const (
-	homeRefreshDelay = 10 * time.Second // from a change until open pages show it
-	homeRefreshFor   = 15 * time.Minute // how long a page that was opened is kept up to date
+	homeRefreshDelay = 10 * time.Second // Open tabs show a change after this time.
+	homeRefreshFor   = 15 * time.Minute // A tab is kept up to date for this long after it was opened.
 	maxOpenHomes     = 50
 )
 
-// homeTabs has the Home tabs that somebody may be looking at.
+// homeTabs keeps the Home tabs up to date that people have opened recently.
 type homeTabs struct {
 	*services
 	mu   sync.Mutex
-	open map[string]homeTab // user ID
+	open map[string]homeTab // by user ID
 }
 
 type homeTab struct {
 	opened time.Time
-	shown  [sha256.Size]byte // what was published last
+	shown  [sha256.Size]byte // the hash of the content that was published last
 }
 
 // openHome publishes a person's Home tab and keeps it up to date for a while.
@@ -71,7 +71,8 @@ func (hs *homeTabs) refreshHomes(ctx context.Context) error {
 		case <-readings:
 		case <-ctx.Done():
 		}
-		if !grace.Sleep(ctx, homeRefreshDelay) { // Changes come in bursts.
+		// Changes come in bursts. Wait, and publish once for all of them.
+		if !grace.Sleep(ctx, homeRefreshDelay) {
 			return nil
 		}
 		hs.mu.Lock()
@@ -85,7 +86,7 @@ func (hs *homeTabs) refreshHomes(ctx context.Context) error {
 	}
 }
 
-// publishHome publishes a person's Home tab unless it is as it was.
+// publishHome publishes a person's Home tab, unless the hash of its content equals shown.
 func (hs *homeTabs) publishHome(ctx context.Context, d inbox.Delivery, shown [sha256.Size]byte) {
 	h, err := hs.engine.Home(ctx, d.Principal())
 	var no *als.Refusal
@@ -115,9 +116,9 @@ func (hs *homeTabs) publishHome(ctx context.Context, d inbox.Delivery, shown [sh
 	}
 }
 
-// pressHome carries out a button that is about a cluster or a schedule.
+// pressHome handles a button on the Home tab that is about a cluster or a schedule.
 func (b *Bot) pressHome(ctx context.Context, d inbox.Delivery, name string) (reply.Answer, error) {
-	shown := "" // by an earlier version
+	shown := "" // The buttons of earlier versions carry no digest.
 	if d.Action == action.RunNow {
 		name, shown, _ = strings.Cut(name, " ")
 	}
@@ -132,8 +133,8 @@ func (b *Bot) pressHome(ctx context.Context, d inbox.Delivery, name string) (rep
 	return b.ask(ctx, d, action.HomeCommand(d.Action, name)), nil
 }
 
-// renderRequest renders a request for a person who may see its cluster. Before it is
-// posted, or if no channel takes it, a long plan can't be approved here either.
+// renderRequest renders an approval request for a person who may see its cluster. If the plan is too long for the message and its
+// file isn't posted yet, the request has no Approve button here either.
 func (b *Bot) renderRequest(ctx context.Context, d inbox.Delivery, run string) (view.Message, error) {
 	r, a, err := b.engine.Visible(ctx, d.Principal(), run)
 	switch {
@@ -147,7 +148,7 @@ func (b *Bot) renderRequest(ctx context.Context, d inbox.Delivery, run string) (
 	return b.render.Approval(r, *a), nil
 }
 
-// review shows a request in a modal, or what became of it.
+// review shows an approval request, or its outcome, in a modal.
 func (b *Bot) review(ctx context.Context, d inbox.Delivery, run string) (reply.Answer, error) {
 	m, err := b.renderRequest(ctx, d, run)
 	if err != nil {
@@ -161,7 +162,7 @@ func (b *Bot) review(ctx context.Context, d inbox.Delivery, run string) (reply.A
 	return reply.Answer{}, nil
 }
 
-// refreshReview shows in the modal of a request what a press there has done.
+// refreshReview updates the modal of an approval request after a press in it.
 func (b *Bot) refreshReview(ctx context.Context, d inbox.Delivery, run string) {
 	m, err := b.renderRequest(ctx, d, run)
 	if err == nil {

@@ -14,18 +14,19 @@ import (
 )
 
 const (
-	workers    = 64   // deliveries handled at the same time: the store commits them together
-	maxWaiting = 1024 // deliveries that wait; the next person is told to try again
+	workers    = 64   // This many deliveries are handled at once, so the store can commit them together.
+	maxWaiting = 1024 // If this many deliveries are waiting, the next person is told to try again.
 )
 
-// accept has a delivery handled, and acknowledged once. If too many wait, it answers a command with that,
-// and reports false for anything else.
+// accept queues a delivery, and makes sure that it is acknowledged at most once. If too many deliveries are waiting, it tells the
+// sender of a slash command so, and returns false for any other kind.
 func (b *Bot) accept(ctx context.Context, d inbox.Delivery, ack inbox.Ack) bool {
 	d.Received = time.Now()
 	var acked atomic.Bool
 	once := func(payload json.RawMessage) bool { return !acked.Swap(true) && ack(payload) }
 	job := func(ctx context.Context) { b.handle(ctx, d, once) }
-	if d.Kind != inbox.KindCommand { // it waits for Slack, to look up rights and to answer; a command only for the store
+	// Slash commands wait only for the store. Other deliveries also wait for calls of Slack, so they have their own pool.
+	if d.Kind != inbox.KindCommand {
 		return b.others.submit(job)
 	}
 	if !b.commands.submit(job) {
@@ -44,8 +45,7 @@ func newPool(size, backlog int) pool {
 	return pool{size: size, queue: make(chan func(context.Context), backlog)}
 }
 
-// run works until ctx ends. It then finishes the deliveries that it has taken,
-// for at most shutdownGrace.
+// run handles deliveries until ctx ends. It then finishes those that it has accepted, for at most grace.Period.
 func (p pool) run(ctx context.Context) error {
 	long, cancel := grace.Extend(ctx, grace.Period)
 	defer cancel()

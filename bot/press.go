@@ -27,8 +27,7 @@ func (b *Bot) press(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 
 var errUnknownButton = &als.Refusal{Text: textUnknownButton}
 
-// runButton carries out what a button stands for. A button has only the run's ID
-// and the start of its plan's digest; the engine checks who may press it.
+// runButton does what a button stands for. A button's value proves nothing, so the engine checks whether the person may do it.
 func (b *Bot) runButton(ctx context.Context, d inbox.Delivery) (reply.Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, pressLimit)
 	defer cancel()
@@ -52,8 +51,7 @@ func (b *Bot) runButton(ctx context.Context, d inbox.Delivery) (reply.Answer, er
 	return reply.Answer{}, errUnknownButton
 }
 
-// acceptOffer requests the command that a button offers, for the person who
-// pressed it.
+// acceptOffer requests a command that a run has suggested, in the name of the person who pressed its button.
 func (b *Bot) acceptOffer(ctx context.Context, d inbox.Delivery, run, which string) (reply.Answer, error) {
 	r, _, err := b.engine.Load(ctx, run)
 	if err != nil && !isUnknownRun(err) {
@@ -65,13 +63,14 @@ func (b *Bot) acceptOffer(ctx context.Context, d inbox.Delivery, run, which stri
 		return reply.Answer{}, errUnknownButton
 	}
 	a := b.ask(ctx, d, some[n])
-	if a.Bad { // the person has not typed the command, and may have to
+	// Name the command, because the person hasn't typed it and may now have to.
+	if a.Bad {
 		a.Text = "`" + some[n] + "`: " + a.Text
 	}
 	return a, nil
 }
 
-// acceptChoice gives the command of a button. It refuses if a procedure of the config has taken the command's name since.
+// acceptChoice runs the built-in command of a button. It refuses if a procedure in the config has since taken the command's name.
 func (b *Bot) acceptChoice(ctx context.Context, d inbox.Delivery, command string) (reply.Answer, error) {
 	req, err := als.Parse(command, b.engine.Commands())
 	if op, known := b.engine.Commands().Find(req.Operation); err != nil || !known || !op.Builtin {
@@ -80,9 +79,8 @@ func (b *Bot) acceptChoice(ctx context.Context, d inbox.Delivery, command string
 	return b.ask(ctx, d, command), nil
 }
 
-// share shows a private result in its channel. In a channel that other
-// organizations see, it stays private. Without the scope that would tell, the
-// person decides, as they could copy the text.
+// share posts a private result in its channel. It refuses if other organizations can see the channel. If the app lacks the
+// permission to find that out, it trusts the person, who could also copy the text.
 func (b *Bot) share(ctx context.Context, d inbox.Delivery, run string) (reply.Answer, error) {
 	r, _, err := b.engine.Load(ctx, run)
 	if err != nil {

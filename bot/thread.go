@@ -16,16 +16,16 @@ import (
 	"alsbot/store"
 )
 
-// threads reads a mention in the light of its thread.
+// threads interprets a mention according to the thread in which it was written.
 type threads struct{ *services }
 
-// threadCommands maps a word to what it means in the thread of a run.
+// threadCommands maps a single word in the thread of a run to the command that it stands for.
 var threadCommands = map[string]string{
 	"retry": "retry ", "output": "output ", "cancel": "cancel ", "acknowledge": "acknowledge ", "run": "run ", "status": "run ",
 }
 
-// expandCommand returns the command that a mention stands for: a word alone in the thread
-// of a run means that run.
+// expandCommand returns the command that a mention stands for. A single word such as "retry" in the thread of a run applies to
+// that run, unless it would change something and the thread has other runs that could be meant.
 func (t threads) expandCommand(ctx context.Context, d inbox.Delivery) string {
 	command, short := threadCommands[strings.ToLower(strings.TrimSpace(d.Text))]
 	if !short {
@@ -39,8 +39,7 @@ func (t threads) expandCommand(ctx context.Context, d inbox.Delivery) string {
 	return d.Text
 }
 
-// hasOtherRuns reports whether something else was requested in the thread of a run that a person
-// may want to cancel or to retry.
+// hasOtherRuns reports whether a run's thread has other runs that a person might want to cancel or retry.
 func (t threads) hasOtherRuns(ctx context.Context, d inbox.Delivery) (others bool) {
 	if err := t.st.View(ctx, func(tx store.Tx) error {
 		var bad error
@@ -61,12 +60,11 @@ func (t threads) hasOtherRuns(ctx context.Context, d inbox.Delivery) (others boo
 	return others
 }
 
-// maxMentionAge is how late a mention may come that changes something. Slack tries for
-// minutes, and after an outage for hours, to deliver it. By then its author has typed it
-// again, or has done without.
+// maxMentionAge is the age above which a mention may no longer change anything. Slack retries a delivery for minutes, and after
+// an outage for hours. By then the author has typed the command again, or no longer wants it.
 const maxMentionAge = 10 * time.Minute
 
-// refuseLate refuses the command of a mention that was written too long ago. A read does no harm.
+// refuseLate refuses a change whose mention is older than maxMentionAge. Reads and dry runs do no harm, and are allowed.
 func (t threads) refuseLate(d inbox.Delivery, command string) (no reply.Answer, late bool) {
 	written := time.Unix(unixSeconds(d.TS), 0)
 	req, err := als.Parse(command, t.engine.Commands())
@@ -79,8 +77,7 @@ func (t threads) refuseLate(d inbox.Delivery, command string) (no reply.Answer, 
 	return reply.Answer{Bad: true, Text: fmt.Sprintf(textLateMention, written.UTC().Format("2006-01-02 15:04 MST"))}, true
 }
 
-// latestRun returns the last run of the thread that a run has begun: the failures of a schedule
-// share one.
+// latestRun returns the newest run in the thread that run has started. Consecutive failures of a schedule share one thread.
 func (t threads) latestRun(ctx context.Context, d inbox.Delivery, run string) string {
 	last := run
 	if err := t.st.View(ctx, func(tx store.Tx) error {

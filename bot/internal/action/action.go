@@ -73,31 +73,34 @@ const (
 	ShortcutAgain   = "again"   // is used on the message of a run
 )
 
-// NoRun begins the value of a button that is about no run: others rely on a run's
-// ID and a blank there.
+// NoRun takes the place of the run's ID in the value of a button that isn't about a run.
 const NoRun = "-"
 
-// digestPrefixLen is how much of a plan's digest people and buttons see.
+// digestPrefixLen is how many characters of a digest are shown to people and stored in buttons.
 const digestPrefixLen = 12
 
+// DigestPrefix returns the part of a digest that is shown to people and stored in buttons.
 func DigestPrefix(d string) string { return d[:min(len(d), digestPrefixLen)] }
 
-// ButtonValue returns a button's value: the request, and which plan of it.
+// ButtonValue returns the value of a button that is about one plan of a run.
 func ButtonValue(run, digest string) string { return run + " " + DigestPrefix(digest) }
 
-// CommandDigest is by what a button knows the command that stood beside it.
+// CommandDigest returns a short digest of a command. With it, a press can be refused if the command has changed since the button
+// was shown.
 func CommandDigest(command string) string {
 	sum := sha256.Sum256([]byte(command))
 	return DigestPrefix(hex.EncodeToString(sum[:]))
 }
 
+// ShownPrefix begins every result of ShownPlan.
 const ShownPrefix = "plan:"
 
-// ShownPlan says in a form's metadata which plan it shows.
+// ShownPlan encodes, for a form's metadata, which plan the form shows and when that plan was made.
 func ShownPlan(r runs.Run) string {
 	return fmt.Sprintf("%s%d/%s", ShownPrefix, r.Asked.UnixNano(), r.Plan.Digest())
 }
 
+// ParseShown decodes a result of ShownPlan. It returns the zero value for any other text.
 func ParseShown(text string) (p reply.Shown) {
 	stamp, digest, _ := strings.Cut(strings.TrimPrefix(text, ShownPrefix), "/")
 	if n, err := strconv.ParseInt(stamp, 10, 64); err == nil {
@@ -106,7 +109,8 @@ func ParseShown(text string) (p reply.Shown) {
 	return p
 }
 
-// Inputs has what is filled in, by block.
+// Inputs has the values that a person has entered in a modal, by block ID.
 type Inputs map[string][]string
 
+// First returns the first value of a block without surrounding blanks, or "" if there is none.
 func (f Inputs) First(block string) string { return strings.TrimSpace(cmp.Or(f[block]...)) }

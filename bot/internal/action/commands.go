@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// homeCommands has the command of each button that isn't about a run.
+// homeCommands has the command of each button about a cluster or a schedule.
 var homeCommands = map[string]string{
 	Status: "status @%s", Backup: "export cluster @%s",
 	RunNow: "schedule run %s", Pause: "schedule pause %s", Resume: "schedule resume %s",
@@ -15,7 +15,7 @@ var homeCommands = map[string]string{
 // IsHomeButton reports whether an action ID belongs to a button about a cluster or a schedule.
 func IsHomeButton(id string) bool { return homeCommands[id] != "" }
 
-// HomeCommand returns the command that such a button gives for the named cluster or schedule.
+// HomeCommand returns the command that a button on the Home tab gives for the named cluster or schedule.
 func HomeCommand(id, name string) string { return fmt.Sprintf(homeCommands[id], name) }
 
 // RestoreCommand returns the command that restores a cluster from the backup of a run.
@@ -26,17 +26,18 @@ func IsRunButton(id string) bool {
 	return id == Retry || id == Output || id == Acknowledge || id == Cancel
 }
 
-// StartsRun reports whether a button begins a run.
+// StartsRun reports whether a press of a button starts a new run.
 func StartsRun(action string) bool {
 	return action == Retry || action == Backup || action == RunNow || strings.HasPrefix(action, OfferPrefix)
 }
 
-// labels has what the buttons of a report say instead of the beginning of a command.
+// labels has short button labels. Each replaces the beginning of a command.
 var labels = []struct{ command, label string }{
 	{"run ", "Show run "},
 	{"export cluster @", "Back up @"}, {"status @", "Check @"}, {"patch status @", "Patches of @"}, {"backups @", "Backups of @"},
 }
 
+// Label returns a short button label for a command, or the command itself if it has none.
 func Label(command string) string {
 	for _, short := range labels {
 		if about, ok := strings.CutPrefix(command, short.command); ok {
@@ -47,14 +48,14 @@ func Label(command string) string {
 }
 
 var (
-	// typeInstruction matches words before a command that people are to type.
+	// typeInstruction matches the words with which a text tells people to type the command that follows.
 	typeInstruction = regexp.MustCompile(`(?i)\b(type|type one of:|mean|begin with|resume with) $`)
-	// foreignCommand matches what people type in a shell, or in a config.
+	// foreignCommand matches what people type in a shell or a config, and not in Slack.
 	foreignCommand = regexp.MustCompile(`^([^a-z]|(kato|alsbot|systemctl|sudo)\b)`)
 )
 
-// WithSlash puts the slash command before those commands between back-ticks that a text tells
-// people to type: Slack sends alsbot nothing else.
+// WithSlash puts the slash command before each command in back-ticks that s tells people to type. Without it, Slack wouldn't send
+// the command to alsbot.
 func WithSlash(slash, s string) string {
 	if slash == "" {
 		return s

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Period is how long work in progress may take after ctx has ended.
+// Period is how long work in progress may take after the shutdown has begun.
 const Period = 3 * time.Second
 
 // Extend returns a context that outlives ctx by d, so that work in progress

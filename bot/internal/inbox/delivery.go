@@ -3,57 +3,60 @@ package inbox
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"log/slog"
 	"time"
 
 	"alsbot/bot/internal/action"
 	"alsbot/runs"
 )
 
-// Delivery is one thing that Slack delivers: what a person typed or pressed.
-// IDs say who it was; names in payloads are no identity.
+// Delivery is one thing that a person has typed or pressed in Slack. It identifies people by ID only, because anybody can choose
+// any name.
 type Delivery struct {
 	Kind        Kind
-	ID          string // a trigger, event or envelope; the same on repetition
+	ID          string // the ID of a trigger, an event or an envelope; it stays the same if Slack repeats the delivery
 	Team        string
 	Enterprise  string
 	User        string
 	UserTeams   []string // the workspaces that the payload names as the person's
 	Channel     string
 	Thread      string
-	Command     string // of kindCommand
-	Text        string // as typed
-	Trigger     string // opens a modal, for three seconds
-	Action      string // of kindPress
+	Command     string // the slash command, for KindCommand
+	Text        string // the text as the person typed it
+	Trigger     string // lets the bot open a modal, within three seconds
+	Action      string // the action ID of the button, for KindPress
 	Value       string
 	ResponseURL string
 	Received    time.Time
-	TS          string // of the message: a mention, or what a shortcut was used on
-	Mentioned   string // the user ID that a mention begins with; "" if it is further on
-	Direct      bool   // of kindMention: it is a direct message to the bot, which needn't have a mention
+	TS          string // the timestamp of the mention, or of the message on which a shortcut was used
+	Mentioned   string // the user ID with whose mention the message begins, or ""
+	Direct      bool   // The message is a direct message to the bot, and may have no mention.
 
-	// Of what happens in a modal, or opens one.
+	// The remaining fields describe what happens in a modal or on the Home tab.
 	Step      FormStep
-	ViewID    string // its ID
-	OnHome    bool   // the view is a Home tab
-	ViewHash  string // of the view as the person saw it
+	ViewID    string
+	OnHome    bool   // The view is the Home tab.
+	ViewHash  string // identifies the version of the view that the person saw
 	Inputs    action.Inputs
-	ShownPlan string // the plan that a form showed; see shownPlan
+	ShownPlan string // the plan that a form showed, as action.ShownPlan encodes it
 }
 
+// Kind says what a person has done.
 type Kind int
 
+// The kinds of deliveries.
 const (
-	KindIgnored  Kind = iota // acknowledged, and nothing else
+	KindIgnored  Kind = iota // is only acknowledged
 	KindCommand              // a slash command
 	KindMention              // a message that mentions the bot, or a direct message to it
 	KindPress                // a press of a button
-	KindDecision             // a submitted modal of Approve or Reject; action and value are the button's, text is the reason
-	KindForm                 // what a person did with a form: see step
-	KindHome                 // somebody opened the Home tab
-	KindSuggest              // somebody types into a list of a form; text is what, action the block
+	KindDecision             // the submitted modal of a decision; Action and Value are the button's, and Text is the reason
+	KindForm                 // something that a person did with a form; Step says what
+	KindHome                 // the opening of the Home tab
+	KindSuggest              // a search in a form's list; Text is the search text, and Action is the list's block ID
 )
 
-// Key identifies the delivery: a repetition has the same key.
+// Key identifies the delivery. If Slack repeats a delivery, the key is the same.
 func (d Delivery) Key() string {
 	h := sha256.New()
 	for _, s := range []string{d.ID, d.Team, d.User, d.Channel, d.Command, d.Text, d.Action, d.Value} {
@@ -71,9 +74,15 @@ func (d Delivery) Principal() runs.Principal {
 // FormStep is what a person did with a form.
 type FormStep string
 
+// The steps of a form: it is opened, an input changes, the inputs are submitted, and the plan is confirmed.
 const (
 	FormOpen   FormStep = "open"
 	FormChange FormStep = "change"
 	FormNext   FormStep = "next"
 	FormSend   FormStep = "send"
 )
+
+// Logger returns a logger that adds the delivery's ID and its sender to each line.
+func (d Delivery) Logger(log *slog.Logger) *slog.Logger {
+	return log.With("delivery", d.ID, "user", d.User)
+}

@@ -66,7 +66,8 @@ func (l Listener) listen(ctx context.Context) error {
 // Handler serves the three addresses that Slack calls in HTTP mode.
 func (l Listener) Handler() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /slack/commands", func(http.ResponseWriter, *http.Request) {}) // as isCertificateCheck
+	// Slack checks the certificate with a GET request, and wants status 200.
+	mux.HandleFunc("GET /slack/commands", func(http.ResponseWriter, *http.Request) {})
 	mux.HandleFunc("POST /slack/commands", l.signedOnly(parseHTTPCommand))
 	mux.HandleFunc("POST /slack/interactions", l.signedOnly(func(body []byte, fallbackID string) (Delivery, error) {
 		v, err := url.ParseQuery(string(body))
@@ -107,7 +108,7 @@ func (l Listener) events(w http.ResponseWriter, r *http.Request) {
 	case challenge != "":
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 		w.Header().Set("X-Content-Type-Options", "nosniff")
-		_, _ = io.WriteString(w, challenge) // a caller that hangs up asks again
+		_, _ = io.WriteString(w, challenge) // If the write fails, Slack asks again.
 	default:
 		l.serve(r.Context(), w, d)
 	}
@@ -118,9 +119,8 @@ const (
 	timestampHeader = "X-Slack-Request-Timestamp"
 )
 
-// signedBody reads the body and checks Slack's signature before anything else
-// looks at it. If the signature is wrong or Slack only checks the certificate,
-// it answers the request itself.
+// signedBody reads the body and verifies Slack's signature before anything parses the body. If it returns false, it has answered
+// the request: the signature was wrong, or Slack was only checking the certificate.
 func (l Listener) signedBody(w http.ResponseWriter, r *http.Request) ([]byte, bool) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 	var long *http.MaxBytesError
@@ -129,7 +129,7 @@ func (l Listener) signedBody(w http.ResponseWriter, r *http.Request) ([]byte, bo
 		http.Error(w, "the body is too long", http.StatusRequestEntityTooLarge)
 		return nil, false
 	case err != nil:
-		return nil, false // the connection is gone or too slow
+		return nil, false // The connection is closed or too slow, so no answer would arrive.
 	}
 	if isCertificateCheck(r, body) {
 		return nil, false
@@ -142,8 +142,8 @@ func (l Listener) signedBody(w http.ResponseWriter, r *http.Request) ([]byte, bo
 	return body, true
 }
 
-// isCertificateCheck reports whether Slack only looks at the certificate. It wants status
-// 200, signs some of these requests and not others, and nothing follows from them.
+// isCertificateCheck reports whether Slack is only checking the TLS certificate. Slack expects status 200, and doesn't sign all
+// of these requests. They have no effect, so they need no signature.
 func isCertificateCheck(r *http.Request, body []byte) bool {
 	if !bytes.Contains(body, []byte("ssl_check")) || !strings.HasPrefix(r.Header.Get("Content-Type"), "application/x-www-form-urlencoded") {
 		return false
@@ -152,8 +152,8 @@ func isCertificateCheck(r *http.Request, body []byte) bool {
 	return err == nil && form.Get("ssl_check") != ""
 }
 
-// checkSignature checks the signature of a request: one value in each header,
-// at most five minutes old, over exactly these bytes.
+// checkSignature verifies the signature of a request. Each header must have one value, the timestamp must be at most five minutes
+// old, and the signature must cover exactly this body.
 func checkSignature(h http.Header, body []byte, secret string) error {
 	if len(h.Values(signatureHeader)) != 1 || len(h.Values(timestampHeader)) != 1 {
 		return errors.New("each signature header must appear exactly once")
@@ -171,7 +171,7 @@ func checkSignature(h http.Header, body []byte, secret string) error {
 	return v.Ensure()
 }
 
-// serve handles a delivery and answers the request when it is acknowledged.
+// serve passes a delivery on, and answers the HTTP request with the acknowledgement.
 func (l Listener) serve(ctx context.Context, w http.ResponseWriter, d Delivery) {
 	acked := make(chan json.RawMessage, 1)
 	if !l.Accept(ctx, d, func(payload json.RawMessage) bool { acked <- payload; return true }) {
@@ -183,7 +183,7 @@ func (l Listener) serve(ctx context.Context, w http.ResponseWriter, d Delivery) 
 		if len(payload) > 0 {
 			w.Header().Set("Content-Type", "application/json; charset=utf-8")
 		}
-		_, _ = w.Write(payload) // a caller that hangs up needs no answer
+		_, _ = w.Write(payload) // A caller that has hung up needs no answer.
 	case <-time.After(AskLimit + readTimeout):
 		http.Error(w, TextBusy, http.StatusServiceUnavailable)
 	}

@@ -54,13 +54,8 @@ func DefaultTiming() Timing {
 // reports whether Slack got the payload.
 type Ack func(payload json.RawMessage) bool
 
-// Logger returns the log for what concerns the delivery.
-func (d Delivery) Logger(log *slog.Logger) *slog.Logger {
-	return log.With("delivery", d.ID, "user", d.User)
-}
-
 // AskLimit is how long the work on a command may take. Slack waits 3 seconds for the acknowledgement.
 const AskLimit = 2500 * time.Millisecond
 
-// TextBusy answers a delivery for which there is no room.
+// TextBusy is the answer to a delivery that is refused because too many are waiting.
 const TextBusy = "Nothing started: alsbot is too busy. Try again in a minute."

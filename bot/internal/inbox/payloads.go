@@ -12,7 +12,7 @@ import (
 	"alsbot/bot/internal/action"
 )
 
-// errPayload reports a body that looks like nothing that Slack sends.
+// errPayload reports a body that isn't a payload of Slack.
 var errPayload = errors.New("this isn't a Slack payload")
 
 // parseHTTPCommand parses the body of a slash command. fallbackID identifies the
@@ -25,8 +25,7 @@ func parseHTTPCommand(body []byte, fallbackID string) (Delivery, error) {
 	return newCommand(v.Get, fallbackID)
 }
 
-// parseSocketCommand parses a slash command from Socket Mode, which has the form's
-// fields as JSON.
+// parseSocketCommand parses a slash command from Socket Mode. It has the same fields as over HTTP, but as JSON.
 func parseSocketCommand(raw []byte, fallbackID string) (Delivery, error) {
 	var m map[string]any
 	if json.Unmarshal(raw, &m) != nil {
@@ -69,12 +68,12 @@ type (
 			ActionID string `json:"action_id"`
 			Value    string `json:"value"`
 		} `json:"actions"`
-		Callback string `json:"callback_id"` // of a shortcut
-		Block    string `json:"block_id"`    // of a list that wants options, with what was typed
+		Callback string `json:"callback_id"` // names a shortcut
+		Block    string `json:"block_id"`    // names the list in which a person searches for Value
 		Value    string `json:"value"`
 		Message  struct {
 			TS string `json:"ts"`
-		} `json:"message"` // that a shortcut was used on
+		} `json:"message"` // the message on which a shortcut was used
 		View struct {
 			ID       string `json:"id"`
 			Type     string `json:"type"`
@@ -88,7 +87,7 @@ type (
 	}
 )
 
-// input is what is filled in for one element of a view.
+// input is what a person has entered in one element of a modal.
 type input struct {
 	Value   string   `json:"value"`
 	Option  option   `json:"selected_option"`
@@ -109,8 +108,8 @@ func (i input) values() []string {
 	return all
 }
 
-// parseInteraction parses a press of a button, a shortcut, or what is done in a
-// modal. It returns kindIgnored for other interactions.
+// parseInteraction parses a press of a button, the use of a shortcut, or an input in a modal. Other interactions give a delivery
+// of KindIgnored.
 func parseInteraction(raw []byte, fallbackID string) (Delivery, error) {
 	var in interaction
 	if json.Unmarshal(raw, &in) != nil || in.Type == "" {
@@ -149,8 +148,8 @@ func parseInteraction(raw []byte, fallbackID string) (Delivery, error) {
 	return d, nil
 }
 
-// readForm reads what a person did with a form. Its metadata has the channel where it
-// was opened and, once there is a plan, the command.
+// readForm fills in what a person did with a form. The form's metadata has the channel where it was opened. Once a plan is shown,
+// the metadata also has that plan's digest and the command.
 func (in interaction) readForm(d *Delivery) {
 	d.Channel, d.Text, _ = strings.Cut(in.View.Private, " ")
 	switch in.Type + " " + in.View.Callback {
@@ -162,7 +161,8 @@ func (in interaction) readForm(d *Delivery) {
 		d.Kind, d.Step = KindForm, FormNext
 	case "view_submission " + action.CallbackSend:
 		d.Kind, d.Step = KindForm, FormSend
-		if strings.HasPrefix(d.Text, action.ShownPrefix) { // a form of an earlier version has none
+		// The forms of earlier versions don't say which plan they show.
+		if strings.HasPrefix(d.Text, action.ShownPrefix) {
 			d.ShownPlan, d.Text, _ = strings.Cut(d.Text, " ")
 		}
 	}
@@ -193,10 +193,9 @@ type event struct {
 	} `json:"event"`
 }
 
-// parseEvent parses a message that names the bot, a direct message to it, and the
-// opening of the Home tab. It ignores messages of bots
-// and workflows, edited messages and messages with files: no person typed them
-// here and now. challenge is what Slack's URL verification wants back.
+// parseEvent parses a mention of the bot, a direct message to it, or the opening of the Home tab. It ignores messages from bots
+// and workflows, edited messages and messages with files, because no person has just typed them. challenge is the text that Slack
+// expects back when it verifies the URL.
 func parseEvent(raw []byte) (d Delivery, challenge string, err error) {
 	var e event
 	if json.Unmarshal(raw, &e) != nil || e.Type == "" {
@@ -215,8 +214,7 @@ func parseEvent(raw []byte) (d Delivery, challenge string, err error) {
 		return Delivery{}, "", nil
 	}
 	mentioned, rest := splitMention(m.Text)
-	// The event's ID differs if Slack reports one message twice; the message's
-	// place does not.
+	// If Slack reports a message twice, the event IDs differ. The channel and the timestamp stay the same, so they are the ID.
 	return Delivery{
 		Kind: KindMention, ID: m.Channel + " " + m.TS, Team: e.TeamID, User: m.User, Channel: m.Channel,
 		UserTeams: []string{m.UserTeam, m.SourceTeam, m.Team}, Mentioned: mentioned, Direct: direct,
@@ -224,10 +222,8 @@ func parseEvent(raw []byte) (d Delivery, challenge string, err error) {
 	}, "", nil
 }
 
-// splitMention returns whom a message begins to speak to, and the text after
-// that. Only blanks can come before. A message that has a mention further on
-// speaks of a command and gives none, and so does one that begins with a quote
-// or with code.
+// splitMention returns the user with whose mention a message begins, and the text after the mention. Only blanks may come before
+// the mention. A message that begins with anything else, such as a quote or code, talks about a command and gives none.
 func splitMention(text string) (user, rest string) {
 	rest, first := strings.CutPrefix(strings.TrimSpace(text), "<@")
 	who, rest, ok := strings.Cut(rest, ">")
@@ -238,7 +234,7 @@ func splitMention(text string) (user, rest string) {
 	return user, strings.TrimLeftFunc(rest, func(r rune) bool { return r == ':' || r == ',' || unicode.IsSpace(r) })
 }
 
-// decisionButtons has the button that each modal stands for.
+// decisionButtons maps the callback ID of a decision's modal to the button that the modal confirms.
 var decisionButtons = map[string]string{action.CallbackApprove: action.Approve, action.CallbackReject: action.Reject}
 
 // reference matches how Slack writes mentions, channels and links in the text
@@ -247,10 +243,8 @@ var reference = regexp.MustCompile(`<([@#!]?)([^<>|]*)(?:\|([^<>]*))?>`)
 
 var unescaper = strings.NewReplacer("&lt;", "<", "&gt;", ">", "&amp;", "&")
 
-// unescape turns text that Slack delivers back into what the person typed. The
-// mention of a person stays: its label is the user name, while people see and
-// type the display name, which anyone can choose. A cluster must not be taken
-// from it.
+// unescape turns text that Slack delivers back into what the person typed. A mention of a person stays encoded: its label is the
+// user name, but people see and type the display name, which anybody can choose. The label must not pass for a cluster's name.
 func unescape(s string) string {
 	s = reference.ReplaceAllStringFunc(s, func(m string) string {
 		part := reference.FindStringSubmatch(m)

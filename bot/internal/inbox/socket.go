@@ -18,11 +18,11 @@ import (
 )
 
 const (
-	sockets      = 2                      // one is open while the other is renewed
-	stableAfter  = 10 * time.Second       // a socket that lived this long is replaced at once
-	refusedPause = time.Minute            // between attempts if Slack refuses the token
-	closeLimit   = 200 * time.Millisecond // for Slack's answer to a close frame
-	maxFrame     = 4 << 20                // bytes of one message from Slack
+	sockets      = 2                      // One socket stays open while the other is renewed.
+	stableAfter  = 10 * time.Second       // A socket that has lived this long is replaced without a pause.
+	refusedPause = time.Minute            // the pause between attempts if Slack refuses the token
+	closeLimit   = 200 * time.Millisecond // how long to wait for Slack's answer to a close frame
+	maxFrame     = 4 << 20                // the size limit of one message from Slack, in bytes
 )
 
 // connect keeps sockets to Slack open until ctx ends. No error of Slack or the
@@ -40,10 +40,8 @@ func (l Listener) connect(ctx context.Context) error {
 	return g.Wait()
 }
 
-// keepConnected opens one socket after the other. If Slack announces the end of
-// a socket, it opens the next one before that. It replaces the first socket
-// that ends at once, because people are typing; after sockets that end early it
-// waits longer each time.
+// keepConnected opens one socket after another. If Slack announces the end of a socket, the next one is opened before that end.
+// The first socket that fails is replaced at once, because people are typing. If further sockets fail early, the pauses grow.
 func (l Listener) keepConnected(ctx context.Context) {
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -56,11 +54,13 @@ func (l Listener) keepConnected(ctx context.Context) {
 		var err error
 		select {
 		case recount := <-s.hello:
-			time.AfterFunc(l.Timing.RenewalOverlap, retire) // Slack may deliver to the last socket until it closes it
+			// Slack may deliver to the previous socket until it closes that socket.
+			time.AfterFunc(l.Timing.RenewalOverlap, retire)
 			retire = end
 			select {
 			case err = <-s.leaving:
-			case <-time.After(recount): // the next greeting has the next count
+			case <-time.After(recount):
+				// Open a new socket, because only Slack's greeting says how many sockets the app has.
 			}
 		case err = <-s.leaving:
 			if ctx.Err() == nil {
@@ -80,8 +80,8 @@ func (l Listener) keepConnected(ctx context.Context) {
 	}
 }
 
-// pauseAfter returns how long to wait after an error; rest is for errors that
-// don't say.
+// pauseAfter returns how long to wait after a socket has failed. If the error doesn't determine the wait, it is a random time
+// between half of rest and rest.
 func pauseAfter(err error, rest time.Duration) time.Duration {
 	switch t := slackapi.Classify(err); {
 	case t.Class == slackapi.RateLimited:
@@ -94,19 +94,19 @@ func pauseAfter(err error, rest time.Duration) time.Duration {
 	return 0
 }
 
-// socket is one connection of Socket Mode. slack-go requests it, but its client doesn't serve it: that
-// drops a socket as soon as Slack announces its end, and sends no close frame. Both lose presses.
+// socket is one connection of Socket Mode. The client of slack-go is not used here, because it drops a socket as soon as Slack
+// announces its end, and sends no close frame. Both would lose presses.
 type socket struct {
 	Listener
-	stop    <-chan struct{}    // closed when alsbot stops
-	hello   chan time.Duration // Slack has greeted; the value is when to have the sockets counted again
-	leaving chan error         // why the socket has ended, or nil if it will
+	stop    <-chan struct{}    // is closed when alsbot stops
+	hello   chan time.Duration // gets a value at Slack's greeting: the time until the sockets should be counted again
+	leaving chan error         // gets the reason why the socket has ended, or nil if Slack has announced its end
 	conn    *websocket.Conn
 	writing sync.Mutex
-	unacked atomic.Int64 // deliveries
+	unacked atomic.Int64 // the number of deliveries that aren't acknowledged yet
 }
 
-// requestSuccessor has the next socket opened.
+// requestSuccessor tells keepConnected to open the next socket.
 func (s *socket) requestSuccessor(why error) {
 	select {
 	case s.leaving <- why:
@@ -114,7 +114,8 @@ func (s *socket) requestSuccessor(why error) {
 	}
 }
 
-// serve opens the socket and returns why it ended. When ctx ends, it acknowledges what it has taken first.
+// serve opens the socket, reads from it, and returns why it ended. When ctx ends, serve first waits for the acknowledgements of
+// the deliveries that it has accepted.
 func (s *socket) serve(ctx context.Context) error {
 	s.Client.Sockets.AddOpening(1)
 	defer s.Client.Sockets.AddOpening(-1)
@@ -141,7 +142,8 @@ func (s *socket) serve(ctx context.Context) error {
 
 // read handles what Slack sends until the socket ends or falls silent.
 func (s *socket) read(ctx context.Context) error {
-	alive := func() { _ = s.conn.SetReadDeadline(time.Now().Add(s.Timing.IdleTimeout)) } // if it fails, so does reading
+	// If setting the deadline fails, the next read fails too.
+	alive := func() { _ = s.conn.SetReadDeadline(time.Now().Add(s.Timing.IdleTimeout)) }
 	pong := s.conn.PingHandler()
 	s.conn.SetPingHandler(func(data string) error { alive(); return pong(data) })
 	s.conn.SetReadLimit(maxFrame)
@@ -164,7 +166,8 @@ func (s *socket) read(ctx context.Context) error {
 			s.Client.Outages.Recovered()
 			s.Log.Info("connected to Slack", "sockets", e.Sockets)
 			s.hello <- s.Client.Sockets.Compare(e.Sockets, s.Timing.StaleSockets, s.Log)
-		case e.Type == "disconnect" && e.Reason == "link_disabled": // nothing arrives any more; the next request for a socket says why
+		case e.Type == "disconnect" && e.Reason == "link_disabled":
+			// Nothing arrives on this socket any more. The next request for a socket will return the reason.
 			return errors.New("Slack has disabled it") //nolint:staticcheck // a name begins it
 		case e.Type == "disconnect" && !greeted:
 			return errors.New(slackapi.Advice(e.Reason))
@@ -177,8 +180,8 @@ func (s *socket) read(ctx context.Context) error {
 	}
 }
 
-// deliver hands an envelope to the pool and acknowledges it on this socket. Without an acknowledgement,
-// Slack delivers a mention again, and shows the person who pressed a button that it had no effect.
+// deliver parses an envelope and passes it to Accept, which acknowledges it on this socket. Without an acknowledgement, Slack
+// delivers a mention again, and tells a person who pressed a button that the press had no effect.
 func (s *socket) deliver(ctx context.Context, e slackapi.Envelope) {
 	select {
 	case <-s.stop:
@@ -214,7 +217,7 @@ func (s *socket) ack(e slackapi.Envelope, payload json.RawMessage) bool {
 	defer s.writing.Unlock()
 	if err := errors.Join(s.conn.SetWriteDeadline(time.Now().Add(writeTimeout)), s.conn.WriteJSON(answer)); err != nil {
 		s.Log.Warn("acknowledging an envelope", "envelope", e.ID, "error", err)
-		_ = s.conn.Close() // it takes no more writes
+		_ = s.conn.Close() // After a failed write, the connection is unusable.
 		return false
 	}
 	return len(payload) == 0 || e.Answerable

@@ -11,10 +11,9 @@ import (
 	"alsbot/config"
 )
 
-// Cleaner makes text from nodes and people safe to show: the result cannot
-// steer a terminal, change its direction, hide characters or show a secret. It
-// has printable characters, blanks and newlines only. Escaping for Slack's
-// markup comes after it (escape.go).
+// Cleaner makes text from nodes and people safe to show. The result can't control a terminal, change the direction of writing,
+// hide characters or show a secret. It has only printable characters, blanks and newlines. Markup is not escaped. The zero value
+// knows no secrets, and masks only what looks like one.
 type Cleaner struct {
 	secrets secrets
 }
@@ -24,8 +23,8 @@ func (c Cleaner) Text(s string) string {
 	return showHidden(c.secrets.mask(&multilineSecrets{}, normalizeNewlines(kato.StripANSI(s))))
 }
 
-// Command cleans a command that people approve. What only looks like a secret stays:
-// they have to see what would run, and secrets come to it on its stdin.
+// Command cleans a command that people are asked to approve. It masks only the known secrets, because approvers must see exactly
+// what would run. Commands get their secrets on stdin, and not as arguments.
 func (c Cleaner) Command(s string) string {
 	return showHidden(c.secrets.maskKnown(normalizeNewlines(kato.StripANSI(s))))
 }
@@ -43,8 +42,7 @@ func normalizeNewlines(s string) string {
 
 const tabWidth = 8
 
-// showHidden replaces every character that a reader would not see with its code,
-// and tabs with blanks.
+// showHidden replaces each invisible character with its code, and tabs with blanks.
 func showHidden(s string) string { return als.Visible(expandTabs(s)) }
 
 // expandTabs replaces tabs with the blanks that a terminal shows for them.
@@ -56,7 +54,8 @@ func expandTabs(s string) string {
 	for piece := range strings.SplitAfterSeq(s, "\t") {
 		piece, tab := strings.CutSuffix(piece, "\t")
 		b.WriteString(piece)
-		if col := utf8.RuneCountInString(piece[strings.LastIndexByte(piece, '\n')+1:]); tab { // a piece begins at a tab stop
+		// Each piece begins at a tab stop, so its length gives the column.
+		if col := utf8.RuneCountInString(piece[strings.LastIndexByte(piece, '\n')+1:]); tab {
 			b.WriteString(strings.Repeat(" ", tabWidth-col%tabWidth))
 		}
 	}

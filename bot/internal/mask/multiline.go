@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// multilineSecrets masks secrets that span several lines. It remembers those that have begun and not ended,
-// so that a text can be masked in parts.
+// multilineSecrets masks secrets that span several lines. It remembers a secret that has begun and not ended, so that a long text
+// can be masked in parts.
 type multilineSecrets struct {
 	key   keyBlock
 	value yamlBlock
@@ -14,10 +14,10 @@ type multilineSecrets struct {
 
 func (o *multilineSecrets) mask(text string) string { return o.value.mask(o.key.mask(text)) }
 
-// keyBlock masks private keys, which span many lines. Each may have a prefix, such as a log's time.
+// keyBlock masks private keys in PEM format. Each line of a key may have a prefix, such as the timestamp of a log.
 type keyBlock struct {
 	inside      bool
-	prefixWords int // words
+	prefixWords int
 }
 
 var (
@@ -33,7 +33,8 @@ func (k *keyBlock) mask(text string) string {
 	text, ended := strings.CutSuffix(text, "\n")
 	var out []string
 	for line := range strings.SplitSeq(text, "\n") {
-		if end := keyEnd.FindStringIndex(line); end != nil && !k.inside && !keyBegin.MatchString(line[:end[0]]) { // the text begins within a key
+		// An end without a beginning means that the text starts inside a key. Remove the key's lines that are already in out.
+		if end := keyEnd.FindStringIndex(line); end != nil && !k.inside && !keyBegin.MatchString(line[:end[0]]) {
 			k.prefixWords = len(strings.Fields(line[:end[0]]))
 			for len(out) > 0 && k.isKeyLine(out[len(out)-1]) {
 				out = out[:len(out)-1]
@@ -59,7 +60,7 @@ func (k *keyBlock) isKeyLine(line string) bool {
 	return keyLine.MatchString(strings.Join(words[min(k.prefixWords, len(words)):], " "))
 }
 
-// maskLine returns what is left of one line, and whether anything is.
+// maskLine returns what remains of a line after masking, and reports whether the line is kept.
 func (k *keyBlock) maskLine(line string) (string, bool) {
 	if k.inside {
 		if end := keyEnd.FindStringIndex(line); end != nil {
@@ -70,7 +71,7 @@ func (k *keyBlock) maskLine(line string) (string, bool) {
 		if k.isKeyLine(line) {
 			return "", false
 		}
-		k.inside = false // no key any more: the block was cut short
+		k.inside = false // The key was cut off, and ordinary text follows.
 	}
 	begin := keyBegin.FindStringIndex(line)
 	if begin == nil {
@@ -85,14 +86,14 @@ func (k *keyBlock) maskLine(line string) (string, bool) {
 	return head, true
 }
 
-// yamlBlock masks a secret that YAML writes as a block: after `name: |` or `name: >`, indented on the next lines.
-// All lines may have a prefix of one length, such as a log's time.
+// yamlBlock masks a secret that YAML writes as a block: the indented lines after `name: |` or `name: >`. All lines may have a
+// prefix of the same length, such as the timestamp of a log.
 type yamlBlock struct {
 	inside bool
-	column int // of the name
+	column int // the column in which the secret's name begins
 }
 
-// blockStart matches the name of such a secret. Its group is the indicator of the block, with a comment if there is one.
+// blockStart matches the line that starts a secret in a YAML block. Its group is the block indicator, with any comment.
 var blockStart = regexp.MustCompile(`(?i)["']?[\w.-]*(?:pass|pwd|secret|token|key)[\w.-]*["']?:\s+([|>][-+0-9]{0,2}(?:\s+#.*)?)\s*$`)
 
 func (y *yamlBlock) mask(text string) string {
@@ -117,7 +118,7 @@ func (y *yamlBlock) mask(text string) string {
 	return b.String()
 }
 
-// mayStartBlock is a cheap test that spares most lines the search for blockStart.
+// mayStartBlock is a cheap test that spares most lines the expensive search for blockStart.
 func mayStartBlock(line string) bool {
 	for {
 		_, rest, found := strings.Cut(line, ":")

@@ -16,9 +16,9 @@ func maskPatterns(text string) string {
 	}
 	var b strings.Builder
 	for line := range strings.Lines(text) {
-		marks := normalized(line)
+		markers := normalized(line)
 		for _, p := range likely {
-			if p.markedIn(marks) {
+			if p.markedIn(markers) {
 				line = p.re().ReplaceAllString(line, "${1}"+placeholder+"${2}")
 			}
 		}
@@ -27,16 +27,16 @@ func maskPatterns(text string) string {
 	return b.String()
 }
 
-// pattern is a form that secrets have on one line; its two groups stay before and after the mask. It is
-// tried only on lines that have a marker: that keeps long output cheap.
+// pattern matches one way in which a secret appears on a line. The expression's two groups are kept before and after the
+// placeholder. It is tried only on lines that contain one of the markers, which keeps masking long output fast.
 type pattern struct {
-	markers []string // in the form that markable writes
+	markers []string // in the form that normalized returns
 	re      func() *regexp.Regexp
 }
 
 var normalizer = strings.NewReplacer(" ", "", "\t", "", `"`, "", "'", "", `\`, "", ":", "=")
 
-// normalized returns text in which every way to assign a value reads name=value.
+// normalized returns text in lower case and without blanks or quotes, so that every assignment reads name=value.
 func normalized(text string) string { return normalizer.Replace(strings.ToLower(text)) }
 
 func (p pattern) markedIn(text string) bool {
@@ -47,8 +47,8 @@ func newPattern(markers, re string) pattern {
 	return pattern{strings.Split(normalized(markers), "|"), sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(re) })}
 }
 
-// A shell joins what stands between quotation marks and beside them. The ” that ends a
-// quotation of alsbot's own stays.
+// quoted and unquoted match the parts of a value. A shell joins such parts if they touch. The mark ” that closes a quotation in
+// alsbot's own texts is not part of the value.
 const (
 	quoted   = `(?:"(?:[^"\\\n]|\\.)*"|"[^"\n]*"|'[^'\n]*')`
 	unquoted = `(?:[^\s,;&"'<>{}”]|”[^\s,;&"'<>{}.:)])`
@@ -57,7 +57,7 @@ const (
 // typedValue matches an argument of a command, also within JSON.
 const typedValue = `(?:"(?:[^"\\\n]|\\.)*"|\\"[^"\n]*"|'[^'\n]*'|(?:\\"|["'][^\s,:}\]"']|[^\s"'])+)`
 
-// typedValues matches the rest of a command: kato's history lacks the quotes that were typed.
+// typedValues matches all remaining arguments of a command. kato's history drops quotes, so one value may look like several.
 const typedValues = `(?:\{[^\n]*|` + typedValue + `(?: ` + typedValue + `)*)`
 
 // optionWords matches options between the words of a command.
@@ -71,8 +71,8 @@ const assignedMarkers = "pass=|password=|passwd=|passphrase=|pwd=|secret=|token=
 
 var patterns = []pattern{
 	newPattern("xox|xapp-", `\bx(?:ox[a-z]|app|oxe\.xox[a-z])-[0-9A-Za-z-]{6,}`),
-	// A list, or a value in an unknown notation, is masked to the end of its line. This comes first, because such
-	// a value may begin inside what the next pattern takes for a word.
+	// A list, or a value in an unknown notation, is masked to the end of its line. This pattern comes first, because such a value
+	// may begin inside what the next pattern takes for one word.
 	newPattern(assignedMarkers, `(?i)(`+assigned+`\\{0,3})(?:[\[{$|(!“\x60]|[a-z]["'])[^\n]*`),
 	newPattern(assignedMarkers, `(?i)(`+assigned+`\\{0,3})(?:`+quoted+`(?:`+quoted+`|`+unquoted+`)*|(?:\\ |`+unquoted+`)+)`),
 	newPattern("bearer", `(?i)\b(bearer\s{1,4})[A-Za-z0-9._~+/-]{8,}=*`),
@@ -80,7 +80,7 @@ var patterns = []pattern{
 	newPattern("identified by|password '", `(?i)\b((?:identified by|password)\s{1,4})'(?:[^'\n]|'')*'`),
 	newPattern("curl ", `(\bcurl\s[^\n]{0,400}?-u\s{0,4})`+typedValue),
 	newPattern("@", `(://[^\s/:@]+:)[^\s/]+(@)`),
-	// What people typed, as logs and kato's history have it.
+	// The next patterns match commands that people have typed, as they appear in logs and in kato's history.
 	newPattern("--pas|--tok|--secret", `(?i)(--(?:pas[a-z]{0,7}|tok(?:en?)?|secret)\s{1,4})`+typedValues),
 	newPattern("firstuser|upstream_proxy", `(\b(?:firstuser|upstream_proxy)\b[^\n]{0,400}?\s-p\s{0,4})`+typedValues),
 	newPattern("license set", `(\blicense set\s{1,4}(?:--\s{1,4})?)`+typedValues),

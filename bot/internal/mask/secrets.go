@@ -21,16 +21,15 @@ import (
 // placeholder replaces a secret.
 const placeholder = "••••••"
 
-// secrets masks values that must not be shown: those in the config, in the
-// forms in which programs print them, and whatever looks like a secret.
+// secrets masks the secrets of the config, in all the encodings in which programs print them.
 type secrets struct {
-	literal []string // each value as it is, and encoded as a whole; longest first
+	literal []string // each secret as it is and in its encodings, the longest first
 	escaped []escapedSecret
 }
 
-// escapedSecret matches a value whichever of its characters a program has escaped.
+// escapedSecret matches a secret in which a program has escaped any of the characters.
 type escapedSecret struct {
-	part string // the longest piece that no program escapes; only text that contains it is searched
+	part string // the longest piece that no program escapes; only text that contains this piece is searched
 	re   func() *regexp.Regexp
 }
 
@@ -105,8 +104,8 @@ func escapedForms(char string) string {
 	return `(?:(?i:` + inURL + `)|\\*(?:` + strings.Join(ways, "|") + `))`
 }
 
-// base64Forms returns what a value looks like inside longer base64, at each of
-// the three positions where it can start in a group.
+// base64Forms returns how a value appears inside a longer base64 text. There is one form for each of the three offsets at which
+// the value can start in a group of bytes.
 func base64Forms(v string) []string {
 	var forms []string
 	for _, enc := range []*base64.Encoding{base64.RawStdEncoding, base64.RawURLEncoding} {
@@ -114,11 +113,11 @@ func base64Forms(v string) []string {
 			e := enc.EncodeToString([]byte(strings.Repeat("x", shift) + v))
 			head := 0
 			if shift > 0 {
-				head = shift + 1 // characters that depend on what stands before, too
+				head = shift + 1 // Skip the characters that also depend on the bytes before the value.
 			}
 			tail := len(e)
 			if (shift+len(v))%3 != 0 {
-				tail-- // and the one that depends on what follows
+				tail-- // Skip the last character, which also depends on the bytes after the value.
 			}
 			if tail-head >= config.Maskable {
 				forms = append(forms, e[head:tail])
@@ -128,12 +127,13 @@ func base64Forms(v string) []string {
 	return forms
 }
 
-// mask masks whole lines. If they are part of a longer text, open carries what the next part needs to know.
+// mask masks known secrets and whatever looks like a secret, in whole lines. If the lines are one part of a longer text, open
+// carries the state from part to part.
 func (s secrets) mask(open *multilineSecrets, text string) string {
 	return maskPatterns(s.maskKnown(open.mask(text)))
 }
 
-// maskKnown masks only values that the config has.
+// maskKnown masks only the secrets of the config.
 func (s secrets) maskKnown(text string) string {
 	for _, v := range s.literal {
 		text = strings.ReplaceAll(text, v, placeholder)

@@ -7,8 +7,7 @@ import (
 	"alsbot/als/kato"
 )
 
-// writer cleans output that is too long for memory. It cleans whole lines,
-// or pieces so large that no cut can split a secret.
+// writer cleans output that is too long to hold in memory. It cleans whole lines, and splits a line only if it is very long.
 type writer struct {
 	cleaner Cleaner
 	to      io.Writer
@@ -20,13 +19,12 @@ type writer struct {
 func (c Cleaner) Writer(w io.Writer) io.WriteCloser { return &writer{cleaner: c, to: w} }
 
 const (
-	chunkSize     = 64 << 10  // cleaned at once if it ends in a newline
-	maxLineBuffer = 256 << 10 // a longer line is cut
-	cutOverlap    = 8 << 10   // kept back at such a cut: longer than any secret
+	chunkSize     = 64 << 10  // The buffer is cleaned, up to its last newline, once it has this size.
+	maxLineBuffer = 256 << 10 // A line that is longer than this is split.
+	cutOverlap    = 8 << 10   // This much of a split line stays in the buffer. It is longer than any secret.
 )
 
-// Write cleans what is complete and keeps the rest for later. It returns errors
-// of the underlying writer.
+// Write cleans the complete lines and keeps the rest for later. It returns the errors of the underlying writer.
 func (w *writer) Write(p []byte) (int, error) {
 	w.buf = append(w.buf, p...)
 	if len(w.buf) < chunkSize {
@@ -44,9 +42,8 @@ func (w *writer) Write(p []byte) (int, error) {
 	return len(p), err
 }
 
-// safeCut returns where to cut a line that doesn't end: after a blank in the
-// older part, else at the end of that part. It cuts no control sequence and no
-// word of a sane length.
+// safeCut returns where to split a very long line: after a separator before the last cutOverlap bytes, or else just before those
+// bytes. That way no control sequence and no word of normal length is split.
 func (w *writer) safeCut() int {
 	old := w.buf[:len(w.buf)-cutOverlap]
 	if at := bytes.LastIndexAny(old[len(old)-cutOverlap:], " \t,;"); at >= 0 {

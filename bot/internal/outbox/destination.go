@@ -12,14 +12,14 @@ import (
 	"alsbot/runs"
 )
 
-// destinations knows where messages go.
+// destinations decides in which channel and thread a message is posted.
 type destinations struct {
 	config *config.Config
 	index  messageIndex
 }
 
-// channelOf returns the channel, and so the queue, of a row about a run: the
-// one that has the message already, else the one that will have it.
+// channelOf returns the channel of a row's message, which is also the name of its queue. If the message isn't posted yet, that is
+// the channel where it will be posted.
 func (ds destinations) channelOf(ctx context.Context, key string, row runs.Outgoing) string {
 	if at, ok, err := ds.index.find(ctx, key); err == nil && ok {
 		return at.Channel
@@ -28,7 +28,8 @@ func (ds destinations) channelOf(ctx context.Context, key string, row runs.Outgo
 	if err != nil {
 		return ""
 	}
-	if isPrivate(r) { // it takes nothing of the channel's rate, and needn't wait for other people's answers
+	// A private answer gets its requester's queue. It doesn't count against the channel's rate limit, and needn't wait for others.
+	if isPrivate(r) {
 		return r.By.ID
 	}
 	if row.Kind == runs.TellApproval {
@@ -40,9 +41,8 @@ func (ds destinations) channelOf(ctx context.Context, key string, row runs.Outgo
 	return channel
 }
 
-// runDestination returns where a run's message goes: to where the run was
-// requested, else to its cluster's channel. A run that follows another one, or
-// another failure of its schedule, goes into that one's thread.
+// runDestination returns where a run's message goes: where the run was requested, or else to its cluster's channel. A follow-up
+// run goes into the thread of the run that it follows. Repeated failures of a schedule go into the thread of the first failure.
 func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel, thread string) {
 	channel, thread = r.Origin.Channel, r.Origin.Thread
 	if own := ds.clusterChannel(r.Request.Cluster); channel == "" || own != "" && isChangeByDirectMessage(r) {
@@ -58,15 +58,14 @@ func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel,
 	return channel, ""
 }
 
-// isChangeByDirectMessage reports whether a change was requested in a direct message. Those who work on
-// the cluster, and who have approved it, have to see how it ends.
+// isChangeByDirectMessage reports whether a change was requested in a direct message. Its message goes to the cluster's channel,
+// because the other operators and the approvers must see how it ends.
 func isChangeByDirectMessage(r runs.Run) bool {
 	return strings.HasPrefix(r.Origin.Channel, "D") && r.Effect != als.Read && !r.Request.Dry
 }
 
-// onlyInDailyReport reports whether only the daily report tells of a run: it, or the
-// one that it follows, is of a schedule with `report: daily`, and nothing is
-// wrong. That a schedule works again is always said.
+// onlyInDailyReport reports whether a run gets no message of its own. That holds for runs of a schedule with `report: daily`, and
+// their follow-up runs, as long as nothing is wrong. The first success after failures always gets a message.
 func (ds destinations) onlyInDailyReport(ctx context.Context, r runs.Run) bool {
 	if fine := !r.State.Final() || r.State == runs.Succeeded && (r.Verdict == nil || !r.Verdict.Concern); !fine {
 		return false
@@ -81,7 +80,7 @@ func (ds destinations) onlyInDailyReport(ctx context.Context, r runs.Run) bool {
 	return ds.reportsBy(r, config.ReportDaily)
 }
 
-// reportsBy reports whether a run is of a schedule whose key `report` has this value.
+// reportsBy reports whether a run belongs to a schedule whose setting `report` has this value.
 func (ds destinations) reportsBy(r runs.Run, value string) bool {
 	return r.By.Source == runs.FromSchedule && slices.ContainsFunc(ds.config.Schedules, func(c config.Schedule) bool {
 		return c.Name == r.By.ID && c.Report == value
@@ -116,15 +115,14 @@ func (ds destinations) approvalRef(ctx context.Context, r runs.Run) (slackapi.Me
 	return at, err
 }
 
-// threadOf returns the thread that belongs to a run. Without a TS there is
-// none.
+// threadOf returns the thread in which replies about a run are posted. The result has no TS if the run has no message.
 func (s *Sender) threadOf(ctx context.Context, r runs.Run) (slackapi.MessageRef, error) {
 	at, _, err := s.index.find(ctx, runKey(r.ID))
 	if err != nil || at.TS == "" {
 		return slackapi.MessageRef{}, err
 	}
 	if channel, thread := s.runDestination(ctx, r); channel == at.Channel && thread != "" {
-		at.TS = thread // a reply can't have a thread of its own
+		at.TS = thread // The run's message is itself a reply, and a reply can't have a thread of its own.
 	}
 	return at, nil
 }

@@ -20,8 +20,7 @@ type messageIndex struct {
 	engine Engine
 }
 
-// messages is the bot's bucket of messages: "run/ID" and "approval/ID" → where
-// the message is.
+// messages is the bucket that maps the keys "run/ID" and "approval/ID" to the location of the message.
 var messages = store.Bucket[slackapi.MessageRef]{Name: "messages"}
 
 // runKey and approvalKey return the keys of a run's message and of its approval
@@ -38,19 +37,17 @@ func (x messageIndex) find(ctx context.Context, key string) (at slackapi.Message
 	return at, ok, err
 }
 
-// lastPosted returns what the schedule of a run has posted last.
+// lastPosted returns the digest of the answer that the run's schedule has posted last.
 func (x messageIndex) lastPosted(ctx context.Context, r runs.Run) (what string, err error) {
 	err = x.st.View(ctx, func(tx store.Tx) (err error) { what, _, err = lastAnswers.Get(tx, r.By.ID); return err })
 	return what, err
 }
 
-// ackRows deletes the message's rows from the outbox and stores, in the same
-// transaction, where the message is now and what goes with that. It retries
-// until ctx ends: a message that Slack has and the store doesn't know would be
-// sent again.
+// ackRows deletes a message's rows from the outbox. The same transaction stores the message's location and runs its inTx. ackRows
+// retries until ctx ends, because a message that Slack has but the store doesn't know of would be sent again.
 func (x messageIndex) ackRows(ctx context.Context, msg *message) error {
 	if len(msg.rows) == 0 {
-		return nil // no row asked for it
+		return nil // A progress update has no rows.
 	}
 	for {
 		err := x.st.Update(ctx, func(tx store.Tx) error {
@@ -82,7 +79,7 @@ func (x messageIndex) ackRows(ctx context.Context, msg *message) error {
 
 const (
 	sweepEvery = 24 * time.Hour
-	sweepPage  = 200 // keys per transaction
+	sweepPage  = 200 // how many keys one transaction deletes
 )
 
 // sweepDaily calls Sweep once a day, until ctx ends.
@@ -94,7 +91,7 @@ func (s *Sender) sweepDaily(ctx context.Context) {
 	}
 }
 
-// Sweep deletes the refs of all runs that are no longer on record.
+// Sweep deletes the locations of the messages whose runs are no longer in the store.
 func (s *Sender) Sweep(ctx context.Context) error {
 	var keys []string
 	err := s.st.View(ctx, func(tx store.Tx) error {

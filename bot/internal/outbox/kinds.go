@@ -11,17 +11,17 @@ import (
 // messageKind says how the rows of one kind become messages, and how those are
 // sent.
 type messageKind struct {
-	// send sends a message. What is to be recorded with the deletion of its rows
-	// it leaves in the message. An error, unless it is Slack's refusal, means: send it again.
+	// send sends a message. It sets the message's at, inTx and afterCommit to what must be recorded when the rows are deleted.
+	// After any error other than a refusal by Slack, the message is sent again.
 	send func(s *attempt, ctx context.Context, r runs.Run, a *runs.Approval) error
-	// route returns the message that a row belongs to, and its queue.
+	// route returns the key of the message that a row belongs to, and the name of its queue.
 	route func(ctx context.Context, s *Sender, row runs.Outgoing, known map[string]string) (key, queue string)
-	// maxTexts is how many rows become one message, if each has a text of its own;
-	// 0 for rows that show a state, of which any number become one.
+	// maxTexts is how many rows are merged into one message, for kinds whose rows each have their own text. It is 0 for kinds
+	// that show the present state, of which any number of rows are merged.
 	maxTexts int
 }
 
-// progress and digest are the kinds of messages that no row asks for.
+// These kinds of messages have no rows of their own in the outbox.
 const (
 	kindProgress runs.Kind = "progress"
 	kindDigest   runs.Kind = "digest" // lists many runs
@@ -30,13 +30,13 @@ const (
 // maxTextsPerMessage is how many texts people can read in one message.
 const maxTextsPerMessage = 20
 
-// messageKinds has a line for each kind of message.
+// messageKinds has an entry for each kind of message.
 var messageKinds = map[runs.Kind]messageKind{
 	runs.TellRun:      {send: (*attempt).sendRun, route: toOwnChannel},
 	runs.TellApproval: {send: (*attempt).sendApproval, route: toOwnChannel},
 	runs.TellPlan:     {send: (*attempt).sendPlan, route: toOwnQueue},
 	runs.TellOutput:   {send: (*attempt).sendOutput, route: toThread},
-	runs.TellFile:     {send: (*attempt).sendAttachment, route: toOwnQueue}, // a node decides how long it takes
+	runs.TellFile:     {send: (*attempt).sendAttachment, route: toOwnQueue}, // A slow node must not delay other messages.
 	runs.TellFollowUp: {send: (*attempt).sendFollowUp, route: toThread, maxTexts: maxTextsPerMessage},
 	runs.TellNotice:   {send: (*attempt).sendEndNotice, route: toThread},
 	runs.TellReminder: {send: (*attempt).sendReminder, route: toOwnChannel},
@@ -46,41 +46,39 @@ var messageKinds = map[runs.Kind]messageKind{
 	kindDigest:        {send: (*attempt).sendDigest},
 }
 
-// kindOf returns what the sender knows of a kind.
+// kindOf returns how the rows of a kind are sent.
 func kindOf(k runs.Kind) messageKind {
 	if kind, ok := messageKinds[k]; ok {
 		return kind
 	}
-	return messageKind{send: (*attempt).sendUnknown, route: toOwnChannel} // a later version wrote the row
+	// A later version of alsbot has written the row.
+	return messageKind{send: (*attempt).sendUnknown, route: toOwnChannel}
 }
 
-// toOwnChannel places a message by itself in the channel that has it, or will
-// have it.
+// toOwnChannel routes a message to the channel where it is posted, or will be posted.
 func toOwnChannel(ctx context.Context, s *Sender, row runs.Outgoing, known map[string]string) (key, queue string) {
 	key = string(row.Kind) + "/" + row.Run
 	return key, s.queueName(ctx, key, row, known)
 }
 
-// toThread places a message into the thread of the run's message, and so behind
-// it in the same queue.
+// toThread routes a reply to the queue of the run's message, so that it is sent after that message.
 func toThread(ctx context.Context, s *Sender, row runs.Outgoing, known map[string]string) (key, queue string) {
 	return string(row.Kind) + "/" + row.Run, s.queueName(ctx, runKey(row.Run), row, known)
 }
 
-// toOwnQueue gives a run's message a queue of its own, so that nothing waits for it.
+// toOwnQueue gives a message a queue of its own, so that no other message waits for it.
 func toOwnQueue(_ context.Context, _ *Sender, row runs.Outgoing, _ map[string]string) (key, queue string) {
 	key = string(row.Kind) + "/" + row.Run
 	return key, key
 }
 
-// toClusterChannel places a message in the channel of the row's cluster.
+// toClusterChannel routes a message to the channel that the row names, or else to the channel of the row's cluster.
 func toClusterChannel(_ context.Context, s *Sender, row runs.Outgoing, _ map[string]string) (key, queue string) {
 	channel := cmp.Or(row.Origin.Channel, s.clusterChannel(row.Cluster))
 	return "say/" + row.Cluster + "/" + channel, channel
 }
 
-// queueName returns the queue of a run's message. It looks it up once while
-// rows wait.
+// queueName returns the queue of a run's message. The name is cached for as long as rows of the message wait.
 func (s *Sender) queueName(ctx context.Context, key string, row runs.Outgoing, known map[string]string) string {
 	name, ok := known[key]
 	if !ok {
@@ -98,7 +96,7 @@ func (s *attempt) sendUnknown(context.Context, runs.Run, *runs.Approval) error {
 	return nil
 }
 
-// texts returns the texts of a message's rows, a line each.
+// texts returns one line for each row of the message.
 func (m *message) texts() []string {
 	var lines []string
 	for _, row := range m.rows {

@@ -52,13 +52,11 @@ type Options struct {
 	RetryFirst time.Duration    // the wait before the first retry; later waits double
 }
 
-// Sender sends what the engine's outbox holds. It sends rows in order within a
-// channel; channels don't wait for each other. Rows about the same message
-// become one message that shows the present state. The sender deletes a row
-// only after Slack has the message, in the transaction that stores where it is.
+// Sender sends the rows of the engine's outbox. Within a channel it keeps their order, and channels don't wait for each other.
+// Rows about the same message are merged into one message that shows the present state. A row is deleted only after Slack has the
+// message, in the transaction that stores the message's location.
 //
-// One goroutine decides what to send next (run). One goroutine per channel
-// sends (send.go).
+// The goroutine of Run decides what to send next. Each message is sent in a goroutine of its own, one for each channel at a time.
 type Sender struct {
 	cfg        *config.Config
 	client     *slackapi.Client
@@ -73,70 +71,69 @@ type Sender struct {
 	queues     map[string]*channelQueue
 	finished   chan result
 	active     int
-	files      map[string]int       // files that come from nodes, by cluster; "" counts all
-	inFlight   map[string]bool      // keys of messages that are being sent
-	updates    *rate.Limiter        // of chat.update, for the whole workspace
-	dirty      map[string]time.Time // messages that have news and no row: key → when they were last shown
-	shownAt    map[string]time.Time // when messages were last shown, for progressEvery
-	queueOf    map[string]string    // run ID and kind → queue, while rows wait
-	hasBacklog bool                 // so many rows wait that the sender doesn't scan them at every change
+	files      map[string]int       // the number of running uploads from nodes, by cluster; the key "" has the total
+	inFlight   map[string]bool      // the keys of the messages that are being sent
+	updates    *rate.Limiter        // the rate limit of chat.update, for the whole workspace
+	dirty      map[string]time.Time // the keys of messages with new progress, and when each was last updated
+	shownAt    map[string]time.Time // when the progress of each message was last shown
+	queueOf    map[string]string    // the queue of each message whose rows are waiting, by key
+	hasBacklog bool                 // So many rows are waiting that the outbox isn't scanned at every change.
 	nextScan   time.Time            // the earliest time for the next scan of a backlog
 }
 
 const (
-	scanLimit          = 2000                   // rows that one scan reads
-	maxFiles           = 16                     // files that come from nodes at the same time: a node decides how long one takes
-	maxFilesPerCluster = 2                      // of those, from the nodes of one cluster
-	maxActive          = 64                     // channels that are sent to at the same time
-	postRate           = rate.Limit(1)          // posts per second and channel, which Slack allows
-	postBurst          = 15                     // posts that Slack accepts at once
-	updateRate         = rate.Limit(50.0 / 60)  // chat.update is in Slack's tier 3
-	updateBurst        = 20                     // updates that Slack accepts at once
-	reservedUpdates    = 5                      // updates that progress leaves for changes of state
-	progressEvery      = 3 * time.Second        // between two updates of one run's progress
-	backlog            = 20                     // up to this many waiting rows, the sender scans at every change
-	rescanPerRow       = 200 * time.Microsecond // above it, the pause between scans for each row: a few percent of one core
-	storePause         = 2 * time.Second        // after an error of the store
+	scanLimit          = 2000                   // how many rows one scan reads
+	maxFiles           = 16                     // how many files are uploaded from nodes at the same time
+	maxFilesPerCluster = 2                      // how many files are uploaded from the nodes of one cluster at the same time
+	maxActive          = 64                     // how many channels are sent to at the same time
+	postRate           = rate.Limit(1)          // Slack allows one post a second in each channel.
+	postBurst          = 15                     // Slack accepts this many posts at once.
+	updateRate         = rate.Limit(50.0 / 60)  // Slack allows 50 calls of chat.update a minute.
+	updateBurst        = 20                     // Slack accepts this many updates at once.
+	reservedUpdates    = 5                      // Progress leaves this many updates for changes of state.
+	progressEvery      = 3 * time.Second        // the shortest time between two updates of one run's progress
+	backlog            = 20                     // With up to this many waiting rows, the outbox is scanned at every change.
+	rescanPerRow       = 200 * time.Microsecond // Scans of a backlog pause this long for each row, to use little CPU.
+	storePause         = 2 * time.Second        // the pause after an error of the store
 )
 
 // channelQueue has the messages that wait for one channel.
 type channelQueue struct {
 	busy       bool
-	notBefore  time.Time     // don't send earlier
+	notBefore  time.Time     // the earliest time for the next attempt
 	backoff    time.Duration // the wait after the last failure
-	answerLost bool          // the last answer was lost: check that Slack answers before sending it again
+	answerLost bool          // Slack didn't answer the last attempt, so it may have the message already.
 	posts      *rate.Limiter
 	counts     map[string]*attemptCounts // by the key of the message
 	messages   []*message
 
-	notDigested string // key of a first message that is sent by itself
+	notDigested string // the key of a first message that is sent by itself, because a digest has failed
 }
 
-// attemptCounts is what the attempts to send a message have come to.
+// attemptCounts counts what has happened in the attempts to send one message.
 type attemptCounts struct {
-	pieces           int // of output, that Slack has
-	unread           int // attempts to read the output
-	failed, deferred int // uploads or answers at a response URL, and uploads to which Slack said "later"
+	pieces           int // the pieces of output that Slack has accepted
+	unread           int // the failed attempts to read the output
+	failed, deferred int // the failed uploads or calls of a response URL, and the uploads that Slack has put off
 }
 
-// message is one message to send, and the outbox rows that it settles.
+// message is one message to send, with the outbox rows that are deleted once it is sent.
 type message struct {
 	queue, key string
 	kind       runs.Kind
 	run        string
 	rows       []runs.Outgoing
-	misplaced  bool       // it is not where people expect it
-	candidates []*message // of a digest: the messages that it may include
+	misplaced  bool       // An approval request wasn't posted in the channel where people expect it.
+	candidates []*message // the messages that a digest may include
 
-	// What sending leaves to be done. In the transaction that deletes the rows:
-	// where the message is (nil: as before), and what goes with that; then,
-	// after it.
+	// Sending sets the remaining fields. The transaction that deletes the rows stores at, which is the message's new location or
+	// nil, and calls inTx. afterCommit is called after that transaction.
 	at          *slackapi.MessageRef
 	inTx        func(store.Tx) error
 	afterCommit func()
 }
 
-// result is how sending a message ended.
+// result says how an attempt to send a message has ended.
 type result struct {
 	msg *message
 	err error
@@ -163,28 +160,29 @@ func (s *Sender) Run(ctx context.Context) error {
 	s.resync(ctx)
 	wake := time.NewTimer(0)
 	defer wake.Stop()
-	look := true
-	var due time.Time // of the next scan
+	scanNow := true
+	var due time.Time // when the next scan is due
 	for ctx.Err() == nil {
-		if look {
+		if scanNow {
 			due = time.Now().Add(s.scan(ctx))
-		} else if s.hasBacklog && s.nextScan.Before(due) { // Something has happened, and a backlog isn't read for each event.
+		} else if s.hasBacklog && s.nextScan.Before(due) {
+			// A backlog is too long to scan after each event. Only bring the next scan forward.
 			due = s.nextScan
 		}
 		wake.Reset(time.Until(due))
 		select {
 		case <-ctx.Done():
 		case <-changed:
-			look = !s.hasBacklog
+			scanNow = !s.hasBacklog
 		case <-wake.C:
-			look = true
+			scanNow = true
 		case o := <-s.finished:
 			s.finish(o)
-			if look = !s.hasBacklog; !look && o.err == nil {
+			if scanNow = !s.hasBacklog; !scanNow && o.err == nil {
 				s.continueQueue(ctx, o.msg)
 			}
 		case id := <-progress:
-			look = s.markDirty(runKey(id)) && !s.hasBacklog
+			scanNow = s.markDirty(runKey(id)) && !s.hasBacklog
 		}
 	}
 	for s.active > 0 {
@@ -193,8 +191,8 @@ func (s *Sender) Run(ctx context.Context) error {
 	return nil
 }
 
-// scan reads the outbox, starts what can be sent now, and returns when to scan
-// again if nothing happens before.
+// scan reads the outbox and starts the messages that can be sent now. It returns the time until the next scan, for the case that
+// no event causes one earlier.
 func (s *Sender) scan(ctx context.Context) time.Duration {
 	rows, err := s.engine.Outbox(ctx, scanLimit)
 	if err != nil {
@@ -232,7 +230,8 @@ func (s *Sender) startNext(ctx context.Context, q *channelQueue) {
 	}
 }
 
-// continueQueue sends what the last scan has found behind a message that was sent: a backlog isn't read again for each of its rows.
+// continueQueue starts the next message of a queue after one was sent. It uses the result of the last scan, so that a backlog
+// isn't read again for each row.
 func (s *Sender) continueQueue(ctx context.Context, sent *message) {
 	gone := map[uint64]bool{}
 	for _, row := range sent.rows {
@@ -243,7 +242,8 @@ func (s *Sender) continueQueue(ctx context.Context, sent *message) {
 		m.rows = slices.DeleteFunc(m.rows, func(row runs.Outgoing) bool { return gone[row.Seq] })
 		return len(m.rows) == 0
 	})
-	if len(gone) > 0 && len(q.messages) > 0 && s.active < maxActive-1 { // else other queues may wait for the room
+	// If nearly all slots are in use, leave the free one to the next scan, because other queues may be waiting for it.
+	if len(gone) > 0 && len(q.messages) > 0 && s.active < maxActive-1 {
 		s.startNext(ctx, q)
 	}
 }
@@ -255,14 +255,14 @@ func (s *Sender) enqueue(ctx context.Context, rows []runs.Outgoing) {
 		q.messages = nil
 	}
 	known := make(map[string]string, len(s.queueOf))
-	errands := make(map[string]*message)
+	merged := make(map[string]*message)
 	for _, row := range rows {
 		msg := s.messageOf(ctx, row, known)
-		if same := errands[msg.queue+"\x00"+msg.key]; same != nil && len(same.rows) < cmp.Or(kindOf(row.Kind).maxTexts, scanLimit) {
+		if same := merged[msg.queue+"\x00"+msg.key]; same != nil && len(same.rows) < cmp.Or(kindOf(row.Kind).maxTexts, scanLimit) {
 			same.rows = append(same.rows, row)
 			continue
 		}
-		errands[msg.queue+"\x00"+msg.key] = msg
+		merged[msg.queue+"\x00"+msg.key] = msg
 		q := s.queue(msg.queue)
 		q.messages = append(q.messages, msg)
 	}
@@ -290,12 +290,13 @@ func (s *Sender) countFile(msg *message, n int) {
 		return
 	}
 	s.files[""] += n
-	if cluster := msg.rows[0].Cluster; cluster != "" { // an earlier version wrote none
+	// The rows of earlier versions name no cluster.
+	if cluster := msg.rows[0].Cluster; cluster != "" {
 		s.files[cluster] += n
 	}
 }
 
-// start sends a message in a goroutine, which reports to finish.
+// start sends a message in a new goroutine, which reports the result on s.finished.
 func (s *Sender) start(ctx context.Context, q *channelQueue, msg *message) {
 	q.busy = true
 	s.active++
@@ -316,7 +317,7 @@ func (s *Sender) start(ctx context.Context, q *channelQueue, msg *message) {
 	}()
 }
 
-// finish records how sending ended: the queue goes on, or waits.
+// finish records the result of an attempt. After an error, it decides when the queue tries again.
 func (s *Sender) finish(o result) {
 	s.active--
 	s.countFile(o.msg, -1)
@@ -329,17 +330,17 @@ func (s *Sender) finish(o result) {
 		s.client.Outages.Recovered()
 		s.health.SetSendError(nil)
 		if o.msg.misplaced {
-			s.markDirty(runKey(o.msg.run)) // the run's message names the channel
+			s.markDirty(runKey(o.msg.run)) // The run's message names the channel of the request, so it must be updated.
 		}
 		return
 	}
 	if errors.Is(o.err, context.Canceled) {
-		return // alsbot is stopping: the next start sends it
+		return // alsbot is stopping. The message is sent after the next start.
 	}
 	t := slackapi.Classify(o.err)
 	if o.msg.kind == kindProgress {
 		if t.Class != slackapi.Refused {
-			s.dirty[o.msg.key] = time.Now() // try again in a while: the next news may take long
+			s.dirty[o.msg.key] = time.Now() // Try again soon, because the run may print nothing new for a long time.
 		}
 		return
 	}
@@ -351,8 +352,9 @@ func (s *Sender) finish(o result) {
 	q.backoff = min(max(q.backoff*2, s.retryFirst), slackapi.RetryMax)
 	q.notBefore = time.Now().Add(q.backoff)
 	q.answerLost = q.answerLost || t.Class == slackapi.Unanswered
-	ours := errors.Is(o.err, store.ErrUnavailable) || errors.Is(o.err, store.ErrLost) // Slack may be well
-	if !ours && o.msg.kind != runs.TellPlan && o.msg.kind != runs.TellFile {          // with a file, Slack may take messages all the same
+	// A failure of the store says nothing about Slack, and neither does a failed upload.
+	storeFailed := errors.Is(o.err, store.ErrUnavailable) || errors.Is(o.err, store.ErrLost)
+	if !storeFailed && o.msg.kind != runs.TellPlan && o.msg.kind != runs.TellFile {
 		s.health.SetSendError(slackapi.Explain(o.err))
 	}
 	if slackapi.IsUnreachable(o.err) {

@@ -10,8 +10,7 @@ import (
 	"alsbot/runs"
 )
 
-// markDirty records that a message has news, and reports whether to scan at
-// once.
+// markDirty records that a message is out of date. It reports whether that is news, so that a scan is needed.
 func (s *Sender) markDirty(key string) bool {
 	if _, known := s.dirty[key]; known {
 		return false
@@ -20,9 +19,8 @@ func (s *Sender) markDirty(key string) bool {
 	return true
 }
 
-// showDirty starts to show the news of messages that are due, and returns when
-// the next one is. Progress uses idle queues only, leaves part of the update
-// budget to changes of state, and skips what it could not show in time.
+// showDirty starts the updates of outdated messages that are due, and returns the time until the next one is due. Progress has
+// the lowest priority: it uses only idle queues, and leaves a part of the rate limit to changes of state.
 func (s *Sender) showDirty(ctx context.Context, now time.Time) time.Duration {
 	again := slackapi.RetryMax
 	for key, last := range s.dirty {
@@ -31,18 +29,19 @@ func (s *Sender) showDirty(ctx context.Context, now time.Time) time.Duration {
 			continue
 		}
 		if s.inFlight[key] {
-			again = min(again, time.Second) // what is being sent may be older than the news
+			again = min(again, time.Second) // The update that is being sent may be older than the new progress.
 			continue
 		}
 		at, ok, err := s.index.find(ctx, key)
 		if err != nil || !ok || at.TS == "" {
-			delete(s.dirty, key) // its message will come from the outbox and be up to date
+			delete(s.dirty, key) // The message isn't posted yet. It will be up to date when its row is sent.
 			continue
 		}
 		q := s.queue(at.Channel)
 		busy := q.busy || len(q.messages) > 0 || q.notBefore.After(now) || s.active >= maxActive
 		if busy || s.updates.Tokens() < reservedUpdates || s.client.PausedFor(slackapi.MethodUpdate) > 0 {
-			again = min(again, max(time.Second, q.notBefore.Sub(now))) // In an outage, each scan reads a long outbox.
+			// Don't scan before the queue's next attempt: during an outage, each scan reads a long outbox.
+			again = min(again, max(time.Second, q.notBefore.Sub(now)))
 			continue
 		}
 		delete(s.dirty, key)
@@ -54,8 +53,8 @@ func (s *Sender) showDirty(ctx context.Context, now time.Time) time.Duration {
 	return again
 }
 
-// showProgress updates the message of a run that has not ended, or its approval
-// request. A run that has ended has a row in the outbox, which shows it.
+// showProgress updates the message or the approval request of a run that hasn't ended. The end of a run is shown through a row in
+// the outbox.
 func (s *attempt) showProgress(ctx context.Context, r runs.Run, a *runs.Approval) error {
 	if r.State.Final() {
 		return nil
@@ -77,14 +76,11 @@ func (s *attempt) showProgress(ctx context.Context, r runs.Run, a *runs.Approval
 	return s.update(ctx, at, m)
 }
 
-// resync marks, at the start, the messages to show again as they are: approval
-// requests that are open, and runs that have not ended. Slack may show what
-// this store doesn't know. After a restored snapshot, a request that waits
-// again may show as approved in Slack, without buttons, and no one could
-// approve it.
+// resync marks the messages of all unfinished runs and open requests as outdated, when alsbot starts. Slack may show a state that
+// the store doesn't have. For example, after a snapshot was restored, a waiting request may show as approved and without buttons,
+// and nobody could approve it.
 //
-// The messages are shown as progress is: one chat.update each, where nothing
-// else is to be sent. If alsbot stops before that, the next start does it.
+// The messages are updated like progress, when their queues are idle. If alsbot stops before that, the next start does it.
 func (s *Sender) resync(ctx context.Context) {
 	open, err := s.engine.UnderWay(ctx)
 	if err != nil && ctx.Err() == nil {

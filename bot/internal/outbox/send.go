@@ -20,16 +20,15 @@ type attempt struct {
 	q        *channelQueue
 	msg      *message
 	counts   *attemptCounts
-	graceCtx context.Context // for calls of Slack: outlives a stop, so that what Slack has taken gets on record
+	graceCtx context.Context // outlives a shutdown for a moment, so that a message that Slack has accepted is also recorded
 }
 
 // send sends a message and deletes its rows. It returns an error if the message has to be sent again.
 // If Slack will never accept it, send logs that and deletes the rows.
 func (s *attempt) send(ctx context.Context) error {
 	if s.q.answerLost {
-		// The last answer was lost, so Slack may have the message. A network
-		// that is still down must not add a repetition: send again only once
-		// Slack answers.
+		// The answer to the last attempt was lost, so Slack may have the message. While the network is still down, each further
+		// attempt could add a duplicate. Send again only after Slack has answered another call.
 		if err := s.client.AuthTest(ctx); err != nil {
 			return err
 		}
@@ -40,7 +39,8 @@ func (s *attempt) send(ctx context.Context) error {
 	var r runs.Run
 	var a *runs.Approval
 	var err error
-	if s.msg.run != "" && s.msg.kind != runs.TellChannel { // a channel's news stand without their runs
+	// News for a channel is posted even if its run is no longer in the store.
+	if s.msg.run != "" && s.msg.kind != runs.TellChannel {
 		r, a, err = s.engine.Load(ctx, s.msg.run)
 	}
 	if err == nil {
@@ -57,10 +57,10 @@ func (s *attempt) send(ctx context.Context) error {
 	return err
 }
 
-// isUnknownRun reports whether an error says that a run is not on record.
+// isUnknownRun reports whether err says that the store has no such run.
 func isUnknownRun(err error) bool { return errors.As(err, new(*runs.NotFoundError)) }
 
-// rejected reports whether Slack will never take the message in a channel, and logs what to do about that.
+// rejected reports whether Slack has refused the message for good. If so, it logs the error and how to fix it.
 func (s *attempt) rejected(err error, channel string) bool {
 	t := slackapi.Classify(err)
 	if t.Class == slackapi.Refused {
@@ -70,7 +70,7 @@ func (s *attempt) rejected(err error, channel string) bool {
 	return t.Class == slackapi.Refused
 }
 
-// post posts a new message when Slack's rates allow it.
+// post posts a new message as soon as Slack's rate limits allow it.
 func (s *attempt) post(ctx context.Context, to slackapi.MessageRef, m view.Message) (slackapi.MessageRef, error) {
 	if err := s.q.posts.Wait(ctx); err != nil {
 		return slackapi.MessageRef{}, err
@@ -84,7 +84,8 @@ func (s *attempt) post(ctx context.Context, to slackapi.MessageRef, m view.Messa
 	return s.client.Post(s.graceCtx, to, m)
 }
 
-// update replaces the message that the key names. It doesn't wait for the budget of updates; progress does.
+// update replaces the message at the given location. It counts against the rate limit of updates but doesn't wait for it. Only
+// progress waits, in showDirty.
 func (s *attempt) update(ctx context.Context, at slackapi.MessageRef, m view.Message) error {
 	if s.updates.Tokens() > -updateBurst {
 		s.updates.ReserveN(time.Now(), 1)
@@ -97,8 +98,8 @@ func (s *attempt) update(ctx context.Context, at slackapi.MessageRef, m view.Mes
 	return s.client.Update(s.graceCtx, at, m)
 }
 
-// waitFor waits until Slack allows a method. It returns an error if another replica may serve by
-// then: nobody would correct what this one says.
+// waitFor waits until Slack allows calls of a method. It then checks that this replica still has the store. If another replica
+// has taken over, nobody would correct a message that this one sends.
 func (s *Sender) waitFor(ctx context.Context, method string) error {
 	if !grace.Sleep(ctx, s.client.PausedFor(method)) {
 		return ctx.Err()
@@ -106,8 +107,8 @@ func (s *Sender) waitFor(ctx context.Context, method string) error {
 	return s.st.View(ctx, func(store.Tx) error { return nil })
 }
 
-// sendRun shows a run's present state in its one message. A change that can't be told where it
-// was requested is told in its cluster's channel: else nobody would hear how it ended.
+// sendRun shows the present state of a run in the run's one message. If the channel where a change was requested refuses the
+// message, it is posted in the cluster's channel, so that people learn how the change ended.
 func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) error {
 	m, err := s.runMessage(ctx, r, a)
 	if err != nil {
@@ -118,13 +119,14 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	}
 	channel, thread := s.runDestination(ctx, r)
 	if channel == "" {
-		return nil // requested on the command line, and its cluster has no channel
+		return nil // The run was requested on the command line, and its cluster has no channel.
 	}
 	at, _, err := s.index.find(ctx, s.msg.key)
 	if err != nil {
 		return err
 	}
-	if r.Shared != nil && at.Channel != channel { // it was a direct message
+	// The result was a direct message until it was shared. Post it anew in the channel.
+	if r.Shared != nil && at.Channel != channel {
 		at = slackapi.MessageRef{}
 	}
 	if at.TS == "" && s.onlyInDailyReport(ctx, r) {
@@ -136,7 +138,8 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	err = s.updateOrPost(ctx, at, slackapi.MessageRef{Channel: channel, TS: thread}, m, m)
 	t := slackapi.Classify(err)
 	if err == nil && r.State.Final() && isChangeByDirectMessage(r) && channel != r.Origin.Channel {
-		s.notifyRequester(s.graceCtx, r, m, "") // who waits for the answer there
+		// The result went to the cluster's channel. Tell the requester too, who asked in a direct message.
+		s.notifyRequester(s.graceCtx, r, m, "")
 	}
 	if !s.rejected(err, channel) {
 		return err
@@ -144,7 +147,8 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	if at.Refused == "" || r.State.Final() {
 		s.notifyRequester(s.graceCtx, r, m, t.Code)
 	}
-	s.msg.at, s.msg.inTx = &slackapi.MessageRef{Channel: channel, Refused: t.Code}, nil // nobody has read it
+	// Nobody has read the message, so don't record it as a schedule's last answer.
+	s.msg.at, s.msg.inTx = &slackapi.MessageRef{Channel: channel, Refused: t.Code}, nil
 	own := s.clusterChannel(r.Request.Cluster)
 	if isChangeByDirectMessage(r) {
 		own = r.Origin.Channel
@@ -155,8 +159,8 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	return s.updateOrPost(ctx, slackapi.MessageRef{}, slackapi.MessageRef{Channel: own}, m, m)
 }
 
-// updateOrPost updates the message at at. If there is none any more, it posts the fresh one, whose thread
-// is empty, and notes where that is.
+// updateOrPost replaces the message at the location at with m. If there is no such message or it can't be updated, it posts fresh
+// at the location to and records that. fresh must not refer to replies in its thread.
 func (s *attempt) updateOrPost(ctx context.Context, at, to slackapi.MessageRef, m, fresh view.Message) error {
 	if at.TS != "" {
 		err := s.update(ctx, at, m)
@@ -172,8 +176,8 @@ func (s *attempt) updateOrPost(ctx context.Context, at, to slackapi.MessageRef, 
 	return err
 }
 
-// notifyRequester tells the requester privately what their channel doesn't
-// show: at the response URL, else by direct message. A form has no response URL.
+// notifyRequester tells the requester privately what the channel doesn't show. It uses the response URL if there is a valid one,
+// and a direct message otherwise.
 func (s *Sender) notifyRequester(ctx context.Context, r runs.Run, m view.Message, code string) {
 	if !r.State.Final() {
 		m = s.render.Text(textNotShown(r.ID, slackapi.Advice(code)))
@@ -202,11 +206,12 @@ func (s *Sender) runMessage(ctx context.Context, r runs.Run, a *runs.Approval) (
 		v.WaitsFor, err = s.engine.Waiting(ctx, r.ID)
 	case runs.Running:
 		var bad error
-		if v.Tail, _, bad = s.engine.Output(ctx, r.ID, 16<<10); bad != nil { // the run is shown all the same
+		// If the output can't be read, show the run without it.
+		if v.Tail, _, bad = s.engine.Output(ctx, r.ID, 16<<10); bad != nil {
 			s.log.Warn("reading the output of a run that goes on", "run", r.ID, "error", bad)
 		}
 	case runs.Planned, runs.Succeeded, runs.Unconfirmed, runs.Failed, runs.Cancelled, runs.Lost, runs.Rejected, runs.Expired, runs.Void:
-		// the run itself has everything that its message shows
+		// In these states, the run itself has everything that its message shows.
 	}
 	return s.render.Run(v), err
 }

@@ -10,15 +10,13 @@ import (
 	"alsbot/store"
 )
 
-// A request whose plan doesn't fit on its message is posted without an Approve
-// button. In the transaction that records where it is, its approval gets the
-// reason, and a row asks for the file with the whole plan (send_plan.go). Once
-// Slack has the file, the reason goes and the button comes. A request that shows another plan after
-// an update of alsbot begins this again.
+// Nobody may approve a plan that they can't read in full. A request whose plan doesn't fit into its message is therefore posted
+// without an Approve button. The transaction that records the message also adds a row for a file with the whole plan
+// (send_plan.go). Once Slack has the file, the message gets its button. If an update of alsbot changes the plan, all this happens
+// again.
 
-// sendApproval shows an approval's present state in its message. If approvers'
-// own channel refuses the message, it goes to the next channel that takes it: a
-// request that no one sees can't be approved.
+// sendApproval shows the present state of an approval in its message. If the approvers' channel refuses the message, it goes to
+// the next channel that accepts it, because nobody can approve a request that they don't see.
 func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval) error {
 	if a == nil {
 		return nil
@@ -57,11 +55,11 @@ func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval
 	return nil
 }
 
-// recordUnshown records what the message of a request doesn't show of a plan that is new to it, and asks
-// for the file that does. shown is the approval as the message has it.
+// recordUnshown records whether a request's message shows the whole of its new plan. If it doesn't, recordUnshown adds a row for
+// the file with the whole plan. shown is the approval as the message shows it.
 func recordUnshown(tx store.Tx, shown runs.Approval) error {
 	if current, err := runs.SetCurrent(tx, shown.Run, shown.Digest); err != nil || !current {
-		return err // another row of the outbox shows the newer plan
+		return err // If the plan has changed meanwhile, another row of the outbox shows the newer plan.
 	}
 	if _, err := runs.SetShown(tx, shown.Run, shown.Unshown, false); err != nil || shown.Unshown == "" {
 		return err

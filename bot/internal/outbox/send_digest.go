@@ -9,19 +9,18 @@ import (
 	"alsbot/runs"
 )
 
-// After an outage many runs may have ended without a message. Slack accepts one
-// message a second in a channel, so the sender lists ended runs in one message,
-// a line each, and the channel is up to date within a minute.
+// After an outage, many runs may have ended without a message, and Slack accepts only one message a second in a channel. The
+// sender then lists the ended runs in one message, a digest, so that the channel is up to date within a minute.
 
 const (
-	digestFrom = 15          // messages in a queue
-	digestAge  = time.Minute // and the age of the first one
-	digestRuns = 40          // runs in one digest
-	digestMin  = 5           // fewer are sent one by one
+	digestFrom = 15          // A digest needs this many waiting messages in a queue.
+	digestAge  = time.Minute // The first message must have waited this long.
+	digestRuns = 40          // A digest lists at most this many runs.
+	digestMin  = 5           // Fewer runs than this are sent one by one.
 )
 
-// nextMessage returns what the queue sends next: a request for approval, else its
-// first message or, after an outage, a digest of as many as possible.
+// nextMessage returns what the queue sends next. Approval requests come first. Otherwise it is the oldest message or, after an
+// outage, a digest.
 func (q *channelQueue) nextMessage(now time.Time) *message {
 	if i := slices.IndexFunc(q.messages, func(m *message) bool { return m.kind == runs.TellApproval }); i >= 0 {
 		return q.messages[i]
@@ -53,7 +52,7 @@ func (s *attempt) sendDigest(ctx context.Context, _ runs.Run, _ *runs.Approval) 
 	}
 	if len(ended) < digestMin {
 		s.q.notDigested, s.msg.rows = s.msg.candidates[0].key, nil
-		return nil // the next scan sends the first message by itself
+		return nil // The next scan sends the first message by itself.
 	}
 	_, err := s.post(ctx, slackapi.MessageRef{Channel: s.msg.queue}, s.render.Digest(ended))
 	if t := slackapi.Classify(err); t.Class == slackapi.Refused {
@@ -72,8 +71,8 @@ func (s *attempt) sendDigest(ctx context.Context, _ runs.Run, _ *runs.Approval) 
 	return nil
 }
 
-// digestible returns the run of a message, and whether it has ended and has no
-// message in Slack.
+// digestible returns the run of a message, and reports whether a digest may list it. The run must have ended, have no message in
+// Slack yet, and belong into the channel itself.
 func (s *Sender) digestible(ctx context.Context, msg *message) (runs.Run, bool, error) {
 	r, _, err := s.engine.Load(ctx, msg.run)
 	if isUnknownRun(err) {

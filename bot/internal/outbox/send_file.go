@@ -18,11 +18,9 @@ import (
 	"alsbot/store"
 )
 
-// sendAttachment sends the file of a run's verdict to the person who asked for
-// it, by direct message, and never into a channel: it can hold secrets. The
-// bytes come from the node during the upload, which starts again after a
-// restart. If the file can't be sent, alsbot keeps it on its own host, and a
-// message names it. Once it is delivered, it is deleted on the node.
+// sendAttachment sends the file of a run's verdict to the requester by direct message. It never goes to a channel, because it can
+// contain secrets. The file is streamed from its node, and deleted there once it is delivered. If it can't be sent, alsbot keeps
+// it on its own host and says so in a message.
 func (s *attempt) sendAttachment(ctx context.Context, r runs.Run, _ *runs.Approval) error {
 	if r.Verdict == nil || r.Verdict.File == nil {
 		return nil
@@ -38,7 +36,7 @@ func (s *attempt) sendAttachment(ctx context.Context, r runs.Run, _ *runs.Approv
 	return s.uploadAttachment(ctx, at, r)
 }
 
-// directTo returns the conversation with the person who asked for a run.
+// directTo opens the direct conversation with the requester of a run.
 func (s *Sender) directTo(ctx context.Context, r runs.Run) (slackapi.MessageRef, error) {
 	to := r.By.ID
 	if r.By.Source == runs.FromLocal {
@@ -50,9 +48,8 @@ func (s *Sender) directTo(ctx context.Context, r runs.Run) (slackapi.MessageRef,
 	return s.client.OpenDirect(ctx, to)
 }
 
-// keepFile saves a file that could not be sent beside the store, where only alsbot's user can read
-// it. It has it said in the run's thread why, and where the file is: still on its node if that
-// doesn't give it.
+// keepFile saves a file that couldn't be sent beside the store, where only alsbot's user can read it. If the node doesn't deliver
+// the file, it stays on the node. A follow-up message says why the file wasn't sent and where it is.
 func (s *attempt) keepFile(ctx context.Context, r runs.Run, cause error) {
 	why := slackapi.Explain(cause).Error()
 	if t := slackapi.Classify(cause); t.Code == "missing_scope" {
@@ -86,11 +83,10 @@ func (s *Sender) saveFile(ctx context.Context, r runs.Run) (path string, err err
 	return path, f.CloseAtomicallyReplace()
 }
 
-// uploadAttachment uploads the file, or has it said why it can't. It returns an
-// error if the upload has to be tried again.
+// uploadAttachment uploads the file, and calls keepFile if that is hopeless. It returns an error if the upload should be tried again.
 func (s *attempt) uploadAttachment(ctx context.Context, at slackapi.MessageRef, r runs.Run) error {
 	f := r.Verdict.File
-	var lost error // why the file doesn't come from the node
+	var lost error // why reading the file from the node has failed
 	err := s.client.Upload(ctx, at, slack.UploadFileParameters{
 		Filename: f.Name, Title: f.Name, FileSize: int(f.Size),
 		InitialComment: view.Escape(fmt.Sprintf(fileOf, r.ID, view.Size(f.Size), f.SHA256)),
@@ -108,19 +104,18 @@ func (s *attempt) uploadAttachment(ctx context.Context, at slackapi.MessageRef, 
 	}
 	s.counts.failed++
 	if errors.Is(lost, io.ErrClosedPipe) {
-		lost = nil // Slack stopped reading, the node did not stop sending
+		lost = nil // Slack has stopped reading, so the node is not at fault.
 	}
 	var missing *jobs.NotThereError
 	never := errors.As(lost, &missing) || lost == nil && t.Class == slackapi.Refused
 	if !never && s.counts.failed < maxAttempts {
-		return cmp.Or(lost, err) // Slack refuses a file that breaks off, and may take the next
+		return cmp.Or(lost, err) // Slack refuses a file that breaks off, but the next attempt may succeed.
 	}
 	s.keepFile(ctx, r, uploadError(lost, t))
 	return nil
 }
 
-// uploadError says why a file was not sent. lost is why it didn't come from the
-// node.
+// uploadError explains why a file wasn't sent. lost is the error from reading it on the node, if there was one.
 func uploadError(lost error, t slackapi.Failure) error {
 	switch {
 	case lost != nil:

@@ -11,17 +11,18 @@ import (
 	"alsbot/store"
 )
 
-// lastAnswers holds the digest of the answer that a schedule has posted last, for those that only post news.
-var lastAnswers = store.Bucket[string]{Name: "messages.said"} // schedule
+// lastAnswers holds, by the name of a schedule, the digest of the answer that the schedule has posted last.
+var lastAnswers = store.Bucket[string]{Name: "messages.said"}
 
-// onlyNews reports whether a run is of a schedule that posts an answer only if it has changed. A scheduled
-// `patch status` always is: a list of patches is the same on most days.
+// onlyNews reports whether a run belongs to a schedule that posts an answer only if it has changed. The schedule's setting can
+// ask for that, and so can the operation, if its answer is the same on most days.
 func (ds destinations) onlyNews(r runs.Run) bool {
 	return ds.reportsBy(r, config.ReportChanges) || r.By.Source == runs.FromSchedule && als.OperationOf(r.Request).PostsOnlyNews
 }
 
-// isNews reports whether a run is worth a new message in a channel. Of a schedule that only posts news, these are its failures, the
-// success after them, and an answer that differs from the last one posted. The answer is recorded once Slack has the message.
+// isNews reports whether a run deserves a new message. For a schedule that posts only news, that holds for a failure, for the
+// first success after failures, and for an answer that differs from the last one. The answer is recorded once Slack has the
+// message.
 func (s *attempt) isNews(ctx context.Context, r runs.Run, channel string) (bool, error) {
 	if !s.onlyNews(r) {
 		return true, nil
@@ -36,7 +37,8 @@ func (s *attempt) isNews(ctx context.Context, r runs.Run, channel string) (bool,
 	sum := sha256.New()
 	sum.Write([]byte(channel + "\n" + r.Text + "\n" + r.Verdict.Summary + "\n" + r.Verdict.Report))
 	readable := true
-	if !r.Verdict.Whole && s.reportsBy(r, config.ReportChanges) { // The output is a part of the answer, as a procedure's is.
+	// If the report doesn't contain the output, as with a procedure, the output is part of the answer.
+	if !r.Verdict.Whole && s.reportsBy(r, config.ReportChanges) {
 		readable = s.copyOutput(ctx, r.ID, sum) == nil
 	}
 	answer := hex.EncodeToString(sum.Sum(nil))

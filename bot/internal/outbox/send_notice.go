@@ -11,16 +11,14 @@ import (
 	"alsbot/runs"
 )
 
-// An edit of a message notifies no one. Whoever should know gets a short reply in
-// the message's thread that mentions them. It also stands in the channel where
-// something went wrong.
+// Slack notifies nobody when a message is edited. People who should know about a change therefore get a short reply that mentions
+// them, in the message's thread. If something went wrong, the reply also appears in the channel.
 
-// sendEndNotice tells a run's requester of its end, and a channel that a schedule
-// works again.
+// sendEndNotice tells the requester that a run has ended, or tells a channel that a schedule works again.
 func (s *attempt) sendEndNotice(ctx context.Context, r runs.Run, _ *runs.Approval) error {
 	at, err := s.threadOf(ctx, r)
 	if err != nil || at.TS == "" {
-		return err // the requester was told in another way
+		return err // If the run has no message, the requester was told privately.
 	}
 	m := s.render.EndNotice(r, s.msg.rows[0].At)
 	m.Broadcast = r.Origin.Thread == "" && (r.State != runs.Succeeded || r.Series != "")
@@ -43,7 +41,7 @@ func (s *attempt) sendReminder(ctx context.Context, r runs.Run, a *runs.Approval
 	return err
 }
 
-// sendAlarm mentions the requester and the approvers of a run, in the first of their channels that takes it.
+// sendAlarm mentions the requester and the approvers of a run, in the first of their channels that accepts the message.
 func (s *attempt) sendAlarm(ctx context.Context, r runs.Run, _ *runs.Approval) (err error) {
 	m := s.render.Alarm(r, s.msg.texts()[0], s.approvers(r))
 	c, _ := s.cfg.Cluster(r.Request.Cluster)
@@ -55,9 +53,8 @@ func (s *attempt) sendAlarm(ctx context.Context, r runs.Run, _ *runs.Approval) (
 	return err
 }
 
-// sendFollowUp says in a run's thread what was seen after the run's end: a role
-// that has fallen, for example. If the run has no message, it says so in the
-// channel that would have it: nobody looks into a thread that isn't there.
+// sendFollowUp reports in a run's thread what happened after the run's end, such as a role that has stopped. If the run has no
+// message, the report goes to the channel itself.
 func (s *attempt) sendFollowUp(ctx context.Context, r runs.Run, _ *runs.Approval) error {
 	at, err := s.threadOf(ctx, r)
 	if err != nil {
@@ -71,7 +68,8 @@ func (s *attempt) sendFollowUp(ctx context.Context, r runs.Run, _ *runs.Approval
 		case slackapi.Classify(err).Class != slackapi.Refused:
 			return err
 		case r.By.Source == runs.FromLocal && r.Verdict != nil && r.Verdict.File != nil:
-			// The update says where a file with passwords was left, and nothing of its content. Somebody has to delete that file.
+			// The text says where a file with passwords was left, and nothing about its content. Post it in the channel, because
+			// somebody has to delete that file.
 			at.Channel, _ = s.runDestination(ctx, r)
 		default:
 			s.respondToRequester(s.graceCtx, r, m)
@@ -104,7 +102,7 @@ func (s *attempt) sendChannelNews(ctx context.Context, _ runs.Run, _ *runs.Appro
 		text = fmt.Sprintf("@%s, %d updates:\n%s", s.msg.rows[0].Cluster, n, text)
 	}
 	_, err := s.post(ctx, slackapi.MessageRef{Channel: s.msg.queue}, s.render.Text(text))
-	// of a schedule with another channel
+	// If a schedule's own channel refuses the message, use the cluster's channel.
 	if own := s.clusterChannel(s.msg.rows[0].Cluster); slackapi.Classify(err).Class == slackapi.Refused && own != "" && own != s.msg.queue {
 		_, err = s.post(ctx, slackapi.MessageRef{Channel: own}, s.render.Text(text))
 	}

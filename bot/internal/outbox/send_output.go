@@ -16,14 +16,14 @@ import (
 )
 
 const (
-	maxPieces    = 3         // messages; longer output becomes a file
-	maxFile      = 100 << 20 // bytes; of still longer output, the file has both ends
-	endBytes     = 64 << 10  // of each end
-	maxAttempts  = 3         // failed attempts, after which a message says so instead
-	maxDeferrals = 60        // the same for attempts to which Slack says "later", two a minute
+	maxPieces    = 3         // Output that needs more messages than this becomes a file.
+	maxFile      = 100 << 20 // Of output with more bytes than this, the file has only the start and the end.
+	endBytes     = 64 << 10  // how many bytes of the start and of the end such a file has
+	maxAttempts  = 3         // After this many failed attempts, a message reports the failure instead.
+	maxDeferrals = 60        // An upload is given up after Slack has put it off this often, in about half an hour.
 )
 
-// errTooLong stops measuring output that is longer than any file.
+// errTooLong stops the measuring of output that is longer than maxFile.
 var errTooLong = errors.New("longer than what is shown")
 
 // outputMeter measures cleaned output and keeps its start.
@@ -68,8 +68,8 @@ func (s *attempt) sendOutput(ctx context.Context, r runs.Run, _ *runs.Approval) 
 	return err
 }
 
-// postUnreadable posts that the output can't be read from the store, after
-// several attempts: the channel's other messages wait behind it.
+// postUnreadable handles output that can't be read from the store. After maxAttempts it posts the error instead, because the
+// channel's other messages are waiting.
 func (s *attempt) postUnreadable(ctx context.Context, at slackapi.MessageRef, r runs.Run, why error) error {
 	if s.counts.unread++; ctx.Err() != nil || s.counts.unread < maxAttempts {
 		return why
@@ -89,8 +89,7 @@ func (s *Sender) copyOutput(ctx context.Context, run string, w io.Writer) error 
 	return c.Close()
 }
 
-// postPieces posts output as messages. After a failure it goes on with the
-// first piece that Slack doesn't have.
+// postPieces posts output as messages. After a failure, the next attempt continues with the first piece that Slack doesn't have.
 func (s *attempt) postPieces(ctx context.Context, at slackapi.MessageRef, r runs.Run, some []string, intro string) error {
 	for i := s.counts.pieces; i < len(some); i++ {
 		title := intro + r.OutputTitle()
@@ -106,8 +105,8 @@ func (s *attempt) postPieces(ctx context.Context, at slackapi.MessageRef, r runs
 	return nil
 }
 
-// uploadOutput uploads output into the thread: all of it, or both ends. If
-// files can't be uploaded, it posts the end.
+// uploadOutput uploads the output as a file into the thread. Of very long output, it uploads the start and the end. If the upload
+// keeps failing, it posts the end as a message.
 func (s *attempt) uploadOutput(ctx context.Context, at slackapi.MessageRef, r runs.Run, m *outputMeter) error {
 	tail, total, err := s.engine.Output(ctx, r.ID, endBytes)
 	if err != nil {

@@ -15,20 +15,19 @@ import (
 	"alsbot/store"
 )
 
-// sendPlan uploads the whole plan of a request into the thread of the request.
-// Only what Slack has surely taken counts: then the request's message gets its
-// Approve button. Until then the message says why it has none, and sendPlan
-// tries again, as long as the request is open.
+// sendPlan uploads the whole plan of a request into the request's thread. The request gets its Approve button only after Slack
+// has confirmed the upload. Until then the message says why it has no button, and the upload is tried again for as long as the
+// request is open.
 func (s *attempt) sendPlan(ctx context.Context, r runs.Run, a *runs.Approval) error {
 	if a == nil || !view.IsOpenRequest(r, *a) || a.Unshown == "" {
-		return nil // no one waits for it any more
+		return nil // Nobody needs the file any more.
 	}
 	if a.Outdated {
-		return nil // the request asks for the file once it shows the new plan
+		return nil // The request will ask for the file again once it shows the new plan.
 	}
 	at, _, err := s.index.find(ctx, approvalKey(r.ID))
 	if err != nil || at.TS == "" {
-		return err // a message that is posted later asks again
+		return err // The request will ask for the file again once it is posted.
 	}
 	text, advice := s.render.PlanFile(r, *a), readBeforeApproving
 	if r.Changed != "" {
@@ -51,9 +50,8 @@ func (s *attempt) sendPlan(ctx context.Context, r runs.Run, a *runs.Approval) er
 	return s.planRefused(s.graceCtx, r, err)
 }
 
-// planRefused records why the file isn't there, and returns an error that makes
-// the sender try again. Slack's refusal of a file must not look like its refusal
-// of alsbot's token, which would take the bot out of service.
+// planRefused records why the file is missing, and returns an error that makes the sender try again. The error doesn't wrap
+// Slack's, because a refused file must not look like a refused token, which would take the bot out of service.
 func (s *Sender) planRefused(ctx context.Context, r runs.Run, refusal error) error {
 	t := slackapi.Classify(refusal)
 	if t.Class == slackapi.RateLimited {
@@ -73,9 +71,8 @@ func (s *Sender) planRefused(ctx context.Context, r runs.Run, refusal error) err
 	return errors.Join(fmt.Errorf("the file with the plan of run %s: %v", r.ID, refusal), err) //nolint:errorlint // see above
 }
 
-// recordFiled records that the message at has the whole plan in its thread. A
-// message that has taken its place meanwhile gets a file of its own, and so does a
-// plan that has replaced the one with this digest.
+// recordFiled records that the thread of the message at has the whole plan. It records nothing if the message or the plan was
+// replaced during the upload, because the replacement needs a file of its own.
 func recordFiled(tx store.Tx, run, digest string, at slackapi.MessageRef) error {
 	now, _, err := messages.Get(tx, approvalKey(run))
 	if err != nil || now != at {

@@ -10,13 +10,12 @@ import (
 	"alsbot/runs"
 )
 
-// A read answers only the person who asked. There is no living message: the answer
-// comes when there is one. What took long, or has more to show, comes as a direct
-// message, which notifies and takes files.
+// The result of a private read is shown only to its requester, once, when the read has ended. If the read took long or has
+// output, the result comes as a direct message, because that notifies the person and can have files.
 
 const (
 	quickRead           = time.Minute
-	maxResponseFailures = 2 // of a response URL, after which the answer is a direct message
+	maxResponseFailures = 2 // After this many failures of a response URL, the answer becomes a direct message.
 )
 
 // isPrivate reports whether only its requester sees a run.
@@ -24,7 +23,8 @@ func isPrivate(r runs.Run) bool { return r.Private && r.Shared == nil }
 
 // sendPrivate sends the result of a private read.
 func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m view.Message) error {
-	if !r.State.Final() || r.By.Source == runs.FromLocal { // the command line prints the result
+	// An unfinished read has nothing to show, and the command line prints its own results.
+	if !r.State.Final() || r.By.Source == runs.FromLocal {
 		return nil
 	}
 	if r.Origin.Channel != "" {
@@ -35,7 +35,8 @@ func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m view.Message) e
 		if r.Origin.ResponseURL != "" {
 			return s.client.Respond(s.graceCtx, r.Origin.ResponseURL, m)
 		}
-		return s.client.PostEphemeral(s.graceCtx, r.Origin.Channel, r.By.ID, m) // it was requested in a form
+		// A request from a form has no response URL.
+		return s.client.PostEphemeral(s.graceCtx, r.Origin.Channel, r.By.ID, m)
 	}
 	soon := r.Ended.Sub(r.Asked) < quickRead && r.Origin != (runs.Origin{})
 	if r.Origin.ResponseURL != "" && !responseURLValid(r) {
@@ -51,9 +52,10 @@ func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m view.Message) e
 		err = s.updateOrPost(ctx, slackapi.MessageRef{}, at, m, m)
 	}
 	if t := slackapi.Classify(err); t.Class == slackapi.Refused {
-		s.respondToRequester(s.graceCtx, r, m) // the output is behind its ID
+		s.respondToRequester(s.graceCtx, r, m) // Answer without the output. The person can get that with the run's ID.
 	}
-	if err == nil && more && soon && at.Channel != r.Origin.Channel { // who asked looks there
+	// The requester is looking at the channel, so say there where the answer is.
+	if err == nil && more && soon && at.Channel != r.Origin.Channel {
 		if bad := answer(s.render.Text(fmt.Sprintf(textInDirect, r.Brief()))); bad != nil {
 			s.log.Warn("saying where an answer is", "run", r.ID, "error", bad)
 		}
@@ -61,8 +63,8 @@ func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m view.Message) e
 	return err
 }
 
-// needsDirect reports whether a private answer has to be a direct message after an attempt that ended with err.
-// Response URLs are on another host than the Web API, so a firewall may block only them, and for ever.
+// needsDirect reports whether a private answer has to become a direct message, after an attempt that ended with err. Response
+// URLs are on another host than the Web API, so a firewall may block them permanently while the API works.
 func (s *attempt) needsDirect(r runs.Run, err error) bool {
 	fate := slackapi.Classify(err).Class
 	if r.Origin.ResponseURL == "" || fate != slackapi.Unanswered && fate != slackapi.Temporary {

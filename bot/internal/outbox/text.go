@@ -12,7 +12,7 @@ const (
 	noApprovalChannel   = "no channel is configured for approvals"
 )
 
-// Output and files.
+// Texts about output and files.
 const (
 	outputPart       = ", part %d of %d"
 	outputFile       = "Output of "
@@ -23,7 +23,8 @@ const (
 	outputEndOnly    = "`. End only: "
 	fileOf           = "The file of run %s, %s, SHA-256 %s"
 	fileNotSent      = "Couldn't send the file of run %s: %s. The file is at %s."
-	filesNeedScope   = "the Slack app lacks the permission im:write, which direct messages need. To see what to add, run `alsbot check --connect` on the alsbot host"
+	filesNeedScope   = "the Slack app lacks the permission im:write, which direct messages need. " +
+		"To see what to add, run `alsbot check --connect` on the alsbot host"
 )
 
 // textInDirect points a person to an answer that came as a direct message.

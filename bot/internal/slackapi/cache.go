@@ -16,8 +16,8 @@ import (
 const (
 	// cacheAge is how long an answer of Slack about people stays in the cache.
 	cacheAge = 5 * time.Minute
-	// Slack allows 100 look-ups of people a minute. Commands, which anyone can
-	// type, take at most this many in any: lookupsMore a minute after a burst.
+	// Slack allows 100 look-ups of people a minute. Anybody can type commands, so their look-ups are limited to less than that:
+	// lookupBurst at once, and then lookupsPerMinute.
 	lookupBurst      = 60
 	lookupsPerMinute = 30
 )
@@ -28,11 +28,10 @@ func newLookupLimit() *rate.Limiter {
 	return rate.NewLimiter(rate.Every(time.Minute/lookupsPerMinute), lookupBurst)
 }
 
-// cache caches what Slack says about one kind of thing, by its ID. Callers who
-// want the same at the same time share one call.
+// cache stores Slack's answers about one kind of object, by ID. Callers that ask for the same ID at the same time share one call.
 type cache[T any] struct {
 	fetch   func(ctx context.Context, id string) (T, error)
-	limit   *rate.Limiter // of calls for cached answers
+	limit   *rate.Limiter // limits the calls for callers that would accept a cached answer
 	flights singleflight.Group
 	mu      sync.Mutex
 	known   map[string]cacheEntry[T]
@@ -44,9 +43,8 @@ type cacheEntry[T any] struct {
 	at    time.Time
 }
 
-// get returns what Slack says about an ID. Without an answer, it returns an error
-// and never an old value. A caller that gives up doesn't take the answer from the
-// others.
+// get returns what Slack says about an ID. If Slack doesn't answer, it returns an error and never an expired value. If one caller
+// gives up, the shared call continues for the others.
 func (l *cache[T]) get(ctx context.Context, id string, f jobs.Freshness) (T, error) {
 	l.mu.Lock()
 	last, ok := l.known[id]
@@ -54,7 +52,7 @@ func (l *cache[T]) get(ctx context.Context, id string, f jobs.Freshness) (T, err
 	if ok && f == jobs.Cached && time.Since(last.at) < cacheAge {
 		return last.value, nil
 	}
-	// A fresh answer is for somebody who has rights: no call for others delays it.
+	// Fresh answers are needed for people who have rights. They get their own calls, so that other look-ups don't delay them.
 	answer := l.flights.DoChan(fmt.Sprint(f, id), func() (any, error) {
 		if f == jobs.Cached && !l.limit.Allow() {
 			return nil, errTooMany

@@ -9,6 +9,7 @@ import (
 	"alsbot/crashpoint"
 )
 
+// The methods of Slack, each of which has its own rate limit.
 const (
 	MethodPost       = "chat.postMessage"
 	MethodUpdate     = "chat.update"
@@ -20,8 +21,8 @@ const (
 	methodRespond    = "response_url"
 )
 
-// call calls a method of Slack. If Slack says when the next call may come,
-// later calls wait until then.
+// call calls a method of Slack through fn, within a time limit. If Slack answers with a rate limit, later calls of that method
+// wait until it has passed.
 func (c *Client) call(ctx context.Context, method string, limit time.Duration, fn func(context.Context) error) error {
 	if !grace.Sleep(ctx, c.limits.remaining(method)) {
 		return ctx.Err()

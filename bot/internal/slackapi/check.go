@@ -16,13 +16,12 @@ import (
 type Finding struct {
 	What string // what was checked
 	Text string // the result
-	Warn bool   // something is missing that alsbot can do without, or the check was not possible; Text says what to do
+	Warn bool   // Something optional is missing, or the check wasn't possible. Text says what to do.
 	Err  error  // what is wrong and how to fix it; nil if nothing is known to be wrong
 }
 
-// Check checks that Slack accepts the tokens, grants the scopes that alsbot
-// needs, and lets the bot into the channels that cfg names. It posts nothing.
-// running says that a bot with this config may run now.
+// Check verifies that Slack accepts the tokens, grants the scopes that alsbot needs, and lets the bot into the channels that cfg
+// names. It posts nothing. running says that a bot with this config may be running now.
 func (c *Client) Check(ctx context.Context, cfg *config.Config, running bool) []Finding {
 	ctx, cancel := context.WithTimeout(ctx, 2*CallLimit)
 	defer cancel()
@@ -32,9 +31,10 @@ func (c *Client) Check(ctx context.Context, cfg *config.Config, running bool) []
 		return []Finding{{What: "slack", Err: fmt.Errorf("asking Slack at %s who the bot is: %w", cfg.Slack.APIURL, Explain(err))}}
 	}
 	if orgWide(self) {
-		return []Finding{{What: "slack", Err: ErrOrgWide}} // the other checks need a workspace
+		return []Finding{{What: "slack", Err: ErrOrgWide}} // The other checks need a workspace.
 	}
-	found := []Finding{{What: "slack", Text: fmt.Sprintf("%s in workspace %s, answered in %s", self.User, self.Team, time.Since(asked).Round(time.Millisecond))}}
+	took := time.Since(asked).Round(time.Millisecond)
+	found := []Finding{{What: "slack", Text: fmt.Sprintf("%s in workspace %s, answered in %s", self.User, self.Team, took)}}
 	found = append(found, checkScopes(self.Header.Get("X-OAuth-Scopes")))
 	if cfg.Slack.Mode != "http" {
 		found = append(found, c.checkAppToken(ctx, running))
@@ -144,7 +144,8 @@ func (c *Client) checkChannel(ctx context.Context, of, id string) Finding {
 	info, err := c.ChannelInfo(ctx, id)
 	switch t := Classify(err); {
 	case t.Code == "missing_scope":
-		f.Warn, f.Text = true, "not checked: without the scopes channels:read and groups:read, alsbot can't tell whether it is a member. To make sure: /invite @alsbot"
+		f.Warn, f.Text = true, "not checked: without the scopes channels:read and groups:read, alsbot can't tell whether it is a member. "+
+			"To make sure: /invite @alsbot"
 	case t.Code == "channel_not_found":
 		f.Err = errors.New("alsbot can't see it. Check the ID. If the channel is private, invite the bot: /invite @alsbot")
 	case err != nil:
@@ -154,15 +155,16 @@ func (c *Client) checkChannel(ctx context.Context, of, id string) Finding {
 	case !info.IsMember:
 		f.Err = fmt.Errorf("alsbot isn't in #%s. Invite it there: /invite @alsbot", info.Name)
 	case info.IsExtShared || info.IsPendingExtShared:
-		f.Warn, f.Text = true, "#"+info.Name+" is shared with another organization (Slack Connect): its people read everything that alsbot posts there"
+		f.Warn, f.Text = true, "#"+info.Name+" is shared with another organization (Slack Connect): "+
+			"its people read everything that alsbot posts there"
 	default:
 		f.Text = "#" + info.Name
 	}
 	return f
 }
 
-// checkAppToken requests a socket. If no bot with this config runs, it also opens it,
-// as Slack then says how many others there are.
+// checkAppToken requests a socket. If no bot with this config is running, it also opens the socket, because Slack's greeting
+// shows whether another program uses the app.
 func (c *Client) checkAppToken(ctx context.Context, running bool) Finding {
 	f := Finding{What: "slack socket mode", Text: "Slack accepts the app token"}
 	url, err := c.requestSocket(ctx)
@@ -185,7 +187,7 @@ func (c *Client) checkAppToken(ctx context.Context, running bool) Finding {
 	return f
 }
 
-// countSockets opens a socket and closes it after Slack's greeting.
+// countSockets opens a socket, returns the number of sockets from Slack's greeting, and closes the socket.
 func (c *Client) countSockets(ctx context.Context, url string) (int, error) {
 	conn, err := c.route.dialSocket(ctx, url)
 	if err != nil {

@@ -23,9 +23,9 @@ import (
 // It is safe for concurrent use.
 type Client struct {
 	identity
-	api            *slack.Client // for calls that must not be repeated blindly: it retries nothing
-	retrying       *slack.Client // for look-ups: it retries until the caller's context ends
-	web            *http.Client  // sends the requests of both, and those to response URLs
+	api            *slack.Client // never retries, and is for calls that must not be repeated blindly
+	retrying       *slack.Client // retries until the caller's context ends, and is for look-ups
+	web            *http.Client  // sends all HTTP requests, including those to response URLs
 	route          route
 	base           *url.URL
 	appToken       config.Secret
@@ -36,13 +36,14 @@ type Client struct {
 	members        *cache[[]string]
 	people         *cache[jobs.Person]
 	Sockets        SocketCount
-	closedChannels sync.Map     // channels that refuse messages → Slack's code
-	classicUntil   atomic.Int64 // in ns since 1970: until then, newer blocks are sent in a classic form
+	closedChannels sync.Map     // maps each channel that refuses messages to Slack's error code
+	classicUntil   atomic.Int64 // Until this time, in Unix nanoseconds, messages are sent with classic blocks.
 }
 
+// The time limits of calls.
 const (
-	CallLimit   = 20 * time.Second // one call of the Web API
-	uploadLimit = 10 * time.Minute // one upload
+	CallLimit   = 20 * time.Second // for one call of the Web API
+	uploadLimit = 10 * time.Minute // for one upload
 )
 
 // Dial returns a client for the workspace in cfg. It sends nothing yet. The
@@ -74,14 +75,12 @@ func Dial(cfg config.Slack, log *slog.Logger, secrets ...config.Secret) (*Client
 	return c, nil
 }
 
-// Measure has every request to Slack go through what wrap returns. Call it
-// before the first request.
+// Measure makes every request to Slack go through what wrap returns. Call it before the first request.
 func (c *Client) Measure(wrap func(http.RoundTripper) http.RoundTripper) {
 	c.web.Transport = wrap(c.web.Transport)
 }
 
-// noRedirects stops the client at a redirect: Slack's API has none, and no
-// answer may send the token elsewhere.
+// noRedirects stops the client at a redirect. Slack's API has none, and following one could send the token to another host.
 func noRedirects(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 
 // UseProxy replaces the proxy of the environment and the system's root certificates. Call it before the first request.

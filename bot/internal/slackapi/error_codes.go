@@ -1,16 +1,17 @@
 package slackapi
 
-// Scope is what an error of Slack is about. It decides what alsbot does.
+// Scope says what an error of Slack is about, and so what alsbot can do about it.
 type Scope int
 
+// The scopes of errors.
 const (
-	ScopeMessage Scope = iota // Slack takes it in no form
-	ScopeLayout               // Slack may take it in simpler blocks, or as text
-	ScopeTarget               // the message to replace or to answer: a new one is taken
-	ScopeChannel              // it takes no messages of alsbot's until somebody changes that
-	ScopeApp                  // no message is taken until somebody repairs the app or its token: all wait
-	ScopeRate                 // too many: later ones are taken
-	ScopeSlack                // Slack's own trouble: send again
+	ScopeMessage Scope = iota // Slack won't accept this message in any form.
+	ScopeLayout               // Slack may accept the message in simpler blocks, or as text.
+	ScopeTarget               // The message to replace or to reply to is unusable, but a new message would be accepted.
+	ScopeChannel              // The channel accepts no messages from alsbot until somebody changes that.
+	ScopeApp                  // All messages must wait until somebody fixes the app or its token.
+	ScopeRate                 // alsbot has sent too much, and may send again later.
+	ScopeSlack                // Slack has a temporary problem, so the message should be sent again.
 )
 
 // errorMeaning is what an error code of Slack means.
@@ -27,17 +28,17 @@ const (
 	momentary    = "Slack has a problem that passes by itself"
 )
 
-// errorMeanings has the errors that mean more than that Slack refuses one message.
+// errorMeanings explains the error codes of Slack. A code that isn't listed has ScopeMessage.
 var errorMeanings = map[string]errorMeaning{
 	"missing_scope": {ScopeMessage, "the Slack app lacks a permission. To see which one, your alsbot admin can run `alsbot check --connect`"},
 
 	"invalid_blocks":          {scope: ScopeLayout},
 	"invalid_blocks_format":   {scope: ScopeLayout},
 	"invalid_metadata_format": {scope: ScopeLayout},
-	"block_mismatch":          {scope: ScopeLayout}, // of an update: rich text can only be replaced by rich text
+	"block_mismatch":          {scope: ScopeLayout}, // In an update, rich text can only be replaced by rich text.
 	"msg_too_long":            {ScopeLayout, tooLong},
 	"msg_blocks_too_long":     {ScopeLayout, tooLong},
-	"http_400":                {scope: ScopeLayout}, // all that a response URL says
+	"http_400":                {scope: ScopeLayout}, // A response URL gives no more exact code.
 
 	"message_not_found":                        {scope: ScopeTarget},
 	"cant_update_message":                      {scope: ScopeTarget},
@@ -54,7 +55,8 @@ var errorMeanings = map[string]errorMeaning{
 	"restricted_action":                     {ScopeChannel, closedToApps},
 	"restricted_action_read_only_channel":   {ScopeChannel, closedToApps},
 	"restricted_action_thread_only_channel": {ScopeChannel, closedToApps},
-	"ekm_access_denied":                     {ScopeChannel, "your organization's key management (Slack EKM) has closed the channel. Use another one, or ask a Slack admin"},
+	"ekm_access_denied": {ScopeChannel, "your organization's key management (Slack EKM) has closed the channel. " +
+		"Use another one, or ask a Slack admin"},
 
 	"invalid_auth":     {ScopeApp, badToken},
 	"not_authed":       {ScopeApp, badToken},
@@ -77,7 +79,7 @@ var errorMeanings = map[string]errorMeaning{
 	"external_channel_migrating": {ScopeSlack, momentary},
 }
 
-// Advice explains Slack's error code and what to do.
+// Advice explains an error code of Slack to people, and says what to do.
 func Advice(code string) string {
 	if advice := errorMeanings[code].advice; advice != "" {
 		return advice
@@ -85,7 +87,7 @@ func Advice(code string) string {
 	return "Slack says " + code
 }
 
-// class returns what becomes of a message with such an error.
+// class returns whether and when to retry after an error with this scope.
 func (c Scope) class() Class {
 	switch c {
 	case ScopeRate:

@@ -12,26 +12,27 @@ import (
 	"github.com/slack-go/slack"
 )
 
-// Class is what an error of Slack means for the message.
+// Class says whether Slack has accepted a message, and whether to send it again.
 type Class int
 
+// The classes of errors.
 const (
-	Accepted    Class = iota // no error
-	RateLimited              // too fast: send again later, not before
-	Temporary                // certainly not accepted: send again
-	Unanswered               // sent without an answer: Slack may have accepted it
-	Refused                  // never accepted in this form
+	Accepted    Class = iota // There was no error.
+	RateLimited              // Send again after Failure.RetryAfter.
+	Temporary                // Slack has certainly not accepted the message, so sending it again is safe.
+	Unanswered               // No answer came, so Slack may have accepted the message.
+	Refused                  // Slack will never accept the message in this form.
 )
 
-// Failure is an error of Slack, classified.
+// Failure is the classification of an error from a call of Slack.
 type Failure struct {
 	Class      Class
 	Code       string        // Slack's error code
-	RetryAfter time.Duration // of limited
+	RetryAfter time.Duration // how long to wait, for RateLimited
 }
 
-// Classify says what an error means. Retry freely only what Slack can't have
-// accepted.
+// Classify says what an error means. It accepts nil. An error that it doesn't know counts as Unanswered, because a blind retry is
+// safe only if Slack can't have accepted the message.
 func Classify(err error) Failure {
 	if err == nil {
 		return Failure{Class: Accepted}
@@ -81,8 +82,7 @@ func classifyCode(code string) Failure {
 // Scope returns what Slack's error is about.
 func (t Failure) Scope() Scope { return errorMeanings[t.Code].scope }
 
-// IsPermanent reports whether Slack has refused something and goes on doing so until
-// somebody acts.
+// IsPermanent reports whether Slack has refused a call, and will go on refusing it until somebody fixes the cause.
 func IsPermanent(err error) bool {
 	t := Classify(err)
 	return t.Code != "" && t.Scope() != ScopeSlack && t.Scope() != ScopeRate
@@ -91,7 +91,7 @@ func IsPermanent(err error) bool {
 // RetryMax is the longest wait between two attempts to reach Slack.
 const RetryMax = 30 * time.Second
 
-// ErrNoRecipient says that a run has no person in Slack whom its file could go to.
+// ErrNoRecipient says that there is no person in Slack to send a direct message to. Classify treats it as a refusal.
 var ErrNoRecipient = errors.New("no one in Slack requested it")
 
 // Explain adds the meaning of Slack's error code to err.

@@ -9,33 +9,40 @@ import (
 
 // Health records whether Slack can reach the bot, and what failed last.
 type Health struct {
-	connections   atomic.Int32 // connected sockets, or listening HTTP servers
+	connections   atomic.Int32 // the number of connected sockets or listening HTTP servers
 	mu            sync.Mutex
 	identityErr   error // why Slack doesn't say who the bot is
 	connectionErr error // why a connection failed
 	sendErr       error // why messages can't be sent
 }
 
-// set sets one of h's errors.
+// set stores err in one of h's fields.
 func (h *Health) set(which *error, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	*which = err
 }
 
+// SetConnectionError records why a connection has failed.
 func (h *Health) SetConnectionError(err error) { h.set(&h.connectionErr, err) }
-func (h *Health) SetIdentityError(err error)   { h.set(&h.identityErr, err) }
-func (h *Health) SetSendError(err error)       { h.set(&h.sendErr, err) }
-func (h *Health) Disconnected()                { h.connections.Add(-1) }
 
+// SetIdentityError records why Slack doesn't say who the bot is. nil clears the error.
+func (h *Health) SetIdentityError(err error) { h.set(&h.identityErr, err) }
+
+// SetSendError records why messages can't be sent. nil clears the error.
+func (h *Health) SetSendError(err error) { h.set(&h.sendErr, err) }
+
+// Disconnected records the end of a connection.
+func (h *Health) Disconnected() { h.connections.Add(-1) }
+
+// Connected records a new connection, and clears the connection error.
 func (h *Health) Connected() {
 	h.connections.Add(1)
 	h.SetConnectionError(nil)
 }
 
-// Ready returns nil if there is a connection. A message that can't be sent now
-// waits in the outbox, which is no reason to take the bot out of service; a
-// token that Slack refuses is.
+// Ready returns nil if there is a connection and Slack accepts the token. Messages that wait in the outbox for other reasons
+// don't take the bot out of service.
 func (h *Health) Ready() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -52,8 +59,8 @@ func (h *Health) Ready() error {
 	return nil
 }
 
-// Away reports whether there is no connection, or Slack takes no message. Without
-// messages, alsbot learns only in socket mode that Slack can't be reached.
+// Away reports whether there is no connection, or Slack accepts no messages. In HTTP mode, alsbot notices an outage only when it
+// has a message to send.
 func (h *Health) Away() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

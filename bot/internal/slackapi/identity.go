@@ -17,14 +17,13 @@ import (
 // identifyLimit is how long a delivery waits if it arrives before Slack has said which workspace the bot belongs to.
 const identifyLimit = time.Second
 
-// identity is who the bot is, and in which workspace.
+// identity knows the bot's user and workspace, once Slack has named them.
 type identity struct {
 	self           atomic.Pointer[slack.AuthTestResponse]
-	identifiedOnce chan struct{} // closed when self is set
+	identifiedOnce chan struct{} // is closed when self is set
 }
 
-// AwaitIdentity reports whether Slack has said who the bot is. During a start it
-// waits for that, for less time than Slack waits for an acknowledgement.
+// AwaitIdentity reports whether Slack has said who the bot is. Just after the start, it waits up to identifyLimit for that.
 func (id *identity) AwaitIdentity(ctx context.Context) bool {
 	select {
 	case <-id.identifiedOnce:
@@ -38,14 +37,14 @@ func (id *identity) AwaitIdentity(ctx context.Context) bool {
 var ErrOrgWide = errors.New("the Slack app is installed for the whole organization (Enterprise Grid), so alsbot refuses all commands. " +
 	"A Slack admin has to install it in one workspace instead; that installation's token goes into slack.bot_token")
 
-// orgWide reports whether a token is one of a whole organization. Slack then gives the organization's ID, E…,
-// in place of a workspace's, and no delivery comes from that.
+// orgWide reports whether a token belongs to a whole organization. Slack then gives the organization's ID, which begins with E,
+// in place of a workspace's ID. No delivery ever comes from that ID.
 func orgWide(self *slack.AuthTestResponse) bool {
 	return self != nil && strings.HasPrefix(self.TeamID, "E")
 }
 
-// IsOwnWorkspace reports whether a delivery comes from the bot's own workspace.
-// Before Slack has said which one that is, it reports false.
+// IsOwnWorkspace reports whether the workspace and organization of a delivery are the bot's own. It reports false until Slack has
+// said who the bot is.
 func (id *identity) IsOwnWorkspace(team, enterprise string) bool {
 	self := id.self.Load()
 	switch {
@@ -64,7 +63,7 @@ func (id *identity) IsOwnOrganization(enterprise string) bool {
 	return self != nil && self.EnterpriseID != "" && enterprise == self.EnterpriseID
 }
 
-// BotUser returns the bot's user ID, "" before Slack has said it.
+// BotUser returns the bot's user ID, or "" until Slack has said who the bot is.
 func (id *identity) BotUser() string {
 	if self := id.self.Load(); self != nil {
 		return self.UserID
@@ -72,16 +71,15 @@ func (id *identity) BotUser() string {
 	return ""
 }
 
-// isOwnTeam reports whether a workspace that a payload names as a person's is
-// the bot's own, or its organization.
+// isOwnTeam reports whether an ID is that of the bot's workspace or organization.
 func (id *identity) isOwnTeam(team string) bool {
 	self := id.self.Load()
 	return self != nil && team != "" && (team == self.TeamID || team == self.EnterpriseID)
 }
 
-// namesOtherTeam reports whether a payload names another workspace as the person's.
-func (id *identity) namesOtherTeam(home []string) bool {
-	return slices.ContainsFunc(home, func(team string) bool { return team != "" && !id.isOwnTeam(team) })
+// namesOtherTeam reports whether any of the IDs belongs to a foreign workspace.
+func (id *identity) namesOtherTeam(teams []string) bool {
+	return slices.ContainsFunc(teams, func(team string) bool { return team != "" && !id.isOwnTeam(team) })
 }
 
 // HasIdentity reports, without waiting, whether Slack has said who the bot is.
@@ -90,8 +88,8 @@ func (id *identity) HasIdentity() bool { return id.self.Load() != nil }
 // IsOrgWide reports whether the app is installed for a whole organization, which alsbot doesn't support.
 func (id *identity) IsOrgWide() bool { return orgWide(id.self.Load()) }
 
-// Identify asks Slack who the bot is until Slack answers, waiting longer after
-// each failure.
+// Identify asks Slack who the bot is, until Slack answers or ctx ends. The pause between attempts starts at wait and doubles.
+// report gets the result of each attempt.
 func (c *Client) Identify(ctx context.Context, wait time.Duration, report func(error)) {
 	for {
 		err := c.AuthTest(ctx)
@@ -110,6 +108,7 @@ func (c *Client) Identify(ctx context.Context, wait time.Duration, report func(e
 	}
 }
 
+// AuthTest asks Slack once who the bot is, and remembers the answer. It also serves as a test of whether Slack answers.
 func (c *Client) AuthTest(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, CallLimit)
 	defer cancel()

@@ -11,8 +11,7 @@ import (
 	"alsbot/bot/internal/action"
 )
 
-// requiredScopes are the permissions that alsbot needs, with what each is for;
-// optionalScopes are those that it can do without.
+// requiredScopes are the permissions that the app should have. optionalScopes are those that an admin may leave out.
 var (
 	requiredScopes = []permission{
 		{"commands", "the slash command", ""},
@@ -20,7 +19,8 @@ var (
 		{"files:write", "long output as a file", ""},
 		{"usergroups:read", "access by user group", ""},
 		{"app_mentions:read", "commands in threads, by mention", ""},
-		{"users:read", "telling full members from guests and bots", "guests and bots count like full members, and people are shown by their IDs"},
+		{"users:read", "telling full members from guests and bots",
+			"guests and bots count like full members, and people are shown by their IDs"},
 		{"im:write", "direct messages", "the file of `report` is kept on the alsbot host, and some private answers are lost"},
 	}
 	optionalScopes = []permission{
@@ -31,8 +31,7 @@ var (
 	}
 )
 
-// permission is a permission. without says what is worse without it, if alsbot can
-// do without it.
+// permission is an OAuth scope of Slack. If alsbot can run without a required scope, without says what gets worse.
 type permission struct{ name, purpose, without string }
 
 func scopeNames(scopes []permission) []string {
@@ -45,8 +44,7 @@ func scopeNames(scopes []permission) []string {
 
 var commandPattern = regexp.MustCompile(`^/[a-z0-9_-]{1,31}$`)
 
-// placeholderURL stands in an HTTP manifest for alsbot's public address, which
-// the admin fills in.
+// placeholderURL stands for alsbot's public address in a manifest for HTTP mode. The admin replaces it.
 const placeholderURL = "https://alsbot.example.com"
 
 // Manifest returns Slack's app manifest as YAML, for the slash command and the
@@ -61,7 +59,8 @@ func Manifest(command, mode string) ([]byte, error) {
 		Metadata: slack.ManifestMetadata{MajorVersion: 1, MinorVersion: 1},
 		Display: slack.Display{
 			Name: "alsbot", Description: "Operates ALS and Stackato clusters", BackgroundColor: "#1f2d3d",
-			LongDescription: "alsbot operates Helion ALS and Stackato clusters by running kato on their nodes: patches, exports, upgrades, roles. " +
+			LongDescription: "alsbot operates Helion ALS and Stackato clusters by running kato on their nodes: " +
+				"patches, exports, upgrades, roles. " +
 				"Commands that restart or destroy need a second person's approval, and every run is recorded. " +
 				"To see what it can do, type " + command + " help.",
 		},
@@ -78,7 +77,8 @@ func Manifest(command, mode string) ([]byte, error) {
 			}},
 		},
 		OAuthConfig: slack.OAuthConfig{Scopes: slack.OAuthScopes{
-			Bot:         scopeNames(slices.Concat(requiredScopes, optionalScopes)), // Slack wants an optional scope in both lists
+			// Slack wants an optional scope in both lists.
+			Bot:         scopeNames(slices.Concat(requiredScopes, optionalScopes)),
 			BotOptional: scopeNames(optionalScopes),
 		}},
 		Settings: slack.Settings{
@@ -94,7 +94,7 @@ func Manifest(command, mode string) ([]byte, error) {
 		m.Settings.EventSubscriptions.RequestUrl = placeholderURL + "/slack/events"
 	}
 	text, err := yaml.Marshal(m)
-	// slack-go leaves out what is false. Written out, the setting also changes an app whose tab is read-only.
+	// slack-go omits settings that are false. Write this one out, so that the manifest also fixes an app whose tab is read-only.
 	return messagesTab.ReplaceAll(text, []byte("${0}${1}messages_tab_read_only_enabled: false\n")), err
 }
 

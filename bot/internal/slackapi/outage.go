@@ -9,15 +9,15 @@ import (
 // outageLogEvery is how often the log says that Slack still can't be reached.
 const outageLogEvery = 10 * time.Minute
 
-// OutageLog logs that alsbot can't reach Slack: once with what to do about it, then
-// now and then how many attempts have failed, and once when it is over.
+// OutageLog keeps an outage of Slack from flooding the log. It logs the first failure with advice, then the number of attempts
+// once in outageLogEvery, and the end of the outage.
 type OutageLog struct {
 	log *slog.Logger
 
 	mu       sync.Mutex
 	began    time.Time
 	logged   time.Time
-	attempts int // attempts
+	attempts int
 }
 
 // Failed records an attempt that failed.
@@ -45,8 +45,7 @@ func (o *OutageLog) Recovered() {
 	o.attempts = 0
 }
 
-// outageAdvice says what to do about a failed connection. What Slack answers is
-// explained with the error.
+// outageAdvice says what to do about a failed connection.
 func outageAdvice(err error) string {
 	if IsPermanent(err) {
 		return slackRefuses

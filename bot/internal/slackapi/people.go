@@ -25,9 +25,7 @@ func (c *Client) fetchMembers(ctx context.Context, group string) ([]string, erro
 	return users, nil
 }
 
-// Person returns who a user ID is. Without the permission users:read, Person
-// returns jobs.NotLookedUp: then only the deliveries say from which workspace a
-// person is.
+// Person looks up a user by ID. If the app lacks the permission users:read, the person's standing is jobs.NotLookedUp.
 func (c *Client) Person(ctx context.Context, user string, f jobs.Freshness) (jobs.Person, error) {
 	return c.people.get(ctx, user, f)
 }
@@ -70,8 +68,8 @@ func standing(u slack.User, self slack.AuthTestResponse) jobs.Standing {
 // slackbotUser is Slack's own user, whom users.info does not call a bot.
 const slackbotUser = "USLACKBOT"
 
-// userHandle returns s if it looks like a Slack user name, else "": alsbot puts
-// it into its own sentences.
+// userHandle returns s if it looks like a Slack user name, and "" otherwise. alsbot puts the name into its own sentences, so it
+// must not contain arbitrary text.
 func userHandle(s string) string {
 	if len(s) > 80 || strings.Trim(s, "abcdefghijklmnopqrstuvwxyz0123456789._-") != "" {
 		return ""
@@ -79,11 +77,9 @@ func userHandle(s string) string {
 	return s
 }
 
-// IsStranger reports whether the person of a delivery belongs to another
-// organization: in a channel that is shared by Slack Connect, everyone can
-// mention the bot and press its buttons. Slack names the person's workspace. In
-// an organization with several, users.info says which it has; without it, only
-// the bot's own counts.
+// IsStranger reports whether a user belongs to another organization. In a channel that is shared through Slack Connect, such
+// people can mention the bot and press its buttons. teams has the workspaces that the payload names as the user's. If the bot's
+// organization has several workspaces, users.info decides. Without that permission, only the bot's workspace counts.
 func (c *Client) IsStranger(ctx context.Context, user string, teams []string) (bool, error) {
 	elsewhere := c.namesOtherTeam(teams)
 	if self := c.self.Load(); !elsewhere || self == nil || self.EnterpriseID == "" {

@@ -13,7 +13,7 @@ import (
 	"alsbot/bot/internal/view"
 )
 
-// MessageRef is where a message is: a channel and a timestamp.
+// MessageRef is the location of a message: a channel and a timestamp. It is stored as JSON.
 type MessageRef struct {
 	Channel string `json:"channel"`
 	TS      string `json:"ts,omitempty"`
@@ -21,9 +21,8 @@ type MessageRef struct {
 	Refused string `json:"refused,omitempty"`
 }
 
-// options returns what every message is sent with: text and blocks, nothing
-// unfurled, nothing parsed. It always sends blocks: an update without them
-// would keep the old ones, buttons included.
+// options returns the options with which every message is sent: links aren't unfurled, and the text isn't parsed. The list of
+// blocks is sent even if it is empty, because an update without it would keep the old blocks and their buttons.
 func options(m view.Message) []slack.MsgOption {
 	blocks := m.Blocks
 	if blocks == nil {
@@ -45,8 +44,8 @@ func options(m view.Message) []slack.MsgOption {
 	return opts
 }
 
-// Post posts a new message, in the thread of to if that names a message. What a thread doesn't take goes into
-// its channel: an admin may have locked it, or somebody has deleted its first message.
+// Post posts a new message. If to has a timestamp, the message is a reply in that thread. If the thread is locked or its first
+// message was deleted, the message goes to the channel instead.
 func (c *Client) Post(ctx context.Context, to MessageRef, m view.Message) (at MessageRef, err error) {
 	err = c.send(ctx, MethodPost, m, func(ctx context.Context, m view.Message) (err error) {
 		opts := options(m)
@@ -68,7 +67,7 @@ func (c *Client) Post(ctx context.Context, to MessageRef, m view.Message) (at Me
 	return at, err
 }
 
-// recordChannel notes whether a channel takes messages.
+// recordChannel records whether a channel accepts messages, for Closed.
 func (c *Client) recordChannel(channel string, err error) {
 	switch t := Classify(err); {
 	case err == nil:
@@ -78,7 +77,7 @@ func (c *Client) recordChannel(channel string, err error) {
 	}
 }
 
-// Closed implements jobs.Directory.
+// Closed explains why a channel has refused the last message. It returns "" if the channel hasn't refused it.
 func (c *Client) Closed(channel string) string {
 	code, closed := c.closedChannels.Load(channel)
 	if !closed {
@@ -97,11 +96,11 @@ func (c *Client) Update(ctx context.Context, at MessageRef, m view.Message) erro
 	return err
 }
 
-// classicFor is how long a workspace that has refused newer blocks gets none.
+// classicFor is how long a workspace gets only classic blocks after it has refused newer ones.
 const classicFor = 24 * time.Hour
 
-// send sends m by a method. If Slack refuses its blocks, it sends m without charts,
-// then in the simplest blocks that have its buttons, and at last without any.
+// send sends m through request. If Slack refuses the layout, send tries simpler ones: first without charts, tables and folded
+// parts, then as plain text with buttons, and at last without any blocks.
 func (c *Client) send(ctx context.Context, method string, m view.Message, request func(context.Context, view.Message) error) error {
 	send := func(m view.Message) error {
 		return c.call(ctx, method, CallLimit, func(ctx context.Context) error { return request(ctx, m) })
@@ -128,7 +127,7 @@ func (c *Client) send(ctx context.Context, method string, m view.Message, reques
 	return send(m.WithoutBlocks())
 }
 
-// refusesLayout reports whether Slack does not take a message as alsbot made it.
+// refusesLayout reports whether Slack has refused the layout of a message, and logs Slack's reasons.
 func (c *Client) refusesLayout(err error) bool {
 	t := Classify(err)
 	if t.Scope() != ScopeLayout {
@@ -148,9 +147,12 @@ func (c *Client) PostEphemeral(ctx context.Context, channel, who string, m view.
 	})
 }
 
-// Upload streams what copy writes into a file in the thread at.
-func (c *Client) Upload(ctx context.Context, at MessageRef, file slack.UploadFileParameters, copy func(context.Context, io.Writer) error) error {
-	if !grace.Sleep(ctx, c.limits.remaining(methodUpload)) { // before the time limit begins
+// Upload streams what write produces into a new file, in the channel or thread that at names.
+func (c *Client) Upload(ctx context.Context, at MessageRef, file slack.UploadFileParameters,
+	write func(context.Context, io.Writer) error,
+) error {
+	// Wait for the rate limit before the upload's time limit begins.
+	if !grace.Sleep(ctx, c.limits.remaining(methodUpload)) {
 		return ctx.Err()
 	}
 	copying, stop := context.WithTimeout(ctx, uploadLimit)
@@ -159,7 +161,7 @@ func (c *Client) Upload(ctx context.Context, at MessageRef, file slack.UploadFil
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		pw.CloseWithError(copy(copying, pw))
+		pw.CloseWithError(write(copying, pw))
 	}()
 	file.Reader, file.Channel, file.ThreadTimestamp = pr, at.Channel, at.TS
 	err := c.call(ctx, methodUpload, uploadLimit, func(ctx context.Context) error {
@@ -167,12 +169,12 @@ func (c *Client) Upload(ctx context.Context, at MessageRef, file slack.UploadFil
 		return err
 	})
 	stop()
-	pr.CloseWithError(io.ErrClosedPipe) // stops the copy if Slack did not read all of it
+	pr.CloseWithError(io.ErrClosedPipe) // This stops the copying if Slack hasn't read everything.
 	<-done
 	return err
 }
 
-// OpenDirect returns the conversation with a person.
+// OpenDirect returns the channel for direct messages with a person.
 func (c *Client) OpenDirect(ctx context.Context, user string) (at MessageRef, err error) {
 	err = c.call(ctx, methodOpenDirect, CallLimit, func(ctx context.Context) error {
 		ch, _, _, err := c.api.OpenConversationContext(ctx, &slack.OpenConversationParameters{Users: []string{user}})
@@ -193,6 +195,7 @@ func (c *Client) PostDirect(ctx context.Context, user string, m view.Message) er
 	return err
 }
 
+// ChannelInfo looks up a channel. It needs the optional scope channels:read or groups:read.
 func (c *Client) ChannelInfo(ctx context.Context, id string) (*slack.Channel, error) {
 	ctx, cancel := context.WithTimeout(ctx, CallLimit)
 	defer cancel()

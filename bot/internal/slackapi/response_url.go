@@ -20,14 +20,15 @@ func (c *Client) Respond(ctx context.Context, to string, m view.Message) error {
 	}
 	return c.send(ctx, methodRespond, m, func(ctx context.Context, m view.Message) error {
 		err := slack.PostWebhookCustomHTTPContext(ctx, to, c.web, Response(m, slack.ResponseTypeEphemeral))
-		if failed, ok := errors.AsType[*url.Error](err); ok { // the log must not have the URL: it lets anyone answer
+		// Keep the URL out of the log, because anybody who has it can answer in alsbot's name.
+		if failed, ok := errors.AsType[*url.Error](err); ok {
 			return &url.Error{Op: failed.Op, URL: "a response URL", Err: failed.Err}
 		}
 		return err
 	})
 }
 
-// Response returns m as a response URL and an acknowledgement take it.
+// Response returns m in the format of response URLs and acknowledgements. as says who sees the message.
 func Response(m view.Message, as string) *slack.WebhookMessage {
 	msg := &slack.WebhookMessage{ResponseType: as, Text: m.Text, Parse: "none", UnfurlLinks: new(false), UnfurlMedia: new(false)}
 	if len(m.Blocks) > 0 {
@@ -36,8 +37,7 @@ func Response(m view.Message, as string) *slack.WebhookMessage {
 	return msg
 }
 
-// CheckResponseURL refuses response URLs that don't lead to Slack: a forged one
-// must not make alsbot call other hosts.
+// CheckResponseURL refuses a response URL that doesn't lead to Slack, so that a forged one can't make alsbot call other hosts.
 func (c *Client) CheckResponseURL(raw string) error {
 	u, err := url.Parse(raw)
 	switch {

@@ -19,10 +19,10 @@ import (
 	"alsbot/bot/internal/grace"
 )
 
-// route is the way to Slack, directly or through a proxy. Requests and sockets take the same one.
+// route says how to reach Slack: directly or through a proxy. HTTP requests and sockets use the same route.
 type route struct {
 	proxy func(*http.Request) (*url.URL, error)
-	roots *x509.CertPool // nil for the system's
+	roots *x509.CertPool // nil stands for the system's root certificates
 }
 
 // tlsTo returns the settings for TLS with a host. With "", net/http and the websocket library fill in the host.
@@ -45,18 +45,20 @@ func (r route) transport() *http.Transport {
 	}
 }
 
-// dialSocket opens a WebSocket. The library serves SOCKS proxies. It can't speak TLS to an HTTP proxy, and panics
-// if one refuses without a reason after its status code, so tunnel serves those.
+// dialSocket opens a WebSocket. SOCKS proxies are left to the websocket library. HTTP proxies go through tunnel, because the
+// library can't speak TLS to them, and panics if one refuses with a status code but no reason.
 func (r route) dialSocket(ctx context.Context, address string) (*websocket.Conn, error) {
-	ctx, cancel := grace.Extend(ctx, time.Second) // a socket that Slack counts already is opened, to be closed properly
+	// Slack may already count this socket. Finish opening it during a shutdown, so that it can be closed properly.
+	ctx, cancel := grace.Extend(ctx, time.Second)
 	defer cancel()
-	// The buffer takes any acknowledgement whole: Slack doesn't join fragments.
+	// The write buffer holds any acknowledgement in one piece, because Slack doesn't join fragments.
 	dialer := websocket.Dialer{TLSClientConfig: r.tlsTo(""), HandshakeTimeout: CallLimit, WriteBufferSize: 2 * MaxAck}
 	proxy, err := r.proxyOfSocket(address)
 	if err != nil {
 		return nil, err
 	}
-	if proxy != nil && (proxy.Scheme == "socks5" || proxy.Scheme == "socks5h") { // net/http takes both for the same
+	// net/http treats socks5 and socks5h alike, but the websocket library knows only socks5.
+	if proxy != nil && (proxy.Scheme == "socks5" || proxy.Scheme == "socks5h") {
 		dialer.Proxy, proxy = http.ProxyURL(&url.URL{Scheme: "socks5", User: proxy.User, Host: hostOfProxy(proxy)}), nil
 	}
 	release := func() bool { return false }
@@ -70,7 +72,8 @@ func (r route) dialSocket(ctx context.Context, address string) (*websocket.Conn,
 		if err != nil {
 			return nil, err
 		}
-		release = context.AfterFunc(ctx, func() { _ = conn.Close() }) // the handshake heeds only deadlines
+		// The handshake ignores the context, so close the connection when the context ends.
+		release = context.AfterFunc(ctx, func() { _ = conn.Close() })
 		if proxy == nil {
 			return conn, nil
 		}
@@ -89,7 +92,7 @@ func (r route) dialSocket(ctx context.Context, address string) (*websocket.Conn,
 func (r route) proxyOfSocket(address string) (*url.URL, error) {
 	u, err := url.Parse(address)
 	if err != nil {
-		return nil, errSocketAddress // err would show the address, which has a ticket
+		return nil, errSocketAddress // Don't return err: it would show the address, which contains a secret ticket.
 	}
 	scheme := "https"
 	if u.Scheme == "ws" {
@@ -108,7 +111,8 @@ func hostOfProxy(proxy *url.URL) string {
 
 // tunnel asks the HTTP proxy at the other end of conn to connect it to host.
 func (r route) tunnel(conn net.Conn, proxy *url.URL, host string) (net.Conn, error) {
-	if err := conn.SetDeadline(time.Now().Add(CallLimit)); err != nil { // the websocket library sets the next one
+	// The websocket library sets its own deadline afterwards.
+	if err := conn.SetDeadline(time.Now().Add(CallLimit)); err != nil {
 		return nil, err
 	}
 	if proxy.Scheme == "https" {
@@ -122,7 +126,7 @@ func (r route) tunnel(conn net.Conn, proxy *url.URL, host string) (net.Conn, err
 	if err := req.Write(conn); err != nil {
 		return nil, err
 	}
-	// The reader can't take bytes of the tunnel: the host sends nothing before alsbot does.
+	// The buffered reader can't swallow bytes of the tunnel, because the host sends nothing before alsbot does.
 	resp, err := http.ReadResponse(bufio.NewReader(conn), req) //nolint:bodyclose // the body is the tunnel
 	if err != nil {
 		return nil, err

@@ -72,12 +72,13 @@ type Envelope struct {
 	ID         string          `json:"envelope_id"`
 	Payload    json.RawMessage `json:"payload"`
 	Answerable bool            `json:"accepts_response_payload"`
-	Sockets    int             `json:"num_connections"` // of hello
-	Reason     string          `json:"reason"`          // of disconnect
+	Sockets    int             `json:"num_connections"` // how many sockets the app has, in a greeting
+	Reason     string          `json:"reason"`          // why Slack disconnects
 }
 
-// SendClose sends a close frame: Slack goes on delivering to a socket that just vanishes.
+// SendClose sends a close frame. Without one, Slack goes on delivering to a socket that is gone.
 func SendClose(conn *websocket.Conn) {
 	frame := websocket.FormatCloseMessage(websocket.CloseNormalClosure, "")
-	_ = conn.WriteControl(websocket.CloseMessage, frame, time.Now().Add(time.Second)) // the other side may be gone
+	// The other side may be gone already.
+	_ = conn.WriteControl(websocket.CloseMessage, frame, time.Now().Add(time.Second))
 }

@@ -10,32 +10,33 @@ import (
 // a socket only every five hours.
 const countEvery = time.Hour
 
-// SocketCount knows whether other programs have sockets of the same Slack app.
-// Slack hands each delivery to only one socket, so each program answers a part
-// of what people type.
+// SocketCount finds out whether other programs have sockets of the same Slack app. That is a mistake: Slack sends each delivery
+// to only one socket, so each program gets only a part of what people type.
 type SocketCount struct {
 	mu      sync.Mutex
-	started int       // our sockets that are open or being opened
-	open    int       // those that Slack has greeted
-	since   time.Time // when Slack first counted more than ours; zero: it doesn't
-	shared  bool      // it has done so for longer than ghostsGone
+	started int       // how many of our sockets are open or being opened
+	open    int       // how many of our sockets Slack has greeted
+	since   time.Time // since when Slack has counted more sockets than ours, or zero
+	shared  bool      // The surplus has lasted too long to come from stale sockets.
 }
 
+// AddOpening counts sockets that alsbot begins to open. A negative n counts sockets that have ended.
 func (c *SocketCount) AddOpening(n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.started += n
 }
 
+// AddGreeted counts sockets that Slack has greeted. A negative n counts sockets that have ended.
 func (c *SocketCount) AddGreeted(n int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.open += n
 }
 
-// Compare takes how many sockets Slack counts, and returns when to have them counted
-// again. A socket that is being opened may be among them.
-func (c *SocketCount) Compare(all int, ghosts time.Duration, log *slog.Logger) time.Duration {
+// Compare compares Slack's count of sockets with ours, and returns the time until the next count. A surplus is blamed on another
+// program only after it has lasted for staleFor, because Slack counts the sockets of a crashed process for a while.
+func (c *SocketCount) Compare(all int, staleFor time.Duration, log *slog.Logger) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	was := c.shared
@@ -44,7 +45,7 @@ func (c *SocketCount) Compare(all int, ghosts time.Duration, log *slog.Logger) t
 		c.since, c.shared = time.Time{}, false
 	case all > c.started && c.since.IsZero():
 		c.since = time.Now()
-	case all > c.started && time.Since(c.since) >= ghosts:
+	case all > c.started && time.Since(c.since) >= staleFor:
 		c.shared = true
 	}
 	switch {
@@ -56,10 +57,10 @@ func (c *SocketCount) Compare(all int, ghosts time.Duration, log *slog.Logger) t
 	if c.since.IsZero() || c.shared {
 		return countEvery
 	}
-	return ghosts
+	return staleFor
 }
 
-// SharedAppWarning implements jobs.Directory.
+// SharedAppWarning returns a warning if another program uses the same Slack app, and "" otherwise.
 func (c *Client) SharedAppWarning() string {
 	c.Sockets.mu.Lock()
 	defer c.Sockets.mu.Unlock()
@@ -70,4 +71,5 @@ func (c *Client) SharedAppWarning() string {
 }
 
 // sharedAppWarning warns that another program uses the same Slack app.
-const sharedAppWarning = "another program, such as a second alsbot, uses this Slack app and gets part of what people type. Stop it, or give it a Slack app of its own"
+const sharedAppWarning = "another program, such as a second alsbot, uses this Slack app and gets part of what people type. " +
+	"Stop it, or give it a Slack app of its own"

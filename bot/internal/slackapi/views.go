@@ -26,7 +26,7 @@ func (c *Client) PushView(ctx context.Context, trigger string, v slack.ModalView
 	})
 }
 
-// UpdateView replaces a modal, if it is still the one with this hash; "" is any.
+// UpdateView replaces a modal if it still has this hash. With an empty hash, it replaces the modal in any case.
 func (c *Client) UpdateView(ctx context.Context, id, hash string, v slack.ModalViewRequest) error {
 	return c.call(ctx, methodOpen, CallLimit, func(ctx context.Context) error {
 		_, err := c.api.UpdateViewContext(ctx, v, "", hash, id)

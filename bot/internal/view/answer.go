@@ -12,15 +12,14 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// maxParagraphs is how many lines of prose an answer has; more belongs into
-// Pre.
+// maxParagraphs is how many lines of prose an answer shows. Longer text belongs in the answer's Pre.
 const maxParagraphs = 60
 
-// Answer renders the answer to a command. It keeps paragraphs.
+// Answer renders the answer to a command in at most max code points. It keeps paragraphs.
 func (rd Renderer) Answer(a reply.Answer, max int) Message { return renderAnswer(rd.newCard(), a, max) }
 
-// AnswerInAck is answerMessage for an acknowledgement. It has no table: if Slack refused
-// one there, the person would get no answer.
+// AnswerInAck is like Answer, for an acknowledgement. It uses no table block: if Slack refused that block in an acknowledgement,
+// the person would get no answer at all.
 func (rd Renderer) AnswerInAck(a reply.Answer, max int) Message {
 	card := rd.newCard()
 	card.hasTable = true
@@ -68,7 +67,7 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 	return card.finish(icon + Shorten(cmp.Or(a.Text, a.Pre), maxLine))
 }
 
-// addCommandGroups draws groups of commands, a line for each command. The commands that find no room are counted.
+// addCommandGroups adds groups of commands, with a line for each command. It counts the commands that don't fit.
 func addCommandGroups(card *card, groups []als.HelpGroup) {
 	left := 0
 	for _, g := range groups {

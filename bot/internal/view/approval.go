@@ -15,24 +15,24 @@ import (
 	"alsbot/runs"
 )
 
-// The room of an approval request, in code points. Together it is less than
-// maxMessage, so the plan's room never depends on who has voted.
+// These are the sizes of the parts of an approval request, in code points. Their sum is below MaxMessage, so the room for the
+// plan never depends on who has voted.
 const (
 	headRoom    = 2400 // the command, who requested it, and why
 	planRoom    = 6000
 	votesRoom   = 500
 	closingRoom = 500
-	maxVotes    = 10 // votes that are named
+	maxVotes    = 10 // how many voters are named
 	maxComment  = 100
 )
 
-// Approval renders an approval request and, later, its outcome. Approve
-// is there only while approvers can read all that they would approve.
+// Approval renders an approval request and, later, its outcome. It has an Approve button only if approvers can read everything
+// that they would approve.
 func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 	icon, words := approvalLabel(a.State)
 	open := IsOpenRequest(r, a)
 	if a.State == runs.ApprovalWaiting && !open {
-		icon, words = stateLabel(r.State) // no one has to decide any more
+		icon, words = stateLabel(r.State) // The run has moved on, so nobody has to decide any more.
 	}
 	card := rd.newCard()
 	before, after := icon+" "+words+": ", ""
@@ -40,17 +40,21 @@ func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 		before, after = icon+" ", "?"
 	}
 	card.header(before + requestHeadline(r, maxHeader-utf8.RuneCountInString(before+after)) + after)
-	if r.Plan != nil && a.State != runs.ApprovalVoid && a.State != runs.ApprovalExpired { // hide the plan of a request that no one decided about
+	// A void or expired request shows no plan, because nobody has decided about that plan.
+	if r.Plan != nil && a.State != runs.ApprovalVoid && a.State != runs.ApprovalExpired {
 		addApprovedPlan(card, r, a)
 	} else {
 		card.within(headRoom, func() { addRequest(card, r) })
 	}
 	card.within(votesRoom, func() { addVotes(card, a, open) })
 	card.within(closingRoom, func() { addClosing(card, a) })
-	if a.State == runs.ApprovalGiven && r.Plan != nil && slices.ContainsFunc(r.Plan.Findings, func(f als.Finding) bool { return f.Volatile }) {
-		card.within(closingRoom, func() { card.line(card.text(warnedAfter)) }) // the run has its present plan now
+	volatile := func(f als.Finding) bool { return f.Volatile }
+	if a.State == runs.ApprovalGiven && r.Plan != nil && slices.ContainsFunc(r.Plan.Findings, volatile) {
+		// The run's plan was checked again after the approval, so its warnings may be newer than those that the approvers saw.
+		card.within(closingRoom, func() { card.line(card.text(warnedAfter)) })
 	}
-	if open && r.Remark != "" { // such as that no one can approve it
+	// A remark may say, for example, that nobody can approve the request.
+	if open && r.Remark != "" {
 		card.within(closingRoom, func() { card.line(card.bold("⚠️ "), card.text(Sentence(r.Remark))) })
 	}
 	if open && a.Unshown != "" {
@@ -70,7 +74,7 @@ func IsOpenRequest(r runs.Run, a runs.Approval) bool {
 	return a.State == runs.ApprovalWaiting && r.State == runs.Awaiting
 }
 
-// impactText says what approvers have to know first.
+// impactText says what a run does and whom it affects, which is what approvers must know first.
 func impactText(r runs.Run) string {
 	if r.Plan == nil {
 		return Sentence(effectText(r.Effect))
@@ -78,8 +82,8 @@ func impactText(r runs.Run) string {
 	return requestHeadline(r, maxLine) + ". " + cmp.Or(nothingToDoYet(r), r.Plan.ImpactLine())
 }
 
-// addApprovedPlan draws what an approval of the run binds, and reports whether all of
-// it fits. What fits depends on the run alone.
+// addApprovedPlan adds everything that an approval of the run covers, and reports whether all of it fits. Whether it fits depends
+// only on the run.
 func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 	plan := als.Plan{}
 	if r.Plan != nil {
@@ -101,7 +105,7 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 		whole = card.within(room, func() { addPlan(card, plan, room) }) && whole
 		switch {
 		case whole:
-		case a.Filed && a.Channel != "": // an earlier version didn't record the channel
+		case a.Filed && a.Channel != "": // Earlier versions didn't record the channel.
 			card.line(card.text(shortenedFile+" in "), channel(a.Channel), card.text("."))
 		default:
 			card.line(card.text(shortenedSeeRun + a.Run + "`."))
@@ -110,13 +114,12 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 	return whole
 }
 
-// planFits reports whether a request shows, on its message, all that an
-// approval binds.
+// planFits reports whether the message of a request has room for everything that an approval covers.
 func (rd Renderer) planFits(r runs.Run) bool {
 	return addApprovedPlan(rd.newCard(), r, runs.Approval{})
 }
 
-// addRequest draws what was requested, by whom, for when in the reader's time zone, and why.
+// addRequest adds the command, its requester, its start time and its reason.
 func addRequest(card *card, r runs.Run) {
 	line := append([]span{card.code(r.BriefWithoutTime()), card.text(", requested by ")}, principal(card, r.By)...)
 	if !r.At.IsZero() {
@@ -129,7 +132,7 @@ func addRequest(card *card, r runs.Run) {
 	addPlanChange(card, r)
 }
 
-// addVotes shows who has approved and how many approvals are missing.
+// addVotes adds who has approved, and how many approvals are needed.
 func addVotes(card *card, a runs.Approval, open bool) {
 	if open && len(a.Votes) == 0 && a.Quorum == 1 {
 		card.line(card.text(strings.TrimPrefix(openUntil, ". ")), date(a.Expires))
@@ -158,7 +161,7 @@ func addVotes(card *card, a runs.Approval, open bool) {
 	card.line(line...)
 }
 
-// addClosing shows who ended the request, when, and why.
+// addClosing adds who has closed the request, when, and why.
 func addClosing(card *card, a runs.Approval) {
 	_, words := approvalLabel(a.State)
 	if a.Closed != nil {
@@ -191,7 +194,8 @@ func approveButton(r runs.Run, a runs.Approval) slack.BlockElement {
 	b := slack.NewButtonBlockElement(action.Approve, action.ButtonValue(a.Run, a.Digest), plainText(wordApprove, maxButton))
 	b.Style = slack.StylePrimary
 	b.AccessibilityLabel = Shorten("Approve "+r.Request.Operation+" on "+a.Cluster, maxButton)
-	if reply.NeedsName(r) { // a modal asks for it
+	// A modal asks for the cluster's name, so the button needs no confirmation of its own.
+	if reply.NeedsName(r) {
 		return b
 	}
 	b.Confirm = slack.NewConfirmationBlockObject(
@@ -208,8 +212,7 @@ func rejectButton(a runs.Approval) slack.BlockElement {
 	return b
 }
 
-// WhyPlanIsIncomplete says why approvers can't read all that they would approve when
-// the request has just been posted; "" if the message has it all.
+// WhyPlanIsIncomplete explains why a newly posted request can't be approved yet. It returns "" if the whole plan fits into the message.
 func (rd Renderer) WhyPlanIsIncomplete(r runs.Run) string {
 	if rd.planFits(r) {
 		return ""

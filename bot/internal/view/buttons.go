@@ -13,7 +13,7 @@ import (
 	"alsbot/runs"
 )
 
-// retryButtons returns the buttons by which people go on from a run's end.
+// retryButtons returns those of the buttons Acknowledge, Retry and Output that suit a run which didn't succeed.
 func retryButtons(r runs.Run) []slack.BlockElement {
 	var buttons []slack.BlockElement
 	switch {
@@ -33,8 +33,8 @@ func retryButtons(r runs.Run) []slack.BlockElement {
 	return buttons
 }
 
-// suggestsChange reports whether a run that was carried out offers a change as its next step. Retry would be a second next step
-// then, and the worse one.
+// suggestsChange reports whether a run's verdict suggests a change as the next step. Such a run gets no Retry button, because the
+// suggested change is the better way to go on.
 func suggestsChange(r runs.Run) bool {
 	return r.Verdict != nil && slices.ContainsFunc(r.Offers(), func(command string) bool {
 		req, err := als.Parse(command, als.Operations)
@@ -43,15 +43,17 @@ func suggestsChange(r runs.Run) bool {
 	})
 }
 
-// wasReplaced reports whether a void run was requested again by alsbot, with its new plan.
+// wasReplaced reports whether alsbot has replaced a void run by a new request with a new plan.
 func wasReplaced(r runs.Run) bool {
 	return r.State == runs.Void && slices.ContainsFunc(r.Offers(), func(command string) bool { return strings.HasPrefix(command, "run ") })
 }
 
-// maxEndButtons is how many buttons a run's last message has. The text names every command, with or without a button.
+// maxEndButtons is how many buttons the message of an ended run has at most. Its text names every suggested command, whether or
+// not the command has a button.
 const maxEndButtons = 3
 
-// addEndButtons adds the buttons of a run's end. If there are too many, offered reads give way, or Output to offered changes.
+// addEndButtons adds the buttons of a run that has ended. If there are too many, suggested reads are dropped first. If the run
+// suggests a change, Output is dropped instead.
 func addEndButtons(card *card, r runs.Run) {
 	offered, others := suggestedButtons(card, r), retryButtons(r)
 	if r.State == runs.Lost || !suggestsChange(r) {
@@ -65,7 +67,7 @@ func addEndButtons(card *card, r runs.Run) {
 	}
 }
 
-// suggestedButtons returns a button for each command that a run offers.
+// suggestedButtons returns a button for each command that a run suggests.
 func suggestedButtons(card *card, r runs.Run) (buttons []slack.BlockElement) {
 	for i, command := range r.Offers() {
 		label := card.Cleaner.Line(command)

@@ -8,39 +8,38 @@ import (
 	"github.com/slack-go/slack"
 )
 
-// These limits are Slack's, in code points. A card
-// counts what it takes and cuts the rest, so no message can break them.
+// These limits keep a message within what Slack accepts. Lengths are in code points.
 const (
-	MaxMessage        = 11500 // all blocks of a message; Slack refuses at about 13,200
-	smallPrintReserve = 500   // kept for the small print
-	maxFallback       = 3000  // the text beside the blocks
+	MaxMessage        = 11500 // MaxMessage covers all blocks of a message. Slack refuses at about 13,200.
+	smallPrintReserve = 500   // is kept free for the small print
+	maxFallback       = 3000  // the notification text
 	maxHeader         = 150
 	maxContext        = 1500
-	maxLine           = 800  // one line of a card: a command, a reason
-	maxButton         = 75   // also of an option, and of its description
+	maxLine           = 800  // one line of a card, such as a command or a reason
+	maxButton         = 75   // the label of a button or an option, and an option's description
 	maxElement        = 3000 // one text element of rich text
-	maxCodes          = 100  // code-styled pieces in one line
+	maxCodes          = 100  // how many pieces of one line are styled as code
 	maxBlocks         = 48
 )
 
-// card builds the content of a message from cleaned text.
+// card builds a message block by block. It cleans all text, counts the room that the text takes, and cuts what doesn't fit, so
+// that no message can break Slack's limits.
 type card struct {
 	Renderer
 	blocks        []slack.Block
-	remaining     int  // code points that still fit
-	truncated     bool // something was left out
-	hasTable      bool // it has a table
+	remaining     int  // how many code points still fit
+	truncated     bool // Something was left out.
+	hasTable      bool // The card has a table, or may not get one.
 	noButtonsHint string
-	blockLimit    int // blocks; 0 is maxBlocks
+	blockLimit    int // how many blocks fit; 0 stands for maxBlocks
 }
 
 func (rd Renderer) newCard() *card { return &card{Renderer: rd, remaining: MaxMessage} }
 
-// span is a piece of a line.
+// span is a part of a line of rich text.
 type span []slack.RichTextSectionElement
 
-// take returns as much of s as fits, at most max code points, and takes it off
-// what is left.
+// take returns as much of s as fits, at most max code points, and subtracts that from the remaining room.
 func (c *card) take(s string, max int) string {
 	if c.remaining <= 0 {
 		c.truncated = c.truncated || s != ""
@@ -52,8 +51,7 @@ func (c *card) take(s string, max int) string {
 	return short
 }
 
-// within draws a part of the message that takes at most max code points, and
-// reports whether all of it fits.
+// within calls draw with the room limited to max code points, and reports whether everything that draw added has fit.
 func (c *card) within(max int, draw func()) (whole bool) {
 	rest, was := c.remaining-min(max, c.remaining), c.truncated
 	c.remaining, c.truncated = c.remaining-rest, false
@@ -67,8 +65,8 @@ func (c *card) styled(s string, style *slack.RichTextSectionTextStyle) span {
 	return richText(c.take(c.Cleaner.Line(s), maxLine), style)
 }
 
-// quote returns what a person wrote, on one line. Only such words are in italics, so none can
-// pass for alsbot's.
+// quote returns what a person wrote, on one line and in italics. Nothing else is in italics, so a person's words can't pass for
+// alsbot's.
 func (c *card) quote(s string) span {
 	return c.styled(s, &slack.RichTextSectionTextStyle{Italic: true})
 }
@@ -84,11 +82,10 @@ func (c *card) code(s string) span {
 	return c.styled(s, &slack.RichTextSectionTextStyle{Code: true})
 }
 
-// text returns s on one line, with what stands between back-ticks as code. It
-// keeps the blanks at both ends.
+// text returns s on one line. What stands between back-ticks is styled as code, and a blank at either end is kept.
 func (c *card) text(s string) span { return c.styledText(s, nil) }
 
-// boldText is say in bold.
+// boldText is like text, in bold.
 func (c *card) boldText(s string) span {
 	return c.styledText(s, &slack.RichTextSectionTextStyle{Bold: true})
 }
@@ -128,8 +125,7 @@ func (c *card) add(b slack.Block) {
 	c.blocks = append(c.blocks, b)
 }
 
-// lines appends paragraphs as one block, so that many of them are one block of
-// the few that Slack takes.
+// lines appends several paragraphs as one block, because Slack accepts only few blocks.
 func (c *card) lines(lines ...[]span) {
 	var all []span
 	for i, line := range lines {
@@ -155,12 +151,13 @@ func (c *card) line(parts ...span) {
 // pre appends monospaced lines, at most max code points.
 func (c *card) pre(s string, max int) { c.monospaced(c.Cleaner.Text(s), max, cut) }
 
-// tail is pre for the last lines of a text. It cleans all of it first: part of a key passes for text.
+// tail is like pre, for the last lines of a text. It cleans the whole text first, because the last lines of a private key alone
+// would not be recognized.
 func (c *card) tail(s string, lines, max int) {
 	c.monospaced(lastLines(c.Cleaner.Text(s), lines), max, cutStart)
 }
 
-// monospaced shows text that is clean.
+// monospaced appends text that is already clean. If the text is too long, cut shortens it.
 func (c *card) monospaced(s string, max int, cut func(string, int) string) {
 	s = strings.Trim(s, "\n")
 	max = min(max, c.remaining)
@@ -196,8 +193,7 @@ func (c *card) header(s string) {
 	c.add(slack.NewHeaderBlock(slack.NewTextBlockObject(slack.PlainTextType, defuseMentions(s), true, false)))
 }
 
-// context appends a line of small print. Two blanks within a piece stay: they
-// stand between a command and its state.
+// context appends a line of small print. Double blanks within a piece are kept, because they separate a command from its state.
 func (c *card) context(pieces ...string) {
 	const between = "  "
 	var some []string
@@ -213,12 +209,13 @@ func (c *card) context(pieces ...string) {
 	if len(some) == 0 {
 		return
 	}
-	c.remaining = max(c.remaining, smallPrintReserve) // the small print has the run's ID
+	// The small print has the run's ID, so it is shown even on a full card.
+	c.remaining = max(c.remaining, smallPrintReserve)
 	s := c.take(strings.Join(some, "  ·  "), maxContext)
 	c.add(slack.NewContextBlock("", slack.NewTextBlockObject(slack.PlainTextType, defuseMentions(s), true, false)))
 }
 
-// finish finishes the card. Notifications show the fallback.
+// finish returns the card as a message. fallback is the text that notifications show.
 func (c *card) finish(fallback string) Message {
 	return Message{Text: escapeTo(c.Cleaner.Line(fallback), maxFallback), Blocks: c.blocks, noButtonsHint: c.withSlash(c.noButtonsHint)}
 }

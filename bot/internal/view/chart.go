@@ -11,17 +11,17 @@ import (
 
 const (
 	maxChartTitle = 50
-	chartCost     = 600 // code points that a chart is counted for
+	chartCost     = 600 // A chart counts as this many code points.
 )
 
-// chart appends a chart. Slack refuses one that breaks a limit, and the whole
-// message with it, so a chart that doesn't fit is left out.
+// chart appends a chart. It leaves out a chart that breaks a limit, because Slack would refuse the whole message.
 func (c *card) chart(ch als.Chart) {
 	points := make([]slack.DataVisualizationDataPoint, len(ch.Values))
 	for i, v := range ch.Values {
 		points[i] = slack.NewDataVisualizationDataPoint(ch.Labels[i], v)
 	}
-	chart := slack.NewDataVisualizationBarChart(slack.NewDataVisualizationAxisConfig(ch.Labels...).WithYLabel(ch.Unit), slack.NewDataVisualizationDataSeries(ch.Unit, points...))
+	axes := slack.NewDataVisualizationAxisConfig(ch.Labels...).WithYLabel(ch.Unit)
+	chart := slack.NewDataVisualizationBarChart(axes, slack.NewDataVisualizationDataSeries(ch.Unit, points...))
 	if b := slack.NewDataVisualizationBlock(Shorten(ch.Title, maxChartTitle), chart); c.remaining >= chartCost && b.Validate() == nil {
 		c.remaining -= chartCost
 		c.add(b)

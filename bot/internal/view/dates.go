@@ -13,12 +13,12 @@ import (
 // date shows a time in the reader's time zone.
 func date(t time.Time) span { return dateWithFallback(t, t.UTC().Format("2006-01-02 15:04 UTC")) }
 
-// dateWithFallback is date with the text for places that can't show the reader's time.
+// dateWithFallback is like date. fallback is shown where Slack can't show the reader's time.
 func dateWithFallback(t time.Time, fallback string) span {
 	return span{slack.NewRichTextSectionDateElement(t.Unix(), "{date_short_pretty} at {time}", nil, &fallback)}
 }
 
-// dateAfter is date for a time that follows another in one sentence. It leaves out the day if the two are close.
+// dateAfter is like date, for a time that follows another in the same sentence. It leaves out the day if the two are close.
 func dateAfter(before, t time.Time) span {
 	if t.Sub(before).Abs() > time.Hour {
 		return date(t)
@@ -32,16 +32,18 @@ func dateAfter(before, t time.Time) span {
 var writtenTime = regexp.MustCompile(`“[^”]*”?|` +
 	`\b(?:(?:at|on) )?(?:(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) )?(\d{4}-\d\d-\d\d \d\d:\d\d)(?::\d\d)? UTC\b`)
 
-// withDates returns a text in which each time in UTC is shown as date does. Texts are stored, and printed on the command
-// line too, so they can't know the reader's zone.
+// withDates returns text with each time in UTC replaced by a date in the reader's time zone. The texts themselves have UTC,
+// because they are stored, and also printed on the command line.
 func withDates(text string, style *slack.RichTextSectionTextStyle) (p span) {
 	done := 0
 	for _, at := range writtenTime.FindAllStringSubmatchIndex(text, -1) {
-		if at[2] < 0 { // a quotation
+		// The match is a quotation, which stays as it is.
+		if at[2] < 0 {
 			continue
 		}
 		t, err := time.Parse("2006-01-02 15:04", text[at[2]:at[3]])
-		if err != nil || t.Unix() <= 0 || t.Unix() > math.MaxInt32 { // Slack may refuse a message with such a date
+		// Slack may refuse a message with a date outside this range.
+		if err != nil || t.Unix() <= 0 || t.Unix() > math.MaxInt32 {
 			continue
 		}
 		p = append(p, richText(text[done:at[0]], style)...)

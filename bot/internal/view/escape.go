@@ -17,8 +17,7 @@ var escaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 // Escape makes cleaned text literal in mrkdwn.
 func Escape(s string) string { return escaper.Replace(s) }
 
-// escapeTo is escape with at most max code points in the result: Slack counts
-// what it receives.
+// escapeTo is like Escape, and shortens the result to max code points. Slack counts the escaped text.
 func escapeTo(s string, max int) string {
 	for n := max; ; n -= max / 8 {
 		if e := Escape(Shorten(s, n)); utf8.RuneCountInString(e) <= max || n <= max/8 {
@@ -31,9 +30,8 @@ func escapeTo(s string, max int) string {
 // mention or a link.
 var mentionStart = regexp.MustCompile(`<[!@#A-Za-z]`)
 
-// richText returns cleaned text as rich text. It puts an opening bracket and
-// what would make it a mention into different elements: they look the same side
-// by side, and no reader of the payload can take them for a mention.
+// richText returns cleaned text as rich text. It splits the text after each "<" that could start a mention. The result looks the
+// same, but no program that reads the payload can find a mention in it.
 func richText(s string, style *slack.RichTextSectionTextStyle) []slack.RichTextSectionElement {
 	var els []slack.RichTextSectionElement
 	add := func(s string) {
@@ -41,7 +39,7 @@ func richText(s string, style *slack.RichTextSectionTextStyle) []slack.RichTextS
 			els = append(els, slack.NewRichTextSectionTextElement(s, style))
 		}
 	}
-	const most = 40 // such splits; after that, brackets are shown as another character
+	const most = 40 // After this many splits, the remaining brackets are replaced instead.
 	for range most {
 		at := mentionStart.FindStringIndex(s)
 		if at == nil {
@@ -54,8 +52,7 @@ func richText(s string, style *slack.RichTextSectionTextStyle) []slack.RichTextS
 	return els
 }
 
-// defuseMentions makes cleaned text safe in a field that is literal and cannot be
-// split.
+// defuseMentions replaces each "<" that could start a mention with a similar character. It is for fields that can't be split.
 func defuseMentions(s string) string {
 	return mentionStart.ReplaceAllStringFunc(s, func(m string) string { return "‹" + m[1:] })
 }

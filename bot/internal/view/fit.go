@@ -7,10 +7,9 @@ import (
 	"unicode/utf8"
 )
 
-// How parts of a message share its room, and how a list that is too long is
-// counted instead of cut.
+// This file makes text fit into its room: it divides the room, abbreviates lists and cuts long text.
 
-// fitLines returns the first lines that fit, and how many more there are.
+// fitLines returns the first lines that fit into room, followed by a line that counts the others.
 func (c *card) fitLines(lines []string, room int, one, many string) []string {
 	if totalLength(lines) <= room {
 		return lines
@@ -30,8 +29,8 @@ func (c *card) fitLines(lines []string, room int, one, many string) []string {
 	return out
 }
 
-// abbreviateList lists items in at most max code points: all of them, or their number
-// and the first of them. noun is used if it is a plain plural.
+// abbreviateList joins items in at most max code points. If they don't fit, it gives their number and the first few. noun follows
+// the number if it is a single word in the plural.
 func abbreviateList(items []string, noun string, max int) string {
 	whole := strings.Join(items, ", ")
 	if utf8.RuneCountInString(whole) <= max {
@@ -60,7 +59,7 @@ func abbreviateList(items []string, noun string, max int) string {
 	return Shorten(s, max)
 }
 
-// totalLength returns the code points of lines, with their ends.
+// totalLength returns the number of code points in lines, with one newline for each.
 func totalLength(lines []string) (n int) {
 	for _, l := range lines {
 		n += utf8.RuneCountInString(l) + 1
@@ -68,8 +67,7 @@ func totalLength(lines []string) (n int) {
 	return n
 }
 
-// divideRoom divides room among needs. What needs less than its share gets what it
-// needs, and leaves the rest to the others.
+// divideRoom divides room fairly among parts with these needs. A part that needs less than its share leaves the rest to the others.
 func divideRoom(needs []int, room int) []int {
 	order, share := make([]int, len(needs)), make([]int, len(needs))
 	for i := range order {
@@ -89,7 +87,7 @@ func cut(s string, max int) string {
 	if utf8.RuneCountInString(s) <= max {
 		return s
 	}
-	const room = 40 // for the note about what was left out
+	const room = 40 // is kept free for the omission note
 	keep := firstRunes(s, max-room)
 	if i := strings.LastIndexByte(keep, '\n'); i > len(keep)/2 {
 		keep = keep[:i]
@@ -97,7 +95,7 @@ func cut(s string, max int) string {
 	return keep + "\n" + omissionNote(s[len(keep):])
 }
 
-// cutStart is cut for text whose end matters most.
+// cutStart is like cut, but keeps the end of the text.
 func cutStart(s string, max int) string {
 	n := utf8.RuneCountInString(s)
 	if n <= max {
@@ -108,12 +106,12 @@ func cutStart(s string, max int) string {
 	if i := strings.IndexByte(keep, '\n'); i >= 0 && i < len(keep)/2 {
 		keep = keep[i+1:]
 	} else {
-		goesOn = "…" // the rest of a line must not pass for a line
+		goesOn = "…" // Mark the rest of a cut line, so that it can't pass for a whole line.
 	}
 	return omissionNote(s[:len(s)-len(keep)]) + "\n" + goesOn + keep
 }
 
-// Shorten shortens text on one line.
+// Shorten cuts a line to at most max code points, and marks the cut with an ellipsis.
 func Shorten(s string, max int) string {
 	if utf8.RuneCountInString(s) <= max {
 		return s

@@ -9,8 +9,7 @@ import (
 // maxFolded is how many blocks Slack takes in a container.
 const maxFolded = 10
 
-// folded draws blocks that people have to unfold. Where Slack knows no such blocks, they
-// stand in their place.
+// folded puts the blocks that draw adds into a collapsed container with a title.
 func (c *card) folded(title string, draw func()) {
 	outer := c.blocks
 	c.blocks = nil
@@ -24,7 +23,7 @@ func (c *card) folded(title string, draw func()) {
 	}
 }
 
-// moveFoldedToEnd moves the folded blocks behind all others that are drawn so far.
+// moveFoldedToEnd moves the collapsed containers behind all other blocks that the card has so far.
 func (c *card) moveFoldedToEnd() {
 	var plain, folded []slack.Block
 	for _, b := range c.blocks {
@@ -37,7 +36,7 @@ func (c *card) moveFoldedToEnd() {
 	c.blocks = slices.Concat(plain, folded)
 }
 
-// unfolded returns blocks with those of containers in their place.
+// unfolded replaces each container with the blocks in it, and reports whether there was a container.
 func unfolded(blocks []slack.Block) (out []slack.Block, found bool) {
 	for _, block := range blocks {
 		if b, ok := block.(*slack.ContainerBlock); ok {

@@ -13,34 +13,35 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// The form of a command is built from the catalogue, so a new operation has one by
-// itself. A block's ID says what its input is: the operation, the cluster, the
-// reason, or a part of the command followed by the operation's name. Slack keeps
-// what was typed into a block of the same ID, so another operation has other IDs.
+// These are the block IDs of a form's inputs. The ID of an argument or a flag consists of a prefix, a number or a name, and the
+// operation's name. Slack keeps what was typed into a block with the same ID, so each operation needs IDs of its own.
 const (
 	blockOperation = "operation"
 	blockCluster   = "cluster"
 	blockReason    = "reason"
-	partArg        = "arg"   // and its number
-	partTyped      = "typed" // and its number: an argument that is in no list
-	partFlag       = "flag"  // and its name: one that takes a value
-	partGroup      = "group" // and its name: flags without a value, any number
+	partArg        = "arg"   // an argument that is chosen from a list
+	partTyped      = "typed" // an argument that is typed
+	partFlag       = "flag"  // a flag with a value
+	partGroup      = "group" // a group of flags without values
 	ungrouped      = "options"
 )
 
-// maxOptions is how many options Slack takes in a list. With more, it asks alsbot for
-// those that match what the person types.
+// maxOptions is how many options Slack accepts in a list. For a longer list, Slack asks alsbot for the options that match what
+// the person types.
 const maxOptions = 100
 
 // maxCheckboxes is how many check boxes Slack takes in a block.
 const maxCheckboxes = 10
 
+// Form renders the form of a command from the catalogue, so a new operation needs no code here. channel is where the form was
+// opened, and comes back with the submission.
 func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 	v := slack.ModalViewRequest{
 		Type: slack.VTModal, CallbackID: action.CallbackForm, PrivateMetadata: channel,
 		Title: plainText(formTitle, 24), Submit: plainText(buttonNext, 24), Close: plainText(wordNotNow, 24),
 	}
-	if !f.Several && len(f.Clusters) == 1 { // with several, it is a choice below
+	// With several clusters, the cluster is an input further down.
+	if !f.Several && len(f.Clusters) == 1 {
 		card := rd.newCard()
 		card.line(card.text(wordCluster+" "), card.bold("@"+f.Clusters[0]))
 		v.Blocks.BlockSet = card.blocks
@@ -51,7 +52,8 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 		return v
 	}
 	effect := op.Effect(f.Request)
-	if effect == als.Read || op.Builtin { // no plan follows
+	// These commands run at once, without showing a plan.
+	if effect == als.Read || op.Builtin {
 		v.Submit = plainText(wordRunNow, 24)
 	}
 	if op.Builtin {
@@ -59,14 +61,16 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 	}
 	card := rd.newCard()
 	about := Sentence(op.Summary)
-	if !op.Builtin || effect == als.Read { // others can stand for any command, as retry does
+	// A built-in command such as retry can stand for any other, so the form promises nothing about its effect.
+	if !op.Builtin || effect == als.Read {
 		about += formEffect + effectText(effect) + "."
 	}
 	card.line(card.text(about))
 	v.Blocks.BlockSet = append(v.Blocks.BlockSet, card.blocks...)
 	if f.Several && len(f.Clusters) > 0 {
 		optional := op.Builtin || reply.CoversAll(op)
-		v.Blocks.BlockSet = append(v.Blocks.BlockSet, rebuildsForm(inputBlock(blockCluster, wordCluster, "", optional, rd.choiceSelect(clusterChoices(f), f.Request.Cluster))))
+		clusters := rd.choiceSelect(clusterChoices(f), f.Request.Cluster)
+		v.Blocks.BlockSet = append(v.Blocks.BlockSet, rebuildsForm(inputBlock(blockCluster, wordCluster, "", optional, clusters)))
 	}
 	for i, p := range op.Params {
 		v.Blocks.BlockSet = append(v.Blocks.BlockSet, rd.argBlocks(f, op, i, p)...)
@@ -89,8 +93,7 @@ func inputBlock(id, label, hint string, optional bool, e slack.BlockElement) *sl
 	return b
 }
 
-// rebuildsForm has the form built again when the input changes: other inputs depend on
-// it.
+// rebuildsForm makes Slack report each change of an input, so that the inputs which depend on it can be rendered again.
 func rebuildsForm(b *slack.InputBlock) *slack.InputBlock {
 	b.DispatchAction = true
 	return b
@@ -131,8 +134,7 @@ func (rd Renderer) choiceOptions(choices []reply.Choice) []*slack.OptionBlockObj
 	return out
 }
 
-// choiceSelect offers one of some choices. A first choice that isn't among them is
-// none.
+// choiceSelect returns a list from which one choice is picked. first is preselected if it is among the choices.
 func (rd Renderer) choiceSelect(choices []reply.Choice, first string) slack.BlockElement {
 	all := rd.choiceOptions(choices)
 	e := slack.NewOptionsSelectBlockElement(slack.OptTypeStatic, plainText(chooseOne, 150), "value", all...)
@@ -153,8 +155,8 @@ func textInput(first string) *slack.PlainTextInputBlockElement {
 	return e
 }
 
-// argBlocks returns the inputs of an argument: a list where alsbot knows what there
-// is, a text field where it doesn't, both where a list can't have everything.
+// argBlocks returns the inputs for an argument. That is a list if alsbot knows the possible values, and a text field if it
+// doesn't. If a list can't have every possible value, there are both.
 func (rd Renderer) argBlocks(f reply.Form, op als.Operation, i int, p als.Param) []slack.Block {
 	given, label := f.Request.Arg(i), capitalizedName(p.Name)
 	id := func(part string) string { return fmt.Sprintf("%s %d %s", part, i, op.Name) }
@@ -167,7 +169,8 @@ func (rd Renderer) argBlocks(f reply.Form, op als.Operation, i int, p als.Param)
 		}
 		return []slack.Block{inputBlock(id(partTyped), label, p.Help, p.Optional, textInput(given))}
 	case p.Many:
-		e := slack.NewOptionsMultiSelectBlockElement(slack.MultiOptTypeStatic, plainText(chooseAny, 150), "value", rd.choiceOptions(choices[:min(len(choices), maxOptions)])...)
+		options := rd.choiceOptions(choices[:min(len(choices), maxOptions)])
+		e := slack.NewOptionsMultiSelectBlockElement(slack.MultiOptTypeStatic, plainText(chooseAny, 150), "value", options...)
 		for _, o := range e.Options {
 			if slices.Contains(f.Request.Args, o.Value) {
 				e.InitialOptions = append(e.InitialOptions, o)
@@ -176,7 +179,8 @@ func (rd Renderer) argBlocks(f reply.Form, op als.Operation, i int, p als.Param)
 		return []slack.Block{inputBlock(id(partArg), label, p.Help, p.Optional, e)}
 	}
 	both := p.Kind == als.KindSource
-	if p.Names != "" { // how a name is spelled says nothing beside a list
+	// Drop the part of the help that explains how to spell a name, which is useless beside a list.
+	if p.Names != "" {
 		label = cmp.Or(listLabels[p.Names], label)
 		_, p.Help, _ = strings.Cut(p.Help, "; ")
 	}

@@ -13,8 +13,8 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// FormRequest returns the command that a form stands for. Parse then checks it
-// like one that was typed.
+// FormRequest returns the request that the inputs of a form stand for. It checks nothing: the caller parses the request's text
+// like a typed command.
 func FormRequest(values action.Inputs, catalogue als.Catalogue) als.Request {
 	req := als.Request{Operation: values.First(blockOperation), Cluster: values.First(blockCluster), Reason: values.First(blockReason)}
 	op, ok := catalogue.Find(req.Operation)
@@ -31,7 +31,7 @@ func FormRequest(values action.Inputs, catalogue als.Catalogue) als.Request {
 			}
 		}
 		if len(words) == 0 {
-			break // what comes after it would take its place
+			break // Stop at the first missing argument, or the next one would take its position.
 		}
 		req.Args = append(req.Args, words...)
 	}

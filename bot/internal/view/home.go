@@ -14,18 +14,18 @@ import (
 
 // The limits of the Home tab.
 const (
-	maxHomeBlocks    = 100     // that Slack takes on a Home tab
-	maxHomeText      = 100_000 // code points: Slack takes 250 kB
+	maxHomeBlocks    = 100     // Slack accepts this many blocks on a Home tab.
+	maxHomeText      = 100_000 // This many code points stay below Slack's limit of 250 kB.
 	maxHomeClusters  = 12
 	maxHomeSchedules = 10
 	maxHomeRequests  = 8
 	maxHomeProblems  = 5
 )
 
-// Home renders the page. It stays as it is for hours, so it has times and no ages.
+// Home renders a person's Home tab. The tab may stay unchanged for hours, so it shows times and not ages.
 func (rd Renderer) Home(h reply.Home, now time.Time) slack.HomeTabViewRequest {
 	card := rd.newCard()
-	card.blockLimit, card.remaining = maxHomeBlocks-1, maxHomeText // the last block says of when the page is
+	card.blockLimit, card.remaining = maxHomeBlocks-1, maxHomeText // Leave one block for WithTimestamp.
 	card.add(slack.NewActionBlock("do", button(action.FormPrefix, action.NoRun, formTitle, true)))
 	addWaiting(card, h.Waiting)
 	running := slices.DeleteFunc(slices.Clone(h.Running), func(r runs.Run) bool { return r.State == runs.Queued })
@@ -59,14 +59,14 @@ func (rd Renderer) WithTimestamp(home slack.HomeTabViewRequest, now time.Time) s
 	return home
 }
 
-// addOmitted counts what a list leaves out.
+// addOmitted adds a line that counts the n entries which a list leaves out, and says how to see them.
 func addOmitted(card *card, n int, noun, see string) {
 	if n > 0 {
 		card.line(card.text("and " + Plural(n, "more "+noun, "more "+noun+"s") + see))
 	}
 }
 
-// addSearches offers the form of `runs`, filled in for the usual questions.
+// addSearches adds buttons that open the form of the command `runs`, filled in for common searches.
 func addSearches(card *card) {
 	var buttons []slack.BlockElement
 	for i, s := range [][2]string{{"Failed", "failed"}, {"Mine", "--by me"}, {"Scheduled", "--by schedules"}, {"Today", "--since today"}} {
@@ -82,7 +82,9 @@ func addWaiting(card *card, waiting []reply.Request) {
 	}
 	card.header(headWaiting)
 	for _, q := range waiting[:min(len(waiting), maxHomeRequests)] {
-		card.line(append([]span{card.text("🔐 "), card.code(Shorten(q.Run.Text, maxListEntry)), card.text(", requested by ")}, append(principal(card, q.Run.By), card.text(", open until "), date(q.Approval.Expires))...)...)
+		line := []span{card.text("🔐 "), card.code(Shorten(q.Run.Text, maxListEntry)), card.text(", requested by ")}
+		line = append(line, principal(card, q.Run.By)...)
+		card.line(append(line, card.text(", open until "), date(q.Approval.Expires))...)
 		label := buttonShowPlan
 		if q.May {
 			label = buttonReview

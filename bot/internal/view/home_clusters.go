@@ -25,7 +25,7 @@ type clusterHealth struct {
 	health report.Health
 }
 
-// addClusters shows the health of the clusters, the worst first.
+// addClusters adds the health of the clusters, the worst first.
 func addClusters(card *card, h reply.Home, now time.Time) {
 	var all []clusterHealth
 	for _, w := range h.Clusters {
@@ -44,7 +44,7 @@ func addClusters(card *card, h reply.Home, now time.Time) {
 	addOmitted(card, len(all)-maxHomeClusters, "cluster", seeClusters)
 }
 
-// isUnreachable reports whether a cluster is unreachable. No button offers a command for it then, except "Check again".
+// isUnreachable reports whether a cluster is unreachable. Such a cluster gets no buttons except "Check again".
 func isUnreachable(h reply.Home, cluster string) bool {
 	return slices.ContainsFunc(h.Clusters, func(w report.Cluster) bool { return w.Name == cluster && w.Contact.Lost() })
 }
@@ -57,14 +57,15 @@ func (c clusterHealth) buttons(operator bool) []slack.BlockElement {
 	if operator {
 		buttons = append(buttons, button(action.Backup, action.NoRun+" "+c.Name, buttonBackUp, false))
 		if b := cmp.Or(c.Backup, c.Former); b != nil {
-			buttons = append(buttons, button(action.FormPrefix+"-restore", action.NoRun+" "+action.RestoreCommand(b.Run, c.Name), buttonRestore, false))
+			restore := action.RestoreCommand(b.Run, c.Name)
+			buttons = append(buttons, button(action.FormPrefix+"-restore", action.NoRun+" "+restore, buttonRestore, false))
 		}
 	}
 	return buttons
 }
 
-// formButtons offers the forms of the commands that help with a problem or, if there is none, that read an unknown part.
-// It leaves out the commands for which the cluster always has a button.
+// formButtons returns buttons that open the forms of helpful commands: those that fix a problem or, if there is no problem, those
+// that check what is unknown. It leaves out the commands for which the cluster always has a button.
 func (c clusterHealth) formButtons() (buttons []slack.BlockElement) {
 	var commands []string
 	for _, about := range c.health.Problems[:min(len(c.health.Problems), maxHomeProblems)] {
@@ -165,7 +166,7 @@ func (c clusterHealth) backupLine(card *card) [][]span {
 	return [][]span{{card.text(lastBackup), date(c.Backup.At), card.text(c.Backup.LeftOut() + ".")}}
 }
 
-// seenAt says when a part was last seen.
+// seenAt says when a part of a cluster's health was last checked.
 func seenAt(card *card, p report.Part) []span {
 	return []span{card.text(" ("), date(p.At), card.text(")")}
 }

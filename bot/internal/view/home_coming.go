@@ -11,7 +11,7 @@ import (
 	"alsbot/runs"
 )
 
-// addComing draws the list of what is coming, each entry with its buttons. It shows at most room runs.
+// addComing adds the upcoming runs and schedules, each with its buttons. It shows at most room runs.
 func addComing(card *card, h reply.Home, room int) {
 	if len(h.Coming) == 0 {
 		return
@@ -67,7 +67,8 @@ func addComingSchedule(card *card, h reply.Home, e report.Event, reasons report.
 	}
 	card.line(line...)
 	if s.Cluster == "" || slices.Contains(h.Roles[s.Cluster], reply.Operator) {
-		buttons := []slack.BlockElement{button(action.RunNow, action.NoRun+" "+s.Name+" "+action.CommandDigest(s.Command), buttonRunSchedule, false), stop}
+		runNow := button(action.RunNow, action.NoRun+" "+s.Name+" "+action.CommandDigest(s.Command), buttonRunSchedule, false)
+		buttons := []slack.BlockElement{runNow, stop}
 		if isUnreachable(h, s.Cluster) {
 			buttons = buttons[1:]
 		}

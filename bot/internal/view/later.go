@@ -9,10 +9,10 @@ import (
 	"alsbot/runs"
 )
 
-// How a request for later is shown: its time is in the title, and its command doesn't repeat the time.
+// This file shows requests with a start time. The time is in the headline, and the command doesn't repeat it.
 
-// requestHeadline says in at most room code points what a request does, and when. Slack can't show the reader's time in a header, so
-// the time is that of the cluster's zone.
+// requestHeadline says in at most room code points what a request does, and when. Slack can't show the reader's time zone in a
+// header, so the time is in the cluster's zone.
 func requestHeadline(r runs.Run, room int) string {
 	question, at := als.Question(r.Request, r.Cluster, *cmp.Or(r.Plan, &als.Plan{})), ""
 	if !r.At.IsZero() {
@@ -26,7 +26,7 @@ func startsLater(r runs.Run) bool {
 	return !r.At.IsZero() && !r.Request.Dry && !r.State.Final() && r.Started.IsZero()
 }
 
-// nothingToDoYet explains a request for later that has nothing to do at present. It returns "" for any other.
+// nothingToDoYet explains that a request for later would have nothing to do if it ran now. It returns "" for other requests.
 func nothingToDoYet(r runs.Run) string {
 	if r.At.IsZero() || r.Plan == nil || r.Plan.Nothing == "" {
 		return ""

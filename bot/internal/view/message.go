@@ -10,21 +10,19 @@ import (
 	"alsbot/runs"
 )
 
-// Message is what Slack shows of a message. It always has blocks to look at,
-// and text for the notification, for screen readers, and for a workspace that
-// refuses the blocks.
+// Message is a rendered message. Its text is used for notifications, by screen readers, and in a workspace that refuses the blocks.
 type Message struct {
-	Text          string // escaped
+	Text          string // is already escaped
 	Blocks        []slack.Block
-	noButtonsHint string // what people can do if the buttons are refused
-	Broadcast     bool   // as a reply, it also stands in the channel
+	noButtonsHint string // says what people can type if Slack refuses the buttons
+	Broadcast     bool   // A reply also appears in the channel.
 
-	Run  string    // for the metadata: the run that it belongs to, if any,
-	Kind runs.Kind // and what it is of that run
+	Run  string    // the run that the message belongs to, for the message's metadata
+	Kind runs.Kind // which of the run's messages this is, for the metadata
 }
 
-// WithClassicBlocks returns the same content with its charts and tables in words and nothing
-// folded, for a workspace whose Slack knows none of them. It reports false if that changes nothing.
+// WithClassicBlocks returns m with charts and tables as text and with nothing folded, for a workspace that doesn't support those
+// blocks. It reports false if that changes nothing.
 func (m Message) WithClassicBlocks() (Message, bool) {
 	blocks, found := unfolded(m.Blocks)
 	m.Blocks = slices.Clone(blocks)
@@ -39,9 +37,8 @@ func (m Message) WithClassicBlocks() (Message, bool) {
 	return m, found
 }
 
-// WithBasicBlocks returns the same content in the simplest blocks that have its buttons,
-// for a workspace that refuses the others. All of the text is there: people press
-// what they have read. It reports false if there are no buttons.
+// WithBasicBlocks returns m as plain text blocks with its buttons, for a workspace that refuses other blocks. No text is dropped,
+// because people must be able to read what they decide about. It reports false if m has no buttons.
 func (m Message) WithBasicBlocks() (Message, bool) {
 	var buttons []slack.Block
 	for _, block := range m.Blocks {
@@ -56,14 +53,15 @@ func (m Message) WithBasicBlocks() (Message, bool) {
 	for text := m.allText(); text != ""; {
 		piece := firstRunes(text, maxElement)
 		text = strings.TrimSpace(text[len(piece):])
-		blocks = append(blocks, slack.NewSectionBlock(slack.NewTextBlockObject(slack.PlainTextType, defuseMentions(piece), false, false), nil, nil))
+		section := slack.NewTextBlockObject(slack.PlainTextType, defuseMentions(piece), false, false)
+		blocks = append(blocks, slack.NewSectionBlock(section, nil, nil))
 	}
 	m.Blocks = append(blocks, buttons...)
 	return m, true
 }
 
-// WithoutBlocks returns the same content without blocks, for a workspace that refuses
-// them all. It ends with what people can type, as they have no button.
+// WithoutBlocks returns m as text only, for a workspace that refuses all blocks. The text ends with what people can type instead
+// of pressing a button.
 func (m Message) WithoutBlocks() Message {
 	text := m.allText()
 	if m.Blocks = nil; text == "" {
@@ -78,7 +76,7 @@ func (m Message) WithoutBlocks() Message {
 	return m
 }
 
-// allText returns all that the blocks say.
+// allText returns the text of all blocks.
 func (m Message) allText() string {
 	var b strings.Builder
 	blocks, _ := unfolded(m.Blocks)

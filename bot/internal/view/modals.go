@@ -9,7 +9,7 @@ import (
 	"alsbot/runs"
 )
 
-// Note shows a text, and what is found there below it, in place of a form.
+// Note renders a modal that only shows a text.
 func (rd Renderer) Note(title, text string) slack.ModalViewRequest {
 	card := rd.newCard()
 	card.line(card.text(text))
@@ -27,8 +27,8 @@ func (rd Renderer) PlanFailed(why string) slack.ModalViewRequest {
 	return rd.Note(formRefused, Sentence(why))
 }
 
-// Preview shows what a command would do. Its button sends the command that
-// the metadata has, which is the one that is shown.
+// Preview renders the plan of a form's command. The submit button sends the command from the modal's metadata, which is exactly
+// the command that is shown.
 func (rd Renderer) Preview(p reply.Preview, channel string) slack.ModalViewRequest {
 	r := p.Run
 	v := rd.Note(formChecks, "")
@@ -71,7 +71,8 @@ func (rd Renderer) DecisionModal(r runs.Run, approve bool, value, channel string
 		v.CallbackID, v.Title, v.Submit = action.CallbackApprove, plainText(approveTitle, 24), plainText(wordApprove, 24)
 		label, example = approveLabel, approveExample
 		if reply.NeedsName(r) {
-			add(slack.NewInputBlock(action.InputName, plainText(nameLabel, 150), plainText(nameHint, 150), slack.NewPlainTextInputBlockElement(nil, action.InputName)))
+			name := slack.NewPlainTextInputBlockElement(nil, action.InputName)
+			add(slack.NewInputBlock(action.InputName, plainText(nameLabel, 150), plainText(nameHint, 150), name))
 		}
 	}
 	text := slack.NewPlainTextInputBlockElement(plainText(example, 150), action.InputReason)
@@ -82,11 +83,12 @@ func (rd Renderer) DecisionModal(r runs.Run, approve bool, value, channel string
 	return v
 }
 
-// Review shows a request as its card does, with its buttons, in a modal.
+// Review renders the message of an approval request, with its buttons, as a modal.
 func Review(m Message, run string) slack.ModalViewRequest {
-	blocks, _ := unfolded(m.Blocks) // a modal takes no containers
+	blocks, _ := unfolded(m.Blocks) // Slack accepts no containers in a modal.
 	return slack.ModalViewRequest{
-		Type: slack.VTModal, CallbackID: action.CallbackReview, PrivateMetadata: run, Title: plainText(requestTitle, 24), Close: plainText(wordClose, 24),
+		Type: slack.VTModal, CallbackID: action.CallbackReview, PrivateMetadata: run,
+		Title: plainText(requestTitle, 24), Close: plainText(wordClose, 24),
 		Blocks: slack.Blocks{BlockSet: blocks},
 	}
 }

@@ -33,6 +33,8 @@ func mentionsOf(ids []string) (mentions []span) {
 	return mentions
 }
 
+// EndNotice tells the requester that a run has ended, or says that a schedule works again. at is when the notice was due, and is
+// shown if the notice comes late.
 func (rd Renderer) EndNotice(r runs.Run, at time.Time) Message {
 	card := rd.newCard()
 	icon, words := runLabel(r)
@@ -79,7 +81,7 @@ func (rd Renderer) Alarm(r runs.Run, text string, approvers []string) Message {
 	return card.finish(text)
 }
 
-// FollowUp renders what was seen after a run's end.
+// FollowUp renders what was observed after a run had ended.
 func (rd Renderer) FollowUp(r runs.Run, text string) Message {
 	card := rd.newCard()
 	var lines [][]span
@@ -91,7 +93,7 @@ func (rd Renderer) FollowUp(r runs.Run, text string) Message {
 	return card.finish(fallbackPrefix(concernIcon, r) + ". " + text)
 }
 
-// Digest renders a digest: runs that have ended, a line each.
+// Digest renders a list of ended runs, with one line for each.
 func (rd Renderer) Digest(runs []runs.Run) Message {
 	card := rd.newCard()
 	title := digestTitle(len(runs))

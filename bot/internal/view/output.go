@@ -21,7 +21,8 @@ func SplitOutput(text string) []string {
 		if utf8.RuneCountInString(text) <= maxPiece {
 			return append(out, text)
 		}
-		piece, goesOn := firstRunes(text, maxPiece), "…" // the rest of a line must not pass for a line
+		// Mark the rest of a split line, so that it can't pass for a whole line.
+		piece, goesOn := firstRunes(text, maxPiece), "…"
 		if i := strings.LastIndexByte(piece, '\n'); i > 0 {
 			piece, goesOn = piece[:i+1], ""
 		}
@@ -42,7 +43,7 @@ func (rd Renderer) Output(title, piece string) Message {
 // FileTitle shortens a text to the length of a file's title.
 func FileTitle(s string) string { return Shorten(s, maxHeader) }
 
-// PlanFile returns the file with everything that an approval of the run binds.
+// PlanFile returns the text of the file with everything that an approval of the run covers.
 func (rd Renderer) PlanFile(r runs.Run, a runs.Approval) string {
 	var b strings.Builder
 	row := func(name, value string) {

@@ -8,27 +8,24 @@ import (
 	"alsbot/als"
 )
 
-// The plan on an approval request: first what the checks found, the worst first
-// (warningsOn); then, folded, what stops, for whom, on which nodes, and how long it
-// took last time (impactOn); what it is about, the commands, and what they are to
-// bring about (planOn). Each part has a share of the room. A part that takes more is counted, so that the others keep
-// their place, and the card knows that it was cut.
+// An approval request shows a plan in three parts. First come the warnings of the checks, the worst first (addWarnings). A folded
+// section then says which roles stop on which nodes (addImpact), and lists the facts, the commands and their expected results
+// (addPlan). Each part has a share of the room. A part that needs more is abbreviated, and the card is marked as truncated.
 
 const (
 	maxImpact       = 1200
-	maxNamed        = 120 // code points of the nodes that one line names
-	minFinding      = 40  // a finding that is longer is never cut below that
-	roomForOmission = 70  // for the line that says how much was left out
-	maxListed       = 800 // a longer list is counted, because nobody reads it
-	maxCounted      = 400 // code points of a list that is counted
-	maxNotes        = 600 // notes, if not all fits
+	maxNamed        = 120 // the length of the list of nodes in one line
+	minFinding      = 40  // No finding is cut shorter than this.
+	roomForOmission = 70  // the length of the line that says how much was left out
+	maxListed       = 800 // A longer list is abbreviated, because nobody would read it.
+	maxCounted      = 400 // the length of an abbreviated list
+	maxNotes        = 600 // the length of the notes, if the plan doesn't fit
 
-	maxAdvised      = 3  // warnings that say what to do; the others stay in sight, since each could change a mind
-	findingsPercent = 45 // percent of the room that warnings may take
+	maxAdvised      = 3  // Only this many warnings come with advice, so that all warnings stay in sight.
+	findingsPercent = 45 // the share of the room that warnings may take
 )
 
-// addWarnings draws the warnings that no approver may miss, and returns what they take of
-// the plan's room.
+// addWarnings adds the warnings, which no approver may miss. It returns how much of the plan's room they take.
 func addWarnings(c *card, p als.Plan) (room int) {
 	warnings := p.Warnings()
 	for i := maxAdvised; i < len(warnings); i++ {
@@ -40,13 +37,13 @@ func addWarnings(c *card, p als.Plan) (room int) {
 	return room
 }
 
-// addPlan draws a plan in at most room code points.
+// addPlan adds the facts, steps, expected results and notes of a plan, in at most room code points.
 func addPlan(c *card, p als.Plan, room int) {
 	var steps, wants, notes []string
 	for i, s := range p.Steps {
 		steps = append(steps, stepText(c, i, s))
 		if _, script := s.Script(); script {
-			c.truncated = true // the line has its name only
+			c.truncated = true // The line shows only the script's name, and not its content.
 		}
 	}
 	for _, w := range p.Afterwards() {
@@ -61,7 +58,7 @@ func addPlan(c *card, p als.Plan, room int) {
 	needs := []int{totalLength(rows), totalLength(steps), totalLength(wants), totalLength(notes)}
 	room -= roomForOmission
 	if needs[0]+needs[1]+needs[2]+needs[3] > room {
-		needs[3] = min(needs[3], maxNotes) // they are not bound
+		needs[3] = min(needs[3], maxNotes) // The approval doesn't cover the notes, so they give way first.
 	}
 	share := divideRoom(needs, room)
 	text := c.fitLines(rows, share[0], "more fact", "more facts")
@@ -73,8 +70,8 @@ func addPlan(c *card, p als.Plan, room int) {
 	c.monospaced(strings.Join(text, "\n"), room, cut)
 }
 
-// addImpact draws what stops. It repeats what the plan has below, so what it
-// leaves out is not lost.
+// addImpact adds which roles stop on which nodes. The plan repeats this further down, so leaving something out here doesn't mark
+// the card as truncated.
 func addImpact(c *card, p als.Plan) {
 	was, i := c.truncated, p.Impact()
 	c.within(maxImpact, func() {
@@ -107,7 +104,7 @@ func findingTexts(c *card, found []als.Finding) []string {
 	return out
 }
 
-// fitFindings cuts long findings, so that every one has its line.
+// fitFindings shortens long findings, so that as many as possible get a line.
 func (c *card) fitFindings(found []string, room int) [][]span {
 	needs := make([]int, len(found))
 	for i, f := range found {
@@ -129,7 +126,8 @@ func (c *card) fitFindings(found []string, room int) [][]span {
 
 // stepText returns what a step runs, and where.
 func stepText(c *card, i int, s als.Step) string {
-	text := fmt.Sprintf("%d. %s\n   %s", i+1, c.oneLine(fmt.Sprintf("%s, on %s", s.Name, s.Node)), strings.ReplaceAll(c.Cleaner.Command(s.Line()), "\n", "⏎"))
+	command := strings.ReplaceAll(c.Cleaner.Command(s.Line()), "\n", "⏎")
+	text := fmt.Sprintf("%d. %s\n   %s", i+1, c.oneLine(fmt.Sprintf("%s, on %s", s.Name, s.Node)), command)
 	if s.Always {
 		text += evenAfterFailure
 	}
@@ -139,13 +137,12 @@ func stepText(c *card, i int, s als.Step) string {
 	return text
 }
 
-// oneLine cleans text for a monospaced line. It keeps blanks: in a command,
-// they count.
+// oneLine cleans text for a monospaced line. It keeps all blanks, because they matter in a command.
 func (c *card) oneLine(s string) string {
 	return strings.ReplaceAll(c.Cleaner.Text(s), "\n", "⏎")
 }
 
-// factRows returns a plan's facts in two columns. A list that is too long is counted.
+// factRows returns the facts of a plan in two columns. A list that is too long is abbreviated.
 func factRows(c *card, facts []als.Fact) (rows []string) {
 	width := 0
 	for _, f := range facts {

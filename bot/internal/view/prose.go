@@ -11,8 +11,7 @@ import (
 	"alsbot/bot/internal/action"
 )
 
-// Sentence gives an error's text a capital letter and a full stop. It keeps
-// names as they are written.
+// Sentence gives a text a capital letter and a full stop. The name of a program stays in lower case.
 func Sentence(s string) string {
 	s = strings.TrimSpace(s)
 	if s == "" {
@@ -25,8 +24,7 @@ func Sentence(s string) string {
 	return s + "."
 }
 
-// sentenceCase gives a text a capital letter. It keeps names as they are
-// written.
+// sentenceCase capitalizes the first letter of a text, unless the text begins with the name of a program.
 func sentenceCase(s string) string {
 	r, n := utf8.DecodeRuneInString(s)
 	if n == 0 || action.StartsWithProgram(s) {
@@ -44,10 +42,10 @@ func firstSentence(s string) (first, rest string) {
 	return s[:i+1], s[i+1:]
 }
 
-// firstLineWords is how many words a person who was just woken takes in at once.
+// firstLineWords is the longest first line, in words, that a person can take in at a glance.
 const firstLineWords = 20
 
-// splitLongSentence ends a first sentence that is too long at its colon, and moves what follows to the rest.
+// splitLongSentence ends an overlong first sentence at its colon, and moves the remainder to the start of rest.
 func splitLongSentence(first, rest string) (string, string) {
 	head, tail, has := strings.Cut(first, ": ")
 	if !has || len(strings.Fields(first)) <= firstLineWords || strings.Count(head, "`")%2 == 1 || strings.Contains(head, "“") {
@@ -56,8 +54,10 @@ func splitLongSentence(first, rest string) (string, string) {
 	return head + ":", tail + rest
 }
 
+// Size formats a number of bytes in IEC units.
 func Size(n int64) string { return humanize.IBytes(uint64(max(n, 0))) }
 
+// Plural returns n followed by the matching form of a noun.
 func Plural(n int, one, many string) string {
 	if n == 1 {
 		return "1 " + one

@@ -13,14 +13,13 @@ import (
 	"alsbot/runs"
 )
 
-// RunStatus has everything that a run's message shows. Equal views give equal
-// messages.
+// RunStatus has everything that a run's message shows.
 type RunStatus struct {
 	Run      runs.Run
 	Approval *runs.Approval
-	Request  RequestLocation // where the approval request is, or why it is nowhere, while the run waits for approval
-	WaitsFor string          // what the run waits for, while it is queued
-	Tail     []byte          // the end of the run's output, while it runs
+	Request  RequestLocation // is set while the run waits for approval
+	WaitsFor string          // says what a queued run waits for
+	Tail     []byte          // the end of the output of a running run
 }
 
 // RequestLocation says where an approval request was posted, or why it wasn't.
@@ -33,15 +32,16 @@ const (
 	tailLines    = 12
 	maxTail      = 1500
 	maxReport    = 6000
-	maxFindings  = 3000 // all of them
+	maxFindings  = 3000 // the length of all findings together
 	maxListEntry = 100
-	maxCommand   = 300 // the command in the small print
+	maxCommand   = 300 // the length of the command below a headline
 )
 
 // Run renders the one message of a run.
 func (rd Renderer) Run(v RunStatus) Message {
 	r := v.Run
-	if a := v.Approval; a != nil && a.State == runs.ApprovalChecking { // it is approved, whether or not people can be looked up
+	// The request is already approved. Mark this copy of the run as stalled, so that it isn't labelled as waiting for approval.
+	if a := v.Approval; a != nil && a.State == runs.ApprovalChecking {
 		r.Unsure = cmp.Or(r.Unsure, r.Asked)
 	}
 	card := rd.newCard()
@@ -85,15 +85,15 @@ func (rd Renderer) Run(v RunStatus) Message {
 	return card.finish(fallbackText(r))
 }
 
-// addSharedNote says of when an answer is that somebody has shared.
+// addSharedNote says when a private result was shared, and how old it is.
 func addSharedNote(card *card, r runs.Run) {
 	if r.Shared != nil {
 		card.line(card.text(sharedAt), date(r.Shared.At), card.text(checkedAt), date(r.Ended), card.text("."))
 	}
 }
 
-// addPlanChange says what has changed since the command was requested: a new request has
-// replaced the first one, or the run waits with a new plan.
+// addPlanChange says what has changed since the command was requested. Either a new request has replaced the first one, or the
+// run waits with a new plan.
 func addPlanChange(card *card, r runs.Run) {
 	switch {
 	case r.Replaces != "":
@@ -103,8 +103,8 @@ func addPlanChange(card *card, r runs.Run) {
 	}
 }
 
-// addRequester says who asked for a run and who approved it, each with the time, and since when it runs. Where the
-// headline is the result, the command stands here.
+// addRequester says who requested a run and who approved it, each with the time, and when it started. If the headline shows the
+// result instead of the command, this line also shows the command.
 func addRequester(card *card, r runs.Run, a *runs.Approval) {
 	var line []span
 	if resultText(r) != "" {
@@ -133,8 +133,8 @@ func smallPrint(r runs.Run) []string {
 	return []string{stepProgress(r), exitText(r), elapsed(r), "run " + r.ID}
 }
 
-// addFindings draws the findings of a run's checks. Its trouble and verdict are not
-// repeated as findings, approvers have seen the warnings, and a dry run reports both.
+// addFindings adds the findings of a run's checks. It leaves out what people see elsewhere: findings that the run's error or
+// verdict repeats, warnings that approvers have seen, and the findings of a dry run, whose report has them.
 func addFindings(card *card, r runs.Run, approved bool) {
 	if r.Plan == nil || r.Request.Dry && r.State != runs.Failed {
 		return
@@ -149,8 +149,8 @@ func addFindings(card *card, r runs.Run, approved bool) {
 	}
 }
 
-// rolesSeenAfter reports whether the verdict tells of the roles after a change that worked.
-// What they were before it may be true no longer.
+// rolesSeenAfter reports whether the verdict describes the roles after a change that didn't fail. Findings about the roles from
+// before the change may then be out of date.
 func rolesSeenAfter(r runs.Run) bool {
 	return r.Effect != als.Read && r.State != runs.Failed && r.Verdict != nil && r.Verdict.Data.Roles != nil
 }
@@ -178,7 +178,7 @@ func cancellationText(r runs.Run) string {
 	return cancelUnderWay
 }
 
-// addOutcome shows how the run ended: the verdict, the trouble, the next step.
+// addOutcome adds how the run ended: the verdict, the error, the next step and the report.
 func addOutcome(card *card, r runs.Run) {
 	next, report, rows := r.Next, "", [][]string(nil)
 	if v := r.Verdict; v != nil {
@@ -187,8 +187,8 @@ func addOutcome(card *card, r runs.Run) {
 		}
 		next, report, rows = r.Next.Or(v.Next), v.Report, v.Table
 	}
-	if trouble := Sentence(r.Trouble); trouble != resultText(r) {
-		card.line(card.text(trouble))
+	if problem := Sentence(r.Trouble); problem != resultText(r) {
+		card.line(card.text(problem))
 	}
 	if r.LookedAgain != nil {
 		card.line(card.text(concernIcon + " " + Sentence(r.LookedAgain.Text)))
@@ -199,7 +199,7 @@ func addOutcome(card *card, r runs.Run) {
 	if !next.Empty() {
 		card.line(card.bold(wordNext), card.text(" "+next.Text))
 	}
-	// Of a change that went well the report is only evidence, and the summary of one that failed has said what matters.
+	// Fold the report of a change away if it only confirms a success, or if the summary already explains a failure.
 	evidence := r.State == runs.Succeeded && r.Verdict != nil && !r.Verdict.Concern && rows == nil
 	if r.Effect != als.Read && !r.Request.Dry && (evidence || r.State != runs.Succeeded) {
 		card.folded(wordDetails, func() { card.pre(report, maxReport) })
@@ -208,7 +208,7 @@ func addOutcome(card *card, r runs.Run) {
 	card.report(report, rows)
 }
 
-// principal shows a principal: people by their Slack name, others by what they are.
+// principal shows who did something: a person by their Slack name, a schedule, a local user, or alsbot.
 func principal(card *card, p runs.Principal) []span {
 	switch p.Source {
 	case runs.FromSlack:
@@ -244,9 +244,8 @@ func stepProgress(r runs.Run) string {
 	return fmt.Sprintf(stepOf, begun, total, last.Step.Name, last.Step.Node)
 }
 
-// exitText says the exit status that counts: that of the first step that
-// failed, else of the last step; nothing is said of status 0. The exit status of
-// a lost step is unknown.
+// exitText reports the exit status of the first step that failed, or else of the last step. It returns "" for status 0, and says
+// that the status of a lost step is unknown.
 func exitText(r runs.Run) string {
 	var counts *runs.StepRecord
 	for i, s := range r.Steps {
@@ -267,7 +266,7 @@ func exitText(r runs.Run) string {
 	return fmt.Sprintf(exitStatus, *counts.Exit, counts.Step.Name, counts.Step.Node)
 }
 
-// elapsed says how long a run took; "" if it hasn't begun or hasn't ended. No one knows when a lost run ended.
+// elapsed says how long a run took. It returns "" if the run hasn't started or ended, or is lost, because then its end is unknown.
 func elapsed(r runs.Run) string {
 	if r.Started.IsZero() || r.Ended.IsZero() || r.State == runs.Lost {
 		return ""

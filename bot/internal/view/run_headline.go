@@ -7,8 +7,7 @@ import (
 	"alsbot/runs"
 )
 
-// addHeadline says first what people want to know: what a run has found or done, else what
-// became of it.
+// addHeadline adds the first line of a run's message: the result if there is one, and otherwise the state and the command.
 func addHeadline(card *card, r runs.Run) {
 	icon, words := runLabel(r)
 	if result := resultText(r); result != "" {
@@ -35,11 +34,11 @@ func addHeadline(card *card, r runs.Run) {
 	card.line(card.text(icon+" "), card.bold(words), card.text("  "), command)
 }
 
-// resultText returns the result of a run that has one and needs no other word before it.
+// resultText returns a run's result if it can be the headline without the state before it, and "" otherwise.
 func resultText(r runs.Run) string {
 	_, words := stateLabel(r.State)
 	switch {
-	case !r.Request.Dry && strings.HasPrefix(verdictSummary(r), words): // it says so itself
+	case !r.Request.Dry && strings.HasPrefix(verdictSummary(r), words): // The summary itself begins with the state.
 		return summaryText(r)
 	case r.Request.Dry, r.State != runs.Succeeded && r.State != runs.Failed:
 		return ""
@@ -49,8 +48,8 @@ func resultText(r runs.Run) string {
 	return Sentence(r.Trouble)
 }
 
-// summaryText returns the summary of a run's verdict. One about what a change has missed may begin with the name of a role
-// or a patch, which stays as it is written.
+// summaryText returns the summary of a run's verdict as a sentence. A summary of what a change has missed isn't capitalized,
+// because it may begin with the name of a role or a patch.
 func summaryText(r runs.Run) string {
 	if summary := r.Verdict.Summary; len(r.Verdict.Found.Misses) > 0 && strings.HasSuffix(summary, ".") {
 		return summary
@@ -86,8 +85,8 @@ func verdictSummary(r runs.Run) string {
 	return r.Verdict.Summary
 }
 
-// fallbackText returns the message in one line: ICON State: COMMAND, run ID.
-// SUMMARY. Programs read it, so the state is its own word.
+// fallbackText returns a run's message as one line: "ICON State: COMMAND, run ID. SUMMARY". Programs parse this line, so it has
+// the state's name and not its label.
 func fallbackText(r runs.Run) string {
 	icon, _ := runLabel(r)
 	s := fallbackPrefix(icon, r)
@@ -102,7 +101,7 @@ func fallbackText(r runs.Run) string {
 	return s
 }
 
-// fallbackPrefix returns how the fallback text of what speaks of a run begins.
+// fallbackPrefix returns the beginning of the fallback text of any message about a run.
 func fallbackPrefix(icon string, r runs.Run) string {
 	return fmt.Sprintf("%s %s: %s, run %s", icon, stateName(r.State), Shorten(r.Text, maxLine), r.ID)
 }

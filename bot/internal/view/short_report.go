@@ -7,8 +7,8 @@ import (
 	"alsbot/runs"
 )
 
-// shortReport renders an answer of a few lines: what is wrong, its buttons, and then the rest. The details
-// can be unfolded, or are in the thread.
+// shortReport renders a verdict that consists of a few lines: first the problems, then the buttons, then the rest. The details
+// are folded, or in the thread.
 func shortReport(card *card, r runs.Run) Message {
 	v := r.Verdict
 	icon, _ := runLabel(r)
@@ -26,13 +26,13 @@ func shortReport(card *card, r runs.Run) Message {
 		}
 		card.lines(all...)
 	}
-	well := slices.IndexFunc(v.Lines, func(l als.Line) bool { return !l.Wrong })
-	if well < 0 {
-		well = len(v.Lines)
+	firstGood := slices.IndexFunc(v.Lines, func(l als.Line) bool { return !l.Wrong })
+	if firstGood < 0 {
+		firstGood = len(v.Lines)
 	}
-	draw(v.Lines[:well])
+	draw(v.Lines[:firstGood])
 	addEndButtons(card, r)
-	draw(v.Lines[well:])
+	draw(v.Lines[firstGood:])
 	for _, ch := range v.Charts {
 		card.chart(ch)
 	}

@@ -18,12 +18,14 @@ const (
 	maxTableText    = 10_000
 )
 
-const wideCell = 40 // characters; a column with a longer cell is wrapped
+// wideCell is the number of characters above which a cell makes its column wrap.
+const wideCell = 40
 
-const emptyCell = "–" // Slack refuses a cell without text
+// emptyCell fills a cell without text, which Slack would refuse.
+const emptyCell = "–"
 
-// table appends rows as a table; the first row has the heads. It appends nothing
-// and reports false if Slack takes no such table, or has no room for it.
+// table appends rows as a table whose first row has the column heads. If Slack wouldn't accept the table or the card has no room
+// for it, table appends nothing and reports false.
 func (c *card) table(rows [][]string) bool {
 	if len(rows) < 2 || len(rows) > maxTableRows || c.hasTable {
 		return false
@@ -100,7 +102,7 @@ func (c *card) report(text string, rows [][]string) {
 	c.pre(after, maxReport)
 }
 
-// plainHeads are the heads of columns that explain themselves.
+// plainHeads are the heads of columns whose values need no label in a list.
 var plainHeads = []string{"at", "by", "command", "cron", "detail", "requested", "run", "state", "what"}
 
 // parseTimeCell returns the time that a cell holds, if it holds nothing else. Slack shows it in
@@ -117,10 +119,11 @@ func parseTimeCell(cell string) (at time.Time, ok bool) {
 // lineOnPhone is how many characters a phone shows in a monospaced line.
 const lineOnPhone = 45
 
-// rowList appends a table as a list, with a line for each row, if its lines would break on a
-// phone. It reports whether it did.
+// rowList appends a table as a list with one item for each row, if the table's lines would wrap on a phone. It reports whether it
+// has appended the list.
 func (c *card) rowList(rows [][]string) bool {
-	wide := slices.ContainsFunc(strings.Split(als.TableText(rows), "\n"), func(line string) bool { return utf8.RuneCountInString(line) > lineOnPhone })
+	wraps := func(line string) bool { return utf8.RuneCountInString(line) > lineOnPhone }
+	wide := slices.ContainsFunc(strings.Split(als.TableText(rows), "\n"), wraps)
 	if len(rows) < 2 || !wide || len(rows) > maxTableRows {
 		return false
 	}

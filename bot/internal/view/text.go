@@ -9,10 +9,9 @@ import (
 	"alsbot/runs"
 )
 
-// This file has the bot's words: sentence case, short, no jargon; first the
-// state, then what to do. A state has one icon and always a word beside it.
-// Sizes are in IEC units, durations look like 4 min, times are in the reader's
-// time zone.
+// This file has the words of the views. They are short, in sentence case and without jargon, and give first the state and then
+// what to do. Each state has one icon, and always a word beside it. Sizes are in IEC units, durations look like "4 min", and
+// times are in the reader's time zone.
 
 // stateLabel returns the icon and the words for a state.
 func stateLabel(s runs.State) (icon, words string) {
@@ -34,17 +33,16 @@ var stateLabels = map[runs.State]struct{ icon, words string }{
 	runs.Void:        {"♻️", "No longer valid: nothing ran"},
 }
 
-// nothingRan ends the words for a run that has certainly never begun.
+// nothingRan ends the label of a run that has certainly never started.
 const nothingRan = ": nothing ran"
 
-// notStarted is the state of what somebody has mistyped.
+// notStarted is the label of a mistyped command.
 const notStarted = "Not started"
 
-// concernIcon marks a look that found something amiss.
+// concernIcon marks a read that has found a problem.
 const concernIcon = "⚠️"
 
-// stateName returns a state's own word, for the fallback text: programs and
-// screen readers find a run's state by it.
+// stateName returns the name of a state for the fallback text, where programs and screen readers look for it.
 func stateName(s runs.State) string {
 	return sentenceCase(strings.ReplaceAll(string(s), "_", " "))
 }
@@ -118,19 +116,19 @@ func omissionNote(s string) string {
 // digestHint ends a list of runs.
 const digestHint = "To see one, type `run ID`; for its output, `output ID`."
 
-// digestTitle is the headline of a digest. Slack may have been out of reach, or have
-// taken the messages of many runs one by one.
+// digestTitle is the headline of a digest. It doesn't blame an outage, because the messages may also have waited for Slack's rate
+// limit.
 func digestTitle(n int) string {
 	return Plural(n, "run", "runs") + " ended while messages had to wait"
 }
 
-// Where the details of a short answer are.
+// These texts say where the details of a short report are.
 const (
 	wordDetails     = "Details"
 	detailsInThread = "Details are in the thread."
 )
 
-// What many buttons and windows share.
+// Many buttons and modals share these words.
 const (
 	wordApprove = "Approve"
 	wordReject  = "Reject"
@@ -142,7 +140,7 @@ const (
 	wordNext    = "Next:"
 )
 
-// A request for approval.
+// The texts of an approval request.
 const (
 	askReview          = "please review this request."
 	stillWaiting       = "🔐 Still waiting for approval: "
@@ -157,10 +155,11 @@ const (
 	warnedAfter        = "The warnings are of the last check before the start, after the approval."
 	replacesRun        = "Replaces run `"
 	changedMeanwhile   = "Changed since this was requested: "
-	textNoButtons      = "Slack rejected this request's buttons, so no one can approve or reject it. To post a new request, type `cancel %s`, then `retry %s`."
+	textNoButtons      = "Slack rejected this request's buttons, so no one can approve or reject it. " +
+		"To post a new request, type `cancel %s`, then `retry %s`."
 )
 
-// The windows in which somebody decides.
+// The texts of the dialogs in which people confirm something.
 const (
 	rejectTitle      = "Reject this run?"
 	rejectLabel      = "Reason, shown to the requester"
@@ -184,14 +183,14 @@ const (
 	checkedAt        = ": alsbot found this on "
 )
 
-// What would run, and what it stops.
+// The texts of a plan.
 const (
 	nodesHead         = "Nodes:"
 	evenAfterFailure  = "\n   always, even after a failure"
 	fromConfigOnStdin = " from the config on its stdin"
 )
 
-// A run.
+// The texts of a run's message.
 const (
 	cancelRequestedBy    = "🚫 Cancellation requested by "
 	cancelWhenReachable  = ". alsbot will stop the command when the node is reachable again."
@@ -213,7 +212,7 @@ const (
 	buttonOutput         = "Output"
 )
 
-// The form.
+// The texts of the form.
 const (
 	formTitle       = "Run a command"
 	buttonNext      = "Next"
@@ -232,19 +231,19 @@ const (
 	requestApproval = "Request approval"
 )
 
-// listLabels names what a list of the form has.
+// listLabels has the label of each kind of list in the form.
 var listLabels = map[als.Named]string{
 	als.NamesPatch: "Patch", als.NamesBackup: "Backup", als.NamesSchedule: "Schedule", als.NamesRun: wordRun, als.NamesOpenRun: wordRun,
 }
 
-// Requests for later.
+// The texts of requests with a start time.
 const (
 	startsOnTime     = "Starts on time"
 	approvalThen     = " If that needs approval, alsbot asks for it then."
 	ifStillAsPlanned = ", if the cluster is still as planned."
 )
 
-// Home.
+// The texts of the Home tab.
 const (
 	homeNote          = ". Opening this page doesn't check the clusters."
 	homeAsOf          = "As of "
@@ -273,7 +272,7 @@ const (
 	requestTitle      = "Request"
 )
 
-// The facts in the file of a whole plan.
+// The names of the facts in the file with a whole plan.
 const (
 	wordRun         = "Run"
 	wordCommand     = "Command"
@@ -285,7 +284,7 @@ const (
 	factDigest      = "Digest"
 )
 
-// These follow the command of a run that is coming.
+// These texts follow the command of an upcoming run on the Home tab.
 const (
 	comingInQueue = ", in the queue"
 	comingAsks    = ", will need approval "
