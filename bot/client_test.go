@@ -71,7 +71,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// Whoever shares a channel with another company shares the output of every run.
+// Check warns of a channel that is shared with another company, whose people would see the output of every run.
 func TestCheckWarnsOfAChannelThatOthersRead(t *testing.T) {
 	t.Parallel()
 	s := newStageWith(t, stageOptions{tune: quickRetries, workspace: func(o *workspace.Options) { o.Channels[0].ExtShared = true }})
@@ -82,7 +82,7 @@ func TestCheckWarnsOfAChannelThatOthersRead(t *testing.T) {
 	}
 }
 
-// Check doesn't report as good what Slack doesn't let the bot see.
+// Check doesn't report something as good if the bot lacks the permission to check it.
 func TestCheckReportsMissingScopes(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)

@@ -108,8 +108,8 @@ func TestFormInAChannelWithoutAlsbot(t *testing.T) {
 	}
 }
 
-// Who requested a file on the command line learns by direct message where it was left. Only if Slack
-// refuses that message does the cluster's channel hear it.
+// A person who requested a file on the command line is told by direct message where it was left. The cluster's channel is told
+// only if Slack refuses that message.
 func TestFileOfTheCommandLineThatWasNotSent(t *testing.T) {
 	t.Parallel()
 	for code, inChannel := range map[string]int{"internal_error": 0, "missing_scope": 1} {
@@ -155,6 +155,29 @@ func TestMessagesTab(t *testing.T) {
 			s.waitDirect("heard version")
 			if all := s.ws.Transcript(tab); strings.Contains(all, "heard restart") {
 				t.Errorf("plain text was taken for a command:\n%s", all)
+			}
+		})
+	}
+}
+
+// After three seconds, Slack tells the person that the command has failed, and drops the acknowledgement. The command still
+// counts, so the answer must reach the person in another way.
+func TestAnAnswerThatSlackNoLongerWaitsForStillComes(t *testing.T) {
+	t.Parallel()
+	for name, mode := range map[string]func(*config.Config){"socket": nil, "http": httpMode} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newStageWith(t, stageOptions{config: mode, tune: quickRetries, workspace: func(o *workspace.Options) { o.AckTimeout = 3 * time.Second }})
+			s.engine.answer = func(jobs.Ask) (jobs.Answer, error) {
+				time.Sleep(3200 * time.Millisecond)
+				return jobs.Answer{Text: "Stopping run r1."}, nil
+			}
+			if ack, err := s.ws.Say(s.ctx, ann, prod, "/als cancel r1"); err == nil {
+				t.Fatalf("Slack has waited: %+v", ack)
+			}
+			time.Sleep(time.Second)
+			if all := s.ws.Ephemerals(ann, prod); len(all) == 0 || !strings.Contains(all[len(all)-1].Text(), "Stopping run r1") {
+				t.Errorf("ann reads %s", s.ws.Transcript(prod))
 			}
 		})
 	}

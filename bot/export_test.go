@@ -26,7 +26,7 @@ func (b *Bot) SetIdleTimeout(d time.Duration) { b.timing.IdleTimeout = d }
 // successor.
 func (b *Bot) SetRenewalOverlap(d time.Duration) { b.timing.RenewalOverlap = d }
 
-// SetStaleSockets makes sockets that Slack counts for longer than d those of others.
+// SetStaleSockets makes the bot blame another program for surplus sockets that last longer than d.
 func (b *Bot) SetStaleSockets(d time.Duration) { b.timing.StaleSockets = d }
 
 // SetRetryFirst makes the first retry, of a message or a socket, come after d.
@@ -41,7 +41,7 @@ func (b *Bot) SetBacklog(n int) { b.others = newPool(1, n) }
 
 func (b *Bot) AckPayload(a jobs.Answer) (json.RawMessage, error) { return b.ackPayload(a) }
 
-// Sweep deletes the refs of runs that are no longer on record.
+// Sweep deletes the message locations of runs that are no longer in the store.
 func (b *Bot) Sweep(ctx context.Context) error {
 	return b.sender().Sweep(ctx)
 }

@@ -11,9 +11,8 @@ import (
 	"alsbot/runs"
 )
 
-// What a press carries decides nothing but which button of which plan it was:
-// values of other requests, of older plans, without a plan, from views, lists and
-// second actions reach no decision. The last press is the real one.
+// Only the real button of the present plan decides a request. Presses with the values of other requests, of older plans or of no
+// plan decide nothing, and neither do values in views, lists or second actions. The last press is the real one.
 func TestForgedPressesDecideNothing(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, httpMode)

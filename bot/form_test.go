@@ -7,7 +7,7 @@ import (
 	"alsbot/sim/workspace"
 )
 
-// A list of more names than Slack takes asks alsbot for those that match.
+// If a list has more options than Slack accepts, Slack asks alsbot for those that match the search.
 func TestALongListIsSearched(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)

@@ -14,8 +14,8 @@ import (
 	"alsbot/config"
 )
 
-// A Home tab can stay open for days. Run now means the command that stands beside it, not
-// what the config has under the schedule's name by now.
+// A Home tab can stay open for days. "Run now" means the command that is shown beside it, and not a command that the config has
+// since put under the schedule's name.
 func TestRunNowRunsWhatHomeShows(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, func(c *config.Config) {
@@ -39,7 +39,7 @@ func TestRunNowRunsWhatHomeShows(t *testing.T) {
 	}
 }
 
-// alsbot keeps a page up to date for a while. One that stays open for longer says of when it is.
+// alsbot keeps a Home tab up to date only for a while, so the tab says when it was made.
 func TestHomeSaysOfWhenItIs(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)

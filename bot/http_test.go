@@ -37,7 +37,7 @@ func (s *stage) post(path, kind, body string, h http.Header) int {
 	return code
 }
 
-// postAnswer is post that returns what was answered.
+// postAnswer is like post, and also returns the body of the answer.
 func (s *stage) postAnswer(path, kind, body string, h http.Header) (code int, answer string) {
 	s.Helper()
 	if h == nil {
@@ -98,8 +98,7 @@ func TestHTTPRefusals(t *testing.T) {
 	}
 }
 
-// What no person has typed here and now is no command: messages of bots and
-// workflows, edited ones, and files.
+// Messages from bots and workflows, edited messages and messages with files are not commands.
 func TestWhatNoPersonTypedIsIgnored(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, httpMode)
@@ -152,7 +151,7 @@ func TestAnotherWorkspaceIsRefused(t *testing.T) {
 	}
 }
 
-// A workspace of the same organization is told apart from a stranger's.
+// Another workspace of the same organization gets a different refusal than a foreign one.
 func TestSisterWorkspaceIsRefusedAsSuch(t *testing.T) {
 	t.Parallel()
 	s := newStageWith(t, stageOptions{config: httpMode, tune: quickRetries, workspace: func(o *workspace.Options) { o.Org = "E0ORG" }})

@@ -106,7 +106,7 @@ func TestDuplicatesHaveOneEffectAndOneAnswer(t *testing.T) {
 	})
 }
 
-// In the thread of a run, a word alone means that run; elsewhere it means itself.
+// In the thread of a run, a single word such as "retry" applies to that run. Elsewhere it is passed on unchanged.
 func TestAWordInARunsThreadMeansThatRun(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, httpMode)
@@ -127,8 +127,7 @@ func TestAWordInARunsThreadMeansThatRun(t *testing.T) {
 	}
 }
 
-// Who has requested something else in the thread of a run, and says there to cancel or to
-// retry, can mean either.
+// If a run's thread has other runs, "cancel" or "retry" there could mean any of them, and applies to none.
 func TestAWordInAThreadOfSeveralRunsEndsNone(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, httpMode)
@@ -157,8 +156,7 @@ func TestAWordInAThreadOfSeveralRunsEndsNone(t *testing.T) {
 	say(4, "output", "output r1")
 }
 
-// The failures of a schedule share a thread. Who asks for the output there has the last one
-// before their eyes, not that of last week, which began the thread.
+// The failures of a schedule share a thread. "output" in that thread means the latest failure, and not the first.
 func TestAWordInTheThreadOfAScheduleMeansTheLastRun(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, httpMode)
@@ -184,7 +182,7 @@ func TestAWordInTheThreadOfAScheduleMeansTheLastRun(t *testing.T) {
 	}
 }
 
-// What somebody wrote hours ago, and Slack delivers now, changes nothing any more.
+// A mention that Slack delivers hours late changes nothing.
 func TestALateMentionChangesNothing(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, httpMode)
@@ -259,7 +257,7 @@ func TestMentionsBeyondPoolAreRedelivered(t *testing.T) {
 	t.Parallel()
 	s := newStageWith(t, stageOptions{
 		tune:      func(b *bot.Bot) { quickRetries(b); b.SetBacklog(1) },
-		workspace: func(o *workspace.Options) { o.AckTimeout = 3 * time.Second }, // after which Slack delivers a mention again
+		workspace: func(o *workspace.Options) { o.AckTimeout = 3 * time.Second }, // After this time, Slack delivers a mention again.
 	})
 	full, release := make(chan struct{}), make(chan struct{})
 	s.engine.answer = func(a jobs.Ask) (jobs.Answer, error) {

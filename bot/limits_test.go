@@ -40,8 +40,7 @@ func TestOnePersonsPressesAreLimited(t *testing.T) {
 	})
 }
 
-// One person's mentions are limited: the answer to each is a message in the
-// channel, and Slack lets no other through when it has had too many.
+// One person's mentions are limited, because each answer is a message in the channel and counts against the channel's rate limit.
 func TestOnePersonsMentionsAreLimited(t *testing.T) {
 	t.Parallel()
 	bothModes(t, func(t *testing.T, s *stage) {

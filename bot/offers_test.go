@@ -99,7 +99,7 @@ func TestUnknownOfferIsRefused(t *testing.T) {
 	}
 }
 
-// Where a run is gone, its Share button isn't unknown.
+// The Share button of a run that is gone says so, and isn't reported as an unknown button.
 func TestARunThatIsGoneCannotBeShared(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, httpMode)

@@ -95,8 +95,7 @@ func TestScheduledRunGoesToItsClustersChannel(t *testing.T) {
 	}
 }
 
-// A run that follows another one is posted in that one's thread, even if no
-// channel requested that one.
+// A follow-up run is posted in the thread of the first run, even if the first run wasn't requested in a channel.
 func TestFollowUpRunIsPostedInThread(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
@@ -302,7 +301,7 @@ func TestMessagesThatSlackRefuses(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	r := bottest.NewRun("r1", runs.Running, away)
-	r.Request.Cluster = "elsewhere" // which has no channel
+	r.Request.Cluster = "elsewhere" // The cluster has no channel.
 	s.engine.set(t, r, runs.TellRun)
 	s.engine.tell(t, runs.Outgoing{Kind: runs.TellRun, Run: "unknown"})
 	s.waitAllSent() // nothing blocks the queue
@@ -330,8 +329,7 @@ func TestMessagesThatSlackRefuses(t *testing.T) {
 	}
 }
 
-// What changes a cluster and can't be told where it was requested is told in the cluster's own
-// channel, and so is its end.
+// If the channel where a change was requested refuses its message, the change and its end are posted in the cluster's channel.
 func TestAChangeThatItsChannelRefuses(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
@@ -352,8 +350,7 @@ func TestAChangeThatItsChannelRefuses(t *testing.T) {
 	}
 }
 
-// A change that was requested in a direct message is told in the cluster's channel: those who
-// approved it see how it ended.
+// A change that was requested in a direct message is posted in the cluster's channel, so that its approvers see how it ended.
 func TestAChangeOfADirectMessage(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
@@ -383,7 +380,7 @@ func TestARequestForApprovalComesFirst(t *testing.T) {
 	}
 }
 
-// What a channel hears hours late, as Slack was away, was so then.
+// News that is posted hours late, after an outage of Slack, says when it was true.
 func TestLateNewsSaysOfWhenItIs(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)

@@ -148,7 +148,7 @@ func TestPersonsStanding(t *testing.T) {
 	}
 }
 
-// Without the permission, the workspace that the delivery names has to do.
+// Without the permission users:read, the workspace that the delivery names decides.
 func TestPersonWithoutThePermission(t *testing.T) {
 	t.Parallel()
 	s := newStageWith(t, stageOptions{tune: quickRetries, workspace: func(o *workspace.Options) {
@@ -164,8 +164,8 @@ func TestPersonWithoutThePermission(t *testing.T) {
 	}
 }
 
-// A message is a command only where it begins with the mention of the bot.
-// Otherwise nothing happens, and its author hears privately how to give one.
+// A message is a command only if it begins with the mention of the bot. Otherwise nothing runs, and the author is told privately
+// how to give a command.
 func TestOnlyAMessageThatBeginsWithTheMentionIsACommand(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{

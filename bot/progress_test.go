@@ -31,8 +31,7 @@ func TestProgress(t *testing.T) {
 	}
 }
 
-// News that arrives while a message is being sent is not in it: it is shown
-// afterwards, even if nothing else happens to the run for hours.
+// Progress that arrives while a message is being sent is shown afterwards, even if nothing else happens to the run for hours.
 func TestNewsDuringSendIsShownLater(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)

@@ -6,7 +6,9 @@ import (
 	"sync"
 	"testing"
 
+	"alsbot/als"
 	"alsbot/bot/internal/bottest"
+	"alsbot/config"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 )
@@ -95,8 +97,7 @@ func TestUpdateWithOtherBlocks(t *testing.T) {
 	}
 }
 
-// A channel that an organization's key management has closed takes nothing
-// from others.
+// A channel that an organization's key management has closed doesn't delay other channels.
 func TestOneClosedChannelDelaysNoOther(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
@@ -105,5 +106,24 @@ func TestOneClosedChannelDelaysNoOther(t *testing.T) {
 	s.waitAllSent()
 	if bad := s.bot.Posts(); s.bot.Ready() != nil || bad == nil || !strings.Contains(bad.Error(), "key management") {
 		t.Errorf("ready: %v; the channel: %v", s.bot.Ready(), bad)
+	}
+}
+
+// A thread can be locked, or its first message deleted, while the channel still accepts messages. The next failure of a schedule
+// is then posted in the channel.
+func TestAThreadThatTakesNothingHidesNoFailure(t *testing.T) {
+	t.Parallel()
+	s := newStage(t, func(c *config.Config) { c.Schedules = []config.Schedule{{Name: "nightly"}} })
+	first := scheduled("r1", "nightly", "export cluster", "")
+	first.Effect, first.State, first.Verdict = als.Change, runs.Failed, nil
+	s.engine.set(t, first, runs.TellRun)
+	s.waitAllSent()
+	second := first
+	second.ID, second.Series, second.Nth = "r2", "r1", 2
+	s.ws.Fail("chat.postMessage", 1, workspace.Refused("restricted_action_thread_locked"))
+	s.engine.set(t, second, runs.TellRun)
+	s.waitAllSent()
+	if all := s.ws.Messages(prod); len(all) != 2 || all[1].Thread != "" {
+		t.Errorf("the second failure isn't in the channel:\n%s", s.ws.Transcript(prod))
 	}
 }

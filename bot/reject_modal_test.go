@@ -63,8 +63,8 @@ func TestRejectWithoutModalHasNoReason(t *testing.T) {
 	s.waitDecided("r1 false " + ben)
 }
 
-// A modal that Slack has opened without saying so has the decision: Not now leaves the request
-// open.
+// If Slack may have opened the modal without confirming it, the press decides nothing. "Not now" in the modal must leave the
+// request open.
 func TestRejectWithAModalThatMayBeThereDecidesNothing(t *testing.T) {
 	t.Parallel()
 	s := stageWithRequest(t)
@@ -77,8 +77,7 @@ func TestRejectWithAModalThatMayBeThereDecidesNothing(t *testing.T) {
 	}
 }
 
-// On Home, the form of a decision is above the request itself, which would come back as it was:
-// still waiting for approval.
+// On the Home tab, the modal of a decision lies on top of the request. Both are closed, or the request would still show as waiting.
 func TestADecisionClosesTheRequestBelowIt(t *testing.T) {
 	t.Parallel()
 	for _, button := range []string{"reject", "comment"} {

@@ -23,8 +23,8 @@ func scheduled(id, schedule, operation, report string) runs.Run {
 	}
 }
 
-// A scheduled list of patches is posted when it has changed; other looks always
-// are, unless the daily report has them.
+// A scheduled list of patches is posted only if it has changed. Other scheduled reads are always posted, unless they are left to
+// the daily report.
 func TestSchedulesPostNews(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, func(c *config.Config) {
@@ -55,7 +55,7 @@ func TestSchedulesPostNews(t *testing.T) {
 	}
 }
 
-// What Slack refused is no news that people know.
+// An answer that Slack has refused still counts as news next time.
 func TestAListThatSlackRefusedIsStillNews(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, func(c *config.Config) { c.Schedules = []config.Schedule{{Name: "patches"}} })
@@ -69,7 +69,7 @@ func TestAListThatSlackRefusedIsStillNews(t *testing.T) {
 	}
 }
 
-// What one channel knows is news in another one, to which the schedule now reports.
+// If a schedule reports to another channel now, its unchanged answer is news there.
 func TestAListIsNewsInAnotherChannel(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, func(c *config.Config) { c.Schedules = []config.Schedule{{Name: "patches"}} })
@@ -84,7 +84,7 @@ func TestAListIsNewsInAnotherChannel(t *testing.T) {
 	}
 }
 
-// A channel that hears nothing takes that for good news: monitoring says so.
+// People take a silent channel for good news, so monitoring reports a channel that refuses messages.
 func TestAChannelThatGetsNoMessagesIsKnown(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, func(c *config.Config) { c.Clusters = []config.Cluster{{Name: "prod", Channel: prod}} })

@@ -143,8 +143,7 @@ func TestFileOfARun(t *testing.T) {
 	}
 }
 
-// A node decides how fast its file comes. What else is to be said in the
-// channel, also of other clusters, doesn't wait for it.
+// A slow file from a node doesn't delay other messages in the channel, including those about other clusters.
 func TestASlowFileDelaysNothing(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)

@@ -4,13 +4,13 @@ import (
 	"strings"
 	"testing"
 
+	"alsbot/als"
 	"alsbot/bot/internal/bottest"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 )
 
-// What followed a run is said in its thread, as one message, and not in the
-// channel.
+// What happened after a run is posted as one message in the run's thread, and not in the channel.
 func TestFollowUpGoesIntoThread(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
@@ -37,8 +37,7 @@ func TestFollowUpGoesIntoThread(t *testing.T) {
 	}
 }
 
-// Where the run has no message, the channel is told; a follow-up of a run that
-// is gone, or that Slack refuses, delays nothing.
+// If a run has no message, its follow-up goes to the channel. A follow-up delays nothing if its run is gone or Slack refuses it.
 func TestFollowUpWithoutThread(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
@@ -56,5 +55,21 @@ func TestFollowUpWithoutThread(t *testing.T) {
 	s.waitAllSent()
 	if m := s.card(prod); !strings.Contains(m, "Comes at the second try") {
 		t.Errorf("it reads\n%s", m)
+	}
+}
+
+// A channel shows a run's message but not its thread. If a role has stopped after a restart, the message itself must say so.
+func TestARoleThatHasFallenStandsOnTheRunsMessage(t *testing.T) {
+	t.Parallel()
+	s := newStage(t, nil)
+	r := bottest.NewRun("r1", runs.Succeeded, prod)
+	r.Verdict = &als.Verdict{Outcome: als.Succeeded, Summary: "All roles run."}
+	s.engine.set(t, r, runs.TellRun)
+	s.waitAllSent()
+	r.LookedAgain = &runs.Later{Text: "35s after run r1 ended, router on 10.0.0.10 is FATAL."}
+	s.engine.set(t, r, runs.TellRun)
+	s.waitAllSent()
+	if m := s.ws.Messages(prod)[0]; strings.Contains(m.Text(), "✅") || !strings.Contains(m.Text(), "router on 10.0.0.10 is FATAL") || !strings.Contains(m.Fallback, "FATAL") {
+		t.Errorf("it reads %s\n%s", m.Fallback, m.Text())
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"alsbot/sim/workspace"
 )
 
-// checkWhole fails unless a text has everything that the plan binds.
+// checkWhole fails unless a text has everything that an approval of the plan covers.
 func checkWhole(t *testing.T, text string, r runs.Run) {
 	t.Helper()
 	want := []string{r.Digest, r.Text, "41 min"}
@@ -75,8 +75,8 @@ func TestAModalSaysWhereTheWholePlanIs(t *testing.T) {
 	}
 }
 
-// A request whose blocks Slack refuses keeps its buttons, beside all that they
-// approve. If Slack refuses them too, the request says what can be done.
+// If Slack refuses the blocks of a request, the request keeps its buttons and its whole text. If Slack refuses the buttons too,
+// the request says what people can type.
 func TestRefusedBlocksLeaveAWayToDecide(t *testing.T) {
 	t.Parallel()
 	for refused, want := range map[int]string{1: "[Approve]", 2: "[Approve]", 3: "type `/als cancel r1`, then `/als retry r1`"} {
@@ -105,13 +105,13 @@ func TestRefusedBlocksLeaveAWayToDecide(t *testing.T) {
 	}
 }
 
-// What has the whole plan needs no file.
+// A request whose message shows the whole plan needs no file.
 func TestSmallRequestNeedsNoFile(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	r, a := bottest.BigRequest(t)
 	r.Plan = bottest.NewPlan()
-	r.Plan.Steps[0].Argv = []string{"redis-cli", "del", "token:ann-and-bob"} // it looks like a secret, and is what they approve
+	r.Plan.Steps[0].Argv = []string{"redis-cli", "del", "token:ann-and-bob"} // The value looks like a secret, but approvers must see it.
 	s.engine.setApproval(t, r, a)
 	s.waitAllSent()
 	if m := s.card(approve); !strings.Contains(m, "[Approve]") || strings.Contains(m, "hortened") || !strings.Contains(m, "token:ann-and-bob") {
@@ -125,7 +125,7 @@ func TestSmallRequestNeedsNoFile(t *testing.T) {
 	}
 }
 
-// A script is bound by its text, and the message has only its name.
+// An approval covers the text of a script, but the message has only the script's name, so the request needs a file.
 func TestScriptNeedsFile(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
@@ -286,8 +286,7 @@ func (s *stage) files(channel, ts string) (text string) {
 	return text
 }
 
-// Every kind that the ledger knows has a line in the sender's table, and a row
-// of a kind that it doesn't know delays nothing.
+// A row of a kind that the sender doesn't know delays nothing.
 func TestRowOfLaterVersionDelaysNothing(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
@@ -298,7 +297,7 @@ func TestRowOfLaterVersionDelaysNothing(t *testing.T) {
 	}
 }
 
-// Slack that refuses a file, and nothing else, is not out of reach: no one has to be told so.
+// If Slack refuses only a file, that is not an outage, and nobody is alerted.
 func TestARefusedPlanIsNoOutage(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)

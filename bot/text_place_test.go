@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// What people read is in the text.go of each room, where one look shows whether it is consistent.
+// The sentences that people read are in the text.go of each room, where it is easy to keep them consistent.
 func TestTextsAreInOnePlace(t *testing.T) {
 	shows := []string{"text", "bold", "header", "context", "plainText", "button", "inputBlock", "Note"}
 	sentence := regexp.MustCompile(`[a-z']+ [a-z']+ [a-z']+`)

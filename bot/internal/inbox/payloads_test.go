@@ -43,7 +43,7 @@ func checkComplete(t *testing.T, d Delivery, err error) {
 func TestUnescape(t *testing.T) {
 	t.Parallel()
 	for in, want := range map[string]string{
-		"status <@U123|prod>":               "status <@U123|prod>", // whom people may see as @staging
+		"status <@U123|prod>":               "status <@U123|prod>", // People may see this user as @staging.
 		"status <@U123>":                    "status <@U123>",
 		"in <#C1|ops>":                      "in #ops",
 		"<https://als.example|als.example>": "als.example",
@@ -59,7 +59,7 @@ func TestUnescape(t *testing.T) {
 	}
 }
 
-// Slack also reports alsbot's own direct messages to it. An answer to one of them would never end.
+// Slack also delivers alsbot's own direct messages. Answering them would start an endless loop.
 func TestOnlyDirectMessagesOfPeopleAreRead(t *testing.T) {
 	t.Parallel()
 	for fields, read := range map[string]bool{

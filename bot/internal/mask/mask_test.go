@@ -208,8 +208,7 @@ func TestCleanStreamWithoutNewlines(t *testing.T) {
 	}
 }
 
-// No typed command that can be approved has a part that is masked: an approver
-// would not see what it is.
+// No part of a command that can be approved is masked, because the approver must see all of it.
 func TestWhatIsApprovedIsNotMasked(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{

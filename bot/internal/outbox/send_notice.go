@@ -20,7 +20,7 @@ func (s *attempt) sendEndNotice(ctx context.Context, r runs.Run, _ *runs.Approva
 	if err != nil || at.TS == "" {
 		return err // If the run has no message, the requester was told privately.
 	}
-	m := s.render.EndNotice(r, s.msg.rows[0].At)
+	m := s.render.EndNotice(r, runs.AsOf(s.msg.rows[0].At))
 	m.Broadcast = r.Origin.Thread == "" && (r.State != runs.Succeeded || r.Series != "")
 	_, err = s.post(ctx, at, m)
 	return err

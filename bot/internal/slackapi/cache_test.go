@@ -120,8 +120,8 @@ func (g *groupsOf) count() int {
 	return g.asked
 }
 
-// Many commands at once cost one look-up. Those for people who aren't known are limited, as long as
-// Slack fails too; those for approvers aren't, nor does a call for others that hangs delay them.
+// Many commands at once cost one look-up. Look-ups of unknown IDs are rate-limited, even while Slack fails. Fresh look-ups for
+// approvers aren't limited, and don't wait for another call that hangs.
 func TestLookUpsHaveALimit(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -10,8 +10,7 @@ import (
 	"time"
 )
 
-// An hour without Slack, tried every 30 s, is a line for each ten minutes, and
-// the first says what to do.
+// An hour of failed attempts, one every 30 seconds, gives one log line every ten minutes. The first line says what to do.
 func TestAnOutageIsLoggedOnce(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 	"alsbot/config"
 )
 
-// Slack's sockets have TLS of their own, inside the proxy's.
+// A socket has its own TLS connection, inside the TLS connection to the proxy.
 func TestSecureSocketThroughASecureProxy(t *testing.T) {
 	t.Parallel()
 	greeter := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

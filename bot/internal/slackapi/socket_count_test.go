@@ -7,8 +7,7 @@ import (
 	"time"
 )
 
-// A bot's own sockets, those that it is opening, and those of a process that died
-// just now are no second bot.
+// The bot's own sockets, those that it is opening, and those of a process that has just died don't count as a second bot.
 func TestOwnSocketsAreNoCompany(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

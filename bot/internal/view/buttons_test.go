@@ -13,8 +13,7 @@ import (
 	"alsbot/sim/workspace"
 )
 
-// Slack accepts the message however long and however many the offers are, and
-// an offer that can't be read is no button.
+// Slack accepts the message however long and numerous the suggested commands are. A command without visible text gets no button.
 const restartDea = "restart dea --node 10.0.0.12 @prod"
 
 func TestOffersStayWithinSlackLimits(t *testing.T) {
@@ -44,8 +43,7 @@ func TestOffersStayWithinSlackLimits(t *testing.T) {
 	}
 }
 
-// A void run that alsbot has requested again with its new plan isn't there to be retried: a
-// second request would come of it.
+// A void run that alsbot has replaced with a new request has no Retry button, which would create a second request.
 func TestAReplacedRunHasNoRetry(t *testing.T) {
 	t.Parallel()
 	for next, want := range map[string]bool{"run r2": false, "status @prod": true} {
@@ -60,7 +58,7 @@ func TestAReplacedRunHasNoRetry(t *testing.T) {
 	}
 }
 
-// What destroys data, and has probably worked, isn't there to be retried.
+// A destructive run that has probably worked has no Retry button.
 func TestAnImportThatMayHaveWorkedHasNoRetry(t *testing.T) {
 	t.Parallel()
 	for effect, want := range map[als.Effect]bool{als.Destroy: false, als.Restart: true} {
@@ -73,7 +71,7 @@ func TestAnImportThatMayHaveWorkedHasNoRetry(t *testing.T) {
 	}
 }
 
-// Of a request that may have run before the store was restored, nobody knows that nothing ran.
+// If a request may have run before the store was restored, its message must not claim that nothing ran.
 func TestARestoredRequestMayHaveRun(t *testing.T) {
 	t.Parallel()
 	for restored, want := range map[bool]bool{true: false, false: true} {

@@ -12,8 +12,7 @@ import (
 	"alsbot/runs"
 )
 
-// What a schedule's command does, or that of an earlier run, the form can't know yet: it may
-// restart everything.
+// A form can't know the effect of a schedule's command or of a retry, which may restart everything, so it promises nothing.
 func TestAFormPromisesNothingOfAnotherCommand(t *testing.T) {
 	t.Parallel()
 	for _, operation := range []string{"schedule run", "retry"} {
@@ -24,7 +23,7 @@ func TestAFormPromisesNothingOfAnotherCommand(t *testing.T) {
 	}
 }
 
-// Only the team knows what its hooks restart.
+// alsbot can't know what a team's hooks restart, so a request with hooks promises nothing.
 func TestARequestWithHooksPromisesNothing(t *testing.T) {
 	t.Parallel()
 	r := bottest.NewRun("r1", runs.Awaiting, prod)

@@ -83,7 +83,7 @@ func FuzzMessagesAreInert(f *testing.F) {
 		r.Cluster.Name, r.Request.Cluster = s, s
 		text, blocks, plain := parts(render.Run(view.RunStatus{Run: r, Tail: []byte(s)}))
 		checkInert(t, s, blocks, text, plain)
-		r.State = runs.Succeeded // now it has offers
+		r.State = runs.Succeeded // A run that has ended has buttons.
 		text, blocks, plain = parts(render.Run(view.RunStatus{Run: r}))
 		checkInert(t, s, blocks, text, plain)
 		text, blocks, plain = parts(render.Approval(r, runs.Approval{Run: "r1", Cluster: s, Digest: "d", State: runs.ApprovalWaiting, Why: s}))

@@ -15,8 +15,7 @@ import (
 	"alsbot/runs"
 )
 
-// Slack shows the page of this morning for as long as nobody opens another one: an age on it
-// would be false by then.
+// Slack may show the same Home tab for hours, so an age on it would become false.
 func TestHomeHasNoAges(t *testing.T) {
 	t.Parallel()
 	look := report.Reading{At: time.Now(), Summary: "all roles run", Data: als.Data{Patches: &als.PatchCount{}}}
@@ -32,7 +31,7 @@ func TestHomeHasNoAges(t *testing.T) {
 	}
 }
 
-// On a bad day the clusters have much to say. What follows them still stands beside its buttons.
+// On a bad day the clusters take much room. The entries after them must still have text beside their buttons.
 func TestHomeHasNoButtonsWithoutWords(t *testing.T) {
 	t.Parallel()
 	h := bottest.HomeWithSchedule("restart router @prod")
@@ -54,7 +53,7 @@ func TestHomeHasNoButtonsWithoutWords(t *testing.T) {
 	}
 }
 
-// What is down is said once, with when it was seen.
+// Roles that are down are named once, with the time when that was seen.
 func TestHomeNamesRolesThatAreDownOnce(t *testing.T) {
 	t.Parallel()
 	down := report.Reading{At: time.Now(), Summary: "mysql is FATAL.", Data: als.Data{Roles: &als.RoleCount{Down: 1, Text: "mysql is FATAL."}}}

@@ -38,7 +38,7 @@ func TestMessagesGolden(t *testing.T) {
 		"answer":         answer(reply.Answer{Text: "Run `7q4k2m9xw1`: status @prod"}),
 		"answer-refused": answer(reply.Answer{Bad: true, Text: "there is no command \"restore\". Did you mean import cluster?"}),
 		"answer-list":    answerInAck(reply.Answer{Text: "The last runs, newest first. To see one, type `run ID`", Table: table, Pre: als.TableText(table)}),
-		"notice":         render.EndNotice(failed, time.Now()),
+		"notice":         render.EndNotice(failed, runs.AsOf(time.Now())),
 		"follow-up":      render.FollowUp(failed, "router on 10.0.0.11 is FATAL"),
 		"digest":         render.Digest([]runs.Run{failed, run(runs.Expired, nil)}),
 		"daily":          render.Run(view.RunStatus{Run: daily}),
@@ -48,19 +48,19 @@ func TestMessagesGolden(t *testing.T) {
 	}
 }
 
-// A mention that comes late, as after a restored store, says of when it is.
+// A notice that comes late, for example after the store was restored, says when it was due.
 func TestLateMentionsSayOfWhenTheyAre(t *testing.T) {
 	t.Parallel()
 	for _, by := range []runs.Principal{{Source: runs.FromSlack, ID: ann}, {Source: runs.FromSchedule, ID: "nightly"}} {
 		r := run(runs.Succeeded, func(r *runs.Run) { r.By = by })
-		_, blocks, _ := parts(render.EndNotice(r, time.Date(2026, 1, 2, 3, 4, 0, 0, time.UTC)))
+		_, blocks, _ := parts(render.EndNotice(r, runs.AsOf(time.Date(2026, 1, 2, 3, 4, 0, 0, time.UTC))))
 		if raw, _ := json.Marshal(blocks); !regexp.MustCompile(`As of .*"fallback":"2026-01-02 03:04 UTC"`).Match(raw) {
 			t.Errorf("%s", raw)
 		}
 	}
 }
 
-// Home, and the modals that people fill in or decide by.
+// The Home tab, and the modals in which people fill in forms or decide.
 func TestViewsGolden(t *testing.T) {
 	t.Parallel()
 	waits := run(runs.Awaiting, nil)
@@ -100,7 +100,7 @@ func TestViewsGolden(t *testing.T) {
 	}
 }
 
-// Who has more than Home shows is told so.
+// If the Home tab leaves entries out, it says so.
 func TestHomeIsNotTheWholeList(t *testing.T) {
 	t.Parallel()
 	h := reply.Home{Running: make([]runs.Run, 20), Schedules: make([]reply.NextRun, 20)}
@@ -117,7 +117,7 @@ func TestHomeIsNotTheWholeList(t *testing.T) {
 	}
 }
 
-// What roles were before a change is not said of them after it.
+// After a change, the message doesn't report the state that roles had before the change.
 func TestRolesDownBeforeARun(t *testing.T) {
 	t.Parallel()
 	for _, seen := range []bool{false, true} {
@@ -135,7 +135,7 @@ func TestRolesDownBeforeARun(t *testing.T) {
 	}
 }
 
-// A list that doesn't fit says how much it lacks: what isn't on it would seem not to be.
+// A list that doesn't fit says how much is missing. Otherwise the missing entries would seem not to exist.
 func TestALongListSaysWhatItLacks(t *testing.T) {
 	t.Parallel()
 	rows := [][]string{{"CLUSTER", "CORE", "QUEUE", "LAST VERIFIED BACKUP"}}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/slack-go/slack"
 
@@ -33,13 +32,13 @@ func mentionsOf(ids []string) (mentions []span) {
 	return mentions
 }
 
-// EndNotice tells the requester that a run has ended, or says that a schedule works again. at is when the notice was due, and is
-// shown if the notice comes late.
-func (rd Renderer) EndNotice(r runs.Run, at time.Time) Message {
+// EndNotice tells the requester that a run has ended, or says that a schedule works again. asOf ends the text of a notice
+// that comes late, and is empty otherwise.
+func (rd Renderer) EndNotice(r runs.Run, asOf string) Message {
 	card := rd.newCard()
 	icon, words := runLabel(r)
 	if r.By.Source == runs.FromSchedule {
-		card.line(card.text(fmt.Sprintf(worksAgain, icon, r.By.ID, Plural(r.Nth-1, "run", "runs")) + runs.AsOf(at)))
+		card.line(card.text(fmt.Sprintf(worksAgain, icon, r.By.ID, Plural(r.Nth-1, "run", "runs")) + asOf))
 		return card.finish(fallbackText(r))
 	}
 	line := []span{user(r.By.ID), card.text(fmt.Sprintf(" %s %s: ", icon, words)), card.code(Shorten(r.Text, maxLine))}
@@ -48,7 +47,7 @@ func (rd Renderer) EndNotice(r runs.Run, at time.Time) Message {
 	} else if r.Why() != "" {
 		line = append(line, card.text(". "+summaryText(r)))
 	}
-	card.line(append(line, card.text(runs.AsOf(at)))...)
+	card.line(append(line, card.text(asOf))...)
 	return card.finish(fallbackText(r))
 }
 

@@ -14,8 +14,7 @@ import (
 	"alsbot/sim/workspace"
 )
 
-// What matters most stands on the message, however long the plan is; the rest
-// is counted.
+// However long a plan is, the message shows what matters most and counts the rest.
 func TestBigRequestShowsWhatMatters(t *testing.T) {
 	t.Parallel()
 	r, a := bottest.BigRequest(t)
@@ -48,7 +47,7 @@ func TestBigRequestShowsWhatMatters(t *testing.T) {
 	}
 }
 
-// The plan's room doesn't depend on what is hostile or huge in it.
+// Hostile or huge values don't make a plan break Slack's limits.
 func TestEveryPlanStaysWithinSlackLimits(t *testing.T) {
 	t.Parallel()
 	for name, change := range map[string]func(*als.Plan){
@@ -85,8 +84,7 @@ func TestEveryPlanStaysWithinSlackLimits(t *testing.T) {
 	}
 }
 
-// Room is divided so that nobody gets more than they need, and what is left over
-// goes to those who need it.
+// No part gets more room than it needs, and the rest goes to the parts that need more.
 func TestShares(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

@@ -181,8 +181,7 @@ func TestHugeRunStaysWithinSlackLimits(t *testing.T) {
 	}
 }
 
-// What people write is quoted as it is: back-ticks of theirs make no code, and
-// none is lost.
+// What people write is quoted exactly. Their back-ticks are kept, and don't start code.
 func TestReasonsAreQuotedAsTheyAre(t *testing.T) {
 	t.Parallel()
 	const reason = "it`s down, `approved` by *boss* ``"
@@ -203,7 +202,7 @@ func TestReasonsAreQuotedAsTheyAre(t *testing.T) {
 	}
 }
 
-// What alsbot found only after an approval, such as another kato at work, isn't what the approver was shown.
+// A warning that alsbot found only after the approval is marked as such, because the approver hasn't seen it.
 func TestAnApproverWasNotShownLaterWarnings(t *testing.T) {
 	t.Parallel()
 	r := run(runs.Running, func(r *runs.Run) {
@@ -227,7 +226,7 @@ func TestAnApprovedRunWaitsForNoApproval(t *testing.T) {
 	}
 }
 
-// What isn't confirmed may have worked each time.
+// A series of unconfirmed runs isn't called failed, because each may have worked.
 func TestASeriesThatIsNotConfirmedHasNotFailed(t *testing.T) {
 	t.Parallel()
 	r := bottest.NewRun("r3", runs.Unconfirmed, prod)

@@ -1,5 +1,5 @@
-// Package view renders runs, approval requests, answers, forms and the Home tab as Slack blocks. Views are pure: they call
-// nothing and read no clock, so equal input gives equal output. They name no operation: forms are built from the catalogue,
+// Package view renders runs, approval requests, answers, forms and the Home tab as Slack blocks. Views are pure: they do no
+// I/O and read no clock, so equal input gives equal output. They name no operation: forms are built from the catalogue,
 // and the commands behind buttons come from package action.
 //
 // Every view is built on a card (card.go), which cleans all text and keeps the result within Slack's limits. The words that
