@@ -1,5 +1,5 @@
-// Package report decides how a cluster is. The daily report, the Home tab, `clusters`, Nagios, metrics and the
-// alerts in the cluster's channel all print its Health.
+// Package report judges the health of a cluster. The daily report, the Home tab, `clusters`, Nagios, the metrics and the alerts in
+// the cluster's channel all print the same Health.
 package report
 
 import (
@@ -16,36 +16,41 @@ import (
 // Cluster is what the store knows of a cluster.
 type Cluster struct {
 	Name  string        `json:"name"`
-	Met   time.Time     `json:"known"` // when alsbot came to know it
-	Limit time.Duration `json:"limit"` // of the age of its last good backup
+	Met   time.Time     `json:"known"` // Met is when alsbot first saw the cluster in its config.
+	Limit time.Duration `json:"limit"` // Limit is the maximum age of the last good backup.
 
-	Backup  *runs.Backup  `json:"backup"`            // the last good one of the whole cluster
-	Former  *runs.Backup  `json:"former,omitempty"`  // if there is none, that of the core before
-	Newest  *runs.Backup  `json:"newest"`            // the last export of the whole cluster
-	Exports []runs.Backup `json:"exports,omitempty"` // verified ones of the whole cluster in the last 30 days, oldest first
-	Places  int           `json:"places"`            // that the config has for copies
-	Band    float64       `json:"band,omitempty"`    // a size or duration outside it is reported
-	// Restored is the last rehearsal of a backup; zero if there was none, or if no
-	// cluster is there for one.
+	// Backup is the last good backup of the whole cluster.
+	Backup *runs.Backup `json:"backup"`
+	// Former is the last good backup of a former core. It is set only if Backup is nil.
+	Former *runs.Backup `json:"former,omitempty"`
+	// Newest is the last export of the whole cluster, whatever its verdict.
+	Newest *runs.Backup `json:"newest"`
+	// Exports has the verified exports of the whole cluster from the last 30 days, oldest first.
+	Exports []runs.Backup `json:"exports,omitempty"`
+	// Places is the number of locations that the config has for copies.
+	Places int `json:"places"`
+	// Band sets the normal range: a size or duration below Band times the usual value, or above the usual value divided by Band, is
+	// reported.
+	Band float64 `json:"band,omitempty"`
+	// Restored is the time of the last rehearsal. It is zero if there was none, or if the config has no scratch cluster.
 	Restored time.Time `json:"restored,omitzero"`
-	// Archives says, each as a clause, what was found wrong with its backups in the last day.
+	// Archives has a clause for each problem that was found with the cluster's backups in the last day.
 	Archives []string `json:"archives,omitempty"`
 
 	Freezes []Freeze      `json:"freezes,omitempty"`
-	Lost    []string      `json:"lost,omitempty"`     // runs whose end nobody knows
-	Unheard string        `json:"unheard,omitempty"`  // a run whose node doesn't answer
-	OldCode []als.OldCode `json:"old_code,omitempty"` // what patches have left with the old code
-	// Unfinished has the changes that had begun and ended badly, if the same operation hasn't
-	// succeeded since.
+	Lost    []string      `json:"lost,omitempty"`     // Lost has the runs whose outcome is unknown.
+	Unheard string        `json:"unheard,omitempty"`  // Unheard is a run whose node doesn't answer.
+	OldCode []als.OldCode `json:"old_code,omitempty"` // OldCode has the roles that weren't restarted after a patch.
+	// Unfinished has the changes that began and didn't succeed, unless the same operation has succeeded since.
 	Unfinished []Run `json:"unfinished,omitempty"`
 	Unreviewed []Run `json:"unreviewed,omitempty"`
 
 	Contact  Contact   `json:"contact,omitzero"`
-	Mode     *Reading  `json:"mode,omitempty"`     // the last reading of maintenance mode
-	Patches  *Reading  `json:"patches,omitempty"`  // the last list of patches that could be read
-	Roles    *Reading  `json:"roles,omitempty"`    // the last list of roles that could be read
-	Watches  []Concern `json:"watches,omitempty"`  // what the records say is wrong
-	NotReady string    `json:"notready,omitempty"` // why the bot as a whole is not ready
+	Mode     *Reading  `json:"mode,omitempty"`     // Mode is the last reading of maintenance mode.
+	Patches  *Reading  `json:"patches,omitempty"`  // Patches is the last successful reading of patches.
+	Roles    *Reading  `json:"roles,omitempty"`    // Roles is the last successful reading of roles.
+	Watches  []Concern `json:"watches,omitempty"`  // Watches has the problems that the hourly watch follows.
+	NotReady string    `json:"notready,omitempty"` // NotReady says why alsbot itself isn't ready.
 }
 
 // Run is a run in a report.
@@ -66,18 +71,18 @@ func RunOf(r runs.Run) Run {
 		Good: r.State == runs.Succeeded, Effect: r.Effect, Why: r.Why()}
 }
 
-// Unreviewed holds, by cluster/ID, the runs that somebody has started alone until an approver has looked at them.
+// Unreviewed holds the runs that somebody started without approval, until an approver has reviewed them. The key is cluster/ID.
 var Unreviewed = store.Bucket[Run]{Name: "unreviewed"}
 
-// Met holds when alsbot came to know each cluster.
+// Met holds when alsbot first saw each cluster in its config.
 var Met = store.Bucket[time.Time]{Name: "daily.met"}
 
 const (
 	exportsBack = 30 * 24 * time.Hour
-	unheardFor  = 15 * time.Minute // before a node that doesn't answer is reported
+	unheardFor  = 15 * time.Minute // A node is reported after it hasn't answered for this long.
 )
 
-// Read returns what the records tell of a cluster. Its looks are left out: see ReadLooks.
+// Read returns what the store knows about a cluster, except for the readings that ReadLooks adds.
 func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
 	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band}
 	var bad [10]error
@@ -95,7 +100,7 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cl
 	c.Watches, bad[6] = c.watched(tx, now)
 	c.Freezes, bad[7] = FreezesAt(tx, cfg, in, now)
 	bad[8] = Unreviewed.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, r Run) bool {
-		if _, kept, _ := runs.Get(tx, r.ID); kept { // nobody can review what retention has removed
+		if _, kept, _ := runs.Get(tx, r.ID); kept { // Nobody can review a run that retention has removed.
 			c.Unreviewed = append(c.Unreviewed, r)
 		}
 		return true
@@ -104,7 +109,7 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cl
 	return c, errors.Join(bad[:]...)
 }
 
-// HalfChanged says which changes may have left a cluster half changed.
+// HalfChanged returns the concern about runs that may have left a partial change on a cluster. Without such runs, it has no text.
 func HalfChanged(tx store.Tx, cluster string, now time.Time) (Concern, error) {
 	half, err := unfinished(tx, cluster, now)
 	return halfChanged(half), err
@@ -118,7 +123,7 @@ func unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err err
 	return list, err
 }
 
-// readBackups reads what the archives on record tell together.
+// readBackups fills in the fields that come from the records of the cluster's backups.
 func (c *Cluster) readBackups(tx store.Tx, cfg *config.Config, now time.Time) error {
 	var bad [5]error
 	if c.Newest, bad[0] = runs.NewestBackup(tx, c.Name); c.Newest != nil {

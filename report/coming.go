@@ -9,20 +9,30 @@ import (
 // Event is an entry in the list of what is coming: a run that waits, or the next time of a schedule. The daily report
 // also has an event for each maintenance window that opens, with neither Run nor Schedule.
 type Event struct {
-	At       time.Time `json:"at"` // when it is due; the present for a run in the queue
-	What     string    `json:"what"`
-	Run      string    `json:"run,omitempty"`                // the ID of a run that waits, even if a schedule has requested it
-	By       string    `json:"by,omitempty"`                 // who requested the run
-	InQueue  bool      `json:"in_queue,omitempty"`           // the run is due, and waits for its turn
-	Asks     bool      `json:"will_need_approval,omitempty"` // the run asks for approval when it is due
-	Schedule string    `json:"schedule,omitempty"`           // the name of a schedule whose run doesn't exist yet
-	Paused   bool      `json:"paused,omitempty"`             // the schedule is paused
-	Cluster  string    `json:"cluster,omitempty"`            // "" for a schedule that covers all clusters
-	Skipped  string    `json:"skipped,omitempty"`            // why it won't start, as a clause; "" if it will
-	Resumes  time.Time `json:"resumes,omitzero"`             // when a skipped schedule runs again, if that is known
+	// At is when the event is due. For a run in the queue, it is the present time.
+	At   time.Time `json:"at"`
+	What string    `json:"what"`
+	// Run is the ID of a waiting run, even if a schedule requested it.
+	Run string `json:"run,omitempty"`
+	// By is the requester of the run.
+	By string `json:"by,omitempty"`
+	// InQueue is true if the run is due and waits for its turn.
+	InQueue bool `json:"in_queue,omitempty"`
+	// Asks is true if the run will ask for approval when it is due.
+	Asks bool `json:"will_need_approval,omitempty"`
+	// Schedule names a schedule whose run doesn't exist yet.
+	Schedule string `json:"schedule,omitempty"`
+	// Paused is true if the schedule is paused.
+	Paused bool `json:"paused,omitempty"`
+	// Cluster is "" for a schedule that covers all clusters.
+	Cluster string `json:"cluster,omitempty"`
+	// Skipped is a clause that says why the event won't start, or "" if it will.
+	Skipped string `json:"skipped,omitempty"`
+	// Resumes is when a skipped schedule runs again, if that is known.
+	Resumes time.Time `json:"resumes,omitzero"`
 }
 
-// Starting returns the events that will start, in order. A skipped schedule stands at the time when it runs again.
+// Starting returns the events that will start, in order. A skipped schedule is listed at the time when it runs again.
 func Starting(events []Event) []Event {
 	starting := slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return e.Skipped != "" })
 	for _, e := range events {

@@ -14,17 +14,17 @@ import (
 	"alsbot/store"
 )
 
-// Concern is something of a cluster that is not as it should be.
+// Concern is a problem of a cluster.
 type Concern struct {
 	Kind     string    `json:"kind"`
-	Text     string    `json:"text"` // a clause, as in "its last backup is 50 h old"
+	Text     string    `json:"text"` // Text is a clause, such as "its last backup is 50 h old".
 	Since    time.Time `json:"since"`
-	Told     time.Time `json:"told"` // when the cluster's channel last heard of it
+	Told     time.Time `json:"told"` // Told is when the concern was last posted in the cluster's channel.
 	Do       als.Typed `json:"do,omitempty"`
 	Critical bool      `json:"critical,omitempty"`
 }
 
-// The kinds of concerns that a cluster's channel hears of. They label metrics.
+// These kinds of concerns are posted in the cluster's channel. They are also labels of metrics.
 const (
 	Backup      = "backup"
 	Change      = "change"
@@ -39,10 +39,10 @@ const (
 	oldCode     = "old-code"
 )
 
-// Recorded lists the kinds that the records alone tell of.
+// Recorded lists the kinds of concerns that follow from the store alone, without reading the cluster.
 var Recorded = []string{Change, export, Backup, copies, sizes, duration, rehearsal, archives, oldCode, Node}
 
-// The other kinds are only as old as the look or the person that shows them.
+// The other kinds come from the last reading or from a person's action. The hourly watch doesn't follow them.
 const (
 	Unreachable = "unreachable"
 	Frozen      = "freeze"
@@ -52,27 +52,27 @@ const (
 	other       = "other"
 )
 
-// Quiet reports whether a run's own message has told of a concern: the cluster's channel hears of it
-// again only if it lasts, and not of its end.
+// Quiet reports whether a run's own message has already reported a concern. Such a concern is posted in the cluster's channel only
+// if it lasts, and its end isn't posted.
 func (c Concern) Quiet() bool {
 	return slices.Contains([]string{Change, export, archives, oldCode}, c.Kind)
 }
 
-// Watches holds what is wrong with the clusters until it is over, by cluster/kind.
+// Watches holds each concern of a cluster until it is solved. The key is cluster/kind.
 var Watches = store.Bucket[Concern]{Name: "watches"}
 
 const (
-	// firstDay is how long a cluster may be without a backup until its channel hears of it.
+	// firstDay is how long a new cluster may be without a backup before that is reported.
 	firstDay = 24 * time.Hour
 	// copiesWithin is how long the copies of a backup may take.
 	copiesWithin = time.Hour
-	// rehearsedWithin is a month and some days: rehearsals are usually monthly.
+	// rehearsedWithin is the longest normal time between two rehearsals, which are usually monthly.
 	rehearsedWithin = 40 * 24 * time.Hour
-	// usualOf is how many backups say what is usual, and usualLeast how many it takes.
+	// The usual size and duration are the median of the last usualOf backups. With fewer than usualLeast, nothing is compared.
 	usualOf, usualLeast = 7, 3
-	// shortExport is a duration below which none is worth a word.
+	// shortExport is the duration below which a change in an export's duration isn't reported.
 	shortExport = time.Minute
-	// halfBand is the part of the usual size or duration that is not worth a word.
+	// halfBand is the default of Cluster.Band.
 	halfBand = 0.5
 )
 
@@ -84,8 +84,8 @@ func (l *concerns) add(kind, do, format string, args ...any) *Concern {
 	return &(*l)[len(*l)-1]
 }
 
-// watched returns the concerns of the kinds that the channel hears of. What a look at the cluster has to
-// show is as old as the last one, which is hourly.
+// watched returns the concerns that are posted in the cluster's channel. Those that need a reading of the cluster come from the
+// last hourly watch.
 func (c Cluster) watched(tx store.Tx, now time.Time) (list []Concern, err error) {
 	stored := map[string]Concern{}
 	err = Watches.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, w Concern) bool { stored[w.Kind] = w; return true })
@@ -94,7 +94,8 @@ func (c Cluster) watched(tx store.Tx, now time.Time) (list []Concern, err error)
 			continue
 		}
 		w.Since, w.Told = now, stored[w.Kind].Told
-		if since := stored[w.Kind].Since; !since.IsZero() && !since.After(now) { // else the clock was ahead
+		// A start in the future comes from a clock that was ahead, and is ignored.
+		if since := stored[w.Kind].Since; !since.IsZero() && !since.After(now) {
 			w.Since = since
 		}
 		list = append(list, w)
@@ -107,7 +108,7 @@ func (c Cluster) watched(tx store.Tx, now time.Time) (list []Concern, err error)
 	return list, err
 }
 
-// recorded judges what is on record.
+// recorded returns the concerns that follow from the store alone.
 func (c Cluster) recorded(now time.Time) []Concern {
 	var list concerns
 	if half := halfChanged(c.Unfinished); half.Text != "" {
@@ -190,7 +191,7 @@ func (c Cluster) judgeCopies(list *concerns, now time.Time) {
 	}
 }
 
-// took returns how long an export took; 0 if that is not known.
+// took returns how long an export took, or 0 if that is unknown.
 func took(b runs.Backup) int64 {
 	if b.Begun.IsZero() {
 		return 0
@@ -198,11 +199,12 @@ func took(b runs.Backup) int64 {
 	return int64(b.At.Sub(b.Begun))
 }
 
-// usual returns a figure of the last backup, and the median of those before it.
+// usual returns a figure of the last backup, and the median of that figure in the backups before it.
 func (c Cluster) usual(of func(runs.Backup) int64) (last, median int64, ok bool) {
 	var all []int64
 	for _, b := range c.Exports[max(len(c.Exports)-usualOf-1, 0):] {
-		if b.AcceptedBy != "" { // the data has shrunk for good, so earlier figures aren't usual
+		// Somebody has accepted this backup as the new baseline, so earlier figures don't count.
+		if b.AcceptedBy != "" {
 			all = nil
 		}
 		all = append(all, of(b))
@@ -221,7 +223,7 @@ func (c Cluster) outside(last, usual int64) bool {
 	return part < band || part > 1/band
 }
 
-// some joins clauses, and counts those beyond a few.
+// some joins the first three clauses, and counts the others.
 func some(clauses []string) string {
 	const most = 3
 	if more := len(clauses) - most; more > 0 {

@@ -19,12 +19,12 @@ type Contact struct {
 	// Login is true if the cause is a key or a setting, such as a refused login or a changed host key. Waiting won't help then.
 	Login bool `json:"login,omitempty"`
 
-	At time.Time `json:"at,omitzero"` // of the last attempt on record
+	At time.Time `json:"at,omitzero"` // At is the time of the last recorded attempt.
 	// Since is when the last outage began. It stays after the outage, because what was read before is outdated.
 	Since time.Time `json:"since,omitzero"`
 	// Reached is when the core last answered; zero if it never has.
 	Reached time.Time `json:"reached,omitzero"`
-	Core    []string  `json:"core,omitempty"` // identifies the machine: see runs.Core
+	Core    []string  `json:"core,omitempty"` // Core has the address and host keys of the machine: see runs.Core.
 }
 
 // contacts holds the contact with each cluster, by its name.

@@ -11,22 +11,21 @@ import (
 	"alsbot/store"
 )
 
-// Daily is what a daily report tells: what happened between two times, and what is known of the
-// clusters at its end.
+// Daily is the content of a daily report: what happened between two times, and the state of the clusters at the end.
 type Daily struct {
 	From     time.Time     `json:"from"`
 	To       time.Time     `json:"to"`
-	Late     time.Duration `json:"late,omitzero"` // that the report comes after its time
+	Late     time.Duration `json:"late,omitzero"` // Late is how long after its scheduled time the report was made.
 	Clusters []Day         `json:"clusters"`
-	Runs     []Run         `json:"runs"`  // that changed something or did not end well
-	Looks    int           `json:"looks"` // that ended well
+	Runs     []Run         `json:"runs"`  // Runs has the runs that changed something or didn't succeed.
+	Looks    int           `json:"looks"` // Looks counts the reads that succeeded.
 	Slots    Slots         `json:"slots"`
-	Waiting  []Run         `json:"waiting"`       // requests that wait for approval
-	Coming   []Event       `json:"coming"`        // the runs that wait, and the schedules and windows of the next day, in order
-	Audit    string        `json:"audit"`         // the head of the audit log, as SEQ:HASH
-	Own      string        `json:"own,omitempty"` // says what is wrong with alsbot itself
+	Waiting  []Run         `json:"waiting"`       // Waiting has the requests that wait for approval.
+	Coming   []Event       `json:"coming"`        // Coming has the waiting runs, and the next day's schedules and windows, in order.
+	Audit    string        `json:"audit"`         // Audit is the head of the audit log, as SEQ:HASH.
+	Own      string        `json:"own,omitempty"` // Own says what is wrong with alsbot itself.
 
-	// Zone is that of the times in the report's texts; nil means the zone of To.
+	// Zone is the time zone of the report's texts. If it is nil, the zone of To is used.
 	Zone *time.Location `json:"-"`
 }
 
@@ -38,34 +37,35 @@ func (d Daily) now() time.Time {
 	return d.To.In(d.Zone)
 }
 
-// Day is what a daily report tells of one cluster.
+// Day is the part of a daily report about one cluster.
 type Day struct {
 	Cluster
 
-	// What a look has found. Each is nil or "" if it could not be read; Unread says why.
+	// These fields were read from the cluster. Each is nil or "" if it could not be read, and Unread says why.
 	Roles       *als.RoleCount  `json:"roles"`
 	Patches     *als.PatchCount `json:"patches"`
 	Maintenance string          `json:"maintenance"`
-	Others      []kato.Action   `json:"others"` // kato's commands that alsbot has not run
+	Others      []kato.Action   `json:"others"` // Others has the kato commands that somebody ran without alsbot.
 	Unread      []string        `json:"unread,omitempty"`
 
-	Closed []string `json:"closed,omitempty"` // says, each as a clause, which of its channels take no messages
+	Closed []string `json:"closed,omitempty"` // Closed has a clause for each of the cluster's channels that refuses messages.
 }
 
-// Slots counts what became of the scheduled times. Came is how many the cron lines have, so the
-// others should add up to it.
+// Slots counts the outcomes of the scheduled times. Came is the number of times according to the cron lines, so the other counts
+// should add up to it.
 type Slots struct {
 	Came    int `json:"came"`
 	Ran     int `json:"ran"`
 	Skipped int `json:"skipped"`
 	Missed  int `json:"missed"`
-	Idle    int `json:"idle,omitzero"` // requested in time, but the command hasn't begun
+	Idle    int `json:"idle,omitzero"` // Idle counts runs that were requested in time and haven't begun.
 	// Misses has the schedules that missed a time.
 	Misses []string `json:"misses,omitempty"`
-	Paused []string `json:"paused,omitempty"` // schedules
+	Paused []string `json:"paused,omitempty"` // Paused has the names of the paused schedules.
 }
 
-// Count counts what became of a schedule's times. Those before since are of a cron line that it has no longer.
+// Count adds the outcomes of a schedule's times to d.Slots. Times before since belong to an earlier cron line, so they are also
+// added to Came.
 func (d *Daily) Count(tx store.Tx, schedule string, since time.Time) error {
 	rows, err := runs.SlotsBetween(tx, schedule, d.From, d.To)
 	for _, row := range rows {
@@ -74,13 +74,13 @@ func (d *Daily) Count(tx store.Tx, schedule string, since time.Time) error {
 			d.Slots.Came += n
 		}
 		var r runs.Run
-		if row.Run != "" { // the others have none
+		if row.Run != "" { // A skipped or missed time has no run.
 			var bad error
 			r, _, bad = runs.Get(tx, row.Run)
 			err = errors.Join(err, bad)
 		}
 		switch {
-		case r.ID != "" && r.Effect != als.Read && r.Started.IsZero(): // it waits, or ended before its turn
+		case r.ID != "" && r.Effect != als.Read && r.Started.IsZero(): // The run still waits, or ended before its turn.
 			d.Slots.Idle += n
 		case row.Outcome == runs.SlotRan:
 			d.Slots.Ran += n

@@ -15,7 +15,7 @@ import (
 // ComingWithin is how far a daily report looks ahead for schedules and windows.
 const ComingWithin = 24 * time.Hour
 
-const reasonsMost = 2 // lines of skipped events in a message
+const maxReasons = 2 // A message has at most this many lines of skipped events.
 
 // nextLines names the first two events that will start.
 func (d Daily) nextLines() (lines []als.Line) {
@@ -50,11 +50,11 @@ func (d Daily) skippedLines() (lines []als.Line) {
 	}
 	more := 0
 	for i, why := range reasons {
-		if i >= reasonsMost {
+		if i >= maxReasons {
 			more += len(names[why])
 			continue
 		}
-		lines = append(lines, als.Line{Text: fmt.Sprintf("Won't start: %s (%s)", named(names[why], len(names[why]), namesMost, ", "), why)})
+		lines = append(lines, als.Line{Text: fmt.Sprintf("Won't start: %s (%s)", named(names[why], len(names[why]), maxNames, ", "), why)})
 	}
 	if more > 0 {
 		lines = append(lines, als.Line{Text: fmt.Sprintf("The details have %d more that won't start.", more)})

@@ -9,8 +9,6 @@ import (
 	"alsbot/als"
 )
 
-// What the daily report says of every cluster, on good days too.
-
 // details returns the cluster's line in the details, which has the backup's age, all patches, and the roles.
 func (d Day) details(now time.Time) string {
 	names, roles := 0, "roles unknown"
@@ -79,7 +77,7 @@ func timeWords(t, now time.Time, today string) string {
 	return t.Format("2 Jan 15:04 MST")
 }
 
-// patchWords says which patches wait, with at most so many names.
+// patchWords says which patches are waiting. It names at most names of them.
 func patchWords(p *als.PatchCount, names int) string {
 	switch {
 	case p == nil, p.Waiting == 0 && p.Doubt != "":

@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	problemsMost = 8  // lines of problems in a message
-	saidMost     = 3  // problems in a notification
-	clustersMost = 12 // lines of clusters in a message
-	namesMost    = 3  // of patches or clusters in a line
+	maxProblems = 8  // A message has at most this many lines of problems.
+	maxNotified = 3  // A notification names at most this many problems.
+	maxClusters = 12 // A message has at most this many lines of clusters.
+	maxNames    = 3  // A line names at most this many patches or clusters.
 
 	// Two screens of a phone, 390 by 700 px each, have room for about phoneRows rows of phoneColumns characters, besides the
 	// buttons and the small print.
@@ -24,14 +24,14 @@ const (
 
 // layout says how much a message shows.
 type layout struct {
-	problems, names int  // at most; names are those of patches in a line
-	refer           bool // a cluster that waits for the same patches as one above it refers to that cluster
+	problems, names int  // These limit the lines of problems, and the patch names in a line.
+	refer           bool // If refer is true, a cluster with the same patches as an earlier cluster refers to that cluster.
 }
 
 // layouts go from the longest to the shortest, and a message takes the first that fits on a phone. The details leave nothing out.
 var layouts = []layout{
-	{problemsMost, namesMost, false}, {problemsMost, namesMost, true}, {problemsMost, 1, true},
-	{5, 1, true}, {5, 0, false}, {saidMost, 0, false},
+	{maxProblems, maxNames, false}, {maxProblems, maxNames, true}, {maxProblems, 1, true},
+	{5, 1, true}, {5, 0, false}, {maxNotified, 0, false},
 }
 
 // Verdict writes the report as a message: the problems with their buttons, a line for each cluster, and what comes next.
@@ -87,10 +87,10 @@ func rows(lines []als.Line) (n int) {
 // brief returns the worst problems as sentences, and counts the others.
 func brief(problems []problem) string {
 	var texts []string
-	for _, p := range problems[:min(len(problems), saidMost)] {
+	for _, p := range problems[:min(len(problems), maxNotified)] {
 		texts = append(texts, p.headline)
 	}
-	if more := len(problems) - saidMost; more > 0 {
+	if more := len(problems) - maxNotified; more > 0 {
 		texts = append(texts, fmt.Sprintf("%d more", more))
 	}
 	return strings.Join(texts, ". ") + "."
@@ -110,16 +110,16 @@ func problemLines(problems []problem, most int) (lines []als.Line) {
 	return lines
 }
 
-// clusterLines returns a line for each cluster. Of a large fleet, only the worst clusters have one, and the others are counted.
+// clusterLines returns a line for each cluster. In a large fleet, only the worst clusters get a line, and the others are counted.
 func (d Daily) clusterLines(clusters []judgedDay, bad bool, l layout) (lines []als.Line) {
 	say := func(text string) { lines = append(lines, als.Line{Text: text}) }
 	if !bad {
 		say(d.fine(clusters))
 	}
 	shown, healthy := clusters, fineOf(clusters)
-	large, unwell := len(clusters) > clustersMost, len(clusters)-len(healthy)
+	large, unwell := len(clusters) > maxClusters, len(clusters)-len(healthy)
 	if large {
-		shown = clusters[:min(unwell, clustersMost)]
+		shown = clusters[:min(unwell, maxClusters)]
 	}
 	for i, c := range shown {
 		patches := patchWords(c.Patches, l.names)
@@ -138,7 +138,7 @@ func (d Daily) clusterLines(clusters []judgedDay, bad bool, l layout) (lines []a
 		if bad {
 			say(d.fine(clusters))
 		}
-		say(together(healthy, d.now(), namesMost))
+		say(together(healthy, d.now(), maxNames))
 	}
 	return lines
 }
@@ -170,7 +170,7 @@ func (d Daily) closingLines() (lines []als.Line) {
 	return slices.Concat(lines, d.nextLines(), d.skippedLines())
 }
 
-// charts shows the last backups of the clusters whose last one has an unusual size.
+// charts returns a chart of recent backup sizes for up to two clusters whose last backup has an unusual size.
 func (d Daily) charts() (out []als.Chart) {
 	for _, c := range d.Clusters {
 		if last, usual, ok := c.usual(func(b backups.Archive) int64 { return b.Size }); !ok || !c.outside(last, usual) || len(out) == 2 {

@@ -22,7 +22,7 @@ func (d Day) concerns(now time.Time) []Concern {
 	case h.Unreachable():
 	case len(d.Unread) > 0:
 		list.add(other, "status @"+d.Name, "%s", some(d.Unread))
-	case len(doubts) > 0 && len(list) == 0: // Such a cluster must not count as fine.
+	case len(doubts) > 0 && len(list) == 0: // A cluster with an unknown part must not count as fine.
 		list.add(other, "status @"+d.Name, "%s", some(doubts))
 	}
 	return list
@@ -56,7 +56,7 @@ func fineOf(clusters []judgedDay) []judgedDay {
 
 // problem is a line at the top of the daily report.
 type problem struct {
-	headline, cause string // without full stops; a notification has only the headline
+	headline, cause string // Neither has a full stop. A notification shows only the headline.
 	do              als.Typed
 }
 
@@ -76,7 +76,7 @@ func problemsOf(clusters []judgedDay, now time.Time) (problems []problem) {
 	for _, c := range clusters {
 		for _, w := range c.problems {
 			same := func(s shared) bool { return s.Kind == w.Kind && (s.Text == w.Text || w.Kind == Unreachable) }
-			if i := slices.IndexFunc(all, same); i >= 0 && total > problemsMost {
+			if i := slices.IndexFunc(all, same); i >= 0 && total > maxProblems {
 				all[i].of = append(all[i].of, c.Name)
 			} else {
 				all = append(all, shared{w, c.Contact, []string{c.Name}})
@@ -85,7 +85,7 @@ func problemsOf(clusters []judgedDay, now time.Time) (problems []problem) {
 	}
 	slices.SortStableFunc(all, func(a, b shared) int { return cmp.Compare(a.Rank(), b.Rank()) })
 	for _, s := range all {
-		names := "@" + named(s.of, len(s.of), namesMost, ", @")
+		names := "@" + named(s.of, len(s.of), maxNames, ", @")
 		p := problem{headline: names + ": " + s.Text, do: s.Do}
 		if s.Kind == Unreachable && len(s.of) > 1 {
 			p.headline = names + " are unreachable"
@@ -97,7 +97,7 @@ func problemsOf(clusters []judgedDay, now time.Time) (problems []problem) {
 	return problems
 }
 
-// named joins the first names of some things, and counts the others.
+// named joins the first most names, and counts the rest of total.
 func named(names []string, total, most int, separator string) string {
 	names = names[:min(len(names), most)]
 	text := strings.Join(names, separator)
@@ -107,7 +107,7 @@ func named(names []string, total, most int, separator string) string {
 	return text
 }
 
-// events says what went wrong that is no cluster's problem by now.
+// events lists what went wrong during the day and isn't a current problem of any cluster.
 func (d Daily) events() (said []string) {
 	ended := map[string]int{}
 	for _, r := range d.Runs {
@@ -118,7 +118,7 @@ func (d Daily) events() (said []string) {
 	if n := ended["failed"]; n > 0 {
 		said = append(said, als.Count(n, "run")+" failed")
 	}
-	if n := ended["lost"] + ended["unconfirmed"]; n > 0 { // Such a run may have worked.
+	if n := ended["lost"] + ended["unconfirmed"]; n > 0 { // A lost or unconfirmed run may have worked.
 		said = append(said, als.Count(n, "run")+" not confirmed")
 	}
 	if n := d.Slots.Missed; n > 0 {
@@ -133,9 +133,10 @@ func (d Daily) events() (said []string) {
 	return said
 }
 
-// explains reports whether a problem of the cluster already tells of a run that ended badly.
+// explains reports whether one of the cluster's problems already accounts for a run that didn't succeed.
 func (d Day) explains(r Run) bool {
-	if d.Contact.Lost() { // That is the cluster's only problem. It explains the reads that failed, and no other run.
+	// Lost contact is then the cluster's only problem. It explains failed reads, and no other run.
+	if d.Contact.Lost() {
 		return r.Cluster == d.Name && r.Effect == als.Read
 	}
 	return slices.Contains(d.Lost, r.ID) || slices.ContainsFunc(d.Unfinished, func(half Run) bool { return half.ID == r.ID })

@@ -50,7 +50,7 @@ func (d Daily) Text() string {
 	return b.String()
 }
 
-// words says what became of the scheduled times. The numbers add up.
+// words lists the outcomes of the scheduled times. The numbers add up to Came.
 func (s Slots) words() string {
 	var parts []string
 	for _, one := range []struct {

@@ -23,19 +23,19 @@ type Freeze struct {
 	Until   time.Time `json:"until,omitzero"`
 	By      string    `json:"by,omitempty"`
 	Reason  string    `json:"reason,omitempty"`
-	Backups bool      `json:"backups,omitempty"` // they go on
+	Backups bool      `json:"backups,omitempty"` // Backups is true if backups may still run.
 	// Lifted has the ends of the config's freezes that somebody has ended early.
 	Lifted []time.Time `json:"lifted,omitempty"`
 }
 
-// ByConfig is the By of a freeze that nobody has typed.
+// ByConfig is the value of Freeze.By for a freeze that comes from the config.
 const ByConfig = "the config"
 
 // Freezes holds what people have frozen and unfrozen. The key CLUSTER/ID has a typed freeze, or says with Lifted that the
 // config's freeze with that ID was ended. The key CLUSTER has what was lifted before freezes had IDs.
 var Freezes = store.Bucket[Freeze]{Name: "freezes"}
 
-// FreezesAt returns the freezes of a cluster at a time, people's and the config's, first the one that lasts longest.
+// FreezesAt returns the typed and configured freezes of a cluster that hold at a time. The freeze that ends last comes first.
 func FreezesAt(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) (all []Freeze, err error) {
 	zone := c.Now().Location()
 	var stored []Freeze
@@ -69,7 +69,8 @@ func isKeyOf(cluster, key string) bool {
 	return name == cluster
 }
 
-// configured returns a freeze of the config that ends at a time. Its ID is the same in every zone, and another one each year.
+// configured returns the freeze for an entry of the config and the end of its period. The ID is the same in every zone, and differs
+// from year to year.
 func configured(entry config.Freeze, end time.Time) Freeze {
 	id := runs.NewID(fmt.Sprintf("freeze/%s/%t/%s", end.Format(time.DateOnly), entry.AllowBackups, entry.Reason))
 	return Freeze{ID: id, Until: end, By: ByConfig, Reason: entry.Reason, Backups: entry.AllowBackups}

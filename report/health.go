@@ -10,7 +10,7 @@ import (
 	"alsbot/als"
 )
 
-// State says how a cluster, or a part of its health, is. The zero value is Unknown.
+// State is the condition of a cluster, or of one part of its health. The zero value is Unknown.
 type State int
 
 // The states. Unknown is never shown as good.
@@ -26,7 +26,7 @@ func (s State) String() string { return [...]string{"unknown", "good", "bad"}[s]
 type Part struct {
 	Name  string
 	State State
-	At    time.Time // when the part was last seen; zero if it never was
+	At    time.Time // At is when the part was last read, or zero if it never was.
 	// Why says, as a clause, why the state is Unknown.
 	Why string
 	// Check is the command that reads the part; "" if alsbot knows the part from its own records.
@@ -35,11 +35,11 @@ type Part struct {
 	Concerns []Concern
 }
 
-// Health is how a cluster is. Every screen, check, metric and alert prints this value, and none judges for itself.
+// Health is the condition of a cluster. Every screen, check, metric and alert prints this value, so they can't disagree.
 type Health struct {
 	Contact, Roles, Backup, Patches, Queue, Freeze, Maintenance Part
 
-	// Problems has what is wrong, the worst first. Without contact, that is the only problem.
+	// Problems lists what is wrong, the worst first. For an unreachable cluster, the lost contact is the only problem.
 	Problems []Concern
 }
 
@@ -55,11 +55,11 @@ func (c Concern) Intended() bool {
 	return c.Kind == Frozen || c.Kind == Maintenance && c.Since.IsZero()
 }
 
-// How old a reading may be before its part is unknown.
+// A part of the health becomes unknown when its last reading is older than these limits.
 const (
 	RolesFresh   = time.Hour
-	PatchesFresh = 26 * time.Hour // a daily schedule, with a margin
-	hourlyFresh  = 3 * time.Hour  // alsbot reads maintenance mode every hour, which also proves contact
+	PatchesFresh = 26 * time.Hour // This allows for a daily schedule, with a margin.
+	hourlyFresh  = 3 * time.Hour  // alsbot reads maintenance mode every hour, which also proves contact.
 )
 
 // Parts returns all parts in a fixed order.
@@ -81,7 +81,8 @@ func (h Health) State() State {
 	return Good
 }
 
-// Doubts says, each as a clause, which parts are unknown and why. Without contact it is empty, because that is the reason for all.
+// Doubts returns clauses that say which parts are unknown and why. For an unreachable cluster it returns none, because the lost
+// contact explains them all.
 func (h Health) Doubts() (clauses []string) {
 	if h.Unreachable() {
 		return nil
@@ -121,7 +122,7 @@ func (h Health) Rank() int {
 	}
 }
 
-// The one order of problems, followed by the ranks of clusters that have none.
+// These ranks order problems everywhere. The last two are for clusters without a problem.
 const (
 	rankUnreachable = iota
 	rankLost
@@ -220,7 +221,7 @@ func (c Cluster) contactDoubt(now time.Time) string {
 	return ""
 }
 
-// doubt says why the reading of a command doesn't tell how the cluster is now; "" if it does.
+// doubt says why the last reading of a command may not describe the cluster now. It returns "" if the reading is current.
 func (c Cluster) doubt(l *Reading, command string, fresh time.Duration, now time.Time) string {
 	switch {
 	case c.Contact.Lost():

@@ -9,20 +9,20 @@ import (
 	"alsbot/als/kato"
 )
 
-// Ran is a command that alsbot has sent to a node. Without an Argv it stands for whatever alsbot ran in
-// a time that its restored store has forgotten.
+// Ran is a command that alsbot has sent to a node. Without Argv, it stands for any command of alsbot in a period whose records were
+// lost when the store was restored.
 type Ran struct {
 	Argv     []string
 	From, To time.Time
 }
 
-// clocksApart is how far alsbot's own clock may have been from now's when a command ran: it was set since,
-// or another replica ran the command.
+// clocksApart is the tolerance for alsbot's own clock, which may have been adjusted since a command ran, or may be another
+// replica's.
 const clocksApart = 2 * time.Minute
 
-// ByOthers returns the actions since a time that none of these commands explains. Each explains one action
-// per node, because others may run the same one beside it or later. apart is how far a node's clock is from
-// alsbot's. An action without a time that can be read counts; one in the future is of a clock that was wrong.
+// ByOthers returns the actions since a time that none of alsbot's commands explains. Each command explains one action per node,
+// because somebody else may run the same command too. apart returns the difference between a node's clock and alsbot's. An action
+// with an unreadable time is included. An action dated in the future comes from a wrong clock, and is left out.
 func ByOthers(all []kato.Action, ours []Ran, since time.Time, apart func(node string) time.Duration) []kato.Action {
 	type onNode struct {
 		command int
@@ -47,8 +47,7 @@ func ByOthers(all []kato.Action, ours []Ran, since time.Time, apart func(node st
 	return slices.DeleteFunc(slices.Clone(all), explained)
 }
 
-// explains reports whether an action is this command, by whatever path kato was called, and also if sudo
-// or the like called it.
+// explains reports whether an action is this command. The path of kato and a wrapper such as sudo make no difference.
 func (r Ran) explains(a kato.Action) bool {
 	words := strings.Fields(a.Command)
 	for i, word := range r.Argv {

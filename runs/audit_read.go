@@ -42,15 +42,15 @@ func enteredSince(tx store.Tx, since time.Time, states ...State) (ids []string, 
 	return ids, err
 }
 
-// field returns the first field with this name of a stored record, without decoding the others. Its value must be a
-// string that needs no escapes. No text can pass for a field: JSON escapes its quotes.
+// field returns the first field with this name of a stored record, without decoding the others. The value must be a string that
+// needs no escapes. Free text can't be mistaken for a field, because JSON escapes its quotes.
 func field(raw []byte, name string) string {
 	_, value, _ := bytes.Cut(raw, []byte(`"`+name+`":"`))
 	value, _, _ = bytes.Cut(value, []byte(`"`))
 	return string(value)
 }
 
-// OfRenaming reports whether an entry is one of many that say of each run what one entry says of its cluster.
+// OfRenaming reports whether an entry records the rename of a cluster for one run. A single entry records the same for the cluster.
 func (en Entry) OfRenaming() bool { return en.Action == actionRenamed && en.Run != "" }
 
 // EntriesOf returns the newest entries about a run, oldest first. It returns no more than most, and older reports that there are

@@ -22,17 +22,24 @@ import (
 // alertState is what the checks of a cluster remember. It is written in one transaction with the messages that it causes, so
 // a restart or another replica neither repeats an alert nor forgets its end.
 type alertState struct {
-	Missed      bool      `json:"missed,omitempty"`     // the last check had no contact
-	Unreachable time.Time `json:"unreachable,omitzero"` // when the outage began, while its alert is open
+	// Missed is true if the last check had no contact.
+	Missed bool `json:"missed,omitempty"`
+	// Unreachable is when the outage began. It is set while the outage's alert is open.
+	Unreachable time.Time `json:"unreachable,omitzero"`
 
-	Checked   time.Time `json:"checked,omitzero"`     // when the last check with contact began
-	Stopped   []string  `json:"stopped,omitempty"`    // roles that a run has stopped on purpose
-	Found     []string  `json:"found,omitempty"`      // roles that were unexpectedly down at the last check
-	Told      []string  `json:"told,omitempty"`       // roles that an alert has named, and that haven't run since
-	RolesDown bool      `json:"roles_down,omitempty"` // an alert about roles is open
+	// Checked is when the last check with contact began.
+	Checked time.Time `json:"checked,omitzero"`
+	// Stopped has the roles that a run has stopped on purpose.
+	Stopped []string `json:"stopped,omitempty"`
+	// Found has the roles that were unexpectedly down at the last check.
+	Found []string `json:"found,omitempty"`
+	// Told has the roles that an alert has named and that haven't run since.
+	Told []string `json:"told,omitempty"`
+	// RolesDown is true while an alert about roles is open.
+	RolesDown bool `json:"roles_down,omitempty"`
 }
 
-var alerts = store.Bucket[alertState]{Name: "alerts"} // cluster
+var alerts = store.Bucket[alertState]{Name: "alerts"} // The key is the cluster's name.
 
 // unreadable takes the place of a role in Found and Told if the core answers and the roles can't be read.
 const unreadable = "?"
@@ -66,8 +73,8 @@ func (u *Upkeep) checkClusters(ctx context.Context) {
 type rolesCheck struct {
 	began   time.Time
 	verdict als.Verdict
-	down    roleStates // nil if the roles couldn't be read
-	changes []runs.Run // since the check before; read only if not all roles run
+	down    roleStates // down is nil if the roles couldn't be read.
+	changes []runs.Run // changes has the runs since the previous check. It is empty if all roles run.
 }
 
 func (u *Upkeep) checkCluster(ctx context.Context, c config.Cluster) (err error) {
@@ -108,13 +115,13 @@ func (u *Upkeep) checkCluster(ctx context.Context, c config.Cluster) (err error)
 	})
 }
 
-// alerter takes one check into a cluster's alertState, and tells people what is new.
+// alerter applies one check to a cluster's alertState, and posts what is new.
 type alerter struct {
 	alertState
 	cfg     *config.Config
 	tx      store.Tx
 	cluster config.Cluster
-	now     time.Time // in the cluster's zone
+	now     time.Time // now is in the cluster's zone.
 }
 
 func (a *alerter) noteContact(contact report.Contact) error {
@@ -189,7 +196,7 @@ func recovered(cluster string, check rolesCheck) string {
 	return text
 }
 
-// tell says a text in the cluster's channel, and to the targets that list the event.
+// tell posts a text in the cluster's channel, and sends it to the notify targets that list the event.
 func (a *alerter) tell(event, icon, text string) error {
 	return errors.Join(tellChannel(a.tx, a.cluster, icon+" "+text),
 		runs.Notify(a.tx, runs.Notification{Cluster: a.cluster.Name, Text: text}, a.cfg.Notified(event, a.cluster.Name)...))

@@ -12,7 +12,7 @@ import (
 	"alsbot/store"
 )
 
-// Which roles are down because a run wants it so. They are no reason for an alert.
+// This file decides which roles are down because of a run. Those roles raise no alert.
 
 // stopsBack is how far the first check of a cluster looks for runs that stopped roles.
 const stopsBack = 30 * 24 * time.Hour
@@ -31,7 +31,8 @@ func notRunning(table [][]string) roleStates {
 	return down
 }
 
-// unexpected returns the roles that are down although no run has stopped them or is restarting them, or else unreadable.
+// unexpected returns the roles that are down although no run has stopped them or is restarting them. If the roles couldn't be read
+// and no run explains that, it returns unreadable.
 func (c rolesCheck) unexpected(stopped []string) (found []string) {
 	atWork := slices.DeleteFunc(slices.Clone(c.changes), func(r runs.Run) bool { return r.State != runs.Running && r.Ended.Before(c.began) })
 	if c.down == nil && len(atWork) == 0 && !hasPrimary(stopped) {
@@ -80,7 +81,7 @@ func stoppedOnPurpose(before []string, changes []runs.Run, down roleStates) []st
 	return slices.Compact(stopped)
 }
 
-// stillStopped returns the stopped roles without those that have run since: if they stop again, no run wanted that.
+// stillStopped removes the roles that have run again from stopped, so that their next stop raises an alert.
 func stillStopped(stopped []string, down roleStates) []string {
 	return slices.DeleteFunc(stopped, func(role string) bool {
 		state := down[role]

@@ -23,18 +23,22 @@ type remoteFiles struct {
 	// Notified is true once the channel knows that a run somebody gave up on
 	// still runs.
 	Notified bool `json:"told,omitempty"`
-	// Found is true once people know all that a node can say of a lost step. The run
-	// stays marked as long as another of its nodes can't be cleaned.
+	// Found is true once the node's final answer about a lost step has been posted. The record stays while another node of the run
+	// can't be cleaned.
 	Found bool `json:"found,omitempty"`
 }
 
-var remoteFilesOf = store.Bucket[remoteFiles]{Name: "leftovers"} // run ID
+var remoteFilesOf = store.Bucket[remoteFiles]{Name: "leftovers"} // The key is the run's ID.
 
 const (
-	cleanupAtOnce = 200             // runs that one cleanup takes
-	cleanupLimit  = 8 * time.Minute // for one cluster's
-	cleanupShare  = 50              // of those, of one cluster: its nodes may refuse for ever
-	lateOutput    = 5 * time.Minute // to fetch what a run has printed since somebody gave up on it
+	// One cleanup handles at most cleanupAtOnce runs.
+	cleanupAtOnce = 200
+	// The cleanup of one cluster may take cleanupLimit.
+	cleanupLimit = 8 * time.Minute
+	// One cluster gets at most cleanupShare of the runs, because its nodes may refuse forever.
+	cleanupShare = 50
+	// lateOutput is the time limit for fetching what a run has printed since somebody gave up on it.
+	lateOutput = 5 * time.Minute
 )
 
 // unreachable holds the nodes that did not answer during one cleanup, so that
@@ -91,14 +95,13 @@ func (u *Upkeep) cleanStep(ctx context.Context, r *runs.Run, s runs.StepRecord, 
 	return err == nil
 }
 
-// removeTemporary carries out the clean-up of temporary files that a run with an
-// unknown outcome did not come to, and reports whether the node was reached.
+// removeTemporary runs a clean-up step that a lost run never reached, and reports whether the node answered.
 func (u *Upkeep) removeTemporary(ctx context.Context, r *runs.Run, s runs.StepRecord, down unreachable) bool {
 	t, err := u.prober.Target(r.Cluster, s.Step.Node)
 	if err != nil || down[t] {
 		return false
 	}
-	seen, err := u.prober.Probe(ctx, r.Cluster, []als.Step{s.Step}) // within the step's time limit
+	seen, err := u.prober.Probe(ctx, r.Cluster, []als.Step{s.Step}) // Probe applies the step's time limit.
 	if ctx.Err() == nil {
 		u.logNode(r, s, err)
 	}
@@ -113,8 +116,7 @@ func (u *Upkeep) removeTemporary(ctx context.Context, r *runs.Run, s runs.StepRe
 	return true
 }
 
-// uncleaned returns ended runs whose files are still on nodes. It begins anywhere among
-// them, so that each has its turn.
+// uncleaned returns finished runs whose files are still on nodes. It starts at a random ID, so that every run gets a turn.
 func (u *Upkeep) uncleaned(ctx context.Context) (ended []runs.Run, err error) {
 	from := runs.NewID(rand.Text())
 	err = u.st.View(ctx, func(tx store.Tx) error {
@@ -138,15 +140,15 @@ func (u *Upkeep) uncleaned(ctx context.Context) (ended []runs.Run, err error) {
 	return ended, err
 }
 
-// cleanup tries again what could not be cleaned, and finds out what became of
-// lost runs that are acknowledged.
+// cleanup retries what could not be cleaned, and finds out what became of lost runs that were acknowledged.
 func (u *Upkeep) cleanup(ctx context.Context) error {
 	ended, err := u.uncleaned(ctx)
 	of := map[string][]runs.Run{}
 	for _, r := range ended {
 		of[r.Cluster.Name] = append(of[r.Cluster.Name], r)
 	}
-	var clusters errgroup.Group // a node can take as long as it likes, and others must not wait for it
+	// Clusters are cleaned in parallel, so that a slow node delays no other cluster.
+	var clusters errgroup.Group
 	clusters.SetLimit(cleanupAtOnce)
 	for _, some := range of {
 		clusters.Go(func() error {
@@ -176,7 +178,7 @@ func (u *Upkeep) outcomeKnown(ctx context.Context, r *runs.Run, down unreachable
 	if err != nil || left.Found {
 		return err == nil
 	}
-	known, err := u.aftermath(ctx, r, i, down)
+	known, err := u.resolveLostStep(ctx, r, i, down)
 	if err != nil && ctx.Err() == nil {
 		u.logNode(r, r.Steps[i], err)
 	}

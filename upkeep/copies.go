@@ -29,11 +29,9 @@ type copyKeeper struct {
 	logged *logOnce
 }
 
-// pruneCopies applies retention to the copies of archives in each place, by the
-// rules for those on the nodes and apart from them: a copy can be the last one.
-// It removes unfinished copies that runs.System has resumed for a week.
-// The clock of this host alone makes none old: what it has dated more than a day after the last
-// decision of oldBy doesn't count yet.
+// pruneCopies applies retention to the copies in each location. The rules are those for archives on nodes, but are applied
+// separately, because a copy may be all that is left. It also removes unfinished copies that nobody has resumed for a week. To be
+// safe from a wrong clock, it judges age by a time at most one day after the last result of retentionTime.
 func (u *copyKeeper) pruneCopies(ctx context.Context, now time.Time) error {
 	var by time.Time
 	bad := u.st.View(ctx, func(tx store.Tx) error {
@@ -65,7 +63,7 @@ func (u *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where 
 	if err != nil {
 		return err
 	}
-	there, gone, err := u.lookAtCopies(ctx, c, where, recorded, now)
+	there, gone, err := u.probeCopies(ctx, c, where, recorded, now)
 	if err != nil {
 		return err
 	}
@@ -91,8 +89,8 @@ func (u *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where 
 	return errors.Join(bad, u.forgetCopies(ctx, c.Name, gone), place.Tidy(ctx, now.Add(-partsStay)))
 }
 
-// recordedIn returns a cluster's copies in a place, as the records have them, as if they were
-// the archives.
+// recordedIn returns the recorded copies of a cluster in one location. Each is described as a backup, so that retention can judge
+// it.
 func (u *copyKeeper) recordedIn(ctx context.Context, cluster, where string) (all []runs.Backup, err error) {
 	var list []runs.Backup
 	err = u.st.View(ctx, func(tx store.Tx) (err error) { list, err = runs.Backups(tx, cluster); return err })
@@ -102,19 +100,18 @@ func (u *copyKeeper) recordedIn(ctx context.Context, cluster, where string) (all
 			continue
 		}
 		c := b.Copies[i]
-		// The node can lose an archive that someone named at any time, so its copies stay too.
+		// A node can lose an archive with a name that a person chose at any time, so retention keeps its copies too.
 		b.Named = b.NamedByPerson()
-		// what became of the node's archive doesn't matter to the copy
+		// The copy is judged by its own state, whatever became of the archive on the node.
 		b.Path, b.Size, b.SHA256, b.Seen, b.Copies = c.Place, c.Size, c.SHA256, c.Seen, []backups.Copy{c}
 		all = append(all, b)
 	}
 	return all, err
 }
 
-// lookAtCopies returns which of the recorded copies are in a place, and the paths of those that are
-// gone. It records what is new, and tells the cluster's channel. The error says why the place can't be
-// reached: nothing is known of its copies then.
-func (u *copyKeeper) lookAtCopies(ctx context.Context, c config.Cluster, where string, recorded []runs.Backup,
+// probeCopies returns the recorded copies that exist in a location, and the paths of those that are gone. It records changes, and
+// posts them in the cluster's channel. An error means that the location is unreachable, so nothing is known about its copies.
+func (u *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where string, recorded []runs.Backup,
 	now time.Time) (there []runs.Backup, gone []string, away error) {
 	var all []backups.Copy
 	for _, b := range recorded {
@@ -154,11 +151,11 @@ func (u *copyKeeper) lookAtCopies(ctx context.Context, c config.Cluster, where s
 	return there, gone, errors.Join(away, u.tellOfCopies(ctx, c, news, said, now))
 }
 
-// opens reports whether alsbot can read a copy, as without a key for it it can't.
+// opens reports whether alsbot can open a copy. An encrypted copy can't be opened without its key.
 func (u *copyKeeper) opens(ctx context.Context, c config.Cluster, one backups.Copy) bool {
 	f, err := copies.Open(ctx, u.cfg, c, one, 0)
 	if err == nil {
-		_ = f.Close() // nothing was read
+		_ = f.Close() // Nothing was read, so the error doesn't matter.
 	}
 	return err == nil
 }
@@ -174,7 +171,8 @@ func (u *copyKeeper) tellOfCopies(ctx context.Context, c config.Cluster, news []
 	})
 }
 
-// readSuccessor returns an error if the copy for which others are to go isn't what was stored.
+// readSuccessor verifies the copy in favour of which retention removes older copies. It returns an error if the content has
+// changed.
 func (u *copyKeeper) readSuccessor(ctx context.Context, c config.Cluster, place copies.Place, b runs.Backup, now time.Time) error {
 	err := place.Check(ctx, path.Base(b.Path), b.Copies[0])
 	if !errors.Is(err, copies.ErrOther) {
@@ -185,8 +183,8 @@ func (u *copyKeeper) readSuccessor(ctx context.Context, c config.Cluster, place 
 			b.Path+" isn't the copy of backup "+b.Run+" any more: its content has changed", now))
 }
 
-// removeCopy removes a copy that is still what was fetched, and has the audit
-// log know of it. A copy that its bucket locks stays until a later time.
+// removeCopy removes a copy if it is still the file that alsbot wrote, and records that in the audit log. A copy that its bucket
+// has locked stays for now.
 func (u *copyKeeper) removeCopy(ctx context.Context, place copies.Place, cluster string, b runs.Backup) (gone bool, err error) {
 	err = place.Remove(ctx, path.Base(b.Path), b.Copies[0])
 	var locked *copies.LockedError

@@ -15,11 +15,11 @@ func followUp(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error { return followup.Made(r).Create(tx, cfg) }
 }
 
-// kickFollowers has the runs driven that follow a run.
+// kickFollowers wakes the engine for the runs that follow a run.
 func (u *Upkeep) kickFollowers(r runs.Run) { followup.Made(&r).Kick(u.engine.Kick) }
 
-// reportFailedFollower says in the cluster's channel that a follower did not
-// work: nobody watches the thread in which it is shown.
+// reportFailedFollower posts in the cluster's channel that an automatic follow-up run didn't succeed, because nobody watches its
+// thread.
 func reportFailedFollower(tx store.Tx, r *runs.Run) error {
 	if r.After == "" || r.State == runs.Succeeded {
 		return nil

@@ -8,9 +8,8 @@ import (
 	"alsbot/runs"
 )
 
-// logOnce holds what the log says of nodes at present: a node that is gone for
-// good is tried every 10 minutes and logged once. It starts empty with the
-// process.
+// logOnce remembers the last problem that was logged about each subject. A node that is gone for good is tried every 10 minutes,
+// but logged only once. The memory is lost at a restart.
 type logOnce struct {
 	mu   sync.Mutex
 	said map[string]string
@@ -32,9 +31,8 @@ func (m *logOnce) changed(of, wrong string) bool {
 	return true
 }
 
-// logNode logs what keeps alsbot from cleaning up after a step on its node, or
-// that nothing does any more (nil). It logs each change once for a node, and
-// for a step where the node answers and refuses.
+// logNode logs why alsbot can't clean up after a step, or with a nil error that it can again. Each change is logged once for each
+// node. If the node answers and refuses, it is logged once for each step.
 func (u *Upkeep) logNode(r *runs.Run, s runs.StepRecord, err error) {
 	node := r.Cluster.Name + "/" + s.Step.Node
 	log := u.log.With("run", r.ID, "node", s.Step.Node)
@@ -52,7 +50,7 @@ func (u *Upkeep) logNode(r *runs.Run, s runs.StepRecord, err error) {
 	default:
 		wrong := err.Error()
 		if of != nil {
-			wrong = string(of.Kind) // the rest may differ with each try
+			wrong = string(of.Kind) // The rest of the error's text may differ with each attempt.
 		}
 		if u.logged.changed(node, wrong) {
 			log.Warn("cleaning up after runs on a node", "error", err)

@@ -16,19 +16,18 @@ import (
 )
 
 const (
-	// mayStay is how long maintenance mode may be on after a run has turned it
-	// on before it counts as left on: the run's report has said how it ends.
+	// mayStay is how long maintenance mode may stay on after a run turned it on, before it counts as forgotten. The run's own
+	// report has already said how to turn it off.
 	mayStay      = time.Hour
-	lookBack     = 1000 // runs among which to find the one that turned it on
-	probesAtOnce = 8    // clusters
+	lookBack     = 1000 // This many changes are searched for the run that turned the mode on.
+	probesAtOnce = 8    // This many clusters or nodes are probed at the same time.
 )
 
-// seenOff holds when a watch last saw maintenance mode off: who had turned it on before
-// didn't leave it on.
-var seenOff = store.Bucket[time.Time]{Name: "maintenance.off"} // cluster
+// seenOff holds when the watch last saw maintenance mode off. A run that turned it on before that time isn't the cause any more.
+var seenOff = store.Bucket[time.Time]{Name: "maintenance.off"} // The key is the cluster's name.
 
-// watchMaintenance looks whether maintenance mode is on while no run needs it. If the mode
-// can't be read, it becomes unknown, and the channel gets no alert about that.
+// watchMaintenance checks whether maintenance mode is on although no run needs it. If the mode can't be read, it becomes unknown,
+// and no alert is posted.
 func (u *Upkeep) watchMaintenance(ctx context.Context) error {
 	errs := make([]error, len(u.cfg.Clusters))
 	g := errgroup.Group{}
@@ -83,7 +82,7 @@ func (u *Upkeep) maintenance(ctx context.Context, c config.Cluster) (mode string
 	return v.Data.Maintenance, needed
 }
 
-// noteMaintenance records what a probe has seen that began at some time.
+// noteMaintenance records the maintenance mode that a probe has found. began is the start of the probe.
 func (u *Upkeep) noteMaintenance(tx store.Tx, c config.Cluster, on bool, began time.Time) error {
 	about := report.Concern{Kind: report.Maintenance}
 	if !on {
@@ -117,13 +116,14 @@ func (u *Upkeep) noteMaintenance(tx store.Tx, c config.Cluster, on bool, began t
 	return u.observe(tx, c, about, began)
 }
 
-// turnedOn finds the run that turned maintenance mode on, nil if none did, and
-// when. held is true if a run that may need it is at work, or was since the
-// probe began.
+// turnedOn returns the run that turned maintenance mode on, or nil, and when it did so. held is true if a run that may need the
+// mode is running, or has run since the probe began.
 func turnedOn(tx store.Tx, cluster string, began time.Time) (who *runs.Run, since time.Time, held bool, err error) {
 	off, _, bad := seenOff.Get(tx, cluster)
 	n := 0
-	err = runs.Latest(tx, cluster, func(r runs.Run) bool { // by request: one that was requested earlier may have begun later
+	// Runs come in the order of their requests, and an earlier request may have started later. The first match therefore doesn't
+	// end the scan.
+	err = runs.Latest(tx, cluster, func(r runs.Run) bool {
 		if r.Verdict != nil && r.Verdict.Data.Maintenance == "off" && r.Ended.After(off) {
 			off = r.Ended
 		}
@@ -145,9 +145,8 @@ func turnedOn(tx store.Tx, cluster string, began time.Time) (who *runs.Run, sinc
 	return who, since, held, errors.Join(err, bad)
 }
 
-// switched returns what a run did last to maintenance mode, and when; the zero time
-// if it did nothing. Where the mode was seen on afterwards, kato only said that it
-// turned it off.
+// switched returns a run's last switch of maintenance mode and its time, which is zero if there was none. A switch to off doesn't
+// count if the mode was still on afterwards.
 func switched(r runs.Run) (on bool, at time.Time) {
 	for _, s := range r.Steps {
 		to, ok := als.SetsMaintenance(s.Step)

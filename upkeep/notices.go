@@ -13,12 +13,12 @@ import (
 	"alsbot/store"
 )
 
-// mentionRequester is the EndHook by which a run's requester hears of its end, as
-// the config's notices say. Whoever gets an answer at once, or has ended the run,
-// needs no second word.
+// mentionRequester is the EndHook that mentions the requester when a run ends, as the config's notices say. A requester who got the
+// answer at once, or who cancelled the run, isn't mentioned.
 func mentionRequester(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
-		if r.MissedItsTime() && !r.MayHaveRun { // people count on it, and aren't watching
+		// People rely on a delayed run and aren't watching it, so a missed start raises an alarm.
+		if r.MissedItsTime() && !r.MayHaveRun {
 			text := fmt.Sprintf("⛔ `%s` didn't start: %s. To request it again, type `retry %s`.", r.Brief(), r.Trouble, r.ID)
 			if err := runs.Alarm(tx, r, text, cfg.Notified(string(runs.Failed), r.Request.Cluster)); err != nil {
 				return err
@@ -29,7 +29,7 @@ func mentionRequester(cfg *config.Config) runs.EndHook {
 		}
 		n := cfg.NoticeIn(r.Origin.Channel)
 		late := n.After > 0 && r.Ended.Sub(r.Asked) > n.After
-		waited := slices.Contains([]runs.State{runs.Rejected, runs.Expired, runs.Void}, r.State) // for approval
+		waited := slices.Contains([]runs.State{runs.Rejected, runs.Expired, runs.Void}, r.State) // The run ended while it waited.
 		began := r.Effect != als.Read && (!r.Started.IsZero() || waited)
 		if !late && (!began || !slices.Contains(n.Mention, string(r.State))) {
 			return nil
@@ -38,14 +38,15 @@ func mentionRequester(cfg *config.Config) runs.EndHook {
 	}
 }
 
-// countFailures is the EndHook that counts the failures of a schedule in a row,
-// has its recovery said, and records its last success.
+// countFailures is the EndHook that counts the consecutive failures of a schedule, announces its recovery, and records its last
+// success.
 func countFailures(tx store.Tx, r *runs.Run) error {
-	if r.By.Source != runs.FromSchedule || r.State == runs.Cancelled { // somebody ended it on purpose
+	if r.By.Source != runs.FromSchedule || r.State == runs.Cancelled { // A cancellation isn't a failure.
 		return nil
 	}
 	s, ok, err := runs.Schedules.Get(tx, r.By.ID)
-	if earlier := r.Asked.Before(s.From) && r.Ended.After(s.From); err != nil || !ok || earlier { // the schedule has another command since
+	// A run doesn't count if the schedule's command changed while it was open.
+	if earlier := r.Asked.Before(s.From) && r.Ended.After(s.From); err != nil || !ok || earlier {
 		return err
 	}
 	if r.State == runs.Succeeded {
@@ -60,7 +61,7 @@ func countFailures(tx store.Tx, r *runs.Run) error {
 }
 
 // reminded holds when the approvers of a request were reminded.
-var reminded = store.Bucket[time.Time]{Name: "reminded"} // run ID
+var reminded = store.Bucket[time.Time]{Name: "reminded"} // The key is the run's ID.
 
 const (
 	remindEvery = time.Minute
@@ -91,4 +92,18 @@ func (u *Upkeep) remindApprovers(ctx context.Context) (pending bool, err error) 
 		return err
 	})
 	return pending, err
+}
+
+// reportReading is the EndHook that posts news about a backup in the cluster's channel. It stays silent if the run's own message is
+// already public in that channel, as a scheduled run's is.
+func reportReading(cfg *config.Config) runs.EndHook {
+	return func(tx store.Tx, r *runs.Run) error {
+		c, _ := cfg.Cluster(r.Request.Cluster)
+		said := !r.Private && (r.Origin.Channel == "" || r.Origin.Channel == c.Channel)
+		if r.Verdict == nil || !r.Verdict.News || said {
+			return nil
+		}
+		return runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: c.Name,
+			Text: fmt.Sprintf("Backup of @%s: %s To see more, type `run %s`.", c.Name, r.Verdict.Summary, r.ID)})
+	}
 }

@@ -22,33 +22,31 @@ import (
 
 // Reconciled is the result of comparing the nodes with the store.
 type Reconciled struct {
-	Nodes  []string      `json:"nodes"`  // that answered, by IP and cluster
-	Known  int           `json:"known"`  // commands that nodes hold and the store knows as they are
-	Found  []NodeCommand `json:"found"`  // the others, by node and ID
-	Silent []string      `json:"silent"` // nodes that could not be asked, each with why
-	// Unnamed are the clusters that do not name their nodes now, each with why
-	// and which nodes were asked instead: there may be others.
+	Nodes  []string      `json:"nodes"`  // Nodes names the nodes that answered, by IP and cluster.
+	Known  int           `json:"known"`  // Known counts the commands on which a node and the store agree.
+	Found  []NodeCommand `json:"found"`  // Found has the other commands, ordered by node and ID.
+	Silent []string      `json:"silent"` // Silent has the error for each node that could not be asked.
+	// Unnamed has a sentence for each cluster that didn't list its nodes: the reason, and which nodes were asked instead. Such a
+	// cluster may have more nodes.
 	Unnamed []string `json:"unnamed"`
 }
 
-// NodeCommand is a durable command on a node that the store knows differently, or not.
+// NodeCommand is a durable command on a node that the store doesn't know, or knows in another state.
 type NodeCommand struct {
 	Node    string         `json:"node"`
-	ID      string         `json:"id"` // of the command; its run's, a dash and the step's number
+	ID      string         `json:"id"` // ID is the run's ID, a dash and the step's number.
 	Run     string         `json:"run"`
-	Command string         `json:"command"` // as far as the node still has it, safe to print
+	Command string         `json:"command"` // Command is what the node still has of the command line. It is safe to print.
 	State   executor.State `json:"state"`
-	Status  int            `json:"status"` // if State is finished
-	Size    int64          `json:"size"`   // bytes of output
-	// At is when it ended there or, if it has not, began; zero if the node
-	// does not know.
+	Status  int            `json:"status"` // Status is the exit status, if State is finished.
+	Size    int64          `json:"size"`   // Size is the length of the output in bytes.
+	// At is when the command ended, or when it began if it hasn't ended. It is zero if the node doesn't know.
 	At time.Time `json:"at,omitzero"`
-	// Store says what the store knows of it: "unknown", or how the run stands
-	// there.
+	// Store is "unknown", or the state of the run according to the store.
 	Store string `json:"store"`
 }
 
-// reconciler holds the commands on the nodes against the records.
+// reconciler compares the commands on the nodes with the records.
 type reconciler struct {
 	cfg    *config.Config
 	st     store.Store
@@ -95,10 +93,9 @@ func (u reconciler) Reconcile(ctx context.Context) (Reconciled, error) {
 	return found, err
 }
 
-// everyNode returns the target of each node, once each: those that the clusters
-// name now and, if a cluster names none, those that its last run saw.
+// everyNode returns the target of every node once. If a cluster doesn't list its nodes, it uses those that the last run saw.
 func (u reconciler) everyNode(ctx context.Context, found *Reconciled) ([]executor.Target, error) {
-	all := map[executor.Target]executor.Target{} // several clusters may be the same nodes
+	all := map[executor.Target]executor.Target{} // Several clusters may share nodes.
 	for _, c := range u.cfg.Clusters {
 		nodes, err := u.prober.Nodes(ctx, c)
 		if err != nil {
@@ -128,8 +125,7 @@ func (u reconciler) everyNode(ctx context.Context, found *Reconciled) ([]executo
 	return slices.Collect(maps.Values(all)), nil
 }
 
-// nodesSeen returns the nodes of the last run of a cluster that saw any. says
-// tells people so, and why.
+// nodesSeen returns the nodes from the last run of a cluster that saw any. says explains this fallback to people.
 func (u reconciler) nodesSeen(ctx context.Context, cluster string, why error) (nodes []kato.Node, says string, err error) {
 	says = fmt.Sprintf("@%s didn't list its nodes (%v)", cluster, why)
 	var last runs.Run
@@ -158,7 +154,7 @@ func (u reconciler) compare(ctx context.Context, node string, held []executor.He
 			}
 			says := "unknown"
 			if ok {
-				says = believes(r, h)
+				says = storedState(r, h)
 			}
 			if says == "" {
 				found.Known++
@@ -172,13 +168,12 @@ func (u reconciler) compare(ctx context.Context, node string, held []executor.He
 	})
 }
 
-// believes says how the run stands in the store if that differs from the node,
-// "" if they agree.
-func believes(r runs.Run, h executor.Held) string {
+// storedState returns the run's state in the store if it disagrees with the node, and otherwise "".
+func storedState(r runs.Run, h executor.Held) string {
 	i := slices.IndexFunc(r.Steps, func(s runs.StepRecord) bool { return s.ID == h.ID })
 	switch {
 	case h.State == executor.Revoked || h.State == executor.Prepared || h.State == executor.NotBegun:
-		return "" // it has done nothing
+		return "" // The command never ran.
 	case i < 0:
 		return string(r.State) + ", not begun"
 	case r.State == runs.Running:

@@ -12,18 +12,17 @@ import (
 
 const (
 	keepAnswers = 24 * time.Hour
-	keepSlots   = 20_000 // rows of each schedule's slots: two years of an hourly one
+	keepSlots   = 20_000 // Each schedule keeps this many slots: two years of an hourly schedule.
 	pruneAtOnce = 200
 )
 
-// lastPrune holds one row: the time by which it was last decided what is old.
+// lastPrune holds one row: the last result of retentionTime.
 var lastPrune = store.Bucket[time.Time]{Name: "house"}
 
-// oldBy returns the time by which to decide what is old: now, but it moves
-// forward at most twice as far as time has passed for alsbot since the last
-// decision. A clock that is a year ahead for a moment then makes no record old
-// that would not be within the hour, and after a long stop it catches up.
-func (u *Upkeep) oldBy(ctx context.Context, now time.Time, passed time.Duration) (by time.Time, err error) {
+// retentionTime returns the time from which retention measures age. That is now, but it advances by at most twice the time that has
+// passed for alsbot since the last call. A clock that jumps a year ahead therefore can't make records expire early by more than an
+// hour. After a long stop, the time catches up gradually.
+func (u *Upkeep) retentionTime(ctx context.Context, now time.Time, passed time.Duration) (by time.Time, err error) {
 	err = u.st.Update(ctx, func(tx store.Tx) error {
 		last, ok, err := lastPrune.Get(tx, "old by")
 		if err != nil {
@@ -39,7 +38,7 @@ func (u *Upkeep) oldBy(ctx context.Context, now time.Time, passed time.Duration)
 			by = now
 		}
 		if ok && !by.After(last) {
-			return nil // a clock that is behind decides nothing
+			return nil // A clock that is behind must not move the stored time back.
 		}
 		return lastPrune.Put(tx, "old by", by.UTC().Round(0))
 	})
@@ -81,14 +80,14 @@ func (u *Upkeep) prune(ctx context.Context, now time.Time) error {
 
 func forgetRuns(tx store.Tx, old []runs.Run) error {
 	for _, r := range old {
-		if err := errors.Join(remoteFilesOf.Delete(tx, r.ID), secondLooks.Delete(tx, r.ID)); err != nil {
+		if err := errors.Join(remoteFilesOf.Delete(tx, r.ID), rechecks.Delete(tx, r.ID)); err != nil {
 			return err
 		}
 	}
 	return runs.Forget(tx, old)
 }
 
-// pruneRest removes what else is old, some at each call.
+// pruneRest removes old answers, records of backups and slots, a limited number in each call.
 func (u *Upkeep) pruneRest(ctx context.Context, now, limit time.Time) error {
 	update := func(fn func(store.Tx) error) error { return u.st.Update(ctx, fn) }
 	bad := []error{

@@ -35,10 +35,10 @@ type Upkeep struct {
 type Options struct {
 	Config   *config.Config
 	Store    store.Store
-	Ledger   *runs.Ledger // made with Hooks
+	Ledger   *runs.Ledger // The ledger must have been created with Hooks.
 	Executor *executor.Executor
-	Runner   executor.Runner // if set, it takes the place of Executor
-	Engine   *jobs.Engine    // whose Ended calls Upkeep.Ended
+	Runner   executor.Runner // If Runner is set, it replaces Executor.
+	Engine   *jobs.Engine    // The engine's Ended option must call Upkeep.Ended.
 	Log      *slog.Logger
 }
 
@@ -58,15 +58,14 @@ func New(o Options) *Upkeep {
 	}
 }
 
-// Hooks returns what has to be written with the end of a run.
+// Hooks returns the hooks that the ledger calls in the transaction that ends a run.
 func Hooks(cfg *config.Config) []runs.EndHook {
-	return []runs.EndHook{followUp(cfg), reportFailedFollower, reportReading(cfg), noteRemoteFiles, planSecondLook,
+	return []runs.EndHook{followUp(cfg), reportFailedFollower, reportReading(cfg), noteRemoteFiles, planRecheck,
 		mentionRequester(cfg), countFailures, jobs.TellOwners(cfg)}
 }
 
-// Ended does what follows the end of a run: the runs that follow it start, and
-// its output is removed from the nodes. What a lost run has left is for people
-// to see first.
+// Ended starts the runs that follow a finished run, and removes its files from the nodes. The files of a lost run stay, so that
+// people can inspect them.
 func (u *Upkeep) Ended(ctx context.Context, r runs.Run) {
 	u.kickFollowers(r)
 	if r.State != runs.Lost {
@@ -84,7 +83,7 @@ func (u *Upkeep) Run(ctx context.Context) error {
 	g, gctx := errgroup.WithContext(ctx)
 	g.Go(func() error { every(gctx, housekeepingEvery, u.housekeeping); return nil })
 	g.Go(func() error { u.checkClusters(gctx); return nil })
-	g.Go(func() error { // apart: a disk may take long, or not answer at all
+	g.Go(func() error { // Copies have their own goroutine, because a disk may be slow or may hang.
 		keeper := &copyKeeper{u.cfg, u.st, u.log, &u.logged}
 		every(gctx, housekeepingEvery, func(ctx context.Context, _ time.Duration) {
 			u.logUnlessDone(ctx, "looking after the copies of archives on this host", keeper.pruneCopies(ctx, time.Now()))
@@ -99,7 +98,7 @@ func (u *Upkeep) Run(ctx context.Context) error {
 		return nil
 	})
 	g.Go(func() error {
-		u.whilePending(gctx, secondLooks.Name, secondLookEvery, "looking again at what runs have restarted", u.lookAgain)
+		u.whilePending(gctx, rechecks.Name, recheckEvery, "looking again at what runs have restarted", u.recheckRoles)
 		return nil
 	})
 	g.Go(func() error {
@@ -141,7 +140,7 @@ func (u *Upkeep) whilePending(ctx context.Context, bucket string, interval time.
 // housekeeping removes what is old and warns of what is overdue. passed is the
 // time since the last call.
 func (u *Upkeep) housekeeping(ctx context.Context, passed time.Duration) {
-	by, err := u.oldBy(ctx, time.Now(), passed)
+	by, err := u.retentionTime(ctx, time.Now(), passed)
 	if err == nil {
 		err = u.prune(ctx, by)
 	}

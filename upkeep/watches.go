@@ -14,10 +14,10 @@ import (
 	"alsbot/store"
 )
 
-// sayAgain is how long alsbot waits before it tells a channel of the same thing again.
+// sayAgain is how long alsbot waits before it repeats a concern in a channel.
 const sayAgain = 24 * time.Hour
 
-// watch looks at what the store knows of the clusters: their backups, and nodes that don't answer.
+// watch reports the concerns that follow from the store, such as old backups and nodes that don't answer.
 func (u *Upkeep) watch(ctx context.Context, now time.Time) error {
 	var bad error
 	for _, c := range u.cfg.Clusters {
@@ -42,8 +42,8 @@ func (u *Upkeep) watch(ctx context.Context, now time.Time) error {
 	return bad
 }
 
-// unknownStill tells of a run of the cluster that somebody gave up on as its node didn't
-// answer, and of which nothing was heard since. Without one, the concern has no text.
+// unknownStill returns a concern about a run that somebody gave up on because its node didn't answer, if the node is still silent.
+// Without such a run, the concern has no text.
 func unknownStill(tx store.Tx, cluster string) (about report.Concern, err error) {
 	about.Kind = report.Node
 	var bad error
@@ -60,8 +60,8 @@ func unknownStill(tx store.Tx, cluster string) (about report.Concern, err error)
 	return about, errors.Join(err, bad)
 }
 
-// observe records a concern, and tells the cluster's channel when it begins and when it is over, which is when it
-// has no text. In between, the daily report has it; if there is none, the channel is reminded once a day.
+// observe records a concern, and posts its beginning and its end in the cluster's channel. A concern without a text has ended. In
+// between, the daily report lists it. Without a daily report, the channel gets a reminder once a day.
 func (u *Upkeep) observe(tx store.Tx, c config.Cluster, about report.Concern, now time.Time) error {
 	key := c.Name + "/" + about.Kind
 	was, known, err := report.Watches.Get(tx, key)
@@ -74,7 +74,8 @@ func (u *Upkeep) observe(tx store.Tx, c config.Cluster, about report.Concern, no
 		}
 		return errors.Join(err, report.Watches.Delete(tx, key))
 	}
-	if about.Since, about.Told = was.Since, was.Told; !known || was.Since.After(now) { // or the clock was ahead
+	// A concern starts now if it is new, or if a wrong clock has dated it in the future.
+	if about.Since, about.Told = was.Since, was.Told; !known || was.Since.After(now) {
 		about.Since = now
 	}
 	reported, err := u.inDaily(tx, c.Name)
@@ -94,8 +95,7 @@ func (u *Upkeep) observe(tx store.Tx, c config.Cluster, about report.Concern, no
 	return errors.Join(err, report.Watches.Put(tx, key, about))
 }
 
-// tellOf tells the cluster's channel of a concern or its end and, if it is the age of its backup,
-// targets beyond Slack.
+// tellOf posts a concern or its end in the cluster's channel. An overdue backup is also sent to the notify targets.
 func (u *Upkeep) tellOf(tx store.Tx, c config.Cluster, about report.Concern, icon, text string) error {
 	err := tellChannel(tx, c, icon+text)
 	if about.Kind == report.Backup {
@@ -111,14 +111,12 @@ func tellChannel(tx store.Tx, c config.Cluster, text string) error {
 	return runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: c.Name, Text: text})
 }
 
-// lately reports whether people were told within a day. A time in the future is
-// of a clock that was wrong.
+// lately reports whether told is less than a day ago. A time in the future comes from a wrong clock, and doesn't count.
 func lately(told, now time.Time) bool {
 	return !told.After(now.Add(time.Minute)) && now.Sub(told) < sayAgain
 }
 
-// inDaily reports whether a scheduled daily report covers a cluster. One that is paused
-// tells nobody.
+// inDaily reports whether a scheduled daily report covers a cluster. A paused schedule doesn't count.
 func (u *Upkeep) inDaily(tx store.Tx, cluster string) (reported bool, err error) {
 	for _, s := range u.cfg.Schedules {
 		if s.Daily() && (s.Cluster == "" || s.Cluster == cluster) {

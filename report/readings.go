@@ -14,16 +14,16 @@ import (
 // Reading is what a read of the cluster has seen.
 type Reading struct {
 	Run     string    `json:"run"`
-	At      time.Time `json:"at"` // no change that ended before is missing from it
+	At      time.Time `json:"at"` // The reading includes every change that ended before At.
 	Summary string    `json:"summary"`
 	Data    als.Data  `json:"data"`
-	// Since names a run that has changed what was looked at, if one has.
+	// Since names a run that has changed the subject after this reading, if there is one.
 	Since string `json:"since,omitempty"`
-	// Failed names a later run that was to look again and failed, if there is one.
+	// Failed names a later run that tried to read the subject again and failed, if there is one.
 	Failed string `json:"failed,omitempty"`
-	// FailedAt is when that attempt began. It is also set for a check of alsbot's own, which is no run.
-	FailedAt time.Time `json:"failed_at,omitzero"`
-	knows    string    // the last change before it, whatever the clock says
+	// FailedAt is when the failed attempt began. It is also set for alsbot's periodic checks, which have no run.
+	FailedAt   time.Time `json:"failed_at,omitzero"`
+	lastChange string    // lastChange is the last run that changed the cluster before the reading, regardless of clocks.
 }
 
 // subjectMode is maintenance mode as the subject of a reading.
@@ -50,18 +50,18 @@ func (l *Reading) patches() *als.PatchCount {
 	return l.Data.Patches
 }
 
-// looked holds the last look at roles, and at patches, that was only a part of its run: as
-// a run of its own with nothing but that.
-var looked = store.Bucket[runs.Run]{Name: ReadingsBucket} // cluster/subject
+// lastReadings has, by cluster, the newest readings of roles, patches and maintenance mode that weren't the result of a whole run,
+// and the newest failed attempts. Each is stored as a Run with little more than Verdict.Data.
+var lastReadings = store.Bucket[runs.Run]{Name: ReadingsBucket} // The key is cluster/subject.
 
-// RecordLook records what a part of a run has seen of a cluster.
-func RecordLook(tx store.Tx, run string, c als.Cluster, d als.Data) (err error) {
+// RecordReading records the roles and patches that a run has read in passing, unless a newer reading is on record.
+func RecordReading(tx store.Tx, run string, c als.Cluster, d als.Data) (err error) {
 	record := func(of als.Subject, at time.Time, d als.Data) {
-		last, _, bad := looked.Get(tx, c.Name+"/"+string(of))
+		last, _, bad := lastReadings.Get(tx, c.Name+"/"+string(of))
 		if err = errors.Join(err, bad); last.Started.After(at) && !last.Started.After(time.Now().Add(time.Minute)) {
-			return // else the clock was ahead
+			return // The stored reading is newer, and its time is plausible.
 		}
-		err = errors.Join(err, looked.Put(tx, c.Name+"/"+string(of), runs.Run{ID: run, Effect: als.Read, Asked: at, Started: at,
+		err = errors.Join(err, lastReadings.Put(tx, c.Name+"/"+string(of), runs.Run{ID: run, Effect: als.Read, Asked: at, Started: at,
 			Cluster: als.Cluster{Changed: c.Changed, Core: c.Core}, Verdict: &als.Verdict{Data: d}}))
 	}
 	if d.Roles != nil {
@@ -73,35 +73,40 @@ func RecordLook(tx store.Tx, run string, c als.Cluster, d als.Data) (err error) 
 	return err
 }
 
+// RecordLook is the former name of RecordReading.
+func RecordLook(tx store.Tx, run string, c als.Cluster, d als.Data) error {
+	return RecordReading(tx, run, c, d)
+}
+
 // RecordMode records whether maintenance mode was "on" or "off" in a reading that began at a time.
 func RecordMode(tx store.Tx, run, cluster, mode string, began time.Time) error {
 	core, err := runs.Core(tx, cluster)
-	return errors.Join(err, looked.Put(tx, cluster+"/"+string(subjectMode), runs.Run{ID: run, Effect: als.Read, Asked: began, Started: began,
+	return errors.Join(err, lastReadings.Put(tx, cluster+"/"+string(subjectMode), runs.Run{ID: run, Effect: als.Read,
+		Asked: began, Started: began,
 		Cluster: als.Cluster{Core: core}, Verdict: &als.Verdict{Data: als.Data{Maintenance: mode}}}))
 }
 
-// RecordFailure records that a part of a run was to look at a cluster, as a command does, and failed. run is "" for a
-// check of alsbot's own.
+// RecordFailure records a failed attempt to read what a command shows. run is "" for alsbot's periodic checks.
 func RecordFailure(tx store.Tx, run, cluster, command string, began time.Time) error {
 	core, err := runs.Core(tx, cluster)
-	return errors.Join(err, looked.Put(tx, cluster+"/failed "+command, runs.Run{ID: run, State: runs.Failed, Effect: als.Read,
+	return errors.Join(err, lastReadings.Put(tx, cluster+"/failed "+command, runs.Run{ID: run, State: runs.Failed, Effect: als.Read,
 		Request: als.Request{Operation: command}, Asked: began, Started: began, Cluster: als.Cluster{Core: core}}))
 }
 
 const (
-	// looksBack is how old a look may be to be found at all.
-	looksBack = 7 * 24 * time.Hour
-	// longestWait is how long before a look a run may have been requested that ended after
-	// it. Changes that have waited longer are found by their end.
+	// maxReadingAge is the age beyond which readings are ignored.
+	maxReadingAge = 7 * 24 * time.Hour
+	// longestWait limits the search for changes that outdate a reading: it covers the runs that were requested up to this long
+	// before the reading. runs.ChangedBy supplies the changes that waited longer.
 	longestWait = 24 * time.Hour
 )
 
-// ReadLooks finds the newest looks at roles, patches and maintenance mode, and whether a run has outdated them. What a run
-// verified at its end is a look too, also if the run failed: a verdict has these numbers only where they
-// could be read.
+// ReadLooks adds the newest readings of roles, patches and maintenance mode, and notes whether a run has outdated them. The
+// verification at the end of a run counts as a reading even if the run failed, because a verdict has only numbers that could be
+// read.
 func (c *Cluster) ReadLooks(tx store.Tx) error {
 	now := time.Now().Add(time.Minute)
-	limit := now.Add(-looksBack)
+	limit := now.Add(-maxReadingAge)
 	changes, failed := map[als.Subject][]runs.Run{}, map[string]runs.Run{}
 	core, unknown := runs.Core(tx, c.Name)
 	take := func(r runs.Run) (more bool) {
@@ -126,7 +131,7 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 		}
 	}
 	err = errors.Join(err, unknown, runs.Latest(tx, c.Name, take),
-		looked.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, r runs.Run) bool {
+		lastReadings.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, r runs.Run) bool {
 			if r.Started.After(limit) {
 				take(r)
 			}
@@ -147,41 +152,42 @@ func changedBy(r runs.Run) []als.Subject {
 	return runs.Changes(r)
 }
 
-// see takes what a run has seen if nothing newer is known. A time after now is of a clock that was
-// ahead: it would be the newest until then.
+// see adopts the readings of a run that are newer than the known ones. It ignores a time after now, which comes from a wrong clock
+// and would hide all real readings until then.
 func (c *Cluster) see(r runs.Run, now time.Time) {
 	if r.Verdict == nil {
 		return
 	}
-	look := Reading{Run: r.ID, At: r.Ended, Summary: r.Verdict.Summary, Data: r.Verdict.Data, knows: r.Cluster.Changed}
-	if r.Effect == als.Read { // others may change the cluster while a node takes long over its last answer
-		look.At = r.Started
+	reading := Reading{Run: r.ID, At: r.Ended, Summary: r.Verdict.Summary, Data: r.Verdict.Data, lastChange: r.Cluster.Changed}
+	// A read is dated by its start, because the cluster may change while a slow node is still answering.
+	if r.Effect == als.Read {
+		reading.At = r.Started
 	}
-	if look.At.After(now) {
+	if reading.At.After(now) {
 		return
 	}
-	if look.Data.Maintenance != "" {
-		c.Mode = newer(c.Mode, look)
+	if reading.Data.Maintenance != "" {
+		c.Mode = newer(c.Mode, reading)
 	}
-	if patches := look.Data.Patches; patches != nil {
-		of := look
-		of.At = cmp.Or(patches.At, look.At)
+	if patches := reading.Data.Patches; patches != nil {
+		of := reading
+		of.At = cmp.Or(patches.At, reading.At)
 		c.Patches = newer(c.Patches, of)
 	}
-	if roles := look.Data.Roles; roles != nil {
-		if l := r.LookedAgain; l != nil { // some have fallen since
+	if roles := reading.Data.Roles; roles != nil {
+		if l := r.LookedAgain; l != nil { // A later check found that roles have failed since.
 			roles = &als.RoleCount{Down: max(roles.Down, 1), Text: l.Text, At: l.At}
 		}
-		look.At, look.Summary, look.Data.Roles = cmp.Or(roles.At, look.At), cmp.Or(roles.Text, look.Summary), roles
-		c.Roles = newer(c.Roles, look)
+		reading.At, reading.Summary, reading.Data.Roles = cmp.Or(roles.At, reading.At), cmp.Or(roles.Text, reading.Summary), roles
+		c.Roles = newer(c.Roles, reading)
 	}
 }
 
-// began returns when a look began, also if it came to no step.
+// began returns when a run started, or when it was requested if it never started.
 func began(r runs.Run) time.Time { return cmp.Or(r.Started, r.Asked) }
 
-// lastAct returns when a run last did something to the cluster: what it reads after its steps
-// changes nothing, and a node can hold that back. The zero time is of one that isn't over.
+// lastAct returns when a run last changed the cluster, or the zero time if the run isn't over. The verification after the steps
+// doesn't count, because it changes nothing and a slow node can delay it.
 func lastAct(r runs.Run) (at time.Time) {
 	for _, s := range r.Steps {
 		if s.Late || r.State == runs.Lost || r.Ended.IsZero() || s.Sent && s.Ended.IsZero() {
@@ -194,7 +200,8 @@ func lastAct(r runs.Run) (at time.Time) {
 	return cmp.Or(at, r.Ended)
 }
 
-// newer returns the later look: runs are read in the order in which they were requested.
+// newer returns the later of two readings. Runs are scanned in the order of their requests, which may differ from that of their
+// readings.
 func newer(l *Reading, other Reading) *Reading {
 	if l == nil || other.At.After(l.At) {
 		return &other
@@ -202,8 +209,8 @@ func newer(l *Reading, other Reading) *Reading {
 	return l
 }
 
-// outdatedBy notes the first run that has changed the cluster since the look, or
-// still may, and the last failed attempt to look if it was later.
+// outdatedBy notes the first run that has changed the cluster since the reading or still may, and a failed attempt that is newer
+// than the reading.
 func (l *Reading) outdatedBy(changes []runs.Run, failed runs.Run) {
 	if l == nil {
 		return
@@ -212,7 +219,7 @@ func (l *Reading) outdatedBy(changes []runs.Run, failed runs.Run) {
 		l.Failed, l.FailedAt = failed.ID, began(failed)
 	}
 	for _, r := range changes {
-		if r.ID != l.Run && r.ID != l.knows && (r.Ended.IsZero() || r.Ended.After(l.At)) {
+		if r.ID != l.Run && r.ID != l.lastChange && (r.Ended.IsZero() || r.Ended.After(l.At)) {
 			l.Since = r.ID
 			return
 		}

@@ -12,32 +12,29 @@ import (
 	"alsbot/store"
 )
 
-// secondLooks holds when to look again at what a run restarted: a role that ran
-// at the run's end may have fallen since.
-var secondLooks = store.Bucket[time.Time]{Name: "second.looks"} // run ID
+// rechecks holds when to check the roles that a run has restarted once more. A role that ran at the run's end may crash soon after.
+var rechecks = store.Bucket[time.Time]{Name: "second.looks"} // The key is the run's ID.
 
 const (
-	secondLookAfter = 30 * time.Second
-	secondLookEvery = 5 * time.Second
-	// secondLookBy is how long after it was due a second look still says
-	// something of the run: alsbot may have been down.
-	secondLookBy = 10 * time.Minute
+	recheckAfter = 30 * time.Second
+	recheckEvery = 5 * time.Second
+	// recheckBy is how late a recheck may be, for example after alsbot was down, and still say something about the run.
+	recheckBy = 10 * time.Minute
 )
 
-// planSecondLook is the EndHook that plans a second look at a run which
-// restarted roles and has not failed.
-func planSecondLook(tx store.Tx, r *runs.Run) error {
+// planRecheck is the EndHook that plans a recheck for a run that restarted roles and didn't fail.
+func planRecheck(tx store.Tx, r *runs.Run) error {
 	if r.Effect != als.Restart || len(r.Steps) == 0 || r.State != runs.Succeeded && r.State != runs.Unconfirmed {
 		return nil
 	}
-	return secondLooks.Put(tx, r.ID, r.Ended.Add(secondLookAfter))
+	return rechecks.Put(tx, r.ID, r.Ended.Add(recheckAfter))
 }
 
-// lookAgain takes the second looks that are due. It reports whether any was planned.
-func (u *Upkeep) lookAgain(ctx context.Context) (pending bool, _ error) {
+// recheckRoles performs the rechecks that are due. It reports whether any recheck was planned.
+func (u *Upkeep) recheckRoles(ctx context.Context) (pending bool, _ error) {
 	var due []string
 	if err := u.st.View(ctx, func(tx store.Tx) error {
-		return secondLooks.Scan(tx, store.Range{}, func(id string, at time.Time) bool {
+		return rechecks.Scan(tx, store.Range{}, func(id string, at time.Time) bool {
 			if pending = true; !time.Now().Before(at) {
 				due = append(due, id)
 			}
@@ -48,21 +45,20 @@ func (u *Upkeep) lookAgain(ctx context.Context) (pending bool, _ error) {
 	}
 	var bad error
 	for _, id := range due {
-		bad = errors.Join(bad, u.lookAgainAt(ctx, id))
+		bad = errors.Join(bad, u.recheckRun(ctx, id))
 	}
 	return pending, bad
 }
 
-// lookAgainAt probes what verified a run once more. What it finds otherwise is
-// kept with the run and told in its thread; once another run changes the
-// cluster, it would say nothing of this one.
-func (u *Upkeep) lookAgainAt(ctx context.Context, id string) error {
+// recheckRun reads the roles again after a run. If some have failed since, that is stored with the run and posted in its thread.
+// The result is dropped if another run has changed the cluster in the meantime.
+func (u *Upkeep) recheckRun(ctx context.Context, id string) error {
 	r, _, err := u.ledger.Load(ctx, id)
 	if err != nil {
 		return err
 	}
 	began, fallen := time.Now().UTC().Round(0), ""
-	if r.Plan != nil && began.Sub(r.Ended) < secondLookAfter+secondLookBy {
+	if r.Plan != nil && began.Sub(r.Ended) < recheckAfter+recheckBy {
 		fallen, err = u.fallenSince(ctx, r)
 	}
 	if ctx.Err() != nil {
@@ -74,7 +70,7 @@ func (u *Upkeep) lookAgainAt(ctx context.Context, id string) error {
 	_, err = u.ledger.Transition(ctx, id, runs.System, func(tx store.Tx, r *runs.Run) error {
 		last, err := runs.LastChange(tx, r.Request.Cluster)
 		now, bad := runs.Holder(tx, r.Request.Cluster, id)
-		err = errors.Join(err, bad, secondLooks.Delete(tx, id))
+		err = errors.Join(err, bad, rechecks.Delete(tx, id))
 		if fallen == "" || last != id || now != "" {
 			return err
 		}
@@ -88,10 +84,10 @@ func (u *Upkeep) lookAgainAt(ctx context.Context, id string) error {
 	return err
 }
 
-// fallenSince says which roles have fallen since a run ended; "" if none has.
+// fallenSince says which roles have failed since a run ended, or returns "".
 func (u *Upkeep) fallenSince(ctx context.Context, r runs.Run) (string, error) {
 	t, err := u.prober.Target(r.Cluster, als.Core)
-	if err != nil || r.Plan.Moved(jobs.TargetOf(als.Core, t)) != "" { // the config leads to another machine
+	if err != nil || r.Plan.Moved(jobs.TargetOf(als.Core, t)) != "" { // The config may now name another machine.
 		return "", err
 	}
 	seen, err := u.prober.Probe(ctx, r.Cluster, als.RoleProbes(r.Cluster))

@@ -13,16 +13,17 @@ import (
 	"alsbot/store"
 )
 
-// aftermath asks the node what became of a step with an unknown outcome, and
-// tells people. known is false as long as there may be more to come.
-func (u *Upkeep) aftermath(ctx context.Context, r *runs.Run, i int, down unreachable) (known bool, err error) {
+// resolveLostStep asks the node what became of a step with an unknown outcome, and reports the answer in Slack. known is false
+// while there may be more to learn.
+func (u *Upkeep) resolveLostStep(ctx context.Context, r *runs.Run, i int, down unreachable) (known bool, err error) {
 	s := r.Steps[i]
 	t, err := u.prober.Target(r.Cluster, s.Step.Node)
 	t = jobs.Sent(t, s)
 	if err != nil || down[t] {
 		return false, err
 	}
-	if now := jobs.Place(t); s.Place != "" && s.Place != now { // what is there can't tell
+	// The config now leads to another runs directory, which knows nothing about the step.
+	if now := jobs.Place(t); s.Place != "" && s.Place != now {
 		return false, u.tellOnce(ctx, *r, fmt.Sprintf("alsbot sent run %s (%s) to %s, but the config now names %s. "+
 			"It may still be running at the old place: check that before you change anything on @%s.",
 			r.ID, r.Brief(), s.Place, now, r.Request.Cluster))
@@ -51,7 +52,8 @@ func (u *Upkeep) aftermath(ctx context.Context, r *runs.Run, i int, down unreach
 		}
 		return true, u.recordOutcome(ctx, r, i, what)
 	default:
-		if r.Unheard.IsZero() { // the node answered all the time, and knows no more than it did
+		// The node was reachable all along, so it has nothing new to say.
+		if r.Unheard.IsZero() {
 			return true, nil
 		}
 		return true, u.recordOutcome(ctx, r, i,
@@ -85,7 +87,7 @@ func (u *Upkeep) recordOutcome(ctx context.Context, r *runs.Run, i int, what str
 	return err
 }
 
-// tellOnce tells people that a run which somebody has acknowledged may still run.
+// tellOnce warns the cluster's channel, once for each run, that an acknowledged run may still be running.
 func (u *Upkeep) tellOnce(ctx context.Context, r runs.Run, text string) error {
 	return u.st.Update(ctx, func(tx store.Tx) error {
 		l, _, err := remoteFilesOf.Get(tx, r.ID)
