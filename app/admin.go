@@ -206,23 +206,24 @@ func (ad *admin) listRuns(w http.ResponseWriter, r *http.Request) {
 	}
 	req := als.Request{Operation: "runs", Args: q["state"], Flags: q, Cluster: q.Get("cluster")}
 	found, err := ad.app.engine.FindRuns(r.Context(), peer(r), req, n)
-	if c, ok := ad.app.cfg.Cluster(req.Cluster); ok && c.Name != req.Cluster && len(found.Runs) == 0 && err == nil { // its former name
+	// The cluster was given by its former name, and its runs have moved to the present name.
+	if c, ok := ad.app.cfg.Cluster(req.Cluster); ok && c.Name != req.Cluster && len(found.Runs) == 0 && err == nil {
 		req.Cluster = c.Name
 		found, err = ad.app.engine.FindRuns(r.Context(), peer(r), req, n)
 	}
 	for i := range found.Runs {
-		found.Runs[i].Origin.ResponseURL = "" // whoever has it can answer as alsbot
+		found.Runs[i].Origin.ResponseURL = "" // Anyone with this URL can answer as alsbot.
 	}
 	replyTo(r, w, found.Runs, err)
 }
 
 func reply(w http.ResponseWriter, v any, err error) {
 	if errors.Is(err, context.Canceled) {
-		panic(http.ErrAbortHandler) // the bot stops, or the client is gone: that is no answer
+		panic(http.ErrAbortHandler) // The bot is stopping or the client is gone, so there is no answer.
 	}
 	if err != nil {
 		var nf *runs.NotFoundError
-		if errors.As(err, &nf) { // the command line knows what to type there
+		if errors.As(err, &nf) { // The command line adds its own advice.
 			say(w, http.StatusNotFound, fmt.Sprintf("there is no run %q\n", nf.ID))
 			return
 		}

@@ -41,8 +41,8 @@ type App struct {
 	admin    *admin
 	head     runs.HeadFile
 	recent   *recentLog
-	replica  *replica // nil with engine bolt
-	offline  bool     // opens no socket: see InProcess
+	replica  *replica // replica is nil with the engine bolt.
+	offline  bool     // An offline App opens no socket: see InProcess.
 }
 
 // Start is what a start depends on besides the config.
@@ -57,7 +57,7 @@ type Start struct {
 	// InProcess is nil, except in tests.
 	InProcess *InProcess
 
-	replica *replica // of engine etcd, once StandBy has returned
+	replica *replica // StandBy sets replica for the engine etcd.
 }
 
 // New builds the parts and opens the store. It doesn't listen yet. Its errors
@@ -84,7 +84,7 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 	if err := noteRestored(cfg, st, lost, log); err != nil {
 		return nil, err
 	}
-	if err := takeAlong(context.Background(), cfg, st, log); err != nil {
+	if err := applyRenames(context.Background(), cfg, st, log); err != nil {
 		return nil, err
 	}
 	client, err := bot.Dial(cfg.Slack, log, cfg.Secrets()...)
@@ -164,8 +164,8 @@ func storeRoom(cfg *config.Config) error {
 	return nil
 }
 
-// OpenStore opens the store that the config names, for as long as no bot has it. It migrates a store of an earlier schema,
-// so commands that only read use OpenCopy or OpenToRead.
+// OpenStore opens the store that the config names. It fails while a bot has the store open. It migrates a store of an earlier
+// schema, so commands that only read use OpenCopy or OpenToRead.
 func OpenStore(cfg *config.Config, opts ...store.Option) (store.Store, error) {
 	opts = append(opts, store.Ordered(runs.Ordered...), store.Migrations(runs.Migrations()...))
 	if cfg.Store.Engine == "etcd" {
@@ -227,8 +227,8 @@ func (a *App) Run(ctx context.Context) error {
 // stopLimit is how long the parts may take to stop. systemd waits a little longer.
 const stopLimit = 8 * time.Second
 
-// ended returns the error that ended the parts. It leaves behind a part that doesn't stop, as
-// when a disk that it reads doesn't answer: what that part does was made for a crash.
+// ended waits for the parts, and returns the error that ended them. After stopLimit it abandons a part that hangs, for example on a
+// disk that doesn't answer. That is safe, because every part survives a crash.
 func (a *App) ended(ctx, parts context.Context, wait func() error) error {
 	over := make(chan error, 1)
 	go func() { over <- wait() }()

@@ -17,8 +17,8 @@ func LocalUser() runs.Principal {
 	return runs.Principal{Source: runs.FromLocal, ID: userName(os.Getuid())}
 }
 
-// noteStart has the audit log know of a start, and of the config by its
-// digest. A store that takes no more keeps alsbot from no work in progress.
+// noteStart records the start and the config's digest in the audit log. A failure is only logged, so that a full store doesn't stop
+// the work in progress.
 func (a *App) noteStart(ctx context.Context) {
 	digest, err := a.cfg.Digest()
 	if err == nil {
@@ -79,7 +79,7 @@ func (ad *admin) auditRoutes(mux *http.ServeMux) {
 	mux.HandleFunc("GET /audit/export", func(w http.ResponseWriter, r *http.Request) {
 		if err := runs.ExportAudit(r.Context(), ad.app.store, w); err != nil {
 			ad.app.log.Error("sending the audit log to the command line", "error", err)
-			panic(http.ErrAbortHandler) // a part must not look whole
+			panic(http.ErrAbortHandler) // A partial export must not look complete.
 		}
 	})
 	mux.HandleFunc("POST /audit/trusted", func(w http.ResponseWriter, r *http.Request) {

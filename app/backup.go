@@ -25,7 +25,8 @@ func FindBackup(ctx context.Context, st store.Store, id, cluster string) (found 
 			found.Members = nil
 			return err
 		}
-		list, err := runs.BackupsElsewhere(tx, "", []string{id}) // also of one that has left the config
+		// This also finds the backups of a cluster that was removed from the config.
+		list, err := runs.BackupsElsewhere(tx, "", []string{id})
 		for _, b := range list {
 			if cluster == "" || b.Cluster == cluster || b.Former == cluster {
 				found = b
@@ -39,13 +40,12 @@ func FindBackup(ctx context.Context, st store.Store, id, cluster string) (found 
 	return found, err
 }
 
-// WriteBackup writes what a backup's best copy holds. The caller must compare it
-// with the SHA-256 on record; if it differs, another copy is the best one from now on. The
-// audit log has who read it.
+// WriteBackup writes the content of a backup's best copy, and records the reader in the audit log. The caller must compare the
+// content with the recorded SHA-256. A copy that differs is marked as altered, so the next call uses another copy.
 func WriteBackup(ctx context.Context, st store.Store, cfg *config.Config, by runs.Principal, b runs.Backup, to io.Writer) error {
 	cluster, ok := cfg.Cluster(b.Cluster)
 	if !ok {
-		cluster.Name = b.Cluster // it has left the config, its copies are still there
+		cluster.Name = b.Cluster // The cluster was removed from the config, but its copies still exist.
 	}
 	r, c, err := copies.Best(ctx, cfg, cluster, b)
 	if err != nil {

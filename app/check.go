@@ -50,9 +50,8 @@ func asService() bool {
 	return err == nil && (os.Getuid() == 0 || u.Uid == strconv.Itoa(os.Getuid()))
 }
 
-// Check tells what is right and wrong with a config and, with connect, with
-// Slack and every node that the config names. It reports whether everything is
-// in order; a warning is.
+// Check reports what is right and wrong with a config. With connect, it also checks Slack and every node that the config names. It
+// returns false if a check is bad. Warnings don't count.
 func Check(ctx context.Context, cfg *config.Config, connect bool, tell func(Checked)) bool {
 	c := &checker{tell: tell, good: true}
 	c.say("ok", "config", "%s, %s", count(len(cfg.Clusters), "cluster"), count(len(cfg.Schedules), "schedule"))
@@ -82,7 +81,7 @@ func Check(ctx context.Context, cfg *config.Config, connect bool, tell func(Chec
 		c.fetch(ctx, cfg, cl, connect)
 	}
 	for _, n := range cfg.Notify {
-		m, _, _ := n.Mail() // the config has checked it
+		m, _, _ := n.Mail() // Loading the config has checked the URL.
 		if _, err := m.CAs(); err != nil {
 			c.bad("notify "+n.Name, err)
 		}
@@ -106,8 +105,8 @@ func Check(ctx context.Context, cfg *config.Config, connect bool, tell func(Chec
 	return c.good
 }
 
-// CheckNotify sends a test to every target of the config's notify, and tells how
-// that went. It reports whether all have taken it.
+// CheckNotify sends a test message to every notify target, and reports each result. It returns true if all targets accepted the
+// message.
 func CheckNotify(ctx context.Context, cfg *config.Config, tell func(Checked)) bool {
 	c := &checker{tell: tell, good: true}
 	notify.Try(ctx, cfg, "Test: `alsbot check --notify` was run on the alsbot host", func(target string, err error) {
@@ -232,8 +231,8 @@ func (c *checker) slack(ctx context.Context, cfg *config.Config) {
 // ownAnswer is how long the running bot may take to say how it is.
 const ownAnswer = 5 * time.Second
 
-// running reports whether a bot with this config may run, and tells what that
-// knows to be wrong with itself.
+// running reports whether a bot with this config may be running. If that bot says that it isn't ready, running passes on the reason
+// as a warning.
 func (c *checker) running(ctx context.Context, cfg *config.Config) bool {
 	ctx, cancel := context.WithTimeout(ctx, ownAnswer)
 	defer cancel()

@@ -42,13 +42,13 @@ func (c *checker) answers(ctx context.Context, r survey.Reader, cluster als.Clus
 }
 
 const (
-	answersLimit = time.Minute // for all answers of one cluster
-	answerLines  = 60          // of one answer in a report
-	answerWidth  = 400         // bytes of one such line
+	answersLimit = time.Minute // All answers of one cluster may take this long.
+	answerLines  = 60          // A report shows this many lines of an answer.
+	answerWidth  = 400         // A report shows this many bytes of a line.
 )
 
-// unreadAnswers asks the core of every cluster, and returns the answers that alsbot doesn't understand. Secrets are masked
-// before an answer is shortened, which would leave half of one unrecognized.
+// unreadAnswers asks the core of every cluster, and returns the answers that alsbot doesn't understand. Secrets are masked before
+// an answer is shortened, because half a secret wouldn't be recognized.
 func unreadAnswers(ctx context.Context, cfg *config.Config) string {
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // only reads were sent

@@ -50,7 +50,7 @@ func (c *checker) backupDirectory(ctx context.Context, r survey.Reader, nodes []
 	}
 	probe := als.Step{Node: on, Argv: []string{"sh", "-c", `cd -- "$1" 2>/dev/null && test -w .`, "alsbot-look", cl.Backup.Directory}}
 	switch _, status, err := r.Read(ctx, nodes, probe); {
-	case err != nil: // the node's own line says why
+	case err != nil: // The check of the node has already reported the error.
 	case status == 0:
 		c.say("ok", "@"+cl.Name, "backup.directory: %s on %s can be written to", cl.Backup.Directory, on)
 	default:

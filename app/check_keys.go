@@ -29,8 +29,8 @@ func (c *checker) keys(ctx context.Context, cl config.Cluster) {
 	}
 }
 
-// key checks an identity_file, or the SSH agent if that is "". What is wrong with the
-// content of a file is a warning: only a login tells for sure, and --connect tries that.
+// key checks an identity_file, or the SSH agent if file is "". A problem with the file's content is only a warning, because only a
+// login can prove it. --connect tries that login.
 func (c *checker) key(ctx context.Context, what, file string) {
 	if err := canOpenKey(file); err != nil {
 		c.bad(what, fmt.Errorf("identity_file: %w", err))

@@ -21,18 +21,17 @@ import (
 
 // Copied counts what CopyStore has copied.
 type Copied struct {
-	Records int   `json:"records"` // 0 for a copy into a file, which is copied as a whole
+	Records int   `json:"records"` // Records is 0 if the target is a file, which is copied as a whole.
 	Outputs int   `json:"outputs"`
-	Bytes   int64 `json:"bytes"` // of outputs
-	// Moved is the new name of the first store's file, if that was store.path: no bot
-	// starts with it again. "" for others, such as a snapshot.
+	Bytes   int64 `json:"bytes"` // Bytes is the total size of the outputs.
+	// Moved is the new name of the source's file if that was store.path, so that no bot starts with it again. It is "" for other
+	// sources, such as a snapshot.
 	Moved string `json:"moved,omitempty"`
 }
 
-// CopyStore copies a store into another one, which must be empty or, with replace,
-// loses its records. Each is "bolt:PATH" or "etcd:", which cfg describes. Both must
-// be out of use. Both keep the schema that the first one has. What is copied is read back and
-// compared. Output that the first store doesn't have, as next to a snapshot, stays as it is in the second.
+// CopyStore copies a store into another store. The target must be empty, unless replace is true. Each store is written "bolt:PATH"
+// or "etcd:", which cfg describes, and neither may be in use. The copy keeps the source's schema, and is read back and compared.
+// Output that the source lacks, as a snapshot does, stays untouched in the target.
 func CopyStore(ctx context.Context, cfg *config.Config, from, to string, replace bool, w io.Writer) (n Copied, err error) {
 	source, err := atStore(cfg, from)
 	if err != nil {
@@ -46,7 +45,7 @@ func CopyStore(ctx context.Context, cfg *config.Config, from, to string, replace
 		return n, fmt.Errorf("%s and %s are the same store", from, to)
 	}
 	if source.Store.Engine == "bolt" {
-		if _, err := os.Stat(source.Store.Path); err != nil { // OpenStore would create it
+		if _, err := os.Stat(source.Store.Path); err != nil { // OpenStore would create a missing file.
 			return n, err
 		}
 	}
@@ -72,7 +71,7 @@ func CopyStore(ctx context.Context, cfg *config.Config, from, to string, replace
 }
 
 func sameFile(a, b string) bool {
-	one, _ := os.Stat(a) // a file that isn't there is no other one
+	one, _ := os.Stat(a) // A missing file is equal to no other file.
 	other, _ := os.Stat(b)
 	return os.SameFile(one, other)
 }
@@ -97,8 +96,8 @@ type storeCopy struct {
 	Copied
 	ctx     context.Context
 	from    store.Store
-	blobs   []string  // the names of its outputs
-	told    io.Writer // receives what is copied
+	blobs   []string  // blobs has the names of the outputs to copy.
+	told    io.Writer // told receives every copied byte, to show progress.
 	replace bool
 }
 
@@ -215,7 +214,7 @@ func (c *storeCopy) output(to store.Output, name string) error {
 		} else if !bytes.Equal(back[:m], piece[:n]) {
 			return fmt.Errorf("%w: output %s isn't what was written", store.ErrDamaged, name)
 		}
-		_, _ = c.told.Write(piece[:n]) // it only counts
+		_, _ = c.told.Write(piece[:n]) // The writer only counts bytes, and can't fail.
 		at += int64(n)
 	}
 	c.Outputs++

@@ -22,8 +22,8 @@ import (
 
 // DoctorInput is the installation that Doctor reports on.
 type DoctorInput struct {
-	Config *config.Config // nil if it can't be read
-	Unread error          // why not
+	Config *config.Config // Config is nil if the config can't be read.
+	Unread error          // Unread is the error from reading the config.
 	// Ask gets a page of the running bot, such as /metrics.
 	Ask func(ctx context.Context, path string) (string, error)
 }
@@ -76,7 +76,7 @@ func (r *sections) section(title, text string, err error) {
 
 func versions() string {
 	var u unix.Utsname
-	_ = unix.Uname(&u) // without it, the kernel's name is empty
+	_ = unix.Uname(&u) // After an error, the kernel's name is empty.
 	return fmt.Sprintf("alsbot %s, store schema %d\n%s, %s/%s, %d CPUs, kernel %s\nrun as %s at %s",
 		Version(), Schema(), runtime.Version(), runtime.GOOS, runtime.GOARCH, runtime.NumCPU(),
 		unix.ByteSliceToString(u.Release[:]), userName(os.Getuid()), time.Now().Format(time.RFC3339))
@@ -112,8 +112,7 @@ func brief(figures string) string {
 	return b.String()
 }
 
-// stored reads the store of a bot that doesn't run. It leaves one of another
-// schema alone: to open it would change it.
+// stored reads the store while no bot runs. It refuses a store of another schema, because opening would migrate it.
 func stored(ctx context.Context, cfg *config.Config) (text string, err error) {
 	if n, err := store.Schema(ctx, cfg.Store.Path); err != nil {
 		return "", err
@@ -133,7 +132,7 @@ func stored(ctx context.Context, cfg *config.Config) (text string, err error) {
 // records counts the records, and lists the last starts and stops of alsbot, with
 // why it stopped.
 func records(ctx context.Context, st store.Store) (string, error) {
-	const most, searched = 20, 100_000 // entries
+	const most, searched = 20, 100_000 // Both limits count audit entries.
 	var b strings.Builder
 	err := st.View(ctx, func(tx store.Tx) error {
 		counts, err := runs.Counts(tx)

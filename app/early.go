@@ -15,8 +15,8 @@ import (
 // VersionHeader is the header in which a command line says its version.
 const VersionHeader = "Alsbot-Version"
 
-// replyTo answers in a form that the command line reads. Those of early releases don't say their
-// version. They read an advice as a text, and data as strings; so do all later ones.
+// replyTo answers in a form that the calling command line can read. Command lines of early releases send no version, and expect
+// advice as a text and data as strings. Later releases can read that form too.
 func replyTo(r *http.Request, w http.ResponseWriter, v any, err error) {
 	if err == nil && r.Header.Get(VersionHeader) == "" {
 		v, err = early(v)
@@ -69,7 +69,7 @@ func earlyValue(key string, v any) any {
 		return text
 	case key == "data":
 		return earlyData(object)
-	case key == "hints": // only the bot uses them
+	case key == "hints": // Only the bot uses hints.
 		return nil
 	}
 	for k := range object {
@@ -107,7 +107,7 @@ func (ad *admin) watch(w http.ResponseWriter, r *http.Request) {
 	}
 	replyTo(r, w, struct {
 		report.Cluster
-		Early  string        `json:"cluster"` // these two are Name and Limit, for early command lines
+		Early  string        `json:"cluster"` // Early command lines read Name and Limit under these two keys.
 		MaxAge time.Duration `json:"max_age"`
 	}{seen, seen.Name, seen.Limit}, err)
 }

@@ -16,9 +16,9 @@ import (
 type caller int
 
 const (
-	otherCaller    caller = iota // a command line that says its version, or a program such as curl
-	novemberCaller               // the command line of 2026-11-24
-	decemberCaller               // the command line of 2026-12-23 or 2026-12-24
+	otherCaller    caller = iota // The caller sends its version, or is a program such as curl.
+	novemberCaller               // The caller is the command line of 2026-11-24.
+	decemberCaller               // The caller is the command line of 2026-12-23 or 2026-12-24.
 )
 
 // callerOf tells the early command lines apart. They send identical requests, and some answers can't be put into a form that
@@ -56,7 +56,7 @@ func builtAs(info *debug.BuildInfo) caller {
 // with a commit as their version, and later ones with a version such as 1.0.0+COMMIT. Without a trace of either, it is December.
 func lastEarlyRelease(tx store.Tx) (caller, error) {
 	last := decemberCaller
-	err := runs.EachEntry(tx, func(en runs.Entry) bool { // newest first
+	err := runs.EachEntry(tx, func(en runs.Entry) bool { // The newest entry comes first.
 		switch {
 		case en.By == runs.System && en.Action == "started":
 			last = decemberCaller

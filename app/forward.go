@@ -14,8 +14,8 @@ import (
 	"alsbot/store/etcd"
 )
 
-// In HTTP mode, a balancer may send Slack's requests to any replica. One that stands by passes
-// them on as they are: the one that serves checks Slack's signature.
+// In HTTP mode, a load balancer may send Slack's requests to any replica. A replica on standby forwards them unchanged, and the
+// serving replica checks Slack's signature.
 
 // hop marks a request that a replica has passed on, so that two of them never pass it back and forth.
 const hop = "X-Alsbot-Hop"
@@ -62,8 +62,8 @@ func reachable(r *etcd.Replica) bool {
 	return err == nil && (r.Host == here || host != "localhost" && !net.ParseIP(host).IsLoopback())
 }
 
-// reachedAt returns where other replicas reach this one with Slack's requests. If it listens
-// on every address, that is the one from which it reaches etcd.
+// reachedAt returns the address to which other replicas forward Slack's requests. If this replica listens on every address, that is
+// the local address of its route to etcd.
 func reachedAt(ctx context.Context, cfg *config.Config) string {
 	host, port, err := net.SplitHostPort(cfg.HTTP.Listen)
 	if cfg.Slack.Mode != "http" || err != nil {
@@ -77,7 +77,7 @@ func reachedAt(ctx context.Context, cfg *config.Config) string {
 		if err != nil {
 			continue
 		}
-		c, err := (&net.Dialer{}).DialContext(ctx, "udp", u.Host) // sends nothing
+		c, err := (&net.Dialer{}).DialContext(ctx, "udp", u.Host) // Dialing UDP sends no packet.
 		if err != nil {
 			continue
 		}

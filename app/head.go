@@ -16,9 +16,8 @@ func headOf(cfg *config.Config) runs.HeadFile {
 	return runs.HeadFile{Path: store.HeadPath(cfg.Store.Path), Store: cfg.Store.Path, Shared: cfg.Store.Engine == "etcd"}
 }
 
-// noteRestored has the log, the audit log and the channels know if the store isn't the one that
-// alsbot had last. lost means that its file was gone. Requests from before need a new approval
-// then: see jobs.
+// noteRestored reports in the log, the audit log and the channels if the store isn't the one that alsbot last used. lost is true if
+// the store's file was missing. After a restore, the engine requires a new approval for earlier requests.
 func noteRestored(cfg *config.Config, st store.Store, lost bool, log *slog.Logger) error {
 	head, ctx := headOf(cfg), context.Background()
 	err := head.Check(ctx, st)
@@ -46,8 +45,8 @@ func VerifyAudit(ctx context.Context, cfg *config.Config, st store.Store, head r
 	return found, errors.Join(err, headOf(cfg).Check(ctx, st))
 }
 
-// KeepHead brings the kept head up to what was written without the bot. What to
-// do about a store that doesn't match it is for the next start.
+// KeepHead updates the head file after the store was written without the bot. A store that doesn't match the file is left for the
+// next start to report.
 func KeepHead(cfg *config.Config, st store.Store) error {
 	err := headOf(cfg).Keep(context.Background(), st)
 	if errors.Is(err, runs.ErrHead) {

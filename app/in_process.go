@@ -12,8 +12,8 @@ import (
 // testing/synctest. alsbot then opens no socket: the caller passes Slack's deliveries to Parts.Deliveries, and what is
 // typed on the command line to Parts.Engine. The config must set slack.mode to http.
 type InProcess struct {
-	Nodes executor.Runner   // runs the commands of all nodes
-	Slack http.RoundTripper // takes every request to Slack
+	Nodes executor.Runner   // Nodes runs the commands of all nodes.
+	Slack http.RoundTripper // Slack receives every request to Slack.
 }
 
 // Parts are the parts of an App that its caller uses instead of the sockets: see InProcess.

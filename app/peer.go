@@ -46,10 +46,9 @@ func withPeer(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, peerKey{}, name)
 }
 
-// account returns the name of the person behind a process: the user who logged
-// in, whom sudo and su don't change. Where nobody has logged in, as in a
-// service, it is the process's own user. Where that can't be told, it is nobody:
-// root would be somebody else.
+// account returns the name of the person behind a process. That is the login user, whom sudo and su don't change. Without a login,
+// as in a service, it is the process's own user. If the login can't be read, it is runs.UnknownAccount, because the process's user
+// may be root for anyone.
 func account(proc string, pid int32, uid uint32) string {
 	login, err := loginUID(proc, pid, uid)
 	switch {
@@ -85,8 +84,7 @@ func loginUID(proc string, pid int32, uid uint32) (uint32, error) {
 	if err != nil {
 		return 0, err
 	}
-	// The process may have ended, and another one may have its number: that one
-	// has to be the same user's at least.
+	// The process may have ended, and its ID may have been reused. At least the user must still be the same.
 	info, err := os.Stat(dir)
 	if err != nil {
 		return 0, err

@@ -14,7 +14,7 @@ type recentLog struct {
 
 const (
 	recentLines = 50
-	recentLine  = 8 << 10 // bytes: room for a stack
+	recentLine  = 8 << 10 // This many bytes are enough for a stack trace.
 )
 
 func (l *recentLog) Write(line []byte) (int, error) {

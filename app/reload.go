@@ -17,15 +17,15 @@ import (
 // ErrReload is why a bot's context ends if it is to start again at once.
 var ErrReload = errors.New("the config is reloaded")
 
-// Reloader has a bot take up a changed config. The bot then starts again in its
-// own process: a start resumes every run, and nothing is left of the old config.
+// Reloader applies a changed config by restarting the bot within its process. A start resumes every run, and nothing of the old
+// config is left.
 type Reloader struct {
 	Load func() (*config.Config, error)
 	Log  *slog.Logger
 	// Running is the config that this process was started with. Reload refuses one with another store.
 	Running *config.Config
 
-	alone  sync.Mutex // two checks at once would find each other's trial of a port
+	alone  sync.Mutex // alone serializes checks, which would otherwise find each other's test of a port.
 	stop   context.CancelCauseFunc
 	wanted atomic.Bool
 	serves atomic.Pointer[App]
@@ -69,9 +69,8 @@ func (r *Reloader) changed(cfg *config.Config) (bool, error) {
 // lookAtSecrets is how often alsbot looks whether a secret's file has changed.
 const lookAtSecrets = 5 * time.Second
 
-// TakeUpSecrets reloads, until ctx ends, when a file that a secret of cfg came from has
-// changed. Whoever edits the rest of the config decides when that counts: then a person has to
-// reload.
+// TakeUpSecrets reloads the config whenever a file with one of its secrets changes, until ctx ends. If the rest of the config has
+// changed too, it doesn't reload, because the person who edits the config decides when that applies.
 func (r *Reloader) TakeUpSecrets(ctx context.Context, cfg *config.Config) {
 	var last, done uint64
 	for tick := time.Tick(lookAtSecrets); ; {
@@ -81,14 +80,14 @@ func (r *Reloader) TakeUpSecrets(ctx context.Context, cfg *config.Config) {
 		case <-tick:
 		}
 		now := cfg.NewSecrets()
-		if now != 0 && now == last && now != done { // it is written whole
+		if now != 0 && now == last && now != done { // The files were the same twice, so they are completely written.
 			done = now
 			if edited, err := r.changed(cfg); err == nil && edited {
 				r.Log.Warn("the file of a secret has changed, and so has the config: to use both, run `alsbot reload`")
 			} else if err := r.Reload(); err == nil { // Reload logs what is wrong.
 				return
 			} else if errors.As(err, new(etcdError)) {
-				done = 0 // etcd may be back, or know the new password, at the next look
+				done = 0 // Try again later: etcd may be back, or may know the new password.
 			}
 		}
 		last = now

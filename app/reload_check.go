@@ -19,8 +19,8 @@ import (
 
 // restart is a start with the config next, as seen from the process that still runs.
 type restart struct {
-	running *config.Config // nil if it isn't known
-	serving *App           // nil in a replica that stands by
+	running *config.Config // running is nil if the running config isn't known.
+	serving *App           // serving is nil in a replica on standby.
 	next    *config.Config
 }
 

@@ -51,7 +51,8 @@ func (s restart) hasJoined(ctx context.Context) bool {
 	if s.serving != nil {
 		return true
 	}
-	joined, _ := listsThisProcess(ctx, s.running) // an error: it can't reach the store that it was started with
+	// After an error, this process can't reach the store that it was started with, and counts as not joined.
+	joined, _ := listsThisProcess(ctx, s.running)
 	return joined
 }
 
@@ -77,7 +78,7 @@ func (s restart) checkReplicaFiles() error {
 	if _, _, remote := config.Bucket(output); output == "" || remote {
 		return err
 	}
-	if _, missing := os.Stat(output); errors.Is(missing, os.ErrNotExist) { // the start creates it
+	if _, missing := os.Stat(output); errors.Is(missing, os.ErrNotExist) { // The start creates a missing directory.
 		output = filepath.Dir(output)
 	}
 	return errors.Join(err, writableDirectory("store.output.url", output))

@@ -44,7 +44,7 @@ func (s restart) checkPorts(ctx context.Context) (err error) {
 			bad = errors.New("admin.listen has that port too: give each its own")
 		case !slices.ContainsFunc(portsOf(s.running), func(own port) bool { return own.addr == p.addr }):
 			bad = tryPort(ctx, addr)
-		case !addr.IP.IsUnspecified(): // this process has the port, but the host may have lost the address
+		case !addr.IP.IsUnspecified(): // This process has the port, but the host may have lost the address.
 			bad = tryPort(ctx, &net.TCPAddr{IP: addr.IP, Zone: addr.Zone})
 		}
 		if addr != nil {
@@ -117,7 +117,7 @@ func (s restart) checkSocket(ctx context.Context) error {
 	if path == "" {
 		return nil
 	}
-	if !strings.HasPrefix(path, "@") { // an abstract socket has no file
+	if !strings.HasPrefix(path, "@") { // An abstract socket has no file.
 		if err := errors.Join(writableDirectory("admin.socket", filepath.Dir(path)), notASocket(path)); err != nil {
 			return err
 		}

@@ -15,11 +15,10 @@ import (
 	"alsbot/store"
 )
 
-// takeAlong moves what is on record of renamed clusters to their present names, where the config says
-// `formerly`. Where it doesn't, what runs under the old name ends there. The log and the
-// cluster's channel hear of both once. If records would pass to another cluster, takeAlong changes
-// nothing and returns a *config.Error.
-func takeAlong(ctx context.Context, cfg *config.Config, st store.Store, log *slog.Logger) error {
+// applyRenames moves the records of renamed clusters to their present names, if the config says `formerly`. Without that key, runs
+// under the old name end there. Both cases are reported once, in the log and the cluster's channel. If records would pass to
+// another cluster, applyRenames changes nothing and returns a *config.Error.
+func applyRenames(ctx context.Context, cfg *config.Config, st store.Store, log *slog.Logger) error {
 	var came, stay []string
 	var left map[string]string
 	err := st.Update(ctx, func(tx store.Tx) error {
@@ -44,7 +43,8 @@ func takeAlong(ctx context.Context, cfg *config.Config, st store.Store, log *slo
 		left = jobs.LeftBehind(cfg, cores)
 		for _, c := range cfg.Clusters {
 			for _, name := range slices.Sorted(maps.Keys(left)) {
-				if left[name] == c.Name && cores[c.Name] == nil { // else it was said at an earlier start
+				// If the new name is already on record, an earlier start has given the warning.
+				if left[name] == c.Name && cores[c.Name] == nil {
 					stay = append(stay, jobs.WhatStays(name, c.Name))
 					err = errors.Join(err, tell(c, "⚠️ "+stay[len(stay)-1]))
 				}
@@ -79,8 +79,8 @@ func moveRecords(tx store.Tx, cfg *config.Config) ([]string, error) {
 	return moved, nil
 }
 
-// CheckNames tells which records would stay behind under former names of the config's clusters, or pass to another
-// cluster, and reports whether none would. cores are those on record: see runs.Cores.
+// CheckNames reports the records that would stay behind under former cluster names, or pass to another cluster. It returns true if
+// there are none. cores is the result of runs.Cores.
 func CheckNames(cfg *config.Config, cores map[string][]string, tell func(Checked)) bool {
 	c := &checker{tell: tell, good: true}
 	_, problems := jobs.Renames(cfg, cores)
@@ -94,14 +94,14 @@ func CheckNames(cfg *config.Config, cores map[string][]string, tell func(Checked
 	return c.good
 }
 
-// namesFit returns as an error what newly stays behind with a config that is to replace the present one,
-// and what runs on a cluster that it no longer has: alsbot would lose sight of that.
+// namesFit checks a config that is to replace the running config. It returns an error if more records would stay behind under a
+// former name, or if a run is running on a cluster that the new config lacks.
 func (a *App) namesFit(cfg *config.Config) error {
 	cores, err := a.cores(context.Background())
 	left := jobs.LeftBehind(cfg, cores)
 	maps.DeleteFunc(cores, func(name string, _ []string) bool {
 		c, known := a.cfg.Cluster(name)
-		return known && c.Name != name && left[name] != "" // it has stayed behind already
+		return known && c.Name != name && left[name] != "" // These records were already left behind.
 	})
 	CheckNames(cfg, cores, func(c Checked) { err = errors.Join(err, errors.New(c.Text)) })
 	return errors.Join(err, a.store.View(context.Background(), func(tx store.Tx) (lost error) {

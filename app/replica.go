@@ -21,11 +21,11 @@ import (
 	"alsbot/store/etcd"
 )
 
-// replica is this process's place among those that share a store in etcd. Its
-// methods also work on nil, which is the one process of engine bolt.
+// replica is this process's membership in the group that shares a store in etcd. Its methods also work on nil, which stands for the
+// single process of the engine bolt.
 type replica struct {
 	session *etcd.Session
-	lock    io.Closer // keeps a second process of this host from this one's files and socket
+	lock    io.Closer // lock keeps other processes on this host away from the files and the socket.
 }
 
 // EtcdConfig returns how to reach the store of engine etcd.
@@ -60,10 +60,8 @@ func join(ctx context.Context, cfg *config.Config) (*etcd.Session, error) {
 // errServes is why a replica's standing by ends.
 var errServes = errors.New("this replica serves now")
 
-// StandBy waits until this process is the one that serves. With engine bolt it
-// is, and StandBy returns at once. Until then StandBy answers for the bot:
-// that it stands by, and who serves. If ctx ends before, as by a reload, StandBy
-// returns its cause.
+// StandBy waits until this process is the serving replica. With the engine bolt it returns at once. While it waits, it answers
+// requests with the name of the serving replica. If ctx ends first, for example by a reload, StandBy returns the cause.
 func (how *Start) StandBy(ctx context.Context, cfg *config.Config, log *slog.Logger) error {
 	if cfg.Store.Engine != "etcd" {
 		return nil
@@ -88,7 +86,7 @@ func (how *Start) StandBy(ctx context.Context, cfg *config.Config, log *slog.Log
 			g.Go(func() error { return tellSystemd(ctx, log, func(context.Context) {}) })
 			return g.Wait()
 		})
-		done(nil) // without a socket there is no use in waiting
+		done(nil) // Without a socket, waiting is pointless.
 	}()
 	err = s.wait(waiting, cfg, r)
 	done(errServes)
@@ -101,8 +99,8 @@ func (how *Start) StandBy(ctx context.Context, cfg *config.Config, log *slog.Log
 	if err != nil {
 		return errors.Join(err, r.close())
 	}
-	// It may have stood by for months, and what it would serve with counts: who may do
-	// what. A config with a mistake changes nothing, as at any reload.
+	// The replica may have been on standby for months, and must not serve with outdated rights. A config with a mistake changes
+	// nothing, as at any reload.
 	if how.Changed != nil && how.Changed() && how.Reload() == nil {
 		return r.close()
 	}
@@ -115,7 +113,7 @@ type standby struct {
 	log     *slog.Logger
 	reload  func() error
 	state   atomic.Pointer[string]
-	serving atomic.Pointer[etcd.Replica] // nil if that is unknown
+	serving atomic.Pointer[etcd.Replica] // serving is nil if the serving replica is unknown.
 }
 
 // now notes what this replica does, and logs it if that is news.
@@ -125,8 +123,7 @@ func (s *standby) now(state string) {
 	}
 }
 
-// wait returns when r's session has the lock. It tries again while etcd can't be
-// reached: all of it may have been down, and be coming back.
+// wait returns when r's session has the lock. It retries while etcd is unreachable, because all of etcd may be starting up.
 func (s *standby) wait(ctx context.Context, cfg *config.Config, r *replica) (err error) {
 	trouble := func(err error) { s.now("this replica can't join the others: " + err.Error()) }
 	for {
@@ -158,9 +155,8 @@ func standsBy(holder etcd.Replica) string {
 	return fmt.Sprintf("this replica stands by; %s serves (process %d)", holder.Host, holder.PID)
 }
 
-// health says that the process is well and not ready. With ?standby=ok, a
-// replica that stands by is ready: for who asks whether a new version has
-// started, not where to send requests.
+// health answers that the process is alive and not ready. With ?standby=ok, a replica on standby counts as ready. That is for
+// deployments that wait for a new version, not for load balancers.
 func (s *standby) health() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { say(w, http.StatusOK, "ok\n") })

@@ -15,13 +15,13 @@ import (
 // served says which replica's config counted last.
 type served struct {
 	Host   string `json:"host"`
-	Config string `json:"config"` // the digest of what all replicas should have alike
+	Config string `json:"config"` // Config is the digest of the settings that all replicas should share.
 }
 
 var lastServed = store.Bucket[served]{Name: "served"}
 
-// noteConfig tells the channels when a replica takes over whose config is another one than that
-// of the replica before: somebody may have lost access there, or a schedule been added.
+// noteConfig warns the channels when a replica takes over with a different config than the previous replica had. Access or
+// schedules may then have changed unnoticed.
 func (a *App) noteConfig(ctx context.Context) error {
 	if a.replica == nil {
 		return nil
@@ -43,7 +43,8 @@ func noteConfigOf(tx store.Tx, cfg *config.Config, host string) error {
 		return err
 	}
 	err = lastServed.Put(tx, "last", now)
-	if !known || before.Host == host || before.Config == digest { // who edits the config of one host, and reloads it there, knows
+	// A changed config on the same host needs no warning, because somebody has edited and reloaded it there.
+	if !known || before.Host == host || before.Config == digest {
 		return err
 	}
 	return tellChannels(tx, cfg, fmt.Sprintf(

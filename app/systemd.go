@@ -11,9 +11,8 @@ import (
 	"alsbot/store"
 )
 
-// tellSystemd tells systemd that alsbot has started and then, as often as the
-// unit's watchdog asks, that alsbot isn't stuck: that alive returns. It returns
-// when ctx ends. Without systemd it only waits.
+// tellSystemd tells systemd that alsbot has started. It then calls alive as often as the unit's watchdog asks, and confirms each
+// return to systemd. It returns when ctx ends. Without systemd it only waits.
 func tellSystemd(ctx context.Context, log *slog.Logger, alive func(context.Context)) error {
 	notify := func(state string) {
 		if _, err := daemon.SdNotify(false, state); err != nil {
@@ -25,7 +24,7 @@ func tellSystemd(ctx context.Context, log *slog.Logger, alive func(context.Conte
 		switch cause := context.Cause(ctx); {
 		case errors.Is(cause, errServes):
 		case errors.Is(cause, ErrReload):
-			notify(daemon.SdNotifyReloading) // or systemd would end the process that starts again
+			notify(daemon.SdNotifyReloading) // Otherwise systemd would kill the restarting process.
 		default:
 			notify(daemon.SdNotifyStopping)
 		}

@@ -19,8 +19,8 @@ import (
 // version is the commit as git told it to the Makefile.
 var version string
 
-// Version returns the release and the commit, such as 1.0.0+fcf72885c1d0. Plans tell an update by
-// it, so a program whose source is no commit has a mark of its own.
+// Version returns the release and the commit, such as 1.0.0+fcf72885c1d0. Plans use it to detect an update, so a program that
+// wasn't built from a clean commit also gets a hash of its binary.
 var Version = sync.OnceValue(func() string { return versionOf(commit(), "/proc/self/exe") })
 
 // commit returns what git or Go recorded of the source, if anything.
@@ -46,7 +46,7 @@ func versionOf(commit, program string) string {
 	}
 	mark := sha256.New()
 	if f, err := os.Open(program); err == nil {
-		_, _ = io.CopyN(mark, f, 32<<10) // Go's build ID is in there, and is a hash of the rest
+		_, _ = io.CopyN(mark, f, 32<<10) // The start of the file has Go's build ID, a hash of the rest.
 		_ = f.Close()
 	}
 	return fmt.Sprintf("%s+%s.%.4x", alsbot.Release(), cmp.Or(commit, "build"), mark.Sum(nil))

@@ -18,19 +18,28 @@ import (
 // it. Its ID is that of the run. Operations receive archives in History, and
 // report what they learned in Verdict.Archives.
 type Archive struct {
-	Run       string    `json:"run"`
-	Operation string    `json:"operation"` // export cluster, or export node
-	Cluster   string    `json:"cluster"`
-	Former    string    `json:"former,omitempty"`   // the cluster's name when it was made, if it has another one now
-	Core      []string  `json:"core,omitempty"`     // of the cluster when it was made: see Cluster.Core
-	Contents  string    `json:"contents,omitempty"` // the flags that chose the contents; "" is all. Of a file, the command's arguments
-	Path      string    `json:"path"`               // on the node; "" if there is no archive
-	Node      string    `json:"node"`               // an IP as kato names it, or Core; "" if an early version made the archive
-	Size      int64     `json:"size"`               // bytes
-	SHA256    string    `json:"sha256"`             // in hex
-	Verdict   string    `json:"verdict"`            // verified, suspect or failed; see AcceptedBy
-	Begun     time.Time `json:"begun,omitzero"`     // when the export began: the data is of that time
-	At        time.Time `json:"at"`                 // when it was verified
+	Run string `json:"run"`
+	// Operation is `export cluster` or `export node`.
+	Operation string `json:"operation"`
+	Cluster   string `json:"cluster"`
+	// Former is the cluster's name when the archive was made, if the cluster was renamed since.
+	Former string `json:"former,omitempty"`
+	// Core identifies the cluster's core when the archive was made: see als.Cluster.Core.
+	Core []string `json:"core,omitempty"`
+	// Contents has the flags that chose the contents, and is "" for everything. For a File, it has the command's arguments.
+	Contents string `json:"contents,omitempty"`
+	// Path is the path on the node, or "" if there is no archive.
+	Path string `json:"path"`
+	// Node is an IP as kato names it, or the word for the core. Early versions left it empty.
+	Node   string `json:"node"`
+	Size   int64  `json:"size"`   // Size is in bytes.
+	SHA256 string `json:"sha256"` // SHA256 is in hex.
+	// Verdict is verified, suspect or failed. See also AcceptedBy.
+	Verdict string `json:"verdict"`
+	// Begun is when the export began, which is the age of the data.
+	Begun time.Time `json:"begun,omitzero"`
+	// At is when the archive was verified.
+	At time.Time `json:"at"`
 
 	// OnlySmall is true if its size was the sole reason to call it suspect. AcceptedBy names the approver
 	// who has accepted that size. The archive is verified then, and earlier sizes no longer say what is usual.
@@ -50,10 +59,10 @@ type Archive struct {
 	File string `json:"file,omitempty"`
 	Of   string `json:"of,omitempty"`
 
-	// These say what later exports are compared with. Members has the first two
-	// parts of the members' paths; nil if they are not known, or too many.
-	Version string   `json:"version,omitempty"` // of kato
-	Mount   *Mount   `json:"mount,omitempty"`   // the filesystem of its directory
+	// Later exports are compared with these fields. Members has the first two parts of the members' paths. It is nil if they are
+	// unknown or too many.
+	Version string   `json:"version,omitempty"` // Version is kato's version.
+	Mount   *Mount   `json:"mount,omitempty"`   // Mount is the filesystem of the archive's directory.
 	Members []string `json:"members,omitempty"`
 	// Files counts its files; "" if that isn't on record, or "unknown".
 	Files string `json:"files,omitempty"`
@@ -72,9 +81,8 @@ type Archive struct {
 	RestoreTook time.Duration `json:"restore_took,omitempty"`
 	// Copies are the other places where the archive is.
 	Copies []Copy `json:"copies,omitempty"`
-	// Held is true while an open run names the archive, as an import that waits for its
-	// approval does, and of the source of the last import and the last
-	// backup from before it. Only runs record it.
+	// Held is true if retention must keep the archive because a run needs it: an open run names it, it is the source of the last
+	// import, or it is the last backup from before that import. Only runs store this field.
 	Held bool `json:"held,omitempty"`
 	// Named is true of a copy whose archive has its name from a person. The copy's own name is
 	// alsbot's. It isn't on record.
@@ -88,11 +96,11 @@ type Archive struct {
 
 // Results of reading an archive.
 const (
-	Sound   = "sound"   // unchanged
-	Present = "present" // a file of the recorded size is there again; it wasn't read
-	Missing = "missing" // no file is there
-	Altered = "altered" // another file is there
-	Damaged = "damaged" // it cannot be read to its end
+	Sound   = "sound"   // The archive is unchanged.
+	Present = "present" // A file of the recorded size is there again, and wasn't read.
+	Missing = "missing" // There is no file at the path.
+	Altered = "altered" // A different file is at the path.
+	Damaged = "damaged" // The archive can't be read to its end.
 )
 
 // Verdicts on an export.
@@ -102,9 +110,8 @@ const (
 	Failed   = "failed"
 )
 
-// With returns the archive updated with news: the fields that are set in news
-// replace the old ones. A copy in news is a new one, or without a SHA-256 what a
-// reading found of a known one.
+// With returns the archive with the fields that are set in news replaced. A copy in news is a new copy if it has a SHA-256, and
+// otherwise a reading of a known copy.
 func (a Archive) With(news Archive) Archive {
 	if news.Seen != "" {
 		a.Seen, a.SeenAt = news.Seen, news.SeenAt
@@ -112,7 +119,7 @@ func (a Archive) With(news Archive) Archive {
 	if news.Restored.After(a.Restored) {
 		a.Restored, a.RestoreTook = news.Restored, news.RestoreTook
 	}
-	if news.Path != "" { // it was moved
+	if news.Path != "" { // The archive was moved.
 		a.Path, a.Replaced = news.Path, a.Replaced || a.By != "" && a.By == news.By
 	}
 	a.Copies = slices.Clone(a.Copies)
@@ -121,7 +128,7 @@ func (a Archive) With(news Archive) Archive {
 		switch {
 		case c.SHA256 == "" && i >= 0:
 			a.Copies[i] = a.Copies[i].with(c)
-		case c.SHA256 == "": // it was removed while it was read
+		case c.SHA256 == "": // The copy was removed while it was being read.
 		case i >= 0:
 			a.Copies = append(slices.Delete(a.Copies, i, i+1), c)
 		default:

@@ -6,8 +6,8 @@ import "strings"
 // has it, with blanks escaped. Device numbers are no part of it: they change
 // when a node boots.
 type Mount struct {
-	Point  string `json:"point"`  // where it is mounted
-	Source string `json:"source"` // a device, or a server's directory
+	Point  string `json:"point"`  // Point is the mount point.
+	Source string `json:"source"` // Source is a device, or a server's directory.
 	Type   string `json:"type"`
 }
 
@@ -31,8 +31,8 @@ func (m Mount) Above(other Mount) bool {
 	return m.Point != other.Point && strings.HasPrefix(other.Point, strings.TrimSuffix(m.Point, "/")+"/")
 }
 
-// Hidden reports whether an archive that isn't at its path may still exist: the
-// filesystem that it is on was mounted further down than the present one.
+// Hidden reports whether a missing archive may still exist, because its filesystem was mounted at a deeper path than the present
+// filesystem.
 func (a Archive) Hidden(point string) bool {
 	return a.Mount != nil && point != "" && Mount{Point: point}.Above(*a.Mount)
 }

@@ -23,9 +23,9 @@ type Copy struct {
 	Size      int64     `json:"size"`
 	SHA256    string    `json:"sha256"`
 	Encrypted bool      `json:"encrypted,omitempty"`
-	File      bool      `json:"file,omitempty"` // of a file that is no archive
-	At        time.Time `json:"at,omitzero"`    // when it was made
-	Read      bool      `json:"read,omitempty"` // the archive was read to its end before: programs of earlier releases expect it
+	File      bool      `json:"file,omitempty"` // File is true for the copy of a file that isn't an archive.
+	At        time.Time `json:"at,omitzero"`    // At is when the copy was made.
+	Read      bool      `json:"read,omitempty"` // Read says that the archive was read to its end. Earlier releases expect the field.
 	// Host is the alsbot host that made it, if several share the records: others may
 	// not have it.
 	Host string `json:"host,omitempty"`
@@ -41,7 +41,7 @@ type Copy struct {
 	// copy is there.
 	Away time.Time `json:"away,omitzero"`
 
-	Original bool `json:"-"` // it is the archive itself, on its node: see Archive.Places
+	Original bool `json:"-"` // Original is true for the archive itself on its node: see Archive.Places.
 }
 
 // with returns the copy updated with what a reading found of it.
@@ -57,8 +57,8 @@ func (c Copy) with(found Copy) Copy {
 	return c
 }
 
-// Unmounted returns where the filesystem was mounted that the copy is on, if it no longer is;
-// else "". point is where that of the copy's directory is mounted now.
+// Unmounted returns the recorded mount point of the copy's filesystem if that is no longer mounted, and otherwise "". point is the
+// present mount point of the copy's directory.
 func (c Copy) Unmounted(point string) string {
 	was := Mount{Point: c.Point}
 	if c.Mounted {
@@ -79,8 +79,8 @@ func (c Copy) Dir() string { return c.Place[:max(0, strings.LastIndexByte(c.Plac
 // Better orders copies, the one to read first.
 func Better(x, y Copy) int { return cmp.Compare(x.rank(), y.rank()) }
 
-// rank orders copies: the good ones first, of these the ones that can be reached, and of these the
-// nearest: on the alsbot host, there and encrypted, elsewhere.
+// rank orders copies. Good copies come first, then reachable before unreachable, and then by distance: on the alsbot host,
+// encrypted on that host, elsewhere.
 func (c Copy) rank() (n int) {
 	for i, worse := range []bool{c.Encrypted, !strings.HasPrefix(c.Place, "/"), !c.Away.IsZero(), !c.Good()} {
 		if worse {
@@ -96,7 +96,7 @@ func (a Archive) Places() []Copy {
 		return a.Copies
 	}
 	node := Copy{Place: a.Place(), Seen: a.Seen, SeenAt: a.SeenAt, Away: a.Away, Original: true}
-	if node.Seen == "" { // the export read it to its end
+	if node.Seen == "" { // The export has read the archive to its end.
 		node.Seen, node.SeenAt = Sound, a.At
 	}
 	return append([]Copy{node}, a.Copies...)
@@ -166,9 +166,9 @@ type Proof string
 
 // Proofs, the weakest first.
 const (
-	ProofListed   Proof = "listed"   // it is only on record
-	ProofRead     Proof = "read"     // it was read to its end
-	ProofRestored Proof = "restored" // a rehearsal has restored it
+	ProofListed   Proof = "listed"   // The archive is only on record.
+	ProofRead     Proof = "read"     // The archive was read to its end.
+	ProofRestored Proof = "restored" // A rehearsal has restored the archive.
 )
 
 // Proof returns how far an archive is proven, and when it was last.

@@ -21,7 +21,7 @@ type Keep struct {
 	Weekly  int    `json:"weekly"`
 	Monthly int    `json:"monthly"`
 	Yearly  int    `json:"yearly,omitzero"`
-	Within  [4]int `json:"within,omitzero"` // years, months, days, hours
+	Within  [4]int `json:"within,omitzero"` // Within has years, months, days and hours.
 }
 
 // Off reports whether retention removes nothing.
@@ -65,9 +65,9 @@ func (k Keep) since(newest time.Time) time.Time {
 // class keeps the newest archive of each of the last periods that have one.
 type class struct {
 	name   string
-	left   int // periods that may still keep one
+	left   int // left counts the periods that may still keep an archive.
 	period func(Archive) string
-	last   string // the period that kept one last
+	last   string // last is the latest period that kept an archive.
 }
 
 func (k Keep) classes() []class {
@@ -108,7 +108,7 @@ const suspectStay = 7 * 24 * time.Hour
 // Fate is what retention decides about an archive, and why.
 type Fate struct {
 	Go  bool
-	Why string // what keeps it, if it stays
+	Why string // Why names the rule that keeps the archive, if it stays.
 }
 
 // Retain decides which archives stay. The caller passes only archives that are
@@ -151,7 +151,7 @@ func Retain(keep Keep, archives []Archive, now time.Time) map[string]Fate {
 		generations(keep, some, now, fates)
 	}
 	for _, a := range archives {
-		if a.Held && fates[a.Run].Go { // it still counts for the others
+		if a.Held && fates[a.Run].Go { // A held archive stays, and has still counted for the other rules.
 			fates[a.Run] = Fate{Why: "needed by an open run, or to repeat or undo the last import"}
 		}
 	}
@@ -177,8 +177,8 @@ func (a Archive) NamedByPerson() bool {
 // generations decides about one series, sorted from the newest.
 func generations(keep Keep, some []Archive, now time.Time, fates map[string]Fate) {
 	classes, within := map[string][]class{}, keep.within()
-	var since time.Time      // zero until the newest verified archive is found
-	met := map[string]bool{} // rules that have kept one
+	var since time.Time      // since is zero until the newest verified archive is found.
+	met := map[string]bool{} // met marks the rules that have kept an archive.
 	for _, a := range some {
 		if a.Verdict != Verified {
 			fates[a.Run] = suspectFate(a, now, since, within)
@@ -196,7 +196,7 @@ func generations(keep Keep, some []Archive, now time.Time, fates map[string]Fate
 		last("on "+a.Node, "the last verified on "+kato.NodeName(a.Node), true)
 		last("whole", "the last that lacks nothing", len(a.Lacks) == 0)
 		last("restored", "the last restored", !a.Restored.IsZero())
-		kept = kept[:min(len(kept), 1)] // one is enough to say
+		kept = kept[:min(len(kept), 1)] // One reason is enough for the message.
 		by := "person " + a.By
 		if a.Scheduled {
 			by = "schedule"

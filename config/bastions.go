@@ -8,8 +8,8 @@ import (
 
 // Bastion is a host through which alsbot reaches a cluster's nodes, or the next bastion.
 type Bastion struct {
-	Host         string `koanf:"host"`          // user@host:port
-	IdentityFile string `koanf:"identity_file"` // "" for the cluster's
+	Host         string `koanf:"host"`          // Host is written user@host:port.
+	IdentityFile string `koanf:"identity_file"` // The default is the cluster's identity file.
 }
 
 // Bastions are the way to a cluster, the nearest to alsbot first. They are written as

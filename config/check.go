@@ -110,7 +110,7 @@ func (s Store) check(r *report) {
 func (r *report) users(p string, users map[string]string) {
 	for _, name := range slices.Sorted(maps.Keys(users)) {
 		r.match(join(p, name), users[name], userForm, "isn't a Slack user ID (U… or W…)")
-		if strings.HasPrefix(name, "(") { // as in "(unknown account)", which stands for anyone whom alsbot can't identify
+		if strings.HasPrefix(name, "(") { // A name such as "(unknown account)" stands for anyone whom alsbot can't identify.
 			r.doubt(join(p, name), "isn't a user on this host, so alsbot ignores it")
 			delete(users, name)
 		} else if !accountForm().MatchString(name) {

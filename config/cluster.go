@@ -136,6 +136,6 @@ func isRunsDir(dir string) bool {
 
 // Now returns the present time in the cluster's zone.
 func (c Cluster) Now() time.Time {
-	zone, _ := time.LoadLocation(c.Zone) // the checks have loaded it
+	zone, _ := time.LoadLocation(c.Zone) // The checks have already loaded the zone.
 	return time.Now().In(cmp.Or(zone, time.UTC))
 }

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 	"time"
-	_ "time/tzdata" // so zones are known even if the system has none
+	_ "time/tzdata" // Zones must be known even on a system without zone files.
 )
 
 // Config is the whole configuration, after its checks.
@@ -28,7 +28,7 @@ type Config struct {
 	Notify    []Notify   `koanf:"notify"`
 	Watch     Watch      `koanf:"watch"`
 
-	ProceduresDir string      `koanf:"procedures_dir"` // *.yaml with more procedures
+	ProceduresDir string      `koanf:"procedures_dir"` // ProceduresDir has *.yaml files with more procedures.
 	Procedures    []Procedure `koanf:"procedures"`
 	Hooks         []Hook      `koanf:"hooks"`
 
@@ -43,18 +43,18 @@ type Config struct {
 	// Broken lists the mistakes in schedules. Schedules doesn't have those.
 	Broken []Broken `koanf:"-"`
 
-	secretFiles map[string]uint64 `koanf:"-"` // see NewSecrets
-	renamed     map[string]string `koanf:"-"` // see Renamed
-	index       map[string]int    `koanf:"-"` // where Load has put each cluster, which saves a search
+	secretFiles map[string]uint64 `koanf:"-"` // NewSecrets compares these fingerprints.
+	renamed     map[string]string `koanf:"-"` // Renamed sets this map.
+	index       map[string]int    `koanf:"-"` // index has the position of each cluster in Clusters, by name.
 }
 
 // Slack sets how alsbot reaches the workspace.
 type Slack struct {
-	Mode          string `koanf:"mode"` // socket or http
+	Mode          string `koanf:"mode"` // Mode is socket or http.
 	AppToken      Secret `koanf:"app_token"`
 	BotToken      Secret `koanf:"bot_token"`
 	SigningSecret Secret `koanf:"signing_secret"`
-	APIURL        string `koanf:"api_url"` // ends in /
+	APIURL        string `koanf:"api_url"` // APIURL ends in a slash.
 	Command       string `koanf:"command"`
 }
 
@@ -68,12 +68,12 @@ type HTTP struct {
 type Admin struct {
 	Listen string            `koanf:"listen"`
 	Socket string            `koanf:"socket"`
-	Users  map[string]string `koanf:"users"` // user of the alsbot host → that person's Slack user ID
+	Users  map[string]string `koanf:"users"` // Users maps users of the alsbot host to their Slack user IDs.
 }
 
 // Store sets where alsbot keeps its records.
 type Store struct {
-	Engine   string        `koanf:"engine"` // bolt or etcd
+	Engine   string        `koanf:"engine"` // Engine is bolt or etcd.
 	Path     string        `koanf:"path"`
 	Etcd     Etcd          `koanf:"etcd"`
 	Output   Output        `koanf:"output"`
@@ -96,7 +96,7 @@ type Etcd struct {
 
 // Output sets where engine etcd keeps what commands print.
 type Output struct {
-	URL string `koanf:"url"` // a directory that all replicas share; "" is etcd
+	URL string `koanf:"url"` // URL is a location that all replicas share. The default is etcd.
 }
 
 // Access sets who can do what: Slack user IDs, user group IDs, or "*".
@@ -111,8 +111,8 @@ type Approval struct {
 	Effects      []string      `koanf:"effects"`
 	ExpiresAfter time.Duration `koanf:"expires_after"`
 	Quorum       int           `koanf:"quorum"`
-	Self         bool          `koanf:"self"`   // the requester counts
-	Reason       bool          `koanf:"reason"` // --reason is required
+	Self         bool          `koanf:"self"`   // With Self, the requester's own approval counts.
+	Reason       bool          `koanf:"reason"` // With Reason, --reason is required.
 	// BreakGlass has the effects that a requester may start alone in an emergency.
 	BreakGlass []string `koanf:"break_glass" json:",omitempty"`
 }
@@ -120,28 +120,28 @@ type Approval struct {
 // Cluster is one ALS cluster and the way to reach its nodes.
 type Cluster struct {
 	Name         string            `koanf:"name"`
-	Formerly     string            `koanf:"formerly"` // the name that it had in the config before
-	Core         string            `koanf:"core"`     // host:port
+	Formerly     string            `koanf:"formerly"` // Formerly is the cluster's previous name in the config.
+	Core         string            `koanf:"core"`     // Core is written host:port.
 	User         string            `koanf:"user"`
-	IdentityFile string            `koanf:"identity_file"` // "" for the keys of the SSH agent
+	IdentityFile string            `koanf:"identity_file"` // Without a file, the SSH agent's keys are used.
 	KnownHosts   string            `koanf:"known_hosts"`
 	RunAs        string            `koanf:"run_as"`
 	Kato         string            `koanf:"kato"`
-	Generation   string            `koanf:"generation"` // auto, als10, als11, als13
-	Via          string            `koanf:"-"`          // Load sets it to the hosts of Bastions, separated by commas
+	Generation   string            `koanf:"generation"` // Generation is auto, als10, als11 or als13.
+	Via          string            `koanf:"-"`          // Load sets Via to the hosts of Bastions, separated by commas.
 	Bastions     Bastions          `koanf:"via" json:",omitzero"`
 	LegacySSH    bool              `koanf:"legacy_ssh"`
 	Addresses    map[string]string `koanf:"addresses"`
-	Nodes        []string          `koanf:"nodes"` // addresses, networks or names; if set, the core may name no others
+	Nodes        []string          `koanf:"nodes"` // If set, the core may name only these addresses, networks or names.
 	RunsDir      string            `koanf:"runs_dir"`
-	Access       Access            `koanf:"access"` // each list set here replaces the general one
+	Access       Access            `koanf:"access"` // Each list that is set here replaces the general list.
 	Channel      string            `koanf:"channel"`
-	Approvals    string            `koanf:"approvals"` // if empty, Load copies Channel here
-	Windows      []Window          `koanf:"windows"`   // none means any time
+	Approvals    string            `koanf:"approvals"` // If Approvals is empty, Load sets it to Channel.
+	Windows      []Window          `koanf:"windows"`   // Without windows, any time is allowed.
 	Backup       Backup            `koanf:"backup"`
-	Scratch      bool              `koanf:"scratch"` // it holds nothing of value: rehearsals may wipe it
-	Zone         string            `koanf:"zone"`    // of times that people type and read
-	Reads        string            `koanf:"reads"`   // who sees what a read finds: private, channel
+	Scratch      bool              `koanf:"scratch"` // Rehearsals may wipe a scratch cluster.
+	Zone         string            `koanf:"zone"`    // Zone applies to the times that people type and read.
+	Reads        string            `koanf:"reads"`   // Reads is private or channel: who sees the result of a read.
 }
 
 // Backup sets where exports go and how long alsbot keeps them.
@@ -155,8 +155,9 @@ type Backup struct {
 
 	Keep    Keep          `koanf:"keep"`
 	MaxAge  time.Duration `koanf:"max_age"`
-	MaxSize Size          `koanf:"max_size"` // of one archive
-	Band    float64       `koanf:"band"`     // a size or duration below this part of the usual, or above its inverse, is reported
+	MaxSize Size          `koanf:"max_size"` // MaxSize limits one archive.
+	// A size or duration is reported if it is below Band times the usual value, or above the usual value divided by Band.
+	Band float64 `koanf:"band"`
 }
 
 // Places are where copies of backups go: directories of the alsbot host, and
@@ -172,7 +173,7 @@ type Keep struct {
 	Weekly  int    `koanf:"weekly"`
 	Monthly int    `koanf:"monthly"`
 	Yearly  int    `koanf:"yearly"`
-	Within  [4]int `koanf:"within"` // years, months, days, hours; written 1y5m7d2h
+	Within  [4]int `koanf:"within"` // Within has years, months, days and hours, written 1y5m7d2h.
 }
 
 // Schedule types a command at set times, as a person would.
@@ -183,8 +184,8 @@ type Schedule struct {
 	Timezone string        `koanf:"timezone"`
 	Command  string        `koanf:"command"`
 	CatchUp  time.Duration `koanf:"catch_up"`
-	Channel  string        `koanf:"channel"` // for its reports; "" is the cluster's
-	Report   string        `koanf:"report"`  // who tells of a success: channel, daily, both, changes
+	Channel  string        `koanf:"channel"` // Channel gets the schedule's reports. The default is the cluster's channel.
+	Report   string        `koanf:"report"`  // Report says where a success is reported: channel, daily, both or changes.
 	// Ping is called when a run starts and ends, so that a monitor notices if none
 	// does. PingPrivate allows an address that isn't on the internet.
 	Ping        Secret `koanf:"ping"`
@@ -210,23 +211,22 @@ const (
 
 // Log sets what alsbot logs.
 type Log struct {
-	Format string     `koanf:"format"` // text or json
+	Format string     `koanf:"format"` // Format is text or json.
 	Level  slog.Level `koanf:"level"`
 }
 
 // Who tells of the successes of a schedule.
 const (
-	ReportChannel = "channel" // a message of their own
-	ReportDaily   = "daily"   // only the daily report
+	ReportChannel = "channel" // Each successful run gets a message.
+	ReportDaily   = "daily"   // Successful runs appear only in the daily report.
 	ReportBoth    = "both"
-	ReportChanges = "changes" // a message of their own, if the answer differs from the last one posted
+	ReportChanges = "changes" // A run gets a message if its answer differs from the last one posted.
 )
 
 // Daily reports whether the schedule makes the daily report.
 func (s Schedule) Daily() bool { return strings.HasPrefix(s.Command+" ", "daily ") }
 
-// Cluster returns the cluster that has this name, or had it before: people go on typing it, and
-// so do messages and programs.
+// Cluster returns the cluster with this name. It also accepts a former name, which people, old messages and programs still use.
 func (c *Config) Cluster(name string) (Cluster, bool) {
 	if i := c.index[name]; i < len(c.Clusters) && c.Clusters[i].Name == name {
 		return c.Clusters[i], true

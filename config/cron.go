@@ -14,9 +14,8 @@ var cronParser = cron.NewParser(cron.SecondOptional | cron.Minute | cron.Hour | 
 // itself.
 const starBit = 1 << 63
 
-// ParseCron reads a cron line as crontab(5) has it, with or without seconds in
-// front, or a descriptor such as @daily. In the library's own reading 7 is no
-// day, and a step takes the star from a day field.
+// ParseCron reads a cron line as crontab(5) defines it, with optional seconds in front, or a descriptor such as @daily. It corrects
+// two deviations of the library, which refuses 7 for Sunday, and treats a day field with a step as having no star.
 func ParseCron(line string) (cron.Schedule, error) {
 	fields := strings.Fields(line)
 	if len(fields) < 5 {
@@ -25,7 +24,7 @@ func ParseCron(line string) (cron.Schedule, error) {
 	dom, dow := fields[len(fields)-3], fields[len(fields)-1]
 	fields[len(fields)-1] = sundays(dow)
 	parsed, err := cronParser.Parse(strings.Join(fields, " "))
-	if err != nil && fields[len(fields)-1] != dow { // quote what was typed
+	if err != nil && fields[len(fields)-1] != dow { // The error should quote what was typed.
 		if _, typed := cronParser.Parse(line); typed != nil {
 			err = typed
 		}
@@ -87,7 +86,7 @@ var cronFields = []string{"a second (0-59)", "a minute (0-59)", "an hour (0-23)"
 // cron checks a schedule's cron line.
 func (r *report) cron(p, line string) {
 	const write = `: write minute, hour, day, month and weekday, such as "0 3 * * *" for 03:00`
-	if strings.Contains(line, "=") { // the library panics on a zone that no field follows
+	if strings.Contains(line, "=") { // The library panics on a zone without fields after it.
 		r.add(p, "%s should have no time zone: set it with timezone", shown(line))
 		return
 	}

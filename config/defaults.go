@@ -29,7 +29,7 @@ var defaults = map[string]any{
 		"start":       "/etc/init.d/newrelic-sysmond restart",
 		"process":     "nrsysmond",
 	}},
-	"schedules": []any{}, "notify": []any{}, // not nil, which has another digest
+	"schedules": []any{}, "notify": []any{}, // nil would change the config's digest.
 }
 
 // elementDefaults are those of each element of a list.

@@ -42,7 +42,7 @@ func parseSpan(text string) (span [4]int, err error) {
 		return span, errors.New("isn't a time span: write years, months, days and hours in this order, such as 1y6m, 30d or 72h")
 	}
 	for i := range span {
-		span[i], _ = strconv.Atoi(m[i+1]) // digits, or nothing: 0
+		span[i], _ = strconv.Atoi(m[i+1]) // A missing number is 0.
 	}
 	return span, nil
 }

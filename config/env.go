@@ -54,9 +54,9 @@ func inOrder(a, b string) int {
 // emptiable is the only key with a default for which an empty text is a choice: it adds no source of packages.
 const emptiable = "monitoring.newrelic.source"
 
-// variable returns old, the value at path, changed by the variable. After a
-// mistake it returns nil. An empty variable, as a template leaves it whose own isn't set, is no
-// decision: else nothing would need approval, or commands would run as root.
+// variable returns the value at path after the variable is applied to old, or nil after a mistake. An empty variable changes
+// nothing, because templates produce empty variables by accident. Otherwise such an accident could switch approvals off, or run
+// commands as root.
 func (r *reader) variable(path, name, value string, words []string, old any, t reflect.Type) any {
 	switch {
 	case len(words) == 0 && len(split(value)) == 0 && (old != nil || !isScalar(t) && t != bastionsType):

@@ -12,7 +12,8 @@ func (e Etcd) check(r *report, used bool) {
 	if used && len(e.Endpoints) == 0 {
 		r.add(p+".endpoints", "is required with engine etcd, such as [https://10.0.0.2:2379]")
 	}
-	unfit := r.add // an installation on engine bolt may have had such a value since before alsbot could use etcd
+	// An installation with the engine bolt may have had an unfit value since before alsbot supported etcd.
+	unfit := r.add
 	if !used {
 		unfit = r.doubt
 	}

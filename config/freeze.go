@@ -10,10 +10,11 @@ import (
 
 // Freeze is a span of days on which no change starts.
 type Freeze struct {
-	From         string   `koanf:"from"` // the first day: 2026-12-20 or 20 Dec 2026; without a year, that of every year
-	To           string   `koanf:"to"`   // the last day
+	// From is the first day, such as 2026-12-20 or 20 Dec 2026. Without a year, the freeze is yearly.
+	From         string   `koanf:"from"`
+	To           string   `koanf:"to"` // To is the last day.
 	Reason       string   `koanf:"reason"`
-	Clusters     []string `koanf:"clusters"` // none means all
+	Clusters     []string `koanf:"clusters"` // An empty list means all clusters.
 	AllowBackups bool     `koanf:"allow_backups"`
 }
 
@@ -39,8 +40,8 @@ func (f Freeze) Ends(at time.Time) time.Time {
 // leapGap is how many years can lie between one 29 February and the next.
 const leapGap = 8
 
-// Next returns the beginning and the end of the days that a time is in, or else of the next ones. Both are zero if the freeze
-// is over for good. Days are those of that time's zone.
+// Next returns the beginning and the end of the freeze's period that contains a time, or of the next period. Both are zero if the
+// freeze is over for good. Days are counted in the zone of that time.
 func (f Freeze) Next(at time.Time) (begin, end time.Time) {
 	from, _ := calendar.Read(f.From)
 	to, _ := calendar.Read(f.To)

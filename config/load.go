@@ -24,11 +24,11 @@ const maxFile = 1 << 20
 // reader turns files and variables into a tree of values.
 type reader struct {
 	*report
-	foreign     []string          // variables that a container platform made
-	empty       []string          // empty variables, which leave a value as it is
-	referred    map[string]bool   // secrets that are in files of their own
-	secretFiles map[string]uint64 // by absolute name: the fingerprint of what was read
-	credentials string            // the directory of secrets with a relative name
+	foreign     []string          // foreign has the variables that a container platform made.
+	empty       []string          // empty has the empty variables, which change no value.
+	referred    map[string]bool   // referred marks the secrets that come from files.
+	secretFiles map[string]uint64 // secretFiles has the fingerprint of each secret's file, by absolute path.
+	credentials string            // credentials is the directory for secret files with a relative name.
 }
 
 // Load reads the YAML file at path ("" means none), and overrides it with the
@@ -140,8 +140,8 @@ func (c *Config) leaveOut(problems []Problem) {
 	c.Schedules = whole
 }
 
-// read returns the text of a file in UTF-8, whatever a program of Windows or a chat has made of
-// it: without a byte-order mark and invisible characters, and with ordinary blanks.
+// read returns the text of a file in UTF-8. It undoes what Windows programs and chats do to a text: it removes a byte-order mark
+// and invisible characters, and replaces unusual blanks.
 func read(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -155,7 +155,7 @@ func read(path string) ([]byte, error) {
 		return nil, err
 	}
 	text, _, err := transform.Bytes(encoding.BOMOverride(transform.Nop), raw)
-	if err != nil || !utf8.Valid(text) { // the parser finds the place
+	if err != nil || !utf8.Valid(text) { // The parser will report the position of the mistake.
 		return text, err
 	}
 	return bytes.Map(func(c rune) rune {
@@ -180,8 +180,7 @@ func inHome(file string) string {
 	return filepath.Join(me.HomeDir, rest)
 }
 
-// complete gives the keys that were not set the values of others: a cluster's
-// zone is that of its windows and schedules.
+// complete fills in the defaults that depend on other keys. For example, windows and schedules get the zone of their cluster.
 func (c *Config) complete() {
 	files := []*string{&c.Store.Path, &c.Store.Output.URL, &c.Store.Etcd.CertFile, &c.Store.Etcd.KeyFile, &c.Store.Etcd.CAFile, &c.Admin.Socket}
 	for i := range c.Clusters {

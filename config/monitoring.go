@@ -10,11 +10,11 @@ type Monitoring struct {
 type NewRelic struct {
 	LicenseKey Secret   `koanf:"license_key"`
 	Package    string   `koanf:"package"`
-	Source     string   `koanf:"source"`      // a line for apt's sources; "" adds none
-	Install    []string `koanf:"install"`     // commands, run as root; {package} stands for Package
-	ConfigFile string   `koanf:"config_file"` // on the node; alsbot writes the line license_key=… into it
-	Start      string   `koanf:"start"`       // a command, run as root
-	Process    string   `koanf:"process"`     // name of the agent's process
+	Source     string   `koanf:"source"`      // Source is a line for apt's sources, or "" to add none.
+	Install    []string `koanf:"install"`     // Install has commands that run as root. {package} stands for Package.
+	ConfigFile string   `koanf:"config_file"` // ConfigFile is the file on the node into which alsbot writes license_key=….
+	Start      string   `koanf:"start"`       // Start is a command that runs as root.
+	Process    string   `koanf:"process"`     // Process is the name of the agent's process.
 }
 
 // The words of a command reach the node one by one, without a shell. Shell

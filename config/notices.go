@@ -8,9 +8,9 @@ import (
 // Notice sets when a run's requester is mentioned in a channel. An edit of the
 // run's message notifies no one.
 type Notice struct {
-	Channel string        `koanf:"channel"` // an ID, or "*" for every channel without an entry of its own
-	Mention []string      `koanf:"mention"` // the ends at which they are mentioned
-	After   time.Duration `koanf:"after"`   // and any end that comes later than this; 0 is never
+	Channel string        `koanf:"channel"` // Channel is an ID, or "*" for every channel without its own entry.
+	Mention []string      `koanf:"mention"` // Mention lists the final states at which the requester is mentioned.
+	After   time.Duration `koanf:"after"`   // A run that takes longer than After always mentions the requester. 0 turns that off.
 	// OwnersOf has the clusters whose outages are announced there, for the owners of their apps.
 	OwnersOf []string `koanf:"owners_of" json:",omitempty"`
 }
@@ -26,7 +26,7 @@ var ends = []string{"succeeded", "unconfirmed", "failed", "cancelled", "lost", "
 func (c *Config) NoticeIn(channel string) Notice {
 	var found Notice
 	if len(c.Notices) > 0 && !slices.ContainsFunc(c.Notices, func(n Notice) bool { return len(n.OwnersOf) == 0 }) {
-		found = usualNotice // who only adds a channel for owners still wants to be mentioned
+		found = usualNotice // An entry that only adds a channel for owners must not turn mentions off.
 	}
 	for _, n := range c.Notices {
 		if len(n.OwnersOf) > 0 && n.Mention == nil && n.After == 0 { // the entry says nothing about mentions

@@ -17,9 +17,9 @@ import (
 // Notify is a target beyond Slack: a webhook or mail addresses.
 type Notify struct {
 	Name     string   `koanf:"name"`
-	URL      Secret   `koanf:"url"`      // https://… is a webhook, smtps://… and smtp://… are mail: see Mail
-	On       []string `koanf:"on"`       // the events that it hears of
-	Clusters []string `koanf:"clusters"` // none means all
+	URL      Secret   `koanf:"url"`      // URL is https://… for a webhook, and smtps://… or smtp://… for mail: see Mail.
+	On       []string `koanf:"on"`       // On lists the events that the target receives.
+	Clusters []string `koanf:"clusters"` // An empty list means all clusters.
 }
 
 // The events that a target can hear of. A run's end is an event if its state is
@@ -40,8 +40,8 @@ var (
 	events      = slices.Concat(defaultEvents, watchEvents)
 )
 
-// Notified returns the names of the targets that hear of an event on a cluster.
-// Without a cluster, it concerns all of them; without an event, all targets that hear of any.
+// Notified returns the names of the targets that receive an event on a cluster. An empty cluster matches all clusters, and an empty
+// event matches any event.
 func (c *Config) Notified(event, cluster string) (names []string) {
 	for _, n := range c.Notify {
 		hears := slices.Contains(n.On, event) || event == "" && len(n.On) > 0
@@ -60,13 +60,13 @@ func (c *Config) Pings(schedule string) bool {
 // Mail is where and how mail is sent.
 type Mail struct {
 	Host, Port string
-	TLS        bool // from the first byte; else as soon as the server offers it
+	TLS        bool // TLS encrypts from the first byte. Otherwise STARTTLS is used if the server offers it.
 	User       *url.Userinfo
 	From       string
 	To         []string
-	Helo       string // the name by which alsbot greets the server; "" for the host's
-	CAFile     string // has the certificates that the server's must be signed by; "" for the system's
-	AnyCert    bool   // the server's certificate isn't verified
+	Helo       string // Helo is the name with which alsbot greets the server. The default is the host's name.
+	CAFile     string // CAFile has the authorities for the server's certificate. The default is the system's.
+	AnyCert    bool   // AnyCert skips the verification of the server's certificate.
 }
 
 // Addr returns the server's host and port.
@@ -190,8 +190,8 @@ func (s Schedule) checkPing(r *report, p string) {
 	}
 }
 
-// inner are networks that netip doesn't call private: those of carriers, and
-// the ways through a gateway to any IPv4 address.
+// inner lists internal networks that netip doesn't call private: carrier-grade NAT, and the ranges that a gateway translates to any
+// IPv4 address.
 var inner = []netip.Prefix{netip.MustParsePrefix("100.64.0.0/10"), netip.MustParsePrefix("64:ff9b::/96"),
 	netip.MustParsePrefix("64:ff9b:1::/48"), netip.MustParsePrefix("2002::/16")}
 

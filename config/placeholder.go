@@ -8,8 +8,8 @@ import (
 // shortestID is how many characters Slack's IDs have at least.
 const shortestID = 9
 
-// Placeholders returns what config.example.yaml has where a real config has its
-// own: the keys of such tokens, and Slack IDs that are too short to be real.
+// Placeholders finds values that are still those of config.example.yaml. It returns the keys of such tokens, and the Slack IDs that
+// are too short to be real.
 func (c *Config) Placeholders() (tokens, ids []string) {
 	c.eachSecret(func(key string, s Secret) {
 		if strings.HasSuffix(s.Reveal(), "-example") {

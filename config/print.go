@@ -33,7 +33,7 @@ func written(v reflect.Value) (*yaml.Node, error) {
 		return n, n.Encode(spanText(v.Interface().([4]int)))
 	case v.Type() == bastionsType && v.Interface().(Bastions).IsZero():
 		return n, n.Encode(v.Interface().(Bastions).String())
-	case v.Kind() == reflect.Slice && v.IsNil(): // not []: a list of access that isn't set replaces none
+	case v.Kind() == reflect.Slice && v.IsNil(): // An unset list of access differs from an empty list, so it isn't printed as [].
 		return n, n.Encode(nil)
 	case isScalar(v.Type()) || v.Kind() == reflect.Map:
 		return n, n.Encode(v.Interface())

@@ -11,9 +11,9 @@ import (
 
 // Problem is one mistake in the configuration.
 type Problem struct {
-	Place string // file and line, or the variable; "" if there is no place
-	Path  string // the key's path, such as clusters[0].core
-	Text  string // what is wrong, and what to write
+	Place string // Place is the file and line, or the variable. It may be empty.
+	Path  string // Path is the key's path, such as clusters[0].core.
+	Text  string // Text says what is wrong, and what to write instead.
 }
 
 func (p Problem) String() string {
@@ -35,9 +35,9 @@ func (e *Error) Error() string {
 // report collects problems and knows where each key was set.
 type report struct {
 	problems []Problem
-	doubts   []Problem          // see doubt
-	places   map[string]string  // by path
-	listed   map[[2]string]bool // see unique
+	doubts   []Problem          // The method doubt adds to doubts.
+	places   map[string]string  // places has the Place of each key, by path.
+	listed   map[[2]string]bool // The method unique remembers values in listed.
 }
 
 // add records a problem with the key at path. If the key has no place, the

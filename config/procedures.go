@@ -16,11 +16,11 @@ import (
 // Procedure is a command that the config defines. als.Procedure says how it is
 // run.
 type Procedure struct {
-	Name     string   `koanf:"name"` // the words to type
+	Name     string   `koanf:"name"` // Name has the words that people type.
 	Summary  string   `koanf:"summary"`
 	Effect   string   `koanf:"effect"`
-	Clusters []string `koanf:"clusters"` // that have it; none stands for all
-	Who      []string `koanf:"who"`      // may request it, of those who may request such a thing; none stands for all
+	Clusters []string `koanf:"clusters"` // Clusters limits the procedure to these clusters. An empty list means all.
+	Who      []string `koanf:"who"`      // Who limits the requesters beyond their access. An empty list means no limit.
 	Params   []Param  `koanf:"params"`
 	Checks   []Check  `koanf:"checks"`
 	Steps    []Step   `koanf:"steps"`
@@ -29,11 +29,11 @@ type Procedure struct {
 
 // Param is an argument of a procedure.
 type Param struct {
-	Name    string   `koanf:"name"` // in capitals; {NAME} stands for its value
+	Name    string   `koanf:"name"` // Name is in capitals, and {NAME} stands for the value.
 	Kind    string   `koanf:"kind"`
-	Values  []string `koanf:"values"`  // of the kind one_of
-	Pattern string   `koanf:"pattern"` // that the whole value has to match
-	Files   string   `koanf:"files"`   // of the kind backup: a pattern for the file's name, such as customers-*.dump
+	Values  []string `koanf:"values"`  // Values lists the choices for the kind one_of.
+	Pattern string   `koanf:"pattern"` // The whole value has to match Pattern.
+	Files   string   `koanf:"files"`   // Files is a pattern of file names for the kind backup, such as customers-*.dump.
 	Help    string   `koanf:"help"`
 }
 
@@ -44,7 +44,7 @@ type Check struct {
 	Run    []string      `koanf:"run"`
 	Expect Expect        `koanf:"expect"`
 	Limit  time.Duration `koanf:"limit"`
-	Level  string        `koanf:"level"` // stop or warn
+	Level  string        `koanf:"level"` // Level is stop or warn.
 	Why    string        `koanf:"why"`
 	Mend   string        `koanf:"mend"`
 }
@@ -55,10 +55,10 @@ type Step struct {
 	On       string        `koanf:"on"`
 	Run      []string      `koanf:"run"`
 	Limit    time.Duration `koanf:"limit"`
-	Always   bool          `koanf:"always"`   // it runs even after a failure
-	Tolerate bool          `koanf:"tolerate"` // its failure is none of the procedure
-	Secret   Secret        `koanf:"secret"`   // on its stdin
-	Produces string        `koanf:"produces"` // the file that it makes, which is a backup
+	Always   bool          `koanf:"always"`   // Always runs the step even after a failure.
+	Tolerate bool          `koanf:"tolerate"` // With Tolerate, a failure of the step doesn't fail the procedure.
+	Secret   Secret        `koanf:"secret"`   // Secret is passed on the step's stdin.
+	Produces string        `koanf:"produces"` // Produces is a file that the step makes, and that is recorded as a backup.
 }
 
 // Proof is a command that shows whether a procedure has worked. It only reads.
@@ -68,20 +68,20 @@ type Proof struct {
 	Run      []string      `koanf:"run"`
 	Expect   Expect        `koanf:"expect"`
 	Limit    time.Duration `koanf:"limit"`
-	Patience time.Duration `koanf:"patience"` // how long it is repeated until it is as expected
+	Patience time.Duration `koanf:"patience"` // Patience is how long the check is repeated until it passes.
 }
 
 // Expect says how a command has to end.
 type Expect struct {
 	Exit  int    `koanf:"exit"`
-	Match string `koanf:"match"` // a regular expression
+	Match string `koanf:"match"` // Match is a regular expression.
 }
 
 // Hook adds steps before and after a command.
 type Hook struct {
-	Around    string `koanf:"around"` // the command, without arguments
+	Around    string `koanf:"around"` // Around is the command, without arguments.
 	Before    []Step `koanf:"before"`
-	After     []Step `koanf:"after"` // in any case
+	After     []Step `koanf:"after"` // After runs even if the command fails.
 	OnFailure string `koanf:"on_failure"`
 }
 
@@ -167,8 +167,7 @@ func elements(doc yaml.Node) []*yaml.Node {
 	return doc.Content
 }
 
-// completeProcedures gives tasks that don't say where they run the core, and what
-// doesn't say what its failure does stops everything.
+// completeProcedures fills in defaults: a task runs on the core, and a failed check stops the procedure.
 func (c *Config) completeProcedures() {
 	steps := func(list []Step) {
 		for i := range list {

@@ -68,7 +68,8 @@ func (r *report) checkProcedures(c *Config, clusters []string) {
 		r.required(p+".around", h.Around)
 		r.oneOf(p+".on_failure", h.OnFailure, HookStops, HookWarns)
 		tasks := tasks{report: r}
-		list := "hooks around " + h.Around // secrets and results are found by name, also if one command has several hooks
+		// Secrets and results are found by name, so names must be unique among all hooks of one command.
+		list := "hooks around " + h.Around
 		for k, t := range h.Before {
 			tasks.check(at(p+".before", k), list, t.Name, t.On, t.Run)
 			tasks.produces(at(p+".before", k), t, "change")
@@ -150,12 +151,13 @@ var shells = []string{"sh", "bash", "dash", "ksh", "zsh"}
 
 func (t *tasks) word(p string, run []string, i int, word string) {
 	script := i > 1 && strings.HasPrefix(run[i-1], "-") && strings.HasSuffix(run[i-1], "c") &&
-		slices.ContainsFunc(run[:i-1], func(w string) bool { return slices.Contains(shells, filepath.Base(w)) }) // also behind sudo
+		// The shell may follow a wrapper such as sudo.
+		slices.ContainsFunc(run[:i-1], func(w string) bool { return slices.Contains(shells, filepath.Base(w)) })
 	for _, m := range insertForm().FindAllStringSubmatch(word, -1) {
 		name, shell := m[2], m[1] != ""
 		_, param := t.params[name]
 		switch known := param || slices.Contains(inserts, name); {
-		case !known && script && shell: // a variable of the shell
+		case !known && script && shell: // The name is a shell variable, not a parameter.
 		case !known:
 			t.add(p, "{%s} isn't a param%s", name, suggest(name, append(slices.Sorted(maps.Keys(t.params)), inserts...)))
 		case i == 0:

@@ -11,11 +11,11 @@ import (
 // S3 sets how alsbot reaches the object storage that places of the form
 // s3://bucket/prefix are in.
 type S3 struct {
-	Endpoint  string `koanf:"endpoint"` // "" is Amazon S3
-	Region    string `koanf:"region"`   // "" asks the endpoint
+	Endpoint  string `koanf:"endpoint"` // The default endpoint is Amazon S3.
+	Region    string `koanf:"region"`   // Without a region, alsbot asks the endpoint.
 	AccessKey Secret `koanf:"access_key"`
 	SecretKey Secret `koanf:"secret_key"`
-	PathStyle bool   `koanf:"path_style"` // the bucket is in the path, not in the host name
+	PathStyle bool   `koanf:"path_style"` // PathStyle puts the bucket into the path instead of the host name.
 }
 
 var (
@@ -46,7 +46,8 @@ func (r *report) checkS3(c *Config) {
 	uses := output || slices.ContainsFunc(c.Clusters, func(cl Cluster) bool {
 		return slices.ContainsFunc(cl.Backup.Fetch, func(place string) bool { _, _, remote := Bucket(place); return remote })
 	})
-	if uses && (c.S3.AccessKey != "" || c.S3.SecretKey != "") { // without both, the environment or the host's role has them
+	// If neither key is set, the credentials come from the environment or the host's role.
+	if uses && (c.S3.AccessKey != "" || c.S3.SecretKey != "") {
 		r.secret("s3.access_key", c.S3.AccessKey, " with s3.secret_key")
 		r.secret("s3.secret_key", c.S3.SecretKey, " with s3.access_key")
 	}

@@ -140,6 +140,6 @@ func decode(tree map[string]any) (*Config, error) {
 
 // layered returns base overridden by set: it merges maps and replaces everything else.
 func layered(base, set map[string]any) (*koanf.Koanf, error) {
-	k := koanf.New("\x00") // not a dot: the keys of addresses are IPs
+	k := koanf.New("\x00") // The delimiter can't be a dot, because the keys of addresses are IPs.
 	return k, errors.Join(k.Load(confmap.Provider(base, ""), nil), k.Load(confmap.Provider(set, ""), nil))
 }

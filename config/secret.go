@@ -120,9 +120,8 @@ func (r *reader) secretValue(path, text string) any {
 // plusSign matches an address such as ann+x@example.com, in which a URL has a blank.
 var plusSign = form(`\+[\w.+-]*(@|%40)`)
 
-// secretFile returns the secret in a file: its one line, beside those that begin
-// with #, as age-keygen writes them. A relative name is one of systemd's
-// credentials.
+// secretFile returns the secret in a file, which is its only line apart from comments that begin with #. age-keygen writes such
+// comments. A relative name refers to one of systemd's credentials.
 func (r *reader) secretFile(path, name string) string {
 	r.referred[path] = true
 	name = inHome(name)
@@ -157,9 +156,8 @@ var seed = maphash.MakeSeed()
 
 func fingerprint(secret []byte) uint64 { return maphash.Bytes(seed, secret) }
 
-// NewSecrets reads the files that secrets came from again. It returns 0 if they are as they
-// were when c was loaded, or if one can't be read now; else a number that stands for what
-// they hold.
+// NewSecrets reads the files of secrets again. It returns 0 if they are unchanged since c was loaded, or if one can't be read.
+// Otherwise it returns a fingerprint of their contents.
 func (c *Config) NewSecrets() (state uint64) {
 	changed := false
 	for _, file := range slices.Sorted(maps.Keys(c.secretFiles)) {

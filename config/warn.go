@@ -110,8 +110,8 @@ func (c *Config) warnZone(path, name string) {
 	}
 }
 
-// warnEffects warns of a list that asks for approval of a weaker effect and not of a stronger
-// one: each counts only where it stands.
+// warnEffects warns of a list that requires approval for a weaker effect but not for a stronger effect. Listing one effect doesn't
+// imply the others.
 func (c *Config) warnEffects() {
 	weaker := ""
 	for _, effect := range []string{"read", "change", "restart", "destroy"} {
@@ -123,8 +123,7 @@ func (c *Config) warnEffects() {
 	}
 }
 
-// warnUsers warns of users of the alsbot host of whom alsbot does not know who
-// they are in Slack, or takes for somebody who may be another person.
+// warnUsers warns of local users who have no Slack identity, or whose identity may be another person's.
 func (c *Config) warnUsers() {
 	if len(c.Admin.Users) == 0 {
 		c.warnf("admin.users: is empty: people can approve in Slack what they requested on the command line")

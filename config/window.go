@@ -12,10 +12,10 @@ import (
 // on the next day. The zero value is never open.
 type Window struct {
 	text       string
-	days       [7]bool // days on which it opens
-	start, end int     // minutes after midnight; end may exceed 24 hours
+	days       [7]bool // days marks the weekdays on which the window opens.
+	start, end int     // Both count minutes after midnight, and end may exceed 24 hours.
 	zone       *time.Location
-	zoned      bool // the text names the zone
+	zoned      bool // zoned is true if the text names the zone.
 }
 
 var dayNames = [7]string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}
@@ -125,7 +125,7 @@ func (w Window) Next(t time.Time) time.Time {
 	// past a week, because a window may not happen on the day of a clock
 	// change.
 	y, m, today := local.Date()
-	for d := today - 1; d <= today+15; d++ { // by date: a midnight may not exist
+	for d := today - 1; d <= today+15; d++ { // Count by date, because a clock change can skip a midnight.
 		if !w.days[time.Date(y, m, d, 12, 0, 0, 0, time.UTC).Weekday()] {
 			continue
 		}

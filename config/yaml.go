@@ -52,7 +52,7 @@ func (r *reader) node(file, path string, n *yaml.Node, t reflect.Type) any {
 		return spelledOut(text, t)
 	case t == bastionsType && n.Kind == yaml.MappingNode:
 		return r.list(file, path, nil, []*yaml.Node{n}, t.Elem())
-	case one && isScalar(t) && n.Style == 0: // YAML knows only the quotation marks of a keyboard
+	case one && isScalar(t) && n.Style == 0: // YAML knows only straight quotation marks.
 		return r.scalar(path, curly().ReplaceAllString(n.Value, "$1"), t)
 	case one && isScalar(t):
 		return r.scalar(path, n.Value, t)
@@ -105,7 +105,7 @@ func (r *reader) mapping(file, path string, n *yaml.Node, t reflect.Type) map[st
 			}
 		}
 	}
-	maps.DeleteFunc(out, func(_ string, v any) bool { return v == nil }) // they keep their defaults
+	maps.DeleteFunc(out, func(_ string, v any) bool { return v == nil }) // Keys without a value keep their defaults.
 	return out
 }
 
@@ -123,8 +123,7 @@ func (r *reader) commented(path string, key, value *yaml.Node, t reflect.Type) {
 	}
 }
 
-// merged returns a map and those that its keys << bring in, each once. What stands in an earlier
-// one counts.
+// merged returns a map and the maps that its << keys merge in, each once. A key in an earlier map wins.
 func merged(n *yaml.Node, all []*yaml.Node) []*yaml.Node {
 	for n.Kind == yaml.AliasNode {
 		n = n.Alias
@@ -145,7 +144,7 @@ func merged(n *yaml.Node, all []*yaml.Node) []*yaml.Node {
 // first that matches says what to write.
 var slips = []struct {
 	form func() *regexp.Regexp
-	text string // %s is what the form has in brackets
+	text string // In text, %s is the submatch of the pattern.
 }{
 	{form("^\\s*(```)"), "%s belongs to Markdown: remove this line"},
 	{form(`^ *(\t)`), "begins with a tab: indent it with blanks"},
@@ -158,8 +157,8 @@ var slips = []struct {
 	{form(``), "doesn't fit the lines above it: check its indentation, quotation marks and brackets, and theirs"},
 }
 
-// syntax reports what isn't YAML. The parser names the line in which a block begins, or none:
-// the mistake is in the line after which the parser complains as it does about the whole file.
+// syntax reports a syntax error with its line. The parser names only the line where a block begins, or no line. So syntax looks for
+// the shortest part of the file that gives the same error as the whole file.
 func (r *reader) syntax(file string, raw []byte, err error) {
 	lines := bytes.SplitAfter(raw, []byte("\n"))
 	n := sort.Search(len(lines)-1, func(n int) bool {

@@ -89,7 +89,7 @@ type upload struct {
 	name   string
 	in     *io.PipeWriter
 	cancel context.CancelFunc
-	ended  chan struct{} // closed once err is set
+	ended  chan struct{} // ended is closed once err is set.
 	err    error
 	sent   int64
 }
@@ -113,7 +113,7 @@ func (b *bucket) Begin(ctx context.Context, s als.Save) (Draft, error) {
 			SendContentMd5: true, ContentType: "application/octet-stream",
 			UserMetadata: map[string]string{metaRun: s.Run, metaSum: s.SHA256},
 		})
-		_ = out.CloseWithError(errors.Join(u.err, io.ErrClosedPipe)) // always nil
+		_ = out.CloseWithError(errors.Join(u.err, io.ErrClosedPipe)) // CloseWithError always returns nil.
 	}()
 	return u, nil
 }
@@ -147,7 +147,7 @@ func (u *upload) Write(p []byte) (int, error) {
 // storage has compared the MD5 of each part.
 func (u *upload) Keep() error {
 	defer u.cancel()
-	_ = u.in.Close() // always nil
+	_ = u.in.Close() // Close always returns nil.
 	<-u.ended
 	if u.err != nil {
 		return u.b.explain("writing "+u.b.place(u.name), u.err)
@@ -166,11 +166,11 @@ func (u *upload) Keep() error {
 const dropWait = 5 * time.Second
 
 func (u *upload) Drop() error {
-	_ = u.in.CloseWithError(context.Canceled) // always nil
+	_ = u.in.CloseWithError(context.Canceled) // CloseWithError always returns nil.
 	u.cancel()
 	select {
 	case <-u.ended:
-	case <-time.After(dropWait): // the next upload of this object aborts this one, or Tidy does
+	case <-time.After(dropWait): // The next upload of this object, or Tidy, aborts the abandoned upload.
 	}
 	return nil
 }
@@ -245,7 +245,8 @@ func (b *bucket) Remove(ctx context.Context, name string, c backups.Copy) error 
 	switch {
 	case err == nil:
 		return nil
-	case strings.Contains(minio.ToErrorResponse(err).Message, "object lock"): // the code is AccessDenied, as without the right
+	// The error code is AccessDenied, the same as for a missing permission.
+	case strings.Contains(minio.ToErrorResponse(err).Message, "object lock"):
 		return &LockedError{Place: c.Place}
 	}
 	return b.explain("removing "+c.Place, err)

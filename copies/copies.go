@@ -91,9 +91,9 @@ const lookLimit = 20 * time.Second
 // ErrOther is the error for a file that isn't the copy on record.
 var ErrOther = errors.New("another file is there")
 
-// Probe returns what is news of a copy, without reading it: Present, Missing, Altered, or away and
-// why. It is missing only if its bucket says so, or if another one of all is in its directory: else,
-// that is more likely to be away.
+// Probe returns the state of a copy without reading it: Present, Missing, Altered, or unreachable with the reason. A copy is
+// Missing only if its bucket says so, or if its directory has another copy from all. An empty directory is more likely to be
+// unmounted.
 func Probe(ctx context.Context, cfg *config.Config, c backups.Copy, all []backups.Copy) (backups.Copy, error) {
 	ctx, cancel := context.WithTimeout(ctx, lookLimit)
 	defer cancel()

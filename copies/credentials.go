@@ -60,7 +60,8 @@ func newRole(region string) (role, error) {
 	}
 	if proxy := transport.Proxy; proxy != nil {
 		transport.Proxy = func(r *http.Request) (*url.URL, error) {
-			if r.URL.Scheme == "http" { // a metadata service: a proxy would see the credentials, or answer with its own
+			// A metadata service must not be reached through a proxy, which would see the credentials or answer with its own.
+			if r.URL.Scheme == "http" {
 				return nil, nil
 			}
 			return proxy(r)

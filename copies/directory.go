@@ -48,13 +48,13 @@ func deviceOf(info os.FileInfo) uint64 {
 // diskLimit is how long a disk of the alsbot host may take to answer.
 const diskLimit = 10 * time.Second
 
-// answers returns an error if the disk of a directory doesn't answer, as that of a server that
-// is away: whoever asks it for anything waits until it is back.
+// answers returns an error if the disk of a directory hangs, as a network mount does when its server is down. Any other call on
+// that disk would block until the server is back.
 func answers(dir string) error {
 	done := make(chan struct{})
 	go func() {
 		var fs syscall.Statfs_t
-		_ = syscall.Statfs(dir, &fs) // what is wrong with a disk that answers, others say
+		_ = syscall.Statfs(dir, &fs) // Only a hang matters here. Later calls report other errors.
 		close(done)
 	}()
 	select {
@@ -76,9 +76,8 @@ func (d directory) root() (*os.Root, error) {
 	return root, nil
 }
 
-// hold reports an error if another run is writing the file of that name, or has just
-// finished it or begun it again. Otherwise no other can until f is closed. Where the
-// filesystem has no locks, nobody is refused.
+// hold locks f until it is closed. It returns an error if another run is writing the file of that name, or has just finished or
+// restarted it. On a filesystem without locks, it always succeeds.
 func hold(dir *os.Root, f *os.File, name string) error {
 	taken := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	mine, err := f.Stat()
@@ -115,7 +114,7 @@ func (d directory) Open(_ context.Context, name string, offset int64) (io.ReadCl
 func (d directory) Size(_ context.Context, name string) (int64, error) {
 	root, err := d.root()
 	if err != nil {
-		return 0, errors.New(err.Error()) // not fs.ErrNotExist: a directory that is not mounted has not lost its files
+		return 0, errors.New(err.Error()) // Hide fs.ErrNotExist, because an unmounted directory has not lost its files.
 	}
 	defer root.Close() //nolint:errcheck // it was only read
 	info, err := root.Lstat(name)

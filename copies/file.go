@@ -14,17 +14,16 @@ import (
 	"alsbot/als"
 )
 
-// file is a copy that comes to a directory of this host. Until it is whole it has a name of
-// its own, beside the one that it is to get.
+// file is a copy that is being written to a directory of this host. It has a temporary name until it is complete.
 type file struct {
 	*os.File
 	dir    *os.Root
 	want   als.Save
-	whole  bool       // the copy itself was there already
-	off    int64      // bytes that are there
-	look   int64      // how far it is when the free space is looked at again
-	loose  int64      // bytes since the last sync began
-	synced chan error // gets the result of the sync in progress; nil if there is none
+	whole  bool       // whole is true if the complete copy already existed.
+	off    int64      // off counts the bytes in the file.
+	look   int64      // At this offset, the free space is checked again.
+	loose  int64      // loose counts the bytes since the last sync began.
+	synced chan error // synced receives the result of the running sync. It is nil if none runs.
 	done   bool
 }
 
@@ -43,7 +42,7 @@ func (d directory) Begin(_ context.Context, s als.Save) (Draft, error) {
 
 func (f *file) open() (err error) {
 	name := PartName(f.want.Name)
-	if len(f.want.Recipients) == 0 { // else a new one takes its place: it can't be compared
+	if len(f.want.Recipients) == 0 { // An encrypted copy can't be compared, and is replaced.
 		if info, err := f.dir.Lstat(f.want.Name); err == nil {
 			if name, f.whole = f.want.Name, true; info.Size() != f.want.Size {
 				return f.other(name)
@@ -98,16 +97,16 @@ func (f *file) restart() error {
 }
 
 const (
-	// syncEvery is how many bytes may come while earlier ones go to the disk: the end of a
-	// copy, and a shutdown in the middle of one, are not held up by more than twice that.
+	// syncEvery is how many bytes may arrive while earlier bytes are synced. Finishing a copy, or shutting down, then waits for at
+	// most twice that amount.
 	syncEvery = 64 << 20
 	// roomEvery is how many bytes may come before the free space is looked at again: well below
 	// what stays free.
 	roomEvery = 16 << 20
 )
 
-// Write takes the next bytes. If there is no room for the file, what has come of it goes: others
-// need the disk, alsbot's own store among them.
+// Write appends bytes. If the disk has no room for the file, the partial file is removed, because others need the disk, including
+// alsbot's store.
 func (f *file) Write(p []byte) (int, error) {
 	if f.off >= f.look {
 		f.look = f.off + roomEvery

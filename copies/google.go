@@ -35,7 +35,8 @@ func (b *bucket) putAtGoogle(ctx context.Context, key string, from io.Reader, op
 	if err != nil {
 		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), dropWait)
 		defer cancel()
-		_ = b.core.AbortMultipartUpload(last, b.name, key, id) // if it fails, the next upload of this object or Tidy aborts it
+		// If the abort fails, the next upload of this object or Tidy repeats it.
+		_ = b.core.AbortMultipartUpload(last, b.name, key, id)
 	}
 	return err
 }

@@ -26,7 +26,7 @@ type output struct {
 	closed atomic.Bool
 
 	mu    sync.Mutex
-	known map[string][]piece // of the outputs that are being written, or were read last
+	known map[string][]piece // known has the pieces of the outputs that are being written or were read last.
 }
 
 // piece is one object of an output.
@@ -133,7 +133,7 @@ func (o *output) WriteBlob(ctx context.Context, name string, offset int64, p []b
 		return fmt.Errorf("writing output %s: offset %d is not within its %d bytes", name, offset, sizeOf(all))
 	}
 	if len(p) == 0 || slices.ContainsFunc(all, func(q piece) bool { return q.from == offset && q.size >= int64(len(p)) }) {
-		return nil // it is there
+		return nil // These bytes are already stored.
 	}
 	if _, err := o.core.Client.PutObject(ctx, o.name, o.object(name, offset), bytes.NewReader(p), int64(len(p)),
 		minio.PutObjectOptions{DisableMultipart: true}); err != nil {
@@ -153,7 +153,7 @@ func (o *output) ReadBlob(ctx context.Context, name string, offset int64, p []by
 	all, err := o.pieces(ctx, name)
 	for err == nil && n < len(p) {
 		at := offset + int64(n)
-		i := len(all) - 1 // the last that covers the byte is the newest
+		i := len(all) - 1 // The last piece that covers the byte is the newest.
 		for i >= 0 && (all[i].from > at || at >= all[i].from+all[i].size) {
 			i--
 		}

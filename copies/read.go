@@ -15,17 +15,17 @@ import (
 
 // States of a copy, in the words that a reading on a node uses.
 const (
-	Whole   = "read"    // all of it was read
-	Missing = "missing" // its place was reached and has no such copy
-	Other   = "other"   // something else than a file is there
-	Damaged = "damaged" // it can't be decrypted
+	Whole   = "read"    // The copy was read to its end.
+	Missing = "missing" // The location was reached, and has no such copy.
+	Other   = "other"   // The path exists, and is not a regular file.
+	Damaged = "damaged" // The copy can't be decrypted.
 )
 
 // Reading is what reading a copy to its end has found.
 type Reading struct {
 	State string
-	// SHA256, in hex, is that of the archive, before any encryption. Its node has read an archive
-	// with the recorded one to its end.
+	// SHA256 is the hex checksum of the archive, before any encryption. If it equals the recorded checksum, the copy is readable,
+	// because the node has read that archive to its end.
 	SHA256 string
 }
 
@@ -64,8 +64,7 @@ func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c bac
 // Unhurried returns a reader that reads from r until ctx ends.
 func Unhurried(ctx context.Context, r io.Reader) io.Reader { return &source{ctx: ctx, r: r} }
 
-// source reads until ctx ends, and keeps the error that ended it. What decrypts would take that for
-// damage.
+// source reads until ctx ends, and remembers the error that ended the reading. Decryption would report that error as damage.
 type source struct {
 	ctx context.Context
 	r   io.Reader

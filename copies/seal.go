@@ -21,8 +21,8 @@ import (
 type Writer struct {
 	want  als.Save
 	draft Draft
-	seal  io.WriteCloser // nil if the copy isn't encrypted
-	sum   hash.Hash      // of what is encrypted, as is size
+	seal  io.WriteCloser // seal is nil if the copy isn't encrypted.
+	sum   hash.Hash      // sum and size describe the encrypted bytes.
 	size  int64
 }
 
@@ -54,7 +54,7 @@ type sealed struct{ w *Writer }
 func (s sealed) Write(p []byte) (int, error) {
 	n, err := s.w.draft.Write(p)
 	s.w.size += int64(n)
-	_, _ = s.w.sum.Write(p[:n]) // a hash takes everything
+	_, _ = s.w.sum.Write(p[:n]) // Writing to a hash can't fail.
 	return n, err
 }
 
@@ -66,8 +66,8 @@ func (w *Writer) Write(p []byte) (int, error) {
 	return w.draft.Write(p)
 }
 
-// Resume copies to sum what an earlier try has left of a file that isn't encrypted, and
-// returns how much that is: the archive goes on there.
+// Resume copies to sum what an earlier attempt has left of an unencrypted file, and returns its length. The copy continues at that
+// offset.
 func (w *Writer) Resume(ctx context.Context, sum io.Writer) (int64, error) {
 	if f, ok := w.draft.(*file); ok && w.seal == nil {
 		return f.resume(ctx, sum)
@@ -106,7 +106,8 @@ func (w *Writer) Close() error {
 func Decrypt(r io.Reader, identity string) (io.Reader, error) {
 	ids, err := age.ParseIdentities(strings.NewReader(identity))
 	if err != nil {
-		return nil, errors.New("this isn't an age identity: it needs a line that begins with AGE-SECRET-KEY-") // err may quote it
+		// err is left out, because it may quote the secret.
+		return nil, errors.New("this isn't an age identity: it needs a line that begins with AGE-SECRET-KEY-")
 	}
 	plain, err := age.Decrypt(r, ids...)
 	var other *age.NoIdentityMatchError

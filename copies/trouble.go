@@ -13,7 +13,7 @@ import (
 // LockedError is the error for a copy that its bucket's object lock keeps.
 type LockedError struct {
 	Place string
-	Until time.Time // zero if not known
+	Until time.Time // Until is zero if the end of the lock is unknown.
 }
 
 func (l *LockedError) Error() string {

@@ -16,7 +16,7 @@ const (
 	// Long polls leave sessions free for reads, which people wait for.
 	pollsPerConn = 4
 	// Calls that can wait leave sessions free for all others.
-	patientPerConn = 4
+	lowPriorityPerConn = 4
 	// A node that allows fewer sessions has one again when another call ends.
 	sessionPatience = 15 * time.Second
 	sessionPause    = 200 * time.Millisecond
@@ -31,12 +31,12 @@ const (
 // conn is one warm connection. When done is closed, it is dead for good.
 type conn struct {
 	endpoint
-	client   *ssh.Client
-	sessions chan struct{}
-	polls    chan struct{}
-	patient  chan struct{}
-	done     chan struct{}
-	retired  atomic.Bool // takes no new calls
+	client      *ssh.Client
+	sessions    chan struct{}
+	polls       chan struct{}
+	lowPriority chan struct{}
+	done        chan struct{}
+	retired     atomic.Bool // A retired connection takes no new calls.
 
 	abandonTimeout time.Duration
 }
@@ -44,10 +44,10 @@ type conn struct {
 func newConn(ep endpoint, client *ssh.Client, nc *activityConn, abandonTimeout time.Duration) *conn {
 	c := &conn{
 		endpoint: ep, client: client, abandonTimeout: abandonTimeout,
-		sessions: make(chan struct{}, sessionsPerConn),
-		polls:    make(chan struct{}, pollsPerConn),
-		patient:  make(chan struct{}, patientPerConn),
-		done:     make(chan struct{}),
+		sessions:    make(chan struct{}, sessionsPerConn),
+		polls:       make(chan struct{}, pollsPerConn),
+		lowPriority: make(chan struct{}, lowPriorityPerConn),
+		done:        make(chan struct{}),
 	}
 	go func() {
 		_ = client.Wait()
@@ -73,18 +73,18 @@ func (c *conn) keepalive(nc *activityConn) {
 		quiet := nc.idle()
 		switch {
 		case quiet >= keepaliveLimit:
-			c.retired.Store(true) // the callers that notice dial again, and must not get this one
+			c.retired.Store(true) // Callers that notice the failure dial again, and must not get this connection.
 			_ = nc.Close()
 			_ = c.client.Close()
 			return
 		case quiet >= keepaliveAfter:
 			select {
 			case waiting <- struct{}{}:
-				go func() { // ends with the reply or the connection
+				go func() { // This goroutine ends with the reply or with the connection.
 					_, _, _ = c.client.SendRequest("keepalive@openssh.com", true, nil)
 					<-waiting
 				}()
-			default: // a request is on its way
+			default: // A keepalive request is already on its way.
 			}
 		}
 	}
@@ -138,20 +138,22 @@ func (c *conn) forward(ctx context.Context, addr string) (net.Conn, error) {
 	return c.client.DialContext(ctx, "tcp", addr)
 }
 
-type patientKey struct{}
+type lowPriorityKey struct{}
 
-// Patient returns a context for calls that can wait. However many there are, a
-// part of a node's sessions stays free for calls without it. Equal calls of Exec that
-// wait together share an answer, but none gets one that began before it was made.
-func Patient(ctx context.Context) context.Context {
-	return context.WithValue(ctx, patientKey{}, true)
+// WithLowPriority returns a context for calls that can wait. However many such calls there are, some of a node's sessions stay free
+// for other calls. Equal calls of Exec that wait together share an answer, but no call gets an answer that began before the call.
+func WithLowPriority(ctx context.Context) context.Context {
+	return context.WithValue(ctx, lowPriorityKey{}, true)
 }
+
+// Patient is the former name of WithLowPriority.
+func Patient(ctx context.Context) context.Context { return WithLowPriority(ctx) }
 
 // acquireSession waits for a free session.
 func (c *conn) acquireSession(ctx context.Context) (release func(), err error) {
 	wait := func() {}
-	if ctx.Value(patientKey{}) != nil {
-		if wait, err = acquire(ctx, c.patient); err != nil {
+	if ctx.Value(lowPriorityKey{}) != nil {
+		if wait, err = acquire(ctx, c.lowPriority); err != nil {
 			return nil, err
 		}
 	}
@@ -178,7 +180,7 @@ func acquire(ctx context.Context, slots chan struct{}) (release func(), err erro
 type activityConn struct {
 	net.Conn
 	born     time.Time
-	lastRead atomic.Int64 // nanoseconds after born
+	lastRead atomic.Int64 // lastRead counts nanoseconds since born.
 }
 
 func (m *activityConn) touch() { m.lastRead.Store(int64(time.Since(m.born))) }

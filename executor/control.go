@@ -49,8 +49,8 @@ func (x *Executor) Clean(ctx context.Context, t Target, id string) error {
 type Held struct {
 	ID     string
 	State  State
-	Status int   // of a Finished one
-	Size   int64 // bytes of output, of a cleaned command too
+	Status int   // Status is the exit status, if the command is Finished.
+	Size   int64 // Size is the length of the output in bytes, even after Clean.
 	// At is when the command ended by the node's clock, when it began if it has
 	// not ended, or zero if the node doesn't know.
 	At time.Time
@@ -84,7 +84,7 @@ func (x *Executor) List(ctx context.Context, t Target) ([]Held, error) {
 				at[h.run] = h.at
 				continue
 			}
-			_, line, _ := strings.Cut(h.cmd, " ") // the user stands before it
+			_, line, _ := strings.Cut(h.cmd, " ") // The line begins with the user's name.
 			held := Held{ID: h.run, State: states[h.state], Status: h.rc, Size: h.size, Command: visible(line)}
 			if sec := at[h.run]; sec > 0 {
 				held.At = time.Unix(sec, 0).UTC()
@@ -115,8 +115,8 @@ func (x *Executor) callForHeader(ctx context.Context, t Target, silenceLimit tim
 	return h, err
 }
 
-// answerLimit is how long a node may take to answer one call: it can be slow
-// without ever being silent, and others wait for the end of a clean-up.
+// answerLimit is how long a node may take to answer one call. Keepalives don't detect a node that is only slow, and other work
+// waits for a clean-up.
 const answerLimit = 10 * time.Minute
 
 // call makes one call; read reads the reply.

@@ -45,8 +45,7 @@ func (p *pool) dial(ctx context.Context, ep endpoint) (*ssh.Client, *activityCon
 	if err != nil {
 		return nil, nil, err
 	}
-	// Offer only types that known_hosts can vouch for: else the node would show
-	// its best key, which may be one that we don't know.
+	// Offer only the key types that known_hosts can verify. Otherwise the node would present its best key, which may be unknown.
 	listed := hosts.keyAlgorithms(ep.Addr)
 	if len(hosts.authorities(ep.Addr)) == 0 {
 		return p.handshake(ctx, ep, l, hosts, listed)
@@ -78,7 +77,7 @@ func (p *pool) handshake(ctx context.Context, ep endpoint, l *login, hosts known
 		HostKeyCallback:   func(_ string, _ net.Addr, key ssh.PublicKey) error { return hosts.checkHost(ep.Addr, key) },
 		HostKeyAlgorithms: types,
 	})
-	if err == nil && !stop() { // closed at the last moment
+	if err == nil && !stop() { // The connection was closed just as the handshake ended.
 		err = context.Cause(shake)
 	}
 	if err == nil {

@@ -17,32 +17,32 @@ type Kind string
 
 // These are the kinds of Error.
 const (
-	Unreachable Kind = "unreachable" // no answer, and nothing was sent
-	Interrupted Kind = "interrupted" // the connection died after sending: outcome unknown
-	HostKey     Kind = "host key"    // the node's key is unknown or has changed; nothing was sent
-	Denied      Kind = "denied"      // the node does not accept our key
-	Setup       Kind = "setup"       // a mistake on our side, or no common algorithms; nothing was sent
-	Unsafe      Kind = "unsafe"      // others could tamper with runs_dir; nothing was done there
-	Space       Kind = "space"       // the node's disk is full; the command was not started
-	Foreign     Kind = "foreign"     // runs_dir belongs to another installation
-	Conflict    Kind = "conflict"    // the ID belongs to another command
-	Node        Kind = "node"        // any other refusal or odd reply of the node
+	Unreachable Kind = "unreachable" // The node didn't answer, and nothing was sent.
+	Interrupted Kind = "interrupted" // The connection died after sending, so the outcome is unknown.
+	HostKey     Kind = "host key"    // The node's key is unknown or has changed. Nothing was sent.
+	Denied      Kind = "denied"      // The node does not accept our key.
+	Setup       Kind = "setup"       // Our setup is wrong, or there is no common algorithm. Nothing was sent.
+	Unsafe      Kind = "unsafe"      // Other users could tamper with runs_dir, so nothing was done there.
+	Space       Kind = "space"       // The node's disk is full, and the command was not started.
+	Foreign     Kind = "foreign"     // The node's runs_dir belongs to another installation.
+	Conflict    Kind = "conflict"    // The ID belongs to another command.
+	Node        Kind = "node"        // The node refused for another reason, or its reply made no sense.
 )
 
 // Error is a call that failed on a node or on the way to it. Its text names the
 // node, what was tried, what happened and what to do next.
 type Error struct {
 	Kind  Kind
-	Node  string // Target.Name
-	Doing string // "connecting", "running", …
+	Node  string // Node is the Target's Name.
+	Doing string // Doing is a verb such as "connecting" or "running".
 	Cause string
-	Next  string // what to do now, its commands in back-ticks; "" if only waiting helps
-	Err   error  // the cause, or nil
+	Next  string // Next is the advice, with commands in back-ticks. It is "" if only waiting helps.
+	Err   error  // Err is the cause, or nil.
 	// Commands are those that Next names, without back-ticks.
 	Commands []string
 
-	symptom string // of Unreachable: what the machine does, as in "refuses connections"
-	bastion string // the address of the bastion at which the call failed, if it did
+	symptom string // symptom describes an Unreachable machine, as in "refuses connections".
+	bastion string // bastion is the address of the bastion at which the call failed, or "".
 }
 
 const (
@@ -186,9 +186,8 @@ func isFormat(r rune) bool {
 	return r == 0x061c || (r >= 0x200b && r <= 0x200f) || (r >= 0x2028 && r <= 0x202e) || (r >= 0x2060 && r <= 0x206f) || r == 0xfeff
 }
 
-// sessionError explains why there is no session. Unless the node just refused
-// one, the connection is dead, and is so for everyone when sessionError
-// returns.
+// sessionError explains why no session could be opened. Unless the node only refused the session, the connection is dead, and is
+// marked as dead for all callers before sessionError returns.
 func sessionError(c *conn, err error) *Error {
 	e := &Error{Kind: Unreachable, Doing: openingSession, Err: err, symptom: noAnswer}
 	var refused *ssh.OpenChannelError

@@ -16,15 +16,15 @@ import (
 // accept the command within 30 seconds; after that, ctx is the only limit.
 func (x *Executor) Exec(ctx context.Context, t Target, argv []string, out io.Writer) (int, error) {
 	ask := func(out io.Writer) (int, error) { return x.Feed(ctx, t, argv, nil, out) }
-	if ctx.Value(patientKey{}) == nil {
+	if ctx.Value(lowPriorityKey{}) == nil {
 		return ask(out)
 	}
 	return x.shared.do(ctx, question{t, Quote(argv)}, out, ask)
 }
 
-// Feed is Exec with a stdin: the command gets all of in, however long, and no
-// login profile gets any of it. It returns when in has ended too, or a read of
-// it after the command's end. How much has arrived only the command can say.
+// Feed is Exec with a stdin. The command gets all of in, however long it is, and no login profile can consume any of it. Feed
+// returns once the command has ended and in has ended too, or a read of in has returned after the command's end. Only the command
+// knows how much has arrived.
 func (x *Executor) Feed(ctx context.Context, t Target, argv []string, in io.Reader, out io.Writer) (int, error) {
 	if err := checkArgv(argv); err != nil {
 		return 0, &Error{Kind: Setup, Node: t.Name, Doing: "running a command", Cause: err.Error(), Err: err}
@@ -73,10 +73,9 @@ func loginLine(t Target, nonce string, argv []string, fed bool) string {
 		`exec "$SHELL" -l -c ` + command)
 }
 
-// suShell chooses su's arguments for the user $u by that user's shell $s. The
-// command is for a Bourne shell; csh and fish would read it otherwise. A shell
-// that lets nobody in stays. The line goes on with what happens to an unknown
-// one. node/child.sh does the same.
+// suShell chooses su's arguments for the user $u according to that user's shell $s. The command is written for a Bourne shell, and
+// csh or fish would misread it. A shell that refuses logins is not overridden. The caller appends the case for an unknown shell.
+// node/child.sh does the same.
 const suShell = `s=$(getent passwd "$u" 2>/dev/null); s=${s##*:}; set --
 case ${s##*/} in
 "" | sh | ash | bash | dash | ksh | mksh | zsh | nologin | false) ;;

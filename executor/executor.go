@@ -15,23 +15,23 @@ import (
 // Target is a node and how to reach it. Targets are compared by value: equal
 // ones share one warm connection.
 type Target struct {
-	Name         string // for people: the node's IP and the cluster
-	Addr         string // host:port to dial
+	Name         string // Name has the node's IP and the cluster, for messages.
+	Addr         string // Addr is the host:port to dial.
 	User         string
-	IdentityFile string // "" for the keys of the SSH agent
+	IdentityFile string // Without an IdentityFile, the keys of the SSH agent are used.
 	KnownHosts   string
-	Via          string // bastions as user@host:port, separated by commas, the nearest to alsbot first; "" for none
-	RunAs        string // the user for `su - RunAs -c`; "" for a login shell of User
-	Legacy       bool   // also offers the algorithms that x/crypto calls insecure
-	RunsDir      string // absolute, or under the login user's home
+	Via          string // Via lists the bastions as user@host:port, separated by commas, the nearest first.
+	RunAs        string // RunAs is the user for `su - RunAs -c`. If it is "", a login shell of User runs the command.
+	Legacy       bool   // Legacy also offers the algorithms that x/crypto calls insecure.
+	RunsDir      string // RunsDir is absolute, or relative to the login user's home.
 
-	viaKeys string // see Through; without them, the bastions get IdentityFile
+	viaKeys string // viaKeys is set by Through. Without it, the bastions get IdentityFile.
 }
 
 // Command is a durable command: what to run, and what the caller knows of it.
 type Command struct {
-	ID   string   // [a-z0-9-]{1,64}; the caller chooses and stores it before the first call
-	Argv []string // no NUL
+	ID   string   // ID matches [a-z0-9-]{1,64}. The caller chooses and stores it before the first call.
+	Argv []string // Argv must not contain NUL.
 	// Input, if not "", is one line for the command's stdin, which is empty
 	// otherwise. It is for secrets, since everybody on the node can read an
 	// argv. It has at most 1 KiB, no line break and no NUL. It is in no argv,
@@ -55,25 +55,25 @@ type State string
 // These are the states of an Exit. Only Finished has an exit status.
 const (
 	Finished State = "finished"
-	Revoked  State = "revoked"   // cancelled before it began; it never will begin
-	NotBegun State = "not begun" // the runner died first, or it was too late; it never will begin
-	Lost     State = "lost"      // unknown whether it ran to its end
+	Revoked  State = "revoked"   // The command was cancelled before it began, and never will begin.
+	NotBegun State = "not begun" // The runner died first, or it was too late. The command never will begin.
+	Lost     State = "lost"      // It is unknown whether the command ran to its end.
 )
 
 // List also reports these states. No Exit has them.
 const (
-	Prepared State = "prepared" // sent, and not begun
+	Prepared State = "prepared" // The command was sent, and has not begun.
 	Running  State = "running"
-	Orphan   State = "orphan" // alive without its wrapper
+	Orphan   State = "orphan" // The command is alive without its wrapper.
 )
 
 // Exit is how a durable command ended, with what is known of it.
 type Exit struct {
 	State  State
-	Status int    // of the command, 128+n for signal n; only if Finished
-	Size   int64  // bytes of output: stdout and stderr in order
-	Why    string // of Lost and NotBegun: what is known, in words
-	Over   bool   // of Lost: no process of it is left
+	Status int    // Status is the exit status of a Finished command, or 128+n for signal n.
+	Size   int64  // Size counts the bytes of stdout and stderr together.
+	Why    string // Why explains Lost and NotBegun.
+	Over   bool   // Over is true if a Lost command has no process left.
 }
 
 // Sink receives what a durable command does. One goroutine calls its methods,

@@ -38,10 +38,9 @@ func (x *exitTap) OpenChannel(name string, data []byte) (ssh.Channel, <-chan *ss
 // status, if nothing more comes.
 const exitGrace = 500 * time.Millisecond
 
-// endAfter ends a session that has a status, and whose output something else
-// keeps open: a process that a profile left in the background. What the command
-// itself printed lies in a pipe of the node by then, and the node passes it on
-// before it answers a later request: if nothing comes until then, we have it all.
+// endAfter ends a session that has an exit status while something else keeps its output open, such as a background process of a
+// login profile. By then the command's own output is in a pipe on the node, and the node sends it before it answers a later
+// request. If no output arrives before that answer, the output is complete.
 func (s *stream) endAfter(exited, over <-chan struct{}, client *ssh.Client, session *ssh.Session) {
 	select {
 	case <-exited:

@@ -25,15 +25,14 @@ type UnreadLine struct {
 
 func (l UnreadLine) String() string { return fmt.Sprintf("line %d: %s", l.Number, l.Why) }
 
-// knownHosts is a known_hosts file. What of it can be read is as strict as ever; a
-// line that cannot be read is passed over, as OpenSSH does.
+// knownHosts is a known_hosts file. Lines that can be parsed are enforced strictly. Other lines are skipped, as OpenSSH does.
 type knownHosts struct {
 	*knownhosts.HostKeyDB
 	path   string
 	text   []byte
 	unread []UnreadLine
-	// mayRevoke has the hosts of unread lines that may revoke a key, as hosts
-	// with a key that nobody has; nil for none.
+	// mayRevoke lists the hosts of unparsable lines that may revoke a key, each with a key that no host has. It is nil without such
+	// lines.
 	mayRevoke *knownhosts.HostKeyDB
 }
 
@@ -47,7 +46,8 @@ func readKnown(path string) (knownHosts, error) {
 		return last.(knownHosts), nil
 	}
 	k, err := loadKnown(path)
-	if k.text, _ = os.ReadFile(path); err == nil && bytes.Equal(k.text, text) { // else it has changed meanwhile
+	// The cached result is valid only while the file is unchanged.
+	if k.text, _ = os.ReadFile(path); err == nil && bytes.Equal(k.text, text) {
 		parsed.Store(path, k)
 	}
 	return k, err
@@ -144,7 +144,7 @@ func unreadable(line string) error {
 		return fmt.Errorf("its key is of type %s, not %s", key.Type(), fields[1])
 	}
 	if marker == "@revoked" {
-		return nil // of every host
+		return nil // A key is revoked for every host, so the line's hosts don't matter.
 	}
 	return unreadableHosts(fields[0])
 }
@@ -179,9 +179,8 @@ func unreadableHosts(hosts string) error {
 	return nil
 }
 
-// revokes reports whether an unread line may have been meant to revoke a key,
-// and of which hosts; of all if they cannot be read either. Without that line,
-// the key could pass by another one.
+// revokes reports whether an unparsable line may have been meant to revoke a key, and for which hosts. If the hosts can't be parsed
+// either, it applies to all hosts. Ignoring such a line could let another line accept the revoked key.
 func revokes(line string) (hosts string, may bool) {
 	fields := lineFields(line)
 	if len(fields) == 0 || fields[0][0] != '@' || fields[0] == "@cert-authority" {
@@ -236,7 +235,7 @@ func (k knownHosts) fingerprints(addr string) []string {
 func UnreadLines(path string) []UnreadLine {
 	k, err := readKnown(path)
 	if err != nil {
-		return nil // the connection says what is wrong with the file
+		return nil // Connecting reports what is wrong with the file.
 	}
 	return k.unread
 }
@@ -249,7 +248,7 @@ func KnownKeys(t Target) []string {
 	if err != nil {
 		return nil
 	}
-	bastions, _ := t.Bastions() // the connection says what is wrong with them
+	bastions, _ := t.Bastions() // Connecting reports what is wrong with the bastions.
 	var prints []string
 	for _, host := range append(bastions, t) {
 		keys := k.HostKeys(host.Addr)

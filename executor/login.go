@@ -17,17 +17,17 @@ import (
 // connection, because certificates live for hours and an agent's keys come and go.
 type login struct {
 	signers []ssh.Signer
-	file    string     // identity_file; "" for all keys of the agent
-	agent   *agentConn // nil if the file itself signs
+	file    string     // file is the identity_file, or "" for all keys of the agent.
+	agent   *agentConn // agent is nil if the key in the file signs.
 	// unusable says why the certificate beside the file isn't offered.
 	unusable string
 }
 
 // Login describes how alsbot logs in with an identity_file.
 type Login struct {
-	Keys     string   // what is offered, in words
-	Agent    string   // the socket of the SSH agent that signs; "" for none
-	Warnings []string // why a host will refuse a certificate, each with its fix
+	Keys     string   // Keys describes the offered keys.
+	Agent    string   // Agent is the socket of the SSH agent that signs, or "".
+	Warnings []string // Warnings say why a host will refuse a certificate, and how to fix that.
 }
 
 // LoginWith returns how alsbot would log in with an identity_file, or with the SSH
@@ -147,7 +147,8 @@ func (l *login) addCertificate() {
 	case !isCert:
 		l.unusable = l.certificateFile() + " isn't a certificate"
 		return
-	case slices.ContainsFunc(l.signers, func(s ssh.Signer) bool { return sameKey(s.PublicKey(), cert) }): // the agent has it
+	// The agent already offers the certificate.
+	case slices.ContainsFunc(l.signers, func(s ssh.Signer) bool { return sameKey(s.PublicKey(), cert) }):
 		return
 	}
 	for _, s := range l.signers {

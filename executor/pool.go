@@ -14,7 +14,7 @@ import (
 type pool struct {
 	log            *slog.Logger
 	tcp            func(ctx context.Context, addr string) (net.Conn, error)
-	life           context.Context // ends with Close, and all dialling with it
+	life           context.Context // life ends with Close, which also ends all dialling.
 	end            context.CancelFunc
 	abandonTimeout time.Duration
 

@@ -6,10 +6,9 @@ import (
 	"strings"
 )
 
-// Quote returns argv as one line that a POSIX shell reads back as the same
-// words. No argument reaches a shell in any other way. Quote puts every word in
-// single quotes, even a harmless one: without a decision there is no wrong
-// decision. argv must hold no NUL; Run and Exec refuse one.
+// Quote returns argv as one line that a POSIX shell reads back as the same words. No argument reaches a shell in any other way.
+// Quote puts every word in single quotes, even a harmless word, so it can't misjudge one. argv must hold no NUL, which Run and Exec
+// refuse.
 func Quote(argv []string) string {
 	n := 0
 	for _, arg := range argv {

@@ -38,12 +38,13 @@ func badReply(format string, args ...any) error {
 // header is what one line of a reply says.
 type header struct {
 	state          string
-	rc             int // of state finished
+	rc             int // rc is the exit status in the state finished.
 	size, off, len int64
-	run, cmd       string // of a list; the command's first 300 bytes, "" if it was cleaned
-	at             int64  // of a list, on a line of its own: when the run ended or, without an end, began; Unix seconds
-	end            bool   // the last line, also of a list
-	sum            string // of the last line, "" for none
+	run, cmd       string // A list sets these. cmd has the command's first 300 bytes, or "" after a clean-up.
+	// at comes from a separate line of a list. It is when the command ended, or else when it began, in Unix seconds.
+	at  int64
+	end bool   // end marks the last line of a reply or a list.
+	sum string // sum is the checksum in the last line, or "".
 }
 
 // refusal is an error that the node's side reports.
@@ -55,7 +56,7 @@ func (r *refusal) Error() string { return r.code + ": " + r.text }
 type replyReader struct {
 	*bufio.Reader
 	nonce string
-	noise []byte // the end of what stood before the reply
+	noise []byte // noise is the end of what the login printed before the reply.
 }
 
 func newReplyReader(r io.Reader, nonce string) *replyReader {
@@ -103,7 +104,7 @@ func (r *replyReader) header() (header, error) {
 	return parseHeader(text)
 }
 
-// gatherFor is how long output that keeps coming is gathered: each piece costs its receiver a wait for the disk.
+// gatherFor is how long a continuous flow of output is collected, because the receiver syncs every piece to disk.
 const gatherFor = 100 * time.Millisecond
 
 // body passes n bytes to emit, in pieces of at most a chunk, then reads the
@@ -116,7 +117,7 @@ func (r *replyReader) body(n int64, emit func([]byte) error) (sum string, err er
 		have += m
 		due := err != nil || have == len(buf) || time.Since(emitted) > gatherFor
 		if n == 0 {
-			due = have > readSize // else the rest comes in one piece
+			due = have > readSize // A small rest waits for the last line, and is then passed on in one piece.
 		}
 		if sure := have - heldBack; sure > 0 && due {
 			if err := emit(buf[:sure]); err != nil {

@@ -29,9 +29,8 @@ const (
 	hashRate = 20 << 20
 	// maxSummed is the most output whose sum is waited for. A node can claim more.
 	maxSummed = 1 << 40
-	// callsPerSecond is how often a command's news is asked for: a node may answer
-	// every call at once with nothing, or with a byte. The first callsAtOnce don't
-	// wait, so that nobody waits for the end of a short command.
+	// callsPerSecond limits the rate of polls, because a node may answer each poll at once with little or nothing. The first
+	// callsAtOnce polls aren't delayed, so the end of a short command is seen immediately.
 	callsPerSecond = 4
 	callsAtOnce    = 12
 	// maxBadReplies is how many replies in a row may make no sense.
@@ -118,13 +117,13 @@ type run struct {
 	c    Command
 	sink Sink
 
-	from, off int64     // where this call started to read, and where it is
-	sum       hash.Hash // of the bytes between
+	from, off int64     // This call started to read at from, and has reached off.
+	sum       hash.Hash // sum covers the bytes between from and off.
 
 	linkDown, started, orphan bool
-	mayHaveArrived            bool // a start may have arrived, though no reply came
-	revoking                  bool // it is too late to begin, and the node is told so
-	badReplies                int  // replies in a row that made no sense
+	mayHaveArrived            bool // A start may have arrived, although no reply came.
+	revoking                  bool // It is too late to begin, so calls send revoke.
+	badReplies                int  // badReplies counts consecutive replies that made no sense.
 	sinkErr                   error
 }
 
@@ -160,7 +159,7 @@ func (r *run) step(ctx context.Context) (exit Exit, done bool, err error) {
 		return r.withSize(Exit{State: Lost, Why: stateReason("denied")}), true, nil
 	default:
 		if r.off < h.size && h.len > 0 {
-			return Exit{}, false, nil // there is more
+			return Exit{}, false, nil // More output is waiting.
 		}
 		exit := Exit{State: s, Size: h.size, Why: stateReason(h.state), Over: h.state == "lost" || h.state == "rebooted"}
 		switch {
@@ -173,9 +172,8 @@ func (r *run) step(ctx context.Context) (exit Exit, done bool, err error) {
 	}
 }
 
-// denied reports whether a node that has shown that the command runs now says
-// that it never began. One that died just before its first process is running
-// too, and has printed nothing.
+// denied reports whether a node says that the command never began, although it has already shown the command as running. A command
+// that died just before its first process also showed as running, but has printed nothing.
 func (r *run) denied(s State) bool {
 	return r.begun() && (s == Revoked || s == NotBegun && r.off > 0)
 }

@@ -10,8 +10,8 @@ import (
 // sharedMost is the longest output that is kept for other callers.
 const sharedMost = 1 << 20
 
-// shared lets equal calls that wait for a node's sessions have one answer. Each gets either its own, or that of
-// a command which was sent after the call was made. So no caller depends on another's patience.
+// shared lets equal calls that wait for a node's sessions share one answer. Each call gets its own answer, or that of a command
+// which was sent after the call was made. No caller depends on another caller's timeout.
 type shared struct {
 	mu   sync.Mutex
 	open map[question]*askers
@@ -25,13 +25,13 @@ type question struct {
 // askers are the calls with one question.
 type askers struct {
 	turns chan struct{}
-	came  atomic.Int64 // numbers them
+	came  atomic.Int64 // came numbers the calls in the order of their arrival.
 	left  int64
 	last  atomic.Pointer[answer]
 }
 
 type answer struct {
-	upTo   int64 // the last call that was there before it began
+	upTo   int64 // upTo is the last call that arrived before the command was sent.
 	output []byte
 	status int
 	err    error
@@ -47,7 +47,7 @@ func (a *answer) Write(p []byte) (int, error) {
 func (s *shared) do(ctx context.Context, q question, out io.Writer, ask func(io.Writer) (int, error)) (int, error) {
 	s.mu.Lock()
 	if s.open[q] == nil {
-		s.open[q] = &askers{turns: make(chan struct{}, patientPerConn)}
+		s.open[q] = &askers{turns: make(chan struct{}, lowPriorityPerConn)}
 	}
 	all := s.open[q]
 	number := all.came.Add(1)

@@ -33,7 +33,7 @@ func TestEqualReadsShareAnAnswer(t *testing.T) {
 			inMemory(x, s, nil)
 			ctx := t.Context()
 			if patient {
-				ctx = executor.Patient(ctx)
+				ctx = executor.WithLowPriority(ctx)
 			}
 			hasty, cancel := context.WithTimeout(ctx, 1500*time.Millisecond)
 			defer cancel()

@@ -38,17 +38,17 @@ type stream struct {
 	ctx          context.Context
 	cancel       context.CancelFunc
 	conn         *conn
-	silenceLimit time.Duration // the longest silence before Read fails; 0 for no limit
+	silenceLimit time.Duration // Read fails after this much silence. 0 means no limit.
 	silenceTimer *time.Timer
-	pieces       chan readResult // what has arrived
-	spare        chan []byte     // buffers to fill
-	last         readResult      // the piece that Read returns from
+	pieces       chan readResult // pieces has the output that has arrived.
+	spare        chan []byte     // spare has the empty buffers.
+	last         readResult      // last is the piece from which Read is returning bytes.
 	unread       []byte
-	reads        atomic.Int64 // odd while a read of the channel waits
+	reads        atomic.Int64 // reads is odd while a read of the channel is waiting.
 	stderr       tail
-	ended        chan error // receives how the command ended, once
+	ended        chan error // ended receives the command's result, once.
 
-	release func() // close calls it
+	release func() // release is called when the stream is closed.
 }
 
 // readResult is what one read of the channel returned.
@@ -62,7 +62,7 @@ type readResult struct {
 type request struct {
 	line  string
 	stdin io.Reader
-	// plain: the output doesn't show by itself whether it is complete.
+	// If plain is true, the output has no end marker that proves it complete.
 	plain bool
 }
 
@@ -184,9 +184,9 @@ func (s *stream) readAhead(stdout io.Reader) {
 			n, err := stdout.Read(buf)
 			s.reads.Add(1)
 			if err != nil && !errors.Is(err, io.EOF) {
-				err = interrupted(err) // the library could not tell the node that there is room
+				err = interrupted(err) // The library could not send a window update to the node.
 			}
-			s.pieces <- readResult{buf, n, err} // never blocks: there are as many places as buffers
+			s.pieces <- readResult{buf, n, err} // This never blocks, because the channel has room for every buffer.
 			if err != nil {
 				return
 			}

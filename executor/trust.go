@@ -18,17 +18,17 @@ type Standing string
 // These are the standings.
 const (
 	Trusted Standing = "trusted"
-	Unknown Standing = "unknown" // the file has no key of this host
-	Changed Standing = "changed" // the file has another key of this host
+	Unknown Standing = "unknown" // known_hosts has no key for this host.
+	Changed Standing = "changed" // known_hosts has a different key for this host.
 )
 
 // HostKeyOf is a key that a host offers.
 type HostKeyOf struct {
 	Addr        string
 	Type        string
-	Fingerprint string // SHA256:…
+	Fingerprint string // Fingerprint begins with "SHA256:".
 	Standing    Standing
-	Line        string // for known_hosts, without a newline
+	Line        string // Line is the entry for known_hosts, without a newline.
 	// Note says which authority vouches for the key, or why the host's certificate doesn't count.
 	Note string
 }
@@ -158,7 +158,7 @@ func (k knownHosts) standingOf(addr string, key ssh.PublicKey) (Standing, error)
 				return Changed, nil
 			}
 		}
-		return Unknown, nil // another type of key, of a host that we know
+		return Unknown, nil // The host is known, but only with another type of key.
 	}
 	return "", fmt.Errorf("looking up %s in %s: %w", addr, k.path, err)
 }

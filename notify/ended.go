@@ -38,13 +38,13 @@ func Ended(cfg *config.Config) runs.EndHook {
 }
 
 // failures holds when a target last heard that a schedule fails.
-var failures = store.Bucket[time.Time]{Name: "notify.failures"} // schedule/target
+var failures = store.Bucket[time.Time]{Name: "notify.failures"} // The key is schedule/target.
 
 // almostDay is less than the day on which clocks go forward.
 const almostDay = 23 * time.Hour
 
-// notifyOfSchedule tells each target of the first of the failures in a row, then of their number
-// once a day, and that the schedule works again.
+// notifyOfSchedule notifies each target of a schedule's first failure, of the number of further failures once a day, and of the
+// recovery.
 func notifyOfSchedule(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notification, targets []string) (err error) {
 	if r.State == runs.Succeeded {
 		for _, t := range cfg.Notify {
@@ -53,7 +53,7 @@ func notifyOfSchedule(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notif
 			if err = errors.Join(err, bad); !heard {
 				continue
 			}
-			if r.Series != "" { // else the schedule has another command since
+			if r.Series != "" { // Without a series, the schedule's command has changed since the run began.
 				n.Text = fmt.Sprintf("Schedule %s works again: %s, run %s. Failures before: %d.", r.By.ID, r.Brief(), r.ID, r.Nth-1)
 				err = errors.Join(err, runs.Notify(tx, n, t.Name))
 			}

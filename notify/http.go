@@ -63,7 +63,7 @@ func newPing(s config.Schedule) ping {
 func (p ping) send(ctx context.Context, n runs.Notification) error {
 	u, err := url.Parse(p.url.Reveal())
 	if err != nil {
-		return errors.New("the ping's URL can't be read") // the config has checked it
+		return errors.New("the ping's URL can't be read") // Loading the config has checked the URL.
 	}
 	if n.Signal != runs.SignalSuccess {
 		u = u.JoinPath(string(n.Signal))
@@ -84,7 +84,7 @@ func onlyPublic(_, address string, _ syscall.RawConn) error {
 // ignored returns an error if a monitor's answer says that it has ignored a ping:
 // healthchecks.io does so with status 200.
 func ignored(answer io.Reader) error {
-	said, _ := io.ReadAll(io.LimitReader(answer, 100)) // without one, the status counts
+	said, _ := io.ReadAll(io.LimitReader(answer, 100)) // If the body can't be read, the status decides.
 	switch strings.TrimSpace(string(said)) {
 	case "OK (not found)":
 		return refusedError{errors.New("it has no such check"), true}
@@ -106,7 +106,7 @@ func newClient(d *net.Dialer) *http.Client {
 func post(ctx context.Context, client *http.Client, to, contentType, body string) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to, strings.NewReader(body))
 	if err != nil {
-		return errors.New("the URL can't be read") // the config has checked it
+		return errors.New("the URL can't be read") // Loading the config has checked the URL.
 	}
 	req.Header.Set("Content-Type", contentType)
 	req.Header.Set("User-Agent", "alsbot")
@@ -130,8 +130,7 @@ func post(ctx context.Context, client *http.Client, to, contentType, body string
 	return refusedError{answer, slices.Contains(finalStatus, resp.StatusCode)}
 }
 
-// What else than 5xx says that a target takes nothing for now, and what says that it never takes
-// this message.
+// Besides 5xx, some statuses mean that the target is busy for now. Others mean that it will never accept this message.
 var (
 	busyStatus  = []int{http.StatusRequestTimeout, http.StatusTooEarly, http.StatusTooManyRequests}
 	finalStatus = []int{http.StatusBadRequest, http.StatusNotFound, http.StatusGone, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity}

@@ -19,8 +19,8 @@ import (
 	"alsbot/runs"
 )
 
-// mailer sends notifications by mail to one of a target's addresses: what the server says of one
-// concerns no other. The header names them all.
+// mailer sends notifications to one of a target's mail addresses, so that a refusal of one address doesn't affect the others. The
+// header names all addresses.
 type mailer struct {
 	config.Mail
 	to string
@@ -46,7 +46,7 @@ func (m mailer) send(ctx context.Context, n runs.Notification) error {
 		return smtpAnswer(err)
 	}
 	if _, err = m.message(n).WriteTo(w); err != nil {
-		return err // without the end of the mail, the server drops it
+		return err // The server drops a mail that isn't terminated.
 	}
 	if err := w.Close(); err != nil {
 		return smtpAnswer(err)

@@ -20,7 +20,7 @@ import (
 // Notifier sends notifications. New makes it and Run starts it.
 type Notifier struct {
 	Options
-	awaySince time.Time // the first look that found Slack away
+	awaySince time.Time // awaySince is the first check that found Slack unreachable.
 	timing    timing
 }
 
@@ -29,15 +29,15 @@ type Options struct {
 	Config *config.Config
 	Store  store.Store
 	Log    *slog.Logger
-	Clean  func(string) string // makes text safe to show, on one line
-	Away   func() bool         // reports whether Slack can't be reached
+	Clean  func(string) string // Clean makes a text safe to show, on one line.
+	Away   func() bool         // Away reports whether Slack is unreachable.
 }
 
 // timing has the waits that tests shorten.
 type timing struct {
-	retryFirst time.Duration // before the first retry; the waits double from there to retryMost
-	sendLimit  time.Duration // for one attempt
-	tellAfter  time.Duration // before the channel hears of a message that is still tried
+	retryFirst time.Duration // retryFirst is the wait before the first retry. It doubles up to retryMost.
+	sendLimit  time.Duration // sendLimit is the time limit of one attempt.
+	tellAfter  time.Duration // After tellAfter, the channel is told of a message that is still being retried.
 }
 
 const (
@@ -46,8 +46,8 @@ const (
 	sendLimit  = 30 * time.Second
 	tellAfter  = 2 * time.Minute
 	giveUpTime = 24 * time.Hour
-	lookEvery  = 15 * time.Second // at Slack
-	textMost   = 950              // characters; every chat service takes 1000
+	lookEvery  = 15 * time.Second // Slack's reachability is checked this often.
+	textMost   = 950              // Every chat service accepts 1,000 characters.
 )
 
 // New returns a Notifier that has started nothing.
@@ -57,9 +57,9 @@ func New(o Options) *Notifier {
 
 // target is where notifications are sent.
 type target struct {
-	name string // as in the rows
+	name string // name is the target's name in the rows of notifications.
 	send func(ctx context.Context, n runs.Notification) error
-	// recipients, instead of send, each get what is for the target, in a queue of their own.
+	// If recipients is set instead of send, each recipient gets the target's notifications through its own queue.
 	recipients []target
 	// inOrder is true of a monitor: it takes what comes last for the present state.
 	inOrder bool
@@ -68,13 +68,13 @@ type target struct {
 // refusedError says that a target doesn't accept this message. It may take others.
 type refusedError struct {
 	error
-	final bool // it never will
+	final bool // final is true if a retry can't succeed.
 }
 
 // busyError says that a target accepts nothing for now.
 type busyError struct {
 	error
-	after time.Duration // by when to try again, if the target has said so
+	after time.Duration // after is the wait that the target has asked for, if any.
 }
 
 // Run sends until ctx ends. Without targets, it only drops what was meant for
@@ -128,7 +128,7 @@ func (t target) test(ctx context.Context, text string) error {
 func targetsOf(cfg *config.Config) (list []target) {
 	for _, n := range cfg.Notify {
 		t := target{name: n.Name}
-		if m, ok, _ := n.Mail(); !ok { // the config has checked it
+		if m, ok, _ := n.Mail(); !ok { // Loading the config has checked the URL.
 			t.send = newWebhook(n.URL).send
 		} else {
 			for _, address := range m.To {
@@ -149,8 +149,8 @@ func pingsOf(cfg *config.Config) (list []target) {
 	return list
 }
 
-// outdated reports whether a time of a ping's schedule has come since the ping was to be
-// sent. A monitor only knows when a ping arrives.
+// outdated reports whether the schedule's next time has come since a ping was due. A monitor dates a ping by its arrival, so it
+// would credit the wrong run.
 func (nf *Notifier) outdated(n runs.Notification) bool {
 	return slices.ContainsFunc(nf.Config.Schedules, func(s config.Schedule) bool {
 		line, err := config.ParseCron(s.Cron)

@@ -10,15 +10,15 @@ import (
 	"alsbot/store"
 )
 
-// outage is on record from the first message that a target didn't get to the next one that it
-// gets. People hear of both, and once a day in between.
+// outage records the time from the first message that a target missed to the next message that it gets. The channel is told of the
+// beginning and the end, and once a day in between.
 type outage struct {
 	Since time.Time `json:"since"`
 	Told  time.Time `json:"told"`
-	More  int       `json:"more,omitempty"` // messages that it didn't get since then
+	More  int       `json:"more,omitempty"` // More counts the messages missed since the last report.
 }
 
-var outages = store.Bucket[outage]{Name: "notify.outages"} // target
+var outages = store.Bucket[outage]{Name: "notify.outages"} // The key is the target's name.
 
 const (
 	tellAgain = 24 * time.Hour

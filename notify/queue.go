@@ -10,24 +10,24 @@ import (
 	"alsbot/store"
 )
 
-// queue sends what waits for a target. What it knows besides the rows is lost in a restart, and
-// everything is tried at once then.
+// queue sends the waiting notifications of one target. Its retry state is only in memory, so after a restart everything is tried at
+// once.
 type queue struct {
 	target
-	tries map[uint64]try // of what couldn't be sent, by its sequence number
-	rest  time.Time      // the target gets nothing before
+	tries map[uint64]try // tries has the failed notifications, by sequence number.
+	rest  time.Time      // Nothing is sent to the target before rest.
 }
 
 // try says when a notification is sent again.
 type try struct {
 	pause time.Duration
 	at    time.Time
-	told  bool // the channel knows of it
+	told  bool // told is true once the channel knows of the failure.
 }
 
 const (
-	restTimes = 10        // retryFirst is the most that others wait for one that a busy target didn't take
-	restMost  = time.Hour // and the most that a target can ask for
+	restTimes = 10        // After a busy answer, other notifications wait at most restTimes × retryFirst.
+	restMost  = time.Hour // A target can ask for a pause of at most this long.
 )
 
 // serve sends a target's notifications, the oldest first, until ctx ends. One that the target
@@ -142,7 +142,7 @@ func (nf *Notifier) send(ctx context.Context, q *queue, n runs.Notification, tol
 	case err != nil:
 		return err
 	}
-	for seq, other := range q.tries { // the target is well
+	for seq, other := range q.tries { // The target works again.
 		other.at = time.Time{}
 		q.tries[seq] = other
 	}
@@ -158,8 +158,8 @@ func (nf *Notifier) shown(n runs.Notification) runs.Notification {
 	return n
 }
 
-// giveUp deletes a notification that was not sent, and puts that on record. With tell, the channel
-// hears of it: a monitor or a webhook that is gone wakes nobody.
+// giveUp deletes an unsent notification, and records that. With tell, it also reports it in the channel, because nobody else would
+// notice a dead monitor or webhook.
 func (nf *Notifier) giveUp(ctx context.Context, n runs.Notification, why string, tell bool) error {
 	nf.Log.Error("gave up on a notification", "target", n.To, "run", n.Run, "why", why, "text", nf.Clean(n.Text))
 	return nf.Store.Update(ctx, func(tx store.Tx) (err error) {

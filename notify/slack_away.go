@@ -34,8 +34,8 @@ func (nf *Notifier) watchSlack(ctx context.Context) {
 	}
 }
 
-// lookAtSlack tells the targets once when Slack is out of reach, and once when it
-// is back, whatever restarts.
+// lookAtSlack notifies the targets once when Slack becomes unreachable, and once when it is back. A restart of alsbot repeats
+// neither.
 func (nf *Notifier) lookAtSlack(ctx context.Context, now time.Time) error {
 	away := nf.Away()
 	if !away {

@@ -152,7 +152,7 @@ func addBackup(tx store.Tx, r *Run, b Backup, after time.Duration) error {
 		if err := UpdateBackups(tx, b.Cluster, func(old Backup) (Backup, bool) {
 			if (old.Seen == backups.Missing || old.Seen == backups.Altered) && old.By != b.By && old.Path == b.Path &&
 				old.Node == b.Node && old.Gone == "" {
-				old.Path = als.AsideName(b.Path, r.ID) // The export would have moved the old archive to this name.
+				old.Path = als.AsideName(b.Path, r.ID) // If the old archive still exists, it has this name now.
 				return old, true
 			}
 			return old.With(gone), old.Path == b.Path && old.Node == b.Node && old.Gone == ""

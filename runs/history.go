@@ -50,7 +50,7 @@ func ownArchives(tx store.Tx, req als.Request, withArchives, earlier bool) (h al
 	}
 	core, unknown := Core(tx, req.Cluster)
 	err = archives.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
-		// An export must not be blocked by the path in its own request.
+		// An export's own request names its path, which doesn't hold the earlier archive there.
 		b.Held = held[b.Run] || held[b.Of] || held[b.SHA256] || held[b.Path] && !earlier
 		same := SameCore(b.Core, core)
 		b.Core = nil

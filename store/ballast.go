@@ -19,7 +19,7 @@ type ballast struct {
 
 	mu    sync.Mutex
 	gone  bool
-	tried time.Time // the last call of fill
+	tried time.Time // tried is the time of the last call of fill.
 }
 
 // fill reserves the ballast if the disk has room for it and a quarter more.

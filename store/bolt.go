@@ -26,13 +26,13 @@ type settings struct {
 	ordered    map[string]bool
 	migrations []Migration
 	migrated   func(from, to int)
-	unmigrated func(schema int) // nil if the store may be migrated
-	beside     string           // the path beside which a copy is kept before a migration; "" is the database's own
+	unmigrated func(schema int) // unmigrated is nil if the store may be migrated.
+	beside     string           // beside is the base path for the copy before a migration. The default is the database's path.
 	slow       func(commit time.Duration)
 	committed  func(commit time.Duration)
 	ballast    int64
 	lost       func(output string)
-	truth      Truth // nil for a store of its own
+	truth      Truth // truth is nil unless the store is a mirror.
 }
 
 func newSettings(opts []Option) settings {
@@ -104,10 +104,10 @@ func Ballast(bytes int64) Option {
 type boltStore struct {
 	Output
 	*writer
-	lock *os.File // nil for a mirror
+	lock *os.File // A mirror has no lock.
 	subs watchers
 	once sync.Once
-	err  error // result of Close
+	err  error // err is the result of Close.
 }
 
 // OpenBolt opens the database at path, or creates an empty one. It first
@@ -175,7 +175,7 @@ func prepare(path string, set settings) error {
 	if err := check(path); err != nil {
 		return err
 	}
-	if info.Mode().Perm() != 0o600 { // a snapshot copied into place
+	if info.Mode().Perm() != 0o600 { // A restored snapshot may have other permissions.
 		return os.Chmod(path, 0o600)
 	}
 	return nil
@@ -203,8 +203,8 @@ func create(path string, set settings) error {
 	return syncPath(filepath.Dir(path))
 }
 
-// openFile also returns the file that bbolt holds open. What a passing file
-// holds is worth no waiting for the disk.
+// openFile also returns the file that bbolt holds open. A temporary file is opened without syncing, because its content needn't
+// survive a crash.
 func openFile(path string, passing bool) (*bolt.DB, *os.File, error) {
 	var file *os.File
 	db, err := bolt.Open(path, 0o600, &bolt.Options{
@@ -264,7 +264,7 @@ func (s *boltStore) snapshot(ctx context.Context, w io.Writer) error {
 		return err
 	}
 	defer func() { _ = temp.Close() }()
-	if err := os.Remove(temp.Name()); err != nil { // so a crash leaves no file behind
+	if err := os.Remove(temp.Name()); err != nil { // Unlink the file now, so that a crash leaves nothing behind.
 		return err
 	}
 	err = s.db.View(func(tx *bolt.Tx) error {
@@ -274,7 +274,7 @@ func (s *boltStore) snapshot(ctx context.Context, w io.Writer) error {
 	switch {
 	case errors.Is(err, bolterrors.ErrDatabaseNotOpen):
 		return ErrClosed
-	case ctx.Err() != nil: // bbolt doesn't wrap it
+	case ctx.Err() != nil: // bbolt doesn't wrap the context's error.
 		return ctx.Err()
 	case err != nil:
 		return err
@@ -313,8 +313,7 @@ func (s *boltStore) Close() error {
 	return s.err
 }
 
-// closeDB leaves the database to the end of the process after a fault, which may have
-// left bbolt with a lock for which Close would wait.
+// closeDB closes the database, except after a fault. bbolt may then hold a lock for which Close would wait forever.
 func (s *boltStore) closeDB() error {
 	if s.faulted.Load() {
 		return s.file.Close()

@@ -44,7 +44,7 @@ func (b Bucket[T]) Delete(tx Tx, key string) error { return tx.Delete(b.Name, ke
 // Range selects the keys that Scan visits.
 type Range struct {
 	Prefix  string
-	From    string // first key to visit; "" starts at the end that Reverse selects
+	From    string // From is the first key to visit. If it is "", the scan starts at the end that Reverse selects.
 	Reverse bool
 }
 

@@ -26,9 +26,9 @@ var errOtherProgram = fmt.Errorf("%w by another program: stop that program first
 // A file that nobody has checked is read by a child process: bbolt maps the file and trusts it. On a damaged one it
 // hangs, panics on goroutines of its own, or touches memory that isn't there. recover catches none of that.
 const (
-	childFlag   = "--alsbot-read-store" // a bucket and the path follow
-	saysReading = "reading\n"           // tells a child that died from a program that doesn't know the flag
-	everything  = "*"                   // for a bucket: check the whole file, which takes about a second per GiB
+	childFlag   = "--alsbot-read-store" // The flag is followed by a bucket and the path.
+	saysReading = "reading\n"           // This line distinguishes a child that died from a program that doesn't know the flag.
+	everything  = "*"                   // Given as the bucket, this checks the whole file, which takes about a second per GiB.
 )
 
 // reading is the child's answer.
@@ -47,7 +47,7 @@ func CheckMain() {
 	}
 	fmt.Print(saysReading)
 	debug.SetMaxStack(64 << 20)                                             // pages may refer to each other in a circle
-	_ = json.NewEncoder(os.Stdout).Encode(readFile(os.Args[3], os.Args[2])) // no answer counts as damage
+	_ = json.NewEncoder(os.Stdout).Encode(readFile(os.Args[3], os.Args[2])) // The parent treats a missing answer as damage.
 	os.Exit(0)
 }
 
@@ -104,7 +104,7 @@ func readInChild(ctx context.Context, path, bucket string) (r reading, err error
 		return r, context.Cause(ctx)
 	case limited.Err() != nil:
 		r.Damage = fmt.Sprintf("reading it took longer than %v", limit)
-	case !understood: // as at a reload after the program's file was replaced by another version
+	case !understood: // This happens at a reload, if the program's file was replaced by another version.
 		r = readFile(path, bucket)
 	case json.Unmarshal(answer, &r) != nil:
 		r.Damage = causeOfDeath(err)
@@ -133,13 +133,13 @@ func causeOfDeath(err error) string {
 
 // readFile opens the file read-only.
 func readFile(path, bucket string) (r reading) {
-	defer func() { // for where there is no child
+	defer func() { // Recover from a fault, in case this doesn't run in a child process.
 		if v := recover(); v != nil {
 			r.Damage = fmt.Sprint(v)
 		}
 	}()
 	info, err := os.Stat(path)          //nolint:gosec // the operator's own path
-	if err != nil || info.Size() == 0 { // bbolt would create a new database in it
+	if err != nil || info.Size() == 0 { // bbolt would create a new database in an empty file.
 		return reading{Damage: cmp.Or(err, errors.New("it is empty")).Error()}
 	}
 	opts := bolt.Options{ReadOnly: true, Timeout: lockWait / 10}
@@ -174,7 +174,7 @@ func readFile(path, bucket string) (r reading) {
 
 // checkPages lets bbolt check its structure, and reads every key and value.
 func checkPages(tx *bolt.Tx, size int64) (first error) {
-	for err := range tx.Check() { // to its end
+	for err := range tx.Check() { // The channel has to be read to its end.
 		first = cmp.Or(first, err)
 	}
 	if first != nil {

@@ -27,9 +27,8 @@ var (
 	// ErrBroken means that a write failed and the state on disk is unknown.
 	// The store accepts no more writes until it is opened again.
 	ErrBroken = errors.New("writing to the store has failed")
-	// ErrUnavailable means that the store is kept elsewhere and can't be
-	// reached. The error says whether the outcome is unknown; what was refused
-	// doesn't count later either.
+	// ErrUnavailable means that the store is remote and can't be reached. The error's text says whether the outcome is unknown. A
+	// write that was refused never takes effect later.
 	ErrUnavailable = errors.New("the store can't be reached")
 	// ErrLost means that another process may have taken over the store. This
 	// one must end.

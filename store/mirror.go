@@ -10,8 +10,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// Truth keeps the records of which a mirror is a copy, and the right to change
-// them. It is used by one mirror at a time.
+// Truth holds the authoritative records of which a mirror is a copy, and the right to change them. One mirror uses it at a time.
 type Truth interface {
 	// Load calls put for every record, in order.
 	Load(put func(bucket, key string, value []byte) error) error
@@ -54,7 +53,7 @@ func OpenMirror(path string, truth Truth, output Output, opts ...Option) (Store,
 }
 
 func openMirror(path string, set settings, output Output) (_ *boltStore, err error) {
-	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // of a process that was killed
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // A killed process may have left a file.
 		return nil, err
 	}
 	db, file, err := openFile(path, true)
@@ -100,7 +99,7 @@ func load(db *bolt.DB, set settings) error {
 		if err != nil {
 			return err
 		}
-		b.FillPercent = 0.95 // they come in order
+		b.FillPercent = 0.95 // The keys arrive in order, so pages can be filled.
 		return b.Put([]byte(key), value)
 	})
 	if err != nil {
@@ -114,7 +113,8 @@ func load(db *bolt.DB, set settings) error {
 	}
 	return db.Update(func(btx *bolt.Tx) error {
 		t := newTx(btx, set)
-		if err := t.setSchema(len(set.migrations)); err != nil || set.unmigrated != nil { // a reader leaves an empty truth empty
+		// A reader must not write a schema into an empty truth.
+		if err := t.setSchema(len(set.migrations)); err != nil || set.unmigrated != nil {
 			return err
 		}
 		return t.publish(set.truth)

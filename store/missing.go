@@ -8,9 +8,8 @@ import (
 	"time"
 )
 
-// HeadPath returns the file that says how far the records of the store at path
-// were. Whoever keeps the records writes it; to the store it only shows that
-// there was a database.
+// HeadPath returns the path of the file that keeps the head of the audit log beside the store at path. The caller writes that file.
+// The store only takes it as a sign that a database existed.
 func HeadPath(path string) string { return path + ".head" }
 
 // MovedPath returns the new name of a store's file whose records were copied to

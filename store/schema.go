@@ -76,7 +76,7 @@ func migrate(db *bolt.DB, set settings) error {
 	if seen == known {
 		return nil
 	}
-	aside := fmt.Sprintf("%s.schema-%d", cmp.Or(set.beside, db.Path()), seen) // for a return to the earlier version
+	aside := fmt.Sprintf("%s.schema-%d", cmp.Or(set.beside, db.Path()), seen) // The copy allows a return to the earlier version.
 	if err := db.View(func(tx *bolt.Tx) error { return cmp.Or(tx.CopyFile(aside, 0o600), syncPath(aside)) }); err != nil {
 		return fmt.Errorf("keeping a copy of it before its migration: %w", err)
 	}

@@ -71,7 +71,7 @@ type Output interface {
 // to 1 KiB; a value has at most 1 MiB. The first key creates its bucket. A
 // bucket's name isn't empty and doesn't begin with a NUL.
 type Tx interface {
-	Get(bucket, key string) ([]byte, error) // nil, nil if absent
+	Get(bucket, key string) ([]byte, error) // Get returns nil, nil for a missing key.
 	Put(bucket, key string, value []byte) error
 	Delete(bucket, key string) error // a missing key is no error
 	// Scan calls fn for the keys that begin with prefix until fn returns

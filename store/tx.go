@@ -24,8 +24,8 @@ var (
 type boltTx struct {
 	tx       *bolt.Tx
 	ordered  map[string]bool
-	changed  map[string]bool   // buckets written to; nil until the first write
-	before   map[record][]byte // what the written keys had; nil unless a Truth has to know
+	changed  map[string]bool   // changed marks the buckets that were written. It is nil until the first write.
+	before   map[record][]byte // before has the old values of the written keys. It is nil without a Truth.
 	writes   int
 	scanning int
 	ended    bool

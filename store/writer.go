@@ -29,7 +29,7 @@ const maxGroup = 1024
 type writer struct {
 	db      *bolt.DB
 	path    string
-	file    *os.File // db's own
+	file    *os.File // file is the file that db holds open.
 	set     settings
 	ballast *ballast
 	notify  func(buckets map[string]bool)
@@ -37,20 +37,20 @@ type writer struct {
 	mu     sync.Mutex
 	queue  []*call
 	closed bool
-	wake   chan struct{} // holds one token while there may be work
+	wake   chan struct{} // wake holds one token while there may be work.
 	done   chan struct{}
 
 	broken  atomic.Pointer[error]
 	faulted atomic.Bool // bbolt has panicked, and may hold its locks
-	slow    time.Time   // last report of a slow commit; writing goroutine only
+	slow    time.Time   // slow is the last report of a slow commit. Only the writing goroutine uses it.
 }
 
 // call is one Update. Its caller may leave until the writer has claimed it.
 type call struct {
 	fn      func(Tx) error
-	claimed atomic.Bool // by the writer, or by a caller that leaves
+	claimed atomic.Bool // Either the writer claims the call, or its caller does when it gives up.
 	err     error
-	out     bool // fn has failed and isn't run again
+	out     bool // out is true once fn has failed, so that it isn't run again.
 	done    chan struct{}
 }
 
@@ -76,7 +76,7 @@ func (w *writer) Update(ctx context.Context, fn func(Tx) error) error {
 		if c.claimed.CompareAndSwap(false, true) {
 			return ctx.Err()
 		}
-		<-c.done // it is being written: only its result is true
+		<-c.done // The writer has claimed the call, so only its result is true.
 		return c.err
 	}
 }
@@ -198,7 +198,7 @@ func (w *writer) write(group []*call) error {
 
 func (w *writer) attempt(group []*call) (again bool, err error) {
 	defer func() {
-		if v := recover(); v != nil { // a panic of bbolt itself; guarded catches fn's
+		if v := recover(); v != nil { // This is a panic of bbolt itself. guarded catches those of fn.
 			w.faulted.Store(true)
 			err = fmt.Errorf("panic in bbolt: %v\n%s", v, debug.Stack())
 		}
@@ -242,10 +242,10 @@ func (w *writer) attempt(group []*call) (again bool, err error) {
 	return false, nil
 }
 
-// inPlace returns ErrReplaced if the open file has lost its name: bbolt would go on, and nothing would last.
-// A mirror needn't last.
+// inPlace returns ErrReplaced if the open file was removed or replaced. bbolt would keep writing to it, and the writes would be
+// lost. A mirror is temporary, and isn't checked.
 func (w *writer) inPlace() error {
-	named, _ := os.Stat(w.path) // a file that isn't there is the same as no other
+	named, _ := os.Stat(w.path) // A missing file is equal to no other file.
 	open, _ := w.file.Stat()
 	if w.set.truth != nil || os.SameFile(named, open) {
 		return nil

@@ -47,7 +47,7 @@ func (c *cli) auditVerify() *cobra.Command {
 			found, err := verifyAudit(cmd.Context(), cfg, witness)
 			p.end()
 			if own := (advised{}); err != nil && !errors.As(err, &own) {
-				err = errors.New(err.Error()) // the status is 1, whatever was found
+				err = errors.New(err.Error()) // Dropping the error's type makes the exit status 1 in every case.
 			}
 			if err != nil {
 				return err
@@ -139,8 +139,8 @@ func exportAudit(ctx context.Context, cfg *config.Config, out io.Writer) error {
 // lastLine passes text on and keeps its last whole line.
 type lastLine struct {
 	w    io.Writer
-	last []byte // without its end
-	part []byte // of a line that has not ended yet
+	last []byte // last is the last complete line, without its newline.
+	part []byte // part is the beginning of a line that hasn't ended yet.
 }
 
 func (l *lastLine) Write(p []byte) (int, error) {
@@ -154,8 +154,7 @@ func (l *lastLine) Write(p []byte) (int, error) {
 	return l.w.Write(p)
 }
 
-// noteTrust has the audit log know of host keys before they are added. Before
-// alsbot has started for the first time there is no log.
+// noteTrust records host keys in the audit log before they are added. Before alsbot's first start, there is no log to write to.
 func noteTrust(ctx context.Context, cfg *config.Config, t app.Trusted) error {
 	var done bool
 	err := newLocal(cfg.Admin.Socket).decode(ctx, http.MethodPost, "/audit/trusted", t, &done)

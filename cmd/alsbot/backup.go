@@ -85,7 +85,8 @@ func catBackup(ctx context.Context, cfg *config.Config, id, cluster string, out,
 	if err != nil {
 		return b, err
 	}
-	body, err := l.ask(ctx, http.MethodGet, "/backups/"+url.PathEscape(b.Run)+"/archive"+query, nil) // `latest` may be another by now
+	// Ask by ID, because `latest` may mean another backup by now.
+	body, err := l.ask(ctx, http.MethodGet, "/backups/"+url.PathEscape(b.Run)+"/archive"+query, nil)
 	if err != nil {
 		return b, err
 	}

@@ -32,14 +32,14 @@ func (c *completer) vocabulary(ctx context.Context, cluster string) (als.Catalog
 	if err != nil {
 		return jobs.Operations, func(als.Kind, als.Named) []als.Suggestion { return nil }
 	}
-	commands, _ := jobs.Commands(cfg) // a mistake leaves out its own procedure
+	commands, _ := jobs.Commands(cfg) // A procedure with a mistake is left out.
 	ctx, cancel := context.WithTimeout(ctx, completeWait)
 	defer cancel()
 	var k jobs.Names
 	if err := newLocal(cfg.Admin.Socket).decode(ctx, http.MethodGet, "/known?"+url.Values{"cluster": {cluster}}.Encode(), nil, &k); err != nil {
 		k = configured(cfg, cluster)
 	}
-	if k.Nodes == nil { // the bot has surveyed none yet
+	if k.Nodes == nil { // The bot hasn't surveyed the cluster yet.
 		k.Nodes = configured(cfg, cluster).Nodes
 	}
 	return commands, func(kind als.Kind, named als.Named) (out []als.Suggestion) {
@@ -84,7 +84,7 @@ func (c *completer) completeCommand(cmd *cobra.Command, args []string, last stri
 		typed, last, before = typed[:n], "@"+last, "@"
 	}
 	if flag, _, ok := strings.Cut(last, "="); ok && strings.HasPrefix(flag, "--") {
-		before = flag + "=" // the shells put it back
+		before = flag + "=" // The shells put the flag back in front of the completion.
 	}
 	cluster := ""
 	for _, word := range typed {
@@ -123,5 +123,5 @@ func (c *completer) clusterFlag(cmd *cobra.Command, cluster *string, usage strin
 	complete := c.completeNames(als.NamesCluster, "")
 	_ = cmd.RegisterFlagCompletionFunc("cluster", func(cmd *cobra.Command, _ []string, last string) ([]string, cobra.ShellCompDirective) {
 		return complete(cmd, nil, last)
-	}) // fails only for a flag that isn't there
+	}) // Registering fails only for an unknown flag.
 }

@@ -56,7 +56,7 @@ func (c *cli) do() *cobra.Command {
 // ownFlags parses the flags of do itself, wherever they are, and returns the words
 // of the command, which has others.
 func ownFlags(cmd *cobra.Command, args []string) (words []string, err error) {
-	cmd.InitDefaultHelpFlag() // and merges those of the root
+	cmd.InitDefaultHelpFlag() // This call also merges the root's flags.
 	var own []string
 	for i := 0; i < len(args); i++ {
 		name, _, valued := strings.Cut(args[i], "=")
@@ -103,7 +103,7 @@ func (l *local) do(cmd *cobra.Command, text string, wait, asJSON bool) error {
 	var end error
 	if ans.Run != "" && wait && !ans.Bad {
 		accepted := said
-		if als.ReasonNote(text, jobs.Operations) != "" { // the words can be read in two ways, so even a quick run repeats them
+		if als.ReasonNote(text, jobs.Operations) != "" { // The command is ambiguous, so even a quick run shows how it was read.
 			show(out, said)
 			accepted = ""
 		}

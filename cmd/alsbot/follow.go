@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	// restartTime is how long alsbot may be away before it counts as stopped: it is when it
-	// reloads its config, or is updated.
+	// restartTime is how long alsbot may be unreachable before it counts as stopped. It is briefly away during a reload or an
+	// update.
 	restartTime = 10 * time.Second
 
-	quickRun     = time.Second      // a run or a step that takes less isn't narrated
-	measureEvery = 3 * time.Second  // how often a node is asked for the size of a growing archive
-	repeatEvery  = 30 * time.Second // how often a line repeats a step for its new size
+	quickRun     = time.Second      // A shorter run or step prints no progress.
+	measureEvery = 3 * time.Second  // The size of a growing archive is read this often.
+	repeatEvery  = 30 * time.Second // A step's line is repeated with the new size this often.
 )
 
 // follow waits for the end of a run and prints the result; accepted is the bot's answer to the command. The run doesn't
@@ -35,7 +35,7 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 	for ; ; <-tick.C {
 		var r runs.Run
 		err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id), nil, &r)
-		var cut *url.Error // the bot stopped, or restarted, in the middle of an answer
+		var cut *url.Error // This error means that the bot stopped in the middle of an answer.
 		switch {
 		case ctx.Err() != nil:
 			return fmt.Errorf("run %s continues in the background; to see it, run `alsbot do \"run %s\"`", id, id)
@@ -67,7 +67,7 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 // narrator prints what happens to a run before its result. It prints nothing about a quick success.
 type narrator struct {
 	out      io.Writer
-	accepted string // printed before the first line
+	accepted string // accepted is printed before the first line.
 
 	lastState runs.State
 	lastStep  string
@@ -129,10 +129,11 @@ func longStep(r runs.Run, now time.Time) string {
 
 // meter asks the bot how much of an archive a step has written.
 type meter struct {
-	step   string
-	bytes  int64
-	at     time.Time
-	failed bool // the node didn't answer, or the bot is of an earlier version: the step is shown without a size
+	step  string
+	bytes int64
+	at    time.Time
+	// failed is true if the node didn't answer or the bot is too old. The step is then shown without a size.
+	failed bool
 }
 
 func (m *meter) written(ctx context.Context, l *local, id, step string) int64 {

@@ -71,7 +71,7 @@ func (l *local) ask(ctx context.Context, method, path string, body any) (io.Read
 	}
 	if resp.StatusCode != http.StatusOK {
 		defer resp.Body.Close()
-		text, _ := io.ReadAll(io.LimitReader(resp.Body, 64<<10)) // as much of the reason as arrived
+		text, _ := io.ReadAll(io.LimitReader(resp.Body, 64<<10)) // Use as much of the reason as has arrived.
 		err := errors.New(strings.TrimSpace(string(text)))
 		if resp.StatusCode == http.StatusNotFound {
 			return nil, advised{err, "To see the latest runs, run `alsbot runs`"}
@@ -140,8 +140,8 @@ func marked(text, mark string) string {
 	return mark + strings.ReplaceAll(text, "\n", "\n"+mark)
 }
 
-// printOutput prints what the nodes printed: as it is into a pipe, and on a
-// terminal made harmless, with a mark before each line.
+// printOutput prints the nodes' output. A pipe gets it unchanged. A terminal gets it without control characters, and with a mark
+// before each line.
 func printOutput(ctx context.Context, l *local, id string, out io.Writer, mark string) error {
 	path := "/runs/" + url.PathEscape(id) + "/output"
 	if isTerminal(out) {

@@ -77,7 +77,7 @@ func (p *logPipe) flush() {
 	go func() {
 		defer close(done)
 		select {
-		case p.lines <- nil: // taken once the line before it is written
+		case p.lines <- nil: // The writer takes nil only after it has written the previous line.
 			for len(p.lines) > 0 {
 				time.Sleep(time.Millisecond)
 			}

@@ -185,7 +185,8 @@ func (c *configFile) load() (*config.Config, error) {
 func (c *configFile) loadBare() (*config.Config, error) { return c.loadBy(config.LoadWithoutSecrets) }
 
 func (c *configFile) loadBy(load func(string, []string) (*config.Config, error)) (*config.Config, error) {
-	environ := slices.DeleteFunc(os.Environ(), func(kv string) bool { // cobra's, not the config's
+	// Leave out the variables that are meant for cobra and not for the config.
+	environ := slices.DeleteFunc(os.Environ(), func(kv string) bool {
 		return strings.HasPrefix(kv, "ALSBOT_ACTIVE_HELP=") || strings.HasPrefix(kv, "ALSBOT_COMPLETION_")
 	})
 	cfg, err := load(c.path, environ)
@@ -211,7 +212,7 @@ func (c *cli) serve() *cobra.Command {
 			out := newLogPipe(os.Stderr)
 			defer out.flush()
 			log := slog.New(logHandler(out, cfg.Log))
-			slog.SetDefault(log) // what libraries log must not wait for a reader either
+			slog.SetDefault(log) // The logging of libraries must not block on a slow reader either.
 			for _, w := range cfg.Warnings {
 				log.Warn(w)
 			}
@@ -241,7 +242,7 @@ func (c *cli) serve() *cobra.Command {
 			return exitError(status(err))
 		},
 	}
-	for _, name := range []string{"accept-restored", "new-store"} { // units and scripts may have them
+	for _, name := range []string{"accept-restored", "new-store"} { // Existing units and scripts may still pass these flags.
 		cmd.Flags().Bool(name, false, "does nothing: every start accepts a restored or a new store")
 		if err := cmd.Flags().MarkHidden(name); err != nil {
 			panic(err)
@@ -250,19 +251,18 @@ func (c *cli) serve() *cobra.Command {
 	return cmd
 }
 
-// outlive keeps two signals from ending the bot until the returned function is
-// called: SIGPIPE, when whoever reads its log is gone, and SIGHUP, when its
-// terminal is. SIGHUP reloads the config.
+// outlive keeps two signals from ending the bot until the returned function is called. SIGPIPE comes when the reader of the log is
+// gone. SIGHUP comes when the terminal is gone, and reloads the config.
 func outlive(r *app.Reloader) (end func()) {
 	hup, pipe := make(chan os.Signal, 1), make(chan os.Signal, 1)
 	signal.Notify(hup, syscall.SIGHUP)
-	signal.Notify(pipe, syscall.SIGPIPE) // not Ignore: a process that alsbot starts would inherit that
+	signal.Notify(pipe, syscall.SIGPIPE) // Child processes would inherit signal.Ignore.
 	done := make(chan struct{})
 	go func() {
 		for {
 			select {
 			case <-hup:
-				_ = r.Reload() // it has logged what is wrong
+				_ = r.Reload() // Reload logs its own errors.
 			case <-done:
 				return
 			}
@@ -338,7 +338,7 @@ func coresOnRecord(ctx context.Context, cfg *config.Config, connect bool) (cores
 	defer stop()
 	err := newLocal(cfg.Admin.Socket).decode(asking, http.MethodGet, "/cores", nil, &cores)
 	if err != nil && cfg.Store.Engine == "bolt" {
-		cores, _ = runs.CoresAt(ctx, cfg.Store.Path) // the check of the store says what is wrong with it
+		cores, _ = runs.CoresAt(ctx, cfg.Store.Path) // The check of the store reports the error.
 	} else if err != nil && connect {
 		cores, _ = app.CoresInEtcd(ctx, cfg)
 	}
@@ -347,7 +347,7 @@ func coresOnRecord(ctx context.Context, cfg *config.Config, connect bool) (cores
 
 // checks is what check prints with --json.
 type checks struct {
-	Good   bool          `json:"good"` // nothing is bad
+	Good   bool          `json:"good"` // Good is true if no check is bad.
 	Checks []app.Checked `json:"checks"`
 }
 

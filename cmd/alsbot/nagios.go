@@ -31,10 +31,8 @@ const (
 // nagiosPatience limits a check. Nagios and NRPE may kill a plugin after 10 s, and then nobody learns why.
 const nagiosPatience = 8 * time.Second
 
-// nagios is a plugin: one line, performance data behind a |, and the state as
-// exit status. It reads what the bot knows and asks no node. Whatever goes
-// wrong on the way is UNKNOWN; but that the bot is not there is what the check
-// of alsbot itself is for, and CRITICAL there.
+// nagios is a Nagios plugin. It prints one line with performance data after a |, and returns the state as its exit status. It asks
+// the bot and contacts no node. Any error is UNKNOWN, except that a missing bot is CRITICAL in the check of alsbot itself.
 func (c *cli) nagios() *cobra.Command {
 	var cluster, socket string
 	cmd := &cobra.Command{
@@ -151,8 +149,8 @@ func judged(check string, w report.Cluster, now time.Time) finding {
 	return f
 }
 
-// backupFinding has the figures of the last backup. None at all, or twice the age of backup.max_age, is a critical
-// concern.
+// backupFinding returns the figures of the last backup. The state comes from the cluster's health, where a missing backup, or one
+// older than twice backup.max_age, is critical.
 func backupFinding(w report.Cluster, now time.Time) finding {
 	if w.Backup == nil {
 		return finding{}
@@ -189,9 +187,8 @@ func patchesFinding(w report.Cluster, h report.Health, now time.Time) finding {
 	return f
 }
 
-// severities tells the patches of each severity, in words and as performance
-// data: any that is not left to choice is critical. While the severity of some
-// is unknown, none found of another is not 0 but U, which is Nagios's unknown.
+// severities counts the waiting patches by severity, in words and as performance data. A patch that isn't optional or recommended
+// is critical. If the severity of some patches is unknown, a count of zero is written as U, Nagios's mark for an unknown value.
 func severities(counts map[string]int) (words, perf string) {
 	var said []string
 	unknown, counted := counts[als.UnknownSeverity]

@@ -28,7 +28,7 @@ type progress struct {
 // must call end.
 func working(errOut io.Writer, what string) *progress {
 	p := &progress{out: errOut, what: what, began: time.Now(), stop: make(chan struct{})}
-	if screenOf(errOut).colours { // others can't remove a line again
+	if screenOf(errOut).colours { // A terminal without colours can't erase a line either.
 		p.over.Go(p.run)
 	}
 	return p

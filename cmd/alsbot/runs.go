@@ -45,8 +45,8 @@ func (c *cli) output() *cobra.Command {
 type printed struct {
 	Step  string    `json:"step"`
 	Node  string    `json:"node"`
-	Exit  *int      `json:"exit"`  // null if the step has none
-	Bytes int64     `json:"bytes"` // of output
+	Exit  *int      `json:"exit"`  // Exit is null if the step has no exit status.
+	Bytes int64     `json:"bytes"` // Bytes is the size of the output.
 	Ended time.Time `json:"ended,omitzero"`
 }
 
@@ -77,7 +77,7 @@ func (c *cli) runs() *cobra.Command {
 			if err := newLocal(cfg.Admin.Socket).decode(cmd.Context(), http.MethodGet, "/runs?"+q.Encode(), nil, &list); err != nil {
 				return err
 			}
-			if len(list) == 0 && cluster != "" { // one that has left the config may still have runs
+			if len(list) == 0 && cluster != "" { // A cluster that was removed from the config may still have runs.
 				if _, err := app.ClusterNamed(cfg, cluster); err != nil {
 					return err
 				}

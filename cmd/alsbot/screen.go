@@ -21,8 +21,8 @@ import (
 type screen struct {
 	terminal bool
 	colours  bool
-	ascii    bool // its locale has no UTF-8
-	columns  int  // 0 if unknown
+	ascii    bool // ascii is true if the locale isn't UTF-8.
+	columns  int  // columns is 0 if the width is unknown.
 }
 
 func screenOf(out io.Writer) screen {
@@ -70,9 +70,8 @@ var (
 	stateLine = regexp.MustCompile(`^(run \w+: )(\w+)$`)
 )
 
-// words returns a sentence of alsbot's own for the screen. Back-ticks say where
-// a command begins and ends; where bold letters do, the back-ticks are gone: a
-// shell would run what is pasted with them.
+// words formats one of alsbot's sentences for the screen. Back-ticks mark commands. If the terminal has bold letters, those replace
+// the back-ticks, which a shell would execute when they are pasted.
 func (s screen) words(text string) string {
 	text = s.plain(text)
 	if !s.colours {

@@ -56,7 +56,7 @@ func takeSnapshot(ctx context.Context, cfg *config.Config, file string, p *progr
 	if dir := filepath.Dir(file); !isDir(dir) {
 		return fmt.Errorf("there is no directory %s", dir)
 	}
-	if same(file, cfg.Store.Path) { // the bot would go on with a file that no longer has a name
+	if same(file, cfg.Store.Path) { // The bot would keep writing to a file that has been replaced.
 		return fmt.Errorf("%s is the store itself (store.path): name another file", file)
 	}
 	f, err := renameio.NewPendingFile(file, renameio.WithPermissions(0o600))

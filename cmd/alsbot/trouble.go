@@ -14,7 +14,7 @@ import (
 // advised is an error and what to do about it.
 type advised struct {
 	error
-	next string // one or more sentences
+	next string // next is the advice, in whole sentences.
 }
 
 func (a advised) Error() string { return a.error.Error() + ". " + a.next }
@@ -53,7 +53,7 @@ func printError(out io.Writer, err error, asJSON bool) {
 	_ = printJSON(out, struct {
 		Error string `json:"error"`
 		Next  string `json:"next,omitempty"`
-	}{inert(what), inert(next)}) // the exit status says that it failed, too
+	}{inert(what), inert(next)}) // A write error is ignored, because the exit status reports the failure too.
 }
 
 // printJSON prints a value on one line.

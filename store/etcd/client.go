@@ -20,25 +20,25 @@ import (
 
 // Config says how to reach etcd.
 type Config struct {
-	Endpoints []string // URLs
-	Prefix    string   // of every key; ends in /
-	CertFile  string   // client certificate; "" for none
+	Endpoints []string // Endpoints are URLs.
+	Prefix    string   // Prefix begins every key, and ends in a slash.
+	CertFile  string   // CertFile is the client certificate, if any.
 	KeyFile   string
-	CAFile    string // "" for the system's
-	User      string // "" for none
+	CAFile    string // Without a CAFile, the system's authorities are used.
+	User      string // Without a User, there is no login.
 	Password  string
-	Lease     time.Duration // after which a silent replica has lost the lock; whole seconds
+	Lease     time.Duration // A replica that is silent for Lease loses the lock. etcd counts whole seconds.
 }
 
 // These are the keys, below the prefix.
 const (
-	keyServing  = "serving"   // the lock: the replica that serves, under its lease
-	keyReplicas = "replicas/" // ID: every replica, under its lease
-	keyClusters = "clusters"  // whose records these are
-	keySequence = "sequence"  // the number of the last write
-	keyJournal  = "journal"   // a large transaction; see journal.go
-	keyData     = "data/"     // BUCKET/KEY: the records
-	keyBlobs    = "blobs/"    // NAME/OFFSET: output
+	keyServing  = "serving"   // This key is the lock. It names the serving replica, under its lease.
+	keyReplicas = "replicas/" // Every replica has a key with its ID here, under its lease.
+	keyClusters = "clusters"  // This key names the clusters to which the records belong.
+	keySequence = "sequence"  // This key has the number of the last write.
+	keyJournal  = "journal"   // This key marks a large transaction: see journal.go.
+	keyData     = "data/"     // The records are at data/BUCKET/KEY.
+	keyBlobs    = "blobs/"    // The output is at blobs/NAME/OFFSET.
 )
 
 // patience is how long a caller waits for etcd at most.

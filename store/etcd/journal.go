@@ -40,11 +40,11 @@ func (s *Session) journal(todo []change) error {
 		case err != nil && last && errors.Is(err, errUnsure):
 			s.left = [][]clientv3.Op{{s.dropJournal()}}
 			return err
-		case err != nil: // what was written is no journal yet, and the next one overwrites it
+		case err != nil: // The pieces so far aren't a valid journal, and the next journal overwrites them.
 			return s.refused(err)
 		case last:
 			s.left = s.pieces(todo)
-			_ = s.settle() // the transaction counts: what fails now is done before the next
+			_ = s.settle() // The transaction is committed. If applying it fails, that is retried before the next write.
 			return nil
 		}
 	}

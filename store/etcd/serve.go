@@ -13,12 +13,11 @@ import (
 	"alsbot/store"
 )
 
-// Serve waits until this replica has the lock. told hears who serves meanwhile,
-// or why that is unknown, each time that this may have changed. A replica that would change
-// the store's schema leaves the lock to those that couldn't use the store any more, but not
-// for longer than a lease: they may not be able to serve.
+// Serve waits until this replica has the lock. Meanwhile it calls told with the serving replica, or with the reason why that is
+// unknown, whenever this may have changed. A replica that would migrate the store's schema first leaves the lock to older replicas.
+// It does so only for one lease, because they may be unable to serve.
 func (s *Session) Serve(ctx context.Context, told func(Replica, error)) error {
-	var left time.Time // since when it is free and left to them
+	var left time.Time // left is the time since which the free lock has been left to older replicas.
 	for {
 		leave := s.olderThere(ctx) && (left.IsZero() || time.Since(left) < s.cfg.Lease)
 		holder, seen, err := s.acquire(ctx, leave)
@@ -71,7 +70,8 @@ func (s *Session) acquire(ctx context.Context, leave bool) (holder Replica, seen
 	key, lease := s.cfg.Prefix+keyServing, s.leaseID()
 	free := []clientv3.Cmp{clientv3.Compare(clientv3.CreateRevision(key), "=", 0)}
 	if leave {
-		free = append(free, clientv3.Compare(clientv3.CreateRevision(key), ">", 0)) // never both
+		// The comparisons contradict each other, so the lock isn't taken.
+		free = append(free, clientv3.Compare(clientv3.CreateRevision(key), ">", 0))
 	}
 	resp, err := within(ctx, func(ctx context.Context) (*clientv3.TxnResponse, error) {
 		return s.client.Txn(ctx).If(free...).
@@ -93,7 +93,7 @@ func (s *Session) acquire(ctx context.Context, leave bool) (holder Replica, seen
 	if err := json.Unmarshal(kv.Value, &holder); err != nil {
 		return holder, 0, fmt.Errorf("reading %s: %w", key, err)
 	}
-	if holder.ID == s.self.ID && kv.Lease == int64(lease) { // the answer to an earlier try was lost
+	if holder.ID == s.self.ID && kv.Lease == int64(lease) { // An earlier attempt got the lock, and its answer was lost.
 		s.lock.Store(kv.CreateRevision)
 	}
 	return holder, resp.Header.Revision, nil
@@ -128,7 +128,7 @@ func replicas(ctx context.Context, client *clientv3.Client, prefix string) ([]Re
 		return nil, explain(err)
 	}
 	lock := resp.Responses[0].GetResponseRange().Kvs
-	serving, others := []Replica{}, []Replica{} // none is an empty list, also in JSON
+	serving, others := []Replica{}, []Replica{} // An empty list must not become null in JSON.
 	for _, kv := range resp.Responses[1].GetResponseRange().Kvs {
 		var r Replica
 		if err := json.Unmarshal(kv.Value, &r); err != nil {

@@ -23,11 +23,11 @@ type Replica struct {
 	Host     string    `json:"host"`
 	PID      int       `json:"pid"`
 	Version  string    `json:"version"`
-	Schema   int       `json:"schema,omitempty"` // of the store, that this program brings it to; 0 if an earlier version didn't say
-	HTTP     string    `json:"http,omitempty"`   // where it takes Slack's requests in HTTP mode
+	Schema   int       `json:"schema,omitempty"` // Schema is the store schema of this replica's program. Earlier versions leave it 0.
+	HTTP     string    `json:"http,omitempty"`   // HTTP is where the replica takes Slack's requests in HTTP mode.
 	Since    time.Time `json:"since"`
-	Clusters []string  `json:"clusters"` // what it looks after: the addresses of their cores
-	Serves   bool      `json:"serves"`   // filled in by Replicas
+	Clusters []string  `json:"clusters"` // Clusters has the addresses of the cores that the replica manages.
+	Serves   bool      `json:"serves"`   // Serves is filled in by Replicas.
 }
 
 // Session is a replica's place among the others. Join opens it, Serve waits
@@ -38,12 +38,12 @@ type Session struct {
 
 	stop   context.CancelFunc
 	close  sync.Once
-	closed error // result of Close
+	closed error // closed is the result of Close.
 	done   chan struct{}
 
 	beating sync.Mutex
-	beaten  chan struct{} // closed and replaced at the end of each beat
-	poke    chan struct{} // asks for a beat now
+	beaten  chan struct{} // beaten is closed and replaced at the end of each beat.
+	poke    chan struct{} // A value in poke asks for a beat now.
 }
 
 // Join makes this replica known to the others. It fails if etcd can't be
@@ -142,7 +142,8 @@ func (s *Session) beat(ctx context.Context) error {
 // etcd, so a process that stood still notices before it does anything.
 func (s *Session) Current() error {
 	for beats := 0; s.Why() == nil && clock() >= time.Duration(s.until.Load()); beats++ {
-		// The first beat may have begun before the pause. If etcd is known to be away, nobody waits: Slack doesn't.
+		// The first beat may have begun before the pause. If etcd is known to be unreachable, don't wait, because Slack expects a
+		// quick answer.
 		if beats == 2 || s.Ready() != nil {
 			return fmt.Errorf("%w: no answer from etcd for longer than store.etcd.lease, so another replica may serve", store.ErrUnavailable)
 		}

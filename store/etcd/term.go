@@ -14,11 +14,11 @@ import (
 type term struct {
 	keys
 	self  Replica
-	lease atomic.Int64 // clientv3.LeaseID
-	until atomic.Int64 // the lease surely lives until then; see clock
-	lock  atomic.Int64 // create revision of the lock that we hold; 0 while standing by
+	lease atomic.Int64 // lease is a clientv3.LeaseID.
+	until atomic.Int64 // The lease is certain to live until this value of clock.
+	lock  atomic.Int64 // lock is the create revision of the lock that this replica holds, or 0 on standby.
 	lost  chan struct{}
-	why   atomic.Pointer[error] // why we no longer serve
+	why   atomic.Pointer[error] // why is the reason for which this replica no longer serves.
 }
 
 // register takes a new lease and enters this replica under it.

@@ -100,7 +100,8 @@ func (s *Session) Load(put func(bucket, key string, value []byte) error) error {
 		if err != nil {
 			return err
 		}
-		if from == prefix && len(resp.Kvs) > 0 && !strings.HasPrefix(string(resp.Kvs[0].Key), s.ownKeys()) { // which come first
+		// The store's own keys sort first.
+		if from == prefix && len(resp.Kvs) > 0 && !strings.HasPrefix(string(resp.Kvs[0].Key), s.ownKeys()) {
 			return fmt.Errorf("%w: a copy into it was cut off; run `alsbot store copy` again", store.ErrDamaged)
 		}
 		for _, kv := range resp.Kvs {

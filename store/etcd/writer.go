@@ -19,7 +19,7 @@ import (
 // 1.5 MiB.
 const (
 	maxOps   = 100
-	maxBytes = 5 << 18 // 1.25 MiB: the longest value fits in
+	maxBytes = 5 << 18 // 1.25 MiB is enough for the longest value.
 	tryFor   = patience / 3
 )
 
@@ -28,13 +28,13 @@ const (
 // arrives late, after its caller had given up, changes nothing.
 type writer struct {
 	mu       sync.Mutex
-	sequence int64 // what the sequence key has, unless a write with unknown outcome raised it
-	tried    int64 // the highest number that was sent
+	sequence int64 // sequence is the value of the sequence key, unless a write with an unknown outcome raised it.
+	tried    int64 // tried is the highest number that was sent.
 	// left has what must be written before anything else, one request each:
 	// the rest of a large transaction, or what takes a refused one back.
 	left [][]clientv3.Op
 
-	trouble atomic.Pointer[trouble] // why nothing can be written now, or nil
+	trouble atomic.Pointer[trouble] // trouble says why nothing can be written now, or is nil.
 }
 
 // trouble keeps a session from writing until recover has found that etcd takes
@@ -116,9 +116,9 @@ func (s *Session) write(ops []clientv3.Op) error {
 			}
 			s.sequence = n
 			if n >= first {
-				return nil // an earlier try of this write
+				return nil // An earlier attempt of this write has succeeded.
 			}
-			continue // a write before this one had counted
+			continue // An earlier write with an unknown outcome has succeeded.
 		case definite(err):
 			return s.refuse(err, unsure, began)
 		}
