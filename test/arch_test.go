@@ -115,11 +115,7 @@ func TestOthersImportOnlyTheFaces(t *testing.T) {
 // No package of the program has more than 4,000 lines without its tests.
 func TestPackagesStaySmall(t *testing.T) {
 	const limit = 4000
-<<<<<<< HEAD
-	beingCut := []string{"als", "jobs"}
-=======
-	beingCut := []string{"als", "bot"}
->>>>>>> d88aa6ac (Cut jobs into packages with one job each)
+	beingCut := []string{"als"}
 	for _, p := range list(t, "-deps", "./cmd/alsbot") {
 		if !strings.HasPrefix(p.ImportPath, module) || matches(p.name(), beingCut...) {
 			continue

@@ -15,21 +15,12 @@ import (
 func fuzzed(t *testing.T, r *report) {
 	inputs := 0
 	for _, reader := range []struct{ dir, target string }{
-<<<<<<< HEAD
-		{"./als", "FuzzParse"},                   // commands
-		{"./bot/internal/inbox", "FuzzPayloads"}, // what Slack sends
-		{"./executor", "FuzzReadReply"},          // what a node answers
-		{"./executor", "FuzzQuote"},              // the quoter
-		{"./jobs", "FuzzSlots"},                  // cron lines
-		{"./config", "FuzzLoad"},                 // the config
-=======
 		{"./als", "FuzzParse"},                     // commands
-		{"./bot", "FuzzPayloads"},                  // what Slack sends
+		{"./bot/internal/inbox", "FuzzPayloads"},   // what Slack sends
 		{"./executor", "FuzzReadReply"},            // what a node answers
 		{"./executor", "FuzzQuote"},                // the quoter
 		{"./jobs/internal/timetable", "FuzzSlots"}, // cron lines
 		{"./config", "FuzzLoad"},                   // the config
->>>>>>> d88aa6ac (Cut jobs into packages with one job each)
 	} {
 		cmd := exec.Command("go", "test", "-run", "^$", "-fuzz", "^"+reader.target+"$",
 			"-fuzztime", strconv.Itoa(r.n)+"s", "-fuzzminimizetime", "5x", reader.dir)
