@@ -53,7 +53,7 @@ func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
 		d.SawOpen = true
 		going := ctx
 		if policy.ReadOnly(r) { // looks must not use up a node's sessions: anyone can make many
-			going = executor.Patient(ctx)
+			going = executor.WithLowPriority(ctx)
 			if ok, late := e.reads.acquire(r); late != nil {
 				d.Sleep(ctx, e.pauseAfter(ctx, d, r, planner.FailRun(ctx, e.ledger, r.ID, late)))
 				continue

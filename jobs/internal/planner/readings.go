@@ -52,7 +52,7 @@ func (p *Planner) RecordReading(ctx context.Context, run string, c als.Cluster, 
 		return nil
 	}
 	return p.Store.Update(ctx, func(tx store.Tx) error {
-		err := errors.Join(runs.RecordRestarts(tx, c, seen), report.RecordLook(tx, run, c, d))
+		err := errors.Join(runs.RecordRestarts(tx, c, seen), report.RecordReading(tx, run, c, d))
 		if d.Maintenance != "" && len(seen) > 0 {
 			err = errors.Join(err, report.RecordMode(tx, run, c.Name, d.Maintenance, seen[0].Began))
 		}
