@@ -61,49 +61,45 @@ func TestMarkdownNamesEveryCommand(t *testing.T) {
 	}
 }
 
-// Every declared operation is listed, and no name is listed twice.
-func TestEveryOperationIsListed(t *testing.T) {
-	files, err := filepath.Glob("*.go")
-	if err != nil {
-		t.Fatal(err)
-	}
-	listed := map[string]bool{}
-	declared := map[string]string{}
-	for _, file := range files {
-		if strings.HasSuffix(file, "_test.go") {
+// exportedVariables returns the exported variables of a family's file, as family.Name. A family exports no variables but its
+// operations, and the list of checks for Nagios.
+func exportedVariables(t *testing.T, file string) (names []string) {
+	t.Helper()
+	f, err := parser.ParseFile(token.NewFileSet(), file, nil, 0)
+	must(t, err)
+	for _, decl := range f.Decls {
+		g, ok := decl.(*ast.GenDecl)
+		if !ok || g.Tok != token.VAR {
 			continue
 		}
-		f, err := parser.ParseFile(token.NewFileSet(), file, nil, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, decl := range f.Decls {
-			g, ok := decl.(*ast.GenDecl)
-			if !ok || g.Tok != token.VAR {
-				continue
-			}
-			for _, spec := range g.Specs {
-				v := spec.(*ast.ValueSpec)
-				for i, name := range v.Names {
-					switch {
-					case name.Name == "Operations":
-						for _, e := range v.Values[i].(*ast.CompositeLit).Elts {
-							listed[e.(*ast.Ident).Name] = true
-						}
-					case strings.HasPrefix(name.Name, "op") && len(name.Name) > 2 && name.Name[2] >= 'A' && name.Name[2] <= 'Z':
-						declared[name.Name] = file
-					}
+		for _, spec := range g.Specs {
+			for _, name := range spec.(*ast.ValueSpec).Names {
+				if name.IsExported() && name.Name != "NagiosChecks" {
+					names = append(names, f.Name.Name+"."+name.Name)
 				}
 			}
 		}
 	}
-	if len(declared) < 20 {
-		t.Fatalf("only %d operations found: the test looks in the wrong place", len(declared))
-	}
-	for name, file := range declared {
-		if !listed[name] {
-			t.Errorf("%s in %s is not on the list of operations", name, file)
+	return names
+}
+
+// Every declared operation is listed, and no name is listed twice.
+func TestEveryOperationIsListed(t *testing.T) {
+	catalogue, err := os.ReadFile("catalogue.go")
+	must(t, err)
+	files, err := filepath.Glob("internal/ops/*/*.go")
+	must(t, err)
+	declared := 0
+	for _, file := range append(files, "internal/grammar/commands.go") {
+		for _, name := range exportedVariables(t, file) {
+			declared++
+			if !strings.Contains(string(catalogue), "\n\t"+name+",\n") {
+				t.Errorf("%s in %s is not on the list of operations", name, file)
+			}
 		}
+	}
+	if declared != len(als.Operations) {
+		t.Errorf("%d operations are declared, and %d are listed", declared, len(als.Operations))
 	}
 	names := map[string]bool{}
 	for _, op := range als.Operations {

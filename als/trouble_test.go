@@ -32,12 +32,12 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 	b.c.History.Archives, b.c.History.Backup = []backups.Archive{newer, a}, &newer
 	b.c.Keep, b.c.CopyTo = backups.Keep{Daily: 1}, []als.Host{{Dir: t.TempDir(), Free: 1 << 40}}
 	b.c.Agent = als.Agent{Key: true, Package: "newrelic-sysmond", Install: []string{"true"}, Config: "/etc/newrelic/nrsysmond.cfg", Start: "true", Process: "nrsysmond"}
-	tried := map[string]bool{
+	exempt := map[string]bool{
 		"monitor nagios": true, "backups": true, // no steps; a table of what became of which
 		"maintenance off": true, "relocate services": true, "relocate droplets": true, "backups rehearse": true, // as their twins
 	}
 	known := map[string]als.Result{} // nothing changes the cluster, so each script runs once
-	for _, text := range []string{
+	texts := []string{
 		"patch status", "patch install", "patch install --no-restart", "patch install dea-memory-usage-reporting --node 10.0.0.12",
 		"patch reinstall vsphere-autoscaling-fix", "patch revert", "patch update", "patch reset",
 		"export cluster", "export cluster --maintenance", "export node", "backups verify a1", "backups fetch a1", "backups put a1", "backups prune",
@@ -48,7 +48,8 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 		"quota status " + filesystem, "quota enable " + filesystem, "relocate containers " + to,
 		"monitor status", "monitor newrelic install", "report", "logs", "storage prepare " + b.sim.Path(ip, "/mnt/data") + " --device /dev/vdf --node " + ip,
 		"role add router --node " + ip, "role remove dea --node " + ip, "start dea", "ssh setup",
-	} {
+	}
+	for _, text := range append(examplesOfTheRest(t, texts, exempt), texts...) {
 		if text == "ssh setup" {
 			must(t, b.sim.Update(func(s *node.State) { s.Nodes[b.sim.Core].Trust = false }))
 			clear(known)
@@ -58,7 +59,6 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 			clear(known)
 		}
 		req, op := asked(t, text)
-		tried[op.Name] = true
 		plan, seen := b.planned(t, known, text)
 		if len(plan.Steps) == 0 {
 			t.Errorf("%s has no steps: %s %+v", text, plan.Nothing, plan.Findings)
@@ -80,11 +80,23 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 			}
 		}
 	}
+}
+
+// examplesOfTheRest returns the example of each operation that is neither exempt nor among the commands. A new operation is
+// thus tried without being named here.
+func examplesOfTheRest(t *testing.T, commands []string, exempt map[string]bool) (examples []string) {
+	t.Helper()
+	named := map[string]bool{}
+	for _, command := range commands {
+		_, op := asked(t, command)
+		named[op.Name] = true
+	}
 	for _, op := range als.Operations {
-		if !op.Builtin && !tried[op.Name] {
-			t.Errorf("%s is not tried", op.Name)
+		if !op.Builtin && !exempt[op.Name] && !named[op.Name] {
+			examples = append(examples, op.Example)
 		}
 	}
+	return examples
 }
 
 // planned plans a command on the simulated cluster and runs its verification,

@@ -115,9 +115,8 @@ func TestOthersImportOnlyTheFaces(t *testing.T) {
 // No package of the program has more than 4,000 lines without its tests.
 func TestPackagesStaySmall(t *testing.T) {
 	const limit = 4000
-	beingCut := []string{"als"}
 	for _, p := range list(t, "-deps", "./cmd/alsbot") {
-		if !strings.HasPrefix(p.ImportPath, module) || matches(p.name(), beingCut...) {
+		if !strings.HasPrefix(p.ImportPath, module) {
 			continue
 		}
 		lines := 0

@@ -91,7 +91,7 @@ func (e *exitError) Error() string {
 	return fmt.Sprintf("%s: reading the file ended with status %d", e.node, e.status)
 }
 
-// Is tells a file that is gone from one that has changed: see als/node/backups_send.sh.
+// Is tells a file that is gone from one that has changed: see als/internal/archives/node/backups_send.sh.
 func (e *exitError) Is(target error) bool {
 	return e.status == 44 && target == fs.ErrNotExist || e.status == 45 && target == copies.ErrDamaged
 }

@@ -1,0 +1,52 @@
+package als
+
+import (
+	"slices"
+
+	"alsbot/als/internal/judge"
+	"alsbot/als/internal/kernel"
+	"alsbot/als/internal/oldcode"
+	"alsbot/als/internal/probe"
+	"alsbot/als/internal/procedure"
+	"alsbot/als/internal/prose"
+	"alsbot/als/kato"
+)
+
+// conclude calls Judge, and adds to its verdict what is the same for all operations, such as the outcome of hooks. It also
+// counts the patches and roles that the verification has read completely, and notes the maintenance mode, so that monitoring
+// needs no read of its own.
+func conclude(op Operation, r Request, c Cluster, p Plan, rs Results) Verdict {
+	if p.Format < kernel.PlanFormat && p.Roles == nil {
+		p.Roles = kernel.EarlierRoles(p)
+	}
+	own, results := procedure.PlanWithoutHooks(p), procedure.ResultsWithoutHooks(rs)
+	v := op.Judge(r, c, own, results).WithAccount()
+	if op.Definition == "" {
+		judge.NoteRestarts(&v, c, own, results)
+	}
+	if op.NotRestarted != nil {
+		v.Unturned, v.Untouched = op.NotRestarted(r, c, own, results, v.Outcome)
+	}
+	if i := slices.IndexFunc(p.Findings, func(f Finding) bool { return f.Key == oldcode.FindingKey }); i >= 0 && v.Outcome == Succeeded {
+		v.AddRemark(p.Findings[i].Text, p.Findings[i].Fix) // This run hasn't restarted those roles either.
+	}
+	procedure.NoteHooks(&v, p, rs)
+	files, doubts := procedure.ProducedFiles(p, c, rs)
+	v.Archives = append(v.Archives, files...)
+	for _, doubt := range doubts {
+		v.AddRemark(doubt, Advice{})
+	}
+	v = v.WithSummary()
+	v.Account = kernel.Account{}
+	if list, err := probe.ReadPatches(c, rs, probe.PatchesAfterID); err == nil {
+		v.Data.Patches = judge.CountPatches(list)
+	}
+	if status, err := probe.ReadStatus(c, rs, probe.RolesAfterID); err == nil && probe.StatusIsComplete(c.Nodes, status) {
+		v.Data.Roles = judge.CountRoles(status)
+	}
+	judge.SetReadTimes(&v.Data, rs)
+	if on, err := probe.ReadStep(rs, probe.MaintenanceAfterID, kato.ReadBool); err == nil {
+		v.Data.Maintenance = prose.OnOff(on)
+	}
+	return v.Truncated()
+}

@@ -1,0 +1,71 @@
+package archives
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/als/internal/kernel"
+)
+
+var IDParam = []kernel.Param{{Name: "ID", Kind: kernel.KindName, Names: kernel.NamesBackup,
+	Help: "`latest`, or the ID of an archive, as `backups` shows it: that of the run that exported it"}}
+
+const Family = "data"
+
+// KatoData returns kato's own words for an export or import.
+func KatoData(name string) []string {
+	name = strings.NewReplacer(" cluster", " --cluster", " node", " --only-this-node").Replace(name)
+	return []string{"data " + name, name}
+}
+
+// ContentFlags returns kato's flags that choose the contents of an export.
+func ContentFlags() []kernel.Flag {
+	var out []kernel.Flag
+	words := strings.NewReplacer("exclude-", "", "mongodb", "MongoDB", "db", "database", "aok", "sign-in (AOK)", "rest", "REST",
+		"mysql", "MySQL", "postgresql", "PostgreSQL", "rabbit3", "RabbitMQ 3", "rabbit", "RabbitMQ", "-", " ")
+	add := func(group, help string, names ...string) {
+		for _, n := range names {
+			out = append(out, kernel.Flag{Name: n, Label: words.Replace(n), Group: group, Help: help})
+		}
+	}
+	contents := []string{"droplets", "packages", "resources", "license", "db-encryption-key", "main-db", "aok-db", "aok-config",
+		"helion-rest-db", "stackato-rest-db", "filesystem", "harbor", "mysql", "postgresql", "mongodb", "memcached", "redis",
+		"rabbit", "rabbit3"}
+	var exclude []string
+	for _, n := range contents {
+		exclude = append(exclude, "exclude-"+n)
+	}
+	for _, n := range []string{"harbor", "mysql", "postgresql", "mongodb", "memcached", "redis", "rabbit", "rabbit3"} {
+		exclude = append(exclude, "exclude-"+n+"-data", "exclude-"+n+"-metadata")
+	}
+	exclude = append(exclude, "exclude-filesystem-data", "exclude-filesystem-user-creation")
+	add("CONTENT", "what to include; without any, all but resources and aok-config; only exports take the last",
+		append(contents, OnlyUsers)...)
+	out[len(out)-1].Since = "3.4.2"
+	add("exclude-CONTENT", "what to leave out", exclude...)
+	return out
+}
+
+const OnlyUsers = "only-users-orgs"
+
+func ExportFlags(r kernel.Request) []string {
+	var out []string
+	for _, f := range ContentFlags() {
+		if r.Has(f.Name) {
+			out = append(out, "--"+f.Name)
+		}
+	}
+	return out
+}
+
+// Contents lists the flags of an export that choose its contents, in the form
+// that Archive stores.
+func Contents(r kernel.Request) string { return strings.Join(ExportFlags(r), " ") }
+
+// Covers reports whether the flags of an export choose a service's data.
+func Covers(r kernel.Request, service string) bool {
+	chosen := slices.ContainsFunc(ExportFlags(r), func(flag string) bool { return !strings.HasPrefix(flag, "--exclude-") })
+	return (!chosen || r.Has(service)) && !r.Has("exclude-"+service) && !r.Has("exclude-"+service+"-data")
+}
+
+var Services = []string{"filesystem", "harbor", "mysql", "postgresql", "mongodb", "memcached", "redis", "rabbit", "rabbit3"}

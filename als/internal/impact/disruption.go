@@ -1,0 +1,70 @@
+package impact
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/als/internal/kernel"
+	"alsbot/als/internal/probe"
+	"alsbot/als/internal/prose"
+	"alsbot/als/kato"
+)
+
+// Disruption is what the owners of apps notice of a run.
+type Disruption struct {
+	What  string // a clause; "" if they notice nothing
+	Lasts string // a sentence
+	Stays bool   // after the run's end
+	Ends  bool   // the run doesn't cause it, but ends it
+}
+
+// DisruptionOf returns what the owners of apps notice of a plan. Roles that others stand in for are none of their business.
+func DisruptionOf(p kernel.Plan) Disruption {
+	stops, mode := Of(p), kernel.Lookup(p.Operation).SetsMode
+	d := Disruption{Lasts: stops.Last, Stays: p.RoleAction().OnlyStops() || mode == "on",
+		Ends: p.RoleAction() == kernel.StartsRoles || mode == "off"}
+	var clauses []string
+	roles, _ := kernel.GroupByRole(p.Roles)
+	for _, role := range roles {
+		switch others := slices.Contains(rolesCovered(p), role); {
+		case p.Effect != kernel.Restart || p.RoleAction() == kernel.AddsRoles:
+		case others && role == "dea":
+			clauses = append(clauses, "some apps restart")
+		case !others && role != "base" && OutageByRole[role] != "":
+			clauses = append(clauses, OutageByRole[role])
+		}
+	}
+	if slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { _, sets := probe.SetsMaintenance(s); return sets }) {
+		clauses = append(clauses, "no one can deploy or change apps")
+	}
+	switch d.What = strings.Join(prose.Unique(clauses), "; "); {
+	case p.Effect == kernel.Destroy && len(roles) > 0:
+		d.What = "apps are down, and their data is replaced by that of a backup"
+	case slices.Contains(clauses, OutageByRole["primary"]):
+		d.What = OutageByRole["primary"]
+	case d.What == "" && !stops.Known:
+		d.What = "apps may be interrupted"
+	}
+	if d.Stays {
+		d.Lasts = "That lasts until further notice."
+	}
+	return d
+}
+
+// OutageOfStatus says, as a clause, what the owners of apps notice of the roles that don't run; "" if nothing.
+func OutageOfStatus(status kato.Status) string {
+	var clauses []string
+	for _, node := range status.Nodes("") {
+		for _, role := range status.Roles(node) {
+			healthy := func(ip string) bool { return status.Of(ip, role).Healthy() }
+			replaced := slices.Contains(interchangeable, role) && slices.ContainsFunc(status.Nodes(role), healthy)
+			if !healthy(node) && !replaced && role != "base" && OutageByRole[role] != "" {
+				clauses = append(clauses, OutageByRole[role])
+			}
+		}
+	}
+	if slices.Contains(clauses, OutageByRole["primary"]) {
+		return OutageByRole["primary"]
+	}
+	return strings.Join(prose.Unique(clauses), ", and ")
+}

@@ -1,0 +1,148 @@
+package impact
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize/english"
+
+	"alsbot/als/internal/kernel"
+	"alsbot/als/internal/probe"
+	"alsbot/als/internal/prose"
+)
+
+// What approvers read first: what is asked of them, what is at risk, and how far it goes.
+
+// Question says in one line what a request does: "Install dea-fix on @prod". In Operation.Asks, {@} is the cluster, {target} that
+// or one of its nodes, {PATH} and {backup} the argument, and {KEY} a fact of the plan.
+func Question(r kernel.Request, c kernel.Cluster, p kernel.Plan) string {
+	op := kernel.Lookup(r.Operation)
+	w := kernel.Placeholders{"{@}": {"@" + r.Cluster}, "{target}": {"@" + r.Cluster}, "{PATH}": r.Args, "{backup}": {"from " + r.Arg(0)}}
+	for _, f := range p.Facts {
+		w["{"+f.StableKey()+"}"] = []string{strings.Replace(f.Value, NewestKnown, "the newest version", 1)}
+	}
+	if names := p.FactByKey("patches"); names.Value != "" {
+		w["{patches}"] = []string{prose.NameOrCount(names.Items(), "patch")}
+	}
+	if w["{roles}"] = []string{"everything"}; len(r.Args) > 0 {
+		w["{roles}"] = []string{prose.NameOrCount(r.Args, "role")}
+	}
+	if node := cmp.Or(r.Flag(kernel.FlagNode), p.FactByKey("node").Value); node != "" && !strings.HasSuffix(r.Operation, " cluster") {
+		w["{target}"] = []string{node + " of @" + r.Cluster}
+	} else if strings.HasSuffix(r.Operation, " node") || r.Has(probe.FlagOnlyThis) {
+		w["{target}"] = []string{"the core of @" + r.Cluster}
+	}
+	for _, a := range c.History.Archives {
+		if a.Run == r.Arg(0) || kernel.FromArchive(r) && a.SHA256 != "" && a.SHA256 == p.FactByKey("sha256").Value {
+			w["{backup}"] = []string{"@" + a.Cluster + "'s backup of " + c.FormatTime(a.Taken())}
+		}
+	}
+	if op.Asks == "" || slices.ContainsFunc(placeholderPattern.FindAllString(op.Asks, -1), func(name string) bool { return w[name] == nil }) {
+		return "Run " + r.Operation + " on " + w.Fill("{target}")
+	}
+	return w.Fill(op.Asks)
+}
+
+var placeholderPattern = regexp.MustCompile(`\{.*?\}`)
+
+// Risk says what a plan takes away from people.
+func Risk(p kernel.Plan) string {
+	i := Of(p)
+	switch op := kernel.Lookup(p.Operation); {
+	case p.Effect == kernel.Destroy, op.Loses != "":
+		return cmp.Or(op.Loses, "Overwrites or discards data") + "."
+	case !i.Known:
+		return "Stops roles, and the plan can't tell which."
+	case len(i.Stops) == 0:
+		return "Stops " + i.Else + "."
+	}
+	const unreachable = "apps can't reach "
+	worst := cmp.Or(i.Stops[0].For, i.Stops[0].Role+" is down")
+	var services []string
+	for _, o := range i.Stops {
+		if service, ok := strings.CutPrefix(o.For, unreachable); ok && strings.HasPrefix(worst, unreachable) {
+			services = append(services, service)
+			worst = unreachable + english.WordSeries(prose.Unique(slices.Clone(services)), "or")
+		}
+	}
+	if role := i.Stops[0].Role; (role == "dea" || role == "router") && !slices.Contains(rolesCovered(p), role) {
+		worst += ": no other " + role + " runs"
+	}
+	if p.RoleAction().OnlyStops() {
+		return "From then on, " + worst + "."
+	}
+	return "While this runs, " + worst + "."
+}
+
+// Extent says which roles a plan stops, and how long that takes.
+func Extent(p kernel.Plan) string {
+	var said []string
+	i := Of(p)
+	if roles, _ := kernel.GroupByRole(p.Roles); len(i.Stops) > 0 {
+		verb := map[bool]string{true: "Stops ", false: "Restarts "}[p.RoleAction().OnlyStops()]
+		said = append(said, verb+prose.NameOrCount(roles, "role")+" on "+prose.NameOrCount(kernel.NodesOf(p.Roles), "node")+".")
+	}
+	if len(i.Stops) > 0 && i.Stops[0].Role == "dea" {
+		said = append(said, fmt.Sprintf("Other DEAs known to run: %d.", otherDEAs(p)))
+	}
+	if p.RoleAction() == kernel.RestartsRoles && len(i.Nodes) > 1 {
+		said = append(said, "One node at a time.")
+	}
+	if dea := p.FactByKey(FactFirst).Value; dea != "" {
+		said = append(said, dea+" goes first, the others only if it is well.")
+	}
+	if p.Restore == 0 || i.Last != kernel.DurationUnknown {
+		said = append(said, i.Last)
+	}
+	if p.Restore > 0 {
+		said = append(said, RestoreWords(p))
+	}
+	return strings.TrimSpace(strings.Join(said, " "))
+}
+
+// Line is Risk and Extent, for a place that names the command itself.
+func Line(p kernel.Plan) string { return strings.TrimSpace(Risk(p) + " " + Extent(p)) }
+
+// otherDEAs counts the running DEAs that a plan leaves alone.
+func otherDEAs(p kernel.Plan) (n int) {
+	for _, on := range probe.OtherRoles(p.Before, p.Roles) {
+		if on.Role == "dea" && p.Before[on.Subject()].Value == "running" {
+			n++
+		}
+	}
+	return n
+}
+
+// Words for a request that is to start later.
+
+// NothingYet explains a request for later whose plan has nothing to do at present, such as a start behind a planned stop.
+func NothingYet(r kernel.Request, p kernel.Plan) string {
+	now, then := "Nothing to do now: "+p.Nothing, "runs the command if there is something to do"
+	is, them, are := "The roles are", "them", "they are"
+	if len(r.Args) == 1 {
+		is, them, are = r.Args[0]+" is", "it", "it is"
+	}
+	switch op := kernel.Lookup(r.Operation); {
+	case op.RoleAction == kernel.StartsRoles:
+		now, then = is+" running now", "starts "+them+" if "+are+" stopped"
+	case op.RoleAction == kernel.StopsRoles:
+		now, then = is+" stopped now", "stops "+them+" if "+are+" running"
+	case op.SetsMode == "on":
+		now, then = "Maintenance mode is on now", "turns it on if it is off"
+	case op.SetsMode == "off":
+		now, then = "Maintenance mode is off now", "turns it off if it is on"
+	}
+	return now + ". alsbot checks again at that time, and " + then + "."
+}
+
+const FactFirst = "first-node"
+
+func RestoreWords(p kernel.Plan) string {
+	return "A restore took " + prose.Duration(p.Restore) + " in rehearsal."
+}
+
+// NewestKnown stands in stored plans.
+const NewestKnown = "the newest that kato knows"

@@ -1,0 +1,103 @@
+package judge
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"alsbot/als/internal/failure"
+	"alsbot/als/internal/kernel"
+	"alsbot/als/internal/probe"
+	"alsbot/als/internal/prose"
+	"alsbot/als/kato"
+	"alsbot/als/state"
+)
+
+// stepFailure says of the first step that failed how it ended, and what to do about that. It also names the other steps that
+// failed. bad is false if all steps that ran have ended well.
+func stepFailure(p kernel.Plan, rs kernel.Results) (first kernel.Finding, others []string, bad bool) {
+	for _, s := range p.Steps {
+		r, ran := rs.Find(s.ResultKey(), s.Node)
+		f, wrong := failure.Why(r, failure.CleanExit)
+		switch {
+		case !ran || !wrong:
+		case bad && !s.Tolerate: // What a tolerated step has missed, the wants say.
+			others = append(others, s.Name)
+		case bad:
+		case strings.HasPrefix(r.Trouble, "cancelled"): // The run's message says who cancelled it.
+			bad = true
+		case r.Trouble != "" && !strings.Contains(f.Text, "at a prompt"):
+			first, bad = kernel.Finding{Text: "The run stopped at “" + s.Name + "”: " + kato.Printable(r.Trouble, 200), Fix: f.Fix}, true
+		default:
+			subject := r.Step + " on " + kernel.NodeName(r.Node)
+			if rest, has := strings.CutPrefix(f.Text, subject); has && katoCommandOf(s) != "" {
+				if f.Text = katoCommandOf(s) + rest; strings.HasPrefix(rest, ": ") {
+					f.Text = katoCommandOf(s) + " printed" + rest[1:]
+				}
+			}
+			first, bad = kernel.Finding{Text: prose.Capitalized(f.Text), Fix: f.Fix}, true
+		}
+	}
+	return first, others, bad
+}
+
+// katoCommandOf returns the command of kato that a step runs, such as "kato patch install"; "" if it runs something else.
+func katoCommandOf(s kernel.Step) string {
+	if len(s.Argv) < 2 || s.IsScript() || s.Argv[0] != "kato" && !strings.HasSuffix(s.Argv[0], "/kato") {
+		return ""
+	}
+	words := 2
+	if len(s.Argv) > 2 && slices.Contains([]string{"patch", "data", "node", "role", "config"}, s.Argv[1]) {
+		words = 3
+	}
+	return "kato " + strings.Join(s.Argv[1:words], " ")
+}
+
+// katoClaimedSuccess reports whether kato ran, and each of its steps ended with status 0 and without a word of failure.
+func katoClaimedSuccess(p kernel.Plan, rs kernel.Results) (claimed bool) {
+	for _, s := range p.Steps {
+		if katoCommandOf(s) == "" {
+			continue
+		}
+		r, ran := rs.Find(s.ResultKey(), s.Node)
+		if !ran || failure.Occurred(r, failure.CleanExit) || kato.TellsOfFailure(r.Output) {
+			return false
+		}
+		claimed = true
+	}
+	return claimed
+}
+
+var probeFallen = kernel.StepID{Key: "fallen-log", Label: "read the log of the role that is down"}
+
+// LogProbes returns the probe of the log of a role that didn't come up, or none. Conclude quotes the log's last error if it
+// gets the result.
+func LogProbes(v kernel.Verdict, c kernel.Cluster) []kernel.Step {
+	on, fell := firstFallen(v.Found.Misses)
+	if !fell {
+		return nil
+	}
+	name := cmp.Or(map[string]string{"base": "supervisord", "primary": "supervisord"}[on.Role], on.Role)
+	return []kernel.Step{probeFallen.Probe(c.StepNode(on.Node), kernel.Script(probe.LogTailScript, "alsbot-logs", name,
+		"200")).Tolerated().WithLimit(probe.SupervisedLimit)}
+}
+
+// firstFallen returns the first role that should run, and is known not to.
+func firstFallen(misses []state.Miss) (kernel.RoleOnNode, bool) {
+	for _, m := range misses {
+		if m.Want.Subject.Kind == kernel.SubjectRole && m.Want.Value == "running" && !slices.Contains([]string{"", Unreachable, RoleAbsent},
+			m.Found.Value) {
+			return kernel.RoleOnNode{Role: m.Want.Subject.Name, Node: m.Want.Subject.Node}, true
+		}
+	}
+	return kernel.RoleOnNode{}, false
+}
+
+// fallenLog quotes the last error that LogProbes has found; "" if there is none.
+func fallenLog(rs kernel.Results, misses []state.Miss) string {
+	r, _ := rs.Of(probeFallen, "")
+	if on, fell := firstFallen(misses); fell && r.OK() && kato.LastError(r.Output) != "" {
+		return "Last error in " + on.Role + "'s log: " + kato.LastError(r.Output)
+	}
+	return ""
+}

@@ -1,0 +1,202 @@
+package judge
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"alsbot/als/internal/failure"
+	"alsbot/als/internal/kernel"
+	"alsbot/als/internal/probe"
+	"alsbot/als/internal/prose"
+	"alsbot/als/kato"
+	"alsbot/als/state"
+)
+
+// What readings of kato tell of a cluster, as facts: the same words for all versions of kato.
+
+// Kinds of subjects.
+const (
+	SubjectRoleList  = "roles" // of a node, as kato's list has them
+	SubjectVersion   = "version"
+	factMode         = "maintenance mode"
+	factMeanwhile    = "maintenance mode during the run"
+	SubjectVersions  = "versions that differ"
+	SubjectUnlisted  = "nodes that kato's list lacks"
+	SubjectUpgrading = "nodes at which the upgrade still is"
+)
+
+// readingOf names the probes of one reading of the cluster.
+type readingOf struct{ roles, mode, version, patches, patchNodes, allPatches kernel.StepID }
+
+var (
+	ReadingBefore = readingOf{probe.RolesID, probe.MaintenanceID, probe.VersionID, probe.PatchesID, probe.PatchNodesID, probe.AllPatchesID}
+	ReadingAfter  = readingOf{probe.RolesAfterID, probe.MaintenanceAfterID, probe.VersionAfterID, probe.PatchesAfterID,
+		probe.PatchNodesAfterID,
+		probe.AllPatchesAfterID}
+)
+
+// ReadState returns the facts of a reading. Each want that it asked about has one, if only with the reason
+// why nobody can tell.
+func ReadState(c kernel.Cluster, rs kernel.Results, in readingOf, wants []state.Want) state.State {
+	s := state.State{}
+	if _, asked := rs.Of(in.roles, ""); asked {
+		readRoles(c, s, rs, in.roles, wants)
+	}
+	for id, kind := range map[kernel.StepID]string{in.mode: factMode, probe.MaintenanceDuringID: factMeanwhile} {
+		if _, asked := rs.Of(id, ""); asked {
+			on, err := probe.ReadStep(rs, id, kato.ReadBool)
+			s[state.Subject{Kind: kind}] = FactOf(prose.OnOff(on), err)
+		}
+	}
+	nodes := c.IPs()
+	for _, w := range wants {
+		if w.Subject.Kind == SubjectVersion {
+			nodes = append(nodes, w.Subject.Node)
+		}
+	}
+	for _, ip := range nodes {
+		if _, asked := rs.Of(probe.NodeVersionID(in.version, ip), ""); asked {
+			s[state.Subject{Kind: SubjectVersion, Node: ip}] = versionFact(rs, probe.NodeVersionID(in.version, ip))
+		}
+	}
+	if _, asked := rs.Of(probe.UpgradeAfterID, ""); asked {
+		s[state.Subject{Kind: SubjectUpgrading}] = state.Fact{Value: prose.ListOrNone(unfinishedUpgrades(c, rs, wants))}
+	}
+	if _, asked := rs.Of(in.patches, ""); asked {
+		readPatches(c, s, rs, in, wants)
+	}
+	readNodes(c, s, rs, in, wants)
+	s[state.Subject{Kind: SubjectVersions}] = state.Fact{Value: differing(versionsOf(s, wants))}
+	return s
+}
+
+// readNodes reads which roles each node has. Before a change, the survey has told.
+func readNodes(c kernel.Cluster, s state.State, rs kernel.Results, in readingOf, wants []state.Want) {
+	nodes, err := c.Nodes, error(nil)
+	if in != ReadingBefore {
+		nodes, err = probe.NodeListIn(rs, probe.NodesAfterID)
+	}
+	for _, w := range wants {
+		if w.Subject.Kind == SubjectRoleList {
+			s[w.Subject] = FactOf("", cmp.Or(err, errors.New("kato's list lacks the node")))
+		}
+	}
+	if err != nil {
+		return
+	}
+	for _, n := range nodes {
+		if len(n.Roles) > 0 && c.CanonicalName(n.IP) == n.IP {
+			s[state.Subject{Kind: SubjectRoleList, Node: n.IP}] = state.Fact{Value: RolesValue(n.Roles)}
+		}
+	}
+}
+
+// RolesValue lists a node's roles. It always has base, which one of kato's lists may show and another may not.
+func RolesValue(roles []string) string {
+	if !slices.Contains(roles, "load_balancer") {
+		roles = append(slices.Clone(roles), "base")
+	}
+	return strings.Join(slices.Sorted(slices.Values(prose.Unique(roles))), ", ")
+}
+
+func readRoles(c kernel.Cluster, s state.State, rs kernel.Results, id kernel.StepID, wants []state.Want) {
+	status, err := probe.ReadStatus(c, rs, id)
+	for _, w := range wants {
+		if on := w.Subject; on.Kind == kernel.SubjectRole {
+			s[on] = roleFact(status.Of(on.Node, on.Name), err)
+		}
+	}
+	if err != nil {
+		return
+	}
+	for node, roles := range status {
+		for role, is := range roles {
+			s[kernel.RoleOnNode{Role: role, Node: node}.Subject()] = roleFact(is, nil)
+		}
+	}
+	s[state.Subject{Kind: SubjectUnlisted}] = state.Fact{Value: prose.ListOrNone(probe.UnlistedNodes(c.Nodes, status))}
+}
+
+// FactOf returns what a reader has made out, or why it couldn't.
+func FactOf(value string, err error) state.Fact {
+	if err != nil {
+		return state.Fact{Unread: kernel.FindingOf(kernel.Stop, err).Text}
+	}
+	return state.Fact{Value: value}
+}
+
+// Unreachable is the value of a role whose node doesn't answer.
+const Unreachable = "unreachable"
+
+func roleFact(is kato.Condition, err error) state.Fact {
+	switch {
+	case err != nil:
+		return FactOf("", err)
+	case is == kato.Unknown:
+		return state.Fact{Unread: "kato doesn't tell", Moving: true}
+	case is.Silent():
+		return state.Fact{Value: Unreachable}
+	case is.Healthy():
+		return state.Fact{Value: "running"}
+	case is.Down():
+		return state.Fact{Value: "stopped"}
+	}
+	return state.Fact{Value: string(is), Moving: is.Moving()}
+}
+
+// versionFact returns a node's version with the name of its numbering, so that only like is compared.
+func versionFact(rs kernel.Results, id kernel.StepID) state.Fact {
+	version, err := probe.ReadStep(rs, id, kato.ReadVersion)
+	if r, _ := rs.Of(id, ""); r.Trouble == "" && failure.MissingKato(r) {
+		return state.Fact{Value: katoGone}
+	}
+	f := FactOf(WithNumbering(version), err)
+	f.Moving = err != nil // a node that reboots comes back
+	return f
+}
+
+const katoGone = "none, kato is gone"
+
+// WithNumbering returns a version, with ALS before it if it is one of ALS's own. All others are Stackato's.
+func WithNumbering(version string) string {
+	if kernel.IsALSVersion(version) {
+		return "ALS " + version
+	}
+	return version
+}
+
+// versionsOf returns the versions of the nodes that are wanted to have one, each once.
+func versionsOf(s state.State, wants []state.Want) (versions []string) {
+	for _, w := range wants {
+		if v := s[w.Subject].Value; w.Subject.Kind == SubjectVersion && v != "" && !slices.Contains(versions, v) {
+			versions = append(versions, v)
+		}
+	}
+	slices.Sort(versions)
+	return versions
+}
+
+func differing(versions []string) string {
+	if len(versions) < 2 {
+		return state.None
+	}
+	return prose.List(versions)
+}
+
+// unfinishedUpgrades returns the nodes that are wanted to have a version and that kato's report on the progress
+// calls unfinished. A word that alsbot doesn't know counts only in a report that calls another node complete.
+func unfinishedUpgrades(c kernel.Cluster, rs kernel.Results, wants []state.Want) (left []string) {
+	progress, _ := probe.ReadPart(rs, probe.UpgradeAfterID, kato.ReadUpgrade)
+	knownLayout := slices.ContainsFunc(progress, kato.Progress.Complete)
+	for _, n := range progress {
+		asked := func(w state.Want) bool {
+			return w.Subject == state.Subject{Kind: SubjectVersion, Node: c.CanonicalName(n.Node)}
+		}
+		if (n.Unfinished() || knownLayout && !n.Complete()) && slices.ContainsFunc(wants, asked) {
+			left = append(left, n.Node+" ("+kato.QuotedName(n.State, 40)+")")
+		}
+	}
+	return left
+}

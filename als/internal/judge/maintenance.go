@@ -1,0 +1,44 @@
+package judge
+
+import (
+	"slices"
+
+	"alsbot/als/internal/kernel"
+	"alsbot/als/internal/probe"
+	"alsbot/als/kato"
+	"alsbot/als/state"
+)
+
+func ModeWant(value string) state.Want {
+	return state.Want{Subject: state.Subject{Kind: factMode}, Value: value}
+}
+
+// WithMaintenance surrounds a plan's steps with turning maintenance mode on and off. If the mode was on already, it stays
+// on. A step in between reads the mode, as a record that it was on. ok is false if the checks couldn't read the mode.
+func WithMaintenance(c kernel.Cluster, p *kernel.Plan, rs kernel.Results) (ok bool) {
+	was, err := probe.ReadStep(rs, probe.MaintenanceID, kato.ReadBool)
+	if err != nil {
+		p.Findings, p.Steps = append(p.Findings, probe.ModeUnread(err)), nil
+		return false
+	}
+	p.Verify = append(p.Verify, probe.Maintenance(c, probe.MaintenanceAfterID))
+	if was {
+		p.Facts = append(p.Facts, kernel.Fact{Key: "maintenance", Name: "maintenance mode", Value: "on already; it stays on"})
+		return true
+	}
+	p.Facts = append(p.Facts, kernel.Fact{Key: "maintenance", Name: "maintenance mode", Value: "off; on meanwhile, then off again"})
+	meanwhile, off := probe.Maintenance(c, probe.MaintenanceDuringID), probe.SetMaintenance(c, false)
+	meanwhile.Tolerate, off.Always = true, true
+	p.Steps = append(append([]kernel.Step{probe.SetMaintenance(c, true), meanwhile}, p.Steps...), off)
+	return true
+}
+
+// ModeWants wants what WithMaintenance is for: the mode is on meanwhile and off afterwards. If it was on
+// before, it is no business of the run.
+func ModeWants(p kernel.Plan) []state.Want {
+	if !slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { return s.ResultKey() == probe.MaintenanceSwitchID(false).Key }) {
+		return nil
+	}
+	meanwhile := state.Want{Subject: state.Subject{Kind: factMeanwhile}, Value: "on", Doubt: true}
+	return []state.Want{ModeWant("off"), meanwhile}
+}

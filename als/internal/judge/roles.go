@@ -1,0 +1,74 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+
+	"alsbot/als/internal/kernel"
+	"alsbot/als/internal/probe"
+	"alsbot/als/kato"
+	"alsbot/als/state"
+)
+
+// Whether the roles run that should run after a change.
+
+// Roles that kato stops or restarts beyond those that were shown.
+
+// NoteRestarts remarks on the roles that kato's output names as stopped or restarted, although the plan didn't show them.
+func NoteRestarts(v *kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Results) {
+	if p.Effect != kernel.Restart || p.Format != kernel.PlanFormat && p.Roles == nil {
+		return
+	}
+	roles := slices.DeleteFunc(probe.RestartedRoles(c, p, rs, p.Roles), func(on kernel.RoleOnNode) bool {
+		was, known := p.Before[on.Subject()] // Where kato stops all roles, it also names those that didn't run.
+		return p.Before != nil && (!known || was.Value == "stopped")
+	})
+	if len(roles) > 0 {
+		v.AddRemark("kato's output says that it stopped or restarted roles that were to keep running: "+kernel.RoleWords(roles),
+			kernel.Offer("To check the roles, type %s.", c.Command("status")))
+	}
+}
+
+const (
+	RoleAbsent  = "missing" // the state of a role that its node doesn't have
+	factRestart = "restart"
+	NodeSilent  = "its node doesn't answer"
+)
+
+func RestartOf(node string) state.Subject { return state.Subject{Kind: factRestart, Node: node} }
+
+// CommandFact returns what became of one of the steps that run a kato command. Only if neither kato (bad) nor its
+// records deny it, it is done.
+func CommandFact(c kernel.Cluster, p kernel.Plan, rs kernel.Results, steps []kernel.Step, step int, command string, bad bool) state.Fact {
+	s := steps[step]
+	r, ran := rs.Find(s.ResultKey(), s.Node)
+	switch said := probe.RecordedOf(c, p, rs, steps, step, command); {
+	case !ran || r.NotBegun:
+		return state.Fact{Value: probe.NotBegun}
+	case bad, said == probe.EvidenceFailure:
+		return state.Fact{Value: probe.CommandFailed}
+	case said == probe.EvidenceMissing:
+		return state.Fact{Value: probe.NotInHistory}
+	case said == probe.EvidenceSuccess:
+		return state.Fact{Value: probe.CommandDone}
+	}
+	return state.Fact{Unread: "kato's log and history don't tell how it ended"}
+}
+
+// stopState is the state of the roles after a stop, in words.
+type stopState struct{ Running, Moving []string }
+
+func StopStateOf(status kato.Status, pairs []kernel.RoleOnNode) (st stopState) {
+	for _, w := range pairs {
+		now := status.Of(w.Node, w.Role)
+		words := fmt.Sprintf("%s is %s", w, now)
+		switch {
+		case now.Down(), now == "FATAL", now == kato.Unknown, now.Silent():
+		case now == "STOPPING" || now == "STOP":
+			st.Moving = append(st.Moving, words)
+		default:
+			st.Running = append(st.Running, words)
+		}
+	}
+	return st
+}

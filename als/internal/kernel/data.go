@@ -1,0 +1,51 @@
+package kernel
+
+import (
+	"encoding/json"
+	"time"
+)
+
+// Data is what monitoring, and the watch over maintenance mode, use of a
+// verdict. A field is set only if the run could read it.
+type Data struct {
+	Roles       *RoleCount  `json:"role_count,omitempty"`
+	Patches     *PatchCount `json:"patch_count,omitempty"`
+	Maintenance string      `json:"maintenance,omitempty"` // "on" or "off"
+	Version     string      `json:"version,omitempty"`     // of kato
+	Files       string      `json:"files,omitempty"`       // how many an archive holds
+	// Night has the facts of a daily report.
+	Night  json.RawMessage `json:"night,omitempty"`
+	Unseen string          `json:"unseen,omitempty"` // why the last verified backup couldn't be seen
+}
+
+// RoleCount is how many roles do not run.
+type RoleCount struct {
+	Down int    `json:"down"`
+	Text string `json:"text"` // which roles, in one sentence
+	// Outage says, as a clause, what the owners of apps notice of those roles; "" if nothing.
+	Outage string `json:"outage,omitempty"`
+	// At is when alsbot began to read them; the zero time if an earlier version did.
+	At time.Time `json:"at,omitzero"`
+}
+
+// PatchCount is how many patches are not installed.
+type PatchCount struct {
+	Waiting int `json:"waiting"`
+	Urgent  int `json:"urgent"` // of these, the patches that are not Mild
+	// Severities counts those of each severity. The severities that kato uses
+	// are there even when no patch has them.
+	Severities map[string]int `json:"severities"`
+	Names      []string       `json:"names,omitempty"` // at most 100
+	// Doubt says, as a clause, that kato's own count differs from its list; "" if it
+	// doesn't.
+	Doubt string    `json:"doubt,omitempty"`
+	At    time.Time `json:"at,omitzero"` // as of RoleCount
+}
+
+// UnknownSeverity is the severity of a patch for which kato tells none, or
+// none that is a plain word. ALS 1.1 never tells one.
+const UnknownSeverity = "unknown"
+
+// Mild reports whether people may choose when, or whether, they install a
+// patch of this severity. All else is urgent: what is unknown may be required.
+func Mild(severity string) bool { return severity == "recommended" || severity == "optional" }

@@ -1,0 +1,75 @@
+package kernel
+
+import (
+	"maps"
+	"slices"
+)
+
+// Flags that several families take.
+
+const FlagNode = "node"
+
+// Flags that every change takes.
+const (
+	FlagAt         = "at"
+	FlagBreakGlass = "break-glass"
+)
+
+var CommonFlags = []Flag{
+	{Name: FlagAt, Kind: KindTime, Common: true, Label: "Start later",
+		Help: `start at this time of the cluster's zone: "Sat 02:00", "tomorrow 2am", "in 2h"`},
+	{Name: FlagBreakGlass, Common: true, Help: "break glass: start now without approval, and tell everybody"},
+}
+
+// WithCommonFlags returns the operation with the flags of every change, if it is one.
+func (op Operation) WithCommonFlags() Operation {
+	if !op.Builtin && op.Effect(Request{Operation: op.Name}) != Read {
+		op.Flags = slices.Concat(op.Flags, CommonFlags)
+	}
+	return op
+}
+
+// Plain returns the request without the flags that say how it starts.
+func (r Request) Plain() Request {
+	r.Flags = maps.Clone(r.Flags)
+	for _, f := range CommonFlags {
+		delete(r.Flags, f.Name)
+	}
+	return r
+}
+
+// NodeFlag returns the --node flag of an operation that only reads.
+func NodeFlag(help string) []Flag { return []Flag{{Name: FlagNode, Kind: KindIP, Help: help}} }
+
+// WithNode adds the node that a request names to a command: without it, another one would answer or change.
+func WithNode(r Request, argv ...string) []string {
+	if r.Has(FlagNode) {
+		argv = append(argv, "--node", r.Flag(FlagNode))
+	}
+	return argv
+}
+
+// RequireFlags refuses the first of these flags that a request has and the cluster's
+// kato doesn't.
+func (c Cluster) RequireFlags(r Request, flags []Flag) error {
+	for _, f := range flags {
+		if r.Has(f.Name) && !c.HasFlag(f) {
+			return Refuse(Advise("Leave it out."), "%s has no --%s", c.KatoName(), f.Name)
+		}
+	}
+	return nil
+}
+
+// HasFlag reports whether the cluster's kato has a flag.
+func (c Cluster) HasFlag(f Flag) bool {
+	version := c.Version
+	switch {
+	case c.Generation == ALS10:
+		version = "3.0"
+	case version == "" || IsALSVersion(version): // since ALS 1.1
+		version = "3.4.2"
+	}
+	return version >= f.Since // no part of these has two digits
+}
+
+const FlagReason = "reason"

@@ -1,0 +1,68 @@
+package kernel
+
+import (
+	"math/bits"
+	"slices"
+	"strconv"
+	"strings"
+
+	"alsbot/als/internal/prose"
+)
+
+// Impact is what an approver has to know first: what stops, for whom, on which
+// nodes, and how long it took last time. It repeats in words what the plan has,
+// and binds nothing.
+type Impact struct {
+	// Stops are the roles that stop or restart. Known is false if roles stop and
+	// the plan can't tell which.
+	Stops []Outage
+	Known bool
+	Nodes []string // the nodes that are worked on, in words
+	Last  string   // a sentence
+	// Else is what stops besides roles, in words; "nothing" if that is all.
+	Else string
+}
+
+// Outage is a role that stops, and what that means for people.
+type Outage struct {
+	Role  string
+	Nodes []string // in words
+	For   string   // what stops working, and for whom; "" if that isn't known
+}
+
+// DurationNoteOf returns the plan's note on how long it took last time, "" if it
+// has none.
+func DurationNoteOf(p Plan) string {
+	i := slices.IndexFunc(p.Notes, func(n string) bool {
+		return n == DurationUnknown || strings.HasPrefix(n, tookBefore) && strings.HasSuffix(n, tookAfter)
+	})
+	if i < 0 {
+		return ""
+	}
+	return p.Notes[i]
+}
+
+const (
+	DurationUnknown = "Duration unknown (first time here)."
+	tookBefore      = "It took "
+	tookAfter       = " last time."
+)
+
+// DurationNote returns the note on how long the operation took when it last did the same. Its wants and roles
+// are known by then, and the bytes that come.
+func (p Plan) DurationNote(c Cluster) []string {
+	last := c.History.Last
+	if c.History.Took != nil {
+		last = c.History.Took[p.Scope()]
+	}
+	if last <= 0 {
+		return []string{DurationUnknown}
+	}
+	return []string{tookBefore + prose.Duration(last) + tookAfter}
+}
+
+// Scope identifies what a plan changes, as far as its duration depends on that.
+func (p Plan) Scope() string {
+	magnitude := bits.Len64(uint64(max(prose.ParseBytes(p.Noted(SubjectBytes)), 0))) / 2
+	return DigestOf([]string{AllRoleWords(p.Roles), strings.Join(p.PatchNames(), " "), strconv.Itoa(magnitude)})[:12]
+}

@@ -1,0 +1,186 @@
+package kernel
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"alsbot/als/internal/prose"
+)
+
+// Whole shows everything that a plan binds, and all that goes with it: every
+// finding, fact, step, script and note, nothing counted and nothing shortened.
+// An approver can check it against the digest. What the digest covers must be
+// here.
+func (p Plan) Whole() string {
+	same := func(s string) string { return s }
+	return p.Shown(same, same)
+}
+
+// Shown is Whole with its commands cleaned by one function, and by the other what
+// nodes and people have said.
+func (p Plan) Shown(said, command func(string) string) string {
+	var b strings.Builder
+	head := func(format string, args ...any) { fmt.Fprintf(&b, "\n"+format+"\n", args...) }
+	fmt.Fprintf(&b, "Operation: %s, effect: %s\n", p.Operation, p.Effect)
+	if p.Nothing != "" {
+		head("Nothing to do: %s", said(p.Nothing))
+	}
+	b.WriteString(said(foundAndBound(p)))
+	if len(p.Steps) > 0 {
+		head("Commands, in this order (%d)", len(p.Steps))
+	}
+	for i, s := range p.Steps {
+		fmt.Fprintf(&b, "%d. %s, on %s\n%s", i+1, s.Name, NodeName(s.Node), command(s.whole()))
+	}
+	if len(p.Wants) > 0 {
+		head("Afterwards")
+	}
+	for _, w := range p.Afterwards() {
+		fmt.Fprintf(&b, " - %s\n", said(w))
+	}
+	if len(p.Verify) > 0 {
+		head("Verification")
+	}
+	for _, s := range p.Verify {
+		fmt.Fprintf(&b, " - %s, on %s\n", s.Name, NodeName(s.Node))
+	}
+	if len(p.Notes) > 0 {
+		head("Notes")
+	}
+	for _, n := range p.Notes {
+		fmt.Fprintf(&b, " - %s\n", said(n))
+	}
+	return strings.TrimRight(b.String(), "\n")
+}
+
+// WithoutScripts returns the plan with its scripts by name only.
+func (p Plan) WithoutScripts() Plan {
+	p.Steps = slices.Clone(p.Steps)
+	for i, s := range p.Steps {
+		if s.IsScript() {
+			p.Steps[i].Argv = s.Argv[3:]
+		}
+	}
+	return p
+}
+
+// foundAndBound shows the findings and the details of a plan.
+func foundAndBound(p Plan) string {
+	var b strings.Builder
+	if len(p.Findings) > 0 {
+		fmt.Fprintf(&b, "\nFindings, worst first (%d)\n", len(p.Findings))
+	}
+	for _, f := range p.WorstFirst() {
+		fmt.Fprintf(&b, " - %s: %s\n", f.Level, f.Text)
+		if slices.ContainsFunc(f.Subjects, func(s string) bool { return !strings.Contains(f.Text, s) }) { // the text counts them
+			fmt.Fprintf(&b, "   about: %s\n", strings.Join(f.Subjects, ", "))
+		}
+		if !f.Fix.Empty() {
+			fmt.Fprintf(&b, "   %s\n", f.Fix)
+		}
+	}
+	if len(p.Bound()) > 0 {
+		b.WriteString("\nDetails\n")
+	}
+	for _, f := range p.Bound() {
+		b.WriteString(f.whole())
+	}
+	return b.String()
+}
+
+// whole shows how a node is reached.
+func (t Target) whole() string {
+	as := t.User
+	if t.RunAs != "" {
+		as += " running as " + t.RunAs
+	}
+	if t.Via != "" {
+		as += " via " + t.Via
+	}
+	return fmt.Sprintf("%s at %s as %s, kato %s, runs_dir %s, host keys %s", NodeName(t.Node), t.Addr, as, t.Kato, t.RunsDir,
+		prose.TextOrNone(strings.Join(t.HostKeys, " ")))
+}
+
+// Bound returns the facts of the plan, and as facts what an approval binds
+// besides: how the nodes are reached, and the last good backup.
+func (p Plan) Bound() []Fact {
+	bound := slices.Clone(p.Facts)
+	if p.Backup != "" {
+		bound = append(bound, Fact{Key: "backup", Name: "last verified backup", Value: "run " + p.Backup})
+	}
+	if len(p.Targets) == 0 {
+		return bound
+	}
+	ways := make([]string, len(p.Targets))
+	for i, t := range p.Targets {
+		ways[i] = t.whole()
+	}
+	return append(bound, Fact{Key: "targets", Name: "reached", Value: strings.Join(ways, "; ")})
+}
+
+// whole shows a fact: a list one by one, with its length.
+func (f Fact) whole() string {
+	items := f.Items()
+	if len(items) < 2 {
+		return fmt.Sprintf(" %s: %s\n", f.Name, f.Value)
+	}
+	return fmt.Sprintf(" %s (%d):\n   %s\n", f.Name, len(items), strings.Join(items, "\n   "))
+}
+
+// whole shows a step's command, a script with its text.
+func (s Step) whole() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "   %s\n", s.Line())
+	if s.Always {
+		b.WriteString("   always, even after a failure\n")
+	}
+	if s.Secret != "" {
+		fmt.Fprintf(&b, "   with %s from the config on its stdin\n", s.Secret)
+	}
+	if text, ok := s.Script(); ok {
+		fmt.Fprintf(&b, "   the script is:\n     | %s\n", strings.ReplaceAll(strings.Trim(text, "\n"), "\n", "\n     | "))
+	}
+	return b.String()
+}
+
+// Script returns the text of a script that Line shows by its name only.
+func (s Step) Script() (text string, ok bool) {
+	if !s.IsScript() {
+		return "", false
+	}
+	return s.Argv[2], true
+}
+
+// Text shows people the plan: its facts, what would run where, how it is
+// verified, and its notes. It does not include findings.
+func (p Plan) Text() string {
+	var b strings.Builder
+	rows := make([][]string, len(p.Facts))
+	for i, f := range p.Facts {
+		rows[i] = []string{f.Name, f.Value}
+	}
+	b.WriteString(prose.Table(rows))
+	for i, s := range p.Steps {
+		fmt.Fprintf(&b, "%d. %s, on %s\n   %s\n", i+1, s.Name, s.Node, s.Line())
+		if s.Always {
+			b.WriteString("   always, even after a failure\n")
+		}
+		if s.Secret != "" {
+			fmt.Fprintf(&b, "   with %s from the config on its stdin\n", s.Secret)
+		}
+	}
+	for i, w := range p.Afterwards() {
+		if i == 0 {
+			b.WriteString("Afterwards:\n")
+		}
+		fmt.Fprintf(&b, " - %s\n", w)
+	}
+	for i, n := range p.Notes {
+		if i == 0 {
+			b.WriteByte('\n')
+		}
+		fmt.Fprintf(&b, "%s\n", n)
+	}
+	return strings.TrimSpace(b.String())
+}

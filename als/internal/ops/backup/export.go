@@ -1,0 +1,264 @@
+// Package backup has the operations that export a cluster or a node to an archive, and those that list, verify, copy and prune
+// the archives.
+package backup
+
+import (
+	"cmp"
+	_ "embed" // the scripts that run on a node
+	"path"
+	"strings"
+	"time"
+
+	"alsbot/als/internal/archives"
+	"alsbot/als/internal/judge"
+	"alsbot/als/internal/kernel"
+	"alsbot/als/internal/precheck"
+	"alsbot/als/internal/probe"
+	"alsbot/als/state"
+	"alsbot/backups"
+)
+
+// Exports: kato writes the archive into a private directory beside the target,
+// the node reads it back, alsbot weighs what it has read, and only then the
+// archive gets the target's name.
+
+var (
+	probeTargetAfter = kernel.StepID{Key: "target-after", Label: "look at the target again"}
+	stepSettle       = kernel.StepID{Key: "settle", Label: "read the archive back"}
+	stepKeep         = kernel.StepID{Key: "keep", Label: "give the archive its name"}
+)
+
+//go:embed node/export_keep.sh
+var exportKeep string
+
+//go:embed node/export_settle.sh
+var exportSettle string
+
+// stamp has the shell function that tells whether somebody wrote to a file.
+//
+//go:embed node/stamp.sh
+var stamp string
+
+const exportDetail = "kato writes the archive to a private directory next to FILE. The node then reads it in full. " +
+	"It gets FILE's name, with mode 0600, only if it is verified.\n" +
+	"The verdict is verified, suspect (kept next to FILE as .suspect.tgz; FILE isn't touched) or failed (removed).\n" +
+	"Suspect: kato reports that a part failed, a file changed while kato read it and kato's status isn't 0, " +
+	"the SHA-256 is that of an earlier archive, something is missing that all recent archives had, " +
+	"it contains no files or an empty database dump, it is under backup.band of the usual size (by default half), " +
+	"it unpacks to over 200 times its size, or the file at FILE changed after planning.\n" +
+	"If its size is the only doubt, an approver can accept it with `backups accept ID`.\n" +
+	"Failed: gzip or tar can't read it, the two zero blocks at the tar's end are missing, data follows the tar or the gzip, " +
+	"or it is larger than backup.max_size.\n" +
+	"A scheduled export replaces an earlier scheduled one at FILE, unless an import needs that. " +
+	"Any other file there is kept next to it, with -before- and the run's ID in its name. " +
+	"Retention applies to it if you or a schedule exported it.\n" +
+	"alsbot refuses to export if the directory's filesystem was mounted at the last export there and isn't now.\n" +
+	"Without FILE, the archive goes to the cluster's backup directory or, without one, the login user's home, " +
+	"with its start time in its name.\n" +
+	"It doesn't include external databases, applications' database settings from staging, or DEAs."
+
+var ExportCluster = exportOp("export cluster", "export the whole cluster to an archive, and read it back", nil).WithAlias("backup").
+	WithListing(kernel.TopicBackup, 10, "take a backup")
+
+var ExportNode = exportOp("export node", "export one node to an archive, and read it back",
+	[]kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "this node; without it, the node with the filesystem role"}}).
+	WithListing(kernel.TopicBackup, 40, "back up one node")
+
+// exportOp returns an export. It is proven by the archive, read back to its
+// end.
+func exportOp(name, summary string, flags []kernel.Flag) kernel.Operation {
+	flags = append(flags, kernel.Flag{Name: "maintenance", Help: "turn maintenance mode on, then restore its previous state"})
+	return kernel.Operation{
+		Name: name, Also: "backup dump save", Shell: archives.KatoData(name), Family: archives.Family,
+		Effect: kernel.FixedEffect(kernel.Change), Survey: true, Earlier: true,
+		Summary: summary, Detail: exportDetail,
+		Proof:   "the node reads the whole archive with gzip and tar, nothing makes it suspect, and FILE has the size that was read.",
+		Example: name + " /mnt/nas/helion-backup.tgz @prod",
+		Asks:    "Back up {target}",
+		Params: []kernel.Param{{Name: "FILE", Kind: kernel.KindArchive, Optional: true,
+			Help: "an absolute path on the node that ends in .tgz"}},
+		Flags:  append(flags, archives.ContentFlags()...),
+		Checks: exportChecks,
+		Plan:   planExport,
+		Judge:  judge.ByWants(exportEnding),
+
+		LeavesPartialChange: kernel.NoStep, ComputeFigures: exportFigures, AlignPlan: withArchiveNameOf, EarlierWants: earlierExportWants,
+	}
+}
+
+// exportNode returns the node on which an export runs, as kato names it.
+func exportNode(r kernel.Request, c kernel.Cluster) string {
+	if r.Has(kernel.FlagNode) {
+		return r.Flag(kernel.FlagNode)
+	}
+	if n, ok := c.NodeWith("filesystem"); ok {
+		return n.IP
+	}
+	return c.CoreIP()
+}
+
+func exportChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+	if err := exportAllowed(r, c); err != nil {
+		return nil, err
+	}
+	dir, base, temp, err := exportNames(r, c)
+	if err != nil {
+		return nil, err
+	}
+	steps := []kernel.Step{targetProbe(archives.TargetID, c.StepNode(exportNode(r, c)), dir, base, temp)}
+	if r.Has("maintenance") {
+		steps = append(steps, probe.Maintenance(c, probe.MaintenanceID))
+	}
+	return append(steps, precheck.Probes(c, exportNeeds(r, c))...), nil
+}
+
+// exportNeeds returns an export's preconditions, on its node and on the core.
+// For a cluster, kato goes by SSH from both to all other nodes. Which of them
+// it needs depends on the contents, so that check only warns.
+func exportNeeds(r kernel.Request, c kernel.Cluster) []precheck.Need {
+	var needs []precheck.Need
+	if !r.Has(kernel.FlagNode) {
+		needs = append(needs, precheck.Need{Check: precheck.FilesystemNode, Node: kernel.Core})
+	}
+	nodes := []string{c.StepNode(exportNode(r, c))}
+	if nodes[0] != kernel.Core {
+		nodes = append(nodes, kernel.Core)
+	}
+	for _, node := range nodes {
+		needs = append(needs, precheck.Need{Check: precheck.NoOtherJob, Node: node})
+		if r.Operation == "export cluster" && len(c.Nodes) > 1 {
+			needs = append(needs, precheck.Need{Check: precheck.CoreReaches, Node: node, Warn: true})
+		}
+	}
+	return needs
+}
+
+func exportAllowed(r kernel.Request, c kernel.Cluster) error {
+	if err := c.RequireFlags(r, archives.ContentFlags()); err != nil {
+		return err
+	}
+	return c.RequireNode(r.Flag(kernel.FlagNode))
+}
+
+func planExport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+	p := kernel.NewPlan(r, kernel.Change)
+	c.History = comparableHistory(r, c)
+	if err := exportAllowed(r, c); err != nil {
+		return p, err
+	}
+	_, base, temp, err := exportNames(r, c)
+	if err != nil {
+		return p, err
+	}
+	precheck.Apply(&p, c, exportNeeds(r, c), rs)
+	probe, ok := rs.Of(archives.TargetID, "")
+	if !ok {
+		p.Findings.Stop("alsbot didn't check the target's directory", kernel.Advise("Try again."))
+		return p, nil
+	}
+	seen := kernel.KeyValues(probe.Output)
+	if f, bad := (archives.TargetArg{Value: cmp.Or(r.Arg(0), c.BackupDir), Word: "FILE"}).Finding(probe, seen, base); bad {
+		p.Findings.Add(f)
+		return p, nil
+	}
+	if r.Arg(0) == "" && seen["target"] == "file" {
+		// Another export began in the same second. An archive may replace another
+		// one only if a person named the file.
+		base, seen["target"] = archiveName(c, true), "absent"
+	}
+	x := destinationOf(c, c.StepNode(exportNode(r, c)), base, temp, seen)
+	if of := otherBackup(r, c, x.node, x.target, x.mount); of != "" && seen["target"] == "file" {
+		p.Findings.Stop(x.target+" is the backup of "+of, kernel.Advise("Name another FILE."))
+		return p, nil
+	}
+	p.Findings = append(append(p.Findings, spaceFindings(c, seen, exportNode(r, c))...), archives.MountFindings(c, x.node, x.dir, x.mount)...)
+	if _, full := p.Stopped(); full {
+		return p, nil
+	}
+	p.Facts = []kernel.Fact{{Key: "node", Name: "node", Value: kernel.NodeName(exportNode(r, c))}, {Key: "archive", Name: "archive",
+		Value: x.target + x.replaces(seen)},
+		{Key: "mount", Name: "filesystem", Value: x.mount.String()}}
+	if flags := archives.ExportFlags(r); len(flags) > 0 {
+		p.Facts = append(p.Facts, kernel.Fact{Key: "contents", Name: "contents", Value: strings.Join(flags, " ")})
+	}
+	p.Steps = exportSteps(r, c, x)
+	p.Verify = []kernel.Step{targetProbe(probeTargetAfter, x.node, x.dir, base, temp)}
+	if r.Has("maintenance") && !judge.WithMaintenance(c, &p, rs) {
+		return p, nil
+	}
+	want := exportWant(x.node, x.target)
+	judge.SetWants(&p, c, rs, "", append([]state.Want{want}, judge.ModeWants(p)...)...)
+	p.Before[want.Subject] = fileFact(seen)
+	if other := archives.OtherMount(c, x.node, x.dir, x.mount); other != "" {
+		p.Notes = append(p.Notes, other)
+	}
+	p.Notes = append(append(p.Notes, p.DurationNote(c)...),
+		"The export doesn't include external databases, applications' database settings from staging, or DEAs.")
+	if !r.Has("maintenance") {
+		p.Notes = append(p.Notes, "Applications keep writing during the export; --maintenance at least stops deployments.")
+	}
+	return p, nil
+}
+
+// destination says where an export goes.
+type destination struct {
+	node, dir, temp string // temp is the private directory in dir
+	target, suspect string
+	was             string        // the size of the file at the target, or absent
+	aside           string        // the name that this file gets; "" if the archive replaces it
+	mount           backups.Mount // of dir
+}
+
+func destinationOf(c kernel.Cluster, node, base, temp string, seen map[string]string) destination {
+	x := destination{node: node, dir: seen["real"], temp: temp, target: path.Join(seen["real"], base), was: cmp.Or(seen["size"], "absent"),
+		mount: archives.ReadMount(seen)}
+	name := strings.TrimSuffix(x.target, ".tgz")
+	if seen["suspect"] == "present" { // people may not have looked at it yet
+		name += "-" + c.Run
+	}
+	x.suspect = name + ".suspect.tgz"
+	there, known := archiveAt(c, node, x.target, seen["size"], x.mount)
+	if seen["target"] == "file" && (!known || !c.Scheduled || !there.Scheduled || there.Held) { // people may rely on it
+		x.aside = AsideName(x.target, c.Run)
+	}
+	return x
+}
+
+// replaces says what becomes of the file that is at the target.
+func (x destination) replaces(seen map[string]string) string {
+	switch {
+	case x.aside != "":
+		return "; the file that is there is kept as " + path.Base(x.aside)
+	case seen["target"] == "file":
+		return ", in place of the archive that is there"
+	}
+	return ""
+}
+
+// exportSteps returns an export's steps. Whatever becomes of kato, the node
+// reads what it has left: that may be worth keeping as suspect.
+func exportSteps(r kernel.Request, c kernel.Cluster, x destination) []kernel.Step {
+	private := path.Join(x.dir, x.temp)
+	archive := path.Join(private, "archive.tgz")
+	return []kernel.Step{
+		kernel.StepPrepare.Step(x.node, kernel.Script(archives.MountScript+archives.PrepareScript, "alsbot-prepare", x.dir, x.temp,
+			archives.MountLines(x.mount))).WithLimit(kernel.ProbeLimit),
+		kernel.StepExport.Step(x.node, append(exportArgv(r, c), archive)).Tolerated(),
+		{Key: stepSettle.Key, Name: stepSettle.Label, Node: x.node, Argv: kernel.Script(stamp+archives.ReadScript+exportSettle,
+			"alsbot-settle", archive),
+			Figures: []int64{c.MaxSize}, Limit: 6 * time.Hour},
+		{Key: stepKeep.Key, Name: stepKeep.Label, Node: x.node,
+			Argv: kernel.Script(stamp+exportKeep, "alsbot-keep", archive, x.target, x.suspect, x.was, x.aside), Weigh: true,
+			Limit: kernel.ReadLimit},
+		kernel.StepClean.Step(x.node, kernel.Script(archives.CleanScript, "alsbot-clean", private)).AsCleanup().WithLimit(kernel.ProbeLimit),
+	}
+}
+
+// exportArgv returns kato's command line without the file.
+func exportArgv(r kernel.Request, c kernel.Cluster) []string {
+	mode := "--cluster"
+	if r.Operation == "export node" || c.Micro() {
+		mode = "--only-this-node"
+	}
+	return append(c.KatoArgv("data", "export", mode), archives.ExportFlags(r)...)
+}

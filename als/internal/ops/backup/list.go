@@ -1,0 +1,196 @@
+package backup
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/als/internal/archives"
+	"alsbot/als/internal/kernel"
+	"alsbot/als/internal/prose"
+	"alsbot/backups"
+)
+
+// Backups are the archives that exports made. These operations list them, read
+// them again, copy them to the alsbot host, and remove those that later ones
+// replace. None of them needs kato.
+
+var (
+	probeArchivesAfter = kernel.StepID{Key: "archives-after", Label: "look for the archives again"}
+)
+
+var List = kernel.Operation{
+	Name: "backups", Also: "exports archives", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Read), Archives: true, Relies: true,
+	Summary: "list the backups, where they are, and when each was last read in full",
+	Listing: kernel.Listing{Topic: kernel.TopicBackup, Rank: 20, Text: "list the backups"},
+	Detail: "PLACES are the node that made the archive, the alsbot host and S3. A question mark means that the place didn't answer.\n" +
+		"PROOF is `restored` or `read`, with the date of the last successful rehearsal or reading, or `listed`: on record only. " +
+		"To read a backup again, type `backups verify ID`; to rehearse it, `backups rehearse ID @scratch`.\n" +
+		"A second table shows why retention keeps each archive: " +
+		"a rule in the config's backup.keep (such as daily), because it is the last verified one, or because someone named it.",
+	Example: "backups @prod",
+	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+		return kernel.NewReadPlan(r, archives.Probes(c, archives.ListID, backups.OnNodes(archives.Listed(c)))...), nil
+	},
+	Judge: judgeBackups,
+}
+
+// present returns the archives that retention decides on: those in the backup
+// directory with the recorded size.
+func present(all []backups.Archive, states map[string]string) []backups.Archive {
+	return slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool { return states[a.Run] != backups.Sound })
+}
+
+// listedMost limits the archives in a list, since a message is limited too.
+const listedMost = 30
+
+func judgeBackups(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+	all := archives.Listed(c)
+	if len(all) == 0 {
+		v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Concern: true, Summary: "@" + c.Name + " has no archives yet."}
+		v.Next = kernel.Offer("To take one, type %s.", c.Command("export", "cluster"))
+		return v
+	}
+	states := archives.States(rs, archives.ListID, backups.OnNodes(all))
+	c, news := archives.WithStates(c, states)
+	all = archives.Listed(c)
+	shown := all[:min(len(all), listedMost)]
+	rows := [][]string{{"ID", "AGE", "SIZE", "VERDICT", "PROOF", "PLACES", "FILE"}}
+	for _, a := range shown {
+		rows = append(rows, backupRow(c, a))
+	}
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Summary: archives.LastBackup(c) + archives.FailedSince(c) + " " +
+		prose.Count(len(all)+c.History.Older,
+			"archive") + " of @" + c.Name + ".", Report: prose.Table(rows), Table: rows, Archives: news}
+	if n := len(all) - len(shown) + c.History.Older; n > 0 {
+		v.Report += fmt.Sprintf("and %d older\n", n)
+	}
+	v.Report += placeWords(c, shown) + placeRemarks(c, shown) + keptWords(c, shown, present(all, states))
+	last := c.History.Backup
+	v.Concern = last == nil || c.MaxAge > 0 && c.Asked.Sub(last.At) > c.MaxAge
+	if last != nil {
+		v.Data.Unseen = last.Unseen()
+	}
+	for _, a := range backups.OnNodes(all) {
+		if v.Concern = v.Concern || !a.OnNode() || !a.Away.IsZero(); !a.OnNode() {
+			v.Next = kernel.Advise("Find out what happened to the missing or changed archives. To read one again, type %s.",
+				c.Command("backups verify ID"))
+		}
+	}
+	return v
+}
+
+// WithReadings returns the cluster with what the checks of a request have found of archives on
+// record, and the news for the record.
+func WithReadings(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Cluster, []backups.Archive) {
+	some := backups.OnNodes(c.History.Archives)
+	if len(r.Args) > 0 {
+		some = slices.DeleteFunc(some, func(a backups.Archive) bool { return r.Arg(0) != a.Run && r.Arg(0) != a.Path })
+	}
+	states := archives.States(rs, archives.ListID, some)
+	if probe, ok := rs.Of(archives.ReadID, ""); ok && probe.OK() {
+		seen := kernel.KeyValues(probe.Output)
+		for _, a := range some {
+			file := r.Arg(0)
+			if kernel.FromBackup(r) {
+				file = path.Join(c.BackupDir, archives.LocalName(a))
+			}
+			switch {
+			case a.Cluster != c.Name || a.Node == "":
+			case c.StepNode(a.Node) == c.StepNode(probe.Node):
+				states[a.Run], _ = archives.Reading(a, "", seen)
+			case archives.IsAt(c, a, c.StepNode(probe.Node), file, archives.ReadMount(seen)) && kernel.SHA256Pattern.MatchString(seen["sha256"]) &&
+				seen["sha256"] != a.SHA256:
+				states[a.Run] = backups.Altered
+			}
+		}
+	}
+	return archives.WithStates(c, states)
+}
+
+// backupRow returns the line of a backup in the list. Slack breaks lines of more
+// than 120 characters or so: the file's name comes last, without its directory.
+func backupRow(c kernel.Cluster, a backups.Archive) []string {
+	var places []string
+	for _, one := range a.Places() {
+		word := archives.PlaceOf(c, one)
+		if !one.Away.IsZero() {
+			word += "?"
+		}
+		if one.Good() {
+			places = append(places, word)
+		}
+	}
+	proof, at := a.Proof()
+	proven := string(proof)
+	if !at.IsZero() {
+		proven += " " + at.UTC().Format(time.DateOnly)
+	}
+	word := a.Word()
+	if len(places) > 0 {
+		word = a.Verdict
+	}
+	return []string{a.Run, prose.Age(c.Asked, a.Taken()), prose.Size(a.Size), word, proven, cmp.Or(strings.Join(places, ", "), "NONE"),
+		path.Base(a.Path)}
+}
+
+// placeWords says what the words for the places stand for.
+func placeWords(c kernel.Cluster, shown []backups.Archive) string {
+	var b strings.Builder
+	var nodes []string
+	for _, a := range shown {
+		if a.Gone == "" {
+			nodes = append(nodes, path.Dir(a.Path)+" on "+kernel.NodeName(a.Node))
+		}
+	}
+	if len(nodes) > 0 {
+		fmt.Fprintf(&b, "\n%s: %s\n", archives.OnItsNode, prose.List(prose.Unique(nodes)))
+	}
+	for _, p := range archives.CopyPlaces(c) {
+		if slices.ContainsFunc(shown, func(a backups.Archive) bool { return slices.Contains(archives.PlacesOf(c, a), p.Word) }) {
+			fmt.Fprintf(&b, "%s: %s\n", p.Word, p.Dir)
+		}
+	}
+	return b.String()
+}
+
+// placeRemarks says what is wrong with which archive where.
+func placeRemarks(c kernel.Cluster, shown []backups.Archive) string {
+	var b strings.Builder
+	for _, a := range shown {
+		for _, one := range a.Places() {
+			switch {
+			case !one.Good():
+				fmt.Fprintf(&b, "%s: %s at %s, found at %s\n", a.Run, one.Seen, archives.PlaceOf(c, one), c.FormatTime(one.SeenAt))
+			case !one.Away.IsZero():
+				fmt.Fprintf(&b, "%s: %s has been unreachable since %s\n", a.Run, archives.PlaceOf(c, one), c.FormatTime(one.Away))
+			}
+		}
+	}
+	return b.String()
+}
+
+// keptWords says what retention keeps each archive on its node for.
+func keptWords(c kernel.Cluster, shown, there []backups.Archive) string {
+	if c.Keep.Off() {
+		return ""
+	}
+	fates := backups.Retain(c.Keep, there, c.Asked)
+	rows := [][]string{{"ID", "KEPT ON ITS NODE AS"}}
+	for _, a := range shown {
+		why := fates[a.Run].Why
+		if fates[a.Run].Go {
+			why = "removed next"
+		}
+		if why != "" {
+			rows = append(rows, []string{a.Run, why})
+		}
+	}
+	if len(rows) == 1 {
+		return ""
+	}
+	return "\n" + prose.Table(rows)
+}

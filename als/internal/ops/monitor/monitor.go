@@ -1,0 +1,65 @@
+// Package monitor has the operations that look for monitoring agents, install the agent of New Relic, and print a config for
+// Nagios.
+package monitor
+
+import (
+	_ "embed" // the scripts that run on a node
+	"fmt"
+
+	"alsbot/als/internal/kernel"
+	"alsbot/als/internal/probe"
+	"alsbot/als/internal/prose"
+	"alsbot/als/kato"
+)
+
+// Monitoring: which agents watch the nodes, and a Nagios configuration for the
+// cluster.
+
+const familyMonitor = "monitor"
+
+//go:embed node/monitor_probe.sh
+var monitorProbe string
+
+// NagiosChecks lists the checks of `alsbot nagios CHECK` that the Nagios
+// configuration calls.
+var NagiosChecks = []string{"backup", "patches", "roles", "alsbot"}
+
+var stepAgents = kernel.StepID{Key: "agents", Label: "look for monitoring agents"}
+
+var Status = kernel.Operation{
+	Name: "monitor status", Family: familyMonitor, Effect: kernel.FixedEffect(kernel.Read), Survey: true, Agent: true,
+	Summary: "show which monitoring agents run on which node",
+	Listing: kernel.Listing{Topic: kernel.TopicSetup, Rank: 100, Text: "which agents are running"},
+	Example: "monitor status @prod",
+	Plan: probe.PlanOnEveryNode(stepAgents, func(c kernel.Cluster) []string {
+		return kernel.Script(monitorProbe, "alsbot-agents", c.Agent.Process)
+	}),
+	Judge: probe.JudgeEveryNode(stepAgents, agentsRow, "have no monitoring agent"),
+}
+
+// agentsRow returns the monitoring agents that run on a node. A node without any needs attention.
+func agentsRow(output []byte) (text string, healthy bool) {
+	agents, said := kernel.KeyValues(output)["agents"]
+	if said && agents == "" {
+		return "none", false
+	}
+	return kato.Printable(agents, 120), true
+}
+
+var Nagios = kernel.Operation{
+	Name: "monitor nagios", Family: familyMonitor, Effect: kernel.FixedEffect(kernel.Read), Survey: true,
+	Summary: "print a Nagios configuration for this cluster",
+	Listing: kernel.Listing{Topic: kernel.TopicSetup, Rank: 120, Text: "print a Nagios config"},
+	Detail:  "Hosts by role, free disk, load and SSH of every node, and alsbot's own checks of backups, patches and roles.",
+	Example: "monitor nagios @prod",
+	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+		if len(c.IPs()) == 0 || c.Nodes[0].IP == kernel.Core {
+			return kernel.Plan{}, kernel.Refuse(kernel.Advise("To check, type %s.", c.Command("nodes")), "alsbot doesn't know the cluster's nodes")
+		}
+		return kernel.NewReadPlan(r), nil // the survey found all that is needed
+	},
+	Judge: func(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, _ kernel.Results) kernel.Verdict {
+		return kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Report: nagios(c),
+			Summary: fmt.Sprintf("A Nagios configuration for %s of %s.", prose.Count(len(c.Nodes), "node"), c.Name)}
+	},
+}

@@ -1,0 +1,146 @@
+package restore
+
+import (
+	"fmt"
+	"path"
+	"strings"
+
+	"alsbot/als/internal/archives"
+	"alsbot/als/internal/kernel"
+	"alsbot/als/internal/precheck"
+	"alsbot/als/internal/probe"
+	"alsbot/als/internal/prose"
+	"alsbot/backups"
+)
+
+// A backup goes back to a node from its best copy, by way of the alsbot host:
+// no node needs a way to another one. The bytes come into a private directory
+// beside the target, and get the target's name once the node has found their
+// SHA-256.
+
+const flagTo = "to"
+
+// Put is proven by the SHA-256 that the node finds.
+var Put = kernel.Operation{
+	Name: "backups put", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Change), Survey: true, Archives: true, AnyCluster: true,
+	GuardedWith:         kernel.FlagNode, // a backup has the cluster's passwords and keys
+	Summary:             "copy a backup back to a node",
+	Listing:             kernel.Listing{Topic: kernel.TopicBackup, Rank: 90, Text: "copy a backup to a node"},
+	LeavesPartialChange: kernel.NoStep,
+	Detail: "alsbot uses a copy that it kept or, if there is none, the archive on its node. The data passes through the alsbot host.\n" +
+		"The archive gets its name, with mode 0600, once its SHA-256 on the node matches the recorded one. An interrupted transfer resumes.\n" +
+		"Without --to, it goes to the cluster's backup directory or, without one, the login user's home. No file is overwritten.\n" +
+		"ID may be a backup of another cluster. You must be an operator of both.\n" +
+		"With --node, this always needs approval: a backup has the cluster's passwords and keys.",
+	Proof:   "the archive on the node has the recorded SHA-256.",
+	Example: "backups put k3v9t2m7xq --to /mnt/nas/restored.tgz @prod",
+	Asks:    "Copy {backup} to {target}",
+	Params:  archives.IDParam,
+	Flags: []kernel.Flag{
+		{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "this node; without it, the core"},
+		{Name: flagTo, Label: "Target file", Kind: kernel.KindFile,
+			Help: "an absolute path on the node that ends like the backup's file, such as .tgz"},
+	},
+	Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+		put, err := deliveryOf(r, c)
+		if err != nil {
+			return nil, err
+		}
+		return []kernel.Step{put.Probe()}, nil
+	},
+	Plan:  planBackupsPut,
+	Judge: judgeBackupsPut,
+}
+
+// deliveryOf returns where a backup goes that a request names by its ID.
+func deliveryOf(r kernel.Request, c kernel.Cluster) (archives.Delivery, error) {
+	put := archives.Delivery{Node: importNode(r, c), To: r.Flag(flagTo), Dir: c.BackupDir, Temp: ".alsbot-" + c.Run}
+	if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
+		return put, err
+	}
+	var err error
+	if put.Archive, err = archives.Usable(c, r.Arg(0)); err != nil {
+		return put, err
+	}
+	put.Base = archives.LocalName(put.Archive)
+	if put.To != "" {
+		if err := checkEnding(put.Archive, put.To); err != nil {
+			return put, err
+		}
+		put.Dir, put.Base = path.Split(put.To)
+		put.Dir = path.Clean(put.Dir)
+	}
+	if s, own := precheck.SystemDir(put.Dir); own {
+		return put, precheck.RefuseSystemDir(put.Dir, s)
+	}
+	return put, nil
+}
+
+// checkEnding refuses a target that ends neither like the backup's file nor in .tgz. An import needs the ending
+// .tgz, and a dump must not get the name of a file that the node acts on, such as authorized_keys.
+func checkEnding(a backups.Archive, to string) error {
+	ending := path.Ext(archives.LocalName(a))
+	if strings.HasSuffix(to, ending) || strings.HasSuffix(to, ".tgz") || path.Base(to) == path.Base(a.Path) {
+		return nil
+	}
+	return kernel.Refuse(kernel.Advise("Type a path such as %s.", to+ending), "--to must end in %s for backup %s: %q", ending, a.Run, to)
+}
+
+func planBackupsPut(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+	p := kernel.NewPlan(r, kernel.Change)
+	put, err := deliveryOf(r, c)
+	if err != nil {
+		return p, err
+	}
+	there, mount, findings := put.ReadTarget(rs)
+	if p.Findings = findings; there {
+		p.Nothing = fmt.Sprintf("backup %s is already at %s on %s, with the recorded SHA-256", put.Archive.Run, put.Target(),
+			kernel.NodeName(put.Node))
+		return p, nil
+	}
+	if _, stopped := p.Stopped(); stopped {
+		return p, nil
+	}
+	p.Findings = append(append(p.Findings, put.Secrets(c)...), archives.Doubts(put.Archive)...)
+	p.Facts = append([]kernel.Fact{{Key: "node", Name: "node", Value: kernel.NodeName(put.Node)},
+		{Key: "to", Name: "to", Value: put.Target()}}, archives.Facts(put.Archive, c)...)
+	p.Steps = put.Steps(mount, put.LoadStep())
+	p.Notes = []string{archives.AgeNote(c, put.Archive)}
+	return p, nil
+}
+
+func judgeBackupsPut(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	a, err := archives.Usable(c, r.Arg(0))
+	if err != nil {
+		return probe.UnreadVerdict(kernel.FindingOf(kernel.Stop, err))
+	}
+	v := archives.DeliveryVerdict(c, a, p, rs)
+	if v.Outcome != kernel.Succeeded {
+		return v
+	}
+	to := p.FactByKey("to").Value + " on " + kernel.NodeName(importNode(r, c))
+	v.Summary = strings.TrimSpace(fmt.Sprintf("Backup %s is at %s, %s. Its SHA-256 matches the record. %s", a.Run, to,
+		prose.Size(a.Size), v.Summary))
+	v.Report = prose.Table([][]string{{"archive", p.FactByKey("to").Value}, {"node", kernel.NodeName(importNode(r, c))},
+		{"from", "@" + a.Cluster},
+		{"taken", c.FormatTime(a.Taken())}, {"verdict", a.Verdict}, {"sha256", a.SHA256}})
+	v.Next = toImport(c, a)
+	return v
+}
+
+// toImport says how to import a backup that is on a node: only what it holds is wiped first.
+func toImport(c kernel.Cluster, a backups.Archive) kernel.Advice {
+	ip := a.Node
+	if a.Cluster != c.Name { // people know which node takes its place
+		ip = "IP"
+	}
+	switch {
+	case a.File != "":
+		return kernel.Advise("Restore it there with the program that it is for.")
+	case a.Operation == "export node" && ip != kernel.Core:
+		return kernel.Advise("To import it, type %s. This wipes the node's data.", c.Command(opImportNodeName, a.Run, "--node", ip))
+	case a.Operation == "export node":
+		return kernel.Advise("To import it, type %s. This wipes the node's data.", c.Command(opImportNodeName, a.Run))
+	}
+	return kernel.Advise("To import it, type %s. This wipes the cluster's data.", c.Command("import", "cluster", a.Run))
+}

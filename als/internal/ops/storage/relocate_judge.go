@@ -1,0 +1,163 @@
+package storage
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"alsbot/als/internal/judge"
+	"alsbot/als/internal/kernel"
+	"alsbot/als/internal/prose"
+	"alsbot/als/kato"
+	"alsbot/als/state"
+)
+
+// How much a relocation moves, whether it fits, and how much has arrived. It
+// is measured before and after the move, while the roles are stopped.
+
+// measure is how much data a directory holds.
+type measure struct {
+	known   bool // the directory exists and was measured
+	partly  bool // some of it could not be read: bytes is a minimum
+	entries int  // in the directory itself
+	files   int  // regular ones, at any depth; 0 if not known
+	bytes   int64
+	length  int64  // of the regular files, the same on every filesystem; 0 if not known
+	real    string // the path with its links resolved
+	device  string
+}
+
+func measured(rs kernel.Results, step kernel.StepID) measure {
+	r, _ := rs.Of(step, "")
+	seen := kernel.KeyValues(r.Output)
+	entries, errE := strconv.Atoi(seen["entries"])
+	files, _ := strconv.Atoi(seen["files"])
+	length, _ := strconv.ParseInt(seen["length"], 10, 64)
+	bytes, errB := strconv.ParseInt(seen["bytes"], 10, 64)
+	return measure{known: r.OK() && errE == nil && errB == nil, partly: seen["partly"] == "yes", entries: entries, files: files,
+		bytes: bytes, length: length, real: seen["real"], device: seen["device"]}
+}
+
+func (m measure) String() string {
+	switch {
+	case !m.known:
+		return "couldn't be measured"
+	case m.partly:
+		return entriesWords(m.entries) + ", at least " + prose.Size(m.bytes)
+	}
+	return entriesWords(m.entries) + ", " + prose.Size(m.bytes)
+}
+
+func entriesWords(n int) string {
+	if n == 1 {
+		return "1 entry"
+	}
+	return fmt.Sprintf("%d entries", n)
+}
+
+// roomFindings compares the size of what moves with what is free. Within one
+// filesystem nothing is copied.
+func roomFindings(seen map[string]string, source measure, path, what string) []kernel.Finding {
+	free, err := strconv.ParseInt(seen["free"], 10, 64)
+	switch {
+	case !source.known:
+		return []kernel.Finding{{Level: kernel.Warn,
+			Text: "alsbot couldn't find or measure the " + what + ", so it can't tell whether they fit",
+			Fix:  kernel.Advise("Check with %s that they are smaller than the free space at %s.", kernel.Typed("du"), path)}}
+	case source.real != "" && strings.HasPrefix(seen["real"]+"/", source.real+"/"):
+		return []kernel.Finding{{Level: kernel.Stop, Text: fmt.Sprintf("%s is in %s, where the %s are now: a directory can't move into itself",
+			path,
+			kato.QuotedName(source.real, 200), what), Fix: kernel.Advise("Choose a directory elsewhere.").NeedingOtherWords()}}
+	case source.device == seen["device"] && source.device != "":
+		return nil
+	case err != nil:
+		return []kernel.Finding{{Level: kernel.Warn, Key: "unseen-free-space", Text: "the free space at " + path + " couldn't be read",
+			Fix: kernel.Advise("Check with %s on the node.", kernel.Typed("df"))}}
+	case source.bytes > free:
+		return []kernel.Finding{{Level: kernel.Stop, Key: "free-space", Volatile: true,
+			Text: fmt.Sprintf("the %s take up %s, but %s has only %s free", what,
+				prose.Size(source.bytes), path, prose.Size(free)), Fix: kernel.Advise("Choose a bigger filesystem.")}}
+	case source.partly:
+		return []kernel.Finding{{Level: kernel.Warn, Key: "partly-measured",
+			Text: fmt.Sprintf("not all of the %s can be read: they take up at least %s, and %s has %s free", what, prose.Size(source.bytes), path,
+				prose.Size(free)), Fix: kernel.Advise("Check with %s that they fit.", kernel.Typed("sudo du"))}}
+	case source.bytes > free/10*9:
+		return []kernel.Finding{{Level: kernel.Warn, Key: "free-space", Volatile: true,
+			Text: fmt.Sprintf("space is tight: the %s take up %s, and %s has %s free", what, prose.Size(source.bytes), path, prose.Size(free))}}
+	}
+	return nil
+}
+
+var findTheData = kernel.Advise("Find the data on the node before you try again.")
+
+// relocateWants wants the new place to be the one that was looked at: a filesystem that isn't mounted any more
+// leaves an empty directory.
+func relocateWants(place, device string) (wants []state.Want) {
+	for _, w := range []state.Want{{Subject: state.Subject{Kind: factPlace}, Value: place},
+		{Subject: state.Subject{Kind: factDevice}, Value: device}} {
+		if w.Value != "" {
+			w.Value = kato.QuotedName(w.Value, 200)
+			wants = append(wants, w)
+		}
+	}
+	return wants
+}
+
+const (
+	factPlace  = "the new place"
+	factDevice = "the filesystem of the new place"
+	linksThere = "a link to the new one"
+)
+
+// relocateEnding adds what can be known only once the roles have stopped: how much there was to move.
+func relocateEnding(_ kernel.Request, _ kernel.Cluster, _ kernel.Plan, rs kernel.Results, _ state.State) judge.Wording {
+	facts := state.State{}
+	before, after := measured(rs, stepBefore), measured(rs, stepAfter)
+	there, old := measured(rs, probePlaceAfter), measured(rs, probeDataAfter)
+	if !after.known {
+		after = there
+	}
+	facts[state.Subject{Kind: factPlace}] = after.fact(kato.QuotedName(after.real, 200))
+	facts[state.Subject{Kind: factDevice}] = there.fact(
+		strings.Join(prose.Unique([]string{kato.QuotedName(cmp.Or(after.device, there.device), 200),
+			kato.QuotedName(there.device, 200)}), ", then "))
+	link := state.Want{Subject: state.Subject{Kind: judge.SubjectOldPlace}, Value: linksThere, Doubt: old.entries == 0 && before.entries > 0}
+	switch facts[link.Subject] = old.fact(old.String()); {
+	case !there.known:
+		facts[link.Subject] = there.fact("")
+	case old.known && old.real == there.real:
+		facts[link.Subject] = state.Fact{Value: linksThere}
+	}
+	return judge.Wording{Done: "The data has moved", Again: findTheData, Facts: facts, Wants: append(arrived(before, after, facts), link)}
+}
+
+// arrived wants as much at the new place as there was before the move. It adds what is there to facts.
+func arrived(before, after measure, facts state.State) (wants []state.Want) {
+	want := func(unit string, was, is int64) {
+		subject := state.Subject{Kind: unit, Name: judge.SubjectArrived}
+		facts[subject] = after.fact(fmt.Sprintf("%d %s", is, unit))
+		wants = append(wants, state.Want{Subject: subject, Relation: state.AtLeast, Value: fmt.Sprintf("%d %s", was, unit)})
+	}
+	want("entries", int64(before.entries), int64(after.entries))
+	if after.known && after.entries < before.entries { // that says it
+		return wants
+	}
+	if !before.known || before.partly || after.partly {
+		facts[state.Subject{Kind: judge.SubjectArrived}] = state.Fact{Unread: "alsbot couldn't measure everything"}
+		return append(wants, state.Want{Subject: state.Subject{Kind: judge.SubjectArrived}, Value: "all"})
+	}
+	want("files", int64(before.files), int64(after.files))
+	want("bytes", before.length, after.length)
+	// The same files take more or less space on another filesystem.
+	want("bytes on the disk", max(0, before.bytes-max(before.bytes/20, 1<<20)), after.bytes)
+	return wants
+}
+
+// fact returns a figure of a directory, or that it has none.
+func (m measure) fact(value string) state.Fact {
+	if !m.known || value == "" {
+		return state.Fact{Unread: "it couldn't be measured"}
+	}
+	return state.Fact{Value: value}
+}

@@ -1,0 +1,282 @@
+package probe
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"alsbot/als/internal/kernel"
+	"alsbot/als/kato"
+)
+
+// kato's history as evidence. kato records every command that changes
+// something with its result, even in versions whose exit status is always 0.
+// An entry is evidence of a step only if it is newer than the step: it was not
+// in the list that was read just before, and its time, by the clock of the node
+// that wrote it, is not before that. It must be of the same node and the same
+// command: people run kato too. The history can contradict what kato printed.
+// Nobody knows its real layout, so it is the last source: see evidence_processes.go
+// and evidence_log.go for the better ones.
+
+var (
+	HistoryID         = kernel.StepID{Key: "history", Label: "read kato's history"}
+	probeHistoryAfter = kernel.StepID{Key: "history-after", Label: "read kato's history again"}
+	probeClock        = kernel.StepID{Key: "clock", Label: "read the node's clock"}
+)
+
+// These say for people what counts as evidence.
+const (
+	NewEntryWords     = "kato's log or its history has a new entry that says this command succeeded"
+	NewProcessesWords = "the affected roles run in new processes, as `ps` shows on their nodes"
+)
+
+// History returns a probe of the history.
+func History(c kernel.Cluster, id kernel.StepID) kernel.Step {
+	return Kato(c, id, "history", "--json").Tolerated()
+}
+
+// HistoryBefore returns the probes that tell later whether an entry of kato's log or
+// history is newer than a step on this node. They run last: what somebody does
+// between them and the step looks like the step's own work.
+func HistoryBefore(c kernel.Cluster, node string) []kernel.Step {
+	clock := Clock(node)
+	clock.Last = true
+	history := History(c, HistoryID)
+	history.Last = true
+	return []kernel.Step{clock, history, logProbe(node)}
+}
+
+// HistoryAfter returns the probes that read what kato has recorded about a command since HistoryBefore ran.
+func HistoryAfter(c kernel.Cluster, rs kernel.Results, command string) []kernel.Step {
+	return append([]kernel.Step{History(c, probeHistoryAfter)}, logAfter(rs, command)...)
+}
+
+// Clock returns the probe that ReadClock reads.
+func Clock(node string) kernel.Step {
+	return probeClock.Probe(node, []string{"date", "-u", "+%Y-%m-%dT%H:%M:%SZ"}).Tolerated()
+}
+
+// ReadClock returns what a node's clock showed, or any node's if node is ""; the zero time
+// if it could not be read.
+func ReadClock(rs kernel.Results, node string) time.Time {
+	r, ok := rs.Of(probeClock, node)
+	if !ok || !r.OK() || r.Cut {
+		return time.Time{}
+	}
+	at, err := time.Parse(time.RFC3339, strings.TrimSpace(strings.Join(kato.Lines(r.Output), "")))
+	if err != nil {
+		return time.Time{}
+	}
+	return at.UTC()
+}
+
+const (
+	SubjectHistory = "kato's history"
+	SubjectClock   = "the node's clock"
+)
+
+// NoteHistory notes what HistoryBefore found about a command.
+func NoteHistory(p *kernel.Plan, rs kernel.Results, command string) {
+	p.Note(SubjectHistory, baseline(rs, HistoryID, command))
+	if at := ReadClock(rs, ""); !at.IsZero() {
+		p.Note(SubjectClock, at.Format(time.RFC3339))
+	}
+}
+
+// evidence is what the history says of a command since the plan was made.
+type evidence int
+
+const (
+	evidenceNone    evidence = iota // the history could not be read, now or before, or does not say
+	EvidenceMissing                 // the history has no new entry
+	EvidenceSuccess
+	EvidenceFailure
+)
+
+// readHistory returns the entries of a command. known is false if the history
+// cannot be read.
+func readHistory(rs kernel.Results, id kernel.StepID, command string) (entries []kato.Action, known bool) {
+	all, err := ReadStep(rs, id, kato.ReadHistory)
+	for _, a := range all {
+		if strings.Contains(" "+a.Command+" ", " "+command+" ") {
+			entries = append(entries, a)
+		}
+	}
+	if NewestFirst(entries) {
+		slices.Reverse(entries)
+	}
+	// kato itself has just been run: a history without any entry is none.
+	return entries, err == nil && (len(all) > 0 || id == HistoryID)
+}
+
+// NewestFirst reports whether entries are listed backwards. Nobody knows in
+// which order kato lists them.
+func NewestFirst(entries []kato.Action) bool {
+	var at []time.Time
+	for _, a := range entries {
+		t, err := time.Parse(time.RFC3339Nano, a.When)
+		if err != nil {
+			return false
+		}
+		at = append(at, t)
+	}
+	up := func(a, b time.Time) int { return a.Compare(b) }
+	return !slices.IsSortedFunc(at, up) && slices.IsSortedFunc(at, func(a, b time.Time) int { return up(b, a) })
+}
+
+// baseline describes the entries of a command, for newEntries to compare with. It returns "" if the history could not be
+// read.
+func baseline(rs kernel.Results, id kernel.StepID, command string) string {
+	entries, known := readHistory(rs, id, command)
+	if !known {
+		return ""
+	}
+	return seenSoFar(entries)
+}
+
+// seenSoFar describes a list of entries for a baseline: how many, which, and the
+// newest.
+func seenSoFar(entries []kato.Action) string {
+	last := kato.Action{}
+	if len(entries) > 0 {
+		last = entries[len(entries)-1]
+	}
+	return fmt.Sprintf("%d:%.16s %s", len(entries), kernel.DigestOf(entries), last.Mark())
+}
+
+// newEntries returns the entries of a command that are newer than the plan's
+// baseline. known is false if that cannot be told.
+func newEntries(p kernel.Plan, rs kernel.Results, command string) (fresh []kato.Action, known bool) {
+	before := p.Noted(SubjectHistory)
+	now, known := readHistory(rs, probeHistoryAfter, command)
+	count, newest, _ := strings.Cut(before, " ")
+	count, _, whole := strings.Cut(count, ":")
+	had, err := strconv.Atoi(count)
+	if !known || err != nil || had < 0 {
+		return nil, false
+	}
+	switch at := lastMarked(now, newest); {
+	case had == 0:
+		fresh = now
+	case len(now) >= had && (seenSoFar(now[:had]) == before ||
+		!whole && now[had-1].Mark() == newest): // an earlier version stored only the newest
+		fresh = now[had:]
+	case at >= 0 && at < had && now[at].When != "" && p.Noted(SubjectClock) != "": // kato has dropped old entries since
+		fresh = now[at+1:]
+	default:
+		return nil, false
+	}
+	return doubtEarlier(fresh, p.Noted(SubjectClock))
+}
+
+// lastMarked returns the last entry with this mark, or -1.
+func lastMarked(entries []kato.Action, mark string) int {
+	for i := len(entries) - 1; i >= 0; i-- {
+		if entries[i].Mark() == mark {
+			return i
+		}
+	}
+	return -1
+}
+
+// doubtEarlier takes the status of entries from before a time: they may be late ones of
+// an earlier command, or the clock was set back. known is false if an entry has a time that
+// cannot be read.
+func doubtEarlier(entries []kato.Action, clock string) (out []kato.Action, known bool) {
+	since, err := time.Parse(time.RFC3339, clock)
+	if err != nil { // the list alone decides
+		return entries, true
+	}
+	for _, a := range entries {
+		at, err := time.Parse(time.RFC3339Nano, a.When)
+		switch {
+		case a.When != "" && err != nil:
+			return nil, false
+		case a.When != "" && at.Before(since):
+			a.Status = "unclear"
+		}
+		out = append(out, a)
+	}
+	return out, true
+}
+
+// entryOf reports whether an entry can be of a step: it is of the step's node, if
+// kato tells the node, and has the step's words, or only the command's, unless that is "".
+func entryOf(a kato.Action, c kernel.Cluster, s kernel.Step, command string) bool {
+	core, node := c.CoreIP(), c.CanonicalName(a.Node)
+	if node != "" && (s.Node != kernel.Core && node != s.Node || s.Node == kernel.Core && core != kernel.Core && node != core) {
+		return false
+	}
+	words := strings.Fields(a.Command)
+	return namesStep(a, s) || command != "" && len(words) > 1 && strings.Join(words[1:], " ") == command
+}
+
+// namesStep reports whether an entry has all words of a step, and not only the command's.
+func namesStep(a kato.Action, s kernel.Step) bool {
+	words := strings.Fields(a.Command)
+	return len(words) > 1 && len(s.Argv) > 1 && slices.Equal(words[1:], s.Command()[1:])
+}
+
+// tellsArguments reports whether this kato records commands with their arguments: some
+// entry has them. A bare `kato restart` is of everything then, and somebody else's.
+func tellsArguments(all []kato.Action, command string) bool {
+	return slices.ContainsFunc(all, func(a kato.Action) bool {
+		return strings.Contains(a.Command, " --") || strings.Contains(a.Command, " "+command+" ")
+	})
+}
+
+// RecordedOf returns what kato has recorded of one of the steps that run a command: in its log, or else in its history.
+func RecordedOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, steps []kernel.Step, step int, command string) evidence {
+	if logged := loggedOf(c, rs, steps, step, command); logged == EvidenceSuccess || logged == EvidenceFailure {
+		return logged
+	}
+	fresh, known := newEntries(p, rs, command)
+	if !known {
+		return evidenceNone
+	}
+	all, _ := ReadStep(rs, probeHistoryAfter, kato.ReadHistory)
+	return evidenceOf(matchEntries(c, fresh, steps, command, tellsArguments(all, command))[step])
+}
+
+// matchEntries finds the entry of each step among new ones, in order. Each entry counts once.
+func matchEntries(c kernel.Cluster, fresh []kato.Action, steps []kernel.Step, command string, withArguments bool) []kato.Action {
+	found, counted := make([]kato.Action, len(steps)), make([]bool, len(fresh))
+	if withArguments {
+		command = ""
+	}
+	for i, s := range steps {
+		// kato may first note that a command began, and then how it ended.
+		for j, a := range fresh {
+			if counted[j] || !entryOf(a, c, s, command) {
+				continue
+			}
+			found[i], counted[j] = a, true
+			if e := evidenceOf(a); e == EvidenceSuccess || e == EvidenceFailure {
+				break
+			}
+		}
+	}
+	return found
+}
+
+// evidenceOf returns what an entry says.
+func evidenceOf(a kato.Action) evidence {
+	switch strings.ToLower(a.Status) {
+	case "succeeded":
+		return EvidenceSuccess
+	case "failed":
+		return EvidenceFailure
+	case "":
+		return EvidenceMissing
+	}
+	return evidenceNone
+}
+
+const (
+	CommandDone   = "done"
+	CommandFailed = "failed"
+	NotBegun      = "not begun"
+	NotInHistory  = "missing from kato's history"
+)

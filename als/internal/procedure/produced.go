@@ -1,0 +1,82 @@
+package procedure
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"alsbot/als/internal/archives"
+	"alsbot/als/internal/failure"
+	"alsbot/als/internal/kernel"
+	"alsbot/als/internal/prose"
+	"alsbot/backups"
+)
+
+// A hook or a procedure can name a file that its command makes, such as the dump of a
+// database that kato's export leaves out. It is a backup like an archive: listed,
+// copied, read again and put back by an ID of its own. Its format is its author's, so
+// it is held against its SHA-256 alone.
+
+const fileKey = ":file"
+
+// readingStep returns the step that reads what a task's step has made.
+func readingStep(t kernel.Task, s kernel.Step, file string) kernel.Step {
+	return kernel.Step{Key: s.Key + fileKey, Name: "read " + path.Base(file), Node: s.Node, Argv: kernel.Script(archives.FileScript,
+		"alsbot-file", file, "new"),
+		Repeatable: true, Tolerate: true, Always: t.Always, Limit: kernel.ReadLimit, Produces: file}
+}
+
+// ProducedFiles returns the files that a run's commands have made. One whose command failed
+// may be half a file, or an old one. doubts says which are too large to be a backup, have failed their verification,
+// or are suspiciously small: a shell takes no notice of the first command of a pipe that fails.
+func ProducedFiles(p kernel.Plan, c kernel.Cluster, rs kernel.Results) (out []backups.Archive, doubts []string) {
+	for i, s := range p.Steps {
+		if s.Produces == "" || i == 0 {
+			continue
+		}
+		maker := p.Steps[i-1]
+		made, _ := rs.Find(maker.Key, maker.Node)
+		read, ok := rs.Find(s.Key, s.Node)
+		seen := kernel.KeyValues(read.Output)
+		bytes := prose.ParseBytes(seen["size"])
+		if !ok || !read.OK() || read.Cut || failure.Occurred(made, failure.ExpectationOf(maker)) || bytes <= 0 ||
+			!kernel.SHA256Pattern.MatchString(seen["sha256"]) {
+			continue
+		}
+		if c.MaxSize > 0 && bytes > c.MaxSize {
+			doubts = append(doubts, fmt.Sprintf("%s is no backup: its size, %s, is more than backup.max_size.", s.Produces, prose.Size(bytes)))
+			continue
+		}
+		a := backups.Archive{File: strings.TrimPrefix(maker.Name, "hook "), Node: s.Node, Path: s.Produces, Size: bytes, SHA256: seen["sha256"],
+			Verdict: backups.Verified}
+		c.History.Sizes = nil
+		for _, old := range c.History.Files {
+			if old.File == a.File && old.Node == a.Node {
+				c.History.Sizes = append(c.History.Sizes, old.Size)
+			}
+		}
+		refuted := !s.OfHook() && failsVerification(s.Produces, p, rs)
+		if least := archives.LeastSize(c); bytes < least {
+			a.Verdict, a.OnlySmall = backups.Suspect, !refuted
+			doubts = append(doubts, fmt.Sprintf("%s is suspect: it has only %d bytes; going by earlier ones, the minimum is %d.",
+				s.Produces, bytes, least))
+			if a.OnlySmall {
+				doubts = append(doubts, "If the data has shrunk for good, an approver can type `backups accept ID`.")
+			}
+		} else if refuted {
+			a.Verdict = backups.Suspect
+			doubts = append(doubts, fmt.Sprintf("%s is suspect, and replaces no earlier backup.", s.Produces))
+		}
+		out = append(out, a)
+	}
+	return out, doubts
+}
+
+// failsVerification reports whether a verification that names a file didn't end as expected.
+func failsVerification(file string, p kernel.Plan, rs kernel.Results) bool {
+	return slices.ContainsFunc(p.Verify, func(s kernel.Step) bool {
+		res, _ := rs.Find(s.ResultKey(), s.Node)
+		return strings.Contains(strings.Join(s.Argv, " "), file) && failure.Occurred(res, failure.ExpectationOf(s))
+	})
+}

@@ -1,0 +1,72 @@
+package prose
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize"
+)
+
+// ParseBytes reads the size of an archive. It returns 0 if that is no number, or
+// none that a file can have.
+func ParseBytes(size string) int64 {
+	n, err := strconv.ParseInt(size, 10, 64)
+	if err != nil {
+		return 0
+	}
+	return n
+}
+
+// Count writes a number with its noun: "1 patch", "2 patches".
+func Count(n int, noun string) string {
+	switch {
+	case n == 1:
+		return "1 " + noun
+	case strings.HasSuffix(noun, "ch"):
+		noun += "es"
+	case strings.HasSuffix(noun, "process"):
+		noun += "es"
+	default:
+		noun += "s"
+	}
+	return fmt.Sprintf("%d %s", n, noun)
+}
+
+// Duration writes a duration as people say it: 40 s, 4 min, 1 h 30 min.
+func Duration(d time.Duration) string {
+	minutes := int(d.Round(time.Minute).Minutes())
+	switch {
+	case d < time.Minute:
+		return fmt.Sprintf("%d s", max(1, int(d.Seconds())))
+	case minutes < 60:
+		return fmt.Sprintf("%d min", minutes)
+	case minutes%60 == 0:
+		return fmt.Sprintf("%d h", minutes/60)
+	}
+	return fmt.Sprintf("%d h %d min", minutes/60, minutes%60)
+}
+
+// AddSizes adds sizes that nodes claim, up to the largest one that there is.
+func AddSizes(a, b int64) int64 {
+	if b > math.MaxInt64-a {
+		return math.MaxInt64
+	}
+	return a + b
+}
+
+func Size(n int64) string { return humanize.IBytes(uint64(max(n, 0))) }
+
+// Age says in words how long before now a time was.
+func Age(now, t time.Time) string {
+	switch d := now.Sub(t); {
+	case d < 0:
+		return "in the future"
+	case d < 48*time.Hour:
+		return Duration(d)
+	default:
+		return fmt.Sprintf("%d days", int(d.Hours())/24)
+	}
+}

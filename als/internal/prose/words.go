@@ -1,0 +1,117 @@
+// Package prose writes lists, numbers, sizes, durations and tables as people read them. It knows nothing about clusters.
+package prose
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/dustin/go-humanize/english"
+)
+
+// MaxListed is how many words of a list are named.
+const MaxListed = 12
+
+// List joins words for a sentence, and shortens a long list.
+func List(words []string) string {
+	if len(words) > MaxListed {
+		return strings.Join(words[:MaxListed], ", ") + fmt.Sprintf(" and %d more", len(words)-MaxListed)
+	}
+	return strings.Join(words, ", ")
+}
+
+// JoinAll joins words and shortens nothing.
+func JoinAll(words []string) string { return strings.Join(words, ", ") }
+
+// Unique returns the words in their order, each once.
+func Unique(words []string) []string {
+	seen := map[string]bool{}
+	return slices.DeleteFunc(words, func(w string) bool {
+		before := seen[w]
+		seen[w] = true
+		return before
+	})
+}
+
+func ListOrNone(words []string) string {
+	if len(words) == 0 {
+		return "none"
+	}
+	return List(words)
+}
+
+func TextOrNone(s string) string {
+	if s == "" {
+		return "none"
+	}
+	return s
+}
+
+// Sentence turns a clause into a sentence; "" stays "".
+func Sentence(clause string) string {
+	s := Capitalized(clause)
+	if s == "" || strings.ContainsAny(s[len(s)-1:], ".?!") {
+		return s
+	}
+	return s + "."
+}
+
+func CountIs(n int, noun string) string { return Count(n, noun) + " " + IsOrAre(n) }
+
+func IsOrAre(n int) string {
+	if n == 1 {
+		return "is"
+	}
+	return "are"
+}
+
+func RunningClause(n int) string {
+	switch n {
+	case 1:
+		return "the role is running"
+	case 2:
+		return "both roles are running"
+	}
+	return fmt.Sprintf("all %d roles are running", n)
+}
+
+// Uncapitalized returns a sentence so that it can continue another. Names of roles, patches and nodes are lower case anyway.
+func Uncapitalized(sentence string) string {
+	first, n := utf8.DecodeRuneInString(sentence)
+	return string(unicode.ToLower(first)) + sentence[n:]
+}
+
+// namesMostShown is how many names a sentence has before it counts the rest.
+const namesMostShown = 3
+
+func UpToThree(names []string) string {
+	if more := len(names) - namesMostShown; more > 1 {
+		return JoinAll(names[:namesMostShown]) + " and " + Count(more, "other")
+	}
+	return JoinAll(names)
+}
+
+func Capitalized(s string) string {
+	if s == "" || strings.HasPrefix(s, "kato") || strings.HasPrefix(s, "alsbot ") {
+		return s // these names are lower case even at the beginning of a sentence
+	}
+	first, n := utf8.DecodeRuneInString(s)
+	return string(unicode.ToUpper(first)) + s[n:]
+}
+
+func OnOff(on bool) string {
+	if on {
+		return "on"
+	}
+	return "off"
+}
+
+// NameOrCount names up to three things, if that is short, and else counts them.
+func NameOrCount(names []string, noun string) string {
+	if named := english.WordSeries(names, "and"); len(names) == 1 || len(names) <= 3 && len(named) <= 60 {
+		return named
+	}
+	return Count(len(names), noun)
+}

@@ -1,0 +1,63 @@
+package als
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/als/internal/archives"
+	"alsbot/als/internal/kernel"
+	"alsbot/als/internal/ops/patch"
+	"alsbot/als/internal/ops/upgrade"
+	"alsbot/als/internal/precheck"
+)
+
+// BacksUp reports whether a request only takes backups, or looks after them.
+func BacksUp(r Request) bool {
+	op, _ := Operations.Find(r.Operation)
+	return op.Family == archives.Family && op.Effect(r) != Destroy
+}
+
+// OperationOf returns the operation of a request. For a procedure or a command of alsbot itself, it returns the zero Operation.
+func OperationOf(r Request) Operation { return kernel.Lookup(r.Operation) }
+
+// About names what a request is about, without how it is done; "" is the whole cluster. It doesn't
+// matter which archive an import has.
+func About(r Request) string {
+	about := append(archives.ExportFlags(r), r.Flags[kernel.FlagNode]...)
+	if op, _ := Operations.Find(r.Operation); !op.AnyCluster {
+		about = append(about, r.Args...)
+	}
+	return strings.Join(about, " ")
+}
+
+// PartOf names the roles, nodes or contents that a request chooses; "" is the whole
+// cluster. How long an operation takes depends on it.
+func PartOf(r Request) string {
+	part := append(archives.ExportFlags(r), r.Flags[kernel.FlagNode]...)
+	if r.Has(patch.FlagNoRestart) {
+		part = append(part, patch.FlagNoRestart)
+	}
+	if op, ours := Operations.Find(r.Operation); !ours || len(op.Params) > 0 && op.Params[0].Kind == KindRole { // else it is a procedure
+		part = append(part, r.Args...)
+	}
+	slices.Sort(part)
+	return strings.Join(part, " ")
+}
+
+// Preconditions returns every check on every node where it applies: those that
+// `alsbot check --connect` makes. They only warn, since no operation waits for
+// them. Disk and memory are those that an upgrade needs.
+func Preconditions(c Cluster) []precheck.Need {
+	needs := []precheck.Need{{Check: precheck.FilesystemNode, Node: Core, Warn: true}, {Check: precheck.RolesRun, Node: Core, Warn: true},
+		{Check: precheck.NotInMaintenance, Node: Core, Warn: true}}
+	if len(c.Nodes) > 1 {
+		needs = append(needs, precheck.Need{Check: precheck.CoreReaches, Node: Core, Warn: true})
+	}
+	for _, ip := range c.IPs() {
+		disk, memory := upgrade.RequiredRoom(c, ip)
+		for _, k := range []precheck.Check{precheck.SudoAsksNothing, precheck.FreeDisk(disk), precheck.FreeMemory(memory), precheck.NoOtherJob} {
+			needs = append(needs, precheck.Need{Check: k, Node: c.StepNode(ip), Warn: true})
+		}
+	}
+	return needs
+}
