@@ -11,16 +11,16 @@ import (
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
+	"alsbot/store"
 )
 
-// shownFor is how long a form's plan may be sent. The run then has the time of the plan,
-// which names files by it.
+// shownFor is how long the plan that a form has shown can still be sent. The run gets the time of that plan, because file names in
+// the plan contain that time.
 const shownFor = 10 * time.Minute
 
-// Ask takes a command. It parses it, finds its cluster and checks its author's
-// rights; then it either answers from the store or makes a run that is on disk
-// when Ask returns. It never waits for a cluster. An error means that alsbot
-// itself is in trouble; what is wrong with the command is in the answer.
+// Ask takes a command. It parses the command, finds its cluster and checks the requester's access. Then it answers from the store,
+// or creates a run that is on disk when Ask returns. It never waits for a cluster. An error is a fault of alsbot itself. A mistake
+// in the command is reported in the answer.
 func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err error) {
 	a.By = e.rights.WithName(ctx, a.By)
 	req, op, err := planner.Parse(e.all, a.Text)
@@ -45,11 +45,12 @@ func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err er
 		id, asked = planner.PreviewID(a.By, a.Shown.At), a.Shown.At.UTC()
 	}
 	if r, _, err := e.ledger.Load(ctx, id); err == nil {
-		return e.accepted(ctx, r), nil // whatever keeps alsbot from taking new work now
+		return e.accepted(ctx, r), nil // A repeated delivery gets its answer even while alsbot accepts no new runs.
 	}
 	if time.Since(asked) > shownFor {
 		return reply.Answer{Bad: true, Text: "Nothing started: the form showed this plan more than " + shownFor.String() +
-			" ago. Open the form again to see the current plan.", Forms: []reply.Filled{{Label: "Open the form", Command: als.Command(req)}}}, nil
+			" ago. Open the form again to see the current plan.",
+			Forms: []reply.Filled{{Label: "Open the form", Command: als.Command(req)}}}, nil
 	}
 	if reply.ForAllClusters(req) {
 		_, err = e.rights.Visible(ctx, a.By, "")
@@ -72,13 +73,13 @@ func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err er
 		Private: e.rules.AnswersPrivately(a, req, op.Effect(req)),
 	})
 	if note := als.ReasonNote(a.Text, e.all); note != "" && ans.Run != "" && a.By.Source != runs.FromLocal {
-		ans.Text += " " + note // the answer on the command line repeats the command as alsbot has read it
+		ans.Text += " " + note // The command line needs no note, because its answer repeats the parsed command.
 	}
 	return ans, err
 }
 
-// notUnderstood answers what isn't a command: with what may be meant or, for a command that lacks
-// something, with its form.
+// notUnderstood answers text that isn't a valid command. It suggests what the person may have meant, or offers the form of an
+// incomplete command.
 func (e *Engine) notUnderstood(ctx context.Context, a reply.Ask, req *als.Request, why error) (reply.Answer, error) {
 	if ans, decides, err := e.builtins.TypedDecision(ctx, a.By, a.Text); decides {
 		return ans, err
@@ -91,7 +92,7 @@ func (e *Engine) notUnderstood(ctx context.Context, a reply.Ask, req *als.Reques
 		return reply.Refused(err)
 	}
 	if own, _, bad := planner.Parse(seen.Catalogue(e.all), a.Text); bad != nil {
-		*req, why = own, bad // which name nothing that is hidden from them
+		*req, why = own, bad // Parsed with only the commands that this person may see, the suggestions reveal no others.
 	}
 	ans, err := reply.Refused(why)
 	if req.Operation != "" {
@@ -100,8 +101,7 @@ func (e *Engine) notUnderstood(ctx context.Context, a reply.Ask, req *als.Reques
 	return ans, err
 }
 
-// accept records a new run and has it driven. The same ID again gets the same
-// answer and nothing else.
+// accept stores a new run and starts its driver. A second call with the same ID gets the same answer and has no other effect.
 func (e *Engine) accept(ctx context.Context, r runs.Run) (reply.Answer, error) {
 	if e.drivers.Closed() {
 		return reply.Answer{Bad: true, Text: "Nothing started: alsbot is shutting down. Try again in a minute."}, nil
@@ -116,7 +116,7 @@ func (e *Engine) accept(ctx context.Context, r runs.Run) (reply.Answer, error) {
 	if err := e.ledger.BeginWith(ctx, r, e.queues.Create); err != nil {
 		return reply.Answer{}, fmt.Errorf("storing the command: %w", err)
 	}
-	if ok, late := e.reads.acquire(r); ok || late != nil { // else its turn kicks it
+	if ok, late := e.reads.acquire(r); ok || late != nil { // A read that has to wait is kicked when its turn comes.
 		e.Kick(r.ID)
 	}
 	return e.accepted(ctx, r), nil
@@ -130,12 +130,12 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 		where = "@" + where
 	}
 	text := run + "checking " + where + "."
-	if r.By.Source == runs.FromLocal { // a shell may have changed what was typed
+	if r.By.Source == runs.FromLocal { // Repeat the command, because a shell may have changed it.
 		text = run + r.Text
 	}
 	approved := e.rules.NeedsApproval(r) && !r.Request.Dry
 	switch {
-	case r.Private && r.By.Source == runs.FromSlack: // the answer comes in a moment, with the run's ID
+	case r.Private && r.By.Source == runs.FromSlack: // The result follows in a moment, and has the run's ID.
 		text = "Checking " + where + "…"
 	case als.OperationOf(r.Request).RoleAction == als.StopsRoles && len(r.Request.Args) == 0 && !r.Request.Has("node") && !r.Request.Dry:
 		text = run + r.Text + ". This will stop all roles on " + where
@@ -152,4 +152,29 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 		text += " Start: " + r.Request.Flag(als.FlagAt) + "."
 	}
 	return reply.Answer{Text: text, Run: r.ID, Forms: forms}
+}
+
+// Visible returns a run and its approval to a person who may see its cluster. Others are told that there is no such run.
+func (e *Engine) Visible(ctx context.Context, by runs.Principal, id string) (runs.Run, *runs.Approval, error) {
+	return e.builtins.VisibleRun(ctx, by, id)
+}
+
+// Share shows the result of a private read in the channel where it was requested.
+func (e *Engine) Share(ctx context.Context, id string, by runs.Principal) (reply.Answer, error) {
+	r, _, err := e.builtins.VisibleRun(ctx, by, id)
+	if err != nil {
+		return reply.Refused(err)
+	}
+	if !e.rights.SamePerson(by, r.By) {
+		return reply.Answer{Bad: true,
+			Text: fmt.Sprintf("Nothing was shared: only %s, who requested run %s, can share it.", r.By.Name(), id)}, nil
+	}
+	_, err = e.ledger.Transition(ctx, id, by, func(tx store.Tx, r *runs.Run) error {
+		if !r.Private || r.Shared != nil {
+			return runs.ErrUnchanged
+		}
+		r.Shared = &runs.Decision{By: by, At: time.Now().UTC().Round(0)}
+		return runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: id})
+	})
+	return reply.Answer{}, err
 }

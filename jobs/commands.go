@@ -12,9 +12,8 @@ import (
 	"alsbot/jobs/internal/policy"
 )
 
-// Commands returns everything that can be asked for with a config: Operations,
-// and the config's procedures. The problems are procedures whose name is taken,
-// and hooks that are around nothing.
+// Commands returns all commands of a config: Operations and the config's procedures. It reports procedures whose name is taken, and
+// hooks that can't be used.
 func Commands(cfg *config.Config) (all als.Catalogue, bad []config.Problem) {
 	all = slices.Clone(builtin.Operations)
 	wrong := func(path, format string, args ...any) {
@@ -24,7 +23,7 @@ func Commands(cfg *config.Config) (all als.Catalogue, bad []config.Problem) {
 		all = slices.DeleteFunc(all, func(op als.Operation) bool {
 			return op.Overridable && overlapping(als.Catalogue{op}, p.Name) != ""
 		})
-		for j, op := range all { // every alias gives way, like an overridable command
+		for j, op := range all { // A procedure also wins over an alias of the same name.
 			if verb, _, _ := strings.Cut(p.Name, " "); verb == op.Alias {
 				all[j].Alias = ""
 			}
@@ -53,8 +52,8 @@ func Commands(cfg *config.Config) (all als.Catalogue, bad []config.Problem) {
 	return all, bad
 }
 
-// overlapping returns a command that a name would hide, or that would hide it:
-// the parser takes the longest name that the words begin with.
+// overlapping returns a command that would hide a new name or be hidden by it, or "". The parser takes the longest name that the
+// typed words begin with.
 func overlapping(all als.Catalogue, name string) string {
 	for _, op := range all {
 		if strings.HasPrefix(op.Name+" ", name+" ") || strings.HasPrefix(name+" ", op.Name+" ") {
@@ -64,8 +63,8 @@ func overlapping(all als.Catalogue, name string) string {
 	return ""
 }
 
-// CheckCommands returns what only the catalogue can tell of a config: names of
-// procedures that are taken, and schedules whose command can't be scheduled.
+// CheckCommands returns the problems of a config that only the catalogue reveals: those of Commands, and schedules whose command
+// can't be scheduled.
 func CheckCommands(cfg *config.Config) []config.Problem {
 	all, bad := Commands(cfg)
 	for i, s := range cfg.Schedules {

@@ -12,16 +12,17 @@ import (
 	"alsbot/store"
 )
 
-// What people type for another command of alsbot.
+// This file answers people who type one command and mean another.
 
-// crontab answers a line of a crontab with the command that it is here, and how to schedule it.
+// crontab answers a pasted crontab line with the matching command of alsbot, and shows how to schedule that command.
 func (e *Engine) crontab(ctx context.Context, a reply.Ask, times, line string) (reply.Answer, error) {
 	req, _, err := planner.Parse(e.all, line)
 	if err != nil {
 		return reply.Refused(err)
 	}
 	command := als.Command(req)
-	ans := reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing started. For this line, type `%s`.", command), Forms: []reply.Filled{{Label: command, Command: command}}}
+	ans := reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing started. For this line, type `%s`.", command),
+		Forms: []reply.Filled{{Label: command, Command: command}}}
 	if times == "" {
 		return ans, nil
 	}
@@ -35,14 +36,14 @@ func (e *Engine) crontab(ctx context.Context, a reply.Ask, times, line string) (
 	return ans, nil
 }
 
-// stopsRun answers who types `stop` with the ID of a run: roles are stopped, runs cancelled.
+// stopsRun corrects a person who types `stop` with the ID of a run. `stop` stops roles, and `cancel` ends a run.
 func (e *Engine) stopsRun(ctx context.Context, by runs.Principal, req als.Request) (ans reply.Answer, meant bool) {
 	if als.OperationOf(req).RoleAction != als.StopsRoles || len(req.Args) != 1 {
 		return ans, false
 	}
 	r, _, err := e.builtins.VisibleRun(ctx, by, req.Arg(0))
 	if err != nil {
-		return ans, false // it is a role
+		return ans, false // No run has this ID, so the argument is a role.
 	}
 	return reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing stopped: %s is a run. To cancel it, type `cancel %s`.", r.ID, r.ID),
 		Forms: []reply.Filled{cancelForm(r)}}, true
@@ -52,7 +53,7 @@ func cancelForm(r runs.Run) reply.Filled {
 	return reply.Filled{Label: "Cancel " + r.Request.Operation, Command: "cancel " + r.ID}
 }
 
-// cancelForms offers to cancel what runs on a cluster.
+// cancelForms offers to cancel the changes that are running on a cluster.
 func (e *Engine) cancelForms(ctx context.Context, cluster string) (forms []reply.Filled) {
 	if err := e.st.View(ctx, func(tx store.Tx) error {
 		return runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
@@ -62,7 +63,7 @@ func (e *Engine) cancelForms(ctx context.Context, cluster string) (forms []reply
 			return nil
 		})
 	}); err != nil {
-		return nil // the text says how to cancel
+		return nil // Without buttons, the answer's text still says how to cancel.
 	}
 	return forms
 }

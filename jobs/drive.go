@@ -22,12 +22,11 @@ import (
 	"alsbot/store"
 )
 
-// retryStore is how long a run rests after the store refused a transaction,
-// which happens when its disk is full.
+// retryStore is how long a driver sleeps after the store has refused a transaction, for example because its disk is full.
 const retryStore = 2 * time.Second
 
-// drive carries a run from its stored state to its end. All that it knows is
-// in the store, so it can stop between any two lines and start again.
+// drive carries a run from its stored state to its end. It reads the run from the store before each move, so it can stop at any
+// moment and start again.
 func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
 	defer e.drivers.Remove(d)
 	for ctx.Err() == nil {
@@ -37,7 +36,7 @@ func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
 		case errors.As(err, &gone), ctx.Err() != nil:
 			e.reads.release(d.Run)
 			return
-		case errors.Is(err, store.ErrUnavailable): // the store says so itself
+		case errors.Is(err, store.ErrUnavailable): // The store logs its own outage.
 			d.Sleep(ctx, retryStore)
 			continue
 		case err != nil:
@@ -45,20 +44,20 @@ func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
 			d.Sleep(ctx, driver.MaxSleep)
 			continue
 		case r.State.Final():
-			if e.reads.release(d.Run) || d.SawOpen { // else it ended before, and somebody kicked it again
+			if e.reads.release(d.Run) || d.SawOpen { // Don't finish a run twice if it is kicked after its end.
 				e.finish(ctx, r)
 			}
 			return
 		}
 		d.SawOpen = true
 		going := ctx
-		if policy.ReadOnly(r) { // looks must not use up a node's sessions: anyone can make many
+		if policy.ReadOnly(r) { // Any viewer can start many reads. Give them low priority, so that changes still get an SSH session.
 			going = executor.WithLowPriority(ctx)
 			if ok, late := e.reads.acquire(r); late != nil {
 				d.Sleep(ctx, e.pauseAfter(ctx, d, r, planner.FailRun(ctx, e.ledger, r.ID, late)))
 				continue
 			} else if !ok {
-				return // places.go starts another driver
+				return // The limiter starts another driver when the read's turn comes.
 			}
 		}
 		pause, err := e.advance(going, d, r, a)
@@ -68,10 +67,10 @@ func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
 	}
 }
 
-// pauseAfter returns how long a run rests after an error, if there is one. It
-// logs an error once, as the same one may last for days.
+// pauseAfter returns how long a driver sleeps after an error, or 0 without an error. It logs each error only once, because the same
+// error may last for days.
 func (e *Engine) pauseAfter(ctx context.Context, d *driver.Driver, r runs.Run, err error) time.Duration {
-	if errors.Is(err, store.ErrTooLong) { // and always will be: the cluster says more than a record holds
+	if errors.Is(err, store.ErrTooLong) { // Retrying is useless: the cluster's answer is too large for a record.
 		err = e.ledger.Fail(ctx, r.ID, fmt.Sprintf("@%s returned more than alsbot can store: %v", r.Request.Cluster, err), als.Advice{})
 	}
 	if err == nil || ctx.Err() != nil {
@@ -85,10 +84,9 @@ func (e *Engine) pauseAfter(ctx context.Context, d *driver.Driver, r runs.Run, e
 	return retryStore
 }
 
-// advance does the next thing for a run. It returns how long there is nothing
-// to do unless the driver is woken.
+// advance makes the next move of a run. It returns how long the driver may sleep unless it is woken.
 func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, a *runs.Approval) (pause time.Duration, err error) {
-	// A run whose handling panics ends in words; the others go on.
+	// A panic fails this run with an explanation. Other runs continue.
 	defer func() {
 		if p := recover(); p != nil {
 			e.log.Error("panic", "run", r.ID, "panic", p, "stack", string(debug.Stack()))
@@ -107,12 +105,13 @@ func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, a *r
 	case policy.ReadOnly(r):
 		return 0, e.worker.Work(ctx, d, r)
 	case a == nil && r.State == runs.Awaiting:
-		return 0, e.ledger.Fail(ctx, r.ID, "the approval request is missing from the store", als.Advise("type %s", als.Typed("retry "+r.ID)))
+		return 0, e.ledger.Fail(ctx, r.ID, "the approval request is missing from the store",
+			als.Advise("type %s", als.Typed("retry "+r.ID)))
 	}
 	return e.advanceChange(ctx, d, r, queue.MomentOf(r, *cmp.Or(a, &runs.Approval{})))
 }
 
-// advanceChange is advance for a run that changes something. The gate has the first word.
+// advanceChange is advance for a run that changes something. It asks the gate before anything else.
 func (e *Engine) advanceChange(ctx context.Context, d *driver.Driver, r runs.Run, moment gate.Moment) (time.Duration, error) {
 	ans, err := e.queues.ConsultGate(ctx, r, moment, gate.Found{})
 	if err != nil {
@@ -136,19 +135,19 @@ func (e *Engine) advanceChange(ctx context.Context, d *driver.Driver, r runs.Run
 	}
 }
 
-// hasChangedNothing reports whether a run has yet to send what changes something: it has only read, or
-// brought an archive to a node.
+// hasChangedNothing reports whether a run has not yet sent a step that changes something. Such a run has at most read, or copied an
+// archive to a node.
 func hasChangedNothing(r runs.Run) bool {
 	changes := func(s runs.StepRecord) bool { return !s.Step.Repeatable }
 	return r.Started.IsZero() || slices.ContainsFunc(r.Steps, changes) && !slices.ContainsFunc(r.Steps, runs.StepRecord.OnNode)
 }
 
-// voidIfStoreRestored ends a run that has changed nothing yet, if an earlier store was put back since its request:
-// it may have run, or been cancelled or rejected, and what the nodes still hold of it proves
-// nothing about the cluster as it is now. Where approvers decide, a new request asks them.
+// voidIfStoreRestored ends a run that has changed nothing yet, if the store was restored from a snapshot since the request. The run
+// may already have run, or been cancelled or rejected, and its traces on the nodes prove nothing about the cluster as it is now. If
+// the run needs approval, a new request replaces it. ok is true if the run may continue.
 func (e *Engine) voidIfStoreRestored(ctx context.Context, r runs.Run) (ok bool, err error) {
 	now := time.Now().UTC().Round(0)
-	again := runs.Run{ // with another ID: nodes may hold commands of this one
+	again := runs.Run{ // The new run needs a new ID, because nodes may hold commands of the old one.
 		ID: runs.NewID(r.ID + "/again/" + runs.TimeKey(now)), Text: r.Text, Typed: r.Typed, Request: r.Request, Effect: r.Effect,
 		By: r.By, Origin: r.Origin, State: runs.Planned, Asked: now, At: r.At, Replaces: r.ID,
 		Changed: "alsbot's store was restored, so this may have run already. To find out, run `alsbot reconcile` on the alsbot host",
@@ -168,7 +167,7 @@ func (e *Engine) voidIfStoreRestored(ctx context.Context, r runs.Run) (ok bool, 
 			return err
 		}
 		r.Next = als.Advise("a new request says what changed: to see it, type %s", als.Typed("run "+again.ID))
-		r.Next.Offers = r.Next.Commands // in place of Retry
+		r.Next.Offers = r.Next.Commands // Offer the new request in place of the Retry button.
 		return runs.Create(tx, &again)
 	})
 	if err == nil && !ok {
@@ -190,7 +189,7 @@ func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (pause 
 		cluster, plan, err = e.planner.BuildForApprovers(ctx, d, r)
 	}
 	if errors.Is(err, driver.ErrInterrupted) {
-		return 0, nil // it is cancelled, or the next start plans again
+		return 0, nil // The run is cancelled, or the next start of alsbot plans it again.
 	}
 	if found := (gate.Found{Reading: starter.Reading(r, cluster, plan, err)}); found.Reading.NoContact != "" {
 		if ans, err := e.queues.ConsultGate(ctx, r, gate.Planning, found); err != nil {
@@ -205,7 +204,7 @@ func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (pause 
 	return 0, e.recordPlan(ctx, r, cluster, plan)
 }
 
-// recordPlan gives a run its first plan, and sends it on its way.
+// recordPlan stores the first plan of a run, and routes the run to its next state.
 func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster als.Cluster, plan als.Plan) error {
 	nobody := ""
 	if !r.Request.Dry && e.rules.NeedsApproval(r) && plan.Nothing == "" && !planner.IsStopped(plan) {
@@ -213,7 +212,7 @@ func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster als.Cluster
 	}
 	_, err := e.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
 		if r.State != runs.Planned {
-			return runs.ErrUnchanged // cancelled meanwhile
+			return runs.ErrUnchanged // The run was cancelled in the meantime.
 		}
 		r.Cluster, r.Plan, r.Digest = cluster, &plan, plan.Digest()
 		err := e.queues.Route(tx, r)
@@ -225,8 +224,7 @@ func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster als.Cluster
 	return err
 }
 
-// finish does what follows the end of a run: it tells the rest of alsbot, and
-// the next run in the cluster's queue starts.
+// finish follows the end of a run. It wakes the runs in the same queue, and calls Options.Ended.
 func (e *Engine) finish(ctx context.Context, r runs.Run) {
 	if !policy.ReadOnly(r) {
 		e.queues.Wake(ctx, runs.QueueOf(r.Request))

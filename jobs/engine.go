@@ -68,12 +68,12 @@ type Engine struct {
 type Options struct {
 	Config    *config.Config
 	Store     store.Store
-	Ledger    *runs.Ledger // nil is one on Store, without hooks
+	Ledger    *runs.Ledger // if nil, New makes a ledger on Store, without hooks
 	Executor  *executor.Executor
-	Runner    executor.Runner // if set, it takes the place of Executor
+	Runner    executor.Runner // if set, used in place of Executor
 	Directory access.Directory
 	Log       *slog.Logger
-	Version   string // of this alsbot
+	Version   string // the version of this alsbot
 	// Ended, if set, is called with each run that has become final, by the
 	// run's driver and after the end is on the ledger.
 	Ended func(context.Context, runs.Run)
@@ -154,12 +154,11 @@ func (e *Engine) assemble(o Options) {
 	}
 }
 
-// Run resumes the runs that are under way and keeps the schedules until ctx
-// ends. Then it refuses new requests in words, leaves commands on the nodes
-// alone, and returns within 5 seconds.
+// Run resumes the open runs and keeps the schedules until ctx ends. Then it refuses new requests, leaves running commands on the
+// nodes alone, and returns within 5 seconds.
 func (e *Engine) Run(ctx context.Context) error {
 	g, gctx := errgroup.WithContext(ctx)
-	g.Go(func() error { // before any driver, so that the group is never empty
+	g.Go(func() error { // Start this before any driver, so that the group is never empty.
 		<-gctx.Done()
 		e.drivers.Close()
 		return nil
@@ -179,12 +178,13 @@ func (e *Engine) Run(ctx context.Context) error {
 	return err
 }
 
-// Commands returns everything that can be asked for.
+// Commands returns all commands of the engine's config.
 func (e *Engine) Commands() als.Catalogue { return e.all }
 
 // resume starts a driver for every run that is not final.
 func (e *Engine) resume(ctx context.Context) error {
-	if err := identity.RegisterClusters(ctx, e.st, e.cfg.Clusters, time.Now()); err != nil { // before anyone asks about them
+	// Register the clusters before a run needs them.
+	if err := identity.RegisterClusters(ctx, e.st, e.cfg.Clusters, time.Now()); err != nil {
 		return err
 	}
 	var ids []string
@@ -200,12 +200,10 @@ func (e *Engine) resume(ctx context.Context) error {
 	return nil
 }
 
-// Kick has a run looked at: by its driver, or by a new one. Before Run has
-// started it does nothing: the start resumes every run.
+// Kick wakes the driver of a run, or starts one. Before Run has started it does nothing, because Run resumes every open run.
 func (e *Engine) Kick(id string) { e.drivers.Kick(id) }
 
-// Progress returns a channel that receives the IDs of runs whose output or
-// steps have moved. Slow readers miss some.
+// Progress returns a channel that receives the IDs of runs that have new output or a new step. A slow reader misses some.
 func (e *Engine) Progress() <-chan string { return e.moved }
 
 // signal sends the ID of a run to Progress, unless that channel is full.

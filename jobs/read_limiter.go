@@ -11,35 +11,34 @@ import (
 	"alsbot/runs"
 )
 
-// readsAtOnce is how many reads of one cluster are carried forward at the same
-// time, and readsOfOne how many of them one person can have: what anyone can ask
-// for must not hold up what others ask. The others wait no longer than checkLimit.
+// readsAtOnce is how many reads of one cluster run at the same time, and readsPerPerson is how many of them one person can have, so
+// that nobody can crowd out the others. Further reads wait for at most reach.ProbeLimit.
 const (
 	readsAtOnce    = 200
 	readsPerPerson = 20
 )
 
-// semaphore are those for the reads of a cluster, or of one person there.
+// semaphore limits the concurrent reads of a cluster, or of one person on a cluster.
 type semaphore struct {
 	size, taken int
-	waiting     []*waiter // who waits, first the longest
+	waiting     []*waiter // the reads in line, oldest first
 }
 
-// waiter is a read that has places or waits for one. While it waits it has no driver: this is all that it costs.
+// waiter is a read that holds semaphores or waits for one. A waiting read has no driver, so it costs only this struct.
 type waiter struct {
 	run   string
-	needs []*semaphore // in the order in which it takes them
+	needs []*semaphore // the semaphores that the read takes, in this order
 	has   int
-	timer *time.Timer // ends the waiting
+	timer *time.Timer // limits the wait
 	late  bool
 }
 
-// readLimiter holds the places of all clusters.
+// readLimiter limits the concurrent reads of all clusters.
 type readLimiter struct {
-	kick func(run string) // once it has its places, or has waited for too long
+	kick func(run string) // called when a read may proceed, or has waited too long
 
 	mu         sync.Mutex
-	semaphores map[string]*semaphore // by cluster, and by cluster and person; there are no more of them than people with rights
+	semaphores map[string]*semaphore // by cluster, and by cluster and person
 	waiters    map[string]*waiter
 }
 
@@ -47,69 +46,71 @@ func newReadLimiter(kick func(run string)) *readLimiter {
 	return &readLimiter{kick: kick, semaphores: map[string]*semaphore{}, waiters: map[string]*waiter{}}
 }
 
-// acquire reports whether a read has its places. If not, it is in line for them. The error is for people.
-func (rp *readLimiter) acquire(r runs.Run) (ok bool, err error) {
+// acquire reports whether a run may proceed. Otherwise the run waits in line, and is kicked when its turn comes. The error is a
+// refusal for a read that has waited too long.
+func (l *readLimiter) acquire(r runs.Run) (ok bool, err error) {
 	if !policy.ReadOnly(r) {
-		return true, nil // it needs none
+		return true, nil // Changes aren't limited here.
 	}
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	rd := rp.waiters[r.ID]
-	if rd == nil {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	w := l.waiters[r.ID]
+	if w == nil {
 		person := r.Request.Cluster + "/" + string(r.By.Source) + "/" + r.By.ID
-		rd = &waiter{run: r.ID, needs: []*semaphore{rp.of(person, readsPerPerson), rp.of(r.Request.Cluster, readsAtOnce)}}
-		rd.timer = time.AfterFunc(reach.ProbeLimit, func() {
-			rp.mu.Lock()
-			defer rp.mu.Unlock()
-			rd.late = true
-			rp.kick(rd.run)
+		w = &waiter{run: r.ID, needs: []*semaphore{l.of(person, readsPerPerson), l.of(r.Request.Cluster, readsAtOnce)}}
+		w.timer = time.AfterFunc(reach.ProbeLimit, func() {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			w.late = true
+			l.kick(w.run)
 		})
-		rp.waiters[r.ID] = rd
-		rd.advance()
+		l.waiters[r.ID] = w
+		w.advance()
 	}
-	if ok = rd.has == len(rd.needs); ok || !rd.late {
+	if ok = w.has == len(w.needs); ok || !w.late {
 		return ok, nil
 	}
 	return false, &als.Refusal{Next: als.Advise("Check that the cluster's nodes are up, then try again"),
 		Text: fmt.Sprintf("more than %d commands were waiting for @%s, and this one got no turn within %s. Nothing changed",
-			rd.needs[rd.has].size, r.Request.Cluster, reach.ProbeLimit)}
+			w.needs[w.has].size, r.Request.Cluster, reach.ProbeLimit)}
 }
 
-func (rp *readLimiter) of(key string, most int) *semaphore {
-	if rp.semaphores[key] == nil {
-		rp.semaphores[key] = &semaphore{size: most}
+func (l *readLimiter) of(key string, most int) *semaphore {
+	if l.semaphores[key] == nil {
+		l.semaphores[key] = &semaphore{size: most}
 	}
-	return rp.semaphores[key]
+	return l.semaphores[key]
 }
 
-// advance takes places until it has all, which it reports, or has to join a line.
-func (rd *waiter) advance() bool {
-	for _, p := range rd.needs[rd.has:] {
+// advance takes the semaphores that the read still needs, and reports whether it has all of them. At a full semaphore it joins the
+// line.
+func (w *waiter) advance() bool {
+	for _, p := range w.needs[w.has:] {
 		if p.taken == p.size {
-			p.waiting = append(p.waiting, rd)
+			p.waiting = append(p.waiting, w)
 			return false
 		}
 		p.taken++
-		rd.has++
+		w.has++
 	}
-	rd.timer.Stop()
+	w.timer.Stop()
 	return true
 }
 
-// release passes on the places of a run that has ended. It reports whether the run had any, or was in line.
-func (rp *readLimiter) release(run string) bool {
-	rp.mu.Lock()
-	defer rp.mu.Unlock()
-	rd := rp.waiters[run]
-	if rd == nil {
+// release passes the semaphores of an ended run to the next reads in line. It reports whether the limiter knew the run.
+func (l *readLimiter) release(run string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	w := l.waiters[run]
+	if w == nil {
 		return false
 	}
-	delete(rp.waiters, run)
-	rd.timer.Stop()
-	for _, p := range rd.needs[:rd.has] {
+	delete(l.waiters, run)
+	w.timer.Stop()
+	for _, p := range w.needs[:w.has] {
 		for p.taken--; p.taken < p.size && len(p.waiting) > 0; p.waiting = p.waiting[1:] {
-			if next := p.waiting[0]; rp.waiters[next.run] == next && next.advance() {
-				rp.kick(next.run)
+			if next := p.waiting[0]; l.waiters[next.run] == next && next.advance() {
+				l.kick(next.run)
 			}
 		}
 	}

@@ -2,9 +2,7 @@ package jobs
 
 import (
 	"context"
-	"fmt"
 	"io"
-	"time"
 
 	"alsbot/als"
 	"alsbot/executor"
@@ -13,33 +11,7 @@ import (
 	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
-	"alsbot/store"
 )
-
-// Visible returns a run, and its approval, to a person who may see its cluster. For
-// others there is no such run.
-func (e *Engine) Visible(ctx context.Context, by runs.Principal, id string) (runs.Run, *runs.Approval, error) {
-	return e.builtins.VisibleRun(ctx, by, id)
-}
-
-// Share shows the result of a private read in the channel where it was requested.
-func (e *Engine) Share(ctx context.Context, id string, by runs.Principal) (reply.Answer, error) {
-	r, _, err := e.builtins.VisibleRun(ctx, by, id)
-	if err != nil {
-		return reply.Refused(err)
-	}
-	if !e.rights.SamePerson(by, r.By) {
-		return reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing was shared: only %s, who requested run %s, can share it.", r.By.Name(), id)}, nil
-	}
-	_, err = e.ledger.Transition(ctx, id, by, func(tx store.Tx, r *runs.Run) error {
-		if !r.Private || r.Shared != nil {
-			return runs.ErrUnchanged
-		}
-		r.Shared = &runs.Decision{By: by, At: time.Now().UTC().Round(0)}
-		return runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: id})
-	})
-	return reply.Answer{}, err
-}
 
 // The methods in this file pass a call on to the part of the engine that does the work.
 

@@ -14,15 +14,14 @@ import (
 // can approve it.
 const approversLookupLimit = 5 * time.Second
 
-// WhyUnapprovable says in words why a request can't get the approvals that it
-// needs, as things are; "" if it can, or if that can't be looked up: alsbot says
-// only what it has seen.
+// WhyUnapprovable says why a request can't get enough approvals with the present approvers. It returns "" if it can, or if the
+// lookup fails.
 func (rs *Rights) WhyUnapprovable(ctx context.Context, r runs.Run) string {
 	ctx, cancel := context.WithTimeout(ctx, approversLookupLimit)
 	defer cancel()
 	quorum, cluster := rs.Config.Approval.Quorum, r.Request.Cluster
 	able, own, err := rs.approvers(ctx, r, quorum, Cached)
-	if err == nil && able < quorum { // the cache may lack who was added since
+	if err == nil && able < quorum { // The cache may lack approvers who were added recently.
 		able, own, err = rs.approvers(ctx, r, quorum, Fresh)
 	}
 	var says string
@@ -42,8 +41,8 @@ func (rs *Rights) WhyUnapprovable(ctx context.Context, r runs.Run) string {
 	return says + ". It will expire unless someone is added to `access.approver` or its user group"
 }
 
-// approvers counts the people who can approve a run, up to most, and reports
-// whether the requester would be one of them.
+// approvers counts the people who can approve a run, up to most. own is true if the requester is an approver whose approval doesn't
+// count.
 func (rs *Rights) approvers(ctx context.Context, r runs.Run, most int, f Freshness) (able int, own bool, err error) {
 	var users []string
 	for _, id := range rs.access(r.Request.Cluster).Approver {

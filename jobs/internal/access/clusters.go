@@ -13,9 +13,8 @@ import (
 	"alsbot/runs"
 )
 
-// ResolveCluster returns the cluster that is meant: the one that was named, else the
-// one that the channel belongs to, else the only one. A refusal names only
-// clusters that the person may see, and a guess of another one's name is none.
+// ResolveCluster returns the cluster that a command means: the named one, otherwise the channel's, otherwise the only one. A
+// refusal names only clusters that the person may see, and doesn't reveal whether another name exists.
 func (rs *Rights) ResolveCluster(ctx context.Context, by runs.Principal, named, channel string) (string, error) {
 	if c, ok := rs.Config.Cluster(named); ok {
 		if err := rs.RequireRole(ctx, by, reply.Viewer, c.Name); !IsHidden(err, c.Name) {
@@ -47,15 +46,15 @@ func (rs *Rights) ClustersOfChannel(channel string) (here Clusters) {
 	return here
 }
 
-// IsHidden reports whether a person was refused because a cluster is none of those
-// that they may see. For them it does not exist, and neither do its runs.
+// IsHidden reports whether a refusal says that the person may not see a cluster. The caller must then act as if the cluster and its
+// runs didn't exist.
 func IsHidden(refusal error, cluster string) bool {
 	var no *als.Refusal
 	return errors.As(refusal, &no) && no.Text == MissingRole(reply.Viewer, cluster).Text
 }
 
-// ambiguousCluster refuses a command of which it isn't clear which cluster it means.
-// here are the clusters of its channel.
+// ambiguousCluster returns the refusal for a command whose cluster is unknown or unclear. here has the clusters of the command's
+// channel.
 func ambiguousCluster(named string, seen, here Clusters) *als.Refusal {
 	no, names := &als.Refusal{Text: "No cluster named"}, seen.Names()
 	switch {
@@ -78,11 +77,12 @@ func ambiguousCluster(named string, seen, here Clusters) *als.Refusal {
 	return no
 }
 
-// Clusters are some of the config's clusters.
+// Clusters is a subset of the config's clusters.
 type Clusters []config.Cluster
 
+// Has reports whether one of the clusters has this name.
 func (cs Clusters) Has(name string) bool {
-	for i := range cs { // by index: a Cluster is too large to copy
+	for i := range cs { // A config.Cluster is too large to copy.
 		if cs[i].Name == name {
 			return true
 		}
@@ -99,13 +99,13 @@ func (cs Clusters) Names() []string {
 	return names
 }
 
-// Showing returns shows for one person's clusters.
+// Showing returns Shows as a filter for one person's clusters.
 func (rs *Rights) Showing(seen Clusters) func(cluster string) bool {
 	return func(cluster string) bool { return rs.Shows(seen, cluster) }
 }
 
-// Shows reports whether a person who sees these clusters may see what concerns a
-// cluster. What concerns all of them, which is "", is for those who see them all.
+// Shows reports whether a person who sees these clusters may see something about a cluster. The cluster "" stands for all clusters,
+// and needs access to every one.
 func (rs *Rights) Shows(seen Clusters, cluster string) bool {
 	if cluster != "" {
 		return seen.Has(cluster)
@@ -113,15 +113,15 @@ func (rs *Rights) Shows(seen Clusters, cluster string) bool {
 	return len(seen) == len(rs.Config.Clusters)
 }
 
-// Catalogue leaves out the procedures that only other clusters have.
+// Catalogue returns the operations without the procedures that exist only on other clusters.
 func (seen Clusters) Catalogue(all als.Catalogue) als.Catalogue {
 	return slices.DeleteFunc(slices.Clone(all), func(op als.Operation) bool {
 		return len(op.Clusters) > 0 && !slices.ContainsFunc(op.Clusters, seen.Has)
 	})
 }
 
-// Offered returns which operations are worth offering to a person: the reads, and the
-// others if the person is an operator of a cluster.
+// Offered returns a filter for the operations to offer to a person: all of them to an operator of any cluster, and only reads to
+// others.
 func (rs *Rights) Offered(ctx context.Context, by runs.Principal, seen Clusters) func(als.Operation) bool {
 	operator := slices.ContainsFunc(seen, func(c config.Cluster) bool {
 		ok, err := rs.May(ctx, by, reply.Operator, c.Name, Cached)

@@ -6,26 +6,24 @@ import (
 	"alsbot/als"
 )
 
-// Directory answers who is who in Slack, and who can be reached there. Without an
-// answer of Slack it returns an error, and never an old answer.
+// Directory answers who is who in Slack, and which channels can be reached. If Slack doesn't answer, it returns an error and never
+// an outdated answer.
 type Directory interface {
 	// Members returns the user IDs of a user group.
 	Members(ctx context.Context, group string, f Freshness) ([]string, error)
 	// Person returns who a user ID is.
 	Person(ctx context.Context, user string, f Freshness) (Person, error)
-	// Closed says, as a clause, that a channel takes no messages and why; "" if it
-	// took the last one.
+	// Closed returns a clause that says why a channel accepts no messages. It returns "" if the last message was accepted.
 	Closed(channel string) string
-	// Company says that another program gets a part of what people type; "" if none
-	// is known to.
+	// Company returns a warning if another program shares the Slack app and receives some of its commands, and otherwise "".
 	Company() string
 }
 
 // Freshness says how old an answer of the directory may be.
 type Freshness bool
 
-// An answer is Cached for five minutes, for what anyone can cause. A Fresh one is
-// looked up now, for people who had rights before.
+// A Cached answer may be five minutes old, and serves requests that anyone can cause. A Fresh answer is looked up now, and confirms
+// access before it is used for a change.
 const (
 	Cached Freshness = false
 	Fresh  Freshness = true
@@ -37,17 +35,16 @@ type Person struct {
 	Name     string // the user name; "" if it is not known, or has odd characters
 }
 
-// Standing is what a person is in alsbot's own workspace, or in the
-// organization that the workspace belongs to.
+// Standing is the kind of account that a person has in alsbot's workspace, or in the organization that the workspace belongs to.
 type Standing int
 
-// The standings. The zero value counts for nobody.
+// The standings. The zero value gives no access.
 const (
 	Nobody      Standing = iota
-	FullMember           // of alsbot's own workspace or organization
-	NotLookedUp          // Slack does not let alsbot look people up; the delivery named alsbot's workspace
+	FullMember           // a member of alsbot's own workspace or organization
+	NotLookedUp          // alsbot may not look people up, but the delivery named its workspace
 	Guest
-	Stranger // of another organization, by Slack Connect
+	Stranger // a member of another organization, through Slack Connect
 	BotAccount
 	Deactivated
 )
@@ -55,8 +52,7 @@ const (
 // Counts reports whether the person has the rights that the config gives.
 func (s Standing) Counts() bool { return s == FullMember || s == NotLookedUp }
 
-// Refusal says why a person has no rights at all; nil if the person can have
-// some.
+// Refusal says why a person with this standing has no access at all. It returns nil if the person can have access.
 func (s Standing) Refusal() *als.Refusal {
 	what := "is unknown to Slack"
 	switch s {

@@ -9,8 +9,8 @@ import (
 	"sync"
 )
 
-// inquiry asks the directory about one user: for all groups at once, and for who the user is. Slack may be far away, and its
-// three seconds for an answer are too short for one question after the other. Only one goroutine may use an inquiry.
+// inquiry asks the directory about one user: who the user is, and about all groups at once. Slack allows three seconds for an
+// answer, which is too short for one lookup after another. Only one goroutine may use an inquiry.
 type inquiry struct {
 	user string
 	// person waits until the directory has said who the user is.
@@ -51,7 +51,7 @@ func inquire(ctx context.Context, dir Directory, user string, f Freshness, lists
 			q.arrive <- membership{group, slices.Contains(users, user), err}
 		}()
 	}
-	if len(groups) > 0 { // otherwise there is nothing to wait for meanwhile
+	if len(groups) > 0 { // Look the person up while the groups are being looked up.
 		go q.person() //nolint:errcheck // the next call returns the same result
 	}
 	return q

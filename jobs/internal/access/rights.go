@@ -15,8 +15,8 @@ import (
 	"alsbot/runs"
 )
 
-// lookupLimit is how long one round of look-ups may take before an answer: people (and Slack) wait for it. A command takes up to
-// four rounds: the name, who may see the cluster, who may operate it, and who may request the procedure.
+// lookupLimit is how long one round of lookups may take, because Slack and a person wait for the answer. A command takes up to four
+// rounds: the person's name, who may see the cluster, who may operate it, and who may request the procedure.
 const lookupLimit = 700 * time.Millisecond
 
 // Rights decides who may do what, from the config and the directory.
@@ -26,35 +26,33 @@ type Rights struct {
 	Log       *slog.Logger
 }
 
-// Deny is the one decision on rights: every way in asks it, and it denies what
-// it does not allow. It returns nil if the person has the role, else the
-// refusal. cluster may be "" for what concerns no cluster. An error means that
-// the rights could not be looked up; nothing is allowed then.
+// Deny is the one decision on access: every entry point calls it, and it denies what the config doesn't allow. It returns nil if
+// the person has the role, and otherwise the refusal. cluster is "" for something that concerns no cluster. An error means that the
+// lookup failed, and then nothing is allowed.
 //
-// A caller at the admin socket has passed the file's mode: an operator, never
-// an approver. A schedule has the rights of the reviewed config file, and so
-// do the runs that follow others. In Slack only full members of the workspace
-// count, however the config names them.
+// A caller at the admin socket has passed the socket's file permissions, and is an operator but never an approver. Schedules and
+// follow-up runs have the same access, because the config file has been reviewed. In Slack, only full members of the workspace have
+// access, whoever else the config lists.
 func (rs *Rights) Deny(ctx context.Context, p runs.Principal, role reply.Role, cluster string, f Freshness) (*als.Refusal, error) {
-	v := rs.Check(ctx, p, f, grant{role, cluster})[0]
+	v := rs.Check(ctx, p, f, Grant{role, cluster})[0]
 	return v.Refusal, v.Err
 }
 
-// grant is a role on a cluster.
-type grant struct {
+// Grant is a role on a cluster.
+type Grant struct {
 	role    reply.Role
 	cluster string
 }
 
-// ruling is what deny returns for one grant.
-type ruling struct {
+// Ruling is the result of Check for one grant. The person has the grant if both fields are nil.
+type Ruling struct {
 	Refusal *als.Refusal
 	Err     error
 }
 
-// Check is deny for several grants, in the time that one takes.
-func (rs *Rights) Check(ctx context.Context, p runs.Principal, f Freshness, grants ...grant) []ruling {
-	rulings := make([]ruling, len(grants))
+// Check is Deny for several grants. It makes all lookups at the same time.
+func (rs *Rights) Check(ctx context.Context, p runs.Principal, f Freshness, grants ...Grant) []Ruling {
+	rulings := make([]Ruling, len(grants))
 	if p.Source == runs.FromLocal || p.Source == runs.FromSchedule || p == runs.System {
 		for i, g := range grants {
 			if g.role == reply.Approver {
@@ -85,7 +83,7 @@ func (rs *Rights) Check(ctx context.Context, p runs.Principal, f Freshness, gran
 }
 
 // holders returns the IDs of the users and groups to which the config gives a grant.
-func (rs *Rights) holders(g grant) []string {
+func (rs *Rights) holders(g Grant) []string {
 	acc := rs.access(g.cluster)
 	switch g.role {
 	case reply.Operator:
@@ -98,16 +96,16 @@ func (rs *Rights) holders(g grant) []string {
 }
 
 // OnEachCluster returns the roles on every cluster of the config, cluster by cluster.
-func (rs *Rights) OnEachCluster(roles ...reply.Role) (grants []grant) {
+func (rs *Rights) OnEachCluster(roles ...reply.Role) (grants []Grant) {
 	for _, c := range rs.Config.Clusters {
 		for _, role := range roles {
-			grants = append(grants, grant{role, c.Name})
+			grants = append(grants, Grant{role, c.Name})
 		}
 	}
 	return grants
 }
 
-// MissingRole refuses a person who does not have a role.
+// MissingRole returns the refusal for a person who lacks a role.
 func MissingRole(role reply.Role, cluster string) *als.Refusal {
 	what, where, after := "You need", "", ""
 	if role == reply.Approver {
@@ -117,7 +115,8 @@ func MissingRole(role reply.Role, cluster string) *als.Refusal {
 		where = " on @" + cluster
 	}
 	return &als.Refusal{Text: fmt.Sprintf("%s %s access%s%s", what, role, where, after),
-		Next: als.Advise("To see your access, type %s. The %s section of alsbot's config sets it", als.Typed("whoami"), als.Typed("access"))}
+		Next: als.Advise("To see your access, type %s. The %s section of alsbot's config sets it", als.Typed("whoami"),
+			als.Typed("access"))}
 }
 
 // May reports whether a person has a role.
@@ -126,8 +125,8 @@ func (rs *Rights) May(ctx context.Context, p runs.Principal, role reply.Role, cl
 	return err == nil && no == nil, err
 }
 
-// WithName gives a person the name that Slack knows by the ID: what a delivery
-// says of its author is no identity. Without Slack, the ID is the name.
+// WithName adds the name that Slack has for a person's ID, because the name in a delivery can't be trusted. The name stays empty if
+// Slack doesn't answer.
 func (rs *Rights) WithName(ctx context.Context, p runs.Principal) runs.Principal {
 	if p.Source != runs.FromSlack {
 		return p
@@ -146,9 +145,8 @@ func (rs *Rights) WithName(ctx context.Context, p runs.Principal) runs.Principal
 // account on alsbot's host beside the one in Slack.
 func (rs *Rights) SamePerson(p, q runs.Principal) bool { return rs.Account(p) == rs.Account(q) }
 
-// OwnVote says in words that an approval is the requester's own and doesn't
-// count; "" if it counts. The config, which says who is who, can have changed
-// since the press.
+// OwnVote returns why an approval doesn't count if it is the requester's own, and "" otherwise. The config links accounts to
+// people, and may have changed since the approval.
 func (rs *Rights) OwnVote(voter, requester runs.Principal) string {
 	if rs.SamePerson(voter, requester) && !rs.Config.Approval.Self {
 		return voter.Name() + " requested this, so someone else must approve it"
@@ -156,6 +154,7 @@ func (rs *Rights) OwnVote(voter, requester runs.Principal) string {
 	return ""
 }
 
+// Account returns the Slack account that the config links to a local user. Other principals are returned without their names.
 func (rs *Rights) Account(p runs.Principal) runs.Principal {
 	if id := rs.Config.Admin.Users[p.ID]; p.Source == runs.FromLocal && id != "" {
 		return runs.Principal{Source: runs.FromSlack, ID: id}
@@ -163,8 +162,8 @@ func (rs *Rights) Account(p runs.Principal) runs.Principal {
 	return runs.Principal{Source: p.Source, ID: p.ID}
 }
 
-// access returns who may do what on a cluster. A cluster that has left the
-// config shows nothing to plain viewers: nobody knows whom it was closed to.
+// access returns who may do what on a cluster. Viewers see nothing of a cluster that has left the config, because its own
+// restrictions are no longer known.
 func (rs *Rights) access(cluster string) config.Access {
 	if c, ok := rs.Config.Cluster(cluster); ok {
 		return c.AccessOf(rs.Config.Access)
@@ -176,8 +175,7 @@ func (rs *Rights) access(cluster string) config.Access {
 	return general
 }
 
-// Authorize refuses, in words, a request that its author may not make, or that
-// lacks the reason which policy asks for.
+// Authorize refuses a request that the person may not make, or that lacks a required reason.
 func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op als.Operation, req als.Request) error {
 	effect := op.Effect(req)
 	role := reply.Operator
@@ -210,7 +208,7 @@ func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op als.Opera
 	return nil
 }
 
-// MayRequest reports whether a person is among those for whom the config has a procedure.
+// MayRequest reports whether a person is on the `who` list of a procedure. An operation without that list is open to everybody.
 func (rs *Rights) MayRequest(ctx context.Context, by runs.Principal, op als.Operation, f Freshness) (bool, error) {
 	if len(op.Who) == 0 || by.Source == runs.FromSchedule || by == runs.System {
 		return true, nil
@@ -221,25 +219,24 @@ func (rs *Rights) MayRequest(ctx context.Context, by runs.Principal, op als.Oper
 	return inquire(ctx, rs.Directory, id, f, op.Who).listed(op.Who)
 }
 
-// inSlack returns the user ID in Slack of a person who asks.
+// inSlack returns the Slack user ID of a person. ok is false if alsbot knows none.
 func (rs *Rights) inSlack(p runs.Principal) (id string, ok bool) {
 	account := rs.Account(p)
 	return account.ID, account.Source == runs.FromSlack
 }
 
-// Identified reports whether a person can request what needs approval: alsbot must know that person in
-// Slack, who could approve it there too. Without admin.users, accounts of the alsbot host are
-// exempt, and their requests say so.
+// Identified reports whether alsbot knows a requester well enough to keep them from approving their own request: it must know their
+// Slack account. Without admin.users, accounts of the alsbot host are exempt, and their requests say so.
 func (rs *Rights) Identified(by runs.Principal) bool {
 	_, ok := rs.inSlack(by)
 	return ok || by.Source == runs.FromLocal && len(rs.Config.Admin.Users) == 0
 }
 
-// unmapped refuses what needs a person in Slack to somebody of whom alsbot
-// knows none.
+// unmapped returns the refusal for a request that needs a Slack account, from a person for whom alsbot knows none.
 func (rs *Rights) unmapped(by runs.Principal, why string) error {
 	if by.Source != runs.FromLocal {
-		return &als.Refusal{Text: why + ", and " + by.Name() + " isn't a person in Slack", Next: als.Advise("Have someone request it in Slack")}
+		return &als.Refusal{Text: why + ", and " + by.Name() + " isn't a person in Slack",
+			Next: als.Advise("Have someone request it in Slack")}
 	}
 	if by.ID == runs.UnknownAccount {
 		return &als.Refusal{Text: why + ", and the kernel didn't say whose command this is. Nothing started",
@@ -252,7 +249,7 @@ func (rs *Rights) unmapped(by runs.Principal, why string) error {
 	}
 }
 
-// RequireRole refuses, in words, a person who does not have the role.
+// RequireRole returns a refusal unless the person has the role. It uses cached answers.
 func (rs *Rights) RequireRole(ctx context.Context, by runs.Principal, role reply.Role, cluster string) error {
 	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
 	defer cancel()
@@ -266,19 +263,19 @@ func (rs *Rights) RequireRole(ctx context.Context, by runs.Principal, role reply
 	return nil
 }
 
+// LookupFailed logs a failed lookup, and returns the refusal for the person.
 func (rs *Rights) LookupFailed(by runs.Principal, err error) error {
 	rs.Log.Warn("looking up rights", "user", by.ID, "error", err)
 	return &als.Refusal{Text: "Nothing started: alsbot couldn't look up your access in Slack", Next: als.Advise("Try again in a minute")}
 }
 
-// Visible lists the clusters that a person may see, or only one of them. It
-// refuses a person who may see none, or whose rights cannot be looked up: a list
-// with gaps lies.
+// Visible lists the clusters that a person may see, or only the named one. It refuses a person who may see none. It also refuses if
+// any lookup fails, because an incomplete list would mislead.
 func (rs *Rights) Visible(ctx context.Context, by runs.Principal, only string) (Clusters, error) {
 	return rs.RequireAnywhere(ctx, by, reply.Viewer, only)
 }
 
-// RequireAnywhere is visible for any role.
+// RequireAnywhere is Visible for any role.
 func (rs *Rights) RequireAnywhere(ctx context.Context, by runs.Principal, role reply.Role, only string) (Clusters, error) {
 	if c, ok := rs.Config.Cluster(only); ok {
 		return Clusters{c}, rs.RequireRole(ctx, by, role, only)

@@ -30,23 +30,21 @@ type Desk struct {
 	Kick   func(run string) // wakes the driver of a run
 }
 
-// Decide takes an approver's decision on a run, with a comment or a reason that goes on
-// record; "" is none. The answer is for the person who decided; everybody sees the approval
-// request change. The same decision again has no second effect.
-func (ap *Desk) Decide(ctx context.Context, id string, approve bool, why string, by runs.Principal) (ans reply.Answer, err error) {
-	defer func() { ap.recordRefused(ctx, id, approve, by, ans) }()
-	_, no, err := ap.MayDecide(ctx, id, approve, by)
+// Decide records an approval or a rejection of a run. why is an optional comment or reason. The answer is for the person who
+// decided, and everybody else sees the request change. The same decision again has no second effect.
+func (desk *Desk) Decide(ctx context.Context, id string, approve bool, why string, by runs.Principal) (ans reply.Answer, err error) {
+	defer func() { desk.recordRefused(ctx, id, approve, by, ans) }()
+	_, no, err := desk.MayDecide(ctx, id, approve, by)
 	if err != nil || no.Bad {
 		return no, err
 	}
-	return ap.record(ctx, id, approve, reply.OneLine(why), ap.Rights.WithName(ctx, by))
+	return desk.record(ctx, id, approve, reply.OneLine(why), desk.Rights.WithName(ctx, by))
 }
 
-// MayDecide returns a run whose approval a person wants to decide about. The answer
-// is bad if they may not. A cached no is enough, as anyone can press a button; an
-// approver's rights are looked up now.
-func (ap *Desk) MayDecide(ctx context.Context, id string, approve bool, by runs.Principal) (runs.Run, reply.Answer, error) {
-	r, a, err := ap.Ledger.Load(ctx, id)
+// MayDecide returns the run that a person wants to approve or reject. The answer is a refusal if the person may not do that. Anyone
+// can press a button, so a cached refusal is enough. A cached permission is confirmed with Slack.
+func (desk *Desk) MayDecide(ctx context.Context, id string, approve bool, by runs.Principal) (runs.Run, reply.Answer, error) {
+	r, a, err := desk.Ledger.Load(ctx, id)
 	var nf *runs.NotFoundError
 	switch {
 	case errors.As(err, &nf):
@@ -56,41 +54,42 @@ func (ap *Desk) MayDecide(ctx context.Context, id string, approve bool, by runs.
 	case a == nil:
 		return r, reply.Answer{Bad: true, Text: fmt.Sprintf("Run %s needs no approval. To see its state, type `run %s`.", id, id)}, nil
 	}
-	refusal, err := ap.Rights.Deny(ctx, by, reply.Approver, r.Request.Cluster, access.Cached)
+	refusal, err := desk.Rights.Deny(ctx, by, reply.Approver, r.Request.Cluster, access.Cached)
 	if err != nil || refusal == nil {
-		refusal, err = ap.Rights.Deny(ctx, by, reply.Approver, r.Request.Cluster, access.Fresh)
+		refusal, err = desk.Rights.Deny(ctx, by, reply.Approver, r.Request.Cluster, access.Fresh)
 	}
 	if err != nil {
-		ap.Log.Warn("looking up rights", "run", id, "user", by.ID, "error", err)
-		return r, reply.Answer{Bad: true, Text: "Nothing changed: alsbot couldn't look up your access in Slack. Press again in a minute."}, nil
+		desk.Log.Warn("looking up rights", "run", id, "user", by.ID, "error", err)
+		return r, reply.Answer{Bad: true,
+			Text: "Nothing changed: alsbot couldn't look up your access in Slack. Press again in a minute."}, nil
 	}
 	if refusal != nil {
 		return r, reply.Answer{Bad: true, Text: refusal.Error() + "."}, nil
 	}
-	if approve && !ap.Rights.Identified(r.By) && r.By.Source == runs.FromLocal {
+	if approve && !desk.Rights.Identified(r.By) && r.By.Source == runs.FromLocal {
 		return r, reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing changed: %s requested this on the command line, "+
 			"and alsbot can't tell whether that is you. "+
 			"Type `cancel %s`, then have someone request it in Slack.", r.By.ID, id)}, nil
 	}
-	if approve && ap.Rights.SamePerson(by, r.By) && !ap.Config.Approval.Self {
+	if approve && desk.Rights.SamePerson(by, r.By) && !desk.Config.Approval.Self {
 		return r, reply.Answer{Bad: true, Text: "Nothing changed: you requested this, so someone else must approve it. " +
 			"To withdraw it, type `cancel " + id + "`."}, nil
 	}
 	if !approve {
 		return r, reply.Answer{}, nil
 	}
-	ans, err := ap.Queues.ConsultGate(ctx, r, gate.Press, gate.Found{})
+	ans, err := desk.Queues.ConsultGate(ctx, r, gate.Press, gate.Found{})
 	if ans.Ends() {
 		return r, reply.Answer{Bad: true, Text: "Nothing changed: " + ans.Why + "."}, nil
 	}
 	return r, reply.Answer{}, err
 }
 
-// record records a decision, if the request is still open.
-func (ap *Desk) record(ctx context.Context, id string, approve bool, why string, by runs.Principal) (reply.Answer, error) {
+// record stores a decision, if the request is still open.
+func (desk *Desk) record(ctx context.Context, id string, approve bool, why string, by runs.Principal) (reply.Answer, error) {
 	var ans reply.Answer
 	now := time.Now().UTC().Round(0)
-	_, err := ap.Ledger.Transition(ctx, id, by, func(tx store.Tx, r *runs.Run) error {
+	_, err := desk.Ledger.Transition(ctx, id, by, func(tx store.Tx, r *runs.Run) error {
 		a, _, err := runs.GetApproval(tx, id)
 		if err != nil {
 			return err
@@ -103,7 +102,7 @@ func (ap *Desk) record(ctx context.Context, id string, approve bool, why string,
 		case !now.Before(a.Expires) && a.State == runs.ApprovalWaiting:
 			ans = reply.Answer{Bad: true, Text: "This request expired at " + a.Expires.Format("15:04 MST") +
 				". Nothing ran. To request it again, type `retry " + r.ID + "`."}
-			return runs.ErrUnchanged // the run's driver writes it down
+			return runs.ErrUnchanged // The run's driver records the expiry.
 		case !approve:
 			ans = reply.Answer{Text: "Rejected. Nothing ran."}
 			a.State, a.Closed = runs.ApprovalRejected, &runs.Decision{By: by, At: now}
@@ -122,11 +121,12 @@ func (ap *Desk) record(ctx context.Context, id string, approve bool, why string,
 			return runs.ErrUnchanged
 		}
 		if !r.Stalled() {
-			r.Remark = "" // that nobody can approve it, if it said so
+			r.Remark = "" // Remove any remark that nobody can approve the run.
 		}
 		a.Votes = append(a.Votes, runs.Decision{By: by, At: now, Why: why})
-		a.Quorum = ap.Rules.Quorum(a)
-		ans = reply.Answer{Text: fmt.Sprintf("Approved: %d of %d. It can't start until %s.", len(a.Votes), a.Quorum, moreApprovers(a.Quorum-len(a.Votes)))}
+		a.Quorum = desk.Rules.Quorum(a)
+		ans = reply.Answer{Text: fmt.Sprintf("Approved: %d of %d. It can't start until %s.", len(a.Votes), a.Quorum,
+			moreApprovers(a.Quorum-len(a.Votes)))}
 		if len(a.Votes) >= a.Quorum {
 			a.State = runs.ApprovalChecking
 			ans.Text = "Approved. alsbot will check the cluster again, then start"
@@ -134,7 +134,7 @@ func (ap *Desk) record(ctx context.Context, id string, approve bool, why string,
 			if err = errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: id})); err != nil {
 				return err
 			}
-			if later := ap.Rules.StartClause(*r); later != "" {
+			if later := desk.Rules.StartClause(*r); later != "" {
 				ans.Text += later
 			} else if before != "" {
 				ans.Text += " when the run before it no longer blocks the queue. To see that one, type `run " + before + "`"
@@ -144,12 +144,12 @@ func (ap *Desk) record(ctx context.Context, id string, approve bool, why string,
 		return errors.Join(runs.Record(tx, by, "approved", id, a.Digest), runs.PutApproval(tx, a))
 	})
 	if err == nil {
-		ap.Kick(id)
+		desk.Kick(id)
 	}
 	return ans, err
 }
 
-// notShown answers a press on a request that approvers can't read in full.
+// notShown answers an approval of a request whose plan approvers can't read in full.
 func notShown(r runs.Run, a runs.Approval) string {
 	return fmt.Sprintf("Your approval didn't count: %s. Nothing changed. alsbot keeps trying to post the plan. "+
 		"Approve once the Approve button is back. To see the plan now, type `run %s`.", a.Unshown, r.ID)
@@ -174,16 +174,16 @@ func alreadyDecided(r runs.Run, a runs.Approval) string {
 	return text + ". Nothing changed. To see the run, type `run " + r.ID + "`."
 }
 
-// RecountApprovers looks whether enough people can still approve a request, and has it say so if not.
-func (ap *Desk) RecountApprovers(ctx context.Context, r runs.Run) error {
+// RecountApprovers checks whether enough people can still approve a request, and updates the request's message if that has changed.
+func (desk *Desk) RecountApprovers(ctx context.Context, r runs.Run) error {
 	if r.Stalled() {
 		return nil
 	}
-	says := ap.Rights.WhyUnapprovable(ctx, r)
+	says := desk.Rights.WhyUnapprovable(ctx, r)
 	if says == r.Remark {
 		return nil
 	}
-	_, err := ap.Ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, now *runs.Run) error {
+	_, err := desk.Ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, now *runs.Run) error {
 		if now.State != runs.Awaiting || now.Remark != r.Remark {
 			return runs.ErrUnchanged
 		}
@@ -194,8 +194,8 @@ func (ap *Desk) RecountApprovers(ctx context.Context, r runs.Run) error {
 	return err
 }
 
-// recordRefused has the audit log know of a press that changed nothing.
-func (ap *Desk) recordRefused(ctx context.Context, id string, approve bool, by runs.Principal, ans reply.Answer) {
+// recordRefused writes a refused approval or rejection to the audit log.
+func (desk *Desk) recordRefused(ctx context.Context, id string, approve bool, by runs.Principal, ans reply.Answer) {
 	if !ans.Bad {
 		return
 	}
@@ -203,10 +203,10 @@ func (ap *Desk) recordRefused(ctx context.Context, id string, approve bool, by r
 	if approve {
 		f.What = "Approve"
 	}
-	if r, _, err := ap.Ledger.Load(ctx, id); err == nil {
+	if r, _, err := desk.Ledger.Load(ctx, id); err == nil {
 		f.Run, f.Cluster = r.ID, r.Request.Cluster
 	} else {
 		f.What += " of " + reply.OneLine(id)
 	}
-	access.RecordRefusal(ctx, ap.Ledger, ap.Log, f)
+	access.RecordRefusal(ctx, desk.Ledger, desk.Log, f)
 }

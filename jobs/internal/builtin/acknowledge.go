@@ -19,7 +19,8 @@ var acknowledgeCommand = definition{reply: call.acknowledge, effect: als.Change,
 	Name:    "acknowledge",
 	Summary: "accept a run's unknown outcome, so the next run can start",
 	Listing: als.Listing{Topic: als.TopicRuns, Rank: 80, Text: "accept an unknown outcome"},
-	Detail: "A run is `lost` when alsbot can't tell whether it finished. Check the cluster first: `status` and `history` show what it did. " +
+	Detail: "A run is `lost` when alsbot can't tell whether it finished. " +
+		"Check the cluster first: `status` and `history` show what it did. " +
 		"If a run's node has been unreachable for 10 minutes, this gives up on the run and unblocks the queue. " +
 		"Its command may still run there.\n" +
 		"A change that had begun and didn't succeed is named by the daily report, monitoring and later requests for a week, " +
@@ -29,11 +30,9 @@ var acknowledgeCommand = definition{reply: call.acknowledge, effect: als.Change,
 	Params:  runParam,
 }}
 
-// acknowledge accepts the unknown outcome of a lost run and unblocks its
-// cluster's queue. A run on a node that has long been unreachable is given up:
-// it becomes lost and acknowledged at once. An operator may, whatever the
-// effect: acknowledging starts nothing, and what is guarded needs an approval
-// of its own.
+// acknowledge accepts the unknown outcome of a lost run and unblocks its cluster's queue. A run whose node has long been
+// unreachable becomes lost and acknowledged at once. Any operator may do this, whatever the run's effect: acknowledging starts
+// nothing, and the next runs need their own approval.
 func (c call) acknowledge(ctx context.Context) (reply.Answer, error) {
 	if ans, ok, err := c.review(ctx); ok || err != nil {
 		return ans, err
@@ -62,7 +61,8 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 	case err != nil:
 		return ans, err
 	case r.State == runs.Lost && r.Settled != nil:
-		return reply.Answer{Text: fmt.Sprintf("Run %s was already acknowledged by %s. The %s.", r.ID, r.Settled.By.Name(), queue)}, runs.ErrUnchanged
+		return reply.Answer{Text: fmt.Sprintf("Run %s was already acknowledged by %s. The %s.", r.ID, r.Settled.By.Name(), queue)},
+			runs.ErrUnchanged
 	case r.Unfinished():
 		text = fmt.Sprintf("Run %s is acknowledged. The daily report and monitoring no longer name it.", r.ID)
 	case r.State != runs.Lost:
@@ -82,13 +82,14 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 		runs.Record(tx, d.By, "acknowledged", r.ID, ""), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
 }
 
-// queueWithout says whether a cluster's queue is blocked even without a run.
+// queueWithout says whether a cluster's queue stays blocked once a run is acknowledged.
 func queueWithout(tx store.Tx, r *runs.Run) (string, error) {
 	lost, err := runs.LostRuns(tx, r.Request.Cluster)
-	own, bad := runs.LostRuns(tx, runs.QueueOf(r.Request)) // copies have one of their own
+	own, bad := runs.LostRuns(tx, runs.QueueOf(r.Request)) // Runs that copy backups have their own queue.
 	for _, id := range append(lost, own...) {
 		if id != r.ID {
-			return fmt.Sprintf("@%s queue is still blocked: the outcome of run %s is unknown", r.Request.Cluster, id), errors.Join(err, bad)
+			return fmt.Sprintf("@%s queue is still blocked: the outcome of run %s is unknown", r.Request.Cluster, id),
+				errors.Join(err, bad)
 		}
 	}
 	return "@" + r.Request.Cluster + " queue is unblocked", errors.Join(err, bad)
@@ -110,8 +111,8 @@ func whyNotGiveUp(r *runs.Run, now time.Time) string {
 	return ""
 }
 
-// review records that an approver has looked at a run that somebody else started alone. ok is false if the call means
-// something else: the run waits for no review, or it has an outcome that can be acknowledged.
+// review records that an approver has reviewed a break-glass run of somebody else. ok is false if the call means something else:
+// the run needs no review, or has an outcome to acknowledge.
 func (c call) review(ctx context.Context) (ans reply.Answer, ok bool, err error) {
 	r, _, err := c.namedRun(ctx)
 	if err != nil || !r.Request.Has(als.FlagBreakGlass) || !r.State.Final() || r.State == runs.Lost && r.Settled == nil {
@@ -134,5 +135,6 @@ func (c call) review(ctx context.Context) (ans reply.Answer, ok bool, err error)
 		}
 		return errors.Join(report.Unreviewed.Delete(tx, key), runs.Record(tx, c.By, "reviewed", r.ID, c.req.Reason))
 	})
-	return reply.Answer{Text: fmt.Sprintf("%s has reviewed run %s, which %s started alone.", c.By.Name(), r.ID, r.By.Name()), Public: true}, ok, err
+	return reply.Answer{Text: fmt.Sprintf("%s has reviewed run %s, which %s started alone.", c.By.Name(), r.ID, r.By.Name()),
+		Public: true}, ok, err
 }

@@ -92,19 +92,19 @@ func waitingRuns(coming []report.Event) string {
 }
 
 // approvalsChannel returns the channel in which a run's approval request is, or will be.
-func (b *Handler) approvalsChannel(r runs.Run, a runs.Approval) string {
-	c, _ := b.Config.Cluster(r.Request.Cluster)
+func (h *Handler) approvalsChannel(r runs.Run, a runs.Approval) string {
+	c, _ := h.Config.Cluster(r.Request.Cluster)
 	return cmp.Or(a.Channel, c.Approvals, c.Channel, r.Origin.Channel)
 }
 
-// byButton begins the answer to a decision that was typed: a person who presses
-// the button of a request has the plan before their eyes.
+// byButton begins the answer to a typed decision. Decisions need the buttons, because a person who presses one has the plan in
+// front of them.
 const byButton = "Nothing changed: you can't approve or reject by typing. Use the buttons on the approval request, which shows the plan."
 
 // TypedDecision answers a decision on a run that was typed like a command. It
 // says where the run's request is and who may press. ok is false for any other
 // text.
-func (b *Handler) TypedDecision(ctx context.Context, by runs.Principal, text string) (ans reply.Answer, ok bool, err error) {
+func (h *Handler) TypedDecision(ctx context.Context, by runs.Principal, text string) (ans reply.Answer, ok bool, err error) {
 	words := decisionWords(text)
 	if words == nil {
 		return ans, false, nil
@@ -112,7 +112,7 @@ func (b *Handler) TypedDecision(ctx context.Context, by runs.Principal, text str
 	if len(words) == 1 {
 		return reply.Answer{Bad: true, Text: byButton + " To find open requests, type `approvals`."}, true, nil
 	}
-	r, a, err := b.VisibleRun(ctx, by, strings.ToLower(words[1]))
+	r, a, err := h.VisibleRun(ctx, by, strings.ToLower(words[1]))
 	if err != nil {
 		var unknown *runs.NotFoundError
 		isUnknown := errors.As(err, &unknown)
@@ -126,10 +126,11 @@ func (b *Handler) TypedDecision(ctx context.Context, by runs.Principal, text str
 		if r.State == runs.Awaiting {
 			now = "approved, and alsbot is checking the cluster again"
 		}
-		return reply.Answer{Bad: true, Text: fmt.Sprintf("Run %s isn't waiting for approval: it is %s. To see it, type `run %s`.", r.ID, now, r.ID)},
+		return reply.Answer{Bad: true,
+				Text: fmt.Sprintf("Run %s isn't waiting for approval: it is %s. To see it, type `run %s`.", r.ID, now, r.ID)},
 			true, nil
 	}
-	return b.whereToApprove(r, *a), true, nil
+	return h.whereToApprove(r, *a), true, nil
 }
 
 // decisionWords returns the words of a decision that was typed like a command,
@@ -143,18 +144,19 @@ func decisionWords(text string) []string {
 }
 
 // whereToApprove says where a request waits, and for whom.
-func (b *Handler) whereToApprove(r runs.Run, a runs.Approval) reply.Answer {
+func (h *Handler) whereToApprove(r runs.Run, a runs.Approval) reply.Answer {
 	other := " other than the requester"
-	if b.Config.Approval.Self {
+	if h.Config.Approval.Self {
 		other = ""
 	}
 	needs := "1 approval"
 	if n := a.Quorum - len(a.Votes); n > 1 {
 		needs = fmt.Sprintf("%d approvals", n)
 	}
-	ans := reply.Answer{Bad: true, Text: fmt.Sprintf("%s Run %s (%s) still needs %s from approvers on @%s%s.", byButton, r.ID, r.Brief(), needs,
+	ans := reply.Answer{Bad: true, Text: fmt.Sprintf("%s Run %s (%s) still needs %s from approvers on @%s%s.", byButton, r.ID,
+		r.Brief(), needs,
 		r.Request.Cluster, other)}
-	if at := b.approvalsChannel(r, a); at != "" {
+	if at := h.approvalsChannel(r, a); at != "" {
 		ans.Text, ans.Channels = ans.Text+" Its request is in:", []string{at}
 	}
 	return ans

@@ -21,7 +21,8 @@ var auditCommand = definition{reply: call.showAudit, effect: als.Read, op: als.O
 	Detail: "You need operator access on the run's cluster. Without RUN it shows the newest entries of the clusters that you operate. " +
 		"Only people who operate every cluster see entries without a cluster, such as alsbot starts and snapshots.",
 	Example: "audit k3v9t2",
-	Params:  []als.Param{{Name: "RUN", Kind: als.KindName, Names: als.NamesRun, Optional: true, Help: "the ID of a run, as `runs` shows it"}},
+	Params: []als.Param{{Name: "RUN", Kind: als.KindName, Names: als.NamesRun, Optional: true,
+		Help: "the ID of a run, as `runs` shows it"}},
 }}
 
 const (
@@ -62,7 +63,8 @@ func (c call) showAudit(ctx context.Context) (reply.Answer, error) {
 			"To print the whole log, run `alsbot audit export --format jsonl` on the alsbot host."}, nil
 	}
 	if len(list) == 0 {
-		return reply.Answer{Text: "The audit log has no entries that you can see yet. To see which clusters you operate, type `whoami`."}, nil
+		return reply.Answer{Text: "The audit log has no entries that you can see yet. " +
+			"To see which clusters you operate, type `whoami`."}, nil
 	}
 	text := fmt.Sprintf("Newest entries first. For all of one run, type `audit RUN`. The log's head is `%s`.", head.Head())
 	if more {
@@ -72,13 +74,13 @@ func (c call) showAudit(ctx context.Context) (reply.Answer, error) {
 }
 
 // auditOf shows the entries of one run, also of one that retention has removed.
-func (b *Handler) auditOf(ctx context.Context, seen auditScope, id string) (reply.Answer, error) {
+func (h *Handler) auditOf(ctx context.Context, seen auditScope, id string) (reply.Answer, error) {
 	var list []runs.Entry
 	older, cluster := false, ""
-	err := b.Store.View(ctx, func(tx store.Tx) (err error) {
+	err := h.Store.View(ctx, func(tx store.Tx) (err error) {
 		list, older, err = runs.EntriesOf(tx, id, maxEntriesOfRun)
 		for _, en := range list {
-			cluster = cmp.Or(cluster, b.clusterOf(tx, en))
+			cluster = cmp.Or(cluster, h.clusterOf(tx, en))
 		}
 		return err
 	})
@@ -101,7 +103,7 @@ func (b *Handler) auditOf(ctx context.Context, seen auditScope, id string) (repl
 // auditScope is what a person may see of the audit log.
 type auditScope struct {
 	operates map[string]bool
-	all      bool // operates every cluster
+	all      bool // the person operates every cluster
 }
 
 // shows reports whether an entry about a cluster, "" for none, is shown.
@@ -129,14 +131,14 @@ func (c call) auditScope(ctx context.Context) (auditScope, error) {
 
 // clusterOf returns the cluster of an entry, which may have got another name since. An entry of an
 // earlier version names only its run.
-func (b *Handler) clusterOf(tx store.Tx, en runs.Entry) string {
-	if c, ok := b.Config.Cluster(en.Cluster); ok {
+func (h *Handler) clusterOf(tx store.Tx, en runs.Entry) string {
+	if c, ok := h.Config.Cluster(en.Cluster); ok {
 		return c.Name
 	}
 	if en.Cluster != "" || en.Run == "" {
 		return en.Cluster
 	}
-	r, _, _ := runs.Get(tx, en.Run) // without a record, only those see it who operate every cluster
+	r, _, _ := runs.Get(tx, en.Run) // Without the run's record, only operators of all clusters see the entry.
 	return r.Request.Cluster
 }
 
@@ -147,7 +149,8 @@ func entryTable(list []runs.Entry, detail int) *table {
 		if r := []rune(text); len(r) > detail {
 			text = string(r[:detail-1]) + "…"
 		}
-		t.row(strconv.FormatUint(en.Seq, 10), en.At.UTC().Format(reply.TimeLayout), reply.OneLine(en.By.Name()), strings.ReplaceAll(en.Action, "_", " "), en.Run, text)
+		t.row(strconv.FormatUint(en.Seq, 10), en.At.UTC().Format(reply.TimeLayout), reply.OneLine(en.By.Name()),
+			strings.ReplaceAll(en.Action, "_", " "), en.Run, text)
 	}
 	return t
 }

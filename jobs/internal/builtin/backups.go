@@ -16,7 +16,7 @@ import (
 	"alsbot/store"
 )
 
-// No procedure can have this name, because it begins with that of the command `backups`.
+// acceptCommand can't collide with a procedure, because its name begins with that of the command `backups`.
 var acceptCommand = definition{reply: call.acceptBackup, effect: als.Change, op: als.Operation{
 	Name:    "backups accept",
 	Summary: "accept a backup that is smaller because the data has shrunk",
@@ -51,8 +51,9 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 		}); err != nil {
 			return err
 		}
-		if b.File == "" { // the archive is all that its export was for
-			r.Next = als.Advise("%s has accepted this backup, so it counts. To see it, type %s.", c.By.Name(), als.Typed("backups @"+cluster))
+		if b.File == "" { // The run was an export, and this archive was its only result.
+			r.Next = als.Advise("%s has accepted this backup, so it counts. To see it, type %s.", c.By.Name(),
+				als.Typed("backups @"+cluster))
 		}
 		detail := fmt.Sprintf("backup %s, %s", id, als.Size(b.Size))
 		if c.req.Reason != "" {

@@ -20,9 +20,9 @@ import (
 	"alsbot/store"
 )
 
-// RecordRefused has the audit log know of a command that was understood and
-// refused, and of a decision that was typed. A typing mistake is neither.
-func (b *Handler) RecordRefused(ctx context.Context, a reply.Ask, req als.Request, ans reply.Answer) {
+// RecordRefused writes to the audit log a command that was understood and refused, or a decision that was typed. It doesn't record
+// typing mistakes.
+func (h *Handler) RecordRefused(ctx context.Context, a reply.Ask, req als.Request, ans reply.Answer) {
 	if !ans.Bad {
 		return
 	}
@@ -33,14 +33,14 @@ func (b *Handler) RecordRefused(ctx context.Context, a reply.Ask, req als.Reques
 	case words == nil && req.Operation == "":
 		return
 	}
-	if op, ok := b.Commands.Find(req.Operation); ok && op.Builtin {
+	if op, ok := h.Commands.Find(req.Operation); ok && op.Builtin {
 		about = req.Arg(0)
 	}
 	f := runs.Refusal{By: a.By, Cluster: req.Cluster, What: reply.OneLine(a.Text), Why: ans.Text}
-	if r, _, err := b.Ledger.Load(ctx, about); err == nil {
+	if r, _, err := h.Ledger.Load(ctx, about); err == nil {
 		f.Run, f.Cluster = r.ID, r.Request.Cluster
 	}
-	access.RecordRefusal(ctx, b.Ledger, b.Log, f)
+	access.RecordRefusal(ctx, h.Ledger, h.Log, f)
 }
 
 // Handler answers the built-in commands from the store and the config.
@@ -56,9 +56,8 @@ type Handler struct {
 	Kick     func(run string) // wakes the driver of a run
 }
 
-// definition is one of alsbot's own commands: its grammar, its help and its answer,
-// which is a reply or another command that is asked for instead. Without either
-// it becomes a run.
+// definition is a built-in command: its grammar, its help and its answer. reply answers at once, and instead returns another
+// command to request in its place. A command with neither becomes a run.
 type definition struct {
 	op      als.Operation
 	effect  als.Effect
@@ -66,14 +65,14 @@ type definition struct {
 	instead func(call, context.Context) (command string, err error)
 }
 
-// call is one of alsbot's own commands, as it was asked for.
+// call is one use of a built-in command.
 type call struct {
 	*Handler
 	reply.Ask
 	req als.Request
 }
 
-// definitions lists alsbot's own commands in the order of help.
+// definitions lists the built-in commands in the order of help.
 var definitions = []definition{
 	helpCommand, clustersCommand, whoamiCommand, dailyCommand,
 	runsCommand, runCommand, outputCommand, cancelCommand, retryCommand, acknowledgeCommand, approvalsCommand, auditCommand,
@@ -81,8 +80,7 @@ var definitions = []definition{
 	acceptCommand,
 }
 
-// Operations is everything that can be asked for, in the order of help: what
-// als knows, and alsbot's own commands.
+// Operations lists the operations of als and the built-in commands, in the order of help.
 var Operations = catalogue(definitions)
 
 func catalogue(own []definition) als.Catalogue {
@@ -93,7 +91,7 @@ func catalogue(own []definition) als.Catalogue {
 	for _, b := range own {
 		op := b.op
 		if _, known := all.Find(op.Name); known {
-			continue // the parser's own
+			continue // The parser defines this command itself.
 		}
 		op.Family, op.Builtin = als.FamilyBuiltin, b.reply != nil || b.instead != nil
 		op.Effect = func(als.Request) als.Effect { return b.effect }
@@ -109,25 +107,24 @@ type storedAnswer struct {
 	Answer reply.Answer `json:"answer"`
 }
 
-var storedAnswers = store.Bucket[storedAnswer]{Name: "deliveries"} // key of a delivery
+var storedAnswers = store.Bucket[storedAnswer]{Name: "deliveries"} // by the key of the delivery
 
-// Answer answers one of alsbot's own commands, or returns the command to ask
-// for instead. A command that changes something stores its answer, so the same
-// delivery changes nothing twice.
-func (b *Handler) Answer(ctx context.Context, a reply.Ask, req als.Request) (ans reply.Answer, instead string, err error) {
-	command := b.find(req.Operation)
+// Answer answers a built-in command, or returns the command to request in its place. A command that changes something stores its
+// answer, so that a repeated delivery has no second effect.
+func (h *Handler) Answer(ctx context.Context, a reply.Ask, req als.Request) (ans reply.Answer, instead string, err error) {
+	command := h.find(req.Operation)
 	changes := command.effect != als.Read
 	if changes {
 		var done storedAnswer
 		var again bool
-		if err := b.Store.View(ctx, func(tx store.Tx) (err error) {
+		if err := h.Store.View(ctx, func(tx store.Tx) (err error) {
 			done, again, err = storedAnswers.Get(tx, a.Key)
 			return err
 		}); err != nil || again {
 			return done.Answer, "", err
 		}
 	}
-	ans, instead, err = b.call(ctx, command, call{b, a, req})
+	ans, instead, err = h.call(ctx, command, call{h, a, req})
 	if err != nil {
 		ans, err = reply.Refused(err)
 		return ans, "", err
@@ -135,20 +132,20 @@ func (b *Handler) Answer(ctx context.Context, a reply.Ask, req als.Request) (ans
 	if ans.Bad || !changes || instead != "" {
 		return ans, instead, nil
 	}
-	return ans, "", b.Store.Update(ctx, func(tx store.Tx) error {
+	return ans, "", h.Store.Update(ctx, func(tx store.Tx) error {
 		return storedAnswers.Put(tx, a.Key, storedAnswer{At: time.Now(), Answer: ans})
 	})
 }
 
-// find returns one of alsbot's own commands. The parser knows no others.
-func (b *Handler) find(name string) definition {
+// find returns the definition of a built-in command. The name must be one that the parser has accepted.
+func (h *Handler) find(name string) definition {
 	i := slices.IndexFunc(definitions, func(c definition) bool { return c.op.Name == name })
 	return definitions[i]
 }
 
-func (b *Handler) call(ctx context.Context, command definition, c call) (ans reply.Answer, instead string, err error) {
+func (h *Handler) call(ctx context.Context, command definition, c call) (ans reply.Answer, instead string, err error) {
 	if c.req.Cluster != "" {
-		if c.req.Cluster, err = b.Rights.ResolveCluster(ctx, c.By, c.req.Cluster, ""); err != nil {
+		if c.req.Cluster, err = h.Rights.ResolveCluster(ctx, c.By, c.req.Cluster, ""); err != nil {
 			return ans, "", err
 		}
 	}
@@ -160,14 +157,14 @@ func (b *Handler) call(ctx context.Context, command definition, c call) (ans rep
 	return ans, "", err
 }
 
-// insteadOf returns a request as the command to ask for instead of the call. A
-// reason that was typed with the call is the request's.
+// insteadOf returns a request as the command to request in place of the call. A reason that was typed with the call replaces the
+// request's.
 func (c call) insteadOf(req als.Request) string {
 	req.Reason = cmp.Or(c.req.Reason, req.Reason)
 	return als.Command(req)
 }
 
-// ForgetAnswers removes up to most answers from before limit.
+// ForgetAnswers removes stored answers that are older than limit. It removes no more than most.
 func ForgetAnswers(tx store.Tx, limit time.Time, most int) error {
 	return storedAnswers.DeleteFunc(tx, store.Range{}, most, func(_ string, d storedAnswer) bool { return d.At.Before(limit) })
 }

@@ -35,9 +35,8 @@ var retryCommand = definition{instead: call.retry, effect: als.Change, op: als.O
 	Params:  runParam,
 }}
 
-// runToEnd returns the run that a command names to a person who may end it. The
-// requester of a read or a dry run may take it back; ending what changes a
-// cluster needs an operator, as rights can have been lost since.
+// runToEnd returns the run that a command names, if the person may end it. Requesters may end their own reads and dry runs. Ending
+// a change needs an operator, even for its requester, who may have lost that role.
 func (c call) runToEnd(ctx context.Context) (runs.Run, error) {
 	r, _, err := c.namedRun(ctx)
 	if err != nil || c.Rights.SamePerson(c.By, r.By) && policy.ReadOnly(r) {
@@ -46,7 +45,7 @@ func (c call) runToEnd(ctx context.Context) (runs.Run, error) {
 	return r, c.Rights.RequireRole(ctx, c.By, reply.Operator, r.Request.Cluster)
 }
 
-// retry asks again, as the person who types it, for what a final run was.
+// retry returns the command of an ended run, to be requested again by the person who typed `retry`.
 func (c call) retry(ctx context.Context) (command string, err error) {
 	r, _, err := c.namedRun(ctx)
 	if err != nil {
@@ -59,19 +58,18 @@ func (c call) retry(ctx context.Context) (command string, err error) {
 	req := r.Request.Plain()
 	if time.Now().Before(r.At) {
 		req = r.Request
-	} else if !r.At.IsZero() && time.Since(r.At) > time.Hour { // the night's change isn't meant for the day
+	} else if !r.At.IsZero() && time.Since(r.At) > time.Hour { // A change that was planned for the night must not start by day unnoticed.
 		req.Reason = ""
 		return "", &als.Refusal{Text: "Run " + r.ID + " was meant for " + r.Request.Flag(als.FlagAt),
 			Next: als.Offer("To start it now, type %s. For another time, add --at.", als.Typed(als.Command(req)))}
 	}
 	if r.By.Source != runs.FromSchedule && !c.Rights.SamePerson(c.By, r.By) {
-		req.Reason = "" // it is another person's
+		req.Reason = "" // Don't reuse another person's reason.
 	}
 	return c.insteadOf(req), nil
 }
 
-// cancel ends a run: at once before it began, else by ending its commands on
-// the nodes.
+// cancel ends a run: at once if it hasn't started, and otherwise by ending its commands on the nodes.
 func (c call) cancel(ctx context.Context) (reply.Answer, error) {
 	r, err := c.runToEnd(ctx)
 	if err != nil {
@@ -95,13 +93,16 @@ func cancelRun(tx store.Tx, r *runs.Run, d *runs.Decision) (reply.Answer, error)
 		return reply.Answer{Bad: true, Text: fmt.Sprintf("Nothing was cancelled: the outcome of run %s is unknown, "+
 			"and its command may still run on the node. To see what you can do, type `run %s`.", r.ID, r.ID)}, runs.ErrUnchanged
 	case r.State.Final():
-		return reply.Answer{Bad: true, Text: fmt.Sprintf("Run %s has already ended (%s). To see the result, type `run %s`.", r.ID, r.State, r.ID)},
+		return reply.Answer{Bad: true,
+				Text: fmt.Sprintf("Run %s has already ended (%s). To see the result, type `run %s`.", r.ID, r.State, r.ID)},
 			runs.ErrUnchanged
 	case r.Cancel != nil:
-		return reply.Answer{Text: fmt.Sprintf("Run %s is already being cancelled. To see why it hasn't ended, type `run %s`.", r.ID, r.ID)},
+		return reply.Answer{Text: fmt.Sprintf("Run %s is already being cancelled. To see why it hasn't ended, type `run %s`.", r.ID,
+				r.ID)},
 			runs.ErrUnchanged
 	case r.State == runs.Running:
-		ans := reply.Answer{Text: fmt.Sprintf("Stopping run %s. Its command has %s to end; clean-up steps still run.", r.ID, worker.CancelGrace)}
+		ans := reply.Answer{Text: fmt.Sprintf("Stopping run %s. Its command has %s to end; clean-up steps still run.", r.ID,
+			worker.CancelGrace)}
 		verifying := r.Verifying()
 		r.Cancel = d
 		if verifying {

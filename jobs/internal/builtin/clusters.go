@@ -51,11 +51,12 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 			if next != "" {
 				todo = append(todo, next)
 			}
-			for _, id := range known.Lost { // one of copies blocks only copies
+			for _, id := range known.Lost { // This includes lost runs in the separate queue of copies.
 				todo = append(todo, "The "+queue.BlockedText(cluster.Name, id)+".")
 			}
 			h := known.Health(cluster.Now())
-			rows = append(rows, row{h.Rank(), []string{"@" + cluster.Name, cluster.Core, queueText, lastBackupWords(known), healthWords(h)}})
+			rows = append(rows, row{h.Rank(),
+				[]string{"@" + cluster.Name, cluster.Core, queueText, lastBackupWords(known), healthWords(h)}})
 		}
 		return nil
 	})
@@ -107,7 +108,7 @@ func queueState(tx store.Tx, cluster string) (says, next string, err error) {
 			return "", "", err
 		}
 		if i == 0 || r.State == runs.Lost || r.State == runs.Running && first.State != runs.Lost {
-			first = r // it blocks the others, wherever it stands
+			first = r // A lost or running run blocks the others, whatever its position.
 		}
 	}
 	says = fmt.Sprintf("run %s (%s)", first.ID, first.State)

@@ -26,7 +26,7 @@ func (t *table) answer(text string) reply.Answer {
 // ago renders how long ago a time was, in the largest unit that fits.
 func ago(t time.Time) string {
 	switch d := time.Since(t); {
-	case d < -time.Second: // of a clock that was ahead
+	case d < -time.Second: // The time was recorded while the clock was ahead.
 		return t.UTC().Format(reply.TimeLayout)
 	case d < time.Minute:
 		return fmt.Sprintf("%ds ago", int(d.Seconds()))
@@ -38,10 +38,10 @@ func ago(t time.Time) string {
 	return t.UTC().Format("2006-01-02")
 }
 
-// record is a text with a line for each thing that is known: its name and what it is.
+// record builds a text with one line for each field: a name and a value.
 type record struct{ strings.Builder }
 
-// add leaves out what is "".
+// add adds a field, unless its value is empty.
 func (d *record) add(name, is string) {
 	if is != "" {
 		_, _ = fmt.Fprintf(d, "%-10s %s\n", name, is)
@@ -56,7 +56,7 @@ func clock(t time.Time) string {
 	return t.UTC().Format("2006-01-02 15:04:05 MST")
 }
 
-// signed says who has decided something, and when; "" if nobody has.
+// signed says who made a decision, and when. It returns "" if d is nil.
 func signed(what any, d *runs.Decision) string {
 	if d == nil {
 		return ""
@@ -98,7 +98,7 @@ func describeRun(r runs.Run, a *runs.Approval, waits string) string {
 	d.add("digest", r.Digest)
 	for i, s := range r.Steps {
 		state := stepState(s)
-		if r.Effect == als.Read && r.State == runs.Running { // its steps are recorded at its end
+		if r.Effect == als.Read && r.State == runs.Running { // The steps of a read are stored only at its end.
 			state = "no result yet"
 		} else if r.MayHaveRun && !s.OnNode() {
 			state = "not known"
@@ -106,7 +106,7 @@ func describeRun(r runs.Run, a *runs.Approval, waits string) string {
 		d.add(fmt.Sprintf("step %d", i+1), fmt.Sprintf("%q on %s: %s", s.Step.Name, s.Step.Node, state))
 	}
 	d.add("cancel", signed("requested", r.Cancel))
-	if r.State == runs.Lost { // no one knows when it ended
+	if r.State == runs.Lost { // Nobody knows when a lost run ended.
 		d.add("lost", clock(r.Ended))
 	} else {
 		d.add("ended", clock(r.Ended))
@@ -175,13 +175,12 @@ func clusterWords(name string) string {
 	return "@" + name
 }
 
-// scope ends the sentence that a list of what concerns these clusters is empty:
-// there may be more on clusters that the person may not see.
-func (b *Handler) scope(seen access.Clusters, only string) string {
+// scope names the clusters that an empty list has covered. Other clusters, which the person may not see, may have entries.
+func (h *Handler) scope(seen access.Clusters, only string) string {
 	switch {
 	case only != "":
 		return "@" + only
-	case len(seen) == len(b.Config.Clusters):
+	case len(seen) == len(h.Config.Clusters):
 		return "any cluster"
 	}
 	return "the clusters that you can see"

@@ -56,7 +56,8 @@ func (c call) freeze(ctx context.Context) (reply.Answer, error) {
 				return err
 			}
 			says, err := c.addFreeze(tx, in, report.Freeze{
-				ID: runs.NewID("freeze/" + c.Key), Until: until, By: c.By.Name(), Reason: c.req.Reason, Backups: c.req.Has("allow-backups"),
+				ID: runs.NewID("freeze/" + c.Key), Until: until, By: c.By.Name(), Reason: c.req.Reason,
+				Backups: c.req.Has("allow-backups"),
 			})
 			if err != nil {
 				return err
@@ -132,7 +133,7 @@ func whatHolds(cluster string, f report.Freeze, holding []report.Freeze) string 
 	return fmt.Sprintf("%s To end this freeze, type `%s @%s`.", says, end, cluster)
 }
 
-// freezeWords tells a freeze from the others, after the words "the freeze".
+// freezeWords identifies a freeze among others. The text follows the words "the freeze".
 func freezeWords(f report.Freeze) string {
 	return fmt.Sprintf("by %s until %s: %s", f.By, when.Full(f.Until), als.Code(f.Reason))
 }
@@ -154,8 +155,8 @@ func (c call) announce(tx store.Tx, action, cluster, says string) error {
 		runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: cluster, Text: says}))
 }
 
-// showQueued has the messages of the runs that wait on some clusters say whether they will start, and names those that won't.
-func (b *Handler) showQueued(tx store.Tx, on access.Clusters) (stopped []string, err error) {
+// showQueued updates the messages of the queued runs on some clusters, and returns a sentence for each run that a freeze stops.
+func (h *Handler) showQueued(tx store.Tx, on access.Clusters) (stopped []string, err error) {
 	var queued []runs.Run
 	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(r runs.Run) error {
 		if on.Has(r.Request.Cluster) {
@@ -164,7 +165,7 @@ func (b *Handler) showQueued(tx store.Tx, on access.Clusters) (stopped []string,
 		return nil
 	})
 	for _, r := range queued {
-		ans, unread := b.Queues.Forecast(tx, r)
+		ans, unread := h.Queues.Forecast(tx, r)
 		if ans.Rule == gate.NotFrozen {
 			stopped = append(stopped, fmt.Sprintf("Run %s (`%s`) won't start.", r.ID, r.Brief()))
 		}

@@ -41,7 +41,7 @@ func (c call) help(ctx context.Context) (reply.Answer, error) {
 	return ans, err
 }
 
-// commonTasks are what most people come for.
+// commonTasks are the commands that most people need.
 var commonTasks = []reply.Filled{
 	{Label: "See the status", Command: "status"},
 	{Label: "See patches", Command: "patch status"},
@@ -51,7 +51,7 @@ var commonTasks = []reply.Filled{
 	{Label: "Restart roles", Command: "restart"},
 }
 
-// helpByTask answers `help` where there are buttons.
+// helpByTask answers `help` in Slack, with a button for each common task.
 func (c call) helpByTask(ctx context.Context, all als.Catalogue, offered func(als.Operation) bool) reply.Answer {
 	text := "What do you want to do? Each button opens a form. Nothing runs until you submit it."
 	if may := c.accessSentence(ctx); may != "" {
@@ -65,8 +65,7 @@ func (c call) helpByTask(ctx context.Context, all als.Catalogue, offered func(al
 	return reply.Answer{Forms: forms, Text: text + "\nFor the details of a command, type `help COMMAND`.", Groups: als.Overview(yours)}
 }
 
-// accessSentence says what a person may do on the cluster that a command without a name would
-// mean; "" if it would mean none.
+// accessSentence says what a person may do on the default cluster of the channel. It returns "" if there is no such cluster.
 func (c call) accessSentence(ctx context.Context) string {
 	cluster, err := c.Rights.ResolveCluster(ctx, c.By, "", c.Origin.Channel)
 	if err != nil {
@@ -111,7 +110,7 @@ func (c call) whoami(ctx context.Context) (reply.Answer, error) {
 			}
 			row, some = append(row, word), some || word != "no"
 		}
-		if some { // the others' names are not for everyone
+		if some { // Don't reveal clusters that the person can't access.
 			t.row(row...)
 			n++
 		}

@@ -19,7 +19,7 @@ import (
 	"alsbot/store"
 )
 
-// tally counts the runs that people have to know of. It is taken from all records, not from the rows that a list shows.
+// tally counts the runs that need attention. It covers all records, not only the rows that a list shows.
 type tally struct{ running, waiting, lost, failed, unconfirmed int }
 
 // tally counts the runs of the clusters that a person sees; shows says which runs those are.
@@ -84,25 +84,26 @@ var runsCommand = definition{reply: call.listRuns, effect: als.Read, op: als.Ope
 	},
 }}
 
-// RunStates are the words by which people choose runs.
+// RunStates are the words by which people filter runs.
 var RunStates = []string{"failed", "running", "waiting", "succeeded", "unconfirmed", "lost", "cancelled", "rejected", "expired", "void"}
 
-// maxSearched is how many runs a list passes over: Slack waits three seconds for it.
+// maxSearched is how many runs that don't match a list skips at most, because Slack waits only three seconds for the answer.
 const maxSearched = 5000
 
 // RunList is what a search has found, the newest first.
 type RunList struct {
 	Runs  []runs.Run
-	Since time.Time // as it was asked for
-	Cut   time.Time // runs before it weren't searched
+	Since time.Time // the time that --since names
+	Cut   time.Time // runs before this time weren't searched
 }
 
-// FindRuns returns up to n of the runs that a request for `runs` chooses, for the alsbot host: it sees all, and can wait.
-func (b *Handler) FindRuns(ctx context.Context, by runs.Principal, req als.Request, n int) (RunList, error) {
+// FindRuns returns up to n runs that match a request for `runs`. It serves the alsbot host, so it checks no access and searches all
+// runs.
+func (h *Handler) FindRuns(ctx context.Context, by runs.Principal, req als.Request, n int) (RunList, error) {
 	if _, err := als.Parse(als.Command(als.Request{Operation: req.Operation, Args: req.Args}), Operations); err != nil {
 		return RunList{}, err
 	}
-	return call{b, reply.Ask{By: by}, req}.findRuns(ctx, runs.Get, func(string) bool { return true }, n, math.MaxInt)
+	return call{h, reply.Ask{By: by}, req}.findRuns(ctx, runs.Get, func(string) bool { return true }, n, math.MaxInt)
 }
 
 func (c call) findRuns(ctx context.Context, read runs.Reader, shows func(cluster string) bool, n, most int) (found RunList, err error) {
@@ -205,13 +206,14 @@ func (c call) runTable(ctx context.Context, list []runs.Run) (*table, error) {
 	for _, r := range list {
 		cause := ""
 		if failed(r) {
-			whole, _, err := c.Ledger.Load(ctx, r.ID) // a list has only the heads of runs
+			whole, _, err := c.Ledger.Load(ctx, r.ID) // The list has only the heads of runs, without their causes.
 			if err != nil {
 				return t, err
 			}
 			cause, _, _ = strings.Cut(whole.Why(), ". ")
 		}
-		row := []string{r.ID, c.stateOf(r), ago(r.Asked), r.By.Name(), r.Text, kato.Printable(strings.TrimSuffix(cause, "."), maxCauseLength)}
+		row := []string{r.ID, c.stateOf(r), ago(r.Asked), r.By.Name(), r.Text,
+			kato.Printable(strings.TrimSuffix(cause, "."), maxCauseLength)}
 		t.row(row[:len(heads)]...)
 	}
 	return t, nil

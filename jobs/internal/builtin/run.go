@@ -33,19 +33,18 @@ var outputCommand = definition{reply: call.showOutput, effect: als.Read, op: als
 
 const maxRows = 20 // rows of a list
 
-// VisibleRun returns the run that a command names, and its approval, to a
-// person who may see its cluster. For others there is no such run.
-func (b *Handler) VisibleRun(ctx context.Context, by runs.Principal, id string) (runs.Run, *runs.Approval, error) {
-	r, a, err := b.Ledger.Load(ctx, id)
+// VisibleRun returns a run and its approval to a person who may see its cluster. Others are told that there is no such run.
+func (h *Handler) VisibleRun(ctx context.Context, by runs.Principal, id string) (runs.Run, *runs.Approval, error) {
+	r, a, err := h.Ledger.Load(ctx, id)
 	if err != nil {
 		return r, a, err
 	}
 	if reply.ForAllClusters(r.Request) {
 		var seen access.Clusters
-		if seen, err = b.Rights.Visible(ctx, by, ""); err == nil && !b.Rights.Shows(seen, "") {
+		if seen, err = h.Rights.Visible(ctx, by, ""); err == nil && !h.Rights.Shows(seen, "") {
 			err = &runs.NotFoundError{ID: id}
 		}
-	} else if err = b.Rights.RequireRole(ctx, by, reply.Viewer, r.Request.Cluster); access.IsHidden(err, r.Request.Cluster) {
+	} else if err = h.Rights.RequireRole(ctx, by, reply.Viewer, r.Request.Cluster); access.IsHidden(err, r.Request.Cluster) {
 		err = &runs.NotFoundError{ID: id}
 	}
 	if err != nil {
@@ -54,8 +53,7 @@ func (b *Handler) VisibleRun(ctx context.Context, by runs.Principal, id string) 
 	return r, a, nil
 }
 
-// namedRun is visibleRun for a command that may name a cluster too: then the run
-// has to be of that one.
+// namedRun is VisibleRun for the run that a command names. If the command also names a cluster, the run must belong to it.
 func (c call) namedRun(ctx context.Context) (runs.Run, *runs.Approval, error) {
 	r, a, err := c.VisibleRun(ctx, c.By, c.req.Arg(0))
 	if named := c.req.Cluster; err == nil && named != "" && named != r.Request.Cluster {
@@ -72,10 +70,10 @@ func (c call) showRun(ctx context.Context) (reply.Answer, error) {
 	}
 	waits, err := c.Queues.Waiting(ctx, r.ID)
 	ans := reply.Answer{}
-	if c.By.Source == runs.FromSlack { // on the command line, programs read the record from its first line
+	if c.By.Source == runs.FromSlack { // On the command line, programs expect the record on the first line.
 		ans.Text = resultLine(r, a)
 	}
-	if r.Plan != nil && r.State != runs.Awaiting && !c.req.Has("scripts") { // who approves needs all of it
+	if r.Plan != nil && r.State != runs.Awaiting && !c.req.Has("scripts") { // Approvers always see the whole plan.
 		if brief := r.Plan.WithoutScripts(); brief.Whole() != r.Plan.Whole() {
 			r.Plan, ans.Small = &brief, fmt.Sprintf("To read the plan's scripts too, type `run %s --scripts`.", r.ID)
 		}
@@ -87,17 +85,17 @@ func (c call) showRun(ctx context.Context) (reply.Answer, error) {
 // maxOutputShown is how much output fits into an answer, in bytes.
 const maxOutputShown = 6000
 
-// mayRead refuses the output of a read to a person who may not request it. On alsbot's host,
-// `alsbot output` prints it.
-func (b *Handler) mayRead(ctx context.Context, by runs.Principal, r runs.Run) error {
-	if r.Effect != als.Read || by.Source == runs.FromLocal || b.Rights.SamePerson(by, r.By) || reply.ForAllClusters(r.Request) {
+// mayRead refuses the output of a read to a person who may not request that read. Local users are exempt, because `alsbot output`
+// prints it for them anyway.
+func (h *Handler) mayRead(ctx context.Context, by runs.Principal, r runs.Run) error {
+	if r.Effect != als.Read || by.Source == runs.FromLocal || h.Rights.SamePerson(by, r.By) || reply.ForAllClusters(r.Request) {
 		return nil
 	}
-	op, ok := b.Commands.Find(r.Request.Operation)
-	if !ok { // nobody knows who could
-		return b.Rights.RequireRole(ctx, by, reply.Operator, r.Request.Cluster)
+	op, ok := h.Commands.Find(r.Request.Operation)
+	if !ok { // The operation is gone, so its access rules are unknown.
+		return h.Rights.RequireRole(ctx, by, reply.Operator, r.Request.Cluster)
 	}
-	return b.Rights.Authorize(ctx, by, op, r.Request)
+	return h.Rights.Authorize(ctx, by, op, r.Request)
 }
 
 func (c call) showOutput(ctx context.Context) (reply.Answer, error) {
@@ -116,7 +114,7 @@ func (c call) showOutput(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{Text: fmt.Sprintf("Run %s has printed nothing. To see its state, type `run %s`.", r.ID, r.ID)}, nil
 	}
 	var says []string
-	if c.By.Source != runs.FromLocal { // programs read it there
+	if c.By.Source != runs.FromLocal { // On the command line, programs read the output, so it gets no title.
 		says = append(says, r.OutputTitle()+".")
 	}
 	if !whole {

@@ -62,7 +62,7 @@ func (c call) listSchedules(ctx context.Context) (reply.Answer, error) {
 	}
 	t := newTable("SCHEDULE", "CRON", "NEXT", "LAST", "COMMAND")
 	var coming []report.Event
-	var todo []string // what did not run the last time
+	var todo []string // advice about schedules that didn't run the last time
 	err = c.Store.View(ctx, func(tx store.Tx) error {
 		if coming, err = c.Queues.Coming(tx, c.Rights.Showing(seen)); err != nil {
 			return err
@@ -84,14 +84,14 @@ func (c call) listSchedules(ctx context.Context) (reply.Answer, error) {
 }
 
 // scheduleRows adds a row for each coming schedule to a table. It returns what to do about those that didn't run the last time.
-func (b *Handler) scheduleRows(tx store.Tx, t *table, coming []report.Event) (todo []string, err error) {
+func (h *Handler) scheduleRows(tx store.Tx, t *table, coming []report.Event) (todo []string, err error) {
 	byName := map[string]config.Schedule{}
-	for _, s := range b.Config.Schedules {
+	for _, s := range h.Config.Schedules {
 		byName[s.Name] = s
 	}
 	for _, e := range coming {
 		s := byName[e.Schedule]
-		last, complaint, err := b.lastTime(tx, s, e.At.Location())
+		last, complaint, err := h.lastTime(tx, s, e.At.Location())
 		if err != nil {
 			return nil, err
 		}
@@ -137,13 +137,14 @@ func skippedSchedules(coming []report.Event) (lines []string) {
 }
 
 // lastTime says in words what became of a schedule's last slot, or of a later run by hand. Unless that ran, complaint says what to do.
-func (b *Handler) lastTime(tx store.Tx, s config.Schedule, zone *time.Location) (last, complaint string, err error) {
+func (h *Handler) lastTime(tx store.Tx, s config.Schedule, zone *time.Location) (last, complaint string, err error) {
 	row, ok, err := runs.LastSlot(tx, s.Name)
 	if err != nil {
 		return "", "", err
 	}
-	if r, found, err := b.lastByHand(tx, s, row.At); found || err != nil {
-		return fmt.Sprintf("%s %s %s, by %s", r.Asked.In(zone).Format(reply.TimeLayout), strings.ReplaceAll(string(r.State), "_", " "), r.ID,
+	if r, found, err := h.lastByHand(tx, s, row.At); found || err != nil {
+		return fmt.Sprintf("%s %s %s, by %s", r.Asked.In(zone).Format(reply.TimeLayout), strings.ReplaceAll(string(r.State), "_", " "),
+			r.ID,
 			r.By.Name()), "", err
 	}
 	if !ok {
@@ -166,10 +167,10 @@ func (b *Handler) lastTime(tx store.Tx, s config.Schedule, zone *time.Location) 
 const maxRunsSearchedByHand = 300
 
 // lastByHand returns the last run of a schedule's command that somebody has requested since a time.
-func (b *Handler) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (last runs.Run, found bool, err error) {
-	own, err := policy.ScheduledRun(b.Commands, s)
+func (h *Handler) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (last runs.Run, found bool, err error) {
+	own, err := policy.ScheduledRun(h.Commands, s)
 	if err != nil {
-		return last, false, nil // the list shows it all the same
+		return last, false, nil // The list still shows a schedule whose command is invalid.
 	}
 	own.Request.Reason = ""
 	read := 0
@@ -180,7 +181,7 @@ func (b *Handler) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (l
 		}
 		last = r
 		if r.Typed != "" {
-			r.Request, _ = als.Parse(r.Typed, b.Commands) // a command that no longer exists isn't the schedule's
+			r.Request, _ = als.Parse(r.Typed, h.Commands) // A command that no longer parses isn't the schedule's.
 		}
 		r.Request.Reason = ""
 		found = r.By.Source != runs.FromSchedule && als.Command(r.Request) == als.Command(own.Request)
@@ -189,7 +190,7 @@ func (b *Handler) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (l
 	return last, found, err
 }
 
-// runSchedule asks for a schedule's command, as the person who types it.
+// runSchedule returns a schedule's command, to be requested by the person who typed `schedule run`.
 func (c call) runSchedule(ctx context.Context) (command string, err error) {
 	s, err := c.visibleSchedule(ctx)
 	if err != nil {
@@ -209,8 +210,8 @@ func (c call) resumeSchedule(ctx context.Context) (reply.Answer, error) {
 	return c.setPaused(ctx, false)
 }
 
-// visibleSchedule returns the schedule that a command names to a person who may
-// see its cluster. The others don't exist for them.
+// visibleSchedule returns the schedule that a command names, if the person may see its cluster. Others are told that there is no
+// such schedule.
 func (c call) visibleSchedule(ctx context.Context) (config.Schedule, error) {
 	name := c.req.Arg(0)
 	seen, err := c.Rights.Visible(ctx, c.By, c.req.Cluster)
@@ -265,18 +266,20 @@ func (c call) setPaused(ctx context.Context, stop bool) (reply.Answer, error) {
 		if stop {
 			action = "paused"
 			st.Paused = &runs.Decision{By: c.By, At: time.Now().UTC().Round(0)}
-			ans.Text = fmt.Sprintf("Schedule %s paused by %s. It won't run until someone types `schedule resume %s`.", s.Name, c.By.Name(), s.Name)
+			ans.Text = fmt.Sprintf("Schedule %s paused by %s. It won't run until someone types `schedule resume %s`.", s.Name,
+				c.By.Name(), s.Name)
 			if st.Run != "" {
 				state, goesOn, bad := runs.ActiveState(tx, st.Run)
 				if goesOn {
-					ans.Text += fmt.Sprintf(" Run %s, which it has already requested, isn't paused (%s). To stop it, type `cancel %s`.", st.Run,
+					ans.Text += fmt.Sprintf(" Run %s, which it has already requested, isn't paused (%s). To stop it, type `cancel %s`.",
+						st.Run,
 						strings.ReplaceAll(string(state), "_", " "), st.Run)
 				}
 				err = errors.Join(err, bad)
 			}
 		}
 		cluster, _ := c.Config.Cluster(s.Cluster)
-		if reports := cmp.Or(s.Channel, cluster.Channel); reports != "" { // it will miss the reports, or get them again
+		if reports := cmp.Or(s.Channel, cluster.Channel); reports != "" { // Tell the channel whose reports stop or resume.
 			ans.Public = false
 			err = errors.Join(err, runs.Tell(tx,
 				runs.Outgoing{Kind: runs.TellChannel, Cluster: s.Cluster, Origin: runs.Origin{Channel: reports}, Text: ans.Text}))
@@ -290,7 +293,8 @@ func (c call) setPaused(ctx context.Context, stop bool) (reply.Answer, error) {
 // unchangedText answers a pause or a resume that changes nothing.
 func unchangedText(s runs.Schedule, paused bool) string {
 	if paused {
-		return fmt.Sprintf("Schedule %s was already paused by %s. To resume it, type `schedule resume %s`.", s.Name, s.Paused.By.Name(), s.Name)
+		return fmt.Sprintf("Schedule %s was already paused by %s. To resume it, type `schedule resume %s`.", s.Name, s.Paused.By.Name(),
+			s.Name)
 	}
 	return fmt.Sprintf("Schedule %s isn't paused. To see its next run, type `schedule list`.", s.Name)
 }

@@ -120,7 +120,8 @@ func (c call) endFreezes(tx store.Tx, on access.Clusters) (said []string, err er
 		named, unread := c.namedOn(tx, in)
 		err = errors.Join(err, unread)
 		for _, f := range named {
-			ended[in.Name] = append(ended[in.Name], fmt.Sprintf("%s has ended the freeze of @%s %s.", c.By.Name(), in.Name, freezeWords(f)))
+			ended[in.Name] = append(ended[in.Name],
+				fmt.Sprintf("%s has ended the freeze of @%s %s.", c.By.Name(), in.Name, freezeWords(f)))
 			err = errors.Join(err, report.EndFreeze(tx, in.Name, f))
 		}
 	}

@@ -28,12 +28,8 @@ import (
 	"alsbot/store"
 )
 
-// The daily report is a run that covers all clusters that its author may see. It
-// has no plan and no steps: it looks at every cluster once and takes the rest
-// from the store.
-
 const (
-	readLimit        = 30 * time.Second // for all clusters together
+	readLimit        = 30 * time.Second // the time for reading all clusters together
 	clustersAtOnce   = 24
 	maxInlineDetails = 5000 // bytes of details in the answer itself
 )
@@ -72,7 +68,7 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 			return nil
 		})
 	}
-	_ = g.Wait() // what could not be read is in the report
+	_ = g.Wait() // Failed reads are listed in the report.
 	cancel()
 	interrupted := probing.Err() != nil
 	stop()
@@ -103,7 +99,7 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 	return err
 }
 
-// storeDetails keeps the details as the run's output, which goes into the thread.
+// storeDetails stores the details of the report as the run's output, which is posted in the thread.
 func (rp *Reporter) storeDetails(ctx context.Context, run, text string) ([]runs.StepRecord, error) {
 	id, now, done := run+"-1", time.Now().UTC().Round(0), 0
 	step := als.Step{Key: "report", Name: "write the report", Node: als.Here, Repeatable: true}
@@ -111,9 +107,10 @@ func (rp *Reporter) storeDetails(ctx context.Context, run, text string) ([]runs.
 		rp.Store.WriteBlob(ctx, id, 0, []byte(text))
 }
 
-// recordBackups records what the looks have found of the archives, and completes the report by what is then
-// on record. Someone else may have looked at a cluster since.
-func (rp *Reporter) recordBackups(ctx context.Context, seen access.Clusters, day *report.Daily, news [][]backups.Archive, began time.Time) error {
+// recordBackups records what the reads have found out about the archives, and completes the report from the store. Another run may
+// have read a cluster in the meantime.
+func (rp *Reporter) recordBackups(ctx context.Context, seen access.Clusters, day *report.Daily, news [][]backups.Archive,
+	began time.Time) error {
 	return rp.Store.Update(ctx, func(tx store.Tx) (err error) {
 		for i, in := range seen {
 			c := &day.Clusters[i]
@@ -132,8 +129,8 @@ func (rp *Reporter) recordBackups(ctx context.Context, seen access.Clusters, day
 	})
 }
 
-// readCluster asks a cluster how it is, and returns what is new of its archives. What it
-// could not read is written down.
+// readCluster reads the state of a cluster into c, and returns the archives whose state has changed. It lists failed reads in
+// c.Unread.
 func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, ours []report.Ran,
 	since time.Time) (news []backups.Archive) {
 	for _, command := range []string{"status", "patch status", "maintenance status", "history", "backups"} {
@@ -170,17 +167,18 @@ func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, 
 }
 
 const (
-	clockLimit  = 5 * time.Second  // that a node may take to tell the time
-	clocksApart = 10 * time.Minute // from which a report says that a clock is wrong
+	clockLimit  = 5 * time.Second  // how long a node may take to tell its time
+	clocksApart = 10 * time.Minute // the difference from which the report calls a clock wrong
 )
 
-// noteOthers notes the commands in kato's history that others seem to have run.
+// noteOthers adds to c the commands in kato's history that alsbot doesn't seem to have sent.
 func (rp *Reporter) noteOthers(ctx context.Context, c *report.Day, history []byte, ours []report.Ran, since time.Time) error {
 	all, err := kato.ReadHistory(history)
 	if err != nil {
 		return err
 	}
-	some := report.ByOthers(all, ours, since, func(string) time.Duration { return 0 }) // at most these
+	// Ignoring clock differences gives the most candidates.
+	some := report.ByOthers(all, ours, since, func(string) time.Duration { return 0 })
 	if len(some) == 0 {
 		return nil
 	}
@@ -193,17 +191,18 @@ func (rp *Reporter) noteOthers(ctx context.Context, c *report.Day, history []byt
 	for i := range clocks {
 		clocks[i].Limit = clockLimit
 	}
-	seen, _ := rp.Prober.Probe(ctx, als.Cluster{Name: c.Name}, clocks) // a clock that can't be read isn't known to be wrong
+	seen, _ := rp.Prober.Probe(ctx, als.Cluster{Name: c.Name}, clocks) // An unreadable clock counts as correct.
 	off, now := map[string]time.Duration{}, time.Now()
 	for _, clock := range clocks {
 		if at := als.ReadClock(seen, clock.Node); !at.IsZero() {
 			off[clock.Node] = at.Sub(now).Abs()
 		}
 		if off[clock.Node] > clocksApart {
-			c.Unread = append(c.Unread, fmt.Sprintf("the clock of %s is %s off", clock.Node, als.Duration(off[clock.Node].Round(time.Minute))))
+			c.Unread = append(c.Unread,
+				fmt.Sprintf("the clock of %s is %s off", clock.Node, als.Duration(off[clock.Node].Round(time.Minute))))
 		}
 	}
-	apart := func(node string) time.Duration { return max(off[als.Core], off[node]) } // either may have dated the entry
+	apart := func(node string) time.Duration { return max(off[als.Core], off[node]) } // The core or the node may have dated the entry.
 	c.Others = report.ByOthers(all, ours, since, apart)
 	return nil
 }

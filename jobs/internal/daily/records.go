@@ -16,15 +16,16 @@ import (
 	"alsbot/store"
 )
 
-// What the daily report takes from the store.
+// This file reads the parts of the daily report that come from the store.
 
-// touchedBefore is how long before the day a run may have ended whose commands kato's
-// history has in it: clocks differ.
+// touchedBefore is how long before the report's day a run may have ended and still have commands in that day of kato's history. The
+// clocks of nodes differ from alsbot's.
 const touchedBefore = time.Hour
 
 // recorded returns the day as far as the store knows it, and the commands that
 // alsbot has sent to each cluster.
-func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Clusters) (d report.Daily, ours map[string][]report.Ran, err error) {
+func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Clusters) (d report.Daily, ours map[string][]report.Ran,
+	err error) {
 	from, to, late := rp.span(r)
 	covered := func(cluster string) bool {
 		return seen.Has(cluster) || cluster == "" && r.Request.Cluster == "" && rp.Rights.Shows(seen, "")
@@ -100,7 +101,7 @@ func (rp *Reporter) span(r runs.Run) (from, to time.Time, late time.Duration) {
 // requested weeks before, and there may be any number of reads among them.
 func (rp *Reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[string][]report.Ran, covered func(string) bool) error {
 	return runs.EachTouched(tx, "", d.From.Add(-touchedBefore), func(r runs.Run) {
-		if c, ok := rp.Config.Cluster(r.Request.Cluster); ok { // which may have another name by now
+		if c, ok := rp.Config.Cluster(r.Request.Cluster); ok { // The cluster may have been renamed since.
 			r.Request.Cluster = c.Name
 		}
 		cluster := r.Request.Cluster
@@ -114,11 +115,11 @@ func (rp *Reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[s
 		}
 		told := report.RunOf(r)
 		switch {
-		case r.State == runs.Awaiting && !r.Stalled(): // else it is approved
+		case r.State == runs.Awaiting && !r.Stalled(): // A stalled run is already approved.
 			d.Waiting = append(d.Waiting, told)
 		case r.Request.Dry:
 		case rp.isUserMistake(r):
-		case !r.State.Final() || r.Ended.Before(d.From) || !r.Ended.Before(d.To): // the next report has what ended later
+		case !r.State.Final() || r.Ended.Before(d.From) || !r.Ended.Before(d.To): // A run that ended later belongs to the next report.
 		case r.Effect == als.Read && told.Good:
 			d.Looks++
 		default:
@@ -127,8 +128,8 @@ func (rp *Reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[s
 	})
 }
 
-// isUserMistake reports whether a person's command came to nothing, for a reason that the person was told: it never began, or
-// it is a read for whose arguments kato had no answer, such as a role that doesn't exist. That is no failed run.
+// isUserMistake reports whether a person's command came to nothing for a reason that the person was told. Either it never began, or
+// it is a read with a wrong argument, such as a role that doesn't exist. The report doesn't count it as a failed run.
 func (rp *Reporter) isUserMistake(r runs.Run) bool {
 	if r.By.Source != runs.FromSlack && r.By.Source != runs.FromLocal {
 		return false
@@ -138,11 +139,12 @@ func (rp *Reporter) isUserMistake(r runs.Run) bool {
 	}
 	op, builtIn := als.Operations.Find(r.Request.Operation)
 	answered := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Exit != nil })
-	return r.State == runs.Failed && r.Effect == als.Read && (r.Next.Reword || builtIn && !op.Archives && len(r.Request.Args) > 0 && answered)
+	return r.State == runs.Failed && r.Effect == als.Read &&
+		(r.Next.Reword || builtIn && !op.Archives && len(r.Request.Args) > 0 && answered)
 }
 
-// lastSeen returns until when a command of a run may have ended on its node: alsbot has
-// lost sight of that of a lost run, unless the node says that nothing of it is left.
+// lastSeen returns the latest time at which a step's command may have ended on its node. The command of a lost run may still be
+// running, unless the node says that it is over.
 func lastSeen(r runs.Run, s runs.StepRecord) time.Time {
 	if r.State == runs.Lost && !s.Over || s.Ended.IsZero() {
 		return time.Now()

@@ -11,75 +11,77 @@ import (
 	"alsbot/runs"
 )
 
-// Pool holds the driver of each run that is being carried forward.
+// Pool holds the driver of each open run.
 type Pool struct {
 	mu    sync.Mutex
 	byRun map[string]*Driver
-	start func(*Driver) // starts a driver's goroutine; nil before open and after close
+	start func(*Driver) // starts a driver's goroutine; nil before Open and after Close
 	shut  bool
 }
 
+// NewPool returns a pool that starts no driver until Open is called.
 func NewPool() *Pool { return &Pool{byRun: map[string]*Driver{}} }
 
-// Open lets kick start drivers.
-func (ds *Pool) Open(start func(*Driver)) {
-	ds.mu.Lock()
-	defer ds.mu.Unlock()
-	ds.start = start
+// Open lets Kick start drivers. start must run the driver in a new goroutine.
+func (p *Pool) Open(start func(*Driver)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.start = start
 }
 
-// Close starts no more drivers.
-func (ds *Pool) Close() {
-	ds.mu.Lock()
-	defer ds.mu.Unlock()
-	ds.shut, ds.start = true, nil
+// Close stops the pool from starting drivers.
+func (p *Pool) Close() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.shut, p.start = true, nil
 }
 
-func (ds *Pool) Closed() bool {
-	ds.mu.Lock()
-	defer ds.mu.Unlock()
-	return ds.shut
+// Closed reports whether Close was called.
+func (p *Pool) Closed() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.shut
 }
 
 // Kick wakes a run's driver, or starts one.
-func (ds *Pool) Kick(id string) {
-	ds.mu.Lock()
-	defer ds.mu.Unlock()
-	if d, ok := ds.byRun[id]; ok {
+func (p *Pool) Kick(id string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if d, ok := p.byRun[id]; ok {
 		d.nudge()
 		return
 	}
-	if ds.start == nil {
+	if p.start == nil {
 		return
 	}
 	d := &Driver{Run: id, Wake: make(chan struct{}, 1)}
-	ds.byRun[id] = d
-	ds.start(d)
+	p.byRun[id] = d
+	p.start(d)
 }
 
-// Remove forgets a driver that has returned. A kick that it hasn't seen starts another.
-func (ds *Pool) Remove(d *Driver) {
-	ds.mu.Lock()
-	delete(ds.byRun, d.Run)
-	ds.mu.Unlock()
+// Remove forgets a driver that has returned. If the driver has missed a kick, Remove starts a new one.
+func (p *Pool) Remove(d *Driver) {
+	p.mu.Lock()
+	delete(p.byRun, d.Run)
+	p.mu.Unlock()
 	if len(d.Wake) > 0 {
-		ds.Kick(d.Run)
+		p.Kick(d.Run)
 	}
 }
 
-// Driver carries one run forward. A value in wake tells it to look again.
+// Driver is the state of the goroutine that carries one run forward. Only that goroutine may use the exported fields.
 type Driver struct {
 	Run          string
 	Wake         chan struct{}
-	SawOpen      bool   // it has seen the run before its end
-	StoreChecked bool   // no earlier store was put back since the request of a change
-	LastError    string // the last error that it logged
+	SawOpen      bool   // the driver has seen the run before its end
+	StoreChecked bool   // the store wasn't restored since the run was requested
+	LastError    string // the last error that the driver has logged
 	WaitsFor     string // what the queued run waited for last
 	// Rights is what the check after the run's approval has found, for the next question to the gate only.
 	Rights *gate.Rights
 }
 
-// nudge wakes the driver, now or when it rests next.
+// nudge wakes the driver, now or when it next sleeps.
 func (d *Driver) nudge() {
 	select {
 	case d.Wake <- struct{}{}:
@@ -87,8 +89,8 @@ func (d *Driver) nudge() {
 	}
 }
 
-// Sleep waits until the driver is woken, the time is over or ctx ends. Timers don't notice when the clock is set,
-// so a long rest looks at the clock now and then.
+// Sleep waits until the driver is woken, t has passed or ctx ends. Timers don't notice when the clock is set, so a long sleep
+// checks the clock every MaxSleep.
 func (d *Driver) Sleep(ctx context.Context, t time.Duration) {
 	for until := time.Now().Round(0).Add(t); ; t = time.Until(until) {
 		select {
@@ -104,10 +106,9 @@ func (d *Driver) Sleep(ctx context.Context, t time.Duration) {
 	}
 }
 
-// CancelOnDecision returns a context for probing a run's cluster. It ends with
-// the cause errCancelled or errEnded as soon as a person has decided so: a
-// node that hangs then holds nobody up. The caller must call stop; a wake-up
-// that came meanwhile wakes the driver again.
+// CancelOnDecision returns a context for probing a run's cluster, so that a node that hangs can't delay a cancel. The context ends
+// with the cause ErrCancelled or ErrEnded as soon as a person has cancelled or ended the run. The caller must call stop. A kick
+// that arrived in the meantime then wakes the driver again.
 func (d *Driver) CancelOnDecision(ctx context.Context, ledger *runs.Ledger, r runs.Run) (probing context.Context, stop func()) {
 	probing, cancel := context.WithCancelCause(ctx)
 	done := make(chan struct{})
@@ -138,13 +139,14 @@ func (d *Driver) CancelOnDecision(ctx context.Context, ledger *runs.Ledger, r ru
 	}
 }
 
-// MaxSleep is how long a driver sleeps at most before it looks at the clock again: the clock may have been set.
+// MaxSleep is the longest time that a driver sleeps without checking the clock, which may have been set.
 const MaxSleep = time.Minute
 
-// ErrInterrupted says that people have decided about a run while its cluster was probed, or that
-// alsbot stops.
+// ErrInterrupted says that probing ended early, because a person cancelled or ended the run, or because alsbot is stopping.
 var ErrInterrupted = errors.New("the run was decided about meanwhile")
 
+// ErrCancelled says that a person has cancelled the run.
 var ErrCancelled = errors.New("cancelled")
 
-var ErrEnded = errors.New("the run has ended meanwhile") // the store has its end
+// ErrEnded says that the store already has the end of the run.
+var ErrEnded = errors.New("the run has ended meanwhile")

@@ -35,12 +35,11 @@ type Builder struct {
 	Planner  *planner.Planner
 }
 
-// maxRunsRead is how many runs are read for a form: Slack waits three seconds for it.
+// maxRunsRead is how many runs of other clusters a form reads at most, because Slack waits only three seconds for it.
 const maxRunsRead = 300
 
-// Form returns what a form offers a person, from the store alone. req is what the
-// person has given, which may be nothing. A person who may do nothing gets a
-// refusal.
+// Form returns what a form offers a person, from the store alone. req is what the person has entered so far, and may be empty. A
+// person without any access gets a refusal.
 func (b *Builder) Form(ctx context.Context, by runs.Principal, req als.Request, channel string) (reply.Form, error) {
 	seen, err := b.Rights.Visible(ctx, by, "")
 	if err != nil {
@@ -49,7 +48,7 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req als.Request, 
 	f := reply.Form{Request: req, NeedReason: b.Config.Approval.Reason, Several: len(b.Config.Clusters) > 1,
 		Names: reply.Names{Named: map[als.Named][]reply.Choice{}}}
 	if f.Request.Cluster, err = b.Rights.ResolveCluster(ctx, by, req.Cluster, channel); err != nil || !seen.Has(f.Request.Cluster) {
-		f.Request.Cluster = "" // the person chooses
+		f.Request.Cluster = "" // Let the person choose a cluster.
 	}
 	for _, c := range seen {
 		f.Clusters = append(f.Clusters, c.Name)
@@ -74,7 +73,7 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 		}
 	}
 	err := addBackups(f, tx, f.Request.Cluster, "")
-	if op, _ := f.Operations.Find(f.Request.Operation); op.AnyCluster { // a new cluster is restored from another's backup
+	if op, _ := f.Operations.Find(f.Request.Operation); op.AnyCluster { // A new cluster is restored from the backup of another one.
 		for _, c := range seen {
 			if c.Name != f.Request.Cluster {
 				err = errors.Join(err, addBackups(f, tx, c.Name, "@"+c.Name+": "))
@@ -113,7 +112,7 @@ func addBackups(f *reply.Form, tx store.Tx, cluster, prefix string) error {
 	slices.Reverse(archives)
 	for _, b := range archives {
 		label := fmt.Sprintf("%s, %s, %s", b.At.UTC().Format("2 Jan 15:04 MST"), humanize.IBytes(uint64(max(b.Size, 0))), b.Operation)
-		if !b.Good() && b.Gone == "" && b.Seen == backups.Missing { // it may be back: the plan looks again
+		if !b.Good() && b.Gone == "" && b.Seen == backups.Missing { // The file may be back, and the planner checks again.
 			b.Seen, label = "", label+", was missing"
 		}
 		if b.Good() {
@@ -150,8 +149,7 @@ func addSurvey(f *reply.Form, c als.Cluster) {
 // previewLimit is how long a form waits for its plan.
 const previewLimit = time.Minute
 
-// Preview plans a command without a run. Whoever may not request it gets a
-// refusal.
+// Preview plans a command without creating a run. A person who may not request the command gets a refusal.
 func (b *Builder) Preview(ctx context.Context, by runs.Principal, text, channel string) (reply.Preview, error) {
 	ctx, cancel := context.WithTimeout(ctx, previewLimit)
 	defer cancel()

@@ -17,8 +17,7 @@ import (
 	"alsbot/store"
 )
 
-// Watched returns what is known of a configured cluster; a cluster that the
-// config does not name is a NotClusterError.
+// Watched returns what the store knows of a cluster. The error is a *NotClusterError if the config has no such cluster.
 func (b *Builder) Watched(ctx context.Context, cluster string) (w report.Cluster, err error) {
 	c, ok := b.Config.Cluster(cluster)
 	if !ok {
@@ -32,17 +31,17 @@ func (b *Builder) Watched(ctx context.Context, cluster string) (w report.Cluster
 	})
 }
 
-// NotClusterError is a cluster that the config does not name.
+// NotClusterError says that the config has no cluster of a name.
 type NotClusterError struct{ Name string }
 
 func (n *NotClusterError) Error() string { return "the config names no cluster " + n.Name }
 
 const (
 	homeRuns     = 5
-	homeReadBack = 500 // runs among which to find the person's
+	homeReadBack = 500 // how many recent runs are searched for the person's own
 )
 
-// Home returns what concerns a person.
+// Home returns the overview for a person, from the store alone.
 func (b *Builder) Home(ctx context.Context, by runs.Principal) (h reply.Home, err error) {
 	seen, err := b.Rights.Visible(ctx, by, "")
 	if err != nil {
@@ -72,7 +71,7 @@ func (b *Builder) Home(ctx context.Context, by runs.Principal) (h reply.Home, er
 	return h, err
 }
 
-// trueFirst puts true first.
+// trueFirst compares two booleans so that true sorts first.
 func trueFirst(a, b bool) int {
 	switch {
 	case a == b:
@@ -91,7 +90,8 @@ func (b *Builder) homeRuns(tx store.Tx, by runs.Principal, seen access.Clusters,
 		a, ok, err := runs.GetApproval(tx, r.ID)
 		switch {
 		case r.State == runs.Awaiting && ok && a.State == runs.ApprovalWaiting:
-			may := slices.Contains(h.Roles[r.Request.Cluster], reply.Approver) && (b.Config.Approval.Self || !b.Rights.SamePerson(by, r.By))
+			may := slices.Contains(h.Roles[r.Request.Cluster], reply.Approver) &&
+				(b.Config.Approval.Self || !b.Rights.SamePerson(by, r.By))
 			h.Waiting = append(h.Waiting, reply.Request{Run: r, Approval: a, May: may})
 		case r.Effect != als.Read && !r.Request.Dry:
 			h.Running = append(h.Running, r)
@@ -116,7 +116,8 @@ func schedulesIn(cfg *config.Config, coming []report.Event) (next []reply.NextRu
 	}
 	for _, e := range coming {
 		if e.Schedule != "" {
-			next = append(next, reply.NextRun{Name: e.Schedule, Command: commands[e.Schedule], Cluster: e.Cluster, Next: e.At, Paused: e.Paused})
+			next = append(next, reply.NextRun{Name: e.Schedule, Command: commands[e.Schedule], Cluster: e.Cluster, Next: e.At,
+				Paused: e.Paused})
 		}
 	}
 	slices.SortStableFunc(next, func(a, b reply.NextRun) int { return trueFirst(b.Paused, a.Paused) })

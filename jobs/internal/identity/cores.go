@@ -18,7 +18,7 @@ import (
 	"alsbot/store"
 )
 
-// RecordCore records by what the core of a configured cluster is known, and returns it.
+// RecordCore stores the marks of a cluster's core, and returns them.
 func RecordCore(ctx context.Context, st store.Store, c config.Cluster) ([]string, error) {
 	now := marksOf(c)
 	var before []string
@@ -29,12 +29,13 @@ func RecordCore(ctx context.Context, st store.Store, c config.Cluster) ([]string
 	return now, st.Update(ctx, func(tx store.Tx) error { return putMarks(tx, c.Name, now) })
 }
 
+// marksOf returns the marks by which a core is recognized: its address first, then its host keys.
 func marksOf(c config.Cluster) []string {
 	return append([]string{Address(c)}, executor.OwnKeys(reach.CoreTarget(c))...)
 }
 
-// putMarks records the marks of a core. While an address has shown no host key, it may be another one of the
-// machine that was known before.
+// putMarks stores the marks of a core. A new address without a known host key is added to the old marks, because it may be another
+// address of the same machine.
 func putMarks(tx store.Tx, cluster string, now []string) error {
 	before, err := runs.Core(tx, cluster)
 	if err != nil || slices.Equal(before, now) || len(now) == 1 && slices.Contains(before, now[0]) {
@@ -46,6 +47,7 @@ func putMarks(tx store.Tx, cluster string, now []string) error {
 	return runs.SetCore(tx, cluster, now)
 }
 
+// Address returns the address of a cluster's core, with its bastions. Two clusters with the same Address are one cluster.
 func Address(c config.Cluster) string { return strings.TrimSpace(c.Core + " " + c.Via) }
 
 // NamesOfCore returns the entries of the config that lead to a cluster's core, the cluster's own included.
@@ -58,8 +60,8 @@ func NamesOfCore(cfg *config.Config, c config.Cluster) (same []config.Cluster) {
 	return same
 }
 
-// UndeclaredRenames returns, by the names on record, the present ones of clusters that the config has under
-// another name and doesn't say so. cores are those on record: see runs.Cores.
+// UndeclaredRenames finds clusters that the config has renamed without `formerly`. It maps their stored names to their present
+// names. cores comes from runs.Cores.
 func UndeclaredRenames(cfg *config.Config, cores map[string][]string) map[string]string {
 	present := map[string]string{}
 	for name, marks := range cores {
@@ -73,13 +75,13 @@ func UndeclaredRenames(cfg *config.Config, cores map[string][]string) map[string
 	return present
 }
 
-// RenameAdvice says what becomes of a cluster that LeftBehind has found, and which line is missing.
+// RenameAdvice explains a rename that UndeclaredRenames has found, and which line the config lacks.
 func RenameAdvice(former, present string) string {
 	return fmt.Sprintf("@%s is now @%s in the config, and its runs, queue and backups stay behind. To take them along, add `formerly: "+
 		"%s` below `name: %s`", former, present, former, present)
 }
 
-// RegisterClusters records when alsbot came to know each of these clusters, and their cores.
+// RegisterClusters records the cores of some clusters, and when alsbot first knew each cluster.
 func RegisterClusters(ctx context.Context, st store.Store, seen []config.Cluster, now time.Time) error {
 	var marks [][]string
 	for _, c := range seen {

@@ -8,17 +8,16 @@ import (
 	"alsbot/config"
 )
 
-// Renames returns the present names of clusters by the former names whose records have to move. It also
-// returns a problem for each name whose records would pass to another cluster than the one that they are
-// of. cores are those on record: see runs.Cores.
+// Renames maps the former names of clusters whose records have to move to their present names. It returns a problem for each name
+// whose records would pass to a cluster that they don't belong to. cores comes from runs.Cores.
 func Renames(cfg *config.Config, cores map[string][]string) (present map[string]string, problems []config.Problem) {
-	o := matcher{cores: cores, marks: map[string][]string{}}
+	m := matcher{cores: cores, marks: map[string][]string{}}
 	for _, c := range cfg.Clusters {
-		o.marks[c.Name] = marksOf(c)
+		m.marks[c.Name] = marksOf(c)
 	}
 	present = map[string]string{}
 	for i, c := range cfg.Clusters {
-		moves, problem := o.follows(c)
+		moves, problem := m.follows(c)
 		if moves {
 			present[c.Formerly] = c.Name
 		}
@@ -28,13 +27,14 @@ func Renames(cfg *config.Config, cores map[string][]string) (present map[string]
 	}
 	for _, name := range slices.Sorted(maps.Keys(cores)) {
 		gets, ok := present[name]
-		if !ok && o.marks[name] == nil {
-			continue // no cluster gets these records: see LeftBehind
+		if !ok && m.marks[name] == nil {
+			continue // No cluster gets these records. UndeclaredRenames reports them.
 		} else if !ok {
 			gets = name
 		}
-		if i := slices.IndexFunc(cfg.Clusters, func(c config.Cluster) bool { return o.outranks(c.Name, gets, name) }); i >= 0 {
-			problems = append(problems, config.Problem{Path: fmt.Sprintf("clusters[%d]", i), Text: wrongOwnerProblem(name, gets, cfg.Clusters[i])})
+		if i := slices.IndexFunc(cfg.Clusters, func(c config.Cluster) bool { return m.outranks(c.Name, gets, name) }); i >= 0 {
+			problems = append(problems,
+				config.Problem{Path: fmt.Sprintf("clusters[%d]", i), Text: wrongOwnerProblem(name, gets, cfg.Clusters[i])})
 		}
 	}
 	return present, problems
@@ -52,7 +52,7 @@ func wrongOwnerProblem(name, gets string, owner config.Cluster) string {
 		name, owner.Core, owner.Name, gets, fix)
 }
 
-// matcher tells which configured cluster the records under a name are of.
+// matcher decides which configured cluster the records under a name belong to.
 type matcher struct {
 	cores map[string][]string // marks on record, by the name on record
 	marks map[string][]string // present marks, by the name in the config
@@ -66,10 +66,10 @@ const (
 )
 
 // evidence returns what the core of a configured cluster has in common with the core on record under a name.
-func (o matcher) evidence(cluster, name string) (found int) {
-	for i, mark := range o.marks[cluster] {
+func (m matcher) evidence(cluster, name string) (found int) {
+	for i, mark := range m.marks[cluster] {
 		switch {
-		case !slices.Contains(o.cores[name], mark):
+		case !slices.Contains(m.cores[name], mark):
 		case i == 0:
 			found |= sameAddress
 		default:
@@ -79,32 +79,33 @@ func (o matcher) evidence(cluster, name string) (found int) {
 	return found
 }
 
-// outranks reports whether the records under a name are of a cluster rather than of its rival. They aren't
-// if the cluster is only a clone of that core, and has records under its own name.
-func (o matcher) outranks(cluster, rival, name string) bool {
-	found, own := o.evidence(cluster, name), o.evidence(cluster, cluster)
-	return found > o.evidence(rival, name) && (found > own || found == own && (cluster == name || found&sameAddress != 0))
+// outranks reports whether the records under a name belong to a cluster rather than to its rival. They don't if the cluster is only
+// a clone of that core, and has records under its own name.
+func (m matcher) outranks(cluster, rival, name string) bool {
+	found, own := m.evidence(cluster, name), m.evidence(cluster, cluster)
+	return found > m.evidence(rival, name) && (found > own || found == own && (cluster == name || found&sameAddress != 0))
 }
 
 // follows reports whether the records under a cluster's former name have to move to it. If another cluster
 // has that name in the config, only the cores can tell whether they have moved at an earlier start.
-func (o matcher) follows(c config.Cluster) (moves bool, problem string) {
+func (m matcher) follows(c config.Cluster) (moves bool, problem string) {
 	from := c.Formerly
-	if o.marks[from] == nil {
+	if m.marks[from] == nil {
 		return from != "", ""
 	}
-	stays, known := o.evidence(from, from), o.cores[c.Name] != nil
+	stays, known := m.evidence(from, from), m.cores[c.Name] != nil
 	switch {
-	case o.cores[from] == nil:
+	case m.cores[from] == nil:
 		return false, ""
-	case o.outranks(c.Name, from, from), !known && stays == 0:
+	case m.outranks(c.Name, from, from), !known && stays == 0:
 		return true, ""
 	case !known:
-		return false, fmt.Sprintf("%s is still the name of the same cluster as before, so @%s can't take its runs and backups: remove this line",
-			from, c.Name)
-	case stays&sameAddress != 0, stays > o.evidence(c.Name, from), o.evidence(c.Name, c.Name)&sameAddress != 0:
+		return false, fmt.Sprintf("%s is still the name of the same cluster as before, so @%s can't take its runs and backups: "+
+			"remove this line", from, c.Name)
+	case stays&sameAddress != 0, stays > m.evidence(c.Name, from), m.evidence(c.Name, c.Name)&sameAddress != 0:
 		return false, ""
 	}
-	return false, fmt.Sprintf("@%s and @%s both have new addresses, so alsbot can't tell whose records are whose. If the names were changed "+
-		"at an earlier start, remove this line. If not, change the names first and the addresses afterwards", c.Name, from)
+	return false, fmt.Sprintf("@%s and @%s both have new addresses, so alsbot can't tell whose records are whose. "+
+		"If the names were changed at an earlier start, remove this line. "+
+		"If not, change the names first and the addresses afterwards", c.Name, from)
 }

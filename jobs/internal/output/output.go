@@ -23,25 +23,25 @@ type Reader struct {
 
 // Output returns the end of what the run's steps printed, about max bytes, and
 // how many bytes there are in all.
-func (o *Reader) Output(ctx context.Context, id string, max int) (tail []byte, size int64, err error) {
-	tail, size, _, err = o.Excerpt(ctx, id, max)
+func (rd *Reader) Output(ctx context.Context, id string, max int) (tail []byte, size int64, err error) {
+	tail, size, _, err = rd.Excerpt(ctx, id, max)
 	return tail, size, err
 }
 
-// Excerpt is Output that also says whether that is all of it. Each of several steps gets
-// a share: none can push out what others printed.
-func (o *Reader) Excerpt(ctx context.Context, id string, max int) (tail []byte, size int64, whole bool, err error) {
-	r, _, err := o.Ledger.Load(ctx, id)
+// Excerpt is Output that also reports whether it returns the whole output. Each step gets a share of max, so no step can push out
+// the output of the others.
+func (rd *Reader) Excerpt(ctx context.Context, id string, max int) (tail []byte, size int64, whole bool, err error) {
+	r, _, err := rd.Ledger.Load(ctx, id)
 	if err != nil {
 		return nil, 0, false, err
 	}
 	whole = true
 	parts, rooms := make([][]byte, len(r.Steps)), make([]int, len(r.Steps))
 	for i, s := range r.Steps {
-		if s.Size, err = o.Store.BlobSize(ctx, s.Blob); err != nil {
+		if s.Size, err = rd.Store.BlobSize(ctx, s.Blob); err != nil {
 			return nil, 0, false, err
 		}
-		if parts[i], err = o.Tail(ctx, s, max); err != nil {
+		if parts[i], err = rd.Tail(ctx, s, max); err != nil {
 			return nil, 0, false, err
 		}
 		size += s.Size
@@ -56,7 +56,7 @@ func (o *Reader) Excerpt(ctx context.Context, id string, max int) (tail []byte, 
 		}
 		parts[i], rooms[i] = b.Bytes(), slackSize(b.Bytes())
 	}
-	most := 0 // for each step, so that all fit
+	most := 0 // the largest share of a step with which all steps fit
 	for i, n := range slices.Sorted(slices.Values(rooms)) {
 		most = max / (len(rooms) - i)
 		max -= min(n, most)
@@ -70,13 +70,14 @@ func (o *Reader) Excerpt(ctx context.Context, id string, max int) (tail []byte, 
 	return tail, size, whole, nil
 }
 
-// slackSize returns how much text takes up in a message to Slack.
+// slackSize returns how many bytes a text takes in a message to Slack.
 func slackSize(text []byte) int {
 	sent, _ := json.Marshal(als.Visible(string(text)))
 	return len(sent) - len(`""`) + 7*bytes.Count(text, []byte("\t"))
 }
 
-// shortened returns the heading of a marked part and its last lines, or the end of its last.
+// shortened cuts the labelled output of a step to its heading and its last lines. If even the last line is too long, only its end
+// stays.
 func shortened(part []byte, most int) []byte {
 	lines := bytes.SplitAfter(bytes.TrimSuffix(part, []byte("\n")), []byte("\n"))
 	at := len(lines)
@@ -99,8 +100,8 @@ func shortened(part []byte, most int) []byte {
 // labelEnd stands between a node's name and what it printed.
 const labelEnd = " | "
 
-// writeLabelled copies what a run's i-th step printed to w, below a heading and with the node's name
-// before each line: no node can print a line that passes for another's, or for alsbot's.
+// writeLabelled copies the output of a run's step i to w, below a heading and with the node's name before each line. A node
+// therefore can't print a line that seems to come from another node, or from alsbot.
 func writeLabelled(w io.Writer, r runs.Run, i int, from io.Reader) error {
 	s := r.Steps[i].Step
 	m := &labeller{to: w, head: fmt.Sprintf("Step %d, %q on %s:\n", i+1, s.Name, s.Node), prefix: s.Node + labelEnd, last: '\n'}
@@ -111,8 +112,8 @@ func writeLabelled(w io.Writer, r runs.Run, i int, from io.Reader) error {
 	return err
 }
 
-// labeller writes the heading before the first byte, and the prefix before each line. A lone
-// carriage return ends a line, too: people see it so.
+// labeller writes the heading before the first byte, and the prefix before each line. A lone carriage return also ends a line,
+// because it is shown as a line break.
 type labeller struct {
 	to           io.Writer
 	head, prefix string
@@ -133,8 +134,8 @@ func (m *labeller) Write(p []byte) (int, error) {
 	return len(p), err
 }
 
-// dropPartialStart drops the start of a text that was cut: the rest of a line, or else of a word. Nobody
-// would recognize half a secret.
+// dropPartialStart removes the incomplete first line of a text that was cut, or else its incomplete first word. Masking wouldn't
+// recognize half a secret.
 func dropPartialStart(p []byte) []byte {
 	for _, ends := range []string{"\n\r", " \t"} {
 		if i := bytes.IndexAny(p, ends); i >= 0 && i < len(p)-1 {
@@ -145,11 +146,11 @@ func dropPartialStart(p []byte) []byte {
 }
 
 // Tail reads the last max bytes of a step's output. It leaves out the start of a line that it cuts.
-func (o *Reader) Tail(ctx context.Context, s runs.StepRecord, max int) ([]byte, error) {
+func (rd *Reader) Tail(ctx context.Context, s runs.StepRecord, max int) ([]byte, error) {
 	p := make([]byte, min(s.Size, int64(max)))
 	n := 0
 	for n < len(p) {
-		m, err := o.Store.ReadBlob(ctx, s.Blob, s.Size-int64(len(p)-n), p[n:])
+		m, err := rd.Store.ReadBlob(ctx, s.Blob, s.Size-int64(len(p)-n), p[n:])
 		n += m
 		if errors.Is(err, io.EOF) {
 			break
@@ -164,15 +165,15 @@ func (o *Reader) Tail(ctx context.Context, s runs.StepRecord, max int) ([]byte, 
 	return p, nil
 }
 
-// WriteOutput copies all that a run's steps printed to w, in order. Unless raw, it
-// marks what each of several steps printed.
-func (o *Reader) WriteOutput(ctx context.Context, id string, w io.Writer, raw bool) error {
-	r, _, err := o.Ledger.Load(ctx, id)
+// WriteOutput copies the whole output of a run to w, in the order of the steps. Unless raw is set, the output of several steps is
+// labelled by step and node.
+func (rd *Reader) WriteOutput(ctx context.Context, id string, w io.Writer, raw bool) error {
+	r, _, err := rd.Ledger.Load(ctx, id)
 	if err != nil {
 		return err
 	}
 	for i, s := range r.Steps {
-		from := &blobReader{st: o.Store, ctx: ctx, name: s.Blob}
+		from := &blobReader{st: rd.Store, ctx: ctx, name: s.Blob}
 		if raw || len(r.Steps) == 1 {
 			_, err = io.Copy(w, from)
 		} else {
@@ -185,7 +186,7 @@ func (o *Reader) WriteOutput(ctx context.Context, id string, w io.Writer, raw bo
 	return nil
 }
 
-// blobReader reads a blob from its beginning; its context lives as long as one copy.
+// blobReader reads a blob from its beginning. It holds a context, so it must serve one copy only.
 type blobReader struct {
 	st   store.Store
 	ctx  context.Context

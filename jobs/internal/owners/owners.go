@@ -18,11 +18,11 @@ import (
 	"alsbot/store"
 )
 
-// ownersWait holds the clusters whose app owners were told of an outage that outlasts its run. They wait to read that it is over.
+// ownersWait has the clusters whose app owners were told of an outage that outlasts its run, and wait to hear that it is over.
 var ownersWait = store.Bucket[time.Time]{Name: "owners.waiting"} // cluster → since when
 
-// TellOwners tells the owners of a cluster's apps what a run means for them, without a word of nodes or commands: when it
-// is known to start later, at its start, and at its end.
+// TellOwners returns the hook that tells the owners of a cluster's apps what a run means for them. Its messages name no nodes or
+// commands. They are sent when a run is queued for later, when it starts, and when it ends.
 func TellOwners(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) (err error) {
 		channels := cfg.OwnersOf(r.Request.Cluster)
@@ -45,7 +45,8 @@ func TellOwners(cfg *config.Config) runs.EndHook {
 	}
 }
 
-// announcement returns what owners read of a run that is queued for later or begins; "" if they won't notice it.
+// announcement returns the message for owners about a run that is queued for later or starts now. It returns "" if the run doesn't
+// affect apps.
 func announcement(cfg *config.Config, r runs.Run) string {
 	c, _ := cfg.Cluster(r.Request.Cluster)
 	switch d := als.DisruptionOf(*r.Plan); {
@@ -59,7 +60,8 @@ func announcement(cfg *config.Config, r runs.Run) string {
 	return ""
 }
 
-// closingNews returns what owners read at the end of a run, "" if nothing, and records whether they wait for more.
+// closingNews returns the message for owners at the end of a run, or "". It records whether the owners still wait for the
+// maintenance to end.
 func closingNews(tx store.Tx, r runs.Run) (text string, err error) {
 	cluster, d := r.Request.Cluster, als.DisruptionOf(*r.Plan)
 	_, waiting, err := ownersWait.Get(tx, cluster)
@@ -80,7 +82,7 @@ func closingNews(tx store.Tx, r runs.Run) (text string, err error) {
 	if over {
 		return text, ownersWait.Delete(tx, cluster)
 	}
-	if !noticed { // the run found nothing to do, and what owners know still holds
+	if !noticed { // The run had nothing to do, so the last message to owners is still true.
 		text = ""
 	}
 	return text, ownersWait.Put(tx, cluster, r.Ended.UTC().Round(0))

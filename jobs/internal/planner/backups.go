@@ -20,12 +20,12 @@ import (
 // WithBackupID returns a run whose request has the ID of a backup in place of `latest`.
 func (p *Planner) WithBackupID(ctx context.Context, r runs.Run) (runs.Run, error) {
 	op, _ := p.Commands.Find(r.Request.Operation)
-	if !op.NamesLatest(r.Request) || op.Definition != r.Request.Definition { // buildPlan refuses a changed procedure
+	if !op.NamesLatest(r.Request) || op.Definition != r.Request.Definition { // Build refuses a procedure that has changed.
 		return r, nil
 	}
 	cluster, err := p.clusterOf(ctx, op, r)
 	if ctx.Err() != nil {
-		return r, driver.ErrInterrupted // alsbot stops, and the next start plans again
+		return r, driver.ErrInterrupted // alsbot is stopping. Its next start plans the run again.
 	}
 	if err != nil {
 		return r, err
@@ -38,8 +38,8 @@ func (p *Planner) WithBackupID(ctx context.Context, r runs.Run) (runs.Run, error
 	return r, nil
 }
 
-// ResolveLatest stores the ID of the backup that a new run names as `latest`, before the run is planned. From then on the run
-// is about that backup, however long it waits, and retention keeps the backup.
+// ResolveLatest stores the ID of the backup that a new run names as `latest`, before the run is planned. From then on the run means
+// that backup, however long it waits, and retention keeps the backup.
 func (p *Planner) ResolveLatest(ctx context.Context, r runs.Run) (runs.Run, error) {
 	settled, err := p.WithBackupID(ctx, r)
 	if err != nil || settled.Text == r.Text {
@@ -47,7 +47,7 @@ func (p *Planner) ResolveLatest(ctx context.Context, r runs.Run) (runs.Run, erro
 	}
 	_, err = p.Ledger.Transition(ctx, r.ID, runs.System, func(_ store.Tx, r *runs.Run) error {
 		if r.State != runs.Planned {
-			return runs.ErrUnchanged // cancelled meanwhile
+			return runs.ErrUnchanged // The run was cancelled in the meantime.
 		}
 		r.Typed, r.Text, r.Request = settled.Typed, settled.Text, settled.Request
 		return nil
@@ -55,9 +55,8 @@ func (p *Planner) ResolveLatest(ctx context.Context, r runs.Run) (runs.Run, erro
 	return settled, err
 }
 
-// addForeignBackups adds the backup of another cluster that a request names, and for a
-// rehearsal the last good one of each, if the person is an operator there too.
-// To others they do not exist.
+// addForeignBackups adds to a history the backup of another cluster that a request names, and for a rehearsal the last good backup
+// of each cluster. It adds only backups of clusters that the requester operates.
 func (p *Planner) addForeignBackups(ctx context.Context, op als.Operation, r runs.Run, h *als.History) error {
 	var found []runs.Backup
 	if err := p.Store.View(ctx, func(tx store.Tx) (err error) {
@@ -88,8 +87,8 @@ func (p *Planner) addForeignBackups(ctx context.Context, op als.Operation, r run
 	return nil
 }
 
-// addBackupsAtPath adds what is on record of the archive that an import has found at a path. That of
-// another cluster is refused to a person who is no operator there, as it is by its ID.
+// addBackupsAtPath adds to a history the records of the archive that an import has found at a path. It refuses an archive of
+// another cluster that the requester doesn't operate.
 func (p *Planner) addBackupsAtPath(ctx context.Context, r runs.Run, sum string, h *als.History) error {
 	if sum == "" {
 		return nil
@@ -107,7 +106,7 @@ func (p *Planner) addBackupsAtPath(ctx context.Context, r runs.Run, sum string, 
 				return p.Rights.LookupFailed(r.By, err)
 			}
 		}
-		_, known := p.Config.Cluster(b.Cluster) // one that isn't may have got another name
+		_, known := p.Config.Cluster(b.Cluster) // A cluster that the config lacks may have been renamed.
 		own, foreign = own || ok, foreign || known && !ok
 		if ok && !slices.ContainsFunc(h.Archives, func(a backups.Archive) bool { return a.Run == b.Run }) {
 			h.Archives = append(h.Archives, b)
@@ -120,8 +119,8 @@ func (p *Planner) addBackupsAtPath(ctx context.Context, r runs.Run, sum string, 
 	return nil
 }
 
-// mayImport refuses the host name of another cluster's core to a person who is no operator
-// there: its data is the same as in a backup.
+// mayImport refuses an import from the core of another cluster that the requester doesn't operate. That core has the same data as
+// its backups.
 func (p *Planner) mayImport(ctx context.Context, op als.Operation, r runs.Run) error {
 	host := op.OldCore(r.Request)
 	if host == "" {
@@ -143,8 +142,8 @@ func (p *Planner) mayImport(ctx context.Context, op als.Operation, r runs.Run) e
 	return nil
 }
 
-// recordArchives records what the checks have found of archives. Where an operation relies on the last
-// verified backup, it looks whether that is still somewhere: else, one before it takes its place.
+// recordArchives records what the checks have found out about archives. If the operation needs the last verified backup, it checks
+// that the backup still exists, and otherwise falls back to an earlier one.
 func (p *Planner) recordArchives(ctx context.Context, op als.Operation, r runs.Run, seen als.Results, cluster *als.Cluster) error {
 	now, news := als.WithReadings(r.Request, *cluster, seen)
 	if !op.Relies {
@@ -160,14 +159,14 @@ func (p *Planner) recordArchives(ctx context.Context, op als.Operation, r runs.R
 	}
 	var lost []backups.Archive
 	*cluster, lost = als.FindBackup(now, seen, func(c backups.Copy) backups.Copy {
-		found, _ := copies.Probe(ctx, p.Config, c, all) // why it is away, upkeep says
+		found, _ := copies.Probe(ctx, p.Config, c, all) // Upkeep reports why a copy is unreachable.
 		return found
 	})
 	return p.recordBackups(ctx, cluster, append(news, lost...))
 }
 
-// findMissing looks for the backups that were missing and that a request may use: someone may
-// have moved them back, or mounted their filesystem again.
+// findMissing searches again for missing backups that a request may use. Someone may have moved them back, or mounted their
+// filesystem again.
 func (p *Planner) findMissing(ctx context.Context, op als.Operation, r runs.Run) error {
 	if !op.Archives {
 		return nil
@@ -176,7 +175,8 @@ func (p *Planner) findMissing(ctx context.Context, op als.Operation, r runs.Run)
 		if c.Name != r.Request.Cluster && !op.AnyCluster {
 			continue
 		}
-		cluster := als.Cluster{Name: c.Name, Host: reach.CoreHost(c), BackupDir: c.Backup.Directory, Asked: r.Asked, Now: time.Now().UTC().Round(0)}
+		cluster := als.Cluster{Name: c.Name, Host: reach.CoreHost(c), BackupDir: c.Backup.Directory, Asked: r.Asked,
+			Now: time.Now().UTC().Round(0)}
 		if err := p.Store.View(ctx, func(tx store.Tx) error {
 			all, err := runs.Backups(tx, c.Name)
 			cluster.History.Archives = slices.DeleteFunc(all, func(b runs.Backup) bool {
@@ -208,8 +208,8 @@ func (p *Planner) recordBackups(ctx context.Context, cluster *als.Cluster, news 
 // diskLimit is how long a disk of this host may take to answer.
 const diskLimit = 5 * time.Second
 
-// copyDirectory returns what is known of a directory for copies of archives: nothing if its disk
-// doesn't answer, as that of a server that is away.
+// copyDirectory reads a directory for copies of archives on the alsbot host. It marks the result Silent if the disk doesn't answer
+// in time, as with a file server that is down.
 func (p *Planner) copyDirectory(dir string) als.Host {
 	select {
 	case r := <-p.disks.DoChan(dir, func() (any, error) { return readCopyDirectory(dir), nil }):
@@ -223,7 +223,7 @@ func readCopyDirectory(dir string) als.Host {
 	h := als.Host{Dir: dir, Free: copies.Free(dir), Point: copies.Point(dir)}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return h // the fetch says what is wrong with it
+		return h // The fetch will report what is wrong with the directory.
 	}
 	for _, entry := range entries {
 		whole, ok := copies.PartOf(entry.Name())

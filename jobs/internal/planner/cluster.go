@@ -26,9 +26,11 @@ func (p *Planner) clusterOf(ctx context.Context, op als.Operation, r runs.Run) (
 			Next: als.Advise("To see the clusters, type %s", als.Typed("clusters"))}
 	}
 	cluster = als.Cluster{
-		Name: c.Name, Host: reach.CoreHost(c), Kato: c.Kato, BackupDir: c.Backup.Directory, Config: p.Config.Path, Run: r.ID, Asked: r.Asked,
-		Now: time.Now().UTC().Round(0), Starts: expectedStart(r),
-		Generation: reach.ConfiguredGeneration(c), Keep: backups.Keep(c.Backup.Keep), MaxAge: c.Backup.MaxAge, MaxSize: int64(c.Backup.MaxSize),
+		Name: c.Name, Host: reach.CoreHost(c), Kato: c.Kato, BackupDir: c.Backup.Directory, Config: p.Config.Path, Run: r.ID,
+		Asked: r.Asked,
+		Now:   time.Now().UTC().Round(0), Starts: expectedStart(r),
+		Generation: reach.ConfiguredGeneration(c), Keep: backups.Keep(c.Backup.Keep), MaxAge: c.Backup.MaxAge,
+		MaxSize: int64(c.Backup.MaxSize),
 		Scratch: policy.IsScratch(p.Config, c.Name), Scheduled: r.By.Source == runs.FromSchedule, Zone: c.Zone, Band: c.Backup.Band,
 	}
 	if cluster.Socket, err = filepath.Abs(p.Config.Admin.Socket); err != nil {
@@ -52,7 +54,8 @@ func (p *Planner) clusterOf(ctx context.Context, op als.Operation, r runs.Run) (
 	if cluster.History, err = p.Ledger.History(ctx, r.Request, op.Archives, op.Earlier); err != nil {
 		return cluster, err
 	}
-	cluster.History.Foreign = slices.DeleteFunc(cluster.History.Foreign, func(a backups.Archive) bool { // its cluster may be this one
+	// An archive of an unknown cluster may be this cluster's, under a former name.
+	cluster.History.Foreign = slices.DeleteFunc(cluster.History.Foreign, func(a backups.Archive) bool {
 		of, known := p.Config.Cluster(a.Cluster)
 		return !known || of.Name == c.Name
 	})
@@ -76,9 +79,9 @@ func (p *Planner) clusterOf(ctx context.Context, op als.Operation, r runs.Run) (
 func expectedStart(r runs.Run) time.Time {
 	start := time.Now().UTC().Round(0)
 	switch {
-	case r.State == runs.Running: // its hooks have been given the name
+	case r.State == runs.Running: // The run's hooks already have the archive's name.
 		return r.Cluster.Starts
-	case r.Plan == nil && r.ID == PreviewID(r.By, r.Asked): // a form's preview and the request that it becomes have the same plan
+	case r.Plan == nil && r.ID == PreviewID(r.By, r.Asked): // A preview and its run must get the same plan.
 		start = r.Asked
 	}
 	if r.At.After(start) {
@@ -106,12 +109,12 @@ func (p *Planner) runChecks(ctx context.Context, op als.Operation, r runs.Run, c
 	if err != nil || cluster.Busy != "" {
 		return seen, err
 	}
-	cluster.Busy, err = p.holder(ctx, r) // a run may have begun during the checks
+	cluster.Busy, err = p.holder(ctx, r) // Another run may have started during the checks.
 	return seen, err
 }
 
-// holder returns the other run of the same queue that is at work on the cluster,
-// or may be; "" if none. What comes after it waits, and is planned again then.
+// holder returns the ID of another run in the same queue that is working on the cluster, or may be. It returns "" if there is none.
+// A run behind it waits, and is planned again at its turn.
 func (p *Planner) holder(ctx context.Context, r runs.Run) (id string, err error) {
 	err = p.Store.View(ctx, func(tx store.Tx) error {
 		id, err = runs.Holder(tx, runs.QueueOf(r.Request), r.ID)
@@ -120,8 +123,9 @@ func (p *Planner) holder(ctx context.Context, r runs.Run) (id string, err error)
 	return id, err
 }
 
-// agent returns what the config says of New Relic, without the key itself.
+// agent returns the config's settings for New Relic, without the license key itself.
 func agent(n config.NewRelic) als.Agent {
-	return als.Agent{Key: n.LicenseKey != "", Package: n.Package, Source: n.Source, Install: n.Install, Config: n.ConfigFile, Start: n.Start,
+	return als.Agent{Key: n.LicenseKey != "", Package: n.Package, Source: n.Source, Install: n.Install, Config: n.ConfigFile,
+		Start:   n.Start,
 		Process: n.Process}
 }

@@ -13,7 +13,6 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"alsbot/als"
-	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/jobs/internal/access"
@@ -41,8 +40,8 @@ type Planner struct {
 	disks singleflight.Group // reads of directories on the alsbot host, by path
 }
 
-// OperationOf returns the operation of a stored run; one that this version or its
-// config no longer has is an error in words.
+// OperationOf returns the operation of a stored run. It returns a refusal if this version of alsbot or its config no longer has the
+// operation.
 func OperationOf(all als.Catalogue, r runs.Run) (als.Operation, error) {
 	op, ok := all.Find(r.Request.Operation)
 	if !ok || op.Builtin {
@@ -52,9 +51,10 @@ func OperationOf(all als.Catalogue, r runs.Run) (als.Operation, error) {
 	return op, nil
 }
 
-// FailRun ends a run that could not be planned.
+// FailRun ends a run that could not be planned, with the cause and the fix. If the store was unavailable, it only returns that
+// error.
 func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) error {
-	if errors.Is(err, store.ErrUnavailable) { // it says nothing about the request: the driver tries again
+	if errors.Is(err, store.ErrUnavailable) { // This says nothing about the request, so the driver tries again.
 		return err
 	}
 	var ref *als.Refusal
@@ -70,9 +70,9 @@ func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) err
 	if errors.As(err, &node) {
 		bare, advice := reach.SplitAdvice(node)
 		if what, fix = bare.Error(), advice.Ended(); node.Kind == executor.Unreachable && node.Node != "" {
-			name, _, _ := strings.Cut(node.Node, " (@")
 			away = &reach.UnreachableError{Fix: advice}
-			return ledger.Fail(ctx, id, kato.NodeName(name)+" is unreachable: "+node.NoContact("it")+". Nothing changed", away.NextStep(id))
+			return ledger.Fail(ctx, id, reach.NodeName(node)+" is unreachable: "+node.NoContact("it")+". Nothing changed",
+				away.NextStep(id))
 		}
 	}
 	return ledger.Fail(ctx, id, what+". Nothing changed",
@@ -80,7 +80,7 @@ func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) err
 			als.Typed("alsbot check --connect"))))
 }
 
-// BuildUntilCancelled is buildPlan that ends with errDecided once people have decided about the run.
+// BuildUntilCancelled is Build that returns driver.ErrInterrupted as soon as a person cancels or ends the run.
 func (p *Planner) BuildUntilCancelled(ctx context.Context, d *driver.Driver, r runs.Run) (als.Cluster, als.Plan, error) {
 	probing, stop := d.CancelOnDecision(ctx, p.Ledger, r)
 	defer stop()
@@ -124,7 +124,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (als.Cluster, als.Plan,
 		}
 	}
 	seen, err := p.runChecks(ctx, op, r, &cluster)
-	if err == nil && policy.ReadOnly(r) { // a change would outdate its own
+	if err == nil && policy.ReadOnly(r) { // Only reads update monitoring: what a change reads here is stale once it has run.
 		err = p.RecordReading(ctx, r.ID, cluster, cluster.Counts(seen), seen)
 	}
 	if err != nil {
@@ -154,8 +154,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (als.Cluster, als.Plan,
 	return cluster, plan, p.addBindings(ctx, r, cluster, &plan)
 }
 
-// addBindings adds to a plan what an approval of it binds besides: how each node is
-// reached, and when it may start.
+// addBindings adds to a plan the other things that an approval covers: how each node is reached, and when the run may start.
 func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster als.Cluster, plan *als.Plan) error {
 	seen := map[string]bool{}
 	for _, s := range slices.Concat(plan.Steps, plan.Verify) {
@@ -184,7 +183,8 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster als.Clust
 	return p.addWarnings(ctx, r, plan)
 }
 
-// addWarnings adds to a plan what approvers have to know of other runs and, where data is destroyed, the last good backup.
+// addWarnings adds to a plan what approvers need to know about other runs. If the run destroys data, it also adds the last good
+// backup.
 func (p *Planner) addWarnings(ctx context.Context, r runs.Run, plan *als.Plan) error {
 	return p.Store.View(ctx, func(tx store.Tx) error {
 		lost, err := runs.LostRuns(tx, runs.QueueOf(r.Request))
@@ -231,15 +231,16 @@ func IsStopped(p als.Plan) bool {
 	return stopped
 }
 
-// PreviewID is the ID of the run that a preview becomes: a plan names files by it.
+// PreviewID returns the ID of the run that a preview will become. File names in the plan contain that ID.
 func PreviewID(by runs.Principal, at time.Time) string {
 	return runs.NewID("preview/" + by.ID + at.UTC().String())
 }
 
+// Parse reads a command, and returns its request and its operation.
 func Parse(all als.Catalogue, text string) (als.Request, als.Operation, error) {
 	req, err := als.Parse(text, all)
 	if err != nil {
-		return req, als.Operation{}, err // the request is empty unless only an argument is missing
+		return req, als.Operation{}, err // The request is empty, unless only an argument is missing.
 	}
 	op, ok := all.Find(req.Operation)
 	if !ok {

@@ -7,6 +7,7 @@ import (
 	"alsbot/config"
 )
 
+// Procedure converts a procedure of the config to the type of package als.
 func Procedure(p config.Procedure) als.Procedure {
 	out := als.Procedure{Name: p.Name, Summary: p.Summary, Effect: als.Effect(p.Effect), Clusters: p.Clusters, Who: p.Who}
 	for _, param := range p.Params {

@@ -12,8 +12,8 @@ import (
 	"alsbot/store"
 )
 
-// CheckRoles reads a cluster's roles as `status` does, and records contact and roles for the cluster's health. It makes no run
-// and no audit entry. A cluster that can't be read is a failed verdict, and an error is of the store or of ctx.
+// CheckRoles reads a cluster's roles as `status` does, and records contact and roles for the cluster's health. It creates no run
+// and no audit entry. A cluster that can't be read gives a failed verdict. An error comes from the store or from ctx.
 func (p *Planner) CheckRoles(ctx context.Context, cluster string) (als.Verdict, error) {
 	began := time.Now().UTC().Round(0)
 	r := runs.Run{Asked: began, Request: als.Request{Operation: "status", Cluster: cluster}, Effect: als.Read}
@@ -46,7 +46,8 @@ func (p *Planner) CheckRoles(ctx context.Context, cluster string) (als.Verdict, 
 	return v, p.RecordReading(ctx, "", c, v.Data, seen)
 }
 
-// RecordReading records what a part of a run has seen of a cluster: d, and kato's history.
+// RecordReading records for monitoring what a run has read of a cluster in passing: the data in d, and the restarts in kato's
+// history.
 func (p *Planner) RecordReading(ctx context.Context, run string, c als.Cluster, d als.Data, seen als.Results) error {
 	if d.Roles == nil && d.Patches == nil && d.Maintenance == "" && len(c.History.OldCode) == 0 {
 		return nil

@@ -15,11 +15,11 @@ import (
 	"alsbot/store"
 )
 
-// rejectionMemory is how long approvers are told that a colleague has rejected such a command.
+// rejectionMemory is how long approvers are warned that a colleague has rejected a similar command.
 const rejectionMemory = 24 * time.Hour
 
-// BuildForApprovers is planFor with a warning if such a command was rejected and nobody has approved it since. Without
-// the warning, a person who was refused could ask again until an approver agrees who doesn't know of the rejection.
+// BuildForApprovers is BuildUntilCancelled with a warning if a similar command was rejected and not approved since. Without the
+// warning, a person could ask again until an approver agrees who doesn't know of the rejection.
 func (p *Planner) BuildForApprovers(ctx context.Context, d *driver.Driver, r runs.Run) (als.Cluster, als.Plan, error) {
 	cluster, plan, err := p.BuildUntilCancelled(ctx, d, r)
 	if err != nil || plan.Nothing != "" || IsStopped(plan) || !p.Rules.NeedsApproval(r) {

@@ -16,7 +16,7 @@ func (p Rules) breaksGlass(r runs.Run) bool {
 	return r.Request.Has(als.FlagBreakGlass) && slices.Contains(p.Config.Approval.BreakGlass, string(r.Effect))
 }
 
-// CheckGlassNeeded refuses a --break-glass for a run that waits for no approval and no window anyway.
+// CheckGlassNeeded refuses --break-glass for a run that needs neither approval nor a maintenance window.
 func (p Rules) CheckGlassNeeded(r runs.Run) error {
 	usual := r
 	usual.Request = r.Request.Plain()
@@ -30,7 +30,7 @@ func requestAsUsual(r runs.Run) als.Advice {
 	return als.Offer("To request it as usual, type %s.", als.Typed(als.Command(r.Request.Plain())))
 }
 
-// CheckGlassRequest refuses a --break-glass that is no emergency, or has no reason.
+// CheckGlassRequest refuses --break-glass together with --at, or without a reason.
 func CheckGlassRequest(r runs.Run) error {
 	switch {
 	case !r.Request.Has(als.FlagBreakGlass):
@@ -42,7 +42,8 @@ func CheckGlassRequest(r runs.Run) error {
 	return nil
 }
 
-// AnnounceBreakGlass tells everybody of a run that starts so, and leaves it for an approver to review.
+// AnnounceBreakGlass announces the start of a break-glass run, and marks the run for review by an approver. It does nothing for
+// other runs.
 func (p Rules) AnnounceBreakGlass(tx store.Tx, r *runs.Run) error {
 	if !p.breaksGlass(*r) {
 		return nil
@@ -50,5 +51,6 @@ func (p Rules) AnnounceBreakGlass(tx store.Tx, r *runs.Run) error {
 	text := fmt.Sprintf("⚠️ %s started `%s` without approval: %s. Approvers: read `run %s`, then type `acknowledge %[4]s`.",
 		r.By.Name(), r.Brief(), als.Code(r.Request.Reason), r.ID)
 	return errors.Join(runs.Record(tx, r.By, "broke_glass", r.ID, r.Request.Reason),
-		report.Unreviewed.Put(tx, r.Request.Cluster+"/"+r.ID, report.RunOf(*r)), runs.Alarm(tx, r, text, p.Config.Notified("", r.Request.Cluster)))
+		report.Unreviewed.Put(tx, r.Request.Cluster+"/"+r.ID, report.RunOf(*r)),
+		runs.Alarm(tx, r, text, p.Config.Notified("", r.Request.Cluster)))
 }

@@ -20,7 +20,7 @@ func (p Rules) MaySendStep(r runs.Run, i int) gate.Answer {
 	return gate.Decide(r, time.Now(), gate.Facts{Moment: gate.Step, Policy: p.GatePolicy(r), Step: i})
 }
 
-// GatePolicy returns what the config and the catalogue say about a run.
+// GatePolicy returns what the config and the catalogue say about a run, in the form that the gate takes.
 func (p Rules) GatePolicy(r runs.Run) gate.Policy {
 	op, _ := p.Commands.Find(r.Request.Operation)
 	out := gate.Policy{
@@ -55,7 +55,7 @@ func (p Rules) producesBackup(r runs.Run) bool {
 	})
 }
 
-// ScheduledRun parses a schedule's command and refuses one that needs a person.
+// ScheduledRun returns the run that a schedule requests, without an ID or a time. It refuses a command that can't be scheduled.
 func ScheduledRun(catalogue als.Catalogue, s config.Schedule) (runs.Run, error) {
 	req, err := als.Parse(s.Command, catalogue)
 	if err != nil {
@@ -77,7 +77,8 @@ func ScheduledRun(catalogue als.Catalogue, s config.Schedule) (runs.Run, error) 
 	req.Cluster = s.Cluster
 	effect := op.Effect(req)
 	if effect == als.Destroy && !op.Scratch && !req.Dry {
-		return runs.Run{}, fmt.Errorf("%q can destroy data, so it can't be scheduled: remove the schedule and request it in Slack", s.Command)
+		return runs.Run{}, fmt.Errorf("%q can destroy data, so it can't be scheduled: remove the schedule and request it in Slack",
+			s.Command)
 	}
 	return runs.Run{
 		Text: als.Command(req), Request: req, Effect: effect, State: runs.Planned,

@@ -16,16 +16,16 @@ import (
 	"alsbot/store"
 )
 
-// Rules answers from the config and the catalogue which runs need approval, and requests it.
+// Rules answers from the config and the catalogue which runs need approval and when they may start.
 type Rules struct {
 	Config   *config.Config
 	Commands als.Catalogue
 }
 
-// Guards reports whether policy asks for approval of a request with this
-// effect. It asks for none of what only wipes a scratch cluster.
+// Guards reports whether a request with this effect needs approval, whoever makes it. An operation that only wipes a scratch
+// cluster needs none.
 func (p Rules) Guards(req als.Request, effect als.Effect) bool {
-	op, _ := als.Operations.Find(req.Operation) // no procedure is for a scratch cluster only
+	op, _ := als.Operations.Find(req.Operation) // Procedures aren't needed here: none is limited to scratch clusters.
 	c, _ := p.Config.Cluster(req.Cluster)
 	if op.Guarded || op.GuardedWith != "" && req.Has(op.GuardedWith) || SendsSecret(p.Config, req.Operation) ||
 		sendsBackup(p.Config, req.Operation) {
@@ -34,9 +34,9 @@ func (p Rules) Guards(req als.Request, effect als.Effect) bool {
 	return slices.Contains(p.Config.Approval.Effects, string(effect)) && (!op.Scratch || !c.Scratch)
 }
 
-// SendsSecret reports whether a command sends a secret to another node than the core.
-// The core says which machine that is, also for an address in the config: it may call
-// itself so. An approver has to see where the secret goes.
+// SendsSecret reports whether a command sends a secret to another node than the core. An approver has to see where the secret goes,
+// because the core decides which machine a node's name stands for. That holds even for an address in the config, which the core may
+// claim as its own.
 func SendsSecret(cfg *config.Config, operation string) bool {
 	sends := func(steps []config.Step) bool {
 		return slices.ContainsFunc(steps, func(s config.Step) bool { return s.Secret != "" && s.On != als.Core })
@@ -45,8 +45,8 @@ func SendsSecret(cfg *config.Config, operation string) bool {
 		slices.ContainsFunc(cfg.Hooks, func(h config.Hook) bool { return h.Around == operation && (sends(h.Before) || sends(h.After)) })
 }
 
-// IsScratch reports whether a cluster holds nothing of value. The config has to
-// say so for every name that it has for the cluster.
+// IsScratch reports whether a cluster holds nothing of value. Every entry of the config that leads to the same core must say
+// `scratch`.
 func IsScratch(cfg *config.Config, name string) bool {
 	c, ok := cfg.Cluster(name)
 	return ok && !slices.ContainsFunc(cfg.Clusters, func(o config.Cluster) bool {
@@ -54,15 +54,13 @@ func IsScratch(cfg *config.Config, name string) bool {
 	})
 }
 
-// NeedsApproval reports whether policy asks for approval of a run. A schedule
-// was approved with the config, as long as the config still has it as it was,
-// and so were the runs that follow others.
+// NeedsApproval reports whether a run needs approval. A scheduled run needs none as long as the config has its schedule unchanged.
+// Follow-up runs, which alsbot requests itself, and break-glass runs need none either.
 func (p Rules) NeedsApproval(r runs.Run) bool {
 	return p.Guards(r.Request, r.Effect) && !p.fromCurrentSchedule(r) && r.By != runs.System && !p.breaksGlass(r)
 }
 
-// fromCurrentSchedule reports whether the config still has the schedule that asked for a
-// run, with the same command.
+// fromCurrentSchedule reports whether the config still has the schedule that requested a run, with the same command.
 func (p Rules) fromCurrentSchedule(r runs.Run) bool {
 	if r.By.Source != runs.FromSchedule {
 		return false
@@ -76,19 +74,18 @@ func (p Rules) fromCurrentSchedule(r runs.Run) bool {
 	})
 }
 
-// Quorum returns how many approvals a request needs: the larger of what policy
-// asked for when it was posted and of what it asks for now.
+// Quorum returns how many approvals a request needs: the number at the time of the request or the present number, whichever is
+// larger.
 func (p Rules) Quorum(a runs.Approval) int { return max(a.Quorum, p.Config.Approval.Quorum) }
 
-// RequestApproval makes a run wait for approval of its plan, and not in the queue.
+// RequestApproval takes a run out of its queue, and makes it wait for approval of its plan.
 func (p Rules) RequestApproval(tx store.Tx, r *runs.Run) error {
 	open := gate.OpenFor(*r, time.Now(), p.Config.Approval.ExpiresAfter)
 	r.Unstall()
 	return errors.Join(runs.Dequeue(tx, r), runs.RequestApproval(tx, r, p.Config.Approval.Quorum, open))
 }
 
-// RequestMore opens the request of an approved run again: the config asks for more approvals
-// now. Approvers see the present plan, which does what the approved one does.
+// RequestMore reopens the request of an approved run, because it needs more approvals now. Approvers see the present plan.
 func (p Rules) RequestMore(tx store.Tx, r *runs.Run, a runs.Approval) error {
 	now := time.Now().UTC().Round(0)
 	a.State, a.Quorum, a.Digest = runs.ApprovalWaiting, p.Quorum(a), r.Digest
@@ -113,11 +110,10 @@ func sendsBackup(cfg *config.Config, operation string) bool {
 	})
 }
 
-// AnswersPrivately reports whether only the person who typed a read, in Slack or on
-// the command line, sees what it finds.
+// AnswersPrivately reports whether the result of a read is shown only to the person who typed it.
 func (p Rules) AnswersPrivately(a reply.Ask, req als.Request, effect als.Effect) bool {
 	person := a.By.Source == runs.FromSlack || a.By.Source == runs.FromLocal
-	if effect != als.Read && !req.Dry || !person || a.Origin.Thread != "" { // a mention is answered in its thread
+	if effect != als.Read && !req.Dry || !person || a.Origin.Thread != "" { // A mention is answered in its thread, which others see.
 		return false
 	}
 	return slices.ContainsFunc(p.Config.Clusters, func(c config.Cluster) bool {

@@ -12,7 +12,7 @@ import (
 	"alsbot/runs"
 )
 
-// maxAhead is how far ahead a run may start: nobody can judge the cluster of next year.
+// maxAhead is how far ahead a run may start. An approver can't judge how the cluster will be months later.
 const maxAhead = 31 * 24 * time.Hour
 
 // Refusal adds the next step to the gate's refusal of a request.
@@ -30,6 +30,7 @@ func (p Rules) Refusal(r runs.Run, ans gate.Answer) *als.Refusal {
 		Next: als.Offer("If it can't wait, type %s.", als.Typed("unfreeze @"+r.Request.Cluster))}
 }
 
+// SetStart reads --at into the start time of a run, and writes that time in full into the run's command.
 func (p Rules) SetStart(r *runs.Run) error {
 	if !r.Request.Has(als.FlagAt) {
 		return nil
@@ -47,13 +48,15 @@ func (p Rules) SetStart(r *runs.Run) error {
 	return nil
 }
 
-// FlagTime reads the time that a flag has. Its refusal offers the command with each reading that is to come.
+// FlagTime reads the time in a flag. If the time is ambiguous, the refusal offers the command with each meaning that lies in the
+// future.
 func FlagTime(req als.Request, flag string, read func(string, time.Time) (time.Time, error), now time.Time) (time.Time, error) {
 	at, err := read(req.Flag(flag), now)
 	if err == nil {
 		return at, nil
 	}
-	no := &als.Refusal{Text: als.Code(req.Flag(flag)) + " " + err.Error(), Next: als.Advise(`Type it like "Sat 02:00", "27 Dec 2am" or "2h".`)}
+	no := &als.Refusal{Text: als.Code(req.Flag(flag)) + " " + err.Error(),
+		Next: als.Advise(`Type it like "Sat 02:00", "27 Dec 2am" or "2h".`)}
 	if doubt, ok := errors.AsType[*when.DoubtError](err); ok {
 		var commands []als.Typed
 		for _, t := range doubt.Readings {
@@ -72,7 +75,7 @@ func withTime(req als.Request, flag string, t time.Time) als.Request {
 	return req
 }
 
-// FactWindow is the key of the fact that has the maintenance windows.
+// FactWindow is the key of the fact in a plan that lists the maintenance windows.
 const FactWindow = "window"
 
 // StartsIn returns how long a run has to wait for its time or its window.
@@ -81,7 +84,7 @@ func (p Rules) StartsIn(r runs.Run) time.Duration {
 	return gate.StartsAt(r, now, p.GatePolicy(r)).Sub(now)
 }
 
-// StartClause ends a sentence with when a run starts; "" if it waits for no time.
+// StartClause returns the end of a sentence that says when a run starts, such as " on Sat 02:00". It returns "" if the run is due.
 func (p Rules) StartClause(r runs.Run) string {
 	now := time.Now()
 	switch at := gate.StartsAt(r, now, p.GatePolicy(r)); {
@@ -93,5 +96,5 @@ func (p Rules) StartClause(r runs.Run) string {
 	return ""
 }
 
-// FormatOpening renders when a window opens.
+// FormatOpening formats the time at which a maintenance window opens.
 func FormatOpening(at time.Time) string { return at.UTC().Format("Mon " + reply.TimeLayout) }

@@ -37,7 +37,8 @@ func (e comingEntry) rank() int {
 	return math.MaxInt
 }
 
-// Coming returns the list for the clusters that shown accepts.
+// Coming lists the waiting runs and the next time of each schedule, for the clusters that shown accepts. Runs that are in a queue
+// come first, and the rest follows in the order of their starts.
 func (q *Manager) Coming(tx store.Tx, shown func(cluster string) bool) ([]report.Event, error) {
 	entries, err := q.comingRuns(tx, shown)
 	if err != nil {
@@ -122,7 +123,7 @@ func (q *Manager) comingSchedule(tx store.Tx, s config.Schedule, waiting map[str
 	return e, err
 }
 
-// forecastSlot says what will become of one time of a schedule. last is the schedule's last run, if that still waits.
+// forecastSlot says what will become of one slot of a schedule. last is the schedule's last run, if that run still waits.
 func (q *Manager) forecastSlot(tx store.Tx, s config.Schedule, slot time.Time, last report.Event) (comingEntry, error) {
 	r, bad := policy.ScheduledRun(q.Commands, s)
 	r.Slot, r.Asked = slot.UTC(), slot.UTC()

@@ -16,7 +16,7 @@ import (
 
 // The gate decides whether a run may start. This file gathers the facts for it, and decides nothing.
 
-// MomentOf returns the moment that an open run's state stands for.
+// MomentOf returns the moment, in the gate's terms, that the state of an open run stands for.
 func MomentOf(r runs.Run, a runs.Approval) gate.Moment {
 	switch {
 	case r.State == runs.Planned:
@@ -31,7 +31,7 @@ func MomentOf(r runs.Run, a runs.Approval) gate.Moment {
 	return gate.Started
 }
 
-// AskGate asks the gate about a run, with the facts that are on record and those that were just found.
+// AskGate asks the gate about a run, with the stored facts and those that the caller has just found.
 func (q *Manager) AskGate(tx store.Tx, r runs.Run, moment gate.Moment, found gate.Found) (gate.Answer, error) {
 	now := time.Now()
 	f := gate.Facts{Moment: moment, Policy: q.Rules.GatePolicy(r), Found: found}
@@ -57,7 +57,7 @@ func (q *Manager) AskGate(tx store.Tx, r runs.Run, moment gate.Moment, found gat
 	return gate.Decide(r, now, f), nil
 }
 
-// ConsultGate is askGate in a transaction of its own, which only reads.
+// ConsultGate is AskGate in its own read-only transaction.
 func (q *Manager) ConsultGate(ctx context.Context, r runs.Run, moment gate.Moment, found gate.Found) (ans gate.Answer, err error) {
 	err = q.Store.View(ctx, func(tx store.Tx) error {
 		ans, err = q.AskGate(tx, r, moment, found)
@@ -90,7 +90,7 @@ func (q *Manager) freezesAt(tx store.Tx, c config.Cluster, at time.Time) (all []
 	return all, nil
 }
 
-// queueFacts says how a run stands in its queue.
+// queueFacts returns the gate's facts about a run's position in its queue.
 func queueFacts(tx store.Tx, r runs.Run) (q gate.Queue, err error) {
 	if q.Joined, err = runs.Enqueued(tx, &r); !q.Joined || err != nil {
 		return q, err

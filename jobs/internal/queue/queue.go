@@ -32,7 +32,7 @@ type Manager struct {
 	Kick     func(run string) // wakes the driver of a run
 }
 
-// Create puts a new run on record. A change that is due joins its queue at once, and keeps that place while it is planned.
+// Create stores a new run. A change that is due joins its queue at once, and keeps that position while it is planned.
 func (q *Manager) Create(tx store.Tx, r *runs.Run) error {
 	if !policy.ReadOnly(*r) && gate.HoldsPlace(*r, time.Now(), q.Rules.GatePolicy(*r)) {
 		if err := q.Join(tx, r); err != nil {
@@ -42,7 +42,8 @@ func (q *Manager) Create(tx store.Tx, r *runs.Run) error {
 	return runs.Create(tx, r)
 }
 
-// Enqueue makes a run queued. It joins its cluster's queue when it is due, and holds up nobody before.
+// Enqueue puts a run into the state Queued. The run joins its cluster's queue only when it is due, so it delays no other run before
+// that.
 func (q *Manager) Enqueue(tx store.Tx, r *runs.Run) error {
 	r.State = runs.Queued
 	r.Unstall()
@@ -52,15 +53,15 @@ func (q *Manager) Enqueue(tx store.Tx, r *runs.Run) error {
 	return q.Join(tx, r)
 }
 
-// Leave has a queued run wait outside its queue. Its plan will be made again before it starts.
+// Leave takes a queued run out of its queue, to wait outside. The run will be planned again before it starts.
 func Leave(tx store.Tx, r *runs.Run) error {
 	err := runs.Dequeue(tx, r)
 	r.Queued, r.Waited, r.Ahead = time.Now().UTC().Round(0), true, nil
 	return err
 }
 
-// Join puts a run that is due into its queue, unless it is there. The runs that have waited for their time or their
-// window and are due too join with it, all in the gate's order: which driver wakes first decides nothing.
+// Join puts a due run into its queue, unless it is already there. Other runs that have become due join with it, all in the gate's
+// order, so the order doesn't depend on which driver wakes first.
 func (q *Manager) Join(tx store.Tx, r *runs.Run) error {
 	if in, err := runs.Enqueued(tx, r); in || err != nil {
 		return err
@@ -105,7 +106,7 @@ func (q *Manager) otherDueRuns(tx store.Tx, r runs.Run) (due []*runs.Run, err er
 	return due, err
 }
 
-// Waiting says in words what a queued run waits for; "" if it is not queued.
+// Waiting says what a queued run waits for. It returns "" if the run is not queued.
 func (q *Manager) Waiting(ctx context.Context, id string) (says string, err error) {
 	r, _, err := q.Ledger.Load(ctx, id)
 	if err != nil || r.State != runs.Queued {
@@ -137,7 +138,7 @@ func (q *Manager) waiting(tx store.Tx, r runs.Run) (string, error) {
 	return describePosition(tx, r)
 }
 
-// describePosition says what stands before a run in its queue.
+// describePosition says what is ahead of a run in its queue.
 func describePosition(tx store.Tx, r runs.Run) (string, error) {
 	name := runs.QueueOf(r.Request)
 	lost, err := runs.LostRuns(tx, name) // They block the queue wherever they stand: the clock may have been set back.
@@ -158,13 +159,13 @@ func describePosition(tx store.Tx, r runs.Run) (string, error) {
 	return says, err
 }
 
-// BlockedText says that a lost run keeps others from their turn.
+// BlockedText says that a lost run blocks the queue of a cluster, and how to unblock it.
 func BlockedText(cluster, lost string) string {
 	return fmt.Sprintf("@%s queue is blocked: the outcome of run %s is unknown. Check the cluster, then type `acknowledge %s`",
 		cluster, lost, lost)
 }
 
-// List lists the runs in a queue. It logs an error and returns none.
+// List returns the IDs of the runs in a queue. If the store fails, it logs the error and returns none.
 func (q *Manager) List(ctx context.Context, name string) (ids []string) {
 	err := q.Store.View(ctx, func(tx store.Tx) (err error) {
 		ids, err = runs.Queue(tx, name)
@@ -176,7 +177,7 @@ func (q *Manager) List(ctx context.Context, name string) (ids []string) {
 	return ids
 }
 
-// Wake has the runs of a queue ask the gate again, after one has left it.
+// Wake makes the runs of a queue ask the gate again. Call it after a run has left the queue.
 func (q *Manager) Wake(ctx context.Context, name string) {
 	for _, id := range q.List(ctx, name) {
 		q.Kick(id)

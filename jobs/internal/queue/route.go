@@ -63,8 +63,8 @@ func routeRead(r *runs.Run) {
 	}
 }
 
-// mayHaveWorkLater reports whether a run that has nothing to do now may have something to do at its turn, as
-// `maintenance off` has behind `maintenance on`. A lost run may hold the queue for days, so nobody waits for that answer.
+// mayHaveWorkLater reports whether a run that has nothing to do now may have something to do at its turn, as `maintenance off` has
+// behind `maintenance on`. It is false behind a lost run, which may block the queue for days.
 func mayHaveWorkLater(tx store.Tx, r runs.Run) (bool, error) {
 	if time.Now().Before(r.At) {
 		return true, nil
@@ -75,13 +75,13 @@ func mayHaveWorkLater(tx store.Tx, r runs.Run) (bool, error) {
 }
 
 func endWithNothingToDo(r *runs.Run) {
-	v := WithWorstFinding(als.Verdict{Outcome: als.Succeeded, Summary: "Nothing to do: " + r.Plan.Nothing, Whole: true, Next: r.Plan.Next}, *r.Plan)
+	v := WithWorstFinding(als.Verdict{Outcome: als.Succeeded, Summary: "Nothing to do: " + r.Plan.Nothing, Whole: true,
+		Next: r.Plan.Next}, *r.Plan)
 	v.Data.Maintenance = als.OperationOf(r.Request).SetsMode // The checks found this mode.
 	r.State, r.Next, r.Verdict = runs.Succeeded, r.Plan.Next, &v
 }
 
-// WithWorstFinding adds to good news the worst that the checks before it found, such as
-// that the list of nodes could not be read.
+// WithWorstFinding adds the worst finding of the plan to a successful verdict, for example that the list of nodes was unreadable.
 func WithWorstFinding(v als.Verdict, p als.Plan) als.Verdict {
 	if found := p.WorstFirst(); v.Outcome == als.Succeeded && len(found) > 0 {
 		return v.WithFinding(found[0])
@@ -89,7 +89,7 @@ func WithWorstFinding(v als.Verdict, p als.Plan) als.Verdict {
 	return v
 }
 
-// MarkRunning makes a run running, with a record for each of its plan's steps.
+// MarkRunning puts a run into the state Running, with a record for each step of its plan.
 func MarkRunning(r *runs.Run) {
 	r.State, r.Started = runs.Running, time.Now().UTC().Round(0)
 	r.Unstall()
@@ -109,7 +109,7 @@ func describePlan(p als.Plan) string {
 	return b.String() + p.Text()
 }
 
-// Admit completes a new run with the time at which it is to start, and refuses one that can't start then.
+// Admit sets the start time of a new run, and refuses a run that can't start then.
 func (q *Manager) Admit(ctx context.Context, r *runs.Run) error {
 	if err := cmp.Or(q.Rules.CheckGlassNeeded(*r), q.Rules.SetStart(r)); err != nil {
 		return err

@@ -14,8 +14,8 @@ import (
 
 // Twins are runs of the same act: the same operation with the same arguments on the same cluster.
 
-// isTwin reports whether another run makes a run needless. Runs for two different times are two acts. For a run that
-// destroys data, other arguments don't matter: the data that it was meant for is gone.
+// isTwin reports whether another run makes a run needless. Runs for two different times are not twins. For a run that destroys
+// data, the arguments don't matter, because the data that it was meant for is gone.
 func isTwin(other, r runs.Run) bool {
 	its := cmp.Or(other.At, other.Slot)
 	twoTimes := !r.At.IsZero() && !its.IsZero() && !its.Equal(r.At)
@@ -63,7 +63,7 @@ func (q *Manager) queuedTwin(tx store.Tx, r runs.Run) (twin *runs.Run, err error
 	return twin, err
 }
 
-// Action returns what a run does, whether to a cluster or to one of its nodes.
+// Action returns the operation of a run without the word that says whether it applies to the cluster or to one node.
 func Action(r runs.Run) string {
 	return strings.TrimSuffix(strings.TrimSuffix(r.Request.Operation, " cluster"), " node")
 }

@@ -28,13 +28,13 @@ type coreContact struct {
 	reached time.Time // the core's last answer, which may not be on record
 }
 
-// Record records what a call to a node says about contact; err is nil if the node answered. Calls to other nodes than
-// the core are ignored, and so is every call if cs is nil.
-func (cs *ContactLog) Record(ctx context.Context, cluster string, t executor.Target, err error) {
-	if cs == nil || ctx.Err() != nil {
+// Record records the result of a call to a node. err is nil if the node answered. Record ignores calls to other nodes than the
+// core, and does nothing on a nil ContactLog.
+func (l *ContactLog) Record(ctx context.Context, cluster string, t executor.Target, err error) {
+	if l == nil || ctx.Err() != nil {
 		return
 	}
-	c, ok := cs.Config.Cluster(cluster)
+	c, ok := l.Config.Cluster(cluster)
 	if !ok || t.Addr != c.Core {
 		return
 	}
@@ -42,7 +42,7 @@ func (cs *ContactLog) Record(ctx context.Context, cluster string, t executor.Tar
 	if err != nil && !attempt.Lost() {
 		return
 	}
-	entry, _ := cs.cores.LoadOrStore(c.Name, &coreContact{})
+	entry, _ := l.cores.LoadOrStore(c.Name, &coreContact{})
 	core, _ := entry.(*coreContact)
 	core.Lock()
 	defer core.Unlock()
@@ -50,21 +50,21 @@ func (cs *ContactLog) Record(ctx context.Context, cluster string, t executor.Tar
 		core.reached = attempt.At
 	}
 	attempt.Reached = core.reached
-	if err := cs.store(ctx, c.Name, attempt); err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrUnavailable) {
-		cs.Log.Error("recording contact with a core", "cluster", c.Name, "error", err)
+	if err := l.store(ctx, c.Name, attempt); err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrUnavailable) {
+		l.Log.Error("recording contact with a core", "cluster", c.Name, "error", err)
 	}
 }
 
-func (cs *ContactLog) store(ctx context.Context, cluster string, attempt report.Contact) error {
+func (l *ContactLog) store(ctx context.Context, cluster string, attempt report.Contact) error {
 	var known report.Contact
-	err := cs.Store.View(ctx, func(tx store.Tx) (err error) {
+	err := l.Store.View(ctx, func(tx store.Tx) (err error) {
 		known, err = report.ReadContact(tx, cluster)
 		return err
 	})
 	if err != nil || known.Covers(attempt) {
 		return err
 	}
-	return cs.Store.Update(ctx, func(tx store.Tx) error { return report.RecordContact(tx, cluster, attempt) })
+	return l.Store.Update(ctx, func(tx store.Tx) error { return report.RecordContact(tx, cluster, attempt) })
 }
 
 // noContact returns the cause and the fix if an error means that alsbot can't connect or log in to t, a cluster's core.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"alsbot/als"
+	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
 )
@@ -16,10 +17,11 @@ type UnreachableError struct {
 	Fix      als.Advice
 }
 
+// Unwrap returns the executor's error.
 func (u *UnreachableError) Unwrap() error { return u.error }
 
-// AsUnreachable wraps the error of a call to t in an unreachableError if t is the cluster's core and can't be reached.
-// Other errors stay as they are: a refused login or a changed host key has its own cause and fix.
+// AsUnreachable wraps the error of a call to t in an UnreachableError if t is the cluster's core and can't be reached. Other errors
+// stay as they are: a refused login or a changed host key has its own cause and fix.
 func AsUnreachable(cfg *config.Config, cluster string, t executor.Target, err error) error {
 	c, ok := cfg.Cluster(cluster)
 	if !ok || t.Addr != c.Core {
@@ -31,38 +33,41 @@ func AsUnreachable(cfg *config.Config, cluster string, t executor.Target, err er
 	return err
 }
 
-// NextStep returns the one next step after a run has failed for this reason.
+// NextStep returns the advice for a run that has failed with this error.
 func (u *UnreachableError) NextStep(run string) als.Advice {
 	fix := u.Fix
-	fix.Text = strings.ToUpper(fix.Text[:1]) + fix.Text[1:] // withoutAdvice gives every unreachable node a fix.
+	fix.Text = strings.ToUpper(fix.Text[:1]) + fix.Text[1:] // SplitAdvice gives every unreachable node a fix.
 	return als.Advise("%s, then type %s.", fix, als.Typed("retry "+run))
 }
 
-// What went wrong and what to do about it are two things: people find the
-// first as the run's story and the second under Next.
-
-// Explain is an error for people who are told beside it which step it was and
-// on which node: what happened, and what to do about it, if that is known.
-func Explain(err error) (what string, mend als.Advice) {
+// Explain splits an error into what happened and how to fix it. It leaves out the node, because the caller shows the step and the
+// node.
+func Explain(err error) (what string, fix als.Advice) {
 	var refused *als.Refusal
 	var node *executor.Error
 	switch {
 	case errors.As(err, &refused):
 		return refused.Text, refused.Next
 	case errors.As(err, &node):
-		bare, mend := SplitAdvice(node)
+		bare, fix := SplitAdvice(node)
 		bare.Node = ""
-		return bare.Error(), mend
+		return bare.Error(), fix
 	}
 	return err.Error(), als.Advice{}
 }
 
-// SplitAdvice takes from an executor's error what to do about it.
-func SplitAdvice(err *executor.Error) (bare executor.Error, mend als.Advice) {
-	bare, mend = *err, als.Advice{Text: err.Next, Commands: err.Commands}
+// SplitAdvice returns an error of the executor without its advice, and the advice separately.
+func SplitAdvice(err *executor.Error) (bare executor.Error, fix als.Advice) {
+	bare, fix = *err, als.Advice{Text: err.Next, Commands: err.Commands}
 	bare.Next, bare.Commands = "", nil
-	if mend.Empty() && (err.Kind == executor.Unreachable || err.Kind == executor.Interrupted) {
-		mend = als.Advise("check that the node is up and reachable")
+	if fix.Empty() && (err.Kind == executor.Unreachable || err.Kind == executor.Interrupted) {
+		fix = als.Advise("check that the node is up and reachable")
 	}
-	return bare, mend
+	return bare, fix
+}
+
+// NodeName returns the node of an executor's error as people know it, without its cluster.
+func NodeName(err *executor.Error) string {
+	name, _, _ := strings.Cut(err.Node, " (@")
+	return kato.NodeName(name)
 }

@@ -16,11 +16,13 @@ import (
 	"alsbot/jobs/internal/driver"
 )
 
-const (
-	ProbeLimit    = 2 * time.Minute // for one probe
-	probesAtOnce  = 8
-	MaxResultSize = 1 << 20 // bytes of a step's output that readers get
-)
+// ProbeLimit is how long a probe may take if its step sets no limit.
+const ProbeLimit = 2 * time.Minute
+
+// MaxResultSize is how many bytes from the end of a step's output an operation gets to read.
+const MaxResultSize = 1 << 20
+
+const probesAtOnce = 8
 
 // Prober runs read-only steps on the nodes of the config's clusters.
 type Prober struct {
@@ -37,10 +39,9 @@ func NewProberOn(cfg *config.Config, exec executor.Runner) *Prober {
 	return &Prober{cfg: cfg, exec: exec}
 }
 
-// Probe runs read-only steps, several at once and those that are Last after all
-// others, and returns their results in the order of the steps. A node that can't
-// be asked is an error, unless the step tolerates it. Where an answer can't be read,
-// the results of its second sources follow.
+// Probe runs read-only steps and returns their results in the order of the steps. Several steps run at once, and steps marked Last
+// run after all others. An unreachable node is an error, unless the step tolerates failure. If an answer is unreadable, the results
+// of its second sources are appended.
 func (p *Prober) Probe(ctx context.Context, cluster als.Cluster, steps []als.Step) (als.Results, error) {
 	results := make(als.Results, len(steps))
 	read := func(which func(als.Step) bool) error {
@@ -72,7 +73,7 @@ func (p *Prober) Probe(ctx context.Context, cluster als.Cluster, steps []als.Ste
 	return append(results, second...), err
 }
 
-// SecondSources asks kato in another form for what it has answered unreadably.
+// SecondSources runs the alternative probes that the cluster offers for results that are unreadable.
 func (p *Prober) SecondSources(ctx context.Context, cluster als.Cluster, steps []als.Step, results als.Results) als.Results {
 	more := cluster.SecondSources(steps, results)
 	if len(more) == 0 {
@@ -82,8 +83,7 @@ func (p *Prober) SecondSources(ctx context.Context, cluster als.Cluster, steps [
 	return second
 }
 
-// probe runs one read-only step over a plain exec, and once more if the
-// connection breaks.
+// probe runs one read-only step over a plain exec, and repeats it once if the connection breaks.
 func (p *Prober) probe(ctx context.Context, cluster als.Cluster, s als.Step) (als.Result, error) {
 	limit := s.Limit
 	if limit == 0 {
@@ -146,8 +146,14 @@ func (p *Prober) Nodes(ctx context.Context, c config.Cluster) ([]kato.Node, erro
 	return nil, err
 }
 
-// TooSlow says that a command did not end, and what it was waiting for if its
-// output shows that.
+// AtPrompt reports whether a command's output ends in a question that waits for an answer.
+func AtPrompt(out []byte) bool {
+	_, ok := kato.Prompt(out)
+	return ok
+}
+
+// TooSlow returns the error for a command that didn't end within its limit. If the output ends in a prompt, the error names the
+// prompt.
 func TooSlow(limit time.Duration, out []byte) error {
 	if q, ok := kato.Prompt(out); ok {
 		return &als.Refusal{
@@ -166,7 +172,7 @@ func NewRecordingProber(exec executor.Runner, contacts *ContactLog) *Prober {
 	return &Prober{cfg: contacts.Config, exec: exec, contacts: contacts}
 }
 
-// ConfiguredGeneration returns the generation that the config names, "" for auto.
+// ConfiguredGeneration returns the generation of kato that the config sets for a cluster, or "" if alsbot is to detect it.
 func ConfiguredGeneration(c config.Cluster) als.Generation {
 	if c.Generation == "auto" {
 		return ""

@@ -9,9 +9,10 @@ import (
 	"alsbot/als"
 )
 
+// MaxReadSize limits the output of a read. A node may print without end, and no real answer comes near this size.
 const MaxReadSize = 64 << 20
 
-// TooMuchOutput says that a command printed more than is kept.
+// TooMuchOutput returns the error for a command that printed more than alsbot keeps.
 func TooMuchOutput(most int64) error {
 	return &als.Refusal{
 		Text: fmt.Sprintf("it printed more than the %s that alsbot keeps", humanize.IBytes(uint64(most))),
@@ -19,17 +20,18 @@ func TooMuchOutput(most int64) error {
 	}
 }
 
-// Tail keeps the last max bytes that are written to it.
+// Tail is a writer that keeps only the end of what is written to it.
 type Tail struct {
 	Keep  int
-	Limit int64 // bytes after which nothing more is taken; 0 for no such limit
+	Limit int64 // the total size at which Write fails; 0 for no limit
 	buf   []byte
 	total int64 // bytes written so far
 }
 
-// Truncated reports whether more was written than bytes returns.
+// Truncated reports whether more was written than Bytes returns.
 func (t *Tail) Truncated() bool { return t.total > int64(t.Keep) }
 
+// Write appends p, and fails once more than Limit bytes have been written.
 func (t *Tail) Write(p []byte) (int, error) {
 	t.total += int64(len(p))
 	if t.Limit > 0 && t.total > t.Limit {
@@ -42,6 +44,7 @@ func (t *Tail) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// Bytes returns the last Keep bytes.
 func (t *Tail) Bytes() []byte {
 	if len(t.buf) > t.Keep {
 		return bytes.Clone(t.buf[len(t.buf)-t.Keep:])

@@ -14,7 +14,7 @@ import (
 	"alsbot/executor"
 )
 
-// Target returns how a node of a cluster is reached; see Target below.
+// Target returns how a node of a cluster is reached. It looks the cluster up in the config, and calls the function Target.
 func (p *Prober) Target(cluster als.Cluster, node string) (executor.Target, error) {
 	c, ok := p.cfg.Cluster(cluster.Name)
 	if !ok {
@@ -68,8 +68,8 @@ func CoreHost(c config.Cluster) string {
 	return host
 }
 
-// Machines makes one node of those that alsbot dials at the same address, so that nothing runs twice on one machine. Its
-// findings say so, and stop for each node that the config doesn't allow.
+// Machines merges the nodes that alsbot dials at the same address, so that nothing runs twice on one machine. It returns a warning
+// for each merged node, and the findings of ForeignNodes.
 func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, found []als.Finding) {
 	at := map[string]int{} // the index in machines, by address
 	for _, n := range nodes {
@@ -91,8 +91,8 @@ func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, found 
 	return machines, append(found, ForeignNodes(c, nodes)...)
 }
 
-// ForeignNodes returns a finding that stops for each node that the config doesn't allow: the core of
-// a cluster that was cloned from another one still names the other's nodes.
+// ForeignNodes returns a stopping finding for each node that the config doesn't allow. The core of a cloned cluster still lists the
+// nodes of the original.
 func ForeignNodes(c config.Cluster, nodes []kato.Node) (found []als.Finding) {
 	for _, n := range nodes {
 		var refusal *als.Refusal
@@ -105,7 +105,7 @@ func ForeignNodes(c config.Cluster, nodes []kato.Node) (found []als.Finding) {
 	return found
 }
 
-// TargetOf returns the machine, and the account there, that a target leads to.
+// TargetOf returns the machine and the account that a target leads to.
 func TargetOf(node string, t executor.Target) als.Target {
 	return als.Target{Node: node, Addr: t.Addr, User: t.User, RunAs: t.RunAs, Via: t.Via}
 }

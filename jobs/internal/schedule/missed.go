@@ -12,14 +12,13 @@ import (
 	"alsbot/store"
 )
 
-// slotChecks records when the slots of a timer were checked, to say why one was
-// missed, as far as alsbot can know.
+// slotChecks records when the slots of a timer were checked, so that alsbot can say why a slot was missed.
 type slotChecks struct {
-	start time.Time // of the first check
+	start time.Time // the time of the first check
 
 	mu     sync.Mutex
 	last   time.Time // the last check that went well
-	failed error     // why there was none since
+	failed error     // why no check has succeeded since
 }
 
 func newSlotChecks() *slotChecks {
@@ -56,8 +55,8 @@ func (l *slotChecks) why(slot, now time.Time) string {
 	return "alsbot only got to it at " + clock(now) + ": its host was suspended or busy, or its clock was set forward"
 }
 
-// reportMissed tells the channel of slots that did not run and should have, and
-// targets beyond Slack of those that were missed.
+// reportMissed tells the schedule's channel about a slot that should have run and didn't. A missed slot is also sent to the
+// notification targets outside Slack.
 func (sc *Scheduler) reportMissed(tx store.Tx, s config.Schedule, zone *time.Location, row runs.Slot, paused bool, n int) error {
 	if row.Outcome == runs.SlotRan || paused || row.Frozen {
 		return nil
@@ -65,13 +64,13 @@ func (sc *Scheduler) reportMissed(tx store.Tx, s config.Schedule, zone *time.Loc
 	text := MissedText(row, s.Name, zone, n-1)
 	err := runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: s.Cluster, Origin: runs.Origin{Channel: s.Channel}, Text: text})
 	if row.Outcome == runs.SlotMissed {
-		err = errors.Join(err, runs.Notify(tx, runs.Notification{Cluster: s.Cluster, Text: text}, sc.Config.Notified(config.OnMissed, s.Cluster)...))
+		err = errors.Join(err, runs.Notify(tx, runs.Notification{Cluster: s.Cluster, Text: text},
+			sc.Config.Notified(config.OnMissed, s.Cluster)...))
 	}
 	return err
 }
 
-// MissedText says that a schedule's slot did not run, with n slots before
-// it, why, and what to type.
+// MissedText says that a slot didn't run, why, and what to type. n is the number of missed slots before it.
 func MissedText(row runs.Slot, name string, zone *time.Location, n int) string {
 	how := "missed its run"
 	if row.Outcome == runs.SlotSkipped {

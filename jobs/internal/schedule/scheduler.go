@@ -21,9 +21,8 @@ import (
 	"alsbot/store"
 )
 
-const (
-	onTime = time.Minute // a younger slot is not late
-)
+// onTime is how long after its time a slot still counts as on time.
+const onTime = time.Minute
 
 // Scheduler starts the runs of the config's schedules, and records what became of each slot.
 type Scheduler struct {
@@ -63,13 +62,12 @@ func (t *timer) quiet(now time.Time) bool {
 // idle reports whether no slot has come since the timer's schedules were last settled.
 func (t *timer) idle() bool { return t.at.Next(t.checks.lastGood()).After(time.Now()) }
 
-// gocronLog is alsbot's log for gocron, whose news is news for nobody else.
+// gocronLog passes gocron's messages to alsbot's log. Its info messages become debug messages, because operators don't need them.
 type gocronLog struct{ *slog.Logger }
 
 func (l gocronLog) Info(msg string, args ...any) { l.Debug(msg, args...) }
 
-// Run settles the slots that passed while alsbot was down, and then each slot
-// when it comes, until ctx ends.
+// Run handles the slots that passed while alsbot was down, and then each slot when it comes, until ctx ends.
 func (sc *Scheduler) Run(ctx context.Context) error {
 	timers, err := sc.registerSchedules(ctx)
 	if err != nil {
@@ -96,7 +94,7 @@ func (sc *Scheduler) Run(ctx context.Context) error {
 	close(sc.CaughtUp)
 	sched.Start()
 	// Timers run on the monotonic clock. When the wall clock jumps, this
-	// look finds what has become due.
+	// ticker finds the slots that have become due.
 	tick := time.NewTicker(onTime / 2)
 	defer tick.Stop()
 	for ctx.Err() == nil {
@@ -114,9 +112,8 @@ func (sc *Scheduler) Run(ctx context.Context) error {
 	return nil
 }
 
-// registerSchedules records the schedules that are new, have another cron line or
-// have returned to the config: their slots count from now on. One with another
-// command has not failed yet. Schedules with the same line and zone share a timer.
+// registerSchedules stores the config's schedules and returns their timers. For a schedule that is new, is back in the config or
+// has another cron line, slots count from now on. A changed command resets the count of failures.
 func (sc *Scheduler) registerSchedules(ctx context.Context) ([]*timer, error) {
 	now := time.Now().UTC().Round(0)
 	if err := sc.Store.Update(ctx, func(tx store.Tx) error {
@@ -168,7 +165,7 @@ func (sc *Scheduler) timers() ([]*timer, error) {
 	return timers, nil
 }
 
-// markRemoved notes which schedules the config has no longer.
+// markRemoved marks the stored schedules that the config no longer has.
 func (sc *Scheduler) markRemoved(tx store.Tx) error {
 	present := map[string]bool{}
 	for _, s := range sc.Config.Schedules {

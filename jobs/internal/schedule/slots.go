@@ -28,14 +28,14 @@ type dueSlots struct {
 	schedule config.Schedule
 	timer    *timer
 	last     time.Time   // the ledger has every slot up to this time
-	times    []time.Time // the newest mostSlots
-	more     int         // how many there are before those
+	times    []time.Time // the newest slots, as timetable.Between limits them
+	more     int         // the number of earlier slots
 	err      error
 }
 
 func (d *dueSlots) newest() time.Time { return d.times[len(d.times)-1] }
 
-// settleDue puts every slot of some timers up to now on the ledger, each once, and creates the runs that are due.
+// settleDue settles the slots of some timers up to now: it records each slot once, and creates the runs that are due.
 func (sc *Scheduler) settleDue(ctx context.Context, timers []*timer) {
 	now := time.Now()
 	var all []*dueSlots
@@ -115,7 +115,7 @@ func (sc *Scheduler) inOrder(all []*dueSlots) (series [][]*dueSlots) {
 	return series
 }
 
-// settleSlots puts a schedule's slots on the ledger, and has the run of the newest driven if it is due.
+// settleSlots records the due slots of a schedule, and starts the driver of the newest slot's run, if it has one.
 func (sc *Scheduler) settleSlots(ctx context.Context, d *dueSlots, now time.Time) error {
 	s, id := d.schedule, ""
 	if ctx.Err() != nil { // The list of slots may be incomplete.
@@ -156,7 +156,7 @@ func (sc *Scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t 
 				return "alsbot's store was restored since, so it may have run all the same"
 			}
 			if r, err := policy.ScheduledRun(sc.Commands, s); err != nil || r.Effect != als.Read {
-				s.CatchUp = 0 // the nodes know its commands
+				s.CatchUp = 0 // Don't catch up on a change that may already have run.
 			}
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"alsbot/als"
-	"alsbot/als/kato"
 	"alsbot/executor"
 	"alsbot/internal/gate"
 	"alsbot/jobs/internal/access"
@@ -25,19 +24,19 @@ import (
 	"alsbot/store"
 )
 
-// ReplanAfterUpdate plans anew what an earlier version of alsbot has planned and nobody has begun, and
-// reports whether it did. The request goes on with the present plan. If that does something
-// else, approvers are asked again and told why.
+// ReplanAfterUpdate plans a run again that an earlier version of alsbot has planned and that hasn't started. It reports whether it
+// did. The request continues with the new plan. If that plan does something else, approvers are asked again and told why.
 func (rc *Rechecker) ReplanAfterUpdate(ctx context.Context, d *driver.Driver, r runs.Run) (made bool, err error) {
 	open := r.State == runs.Awaiting || r.State == runs.Queued
 	if !open || r.Plan == nil || r.Plan.Version == rc.Planner.Version {
 		return false, nil
 	}
 	cluster, plan, err := rc.Planner.BuildForApprovers(ctx, d, r)
-	if err != nil { // the next look tries again, and the one before the start tells people
+	if err != nil { // The driver tries again later. The check before the start reports the error.
 		return false, ctx.Err()
 	}
-	if plan.Nothing != "" || r.Plan.Nothing != "" || planner.IsStopped(plan) { // as the look before the start will find
+	// Keep the old plan. The check before the start handles these cases.
+	if plan.Nothing != "" || r.Plan.Nothing != "" || planner.IsStopped(plan) {
 		cluster, plan = r.Cluster, *r.Plan
 		plan.Version = rc.Planner.Version
 	}
@@ -56,7 +55,8 @@ func (rc *Rechecker) ReplanAfterUpdate(ctx context.Context, d *driver.Driver, r 
 		} else {
 			a.Outdated, a.Filed = true, false
 		}
-		if len(diff) == 0 || len(a.Votes) == 0 && als.SameCommands(*r.Plan, plan) { // who approves sees the present plan
+		// No approval is lost, and approvers see the present plan.
+		if len(diff) == 0 || len(a.Votes) == 0 && als.SameCommands(*r.Plan, plan) {
 			return runs.PutApproval(tx, a)
 		}
 		now.Changed, a.Votes = "alsbot was updated: "+strings.Join(diff, "; "), nil
@@ -76,9 +76,10 @@ type Rechecker struct {
 	Planner  *planner.Planner
 }
 
-// Decide asks the gate, and again with each lookup or reading that the gate wants. The error is errDecided
-// if people have decided about the run meanwhile.
-func (rc *Rechecker) Decide(ctx context.Context, d *driver.Driver, r runs.Run, moment gate.Moment, found gate.Found) (gate.Answer, gate.Found, error) {
+// Decide asks the gate, makes each lookup or reading that the gate wants, and asks again. The error is driver.ErrInterrupted if a
+// person has cancelled or ended the run in the meantime.
+func (rc *Rechecker) Decide(ctx context.Context, d *driver.Driver, r runs.Run, moment gate.Moment, found gate.Found) (gate.Answer,
+	gate.Found, error) {
 	for {
 		ans, err := rc.Queues.ConsultGate(ctx, r, moment, found)
 		switch {
@@ -96,7 +97,8 @@ func (rc *Rechecker) Decide(ctx context.Context, d *driver.Driver, r runs.Run, m
 	}
 }
 
-// lookUp asks Slack afresh, and about all of them at once, whether the requester and the approvers still have their access.
+// lookUp asks Slack whether the requester and the approvers still have their access. It uses no cache, and asks about all of them
+// at once.
 func (rc *Rechecker) lookUp(ctx context.Context, r runs.Run) (*gate.Rights, error) {
 	_, a, err := rc.Ledger.Load(ctx, r.ID)
 	if err != nil {
@@ -127,7 +129,7 @@ func (rc *Rechecker) lookUp(ctx context.Context, r runs.Run) (*gate.Rights, erro
 	return &gate.Rights{}, nil
 }
 
-// stillHas looks up whether a person has the role with which they have made a run possible.
+// stillHas looks up whether a person still has the role with which they requested or approved a run.
 func (rc *Rechecker) stillHas(ctx context.Context, r runs.Run, person runs.Principal, role reply.Role) gate.Rights {
 	if why := rc.Rights.OwnVote(person, r.By); role == reply.Approver && why != "" {
 		return gate.Rights{Lost: why}
@@ -141,7 +143,7 @@ func (rc *Rechecker) stillHas(ctx context.Context, r runs.Run, person runs.Princ
 	return gate.Rights{}
 }
 
-// mayStillRequest looks up whether the requester is among the people for whom the config has a procedure.
+// mayStillRequest looks up whether the requester is still on the `who` list of a procedure.
 func (rc *Rechecker) mayStillRequest(ctx context.Context, r runs.Run) gate.Rights {
 	op, _ := rc.Commands.Find(r.Request.Operation) // If the config no longer has the procedure, the plan says so.
 	switch ok, err := rc.Rights.MayRequest(ctx, r.By, op, access.Fresh); {
@@ -153,7 +155,7 @@ func (rc *Rechecker) mayStillRequest(ctx context.Context, r runs.Run) gate.Right
 	return gate.Rights{}
 }
 
-// read plans a run again. It returns an error only for what says nothing about the cluster.
+// read plans a run again. It returns an error only if the failure says nothing about the cluster.
 func (rc *Rechecker) read(ctx context.Context, d *driver.Driver, r runs.Run) (*gate.Reading, error) {
 	plan := rc.Planner.BuildForApprovers
 	if r.State == runs.Running { // A rejection of a later request changes nothing for a run whose hooks have run.
@@ -182,15 +184,14 @@ func Reading(r runs.Run, cluster als.Cluster, plan als.Plan, err error) *gate.Re
 	default:
 		out.Failed = "alsbot couldn't check the cluster again: " + err.Error()
 		if errors.As(err, &node) && (node.Kind == executor.Unreachable || node.Kind == executor.Interrupted) {
-			name, _, _ := strings.Cut(node.Node, " (@")
-			out.NoContact = kato.NodeName(name) + " doesn't answer"
+			out.NoContact = reach.NodeName(node) + " doesn't answer"
 		}
 	}
 	return out
 }
 
-// missingNodes names a node that didn't answer the checks of a plan, if that may be why the plan stops or differs
-// from the run's. A node that didn't answer for the run's plan either is no news.
+// missingNodes names a node that didn't answer the checks of a plan, if that may be why the plan stops or differs from the run's
+// plan. It ignores nodes that didn't answer for the run's plan either.
 func missingNodes(r runs.Run, plan als.Plan) (says string, core bool) {
 	missing := plan.Unreached
 	if r.Plan != nil {
@@ -205,8 +206,8 @@ func missingNodes(r runs.Run, plan als.Plan) (says string, core bool) {
 	return missing[0] + " is unreachable", false
 }
 
-// AdoptPlan gives a run the plan of a reading, if there is one, which does what the run's plan does. The run is then
-// judged by the last probes before its start.
+// AdoptPlan gives a run the plan of a new reading, if there is one. That plan must do the same as the run's plan. The run is then
+// judged against the last probes before its start.
 func AdoptPlan(r *runs.Run, now *gate.Reading) {
 	if now == nil {
 		return

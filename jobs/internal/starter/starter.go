@@ -39,8 +39,8 @@ type Starter struct {
 	CaughtUp <-chan struct{}
 }
 
-// Proceed asks the gate about a run that is approved or queued, and acts on the answer. It returns how long
-// there is nothing to do unless the driver is woken.
+// Proceed asks the gate about a run that is approved or queued, and acts on the answer. It returns how long the driver may sleep
+// unless it is woken.
 func (s *Starter) Proceed(ctx context.Context, d *driver.Driver, r runs.Run, moment gate.Moment) (time.Duration, error) {
 	found := gate.Found{Rights: d.Rights}
 	d.Rights = nil
@@ -71,7 +71,7 @@ func (s *Starter) Proceed(ctx context.Context, d *driver.Driver, r runs.Run, mom
 	return PauseFor(ans, r), err
 }
 
-// PauseFor returns how long a run rests after an answer of the gate.
+// PauseFor returns how long a driver sleeps after an answer of the gate.
 func PauseFor(ans gate.Answer, r runs.Run) (pause time.Duration) {
 	switch ans.For {
 	case gate.Time, gate.Window:
@@ -94,7 +94,7 @@ func PauseFor(ans gate.Answer, r runs.Run) (pause time.Duration) {
 	return min(pause, time.Until(ans.Deadline))
 }
 
-// showWait has a run's message updated if it now waits for something else.
+// showWait requests an update of a run's message if the run now waits for something else.
 func (s *Starter) showWait(ctx context.Context, d *driver.Driver) error {
 	waits, err := s.Queues.Waiting(ctx, d.Run)
 	if waits != d.WaitsFor {
@@ -104,7 +104,7 @@ func (s *Starter) showWait(ctx context.Context, d *driver.Driver) error {
 	return err
 }
 
-// Apply asks the gate and records what it says in one transaction, so that no freeze, cancel or other run comes between the two.
+// Apply asks the gate and stores the result in one transaction, so that no freeze, cancel or other run can come in between.
 func (s *Starter) Apply(ctx context.Context, seen runs.Run, moment gate.Moment, found gate.Found) error {
 	_, err := s.Ledger.Transition(ctx, seen.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
 		a, _, err := runs.GetApproval(tx, r.ID)
@@ -204,7 +204,7 @@ func waitOutsideQueue(tx store.Tx, r *runs.Run) error {
 	return errors.Join(queue.Leave(tx, r), updateMessage(tx, r))
 }
 
-// stall records since when a run waits for Slack or for a node, and has its message say so.
+// stall records since when a run has waited for Slack or for a node, and updates the run's message.
 func stall(tx store.Tx, r *runs.Run, ans gate.Answer) error {
 	now := time.Now().UTC().Round(0)
 	if ans.For == gate.Slack && !r.Unsure.IsZero() || ans.For == gate.Contact && r.NoContact != nil {
@@ -224,7 +224,7 @@ func stall(tx store.Tx, r *runs.Run, ans gate.Answer) error {
 	return updateMessage(tx, r)
 }
 
-// replan gives a run another plan than it had. The run keeps its place in the queue.
+// replan replaces the plan of a run with a different one. The run keeps its position in the queue.
 func (s *Starter) replan(tx store.Tx, r *runs.Run, ans gate.Answer, now *gate.Reading) error {
 	if r.Plan.Nothing != "" { // A form has shown no steps that the new plan could differ from.
 		r.Shown = ""

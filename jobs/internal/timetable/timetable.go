@@ -14,17 +14,16 @@ import (
 	"alsbot/config"
 )
 
-// Timetable are the times of a cron line in a time zone. They are alsbot's own
-// reading of daylight saving: a line with given hours has each of its times
-// once on every local day (in the gap, at the first instant after it; in the
-// repeated hour, the first time); a line for every hour goes by real hours.
+// Timetable has the times, or slots, of a cron line in a time zone. When the clocks change, a line with fixed hours has each of its
+// times once on every local day: a skipped time moves to the first instant after the gap, and a repeated time counts the first
+// time. A line for every hour follows real hours.
 type Timetable struct {
 	spec   cron.SpecSchedule
 	Zone   *time.Location
 	hourly bool
 }
 
-// cache has the slots of the config's lines and zones: a zone is a file to read.
+// cache has the parsed timetables by line and zone, because loading a zone reads a file.
 var cache sync.Map
 
 // Parse reads a cron line of five fields, six with seconds in front, or
@@ -57,8 +56,7 @@ func Parse(line, zone string) (Timetable, error) {
 	return s, nil
 }
 
-// Next is the first slot after t, or the zero time if there is none within
-// five years.
+// Next returns the first slot after t, or the zero time if there is none within five years.
 func (s Timetable) Next(t time.Time) time.Time {
 	if s.hourly {
 		return s.nextReal(t)
@@ -66,10 +64,10 @@ func (s Timetable) Next(t time.Time) time.Time {
 	return s.nextWall(t)
 }
 
-// IsValid makes slots a gocron.Cron; they were checked when they were parsed.
+// IsValid makes a Timetable a gocron.Cron. It never fails, because Parse has checked the line.
 func (s Timetable) IsValid(string, *time.Location, time.Time) error { return nil }
 
-// nextReal goes by real time: within one offset the zone is a fixed one.
+// nextReal finds the next slot in real time. Between two changes of the clocks, it treats the zone as a fixed offset.
 func (s Timetable) nextReal(t time.Time) time.Time {
 	for {
 		_, end := t.In(s.Zone).ZoneBounds()
@@ -80,7 +78,7 @@ func (s Timetable) nextReal(t time.Time) time.Time {
 		if next.IsZero() || end.IsZero() || next.Before(end) {
 			return inZone(next, s.Zone)
 		}
-		// Beyond the change of offset the wall clock reads otherwise.
+		// The slot lies after a change of the clocks, so search again with the new offset.
 		t = end.Add(-time.Second)
 		name, offset = end.In(s.Zone).Zone()
 		spec.Location = time.FixedZone(name, offset)
@@ -102,8 +100,7 @@ func inZone(t time.Time, loc *time.Location) time.Time {
 // maxClockChange is more than any zone's clock has ever been put forward or back at once.
 const maxClockChange = 3 * time.Hour
 
-// nextWall goes by the wall clock: slots are found on a clock without
-// changes, and each is then placed in the zone.
+// nextWall finds the next slot on a wall clock that never changes, and converts it to an instant in the zone.
 func (s Timetable) nextWall(t time.Time) time.Time {
 	spec := s.spec
 	spec.Location = time.UTC
@@ -115,13 +112,12 @@ func (s Timetable) nextWall(t time.Time) time.Time {
 	return time.Time{}
 }
 
-// wallClock is what the clock on the wall shows, as if it were UTC.
+// wallClock returns the time that a wall clock shows at t, as a time in UTC.
 func wallClock(t time.Time) time.Time {
 	return time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), 0, time.UTC)
 }
 
-// instantOf finds the instant at which the wall clock first shows, or jumps over,
-// a time.
+// instantOf returns the instant at which the wall clock first shows a time, or jumps over it.
 func (s Timetable) instantOf(wall time.Time) time.Time {
 	t := time.Date(wall.Year(), wall.Month(), wall.Day(), wall.Hour(), wall.Minute(), wall.Second(), 0, s.Zone)
 	start, end := t.ZoneBounds()
@@ -141,14 +137,15 @@ func (s Timetable) instantOf(wall time.Time) time.Time {
 	return t
 }
 
-const MaxSlots = 500 // rows on the ledger for one gap
+// maxSlots limits how many slots are recorded for one gap, such as a time when alsbot was down.
+const maxSlots = 500
 
-// Between lists the slots after last and up to now: the newest mostSlots, and
-// how many there were before those. It stops when ctx ends.
+// Between lists the slots after last and up to now. It returns the newest maxSlots, and the number of earlier ones. It stops when
+// ctx ends.
 func Between(ctx context.Context, at Timetable, last, now time.Time) (times []time.Time, more int) {
 	for t := at.Next(last); !t.IsZero() && !t.After(now) && ctx.Err() == nil; t = at.Next(t) {
 		times = append(times, t)
-		if len(times) > MaxSlots {
+		if len(times) > maxSlots {
 			times, more = times[1:], more+1
 		}
 	}

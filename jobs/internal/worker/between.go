@@ -15,8 +15,7 @@ import (
 	"alsbot/store"
 )
 
-// mayBegin reports whether a step may begin after those before it. If not, nothing else of the
-// command follows.
+// mayBegin reports whether step i may begin. If it may not, only clean-up steps follow.
 func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op als.Operation, r *runs.Run, i int) (bool, error) {
 	if r.Steps[i].Sent {
 		return true, nil
@@ -84,8 +83,8 @@ func (w *Worker) afterHooks(ctx context.Context, d *driver.Driver, r runs.Run) (
 	}
 }
 
-// changedBefore returns the last step of the operation that has changed something before step i
-// is to; -1 if there is none, or i changes nothing.
+// changedBefore returns the index of the last changing step before step i. It returns -1 if there is none, or if step i changes
+// nothing.
 func changedBefore(r runs.Run, i int) int {
 	changes := func(s runs.StepRecord) bool { return !s.Step.Repeatable && !s.Step.Always && !s.Step.OfHook() }
 	if !changes(r.Steps[i]) {
@@ -97,12 +96,12 @@ func changedBefore(r runs.Run, i int) int {
 	return i
 }
 
-// betweenProbeLimit is how long a look between two steps may take: roles are down meanwhile, perhaps
-// the core's, and then nobody answers.
+// betweenProbeLimit is how long a probe between two steps may take. Roles are down at that time, perhaps those of the core, and
+// then no answer comes.
 const betweenProbeLimit = 30 * time.Second
 
-// checkBetweenSteps waits until the run may go on after a step. It reports whether that step has to count
-// as failed instead, so that nothing follows it.
+// checkBetweenSteps waits until the run may continue after step i. It returns true if the step has to count as failed instead, so
+// that no further change follows.
 func (w *Worker) checkBetweenSteps(ctx context.Context, d *driver.Driver, op als.Operation, r *runs.Run, i int) (bool, error) {
 	results, err := w.results(ctx, *r)
 	if err != nil {
@@ -119,7 +118,7 @@ func (w *Worker) checkBetweenSteps(ctx context.Context, d *driver.Driver, op als
 		if err != nil || ctx.Err() != nil {
 			return false, ignoreIfDone(ctx, err)
 		}
-		if probing.Err() != nil { // the step's start sees the decision
+		if probing.Err() != nil { // The run was cancelled or ended, which the next step notices.
 			now, _, err := w.Ledger.Load(ctx, r.ID)
 			*r = now
 			return false, err

@@ -18,15 +18,15 @@ func (n *NotThereError) Error() string {
 	return n.Place + " is gone, or has changed since the run made it"
 }
 
-// WriteFile copies the file of a run's verdict from its node to w. An error
-// says that w does not have the file: *NotThereError when it never will.
+// WriteFile copies the file of a run's verdict from its node to w. After an error, w doesn't have the whole file. The error is a
+// *NotThereError if trying again is useless.
 func (co Courier) WriteFile(ctx context.Context, id string, w io.Writer) error {
 	f, t, err := co.fileOf(ctx, id)
 	if err != nil {
 		return err
 	}
 	all := newTransfer(w, f.Size)
-	err = fromNode(co.Runner, t, f.Send[:len(f.Send)-1])(ctx, 0, all) // its last word is the first byte
+	err = fromNode(co.Runner, t, f.Send[:len(f.Send)-1])(ctx, 0, all) // Drop the last argument, the offset, because fromNode adds it.
 	var ended *exitError
 	switch {
 	case errors.Is(err, errLonger), errors.As(err, &ended), err == nil && (all.off != f.Size || all.sha256() != f.SHA256):

@@ -23,16 +23,15 @@ import (
 // node/backups_put.sh.
 const loadBlock = 1 << 20
 
-// location is where an archive can be read.
+// location is where an archive can be read: a copy, or a node.
 type location struct {
 	key, name string
 	read      source
 }
 
-// load brings an archive to a step's node, from the first place where it is
-// still what it was. It goes on where an earlier call was cut off: the node
-// keeps what has come, and gives it its name only when it is whole. The step's
-// output says which of the places were found changed.
+// load sends an archive to a step's node, from the first location where the archive is intact. It continues an interrupted call:
+// the node keeps what has arrived, and gives the file its name only when it is complete. The step's output says which locations
+// were missing or changed.
 func (co Courier) load(ctx context.Context, k *stepRecorder, l als.Load) (int, error) {
 	var unread error
 	for _, from := range co.locations(l) {
@@ -46,7 +45,7 @@ func (co Courier) load(ctx context.Context, k *stepRecorder, l als.Load) (int, e
 		switch bad.state {
 		case unreadable:
 			unread = errors.Join(unread, bad)
-		case backups.Altered: // what has come of it is of no use to the next
+		case backups.Altered: // The part that has arrived is useless for the next location.
 			if _, status, err := co.askLoad(ctx, k, "drop"); err != nil || status != 0 {
 				return status, err
 			}
@@ -55,11 +54,11 @@ func (co Courier) load(ctx context.Context, k *stepRecorder, l als.Load) (int, e
 	return 1, unread
 }
 
-// locations lists where an archive can be read, the best place first.
+// locations lists where an archive can be read, the best location first.
 func (co Courier) locations(l als.Load) []location {
 	c, ok := co.Config.Cluster(l.Cluster)
 	if !ok {
-		c = config.Cluster{Name: l.Cluster} // it has left the config, its copies are still there
+		c = config.Cluster{Name: l.Cluster} // The cluster has left the config, but its copies still exist.
 	}
 	var all []location
 	for i, made := range l.Copies {
@@ -77,7 +76,7 @@ func (co Courier) locations(l als.Load) []location {
 	return all
 }
 
-// loadFrom brings the archive from one place.
+// loadFrom sends the archive from one location, and retries when a connection is lost.
 func (co Courier) loadFrom(ctx context.Context, k *stepRecorder, l als.Load, from location) (status int, err error) {
 	t := newTransfer(nil, l.Size)
 	t.report = k.line
@@ -88,7 +87,7 @@ func (co Courier) loadFrom(ctx context.Context, k *stepRecorder, l als.Load, fro
 	return status, err
 }
 
-// loadOnce sends what the node still lacks, and has the node sum it up.
+// loadOnce sends what the node still lacks, and has the node verify the checksum.
 func (co Courier) loadOnce(ctx context.Context, k *stepRecorder, l als.Load, from location, t *transfer) (status int, err error) {
 	for {
 		said, status, err := co.askLoad(ctx, k, "look")
@@ -110,7 +109,7 @@ func (co Courier) loadOnce(ctx context.Context, k *stepRecorder, l als.Load, fro
 		if err != nil || status != 0 || said["state"] == "there" {
 			return status, err
 		}
-		// What an earlier try has left there may not be what it was. Once more.
+		// The part from an earlier attempt may be damaged. Start again from the beginning.
 		if _, status, err = co.askLoad(ctx, k, "drop"); err != nil || status != 0 {
 			return status, err
 		}
@@ -121,37 +120,36 @@ func (co Courier) loadOnce(ctx context.Context, k *stepRecorder, l als.Load, fro
 	}
 }
 
-// send sends the archive from a block on. It fails with a placeError if the
-// place has another archive, or none.
+// send sends the archive, starting at a block. It fails with a locationError if the location has a different archive, or none.
 func (co Courier) send(ctx context.Context, k *stepRecorder, l als.Load, from location, t *transfer, block int64) (int, error) {
 	in, to := io.Pipe()
 	t.to, t.written = to, block*loadBlock
-	t.off = min(t.summed, t.written) // after a restart of alsbot, what the node has is summed up here
+	t.off = min(t.summed, t.written) // After a restart of alsbot, the part that the node has must be hashed again.
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
 	done := make(chan error, 1)
-	go func() { // ends when the place has sent all, or once the command on the node has ended
+	go func() { // This ends when the location has sent everything, or the command on the node has ended.
 		err := from.read(reading, t.off, t)
 		if reading.Err() != nil {
 			err = nil
 		}
-		_ = to.CloseWithError(err) // always nil
+		_ = to.CloseWithError(err) // This never fails.
 		done <- err
 	}()
 	var out reach.Tail
 	out.Keep = reach.MaxResultSize
 	status, err := co.Runner.Feed(ctx, k.target, loadArgv(k, "take", strconv.FormatInt(block, 10)), in, &out)
 	stop()
-	_ = in.Close() // always nil
+	_ = in.Close() // This never fails.
 	select {
 	case bad := <-done:
 		if bad != nil {
 			return 0, classifyReadError(from.name, bad)
 		}
 	case <-ctx.Done():
-		select { // until it ends, the reader has the transfer and the recorder
+		select { // Wait for the reader, which still uses the transfer and the recorder.
 		case <-done:
-		case <-time.After(time.Second): // a disk may never answer
+		case <-time.After(time.Second): // A disk may never answer.
 		}
 		return 0, ctx.Err()
 	}
@@ -195,8 +193,7 @@ func (co Courier) askLoad(ctx context.Context, k *stepRecorder, do string) (said
 
 const unreadable = "unreadable"
 
-// locationError says that a place does not have the archive any more, or cannot be
-// read.
+// locationError says that a location no longer has the archive, or can't be read.
 type locationError struct {
 	state string // backups.Altered, backups.Missing or unreadable
 	err   error
@@ -205,8 +202,8 @@ type locationError struct {
 func (b *locationError) Error() string { return b.err.Error() }
 func (b *locationError) Unwrap() error { return b.err }
 
-// classifyReadError returns what the end of a reading says of a place. A node that
-// is out of reach may be back soon.
+// classifyReadError turns a failed read of a location into a locationError. The error of an unreachable node stays as it is,
+// because the node may be back soon.
 func classifyReadError(name string, err error) error {
 	var of *executor.Error
 	switch {

@@ -13,16 +13,14 @@ import (
 	"alsbot/copies"
 )
 
-// save brings a step's bytes into a copy. It goes on where a connection was cut
-// off and, with an unencrypted file on this host, where a crash was. The copy
-// gets its name only when it is whole: then it has the length and the SHA-256
-// that were asked for, and is on disk.
+// save writes the file that a step prints into a copy. It continues after a lost connection, and for an unencrypted file on this
+// host also after a crash. The copy gets its name only when it has the expected length and SHA-256, and is on disk.
 func (co Courier) save(ctx context.Context, k *stepRecorder, s als.Save) (int, error) {
 	to, err := copies.Create(ctx, co.Config, s)
 	if err != nil {
 		return 0, err
 	}
-	defer to.Close() //nolint:errcheck // what is left, the next try or upkeep removes
+	defer to.Close() //nolint:errcheck // The next attempt, or upkeep, removes what is left.
 	t := newTransfer(to, s.Size)
 	t.report = k.line
 	earlier, err := to.Resume(ctx, t.sum)
@@ -44,7 +42,7 @@ func (co Courier) save(ctx context.Context, k *stepRecorder, s als.Save) (int, e
 			k.line("sha256=%s\nstate=different", t.sha256())
 			return 1, to.Drop()
 		}
-		// What was there of an earlier try may not be what it was. Once more.
+		// The part from an earlier attempt may be damaged. Start again from the beginning.
 		if err := to.Restart(); err != nil {
 			return 0, err
 		}
@@ -68,15 +66,15 @@ func (co Courier) keepCopy(k *stepRecorder, s als.Save, to *copies.Writer) error
 	return nil
 }
 
-// line adds to what is on record as the step's output.
+// line adds a line to the step's output.
 func (k *stepRecorder) line(format string, args ...any) {
 	if _, err := fmt.Fprintf(k, format+"\n", args...); err != nil {
 		k.w.Log.Error("noting how far a copy is", "run", k.run, "error", err)
 	}
 }
 
-// readCopy reads a copy of an archive to its end and records what it found. A
-// place that is unreachable is a finding too.
+// readCopy reads a copy of an archive to its end, and prints the result as the step's output. An unreachable copy is a result, not
+// an error.
 func (co Courier) readCopy(ctx context.Context, k *stepRecorder, c backups.Copy) error {
 	r, _, err := co.Ledger.Load(ctx, k.run)
 	if err != nil {

@@ -18,12 +18,13 @@ import (
 	"alsbot/store"
 )
 
-const (
-	stepLimit   = 12 * time.Hour
-	CancelGrace = 10 * time.Second // between TERM and KILL when a step is cancelled
-)
+// stepLimit is how long a step may run if it sets no limit of its own.
+const stepLimit = 12 * time.Hour
 
-// storeRestored says why nobody knows how a run went on.
+// CancelGrace is the time between TERM and KILL when a step is cancelled.
+const CancelGrace = 10 * time.Second
+
+// storeRestored is the reason for a run whose outcome is unknown after a restore of the store.
 const storeRestored = "alsbot's store was restored since this began"
 
 // runStep runs one step to its end and records what became of it.
@@ -51,7 +52,7 @@ func (w *Worker) runStep(ctx context.Context, d *driver.Driver, r *runs.Run, i i
 		if err := w.putStep(ctx, r.ID, i, *s); err != nil {
 			return executor.Exit{}, err
 		}
-		w.Signal(r.ID) // it may print nothing for hours
+		w.Signal(r.ID) // Show the step now, because it may print nothing for hours.
 	}
 	run := w.runDurably
 	if s.Step.Repeatable {
@@ -66,7 +67,7 @@ func (w *Worker) runStep(ctx context.Context, d *driver.Driver, r *runs.Run, i i
 		return executor.Exit{State: executor.Lost,
 			Why: "the node holds another command of this run, so it ran before alsbot's store was restored"}, nil
 	}
-	if errors.Is(err, store.ErrUnavailable) { // which says nothing about the command: the driver tries again
+	if errors.Is(err, store.ErrUnavailable) { // This says nothing about the command, so the driver tries again.
 		return exit, err
 	}
 	if err != nil && exit.State == executor.Finished && s.Size < exit.Size && !s.Step.Repeatable {
@@ -75,15 +76,16 @@ func (w *Worker) runStep(ctx context.Context, d *driver.Driver, r *runs.Run, i i
 		}
 	}
 	if err != nil && exit.State == "" && rec.mayRun(err) {
-		// Whatever keeps alsbot from it, a key or a full disk of its own, is no
-		// end: the driver attaches again until there is one.
+		// The command may be running. An error of alsbot's own, such as a bad key or a full disk, doesn't
+		// end it, so the driver attaches again until the command has ended.
 		rec.showLink(err)
 		return exit, err
 	}
 	if why := rec.cutReason(); why != nil {
 		err = why
 	}
-	if away := (*reach.UnreachableError)(nil); errors.As(reach.AsUnreachable(w.Config, r.Request.Cluster, target, err), &away) && w.needsCore(*r, i) {
+	if away := (*reach.UnreachableError)(nil); errors.As(reach.AsUnreachable(w.Config, r.Request.Cluster, target, err), &away) &&
+		w.needsCore(*r, i) {
 		return exit, w.endUnreachable(ctx, r, away)
 	}
 	if err == nil && (resumed || rec.lostContact()) && exit.State == executor.Finished && !s.Step.Repeatable {
@@ -93,14 +95,14 @@ func (w *Worker) runStep(ctx context.Context, d *driver.Driver, r *runs.Run, i i
 	return exit, w.endStep(ctx, r, i, exit, err)
 }
 
-// endOnNode returns when a command had ended that alsbot had lost sight of, by the clock of its
-// node; the zero time if nobody can tell.
+// endOnNode returns when a command ended, by the clock of its node. It is for commands that ended while alsbot had no contact. It
+// returns the zero time if the time is unknown.
 func (w *Worker) endOnNode(ctx context.Context, t executor.Target, s runs.StepRecord) (at time.Time) {
 	held, err := w.Runner.List(ctx, t)
 	if i := slices.IndexFunc(held, func(h executor.Held) bool { return h.ID == s.ID }); err == nil && i >= 0 {
 		at = held[i].At
 	}
-	if at.Before(s.Started) || time.Since(at) < gate.StartBy { // it is now, or the clocks differ
+	if at.Before(s.Started) || time.Since(at) < gate.StartBy { // The clocks differ, or the command has only just ended.
 		return time.Time{}
 	}
 	return at
@@ -115,21 +117,19 @@ func (k *stepRecorder) mayRun(err error) bool {
 	return k.rec.Begun || k.maybeSent && !refusedByNode(err)
 }
 
-// refusedByNode reports an answer of the node that says: not begun. A node that
-// shows nothing, or has something else there, doesn't say that of a start that
-// was sent before.
+// refusedByNode reports whether the node has answered that the command didn't begin. A node that has no record of the command, or a
+// different one, doesn't prove that an earlier start never arrived.
 func refusedByNode(err error) bool {
 	var e *executor.Error
 	return errors.As(err, &e) && e.Kind == executor.Space
 }
 
-// RunsDirID names where a target keeps its commands.
+// RunsDirID identifies the directory in which a target keeps its commands.
 func RunsDirID(t executor.Target) string {
 	return fmt.Sprintf("%s of %s at %s", t.RunsDir, t.User, t.Addr)
 }
 
-// TargetAsSent returns the target of a step with the runs_dir to which the step was sent: the config may
-// name another by now.
+// TargetAsSent returns a target with the runs_dir to which a step was sent. The config may name another directory by now.
 func TargetAsSent(t executor.Target, s runs.StepRecord) executor.Target {
 	if dir, _, ok := strings.Cut(s.Place, " of "); ok {
 		t.RunsDir = dir
@@ -137,9 +137,8 @@ func TargetAsSent(t executor.Target, s runs.StepRecord) executor.Target {
 	return t
 }
 
-// checkTarget refuses to send a step elsewhere than the plan says: the config may
-// have changed since, and what was approved for one machine isn't for another. If a
-// start may have arrived there, the command would run twice.
+// checkTarget refuses to send a step to another machine than the plan names. The config may have changed, and an approval holds for
+// one machine only. If an earlier start has reached the old machine, the command would also run twice.
 func checkTarget(r *runs.Run, s runs.StepRecord, t executor.Target) error {
 	if s.Begun || s.Step.Copy != nil || r.Effect == als.Read {
 		return nil
@@ -161,7 +160,7 @@ func (w *Worker) runPlainly(ctx context.Context, d *driver.Driver, k *stepRecord
 	sctx, cancel := context.WithTimeout(ctx, k.limit())
 	defer cancel()
 	r := runs.Run{ID: k.run}
-	if k.rec.Step.Always { // a cancel doesn't end it
+	if k.rec.Step.Always { // A cancel doesn't end a clean-up step.
 		r.Cancel = &runs.Decision{}
 	}
 	reading, stop := d.CancelOnDecision(sctx, w.Ledger, r)
@@ -175,9 +174,8 @@ func (w *Worker) runPlainly(ctx context.Context, d *driver.Driver, k *stepRecord
 	return executor.Exit{State: executor.Finished, Status: status, Size: k.rec.Size}, err
 }
 
-// forgetOutput removes what an earlier try of a step has printed, even what a
-// crash kept from being counted: the end of it would stand behind a shorter
-// output.
+// forgetOutput removes the output of an earlier attempt of a step, including bytes that a crash kept from being counted. Otherwise
+// they would follow a shorter output.
 func (w *Worker) forgetOutput(ctx context.Context, s *runs.StepRecord) error {
 	s.Size = 0
 	n, err := w.Store.BlobSize(ctx, s.Blob)
@@ -187,8 +185,8 @@ func (w *Worker) forgetOutput(ctx context.Context, s *runs.StepRecord) error {
 	return w.Store.DeleteBlob(ctx, s.Blob)
 }
 
-// interruption returns what people have decided about a step since it began:
-// errCancelled, errEnded or nil.
+// interruption returns driver.ErrCancelled or driver.ErrEnded if a person has cancelled or ended the run of a step, and otherwise
+// nil.
 func (w *Worker) interruption(ctx context.Context, k *stepRecorder) error {
 	r, _, err := w.Ledger.Load(ctx, k.run)
 	switch {
@@ -202,8 +200,8 @@ func (w *Worker) interruption(ctx context.Context, k *stepRecorder) error {
 	return nil
 }
 
-// putStep records one step. It returns errEnded for a step that has not ended
-// of a run that has: somebody gave up on the run meanwhile.
+// putStep stores the record of one step. It returns driver.ErrEnded if the run has ended and the step has not, which means that
+// somebody gave up on the run.
 func (w *Worker) putStep(ctx context.Context, id string, i int, s runs.StepRecord) error {
 	gone := false
 	err := w.Ledger.Amend(ctx, id, func(r *runs.Run) {
@@ -232,7 +230,7 @@ func (w *Worker) endStep(ctx context.Context, r *runs.Run, i int, exit executor.
 		s.Trouble, s.Fix = reach.Explain(trouble)
 	}
 	if r.Effect == als.Read {
-		return nil // it is recorded with the verdict
+		return nil // The steps of a read are stored only with its verdict.
 	}
 	if err := w.putStep(ctx, r.ID, i, *s); err != nil {
 		return err
@@ -241,7 +239,7 @@ func (w *Worker) endStep(ctx context.Context, r *runs.Run, i int, exit executor.
 	return nil
 }
 
-// target returns how the node of a step is reached. alsbot reads copies itself.
+// target returns how the node of a step is reached. A step that reads a copy runs on the alsbot host.
 func (w *Worker) target(cluster als.Cluster, s als.Step) (executor.Target, error) {
 	if s.Copy != nil {
 		return executor.Target{Name: als.Here}, nil
@@ -249,8 +247,7 @@ func (w *Worker) target(cluster als.Cluster, s als.Step) (executor.Target, error
 	return w.Prober.Target(cluster, s.Node)
 }
 
-// read runs a step once over a plain exec. What it prints goes to the store,
-// or into the file that it is for. A step that loads an archive gets it.
+// read runs a repeatable step once. Its output goes to the store. A step that reads, loads or saves an archive goes to the courier.
 func (w *Worker) read(ctx context.Context, k *stepRecorder) (int, error) {
 	switch s := k.rec.Step; {
 	case s.Copy != nil:
@@ -271,7 +268,7 @@ func (w *Worker) needsCore(r runs.Run, i int) bool {
 	return r.Effect == als.Read && i == 0 && !r.Steps[i].Step.Tolerate && !op.Archives && !slices.ContainsFunc(r.Steps, goesOn)
 }
 
-// endUnreachable ends a read whose first step couldn't reach the core. It returns errEnded once the end is on record.
+// endUnreachable ends a read whose first step couldn't reach the core. It returns driver.ErrEnded once the end is on record.
 func (w *Worker) endUnreachable(ctx context.Context, r *runs.Run, away *reach.UnreachableError) error {
 	if err := w.endStep(ctx, r, 0, executor.Exit{}, away); err != nil {
 		return err

@@ -13,8 +13,8 @@ import (
 	"alsbot/runs"
 )
 
-// watchAtLeast is how long a step is watched before it counts as too slow: just
-// after alsbot starts, its host's clock may be wrong for a while.
+// watchAtLeast is the least time that a step is watched before it counts as too slow. Just after alsbot starts, the clock of its
+// host may be wrong.
 const watchAtLeast = 10 * time.Minute
 
 // runDurably starts a step on its node or attaches to it, and guards it until
@@ -38,7 +38,7 @@ func (w *Worker) runDurably(ctx context.Context, d *driver.Driver, k *stepRecord
 		defer close(watched)
 		g.watch(gctx)
 	}()
-	if revoking { // or Run would now begin what never reached the node
+	if revoking { // Wait for the node, or Run would start a cancelled command that never reached it.
 		select {
 		case <-g.nodeKnows:
 		case <-gctx.Done():
@@ -74,9 +74,8 @@ func (w *Worker) readExit(ctx context.Context, s *runs.StepRecord, exit executor
 	}
 }
 
-// adoptStoredOutput takes over the stored output of a command whose node no longer has
-// it, if it is complete: the store was put back to a snapshot and the node has
-// been cleaned since.
+// adoptStoredOutput accepts the stored output of a command if it is complete, although the node no longer has it. That happens when
+// the store was restored from a snapshot and the node has been cleaned since.
 func (w *Worker) adoptStoredOutput(ctx context.Context, s *runs.StepRecord, size int64) bool {
 	n, err := w.Store.BlobSize(ctx, s.Blob)
 	if err != nil || n != size {
@@ -150,7 +149,7 @@ func (g *guard) end(ctx context.Context) (acked bool) {
 		}
 		g.revoking = false
 		close(g.nodeKnows)
-	case ctx.Err() == nil: // nothing else asks the node
+	case ctx.Err() == nil: // No other call reaches the node now, so report the lost contact here.
 		g.k.showLink(err)
 	}
 	return err == nil

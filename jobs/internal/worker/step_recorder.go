@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/als/kato"
 	"alsbot/executor"
 	"alsbot/internal/gate"
 	"alsbot/jobs/internal/reach"
@@ -17,7 +16,7 @@ import (
 const (
 	commitEvery   = time.Second            // how often a growing output's size is committed
 	signalEvery   = 500 * time.Millisecond // how often growth is signalled
-	promptSilence = 20 * time.Second       // of silence after a prompt before it counts as unanswered
+	promptSilence = 20 * time.Second       // the silence after which a prompt counts as unanswered
 	promptTail    = 4 << 10
 )
 
@@ -34,12 +33,12 @@ type stepRecorder struct {
 	target  executor.Target
 
 	committed, signalled time.Time
-	stale                bool // an earlier try has left a remark on record
+	stale                bool // an earlier attempt has left a remark on the run
 
 	mu        sync.Mutex // guards what the step's guard reads
 	maybeSent bool       // a start may have reached the node without alsbot knowing
-	last      reach.Tail // of the output
-	grew      time.Time  // when there was output last
+	last      reach.Tail // the end of the output
+	grew      time.Time  // the time of the last output
 	cut       error      // why the step was ended
 	lost      bool       // the node was unreachable
 }
@@ -51,11 +50,8 @@ func (k *stepRecorder) limit() time.Duration {
 	return stepLimit
 }
 
-// A node may print without end, and the disk of alsbot's host is there for all
-// clusters. An answer is never near readMost; a command may have a long log.
-const (
-	maxOutputSize = 2 << 30
-)
+// maxOutputSize limits the stored output of a change. A node may print without end, and all clusters share the disk of the alsbot host.
+const maxOutputSize = 2 << 30
 
 // maxSize is how many bytes of the step's output are kept.
 func (k *stepRecorder) maxSize() int64 {
@@ -69,8 +65,7 @@ func (k *stepRecorder) maxSize() int64 {
 // left is how long the step may still run, by the clock.
 func (k *stepRecorder) left() time.Duration { return time.Until(k.rec.Started.Add(k.limit())) }
 
-// startBy is when it is too late for the step to begin, because nobody expects
-// it any more. Clean-up may be late.
+// startBy returns the latest time at which the step may begin, because nobody expects it later. A clean-up step has no such time.
 func (k *stepRecorder) startBy() time.Time {
 	if k.rec.Step.Always {
 		return time.Time{}
@@ -145,9 +140,8 @@ func (k *stepRecorder) remember(now time.Time, p []byte) error {
 	return err
 }
 
-// loadEarlierOutput reads back what was printed before this process started: a prompt from
-// then is unanswered too. Output that is no longer here, as after a restore
-// without the outputs, is fetched again.
+// loadEarlierOutput reads back what the step printed before this process started, because it may end in an unanswered prompt.
+// Output that the store lacks, as after a restore without the outputs, will be fetched again.
 func (k *stepRecorder) loadEarlierOutput() error {
 	n, err := k.w.Store.BlobSize(k.ctx, k.rec.Blob)
 	if err != nil {
@@ -185,7 +179,7 @@ func (k *stepRecorder) Link(err error) {
 	k.showLink(err)
 }
 
-// Orphan shows people that alsbot will never know the exit status.
+// Orphan tells people that alsbot will never know the command's exit status.
 func (k *stepRecorder) Orphan() {
 	k.remark("the command still runs on the node, but the process that records its exit status was killed: " +
 		"alsbot will see it end, but not its status. " +
@@ -216,7 +210,7 @@ func (k *stepRecorder) unansweredPrompt() error {
 	if k.grew.IsZero() || time.Since(k.grew) < promptSilence {
 		return nil
 	}
-	if _, ok := kato.Prompt(k.last.Bytes()); !ok {
+	if !reach.AtPrompt(k.last.Bytes()) {
 		return nil
 	}
 	return reach.TooSlow(promptSilence, k.last.Bytes())
@@ -227,7 +221,7 @@ func (k *stepRecorder) unansweredPrompt() error {
 func (k *stepRecorder) showLink(err error) {
 	var of *executor.Error
 	if err != nil && !errors.As(err, &of) {
-		k.remark(err.Error()) // alsbot's own trouble
+		k.remark(err.Error()) // The error is alsbot's own, not the node's.
 		return
 	}
 	k.amend(func(r *runs.Run) {
@@ -261,6 +255,6 @@ func (k *stepRecorder) lostContact() bool {
 	return k.lost
 }
 
-// GiveUpAfter is how long a node has to be unreachable before a person may give
-// up on what runs there: a reboot or a network repair has ended by then.
+// GiveUpAfter is how long a node must be unreachable before a person may give up on its run. A reboot or a network repair has ended
+// by then.
 const GiveUpAfter = 10 * time.Minute

@@ -32,18 +32,17 @@ type Courier struct {
 	Prober *reach.Prober
 }
 
-// transfer brings a file of a known size from where it is to a writer. However
-// often the way is cut off, it sums up each byte once.
+// transfer copies a file of a known size to a writer. It hashes each byte once, however often the connection is lost.
 type transfer struct {
 	to   io.Writer
 	size int64
 	sum  hash.Hash
-	off  int64 // of the next byte that comes
-	// summed and there are how far sum and to are. What comes a second time changes neither.
+	off  int64 // the offset of the next byte that arrives
+	// summed and written count the bytes that sum and to have received. A byte that arrives twice is skipped.
 	summed, written int64
-	writeErr        error // of to
+	writeErr        error // the error of writing to the writer
 	report          func(format string, args ...any)
-	nextReport      int64 // how far it is when that is said again
+	nextReport      int64 // the offset at which progress is reported next
 }
 
 func newTransfer(to io.Writer, size int64) *transfer {
@@ -60,7 +59,7 @@ func (t *transfer) Write(p []byte) (int, error) {
 		return 0, t.writeErr
 	}
 	if fresh := end - t.summed; fresh > 0 {
-		_, _ = t.sum.Write(p[int64(len(p))-fresh:]) // a hash takes everything
+		_, _ = t.sum.Write(p[int64(len(p))-fresh:]) // Writing to a hash never fails.
 		t.summed = end
 	}
 	if fresh := end - t.written; fresh > 0 {
@@ -91,7 +90,7 @@ func (e *exitError) Error() string {
 	return fmt.Sprintf("%s: reading the file ended with status %d", e.node, e.status)
 }
 
-// Is tells a file that is gone from one that has changed: see als/internal/archives/node/backups_send.sh.
+// Is distinguishes a missing file from a changed one, by the exit statuses of als/internal/archives/node/backups_send.sh.
 func (e *exitError) Is(target error) bool {
 	return e.status == 44 && target == fs.ErrNotExist || e.status == 45 && target == copies.ErrDamaged
 }
@@ -121,14 +120,14 @@ func fromCopy(cfg *config.Config, c config.Cluster, made backups.Copy) source {
 }
 
 const (
-	retryPause = time.Second // before a connection that was lost is tried again
-	maxRetries = 300         // tries in a row that bring nothing
+	retryPause = time.Second // the pause before a lost connection is tried again
+	maxRetries = 300         // attempts in a row that transfer nothing
 )
 
 var errShort = errors.New("the connection ended early")
 
-// retryTransfer calls try again while a connection is cut off in it, and tells remark about that. came is
-// how far try has got.
+// retryTransfer repeats try as long as it fails with a lost connection, and reports that through remark. try returns how many bytes
+// have arrived so far.
 func retryTransfer(ctx context.Context, remark func(string), try func() (came int64, err error)) error {
 	told := false
 	for tries, most := 0, int64(0); ; tries++ {
@@ -154,7 +153,7 @@ func retryTransfer(ctx context.Context, remark func(string), try func() (came in
 	}
 }
 
-// fetch brings what is still to come.
+// fetch reads the rest of the file from a source.
 func (t *transfer) fetch(ctx context.Context, from source, remark func(string)) error {
 	return retryTransfer(ctx, remark, func() (int64, error) {
 		if t.off == t.size {

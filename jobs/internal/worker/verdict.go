@@ -17,7 +17,7 @@ import (
 // still starting.
 const verifyPause = 3 * time.Second
 
-// judge verifies by effect and ends the run.
+// judge verifies the effect of a run on the cluster, and ends the run.
 func (w *Worker) judge(ctx context.Context, d *driver.Driver, op als.Operation, r runs.Run) error {
 	results, err := w.results(ctx, r)
 	if err != nil {
@@ -71,8 +71,8 @@ func (w *Worker) verify(ctx, probing context.Context, op als.Operation, r runs.R
 	}
 }
 
-// resultsIfMoved returns the results of a verification that can't be made, because the config
-// now leads to other machines than those of the steps; nil if it can.
+// resultsIfMoved returns failed results for the verification if the config now leads to other machines than the steps ran on.
+// Otherwise it returns nil.
 func (w *Worker) resultsIfMoved(r runs.Run) als.Results {
 	var out als.Results
 	moved := ""
@@ -99,8 +99,8 @@ func ignoreIfDone(ctx context.Context, err error) error {
 	return err
 }
 
-// tolerant turns probes that fail into results that say so: the verdict has to
-// be given in any case.
+// tolerant returns copies of probes that report a failure in their result and not as an error, because a verdict is needed in any
+// case.
 func tolerant(steps []als.Step) []als.Step {
 	out := make([]als.Step, len(steps))
 	for i, s := range steps {
@@ -134,8 +134,8 @@ func conclude(r *runs.Run, v als.Verdict) {
 	}
 }
 
-// cutShort reports whether a cancel has kept a command of the run from its end. If not, the
-// run has come to its own end, if that is known.
+// cutShort reports whether a cancel has kept a command of the run from finishing. If not, the cancel doesn't change the run's
+// outcome.
 func cutShort(r runs.Run) bool {
 	cancelled := r.Cancel.At
 	r.Cancel = nil
@@ -147,8 +147,8 @@ func cutShort(r runs.Run) bool {
 	return false
 }
 
-// readPatience is how long alsbot tries to read a step's output back from its
-// own disk before the run ends without it: other runs wait for this one.
+// readPatience is how long alsbot tries to read a step's output from its own disk. Then the run ends without the output, because
+// other runs are waiting.
 const readPatience = time.Minute
 
 // results returns what the steps printed, read back from the store.
@@ -170,7 +170,8 @@ func (w *Worker) results(ctx context.Context, r runs.Run) (als.Results, error) {
 			if ctx.Err() != nil || time.Since(s.Ended) < readPatience {
 				return nil, err
 			}
-			res.Trouble, res.Fix = "its output couldn't be read on the alsbot host: "+err.Error(), als.Advise("check the alsbot host's disk")
+			res.Trouble, res.Fix = "its output couldn't be read on the alsbot host: "+err.Error(),
+				als.Advise("check the alsbot host's disk")
 		}
 		rs = append(rs, res)
 	}

@@ -40,7 +40,8 @@ func (w *Worker) Written(ctx context.Context, id string) (int64, error) {
 		return 0, err
 	}
 	output := strings.TrimSpace(string(seen[0].Output))
-	bytes, err := strconv.ParseInt(output[strings.LastIndexByte(output, '\n')+1:], 10, 64) // a login script may print first
+	// A login script may print lines before the size.
+	bytes, err := strconv.ParseInt(output[strings.LastIndexByte(output, '\n')+1:], 10, 64)
 	if err != nil {
 		return 0, fmt.Errorf("reading the size of the archive of run %s: %w", id, err)
 	}
@@ -64,8 +65,8 @@ type Worker struct {
 	Signal   func(run string) // reports that a run has new output or a new step
 }
 
-// Work runs the steps of a running run from where they stand, verifies and
-// judges. After a failed step, or a cancel, only clean-up steps run.
+// Work runs the remaining steps of a running run, then verifies and judges the result. After a failed step or a cancel, only
+// clean-up steps run.
 func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 	op, err := planner.OperationOf(w.Commands, r)
 	if err != nil {
@@ -96,7 +97,7 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 		exit, err := w.runStep(ctx, d, &r, i)
 		switch {
 		case ctx.Err() != nil, errors.Is(err, driver.ErrEnded):
-			return nil // the next start attaches to it, or a person has given up on it
+			return nil // The next start of alsbot attaches to the step, unless a person has given up on it.
 		case err != nil:
 			return err
 		case exit.State == executor.Lost:
@@ -107,7 +108,7 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 			return err
 		}
 		if r.Effect == als.Read {
-			now.Steps = r.Steps // they are recorded with the verdict
+			now.Steps = r.Steps // The steps of a read are stored only with its verdict.
 		}
 		r = now
 	}
@@ -134,10 +135,8 @@ func (w *Worker) restoredSince(ctx context.Context, since time.Time) (restored b
 	return restored, err
 }
 
-// Collect takes over what step i of a lost run has printed since, and its exit
-// status, once the command has ended on its node. It changes r and the stored
-// output, not the ledger. An error beside a finished exit is about the output
-// alone.
+// Collect fetches the remaining output and the exit status of step i of a lost run, once the command has ended on its node. It
+// updates r and the stored output, but not the ledger. If the command has finished, an error concerns only its output.
 func (w *Worker) Collect(ctx context.Context, r *runs.Run, i int, t executor.Target) (executor.Exit, error) {
 	s := &r.Steps[i]
 	k := &stepRecorder{w: w, ctx: ctx, run: r.ID, i: i, rec: s, target: t}
