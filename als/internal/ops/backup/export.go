@@ -18,8 +18,8 @@ import (
 	"alsbot/backups"
 )
 
-// Exports: kato writes the archive into a private directory beside the target,
-// the node reads it back, alsbot weighs what it has read, and only then the
+// In an export, kato writes the archive into a private directory beside the target,
+// the node reads it back, alsbot judges the reading, and only then the
 // archive gets the target's name.
 
 var (
@@ -57,15 +57,16 @@ const exportDetail = "kato writes the archive to a private directory next to FIL
 	"with its start time in its name.\n" +
 	"It doesn't include external databases, applications' database settings from staging, or DEAs."
 
+// ExportCluster is `export cluster`, which backs up the whole cluster.
 var ExportCluster = exportOp("export cluster", "export the whole cluster to an archive, and read it back", nil).WithAlias("backup").
 	WithListing(kernel.TopicBackup, 10, "take a backup")
 
+// ExportNode is `export node`, which backs up one node.
 var ExportNode = exportOp("export node", "export one node to an archive, and read it back",
 	[]kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "this node; without it, the node with the filesystem role"}}).
 	WithListing(kernel.TopicBackup, 40, "back up one node")
 
-// exportOp returns an export. It is proven by the archive, read back to its
-// end.
+// exportOp builds an export operation. An export succeeds only if the node can read the archive to its end.
 func exportOp(name, summary string, flags []kernel.Flag) kernel.Operation {
 	flags = append(flags, kernel.Flag{Name: "maintenance", Help: "turn maintenance mode on, then restore its previous state"})
 	return kernel.Operation{
@@ -80,7 +81,7 @@ func exportOp(name, summary string, flags []kernel.Flag) kernel.Operation {
 		Flags:  append(flags, archives.ContentFlags()...),
 		Checks: exportChecks,
 		Plan:   planExport,
-		Judge:  judge.ByWants(exportEnding),
+		Judge:  judge.ByWants(exportWording),
 
 		LeavesPartialChange: kernel.NoStep, ComputeFigures: exportFigures, AlignPlan: withArchiveNameOf, EarlierWants: earlierExportWants,
 	}
@@ -112,9 +113,8 @@ func exportChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 	return append(steps, precheck.Probes(c, exportNeeds(r, c))...), nil
 }
 
-// exportNeeds returns an export's preconditions, on its node and on the core.
-// For a cluster, kato goes by SSH from both to all other nodes. Which of them
-// it needs depends on the contents, so that check only warns.
+// exportNeeds returns an export's preconditions, on its node and on the core. To export a cluster, kato connects by SSH from both to
+// the other nodes. Which of them it needs depends on the contents, so that check only warns.
 func exportNeeds(r kernel.Request, c kernel.Cluster) []precheck.Need {
 	var needs []precheck.Need
 	if !r.Has(kernel.FlagNode) {
@@ -167,7 +167,7 @@ func planExport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 		base, seen["target"] = archiveName(c, true), "absent"
 	}
 	x := destinationOf(c, c.StepNode(exportNode(r, c)), base, temp, seen)
-	if of := otherBackup(r, c, x.node, x.target, x.mount); of != "" && seen["target"] == "file" {
+	if of := foreignBackupAt(r, c, x.node, x.target, x.mount); of != "" && seen["target"] == "file" {
 		p.Findings.Stop(x.target+" is the backup of "+of, kernel.Advise("Name another FILE."))
 		return p, nil
 	}
@@ -175,9 +175,11 @@ func planExport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	if _, full := p.Stopped(); full {
 		return p, nil
 	}
-	p.Facts = []kernel.Fact{{Key: "node", Name: "node", Value: kernel.NodeName(exportNode(r, c))}, {Key: "archive", Name: "archive",
-		Value: x.target + x.replaces(seen)},
-		{Key: "mount", Name: "filesystem", Value: x.mount.String()}}
+	p.Facts = []kernel.Fact{
+		{Key: "node", Name: "node", Value: kernel.NodeName(exportNode(r, c))},
+		{Key: "archive", Name: "archive", Value: x.target + x.replaces(seen)},
+		{Key: "mount", Name: "filesystem", Value: x.mount.String()},
+	}
 	if flags := archives.ExportFlags(r); len(flags) > 0 {
 		p.Facts = append(p.Facts, kernel.Fact{Key: "contents", Name: "contents", Value: strings.Join(flags, " ")})
 	}
@@ -204,21 +206,24 @@ func planExport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 type destination struct {
 	node, dir, temp string // temp is the private directory in dir
 	target, suspect string
-	was             string        // the size of the file at the target, or absent
-	aside           string        // the name that this file gets; "" if the archive replaces it
-	mount           backups.Mount // of dir
+	was             string // the size of the file at the target, or absent
+	aside           string // the name that this file gets; "" if the archive replaces it
+	// mount is the filesystem that holds dir.
+	mount backups.Mount
 }
 
 func destinationOf(c kernel.Cluster, node, base, temp string, seen map[string]string) destination {
 	x := destination{node: node, dir: seen["real"], temp: temp, target: path.Join(seen["real"], base), was: cmp.Or(seen["size"], "absent"),
 		mount: archives.ReadMount(seen)}
 	name := strings.TrimSuffix(x.target, ".tgz")
-	if seen["suspect"] == "present" { // people may not have looked at it yet
+	// Keep an earlier suspect archive: people may not have examined it yet.
+	if seen["suspect"] == "present" {
 		name += "-" + c.Run
 	}
 	x.suspect = name + ".suspect.tgz"
 	there, known := archiveAt(c, node, x.target, seen["size"], x.mount)
-	if seen["target"] == "file" && (!known || !c.Scheduled || !there.Scheduled || there.Held) { // people may rely on it
+	// Only a scheduled export replaces a file, and only an earlier scheduled archive that isn't held.
+	if seen["target"] == "file" && (!known || !c.Scheduled || !there.Scheduled || there.Held) {
 		x.aside = AsideName(x.target, c.Run)
 	}
 	return x
@@ -235,17 +240,17 @@ func (x destination) replaces(seen map[string]string) string {
 	return ""
 }
 
-// exportSteps returns an export's steps. Whatever becomes of kato, the node
-// reads what it has left: that may be worth keeping as suspect.
+// exportSteps returns an export's steps. The node reads the archive even if kato fails, because a partial archive may be worth
+// keeping as suspect.
 func exportSteps(r kernel.Request, c kernel.Cluster, x destination) []kernel.Step {
 	private := path.Join(x.dir, x.temp)
 	archive := path.Join(private, "archive.tgz")
+	prepare := kernel.Script(archives.MountScript+archives.PrepareScript, "alsbot-prepare", x.dir, x.temp, archives.MountLines(x.mount))
 	return []kernel.Step{
-		kernel.StepPrepare.Step(x.node, kernel.Script(archives.MountScript+archives.PrepareScript, "alsbot-prepare", x.dir, x.temp,
-			archives.MountLines(x.mount))).WithLimit(kernel.ProbeLimit),
+		kernel.StepPrepare.Step(x.node, prepare).WithLimit(kernel.ProbeLimit),
 		kernel.StepExport.Step(x.node, append(exportArgv(r, c), archive)).Tolerated(),
-		{Key: stepSettle.Key, Name: stepSettle.Label, Node: x.node, Argv: kernel.Script(stamp+archives.ReadScript+exportSettle,
-			"alsbot-settle", archive),
+		{Key: stepSettle.Key, Name: stepSettle.Label, Node: x.node,
+			Argv:    kernel.Script(stamp+archives.ReadScript+exportSettle, "alsbot-settle", archive),
 			Figures: []int64{c.MaxSize}, Limit: 6 * time.Hour},
 		{Key: stepKeep.Key, Name: stepKeep.Label, Node: x.node,
 			Argv: kernel.Script(stamp+exportKeep, "alsbot-keep", archive, x.target, x.suspect, x.was, x.aside), Weigh: true,

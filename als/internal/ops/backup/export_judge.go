@@ -18,8 +18,8 @@ import (
 	"alsbot/backups"
 )
 
-// What an export is to bring about: an archive that its node has read to its end and that nothing casts doubt on. The
-// archive is a small state of its own. A miss that only raises a doubt makes it suspect, any other worthless.
+// An export must produce an archive that its node has read to the end and that nothing casts doubt on. The archive's
+// properties are judged as a state of their own. An unmet want marked Doubt makes it suspect; any other makes it failed.
 
 const (
 	factFailure = "failure"
@@ -59,8 +59,8 @@ func newArchive(r kernel.Request, c kernel.Cluster, rs kernel.Results) (a backup
 	return a, found
 }
 
-// exportAgain says what to do if there is no archive.
-func exportAgain(a backups.Archive, rs kernel.Results) kernel.Advice {
+// exportAdvice says what to do after an export that made no archive.
+func exportAdvice(a backups.Archive, rs kernel.Results) kernel.Advice {
 	export, _ := rs.Of(kernel.StepExport, "")
 	if strings.Contains(strings.ToLower(kato.Complaint(export.Output)), "no space left") {
 		return kernel.Advise("Make room on the node that is full, then try again.")
@@ -83,7 +83,7 @@ func archiveState(c kernel.Cluster, a backups.Archive, seen map[string]string, r
 		{Subject: state.Subject{Kind: factFiles}, Relation: state.AtLeast, Value: "1", Doubt: true},
 		{Subject: state.Subject{Kind: factSize}, Relation: state.AtLeast, Value: fmt.Sprintf("%d bytes", archives.LeastSize(c)), Doubt: true},
 	}
-	report := katosDoubt(export)
+	report := katoWarning(export)
 	if report == "" && export.Cut {
 		report = "longer than the 1 MiB that alsbot reads"
 	}
@@ -98,7 +98,7 @@ func archiveState(c kernel.Cluster, a backups.Archive, seen map[string]string, r
 		{factFailure, exportFailure(a, rs).Text, false},
 		{factReport, report, true},
 		{factEmpty, kato.QuotedName(seen["hollow"], 120), true},
-		{factCopy, copied(c.History, a.SHA256), true},
+		{factCopy, duplicateOf(c.History, a.SHA256), true},
 		{factLacking, prose.List(kato.QuotedNames(missingParts(c, a))), true},
 		{factTaken, taken, true},
 	} {
@@ -108,14 +108,14 @@ func archiveState(c kernel.Cluster, a backups.Archive, seen map[string]string, r
 	return now, wants
 }
 
-// exportFailure returns why there is no archive that could be a backup. Whatever becomes of kato, the node reads what it
-// has left: if kato says which part failed, the rest may be worth keeping.
+// exportFailure says why the export produced no usable archive, or returns the zero Finding. If kato names the part that failed,
+// that is no failure here: the rest may be worth keeping.
 func exportFailure(a backups.Archive, rs kernel.Results) kernel.Finding {
 	said := ""
 	for _, id := range []kernel.StepID{kernel.StepPrepare, kernel.StepExport, stepSettle, stepKeep} {
 		r, ran := rs.Of(id, "")
 		if id == kernel.StepExport && r.Trouble == "" {
-			said = katosDoubt(r)
+			said = katoWarning(r)
 		}
 		if !ran || r.OK() || id == kernel.StepExport && said != "" {
 			continue
@@ -135,8 +135,8 @@ func exportFailure(a backups.Archive, rs kernel.Results) kernel.Finding {
 	return kernel.Finding{}
 }
 
-// copied names the earlier archive that has this SHA-256; "" if none has.
-func copied(h kernel.History, sum string) string {
+// duplicateOf names the earlier archive that has this SHA-256; "" if none has.
+func duplicateOf(h kernel.History, sum string) string {
 	if i := slices.IndexFunc(h.Earlier, func(a backups.Archive) bool { return a.SHA256 == sum }); i >= 0 {
 		return "the archive of run " + h.Earlier[i].Run
 	}
@@ -144,38 +144,6 @@ func copied(h kernel.History, sum string) string {
 		return "an archive of another cluster"
 	}
 	return ""
-}
-
-// missingParts returns the parts that an archive doesn't have, and all recent ones have that the same kato made on its node.
-func missingParts(c kernel.Cluster, a backups.Archive) (parts []string) {
-	first := true
-	for _, old := range c.History.Earlier {
-		switch {
-		case old.Verdict != backups.Verified || old.Members == nil || old.Node != a.Node || c.Version != "" && old.Version != c.Version:
-		case first:
-			parts, first = partsNotIn(c, a, old.Members), false
-		default:
-			parts = slices.DeleteFunc(parts, func(m string) bool { return !slices.Contains(old.Members, m) })
-		}
-	}
-	return parts
-}
-
-// partsNotIn returns the parts of other archives that an archive doesn't have. The data of a service whose role no node has
-// any more isn't missed. The node also lists the data in a key, which counts only if there is such a key.
-func partsNotIn(c kernel.Cluster, a backups.Archive, others []string) []string {
-	return slices.DeleteFunc(slices.Clone(others), func(m string) bool {
-		key, data := strings.CutPrefix(m, "data in ")
-		return a.Members == nil || slices.Contains(a.Members, m) || data && !slices.Contains(a.Members, key) || withoutRole(c, m)
-	})
-}
-
-// withoutRole reports whether a part is the data of a service whose role no node of the cluster has. A node whose roles
-// couldn't be read may have it.
-func withoutRole(c kernel.Cluster, part string) bool {
-	name, _, _ := strings.Cut(path.Base(part), ".")
-	unread := slices.ContainsFunc(c.Nodes, func(n kato.Node) bool { return len(n.Roles) == 0 })
-	return len(c.Nodes) > 0 && !unread && slices.Contains(archives.Services, name) && len(c.NodesWith(name)) == 0
 }
 
 // keepFigures returns what stepKeep needs: the name that the archive gets (1 is the target, 2 the suspect name, 0 none), its
@@ -200,35 +168,35 @@ func exportFigures(r kernel.Request, c kernel.Cluster, rs kernel.Results) []int6
 	return keepFigures(a, prose.ParseBytes(kernel.KeyValues(settle.Output)["stamp"]))
 }
 
-// exportEnding adds the archive to what is known, and says what became of it.
-func exportEnding(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, _ state.State) judge.Wording {
+// exportWording judges the archive, and words the result of the export.
+func exportWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, _ state.State) judge.Wording {
 	a, found := newArchive(r, c, rs)
 	keep, ran := rs.Of(stepKeep, "")
-	if !ran { // early versions read an archive and named it in one step
+	// Early versions read an archive and named it in one step.
+	if !ran {
 		keep, _ = rs.Of(stepSettle, "")
 	}
 	probe, _ := rs.Of(probeTargetAfter, "")
 	named, again := kernel.KeyValues(keep.Output), fileFact(kernel.KeyValues(probe.Output))
 	why, file := found.Missing(), p.Wants[0].Subject
 	_, began := rs.Of(kernel.StepPrepare, "")
-	end := judge.Wording{Told: began, Again: exportAgain(a, rs)}
+	end := judge.Wording{Told: began, Again: exportAdvice(a, rs)}
 	switch a.Path = named["path"]; {
 	case a.Verdict == backups.Failed:
 		why = found.Misses[0].Found.Value
 	case a.Path == "":
 		a.Verdict, why = backups.Failed, stepKeep.Label+" didn't run"
 	case a.OnlySmall:
-		why, end.Again = shrunk(c, comparableHistory(r, c), a)
+		why, end.Again = tooSmallAdvice(c, comparableHistory(r, c), a)
 	case a.Verdict == backups.Suspect:
 		end.Again = kernel.Advise("To see what is in it, type %s on %s. To check that all data roles run, type %s.",
-			kernel.Typed("tar -tzf "+a.Path),
-			kernel.NodeName(a.Node), c.Command("status"))
-	case probe.OK() && again.Value != "" && again.Value != bytesWords(a.Size):
+			kernel.Typed("tar -tzf "+a.Path), kernel.NodeName(a.Node), c.Command("status"))
+	case probe.OK() && again.Value != "" && again.Value != byteCount(a.Size):
 		a.Verdict, why = backups.Failed, "the archive was good, but is no longer there"
 	default:
-		why, end.Report, end.Archives = "", exportReport(a), displaced(c, a, p.Before[file].Value, named["aside"])
+		why, end.Report, end.Archives = "", exportReport(a), displacedArchives(c, a, p.Before[file].Value, named["aside"])
 		end.Done = fmt.Sprintf("Backup %s is good: %s", c.Run, prose.Size(a.Size))
-		end.More, end.Next = openModes(rs)
+		end.More, end.Next = permissionWarning(rs)
 		if aside := named["aside"]; aside != "" {
 			end.More = " The file that was there is now " + kato.QuotedName(aside, 400) + "." + end.More
 		}
@@ -244,7 +212,7 @@ func exportEnding(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 	}
 	became := map[string]string{backups.Verified: backups.Verified, backups.Suspect: "this backup is suspect",
 		backups.Failed: "no backup was made"}
-	end.Facts, end.Touched = state.State{file: {Value: became[a.Verdict]}}, lastGood(c)
+	end.Facts, end.Touched = state.State{file: {Value: became[a.Verdict]}}, lastBackupAge(c)
 	if export, ran := rs.Of(kernel.StepExport, ""); (began || ran) && a.Verdict != backups.Verified &&
 		!strings.HasPrefix(export.Trouble, "cancelled") {
 		end.Cause = "Cause: " + why
@@ -253,8 +221,8 @@ func exportEnding(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 	return end
 }
 
-// lastGood says what an export that has failed leaves people with.
-func lastGood(c kernel.Cluster) string {
+// lastBackupAge says how old the last good backup is, for the result of a failed export.
+func lastBackupAge(c kernel.Cluster) string {
 	if i := slices.IndexFunc(c.History.Earlier, func(a backups.Archive) bool { return a.Good() && a.Whole() }); i >= 0 {
 		return "The last good backup is " + prose.Age(c.PlannedAt(), c.History.Earlier[i].Taken()) + " old"
 	}
@@ -269,18 +237,18 @@ func fileFact(seen map[string]string) state.Fact {
 	return state.Fact{Value: seen["size"] + " bytes"}
 }
 
-func bytesWords(n int64) string { return fmt.Sprintf("%d bytes", n) }
+func byteCount(n int64) string { return fmt.Sprintf("%d bytes", n) }
 
-// displaced returns news of the earlier archives at the path of a new one: the file there was moved aside, or wasn't
-// theirs any more.
-func displaced(c kernel.Cluster, a backups.Archive, was, aside string) (news []backups.Archive) {
+// displacedArchives returns updates to the records of earlier archives at the new archive's path. Their file was moved aside, or had
+// already been changed or removed.
+func displacedArchives(c kernel.Cluster, a backups.Archive, was, aside string) (news []backups.Archive) {
 	var mount backups.Mount
 	if a.Mount != nil {
 		mount = *a.Mount
 	}
 	for _, old := range c.History.Earlier {
 		own := c.StepNode(old.Node) == a.Node && (old.Mount == nil || *old.Mount == mount)
-		switch same := bytesWords(old.Size) == was; {
+		switch same := byteCount(old.Size) == was; {
 		case was == "" || old.Gone != "" || !archives.IsAt(c, old, a.Node, a.Path, mount):
 		case same && aside != "":
 			news = append(news, backups.Archive{Run: old.Run, Path: AsideName(a.Path, c.Run)})
@@ -296,75 +264,11 @@ func displaced(c kernel.Cluster, a backups.Archive, was, aside string) (news []b
 // exportReport is the table of a verified archive.
 func exportReport(a backups.Archive) string {
 	return prose.Table([][]string{{"verdict", a.Verdict}, {"archive", a.Path}, {"node", kernel.NodeName(a.Node)},
-		{"size", prose.Size(a.Size)},
-		{"files", a.Files}, {"sha256", a.SHA256}, {"filesystem", cmp.Or(a.Mount, new(backups.Mount)).String()}})
+		{"size", prose.Size(a.Size)}, {"files", a.Files}, {"sha256", a.SHA256}, {"filesystem", cmp.Or(a.Mount, new(backups.Mount)).String()}})
 }
 
-// exportGaps names what a verified archive may lack all the same.
-func exportGaps(r kernel.Request, c kernel.Cluster, a backups.Archive) (gaps []kernel.Finding) {
-	gap := func(fix kernel.Advice, format string, args ...any) {
-		gaps = append(gaps, kernel.Finding{Text: fmt.Sprintf(format, args...), Fix: fix})
-	}
-	inspect := kernel.Advise("Check its contents with %s.", kernel.Typed("tar -tzf"))
-	if lacks := lacksData(r, c, a.Services); len(comparableHistory(r, c).Sizes) == 0 && len(lacks) > 0 {
-		gap(inspect, "It seems to hold no data of %s, although the cluster has such roles", prose.List(lacks))
-	}
-	last := lastOn(c.History, a.Node)
-	if news := slices.DeleteFunc(slices.Clone(a.Lacks), func(m string) bool { return !slices.Contains(last.Members, m) }); len(news) > 0 {
-		gap(inspect, "It lacks parts that the last archive, made by kato %s, had: %s", kato.QuotedName(last.Version, 60),
-			prose.List(kato.QuotedNames(news)))
-	}
-	if others := otherFiles(r, c); len(others) > 0 {
-		gap(kernel.Advise("To export them, type %s.", c.Command("export", "node", "--node", others[0])),
-			"It may lack the filesystem service's files on %s: kato reads only those of the node where it runs", prose.List(others))
-	}
-	return gaps
-}
-
-// lastOn returns the last verified archive of a node whose parts are known.
-func lastOn(h kernel.History, node string) (last backups.Archive) {
-	i := slices.IndexFunc(h.Earlier, func(a backups.Archive) bool {
-		return a.Verdict == backups.Verified && a.Members != nil && a.Node == node
-	})
-	if i >= 0 {
-		last = h.Earlier[i]
-	}
-	return last
-}
-
-// lackingParts returns the parts that the last archive lacked, and those that it had if another version of kato made it.
-func lackingParts(c kernel.Cluster, a backups.Archive) []string {
-	last := lastOn(c.History, a.Node)
-	lacks := partsNotIn(c, a, last.Lacks)
-	if c.Version != "" && last.Version != "" && last.Version != c.Version {
-		lacks = append(lacks, partsNotIn(c, a, last.Members)...)
-	}
-	return lacks
-}
-
-// lacksData returns the services that an export covers and whose data the archive doesn't have, as far as the names in it
-// tell. memcached keeps none.
-func lacksData(r kernel.Request, c kernel.Cluster, holds []string) []string {
-	return slices.DeleteFunc(slices.Clone(archives.Services), func(s string) bool {
-		onNode := func(n kato.Node) bool { return r.Operation == "export cluster" || n.IP == exportNode(r, c) }
-		return holds == nil || s == "memcached" || slices.Contains(holds, s) || !archives.Covers(r, s) ||
-			!slices.ContainsFunc(c.NodesWith(s), onNode)
-	})
-}
-
-// otherFiles returns the other nodes with the filesystem service. kato reads its files with a local shell, so those of one
-// node only.
-func otherFiles(r kernel.Request, c kernel.Cluster) (nodes []string) {
-	for _, n := range c.NodesWith("filesystem") {
-		if r.Operation == "export cluster" && archives.Covers(r, "filesystem") && n.IP != exportNode(r, c) {
-			nodes = append(nodes, n.IP)
-		}
-	}
-	return nodes
-}
-
-// openTo says that others may read the archive, where its filesystem keeps no modes.
-func openModes(rs kernel.Results) (note string, fix kernel.Advice) {
+// permissionWarning warns that other users may be able to read the archive, which happens on a filesystem that ignores file modes.
+func permissionWarning(rs kernel.Results) (note string, fix kernel.Advice) {
 	for _, id := range []kernel.StepID{kernel.StepPrepare, stepSettle} {
 		r, _ := rs.Of(id, "")
 		if mode := kernel.KeyValues(r.Output)["mode"]; len(mode) == 10 && mode[4:] != "------" {

@@ -37,7 +37,8 @@ func withArchiveNameOf(p, later kernel.Plan) kernel.Plan {
 	var renamed kernel.Plan // The name stands in facts, steps, hooks and wants.
 	raw, err := json.Marshal(p)
 	if err != nil || json.Unmarshal(bytes.ReplaceAll(raw, []byte(was[1]), []byte(is[1])), &renamed) != nil {
-		return p // the plans then differ, and nothing runs
+		// Without the new name the plans differ, so nothing runs.
+		return p
 	}
 	return renamed
 }

@@ -14,7 +14,7 @@ import (
 	"alsbot/backups"
 )
 
-// Where archives go: what stands there, whether it may, and how much room there is.
+// This file checks an export's destination: whether it is allowed, which file is there now, and how much space is free.
 
 // exportNames returns the directory ("" is the login user's home) and the base
 // names of the target and of the private directory.
@@ -42,7 +42,7 @@ func targetProbe(id kernel.StepID, node, dir, base, temp string) kernel.Step {
 	return id.Probe(node, kernel.Script(archives.MountScript+archives.TargetScript, "alsbot-look", dir, base, temp))
 }
 
-// archiveAt returns the backup that the file at a path is, by its size.
+// archiveAt finds the recorded backup with this path and size.
 func archiveAt(c kernel.Cluster, node, file, bytes string, mount backups.Mount) (backups.Archive, bool) {
 	i := slices.IndexFunc(c.History.Earlier, func(a backups.Archive) bool {
 		return a.Gone == "" && archives.IsAt(c, a, node, file, mount) && strconv.FormatInt(a.Size, 10) == bytes
@@ -53,9 +53,9 @@ func archiveAt(c kernel.Cluster, node, file, bytes string, mount backups.Mount) 
 	return c.History.Earlier[i], true
 }
 
-// otherBackup says whose backup stands at a path if it is of another series than this
-// export's: it isn't what the export may replace. "" is none.
-func otherBackup(r kernel.Request, c kernel.Cluster, node, file string, mount backups.Mount) string {
+// foreignBackupAt names the origin of the backup at a path if it belongs to another series or cluster, which this export must not
+// replace. Otherwise it returns "".
+func foreignBackupAt(r kernel.Request, c kernel.Cluster, node, file string, mount backups.Mount) string {
 	own := backups.Archive{Operation: r.Operation, Contents: archives.Contents(r), Node: node}
 	for _, a := range c.History.Earlier {
 		if a.Gone == "" && archives.IsAt(c, a, node, file, mount) && a.Series() != own.Series() {
@@ -64,12 +64,13 @@ func otherBackup(r kernel.Request, c kernel.Cluster, node, file string, mount ba
 	}
 	if mount.Remote() && slices.ContainsFunc(c.History.Foreign,
 		func(a backups.Archive) bool { return a.Mount != nil && *a.Mount == mount && a.Path == file }) {
-		return "another cluster" // which not everyone may see
+		// The other cluster isn't named, because the requester may not be allowed to see it.
+		return "another cluster"
 	}
 	return ""
 }
 
-// AsideName returns the name that the file at an export's target gets.
+// AsideName returns the name under which a run keeps the file that was at its export's target.
 func AsideName(target, run string) string {
 	return strings.TrimSuffix(target, ".tgz") + "-before-" + run + ".tgz"
 }
@@ -82,8 +83,8 @@ func spaceFindings(c kernel.Cluster, seen map[string]string, ip string) []kernel
 	switch {
 	case err != nil:
 		out = append(out, kernel.Finding{Level: kernel.Warn, Key: "unseen-free-space", Subjects: []string{ip},
-			Text: "the free space in " + dir + " on " + kernel.NodeName(ip) + " couldn't be read", Fix: kernel.Advise("Check with %s there.",
-				kernel.Typed("df"))})
+			Text: "the free space in " + dir + " on " + kernel.NodeName(ip) + " couldn't be read",
+			Fix:  kernel.Advise("Check with %s there.", kernel.Typed("df"))})
 	case len(c.History.Sizes) == 0 && free < 1<<30:
 		out = append(out, kernel.Finding{Level: kernel.Warn, Key: "free-space", Subjects: []string{ip}, Volatile: true,
 			Text: fmt.Sprintf("%s is free in %s on %s, and there is no earlier export to compare with", prose.Size(free), dir, kernel.NodeName(ip)),
@@ -102,8 +103,8 @@ func spaceFindings(c kernel.Cluster, seen map[string]string, ip string) []kernel
 	return out
 }
 
-// comparableHistory returns the history with the sizes of only those archives that have the data of the
-// same node: another node's have another size.
+// comparableHistory returns the history with only the sizes that this export can be compared with: the archives of different nodes
+// differ in size.
 func comparableHistory(r kernel.Request, c kernel.Cluster) kernel.History {
 	h := c.History
 	if r.Operation != "export node" {
@@ -112,7 +113,7 @@ func comparableHistory(r kernel.Request, c kernel.Cluster) kernel.History {
 	own := backups.Archive{Operation: r.Operation, Contents: archives.Contents(r), Node: c.StepNode(exportNode(r, c))}
 	h.Sizes = nil
 	for _, a := range h.Earlier {
-		if a.Verdict == backups.Verified && a.Series() == own.Series() && len(h.Sizes) < usualOf {
+		if a.Verdict == backups.Verified && a.Series() == own.Series() && len(h.Sizes) < sizeSamples {
 			if h.Sizes = append(h.Sizes, a.Size); a.AcceptedBy != "" {
 				break
 			}
@@ -121,12 +122,11 @@ func comparableHistory(r kernel.Request, c kernel.Cluster) kernel.History {
 	return h
 }
 
-const (
-	usualOf = 7 // earlier archives say what is usual
-)
+// sizeSamples is the number of earlier archives from which the usual size is computed.
+const sizeSamples = 7
 
-// shrunk says, as a clause, why an archive is suspect whose sole doubt is its size, and offers to accept it.
-func shrunk(c kernel.Cluster, h kernel.History, a backups.Archive) (why string, next kernel.Advice) {
+// tooSmallAdvice explains that an archive is suspect only because of its size, and offers to accept it.
+func tooSmallAdvice(c kernel.Cluster, h kernel.History, a backups.Archive) (why string, next kernel.Advice) {
 	return fmt.Sprintf("its size is %s, and the usual size is %s", prose.Size(a.Size), prose.Size(archives.UsualSize(h))),
 		kernel.Offer("If the data has shrunk for good, an approver can accept this backup with %s. The config's backup.band sets the limit.",
 			c.Command("backups", "accept", c.Run))

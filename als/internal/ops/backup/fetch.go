@@ -15,15 +15,13 @@ import (
 	"alsbot/backups"
 )
 
-const (
-	// SpareRoom is the disk space, in bytes, that a copy leaves free on the
-	// alsbot host. The store may be on the same disk.
-	SpareRoom = 256 << 20
-)
+// SpareRoom is the disk space, in bytes, that a copy leaves free on the
+// alsbot host. The store may be on the same disk.
+const SpareRoom = 256 << 20
 
 var stepFetch = kernel.StepID{Key: "fetch", Label: "fetch the archive"}
 
-// Fetch is proven by the copy's SHA-256.
+// Fetch is `backups fetch`, which copies an archive to the alsbot host or to S3. The copy's SHA-256 proves success.
 var Fetch = kernel.Operation{
 	Name: "backups fetch", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Change), Archives: true, Aside: true,
 	Summary:             "copy an archive to the alsbot host or S3, and verify the copy",
@@ -45,10 +43,11 @@ var Fetch = kernel.Operation{
 		}
 		return archives.Probes(c, archives.ListID, []backups.Archive{a}), nil
 	},
-	Plan:  planBackupsFetch,
-	Judge: judgeBackupsFetch,
+	Plan:  planFetch,
+	Judge: judgeFetch,
 }
 
+// fetchable returns the archive that the request names. It refuses if the config has no place for copies.
 func fetchable(r kernel.Request, c kernel.Cluster) (backups.Archive, error) {
 	a, err := archives.OnNode(c, r.Arg(0))
 	if err == nil && len(c.CopyTo) == 0 {
@@ -59,7 +58,7 @@ func fetchable(r kernel.Request, c kernel.Cluster) (backups.Archive, error) {
 	return a, err
 }
 
-func planBackupsFetch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+func planFetch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
 	p := kernel.NewPlan(r, kernel.Change)
 	a, err := fetchable(r, c)
 	if err != nil {
@@ -71,7 +70,7 @@ func planBackupsFetch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (ke
 	}
 	p.Facts = []kernel.Fact{{Key: "archive", Name: "archive", Value: a.Place()}}
 	for _, to := range c.CopyTo {
-		if f, bad := fullOrAway(c, a, to); bad {
+		if f, bad := destinationProblem(c, a, to); bad {
 			p.Notes = append(p.Notes, "No copy goes to "+to.Dir+": "+f.Text+".")
 			continue
 		}
@@ -80,11 +79,11 @@ func planBackupsFetch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (ke
 		if len(c.Recipients) > 0 {
 			save.Name += backups.SealedSuffix
 		}
-		p.Facts = append(p.Facts, kernel.Fact{Key: numbered("to", i), Name: "to", Value: save.Place()})
+		p.Facts = append(p.Facts, kernel.Fact{Key: numberedKey("to", i), Name: "to", Value: save.Place()})
 		id := fetchStep(i)
-		p.Steps = append(p.Steps, kernel.Step{Key: id.Key, Name: id.Label, Node: a.Node, Argv: kernel.Script(archives.SendScript,
-			"alsbot-send", a.Path,
-			strconv.FormatInt(a.Size, 10)), Repeatable: true, Tolerate: true, Limit: archives.FetchLimit, Save: save})
+		p.Steps = append(p.Steps, kernel.Step{Key: id.Key, Name: id.Label, Node: a.Node,
+			Argv:       kernel.Script(archives.SendScript, "alsbot-send", a.Path, strconv.FormatInt(a.Size, 10)),
+			Repeatable: true, Tolerate: true, Limit: archives.FetchLimit, Save: save})
 	}
 	if len(c.Recipients) > 0 {
 		p.Facts = append(p.Facts, kernel.Fact{Key: "encrypted", Name: "encrypted to", Value: strings.Join(c.Recipients, ", ")})
@@ -101,14 +100,14 @@ func fetchStep(i int) kernel.StepID {
 	return stepFetch.For(strconv.Itoa(i+1), fmt.Sprintf(", copy %d", i+1))
 }
 
-func numbered(key string, i int) string {
+func numberedKey(key string, i int) string {
 	if i == 0 {
 		return key
 	}
 	return key + ":" + strconv.Itoa(i+1)
 }
 
-// fetchFindings returns what speaks against copying an archive.
+// fetchFindings returns the reasons not to copy an archive.
 func fetchFindings(c kernel.Cluster, a backups.Archive, rs kernel.Results) []kernel.Finding {
 	var out kernel.Findings
 	stop := func(fix kernel.Advice, format string, args ...any) {
@@ -130,11 +129,12 @@ func fetchFindings(c kernel.Cluster, a backups.Archive, rs kernel.Results) []ker
 	}
 	var no []kernel.Finding
 	for _, to := range c.CopyTo {
-		if f, bad := fullOrAway(c, a, to); bad {
+		if f, bad := destinationProblem(c, a, to); bad {
 			no = append(no, f)
 		}
 	}
-	if len(no) == len(c.CopyTo) { // else the others get their copies
+	// Stop only if no place can take a copy. Otherwise the usable places get theirs.
+	if len(no) == len(c.CopyTo) {
 		out = append(out, no...)
 	}
 	if a.Verdict != backups.Verified || a.Seen == backups.Altered || a.Seen == backups.Damaged {
@@ -143,8 +143,8 @@ func fetchFindings(c kernel.Cluster, a backups.Archive, rs kernel.Results) []ker
 	return out
 }
 
-// fullOrAway says why a place can't take a copy now.
-func fullOrAway(c kernel.Cluster, a backups.Archive, to kernel.Host) (kernel.Finding, bool) {
+// destinationProblem says why a place can't take a copy now.
+func destinationProblem(c kernel.Cluster, a backups.Archive, to kernel.Host) (kernel.Finding, bool) {
 	if to.Silent {
 		return kernel.Finding{Level: kernel.Stop, Text: "the disk of " + to.Dir + " on the alsbot host doesn't answer",
 			Fix: kernel.Advise("Check its server, then try again.")}, true
@@ -175,10 +175,11 @@ func lastCopy(h kernel.History, dir string) (last backups.Copy) {
 	return last
 }
 
-// copyName is LocalName, unless another archive of the cluster has that name too: a
-// person can type any.
+// copyName returns the file name of a copy. It is archives.LocalName unless another archive of the cluster has that name too, which
+// can happen because people choose file names.
 func copyName(c kernel.Cluster, a backups.Archive) string {
-	if len(c.Recipients) > 0 { // what is encrypted can't be compared with what is there
+	// An encrypted copy can't be compared with an existing file, so it needs a name of its own.
+	if len(c.Recipients) > 0 {
 		return archives.OwnCopyName(a)
 	}
 	name := archives.LocalName(a)
@@ -188,9 +189,9 @@ func copyName(c kernel.Cluster, a backups.Archive) string {
 	return name
 }
 
-// judgeBackupsFetch succeeds only if every copy was made. Those that were made
+// judgeFetch succeeds only if every copy was made. Those that were made
 // are on record in any case.
-func judgeBackupsFetch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgeFetch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
 	a, err := archives.OnNode(c, r.Arg(0))
 	if err != nil {
 		return probe.UnreadVerdict(kernel.FindingOf(kernel.Stop, err))
@@ -203,7 +204,8 @@ func judgeBackupsFetch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs ker
 		res, _ := rs.Of(fetchStep(i), "")
 		made, why, next := fetchedCopy(c, a, *s.Save, res)
 		if why != "" {
-			if kernel.KeyValues(res.Output)["state"] == "different" { // it came whole
+			// The transfer was complete, so the archive itself has changed.
+			if kernel.KeyValues(res.Output)["state"] == "different" {
 				got.Seen, v.News = backups.Altered, a.Seen != backups.Altered
 			}
 			v.Outcome, v.Next = kernel.Failed, v.Next.Or(next)
@@ -214,7 +216,7 @@ func judgeBackupsFetch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs ker
 		rows = append(rows, []string{"copy", made.Place})
 	}
 	for _, to := range c.CopyTo {
-		if f, bad := fullOrAway(c, a, to); bad {
+		if f, bad := destinationProblem(c, a, to); bad {
 			v.Outcome, v.Next = kernel.Failed, v.Next.Or(f.Fix)
 			missed = append(missed, fmt.Sprintf("Not fetched to %s: %s.", to.Dir, f.Text))
 		}

@@ -14,14 +14,9 @@ import (
 	"alsbot/backups"
 )
 
-// Backups are the archives that exports made. These operations list them, read
-// them again, copy them to the alsbot host, and remove those that later ones
-// replace. None of them needs kato.
+var probeArchivesAfter = kernel.StepID{Key: "archives-after", Label: "look for the archives again"}
 
-var (
-	probeArchivesAfter = kernel.StepID{Key: "archives-after", Label: "look for the archives again"}
-)
-
+// List is `backups`, which lists the archives on record and checks which of them are still on their nodes.
 var List = kernel.Operation{
 	Name: "backups", Also: "exports archives", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Read), Archives: true, Relies: true,
 	Summary: "list the backups, where they are, and when each was last read in full",
@@ -35,19 +30,19 @@ var List = kernel.Operation{
 	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
 		return kernel.NewReadPlan(r, archives.Probes(c, archives.ListID, backups.OnNodes(archives.Listed(c)))...), nil
 	},
-	Judge: judgeBackups,
+	Judge: judgeList,
 }
 
-// present returns the archives that retention decides on: those in the backup
+// retainable returns the archives that retention decides on: those in the backup
 // directory with the recorded size.
-func present(all []backups.Archive, states map[string]string) []backups.Archive {
+func retainable(all []backups.Archive, states map[string]string) []backups.Archive {
 	return slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool { return states[a.Run] != backups.Sound })
 }
 
-// listedMost limits the archives in a list, since a message is limited too.
-const listedMost = 30
+// maxListed limits the archives in a list, since a message is limited too.
+const maxListed = 30
 
-func judgeBackups(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgeList(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
 	all := archives.Listed(c)
 	if len(all) == 0 {
 		v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Concern: true, Summary: "@" + c.Name + " has no archives yet."}
@@ -57,18 +52,18 @@ func judgeBackups(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.R
 	states := archives.States(rs, archives.ListID, backups.OnNodes(all))
 	c, news := archives.WithStates(c, states)
 	all = archives.Listed(c)
-	shown := all[:min(len(all), listedMost)]
+	shown := all[:min(len(all), maxListed)]
 	rows := [][]string{{"ID", "AGE", "SIZE", "VERDICT", "PROOF", "PLACES", "FILE"}}
 	for _, a := range shown {
 		rows = append(rows, backupRow(c, a))
 	}
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Summary: archives.LastBackup(c) + archives.FailedSince(c) + " " +
-		prose.Count(len(all)+c.History.Older,
-			"archive") + " of @" + c.Name + ".", Report: prose.Table(rows), Table: rows, Archives: news}
+	total := prose.Count(len(all)+c.History.Older, "archive") + " of @" + c.Name + "."
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Summary: archives.LastBackup(c) + archives.FailedSince(c) + " " + total,
+		Report: prose.Table(rows), Table: rows, Archives: news}
 	if n := len(all) - len(shown) + c.History.Older; n > 0 {
 		v.Report += fmt.Sprintf("and %d older\n", n)
 	}
-	v.Report += placeWords(c, shown) + placeRemarks(c, shown) + keptWords(c, shown, present(all, states))
+	v.Report += placeLegend(c, shown) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(all, states))
 	last := c.History.Backup
 	v.Concern = last == nil || c.MaxAge > 0 && c.Asked.Sub(last.At) > c.MaxAge
 	if last != nil {
@@ -83,8 +78,8 @@ func judgeBackups(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.R
 	return v
 }
 
-// WithReadings returns the cluster with what the checks of a request have found of archives on
-// record, and the news for the record.
+// WithReadings updates the cluster's history with what a request's checks found out about the recorded archives. It also returns the
+// changes, for the caller to store.
 func WithReadings(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Cluster, []backups.Archive) {
 	some := backups.OnNodes(c.History.Archives)
 	if len(r.Args) > 0 {
@@ -137,8 +132,8 @@ func backupRow(c kernel.Cluster, a backups.Archive) []string {
 		path.Base(a.Path)}
 }
 
-// placeWords says what the words for the places stand for.
-func placeWords(c kernel.Cluster, shown []backups.Archive) string {
+// placeLegend explains the short names of places in the list.
+func placeLegend(c kernel.Cluster, shown []backups.Archive) string {
 	var b strings.Builder
 	var nodes []string
 	for _, a := range shown {
@@ -157,7 +152,7 @@ func placeWords(c kernel.Cluster, shown []backups.Archive) string {
 	return b.String()
 }
 
-// placeRemarks says what is wrong with which archive where.
+// placeRemarks lists the copies that are damaged, missing or unreachable.
 func placeRemarks(c kernel.Cluster, shown []backups.Archive) string {
 	var b strings.Builder
 	for _, a := range shown {
@@ -173,8 +168,8 @@ func placeRemarks(c kernel.Cluster, shown []backups.Archive) string {
 	return b.String()
 }
 
-// keptWords says what retention keeps each archive on its node for.
-func keptWords(c kernel.Cluster, shown, there []backups.Archive) string {
+// retentionTable shows why retention keeps each archive on its node.
+func retentionTable(c kernel.Cluster, shown, there []backups.Archive) string {
 	if c.Keep.Off() {
 		return ""
 	}

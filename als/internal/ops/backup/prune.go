@@ -15,15 +15,13 @@ import (
 	"alsbot/backups"
 )
 
-const (
-	// pruneMost limits the archives that one run removes. The next run
-	// continues.
-	pruneMost = 50
-)
+// maxPruned limits the archives that one run removes. The next run
+// continues.
+const maxPruned = 50
 
 var stepPrune = kernel.StepID{Key: "prune", Label: "remove what retention does not keep"}
 
-// Prune is proven by a new look that no longer finds the files.
+// Prune is `backups prune`, which removes the archives that retention doesn't keep. It succeeds if a new probe no longer finds them.
 var Prune = kernel.Operation{
 	Name: "backups prune", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Change), Archives: true,
 	Summary:             "remove the archives that retention doesn't keep",
@@ -42,11 +40,11 @@ var Prune = kernel.Operation{
 	Checks: func(_ kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 		return archives.ProbeAll(c), nil
 	},
-	Plan:  planBackupsPrune,
-	Judge: judgeBackupsPrune,
+	Plan:  planPrune,
+	Judge: judgePrune,
 }
 
-func planBackupsPrune(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+func planPrune(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
 	p := kernel.NewPlan(r, kernel.Change)
 	if c.Keep.Off() {
 		return p, kernel.Refuse(kernel.Advise("Set clusters[].backup.keep, and restart alsbot."),
@@ -54,15 +52,15 @@ func planBackupsPrune(r kernel.Request, c kernel.Cluster, rs kernel.Results) (ke
 	}
 	all := backups.OnNodes(c.History.Archives)
 	states := archives.States(rs, archives.ListID, all)
-	there := present(all, states)
-	fates := backups.Retain(c.Keep, there, notAhead(c.Asked, all, rs))
+	there := retainable(all, states)
+	fates := backups.Retain(c.Keep, there, retentionTime(c.Asked, all, rs))
 	going := slices.DeleteFunc(slices.Clone(there), func(a backups.Archive) bool { return !fates[a.Run].Go })
 	slices.SortFunc(going, backups.Older)
-	going = going[:min(len(going), pruneMost)]
-	if silent := unanswered(all, states); len(silent) > 0 {
+	going = going[:min(len(going), maxPruned)]
+	if silent := silentNodes(all, states); len(silent) > 0 {
 		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "unseen-archives", Subjects: silent,
-			Text: "no answer from " + prose.List(silent) +
-				", so alsbot removes no archives there", Fix: kernel.Advise("When it is back, type %s.", c.Command("backups", "prune"))})
+			Text: "no answer from " + prose.List(silent) + ", so alsbot removes no archives there",
+			Fix:  kernel.Advise("When it is back, type %s.", c.Command("backups", "prune"))})
 	}
 	if len(going) == 0 {
 		p.Nothing = fmt.Sprintf("retention (%s) removes none of %s; `backups` shows why each one stays", c.Keep,
@@ -75,8 +73,8 @@ func planBackupsPrune(r kernel.Request, c kernel.Cluster, rs kernel.Results) (ke
 		p.Facts = append(p.Facts, kernel.Fact{Key: "removes:" + a.Run, Name: "removes " + a.Run,
 			Value: fmt.Sprintf("%s: %s, of %s, %s", a.Place(), a.Verdict, c.FormatTime(a.Taken()), prose.Size(a.Size))})
 	}
-	p.Facts = append(p.Facts, kernel.Fact{Key: "total", Name: "in all", Value: fmt.Sprintf("%s, %s", prose.Count(len(going), "archive"),
-		prose.Size(bytes))})
+	p.Facts = append(p.Facts, kernel.Fact{Key: "total", Name: "in all",
+		Value: fmt.Sprintf("%s, %s", prose.Count(len(going), "archive"), prose.Size(bytes))})
 	for _, a := range all {
 		switch {
 		case states[a.Run] != backups.Sound:
@@ -96,9 +94,9 @@ func planBackupsPrune(r kernel.Request, c kernel.Cluster, rs kernel.Results) (ke
 	return p, nil
 }
 
-// notAhead returns the time by which retention decides: now, but not where a node's clock is
-// more than a day behind that. What the alsbot host's clock has dated ahead then counts for nothing.
-func notAhead(now time.Time, all []backups.Archive, rs kernel.Results) time.Time {
+// retentionTime returns the time by which retention decides. That is now, unless a node's clock is more than a day behind: then the
+// node's time counts, so that a host clock that has jumped ahead expires nothing.
+func retentionTime(now time.Time, all []backups.Archive, rs kernel.Results) time.Time {
 	for _, b := range archives.Batches(archives.ListID, all) {
 		r, _ := rs.Of(b.ID, b.Node)
 		if at := time.Unix(prose.ParseBytes(kernel.KeyValues(r.Output)["now"]), 0); at.Unix() > 0 && now.After(at.AddDate(0, 0, 1)) {
@@ -108,8 +106,8 @@ func notAhead(now time.Time, all []backups.Archive, rs kernel.Results) time.Time
 	return now
 }
 
-// unanswered returns the nodes that did not tell which archives are there.
-func unanswered(all []backups.Archive, states map[string]string) []string {
+// silentNodes returns the nodes that did not tell which archives are there.
+func silentNodes(all []backups.Archive, states map[string]string) []string {
 	var nodes []string
 	for _, a := range all {
 		if states[a.Run] == archives.StateUnknown {
@@ -119,9 +117,8 @@ func unanswered(all []backups.Archive, states map[string]string) []string {
 	return prose.Unique(nodes)
 }
 
-// newestKept returns the two newest archives of each series that stay on a node. The script reads
-// them, and removes nothing from the node if one has changed. The newest alone may be minutes old:
-// what is overwritten every day would never be found.
+// newestKept returns the two newest archives of each series that stay on a node. The script reads them, and removes nothing from the
+// node if one has changed. One is not enough: the newest may be only minutes old, so damage that recurs daily would go unnoticed.
 func newestKept(stays []backups.Archive, node string) (out []backups.Archive) {
 	kept := map[string]int{}
 	slices.SortFunc(stays, backups.Older)
@@ -142,16 +139,16 @@ func pruneArgv(c kernel.Cluster, b archives.Batch, stays []backups.Archive) []st
 	return kernel.Script(archives.PruneScript, "alsbot-prune", args...)
 }
 
-// pruneWords explains the words by which the script says why a file stays.
-var pruneWords = map[string]string{
+// keepReasons explains the words by which the script says why a file stays.
+var keepReasons = map[string]string{
 	"elsewhere": "it isn't in the backup directory, so it stays",
 	"altered":   "it has changed since it was made, so it stays",
 	"stuck":     "the login user can't remove it",
 }
 
-// judgeBackupsPrune counts an archive as removed only if a new probe no longer
+// judgePrune counts an archive as removed only if a new probe no longer
 // finds it.
-func judgeBackupsPrune(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgePrune(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
 	going := slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool {
 		return p.FactByKey("removes:"+a.Run).Value == ""
 	})
@@ -174,13 +171,15 @@ func judgeBackupsPrune(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs ker
 		for i, a := range b.Archives {
 			word, where, found := said["f"+strconv.Itoa(i)], a.Place(), backups.Archive{Run: a.Run}
 			switch {
-			case states[a.Run] != backups.Missing || said["why"] != "": // a script that says why has removed nothing
-				where += ": " + cmp.Or(pruneWords[word], kato.Printable(cmp.Or(res.Trouble, said["why"]), 200), "unknown reason")
+			// If the script gives a reason, it has removed nothing.
+			case states[a.Run] != backups.Missing || said["why"] != "":
+				where += ": " + cmp.Or(keepReasons[word], kato.Printable(cmp.Or(res.Trouble, said["why"]), 200), "unknown reason")
 				if word == backups.Altered {
 					found.Seen = backups.Altered
 				}
 				word = "STAYS"
-			case word == backups.Missing: // someone else removed it, or moved it
+			// Someone else has removed or moved the file.
+			case word == backups.Missing:
 				before, found.Seen = before+1, backups.Missing
 			default:
 				gone, bytes, word, found.Gone = gone+1, prose.AddSizes(bytes, a.Size), "removed", "removed by retention"

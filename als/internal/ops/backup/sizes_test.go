@@ -21,7 +21,7 @@ func TestClaimedSizes(t *testing.T) {
 	looked := kernel.Results{{Key: archives.ListID.Key, Node: "10.0.0.1", Output: []byte("dir=/mnt\nf0=" + huge + "\n")}}
 	for _, max := range []int64{0, 4 << 40} {
 		c.MaxSize = max
-		p, err := planBackupsFetch(r, c, looked)
+		p, err := planFetch(r, c, looked)
 		f, stopped := p.Stopped()
 		if err != nil || !stopped || len(p.Steps) > 0 || (max > 0) != strings.Contains(f.Text, "more than backup.max_size (4.0 TiB)") {
 			t.Errorf("max_size %d: %v, %+v, %d steps", max, err, p.Findings, len(p.Steps))
@@ -41,7 +41,7 @@ func TestClaimedSizes(t *testing.T) {
 		old.Path = "/mnt/helion-export-prod-2026110" + string('1'+rune(len(c.History.Archives))) + "T030000Z.tgz"
 		c.History.Archives = append(c.History.Archives, old)
 	}
-	p, err := planBackupsPrune(kernel.Request{Operation: "backups prune"}, c, kernel.Results{{Key: archives.ListID.Key, Node: "10.0.0.1", Output: []byte("dir=/mnt\nf0=" + huge + "\nf1=" + huge + "\nf2=" + huge + "\n")}})
+	p, err := planPrune(kernel.Request{Operation: "backups prune"}, c, kernel.Results{{Key: archives.ListID.Key, Node: "10.0.0.1", Output: []byte("dir=/mnt\nf0=" + huge + "\nf1=" + huge + "\nf2=" + huge + "\n")}})
 	if err != nil || len(p.Steps) == 0 {
 		t.Fatalf("%v, %+v", err, p)
 	}

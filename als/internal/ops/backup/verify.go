@@ -21,10 +21,9 @@ var (
 	stepReadCopy  = kernel.StepID{Key: "copy-again", Label: "read the copy again"}
 )
 
-const (
-	flagCopy = "copy"
-)
+const flagCopy = "copy"
 
+// Verify is `backups verify`, which reads an archive or one of its copies in full and compares it with the record.
 var Verify = kernel.Operation{
 	Name: "backups verify", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Read), Archives: true,
 	Summary: "read a backup again in full, and compare it with its record",
@@ -44,8 +43,7 @@ var Verify = kernel.Operation{
 			return kernel.Plan{}, err
 		case one != nil:
 			return kernel.NewReadPlan(r, kernel.Step{Key: stepReadCopy.Key, Name: stepReadCopy.Label, Node: kernel.Here,
-				Argv: []string{"read", one.Place}, Copy: one,
-				Repeatable: true, Tolerate: true, Limit: kernel.ReadLimit}), nil
+				Argv: []string{"read", one.Place}, Copy: one, Repeatable: true, Tolerate: true, Limit: kernel.ReadLimit}), nil
 		}
 		read := kernel.Script(archives.MountScript+archives.ReadScript+archives.InspectScript, "alsbot-read", a.Path)
 		if a.File != "" {
@@ -53,7 +51,7 @@ var Verify = kernel.Operation{
 		}
 		return kernel.NewReadPlan(r, stepReadAgain.Step(a.Node, read).Tolerated().WithLimit(kernel.ReadLimit)), nil
 	},
-	Judge: judgeBackupsVerify,
+	Judge: judgeVerify,
 }
 
 // verifiable returns the backup that a request names, and the copy to read; nil
@@ -74,7 +72,7 @@ func verifiable(r kernel.Request, c kernel.Cluster) (backups.Archive, *backups.C
 	return a, one, err
 }
 
-func judgeBackupsVerify(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgeVerify(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
 	a, one, err := verifiable(r, c)
 	if err != nil {
 		return probe.UnreadVerdict(kernel.FindingOf(kernel.Stop, err))
@@ -105,7 +103,8 @@ func judgeBackupsVerify(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs ke
 			news = backups.Copy{Place: one.Place, Away: c.Asked}
 		}
 		v.Archives = []backups.Archive{{Run: a.Run, Copies: []backups.Copy{news}}}
-	} else if state == archives.StateUnreachable { // what is on record of the archive still holds
+	} else if state == archives.StateUnreachable {
+		// An unreachable node says nothing about the archive, so its record stays.
 		v.Archives, v.News = nil, false
 	}
 	if state != backups.Sound {
@@ -115,7 +114,8 @@ func judgeBackupsVerify(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs ke
 	if v.Outcome = kernel.Succeeded; v.News {
 		v.Summary = strings.Replace(found, "Sound", "Sound again", 1)
 	}
-	if one != nil && r.Flag(flagCopy) == "" { // nobody chose the copy
+	// The request didn't ask for a copy, so say why the original wasn't read.
+	if one != nil && r.Flag(flagCopy) == "" {
 		how := "gone"
 		if a.Gone == "" && a.Seen != backups.Missing {
 			how = a.Seen
@@ -151,7 +151,8 @@ func badCopyAdvice(c kernel.Cluster, a backups.Archive, bad *backups.Copy, state
 		return next.And(kernel.Advise("Move %s away. To make a new copy, type %s.", bad.Place, c.Command("backups", "fetch", a.Run)))
 	}
 	again := c.Command("export", "cluster")
-	if a.Series() != "export cluster" { // of a node, of chosen contents, or a file
+	// A backup of one node, of chosen contents or of a file is made again by repeating its run.
+	if a.Series() != "export cluster" {
 		again = kernel.Typed("retry " + cmp.Or(a.Of, a.Run))
 	}
 	return next.And(kernel.Advise("To take a new one, type %s.", again))

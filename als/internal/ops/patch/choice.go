@@ -12,13 +12,12 @@ import (
 	"alsbot/als/kato"
 )
 
-// The patches that a request is about, and the roles and nodes that they
-// touch.
+// This file chooses the patches that a request is about, and finds the roles and nodes that they affect.
 
 // patchLists are the two lists that decide which patches a request is about.
 type patchLists struct {
-	now kato.PatchList // as a rule those that are missing
-	all kato.PatchList // with those that are installed; empty if it could not be read
+	now kato.PatchList // The default list, which usually has only the missing patches.
+	all kato.PatchList // The list with the installed patches too; empty if it could not be read.
 }
 
 // choosePatches returns the patches that a request is about. If there is
@@ -36,14 +35,14 @@ func choosePatches(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *ker
 	name := r.Arg(0)
 	if name == "" {
 		if len(candidates) == 0 {
-			noPatches(r, p, c, rs, lists)
+			explainNoPatches(r, p, c, rs, lists)
 		}
 		return candidates, false
 	}
 	if i := slices.IndexFunc(candidates, func(pt kato.Patch) bool { return pt.Name == name }); i >= 0 {
 		return candidates[i : i+1], false
 	}
-	notACandidate(p, name, lists, r, c, rs)
+	explainNotCandidate(p, name, lists, r, c, rs)
 	return nil, true
 }
 
@@ -58,7 +57,8 @@ func readPatchLists(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *ke
 	if m := now.Mismatch(); m != "" {
 		p.Findings.Warn(m+"; alsbot uses the list", kernel.Advice{})
 	}
-	where, _ := probe.ReadPatches(c, rs, probe.PatchNodesID) // not every kato tells it
+	// Not every version of kato lists patches by node.
+	where, _ := probe.ReadPatches(c, rs, probe.PatchNodesID)
 	for _, pt := range where.Pending() {
 		if _, listed := now.Find(pt.Name); pt.Nodes && !listed {
 			now.Patches = append(now.Patches, pt)
@@ -73,9 +73,8 @@ func readPatchLists(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *ke
 	return patchLists{now: now, all: all}, true
 }
 
-// noPatches notes in the plan that there is no patch to install, or to take
-// out, and where else there is one.
-func noPatches(r kernel.Request, p *kernel.Plan, c kernel.Cluster, rs kernel.Results, lists patchLists) {
+// explainNoPatches notes in the plan that there is no patch to install or revert, and whether other nodes have one.
+func explainNoPatches(r kernel.Request, p *kernel.Plan, c kernel.Cluster, rs kernel.Results, lists patchLists) {
 	target := patchTarget(r, c)
 	state, elsewhere := "missing", lists.now.Pending()
 	if r.Operation != opInstallName {
@@ -90,9 +89,8 @@ func noPatches(r kernel.Request, p *kernel.Plan, c kernel.Cluster, rs kernel.Res
 	}
 }
 
-// notACandidate notes in the plan why the named patch cannot be installed, or
-// taken out.
-func notACandidate(p *kernel.Plan, name string, lists patchLists, r kernel.Request, c kernel.Cluster, rs kernel.Results) {
+// explainNotCandidate notes in the plan why the named patch cannot be installed, reinstalled or reverted.
+func explainNotCandidate(p *kernel.Plan, name string, lists patchLists, r kernel.Request, c kernel.Cluster, rs kernel.Results) {
 	_, waiting := lists.now.Find(name)
 	known, listed := lists.find(name)
 	switch {
@@ -108,8 +106,7 @@ func notACandidate(p *kernel.Plan, name string, lists patchLists, r kernel.Reque
 	}
 }
 
-// find returns a patch as the list tells it that says more: with its nodes, if
-// any does.
+// find looks a patch up in both lists, and prefers the entry that names its nodes.
 func (l patchLists) find(name string) (kato.Patch, bool) {
 	now, ok := l.now.Find(name)
 	if all, listed := l.all.Find(name); listed && (!ok || !now.Nodes) {

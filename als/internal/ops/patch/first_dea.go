@@ -18,13 +18,13 @@ import (
 	"alsbot/als/state"
 )
 
-// With --first, one DEA gets the patches before all other nodes, which follow only if it is well again.
+// With --first, one DEA gets the patches before all other nodes, which follow only once it is healthy again.
 
 const (
 	flagFirst     = "first"
 	factInstances = "running instances of apps"
-	// appsPatience is how long apps may take to run again.
-	appsPatience = 5 * time.Minute
+	// appsTimeout is how long apps may take to run again.
+	appsTimeout = 5 * time.Minute
 )
 
 var (
@@ -38,7 +38,8 @@ var (
 // countInstances prints how many containers run on a DEA. Each instance of an app is one, and kato doesn't list them.
 const countInstances = `ids=$(docker ps -q 2>/dev/null || sudo -n docker ps -q) || exit; set -- $ids; echo "instances=$#"`
 
-// instanceProbes ask all DEAs: the apps of one that restarts may come back on another.
+// instanceProbes returns probes that count app instances on all DEAs, because the apps of a DEA that restarts may come back on
+// another.
 func instanceProbes(c kernel.Cluster) (steps []kernel.Step) {
 	for _, n := range c.NodesWith("dea") {
 		steps = append(steps, probeInstances.Probe(c.StepNode(n.IP), kernel.Script(countInstances, "alsbot-instances")).Tolerated())
@@ -46,6 +47,7 @@ func instanceProbes(c kernel.Cluster) (steps []kernel.Step) {
 	return steps
 }
 
+// instances adds up the app instances that instanceProbes found.
 func instances(c kernel.Cluster, rs kernel.Results) (n int, err error) {
 	for _, s := range instanceProbes(c) {
 		r, _ := rs.Of(probeInstances, s.Node)
@@ -60,7 +62,7 @@ func instances(c kernel.Cluster, rs kernel.Results) (n int, err error) {
 
 // withFirstDEA puts the step for one DEA before a plan's own.
 func withFirstDEA(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, patches []kato.Patch) (kernel.Plan, error) {
-	if f, unwell := unwellWithPatch(c, rs, patches); unwell {
+	if f, unwell := unhealthyPatchedDEA(c, rs, patches); unwell {
 		p.Findings, p.Steps = append(p.Findings, f), nil
 		return p, nil
 	}
@@ -81,17 +83,19 @@ func withFirstDEA(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 	}
 	p.Note(factInstances, strconv.Itoa(n))
 	dea := p.Roles[i].Node
-	r.Flags = map[string][]string{kernel.FlagNode: {dea}, probe.FlagOnlyThis: {""}} // which every kato can do
+	// Every version of kato can patch the node on which it runs.
+	r.Flags = map[string][]string{kernel.FlagNode: {dea}, probe.FlagOnlyThis: {""}}
 	p.Steps = slices.Insert(p.Steps, 0, stepFirst.Step(dea, patchArgv(r, c)))
 	p.Facts = append(p.Facts, kernel.Fact{Key: impact.FactFirst, Name: "first", Value: dea})
 	p.Between = slices.Concat(instanceProbes(c), patchNodesProbe(c, probe.PatchNodesAfterID),
 		[]kernel.Step{patchesProbe(r, c, probe.PatchesAfterID)})
-	p.Patience = appsPatience
+	p.Patience = appsTimeout
 	return p, nil
 }
 
-// firstHolds keeps the patches from the other nodes until the first DEA has them and is well. What can't be read isn't.
-func firstHolds(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs kernel.Results) (why string, waits bool) {
+// checkFirstDEA says why the other nodes must not be patched yet, and whether waiting may help. The first DEA must have the patches
+// and be healthy. A state that can't be read counts as unhealthy.
+func checkFirstDEA(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs kernel.Results) (why string, waits bool) {
 	r, _ := rs.Of(stepFirst, "")
 	if said := kato.Complaint(r.Output); said != "" {
 		return said, false
@@ -106,7 +110,8 @@ func firstHolds(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs kernel.Re
 	switch has, uncounted := instances(c, rs); {
 	case unread != nil || uncounted != nil:
 		return cmp.Or(unread, uncounted).Error(), true
-	case missing.Outcome() == state.Failed: // ALS 1.0 doesn't tell it by node
+	// Only a proven miss stops the run, because ALS 1.0 doesn't list patches by node.
+	case missing.Outcome() == state.Failed:
 		return missing.Missing(), false
 	case len(down)+len(moving) > 0:
 		return prose.List(append(down, moving...)), len(down) == 0
@@ -123,8 +128,8 @@ func stoppedAtFirst(rs kernel.Results) (first kernel.Result, stopped bool) {
 	return first, ran && (!wentOn || rest.NotBegun)
 }
 
-// haltedAtFirst adds to an ending that the patches went no further than one DEA. The next step is then the way back for
-// that DEA, and never to patch the others.
+// haltedAtFirst adds to the wording that the run stopped after the first DEA. The advice is then to revert that DEA, and never to
+// patch the others.
 func haltedAtFirst(end *judge.Wording, c kernel.Cluster, p kernel.Plan, rs kernel.Results) {
 	first, stopped := stoppedAtFirst(rs)
 	if !stopped {
@@ -157,9 +162,9 @@ func haltedAtFirst(end *judge.Wording, c kernel.Cluster, p kernel.Plan, rs kerne
 	}
 }
 
-// unwellWithPatch returns a finding that stops if a DEA that has one of the patches isn't healthy. The patch may be the cause,
-// and would then bring down the next DEA too.
-func unwellWithPatch(c kernel.Cluster, rs kernel.Results, patches []kato.Patch) (kernel.Finding, bool) {
+// unhealthyPatchedDEA stops the plan if a DEA that already has one of the patches isn't healthy. The patch may be the cause, and
+// would then bring down the next DEA too.
+func unhealthyPatchedDEA(c kernel.Cluster, rs kernel.Results, patches []kato.Patch) (kernel.Finding, bool) {
 	status, _ := probe.ReadStatus(c, rs, probe.RolesID)
 	for _, n := range c.NodesWith("dea") {
 		for _, pt := range patches {

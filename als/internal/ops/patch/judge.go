@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"alsbot/als/internal/failure"
 	"alsbot/als/internal/judge"
@@ -14,14 +15,13 @@ import (
 	"alsbot/als/state"
 )
 
-// What patch commands are to bring about. A new list shows where a patch is. Their processes show that
-// its roles have restarted.
+// This file judges patch commands. A new list of patches shows where each is installed, and new processes show that its
+// roles have restarted.
 
-const (
-	factRecord = "the record of installed patches"
-)
+const factRecord = "the record of installed patches"
 
-// patchWants wants patches to be in, or out, on one node ("": all), and their roles to have restarted.
+// patchWants returns the goal of a patch command: the patches are installed or removed on one node ("" for all), and their roles
+// have restarted.
 func patchWants(r kernel.Request, names []string, node string, pairs []kernel.RoleOnNode) (wants []state.Want) {
 	value := judge.PatchInstalled
 	if r.Operation == opRevertName || r.Operation == opResetName {
@@ -31,12 +31,14 @@ func patchWants(r kernel.Request, names []string, node string, pairs []kernel.Ro
 		wants = append(wants, state.Want{Subject: judge.PatchOn(name, node), Value: value})
 	}
 	switch r.Operation {
-	case opReinstallName: // the list is the same before and after
+	// The list of patches can't prove a reinstall: it is the same before and after.
+	case opReinstallName:
 		wants = append(wants, state.Want{Subject: state.Subject{Kind: judge.SubjectReinstall}, Value: probe.CommandDone})
 	case opUpdateName:
 		wants = append(wants, state.Want{Subject: state.Subject{Kind: judge.SubjectFetched}, Value: probe.CommandDone})
 	case opResetName:
-		if len(wants) == 0 { // it couldn't be read
+		// Without names, the record couldn't be read when the plan was made.
+		if len(wants) == 0 {
 			wants = append(wants, state.Want{Subject: state.Subject{Kind: factRecord}})
 		}
 	}
@@ -58,7 +60,8 @@ func patchOutcome(c kernel.Cluster, p kernel.Plan, rs kernel.Results) state.Fact
 	return judge.CommandFact(c, p, rs, p.Steps, len(p.Steps)-1, p.Operation, bad)
 }
 
-func patchEnding(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
+// patchWording words the result of install, reinstall and revert.
+func patchWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
 	said := patchOutcome(c, p, rs)
 	seen := probe.RestartsOf(c, p, rs, p.Roles)
 	if r.Operation == opReinstallName && said.Value != probe.CommandFailed { // The list is the same before and after a reinstall.
@@ -66,11 +69,11 @@ func patchEnding(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Re
 	}
 	end := judge.Wording{Done: patchDone[r.Operation] + ": " + prose.List(p.PatchNames()), Facts: patchesByRecord(p, said, seen, now)}
 	end.Facts[state.Subject{Kind: r.Operation}], end.Facts[judge.RestartOf("")] = said, patchRestart(seen, said)
-	end.Besides, end.Wants = unshown(c, p, rs, now), sameCount(p.Before, now)
+	end.Besides, end.Wants = unplannedPatches(c, p, rs, now), completeListWants(p.Before, now)
 	now = judge.WithFacts(now, end.Facts)
-	end.Again = patchAgain(r, c, p, rs, now, seen)
+	end.Again = patchAdvice(r, c, p, rs, now, seen)
 	if missing := missingPatches(now, p); len(missing) > 0 { // A missing patch explains the missing restart.
-		end.Moot, end.Touched = []state.Subject{judge.RestartOf("")}, patchTouched(p, missing, seen)
+		end.Moot, end.Touched = []state.Subject{judge.RestartOf("")}, partialResult(p, missing, seen)
 	}
 	haltedAtFirst(&end, c, p, rs)
 	if !r.Has(FlagNoRestart) {
@@ -80,8 +83,8 @@ func patchEnding(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Re
 		}
 		return end
 	}
-	turned := probe.RestartedRoles(c, p, rs, nil)
-	old := slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool { return slices.Contains(turned, on) })
+	restarted := probe.RestartedRoles(c, p, rs, nil)
+	old := slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool { return slices.Contains(restarted, on) })
 	if end.More = " No role restarted."; len(old) > 0 {
 		end.More = " Still running the old code: " + kernel.RoleWords(old) + "."
 		end.Next = kernel.Offer("To load the new code, type %s.", kernel.RoleCommands(c, "restart", old)...)
@@ -119,16 +122,16 @@ func patchesByRecord(p kernel.Plan, said state.Fact, seen probe.Restarts, now st
 	return facts
 }
 
-// patchTouched says what a run has done that missed some of its patches.
-func patchTouched(p kernel.Plan, missing []state.Miss, seen probe.Restarts) (said string) {
+// partialResult says what a run did achieve although some of its patches are not in the wanted state.
+func partialResult(p kernel.Plan, missing []state.Miss, seen probe.Restarts) (said string) {
 	others := slices.DeleteFunc(p.PatchNames(), func(name string) bool {
 		return slices.ContainsFunc(missing, func(m state.Miss) bool { return m.Want.Subject.Name == name })
 	})
 	if len(others) > 0 {
 		said = patchDone[p.Operation] + ": " + prose.UpToThree(others) + ". "
 	}
-	if turned := slices.Concat(seen.Renewed, seen.Partly); len(turned) > 0 {
-		return said + "Restarted: " + kernel.RoleWords(turned)
+	if restarted := slices.Concat(seen.Renewed, seen.Partly); len(restarted) > 0 {
+		return said + "Restarted: " + kernel.RoleWords(restarted)
 	}
 	if len(seen.Same) > 0 && len(seen.Unseen) == 0 {
 		return said + "Nothing was restarted"
@@ -136,9 +139,9 @@ func patchTouched(p kernel.Plan, missing []state.Miss, seen probe.Restarts) (sai
 	return said
 }
 
-// sameCount wants kato's lists to be as whole as they were. That a list which has lost patches lacks one as missing
-// proves nothing.
-func sameCount(before, now state.State) (wants []state.Want) {
+// completeListWants requires kato's lists to be as complete as before the run. A truncated list doesn't show a patch as missing, but
+// that doesn't prove it installed.
+func completeListWants(before, now state.State) (wants []state.Want) {
 	listed, counted := state.Subject{Kind: judge.SubjectListed}, state.Subject{Kind: judge.SubjectCounted}
 	if had := before[listed].Value; had != "" && now[listed].Value != "" {
 		wants = append(wants, state.Want{Subject: listed, Relation: state.AtLeast, Value: had, Doubt: true})
@@ -149,9 +152,9 @@ func sameCount(before, now state.State) (wants []state.Want) {
 	return wants
 }
 
-// unshown returns the patches that went in although nobody was shown them, as far as the two readings don't differ in them:
-// kato itself fetches a patch that was published after the last check. Either kato's output names it, or its lists do.
-func unshown(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) (changes []state.Change) {
+// unplannedPatches returns the patches that were installed although the plan didn't show them: kato itself fetches a patch that was
+// published after the last check. It leaves out those that the comparison of the states before and after already reports.
+func unplannedPatches(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) (changes []state.Change) {
 	r, _ := rs.Of(stepPatch, "")
 	names := kato.ReadPatched(r.Output)
 	if p.Operation == opInstallName {
@@ -167,8 +170,8 @@ func unshown(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State
 	return changes
 }
 
-// newlyInstalled returns the patches that the list of all patches has as new and installed. Without that list it returns those
-// that no longer wait.
+// newlyInstalled returns the installed patches that are new in the list of all patches. Without that list, it returns those that are
+// no longer pending.
 func newlyInstalled(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) []string {
 	_, waitingRead := now[state.Subject{Kind: judge.SubjectCounted}]
 	if _, allRead := now[state.Subject{Kind: judge.SubjectListed}]; !allRead {
@@ -191,18 +194,19 @@ func forSomeNode(c kernel.Cluster, rs kernel.Results, name string) bool {
 	return slices.ContainsFunc(c.Nodes, func(n kato.Node) bool { return judge.AppliesTo(c, pt, n.IP) })
 }
 
-// patchAgain says what to type if the patches aren't where they should be.
-func patchAgain(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State, seen probe.Restarts) kernel.Advice {
+// patchAdvice says what to type if the patches aren't where they should be.
+func patchAdvice(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State,
+	seen probe.Restarts) kernel.Advice {
 	missing := missingPatches(now, p)
 	wrong := len(missing) > 0
 	old := slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool { return slices.Contains(seen.Renewed, on) })
 	switch {
-	case wrong && !missing[0].Proven, len(now.Misses(sameCount(p.Before, now))) > 0:
+	case wrong && !missing[0].Proven, len(now.Misses(completeListWants(p.Before, now))) > 0:
 		return kernel.Advise("To check, type %s.", c.Command("patch", "status", "--all"))
 	case !wrong && r.Operation == opReinstallName && now[state.Subject{Kind: r.Operation}].Value == "":
 		return kernel.Advise("To check, type %s.", c.Command("logs", "kato"))
 	case !wrong && r.Operation != opReinstallName && len(old) > 0:
-		return loadNew("Their", c, old)
+		return restartAdvice("Their", c, old)
 	case r.Operation != opInstallName && !wrong:
 		return kernel.ReadOutput
 	case r.Operation == opRevertName || r.Operation == opResetName:
@@ -217,12 +221,12 @@ func patchAgain(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 		return now[judge.PatchOn(name, patchTarget(r, c))].Value == judge.PatchInstalled
 	}
 	if judge.StepFailed(p, rs) && slices.ContainsFunc(p.PatchNames(), in) && len(old) > 0 {
-		next = next.And(loadNew("The others are in, but their", c, old))
+		next = next.And(restartAdvice("The others are in, but their", c, old))
 	}
 	return next
 }
 
-func loadNew(whose string, c kernel.Cluster, old []kernel.RoleOnNode) kernel.Advice {
+func restartAdvice(whose string, c kernel.Cluster, old []kernel.RoleOnNode) kernel.Advice {
 	return kernel.Offer(whose+" roles may still run the old code. To load the new code, type %s.", kernel.RoleCommands(c, "restart", old)...)
 }
 
@@ -244,8 +248,8 @@ func installAgain(r kernel.Request, c kernel.Cluster) kernel.Typed {
 	return c.Command(words...)
 }
 
-// updateEnding tells a list that was fetched from one that is as it was.
-func updateEnding(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
+// updateWording words the result of `patch update`. A changed list proves that it was fetched; otherwise kato's history decides.
+func updateWording(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
 	fetched, listed := patchOutcome(c, p, rs), patchesOf(now)
 	_, read := p.Before[state.Subject{Kind: judge.SubjectCounted}]
 	changed := read && !slices.Equal(patchesOf(p.Before), listed)
@@ -261,9 +265,9 @@ func updateEnding(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 	}
 	missing := waiting.Pending()
 	fresh := slices.DeleteFunc(patchNames(missing), func(name string) bool { return slices.Contains(patchesOf(p.Before), name) })
-	end := judge.Wording{Done: fmt.Sprintf("The list was fetched: %s missing, %d of them new", prose.CountIs(len(missing), "patch"),
-		len(fresh)),
-		Report: patchTable(missing), Facts: state.State{{Kind: judge.SubjectFetched}: fetched}, Besides: unshown(c, p, rs, now),
+	done := fmt.Sprintf("The list was fetched: %s missing, %d of them new", prose.CountIs(len(missing), "patch"), len(fresh))
+	end := judge.Wording{Done: done,
+		Report: patchTable(missing), Facts: state.State{{Kind: judge.SubjectFetched}: fetched}, Besides: unplannedPatches(c, p, rs, now),
 		Again: kernel.Advise("Check that the core reaches the patch server (a proxy may be needed), then try again.")}
 	if len(missing) > 0 {
 		end.Next = kernel.Offer("To install, type %s.", c.Command("patch", "install"))
@@ -271,6 +275,7 @@ func updateEnding(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 	return end
 }
 
+// patchesOf returns the sorted names of the patches that a state has for the whole cluster.
 func patchesOf(s state.State) (names []string) {
 	for on := range s {
 		if on.Kind == kernel.SubjectPatch && on.Node == "" {
@@ -281,9 +286,29 @@ func patchesOf(s state.State) (names []string) {
 	return names
 }
 
-func resetEnding(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results, _ state.State) judge.Wording {
+func resetWording(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results, _ state.State) judge.Wording {
 	after, _ := probe.ReadPatches(c, rs, probe.PatchesAfterID)
 	return judge.Wording{Done: "The record of installed patches is gone; kato offers " + prose.Count(len(after.Pending()), "patch"),
 		Report: patchTable(after.Pending()),
 		Next:   kernel.Offer("To install them again, type %s.", installAgain(r, c)), Again: kernel.ReadOutput}
+}
+
+// earlierPatchWants derives the wants of an old plan from the patches that its approvers saw.
+func earlierPatchWants(r kernel.Request, c kernel.Cluster, p kernel.Plan) []state.Want {
+	patches := cmp.Or(p.FactByKey("patches"), p.FactByKey("recorded-patches"))
+	if patches.Value == "" {
+		return nil
+	}
+	return patchWants(r, patches.Items(), patchTarget(r, c), p.Roles)
+}
+
+// earlierUpdateWants returns the wants of an old plan of `patch update`, and restores the list of patches that it noted.
+func earlierUpdateWants(r kernel.Request, _ kernel.Cluster, p kernel.Plan) []state.Want {
+	if listed := p.Earlier.Listed; listed != nil {
+		p.Note(judge.SubjectCounted, state.None)
+		for name := range strings.FieldsSeq(*listed) {
+			p.Before[judge.PatchOn(name, "")] = state.Fact{Unread: "it wasn't noted whether it is installed"}
+		}
+	}
+	return patchWants(r, nil, "", nil)
 }

@@ -13,12 +13,12 @@ import (
 // notRestartedBy returns the roles that a patch run has changed without a restart, and those that it hasn't touched.
 func notRestartedBy(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results,
 	outcome kernel.Outcome) (kernel.RolePairs, kernel.RolePairs) {
-	return unturned(r, c, p, rs), untouched(c, p, rs, outcome)
+	return rolesWithOldCode(r, c, p, rs), untouchedRoles(c, p, rs, outcome)
 }
 
-// unturned returns the roles that kato patch has changed and not restarted. What doesn't run
-// loads the new code when it starts.
-func unturned(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.RolePairs {
+// rolesWithOldCode returns the roles that kato has patched but not restarted. Roles that don't run are left out, because they load
+// the new code when they start.
+func rolesWithOldCode(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.RolePairs {
 	if _, ran := rs.Of(stepPatch, ""); !ran {
 		return nil
 	}
@@ -34,7 +34,7 @@ func unturned(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 	claimed := slices.DeleteFunc(probe.RestartedRoles(c, p, rs, nil), func(on kernel.RoleOnNode) bool {
 		return slices.Contains(seen.Same, on)
 	})
-	turned := append(claimed, seen.Renewed...)
+	restarted := append(claimed, seen.Renewed...)
 	return slices.DeleteFunc(slices.Clone(roles), func(on kernel.RoleOnNode) bool {
 		changed := func(name string) bool {
 			known, listed := where.Find(name)
@@ -44,14 +44,14 @@ func unturned(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 			}
 			return (waits && pt.PendingOn(on.Node)) == (p.Operation == opRevertName)
 		}
-		return slices.Contains(turned, on) || unseen == nil && !status.Of(on.Node, on.Role).Healthy() ||
+		return slices.Contains(restarted, on) || unseen == nil && !status.Of(on.Node, on.Role).Healthy() ||
 			unread == nil && !slices.ContainsFunc(p.PatchNames(), changed)
 	})
 }
 
-// untouched returns the roles that a patch run which hasn't succeeded was to restart, and of which nothing shows a restart.
-// A role that doesn't run loads the new code when it starts.
-func untouched(c kernel.Cluster, p kernel.Plan, rs kernel.Results, outcome kernel.Outcome) kernel.RolePairs {
+// untouchedRoles returns the roles that an unsuccessful patch run should have restarted, and that show no sign of a restart. Failed
+// roles are left out, because they load the new code when they start.
+func untouchedRoles(c kernel.Cluster, p kernel.Plan, rs kernel.Results, outcome kernel.Outcome) kernel.RolePairs {
 	if outcome == kernel.Succeeded || len(p.PatchNames()) == 0 {
 		return nil
 	}
@@ -59,12 +59,13 @@ func untouched(c kernel.Cluster, p kernel.Plan, rs kernel.Results, outcome kerne
 	status, unread := probe.ReadStatus(c, rs, probe.RolesAfterID)
 	done := patchOutcome(c, p, rs).Value == probe.CommandDone
 	return slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool {
-		turned := done || slices.Contains(claimed, on) || slices.Contains(seen.Renewed, on)
-		return turned && !slices.Contains(seen.Same, on) || unread == nil && status.Of(on.Node, on.Role) == "FATAL"
+		restarted := done || slices.Contains(claimed, on) || slices.Contains(seen.Renewed, on)
+		return restarted && !slices.Contains(seen.Same, on) || unread == nil && status.Of(on.Node, on.Role) == "FATAL"
 	})
 }
 
-// OldCodeAfter returns which roles run the old code once another run has ended.
+// OldCodeAfter updates the record of roles that run old code when a run has ended. It drops the roles that the run restarted, and
+// adds those that it patched without a restart.
 func OldCodeAfter(c kernel.Cluster, before []kernel.OldCode, run string, started time.Time, p kernel.Plan,
 	v kernel.Verdict) (left []kernel.OldCode) {
 	patched := slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { return s.ResultKey() == stepPatch.Key })
@@ -86,8 +87,8 @@ func OldCodeAfter(c kernel.Cluster, before []kernel.OldCode, run string, started
 	return left
 }
 
-// noteOldCode adds to a plan which roles of a node ("": any) run the old code and wouldn't be
-// restarted, and what to do about them: a restart may take out what others have reverted.
+// noteOldCode tells in the plan which roles of a node ("" for any) run old code and won't be restarted by it, and offers to restart
+// them.
 func noteOldCode(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, target string) {
 	var said []string
 	var all []kernel.RoleOnNode

@@ -13,6 +13,7 @@ import (
 	"alsbot/als/kato"
 )
 
+// Status is `patch status`, which lists the patches that aren't installed, or all of them.
 var Status = kernel.Operation{
 	Name: "patch status", Also: "patches updates", Family: familyPatch, Effect: kernel.FixedEffect(kernel.Read),
 	Summary:       "list the patches that aren't installed",

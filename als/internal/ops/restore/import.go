@@ -21,12 +21,9 @@ import (
 	"alsbot/backups"
 )
 
-// Imports: `kato data import` wipes the cluster's data and replaces it with an
-// archive's or a running old core's.
+// `kato data import` wipes the cluster's data and replaces it with that of an archive or of a running old core.
 
-const (
-	opImportNodeName = "import node"
-)
+const opImportNodeName = "import node"
 
 var (
 	probeAdmins = kernel.StepID{Key: "admins", Label: "see that the first user is set up"}
@@ -54,17 +51,18 @@ var legacyFlags = []kernel.Flag{
 		Help: "the time limit for staging each application from an old version", Since: "3.4"},
 }
 
+// ImportCluster is `import cluster`, which wipes the cluster's data and replaces it with that of a backup or an old core.
 var ImportCluster = importOp("import cluster", "replace the whole cluster's data with data from a backup or an old core", "", nil).
 	WithAlias("restore").
 	WithListing(kernel.TopicBackup, 30, "WIPE, restore")
 
+// ImportNode is `import node`, which wipes one node's data and replaces it with that of a backup or an old core.
 var ImportNode = importOp(opImportNodeName, "replace one node's data with data from a backup or an old core", "export node",
 	[]kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "this node; without it, the core"}}).
 	WithListing(kernel.TopicBackup, 50, "WIPE and restore one node")
 
-// importOp returns an import. It is proven by what kato names, a new entry of
-// its log or history and the running roles. Only the owners of the applications can
-// see more.
+// importOp builds an import operation. kato's report, a new entry in its log or history, and the running roles prove success. Only
+// the owners of the applications can check more.
 func importOp(name, summary, restores string, flags []kernel.Flag) kernel.Operation {
 	flags = append(flags, legacyFlags...)
 	return kernel.Operation{
@@ -86,7 +84,7 @@ func importOp(name, summary, restores string, flags []kernel.Flag) kernel.Operat
 		})...),
 		Checks: importChecks,
 		Plan:   planImport,
-		Judge:  judge.ByWants(importEnding),
+		Judge:  judge.ByWants(importWording),
 
 		LeavesPartialChange: isImportStep, EarlierWants: earlierImportWants,
 	}
@@ -128,13 +126,12 @@ func importChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 }
 
 func archiveProbe(node, file string) kernel.Step {
-	return archives.ReadID.Probe(node, kernel.Script(archives.MountScript+archives.ReadScript+archives.InspectScript, "alsbot-archive",
-		file)).WithLimit(2 * time.Hour)
+	read := kernel.Script(archives.MountScript+archives.ReadScript+archives.InspectScript, "alsbot-archive", file)
+	return archives.ReadID.Probe(node, read).WithLimit(2 * time.Hour)
 }
 
-// importNeeds returns an import's preconditions: what would ask a question,
-// refuse or be missing in the middle. What kato really needs depends on the
-// contents, so some only warn.
+// importNeeds returns an import's preconditions, which catch what would prompt, refuse or be missing halfway through. What kato
+// really needs depends on the contents, so some only warn.
 func importNeeds(r kernel.Request, c kernel.Cluster) []precheck.Need {
 	on := importNode(r, c)
 	needs := []precheck.Need{{Check: precheck.SudoAsksNothing, Node: on, Warn: true}, {Check: precheck.NotInMaintenance, Node: kernel.Core},
@@ -152,23 +149,24 @@ func planImport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
 		return p, err
 	}
-	var comes importSize
-	var bring []kernel.Step // what comes before the import; what removes temporary files comes after it
+	var size importSize
+	// The delivery steps run before the import, except for their cleanup, which follows it.
+	var delivery []kernel.Step
 	source := r.Arg(0)
 	switch {
 	case kernel.FromBackup(r):
-		source, comes, bring = backupFindings(r, c, rs, &p)
+		source, size, delivery = backupFindings(r, c, rs, &p)
 	case kernel.FromArchive(r):
-		source, comes, bring = archiveFindings(r, c, rs, &p)
+		source, size, delivery = archiveFindings(r, c, rs, &p)
 	default:
-		comes = oldCoreFindings(r, c, rs, &p)
+		size = oldCoreFindings(r, c, rs, &p)
 	}
 	precheck.Apply(&p, c, importNeeds(r, c), rs)
 	adminFindings(rs, &p)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
-	checkImportRoom(&p, c, importNode(r, c), comes, rs)
+	checkImportRoom(&p, c, importNode(r, c), size, rs)
 	mode := "--cluster"
 	if !wholeCluster(r) || c.Micro() {
 		mode = "--only-this-node"
@@ -183,8 +181,8 @@ func planImport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	p.Facts = append([]kernel.Fact{{Key: "source", Name: "source", Value: r.Arg(0)},
 		{Key: "node", Name: "node", Value: kernel.NodeName(importNode(r, c))}}, p.Facts...)
 	p.Steps = []kernel.Step{stepImport.Step(importNode(r, c), append(argv, source))}
-	after := slices.IndexFunc(append(bring, kernel.Step{Always: true}), func(s kernel.Step) bool { return s.Always })
-	p.Steps = slices.Insert(bring, after, p.Steps...)
+	after := slices.IndexFunc(append(delivery, kernel.Step{Always: true}), func(s kernel.Step) bool { return s.Always })
+	p.Steps = slices.Insert(delivery, after, p.Steps...)
 	if !isRehearsal(r) {
 		p.Findings.Add(wipeWarning(c))
 	}
@@ -197,7 +195,7 @@ func planImport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 		}
 	}
 	p.Roles = pairs
-	p.Note(kernel.SubjectBytes, strconv.FormatInt(comes.bytes, 10))
+	p.Note(kernel.SubjectBytes, strconv.FormatInt(size.bytes, 10))
 	p.Notes = append(append(p.Notes, p.DurationNote(c)...),
 		"The import doesn't include external databases or DEAs; applications with database settings from staging must be staged again.")
 	probe.NoteHistory(&p, rs, judge.SubjectImport)
@@ -214,15 +212,16 @@ func wipeWarning(c kernel.Cluster) kernel.Finding {
 		f.Key = "wipe"
 		f.Text = fmt.Sprintf("@%s's last verified backup is %s old%s%s", c.Name, prose.Age(c.PlannedAt(), last.Taken()), last.LeftOut(),
 			last.ButUnseen())
-		if last.Unseen() != "" { // who approved relied on it
+		// Approvers rely on the last backup, so one that wasn't found makes this a different finding.
+		if last.Unseen() != "" {
 			f.Key = "wipe-unseen-backup"
 		}
 	}
 	return f
 }
 
-// ReadAtPath returns the SHA-256 of the archive that the checks of an import have read at the
-// path that it names; "" if there is none.
+// ReadAtPath returns the SHA-256 that an import's checks computed for the archive at the requested path. It returns "" if the
+// request names no path or the archive wasn't read.
 func ReadAtPath(r kernel.Request, rs kernel.Results) string {
 	probe, _ := rs.Of(archives.ReadID, "")
 	if !kernel.FromArchive(r) {
@@ -231,12 +230,13 @@ func ReadAtPath(r kernel.Request, rs kernel.Results) string {
 	return kernel.KeyValues(probe.Output)["sha256"]
 }
 
-// originFindings names the run that made an archive with this SHA-256, and says what the
-// import of that backup by its ID would say.
+// originFindings looks up the run that made an archive with this SHA-256, and adds the warnings that an import by its ID would get.
+// If no run made it, it warns of a different backup recorded at that path.
 func originFindings(r kernel.Request, c kernel.Cluster, sum string, p *kernel.Plan) {
 	made := func(a backups.Archive) bool { return a.SHA256 == sum }
 	i := slices.IndexFunc(c.History.Archives, func(a backups.Archive) bool { return made(a) && a.Verdict == backups.Verified })
-	if i < 0 { // a node may have given the bytes of a verified one another name since
+	// A verified archive is preferred, because a later run may have recorded the same bytes under another name.
+	if i < 0 {
 		i = slices.IndexFunc(c.History.Archives, made)
 	}
 	if i >= 0 {
@@ -254,7 +254,8 @@ func originFindings(r kernel.Request, c kernel.Cluster, sum string, p *kernel.Pl
 		case c.StepNode(a.Node) == importNode(r, c):
 			p.Findings.Warn(fmt.Sprintf("%s has changed since run %s made it: its SHA-256 is different", a.Path, a.Run),
 				kernel.Advise("Find out who changed it."))
-		default: // the filesystem may be shared
+		// The backup was made on another node, which may share the filesystem.
+		default:
 			p.Findings.Warn(fmt.Sprintf("%s isn't the backup that run %s made at this path on %s: its SHA-256 is different", a.Path, a.Run,
 				kernel.NodeName(a.Node)), kernel.Advise("To import that backup, name its ID, %s.", kernel.Typed(a.Run)))
 		}
@@ -263,23 +264,23 @@ func originFindings(r kernel.Request, c kernel.Cluster, sum string, p *kernel.Pl
 
 // importSize is how much data an import brings, as far as a probe can tell.
 type importSize struct {
-	bytes   int64  // at least; 0 if not known
-	words   string // for people: what was measured and what was not
-	archive int64  // bytes of the archive if it comes to the same disk first
+	bytes   int64  // A lower bound of the data's size; 0 if unknown.
+	words   string // A note that says what was measured and what was not.
+	archive int64  // The size of the archive, if it must first be copied to the same disk.
 }
 
 // checkImportRoom compares the free disk of the node on which kato runs with
 // the size of the import. It only warns, since some data may belong on other
 // nodes.
-func checkImportRoom(p *kernel.Plan, c kernel.Cluster, node string, comes importSize, rs kernel.Results) {
-	disk := precheck.ReadRoom("disk", "free", prose.AddSizes(comes.bytes, comes.archive), kernel.Warn,
+func checkImportRoom(p *kernel.Plan, c kernel.Cluster, node string, size importSize, rs kernel.Results) {
+	disk := precheck.ReadRoom("disk", "free", prose.AddSizes(size.bytes, size.archive), kernel.Warn,
 		"an import wipes first, and a full disk would then leave only part of the new data",
 		kernel.Advise("Make room on NODE first. Data for other nodes or filesystems must fit there: check with %s.", kernel.Typed("df")))
 	if f, found := (precheck.Need{Check: disk, Node: node, Warn: true}).Finding(c, rs); found {
 		p.Findings.Add(f)
 	}
-	if comes.words != "" {
-		p.Notes = append(p.Notes, comes.words)
+	if size.words != "" {
+		p.Notes = append(p.Notes, size.words)
 	}
 	probe, _ := rs.Of(precheck.RoomID, node)
 	if free, err := strconv.ParseInt(kernel.KeyValues(probe.Output)["free"], 10, 64); err == nil {
@@ -287,10 +288,10 @@ func checkImportRoom(p *kernel.Plan, c kernel.Cluster, node string, comes import
 	}
 }
 
-// archiveFindings checks the archive at a path against what an import needs. It returns the path
-// that kato imports, how much it unpacks to, and the steps before.
+// archiveFindings checks the archive at a path against what an import needs. It returns the path that kato imports, the unpacked
+// size, and the steps that precede the import.
 func archiveFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results,
-	p *kernel.Plan) (file string, comes importSize, steps []kernel.Step) {
+	p *kernel.Plan) (file string, size importSize, steps []kernel.Step) {
 	probe, _ := rs.Of(archives.ReadID, "")
 	seen := kernel.KeyValues(probe.Output)
 	who := kernel.NodeName(probe.Node)
@@ -321,17 +322,17 @@ func archiveFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results,
 		another(kernel.Advise("Use a different archive."), "%s on %s contains no files", r.Arg(0), who)
 	default:
 		p.Facts = append(p.Facts, kernel.Fact{Key: "sha256", Name: "sha256", Value: seen["sha256"]})
-		comes.archive, _ = strconv.ParseInt(seen["size"], 10, 64)
-		comes.bytes, _ = strconv.ParseInt(seen["unpacked"], 10, 64)
-		comes.words = fmt.Sprintf("The archive has %s and %s files, and unpacks to %s. The node read it in full.", prose.Size(comes.archive),
-			kato.QuotedName(seen["files"], 20), prose.Size(comes.bytes))
+		size.archive, _ = strconv.ParseInt(seen["size"], 10, 64)
+		size.bytes, _ = strconv.ParseInt(seen["unpacked"], 10, 64)
+		size.words = fmt.Sprintf("The archive has %s and %s files, and unpacks to %s. The node read it in full.", prose.Size(size.archive),
+			kato.QuotedName(seen["files"], 20), prose.Size(size.bytes))
 		originFindings(r, c, seen["sha256"], p)
-		heldFindings(r, c, strings.Fields(seen["holds"]), "the archive", p)
+		serviceFindings(r, c, strings.Fields(seen["holds"]), "the archive", p)
 		p.Note(factRecorded, strings.Join(archives.RunsThatMade(c, importNode(r, c), r.Arg(0), seen["sha256"], archives.ReadMount(seen)), " "))
-		comes.archive = 0
-		return r.Arg(0), comes, []kernel.Step{archives.UnchangedStep(importNode(r, c), r.Arg(0), seen["sha256"])}
+		size.archive = 0
+		return r.Arg(0), size, []kernel.Step{archives.UnchangedStep(importNode(r, c), r.Arg(0), seen["sha256"])}
 	}
-	return "", comes, nil
+	return "", size, nil
 }
 
 // adminFindings stops the import if the cluster's first user is not set up.

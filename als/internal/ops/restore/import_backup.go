@@ -14,7 +14,7 @@ import (
 	"alsbot/backups"
 )
 
-// An import of a backup by its ID: the plan brings the archive to the node
+// To import a backup by its ID, the plan brings the archive to the node
 // first unless it is there, and imports it as it would a path.
 
 // importDelivery returns the backup that an import names, and where its private copy goes.
@@ -38,6 +38,8 @@ func importDelivery(r kernel.Request, c kernel.Cluster) (archives.Delivery, erro
 	return private, err
 }
 
+// sourceProbes returns the probes for an import by ID. They check where a copy would go, and read the archive if the node may have
+// it already.
 func sourceProbes(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 	put, err := importDelivery(r, c)
 	if err != nil {
@@ -53,20 +55,21 @@ func sourceProbes(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 // backupFindings returns the path of the private copy that kato imports, how much it brings, and
 // the steps that bring it to the node.
 func backupFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results,
-	p *kernel.Plan) (file string, comes importSize, steps []kernel.Step) {
+	p *kernel.Plan) (file string, size importSize, steps []kernel.Step) {
 	put, err := importDelivery(r, c)
 	if err != nil {
 		p.Findings.Add(kernel.FindingOf(kernel.Stop, err))
-		return "", comes, nil
+		return "", size, nil
 	}
 	a := put.Archive
 	p.Facts = archives.Facts(a, c)
 	p.Findings = append(append(p.Findings, archives.Doubts(a)...), sourceFindings(r, a, c)...)
 	p.Notes = append(p.Notes, archives.AgeNote(c, a))
-	if a.Cluster != c.Name || a.Node == "" || c.StepNode(a.Node) != put.Node { // else the node made it
+	// Warn of the backup's secrets unless this node made it.
+	if a.Cluster != c.Name || a.Node == "" || c.StepNode(a.Node) != put.Node {
 		p.Findings.Add(put.Secrets(c)...)
 	}
-	comes = importSize{a.Size, "Its unpacked size is unknown until it is on the node.", a.Size}
+	size = importSize{a.Size, "Its unpacked size is unknown until it is on the node.", a.Size}
 	probe, _ := rs.Of(archives.ReadID, "")
 	seen, there := kernel.KeyValues(probe.Output), put.LocalPath(c)
 	if probe.OK() && seen["sha256"] == a.SHA256 {
@@ -74,24 +77,24 @@ func backupFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results,
 			p.Findings.Stop(fmt.Sprintf("backup %s is damaged: %s can't read %s in full: %s", a.Run, kernel.NodeName(put.Node), there,
 				kato.Quotation(cmp.Or(seen["why"], "tar failed"), 200)), kernel.Advise("Use a different backup.").NeedingOtherWords())
 		}
-		comes.bytes, _ = strconv.ParseInt(seen["unpacked"], 10, 64)
-		comes.words = fmt.Sprintf("It unpacks to %s. The node read it in full.", prose.Size(comes.bytes))
-		heldFindings(r, c, strings.Fields(seen["holds"]), "the archive", p)
+		size.bytes, _ = strconv.ParseInt(seen["unpacked"], 10, 64)
+		size.words = fmt.Sprintf("It unpacks to %s. The node read it in full.", prose.Size(size.bytes))
+		serviceFindings(r, c, strings.Fields(seen["holds"]), "the archive", p)
 		p.Note(factRecorded, strings.Join(archives.RunsThatMade(c, put.Node, there, a.SHA256, archives.ReadMount(seen)), " "))
-		comes.archive = 0
-		return there, comes, []kernel.Step{archives.UnchangedStep(put.Node, there, a.SHA256)}
+		size.archive = 0
+		return there, size, []kernel.Step{archives.UnchangedStep(put.Node, there, a.SHA256)}
 	}
 	_, mount, findings := put.ReadTarget(rs)
 	p.Findings.Add(findings...)
-	heldFindings(r, c, a.Services, "the backup", p)
+	serviceFindings(r, c, a.Services, "the backup", p)
 	if a.Services == nil {
 		p.Notes = append(p.Notes, "alsbot doesn't know which services the backup contains. "+
 			"kato skips services that have no role in this cluster.")
 	}
-	return put.Target(), comes, put.Steps(mount, put.LoadStep())
+	return put.Target(), size, put.Steps(mount, put.LoadStep())
 }
 
-// sourceFindings warns of an import of another cluster's data, and of what lacks warns of.
+// sourceFindings warns of an import of another cluster's data, and adds the warnings of coverageFindings.
 func sourceFindings(r kernel.Request, a backups.Archive, c kernel.Cluster) (out kernel.Findings) {
 	if a.Cluster != c.Name && !isRehearsal(r) {
 		out = append(out, kernel.Finding{Level: kernel.Warn, Key: "other-cluster", Subjects: []string{a.Cluster},

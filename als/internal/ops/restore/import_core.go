@@ -17,9 +17,8 @@ import (
 	"alsbot/als/kato"
 )
 
-// An import from a running old core: kato logs in there from the new core by
-// SSH. A question from ssh or sudo on the way would have no answer, after the
-// new cluster is wiped. So the plan probes the whole way first.
+// To import from a running old core, kato logs in there from the new core by SSH. Nobody could answer a prompt from ssh or
+// sudo, and the new cluster would already be wiped by then. So the plan tests the whole connection first.
 
 //go:embed node/import_core.sh
 var importCore string
@@ -33,32 +32,32 @@ var (
 // oldCoreProbes returns the probes of the old core, made from a node of the
 // new cluster.
 func oldCoreProbes(host, node string) []kernel.Step {
-	probes := []kernel.Step{probeOldCore.Probe(node, kernel.Script(importCore, "alsbot-old-core", host)).Tolerated().WithLimit(
-		2 * time.Minute)}
+	reach := kernel.Script(importCore, "alsbot-old-core", host)
+	probes := []kernel.Step{probeOldCore.Probe(node, reach).Tolerated().WithLimit(2 * time.Minute)}
 	for _, l := range []struct {
 		id   kernel.StepID
 		kato string
 	}{{probeOldVersion, "version"}, {probe.OldNodesID, "node list"}, {probe.OldRolesID, "status"}} {
 		probes = append(probes, probe.KatoOnOldCore(l.id, host, node, l.kato))
 	}
-	measure := probe.OnOldCore(probeOldData, host, node, "exec sh -c '"+oldDataWords()+"'")
+	measure := probe.OnOldCore(probeOldData, host, node, "exec sh -c '"+measureCommand()+"'")
 	measure.Limit = 10 * time.Minute
 	return append(probes, measure)
 }
 
-// oldDataWords returns the shell words that measure, for services and for
-// droplets, the first directory that exists. They contain no single quote.
-func oldDataWords() string {
+// measureCommand returns a shell command that measures, for services and for droplets, the first directory that exists. It contains
+// no single quote.
+func measureCommand() string {
 	words := `s=; sudo -n true 2>/dev/null && s="sudo -n"; `
 	for _, what := range []string{"services", "droplets"} {
-		words += "for d in " + strings.Join(precheck.OldPlaces(what),
-			"/ ") + `/; do [ -d "$d" ] || continue; $s du -s -k "$d" 2>/dev/null || echo partly; break; done; `
+		words += "for d in " + strings.Join(precheck.OldPlaces(what), "/ ") +
+			`/; do [ -d "$d" ] || continue; $s du -s -k "$d" 2>/dev/null || echo partly; break; done; `
 	}
 	return words + "exit 0"
 }
 
-// oldCoreHolds returns how much data the old core has for an import.
-func oldCoreHolds(rs kernel.Results) importSize {
+// oldCoreSize returns how much data the old core has for an import.
+func oldCoreSize(rs kernel.Results) importSize {
 	probed, _ := rs.Of(probeOldData, "")
 	var bytes int64
 	partly, sizes := false, 0
@@ -71,7 +70,8 @@ func oldCoreHolds(rs kernel.Results) importSize {
 			if kb, err := strconv.ParseInt(words[0], 10, 64); err == nil && kb >= 0 && kb < 1<<40 {
 				bytes, sizes = bytes+kb<<10, sizes+1
 			}
-			if sizes > 2 { // one of services, one of droplets; a sum of many could overflow
+			// Only two sizes are expected, for services and droplets. A sum of many could overflow.
+			if sizes > 2 {
 				return importSize{words: "alsbot couldn't measure the old core's data: it returned too many sizes."}
 			}
 		}
@@ -136,7 +136,7 @@ func oldCoreFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *k
 			}
 		}
 	}
-	heldFindings(r, c, held, "the old cluster", p)
+	serviceFindings(r, c, held, "the old cluster", p)
 	status, err := probe.IfComplete(probe.RolesIn(rs, probe.OldRolesID))
 	if err != nil {
 		p.Findings.Warn("the old cluster's roles couldn't be checked: "+err.Error(),
@@ -147,7 +147,7 @@ func oldCoreFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *k
 	}
 	p.Notes = append(p.Notes, "People can still change things on the old core during the import. "+
 		"To prevent this, first turn its maintenance mode on.")
-	return oldCoreHolds(rs)
+	return oldCoreSize(rs)
 }
 
 // oldCoreReach returns the finding that stops the import if ssh does not reach
@@ -175,8 +175,7 @@ func oldCoreReach(rs kernel.Results, host, from string) (kernel.Finding, bool) {
 	case "strange":
 		return stop("the host key of "+host+" is unknown on "+from+", and the import would hang at a prompt",
 			kernel.Advise("As the system user on %s, run %s, and answer yes only if the fingerprint is the one that %s shows on the old core.",
-				from,
-				kernel.Typed("ssh "+host), kernel.Typed("ssh-keygen -lf /etc/ssh/ssh_host_ecdsa_key.pub")))
+				from, kernel.Typed("ssh "+host), kernel.Typed("ssh-keygen -lf /etc/ssh/ssh_host_ecdsa_key.pub")))
 	case "denied":
 		return stop(host+" asks "+from+" for a password, and the import would hang",
 			kernel.Advise("Copy the key there as the system user on %s: %s.", from, kernel.Typed("ssh-copy-id "+host)))
@@ -193,9 +192,9 @@ func oldCoreReach(rs kernel.Results, host, from string) (kernel.Finding, bool) {
 	return stop("alsbot couldn't check whether "+from+" reaches the old core "+host, kernel.Advise("Try again."))
 }
 
-// heldFindings warns of services whose data no role of the cluster can take, and of roles for which
-// an archive has no data. memcached keeps none; a held of nil isn't known.
-func heldFindings(r kernel.Request, c kernel.Cluster, held []string, who string, p *kernel.Plan) {
+// serviceFindings warns of services whose data no role of the cluster can take, and of roles for which the source has no data. held
+// lists the services in the source, and is nil if they aren't known. memcached keeps no data.
+func serviceFindings(r kernel.Request, c kernel.Cluster, held []string, who string, p *kernel.Plan) {
 	nodes := c.Nodes
 	if r.Operation == "import node" {
 		nodes = slices.DeleteFunc(slices.Clone(nodes), func(n kato.Node) bool { return c.StepNode(n.IP) != importNode(r, c) })
@@ -217,7 +216,8 @@ func heldFindings(r kernel.Request, c kernel.Cluster, held []string, who string,
 			continue
 		}
 		fix := kernel.Advise("Add the role on a node with %s first.", kernel.Typed("kato role add "+service))
-		if unread { // one of them may have it
+		// A node whose roles couldn't be read may have the role.
+		if unread {
 			p.Findings.Warn(who+" seems to hold "+service+" data, and alsbot found no node here with that role: without one, it won't be imported",
 				fix)
 			continue

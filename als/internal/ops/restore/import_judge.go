@@ -15,25 +15,27 @@ import (
 	"alsbot/backups"
 )
 
-// What an import is to bring about. Little of it can be seen but kato's word and the roles: only the applications'
-// owners can tell more.
+// This file judges imports. alsbot can see only kato's report and the roles; the applications' owners must check the rest.
 
-const (
-	factRecorded = "runs that made the archive"
-)
+const factRecorded = "runs that made the archive"
 
 func importWants(pairs []kernel.RoleOnNode) []state.Want {
-	wants := []state.Want{{Subject: state.Subject{Kind: judge.SubjectImport}, Value: probe.CommandDone}, judge.WantNone(judge.SubjectParts,
-		false), judge.WantNone(judge.SubjectApps, false),
-		judge.WantNone(judge.SubjectNothing, true)}
+	wants := []state.Want{
+		{Subject: state.Subject{Kind: judge.SubjectImport}, Value: probe.CommandDone},
+		judge.WantNone(judge.SubjectParts, false),
+		judge.WantNone(judge.SubjectApps, false),
+		judge.WantNone(judge.SubjectNothing, true),
+	}
 	return append(wants, judge.RoleWants(pairs, "running")...)
 }
 
-func importEnding(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, _ state.State) judge.Wording {
+// importWording reads kato's report, and words the result of an import.
+func importWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, _ state.State) judge.Wording {
 	res, _ := rs.Of(stepImport, "")
 	in, err := kato.ReadImport(res.Output)
 	bad := failure.Occurred(res, failure.CleanExit)
-	if _, asked := kato.Prompt(res.Output); bad && res.OK() && !asked && !failure.MissingKato(res) { // it may only have named an application
+	// What looks like an error may be only an application's name, so the parsed report decides.
+	if _, asked := kato.Prompt(res.Output); bad && res.OK() && !asked && !failure.MissingKato(res) {
 		bad = err != nil
 	}
 	only := slices.DeleteFunc(slices.Clone(p.Steps), func(s kernel.Step) bool { return s.ResultKey() != stepImport.Key })
@@ -43,14 +45,15 @@ func importEnding(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 		unread = kato.ImportDoubt(res.Output)
 	}
 	switch {
-	case said.Value != probe.CommandDone, len(in.Failed)+len(in.Lost) > 0: // that says it
+	// The failure is reported already, so doubts about the output add nothing.
+	case said.Value != probe.CommandDone, len(in.Failed)+len(in.Lost) > 0:
 		unread = ""
 	case res.Cut:
 		unread = "alsbot reads only the last 1 MiB"
 	case err == nil && len(in.Done)+len(in.Redeployed) == 0: // An archive without data prints no parts.
 		unread = "kato named nothing that it imported"
 	}
-	end := judge.Wording{Done: "Imported", More: " All roles are running.", Report: importReport(r, p, in), Again: importAgain(r, said, in),
+	end := judge.Wording{Done: "Imported", More: " All roles are running.", Report: importReport(r, p, in), Again: importAdvice(r, said, in),
 		Next: kernel.Advise("Ask the owners to check their applications; those with database settings from staging must be staged again.")}
 	end.Facts = state.State{{Kind: judge.SubjectImport}: said, {Kind: judge.SubjectNothing}: {Value: prose.TextOrNone(unread)},
 		{Kind: judge.SubjectParts}: {Value: prose.ListOrNone(kato.QuotedNames(in.Failed))},
@@ -68,11 +71,12 @@ func importEnding(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 	if w := strings.Fields(p.Noted(judge.SubjectWithout)); len(w) > 0 {
 		end.More += " Not imported, because a role is missing: " + prose.List(w) + "."
 	}
-	importSource(&end, c, p, rs)
+	addSourceOutcome(&end, c, p, rs)
 	return end
 }
 
-func importAgain(r kernel.Request, said state.Fact, in kato.Imported) kernel.Advice {
+// importAdvice says what to do after an import that didn't succeed.
+func importAdvice(r kernel.Request, said state.Fact, in kato.Imported) kernel.Advice {
 	switch {
 	case said.Value == probe.NotInHistory:
 		return kernel.Advise("Check the console for the applications.")
@@ -90,16 +94,16 @@ func importAgain(r kernel.Request, said state.Fact, in kato.Imported) kernel.Adv
 func importReport(r kernel.Request, p kernel.Plan, in kato.Imported) string {
 	return prose.Table([][]string{
 		{"source", r.Arg(0)},
-		{"imported", partWords(in.Done)},
+		{"imported", partList(in.Done)},
 		{"no role for it here", prose.ListOrNone(strings.Fields(p.Noted(judge.SubjectWithout)))},
-		{"deployed again", partWords(in.Redeployed)},
+		{"deployed again", partList(in.Redeployed)},
 		{"never imported", "external databases; DEAs"},
 		{"to be staged again", "applications with database settings from staging"},
 	})
 }
 
-// partWords lists the parts that kato named, or says that it named none.
-func partWords(words []string) string {
+// partList lists the parts that kato named, or says that it named none.
+func partList(words []string) string {
 	if len(words) == 0 {
 		return "kato named none"
 	}
@@ -113,9 +117,9 @@ func partWords(words []string) string {
 	return strings.Join(short, ", ")
 }
 
-// importSource adds to an ending what became of the archive before the import: copies that were found changed on the way, an
-// archive that is no longer the approved one, or another step that kept the import from beginning.
-func importSource(end *judge.Wording, c kernel.Cluster, p kernel.Plan, rs kernel.Results) {
+// addSourceOutcome adds to the wording what happened before the import: a copy was found changed, the archive is no longer the
+// approved one, or another step kept the import from starting.
+func addSourceOutcome(end *judge.Wording, c kernel.Cluster, p kernel.Plan, rs kernel.Results) {
 	if res, ran := rs.Of(stepImport, ""); !ran || res.NotBegun {
 		end.Halted, end.Touched = "Nothing was imported, and nothing was wiped", ""
 		end.Again = kernel.Advise("When that is fixed, request it again.")

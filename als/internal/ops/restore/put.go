@@ -20,10 +20,11 @@ import (
 
 const flagTo = "to"
 
-// Put is proven by the SHA-256 that the node finds.
+// Put is `backups put`, which copies a backup to a node. The SHA-256 that the node computes proves success.
 var Put = kernel.Operation{
 	Name: "backups put", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Change), Survey: true, Archives: true, AnyCluster: true,
-	GuardedWith:         kernel.FlagNode, // a backup has the cluster's passwords and keys
+	// A copy to a chosen node needs approval, because a backup has the cluster's passwords and keys.
+	GuardedWith:         kernel.FlagNode,
 	Summary:             "copy a backup back to a node",
 	Listing:             kernel.Listing{Topic: kernel.TopicBackup, Rank: 90, Text: "copy a backup to a node"},
 	LeavesPartialChange: kernel.NoStep,
@@ -48,11 +49,11 @@ var Put = kernel.Operation{
 		}
 		return []kernel.Step{put.Probe()}, nil
 	},
-	Plan:  planBackupsPut,
-	Judge: judgeBackupsPut,
+	Plan:  planPut,
+	Judge: judgePut,
 }
 
-// deliveryOf returns where a backup goes that a request names by its ID.
+// deliveryOf returns the backup that a request names by its ID, and its destination on the node.
 func deliveryOf(r kernel.Request, c kernel.Cluster) (archives.Delivery, error) {
 	put := archives.Delivery{Node: importNode(r, c), To: r.Flag(flagTo), Dir: c.BackupDir, Temp: ".alsbot-" + c.Run}
 	if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
@@ -64,7 +65,7 @@ func deliveryOf(r kernel.Request, c kernel.Cluster) (archives.Delivery, error) {
 	}
 	put.Base = archives.LocalName(put.Archive)
 	if put.To != "" {
-		if err := checkEnding(put.Archive, put.To); err != nil {
+		if err := checkExtension(put.Archive, put.To); err != nil {
 			return put, err
 		}
 		put.Dir, put.Base = path.Split(put.To)
@@ -76,9 +77,9 @@ func deliveryOf(r kernel.Request, c kernel.Cluster) (archives.Delivery, error) {
 	return put, nil
 }
 
-// checkEnding refuses a target that ends neither like the backup's file nor in .tgz. An import needs the ending
+// checkExtension refuses a target that ends neither like the backup's file nor in .tgz. An import needs the ending
 // .tgz, and a dump must not get the name of a file that the node acts on, such as authorized_keys.
-func checkEnding(a backups.Archive, to string) error {
+func checkExtension(a backups.Archive, to string) error {
 	ending := path.Ext(archives.LocalName(a))
 	if strings.HasSuffix(to, ending) || strings.HasSuffix(to, ".tgz") || path.Base(to) == path.Base(a.Path) {
 		return nil
@@ -86,7 +87,7 @@ func checkEnding(a backups.Archive, to string) error {
 	return kernel.Refuse(kernel.Advise("Type a path such as %s.", to+ending), "--to must end in %s for backup %s: %q", ending, a.Run, to)
 }
 
-func planBackupsPut(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+func planPut(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
 	p := kernel.NewPlan(r, kernel.Change)
 	put, err := deliveryOf(r, c)
 	if err != nil {
@@ -109,7 +110,7 @@ func planBackupsPut(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kern
 	return p, nil
 }
 
-func judgeBackupsPut(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+func judgePut(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
 	a, err := archives.Usable(c, r.Arg(0))
 	if err != nil {
 		return probe.UnreadVerdict(kernel.FindingOf(kernel.Stop, err))
@@ -122,16 +123,16 @@ func judgeBackupsPut(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kerne
 	v.Summary = strings.TrimSpace(fmt.Sprintf("Backup %s is at %s, %s. Its SHA-256 matches the record. %s", a.Run, to,
 		prose.Size(a.Size), v.Summary))
 	v.Report = prose.Table([][]string{{"archive", p.FactByKey("to").Value}, {"node", kernel.NodeName(importNode(r, c))},
-		{"from", "@" + a.Cluster},
-		{"taken", c.FormatTime(a.Taken())}, {"verdict", a.Verdict}, {"sha256", a.SHA256}})
-	v.Next = toImport(c, a)
+		{"from", "@" + a.Cluster}, {"taken", c.FormatTime(a.Taken())}, {"verdict", a.Verdict}, {"sha256", a.SHA256}})
+	v.Next = howToImport(c, a)
 	return v
 }
 
-// toImport says how to import a backup that is on a node: only what it holds is wiped first.
-func toImport(c kernel.Cluster, a backups.Archive) kernel.Advice {
+// howToImport advises the import command whose scope matches the backup, so that no more is wiped than the backup restores.
+func howToImport(c kernel.Cluster, a backups.Archive) kernel.Advice {
 	ip := a.Node
-	if a.Cluster != c.Name { // people know which node takes its place
+	// The node of another cluster doesn't exist here, so the reader has to choose one.
+	if a.Cluster != c.Name {
 		ip = "IP"
 	}
 	switch {

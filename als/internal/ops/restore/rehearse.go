@@ -21,6 +21,7 @@ import (
 
 const flagFrom = "from"
 
+// Rehearse is `backups rehearse`, which imports a backup into a scratch cluster and records that it can be restored.
 var Rehearse = kernel.Operation{
 	Name: "backups rehearse", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Destroy), Survey: true, Archives: true,
 	AnyCluster: true, Scratch: true,
@@ -56,23 +57,21 @@ var Rehearse = kernel.Operation{
 }
 
 // isRehearsal reports whether a request is a rehearsal.
-func isRehearsal(r kernel.Request) bool { return r.Operation == opBackupsRehearseName }
+func isRehearsal(r kernel.Request) bool { return r.Operation == opRehearseName }
 
-const opBackupsRehearseName = "backups rehearse"
+const opRehearseName = "backups rehearse"
 
 // rehearsal returns the request with the ID of the backup that `latest` stands
 // for. It refuses a cluster that is not there to be wiped.
 func rehearsal(r kernel.Request, c kernel.Cluster) (kernel.Request, error) {
 	if !c.Scratch {
 		return r, kernel.Refuse(kernel.Advise("Name a scratch cluster. If @%s holds nothing of value, set %s for it in alsbot's config.", c.Name,
-			kernel.Typed("scratch: true")),
-			"@%s isn't a scratch cluster, and a rehearsal wipes a cluster's data", c.Name)
+			kernel.Typed("scratch: true")), "@%s isn't a scratch cluster, and a rehearsal wipes a cluster's data", c.Name)
 	}
 	if r.Arg(0) != kernel.Latest {
 		if !kernel.FromBackup(r) {
 			return r, kernel.Refuse(kernel.Advise("Give the ID of a backup, as %s shows it, or %s.", kernel.Typed("backups"),
-				kernel.Typed(kernel.Latest)),
-				"%q isn't a backup's ID", r.Arg(0))
+				kernel.Typed(kernel.Latest)), "%q isn't a backup's ID", r.Arg(0))
 		}
 		return r, nil
 	}
@@ -105,16 +104,16 @@ func judgeRehearsal(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 	if err != nil {
 		return probe.UnreadVerdict(kernel.FindingOf(kernel.Stop, err))
 	}
-	v := judge.ByWants(rehearsalEnding)(r, c, p, rs)
+	v := judge.ByWants(rehearsalWording)(r, c, p, rs)
 	if a, _ := archives.Usable(c, r.Arg(0)); v.Outcome == kernel.Succeeded {
 		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Cluster: a.Cluster, Restored: c.Asked})
 	}
 	return v
 }
 
-// rehearsalEnding wants of an import that it has also restored every service of the backup.
-func rehearsalEnding(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
-	end := importEnding(r, c, p, rs, now)
+// rehearsalWording words the result of a rehearsal. Unlike an import, a rehearsal must restore every service in the backup.
+func rehearsalWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
+	end := importWording(r, c, p, rs, now)
 	a, _ := archives.Usable(c, r.Arg(0))
 	what := fmt.Sprintf("backup %s of @%s, begun %s", a.Run, a.Cluster, c.FormatTime(a.Taken()))
 	if len(judge.WithFacts(now, end.Facts).Misses(p.Wants)) > 0 || end.Halted != "" {
@@ -129,17 +128,17 @@ func rehearsalEnding(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kerne
 			kernel.Typed("kato role add "+without[0]))
 	case a.Services == nil:
 		gap, end.Again = "the backup is older than alsbot's record of which services a backup holds", kernel.Advise("Rehearse a newer backup.")
-	case len(unnamed(a.Services, rs)) > 0:
-		gap, end.Again = "kato names other parts, but not "+prose.List(unnamed(a.Services, rs)), kernel.ReadOutput
+	case len(unreportedServices(a.Services, rs)) > 0:
+		gap, end.Again = "kato names other parts, but not "+prose.List(unreportedServices(a.Services, rs)), kernel.ReadOutput
 	}
 	end.Facts[want.Subject], end.Wants = state.Fact{Value: prose.TextOrNone(gap)}, append(end.Wants, want)
 	end.Done, end.Touched, end.Next = "Restored: "+what+". "+end.Done, "Imported: "+what, kernel.Advice{}
 	return end
 }
 
-// unnamed returns the services that kato doesn't name among the parts that it imported. It
+// unreportedServices returns the services that kato doesn't name among the parts that it imported. It
 // returns none if kato names no service at all: perhaps this version doesn't.
-func unnamed(held []string, rs kernel.Results) []string {
+func unreportedServices(held []string, rs kernel.Results) []string {
 	res, _ := rs.Of(stepImport, "")
 	in, _ := kato.ReadImport(res.Output)
 	named := strings.Fields(strings.Join(in.Done, " "))

@@ -16,19 +16,17 @@ import (
 	"alsbot/als/state"
 )
 
-// Which roles a node has: `kato role add` and `kato role remove`.
+// `kato role add` and `kato role remove` change which roles a node has.
 
-var (
-	stepSetRoles = kernel.StepID{Key: "role-set", Label: "change the node's roles"}
-)
+var stepSetRoles = kernel.StepID{Key: "role-set", Label: "change the node's roles"}
 
 const (
 	opRoleAddName    = "role add"
 	opRoleRemoveName = "role remove"
 )
 
-// setRoles returns the operation that adds roles to a node, or removes them.
-func setRoles(name string, action kernel.RoleAction, summary, detail, proof string) kernel.Operation {
+// addRemoveOperation returns the operation that adds roles to a node, or removes them.
+func addRemoveOperation(name string, action kernel.RoleAction, summary, detail, proof string) kernel.Operation {
 	op := kernel.Operation{
 		Name: name, Family: familyRoles, Effect: kernel.FixedEffect(kernel.Restart), Survey: true,
 		Summary: summary, Detail: detail, Proof: proof, RoleAction: action,
@@ -40,16 +38,16 @@ func setRoles(name string, action kernel.RoleAction, summary, detail, proof stri
 			if _, err := kernel.NamedNode(r, c); err != nil {
 				return nil, err
 			}
-			return append([]kernel.Step{probe.Roles(c)}, precheck.Probes(c, turnNeeds(r, c))...), nil
+			return append([]kernel.Step{probe.Roles(c)}, precheck.Probes(c, roleNeeds(r, c))...), nil
 		},
-		Plan:  planSetRoles,
-		Judge: judge.ByWants(setEnding),
+		Plan:  planAddRemove,
+		Judge: judge.ByWants(addRemoveWording),
 		Shows: func(kernel.Request) []string { return []string{"nodes", "status"} },
 		EarlierWants: func(_ kernel.Request, c kernel.Cluster, p kernel.Plan) []state.Want {
 			if len(p.Roles) == 0 {
 				return nil
 			}
-			return setWants(c, name, p.Roles)
+			return addRemoveWants(c, name, p.Roles)
 		},
 	}
 	if action == kernel.AddsRoles {
@@ -58,19 +56,19 @@ func setRoles(name string, action kernel.RoleAction, summary, detail, proof stri
 	return op
 }
 
-// Add is proven by a new list of nodes and a new status.
-var Add = setRoles(opRoleAddName, kernel.AddsRoles, "add roles to a node and start them",
+// Add is `role add`. A new list of nodes and a new status prove success.
+var Add = addRemoveOperation(opRoleAddName, kernel.AddsRoles, "add roles to a node and start them",
 	"A new data service begins empty. Applications can use it once its role runs.",
 	"a new `kato node list` has the roles on the node, and a new `kato status` says that they run.").
 	WithListing(kernel.TopicSetup, 10, "add roles to a node")
 
-// Remove is proven by a new list of nodes.
-var Remove = setRoles(opRoleRemoveName, kernel.RemovesRoles, "stop roles on a node and remove them from it",
+// Remove is `role remove`. A new list of nodes and a new status prove success.
+var Remove = addRemoveOperation(opRoleRemoveName, kernel.RemovesRoles, "stop roles on a node and remove them from it",
 	"Their data stays on the node. `role add` brings a role back.",
 	"a new `kato node list` doesn't have the roles on the node, and a new `kato status` doesn't say that they run there.").
 	WithListing(kernel.TopicSetup, 20, "remove roles from a node")
 
-func planSetRoles(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+func planAddRemove(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
 	p := kernel.NewPlan(r, kernel.Restart)
 	p.Patience = probe.RolePatience
 	ip, err := kernel.NamedNode(r, c)
@@ -103,7 +101,7 @@ func planSetRoles(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel
 		p.Nothing = kernel.NodeName(ip) + map[bool]string{false: " already has ", true: " doesn't have "}[remove] + prose.List(r.Args)
 		return p, nil
 	}
-	p.Findings.Add(setFindings(c, status, pairs, remove)...)
+	p.Findings.Add(addRemoveFindings(c, status, pairs, remove)...)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
@@ -115,14 +113,14 @@ func planSetRoles(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel
 	p.Steps = []kernel.Step{stepSetRoles.Step(kernel.Core, argv)}
 	p.Verify = []kernel.Step{probe.Kato(c, probe.NodesAfterID, "node", "list"), probe.Kato(c, probe.RolesAfterID, "status")}
 	p.Roles = pairs
-	judge.SetWants(&p, c, rs, "", setWants(c, r.Operation, pairs)...)
+	judge.SetWants(&p, c, rs, "", addRemoveWants(c, r.Operation, pairs)...)
 	p.Notes = p.DurationNote(c)
-	precheck.Apply(&p, c, turnNeeds(r, c), rs)
+	precheck.Apply(&p, c, roleNeeds(r, c), rs)
 	return p, nil
 }
 
-// setFindings warns of roles that alsbot doesn't know, and of what stops with those that go.
-func setFindings(c kernel.Cluster, s kato.Status, pairs []kernel.RoleOnNode, remove bool) (out kernel.Findings) {
+// addRemoveFindings refuses roles that can't be added or removed, and warns of unknown roles and of what a removal interrupts.
+func addRemoveFindings(c kernel.Cluster, s kato.Status, pairs []kernel.RoleOnNode, remove bool) (out kernel.Findings) {
 	for _, on := range pairs {
 		role := on.Role
 		_, known := impact.OutageByRole[role]
@@ -149,9 +147,9 @@ func setFindings(c kernel.Cluster, s kato.Status, pairs []kernel.RoleOnNode, rem
 	return out
 }
 
-// setWants wants kato's list to have the node with these roles more, or less, and the roles to run, or to have
-// stopped.
-func setWants(c kernel.Cluster, operation string, pairs []kernel.RoleOnNode) []state.Want {
+// addRemoveWants returns the goal of the change: kato lists the node with its new set of roles, added roles run, and removed roles
+// have stopped.
+func addRemoveWants(c kernel.Cluster, operation string, pairs []kernel.RoleOnNode) []state.Want {
 	node, _ := c.Node(pairs[0].Node)
 	roles, value := slices.Clone(node.Roles), "running"
 	for _, on := range pairs {
@@ -165,7 +163,7 @@ func setWants(c kernel.Cluster, operation string, pairs []kernel.RoleOnNode) []s
 	return append([]state.Want{list}, judge.RoleWants(pairs, value)...)
 }
 
-func setEnding(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
+func addRemoveWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
 	end := judge.Wording{Done: "Added: " + kernel.RoleWords(p.Roles), Again: kernel.ReadOutput, Facts: state.State{}}
 	gone := state.Fact{Value: judge.RoleAbsent}
 	if r.Operation == opRoleRemoveName {
@@ -178,12 +176,15 @@ func setEnding(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Resu
 		switch found := now[on.Subject()]; {
 		case has[0] == "":
 		case slices.Contains(has, on.Role):
-			if r.Operation == opRoleRemoveName { // kato stops a role first: one that is still there has to run
+			// kato stops a role before it removes it. If the removal failed, the role must still run.
+			if r.Operation == opRoleRemoveName {
 				end.Wants = append(end.Wants, judge.RoleWants([]kernel.RoleOnNode{on}, "running")...)
 			}
-		case unread == nil && !shown: // the status won't list it any more
+		// The status doesn't list a role that the node no longer has.
+		case unread == nil && !shown:
 			end.Facts[on.Subject()] = gone
-		case found.Value == "running": // it may take a moment to stop
+		// A removed role may take a moment to stop.
+		case found.Value == "running":
 			found.Moving = true
 			end.Facts[on.Subject()] = found
 		}

@@ -11,11 +11,9 @@ import (
 	"alsbot/als/kato"
 )
 
-// kato's history lists the commands that were run on the cluster, by alsbot or
-// by anyone else.
-
 var stepHistory = probe.KatoStepID("history")
 
+// History is `history`, which shows the kato commands that alsbot or anyone else ran in the cluster.
 var History = kernel.Operation{
 	Name: "history", Family: familyRoles, Effect: kernel.FixedEffect(kernel.Read),
 	Summary: "show the kato commands that anyone ran in the cluster",

@@ -22,6 +22,7 @@ var (
 	stepUptime   = kernel.StepID{Key: "uptime", Label: "ask how long the node has been up"}
 )
 
+// List is `roles`, which shows the processes that make up each role.
 var List = kernel.Operation{
 	Name: "roles", Family: familyRoles, Effect: kernel.FixedEffect(kernel.Read),
 	Shell:   []string{"role info"},
@@ -33,6 +34,7 @@ var List = kernel.Operation{
 	Judge:   probe.JudgeAnswer(stepRoleInfo, probe.ShowAnswer),
 }
 
+// Processes is `processes`, which shows whether each process of each node runs.
 var Processes = kernel.Operation{
 	Name: "processes", Family: familyRoles, Effect: kernel.FixedEffect(kernel.Read),
 	Shell:   []string{"process list"},
@@ -96,7 +98,7 @@ func judgeProcesses(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 		v.Summary = "The only process is running."
 	}
 	if err != nil {
-		return probe.PartialVerdict(err, readWords(s, "process"), v)
+		return probe.PartialVerdict(err, runningCount(s, "process"), v)
 	}
 	if len(bad) > 0 {
 		v.Concern = true
@@ -106,6 +108,7 @@ func judgeProcesses(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 	return v
 }
 
+// Info is `info`, which shows what `kato info` says about a node.
 var Info = kernel.Operation{
 	Name: "info", Family: familyRoles, Effect: kernel.FixedEffect(kernel.Read),
 	Summary: "show a node's roles, the roles it could have, and the cluster's endpoint",
@@ -116,6 +119,7 @@ var Info = kernel.Operation{
 	Judge:   probe.JudgeAnswer(stepInfo, probe.ShowAnswer),
 }
 
+// Uptime is `uptime`, which shows the uptime and load of every node.
 var Uptime = kernel.Operation{
 	Name: "uptime", Family: familyRoles, Effect: kernel.FixedEffect(kernel.Read), Survey: true,
 	Summary:     "show how long each node has been up, and its load",
@@ -132,6 +136,7 @@ func uptimeRow(output []byte) (text string, healthy bool) {
 	return up, true
 }
 
+// Inspect is `inspect`, which runs kato's health tests on the core.
 var Inspect = kernel.Operation{
 	Name: "inspect", Family: familyRoles, Effect: kernel.FixedEffect(kernel.Read),
 	Summary: "run kato's health tests on the core",
@@ -141,9 +146,8 @@ var Inspect = kernel.Operation{
 	Judge:   probe.JudgeAnswer(stepInspect, judgeInspect),
 }
 
-// judgeInspect counts the tests by their lines, and holds that against kato's
-// own count. kato's exit status says only whether a test failed, and in old
-// versions not even that.
+// judgeInspect counts the tests by their lines, and compares that with kato's own count. kato's exit status says only whether a test
+// failed, and in old versions not even that.
 func judgeInspect(answer kernel.Result) kernel.Verdict {
 	in, err := probe.ReadAnswer(answer, answer.Step, kato.ReadTests)
 	if answer.Trouble == "" && answer.Exit == 1 && !failure.MissingKato(answer) && !answer.Cut && len(in.Failed) > 0 {

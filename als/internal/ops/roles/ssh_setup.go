@@ -13,9 +13,8 @@ import (
 	"alsbot/als/kato"
 )
 
-// SSH from the core to the other nodes, without a password: exports and upgrades
-// of a cluster need it, and the handbook leaves it to the administrator (Exporting
-// the Data).
+// Exports and upgrades of a cluster need SSH from the core to the other nodes without a password. The handbook leaves its
+// setup to the administrator (see "Exporting the Data").
 
 var (
 	//go:embed node/ssh_look.sh
@@ -28,20 +27,22 @@ var (
 	sshKnow string
 )
 
-// publicKey matches what may go into other nodes' files.
+// publicKey matches an SSH public key. Nothing else may be written to another node's files.
 const publicKey = "(ssh-rsa|ssh-ed25519|ecdsa-sha2-nistp[0-9]+) [A-Za-z0-9+/]{40,}=*"
 
 // coreReachesAll logs in from the core to every other node.
 var coreReachesAll = kernel.Task{
-	Name: "the core reaches every node by SSH without a password", Key: "ssh", On: "{ASKING}", Run: kernel.Script(precheck.SSHScript,
-		"alsbot-ssh", "{OTHERS}"),
+	Name: "the core reaches every node by SSH without a password", Key: "ssh", On: "{ASKING}",
+	Run:    kernel.Script(precheck.SSHScript, "alsbot-ssh", "{OTHERS}"),
 	Expect: kernel.Expect{Match: "^bad=$", Else: "the core can't reach {bad} by SSH"}, Limit: 15 * time.Minute,
 }
 
-// SSHSetup makes only a key for the core if that has none: approvers have to see the key that the nodes then accept.
+// SSHSetup is `ssh setup`, which lets the core log in to every node without a password. If the core has no key, the first run only
+// makes one, because approvers must see the key before the nodes accept it.
 var SSHSetup = kernel.Operation{
 	Name: "ssh setup", Family: familyRoles, Effect: kernel.FixedEffect(sshSetupTasks.Effect), Survey: true,
-	Guarded: true, // whoever owns the core chooses the key that every node accepts then
+	// Approval is always needed: whoever controls the core chooses the key that every node will accept.
+	Guarded: true,
 	Summary: "let the core reach every node by SSH without a password",
 	Listing: kernel.Listing{Topic: kernel.TopicSetup, Rank: 30, Text: "let the core reach all nodes"},
 	Detail: "The core's public key is added to each node's authorized_keys, and each node's host keys to the core's known_hosts. " +
@@ -60,7 +61,7 @@ var SSHSetup = kernel.Operation{
 
 var sshSetupTasks = procedure.Procedure{
 	Effect: kernel.Change,
-	Once:   true, Words: sshWords,
+	Once:   true, Words: sshPlaceholders,
 	Facts: []kernel.Fact{{Key: "key", Name: "the core's key", Value: "{FINGERPRINT}"}, {Key: "nodes", Name: "nodes", Value: "{AWAY}"}},
 	Checks: []kernel.Task{{
 		Name: "every node has a host key", Key: "keys", On: "all", Run: kernel.Script(sshLook, "alsbot-keys"), Level: kernel.Stop,
@@ -79,10 +80,13 @@ var sshSetupTasks = procedure.Procedure{
 	}},
 }
 
-func sshWords(_ kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Placeholders, error) {
+// sshPlaceholders fills in the placeholders of sshSetupTasks from the checks. {ASKING} is the core if it has a key, and {KEYLESS} if
+// it has none. {AWAY} lists the nodes that the core can't reach yet, and {HOSTS} their host keys.
+func sshPlaceholders(_ kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Placeholders, error) {
 	w := kernel.Placeholders{"{ASKING}": {kernel.Core}, "{KEYLESS}": nil,
 		"{OTHERS}": slices.DeleteFunc(c.IPs(), func(ip string) bool { return c.StepNode(ip) == kernel.Core })}
-	if err := c.RequireListedNode(""); err != nil || rs == nil { // or "every node" would be the core
+	// Without a list of nodes, "every node" would mean only the core.
+	if err := c.RequireListedNode(""); err != nil || rs == nil {
 		return w, err
 	}
 	reached, _ := rs.Find(coreReachesAll.Key, kernel.Core)

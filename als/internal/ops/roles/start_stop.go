@@ -17,12 +17,10 @@ import (
 	"alsbot/als/state"
 )
 
-// Roles: which run where, and `kato start`, `stop` and `restart`.
-
 const familyRoles = "roles"
 
-// roleOperation returns the operation start, stop or restart.
-func roleOperation(name string, action kernel.RoleAction, summary, detail, proof string) kernel.Operation {
+// startStopOperation returns the operation start, stop or restart.
+func startStopOperation(name string, action kernel.RoleAction, summary, detail, proof string) kernel.Operation {
 	op := kernel.Operation{
 		Name: name, Family: familyRoles, Effect: kernel.FixedEffect(kernel.Restart), Survey: true, Wide: name != opStartName,
 		Resumes: name == opStartName,
@@ -39,30 +37,32 @@ func roleOperation(name string, action kernel.RoleAction, summary, detail, proof
 			}
 			probes := []kernel.Step{probe.Roles(c)}
 			if name == opRestartName {
-				probes = slices.Concat(probes, probe.HistoryBefore(c, kernel.Core), probe.Supervised(c, probe.ExpandGroups(r.Args),
-					r.Flag(kernel.FlagNode)))
+				probes = slices.Concat(probes, probe.HistoryBefore(c, kernel.Core),
+					probe.Supervised(c, probe.ExpandGroups(r.Args), r.Flag(kernel.FlagNode)))
 			}
-			return append(probes, precheck.Probes(c, turnNeeds(r, c))...), nil
+			return append(probes, precheck.Probes(c, roleNeeds(r, c))...), nil
 		},
-		Plan:         planTurn,
-		Judge:        judge.ByWants(turnEnding),
-		EarlierWants: func(_ kernel.Request, _ kernel.Cluster, p kernel.Plan) []state.Want { return turnWants(name, p.Roles) },
+		Plan:  planStartStop,
+		Judge: judge.ByWants(startStopWording),
+		EarlierWants: func(_ kernel.Request, _ kernel.Cluster, p kernel.Plan) []state.Want {
+			return startStopWants(name, p.Roles)
+		},
 	}
 	switch name {
 	case opRestartName:
-		op.Holds = restartHolds
+		op.Holds = checkRestartedNode
 	case opStopName:
 		op.Undo = kernel.UndoneBy(opStartName)
 	}
 	return op
 }
 
-// Start is proven by a new status.
-var Start = roleOperation(opStartName, kernel.StartsRoles, "start roles", "", "a new `kato status` says that the roles run.").
+// Start is `start`, which starts roles. A new status proves success.
+var Start = startStopOperation(opStartName, kernel.StartsRoles, "start roles", "", "a new `kato status` says that the roles run.").
 	WithListing(kernel.TopicStartStop, 20, "start roles")
 
-// Stop is proven by a new status.
-var Stop = roleOperation(opStopName, kernel.StopsRoles, "stop roles",
+// Stop is `stop`, which stops roles. A new status proves success.
+var Stop = startStopOperation(opStopName, kernel.StopsRoles, "stop roles",
 	"Without ROLE and --node, everything on every node stops, including applications.",
 	"a new `kato status` says that the roles are stopped.").
 	WithListing(kernel.TopicStartStop, 30, "stop roles")
@@ -73,18 +73,18 @@ const (
 	opRestartName = "restart"
 )
 
-// Restart is proven by new processes and a new status. The
-// status alone proves nothing, since the roles ran before too.
-var Restart = roleOperation(opRestartName, kernel.RestartsRoles, "stop roles and start them again",
+// Restart is `restart`. New processes and a new status prove success. The status alone proves nothing, since the roles ran before
+// too.
+var Restart = startStopOperation(opRestartName, kernel.RestartsRoles, "stop roles and start them again",
 	"alsbot restarts node after node. It stops at kato's first error, and where a role doesn't run again within 2 minutes: "+
 		"it leaves the other nodes as they are.",
 	probe.NewProcessesWords+", and a new `kato status` says that they run. Running roles alone prove nothing.\n"+
 		"Where alsbot can't see the processes, it is enough that "+probe.NewEntryWords+". Without either, the restart is not confirmed.").
 	WithListing(kernel.TopicStartStop, 10, "restart roles")
 
-// turnNeeds returns the preconditions of start, stop and restart. They only
-// warn: people who fix a cluster that hangs must not be stopped.
-func turnNeeds(r kernel.Request, c kernel.Cluster) []precheck.Need {
+// roleNeeds returns the preconditions of every operation that changes roles. They only warn, so that they never block the repair of
+// a cluster that hangs.
+func roleNeeds(r kernel.Request, c kernel.Cluster) []precheck.Need {
 	needs := []precheck.Need{{Check: precheck.NoOtherJob, Node: kernel.Core, Warn: true}}
 	if node := c.StepNode(r.Flag(kernel.FlagNode)); r.Has(kernel.FlagNode) && node != kernel.Core {
 		needs = append(needs, precheck.Need{Check: precheck.NoOtherJob, Node: node, Warn: true})
@@ -92,9 +92,9 @@ func turnNeeds(r kernel.Request, c kernel.Cluster) []precheck.Need {
 	return needs
 }
 
-// planTurn plans start, stop and restart: one kato command for each node, with
+// planStartStop plans start, stop and restart: one kato command for each node, with
 // that node's roles.
-func planTurn(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+func planStartStop(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
 	if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
 		return kernel.Plan{}, err
 	}
@@ -106,7 +106,7 @@ func planTurn(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pla
 		f.Text += "; alsbot can't check afterwards whether it worked"
 		p.Findings.Add(f)
 	}
-	pairs, err := rolesToTurn(r, c, status)
+	pairs, err := requestedRoles(r, c, status)
 	if err != nil {
 		return kernel.Plan{}, err
 	}
@@ -115,20 +115,20 @@ func planTurn(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pla
 	})
 	if len(left) > 0 {
 		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "strangers", Subjects: left,
-			Text: "kato's status has nodes that its list of nodes lacks, " +
-				prose.List(left) + ": alsbot leaves their roles alone", Fix: kernel.Advise("Name one with %s.", kernel.Typed("--node IP"))})
+			Text: "kato's status has nodes that its list of nodes lacks, " + prose.List(left) + ": alsbot leaves their roles alone",
+			Fix:  kernel.Advise("Name one with %s.", kernel.Typed("--node IP"))})
 	}
 	already := "these roles run already: "
 	if r.Operation == opStopName {
 		already = "these roles are stopped already: "
 	}
-	if judge.SetWants(&p, c, rs, already+kernel.RoleWords(pairs), turnWants(r.Operation, pairs)...); p.Nothing != "" &&
+	if judge.SetWants(&p, c, rs, already+kernel.RoleWords(pairs), startStopWants(r.Operation, pairs)...); p.Nothing != "" &&
 		r.Operation != opRestartName {
 		return p, nil
 	}
 	p.Nothing = ""
 	p.Facts = []kernel.Fact{{Key: "roles", Name: "roles", Value: kernel.AllRoleWords(pairs)}}
-	p.Steps = turnSteps(r, c, pairs)
+	p.Steps = startStopSteps(r, c, pairs)
 	p.Verify = []kernel.Step{probe.Kato(c, probe.RolesAfterID, "status")}
 	p.Roles = pairs
 	if r.Operation == opRestartName {
@@ -137,14 +137,14 @@ func planTurn(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pla
 		probe.NoteProcesses(&p, c, rs)
 	}
 	p.Notes = p.DurationNote(c)
-	precheck.Apply(&p, c, turnNeeds(r, c), rs)
-	p.Findings.Add(turnFindings(r, c, pairs, status)...)
+	precheck.Apply(&p, c, roleNeeds(r, c), rs)
+	p.Findings.Add(startStopFindings(r, c, pairs, status)...)
 	return p, nil
 }
 
-// rolesToTurn returns the roles that a request is about, node by node. It
+// requestedRoles returns the roles that a request is about, node by node. It
 // refuses a role that no node has, and a cluster whose roles are not known.
-func rolesToTurn(r kernel.Request, c kernel.Cluster, s kato.Status) ([]kernel.RoleOnNode, error) {
+func requestedRoles(r kernel.Request, c kernel.Cluster, s kato.Status) ([]kernel.RoleOnNode, error) {
 	have, wanted := kernel.AllRoles(c, s), probe.ExpandGroups(r.Args)
 	var out []kernel.RoleOnNode
 	for _, pair := range have {
@@ -155,7 +155,7 @@ func rolesToTurn(r kernel.Request, c kernel.Cluster, s kato.Status) ([]kernel.Ro
 	for _, arg := range r.Args {
 		named := probe.ExpandGroups([]string{arg})
 		if !slices.ContainsFunc(out, func(p kernel.RoleOnNode) bool { return slices.Contains(named, p.Role) }) {
-			return nil, noRole(arg, r.Flag(kernel.FlagNode), have)
+			return nil, unknownRoleError(arg, r.Flag(kernel.FlagNode), have)
 		}
 	}
 	if len(out) == 0 {
@@ -165,7 +165,7 @@ func rolesToTurn(r kernel.Request, c kernel.Cluster, s kato.Status) ([]kernel.Ro
 	return out, nil
 }
 
-func noRole(role, node string, have []kernel.RoleOnNode) error {
+func unknownRoleError(role, node string, have []kernel.RoleOnNode) error {
 	var roles []string
 	for _, p := range have {
 		if (node == "" || p.Node == node) && !slices.Contains(roles, p.Role) {
@@ -181,9 +181,9 @@ func noRole(role, node string, have []kernel.RoleOnNode) error {
 		"%s the role %s", place, role)
 }
 
-// turnSteps returns one step for each node. The core starts first and stops
+// startStopSteps returns one step for each node. The core starts first and stops
 // last, since the other nodes need it.
-func turnSteps(r kernel.Request, c kernel.Cluster, pairs []kernel.RoleOnNode) []kernel.Step {
+func startStopSteps(r kernel.Request, c kernel.Cluster, pairs []kernel.RoleOnNode) []kernel.Step {
 	var nodes []string
 	roles := map[string][]string{}
 	for _, p := range pairs {
@@ -219,8 +219,8 @@ func turnSteps(r kernel.Request, c kernel.Cluster, pairs []kernel.RoleOnNode) []
 	return steps
 }
 
-// turnFindings warns of what will stop working.
-func turnFindings(r kernel.Request, c kernel.Cluster, pairs []kernel.RoleOnNode, s kato.Status) []kernel.Finding {
+// startStopFindings warns of what will stop working.
+func startStopFindings(r kernel.Request, c kernel.Cluster, pairs []kernel.RoleOnNode, s kato.Status) []kernel.Finding {
 	var out kernel.Findings
 	if len(r.Args) == 0 && !r.Has(kernel.FlagNode) && len(c.Nodes) > 1 {
 		out.Warn(fmt.Sprintf("this affects everything, on all %d nodes", len(c.Nodes)),

@@ -12,36 +12,37 @@ import (
 	"alsbot/als/state"
 )
 
-// What start, stop and restart are to bring about. The roles' state proves a start or a stop. It doesn't prove a
+// This file judges start, stop and restart. The roles' state proves a start or a stop. It doesn't prove a
 // restart, since the roles ran before too: their processes must be new, or else kato must have recorded it.
 
-func turnWants(operation string, pairs []kernel.RoleOnNode) []state.Want {
+func startStopWants(operation string, pairs []kernel.RoleOnNode) []state.Want {
 	if operation == opStopName {
 		return judge.RoleWants(pairs, "stopped")
 	}
 	return judge.RoleWants(pairs, "running")
 }
 
-func turnEnding(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
+func startStopWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
 	pairs := p.Roles
 	end := judge.Wording{Done: prose.Capitalized(prose.RunningClause(len(pairs)))}
 	switch r.Operation {
 	case opStartName:
-		if len(r.Args) == 0 && !r.Has(kernel.FlagNode) { // after a stop of everything, kato may have listed the core alone
-			end.Wants = turnWants(opStartName, probe.OtherRoles(now, pairs))
+		// After a stop of everything, kato may have listed only the core, so the other roles must run too.
+		if len(r.Args) == 0 && !r.Has(kernel.FlagNode) {
+			end.Wants = startStopWants(opStartName, probe.OtherRoles(now, pairs))
 		}
 	case opStopName:
 		end.Done = "Stopped: " + kernel.RoleWords(pairs)
 		end.Next = kernel.Offer("To start again, type %s.", kernel.RoleCommands(c, opStartName, pairs)...)
-		var fallen []kernel.RoleOnNode
-		if end.Facts, fallen = afterStop(now, pairs); len(fallen) > 0 {
-			end.Done += ". Failed before: " + kernel.RoleWords(fallen)
+		var failed []kernel.RoleOnNode
+		if end.Facts, failed = afterStop(now, pairs); len(failed) > 0 {
+			end.Done += ". Failed before: " + kernel.RoleWords(failed)
 		}
-		for _, on := range fallen {
+		for _, on := range failed {
 			end.Moot = append(end.Moot, on.Subject())
 		}
 		stopped := slices.DeleteFunc(slices.Clone(pairs), func(on kernel.RoleOnNode) bool { return now[on.Subject()].Value != "stopped" })
-		if len(stopped) > 0 && len(stopped)+len(fallen) < len(pairs) {
+		if len(stopped) > 0 && len(stopped)+len(failed) < len(pairs) {
 			end.Touched = "Stopped: " + kernel.RoleWords(stopped)
 		}
 	case opRestartName:
@@ -64,17 +65,17 @@ func turnEnding(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 
 // afterStop returns the roles that had failed, and so needn't stop. Its facts say that a role is in an unknown state while its
 // node doesn't answer.
-func afterStop(now state.State, pairs []kernel.RoleOnNode) (facts state.State, fallen []kernel.RoleOnNode) {
+func afterStop(now state.State, pairs []kernel.RoleOnNode) (facts state.State, failed []kernel.RoleOnNode) {
 	facts = state.State{}
 	for _, on := range pairs {
 		switch now[on.Subject()].Value {
 		case "FATAL":
-			fallen = append(fallen, on)
+			failed = append(failed, on)
 		case judge.Unreachable:
 			facts[on.Subject()] = state.Fact{Unread: judge.NodeSilent}
 		}
 	}
-	return facts, fallen
+	return facts, failed
 }
 
 // restartWants wants the roles of each node to have restarted.
@@ -83,7 +84,7 @@ func restartWants(c kernel.Cluster, p kernel.Plan, rs kernel.Results) (facts sta
 	for i, s := range p.Steps {
 		r, _ := rs.Find(s.ResultKey(), s.Node)
 		bad := failure.Occurred(r, failure.CleanExit)
-		node := turnedNode(c, s)
+		node := targetNode(c, s)
 		there := slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool { return on.Node != node })
 		facts[judge.RestartOf(node)] = probe.RestartsOf(c, p, rs, there).Fact(judge.CommandFact(c, p, rs, p.Steps, i, p.Operation, bad))
 		wants = append(wants, state.Want{Subject: judge.RestartOf(node), Value: probe.CommandDone})
@@ -91,7 +92,7 @@ func restartWants(c kernel.Cluster, p kernel.Plan, rs kernel.Results) (facts sta
 	return facts, wants
 }
 
-// stillToRestart returns the roles that are known not to have restarted. What can't be known is no reason for a restart.
+// stillToRestart returns the roles that are known not to have restarted. An unknown outcome is no reason for another restart.
 func stillToRestart(pairs []kernel.RoleOnNode, now state.State) []kernel.RoleOnNode {
 	return slices.DeleteFunc(slices.Clone(pairs), func(on kernel.RoleOnNode) bool {
 		became := now[judge.RestartOf(on.Node)].Value
@@ -99,26 +100,27 @@ func stillToRestart(pairs []kernel.RoleOnNode, now state.State) []kernel.RoleOnN
 	})
 }
 
-// turnedNode returns the node whose roles a step starts, stops or restarts.
-func turnedNode(c kernel.Cluster, s kernel.Step) string {
+// targetNode returns the node whose roles a step starts, stops or restarts.
+func targetNode(c kernel.Cluster, s kernel.Step) string {
 	if i := slices.Index(s.Argv, "--node"); i >= 0 {
 		return s.Argv[i+1]
 	}
 	return c.CoreIP()
 }
 
-// restartHolds keeps a restart from the next node if the roles of this one don't come back.
-// Old versions of kato end with 0 then.
-func restartHolds(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs kernel.Results) (why string, waits bool) {
+// checkRestartedNode says why a restart must not go on to the next node, and whether waiting may help. It reads the status, because
+// old versions of kato exit with 0 even if the roles don't come back.
+func checkRestartedNode(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs kernel.Results) (why string, waits bool) {
 	r, _ := rs.Find(after.ResultKey(), after.Node)
 	if said := kato.Complaint(r.Output); said != "" {
 		return said, false
 	}
 	status, err := probe.ReadStatus(c, rs, probe.RolesID)
-	if err != nil { // what kato says is all that is known then
+	// Without a status, only kato's output is known, and it shows no error.
+	if err != nil {
 		return "", false
 	}
-	node := turnedNode(c, after)
+	node := targetNode(c, after)
 	down, moving := probe.NotRunning(status, slices.DeleteFunc(slices.Clone(p.Roles), func(w kernel.RoleOnNode) bool {
 		return w.Node != node
 	}))

@@ -13,10 +13,10 @@ import (
 	"alsbot/als/kato"
 )
 
-// What `kato status` finds, held against the list of nodes: kato may leave out
-// a node, and a role that is not in the status is not known to run.
+// The output of `kato status` is compared with the list of nodes, because kato may leave out a node, and a role that is not
+// in the status is not known to run.
 
-func orNoneRoles(roles []string) string {
+func roleList(roles []string) string {
 	if len(roles) == 0 {
 		return "(roles not read)"
 	}
@@ -25,7 +25,8 @@ func orNoneRoles(roles []string) string {
 
 func judgeStatus(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
 	status, err := probe.RolesIn(rs, probe.RolesID)
-	if len(c.Nodes) == 0 { // without a survey
+	// The operation has no survey, so the nodes come from the plan's own step.
+	if len(c.Nodes) == 0 {
 		c.Nodes, _ = probe.IfComplete(probe.NodeListIn(rs, probe.NodesID))
 	}
 	status = probe.WithCanonicalNames(c, status)
@@ -35,7 +36,7 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Re
 			rows = append(rows, []string{kernel.NodeName(node), role, string(status.Of(node, role))})
 		}
 	}
-	slices.SortStableFunc(rows[1:], func(a, b []string) int { // what doesn't run comes first
+	slices.SortStableFunc(rows[1:], func(a, b []string) int { // Roles that don't run come first.
 		switch runs := kato.Condition(a[2]).Healthy(); {
 		case runs == kato.Condition(b[2]).Healthy():
 			return 0
@@ -50,7 +51,7 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Re
 		err = missingInStatus(p, rs, status, true)
 	}
 	if err != nil {
-		return probe.PartialVerdict(err, readWords(status, "role"), v)
+		return probe.PartialVerdict(err, runningCount(status, "role"), v)
 	}
 	v.Data.Roles = judge.CountRoles(status)
 	v.Summary = v.Data.Roles.Text
@@ -64,19 +65,19 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Re
 	return v
 }
 
-// readWords says what was read of a status that is not whole.
-func readWords(status kato.Status, noun string) string {
+// runningCount says how many roles or processes run, for a status that could be read only in part.
+func runningCount(status kato.Status, noun string) string {
 	bad, all := probe.Unhealthy(status)
 	return fmt.Sprintf("%d of %s on %s %s running", all-len(bad), prose.Count(all, noun), prose.Count(len(status), "node"),
 		prose.IsOrAre(all-len(bad)))
 }
 
-// missingInStatus holds a status against the list of nodes, and returns an
-// error if the status lacks any of them, or that cannot be told. roles is
-// false for a status of processes.
+// missingInStatus compares a status with the list of nodes. It returns an error if the status lacks a node or the list can't be
+// read. If roles is true, a missing role is an error too.
 func missingInStatus(p kernel.Plan, rs kernel.Results, status kato.Status, roles bool) error {
 	if !slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { return s.ResultKey() == probe.NodesID.Key }) {
-		return nil // the plan of an earlier version
+		// Plans of earlier versions don't list the nodes.
+		return nil
 	}
 	nodes, err := probe.IfComplete(probe.NodeListIn(rs, probe.NodesID))
 	if err != nil {
@@ -92,6 +93,7 @@ func missingInStatus(p kernel.Plan, rs kernel.Results, status kato.Status, roles
 	return nil
 }
 
+// Status is `status`, which shows whether each role of each node runs.
 var Status = kernel.Operation{
 	Name: "status", Also: "health healthy check ok state", Family: familyRoles, Effect: kernel.FixedEffect(kernel.Read),
 	Summary: "show the roles of every node and whether they run",
@@ -108,6 +110,7 @@ var Status = kernel.Operation{
 	Judge: judgeStatus,
 }
 
+// Nodes is `nodes`, which lists the nodes and their roles.
 var Nodes = kernel.Operation{
 	Name: "nodes", Shell: []string{"node list"}, Family: familyRoles, Effect: kernel.FixedEffect(kernel.Read),
 	Summary: "list the nodes and their roles",
@@ -126,14 +129,15 @@ var Nodes = kernel.Operation{
 				mark = "core"
 				core++
 			}
-			rows = append(rows, []string{n.IP, mark, orNoneRoles(n.Roles)})
+			rows = append(rows, []string{n.IP, mark, roleList(n.Roles)})
 		}
 		v := kernel.Verdict{Outcome: kernel.Succeeded, Summary: prose.Count(len(nodes), "node") + ".", Report: prose.Table(rows),
 			Table: rows, Whole: true}
 		switch {
 		case err != nil:
 			return probe.PartialVerdict(err, prose.Count(len(nodes), "node"), v)
-		case core != 1: // perhaps the core's line is missing
+		// The core's line may be missing from kato's output.
+		case core != 1:
 			v.Concern = true
 			v.Summary = fmt.Sprintf("%s, %d of them with the role primary: normally only one has it.", prose.Count(len(nodes), "node"), core)
 		}
@@ -141,6 +145,7 @@ var Nodes = kernel.Operation{
 	},
 }
 
+// Version is `version`, which shows kato's version and the generation that alsbot takes it for.
 var Version = kernel.Operation{
 	Name: "version", Shell: []string{"node version"}, Family: familyRoles, Effect: kernel.FixedEffect(kernel.Read),
 	Summary: "show the version of kato on the core",

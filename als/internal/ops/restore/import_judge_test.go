@@ -1,4 +1,4 @@
-package als_test
+package restore_test
 
 import (
 	"runtime"
