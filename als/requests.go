@@ -11,7 +11,7 @@ import (
 	"alsbot/als/internal/precheck"
 )
 
-// BacksUp reports whether a request only takes backups, or looks after them.
+// BacksUp reports whether a request only makes or maintains backups.
 func BacksUp(r Request) bool {
 	op, _ := Operations.Find(r.Operation)
 	return op.Family == archives.Family && op.Effect(r) != Destroy
@@ -20,8 +20,8 @@ func BacksUp(r Request) bool {
 // OperationOf returns the operation of a request. For a procedure or a command of alsbot itself, it returns the zero Operation.
 func OperationOf(r Request) Operation { return kernel.Lookup(r.Operation) }
 
-// About names what a request is about, without how it is done; "" is the whole cluster. It doesn't
-// matter which archive an import has.
+// About names the roles, nodes, contents and arguments that a request is about; "" is the whole cluster. The archive of an
+// import is left out.
 func About(r Request) string {
 	about := append(archives.ExportFlags(r), r.Flags[kernel.FlagNode]...)
 	if op, _ := Operations.Find(r.Operation); !op.AnyCluster {
@@ -37,7 +37,8 @@ func PartOf(r Request) string {
 	if r.Has(patch.FlagNoRestart) {
 		part = append(part, patch.FlagNoRestart)
 	}
-	if op, ours := Operations.Find(r.Operation); !ours || len(op.Params) > 0 && op.Params[0].Kind == KindRole { // else it is a procedure
+	// An operation that is not in the catalogue is a procedure.
+	if op, ours := Operations.Find(r.Operation); !ours || len(op.Params) > 0 && op.Params[0].Kind == KindRole {
 		part = append(part, r.Args...)
 	}
 	slices.Sort(part)

@@ -172,6 +172,7 @@ func LastWords(out []byte) string {
 // MissingKato reports whether a command ended because the node has no kato.
 func MissingKato(r kernel.Result) bool { return r.Exit == 127 || kato.Gone(r.Output) }
 
+// matches reports whether an output matches the pattern of an expectation. An invalid pattern matches nothing.
 func matches(e kernel.Expect, out []byte) bool {
 	pattern, err := regexp.Compile("(?m)" + e.Match)
 	return err == nil && pattern.MatchString(strings.Join(kato.Lines(out), "\n"))

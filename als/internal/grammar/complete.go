@@ -7,11 +7,16 @@ import (
 	"alsbot/als/internal/kernel"
 )
 
-// CompleteWord suggests the next word of a command, as a shell completes it.
-// typed has the words before it, last its beginning. values returns what there
-// is of a kind; it may return more than fits.
+// Suggestion is one way to continue a command.
+type Suggestion struct {
+	Text string // the suggested word, or the whole command with it
+	Help string
+}
+
+// CompleteWord suggests the next word of a command, as a shell does. typed has the complete words, and last is the beginning of
+// the next one. values returns the known values of a kind, which CompleteWord filters.
 func CompleteWord(typed []string, last string, c kernel.Catalogue, values func(kernel.Kind, kernel.Named) []Suggestion) []Suggestion {
-	w := wordTyping{last: last, values: values}
+	w := completion{last: last, values: values}
 	if strings.HasPrefix(last, "@") {
 		w.addValues("@", kernel.KindName, kernel.NamesCluster)
 		return w.suggestions
@@ -49,34 +54,34 @@ func CompleteWord(typed []string, last string, c kernel.Catalogue, values func(k
 			w.add(v, p.Help)
 		}
 	}
-	if named := slices.ContainsFunc(typed, func(t string) bool { return strings.HasPrefix(t, "@") }); !named &&
-		strings.Contains(op.Example, "@") {
+	hasCluster := slices.ContainsFunc(typed, func(t string) bool { return strings.HasPrefix(t, "@") })
+	if !hasCluster && strings.Contains(op.Example, "@") {
 		w.addValues("@", kernel.KindName, kernel.NamesCluster)
 	}
 	return w.suggestions
 }
 
-// wordTyping is a word that is being typed, and what was found to complete it.
-type wordTyping struct {
+// completion collects the suggestions for the word that is being typed.
+type completion struct {
 	last        string
 	values      func(kernel.Kind, kernel.Named) []Suggestion
 	suggestions []Suggestion
 }
 
-func (w *wordTyping) add(word, help string) {
+func (w *completion) add(word, help string) {
 	same := func(s Suggestion) bool { return s.Text == word }
 	if strings.HasPrefix(word, w.last) && !slices.ContainsFunc(w.suggestions, same) {
 		w.suggestions = append(w.suggestions, Suggestion{Text: word, Help: help})
 	}
 }
 
-func (w *wordTyping) addValues(before string, kind kernel.Kind, names kernel.Named) {
+func (w *completion) addValues(before string, kind kernel.Kind, names kernel.Named) {
 	for _, v := range w.values(kind, names) {
 		w.add(before+v.Text, v.Help)
 	}
 }
 
-func (w *wordTyping) addFlagValues(before string, f kernel.Flag) {
+func (w *completion) addFlagValues(before string, f kernel.Flag) {
 	names := kernel.Named("")
 	if f.Name == flagCluster {
 		names = kernel.NamesCluster
@@ -86,7 +91,7 @@ func (w *wordTyping) addFlagValues(before string, f kernel.Flag) {
 
 // addVerbs adds the next word of each operation whose name begins with the
 // words before it.
-func (w *wordTyping) addVerbs(c kernel.Catalogue, words []string) {
+func (w *completion) addVerbs(c kernel.Catalogue, words []string) {
 	for _, op := range c {
 		if len(words) == 0 && op.Alias != "" {
 			w.add(op.Alias, op.Summary)
@@ -103,7 +108,7 @@ func (w *wordTyping) addVerbs(c kernel.Catalogue, words []string) {
 	}
 }
 
-func (w *wordTyping) addFlags(op kernel.Operation, rest []string) {
+func (w *completion) addFlags(op kernel.Operation, rest []string) {
 	flags := slices.Clone(op.Flags)
 	if op.Effect(kernel.Request{Operation: op.Name}) != kernel.Read {
 		flags = append(flags, kernel.Flag{Name: kernel.FlagReason, Help: "why, for the approvers and the record"})
@@ -139,12 +144,6 @@ func nextParam(op kernel.Operation, rest []string) (kernel.Param, bool) {
 		return kernel.Param{}, false
 	}
 	return op.Params[n], true
-}
-
-// Suggestion is one way to continue a command.
-type Suggestion struct {
-	Text string // the whole command, with the suggestion
-	Help string
 }
 
 // commandWords returns the complete words that name an operation and its flags:

@@ -19,8 +19,10 @@ type HelpGroup struct {
 type HelpLine struct{ Name, Does string }
 
 // topics has the headings of the overview in their order: the most frequent work comes first.
-var topics = []kernel.Topic{kernel.TopicCheck, kernel.TopicPatch, kernel.TopicBackup, kernel.TopicStartStop, kernel.TopicRuns,
-	kernel.TopicSchedules, kernel.TopicSetup, kernel.TopicHelp}
+var topics = []kernel.Topic{
+	kernel.TopicCheck, kernel.TopicPatch, kernel.TopicBackup, kernel.TopicStartStop,
+	kernel.TopicRuns, kernel.TopicSchedules, kernel.TopicSetup, kernel.TopicHelp,
+}
 
 // Overview returns the commands of a catalogue in groups. Procedures come last, with their summaries.
 func Overview(c kernel.Catalogue) (groups []HelpGroup) {

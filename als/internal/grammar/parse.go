@@ -3,6 +3,7 @@
 package grammar
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path"
@@ -15,10 +16,8 @@ import (
 	"alsbot/als/internal/prose"
 )
 
-// Flags that every command takes.
-const (
-	flagCluster = "cluster" // same as @cluster, which Slack may turn into a mention
-)
+// flagCluster means the same as @cluster, which Slack may turn into a mention. Every command takes it.
+const flagCluster = "cluster"
 
 // Parse reads one command. The grammar is the same in Slack, in a schedule and
 // on the command line:
@@ -38,11 +37,12 @@ func Parse(text string, c kernel.Catalogue) (kernel.Request, error) {
 	return p.req, err
 }
 
+// parser holds the request that has been read so far.
 type parser struct {
 	catalogue kernel.Catalogue
 	req       kernel.Request
 	loose     []string // the arguments that follow a reason without quotation marks
-	looseAt   int      // where they begin among all arguments
+	looseAt   int      // the index of the first loose word among all arguments
 }
 
 func (p *parser) read(text string) error {
@@ -152,7 +152,7 @@ func (p *parser) operation(words []word) (kernel.Operation, []word, error) {
 	return kernel.Operation{}, nil, p.unknown(words)
 }
 
-// fromShell returns the words of a node's command line, as a handbook prints it, as alsbot's own.
+// fromShell translates a node's command line, as a handbook prints it, into the words of an alsbot command.
 func fromShell(c kernel.Catalogue, words []word) (ours []word, ok bool) {
 	if len(words) > 0 && slices.Contains([]string{"$", "#", "sudo", "kato"}, path.Base(strings.ToLower(words[0].text))) {
 		return words[1:], true
@@ -170,7 +170,7 @@ func fromShell(c kernel.Catalogue, words []word) (ours []word, ok bool) {
 	return nil, false
 }
 
-// cutWords returns words without those that they begin with. Flags may stand anywhere.
+// cutWords removes the words of first from the beginning of words. Flags of first may stand anywhere.
 func cutWords(words []word, first []string) (rest []word, ok bool) {
 	rest = slices.Clone(words)
 	for _, one := range first {
@@ -183,8 +183,8 @@ func cutWords(words []word, first []string) (rest []word, ok bool) {
 	return rest, true
 }
 
-// timeGoesOn matches a further word of a time that has no quotation marks.
-var timeGoesOn = regexp.MustCompile(`^(\d[\d:]*[a-z]{0,3}|(?i:at|ago|am|pm|noon|(min|minute|hour|day|week)s?)|UTC|[A-Z]{2,3}T)$`)
+// timeContinuation matches a further word of a time that has no quotation marks.
+var timeContinuation = regexp.MustCompile(`^(\d[\d:]*[a-z]{0,3}|(?i:at|ago|am|pm|noon|(min|minute|hour|day|week)s?)|UTC|[A-Z]{2,3}T)$`)
 
 // rest reads the arguments and flags of an operation.
 func (p *parser) rest(op kernel.Operation, words []word) error {
@@ -209,7 +209,7 @@ func (p *parser) rest(op kernel.Operation, words []word) error {
 			p.loose, p.looseAt = looseWords(left), len(p.req.Args)
 			p.req.Args, left = append(p.req.Args, p.loose...), left[len(p.loose):]
 		}
-		for flag.Kind == kernel.KindTime && !w.quotes && len(left) > 0 && timeGoesOn.MatchString(left[0].text) {
+		for flag.Kind == kernel.KindTime && !w.quotes && len(left) > 0 && timeContinuation.MatchString(left[0].text) {
 			value, left = value+" "+left[0].text, left[1:]
 		}
 		if err := p.setFlag(op, flag, value); err != nil {
@@ -270,8 +270,8 @@ func findFlag(op kernel.Operation, typed string) (kernel.Flag, error) {
 	}
 	for _, r := range name {
 		if r > 127 {
-			return kernel.Flag{}, kernel.Refuse(kernel.Advise("Type it again by hand.").And(usageLine(op)), "the flag --%s contains %s", name,
-				prose.DescribeRune(r))
+			return kernel.Flag{}, kernel.Refuse(kernel.Advise("Type it again by hand.").And(usageLine(op)),
+				"the flag --%s contains %s", name, prose.DescribeRune(r))
 		}
 	}
 	hint := usageLine(op)
@@ -287,10 +287,10 @@ func (p *parser) setFlag(op kernel.Operation, f kernel.Flag, value string) error
 		if p.req.Reason != "" {
 			return kernel.Refuse(kernel.Advise("Give one reason."), "--reason is given twice")
 		}
-		if value = strings.TrimSpace(named(value)); value == "" {
+		if value = strings.TrimSpace(mentionsAsNames(value)); value == "" {
 			return kernel.Refuse(kernel.Advise("Type --reason \"why\"."), "the reason is empty")
 		}
-		value = strings.Join(strings.Fields(value), " ") // many blanks would begin a line, in a table
+		value = strings.Join(strings.Fields(value), " ") // In a table, a run of blanks could look like a new line.
 		if len(value) > MaxReason {
 			return kernel.Refuse(kernel.Advise("Give a shorter one."), "the reason has %d bytes; %d are allowed", len(value), MaxReason)
 		}
@@ -344,6 +344,16 @@ func (p *parser) checkArgs(op kernel.Operation) error {
 		return kernel.Refuse(usageLine(op), "`%s` has one word too many: %q", op.Name, args[len(op.Params)])
 	}
 	return nil
+}
+
+// checkArg checks one argument; a refusal names the operation's example too.
+func checkArg(op kernel.Operation, param kernel.Param, v string) error {
+	err := cmp.Or(kernel.CheckValue(param.Name, param.Kind, v), param.CheckChoice(v))
+	var r *kernel.Refusal
+	if errors.As(err, &r) && !slices.Contains(r.Next.Commands, op.Example) {
+		r.Next = r.Next.And(exampleLine(op))
+	}
+	return err
 }
 
 // missing refuses a request without an argument or flag, which a form can ask for.

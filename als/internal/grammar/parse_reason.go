@@ -1,7 +1,6 @@
 package grammar
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -32,7 +31,7 @@ func (p *parser) looseRefusal(op kernel.Operation, wrong error) error {
 	}
 	quoted := *p
 	quoted.req.Args = slices.Delete(slices.Clone(p.req.Args), p.looseAt, p.looseAt+len(p.loose))
-	quoted.req.Reason = named(p.req.Reason + " " + strings.Join(p.loose, " "))
+	quoted.req.Reason = mentionsAsNames(p.req.Reason + " " + strings.Join(p.loose, " "))
 	if quoted.checkArgs(op) != nil {
 		return wrong
 	}
@@ -62,14 +61,4 @@ func ReasonNote(text string, c kernel.Catalogue) string {
 	}
 	return fmt.Sprintf("The reason is only %s, without %s. A reason of several words needs quotation marks.",
 		kernel.Code(p.req.Reason), kernel.Code(strings.Join(p.loose, " ")))
-}
-
-// checkArg checks one argument; a refusal names the operation's example too.
-func checkArg(op kernel.Operation, param kernel.Param, v string) error {
-	err := cmp.Or(kernel.CheckValue(param.Name, param.Kind, v), param.CheckChoice(v))
-	var r *kernel.Refusal
-	if errors.As(err, &r) && !slices.Contains(r.Next.Commands, op.Example) {
-		r.Next = r.Next.And(exampleLine(op))
-	}
-	return err
 }

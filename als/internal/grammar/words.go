@@ -76,7 +76,7 @@ type word struct {
 	// quoted is true if the word began in quotes. It is neither a flag nor a
 	// cluster then.
 	quoted bool
-	quotes bool // it has quotes anywhere
+	quotes bool // The word has quotes somewhere.
 }
 
 // link matches what Slack makes of a host name or an address:
@@ -97,7 +97,7 @@ func unslack(text string) string {
 			url, _, _ := strings.Cut(inner, "|")
 			return strings.TrimPrefix(url, "mailto:")
 		})
-		if plain == text { // every change makes it shorter
+		if plain == text { // The loop ends, because every change shortens the text.
 			return text
 		}
 		text = plain
@@ -112,8 +112,8 @@ func unmarked(text string) string {
 	return strings.TrimSpace(strings.Trim(strings.TrimSpace(unslack(text)), "`"))
 }
 
-// named writes the mentions of people in a sentence as names.
-func named(text string) string {
+// mentionsAsNames writes the mentions of people in a sentence as names.
+func mentionsAsNames(text string) string {
 	return mention.ReplaceAllStringFunc(text, func(m string) string {
 		if part := mention.FindStringSubmatch(m); part[2] != "" {
 			return "@" + part[2]
@@ -125,8 +125,8 @@ func named(text string) string {
 // split cuts a command into words as a shell would, but expands nothing.
 func split(text string) ([]word, error) {
 	if len(text) > kernel.MaxText {
-		return nil, kernel.Refuse(kernel.Advise("Type a shorter command."), "the command has %d bytes; %d are allowed",
-			len(text), kernel.MaxText)
+		return nil, kernel.Refuse(kernel.Advise("Type a shorter command."),
+			"the command has %d bytes; %d are allowed", len(text), kernel.MaxText)
 	}
 	if !utf8.ValidString(text) {
 		return nil, kernel.Refuse(kernel.Advise("Type it again instead of pasting it."), "the command isn't valid UTF-8 text")
@@ -134,11 +134,11 @@ func split(text string) ([]word, error) {
 	var s splitter
 	for _, r := range withoutBold(unmarked(text)) {
 		if r = plainBlank(r); r == '`' {
-			r = 'ˋ' // looks the same, but begins or ends no code in a message that repeats the word
+			r = 'ˋ' // This looks like a backtick, but doesn't start code in a message that repeats the word.
 		}
 		if prose.Untypable(r) {
-			return nil, kernel.Refuse(kernel.Advise("Type the command on one line, without it."), "%s can't be part of a command",
-				prose.DescribeRune(r))
+			return nil, kernel.Refuse(kernel.Advise("Type the command on one line, without it."),
+				"%s can't be part of a command", prose.DescribeRune(r))
 		}
 		s.take(r)
 	}
@@ -163,11 +163,11 @@ func split(text string) ([]word, error) {
 // splitter collects words, character by character.
 type splitter struct {
 	words     []word
-	text      strings.Builder // of the present word
+	text      strings.Builder // the present word
 	inWord    bool
 	quoted    bool   // the present word began in quotes
 	quotes    string // the kind of quotes that are open, or ""
-	hasQuotes bool   // the present word has some
+	hasQuotes bool   // the present word contains quotes
 }
 
 func (s *splitter) take(r rune) {
@@ -243,4 +243,26 @@ func Join(words []string) string {
 		}
 	}
 	return strings.Join(out, " ")
+}
+
+var (
+	// crontab matches what a crontab or su runs with kato: the times, su, the quote that su's command opens, and the rest.
+	crontab = regexp.MustCompile(`^(?:([\d*]\S*(?:\s+[\w*/,-]+){4})\s+(?:\w+\s+)?)?(?:\S*su\s[^'"]*-c\s+(['"]))?(?:\S*/)?kato\s+(.+)$`)
+	// redirection matches what only says where the output of a shell's command goes.
+	redirection = regexp.MustCompile(`(?:\s+\d|\s*&?)>>?\s*(?:&\d|[^\s;&|]+)|\s*\|\s*[^|;&]+$`)
+)
+
+// Crontab splits a crontab line that runs kato into its times and its kato command. times is "" for a line with only su, and
+// both are "" for any other text. Redirections are removed from the command. Everything else stays, such as a second command
+// after &&, so that Parse refuses what alsbot can't do.
+func Crontab(text string) (times, command string) {
+	m := crontab.FindStringSubmatch(strings.Map(straightQuote, unmarked(text)))
+	if m == nil || m[1]+m[2] == "" {
+		return "", ""
+	}
+	command = m[3]
+	if end := strings.LastIndex(command, m[2]); m[2] != "" && end >= 0 {
+		command = command[:end] + command[end+1:]
+	}
+	return m[1], strings.TrimRight(redirection.ReplaceAllString(command, ""), " ;&")
 }

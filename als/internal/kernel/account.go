@@ -7,17 +7,16 @@ import (
 	"alsbot/als/internal/prose"
 )
 
-// Account is what a verdict says, as data. Judges and Conclude add to it, and only written turns it into a summary.
-//
-// A failure has three parts: what is wrong now, what was and wasn't touched, and one next step, which is Verdict.Next.
-// All texts are clauses or whole sentences.
+// Account is the content of a verdict as data. Judges and Conclude add to it, and WithSummary turns it into a summary. A failure
+// has three parts: what is wrong now, what was and wasn't touched, and one next step, which is Verdict.Next. All texts are
+// clauses or whole sentences.
 type Account struct {
 	Result  string   // what a run has done or found, if nothing is wrong
 	Wrong   []string // the worst first
-	Claimed bool     // kato reported success, although wrong[0] is proven
+	Claimed bool     // kato reported success, although Wrong[0] is proven
 	Touched []string
-	Cause   string   // how the step ended that failed
-	Log     string   // the last error in the log of a role that fell
+	Cause   string   // how the failed step ended
+	Log     string   // the last error in the log of a role that went down
 	Remarks []string // what else people should know, whatever the outcome
 }
 
@@ -57,7 +56,7 @@ func (v Verdict) WithAccount() Verdict {
 	return v
 }
 
-// AddRemark adds something that people should know to the account. It makes the verdict no good news.
+// AddRemark adds something that people should know to the account, and marks the verdict as a Concern.
 func (v *Verdict) AddRemark(text string, next Advice) {
 	v.Account.Remarks, v.Concern = append(v.Account.Remarks, text), true
 	if v.Outcome == Succeeded {
@@ -65,7 +64,7 @@ func (v *Verdict) AddRemark(text string, next Advice) {
 	}
 }
 
-// WithFinding returns the verdict on a success with a warning of its checks.
+// WithFinding returns a successful verdict with a warning of the checks added to its summary.
 func (v Verdict) WithFinding(f Finding) Verdict {
 	v.Account, v.Next = Account{Result: v.Summary}, f.Fix.Or(v.Next)
 	v.AddRemark(prose.Capitalized(f.Text), Advice{})

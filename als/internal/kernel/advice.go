@@ -8,21 +8,19 @@ import (
 	"alsbot/als/internal/prose"
 )
 
-// Advice is what a person can do next: a text for people, and beside it, as
-// data, all that alsbot has to know of the text. Nothing reads the text again.
+// Advice is what a person can do next. It has a text for people, and the commands of that text as data, so that no code has to
+// parse the text.
 type Advice struct {
 	Text string `json:"text,omitempty"` // for people; it has the commands in back-ticks
-	// Commands are what Text tells people to type, without back-ticks, as a rule
-	// whole commands, of alsbot or of a node's shell.
+	// Commands are the commands in Text, without back-ticks. They are for alsbot or for a node's shell.
 	Commands []string `json:"commands,omitempty"`
-	// Offers are commands of Commands that get a button: at most MaxOffers. A run's are whole,
-	// and none has the effect Destroy; a refusal's fill a form. An offered command is checked
-	// and approved as if it was typed.
+	// Offers are commands of Commands that get a button: at most MaxOffers. The offers of a run are complete commands,
+	// and never have the effect Destroy. The offers of a refusal fill a form. An offered command is checked and approved
+	// as if it was typed.
 	Offers []string `json:"offers,omitempty"`
-	// Reword is true if only other words than were typed help: the same words
-	// would be refused again.
+	// Reword is true if the same command would be refused again, so the person has to change it.
 	Reword bool `json:"reword,omitempty"`
-	// Undo is true if all that it offers is the way back.
+	// Undo is true if the offers only undo the run.
 	Undo bool `json:"undo,omitempty"`
 	// Generic is true if nothing better was known than to read the output. Text
 	// begins with that advice then; Specific is the rest.
@@ -110,7 +108,7 @@ func (a Advice) And(next Advice) Advice {
 	}
 }
 
-// Specific returns the advice without what is generic in it.
+// Specific returns the advice without the generic sentence of ReadOutput.
 func (a Advice) Specific() Advice {
 	if a.Generic {
 		a.Text, a.Generic = strings.TrimSpace(strings.TrimPrefix(a.Text, readOutput)), false
@@ -118,7 +116,7 @@ func (a Advice) Specific() Advice {
 	return a
 }
 
-// NeedingOtherWords returns the advice, marked as one that only other words follow.
+// NeedingOtherWords returns the advice with Reword set: only a different command can succeed.
 func (a Advice) NeedingOtherWords() Advice {
 	a.Reword = true
 	return a
@@ -130,8 +128,7 @@ func (a Advice) AsSentence() Advice {
 	return a
 }
 
-// Ended returns the advice, which may be a clause, so that a sentence can
-// follow.
+// Ended returns the advice with a full stop at its end, so that a sentence can follow.
 func (a Advice) Ended() Advice {
 	if a.Text != "" && !strings.HasSuffix(a.Text, ".") && !strings.HasSuffix(a.Text, "?") {
 		a.Text += "."

@@ -10,36 +10,6 @@ import (
 	"alsbot/backups"
 )
 
-// CoreOf returns which of the nodes is the core, as kato names it: the one with
-// the host name or address under which the core is configured, else the first
-// with the role primary, else the one that is a loopback address or alone, or
-// Core if none is known. A configured host that is a loopback address is the
-// end of a tunnel, and tells nothing.
-func CoreOf(nodes []kato.Node, host string) string {
-	named := func(n kato.Node) bool { return !kato.IsLoopback(host) && kato.SameName(n.IP, host) }
-	own := func(n kato.Node) bool { return kato.IsLoopback(n.IP) }
-	primary := func(n kato.Node) bool { return slices.Contains(n.Roles, "primary") }
-	for _, is := range []func(kato.Node) bool{named, primary, own, func(kato.Node) bool { return len(nodes) == 1 }} {
-		if i := slices.IndexFunc(nodes, is); i >= 0 {
-			return nodes[i].IP
-		}
-	}
-	return Core
-}
-
-// CanonicalName returns the name under which a node counts.
-func (c Cluster) CanonicalName(name string) string {
-	for _, n := range c.Nodes {
-		if slices.Contains(n.Also, name) {
-			return n.IP
-		}
-	}
-	if kato.IsLoopback(name) && c.CoreIP() != Core {
-		return c.CoreIP()
-	}
-	return name
-}
-
 // Generation names a group of kato versions that behave alike.
 type Generation string
 
@@ -60,19 +30,19 @@ const Here = "alsbot's host"
 type Cluster struct {
 	Name       string       `json:"name"`
 	Kato       string       `json:"kato"`                 // path of kato on the nodes
-	Host       string       `json:"host,omitempty"`       // of the core, as the config has it
-	Core       []string     `json:"core,omitempty"`       // by what the core is known: its address and its host keys
+	Host       string       `json:"host,omitempty"`       // the core's host, as configured
+	Core       []string     `json:"core,omitempty"`       // the core's address and host keys
 	Generation Generation   `json:"generation,omitempty"` // "" before a survey unless configured
 	Version    string       `json:"version,omitempty"`    // as kato prints it
 	Nodes      []kato.Node  `json:"nodes,omitempty"`      // empty without a survey
 	BackupDir  string       `json:"backup_dir,omitempty"` // "" is the login user's home
 	Keep       backups.Keep `json:"keep,omitzero"`        // what retention keeps
 	MaxSize    int64        `json:"max_size,omitempty"`   // of an archive, in bytes; 0 is no limit
-	Scratch    bool         `json:"scratch,omitempty"`    // it holds nothing of value
+	Scratch    bool         `json:"scratch,omitempty"`    // The cluster holds nothing of value.
 	Zone       string       `json:"zone,omitempty"`       // time zone of the times that people read; "" is UTC
 	Band       float64      `json:"band,omitempty"`       // part of the usual size below which an archive is suspect; 0 is a half
 	CopyTo     []Host       `json:"copy_to,omitempty"`    // where copies of archives go
-	Recipients []string     `json:"recipients,omitempty"` // to which copies are encrypted; none if they aren't
+	Recipients []string     `json:"recipients,omitempty"` // age recipients of copies; empty without encryption
 
 	// MaxAge limits the age of the last verified backup; 0 is no limit.
 	MaxAge time.Duration `json:"max_age,omitempty"`
@@ -93,7 +63,7 @@ type Cluster struct {
 	Busy string `json:"busy,omitempty"`
 
 	// Changed names the run of alsbot that was the last to change the cluster
-	// before it was looked at; "" is none. A plan holds only until another has.
+	// before it was read; "" is none. A plan is valid only until another run changes the cluster.
 	Changed string `json:"changed,omitempty"`
 
 	// Run and Asked make names unique. They stay the same when a request is
@@ -118,13 +88,13 @@ func (c Cluster) FormatTime(t time.Time) string { return t.In(c.location()).Form
 // location returns the cluster's time zone.
 func (c Cluster) location() *time.Location {
 	zone, err := time.LoadLocation(c.Zone)
-	if err != nil { // a record of a host that knew more zones
+	if err != nil { // The record may come from a host that knew more zones.
 		return time.UTC
 	}
 	return zone
 }
 
-// PlannedAt returns when the cluster was looked at.
+// PlannedAt returns when the cluster was read for the plan.
 func (c Cluster) PlannedAt() time.Time {
 	if c.Now.IsZero() {
 		return c.Asked
@@ -172,8 +142,8 @@ func (c Cluster) RequireNode(ip string) error {
 	return nil
 }
 
-// RequireListedNode refuses a node for which alsbot would itself log in there, unless the
-// cluster has listed it. hasNode is for what only kato is told.
+// RequireListedNode refuses a node unless the cluster has listed it. Use it where alsbot itself logs in to the node. RequireNode
+// is enough where the address is only passed to kato.
 func (c Cluster) RequireListedNode(ip string) error {
 	if !c.HasNodeList() {
 		return Refuse(Advise("Type %s to see why.", c.Command("nodes")),
@@ -188,6 +158,34 @@ func (c Cluster) HasNodeList() bool { return len(c.Nodes) > 0 && c.Nodes[0].IP !
 // CoreIP returns the core as kato names it, or Core if it is not known.
 func (c Cluster) CoreIP() string {
 	return CoreOf(c.Nodes, c.Host)
+}
+
+// CoreOf returns the core's address as kato names it. It prefers the node that matches the configured host, then the first with
+// the role primary, then one with a loopback address, then the only node. It returns Core if there is none. A configured
+// loopback host is the end of a tunnel, and is ignored.
+func CoreOf(nodes []kato.Node, host string) string {
+	named := func(n kato.Node) bool { return !kato.IsLoopback(host) && kato.SameName(n.IP, host) }
+	own := func(n kato.Node) bool { return kato.IsLoopback(n.IP) }
+	primary := func(n kato.Node) bool { return slices.Contains(n.Roles, "primary") }
+	for _, is := range []func(kato.Node) bool{named, primary, own, func(kato.Node) bool { return len(nodes) == 1 }} {
+		if i := slices.IndexFunc(nodes, is); i >= 0 {
+			return nodes[i].IP
+		}
+	}
+	return Core
+}
+
+// CanonicalName returns the one name that alsbot uses for a node that kato knows under several.
+func (c Cluster) CanonicalName(name string) string {
+	for _, n := range c.Nodes {
+		if slices.Contains(n.Also, name) {
+			return n.IP
+		}
+	}
+	if kato.IsLoopback(name) && c.CoreIP() != Core {
+		return c.CoreIP()
+	}
+	return name
 }
 
 // Micro reports whether the cluster is a micro cloud: a single node that knows
@@ -236,7 +234,7 @@ func (c Cluster) Command(words ...string) Typed {
 	return Typed(s)
 }
 
-// Answer is what alsbot has made of one of its sources on a cluster's core.
+// Answer says whether alsbot can read the output of one command or file on a cluster's core.
 type Answer struct {
 	Source string // a command, or a file
 	// Problem says why alsbot can't read the answer; "" if it can.
@@ -246,6 +244,7 @@ type Answer struct {
 	Output      []byte
 }
 
+// IsALSVersion reports whether a version is a number of ALS (1.x), and not one of Stackato.
 func IsALSVersion(version string) bool { return strings.HasPrefix(version+".", "1.") }
 
 // TitleTime returns a start time for a title, in the cluster's zone: "Sat 2 Jan 02:00 CET".

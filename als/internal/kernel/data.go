@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// Data is what monitoring, and the watch over maintenance mode, use of a
-// verdict. A field is set only if the run could read it.
+// Data holds the values of a verdict that monitoring and the check of maintenance mode use. A field is set only if the run could
+// read it.
 type Data struct {
 	Roles       *RoleCount  `json:"role_count,omitempty"`
 	Patches     *PatchCount `json:"patch_count,omitempty"`
 	Maintenance string      `json:"maintenance,omitempty"` // "on" or "off"
-	Version     string      `json:"version,omitempty"`     // of kato
-	Files       string      `json:"files,omitempty"`       // how many an archive holds
+	Version     string      `json:"version,omitempty"`     // kato's version
+	Files       string      `json:"files,omitempty"`       // the number of files in an archive
 	// Night has the facts of a daily report.
 	Night  json.RawMessage `json:"night,omitempty"`
 	Unseen string          `json:"unseen,omitempty"` // why the last verified backup couldn't be seen
@@ -39,13 +39,12 @@ type PatchCount struct {
 	// Doubt says, as a clause, that kato's own count differs from its list; "" if it
 	// doesn't.
 	Doubt string    `json:"doubt,omitempty"`
-	At    time.Time `json:"at,omitzero"` // as of RoleCount
+	At    time.Time `json:"at,omitzero"` // See RoleCount.At.
 }
 
-// UnknownSeverity is the severity of a patch for which kato tells none, or
-// none that is a plain word. ALS 1.1 never tells one.
+// UnknownSeverity is used if kato reports no severity for a patch, or one that is not a plain word. ALS 1.1 never reports any.
 const UnknownSeverity = "unknown"
 
-// Mild reports whether people may choose when, or whether, they install a
-// patch of this severity. All else is urgent: what is unknown may be required.
+// Mild reports whether a patch of this severity can wait. All other patches are urgent, because an unknown severity may mean
+// "required".
 func Mild(severity string) bool { return severity == "recommended" || severity == "optional" }

@@ -5,6 +5,36 @@ import (
 	"slices"
 )
 
+// Level says what a finding does to a request.
+type Level string
+
+// The levels of findings.
+const (
+	Stop Level = "stop" // Nothing is posted for approval, and nothing runs.
+	Warn Level = "warn" // The approver sees the finding.
+)
+
+// Finding is something that a check found and that people should know.
+type Finding struct {
+	Level Level  `json:"level"`
+	Text  string `json:"text"`          // what was found
+	Fix   Advice `json:"mend,omitzero"` // what to do about it
+	// Key names the kind of finding and Subjects what it is about: nodes, roles,
+	// patches. An approval holds only while no finding has another key or
+	// subject, or a worse level, than those that the approvers saw. Without a
+	// key, the text is the key.
+	Key      string   `json:"key,omitempty"`
+	Subjects []string `json:"subjects,omitempty"`
+	// Volatile is true of what changes by itself, such as free space. Approvals
+	// don't depend on it unless it becomes a Stop.
+	Volatile bool `json:"volatile,omitempty"`
+	// Stops is true if the plan's Impact says the same, so that requests don't repeat it.
+	Stops bool `json:"stops,omitempty"`
+}
+
+// Findings are what the checks of a plan have found.
+type Findings []Finding
+
 // WorstFirst returns the plan's findings, those that stop it first, otherwise
 // in their order.
 func (p Plan) WorstFirst() []Finding {
@@ -31,40 +61,15 @@ func (l Level) weight() int {
 	}
 }
 
-// Level says what a finding does to a request.
-type Level string
-
-const Stop Level = "stop" // nothing is posted for approval, nothing runs
-
-const Warn Level = "warn" // shown to the approver
-
-// Finding is something that a check found and that people should know.
-type Finding struct {
-	Level Level  `json:"level"`
-	Text  string `json:"text"`          // what was found
-	Fix   Advice `json:"mend,omitzero"` // what to do about it
-	// Key names the kind of finding and Subjects what it is about: nodes, roles,
-	// patches. An approval holds only while no finding has another key or
-	// subject, or a worse level, than those that the approvers saw. Without a
-	// key, the text is the key.
-	Key      string   `json:"key,omitempty"`
-	Subjects []string `json:"subjects,omitempty"`
-	// Volatile is true of what changes by itself, such as free space. Approvals
-	// don't depend on it unless it becomes a Stop.
-	Volatile bool `json:"volatile,omitempty"`
-	// Stops is true if the plan's Impact says the same, so that requests don't repeat it.
-	Stops bool `json:"stops,omitempty"`
-}
-
-// Findings are what the checks of a plan have found.
-type Findings []Finding
-
+// Add appends findings.
 func (all *Findings) Add(more ...Finding) { *all = append(*all, more...) }
 
+// Stop adds a finding that stops the plan.
 func (all *Findings) Stop(text string, fix Advice) {
 	all.Add(Finding{Level: Stop, Text: text, Fix: fix})
 }
 
+// Warn adds a warning for the approvers.
 func (all *Findings) Warn(text string, fix Advice) {
 	all.Add(Finding{Level: Warn, Text: text, Fix: fix})
 }

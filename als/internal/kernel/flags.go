@@ -5,8 +5,7 @@ import (
 	"slices"
 )
 
-// Flags that several families take.
-
+// FlagNode names the node that a request is about. Several families take it.
 const FlagNode = "node"
 
 // Flags that every change takes.
@@ -15,6 +14,10 @@ const (
 	FlagBreakGlass = "break-glass"
 )
 
+// FlagReason gives the reason for a request. Every command takes it.
+const FlagReason = "reason"
+
+// CommonFlags are the flags that every change takes. They say how a run starts, not what it does.
 var CommonFlags = []Flag{
 	{Name: FlagAt, Kind: KindTime, Common: true, Label: "Start later",
 		Help: `start at this time of the cluster's zone: "Sat 02:00", "tomorrow 2am", "in 2h"`},
@@ -41,7 +44,7 @@ func (r Request) Plain() Request {
 // NodeFlag returns the --node flag of an operation that only reads.
 func NodeFlag(help string) []Flag { return []Flag{{Name: FlagNode, Kind: KindIP, Help: help}} }
 
-// WithNode adds the node that a request names to a command: without it, another one would answer or change.
+// WithNode adds the --node of a request to a kato command. Without it, kato would act on another node.
 func WithNode(r Request, argv ...string) []string {
 	if r.Has(FlagNode) {
 		argv = append(argv, "--node", r.Flag(FlagNode))
@@ -71,5 +74,3 @@ func (c Cluster) HasFlag(f Flag) bool {
 	}
 	return version >= f.Since // no part of these has two digits
 }
-
-const FlagReason = "reason"

@@ -33,8 +33,7 @@ type History struct {
 	Elsewhere []string `json:"elsewhere,omitempty"`
 }
 
-// Host is a place for copies: a directory on the alsbot host, or
-// s3://bucket/prefix.
+// Host is a location for copies: a directory on the alsbot host, or s3://bucket/prefix.
 type Host struct {
 	Dir  string `json:"dir"`
 	Free int64  `json:"free,omitempty"` // bytes; -1 if not known

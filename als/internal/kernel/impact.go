@@ -9,9 +9,8 @@ import (
 	"alsbot/als/internal/prose"
 )
 
-// Impact is what an approver has to know first: what stops, for whom, on which
-// nodes, and how long it took last time. It repeats in words what the plan has,
-// and binds nothing.
+// Impact is what an approver has to know first: what stops, for whom, on which nodes, and how long it took last time. It is
+// derived from the plan, and is not part of the digest.
 type Impact struct {
 	// Stops are the roles that stop or restart. Known is false if roles stop and
 	// the plan can't tell which.
@@ -43,13 +42,14 @@ func DurationNoteOf(p Plan) string {
 }
 
 const (
+	// DurationUnknown is the note of a plan whose work has not been done on this cluster before.
 	DurationUnknown = "Duration unknown (first time here)."
 	tookBefore      = "It took "
 	tookAfter       = " last time."
 )
 
-// DurationNote returns the note on how long the operation took when it last did the same. Its wants and roles
-// are known by then, and the bytes that come.
+// DurationNote returns the note on how long the same work took last time. Call it after the plan's wants, roles and SubjectBytes
+// are set, because Scope depends on them.
 func (p Plan) DurationNote(c Cluster) []string {
 	last := c.History.Last
 	if c.History.Took != nil {

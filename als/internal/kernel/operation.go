@@ -24,8 +24,7 @@ const (
 // Effects lists the effects, the weakest first.
 var Effects = []Effect{Read, Change, Restart, Destroy}
 
-// Subject is something of a cluster that is watched, and that operations
-// change.
+// Subject is a part of a cluster's state that monitoring reads and that operations change.
 type Subject string
 
 // Subjects: the patches that are installed, and which roles run.
@@ -60,10 +59,10 @@ type Named string
 
 // What arguments name besides nodes and roles, which their kinds say.
 const (
-	NamesPatch    Named = "patch" // that waits
+	NamesPatch    Named = "patch" // a patch that is not installed
 	NamesBackup   Named = "backup"
 	NamesRun      Named = "run"
-	NamesOpenRun  Named = "open run" // one that hasn't ended
+	NamesOpenRun  Named = "open run" // a run that hasn't ended
 	NamesSchedule Named = "schedule"
 	NamesCluster  Named = "cluster"
 )
@@ -107,15 +106,15 @@ type Flag struct {
 
 // Operation is one thing that people can request. Parsing, help, suggestions,
 // policy, planning, schedules, metrics and the table in the docs all read this
-// value. A new operation is written in its family's file and listed in the
+// value. A new operation is written in its family's package and listed in the
 // catalogue.
 //
 // Every operation is one literal of this type, and three functions do its work: Checks reads the cluster, Plan turns the
 // readings into steps, and Judge says how the run went. Write each by hand, or take a ready-made one and combine them freely:
 //
-//	one kato command that reads   Plan: PlanKatoRead, Judge: JudgeAnswer
-//	one read on every node        Plan: PlanOnEveryNode, Judge: JudgeEveryNode
-//	a change to a wanted state    Judge: judged, with a Plan that calls Plan.want
+//	one kato command that reads   Plan: probe.PlanKatoRead, Judge: probe.JudgeAnswer
+//	one read on every node        Plan: probe.PlanOnEveryNode, Judge: probe.JudgeEveryNode
+//	a change to a wanted state    Judge: judge.ByWants, with a Plan that calls judge.SetWants
 //	a list of commands            Checks: procedure.Checks, Plan: procedure.Plan, Judge: procedure.Judge
 type Operation struct {
 	Name string // the words to type, e.g. "patch install"
@@ -170,11 +169,11 @@ type Operation struct {
 	// The engine answers them from the store. They run nothing on a node, and
 	// have only grammar and effect here.
 	Builtin bool
-	// Reasoned is true if it needs a --reason.
+	// Reasoned is true if the operation needs a --reason.
 	Reasoned bool
 	// Guarded is true if the operation needs approval whatever the config says.
 	Guarded bool
-	// GuardedWith names a flag with which it does; "" if none.
+	// GuardedWith names a flag that makes the operation need approval whatever the config says; "" if none.
 	GuardedWith string
 	// Private is true if the file that the operation makes is for the person who
 	// asks. It then needs an operator even if it only reads, and cannot be
@@ -190,16 +189,15 @@ type Operation struct {
 	// Archives is true if Checks and Plan need the cluster's archives and last
 	// good backup in History.
 	Archives bool
-	// Relies is true if only the last verified backup can undo the operation, or if it says
-	// which one that is. History.Backup is then one that was just found somewhere.
+	// Relies is true if only the last verified backup can undo the operation, or if the operation reports that backup.
+	// alsbot then checks that History.Backup still exists.
 	Relies bool
 	// AnyCluster is true if the archive that a request names may be that of
 	// another cluster. History.Archives then has it, if the person is an operator
 	// there too.
 	AnyCluster bool
-	// Holds says what keeps a run from going on after one of its steps that ended with
-	// status 0, from their results and those of RoleProbes; nil stands for nothing. waits is
-	// true if that may soon change.
+	// Holds says why a run must not continue after a step that ended with status 0. It gets the results of the steps and
+	// of probe.RoleProbes. waits is true if the obstacle may soon go away. A nil Holds never stops a run.
 	Holds func(c Cluster, p Plan, after Step, rs Results) (why string, waits bool)
 	// Scratch is true for an operation that runs only on a scratch cluster. What
 	// it destroys there is worth nothing, so it needs no approval and can be
@@ -209,7 +207,7 @@ type Operation struct {
 	// Wide is true for an operation that takes the whole cluster unless the request
 	// names a role or a node.
 	Wide bool
-	// Resumes is true for an operation that brings service back. It is welcome late, and after another run has failed.
+	// Resumes is true for an operation that brings service back. It may start late, and after another run has failed.
 	Resumes bool
 	// Aside is true for an operation that leaves the cluster as it is, although it
 	// changes something. It and the changes of the cluster don't wait for each
@@ -256,22 +254,27 @@ type Operation struct {
 	Judge func(Request, Cluster, Plan, Results) Verdict
 }
 
+// FamilyBuiltin is the family of alsbot's own commands. They are answered from
+// the store and run nothing on a node. The two that the parser itself knows are
+// here; package jobs has the others, with their answers.
+const FamilyBuiltin = "alsbot"
+
+// FamilyProcedures is the family of the operations that the config defines.
+const FamilyProcedures = "procedures"
+
 // FixedShows returns the Shows of an operation whose request does not matter.
 func FixedShows(commands ...string) func(Request) []string {
 	return func(Request) []string { return commands }
 }
 
+// FixedEffect returns the Effect of an operation whose flags don't change its effect.
 func FixedEffect(e Effect) func(Request) Effect { return func(Request) Effect { return e } }
 
+// WithAlias returns the operation with one word that stands for its name.
 func (op Operation) WithAlias(alias string) Operation {
 	op.Alias = alias
 	return op
 }
-
-// FamilyBuiltin is the family of alsbot's own commands. They are answered from
-// the store and run nothing on a node. The two that the parser itself knows are
-// here; package jobs has the others, with their answers.
-const FamilyBuiltin = "alsbot"
 
 // NeedsName reports whether whoever approves a request should type the cluster's
 // name: it destroys data, or takes the whole cluster.
@@ -279,4 +282,15 @@ func (op Operation) NeedsName(r Request) bool {
 	return op.Effect(r) == Destroy && !op.Scratch || op.Wide && len(r.Args) == 0 && !r.Has(FlagNode)
 }
 
-const FamilyProcedures = "procedures"
+// Catalogue is a list of operations.
+type Catalogue []Operation
+
+// Find returns the operation with this name.
+func (c Catalogue) Find(name string) (Operation, bool) {
+	for _, op := range c {
+		if op.Name == name {
+			return op, true
+		}
+	}
+	return Operation{}, false
+}

@@ -47,7 +47,7 @@ type Plan struct {
 	Nothing string `json:"nothing,omitempty"`
 	// Next accompanies Nothing: what people may want instead.
 	Next Advice `json:"next,omitzero"`
-	// Patience is how long Verify is repeated while Judge returns Waiting.
+	// Patience is how long Verify is typedWord while Judge returns Waiting.
 	Patience time.Duration `json:"patience,omitempty"`
 	// Before is what the checks have found, and Wants is what has to be true after the run.
 	Before state.State  `json:"before,omitempty"`
@@ -170,9 +170,10 @@ func (f Fact) Items() []string {
 	return strings.Split(f.Value, ", ")
 }
 
+// SubjectBytes is the key under which a plan notes how many bytes it will write. The text is stored in plans.
 const SubjectBytes = "bytes that come"
 
-// Note keeps what else the checks have found for the verdict. The digest doesn't cover it.
+// Note stores a reading of the checks that the verdict will need. The digest doesn't cover it.
 func (p *Plan) Note(kind, value string) {
 	if p.Before == nil {
 		p.Before = state.State{}
@@ -182,8 +183,10 @@ func (p *Plan) Note(kind, value string) {
 	}
 }
 
+// Noted returns what Note has stored under a kind, or "".
 func (p Plan) Noted(kind string) string { return p.Before[state.Subject{Kind: kind}].Value }
 
+// SubjectPatch is the kind of a state.Subject that is one patch.
 const SubjectPatch = "patch"
 
 // PatchNames returns the patches that the plan is about.

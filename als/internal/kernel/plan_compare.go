@@ -8,14 +8,10 @@ import (
 	"alsbot/als/internal/prose"
 )
 
-// Differences says in words, each a clause, what an approver of the shown plan
-// would have to know of the present one: what it does otherwise, where and as
-// whom, and which findings are new or worse. Better findings, and volatile ones
-// that don't stop, are no difference, nor is the time in an archive's name. Without
-// any, the approval holds for the present plan.
-//
-// A newer version of alsbot may find and say more, which is no difference either:
-// what counts is what runs where, and the facts that both know.
+// Differences lists, as clauses, the changes from the shown plan to the present one that need a new approval: other commands,
+// nodes or accounts, and findings that are new or worse. Better findings, volatile warnings and the time in an archive's name
+// don't count. If the list is empty, the approval still holds. A newer version of alsbot may report more than the one that made
+// the shown plan, so between versions only the commands, the targets and the shared facts are compared.
 func Differences(shown, now Plan) []string {
 	if f, stops := now.Stopped(); stops {
 		return []string{f.Text}
@@ -28,7 +24,7 @@ func Differences(shown, now Plan) []string {
 	}
 	was, is, updated := shown.Facts, now.Facts, shown.Version != now.Version
 	if updated {
-		was, is = knownTo(is, was), knownTo(was, is)
+		was, is = sharedFacts(is, was), sharedFacts(was, is)
 	}
 	diff := append(factDifferences(now.Operation, was, is), targetDifferences(shown.Targets, now.Targets)...)
 	if !updated {
@@ -57,8 +53,8 @@ func InSentences(clauses []string) string {
 	return strings.Join(text, ". ")
 }
 
-// knownTo returns those of the facts that others have too.
-func knownTo(others, facts []Fact) []Fact {
+// sharedFacts returns the facts whose keys also occur in others.
+func sharedFacts(others, facts []Fact) []Fact {
 	return slices.DeleteFunc(slices.Clone(facts), func(f Fact) bool {
 		return !slices.ContainsFunc(others, func(o Fact) bool { return o.StableKey() == f.StableKey() })
 	})
@@ -91,12 +87,12 @@ func factDifferences(operation string, shown, now []Fact) (diff []string) {
 	return append(diff, gone...)
 }
 
-// wholeMost is how many bytes of a fact's two values are told whole.
-const wholeMost = 400
+// maxValueBytes is the longest that the old and new value of a fact may be together, if both are to be shown in full.
+const maxValueBytes = 400
 
-// factDifference says how a fact differs. Of a list, and of a long value, it tells only what has come and what has gone.
+// factDifference says how a fact differs. For a list or a long value, it reports only what was added and removed.
 func factDifference(operation string, before, now Fact) []string {
-	if now.isList() || len(before.Value)+len(now.Value) > wholeMost {
+	if now.isList() || len(before.Value)+len(now.Value) > maxValueBytes {
 		return listDifference(operation, before, now)
 	}
 	return []string{fmt.Sprintf("%s was %s, is now %s", now.Name, prose.TextOrNone(before.Value), prose.TextOrNone(now.Value))}
@@ -125,8 +121,8 @@ func worseFindings(shown, now []Finding) (diff []string) {
 	return diff
 }
 
-// Moved says how a node is reached otherwise than the plan has it, as a clause; "" if
-// it isn't, or the plan doesn't have the node. It compares the machine and the account.
+// Moved says, as a clause, how a node's address or account differs from the plan. It returns "" if they are the same, or if the
+// plan doesn't use the node.
 func (p Plan) Moved(now Target) string {
 	i := slices.IndexFunc(p.Targets, func(t Target) bool { return t.Node == now.Node })
 	if i < 0 {

@@ -8,7 +8,7 @@ import (
 	"alsbot/als/kato"
 )
 
-// How a fact that is a list differs between two plans. People read what has come and what has gone, never both lists.
+// This file compares facts that are lists. People see what was added and removed, never both lists.
 
 // listsRoles reports whether a fact lists roles with their nodes.
 func (f Fact) listsRoles() bool { return strings.HasSuffix(f.StableKey(), "roles") }
@@ -43,7 +43,7 @@ func (f Fact) beyond(other Fact) (only []string) {
 	}
 	for _, member := range f.members() {
 		if !known[member] {
-			only = append(only, kato.Printable(member, wholeMost/4))
+			only = append(only, kato.Printable(member, maxValueBytes/4))
 		}
 	}
 	return only

@@ -10,7 +10,7 @@ import (
 // Plans that were stored before steps and facts had keys are of format 0.
 // Their digests cover labels, and their results are found by labels. These
 // tables have the labels of that time and never change: to reword a label,
-// change it in its family's file only. New steps and facts need no entry.
+// change it in its family's package only. New steps and facts need no entry.
 
 // labels0 maps keys to their labels in format 0. %s stands for the part after
 // the key's colon.

@@ -8,17 +8,14 @@ import (
 	"alsbot/als/internal/prose"
 )
 
-// Whole shows everything that a plan binds, and all that goes with it: every
-// finding, fact, step, script and note, nothing counted and nothing shortened.
-// An approver can check it against the digest. What the digest covers must be
-// here.
+// Whole returns the complete text of a plan: every finding, fact, step, script and note, with nothing shortened. It must include
+// everything that the digest covers, so that an approver can check it.
 func (p Plan) Whole() string {
 	same := func(s string) string { return s }
 	return p.Shown(same, same)
 }
 
-// Shown is Whole with its commands cleaned by one function, and by the other what
-// nodes and people have said.
+// Shown is like Whole, with two filters: said for text from nodes and people, and command for commands.
 func (p Plan) Shown(said, command func(string) string) string {
 	var b strings.Builder
 	head := func(format string, args ...any) { fmt.Fprintf(&b, "\n"+format+"\n", args...) }
@@ -26,7 +23,7 @@ func (p Plan) Shown(said, command func(string) string) string {
 	if p.Nothing != "" {
 		head("Nothing to do: %s", said(p.Nothing))
 	}
-	b.WriteString(said(foundAndBound(p)))
+	b.WriteString(said(findingsAndDetails(p)))
 	if len(p.Steps) > 0 {
 		head("Commands, in this order (%d)", len(p.Steps))
 	}
@@ -65,15 +62,15 @@ func (p Plan) WithoutScripts() Plan {
 	return p
 }
 
-// foundAndBound shows the findings and the details of a plan.
-func foundAndBound(p Plan) string {
+// findingsAndDetails shows the findings and the details of a plan.
+func findingsAndDetails(p Plan) string {
 	var b strings.Builder
 	if len(p.Findings) > 0 {
 		fmt.Fprintf(&b, "\nFindings, worst first (%d)\n", len(p.Findings))
 	}
 	for _, f := range p.WorstFirst() {
 		fmt.Fprintf(&b, " - %s: %s\n", f.Level, f.Text)
-		if slices.ContainsFunc(f.Subjects, func(s string) bool { return !strings.Contains(f.Text, s) }) { // the text counts them
+		if slices.ContainsFunc(f.Subjects, func(s string) bool { return !strings.Contains(f.Text, s) }) { // The text only counts the subjects.
 			fmt.Fprintf(&b, "   about: %s\n", strings.Join(f.Subjects, ", "))
 		}
 		if !f.Fix.Empty() {
@@ -102,8 +99,8 @@ func (t Target) whole() string {
 		prose.TextOrNone(strings.Join(t.HostKeys, " ")))
 }
 
-// Bound returns the facts of the plan, and as facts what an approval binds
-// besides: how the nodes are reached, and the last good backup.
+// Bound returns everything that an approval covers besides the steps: the plan's facts, the last verified backup, and how the
+// nodes are reached.
 func (p Plan) Bound() []Fact {
 	bound := slices.Clone(p.Facts)
 	if p.Backup != "" {

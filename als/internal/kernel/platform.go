@@ -43,7 +43,7 @@ func (op Operation) Conclude(r Request, c Cluster, p Plan, rs Results) Verdict {
 	return platform.Conclude(op, r, c, p, rs)
 }
 
-// Counts counts the patches and roles that a plan's checks have read, if that is whole.
+// Counts counts the patches and roles that a plan's checks have read completely.
 func (c Cluster) Counts(checks Results) Data {
 	return platform.Counts(c, checks)
 }
@@ -53,7 +53,7 @@ func (p Plan) Impact() Impact {
 	return platform.Impact(p)
 }
 
-// ImpactLine is Risk and Extent, for a place that names the command itself.
+// ImpactLine says in one line what the plan interrupts, which roles stop, and for how long.
 func (p Plan) ImpactLine() string {
 	return platform.ImpactLine(p)
 }
@@ -92,8 +92,8 @@ func (v Verdict) LogProbes(c Cluster) []Step {
 	return platform.LogProbes(v, c)
 }
 
-// WithHooks returns a plan with the steps of hooks around its own. Where there is
-// nothing to do, or the plan is stopped, there is none for them either.
+// WithHooks returns the plan with the steps of hooks around its own. A plan that is stopped, or has nothing to do, gets no
+// hooks.
 func (p Plan) WithHooks(c Cluster, hooks []Hook) (Plan, error) {
 	return platform.WithHooks(p, c, hooks)
 }

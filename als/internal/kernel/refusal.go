@@ -38,20 +38,21 @@ func FindingOf(level Level, err error) Finding {
 func Refuse(next Advice, format string, args ...any) *Refusal {
 	for i, arg := range args {
 		if word, ok := arg.(string); ok {
-			args[i] = repeated(word)
+			args[i] = typedWord(word)
 		}
 	}
 	return &Refusal{Text: fmt.Sprintf(format, args...), Next: next}
 }
 
-type repeated string
+// typedWord is a word that a person typed. The verb %q formats it with Code.
+type typedWord string
 
-func (w repeated) Format(f fmt.State, verb rune) {
+func (w typedWord) Format(f fmt.State, verb rune) {
 	text := fmt.Sprintf(fmt.FormatString(f, verb), string(w))
 	if verb == 'q' {
 		text = Code(string(w))
 	}
-	_, _ = io.WriteString(f, text) // into memory
+	_, _ = io.WriteString(f, text) // Writing to memory cannot fail.
 }
 
 // Code returns a word that a person typed as code, for a sentence. In quotation marks it could read

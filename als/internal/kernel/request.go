@@ -16,8 +16,8 @@ type Request struct {
 	Cluster   string              `json:"cluster,omitempty"`
 	// Dry is true for `plan COMMAND…`: the checks run, the steps do not.
 	Dry bool `json:"dry,omitempty"`
-	// Definition is that of the operation when the request was made. By another one
-	// the same words may do something else.
+	// Definition is the operation's Definition at the time of the request. If it changes, the same command may do
+	// something else.
 	Definition string `json:"definition,omitempty"`
 }
 
@@ -74,7 +74,7 @@ func Command(r Request) string {
 	return b.String()
 }
 
-// AlwaysQuote is like quote, but always adds quotes.
+// AlwaysQuote is like Quote, but always adds quotes.
 func AlwaysQuote(s string) string {
 	if q := Quote(s); q != s {
 		return q
@@ -106,14 +106,16 @@ func (op Operation) OldCore(r Request) string {
 	return r.Arg(0)
 }
 
+// FromArchive reports whether the first argument of a request is the path of an archive.
 func FromArchive(r Request) bool { return strings.HasPrefix(r.Arg(0), "/") }
 
-// IDPattern is what an ID of a run looks like. A host is never taken for one:
-// it is written with its domain.
+// IDPattern matches the ID of a run. A host name doesn't match if it is written with its domain.
 var IDPattern = regexp.MustCompile(`^[a-z0-9]{10}$`)
 
+// FromBackup reports whether the first argument of a request is the ID of a backup.
 func FromBackup(r Request) bool { return IDPattern.MatchString(r.Arg(0)) }
 
+// The size limit of a command, and the characters that the parser treats as quotes or markup.
 const (
 	MaxText      = 4000 // bytes of a whole command
 	DoubleQuotes = "\"“”„‟"
@@ -141,7 +143,7 @@ func RestoreDashes(s string) string {
 	return "--" + rest
 }
 
-// Quote writes a word so that split reads it back unchanged.
+// Quote writes a word so that the parser reads it back unchanged.
 func Quote(s string) string {
 	if s != "" && !strings.ContainsAny(s, " \t"+marks+DoubleQuotes+SingleQuotes) && !strings.ContainsAny(s[:1], "-@") &&
 		RestoreDashes(s) == s {

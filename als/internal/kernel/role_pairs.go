@@ -9,8 +9,6 @@ import (
 	"alsbot/als/state"
 )
 
-// Roles on nodes: how plans store them, and how people read them.
-
 // RoleOnNode is a role on a node.
 type RoleOnNode struct{ Role, Node string }
 
@@ -103,16 +101,13 @@ func RolesOnNodes(c Cluster, nodes []string, s kato.Status) []RoleOnNode {
 	return slices.DeleteFunc(AllRoles(c, s), func(p RoleOnNode) bool { return !slices.Contains(nodes, p.Node) })
 }
 
-// The commands that people type to start or restart certain roles on certain
-// nodes.
-
 // RoleCommands returns the commands that start or restart exactly these roles:
 // one command, or one for each node if a single one would touch other nodes
 // too.
 func RoleCommands(c Cluster, word string, pairs []RoleOnNode) []Typed {
 	words := []string{word}
 	var nodes []string
-	more := false // without --node it would touch other nodes
+	more := false // more is true if a command without --node would touch other nodes.
 	for _, p := range pairs {
 		if !slices.Contains(words, p.Role) {
 			words = append(words, p.Role)
@@ -140,8 +135,10 @@ func RoleCommands(c Cluster, word string, pairs []RoleOnNode) []Typed {
 	return commands
 }
 
+// SubjectRole is the kind of a state.Subject that is one role on one node.
 const SubjectRole = "role"
 
+// Subject returns the key of the role in a state.State.
 func (on RoleOnNode) Subject() state.Subject {
 	return state.Subject{Kind: SubjectRole, Name: on.Role, Node: on.Node}
 }

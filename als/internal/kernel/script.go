@@ -7,7 +7,7 @@ import (
 	"alsbot/als/kato"
 )
 
-// The scripts in node/ run on nodes. They print key=value lines.
+// Scripts are embedded from the directory node/ of the package that uses them. They run on nodes and print key=value lines.
 
 // ProbeLimit is the time limit of a script that only probes or cleans up.
 const ProbeLimit = 2 * time.Minute
@@ -30,4 +30,5 @@ func KeyValues(out []byte) map[string]string {
 	return kv
 }
 
+// ReadLimit is the time limit of a step that reads a whole archive.
 const ReadLimit = 6 * time.Hour

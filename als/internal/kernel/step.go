@@ -127,16 +127,14 @@ func (s Step) Line() string {
 // IsScript reports whether the step is `sh -c TEXT NAME ARG…`.
 func (s Step) IsScript() bool { return len(s.Argv) > 3 && s.Argv[0] == "sh" && s.Argv[1] == "-c" }
 
-// Save is a copy that a step's output becomes. The copy
-// counts only if the output has this size and this SHA-256. The step runs with one
-// more argument: the number of the first byte that is still missing, counted
-// from 1.
+// Save describes the file to which a step's output is copied. The copy counts only if the output has this size and this SHA-256.
+// The step runs with one more argument: the number of the first byte that is still missing, counted from 1.
 type Save struct {
 	Dir    string `json:"dir"`  // on the alsbot host, or s3://bucket/prefix
 	Name   string `json:"name"` // without a slash
 	Size   int64  `json:"size"` // bytes
 	SHA256 string `json:"sha256"`
-	Run    string `json:"run,omitempty"` // that made the file
+	Run    string `json:"run,omitempty"` // the run that made the file
 	// Recipients are the age recipients to which the copy is encrypted before it
 	// is written. Size and SHA256 are those of the file, not of the copy.
 	Recipients []string `json:"recipients,omitempty"`
@@ -149,9 +147,9 @@ func (s Save) Place() string { return strings.TrimSuffix(s.Dir, "/") + "/" + s.N
 // size and SHA-256. The step runs several times, each time with one or two more
 // arguments: see node/backups_put.sh.
 type Load struct {
-	Archive string         `json:"archive"`          // the ID of its run
-	Cluster string         `json:"cluster"`          // that has exported it
-	Copies  []backups.Copy `json:"copies,omitempty"` // to read, in this order
+	Archive string         `json:"archive"`          // the ID of the run that made the archive
+	Cluster string         `json:"cluster"`          // the cluster that exported the archive
+	Copies  []backups.Copy `json:"copies,omitempty"` // the copies to try, in this order
 	// Node is the node that still has the archive itself, which is read if no
 	// copy can be; "" if none has it. Send is the argv that prints it there, with
 	// one more argument as in Save.
@@ -183,8 +181,13 @@ func (id StepID) Probe(node string, argv []string) Step {
 	return s
 }
 
-func (s Step) Tolerated() Step                    { s.Tolerate = true; return s }
-func (s Step) AsCleanup() Step                    { s.Always = true; return s }
+// Tolerated returns the step with Tolerate set: the plan continues if the step fails.
+func (s Step) Tolerated() Step { s.Tolerate = true; return s }
+
+// AsCleanup returns the step with Always set: it runs even after a failure.
+func (s Step) AsCleanup() Step { s.Always = true; return s }
+
+// WithLimit returns the step with a time limit.
 func (s Step) WithLimit(limit time.Duration) Step { s.Limit = limit; return s }
 
 var probeWritten = StepID{"written", "measure the archive"}
@@ -198,6 +201,7 @@ func (s Step) SizeProbe() (Step, bool) {
 	return probeWritten.Probe(s.Node, []string{"stat", "-c", "%s", "--", s.Argv[len(s.Argv)-1]}).WithLimit(10 * time.Second), true
 }
 
+// The steps of an export that the methods of Step have to recognize.
 var (
 	StepPrepare = StepID{"prepare", "make a private directory"}
 	StepExport  = StepID{"export", "export"}

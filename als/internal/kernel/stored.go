@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// What earlier versions stored: an advice was a text, with its commands in
-// back-ticks, and what belongs to it stood beside it.
+// This file reads what earlier versions stored. An advice was then a plain text with its commands in back-ticks, and its
+// offers were a separate field.
 
 // UnmarshalJSON also reads a text of an earlier version.
 func (a *Advice) UnmarshalJSON(b []byte) error {
@@ -121,7 +121,8 @@ type earlierNotes struct {
 	Listed  *string   `json:"before,omitempty"`  // the patches on kato's list before an update, if it could be read
 }
 
-// EarlierRoles reads the roles of such a plan from the fact that AllRoleWords has written, or else from its notes.
+// EarlierRoles returns the roles of a plan that a release before 1.0.0 stored. It reads them from the fact that AllRoleWords has
+// written, or else from the plan's notes.
 func EarlierRoles(p Plan) (pairs []RoleOnNode) {
 	f := cmp.Or(p.FactByKey("roles"), p.FactByKey("restarting-roles"), p.FactByKey("old-code-roles"), p.FactByKey("stopping-roles"))
 	for item := range strings.SplitSeq(f.Value, "; ") {

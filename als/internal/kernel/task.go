@@ -8,14 +8,15 @@ import (
 // Hook adds tasks to an operation.
 type Hook struct {
 	Before []Task
-	After  []Task // they run in any case
-	// Stops is true if the failure of a task is the run's. A task before the
-	// operation then keeps the operation from running.
+	After  []Task // These tasks run even if the operation fails.
+	// Stops is true if a failed task fails the run. If that task comes before the operation, the operation doesn't run.
 	Stops bool
 }
 
+// HookPrefix begins the key of every step that belongs to a hook.
 const HookPrefix = "hook-"
 
+// IsHookKey reports whether a step or result with this key belongs to a hook.
 func IsHookKey(key string) bool { return strings.HasPrefix(key, HookPrefix) }
 
 // OfHook reports whether a step is a hook's, and not the command's own.
@@ -85,6 +86,7 @@ func (w Placeholders) Expand(word string) []string {
 	return []string{w.Fill(word)}
 }
 
+// Fill returns a text with its placeholders filled in. Several words are joined by blanks.
 func (w Placeholders) Fill(text string) string {
 	var pairs []string
 	for name, all := range w {

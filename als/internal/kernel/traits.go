@@ -66,6 +66,5 @@ func UndoneBy(operation string) func(Request, Cluster, Plan) []string {
 // NoStep is the LeavesPartialChange of an operation that only handles backups.
 func NoStep(Step) bool { return false }
 
-// ChangesPatches is the Changes of the family, and of upgrades: a new version
-// includes some patches and lacks others.
+// ChangesPatches is the Changes of patch operations, and of upgrades: a new version includes some patches and lacks others.
 var ChangesPatches = []Subject{SubjectPatches}

@@ -65,7 +65,7 @@ func DescribeKind(k Kind) Advice {
 // CheckValue accepts a value, or refuses it with words for the mistake. name
 // is what the usage calls the value.
 func CheckValue(name string, k Kind, v string) error {
-	if k != KindWords && k != KindTime && tokenPattern.MatchString(v) { // approvers have to read it
+	if k != KindWords && k != KindTime && tokenPattern.MatchString(v) { // Approvers could not read a masked value.
 		return Refuse(Advise("Type %s.", DescribeKind(k)), "%s looks like an access token, which is masked wherever it is shown", name)
 	}
 	return CheckForm(name, k, v)
@@ -106,9 +106,8 @@ func CheckForm(name string, k Kind, v string) error {
 	}
 }
 
-// checkTypedPath accepts a path that a person types, or a host where a source can
-// be one. Approvers have to read it, and what follows a word such as token and
-// one of these characters is masked.
+// checkTypedPath accepts a path that a person types, or a host name if the kind allows one. It refuses text such as "token=",
+// because what follows would be masked as a secret, and approvers have to read the whole value.
 func checkTypedPath(name string, k Kind, v string, next Advice) error {
 	if m := secretPattern.FindStringSubmatch(v); m != nil {
 		return Refuse(next, "%s can't contain %q, because what follows it would be masked as a secret: %q", name, m[0], v)
@@ -142,7 +141,7 @@ func checkText(name string, k Kind, v string) error {
 		return err
 	}
 	for _, r := range v {
-		if r > unicode.MaxASCII && r != 'ˋ' || prose.Untypable(r) { // which was a backtick, and is refused as one
+		if r > unicode.MaxASCII && r != 'ˋ' || prose.Untypable(r) { // 'ˋ' was a backtick, which CheckForm refuses.
 			return Refuse(Advise("Names are plain ASCII: type it again by hand."), "%s contains %s", name, prose.DescribeRune(r))
 		}
 	}
@@ -158,6 +157,7 @@ func checkPattern(pattern *regexp.Regexp, next Advice, name, complaint, v string
 	return Refuse(next, "%s %s: %q", name, complaint, v)
 }
 
+// CheckPath refuses a path that is relative, is not clean, or contains characters outside PathPattern.
 func CheckPath(name string, k Kind, v string) error {
 	switch {
 	case !strings.HasPrefix(v, "/"):
@@ -198,6 +198,7 @@ func CheckMention(v string) error {
 	return nil
 }
 
+// SHA256Pattern matches a SHA-256 in lower-case hex.
 var SHA256Pattern = regexp.MustCompile(`^[0-9a-f]{64}$`)
 
 // CheckChoice refuses a value that is none of those that the parameter names.

@@ -33,8 +33,7 @@ type Verdict struct {
 	// Unseen is true while Waiting for a node that can't be asked: if that lasts, the effect
 	// is Unconfirmed.
 	Unseen bool `json:"unseen,omitempty"`
-	// Concern is true if a read has succeeded and found that not all is well. A
-	// success without it is good news.
+	// Concern is true if the run succeeded but found something that needs attention.
 	Concern bool `json:"concern,omitempty"`
 	// Idle is true of a success that found nothing to change.
 	Idle bool `json:"idle,omitempty"`
@@ -72,7 +71,7 @@ type Verdict struct {
 	Account Account `json:"-"`
 }
 
-// Line is a line of a message. A place that knows its reader's time zone shows At in it.
+// Line is a line of a message. At is shown in the reader's time zone where that is known.
 type Line struct {
 	At    time.Time `json:"at,omitzero"`
 	Text  string    `json:"text"`
@@ -98,23 +97,23 @@ type File struct {
 	Remove []string `json:"remove"` // argv that removes it once it was posted, unless it has changed
 }
 
-// What a node prints decides how long a verdict is, and it stays on record.
+// A verdict is stored, and its size depends on what a node prints, so it needs limits.
 const (
-	summaryMost  = 2000
-	verdictLines = 200 << 10 // bytes of the report
-	verdictRows  = 100       // of its table
+	maxSummaryBytes = 2000
+	maxReportBytes  = 200 << 10
+	maxTableRows    = 100
 )
 
-// Truncated returns the verdict in a size for people.
+// Truncated returns the verdict with its summary, report and table cut to the limits.
 func (v Verdict) Truncated() Verdict {
-	if len(v.Summary) > summaryMost {
-		v.Summary = kato.Printable(v.Summary, summaryMost)
+	if len(v.Summary) > maxSummaryBytes {
+		v.Summary = kato.Printable(v.Summary, maxSummaryBytes)
 	}
-	if len(v.Table) > verdictRows || len(v.Report) > verdictLines {
+	if len(v.Table) > maxTableRows || len(v.Report) > maxReportBytes {
 		v.Table = nil
 	}
-	if len(v.Report) > verdictLines {
-		keep := v.Report[:verdictLines]
+	if len(v.Report) > maxReportBytes {
+		keep := v.Report[:maxReportBytes]
 		keep = keep[:strings.LastIndexByte(keep, '\n')+1]
 		v.Whole = false
 		v.Report = fmt.Sprintf("%s[cut: %s more]\n", strings.ToValidUTF8(keep, ""), prose.Size(int64(len(v.Report)-len(keep))))

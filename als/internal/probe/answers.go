@@ -8,7 +8,7 @@ import (
 	"alsbot/als/kato"
 )
 
-// Which of a kato's answers alsbot understands, for `alsbot check --connect` and `alsbot doctor`.
+// This file tests which of kato's answers alsbot understands, for `alsbot check --connect` and `alsbot doctor`.
 
 // sourceTest is a probe, and how to tell whether its answer is understood.
 type sourceTest struct {
@@ -64,6 +64,7 @@ func sourceTests(c kernel.Cluster) []sourceTest {
 			}})
 }
 
+// unless returns the problem as an error if the condition is false.
 func unless(holds bool, problem string) error {
 	if holds {
 		return nil

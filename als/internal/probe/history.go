@@ -11,15 +11,16 @@ import (
 	"alsbot/als/kato"
 )
 
-// kato's history as evidence. kato records every command that changes
+// This file uses kato's history as evidence. kato records every command that changes
 // something with its result, even in versions whose exit status is always 0.
 // An entry is evidence of a step only if it is newer than the step: it was not
 // in the list that was read just before, and its time, by the clock of the node
 // that wrote it, is not before that. It must be of the same node and the same
 // command: people run kato too. The history can contradict what kato printed.
-// Nobody knows its real layout, so it is the last source: see evidence_processes.go
-// and evidence_log.go for the better ones.
+// Nobody knows its real layout, so it is the last source: see processes.go
+// and kato_log.go for the better ones.
 
+// The IDs of the probes of kato's history and of a node's clock.
 var (
 	HistoryID         = kernel.StepID{Key: "history", Label: "read kato's history"}
 	probeHistoryAfter = kernel.StepID{Key: "history-after", Label: "read kato's history again"}
@@ -72,6 +73,7 @@ func ReadClock(rs kernel.Results, node string) time.Time {
 	return at.UTC()
 }
 
+// The keys under which NoteHistory stores its readings in a plan.
 const (
 	SubjectHistory = "kato's history"
 	SubjectClock   = "the node's clock"
@@ -88,6 +90,7 @@ func NoteHistory(p *kernel.Plan, rs kernel.Results, command string) {
 // evidence is what the history says of a command since the plan was made.
 type evidence int
 
+// The kinds of evidence that kato's log or history gives of a step.
 const (
 	evidenceNone    evidence = iota // the history could not be read, now or before, or does not say
 	EvidenceMissing                 // the history has no new entry
@@ -107,7 +110,7 @@ func readHistory(rs kernel.Results, id kernel.StepID, command string) (entries [
 	if NewestFirst(entries) {
 		slices.Reverse(entries)
 	}
-	// kato itself has just been run: a history without any entry is none.
+	// kato itself has just been run: an empty history can't be right.
 	return entries, err == nil && (len(all) > 0 || id == HistoryID)
 }
 
@@ -133,12 +136,11 @@ func baseline(rs kernel.Results, id kernel.StepID, command string) string {
 	if !known {
 		return ""
 	}
-	return seenSoFar(entries)
+	return fingerprint(entries)
 }
 
-// seenSoFar describes a list of entries for a baseline: how many, which, and the
-// newest.
-func seenSoFar(entries []kato.Action) string {
+// fingerprint describes a list of entries for a baseline: their number, their digest, and the newest entry.
+func fingerprint(entries []kato.Action) string {
 	last := kato.Action{}
 	if len(entries) > 0 {
 		last = entries[len(entries)-1]
@@ -160,15 +162,15 @@ func newEntries(p kernel.Plan, rs kernel.Results, command string) (fresh []kato.
 	switch at := lastMarked(now, newest); {
 	case had == 0:
 		fresh = now
-	case len(now) >= had && (seenSoFar(now[:had]) == before ||
-		!whole && now[had-1].Mark() == newest): // an earlier version stored only the newest
+	case len(now) >= had && (fingerprint(now[:had]) == before || !whole && now[had-1].Mark() == newest):
+		// An earlier version stored only the newest entry, without a digest.
 		fresh = now[had:]
 	case at >= 0 && at < had && now[at].When != "" && p.Noted(SubjectClock) != "": // kato has dropped old entries since
 		fresh = now[at+1:]
 	default:
 		return nil, false
 	}
-	return doubtEarlier(fresh, p.Noted(SubjectClock))
+	return markEarlierUnclear(fresh, p.Noted(SubjectClock))
 }
 
 // lastMarked returns the last entry with this mark, or -1.
@@ -181,12 +183,11 @@ func lastMarked(entries []kato.Action, mark string) int {
 	return -1
 }
 
-// doubtEarlier takes the status of entries from before a time: they may be late ones of
-// an earlier command, or the clock was set back. known is false if an entry has a time that
-// cannot be read.
-func doubtEarlier(entries []kato.Action, clock string) (out []kato.Action, known bool) {
+// markEarlierUnclear sets the status of entries that are older than clock to "unclear". They may belong to an earlier command,
+// or the clock was set back. known is false if the time of an entry cannot be read.
+func markEarlierUnclear(entries []kato.Action, clock string) (out []kato.Action, known bool) {
 	since, err := time.Parse(time.RFC3339, clock)
-	if err != nil { // the list alone decides
+	if err != nil { // Without a clock, the position in the list decides.
 		return entries, true
 	}
 	for _, a := range entries {
@@ -219,9 +220,9 @@ func namesStep(a kato.Action, s kernel.Step) bool {
 	return len(words) > 1 && len(s.Argv) > 1 && slices.Equal(words[1:], s.Command()[1:])
 }
 
-// tellsArguments reports whether this kato records commands with their arguments: some
-// entry has them. A bare `kato restart` is of everything then, and somebody else's.
-func tellsArguments(all []kato.Action, command string) bool {
+// recordsArguments reports whether this kato records commands with their arguments. If it does, a bare `kato restart` restarted
+// everything, and somebody else ran it.
+func recordsArguments(all []kato.Action, command string) bool {
 	return slices.ContainsFunc(all, func(a kato.Action) bool {
 		return strings.Contains(a.Command, " --") || strings.Contains(a.Command, " "+command+" ")
 	})
@@ -237,7 +238,7 @@ func RecordedOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, steps []kern
 		return evidenceNone
 	}
 	all, _ := ReadStep(rs, probeHistoryAfter, kato.ReadHistory)
-	return evidenceOf(matchEntries(c, fresh, steps, command, tellsArguments(all, command))[step])
+	return evidenceOf(matchEntries(c, fresh, steps, command, recordsArguments(all, command))[step])
 }
 
 // matchEntries finds the entry of each step among new ones, in order. Each entry counts once.
@@ -274,6 +275,7 @@ func evidenceOf(a kato.Action) evidence {
 	return evidenceNone
 }
 
+// The values of the fact that says how a command ended.
 const (
 	CommandDone   = "done"
 	CommandFailed = "failed"

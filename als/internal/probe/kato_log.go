@@ -10,7 +10,7 @@ import (
 	"alsbot/als/kato"
 )
 
-// kato.log as evidence. kato writes a line with the result of each command into this file on the node where it runs. A real
+// This file uses kato.log as evidence. kato logs the result of each command on the node where it runs. A real
 // sample of that line exists, and none of `kato history`, so the log ranks above the history. A line is newer than a step
 // if it stands behind the place at which the log ended just before. That a line is missing proves nothing: the log may
 // have been rotated.
@@ -58,8 +58,10 @@ func loggedOf(c kernel.Cluster, rs kernel.Results, steps []kernel.Step, step int
 			fresh[i].Node = c.CoreIP()
 		}
 	}
-	return evidenceOf(matchEntries(c, fresh, steps, command, tellsArguments(fresh, command))[step])
+	return evidenceOf(matchEntries(c, fresh, steps, command, recordsArguments(fresh, command))[step])
 }
 
+// LogTailScript prints the last lines of logs on a node.
+//
 //go:embed node/logs_end.sh
 var LogTailScript string

@@ -7,12 +7,14 @@ import (
 	"alsbot/als/internal/prose"
 )
 
+// The IDs of the probes of maintenance mode: before, during and after a change.
 var (
 	MaintenanceID       = kernel.StepID{Key: "maintenance", Label: "read maintenance mode"}
 	MaintenanceDuringID = kernel.StepID{Key: "maintenance-during", Label: "see that maintenance mode is on"}
 	MaintenanceAfterID  = kernel.StepID{Key: "maintenance-after", Label: "read maintenance mode again"}
 )
 
+// Maintenance returns the probe that reads whether maintenance mode is on.
 func Maintenance(c kernel.Cluster, id kernel.StepID) kernel.Step {
 	return Kato(c, id, "config", "get", "cloud_controller_ng", "maintenance_mode")
 }
@@ -28,6 +30,7 @@ func ModeUnread(err error) kernel.Finding {
 	return f
 }
 
+// SetMaintenance returns the step that turns maintenance mode on or off.
 func SetMaintenance(c kernel.Cluster, on bool) kernel.Step {
 	return MaintenanceSwitchID(on).Step(kernel.Core,
 		c.KatoArgv("config", "set", "cloud_controller_ng", "maintenance_mode", strconv.FormatBool(on))).WithLimit(kernel.ProbeLimit)

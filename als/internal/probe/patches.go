@@ -6,8 +6,7 @@ import (
 	"alsbot/als/kato"
 )
 
-// ReadPatches reads a list of patches. A machine has one name in it, whatever kato calls
-// it there: the core may stand as 127.0.0.1.
+// ReadPatches reads a list of patches. It gives each node its canonical name, because kato may list the core as 127.0.0.1.
 func ReadPatches(c kernel.Cluster, rs kernel.Results, id kernel.StepID) (kato.PatchList, error) {
 	list, err := IfComplete(PatchesIn(rs, id))
 	for i, p := range list.Patches {
@@ -23,8 +22,10 @@ func ReadPatches(c kernel.Cluster, rs kernel.Results, id kernel.StepID) (kato.Pa
 	return list, err
 }
 
+// FlagOnlyThis is the flag that limits a patch command to one node.
 const FlagOnlyThis = "only-this-node"
 
+// The IDs of the probes that list patches, before and after a change.
 var (
 	PatchesID         = kernel.StepID{Key: "patches", Label: "list the patches"}
 	AllPatchesID      = kernel.StepID{Key: "patches-all", Label: "list all patches"}

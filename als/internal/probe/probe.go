@@ -13,22 +13,17 @@ import (
 	"alsbot/als/kato"
 )
 
-// Probes are reads that change nothing. An answer that is missing or cannot be
-// read never counts as good news.
-
 // Kato returns a kato command that only reads, on the core.
 func Kato(c kernel.Cluster, id kernel.StepID, args ...string) kernel.Step {
 	return id.Probe(kernel.Core, c.KatoArgv(args...))
 }
 
-// ReadStep reads the result of a step: all of it, or it returns an error. What
-// is wrong with the step itself goes before what the reader says.
+// ReadStep parses the whole result of a step, or returns an error. A failure of the step takes precedence over an error of read.
 func ReadStep[T any](rs kernel.Results, step kernel.StepID, read func([]byte) (T, error)) (T, error) {
 	return IfComplete(ReadPart(rs, step, read))
 }
 
-// ReadPart is like ReadStep. With an error it also returns what the reader
-// could make out, for people only.
+// ReadPart is like ReadStep. With an error it also returns the part that could be parsed, which is only for display.
 func ReadPart[T any](rs kernel.Results, step kernel.StepID, read func([]byte) (T, error)) (T, error) {
 	r, ok := rs.Of(step, "")
 	if !ok {
@@ -67,11 +62,11 @@ func ReadAnswer[T any](r kernel.Result, label string, read func([]byte) (T, erro
 	return v, errors.New(strings.Join(why, "; "))
 }
 
-// PartialVerdict returns the verdict on a read that is not whole: what is missing,
-// and then what was read. read says what that is; v has the report on it.
+// PartialVerdict returns the verdict on an incomplete read: first what is missing, then what was read. read describes the part
+// that was read, and v has the report on it.
 func PartialVerdict(err error, read string, v kernel.Verdict) kernel.Verdict {
 	part := UnreadVerdict(kernel.FindingOf(kernel.Stop, err))
-	if strings.TrimSpace(v.Report) != "" && len(v.Table) != 1 { // the heads alone are no result
+	if strings.TrimSpace(v.Report) != "" && len(v.Table) != 1 { // A table with only its header is no result.
 		part.Report = "Incomplete: " + part.Summary + "\n\n" + v.Report
 		part.Summary += " Partial result: " + read + "."
 	}

@@ -12,7 +12,7 @@ import (
 	"alsbot/als/state"
 )
 
-// The operating system as evidence of a restart: afterwards a role runs in other processes than before. That holds
+// This file uses process IDs as evidence of a restart: afterwards a role runs in other processes than before. That holds
 // whatever kato prints, so it ranks above kato's word, its log and its history. Processes are compared by ID, not by start
 // time, because ps computes that from a clock that may be set meanwhile.
 
@@ -25,10 +25,12 @@ var (
 )
 
 const (
-	factProcesses = "processes before the run" // of a node, as NAME=PID
-	NotRestarted  = "the same processes still run"
+	// factProcesses is the kind of fact that lists a node's processes as NAME=PID.
+	factProcesses = "processes before the run"
+	// NotRestarted is the outcome of a restart after which a role still has its old processes.
+	NotRestarted = "the same processes still run"
 
-	// alsbot may reach only the core, and can do without this evidence. These limits bound what it then waits in vain.
+	// SupervisedLimit and supervisedNodes bound the wait for this optional evidence, since alsbot may reach only the core.
 	SupervisedLimit = 15 * time.Second
 	supervisedNodes = 40
 )
@@ -119,7 +121,7 @@ func RestartsOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, pairs []kern
 	return seen
 }
 
-// Fact returns what became of a restart. said is what kato tells of it, which decides only where the processes don't.
+// Fact returns the outcome of a restart. said is what kato reports, which counts only if the processes don't decide.
 func (seen Restarts) Fact(said state.Fact) state.Fact {
 	switch some := len(seen.Renewed)+len(seen.Partly) > 0; {
 	case said.Value == NotBegun:

@@ -11,6 +11,12 @@ import (
 // This file has ready-made values for the fields Plan and Judge of an Operation that only reads. Each of them works with a
 // hand-written function in the other field, because both find the step by its ID.
 
+// The types of Operation.Plan and Operation.Judge.
+type (
+	planFunc  = func(kernel.Request, kernel.Cluster, kernel.Results) (kernel.Plan, error)
+	judgeFunc = func(kernel.Request, kernel.Cluster, kernel.Plan, kernel.Results) kernel.Verdict
+)
+
 // KatoID is the common part of the IDs that KatoStepID returns.
 var KatoID = kernel.StepID{Key: "kato", Label: "run kato"}
 
@@ -18,8 +24,7 @@ var KatoID = kernel.StepID{Key: "kato", Label: "run kato"}
 func KatoStepID(word string) kernel.StepID { return KatoID.For(word, " "+word) }
 
 // PlanKatoRead returns a Plan that runs one kato command on the core. args returns the words that follow "kato".
-func PlanKatoRead(id kernel.StepID, args func(kernel.Request) []string) func(kernel.Request, kernel.Cluster,
-	kernel.Results) (kernel.Plan, error) {
+func PlanKatoRead(id kernel.StepID, args func(kernel.Request) []string) planFunc {
 	return func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
 		return kernel.NewReadPlan(r, Kato(c, id, args(r)...)), nil
 	}
@@ -27,8 +32,7 @@ func PlanKatoRead(id kernel.StepID, args func(kernel.Request) []string) func(ker
 
 // JudgeAnswer returns a Judge that passes the result of one step to judge, for example to ShowAnswer. The run fails if the
 // step has no result.
-func JudgeAnswer(id kernel.StepID, judge func(answer kernel.Result) kernel.Verdict) func(kernel.Request, kernel.Cluster, kernel.Plan,
-	kernel.Results) kernel.Verdict {
+func JudgeAnswer(id kernel.StepID, judge func(answer kernel.Result) kernel.Verdict) judgeFunc {
 	return func(_ kernel.Request, _ kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
 		answer, ok := rs.Of(id, "")
 		if !ok {
@@ -56,8 +60,7 @@ func ShowAnswer(answer kernel.Result) kernel.Verdict {
 
 // PlanOnEveryNode returns a Plan that runs the same read-only command on every node, and continues if a node fails. The
 // operation must set Survey, or the nodes are unknown.
-func PlanOnEveryNode(id kernel.StepID, argv func(kernel.Cluster) []string) func(kernel.Request, kernel.Cluster,
-	kernel.Results) (kernel.Plan, error) {
+func PlanOnEveryNode(id kernel.StepID, argv func(kernel.Cluster) []string) planFunc {
 	return func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
 		p := kernel.NewReadPlan(r)
 		for _, ip := range c.IPs() {
@@ -73,8 +76,7 @@ type nodeRow func(output []byte) (text string, healthy bool)
 
 // JudgeEveryNode returns a Judge that shows a table with one row for each node. The run fails if a node didn't answer.
 // unhealthy completes the summary "2 of 5 nodes …". If it is empty, the summary says only that all nodes answered.
-func JudgeEveryNode(id kernel.StepID, row nodeRow, unhealthy string) func(kernel.Request, kernel.Cluster, kernel.Plan,
-	kernel.Results) kernel.Verdict {
+func JudgeEveryNode(id kernel.StepID, row nodeRow, unhealthy string) judgeFunc {
 	return func(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
 		var rows [][]string
 		silent, concerns, fix := 0, 0, kernel.Advice{}

@@ -2,7 +2,6 @@ package probe
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -13,27 +12,7 @@ import (
 	"alsbot/als/state"
 )
 
-// MergeUnreachable replaces the findings about unreachable nodes by one, if one of them stops the plan. Each check that
-// needs such a node would otherwise report it in its own words.
-func MergeUnreachable(p *kernel.Plan, c kernel.Cluster, checks kernel.Results) {
-	status, _ := ReadStatus(c, checks, RolesID)
-	nodes := slices.DeleteFunc(status.Nodes(""), func(node string) bool { return !status.Silent(node) })
-	nodes = prose.Unique(append(nodes, slices.DeleteFunc(checks.Unreached(), func(node string) bool { return node == kernel.Core })...))
-	about := func(f kernel.Finding) bool {
-		return slices.ContainsFunc(nodes, func(node string) bool {
-			return regexp.MustCompile(`\b` + regexp.QuoteMeta(node) + `\b`).MatchString(f.Text)
-		})
-	}
-	if !slices.ContainsFunc(p.Findings, func(f kernel.Finding) bool { return f.Level == kernel.Stop && about(f) }) {
-		return
-	}
-	once := kernel.Finding{Level: kernel.Stop, Key: "unreachable", Subjects: nodes, Text: prose.UpToThree(nodes) + " " +
-		prose.IsOrAre(len(nodes)) + " unreachable. Nothing changed",
-		Fix: kernel.Advise("Check that the node is up and that sshd is running there. If it is gone for good, run %s on the core.",
-			kernel.Typed("kato node remove --skip-detach "+nodes[0]))}
-	p.Findings = append(kernel.Findings{once}, slices.DeleteFunc(p.Findings, about)...)
-}
-
+// ProcessesID is the ID of the step that runs `kato process list`.
 var ProcessesID = KatoStepID("processes")
 
 // ReadStatus reads a probe of the roles.
@@ -53,18 +32,7 @@ func WithCanonicalNames(c kernel.Cluster, s kato.Status) kato.Status {
 	})
 }
 
-// twoCores warns of a list of nodes in which more than one has the role of the core.
-func twoCores(nodes []kato.Node) []kernel.Finding {
-	cores := kernel.Cluster{Nodes: kernel.Cluster{Nodes: nodes}.NodesWith("primary")}.IPs()
-	if len(cores) < 2 {
-		return nil
-	}
-	return []kernel.Finding{{Level: kernel.Warn, Key: "two-cores", Subjects: cores,
-		Text: "kato lists " + prose.List(cores) + " with the role primary, but a cluster has one core",
-		Fix: kernel.Advise("If they are one machine, give both the same address in %s of the cluster in alsbot's config. "+
-			"If one is gone, run %s on the core.", kernel.Typed("addresses"), kernel.Typed("kato node remove --skip-detach IP"))}}
-}
-
+// The IDs of the probes that list roles, before and after a change.
 var (
 	RolesID      = kernel.StepID{Key: "roles", Label: "list the roles"}
 	RolesAfterID = kernel.StepID{Key: "roles-after", Label: "list the roles again"}
@@ -77,14 +45,13 @@ func Roles(c kernel.Cluster) kernel.Step {
 	return Kato(c, RolesID, "status").Tolerated()
 }
 
-var NodesAfterID = kernel.StepID{Key: "nodes-after", Label: "list the nodes again"}
-
 // RoleGroups are kato's role groups.
 var RoleGroups = map[string][]string{
 	"data-services": {"mysql", "postgresql", "redis", "mongodb", "rabbit", "memcached", "filesystem"},
 	"microcloud":    {"base", "primary", "controller", "router", "dea", "filesystem", "mysql", "postgresql"},
 }
 
+// ExpandGroups replaces each role group among the arguments by its roles.
 func ExpandGroups(args []string) []string {
 	var out []string
 	for _, a := range args {
@@ -116,14 +83,15 @@ func NotRunning(s kato.Status, want []kernel.RoleOnNode) (down, moving []string)
 	return down, moving
 }
 
-// seeWhy names the command that shows the logs of a role.
-func seeWhy(c kernel.Cluster, w kernel.RoleOnNode) kernel.Advice {
+// logsAdvice names the command that shows the logs of a role.
+func logsAdvice(c kernel.Cluster, w kernel.RoleOnNode) kernel.Advice {
 	return kernel.Offer("To see why, type %s.", LogsCommand(c, w))
 }
 
+// LogsCommand returns the command that shows the logs of a role on a node.
 func LogsCommand(c kernel.Cluster, w kernel.RoleOnNode) kernel.Typed {
 	words := []string{"logs"}
-	if w.Role != "base" && w.Role != "primary" { // whose processes have other names
+	if w.Role != "base" && w.Role != "primary" { // The processes of these two roles have other names.
 		words = append(words, w.Role)
 	}
 	if kato.IsIP(w.Node) {
@@ -132,12 +100,11 @@ func LogsCommand(c kernel.Cluster, w kernel.RoleOnNode) kernel.Typed {
 	return c.Command(words...)
 }
 
-// RoleProbes returns the probes that Fallen and Holds read.
+// RoleProbes returns the probes that Fallen and Operation.Holds read.
 func RoleProbes(c kernel.Cluster) []kernel.Step { return []kernel.Step{Roles(c)} }
 
-// Fallen names, as a clause, the roles that a plan has started or restarted and
-// that have fallen since. It returns "" if all of them run or are starting, and
-// if the plan stops roles; an error if the probes could not be read.
+// Fallen names, as a clause, the roles that a plan has started or restarted and that are down again. It returns "" if all of
+// them run or are starting, or if the plan stops roles. It returns an error if the probes could not be read.
 func Fallen(c kernel.Cluster, p kernel.Plan, rs kernel.Results) (string, error) {
 	if p.RoleAction().OnlyStops() {
 		return "", nil
@@ -171,7 +138,7 @@ func RestartedRoles(c kernel.Cluster, p kernel.Plan, rs kernel.Results, shown []
 			if t.Node != "" {
 				on.Node = c.CanonicalName(t.Node)
 			} else if n, _ := c.Node(asked); asked != own && slices.Contains(n.Roles, on.Role) {
-				continue // perhaps it is that node's
+				continue // The role may belong to the node that --node names.
 			}
 			if !slices.Contains(shown, on) && !slices.Contains(roles, on) {
 				roles = append(roles, on)
@@ -179,25 +146,6 @@ func RestartedRoles(c kernel.Cluster, p kernel.Plan, rs kernel.Results, shown []
 		}
 	}
 	return roles
-}
-
-// Nodes returns the probe of the list of nodes.
-func Nodes(c kernel.Cluster) kernel.Step {
-	return Kato(c, NodesID, "node", "list").Tolerated()
-}
-
-// UnlistedNodes returns the nodes of a status that a list of nodes lacks.
-func UnlistedNodes(nodes []kato.Node, status kato.Status) []string {
-	if len(nodes) == 1 && len(status) == 1 || len(nodes) == 0 {
-		return nil
-	}
-	var out []string
-	for _, ip := range status.Nodes("") {
-		if !slices.ContainsFunc(nodes, func(n kato.Node) bool { return n.IP == ip }) {
-			out = append(out, kernel.NodeName(ip))
-		}
-	}
-	return out
 }
 
 // StatusAdvice says what to do about the roles that do not run.
@@ -229,7 +177,7 @@ func StatusAdvice(c kernel.Cluster, status kato.Status) (advice kernel.Advice) {
 		advice = advice.And(kernel.Advise("Roles that are STARTING may need a minute."))
 	}
 	if len(fallen) > 0 {
-		advice = advice.And(seeWhy(c, fallen[0]))
+		advice = advice.And(logsAdvice(c, fallen[0]))
 	}
 	if resting {
 		advice = advice.And(kernel.Advise("To start FATAL or STOPPED roles, type %s.", c.Command("start", "ROLE", "--node", "IP")))
@@ -250,8 +198,6 @@ func Unhealthy(status kato.Status) (bad []string, all int) {
 	}
 	return bad, all
 }
-
-var NodesID = kernel.StepID{Key: "nodes", Label: "list the nodes"}
 
 // OnlyMoving reports whether all roles that do not run are starting or stopping.
 func OnlyMoving(status kato.Status) bool {
@@ -276,8 +222,8 @@ func OtherRoles(now state.State, pairs []kernel.RoleOnNode) (others []kernel.Rol
 	return others
 }
 
-// StatusIsComplete reports whether a status tells of every node and role that the
-// survey found. Without a list of nodes nobody knows.
+// StatusIsComplete reports whether a status includes every node and role that the survey found. It returns false without a list
+// of nodes.
 func StatusIsComplete(nodes []kato.Node, s kato.Status) bool {
 	absent, missing := s.Lacks(nodes)
 	return len(nodes) > 0 && nodes[0].IP != kernel.Core && len(absent)+len(missing) == 0

@@ -23,6 +23,7 @@ type source struct {
 // secondSource is a kato command that stands in for another.
 type secondSource struct{ part, words string }
 
+// The second sources.
 var (
 	nodeMap    = secondSource{"node-map", "config get node --json"}
 	processMap = secondSource{"process-map", "process list --cluster --json"}
@@ -142,15 +143,16 @@ func onlyOneSentence(r kernel.Result) bool {
 	return unknownLayout(r) && ShownLines(r.Output) == 1 && !strings.ContainsAny(strings.Join(kato.Lines(r.Output), ""), "0123456789:{")
 }
 
-// unknownLayout reports whether an answer that can't be read looks sound otherwise.
+// unknownLayout reports whether an answer that can't be parsed shows no other sign of an error.
 func unknownLayout(r kernel.Result) bool { return r.OK() && !r.Cut && kato.Calm(r.Output) }
 
+// complains reports whether a step failed or printed an error of kato.
 func complains(rs kernel.Results, id kernel.StepID) bool {
 	r, _ := rs.Of(id, "")
 	return failure.Occurred(r, failure.CleanExit)
 }
 
-// IfComplete drops what a reader has made out of an answer that it couldn't read whole.
+// IfComplete returns v if there is no error, and otherwise the zero value, so that no partial result is used.
 func IfComplete[T any](v T, err error) (T, error) {
 	if err != nil {
 		var none T
@@ -159,8 +161,8 @@ func IfComplete[T any](v T, err error) (T, error) {
 	return v, nil
 }
 
-// ShownAsItIs returns the verdict on a read whose answer only people can understand, and false if the answer isn't of that
-// kind. Its output is shown. It is no good news, since alsbot can't tell what it says.
+// ShownAsItIs returns the verdict on a read whose answer is complete but has an unknown layout, and false for any other answer.
+// People see the output itself. The verdict is a Concern, because alsbot can't tell what the output says.
 func ShownAsItIs(r kernel.Result) (kernel.Verdict, bool) {
 	bad := failure.Occurred(r, failure.CompleteOutput)
 	return kernel.Verdict{Outcome: kernel.Succeeded, Concern: true,

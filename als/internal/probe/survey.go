@@ -59,6 +59,7 @@ func ReadSurvey(rs kernel.Results, configured kernel.Generation) (kernel.Generat
 	return g, version, nodes, append(findings, twoCores(nodes)...)
 }
 
+// FixGeneration is the advice if alsbot can't tell a cluster's generation from its version.
 var FixGeneration = kernel.Advise("Set %s of the cluster in alsbot's config to als10, als11 or als13.", kernel.Typed("generation"))
 
 func surveyVersion(rs kernel.Results) (string, error) {
@@ -98,3 +99,20 @@ func GenerationOf(version string) kernel.Generation {
 	}
 	return ""
 }
+
+// The IDs of the probes of an upgrade's progress.
+var (
+	UpgradeID      = kernel.StepID{Key: "upgrade-progress", Label: "read the upgrade's progress"}
+	UpgradeAfterID = kernel.StepID{Key: "upgrade-progress-after", Label: "read the upgrade's progress again"}
+)
+
+// NodeVersionID returns the ID of the step that reads one node's version.
+func NodeVersionID(id kernel.StepID, ip string) kernel.StepID {
+	return id.For(ip, " of "+kernel.NodeName(ip))
+}
+
+// The IDs of the probes of kato's version, before and after a change.
+var (
+	VersionID      = kernel.StepID{Key: "version", Label: "read the version"}
+	VersionAfterID = kernel.StepID{Key: "version-after", Label: "read the version again"}
+)

@@ -10,8 +10,7 @@ import (
 	"github.com/dustin/go-humanize"
 )
 
-// ParseBytes reads the size of an archive. It returns 0 if that is no number, or
-// none that a file can have.
+// ParseBytes reads a number of bytes. It returns 0 if the text is not a number that fits in an int64.
 func ParseBytes(size string) int64 {
 	n, err := strconv.ParseInt(size, 10, 64)
 	if err != nil {
@@ -49,7 +48,7 @@ func Duration(d time.Duration) string {
 	return fmt.Sprintf("%d h %d min", minutes/60, minutes%60)
 }
 
-// AddSizes adds sizes that nodes claim, up to the largest one that there is.
+// AddSizes adds two sizes that nodes report. It returns the largest int64 if the sum would overflow.
 func AddSizes(a, b int64) int64 {
 	if b > math.MaxInt64-a {
 		return math.MaxInt64
@@ -57,6 +56,7 @@ func AddSizes(a, b int64) int64 {
 	return a + b
 }
 
+// Size writes a number of bytes: "64 MiB".
 func Size(n int64) string { return humanize.IBytes(uint64(max(n, 0))) }
 
 // Age says in words how long before now a time was.

@@ -7,35 +7,31 @@ import (
 	"unicode/utf8"
 )
 
-// Invisible reports whether people can't see a character, or see something
-// else because of it: controls, zero widths, fillers that look like a blank,
-// marks that change the direction of writing, separators, tags, private
-// characters. Blanks, tabs and newlines are controls or blanks of their own;
-// the caller decides about them.
+// Invisible reports whether a character is invisible or changes how other text looks: controls, zero-width characters, fillers,
+// direction marks, separators, tags and private characters. Tabs and newlines count as controls.
 func Invisible(r rune) bool {
 	if r < utf8.RuneSelf {
 		return r < ' ' || r == 0x7f
 	}
 	return unicode.IsControl(r) || unicode.In(r, unicode.Cf, unicode.Zl, unicode.Zp, unicode.Co,
-		unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector) || slightlyThere(r)
+		unicode.Other_Default_Ignorable_Code_Point, unicode.Variation_Selector) || rendersBlank(r)
 }
 
-// slightlyThere reports characters that Unicode calls visible and that no font
+// rendersBlank reports characters that Unicode calls visible and that no font
 // shows.
-func slightlyThere(r rune) bool {
+func rendersBlank(r rune) bool {
 	const brailleBlank, nullNotehead = '\u2800', '\U0001D159'
 	return r == brailleBlank || r == nullNotehead
 }
 
-// picks reports whether a variation selector picks the look of the symbol
+// selectsEmojiStyle reports whether a variation selector picks the look of the symbol
 // before it, as in emoji.
-func picks(before, r rune) bool {
+func selectsEmojiStyle(before, r rune) bool {
 	return (r == '\ufe0e' || r == '\ufe0f') && unicode.In(before, unicode.So, unicode.Sm)
 }
 
-// marksMost is how many marks may stand over and under one letter, one on the
-// other: more of them cover the lines around it.
-const marksMost = 4
+// maxMarks is how many combining marks one letter may have. More would cover the lines around it.
+const maxMarks = 4
 
 // isMark reports a character that is drawn over or under the one before it.
 func isMark(r rune) bool { return r >= '\u0300' && unicode.In(r, unicode.Mn, unicode.Me) }
@@ -61,7 +57,7 @@ func Visible(s string) string {
 			b.WriteByte(s[0])
 		case r == utf8.RuneError && n == 1, r < 0x100 && unicode.IsControl(r):
 			fmt.Fprintf(&b, `\x%02x`, s[n-1])
-		case Invisible(r) && !picks(before, r), marks > marksMost:
+		case Invisible(r) && !selectsEmojiStyle(before, r), marks > maxMarks:
 			fmt.Fprintf(&b, `\u{%x}`, r)
 		default:
 			b.WriteString(s[:n])
@@ -71,7 +67,7 @@ func Visible(s string) string {
 	return b.String()
 }
 
-// hasInvisible is quick on what most output is: printable ASCII.
+// hasInvisible reports whether Visible may have to change a text. It is fast on printable ASCII, which most output is.
 func hasInvisible(s string) bool {
 	for i := 0; i < len(s); {
 		if c := s[i]; c < utf8.RuneSelf {

@@ -25,7 +25,7 @@ func List(words []string) string {
 // JoinAll joins words and shortens nothing.
 func JoinAll(words []string) string { return strings.Join(words, ", ") }
 
-// Unique returns the words in their order, each once.
+// Unique returns the words in their order, each once. It reuses the slice that it gets.
 func Unique(words []string) []string {
 	seen := map[string]bool{}
 	return slices.DeleteFunc(words, func(w string) bool {
@@ -35,6 +35,7 @@ func Unique(words []string) []string {
 	})
 }
 
+// ListOrNone is like List, but returns "none" for an empty list.
 func ListOrNone(words []string) string {
 	if len(words) == 0 {
 		return "none"
@@ -42,6 +43,7 @@ func ListOrNone(words []string) string {
 	return List(words)
 }
 
+// TextOrNone returns the text, or "none" if it is empty.
 func TextOrNone(s string) string {
 	if s == "" {
 		return "none"
@@ -58,8 +60,10 @@ func Sentence(clause string) string {
 	return s + "."
 }
 
+// CountIs writes a number with its noun and verb: "1 role is", "2 roles are".
 func CountIs(n int, noun string) string { return Count(n, noun) + " " + IsOrAre(n) }
 
+// IsOrAre returns the verb for a subject of n things.
 func IsOrAre(n int) string {
 	if n == 1 {
 		return "is"
@@ -67,6 +71,7 @@ func IsOrAre(n int) string {
 	return "are"
 }
 
+// RunningClause says that n roles are running: "both roles are running".
 func RunningClause(n int) string {
 	switch n {
 	case 1:
@@ -83,16 +88,18 @@ func Uncapitalized(sentence string) string {
 	return string(unicode.ToLower(first)) + sentence[n:]
 }
 
-// namesMostShown is how many names a sentence has before it counts the rest.
-const namesMostShown = 3
+// maxNamesShown is how many names a sentence has before it counts the rest.
+const maxNamesShown = 3
 
+// UpToThree joins three names and counts the rest: "a, b, c and 2 others". A fourth name is shown if it is the last.
 func UpToThree(names []string) string {
-	if more := len(names) - namesMostShown; more > 1 {
-		return JoinAll(names[:namesMostShown]) + " and " + Count(more, "other")
+	if more := len(names) - maxNamesShown; more > 1 {
+		return JoinAll(names[:maxNamesShown]) + " and " + Count(more, "other")
 	}
 	return JoinAll(names)
 }
 
+// Capitalized returns a text with a capital first letter, unless it begins with kato or alsbot.
 func Capitalized(s string) string {
 	if s == "" || strings.HasPrefix(s, "kato") || strings.HasPrefix(s, "alsbot ") {
 		return s // these names are lower case even at the beginning of a sentence
@@ -101,6 +108,7 @@ func Capitalized(s string) string {
 	return string(unicode.ToUpper(first)) + s[n:]
 }
 
+// OnOff returns "on" or "off".
 func OnOff(on bool) string {
 	if on {
 		return "on"

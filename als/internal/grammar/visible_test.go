@@ -1,4 +1,4 @@
-package als_test
+package grammar_test
 
 import (
 	"fmt"

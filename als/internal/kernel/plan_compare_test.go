@@ -1,4 +1,4 @@
-package als_test
+package kernel_test
 
 import (
 	"fmt"
