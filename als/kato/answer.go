@@ -1,9 +1,7 @@
-// Package kato reads what kato and the nodes print, and turns it into values.
-//
-// A line that a reader doesn't understand is shown, and makes the answer unreadable: it
-// is never taken for "none" or "all is well". Nor is silence, or an answer that breaks
-// off, since kato may be killed at any time. With its error a reader returns what it has
-// read, for people: nothing may be concluded from that part.
+// Package kato parses the output of kato, the administration tool of ALS, and of other commands on the nodes. A line that a parser
+// doesn't understand makes the output unreadable: it is never taken for "none" or "healthy". The same holds for empty output and
+// for output that breaks off, because kato may be killed at any time. With an error, a parser also returns the part that it could
+// read. That part may be shown to people, but nothing may be concluded from it.
 package kato
 
 import (
@@ -44,7 +42,7 @@ func readLines(out []byte, what string, understand func(line string) bool) error
 	return nil
 }
 
-// unreadable says why nothing was read: by the line with which kato complains, or else the first.
+// unreadable returns the error for an output that couldn't be parsed. It quotes kato's error message, or else the first line.
 func unreadable(out []byte, what string) error {
 	if said := Complaint(out); said != "" {
 		return fmt.Errorf("%s couldn't be read: %s", what, said)

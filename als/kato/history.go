@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// Mark identifies an entry in a baseline.
+// Mark returns the time and the status of an entry, by which a later reading of the history recognizes it.
 func (a Action) Mark() string { return a.When + " " + strings.ToLower(a.Status) }
 
 // Action is one entry of kato's history. A field that kato does not tell is

@@ -87,7 +87,8 @@ func (in *Imported) task(text string, well bool) {
 		if well {
 			list = &in.Redeployed
 		}
-	} else if well && !doubtful.MatchString(text) { // kato calls what it skips ok
+		// kato also prints "ok" for a task that it skipped, so the text is checked too.
+	} else if well && !doubtful.MatchString(text) {
 		list = &in.Done
 	}
 	*list = append(*list, text)

@@ -11,7 +11,7 @@ import (
 type Tests struct {
 	Passed int
 	Failed []string
-	Rows   [][]string // of each test, its name and its result
+	Rows   [][]string // Rows has the name and the result of each test.
 }
 
 var (
@@ -31,7 +31,8 @@ func ReadTests(out []byte) (Tests, error) {
 		}
 		m := testLine.FindStringSubmatch(line)
 		if m == nil {
-			return failed && strings.HasPrefix(line, " ") // what is wrong
+			// Indented lines below a failed test explain the failure.
+			return failed && strings.HasPrefix(line, " ")
 		}
 		name := QuotedName(m[1], 60)
 		in.Rows = append(in.Rows, []string{name, m[2]})

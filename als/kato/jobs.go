@@ -10,7 +10,7 @@ import (
 // Job is a running kato command that changes the cluster.
 type Job struct {
 	PID     int
-	Command string // its first words, one of jobWords
+	Command string // Command is the start of the command line, such as "patch install".
 }
 
 // jobWords are the kato commands that interfere with each other.

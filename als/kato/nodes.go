@@ -29,7 +29,7 @@ func SameName(a, b string) bool {
 
 // Node is one machine of a cluster.
 type Node struct {
-	IP    string   `json:"ip"` // as kato names it
+	IP    string   `json:"ip"` // IP is the node's name in kato's list.
 	Roles []string `json:"roles"`
 	Also  []string `json:"also,omitempty"` // other names of the same machine in kato's list
 }

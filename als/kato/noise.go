@@ -12,7 +12,7 @@ import (
 // progress matches kato's log lines, headings and progress. With a ^ in each alternative, regexp would try all of them at every character.
 var progress = regexp.MustCompile(`(?i)^(?:\[(info|debug)\] |-{2,}> |(\S+: )?[a-z]+ing( \S+)*\.\.\.$|\S.*\.\.\.\s+(ok|done)$)`)
 
-// alarming matches words with which they tell bad news. They are not noise then.
+// alarming matches words that report a problem. A line of progress that has such a word is not noise.
 var alarming = regexp.MustCompile(`(?i)fail|error|fatal|abort|cannot|can't|could ?n[o']t|unable|unreach|` +
 	`\bnot\b|refused|denied|timed? ?out|\bno (answer|reply|response|route)|halt|skip|exception|warn|` +
 	`stopped|crash|missing|offline|killed|incomplete|\bdown\b`)
@@ -30,8 +30,8 @@ var noise = []*regexp.Regexp{
 	regexp.MustCompile(`^\d+ (packages can be updated|updates are security updates)\.$`),
 }
 
-// Calm reports whether an answer says something, ends with a whole line, and has no word of bad news. That is all that
-// can be told of an answer in an unknown layout.
+// Calm reports whether an output is not empty, ends with a complete line, and has no word that reports a problem. Nothing more can
+// be concluded from an output in an unknown layout.
 func Calm(out []byte) bool {
 	lines := slices.DeleteFunc(Lines(out), isNoise)
 	_, asks := Prompt(out)

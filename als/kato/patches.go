@@ -86,15 +86,15 @@ func ReadPatches(out []byte) (PatchList, error) {
 		}
 	}
 	for _, p := range list.Patches {
-		if err == nil && !p.whole() {
+		if err == nil && !p.complete() {
 			err = fmt.Errorf("%s is incomplete: alsbot can't read the entry of %s", what, QuotedName(p.Name, 64))
 		}
 	}
 	return list, err
 }
 
-// whole reports whether a patch has what restarts and verdicts depend on. If kato tells IDs, it tells the nodes too.
-func (p Patch) whole() bool {
+// complete reports whether a patch has what restarts and verdicts depend on. If kato tells IDs, it tells the nodes too.
+func (p Patch) complete() bool {
 	role := func(r string) bool { return !RolePattern.MatchString(r) }
 	node := func(n string) bool { return !IsIP(n) }
 	return NamePattern.MatchString(p.Name) && p.Roles != nil && (p.ID == 0 || p.Nodes) &&
@@ -117,7 +117,7 @@ var noPatches = regexp.MustCompile(`(?i)^ *(` +
 // patchText reads the text of `kato patch status`, line by line.
 type patchText struct {
 	list  *PatchList
-	depth int // of the newest patch's name
+	depth int // depth is the indentation of the last patch's name.
 }
 
 // line reads the count, a patch's name, or what is below the name.
@@ -128,7 +128,8 @@ func (t *patchText) line(line string) bool {
 		return true
 	}
 	if m := patchCount.FindStringSubmatch(line); m != nil {
-		l.Count, _ = strconv.Atoi(m[1]) // "no" is 0
+		// The word "no" is not a number, and gives 0.
+		l.Count, _ = strconv.Atoi(m[1])
 		return true
 	}
 	key, value, keyed := strings.Cut(strings.TrimSpace(line), ":")
@@ -164,7 +165,7 @@ func (p *Patch) set(key, value string) bool {
 	return true
 }
 
-// names are in a list, or in a text between commas.
+// names is a list of names, which kato's JSON has either as an array or as one text with commas.
 type names []string
 
 var comma = regexp.MustCompile(`\s*,\s*`)

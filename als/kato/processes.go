@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Which processes make up a role, and the two JSON answers whose shape the product's source shows. Together they tell
-// what `kato status` and `kato node list` tell, whose layouts nobody knows.
+// This file maps processes to roles, and parses the two JSON outputs whose format is known from the product's source. Together
+// they can replace `kato status` and `kato node list`, whose layouts are not documented.
 
 // roleProcesses has the processes of each role that aren't named after it, as the product's /s/etc/kato lists them. The
 // others are ROLE or ROLE_…, also in roles that an administrator has added.

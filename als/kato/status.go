@@ -37,9 +37,8 @@ func (c Condition) Down() bool { return c == "STOPPED" || c == "EXITED" }
 // condition is not known then.
 func (c Condition) Silent() bool { return c == "UNREACHABLE" || c == "OFFLINE" }
 
-// Worse returns the condition to rely on if an output has two for one role:
-// never the healthy one. If only a part of it has stopped, the role neither runs
-// nor has stopped.
+// Worse combines two conditions of one role, and never prefers the healthy one. A role of which one part runs and another has
+// stopped is partly running.
 func Worse(a, b Condition) Condition {
 	switch {
 	case a.Healthy() && b.Down(), a.Down() && b.Healthy():
@@ -87,7 +86,8 @@ func readConditions(out []byte, what string) (Status, error) {
 			return false
 		}
 		name, is, in := words[0], Condition(strings.ToUpper(words[1])), len(line)-len(strings.TrimLeft(line, " "))
-		if strings.Join(words[1:], " ") == "not configured" { // --all lists these
+		// `kato status --all` also lists the roles that a node doesn't have.
+		if strings.Join(words[1:], " ") == "not configured" {
 			role = ""
 			return true
 		}
@@ -105,7 +105,8 @@ func readConditions(out []byte, what string) (Status, error) {
 		}
 		return role != ""
 	})
-	if err == nil && len(s) == 0 { // headings alone
+	// An output that has only headings is unreadable.
+	if err == nil && len(s) == 0 {
 		err = unreadable(out, what)
 	}
 	return s, err
@@ -192,12 +193,12 @@ func (s Status) Silent(node string) bool {
 	return !slices.ContainsFunc(s.Roles(node), func(role string) bool { return !s.Of(node, role).Silent() })
 }
 
-// Lacks returns the nodes of a list of which the status tells nothing, and the
-// roles of the others of which it tells nothing.
+// Lacks returns the listed nodes that the status doesn't show, and the roles that it doesn't show of the other nodes.
 func (s Status) Lacks(nodes []Node) (absent, missing []string) {
 	for _, n := range nodes {
 		seen, ok := s[n.IP]
-		if len(nodes) == 1 && len(s) == 1 { // kato may not name the only node
+		// kato may leave out the name of a cluster's only node.
+		if len(nodes) == 1 && len(s) == 1 {
 			for _, only := range s {
 				seen, ok = only, true
 			}

@@ -23,7 +23,8 @@ func Lines(out []byte) []string {
 				return ' '
 			case r != '\x1b' && unicode.IsControl(r):
 				return -1
-			case !unicode.IsPrint(r): // or an escape sequence that does not end
+			// This case includes the escape character of an incomplete sequence.
+			case !unicode.IsPrint(r):
 				return unicode.ReplacementChar
 			}
 			return r
@@ -37,22 +38,25 @@ func Lines(out []byte) []string {
 // sentence.
 func Printable(s string, n int) string {
 	s = strings.Join(strings.Fields(strings.Join(Lines([]byte(s)), " ")), " ")
-	s = strings.ReplaceAll(s, "`", "'") // else it would begin or end code in a message
+	// A backtick would begin or end code in a message.
+	s = strings.ReplaceAll(s, "`", "'")
 	if utf8.RuneCountInString(s) > n {
-		s = string([]rune(s)[:n-1]) // without the last word: half a secret would be shown
+		// The last word is dropped after the cut, because half a secret would not be masked.
+		s = string([]rune(s)[:n-1])
 		if i := strings.LastIndexByte(s, ' '); i > 0 {
 			s = s[:i+1]
 		}
 		s += "…"
-		if strings.Count(s, "“") > strings.Count(s, "”") { // what follows isn't the node's
+		// Close an open quotation, so that the text after it doesn't read as the node's.
+		if strings.Count(s, "“") > strings.Count(s, "”") {
 			s += "”"
 		}
 	}
 	return s
 }
 
-// Quotation is printable for what a node says: it stands in quotation marks that it
-// can't close, so it never reads as alsbot's own words. Nothing stays "".
+// Quotation is Printable for the output of a node. It adds quotation marks that the text can't close, so that the text never reads
+// as alsbot's own words. An empty text stays empty.
 func Quotation(s string, n int) string {
 	if s = strings.TrimRight(Printable(s, n), ". "); s == "" {
 		return ""
@@ -60,7 +64,7 @@ func Quotation(s string, n int) string {
 	return "“" + quotes.ReplaceAllString(strings.Map(plainQuote, s), "'") + "”"
 }
 
-// quotes in a row look like the one that ends a quotation.
+// quotes matches apostrophes in a row, which look like the mark that ends a quotation.
 var quotes = regexp.MustCompile(`'{2,}`)
 
 // plainQuote keeps a quotation from ending before its end: many characters look like quotation
@@ -74,7 +78,7 @@ func plainQuote(r rune) rune {
 	return r
 }
 
-// QuotedName is quotation for names, which need quotation marks only if they have blanks.
+// QuotedName is Quotation for a name. It adds quotation marks only if the name has blanks.
 func QuotedName(s string, n int) string {
 	if s = Printable(s, n); strings.Contains(s, " ") {
 		return Quotation(s, n)
@@ -82,7 +86,7 @@ func QuotedName(s string, n int) string {
 	return s
 }
 
-// QuotedNames is quotedName for several.
+// QuotedNames applies QuotedName to each name.
 func QuotedNames(names []string) []string {
 	out := make([]string, len(names))
 	for i, n := range names {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// What kato prints while it changes something.
+// This file parses what kato prints while it changes something.
 
 var (
 	patchedLine = regexp.MustCompile(`(?i)^(?:-+> *)?(?:(?:re)?install|revert|remov)(?:ing|ed) patch '?([A-Za-z0-9][A-Za-z0-9._-]*)'?[.:]*$`)
@@ -39,8 +39,8 @@ func ReadTurned(out []byte) (roles []Turned) {
 	return roles
 }
 
-// NothingNewer reports whether an upgrade found nothing newer. kato's own words are not documented: they count only as its
-// last, and not with a "not" in them.
+// NothingNewer reports whether an upgrade found no newer version. kato's wording is not documented, so only the last line counts,
+// and only if it has no "not".
 func NothingNewer(out []byte) bool {
 	lines := slices.DeleteFunc(Lines(out), isNoise)
 	if Complaint(out) != "" || len(lines) == 0 {

@@ -14,9 +14,9 @@ import (
 
 // Subject is what a fact is about, such as the role dea on 10.0.0.12.
 type Subject struct {
-	Kind string // role, version, …
-	Name string // "" if there is one of the kind
-	Node string // "" if it is about the cluster
+	Kind string // Kind is the type of the subject, such as role or version.
+	Name string // Name is "" if there is only one subject of the kind.
+	Node string // Node is "" if the subject is the whole cluster.
 }
 
 func (s Subject) String() string {
@@ -45,7 +45,7 @@ func (s *Subject) UnmarshalText(text []byte) error {
 
 // Fact is what a reading has found of a subject.
 type Fact struct {
-	Value string `json:"value,omitempty"` // in the same words for all versions of kato
+	Value string `json:"value,omitempty"` // Value uses the same words for all versions of kato.
 	// Unread says why nobody can tell the value, which is "" then.
 	Unread string `json:"unread,omitempty"`
 	// Moving is true if another reading may soon find something else: a role starts, a node reboots.
@@ -59,7 +59,7 @@ func (f Fact) String() string {
 	return "unknown: " + cmp.Or(f.Unread, "nothing tells it")
 }
 
-// State has the facts of one reading. What it lacks is unknown: silence is never good news.
+// State holds the facts of one reading. A subject that it lacks is unknown, and never counts as healthy.
 type State map[Subject]Fact
 
 // Change is a subject of which two readings have found different values.
@@ -71,8 +71,8 @@ type Change struct {
 
 func (c Change) String() string { return c.Subject.String() + " is " + c.After + ", was " + c.Before }
 
-// Changes returns what a later reading has found otherwise, but for what was wanted: nobody asked for it.
-// What either reading couldn't read isn't known to have changed.
+// Changes returns the subjects whose values differ in a later reading, except those that a want names. A subject that either
+// reading couldn't read doesn't count as changed.
 func (s State) Changes(later State, wants []Want) (out []Change) {
 	for subject, before := range s {
 		after := later[subject]

@@ -13,8 +13,8 @@ type Verdict struct {
 	Besides []Change `json:"besides,omitempty"` // what else has changed
 }
 
-// Judge gives the verdict on a run from what was seen before and after it. broken is true if one of its
-// steps failed. That proves nothing against what can be seen, and decides about what can't.
+// Judge compares the states before and after a run with its wants. The argument "broken" is true if a step failed. A want that is
+// met stays met then, but a want that couldn't be read counts as failed.
 func Judge(before, after State, wants []Want, broken bool) Verdict {
 	v := Verdict{Misses: after.Misses(wants), Besides: before.Changes(after, wants)}
 	for i, m := range v.Misses {
@@ -37,9 +37,9 @@ type Outcome string
 
 // Outcomes.
 const (
-	Succeeded   Outcome = "succeeded"   // it has brought about all that was wanted
-	Failed      Outcome = "failed"      // something is missing
-	Unconfirmed Outcome = "unconfirmed" // nobody can tell
+	Succeeded   Outcome = "succeeded"   // All wants are met.
+	Failed      Outcome = "failed"      // A want is known not to be met.
+	Unconfirmed Outcome = "unconfirmed" // A want couldn't be checked.
 )
 
 // Outcome returns the outcome, which is that of the worst miss.
@@ -68,7 +68,7 @@ func (v Verdict) Sentence(done string) string {
 	return s + v.Missing() + "." + v.Beyond()
 }
 
-// Beyond says what has changed and nobody asked for, or nothing.
+// Beyond returns a sentence about the changes that nobody asked for, or "" if there are none.
 func (v Verdict) Beyond() string {
 	if len(v.Besides) == 0 {
 		return ""
@@ -96,7 +96,7 @@ func merged(misses []Miss) (out []Miss) {
 	return out
 }
 
-// list joins what comes first, and counts the rest: a message is read on a phone, and has a table of all.
+// list joins the first two items and counts the rest, to keep a message short.
 func list[T interface{ String() string }](items []T) string {
 	var words []string
 	for _, it := range items {

@@ -13,12 +13,12 @@ import (
 type Want struct {
 	Subject  Subject  `json:"subject"`
 	Relation Relation `json:"relation,omitempty"`
-	Value    string   `json:"value"` // "" if it depends on something that couldn't be read
+	Value    string   `json:"value"` // Value is "" if it depends on something that couldn't be read.
 	// Doubt is true if a miss proves no failure, and only keeps the run from being confirmed.
 	Doubt bool `json:"doubt,omitempty"`
 }
 
-// Listed says what is wanted, a line for what is the same on several nodes.
+// Listed describes the wants, one in each line. Wants that differ only in the node share a line.
 func Listed(wants []Want) (lines []string) {
 	nodes := map[Want][]string{}
 	var order []Want
@@ -37,10 +37,10 @@ func Listed(wants []Want) (lines []string) {
 	return lines
 }
 
-// None is the value of a subject that lists what is wrong, if nothing is.
+// None is the value of a subject that lists problems, if there are none.
 const None = "none"
 
-// results are values of what a run has done. A miss says what has become of it instead.
+// results are the wanted values that describe the outcome of an action. A miss of such a want shows only the value that was found.
 var results = []string{None, "done", "verified"}
 
 // Relation is how a found value has to stand to the wanted one.
@@ -98,7 +98,8 @@ func (w Want) holds(f Fact) (held, known bool) {
 		return false, true
 	}
 	order, known := Compare(f.Value, w.Value)
-	left := !known && f.Value != w.Value // numbers of another kind: it is no longer what it was
+	// A value in another numbering can't be ordered, but it shows that the version has changed.
+	left := !known && f.Value != w.Value
 	switch w.Relation {
 	case Is:
 		return f.Value == w.Value, true

@@ -22,7 +22,8 @@ func Full(t time.Time) string {
 	return t.Format("Mon 2006-01-02 15:04 MST")
 }
 
-// DoubtError is a time that is past, or can be read in two ways. Its text follows what was typed, as do all errors here.
+// DoubtError reports a time that is past, or that can be read in two ways. Like all errors of this package, its text continues a
+// sentence that begins with what the person typed.
 type DoubtError struct{ Readings []time.Time }
 
 func (d *DoubtError) Error() string {
@@ -54,9 +55,10 @@ func End(text string, now time.Time) (time.Time, error) {
 		return now, errNoDay
 	case len(coming) == 0:
 		return now, p.whyPast(past)
-	case len(coming) > 1 && (p.twofold || coming[1].Sub(coming[0]) <= halfADay):
+	case len(coming) > 1 && (p.ambiguousDay || coming[1].Sub(coming[0]) <= halfADay):
 		return now, &DoubtError{coming[:2]}
-	case p.hours != nil && now.Sub(past) < 12*time.Hour, p.yearly && now.Sub(past) < coming[0].Sub(now): // it has only just passed
+	// A time that has only just passed may be a mistake, so don't assume its next occurrence.
+	case p.hours != nil && now.Sub(past) < 12*time.Hour, p.yearly && now.Sub(past) < coming[0].Sub(now):
 		return now, &DoubtError{[]time.Time{past, coming[0]}}
 	}
 	return coming[0], nil
@@ -67,7 +69,7 @@ const halfADay = 13 * time.Hour
 
 // whyPast refuses a phrase whose last reading has passed. It names an earlier reading too, if the phrase has one.
 func (p phrase) whyPast(last time.Time) error {
-	if before, _ := p.around(last.Add(-time.Second)); !before.IsZero() && (p.twofold || last.Sub(before) <= halfADay) {
+	if before, _ := p.around(last.Add(-time.Second)); !before.IsZero() && (p.ambiguousDay || last.Sub(before) <= halfADay) {
 		return fmt.Errorf("%w, and both are past", &DoubtError{[]time.Time{before, last}})
 	}
 	return &DoubtError{[]time.Time{last}}
@@ -92,16 +94,16 @@ func Since(text string, now time.Time) (time.Time, error) {
 
 // phrase is what a text says of a time.
 type phrase struct {
-	span           time.Duration // from now
+	span           time.Duration // span is the distance from now.
 	ago            bool
-	days           []func(day time.Time) bool // all hold of its day
-	from           time.Time                  // a day near it, in its zone
-	offset         *time.Location             // such as CEST: it tells apart the hours that a day has twice
-	hours          []int                      // two if it may be morning or evening
+	days           []func(day time.Time) bool // days are conditions that the day must all meet.
+	from           time.Time                  // from is a day near the time, in the time's zone.
+	offset         *time.Location             // offset, such as CEST, tells apart an hour that occurs twice.
+	hours          []int                      // hours has two values if the time may be morning or evening.
 	minute, second int
-	explicit       bool // it says which half of the day
-	yearly         bool // a date without its year
-	twofold        bool // it names two days
+	explicit       bool // explicit is true if the text says which half of the day it means.
+	yearly         bool // yearly is true for a date without a year.
+	ambiguousDay   bool // ambiguousDay is true if the text can mean two days.
 }
 
 var (
@@ -138,7 +140,7 @@ func read(text string, now time.Time) (p phrase, err error) {
 		words = words[max(taken, 1):]
 	}
 	if strings.Contains(strings.ToLower(text), "tonight") && p.hours != nil && !p.explicit {
-		p.hours = []int{((p.hours[0]+6)%12 + 18) % 24} // from 18:00 to 05:59
+		p.hours = []int{((p.hours[0]+6)%12 + 18) % 24} // "Tonight" lasts from 18:00 to 05:59.
 	}
 	if p.days == nil && p.hours == nil {
 		return p, errNoTime
@@ -177,7 +179,7 @@ func (p *phrase) takeDate(words []string) (taken int, err error) {
 		if dates == nil || !dateForm.MatchString(text) {
 			continue
 		}
-		if p.twofold, p.yearly = len(dates) > 1, calendar.Yearly(dates[0]); !p.yearly {
+		if p.ambiguousDay, p.yearly = len(dates) > 1, calendar.Yearly(dates[0]); !p.yearly {
 			date, err := calendar.Read(text)
 			if err != nil {
 				return 0, err
@@ -200,7 +202,7 @@ const smallHours = 4
 func (p *phrase) takeDay(word string) bool {
 	ahead, now := map[string][]int{"yesterday": {-1}, "today": {0}, "tonight": {0, 1}, "tomorrow": {1}}[word], p.from
 	if word == "tomorrow" && now.Hour() < smallHours {
-		ahead, p.twofold = []int{0, 1}, true
+		ahead, p.ambiguousDay = []int{0, 1}, true
 	}
 	is := func(day time.Time) bool {
 		return len(word) >= 3 && strings.HasPrefix(strings.ToLower(day.Weekday().String()), word) ||
@@ -275,7 +277,8 @@ func (p phrase) on(day time.Time) (readings []time.Time) {
 		case len(shown) == 0:
 			shown = both
 		case p.offset == nil:
-		case hidden(in(p.offset)): // people say CET in summer, too
+		// People say CET in summer too, so both readings are possible.
+		case hidden(in(p.offset)):
 			shown = append(shown, in(p.offset))
 		default:
 			shown = []time.Time{in(p.offset)}

@@ -1,18 +1,21 @@
 package archives
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"alsbot/als/internal/kernel"
 )
 
+// IDParam is the parameter of the operations that take the ID of a backup.
 var IDParam = []kernel.Param{{Name: "ID", Kind: kernel.KindName, Names: kernel.NamesBackup,
 	Help: "`latest`, or the ID of an archive, as `backups` shows it: that of the run that exported it"}}
 
+// Family is the family of the operations that export and import data.
 const Family = "data"
 
-// KatoData returns kato's own words for an export or import.
+// KatoData returns the kato command lines that people may type in place of the export or import with this name.
 func KatoData(name string) []string {
 	name = strings.NewReplacer(" cluster", " --cluster", " node", " --only-this-node").Replace(name)
 	return []string{"data " + name, name}
@@ -46,8 +49,10 @@ func ContentFlags() []kernel.Flag {
 	return out
 }
 
+// OnlyUsers is kato's flag that limits an export or import to users and organizations.
 const OnlyUsers = "only-users-orgs"
 
+// ExportFlags returns the content flags that a request has set, in the form that kato takes.
 func ExportFlags(r kernel.Request) []string {
 	var out []string
 	for _, f := range ContentFlags() {
@@ -68,4 +73,21 @@ func Covers(r kernel.Request, service string) bool {
 	return (!chosen || r.Has(service)) && !r.Has("exclude-"+service) && !r.Has("exclude-"+service+"-data")
 }
 
+// Services lists the roles that hold the data of applications.
 var Services = []string{"filesystem", "harbor", "mysql", "postgresql", "mongodb", "memcached", "redis", "rabbit", "rabbit3"}
+
+// defaultBand is the default of Cluster.Band.
+const defaultBand = 0.5
+
+// LeastSize returns the size below which an archive is suspect: a fraction of the median size of earlier archives.
+func LeastSize(c kernel.Cluster) int64 {
+	return int64(float64(UsualSize(c.History)) * cmp.Or(c.Band, defaultBand))
+}
+
+// UsualSize returns the median of the earlier sizes; 0 if there are none.
+func UsualSize(h kernel.History) int64 {
+	if len(h.Sizes) == 0 {
+		return 0
+	}
+	return slices.Sorted(slices.Values(h.Sizes))[len(h.Sizes)/2]
+}

@@ -16,6 +16,7 @@ import (
 	"alsbot/backups"
 )
 
+// FetchLimit is how long the transfer of one archive may take.
 const FetchLimit = 24 * time.Hour
 
 var (
@@ -23,14 +24,13 @@ var (
 	stepPut  = kernel.StepID{Key: "put", Label: "bring the archive to the node"}
 )
 
-// Delivery is an archive on its way to a node. real is the directory as the node
-// knows it, once the node was asked.
+// Delivery describes the transfer of an archive to a node. ReadTarget must be called before Target, Steps and LoadStep.
 type Delivery struct {
 	Archive         backups.Archive
 	Node            string
-	To              string // as a person typed it, or ""
+	To              string // To is the target path as a person typed it, or "".
 	Dir, Base, Temp string
-	real            string
+	real            string // real is Dir with its links resolved. ReadTarget sets it.
 }
 
 // Usable returns the archive that a command names by its run's ID, if it can
@@ -56,8 +56,7 @@ func Usable(c kernel.Cluster, id string) (backups.Archive, error) {
 	return a, nil
 }
 
-// Probe looks at the target, and sums up what stands there if it has the
-// archive's size.
+// Probe returns the step that inspects the target. If a file of the archive's size is there, the step computes its SHA-256.
 func (t Delivery) Probe() kernel.Step {
 	return probePut.Probe(t.Node, kernel.Script(MountScript+TargetScript+backupsPutProbe, "alsbot-look", t.Dir, t.Base, t.Temp,
 		strconv.FormatInt(t.Archive.Size, 10))).WithLimit(kernel.ReadLimit)
@@ -66,8 +65,8 @@ func (t Delivery) Probe() kernel.Step {
 // Target returns the path that the archive gets.
 func (t Delivery) Target() string { return path.Join(t.real, t.Base) }
 
-// ReadTarget reads what the probe found. there is true if the archive stands at the
-// target already; the findings say what speaks against putting it there.
+// ReadTarget reads the result of Probe. The result "there" is true if the archive is already at the target. The findings report
+// obstacles, such as a different file at the target or too little space.
 func (t *Delivery) ReadTarget(rs kernel.Results) (there bool, mount backups.Mount, out kernel.Findings) {
 	stop := func(fix kernel.Advice, format string, args ...any) {
 		out.Stop(fmt.Sprintf(format, args...), fix)
@@ -89,17 +88,17 @@ func (t *Delivery) ReadTarget(rs kernel.Results) (there bool, mount backups.Moun
 	}
 	if seen["target"] == "file" {
 		stop(kernel.Advise("Move it away, or name another path with %s.", kernel.Typed("--to")), "%s on %s is a different file, not backup %s",
-			t.Target(),
-			who, t.Archive.Run)
+			t.Target(), who, t.Archive.Run)
 	}
 	switch free, err := strconv.ParseInt(seen["free"], 10, 64); {
 	case err != nil:
 		out = append(out, kernel.Finding{Level: kernel.Warn, Key: "unseen-free-space", Subjects: []string{t.Node},
-			Text: "the free space in " + t.real + " on " + who + " couldn't be read", Fix: kernel.Advise("Check with %s there.",
-				kernel.Typed("df"))})
+			Text: "the free space in " + t.real + " on " + who + " couldn't be read",
+			Fix:  kernel.Advise("Check with %s there.", kernel.Typed("df"))})
 	case free < t.Archive.Size:
 		fix := kernel.Advise("Make room, or name a path on another filesystem with %s.", kernel.Typed("--to"))
-		if strings.HasPrefix(t.Base, t.Temp) { // an import or a procedure has no --to
+		// Imports and procedures use a private directory, and have no --to flag.
+		if strings.HasPrefix(t.Base, t.Temp) {
 			fix = kernel.Advise("Make room there: alsbot works with a private copy.")
 		}
 		out = append(out, kernel.Finding{Level: kernel.Stop, Key: "free-space", Subjects: []string{t.Node}, Volatile: true,
@@ -109,12 +108,12 @@ func (t *Delivery) ReadTarget(rs kernel.Results) (there bool, mount backups.Moun
 	return false, mount, out
 }
 
-// Steps returns the steps around the one that brings the archive to its target. The last one
-// removes what is left of them.
+// Steps returns three steps: one prepares a temporary directory, the given one transfers the archive, and the last one removes the
+// temporary directory.
 func (t Delivery) Steps(mount backups.Mount, bring kernel.Step) []kernel.Step {
+	prepare := kernel.Script(MountScript+PrepareScript, "alsbot-prepare", t.real, t.Temp, MountLines(mount))
 	return []kernel.Step{
-		kernel.StepPrepare.Step(t.Node, kernel.Script(MountScript+PrepareScript, "alsbot-prepare", t.real, t.Temp, MountLines(mount))).WithLimit(
-			kernel.ProbeLimit),
+		kernel.StepPrepare.Step(t.Node, prepare).WithLimit(kernel.ProbeLimit),
 		bring,
 		{Key: kernel.StepClean.Key, Name: kernel.StepClean.Label + " in " + path.Join(t.real, t.Temp), Node: t.Node,
 			Argv: kernel.Script(CleanScript, "alsbot-clean", path.Join(t.real, t.Temp)), Always: true, Limit: kernel.ProbeLimit},
@@ -133,7 +132,7 @@ func (t Delivery) LoadStep() kernel.Step {
 	return kernel.Step{Key: stepPut.Key, Name: stepPut.Label, Node: t.Node, Argv: argv, Repeatable: true, Limit: FetchLimit, Load: load}
 }
 
-// Secrets warns that a backup goes to another node than the core, which has its secrets anyway.
+// Secrets warns if a backup, which contains passwords and keys, goes to a node other than the core. The core has them anyway.
 func (t Delivery) Secrets(c kernel.Cluster) []kernel.Finding {
 	if t.Node == kernel.Core {
 		return nil
@@ -149,7 +148,7 @@ func (t Delivery) Secrets(c kernel.Cluster) []kernel.Finding {
 		Text: fmt.Sprintf("the backup %s the passwords and keys of @%s, and a copy goes to %s", has, t.Archive.Cluster, who)}}
 }
 
-// Facts tells approvers which backup it is. They hold while it is the same.
+// Facts returns the facts that identify a backup to approvers. They don't change while the backup stays the same.
 func Facts(a backups.Archive, c kernel.Cluster) []kernel.Fact {
 	from := "@" + a.Cluster
 	if a.Version != "" {
@@ -165,7 +164,7 @@ func AgeNote(c kernel.Cluster, a backups.Archive) string {
 	return fmt.Sprintf("The backup is %s old. Its size is %s.", prose.Age(c.PlannedAt(), a.Taken()), prose.Size(a.Size))
 }
 
-// Doubts warns of a backup that was never good.
+// Doubts returns a warning if the backup was never verified.
 func Doubts(a backups.Archive) []kernel.Finding {
 	if a.Verdict == backups.Verified {
 		return nil
@@ -174,8 +173,7 @@ func Doubts(a backups.Archive) []kernel.Finding {
 		Fix: kernel.Advise("Do not rely on it.")}}
 }
 
-// DeliveryVerdict says what became of the steps that bring a backup to a node,
-// with news of copies that were found changed.
+// DeliveryVerdict judges the steps that transfer a backup to a node. It also reports copies that turned out altered or missing.
 func DeliveryVerdict(c kernel.Cluster, a backups.Archive, p kernel.Plan, rs kernel.Results) kernel.Verdict {
 	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true}
 	res, _ := rs.Of(stepPut, "")
@@ -257,6 +255,7 @@ func (t Delivery) LocalPath(c kernel.Cluster) string {
 	return ""
 }
 
+// StepSame identifies the step that UnchangedStep returns.
 var StepSame = kernel.StepID{Key: "same-archive", Label: "compare the archive's SHA-256 with the approved one"}
 
 // UnchangedStep returns the step that keeps kato from importing another archive than the approved one: a nightly export may

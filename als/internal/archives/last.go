@@ -20,14 +20,13 @@ func goodBackups(c kernel.Cluster) []backups.Archive {
 	})
 }
 
-// BackupProbes look whether the verified backups are still on their nodes.
+// BackupProbes returns the steps that check whether the verified backups are still on their nodes.
 func BackupProbes(c kernel.Cluster) []kernel.Step {
 	return Probes(c, probeLastBackup, backups.OnNodes(goodBackups(c)))
 }
 
-// FindBackup returns the cluster with the last verified backup that is somewhere: on its
-// node, as BackupProbes have found, or where look finds a copy. It returns the news for the
-// record, too.
+// FindBackup sets History.Backup to the newest verified backup that still exists: on its node, according to the results of
+// BackupProbes, or as a copy, which the function look checks. It also returns the changes to store in the backup records.
 func FindBackup(c kernel.Cluster, rs kernel.Results, look func(backups.Copy) backups.Copy) (kernel.Cluster, []backups.Archive) {
 	all := goodBackups(c)
 	if len(all) == 0 {
@@ -75,7 +74,7 @@ func BackupFinding(c kernel.Cluster, why string) kernel.Finding {
 		Text: fmt.Sprintf("%s: the last verified one is %s old (%s)%s", why, prose.Age(c.PlannedAt(), last.At), last.Origin(), last.ButUnseen())}
 }
 
-// formerBackup returns the last verified backup of a cluster that has none of its present core.
+// formerBackup returns the last verified backup that was taken of a former core, if the present core has none.
 func formerBackup(c kernel.Cluster) (backups.Archive, bool) {
 	all := slices.DeleteFunc(Listed(c), func(a backups.Archive) bool {
 		return c.History.Backup != nil || a.Cluster != c.Name || !a.Whole() || !a.Good() || a.At.After(c.PlannedAt())
@@ -114,6 +113,7 @@ func Recorded(c kernel.Cluster, id string) (backups.Archive, error) {
 	return a, nil
 }
 
+// SeeBackups advises the command that lists the cluster's backups.
 func SeeBackups(c kernel.Cluster) kernel.Advice {
 	return kernel.Advise("To see the backups, type %s.", c.Command("backups"))
 }
@@ -136,7 +136,7 @@ func OnNode(c kernel.Cluster, id string) (backups.Archive, error) {
 	}
 }
 
-// FailedSince names the exports after the last good backup that made none.
+// FailedSince returns a sentence that lists the failed or suspect exports since the last good backup, or "" if there are none.
 func FailedSince(c kernel.Cluster) string {
 	var ids []string
 	for _, a := range c.History.Archives {
@@ -150,8 +150,7 @@ func FailedSince(c kernel.Cluster) string {
 	return " Failed or suspect since: " + prose.List(ids) + "."
 }
 
-// Listed returns the archives that `backups` lists, the newest first: those that
-// are somewhere.
+// Listed returns the archives that still exist on a node or as a copy, the newest first. The command `backups` lists them.
 func Listed(c kernel.Cluster) []backups.Archive {
 	all := slices.DeleteFunc(slices.Clone(c.History.Archives),
 		func(a backups.Archive) bool { return a.Path == "" || a.Gone != "" && len(a.Copies) == 0 })

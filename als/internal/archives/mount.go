@@ -1,7 +1,7 @@
 package archives
 
 import (
-	_ "embed" // the scripts that run on a node
+	_ "embed" // The directive go:embed needs this import.
 	"path"
 	"strings"
 	"unicode"
@@ -15,8 +15,8 @@ import (
 //go:embed node/mount_of.sh
 var MountScript string
 
-// ReadMount reads what MountScript printed. It returns the zero Mount if that is
-// not whole, or has characters that alsbot does not show as they are.
+// ReadMount parses the output of MountScript. It returns the zero Mount if the output is incomplete or has characters that are
+// unsafe to show.
 func ReadMount(seen map[string]string) backups.Mount {
 	m := backups.Mount{Point: seen["point"], Source: seen["source"], Type: seen["type"]}
 	odd := func(s string) bool {
@@ -48,8 +48,8 @@ func lastMount(h kernel.History, node, dir string) (backups.Archive, bool) {
 	return backups.Archive{}, false
 }
 
-// MountFindings stops an export if the directory was on a mount when the last
-// archive went there, and is on none or on one further up now.
+// MountFindings checks the filesystem of an export's directory. It stops the export if the filesystem that received the last
+// archive is no longer mounted, and warns of filesystems that are unfit for backups.
 func MountFindings(c kernel.Cluster, node, dir string, now backups.Mount) (findings []kernel.Finding) {
 	who := kernel.NodeName(node)
 	last, known := lastMount(c.History, node, dir)

@@ -13,17 +13,16 @@ import (
 // OnItsNode is the word for the place where the export left an archive.
 const OnItsNode = "node"
 
-// place is a directory that holds copies, and the word by which people know it:
-// host, s3, and host-2 for the second one.
-type place struct{ Word, Dir string }
+// Place is a directory that holds copies. Word is its short name in commands and messages, such as host, s3 or host-2.
+type Place struct{ Word, Dir string }
 
 // CopyPlaces returns the places of copies: first those of the config, in its order,
 // then those that are only on record.
-func CopyPlaces(c kernel.Cluster) []place {
-	var all []place
+func CopyPlaces(c kernel.Cluster) []Place {
+	var all []Place
 	count := map[string]int{}
 	add := func(dir string) {
-		if slices.ContainsFunc(all, func(p place) bool { return p.Dir == dir }) {
+		if slices.ContainsFunc(all, func(p Place) bool { return p.Dir == dir }) {
 			return
 		}
 		word := "host"
@@ -33,7 +32,7 @@ func CopyPlaces(c kernel.Cluster) []place {
 		if count[word]++; count[word] > 1 {
 			word = fmt.Sprintf("%s-%d", word, count[word])
 		}
-		all = append(all, place{word, dir})
+		all = append(all, Place{word, dir})
 	}
 	for _, to := range c.CopyTo {
 		add(strings.TrimSuffix(to.Dir, "/"))
@@ -59,7 +58,7 @@ func PlaceOf(c kernel.Cluster, one backups.Copy) string {
 	return one.Place
 }
 
-// PlacesOf returns the words for all places that an archive is, or was, at.
+// PlacesOf returns the short names of all places that hold the archive or once held it.
 func PlacesOf(c kernel.Cluster, a backups.Archive) (words []string) {
 	for _, one := range a.Places() {
 		words = append(words, PlaceOf(c, one))
@@ -67,9 +66,8 @@ func PlacesOf(c kernel.Cluster, a backups.Archive) (words []string) {
 	return words
 }
 
-// CopyToRead decides which copy of an archive to read: that at a place, or the best one if place is "":
-// the archive on its node, as nil, if it is good there, else the first good copy. If none is good, what is
-// left is read once more.
+// CopyToRead returns the copy of an archive at a place. A nil copy stands for the original on its node. If place is "", it prefers
+// a good original, and otherwise returns the best copy, even if that one was found damaged before.
 func CopyToRead(c kernel.Cluster, a backups.Archive, place string) (*backups.Copy, error) {
 	if _, err := OnNode(c, a.Run); place == OnItsNode || place == "" && (len(a.Copies) == 0 || err == nil && a.OnNode()) {
 		return nil, err

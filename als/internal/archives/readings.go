@@ -15,6 +15,7 @@ import (
 	"alsbot/backups"
 )
 
+// ListID identifies the steps of ProbeAll.
 var ListID = kernel.StepID{Key: "archives", Label: "look for the archives"}
 
 // Batch is a group of archives on one node, small enough for one command.
@@ -24,7 +25,7 @@ type Batch struct {
 	Archives []backups.Archive
 }
 
-const batchMost = 200
+const maxBatchSize = 200
 
 // Batches groups archives by node. The same archives always give the same
 // batches, since Judge finds the results by their IDs.
@@ -41,7 +42,7 @@ func Batches(id kernel.StepID, all []backups.Archive) []Batch {
 				i, n = j, n+1
 			}
 		}
-		if i < 0 || len(out[i].Archives) == batchMost {
+		if i < 0 || len(out[i].Archives) == maxBatchSize {
 			part := id
 			if n > 0 {
 				part = id.For(strconv.Itoa(n+1), fmt.Sprintf(", part %d", n+1))
@@ -53,6 +54,7 @@ func Batches(id kernel.StepID, all []backups.Archive) []Batch {
 	return out
 }
 
+// Probes returns one step for each batch of archives. The steps read the sizes of the files, and States reads their results.
 func Probes(c kernel.Cluster, id kernel.StepID, all []backups.Archive) []kernel.Step {
 	var steps []kernel.Step
 	for _, b := range Batches(id, all) {
@@ -60,26 +62,26 @@ func Probes(c kernel.Cluster, id kernel.StepID, all []backups.Archive) []kernel.
 		for _, a := range b.Archives {
 			args = append(args, a.Path)
 		}
-		steps = append(steps, b.ID.Probe(b.Node, kernel.Script(MountScript+backupsProbe, "alsbot-backups", args...)).Tolerated().WithLimit(
-			kernel.ProbeLimit))
+		argv := kernel.Script(MountScript+backupsProbe, "alsbot-backups", args...)
+		steps = append(steps, b.ID.Probe(b.Node, argv).Tolerated().WithLimit(kernel.ProbeLimit))
 	}
 	return steps
 }
 
-// ProbeAll look whether the archives on record are on their nodes, for Found.
+// ProbeAll returns the steps that check whether the recorded archives are on their nodes. Pass ListID to States for the results.
 func ProbeAll(c kernel.Cluster) []kernel.Step {
 	return Probes(c, ListID, backups.OnNodes(c.History.Archives))
 }
 
+// These states of an archive on its node add to those of the package backups.
 const (
-	StateUnknown = "no answer"   // its node did not answer
-	StateOutside = "outside"     // present with the recorded size, but not in the backup directory
-	stateHidden  = "not mounted" // the filesystem that it is on
+	StateUnknown = "no answer"   // The node did not answer.
+	StateOutside = "outside"     // The file has the recorded size, but is not in the backup directory.
+	stateHidden  = "not mounted" // The filesystem that holds the file is not mounted.
 )
 
-// States returns the state of each archive by run ID, from the results
-// of ListID: Sound (present, with the recorded size), Missing, Altered,
-// StateUnknown, StateOutside or stateHidden.
+// States returns the state of each archive by run ID, from the results of Probes. A state is backups.Sound (present with the
+// recorded size), backups.Missing, backups.Altered, StateUnknown, StateOutside or stateHidden.
 func States(rs kernel.Results, id kernel.StepID, all []backups.Archive) map[string]string {
 	states := map[string]string{}
 	for _, a := range all {
@@ -112,8 +114,8 @@ func States(rs kernel.Results, id kernel.StepID, all []backups.Archive) map[stri
 	return states
 }
 
-// WithStates returns the cluster with what a look at its archives has found, and the news for
-// the record. The last verified backup is then one that is somewhere.
+// WithStates applies the result of States to the cluster's history, and returns the changes to store in the backup records. If the
+// last verified backup is gone, the newest good one takes its place.
 func WithStates(c kernel.Cluster, states map[string]string) (kernel.Cluster, []backups.Archive) {
 	var news []backups.Archive
 	c.History.Archives = slices.Clone(c.History.Archives)
@@ -153,8 +155,8 @@ func IsPresent(state string) bool { return state == backups.Sound || state == St
 // StateUnreachable is a reading's state if nothing could be learned of the copy.
 const StateUnreachable = "unreachable"
 
-// Reading says what a reading of the archive at a place has found, also in one
-// word for the record: "" if it has found nothing.
+// Reading interprets the output of a script that has read an archive in full. It returns the state to record and a sentence for
+// people. Both are "" if the output has no result.
 func Reading(a backups.Archive, where string, seen map[string]string) (state, words string) {
 	why := kato.Quotation(seen["why"], 300)
 	switch {
@@ -177,4 +179,5 @@ func Reading(a backups.Archive, where string, seen map[string]string) (state, wo
 	return "", ""
 }
 
+// ReadID identifies the step that reads an archive in full.
 var ReadID = kernel.StepID{Key: "archive", Label: "read the archive"}

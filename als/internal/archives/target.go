@@ -12,6 +12,7 @@ import (
 	"alsbot/backups"
 )
 
+// TargetID identifies the step that runs TargetScript before an export.
 var TargetID = kernel.StepID{Key: "target", Label: "look at the target"}
 
 // IsAt reports whether an archive stood at a path on a node, or on a remote filesystem
@@ -20,7 +21,7 @@ func IsAt(c kernel.Cluster, a backups.Archive, node, file string, mount backups.
 	return a.Path == file && (c.StepNode(a.Node) == node || a.Mount != nil && *a.Mount == mount && mount.Remote())
 }
 
-// RunsThatMade names the cluster's archives that the file at a path on a node is, by its SHA-256.
+// RunsThatMade returns the IDs of the cluster's recorded archives that have this path on this node, and this SHA-256.
 func RunsThatMade(c kernel.Cluster, node, file, sum string, mount backups.Mount) (runs []string) {
 	for _, a := range c.History.Archives {
 		if a.Cluster == c.Name && a.Node != "" && a.Gone == "" && a.SHA256 == sum && IsAt(c, a, node, file, mount) {
@@ -30,8 +31,8 @@ func RunsThatMade(c kernel.Cluster, node, file, sum string, mount backups.Mount)
 	return runs
 }
 
-// TargetArg is where an archive is to go, as a person or the config says; "" is
-// the login user's home. word is how the usage calls it.
+// TargetArg is the location to which an archive is to go. Value comes from the request or the config, and "" means the login
+// user's home. Word is the name of the argument in advice, such as "--to PATH".
 type TargetArg struct{ Value, Word string }
 
 // Finding returns the finding that stops a plan because of its target, if there

@@ -12,13 +12,13 @@ import (
 
 // Disruption is what the owners of apps notice of a run.
 type Disruption struct {
-	What  string // a clause; "" if they notice nothing
-	Lasts string // a sentence
-	Stays bool   // after the run's end
-	Ends  bool   // the run doesn't cause it, but ends it
+	What  string // What is a clause that describes the disruption, or "" if there is none.
+	Lasts string // Lasts is a sentence that says how long the disruption lasts.
+	Stays bool   // Stays is true if the disruption continues after the run.
+	Ends  bool   // Ends is true if the run ends a disruption instead of causing one.
 }
 
-// DisruptionOf returns what the owners of apps notice of a plan. Roles that others stand in for are none of their business.
+// DisruptionOf returns what the owners of apps notice of a plan. It leaves out roles whose work other nodes take over.
 func DisruptionOf(p kernel.Plan) Disruption {
 	stops, mode := Of(p), kernel.Lookup(p.Operation).SetsMode
 	d := Disruption{Lasts: stops.Last, Stays: p.RoleAction().OnlyStops() || mode == "on",

@@ -12,40 +12,41 @@ import (
 	"alsbot/als/kato"
 )
 
-// gravest are the roles without which most stops, in this order.
-var gravest = []string{"primary", "router", "load_balancer", "dea", "filesystem", "mysql", "postgresql"}
+// rolesBySeverity lists the roles whose outage matters most, the most severe first.
+var rolesBySeverity = []string{"primary", "router", "load_balancer", "dea", "filesystem", "mysql", "postgresql"}
 
-// AddRestart notes which of the roles that stop also run on other nodes, which
-// Impact needs, and warns of what the roles load when they start.
+// AddRestart notes in the plan which of the stopping roles also run on other nodes, which Of needs. It also warns if the roles
+// will load patches of an earlier run when they start.
 func AddRestart(p *kernel.Plan, c kernel.Cluster, seen kernel.Results) {
 	p.Findings.Add(oldcode.Warnings(c, *p, seen)...)
-	status, _ := probe.ReadStatus(c, seen, probe.RolesID) // a plan that needs it has said why it can't be read
+	// The error is ignored: a plan that depends on the status has already reported it.
+	status, _ := probe.ReadStatus(c, seen, probe.RolesID)
 	p.Note(factElsewhere, strings.Join(RolesElsewhere(c, p.RoleAction(), p.Roles, status), " "))
 }
 
 const factElsewhere = "roles that other nodes go on with"
 
+// rolesCovered returns the roles that AddRestart has found on other nodes too.
 func rolesCovered(p kernel.Plan) []string { return strings.Fields(p.Noted(factElsewhere)) }
 
-// Of returns what the plan stops, the gravest first.
+// Of returns what the plan stops, the most severe outage first.
 func Of(p kernel.Plan) kernel.Impact {
-	i := kernel.Impact{Known: true, Last: kernel.DurationNoteOf(p), Else: stopsElse(p)}
+	i := kernel.Impact{Known: true, Last: kernel.DurationNoteOf(p), Else: otherOutage(p)}
 	stopping := p.Effect == kernel.Restart && !p.RoleAction().OnlyStarts()
 	if stopping {
 		roles, nodes := kernel.GroupByRole(p.Roles)
-		slices.SortStableFunc(roles, func(a, b string) int { return gravity(p, a) - gravity(p, b) })
+		slices.SortStableFunc(roles, func(a, b string) int { return severityRank(p, a) - severityRank(p, b) })
 		for _, role := range roles {
 			i.Stops = append(i.Stops, kernel.Outage{Role: role, Nodes: nodes[role], For: OutageOfRole(role, rolesCovered(p))})
 		}
 		i.Known = len(roles) > 0
 	}
-	i.Nodes = workedOn(p)
+	i.Nodes = affectedNodes(p)
 	return i
 }
 
-// stopsElse says what a plan that stops no role stops all the same. What hooks stop, only
-// the team knows.
-func stopsElse(p kernel.Plan) string {
+// otherOutage describes what a plan interrupts apart from roles. alsbot can't know what a hook stops.
+func otherOutage(p kernel.Plan) string {
 	hooks := slices.ContainsFunc(p.Steps, kernel.Step.OfHook)
 	switch maintenance := slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { on, _ := probe.SetsMaintenance(s); return on }); {
 	case maintenance && hooks:
@@ -58,25 +59,27 @@ func stopsElse(p kernel.Plan) string {
 	return "nothing"
 }
 
-// gravity orders roles that stop: the lower, the graver.
-func gravity(p kernel.Plan, role string) int {
-	i := slices.Index(gravest, role)
+// severityRank orders the roles that stop. A lower rank is a more severe outage.
+func severityRank(p kernel.Plan, role string) int {
+	i := slices.Index(rolesBySeverity, role)
 	switch {
 	case role == "base":
-		return len(gravest) + 3
-	case role != "dea" && slices.Contains(rolesCovered(p), role): // others take over
-		return len(gravest) + 2
-	case role == "controller": // applications keep running
-		return len(gravest) + 1
+		return len(rolesBySeverity) + 3
+	// Other nodes take over the role's work.
+	case role != "dea" && slices.Contains(rolesCovered(p), role):
+		return len(rolesBySeverity) + 2
+	// Applications keep running without a controller.
+	case role == "controller":
+		return len(rolesBySeverity) + 1
 	case i < 0:
-		return len(gravest)
+		return len(rolesBySeverity)
 	}
 	return i
 }
 
-// workedOn returns the nodes that the plan names, in words. The core counts
-// where it is named, not because kato runs there to reach the others.
-func workedOn(p kernel.Plan) []string {
+// affectedNodes returns the names of the nodes that a plan changes. The core doesn't count if kato only runs there to reach other
+// nodes.
+func affectedNodes(p kernel.Plan) []string {
 	names := kernel.NodesOf(p.Roles)
 	add := func(name string) {
 		if !slices.Contains(names, name) {
@@ -111,8 +114,8 @@ func OutageOfRole(role string, elsewhere []string) string {
 	return OutageByRole[role]
 }
 
-// RolesElsewhere returns the roles for which any node will do, and that also run on other nodes
-// than these. DEAs that restart one after the other have each other.
+// RolesElsewhere returns the interchangeable roles that keep running on some node while these pairs stop. DEAs that restart one
+// after the other also count, because they take over each other's apps.
 func RolesElsewhere(c kernel.Cluster, action kernel.RoleAction, pairs []kernel.RoleOnNode, s kato.Status) (roles []string) {
 	for _, role := range interchangeable {
 		stopping := 0

@@ -14,10 +14,9 @@ import (
 	"alsbot/als/internal/prose"
 )
 
-// What approvers read first: what is asked of them, what is at risk, and how far it goes.
-
-// Question says in one line what a request does: "Install dea-fix on @prod". In Operation.Asks, {@} is the cluster, {target} that
-// or one of its nodes, {PATH} and {backup} the argument, and {KEY} a fact of the plan.
+// Question says in one line what a request does, such as "Install dea-fix on @prod". It fills in the template Operation.Asks: {@}
+// is the cluster, {target} is the cluster or one of its nodes, {PATH} and {backup} are the argument, and {KEY} is the plan's fact
+// with that key.
 func Question(r kernel.Request, c kernel.Cluster, p kernel.Plan) string {
 	op := kernel.Lookup(r.Operation)
 	w := kernel.Placeholders{"{@}": {"@" + r.Cluster}, "{target}": {"@" + r.Cluster}, "{PATH}": r.Args, "{backup}": {"from " + r.Arg(0)}}
@@ -48,7 +47,7 @@ func Question(r kernel.Request, c kernel.Cluster, p kernel.Plan) string {
 
 var placeholderPattern = regexp.MustCompile(`\{.*?\}`)
 
-// Risk says what a plan takes away from people.
+// Risk says in one sentence what the worst consequence of a plan is for users.
 func Risk(p kernel.Plan) string {
 	i := Of(p)
 	switch op := kernel.Lookup(p.Operation); {
@@ -103,7 +102,7 @@ func Extent(p kernel.Plan) string {
 	return strings.TrimSpace(strings.Join(said, " "))
 }
 
-// Line is Risk and Extent, for a place that names the command itself.
+// Line joins Risk and Extent, for messages that already show the command.
 func Line(p kernel.Plan) string { return strings.TrimSpace(Risk(p) + " " + Extent(p)) }
 
 // otherDEAs counts the running DEAs that a plan leaves alone.
@@ -115,8 +114,6 @@ func otherDEAs(p kernel.Plan) (n int) {
 	}
 	return n
 }
-
-// Words for a request that is to start later.
 
 // NothingYet explains a request for later whose plan has nothing to do at present, such as a start behind a planned stop.
 func NothingYet(r kernel.Request, p kernel.Plan) string {
@@ -138,11 +135,13 @@ func NothingYet(r kernel.Request, p kernel.Plan) string {
 	return now + ". alsbot checks again at that time, and " + then + "."
 }
 
+// FactFirst is the key of the fact that names the DEA which is changed and checked before the others.
 const FactFirst = "first-node"
 
+// RestoreWords says how long the last test restore took.
 func RestoreWords(p kernel.Plan) string {
 	return "A restore took " + prose.Duration(p.Restore) + " in rehearsal."
 }
 
-// NewestKnown stands in stored plans.
+// NewestKnown is the target version of an upgrade without --version. Stored plans contain this text, so it must not change.
 const NewestKnown = "the newest that kato knows"

@@ -13,15 +13,16 @@ import (
 	"alsbot/als/state"
 )
 
-// stepFailure says of the first step that failed how it ended, and what to do about that. It also names the other steps that
-// failed. bad is false if all steps that ran have ended well.
+// stepFailure describes the first step that failed, with advice, and returns the names of the other steps that failed. The result
+// "bad" is false if every step that ran has succeeded.
 func stepFailure(p kernel.Plan, rs kernel.Results) (first kernel.Finding, others []string, bad bool) {
 	for _, s := range p.Steps {
 		r, ran := rs.Find(s.ResultKey(), s.Node)
 		f, wrong := failure.Why(r, failure.CleanExit)
 		switch {
 		case !ran || !wrong:
-		case bad && !s.Tolerate: // What a tolerated step has missed, the wants say.
+		// A tolerated step is left out here, because the missed wants report its effect.
+		case bad && !s.Tolerate:
 			others = append(others, s.Name)
 		case bad:
 		case strings.HasPrefix(r.Trouble, "cancelled"): // The run's message says who cancelled it.
@@ -68,35 +69,35 @@ func katoClaimedSuccess(p kernel.Plan, rs kernel.Results) (claimed bool) {
 	return claimed
 }
 
-var probeFallen = kernel.StepID{Key: "fallen-log", Label: "read the log of the role that is down"}
+var probeFailedRoleLog = kernel.StepID{Key: "fallen-log", Label: "read the log of the role that is down"}
 
 // LogProbes returns the probe of the log of a role that didn't come up, or none. Conclude quotes the log's last error if it
 // gets the result.
 func LogProbes(v kernel.Verdict, c kernel.Cluster) []kernel.Step {
-	on, fell := firstFallen(v.Found.Misses)
+	on, fell := firstRoleDown(v.Found.Misses)
 	if !fell {
 		return nil
 	}
 	name := cmp.Or(map[string]string{"base": "supervisord", "primary": "supervisord"}[on.Role], on.Role)
-	return []kernel.Step{probeFallen.Probe(c.StepNode(on.Node), kernel.Script(probe.LogTailScript, "alsbot-logs", name,
-		"200")).Tolerated().WithLimit(probe.SupervisedLimit)}
+	tail := kernel.Script(probe.LogTailScript, "alsbot-logs", name, "200")
+	return []kernel.Step{probeFailedRoleLog.Probe(c.StepNode(on.Node), tail).Tolerated().WithLimit(probe.SupervisedLimit)}
 }
 
-// firstFallen returns the first role that should run, and is known not to.
-func firstFallen(misses []state.Miss) (kernel.RoleOnNode, bool) {
+// firstRoleDown returns the first role that should run, and is known not to.
+func firstRoleDown(misses []state.Miss) (kernel.RoleOnNode, bool) {
 	for _, m := range misses {
-		if m.Want.Subject.Kind == kernel.SubjectRole && m.Want.Value == "running" && !slices.Contains([]string{"", Unreachable, RoleAbsent},
-			m.Found.Value) {
+		if m.Want.Subject.Kind == kernel.SubjectRole && m.Want.Value == "running" &&
+			!slices.Contains([]string{"", Unreachable, RoleAbsent}, m.Found.Value) {
 			return kernel.RoleOnNode{Role: m.Want.Subject.Name, Node: m.Want.Subject.Node}, true
 		}
 	}
 	return kernel.RoleOnNode{}, false
 }
 
-// fallenLog quotes the last error that LogProbes has found; "" if there is none.
-func fallenLog(rs kernel.Results, misses []state.Miss) string {
-	r, _ := rs.Of(probeFallen, "")
-	if on, fell := firstFallen(misses); fell && r.OK() && kato.LastError(r.Output) != "" {
+// lastLogError quotes the last error that LogProbes has found; "" if there is none.
+func lastLogError(rs kernel.Results, misses []state.Miss) string {
+	r, _ := rs.Of(probeFailedRoleLog, "")
+	if on, fell := firstRoleDown(misses); fell && r.OK() && kato.LastError(r.Output) != "" {
 		return "Last error in " + on.Role + "'s log: " + kato.LastError(r.Output)
 	}
 	return ""

@@ -9,8 +9,8 @@ import (
 	"alsbot/als/state"
 )
 
-// wayBack offers the command that undoes a request, if there is one.
-func wayBack(r kernel.Request, c kernel.Cluster, p kernel.Plan) kernel.Advice {
+// undoAdvice offers the command that undoes a request, if there is one.
+func undoAdvice(r kernel.Request, c kernel.Cluster, p kernel.Plan) kernel.Advice {
 	var words []string
 	if undo := kernel.Lookup(r.Operation).Undo; undo != nil {
 		words = undo(r, c, p)
@@ -34,16 +34,16 @@ func nextStep(c kernel.Cluster, misses []state.Miss, end Wording) kernel.Advice 
 	for _, m := range misses {
 		switch subject := m.Want.Subject; {
 		case m.Found.Value == katoGone:
-			return fixVanished
+			return fixKatoGone
 		case (missGroup{Miss: m}).silent():
 			silent = append(silent, subject.Node)
 		case (missGroup{Miss: m}).followsRoleList() && slices.ContainsFunc(groupMisses(misses), missGroup.isRoleList):
 		case subject.Kind == kernel.SubjectRole:
 			wanted := map[bool]string{true: m.Want.Value}[m.Found.Value != ""]
 			roles[wanted] = append(roles[wanted], kernel.RoleOnNode{Role: subject.Name, Node: subject.Node})
-		case subject.Kind == factMode && m.Found.Value != "":
+		case subject.Kind == subjectMode && m.Found.Value != "":
 			mode = kernel.Offer("To turn maintenance mode "+m.Want.Value+", type %s.", c.Command("maintenance", m.Want.Value))
-		case subject.Kind == factMode:
+		case subject.Kind == subjectMode:
 			mode = kernel.Offer("To check, type %s.", c.Command("maintenance", "status"))
 		}
 	}
@@ -61,7 +61,7 @@ func nextStep(c kernel.Cluster, misses []state.Miss, end Wording) kernel.Advice 
 	return mode.Or(end.Again).Or(kernel.ReadOutput)
 }
 
-// fixVanished is the handbook's advice if an upgrade removed kato and did not
+// fixKatoGone is the handbook's advice if an upgrade removed kato and did not
 // install the new one.
-var fixVanished = kernel.Advise("On the core, in /s/code/sentinel/cli, run the last %s line of /s/logs/sentinel-cli.log again; "+
+var fixKatoGone = kernel.Advise("On the core, in /s/code/sentinel/cli, run the last %s line of /s/logs/sentinel-cli.log again; "+
 	"on Stackato 3.2 run /var/stackato/upgrade/fix-kato.sh.", kernel.Typed("bin/sentinel upgrade …"))

@@ -14,7 +14,8 @@ import (
 	"alsbot/als/kato"
 )
 
-// SetReadTimes notes when alsbot began to read what was counted. A node can hold its answer back.
+// SetReadTimes stamps the counts with the time at which their probes began. The end time would be misleading, because a node can
+// delay its answer.
 func SetReadTimes(d *kernel.Data, rs kernel.Results) {
 	began := func(at *time.Time, steps ...kernel.StepID) {
 		for _, id := range steps {
@@ -31,8 +32,8 @@ func SetReadTimes(d *kernel.Data, rs kernel.Results) {
 	}
 }
 
-// namesMost is how many options Slack takes in a list.
-const namesMost = 100
+// maxPatchNames is how many options Slack takes in a list.
+const maxPatchNames = 100
 
 // CountPatches counts the patches of a list that are not installed.
 func CountPatches(list kato.PatchList) *kernel.PatchCount {
@@ -44,7 +45,7 @@ func CountPatches(list kato.PatchList) *kernel.PatchCount {
 			s = kernel.UnknownSeverity
 		}
 		n.Waiting++
-		if len(n.Names) < namesMost && kernel.CheckValue("NAME", kernel.KindName, p.Name) == nil {
+		if len(n.Names) < maxPatchNames && kernel.CheckValue("NAME", kernel.KindName, p.Name) == nil {
 			n.Names = append(n.Names, p.Name)
 		}
 		n.Severities[s]++
@@ -61,16 +62,16 @@ func CountRoles(status kato.Status) *kernel.RoleCount {
 	text := fmt.Sprintf("All %s on %s are running.", prose.Count(roles, "role"), prose.Count(len(status), "node"))
 	switch {
 	case len(bad) > 0:
-		text = roleFindings(status, len(bad), roles)
+		text = describeRolesDown(status, len(bad), roles)
 	case roles == 1:
 		text = "The only role is running."
 	}
 	return &kernel.RoleCount{Down: len(bad), Text: text, Outage: impact.OutageOfStatus(status)}
 }
 
-// roleFindings says in one sentence which nodes cannot be reached, how many
+// describeRolesDown says in one sentence which nodes cannot be reached, how many
 // roles run, and which others do not.
-func roleFindings(status kato.Status, down, all int) string {
+func describeRolesDown(status kato.Status, down, all int) string {
 	text := ""
 	rest := kato.Status{}
 	var away []string
@@ -93,7 +94,8 @@ func roleFindings(status kato.Status, down, all int) string {
 	return text + "."
 }
 
-// Counts counts the patches and roles that a plan's checks have read, if that is whole.
+// Counts counts the pending patches and the stopped roles in the results of a plan's checks. A count is nil if its reading is
+// incomplete.
 func Counts(c kernel.Cluster, checks kernel.Results) (d kernel.Data) {
 	if list, err := probe.ReadPatches(c, checks, probe.PatchesID); err == nil {
 		d.Patches = CountPatches(list)

@@ -14,37 +14,37 @@ import (
 	"alsbot/als/state"
 )
 
-// What readings of kato tell of a cluster, as facts: the same words for all versions of kato.
+// This file turns the output of kato into facts, which use the same words for all versions of kato.
 
-// Kinds of subjects.
+// These are the kinds of subjects about nodes, versions and maintenance mode.
 const (
-	SubjectRoleList  = "roles" // of a node, as kato's list has them
-	SubjectVersion   = "version"
-	factMode         = "maintenance mode"
-	factMeanwhile    = "maintenance mode during the run"
-	SubjectVersions  = "versions that differ"
-	SubjectUnlisted  = "nodes that kato's list lacks"
-	SubjectUpgrading = "nodes at which the upgrade still is"
+	SubjectRoleList   = "roles" // The roles of a node, according to kato's list of nodes.
+	SubjectVersion    = "version"
+	subjectMode       = "maintenance mode"
+	subjectModeDuring = "maintenance mode during the run"
+	SubjectVersions   = "versions that differ"
+	SubjectUnlisted   = "nodes that kato's list lacks"
+	SubjectUpgrading  = "nodes at which the upgrade still is"
 )
 
-// readingOf names the probes of one reading of the cluster.
-type readingOf struct{ roles, mode, version, patches, patchNodes, allPatches kernel.StepID }
+// Reading names the probes of one reading of the cluster.
+type Reading struct{ roles, mode, version, patches, patchNodes, allPatches kernel.StepID }
 
+// ReadingBefore is the reading that a plan's checks make. ReadingAfter is the one that verifies the run.
 var (
-	ReadingBefore = readingOf{probe.RolesID, probe.MaintenanceID, probe.VersionID, probe.PatchesID, probe.PatchNodesID, probe.AllPatchesID}
-	ReadingAfter  = readingOf{probe.RolesAfterID, probe.MaintenanceAfterID, probe.VersionAfterID, probe.PatchesAfterID,
-		probe.PatchNodesAfterID,
-		probe.AllPatchesAfterID}
+	ReadingBefore = Reading{probe.RolesID, probe.MaintenanceID, probe.VersionID, probe.PatchesID, probe.PatchNodesID, probe.AllPatchesID}
+	ReadingAfter  = Reading{probe.RolesAfterID, probe.MaintenanceAfterID, probe.VersionAfterID, probe.PatchesAfterID,
+		probe.PatchNodesAfterID, probe.AllPatchesAfterID}
 )
 
-// ReadState returns the facts of a reading. Each want that it asked about has one, if only with the reason
-// why nobody can tell.
-func ReadState(c kernel.Cluster, rs kernel.Results, in readingOf, wants []state.Want) state.State {
+// ReadState returns the facts of a reading. Each want that the reading has probed gets a fact: either a value, or the reason why
+// the value is unknown.
+func ReadState(c kernel.Cluster, rs kernel.Results, in Reading, wants []state.Want) state.State {
 	s := state.State{}
 	if _, asked := rs.Of(in.roles, ""); asked {
 		readRoles(c, s, rs, in.roles, wants)
 	}
-	for id, kind := range map[kernel.StepID]string{in.mode: factMode, probe.MaintenanceDuringID: factMeanwhile} {
+	for id, kind := range map[kernel.StepID]string{in.mode: subjectMode, probe.MaintenanceDuringID: subjectModeDuring} {
 		if _, asked := rs.Of(id, ""); asked {
 			on, err := probe.ReadStep(rs, id, kato.ReadBool)
 			s[state.Subject{Kind: kind}] = FactOf(prose.OnOff(on), err)
@@ -72,8 +72,8 @@ func ReadState(c kernel.Cluster, rs kernel.Results, in readingOf, wants []state.
 	return s
 }
 
-// readNodes reads which roles each node has. Before a change, the survey has told.
-func readNodes(c kernel.Cluster, s state.State, rs kernel.Results, in readingOf, wants []state.Want) {
+// readNodes adds the roles of each node to the state. Before a change, they come from the survey of the cluster.
+func readNodes(c kernel.Cluster, s state.State, rs kernel.Results, in Reading, wants []state.Want) {
 	nodes, err := c.Nodes, error(nil)
 	if in != ReadingBefore {
 		nodes, err = probe.NodeListIn(rs, probe.NodesAfterID)
@@ -93,7 +93,8 @@ func readNodes(c kernel.Cluster, s state.State, rs kernel.Results, in readingOf,
 	}
 }
 
-// RolesValue lists a node's roles. It always has base, which one of kato's lists may show and another may not.
+// RolesValue returns a node's roles as the value of a fact. It adds base to every node but a load balancer, because only some of
+// kato's lists show that role.
 func RolesValue(roles []string) string {
 	if !slices.Contains(roles, "load_balancer") {
 		roles = append(slices.Clone(roles), "base")
@@ -119,7 +120,7 @@ func readRoles(c kernel.Cluster, s state.State, rs kernel.Results, id kernel.Ste
 	s[state.Subject{Kind: SubjectUnlisted}] = state.Fact{Value: prose.ListOrNone(probe.UnlistedNodes(c.Nodes, status))}
 }
 
-// FactOf returns what a reader has made out, or why it couldn't.
+// FactOf returns a fact with the value, or with the error as the reason why the value is unknown.
 func FactOf(value string, err error) state.Fact {
 	if err != nil {
 		return state.Fact{Unread: kernel.FindingOf(kernel.Stop, err).Text}
@@ -153,7 +154,8 @@ func versionFact(rs kernel.Results, id kernel.StepID) state.Fact {
 		return state.Fact{Value: katoGone}
 	}
 	f := FactOf(WithNumbering(version), err)
-	f.Moving = err != nil // a node that reboots comes back
+	// The node may be rebooting, so a later reading may succeed.
+	f.Moving = err != nil
 	return f
 }
 
@@ -167,7 +169,7 @@ func WithNumbering(version string) string {
 	return version
 }
 
-// versionsOf returns the versions of the nodes that are wanted to have one, each once.
+// versionsOf returns the distinct versions of the nodes for which a version is wanted.
 func versionsOf(s state.State, wants []state.Want) (versions []string) {
 	for _, w := range wants {
 		if v := s[w.Subject].Value; w.Subject.Kind == SubjectVersion && v != "" && !slices.Contains(versions, v) {
@@ -199,4 +201,28 @@ func unfinishedUpgrades(c kernel.Cluster, rs kernel.Results, wants []state.Want)
 		}
 	}
 	return left
+}
+
+// These are the kinds of subjects about exports and imports.
+const (
+	SubjectFile    = "file"
+	SubjectImport  = "data import"
+	SubjectParts   = "parts that failed"
+	SubjectApps    = "applications not deployed again"
+	SubjectNothing = "gaps in the report"
+	SubjectWithout = "services without a role"
+)
+
+// SubjectRestored is the data of a backup that an otherwise successful import has left out.
+const SubjectRestored = "data that wasn't restored"
+
+// These are the subjects of a relocation.
+const (
+	SubjectOldPlace = "the old place"
+	SubjectArrived  = "what has arrived"
+)
+
+// WantNone wants a list of problems to be empty. With doubt, a miss leaves the run unconfirmed instead of failed.
+func WantNone(kind string, doubt bool) state.Want {
+	return state.Want{Subject: state.Subject{Kind: kind}, Value: state.None, Doubt: doubt}
 }

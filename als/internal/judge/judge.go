@@ -17,35 +17,33 @@ import (
 	"alsbot/backups"
 )
 
-// The verdict on every operation that says what it wants. No such operation has a judge of its own.
-
-// Wording is what an operation knows of a run beyond the common reading of the cluster. It is data for the verdict.
+// Wording is what an operation adds to the common reading of the cluster: its own facts and wants, and the texts of the verdict.
 type Wording struct {
-	Facts   state.State     // facts that only the operation can tell; they replace the reading's
-	Wants   []state.Want    // wants that were unknown until the steps had run
-	Moot    []state.Subject // wants that say nothing, since another miss explains them or their subject is harmless
-	Besides []state.Change  // changes that nobody asked for, and that no two readings show
-	Idle    bool            // kato said that there was nothing to do
+	Facts   state.State     // Facts are those that only the operation can read. They replace the common ones.
+	Wants   []state.Want    // Wants are those that were unknown until the steps had run.
+	Moot    []state.Subject // Moot lists subjects whose misses are ignored: they are harmless, or explained elsewhere.
+	Besides []state.Change  // Besides lists side effects that comparing the two readings doesn't show.
+	Idle    bool            // Idle is true if kato said that there was nothing to do.
 
-	Done   string        // what has worked if all is as wanted, without a full stop
-	More   string        // said of it then
-	Report string        // below it
-	Next   kernel.Advice // what to do then
+	Done   string        // Done says what has worked, without a full stop. It is the summary of a success.
+	More   string        // More follows Done in the summary.
+	Report string        // Report is shown below the summary of a success.
+	Next   kernel.Advice // Next is the advice after a success.
 
-	Halted  string        // why the change didn't begin or go on. The run has failed then, and only missed roles are told besides.
-	Touched string        // what a run that hasn't worked has and hasn't touched
-	Again   kernel.Advice // what to do then, if no role and no mode needs attention first
-	Cause   string        // why it hasn't worked, if the operation knows that better than a step's end says it
-	Told    bool          // the ending says already what went wrong in a step
+	Halted  string        // Halted says why the change didn't begin or continue. It fails the run, and hides all misses but roles.
+	Touched string        // Touched says what a failed run has and hasn't changed.
+	Again   kernel.Advice // Again is the advice after a failure, unless a role or maintenance mode needs attention first.
+	Cause   string        // Cause explains a failure, if the operation knows more than the failed step shows.
+	Told    bool          // Told is true if these texts already describe the failed step.
 
-	Remarks  []string          // whatever the outcome
-	Concern  bool              // not all is well, though it has worked
-	Archives []backups.Archive // News of archives
-	News     bool              // the cluster's channel has to hear of them
+	Remarks  []string          // Remarks are added whatever the outcome is.
+	Concern  bool              // Concern is true if something needs attention even after a success.
+	Archives []backups.Archive // Archives are the changes to store in the backup records.
+	News     bool              // News is true if the cluster's channel must be notified of those changes.
 }
 
-// SetWants makes the plan one that is judged by what it wants. It has nothing to do if all of that is so
-// already.
+// SetWants stores the wants and the present state in the plan. If all wants are already met, the plan has nothing to do, and the
+// text "already" says why.
 func SetWants(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, already string, wants ...state.Want) {
 	p.Wants = wants
 	found := p.Before
@@ -56,7 +54,7 @@ func SetWants(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, already strin
 	}
 }
 
-// RoleWants wants roles to be "running", or "stopped".
+// RoleWants returns a want for each role on a node. The value is "running" or "stopped".
 func RoleWants(pairs []kernel.RoleOnNode, value string) (wants []state.Want) {
 	for _, on := range pairs {
 		wants = append(wants, state.Want{Subject: on.Subject(), Value: value})
@@ -64,21 +62,22 @@ func RoleWants(pairs []kernel.RoleOnNode, value string) (wants []state.Want) {
 	return wants
 }
 
-// ByWants returns the Judge of an operation whose plan has wants: a new reading is held against them. end gets that reading,
-// and must not change it.
-func ByWants(end func(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) Wording) func(kernel.Request,
-	kernel.Cluster, kernel.Plan, kernel.Results) kernel.Verdict {
+// ByWants returns the Judge of an operation whose plan has wants. The Judge compares a new reading of the cluster with them. The
+// function describe gets that reading, and must not change it.
+func ByWants(
+	describe func(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) Wording,
+) func(kernel.Request, kernel.Cluster, kernel.Plan, kernel.Results) kernel.Verdict {
 	return func(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
 		if p.Wants == nil {
 			p = withEarlierWants(r, c, p)
 		}
 		now := ReadState(c, rs, ReadingAfter, p.Wants)
 		noteGone(p.Before, now)
-		end := end(r, c, p, rs, now)
+		end := describe(r, c, p, rs, now)
 		now = WithFacts(now, end.Facts)
 		p.Wants = slices.Concat(p.Wants, end.Wants)
 		if end.Idle {
-			p.Wants = asBefore(p.Wants)
+			p.Wants = allowSameVersion(p.Wants)
 		}
 		found := state.Judge(p.Before, now, p.Wants, StepFailed(p, rs))
 		found.Misses = slices.DeleteFunc(found.Misses, func(m state.Miss) bool { return slices.Contains(end.Moot, m.Want.Subject) })
@@ -86,7 +85,7 @@ func ByWants(end func(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kern
 		slices.SortFunc(found.Besides, func(a, b state.Change) int { return cmp.Compare(a.Subject.String(), b.Subject.String()) })
 		v := verdictOf(c, p, rs, now, found, end)
 		if v.Outcome == kernel.Succeeded && !v.Idle && !v.Concern {
-			v.Next = v.Next.Or(wayBack(r, c, p))
+			v.Next = v.Next.Or(undoAdvice(r, c, p))
 		}
 		if last := c.History.Backup; p.Restore > 0 && last != nil && last.Run != r.Arg(0) && !v.Idle {
 			v.Next = v.Next.And(kernel.Advise("The way back is backup %s. %s", last.Run, impact.RestoreWords(p)))
@@ -114,8 +113,8 @@ func noteGone(before, now state.State) {
 	}
 }
 
-// asBefore is content with the versions of before.
-func asBefore(wants []state.Want) []state.Want {
+// allowSameVersion turns "above version X" into "at least X", for an upgrade that found nothing newer.
+func allowSameVersion(wants []state.Want) []state.Want {
 	wants = slices.Clone(wants)
 	for i := range wants {
 		if wants[i].Relation == state.Above {
@@ -144,13 +143,13 @@ func verdictOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.Sta
 		v.Account.Cause, v.Concern = step.Text, v.Concern || step.Text != ""
 		v.Report, v.Next = end.Report, step.Fix.And(end.Next)
 	} else {
-		v.Account = failureOf(p, rs, found, end, step)
+		v.Account = failureAccount(p, rs, found, end, step)
 		v.Next = step.Fix.And(nextStep(c, found.Misses, end))
 		if len(v.Account.Wrong) > kernel.MaxProblems {
 			v.Report = missTable(found.Misses)
 		}
 	}
-	noteBesides(&v, c, p, now, others)
+	noteSideEffects(&v, c, p, now, others)
 	v.Account.Remarks = append(v.Account.Remarks, end.Remarks...)
 	if len(end.Archives) > 0 {
 		v.Data.Files = end.Archives[0].Files
@@ -161,8 +160,8 @@ func verdictOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.Sta
 	return v
 }
 
-// failureOf returns the account of a run that hasn't brought about all that was wanted.
-func failureOf(p kernel.Plan, rs kernel.Results, found state.Verdict, end Wording, step kernel.Finding) kernel.Account {
+// failureAccount returns the account of a run that hasn't brought about all that was wanted.
+func failureAccount(p kernel.Plan, rs kernel.Results, found state.Verdict, end Wording, step kernel.Finding) kernel.Account {
 	misses := found.Misses
 	if end.Halted != "" {
 		misses = slices.DeleteFunc(slices.Clone(misses), func(m state.Miss) bool {
@@ -170,8 +169,8 @@ func failureOf(p kernel.Plan, rs kernel.Results, found state.Verdict, end Wordin
 		})
 	}
 	groups := groupMisses(misses)
-	wrong, untouched, unread := told(groups, p)
-	a := kernel.Account{Wrong: wrong, Cause: cmp.Or(end.Cause, step.Text, unread), Log: fallenLog(rs, misses)}
+	wrong, untouched, unread := describeMisses(groups, p)
+	a := kernel.Account{Wrong: wrong, Cause: cmp.Or(end.Cause, step.Text, unread), Log: lastLogError(rs, misses)}
 	if slices.ContainsFunc(misses, func(m state.Miss) bool { return repeats(step.Text, m) }) {
 		a.Cause = ""
 	}
@@ -185,7 +184,8 @@ func failureOf(p kernel.Plan, rs kernel.Results, found state.Verdict, end Wordin
 		a.Claimed = !fell && groups[0].Found.Value != probe.CommandFailed && groups[0].Want.Subject.Kind != SubjectRestored &&
 			katoClaimedSuccess(p, rs)
 	}
-	if end.Halted == "" && onlyRoles(found.Misses) && !onlyRoles(state.State{}.Misses(p.Wants)) { // The rest has worked.
+	// If only roles are missing, the change itself has worked.
+	if end.Halted == "" && onlyRoles(found.Misses) && !onlyRoles(state.State{}.Misses(p.Wants)) {
 		a.Touched = append(a.Touched, prose.Capitalized(end.Done))
 	}
 	if len(untouched) == 1 {
@@ -195,7 +195,7 @@ func failureOf(p kernel.Plan, rs kernel.Results, found state.Verdict, end Wordin
 	}
 	a.Touched = append(a.Touched, end.Touched)
 	if end.Halted == "" {
-		a.Touched = append(a.Touched, rolesAsWell(p.Wants, found.Misses))
+		a.Touched = append(a.Touched, rolesRunningNote(p.Wants, found.Misses))
 	}
 	return a
 }
@@ -206,15 +206,16 @@ func repeats(reason string, m state.Miss) bool {
 		strings.Contains(strings.ToLower(reason), strings.ToLower(m.Want.Subject.String()+" is "+m.Found.Value))
 }
 
-// noteBesides remarks on what a run has changed without being asked to, and on further steps that failed.
-func noteBesides(v *kernel.Verdict, c kernel.Cluster, p kernel.Plan, now state.State, failedToo []string) {
+// noteSideEffects remarks on what a run has changed without being asked to, and on further steps that failed.
+func noteSideEffects(v *kernel.Verdict, c kernel.Cluster, p kernel.Plan, now state.State, failedToo []string) {
 	if len(failedToo) > 0 {
 		v.AddRemark("These steps failed too: "+prose.List(failedToo), kernel.Advice{})
 	}
 	if started := startedAlong(p, now); len(started) > 0 {
 		v.Account.Remarks = append(v.Account.Remarks, "Started along, though stopped before: "+kernel.RoleWords(started))
 	}
-	besides := slices.DeleteFunc(slices.Clone(v.Found.Besides), func(change state.Change) bool { // An unreachable node is said once.
+	// An unreachable node that is reported as a miss is not reported again as a side effect.
+	besides := slices.DeleteFunc(slices.Clone(v.Found.Besides), func(change state.Change) bool {
 		return change.After == Unreachable && slices.ContainsFunc(groupMisses(v.Found.Misses), func(g missGroup) bool {
 			return g.silent() && slices.Contains(g.nodes, change.Subject.Node)
 		})
@@ -228,7 +229,7 @@ func noteBesides(v *kernel.Verdict, c kernel.Cluster, p kernel.Plan, now state.S
 	}
 }
 
-// startedAlong returns the roles that run as wanted, and had been stopped: somebody may have had a reason.
+// startedAlong returns the roles that were stopped before the run and run now. Somebody may have stopped them on purpose.
 func startedAlong(p kernel.Plan, now state.State) (started []kernel.RoleOnNode) {
 	for _, w := range p.Wants {
 		if on := w.Subject; on.Kind == kernel.SubjectRole && !p.RoleAction().OnlyStarts() && p.Before[on].Value == "stopped" &&
@@ -241,13 +242,13 @@ func startedAlong(p kernel.Plan, now state.State) (started []kernel.RoleOnNode) 
 
 func onlyRoles(misses []state.Miss) bool {
 	other := func(m state.Miss) bool {
-		return m.Want.Subject.Kind != kernel.SubjectRole && m.Want.Subject.Kind != factRestart
+		return m.Want.Subject.Kind != kernel.SubjectRole && m.Want.Subject.Kind != subjectRestart
 	}
 	return len(misses) > 0 && !slices.ContainsFunc(misses, other)
 }
 
-// rolesAsWell says that the roles run, which matters most when something else has failed.
-func rolesAsWell(wants []state.Want, misses []state.Miss) string {
+// rolesRunningNote says that the roles run, if that was wanted and is true. People want to know this first after a failure.
+func rolesRunningNote(wants []state.Want, misses []state.Miss) string {
 	role := func(w state.Want) bool { return w.Subject.Kind == kernel.SubjectRole }
 	if slices.ContainsFunc(misses, func(m state.Miss) bool { return role(m.Want) }) ||
 		!slices.ContainsFunc(wants, func(w state.Want) bool { return role(w) && w.Value == "running" }) {
@@ -272,4 +273,24 @@ func missTable(misses []state.Miss) string {
 		rows = append(rows, []string{m.Want.Subject.String(), m.Found.String()})
 	}
 	return prose.Table(rows)
+}
+
+// withEarlierWants completes the plan of a run that was started by a release which stored no wants. They follow from the
+// facts that its approvers saw. kato's history proves a restart or an import, as it did in that release.
+func withEarlierWants(r kernel.Request, c kernel.Cluster, p kernel.Plan) kernel.Plan {
+	p.Before = state.State{}
+	p.Note(probe.SubjectHistory, p.Earlier.History)
+	p.Note(probe.SubjectClock, p.Earlier.Clock)
+	p.Note(SubjectWithout, p.Earlier.Without)
+	if derive := kernel.Lookup(r.Operation).EarlierWants; derive != nil {
+		p.Wants = derive(r, c, p)
+	}
+	switch {
+	case len(p.Wants) > 0:
+	case len(p.Roles) == 0:
+		p.Wants = []state.Want{{Subject: state.Subject{Kind: "what " + r.Operation + " has changed"}}}
+	default:
+		p.Wants = RoleWants(p.Roles, "running")
+	}
+	return p
 }

@@ -9,8 +9,9 @@ import (
 	"alsbot/als/state"
 )
 
+// ModeWant wants maintenance mode to be "on" or "off".
 func ModeWant(value string) state.Want {
-	return state.Want{Subject: state.Subject{Kind: factMode}, Value: value}
+	return state.Want{Subject: state.Subject{Kind: subjectMode}, Value: value}
 }
 
 // WithMaintenance surrounds a plan's steps with turning maintenance mode on and off. If the mode was on already, it stays
@@ -33,12 +34,12 @@ func WithMaintenance(c kernel.Cluster, p *kernel.Plan, rs kernel.Results) (ok bo
 	return true
 }
 
-// ModeWants wants what WithMaintenance is for: the mode is on meanwhile and off afterwards. If it was on
-// before, it is no business of the run.
+// ModeWants returns the wants of WithMaintenance: the mode is on during the run and off afterwards. It returns none if the mode
+// was already on.
 func ModeWants(p kernel.Plan) []state.Want {
 	if !slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { return s.ResultKey() == probe.MaintenanceSwitchID(false).Key }) {
 		return nil
 	}
-	meanwhile := state.Want{Subject: state.Subject{Kind: factMeanwhile}, Value: "on", Doubt: true}
+	meanwhile := state.Want{Subject: state.Subject{Kind: subjectModeDuring}, Value: "on", Doubt: true}
 	return []state.Want{ModeWant("off"), meanwhile}
 }

@@ -11,9 +11,9 @@ import (
 	"alsbot/als/state"
 )
 
-// What a run has missed, in the reader's terms: a sentence for each kind of problem, with the names that it is about.
+// This file turns missed wants into sentences: one for each kind of problem, with the names and nodes that it affects.
 
-// missGroup are misses that differ only in names and nodes.
+// missGroup is a group of misses that differ only in names and nodes.
 type missGroup struct {
 	state.Miss
 	names, nodes []string
@@ -45,7 +45,8 @@ func groupMisses(misses []state.Miss) (groups []missGroup) {
 	return groups
 }
 
-// takes reports whether a miss fits the group's sentence. "A, B on X, Y" is true only of one name, or of one node.
+// takes reports whether a miss fits the group's sentence. A group has either one name or one node, because "A and B on X and Y"
+// would claim all four combinations.
 func (g missGroup) takes(m state.Miss) bool {
 	about := m.Want.Subject
 	if g.Want.Subject.Kind != about.Kind || g.Found.Value != m.Found.Value || g.Want.Value != m.Want.Value {
@@ -79,11 +80,11 @@ func (g missGroup) sentence(p kernel.Plan) string {
 		return g.ofRoles(p)
 	case kind == kernel.SubjectPatch:
 		return g.ofPatches(p)
-	case kind == factRestart:
+	case kind == subjectRestart:
 		return g.ofRestart(p)
-	case kind == factMode:
+	case kind == subjectMode:
 		return "Maintenance mode is still " + found
-	case kind == factMeanwhile:
+	case kind == subjectModeDuring:
 		return "Maintenance mode was " + found + " during the run"
 	case kind == SubjectVersion && found == katoGone:
 		return "kato is gone from " + prose.UpToThree(g.nodes)
@@ -101,16 +102,16 @@ func (g missGroup) sentence(p kernel.Plan) string {
 		return "Not all data has arrived at the new place (" + strings.Fields(found)[0] + " of " + g.Want.Value + ")"
 	case kind == SubjectOldPlace:
 		return "The old place is no link to the new one, and holds " + found
-	case acts[kind] != "" && found == probe.CommandFailed:
-		return acts[kind] + " didn't finish"
-	case acts[kind] != "":
-		return acts[kind] + " didn't happen"
+	case commandNames[kind] != "" && found == probe.CommandFailed:
+		return commandNames[kind] + " didn't finish"
+	case commandNames[kind] != "":
+		return commandNames[kind] + " didn't happen"
 	}
 	return prose.Capitalized(g.String())
 }
 
-// acts are the commands whose effect only kato's own records show, as the subject of a sentence.
-var acts = map[string]string{SubjectImport: "The import", SubjectReinstall: "The reinstall",
+// commandNames are the commands whose effect only kato's own records show, as the subject of a sentence.
+var commandNames = map[string]string{SubjectImport: "The import", SubjectReinstall: "The reinstall",
 	SubjectFetched: "The update of the patch list"}
 
 func wantedVersion(w state.Want) string {
@@ -124,17 +125,17 @@ func wantedVersion(w state.Want) string {
 	}
 }
 
-// unknown says what nobody can tell.
+// unknown describes a fact that couldn't be read.
 func (g missGroup) unknown(p kernel.Plan) string {
 	switch kind := g.Want.Subject.Kind; {
 	case kind == kernel.SubjectRole:
 		return "The state of " + prose.UpToThree(g.names) + " is unknown"
 	case kind == kernel.SubjectPatch:
 		return "It is unknown whether " + prose.UpToThree(g.names) + " " + prose.IsOrAre(len(g.names)) + " installed" + g.on()
-	case kind == factRestart:
+	case kind == subjectRestart:
 		return "It is unknown whether " + prose.UpToThree(g.rolesOf(p)) + " restarted" + g.on()
-	case acts[kind] != "":
-		return "It is unknown whether " + prose.Uncapitalized(acts[kind]) + " worked"
+	case commandNames[kind] != "":
+		return "It is unknown whether " + prose.Uncapitalized(commandNames[kind]) + " worked"
 	case kind == SubjectVersion:
 		return "The " + kind + g.on() + " is unknown"
 	case kind == SubjectRoleList:
@@ -208,18 +209,19 @@ func (g missGroup) ofRoleList(p kernel.Plan) string {
 	return prose.UpToThree(g.nodes) + " has the role " + prose.UpToThree(without(has, wanted))
 }
 
-// told says what is wrong with each group, and leaves out those that another one explains. cause is why the first unknown
-// fact couldn't be read.
-func told(groups []missGroup, p kernel.Plan) (wrong, untouched []string, cause string) {
-	var down []string // nodes whose roles are in a sentence
+// describeMisses returns a sentence for each group that no other group explains, the nodes on which a restart never began, and the
+// reason why the first unknown fact couldn't be read.
+func describeMisses(groups []missGroup, p kernel.Plan) (wrong, untouched []string, cause string) {
+	// down collects the nodes whose roles a sentence has already reported.
+	var down []string
 	for _, g := range groups {
 		kind := g.Want.Subject.Kind
 		explained := !slices.ContainsFunc(g.nodes, func(node string) bool { return !slices.Contains(down, node) })
 		switch {
-		case g.Found.Value == probe.NotBegun && kind == factRestart && g.nodes[0] != "":
+		case g.Found.Value == probe.NotBegun && kind == subjectRestart && g.nodes[0] != "":
 			untouched = append(untouched, g.nodes...)
 			continue
-		case explained && (kind == factRestart || kind == SubjectVersion || kind == SubjectVersions || kind == SubjectUpgrading):
+		case explained && (kind == subjectRestart || kind == SubjectVersion || kind == SubjectVersions || kind == SubjectUpgrading):
 			continue
 		case kind == kernel.SubjectRole && (g.silent() || g.Found.Value != ""):
 			down = append(down, g.nodes...)
@@ -238,7 +240,7 @@ func told(groups []missGroup, p kernel.Plan) (wrong, untouched []string, cause s
 
 func (g missGroup) isRoleList() bool { return g.Want.Subject.Kind == SubjectRoleList }
 
-// followsRoleList reports whether a role is only as it must be while it hasn't been added or removed.
+// followsRoleList reports whether a role's miss may only be the consequence of a role that wasn't added or removed.
 func (g missGroup) followsRoleList() bool {
 	return g.Want.Subject.Kind == kernel.SubjectRole && (g.Found.Value == RoleAbsent || g.Want.Value == "stopped" &&
 		g.Found.Value == "running")

@@ -24,6 +24,7 @@ func onlyFor(c kernel.Cluster, p kato.Patch, ip string) bool {
 	return !slices.ContainsFunc(c.Nodes, func(n kato.Node) bool { return n.IP != ip && AppliesTo(c, p, n.IP) })
 }
 
+// These are the kinds of subjects about patches, and the values of their facts.
 const (
 	SubjectListed    = "patches on kato's list"
 	SubjectCounted   = "patches that kato counts otherwise"
@@ -34,12 +35,13 @@ const (
 	NotByNode        = "kato's list covers the whole cluster"
 )
 
+// PatchOn returns the subject of a patch on a node, or on the whole cluster if node is "".
 func PatchOn(name, node string) state.Subject {
 	return state.Subject{Kind: kernel.SubjectPatch, Name: name, Node: node}
 }
 
 // readPatches notes where each patch is that kato lists or a want names.
-func readPatches(c kernel.Cluster, s state.State, rs kernel.Results, in readingOf, wants []state.Want) {
+func readPatches(c kernel.Cluster, s state.State, rs kernel.Results, in Reading, wants []state.Want) {
 	waiting, err := probe.ReadPatches(c, rs, in.patches)
 	all, unread := AllPatches(c, rs, in)
 	for _, w := range wants {
@@ -66,7 +68,7 @@ func readPatches(c kernel.Cluster, s state.State, rs kernel.Results, in readingO
 }
 
 // AllPatches reads the list that has the installed patches too, from the first source that can be read.
-func AllPatches(c kernel.Cluster, rs kernel.Results, in readingOf) (all kato.PatchList, err error) {
+func AllPatches(c kernel.Cluster, rs kernel.Results, in Reading) (all kato.PatchList, err error) {
 	for _, id := range []kernel.StepID{in.patchNodes, in.allPatches, probe.PatchText.ID(in.patchNodes)} {
 		if all, err = probe.ReadPatches(c, rs, id); err == nil {
 			break
@@ -75,8 +77,8 @@ func AllPatches(c kernel.Cluster, rs kernel.Results, in readingOf) (all kato.Pat
 	return all, err
 }
 
-// patchFact tells whether a node has a patch, or without one, all that it is for. The list of what waits says it
-// for the whole cluster in old versions of kato, and the list of all by node.
+// patchFact says whether a patch is installed on a node or, if the subject has no node, on all nodes that need it. Old versions of
+// kato list pending patches only for the whole cluster, so the list of all patches is preferred if it names nodes.
 func patchFact(c kernel.Cluster, on state.Subject, waiting, all kato.PatchList, err error) state.Fact {
 	pt, waits := waiting.Find(on.Name)
 	if known, ok := all.Find(on.Name); ok && known.Nodes && !pt.Nodes && (known.Pending() || !waits) {

@@ -10,17 +10,14 @@ import (
 	"alsbot/als/state"
 )
 
-// Whether the roles run that should run after a change.
-
-// Roles that kato stops or restarts beyond those that were shown.
-
 // NoteRestarts remarks on the roles that kato's output names as stopped or restarted, although the plan didn't show them.
 func NoteRestarts(v *kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Results) {
 	if p.Effect != kernel.Restart || p.Format != kernel.PlanFormat && p.Roles == nil {
 		return
 	}
 	roles := slices.DeleteFunc(probe.RestartedRoles(c, p, rs, p.Roles), func(on kernel.RoleOnNode) bool {
-		was, known := p.Before[on.Subject()] // Where kato stops all roles, it also names those that didn't run.
+		// When kato stops all roles, it also names those that didn't run.
+		was, known := p.Before[on.Subject()]
 		return p.Before != nil && (!known || was.Value == "stopped")
 	})
 	if len(roles) > 0 {
@@ -30,15 +27,18 @@ func NoteRestarts(v *kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.
 }
 
 const (
-	RoleAbsent  = "missing" // the state of a role that its node doesn't have
-	factRestart = "restart"
-	NodeSilent  = "its node doesn't answer"
+	// RoleAbsent is the state of a role that its node doesn't have.
+	RoleAbsent     = "missing"
+	subjectRestart = "restart"
+	// NodeSilent is the reason why a role's state is unknown if its node is unreachable.
+	NodeSilent = "its node doesn't answer"
 )
 
-func RestartOf(node string) state.Subject { return state.Subject{Kind: factRestart, Node: node} }
+// RestartOf returns the subject of the restart on a node.
+func RestartOf(node string) state.Subject { return state.Subject{Kind: subjectRestart, Node: node} }
 
-// CommandFact returns what became of one of the steps that run a kato command. Only if neither kato (bad) nor its
-// records deny it, it is done.
+// CommandFact returns the outcome of a step that runs a kato command. The command counts as done only if kato's records confirm it
+// and bad, which says that its output reports a failure, is false.
 func CommandFact(c kernel.Cluster, p kernel.Plan, rs kernel.Results, steps []kernel.Step, step int, command string, bad bool) state.Fact {
 	s := steps[step]
 	r, ran := rs.Find(s.ResultKey(), s.Node)
@@ -55,10 +55,11 @@ func CommandFact(c kernel.Cluster, p kernel.Plan, rs kernel.Results, steps []ker
 	return state.Fact{Unread: "kato's log and history don't tell how it ended"}
 }
 
-// stopState is the state of the roles after a stop, in words.
-type stopState struct{ Running, Moving []string }
+// StopState describes the roles that haven't stopped yet: those that still run, and those that are stopping.
+type StopState struct{ Running, Moving []string }
 
-func StopStateOf(status kato.Status, pairs []kernel.RoleOnNode) (st stopState) {
+// StopStateOf returns which of these roles haven't stopped, according to a status.
+func StopStateOf(status kato.Status, pairs []kernel.RoleOnNode) (st StopState) {
 	for _, w := range pairs {
 		now := status.Of(w.Node, w.Role)
 		words := fmt.Sprintf("%s is %s", w, now)

@@ -10,10 +10,10 @@ import (
 	"alsbot/als/kato"
 )
 
-// katoCommand is an entry of the history, as far as it matters to roles.
+// katoCommand is an entry of kato's history, reduced to what says which roles it has restarted.
 type katoCommand struct {
-	words []string // without kato and the options
-	node  string   // the one node that it works on; "" is all
+	words []string // words is the command line without "kato" and the options.
+	node  string   // node is the node that the command works on, or "" for all nodes.
 }
 
 // onlyPrepares matches an upgrade that changes no version.
@@ -60,20 +60,21 @@ func (k katoCommand) is(words ...string) bool {
 // oldCode follows kato's history and keeps the roles that still run the code
 // from before a patch.
 type oldCode struct {
-	core  string // as the history names it
+	core  string // core is the address of the core in kato's history.
 	roles []kernel.RoleOnNode
 }
 
 // follow takes the next entry of the history into account.
 func (o *oldCode) follow(a kato.Action) {
 	k := readCommand(a)
-	// A node that isn't the core speaks only for itself.
+	// A command on a node other than the core can only affect that node.
 	may := func(p kernel.RoleOnNode) bool { return a.Node == "" || a.Node == o.core || a.Node == p.Node }
 	switch {
 	case !strings.EqualFold(a.Status, "succeeded"):
 	case k.is("restart", "stop"), len(k.words) > 2 && k.is("role") && k.words[1] == "remove":
-		o.roles = slices.DeleteFunc(o.roles, func(p kernel.RoleOnNode) bool { return may(p) && k.turns(p) })
-	case len(k.words) > 1 && (k.words[1] == "import" || k.words[1] == "upgrade" && !onlyPrepares.MatchString(a.Command)): // of all roles
+		o.roles = slices.DeleteFunc(o.roles, func(p kernel.RoleOnNode) bool { return may(p) && k.includesRole(p) })
+	// An import or an upgrade restarts all roles.
+	case len(k.words) > 1 && (k.words[1] == "import" || k.words[1] == "upgrade" && !onlyPrepares.MatchString(a.Command)):
 		o.roles = slices.DeleteFunc(o.roles, func(p kernel.RoleOnNode) bool { return may(p) && k.touches(p.Node) })
 	}
 }
@@ -81,7 +82,7 @@ func (o *oldCode) follow(a kato.Action) {
 // touches reports whether the command works on a node.
 func (k katoCommand) touches(node string) bool { return k.node == "" || k.node == node }
 
-// turns reports whether a restart or a stop includes a role on a node.
-func (k katoCommand) turns(p kernel.RoleOnNode) bool {
+// includesRole reports whether a restart or a stop includes a role on a node.
+func (k katoCommand) includesRole(p kernel.RoleOnNode) bool {
 	return k.touches(p.Node) && (len(k.words) == 1 || slices.Contains(probe.ExpandGroups(k.words[1:]), p.Role))
 }

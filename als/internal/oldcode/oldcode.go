@@ -15,10 +15,7 @@ import (
 	"alsbot/als/kato"
 )
 
-// After --no-restart the roles still run the code from before the patch. alsbot remembers which roles these are, until
-// it or, by kato's history, somebody else has restarted them.
-
-// Describe says, as a clause, which roles these are.
+// Describe says, as a clause, which roles may still run the old code, and which run caused that.
 func Describe(o kernel.OldCode) string {
 	code := "old"
 	if words := strings.Fields(o.What); len(words) > 1 && kernel.Lookup(words[0]+" "+words[1]).PatchAction == kernel.RevertsPatches {
@@ -28,8 +25,8 @@ func Describe(o kernel.OldCode) string {
 		o.Run)
 }
 
-// Summary says, as a clause, which roles run the old code, and names the last run that has left some;
-// "" if none do.
+// Summary joins the descriptions of all records, and returns the ID of the last run among them. Both are "" if no role runs old
+// code.
 func Summary(all []kernel.OldCode) (text, run string) {
 	var old []string
 	for _, o := range all {
@@ -40,27 +37,30 @@ func Summary(all []kernel.OldCode) (text, run string) {
 	return prose.List(old), run
 }
 
-// waitsOnlyFor reports whether these patches are all that the roles wait for.
+// waitsOnlyFor reports whether the record is about no other patches than these.
 func waitsOnlyFor(o kernel.OldCode, patches []string) bool {
 	names := strings.Fields(o.What)
 	return len(names) > 2 && !slices.ContainsFunc(names[2:], func(name string) bool { return !slices.Contains(patches, name) })
 }
 
+// Without returns the record without the roles for which gone returns true.
 func Without(o kernel.OldCode, gone func(kernel.RoleOnNode) bool) kernel.OldCode {
 	o.Roles, o.Away = slices.DeleteFunc(slices.Clone(o.Roles), gone), slices.DeleteFunc(slices.Clone(o.Away), gone)
 	return o
 }
 
-// Remaining returns which of these roles run the old code also by kato's history, which has the
-// restarts of others, and which of them its status lacks.
+// Remaining returns the records without the roles that somebody has restarted since, according to kato's history. Roles that
+// kato's status doesn't show move to Away.
 func Remaining(c kernel.Cluster, known []kernel.OldCode, rs kernel.Results) (left []kernel.OldCode) {
 	history, err := probe.ReadStep(rs, probe.HistoryID, kato.ReadHistory)
-	if err != nil { // it may be what the run was about
+	// The run itself may be the command `history`, whose step has another key.
+	if err != nil {
 		history, _ = probe.ReadStep(rs, probe.KatoID.For("history", ""), kato.ReadHistory)
 	}
 	status, unread := probe.ReadStatus(c, rs, probe.RolesID)
 	for _, o := range known {
-		if o.Run == "" { // earlier releases remembered what others had done
+		// Earlier releases also recorded patches that others had installed. Those records have no run.
+		if o.Run == "" {
 			continue
 		}
 		old := oldCode{core: cmp.Or(o.Core, c.CoreIP()), roles: slices.Concat(o.Roles, o.Away)}
@@ -90,7 +90,7 @@ func Remaining(c kernel.Cluster, known []kernel.OldCode, rs kernel.Results) (lef
 // FindingKey is the key of the finding that roles run the old code. Stored plans have it.
 const FindingKey = "interrupted"
 
-// WithProbe adds to a plan's checks what tells whether others have restarted the roles on record.
+// WithProbe adds the probe of kato's history to a plan's checks, if roles are recorded as running old code.
 func WithProbe(c kernel.Cluster, checks []kernel.Step) []kernel.Step {
 	if len(c.History.OldCode) == 0 || slices.ContainsFunc(checks, func(s kernel.Step) bool { return s.Key == probe.HistoryID.Key }) {
 		return checks
@@ -98,8 +98,8 @@ func WithProbe(c kernel.Cluster, checks []kernel.Step) []kernel.Step {
 	return append(checks, probe.History(c, probe.HistoryID))
 }
 
-// Warnings warns of a plan after which roles run other code than before: who approves it decides
-// about the patches, too. Those that the plan itself is about are known.
+// Warnings warns if a plan restarts roles that will then load patches of an earlier run, because approving the plan also activates
+// those patches. It doesn't warn of the patches that the plan itself is about.
 func Warnings(c kernel.Cluster, p kernel.Plan, rs kernel.Results) (out kernel.Findings) {
 	if p.Effect != kernel.Restart && p.Effect != kernel.Destroy {
 		return nil

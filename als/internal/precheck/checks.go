@@ -1,7 +1,7 @@
 package precheck
 
 import (
-	_ "embed" // the scripts that run on a node
+	_ "embed" // The directive go:embed needs this import.
 	"errors"
 	"fmt"
 	"slices"
@@ -19,11 +19,14 @@ import (
 //go:embed node/check_room.sh
 var checkRoom string
 
+// SSHScript tries SSH without a password to each of its arguments, and prints the addresses that failed.
+//
 //go:embed node/check_ssh.sh
 var SSHScript string
 
-// No finding ends in "password": the bot masks the word after "password:".
+// No text of a finding may end in "password". A colon would follow it, and the bot masks the word after "password:".
 
+// These IDs identify the probes of the checks. Other packages read the result of RoomProbe by RoomID.
 var (
 	probeSSH  = kernel.StepID{Key: "ssh", Label: "see that every node is reached by SSH"}
 	probeSudo = kernel.StepID{Key: "sudo", Label: "see that sudo asks nothing"}
@@ -31,6 +34,7 @@ var (
 	probeJobs = kernel.StepID{Key: "jobs", Label: "see what kato is doing"}
 )
 
+// CoreReaches checks that a node, usually the core, reaches all other nodes by SSH without a password.
 var CoreReaches = Check{
 	Key:  "ssh",
 	Name: "every node is reachable by SSH without a password",
@@ -70,11 +74,12 @@ var CoreReaches = Check{
 	},
 }
 
-// nodesIn returns the addresses that a node lists. They stand in sentences, so nothing else gets there.
+// nodesIn returns the IP addresses in a node's output. It drops all other words, because the result is shown to people.
 func nodesIn(text string) []string {
 	return slices.DeleteFunc(strings.Fields(text), func(word string) bool { return !kato.IsIP(word) })
 }
 
+// SudoAsksNothing checks that sudo needs no password.
 var SudoAsksNothing = Check{
 	Key:  "sudo",
 	Name: "sudo asks for no password",
@@ -108,6 +113,8 @@ func FreeMemory(need int64) Check {
 		kernel.Advise("Stop roles on NODE that you don't need right now."))
 }
 
+// ReadRoom returns a check that at least need bytes of a resource are free. The argument "what" names the resource in messages,
+// and key names it in the output of RoomProbe.
 func ReadRoom(what, key string, need int64, level kernel.Level, why string, fix kernel.Advice) Check {
 	return Check{
 		Name: "enough " + what + " is free", Key: "free-" + what, Why: why, Fix: fix,
@@ -115,8 +122,8 @@ func ReadRoom(what, key string, need int64, level kernel.Level, why string, fix 
 		read: func(_ kernel.Cluster, node string, rs kernel.Results) kernel.Finding {
 			r, ok := rs.Of(RoomID, node)
 			if !ok || r.Trouble != "" {
-				return unseen(kernel.Stop, kernel.NodeName(node)+" didn't report its free "+what+": "+prose.TextOrNone(kato.Printable(r.Trouble,
-					160)), r.Fix.AsSentence())
+				why := prose.TextOrNone(kato.Printable(r.Trouble, 160))
+				return unseen(kernel.Stop, kernel.NodeName(node)+" didn't report its free "+what+": "+why, r.Fix.AsSentence())
 			}
 			free, err := strconv.ParseInt(kernel.KeyValues(r.Output)[key], 10, 64)
 			switch {
@@ -138,6 +145,7 @@ func RoomProbe(node string) kernel.Step {
 	return RoomID.Probe(node, kernel.Script(checkRoom, "alsbot-room")).Tolerated()
 }
 
+// FilesystemNode checks that a cluster of several nodes has a node with the filesystem role.
 var FilesystemNode = Check{
 	Key:  "filesystem-role",
 	Name: "a node has the filesystem role",
@@ -155,6 +163,7 @@ var FilesystemNode = Check{
 // RolesDown is the key of the finding that roles aren't running.
 const RolesDown = "roles-down"
 
+// RolesRun checks that all roles run, and that kato's status agrees with its list of nodes.
 var RolesRun = Check{
 	Key:    RolesDown,
 	Name:   "all roles are running",
@@ -181,7 +190,8 @@ var RolesRun = Check{
 		if more := probe.UnlistedNodes(c.Nodes, status); len(more) > 0 {
 			return problem(kernel.Stop, "kato's status has nodes that its list lacks, "+prose.List(more))
 		}
-		if c.CoreIP() == kernel.Core { // no list of nodes to hold it against
+		// Without a list of nodes, there is nothing to compare the status with.
+		if c.CoreIP() == kernel.Core {
 			return kernel.Finding{}
 		}
 		absent, missing := status.Lacks(c.Nodes)
@@ -205,6 +215,7 @@ func byNodeIfSilent(status kato.Status, roles []string) (clauses []string) {
 	return append(clauses, roles...)
 }
 
+// NotInMaintenance checks that maintenance mode is off.
 var NotInMaintenance = Check{
 	Key:  "maintenance",
 	Name: "maintenance mode is off",
@@ -249,9 +260,8 @@ var NoOtherJob = Check{
 			return unseen(kernel.Warn, "alsbot couldn't check whether another kato job is running on "+kernel.NodeName(node),
 				kernel.Advise("Check with %s there.", kernel.Typed("ps -ef")))
 		case len(jobs) > 0:
-			return kernel.Finding{Level: kernel.Stop, Text: fmt.Sprintf("`kato %s` is already running on %s, as process %d", jobs[0].Command,
-				kernel.NodeName(node),
-				jobs[0].PID), Volatile: true}
+			return kernel.Finding{Level: kernel.Stop, Volatile: true,
+				Text: fmt.Sprintf("`kato %s` is already running on %s, as process %d", jobs[0].Command, kernel.NodeName(node), jobs[0].PID)}
 		}
 		return kernel.Finding{}
 	},
@@ -267,8 +277,8 @@ func NoOtherJobs(node string) []Need {
 	return needs
 }
 
-// NoneNeedsMaintenance holds that kato does nothing on the core for which somebody may have
-// turned maintenance mode on. It only warns: kato may hang.
+// NoneNeedsMaintenance warns if a kato job runs on the core, because somebody may have turned maintenance mode on for that job. It
+// doesn't stop the plan, because the job may hang.
 var NoneNeedsMaintenance = func() Need {
 	n := Need{NoOtherJob, kernel.Core, true}
 	n.Why = "it may need maintenance mode"

@@ -11,9 +11,9 @@ import (
 	"alsbot/als/internal/prose"
 )
 
-// A Need is the only kind of precondition. An operation lists its needs, returns c.probesFor(needs) from its Checks, and calls
-// checkNeeds in its Plan. The checks that several operations share are in prechecks.go. CommandNeed makes a Need from one
-// command and the result that it must have, which is how the checks of a Procedure become needs.
+// A Need is the only kind of precondition. An operation lists its needs, returns Probes from its Checks, and calls Apply in its
+// Plan. The checks that several operations share are in checks.go. CommandNeed makes a Need from one command and the result that
+// it must have, which is how the checks of a procedure become needs.
 
 // Check says what a precondition is and how to read it. A Need applies it to one node.
 type Check struct {

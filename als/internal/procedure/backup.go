@@ -53,7 +53,8 @@ func (p Procedure) neededFile(r kernel.Request, c kernel.Cluster, w kernel.Place
 	return f, nil
 }
 
-// probes read the original, which another node than its maker may see on a shared disk, and check the room for a copy.
+// probes returns the steps that read the original file and check the free space for a copy. The original is tried on any node,
+// because it may be on a shared disk.
 func (f *neededFile) probes() []kernel.Step {
 	if f == nil {
 		return nil
@@ -106,7 +107,8 @@ func withDelivery(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.R
 	if i < 0 {
 		return v
 	}
-	a, _ := archives.Recorded(c, p.Steps[i].Load.Archive) // the plan was made with this record
+	// The error is ignored, because the plan was made from this record.
+	a, _ := archives.Recorded(c, p.Steps[i].Load.Archive)
 	brought := archives.DeliveryVerdict(c, a, p, rs)
 	v.Archives, v.News, v.Concern = brought.Archives, brought.News, v.Concern || brought.Concern
 	if brought.Outcome != kernel.Succeeded {

@@ -16,11 +16,10 @@ import (
 
 // HooksSurvey reports whether hooks need the cluster's list of nodes.
 func HooksSurvey(hooks []kernel.Hook) bool {
-	return slices.ContainsFunc(hooks, func(h kernel.Hook) bool { return survey(h.Before, h.After) })
+	return slices.ContainsFunc(hooks, func(h kernel.Hook) bool { return needsSurvey(h.Before, h.After) })
 }
 
-// WithHooks returns a plan with the steps of hooks around its own. Where there is
-// nothing to do, or the plan is stopped, there is none for them either.
+// WithHooks returns the plan with the steps of hooks around its own. A plan without steps gets no hooks.
 func WithHooks(p kernel.Plan, c kernel.Cluster, hooks []kernel.Hook) (kernel.Plan, error) {
 	if len(p.Steps) == 0 {
 		return p, nil
@@ -42,13 +41,13 @@ func WithHooks(p kernel.Plan, c kernel.Cluster, hooks []kernel.Hook) (kernel.Pla
 		before, after = append(before, first...), append(after, last...)
 	}
 	p.Steps = slices.Concat(before, p.Steps, after)
-	p.Facts = append(p.Facts, onFailure(slices.Concat(before, after))...)
+	p.Facts = append(p.Facts, hookFailureFacts(slices.Concat(before, after))...)
 	return p, nil
 }
 
-// onFailure says what the failure of hooks does. A hook that only warned would let a
-// command run that was approved behind one that stops it.
-func onFailure(hooks []kernel.Step) []kernel.Fact {
+// hookFailureFacts lists which hooks fail the run and which only warn. As facts they are covered by the approval, so a later
+// change of the config can't weaken a hook unnoticed.
+func hookFailureFacts(hooks []kernel.Step) []kernel.Fact {
 	var stop, warn []string
 	for _, s := range hooks {
 		if s.Produces != "" {
@@ -70,13 +69,13 @@ func onFailure(hooks []kernel.Step) []kernel.Fact {
 	return facts
 }
 
-// PlanWithoutHooks returns the plan that an operation has made, which is the one that it
-// can judge.
+// PlanWithoutHooks returns the plan as the operation made it, for the operation's Judge.
 func PlanWithoutHooks(p kernel.Plan) kernel.Plan {
 	p.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s kernel.Step) bool { return kernel.IsHookKey(s.Key) })
 	return p
 }
 
+// ResultsWithoutHooks returns the results of the operation's own steps, for the operation's Judge.
 func ResultsWithoutHooks(rs kernel.Results) kernel.Results {
 	return slices.DeleteFunc(slices.Clone(rs), func(r kernel.Result) bool { return kernel.IsHookKey(r.Key) })
 }

@@ -17,7 +17,7 @@ const asExpected = "as expected"
 // judged by the definition that was approved.
 func judgeProcedure(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
 	rows, tolerated, status := [][]string{{"COMMAND", "NODE", "RESULT"}}, []string(nil), " with status 0"
-	now, wants, mend := state.State{}, []state.Want{}, kernel.Advice{}
+	now, wants, fix := state.State{}, []state.Want{}, kernel.Advice{}
 	misses := func(steps []kernel.Step, good string) (bad []string) {
 		for _, s := range steps {
 			res, ran := rs.Find(s.ResultKey(), s.Node)
@@ -31,7 +31,7 @@ func judgeProcedure(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 			switch {
 			case why == "":
 			case s.Repeatable || !s.Tolerate || s.Expect != nil && s.Expect.Counts:
-				bad, mend = append(bad, f.Text), mend.Or(f.Fix)
+				bad, fix = append(bad, f.Text), fix.Or(f.Fix)
 			default:
 				tolerated, status = append(tolerated, "A tolerated step failed: "+f.Text), ""
 			}
@@ -39,13 +39,13 @@ func judgeProcedure(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 		return bad
 	}
 	failed := misses(p.Steps, "done")
-	stepFix := mend
+	stepFix := fix
 	unmet := misses(p.Verify, asExpected)
 	for _, s := range p.Verify {
 		wants = append(wants, wantOf(s))
 	}
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Table: rows, Report: prose.Table(rows), Found: state.Judge(nil, now, wants,
-		len(failed) > 0)}
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Table: rows, Report: prose.Table(rows),
+		Found: state.Judge(nil, now, wants, len(failed) > 0)}
 	switch {
 	case len(failed) > 0:
 		v.Outcome, v.Summary = kernel.Failed, prose.Sentence(failed[0])
@@ -53,13 +53,14 @@ func judgeProcedure(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 			v.Next = stepFix.And(kernel.Advise("When that is fixed, type %s.", kernel.Typed(kernel.Command(r.Plain()))))
 		}
 	case len(unmet) > 0:
-		v.Outcome, v.Summary, v.Next = kernel.Outcome(v.Found.Outcome()), "Every step ended, but "+unmet[0]+".", mend.Or(kernel.ReadOutput)
+		v.Outcome, v.Summary, v.Next = kernel.Outcome(v.Found.Outcome()), "Every step ended, but "+unmet[0]+".", fix.Or(kernel.ReadOutput)
 		if p.Patience > 0 {
 			v.Outcome, v.Unseen = kernel.Waiting, v.Outcome == kernel.Unconfirmed
 		}
 	case p.Effect == kernel.Read:
 		v.Summary = fmt.Sprintf("%s ended as expected.", prose.Count(len(p.Steps), "command"))
-		v.Report, v.Table = "", nil // the output is the answer
+		// A read shows its output instead of the table.
+		v.Report, v.Table = "", nil
 	case len(p.Verify) == 0:
 		v.Outcome, v.Next = kernel.Unconfirmed, kernel.Advise("To have alsbot confirm it, add `verify` to the procedure in alsbot's config.")
 		v.Summary = "Every step ended" + status + ". Not confirmed: the procedure verifies nothing."

@@ -46,7 +46,7 @@ type Procedure struct {
 func (p Procedure) Operation() kernel.Operation {
 	op := kernel.Operation{
 		Name: p.Name, Clusters: p.Clusters, Who: p.Who, Family: kernel.FamilyProcedures, Effect: kernel.FixedEffect(p.Effect),
-		Survey:  survey(p.Checks, p.Steps, p.Verify),
+		Survey:  needsSurvey(p.Checks, p.Steps, p.Verify),
 		Summary: p.Summary, Detail: "alsbot's config defines this command.",
 		Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 			if len(p.Clusters) > 0 && !slices.Contains(p.Clusters, c.Name) {
@@ -104,14 +104,14 @@ func taskNames(tasks []kernel.Task) string {
 	return prose.JoinAll(names)
 }
 
-// survey reports whether a task needs the cluster's list of nodes.
-func survey(lists ...[]kernel.Task) bool {
+// needsSurvey reports whether a task needs the cluster's list of nodes.
+func needsSurvey(lists ...[]kernel.Task) bool {
 	return slices.ContainsFunc(slices.Concat(lists...), func(t kernel.Task) bool { return t.On != kernel.Core })
 }
 
 // probes returns the read-only steps whose results the plan needs, each once.
 func (p Procedure) probes(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
-	w, err := p.wordsFor(r, c, nil)
+	w, err := p.placeholders(r, c, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -148,7 +148,7 @@ func (p Procedure) alreadyDone(r kernel.Request, c kernel.Cluster, rs kernel.Res
 	if !p.Once {
 		return ""
 	}
-	w, _ := p.wordsFor(r, c, nil) // The probes were made without results too, so this gives the same steps.
+	w, _ := p.placeholders(r, c, nil) // The probes were made without results too, so this gives the same steps.
 	needs, err := p.needs(p.Verify, c, w)
 	findings, met := precheck.Evaluate(c, needs, rs)
 	if err != nil || len(findings) > 0 {
@@ -162,7 +162,7 @@ func (p Procedure) plan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (
 	if out.Nothing = p.alreadyDone(r, c, rs); out.Nothing != "" {
 		return out, nil
 	}
-	w, err := p.wordsFor(r, c, rs)
+	w, err := p.placeholders(r, c, rs)
 	if err != nil {
 		return out, err
 	}

@@ -13,23 +13,22 @@ import (
 	"alsbot/backups"
 )
 
-// A hook or a procedure can name a file that its command makes, such as the dump of a
-// database that kato's export leaves out. It is a backup like an archive: listed,
-// copied, read again and put back by an ID of its own. Its format is its author's, so
-// it is held against its SHA-256 alone.
+// A hook or a procedure can name a file that its command makes, such as the dump of a database that kato's export leaves out.
+// alsbot treats the file as a backup with its own ID: it lists, copies, verifies and restores it. alsbot doesn't know the file's
+// format, so it verifies only the SHA-256.
 
 const fileKey = ":file"
 
 // readingStep returns the step that reads what a task's step has made.
 func readingStep(t kernel.Task, s kernel.Step, file string) kernel.Step {
-	return kernel.Step{Key: s.Key + fileKey, Name: "read " + path.Base(file), Node: s.Node, Argv: kernel.Script(archives.FileScript,
-		"alsbot-file", file, "new"),
+	return kernel.Step{Key: s.Key + fileKey, Name: "read " + path.Base(file), Node: s.Node,
+		Argv:       kernel.Script(archives.FileScript, "alsbot-file", file, "new"),
 		Repeatable: true, Tolerate: true, Always: t.Always, Limit: kernel.ReadLimit, Produces: file}
 }
 
-// ProducedFiles returns the files that a run's commands have made. One whose command failed
-// may be half a file, or an old one. doubts says which are too large to be a backup, have failed their verification,
-// or are suspiciously small: a shell takes no notice of the first command of a pipe that fails.
+// ProducedFiles returns the files that a run's commands have made. It skips the file of a failed command, which may be partial or
+// old. The doubts report files that are too large, failed their verification, or are suspiciously small. A small file can mean
+// that the first command of a pipe failed, which a shell doesn't report.
 func ProducedFiles(p kernel.Plan, c kernel.Cluster, rs kernel.Results) (out []backups.Archive, doubts []string) {
 	for i, s := range p.Steps {
 		if s.Produces == "" || i == 0 {

@@ -23,8 +23,8 @@ func FillExpect(e kernel.Expect, w kernel.Placeholders) *kernel.Expect {
 	return &e
 }
 
-// wordsFor returns what stands for the placeholders of a request. Before the checks, there are no results.
-func (p Procedure) wordsFor(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Placeholders, error) {
+// placeholders returns the values of a request's placeholders. Before the checks have run, rs is nil.
+func (p Procedure) placeholders(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Placeholders, error) {
 	w := kernel.Placeholders{}
 	for i, param := range p.Params {
 		w["{"+param.Name+"}"] = []string{r.Arg(i)}

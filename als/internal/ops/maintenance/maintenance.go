@@ -14,15 +14,13 @@ import (
 	"alsbot/als/state"
 )
 
-// Maintenance mode: the controller refuses changes, and applications keep
-// running.
-
 const familyMaintenance = "maintenance"
 
 const maintenanceDetail = "In maintenance mode, applications keep running, but no one can deploy or change anything: " +
 	"the controller answers 503.\n" +
 	"It stays on until someone turns it off."
 
+// Status is the operation `maintenance status`.
 var Status = kernel.Operation{
 	Name: "maintenance status", Shell: []string{"config get cloud_controller_ng maintenance_mode"}, Family: familyMaintenance,
 	Effect:  kernel.FixedEffect(kernel.Read),
@@ -46,9 +44,11 @@ var Status = kernel.Operation{
 	},
 }
 
+// On is the operation `maintenance on`.
 var On = maintenanceSwitch("on", true).
 	WithListing(kernel.TopicStartStop, 40, "block changes to apps")
 
+// Off is the operation `maintenance off`.
 var Off = maintenanceSwitch("off", false).
 	WithListing(kernel.TopicStartStop, 50, "allow changes to apps")
 

@@ -3,7 +3,7 @@
 package monitor
 
 import (
-	_ "embed" // the scripts that run on a node
+	_ "embed" // The directive go:embed needs this import.
 	"fmt"
 
 	"alsbot/als/internal/kernel"
@@ -11,9 +11,6 @@ import (
 	"alsbot/als/internal/prose"
 	"alsbot/als/kato"
 )
-
-// Monitoring: which agents watch the nodes, and a Nagios configuration for the
-// cluster.
 
 const familyMonitor = "monitor"
 
@@ -26,6 +23,7 @@ var NagiosChecks = []string{"backup", "patches", "roles", "alsbot"}
 
 var stepAgents = kernel.StepID{Key: "agents", Label: "look for monitoring agents"}
 
+// Status is the operation `monitor status`, which shows the monitoring agents of each node.
 var Status = kernel.Operation{
 	Name: "monitor status", Family: familyMonitor, Effect: kernel.FixedEffect(kernel.Read), Survey: true, Agent: true,
 	Summary: "show which monitoring agents run on which node",
@@ -46,6 +44,7 @@ func agentsRow(output []byte) (text string, healthy bool) {
 	return kato.Printable(agents, 120), true
 }
 
+// Nagios is the operation `monitor nagios`, which prints a Nagios configuration for the cluster.
 var Nagios = kernel.Operation{
 	Name: "monitor nagios", Family: familyMonitor, Effect: kernel.FixedEffect(kernel.Read), Survey: true,
 	Summary: "print a Nagios configuration for this cluster",
@@ -56,7 +55,8 @@ var Nagios = kernel.Operation{
 		if len(c.IPs()) == 0 || c.Nodes[0].IP == kernel.Core {
 			return kernel.Plan{}, kernel.Refuse(kernel.Advise("To check, type %s.", c.Command("nodes")), "alsbot doesn't know the cluster's nodes")
 		}
-		return kernel.NewReadPlan(r), nil // the survey found all that is needed
+		// The plan has no steps, because the survey of the cluster has found all that is needed.
+		return kernel.NewReadPlan(r), nil
 	},
 	Judge: func(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, _ kernel.Results) kernel.Verdict {
 		return kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Report: nagios(c),

@@ -1,7 +1,7 @@
 package monitor
 
 import (
-	_ "embed" // the scripts that run on a node
+	_ "embed" // The directive go:embed needs this import.
 	"fmt"
 	"maps"
 	"slices"
@@ -74,8 +74,8 @@ func nagiosFlags(c kernel.Cluster) string {
 	return flags
 }
 
-// nagiosWord quotes one word of a command line. Nagios reads it first, for
-// which $ begins a macro and ; a comment, and then a shell.
+// nagiosWord quotes one word of a command line twice: for Nagios, where $ begins a macro and ; a comment, and for the shell that
+// Nagios starts.
 func nagiosWord(s string) string {
 	if kernel.PathPattern.MatchString(s) {
 		return s

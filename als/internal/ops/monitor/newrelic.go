@@ -1,7 +1,7 @@
 package monitor
 
 import (
-	_ "embed" // the scripts that run on a node
+	_ "embed" // The directive go:embed needs this import.
 	"strings"
 	"time"
 
@@ -20,6 +20,7 @@ var newrelicProbe string
 
 const secretNewRelic = "monitoring.newrelic.license_key"
 
+// NewRelicInstall is the operation `monitor newrelic install`.
 var NewRelicInstall = kernel.Operation{
 	Name: "monitor newrelic install", Family: familyMonitor, Agent: true, Effect: kernel.FixedEffect(newRelicTasks.Effect), Survey: true,
 	Summary: "install New Relic's server agent on every node and start it",
@@ -57,7 +58,7 @@ var newRelicTasks = procedure.Procedure{
 	Steps: []kernel.Task{
 		{Name: "install the agent", Key: "agent-install", On: "all", Secret: secretNewRelic, Limit: 30 * time.Minute,
 			Run:      kernel.Script(newrelicInstall, "alsbot-newrelic", "{PROCESS}", "{FILE}", "{SOURCE}", "{START}", "{INSTALL}"),
-			Tolerate: true, Expect: kernel.Expect{Counts: true}}, // if one node fails, the others still get the agent
+			Tolerate: true, Expect: kernel.Expect{Counts: true}}, // If one node fails, the others still get the agent.
 		procedure.RemoveTask("agent-key-copy", "all", "{FILE}.alsbot"),
 	},
 	Verify: []kernel.Task{{

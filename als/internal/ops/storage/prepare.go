@@ -1,7 +1,7 @@
 package storage
 
 import (
-	_ "embed" // the scripts that run on a node
+	_ "embed" // The directive go:embed needs this import.
 	"path"
 	"slices"
 	"strings"
@@ -10,10 +10,6 @@ import (
 	"alsbot/als/internal/precheck"
 	"alsbot/als/internal/procedure"
 )
-
-// A volume for the data that `relocate` moves. The handbook leaves it to the
-// administrator to mount the filesystem with quotas and to create the
-// directories (Relocating Services, Droplets, and Containers).
 
 //go:embed node/storage_probe.sh
 var storageProbe string
@@ -32,6 +28,8 @@ var volumeMounted = kernel.Task{
 	},
 }
 
+// Prepare is the operation `storage prepare`. It sets up a volume for the data that `relocate` moves, which the ALS handbook
+// leaves to the administrator (see "Relocating Services, Droplets, and Containers").
 var Prepare = kernel.Operation{
 	Name: "storage prepare", Family: familyStorage, Effect: kernel.FixedEffect(storageTasks.Effect), Survey: true,
 	Summary: "make a filesystem on an empty volume, and mount it with quotas",
@@ -94,7 +92,8 @@ func storageWords(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel
 	ip, err := kernel.NamedNode(r, c)
 	node, _ := c.Node(ip)
 	probe, _ := rs.Find(volumeMounted.Key, c.StepNode(ip))
-	var directories []string // that relocations to it need; a path with such a name is one itself
+	// Each kind of data on the node gets a directory, unless the mount point itself is named after one kind.
+	var directories []string
 	for _, what := range []string{"services", "droplets", "containers"} {
 		if path.Base(to) == what {
 			directories = nil

@@ -1,7 +1,7 @@
 package storage
 
 import (
-	_ "embed" // the scripts that run on a node
+	_ "embed" // The directive go:embed needs this import.
 	"maps"
 	"slices"
 
@@ -12,9 +12,6 @@ import (
 	"alsbot/als/kato"
 )
 
-// Filesystem quotas: without them the limits of the filesystem service and of
-// containers are not enforced.
-
 //go:embed node/quota_enable.sh
 var quotaEnable string
 
@@ -23,26 +20,28 @@ var (
 	quotaNode  = kernel.NodeFlag("this node; needed where there are several")
 )
 
-// aFilesystem expects an answer about the filesystem of a directory.
-func aFilesystem(also ...kernel.Expect) kernel.Expect {
+// expectFilesystem expects an answer about the filesystem of a directory.
+func expectFilesystem(also ...kernel.Expect) kernel.Expect {
 	return kernel.Expect{Match: "^mount=/", Else: "there is no directory {PATH} on {HERE}", Fix: "Mount the filesystem first", Also: also}
 }
 
 // quotasOn looks at a filesystem. Its quotas can only be on if it is mounted with them.
 var quotasOn = kernel.Task{
 	Name: "quotas are on, and set in the boot script", Key: "quota", On: "{NODE}", Run: kernel.Script(placeProbe, "alsbot-place", "{PATH}"),
-	Expect: aFilesystem(
+	Expect: expectFilesystem(
 		kernel.Expect{Match: "^quotas=on$", Else: "quotas of {mount} are {quotas}"},
 		kernel.Expect{Match: "^block=", Else: "quotas of {mount} are on, but the boot script does not turn them on"},
 		kernel.Expect{Match: "^block=yes$", Else: "quotas of {mount} are on, but the boot script may exit before it turns them on"}),
 }
 
-// quotaSteps turn quotas on, after the steps before them.
+// quotaSteps turn quotas on. They are also the last steps of `storage prepare`.
 var quotaSteps = []kernel.Task{
 	{Name: "enable quotas", Key: "quota-enable", On: "{NODE}", Run: kernel.Script(quotaEnable, "alsbot-quota", "{MOUNT}", "{RUN}")},
 	procedure.RemoveTask("boot-script-copy", "{NODE}", "/etc/init.d/setup_helion_lxc.alsbot", "/etc/init.d/setup_stackato_lxc.alsbot"),
 }
 
+// QuotaEnable is the operation `quota enable`. Without quotas, the disk limits of the filesystem service and of containers are not
+// enforced.
 var QuotaEnable = kernel.Operation{
 	Name: "quota enable", Family: familyStorage, Effect: kernel.FixedEffect(quotaTasks.Effect), Survey: true,
 	Shell:   []string{"mount -o remount,usrjquota=aquota.user,grpjquota=aquota.group,jqfmt=vfsv0", "quotacheck -vgumb", "quotaon -v"},
@@ -74,11 +73,12 @@ var quotaTasks = procedure.Procedure{
 	},
 	Facts: []kernel.Fact{{Key: "node", Name: "node", Value: "{NODE}"}, {Key: "filesystem", Name: "filesystem", Value: "{MOUNT}"}},
 	Checks: []kernel.Task{
-		{Name: "it is an ext filesystem of its own", Key: quotasOn.Key, On: "{NODE}", Run: quotasOn.Run, Level: kernel.Stop, Expect: aFilesystem(
-			kernel.Expect{Match: "^(mount=/.|real=/$)", Else: "{PATH} has no filesystem of its own",
-				Fix: "Mount one there first, or name / if you mean the root"},
-			kernel.Expect{Match: "^type=ext", Else: "{mount} is a {type} filesystem, but these quotas need ext3 or ext4",
-				Fix: "Use an ext4 filesystem"})},
+		{Name: "it is an ext filesystem of its own", Key: quotasOn.Key, On: "{NODE}", Run: quotasOn.Run, Level: kernel.Stop,
+			Expect: expectFilesystem(
+				kernel.Expect{Match: "^(mount=/.|real=/$)", Else: "{PATH} has no filesystem of its own",
+					Fix: "Mount one there first, or name / if you mean the root"},
+				kernel.Expect{Match: "^type=ext", Else: "{mount} is a {type} filesystem, but these quotas need ext3 or ext4",
+					Fix: "Use an ext4 filesystem"})},
 		{Name: "it is mounted after a reboot", Key: quotasOn.Key, On: "{NODE}", Run: quotasOn.Run, Level: kernel.Warn,
 			Expect: kernel.Expect{Match: "^fstab=yes$", Else: "/etc/fstab on {HERE} doesn't mount it after a reboot"}},
 		procedure.SudoTask("{NODE}"),
@@ -87,6 +87,7 @@ var quotaTasks = procedure.Procedure{
 	Verify: []kernel.Task{quotasOn},
 }
 
+// QuotaStatus is the operation `quota status`.
 var QuotaStatus = kernel.Operation{
 	Name: "quota status", Family: familyStorage, Effect: kernel.FixedEffect(kernel.Read), Survey: true,
 	Summary: "show whether a filesystem's quotas are on, and set in the boot script",
@@ -101,9 +102,8 @@ var QuotaStatus = kernel.Operation{
 	},
 	Judge: func(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
 		probe, _ := rs.Find(quotasOn.Key, "")
-		want := aFilesystem()
-		if f, failed := failure.Why(probe,
-			failure.ExpectationOf(kernel.Step{Expect: procedure.FillExpect(want, kernel.Placeholders{"{PATH}": r.Args})})); failed {
+		want := procedure.FillExpect(expectFilesystem(), kernel.Placeholders{"{PATH}": r.Args})
+		if f, failed := failure.Why(probe, failure.ExpectationOf(kernel.Step{Expect: want})); failed {
 			return kernel.Verdict{Outcome: kernel.Failed, Summary: prose.Sentence(f.Reason), Next: f.Fix.Or(kernel.ReadOutput)}
 		}
 		var rows [][]string

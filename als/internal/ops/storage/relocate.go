@@ -2,7 +2,7 @@
 package storage
 
 import (
-	_ "embed" // the scripts that run on a node
+	_ "embed" // The directive go:embed needs this import.
 	"fmt"
 	"path"
 	"slices"
@@ -51,13 +51,16 @@ func dataStep(id kernel.StepID, node string, places ...string) kernel.Step {
 	return id.Probe(node, kernel.Script(dataProbe, "alsbot-data", places...)).Tolerated().WithLimit(10 * time.Minute)
 }
 
+// RelocateServices is the operation `relocate services`.
 var RelocateServices = relocateOp("services", "move the data services' files on a node to another filesystem", "/mnt/ebs/services").
 	WithListing(kernel.TopicSetup, 50, "move service data")
 
+// RelocateDroplets is the operation `relocate droplets`.
 var RelocateDroplets = relocateOp("droplets", "move the applications' droplets on a controller to another filesystem",
 	"/mnt/ebs/droplets").
 	WithListing(kernel.TopicSetup, 60, "move app droplets")
 
+// RelocateContainers is the operation `relocate containers`.
 var RelocateContainers = relocateOp("containers", "move the containers on a DEA to another filesystem", "/mnt/containers").
 	WithListing(kernel.TopicSetup, 70, "move DEA containers")
 
@@ -75,8 +78,8 @@ func relocateOp(what, summary, example string) kernel.Operation {
 			"and a new `kato status` says that the roles run.",
 		Example: "relocate " + what + " " + example + " --node 10.0.0.11 @prod",
 		Asks:    "Move the " + what + " of {target} to {PATH}",
-		Params: []kernel.Param{{Name: "PATH", Kind: kernel.KindPath, Help: "an existing directory on the node, empty or with one named " +
-			what}},
+		Params: []kernel.Param{{Name: "PATH", Kind: kernel.KindPath,
+			Help: "an existing directory on the node, empty or with one named " + what}},
 		Flags: kernel.NodeFlag("this node; without it, the only one that holds them"),
 		Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 			ip, err := dataNode(r, c)
@@ -88,8 +91,8 @@ func relocateOp(what, summary, example string) kernel.Operation {
 			return append(probes, precheck.Probes(c, precheck.NoOtherJobs(c.StepNode(ip)))...), nil
 		},
 		Plan:  planRelocate,
-		Judge: judge.ByWants(relocateEnding),
-		Holds: relocateHolds,
+		Judge: judge.ByWants(relocateWording),
+		Holds: checkRolesStopped,
 	}
 }
 
@@ -144,9 +147,9 @@ func planRelocate(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel
 	if seen["inside"] == "yes" {
 		to = path.Join(to, what)
 	}
-	source := measured(rs, probeData)
+	source := readMeasure(rs, probeData)
 	p.Findings = append(placeFindings(probed, seen, to, what, c.Command("quota", "enable", to, "--node", ip)),
-		roomFindings(seen, source, to, what)...)
+		freeSpaceFindings(seen, source, to, what)...)
 	precheck.Apply(&p, c, precheck.NoOtherJobs(c.StepNode(ip)), rs)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
@@ -185,7 +188,7 @@ func planRelocate(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel
 	if source.known {
 		p.Note(kernel.SubjectBytes, strconv.FormatInt(source.bytes, 10))
 	}
-	p.Notes = append(p.DurationNote(c), movesNotes(source, seen["free"])...)
+	p.Notes = append(p.DurationNote(c), sizeNotes(source, seen["free"])...)
 	return p, nil
 }
 
@@ -199,8 +202,8 @@ func pausedFacts(all, running []kernel.RoleOnNode) []kernel.Fact {
 	return append(facts, kernel.Fact{Key: "stopped-roles", Name: "roles that are stopped, and stay so", Value: kernel.AllRoleWords(stopped)})
 }
 
-// stopAndStart returns the roles that run, and how to stop them and start them again. What was stopped
-// stays so: kato would start it with the others.
+// stopAndStart returns the running roles, and the commands that stop and start them. If some roles are already stopped, the
+// commands name the others, because a plain `kato start` would start all.
 func stopAndStart(c kernel.Cluster, all []kernel.RoleOnNode, status kato.Status) (pairs []kernel.RoleOnNode, stop, start []string) {
 	pairs = slices.DeleteFunc(slices.Clone(all), func(w kernel.RoleOnNode) bool {
 		return len(status) > 0 && status.Of(w.Node, w.Role).Down()
@@ -214,8 +217,8 @@ func stopAndStart(c kernel.Cluster, all []kernel.RoleOnNode, status kato.Status)
 	return pairs, stop, start
 }
 
-// movesNotes says how much moves, and how much is free there.
-func movesNotes(source measure, free string) (notes []string) {
+// sizeNotes says how much moves, and how much is free there.
+func sizeNotes(source measure, free string) (notes []string) {
 	if source.known {
 		notes = append(notes, fmt.Sprintf("%s in %s will move.", prose.Size(source.bytes), entriesWords(source.entries)))
 	}
@@ -225,16 +228,18 @@ func movesNotes(source measure, free string) (notes []string) {
 	return notes
 }
 
-// relocateHolds keeps data from being moved under roles that still run: old versions of kato
-// end with 0 if they can't stop them.
-func relocateHolds(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs kernel.Results) (why string, waits bool) {
+// checkRolesStopped keeps data from being moved while roles still run. Old versions of kato exit with status 0 even if they can't
+// stop them.
+func checkRolesStopped(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs kernel.Results) (why string, waits bool) {
 	r, _ := rs.Find(after.ResultKey(), after.Node)
 	if said := kato.Complaint(r.Output); said != "" {
 		return said, false
 	}
-	status, _ := probe.ReadStatus(c, rs, probe.RolesID) // the core may have stopped, too
+	// The error is ignored, because kato may not answer while the core's roles are stopped.
+	status, _ := probe.ReadStatus(c, rs, probe.RolesID)
 	pairs := p.Roles
-	if len(pairs) > 0 { // somebody may have started others of the node since
+	// Check all roles of the node: somebody may have started others since the plan was made.
+	if len(pairs) > 0 {
 		pairs = kernel.RolesOnNodes(c, []string{pairs[0].Node}, status)
 	}
 	st := judge.StopStateOf(status, pairs)

@@ -13,22 +13,22 @@ import (
 	"alsbot/als/state"
 )
 
-// How much a relocation moves, whether it fits, and how much has arrived. It
-// is measured before and after the move, while the roles are stopped.
+// This file checks that the data fits at the new place, and that all of it has arrived. The data is measured before and after the
+// move, while the roles are stopped.
 
 // measure is how much data a directory holds.
 type measure struct {
-	known   bool // the directory exists and was measured
-	partly  bool // some of it could not be read: bytes is a minimum
-	entries int  // in the directory itself
-	files   int  // regular ones, at any depth; 0 if not known
+	known   bool // known is true if the directory exists and was measured.
+	partly  bool // partly is true if some files couldn't be read, so that bytes is a minimum.
+	entries int  // entries counts the direct children of the directory.
+	files   int  // files counts the regular files at any depth. It is 0 if unknown.
 	bytes   int64
-	length  int64  // of the regular files, the same on every filesystem; 0 if not known
-	real    string // the path with its links resolved
+	length  int64  // length is the sum of the files' lengths, which no filesystem changes. It is 0 if unknown.
+	real    string // real is the path with its links resolved.
 	device  string
 }
 
-func measured(rs kernel.Results, step kernel.StepID) measure {
+func readMeasure(rs kernel.Results, step kernel.StepID) measure {
 	r, _ := rs.Of(step, "")
 	seen := kernel.KeyValues(r.Output)
 	entries, errE := strconv.Atoi(seen["entries"])
@@ -56,9 +56,9 @@ func entriesWords(n int) string {
 	return fmt.Sprintf("%d entries", n)
 }
 
-// roomFindings compares the size of what moves with what is free. Within one
+// freeSpaceFindings compares the size of what moves with what is free. Within one
 // filesystem nothing is copied.
-func roomFindings(seen map[string]string, source measure, path, what string) []kernel.Finding {
+func freeSpaceFindings(seen map[string]string, source measure, path, what string) []kernel.Finding {
 	free, err := strconv.ParseInt(seen["free"], 10, 64)
 	switch {
 	case !source.known:
@@ -66,9 +66,10 @@ func roomFindings(seen map[string]string, source measure, path, what string) []k
 			Text: "alsbot couldn't find or measure the " + what + ", so it can't tell whether they fit",
 			Fix:  kernel.Advise("Check with %s that they are smaller than the free space at %s.", kernel.Typed("du"), path)}}
 	case source.real != "" && strings.HasPrefix(seen["real"]+"/", source.real+"/"):
-		return []kernel.Finding{{Level: kernel.Stop, Text: fmt.Sprintf("%s is in %s, where the %s are now: a directory can't move into itself",
-			path,
-			kato.QuotedName(source.real, 200), what), Fix: kernel.Advise("Choose a directory elsewhere.").NeedingOtherWords()}}
+		return []kernel.Finding{{Level: kernel.Stop,
+			Text: fmt.Sprintf("%s is in %s, where the %s are now: a directory can't move into itself",
+				path, kato.QuotedName(source.real, 200), what),
+			Fix: kernel.Advise("Choose a directory elsewhere.").NeedingOtherWords()}}
 	case source.device == seen["device"] && source.device != "":
 		return nil
 	case err != nil:
@@ -110,18 +111,17 @@ const (
 	linksThere = "a link to the new one"
 )
 
-// relocateEnding adds what can be known only once the roles have stopped: how much there was to move.
-func relocateEnding(_ kernel.Request, _ kernel.Cluster, _ kernel.Plan, rs kernel.Results, _ state.State) judge.Wording {
+// relocateWording adds what can be known only once the roles have stopped: how much there was to move.
+func relocateWording(_ kernel.Request, _ kernel.Cluster, _ kernel.Plan, rs kernel.Results, _ state.State) judge.Wording {
 	facts := state.State{}
-	before, after := measured(rs, stepBefore), measured(rs, stepAfter)
-	there, old := measured(rs, probePlaceAfter), measured(rs, probeDataAfter)
+	before, after := readMeasure(rs, stepBefore), readMeasure(rs, stepAfter)
+	there, old := readMeasure(rs, probePlaceAfter), readMeasure(rs, probeDataAfter)
 	if !after.known {
 		after = there
 	}
 	facts[state.Subject{Kind: factPlace}] = after.fact(kato.QuotedName(after.real, 200))
-	facts[state.Subject{Kind: factDevice}] = there.fact(
-		strings.Join(prose.Unique([]string{kato.QuotedName(cmp.Or(after.device, there.device), 200),
-			kato.QuotedName(there.device, 200)}), ", then "))
+	devices := []string{kato.QuotedName(cmp.Or(after.device, there.device), 200), kato.QuotedName(there.device, 200)}
+	facts[state.Subject{Kind: factDevice}] = there.fact(strings.Join(prose.Unique(devices), ", then "))
 	link := state.Want{Subject: state.Subject{Kind: judge.SubjectOldPlace}, Value: linksThere, Doubt: old.entries == 0 && before.entries > 0}
 	switch facts[link.Subject] = old.fact(old.String()); {
 	case !there.known:
@@ -129,18 +129,20 @@ func relocateEnding(_ kernel.Request, _ kernel.Cluster, _ kernel.Plan, rs kernel
 	case old.known && old.real == there.real:
 		facts[link.Subject] = state.Fact{Value: linksThere}
 	}
-	return judge.Wording{Done: "The data has moved", Again: findTheData, Facts: facts, Wants: append(arrived(before, after, facts), link)}
+	wants := append(arrivalWants(before, after, facts), link)
+	return judge.Wording{Done: "The data has moved", Again: findTheData, Facts: facts, Wants: wants}
 }
 
-// arrived wants as much at the new place as there was before the move. It adds what is there to facts.
-func arrived(before, after measure, facts state.State) (wants []state.Want) {
+// arrivalWants wants as much at the new place as there was before the move. It adds what is there to facts.
+func arrivalWants(before, after measure, facts state.State) (wants []state.Want) {
 	want := func(unit string, was, is int64) {
 		subject := state.Subject{Kind: unit, Name: judge.SubjectArrived}
 		facts[subject] = after.fact(fmt.Sprintf("%d %s", is, unit))
 		wants = append(wants, state.Want{Subject: subject, Relation: state.AtLeast, Value: fmt.Sprintf("%d %s", was, unit)})
 	}
 	want("entries", int64(before.entries), int64(after.entries))
-	if after.known && after.entries < before.entries { // that says it
+	// Missing entries explain the failure. Don't report the missing files and bytes as well.
+	if after.known && after.entries < before.entries {
 		return wants
 	}
 	if !before.known || before.partly || after.partly {
@@ -154,7 +156,7 @@ func arrived(before, after measure, facts state.State) (wants []state.Want) {
 	return wants
 }
 
-// fact returns a figure of a directory, or that it has none.
+// fact returns the value as a fact, or an unknown fact if the directory couldn't be measured.
 func (m measure) fact(value string) state.Fact {
 	if !m.known || value == "" {
 		return state.Fact{Unread: "it couldn't be measured"}

@@ -15,6 +15,7 @@ import (
 
 var stepLogs = kernel.StepID{Key: "logs", Label: "read the end of the logs"}
 
+// Logs is the operation `logs`, which shows the end of the logs of a role or a process.
 var Logs = kernel.Operation{
 	Name: "logs", Family: familySupport, Effect: kernel.FixedEffect(kernel.Read), Survey: true,
 	Summary: "show the end of a node's logs, with passwords hidden",
@@ -31,9 +32,9 @@ var Logs = kernel.Operation{
 }
 
 const (
-	logNodesMost = 3  // nodes that one request reads
-	logLines     = 20 // lines in an answer, of all logs together
-	logsNamed    = 40 // logs that logs_end.sh lists
+	maxLogNodes = 3  // One request reads at most this many nodes.
+	maxLogLines = 20 // An answer shows about this many lines, of all logs together.
+	maxLogNames = 40 // An answer lists at most this many names of logs.
 
 	factLogDown   = "the process that is down"
 	factLogOthers = "nodes whose logs weren't read"
@@ -46,7 +47,7 @@ func planLogs(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pla
 	p, places := kernel.NewReadPlan(r), logPlaces(r, c, rs)
 	var others []string
 	for i, at := range places {
-		if i >= logNodesMost {
+		if i >= maxLogNodes {
 			others = append(others, at.node)
 			continue
 		}
@@ -67,7 +68,7 @@ func judgeLogs(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Resu
 	var missed []kernel.Verdict
 	for _, s := range p.Steps {
 		res, ran := rs.Of(stepLogs, s.Node)
-		if v, bad := logTrouble(r, c, res, ran); bad {
+		if v, bad := logFailure(r, c, res, ran); bad {
 			missed = append(missed, v)
 			continue
 		}
@@ -97,8 +98,8 @@ func judgeLogs(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Resu
 	return v
 }
 
-// logTrouble returns the verdict on a node whose logs weren't read, and false if they were.
-func logTrouble(r kernel.Request, c kernel.Cluster, res kernel.Result, ran bool) (kernel.Verdict, bool) {
+// logFailure returns the verdict on a node whose logs weren't read, and false if they were.
+func logFailure(r kernel.Request, c kernel.Cluster, res kernel.Result, ran bool) (kernel.Verdict, bool) {
 	switch {
 	case !ran || res.Trouble != "":
 		f, _ := failure.Why(res, failure.CleanExit)
@@ -118,15 +119,15 @@ func noLog(r kernel.Request, c kernel.Cluster, res kernel.Result) kernel.Verdict
 	first, list, _ := strings.Cut(strings.Join(kato.Lines(res.Output), "\n"), ":\n")
 	var names []string
 	for _, name := range strings.Fields(list) {
-		if kernel.CheckValue("NAME", kernel.KindName, name) == nil && len(names) < logsNamed {
+		if kernel.CheckValue("NAME", kernel.KindName, name) == nil && len(names) < maxLogNames {
 			names = append(names, name)
 		}
 	}
 	if len(names) == 0 {
 		why, _, _ := strings.Cut(first, "; there are")
-		return kernel.Verdict{Outcome: kernel.Failed, Summary: "No log was read on " + kernel.NodeName(res.Node) + ": " +
-			kato.Quotation(why, 160) + ".",
-			Next: kernel.Advise("To check whether that node is set up, type %s.", c.Command("status"))}
+		return kernel.Verdict{Outcome: kernel.Failed,
+			Summary: "No log was read on " + kernel.NodeName(res.Node) + ": " + kato.Quotation(why, 160) + ".",
+			Next:    kernel.Advise("To check whether that node is set up, type %s.", c.Command("status"))}
 	}
 	again := []string{"logs", append(prose.Nearest(r.Arg(0), names), names...)[0]}
 	if kato.IsIP(res.Node) {
@@ -134,9 +135,9 @@ func noLog(r kernel.Request, c kernel.Cluster, res kernel.Result) kernel.Verdict
 	} else {
 		again = kernel.WithNode(r, again...)
 	}
-	return kernel.Verdict{Outcome: kernel.Failed, Summary: fmt.Sprintf("There is no log %s on %s. Existing logs: %s.", r.Arg(0),
-		kernel.NodeName(res.Node),
-		strings.Join(names, ", ")), Next: kernel.Advise("For example, type %s.", c.Command(again...))}
+	return kernel.Verdict{Outcome: kernel.Failed,
+		Summary: fmt.Sprintf("There is no log %s on %s. Existing logs: %s.", r.Arg(0), kernel.NodeName(res.Node), strings.Join(names, ", ")),
+		Next:    kernel.Advise("For example, type %s.", c.Command(again...))}
 }
 
 // logExcerpt returns the last lines of each log that logs_end.sh has printed, and whether those are all of its lines.
@@ -165,7 +166,7 @@ func logExcerpt(read kernel.Results) (text string, whole bool) {
 	var b strings.Builder
 	whole = true
 	for _, f := range files {
-		from := entryStart(f.lines, max(0, len(f.lines)-max(2, logLines/len(files))))
+		from := entryStart(f.lines, max(0, len(f.lines)-max(2, maxLogLines/len(files))))
 		whole = whole && from == 0
 		fmt.Fprintf(&b, "%s:\n  %s\n", f.title, strings.Join(f.lines[from:], "\n  "))
 	}

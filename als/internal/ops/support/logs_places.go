@@ -14,14 +14,14 @@ import (
 // logPlace is a node on which a role or a process has its log.
 type logPlace struct {
 	node    string
-	log     string         // the name that logs_end.sh gets
-	process string         // the one in the worst condition; "" if kato didn't say
-	is      kato.Condition // of that process
+	log     string         // log is the name that logs_end.sh searches for.
+	process string         // process is the process in the worst condition, or "" if kato didn't say.
+	is      kato.Condition // is holds the condition of that process.
 }
 
-// Ranks order places by what their logs may explain, the most first.
+// A lower rank means that the log is more likely to explain a problem.
 const (
-	rankFallen = iota
+	rankCrashed = iota
 	rankStopped
 	rankRunning // The role runs, or its state is unknown.
 	rankSilent
@@ -30,7 +30,7 @@ const (
 func (p logPlace) rank() int {
 	switch {
 	case p.is == "FATAL", p.is == "BACKOFF", p.is == "EXITED":
-		return rankFallen
+		return rankCrashed
 	case p.is.Silent():
 		return rankSilent
 	case p.is == "", p.is == kato.Unknown, p.is.Healthy():
@@ -76,8 +76,8 @@ func partOfRole(role, name string) bool {
 	return name == role || kato.OwnProcess(role, name) || slices.Contains(kato.RolesSharing(name), role)
 }
 
-// logPlaceOn chooses the log to read on a node. logs_end.sh finds the logs that have the name in theirs. A role also has
-// processes with other names, such as fence of dea: if one of those is worst off, its log is read.
+// logPlaceOn chooses the log to read on a node. logs_end.sh finds the logs whose file names contain the name. A role also has
+// processes with other names, such as fence in the role dea. If such a process is in the worst condition, its log is read.
 func logPlaceOn(n kato.Node, name string, processes kato.Status) logPlace {
 	var named, others []logPlace
 	for _, process := range processes.Roles(n.IP) {

@@ -3,7 +3,7 @@
 package support
 
 import (
-	_ "embed" // the scripts that run on a node
+	_ "embed" // The directive go:embed needs this import.
 	"fmt"
 	"path"
 	"strconv"
@@ -17,12 +17,10 @@ import (
 	"alsbot/als/kato"
 )
 
-// Support: kato's own report.
-
 const (
 	familySupport = "support"
-	// reportMost limits the size of a report that is posted, in bytes.
-	reportMost = 50 << 20
+	// maxReportSize limits the size of a report that is posted, in bytes.
+	maxReportSize = 50 << 20
 )
 
 var stepReport = kernel.StepID{Key: "report", Label: "make the report"}
@@ -30,6 +28,7 @@ var stepReport = kernel.StepID{Key: "report", Label: "make the report"}
 //go:embed node/report_make.sh
 var reportMake string
 
+// Report is the operation `report`, which makes kato's report for support and sends it to the requester.
 var Report = kernel.Operation{
 	Name: "report", Family: familySupport, Effect: kernel.FixedEffect(kernel.Read), Private: true, Survey: true,
 	Summary: "make kato's report of the cluster, or of one node, for support",
@@ -75,8 +74,8 @@ func judgeReport(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 	switch {
 	case seen["sound"] != "yes":
 		v.Outcome, v.Summary, v.Next = kernel.Failed, "The report "+seen["file"]+" is damaged: gzip can't read it.", kernel.Advise("Try again.")
-	case bytes > reportMost:
-		v.Next = kernel.Advise("It stays there because it is larger than %s. Copy it with scp, then remove it.", prose.Size(reportMost))
+	case bytes > maxReportSize:
+		v.Next = kernel.Advise("It stays there because it is larger than %s. Copy it with scp, then remove it.", prose.Size(maxReportSize))
 	default:
 		v.Summary += " alsbot will send it to the requester by direct message, then remove it from the core."
 		v.File = reportFile(c, seen, bytes)

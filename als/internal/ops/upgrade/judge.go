@@ -11,12 +11,11 @@ import (
 	"alsbot/als/state"
 )
 
-// What an upgrade is to bring about: another version on every node, the same on all.
-
-// upgradeWants wants each node to have left the lowest version of before, and to be within the one that was
-// asked for. Between the numbers of ALS and of Stackato only the former can be seen.
+// upgradeWants wants every node to be above the lowest earlier version, or within the requested version, and all nodes to agree.
+// Version numbers of ALS and of Stackato can't be compared, so across them only a change of version is wanted.
 func upgradeWants(r kernel.Request, nodes []string, before state.State, roles []kernel.RoleOnNode) []state.Want {
-	want := state.Want{Relation: state.Above, Doubt: r.Has("resume")} // it may have had the new version since before the interruption
+	// With --resume, a node may have reached the new version before the interruption, so an unchanged version is no failure.
+	want := state.Want{Relation: state.Above, Doubt: r.Has("resume")}
 	var were []string
 	for _, ip := range nodes {
 		if v := before[state.Subject{Kind: judge.SubjectVersion, Node: ip}].Value; v != "" {
@@ -48,7 +47,7 @@ func upgradeWants(r kernel.Request, nodes []string, before state.State, roles []
 	return wants
 }
 
-func upgradeEnding(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
+func upgradeWording(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
 	nodes := upgradeNodes(r, c)
 	return judge.Wording{
 		Done:  prose.CountIs(len(nodes), "node") + " at " + now[state.Subject{Kind: judge.SubjectVersion, Node: nodes[0]}].Value,

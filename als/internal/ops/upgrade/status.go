@@ -10,6 +10,7 @@ import (
 	"alsbot/als/kato"
 )
 
+// Status is the operation `upgrade status`.
 var Status = kernel.Operation{
 	Name: "upgrade status", Family: familyUpgrade, Effect: kernel.FixedEffect(kernel.Read),
 	Summary: "show an upgrade's progress, node by node",

@@ -17,10 +17,6 @@ import (
 	"alsbot/als/kato"
 )
 
-// Upgrades: `kato node upgrade`. Without a flag, on the core, some versions
-// upgrade one node and others the whole cluster. So alsbot always passes a
-// flag.
-
 const (
 	familyUpgrade = "upgrade"
 
@@ -31,9 +27,7 @@ const (
 	upgradeCoreMemory = 1 << 30
 )
 
-var (
-	stepUpgrade = kernel.StepID{Key: "upgrade", Label: "upgrade"}
-)
+var stepUpgrade = kernel.StepID{Key: "upgrade", Label: "upgrade"}
 
 const upgradeDetail = "alsbot first checks every node's free disk and memory, SSH from the core, sudo without a password, all roles, " +
 	"and that no other kato job is running there.\n" +
@@ -44,9 +38,11 @@ const upgradeDetail = "alsbot first checks every node's free disk and memory, SS
 const upgradeLoses = "An upgrade loses custom buildpacks, files under /s/code, edits in /s/etc and /s/static, " +
 	"proxy settings of the app store, and health-check timeouts that were changed. Windows DEAs can't be upgraded."
 
+// Cluster is the operation `upgrade cluster`.
 var Cluster = upgradeOp("upgrade cluster", "upgrade every node to a new version", nil).
 	WithListing(kernel.TopicPatch, 80, "upgrade every node")
 
+// Node is the operation `upgrade node`.
 var Node = upgradeOp("upgrade node", "upgrade one node to a new version",
 	[]kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "this node; without it, the core"}}).
 	WithListing(kernel.TopicPatch, 90, "upgrade one node")
@@ -68,7 +64,7 @@ func upgradeOp(name, summary string, flags []kernel.Flag) kernel.Operation {
 			kernel.Flag{Name: "rollback", Help: "go back to the old version (ALS 1.0 only)"}),
 		Checks: upgradeChecks,
 		Plan:   planUpgrade,
-		Judge:  judge.ByWants(upgradeEnding),
+		Judge:  judge.ByWants(upgradeWording),
 		Shows:  kernel.FixedShows("upgrade status", "status"),
 
 		EarlierWants: earlierUpgradeWants,
@@ -152,7 +148,8 @@ func upgradeChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 	for _, ip := range slices.Concat(nodes, otherNodes(c, nodes)) {
 		steps = append(steps, versionStep(c, probe.VersionID, ip))
 	}
-	for _, n := range c.NodesWith("dea") { // those that aren't upgraded take over the apps of the others
+	// Measure all DEAs, because those that aren't upgraded take over the apps of the others.
+	for _, n := range c.NodesWith("dea") {
 		steps = append(steps, precheck.RoomProbe(c.StepNode(n.IP)))
 	}
 	if r.Has("resume") {
@@ -190,9 +187,9 @@ func RequiredRoom(c kernel.Cluster, ip string) (disk, memory int64) {
 	return upgradeDisk, upgradeMemory
 }
 
-// deaRoom notes how much memory the DEAs have free for each other's
+// deaMemoryNotes notes how much memory the DEAs have free for each other's
 // applications.
-func deaRoom(c kernel.Cluster, rs kernel.Results, nodes []string) []string {
+func deaMemoryNotes(c kernel.Cluster, rs kernel.Results, nodes []string) []string {
 	var free []string
 	empties := false
 	for _, n := range c.NodesWith("dea") {
@@ -204,7 +201,8 @@ func deaRoom(c kernel.Cluster, rs kernel.Results, nodes []string) []string {
 		}
 		free = append(free, n.IP+" "+words)
 	}
-	if !empties || len(free) == 1 { // its applications stop
+	// No note is needed if no DEA is upgraded. upgradeFindings warns if there is only one DEA.
+	if !empties || len(free) == 1 {
 		return nil
 	}
 	return []string{"Each DEA is emptied in turn: the others must have room for its applications. Free memory now: " + prose.List(free) + "."}
@@ -218,7 +216,8 @@ func planUpgrade(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.
 	}
 	nodes := upgradeNodes(r, c)
 	precheck.Apply(&p, c, upgradeNeeds(c, nodes), rs)
-	status, _ := probe.ReadStatus(c, rs, probe.RolesID) // RolesRun tells of what can't be read
+	// The error is ignored, because the precondition RolesRun has already reported it.
+	status, _ := probe.ReadStatus(c, rs, probe.RolesID)
 	p.Findings.Add(upgradeFindings(c, nodes, status)...)
 	if under, err := probe.ReadStep(rs, probe.UpgradeID, kato.ReadUpgrade); r.Has("resume") && err == nil && len(under) == 0 {
 		p.Findings.Stop("no upgrade is in progress, so there is none to resume",
@@ -246,11 +245,11 @@ func planUpgrade(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.
 	}
 	p.Roles = kernel.RolesOnNodes(c, nodes, status)
 	p.Facts = []kernel.Fact{{Key: "upgrade-order", Name: "nodes, in this order", Value: prose.JoinAll(versions)},
-		{Key: "to", Name: "to", Value: orNewest(r)},
+		{Key: "to", Name: "to", Value: targetVersion(r)},
 		{Key: "restarting-roles", Name: "roles that restart", Value: prose.TextOrNone(kernel.AllRoleWords(p.Roles))}}
-	p.Verify = append(p.Verify, probe.Kato(c, probe.RolesAfterID, "status"), probe.Kato(c, probe.UpgradeAfterID, "node",
-		"upgrade", "--status"))
-	p.Steps = []kernel.Step{stepUpgrade.Step(kernel.Core, upgradeLine(r, c, nodes)).WithLimit(12 * time.Hour)}
+	p.Verify = append(p.Verify, probe.Kato(c, probe.RolesAfterID, "status"),
+		probe.Kato(c, probe.UpgradeAfterID, "node", "upgrade", "--status"))
+	p.Steps = []kernel.Step{stepUpgrade.Step(kernel.Core, upgradeArgv(r, c, nodes)).WithLimit(12 * time.Hour)}
 	if !judge.WithMaintenance(c, &p, rs) {
 		return p, nil
 	}
@@ -258,11 +257,13 @@ func planUpgrade(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.
 	judge.SetWants(&p, c, rs, "", append(wants, judge.ModeWants(p)...)...)
 	p.Notes = append(append(append(p.Notes, p.DurationNote(c)...), upgradeLoses,
 		"Nodes restart. The core downloads from the vendor's hosts; if it needs a proxy, set it in the environment of kato's user."),
-		deaRoom(c, rs, nodes)...)
+		deaMemoryNotes(c, rs, nodes)...)
 	return p, nil
 }
 
-func upgradeLine(r kernel.Request, c kernel.Cluster, nodes []string) []string {
+// upgradeArgv returns the command `kato node upgrade`. It always has --cluster or --node: without either, some versions of kato
+// upgrade one node and others the whole cluster.
+func upgradeArgv(r kernel.Request, c kernel.Cluster, nodes []string) []string {
 	argv := c.KatoArgv("node", "upgrade")
 	if r.Operation == "upgrade cluster" {
 		argv = append(argv, "--cluster")
@@ -280,7 +281,7 @@ func upgradeLine(r kernel.Request, c kernel.Cluster, nodes []string) []string {
 	return append(argv, "--skip-confirmation")
 }
 
-func orNewest(r kernel.Request) string {
+func targetVersion(r kernel.Request) string {
 	switch {
 	case r.Has("rollback"):
 		return "the version before"
