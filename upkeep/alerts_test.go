@@ -57,21 +57,24 @@ func (c checker) approved(command string) string {
 	return id
 }
 
+// Checks are minutes apart. With real SSH and no pause, a check could share a connection attempt of the check before it.
 func TestAnOutageIsToldOnceAndSoIsItsEnd(t *testing.T) {
-	c := newChecker(t)
-	const down = "down@10.0.0.10"
-	for range 2 { // single misses don't add up
+	enginetest.Bubble(t, nil, func(_ *testing.T, h *enginetest.Rig) {
+		c := checker{h}
+		const down = "down@10.0.0.10"
+		for range 2 { // single misses don't add up
+			c.Fault(down, "yes")
+			c.says("")
+			c.Fault(down, "")
+			c.says("")
+		}
 		c.Fault(down, "yes")
-		c.says("")
+		c.says("", "@prod is unreachable since", "")
+		c.Restart()
+		c.says("", "")
 		c.Fault(down, "")
-		c.says("")
-	}
-	c.Fault(down, "yes")
-	c.says("", "@prod is unreachable since", "")
-	c.Restart()
-	c.says("", "")
-	c.Fault(down, "")
-	c.says("@prod is reachable again", "")
+		c.says("@prod is reachable again", "")
+	})
 }
 
 func TestEachRoleThatFallsIsToldOnce(t *testing.T) {
