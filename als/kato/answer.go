@@ -1,7 +1,8 @@
-// Package kato parses the output of kato, the administration tool of ALS, and of other commands on the nodes. A line that a parser
-// doesn't understand makes the output unreadable: it is never taken for "none" or "healthy". The same holds for empty output and
-// for output that breaks off, because kato may be killed at any time. With an error, a parser also returns the part that it could
-// read. That part may be shown to people, but nothing may be concluded from it.
+// Package kato parses the output of kato, the administration tool of ALS, and of other commands on the nodes.
+//
+// A line that a parser doesn't understand makes the output unreadable: it is never taken for "none" or "healthy". The same
+// holds for empty output and for output that breaks off, because kato may be killed at any time. With an error, a parser also
+// returns the part that it could read. That part may be shown to people, but nothing may be concluded from it.
 package kato
 
 import (

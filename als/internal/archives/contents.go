@@ -79,8 +79,8 @@ var Services = []string{"filesystem", "harbor", "mysql", "postgresql", "mongodb"
 // defaultBand is the default of Cluster.Band.
 const defaultBand = 0.5
 
-// LeastSize returns the size below which an archive is suspect: a fraction of the median size of earlier archives.
-func LeastSize(c kernel.Cluster) int64 {
+// MinSize returns the size below which an archive is suspect: a fraction of the median size of earlier archives.
+func MinSize(c kernel.Cluster) int64 {
 	return int64(float64(UsualSize(c.History)) * cmp.Or(c.Band, defaultBand))
 }
 

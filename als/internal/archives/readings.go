@@ -155,9 +155,9 @@ func IsPresent(state string) bool { return state == backups.Sound || state == St
 // StateUnreachable is a reading's state if nothing could be learned of the copy.
 const StateUnreachable = "unreachable"
 
-// Reading interprets the output of a script that has read an archive in full. It returns the state to record and a sentence for
+// ReadOutcome interprets the output of a script that has read an archive in full. It returns the state to record and a sentence for
 // people. Both are "" if the output has no result.
-func Reading(a backups.Archive, where string, seen map[string]string) (state, words string) {
+func ReadOutcome(a backups.Archive, where string, seen map[string]string) (state, words string) {
 	why := kato.Quotation(seen["why"], 300)
 	switch {
 	case seen["state"] == "missing" && a.Hidden(seen["point"]):

@@ -29,6 +29,7 @@ func Question(r kernel.Request, c kernel.Cluster, p kernel.Plan) string {
 	if w["{roles}"] = []string{"everything"}; len(r.Args) > 0 {
 		w["{roles}"] = []string{prose.NameOrCount(r.Args, "role")}
 	}
+	// The last word of the name gives the scope. This also holds for procedures of the config, such as "drain node".
 	if node := cmp.Or(r.Flag(kernel.FlagNode), p.FactByKey("node").Value); node != "" && !strings.HasSuffix(r.Operation, " cluster") {
 		w["{target}"] = []string{node + " of @" + r.Cluster}
 	} else if strings.HasSuffix(r.Operation, " node") || r.Has(probe.FlagOnlyThis) {
@@ -90,7 +91,7 @@ func Extent(p kernel.Plan) string {
 	if p.RoleAction() == kernel.RestartsRoles && len(i.Nodes) > 1 {
 		said = append(said, "One node at a time.")
 	}
-	if dea := p.FactByKey(FactFirst).Value; dea != "" {
+	if dea := p.FactByKey(FactFirstDEA).Value; dea != "" {
 		said = append(said, dea+" goes first, the others only if it is well.")
 	}
 	if p.Restore == 0 || i.Last != kernel.DurationUnknown {
@@ -135,8 +136,8 @@ func NothingYet(r kernel.Request, p kernel.Plan) string {
 	return now + ". alsbot checks again at that time, and " + then + "."
 }
 
-// FactFirst is the key of the fact that names the DEA which is changed and checked before the others.
-const FactFirst = "first-node"
+// FactFirstDEA is the key of the fact that names the DEA which is changed and checked before the others.
+const FactFirstDEA = "first-node"
 
 // RestoreWords says how long the last test restore took.
 func RestoreWords(p kernel.Plan) string {

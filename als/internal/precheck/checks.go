@@ -103,19 +103,19 @@ var SudoAsksNothing = Check{
 
 // FreeDisk checks that so many bytes of disk are free.
 func FreeDisk(need int64) Check {
-	return ReadRoom("disk", "free", need, kernel.Stop, "archives and versions are unpacked there, and a full disk would interrupt this",
+	return FreeResource("disk", "free", need, kernel.Stop, "archives and versions are unpacked there, and a full disk would interrupt this",
 		kernel.Advise("Make room on NODE."))
 }
 
 // FreeMemory checks that so many bytes of memory are free.
 func FreeMemory(need int64) Check {
-	return ReadRoom("memory", "memory", need, kernel.Warn, "processes that restart may be killed when memory runs out",
+	return FreeResource("memory", "memory", need, kernel.Warn, "processes that restart may be killed when memory runs out",
 		kernel.Advise("Stop roles on NODE that you don't need right now."))
 }
 
-// ReadRoom returns a check that at least need bytes of a resource are free. The argument "what" names the resource in messages,
+// FreeResource returns a check that at least need bytes of a resource are free. The argument "what" names the resource in messages,
 // and key names it in the output of RoomProbe.
-func ReadRoom(what, key string, need int64, level kernel.Level, why string, fix kernel.Advice) Check {
+func FreeResource(what, key string, need int64, level kernel.Level, why string, fix kernel.Advice) Check {
 	return Check{
 		Name: "enough " + what + " is free", Key: "free-" + what, Why: why, Fix: fix,
 		probes: func(_ kernel.Cluster, node string) []kernel.Step { return []kernel.Step{RoomProbe(node)} },

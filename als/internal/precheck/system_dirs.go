@@ -26,6 +26,6 @@ func RefuseSystemDir(dir, s string) error {
 	return kernel.Refuse(ChooseBackupDir, "%s is part of the node's operating system (%s), so archives can't go there", dir, s)
 }
 
-// OldPlaces returns the directories where the data is, unless it was relocated
+// DataDirs returns the directories where the data is, unless it was relocated
 // before: that of ALS, and that of Stackato.
-func OldPlaces(what string) []string { return []string{"/var/helion/" + what, "/var/stackato/" + what} }
+func DataDirs(what string) []string { return []string{"/var/helion/" + what, "/var/stackato/" + what} }

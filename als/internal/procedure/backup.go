@@ -75,7 +75,7 @@ func (f *neededFile) provide(out *kernel.Plan, c kernel.Cluster, w kernel.Placeh
 	out.Findings.Add(archives.Doubts(a)...)
 	out.Notes = append(out.Notes, archives.AgeNote(c, a))
 	read, _ := rs.Of(probeFile, f.Node)
-	state, _ := archives.Reading(a, "", kernel.KeyValues(read.Output))
+	state, _ := archives.ReadOutcome(a, "", kernel.KeyValues(read.Output))
 	if read.OK() && state == backups.Sound {
 		unchanged := archives.UnchangedStep(f.Node, a.Path, a.SHA256)
 		unchanged.Expect = &kernel.Expect{Else: "the backup's file on {HERE} is no longer the one that was approved",

@@ -56,7 +56,7 @@ func ProducedFiles(p kernel.Plan, c kernel.Cluster, rs kernel.Results) (out []ba
 			}
 		}
 		refuted := !s.OfHook() && failsVerification(s.Produces, p, rs)
-		if least := archives.LeastSize(c); bytes < least {
+		if least := archives.MinSize(c); bytes < least {
 			a.Verdict, a.OnlySmall = backups.Suspect, !refuted
 			doubts = append(doubts, fmt.Sprintf("%s is suspect: it has only %d bytes; going by earlier ones, the minimum is %d.",
 				s.Produces, bytes, least))

@@ -81,7 +81,7 @@ func archiveState(c kernel.Cluster, a backups.Archive, seen map[string]string, r
 	}
 	wants = []state.Want{
 		{Subject: state.Subject{Kind: factFiles}, Relation: state.AtLeast, Value: "1", Doubt: true},
-		{Subject: state.Subject{Kind: factSize}, Relation: state.AtLeast, Value: fmt.Sprintf("%d bytes", archives.LeastSize(c)), Doubt: true},
+		{Subject: state.Subject{Kind: factSize}, Relation: state.AtLeast, Value: fmt.Sprintf("%d bytes", archives.MinSize(c)), Doubt: true},
 	}
 	report := katoWarning(export)
 	if report == "" && export.Cut {

@@ -96,7 +96,7 @@ func WithReadings(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel
 			switch {
 			case a.Cluster != c.Name || a.Node == "":
 			case c.StepNode(a.Node) == c.StepNode(probe.Node):
-				states[a.Run], _ = archives.Reading(a, "", seen)
+				states[a.Run], _ = archives.ReadOutcome(a, "", seen)
 			case archives.IsAt(c, a, c.StepNode(probe.Node), file, archives.ReadMount(seen)) && kernel.SHA256Pattern.MatchString(seen["sha256"]) &&
 				seen["sha256"] != a.SHA256:
 				states[a.Run] = backups.Altered

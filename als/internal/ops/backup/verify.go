@@ -90,7 +90,7 @@ func judgeVerify(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 		return probe.UnreadVerdict(f.Finding)
 	}
 	seen := kernel.KeyValues(res.Output)
-	state, found := archives.Reading(a, where, seen)
+	state, found := archives.ReadOutcome(a, where, seen)
 	if state == "" {
 		return probe.UnreadVerdict(kernel.Finding{Level: kernel.Stop, Text: where + " couldn't be read",
 			Fix: kernel.Advise("Check that the login user can read it.")})

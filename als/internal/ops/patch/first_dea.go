@@ -86,7 +86,7 @@ func withFirstDEA(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 	// Every version of kato can patch the node on which it runs.
 	r.Flags = map[string][]string{kernel.FlagNode: {dea}, probe.FlagOnlyThis: {""}}
 	p.Steps = slices.Insert(p.Steps, 0, stepFirst.Step(dea, patchArgv(r, c)))
-	p.Facts = append(p.Facts, kernel.Fact{Key: impact.FactFirst, Name: "first", Value: dea})
+	p.Facts = append(p.Facts, kernel.Fact{Key: impact.FactFirstDEA, Name: "first", Value: dea})
 	p.Between = slices.Concat(instanceProbes(c), patchNodesProbe(c, probe.PatchNodesAfterID),
 		[]kernel.Step{patchesProbe(r, c, probe.PatchesAfterID)})
 	p.Patience = appsTimeout

@@ -273,7 +273,7 @@ type importSize struct {
 // the size of the import. It only warns, since some data may belong on other
 // nodes.
 func checkImportRoom(p *kernel.Plan, c kernel.Cluster, node string, size importSize, rs kernel.Results) {
-	disk := precheck.ReadRoom("disk", "free", prose.AddSizes(size.bytes, size.archive), kernel.Warn,
+	disk := precheck.FreeResource("disk", "free", prose.AddSizes(size.bytes, size.archive), kernel.Warn,
 		"an import wipes first, and a full disk would then leave only part of the new data",
 		kernel.Advise("Make room on NODE first. Data for other nodes or filesystems must fit there: check with %s.", kernel.Typed("df")))
 	if f, found := (precheck.Need{Check: disk, Node: node, Warn: true}).Finding(c, rs); found {

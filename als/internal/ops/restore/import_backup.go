@@ -73,7 +73,7 @@ func backupFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results,
 	probe, _ := rs.Of(archives.ReadID, "")
 	seen, there := kernel.KeyValues(probe.Output), put.LocalPath(c)
 	if probe.OK() && seen["sha256"] == a.SHA256 {
-		if state, _ := archives.Reading(a, "", seen); state == backups.Damaged {
+		if state, _ := archives.ReadOutcome(a, "", seen); state == backups.Damaged {
 			p.Findings.Stop(fmt.Sprintf("backup %s is damaged: %s can't read %s in full: %s", a.Run, kernel.NodeName(put.Node), there,
 				kato.Quotation(cmp.Or(seen["why"], "tar failed"), 200)), kernel.Advise("Use a different backup.").NeedingOtherWords())
 		}

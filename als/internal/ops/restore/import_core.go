@@ -50,7 +50,7 @@ func oldCoreProbes(host, node string) []kernel.Step {
 func measureCommand() string {
 	words := `s=; sudo -n true 2>/dev/null && s="sudo -n"; `
 	for _, what := range []string{"services", "droplets"} {
-		words += "for d in " + strings.Join(precheck.OldPlaces(what), "/ ") +
+		words += "for d in " + strings.Join(precheck.DataDirs(what), "/ ") +
 			`/; do [ -d "$d" ] || continue; $s du -s -k "$d" 2>/dev/null || echo partly; break; done; `
 	}
 	return words + "exit 0"

@@ -87,7 +87,7 @@ func relocateOp(what, summary, example string) kernel.Operation {
 				return nil, err
 			}
 			probes := []kernel.Step{probePlace.Probe(c.StepNode(ip), kernel.Script(placeProbe, "alsbot-place", r.Arg(0), what)), probe.Roles(c),
-				dataStep(probeData, c.StepNode(ip), precheck.OldPlaces(what)...)}
+				dataStep(probeData, c.StepNode(ip), precheck.DataDirs(what)...)}
 			return append(probes, precheck.Probes(c, precheck.NoOtherJobs(c.StepNode(ip)))...), nil
 		},
 		Plan:  planRelocate,
@@ -174,14 +174,14 @@ func planRelocate(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel
 		{Key: "to", Name: "to", Value: to + " on " + kato.QuotedName(seen["mount"], 100)}}, pausedFacts(all, pairs)...)
 	p.Steps = []kernel.Step{
 		stepStopNode.Step(node, stop),
-		dataStep(stepBefore, node, precheck.OldPlaces(what)...),
+		dataStep(stepBefore, node, precheck.DataDirs(what)...),
 		stepRelocate.Step(node, c.KatoArgv("relocate", what, to)),
 		dataStep(stepAfter, node, to),
 	}
 	if len(pairs) > 0 {
 		p.Steps = append(p.Steps, stepStartNode.Step(node, start).AsCleanup())
 	}
-	p.Verify = []kernel.Step{dataStep(probePlaceAfter, node, to), dataStep(probeDataAfter, node, precheck.OldPlaces(what)...),
+	p.Verify = []kernel.Step{dataStep(probePlaceAfter, node, to), dataStep(probeDataAfter, node, precheck.DataDirs(what)...),
 		probe.Kato(c, probe.RolesAfterID, "status")}
 	p.Roles = pairs
 	judge.SetWants(&p, c, rs, "", append(relocateWants(seen["real"], seen["device"]), judge.RoleWants(pairs, "running")...)...)
