@@ -48,6 +48,22 @@ func TestTwoTimesAreTwoActs(t *testing.T) {
 	})
 }
 
+func TestATwinThatWillNotStartDisplacesNoRun(t *testing.T) {
+	bubble.Test(t, bubble.Options{Config: withGlass}, func(t *testing.T, b *bubble.Bubble) {
+		overtaken := request(t, b, "restart router"+atNight)
+		b.Sleep(time.Minute)
+		b.Ended(b.Say(scene.Ann, forcedRestart).Run, runs.Succeeded)
+		b.Sleep(time.Minute)
+		again := request(t, b, "restart router"+atNight)
+		if list := b.Say(scene.Ann, "approvals").Text; strings.Contains(list, "will do the same") {
+			t.Error(list)
+		}
+		b.SleepUntil(night)
+		b.Ended(overtaken, runs.Void)
+		b.Ended(again, runs.Succeeded)
+	})
+}
+
 func TestRightsAreLookedUpBeforeEveryStart(t *testing.T) {
 	bubble.Test(t, bubble.Options{Config: withGlass}, func(t *testing.T, b *bubble.Bubble) {
 		later := request(t, b, "restart dea"+atNight)

@@ -34,7 +34,23 @@ func MomentOf(r runs.Run, a runs.Approval) gate.Moment {
 // AskGate asks the gate about a run, with the stored facts and those that the caller has just found.
 func (q *Manager) AskGate(tx store.Tx, r runs.Run, moment gate.Moment, found gate.Found) (gate.Answer, error) {
 	now := time.Now()
-	f := gate.Facts{Moment: moment, Policy: q.Rules.GatePolicy(r), Found: found}
+	f, err := q.factsOf(tx, r, moment, now)
+	if f.Found = found; err == nil && moment == gate.Forecast && f.Twin == nil && watchesForTwins(r, f.Policy) {
+		f.Twin, err = q.queuedTwin(tx, r, now)
+	}
+	if err != nil {
+		return gate.Answer{}, err
+	}
+	return gate.Decide(r, now, f), nil
+}
+
+func watchesForTwins(r runs.Run, p gate.Policy) bool {
+	return (r.State == runs.Awaiting || r.State == runs.Queued) && gate.WatchesForTwins(r, p)
+}
+
+// factsOf returns the facts that are on record about a run.
+func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.Time) (gate.Facts, error) {
+	f := gate.Facts{Moment: moment, Policy: q.Rules.GatePolicy(r)}
 	var errs [4]error
 	if r.State != runs.Planned {
 		f.Approval, _, errs[0] = runs.GetApproval(tx, r.ID)
@@ -45,16 +61,10 @@ func (q *Manager) AskGate(tx store.Tx, r runs.Run, moment gate.Moment, found gat
 		f.Queue, errs[2] = queueFacts(tx, r)
 	}
 	// The search for a twin reads the audit log since the request, so a run for later is spared it until it is due.
-	if open := r.State == runs.Awaiting || r.State == runs.Queued; open && gate.WatchesForTwins(r, f.Policy) &&
-		(moment != gate.Queued || !startsAt.After(now)) {
-		if f.Twin, errs[3] = begunTwin(tx, r); f.Twin == nil && errs[3] == nil && moment == gate.Forecast {
-			f.Twin, errs[3] = q.queuedTwin(tx, r)
-		}
+	if watchesForTwins(r, f.Policy) && (moment != gate.Queued || !startsAt.After(now)) {
+		f.Twin, errs[3] = begunTwin(tx, r)
 	}
-	if err := errors.Join(errs[:]...); err != nil {
-		return gate.Answer{}, err
-	}
-	return gate.Decide(r, now, f), nil
+	return f, errors.Join(errs[:]...)
 }
 
 // ConsultGate is AskGate in its own read-only transaction.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"alsbot/als"
 	"alsbot/internal/gate"
@@ -51,14 +52,18 @@ func begunTwin(tx store.Tx, r runs.Run) (*runs.Run, error) {
 	return nil, nil
 }
 
-// queuedTwin returns a twin that is queued to start before a run; nil if there is none.
-func (q *Manager) queuedTwin(tx store.Tx, r runs.Run) (twin *runs.Run, err error) {
+// queuedTwin returns a twin that is queued before a run and is going to start; nil if there is none.
+func (q *Manager) queuedTwin(tx store.Tx, r runs.Run, now time.Time) (twin *runs.Run, err error) {
 	own := q.Position(r)
 	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(other runs.Run) error {
-		if twin == nil && isTwin(other, r) && other.Plan.Nothing == "" && gate.Compare(q.Position(other), own) < 0 {
+		if twin != nil || !isTwin(other, r) || other.Plan.Nothing != "" || gate.Compare(q.Position(other), own) >= 0 {
+			return nil
+		}
+		f, err := q.factsOf(tx, other, gate.Forecast, now)
+		if ans := gate.Decide(other, now, f); !ans.Ends() && !ans.Asks {
 			twin = &other
 		}
-		return nil
+		return err
 	})
 	return twin, err
 }
