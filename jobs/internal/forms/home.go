@@ -99,13 +99,15 @@ func (b *Builder) homeRuns(tx store.Tx, by runs.Principal, seen access.Clusters,
 		return err
 	})
 	read := 0
-	return errors.Join(err, runs.Latest(tx, "", func(r runs.Run) bool {
-		if b.Rights.SamePerson(by, r.By) && r.State.Final() && seen.Has(r.Request.Cluster) {
-			h.Mine = append(h.Mine, r)
+	unlisted := runs.LatestHeads(tx, "", func(head runs.Run) bool {
+		if b.Rights.SamePerson(by, head.By) && head.State.Final() && seen.Has(head.Request.Cluster) {
+			r, _, unread := runs.Get(tx, head.ID)
+			h.Mine, err = append(h.Mine, r), errors.Join(err, unread)
 		}
 		read++
 		return len(h.Mine) < homeRuns && read < homeReadBack
-	}))
+	})
+	return errors.Join(err, unlisted)
 }
 
 // schedulesIn returns the schedules in a list of what is coming, with the paused ones last.
