@@ -10,9 +10,9 @@
 // The test doesn't ask alsbot's gate what is right. It keeps its own record of what people did, and compares that with what
 // the nodes were sent and with what Slack shows.
 //
-//	go test ./sim/week                           # 20 weeks
-//	go test ./sim/week -weeks 500 -seed 1000     # the seeds 1000 to 1499
-//	go test ./sim/week -weeks 1 -seed 7 -story   # one week, with its story
+//	go test ./test/week                           # 20 weeks
+//	go test ./test/week -weeks 500 -seed 1000     # the seeds 1000 to 1499
+//	go test ./test/week -weeks 1 -seed 7 -story   # one week, with its story
 //
 // A seed decides all that people do and all that breaks. It doesn't decide the IDs of runs, or the order of goroutines that wake
 // at the same moment: to see a race again, add -count.

@@ -47,8 +47,8 @@ func nothingToDo(r runs.Run) bool {
 // checkTold checks that a run's message shows its end, and that the requester was mentioned unless the end came at once or by their wish.
 func (w *week) checkTold(r *request, run runs.Run, messages []workspace.Message) {
 	i := slices.IndexFunc(messages, func(m workspace.Message) bool {
-		text := strings.ToLower(m.Fallback)
-		return m.Thread == "" && strings.Contains(text, "run "+r.id) && strings.Contains(text, string(run.State))
+		head, _, _ := strings.Cut(strings.ToLower(m.Fallback), ". ") // The rest may be about other runs.
+		return m.Thread == "" && strings.HasSuffix(head, "run "+r.id) && strings.Contains(head, string(run.State))
 	})
 	if i < 0 {
 		w.fail("%s is %s, and no message in #prod says so", r, run.State)

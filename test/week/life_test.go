@@ -67,11 +67,11 @@ func newLife(r *rand.Rand) *life {
 // acts returns the acts of the week in order. No two have the same time.
 func (l *life) acts() []act {
 	episodes := []func(time.Time){l.request, l.request, l.request, l.plannedNight, l.plannedNight, l.plannedNight, l.freeze, l.emergency,
-		l.emergency, l.nodeOutage, l.nodeOutage, l.slackOutage, l.restart, l.reload, l.fallenRole}
-	for range 14 {
+		l.emergency, l.nodeOutage, l.nodeOutage, l.slackOutage, l.restart, l.reload, l.fallenRole, l.freeze}
+	for range 10 {
 		oneOf(l, episodes)(l.begins.Add(l.between(time.Minute, 5*day)))
 	}
-	for range 5 {
+	for range 2 {
 		l.at(l.begins.Add(l.between(time.Minute, 7*day)), (*week).look)
 	}
 	slices.SortStableFunc(l.planned, func(a, b act) int { return a.at.Compare(b.at) })
@@ -232,7 +232,8 @@ func (l *life) emergency(t time.Time) {
 
 // outage plans that a part is away for seconds, minutes or hours.
 func (l *life) outage(t time.Time, p part) {
-	length := oneOf(l, []time.Duration{8 * time.Second, 8 * time.Second, l.between(time.Minute, 15*time.Minute), l.between(time.Hour, 8*time.Hour)})
+	long := l.between(time.Hour, oneOf(l, []time.Duration{2 * time.Hour, 3 * time.Hour, 8 * time.Hour}))
+	length := oneOf(l, []time.Duration{8 * time.Second, 8 * time.Second, l.between(time.Minute, 15*time.Minute), long})
 	l.at(t, func(w *week) { w.setAway(p, 1) })
 	if p == nodes {
 		l.at(t.Add(length-time.Second), (*week).look)

@@ -86,6 +86,9 @@ type request struct {
 }
 
 func (r *request) String() string {
+	if r.id == "" {
+		return "schedule " + r.schedule
+	}
 	if r.schedule != "" {
 		return fmt.Sprintf("run %s (%s, schedule %s)", r.id, r.command, r.schedule)
 	}

@@ -41,6 +41,7 @@ func (w *week) checkComing(f *forecast) {
 		case r == nil:
 		case r.began.IsZero():
 			w.checkNotBegun(r, e, f.at)
+		case e.Skipped != "" && w.blamesSurprise(e.Skipped):
 		case e.Skipped != "":
 			w.fail("%s started, although at %s alsbot said that it won't: %s", r, w.clock(f.at), e.Skipped)
 		case r.began.Before(e.At), r.began.After(e.At) && !e.InQueue && !w.busy(r, e.At, e.At):
@@ -94,13 +95,28 @@ func (w *week) checkNotBegun(r *request, e report.Event, since time.Time) {
 	}
 	switch {
 	case run.State == runs.Succeeded && nothingToDo(run):
-	case w.lacksConsent(r) != "": // Rights are looked up at the start.
-	case strings.Contains(run.Trouble, "changed after"): // So is the cluster.
+	case e.Asks && w.lacksConsent(r) != "":
+	case surprised(run), w.blamesSurprise(run.Trouble):
 	case r.id != "" && w.frozen(r, e.At) == "" && w.busy(r, since, time.Now()): // What ran before it has delayed it, or has ended it.
 	case r.id != "" && w.busy(r, e.At, e.At):
 	default:
 		w.fail("%s didn't start, although at %s alsbot announced it for %s: %s %s", r, w.clock(since), w.clock(e.At), run.State, run.Why())
 	}
+}
+
+// surprised reports whether a run has ended by what alsbot looks up only at the start: people's rights, and the cluster.
+func surprised(r runs.Run) bool {
+	return strings.Contains(r.Trouble, "no longer has") || strings.Contains(r.Trouble, "changed after")
+}
+
+// blamesSurprise reports whether the reason why a run doesn't start names a run that was surprised.
+func (w *week) blamesSurprise(reason string) bool {
+	for id := range w.requests {
+		if strings.Contains(reason, id) && surprised(w.Run(id)) {
+			return true
+		}
+	}
+	return false
 }
 
 // busy reports whether a run other than r was at work at some moment of a time.

@@ -34,11 +34,11 @@ func TestMain(m *testing.M) {
 
 func TestWeeks(t *testing.T) {
 	var mu sync.Mutex
-	seen := map[sight]int{}
+	seen, passed := map[sight]int{}, 0
 	t.Cleanup(func() {
 		for _, s := range sights {
 			t.Logf("%5d × %s", seen[s], s)
-			if seen[s] == 0 && len(seen) > 0 && *weeks >= usualWeeks && !t.Failed() {
+			if seen[s] == 0 && passed >= usualWeeks && *firstSeed == 1 {
 				t.Errorf("this happened in no week, so the checks prove nothing about it: %s", s)
 			}
 		}
@@ -49,6 +49,7 @@ func TestWeeks(t *testing.T) {
 			w := play(t, seed)
 			mu.Lock()
 			defer mu.Unlock()
+			passed++
 			for s, n := range w.seen {
 				seen[s] += n
 			}
@@ -103,7 +104,7 @@ func play(t *testing.T, seed uint64) *week {
 		w.t, w.Bubble = t, b
 		defer func() {
 			if t.Failed() || *tellStory {
-				fmt.Fprintf(t.Output(), "To play this week again: go test ./sim/week -weeks 1 -seed %d -story\n%s", seed, w.told())
+				fmt.Fprintf(t.Output(), "To play this week again: go test ./test/week -weeks 1 -seed %d -story\n%s", seed, w.told())
 			}
 		}()
 		w.setUp()
