@@ -58,7 +58,9 @@ func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.
 	startsAt := gate.StartsAt(r, now, f.Policy)
 	f.Freezes, errs[1] = q.freezesAt(tx, f.Cluster, startsAt)
 	if !r.Queued.IsZero() && r.State != runs.Running {
-		f.Queue, errs[2] = queueFacts(tx, r)
+		if f.Queue, errs[2] = queueFacts(tx, r); errs[2] == nil {
+			f.Queue.Ahead, errs[2] = q.withoutNeedless(tx, f.Queue.Ahead)
+		}
 	}
 	// The search for a twin reads the audit log since the request, so a run for later is spared it until it is due.
 	if watchesForTwins(r, f.Policy) && (moment != gate.Queued || !startsAt.After(now)) {

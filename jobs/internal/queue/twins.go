@@ -2,6 +2,7 @@ package queue
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -50,6 +51,21 @@ func begunTwin(tx store.Tx, r runs.Run) (*runs.Run, error) {
 		}
 	}
 	return nil, nil
+}
+
+// withoutNeedless removes from the heads of some runs those that are void because a twin has done their work. Such an end is no
+// failure, and must not keep the runs behind it from starting.
+func (q *Manager) withoutNeedless(tx store.Tx, heads []runs.Run) (_ []runs.Run, err error) {
+	rest := slices.DeleteFunc(heads, func(head runs.Run) bool {
+		if head.State != runs.Void {
+			return false
+		}
+		r, _, unread := runs.Get(tx, head.ID)
+		twin, unknown := begunTwin(tx, r)
+		err = errors.Join(err, unread, unknown)
+		return twin != nil && !twin.Started.After(r.Ended) && gate.WatchesForTwins(r, q.Rules.GatePolicy(r))
+	})
+	return rest, err
 }
 
 // queuedTwin returns a twin that is queued before a run and is going to start; nil if there is none.
