@@ -5,14 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/fanout"
 	"alsbot/jobs/internal/driver"
 )
 
@@ -21,8 +21,6 @@ const ProbeLimit = 2 * time.Minute
 
 // MaxResultSize is how many bytes from the end of a step's output an operation gets to read.
 const MaxResultSize = 1 << 20
-
-const probesAtOnce = 8
 
 // Prober runs read-only steps on the nodes of the config's clusters.
 type Prober struct {
@@ -39,29 +37,13 @@ func NewProberOn(cfg *config.Config, exec executor.Runner) *Prober {
 	return &Prober{cfg: cfg, exec: exec}
 }
 
-// Probe runs read-only steps and returns their results in the order of the steps. Several steps run at once, and steps marked Last
-// run after all others. An unreachable node is an error, unless the step tolerates failure. If an answer is unreadable, the results
+// Probe runs read-only steps and returns their results in the order of the steps. The steps run together, within the limits of
+// package fanout, and steps marked Last run after all others.
+// An unreachable node is an error, unless the step tolerates failure. If an answer is unreadable, the results
 // of its second sources are appended.
 func (p *Prober) Probe(ctx context.Context, cluster als.Cluster, steps []als.Step) (als.Results, error) {
 	results := make(als.Results, len(steps))
-	read := func(which func(als.Step) bool) error {
-		g, gctx := errgroup.WithContext(ctx)
-		g.SetLimit(probesAtOnce)
-		for i, s := range steps {
-			if !which(s) {
-				continue
-			}
-			g.Go(func() error {
-				r, err := p.probe(gctx, cluster, s)
-				if err != nil && !s.Tolerate {
-					return err
-				}
-				results[i] = r
-				return nil
-			})
-		}
-		return g.Wait()
-	}
+	read := func(which func(als.Step) bool) error { return p.round(ctx, cluster, steps, which, results) }
 	err := read(func(s als.Step) bool { return !s.Last })
 	if err != nil {
 		return results, err
@@ -71,6 +53,28 @@ func (p *Prober) Probe(ctx context.Context, cluster als.Cluster, steps []als.Ste
 		err = read(func(s als.Step) bool { return s.Last && s.VeryLast })
 	}
 	return append(results, second...), err
+}
+
+// round runs the chosen steps together, and puts each result at the index of its step. The first failure that isn't tolerated ends
+// the other steps, and is returned.
+func (p *Prober) round(ctx context.Context, c als.Cluster, steps []als.Step, which func(als.Step) bool, results als.Results) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var first sync.Once
+	var failure error
+	fanout.Each(steps, func(s als.Step) string { return c.StepNode(s.Node) }, func(i int, s als.Step) {
+		if !which(s) {
+			return
+		}
+		r, err := p.probe(ctx, c, s)
+		if err != nil && !s.Tolerate {
+			first.Do(func() { failure = err })
+			cancel()
+			return
+		}
+		results[i] = r
+	})
+	return failure
 }
 
 // SecondSources runs the alternative probes that the cluster offers for results that are unreadable.

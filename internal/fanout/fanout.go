@@ -1,0 +1,44 @@
+// Package fanout runs the reads of one round together, within a limit for each node and a limit in all.
+//
+// The limits hold for one round, not for the process. Otherwise a cluster that hangs would delay the reads of all others.
+package fanout
+
+import "golang.org/x/sync/errgroup"
+
+const (
+	// ReadsPerNode is how many reads of a round run on one node at once. Each call of kato is a Ruby process, and they share the
+	// node's processors.
+	ReadsPerNode = 8
+	// NodesAtOnce is how many nodes a round reads at once. Each of them may need a login. A bastion sees only one login, because the
+	// executor forwards all nodes through one connection.
+	NodesAtOnce = 64
+)
+
+// Each calls read for each item, and returns when all calls have returned. nodeOf names the node of an item. The reads of one
+// node begin in the order of the items. A node that hangs takes only one of the places, however many reads it has.
+func Each[T any](items []T, nodeOf func(T) string, read func(i int, item T)) {
+	var nodes []string
+	indexes := map[string][]int{}
+	for i, item := range items {
+		node := nodeOf(item)
+		if indexes[node] == nil {
+			nodes = append(nodes, node)
+		}
+		indexes[node] = append(indexes[node], i)
+	}
+	atMost(NodesAtOnce, nodes, func(node string) {
+		atMost(ReadsPerNode, indexes[node], func(i int) { read(i, items[i]) })
+	})
+}
+
+func atMost[T any](limit int, items []T, do func(T)) {
+	var all errgroup.Group
+	all.SetLimit(limit)
+	for _, item := range items {
+		all.Go(func() error {
+			do(item)
+			return nil
+		})
+	}
+	_ = all.Wait() // No call returns an error.
+}
