@@ -36,14 +36,15 @@ type conn struct {
 	polls       chan struct{}
 	lowPriority chan struct{}
 	done        chan struct{}
-	retired     atomic.Bool // A retired connection takes no new calls.
+	reading     chan struct{} // reading is that of the activityConn.
+	retired     atomic.Bool   // A retired connection takes no new calls.
 
 	abandonTimeout time.Duration
 }
 
 func newConn(ep endpoint, client *ssh.Client, nc *activityConn, abandonTimeout time.Duration) *conn {
 	c := &conn{
-		endpoint: ep, client: client, abandonTimeout: abandonTimeout,
+		endpoint: ep, client: client, reading: nc.reading, abandonTimeout: abandonTimeout,
 		sessions:    make(chan struct{}, sessionsPerConn),
 		polls:       make(chan struct{}, pollsPerConn),
 		lowPriority: make(chan struct{}, lowPriorityPerConn),
@@ -181,6 +182,8 @@ type activityConn struct {
 	net.Conn
 	born     time.Time
 	lastRead atomic.Int64 // lastRead counts nanoseconds since born.
+	// reading holds a token while a Read waits for bytes. Whoever takes the token to learn that must put it back.
+	reading chan struct{}
 }
 
 func (m *activityConn) touch() { m.lastRead.Store(int64(time.Since(m.born))) }
@@ -190,7 +193,9 @@ func (m *activityConn) idle() time.Duration {
 }
 
 func (m *activityConn) Read(p []byte) (int, error) {
+	m.reading <- struct{}{}
 	n, err := m.Conn.Read(p)
+	<-m.reading
 	if n > 0 {
 		m.touch()
 	}

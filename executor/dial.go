@@ -63,7 +63,7 @@ func (p *pool) handshake(ctx context.Context, ep endpoint, l *login, hosts known
 	if err != nil {
 		return nil, nil, err
 	}
-	nc := &activityConn{Conn: raw, born: time.Now()}
+	nc := &activityConn{Conn: raw, born: time.Now(), reading: make(chan struct{}, 1)}
 	nc.touch()
 
 	// A connection through a bastion has no deadlines, but it can be closed.

@@ -150,9 +150,9 @@ func (x *Executor) connection(ctx context.Context, t Target, poll bool) (c *conn
 
 // open starts a command line on t over its warm connection. It retries only if
 // nothing was sent: once if a connection that was there before turns out to be
-// dead, and for a while if the node has no session free. It doesn't retry a
-// poll, whose caller first tells people that the node is unreachable. A poll
-// also waits for one of the few slots for polls.
+// dead, and for a while if the node has no session free. A poll only asks
+// once more for a refused session, since its caller first tells people that the
+// node is unreachable. A poll also waits for one of the few slots for polls.
 func (x *Executor) open(ctx context.Context, t Target, poll bool, r request, silenceLimit time.Duration) (*stream, error) {
 	full := time.Now().Add(sessionPatience)
 	for again := true; ; again = false {
@@ -161,6 +161,9 @@ func (x *Executor) open(ctx context.Context, t Target, poll bool, r request, sil
 			return nil, withNode(t.Name, err)
 		}
 		s, err := c.open(ctx, poll, r, silenceLimit)
+		if again && isSessionRefused(err) {
+			continue // sshd counts a session that has just ended until it has worked through all that arrived with the end.
+		}
 		if kindOf(err) == Unreachable && !poll {
 			if warm && again && !c.alive() {
 				continue

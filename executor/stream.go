@@ -31,6 +31,8 @@ const (
 // can arrive while the caller waits for its disk.
 const chunk = 2 << 20
 
+var errConnectionEnded = errors.New("the connection has ended")
+
 // stream is one command line that a node runs. Read returns its stdout as it
 // arrives; after io.EOF, status returns how it ended. The caller must close the
 // stream.
@@ -130,7 +132,7 @@ func (s *stream) serve(c *conn, r request, begun chan<- error) {
 	err = session.Wait()
 	close(over)
 	if r.plain {
-		err = confirmEnd(c.client, err)
+		err = c.confirmEnd(err)
 	}
 	_ = session.Close()
 	s.ended <- err
@@ -155,23 +157,25 @@ func newSession(c *conn, tap *exitTap) (session *ssh.Session, err error) {
 		take()
 		return session, err
 	case <-time.After(time.Second):
-		return nil, errors.New("the connection has ended")
+		return nil, errConnectionEnded
 	}
 }
 
-// confirmEnd returns an error if the connection ended together with the
-// session. A node may send the status before the last output, and a lost
-// connection ends output just as its command does; a node that still answers
-// has sent everything.
-func confirmEnd(client *ssh.Client, end error) error {
+// confirmEnd returns an error if the connection ended together with the session. A node may send the status before the last
+// output, and a lost connection ends output just as its command does. The library reads nothing more from a connection that has
+// failed. So if it still waits for bytes, the node itself has closed the session, behind all output. This costs no round trip.
+func (c *conn) confirmEnd(end error) error {
 	var exit *ssh.ExitError
 	if end != nil && !errors.As(end, &exit) {
 		return end
 	}
-	if _, _, err := client.SendRequest("keepalive@openssh.com", true, nil); err != nil {
-		return err
+	select {
+	case token := <-c.reading:
+		c.reading <- token
+		return end
+	case <-c.done:
+		return errConnectionEnded
 	}
-	return end
 }
 
 // readAhead reads the channel, so that Read can end with its ctx. It ends with
