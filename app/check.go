@@ -53,6 +53,12 @@ func asService() bool {
 // Check reports what is right and wrong with a config. With connect, it also checks Slack and every node that the config names. It
 // returns false if a check is bad. Warnings don't count.
 func Check(ctx context.Context, cfg *config.Config, connect bool, tell func(Checked)) bool {
+	return CheckWithProgress(ctx, cfg, connect, tell, func(int, int) {})
+}
+
+// CheckWithProgress is Check, and reports to progress how many of the nodes that are known so far have been checked. Calls of
+// progress don't overlap each other, but may overlap those of tell.
+func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, tell func(Checked), progress func(done, all int)) bool {
 	c := &checker{tell: tell, good: true}
 	c.say("ok", "config", "%s, %s", count(len(cfg.Clusters), "cluster"), count(len(cfg.Schedules), "schedule"))
 	for _, w := range cfg.Warnings {
@@ -93,16 +99,29 @@ func Check(ctx context.Context, cfg *config.Config, connect bool, tell func(Chec
 		c.say("ok", "schedules "+s.Name, "`%s` runs next on %s, %s time", jobs.CommandOf(s), strings.Join(jobs.NextTimes(s, time.Now(), 3), ", "), s.Timezone)
 	}
 	c.freezes(cfg)
-	if !connect {
-		return c.good
-	}
-	c.slack(ctx, cfg)
-	exec := executor.New(slog.New(slog.DiscardHandler))
-	defer exec.Close() //nolint:errcheck // the process ends here
-	for _, cl := range cfg.Clusters {
-		c.cluster(ctx, survey.Reader{Exec: exec, Cluster: cl})
+	if connect {
+		c.connect(ctx, cfg, &nodeCount{show: progress})
 	}
 	return c.good
+}
+
+// connect checks Slack and all clusters at once, and tells the results in the order of the config.
+func (c *checker) connect(ctx context.Context, cfg *config.Config, count *nodeCount) {
+	exec := executor.New(slog.New(slog.DiscardHandler))
+	defer exec.Close() //nolint:errcheck // the process ends here
+	results := make([]chan findings, len(cfg.Clusters))
+	for i, cl := range cfg.Clusters {
+		results[i] = make(chan findings, 1)
+		go func() {
+			var found findings
+			found.checker().cluster(ctx, survey.Reader{Exec: exec, Cluster: cl}, count)
+			results[i] <- found
+		}()
+	}
+	c.slack(ctx, cfg)
+	for _, found := range results {
+		c.retell(<-found)
+	}
 }
 
 // CheckNotify sends a test message to every notify target, and reports each result. It returns true if all targets accepted the

@@ -19,9 +19,9 @@ import (
 const KatoAnswers = " kato"
 
 // answers says which of a cluster's answers alsbot understands, and warns of each other one.
-func (c *checker) answers(ctx context.Context, r survey.Reader, cluster als.Cluster) {
+func (c *checker) answers(cluster als.Cluster, results als.Results) {
 	what := "@" + cluster.Name + KatoAnswers
-	answers := r.Answers(ctx, cluster)
+	answers := cluster.Answers(results)
 	var understood []string
 	for _, a := range answers {
 		if a.Problem == "" {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -19,7 +18,7 @@ import (
 // node's cron lines and certificates disagree with the times that people see.
 const maxSkew = 30 * time.Second
 
-func (c *checker) cluster(ctx context.Context, r survey.Reader) {
+func (c *checker) cluster(ctx context.Context, r survey.Reader, count *nodeCount) {
 	seen, err := r.Survey(ctx)
 	for _, w := range seen.Warnings {
 		c.say("warn", "@"+r.Cluster.Name, "%v", w)
@@ -30,11 +29,18 @@ func (c *checker) cluster(ctx context.Context, r survey.Reader) {
 	}
 	cluster := seen.Cluster
 	c.say("ok", "@"+r.Cluster.Name, "kato %s, generation %s, %d nodes", cluster.Version, cluster.Generation, len(cluster.Nodes))
-	c.answers(ctx, r, cluster)
-	for _, n := range cluster.Nodes {
-		c.node(ctx, r, cluster.Nodes, n.IP)
+	probes := cluster.AnswerProbes()
+	for _, need := range als.Preconditions(cluster) {
+		probes = append(probes, need.Probes(cluster)...)
 	}
-	c.preconditions(ctx, r, cluster)
+	var results als.Results
+	var logins findings
+	for _, n := range readNodes(ctx, r, cluster, probes, count) {
+		results, logins = append(results, n.results...), append(logins, n.login...)
+	}
+	c.answers(cluster, results)
+	c.retell(logins)
+	c.preconditions(cluster, results)
 	c.backupDirectory(ctx, r, cluster.Nodes)
 }
 
@@ -95,15 +101,11 @@ func (c *checker) node(ctx context.Context, r survey.Reader, nodes []kato.Node, 
 	}
 }
 
-// preconditions runs the checks that several operations share. An unmet one is
+// preconditions judges the checks that several operations share. An unmet one is
 // a warning: the operations that need it refuse.
-func (c *checker) preconditions(ctx context.Context, r survey.Reader, cluster als.Cluster) {
-	var rs als.Results
+func (c *checker) preconditions(cluster als.Cluster, rs als.Results) {
 	for _, need := range als.Preconditions(cluster) {
-		asked := func(s als.Step) bool { _, had := rs.Find(s.ResultKey(), s.Node); return had }
-		more, _ := r.Probe(ctx, cluster, slices.DeleteFunc(need.Probes(cluster), asked)) // The finding says what failed.
-		rs = append(rs, more...)
-		what := "@" + r.Cluster.Name + " " + need.Node
+		what := "@" + cluster.Name + " " + need.Node
 		if f, amiss := need.Finding(cluster, rs); amiss {
 			c.say("warn", what, "%s", strings.TrimSpace(f.Text+". "+f.Fix.Text))
 		} else {

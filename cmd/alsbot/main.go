@@ -283,7 +283,7 @@ func (c *cli) check() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			p := working(cmd.ErrOrStderr(), "checking")
+			p := checking(cmd.OutOrStdout(), cmd.ErrOrStderr(), asJSON)
 			defer p.end()
 			var found []app.Checked
 			well, line := 0, app.PrintChecks(shown{p.above(cmd.OutOrStdout())})
@@ -299,7 +299,7 @@ func (c *cli) check() *cobra.Command {
 					line(c)
 				}
 			}
-			good := app.Check(cmd.Context(), cfg, connect, tell)
+			good := app.CheckWithProgress(cmd.Context(), cfg, connect, tell, p.atNodes)
 			good = app.CheckNames(cfg, coresOnRecord(cmd.Context(), cfg, connect), tell) && good
 			if targets {
 				good = app.CheckNotify(cmd.Context(), cfg, tell) && good

@@ -34,6 +34,17 @@ func working(errOut io.Writer, what string) *progress {
 	return p
 }
 
+// checking begins to show the progress of `check`, unless a program reads the results. The caller must call end.
+func checking(out, errOut io.Writer, asJSON bool) *progress {
+	if asJSON || !screenOf(out).terminal {
+		errOut = io.Discard
+	}
+	return working(errOut, "checking")
+}
+
+// atNodes sets how many nodes are done.
+func (p *progress) atNodes(done, all int) { p.at(fmt.Sprintf("%d of %d nodes", done, all), 0) }
+
 func (p *progress) run() {
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()

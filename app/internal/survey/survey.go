@@ -9,19 +9,17 @@ import (
 	"net"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/fanout"
 	"alsbot/jobs"
 )
 
 const (
-	probeLimit  = time.Minute // A probe may take this long, unless it sets a longer limit.
-	readsAtOnce = 4           // At most this many kato processes run on a node at the same time.
-	maxOutput   = 1 << 20     // A probe may print this many bytes.
+	probeLimit = time.Minute // A probe may take this long, unless it sets a longer limit.
+	maxOutput  = 1 << 20     // A probe may print this many bytes.
 )
 
 // Reader runs read-only commands on the nodes of one cluster.
@@ -77,19 +75,13 @@ func (r Reader) Probe(ctx context.Context, cluster als.Cluster, steps []als.Step
 		return nil, nil
 	}
 	results, errs := make(als.Results, len(steps)), make([]error, len(steps))
-	var reads errgroup.Group
-	reads.SetLimit(readsAtOnce)
-	for i, s := range steps {
-		reads.Go(func() error {
-			result := s.Result()
-			if result.Output, result.Exit, errs[i] = r.Read(ctx, cluster.Nodes, s); errs[i] != nil {
-				result.Trouble = errs[i].Error()
-			}
-			results[i] = result
-			return nil
-		})
-	}
-	_ = reads.Wait() // The errors are in errs, in the order of the steps.
+	fanout.Each(steps, func(s als.Step) string { return cluster.StepNode(s.Node) }, func(i int, s als.Step) {
+		result := s.Result()
+		if result.Output, result.Exit, errs[i] = r.Read(ctx, cluster.Nodes, s); errs[i] != nil {
+			result.Trouble = errs[i].Error()
+		}
+		results[i] = result
+	})
 	second, _ := r.Probe(ctx, cluster, cluster.SecondSources(steps, results))
 	return append(results, second...), cmp.Or(errs...)
 }

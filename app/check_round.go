@@ -1,0 +1,81 @@
+package app
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"alsbot/als"
+	"alsbot/app/internal/survey"
+	"alsbot/internal/fanout"
+)
+
+// nodeReading is what `check` asks of one node, and what it has found there.
+type nodeReading struct {
+	node    string // the node as steps name it
+	ip      string // empty for a core that kato's list lacks
+	probes  []als.Step
+	login   findings
+	results als.Results
+}
+
+// readNodes checks the login of every node and then runs the node's probes. No node waits for another. The readings are in the
+// order of the nodes.
+func readNodes(ctx context.Context, r survey.Reader, cluster als.Cluster, probes []als.Step, count *nodeCount) []*nodeReading {
+	readings := probesByNode(cluster, probes)
+	count.add(0, len(readings))
+	fanout.Each(readings, func(n *nodeReading) string { return n.node }, func(_ int, n *nodeReading) {
+		if n.ip != "" { // The login is checked alone, because it measures the node's clock and speed.
+			n.login.checker().node(ctx, r, cluster.Nodes, n.ip)
+		}
+		n.results, _ = r.Probe(ctx, cluster, n.probes) // Each result has its own error.
+		count.add(1, 0)
+	})
+	return readings
+}
+
+// probesByNode returns a reading for each node, with each of its probes once.
+func probesByNode(cluster als.Cluster, probes []als.Step) (readings []*nodeReading) {
+	for _, n := range cluster.Nodes {
+		readings = append(readings, &nodeReading{node: cluster.StepNode(n.IP), ip: n.IP})
+	}
+	for _, s := range probes {
+		node := cluster.StepNode(s.Node)
+		i := slices.IndexFunc(readings, func(n *nodeReading) bool { return n.node == node })
+		if i < 0 {
+			i, readings = len(readings), append(readings, &nodeReading{node: node})
+		}
+		if n := readings[i]; !slices.ContainsFunc(n.probes, func(had als.Step) bool { return had.ResultKey() == s.ResultKey() }) {
+			n.probes = append(n.probes, s)
+		}
+	}
+	return readings
+}
+
+// findings keeps the results of checks that run beside others, until it is their turn to be told.
+type findings []Checked
+
+func (f *findings) checker() *checker {
+	return &checker{tell: func(c Checked) { *f = append(*f, c) }}
+}
+
+func (c *checker) retell(found findings) {
+	for _, f := range found {
+		c.good = c.good && f.Result != "bad"
+		c.tell(f)
+	}
+}
+
+// nodeCount counts the nodes of all clusters, and those that have been checked.
+type nodeCount struct {
+	mu        sync.Mutex
+	done, all int
+	show      func(done, all int)
+}
+
+func (n *nodeCount) add(done, all int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.done, n.all = n.done+done, n.all+all
+	n.show(n.done, n.all)
+}
