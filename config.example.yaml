@@ -307,6 +307,7 @@ procedures:
   - name: db dump                  # the words to type; no other command's
     summary: dump the external customers database
     effect: change                 # read, change, restart or destroy
+    parallel: false                # true runs each step on all its nodes at once; only with the effect read
     clusters: []                   # those that have it; none means all
     who: []                        # the operators who may request it, as user or group IDs; none means all
     # kind: name, role, ip, path, archive, version, seconds, one_of with values,

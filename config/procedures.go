@@ -25,6 +25,7 @@ type Procedure struct {
 	Checks   []Check  `koanf:"checks"`
 	Steps    []Step   `koanf:"steps"`
 	Verify   []Proof  `koanf:"verify"`
+	Parallel bool     `koanf:"parallel"` // Parallel runs each step on all its nodes at once. Only a read may set it.
 }
 
 // Param is an argument of a procedure.

@@ -36,6 +36,9 @@ func (r *report) checkProcedures(c *Config, clusters []string) {
 		r.unique(p+".name", "procedures", proc.Name)
 		r.required(p+".summary", proc.Summary)
 		r.oneOf(p+".effect", proc.Effect, "read", "change", "restart", "destroy")
+		if proc.Parallel && proc.Effect != "read" {
+			r.add(p+".parallel", "is only for procedures with the effect read, because a change must stop at the first node that fails: remove it")
+		}
 		for k, name := range proc.Clusters {
 			r.oneOf(at(p+".clusters", k), name, clusters...)
 		}

@@ -17,6 +17,7 @@ func TestMistakesInProcedures(t *testing.T) {
 		{"name: db dump", "name: DB dump", "isn't a command"},
 		{"effect: change", "effect: chnge", "did you mean change?"},
 		{"effect: change", "effect: change, clusters: [stage]", `"stage" should be one of prod`},
+		{"effect: change", "effect: change, parallel: true", "parallel: is only for procedures with the effect read"},
 		{"kind: name}]", "kind: nam}]", "did you mean name?"},
 		{"kind: name}]", "kind: one_of}]", "set both or neither"},
 		{"kind: name}]", "kind: name, pattern: \"a(\"}]", "isn't a regular expression"},

@@ -38,6 +38,8 @@ type Step struct {
 	// Repeatable marks a read that may run again at no cost. It may use a plain
 	// exec instead of the durable protocol.
 	Repeatable bool `json:"repeatable,omitempty"`
+	// Parallel lets a procedure's step run together with the same step on other nodes: see RunsWith.
+	Parallel bool `json:"parallel,omitempty"`
 	// Last marks a check that runs when all others of its list have ended, so
 	// that its answer is as new as it can be: others may take hours.
 	Last bool `json:"last,omitempty"`
@@ -69,6 +71,21 @@ func (s Step) ResultKey() string {
 		return s.Key
 	}
 	return stepLabels0.key(s.Name)
+}
+
+// RunsWith reports whether a step of a read may run together with an earlier one. alsbot's own probes don't depend on each other.
+// The commands of a procedure may, so they run together only if it says so, and only with the same command on other nodes.
+func (s Step) RunsWith(earlier Step) bool {
+	if s.Parallel && earlier.Parallel {
+		return s.Key == earlier.Key
+	}
+	return s.independent() && earlier.independent()
+}
+
+// independent reports whether a step is one of alsbot's own probes, and has no fixed place in its list.
+func (s Step) independent() bool {
+	transfers := s.Copy != nil || s.Load != nil || s.Save != nil
+	return s.Repeatable && s.Expect == nil && s.Produces == "" && !transfers && !s.Always && !s.Last && !s.Weigh
 }
 
 // Result returns the result of a step that ended with status 0 and printed

@@ -30,6 +30,8 @@ type Procedure struct {
 	Checks   []kernel.Task // Checks run before the approval, and only read.
 	Steps    []kernel.Task
 	Verify   []kernel.Task // Verifications run after the steps, and only read.
+	// Parallel runs each step of a read on all its nodes at once. If false, it is left out of the JSON, and so of the Definition.
+	Parallel bool `json:",omitempty"`
 
 	// The config can't set the remaining fields. They are for alsbot's own procedures.
 
@@ -211,7 +213,7 @@ func (p Procedure) withSteps(out kernel.Plan, c kernel.Cluster, w kernel.Placeho
 		return out, nil
 	}
 	for i := range out.Steps {
-		out.Steps[i].Repeatable = true
+		out.Steps[i].Repeatable, out.Steps[i].Parallel = true, p.Parallel
 	}
 	return out, nil
 }

@@ -9,7 +9,8 @@ import (
 
 // Procedure converts a procedure of the config to the type of package als.
 func Procedure(p config.Procedure) als.Procedure {
-	out := als.Procedure{Name: p.Name, Summary: p.Summary, Effect: als.Effect(p.Effect), Clusters: p.Clusters, Who: p.Who}
+	out := als.Procedure{Name: p.Name, Summary: p.Summary, Effect: als.Effect(p.Effect), Clusters: p.Clusters, Who: p.Who,
+		Parallel: p.Parallel}
 	for _, param := range p.Params {
 		out.Params = append(out.Params, parameter(param))
 	}

@@ -29,6 +29,16 @@ const storeRestored = "alsbot's store was restored since this began"
 
 // runStep runs one step to its end and records what became of it.
 func (w *Worker) runStep(ctx context.Context, d *driver.Driver, r *runs.Run, i int) (executor.Exit, error) {
+	if r.Steps[i].Step.Repeatable {
+		return w.runStepWith(ctx, d, r, i, w.runPlainly)
+	}
+	return w.runStepWith(ctx, d, r, i, w.runDurably)
+}
+
+// stepRunner sends a step to its node and waits for its end.
+type stepRunner func(ctx context.Context, d *driver.Driver, k *stepRecorder, cancelled bool) (executor.Exit, error)
+
+func (w *Worker) runStepWith(ctx context.Context, d *driver.Driver, r *runs.Run, i int, run stepRunner) (executor.Exit, error) {
 	s := &r.Steps[i]
 	if s.Started.IsZero() {
 		s.Started = time.Now().UTC().Round(0)
@@ -53,10 +63,6 @@ func (w *Worker) runStep(ctx context.Context, d *driver.Driver, r *runs.Run, i i
 			return executor.Exit{}, err
 		}
 		w.Signal(r.ID) // Show the step now, because it may print nothing for hours.
-	}
-	run := w.runDurably
-	if s.Step.Repeatable {
-		run = w.runPlainly
 	}
 	exit, err := run(ctx, d, rec, r.Cancel != nil && !s.Step.Always)
 	if ctx.Err() != nil || exit.State == executor.Lost {
@@ -151,26 +157,36 @@ func checkTarget(r *runs.Run, s runs.StepRecord, t executor.Target) error {
 
 // runPlainly runs a read over a plain exec; after a crash it simply runs again.
 func (w *Worker) runPlainly(ctx context.Context, d *driver.Driver, k *stepRecorder, cancelled bool) (executor.Exit, error) {
+	reading, stop := w.untilDecision(ctx, d, k.run, k.rec.Step)
+	defer stop()
+	return w.readUntil(ctx, reading, k, cancelled)
+}
+
+// untilDecision returns a context that ends when a person cancels or ends the run of a step.
+func (w *Worker) untilDecision(ctx context.Context, d *driver.Driver, run string, s als.Step) (reading context.Context, stop func()) {
+	r := runs.Run{ID: run}
+	if s.Always { // A cancel doesn't end a clean-up step.
+		r.Cancel = &runs.Decision{}
+	}
+	return d.CancelOnDecision(ctx, w.Ledger, r)
+}
+
+// readUntil runs a read until it ends, its time is up, or the context from untilDecision ends.
+func (w *Worker) readUntil(ctx, reading context.Context, k *stepRecorder, cancelled bool) (executor.Exit, error) {
 	if cancelled {
 		return executor.Exit{}, driver.ErrCancelled
 	}
 	if err := w.forgetOutput(ctx, k.rec); err != nil {
 		return executor.Exit{}, err
 	}
-	sctx, cancel := context.WithTimeout(ctx, k.limit())
+	sctx, cancel := context.WithTimeout(reading, k.limit())
 	defer cancel()
-	r := runs.Run{ID: k.run}
-	if k.rec.Step.Always { // A cancel doesn't end a clean-up step.
-		r.Cancel = &runs.Decision{}
-	}
-	reading, stop := d.CancelOnDecision(sctx, w.Ledger, r)
-	status, err := w.read(reading, k)
-	if why := context.Cause(reading); errors.Is(why, driver.ErrCancelled) || errors.Is(why, driver.ErrEnded) {
+	status, err := w.read(sctx, k)
+	if why := context.Cause(sctx); errors.Is(why, driver.ErrCancelled) || errors.Is(why, driver.ErrEnded) {
 		k.setCut(why)
 	} else if err != nil && sctx.Err() != nil && ctx.Err() == nil {
 		err = reach.TooSlow(k.limit(), k.last.Bytes())
 	}
-	stop()
 	return executor.Exit{State: executor.Finished, Status: status, Size: k.rec.Size}, err
 }
 

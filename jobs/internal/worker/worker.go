@@ -94,7 +94,12 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 			}
 			s.Step = s.Step.Weighed(r.Request, r.Cluster, results)
 		}
-		exit, err := w.runStep(ctx, d, &r, i)
+		var exit executor.Exit
+		if n := together(r, i); n > 1 {
+			err = w.readTogether(ctx, d, &r, i, n)
+		} else {
+			exit, err = w.runStep(ctx, d, &r, i)
+		}
 		switch {
 		case ctx.Err() != nil, errors.Is(err, driver.ErrEnded):
 			return nil // The next start of alsbot attaches to the step, unless a person has given up on it.
