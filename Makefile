@@ -89,6 +89,7 @@ lint: ## gofmt, go mod tidy, and golangci-lint with vet
 	@scripts/lint
 
 bench: tools build bin/bolt/node_modules ## measure alsbot beside its peers and limits, into docs/performance.md; BENCH=-short only prints a few rows
+	$(if $(filter -short,$(BENCH)),,@scripts/setup peers)
 	go test ./test/bench -run '^$$' -bench Figures -benchtime 1x $(BENCH)
 
 bin/bolt/node_modules: sim/workspace/testdata/bolt/package-lock.json

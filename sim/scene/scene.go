@@ -43,6 +43,8 @@ type Options struct {
 	Shape   string // shape of patch status; the default is the profile's
 	Foreign bool   // kato prints its invented layouts in a second style
 	User    string // the system user; default helion
+	// Nodes are those of the first cluster. The default is node.Four, and others have to include Filesystem.
+	Nodes []node.Spec
 	// Fresh adds a second cluster, @fresh, that isn't set up yet and has no
 	// rabbit role. Its nodes know the first cluster's core as OldCore.
 	Fresh bool
@@ -105,7 +107,7 @@ const OldCore = "old-core.example.com"
 // nodes starts the clusters.
 func (s *Scene) nodes(o Options) (err error) {
 	n := node.Options{Dir: filepath.Join(o.Dir, "nodes"), Profile: o.Profile, Version: o.Version, Shape: o.Shape, User: o.User,
-		Pace: o.Pace, Foreign: o.Foreign}
+		Pace: o.Pace, Foreign: o.Foreign, Nodes: o.Nodes}
 	if s.Cluster, err = node.Start(n); err != nil || !o.Fresh {
 		return err
 	}

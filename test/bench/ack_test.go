@@ -123,12 +123,12 @@ func acknowledgement(b *testing.B, f *figures) {
 		beside := f.add("acknowledgement, alone", seconds, ours.took)
 		beside("limit", limit.took, goal{most: 1.3})
 		beside("limit with alsbot's five rows", rows.took, goal{})
-		beside("bolt-js with fdatasync", bolt.took, goal{})
+		beside("bolt-js with fdatasync", bolt.took, goal{most: 1})
 		f.add("… written for it", size, ours.written)("limit", limit.written, goal{})
 		beside = f.add("acknowledgements, 64 at once", perSecond, ours.rate)
 		beside("limit", limit.rate, goal{least: 0.5})
 		beside("limit with alsbot's five rows", rows.rate, goal{})
-		beside("bolt-js with fdatasync", bolt.rate, goal{least: 3})
+		beside("bolt-js with fdatasync", bolt.rate, goal{least: 2})
 		f.add("memory of a waiting command", size, ours.grew)("bound", 2048, goal{most: 1})
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 	"io"
 	"net"
 	"os"
@@ -56,31 +55,17 @@ func backups(b *testing.B, f *figures) {
 
 // realNode is a node behind OpenSSH's sshd, with a large archive.
 type realNode struct {
-	dir, addr, identity, known, archive string
-	size                                int64
-	sum                                 string
+	realSSH
+	addr, archive string
+	size          int64
+	sum           string
 }
 
 func newRealNode(b *testing.B) *realNode {
 	b.Helper()
-	dir, err := os.MkdirTemp("/var/tmp", "alsbot-bench-")
-	must(b, err)
-	b.Cleanup(func() { _ = os.RemoveAll(dir) })
-	n := &realNode{dir: dir, addr: freeAddr(b), identity: filepath.Join(dir, "id"), known: filepath.Join(dir, "known_hosts"), archive: filepath.Join(dir, "big.tgz")}
-	for _, key := range []string{n.identity, filepath.Join(dir, "host")} {
-		must(b, exec.Command("ssh-keygen", "-q", "-t", "ecdsa", "-N", "", "-f", key).Run())
-	}
-	host, port, _ := net.SplitHostPort(n.addr)
-	hostKey, err := os.ReadFile(filepath.Join(dir, "host.pub"))
-	must(b, err)
-	must(b, os.WriteFile(n.known, []byte("["+host+"]:"+port+" "+string(hostKey)), 0o600))
-	conf := filepath.Join(dir, "sshd_config")
-	must(b, os.WriteFile(conf, []byte(fmt.Sprintf("ListenAddress %s\nPort %s\nPidFile none\nUsePAM no\nStrictModes no\nPermitRootLogin yes\nHostKey %s/host\nAuthorizedKeysFile %s/id.pub\nSubsystem sftp internal-sftp\n",
-		host, port, dir, dir)), 0o600))
-	must(b, os.MkdirAll("/run/sshd", 0o755))
-	sshd := exec.Command("/usr/sbin/sshd", "-D", "-e", "-f", conf)
-	must(b, sshd.Start())
-	b.Cleanup(func() { _ = sshd.Process.Kill(); _ = sshd.Wait() })
+	n := &realNode{realSSH: newRealSSH(b), addr: freeAddr(b)}
+	n.archive = filepath.Join(n.dir, "big.tgz")
+	n.serve(b, n.addr)
 	n.fill(b)
 	return n
 }
@@ -116,11 +101,7 @@ func (n *realNode) adopt(b *testing.B, h *house, run string) {
 		})
 	}))
 	must(b, st.Close())
-	kato := filepath.Join(n.dir, "kato")
-	must(b, os.WriteFile(kato, []byte("#!/bin/sh\ncase $1 in version) echo 3.4.2 ;; node) echo '127.0.0.1 base primary controller' ;; *) exit 1 ;; esac\n"), 0o755))
-	for key, value := range map[string]string{"CORE": n.addr, "USER": "root", "IDENTITY_FILE": n.identity, "KNOWN_HOSTS": n.known, "KATO": kato, "RUNS_DIR": n.dir + "/runs"} {
-		b.Setenv("ALSBOT_CLUSTERS__0__"+key, value)
-	}
+	n.becomeCore(b, n.addr, "root", "127.0.0.1 base primary controller")
 }
 
 func (n *realNode) remote() string { return "root@" + strings.Split(n.addr, ":")[0] + ":" + n.archive }

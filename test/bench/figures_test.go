@@ -1,6 +1,6 @@
 // Package bench_test measures alsbot beside its peers and its limits. A limit is the same
 // work in bare Go with nothing around it, in the same run, on the same disk.
-// `make bench` writes the table of docs/performance.md, which explains it.
+// `make bench` writes the tables of docs/performance.md, which explains them.
 package bench_test
 
 import (
@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// BenchmarkFigures runs once, whatever -benchtime says, and prints the table. A whole one goes into the document.
+// BenchmarkFigures runs once, whatever -benchtime says, and prints the tables. Whole ones go into the document.
 func BenchmarkFigures(b *testing.B) {
 	other := os.Getenv("BENCH_BINARY")
 	f := &figures{bin: cmp.Or(other, "../../bin/alsbot"), limit: build(b, "./testdata/limit")}
@@ -39,12 +39,13 @@ func BenchmarkFigures(b *testing.B) {
 		{"acknowledgement", acknowledgement, true}, {"crowd", crowd, false}, {"read", warmRead, true}, {"start", startUp, true},
 		{"store", durableWrites, false}, {"clusters", manyClusters, false}, {"schedules", manySchedules, false},
 		{"history", history, false}, {"output", output, false}, {"backups", backups, false},
+		{"fleet", oneCommandOnEach, false}, {"waits", waits, false},
 	} {
-		before := len(f.rows)
+		before := len(f.rows) + len(f.waits)
 		if part.short || !testing.Short() {
 			b.Run(part.name, func(b *testing.B) { part.measure(b, f) })
 		}
-		whole = whole && len(f.rows) > before
+		whole = whole && len(f.rows)+len(f.waits) > before
 	}
 	table := f.table()
 	fmt.Print(table)
@@ -66,10 +67,11 @@ func rounds() int {
 	return 3
 }
 
-// figures collects the rows of the table.
+// figures collects the rows of the tables.
 type figures struct {
 	bin, limit string // the programs
 	rows       []*row
+	waits      []wait
 }
 
 // row holds what alsbot and what stands beside it have come to in each round.
@@ -101,7 +103,17 @@ func (f *figures) table() string {
 	commit, _ := exec.Command("git", "describe", "--always", "--dirty").Output()
 	text := fmt.Sprintf("\n%s, commit `%s`, %d cores (%s), %s, loopback.\n\n", time.Now().Format("2 January 2006"),
 		strings.TrimSpace(string(commit)), runtime.NumCPU(), cmp.Or(cpu, runtime.GOARCH), runtime.Version())
-	text += "| | alsbot | beside | | ratio | goal |\n|---|---|---|---|---|---|\n"
+	if len(f.waits) > 0 {
+		text += waitTable(f.waits)
+	}
+	if len(f.rows) > 0 {
+		text += f.peerTable()
+	}
+	return text
+}
+
+func (f *figures) peerTable() string {
+	text := "| | alsbot | beside | | ratio | goal |\n|---|---|---|---|---|---|\n"
 	for i, r := range f.rows {
 		ours, theirs := median(r.ours), median(r.theirs)
 		first := r.what + " | " + r.unit(ours)
@@ -114,15 +126,16 @@ func (f *figures) table() string {
 }
 
 func (g goal) verdict(ratio float64) string {
-	met := map[bool]string{true: "met", false: "**missed**"}
 	switch {
 	case g.most > 0:
-		return fmt.Sprintf("≤ %.4g, %s", g.most, met[ratio <= g.most])
+		return fmt.Sprintf("≤ %.4g, %s", g.most, met(ratio <= g.most))
 	case g.least > 0:
-		return fmt.Sprintf("≥ %.4g, %s", g.least, met[ratio >= g.least])
+		return fmt.Sprintf("≥ %.4g, %s", g.least, met(ratio >= g.least))
 	}
 	return ""
 }
+
+func met(is bool) string { return map[bool]string{true: "met", false: "**missed**"}[is] }
 
 // build builds a program that is static and stripped, as alsbot is.
 func build(b *testing.B, pkg string) string {

@@ -39,12 +39,16 @@ const patience = 2 * time.Minute // a safety limit
 // furnish starts a scene. change edits the text of the config.
 func furnish(b *testing.B, bin, mode string, change func(yaml string, c *node.Cluster) string) *house {
 	b.Helper()
+	return furnishWith(b, bin, scene.Options{Mode: mode, Extra: "approval: {effects: [destroy]}\n"}, change)
+}
+
+// furnishWith is like furnish, for a scene with its own mode, nodes and extra config.
+func furnishWith(b *testing.B, bin string, o scene.Options, change func(yaml string, c *node.Cluster) string) *house {
+	b.Helper()
 	h := &house{b: b, dir: b.TempDir(), admin: freeAddr(b), slack: freeAddr(b)}
+	o.Dir, o.Profile, o.HTTP, o.Reads, o.Crowd, o.Patience = h.dir, node.ALS11, h.slack, "private", people, patience
 	var err error
-	h.scene, err = scene.Start(scene.Options{
-		Dir: h.dir, Profile: node.ALS11, Mode: mode, HTTP: h.slack, Reads: "private", Crowd: people, Patience: patience,
-		Extra: "approval: {effects: [destroy]}\n",
-	})
+	h.scene, err = scene.Start(o)
 	must(b, err)
 	b.Cleanup(func() { h.stop(); _ = h.scene.Close() })
 	h.argv = []string{bin, "serve", "--config", h.scene.Config}
@@ -158,6 +162,25 @@ func (h *house) answered(n int) {
 	ctx, cancel := context.WithTimeout(h.b.Context(), patience)
 	defer cancel()
 	must(h.b, h.scene.Workspace.Wait(ctx, func() bool { return h.scene.Workspace.Calls("response_url") >= n }))
+}
+
+// ask types a command and waits until a channel shows a text once more.
+func (h *house) ask(text, channel, answer string) {
+	h.b.Helper()
+	before := strings.Count(h.scene.Workspace.Transcript(channel), answer)
+	h.say(scene.Ann, text)
+	h.shows(channel, answer, before+1)
+}
+
+// shows waits until a channel shows a text so many times.
+func (h *house) shows(channel, text string, times int) {
+	h.b.Helper()
+	ctx, cancel := context.WithTimeout(h.b.Context(), patience)
+	defer cancel()
+	slack := h.scene.Workspace
+	if slack.Wait(ctx, func() bool { return strings.Count(slack.Transcript(channel), text) >= times }) != nil {
+		h.b.Fatalf("waiting for %q in\n%s", text, slack.Transcript(channel))
+	}
 }
 
 func (h *house) until(what string, every time.Duration, done func() bool) {

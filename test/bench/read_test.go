@@ -33,20 +33,10 @@ func standIn(b *testing.B, script string) func(string, *node.Cluster) string {
 
 const saysVersion = "echo 2.10.6\n"
 
-// bareSSH returns a warm x/crypto/ssh connection to the core, made as alsbot
-// makes it.
+// bareSSH returns a warm connection to the core.
 func bareSSH(b *testing.B, c *node.Cluster) *ssh.Client {
 	b.Helper()
-	pem, err := os.ReadFile(c.IdentityFile)
-	must(b, err)
-	signer, err := ssh.ParsePrivateKey(pem)
-	must(b, err)
-	client, err := ssh.Dial("tcp", c.Addr(c.Core), &ssh.ClientConfig{
-		User: c.User, Auth: []ssh.AuthMethod{ssh.PublicKeys(signer)}, HostKeyCallback: ssh.InsecureIgnoreHostKey(),
-	})
-	must(b, err)
-	b.Cleanup(func() { _ = client.Close() })
-	return client
+	return dial(b, c.Addr(c.Core), c.User, c.IdentityFile)
 }
 
 // warmRead measures from `version` to the answer, beside one
