@@ -360,6 +360,11 @@ func StillOld(c Cluster, known []OldCode, rs Results) (left []OldCode) {
 	return oldcode.Remaining(c, known, rs)
 }
 
+// UndatedHistory returns the probe of kato's history among some checks, if it is evidence only when it is read after the others.
+func UndatedHistory(checks []Step, rs Results) (history Step, undated bool) {
+	return probe.UndatedHistory(checks, rs)
+}
+
 // ProbesOldCode adds the probe that StillOld reads to a plan's checks.
 func ProbesOldCode(c Cluster, checks []Step) []Step { return oldcode.WithProbe(c, checks) }
 

@@ -42,6 +42,7 @@ func TestEvidenceIsNewerThanTheAct(t *testing.T) {
 
 		{"by hand before, and kato does nothing", list(old, byHand), list(old, byHand), answer{"2026-11-23T03:30:00Z\n", 0}, als.Failed, " on 10.0.0.12"},
 		{"listed late, and written before, or the clock was set back", list(old), list(old, byHand), answer{"2026-11-23T03:30:00Z\n", 0}, als.Unconfirmed, " on 10.0.0.12"},
+		{"a moment too early", list(old), list(old, ours), answer{"2026-11-23T03:30:01.600000000Z\n", 0}, als.Unconfirmed, " on 10.0.0.12"},
 		{"a second too early", list(old), list(old, ours), answer{"2026-11-23T03:30:02Z\n", 0}, als.Unconfirmed, " on 10.0.0.12"},
 		{"set back by hours", list(byHand), list(byHand, old), answer{"2026-11-23T03:30:00Z\n", 0}, als.Unconfirmed, " on 10.0.0.12"},
 		{"listed late, and then ours", list(old), list(old, byHand, ours), answer{"2026-11-23T03:30:00Z\n", 0}, als.Succeeded, "Restarted"},
@@ -68,7 +69,7 @@ func TestEvidenceIsNewerThanTheAct(t *testing.T) {
 		{"a line too many", list(old), answer{"oops\n" + list(old, ours).out, 0}, answer{"2026-11-23T03:30:00Z\n", 0}, als.Unconfirmed, " on 10.0.0.12"},
 		{"it could not be read before", answer{"", 1}, list(old, ours), answer{"2026-11-23T03:30:00Z\n", 0}, als.Unconfirmed, " on 10.0.0.12"},
 	} {
-		before := replies{"core$ kato status": {running, 0}, historyLine: tt.before, "core$ date -u +%Y-%m-%dT%H:%M:%SZ": tt.clock, "core$ kato restart dea --node 10.0.0.12": {"", 0}}
+		before := replies{"core$ kato status": {running, 0}, historyLine: tt.before, "core$ date -u +%Y-%m-%dT%H:%M:%S.%NZ": tt.clock, "core$ kato restart dea --node 10.0.0.12": {"", 0}}
 		_, v, err := drive(t, testCluster(), "restart dea --node 10.0.0.12", before, before.with(replies{historyLine: tt.after}))
 		if err != nil || v.Outcome != tt.outcome || !strings.Contains(v.Summary, tt.summary) {
 			t.Errorf("%s: %s: %s %v", tt.name, v.Outcome, v.Summary, err)

@@ -27,7 +27,7 @@ func (k replies) run(t *testing.T, s als.Step) als.Result {
 	case ok:
 	case strings.HasSuffix(line, psWords):
 		a, ok = answer{out: idle}, true
-	case strings.HasSuffix(line, "$ date -u +%Y-%m-%dT%H:%M:%SZ"):
+	case strings.HasSuffix(line, "$ date -u +%Y-%m-%dT%H:%M:%S.%NZ"):
 		a, ok = answer{out: "2026-11-23T03:30:00Z\n"}, true
 	case s.Key == "log", s.Key == "supervised", s.Key == "patches-all-after": // sources that this node doesn't have
 		a, ok = answer{exit: 1}, true

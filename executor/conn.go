@@ -12,11 +12,11 @@ import (
 const (
 	// sshd allows 10 sessions on a connection (MaxSessions) and counts an
 	// abandoned one until its command ends.
-	sessionsPerConn = 6
+	sessionsPerConn = 8
 	// Long polls leave sessions free for reads, which people wait for.
 	pollsPerConn = 4
-	// Calls that can wait leave sessions free for all others.
-	lowPriorityPerConn = 4
+	// Calls that can wait leave sessions free for all others. The daily report makes six at once on a core.
+	lowPriorityPerConn = 6
 	// A node that allows fewer sessions has one again when another call ends.
 	sessionPatience = 15 * time.Second
 	sessionPause    = 200 * time.Millisecond

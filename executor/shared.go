@@ -10,6 +10,9 @@ import (
 // sharedMost is the longest output that is kept for other callers.
 const sharedMost = 1 << 20
 
+// equalAtOnce is how many equal calls run on a node at once. Further ones wait, and share an answer.
+const equalAtOnce = 4
+
 // shared lets equal calls that wait for a node's sessions share one answer. Each call gets its own answer, or that of a command
 // which was sent after the call was made. No caller depends on another caller's timeout.
 type shared struct {
@@ -47,7 +50,7 @@ func (a *answer) Write(p []byte) (int, error) {
 func (s *shared) do(ctx context.Context, q question, out io.Writer, ask func(io.Writer) (int, error)) (int, error) {
 	s.mu.Lock()
 	if s.open[q] == nil {
-		s.open[q] = &askers{turns: make(chan struct{}, lowPriorityPerConn)}
+		s.open[q] = &askers{turns: make(chan struct{}, equalAtOnce)}
 	}
 	all := s.open[q]
 	number := all.came.Add(1)

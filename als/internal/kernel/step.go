@@ -41,7 +41,7 @@ type Step struct {
 	// Parallel lets a procedure's step run together with the same step on other nodes: see RunsWith.
 	Parallel bool `json:"parallel,omitempty"`
 	// Last marks a check that runs when all others of its list have ended, so
-	// that its answer is as new as it can be: others may take hours.
+	// that its answer is as new as it can be: others may take hours. If none does, the planner runs it with them, unless it is VeryLast.
 	Last bool `json:"last,omitempty"`
 	// VeryLast makes a probe that is Last wait for the others that are. The best evidence has to be the newest: what somebody
 	// does by hand while kato lists its history would otherwise count as the work of the step.

@@ -40,13 +40,27 @@ func History(c kernel.Cluster, id kernel.StepID) kernel.Step {
 
 // HistoryBefore returns the probes that tell later whether an entry of kato's log or
 // history is newer than a step on this node. They run last: what somebody does
-// between them and the step looks like the step's own work.
+// between them and the step looks like the step's own work. The clock follows the history, so the history may also be read a little
+// earlier, unless UndatedHistory objects.
 func HistoryBefore(c kernel.Cluster, node string) []kernel.Step {
 	clock := Clock(node)
-	clock.Last = true
+	clock.Last, clock.VeryLast = true, true
 	history := History(c, HistoryID)
 	history.Last = true
 	return []kernel.Step{clock, history, logProbe(node)}
+}
+
+// UndatedHistory returns the probe of the history among some checks, if the results don't show that the clock will tell earlier
+// entries from those of the run. Then only the position in the list does, and the history has to be read after the other checks.
+func UndatedHistory(checks []kernel.Step, rs kernel.Results) (history kernel.Step, undated bool) {
+	i := slices.IndexFunc(checks, func(s kernel.Step) bool { return s.Key == HistoryID.Key })
+	_, isEvidence := rs.Of(probeClock, "")
+	all, err := ReadStep(rs, HistoryID, kato.ReadHistory)
+	if i < 0 || !isEvidence || err != nil { // A history that can't be read proves nothing later.
+		return history, false
+	}
+	noTime := func(a kato.Action) bool { return a.When == "" }
+	return checks[i], ReadClock(rs, "").IsZero() || len(all) == 0 || slices.ContainsFunc(all, noTime)
 }
 
 // HistoryAfter returns the probes that read what kato has recorded about a command since HistoryBefore ran.
@@ -56,7 +70,7 @@ func HistoryAfter(c kernel.Cluster, rs kernel.Results, command string) []kernel.
 
 // Clock returns the probe that ReadClock reads.
 func Clock(node string) kernel.Step {
-	return probeClock.Probe(node, []string{"date", "-u", "+%Y-%m-%dT%H:%M:%SZ"}).Tolerated()
+	return probeClock.Probe(node, []string{"date", "-u", "+%Y-%m-%dT%H:%M:%S.%NZ"}).Tolerated()
 }
 
 // ReadClock returns what a node's clock showed, or any node's if node is ""; the zero time
@@ -83,7 +97,7 @@ const (
 func NoteHistory(p *kernel.Plan, rs kernel.Results, command string) {
 	p.Note(SubjectHistory, baseline(rs, HistoryID, command))
 	if at := ReadClock(rs, ""); !at.IsZero() {
-		p.Note(SubjectClock, at.Format(time.RFC3339))
+		p.Note(SubjectClock, at.Format(time.RFC3339Nano))
 	}
 }
 

@@ -129,41 +129,75 @@ func (rp *Reporter) recordBackups(ctx context.Context, seen access.Clusters, day
 	})
 }
 
+// commands are the reads that the report makes on each cluster.
+var commands = []string{"status", "patch status", "maintenance status", "history", "backups"}
+
+// reading is the result of one of the commands.
+type reading struct {
+	verdict als.Verdict
+	history report.Day // what noteOthers has found
+	err     error
+	final   bool // the error says that the core is unreachable or the time is up, which holds for all reads of the cluster
+}
+
 // readCluster reads the state of a cluster into c, and returns the archives whose state has changed. It lists failed reads in
 // c.Unread.
 func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, ours []report.Ran,
 	since time.Time) (news []backups.Archive) {
-	for _, command := range []string{"status", "patch status", "maintenance status", "history", "backups"} {
-		began := time.Now().UTC().Round(0)
-		v, seen, err := rp.read(ctx, r, c.Name, command)
-		if err == nil && command == "history" && v.Table != nil { // Without a table, the history is empty or in an unknown layout.
-			err = rp.noteOthers(ctx, c, seen[0].Output, ours, since)
-		}
-		if err != nil {
-			why, _ := reach.Explain(err)
-			c.Unread = append(c.Unread, fmt.Sprintf("`%s` couldn't be read: %s", command, why))
-			if !errors.Is(ctx.Err(), context.Canceled) {
-				if err := rp.Store.Update(context.WithoutCancel(ctx), func(tx store.Tx) error {
-					return report.RecordFailure(tx, r.ID, c.Name, command, began)
-				}); err != nil {
-					c.Unread = append(c.Unread, err.Error())
-				}
+	began, explained := time.Now().UTC().Round(0), false
+	for i, one := range rp.readTogether(ctx, r, c.Name, ours, since) {
+		if one.err != nil {
+			if !explained || !one.final {
+				rp.noteFailure(ctx, r, c, commands[i], began, one.err)
 			}
-			if ctx.Err() != nil || errors.As(err, new(*reach.UnreachableError)) { // Each further read would only wait for the core again.
-				return news
-			}
+			explained = explained || one.final
 			continue
 		}
+		v := one.verdict
 		news = append(news, v.Archives...)
+		c.Unread, c.Others = append(c.Unread, one.history.Unread...), append(c.Others, one.history.Others...)
 		c.Maintenance = cmp.Or(c.Maintenance, v.Data.Maintenance)
-		if why := v.Data.Unseen; why != "" {
+		if why := v.Data.Unseen; why != "" && !explained {
 			c.Unread = append(c.Unread, "its last verified backup can't be seen: "+why)
 		}
-		if roles := v.Data.Roles; command == "status" && v.Concern && (roles == nil || roles.Down == 0) {
+		if roles := v.Data.Roles; commands[i] == "status" && v.Concern && (roles == nil || roles.Down == 0) {
 			c.Unread = append(c.Unread, strings.TrimSuffix(v.Summary, "."))
 		}
 	}
 	return news
+}
+
+// readTogether runs all commands on a cluster at once, and returns their results in the order of the commands.
+func (rp *Reporter) readTogether(ctx context.Context, r runs.Run, cluster string, ours []report.Ran, since time.Time) []reading {
+	all := make([]reading, len(commands))
+	var g errgroup.Group
+	for i, command := range commands {
+		g.Go(func() error {
+			v, seen, err := rp.read(ctx, r, cluster, command)
+			if err == nil && command == "history" && v.Table != nil { // Without a table, the history is empty or in an unknown layout.
+				all[i].history.Name = cluster
+				err = rp.noteOthers(ctx, &all[i].history, seen[0].Output, ours, since)
+			}
+			all[i].verdict, all[i].err, all[i].final = v, err, ctx.Err() != nil || errors.As(err, new(*reach.UnreachableError))
+			return nil
+		})
+	}
+	_ = g.Wait() // Each reading has its own error.
+	return all
+}
+
+// noteFailure lists a failed read in c, and records it for the cluster's health.
+func (rp *Reporter) noteFailure(ctx context.Context, r runs.Run, c *report.Day, command string, began time.Time, failure error) {
+	why, _ := reach.Explain(failure)
+	c.Unread = append(c.Unread, fmt.Sprintf("`%s` couldn't be read: %s", command, why))
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return
+	}
+	if err := rp.Store.Update(context.WithoutCancel(ctx), func(tx store.Tx) error {
+		return report.RecordFailure(tx, r.ID, c.Name, command, began)
+	}); err != nil {
+		c.Unread = append(c.Unread, err.Error())
+	}
 }
 
 const (

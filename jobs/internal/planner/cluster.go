@@ -90,29 +90,6 @@ func expectedStart(r runs.Run) time.Time {
 	return start
 }
 
-// runChecks runs the operation's checks.
-func (p *Planner) runChecks(ctx context.Context, op als.Operation, r runs.Run, cluster *als.Cluster) (als.Results, error) {
-	if op.Checks == nil {
-		return nil, nil
-	}
-	checks, err := op.Checks(r.Request, *cluster)
-	if err != nil {
-		return nil, err
-	}
-	if r.Effect == als.Restart {
-		checks = als.ProbesOldCode(*cluster, checks)
-	}
-	seen, err := p.Prober.Probe(ctx, *cluster, checks)
-	if err == nil {
-		err = p.addBackupsAtPath(ctx, r, als.ReadAtPath(r.Request, seen), &cluster.History)
-	}
-	if err != nil || cluster.Busy != "" {
-		return seen, err
-	}
-	cluster.Busy, err = p.holder(ctx, r) // Another run may have started during the checks.
-	return seen, err
-}
-
 // holder returns the ID of another run in the same queue that is working on the cluster, or may be. It returns "" if there is none.
 // A run behind it waits, and is planned again at its turn.
 func (p *Planner) holder(ctx context.Context, r runs.Run) (id string, err error) {

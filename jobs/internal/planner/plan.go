@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/singleflight"
@@ -37,7 +38,8 @@ type Planner struct {
 	Prober   *reach.Prober
 	Version  string // the version of this alsbot
 
-	disks singleflight.Group // reads of directories on the alsbot host, by path
+	disks   singleflight.Group // reads of directories on the alsbot host, by path
+	surveys sync.Map           // the last surveyed of each cluster, by its name
 }
 
 // OperationOf returns the operation of a stored run. It returns a refusal if this version of alsbot or its config no longer has the
@@ -107,23 +109,19 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (als.Cluster, als.Plan,
 	if err != nil {
 		return cluster, als.Plan{}, err
 	}
-	var findings []als.Finding
+	var found als.Plan
+	var early answered
 	hooks := hooksOf(p.Config, op.Name)
 	if op.Survey || als.HooksSurvey(hooks) {
-		seen, err := p.Prober.Probe(ctx, cluster, als.SurveySteps(cluster.Kato))
-		if err != nil {
+		if found, early, err = p.survey(ctx, op, r, &cluster); err != nil {
 			return cluster, als.Plan{}, err
 		}
-		cluster.Generation, cluster.Version, cluster.Nodes, findings = als.ReadSurvey(seen, cluster.Generation)
-		c, _ := p.Config.Cluster(cluster.Name)
-		machines, more := reach.Machines(c, cluster.Nodes)
-		cluster.Nodes, findings = machines, append(findings, more...)
-		if surveyed := (als.Plan{Operation: op.Name, Version: p.Version, Effect: r.Effect, Findings: findings}); IsStopped(surveyed) {
-			surveyed.Unreached = seen.Unreached()
-			return cluster, surveyed, nil
+		if IsStopped(found) {
+			found.Operation, found.Version, found.Effect = op.Name, p.Version, r.Effect
+			return cluster, found, nil
 		}
 	}
-	seen, err := p.runChecks(ctx, op, r, &cluster)
+	seen, err := p.runChecks(ctx, op, r, &cluster, early)
 	if err == nil && policy.ReadOnly(r) { // Only reads update monitoring: what a change reads here is stale once it has run.
 		err = p.RecordReading(ctx, r.ID, cluster, cluster.Counts(seen), seen)
 	}
@@ -150,7 +148,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (als.Cluster, als.Plan,
 			return cluster, plan, err
 		}
 	}
-	plan.Findings, plan.Version = append(findings, plan.Findings...), p.Version
+	plan.Findings, plan.Version = append(found.Findings, plan.Findings...), p.Version
 	return cluster, plan, p.addBindings(ctx, r, cluster, &plan)
 }
 

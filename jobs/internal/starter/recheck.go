@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
@@ -84,6 +85,8 @@ func (rc *Rechecker) Decide(ctx context.Context, d *driver.Driver, r runs.Run, m
 		ans, err := rc.Queues.ConsultGate(ctx, r, moment, found)
 		switch {
 		case err != nil:
+		case ans.For == gate.Lookup && rc.readingFollows(ctx, r, moment, found):
+			found, err = rc.lookUpAndRead(ctx, d, r)
 		case ans.For == gate.Lookup:
 			found.Rights, err = rc.lookUp(ctx, r)
 		case ans.For == gate.Read:
@@ -95,6 +98,38 @@ func (rc *Rechecker) Decide(ctx context.Context, d *driver.Driver, r runs.Run, m
 			return ans, found, err
 		}
 	}
+}
+
+// readingFollows reports whether the gate will want a reading if everybody has their access. It is false while Slack doesn't answer,
+// so that the cluster isn't read at each attempt.
+func (rc *Rechecker) readingFollows(ctx context.Context, r runs.Run, moment gate.Moment, found gate.Found) bool {
+	found.Rights = &gate.Rights{}
+	ans, err := rc.Queues.ConsultGate(ctx, r, moment, found)
+	return err == nil && ans.For == gate.Read && r.Unsure.IsZero()
+}
+
+// lookUpAndRead looks up rights while it reads the cluster. It returns no reading if somebody may lack access, or if Slack took
+// longer than the cluster: the reading has to be the last thing before a start.
+func (rc *Rechecker) lookUpAndRead(ctx context.Context, d *driver.Driver, r runs.Run) (found gate.Found, err error) {
+	reading, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var allowed atomic.Bool
+	var g errgroup.Group
+	g.Go(func() (err error) {
+		if found.Rights, err = rc.lookUp(ctx, r); err == nil && *found.Rights == (gate.Rights{}) {
+			allowed.Store(true)
+		} else {
+			cancel()
+		}
+		return err
+	})
+	now, unread := rc.read(reading, d, r)
+	newest := allowed.Load()
+	if err := g.Wait(); err != nil || !newest {
+		return found, err
+	}
+	found.Reading = now
+	return found, unread
 }
 
 // lookUp asks Slack whether the requester and the approvers still have their access. It uses no cache, and asks about all of them
