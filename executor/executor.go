@@ -83,8 +83,8 @@ type Sink interface {
 	// has begun or if it had begun earlier. An error ends Run.
 	Started() error
 	// Output receives the bytes at offset, at most 2 MiB. If it returns nil,
-	// the bytes count as kept and are not read again. It must not keep p. An
-	// error ends Run.
+	// the bytes count as kept and are not read again. It must not keep or
+	// change p. An error ends Run.
 	Output(offset int64, p []byte) error
 	// Link reports that the node is unreachable (err) or reachable again (nil).
 	// Run retries by itself. An error that is not Unreachable means that a

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"time"
 
 	"alsbot/crashpoint"
@@ -39,7 +40,7 @@ func (r *run) read(s *stream, reply *replyReader) (header, error) {
 		r.orphan = true
 		r.sink.Orphan()
 	}
-	// At the end the node sums all that we have read, and is silent until then.
+	// At the end the node sums all that we have read, and may be silent until then.
 	s.silenceLimit += time.Duration(min(h.size-r.from, maxSummed)/hashRate) * time.Second
 	h.sum, err = reply.body(h.len, r.output)
 	if err == nil {
@@ -65,13 +66,16 @@ func (r *run) plausible(h header) error {
 }
 
 func (r *run) output(p []byte) error {
-	if r.sinkErr = r.sink.Output(r.off, p); r.sinkErr != nil {
+	var summing sync.WaitGroup // The sum is made while the sink waits for its disk.
+	summing.Go(func() { _, _ = r.sum.Write(p) })
+	r.sinkErr = r.sink.Output(r.off, p)
+	summing.Wait()
+	if r.sinkErr != nil {
 		return r.sinkErr
 	}
 	crashpoint.Point(crashpoint.MidTail)
 	r.off += int64(len(p))
-	_, err := r.sum.Write(p)
-	return err
+	return nil
 }
 
 // verify checks that we have read what the node has.

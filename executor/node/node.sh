@@ -220,12 +220,16 @@ answer() {
 	[ "$n" -le "$2" ] || n=$2
 	if [ "$n" -lt 0 ] || [ ! -e out ]; then n=0; fi
 	say "state=$is rc=$rc size=$size off=$1 len=$n"
-	[ "$n" -eq 0 ] || part "$1" "$n"
-	case $is in
-	running | orphan) ;;
-	*) [ $(($1 + n)) -eq "$size" ] && [ "$3" -lt "$size" ] &&
-		sum=$(part "$3" $((size - $3)) | sha256 $((size - $3))) ;;
-	esac
+	if [ "$is" != running ] && [ "$is" != orphan ] && [ $(($1 + n)) -eq "$size" ] && [ "$3" -lt "$size" ]; then
+		# the output is summed while it travels
+		{ sum=$(
+			[ "$n" -eq 0 ] || part "$1" "$n" >&3 &
+			part "$3" $((size - $3)) | sha256 $((size - $3))
+			wait
+		); } 3>&1
+	elif [ "$n" -gt 0 ]; then
+		part "$1" "$n"
+	fi
 	end "$sum"
 }
 none() { say 'state=none rc=- size=0 off=0 len=0'; end -; }
