@@ -97,9 +97,11 @@ func (f *file) restart() error {
 }
 
 const (
-	// syncEvery is how many bytes may arrive while earlier bytes are synced. Finishing a copy, or shutting down, then waits for at
+	// syncEvery is how many bytes are gathered for one sync, if the disk keeps up. Little is then left to sync when the copy ends.
+	syncEvery = 4 << 20
+	// maxLoose is how many bytes may arrive while earlier bytes are synced. Finishing a copy, or shutting down, then waits for at
 	// most twice that amount.
-	syncEvery = 64 << 20
+	maxLoose = 64 << 20
 	// roomEvery is how many bytes may come before the free space is looked at again: well below
 	// what stays free.
 	roomEvery = 16 << 20
@@ -116,7 +118,9 @@ func (f *file) Write(p []byte) (int, error) {
 	}
 	n, err := f.File.Write(p)
 	f.off += int64(n)
-	if f.loose += int64(n); err == nil && f.loose >= syncEvery {
+	f.loose += int64(n)
+	diskIdle := f.synced == nil || len(f.synced) > 0
+	if err == nil && (f.loose >= maxLoose || f.loose >= syncEvery && diskIdle) {
 		err = f.awaitSync()
 		f.loose, f.synced = 0, make(chan error, 1)
 		go func(done chan<- error) { done <- f.Sync() }(f.synced)
