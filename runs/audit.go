@@ -2,10 +2,13 @@ package runs
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"alsbot/store"
 )
@@ -60,6 +63,21 @@ func Record(tx store.Tx, by Principal, action, run, detail string) error {
 	return (&revision{Tx: tx, run: run, decisions: []Entry{en}}).close(by)
 }
 
+// recordAsked appends the first entry of a run that has just been stored. The digest covers the stored form. A bare request has
+// that form already, unless storing has replaced invalid UTF-8, so it needn't be decoded again.
+func recordAsked(tx store.Tx, r *Run) error {
+	raw, err := tx.Get(records.Name, r.ID)
+	if err != nil {
+		return err
+	}
+	bare := r.Plan == nil && r.Verdict == nil && len(r.Steps) == 0
+	if !bare || bytes.Contains(raw, []byte(`\ufffd`)) || bytes.ContainsRune(raw, utf8.RuneError) {
+		return Record(tx, r.By, actionAsked, r.ID, r.Text)
+	}
+	rev := revision{Tx: tx, run: r.ID, decisions: []Entry{{By: r.By, Action: actionAsked, Detail: r.Text}}}
+	return rev.closeWith(*r, r.By)
+}
+
 // Note appends an entry that decides nothing about a run, though it may name
 // one. The caller sets By, Action, Run, Cluster and Detail.
 func Note(tx store.Tx, en Entry) error {
@@ -104,6 +122,11 @@ func (rev *revision) close(by Principal) error {
 	if err != nil {
 		return err
 	}
+	return rev.closeWith(r, by)
+}
+
+// closeWith is close for a caller that has the run as the store would return it.
+func (rev *revision) closeWith(r Run, by Principal) error {
 	now, err := digestOf(rev.Tx, r)
 	if err != nil {
 		return err
@@ -123,7 +146,7 @@ func (rev *revision) close(by Principal) error {
 
 // appendEntry adds an entry to the chain.
 func appendEntry(tx store.Tx, en Entry) error {
-	head, err := LastEntry(tx)
+	head, err := lastHead(tx)
 	if err != nil {
 		return err
 	}
@@ -140,6 +163,21 @@ func appendEntry(tx store.Tx, en Entry) error {
 		return fmt.Errorf("hashing audit entry %d: %w", en.Seq, err)
 	}
 	return tx.Put(audit.Name, auditKey(en.Seq), bytes.Replace(unhashed, []byte(`"hash":"`), []byte(`"hash":"`+hexSum(unhashed)), 1))
+}
+
+// lastHead returns the head of the log without decoding its last entry, unless that entry is unlike those that alsbot writes.
+func lastHead(tx store.Tx) (head AuditHead, err error) {
+	err = tx.Scan(audit.Name, "", "", true, func(key string, raw []byte) bool {
+		if seq, bad := strconv.ParseUint(key, 16, 64); bad == nil && bytes.HasPrefix(raw, fmt.Appendf(nil, `{"seq":%d,`, seq)) {
+			head = AuditHead{seq, field(raw, "hash")}
+		}
+		return false
+	})
+	if err != nil || len(head.Hash) == 2*sha256.Size {
+		return head, err
+	}
+	last, err := LastEntry(tx)
+	return last.Head(), err
 }
 
 // LastEntry returns the newest entry, the zero Entry if there is none.

@@ -15,7 +15,7 @@ import (
 const digestForm = 1
 
 // digestOf returns the hex SHA-256 of the decisions about a run and its approval. Sizes, remarks, output and the location of
-// messages are left out. r must have been read from the store, because storing replaces invalid UTF-8.
+// messages are left out. r must be as the store returns it, because storing replaces invalid UTF-8.
 //
 // Stored entries depend on every byte that is hashed here. A new field of a record changes no digest, since the
 // lists are explicit. To cover one, append it to a list only where it is set, as coveredVerdict does.

@@ -272,3 +272,20 @@ func TestTheRecordsOfAllEndsAreCovered(t *testing.T) {
 		t.Errorf("%+v, %v", v, err)
 	}
 }
+
+// The first entry of a run covers what is stored, which isn't always what was given to the store.
+func TestFirstEntryCoversTheStoredRun(t *testing.T) {
+	t.Parallel()
+	h := enginetest.New(t, nil)
+	for id, r := range map[string]runs.Run{
+		"plain":   {Text: "version <&> é", Request: als.Request{Args: []string{}, Flags: map[string][]string{"a": nil, "b": {}}}},
+		"invalid": {Text: "version \xff", Request: als.Request{Reason: "\xfe"}},
+		"planned": {Text: "version", Plan: &als.Plan{Notes: []string{}}},
+	} {
+		r.ID, r.State, r.Asked, r.Private = id, runs.Failed, time.Now(), true
+		update(h, func(tx store.Tx) error { return runs.Create(tx, &r) })
+		if _, err := verify(h); err != nil {
+			t.Fatalf("%s: %v", id, err)
+		}
+	}
+}
