@@ -3,10 +3,9 @@ package bot
 import (
 	"context"
 	"encoding/json"
+	"sync"
 	"sync/atomic"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"alsbot/bot/internal/grace"
 	"alsbot/bot/internal/inbox"
@@ -49,16 +48,20 @@ func newPool(size, backlog int) pool {
 func (p pool) run(ctx context.Context) error {
 	long, cancel := grace.Extend(ctx, grace.Period)
 	defer cancel()
-	var g errgroup.Group
-	g.SetLimit(p.size)
-	for ctx.Err() == nil || len(p.queue) > 0 {
-		select {
-		case job := <-p.queue:
-			g.Go(func() error { job(long); return nil })
-		case <-ctx.Done():
-		}
+	var all sync.WaitGroup
+	for range p.size { // The goroutines stay, because a new one would have to grow its stack for each delivery.
+		all.Go(func() {
+			for ctx.Err() == nil || len(p.queue) > 0 {
+				select {
+				case job := <-p.queue:
+					job(long)
+				case <-ctx.Done():
+				}
+			}
+		})
 	}
-	return g.Wait()
+	all.Wait()
+	return nil
 }
 
 // submit hands a delivery to the pool. It returns false if too many wait.
