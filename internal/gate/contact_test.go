@@ -63,6 +63,18 @@ func TestAnApprovalOutlastsABlip(t *testing.T) {
 	})
 }
 
+func TestAnApprovedRunKeepsItsPlaceWhileItWaitsForContact(t *testing.T) {
+	bubble.Test(t, bubble.Options{Config: backupAtNight}, func(t *testing.T, b *bubble.Bubble) {
+		b.SleepUntil(night.Add(-10 * time.Minute))
+		id := b.Say(scene.Ann, "restart router").Run
+		b.Sleep(5 * time.Minute)
+		b.Nodes.SetDown(core, true)
+		b.Press(scene.Bob, "Approve", id)
+		outage(b, core, time.Second)
+		ranInOrder(t, b, id, runOf(t, b, "nightly"))
+	})
+}
+
 func TestAnApprovedRunWhoseCoreStaysAwaySaysSo(t *testing.T) {
 	bubble.Test(t, bubble.Options{}, func(t *testing.T, b *bubble.Bubble) {
 		id := b.Say(scene.Ann, "restart dea").Run

@@ -131,7 +131,8 @@ func (desk *Desk) record(ctx context.Context, id string, approve bool, why strin
 			a.State = runs.ApprovalChecking
 			ans.Text = "Approved. alsbot will check the cluster again, then start"
 			before, err := runs.Holder(tx, runs.QueueOf(r.Request), r.ID)
-			if err = errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: id})); err != nil {
+			err = errors.Join(err, desk.Queues.JoinIfDue(tx, r), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: id}))
+			if err != nil {
 				return err
 			}
 			if later := desk.Rules.StartClause(*r); later != "" {

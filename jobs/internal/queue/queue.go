@@ -42,6 +42,15 @@ func (q *Manager) Create(tx store.Tx, r *runs.Run) error {
 	return runs.Create(tx, r)
 }
 
+// JoinIfDue gives a run that has just got its last approval its position, unless it waits for its time or its window. Otherwise a
+// run that is approved later, and checked more quickly, would overtake it.
+func (q *Manager) JoinIfDue(tx store.Tx, r *runs.Run) error {
+	if !gate.IsDue(*r, time.Now(), q.Rules.GatePolicy(*r)) {
+		return nil
+	}
+	return q.Join(tx, r)
+}
+
 // Enqueue puts a run into the state Queued. The run joins its cluster's queue only when it is due, so it delays no other run before
 // that.
 func (q *Manager) Enqueue(tx store.Tx, r *runs.Run) error {
