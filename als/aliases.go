@@ -82,7 +82,7 @@ type (
 	// Target is how alsbot reaches a node and what it runs there, as the config says.
 	Target = kernel.Target
 	// Refusal is a request that cannot be carried out as it stands.
-	Refusal = kernel.Refusal
+	Refusal = kernel.Refusal //nolint:errname // Releases have offered this name.
 	// Platform holds the catalogue and the functions that the methods of Plan, Cluster and Operation call.
 	Platform = kernel.Platform
 	// Request is a parsed command.

@@ -15,7 +15,7 @@ const (
 	sessionsPerConn = 8
 	// Long polls leave sessions free for reads, which people wait for.
 	pollsPerConn = 4
-	// Calls that can wait leave sessions free for all others. The daily report makes six at once on a core.
+	// Calls with low priority may use this many sessions, so that some stay free for others. The daily report needs six on a core.
 	lowPriorityPerConn = 6
 	// A node that allows fewer sessions has one again when another call ends.
 	sessionPatience = 15 * time.Second

@@ -106,7 +106,8 @@ func (k knownHosts) checkCertificate(addr string, cert *ssh.Certificate) error {
 	return nil
 }
 
-// noAddr is an address that is in no known_hosts: look-ups use the name.
+// noAddr stands in for the remote address that the library's callback requires. It matches no line of known_hosts, so only the
+// host's name is looked up.
 type noAddr struct{}
 
 func (noAddr) Network() string { return "tcp" }

@@ -31,8 +31,8 @@ type knownHosts struct {
 	path   string
 	text   []byte
 	unread []UnreadLine
-	// mayRevoke lists the hosts of unparsable lines that may revoke a key, each with a key that no host has. It is nil without such
-	// lines.
+	// mayRevoke has the hosts that are named on unparsable lines which may be revocations. alsbot refuses these hosts. Each has a
+	// dummy key, because the library needs one for every line. It is nil if there are no such lines.
 	mayRevoke *knownhosts.HostKeyDB
 }
 
@@ -83,7 +83,8 @@ func loadKnown(path string) (knownHosts, error) {
 	return k, err
 }
 
-// parseKnown reads lines that can be read. The library reads only files.
+// parseKnown parses lines of known_hosts, which must all be valid. It writes them to a temporary file, because the library
+// reads only files.
 func parseKnown(lines []string) (*knownhosts.HostKeyDB, error) {
 	f, err := os.CreateTemp("", "alsbot-known-hosts-")
 	if err != nil {

@@ -129,7 +129,7 @@ func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, found 
 	return reach.Machines(c, nodes)
 }
 
-// Meet records the cores of some clusters, and when alsbot first knew each cluster.
+// Meet stores the address and the host keys of each cluster's core, and when alsbot first saw the cluster.
 func Meet(ctx context.Context, st store.Store, seen []config.Cluster, now time.Time) error {
 	return identity.RegisterClusters(ctx, st, seen, now)
 }

@@ -43,7 +43,7 @@ func (t handlerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		}()
 		answer := httptest.NewRecorder()
 		t.handler.ServeHTTP(answer, in)
-		answered <- answer.Result() //nolint:bodyclose // The caller of RoundTrip closes it.
+		answered <- answer.Result()
 	}()
 	select {
 	case answer, ok := <-answered:

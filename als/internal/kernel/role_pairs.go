@@ -139,8 +139,8 @@ func RoleCommands(c Cluster, word string, pairs []RoleOnNode) []Typed {
 const SubjectRole = "role"
 
 // Subject returns the key of the role in a state.State.
-func (on RoleOnNode) Subject() state.Subject {
-	return state.Subject{Kind: SubjectRole, Name: on.Role, Node: on.Node}
+func (o RoleOnNode) Subject() state.Subject {
+	return state.Subject{Kind: SubjectRole, Name: o.Role, Node: o.Node}
 }
 
 // AllRoles returns the roles of every node, each once: those that the survey

@@ -33,7 +33,8 @@ type Step struct {
 	Always bool `json:"always,omitempty"`
 	// Tolerate lets the plan continue if the step's exit status is not 0.
 	Tolerate bool `json:"tolerate,omitempty"`
-	// Produces is the file that the step before has made and this one reads: a backup.
+	// Produces is set on the step that alsbot adds after a task with Task.Produces. It is the path of that task's file, whose
+	// size and checksum this step reads to record a backup.
 	Produces string `json:"produces,omitempty"`
 	// Repeatable marks a read that may run again at no cost. It may use a plain
 	// exec instead of the durable protocol.

@@ -49,6 +49,6 @@ func same(t *testing.T, name, got string) {
 		t.Fatal(err)
 	}
 	if got != string(want) {
-		t.Errorf("%s has changed (go test ./bot -update writes it anew):\n%s", name, got)
+		t.Errorf("%s has changed (go test ./bot/internal/view -update writes it anew):\n%s", name, got)
 	}
 }

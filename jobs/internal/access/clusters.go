@@ -114,9 +114,9 @@ func (rs *Rights) Shows(seen Clusters, cluster string) bool {
 }
 
 // Catalogue returns the operations without the procedures that exist only on other clusters.
-func (seen Clusters) Catalogue(all als.Catalogue) als.Catalogue {
+func (cs Clusters) Catalogue(all als.Catalogue) als.Catalogue {
 	return slices.DeleteFunc(slices.Clone(all), func(op als.Operation) bool {
-		return len(op.Clusters) > 0 && !slices.ContainsFunc(op.Clusters, seen.Has)
+		return len(op.Clusters) > 0 && !slices.ContainsFunc(op.Clusters, cs.Has)
 	})
 }
 

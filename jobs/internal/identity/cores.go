@@ -81,7 +81,8 @@ func RenameAdvice(former, present string) string {
 		"%s` below `name: %s`", former, present, former, present)
 }
 
-// RegisterClusters records the cores of some clusters, and when alsbot first knew each cluster.
+// RegisterClusters stores the address and the host keys of each cluster's core. For a new cluster it also stores now as the time
+// at which alsbot first saw it.
 func RegisterClusters(ctx context.Context, st store.Store, seen []config.Cluster, now time.Time) error {
 	var marks [][]string
 	for _, c := range seen {
