@@ -200,7 +200,23 @@ func (rc *Rechecker) read(ctx context.Context, d *driver.Driver, r runs.Run) (*g
 	if errors.Is(err, driver.ErrInterrupted) || errors.Is(err, store.ErrUnavailable) {
 		return nil, err
 	}
-	return Reading(r, cluster, now, err), nil
+	reading := Reading(r, cluster, now, err)
+	if moved := rc.movedNode(r); reading.NoContact != "" && moved != "" { // Contact at the new address would end the run too.
+		reading.Failed, reading.NoContact = "the config has changed: "+moved, ""
+	}
+	return reading, nil
+}
+
+// movedNode says how the config now reaches a node of a run's plan otherwise than the plan says; "" if it doesn't.
+func (rc *Rechecker) movedNode(r runs.Run) string {
+	c := rc.Rules.GatePolicy(r).Cluster
+	for _, planned := range r.Plan.Targets {
+		t, err := reach.Target(c, r.Cluster.Nodes, planned.Node)
+		if moved := r.Plan.Moved(reach.TargetOf(planned.Node, t)); err == nil && moved != "" {
+			return moved
+		}
+	}
+	return ""
 }
 
 // Reading puts the result of planning a run into the gate's terms.
