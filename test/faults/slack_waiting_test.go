@@ -3,6 +3,8 @@ package faults
 import (
 	"errors"
 	"fmt"
+	"math"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -21,13 +23,16 @@ func waiting(t *testing.T, r *report) {
 	if r.n > 100 {
 		outage = 10 * time.Minute
 	}
-	// Each run has a queue of its own. A queued run becomes void if, when its
-	// turn comes, no one can say whether the requester still has the right.
+	// Each run has a queue of its own. No change starts unless Slack says who has access, so until the runs have
+	// ended, only messages fail.
 	h := newTestbed(t, options{clusters: min(r.n, 100), oracle: oracle{Min: 20 * time.Millisecond, Max: 100 * time.Millisecond, Bytes: 1 << 10}})
 	h.start()
-	must(t, h.verify(h.ask(0))) // the bot then knows who is in which group
+	must(t, h.verify(h.ask(0)))
 	over := time.Now().Add(outage)
-	h.slack.SetOutage(workspace.Outage503)
+	var mends []func()
+	for _, method := range []string{"chat.postMessage", "chat.update", "chat.postEphemeral", "response_url"} {
+		mends = append(mends, h.slack.Fail(method, math.MaxInt, workspace.Status(http.StatusServiceUnavailable)))
+	}
 	var ids []string
 	for i := range min(r.n, 100) {
 		id, err := h.sayIn(0, fmt.Sprintf("/als patch update @c%d", i))
@@ -45,6 +50,10 @@ func waiting(t *testing.T, r *report) {
 			continue
 		}
 		runs = append(runs, run)
+	}
+	h.slack.SetOutage(workspace.Outage503)
+	for _, mend := range mends {
+		mend()
 	}
 	time.Sleep(time.Until(over))
 	h.slack.SetOutage(workspace.OutageOff)
