@@ -8,7 +8,8 @@ import (
 
 var rubyQuoted = regexp.MustCompile(`^(?:! )?(?:'(.*)'|"(.*)")$`)
 
-// scalar removes the quoting that old Ruby versions write in YAML (! '…').
+// scalar returns the value of a YAML scalar on one line, without a leading "--- " and without quotes, including the form
+// ! '…' that old Ruby versions write.
 func scalar(text string) string {
 	text = strings.TrimPrefix(strings.TrimSpace(text), "--- ")
 	if m := rubyQuoted.FindStringSubmatch(text); m != nil {

@@ -50,10 +50,9 @@ type Step struct {
 	// Save stores what the step prints as a file on the alsbot host. The step's
 	// recorded output is then what became of the file, as key=value lines.
 	Save *Save `json:"save,omitempty"`
-	// Copy makes the step read this copy of an archive to its end. alsbot does it
-	// itself, and no node is asked: Node is Here, and Argv only names the copy
-	// for people and the digest. The output is key=value lines, as those of a
-	// reading on a node.
+	// Copy makes alsbot itself read this copy of an archive in full, to compute its SHA-256. No command runs on a node: Node is
+	// the constant [Here], and Argv only names the copy for people and the digest. The output is key=value lines, as when a
+	// node checks an archive.
 	Copy *backups.Copy `json:"copy,omitempty"`
 	// Load gives the step an archive as its stdin. Such a step is Repeatable, and
 	// continues where an earlier try was interrupted.
