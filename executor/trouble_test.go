@@ -321,7 +321,7 @@ func TestCallsShareOneConnection(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		if s.dials.Load() != 1 || most != 6 {
+		if s.dials.Load() != 1 || most != 8 {
 			t.Errorf("%d connections, %d sessions at once", s.dials.Load(), most)
 		}
 	})

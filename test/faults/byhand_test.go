@@ -61,7 +61,8 @@ exec KATO.sim "$@"
 `
 
 // learn has the request carried out once, and notes the step, what kato usually
-// prints, and how many calls come before it up to the last list of its history.
+// prints, and how many calls come before it.
+// That includes calls which begin after the list of the history, in the same round.
 func (s *stranger) learn() error {
 	kato := filepath.Join(s.d.nodes.Home(s.d.nodes.Core), "bin", "kato")
 	script := strings.NewReplacer("DIR", s.dir, "KATO", kato).Replace(pretender)
@@ -102,12 +103,7 @@ func (s *stranger) learn() error {
 	}
 	calls := strings.Split(string(raw), "\n")
 	at := slices.IndexFunc(calls, func(call string) bool { return strings.HasPrefix(call, s.step) })
-	for i := range max(0, at) {
-		if calls[i] == "history --json" {
-			s.moments = i + 1
-		}
-	}
-	if s.moments == 0 {
+	if s.moments = max(0, at); !slices.Contains(calls[:s.moments], "history --json") {
 		return fmt.Errorf("no history was listed before %q: %q", s.step, calls)
 	}
 	usual, err := s.usual(kato + ".sim")
