@@ -45,6 +45,10 @@ type (
 	RoleCount = kernel.RoleCount
 	// PatchCount is how many patches are not installed.
 	PatchCount = kernel.PatchCount
+	// OSReading is what a run has read of the operating system's updates.
+	OSReading = kernel.OSReading
+	// OSNode is the state of one node's operating system.
+	OSNode = kernel.OSNode
 	// Hook adds tasks to an operation.
 	Hook = kernel.Hook
 	// Impact is what an approver has to know first: what stops, for whom, on which nodes, and how long it took last time.
@@ -430,3 +434,10 @@ func Size(n int64) string { return prose.Size(n) }
 
 // Age says how long before now a time was.
 func Age(now, t time.Time) string { return prose.Age(now, t) }
+
+// The values of OSNode.Reboot.
+const (
+	RebootNeeded    = kernel.RebootNeeded
+	RebootNotNeeded = kernel.RebootNotNeeded
+	RebootUnknown   = kernel.RebootUnknown
+)

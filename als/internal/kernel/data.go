@@ -10,6 +10,7 @@ import (
 type Data struct {
 	Roles       *RoleCount  `json:"role_count,omitempty"`
 	Patches     *PatchCount `json:"patch_count,omitempty"`
+	OS          *OSReading  `json:"os,omitempty"`
 	Maintenance string      `json:"maintenance,omitempty"` // "on" or "off"
 	Version     string      `json:"version,omitempty"`     // kato's version
 	Files       string      `json:"files,omitempty"`       // the number of files in an archive

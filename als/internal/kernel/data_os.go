@@ -1,0 +1,46 @@
+package kernel
+
+import "time"
+
+// OSReading is what a run has read of the operating system's updates.
+type OSReading struct {
+	// Nodes has the nodes that the run was about, in the cluster's order.
+	Nodes []OSNode `json:"nodes"`
+	// Partial is true if the run was only about some nodes. An earlier reading still holds for the other nodes.
+	Partial bool      `json:"partial,omitempty"`
+	At      time.Time `json:"at,omitzero"` // See RoleCount.At.
+}
+
+// OSNode is the state of one node's operating system.
+type OSNode struct {
+	Node    string `json:"node"`
+	Release string `json:"release,omitempty"` // such as "Ubuntu 22.04"
+	// Unknown says, as a clause, why the updates aren't known; "" if they are. The counts mean nothing then.
+	Unknown string `json:"unknown,omitempty"`
+	// Unsupported is true if the release gets no more security updates. Such a node is never up to date.
+	Unsupported bool `json:"unsupported,omitempty"`
+	// Security and Other count the updates that `os patch` and `os patch --all` can install.
+	Security int `json:"security"`
+	Other    int `json:"other"`
+	// Held counts the updates that are held back, and HeldSecurity the security updates among them.
+	Held         int `json:"held,omitempty"`
+	HeldSecurity int `json:"held_security,omitempty"`
+	// Names has the packages of the first MaxOSNames security updates.
+	Names  []string   `json:"names,omitempty"`
+	Reboot RebootNeed `json:"reboot"`
+	// ListsAge is how old the package lists were when they were read.
+	ListsAge time.Duration `json:"lists_age,omitempty"`
+}
+
+// MaxOSNames limits OSNode.Names, because a reading is stored with each run.
+const MaxOSNames = 10
+
+// RebootNeed says whether a node needs a reboot.
+type RebootNeed string
+
+// The answers to whether a node needs a reboot.
+const (
+	RebootNeeded    RebootNeed = "yes"
+	RebootNotNeeded RebootNeed = "no"
+	RebootUnknown   RebootNeed = "unknown"
+)
