@@ -117,7 +117,7 @@ type Approval struct {
 	BreakGlass []string `koanf:"break_glass" json:",omitempty"`
 }
 
-// Cluster is one ALS cluster and the way to reach its nodes.
+// Cluster is one ALS cluster or one group of plain hosts, and the way to reach its nodes.
 type Cluster struct {
 	Name         string            `koanf:"name"`
 	Formerly     string            `koanf:"formerly"` // Formerly is the cluster's previous name in the config.
@@ -142,6 +142,13 @@ type Cluster struct {
 	Scratch      bool              `koanf:"scratch"` // Rehearsals may wipe a scratch cluster.
 	Zone         string            `koanf:"zone"`    // Zone applies to the times that people type and read.
 	Reads        string            `koanf:"reads"`   // Reads is private or channel: who sees the result of a read.
+
+	// The config's digest has the keys below only if they are set. It needs no kind, because only one kind has hosts.
+
+	Kind  string `koanf:"kind" json:"-"`           // Kind is als or hosts.
+	Hosts []Host `koanf:"hosts" json:",omitempty"` // Hosts are in the order of a roll.
+	Roll  Roll   `koanf:"roll" json:",omitzero"`
+	OS    OS     `koanf:"os" json:",omitzero"`
 }
 
 // Backup sets where exports go and how long alsbot keeps them.

@@ -35,7 +35,7 @@ var defaults = map[string]any{
 // elementDefaults are those of each element of a list.
 var elementDefaults = map[reflect.Type]map[string]any{
 	reflect.TypeFor[Cluster](): {
-		"kato": "kato", "generation": "auto", "runs_dir": ".alsbot/runs", "zone": "UTC", "reads": ReadsPrivate,
+		"kind": KindALS, "kato": "kato", "generation": "auto", "runs_dir": ".alsbot/runs", "zone": "UTC", "reads": ReadsPrivate,
 		"backup": map[string]any{
 			"keep":    map[string]any{"daily": 7, "weekly": 4, "monthly": 12},
 			"max_age": "26h", "max_size": "1TiB", "band": 0.5,

@@ -237,4 +237,9 @@ func (c *Config) presentNames() {
 			present(&p.Clusters[i])
 		}
 	}
+	for _, h := range c.Hooks {
+		for i := range h.Clusters {
+			present(&h.Clusters[i])
+		}
+	}
 }

@@ -26,6 +26,8 @@ type Procedure struct {
 	Steps    []Step   `koanf:"steps"`
 	Verify   []Proof  `koanf:"verify"`
 	Parallel bool     `koanf:"parallel"` // Parallel runs each step on all its nodes at once. Only a read may set it.
+	// Roll runs all steps on one node before the next node begins, between the steps of the cluster's roll.
+	Roll bool `koanf:"roll" json:",omitempty"`
 }
 
 // Param is an argument of a procedure.
@@ -60,6 +62,10 @@ type Step struct {
 	Tolerate bool          `koanf:"tolerate"` // With Tolerate, a failure of the step doesn't fail the procedure.
 	Secret   Secret        `koanf:"secret"`   // Secret is passed on the step's stdin.
 	Produces string        `koanf:"produces"` // Produces is a file that the step makes, and that is recorded as a backup.
+
+	Reboots  bool          `koanf:"reboots" json:",omitempty"` // Reboots is true if the command reboots its node.
+	Expect   Expect        `koanf:"expect" json:",omitzero"`
+	Patience time.Duration `koanf:"patience" json:",omitempty"` // Patience is how long alsbot waits for the expected result.
 }
 
 // Proof is a command that shows whether a procedure has worked. It only reads.
@@ -84,6 +90,8 @@ type Hook struct {
 	Before    []Step `koanf:"before"`
 	After     []Step `koanf:"after"` // After runs even if the command fails.
 	OnFailure string `koanf:"on_failure"`
+	// Clusters limits the hook to these clusters. An empty list means all.
+	Clusters []string `koanf:"clusters" json:",omitempty"`
 }
 
 // What the failure of a hook's step does.
@@ -107,7 +115,7 @@ func secretOf(list, name string, s Step) string {
 	return fmt.Sprintf("%s[%s].%s.secret", list, name, s.Name)
 }
 
-// taskSecret returns the secret of a procedure's or a hook's step.
+// taskSecret returns the secret of a step of a procedure, a hook or a roll.
 func (c *Config) taskSecret(path string) Secret {
 	for _, p := range c.Procedures {
 		for _, s := range p.Steps {
@@ -119,6 +127,13 @@ func (c *Config) taskSecret(path string) Secret {
 	for _, h := range c.Hooks {
 		for _, s := range slices.Concat(h.Before, h.After) {
 			if s.Secret != "" && h.SecretOf(s) == path {
+				return s.Secret
+			}
+		}
+	}
+	for _, cl := range c.Clusters {
+		for _, s := range slices.Concat(cl.Roll.Drain, cl.Roll.Undrain) {
+			if s.Secret != "" && cl.SecretOf(s) == path {
 				return s.Secret
 			}
 		}
@@ -168,28 +183,38 @@ func elements(doc yaml.Node) []*yaml.Node {
 	return doc.Content
 }
 
-// completeProcedures fills in defaults: a task runs on the core, and a failed check stops the procedure.
+// completeProcedures fills in defaults: a task runs on the core, or on all nodes in a roll, and a failed check stops the procedure.
 func (c *Config) completeProcedures() {
-	steps := func(list []Step) {
+	steps := func(list []Step, on string) {
 		for i := range list {
-			list[i].On = cmp.Or(list[i].On, "core")
+			list[i].On = cmp.Or(list[i].On, on)
 		}
 	}
 	for _, p := range c.Procedures {
-		for i := range p.Checks {
-			p.Checks[i].On, p.Checks[i].Level = cmp.Or(p.Checks[i].On, "core"), cmp.Or(p.Checks[i].Level, "stop")
+		on := onCore
+		if p.Roll {
+			on = onAll
 		}
-		steps(p.Steps)
+		for i := range p.Checks {
+			p.Checks[i].On, p.Checks[i].Level = cmp.Or(p.Checks[i].On, on), cmp.Or(p.Checks[i].Level, "stop")
+		}
+		steps(p.Steps, on)
 		for i := range p.Verify {
-			p.Verify[i].On = cmp.Or(p.Verify[i].On, "core")
+			p.Verify[i].On = cmp.Or(p.Verify[i].On, on)
 		}
 	}
 	for i, h := range c.Hooks {
-		steps(h.Before)
-		steps(h.After)
+		steps(h.Before, onCore)
+		steps(h.After, onCore)
 		c.Hooks[i].OnFailure = cmp.Or(h.OnFailure, HookStops)
 	}
 }
+
+// The values of `on` that name neither a node nor a role.
+const (
+	onCore = "core"
+	onAll  = "all"
+)
 
 // ProcedureRoles returns the roles that procedures name with role:NAME.
 func (c *Config) ProcedureRoles() (roles []string) {

@@ -44,6 +44,14 @@ type Cluster struct {
 	CopyTo     []Host       `json:"copy_to,omitempty"`    // where copies of archives go
 	Recipients []string     `json:"recipients,omitempty"` // age recipients of copies; empty without encryption
 
+	// Kind is empty for ALS. Plain hosts have no core. Their Nodes come from the config, in its order and without a survey,
+	// and the field IP has the host's name.
+	Kind ClusterKind `json:"kind,omitempty"`
+	Roll Roll        `json:"roll,omitzero"`
+	OS   OS          `json:"os,omitzero"`
+	// OwnBootID is the boot ID of the alsbot host, or "" if it can't be read. A node with that ID must not be rebooted.
+	OwnBootID string `json:"own_boot_id,omitempty"`
+
 	// MaxAge limits the age of the last verified backup; 0 is no limit.
 	MaxAge time.Duration `json:"max_age,omitempty"`
 
@@ -157,6 +165,9 @@ func (c Cluster) HasNodeList() bool { return len(c.Nodes) > 0 && c.Nodes[0].IP !
 
 // CoreIP returns the core as kato names it, or Core if it is not known.
 func (c Cluster) CoreIP() string {
+	if c.IsHosts() { // No host is the core, not even the only one.
+		return Core
+	}
 	return CoreOf(c.Nodes, c.Host)
 }
 
@@ -190,13 +201,15 @@ func (c Cluster) CanonicalName(name string) string {
 
 // Micro reports whether the cluster is a micro cloud: a single node that knows
 // itself as 127.0.0.1.
-func (c Cluster) Micro() bool { return len(c.Nodes) == 1 && kato.IsLoopback(c.Nodes[0].IP) }
+func (c Cluster) Micro() bool {
+	return !c.IsHosts() && len(c.Nodes) == 1 && kato.IsLoopback(c.Nodes[0].IP)
+}
 
 // StepNode returns where a step for a node runs. For the core that is Core, so that
 // the step uses the connection in the config. It is never a loopback address,
 // which would be the alsbot host.
 func (c Cluster) StepNode(ip string) string {
-	if ip == c.CoreIP() || kato.IsLoopback(ip) {
+	if !c.IsHosts() && (ip == c.CoreIP() || kato.IsLoopback(ip)) {
 		return Core
 	}
 	return ip
@@ -274,6 +287,9 @@ func NamedNode(r Request, c Cluster) (string, error) {
 		return r.Flag(FlagNode), nil
 	case len(c.Nodes) > 1:
 		return "", Refuse(Advise("Which node? Add --node: %s.", prose.List(c.IPs())), "the cluster has %d nodes", len(c.Nodes))
+	}
+	if c.IsHosts() && len(c.Nodes) == 1 {
+		return c.Nodes[0].IP, nil
 	}
 	return c.CoreIP(), nil
 }

@@ -133,6 +133,8 @@ type Operation struct {
 	Params  []Param
 	Flags   []Flag
 
+	// Kinds says which kinds of cluster have the operation. The zero value is ALS only.
+	Kinds Kinds
 	// Clusters are the only ones that have the operation; none stands for all.
 	Clusters []string
 	// Who has the Slack IDs of the people and user groups who may request it, if their

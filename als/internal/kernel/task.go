@@ -37,7 +37,7 @@ type Task struct {
 	Name string // Name must be unique within its list of tasks.
 	// Key is the key of the task's steps. If it is empty, the key is made from Name. Checks with the same key run only once.
 	Key string `json:",omitempty"`
-	// On is core, all, role:NAME or an IP.
+	// On is core, all, role:NAME, an IP or a host's name. It is empty in the tasks of a cluster's Roll.
 	On     string
 	Run    []string
 	Expect Expect
@@ -50,10 +50,12 @@ type Task struct {
 	// Always, Tolerate and Secret apply only to a step, and mean the same as in Step.
 	Always, Tolerate bool
 	Secret           string
-	// Patience applies only to a verification. It says how long alsbot repeats the verification until it is met.
+	// Patience says how long alsbot waits for a verification or a step to end as expected.
 	Patience time.Duration
 	// Produces is the path of a file that the step makes, and that alsbot records as a backup. It may be empty.
 	Produces string
+	// Reboots applies only to a step, whose command reboots its node. If false, it is left out of the Definition.
+	Reboots bool `json:",omitempty"`
 }
 
 // Expect says how a command has to end.

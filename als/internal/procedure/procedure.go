@@ -32,6 +32,8 @@ type Procedure struct {
 	Verify   []kernel.Task // Verifications run after the steps, and only read.
 	// Parallel runs each step of a read on all its nodes at once. If false, it is left out of the JSON, and so of the Definition.
 	Parallel bool `json:",omitempty"`
+	// Roll runs all steps on one node before the next node begins. If false, it is left out of the Definition.
+	Roll bool `json:",omitempty"`
 
 	// The config can't set the remaining fields. They are for alsbot's own procedures.
 
@@ -48,6 +50,7 @@ type Procedure struct {
 func (p Procedure) Operation() kernel.Operation {
 	op := kernel.Operation{
 		Name: p.Name, Clusters: p.Clusters, Who: p.Who, Family: kernel.FamilyProcedures, Effect: kernel.FixedEffect(p.Effect),
+		Kinds:   kernel.OnBoth,
 		Survey:  needsSurvey(p.Checks, p.Steps, p.Verify),
 		Summary: p.Summary, Detail: "alsbot's config defines this command.",
 		Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {

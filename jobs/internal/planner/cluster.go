@@ -32,6 +32,7 @@ func (p *Planner) clusterOf(ctx context.Context, op als.Operation, r runs.Run) (
 		Generation: reach.ConfiguredGeneration(c), Keep: backups.Keep(c.Backup.Keep), MaxAge: c.Backup.MaxAge,
 		MaxSize: int64(c.Backup.MaxSize),
 		Scratch: policy.IsScratch(p.Config, c.Name), Scheduled: r.By.Source == runs.FromSchedule, Zone: c.Zone, Band: c.Backup.Band,
+		Kind: reach.KindOf(c), Nodes: reach.Hosts(c), Roll: rollOf(c), OS: als.OS(c.OS), OwnBootID: ownBootID(),
 	}
 	if cluster.Socket, err = filepath.Abs(p.Config.Admin.Socket); err != nil {
 		return cluster, fmt.Errorf("finding the socket %s: %w", p.Config.Admin.Socket, err)

@@ -10,7 +10,7 @@ import (
 // Procedure converts a procedure of the config to the type of package als.
 func Procedure(p config.Procedure) als.Procedure {
 	out := als.Procedure{Name: p.Name, Summary: p.Summary, Effect: als.Effect(p.Effect), Clusters: p.Clusters, Who: p.Who,
-		Parallel: p.Parallel}
+		Parallel: p.Parallel, Roll: p.Roll}
 	for _, param := range p.Params {
 		out.Params = append(out.Params, parameter(param))
 	}
@@ -43,7 +43,7 @@ func parameter(p config.Param) als.Param {
 
 func task(s config.Step, secret string) als.Task {
 	return als.Task{Name: s.Name, On: s.On, Run: s.Run, Limit: s.Limit, Always: s.Always, Tolerate: s.Tolerate, Secret: secret,
-		Produces: s.Produces}
+		Produces: s.Produces, Reboots: s.Reboots, Expect: als.Expect{Exit: s.Expect.Exit, Match: s.Expect.Match}, Patience: s.Patience}
 }
 
 // hooksOf returns the config's hooks around an operation.

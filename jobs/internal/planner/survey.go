@@ -32,6 +32,9 @@ func surveyOf(c als.Cluster) surveyed { return surveyed{c.Generation, c.Version,
 // survey reads the version and the nodes into cluster. It returns a plan that has only the survey's findings, and the answers to
 // the checks that ran beside the survey.
 func (p *Planner) survey(ctx context.Context, op als.Operation, r runs.Run, cluster *als.Cluster) (als.Plan, answered, error) {
+	if cluster.IsHosts() { // The config has already named the nodes.
+		return als.Plan{}, answered{}, nil
+	}
 	assumed, early := p.earlyChecks(ctx, op, r, *cluster)
 	beside, cancel := context.WithCancel(ctx)
 	defer cancel()

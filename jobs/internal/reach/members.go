@@ -28,6 +28,9 @@ func checkNode(c config.Cluster, node string) error {
 // BelongsTo reports whether the config counts a host among the machines of a cluster.
 func BelongsTo(c config.Cluster, host string) bool {
 	entries := slices.Concat([]string{c.Core}, c.Nodes, slices.Collect(maps.Keys(c.Addresses)), slices.Collect(maps.Values(c.Addresses)))
+	for _, h := range c.Hosts {
+		entries = append(entries, h.Address)
+	}
 	for i, entry := range entries {
 		if name, _, err := net.SplitHostPort(entry); err == nil {
 			entries[i] = name

@@ -28,6 +28,9 @@ func (p *Prober) Target(cluster als.Cluster, node string) (executor.Target, erro
 // another node at the address configured for it, else at its IP on the core's
 // port. A node that the config doesn't allow is an error, of type *als.Refusal.
 func Target(c config.Cluster, nodes []kato.Node, node string) (executor.Target, error) {
+	if c.IsHosts() {
+		return hostTarget(c, node)
+	}
 	_, port, err := net.SplitHostPort(c.Core)
 	if err != nil {
 		return executor.Target{}, fmt.Errorf("clusters.%s.core: %w", c.Name, err)

@@ -1,0 +1,55 @@
+package config
+
+import (
+	"slices"
+	"time"
+)
+
+// The kinds of cluster.
+const (
+	KindALS   = "als"
+	KindHosts = "hosts" // Plain Debian or Ubuntu machines, without kato and without a core.
+)
+
+// Host is one machine of a cluster of the kind hosts.
+type Host struct {
+	Name    string   `koanf:"name"`
+	Address string   `koanf:"address"` // Address is written host:port.
+	Roles   []string `koanf:"roles"`   // Procedures choose hosts by these words, with role:NAME.
+}
+
+// Roll has the steps that surround the work on each node, when alsbot works on one node after the other.
+type Roll struct {
+	Drain   []Step        `koanf:"drain"`
+	Healthy []Step        `koanf:"healthy"` // These steps only read.
+	Undrain []Step        `koanf:"undrain"`
+	Pause   time.Duration `koanf:"pause"` // Pause is the time between two nodes.
+}
+
+// OS limits what alsbot does to the operating system of a cluster's nodes.
+type OS struct {
+	Exclude     []string `koanf:"exclude"` // Exclude has patterns of package names, as path.Match reads them.
+	NeverReboot []string `koanf:"never_reboot"`
+}
+
+// IsHosts reports whether the cluster consists of plain hosts.
+func (c Cluster) IsHosts() bool { return c.Kind == KindHosts }
+
+// Host returns the host with this name.
+func (c Cluster) Host(name string) (Host, bool) {
+	if i := slices.IndexFunc(c.Hosts, func(h Host) bool { return h.Name == name }); i >= 0 {
+		return c.Hosts[i], true
+	}
+	return Host{}, false
+}
+
+// HostNames returns the names of the cluster's hosts, in the order of the config.
+func (c Cluster) HostNames() (names []string) {
+	for _, h := range c.Hosts {
+		names = append(names, h.Name)
+	}
+	return names
+}
+
+// SecretOf is like that of a Procedure, for a step of the cluster's roll.
+func (c Cluster) SecretOf(s Step) string { return secretOf("clusters", c.Name, s) }
