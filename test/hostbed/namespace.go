@@ -1,0 +1,138 @@
+package hostbed
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"crypto/rand"
+	_ "embed"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+var (
+	//go:embed disk.sh
+	diskScript string
+	//go:embed boot.sh
+	bootScript string
+	//go:embed furnish.sh
+	furnishScript string
+)
+
+// environment is all that a process of a node inherits.
+var environment = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C"}
+
+// namespaces is a process that keeps namespaces alive for as long as its input is open. The input is a pipe from the test,
+// so it closes even when the test is killed.
+type namespaces struct {
+	input io.Closer
+	// handles name the namespaces by kind. A process ID wouldn't do, since it may pass to a process of the machine.
+	handles map[string]*os.File
+	ended   chan struct{}
+}
+
+// hold starts a command that makes namespaces, prints the ID of a process inside them, and then waits for the end of its input.
+func hold(cmd *exec.Cmd) (*namespaces, error) {
+	var complaint bytes.Buffer
+	cmd.Env, cmd.Stderr = environment, &complaint
+	input, inErr := cmd.StdinPipe()
+	output, outErr := cmd.StdoutPipe()
+	if err := errors.Join(inErr, outErr); err != nil {
+		return nil, err
+	}
+	if err := cmd.Start(); err != nil {
+		return nil, err
+	}
+	pid, err := bufio.NewReader(output).ReadString('\n')
+	ns := &namespaces{input: input, handles: map[string]*os.File{}, ended: make(chan struct{})}
+	go func() {
+		_ = cmd.Wait() // Every end is the same to the node.
+		close(ns.ended)
+	}()
+	for _, kind := range []string{"mnt", "pid", "uts"} {
+		if err == nil {
+			ns.handles[kind], err = os.Open(filepath.Join("/proc", strings.TrimSpace(pid), "ns", kind))
+		}
+	}
+	if err != nil {
+		ns.end()
+		return nil, fmt.Errorf("the namespaces didn't start: %w: %s", err, &complaint)
+	}
+	return ns, nil
+}
+
+func (ns *namespaces) end() {
+	_ = ns.input.Close()
+	<-ns.ended
+	for _, handle := range ns.handles {
+		_ = handle.Close()
+	}
+}
+
+// command returns a command that runs as root in the namespaces. After their end it fails.
+func (ns *namespaces) command(ctx context.Context, argv ...string) *exec.Cmd {
+	enter := []string{"--mount=/proc/self/fd/3", "--pid=/proc/self/fd/4", "--uts=/proc/self/fd/5", "--"}
+	cmd := exec.CommandContext(ctx, "nsenter", append(enter, argv...)...)
+	cmd.ExtraFiles = []*os.File{ns.handles["mnt"], ns.handles["pid"], ns.handles["uts"]}
+	cmd.Env, cmd.WaitDelay = environment, time.Second
+	return cmd
+}
+
+// run runs a script as root, and returns what it has printed.
+func (ns *namespaces) run(input []byte, script string, args ...string) (string, error) {
+	cmd := ns.command(context.Background(), append([]string{"sh", "-ec", "exec 3<&- 4<&- 5<&-; umask 022\n" + script, "sh"}, args...)...)
+	cmd.Stdin = bytes.NewReader(input)
+	output, err := cmd.CombinedOutput()
+	if err != nil {
+		err = fmt.Errorf("%w: %s", err, output)
+	}
+	return strings.TrimSpace(string(output)), err
+}
+
+// checkApart fails unless these are other namespaces than the test's, and what is written in them stays there.
+func (ns *namespaces) checkApart() error {
+	for kind, handle := range ns.handles {
+		theirs, theirErr := handle.Stat()
+		ours, ourErr := os.Stat("/proc/self/ns/" + kind)
+		if err := errors.Join(theirErr, ourErr); err != nil {
+			return err
+		}
+		if os.SameFile(theirs, ours) {
+			return fmt.Errorf("the node shares the machine's %s namespace", kind)
+		}
+	}
+	var marks []string
+	name := ".hostbed-" + rand.Text()
+	for _, dir := range []string{"/", "/etc", "/usr/bin", "/sbin", "/var", "/run", "/boot"} {
+		marks = append(marks, filepath.Join(dir, name))
+	}
+	if _, err := ns.run(nil, `touch "$@"`, marks...); err != nil {
+		return err
+	}
+	var leaked error
+	for _, mark := range marks {
+		if _, err := os.Lstat(mark); !errors.Is(err, os.ErrNotExist) {
+			leaked = fmt.Errorf("the machine can see the node's file %s", mark)
+		}
+	}
+	_, err := ns.run(nil, `rm "$@"`, marks...)
+	return errors.Join(leaked, err)
+}
+
+// checkOwn fails unless the node has a dpkg database, a shutdown and a boot ID of its own.
+func (ns *namespaces) checkOwn(bootID string) error {
+	_, err := ns.run(nil, `
+		refuse() { echo "$1"; exit 1; }
+		! grep -qx 'Package: dpkg' /var/lib/dpkg/status || refuse "the node has the machine's dpkg database"
+		for name in shutdown reboot; do
+			grep -qs 'shutdown of a test node' "$(command -v $name)" || refuse "the node has the machine's $name"
+		done
+		[ "$(cat /proc/sys/kernel/random/boot_id)" = "$1" ] || refuse "the node has the machine's boot ID"`, bootID)
+	return err
+}

@@ -1,0 +1,80 @@
+package hostbed
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+)
+
+// Package describes a small Debian package for all architectures.
+type Package struct {
+	Name, Version string
+	// Depends is the field of that name. Fields has further whole lines, such as "Conflicts: old" or "Phased-Update-Percentage: 0".
+	Depends string
+	Fields  []string
+	// Config is the text of the package's config file, /etc/NAME.conf. Without a text there is no such file.
+	Config string
+	// File is the path of one more file, which holds the version.
+	File string
+	// Postinst is shell code that runs when dpkg configures the package.
+	Postinst string
+	// Reboot makes the package ask for a reboot, as Ubuntu's packages do.
+	Reboot bool
+}
+
+// Kernel returns the package of a kernel such as "6.8.0-2", and the package linux-image-generic that depends on it.
+func Kernel(release string) []Package {
+	flavoured := release + "-generic"
+	image := Package{Name: "linux-image-" + flavoured, Version: release, File: "/boot/vmlinuz-" + flavoured, Reboot: true}
+	return []Package{image, {Name: "linux-image-generic", Version: release, Depends: image.Name}}
+}
+
+func (p Package) control() string {
+	lines := []string{"Package: " + p.Name, "Version: " + p.Version, "Architecture: all", "Maintainer: Nobody <nobody@example.org>"}
+	if p.Depends != "" {
+		lines = append(lines, "Depends: "+p.Depends)
+	}
+	return strings.Join(append(lines, p.Fields...), "\n") + "\nDescription: a package for tests\n"
+}
+
+func (p Package) files() map[string]string {
+	files := map[string]string{"DEBIAN/control": p.control()}
+	if p.Config != "" {
+		files["etc/"+p.Name+".conf"] = p.Config
+		files["DEBIAN/conffiles"] = "/etc/" + p.Name + ".conf\n"
+	}
+	if p.File != "" {
+		files[p.File] = p.Version + "\n"
+	}
+	script := p.Postinst
+	if p.Reboot {
+		script += "\necho '*** System restart required ***' >/run/reboot-required; echo " + p.Name + " >>/run/reboot-required.pkgs"
+	}
+	if script != "" {
+		files["DEBIAN/postinst"] = "#!/bin/sh\nset -e\n" + script + "\n"
+	}
+	return files
+}
+
+// build has dpkg-deb make the package's archive in an empty directory.
+func (p Package) build(dir string) ([]byte, error) {
+	for name, text := range p.files() {
+		path := filepath.Join(dir, "tree", name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
+			return nil, err
+		}
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			return nil, err
+		}
+	}
+	cmd := exec.CommandContext(context.Background(), "sh", "-ec",
+		`chmod -R go+rX tree; [ ! -e tree/DEBIAN/postinst ] || chmod 755 tree/DEBIAN/postinst; dpkg-deb -Znone -b tree package.deb`)
+	cmd.Dir = dir
+	if output, err := cmd.CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("dpkg-deb refuses %s: %w: %s", p.Name, err, output)
+	}
+	return os.ReadFile(filepath.Join(dir, "package.deb"))
+}
