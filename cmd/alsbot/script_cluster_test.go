@@ -17,6 +17,10 @@ func applySceneArg(o *scene.Options, word string) string {
 	switch key, value, _ := strings.Cut(word, "="); key {
 	case "fresh":
 		o.Fresh = true
+	case "hosts":
+		o.OnlyWeb = true
+	case "web":
+		o.Web = true
 	case "foreign":
 		o.Foreign = true
 	case "outsiders":
@@ -35,17 +39,20 @@ func applySceneArg(o *scene.Options, word string) string {
 
 // cluster returns the cluster that the words about nodes mean.
 func (st *stage) cluster() *node.Cluster {
-	if st.fresh {
+	switch st.chosen {
+	case "fresh":
 		return st.scene.Fresh
+	case "web":
+		return st.scene.Web
 	}
 	return st.scene.Cluster
 }
 
 func cmdCluster(ts *testscript.TestScript, _ bool, args []string) {
 	if len(args) != 1 {
-		ts.Fatalf("usage: cluster prod|fresh")
+		ts.Fatalf("usage: cluster prod|fresh|web")
 	}
-	stageOf(ts).fresh = args[0] == "fresh"
+	stageOf(ts).chosen = args[0]
 }
 
 func cmdHasApps(ts *testscript.TestScript, _ bool, args []string) {

@@ -63,7 +63,7 @@ func cmdPress(ts *testscript.TestScript, _ bool, args []string) {
 		ts.Fatalf("usage: press PERSON BUTTON")
 	}
 	w := st.scene.Workspace
-	channels := []string{scene.Approve, scene.Prod, scene.Elsewhere, scene.Fresh}
+	channels := []string{scene.Approve, scene.Prod, scene.Elsewhere, scene.Fresh, scene.Web}
 	if c := ts.Getenv("CHANNEL"); c != "" {
 		channels = []string{c}
 	}

@@ -119,7 +119,7 @@ func cmdSeeOnce(ts *testscript.TestScript, _ bool, args []string) {
 
 // allChannels returns all channels of a scene.
 func allChannels() []string {
-	return []string{scene.Prod, scene.Approve, scene.Elsewhere, scene.Fresh}
+	return []string{scene.Prod, scene.Approve, scene.Elsewhere, scene.Fresh, scene.Web}
 }
 
 // cmdAllSent reads the bot's metrics: a message is visible before the bot has

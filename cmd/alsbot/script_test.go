@@ -39,7 +39,9 @@ import (
 //	                                   @fresh, a second cluster on which nothing is set up; outsiders adds gus, a guest, and
 //	                                   sue of another organization, to the people and to every group; with foreign, kato
 //	                                   prints every layout that the simulator invented in a second style
-//	cluster prod|fresh                 choose the cluster that the words about nodes and kato mean from now on
+//	scene hosts, scene web             @web, with the plain hosts web1 to web3, is the only cluster, and $CHANNEL is #web; or it
+//	                                   stands beside @prod. Words about nodes take a host's name for IP
+//	cluster prod|fresh|web             choose the cluster that the words about nodes and kato mean from now on
 //	bot-env KEY=VALUE                  set an environment variable of the bot, before start
 //	start [FLAG…] | crash | halt       start the bot; kill it with SIGKILL; stop it with SIGTERM
 //	use-etcd                           give the bot an etcd for its store, before start
@@ -139,7 +141,7 @@ import (
 //	drop-record BUCKET KEY             remove a record
 //
 // $N10 to $N13 are the root directories of the nodes, $F10 to $F12 those of
-// @fresh. Testscript's own words, kill and stop among them, win over ours.
+// @fresh, $W1 to $W3 those of @web. Testscript's own words, kill and stop among them, win over ours.
 
 func TestMain(m *testing.M) {
 	node.Main()
@@ -234,6 +236,9 @@ func setUp(env *testscript.Env) error {
 		env.Setenv("N"+n, filepath.Join(env.WorkDir, "nodes", "10.0.0."+n))
 		env.Setenv("F"+n, filepath.Join(env.WorkDir, "fresh", "10.0.1."+n))
 	}
+	for _, n := range []string{"1", "2", "3"} {
+		env.Setenv("W"+n, filepath.Join(env.WorkDir, "web", "web"+n))
+	}
 	env.Defer(func() {
 		st.close()
 		if strings.Contains(st.log(), "DATA RACE") {
@@ -252,7 +257,7 @@ type stage struct {
 	dir        string
 	botEnv     []string // ALSBOT_… of the bot
 	scene      *scene.Scene
-	fresh      bool // the words about nodes mean @fresh
+	chosen     string // the cluster that the words about nodes mean; "" is the first
 	bot        *exec.Cmd
 	exited     chan error // receives the error with which the bot ended
 	next       *stage     // has the replica that stands by as its bot
@@ -305,6 +310,9 @@ func (st *stage) startScene(ts *testscript.TestScript, args []string) {
 	var err error
 	st.scene, err = scene.Start(o)
 	ts.Check(err)
+	if o.OnlyWeb {
+		ts.Setenv("CHANNEL", scene.Web)
+	}
 }
 
 // freeAddr returns an address where nothing listens. No other program uses this

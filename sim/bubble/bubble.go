@@ -58,6 +58,9 @@ type Options struct {
 	Nodes  node.Options // without Dir
 	// Fresh adds the cluster @fresh of package scene, which shares the channels of the first.
 	Fresh bool
+	// Web adds the cluster @web of package scene, which has three plain hosts and shares the channel #prod. With Nodes.Hosts,
+	// @web is the only cluster, and both Bubble.Nodes and Bubble.Web.
+	Web bool
 	// SlackDelay is how long Slack takes for each answer to alsbot.
 	SlackDelay time.Duration
 	// Between, if set, returns what alsbot calls instead of the nodes. A test can watch the commands with it.
@@ -69,10 +72,12 @@ type Bubble struct {
 	Slack *workspace.Workspace
 	Nodes *direct.Cluster
 	Fresh *direct.Cluster // nil without Options.Fresh
+	Web   *direct.Cluster // nil without plain hosts
 
 	t       *testing.T
 	dir     string
 	config  Config
+	fleet   direct.Fleet
 	toNodes executor.Runner
 	toSlack http.RoundTripper
 	log     logBuffer
@@ -94,15 +99,7 @@ func Test(t *testing.T, o Options, test func(*testing.T, *Bubble)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(cmp.Or(o.Now, Monday)))
 		b := &Bubble{t: t, dir: fastDir(t), config: o.Config}
-		o.Nodes.Dir = filepath.Join(t.TempDir(), "nodes") // alsbot refuses to put archives below /dev.
-		var err error
-		b.Nodes, err = direct.Start(o.Nodes)
-		b.must(err)
-		if b.toNodes = b.Nodes; o.Fresh {
-			b.Fresh, err = direct.Start(scene.FreshNodes(o.Nodes, filepath.Join(t.TempDir(), "fresh")))
-			b.must(err)
-			b.toNodes = direct.Fleet{b.Nodes, b.Fresh}
-		}
+		b.startNodes(o)
 		if o.Between != nil {
 			b.toNodes = o.Between(b.toNodes)
 		}
@@ -115,6 +112,27 @@ func Test(t *testing.T, o Options, test func(*testing.T, *Bubble)) {
 		b.Start()
 		test(t, b)
 	})
+}
+
+// startNodes starts the clusters.
+func (b *Bubble) startNodes(o Options) {
+	start := func(nodes node.Options, name string) *direct.Cluster {
+		nodes.Dir = filepath.Join(b.t.TempDir(), name) // alsbot refuses to put archives below /dev.
+		c, err := direct.Start(nodes)
+		b.must(err)
+		b.fleet = append(b.fleet, c)
+		return c
+	}
+	b.Nodes = start(o.Nodes, "nodes")
+	if o.Fresh {
+		b.Fresh = start(scene.FreshNodes(o.Nodes, ""), "fresh")
+	}
+	if o.Nodes.Hosts {
+		b.Web = b.Nodes
+	} else if o.Web {
+		b.Web = start(node.Options{Hosts: true}, "web")
+	}
+	b.toNodes = b.fleet
 }
 
 // farAway delays every request.
@@ -148,9 +166,8 @@ func (b *Bubble) close() {
 		b.t.Errorf("alsbot has broken a rule of Slack: %s", broken)
 	}
 	b.must(b.Slack.Close())
-	b.must(b.Nodes.Close())
-	if b.Fresh != nil {
-		b.must(b.Fresh.Close())
+	for _, c := range b.fleet {
+		b.must(c.Close())
 	}
 	time.Sleep(time.Hour) // Look-ups in Slack outlive alsbot until their time limit, and a bubble must not end before them.
 	if log := b.Log(); b.t.Failed() && log != "" {

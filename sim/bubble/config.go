@@ -37,11 +37,21 @@ func (b *Bubble) load(c Config) (*config.Config, error) {
 		}
 	}
 	line("clusters:")
-	add(b.Nodes.Config(cmp.Or(c.Name, "prod")))
-	line("    backup: {directory: %q, %s}", b.Nodes.Path(scene.Filesystem, "/mnt/nas"), c.Backup)
+	addWeb := func() {
+		line("%s    approvals: %s\n    reads: channel", scene.WebConfig(b.Web.Cluster, scene.Prod), scene.Approve)
+	}
+	if b.Nodes == b.Web {
+		addWeb()
+	} else {
+		add(b.Nodes.Config(cmp.Or(c.Name, "prod")))
+		line("    backup: {directory: %q, %s}", b.Nodes.Path(scene.Filesystem, "/mnt/nas"), c.Backup)
+	}
 	line("    %s", strings.ReplaceAll(c.Cluster, "\n", "\n    "))
 	if b.Fresh != nil {
 		add(b.Fresh.Config("fresh"))
+	}
+	if b.Web != nil && b.Web != b.Nodes {
+		addWeb()
 	}
 	line("%s", c.More)
 	path := filepath.Join(b.dir, "config.yaml")

@@ -150,6 +150,21 @@ func (c *Cluster) Die(ip string) error {
 	return err
 }
 
+// BootTime is how long a node refuses connections when it reboots.
+const BootTime = 40 * time.Second
+
+// obeyReboots reboots the nodes on which a command has ordered that. They go down a second later, so that the command's
+// caller gets its exit status. It panics if the cluster's directory is gone.
+func (c *Cluster) obeyReboots() {
+	for _, ip := range c.TakeRebootOrders() {
+		c.running.Go(func() {
+			if err := c.Restart(c.life, c, ip, time.Second, BootTime); err != nil {
+				panic(err)
+			}
+		})
+	}
+}
+
 // Forget empties a node's runs_dir, as on a node that was set up anew. Its commands end.
 func (c *Cluster) Forget(ip string) {
 	c.change(func() {
@@ -224,6 +239,7 @@ func (c *Cluster) Feed(ctx context.Context, t executor.Target, argv []string, in
 	var status int
 	if ctx.Err() == nil {
 		status = c.read(reading, cmd)
+		c.obeyReboots()
 	}
 	switch {
 	case ctx.Err() != nil:

@@ -45,6 +45,7 @@ func (c *Cluster) begin(m *machine, t executor.Target, cmd executor.Command) *du
 				d.state, d.status, d.at = executor.Finished, status, time.Now()
 			}
 		})
+		c.obeyReboots()
 	})
 	return d
 }

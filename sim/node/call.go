@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -30,6 +31,10 @@ func (c *Cluster) Do(ctx context.Context, cmd Command) int {
 	root := c.disk.path(cmd.Node)
 	s := setting{ctx: ctx, stdin: cmd.Stdin, stdout: cmd.Out, stderr: cmd.Out, dir: userHome(root, cmd.User), env: loginEnv(root, cmd.User),
 		takes: cmd.Takes, pid: c.called.newPID(), look: c.called.look, katos: c.called.on}
+	cmd.Argv = slices.Clone(cmd.Argv)
+	for i, arg := range cmd.Argv {
+		cmd.Argv[i] = confine(c.servers[cmd.Node].place, arg)
+	}
 	name, args := cmd.Argv[0], cmd.Argv[1:]
 	return statusOf(func() int {
 		if isKato(root, cmd.User, name) {

@@ -1,19 +1,22 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // furnish creates a node's directory: homes, kato, stand-ins for system
-// commands, and the places for exports.
-func furnish(root, user string) error {
-	for _, dir := range []string{"home/bin", "home/helion/logs", "root", "bin", "usr/bin", "mnt/nas", "tmp",
+// commands, and the places for exports. A plain host has no kato.
+func furnish(root, user string, plain bool) error {
+	for _, dir := range []string{"home/bin", "home/helion/logs", "root", "bin", "sbin", "usr/bin", "mnt/nas", "tmp",
 		"etc/init.d", "etc/apt/sources.list.d",
 		"var/helion/services", "var/helion/droplets", "var/helion/containers"} {
 		if err := os.MkdirAll(filepath.Join(root, dir), 0o755); err != nil {
@@ -32,7 +35,12 @@ func furnish(root, user string) error {
 		}
 		files["usr/bin/"+name] = text
 	}
-	files["home/bin/kato"] = files["usr/bin/kato"]
+	for _, name := range guarded() {
+		files["sbin/"+name] = files["usr/bin/"+name]
+	}
+	if !plain {
+		files["home/bin/kato"] = files["usr/bin/kato"]
+	}
 	delete(files, "usr/bin/kato")
 	// Only a script that names one of the node's own directories needs more
 	// than a shell.
@@ -56,7 +64,7 @@ func furnish(root, user string) error {
 			return err
 		}
 	}
-	return nil
+	return firstBoot(root)
 }
 
 // loginShell is every user's shell. It reads the user's profile but not the
@@ -92,7 +100,7 @@ func bootScript(user string) string {
 // stand returns the wrapper script of a command that this program simulates, or
 // the one that programEnv names.
 func stand(name, root string) (string, error) {
-	exe, err := os.Getenv(programEnv), error(nil)
+	exe, err := program(), error(nil)
 	if exe == "" {
 		if !standsIn {
 			return "", errors.New("node.Main isn't the first call of this program: see there")
@@ -106,6 +114,34 @@ func stand(name, root string) (string, error) {
 	const text = "#!/bin/sh\nGORACE=atexit_sleep_ms=0 GOMAXPROCS=1 %s=%s %s=%s exec %s \"$@\"\n"
 	return fmt.Sprintf(text, toolEnv, name, rootEnv, quote(root), quote(exe)), nil
 }
+
+// program returns what programEnv names, or "" if that is a build with other commands than this one has.
+func program() string {
+	path := os.Getenv(programEnv)
+	if path == "" || !standsIn {
+		return path
+	}
+	has, asked := toolsOfPrograms.Load(path)
+	if !asked {
+		ask := exec.CommandContext(context.Background(), path)
+		ask.Env = []string{toolEnv + "=" + listTools}
+		out, _ := ask.Output() // A program that fails has printed no list.
+		has = string(out)
+		toolsOfPrograms.Store(path, has)
+	}
+	if has != toolNames() {
+		return ""
+	}
+	return path
+}
+
+// toolsOfPrograms holds what each program has printed for listTools, by its path.
+var toolsOfPrograms sync.Map
+
+// listTools is the value of toolEnv with which a program prints toolNames.
+const listTools = "list"
+
+func toolNames() string { return strings.Join(slices.Sorted(maps.Keys(tools())), " ") }
 
 // quote returns a path as one shell word.
 func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }

@@ -37,6 +37,9 @@ func Main() {
 	}
 	adoptClock(disk{filepath.Dir(root)})
 	switch {
+	case name == listTools:
+		fmt.Print(toolNames())
+		os.Exit(0)
 	case name == "kato":
 		os.Exit(statusOf(func() int { return runKato(ownSetting(), root, os.Args[1:]) }))
 	case tools()[name] == nil && packaged()[name] == nil:

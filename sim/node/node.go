@@ -1,4 +1,4 @@
-// Package node simulates an ALS cluster for tests and the demo. Every node is
+// Package node simulates an ALS cluster, or plain hosts, for tests and the demo. Every node is
 // a real SSH server on loopback that runs real commands with /bin/sh in a
 // directory of its own. Its kato keeps its state in one file for the whole
 // cluster. The package needs no root and no network, and leaves nothing
@@ -24,6 +24,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,12 +53,14 @@ type Options struct {
 	ExportSize int64
 	// RSA gives every node an RSA host key besides the ECDSA one.
 	RSA bool
+	// Hosts makes the nodes plain hosts, without kato and without a core. The default nodes are then Web(), and the user is deploy.
+	Hosts bool
 }
 
 // Cluster is a running cluster. Its methods are safe for concurrent use.
 type Cluster struct {
 	User         string // login user; root can log in too
-	Core         string // the core node's IP
+	Core         string // the core node's IP; "" for plain hosts
 	KnownHosts   string // file with the nodes' host keys
 	IdentityFile string // file with the key that they accept
 
@@ -66,6 +69,7 @@ type Cluster struct {
 	listens bool // false if the servers only hold the nodes' addresses and keys
 	called  called
 	end     context.CancelFunc
+	booting sync.WaitGroup // the goroutines that carry out reboots
 
 	mu     sync.Mutex
 	closed bool
@@ -81,6 +85,12 @@ func (o *Options) defaults() error {
 	g, ok := generationOf(o.Profile)
 	if !ok {
 		return fmt.Errorf("starting the simulated cluster: no profile is called %q; there are als10, als11, als13", o.Profile)
+	}
+	if o.Hosts {
+		o.User = cmp.Or(o.User, "deploy")
+		if len(o.Nodes) == 0 {
+			o.Nodes = Web()
+		}
 	}
 	if len(o.Nodes) == 0 {
 		o.Nodes = Four()
@@ -125,6 +135,9 @@ func open(o Options, listens bool) (*Cluster, error) {
 	if err := c.start(ctx, o); err != nil {
 		return nil, errors.Join(fmt.Errorf("starting the simulated cluster: %w", err), c.Close())
 	}
+	if listens {
+		c.booting.Go(func() { c.obeyReboots(ctx, max(shortestBoot, 3*o.Pace)) })
+	}
 	return c, nil
 }
 
@@ -146,7 +159,7 @@ func (c *Cluster) start(ctx context.Context, o Options) error {
 	c.Core = s.Core
 	host := ownHost()
 	for _, spec := range o.Nodes {
-		if err := furnish(c.disk.path(spec.IP), s.User); err != nil {
+		if err := furnish(c.disk.path(spec.IP), s.User, o.Hosts); err != nil {
 			return err
 		}
 		keys, err := hostKeys(c.disk.path(spec.IP), o.RSA)
@@ -156,6 +169,9 @@ func (c *Cluster) start(ctx context.Context, o Options) error {
 		srv := newServer(ctx, spec, c.disk.path(spec.IP), s.User, client, keys, c.resolve)
 		srv.host = host
 		c.servers[spec.IP] = srv
+		if err := srv.openPlace(); err != nil {
+			return err
+		}
 		if c.listens {
 			err = srv.listen(s.Nodes[spec.IP].Addr)
 		} else {
@@ -231,13 +247,17 @@ func (c *Cluster) Close() error {
 		return nil
 	}
 	c.closed = true
+	c.end()
+	c.booting.Wait()
 	for _, s := range c.servers {
 		s.stop()
 	}
-	c.end()
 	err := reap(c.disk.dir)
 	for _, s := range c.servers {
 		s.work.Wait()
+		if s.placeFile != nil {
+			err = errors.Join(err, s.placeFile.Close())
+		}
 	}
 	return err
 }

@@ -32,6 +32,9 @@ func Four() []Spec {
 	}
 }
 
+// Web returns the default plain hosts. A plain host has its name in place of an IP.
+func Web() []Spec { return []Spec{{IP: "web1"}, {IP: "web2"}, {IP: "web3"}} }
+
 // role is one role that kato knows.
 type role struct {
 	name      string
@@ -131,6 +134,10 @@ func firstState(o Options, g generation) *State {
 			}
 		}
 		s.Nodes[spec.IP] = m
+	}
+	if o.Hosts {
+		s.Core, s.Patches, s.Data = "", nil, Data{}
+		return s
 	}
 	s.Config = firstConfig(s.Core)
 	if o.Fresh {

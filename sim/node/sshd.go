@@ -9,6 +9,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"os"
 	"slices"
 	"sync"
 
@@ -21,12 +22,16 @@ type server struct {
 	Spec
 	ctx     context.Context // ends with the cluster
 	root    string          // directory of the node
+	place   string          // root, as confine needs it
 	user    string
 	client  ssh.PublicKey
 	resolve func(host, port string) (string, bool)
 	host    string // preferred listening host
 	addr    string // fixed after the first listen
 	work    sync.WaitGroup
+
+	placeFile *os.File   // keeps place valid; nil if place is root
+	switching sync.Mutex // A reboot and a test may open the port at the same time.
 
 	mu      sync.Mutex
 	keys    []ssh.Signer
@@ -93,6 +98,8 @@ func (s *server) accept(ln net.Listener) {
 // setDown closes the port and breaks open connections, or opens the port
 // again.
 func (s *server) setDown(down bool) error {
+	s.switching.Lock()
+	defer s.switching.Unlock()
 	s.mu.Lock()
 	ln := s.ln
 	if down {

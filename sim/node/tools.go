@@ -36,6 +36,7 @@ func tools() map[string]func(*tool) int {
 		"lsblk": (*tool).lsblk, "blkid": (*tool).blkid, "cmp": (*tool).cmp, "mkfs.ext4": (*tool).mkfs, "mountall": (*tool).mountall,
 	}
 	maps.Copy(all, agentTools())
+	maps.Copy(all, systemTools())
 	return all
 }
 

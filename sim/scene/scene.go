@@ -6,8 +6,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,6 +30,7 @@ const (
 	Approve   = "C0APPROVE"
 	Elsewhere = "C0ELSE" // belongs to no cluster
 	Fresh     = "C0FRESH"
+	Web       = "C0WEB"
 
 	Filesystem = "10.0.0.11" // the node with the filesystem role
 )
@@ -48,6 +51,8 @@ type Options struct {
 	// Fresh adds a second cluster, @fresh, that isn't set up yet and has no
 	// rabbit role. Its nodes know the first cluster's core as OldCore.
 	Fresh bool
+	// Web adds the cluster @web of three plain hosts, with the channel #web. OnlyWeb makes it the only cluster.
+	Web, OnlyWeb bool
 	// Outsiders adds a guest and a person of another organization, who are in
 	// every group.
 	Outsiders bool
@@ -70,7 +75,8 @@ type Options struct {
 
 // Scene is a running scene.
 type Scene struct {
-	Cluster   *node.Cluster
+	Cluster   *node.Cluster // the first cluster: @prod, or @web with Options.OnlyWeb
+	Web       *node.Cluster // nil without Options.Web and Options.OnlyWeb
 	Fresh     *node.Cluster // nil without Options.Fresh
 	Workspace *workspace.Workspace
 	Config    string // path of the bot's config
@@ -106,6 +112,12 @@ const OldCore = "old-core.example.com"
 
 // nodes starts the clusters.
 func (s *Scene) nodes(o Options) (err error) {
+	if o.Web || o.OnlyWeb {
+		if s.Web, err = node.Start(node.Options{Dir: filepath.Join(o.Dir, "web"), Hosts: true, Pace: o.Pace}); err != nil || o.OnlyWeb {
+			s.Cluster = s.Web
+			return err
+		}
+	}
 	n := node.Options{Dir: filepath.Join(o.Dir, "nodes"), Profile: o.Profile, Version: o.Version, Shape: o.Shape, User: o.User,
 		Pace: o.Pace, Foreign: o.Foreign, Nodes: o.Nodes}
 	if s.Cluster, err = node.Start(n); err != nil || !o.Fresh {
@@ -163,6 +175,9 @@ func Cast(o Options) workspace.Options {
 	if o.Fresh {
 		w.Channels = append(w.Channels, workspace.Channel{ID: Fresh, Name: "fresh", Topic: "the cluster that is to take over"})
 	}
+	if o.Web || o.OnlyWeb {
+		w.Channels = append(w.Channels, workspace.Channel{ID: Web, Name: "web", Topic: "three plain Ubuntu hosts"})
+	}
 	if o.Mode == "http" {
 		w.AppToken, w.RequestURL = "", "http://"+o.HTTP
 	}
@@ -192,13 +207,35 @@ func (s *Scene) yaml(o Options) string {
 			w("      %s: %s", ip, addr)
 		}
 	}
-	one("prod", Prod, s.Cluster)
-	w("    backup: {directory: %s}", s.Cluster.Path(Filesystem, "/mnt/nas"))
+	if !o.OnlyWeb {
+		one("prod", Prod, s.Cluster)
+		w("    backup: {directory: %s}", s.Cluster.Path(Filesystem, "/mnt/nas"))
+	}
 	if s.Fresh != nil {
 		one("fresh", Fresh, s.Fresh)
 	}
+	if s.Web != nil {
+		b.WriteString(WebConfig(s.Web, Web))
+		w("    reads: %s", cmp.Or(o.Reads, "channel"))
+	}
 	b.WriteString(o.Extra)
 	return b.String()
+}
+
+// WebConfig returns the entry of @web in a config's list of clusters. More keys may follow, indented by four spaces.
+// A drained host has the file draining in its user's home. A host is healthy unless it has the fault unhealthy.
+func WebConfig(c *node.Cluster, channel string) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "  - name: web\n    kind: hosts\n    user: %s\n    channel: %s\n", c.User, channel)
+	fmt.Fprintf(&b, "    identity_file: %q\n    known_hosts: %q\n    hosts:\n", c.IdentityFile, c.KnownHosts)
+	for _, name := range slices.Sorted(maps.Keys(c.Addresses())) {
+		fmt.Fprintf(&b, "      - {name: %s, address: %q, roles: [web]}\n", name, c.Addr(name))
+	}
+	return b.String() + `    roll:
+      drain: [{name: leave the pool, run: [touch, draining]}]
+      healthy: [{name: nginx runs, run: [systemctl, is-active, nginx], patience: 5s}]
+      undrain: [{name: join the pool, run: [rm, -f, draining]}]
+`
 }
 
 // Close ends the cluster and the workspace. The directory stays.
@@ -207,7 +244,7 @@ func (s *Scene) Close() error {
 	if s.Workspace != nil {
 		errs = append(errs, s.Workspace.Close())
 	}
-	for _, c := range []*node.Cluster{s.Cluster, s.Fresh} {
+	for _, c := range []*node.Cluster{s.Cluster, s.Fresh, s.Web} {
 		if c != nil {
 			errs = append(errs, c.Close())
 		}

@@ -1,0 +1,91 @@
+package node
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"time"
+)
+
+// systemTools returns the commands that restart a node and show its services.
+func systemTools() map[string]func(*tool) int {
+	return map[string]func(*tool) int{
+		"shutdown": (*tool).shutdown, "reboot": (*tool).reboot, "systemctl": (*tool).systemctl, "journalctl": (*tool).journalctl,
+		"poweroff": (*tool).unsimulated, "halt": (*tool).unsimulated,
+		"apt": (*tool).unsimulated, "apt-mark": (*tool).unsimulated, "dpkg": (*tool).unsimulated,
+	}
+}
+
+// units returns the services of every node.
+func units() []string { return []string{"cron", "nginx", "ssh"} }
+
+// unsimulated takes the place of a real command that must never run.
+func (t *tool) unsimulated() int {
+	return t.fail(1, "%s: a simulated node can't do that", strings.Join(append([]string{t.name}, t.args...), " "))
+}
+
+// shutdown reboots at once, whatever time it is given.
+func (t *tool) shutdown() int {
+	if !slices.Contains(t.args, "-r") && !slices.Contains(t.args, "--reboot") {
+		return t.unsimulated()
+	}
+	return t.reboot()
+}
+
+func (t *tool) reboot() int {
+	if !t.mayMount() {
+		return t.fail(1, "%s: Need to be root", t.name)
+	}
+	if err := os.WriteFile(t.disk.path(orderPrefix+t.node), nil, 0o600); err != nil {
+		return t.fail(1, "%s: %s", t.name, err)
+	}
+	return 0
+}
+
+// failed reports whether a service has failed.
+func (t *tool) failed(unit string) bool { return unit == "nginx" && t.is("unhealthy") }
+
+func (t *tool) systemctl() int {
+	words := slices.DeleteFunc(slices.Clone(t.args), func(arg string) bool { return strings.HasPrefix(arg, "-") })
+	switch {
+	case slices.Equal(words, []string{"reboot"}):
+		return t.reboot()
+	case len(words) != 2 || words[0] != "is-active":
+		return t.unsimulated()
+	}
+	switch unit := strings.TrimSuffix(words[1], ".service"); {
+	case !slices.Contains(units(), unit):
+		t.say("inactive\n")
+		return 4
+	case t.failed(unit):
+		t.say("failed\n")
+		return 3
+	}
+	t.say("active\n")
+	return 0
+}
+
+// journalctl prints the journal of the service that -u or --unit names.
+func (t *tool) journalctl() int {
+	var unit string
+	for i, arg := range t.args {
+		if name, is := strings.CutPrefix(arg, "--unit="); is {
+			unit = name
+		} else if (arg == "-u" || arg == "--unit") && i+1 < len(t.args) {
+			unit = t.args[i+1]
+		}
+	}
+	if unit = strings.TrimSuffix(unit, ".service"); !slices.Contains(units(), unit) {
+		t.say("-- No entries --\n")
+		return 0
+	}
+	lines := []string{"systemd[1]: Starting " + unit + ".service...", "systemd[1]: Started " + unit + ".service."}
+	if t.failed(unit) {
+		lines = append(lines[:1], unit+"[731]: can't listen on port 80: Address already in use",
+			"systemd[1]: "+unit+".service: Failed with result 'exit-code'.")
+	}
+	for _, line := range lines {
+		t.say("%s %s %s\n", clock().UTC().Format(time.Stamp), t.node, line)
+	}
+	return 0
+}
