@@ -16,6 +16,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -84,10 +85,19 @@ func (c *Cluster) Close() error {
 
 // Config returns the cluster's entry for a config, without a channel.
 func (c *Cluster) Config(name string) config.Cluster {
-	return config.Cluster{
-		Name: name, Core: c.Addr(c.Core), User: c.User, IdentityFile: c.IdentityFile, KnownHosts: c.KnownHosts,
-		Kato: "kato", Generation: "auto", Addresses: c.Addresses(), RunsDir: ".alsbot/runs",
+	entry := config.Cluster{
+		Name: name, User: c.User, IdentityFile: c.IdentityFile, KnownHosts: c.KnownHosts,
+		Kato: "kato", Generation: "auto", RunsDir: ".alsbot/runs",
 	}
+	if c.Core != "" {
+		entry.Core, entry.Addresses = c.Addr(c.Core), c.Addresses()
+		return entry
+	}
+	entry.Kind = config.KindHosts
+	for _, host := range slices.Sorted(maps.Keys(c.Addresses())) {
+		entry.Hosts = append(entry.Hosts, config.Host{Name: host, Address: c.Addr(host), Roles: []string{"web"}})
+	}
+	return entry
 }
 
 // Takes makes the commands that begin with these words take so long, from their next start on. They have their effect at the end.
