@@ -3,6 +3,7 @@ package kernel
 import (
 	"time"
 
+	"alsbot/als/internal/turn"
 	"alsbot/backups"
 )
 
@@ -31,6 +32,8 @@ type History struct {
 	Foreign []backups.Archive `json:"-"`
 	// Elsewhere has the SHA-256 of other clusters' archives. It comes with Earlier.
 	Elsewhere []string `json:"elsewhere,omitempty"`
+	// Rolls is what earlier rolls have left unfinished.
+	Rolls turn.Left `json:"rolls,omitzero"`
 }
 
 // Host is a location for copies: a directory on the alsbot host, or s3://bucket/prefix.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/als/internal/turn"
 	"alsbot/als/state"
 )
 
@@ -64,6 +65,9 @@ type Plan struct {
 	BackupAt time.Time `json:"backup_at,omitzero"`
 	// Restore is how long the last rehearsal took, for a plan that only a backup can undo.
 	Restore time.Duration `json:"restore,omitempty"`
+	// Roll is set for a guarded roll. Health then has the probes that show whether nodes are healthy, each once.
+	Roll   *turn.Roll `json:"roll,omitempty"`
+	Health []Step     `json:"health,omitempty"`
 	// Earlier is what a release before 1.0.0 noted for the verdict, in place of Before.
 	Earlier earlierNotes `json:"hints,omitzero"`
 }
@@ -116,18 +120,9 @@ func (p Plan) DigestAs(format int) string {
 	if format == 0 {
 		return digest0(p)
 	}
-	type step struct {
-		Key, Node string
-		Argv      []string
-		Secret    string
-		Always    bool
-	}
 	type fact struct{ Key, Value string }
 	type finding struct{ Key, Subjects, Level string }
-	steps, facts := make([]step, len(p.Steps)), make([]fact, len(p.Facts))
-	for i, s := range p.Steps {
-		steps[i] = step{s.ResultKey(), s.Node, s.Argv, s.Secret, s.Always}
-	}
+	facts := make([]fact, len(p.Facts))
 	for i, f := range p.Facts {
 		facts[i] = fact{f.StableKey(), f.Value}
 	}
@@ -148,14 +143,36 @@ func (p Plan) DigestAs(format int) string {
 		Format    int
 		Operation string
 		Effect    Effect
-		Steps     []step
+		Steps     []digested
 		Facts     []fact
 		Findings  []finding
 		Targets   []Target
 		Backup    string
 		Nothing   bool
-		Wants     []string `json:",omitempty"`
-	}{format, p.Operation, p.Effect, steps, facts, findings, p.Targets, p.Backup, p.Nothing != "", wants})
+		Wants     []string   `json:",omitempty"`
+		Health    []digested `json:",omitempty"`
+	}{format, p.Operation, p.Effect, digestible(p.Steps), facts, findings, p.Targets, p.Backup, p.Nothing != "", wants, digestible(p.Health)})
+}
+
+// digested is what the digest covers of a step. The last two fields are left out where they aren't set, as in earlier releases.
+type digested struct {
+	Key, Node string
+	Argv      []string
+	Secret    string
+	Always    bool
+	Conduct   Conduct `json:",omitzero"`
+	Expect    *Expect `json:",omitempty"`
+}
+
+func digestible(steps []Step) []digested {
+	out := make([]digested, len(steps))
+	for i, s := range steps {
+		out[i] = digested{s.ResultKey(), s.Node, s.Argv, s.Secret, s.Always, s.Conduct, nil}
+		if s.Enforced {
+			out[i].Expect = s.Expect
+		}
+	}
+	return out
 }
 
 // Afterwards says what has to be true after the run, a line each.

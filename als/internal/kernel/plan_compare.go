@@ -62,9 +62,11 @@ func sharedFacts(others, facts []Fact) []Fact {
 
 // SameCommands reports whether two plans run the same on the same nodes.
 func SameCommands(a, b Plan) bool {
-	return slices.EqualFunc(a.Steps, b.Steps, func(a, b Step) bool {
-		return a.Node == b.Node && slices.Equal(a.Argv, b.Argv) && a.Secret == b.Secret && a.Always == b.Always
-	})
+	same := func(a, b Step) bool {
+		return a.Node == b.Node && slices.Equal(a.Argv, b.Argv) && a.Secret == b.Secret && a.Always == b.Always &&
+			a.Conduct == b.Conduct && (!a.Enforced || DigestOf(a.Expect) == DigestOf(b.Expect))
+	}
+	return slices.EqualFunc(a.Steps, b.Steps, same) && slices.EqualFunc(a.Health, b.Health, same)
 }
 
 // factDifferences says how facts differ, in the order of the present plan, which has the main fact first.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"alsbot/als/internal/prose"
+	"alsbot/als/internal/turn"
 )
 
 // Whole returns the complete text of a plan: every finding, fact, step, script and note, with nothing shortened. It must include
@@ -29,6 +30,12 @@ func (p Plan) Shown(said, command func(string) string) string {
 	}
 	for i, s := range p.Steps {
 		fmt.Fprintf(&b, "%d. %s, on %s\n%s", i+1, s.Name, NodeName(s.Node), command(s.whole()))
+	}
+	if len(p.Health) > 0 {
+		head("Health checks")
+	}
+	for _, s := range p.Health {
+		fmt.Fprintf(&b, " - %s, on %s\n%s", s.Name, NodeName(s.Node), command(s.whole()))
 	}
 	if len(p.Wants) > 0 {
 		head("Afterwards")
@@ -135,10 +142,29 @@ func (s Step) whole() string {
 	if s.Secret != "" {
 		fmt.Fprintf(&b, "   with %s from the config on its stdin\n", s.Secret)
 	}
+	b.WriteString(s.conductLines())
 	if text, ok := s.Script(); ok {
 		fmt.Fprintf(&b, "   the script is:\n     | %s\n", strings.ReplaceAll(strings.Trim(text, "\n"), "\n", "\n     | "))
 	}
 	return b.String()
+}
+
+// conductLines shows what the step's Conduct sets, a line each.
+func (s Step) conductLines() (text string) {
+	add := func(set bool, line string) {
+		if set {
+			text += "   " + line + "\n"
+		}
+	}
+	add(s.Finishes, "a cancel or a time limit waits for its end")
+	add(s.Reboots, "reboots the node")
+	add(s.If != "", "only if the node says that it needs a reboot")
+	if e := s.Expect; s.Enforced && e != nil {
+		add(e.Exit != 0, fmt.Sprintf("must end with status %d", e.Exit))
+		add(e.Match != "", fmt.Sprintf("its output must match %q", e.Match))
+	}
+	add(s.Patience > 0 && s.Turn.Phase != turn.Pause, "alsbot waits up to "+prose.Duration(s.Patience))
+	return text
 }
 
 // Script returns the text of a script that Line shows by its name only.

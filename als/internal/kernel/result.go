@@ -3,6 +3,8 @@ package kernel
 import (
 	"slices"
 	"time"
+
+	"alsbot/als/internal/turn"
 )
 
 // Result is how one step ended.
@@ -27,6 +29,8 @@ type Result struct {
 	NotBegun bool `json:"not_begun,omitempty"`
 	// Began is when alsbot sent the step.
 	Began time.Time `json:"began,omitzero"`
+	// Reboot says what has become of a step that reboots its node.
+	Reboot turn.Reboot `json:"reboot,omitzero"`
 }
 
 // OK reports whether the step ended by itself with status 0.

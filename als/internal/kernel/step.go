@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/als/internal/turn"
 	"alsbot/backups"
 )
 
@@ -62,6 +63,23 @@ type Step struct {
 	// Limit ends a step that takes longer. 0 is the default: 2 minutes for a
 	// check, 12 hours for a step.
 	Limit time.Duration `json:"limit,omitempty"`
+	// Turn places the step in a roll. It is zero for all other steps.
+	Turn turn.Part `json:"turn,omitzero"`
+	Conduct
+}
+
+// Conduct says how alsbot treats a step beyond running it once. The digest covers it unless it is zero.
+type Conduct struct {
+	// Finishes marks a command that must not be interrupted, such as dpkg. A cancel or a time limit waits for its end.
+	Finishes bool `json:"finishes,omitempty"`
+	// Enforced makes the step fail as soon as it doesn't meet its Expect. Otherwise only the verdict looks at Expect.
+	Enforced bool `json:"enforced,omitempty"`
+	// Reboots marks a command that reboots its node. The step ends when the node has a new boot ID.
+	Reboots bool `json:"reboots,omitempty"`
+	// If is the key of an earlier probe on the same node. The node reboots only if that probe has printed reboot=yes.
+	If string `json:"if,omitempty"`
+	// Patience is how long alsbot waits: for a node to return or to be healthy, in a pause, or for a probe to meet its Expect.
+	Patience time.Duration `json:"patience,omitempty"`
 }
 
 // ResultKey returns the key that finds the step's result. A step that was

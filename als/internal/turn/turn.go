@@ -1,0 +1,101 @@
+// Package turn has the stored data of a roll. A roll works on one node after the other, and a turn is all that it does for one
+// node. Package roll makes and reads these values.
+package turn
+
+import "regexp"
+
+// Phase is a part of a node's turn.
+type Phase string
+
+// The phases, in their order.
+const (
+	Others  Phase = "others" // alsbot checks that the other nodes are healthy.
+	Drain   Phase = "drain"
+	Work    Phase = "work"    // The operation's own steps run, and the node may reboot.
+	Healthy Phase = "healthy" // alsbot waits until the node is healthy.
+	Undrain Phase = "undrain"
+	Pause   Phase = "pause"
+)
+
+// Part says to which node's turn a step belongs. The step itself may run on another node.
+type Part struct {
+	Node  string `json:"node"`
+	Phase Phase  `json:"phase"`
+}
+
+// Disturbs reports whether a step may take its node out of service.
+func (p Part) Disturbs() bool { return p.Phase == Drain || p.Phase == Work }
+
+// Waits reports whether alsbot carries out the step itself, and sends no command for it.
+func (p Part) Waits() bool { return p.Phase == Others || p.Phase == Healthy || p.Phase == Pause }
+
+// Roll marks a plan as a guarded roll: one that checks the health of the nodes, and that a freeze stops between two nodes.
+type Roll struct {
+	// Earlier is what an earlier run has achieved, if this plan continues that run.
+	Earlier []Progress `json:"earlier,omitempty"`
+	// Spared has the nodes that were to reboot in any case, and that alsbot must not reboot.
+	Spared []string `json:"spared,omitempty"`
+}
+
+// Reboot is the record of a step that reboots its node.
+type Reboot struct {
+	State RebootState `json:"state"`
+	// From is the boot ID that the node had before. It is stored before the order is sent.
+	From string `json:"from,omitempty"`
+}
+
+// RebootState says how far a reboot has come.
+type RebootState string
+
+// The states of a reboot.
+const (
+	Ordered  RebootState = "ordered" // The order may have reached the node, which has shown no new boot ID since.
+	Refused  RebootState = "refused" // The order failed or never began, and the node still had its boot ID.
+	Rebooted RebootState = "rebooted"
+	Needless RebootState = "needless" // The node didn't say that it needs a reboot.
+	Spared   RebootState = "spared"   // The node is the alsbot host.
+)
+
+var bootLine = regexp.MustCompile(`(?m)^boot=([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\r?$`)
+
+// BootID returns the boot ID in the output of a probe. It returns "" for anything but a well-formed ID, such as an error text.
+func BootID(output []byte) string {
+	if found := bootLine.FindSubmatch(output); found != nil {
+		return string(found[1])
+	}
+	return ""
+}
+
+// State says how far a node's turn has come.
+type State string
+
+// The states of a turn.
+const (
+	Untouched State = "untouched"
+	Begun     State = "begun" // In a run that has ended, the roll has stopped at this node.
+	Done      State = "done"
+)
+
+// Progress is what a roll has done to one node.
+type Progress struct {
+	Node  string `json:"node"`
+	State State  `json:"state"`
+	// Drained is true from the first drain step until the last undrain step has succeeded.
+	Drained bool `json:"drained,omitempty"`
+	// Worked is true once all of the operation's own steps have succeeded.
+	Worked bool `json:"worked,omitempty"`
+	// Reboot is the node's last reboot in this roll, and RebootKey is the key of its step.
+	Reboot    Reboot `json:"reboot,omitzero"`
+	RebootKey string `json:"reboot_key,omitempty"`
+}
+
+// Left is what earlier rolls have left on a cluster, as far as it concerns a new request.
+type Left struct {
+	// Drained has the nodes that any roll has drained and none has undrained.
+	Drained []string `json:"drained,omitempty"`
+	// Run is the last run of the same command, if that run didn't finish its roll. Nodes is its progress.
+	Run   string     `json:"run,omitempty"`
+	Nodes []Progress `json:"nodes,omitempty"`
+	// Retry is true if the request is a retry, and so continues that run.
+	Retry bool `json:"retry,omitempty"`
+}
