@@ -19,6 +19,7 @@ import (
 	"alsbot/als/internal/ops/roles"
 	"alsbot/als/internal/ops/storage"
 	"alsbot/als/internal/ops/support"
+	"alsbot/als/internal/ops/system"
 	"alsbot/als/internal/ops/upgrade"
 	"alsbot/als/internal/probe"
 	"alsbot/als/internal/procedure"
@@ -33,6 +34,7 @@ var Operations = Catalogue{
 	patch.Update,
 	patch.Revert,
 	patch.Reset,
+	system.Status,
 	backup.ExportCluster,
 	backup.ExportNode,
 	restore.ImportCluster,

@@ -84,6 +84,8 @@ type Cluster struct {
 	Scheduled bool `json:"scheduled,omitempty"`
 	// Now is when it is planned, which may be days later; zero stands for Asked.
 	Now time.Time `json:"now,omitzero"`
+	// Planned is the plan that the run already has, if it is planned again; else nil. It is no part of a record.
+	Planned *Plan `json:"-"`
 	// History is what the store knows of this operation on this cluster.
 	History History `json:"history"`
 }

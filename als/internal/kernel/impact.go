@@ -22,6 +22,13 @@ type Impact struct {
 	Else string
 }
 
+// Brief describes a plan in a few sentences.
+type Brief struct {
+	What   string `json:"what"`   // fills {what} in Operation.Asks, such as "3 security updates"
+	Risk   string `json:"risk"`   // the worst consequence
+	Extent string `json:"extent"` // what is changed, where, and in which order
+}
+
 // Outage is a role that stops, and what that means for people.
 type Outage struct {
 	Role  string

@@ -48,6 +48,7 @@ const (
 	KindFile    Kind = "file"    // a clean absolute path whose last part doesn't begin with a dot
 	KindSource  Kind = "source"  // an archive, the ID of a backup, or the host name of an old core
 	KindVersion Kind = "version" // digits and dots
+	KindPackage Kind = "package" // a Debian package, with its architecture if that is a foreign one
 	KindSeconds Kind = "seconds" // a whole number, at most six digits
 	KindPerson  Kind = "person"  // a name or a mention
 	KindTime    Kind = "time"    // as package when reads it

@@ -44,6 +44,8 @@ type Plan struct {
 	Facts    []Fact   `json:"facts,omitempty"`
 	Notes    []string `json:"notes,omitempty"` // shown, but not part of the digest: durations, free space
 	Findings Findings `json:"findings,omitempty"`
+	// Brief is what approvers read first, for a plan that its roles don't describe. The digest covers its content as facts.
+	Brief Brief `json:"brief,omitzero"`
 	// Nothing says why there is nothing to do, if so. Steps is empty then.
 	Nothing string `json:"nothing,omitempty"`
 	// Next accompanies Nothing: what people may want instead.

@@ -18,6 +18,7 @@ import (
 var (
 	PathPattern    = regexp.MustCompile(`^/[A-Za-z0-9/._+@%=:,-]*$`)
 	versionPattern = regexp.MustCompile(`^[0-9]{1,6}(\.[0-9]{1,6}){0,3}$`)
+	packagePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9+.-]+(:[a-z0-9-]+)?$`)
 	secondsPattern = regexp.MustCompile(`^[1-9][0-9]{0,5}$`)
 	secretPattern  = regexp.MustCompile(`(?i)(pass|pwd|secret|token|key)[^/=:]*[=:]`)
 	tokenPattern   = regexp.MustCompile(`(^|[^A-Za-z0-9_])((xox[a-z]|xapp)-[0-9A-Za-z-]{6}|xoxe\.xox|AKIA[0-9A-Z]{16})`)
@@ -53,6 +54,8 @@ func DescribeKind(k Kind) Advice {
 		return Advise("an archive on the node such as /mnt/nas/helion-backup.tgz, the ID of a backup, or the host name of the old core")
 	case KindVersion:
 		return Advise("a version such as 1.3 or 3.4.2")
+	case KindPackage:
+		return Advise("the name of a package in lower case, such as openssl, without a version")
 	case KindTime:
 		return Advise(`a time such as "Sat 02:00"`)
 	case KindSeconds:
@@ -92,6 +95,8 @@ func CheckForm(name string, k Kind, v string) error {
 		return checkPattern(kato.RolePattern, next, name, "isn't a role's name", v)
 	case KindVersion:
 		return checkPattern(versionPattern, next, name, "isn't a version", v)
+	case KindPackage:
+		return checkPattern(packagePattern, next, name, "isn't a package's name", v)
 	case KindSeconds:
 		return checkPattern(secondsPattern, next, name, "isn't a number of seconds", v)
 	case KindIP:

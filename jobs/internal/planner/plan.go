@@ -109,6 +109,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (als.Cluster, als.Plan,
 	if err != nil {
 		return cluster, als.Plan{}, err
 	}
+	cluster.Planned = r.Plan
 	var found als.Plan
 	var early answered
 	hooks := hooksOf(p.Config, op.Name)

@@ -1,0 +1,147 @@
+# Reads a node's updates, and changes nothing outside alsbot's own directory. $2 has the patterns of os.exclude. $1 is one of:
+#   state      only the state of dpkg, and whether a reboot is needed
+#   list       also the updates, and the installed versions of the packages that follow
+#   proof      as list, with the installed versions of all packages
+#   security, all, named   as list, and what apt would install for these updates
+mode=$1 exclude=$2
+shift 2
+named=$*
+
+describe_node() {
+  say release $(sed -n 's/"//g; s/^ID=//p' /etc/os-release 2>/dev/null) $(sed -n 's/"//g; s/^VERSION_ID=//p' /etc/os-release 2>/dev/null)
+  [ -e /etc/os-release ] || say release $(sed -n 's/^DISTRIB_\(ID\|RELEASE\)=//p' /etc/lsb-release 2>/dev/null)
+  say reboot "$(reboot_need)"
+  holder=$(lock_holder)
+  list_packages
+  if [ -n "$holder" ]; then say lock "$holder"; elif left=$(unfinished); then say problem interrupted $left; fi
+  printf '%s\n' "$packages" | awk -v mode="$mode" -v named=" $named " 'mode == "proof" || index(named, " " $1 " ")' | each have
+  if command -v unattended-upgrade >/dev/null && apt-config shell on APT::Periodic::Unattended-Upgrade | grep -q "='[1-9a]"; then
+    say unattended
+  fi
+  find /etc/systemd/logind.conf /etc/systemd/logind.conf.d/ -name '*.conf' 2>/dev/null | sort | xargs -r grep -h '^KillUserProcesses=' |
+    tail -n 1 | grep -Eq '=(yes|true|on|1)' && say logout-kills
+}
+
+# Prints "NAME INSTALLED CANDIDATE FIX MARK" for each update. FIX is the newest version from a security source that the candidate
+# includes, or "-". apt lists versions from the newest down. Versions are compared as text, because 1.10 and 1.1 are the same number.
+read_policy() {
+  awk '
+    function flush() {
+      if (reached) print name, installed, candidate, fix, mark
+      else if (pinned != "") print name, installed, pinned, pinned, "pinned"
+    }
+    { source = $0; sub(/^ *-?[0-9]+ /, "", source) }
+    !name && $1 == "release" && priority > 0 && /[ ,][an]=[^,]*-security(,|$)|,l=Debian-Security(,|$)|[ ,]o=UbuntuESM/ { secure[last] = 1 }
+    !name { last = source; priority = $1 + 0 }
+    /^[^ ]+:$/ { flush(); name = substr($1, 1, length($1) - 1); above = 1; reached = 0; fix = mark = "-"; pinned = "" }
+    $1 == "Installed:" { installed = $2 }
+    $1 == "Candidate:" { candidate = $2 "" }
+    $1 == "***" { above = 0 }
+    above && /^     [^ ]/ { version = $1 ""; if (version == candidate) { reached = 1; if (/phased/) mark = "phased" } }
+    above && /^      / && (source in secure) { if (!reached) { if (pinned == "") pinned = version } else if (fix == "-") fix = version }
+    END { flush() }'
+}
+
+excluded() {
+  for pattern in $exclude; do
+    case $1 in $pattern | $pattern:*) return 0 ;; esac
+  done
+  return 1
+}
+
+# Reports each update, and collects those that nothing holds back in $security and $other.
+sort_updates() {
+  security='' other=''
+  held=$(printf '%s\n' "$packages" | awk '$3 == "hold" { printf "%s ", $1 }')
+  due=$(printf '%s\n' "$upgrade" | awk '$1 == "Inst" { printf "%s ", $2 }')
+  while read -r name old new fix mark; do
+    [ -n "$name" ] || continue
+    kind=security why=''
+    [ "$fix" != - ] || kind=other
+    if excluded "$name"; then why=excluded
+    elif among "$name" "$held"; then why=hold
+    elif among "$name" "$due"; then :
+    elif [ "$mark" = phased ] && [ $kind = security ]; then new=$fix
+    elif [ "$mark" != - ]; then why=$mark
+    else why=dependencies; fi
+    say update "$name" "$old" "$new" $kind $why
+    if [ -n "$why" ]; then :
+    elif [ $kind = security ]; then security="$security $name=$new"
+    else other="$other $name=$new"; fi
+  done <<END
+$updates
+END
+}
+
+# Succeeds if apt can install these versions, without a removal and without a package that is held or excluded. Else it sets $why.
+possible() {
+  if ! trial=$(simulate "$@"); then
+    case $trial in
+      *'remove is disabled'*) why=removal ;;
+      *'eld packages were changed'* | *'without --force-yes'*) why=needs-held ;;
+      *) why=dependencies ;;
+    esac
+    return 1
+  fi
+  for version in $(versions "$trial"); do
+    if excluded "${version%%=*}"; then why=needs-excluded; return 1; fi
+  done
+}
+
+# Adds to $taken those of its arguments that are possible, and reports the others. Halving keeps the simulations few.
+take() {
+  if [ $# = 0 ] || possible $taken "$@"; then taken="$taken $*"
+  elif [ $# = 1 ]; then say aside "${1%%=*}" $why
+  else
+    take $(printf '%s\n' "$@" | sed -n 'p;n')
+    take $(printf '%s\n' "$@" | sed -n 'n;p')
+  fi
+}
+
+read_updates() {
+  failure=$(refresh) || { say age "$(lists_age)"; stop refresh "$(printf '%s\n' "$failure" | head -n 1)"; }
+  say age "$(lists_age)"
+  upgrade=$(unlocked apt-get -s dist-upgrade) || stop simulation "$(complaint "$upgrade")"
+  sources=$(unlocked apt-cache policy) || stop simulation "$(complaint "$sources")"
+  policy=$(unlocked apt-cache policy $(printf '%s\n' "$packages" | cut -d ' ' -f 1)) || stop simulation "$(complaint "$policy")"
+  updates=$(printf '%s\n' "$sources" "$policy" | read_policy) || stop simulation
+  # apt doesn't list a source without packages, but it keeps the source's Release file.
+  { printf '%s\n' "$sources"; root find "$own/lists" -name '*Release' -exec grep -hE '^(Suite|Codename|Label):' {} +; } |
+    grep -Eq -- '-security(,|$)|Debian-Security|o=UbuntuESM' && say security-source
+  printf '%s\n' "$sources" | grep -B 1 'o=UbuntuESM,' | grep -q '^ *[1-9]' && say esm
+  sort_updates
+  # The simulation of the upgrade and the policy are two sources. If the policy misses an update, its layout is not understood.
+  for name in $(printf '%s\n' "$upgrade" | awk '$1 == "Inst" && $3 ~ /^\[/ { print $2 }'); do
+    case $newline$updates in *"$newline$name "*) ;; *) stop simulation "apt-cache policy doesn't show the update of $name" ;; esac
+  done
+  taken=$security$other
+  if [ -n "$taken" ] && ! possible $taken; then
+    taken=''
+    take $security
+    take $other
+  fi
+  say listed
+}
+
+plan() {
+  set --
+  for version in $taken; do
+    case $mode in
+      security) among "$version" "$security" || continue ;;
+      named) among "${version%%=*}" "$named" || continue ;;
+    esac
+    set -- "$@" "$version"
+  done
+  [ $# != 0 ] || return 0
+  possible "$@" || stop simulation "$(complaint "$trial")"
+  printf '%s\n' "$trial" | grep '^Inst ' | each plan
+  check_room 1 $(versions "$trial")
+}
+
+newline='
+'
+describe_node
+say described
+[ "$mode" = state ] || read_updates
+case $mode in security | all | named) plan ;; esac
+say end
