@@ -122,6 +122,15 @@ clusters:
     # The name that the cluster had in this file before. Its runs, queue, schedules and
     # backups then come along, also if another cluster takes that name. Default: none.
     formerly: ""            # e.g. production
+    # als, or hosts for plain Debian or Ubuntu machines: see docs/hosts.md.
+    kind: als
+    # With `kind: hosts`, this list replaces core, kato, generation, addresses, nodes
+    # and scratch. alsbot works on the hosts in this order. Roles are your own words,
+    # by which procedures choose hosts:
+    #   hosts:
+    #     - {name: web1, address: "10.0.1.11:22", roles: [web]}
+    #     - {name: web2, address: "10.0.1.12:22", roles: [web]}
+    hosts: []
     # The core node: host and port of its SSH server.
     core: 10.0.0.10:22
     # The login user and its key. `alsbot trust prod` shows the nodes' host
@@ -177,6 +186,24 @@ clusters:
     # true if the cluster holds nothing of value. `backups rehearse` then may wipe
     # it without approval, even on a schedule. In that case, list its `nodes`.
     scratch: false
+    # What happens around the work on each node, when `os patch`, `os reboot` or a
+    # procedure with `roll: true` takes one node after the other. The steps are written
+    # as in procedures, without `on`. Default: none.
+    roll:
+      # Before the work, e.g. [{name: leave the pool, run: [touch, /var/www/draining]}]
+      drain: []
+      # Checks that only read. On plain hosts, `status` runs them too. E.g.
+      # [{name: it answers, run: [curl, -fs, "http://localhost/health"], patience: 5m}]
+      healthy: []
+      # When the node is healthy again, e.g. [{name: join the pool, run: [rm, -f, /var/www/draining]}]
+      undrain: []
+      # The time between two nodes.
+      pause: 0s
+    os:
+      # Packages that `os patch` leaves alone: names, or patterns with * and ?.
+      exclude: []           # e.g. ["postgresql*"]
+      # Nodes that alsbot patches and never reboots: names of hosts, or IPs on ALS.
+      never_reboot: []
     backup:
       # Directory for exports on the node; "" is the login user's home.
       directory: /mnt/nas
@@ -308,7 +335,8 @@ procedures:
     summary: dump the external customers database
     effect: change                 # read, change, restart or destroy
     parallel: false                # true runs each step on all its nodes at once; only with the effect read
-    clusters: []                   # those that have it; none means all
+    roll: false                    # true runs all steps on one node before the next, with the cluster's roll
+    clusters: []                   # those that have it; none means all on which it can run
     who: []                        # the operators who may request it, as user or group IDs; none means all
     # kind: name, role, ip, path, archive, version, seconds, one_of with values,
     # or backup with files, a pattern for the name of a produced file such as
@@ -321,7 +349,7 @@ procedures:
     # status, and a regular expression for the output: ^ and $ match at each line.
     checks:
       - name: is the database up
-        on: core                   # core, all, role:NAME, an IP, or {PARAM} of kind ip
+        on: core                   # core, all, role:NAME, an IP, a host's name, or {PARAM} of kind ip
         run: [pg_isready, -h, db1]
         expect: {exit: 0, match: accepting}
         limit: 1m
@@ -338,6 +366,9 @@ procedures:
         tolerate: false            # go on if it fails
         secret: ""                 # the one line of its stdin; file:PATH as for every secret
         produces: "/mnt/nas/{NAME}-{RUN}.dump"   # a file that it makes, which then counts as a backup
+        expect: {exit: 0, match: ""}   # how it has to end, as for a check
+        patience: 0s               # how long to wait for that
+        reboots: false             # true if it reboots its node; needs roll and the effect restart
     # They only read, and prove that it has worked.
     verify:
       - name: read the whole dump
@@ -351,6 +382,7 @@ procedures:
 # These examples would run: remove the ones that you don't need.
 hooks:
   - around: export cluster
+    clusters: []                   # those on which it runs; none means all that have the command
     before:
       - name: dump the customers
         on: role:filesystem

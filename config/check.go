@@ -63,6 +63,7 @@ func (r *report) check(c *Config) {
 	r.checkNotify(c.Notify, names)
 	c.Watch.check(r)
 	r.checkProcedures(c, names)
+	r.checkHooks(c, names)
 	r.oneOf("log.format", c.Log.Format, "text", "json")
 	for i, s := range c.Schedules {
 		s.check(r, at("schedules", i), names)

@@ -16,10 +16,9 @@ import (
 var anyDay = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func (c Cluster) check(r *report, p string) {
-	if !c.IsHosts() {
-		r.required(p+".core", c.Core)
-		r.hostPort(p+".core", c.Core)
-	}
+	c.checkKind(r, p)
+	c.checkRoll(r, p+".roll")
+	c.checkOS(r, p+".os")
 	r.required(p+".user", c.User)
 	r.match(p+".user", c.User, loginForm, "isn't a login name")
 	r.required(p+".known_hosts", c.KnownHosts)

@@ -74,6 +74,10 @@ func paths(prefix string, t reflect.Type) (all []string) {
 	if t.Kind() == reflect.Slice {
 		t = t.Elem()
 	}
+	// The example shows hosts in a comment, and the keys of a step only once, in its procedure.
+	if t == reflect.TypeFor[config.Host]() || t == reflect.TypeFor[config.Step]() && prefix != "procedures.steps." {
+		return []string{strings.TrimSuffix(prefix, ".")}
+	}
 	if t.Kind() != reflect.Struct || t == reflect.TypeFor[config.Window]() || t == reflect.TypeFor[config.Bastion]() ||
 		strings.HasSuffix(prefix, "clusters.access.") {
 		return []string{strings.TrimSuffix(prefix, ".")}
@@ -113,6 +117,7 @@ func TestExampleShowsDefaults(t *testing.T) {
 	got.Approvals, got.Channel, got.Backup.Directory = want.Approvals, want.Channel, want.Backup.Directory
 	got.IdentityFile, got.KnownHosts, got.Zone = want.IdentityFile, want.KnownHosts, want.Zone
 	got.Windows, got.Addresses, got.Nodes, got.Backup.AgeRecipients = nil, nil, nil, nil
+	got.Hosts, got.Roll.Drain, got.Roll.Healthy, got.Roll.Undrain, got.OS.Exclude, got.OS.NeverReboot = nil, nil, nil, nil, nil, nil
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("cluster: got %+v, want %+v", got, want)
 	}

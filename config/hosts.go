@@ -53,3 +53,18 @@ func (c Cluster) HostNames() (names []string) {
 
 // SecretOf is like that of a Procedure, for a step of the cluster's roll.
 func (c Cluster) SecretOf(s Step) string { return secretOf("clusters", c.Name, s) }
+
+// HasHosts reports whether any cluster consists of plain hosts.
+func (c *Config) HasHosts() bool {
+	for i := range c.Clusters { // A Cluster is too large to copy for each command.
+		if c.Clusters[i].Kind == KindHosts {
+			return true
+		}
+	}
+	return false
+}
+
+// OnlyHosts reports whether the config has plain hosts and no ALS cluster.
+func (c *Config) OnlyHosts() bool {
+	return c.HasHosts() && !slices.ContainsFunc(c.Clusters, func(cl Cluster) bool { return !cl.IsHosts() })
+}

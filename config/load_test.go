@@ -59,7 +59,7 @@ func TestDefaults(t *testing.T) {
 		Access:   config.Access{Viewer: []string{"*"}, Operator: []string{"U123"}, Approver: []string{"S0LEADS"}},
 		Approval: config.Approval{Effects: []string{"restart", "destroy"}, ExpiresAfter: time.Hour, Quorum: 1},
 		Clusters: []config.Cluster{{
-			Name: "prod", Core: "10.0.0.10:22", User: "helion", IdentityFile: "id", KnownHosts: "hosts", Kato: "kato",
+			Name: "prod", Kind: config.KindALS, Core: "10.0.0.10:22", User: "helion", IdentityFile: "id", KnownHosts: "hosts", Kato: "kato",
 			Generation: "auto", RunsDir: ".alsbot/runs", Channel: "C0PROD", Approvals: "C0PROD", Zone: "UTC", Reads: "private",
 			Backup: config.Backup{Keep: config.Keep{Daily: 7, Weekly: 4, Monthly: 12}, MaxAge: 26 * time.Hour, MaxSize: 1 << 40, Band: 0.5},
 		}},

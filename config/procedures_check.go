@@ -30,6 +30,7 @@ const (
 var inserts = []string{"RUN", "CLUSTER"}
 
 func (r *report) checkProcedures(c *Config, clusters []string) {
+	hosts := c.allHostNames()
 	for i, proc := range c.Procedures {
 		p := at("procedures", i)
 		r.match(p+".name", proc.Name, procedureForm, "isn't a command: use one to four words of lower-case letters, digits and -")
@@ -48,7 +49,8 @@ func (r *report) checkProcedures(c *Config, clusters []string) {
 		if len(proc.Steps) == 0 {
 			r.add(p+".steps", "is required: a procedure needs at least one step")
 		}
-		tasks := tasks{report: r, params: known}
+		r.checkRolling(p, proc)
+		tasks := tasks{report: r, params: known, hosts: hosts}
 		for k, t := range proc.Checks {
 			tasks.check(at(p+".checks", k), p+".checks", t.Name, t.On, t.Run)
 			tasks.expect(at(p+".checks", k), t.Expect)
@@ -57,6 +59,7 @@ func (r *report) checkProcedures(c *Config, clusters []string) {
 		for k, t := range proc.Steps {
 			tasks.check(at(p+".steps", k), p+".steps", t.Name, t.On, t.Run)
 			tasks.produces(at(p+".steps", k), t, proc.Effect)
+			tasks.expect(at(p+".steps", k), t.Expect)
 			if t.Secret != "" && proc.Effect == "read" {
 				r.add(at(p+".steps", k)+".secret", "can't be sent: the steps of a procedure that only reads have no stdin")
 			}
@@ -65,22 +68,32 @@ func (r *report) checkProcedures(c *Config, clusters []string) {
 			tasks.check(at(p+".verify", k), p+".verify", t.Name, t.On, t.Run)
 			tasks.expect(at(p+".verify", k), t.Expect)
 		}
+		r.checkFit(c, p, proc)
 	}
+}
+
+func (r *report) checkHooks(c *Config, clusters []string) {
+	tasks := tasks{report: r, hosts: c.allHostNames()}
 	for i, h := range c.Hooks {
 		p := at("hooks", i)
 		r.required(p+".around", h.Around)
 		r.oneOf(p+".on_failure", h.OnFailure, HookStops, HookWarns)
-		tasks := tasks{report: r}
-		// Secrets and results are found by name, so names must be unique among all hooks of one command.
-		list := "hooks around " + h.Around
-		for k, t := range h.Before {
-			tasks.check(at(p+".before", k), list, t.Name, t.On, t.Run)
-			tasks.produces(at(p+".before", k), t, "change")
+		for k, name := range h.Clusters {
+			r.cluster(at(p+".clusters", k), name, clusters)
 		}
-		for k, t := range h.After {
-			tasks.check(at(p+".after", k), list, t.Name, t.On, t.Run)
-			tasks.produces(at(p+".after", k), t, "change")
+		check := func(list string, steps []Step) {
+			for k, t := range steps {
+				// Secrets and results are found by name, so names must be unique among all hooks of one command.
+				tasks.check(at(list, k), "hooks around "+h.Around, t.Name, t.On, t.Run)
+				tasks.produces(at(list, k), t, "change")
+				tasks.expect(at(list, k), t.Expect)
+				if t.Reboots {
+					r.add(at(list, k)+".reboots", "can't be set in a hook: write a procedure with `roll: true`")
+				}
+			}
 		}
+		check(p+".before", h.Before)
+		check(p+".after", h.After)
 	}
 }
 
@@ -116,6 +129,7 @@ func (r *report) pattern(p, expr string) {
 type tasks struct {
 	*report
 	params map[string]Param
+	hosts  []string // hosts has the names of the plain hosts of all clusters.
 }
 
 func (t *tasks) check(p, list, name, on string, run []string) {
@@ -183,7 +197,11 @@ func (t *tasks) place(p, on string) {
 		}
 		return
 	}
-	if _, err := netip.ParseAddr(on); err != nil && !placeForm().MatchString(on) {
+	switch _, err := netip.ParseAddr(on); {
+	case err == nil, placeForm().MatchString(on), slices.Contains(t.hosts, on):
+	case len(t.hosts) > 0:
+		t.add(p, "%s isn't a place%s: write all, role:NAME, or a host's name", shown(on), suggest(on, t.hosts))
+	default:
 		t.add(p, "%s isn't a place: write core, all, role:NAME, or a node's IP", shown(on))
 	}
 }

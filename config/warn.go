@@ -53,7 +53,9 @@ func (c *Config) warn() {
 	for i, cl := range c.Clusters {
 		p := at("clusters", i)
 		c.warnZone(p+".zone", cl.Zone)
-		if k := slices.IndexFunc(c.Clusters, func(o Cluster) bool { return o.Core == cl.Core && o.Via == cl.Via }); k < i && !cl.IsHosts() {
+		if k := slices.IndexFunc(c.Clusters, func(o Cluster) bool { return cl.SharesMachine(&o) }); k < i && cl.IsHosts() {
+			c.warnf("%s.hosts: has a host of %s: the two clusters share a queue and their freezes", p, c.Clusters[k].Name)
+		} else if k < i {
 			c.warnf("%s.core: is also the core of %s: they share a queue, but each has its own runs and backups", p, c.Clusters[k].Name)
 		}
 		if cl.Channel == "" {

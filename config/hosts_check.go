@@ -1,0 +1,236 @@
+package config
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"path"
+	"slices"
+	"strings"
+)
+
+var (
+	hostNameForm  = form(`^[a-z][a-z0-9._-]{0,63}$`)
+	roleForm      = form(`^[a-z0-9][a-z0-9_-]{0,63}$`)
+	exclusionForm = form(`^[a-z0-9*?\[][a-z0-9+.:*?\[\]^-]*$`)
+)
+
+// reservedHostNames have another meaning in `on`, or would be taken for the alsbot host.
+var reservedHostNames = []string{onAll, onCore, "localhost", "localhost."}
+
+// checkKind checks the keys that only one kind of cluster has.
+func (c Cluster) checkKind(r *report, p string) {
+	switch {
+	case c.IsHosts():
+		c.refuseKeysOfALS(r, p)
+		c.checkHosts(r, p+".hosts")
+	case c.Kind != KindALS:
+		r.oneOf(p+".kind", c.Kind, KindALS, KindHosts)
+	case len(c.Hosts) > 0 && c.Core == "":
+		r.add(p+".hosts", "needs the line `kind: hosts` in this cluster")
+	case len(c.Hosts) > 0:
+		r.add(p+".hosts", "can't be set beside core: remove hosts, or remove core and add `kind: hosts`")
+	default:
+		r.required(p+".core", c.Core)
+		r.hostPort(p+".core", c.Core)
+	}
+}
+
+// refuseKeysOfALS reports the keys that would have no effect on plain hosts. A key with its default value is accepted, because
+// the printed config has all keys.
+func (c Cluster) refuseKeysOfALS(r *report, p string) {
+	for _, key := range []struct {
+		name string
+		set  bool
+		fix  string
+	}{
+		{"core", c.Core != "", "remove it, and list every machine under hosts"},
+		{"kato", c.Kato != "kato", "remove it"},
+		{"generation", c.Generation != "auto", "remove it"},
+		{"addresses", len(c.Addresses) > 0, "remove it, and give each host its address under hosts"},
+		{"nodes", len(c.Nodes) > 0, "remove it, and list every machine under hosts"},
+		{"scratch", c.Scratch, "remove it"},
+	} {
+		if key.set {
+			r.add(p+"."+key.name, "isn't a key of a cluster with `kind: hosts`: %s", key.fix)
+		}
+	}
+}
+
+func (c Cluster) checkHosts(r *report, list string) {
+	if len(c.Hosts) == 0 {
+		r.add(list, `is required: list at least one host, such as {name: web1, address: "10.0.1.11:22"}`)
+	}
+	named := map[string]string{} // the first host at each address
+	for i, h := range c.Hosts {
+		p := at(list, i)
+		r.required(p+".name", h.Name)
+		r.match(p+".name", h.Name, hostNameForm, "isn't a host's name: use lower-case letters, digits, dots, - and _, with a letter first")
+		if slices.Contains(reservedHostNames, h.Name) {
+			r.add(p+".name", "%s has another meaning for alsbot: choose another name", shown(h.Name))
+		}
+		r.unique(p+".name", list, h.Name)
+		r.required(p+".address", h.Address)
+		r.hostPort(p+".address", h.Address)
+		if first, twice := named[h.Endpoint()]; twice {
+			r.add(p+".address", "%s is also the address of %s: list each machine once", shown(h.Address), first)
+		}
+		named[h.Endpoint()] = h.Name
+		for k, role := range h.Roles {
+			r.match(at(p+".roles", k), role, roleForm, "isn't a role: use lower-case letters, digits, - and _")
+		}
+	}
+}
+
+// Endpoint returns the host's address in one spelling, so that addresses can be compared.
+func (h Host) Endpoint() string {
+	host, port, err := net.SplitHostPort(h.Address)
+	if err != nil {
+		return h.Address
+	}
+	if ip, err := netip.ParseAddr(host); err == nil {
+		host = ip.Unmap().String()
+	}
+	return net.JoinHostPort(strings.ToLower(host), strings.TrimLeft(port, "0"))
+}
+
+// SharesMachine reports whether two clusters lead to the same core, or have a plain host in common.
+func (c Cluster) SharesMachine(other *Cluster) bool {
+	if c.Via != other.Via || c.Core != other.Core {
+		return false
+	}
+	return !c.IsHosts() || slices.ContainsFunc(c.Hosts, func(h Host) bool {
+		return slices.ContainsFunc(other.Hosts, func(o Host) bool { return o.Address == h.Address || o.Endpoint() == h.Endpoint() })
+	})
+}
+
+func (c Cluster) checkRoll(r *report, p string) {
+	commands := tasks{report: r}
+	for _, part := range []struct {
+		key   string
+		steps []Step
+	}{{"drain", c.Roll.Drain}, {"healthy", c.Roll.Healthy}, {"undrain", c.Roll.Undrain}} {
+		for i, s := range part.steps {
+			own := at(p+"."+part.key, i)
+			commands.check(own, p, s.Name, onAll, s.Run) // Names are unique in the whole roll, because secrets are found by name.
+			commands.expect(own, s.Expect)
+			switch {
+			case s.On != "":
+				r.add(own+".on", "can't be set: the step runs on each node in its turn. Remove it")
+			case s.Reboots || s.Produces != "" || s.Always:
+				r.add(own, "can't have reboots, produces or always: those are for the steps of a procedure")
+			case part.key == "healthy" && s.Tolerate:
+				r.add(own+".tolerate", "would count a failed check as healthy: remove it, or remove the check")
+			case part.key == "healthy" && s.Secret != "":
+				r.add(own+".secret", "can't be sent: a health check has no stdin")
+			case !c.IsHosts() && s.Secret != "":
+				r.add(own+".secret", "can be sent only to plain hosts, whose addresses are in this config: keep it in a file on the nodes")
+			}
+		}
+	}
+}
+
+func (c Cluster) checkOS(r *report, p string) {
+	for i, pattern := range c.OS.Exclude {
+		if _, err := path.Match(pattern, ""); err != nil || !exclusionForm().MatchString(pattern) {
+			r.add(at(p+".exclude", i), `%s isn't a package's name or a pattern: write it like nginx or "postgresql*"`, shown(pattern))
+		}
+	}
+	for i, node := range c.OS.NeverReboot {
+		own := at(p+".never_reboot", i)
+		if c.IsHosts() && len(c.Hosts) > 0 {
+			r.oneOf(own, node, c.HostNames()...)
+		} else if ip, err := netip.ParseAddr(node); !c.IsHosts() && (err != nil || ip.String() != node) {
+			r.add(own, "%s isn't a node's IP address: write it as the command `nodes` shows it", shown(node))
+		}
+	}
+}
+
+// checkRolling checks the keys that make a procedure work on one node after the other.
+func (r *report) checkRolling(p string, proc Procedure) {
+	if proc.Roll && proc.Effect == "read" {
+		r.add(p+".roll", "is only for procedures that change something: remove it")
+	}
+	for i, s := range proc.Steps {
+		switch own := at(p+".steps", i) + ".reboots"; {
+		case !s.Reboots:
+		case proc.Effect == "read" || proc.Effect == "change":
+			r.add(own, "doesn't fit the effect %s, because a reboot interrupts service: set `effect: restart`", proc.Effect)
+		case !proc.Roll:
+			r.add(own, "needs `roll: true` in the procedure, so that only one node is down at a time")
+		}
+	}
+}
+
+// Misfit says why a procedure can't run on a cluster, and how to fix that. It returns "" if the procedure can run there.
+func (p Procedure) Misfit(c Cluster) (why string) {
+	try := func(name, on string, run []string) {
+		if why == "" {
+			why = c.misfit(name, on, run)
+		}
+	}
+	for _, t := range p.Checks {
+		try(t.Name, t.On, t.Run)
+	}
+	for _, t := range p.Steps {
+		try(t.Name, t.On, t.Run)
+	}
+	for _, t := range p.Verify {
+		try(t.Name, t.On, t.Run)
+	}
+	return why
+}
+
+// Misfit is like that of a Procedure.
+func (h Hook) Misfit(c Cluster) string {
+	return Procedure{Steps: slices.Concat(h.Before, h.After)}.Misfit(c)
+}
+
+// AppliesTo reports whether the hook is meant for a cluster.
+func (h Hook) AppliesTo(cluster string) bool {
+	return len(h.Clusters) == 0 || slices.Contains(h.Clusters, cluster)
+}
+
+// misfit is Procedure.Misfit for one command. The nodes of an ALS cluster are known only when a run is planned.
+func (c Cluster) misfit(name, on string, run []string) string {
+	role, byRole := strings.CutPrefix(on, "role:")
+	_, known := c.Host(on)
+	switch {
+	case !c.IsHosts() && namesHost(on), c.IsHosts() && !known && !byRole && on != onAll && on != onCore && !strings.Contains(on, "{"):
+		return fmt.Sprintf("%s runs on %s, which isn't a host of @%s: correct its `on`", shown(name), on, c.Name)
+	case !c.IsHosts():
+	case len(run) > 0 && path.Base(run[0]) == "kato":
+		return fmt.Sprintf("%s runs kato, which the hosts of @%s don't have", shown(name), c.Name)
+	case on == onCore && len(c.Hosts) > 1:
+		return fmt.Sprintf("%s doesn't say on which hosts of @%s it runs: set its `on` to all, role:NAME or a host's name", shown(name), c.Name)
+	case byRole && !strings.Contains(role, "{") && !slices.ContainsFunc(c.Hosts, func(h Host) bool { return slices.Contains(h.Roles, role) }):
+		return fmt.Sprintf("%s runs on the role %s, which no host of @%s has: add it to the roles of a host", shown(name), role, c.Name)
+	}
+	return ""
+}
+
+// namesHost reports whether a value of `on` is the name of a plain host.
+func namesHost(on string) bool { return hostNameForm().MatchString(on) && on != onAll && on != onCore }
+
+// checkFit reports a procedure that can't run on a cluster that it lists. Without a list, one fitting cluster is enough.
+func (r *report) checkFit(c *Config, p string, proc Procedure) {
+	if slices.ContainsFunc(r.problems, func(o Problem) bool { return within(o.Path, p) || strings.HasPrefix(o.Path, "clusters") }) {
+		return // The mistake that is already reported may be the cause.
+	}
+	for _, name := range proc.Clusters {
+		if cl, _ := c.Cluster(name); proc.Misfit(cl) != "" {
+			r.add(p, "%s", proc.Misfit(cl))
+		}
+	}
+	if len(proc.Clusters) == 0 && !slices.ContainsFunc(c.Clusters, func(cl Cluster) bool { return proc.Misfit(cl) == "" }) {
+		r.add(p, "%s", proc.Misfit(c.Clusters[max(0, slices.IndexFunc(c.Clusters, Cluster.IsHosts))]))
+	}
+}
+
+// allHostNames returns the names of the plain hosts of all clusters.
+func (c *Config) allHostNames() (names []string) {
+	for i := range c.Clusters {
+		names = append(names, c.Clusters[i].HostNames()...)
+	}
+	return names
+}
