@@ -69,7 +69,7 @@ func (b *Bot) formPrefill(ctx context.Context, d inbox.Delivery) als.Request {
 		}
 		text = als.Command(r.Request.Plain())
 	}
-	req, _ := als.Parse(text, b.engine.Commands()) // What can't be parsed is not filled in.
+	req, _ := als.ParseForAnyKind(text, b.engine.Commands()) // What can't be parsed is not filled in.
 	return req
 }
 
@@ -101,7 +101,7 @@ func (b *Bot) suggest(ctx context.Context, d inbox.Delivery) json.RawMessage {
 // submitForm handles a submitted form. It runs a read or a built-in command at once, and shows the plan of any other command.
 func (b *Bot) submitForm(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	typed := als.Command(view.FormRequest(d.Inputs, b.engine.Commands()))
-	req, err := als.Parse(typed, b.engine.Commands())
+	req, err := als.ParseForAnyKind(typed, b.engine.Commands())
 	if err != nil {
 		why := err.Error()
 		// Leave out the advice on how to type the command, which is useless in a form.

@@ -67,7 +67,7 @@ const maxMentionAge = 10 * time.Minute
 // refuseLate refuses a change whose mention is older than maxMentionAge. Reads and dry runs do no harm, and are allowed.
 func (t threads) refuseLate(d inbox.Delivery, command string) (no reply.Answer, late bool) {
 	written := time.Unix(unixSeconds(d.TS), 0)
-	req, err := als.Parse(command, t.engine.Commands())
+	req, err := als.ParseForAnyKind(command, t.engine.Commands())
 	if err != nil || d.TS == "" || time.Since(written) < maxMentionAge {
 		return no, false
 	}

@@ -253,9 +253,16 @@ func (b *bucket) Remove(ctx context.Context, name string, c backups.Copy) error 
 }
 
 func (b *bucket) Tidy(ctx context.Context, before time.Time) error {
+	if err := b.abortUploads(ctx, b.key("helion-export-"), before); err != nil {
+		return err
+	}
+	return b.abortUploads(ctx, b.key("alsbot-backup-"), before) // Copies from plain hosts have these names.
+}
+
+// abortUploads aborts the unfinished uploads of copies whose keys have a prefix, if they began before a time.
+func (b *bucket) abortUploads(ctx context.Context, prefix string, before time.Time) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	prefix := b.key("helion-export-")
 	for up := range b.core.ListIncompleteUploads(ctx, b.name, prefix, true) {
 		if up.Err != nil {
 			return b.explain("looking for unfinished uploads in "+b.place(""), up.Err)

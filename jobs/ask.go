@@ -23,17 +23,18 @@ const shownFor = 10 * time.Minute
 // in the command is reported in the answer.
 func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err error) {
 	a.By = e.rights.WithName(ctx, a.By)
-	req, op, err := planner.Parse(e.all, a.Text)
+	commands := e.commandsFor(ctx, a, a.Text)
+	req, op, err := planner.Parse(commands, a.Text)
 	defer func() { e.builtins.RecordRefused(ctx, a, req, ans) }()
 	if err != nil {
-		return e.notUnderstood(ctx, a, &req, err)
+		return e.notUnderstood(ctx, a, commands, &req, err)
 	}
 	if op.Builtin && !req.Dry {
 		ans, instead, err := e.builtins.Answer(ctx, a, req)
 		if err != nil || instead == "" {
 			return ans, err
 		}
-		if req, op, err = planner.Parse(e.all, instead); err != nil {
+		if req, op, err = planner.Parse(e.commandsFor(ctx, a, instead), instead); err != nil {
 			return reply.Refused(err)
 		}
 	}
@@ -72,27 +73,40 @@ func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err er
 		Shown:   a.Shown.Digest,
 		Private: e.rules.AnswersPrivately(a, req, op.Effect(req)),
 	})
-	if note := als.ReasonNote(a.Text, e.all); note != "" && ans.Run != "" && a.By.Source != runs.FromLocal {
+	if note := als.ReasonNote(a.Text, commands); note != "" && ans.Run != "" && a.By.Source != runs.FromLocal {
 		ans.Text += " " + note // The command line needs no note, because its answer repeats the parsed command.
 	}
 	return ans, err
 }
 
+// commandsFor returns the commands of the cluster that a text is meant for.
+func (e *Engine) commandsFor(ctx context.Context, a reply.Ask, text string) als.Catalogue {
+	if !e.cfg.HasHosts() {
+		return e.all
+	}
+	return e.rights.CommandsFor(ctx, a.By, e.all, als.NamedCluster(text), a.Origin.Channel)
+}
+
 // notUnderstood answers text that isn't a valid command. It suggests what the person may have meant, or offers the form of an
 // incomplete command.
-func (e *Engine) notUnderstood(ctx context.Context, a reply.Ask, req *als.Request, why error) (reply.Answer, error) {
+func (e *Engine) notUnderstood(ctx context.Context, a reply.Ask, all als.Catalogue, req *als.Request, why error) (reply.Answer, error) {
 	if ans, decides, err := e.builtins.TypedDecision(ctx, a.By, a.Text); decides {
 		return ans, err
 	}
 	if times, line := als.Crontab(a.Text); line != "" {
-		return e.crontab(ctx, a, times, line)
+		return e.crontab(ctx, a, all, times, line)
 	}
 	seen, err := e.rights.Visible(ctx, a.By, "")
 	if err != nil {
 		return reply.Refused(err)
 	}
-	if own, _, bad := planner.Parse(seen.Catalogue(e.all), a.Text); bad != nil {
+	if own, _, bad := planner.Parse(seen.Catalogue(all), a.Text); bad != nil {
 		*req, why = own, bad // Parsed with only the commands that this person may see, the suggestions reveal no others.
+	}
+	if _, bad := als.ParseForAnyKind(a.Text, seen.Catalogue(all)); bad == nil { // The command may only lack its cluster.
+		if _, unclear := e.rights.ResolveCluster(ctx, a.By, als.NamedCluster(a.Text), a.Origin.Channel); unclear != nil {
+			why = unclear
+		}
 	}
 	ans, err := reply.Refused(why)
 	if req.Operation != "" {

@@ -13,50 +13,103 @@ import (
 )
 
 // Commands returns all commands of a config: Operations and the config's procedures. It reports procedures whose name is taken, and
-// hooks that can't be used.
+// hooks that can't be used. A config with only plain hosts gets only their commands.
 func Commands(cfg *config.Config) (all als.Catalogue, bad []config.Problem) {
 	all = slices.Clone(builtin.Operations)
-	wrong := func(path, format string, args ...any) {
-		bad = append(bad, config.Problem{Path: path, Text: fmt.Sprintf(format, args...)})
-	}
 	for i, p := range cfg.Procedures {
-		all = slices.DeleteFunc(all, func(op als.Operation) bool {
-			return op.Overridable && overlapping(als.Catalogue{op}, p.Name) != ""
-		})
-		for j, op := range all { // A procedure also wins over an alias of the same name.
-			if verb, _, _ := strings.Cut(p.Name, " "); verb == op.Alias {
-				all[j].Alias = ""
-			}
-		}
-		if taken := overlapping(all, p.Name); taken != "" {
-			wrong(fmt.Sprintf("procedures[%d].name", i), "%q is taken by the command `%s`: use another name", p.Name, taken)
+		own := placed(cfg, p)
+		all = withoutOverridden(all, own)
+		if taken := rival(all, own); taken != "" {
+			bad = append(bad, config.Problem{Path: fmt.Sprintf("procedures[%d].name", i),
+				Text: fmt.Sprintf("%q is taken by the command `%s`: use another name", p.Name, taken)})
 			continue
 		}
-		all = append(all, planner.Procedure(p).Operation().WithCommonFlags())
+		all = append(all, own)
+	}
+	if cfg.OnlyHosts() {
+		all = all.For(als.HostsCluster)
 	}
 	for i, h := range cfg.Hooks {
-		op, ok := all.Find(h.Around)
-		hook := fmt.Sprintf("hooks[%d]", i)
-		switch {
-		case !ok:
-			wrong(hook+".around", "there is no command %q: write one without its arguments, such as export cluster", h.Around)
-		case op.Builtin || op.Effect(als.Request{Operation: op.Name}) == als.Read:
-			wrong(hook+".around", "`%s` changes nothing on a cluster, so it can't have hooks", h.Around)
-		case op.Automatic &&
-			slices.ContainsFunc(slices.Concat(h.Before, h.After), func(s config.Step) bool { return s.Produces != "" }):
-			wrong(hook, "`%s` copies and removes backups, so its hooks can't produce any", h.Around)
-		case policy.SendsSecret(&config.Config{Hooks: []config.Hook{h}}, h.Around) && op.Automatic:
-			wrong(hook, "alsbot starts `%s` after an export without approval, so its hooks can send a secret only to the core", h.Around)
+		if key, text := hookProblem(cfg, all, h); text != "" {
+			bad = append(bad, config.Problem{Path: fmt.Sprintf("hooks[%d]%s", i, key), Text: text})
 		}
 	}
 	return all, bad
 }
 
-// overlapping returns a command that would hide a new name or be hidden by it, or "". The parser takes the longest name that the
-// typed words begin with.
-func overlapping(all als.Catalogue, name string) string {
+// placed returns a procedure as an operation of those clusters on which it can run.
+func placed(cfg *config.Config, p config.Procedure) als.Operation {
+	op := planner.Procedure(p).Operation().WithCommonFlags()
+	if !cfg.HasHosts() {
+		return op
+	}
+	var fitting []string
+	onALS, onHosts := false, false
+	for _, c := range cfg.Clusters {
+		if (len(p.Clusters) == 0 || slices.Contains(p.Clusters, c.Name)) && p.Misfit(c) == "" {
+			fitting, onALS, onHosts = append(fitting, c.Name), onALS || !c.IsHosts(), onHosts || c.IsHosts()
+		}
+	}
+	if len(fitting) < len(cfg.Clusters) {
+		op.Clusters = fitting
+	}
+	switch {
+	case onALS && !onHosts:
+		op.Kinds = als.OnALS
+	case onHosts && !onALS:
+		op.Kinds = als.OnHosts
+	}
+	return op
+}
+
+// withoutOverridden removes the commands and aliases over which a procedure wins.
+func withoutOverridden(all als.Catalogue, procedure als.Operation) als.Catalogue {
+	all = slices.DeleteFunc(all, func(op als.Operation) bool { return op.Overridable && rival(als.Catalogue{op}, procedure) != "" })
+	verb, _, _ := strings.Cut(procedure.Name, " ")
+	for i, op := range all {
+		if verb == op.Alias {
+			all[i].Alias = ""
+		}
+	}
+	return all
+}
+
+// hookProblem says why a hook can't be used, and which of its keys is wrong. The text is "" for a usable hook.
+func hookProblem(cfg *config.Config, all als.Catalogue, h config.Hook) (key, text string) {
+	op, ok := all.Find(h.Around)
+	switch meant, known := als.Meant(all, h.Around); {
+	case !ok && known && all.IsForHosts():
+		return ".around", fmt.Sprintf("%q is another name for `%s`: write that", h.Around, meant.Name)
+	case !ok && all.IsForHosts():
+		return ".around", fmt.Sprintf("there is no command %q: write one without its arguments, such as os patch", h.Around)
+	case !ok:
+		return ".around", fmt.Sprintf("there is no command %q: write one without its arguments, such as export cluster", h.Around)
+	case op.Builtin || op.Effect(als.Request{Operation: op.Name}) == als.Read:
+		return ".around", fmt.Sprintf("`%s` changes nothing on a cluster, so it can't have hooks", h.Around)
+	case op.Automatic && slices.ContainsFunc(slices.Concat(h.Before, h.After), func(s config.Step) bool { return s.Produces != "" }):
+		return "", fmt.Sprintf("`%s` copies and removes backups, so its hooks can't produce any", h.Around)
+	}
+	for _, c := range cfg.Clusters {
+		switch has := planner.RequireOperation(op, c) == nil; {
+		case !has && slices.Contains(h.Clusters, c.Name):
+			return ".clusters", fmt.Sprintf("@%s has no command `%s`, so the hook would never run there: remove it from the list", c.Name, op.Name)
+		case !has || !h.AppliesTo(c.Name):
+		case h.Misfit(c) != "":
+			return "", h.Misfit(c) + ". If the hook is for other clusters, list them under `clusters`"
+		case op.Automatic && !c.IsHosts() && policy.SendsSecret(&config.Config{Hooks: []config.Hook{h}}, h.Around):
+			return "", fmt.Sprintf("alsbot starts `%s` after an export without approval, so its hooks can send a secret only to the core", h.Around)
+		}
+	}
+	return "", ""
+}
+
+// rival returns a command that would hide a procedure or be hidden by it, or "". The parser takes the longest name that the typed
+// words begin with. A procedure for plain hosts may begin like a command that they don't have, as `restart nginx` does.
+func rival(all als.Catalogue, procedure als.Operation) string {
+	name := procedure.Name
 	for _, op := range all {
-		if strings.HasPrefix(op.Name+" ", name+" ") || strings.HasPrefix(name+" ", op.Name+" ") {
+		apart := procedure.Kinds == als.OnHosts && !op.AvailableOn(als.HostsCluster) && op.Name != name
+		if !apart && (strings.HasPrefix(op.Name+" ", name+" ") || strings.HasPrefix(name+" ", op.Name+" ")) {
 			return op.Name
 		}
 	}
@@ -68,7 +121,7 @@ func overlapping(all als.Catalogue, name string) string {
 func CheckCommands(cfg *config.Config) []config.Problem {
 	all, bad := Commands(cfg)
 	for i, s := range cfg.Schedules {
-		r, err := policy.ScheduledRun(all, s)
+		r, err := policy.ScheduledRun(cfg, all, s)
 		if op, _ := all.Find(r.Request.Operation); err == nil && op.Scratch && !policy.IsScratch(cfg, s.Cluster) {
 			err = fmt.Errorf("%q wipes the cluster, and %s isn't a scratch cluster: set `scratch: true` for it, or remove the schedule",
 				s.Command, s.Cluster)

@@ -15,8 +15,8 @@ import (
 // This file answers people who type one command and mean another.
 
 // crontab answers a pasted crontab line with the matching command of alsbot, and shows how to schedule that command.
-func (e *Engine) crontab(ctx context.Context, a reply.Ask, times, line string) (reply.Answer, error) {
-	req, _, err := planner.Parse(e.all, line)
+func (e *Engine) crontab(ctx context.Context, a reply.Ask, all als.Catalogue, times, line string) (reply.Answer, error) {
+	req, _, err := planner.Parse(all, line)
 	if err != nil {
 		return reply.Refused(err)
 	}

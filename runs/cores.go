@@ -15,6 +15,16 @@ import (
 // to another machine.
 var cores = store.Bucket[[]string]{Name: "cores"}
 
+const hostMarkPrefix = "host "
+
+// HostMark returns the mark of a plain host. A cluster of plain hosts has one for each host, in place of its core's address.
+func HostMark(address, via string) string {
+	return strings.TrimSpace(hostMarkPrefix + address + " " + via)
+}
+
+// IsHostMark reports whether a mark is the address of a plain host.
+func IsHostMark(mark string) bool { return strings.HasPrefix(mark, hostMarkPrefix) }
+
 // Core returns the address and host keys of a cluster's core, or nil if they aren't recorded.
 func Core(tx store.Tx, cluster string) (marks []string, err error) {
 	marks, _, err = cores.Get(tx, cluster)
@@ -58,7 +68,8 @@ func CoresFrom(read func(bucket string) (map[string]json.RawMessage, error)) (al
 }
 
 // namesOfCore returns a cluster's name, and the other names in the keys of a bucket that belong to the same core. It compares only
-// addresses, because a cloned cluster has the host keys of its original.
+// addresses, because a cloned cluster has the host keys of its original. Clusters of plain hosts belong together if they have a
+// host in common.
 func namesOfCore(tx store.Tx, cluster, bucket string) ([]string, error) {
 	names := []string{cluster}
 	if cluster == "" {
@@ -68,12 +79,19 @@ func namesOfCore(tx store.Tx, cluster, bucket string) ([]string, error) {
 	if len(own) == 0 {
 		return names, bad
 	}
-	address, bad := json.Marshal(own[0]) // The stored marks are searched as JSON, without decoding them.
+	var addresses [][]byte // The stored marks are searched as JSON, without decoding them.
+	for i, mark := range own {
+		if i == 0 || IsHostMark(mark) {
+			address, _ := json.Marshal(mark) // Every string can be encoded.
+			addresses = append(addresses, address)
+		}
+	}
 	err := tx.Scan(bucket, "", "", false, func(key string, _ []byte) bool {
 		name, _, _ := strings.Cut(key, "/")
 		if name = strings.TrimSuffix(name, ownQueueSuffix); name != "" && !slices.Contains(names, name) {
 			var marks []byte
-			if marks, bad = tx.Get(cores.Name, name); bytes.Contains(marks, address) {
+			marks, bad = tx.Get(cores.Name, name)
+			if slices.ContainsFunc(addresses, func(address []byte) bool { return bytes.Contains(marks, address) }) {
 				names = append(names, name)
 			}
 		}

@@ -24,7 +24,7 @@ type roleStates map[string]kato.Condition
 func notRunning(table [][]string) roleStates {
 	down := roleStates{}
 	for _, row := range table[min(1, len(table)):] {
-		if state := kato.Condition(row[2]); !state.Healthy() {
+		if state := kato.Condition(row[2]); !state.Healthy() && state != als.CheckPassed {
 			down[row[1]+" on "+row[0]] = state
 		}
 	}

@@ -24,7 +24,7 @@ const (
 
 // planRecheck is the EndHook that plans a recheck for a run that restarted roles and didn't fail.
 func planRecheck(tx store.Tx, r *runs.Run) error {
-	if r.Effect != als.Restart || len(r.Steps) == 0 || r.State != runs.Succeeded && r.State != runs.Unconfirmed {
+	if r.Effect != als.Restart || r.Cluster.IsHosts() || len(r.Steps) == 0 || r.State != runs.Succeeded && r.State != runs.Unconfirmed {
 		return nil
 	}
 	return rechecks.Put(tx, r.ID, r.Ended.Add(recheckAfter))

@@ -105,7 +105,10 @@ func (u reconciler) everyNode(ctx context.Context, found *Reconciled) ([]executo
 			}
 			found.Unnamed = append(found.Unnamed, instead)
 		}
-		ips := []string{als.Core}
+		var ips []string
+		if !c.IsHosts() {
+			ips = []string{als.Core}
+		}
 		for _, n := range nodes {
 			ips = append(ips, n.IP)
 		}

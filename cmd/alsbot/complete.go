@@ -33,6 +33,11 @@ func (c *completer) vocabulary(ctx context.Context, cluster string) (als.Catalog
 		return jobs.Operations, func(als.Kind, als.Named) []als.Suggestion { return nil }
 	}
 	commands, _ := jobs.Commands(cfg) // A procedure with a mistake is left out.
+	if cl, ok := cfg.Cluster(cluster); ok && cl.IsHosts() {
+		commands = commands.For(als.HostsCluster)
+	} else if ok {
+		commands = commands.For(als.ALSCluster)
+	}
 	ctx, cancel := context.WithTimeout(ctx, completeWait)
 	defer cancel()
 	var k jobs.Names
@@ -64,6 +69,9 @@ func configured(cfg *config.Config, cluster string) jobs.Names {
 	for _, cl := range cfg.Clusters {
 		if cluster != "" && cl.Name != cluster {
 			continue
+		}
+		for _, h := range cl.Hosts {
+			k.AddHost(h.Name, h.Roles)
 		}
 		for ip := range cl.Addresses {
 			k.Nodes = append(k.Nodes, jobs.Choice{Value: ip, Label: "node of " + cl.Name})

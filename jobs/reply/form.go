@@ -1,6 +1,8 @@
 package reply
 
 import (
+	"slices"
+
 	"alsbot/als"
 	"alsbot/runs"
 )
@@ -28,6 +30,25 @@ type Names struct {
 	Named map[als.Named][]Choice `json:"named,omitempty"`
 }
 
+// The names of plain hosts and their roles are kept in Names.Named.
+const (
+	namesHost     = als.Named(als.KindHost)
+	namesHostRole = als.Named(als.KindHostRole)
+)
+
+// AddHost offers a plain host and its roles. Named must not be nil.
+func (k Names) AddHost(name string, roles []string) {
+	add := func(what als.Named, value string) {
+		if choice := (Choice{value, value}); !slices.Contains(k.Named[what], choice) && len(k.Named[what]) < MaxChoices {
+			k.Named[what] = append(k.Named[what], choice)
+		}
+	}
+	add(namesHost, name)
+	for _, role := range roles {
+		add(namesHostRole, role)
+	}
+}
+
 // Choice is a value that a form offers.
 type Choice struct {
 	Value string `json:"value"`
@@ -53,6 +74,9 @@ func (k Names) Choices(kind als.Kind, names als.Named) []Choice {
 	}
 	if kind == als.KindRole {
 		return k.Roles
+	}
+	if kind == als.KindHost || kind == als.KindHostRole {
+		return k.Named[als.Named(kind)]
 	}
 	return k.Named[names]
 }

@@ -82,9 +82,27 @@ func formerBackup(c kernel.Cluster) (backups.Archive, bool) {
 	return append(all, backups.Archive{})[0], len(all) > 0
 }
 
+// LastGood returns the cluster's last verified backup, or nil. On plain hosts, every produced file counts.
+func LastGood(c kernel.Cluster) *backups.Archive {
+	if !c.IsHosts() {
+		return c.History.Backup
+	}
+	all := Listed(c)
+	if i := slices.IndexFunc(all, func(a backups.Archive) bool { return a.Good() && !a.At.After(c.PlannedAt()) }); i >= 0 {
+		return &all[i]
+	}
+	return nil
+}
+
+// TakeOneOnHosts says how plain hosts get a backup.
+var TakeOneOnHosts = kernel.Advise("To take one, run a procedure with a step that `produces` a file.")
+
 // LastBackup says how old the last verified backup is.
 func LastBackup(c kernel.Cluster) string {
-	last := c.History.Backup
+	last := LastGood(c)
+	if last == nil && c.IsHosts() {
+		return "There is no verified backup."
+	}
 	if last == nil {
 		if a, ok := formerBackup(c); ok {
 			return "@" + c.Name + ": " + a.OfFormerCore() + "."
@@ -103,7 +121,7 @@ func Recorded(c kernel.Cluster, id string) (backups.Archive, error) {
 	see := SeeBackups(c)
 	i := slices.IndexFunc(c.History.Archives, func(a backups.Archive) bool { return a.Run == id })
 	if i < 0 {
-		return backups.Archive{}, kernel.Refuse(see, "@%s has no archive with the ID %s: an archive has the ID of the run that exported it",
+		return backups.Archive{}, kernel.Refuse(see, "@%s has no archive with the ID %s: an archive has the ID of the run that made it",
 			c.Name, id)
 	}
 	a := c.History.Archives[i]

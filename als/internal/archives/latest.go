@@ -40,8 +40,11 @@ func LatestBackup(r kernel.Request, c kernel.Cluster, takesOthers bool) (string,
 		return "", kernel.Refuse(kernel.Advise("To use that backup, type %s.", kernel.Typed(kernel.Command(byID))),
 			"@%s has no verified backup of its present core: %s", c.Name, a.OfFormerCore())
 	}
-	if c.History.Backup != nil {
-		return c.History.Backup.Run, nil
+	if last := LastGood(c); last != nil {
+		return last.Run, nil
+	}
+	if c.IsHosts() {
+		return "", kernel.Refuse(TakeOneOnHosts, "@%s has no verified backup yet", c.Name)
 	}
 	next := kernel.Advise("To take one, type %s.", c.Command("export", "cluster"))
 	if takesOthers {

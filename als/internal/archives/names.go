@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 
+	"alsbot/als/internal/kernel"
 	"alsbot/backups"
 )
 
@@ -40,7 +41,11 @@ func OwnCopyName(a backups.Archive) string {
 			end = ".file"
 		}
 	}
-	return fmt.Sprintf("helion-export-%s-%s-%s%s%s", a.Cluster, a.Run, a.Taken().UTC().Format(ExportTime), suspect, end)
+	prefix := "helion-export"
+	if a.File != "" && kernel.IsHostName(a.Node) {
+		prefix = "alsbot-backup"
+	}
+	return fmt.Sprintf("%s-%s-%s-%s%s%s", prefix, a.Cluster, a.Run, a.Taken().UTC().Format(ExportTime), suspect, end)
 }
 
 // ExportTime is the layout of the time in the file names of archives.

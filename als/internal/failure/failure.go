@@ -76,7 +76,7 @@ func uncleanExit(r kernel.Result) (text string, fix kernel.Advice) {
 	prompt, asks := kato.Prompt(r.Output)
 	complaint := kato.Complaint(r.Output)
 	switch {
-	case r.Trouble == "" && MissingKato(r):
+	case r.Trouble == "" && MissingKato(r) && !kernel.IsHostName(r.Node):
 		return "kato not found on " + kernel.NodeName(r.Node),
 			kernel.Advise("Set clusters[].kato in alsbot's config to kato's path on the nodes, e.g. /home/helion/bin/kato. " +
 				"If an upgrade was in progress, it may have been interrupted.")

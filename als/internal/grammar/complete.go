@@ -161,7 +161,8 @@ func commandWords(typed []string) []string {
 // operationTyped returns the operation whose name the words begin with.
 func operationTyped(words []string, c kernel.Catalogue) (kernel.Operation, bool) {
 	for n := min(len(words), 4); n > 0; n-- {
-		if op, ok := c.Find(strings.ToLower(strings.Join(words[:n], " "))); ok {
+		name := strings.ToLower(strings.Join(words[:n], " "))
+		if op, ok := Meant(c, name); ok && (op.Name == name || c.IsForHosts() && n == len(strings.Fields(op.Name))) {
 			return op, true
 		}
 	}

@@ -50,6 +50,8 @@ func placeholder(k kernel.Kind) string {
 	switch k {
 	case kernel.KindIP:
 		return "IP"
+	case kernel.KindHost:
+		return "HOST"
 	case kernel.KindRole:
 		return "ROLE"
 	case kernel.KindPath:
@@ -78,6 +80,9 @@ func Help(c kernel.Catalogue, topic string) (string, error) {
 		return overview(c), nil
 	}
 	if op, ok := c.Find(topic); ok {
+		return describe(op), nil
+	}
+	if op, ok := Meant(c, topic); ok && c.IsForHosts() {
 		return describe(op), nil
 	}
 	if op, ok := aliased(c, topic); ok {

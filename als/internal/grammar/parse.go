@@ -149,6 +149,9 @@ func (p *parser) operation(words []word) (kernel.Operation, []word, error) {
 			return op, nil, nil
 		}
 	}
+	if err := p.absentOnHosts(words); err != nil {
+		return kernel.Operation{}, nil, err
+	}
 	return kernel.Operation{}, nil, p.unknown(words)
 }
 

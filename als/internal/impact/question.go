@@ -32,7 +32,7 @@ func Question(r kernel.Request, c kernel.Cluster, p kernel.Plan) string {
 	// The last word of the name gives the scope. This also holds for procedures of the config, such as "drain node".
 	if node := cmp.Or(r.Flag(kernel.FlagNode), p.FactByKey("node").Value); node != "" && !strings.HasSuffix(r.Operation, " cluster") {
 		w["{target}"] = []string{node + " of @" + r.Cluster}
-	} else if strings.HasSuffix(r.Operation, " node") || r.Has(probe.FlagOnlyThis) {
+	} else if !c.IsHosts() && strings.HasSuffix(r.Operation, " node") || r.Has(probe.FlagOnlyThis) {
 		w["{target}"] = []string{"the core of @" + r.Cluster}
 	}
 	for _, a := range c.History.Archives {
@@ -54,6 +54,8 @@ func Risk(p kernel.Plan) string {
 	switch op := kernel.Lookup(p.Operation); {
 	case p.Effect == kernel.Destroy, op.Loses != "":
 		return cmp.Or(op.Loses, "Overwrites or discards data") + "."
+	case !i.Known && len(p.Steps) > 0 && kernel.IsHostName(p.Steps[0].Node):
+		return "May interrupt service on " + prose.NameOrCount(i.Nodes, "host") + "."
 	case !i.Known:
 		return "Stops roles, and the plan can't tell which."
 	case len(i.Stops) == 0:

@@ -1,6 +1,10 @@
 package kernel
 
-import "time"
+import (
+	"time"
+
+	"alsbot/als/kato"
+)
 
 // ClusterKind says what a cluster consists of.
 type ClusterKind string
@@ -41,4 +45,13 @@ type Roll struct {
 type OS struct {
 	Exclude     []string `json:"exclude,omitempty"`      // Exclude has patterns of package names, as path.Match reads them.
 	NeverReboot []string `json:"never_reboot,omitempty"` // NeverReboot has nodes, as the field IP of a node names them.
+}
+
+// CheckPassed is the state of a check that has passed, in the table of `status` on plain hosts. The columns of that table are
+// host, check and state.
+const CheckPassed = "ok"
+
+// IsHostName reports whether a step's node is a plain host. The nodes of ALS have addresses, not names.
+func IsHostName(node string) bool {
+	return node != "" && node != Core && node != Here && !kato.IsIP(node) && !kato.IsLoopback(node)
 }

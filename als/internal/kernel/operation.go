@@ -136,6 +136,11 @@ type Operation struct {
 
 	// Kinds says which kinds of cluster have the operation. The zero value is ALS only.
 	Kinds Kinds
+	// AdaptToHosts changes the grammar and the help of a copy of the operation for plain hosts. It may be nil. Checks, Plan and
+	// Judge are the same for all kinds of cluster.
+	AdaptToHosts func(*Operation)
+	// HostsCommand names the operation that this one's name stands for on plain hosts; "" if there is none.
+	HostsCommand string
 	// Clusters are the only ones that have the operation; none stands for all.
 	Clusters []string
 	// Who has the Slack IDs of the people and user groups who may request it, if their

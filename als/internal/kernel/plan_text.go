@@ -102,7 +102,10 @@ func (t Target) whole() string {
 	if t.Via != "" {
 		as += " via " + t.Via
 	}
-	return fmt.Sprintf("%s at %s as %s, kato %s, runs_dir %s, host keys %s", NodeName(t.Node), t.Addr, as, t.Kato, t.RunsDir,
+	if t.Kato != "" { // Plain hosts have none.
+		as += ", kato " + t.Kato
+	}
+	return fmt.Sprintf("%s at %s as %s, runs_dir %s, host keys %s", NodeName(t.Node), t.Addr, as, t.RunsDir,
 		prose.TextOrNone(strings.Join(t.HostKeys, " ")))
 }
 

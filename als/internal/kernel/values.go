@@ -20,6 +20,7 @@ var (
 	versionPattern = regexp.MustCompile(`^[0-9]{1,6}(\.[0-9]{1,6}){0,3}$`)
 	packagePattern = regexp.MustCompile(`^[a-z0-9][a-z0-9+.-]+(:[a-z0-9-]+)?$`)
 	secondsPattern = regexp.MustCompile(`^[1-9][0-9]{0,5}$`)
+	unitPattern    = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9:._@-]*$`)
 	secretPattern  = regexp.MustCompile(`(?i)(pass|pwd|secret|token|key)[^/=:]*[=:]`)
 	tokenPattern   = regexp.MustCompile(`(^|[^A-Za-z0-9_])((xox[a-z]|xapp)-[0-9A-Za-z-]{6}|xoxe\.xox|AKIA[0-9A-Z]{16})`)
 	hostPattern    = regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9-]{0,62}[A-Za-z0-9])?(\.[A-Za-z0-9]([A-Za-z0-9-]{0,62}[A-Za-z0-9])?)*$`)
@@ -44,6 +45,12 @@ func DescribeKind(k Kind) Advice {
 		return Advise("a role such as dea or mysql")
 	case KindIP:
 		return Advise("a node's IP address as kato names it, such as 10.0.0.12; %s lists them", Typed("nodes"))
+	case KindHost:
+		return Advise("the name of a host, such as web1; %s lists them", Typed("status"))
+	case KindHostRole:
+		return Advise("a role that alsbot's config gives to hosts, such as web")
+	case KindUnit:
+		return Advise("a unit of systemd, such as nginx")
 	case KindPath:
 		return Advise("an absolute path such as /mnt/nas/data")
 	case KindArchive:
@@ -91,7 +98,9 @@ func CheckForm(name string, k Kind, v string) error {
 		return Refuse(next, "%s can't contain %q: %q", name, v[i:i+n], v)
 	}
 	switch k {
-	case KindRole:
+	case KindUnit:
+		return checkPattern(unitPattern, next, name, "isn't a unit's name", v)
+	case KindRole, KindHostRole:
 		return checkPattern(kato.RolePattern, next, name, "isn't a role's name", v)
 	case KindVersion:
 		return checkPattern(versionPattern, next, name, "isn't a version", v)
@@ -230,6 +239,7 @@ func (p Param) Example() string {
 
 var exampleOf = map[Kind]string{
 	KindIP: "10.0.0.12", KindRole: "dea", KindPath: "/mnt/nas/data", KindArchive: "/mnt/nas/data.tgz", KindVersion: "1.3", KindSeconds: "600",
+	KindHost: "web1", KindHostRole: "web",
 }
 
 // TakesBackup reports whether a parameter is the ID of a backup that alsbot provides as a file.

@@ -45,7 +45,7 @@ func (p Procedure) neededFile(r kernel.Request, c kernel.Cluster, w kernel.Place
 		nodes = append(nodes, s.Node)
 	}
 	if nodes = prose.Unique(nodes); len(nodes) != 1 {
-		return nil, kernel.Refuse(kernel.Advise("In alsbot's config, give these steps the IP address of one node."),
+		return nil, kernel.Refuse(kernel.Advise("In alsbot's config, let `on` of these steps name one node."),
 			"the steps that use %s would run on %s, but a backup is restored on one", placeholder, prose.Count(len(nodes), "node"))
 	}
 	f := &neededFile{archives.PrivateDelivery(c, nodes[0], archives.LocalName(a)), placeholder}

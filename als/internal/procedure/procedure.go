@@ -50,7 +50,7 @@ type Procedure struct {
 func (p Procedure) Operation() kernel.Operation {
 	op := kernel.Operation{
 		Name: p.Name, Clusters: p.Clusters, Who: p.Who, Family: kernel.FamilyProcedures, Effect: kernel.FixedEffect(p.Effect),
-		Kinds:   kernel.OnBoth,
+		Kinds: kernel.OnBoth, AdaptToHosts: p.adaptToHosts,
 		Survey:  needsSurvey(p.Checks, p.Steps, p.Verify),
 		Summary: p.Summary, Detail: "alsbot's config defines this command.",
 		Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
@@ -217,6 +217,7 @@ func (p Procedure) withSteps(out kernel.Plan, c kernel.Cluster, w kernel.Placeho
 	}
 	for i := range out.Steps {
 		out.Steps[i].Repeatable, out.Steps[i].Parallel = true, p.Parallel
+		out.Steps[i].Tolerate = out.Steps[i].Tolerate || c.IsHosts() // One dead host must not keep the others from being read.
 	}
 	return out, nil
 }

@@ -94,6 +94,9 @@ func tasksOn(c kernel.Cluster, part string, tasks []kernel.Task, w kernel.Placeh
 // taskNodes returns the nodes that core, all, role:NAME or an IP stands for, as
 // steps name them.
 func taskNodes(c kernel.Cluster, on string) ([]string, error) {
+	if c.IsHosts() {
+		return hostsOf(c, on)
+	}
 	var nodes []string
 	role, byRole := strings.CutPrefix(on, "role:")
 	if on == kernel.Core {

@@ -85,7 +85,7 @@ func withoutBackups(cfg *config.Config) *config.Config {
 
 // run returns the outcome of the command and its summary.
 func (t trial) run(cfg *config.Config, all als.Catalogue) (ended, says string, err error) {
-	req, err := als.Parse(t.Command, all)
+	req, err := als.ParseForAnyKind(t.Command, all)
 	if err != nil {
 		return "", "", err
 	}
@@ -126,6 +126,13 @@ func (t trial) cluster(cfg *config.Config, name string) als.Cluster {
 	c := als.Cluster{Name: name, Host: "10.0.0.10", Run: "trial", Asked: time.Now()}
 	if name == "" {
 		c.Name = cfg.Clusters[0].Name
+	}
+	if cl, _ := cfg.Cluster(c.Name); cl.IsHosts() {
+		c.Kind = als.HostsCluster
+		for _, h := range cl.Hosts {
+			c.Nodes = append(c.Nodes, kato.Node{IP: h.Name, Roles: h.Roles})
+		}
+		return c
 	}
 	if len(t.Nodes) == 0 {
 		t.Nodes = map[string][]string{c.Host: cfg.ProcedureRoles()}

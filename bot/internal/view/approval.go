@@ -77,7 +77,7 @@ func IsOpenRequest(r runs.Run, a runs.Approval) bool {
 // impactText says what a run does and whom it affects, which is what approvers must know first.
 func impactText(r runs.Run) string {
 	if r.Plan == nil {
-		return Sentence(effectText(r.Effect))
+		return Sentence(effectText(r.Effect, r.Cluster.IsHosts()))
 	}
 	return requestHeadline(r, maxLine) + ". " + cmp.Or(nothingToDoYet(r), r.Plan.ImpactLine())
 }

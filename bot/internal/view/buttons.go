@@ -37,7 +37,7 @@ func retryButtons(r runs.Run) []slack.BlockElement {
 // suggested change is the better way to go on.
 func suggestsChange(r runs.Run) bool {
 	return r.Verdict != nil && slices.ContainsFunc(r.Offers(), func(command string) bool {
-		req, err := als.Parse(command, als.Operations)
+		req, err := als.ParseForAnyKind(command, als.Operations)
 		op, known := als.Operations.Find(req.Operation)
 		return err == nil && known && op.Effect(req) != als.Read
 	})

@@ -63,7 +63,7 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 	about := Sentence(op.Summary)
 	// A built-in command such as retry can stand for any other, so the form promises nothing about its effect.
 	if !op.Builtin || effect == als.Read {
-		about += formEffect + effectText(effect) + "."
+		about += formEffect + effectText(effect, op.Kinds == als.OnHosts) + "."
 	}
 	card.line(card.text(about))
 	v.Blocks.BlockSet = append(v.Blocks.BlockSet, card.blocks...)

@@ -72,7 +72,10 @@ var approvalLabels = map[runs.ApprovalState]struct{ icon, words string }{
 }
 
 // effectText explains an effect to a person who has to decide.
-func effectText(e als.Effect) string {
+func effectText(e als.Effect, onHosts bool) string {
+	if e == als.Restart && onHosts {
+		return "restarts services or hosts"
+	}
 	switch e {
 	case als.Read:
 		return "changes nothing"

@@ -9,6 +9,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/config"
+	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -113,11 +114,34 @@ func (rs *Rights) Shows(seen Clusters, cluster string) bool {
 	return len(seen) == len(rs.Config.Clusters)
 }
 
-// Catalogue returns the operations without the procedures that exist only on other clusters.
+// Catalogue returns the operations without the procedures that exist only on other clusters. If all these clusters consist of
+// plain hosts, it returns only their operations.
 func (cs Clusters) Catalogue(all als.Catalogue) als.Catalogue {
+	if cs.onlyHosts() {
+		all = all.For(als.HostsCluster)
+	}
 	return slices.DeleteFunc(slices.Clone(all), func(op als.Operation) bool {
 		return len(op.Clusters) > 0 && !slices.ContainsFunc(op.Clusters, cs.Has)
 	})
+}
+
+func (cs Clusters) onlyHosts() bool {
+	return len(cs) > 0 && !slices.ContainsFunc(cs, func(c config.Cluster) bool { return !c.IsHosts() })
+}
+
+// CommandsFor returns the commands of the cluster that a person means, by name or by channel. If that is unclear, it returns the
+// commands of all kinds of cluster that the person may see.
+func (rs *Rights) CommandsFor(ctx context.Context, by runs.Principal, all als.Catalogue, named, channel string) als.Catalogue {
+	if !rs.Config.HasHosts() || all.IsForHosts() {
+		return all
+	}
+	if cluster, err := rs.ResolveCluster(ctx, by, named, channel); err == nil {
+		return policy.CommandsOn(rs.Config, all, cluster)
+	}
+	if seen, err := rs.Visible(ctx, by, ""); err == nil && seen.onlyHosts() {
+		return all.For(als.HostsCluster)
+	}
+	return all
 }
 
 // Offered returns a filter for the operations to offer to a person: all of them to an operator of any cluster, and only reads to

@@ -136,4 +136,8 @@ var dailyCommand = definition{effect: als.Read, op: als.Operation{
 		"To get it every morning, add a schedule with `command: daily` and a channel: the details are in its thread. " +
 		"They end with the audit log's head, which can later prove that no earlier entry was changed.",
 	Example: "daily",
+	AdaptToHosts: func(op *als.Operation) {
+		op.Summary = "report on the last day: backups, updates, health, runs, and what comes next"
+		op.Detail = strings.Replace(op.Detail, " kato's commands that others ran,", "", 1)
+	},
 }}

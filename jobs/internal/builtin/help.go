@@ -29,7 +29,7 @@ func (c call) help(ctx context.Context) (reply.Answer, error) {
 	if err != nil {
 		return reply.Answer{}, err
 	}
-	offered, all := c.Rights.Offered(ctx, c.By, seen), seen.Catalogue(c.Commands)
+	offered, all := c.Rights.Offered(ctx, c.By, seen), seen.Catalogue(c.Rights.CommandsFor(ctx, c.By, c.Commands, c.req.Cluster, c.Origin.Channel))
 	if topic == "" && c.By.Source == runs.FromSlack {
 		return c.helpByTask(ctx, all, offered), nil
 	}
@@ -58,9 +58,12 @@ func (c call) helpByTask(ctx context.Context, all als.Catalogue, offered func(al
 		text += "\n" + may
 	}
 	forms := slices.DeleteFunc(slices.Clone(commonTasks), func(f reply.Filled) bool {
-		op, _ := all.Find(f.Command)
-		return !offered(op)
+		op, ok := als.Meant(all, f.Command)
+		return !ok || !offered(op)
 	})
+	for i, f := range forms {
+		forms[i].Command = als.Command(als.Request{Operation: f.Command, Cluster: c.req.Cluster})
+	}
 	yours := slices.DeleteFunc(slices.Clone(all), func(op als.Operation) bool { return !offered(op) })
 	return reply.Answer{Forms: forms, Text: text + "\nFor the details of a command, type `help COMMAND`.", Groups: als.Overview(yours)}
 }

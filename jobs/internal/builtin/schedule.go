@@ -168,7 +168,7 @@ const maxRunsSearchedByHand = 300
 
 // lastByHand returns the last run of a schedule's command that somebody has requested since a time.
 func (h *Handler) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (last runs.Run, found bool, err error) {
-	own, err := policy.ScheduledRun(h.Commands, s)
+	own, err := policy.ScheduledRun(h.Config, h.Commands, s)
 	if err != nil {
 		return last, false, nil // The list still shows a schedule whose command is invalid.
 	}
@@ -181,7 +181,7 @@ func (h *Handler) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (l
 		}
 		last = r
 		if r.Typed != "" {
-			r.Request, _ = als.Parse(r.Typed, h.Commands) // A command that no longer parses isn't the schedule's.
+			r.Request, _ = als.ParseForAnyKind(r.Typed, h.Commands) // A command that no longer parses isn't the schedule's.
 		}
 		r.Request.Reason = ""
 		found = r.By.Source != runs.FromSchedule && als.Command(r.Request) == als.Command(own.Request)
@@ -196,7 +196,7 @@ func (c call) runSchedule(ctx context.Context) (command string, err error) {
 	if err != nil {
 		return "", err
 	}
-	if r, err := policy.ScheduledRun(c.Commands, s); err == nil {
+	if r, err := policy.ScheduledRun(c.Config, c.Commands, s); err == nil {
 		return c.insteadOf(r.Request), nil
 	}
 	return schedule.CommandOf(s), nil

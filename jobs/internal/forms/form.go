@@ -54,7 +54,8 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req als.Request, 
 		f.Clusters = append(f.Clusters, c.Name)
 	}
 	offered := b.Rights.Offered(ctx, by, seen)
-	for _, op := range seen.Catalogue(b.Commands) {
+	commands := b.commandsOf(&f, seen)
+	for _, op := range commands {
 		if words := len(op.Params) > 0 && op.Params[0].Kind == als.KindWords; !words && offered(op) {
 			if !slices.Contains(b.Config.Approval.BreakGlass, string(op.Effect(als.Request{Operation: op.Name}))) {
 				op.Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl als.Flag) bool { return fl.Name == als.FlagBreakGlass })
@@ -63,6 +64,21 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req als.Request, 
 		}
 	}
 	return f, b.Store.View(ctx, func(tx store.Tx) error { return fillForm(&f, tx, b.Config, b.Rights, seen) })
+}
+
+// commandsOf returns the commands of a form's cluster. It also adds what the config knows of plain hosts to the form.
+func (b *Builder) commandsOf(f *reply.Form, seen access.Clusters) als.Catalogue {
+	commands := seen.Catalogue(policy.CommandsOn(b.Config, b.Commands, f.Request.Cluster))
+	if op, ok := als.Meant(commands, f.Request.Operation); ok {
+		f.Request.Operation = op.Name
+	} else if op, ok := seen.Catalogue(b.Commands).Find(f.Request.Operation); ok { // The person can still choose another cluster.
+		commands = append(commands, op)
+	}
+	c, _ := b.Config.Cluster(f.Request.Cluster)
+	for _, h := range c.Hosts {
+		f.AddHost(h.Name, h.Roles)
+	}
+	return commands
 }
 
 // fillForm adds what the store knows of the chosen cluster.
@@ -93,7 +109,7 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 		if r.Request.Cluster == "" || r.Request.Cluster != f.Request.Cluster {
 			return read < maxRunsRead
 		}
-		if f.Nodes == nil {
+		if f.Nodes == nil && !r.Cluster.IsHosts() {
 			addSurvey(f, r.Cluster)
 		}
 		if r.Verdict != nil && r.Verdict.Data.Patches != nil && f.Named[als.NamesPatch] == nil {
@@ -153,7 +169,7 @@ const previewLimit = time.Minute
 func (b *Builder) Preview(ctx context.Context, by runs.Principal, text, channel string) (reply.Preview, error) {
 	ctx, cancel := context.WithTimeout(ctx, previewLimit)
 	defer cancel()
-	req, op, err := planner.Parse(b.Commands, text)
+	req, op, err := planner.Parse(b.Rights.CommandsFor(ctx, by, b.Commands, als.NamedCluster(text), channel), text)
 	if err != nil {
 		return reply.Preview{}, err
 	}

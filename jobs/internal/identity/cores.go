@@ -30,7 +30,15 @@ func RecordCore(ctx context.Context, st store.Store, c config.Cluster) ([]string
 }
 
 // marksOf returns the marks by which a core is recognized: its address first, then its host keys.
-func marksOf(c config.Cluster) []string {
+// Plain hosts are recognized by all their addresses, and by the keys of the first host.
+func marksOf(c config.Cluster) (marks []string) {
+	if c.IsHosts() && len(c.Hosts) > 0 {
+		for _, h := range c.Hosts {
+			marks = append(marks, runs.HostMark(h.Endpoint(), c.Via))
+		}
+		first, _ := reach.Target(c, nil, c.Hosts[0].Name) // The name is the config's own.
+		return append(marks, executor.OwnKeys(first)...)
+	}
 	return append([]string{Address(c)}, executor.OwnKeys(reach.CoreTarget(c))...)
 }
 
@@ -48,12 +56,18 @@ func putMarks(tx store.Tx, cluster string, now []string) error {
 }
 
 // Address returns the address of a cluster's core, with its bastions. Two clusters with the same Address are one cluster.
-func Address(c config.Cluster) string { return strings.TrimSpace(c.Core + " " + c.Via) }
+// For plain hosts, it returns the mark of the first.
+func Address(c config.Cluster) string {
+	if len(c.Hosts) > 0 {
+		return runs.HostMark(c.Hosts[0].Endpoint(), c.Via)
+	}
+	return strings.TrimSpace(c.Core + " " + c.Via)
+}
 
-// NamesOfCore returns the entries of the config that lead to a cluster's core, the cluster's own included.
+// NamesOfCore returns the entries of the config that lead to a cluster's core or to one of its hosts, the cluster's own included.
 func NamesOfCore(cfg *config.Config, c config.Cluster) (same []config.Cluster) {
 	for i := range cfg.Clusters {
-		if other := &cfg.Clusters[i]; other.Core == c.Core && other.Via == c.Via {
+		if other := &cfg.Clusters[i]; c.SharesMachine(other) {
 			same = append(same, *other)
 		}
 	}

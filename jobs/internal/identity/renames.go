@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"alsbot/config"
+	"alsbot/runs"
 )
 
 // Renames maps the former names of clusters whose records have to move to their present names. It returns a problem for each name
@@ -47,6 +48,10 @@ func wrongOwnerProblem(name, gets string, owner config.Cluster) string {
 	} else if gets != name {
 		fix += ", and not below `name: " + gets + "`"
 	}
+	if owner.IsHosts() {
+		return fmt.Sprintf("the runs and backups of @%s are of hosts that the config lists under @%s. They would pass to another cluster, "+
+			"which it calls @%s. %s", name, owner.Name, gets, fix)
+	}
 	return fmt.Sprintf("the runs and backups of @%s are of the core %s, which the config calls @%s. They would pass to another cluster, "+
 		"which it calls @%s. %s. If only addresses have changed, put the cores' host keys for the new addresses into known_hosts",
 		name, owner.Core, owner.Name, gets, fix)
@@ -70,7 +75,7 @@ func (m matcher) evidence(cluster, name string) (found int) {
 	for i, mark := range m.marks[cluster] {
 		switch {
 		case !slices.Contains(m.cores[name], mark):
-		case i == 0:
+		case i == 0, runs.IsHostMark(mark):
 			found |= sameAddress
 		default:
 			found |= sameKey
@@ -83,6 +88,9 @@ func (m matcher) evidence(cluster, name string) (found int) {
 // a clone of that core, and has records under its own name.
 func (m matcher) outranks(cluster, rival, name string) bool {
 	found, own := m.evidence(cluster, name), m.evidence(cluster, cluster)
+	if own > 0 && cluster != name && runs.IsHostMark(m.marks[cluster][0]) { // A host has only moved from one cluster to another.
+		return false
+	}
 	return found > m.evidence(rival, name) && (found > own || found == own && (cluster == name || found&sameAddress != 0))
 }
 

@@ -51,7 +51,7 @@ func (p *Planner) checksOf(op als.Operation, r runs.Run, c als.Cluster) ([]als.S
 	if err != nil {
 		return nil, err
 	}
-	if checks = slices.Clone(checks); r.Effect == als.Restart {
+	if checks = slices.Clone(checks); r.Effect == als.Restart && !c.IsHosts() {
 		checks = als.ProbesOldCode(c, checks)
 	}
 	if !p.mayStartOnThisReading(r) || !slices.ContainsFunc(checks, isLong) {

@@ -25,6 +25,9 @@ func (p *Planner) clusterOf(ctx context.Context, op als.Operation, r runs.Run) (
 		return cluster, &als.Refusal{Text: fmt.Sprintf("Cluster @%s is no longer in alsbot's config", r.Request.Cluster),
 			Next: als.Advise("To see the clusters, type %s", als.Typed("clusters"))}
 	}
+	if err := RequireOperation(op, c); err != nil {
+		return cluster, err
+	}
 	cluster = als.Cluster{
 		Name: c.Name, Host: reach.CoreHost(c), Kato: c.Kato, BackupDir: c.Backup.Directory, Config: p.Config.Path, Run: r.ID,
 		Asked: r.Asked,
@@ -33,6 +36,9 @@ func (p *Planner) clusterOf(ctx context.Context, op als.Operation, r runs.Run) (
 		MaxSize: int64(c.Backup.MaxSize),
 		Scratch: policy.IsScratch(p.Config, c.Name), Scheduled: r.By.Source == runs.FromSchedule, Zone: c.Zone, Band: c.Backup.Band,
 		Kind: reach.KindOf(c), Nodes: reach.Hosts(c), Roll: rollOf(c), OS: als.OS(c.OS), OwnBootID: ownBootID(),
+	}
+	if c.IsHosts() {
+		cluster.Kato = ""
 	}
 	if cluster.Socket, err = filepath.Abs(p.Config.Admin.Socket); err != nil {
 		return cluster, fmt.Errorf("finding the socket %s: %w", p.Config.Admin.Socket, err)

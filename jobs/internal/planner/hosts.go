@@ -1,12 +1,15 @@
 package planner
 
 import (
+	"context"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 
 	"alsbot/als"
 	"alsbot/config"
+	"alsbot/jobs/internal/reach"
 )
 
 // rollOf converts the roll of a cluster in the config to the type of package als.
@@ -25,3 +28,34 @@ var ownBootID = sync.OnceValue(func() string {
 	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // Only Linux has the file, and only Linux can be a node.
 	return strings.TrimSpace(string(id))
 })
+
+// RequireOperation refuses an operation that a cluster doesn't have. The config may have changed since the request was parsed.
+func RequireOperation(op als.Operation, c config.Cluster) error {
+	if op.AvailableOn(reach.KindOf(c)) && (len(op.Clusters) == 0 || slices.Contains(op.Clusters, c.Name)) {
+		return nil
+	}
+	return &als.Refusal{Text: "@" + c.Name + " has no command `" + op.Name + "`",
+		Next: als.Advise("To see the commands that it has, type %s.", als.Typed("help"))}
+}
+
+// checkContact stops a procedure that would change plain hosts if one of them doesn't answer. Its own checks may not reach every
+// host, and the gate can wait only for a host that planning has missed. It returns seen with the new results.
+func (p *Planner) checkContact(ctx context.Context, op als.Operation, c als.Cluster, plan *als.Plan, seen als.Results) (als.Results, error) {
+	if !c.IsHosts() || op.Definition == "" || plan.Effect == als.Read || IsStopped(*plan) {
+		return seen, nil
+	}
+	var probes []als.Step
+	for _, host := range c.IPs() {
+		if slices.ContainsFunc(plan.Steps, func(s als.Step) bool { return s.Node == host && !s.Tolerate }) {
+			probes = append(probes, als.ContactProbe(host))
+		}
+	}
+	answers, err := p.Prober.Probe(ctx, c, probes)
+	for _, a := range answers {
+		if a.Trouble != "" {
+			plan.Findings = append(plan.Findings, als.Finding{Level: als.Stop, Key: "no-contact", Subjects: []string{a.Node},
+				Text: a.Node + ": " + a.Trouble, Fix: a.Fix.AsSentence()})
+		}
+	}
+	return slices.Concat(seen, answers), err
+}

@@ -112,7 +112,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (als.Cluster, als.Plan,
 	cluster.Planned = r.Plan
 	var found als.Plan
 	var early answered
-	hooks := hooksOf(p.Config, op.Name)
+	hooks := hooksOf(p.Config, op.Name, cluster.Name)
 	if op.Survey || als.HooksSurvey(hooks) {
 		if found, early, err = p.survey(ctx, op, r, &cluster); err != nil {
 			return cluster, als.Plan{}, err
@@ -136,6 +136,9 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (als.Cluster, als.Plan,
 	}
 	plan, err := op.Plan(r.Request, cluster, seen)
 	if err != nil {
+		return cluster, plan, err
+	}
+	if seen, err = p.checkContact(ctx, op, cluster, &plan, seen); err != nil {
 		return cluster, plan, err
 	}
 	plan.NoteElsewhere(cluster, seen)

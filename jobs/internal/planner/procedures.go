@@ -47,10 +47,10 @@ func task(s config.Step, secret string) als.Task {
 }
 
 // hooksOf returns the config's hooks around an operation.
-func hooksOf(cfg *config.Config, operation string) []als.Hook {
+func hooksOf(cfg *config.Config, operation, cluster string) []als.Hook {
 	var out []als.Hook
 	for _, h := range cfg.Hooks {
-		if h.Around != operation {
+		if h.Around != operation || !h.AppliesTo(cluster) {
 			continue
 		}
 		hook := als.Hook{Stops: h.OnFailure == config.HookStops}

@@ -56,7 +56,8 @@ func (p Rules) producesBackup(r runs.Run) bool {
 }
 
 // ScheduledRun returns the run that a schedule requests, without an ID or a time. It refuses a command that can't be scheduled.
-func ScheduledRun(catalogue als.Catalogue, s config.Schedule) (runs.Run, error) {
+func ScheduledRun(cfg *config.Config, all als.Catalogue, s config.Schedule) (runs.Run, error) {
+	catalogue := CommandsOn(cfg, all, s.Cluster)
 	req, err := als.Parse(s.Command, catalogue)
 	if err != nil {
 		return runs.Run{}, err

@@ -27,8 +27,11 @@ type Rules struct {
 func (p Rules) Guards(req als.Request, effect als.Effect) bool {
 	op, _ := als.Operations.Find(req.Operation) // Procedures aren't needed here: none is limited to scratch clusters.
 	c, _ := p.Config.Cluster(req.Cluster)
-	if op.Guarded || op.GuardedWith != "" && req.Has(op.GuardedWith) || SendsSecret(p.Config, req.Operation) ||
-		sendsBackup(p.Config, req.Operation) {
+	if op.Guarded || op.GuardedWith != "" && req.Has(op.GuardedWith) {
+		return true
+	}
+	// The config itself names the address of every plain host, as it does for a core.
+	if !c.IsHosts() && (SendsSecret(p.Config, req.Operation) || sendsBackup(p.Config, req.Operation)) {
 		return true
 	}
 	return slices.Contains(p.Config.Approval.Effects, string(effect)) && (!op.Scratch || !c.Scratch)
@@ -69,7 +72,7 @@ func (p Rules) fromCurrentSchedule(r runs.Run) bool {
 		if s.Name != r.By.ID || s.Cluster != r.Request.Cluster {
 			return false
 		}
-		now, err := ScheduledRun(p.Commands, s)
+		now, err := ScheduledRun(p.Config, p.Commands, s)
 		return err == nil && now.Text == asRequested(r)
 	})
 }

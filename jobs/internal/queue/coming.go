@@ -125,7 +125,7 @@ func (q *Manager) comingSchedule(tx store.Tx, s config.Schedule, waiting map[str
 
 // forecastSlot says what will become of one slot of a schedule. last is the schedule's last run, if that run still waits.
 func (q *Manager) forecastSlot(tx store.Tx, s config.Schedule, slot time.Time, last report.Event) (comingEntry, error) {
-	r, bad := policy.ScheduledRun(q.Commands, s)
+	r, bad := policy.ScheduledRun(q.Config, q.Commands, s)
 	r.Slot, r.Asked = slot.UTC(), slot.UTC()
 	if bad != nil {
 		return comingEntry{Event: report.Event{At: slot, Skipped: bad.Error()}, position: q.Position(r)}, nil

@@ -1,6 +1,7 @@
 package reach
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -25,33 +26,39 @@ type ContactLog struct {
 // coreContact keeps the attempts to reach one core in order.
 type coreContact struct {
 	sync.Mutex
-	reached time.Time // the core's last answer, which may not be on record
+	reached time.Time    // the core's last answer, which may not be on record
+	hosts   hostAttempts // only for plain hosts
 }
 
-// Record records the result of a call to a node. err is nil if the node answered. Record ignores calls to other nodes than the
-// core, and does nothing on a nil ContactLog.
+// Record records the result of a call to a node. err is nil if the node answered. On ALS, Record ignores calls to other nodes
+// than the core. It does nothing on a nil ContactLog.
 func (l *ContactLog) Record(ctx context.Context, cluster string, t executor.Target, err error) {
 	if l == nil || ctx.Err() != nil {
 		return
 	}
 	c, ok := l.Config.Cluster(cluster)
-	if !ok || t.Addr != c.Core {
+	if !ok || t.Addr != c.Core && hostAt(c, t) == "" {
 		return
 	}
 	attempt := noContact(c, t, err)
 	if err != nil && !attempt.Lost() {
 		return
 	}
-	entry, _ := l.cores.LoadOrStore(c.Name, &coreContact{})
+	entry, _ := l.cores.LoadOrStore(c.Name, &coreContact{hosts: hostAttempts{}})
 	core, _ := entry.(*coreContact)
 	core.Lock()
 	defer core.Unlock()
+	if c.IsHosts() {
+		if attempt, ok = core.hosts.add(c, t, attempt); !ok {
+			return
+		}
+	}
 	if attempt.At = time.Now().UTC().Round(0); err == nil {
 		core.reached = attempt.At
 	}
 	attempt.Reached = core.reached
 	if err := l.store(ctx, c.Name, attempt); err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrUnavailable) {
-		l.Log.Error("recording contact with a core", "cluster", c.Name, "error", err)
+		l.Log.Error("recording contact with a cluster", "cluster", c.Name, "error", err)
 	}
 }
 
@@ -74,7 +81,7 @@ func noContact(c config.Cluster, t executor.Target, err error) report.Contact {
 	if !errors.As(err, &e) || e.Node != t.Name { // A step that copies an archive calls a second node.
 		return report.Contact{}
 	}
-	cause := e.NoContact(CoreHost(c))
+	cause := e.NoContact(cmp.Or(hostAt(c, t), CoreHost(c)))
 	if cause == "" {
 		return report.Contact{}
 	}

@@ -134,6 +134,9 @@ func (p *Prober) probe(ctx context.Context, cluster als.Cluster, s als.Step) (al
 
 // Nodes asks a cluster for its nodes.
 func (p *Prober) Nodes(ctx context.Context, c config.Cluster) ([]kato.Node, error) {
+	if c.IsHosts() {
+		return Hosts(c), nil
+	}
 	generation := ConfiguredGeneration(c)
 	seen, err := p.Probe(ctx, als.Cluster{Name: c.Name, Host: CoreHost(c), Kato: c.Kato, Generation: generation}, als.SurveySteps(c.Kato))
 	if err != nil {
@@ -167,7 +170,7 @@ func TooSlow(limit time.Duration, out []byte) error {
 	}
 	return &als.Refusal{
 		Text: fmt.Sprintf("it didn't end within %s", limit),
-		Next: als.Advise("Check whether the node is overloaded or kato hangs there, then try again"),
+		Next: als.Advise("Check whether the node is overloaded or the command hangs there, then try again"),
 	}
 }
 

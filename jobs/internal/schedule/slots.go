@@ -99,7 +99,7 @@ func (sc *Scheduler) inOrder(all []*dueSlots) (series [][]*dueSlots) {
 		if len(d.times) == 0 {
 			continue
 		}
-		r, err := policy.ScheduledRun(sc.Commands, d.schedule)
+		r, err := policy.ScheduledRun(sc.Config, sc.Commands, d.schedule)
 		if err != nil || policy.ReadOnly(r) {
 			series = append(series, []*dueSlots{d})
 			continue
@@ -155,7 +155,7 @@ func (sc *Scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t 
 			why = func(time.Time, time.Time) string {
 				return "alsbot's store was restored since, so it may have run all the same"
 			}
-			if r, err := policy.ScheduledRun(sc.Commands, s); err != nil || r.Effect != als.Read {
+			if r, err := policy.ScheduledRun(sc.Config, sc.Commands, s); err != nil || r.Effect != als.Read {
 				s.CatchUp = 0 // Don't catch up on a change that may already have run.
 			}
 		}
@@ -195,7 +195,7 @@ func (sc *Scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t 
 func (sc *Scheduler) decideSlot(tx store.Tx, s config.Schedule, st runs.Schedule, at, now time.Time,
 	why func(slot, now time.Time) string) (runs.Slot, error) {
 	row := runs.Slot{At: at.UTC()}
-	r, err := policy.ScheduledRun(sc.Commands, s)
+	r, err := policy.ScheduledRun(sc.Config, sc.Commands, s)
 	if err != nil {
 		return row, err
 	}

@@ -228,6 +228,9 @@ func Reading(r runs.Run, cluster als.Cluster, plan als.Plan, err error) *gate.Re
 	switch {
 	case err == nil:
 		out.NoContact, out.CoreDown = missingNodes(r, plan)
+		if out.NoContact != "" && cluster.IsHosts() && len(plan.Unreached) == len(cluster.Nodes) {
+			out.NoContact, out.CoreDown = "@"+cluster.Name+" is unreachable", true
+		}
 	case errors.As(err, &refusal):
 		out.Failed = refusal.Text
 	case errors.As(err, &away):

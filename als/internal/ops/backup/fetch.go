@@ -32,7 +32,7 @@ var Fetch = kernel.Operation{
 		"The copy gets its name once its SHA-256 matches the archive's.\n" +
 		"After an interruption, an unencrypted copy to a directory resumes. " +
 		"With backup.age_recipients, alsbot encrypts copies before it writes them. " +
-		"With backup.fetch set, alsbot fetches every verified export automatically.",
+		"With backup.fetch set, alsbot fetches every verified backup automatically.",
 	Proof:   "the copy has the recorded size and SHA-256.",
 	Example: "backups fetch k3v9t2 @prod",
 	Params:  archives.IDParam,
@@ -45,6 +45,7 @@ var Fetch = kernel.Operation{
 	},
 	Plan:  planFetch,
 	Judge: judgeFetch,
+	Kinds: kernel.OnBoth,
 }
 
 // fetchable returns the archive that the request names. It refuses if the config has no place for copies.

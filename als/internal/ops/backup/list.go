@@ -31,6 +31,12 @@ var List = kernel.Operation{
 		return kernel.NewReadPlan(r, archives.Probes(c, archives.ListID, backups.OnNodes(archives.Listed(c)))...), nil
 	},
 	Judge: judgeList,
+	Kinds: kernel.OnBoth,
+	AdaptToHosts: func(op *kernel.Operation) {
+		op.Detail = "A backup is a file that a step of a procedure or hook `produces`. " +
+			"PLACES are the host that made it, the alsbot host and S3. A question mark means that the place didn't answer.\n" +
+			"To read a backup again, type `backups verify ID`. A second table shows why retention keeps each one."
+	},
 }
 
 // retainable returns the archives that retention decides on: those in the backup
@@ -46,7 +52,9 @@ func judgeList(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Resu
 	all := archives.Listed(c)
 	if len(all) == 0 {
 		v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Concern: true, Summary: "@" + c.Name + " has no archives yet."}
-		v.Next = kernel.Offer("To take one, type %s.", c.Command("export", "cluster"))
+		if v.Next = kernel.Offer("To take one, type %s.", c.Command("export", "cluster")); c.IsHosts() {
+			v.Concern, v.Summary, v.Next = false, "@"+c.Name+" has no backups yet.", archives.TakeOneOnHosts
+		}
 		return v
 	}
 	states := archives.States(rs, archives.ListID, backups.OnNodes(all))
@@ -64,7 +72,7 @@ func judgeList(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Resu
 		v.Report += fmt.Sprintf("and %d older\n", n)
 	}
 	v.Report += placeLegend(c, shown) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(all, states))
-	last := c.History.Backup
+	last := archives.LastGood(c)
 	v.Concern = last == nil || c.MaxAge > 0 && c.Asked.Sub(last.At) > c.MaxAge
 	if last != nil {
 		v.Data.Unseen = last.Unseen()

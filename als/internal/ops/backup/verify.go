@@ -52,6 +52,11 @@ var Verify = kernel.Operation{
 		return kernel.NewReadPlan(r, stepReadAgain.Step(a.Node, read).Tolerated().WithLimit(kernel.ReadLimit)), nil
 	},
 	Judge: judgeVerify,
+	Kinds: kernel.OnBoth,
+	AdaptToHosts: func(op *kernel.Operation) {
+		op.Detail = "`latest` is the last verified backup. alsbot reads the file on its host or, if that is gone, the best copy. " +
+			"Its SHA-256 must match the record."
+	},
 }
 
 // verifiable returns the backup that a request names, and the copy to read; nil

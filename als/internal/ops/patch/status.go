@@ -15,7 +15,7 @@ import (
 
 // Status is `patch status`, which lists the patches that aren't installed, or all of them.
 var Status = kernel.Operation{
-	Name: "patch status", Also: "patches updates", Family: familyPatch, Effect: kernel.FixedEffect(kernel.Read),
+	Name: "patch status", HostsCommand: "os status", Also: "patches updates", Family: familyPatch, Effect: kernel.FixedEffect(kernel.Read),
 	Summary:       "list the patches that aren't installed",
 	Listing:       kernel.Listing{Topic: kernel.TopicPatch, Rank: 10, Text: "which patches are waiting"},
 	PostsOnlyNews: true,

@@ -125,6 +125,7 @@ var Uptime = kernel.Operation{
 	Summary:     "show how long each node has been up, and its load",
 	Listing:     kernel.Listing{Topic: kernel.TopicCheck, Rank: 100, Text: "uptime and load of each node"},
 	Overridable: true,
+	Kinds:       kernel.OnBoth,
 	Example:     "uptime @prod",
 	Plan:        probe.PlanOnEveryNode(stepUptime, func(kernel.Cluster) []string { return []string{"uptime"} }),
 	Judge:       probe.JudgeEveryNode(stepUptime, uptimeRow, ""),

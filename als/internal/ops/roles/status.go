@@ -24,6 +24,9 @@ func roleList(roles []string) string {
 }
 
 func judgeStatus(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	if c.IsHosts() {
+		return judgeHostStatus(c, rs)
+	}
 	status, err := probe.RolesIn(rs, probe.RolesID)
 	// The operation has no survey, so the nodes come from the plan's own step.
 	if len(c.Nodes) == 0 {
@@ -101,6 +104,9 @@ var Status = kernel.Operation{
 	Example: "status @prod",
 	Flags:   []kernel.Flag{{Name: "all", Help: "include roles that no node has"}},
 	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+		if c.IsHosts() {
+			return planHostStatus(r, c), nil
+		}
 		args := []string{"status"}
 		if r.Has("all") {
 			args = append(args, "--all")
@@ -108,6 +114,7 @@ var Status = kernel.Operation{
 		return kernel.NewReadPlan(r, probe.Kato(c, probe.RolesID, args...), probe.Nodes(c)), nil
 	},
 	Judge: judgeStatus,
+	Kinds: kernel.OnBoth, AdaptToHosts: adaptStatus,
 }
 
 // Nodes is `nodes`, which lists the nodes and their roles.

@@ -29,6 +29,7 @@ var Logs = kernel.Operation{
 	Checks: logChecks,
 	Plan:   planLogs,
 	Judge:  judgeLogs,
+	Kinds:  kernel.OnBoth, AdaptToHosts: adaptLogs,
 }
 
 const (
@@ -43,6 +44,9 @@ const (
 func planLogs(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
 	if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
 		return kernel.Plan{}, err
+	}
+	if c.IsHosts() {
+		return planJournal(r, c), nil
 	}
 	p, places := kernel.NewReadPlan(r), logPlaces(r, c, rs)
 	var others []string
@@ -63,6 +67,9 @@ func planLogs(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pla
 }
 
 func judgeLogs(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	if c.IsHosts() {
+		return judgeJournal(r, c, p, rs)
+	}
 	var read kernel.Results
 	var nodes []string
 	var missed []kernel.Verdict

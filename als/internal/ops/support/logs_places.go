@@ -41,6 +41,9 @@ func (p logPlace) rank() int {
 
 // logChecks asks which processes are down. If kato hangs or fails, the list of nodes still says where a role belongs.
 func logChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+	if c.IsHosts() {
+		return nil, nil
+	}
 	if r.Has(kernel.FlagNode) || len(nodesRunning(c, r.Arg(0))) == 0 {
 		return nil, nil
 	}
