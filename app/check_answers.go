@@ -57,7 +57,9 @@ func unreadAnswers(ctx context.Context, cfg *config.Config) string {
 	texts := make([]string, len(cfg.Clusters))
 	var clusters sync.WaitGroup
 	for i, cl := range cfg.Clusters {
-		clusters.Go(func() { texts[i] = unreadAnswersOf(ctx, exec, cfg, cl) })
+		if !cl.IsHosts() {
+			clusters.Go(func() { texts[i] = unreadAnswersOf(ctx, exec, cfg, cl) })
+		}
 	}
 	clusters.Wait()
 	return strings.Join(texts, "")

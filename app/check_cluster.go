@@ -19,6 +19,10 @@ import (
 const maxSkew = 30 * time.Second
 
 func (c *checker) cluster(ctx context.Context, r survey.Reader, count *nodeCount) {
+	if r.Cluster.IsHosts() {
+		c.hosts(ctx, r, count)
+		return
+	}
 	seen, err := r.Survey(ctx)
 	for _, w := range seen.Warnings {
 		c.say("warn", "@"+r.Cluster.Name, "%v", w)
@@ -70,7 +74,7 @@ func (c *checker) node(ctx context.Context, r survey.Reader, nodes []kato.Node, 
 	what := "@" + r.Cluster.Name + " " + ip
 	probe := als.Step{Node: ip, Argv: []string{"sh", "-c", "id -un; date +%s"}}
 	if _, _, err := r.Read(ctx, nodes, probe); err != nil {
-		if _, mapped := r.Cluster.Addresses[ip]; !mapped && errors.Is(err, syscall.ECONNREFUSED) {
+		if _, mapped := r.Cluster.Addresses[ip]; !mapped && !r.Cluster.IsHosts() && errors.Is(err, syscall.ECONNREFUSED) {
 			err = fmt.Errorf("%w. If its SSH has another address or port, set clusters[].addresses", err)
 		}
 		c.bad(what, err)

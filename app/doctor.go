@@ -44,7 +44,9 @@ func Doctor(ctx context.Context, p Patient, connect bool) string {
 	var checked strings.Builder
 	Check(ctx, p.Config, connect, PrintChecks(&checked))
 	r.section("Check", checked.String(), nil)
-	r.section("Answers of kato that alsbot doesn't understand", unreadAnswers(ctx, p.Config), nil)
+	if answers := unreadAnswers(ctx, p.Config); answers != "" { // Plain hosts have no kato.
+		r.section("Answers of kato that alsbot doesn't understand", answers, nil)
+	}
 	text, err = storeFiles(p.Config.Store.Path)
 	r.section("Files of the store", text, err)
 	figures, err := p.Ask(ctx, "/metrics")

@@ -19,6 +19,10 @@ type Cluster struct {
 	Met   time.Time     `json:"known"` // Met is when alsbot first saw the cluster in its config.
 	Limit time.Duration `json:"limit"` // Limit is the maximum age of the last good backup.
 
+	// Hosts has the names of plain hosts, and is empty for ALS. BackupProcedures has the procedures that back those hosts up.
+	Hosts            []string `json:"hosts,omitempty"`
+	BackupProcedures []string `json:"backup_procedures,omitempty"`
+
 	// Backup is the last good backup of the whole cluster.
 	Backup *runs.Backup `json:"backup"`
 	// Former is the last good backup of a former core. It is set only if Backup is nil.
@@ -49,6 +53,7 @@ type Cluster struct {
 	Mode     *Reading  `json:"mode,omitempty"`     // Mode is the last reading of maintenance mode.
 	Patches  *Reading  `json:"patches,omitempty"`  // Patches is the last successful reading of patches.
 	Roles    *Reading  `json:"roles,omitempty"`    // Roles is the last successful reading of roles.
+	OS       *Reading  `json:"os,omitempty"`       // OS is the last reading of the operating system's updates.
 	Watches  []Concern `json:"watches,omitempty"`  // Watches has the problems that the hourly watch follows.
 	NotReady string    `json:"notready,omitempty"` // NotReady says why alsbot itself isn't ready.
 }
@@ -96,7 +101,12 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cl
 		}
 		return nil
 	})
-	bad[5] = c.readBackups(tx, cfg, now)
+	if in.IsHosts() {
+		c.Hosts, c.BackupProcedures = in.HostNames(), backupProcedures(cfg, in)
+		bad[5] = c.readProduced(tx, now)
+	} else {
+		bad[5] = c.readBackups(tx, cfg, now)
+	}
 	c.Watches, bad[6] = c.watched(tx, now)
 	c.Freezes, bad[7] = FreezesAt(tx, cfg, in, now)
 	bad[8] = Unreviewed.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, r Run) bool {

@@ -114,7 +114,9 @@ func (c Cluster) recorded(now time.Time) []Concern {
 	if half := halfChanged(c.Unfinished); half.Text != "" {
 		list = append(list, half)
 	}
-	c.judgeBackups(&list, now)
+	if c.HasBackups() {
+		c.judgeBackups(&list, now)
+	}
 	if len(c.Archives) > 0 {
 		list.add(archives, "backups @"+c.Name, "%s", some(c.Archives))
 	}
@@ -141,7 +143,9 @@ func halfChanged(by []Run) Concern {
 
 func (c Cluster) judgeBackups(list *concerns, now time.Time) {
 	b, n := c.Backup, c.Newest
-	if b != nil && n != nil && n.At.After(b.At) && n.Verdict != "verified" {
+	if c.IsHosts() {
+		c.judgeLastFile(list)
+	} else if b != nil && n != nil && n.At.After(b.At) && n.Verdict != "verified" {
 		became := "is " + n.Verdict
 		if n.Verdict == "failed" {
 			became = "failed"
@@ -152,9 +156,9 @@ func (c Cluster) judgeBackups(list *concerns, now time.Time) {
 	case b == nil && c.Former != nil:
 		list.add(Backup, "backups", "%s", c.Former.OfFormerCore()).Critical = true
 	case b == nil:
-		list.add(Backup, "export cluster @"+c.Name, "no backup").Critical = true
+		list.add(Backup, string(c.BackUp()), "no backup").Critical = true
 	case c.Limit > 0 && now.Sub(b.At) > c.Limit:
-		list.add(Backup, "export cluster @"+c.Name, "its last backup is %s old, the limit is %s", als.Age(now, b.At),
+		list.add(Backup, string(c.BackUp()), "its last backup is %s old, the limit is %s", als.Age(now, b.At),
 			als.Duration(c.Limit)).Critical = now.Sub(b.At) > 2*c.Limit
 	}
 	if b == nil {

@@ -11,6 +11,9 @@ import (
 
 // details returns the cluster's line in the details, which has the backup's age, all patches, and the roles.
 func (d Day) details(now time.Time) string {
+	if d.IsHosts() {
+		return d.hostsLine(now, true)
+	}
 	names, roles := 0, "roles unknown"
 	if d.Patches != nil {
 		names = len(d.Patches.Names)
@@ -18,7 +21,15 @@ func (d Day) details(now time.Time) string {
 	if d.Roles != nil {
 		roles = als.Count(d.Roles.Down, "role") + " down"
 	}
-	return "@" + d.Name + ": " + d.backupWords(now, true) + " · " + patchWords(d.Patches, names) + " · " + roles
+	return "@" + d.Name + ": " + d.backupWords(now, true) + " · " + patchWords(d.Patches, names) + " · " + roles + d.osSuffix(now)
+}
+
+// osSuffix returns the end of an ALS cluster's line, which is about the operating system; "" if nobody has read that.
+func (d Day) osSuffix(now time.Time) string {
+	if d.OS == nil {
+		return ""
+	}
+	return " · OS: " + d.osWords(now)
 }
 
 // backupWords says how the last backup went: "backup 03:04 UTC, 1.2 GiB, verified, 2 copies". If the last export isn't good, the
@@ -99,6 +110,9 @@ func (d Day) samePatches(other judgedDay) bool {
 // together returns one line for clusters that are fine: the oldest of their backups, and the patches that wait on any of them.
 func together(fine []judgedDay, now time.Time, names int) string {
 	oldest, waiting := now, als.PatchCount{}
+	if !slices.ContainsFunc(fine, func(c judgedDay) bool { return c.HasBackups() }) {
+		return "Their hosts are healthy · no security updates waiting"
+	}
 	for _, c := range fine {
 		if b := c.Backup; b != nil && cmp.Or(b.Begun, b.At).Before(oldest) {
 			oldest = cmp.Or(b.Begun, b.At)

@@ -122,11 +122,15 @@ func (d Daily) clusterLines(clusters []judgedDay, bad bool, l layout) (lines []a
 		shown = clusters[:min(unwell, maxClusters)]
 	}
 	for i, c := range shown {
+		if c.IsHosts() {
+			say(c.hostsLine(d.now(), false))
+			continue
+		}
 		patches := patchWords(c.Patches, l.names)
 		if k := slices.IndexFunc(shown[:i], c.samePatches); k >= 0 && l.refer {
 			patches = "patches: as on @" + shown[k].Name
 		}
-		say("@" + c.Name + ": " + c.backupWords(d.now(), false) + " · " + patches)
+		say("@" + c.Name + ": " + c.backupWords(d.now(), false) + " · " + patches + c.osSuffix(d.now()))
 	}
 	if !large {
 		return lines

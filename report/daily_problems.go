@@ -23,7 +23,11 @@ func (d Day) concerns(now time.Time) []Concern {
 	case len(d.Unread) > 0:
 		list.add(other, "status @"+d.Name, "%s", some(d.Unread))
 	case len(doubts) > 0 && len(list) == 0: // A cluster with an unknown part must not count as fine.
-		list.add(other, "status @"+d.Name, "%s", some(doubts))
+		check := CheckAgain(d.Name)
+		if d.IsHosts() && h.Patches.State == Unknown {
+			check = h.Patches.Check
+		}
+		list.add(other, string(check), "%s", some(doubts))
 	}
 	return list
 }

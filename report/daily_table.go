@@ -19,13 +19,16 @@ func (d Daily) table() [][]string {
 	rows := [][]string{{"CLUSTER", "BACKUP", "PATCHES", "ROLES", "COPIES", "SIZE"}}
 	for _, c := range clusters {
 		backup, copies, size := c.backupCells(d.To)
-		rows = append(rows, []string{"@" + c.Name, backup, c.patchesCell(), c.rolesCell(), copies, size})
+		rows = append(rows, []string{"@" + c.Name, backup, c.patchesCell(d.To), c.rolesCell(), copies, size})
 	}
 	return rows
 }
 
 func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 	b := d.Backup
+	if !d.HasBackups() {
+		return "", "", ""
+	}
 	if b == nil {
 		return "none", "", ""
 	}
@@ -43,8 +46,11 @@ func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 	return backup, copies, size
 }
 
-func (d Day) patchesCell() string {
+func (d Day) patchesCell(now time.Time) string {
 	p := d.Patches
+	if u := d.Updates(); d.IsHosts() && d.osDoubt(now) == "" && len(u.Unsupported) == 0 {
+		p = &als.PatchCount{Waiting: u.Security + u.Other, Urgent: u.Security}
+	}
 	if p == nil {
 		return "?"
 	}

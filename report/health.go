@@ -33,6 +33,9 @@ type Part struct {
 	Check als.Typed
 	// Concerns has what was wrong when the part was last seen, also if the cluster is unreachable now.
 	Concerns []Concern
+
+	word   string // word is what texts call the part, if that isn't Name.
+	absent bool   // absent is true if the cluster has no such part.
 }
 
 // Health is the condition of a cluster. Every screen, check, metric and alert prints this value, so they can't disagree.
@@ -62,12 +65,13 @@ const (
 	hourlyFresh  = 3 * time.Hour  // alsbot reads maintenance mode every hour, which also proves contact.
 )
 
-// Parts returns all parts in a fixed order.
+// Parts returns the parts that the cluster has, in a fixed order.
 func (h Health) Parts() []Part {
-	return []Part{h.Contact, h.Roles, h.Backup, h.Patches, h.Queue, h.Freeze, h.Maintenance}
+	all := []Part{h.Contact, h.Roles, h.Backup, h.Patches, h.Queue, h.Freeze, h.Maintenance}
+	return slices.DeleteFunc(all, func(p Part) bool { return p.absent })
 }
 
-// Unreachable reports whether there is no contact with the cluster's core.
+// Unreachable reports whether there is no contact with the cluster's core, or with any of its plain hosts.
 func (h Health) Unreachable() bool { return h.Contact.State == Bad }
 
 // State is Bad if there is a problem, Good if every part is good, and Unknown otherwise.
@@ -100,7 +104,7 @@ func (h Health) Doubts() (clauses []string) {
 		if p.Name == h.Maintenance.Name {
 			p.Name += " mode"
 		}
-		if names[why] = append(names[why], p.Name); len(names[why]) == 1 {
+		if names[why] = append(names[why], cmp.Or(p.word, p.Name)); len(names[why]) == 1 {
 			reasons = append(reasons, why)
 		}
 	}
@@ -188,6 +192,10 @@ func (c Cluster) Health(now time.Time) Health {
 	}
 	h.Contact.Check, h.Roles.Check = CheckAgain(c.Name), CheckAgain(c.Name)
 	h.Patches.Check, h.Maintenance.Check = als.Typed("patch status @"+c.Name), als.Typed("maintenance status @"+c.Name)
+	if c.IsHosts() {
+		h.Patches = part("patches", c.Updates().At, c.osDoubt(now), Patches)
+		h.forHosts(c)
+	}
 	if h.Unreachable() {
 		h.Problems = h.Contact.Concerns
 	}
@@ -271,6 +279,9 @@ func (c Cluster) allConcerns(now time.Time) []Concern {
 		list.add(Patches, "patch status @"+c.Name, "%s missing", als.Count(n.Urgent, "urgent patch")).Critical = true
 	} else if n != nil && n.Doubt != "" {
 		list.add(Patches, "patch status @"+c.Name, "%s", n.Doubt)
+	}
+	if c.IsHosts() {
+		list = append(list, c.Updates().concerns(c.Name)...)
 	}
 	return list
 }

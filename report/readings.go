@@ -101,14 +101,16 @@ const (
 	longestWait = 24 * time.Hour
 )
 
-// ReadLooks adds the newest readings of roles, patches and maintenance mode, and notes whether a run has outdated them. The
-// verification at the end of a run counts as a reading even if the run failed, because a verdict has only numbers that could be
-// read.
+// ReadLooks adds the newest readings of roles, patches, the operating system and maintenance mode, and notes whether a run has
+// outdated them. The verification at the end of a run counts as a reading even if the run failed, because a verdict has only
+// numbers that could be read.
 func (c *Cluster) ReadLooks(tx store.Tx) error {
 	now := time.Now().Add(time.Minute)
 	limit := now.Add(-maxReadingAge)
 	changes, failed := map[als.Subject][]runs.Run{}, map[string]runs.Run{}
 	core, unknown := runs.Core(tx, c.Name)
+	var unread error
+	c.OS, unread = lastOS(tx, c.Name)
 	take := func(r runs.Run) (more bool) {
 		if !runs.SameCore(r.Cluster.Core, core) {
 			return r.Asked.After(limit)
@@ -120,8 +122,11 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 		for _, of := range changedBy(r) {
 			changes[of] = append(changes[of], runs.Run{ID: r.ID, Ended: lastAct(r)})
 		}
-		known := c.Roles != nil && c.Patches != nil && r.Asked.Before(c.Roles.At.Add(-longestWait)) &&
-			r.Asked.Before(c.Patches.At.Add(-longestWait))
+		if changesOS(r) {
+			changes[subjectOS] = append(changes[subjectOS], runs.Run{ID: r.ID, Ended: lastAct(r)})
+		}
+		covers := func(l *Reading) bool { return l != nil && r.Asked.Before(l.At.Add(-longestWait)) }
+		known := covers(c.Roles) && (covers(c.Patches) || c.IsHosts() && (c.OS == nil || covers(c.OS)))
 		return !known && r.Asked.After(limit)
 	}
 	last, err := runs.ChangedBy(tx, c.Name)
@@ -130,7 +135,7 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 			take(r)
 		}
 	}
-	err = errors.Join(err, unknown, runs.Latest(tx, c.Name, take),
+	err = errors.Join(err, unknown, unread, runs.Latest(tx, c.Name, take),
 		lastReadings.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, r runs.Run) bool {
 			if r.Started.After(limit) {
 				take(r)
@@ -139,6 +144,7 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 		}))
 	c.Roles.outdatedBy(changes[als.SubjectRoles], failed["status"])
 	c.Patches.outdatedBy(changes[als.SubjectPatches], failed["patch status"])
+	c.OS.outdatedBy(changes[subjectOS], failed[readOS])
 	c.Mode.outdatedBy(changes[subjectMode], failed["maintenance status"])
 	return err
 }

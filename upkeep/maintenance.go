@@ -33,6 +33,9 @@ func (u *Upkeep) watchMaintenance(ctx context.Context) error {
 	g := errgroup.Group{}
 	g.SetLimit(probesAtOnce)
 	for i, c := range u.cfg.Clusters {
+		if c.IsHosts() { // Plain hosts have no maintenance mode.
+			continue
+		}
 		g.Go(func() error {
 			began := time.Now()
 			mode, needed := u.maintenance(ctx, c)

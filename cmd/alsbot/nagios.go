@@ -152,6 +152,9 @@ func judged(check string, w report.Cluster, now time.Time) finding {
 // backupFinding returns the figures of the last backup. The state comes from the cluster's health, where a missing backup, or one
 // older than twice backup.max_age, is critical.
 func backupFinding(w report.Cluster, now time.Time) finding {
+	if !w.HasBackups() {
+		return finding{state: nagiosUnknown, text: "no procedure produces a backup of " + w.Name + ": add one, or remove this check"}
+	}
 	if w.Backup == nil {
 		return finding{}
 	}
@@ -165,7 +168,30 @@ func backupFinding(w report.Cluster, now time.Time) finding {
 	}
 }
 
+// updatesFinding is the check of patches on plain hosts. A problem on one host counts even if another host is unknown.
+func updatesFinding(w report.Cluster, h report.Health, now time.Time) finding {
+	u, f := w.Updates(), finding{}
+	for _, about := range h.Patches.Concerns {
+		if f.state = max(f.state, nagiosWarning); about.Critical {
+			f.state = nagiosCritical
+		}
+	}
+	f.text = "updates on " + w.Name + ": " + u.String()
+	f.perf = fmt.Sprintf("security=%d;;0;0 other=%d;;;0 reboots=%d;0;;0", u.Security, u.Other, len(u.Reboot))
+	if h.Patches.State == report.Unknown {
+		doubt := unknown(h, h.Patches, "os status", report.PatchesFresh, now)
+		if f.state != nagiosCritical {
+			return doubt
+		}
+		f.text += ". But " + doubt.text
+	}
+	return f
+}
+
 func patchesFinding(w report.Cluster, h report.Health, now time.Time) finding {
+	if w.IsHosts() {
+		return updatesFinding(w, h, now)
+	}
 	if h.Patches.State == report.Unknown {
 		return unknown(h, h.Patches, "patch status", report.PatchesFresh, now)
 	}

@@ -62,7 +62,7 @@ var (
 		"contact, roles, backup, patches, queue, freeze and maintenance.", "cluster", "part", "state")
 	healthAge = desc("health_age_seconds", "Time since a part of a cluster's health was last seen; absent if it never was.",
 		"cluster", "part")
-	coreUnreachable = desc("unreachable_seconds", "How long the cluster's core has been unreachable; 0 if it isn't.", "cluster")
+	coreUnreachable = desc("unreachable_seconds", "How long the cluster has been unreachable; 0 if it isn't.", "cluster")
 
 	outboxRows = desc("outbox_rows", "Messages that Slack hasn't accepted yet.")
 	outboxAge  = desc("outbox_age_seconds", "How long the oldest message that Slack hasn't accepted has waited; 0 if none waits.")
@@ -173,9 +173,11 @@ func (s scrape) schedule(tx store.Tx, name string) error {
 
 // cluster reports a cluster's health, and the figures of its backups.
 func (s scrape) cluster(tx store.Tx, c config.Cluster) error {
-	s.gauge(backupMax, c.Backup.MaxAge.Seconds(), c.Name)
 	known, err := report.Read(tx, s.cfg, c, s.now)
 	err = errors.Join(err, known.ReadLooks(tx))
+	if known.HasBackups() {
+		s.gauge(backupMax, c.Backup.MaxAge.Seconds(), c.Name)
+	}
 	s.health(known)
 	if last := known.Backup; last != nil {
 		s.gauge(backupAge, s.since(last.At), c.Name)

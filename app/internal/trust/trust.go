@@ -91,7 +91,10 @@ func (s *keySurvey) cluster(ctx context.Context, cl config.Cluster) error {
 			return err
 		}
 	}
-	if err := s.hosts(ctx, targets); err != nil || len(s.lines) > 0 {
+	if cl.IsHosts() {
+		s.next = "that all its keys are trusted"
+	}
+	if err := s.hosts(ctx, targets); err != nil || len(s.lines) > 0 || cl.IsHosts() {
 		return err
 	}
 	// Only a trusted core can name the other nodes.
@@ -159,8 +162,11 @@ func knownName(addr string) string {
 	return "[" + host + "]:" + port
 }
 
-// configuredNodes returns the core, and then the nodes with an address in the config.
+// configuredNodes returns the core, and then the nodes with an address in the config. Plain hosts are all in the config.
 func configuredNodes(cl config.Cluster) ([]executor.Target, error) {
+	if cl.IsHosts() {
+		return configuredHosts(cl)
+	}
 	core, err := jobs.Target(cl, nil, als.Core)
 	if err != nil {
 		return nil, err
@@ -177,6 +183,14 @@ func configuredNodes(cl config.Cluster) ([]executor.Target, error) {
 	}
 	slices.SortStableFunc(targets[1:], func(a, b executor.Target) int { return strings.Compare(a.Name, b.Name) })
 	return targets, nil
+}
+
+func configuredHosts(cl config.Cluster) (targets []executor.Target, err error) {
+	for _, name := range cl.HostNames() {
+		t, bad := jobs.Target(cl, nil, name)
+		targets, err = append(targets, t), errors.Join(err, bad)
+	}
+	return targets, err
 }
 
 // otherNodes returns the nodes that the core names and the config doesn't.

@@ -54,7 +54,9 @@ func (c clusterHealth) buttons(operator bool) []slack.BlockElement {
 		return []slack.BlockElement{button(action.Status, action.NoRun+" "+c.Name, buttonCheckAgain, false)}
 	}
 	buttons := append(c.formButtons(), button(action.Status, action.NoRun+" "+c.Name, buttonStatus, false))
-	if operator {
+	if do := string(c.BackUp()); operator && c.IsHosts() && do != "" {
+		buttons = append(buttons, button(action.FormPrefix+"-backup", action.NoRun+" "+do, buttonBackUp, false))
+	} else if operator && !c.IsHosts() {
 		buttons = append(buttons, button(action.Backup, action.NoRun+" "+c.Name, buttonBackUp, false))
 		if b := cmp.Or(c.Backup, c.Former); b != nil {
 			restore := action.RestoreCommand(b.Run, c.Name)
@@ -76,7 +78,7 @@ func (c clusterHealth) formButtons() (buttons []slack.BlockElement) {
 			commands = append(commands, string(p.Check))
 		}
 	}
-	offered := []string{"", action.HomeCommand(action.Status, c.Name), action.HomeCommand(action.Backup, c.Name)}
+	offered := []string{"", action.HomeCommand(action.Status, c.Name), string(c.BackUp())}
 	for i, do := range commands {
 		if !slices.Contains(offered, do) {
 			offered = append(offered, do)
@@ -131,7 +133,9 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 	if roles {
 		lines = append(lines, append([]span{card.text(Sentence(c.Roles.Summary))}, seenAt(card, c.health.Roles)...))
 	}
-	if patches && c.Patches.Data.Patches != nil {
+	if patches && c.IsHosts() {
+		lines = append(lines, append([]span{card.text(Sentence(c.Updates().String()))}, seenAt(card, c.health.Patches)...))
+	} else if patches && c.Patches.Data.Patches != nil {
 		lines = append(lines, append([]span{card.text(c.waitingPatches())}, seenAt(card, c.health.Patches)...))
 	}
 	return lines

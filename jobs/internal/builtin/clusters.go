@@ -11,6 +11,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/config"
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -56,12 +57,16 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 			}
 			h := known.Health(cluster.Now())
 			rows = append(rows, row{h.Rank(),
-				[]string{"@" + cluster.Name, cluster.Core, queueText, lastBackupWords(known), healthWords(h)}})
+				[]string{"@" + cluster.Name, cmp.Or(cluster.Core, als.Count(len(cluster.Hosts), "host")), queueText, lastBackupWords(known), healthWords(h)}})
 		}
 		return nil
 	})
 	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(a.rank, b.rank) })
-	t := newTable("CLUSTER", "CORE", "QUEUE", "LAST VERIFIED BACKUP", "HEALTH")
+	where := "HOSTS"
+	if slices.ContainsFunc(seen, func(c config.Cluster) bool { return !c.IsHosts() }) || len(seen) == 0 {
+		where = "CORE"
+	}
+	t := newTable("CLUSTER", where, "QUEUE", "LAST VERIFIED BACKUP", "HEALTH")
 	for _, r := range rows {
 		t.row(r.cells...)
 	}
@@ -70,6 +75,8 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 
 func lastBackupWords(c report.Cluster) string {
 	switch {
+	case !c.HasBackups():
+		return "not set up"
 	case c.Backup != nil:
 		return ago(c.Backup.At) + " (run " + c.Backup.Run + c.Backup.LeftOut() + ")"
 	case c.Former != nil:

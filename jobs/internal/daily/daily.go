@@ -129,8 +129,13 @@ func (rp *Reporter) recordBackups(ctx context.Context, seen access.Clusters, day
 	})
 }
 
-// commands are the reads that the report makes on each cluster.
-var commands = []string{"status", "patch status", "maintenance status", "history", "backups"}
+// commandsFor returns the reads that the report makes on a cluster. `os status` isn't among them, because apt takes too long.
+func commandsFor(c config.Cluster) []string {
+	if c.IsHosts() {
+		return []string{"status"}
+	}
+	return []string{"status", "patch status", "maintenance status", "history", "backups"}
+}
 
 // reading is the result of one of the commands.
 type reading struct {
@@ -145,7 +150,9 @@ type reading struct {
 func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, ours []report.Ran,
 	since time.Time) (news []backups.Archive) {
 	began, explained := time.Now().UTC().Round(0), false
-	for i, one := range rp.readTogether(ctx, r, c.Name, ours, since) {
+	in, _ := rp.Config.Cluster(c.Name)
+	commands := commandsFor(in)
+	for i, one := range rp.readTogether(ctx, r, c.Name, commands, ours, since) {
 		if one.err != nil {
 			if !explained || !one.final {
 				rp.noteFailure(ctx, r, c, commands[i], began, one.err)
@@ -168,7 +175,8 @@ func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, 
 }
 
 // readTogether runs all commands on a cluster at once, and returns their results in the order of the commands.
-func (rp *Reporter) readTogether(ctx context.Context, r runs.Run, cluster string, ours []report.Ran, since time.Time) []reading {
+func (rp *Reporter) readTogether(ctx context.Context, r runs.Run, cluster string, commands []string, ours []report.Ran,
+	since time.Time) []reading {
 	all := make([]reading, len(commands))
 	var g errgroup.Group
 	for i, command := range commands {

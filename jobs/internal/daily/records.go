@@ -43,7 +43,7 @@ func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Cluste
 					day.Closed = append(day.Closed, closed)
 				}
 			}
-			if !lostTo.IsZero() {
+			if !lostTo.IsZero() && !c.IsHosts() {
 				ours[c.Name] = []report.Ran{{From: lostFrom, To: lostTo}}
 				day.Unread = []string{"alsbot's store was restored, so alsbot can't tell which commands others ran before"}
 			}

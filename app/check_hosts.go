@@ -1,0 +1,59 @@
+package app
+
+import (
+	"context"
+	"strings"
+
+	"alsbot/als"
+	"alsbot/als/kato"
+	"alsbot/app/internal/survey"
+	"alsbot/internal/fanout"
+)
+
+// hostNeeds prints a word for each thing that a plain host has of what the os commands need. It changes nothing.
+const hostNeeds = `[ "${USER-}" = root ] || sudo -n true 2>/dev/null && echo has-root
+command -v apt-get >/dev/null && command -v dpkg-query >/dev/null && echo has-apt
+echo asked`
+
+// hosts checks every host of a cluster of plain hosts. No host waits for another.
+func (c *checker) hosts(ctx context.Context, r survey.Reader, progress *nodeCount) {
+	names := r.Cluster.HostNames()
+	found := make([]findings, len(names))
+	progress.add(0, len(names))
+	fanout.Each(names, func(name string) string { return name }, func(i int, name string) {
+		one := found[i].checker()
+		one.good = true
+		if one.node(ctx, r, nil, name); one.good {
+			one.hostNeeds(ctx, r, name)
+		}
+		progress.add(1, 0)
+	})
+	for _, f := range found {
+		c.retell(f)
+	}
+}
+
+// hostNeeds checks sudo and apt on a host. Procedures work without them, so a lack is a warning.
+func (c *checker) hostNeeds(ctx context.Context, r survey.Reader, name string) {
+	what := "@" + r.Cluster.Name + " " + name
+	out, _, err := r.Read(ctx, nil, als.Step{Node: name, Argv: []string{"sh", "-c", hostNeeds}})
+	has := func(word string) bool { return strings.Contains(string(out), word+"\n") }
+	switch {
+	case err != nil:
+		c.bad(what, err)
+		return
+	case !has("asked"):
+		c.say("warn", what, "sudo and apt couldn't be checked: its shell printed %q", kato.Printable(string(out), 200))
+		return
+	case has("has-root"):
+		c.say("ok", what, "sudo asks for no password")
+	default:
+		c.say("warn", what, "sudo is missing or asks for a password, so alsbot can't patch or reboot it: "+
+			"add a file to /etc/sudoers.d there that gives the login ALL with the tag NOPASSWD")
+	}
+	if has("has-apt") {
+		c.say("ok", what, "has apt")
+	} else {
+		c.say("warn", what, "has no apt, so its updates are unknown: `os status` and `os patch` need Debian or Ubuntu")
+	}
+}

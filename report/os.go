@@ -1,0 +1,203 @@
+package report
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/als/kato"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// This file keeps the last reading of the operating system's updates, and puts it into words.
+
+const (
+	subjectOS als.Subject = "os"
+	readOS                = "os status"
+	// maxReason is how many characters a screen shows of why a node's updates are unknown.
+	maxReason = 160
+)
+
+// RecordOS is the EndHook that records what a run has read of the operating system's updates. A reading of some nodes replaces
+// only those. The whole then keeps the age of its oldest part.
+func RecordOS(tx store.Tx, r *runs.Run) error {
+	if r.Verdict == nil || r.Verdict.Data.OS == nil {
+		return nil
+	}
+	key, seen := r.Request.Cluster+"/"+string(subjectOS), *r.Verdict.Data.OS
+	at := cmp.Or(seen.At, r.Ended)
+	if r.Effect == als.Read {
+		at = cmp.Or(seen.At, began(*r))
+	}
+	seen.At = at
+	last, err := lastOS(tx, r.Request.Cluster)
+	switch {
+	case err != nil:
+		return err
+	case last != nil && last.At.After(at):
+		return nil
+	case last != nil && seen.Partial:
+		seen = withNodes(*last.Data.OS, seen)
+	}
+	return lastReadings.Put(tx, key, runs.Run{ID: r.ID, Effect: als.Read, Asked: at, Started: at,
+		Cluster: als.Cluster{Changed: r.Cluster.Changed, Core: r.Cluster.Core}, Verdict: &als.Verdict{Data: als.Data{OS: &seen}}})
+}
+
+// withNodes returns an earlier reading with the nodes of a newer one.
+func withNodes(earlier, newer als.OSReading) als.OSReading {
+	earlier.Nodes = slices.Clone(earlier.Nodes)
+	for _, n := range newer.Nodes {
+		if i := slices.IndexFunc(earlier.Nodes, func(old als.OSNode) bool { return old.Node == n.Node }); i >= 0 {
+			earlier.Nodes[i] = n
+		} else {
+			earlier.Nodes = append(earlier.Nodes, n)
+		}
+	}
+	if len(earlier.Nodes) == len(newer.Nodes) {
+		earlier.At = newer.At
+	}
+	return earlier
+}
+
+// lastOS returns the recorded reading of a cluster, however old, or nil. It ignores one that a wrong clock has dated in the future.
+func lastOS(tx store.Tx, cluster string) (*Reading, error) {
+	r, ok, err := lastReadings.Get(tx, cluster+"/"+string(subjectOS))
+	core, unknown := runs.Core(tx, cluster)
+	if !ok || r.Verdict == nil || r.Verdict.Data.OS == nil || !runs.SameCore(r.Cluster.Core, core) ||
+		r.Started.After(time.Now().Add(time.Minute)) {
+		return nil, errors.Join(err, unknown)
+	}
+	return &Reading{Run: r.ID, At: r.Started, Data: r.Verdict.Data, lastChange: r.Cluster.Changed}, errors.Join(err, unknown)
+}
+
+// changesOS reports whether a run has begun to install updates of the operating system, or to reboot for them.
+func changesOS(r runs.Run) bool {
+	return r.Effect != als.Read && !r.Started.IsZero() && strings.HasPrefix(r.Request.Operation, "os ")
+}
+
+// Updates is what the last reading says of the operating system on all nodes of a cluster.
+type Updates struct {
+	// Security and Other count the updates on the node that has the most.
+	Security, Other int
+	// Names has some packages with security updates.
+	Names []string
+	// These fields name nodes.
+	Insecure, Held, Reboot, RebootUnknown, Unsupported []string
+	// Unknown has a clause for each node whose updates aren't known.
+	Unknown []string
+	// At is when the oldest part was read.
+	At time.Time
+}
+
+// Updates sums up the last reading of the operating system. It is the zero value if there is none.
+func (c Cluster) Updates() (u Updates) {
+	if c.OS == nil || c.OS.Data.OS == nil {
+		return u
+	}
+	seen := c.OS.Data.OS
+	u.At = seen.At
+	for _, n := range seen.Nodes {
+		if !c.IsHosts() || slices.Contains(c.Hosts, n.Node) {
+			u.add(n)
+		}
+	}
+	for _, host := range c.Hosts {
+		if !slices.ContainsFunc(seen.Nodes, func(n als.OSNode) bool { return n.Node == host }) {
+			u.Unknown = append(u.Unknown, host+" hasn't been read")
+		}
+	}
+	if seen.Partial && !c.IsHosts() {
+		u.Unknown = append(u.Unknown, "only some nodes have been read")
+	}
+	slices.Sort(u.Names)
+	u.Names = slices.Compact(u.Names)
+	return u
+}
+
+func (u *Updates) add(n als.OSNode) {
+	note := func(nodes *[]string, applies bool) {
+		if applies {
+			*nodes = append(*nodes, n.Node)
+		}
+	}
+	note(&u.Unsupported, n.Unsupported)
+	note(&u.Reboot, n.Reboot == als.RebootNeeded)
+	if n.Unknown != "" {
+		u.Unknown = append(u.Unknown, n.Node+": "+strings.TrimSuffix(kato.Printable(n.Unknown, maxReason), "."))
+		return
+	}
+	note(&u.Insecure, n.Security > 0)
+	note(&u.Held, n.HeldSecurity > 0)
+	note(&u.RebootUnknown, n.Reboot == als.RebootUnknown)
+	u.Security, u.Other, u.Names = max(u.Security, n.Security), max(u.Other, n.Other), append(u.Names, n.Names...)
+}
+
+// concerns returns what is wrong with the operating system of a cluster, the worst first.
+func (u Updates) concerns(cluster string) (list concerns) {
+	on := func(nodes []string) string { return named(nodes, len(nodes), maxNames, ", ") }
+	status := readOS + " @" + cluster
+	if len(u.Insecure) > 0 {
+		list.add(Patches, "os patch @"+cluster, "%s missing on %s", als.Count(max(u.Security, len(u.Names)), "security update"),
+			on(u.Insecure)).Critical = true
+	}
+	if len(u.Unsupported) > 0 {
+		list.add(Patches, status, "the release on %s is no longer supported", on(u.Unsupported)).Critical = true
+	}
+	if len(u.Held) > 0 {
+		list.add(Patches, status, "security updates are held back on %s", on(u.Held))
+	}
+	if len(u.Reboot) > 0 {
+		list.add(Patches, "os reboot @"+cluster, "a reboot is needed on %s", on(u.Reboot))
+	}
+	return list
+}
+
+// String says all that the reading has found, as a clause without its age.
+func (u Updates) String() string {
+	var clauses []string
+	for _, w := range u.concerns("") {
+		clauses = append(clauses, w.Text)
+	}
+	if len(u.Unknown) > 0 {
+		clauses = append(clauses, "updates unknown ("+named(u.Unknown, len(u.Unknown), 1, "")+")")
+	}
+	if len(clauses) == 0 {
+		clauses = append(clauses, "no security updates waiting")
+	}
+	if u.Other > 0 {
+		clauses = append(clauses, als.Count(u.Other, "other update"))
+	}
+	if n := len(u.RebootUnknown); n > 0 {
+		clauses = append(clauses, named(u.RebootUnknown, n, maxNames, ", ")+" may need a reboot")
+	}
+	return strings.Join(clauses, "; ")
+}
+
+// osDoubt says why the last reading may not describe the operating system now; "" if it does.
+func (c Cluster) osDoubt(now time.Time) string {
+	if why := c.doubt(c.OS, readOS, PatchesFresh, now); why != "" {
+		return why
+	}
+	u := c.Updates()
+	if now.Sub(u.At) > PatchesFresh {
+		return olderThan(PatchesFresh)
+	}
+	return named(u.Unknown, len(u.Unknown), 1, "")
+}
+
+// osWords returns the last reading with its age, for the daily report; "" if there is none.
+func (c Cluster) osWords(now time.Time) string {
+	if c.OS == nil {
+		return ""
+	}
+	u, after := c.Updates(), ""
+	if c.OS.Since != "" {
+		after = ", before run " + c.OS.Since
+	}
+	return fmt.Sprintf("%s (read %s ago%s)", u, als.Age(now, u.At), after)
+}
