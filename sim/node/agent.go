@@ -26,8 +26,11 @@ func packaged() map[string]func(*tool) int {
 
 func (t *tool) own(path string) string { return filepath.Join(t.root, path) }
 
-// aptGet knows one package, after someone has added a source.
+// aptGet knows one package, after someone has added a source. apt.go has what the os commands need of it.
 func (t *tool) aptGet() int {
+	if t.hasOwnLists() {
+		return withPackages((*tool).aptUpdates)(t)
+	}
 	t.witness()
 	_, _, rest := t.words()
 	switch {

@@ -20,16 +20,16 @@ var (
 	beforeWord  = regexp.MustCompile(`(^|\\0[0-7]{3}|[^A-Za-z0-9._/})-])$`)
 	guardedPath = regexp.MustCompile(`/(?:usr/)?s?bin/(` + strings.Join(guarded(), "|") + `)\b`)
 	fixedSearch = regexp.MustCompile(`(PATH=(?:["']|\\0047)?)/`)
-	bootIDPath  = regexp.MustCompile(bootIDFile)
+	systemPath  = regexp.MustCompile(bootIDFile + `|/proc/locks|/boot/|/var/(?:cache/alsbot/|lib/dpkg/|run/reboot-required)`)
 	plainPath   = regexp.MustCompile(`^[A-Za-z0-9._/-]+$`)
 )
 
 // confine rewrites a command before it runs on the node whose directory is place. Absolute paths of guarded commands, a PATH
-// that begins with a directory of the real machine, and the boot ID then lead to the node's own.
+// that begins with a directory of the real machine, the boot ID and the files of apt then lead to the node's own.
 func confine(place, command string) string {
 	command = replaceAtWordStart(command, guardedPath, place+"/sbin/${1}")
 	command = replaceAtWordStart(command, fixedSearch, "${1}"+place+"/sbin:/")
-	return replaceAtWordStart(command, bootIDPath, place+bootIDFile)
+	return replaceAtWordStart(command, systemPath, place+"${0}")
 }
 
 // replaceAtWordStart replaces the matches of a pattern that don't continue another word or path.

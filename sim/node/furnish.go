@@ -17,7 +17,7 @@ import (
 // commands, and the places for exports. A plain host has no kato.
 func furnish(root, user string, plain bool) error {
 	for _, dir := range []string{"home/bin", "home/helion/logs", "root", "bin", "sbin", "usr/bin", "mnt/nas", "tmp",
-		"etc/init.d", "etc/apt/sources.list.d",
+		"etc/init.d", "etc/apt/sources.list.d", "etc/kernel/postinst.d", "boot",
 		"var/helion/services", "var/helion/droplets", "var/helion/containers"} {
 		if err := os.MkdirAll(filepath.Join(root, dir), 0o755); err != nil {
 			return err
@@ -35,6 +35,7 @@ func furnish(root, user string, plain bool) error {
 		}
 		files["usr/bin/"+name] = text
 	}
+	maps.Copy(files, releaseFiles(plain))
 	for _, name := range guarded() {
 		files["sbin/"+name] = files["usr/bin/"+name]
 	}

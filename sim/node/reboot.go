@@ -77,7 +77,7 @@ func (c *Cluster) Restart(ctx context.Context, power Power, ip string, delay, bo
 		}
 	})
 	root := c.disk.path(ip)
-	if err = errors.Join(err, os.RemoveAll(filepath.Join(root, "run")), newBoot(root)); err != nil || fault == "never" {
+	if err = errors.Join(err, os.RemoveAll(filepath.Join(root, "var/run")), newBoot(root)); err != nil || fault == "never" {
 		return err
 	}
 	if ctx.Err() != nil && c.listens { // The cluster is closing. Its next start must find the node up.
@@ -107,7 +107,7 @@ func firstBoot(root string) error {
 // newBoot gives a node a new boot ID, and the directory that a boot empties.
 func newBoot(root string) error {
 	file := filepath.Join(root, bootIDFile)
-	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.MkdirAll(filepath.Join(root, "run"), 0o755)); err != nil {
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), os.MkdirAll(filepath.Join(root, "var/run"), 0o755)); err != nil {
 		return err
 	}
 	var id [16]byte

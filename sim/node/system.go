@@ -12,7 +12,6 @@ func systemTools() map[string]func(*tool) int {
 	return map[string]func(*tool) int{
 		"shutdown": (*tool).shutdown, "reboot": (*tool).reboot, "systemctl": (*tool).systemctl, "journalctl": (*tool).journalctl,
 		"poweroff": (*tool).unsimulated, "halt": (*tool).unsimulated,
-		"apt": (*tool).unsimulated, "apt-mark": (*tool).unsimulated, "dpkg": (*tool).unsimulated,
 	}
 }
 

@@ -37,6 +37,7 @@ func tools() map[string]func(*tool) int {
 	}
 	maps.Copy(all, agentTools())
 	maps.Copy(all, systemTools())
+	maps.Copy(all, aptTools())
 	return all
 }
 

@@ -1,0 +1,172 @@
+package node
+
+import (
+	"errors"
+	"os"
+	"slices"
+	"strings"
+)
+
+// This file has as much of apt as the scripts of the os commands need. No package has a dependency, a hold or an auto mark.
+
+// aptTools returns the commands that read and install the updates of the operating system. apt-get is among agentTools.
+func aptTools() map[string]func(*tool) int {
+	return map[string]func(*tool) int{
+		"dpkg": withPackages((*tool).dpkg), "dpkg-query": withPackages((*tool).dpkgQuery), "apt-cache": withPackages((*tool).aptCache),
+		"apt-mark": (*tool).aptMark, "apt-config": func(*tool) int { return 0 }, "apt": (*tool).unsimulated,
+	}
+}
+
+const (
+	suite  = "stable"
+	mirror = "http://archive.example.com/ubuntu"
+)
+
+// pocket returns the part of the archive that has a package's candidate.
+func (p Package) pocket() string {
+	if p.Security {
+		return suite + "-security"
+	}
+	return suite + "-updates"
+}
+
+// hasOwnLists reports whether apt is told to use other lists than the system's, as the os commands do.
+func (t *tool) hasOwnLists() bool {
+	return slices.ContainsFunc(t.args, func(arg string) bool { return strings.HasPrefix(arg, "Dir::State::lists=") })
+}
+
+// aptWords returns apt's command and its arguments, without the options.
+func (t *tool) aptWords() (command string, rest []string) {
+	for i, arg := range t.args {
+		if !strings.HasPrefix(arg, "-") && (i == 0 || t.args[i-1] != "-o" && t.args[i-1] != "-c") {
+			rest = append(rest, arg)
+		}
+	}
+	if len(rest) == 0 {
+		return "", nil
+	}
+	return rest[0], rest[1:]
+}
+
+// aptUpdates is apt-get for the updates of the operating system.
+func (t *tool) aptUpdates(all []Package) int {
+	command, versions := t.aptWords()
+	simulated := slices.Contains(t.args, "-s")
+	switch {
+	case command == "update" && t.value("apt") == "offline":
+		return t.fail(100, "E: Failed to fetch %s/dists/%s/InRelease  Could not resolve 'archive.example.com'", mirror, suite)
+	case command == "update":
+		t.say("Hit:1 %s %s InRelease\nReading package lists...\n", mirror, suite)
+		return 0
+	case command == "dist-upgrade" && simulated:
+		return t.simulate(slices.DeleteFunc(all, func(p Package) bool { return !p.outdated() }))
+	case command != "install":
+		return t.unsimulated()
+	}
+	var chosen []Package
+	for _, wanted := range versions {
+		name, version, _ := strings.Cut(wanted, "=")
+		switch i := packageNamed(all, name); {
+		case i < 0:
+			return t.fail(100, "E: Unable to locate package %s", name)
+		case version != all[i].Candidate:
+			return t.fail(100, "E: Version '%s' for '%s' was not found", version, name)
+		case all[i].outdated():
+			chosen = append(chosen, all[i])
+		}
+	}
+	switch {
+	case simulated:
+		return t.simulate(chosen)
+	case slices.Contains(t.args, "--download-only"):
+		t.announce(chosen)
+		t.say("Download complete and in download only mode\n")
+		return 0
+	}
+	return t.install(all, chosen)
+}
+
+func (t *tool) announce(chosen []Package) {
+	t.say("Reading package lists...\nBuilding dependency tree...\nReading state information...\n")
+	t.say("%d upgraded, 0 newly installed, 0 to remove and 0 not upgraded.\n", len(chosen))
+}
+
+func (t *tool) simulate(chosen []Package) int {
+	t.announce(chosen)
+	for _, p := range chosen {
+		t.say("Inst %s [%s] (%s Ubuntu:%s [amd64])\n", p.Name, p.Installed, p.Candidate, p.pocket())
+	}
+	for _, p := range chosen {
+		t.say("Conf %s (%s Ubuntu:%s [amd64])\n", p.Name, p.Candidate, p.pocket())
+	}
+	return 0
+}
+
+func (t *tool) install(all, chosen []Package) int {
+	if !t.mayMount() {
+		return t.fail(100, "E: Could not open lock file /var/lib/dpkg/lock-frontend - open (13: Permission denied)")
+	}
+	t.announce(chosen)
+	if t.value("apt") == "fails" {
+		return t.fail(100, "E: Sub-process /usr/bin/dpkg returned an error code (1)")
+	}
+	for _, p := range chosen {
+		t.say("Unpacking %s (%s) over (%s) ...\n", p.Name, p.Candidate, p.Installed)
+		t.sleep(t.s.Pace)
+		t.say("Setting up %s (%s) ...\n", p.Name, p.Candidate)
+		if t.value("apt") == "pretends" {
+			continue
+		}
+		all[packageNamed(all, p.Name)].Installed = p.Candidate
+		err := savePackages(t.root, all)
+		if p.Reboot {
+			err = errors.Join(err, os.WriteFile(t.own(rebootRequired), []byte("*** System restart required ***\n"), 0o644),
+				os.WriteFile(t.own(rebootRequired+".pkgs"), []byte(p.Name+"\n"), 0o644))
+		}
+		if err != nil {
+			return t.fail(100, "dpkg: error processing package %s: %s", p.Name, err)
+		}
+	}
+	return 0
+}
+
+// aptCache answers `policy`, `policy NAME…` and `show NAME=VERSION…`.
+func (t *tool) aptCache(all []Package) int {
+	command, names := t.aptWords()
+	if command != "policy" && command != "show" {
+		return t.unsimulated()
+	}
+	if len(names) == 0 {
+		t.say("Package files:\n 100 /var/lib/dpkg/status\n     release a=now\n")
+		for _, pocket := range []string{suite + "-security", suite + "-updates"} {
+			t.say(" 500 %s %s/main amd64 Packages\n     release o=Ubuntu,a=%[2]s,n=%[3]s,l=Ubuntu,c=main,b=amd64\n", mirror, pocket, suite)
+		}
+		t.say("Pinned packages:\n")
+	}
+	for _, name := range names {
+		name, _, _ = strings.Cut(name, "=")
+		switch i := packageNamed(all, name); {
+		case i < 0:
+		case command == "show":
+			t.say("Package: %s\nVersion: %s\nInstalled-Size: 2048\nSize: 524288\n\n", name, all[i].Candidate)
+		default:
+			t.policy(all[i])
+		}
+	}
+	return 0
+}
+
+func (t *tool) policy(p Package) {
+	t.say("%s:\n  Installed: %s\n  Candidate: %s\n  Version table:\n", p.Name, p.Installed, p.Candidate)
+	if p.outdated() {
+		t.say("     %s 500\n        500 %s %s/main amd64 Packages\n", p.Candidate, mirror, p.pocket())
+	}
+	t.say(" *** %s 100\n        100 /var/lib/dpkg/status\n", p.Installed)
+}
+
+func (t *tool) aptMark() int {
+	if !slices.Equal(t.args, []string{"showauto"}) {
+		return t.unsimulated()
+	}
+	return 0
+}

@@ -1,0 +1,121 @@
+package node
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// Package is an installed package of a node's operating system.
+type Package struct {
+	Name      string `json:"name"`
+	Installed string `json:"installed"`
+	Candidate string `json:"candidate"`          // the newest version in the archive
+	Security  bool   `json:"security,omitempty"` // the candidate comes from the security source
+	Reboot    bool   `json:"reboot,omitempty"`   // the node needs a reboot after the candidate is installed
+}
+
+func (p Package) outdated() bool { return p.Installed != p.Candidate }
+
+// firstPackages returns the packages of a new node. Three have security updates, and one of those needs a reboot.
+func firstPackages() []Package {
+	return []Package{
+		{Name: "bash", Installed: "5.3-2ubuntu1", Candidate: "5.3-2ubuntu1"},
+		{Name: "curl", Installed: "8.18.0-1ubuntu2", Candidate: "8.18.0-1ubuntu2.1", Security: true},
+		{Name: "libc6", Installed: "2.43-2ubuntu2", Candidate: "2.43-2ubuntu2.1", Security: true, Reboot: true},
+		{Name: "openssl", Installed: "3.5.5-1ubuntu3", Candidate: "3.5.5-1ubuntu3.2", Security: true},
+		{Name: "tzdata", Installed: "2026a-1ubuntu1", Candidate: "2026c-0ubuntu1"},
+	}
+}
+
+// These files are below a node's directory. The packages aren't part of State, which every call of kato has to decode.
+const (
+	packagesFile   = "var/lib/dpkg/packages.json"
+	rebootRequired = "var/run/reboot-required"
+)
+
+// Packages returns the packages of a node.
+func (c *Cluster) Packages(ip string) ([]Package, error) { return packagesOf(c.disk.path(ip)) }
+
+// SetPackages replaces the packages of a node.
+func (c *Cluster) SetPackages(ip string, all []Package) error {
+	return savePackages(c.disk.path(ip), all)
+}
+
+func packagesOf(root string) (all []Package, err error) {
+	text, err := os.ReadFile(filepath.Join(root, packagesFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return firstPackages(), nil
+	}
+	if err == nil {
+		err = json.Unmarshal(text, &all)
+	}
+	return all, err
+}
+
+func savePackages(root string, all []Package) error {
+	file := filepath.Join(root, packagesFile)
+	text, err := json.Marshal(all)
+	if err := errors.Join(err, os.MkdirAll(filepath.Dir(file), 0o755), os.WriteFile(file+".new", text, 0o644)); err != nil {
+		return err
+	}
+	return os.Rename(file+".new", file)
+}
+
+// releaseFiles returns the files that say which Ubuntu a node runs, and that its packages ask for reboots.
+func releaseFiles(plain bool) map[string]string {
+	version := "12.04"
+	if plain {
+		version = "26.04"
+	}
+	return map[string]string{
+		"etc/os-release":                        fmt.Sprintf("NAME=\"Ubuntu\"\nID=ubuntu\nVERSION_ID=%q\n", version),
+		"etc/kernel/postinst.d/update-notifier": "#!/bin/sh\n",
+	}
+}
+
+// withPackages turns a command that needs the node's packages into a tool.
+func withPackages(command func(*tool, []Package) int) func(*tool) int {
+	return func(t *tool) int {
+		all, err := packagesOf(t.root)
+		if err != nil {
+			return t.fail(2, "%s: %s", t.name, err)
+		}
+		return command(t, all)
+	}
+}
+
+func packageNamed(all []Package, name string) int {
+	return slices.IndexFunc(all, func(p Package) bool { return p.Name == name })
+}
+
+// dpkg knows its architecture, and compares two versions of a package, of which the candidate is the greater.
+func (t *tool) dpkg(all []Package) int {
+	switch a := t.args; {
+	case slices.Equal(a, []string{"--print-architecture"}):
+		t.say("amd64\n")
+		return 0
+	case len(a) != 4 || a[0] != "--compare-versions" || a[2] != "gt":
+		return t.unsimulated()
+	case a[1] != a[3] && slices.ContainsFunc(all, func(p Package) bool { return p.Candidate == a[1] }):
+		return 0
+	}
+	return 1
+}
+
+// dpkgQuery answers `dpkg-query -W -f FORMAT`.
+func (t *tool) dpkgQuery(all []Package) int {
+	if len(t.args) != 3 || t.args[0] != "-W" || t.args[1] != "-f" {
+		return t.unsimulated()
+	}
+	for _, p := range all {
+		t.say("%s", strings.NewReplacer("${Package}", p.Name, "${Architecture}", "amd64", "${Status}", "install ok installed",
+			"${Version}", p.Installed, `\n`, "\n").Replace(t.args[2]))
+	}
+	return 0
+}
