@@ -46,6 +46,8 @@ func (d *director) kill() {
 const (
 	core   = "10.0.0.10"
 	worker = "10.0.0.12"
+
+	brokenHost = "web2"
 )
 
 func (d *director) controls() []workspace.Control {
@@ -68,7 +70,26 @@ func (d *director) controls() []workspace.Control {
 		d.fault("pretend", "yes:patch install", "kato lies", "patch install says ok and does nothing"),
 		d.fault("fatal", "dea", "dea goes FATAL", "when it is started again"),
 		d.fault("export", "truncated", "Exports are cut short", "the archive ends in the middle"),
+		{Name: "break-web2", Label: "Break " + brokenHost, Help: "its nginx won't start after its next reboot, which stops a roll of @web",
+			State: d.hostState, Do: func(context.Context) error { return d.scene.Web.Fault("boot@"+brokenHost, "unhealthy") }},
+		{Name: "repair-web2", Label: "Repair " + brokenHost, Help: "its nginx runs again, and the roll can go on",
+			Do: func(context.Context) error {
+				return errors.Join(d.scene.Web.Fault("boot@"+brokenHost, ""), d.scene.Web.Fault("unhealthy@"+brokenHost, ""))
+			}},
 	}...)
+}
+
+// hostState says whether the page has broken a host of @web.
+func (d *director) hostState() string {
+	switch st, err := d.scene.Web.State(); {
+	case err != nil:
+		return err.Error()
+	case st.Faults["unhealthy@"+brokenHost] != "":
+		return "nginx is down"
+	case st.Faults["boot@"+brokenHost] != "":
+		return "breaks at its reboot"
+	}
+	return "healthy"
 }
 
 // fault returns a switch that turns one of the cluster's faults on and off.

@@ -114,7 +114,7 @@ func demo(ctx context.Context, chosen scene.Options, replicas bool) error {
 	}
 	d.scene, err = scene.Start(scene.Options{
 		Dir: dir, Listen: chosen.Listen, Profile: chosen.Profile, Foreign: chosen.Foreign,
-		Pace: pace, Extra: extra, Reads: "private",
+		Pace: pace, Extra: extra, Reads: "private", Web: true,
 		Suggest: suggest, Controls: d.controls(), Hints: hints,
 	})
 	if errors.Is(err, syscall.EADDRINUSE) {
@@ -142,7 +142,8 @@ func demo(ctx context.Context, chosen scene.Options, replicas bool) error {
 func suggest(text string) (out []workspace.Suggestion) {
 	done := text[:strings.LastIndex(text, " ")+1]
 	values := func(_ als.Kind, names als.Named) []als.Suggestion {
-		return map[als.Named][]als.Suggestion{als.NamesCluster: {{Text: "prod", Help: "the cluster"}}}[names]
+		return map[als.Named][]als.Suggestion{als.NamesCluster: {
+			{Text: "prod", Help: "the ALS cluster"}, {Text: "web", Help: "three plain Ubuntu hosts"}}}[names]
 	}
 	for _, s := range als.CompleteWord(strings.Fields(done), text[len(done):], jobs.Operations, values) {
 		out = append(out, workspace.Suggestion{Text: done + s.Text, Help: s.Help})
@@ -157,6 +158,7 @@ var hints = []string{
 	"Press “Kill the bot” while it runs, then “Start the bot”: the run goes on, and the command ran once.",
 	"Make a backup that is read back before it counts: /als export cluster",
 	"Press “The core loses its power”: alsbot notices by itself, and tells #prod within half a minute.",
+	"Patch and reboot three Ubuntu hosts in #web: press “Break web2”, then /als patch install @web. Repair it, and try again.",
 	"Find the rest: /als help",
 }
 
@@ -167,6 +169,7 @@ Try, as Ann:
   /als patch status         what is missing on @prod, a simulated cluster of four nodes
   /als patch install        asks; then switch to Bob, look into #approvals and press Approve
   /als export cluster       a backup that is read back before it counts
+  /als patch install @web   patches and reboots three Ubuntu hosts in turn; "Break web2" stops it half-way
   /als help                 everything else
 
 While something runs: press "Kill the bot" on the page, wait, and start it again.
