@@ -17,7 +17,7 @@ const ApprovalsBucket = "approvals"
 
 // The buckets of runs. Keys that hold times are in UTC and sort as text.
 var (
-	records   = store.Bucket[Run]{Name: "runs"}               // The key is the run's ID.
+	records   = runBucket{store.Bucket[Run]{Name: "runs"}}    // The key is the run's ID.
 	byTime    = store.Bucket[string]{Name: "runs.time"}       // time/ID → ID
 	byCluster = store.Bucket[string]{Name: "runs.cluster"}    // cluster/time/ID → ID
 	active    = store.Bucket[State]{Name: "runs.active"}      // The keys are the IDs of the runs that aren't final.

@@ -213,8 +213,12 @@ func (r Run) Offers() []string {
 // UnmarshalJSON also reads runs of earlier versions, which stored offers only in the verdict. Those offers become the run's if the
 // run and the verdict have the same advice.
 func (r *Run) UnmarshalJSON(b []byte) error {
-	type plain Run
-	if err := json.Unmarshal(b, (*plain)(r)); err != nil {
+	stored := packedRun{plainRun: (*plainRun)(r)}
+	err := json.Unmarshal(b, &stored)
+	if err == nil {
+		err = stored.unpack()
+	}
+	if err != nil {
 		return fmt.Errorf("reading a run: %w", err)
 	}
 	if v := r.Verdict; v != nil && len(v.Next.Offers) > 0 && r.Next.Text == v.Next.Text {

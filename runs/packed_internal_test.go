@@ -1,0 +1,44 @@
+package runs
+
+import (
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"alsbot/als"
+	"alsbot/store"
+)
+
+func TestARunWithTheSameScriptOnManyNodesFitsARecord(t *testing.T) {
+	st, err := store.OpenBolt(filepath.Join(t.TempDir(), "a.db"), store.Ballast(0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer st.Close()
+	r := Run{ID: "many", Plan: &als.Plan{Verify: []als.Step{{Name: "without a command"}}}}
+	for i := range 100 {
+		step := als.Step{Argv: []string{"sh", "-c", strings.Repeat("echo 1\n", 2000), "", "0 1", fmt.Sprint(i)}}
+		r.Plan.Steps, r.Plan.Verify = append(r.Plan.Steps, step), append(r.Plan.Verify, step)
+		r.Steps = append(r.Steps, StepRecord{Step: step})
+	}
+	want, _ := json.Marshal(r)
+	var read Run
+	if err := st.Update(t.Context(), func(tx store.Tx) (err error) {
+		if err = records.Put(tx, r.ID, r); err == nil {
+			read, _, err = Get(tx, r.ID)
+		}
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	for what, run := range map[string]Run{"was stored": r, "was read": read} {
+		if got, _ := json.Marshal(run); string(got) != string(want) {
+			t.Errorf("the run that %s has changed", what)
+		}
+	}
+	if json.Unmarshal([]byte(`{"argv_words":["a"],"steps":[{"step":{"argv":["0 1"]}}]}`), new(Run)) == nil {
+		t.Error("a record that lacks a word can be read")
+	}
+}
