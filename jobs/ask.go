@@ -29,6 +29,7 @@ func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err er
 	if err != nil {
 		return e.notUnderstood(ctx, a, commands, &req, err)
 	}
+	retry := op.Builtin && op.Name == "retry"
 	if op.Builtin && !req.Dry {
 		ans, instead, err := e.builtins.Answer(ctx, a, req)
 		if err != nil || instead == "" {
@@ -71,6 +72,7 @@ func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err er
 		State:   runs.Planned,
 		Asked:   asked,
 		Shown:   a.Shown.Digest,
+		Retry:   retry,
 		Private: e.rules.AnswersPrivately(a, req, op.Effect(req)),
 	})
 	if note := als.ReasonNote(a.Text, commands); note != "" && ans.Run != "" && a.By.Source != runs.FromLocal {

@@ -29,9 +29,10 @@ func (l *Ledger) History(ctx context.Context, req als.Request, withArchives, ear
 		if ok && withArchives {
 			h.Backup = &last
 		}
-		var unread error
-		h.OldCode, unread = OldCode(tx, req.Cluster)
-		return errors.Join(err, bad, unread, pastDurations(tx, req, &h))
+		var unread [2]error
+		h.OldCode, unread[0] = OldCode(tx, req.Cluster)
+		h.Rolls, unread[1] = rollsLeft(tx, req)
+		return errors.Join(err, bad, unread[0], unread[1], pastDurations(tx, req, &h))
 	})
 	return h, err
 }

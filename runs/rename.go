@@ -17,7 +17,7 @@ import (
 // whole key, or is followed by a slash or by ownQueueSuffix.
 var keyedByCluster = []string{
 	byCluster.Name, queue.Name, changed.Name, archives.Name, durations.Name, cores.Name, oldCode.Name, unfinished.Name, "watches",
-	"daily.met", "daily.history", "looks", "maintenance.off", "freezes", "unreviewed", "contacts", "alerts", "owners.waiting",
+	"daily.met", "daily.history", "looks", "maintenance.off", "freezes", "unreviewed", "contacts", "alerts", "owners.waiting", rolls.Name,
 }
 
 // Rename moves everything on record of a cluster from its former name to the present one, and

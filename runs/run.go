@@ -165,6 +165,8 @@ type Run struct {
 	Former string `json:"former,omitempty"`
 	// Typed is the command as it was requested, if it named a backup as `latest`. Text and Request have that backup's ID.
 	Typed string `json:"typed,omitempty"`
+	// Retry is true if the run was requested with `retry`. A roll then goes on where the same command has stopped.
+	Retry bool `json:"retry,omitempty"`
 }
 
 // Brief returns the command without its reason. Use it inside sentences, where the reason would read as alsbot's own words.
@@ -250,10 +252,13 @@ func (r *Run) Broken(i int) bool {
 }
 
 // Skips reports whether step i is skipped because of an earlier failure or a cancellation. A clean-up step still runs if the
-// command has begun. Before that, it could undo somebody else's work. Hooks after the command always run.
+// command has begun. Before that, it could undo somebody else's work. Hooks after the command always run. In a roll, the
+// turn of the clean-up step's own node must have begun.
 func (r *Run) Skips(i int) bool {
-	began := func(s StepRecord) bool { return s.Begun && !s.Step.OfHook() }
 	s := r.Steps[i].Step
+	began := func(o StepRecord) bool {
+		return o.Begun && !o.Step.OfHook() && (s.Turn.Node == "" || o.Step.Turn.Node == s.Turn.Node)
+	}
 	return r.Broken(i) && (!s.Always || !s.OfHook() && !slices.ContainsFunc(r.Steps[:i], began))
 }
 
@@ -311,6 +316,10 @@ type StepRecord struct {
 	Ended   time.Time  `json:"ended,omitzero"`
 	Over    bool       `json:"over,omitempty"` // Over is true if a lost command had no process left at Ended.
 	Late    bool       `json:"late,omitempty"` // Late is true if alsbot saw the end more than ten minutes after Ended.
+
+	// Watched is when alsbot last attended to a step that waits. After a longer absence than ten minutes, such a step is Late too.
+	Watched time.Time  `json:"watched,omitzero"`
+	Reboot  als.Reboot `json:"reboot,omitzero"`
 }
 
 // Bad reports whether a step has failed in a way that ends the run.
@@ -318,7 +327,7 @@ func (s StepRecord) Bad() bool {
 	if s.Ended.IsZero() || s.Step.Tolerate {
 		return false
 	}
-	return s.Trouble != "" || s.Exit == nil || *s.Exit != 0
+	return s.Trouble != "" || s.Exit == nil || *s.Exit != als.GoodExit(s.Step)
 }
 
 // OnNode reports whether a step may have files on its node.

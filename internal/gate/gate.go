@@ -23,6 +23,7 @@ const (
 	Started                       // the run has started, and may not have sent a command yet
 	Step                          // the next step is to be sent, such as that for the next node
 	AfterHooks                    // the hooks have run, and the command itself is to be sent
+	NextNode                      // a guarded roll is about to take its next node out of service
 	Forecast                      // a screen says what is coming
 )
 
@@ -39,7 +40,7 @@ var rules = []rule{
 	{TimeHasCome, Queued, question.timeHasCome},
 	{WindowOpen, Queued | AfterHooks, question.windowOpen},
 	{TurnHasCome, Queued, question.turnHasCome},
-	{NotFrozen, Request | Press | Queued | AfterHooks | Forecast, question.notFrozen},
+	{NotFrozen, Request | Press | Queued | AfterHooks | NextNode | Forecast, question.notFrozen},
 	{RightsHold, Approved | Queued | AfterHooks, question.rightsHold},
 	{InContact, Planning | Approved | Queued | AfterHooks, question.inContact},
 	{SamePlan, Approved | Queued | AfterHooks, question.samePlan},

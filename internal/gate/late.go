@@ -147,17 +147,23 @@ func (q question) badWhenLate() bool {
 // stepInTime withholds a step that alsbot comes to long after the step before, because alsbot was down or had no
 // contact. Roles are started later, too. Maintenance mode stays on: somebody else may have turned it on since.
 func (q question) stepInTime() *Answer {
+	if q.inGuardedRoll() {
+		return q.rollInTime()
+	}
 	step, before := q.run.Steps[q.Step].Step, q.run.Steps[:q.Step]
 	on, setsMode := als.SetsMaintenance(step)
 	endsMode := setsMode && !on
 	if i := slices.IndexFunc(before, func(s runs.StepRecord) bool { return s.Late }); endsMode && i >= 0 {
 		return q.learnedLate(before[i].Ended)
 	}
-	if !endsMode && (!disrupts(q.run) || step.Always || step.Repeatable || q.Resumes) {
+	if !endsMode && (!disrupts(q.run) || step.Always || step.Repeatable && step.Patience == 0 || q.Resumes) {
 		return nil
 	}
 	if since := lastEnd(before); !since.IsZero() && q.now.Sub(since) > StartBy {
 		return q.learnedLate(since)
+	}
+	if slices.ContainsFunc(before, func(s runs.StepRecord) bool { return s.Late && s.Step.Patience > 0 }) {
+		return q.absent()
 	}
 	return nil
 }

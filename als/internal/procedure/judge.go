@@ -30,7 +30,7 @@ func judgeProcedure(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 			}
 			switch {
 			case why == "":
-			case s.Repeatable || !s.Tolerate || s.Expect != nil && s.Expect.Counts:
+			case s.Repeatable && s.Patience == 0 || !s.Tolerate || s.Expect != nil && s.Expect.Counts:
 				bad, fix = append(bad, f.Text), fix.Or(f.Fix)
 			default:
 				tolerated, status = append(tolerated, "A tolerated step failed: "+f.Text), ""

@@ -9,6 +9,7 @@ import (
 	"alsbot/als/internal/kernel"
 	"alsbot/als/internal/precheck"
 	"alsbot/als/internal/prose"
+	"alsbot/als/internal/roll"
 	"alsbot/als/state"
 )
 
@@ -51,7 +52,7 @@ func (p Procedure) Operation() kernel.Operation {
 	op := kernel.Operation{
 		Name: p.Name, Clusters: p.Clusters, Who: p.Who, Family: kernel.FamilyProcedures, Effect: kernel.FixedEffect(p.Effect),
 		Kinds: kernel.OnBoth, AdaptToHosts: p.adaptToHosts,
-		Survey:  needsSurvey(p.Checks, p.Steps, p.Verify),
+		Survey:  p.Roll || needsSurvey(p.Checks, p.Steps, p.Verify),
 		Summary: p.Summary, Detail: "alsbot's config defines this command.",
 		Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 			if len(p.Clusters) > 0 && !slices.Contains(p.Clusters, c.Name) {
@@ -62,9 +63,7 @@ func (p Procedure) Operation() kernel.Operation {
 		},
 		Plan: p.plan, Definition: kernel.DigestOf(p)[:12], Leaves: func(kernel.Request) bool { return p.checksParams() },
 		Archives: slices.ContainsFunc(p.Params, kernel.Param.TakesBackup),
-		Judge: func(r kernel.Request, c kernel.Cluster, plan kernel.Plan, rs kernel.Results) kernel.Verdict {
-			return withDelivery(judgeProcedure(r, c, plan, rs), c, plan, rs)
-		},
+		Judge:    judgeConfigured,
 	}
 	words := []string{p.Name}
 	op.Params = slices.Clone(p.Params)
@@ -129,7 +128,11 @@ func (p Procedure) probes(r kernel.Request, c kernel.Cluster) ([]kernel.Step, er
 		tasks = slices.Concat(tasks, p.Verify)
 	}
 	needs, err := p.needs(tasks, c, w)
-	return append(precheck.Probes(c, needs), file.probes()...), err
+	probes := append(precheck.Probes(c, needs), file.probes()...)
+	if p.Roll {
+		probes = append(probes, roll.Checks(c)...)
+	}
+	return probes, err
 }
 
 // needs turns tasks into preconditions, one for each node of each task.
@@ -192,6 +195,11 @@ func (p Procedure) plan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (
 	}
 	if out, err = p.withSteps(out, c, w); err != nil {
 		return out, err
+	}
+	if p.Roll {
+		if out, err = rolled(out, c, rs); err != nil || out.Nothing != "" {
+			return out, err
+		}
 	}
 	out.Steps = slices.Concat(before, out.Steps, after)
 	return out, nil

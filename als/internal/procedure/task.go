@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"alsbot/als/internal/kernel"
+	"alsbot/als/internal/roll"
 )
 
 // FillExpect returns the expectation with the placeholders of one of alsbot's own procedures filled in.
@@ -81,6 +82,8 @@ func tasksOn(c kernel.Cluster, part string, tasks []kernel.Task, w kernel.Placeh
 			s.Expect, s.Limit, s.Always, s.Tolerate, s.Secret = &t.Expect, t.Limit, t.Always, t.Tolerate, t.Secret
 			if t.Key != "" {
 				s.Expect = FillExpect(t.Expect, w)
+			} else if part != "check" && part != "verify" { // alsbot's own tasks have keys, and only their verdict reads Expect.
+				s = roll.WithConduct(s, t)
 			}
 			out = append(out, s)
 			if t.Produces != "" {

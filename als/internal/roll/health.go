@@ -21,6 +21,9 @@ const (
 	othersPatience = 30 * time.Second
 )
 
+// FindingUnwell is the key of the finding that stops a roll because a node isn't healthy.
+const FindingUnwell = "roll-unwell"
+
 // Checks returns the probes that show whether the nodes are healthy. A node is healthy if alsbot reaches it and it passes the
 // config's roll.healthy. On ALS its roles must run too. Pass the operation's checks and these through kernel.UniqueSteps.
 func Checks(c kernel.Cluster) (probes []kernel.Step) {
@@ -77,7 +80,7 @@ func firstUnwell(c kernel.Cluster, checks []kernel.Step, nodes []string, rs kern
 			why = rolesDown(c, node, rs)
 		}
 		if why != "" {
-			return kernel.Finding{Level: kernel.Stop, Key: "roll-unwell", Subjects: []string{node},
+			return kernel.Finding{Level: kernel.Stop, Key: FindingUnwell, Subjects: []string{node},
 				Text: kernel.NodeName(node) + " isn't healthy: " + why, Fix: fix}, true
 		}
 	}
@@ -132,6 +135,6 @@ func stopIfUnwell(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, first Tur
 		f.Text += ". Run " + left.Run + " stopped there"
 	}
 	f.Fix = f.Fix.Or(kernel.Advise("Repair %s first.", kernel.NodeName(f.Subjects[0]))).
-		And(kernel.Offer("Then type %s.", kernel.Typed("retry "+c.Run)))
+		And(kernel.Advise("Then type %s.", kernel.Typed("retry "+c.Run)))
 	p.Findings.Add(f)
 }

@@ -69,7 +69,7 @@ func Order(c kernel.Cluster) []string {
 // results of Checks. Call it even without turns, because an earlier roll may have left a node drained. If it adds no step, there is
 // nothing to do, and the caller says so.
 func Plan(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) {
-	p.Roll = &turn.Roll{}
+	p.Roll = &turn.Roll{Drained: c.History.Rolls.Drained}
 	turns := remaining(p, c, rs, w)
 	for i := range turns {
 		turns[i].Steps = ownSteps(p, c, rs, turns[i])
@@ -142,7 +142,7 @@ func taskSteps(c kernel.Cluster, prefix string, tasks []kernel.Task, node string
 // again until it ends as expected, unless it reboots.
 func WithConduct(s kernel.Step, t kernel.Task) kernel.Step {
 	if t.Reboots {
-		s.Reboots, s.Patience = true, cmp.Or(t.Patience, RebootPatience)
+		s.Reboots, s.Patience, s.Expect = true, cmp.Or(t.Patience, RebootPatience), nil // The new boot ID is what counts.
 		return s
 	}
 	s.Enforced = t.Patience > 0 || t.Expect.Exit != 0 || t.Expect.Match != ""

@@ -33,7 +33,12 @@ func Progress(p kernel.Plan, rs kernel.Results) (all []turn.Progress) {
 		}
 	}
 	for _, node := range order {
-		all = append(all, advanced(progressOf(earlier, node), steps[node], rs))
+		at := progressOf(earlier, node)
+		at.Drained = p.Roll != nil && slices.Contains(p.Roll.Drained, node)
+		if at.State == turn.Done { // Another roll has drained the node since.
+			at.State = turn.Begun
+		}
+		all = append(all, advanced(at, steps[node], rs))
 	}
 	return all
 }
@@ -63,9 +68,9 @@ func advanced(at turn.Progress, steps []kernel.Step, rs kernel.Results) turn.Pro
 
 // undrained reports whether s is an undrain step of a turn in which all of those have passed. They may run after a failure too.
 func undrained(s kernel.Step, steps []kernel.Step, rs kernel.Results) bool {
-	return s.Turn.Phase == turn.Undrain && !slices.ContainsFunc(steps, func(s kernel.Step) bool {
-		r, ran := rs.Find(s.ResultKey(), s.Node)
-		return s.Turn.Phase == turn.Undrain && !passed(s, r, ran)
+	return s.Turn.Phase == turn.Undrain && !slices.ContainsFunc(steps, func(other kernel.Step) bool {
+		r, ran := rs.Find(other.ResultKey(), other.Node)
+		return other.Turn.Phase == turn.Undrain && !passed(other, r, ran)
 	})
 }
 
@@ -131,8 +136,8 @@ func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 		if !own {
 			v.Account.Wrong, v.Account.Cause, v.Next = []string{whyStopped(s, r, ran)}, "", r.Fix.AsSentence()
 		}
-		v.Outcome, v.Unseen, v.Idle, v.Account.Touched = kernel.Failed, false, false, whatWasTouched(c, Progress(p, rs))
-		v.Next = v.Next.Specific().And(kernel.Offer("To go on from there, type %s.", kernel.Typed("retry "+c.Run)))
+		v.Outcome, v.Unseen, v.Idle, v.Account.Touched = kernel.Failed, false, false, whatWasTouched(Progress(p, rs))
+		v.Next = v.Next.Specific().And(kernel.Advise("To go on from there, type %s.", kernel.Typed("retry "+c.Run)))
 	}
 	v = v.WithAccount()
 	for _, sentence := range NeedingReboot(c, p, rs) {
@@ -145,8 +150,10 @@ func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 func whyStopped(s kernel.Step, r kernel.Result, ran bool) string {
 	node := kernel.NodeName(s.Turn.Node)
 	switch {
-	case !ran, s.Turn.Phase == turn.Pause:
+	case !ran:
 		return "The roll stopped before it was complete"
+	case s.Turn.Phase == turn.Pause:
+		return "The roll stopped after " + node + ": " + r.Trouble
 	case s.Turn.Phase == turn.Others:
 		return "The roll stopped before " + node + ": " + r.Trouble
 	case s.Turn.Phase == turn.Healthy && strings.HasPrefix(r.Trouble, node+" "):
@@ -157,13 +164,13 @@ func whyStopped(s kernel.Step, r kernel.Result, ran bool) string {
 }
 
 // whatWasTouched has a sentence for the node at which a roll has stopped, one for those that are done, and one for the rest.
-func whatWasTouched(c kernel.Cluster, all []turn.Progress) (sentences []string) {
+func whatWasTouched(all []turn.Progress) (sentences []string) {
 	var untouched []string
 	for _, at := range all {
 		switch {
 		case at.State == turn.Begun:
 			sentences = append(sentences, leftAs(at))
-		case at.State == turn.Untouched && slices.Contains(c.History.Rolls.Drained, at.Node):
+		case at.Drained:
 			sentences = append(sentences, kernel.NodeName(at.Node)+" is still drained")
 		case at.State == turn.Untouched:
 			untouched = append(untouched, at.Node)

@@ -52,10 +52,15 @@ func bootID(c kernel.Cluster, rs kernel.Results, node string) string {
 
 // Spared says, as a clause, why alsbot never reboots a node. It returns "" for a node that may reboot. rs has the results of Checks.
 func Spared(c kernel.Cluster, rs kernel.Results, node string) string {
-	if id := bootID(c, rs, node); neverReboots(c, node) || id != "" && id == c.OwnBootID {
-		return whySpared(c, node)
+	if MayReboot(c, node, bootID(c, rs, node)) {
+		return ""
 	}
-	return ""
+	return whySpared(c, node)
+}
+
+// MayReboot reports whether alsbot may reboot a node that has a certain boot ID.
+func MayReboot(c kernel.Cluster, node, id string) bool {
+	return !neverReboots(c, node) && (id == "" || id != c.OwnBootID)
 }
 
 func neverReboots(c kernel.Cluster, node string) bool {

@@ -33,6 +33,8 @@ func (p Part) Waits() bool { return p.Phase == Others || p.Phase == Healthy || p
 type Roll struct {
 	// Earlier is what an earlier run has achieved, if this plan continues that run.
 	Earlier []Progress `json:"earlier,omitempty"`
+	// Drained has the nodes that were drained before the run.
+	Drained []string `json:"drained,omitempty"`
 	// Spared has the nodes that were to reboot in any case, and that alsbot must not reboot.
 	Spared []string `json:"spared,omitempty"`
 }

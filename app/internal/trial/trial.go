@@ -102,6 +102,8 @@ func (t trial) run(cfg *config.Config, all als.Catalogue) (ended, says string, e
 	if err != nil {
 		return "", "", err
 	}
+	// A trial is about the procedure, so it takes the nodes of a roll for healthy.
+	plan.Findings = slices.DeleteFunc(plan.Findings, func(f als.Finding) bool { return f.Key == als.FindingUnwell })
 	if f, stopped := plan.Stopped(); stopped {
 		return "stopped", f.Text, nil
 	}
@@ -112,7 +114,10 @@ func (t trial) run(cfg *config.Config, all als.Catalogue) (ended, says string, e
 			continue
 		}
 		r := t.answers([]als.Step{s})
-		broken = broken || !r[0].OK() && !s.Tolerate
+		if s.Enforced {
+			r[0].Trouble = als.Unmet(s, r[0])
+		}
+		broken = broken || (r[0].Trouble != "" || r[0].Exit != als.GoodExit(s)) && !s.Tolerate
 		results = append(results, r...)
 	}
 	v := op.Conclude(req, c, plan, append(results, t.answers(plan.Verify)...))

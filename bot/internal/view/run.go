@@ -71,6 +71,7 @@ func (rd Renderer) Run(v RunStatus) Message {
 	if r.Nth > 1 && r.State.Final() && r.State != runs.Succeeded {
 		card.line(card.text(fmt.Sprintf(failedInARow, r.Nth, r.Series)))
 	}
+	addRollProgress(card, r)
 	addOutcome(card, r)
 	addFindings(card, r, v.Approval != nil)
 	if r.State == runs.Running {
@@ -174,6 +175,8 @@ func cancellationText(r runs.Run) string {
 		return cancelVerifying
 	case !r.Unheard.IsZero():
 		return cancelWhenReachable
+	case cancelInRoll(r) != "":
+		return ". " + cancelInRoll(r)
 	}
 	return cancelUnderWay
 }
@@ -256,11 +259,11 @@ func exitText(r runs.Run) string {
 			continue
 		}
 		counts = &r.Steps[i]
-		if *s.Exit != 0 && !s.Step.Tolerate {
+		if *s.Exit != als.GoodExit(s.Step) && !s.Step.Tolerate {
 			break
 		}
 	}
-	if counts == nil || *counts.Exit == 0 {
+	if counts == nil || *counts.Exit == als.GoodExit(counts.Step) {
 		return ""
 	}
 	return fmt.Sprintf(exitStatus, *counts.Exit, counts.Step.Name, counts.Step.Node)

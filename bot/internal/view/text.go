@@ -94,6 +94,8 @@ func cancelText(r runs.Run) string {
 	switch {
 	case r.Verifying():
 		return "Its steps have ended and aren't undone. alsbot will only stop verifying them."
+	case cancelInRoll(r) != "":
+		return cancelInRoll(r)
 	case r.State == runs.Running:
 		return "alsbot will stop the command on the node. Clean-up steps still run."
 	}

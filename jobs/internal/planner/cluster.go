@@ -61,6 +61,7 @@ func (p *Planner) clusterOf(ctx context.Context, op als.Operation, r runs.Run) (
 	if cluster.History, err = p.Ledger.History(ctx, r.Request, op.Archives, op.Earlier); err != nil {
 		return cluster, err
 	}
+	cluster.History.Rolls.Retry = r.Retry
 	// An archive of an unknown cluster may be this cluster's, under a former name.
 	cluster.History.Foreign = slices.DeleteFunc(cluster.History.Foreign, func(a backups.Archive) bool {
 		of, known := p.Config.Cluster(a.Cluster)

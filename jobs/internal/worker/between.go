@@ -20,6 +20,9 @@ func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op als.Operatio
 	if r.Steps[i].Sent {
 		return true, nil
 	}
+	if skipped, err := w.skipNeedlessReboot(ctx, r, i); skipped || err != nil {
+		return false, err
+	}
 	withhold := func(why error) error {
 		r.Steps[i].Step.Tolerate = false
 		return w.endStep(ctx, r, i, executor.Exit{}, why)
@@ -113,27 +116,24 @@ func (w *Worker) checkBetweenSteps(ctx context.Context, d *driver.Driver, op als
 	for i := range probes {
 		probes[i].Limit = betweenProbeLimit
 	}
-	for until := time.Now().Add(r.Plan.Patience); ; {
+	why, err := await(probing, r.Plan.Patience, func() (string, bool, error) {
 		seen, err := w.Prober.Probe(probing, r.Cluster, probes)
-		if err != nil || ctx.Err() != nil {
-			return false, ignoreIfDone(ctx, err)
-		}
-		if probing.Err() != nil { // The run was cancelled or ended, which the next step notices.
-			now, _, err := w.Ledger.Load(ctx, r.ID)
-			*r = now
-			return false, err
+		if err != nil {
+			return "", false, err
 		}
 		why, waits := op.Holds(r.Cluster, *r.Plan, r.Steps[i].Step, append(results[:len(results):len(results)], seen...))
-		if why == "" {
-			return false, nil
-		}
-		if !waits || time.Now().After(until) {
-			r.Steps[i].Trouble = why
-			return true, w.putStep(ctx, r.ID, i, r.Steps[i])
-		}
-		select {
-		case <-probing.Done():
-		case <-time.After(verifyPause):
-		}
+		return why, waits, nil
+	})
+	switch {
+	case err != nil, ctx.Err() != nil:
+		return false, ignoreIfDone(ctx, err)
+	case probing.Err() != nil: // The run was cancelled or ended, which the next step notices.
+		now, _, err := w.Ledger.Load(ctx, r.ID)
+		*r = now
+		return false, err
+	case why == "":
+		return false, nil
 	}
+	r.Steps[i].Trouble = why
+	return true, w.putStep(ctx, r.ID, i, r.Steps[i])
 }

@@ -29,7 +29,12 @@ const storeRestored = "alsbot's store was restored since this began"
 
 // runStep runs one step to its end and records what became of it.
 func (w *Worker) runStep(ctx context.Context, d *driver.Driver, r *runs.Run, i int) (executor.Exit, error) {
-	if r.Steps[i].Step.Repeatable {
+	switch s := r.Steps[i].Step; {
+	case s.Turn.Waits():
+		return executor.Exit{}, w.runWait(ctx, d, r, i)
+	case s.Reboots:
+		return executor.Exit{}, w.runReboot(ctx, d, r, i)
+	case s.Repeatable:
 		return w.runStepWith(ctx, d, r, i, w.runPlainly)
 	}
 	return w.runStepWith(ctx, d, r, i, w.runDurably)
@@ -46,7 +51,7 @@ func (w *Worker) runStepWith(ctx context.Context, d *driver.Driver, r *runs.Run,
 	target, err := w.target(r.Cluster, s.Step)
 	target = TargetAsSent(target, *s)
 	rec := &stepRecorder{w: w, ctx: ctx, run: r.ID, cluster: r.Request.Cluster, i: i, rec: s, target: target,
-		maybeSent: s.Sent, stale: r.Remark != ""}
+		maybeSent: s.Sent, stale: r.Remark != "", onlyReads: r.Effect == als.Read, attempted: time.Now()}
 	if err == nil {
 		err = checkTarget(r, *s, target)
 	}
@@ -97,6 +102,9 @@ func (w *Worker) runStepWith(ctx context.Context, d *driver.Driver, r *runs.Run,
 	if err == nil && (resumed || rec.lostContact()) && exit.State == executor.Finished && !s.Step.Repeatable {
 		s.Ended = w.endOnNode(ctx, target, *s)
 		s.Late = !s.Ended.IsZero()
+	}
+	if err == nil && s.Step.Enforced {
+		err = w.unmet(ctx, *s, exit)
 	}
 	return exit, w.endStep(ctx, r, i, exit, err)
 }
@@ -159,7 +167,7 @@ func checkTarget(r *runs.Run, s runs.StepRecord, t executor.Target) error {
 func (w *Worker) runPlainly(ctx context.Context, d *driver.Driver, k *stepRecorder, cancelled bool) (executor.Exit, error) {
 	reading, stop := w.untilDecision(ctx, d, k.run, k.rec.Step)
 	defer stop()
-	return w.readUntil(ctx, reading, k, cancelled)
+	return w.readPatiently(ctx, reading, k, cancelled)
 }
 
 // untilDecision returns a context that ends when a person cancels or ends the run of a step.

@@ -27,6 +27,9 @@ func (w *Worker) runDurably(ctx context.Context, d *driver.Driver, k *stepRecord
 	if secret == "" && k.rec.Step.Secret != "" && !k.maybeSent {
 		return executor.Exit{}, fmt.Errorf("it wasn't sent, because the config no longer has %s", k.rec.Step.Secret)
 	}
+	if k.rec.Step.Finishes {
+		return w.runToItsEnd(ctx, d, k, secret, cancelled)
+	}
 	gctx, detach := context.WithCancel(ctx)
 	g := &guard{w: w, d: d, k: k, detach: detach, nodeKnows: make(chan struct{}), revoking: cancelled && !k.rec.Begun}
 	if cancelled {
@@ -44,14 +47,50 @@ func (w *Worker) runDurably(ctx context.Context, d *driver.Driver, k *stepRecord
 		case <-gctx.Done():
 		}
 	}
-	exit, err := w.Runner.Run(gctx, k.target, executor.Command{
-		ID: k.rec.ID, Argv: k.rec.Step.Command(), Input: secret, Offset: k.rec.Size,
-		Started: k.rec.Begun, StartBy: k.startBy(), Sent: k.maybeSent,
-	}, k)
+	exit, err := w.Runner.Run(gctx, k.target, k.command(secret), k)
 	detach()
 	<-watched
 	if errors.Is(k.cutReason(), driver.ErrEnded) {
 		return executor.Exit{State: executor.Lost, Why: driver.ErrEnded.Error()}, nil
+	}
+	return exit, w.readExit(ctx, k.rec, exit, err)
+}
+
+// command returns the step as a durable command that goes on from its record.
+func (k *stepRecorder) command(secret string) executor.Command {
+	return executor.Command{
+		ID: k.rec.ID, Argv: k.rec.Step.Command(), Input: secret, Offset: k.rec.Size,
+		Started: k.rec.Begun, StartBy: k.startBy(), Sent: k.maybeSent,
+	}
+}
+
+// runToItsEnd is runDurably for a command that must not be interrupted. A cancel only keeps it from beginning. A command that has
+// exceeded its time limit fails once it has ended.
+func (w *Worker) runToItsEnd(ctx context.Context, d *driver.Driver, k *stepRecorder, secret string, cancelled bool) (executor.Exit, error) {
+	command, known := k.command(secret), runs.Run{ID: k.run}
+	if cancelled { // After StartBy, the executor revokes a command that hasn't begun, and follows one that has.
+		command.StartBy = time.Unix(1, 0)
+	}
+	if cancelled || k.rec.Step.Always {
+		known.Cancel = &runs.Decision{}
+	}
+	overdue := time.AfterFunc(max(k.left(), min(k.limit(), watchAtLeast)), func() {
+		k.setCut(reach.TooSlow(k.limit(), nil))
+		k.remark("the step has exceeded its time limit. It must not be interrupted, so alsbot waits for its end and stops then")
+	})
+	attached, stop := d.CancelOnDecision(ctx, w.Ledger, known)
+	exit, err := w.Runner.Run(attached, k.target, command, k)
+	decision := context.Cause(attached)
+	stop()
+	overdue.Stop()
+	switch {
+	case errors.Is(decision, driver.ErrEnded):
+		return executor.Exit{State: executor.Lost, Why: driver.ErrEnded.Error()}, nil
+	case errors.Is(decision, driver.ErrCancelled) && err != nil:
+		k.maybeSent = true
+		return w.runToItsEnd(ctx, d, k, secret, true)
+	case cancelled && exit.State == executor.NotBegun:
+		exit.State = executor.Revoked
 	}
 	return exit, w.readExit(ctx, k.rec, exit, err)
 }

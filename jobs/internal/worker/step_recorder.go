@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"alsbot/als"
 	"alsbot/executor"
 	"alsbot/internal/gate"
 	"alsbot/jobs/internal/reach"
@@ -32,8 +33,10 @@ type stepRecorder struct {
 	rec     *runs.StepRecord
 	target  executor.Target
 
+	attempted            time.Time // when this attempt began
 	committed, signalled time.Time
 	stale                bool // an earlier attempt has left a remark on the run
+	onlyReads            bool // the run is a read, whose steps are stored only with its verdict
 
 	mu        sync.Mutex // guards what the step's guard reads
 	maybeSent bool       // a start may have reached the node without alsbot knowing
@@ -66,9 +69,13 @@ func (k *stepRecorder) maxSize() int64 {
 func (k *stepRecorder) left() time.Duration { return time.Until(k.rec.Started.Add(k.limit())) }
 
 // startBy returns the latest time at which the step may begin, because nobody expects it later. A clean-up step has no such time.
+// An undrain step is welcome late too, so its time counts from each attempt.
 func (k *stepRecorder) startBy() time.Time {
-	if k.rec.Step.Always {
+	switch {
+	case k.rec.Step.Always:
 		return time.Time{}
+	case k.rec.Step.Turn.Phase == als.PhaseUndrain:
+		return k.attempted.Add(gate.StartBy)
 	}
 	return k.rec.Started.Add(gate.StartBy)
 }

@@ -29,7 +29,7 @@ func (w *Worker) readTogether(ctx context.Context, d *driver.Driver, r *runs.Run
 	reading, stop := w.untilDecision(ctx, d, r.ID, r.Steps[first].Step) // A driver has only one signal, so the steps share the watch.
 	defer stop()
 	read := func(ctx context.Context, _ *driver.Driver, k *stepRecorder, cancelled bool) (executor.Exit, error) {
-		return w.readUntil(ctx, reading, k, cancelled)
+		return w.readPatiently(ctx, reading, k, cancelled)
 	}
 	// The first step may end the run and store all its steps. It gets its own copy, because the other steps change meanwhile.
 	own := *r

@@ -74,22 +74,26 @@ func (w *Worker) verify(ctx, probing context.Context, op als.Operation, r runs.R
 // resultsIfMoved returns failed results for the verification if the config now leads to other machines than the steps ran on.
 // Otherwise it returns nil.
 func (w *Worker) resultsIfMoved(r runs.Run) als.Results {
+	moved := w.movedNode(r, r.Plan.Verify)
+	if moved == "" {
+		return nil
+	}
 	var out als.Results
-	moved := ""
 	for _, s := range r.Plan.Verify {
+		out = append(out, als.Result{Key: s.ResultKey(), Step: s.Name, Node: s.Node, Trouble: "the config has changed: " + moved})
+	}
+	return out
+}
+
+// movedNode says, as a clause, how the config now leads one of some probes to another machine than a change's plan names.
+func (w *Worker) movedNode(r runs.Run, probes []als.Step) (moved string) {
+	for _, s := range probes {
 		t, err := w.target(r.Cluster, s)
 		if err == nil && r.Effect != als.Read && s.Copy == nil {
 			moved = cmp.Or(moved, r.Plan.Moved(reach.TargetOf(s.Node, t)))
 		}
-		out = append(out, als.Result{Key: s.ResultKey(), Step: s.Name, Node: s.Node})
 	}
-	if moved == "" {
-		return nil
-	}
-	for i := range out {
-		out[i].Trouble = "the config has changed: " + moved
-	}
-	return out
+	return moved
 }
 
 func ignoreIfDone(ctx context.Context, err error) error {
@@ -158,13 +162,8 @@ func (w *Worker) results(ctx context.Context, r runs.Run) (als.Results, error) {
 		if s.Ended.IsZero() {
 			continue
 		}
-		res := s.Step.Result()
-		res.Trouble, res.Fix, res.Began = s.Trouble, s.Fix, s.Started
-		if s.Exit != nil {
-			res.Exit = *s.Exit
-		}
+		res := s.Result()
 		res.Cut = s.Size > reach.MaxResultSize
-		res.NotBegun = s.Exit == nil && !s.Begun && !s.Step.Repeatable
 		var err error
 		if res.Output, err = w.Outputs.Tail(ctx, s, reach.MaxResultSize); err != nil {
 			if ctx.Err() != nil || time.Since(s.Ended) < readPatience {

@@ -72,6 +72,7 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 	if err != nil {
 		return planner.FailRun(ctx, w.Ledger, r.ID, err)
 	}
+	resume(&r)
 	for i := range r.Steps {
 		s := &r.Steps[i]
 		if !s.Ended.IsZero() || r.Skips(i) && i != r.InFlight() {

@@ -14,6 +14,7 @@ import (
 	"alsbot/als/internal/kernel"
 	"alsbot/als/internal/probe"
 	"alsbot/als/internal/prose"
+	"alsbot/als/internal/roll"
 	"alsbot/als/kato"
 	"alsbot/als/state"
 )
@@ -85,7 +86,11 @@ func withFirstDEA(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 	dea := p.Roles[i].Node
 	// Every version of kato can patch the node on which it runs.
 	r.Flags = map[string][]string{kernel.FlagNode: {dea}, probe.FlagOnlyThis: {""}}
-	p.Steps = slices.Insert(p.Steps, 0, stepFirst.Step(dea, patchArgv(r, c)))
+	steps := []kernel.Step{roll.Bare(dea, stepFirst.Step(dea, patchArgv(r, c)))}
+	for _, s := range p.Steps { // kato itself goes through the other nodes, so they share one turn.
+		steps = append(steps, roll.Bare("the other nodes", s))
+	}
+	p.Steps = steps
 	p.Facts = append(p.Facts, kernel.Fact{Key: impact.FactFirstDEA, Name: "first", Value: dea})
 	p.Between = slices.Concat(instanceProbes(c), patchNodesProbe(c, probe.PatchNodesAfterID),
 		[]kernel.Step{patchesProbe(r, c, probe.PatchesAfterID)})

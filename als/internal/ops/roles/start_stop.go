@@ -13,6 +13,7 @@ import (
 	"alsbot/als/internal/precheck"
 	"alsbot/als/internal/probe"
 	"alsbot/als/internal/prose"
+	"alsbot/als/internal/roll"
 	"alsbot/als/kato"
 	"alsbot/als/state"
 )
@@ -214,7 +215,11 @@ func startStopSteps(r kernel.Request, c kernel.Cluster, pairs []kernel.RoleOnNod
 		// If one node fails, a start or stop continues with the others, and the
 		// new status tells which failed. A restart ends there: if roles do not
 		// come back on one node, the next node must not go down too.
-		steps = append(steps, kernel.Step{Key: id.Key, Name: id.Label, Node: kernel.Core, Argv: argv, Tolerate: r.Operation != opRestartName})
+		if step := id.Step(kernel.Core, argv); r.Operation == opRestartName {
+			steps = append(steps, roll.Bare(ip, step))
+		} else {
+			steps = append(steps, step.Tolerated())
+		}
 	}
 	return steps
 }

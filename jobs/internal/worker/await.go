@@ -1,0 +1,164 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"alsbot/als"
+	"alsbot/executor"
+	"alsbot/internal/gate"
+	"alsbot/jobs/internal/driver"
+	"alsbot/jobs/internal/reach"
+	"alsbot/runs"
+)
+
+// This file has the steps that wait: for healthy nodes, in a pause, or for a command to end as expected.
+
+// watchEvery is how often a step that waits records that alsbot is still there.
+const watchEvery = time.Minute
+
+// obstacle says, as a clause, why a run can't go on yet; "" if it can. waits is true if the obstacle may soon go away.
+type obstacle func() (why string, waits bool, err error)
+
+// await looks until the obstacle is gone or final, or the patience is over, and returns the last obstacle. It also returns when ctx
+// ends, so the caller must check ctx before it believes the answer.
+func await(ctx context.Context, patience time.Duration, look obstacle) (string, error) {
+	for until := time.Now().Add(patience); ; {
+		why, waits, err := look()
+		if err != nil || why == "" || !waits || time.Now().After(until) {
+			return why, err
+		}
+		select {
+		case <-ctx.Done():
+			return why, nil
+		case <-time.After(verifyPause):
+		}
+	}
+}
+
+// stillWatching records from time to time that alsbot is attending to step i, so that the next start can tell an absence from a
+// long wait.
+func (w *Worker) stillWatching(ctx context.Context, run string, i int, s *runs.StepRecord) error {
+	if time.Since(s.Started) < watchEvery || time.Since(s.Watched) < watchEvery {
+		return nil
+	}
+	s.Watched = time.Now().UTC().Round(0)
+	return w.putStep(ctx, run, i, *s)
+}
+
+// resume prepares the steps of a change that an earlier attempt has left. It marks as late a step that has long been unattended, if
+// no record on its node will show that. It also repeats the check of the other nodes if nothing has followed that check yet.
+func resume(r *runs.Run) {
+	for i := range r.Steps {
+		s := &r.Steps[i]
+		if s.Step.Turn.Phase == als.PhaseOthers && s.Exit != nil && !r.Steps[i+1].Sent && r.Steps[i+1].Ended.IsZero() {
+			s.Watched, s.Ended, s.Exit = s.Ended, time.Time{}, nil
+		}
+		if !s.Sent || !s.Ended.IsZero() || s.Step.Patience == 0 && (s.Step.Turn.Node == "" || !s.Step.Repeatable) {
+			continue
+		}
+		attended := cmp.Or(s.Watched, s.Started)
+		if s.Step.Turn.Phase == als.PhasePause {
+			attended = s.Started.Add(s.Step.Patience)
+		}
+		s.Late = s.Late || time.Since(attended) > gate.StartBy
+	}
+}
+
+// begin records that a step which alsbot carries out itself has begun, and shows it.
+func (w *Worker) begin(ctx context.Context, r *runs.Run, i int) error {
+	s := &r.Steps[i]
+	s.Sent, s.Started = true, cmp.Or(s.Started, time.Now().UTC().Round(0))
+	if err := w.putStep(ctx, r.ID, i, *s); err != nil {
+		return err
+	}
+	w.Signal(r.ID)
+	return nil
+}
+
+// runWait carries out a step of a roll that sends no command of its own: a check of health, or a pause.
+func (w *Worker) runWait(ctx context.Context, d *driver.Driver, r *runs.Run, i int) error {
+	if err := w.begin(ctx, r, i); err != nil {
+		return err
+	}
+	waiting, stop := d.CancelOnDecision(ctx, w.Ledger, *r)
+	defer stop()
+	var why string
+	var err error
+	if s := r.Steps[i]; s.Step.Turn.Phase == als.PhasePause {
+		select {
+		case <-waiting.Done():
+		case <-time.After(min(s.Step.Patience, time.Until(s.Started.Add(s.Step.Patience)))):
+		}
+	} else {
+		why, err = await(waiting, s.Step.Patience, func() (string, bool, error) { return w.checkHealth(ctx, waiting, r, i) })
+	}
+	switch cause := context.Cause(waiting); {
+	case err != nil, ctx.Err() != nil, errors.Is(cause, driver.ErrEnded):
+		return cmp.Or(err, cause)
+	case cause != nil:
+		return w.endStep(ctx, r, i, executor.Exit{}, cause)
+	case why != "":
+		return w.endStep(ctx, r, i, executor.Exit{}, errors.New(why))
+	}
+	return w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
+}
+
+// checkHealth is the obstacle of a step that waits for healthy nodes. Before a node's turn it also asks the gate. It does that last,
+// so that the answer is new when the node leaves service.
+func (w *Worker) checkHealth(ctx, probing context.Context, r *runs.Run, i int) (why string, waits bool, err error) {
+	s := &r.Steps[i]
+	if err := w.stillWatching(ctx, r.ID, i, s); err != nil {
+		return "", false, err
+	}
+	probes := als.HealthProbes(r.Cluster, *r.Plan, s.Step)
+	if moved := w.movedNode(*r, probes); moved != "" {
+		return "the config has changed: " + moved, false, nil
+	}
+	seen, err := w.Prober.Probe(probing, r.Cluster, probes)
+	if err != nil {
+		return "", false, err
+	}
+	if s.Step.Turn.Phase == als.PhaseOthers {
+		if ans, err := w.Recheck.Queues.ConsultGate(ctx, *r, gate.NextNode, gate.Found{}); err != nil || ans.Ends() {
+			return ans.Why, false, err
+		}
+	}
+	return als.Unhealthy(r.Cluster, *r.Plan, s.Step, seen), true, nil
+}
+
+// readPatiently is readUntil for a step that may have patience. Such a step runs again until it ends as expected.
+func (w *Worker) readPatiently(ctx, reading context.Context, k *stepRecorder, cancelled bool) (exit executor.Exit, trouble error) {
+	if k.rec.Step.Patience == 0 || cancelled {
+		return w.readUntil(ctx, reading, k, cancelled)
+	}
+	_, err := await(reading, k.rec.Step.Patience, func() (string, bool, error) {
+		exit, trouble = w.readUntil(ctx, reading, k, false)
+		if trouble == nil && w.unmet(ctx, *k.rec, exit) == nil {
+			return "", false, nil
+		}
+		if k.onlyReads {
+			return "not yet", true, nil
+		}
+		return "not yet", true, w.stillWatching(ctx, k.run, k.i, k.rec)
+	})
+	if why := context.Cause(reading); errors.Is(why, driver.ErrCancelled) || errors.Is(why, driver.ErrEnded) {
+		k.setCut(why)
+	}
+	return exit, cmp.Or(err, trouble)
+}
+
+// unmet returns an error if a command that has ended doesn't meet the Expect of its step.
+func (w *Worker) unmet(ctx context.Context, s runs.StepRecord, exit executor.Exit) (err error) {
+	res := s.Step.Result()
+	res.Exit, res.Cut = exit.Status, s.Size > reach.MaxResultSize
+	if res.Output, err = w.Outputs.Tail(ctx, s, reach.MaxResultSize); err != nil {
+		return err
+	}
+	if why := als.Unmet(s.Step, res); why != "" {
+		return errors.New(why)
+	}
+	return nil
+}

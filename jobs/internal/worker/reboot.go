@@ -1,0 +1,219 @@
+package worker
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"alsbot/als"
+	"alsbot/executor"
+	"alsbot/jobs/internal/driver"
+	"alsbot/jobs/internal/reach"
+	"alsbot/runs"
+)
+
+// This file reboots a node once. The node's boot ID is stored before the order is sent, the node obeys only while it has that ID,
+// and only another well-formed ID proves the reboot. Until then, no error of the connection says anything about the outcome.
+
+const (
+	// contactLimit limits each call to a node that may be going down, because its connection can hang instead of breaking.
+	contactLimit = 20 * time.Second
+	// firstContact is how long alsbot tries to read the boot ID before the order.
+	firstContact = 30 * time.Second
+)
+
+// reboot is one attempt to carry out a step that reboots. After a crash, the next attempt goes on from the step's record.
+type reboot struct {
+	w *Worker
+	r *runs.Run
+	k *stepRecorder
+
+	sent    bool          // The order may have reached the node.
+	running bool          // The order's command ran at the last look.
+	over    bool          // The order's command has ended, or the node has lost it.
+	refusal error         // why the order seems to have failed
+	exit    executor.Exit // how the order has failed
+}
+
+// skipNeedlessReboot ends a step that reboots only if needed, unless its node has said that it needs it.
+func (w *Worker) skipNeedlessReboot(ctx context.Context, r *runs.Run, i int) (skipped bool, err error) {
+	s := &r.Steps[i]
+	if s.Step.If == "" {
+		return false, nil
+	}
+	asked := runs.Run{Steps: slices.DeleteFunc(slices.Clone(r.Steps[:i]), func(o runs.StepRecord) bool {
+		return o.Step.Key != s.Step.If || o.Step.Node != s.Step.Node
+	})}
+	answers, err := w.results(ctx, asked)
+	if err != nil || als.RebootWanted(s.Step, answers) {
+		return false, err
+	}
+	s.Started, s.Reboot.State = time.Now().UTC().Round(0), als.RebootNeedless
+	return true, w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
+}
+
+// runReboot carries out a step that reboots its node, and records what became of it. Its outcome is never unknown.
+func (w *Worker) runReboot(ctx context.Context, d *driver.Driver, r *runs.Run, i int) error {
+	s := &r.Steps[i]
+	s.Started = cmp.Or(s.Started, time.Now().UTC().Round(0))
+	target, err := w.target(r.Cluster, s.Step)
+	target = TargetAsSent(target, *s)
+	if err == nil { // This holds for a begun step too: another machine has another boot ID, which would pass for a reboot.
+		err = checkTarget(r, runs.StepRecord{Step: s.Step}, target)
+	}
+	if err != nil {
+		return w.endStep(ctx, r, i, executor.Exit{}, err)
+	}
+	b := &reboot{w: w, r: r, sent: s.Sent}
+	b.k = &stepRecorder{w: w, ctx: ctx, run: r.ID, i: i, rec: s, target: target, attempted: time.Now()}
+	waiting, stop := d.CancelOnDecision(ctx, w.Ledger, *r)
+	defer stop()
+	trouble, err := b.carryOut(ctx, waiting)
+	switch cause := context.Cause(waiting); {
+	case err != nil, ctx.Err() != nil, errors.Is(cause, driver.ErrEnded):
+		return cmp.Or(err, cause)
+	case trouble == nil:
+		return w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
+	case cause != nil:
+		trouble = cause
+	}
+	b.withdraw(ctx)
+	return w.endStep(ctx, r, i, b.exit, trouble)
+}
+
+// carryOut returns the trouble with which the step fails, or nil. err is a fault of alsbot's own, after which the driver tries again.
+func (b *reboot) carryOut(ctx, waiting context.Context) (trouble, err error) {
+	s := b.k.rec
+	if !s.Sent {
+		from, trouble := b.firstBootID(waiting)
+		if trouble != nil {
+			return trouble, nil
+		}
+		if !als.MayReboot(b.r.Cluster, s.Step.Node, from) {
+			s.Reboot.State = als.RebootSpared
+			return nil, nil
+		}
+		s.Reboot, s.Place = als.Reboot{State: als.RebootOrdered, From: from}, RunsDirID(b.k.target)
+	}
+	if err := cmp.Or(b.k.loadEarlierOutput(), b.w.begin(ctx, b.r, b.k.i)); err != nil {
+		return nil, err
+	}
+	for again := true; again && err == nil; {
+		_, err = await(waiting, s.Step.Patience, func() (why string, waits bool, err error) {
+			if trouble, waits = b.look(waiting); trouble == nil {
+				return "", false, nil
+			}
+			again = waits
+			return trouble.Error(), waits && !b.running, b.w.stillWatching(ctx, b.r.ID, b.k.i, s)
+		})
+		again = again && trouble != nil && b.running && waiting.Err() == nil // The patience counts from the end of the command.
+	}
+	return trouble, err
+}
+
+// firstBootID reads the ID that the node has before the order.
+func (b *reboot) firstBootID(ctx context.Context) (id string, trouble error) {
+	_, err := await(ctx, firstContact, func() (string, bool, error) {
+		if id, trouble = b.bootID(ctx); trouble == nil {
+			return "", false, nil
+		}
+		return trouble.Error(), !hasOtherHostKey(trouble), nil
+	})
+	return id, cmp.Or(err, trouble)
+}
+
+// bootID asks the node for its boot ID. It records no lost contact, which is expected during a reboot.
+func (b *reboot) bootID(ctx context.Context) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, contactLimit)
+	defer cancel()
+	out := &reach.Tail{Keep: promptTail, Limit: reach.MaxResultSize}
+	if _, err := b.w.Runner.Exec(ctx, b.k.target, als.BootProbe(b.k.rec.Step.Node).Command(), out); err != nil {
+		return "", err
+	}
+	if id := als.BootID(out.Bytes()); id != "" {
+		return id, nil
+	}
+	return "", errors.New("its boot ID can't be read")
+}
+
+func hasOtherHostKey(err error) bool {
+	var e *executor.Error
+	return errors.As(err, &e) && e.Kind == executor.HostKey
+}
+
+// look reads the boot ID, and sends or follows the order while the node has its old one. It returns nil once the node has rebooted.
+// Otherwise it returns the trouble with which the step ends if alsbot stops waiting now.
+func (b *reboot) look(ctx context.Context) (trouble error, waits bool) {
+	s := b.k.rec
+	id, err := b.bootID(ctx)
+	b.running = false
+	switch {
+	case err == nil && id != s.Reboot.From:
+		s.Reboot.State = als.RebootProved
+		return nil, false
+	case b.r.Cancel != nil && !s.Step.Always:
+		return driver.ErrCancelled, false
+	case hasOtherHostKey(err):
+		return &als.Refusal{Text: "the node's host key has changed", Next: als.Advise(
+			"find out why, and if the new key is the node's own, run %s on the alsbot host", als.Typed("alsbot trust"))}, false
+	case err != nil:
+		return &als.Refusal{Text: "the node didn't come back within " + als.Duration(s.Step.Patience),
+			Next: als.Advise("look at the console of %s", als.NodeName(s.Step.Node))}, true
+	case b.refusal != nil: // The node is still up, so the order hasn't just been cut off by the shutdown.
+		s.Reboot.State = als.RebootRefused
+		return b.refusal, false
+	case !b.over:
+		b.order(ctx)
+	}
+	if b.running && b.k.left() < 0 {
+		return reach.TooSlow(b.k.limit(), nil), false
+	}
+	return fmt.Errorf("the node still has its old boot ID after %s", als.Duration(s.Step.Patience)), true
+}
+
+// order starts the order on the node, or attaches to it for a while. It is a durable command, so the node starts it only once.
+func (b *reboot) order(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, contactLimit)
+	defer cancel()
+	s := b.k.rec
+	exit, err := b.w.Runner.Run(ctx, b.k.target, executor.Command{
+		ID: s.ID, Argv: als.RebootOrder(s.Step, s.Reboot.From), Input: b.w.Config.Secret(s.Step.Secret).Reveal(),
+		Offset: s.Size, Started: s.Begun, StartBy: b.k.startBy(), Sent: b.sent,
+	}, expectingOutage{b.k})
+	b.sent, b.over, b.running = true, exit.State != "", exit.State == "" && s.Begun && ctx.Err() != nil
+	const bySignal = 128 // A shutdown ends the command that has ordered it.
+	var refused *executor.Error
+	switch {
+	case exit.State == executor.Finished && exit.Status != 0 && exit.Status < bySignal:
+		b.exit, b.refusal = exit, b.w.unmet(b.k.ctx, *s, exit)
+	case exit.State == executor.NotBegun, exit.State == executor.Revoked:
+		b.refusal = errors.New("the order wasn't sent in time")
+	case !s.Begun && errors.As(err, &refused) &&
+		slices.Contains([]executor.Kind{executor.Setup, executor.Unsafe, executor.Space, executor.Foreign, executor.Conflict}, refused.Kind):
+		b.refusal = err
+	}
+}
+
+// withdraw ends an order that may still run or begin. A node that doesn't answer is left alone.
+func (b *reboot) withdraw(ctx context.Context) {
+	if !b.sent || b.over {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, contactLimit)
+	defer cancel()
+	if err := b.w.Runner.Cancel(ctx, b.k.target, b.k.rec.ID, CancelGrace); err != nil {
+		b.w.Log.Info("withdrawing the order to reboot", "run", b.r.ID, "node", b.k.target.Name, "error", err)
+	}
+}
+
+// expectingOutage records a command whose node is going to drop the connection.
+type expectingOutage struct{ *stepRecorder }
+
+// Link implements executor.Sink. A lost connection is no news.
+func (expectingOutage) Link(error) {}
+
+// Orphan implements executor.Sink. The exit status doesn't matter.
+func (expectingOutage) Orphan() {}
