@@ -35,6 +35,8 @@ var Operations = Catalogue{
 	patch.Revert,
 	patch.Reset,
 	system.Status,
+	system.Patch,
+	system.Reboot,
 	backup.ExportCluster,
 	backup.ExportNode,
 	restore.ImportCluster,

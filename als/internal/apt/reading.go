@@ -15,11 +15,9 @@ import (
 // Package is a version to install. A package of a foreign architecture has that in its name, as in libm:i386.
 type Package struct {
 	Name, Version string
-	Old           string // the installed version; "" for a new package
+	New           bool   // The package isn't installed yet.
+	Old           string // the installed version, if it is known
 }
-
-// IsNew reports whether the package isn't installed yet.
-func (p Package) IsNew() bool { return p.Old == "" }
 
 // Update is a newer version of an installed package.
 type Update struct {
@@ -56,9 +54,10 @@ type Reading struct {
 	Updates        []Update
 	Plan           []Package // what apt would install, sorted by name
 
-	Changed   []string // the packages whose line in dpkg's list an installation has changed
-	Kept      []string // the new .dpkg-dist and .ucf-dist files
-	MarksLost bool     // apt's auto marks couldn't be restored
+	Newer     map[string]string // the installed versions that are above the planned ones
+	Changed   []string          // the packages whose line in dpkg's list an installation has changed
+	Kept      []string          // the new .dpkg-dist and .ucf-dist files
+	MarksLost bool              // apt's auto marks couldn't be restored
 }
 
 const (
@@ -87,7 +86,7 @@ var heldWords = map[string]string{
 
 // Read reads the result of ReadCommand or InstallCommand.
 func Read(res kernel.Result) Reading {
-	r := Reading{Reboot: kernel.RebootUnknown, ListsAge: -1, Installed: map[string]Installed{}}
+	r := Reading{Reboot: kernel.RebootUnknown, ListsAge: -1, Installed: map[string]Installed{}, Newer: map[string]string{}}
 	ended, understood := false, true
 	for _, line := range kato.Lines(res.Output) {
 		fields, ours := strings.CutPrefix(line, "apt:")
@@ -122,7 +121,7 @@ func (r *Reading) takePackage(word, rest string) bool {
 		if m == nil {
 			return false
 		}
-		r.Plan = append(r.Plan, Package{Name: m[1], Old: m[2], Version: m[3]})
+		r.Plan = append(r.Plan, Package{Name: m[1], New: m[2] == "", Old: m[2], Version: m[3]})
 	case "update":
 		m := updateLine.FindStringSubmatch(rest)
 		if m == nil || m[5] != "" && heldWords[m[5]] == "" {
@@ -140,6 +139,9 @@ func (r *Reading) takePackage(word, rest string) bool {
 		if m := haveLine.FindStringSubmatch(rest); m != nil {
 			r.Installed[m[1]] = Installed{Version: m[2], State: m[3]}
 		}
+	case "newer":
+		name, version, _ := strings.Cut(rest, " ")
+		r.Newer[name] = kato.QuotedName(version, 200)
 	case "changed":
 		r.Changed = append(r.Changed, kato.QuotedName(rest, 100))
 	}

@@ -69,12 +69,22 @@ const (
 func InstallCommand(stage Stage, packages []Package) []string {
 	args := []string{string(stage)}
 	for _, p := range packages {
-		if p.IsNew() {
+		if p.New {
 			p.Name = "+" + p.Name
 		}
 		args = append(args, p.Name+"="+p.Version)
 	}
 	return kernel.Script(installScript, "apt-install", args...)
+}
+
+// PackagesOf returns the packages of a command that InstallCommand has made.
+func PackagesOf(argv []string) (packages []Package) {
+	for _, arg := range argv[min(len(argv), len(InstallCommand(Check, nil))):] {
+		arg, added := strings.CutPrefix(arg, "+")
+		name, version, _ := strings.Cut(arg, "=")
+		packages = append(packages, Package{Name: name, Version: version, New: added})
+	}
+	return packages
 }
 
 // RebootNeedCommand returns a command that prints whether the node needs a reboot: reboot=yes, reboot=no or reboot=unknown.

@@ -23,6 +23,9 @@ func Question(r kernel.Request, c kernel.Cluster, p kernel.Plan) string {
 	for _, f := range p.Facts {
 		w["{"+f.StableKey()+"}"] = []string{strings.Replace(f.Value, NewestKnown, "the newest version", 1)}
 	}
+	if p.Brief.What != "" {
+		w["{what}"] = []string{p.Brief.What}
+	}
 	if names := p.FactByKey("patches"); names.Value != "" {
 		w["{patches}"] = []string{prose.NameOrCount(names.Items(), "patch")}
 	}
@@ -50,6 +53,9 @@ var placeholderPattern = regexp.MustCompile(`\{.*?\}`)
 
 // Risk says in one sentence what the worst consequence of a plan is for users.
 func Risk(p kernel.Plan) string {
+	if p.Brief.Risk != "" {
+		return p.Brief.Risk
+	}
 	i := Of(p)
 	switch op := kernel.Lookup(p.Operation); {
 	case p.Effect == kernel.Destroy, op.Loses != "":
@@ -81,6 +87,9 @@ func Risk(p kernel.Plan) string {
 
 // Extent says which roles a plan stops, and how long that takes.
 func Extent(p kernel.Plan) string {
+	if p.Brief.Extent != "" {
+		return p.Brief.Extent
+	}
 	var said []string
 	i := Of(p)
 	if roles, _ := kernel.GroupByRole(p.Roles); len(i.Stops) > 0 {

@@ -27,7 +27,8 @@ find_missing() {
     if [ -z "$have" ]; then
       [ "$name" != "${name#+}" ] || stop removed "$name"
       added="$added ${name#+}"
-    elif [ "$have" = "${version#*=}" ] || dpkg --compare-versions "$have" gt "${version#*=}"; then continue
+    elif [ "$have" = "${version#*=}" ]; then continue
+    elif dpkg --compare-versions "$have" gt "${version#*=}"; then say newer "${name#+}" "$have"; continue
     elif [ "$selection" = hold ]; then stop hold "${name#+}"
     fi
     missing="$missing ${version#+}"
