@@ -156,7 +156,7 @@ func (a *alerter) noteRoles(check rolesCheck) error {
 		return a.alertRoles(check)
 	case a.RolesDown && check.down != nil && len(found)+len(a.Told) == 0:
 		a.RolesDown = false
-		return a.tell(config.OnRolesDown, "✅", recovered(a.cluster.Name, check))
+		return a.tell(config.OnRolesDown, "✅", recovered(a.cluster, check))
 	}
 	return nil
 }
@@ -167,7 +167,7 @@ func (a *alerter) alertRoles(check rolesCheck) error {
 	if err = errors.Join(err, known.ReadLooks(a.tx)); err != nil {
 		return err
 	}
-	text := rolesProblem(known.Health(a.now).Roles, check)
+	text := rolesProblem(known, a.now, check)
 	if text == "" { // A newer reading has found that all roles run.
 		return nil
 	}
@@ -177,9 +177,13 @@ func (a *alerter) alertRoles(check rolesCheck) error {
 }
 
 // rolesProblem returns what a cluster's health says is wrong with its roles, without a full stop; "" if nothing is.
-func rolesProblem(roles report.Part, check rolesCheck) string {
+func rolesProblem(c report.Cluster, now time.Time, check rolesCheck) string {
+	roles, unread := c.Health(now).Roles, "its roles can't be read: "
+	if c.IsHosts() {
+		unread = "its hosts can't be checked: "
+	}
 	if check.down == nil {
-		return "its roles can't be read: " + strings.TrimSuffix(kato.Printable(check.verdict.Summary, 300), ".")
+		return unread + strings.TrimSuffix(kato.Printable(check.verdict.Summary, 300), ".")
 	}
 	if i := slices.IndexFunc(roles.Concerns, func(c report.Concern) bool { return c.Kind == report.Roles }); i >= 0 {
 		return roles.Concerns[i].Text
@@ -188,9 +192,11 @@ func rolesProblem(roles report.Part, check rolesCheck) string {
 }
 
 // recovered says that an alert about roles is over.
-func recovered(cluster string, check rolesCheck) string {
-	text := "@" + cluster + " has recovered. " + check.verdict.Data.Roles.Text
-	if len(check.down) > 0 {
+func recovered(c config.Cluster, check rolesCheck) string {
+	text := "@" + c.Name + " has recovered. " + check.verdict.Data.Roles.Text
+	if len(check.down) > 0 && c.IsHosts() {
+		text += " That is expected while a run works on the hosts."
+	} else if len(check.down) > 0 {
 		text += " That is expected after a run that stops or restarts roles."
 	}
 	return text
