@@ -14,6 +14,9 @@ import (
 
 var wordsOfALS = regexp.MustCompile(`\bALS\b|(?i:\b(kato|core|roles?|export|maintenance mode|helion|stackato)\b)`)
 
+// noWatch saves the processes of the periodic check in tests in which days pass.
+const noWatch = "watch: {every: 0s}\n"
+
 // screens has the screens of a cluster's health.
 type screens struct {
 	*bubble.Bubble
@@ -73,7 +76,7 @@ func (s screens) upToDate(command string, want runs.State, hosts ...string) {
 }
 
 func TestUpdatesOfHostsAreGoodOnlyWhileAllAreKnown(t *testing.T) {
-	onHosts(t, bubble.Config{}, func(s screens) {
+	onHosts(t, bubble.Config{More: noWatch}, func(s screens) {
 		s.show(`3 hosts healthy · updates not read yet.*LIST.*updates not read yet.*HOME.*❓`)
 		s.upToDate("os status --node web1", runs.Succeeded, "web1")
 		s.show(`LIST.*updates unknown: web2 hasn't been read`)
@@ -117,11 +120,12 @@ func TestAlertsTellOneHostFromTheWholeCluster(t *testing.T) {
 func TestAProcedureThatProducesAFileIsTheBackupOfHosts(t *testing.T) {
 	file := t.TempDir() + "/site-{RUN}.dump"
 	dump := `procedures: [{name: dump site, summary: dump the site, effect: change, steps: [{name: dump, on: web1,
-  run: [sh, -c, 'seq 9000 >"$1"', dump, "` + file + `"], produces: "` + file + `"}]}]`
-	onHosts(t, bubble.Config{More: dump}, func(s screens) {
+  run: [sh, -c, 'seq 9000 >"$1"', dump, "` + file + `"], produces: "` + file + `"}],
+  verify: [{name: it has data, on: web1, run: [test, -s, "` + file + `"]}]}]`
+	onHosts(t, bubble.Config{More: noWatch + dump}, func(s screens) {
 		s.show(`@web: no backup.*HOME.*no backup.*Back up`)
 		s.Ended(s.Say(scene.Ann, "dump site").Run, runs.Succeeded)
-		s.show(`@web: backup \d\d:\d\d UTC, .*verified.*HOME.*Last verified backup`)
+		s.show(`@web: backup \d\d:\d\d UTC, .*verified.*HOME.*Last backup`)
 		s.Sleep(30 * time.Hour)
 		s.See(`its last backup is .* old.*dump site @web`)
 	})

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -42,6 +43,7 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 	}
 	var rows []row
 	var todo []string
+	head, where := whereColumn(seen)
 	err = c.Store.View(ctx, func(tx store.Tx) error {
 		for _, cluster := range seen {
 			queueText, next, err := queueState(tx, cluster.Name)
@@ -57,20 +59,25 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 			}
 			h := known.Health(cluster.Now())
 			rows = append(rows, row{h.Rank(),
-				[]string{"@" + cluster.Name, cmp.Or(cluster.Core, als.Count(len(cluster.Hosts), "host")), queueText, lastBackupWords(known), healthWords(h)}})
+				[]string{"@" + cluster.Name, where(cluster), queueText, lastBackupWords(known), healthWords(h)}})
 		}
 		return nil
 	})
 	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(a.rank, b.rank) })
-	where := "HOSTS"
-	if slices.ContainsFunc(seen, func(c config.Cluster) bool { return !c.IsHosts() }) || len(seen) == 0 {
-		where = "CORE"
-	}
-	t := newTable("CLUSTER", where, "QUEUE", "LAST VERIFIED BACKUP", "HEALTH")
+	t := newTable("CLUSTER", head, "QUEUE", "LAST VERIFIED BACKUP", "HEALTH")
 	for _, r := range rows {
 		t.row(r.cells...)
 	}
 	return t.answer(strings.Join(todo, "\n")), err
+}
+
+// whereColumn returns the head and the cells of the column that says where clusters are. Plain hosts have no core, so they are
+// counted if all clusters consist of them.
+func whereColumn(all []config.Cluster) (head string, cell func(config.Cluster) string) {
+	if len(all) == 0 || slices.ContainsFunc(all, func(c config.Cluster) bool { return !c.IsHosts() }) {
+		return "CORE", func(c config.Cluster) string { return c.Core }
+	}
+	return "HOSTS", func(c config.Cluster) string { return strconv.Itoa(len(c.Hosts)) }
 }
 
 func lastBackupWords(c report.Cluster) string {

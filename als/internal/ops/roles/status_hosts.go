@@ -90,6 +90,9 @@ func judgeHostStatus(c kernel.Cluster, rs kernel.Results) kernel.Verdict {
 		rows = append(rows, h.rows...)
 	}
 	count := &kernel.RoleCount{Down: len(bad), Text: hostsSentence(c, bad)}
+	if len(rs) > 0 {
+		count.At = rs[0].Began
+	}
 	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Table: rows, Report: prose.Table(rows), Summary: count.Text,
 		Concern: len(bad) > 0, Data: kernel.Data{Roles: count}}
 	if len(bad) == 0 {
