@@ -10,7 +10,7 @@ import (
 
 // IDParam is the parameter of the operations that take the ID of a backup.
 var IDParam = []kernel.Param{{Name: "ID", Kind: kernel.KindName, Names: kernel.NamesBackup,
-	Help: "`latest`, or the ID of an archive, as `backups` shows it: that of the run that exported it"}}
+	Help: "`latest`, or the ID of an archive, as `backups` shows it: that of the run that made it"}}
 
 // Family is the family of the operations that export and import data.
 const Family = "data"

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"alsbot/als"
@@ -26,6 +27,9 @@ var acknowledgeCommand = definition{reply: call.acknowledge, effect: als.Change,
 		"A change that had begun and didn't succeed is named by the daily report, monitoring and later requests for a week, " +
 		"until the same command succeeds, or until you acknowledge it.\n" +
 		"The daily report names a run with --break-glass until an approver other than its requester acknowledges it.",
+	AdaptToHosts: func(op *als.Operation) {
+		op.Detail = strings.Replace(op.Detail, "`status` and `history`", "`status` and `output ID`", 1)
+	},
 	Example: "acknowledge k3v9t2",
 	Params:  runParam,
 }}

@@ -29,7 +29,7 @@ func planHostStatus(r kernel.Request, c kernel.Cluster) kernel.Plan {
 	p := kernel.NewReadPlan(r)
 	for _, host := range c.IPs() {
 		p.Steps = append(p.Steps, probe.Contact(host))
-		words := kernel.Placeholders{"{RUN}": {c.Run}, "{CLUSTER}": {c.Name}, "{NODE}": {host}}
+		words := kernel.Placeholders{"{RUN}": {c.Run}, "{CLUSTER}": {c.Name}}
 		for _, t := range c.Roll.Healthy {
 			var argv []string
 			for _, word := range t.Run {
@@ -45,19 +45,19 @@ func healthID(t kernel.Task) kernel.StepID { return stepHealthy.For(t.Name, ": "
 
 // hostState is what `status` has found of one host.
 type hostState struct {
-	name    string
-	rows    [][]string // the host's rows in the table
-	silent  bool
-	problem string // a sentence without a full stop; "" if the host is healthy
-	cause   string
-	fix     kernel.Advice
+	name   string
+	rows   [][]string // the host's rows in the table
+	silent bool
+	failed string // the first check of roll.healthy that has failed, or ""
+	cause  string
+	fix    kernel.Advice
 }
 
 func readHost(c kernel.Cluster, host string, rs kernel.Results) hostState {
 	h := hostState{name: host}
 	answer, _ := rs.Of(probe.ContactID, host)
 	if f, bad := failure.Why(answer, failure.ExpectationOf(probe.Contact(host))); bad {
-		h.silent, h.problem, h.cause, h.fix = true, host+" is unreachable", f.Reason, f.Fix
+		h.silent, h.cause, h.fix = true, f.Reason, f.Fix
 		h.rows = [][]string{{host, checkContact, "unreachable"}}
 		return h
 	}
@@ -66,7 +66,7 @@ func readHost(c kernel.Cluster, host string, rs kernel.Results) hostState {
 		state := kernel.CheckPassed
 		if f, bad := failure.Why(res, failure.ExpectationOf(kernel.Step{Expect: &t.Expect})); bad {
 			state = "failed"
-			h.problem, h.cause = cmp.Or(h.problem, fmt.Sprintf("%s fails the check %q", host, t.Name)), cmp.Or(h.cause, f.Reason)
+			h.failed, h.cause = cmp.Or(h.failed, t.Name), cmp.Or(h.cause, f.Reason)
 		}
 		h.rows = append(h.rows, []string{host, t.Name, state})
 	}
@@ -79,7 +79,7 @@ func readHost(c kernel.Cluster, host string, rs kernel.Results) hostState {
 func judgeHostStatus(c kernel.Cluster, rs kernel.Results) kernel.Verdict {
 	var bad, good []hostState
 	for _, host := range c.IPs() {
-		if h := readHost(c, host, rs); h.problem != "" {
+		if h := readHost(c, host, rs); h.silent || h.failed != "" {
 			bad = append(bad, h)
 		} else {
 			good = append(good, h)
@@ -121,11 +121,7 @@ func hostsSentence(c kernel.Cluster, bad []hostState) string {
 		}
 		return fmt.Sprintf("%d of %d hosts are unreachable or unhealthy: %s.", len(bad), all, prose.UpToThree(names))
 	case len(bad) > 0:
-		var problems []string
-		for _, h := range bad {
-			problems = append(problems, h.problem)
-		}
-		return strings.Join(problems, ", and ") + "."
+		return problemsSentence(bad)
 	case all == 1 && checked:
 		return c.Nodes[0].IP + " is healthy."
 	case all == 1:
@@ -134,4 +130,24 @@ func hostsSentence(c kernel.Cluster, bad []hostState) string {
 		return fmt.Sprintf("All %d hosts are healthy.", all)
 	}
 	return fmt.Sprintf("All %d hosts answer.", all)
+}
+
+// problemsSentence names what is wrong with a few hosts. Hosts with the same problem share a clause.
+func problemsSentence(bad []hostState) string {
+	var checks, clauses []string
+	hosts := map[string][]string{}
+	for _, h := range bad {
+		checks, hosts[h.failed] = append(checks, h.failed), append(hosts[h.failed], h.name)
+	}
+	for _, check := range prose.Unique(checks) {
+		switch names := hosts[check]; {
+		case check == "":
+			clauses = append(clauses, prose.UpToThree(names)+" "+prose.IsOrAre(len(names))+" unreachable")
+		case len(names) == 1:
+			clauses = append(clauses, fmt.Sprintf("%s fails the check %q", names[0], check))
+		default:
+			clauses = append(clauses, fmt.Sprintf("%s fail the check %q", prose.UpToThree(names), check))
+		}
+	}
+	return strings.Join(clauses, ", and ") + "."
 }

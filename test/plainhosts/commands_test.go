@@ -1,0 +1,177 @@
+package plainhosts
+
+import (
+	"fmt"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"alsbot/als"
+	"alsbot/runs"
+	"alsbot/sim/bubble"
+	"alsbot/sim/node"
+	"alsbot/sim/scene"
+)
+
+func TestMain(m *testing.M) {
+	bubble.Main()
+	os.Exit(m.Run())
+}
+
+// onlyHosts returns the options of a team that has only the cluster @web. more has further keys of the config.
+func onlyHosts(more string) bubble.Options {
+	return bubble.Options{Nodes: node.Options{Hosts: true}, Config: bubble.Config{More: more}}
+}
+
+func matches(t *testing.T, text, pattern string) {
+	t.Helper()
+	if !regexp.MustCompile("(?s)" + pattern).MatchString(text) {
+		t.Errorf("%q doesn't match %q", text, pattern)
+	}
+}
+
+// ends has Ann type a command, and checks the end of its run.
+func ends(t *testing.T, b *bubble.Bubble, command string, state runs.State, pattern string) runs.Run {
+	t.Helper()
+	answer := b.Say(scene.Ann, command)
+	if answer.Run == "" {
+		t.Fatalf("%s became no run: %s", command, answer.Text)
+	}
+	r := b.Ended(answer.Run, state)
+	said := r.Why()
+	if r.Verdict != nil {
+		said += "\n" + r.Verdict.Summary + "\n" + r.Verdict.Report
+	}
+	matches(t, said, pattern)
+	return r
+}
+
+func TestOneDeadHostHindersNoRead(t *testing.T) {
+	const who = "procedures: [{name: who, summary: s, effect: read, steps: [{name: ask, on: all, run: [id]}]}]"
+	bubble.Test(t, onlyHosts(who), func(t *testing.T, b *bubble.Bubble) {
+		ends(t, b, "status", runs.Succeeded, "All 3 hosts are healthy")
+		b.Web.SetDown("web1", true)
+		if err := b.Web.Fault("unhealthy@web2", "1"); err != nil {
+			t.Fatal(err)
+		}
+		ends(t, b, "status", runs.Succeeded, `web1 is unreachable, and web2 fails the check "nginx runs".*web3 +nginx runs +ok`)
+		ends(t, b, "uptime", runs.Failed, `1 node didn't answer.*web3 .*load`)
+		ends(t, b, "logs nginx", runs.Succeeded, `nginx on web2, web3. Not read: web1.*Address already in use`)
+		ends(t, b, "logs ngnix --node web3", runs.Succeeded, "no entries of ngnix on web3")
+		ends(t, b, "logs nginx --node web9", runs.Failed, "no node web9")
+		if r := ends(t, b, "who", runs.Failed, "web1"); r.Steps[2].Exit == nil {
+			t.Error("web3 wasn't read")
+		}
+		b.Sleep(11 * time.Minute)
+		b.See(`❌ @web: web1 is unreachable`)
+		if strings.Contains(b.Transcript(), "@web is unreachable") {
+			t.Error("the cluster counts as unreachable while two hosts answer")
+		}
+		b.Web.SetDown("web2", true)
+		b.Web.SetDown("web3", true)
+		ends(t, b, "status", runs.Failed, "@web is unreachable: no host answers")
+		b.Sleep(11 * time.Minute)
+		b.See(`@web is unreachable since.*no other host answers`)
+		b.Web.SetDown("web3", false)
+		b.Sleep(6 * time.Minute)
+		b.See(`@web is reachable again`)
+	})
+}
+
+func TestTheKindOfAClusterDecidesItsCommands(t *testing.T) {
+	const more = `procedures:
+  - {name: restart nginx, summary: s, effect: read, clusters: [web], steps: [{name: a, on: "{HOST}", run: ["true"]}],
+     params: [{name: HOST, kind: ip}]}
+  - {name: kato things, summary: s, effect: read, steps: [{name: a, on: all, run: [kato, version]}]}
+schedules: [{name: updates, cluster: web, cron: "10 9 * * *", command: "patch status --node web2"}]`
+	bubble.Test(t, bubble.Options{Web: true, Config: bubble.Config{More: more}}, func(t *testing.T, b *bubble.Bubble) {
+		for command, want := range map[string]string{
+			"export cluster @web":            "@web has no command .?export cluster.*It has.*status.*restart nginx",
+			"plan backup --cluster web":      "no command .?export cluster",
+			"kato things @web":               "no command",
+			"logs nginx --node web1":         "several clusters",
+			"os status --node web1 @prod":    "isn't an IP address",
+			"help patch status @web":         "os status.*--node HOST",
+			"help patch status @prod":        "include installed patches",
+			"restart nginx 'web1;id' @web":   "can't contain",
+			"status --all @web":              "no flag --all",
+			"stauts @web":                    "Did you mean.*status @web",
+			"logs 'nginx*' --node web1 @web": "no wildcards",
+		} {
+			if answer := b.Say(scene.Ann, command); answer.Run != "" {
+				t.Errorf("%s became a run", command)
+			} else {
+				matches(t, answer.Text, want)
+			}
+		}
+		ends(t, b, "restart nginx web2 @web", runs.Succeeded, "1 command")
+		ends(t, b, "kato things @prod", runs.Succeeded, "4 commands")
+		b.Sleep(15 * time.Minute)
+		if got := b.Runs()[0].Text; got != "os status --node web2 @web" {
+			t.Errorf("the schedule has run %q", got)
+		}
+		form, err := b.Engine().Form(t.Context(), runs.Principal{Source: runs.FromSlack, ID: scene.Ann},
+			als.Request{Operation: "patch status", Cluster: "web"}, "")
+		_, offered := form.Operations.Find("export cluster")
+		if err != nil || offered || form.Request.Operation != "os status" || len(form.Choices(als.KindHost, "")) != 3 {
+			t.Errorf("the form is for %q, offers exports: %t, has the names %v: %v", form.Request.Operation, offered, form.Names, err)
+		}
+	})
+}
+
+// wordsOfALS matches what a team without ALS must not read. The slash command and alsbot's own name don't count.
+var wordsOfALS = regexp.MustCompile(`.{0,60}(\bALS\b|(?i:\b(kato|cores?|deas?|stackato|helion|export cluster)\b)).{0,40}`)
+
+func TestATeamWithOnlyHostsReadsNoWordOfALS(t *testing.T) {
+	more := fmt.Sprintf(`procedures:
+  - {name: dump, summary: s, effect: change, params: [{name: ROLE, kind: role}],
+     steps: [{name: a, on: "role:{ROLE}", run: [cp, /etc/passwd, "%[1]s/{RUN}.dump"], produces: "%[1]s/{RUN}.dump"}]}
+  - {name: bounce node, summary: s, effect: restart, steps: [{name: a, on: web1, run: [no-such-command]}]}
+hooks: [{around: bounce node, before: [{name: warn, on: all, run: ["true"]}]}]`, t.TempDir())
+	bubble.Test(t, onlyHosts(more), func(t *testing.T, b *bubble.Bubble) {
+		var read []string
+		say := func(commands ...string) (last string) {
+			for _, command := range commands {
+				answer := b.Say(scene.Ann, command)
+				b.Sleep(time.Minute)
+				if read, last = append(read, answer.Text), answer.Run; last != "" {
+					read = append(read, b.Say(scene.Ann, "run "+last).Text, b.Say(scene.Ann, "output "+last).Text)
+				}
+			}
+			return last
+		}
+		commands := b.Engine().Commands()
+		for _, op := range commands {
+			say("help " + op.Name)
+		}
+		reads := []string{"status", "uptime", "logs nginx", "patch status", "backups", "backups verify latest", "plan backups prune",
+			"plan patch install", "plan os reboot --all", "plan dump web", "daily", "clusters", "runs", "audit", "schedule list"}
+		say("help", "whoami", "version", "restart", "logs", "dump", "dump X", "dump db", "logs a --node 10.0.0.1")
+		say(reads...)
+		say("dump web")
+		b.Press(scene.Bob, "Approve", say("bounce node"))
+		say(reads...)
+		for _, host := range []string{"web2", "web1", "web3"} {
+			b.Web.SetDown(host, true)
+			say(append(reads[:5:5], "dump web", "daily", "clusters")...)
+			b.Sleep(11 * time.Minute)
+			read = append(read, b.Home(scene.Ann))
+		}
+		for _, r := range b.Runs() {
+			if r.Plan != nil {
+				read = append(read, r.Plan.Text())
+			}
+		}
+		help, _ := als.Help(commands, "")
+		all := strings.Join(append(read, help, b.Transcript()), "\n")
+		for _, found := range slices.Compact(slices.Sorted(slices.Values(wordsOfALS.FindAllString(all, -1)))) {
+			t.Errorf("the team has read: %s", found)
+		}
+		if !strings.Contains(all, "no command") {
+			t.Error("no command of ALS was refused")
+		}
+	})
+}

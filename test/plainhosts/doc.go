@@ -1,0 +1,2 @@
+// Package plainhosts tests a whole alsbot with clusters of the kind hosts, in simulated time.
+package plainhosts
