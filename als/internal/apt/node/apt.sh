@@ -54,13 +54,13 @@ unfinished() {
 
 lists_age() { refreshed=$(stat -c %Y "$own/refreshed" 2>/dev/null) && echo $(($(date +%s) - refreshed)); }
 
-# Refreshes alsbot's own lists, unless that has succeeded within ten minutes. It prints why it has failed. apt-get may end with
+# Refreshes alsbot's own lists, unless that has succeeded within $1 seconds. It prints why it has failed. apt-get may end with
 # status 0 although a server didn't answer. Its hooks are off, because they would record the system's lists as fresh.
 refresh() (
   [ -d "$own/cache/archives/partial" ] || root install -d "$own/lists/partial" "$own/cache/archives/partial" 2>&1 || exit
   exec 9<"$own"
   flock -w 200 9 || { echo 'another refresh is still running'; exit 1; }
-  if age=$(lists_age) && [ "$age" -ge 0 ] && [ "$age" -lt 600 ]; then exit 0; fi
+  if age=$(lists_age) && [ "$age" -ge 0 ] && [ "$age" -lt "$1" ]; then exit 0; fi
   printf '#clear APT::Update::%s;\n' Post-Invoke Post-Invoke-Success | root tee "$own/apt.conf" 2>&1 >/dev/null || exit
   out=$(unlocked apt-get -c "$own/apt.conf" -o APT::Update::Error-Mode=any update 9<&-) || { complaint "$out"; exit 1; }
   if printf '%s\n' "$out" | grep -E '^W: .*(Failed to fetch|GPG error|signature verification|index files failed)'; then exit 1; fi

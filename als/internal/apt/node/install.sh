@@ -101,7 +101,7 @@ restore_marks() {
 if [ "$mode" = check ]; then
   holder=$(lock_holder)
   # After a failed refresh the earlier lists stay, and the download decides.
-  [ -z "$approved" ] || refresh >/dev/null
+  [ -z "$approved" ] || refresh 600 >/dev/null
 else
   wait_for_lock
 fi

@@ -99,7 +99,9 @@ take() {
 }
 
 read_updates() {
-  failure=$(refresh) || { say age "$(lists_age)"; stop refresh "$(printf '%s\n' "$failure" | head -n 1)"; }
+  # A plan needs new lists, or people would approve versions that have left the archive.
+  case $mode in security | all | named) fresh=0 ;; *) fresh=600 ;; esac
+  failure=$(refresh $fresh) || { say age "$(lists_age)"; stop refresh "$(printf '%s\n' "$failure" | head -n 1)"; }
   say age "$(lists_age)"
   upgrade=$(unlocked apt-get -s dist-upgrade) || stop simulation "$(complaint "$upgrade")"
   sources=$(unlocked apt-cache policy) || stop simulation "$(complaint "$sources")"
