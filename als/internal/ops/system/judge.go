@@ -33,6 +33,9 @@ func judgePatch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 			prose.NameOrCount(namesOf(installed, func(node) bool { return true }), "node") + ". " + v.Account.Result
 	}
 	remarkOnInstalls(&v, w, installed)
+	if text := leftOut(r, after); text != "" && len(patched) > 0 {
+		v.AddRemark(text, kernel.Advice{})
+	}
 	changed := slices.DeleteFunc(slices.Clone(after), func(n node) bool { return !slices.Contains(patched, n.ip) })
 	remarkOnReboots(&v, r, c, changed, roll.Rebooted(p, rs))
 	if len(patched) > 0 && !c.IsHosts() {
