@@ -63,7 +63,8 @@ func (p Problem) Explain(node string) (clause string, fix kernel.Advice) {
 	again := kernel.Advise("Request the command again, to see the versions that are available now.")
 	switch p.Kind {
 	case "lock":
-		return holderOf(p.Detail) + " holds dpkg's lock on " + node, kernel.Advise("Let it finish, then try again. Do not delete the lock.")
+		return "dpkg's lock on " + node + " is held by " + holderOf(p.Detail),
+			kernel.Advise("Let it finish, then try again. Do not delete the lock.")
 	case "full":
 		return fullDisk(node, p.Detail)
 	case "gone":

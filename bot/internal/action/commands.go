@@ -3,6 +3,7 @@ package action
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -75,5 +76,6 @@ func WithSlash(slash, s string) string {
 
 // StartsWithProgram reports whether a text begins with the name of a program, which is always written in lower case.
 func StartsWithProgram(s string) bool {
-	return strings.HasPrefix(s, "kato") || strings.HasPrefix(s, "alsbot")
+	programs := []string{"kato", "alsbot", "apt ", "dpkg ", "dpkg's ", "sudo "}
+	return slices.ContainsFunc(programs, func(name string) bool { return strings.HasPrefix(s, name) })
 }

@@ -190,7 +190,7 @@ func addOutcome(card *card, r runs.Run) {
 		}
 		next, report, rows = r.Next.Or(v.Next), v.Report, v.Table
 	}
-	if problem := Sentence(r.Trouble); problem != resultText(r) {
+	if problem := sentenceAbout(r, r.Trouble); problem != resultText(r) {
 		card.line(card.text(problem))
 	}
 	if r.LookedAgain != nil {

@@ -45,7 +45,7 @@ func resultText(r runs.Run) string {
 	case verdictSummary(r) != "":
 		return summaryText(r)
 	}
-	return Sentence(r.Trouble)
+	return sentenceAbout(r, r.Trouble)
 }
 
 // summaryText returns the summary of a run's verdict as a sentence. A summary of what a change has missed isn't capitalized,
@@ -54,7 +54,19 @@ func summaryText(r runs.Run) string {
 	if summary := r.Verdict.Summary; len(r.Verdict.Found.Misses) > 0 && strings.HasSuffix(summary, ".") {
 		return summary
 	}
-	return Sentence(r.Verdict.Summary)
+	return sentenceAbout(r, r.Verdict.Summary)
+}
+
+// sentenceAbout is like Sentence, but a text that begins with the name of one of the run's hosts keeps that name's spelling.
+func sentenceAbout(r runs.Run, text string) string {
+	first, rest, cut := strings.Cut(text, " ")
+	if _, isNode := r.Cluster.Node(strings.TrimRight(first, ",:")); !isNode || !cut {
+		return Sentence(text)
+	}
+	if rest = strings.TrimSpace(rest); !strings.ContainsAny(rest[max(0, len(rest)-1):], ".!?:") {
+		rest += "."
+	}
+	return first + " " + rest
 }
 
 // runLabel returns the icon and the words for a run as it is now.
