@@ -61,13 +61,13 @@ compile: simnode
 # would take an hour, so it gets what -short leaves. Of the random weeks it gets two.
 ALL   = $(eval ALL := $$(shell go list ./...))$(ALL)
 only  = $(foreach p,$1,$(filter $(MODULE)/$p,$(ALL)))
-PLAIN = $(call only,als als/% config deploy report test test/bench test/releases test/week)
+PLAIN = $(call only,als als/% config deploy report test test/bench test/hosts test/releases test/week)
 LONG  = $(call only,cmd/alsbot jobs jobs/%)
 RACED = $(filter-out $(PLAIN) $(LONG) $(MODULE)/test/faults,$(ALL))
 RACE  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 
 # The conversations have a go command of their own, since more of them run at once. Of the others, the longest start first.
-FIRST = $(call only,test/releases jobs als test/week jobs/% als/%)
+FIRST = $(call only,test/releases test/hosts jobs als test/week jobs/% als/%)
 UNITS = $(RACED) $(PLAIN)
 test race check: export GOGC = 400
 test: tools compile ## run every conversation and every test but those of deploy and faults; installs what they need (sshd, Chromium, …)
