@@ -134,8 +134,10 @@ func changes(b *bench) []change {
 }
 
 // notTried are the changes that this test leaves out. Those of backups have no source but the step that makes the change, and
-// the others are judged by the same code as an import and as the scripted changes.
-var notTried = []string{"backups fetch", "backups put", "backups prune", "backups verify", "backups rehearse", "monitor newrelic install"}
+// the others are judged by the same code as an import and as the scripted changes. The operating system's commands don't
+// use kato, and their package tests their proof.
+var notTried = []string{"backups fetch", "backups put", "backups prune", "backups verify", "backups rehearse", "monitor newrelic install",
+	"os patch", "os reboot"}
 
 func resurvey(t *testing.T, b *bench) {
 	_, _, b.c.Nodes, _ = als.ReadSurvey(b.probe(t, als.SurveySteps("kato")), "")

@@ -88,7 +88,8 @@ func exhibits() []exhibit {
 }
 
 // notExhibited need a second cluster or places for copies. They fail in the words of an import, and of `backups verify` and `put`.
-var notExhibited = []string{"backups rehearse", "backups fetch", "backups prune", "backups accept"}
+// The bad days of the operating system's commands are those of apt, and test/hosts has them.
+var notExhibited = []string{"backups rehearse", "backups fetch", "backups prune", "backups accept", "os patch", "os reboot"}
 
 // script returns the conversation of an exhibit. The days on which the change takes effect come last.
 func (e exhibit) script() string {

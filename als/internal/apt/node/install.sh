@@ -54,8 +54,10 @@ download() {
   out=$(unlocked apt-get --download-only $flags install $missing) && return
   printf '%s\n' "$out"
   gone=$(printf '%s\n' "$out" | sed -n 's/.*Failed to fetch [^ ]*\/\([^/_ ]*\)_[^/ ]*  *\(404\|File not found\).*/\1/p')
-  [ -z "$gone" ] || stop gone $gone
-  stop download "$(complaint "$out")"
+  [ -n "$gone" ] || stop download "$(complaint "$out")"
+  # The lists are out of date, so the next request has to refresh them.
+  root rm -f "$own/refreshed"
+  stop gone $gone
 }
 
 # apt gives this hook what it is about to do, while it holds its locks, and doesn't start dpkg if the hook fails. After an empty
@@ -86,7 +88,7 @@ install_missing() {
   [ $status = 0 ] || stop install
   find_missing
   [ -z "$missing" ] || stop missing $missing
-  root find "$own/cache/archives" -name '*.deb' -delete
+  root find "$own/cache/archives" -name '*.deb' -delete || :
 }
 
 # apt marks a package that is named as installed by hand. It would then never remove an old kernel.

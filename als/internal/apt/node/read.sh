@@ -109,7 +109,7 @@ read_updates() {
   updates=$(printf '%s\n' "$sources" "$policy" | read_policy) || stop simulation
   # apt doesn't list a source without packages, but it keeps the source's Release file.
   { printf '%s\n' "$sources"; root find "$own/lists" -name '*Release' -exec grep -hE '^(Suite|Codename|Label):' {} +; } |
-    grep -Eq -- '-security(,|$)|Debian-Security|o=UbuntuESM' && say security-source
+    grep -E -- '-security(,|$)|Debian-Security|o=UbuntuESM' >/dev/null && say security-source
   printf '%s\n' "$sources" | grep -B 1 'o=UbuntuESM,' | grep -q '^ *[1-9]' && say esm
   sort_updates
   # The simulation of the upgrade and the policy are two sources. If the policy misses an update, its layout is not understood.

@@ -85,7 +85,7 @@ func conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 		return roll.Conclude(v, c, p, rs)
 	}
 	v.Account.Touched = []string{"Nothing was installed on any node"}
-	v.Next = fix.Specific().And(kernel.Offer("To try again, type %s.", kernel.Typed("retry "+c.Run)))
+	v.Next = fix.Specific().And(kernel.Advise("To try again, type %s.", kernel.Typed("retry "+c.Run)))
 	return v.WithSummary()
 }
 

@@ -29,7 +29,7 @@ var (
 var Patch = kernel.Operation{
 	Name: "os patch", Family: family, Effect: kernel.FixedEffect(kernel.Restart), // Packages restart their services.
 	Kinds: kernel.OnBoth, Survey: true, Overridable: true,
-	Summary: "install the operating system's security updates, one node after the other, and reboot the nodes that need it",
+	Summary: "install security updates node by node, and reboot where that is needed",
 	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 64, Text: "install security updates"},
 	Detail: "Each node gets exactly the planned versions, or nothing. No package is removed, and local config files are kept.\n" +
 		"The first failure stops the roll. Needs Debian or Ubuntu, and sudo without a password.",

@@ -15,7 +15,7 @@ import (
 var Status = kernel.Operation{
 	Name: "os status", Also: "apt packages", Family: family, Effect: kernel.FixedEffect(kernel.Read),
 	Kinds: kernel.OnBoth, Survey: true, Overridable: true,
-	Summary: "list the updates of each node's operating system, and which nodes need a reboot",
+	Summary: "list each node's system updates, and whether it needs a reboot",
 	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 62, Text: "waiting system updates"},
 	Detail: "alsbot refreshes package lists of its own, at most every ten minutes, and never takes apt's lock. " +
 		"Needs Debian or Ubuntu, and sudo without a password.",
