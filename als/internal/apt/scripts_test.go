@@ -53,7 +53,8 @@ func TestUpdatesAreSortedAndOnePlanIsInstalled(t *testing.T) {
 	n.Write("/etc/apt/preferences.d/pin", "Package: pinned\nPin: version 1.1\nPin-Priority: 1001\n")
 	b.Publish(hostbed.Security, slices.Concat(hostbed.Kernel("6.8.0-2"), inVersion("1.2", "hidden", "held", "pg-main", "slowfix", "pinned"),
 		[]hostbed.Package{{Name: "conf", Version: "1.10", Config: "b"}, {Name: "libc++", Version: "1:0.9"},
-			{Name: "pg-tool", Version: "1.2", Depends: "pg-main (>= 1.2)"}, {Name: "greedy", Version: "1.2", Fields: []string{"Conflicts: victim"}}})...)
+			{Name: "pg-tool", Version: "1.2", Depends: "pg-main (>= 1.2)"},
+			{Name: "greedy", Version: "1.2", Fields: []string{"Conflicts: victim"}}})...)
 	phased := []string{"Phased-Update-Percentage: 0"}
 	b.Publish(hostbed.Updates, append(inVersion("1.3", "hidden", "modsecurity"),
 		hostbed.Package{Name: "slow", Version: "1.3", Fields: phased}, hostbed.Package{Name: "slowfix", Version: "1.3", Fields: phased})...)

@@ -83,6 +83,12 @@ check_room() {
     $1 == "Package:" { new = !($2 in have); if ($2 ~ /^linux-image-/) kernel = 1 }
     $1 == "Size:" { fetched += download * $2 / 1024 }
     $1 == "Installed-Size:" { if (new) added += $2; else if ($2 > largest) largest = $2 }
-    $1 == "df" { free[$NF] = $6; need[$NF] += 1024 + ($2 ~ /boot.$/ ? initrd + kernel * (image + initrd) : $2 ~ /usr.$/ ? added + largest : fetched) }
-    END { for (at in free) if (free[at] < need[at]) { printf "apt:problem full %s %d %d\n", at, free[at], need[at]; full = 1 }; exit full }'
+    $1 == "df" { free[$NF] = $6; need[$NF] += 1024 }
+    $1 == "df" && $2 ~ /boot.$/ { need[$NF] += initrd + kernel * (image + initrd) }
+    $1 == "df" && $2 ~ /usr.$/ { need[$NF] += added + largest }
+    $1 == "df" && $2 ~ /var.$/ { need[$NF] += fetched }
+    END {
+      for (at in free) if (free[at] < need[at]) { printf "apt:problem full %s %d %d\n", at, free[at], need[at]; full = 1 }
+      exit full
+    }'
 }

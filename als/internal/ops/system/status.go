@@ -153,7 +153,8 @@ func updateLists(nodes []node) string {
 			}
 		}
 	}
-	return security.section("Security updates", len(nodes)) + held.section("Held back", len(nodes)) + other.section("Other updates", len(nodes))
+	return security.section("Security updates", len(nodes)) + held.section("Held back", len(nodes)) +
+		other.section("Other updates", len(nodes))
 }
 
 // change shows a package with its versions.
