@@ -32,8 +32,9 @@ type OS struct {
 	NeverReboot []string `koanf:"never_reboot"`
 }
 
-// IsHosts reports whether the cluster consists of plain hosts.
-func (c Cluster) IsHosts() bool { return c.Kind == KindHosts }
+// IsHosts reports whether the cluster consists of plain hosts. A cluster that only lists hosts counts too, so that a mistake in
+// its kind leads to no further problems.
+func (c Cluster) IsHosts() bool { return c.Kind == KindHosts || len(c.Hosts) > 0 && c.Core == "" }
 
 // Host returns the host with this name.
 func (c Cluster) Host(name string) (Host, bool) {
@@ -57,7 +58,7 @@ func (c Cluster) SecretOf(s Step) string { return secretOf("clusters", c.Name, s
 // HasHosts reports whether any cluster consists of plain hosts.
 func (c *Config) HasHosts() bool {
 	for i := range c.Clusters { // A Cluster is too large to copy for each command.
-		if c.Clusters[i].Kind == KindHosts {
+		if c.Clusters[i].IsHosts() {
 			return true
 		}
 	}

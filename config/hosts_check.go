@@ -21,7 +21,7 @@ var reservedHostNames = []string{onAll, onCore, "localhost", "localhost."}
 // checkKind checks the keys that only one kind of cluster has.
 func (c Cluster) checkKind(r *report, p string) {
 	switch {
-	case c.IsHosts():
+	case c.Kind == KindHosts:
 		c.refuseKeysOfALS(r, p)
 		c.checkHosts(r, p+".hosts")
 	case c.Kind != KindALS:
@@ -202,8 +202,10 @@ func (c Cluster) misfit(name, on string, run []string) string {
 	case len(run) > 0 && path.Base(run[0]) == "kato":
 		return fmt.Sprintf("%s runs kato, which the hosts of @%s don't have", shown(name), c.Name)
 	case on == onCore && len(c.Hosts) > 1:
-		return fmt.Sprintf("%s doesn't say on which hosts of @%s it runs: set its `on` to all, role:NAME or a host's name", shown(name), c.Name)
-	case byRole && !strings.Contains(role, "{") && !slices.ContainsFunc(c.Hosts, func(h Host) bool { return slices.Contains(h.Roles, role) }):
+		return fmt.Sprintf("%s doesn't say on which hosts of @%s it runs: set its `on` to all, role:NAME or a host's name",
+			shown(name), c.Name)
+	case byRole && !strings.Contains(role, "{") &&
+		!slices.ContainsFunc(c.Hosts, func(h Host) bool { return slices.Contains(h.Roles, role) }):
 		return fmt.Sprintf("%s runs on the role %s, which no host of @%s has: add it to the roles of a host", shown(name), role, c.Name)
 	}
 	return ""

@@ -25,7 +25,7 @@ func TestMistakesAboutHostsHaveACauseAndAFix(t *testing.T) {
 		return withHosts + "procedures: [{name: go, summary: s, " + keys + ", steps: [{name: a, run: [x], " + step + "}]}]"
 	}
 	for want, text := range map[string]string{
-		`kind: "host" should be one of als, hosts (did you mean hosts?)`: changed("kind: hosts", "kind: host"),
+		`kind: "host" should be one of als, hosts (did you mean hosts?)`: changed("kind: hosts", "kind: host") + "    os: {never_reboot: [web1]}",
 		"hosts: needs the line `kind: hosts`":                            changed("    kind: hosts\n", ""),
 		"hosts: can't be set beside core":                                changed("kind: hosts", "core: a:22"),
 		"core: isn't a key of a cluster with `kind: hosts`":              withHosts + "    core: a:22",

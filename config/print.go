@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"alsbot/config/internal/span"
 )
 
 // Masked returns what alsbot was told as YAML, in the order of the example: the
@@ -30,7 +32,7 @@ func written(v reflect.Value) (*yaml.Node, error) {
 	n := &yaml.Node{}
 	switch {
 	case v.Type() == spanType:
-		return n, n.Encode(spanText(v.Interface().([4]int)))
+		return n, n.Encode(span.Text(v.Interface().([4]int)))
 	case v.Type() == bastionsType && v.Interface().(Bastions).IsZero():
 		return n, n.Encode(v.Interface().(Bastions).String())
 	case v.Kind() == reflect.Slice && v.IsNil(): // An unset list of access differs from an empty list, so it isn't printed as [].
@@ -63,15 +65,4 @@ func written(v reflect.Value) (*yaml.Node, error) {
 		n.Content = append(n.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: f.Tag.Get("koanf")}, item)
 	}
 	return n, nil
-}
-
-// spanText writes what parseSpan reads.
-func spanText(span [4]int) string {
-	var b strings.Builder
-	for i, unit := range "ymdh" {
-		if span[i] > 0 {
-			fmt.Fprintf(&b, "%d%c", span[i], unit)
-		}
-	}
-	return b.String()
 }

@@ -14,6 +14,8 @@ import (
 	"github.com/go-viper/mapstructure/v2"
 	"github.com/knadh/koanf/providers/confmap"
 	"github.com/knadh/koanf/v2"
+
+	"alsbot/config/internal/span"
 )
 
 // The struct tags of Config are the schema. The file and the environment are read into one tree of maps, lists and
@@ -50,9 +52,9 @@ func at(path string, i int) string { return fmt.Sprintf("%s[%d]", path, i) }
 func parse(text string, t reflect.Type) (any, error) {
 	switch p := reflect.New(t); v := p.Interface().(type) {
 	case *time.Duration:
-		return parseDuration(text)
+		return span.ParseDuration(text)
 	case *[4]int:
-		return parseSpan(text)
+		return span.Parse(text)
 	case *slog.Level:
 		if v.UnmarshalText([]byte(text)) != nil {
 			return nil, errors.New("should be one of debug, info, warn, error")

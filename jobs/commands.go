@@ -92,12 +92,14 @@ func hookProblem(cfg *config.Config, all als.Catalogue, h config.Hook) (key, tex
 	for _, c := range cfg.Clusters {
 		switch has := planner.RequireOperation(op, c) == nil; {
 		case !has && slices.Contains(h.Clusters, c.Name):
-			return ".clusters", fmt.Sprintf("@%s has no command `%s`, so the hook would never run there: remove it from the list", c.Name, op.Name)
+			return ".clusters", fmt.Sprintf("@%s has no command `%s`, so the hook would never run there: remove it from the list",
+				c.Name, op.Name)
 		case !has || !h.AppliesTo(c.Name):
 		case h.Misfit(c) != "":
 			return "", h.Misfit(c) + ". If the hook is for other clusters, list them under `clusters`"
 		case op.Automatic && !c.IsHosts() && policy.SendsSecret(&config.Config{Hooks: []config.Hook{h}}, h.Around):
-			return "", fmt.Sprintf("alsbot starts `%s` after an export without approval, so its hooks can send a secret only to the core", h.Around)
+			return "", fmt.Sprintf("alsbot starts `%s` after an export without approval, so its hooks can send a secret only to the core",
+				h.Around)
 		}
 	}
 	return "", ""
@@ -125,6 +127,10 @@ func CheckCommands(cfg *config.Config) []config.Problem {
 		if op, _ := all.Find(r.Request.Operation); err == nil && op.Scratch && !policy.IsScratch(cfg, s.Cluster) {
 			err = fmt.Errorf("%q wipes the cluster, and %s isn't a scratch cluster: set `scratch: true` for it, or remove the schedule",
 				s.Command, s.Cluster)
+		}
+		c, _ := cfg.Cluster(s.Cluster)
+		if node := r.Request.Flag("node"); c.IsHosts() && node != "" && !slices.Contains(c.HostNames(), node) {
+			err = fmt.Errorf("@%s has no host %s: write one of %s", c.Name, node, strings.Join(c.HostNames(), ", "))
 		}
 		if err != nil {
 			bad = append(bad, config.Problem{Path: fmt.Sprintf("schedules[%d].command", i), Text: err.Error()})

@@ -23,6 +23,7 @@ func TestSchedulesAndHooksMustFitTheKindOfTheirCluster(t *testing.T) {
 	}{
 		{schedule("patch install nginx --no-reboot --node web1"), "[]"},
 		{schedule("export cluster"), "no command `export cluster`"},
+		{schedule("patch status --node web9"), "no host web9"},
 		{hook("export cluster", "core"), "[]"},
 		{hook("os patch", "core", "prod"), "[]"},
 		{hook("os patch", "core"), "doesn't say on which hosts of @web it runs"},

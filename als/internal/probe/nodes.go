@@ -65,7 +65,8 @@ func MergeUnreachable(p *kernel.Plan, c kernel.Cluster, checks kernel.Results) {
 		Fix: kernel.Advise("Check that the node is up and that sshd is running there. If it is gone for good, run %s on the core.",
 			kernel.Typed("kato node remove --skip-detach "+nodes[0]))}
 	if c.IsHosts() {
-		once.Fix = kernel.Advise("Check that the host is up and that sshd is running there. If it is gone for good, remove it from the config.")
+		once.Fix = kernel.Advise("Check that the host is up and that sshd is running there. " +
+			"If it is gone for good, remove it from the config.")
 	}
 	p.Findings = append(kernel.Findings{once}, slices.DeleteFunc(p.Findings, about)...)
 }

@@ -29,7 +29,8 @@ func (c call) help(ctx context.Context) (reply.Answer, error) {
 	if err != nil {
 		return reply.Answer{}, err
 	}
-	offered, all := c.Rights.Offered(ctx, c.By, seen), seen.Catalogue(c.Rights.CommandsFor(ctx, c.By, c.Commands, c.req.Cluster, c.Origin.Channel))
+	offered := c.Rights.Offered(ctx, c.By, seen)
+	all := seen.Catalogue(c.Rights.CommandsFor(ctx, c.By, c.Commands, c.req.Cluster, c.Origin.Channel))
 	if topic == "" && c.By.Source == runs.FromSlack {
 		return c.helpByTask(ctx, all, offered), nil
 	}

@@ -41,7 +41,8 @@ func RequireOperation(op als.Operation, c config.Cluster) error {
 // checkContact stops a procedure that would change plain hosts if one of them doesn't answer. Its own checks may not reach every
 // host, and the gate can wait only for a host that planning has missed. A roll checks the hosts itself.
 // It returns seen with the new results.
-func (p *Planner) checkContact(ctx context.Context, op als.Operation, c als.Cluster, plan *als.Plan, seen als.Results) (als.Results, error) {
+func (p *Planner) checkContact(ctx context.Context, op als.Operation, c als.Cluster, plan *als.Plan,
+	seen als.Results) (als.Results, error) {
 	if !c.IsHosts() || op.Definition == "" || plan.Effect == als.Read || IsStopped(*plan) || len(plan.Health) > 0 {
 		return seen, nil
 	}

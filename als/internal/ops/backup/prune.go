@@ -33,7 +33,8 @@ var Prune = kernel.Operation{
 		"A suspect one stays for a week, and until a later one is verified.\n" +
 		"The last verified archive always stays, and so do archives that a person named; a name in a schedule's command doesn't count. " +
 		"alsbot removes only its own, unchanged archives: regular files in the backup directory with the recorded size and SHA-256.\n" +
-		"alsbot does this after every verified backup. To see what would go, type `plan backups prune`; to see why the others stay, `backups`.",
+		"alsbot does this after every verified backup. " +
+		"To see what would go, type `plan backups prune`; to see why the others stay, `backups`.",
 	Proof:   "a new check no longer finds the files.",
 	Example: "plan backups prune @prod",
 	Asks:    "Delete old backups of {@}: {total}",

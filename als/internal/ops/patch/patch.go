@@ -48,7 +48,9 @@ func restarts(r kernel.Request) kernel.Effect {
 
 // Install is `patch install`. A new list of patches and the restarted roles prove success.
 var Install = kernel.Operation{
-	Name: "patch install", HostsCommand: "os patch", Also: "install update", Family: familyPatch, Effect: restarts, Changes: kernel.ChangesPatches, Survey: true,
+	Name:         "patch install",
+	HostsCommand: "os patch",
+	Also:         "install update", Family: familyPatch, Effect: restarts, Changes: kernel.ChangesPatches, Survey: true,
 	Summary: "install all missing patches, or one, and restart the roles that they affect",
 	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 20, Text: "install, and restart roles"},
 	Detail: "With --no-restart, the roles keep running the old code until you restart them.\n" +

@@ -1,7 +1,10 @@
-package config
+// Package span reads and writes the lengths of time that the config has: durations, and spans of the calendar.
+package span
 
 import (
 	"errors"
+	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -9,9 +12,9 @@ import (
 
 var errDuration = errors.New("isn't a duration: write a number and a unit, such as 90s, 15m, 26h or 30d")
 
-// parseDuration reads what time.ParseDuration reads, with optional days of 24
+// ParseDuration reads what time.ParseDuration reads, with optional days of 24
 // hours in front: 30d, 1d12h. It refuses negative durations.
-func parseDuration(text string) (time.Duration, error) {
+func ParseDuration(text string) (time.Duration, error) {
 	rest := text
 	var days time.Duration
 	if d, after, found := strings.Cut(text, "d"); found {
@@ -31,13 +34,13 @@ func parseDuration(text string) (time.Duration, error) {
 	return days + d, nil
 }
 
-var spanForm = form(`^(?:(\d{1,5})y)?(?:(\d{1,5})m)?(?:(\d{1,5})d)?(?:(\d{1,5})h)?$`)
+var spanForm = regexp.MustCompile(`^(?:(\d{1,5})y)?(?:(\d{1,5})m)?(?:(\d{1,5})d)?(?:(\d{1,5})h)?$`)
 
-// parseSpan reads years, months, days and hours, as restic writes them:
+// Parse reads years, months, days and hours, as restic writes them:
 // 1y5m7d2h. The order is fixed: in 1h30m, a person means minutes, and restic
 // reads months.
-func parseSpan(text string) (span [4]int, err error) {
-	m := spanForm().FindStringSubmatch(text)
+func Parse(text string) (span [4]int, err error) {
+	m := spanForm.FindStringSubmatch(text)
 	if m == nil {
 		return span, errors.New("isn't a time span: write years, months, days and hours in this order, such as 1y6m, 30d or 72h")
 	}
@@ -45,4 +48,15 @@ func parseSpan(text string) (span [4]int, err error) {
 		span[i], _ = strconv.Atoi(m[i+1]) // A missing number is 0.
 	}
 	return span, nil
+}
+
+// Text writes what Parse reads.
+func Text(span [4]int) string {
+	var b strings.Builder
+	for i, unit := range "ymdh" {
+		if span[i] > 0 {
+			fmt.Fprintf(&b, "%d%c", span[i], unit)
+		}
+	}
+	return b.String()
 }
