@@ -1,0 +1,97 @@
+package faults
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"alsbot/runs"
+	"alsbot/test/hostbed"
+	"alsbot/test/hostbot"
+)
+
+// rollBed is three hosts with real apt, which get a new kernel for each roll.
+type rollBed struct {
+	*hostbot.Bot
+	kernels int
+}
+
+func newRollBed(t *testing.T) *rollBed {
+	t.Helper()
+	b := &rollBed{Bot: hostbot.Start(t, hostbot.Options{Program: buildBot(t), Hosts: 3, Cluster: hostbot.Roll})}
+	b.Install(hostbed.Kernel(b.kernel())...)
+	return b
+}
+
+func (b *rollBed) kernel() string { return fmt.Sprint("6.8.0-", b.kernels) }
+
+// begin publishes the next kernel, and returns the approved run that installs it.
+func (b *rollBed) begin() string {
+	b.kernels++
+	b.Publish(hostbed.Security, hostbed.Kernel(b.kernel())...)
+	return b.Approve(b.Ask("os patch"))
+}
+
+// verify waits for a roll's end. Each host must have been drained, rebooted and undrained once for each kernel, in its turn.
+func (b *rollBed) verify(id string) error {
+	var errs []error
+	if r := b.End(id); r.State != runs.Succeeded {
+		errs = append(errs, fmt.Errorf("run %s is %s: %s", id, r.State, r.Why()))
+	}
+	var turns []string
+	for _, n := range b.Nodes {
+		turns = append(turns, n.Name+" drain", n.Name+" boot", n.Name+" undrain")
+		if kernel, err := n.Try("uname -r"); kernel != b.kernel()+"-generic" {
+			errs = append(errs, fmt.Errorf("%s runs %q: %v", n.Name, kernel, err))
+		}
+	}
+	if got := b.Journal(); got != strings.Join(slices.Repeat(turns, b.kernels), ", ") || b.MostDown() != 1 {
+		errs = append(errs, fmt.Errorf("%d hosts were down at once, and after %d rolls they have noted: %s", b.MostDown(), b.kernels, got))
+	}
+	return errors.Join(errs...)
+}
+
+// rollKilled kills the bot again and again while it patches and reboots. A trial is a roll.
+func rollKilled(t *testing.T, r *report) {
+	b := newRollBed(t)
+	kills := 0
+	for range r.n {
+		id := b.begin()
+		// The bot's lives get longer, so that the roll ends on a slow machine too.
+		for life := 200 * time.Millisecond; !b.Until(id, func(runs.Run) bool { return true }).State.Final(); life += life / 20 {
+			time.Sleep(rand.N(life))
+			b.Restart()
+			kills++
+		}
+		r.trial(b.verify(id))
+	}
+	r.figure("%d kills", kills)
+}
+
+// rollKilledAtReboot kills the bot as each host goes down, and starts it before or after the host's return. A trial is a roll.
+func rollKilledAtReboot(t *testing.T, r *report) {
+	b := newRollBed(t)
+	for trial := range r.n {
+		var powerOn []func()
+		for _, n := range b.Nodes {
+			powerOn = append(powerOn, n.StayDown())
+		}
+		id := b.begin()
+		for i, n := range b.Nodes {
+			b.Await("the shutdown of "+n.Name, func() bool { return !n.Up() })
+			b.Kill()
+			if (trial+i)%2 == 0 {
+				powerOn[i]()
+				b.Await("the return of "+n.Name, n.Up)
+			}
+			b.Restart()
+			time.Sleep(rand.N(2 * time.Second))
+			powerOn[i]()
+		}
+		r.trial(b.verify(id))
+	}
+}
