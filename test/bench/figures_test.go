@@ -39,7 +39,7 @@ func BenchmarkFigures(b *testing.B) {
 		{"acknowledgement", acknowledgement, true}, {"crowd", crowd, false}, {"read", warmRead, true}, {"start", startUp, true},
 		{"store", durableWrites, false}, {"clusters", manyClusters, false}, {"schedules", manySchedules, false},
 		{"history", history, false}, {"output", output, false}, {"backups", backups, false},
-		{"fleet", oneCommandOnEach, false}, {"waits", waits, false},
+		{"fleet", oneCommandOnEach, false}, {"updates", updatesOfEach, false}, {"waits", waits, false},
 	} {
 		before := len(f.rows) + len(f.waits)
 		if part.short || !testing.Short() {
