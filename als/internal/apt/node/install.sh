@@ -54,10 +54,8 @@ download() {
   out=$(unlocked apt-get --download-only $flags install $missing) && return
   printf '%s\n' "$out"
   gone=$(printf '%s\n' "$out" | sed -n 's/.*Failed to fetch [^ ]*\/\([^/_ ]*\)_[^/ ]*  *\(404\|File not found\).*/\1/p')
-  [ -n "$gone" ] || stop download "$(complaint "$out")"
-  # The lists are out of date, so the next request has to refresh them.
-  root rm -f "$own/refreshed"
-  stop gone $gone
+  [ -z "$gone" ] || stop gone $gone
+  stop download "$(complaint "$out")"
 }
 
 # apt gives this hook what it is about to do, while it holds its locks, and doesn't start dpkg if the hook fails. After an empty
