@@ -104,7 +104,7 @@ func (c clusterHealth) unreachableLines(card *card) [][]span {
 // lines says what is wrong with a cluster, then what is unknown, then what is good.
 func (c clusterHealth) lines(card *card) (lines [][]span) {
 	add := func(icon, clause string, more ...span) {
-		line := []span{card.text(icon + " " + Sentence(clause))}
+		line := []span{card.text(icon + " " + sentenceKeeping(c.Hosts, clause))}
 		if lines == nil {
 			line = []span{card.text(icon + " "), card.bold("@" + c.Name), card.text(": " + clause + ".")}
 		}
@@ -131,7 +131,7 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 		lines = [][]span{{card.text("✅ "), card.bold("@" + c.Name)}}
 	}
 	if roles {
-		lines = append(lines, append([]span{card.text(Sentence(c.Roles.Summary))}, seenAt(card, c.health.Roles)...))
+		lines = append(lines, append([]span{card.text(sentenceKeeping(c.Hosts, c.Roles.Summary))}, seenAt(card, c.health.Roles)...))
 	}
 	if patches && c.IsHosts() {
 		lines = append(lines, append([]span{card.text(Sentence(c.Updates().String()))}, seenAt(card, c.health.Patches)...))

@@ -2,6 +2,7 @@ package view
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -22,6 +23,16 @@ func Sentence(s string) string {
 		return s
 	}
 	return s + "."
+}
+
+// sentenceKeeping is Sentence for a text that may begin with one of some names. A host's name keeps its spelling.
+func sentenceKeeping(names []string, s string) string {
+	s = strings.TrimSpace(s)
+	first, _, _ := strings.Cut(s, " ")
+	if name := strings.TrimRight(first, ",:"); slices.Contains(names, name) {
+		return name + Sentence(s)[len(name):] // Names are ASCII, so the capital letter has the same length.
+	}
+	return Sentence(s)
 }
 
 // sentenceCase capitalizes the first letter of a text, unless the text begins with the name of a program.

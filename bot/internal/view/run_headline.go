@@ -58,16 +58,7 @@ func summaryText(r runs.Run) string {
 }
 
 // sentenceAbout is like Sentence, but a text that begins with the name of one of the run's hosts keeps that name's spelling.
-func sentenceAbout(r runs.Run, text string) string {
-	first, rest, cut := strings.Cut(text, " ")
-	if _, isNode := r.Cluster.Node(strings.TrimRight(first, ",:")); !isNode || !cut {
-		return Sentence(text)
-	}
-	if rest = strings.TrimSpace(rest); !strings.ContainsAny(rest[max(0, len(rest)-1):], ".!?:") {
-		rest += "."
-	}
-	return first + " " + rest
-}
+func sentenceAbout(r runs.Run, text string) string { return sentenceKeeping(r.Cluster.IPs(), text) }
 
 // runLabel returns the icon and the words for a run as it is now.
 func runLabel(r runs.Run) (icon, words string) {
