@@ -137,7 +137,10 @@ func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 			v.Account.Wrong, v.Account.Cause, v.Next = []string{whyStopped(s, r, ran)}, "", r.Fix.AsSentence()
 		}
 		v.Outcome, v.Unseen, v.Idle, v.Account.Touched = kernel.Failed, false, false, whatWasTouched(Progress(p, rs))
-		v.Next = v.Next.Specific().And(kernel.Advise("To go on from there, type %s.", kernel.Typed("retry "+c.Run)))
+		if v.Next = v.Next.Specific(); v.Next.Empty() && s.Turn.Phase == turn.Healthy {
+			v.Next = kernel.Advise("Repair %s.", kernel.NodeName(s.Turn.Node))
+		}
+		v.Next = v.Next.And(kernel.Advise("To go on from there, type %s.", kernel.Typed("retry "+c.Run)))
 	}
 	v = v.WithAccount()
 	if back := backInService(c, p, rs); v.Outcome == kernel.Succeeded && len(back) > 0 {

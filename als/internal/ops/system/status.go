@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"alsbot/als/internal/apt"
 	"alsbot/als/internal/kernel"
@@ -39,7 +40,7 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 		found, v.Report, v.Next = packageStatus(r, c, nodes, name)
 	} else {
 		found, v.Next = waiting(r, c, nodes)
-		v.Report = statusTable(c, nodes) + updateLists(nodes) + rebootList(nodes)
+		v.Report = statusTable(c, nodes) + updateLists(nodes) + rebootList(nodes) + ageList(nodes)
 	}
 	if ended := endedClause(c, nodes); ended != "" {
 		found = append([]string{ended}, found...)
@@ -114,26 +115,41 @@ func waiting(r kernel.Request, c kernel.Cluster, nodes []node) (found []string, 
 	return found, next
 }
 
-// statusTable has a row for each node. Its heads are short, so that it fits on a phone.
+// statusTable has a row for each node. It has only as many columns as fit on a phone, and the lists below it have the rest.
 func statusTable(c kernel.Cluster, nodes []node) string {
-	rows := [][]string{{"node", "security", "other", "held", "reboot", "lists"}}
+	rows := [][]string{{"node", "security", "other", "reboot"}}
 	for _, n := range nodes {
-		counted, age := n.counted(c), "none"
-		if n.ListsAge >= 0 {
-			age = prose.Duration(n.ListsAge) + " old"
-		}
-		row := []string{n.name(), strconv.Itoa(counted.Security), strconv.Itoa(counted.Other), strconv.Itoa(counted.Held), string(n.Reboot), age}
+		counted := n.counted(c)
+		row := []string{n.name(), strconv.Itoa(counted.Security), strconv.Itoa(counted.Other), string(n.Reboot)}
 		switch {
 		case !n.Described:
 			row = []string{n.name(), "unknown"}
 		case counted.Unknown != "":
-			row[1], row[2], row[3] = "unknown", "?", "?"
+			row[1], row[2] = "unknown", "?"
 		case counted.Unsupported && counted.Security == 0:
 			row[1] = "unsupported"
+		case counted.HeldSecurity > 0:
+			row[1] += " +" + strconv.Itoa(counted.HeldSecurity) + " held"
 		}
 		rows = append(rows, row)
 	}
 	return prose.Table(rows)
+}
+
+// ageList says how old the package lists of the nodes are.
+func ageList(nodes []node) string {
+	var ages groups
+	for _, n := range nodes {
+		switch {
+		case n.ListsAge >= time.Minute:
+			ages.add(prose.Duration(n.ListsAge.Truncate(time.Minute))+" old", n.name())
+		case n.ListsAge >= 0:
+			ages.add("under a minute old", n.name())
+		case n.Described:
+			ages.add("never refreshed", n.name())
+		}
+	}
+	return ages.section("Package lists", len(nodes))
 }
 
 // updateLists lists each update once, with the nodes that have it unless all do.
