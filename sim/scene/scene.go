@@ -217,6 +217,9 @@ func (s *Scene) yaml(o Options) string {
 	if s.Web != nil {
 		b.WriteString(WebConfig(s.Web, Web))
 		w("    reads: %s", cmp.Or(o.Reads, "channel"))
+		if !o.OnlyWeb {
+			w("    approvals: %s", Approve)
+		}
 	}
 	b.WriteString(o.Extra)
 	return b.String()
