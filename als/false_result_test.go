@@ -85,6 +85,16 @@ func scriptedChanges(t *testing.T, b *bench) []change {
 	}
 }
 
+// systemPatch returns an update of the operating system that needs no reboot.
+func systemPatch(t *testing.T, b *bench) change {
+	const dea = "10.0.0.13"
+	return change{text: "os patch openssl --no-reboot --node " + dea, fault: scripted, effect: func(_, _ *node.State) bool {
+		all, err := b.sim.Packages(dea)
+		must(t, err)
+		return slices.ContainsFunc(all, func(p node.Package) bool { return p.Name == "openssl" && p.Installed == p.Candidate })
+	}}
+}
+
 // changes returns every change that kato makes, in an order in which each has something to do.
 func changes(b *bench) []change {
 	const core, data, dea, fix = "10.0.0.10", "10.0.0.11", "10.0.0.12", "dea-memory-usage-reporting"
@@ -134,10 +144,10 @@ func changes(b *bench) []change {
 }
 
 // notTried are the changes that this test leaves out. Those of backups have no source but the step that makes the change, and
-// the others are judged by the same code as an import and as the scripted changes. The operating system's commands don't
-// use kato, and their package tests their proof.
+// the others are judged by the same code as an import and as the scripted changes. A reboot is proved by the worker, which waits
+// for a new boot ID, so no judge has a source for it.
 var notTried = []string{"backups fetch", "backups put", "backups prune", "backups verify", "backups rehearse", "monitor newrelic install",
-	"os patch", "os reboot"}
+	"os reboot"}
 
 func resurvey(t *testing.T, b *bench) {
 	_, _, b.c.Nodes, _ = als.ReadSurvey(b.probe(t, als.SurveySteps("kato")), "")
@@ -296,7 +306,7 @@ func TestNoFalseResult(t *testing.T) {
 			t.Parallel()
 			b := newBench(t, style)
 			tried, verdicts := slices.Clone(notTried), 0
-			for i, c := range append(changes(b), scriptedChanges(t, b)...) {
+			for i, c := range slices.Concat(changes(b), scriptedChanges(t, b), []change{systemPatch(t, b)}) {
 				if c.prepare != nil {
 					c.prepare(t, b)
 				}

@@ -96,6 +96,10 @@ func (b *bench) runSteps(t *testing.T, req als.Request, plan als.Plan, rs als.Re
 		if broken && !s.Always {
 			continue
 		}
+		if s.Turn.Waits() { // The worker checks a roll's health, and sends no command for the step.
+			rs = append(rs, s.Result())
+			continue
+		}
 		r := b.run(t, s.Weighed(req, b.c, rs))
 		rs = append(rs, r)
 		broken = broken || !r.OK() && !s.Tolerate

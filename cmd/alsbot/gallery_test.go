@@ -18,7 +18,6 @@ import (
 	"alsbot/als"
 	"alsbot/runs"
 	"alsbot/sim/node"
-	"alsbot/sim/scene"
 	"alsbot/sim/workspace"
 )
 
@@ -85,6 +84,37 @@ func exhibits() []exhibit {
 		{command: "monitor newrelic install", work: "apt-get install", tool: true, node: dea},
 		{command: "ssh setup", prepare: "ssh-trust 10.0.0.10 no\n", node: dea},
 	}
+}
+
+// hostExhibits returns the changes of plain hosts, with the faults of their bad days: a title, a name and a value each.
+func hostExhibits() map[string][][3]string {
+	both := [][3]string{
+		{"a host is unreachable", "down@web2", "yes"},
+		{"shutdown fails", "exit@web2", "1:shutdown"},
+		{"a host comes back unhealthy", "boot@web2", "unhealthy"},
+	}
+	return map[string][][3]string{
+		"os reboot --all": both,
+		"os patch": append(slices.Clip(both), [3]string{"apt fails", "apt@web2", "fails"}, [3]string{"apt lies", "apt@web2", "pretends"},
+			[3]string{"the archive is unreachable", "apt@web2", "offline"}),
+	}
+}
+
+// writeHostExhibits writes a conversation for each bad day of plain hosts, because a roll leaves hosts changed. It returns the
+// operations.
+func writeHostExhibits(t *testing.T, dir string) (operations []string) {
+	for command, days := range hostExhibits() {
+		operation, _, _ := strings.Cut(command, " --")
+		operations = append(operations, operation)
+		for i, day := range days {
+			script := fmt.Sprintf("scene hosts\nstart\nfault %s %s\nsay ann /als %s\nexhibit '%[3]s' '%s'\n", day[1], day[2], command, day[0])
+			name := fmt.Sprintf("%s_%d.txtar", strings.ReplaceAll(operation, " ", "_"), i)
+			if err := os.WriteFile(filepath.Join(dir, name), []byte(script), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	return operations
 }
 
 // notExhibited need a second cluster or places for copies. They fail in the words of an import, and of `backups verify` and `put`.
@@ -172,7 +202,7 @@ func (g *gallery) exhibit(ts *testscript.TestScript, _ bool, args []string) {
 	}
 	st.await(ts, "the run to end", func() bool { r = st.record(ts); return r.State.Final() })
 	cmdAllSent(ts, false, nil)
-	messages := st.scene.Workspace.Messages(scene.Prod)
+	messages := st.scene.Workspace.Messages(channel(ts))
 	m := messages[slices.IndexFunc(messages, func(m workspace.Message) bool { return strings.Contains(m.Text(), "run "+id) })]
 	text := strings.ReplaceAll(m.Text(), st.dir+"/nodes/", "")
 	for _, problem := range hardToRead(text, m.Buttons()) {
@@ -255,7 +285,7 @@ func TestGallery(t *testing.T) {
 		t.Skip("-short leaves it out")
 	}
 	g, dir := &gallery{messages: map[string]string{}, kept: map[*stage]*node.State{}}, t.TempDir()
-	shown := slices.Clone(notExhibited)
+	shown := append(writeHostExhibits(t, dir), notExhibited...)
 	for i, e := range exhibits() {
 		req, err := als.Parse(strings.NewReplacer("$ID", "k3v9t2k3v9", "$N", "/n").Replace(e.command), als.Operations)
 		if err != nil {
