@@ -1,6 +1,7 @@
 package app_test
 
 import (
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -94,6 +95,9 @@ func TestUpdatesOfHostsAreGoodOnlyWhileAllAreKnown(t *testing.T) {
 		s.upToDate("os status", runs.Failed)
 		s.Nodes.SetDown("web2", false)
 		s.show(`LIST.*updates unknown: web2: .*HOME.*❓`)
+		s.must(os.WriteFile(s.Nodes.Path("web3", "/etc/os-release"), []byte("ID=ubuntu\nVERSION_ID=16.04\n"), 0o644))
+		s.upToDate("os status", runs.Succeeded)
+		s.show(`LIST.*the release on web3 is no longer supported.*HOME.*⚠️`)
 		if strings.Contains(s.Transcript(), "no backup") {
 			s.t.Errorf("a cluster without a backup procedure is asked for a backup:\n%s", s.Transcript())
 		}

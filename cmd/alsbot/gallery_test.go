@@ -118,8 +118,7 @@ func writeHostExhibits(t *testing.T, dir string) (operations []string) {
 }
 
 // notExhibited need a second cluster or places for copies. They fail in the words of an import, and of `backups verify` and `put`.
-// The bad days of the operating system's commands are those of apt, and test/hosts has them.
-var notExhibited = []string{"backups rehearse", "backups fetch", "backups prune", "backups accept", "os patch", "os reboot"}
+var notExhibited = []string{"backups rehearse", "backups fetch", "backups prune", "backups accept"}
 
 // script returns the conversation of an exhibit. The days on which the change takes effect come last.
 func (e exhibit) script() string {

@@ -176,7 +176,7 @@ While something runs: press "Kill the bot" on the page, wait, and start it again
 The run goes on where it was; the command ran once.
 Or let the core lose its power while a patch goes in: see what is told, and type acknowledge.
 
-The command line works here too, once installed:  alsbot --config %s do status
+The command line works here too, once installed:  alsbot --config %s do status @prod
 The bot's log: %s
 Ctrl-C ends the demo and removes everything.
 `
