@@ -106,9 +106,10 @@ func list() []fault {
 			limit: "true status and whole output; nobody waits for what was left behind"},
 		{id: "F50", what: "eight commands while kato lies in two ways at once: it pretends, crashes, asks, forgets, can't reach nodes, prints what is hard to read", run: truth, trials: [3]int{8, 400, 4000},
 			limit: "0 succeeded without their effect on the true state; nothing ran that the plan doesn't show; what is only hard to read hides no success"},
-		{id: "F51", what: "`kill -9` of the bot at random moments of a roll that patches and reboots three hosts with real apt", run: rollKilled,
-			long: true, trials: [3]int{1, 10, 200}, limit: "each host drained, rebooted and undrained once, in its turn; never two hosts down"},
-		{id: "F52", what: "`kill -9` of the bot as each host of a roll goes down; a start before or after the host's return", run: rollKilledAtReboot,
-			trials: [3]int{1, 4, 50}, limit: "as F51; the run isn't lost"},
+		{id: "F51", what: "`kill -9` of the bot at random moments of a roll that patches and reboots three hosts with real apt",
+			run: rollKilled, long: true, trials: [3]int{1, 10, 200},
+			limit: "each host drained, rebooted and undrained once, in its turn; never two hosts down"},
+		{id: "F52", what: "`kill -9` of the bot as each host of a roll goes down; a start before or after the host's return",
+			run: rollKilledAtReboot, trials: [3]int{1, 4, 50}, limit: "as F51; the run isn't lost"},
 	}
 }

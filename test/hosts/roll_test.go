@@ -1,6 +1,7 @@
 package hosts
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -92,16 +93,39 @@ func TestAFreezeStopsARollBetweenTwoHosts(t *testing.T) {
 	s.happened(turn("web1", "install", "boot"))
 }
 
-func TestAProcedureRebootsOneHostAfterTheOther(t *testing.T) {
-	s := newSiteWith(t, hostbot.Options{Hosts: 2, Cluster: hostbot.Roll, Config: `procedures:
+const bounce = `procedures:
   - name: bounce
     summary: reboot the web servers
     effect: restart
     roll: true
-    steps: [{name: reboot, on: "role:web", run: [sudo, -n, shutdown, -r, now], reboots: true}]
+    steps: [{name: reboot, on: "role:web", run: [sudo, -n, shutdown, -r, now], reboots: true, patience: 5m}]
     verify: [{name: it has booted, on: "role:web", run: [grep, boot, /var/log/notes]}]
-`})
+`
+
+func TestAProcedureRebootsOneHostAfterTheOther(t *testing.T) {
+	s := newSiteWith(t, hostbot.Options{Hosts: 2, Cluster: hostbot.Roll, Config: bounce})
 	s.patch("bounce")
 	s.happened(turn("web1", "boot"), turn("web2", "boot"))
 	s.rebooted("web1 web2")
+}
+
+func TestTheHostThatAlsbotRunsOnIsPatchedAndNotRebooted(t *testing.T) {
+	s := newSite(t, 2)
+	own, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Nodes[0].Run(`printf %s "$1" >/run/boot_id`, string(own))
+	s.Publish(hostbed.Security, hostbed.Kernel(newKernel)...)
+	s.patch("os patch", "web1 needs a reboot", "alsbot runs on it")
+	s.have("linux-image-generic", newKernel, newKernel)
+	s.rebooted("web2")
+}
+
+func TestAHostThatDoesNotReturnInTimeEndsTheRoll(t *testing.T) {
+	s := newSiteWith(t, hostbot.Options{Hosts: 2, Cluster: hostbot.Roll, Config: strings.Replace(bounce, "5m", "1s", 1)})
+	s.Nodes[0].StayDown()
+	s.ends(s.Approve(s.Ask("bounce")), runs.Failed, "web1", "didn't come back", "web2 is untouched")
+	s.happened()
+	s.rebooted("web1")
 }
