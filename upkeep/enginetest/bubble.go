@@ -27,9 +27,21 @@ func Bubble(t *testing.T, change func(*config.Config), test func(t *testing.T, h
 // in dir. That is how a clock is set back. The nodes have forgotten their durable commands.
 func BubbleAt(t *testing.T, at time.Time, dir string, change func(*config.Config), test func(t *testing.T, h *Rig)) {
 	t.Helper()
+	bubble(t, at, dir, node.Options{}, change, test)
+}
+
+// HostsBubble is a Bubble whose cluster consists of the plain hosts web1, web2 and web3.
+func HostsBubble(t *testing.T, change func(*config.Config), test func(t *testing.T, h *Rig)) {
+	t.Helper()
+	bubble(t, Monday, t.TempDir(), node.Options{Hosts: true}, change, test)
+}
+
+func bubble(t *testing.T, at time.Time, dir string, nodes node.Options, change func(*config.Config), test func(t *testing.T, h *Rig)) {
+	t.Helper()
+	nodes.Dir = filepath.Join(dir, "nodes")
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(at))
-		c, err := direct.Start(node.Options{Dir: filepath.Join(dir, "nodes")})
+		c, err := direct.Start(nodes)
 		if err != nil {
 			t.Fatal(err)
 		}

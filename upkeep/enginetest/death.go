@@ -23,6 +23,9 @@ func (h *Rig) DiesWhen(id string, is func(runs.Run, runs.Approval) bool) {
 	}
 }
 
+// Dead reports whether the moment that DiesWhen describes has come.
+func (h *Rig) Dead() bool { return h.life.over.Load() }
+
 var errDead = errors.New("alsbot has died")
 
 // life is one start of alsbot, which DiesWhen can end.
