@@ -368,7 +368,7 @@ procedures:
         produces: "/mnt/nas/{NAME}-{RUN}.dump"   # a file that it makes, which then counts as a backup
         expect: {exit: 0, match: ""}   # how it has to end, as for a check
         patience: 0s               # how long to wait for that
-        reboots: false             # true if it reboots its node; needs roll and the effect restart
+        reboots: false             # true if it reboots its node; needs the effect restart
     # They only read, and prove that it has worked.
     verify:
       - name: read the whole dump

@@ -114,6 +114,7 @@ func (c Cluster) checkRoll(r *report, p string) {
 			own := at(p+"."+part.key, i)
 			commands.check(own, p, s.Name, onAll, s.Run) // Names are unique in the whole roll, because secrets are found by name.
 			commands.expect(own, s.Expect)
+			r.checkPatience(own, s)
 			switch {
 			case s.On != "":
 				r.add(own+".on", "can't be set: the step runs on each node in its turn. Remove it")
@@ -146,6 +147,13 @@ func (c Cluster) checkOS(r *report, p string) {
 	}
 }
 
+// checkPatience checks a step that alsbot repeats until it ends as expected.
+func (r *report) checkPatience(p string, s Step) {
+	if s.Patience > 0 && !s.Reboots && (s.Secret != "" || s.Produces != "") {
+		r.add(p+".patience", "can't be set with secret or produces, because alsbot repeats such a step: wait in a step of its own")
+	}
+}
+
 // checkRolling checks the keys that make a procedure work on one node after the other.
 func (r *report) checkRolling(p string, proc Procedure) {
 	if proc.Roll && proc.Effect == "read" {
@@ -156,8 +164,8 @@ func (r *report) checkRolling(p string, proc Procedure) {
 		case !s.Reboots:
 		case proc.Effect == "read" || proc.Effect == "change":
 			r.add(own, "doesn't fit the effect %s, because a reboot interrupts service: set `effect: restart`", proc.Effect)
-		case !proc.Roll:
-			r.add(own, "needs `roll: true` in the procedure, so that only one node is down at a time")
+		case s.Expect != Expect{}:
+			r.add(own, "can't be set with expect, because only a new boot ID proves a reboot: remove expect")
 		}
 	}
 }

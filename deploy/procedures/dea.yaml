@@ -1,13 +1,13 @@
-# A reboot ends whatever runs on the node, so the step only orders one: the node
-# restarts a minute later, and the verification waits for it.
+# As a roll, the procedure starts only while the other nodes are healthy. It ends when the node has a new boot ID and its roles run.
 name: dea reboot
 summary: move the applications off a DEA and reboot it
 effect: restart
+roll: true
 params: [{name: NODE, kind: ip}]
 checks:
   - {name: is it a DEA, on: "{NODE}", run: [kato, process, ready, dea_ng], expect: {match: "^READY$"}, why: the node must run a DEA, mend: "find one with `nodes`"}
 steps:
   - {name: stop the DEA, on: "{NODE}", run: [kato, stop, dea], limit: 15m}
-  - {name: order the reboot, on: "{NODE}", run: [sudo, -n, sh, -c, "cat /proc/sys/kernel/random/boot_id >/var/tmp/before-reboot; shutdown -r +1 >/dev/null 2>&1 &"]}
+  - {name: reboot, on: "{NODE}", run: [sudo, -n, shutdown, -r, now], reboots: true}
 verify:
-  - {name: has it restarted, on: "{NODE}", run: [sh, -c, 'before=$(cat /var/tmp/before-reboot) && test "$(cat /proc/sys/kernel/random/boot_id)" != "$before" && kato process ready dea_ng'], expect: {match: "^READY$"}, patience: 15m}
+  - {name: has it restarted, on: "{NODE}", run: [kato, process, ready, dea_ng], expect: {match: "^READY$"}, patience: 5m}

@@ -1,7 +1,7 @@
 package rolls_test
 
 import (
-	"encoding/json"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -15,36 +15,36 @@ func pausing(d time.Duration) func(*config.Config) {
 	return func(c *config.Config) { c.Clusters[0].Roll.Pause = d }
 }
 
-// alsbot dies after every commit that changes a step, and starts again each time.
+// alsbot dies at each commit that brings a step to a new stage. It returns at once, or when a reboot is over.
 func TestACrashAtEveryCommitRebootsEachHostOnce(t *testing.T) {
-	for _, away := range []time.Duration{0, 2 * time.Minute} {
-		onHosts(t, pausing(time.Second), func(t *testing.T, f fleet) {
-			id, crashes := f.request("renew"), 0
-			stepsOf := func(r runs.Run) string {
-				text, _ := json.Marshal(r.Steps)
-				return string(r.State) + string(text)
-			}
-			for ; !f.load(id).State.Final(); crashes++ {
-				// The engine is already at work after a start, so the store is frozen from the first commit that this sees.
-				before := stepsOf(f.load(id))
-				f.DiesWhen(id, func(r runs.Run, _ runs.Approval) bool { return r.State != runs.Awaiting && stepsOf(r) != before })
-				if crashes == 0 {
-					f.Press("U0BOB", id, true)
-				}
-				for f.Pass(0); !f.Dead() && !f.load(id).State.Final(); {
-					f.Pass(time.Second)
-				}
-				if f.Dead() {
-					f.Away(away)
-				}
-			}
-			f.ends(id, runs.Succeeded)
-			f.did(on("web1"), on("web2"), on("web3"))
-			if steps := len(f.load(id).Steps); crashes < steps {
-				t.Errorf("only %d crashes in %d steps", crashes, steps)
-			}
-		})
+	stages := func(r runs.Run) (text string) {
+		for _, s := range r.Steps {
+			text += fmt.Sprint(s.Sent, s.Begun, s.Reboot.State, s.Ended.IsZero())
+		}
+		return text
 	}
+	onHosts(t, pausing(time.Second), func(t *testing.T, f fleet) {
+		id, fatal := f.request("renew"), map[string]bool{}
+		isNew := func(r runs.Run, _ runs.Approval) bool { return r.State == runs.Running && !fatal[stages(r)] }
+		f.DiesWhen(id, isNew)
+		f.Press("U0BOB", id, true)
+		for f.Pass(0); !f.load(id).State.Final(); f.Pass(0) {
+			if !f.Dead() {
+				f.Pass(time.Second)
+				continue
+			}
+			r := f.load(id)
+			f.Stop()
+			fatal[stages(r)] = true
+			f.Pass(time.Duration(len(fatal)%3/2) * time.Minute)
+			f.OpenMortal(id, isNew)
+		}
+		f.ends(id, runs.Succeeded)
+		f.did(on("web1"), on("web2"), on("web3"))
+		if steps := len(f.load(id).Steps); len(fatal) < 2*steps {
+			t.Errorf("only %d crashes in %d steps", len(fatal), steps)
+		}
+	})
 }
 
 func TestALongPauseIsNoAbsence(t *testing.T) {
@@ -94,7 +94,7 @@ func TestAFreezeStopsTheRollBetweenTwoHosts(t *testing.T) {
 	onHosts(t, nil, func(t *testing.T, f fleet) {
 		id := f.start("renew")
 		f.Pass(10 * time.Second)
-		if ans := f.Ask("U0BOB", `freeze --reason "an incident"`); ans.Bad {
+		if ans := f.Ask("U0BOB", `freeze --until "in 2h" --reason "an incident"`); ans.Bad {
 			t.Fatal(ans.Text)
 		}
 		f.ends(id, runs.Failed, "The roll stopped before web2", "frozen")

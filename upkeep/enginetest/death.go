@@ -16,7 +16,17 @@ import (
 func (h *Rig) DiesWhen(id string, is func(runs.Run, runs.Approval) bool) {
 	h.life.mu.Lock()
 	defer h.life.mu.Unlock()
-	h.life.fatal = func(tx store.Tx) (bool, error) {
+	h.life.fatal = fatalWhen(id, is)
+}
+
+// OpenMortal is Open for an alsbot that dies as DiesWhen describes, even at its first commit.
+func (h *Rig) OpenMortal(id string, is func(runs.Run, runs.Approval) bool) {
+	h.T.Helper()
+	h.open(&life{fatal: fatalWhen(id, is)})
+}
+
+func fatalWhen(id string, is func(runs.Run, runs.Approval) bool) func(store.Tx) (bool, error) {
+	return func(tx store.Tx) (bool, error) {
 		r, _, err := Records.Get(tx, id)
 		a, _, bad := runs.GetApproval(tx, id)
 		return is(r, a), errors.Join(err, bad)

@@ -131,13 +131,18 @@ func (h *Rig) begin(dir string, prod config.Cluster, nodes io.Closer, change fun
 // Open opens the store and runs an engine on it.
 func (h *Rig) Open() {
 	h.T.Helper()
+	h.open(new(life))
+}
+
+func (h *Rig) open(next *life) {
+	h.T.Helper()
 	st, err := store.OpenBolt(h.Config.Store.Path, store.Ballast(0))
 	if err != nil {
 		h.T.Fatal(err)
 	}
 	o := jobs.Options{Config: h.Config, Store: st, Directory: h.Groups, Log: slog.New(slog.DiscardHandler)}
 	if h.Direct != nil {
-		h.life = new(life)
+		h.life = next
 		o.Store, o.Runner = mortalStore{st, h.life}, mortalRunner{h.Direct, h.life}
 	}
 	h.Parts, h.halt = assemble(h.T, o, func(r runs.Run) {
