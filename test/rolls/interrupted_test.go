@@ -94,7 +94,7 @@ func TestAFreezeStopsTheRollBetweenTwoHosts(t *testing.T) {
 	onHosts(t, nil, func(t *testing.T, f fleet) {
 		id := f.start("renew")
 		f.Pass(10 * time.Second)
-		if ans := f.Ask("U0BOB", `freeze --until "in 2h" --reason "an incident"`); ans.Bad {
+		if ans := f.Ask("U0ANN", `freeze --until "in 2h" --reason "an incident"`); ans.Bad {
 			t.Fatal(ans.Text)
 		}
 		f.ends(id, runs.Failed, "The roll stopped before web2", "frozen")

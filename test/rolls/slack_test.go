@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -76,7 +75,7 @@ func TestAChangedHostKeyStopsTheRollAtOnce(t *testing.T) {
 type slowInstall struct{ executor.Runner }
 
 func (s slowInstall) Run(ctx context.Context, t executor.Target, c executor.Command, sink executor.Sink) (executor.Exit, error) {
-	if slices.ContainsFunc(c.Argv, func(word string) bool { return strings.Contains(word, "force-confold") }) {
+	if slices.Contains(c.Argv, "apt-install") && slices.Contains(c.Argv, "install") {
 		c.Argv = append([]string{"env"}, c.Argv...)
 	}
 	return s.Runner.Run(ctx, t, c, sink)
