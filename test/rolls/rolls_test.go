@@ -26,7 +26,8 @@ type fleet struct {
 
 // noting returns a step that writes a word and its node's name into the journal, and then runs a script.
 func noting(journal, word, script string) config.Step {
-	return config.Step{Name: word, Run: []string{"sh", "-c", `echo "$1 $(basename "$(dirname "$PWD")")" >>"$2"; ` + script, "sh", word, journal}}
+	const note = `echo "$1 $(basename "$(dirname "$PWD")")" >>"$2"; `
+	return config.Step{Name: word, Run: []string{"sh", "-c", note + script, "sh", word, journal}}
 }
 
 // renewing returns a change that gives the cluster a roll, and the rolling procedure `renew`, which works and reboots.
@@ -135,7 +136,8 @@ func TestAHostThatReturnsTooLateIsNotRebootedAgain(t *testing.T) {
 		id := f.start("renew")
 		f.Pass(time.Minute)
 		f.Away(time.Minute)
-		f.ends(id, runs.Failed, "didn't come back", "web1 was told to reboot, hasn't been seen back and is still drained", "web2, web3 are untouched")
+		f.ends(id, runs.Failed, "didn't come back", "web1 was told to reboot, hasn't been seen back and is still drained",
+			"web2, web3 are untouched")
 		f.ends(f.Run("U0ANN", "renew"), runs.Failed, "web1")
 		f.Fault("down@web1", "")
 		f.ends(f.start("retry "+id), runs.Succeeded)
