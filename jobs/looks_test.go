@@ -11,6 +11,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/runs"
+	"alsbot/store"
 	"alsbot/upkeep/enginetest"
 )
 
@@ -24,6 +25,17 @@ func TestAChangeDuringTheLastLookIsSeen(t *testing.T) {
 	v.Export("export node " + archive)
 	id := v.Run("U0ANN", "import node "+archive+" --node "+enginetest.Filesystem)
 	v.Until(id, runs.Awaiting)
+
+	// The export is ahead in the queue, and its kato is held until the import's check has read the archive.
+	v.Fault("slow", "200ms:data export")
+	export := v.Run("U0ANN", "export node "+archive)
+	var exporting int
+	v.Eventually("runs", "the second export", func(store.Tx) (bool, error) {
+		calls, err := v.Cluster.Called("data", "export")
+		exporting = calls[len(calls)-1].PID
+		return len(calls) == 2, err
+	})
+	must(t, v.Cluster.Hold(exporting))
 
 	// The next to compute a SHA-256 keeps it to itself while the file held is there.
 	dir := t.TempDir()
@@ -41,7 +53,8 @@ func TestAChangeDuringTheLastLookIsSeen(t *testing.T) {
 			t.Fatalf("nobody reads the archive: %v", err)
 		}
 	}
-	v.Export("export node " + archive) // needs no approval
+	must(t, v.Cluster.Free(exporting))
+	v.Until(export, runs.Succeeded)
 	if err := os.Remove(held); err != nil {
 		t.Fatal(err)
 	}
