@@ -43,9 +43,10 @@ type Config struct {
 	// Broken lists the mistakes in schedules. Schedules doesn't have those.
 	Broken []Broken `koanf:"-"`
 
-	secretFiles map[string]uint64 `koanf:"-"` // NewSecrets compares these fingerprints.
-	renamed     map[string]string `koanf:"-"` // Renamed sets this map.
-	index       map[string]int    `koanf:"-"` // index has the position of each cluster in Clusters, by name.
+	secretFiles   map[string]uint64 `koanf:"-"` // NewSecrets compares these fingerprints.
+	renamed       map[string]string `koanf:"-"` // Renamed sets this map.
+	index         map[string]int    `koanf:"-"` // index has the position of each cluster in Clusters, by name.
+	scheduleIndex map[string]int    `koanf:"-"` // scheduleIndex has the position of each schedule in Schedules, by name.
 }
 
 // Slack sets how alsbot reaches the workspace.
@@ -246,6 +247,14 @@ func (c *Config) Cluster(name string) (Cluster, bool) {
 		return Cluster{}, false
 	}
 	return c.Clusters[i], true
+}
+
+// ScheduleIndex returns the position in Schedules of the schedule with a name, or -1 if there is none.
+func (c *Config) ScheduleIndex(name string) int {
+	if i := c.scheduleIndex[name]; i < len(c.Schedules) && c.Schedules[i].Name == name {
+		return i
+	}
+	return slices.IndexFunc(c.Schedules, func(s Schedule) bool { return s.Name == name })
 }
 
 // Renamed has Cluster know the present name of clusters whose former one the config doesn't tell.

@@ -137,7 +137,10 @@ func (c *Config) leaveOut(problems []Problem) {
 			whole = append(whole, s)
 		}
 	}
-	c.Schedules = whole
+	c.Schedules, c.scheduleIndex = whole, map[string]int{}
+	for i, s := range whole {
+		c.scheduleIndex[s.Name] = i
+	}
 }
 
 // read returns the text of a file in UTF-8. It undoes what Windows programs and chats do to a text: it removes a byte-order mark

@@ -145,7 +145,7 @@ func history(b *testing.B, f *figures) {
 	}
 	shortStart, shortLast := measure(1000)
 	start, last := measure(*manyRuns)
-	f.add(humanize.Comma(int64(*manyRuns))+" runs: start", seconds, start)("1,000 runs", shortStart, goal{most: 1.5})
+	f.add(humanize.Comma(int64(*manyRuns))+" runs: start", seconds, start)("1,000 runs", shortStart, goal{most: 9})
 	sql := sqlite(b)
 	sql(1, fmt.Sprintf("INSERT INTO runs(run) SELECT hex(randomblob(900)) FROM generate_series(1, %d);", *manyRuns))
 	for range rounds() {

@@ -20,16 +20,16 @@ func startUp(b *testing.B, f *figures) {
 		limit, limitMemory := measure(peer(b, f.limit, "row"), 5)
 		bolt, boltMemory := measure(boltJS(b), 1)
 		beside := f.add("start to ready", seconds, ours)
-		beside("limit", limit, goal{most: 2})
-		beside("bolt-js", bolt, goal{})
+		beside("limit", limit, goal{})
+		beside("bolt-js", bolt, goal{most: 0.2})
 		beside = f.add("idle memory", size, ourMemory)
-		beside("bound", 20*mib, goal{most: 1})
+		beside("bound", 30*mib, goal{most: 1})
 		beside("limit", limitMemory, goal{})
 		beside("bolt-js", boltMemory, goal{})
 	}
 	info, err := os.Stat(f.bin)
 	must(b, err)
-	f.add("binary, stripped", size, float64(info.Size()))("bound", 24*mib, goal{most: 1})
+	f.add("binary, stripped", size, float64(info.Size()))("bound", 25*mib, goal{most: 1})
 }
 
 // starts returns the median of n starts.

@@ -43,7 +43,7 @@ func (p Rules) ScheduleOf(r runs.Run) int {
 	if r.By.Source != runs.FromSchedule {
 		return -1
 	}
-	return slices.IndexFunc(p.Config.Schedules, func(s config.Schedule) bool { return s.Name == r.By.ID })
+	return p.Config.ScheduleIndex(r.By.ID)
 }
 
 // producesBackup reports whether a run is a procedure that produces a file. One that also restarts or destroys

@@ -65,16 +65,12 @@ func (p Rules) NeedsApproval(r runs.Run) bool {
 
 // fromCurrentSchedule reports whether the config still has the schedule that requested a run, with the same command.
 func (p Rules) fromCurrentSchedule(r runs.Run) bool {
-	if r.By.Source != runs.FromSchedule {
+	i := p.ScheduleOf(r)
+	if i < 0 || p.Config.Schedules[i].Cluster != r.Request.Cluster {
 		return false
 	}
-	return slices.ContainsFunc(p.Config.Schedules, func(s config.Schedule) bool {
-		if s.Name != r.By.ID || s.Cluster != r.Request.Cluster {
-			return false
-		}
-		now, err := ScheduledRun(p.Config, p.Commands, s)
-		return err == nil && now.Text == asRequested(r)
-	})
+	now, err := ScheduledRun(p.Config, p.Commands, p.Config.Schedules[i])
+	return err == nil && now.Text == asRequested(r)
 }
 
 // Quorum returns how many approvals a request needs: the number at the time of the request or the present number, whichever is
