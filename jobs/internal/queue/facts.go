@@ -9,6 +9,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/jobs/internal/identity"
+	"alsbot/jobs/internal/policy"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -56,7 +57,9 @@ func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.
 		f.Approval, _, errs[0] = runs.GetApproval(tx, r.ID)
 	}
 	startsAt := gate.StartsAt(r, now, f.Policy)
-	f.Freezes, errs[1] = q.freezesAt(tx, f.Cluster, startsAt)
+	if !policy.ReadOnly(r) {
+		f.Freezes, errs[1] = q.freezesAt(tx, f.Cluster, startsAt)
+	}
 	if !r.Queued.IsZero() && r.State != runs.Running {
 		if f.Queue, errs[2] = queueFacts(tx, r); errs[2] == nil {
 			f.Queue.Ahead, errs[2] = q.withoutNeedless(tx, f.Queue.Ahead)
