@@ -17,10 +17,11 @@ go:
 	@have=$$(go env GOVERSION); printf '%s\n' go$(GO_MIN) "$$have" | sort -CV || { \
 		echo "alsbot needs Go $(GO_MIN) or newer, and found $${have:-none}. Install it from https://go.dev/dl, first in PATH." >&2; exit 1; }
 
-# gRPC's debug pages bring text/template, with which the linker keeps every exported method (6 MiB). Code that
-# runs once, or mostly waits for the network, does without inlining.
-SLOW    = $(addprefix $(MODULE)/,als/... app/... backups cmd/... config copies jobs/... notify report upkeep) github.com/minio/minio-go/v7
-SHIPPED = -trimpath -buildvcs=false -tags grpcnotrace $(foreach p,$(SLOW),-gcflags $p=-l) \
+# gRPC's debug pages bring text/template, with which the linker keeps every exported method (6 MiB). Only the code that
+# moves bytes and records is inlined: the rest runs once, or mostly waits for the network.
+FAST    = std $(addprefix $(MODULE)/,executor runs store) go.etcd.io/bbolt/... golang.org/x/crypto/... filippo.io/age/...
+COLD    = encoding/gob encoding/xml
+SHIPPED = -trimpath -buildvcs=false -tags grpcnotrace -gcflags all=-l $(foreach p,$(FAST),-gcflags $p=) $(foreach p,$(COLD),-gcflags $p=-l) \
 	-ldflags '-s -w -funcalign=16 -X $(MODULE)/app.version=$(VERSION)'
 BUILT   = $(GOBIN)
 PROGRAM = $(BUILT)/alsbot
