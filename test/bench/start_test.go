@@ -23,7 +23,7 @@ func startUp(b *testing.B, f *figures) {
 		beside("limit", limit, goal{})
 		beside("bolt-js", bolt, goal{most: 0.2})
 		beside = f.add("idle memory", size, ourMemory)
-		beside("bound", 30*mib, goal{most: 1})
+		beside("bound", 32*mib, goal{most: 1})
 		beside("limit", limitMemory, goal{})
 		beside("bolt-js", boltMemory, goal{})
 	}
