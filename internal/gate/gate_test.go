@@ -67,6 +67,15 @@ func (s *situation) nightly() *situation {
 	return s
 }
 
+// The freezes that hold a roll are those of now, and not those of the next window.
+func TestARunThatHasStartedWaitsForNoWindow(t *testing.T) {
+	s := usual().window("Sat 02:00-03:00").after(2 * time.Hour)
+	s.run.State = runs.Running
+	if at := gate.StartsAt(s.run, s.now, s.Policy); !at.Equal(s.now) {
+		t.Errorf("it goes on at %s", at)
+	}
+}
+
 func TestRules(t *testing.T) {
 	const starts, waits = runs.State("starts"), runs.State("waits")
 	frozen, forBackups := gate.Freeze{Says: "frozen"}, gate.Freeze{Says: "frozen", AllowsBackups: true}

@@ -41,7 +41,7 @@ func StartsAt(r runs.Run, now time.Time, p Policy) time.Time {
 	if r.State == runs.Planned {
 		now = latest(now, r.Slot) // A forecast asks about a schedule's time that is still to come.
 	}
-	if r.At.After(now) || !p.Windowed(r) {
+	if r.At.After(now) || !p.Windowed(r) || r.State == runs.Running { // A roll may outlast its window.
 		return latest(r.At, now)
 	}
 	return now.Add(p.Cluster.Opens(now))
