@@ -107,7 +107,8 @@ func writeHostExhibits(t *testing.T, dir string) (operations []string) {
 		operation, _, _ := strings.Cut(command, " --")
 		operations = append(operations, operation)
 		for i, day := range days {
-			script := fmt.Sprintf("scene hosts\nstart\nfault %s %s\nsay ann /als %s\nexhibit '%[3]s' '%s'\n", day[1], day[2], command, day[0])
+			script := fmt.Sprintf("scene hosts\nstart\nfault %s %s\nsay ann /als %s\nexhibit '%[3]s' '%s'\n",
+				day[1], day[2], command, day[0])
 			name := fmt.Sprintf("%s_%d.txtar", strings.ReplaceAll(operation, " ", "_"), i)
 			if err := os.WriteFile(filepath.Join(dir, name), []byte(script), 0o600); err != nil {
 				t.Fatal(err)

@@ -17,8 +17,9 @@ func TestCommandsThatChangeTheRealMachineAreOutOfReach(t *testing.T) {
 	defer c.Close()
 	client := dial(t, c, "web1")
 	for _, name := range []string{"shutdown", "reboot", "poweroff", "halt", "systemctl", "apt", "apt-get", "apt-mark", "dpkg", "sudo"} {
-		script := strings.ReplaceAll(`command -v X; sudo -n sh -c 'command -v X'; echo /sbin/X; echo /usr/sbin/X; echo /bin/X; echo "/usr/bin/X"
-			(PATH=$PATH:/sbin:/usr/sbin; command -v X); (PATH=/usr/sbin:/sbin:$PATH; command -v X); PATH='/sbin:/usr/bin'; command -v X`, "X", name)
+		script := strings.ReplaceAll(`command -v X; sudo -n sh -c 'command -v X'; echo /sbin/X; echo /usr/sbin/X
+			echo /bin/X; echo "/usr/bin/X"; (PATH=$PATH:/sbin:/usr/sbin; command -v X)
+			(PATH=/usr/sbin:/sbin:$PATH; command -v X); PATH='/sbin:/usr/bin'; command -v X`, "X", name)
 		overSSH, _ := exec(t, client, script, "")
 		var called strings.Builder
 		c.Do(t.Context(), node.Command{Node: "web1", User: c.User, Argv: []string{"sh", "-c", script}, Out: &called})

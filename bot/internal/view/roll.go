@@ -44,6 +44,17 @@ func addRollProgress(card *card, r runs.Run) {
 	card.lines(lines...)
 }
 
+// rollTailLines is how many lines of output a running roll shows. More would push the states of its nodes off a phone's screen.
+const rollTailLines = 3
+
+// tailLinesOf returns how many lines of output the message of a running run shows.
+func tailLinesOf(r runs.Run) int {
+	if r.Plan != nil && r.Plan.Roll != nil {
+		return rollTailLines
+	}
+	return tailLines
+}
+
 // turnText says what is happening to a node whose turn isn't complete. last is the roll's newest step.
 func turnText(r runs.Run, at als.NodeProgress, last runs.StepRecord) string {
 	icon, doing := "⏳ ", last.Step.Name

@@ -75,7 +75,7 @@ func (rd Renderer) Run(v RunStatus) Message {
 	addOutcome(card, r)
 	addFindings(card, r, v.Approval != nil)
 	if r.State == runs.Running {
-		card.tail(string(v.Tail), tailLines, maxTail)
+		card.tail(string(v.Tail), tailLinesOf(r), maxTail)
 	}
 	card.context(smallPrint(r)...)
 	if !r.State.Final() && r.Cancel == nil {
