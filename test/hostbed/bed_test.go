@@ -51,7 +51,8 @@ func TestANodeIsPatchedAndRebootedAlone(t *testing.T) {
 	b.Publish(Security, Kernel("6.8.0-2")...)
 	const state = "uname -r; cat /proc/sys/kernel/random/boot_id"
 	before := strings.Fields(one.Run(state))
-	output, err := overSSH(t, b, one, "sudo apt-get update && sudo apt-get -y dist-upgrade && ls /run/reboot-required && sudo shutdown -r now")
+	output, err := overSSH(t, b, one,
+		"sudo apt-get update && sudo apt-get -y dist-upgrade && ls /run/reboot-required && sudo shutdown -r now")
 	if !strings.Contains(output, "/run/reboot-required\n") || strings.Contains(output, "W: ") {
 		t.Fatal(output, err)
 	}

@@ -13,7 +13,8 @@ for suite in bed bed-updates bed-security; do echo "deb [trusted=yes] $3 $suite 
 
 rm -f /etc/os-release /etc/lsb-release /etc/hosts /etc/machine-id /etc/resolv.conf /usr/bin/lsb_release
 # The release lies in the future, so that its support doesn't end while these tests are in use.
-printf '%s\n' 'PRETTY_NAME="Ubuntu 60.04 LTS"' NAME=Ubuntu ID=ubuntu ID_LIKE=debian 'VERSION_ID="60.04"' VERSION_CODENAME=bed >/etc/os-release
+printf '%s\n' 'PRETTY_NAME="Ubuntu 60.04 LTS"' NAME=Ubuntu ID=ubuntu ID_LIKE=debian 'VERSION_ID="60.04"' VERSION_CODENAME=bed \
+	>/etc/os-release
 echo "127.0.0.1 localhost $(uname -n)" >/etc/hosts
 printf '%s: files\n' passwd group shadow hosts >/etc/nsswitch.conf
 tr -d - </run/boot_id >/etc/machine-id

@@ -135,12 +135,14 @@ func (r *Repository) files() map[string][]byte {
 		for _, p := range r.published[suite] {
 			archive := r.archives[poolPath(p)]
 			files[poolPath(p)] = archive
-			list = fmt.Appendf(list, "%sFilename: %s\nSize: %d\nSHA256: %x\n\n", p.control(), poolPath(p), len(archive), sha256.Sum256(archive))
+			list = fmt.Appendf(list, "%sFilename: %s\nSize: %d\nSHA256: %x\n\n",
+				p.control(), poolPath(p), len(archive), sha256.Sum256(archive))
 		}
 		files["dists/"+string(suite)+"/"+listPath] = list
 		files["dists/"+string(suite)+"/Release"] = fmt.Appendf(nil,
 			"Origin: Ubuntu\nLabel: Ubuntu\nSuite: %s\nVersion: 60.04\nCodename: bed\nDate: %s\nComponents: main\nArchitectures: %s\n"+
-				"SHA256:\n %x %d %s\n", suite, time.Now().UTC().Format(time.RFC1123), runtime.GOARCH, sha256.Sum256(list), len(list), listPath)
+				"SHA256:\n %x %d %s\n",
+			suite, time.Now().UTC().Format(time.RFC1123), runtime.GOARCH, sha256.Sum256(list), len(list), listPath)
 	}
 	return files
 }
