@@ -152,11 +152,11 @@ func suggest(text string) (out []workspace.Suggestion) {
 }
 
 var hints = []string{
-	"Look at what is missing: /als patch status",
-	"Ask for a change, as Ann: /als patch install",
+	"Look at what is missing: /als patch status @prod",
+	"Ask for a change, as Ann: /als patch install @prod",
 	"Switch to Bob, open #approvals and press Approve.",
 	"Press “Kill the bot” while it runs, then “Start the bot”: the run goes on, and the command ran once.",
-	"Make a backup that is read back before it counts: /als export cluster",
+	"Make a backup that is read back before it counts: /als export cluster @prod",
 	"Press “The core loses its power”: alsbot notices by itself, and tells #prod within half a minute.",
 	"Patch and reboot three Ubuntu hosts in #web: press “Break web2”, then /als patch install @web. Repair it, and try again.",
 	"Find the rest: /als help",
@@ -166,11 +166,11 @@ const welcome = `
 alsbot's demo is at %s
 
 Try, as Ann:
-  /als patch status         what is missing on @prod, a simulated cluster of four nodes
-  /als patch install        asks; then switch to Bob, look into #approvals and press Approve
-  /als export cluster       a backup that is read back before it counts
-  /als patch install @web   patches and reboots three Ubuntu hosts in turn; "Break web2" stops it half-way
-  /als help                 everything else
+  /als patch status @prod    what is missing on a simulated cluster of four nodes
+  /als patch install @prod   asks; then switch to Bob, look into #approvals and press Approve
+  /als export cluster @prod  a backup that is read back before it counts
+  /als patch install @web    patches and reboots three Ubuntu hosts in turn; "Break web2" stops it half-way
+  /als help                  everything else
 
 While something runs: press "Kill the bot" on the page, wait, and start it again.
 The run goes on where it was; the command ran once.
