@@ -58,9 +58,10 @@ func Manifest(command, mode string) ([]byte, error) {
 	m := slack.Manifest{
 		Metadata: slack.ManifestMetadata{MajorVersion: 1, MinorVersion: 1},
 		Display: slack.Display{
-			Name: "alsbot", Description: "Operates ALS and Stackato clusters", BackgroundColor: "#1f2d3d",
+			Name: "alsbot", Description: "Operates ALS and Stackato clusters, and patches Debian and Ubuntu hosts", BackgroundColor: "#1f2d3d",
 			LongDescription: "alsbot operates Helion ALS and Stackato clusters by running kato on their nodes: " +
 				"patches, exports, upgrades, roles. " +
+				"It also patches and reboots Debian and Ubuntu hosts, one after the other. " +
 				"Commands that restart or destroy need a second person's approval, and every run is recorded. " +
 				"To see what it can do, type " + command + " help.",
 		},
@@ -72,7 +73,7 @@ func Manifest(command, mode string) ([]byte, error) {
 			},
 			BotUser: slack.BotUser{DisplayName: "alsbot", AlwaysOnline: true},
 			SlashCommands: []slack.ManifestSlashCommand{{
-				Command: command, Description: "Operate ALS clusters", ShouldEscape: true,
+				Command: command, Description: "Operate ALS clusters and Linux hosts", ShouldEscape: true,
 				UsageHint: "help | status @cluster | patch status | export cluster | runs",
 			}},
 		},
