@@ -121,8 +121,13 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cl
 
 // HalfChanged returns the concern about runs that may have left a partial change on a cluster. Without such runs, it has no text.
 func HalfChanged(tx store.Tx, cluster string, now time.Time) (Concern, error) {
+	return HalfChangedBesides(tx, cluster, "", now)
+}
+
+// HalfChangedBesides is like HalfChanged, but leaves out the run with an ID.
+func HalfChangedBesides(tx store.Tx, cluster, id string, now time.Time) (Concern, error) {
 	half, err := unfinished(tx, cluster, now)
-	return halfChanged(half), err
+	return halfChanged(slices.DeleteFunc(half, func(r Run) bool { return r.ID == id })), err
 }
 
 func unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err error) {

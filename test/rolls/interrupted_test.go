@@ -107,7 +107,7 @@ func TestACancelSaysHowTheHostWasLeft(t *testing.T) {
 		id := f.start("renew")
 		f.Pass(30 * time.Second)
 		f.Ask("U0ANN", "cancel "+id)
-		f.ends(id, runs.Cancelled, "web1 was told to reboot", "still drained", "web2, web3 are untouched")
+		f.ends(id, runs.Cancelled, "web1 was told to reboot", "still drained", "web2 and web3 are untouched")
 		f.Pass(time.Minute)
 		f.ends(f.start("retry "+id), runs.Succeeded)
 		f.did(on("web1"), on("web2"), on("web3"))

@@ -130,6 +130,21 @@ func TestAHostThatReturnsUnhealthyStopsTheRollUntilItIsRepaired(t *testing.T) {
 	})
 }
 
+func TestOnlyANewRequestWarnsAboutTheRollThatStopped(t *testing.T) {
+	onHosts(t, nil, func(t *testing.T, f fleet) {
+		f.Fault("boot@web2", "unhealthy")
+		id := f.start("renew")
+		f.ends(id, runs.Failed)
+		for command, want := range map[string]bool{"renew": true, "retry " + id: false} {
+			next := f.Run("U0ANN", command)
+			f.ends(next, runs.Failed, "web2 isn't healthy")
+			if plan := f.load(next).Plan.Whole(); strings.Contains(plan, "run "+id+" (") != want {
+				t.Errorf("%s: a warning about run %s is wanted: %t\n%s", command, id, want, plan)
+			}
+		}
+	})
+}
+
 func TestAHostThatReturnsTooLateIsNotRebootedAgain(t *testing.T) {
 	onHosts(t, nil, func(_ *testing.T, f fleet) {
 		f.Fault("boot@web1", "never")
@@ -137,7 +152,7 @@ func TestAHostThatReturnsTooLateIsNotRebootedAgain(t *testing.T) {
 		f.Pass(time.Minute)
 		f.Away(time.Minute)
 		f.ends(id, runs.Failed, "didn't come back", "web1 was told to reboot, hasn't been seen back and is still drained",
-			"web2, web3 are untouched")
+			"web2 and web3 are untouched")
 		f.ends(f.Run("U0ANN", "renew"), runs.Failed, "web1")
 		f.Fault("down@web1", "")
 		f.ends(f.start("retry "+id), runs.Succeeded)

@@ -67,7 +67,7 @@ func TestAChangedHostKeyStopsTheRollAtOnce(t *testing.T) {
 		if r := b.Ended(id, runs.Failed); r.Ended.Sub(r.Started) > time.Minute {
 			t.Errorf("the run took %s", r.Ended.Sub(r.Started))
 		}
-		b.See("host key has changed.*web2, web3 are untouched.*alsbot trust")
+		b.See("host key has changed.*web2 and web3 are untouched.*alsbot trust")
 	})
 }
 
@@ -79,6 +79,13 @@ func (s slowInstall) Run(ctx context.Context, t executor.Target, c executor.Comm
 		c.Argv = append([]string{"env"}, c.Argv...)
 	}
 	return s.Runner.Run(ctx, t, c, sink)
+}
+
+func TestARequestForPatchesGivesEachVersionALine(t *testing.T) {
+	bubble.Test(t, bubble.Options{Nodes: node.Options{Hosts: true}}, func(_ *testing.T, b *bubble.Bubble) {
+		b.Say(scene.Ann, "os patch")
+		b.See(`\n• curl \S+ → \S+\n• libc6 .*packages on each node:\n  curl \S+ → \S+\n  libc6 `)
+	})
 }
 
 func TestACancelWaitsForDpkg(t *testing.T) {

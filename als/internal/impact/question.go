@@ -85,7 +85,7 @@ func Risk(p kernel.Plan) string {
 	return "While this runs, " + worst + "."
 }
 
-// Extent says which roles a plan stops, and how long that takes.
+// Extent says which roles a plan stops, and how long that takes. Further lines may list what the plan changes.
 func Extent(p kernel.Plan) string {
 	if p.Brief.Extent != "" {
 		return p.Brief.Extent
@@ -114,8 +114,11 @@ func Extent(p kernel.Plan) string {
 	return strings.TrimSpace(strings.Join(said, " "))
 }
 
-// Line joins Risk and Extent, for messages that already show the command.
-func Line(p kernel.Plan) string { return strings.TrimSpace(Risk(p) + " " + Extent(p)) }
+// Line joins Risk and the first line of Extent, for messages that already show the command.
+func Line(p kernel.Plan) string {
+	extent, _, _ := strings.Cut(Extent(p), "\n")
+	return strings.TrimSpace(Risk(p) + " " + extent)
+}
 
 // otherDEAs counts the running DEAs that a plan leaves alone.
 func otherDEAs(p kernel.Plan) (n int) {

@@ -26,7 +26,7 @@ type Impact struct {
 type Brief struct {
 	What   string `json:"what"`   // fills {what} in Operation.Asks, such as "3 security updates"
 	Risk   string `json:"risk"`   // the worst consequence
-	Extent string `json:"extent"` // what is changed, where, and in which order
+	Extent string `json:"extent"` // where and in which order; further lines list what is changed
 }
 
 // Outage is a role that stops, and what that means for people.

@@ -28,14 +28,16 @@ func (p Plan) Shown(said, command func(string) string) string {
 	if len(p.Steps) > 0 {
 		head("Commands, in this order (%d)", len(p.Steps))
 	}
+	scripts := shownScripts{}
 	for i, s := range p.Steps {
-		fmt.Fprintf(&b, "%d. %s, on %s\n%s", i+1, s.Name, NodeName(s.Node), command(s.whole()))
+		fmt.Fprintf(&b, "%d. %s, on %s\n%s", i+1, s.Name, NodeName(s.Node), command(s.whole()+scripts.show(s, fmt.Sprint("command ", i+1))))
 	}
 	if len(p.Health) > 0 {
 		head("Health checks")
 	}
 	for _, s := range p.Health {
-		fmt.Fprintf(&b, " - %s, on %s\n%s", s.Name, NodeName(s.Node), command(s.whole()))
+		check := s.Name + ", on " + NodeName(s.Node)
+		fmt.Fprintf(&b, " - %s\n%s", check, command(s.whole()+scripts.show(s, "“"+check+"”")))
 	}
 	if len(p.Wants) > 0 {
 		head("Afterwards")
@@ -135,7 +137,7 @@ func (f Fact) whole() string {
 	return fmt.Sprintf(" %s (%d):\n   %s\n", f.Name, len(items), strings.Join(items, "\n   "))
 }
 
-// whole shows a step's command, a script with its text.
+// whole shows a step's command, a script by its name.
 func (s Step) whole() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "   %s\n", s.Line())
@@ -146,10 +148,23 @@ func (s Step) whole() string {
 		fmt.Fprintf(&b, "   with %s from the config on its stdin\n", s.Secret)
 	}
 	b.WriteString(s.conductLines())
-	if text, ok := s.Script(); ok {
-		fmt.Fprintf(&b, "   the script is:\n     | %s\n", strings.ReplaceAll(strings.Trim(text, "\n"), "\n", "\n     | "))
-	}
 	return b.String()
+}
+
+// shownScripts says, for the text of each script, where a plan has shown it.
+type shownScripts map[string]string
+
+// show returns the text of a step's script, or refers to the place that has it already. here names the step's own place.
+func (shown shownScripts) show(s Step, here string) string {
+	text, ok := s.Script()
+	if !ok {
+		return ""
+	}
+	if there, ok := shown[text]; ok {
+		return "   the script is the same as in " + there + "\n"
+	}
+	shown[text] = here
+	return "   the script is:\n     | " + strings.ReplaceAll(strings.Trim(text, "\n"), "\n", "\n     | ") + "\n"
 }
 
 // conductLines shows what the step's Conduct sets, a line each.

@@ -99,6 +99,15 @@ func UpToThree(names []string) string {
 	return JoinAll(names)
 }
 
+// Series is like UpToThree, with "and" before the last name: "a, b and c".
+func Series(names []string) string {
+	last := len(names) - 1
+	if last < 1 || last > maxNamesShown {
+		return UpToThree(names)
+	}
+	return JoinAll(names[:last]) + " and " + names[last]
+}
+
 // Capitalized returns a text with a capital first letter, unless it begins with kato or alsbot.
 func Capitalized(s string) string {
 	if s == "" || strings.HasPrefix(s, "kato") || strings.HasPrefix(s, "alsbot ") {

@@ -150,11 +150,13 @@ func WithConduct(s kernel.Step, t kernel.Task) kernel.Step {
 	return s
 }
 
-// nodeList names up to three nodes, and counts the rest.
-func nodeList(nodes []string) string {
+// nodeList names a few nodes for a sentence, and counts the rest.
+func nodeList(nodes []string) string { return prose.Series(nodeNames(nodes)) }
+
+func nodeNames(nodes []string) []string {
 	names := make([]string, len(nodes))
 	for i, node := range nodes {
 		names[i] = kernel.NodeName(node)
 	}
-	return prose.UpToThree(names)
+	return names
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"alsbot/als/internal/kernel"
+	"alsbot/als/internal/prose"
 	"alsbot/als/internal/turn"
 )
 
@@ -36,7 +37,7 @@ func remaining(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) (tur
 		}
 	}
 	if len(done) > 0 {
-		p.Facts = append(p.Facts, kernel.Fact{Key: "roll-done", Name: "already done", Value: nodeList(done)})
+		p.Facts = append(p.Facts, kernel.Fact{Key: "roll-done", Name: "already done", Value: prose.UpToThree(nodeNames(done))})
 	}
 	return turns
 }

@@ -92,7 +92,7 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 	if nothing := nothingToDoYet(r); nothing != "" {
 		card.line(card.text(nothing))
 	} else {
-		card.line(card.bold(als.Risk(plan)), card.text(strings.TrimRight(" "+als.Extent(plan), " ")))
+		addRiskAndExtent(card, plan)
 	}
 	whole = card.within(headRoom, func() { addRequest(card, r) })
 	room := planRoom
@@ -112,6 +112,16 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 		}
 	})
 	return whole
+}
+
+// addRiskAndExtent adds what approvers read first. A list of changes keeps its lines.
+func addRiskAndExtent(card *card, plan als.Plan) {
+	extent := strings.Split(als.Extent(plan), "\n")
+	lines := [][]span{{card.bold(als.Risk(plan)), card.text(strings.TrimRight(" "+extent[0], " "))}}
+	for _, change := range extent[1:] {
+		lines = append(lines, []span{card.text(change)})
+	}
+	card.lines(lines...)
 }
 
 // planFits reports whether the message of a request has room for everything that an approval covers.

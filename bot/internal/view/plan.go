@@ -157,6 +157,10 @@ func factRows(c *card, facts []als.Fact) (rows []string) {
 			}
 			f.Value, c.truncated = abbreviateList(items, f.Name, min(maxCounted, maxListed/len(facts))), true
 		}
+		if strings.Contains(f.Value, " → ") { // Changes of versions are easier to compare with a line each.
+			rows = append(rows, c.oneLine(f.Name)+":\n  "+strings.ReplaceAll(c.oneLine(f.Value), ", ", "\n  "))
+			continue
+		}
 		rows = append(rows, fmt.Sprintf("%-*s  %s", min(width, maxButton), c.oneLine(f.Name), c.oneLine(f.Value)))
 	}
 	return rows

@@ -182,12 +182,20 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster als.Clust
 	if !r.At.IsZero() {
 		plan.Facts = append(plan.Facts, als.Fact{Key: als.FlagAt, Name: "start", Value: r.Request.Flag(als.FlagAt)})
 	}
-	return p.addWarnings(ctx, r, plan)
+	return p.addWarnings(ctx, r, continuedRun(cluster, *plan), plan)
+}
+
+// continuedRun returns the ID of the run whose roll a retry continues, or "".
+func continuedRun(cluster als.Cluster, plan als.Plan) string {
+	if left := cluster.History.Rolls; left.Retry && plan.Roll != nil {
+		return left.Run
+	}
+	return ""
 }
 
 // addWarnings adds to a plan what approvers need to know about other runs. If the run destroys data, it also adds the last good
-// backup.
-func (p *Planner) addWarnings(ctx context.Context, r runs.Run, plan *als.Plan) error {
+// backup. It doesn't warn about the run that the plan continues.
+func (p *Planner) addWarnings(ctx context.Context, r runs.Run, continued string, plan *als.Plan) error {
 	return p.Store.View(ctx, func(tx store.Tx) error {
 		lost, err := runs.LostRuns(tx, runs.QueueOf(r.Request))
 		if len(lost) > 0 && r.Effect != als.Read {
@@ -197,7 +205,7 @@ func (p *Planner) addWarnings(ctx context.Context, r runs.Run, plan *als.Plan) e
 		}
 		if err == nil && plan.Nothing == "" && (r.Effect == als.Restart || r.Effect == als.Destroy) {
 			var half report.Concern
-			if half, err = report.HalfChanged(tx, r.Request.Cluster, time.Now()); half.Text != "" {
+			if half, err = report.HalfChangedBesides(tx, r.Request.Cluster, continued, time.Now()); half.Text != "" {
 				plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Key: half.Kind, Volatile: true, Text: half.Text,
 					Fix: als.Advise("To see what it did, type %s.", half.Do)})
 			}

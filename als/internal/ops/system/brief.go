@@ -52,12 +52,24 @@ func patchBrief(c kernel.Cluster, p kernel.Plan, w work) kernel.Brief {
 	if len(names) == 0 {
 		return kernel.Brief{Risk: rebootRisk(c, p), Extent: extent(p)}
 	}
-	b := kernel.Brief{What: prose.NameOrCount(names, "package"), Risk: "Updated services restart. " + rebootRisk(c, p),
-		Extent: prose.UpToThree(changes) + ". " + extent(p)}
+	b := kernel.Brief{What: prose.NameOrCount(names, "package"), Risk: "Updated services restart. " + rebootRisk(c, p), Extent: extent(p)}
 	if !c.IsHosts() {
 		b.Extent += " " + baseImageNote + "."
 	}
+	b.Extent += changeLines(changes)
 	return b
+}
+
+// maxChangeLines is how many lines of versions approvers get before the plan, which has them all.
+const maxChangeLines = 5
+
+// changeLines gives each change a line. The last line counts those that don't fit.
+func changeLines(changes []string) string {
+	if len(changes) > maxChangeLines {
+		named := changes[:maxChangeLines-1]
+		changes = slices.Concat(named, []string{"and " + strconv.Itoa(len(changes)-len(named)) + " more in the plan"})
+	}
+	return "\n• " + strings.Join(changes, "\n• ")
 }
 
 // rebootRisk says which nodes a plan reboots, or may reboot.

@@ -55,13 +55,28 @@ func offering(version string, packages int) map[string]string {
 func TestALargePlanBeginsBriefly(t *testing.T) {
 	p := planned(t, hosts(50), offering("2", 200))
 	brief := p.Brief.What + " " + p.Brief.Risk + " " + p.Brief.Extent
-	for _, want := range []string{"200 packages", "50 nodes reboot if needed", "lib000 1 → 2", "web1, web2, web3 and 47 others"} {
+	for _, want := range []string{"200 packages", "50 nodes reboot if needed", "\n• lib000 1 → 2\n", "\n• and 196 more",
+		"web1, web2, web3 and 47 others"} {
 		if !strings.Contains(brief, want) || len(brief) > 300 {
 			t.Errorf("%q should be short, and have %q", brief, want)
 		}
 	}
 	if len(p.Facts) != 2 || len(p.Facts[0].Items()) != 200 {
 		t.Errorf("each version should be listed once: %v", p.Facts)
+	}
+}
+
+func TestAPlanShowsEachScriptOnce(t *testing.T) {
+	p := planned(t, hosts(50), offering("2", 1))
+	scripts := map[string]bool{}
+	for _, s := range append(p.Steps, p.Health...) {
+		if text, ok := s.Script(); ok {
+			scripts[text] = true
+		}
+	}
+	whole := p.Whole()
+	if n := strings.Count(whole, "the script is:"); n != len(scripts) || !strings.Contains(whole, "the script is the same as in command 1\n") {
+		t.Errorf("%d scripts are shown %d times, in %d bytes", len(scripts), n, len(whole))
 	}
 }
 
