@@ -120,6 +120,7 @@ func (p phone) arguments() map[string][]string {
 		"quota enable":        {p.volume(worker) + onWorker},
 		"restart":             {"", "dea"}, "stop": {"", "mysql"},
 		"role add": {"memcached" + onWorker}, "role remove": {"dea" + onWorker},
+		"os reboot": {"--all"},
 	}
 }
 

@@ -37,11 +37,11 @@ func packageFacts(c kernel.Cluster, w work) (facts []kernel.Fact) {
 	return facts
 }
 
-// packageNames returns the packages of all nodes, each once, and each of their changes.
+// packageNames returns the packages of all nodes, each once, and each with its new version. The old one wouldn't fit on a phone.
 func (w work) packageNames(c kernel.Cluster) (names, changes []string) {
 	for _, ip := range w.nodes(c) {
 		for _, p := range w[ip] {
-			names, changes = append(names, p.Name), append(changes, change(p))
+			names, changes = append(names, p.Name), append(changes, p.Name+" → "+p.Version)
 		}
 	}
 	return prose.Unique(names), prose.Unique(changes)
@@ -61,7 +61,7 @@ func patchBrief(c kernel.Cluster, p kernel.Plan, w work) kernel.Brief {
 }
 
 // maxChangeLines is how many lines of versions approvers get before the plan, which has them all.
-const maxChangeLines = 5
+const maxChangeLines = 4
 
 // changeLines gives each change a line. The last line counts those that don't fit.
 func changeLines(changes []string) string {
