@@ -23,15 +23,15 @@ func withSlowKato(t *testing.T, test func(t *testing.T, h *enginetest.Rig)) {
 	})
 }
 
-func wantInARow(t *testing.T, what string, waited time.Duration, calls time.Duration) {
+func wantInARow(t *testing.T, what string, waited time.Duration, calls int) {
 	t.Helper()
-	if waited != calls*katoTakes {
+	if waited != time.Duration(calls)*katoTakes {
 		t.Errorf("%s: %.1f calls of kato in a row, not %d", what, float64(waited)/float64(katoTakes), calls)
 	}
 }
 
 // reaches requests a command, and fails the test unless its run is in a state after so many calls in a row.
-func reaches(h *enginetest.Rig, text string, state runs.State, calls time.Duration) runs.Run {
+func reaches(h *enginetest.Rig, text string, state runs.State, calls int) runs.Run {
 	h.T.Helper()
 	began := time.Now()
 	r := h.Until(h.Run("U0ANN", text), state)

@@ -16,9 +16,10 @@ import (
 
 // This file keeps the last reading of the operating system's updates, and puts it into words.
 
+const subjectOS als.Subject = "os"
+
 const (
-	subjectOS als.Subject = "os"
-	readOS                = "os status"
+	readOS = "os status"
 	// maxReason is how many characters a screen shows of why a node's updates are unknown.
 	maxReason = 160
 )
