@@ -124,6 +124,7 @@ case "$*" in
 	run=${out%/out}
 	echo "${run##*/}" >>`+d.ledger+`
 	[ ! -e `+d.ledger+`.slow ] || sleep 1
+	while [ -e `+d.ledger+`.held ]; do sleep 0.1; done
 	echo Fetched ;;
 'history --json') echo '[]' ;; # what is done here is in no history
 *) exec `+kato+`.sim "$@" ;;
@@ -139,6 +140,12 @@ func (d *engineBed) slow(on bool) {
 	} else {
 		must(d.t, os.Remove(d.ledger+".slow"))
 	}
+}
+
+// hold keeps updates from ending until release is called, which may be called again.
+func (d *engineBed) hold() (release func()) {
+	must(d.t, os.WriteFile(d.ledger+".held", nil, 0o600))
+	return func() { must(d.t, os.RemoveAll(d.ledger+".held")) }
 }
 
 // open opens the store and runs an engine on it.

@@ -57,6 +57,8 @@ func (d *engineBed) voidFor(id, why string) error {
 
 func (d *engineBed) lostInLine() error {
 	defer d.resetRights()
+	release := d.hold() // On a busy machine, the first run might otherwise end before the right is taken away.
+	defer release()
 	first, err := d.requestWaiting(1)
 	if err != nil {
 		return err
@@ -78,6 +80,7 @@ func (d *engineBed) lostInLine() error {
 		return err
 	}
 	d.groups.set("S0LEADS", bob) // this time it is the approver
+	release()
 	if _, err := d.end(first); err != nil {
 		return err
 	}
