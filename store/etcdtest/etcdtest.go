@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -131,5 +132,20 @@ func (m *Member) Kill() {
 	_ = m.cmd.Wait() // it was killed
 }
 
-// Signal sends a member a signal, such as SIGSTOP.
-func (m *Member) Signal(s os.Signal) { _ = m.cmd.Process.Signal(s) }
+// Signal sends a member a signal. After SIGSTOP it waits until the member has stopped, which takes a while on a busy machine.
+func (m *Member) Signal(s os.Signal) {
+	if m.cmd.Process.Signal(s) != nil || s != syscall.SIGSTOP {
+		return
+	}
+	for limit := time.Now().Add(time.Minute); m.hasRunningThread() && time.Now().Before(limit); {
+		time.Sleep(time.Millisecond)
+	}
+}
+
+func (m *Member) hasRunningThread() bool {
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/status", m.cmd.Process.Pid))
+	return slices.ContainsFunc(threads, func(file string) bool {
+		status, err := os.ReadFile(file)
+		return err == nil && !strings.Contains(string(status), "State:\tT")
+	})
+}
