@@ -47,7 +47,7 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 		"status", "nodes", "roles", "processes", "version", "info", "inspect", "uptime", "history",
 		"quota status " + filesystem, "quota enable " + filesystem, "relocate containers " + to,
 		"monitor status", "monitor newrelic install", "report", "logs", "storage prepare " + b.sim.Path(ip, "/mnt/data") + " --device /dev/vdf --node " + ip,
-		"role add router --node " + ip, "role remove dea --node " + ip, "start dea", "ssh setup",
+		"role add router --node " + ip, "role remove dea --node " + ip, "os reboot --all", "start dea", "ssh setup",
 	}
 	for _, text := range append(examplesOfTheRest(t, texts, exempt), texts...) {
 		if text == "ssh setup" {

@@ -169,7 +169,7 @@ func whyStopped(s kernel.Step, r kernel.Result, ran bool) string {
 		return "The roll stopped before " + node + ": " + r.Trouble
 	case s.Turn.Phase == turn.Healthy && strings.HasPrefix(r.Trouble, node+" "):
 		return r.Trouble
-	case s.Reboots && r.Trouble == "" && r.Exit != 0:
+	case s.Reboots && r.Exit != 0:
 		return node + " refused or failed to reboot" + failure.LastWords(r.Output)
 	}
 	f, _ := failure.Why(r, failure.ExpectationOf(s))

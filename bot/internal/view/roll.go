@@ -36,7 +36,7 @@ func addRollProgress(card *card, r runs.Run) {
 		lines = append([][]span{{card.text("✅ " + abbreviateList(done, "nodes", maxRollNames) + ": done")}}, lines...)
 	}
 	if last.Step.Turn.Phase == als.PhasePause && last.Ended.IsZero() {
-		lines = append(lines, []span{card.text("⏸️ Pause until "), date(last.Started.Add(last.Step.Patience))})
+		lines = append(lines, []span{card.text("🕒 Pause until "), date(last.Started.Add(last.Step.Patience))})
 	}
 	if len(untouched) > 0 {
 		lines = append(lines, []span{card.text("▫️ " + abbreviateList(untouched, "nodes", maxRollNames) + ": untouched")})
