@@ -19,10 +19,12 @@ go:
 
 # gRPC's debug pages bring text/template, with which the linker keeps every exported method (6 MiB). Only the code that
 # moves bytes and records is inlined: the rest runs once, or mostly waits for the network.
-FAST    = std $(addprefix $(MODULE)/,executor runs store) go.etcd.io/bbolt/... golang.org/x/crypto/... filippo.io/age/...
-COLD    = encoding/gob encoding/xml
+FAST    = std $(MODULE)/runs $(MODULE)/store go.etcd.io/bbolt/... golang.org/x/crypto/chacha20poly1305
+COLD    = archive/... compress/... log/... mime/... os/... text/... math/big net net/netip net/mail net/smtp regexp/syntax
+COLD   += $(addprefix encoding/,asn1 gob pem xml) $(addprefix crypto/,ecdsa rsa tls x509/... internal/fips140/mlkem/...)
+COLD   += vendor/golang.org/x/text/... vendor/golang.org/x/net/...
 SHIPPED = -trimpath -buildvcs=false -tags grpcnotrace -gcflags all=-l $(foreach p,$(FAST),-gcflags $p=) $(foreach p,$(COLD),-gcflags $p=-l) \
-	-ldflags '-s -w -funcalign=16 -X $(MODULE)/app.version=$(VERSION)'
+	-ldflags '-s -w -funcalign=4 -X $(MODULE)/app.version=$(VERSION)'
 BUILT   = $(GOBIN)
 PROGRAM = $(BUILT)/alsbot
 build: ## build bin/alsbot
