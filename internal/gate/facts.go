@@ -63,7 +63,7 @@ type Found struct {
 
 // Rights is the result of looking up the access of a run's requester and approvers. The zero value means that all have it.
 type Rights struct {
-	Lost    string // who no longer has access
+	Lost    string // a clause that names the person who no longer has access
 	Unknown string // why the lookup failed
 }
 
@@ -75,7 +75,7 @@ type Reading struct {
 
 	// NoContact says which node didn't answer, if that may be why there is no plan or another plan.
 	NoContact string
-	CoreDown  bool // that node is the core
+	CoreDown  bool // The node that didn't answer is the core.
 }
 
 // Windowed reports whether a run may start only in its cluster's maintenance windows.

@@ -22,7 +22,7 @@ type Data struct {
 // RoleCount is how many roles do not run.
 type RoleCount struct {
 	Down int    `json:"down"`
-	Text string `json:"text"` // which roles, in one sentence
+	Text string `json:"text"` // one sentence that names the roles
 	// Outage says, as a clause, what the owners of apps notice of those roles; "" if nothing.
 	Outage string `json:"outage,omitempty"`
 	// At is when alsbot began to read them; the zero time if an earlier version did.

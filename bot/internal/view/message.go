@@ -18,7 +18,7 @@ type Message struct {
 	Broadcast     bool   // A reply also appears in the channel.
 
 	Run  string    // the run that the message belongs to, for the message's metadata
-	Kind runs.Kind // which of the run's messages this is, for the metadata
+	Kind runs.Kind // The metadata has this kind, which tells the messages of one run apart.
 }
 
 // WithClassicBlocks returns m with charts and tables as text and with nothing folded, for a workspace that doesn't support those
