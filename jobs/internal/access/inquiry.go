@@ -38,13 +38,13 @@ func inquire(ctx context.Context, dir Directory, user string, f Freshness, lists
 	slices.Sort(groups)
 	groups = slices.Compact(groups)
 	q := &inquiry{user: user, arrive: make(chan membership, len(groups)), arrived: map[string]membership{}}
-	q.person = sync.OnceValues(func() (Person, error) {
+	lookUp := func() (Person, error) {
 		who, err := dir.Person(ctx, user, f)
 		if err != nil {
 			return who, fmt.Errorf("looking up who %s is: %w", user, err)
 		}
 		return who, nil
-	})
+	}
 	for _, group := range groups {
 		go func() {
 			users, err := dir.Members(ctx, group, f)
@@ -52,9 +52,26 @@ func inquire(ctx context.Context, dir Directory, user string, f Freshness, lists
 		}()
 	}
 	if len(groups) > 0 { // Look the person up while the groups are being looked up.
-		go q.person() //nolint:errcheck // the next call returns the same result
+		lookUp = inBackground(lookUp)
 	}
+	q.person = sync.OnceValues(lookUp)
 	return q
+}
+
+// inBackground starts a lookup, and returns a function that waits for its result. It waits on a channel, because simulated time
+// stands still while a goroutine waits for a lock.
+func inBackground(lookUp func() (Person, error)) func() (Person, error) {
+	var who Person
+	var err error
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		who, err = lookUp()
+	}()
+	return func() (Person, error) {
+		<-done
+		return who, err
+	}
 }
 
 // listed reports whether the user is on one of the inquiry's lists, by name or by group. It returns as soon as one group has the
