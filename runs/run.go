@@ -293,6 +293,9 @@ type Outage struct {
 // Stalled reports whether a run that could start waits for an answer of Slack or of a node.
 func (r Run) Stalled() bool { return !r.Unsure.IsZero() || r.NoContact != nil }
 
+// IsComing reports whether a run needs nobody's decision and only waits to start. It is queued, or it is approved and stalled.
+func (r Run) IsComing() bool { return r.State == Queued || r.State == Awaiting && r.Stalled() }
+
 // Unstall clears the note that the run waits for Slack or for a node.
 func (r *Run) Unstall() {
 	if r.RightsKnown(); r.NoContact != nil {

@@ -1,6 +1,7 @@
 package gate_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -58,6 +59,9 @@ func TestAnApprovalOutlastsABlip(t *testing.T) {
 		b.Nodes.SetDown(core, true)
 		b.Press(scene.Bob, "Approve", id)
 		b.See("alsbot keeps trying")
+		if coming := b.Say(scene.Dan, "approvals").Text; !strings.Contains(coming, id) {
+			t.Errorf("the run isn't listed as coming: %s", coming)
+		}
 		b.Nodes.SetDown(core, false)
 		b.Ended(id, runs.Succeeded)
 	})

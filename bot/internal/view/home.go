@@ -28,7 +28,7 @@ func (rd Renderer) Home(h reply.Home, now time.Time) slack.HomeTabViewRequest {
 	card.blockLimit, card.remaining = maxHomeBlocks-1, maxHomeText // Leave one block for WithTimestamp.
 	card.add(slack.NewActionBlock("do", button(action.FormPrefix, action.NoRun, formTitle, true)))
 	addWaiting(card, h.Waiting)
-	running := slices.DeleteFunc(slices.Clone(h.Running), func(r runs.Run) bool { return r.State == runs.Queued })
+	running := slices.DeleteFunc(slices.Clone(h.Running), runs.Run.IsComing)
 	addRunning(card, running)
 	addClusters(card, h, now)
 	addComing(card, h, max(maxHomeRequests-len(running), 0))

@@ -71,9 +71,9 @@ func (q *Manager) Coming(tx store.Tx, shown func(cluster string) bool) ([]report
 // comingRuns returns the runs that wait for their time, their window or their turn.
 func (q *Manager) comingRuns(tx store.Tx, shown func(cluster string) bool) (entries []comingEntry, err error) {
 	queues := map[string][]string{}
-	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(r runs.Run) error {
+	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued || s == runs.Awaiting }, func(r runs.Run) error {
 		c, ok := q.Config.Cluster(r.Request.Cluster) // The cluster may have another name by now.
-		if !ok || !shown(c.Name) {
+		if !ok || !shown(c.Name) || !r.IsComing() {
 			return nil
 		}
 		e, err := q.forecastEntry(tx, r)
