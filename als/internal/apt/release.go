@@ -11,7 +11,7 @@ import (
 
 // Release is the release of a node's operating system.
 type Release struct {
-	ID, Version string // as in /etc/os-release: "ubuntu", "22.04"
+	ID, Version string // The values are those of /etc/os-release, such as "ubuntu" and "22.04".
 	Extended    bool   // The node gets Ubuntu's Expanded Security Maintenance.
 }
 

@@ -56,7 +56,7 @@ type OldCode struct {
 	Since time.Time `json:"since"` // by the clock of the node, if that is known
 	Roles RolePairs `json:"roles"`
 	Away  RolePairs `json:"away,omitempty"` // others that kato's status doesn't have; they may come back as they were
-	Core  string    `json:"core,omitempty"` // as kato's history names it
+	Core  string    `json:"core,omitempty"` // The name is the one in kato's history.
 	// What names the operation and its patches; "" if an earlier version recorded it.
 	What string `json:"what,omitempty"`
 }

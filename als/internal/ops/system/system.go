@@ -18,7 +18,7 @@ var stepRead = kernel.StepID{Key: "os", Label: "read the updates"}
 // node is a node with what a script has printed there.
 type node struct {
 	apt.Reading
-	ip string // as in Cluster.Nodes, which is the name of a plain host
+	ip string // The node is named as in Cluster.Nodes, so a plain host has its name here.
 }
 
 func (n node) name() string { return kernel.NodeName(n.ip) }
