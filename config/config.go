@@ -28,6 +28,9 @@ type Config struct {
 	Notify    []Notify   `koanf:"notify"`
 	Watch     Watch      `koanf:"watch"`
 
+	// Groups has the names of each group's clusters, in order. Use the method Group, which also knows `all`.
+	Groups map[string][]string `koanf:"groups" json:",omitempty"`
+
 	ProceduresDir string      `koanf:"procedures_dir"` // ProceduresDir has *.yaml files with more procedures.
 	Procedures    []Procedure `koanf:"procedures"`
 	Hooks         []Hook      `koanf:"hooks"`

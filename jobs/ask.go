@@ -54,31 +54,37 @@ func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err er
 			" ago. Open the form again to see the current plan.",
 			Forms: []reply.Filled{{Label: "Open the form", Command: als.Command(req)}}}, nil
 	}
-	if reply.ForAllClusters(req) {
-		_, err = e.rights.Visible(ctx, a.By, "")
-	} else if req.Cluster, err = e.rights.ResolveCluster(ctx, a.By, req.Cluster, a.Origin.Channel); err == nil {
-		err = e.rights.Authorize(ctx, a.By, op, req)
-	}
-	if err != nil {
+	r := runs.Run{ID: id, Request: req, Effect: op.Effect(req), By: a.By, Origin: a.Origin, State: runs.Planned, Asked: asked,
+		Shown: a.Shown.Digest, Retry: retry}
+	err = e.address(ctx, &r, op)
+	if req = r.Request; err != nil {
 		return reply.Refused(err)
 	}
-	ans, err = e.accept(ctx, runs.Run{
-		ID:      id,
-		Text:    als.Command(req),
-		Request: req,
-		Effect:  op.Effect(req),
-		By:      a.By,
-		Origin:  a.Origin,
-		State:   runs.Planned,
-		Asked:   asked,
-		Shown:   a.Shown.Digest,
-		Retry:   retry,
-		Private: e.rules.AnswersPrivately(a, req, op.Effect(req)),
-	})
+	r.Text, r.Private = als.Command(req), e.rules.AnswersPrivately(a, req, r.Effect)
+	ans, err = e.accept(ctx, r)
 	if note := als.ReasonNote(a.Text, commands); note != "" && ans.Run != "" && a.By.Source != runs.FromLocal {
 		ans.Text += " " + note // The command line needs no note, because its answer repeats the parsed command.
 	}
 	return ans, err
+}
+
+// address finds the cluster or the group that a new run is meant for, and checks the requester's access there.
+func (e *Engine) address(ctx context.Context, r *runs.Run, op als.Operation) error {
+	if reply.ForAllClusters(r.Request) {
+		_, err := e.rights.Visible(ctx, r.By, "")
+		return err
+	}
+	g, isGroup, err := e.rights.ResolveGroup(ctx, r.By, r.Request.Cluster)
+	if err != nil {
+		return err
+	}
+	if isGroup {
+		return e.addressGroup(ctx, r, g)
+	}
+	if r.Request.Cluster, err = e.rights.ResolveCluster(ctx, r.By, r.Request.Cluster, r.Origin.Channel); err != nil {
+		return err
+	}
+	return e.rights.Authorize(ctx, r.By, op, r.Request)
 }
 
 // commandsFor returns the commands of the cluster that a text is meant for.
@@ -141,9 +147,9 @@ func (e *Engine) accept(ctx context.Context, r runs.Run) (reply.Answer, error) {
 // accepted returns the answer to a command that has become a run.
 func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 	var forms []reply.Filled
-	run, where := fmt.Sprintf("Run `%s`: ", r.ID), cmp.Or(r.Request.Cluster, "all clusters")
-	if r.Request.Cluster != "" {
-		where = "@" + where
+	run, where := fmt.Sprintf("Run `%s`: ", r.ID), "all clusters"
+	if name := cmp.Or(r.Request.Cluster, r.Request.Group); name != "" {
+		where = "@" + name
 	}
 	text := run + "checking " + where + "."
 	if r.By.Source == runs.FromLocal { // Repeat the command, because a shell may have changed it.

@@ -94,6 +94,9 @@ func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, a *r
 				als.Advise("report it with the log lines that name run %s; check the cluster before you try again", r.ID))
 		}
 	}()
+	if r.OnGroup() && r.Request.Operation != reply.Daily {
+		return e.advanceGroup(ctx, d, r)
+	}
 	if r.Effect != als.Read && hasChangedNothing(r) && !d.StoreChecked {
 		if d.StoreChecked, err = e.voidIfStoreRestored(ctx, r); !d.StoreChecked || err != nil {
 			return 0, err

@@ -167,6 +167,8 @@ type Run struct {
 	Typed string `json:"typed,omitempty"`
 	// Retry is true if the run was requested with `retry`. A roll then goes on where the same command has stopped.
 	Retry bool `json:"retry,omitempty"`
+	// Members has the clusters of a run on a group, as they were at the time of the request.
+	Members []Member `json:"members,omitempty"`
 }
 
 // Brief returns the command without its reason. Use it inside sentences, where the reason would read as alsbot's own words.

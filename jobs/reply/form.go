@@ -91,7 +91,9 @@ type Preview struct {
 func CoversAll(op als.Operation) bool { return op.Name == Daily }
 
 // ForAllClusters reports whether a request concerns all clusters.
-func ForAllClusters(req als.Request) bool { return req.Operation == Daily && req.Cluster == "" }
+func ForAllClusters(req als.Request) bool {
+	return req.Operation == Daily && req.Cluster == "" && req.Group == ""
+}
 
 // NeedsName reports whether an approver must type the name of the run's cluster to confirm the approval.
 func NeedsName(r runs.Run) bool {

@@ -1,6 +1,7 @@
 package kernel
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,6 +15,8 @@ type Request struct {
 	Flags     map[string][]string `json:"flags,omitempty"`  // a flag without a value has one ""
 	Reason    string              `json:"reason,omitempty"` // --reason
 	Cluster   string              `json:"cluster,omitempty"`
+	// Group names a group of clusters, and Cluster is then empty. The parser never sets it, because it doesn't know the config.
+	Group string `json:"group,omitempty"`
 	// Dry is true for `plan COMMAND…`: the checks run, the steps do not.
 	Dry bool `json:"dry,omitempty"`
 	// Definition is the operation's Definition at the time of the request. If it changes, the same command may do
@@ -68,8 +71,8 @@ func Command(r Request) string {
 	if r.Reason != "" {
 		b.WriteString(" --" + FlagReason + " " + AlwaysQuote(r.Reason))
 	}
-	if r.Cluster != "" {
-		b.WriteString(" @" + r.Cluster)
+	if where := cmp.Or(r.Cluster, r.Group); where != "" {
+		b.WriteString(" @" + where)
 	}
 	return b.String()
 }

@@ -135,6 +135,9 @@ func (rs *Rights) CommandsFor(ctx context.Context, by runs.Principal, all als.Ca
 	if !rs.Config.HasHosts() || all.IsForHosts() {
 		return all
 	}
+	if g, ok, _ := rs.ResolveGroup(ctx, by, named); ok && g.Clusters.onlyHosts() { // The command reports a failed lookup.
+		return all.For(als.HostsCluster)
+	}
 	if cluster, err := rs.ResolveCluster(ctx, by, named, channel); err == nil {
 		return policy.CommandsOn(rs.Config, all, cluster)
 	}

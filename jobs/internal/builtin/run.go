@@ -39,9 +39,9 @@ func (h *Handler) VisibleRun(ctx context.Context, by runs.Principal, id string) 
 	if err != nil {
 		return r, a, err
 	}
-	if reply.ForAllClusters(r.Request) {
+	if reply.ForAllClusters(r.Request) || r.OnGroup() {
 		var seen access.Clusters
-		if seen, err = h.Rights.Visible(ctx, by, ""); err == nil && !h.Rights.Shows(seen, "") {
+		if seen, err = h.Rights.Visible(ctx, by, ""); err == nil && !h.Rights.ShowsRun(seen, r) {
 			err = &runs.NotFoundError{ID: id}
 		}
 	} else if err = h.Rights.RequireRole(ctx, by, reply.Viewer, r.Request.Cluster); access.IsHidden(err, r.Request.Cluster) {

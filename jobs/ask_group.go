@@ -1,0 +1,59 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"alsbot/als"
+	"alsbot/config"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/planner"
+	"alsbot/jobs/internal/policy"
+	"alsbot/runs"
+)
+
+// addressGroup turns a new run into one on a group. It refuses the command unless every cluster of the group has it, and the
+// requester may give it on each. A read leaves out the clusters that the requester may not see.
+func (e *Engine) addressGroup(ctx context.Context, r *runs.Run, g access.Group) error {
+	r.Request.Cluster, r.Request.Group = "", g.Name
+	switch {
+	case r.Effect == als.Destroy:
+		return &als.Refusal{Text: fmt.Sprintf("`%s` can destroy data, so it takes no group. Nothing started", r.Request.Operation),
+			Next: als.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)}
+	case g.Partial && !policy.ReadOnly(*r):
+		return &als.Refusal{Text: fmt.Sprintf("You don't have access to all clusters of @%s. Nothing started", g.Name),
+			Next: als.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)}
+	}
+	for _, c := range g.Clusters {
+		req, op, err := e.requestOn(c, r.Request)
+		if err == nil {
+			err = e.rights.Authorize(ctx, r.By, op, req)
+		}
+		if err != nil {
+			return err
+		}
+		r.Members = append(r.Members, runs.Member{Cluster: c.Name, Command: als.Command(req)})
+	}
+	return nil
+}
+
+// requestOn returns a group's request as one of its clusters understands it. On plain hosts, `patch install` is `os patch`.
+func (e *Engine) requestOn(c config.Cluster, ofGroup als.Request) (als.Request, als.Operation, error) {
+	one := ofGroup
+	one.Cluster, one.Group = c.Name, ""
+	commands := policy.CommandsOn(e.cfg, e.all, c.Name)
+	req, op, err := planner.Parse(commands, als.Command(one))
+	_, has := als.Meant(commands, one.Operation)
+	var no *als.Refusal
+	switch {
+	case err == nil && len(op.Clusters) > 0 && !slices.Contains(op.Clusters, c.Name), err != nil && !has:
+		err = &als.Refusal{
+			Text: fmt.Sprintf("@%s belongs to @%s, and has no command `%s`. Nothing started", c.Name, ofGroup.Group, one.Operation),
+			Next: als.Advise("Name a cluster or a group that has it. To see them, type %s", als.Typed("clusters"))}
+	case errors.As(err, &no):
+		err = &als.Refusal{Text: fmt.Sprintf("Nothing started, because of @%s: %s", c.Name, no.Text), Next: no.Next}
+	}
+	return req, op, err
+}

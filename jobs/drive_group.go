@@ -1,0 +1,20 @@
+package jobs
+
+import (
+	"context"
+	"time"
+
+	"alsbot/als"
+	"alsbot/jobs/internal/driver"
+	"alsbot/jobs/internal/policy"
+	"alsbot/runs"
+)
+
+// advanceGroup is advance for a run on a group. A read asks all clusters at once, and a change takes one after the other.
+func (e *Engine) advanceGroup(ctx context.Context, _ *driver.Driver, r runs.Run) (pause time.Duration, err error) {
+	if policy.ReadOnly(r) {
+		return 0, e.ledger.Fail(ctx, r.ID, "this read takes no group", als.Advise("Name one cluster"))
+	}
+
+	return 0, e.ledger.Fail(ctx, r.ID, "this change takes no group", als.Advise("Name one cluster"))
+}
