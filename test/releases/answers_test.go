@@ -35,8 +35,17 @@ func TestEarlierCommandLinesAreAnswered(t *testing.T) {
 				t.Fatal(err)
 			}
 			audits := slices.DeleteFunc(slices.Clone(all), func(e exchange) bool { return !e.aboutAudit() })
-			t.Run("runs", func(t *testing.T) { play(t, release).replay(slices.DeleteFunc(all, exchange.aboutAudit)) })
-			t.Run("audit", func(t *testing.T) { playAsRecorded(t, release).replay(audits) })
+			t.Run("runs", func(t *testing.T) {
+				s := play(t, release)
+				s.start()
+				s.finishRunningChange()
+				s.replay(slices.DeleteFunc(all, exchange.aboutAudit))
+			})
+			t.Run("audit", func(t *testing.T) {
+				s := playAsRecorded(t, release)
+				s.start()
+				s.replay(audits)
+			})
 		})
 	}
 }
@@ -44,12 +53,22 @@ func TestEarlierCommandLinesAreAnswered(t *testing.T) {
 // aboutAudit reports whether an exchange needs a store whose times weren't moved: moved times don't match the audit log.
 func (e exchange) aboutAudit() bool { return strings.HasPrefix(e.Command, "audit ") }
 
-// replay starts the bot, sends it the requests of a command line, and checks each answer.
+// finishRunningChange waits for the end of the change that was running when the fixture was recorded. The daily report then has a
+// run to list. It doesn't find the fixture's other runs, because it searches the audit log, whose times aren't moved.
+func (s *stage) finishRunningChange() {
+	all := s.runs()
+	i := slices.IndexFunc(all, func(r record) bool { return strings.HasPrefix(r.Text, "export ") && strings.HasSuffix(r.Text, "@fresh") })
+	if i < 0 {
+		s.t.Fatal("the fixture has no export on @fresh")
+	}
+	s.reaches(all[i].ID, "succeeded")
+}
+
+// replay sends the bot the requests of a command line, and checks each answer.
 func (s *stage) replay(all []exchange) {
 	if len(all) == 0 {
 		s.t.Fatal("the release has no recorded requests of this kind")
 	}
-	s.start()
 	asked := ""
 	for _, e := range all {
 		if strings.Contains(e.Path, "{RUN}") {
