@@ -2,17 +2,14 @@ package runs
 
 import (
 	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"time"
 
 	"alsbot/als"
+	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
-
-// digestForm is the version of the formula in digestOf.
-const digestForm = 1
 
 // digestOf returns the hex SHA-256 of the decisions about a run and its approval. Sizes, remarks, output and the location of
 // messages are left out. r must be as the store returns it, because storing replaces invalid UTF-8.
@@ -28,7 +25,7 @@ func digestOf(tx store.Tx, r Run) (string, error) {
 	if asked {
 		approval, votes = coveredApproval(a), coveredVotes(a)
 	}
-	all := fmt.Appendf(nil, "alsbot run %d\n", digestForm)
+	all := fmt.Appendf(nil, "alsbot run %d\n", auditlog.DigestForm)
 	for _, part := range []any{
 		coveredCommand(r),
 		append(coveredPerson(r.By), stamp(r.Asked), stamp(r.Slot), r.Replaces, r.After),
@@ -43,12 +40,7 @@ func digestOf(tx store.Tx, r Run) (string, error) {
 		sum := sha256.Sum256(text)
 		all = append(all, sum[:]...)
 	}
-	return hexSum(all), nil
-}
-
-func hexSum(b []byte) string {
-	sum := sha256.Sum256(b)
-	return hex.EncodeToString(sum[:])
+	return auditlog.HexSum(all), nil
 }
 
 // stamp renders a time without its zone; "" if it is not set.

@@ -1,53 +1,17 @@
 package runs
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
+	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
-
-// AuditHead identifies an entry of the audit log by its number and hash. If a head is kept elsewhere, nobody can rewrite the log up
-// to that entry without being noticed. The zero value identifies no entry.
-type AuditHead struct {
-	Seq  uint64 `json:"seq"`
-	Hash string `json:"hash"`
-}
-
-func (h AuditHead) String() string { return fmt.Sprintf("%d:%s", h.Seq, h.Hash) }
-
-var headForm = regexp.MustCompile(`^([1-9][0-9]{0,18}):([0-9a-f]{64})$`)
-
-// ParseHead reads SEQ:HASH.
-func ParseHead(text string) (AuditHead, error) {
-	m := headForm.FindStringSubmatch(text)
-	if m == nil {
-		return AuditHead{}, fmt.Errorf("%q is not the head of an audit log: write SEQ:HASH, as `alsbot audit verify` prints it", text)
-	}
-	seq, err := strconv.ParseUint(m[1], 10, 64)
-	return AuditHead{seq, m[2]}, err
-}
-
-// lackedBy says why a log that ends with last doesn't have the entry that h names; "" if it does.
-func (h AuditHead) lackedBy(tx store.Tx, last Entry) (string, error) {
-	if h.Seq > last.Seq {
-		return fmt.Sprintf("the store is older. Its log ends at entry %d (%s) and doesn't have entry %d", last.Seq, at(last), h.Seq), nil
-	}
-	en, _, err := audit.Get(tx, auditKey(h.Seq))
-	if err != nil || en.Hash == h.Hash {
-		return "", err
-	}
-	return fmt.Sprintf("it is a different store, or it was rewritten. Entry %d of its log (%s) has another hash", h.Seq, at(en)), nil
-}
 
 // Verified describes what VerifyAudit has found intact.
 type Verified struct {
@@ -63,10 +27,10 @@ type Verified struct {
 func VerifyAudit(ctx context.Context, st store.Store, head AuditHead) (Verified, error) {
 	v := verifier{newest: map[string]Entry{}}
 	err := st.View(ctx, func(tx store.Tx) error {
-		if err := tx.Scan(audit.Name, "", "", false, v.link); err != nil || v.broken {
+		if err := tx.Scan(auditlog.Bucket.Name, "", "", false, v.link); err != nil || v.broken {
 			return err // After a break in the chain, nothing can be verified.
 		}
-		why, err := head.lackedBy(tx, v.last)
+		why, err := head.LackedBy(tx, v.last)
 		if why != "" {
 			v.complain("the log doesn't have the given head: %s", why)
 		}
@@ -101,23 +65,14 @@ func (v *verifier) complain(format string, args ...any) {
 
 // link checks the next entry byte by byte, and reports whether the chain is still intact.
 func (v *verifier) link(key string, raw []byte) bool {
-	var en Entry
-	switch n, err := v.last.Seq+1, json.Unmarshal(raw, &en); {
-	case err != nil:
-		v.complain("audit entry %d can't be read: %v", n, err)
-	case en.Seq != n || key != auditKey(n):
-		v.complain("audit entry %d is missing: entry %d stands in its place", n, en.Seq)
-	case en.Prev != v.last.Hash:
-		v.complain("audit entry %d (%s) does not follow from entry %d: one of the two was changed", n, at(en), n-1)
-	case en.Hash != hexSum(bytes.Replace(raw, []byte(`"hash":"`+en.Hash), []byte(`"hash":"`), 1)):
-		v.complain("audit entry %d (%s) was changed after it was written", n, at(en))
-	default:
-		v.last = en
-		v.decision(en)
-		return true
+	en, err := v.last.Head().Next(key, raw)
+	if v.broken = err != nil; v.broken {
+		v.complain("%v", err)
+		return false
 	}
-	v.broken = true
-	return false
+	v.last = en
+	v.decision(en)
+	return true
 }
 
 // decision follows the digest of a run from one entry to the next.
@@ -126,10 +81,11 @@ func (v *verifier) decision(en Entry) {
 		return // A note has no digest.
 	}
 	if before := v.newest[en.Run]; before.Covers != "" && en.Covers != "" && en.Was != before.Covers {
-		v.complain("run %s: its record was changed between audit entry %d (%s) and entry %d (%s)", en.Run, before.Seq, at(before), en.Seq, at(en))
+		v.complain("run %s: its record was changed between audit entry %d (%s) and entry %d (%s)",
+			en.Run, before.Seq, auditlog.Describe(before), en.Seq, auditlog.Describe(en))
 	}
 	v.newest[en.Run] = Entry{Seq: en.Seq, At: en.At, Action: en.Action, Covers: en.Covers}
-	if en.Action == actionRemoved {
+	if en.Action == auditlog.ActionRemoved {
 		delete(v.newest, en.Run)
 	}
 }
@@ -148,7 +104,7 @@ func (v *verifier) records(tx store.Tx) error {
 	}
 	for _, id := range slices.Sorted(maps.Keys(v.newest)) {
 		if en := v.newest[id]; en.Covers != "" {
-			v.complain("run %s: its record is gone since audit entry %d (%s), and retention didn't remove it", id, en.Seq, at(en))
+			v.complain("run %s: its record is gone since audit entry %d (%s), and retention didn't remove it", id, en.Seq, auditlog.Describe(en))
 		}
 	}
 	return tx.Scan(approvals.Name, "", "", false, func(id string, _ []byte) bool {
@@ -176,10 +132,7 @@ func (v *verifier) record(tx store.Tx, id string, raw []byte) error {
 	case en.Covers == digest:
 		v.Runs++
 	default:
-		return fmt.Errorf("its record was changed after audit entry %d (%s)", en.Seq, at(en))
+		return fmt.Errorf("its record was changed after audit entry %d (%s)", en.Seq, auditlog.Describe(en))
 	}
 	return nil
 }
-
-// at says which decision an entry is, and when it was made.
-func at(en Entry) string { return en.Action + ", " + en.At.Format(time.RFC3339) }

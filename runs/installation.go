@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
 
@@ -26,7 +27,7 @@ func adviceIsData(store.Tx) error { return nil }
 func startsWait(store.Tx) error { return nil }
 
 // Ordered names the buckets whose keys only grow.
-var Ordered = []string{byTime.Name, audit.Name, outbox.Name}
+var Ordered = []string{byTime.Name, auditlog.Bucket.Name, outbox.Name}
 
 // installation holds one row: the name by which nodes know this store.
 var installation = store.Bucket[string]{Name: "installation"}

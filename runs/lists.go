@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
 
@@ -239,7 +240,7 @@ func recordRemoval(tx store.Tx, id string) error {
 		return err
 	}
 	return revise(tx, r, System, func(tx store.Tx) error {
-		return Record(tx, System, actionRemoved, id, "retention: it ended "+r.Ended.UTC().Format(time.RFC3339))
+		return Record(tx, System, auditlog.ActionRemoved, id, "retention: it ended "+r.Ended.UTC().Format(time.RFC3339))
 	})
 }
 
@@ -247,7 +248,7 @@ func recordRemoval(tx store.Tx, id string) error {
 func Counts(tx store.Tx) (string, error) {
 	var text []string
 	var bad error
-	for _, b := range []string{byTime.Name, approvals.Name, audit.Name, archives.Name, slots.Name, outbox.Name} {
+	for _, b := range []string{byTime.Name, approvals.Name, auditlog.Bucket.Name, archives.Name, slots.Name, outbox.Name} {
 		n := 0
 		bad = errors.Join(bad, tx.Scan(b, "", "", false, func(string, []byte) bool { n++; return true }))
 		text = append(text, fmt.Sprintf("%s %d", strings.TrimSuffix(b, ".time"), n))

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
 
@@ -99,7 +100,7 @@ func (l *Ledger) Outbox(ctx context.Context, n int) ([]Outgoing, error) {
 		var bad error
 		read := 0
 		err := tx.Scan(outbox.Name, "", "", false, func(_ string, raw []byte) bool {
-			if read++; read <= n || Kind(field(raw, "kind")) == TellApproval {
+			if read++; read <= n || Kind(auditlog.Field(raw, "kind")) == TellApproval {
 				rows = append(rows, Outgoing{})
 				bad = json.Unmarshal(raw, &rows[len(rows)-1])
 			}

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
 
@@ -45,8 +46,8 @@ type tally struct {
 // Refused records a refusal, or counts it if it is in the log already. Most
 // calls write nothing.
 func (l *Ledger) Refused(ctx context.Context, f Refusal) error {
-	f.What, f.Why = cut(f.What, 300), cut(f.Why, 600)
-	f.Cluster, f.Run = cut(f.Cluster, 100), cut(f.Run, 100)
+	f.What, f.Why = auditlog.Cut(f.What, 300), auditlog.Cut(f.Why, 600)
+	f.Cluster, f.Run = auditlog.Cut(f.Cluster, 100), auditlog.Cut(f.Run, 100)
 	return l.noteAll(ctx, l.refusals.count(f, time.Now()))
 }
 
@@ -132,5 +133,5 @@ func times(n int) string {
 }
 
 func (f Refusal) entry(detail string) Entry {
-	return Entry{By: f.By, Action: actionRefused, Run: f.Run, Cluster: f.Cluster, Detail: detail}
+	return Entry{By: f.By, Action: auditlog.ActionRefused, Run: f.Run, Cluster: f.Cluster, Detail: detail}
 }

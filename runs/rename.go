@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"alsbot/als"
+	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
 
@@ -57,7 +58,7 @@ func RenameAll(tx store.Tx, present map[string]string) (found []string, err erro
 	found = slices.Sorted(maps.Keys(names))
 	for _, from := range found {
 		to := names[from]
-		entry := Entry{By: System, Action: actionRenamed, Cluster: to, Detail: names.say(from)}
+		entry := Entry{By: System, Action: auditlog.ActionRenamed, Cluster: to, Detail: names.say(from)}
 		err = errors.Join(err, renameBackups(tx, from, to), Note(tx, entry))
 	}
 	return found, err
@@ -199,7 +200,7 @@ func renameRun(tx store.Tx, id, from string, names newNames, now []byte) error {
 	if r.State == Running && names[from] != "" {
 		r.Former = cmp.Or(r.Former, from)
 	}
-	return errors.Join(records.Put(tx, id, r), Record(tx, System, actionRenamed, id, names.say(from)))
+	return errors.Join(records.Put(tx, id, r), Record(tx, System, auditlog.ActionRenamed, id, names.say(from)))
 }
 
 // renameSchedules updates the cluster's name in the stored commands of schedules. A schedule whose command differs from the

@@ -43,48 +43,6 @@ func (s State) Final() bool {
 	}
 }
 
-// Source is the way by which a request comes in.
-type Source string
-
-// The sources.
-const (
-	FromSlack    Source = "slack"
-	FromSchedule Source = "schedule"
-	FromLocal    Source = "local" // The request came from the command line, over the admin socket.
-)
-
-// Principal is the author of a request or a decision.
-type Principal struct {
-	Source Source `json:"source"`
-	ID     string `json:"id"` // ID is a Slack user ID, a schedule's name or a local user name.
-	// Handle is the person's name in Slack. It is only displayed, and never used to check rights.
-	Handle string `json:"handle,omitempty"`
-}
-
-// UnknownAccount is the ID of a command-line user whom the operating system can't identify. The config refuses to map it to a
-// person.
-const UnknownAccount = "(unknown account)"
-
-// System is the author of what alsbot does by itself.
-var System = Principal{Source: "alsbot", ID: "alsbot"}
-
-// Name returns the principal's name for answers and records.
-func (p Principal) Name() string {
-	switch p.Source {
-	case FromSlack:
-		if p.Handle != "" {
-			return "@" + p.Handle
-		}
-		return "@" + p.ID
-	case FromSchedule:
-		return "schedule " + p.ID
-	case FromLocal:
-		return p.ID + " (command line)"
-	default:
-		return p.ID
-	}
-}
-
 // Origin is the place of a request in Slack, where answers go. The ledger only
 // stores it.
 type Origin struct {

@@ -1,4 +1,4 @@
-package runs
+package auditlog
 
 import (
 	"context"
@@ -120,9 +120,9 @@ func (f HeadFile) compare(ctx context.Context, st store.Store) (kept, last Audit
 // snapshot's log still ends with the snapshot's own entry.
 func (f HeadFile) agrees(tx store.Tx, kept AuditHead, last Entry) error {
 	if kept == (AuditHead{}) && last.Action == ActionSnapshot && !f.Shared {
-		return fmt.Errorf("%w: the store is a snapshot of %s", ErrHead, at(last))
+		return fmt.Errorf("%w: the store is a snapshot of %s", ErrHead, Describe(last))
 	}
-	why, err := kept.lackedBy(tx, last)
+	why, err := kept.LackedBy(tx, last)
 	if why != "" {
 		return fmt.Errorf("%w (%s): %s", ErrHead, f.Path, why)
 	}
@@ -151,7 +151,7 @@ func (f HeadFile) Restored(ctx context.Context, st store.Store, found string, te
 		if err != nil {
 			return err
 		}
-		if err := Note(tx, Entry{By: System, Action: actionRestored, Detail: found}); err != nil {
+		if err := Note(tx, Entry{By: System, Action: ActionRestored, Detail: found}); err != nil {
 			return err
 		}
 		if last, err = LastEntry(tx); err != nil {
@@ -168,10 +168,10 @@ func (f HeadFile) Restored(ctx context.Context, st store.Store, found string, te
 // RestoredSince reports whether the store was replaced by an earlier one after a time.
 func RestoredSince(tx store.Tx, since time.Time) (restored bool, err error) {
 	var bad error
-	err = tx.Scan(audit.Name, "", "", true, func(_ string, raw []byte) bool {
+	err = tx.Scan(Bucket.Name, "", "", true, func(_ string, raw []byte) bool {
 		var at time.Time
-		at, bad = time.Parse(time.RFC3339, field(raw, "at"))
-		restored = at.After(since) && field(raw, "action") == actionRestored
+		at, bad = time.Parse(time.RFC3339, Field(raw, "at"))
+		restored = at.After(since) && Field(raw, "action") == ActionRestored
 		return at.After(since) && !restored
 	})
 	return restored, errors.Join(err, bad)
@@ -184,7 +184,7 @@ func Forgotten(tx store.Tx, since time.Time) (from, to time.Time, err error) {
 		if restored {
 			from = en.At
 		}
-		if restored = en.Action == actionRestored; restored && to.IsZero() {
+		if restored = en.Action == ActionRestored; restored && to.IsZero() {
 			from, to = en.At, en.At
 		}
 		return restored || en.At.After(since)
@@ -195,7 +195,7 @@ func Forgotten(tx store.Tx, since time.Time) (from, to time.Time, err error) {
 // Follow writes the head at once and after each change of the log, until ctx ends. It retries after a failure. It calls report with
 // the error when writing starts to fail, and with nil when writing works again.
 func (f HeadFile) Follow(ctx context.Context, st store.Store, report func(error)) error {
-	changed := st.Watch(ctx, audit.Name)
+	changed := st.Watch(ctx, Bucket.Name)
 	for failed := false; ctx.Err() == nil; {
 		err := f.Keep(ctx, st)
 		if ctx.Err() == nil && (err != nil) != failed {
