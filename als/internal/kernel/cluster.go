@@ -86,6 +86,8 @@ type Cluster struct {
 	Now time.Time `json:"now,omitzero"`
 	// Planned is the plan that the run already has, if it is planned again; else nil. It is no part of a record.
 	Planned *Plan `json:"-"`
+	// Like is what the run that --like names has proved; nil without that flag.
+	Like *Proof `json:"like,omitempty"`
 	// History is what the store knows of this operation on this cluster.
 	History History `json:"history"`
 }

@@ -17,6 +17,9 @@ type Data struct {
 	// Night has the facts of a daily report.
 	Night  json.RawMessage `json:"night,omitempty"`
 	Unseen string          `json:"unseen,omitempty"` // why the last verified backup couldn't be seen
+	// PatchInventory and PackageInventory are large, so they have one record for each cluster and aren't stored with a run.
+	PatchInventory   *Inventory `json:"-"`
+	PackageInventory *Inventory `json:"-"`
 }
 
 // RoleCount is how many roles do not run.

@@ -28,6 +28,8 @@ type OSNode struct {
 	// Names has the packages of the first MaxOSNames security updates.
 	Names  []string   `json:"names,omitempty"`
 	Reboot RebootNeed `json:"reboot"`
+	// Newer has the packages that a run was to install, and that the node had in a newer version by then.
+	Newer []string `json:"newer,omitempty"`
 	// ListsAge is how old the package lists were when they were read.
 	ListsAge time.Duration `json:"lists_age,omitempty"`
 }

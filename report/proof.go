@@ -1,0 +1,16 @@
+package report
+
+import (
+	"alsbot/als"
+	"alsbot/runs"
+)
+
+// Proved returns the patches or package versions that a run has installed and verified. ok is false if there are none.
+func Proved(r runs.Run) (proof als.Proof, ok bool) {
+	if r.State != runs.Succeeded || r.Started.IsZero() || r.Request.Dry || r.Request.Definition != "" || r.Plan == nil || r.Verdict == nil {
+		return proof, false
+	}
+	proof, ok = als.ProofOf(r.Cluster, *r.Plan, *r.Verdict)
+	proof.Run = r.ID
+	return proof, ok
+}
