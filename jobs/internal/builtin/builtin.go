@@ -144,10 +144,8 @@ func (h *Handler) find(name string) definition {
 }
 
 func (h *Handler) call(ctx context.Context, command definition, c call) (ans reply.Answer, instead string, err error) {
-	if c.req.Cluster != "" {
-		if c.req.Cluster, err = h.Rights.ResolveCluster(ctx, c.By, c.req.Cluster, ""); err != nil {
-			return ans, "", err
-		}
+	if c.req, err = c.resolve(ctx); err != nil {
+		return ans, "", err
 	}
 	if command.instead != nil {
 		instead, err = command.instead(c, ctx)

@@ -1,0 +1,33 @@
+package builtin
+
+import (
+	"cmp"
+	"context"
+
+	"alsbot/als"
+	"alsbot/jobs/internal/access"
+)
+
+// resolve returns the call's request with the present name of its cluster. If the name is that of a group, it moves to Group. A
+// name that the person may not see is refused like an unknown one.
+func (c call) resolve(ctx context.Context) (req als.Request, err error) {
+	if req = c.req; req.Cluster == "" {
+		return req, nil
+	}
+	g, isGroup, err := c.Rights.ResolveGroup(ctx, c.By, req.Cluster)
+	if isGroup || err != nil {
+		req.Cluster, req.Group = "", g.Name
+		return req, err
+	}
+	req.Cluster, err = c.Rights.ResolveCluster(ctx, c.By, req.Cluster, "")
+	return req, err
+}
+
+// clusters returns the clusters that the call means and the person may see: the named cluster, the members of the named group, or
+// else all.
+func (c call) clusters(ctx context.Context) (access.Clusters, error) {
+	return c.Rights.Meant(ctx, c.By, c.req)
+}
+
+// named returns the name of the cluster or the group that the call names, or "".
+func (c call) named() string { return cmp.Or(c.req.Cluster, c.req.Group) }
