@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"alsbot/config/internal/window"
 )
 
 var (
@@ -186,7 +188,7 @@ func (s Schedule) check(r *report, p string, clusters []string) {
 	if strings.TrimSpace(s.Command) == "" {
 		r.add(p+".command", `is required, such as "export cluster"`)
 	}
-	if _, err := parseZone(s.Timezone); err != nil {
+	if _, err := window.ParseZone(s.Timezone); err != nil {
 		r.add(p+".timezone", "%v", err)
 	}
 	r.cron(p+".cron", s.Cron)

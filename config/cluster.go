@@ -9,11 +9,9 @@ import (
 	"slices"
 	"strings"
 	"time"
-)
 
-// anyDay is where the search for a cron line's next time starts. A leap year
-// follows within the searched span.
-var anyDay = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	"alsbot/config/internal/window"
+)
 
 func (c Cluster) check(r *report, p string) {
 	c.checkKind(r, p)
@@ -36,7 +34,7 @@ func (c Cluster) check(r *report, p string) {
 		r.add(p+".runs_dir", "%s should be a clean path under the login user's home or an absolute one, of letters, digits and _./+@=-",
 			shown(c.RunsDir))
 	}
-	if _, err := parseZone(c.Zone); err != nil {
+	if _, err := window.ParseZone(c.Zone); err != nil {
 		r.add(p+".zone", "%v", err)
 	}
 	r.oneOf(p+".reads", c.Reads, ReadsPrivate, ReadsChannel)

@@ -1,25 +1,18 @@
 package config
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"os"
-	"os/user"
 	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
-	encoding "golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"alsbot/config/internal/source"
+	"alsbot/config/internal/window"
 )
-
-// maxFile is far more than a configuration or a secret needs, in bytes.
-const maxFile = 1 << 20
 
 // reader turns files and variables into a tree of values.
 type reader struct {
@@ -106,7 +99,7 @@ func (r *reader) file(path string) (map[string]any, error) {
 	if path == "" {
 		return map[string]any{}, nil
 	}
-	raw, err := read(path)
+	raw, err := source.Read(path)
 	if errors.Is(err, os.ErrNotExist) {
 		err = fmt.Errorf("%w. Begin with the short one in README.md, or name another file with --config", err)
 	}
@@ -143,46 +136,6 @@ func (c *Config) leaveOut(problems []Problem) {
 	}
 }
 
-// read returns the text of a file in UTF-8. It undoes what Windows programs and chats do to a text: it removes a byte-order mark
-// and invisible characters, and replaces unusual blanks.
-func read(path string) ([]byte, error) {
-	info, err := os.Stat(path)
-	if err != nil {
-		return nil, err
-	}
-	if info.Size() > maxFile {
-		return nil, fmt.Errorf("%s has %d bytes, the limit is %d", path, info.Size(), maxFile)
-	}
-	raw, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
-	text, _, err := transform.Bytes(encoding.BOMOverride(transform.Nop), raw)
-	if err != nil || !utf8.Valid(text) { // The parser will report the position of the mistake.
-		return text, err
-	}
-	return bytes.Map(func(c rune) rune {
-		switch {
-		case unicode.Is(unicode.Zs, c):
-			return ' '
-		case unicode.Is(unicode.Cf, c) && !unicode.Is(unicode.Join_Control, c):
-			return -1
-		}
-		return c
-	}, text), nil
-}
-
-// inHome returns a file of this host as the shell reads it: ~/ is the home directory of alsbot's
-// user.
-func inHome(file string) string {
-	rest, below := strings.CutPrefix(file, "~/")
-	me, err := user.Current()
-	if !below || err != nil {
-		return file
-	}
-	return filepath.Join(me.HomeDir, rest)
-}
-
 // complete fills in the defaults that depend on other keys. For example, windows and schedules get the zone of their cluster.
 func (c *Config) complete() {
 	files := []*string{&c.Store.Path, &c.Store.Output.URL, &c.Store.Etcd.CertFile, &c.Store.Etcd.KeyFile, &c.Store.Etcd.CAFile, &c.Admin.Socket}
@@ -196,7 +149,7 @@ func (c *Config) complete() {
 		}
 	}
 	for _, f := range files {
-		*f = inHome(*f)
+		*f = source.InHome(*f)
 	}
 	c.index = map[string]int{}
 	for i := range c.Clusters {
@@ -204,10 +157,10 @@ func (c *Config) complete() {
 		c.index[cl.Name] = i
 		cl.Via = cl.Bastions.String()
 		cl.Approvals = cmp.Or(cl.Approvals, cl.Channel)
-		zone, err := parseZone(cl.Zone)
+		zone, err := window.ParseZone(cl.Zone)
 		for k := range cl.Windows {
-			if err == nil && !cl.Windows[k].zoned {
-				cl.Windows[k].zone = zone
+			if err == nil {
+				cl.Windows[k] = window.InZone(cl.Windows[k], zone)
 			}
 		}
 	}

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"alsbot/config/internal/source"
 )
 
 // Procedure is a command that the config defines. als.Procedure says how it is
@@ -145,7 +147,7 @@ func (c *Config) taskSecret(path string) Secret {
 // Each has one procedure, or a list of them.
 func (r *reader) procedureFiles(tree map[string]any) {
 	dir, _ := tree["procedures_dir"].(string)
-	dir = inHome(dir)
+	dir = source.InHome(dir)
 	if dir == "" {
 		return
 	}
@@ -160,7 +162,7 @@ func (r *reader) procedureFiles(tree map[string]any) {
 			continue
 		}
 		file := filepath.Join(dir, e.Name())
-		raw, err := read(file)
+		raw, err := source.Read(file)
 		if err != nil {
 			r.add("procedures_dir", "can't be read: %v", err)
 			continue

@@ -2,47 +2,24 @@ package config
 
 import (
 	"cmp"
-	"fmt"
 	"hash/maphash"
-	"log/slog"
 	"maps"
 	"net/url"
 	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
+
+	"alsbot/config/internal/secret"
+	"alsbot/config/internal/source"
 )
 
 // Secret is a string that always prints masked. Reveal returns its value.
-type Secret string
+type Secret = secret.Secret
 
-const masked = "••••••"
+const masked = secret.Masked
 
-// Reveal returns the value.
-func (s Secret) Reveal() string { return string(s) }
-
-// String masks the secret; an empty one stays empty.
-func (s Secret) String() string {
-	if s == "" {
-		return ""
-	}
-	return masked
-}
-
-// Format masks the secret for every verb, even one that doesn't fit a string.
-func (s Secret) Format(f fmt.State, verb rune) {
-	if verb == 'q' || verb == 'v' && f.Flag('#') {
-		_, _ = fmt.Fprintf(f, "%q", s.String())
-		return
-	}
-	_, _ = f.Write([]byte(s.String()))
-}
-
-// LogValue masks the secret in logs.
-func (s Secret) LogValue() slog.Value { return slog.StringValue(s.String()) }
-
-// MarshalText masks the secret in JSON and YAML.
-func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
+func shown(value string) string { return secret.Shown(value) }
 
 // Secret returns the secret at a path of keys, such as
 // monitoring.newrelic.license_key. It returns "" if that key isn't set or
@@ -86,18 +63,6 @@ func secretsIn(v reflect.Value, path string, fn func(path string, s Secret)) {
 	}
 }
 
-// shown returns a value as a problem may quote it: short, on one line, and
-// masked if it looks like a misplaced token.
-func shown(value string) string {
-	if strings.Contains(value, "xox") || strings.Contains(value, "xapp-") || strings.Contains(strings.ToUpper(value), "AGE-SECRET-KEY-") {
-		return masked
-	}
-	if r := []rune(value); len(r) > 80 {
-		value = string(r[:80]) + "…"
-	}
-	return fmt.Sprintf("%q", value)
-}
-
 // secretValue reads a secret: as it was written, or from its file.
 func (r *reader) secretValue(path, text string) any {
 	if name, referred := strings.CutPrefix(text, "file:"); referred {
@@ -124,7 +89,7 @@ var plusSign = form(`\+[\w.+-]*(@|%40)`)
 // comments. A relative name refers to one of systemd's credentials.
 func (r *reader) secretFile(path, name string) string {
 	r.referred[path] = true
-	name = inHome(name)
+	name = source.InHome(name)
 	if !filepath.IsAbs(name) {
 		if r.credentials == "" {
 			r.add(path, "file:%s is relative to $CREDENTIALS_DIRECTORY, which isn't set: write an absolute path, or load the credential in the unit", name)
@@ -132,7 +97,7 @@ func (r *reader) secretFile(path, name string) string {
 		}
 		name = filepath.Join(r.credentials, name)
 	}
-	raw, err := read(name)
+	raw, err := source.Read(name)
 	r.secretFiles[name] = fingerprint(raw)
 	if err != nil {
 		r.add(path, "can't read the secret: %v", err)
@@ -161,7 +126,7 @@ func fingerprint(secret []byte) uint64 { return maphash.Bytes(seed, secret) }
 func (c *Config) NewSecrets() (state uint64) {
 	changed := false
 	for _, file := range slices.Sorted(maps.Keys(c.secretFiles)) {
-		raw, err := read(file)
+		raw, err := source.Read(file)
 		if err != nil {
 			return 0
 		}

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"alsbot/config/internal/window"
 )
 
 // warnSources warns of the files and variables that the config came from.
@@ -107,7 +109,7 @@ func (c *Config) warnZone(path, name string) {
 	if strings.HasPrefix(name, "Etc/GMT") {
 		probably = strings.NewReplacer("+", "-", "-", "+").Replace(name)
 	}
-	if zone, err := parseZone(name); err == nil && probably != "" && probably != name {
+	if zone, err := window.ParseZone(name); err == nil && probably != "" && probably != name {
 		c.warnf("%s: %s is UTC%s all year. If that's not what you mean, write %s", path, name, time.Now().In(zone).Format("-07:00"), probably)
 	}
 }

@@ -7,13 +7,11 @@ import (
 	"io"
 	"maps"
 	"reflect"
-	"regexp"
-	"slices"
-	"sort"
 	"strings"
-	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
+
+	"alsbot/config/internal/source"
 )
 
 // document returns the root of a file; nil if it has only comments, or isn't YAML, which is reported.
@@ -88,7 +86,7 @@ func (r *reader) list(file, path string, list []any, elements []*yaml.Node, t re
 
 func (r *reader) mapping(file, path string, n *yaml.Node, t reflect.Type) map[string]any {
 	out, seen := map[string]any{}, map[string]bool{}
-	for _, m := range merged(n, nil) {
+	for _, m := range source.Merged(n, nil) {
 		for i := 0; m.Kind == yaml.MappingNode && i < len(m.Content); i += 2 {
 			key, value := m.Content[i], m.Content[i+1]
 			if key.Tag == "!!merge" || m != n && seen[key.Value] {
@@ -123,54 +121,8 @@ func (r *reader) commented(path string, key, value *yaml.Node, t reflect.Type) {
 	}
 }
 
-// merged returns a map and the maps that its << keys merge in, each once. A key in an earlier map wins.
-func merged(n *yaml.Node, all []*yaml.Node) []*yaml.Node {
-	for n.Kind == yaml.AliasNode {
-		n = n.Alias
-	}
-	if slices.Contains(all, n) {
-		return all
-	}
-	all = append(all, n)
-	for i, below := range n.Content {
-		if n.Kind == yaml.SequenceNode || i%2 == 1 && n.Content[i-1].Tag == "!!merge" {
-			all = merged(below, all)
-		}
-	}
-	return all
-}
-
-// slips are what people write by mistake where the parser gives up on a line. The
-// first that matches says what to write.
-var slips = []struct {
-	form func() *regexp.Regexp
-	text string // In text, %s is the submatch of the pattern.
-}{
-	{form("^\\s*(```)"), "%s belongs to Markdown: remove this line"},
-	{form(`^ *(\t)`), "begins with a tab: indent it with blanks"},
-	{form(`([\x00-\x08\x0b\x0c\x0e-\x1f\x7f])`), "has a control character: remove it"},
-	{form(`([“”„‟«»‘’‚])`), `has the quotation mark %s: write " instead`},
-	{form("(?:^|[:,[{-])\\s*([*%@`]|&\\B)"), "put the value in quotation marks, because %s has a meaning of its own in YAML"},
-	{form(`"[^"]*(\\)`), "write the value in ' instead of \": there, %s stands for itself"},
-	{form(`^[\s-]*[\w.]+(:)[^\s:]+$`), "write a blank after %s"},
-	{form(`^[^"'#]*:\s+[^"'#,{\s][^"'#,]*(:)\s`), "put the value in quotation marks, because it has a %s and a blank in it"},
-	{form(``), "doesn't fit the lines above it: check its indentation, quotation marks and brackets, and theirs"},
-}
-
-// syntax reports a syntax error with its line. The parser names only the line where a block begins, or no line. So syntax looks for
-// the shortest part of the file that gives the same error as the whole file.
+// syntax reports a syntax error with its line.
 func (r *reader) syntax(file string, raw []byte, err error) {
-	lines := bytes.SplitAfter(raw, []byte("\n"))
-	n := sort.Search(len(lines)-1, func(n int) bool {
-		before := yaml.Unmarshal(bytes.Join(lines[:n+1], nil), &yaml.Node{})
-		return before != nil && before.Error() == err.Error()
-	})
-	line, text := strings.TrimRight(string(lines[n]), "\r\n"), "isn't UTF-8: save the file with that encoding"
-	for i := 0; utf8.ValidString(line) && i < len(slips); i++ {
-		if m := slips[i].form().FindStringSubmatch(line); m != nil {
-			text = strings.ReplaceAll(slips[i].text, "%s", m[len(m)-1])
-			break
-		}
-	}
-	r.problems = append(r.problems, Problem{Place: lineOf(file, n+1), Text: text})
+	line, fix := source.Syntax(raw, err)
+	r.problems = append(r.problems, Problem{Place: lineOf(file, line), Text: fix})
 }
