@@ -141,6 +141,7 @@ type head struct {
 	Asked, Started, Ended time.Time
 	Queued, Unheard       time.Time
 	Settled               *Decision
+	Members               []Member
 }
 
 // Head is Get without the plan, the steps and the verdict. A run that failed before it began is returned in full, because Mistyped
@@ -151,14 +152,22 @@ func Head(tx store.Tx, id string) (Run, bool, error) {
 		return Get(tx, id)
 	}
 	return Run{ID: h.ID, Text: h.Text, Request: h.Request, By: h.By, State: h.State, Asked: h.Asked, Started: h.Started,
-		Ended: h.Ended, Queued: h.Queued, Unheard: h.Unheard, Settled: h.Settled}, ok, err
+		Ended: h.Ended, Queued: h.Queued, Unheard: h.Unheard, Settled: h.Settled, Members: h.Members}, ok, err
 }
 
 func latest(tx store.Tx, cluster string, get Reader, fn func(Run) bool) error {
-	index, prefix := byTime, ""
 	if cluster != "" {
-		index, prefix = byCluster, cluster+"/"
+		return latestIn(tx, byCluster, cluster+"/", get, fn)
 	}
+	return latestIn(tx, byTime, "", get, fn)
+}
+
+// LatestWithoutCluster is Latest for the runs on groups, and for the daily reports of all clusters.
+func LatestWithoutCluster(tx store.Tx, get Reader, fn func(Run) bool) error {
+	return latestIn(tx, byCluster, "/", get, fn)
+}
+
+func latestIn(tx store.Tx, index store.Bucket[string], prefix string, get Reader, fn func(Run) bool) error {
 	var bad error
 	err := index.Scan(tx, store.Range{Prefix: prefix, Reverse: true}, func(_, id string) bool {
 		r, ok, err := get(tx, id)

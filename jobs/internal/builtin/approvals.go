@@ -25,7 +25,7 @@ var approvalsCommand = definition{reply: call.listApprovals, effect: als.Read, o
 }}
 
 func (c call) listApprovals(ctx context.Context) (reply.Answer, error) {
-	seen, err := c.Rights.Visible(ctx, c.By, c.req.Cluster)
+	seen, err := c.clusters(ctx)
 	if err != nil {
 		return reply.Answer{}, err
 	}
@@ -55,8 +55,8 @@ func (c call) listApprovals(ctx context.Context) (reply.Answer, error) {
 		if later != "" {
 			later += "To withdraw one, type `cancel ID`.\n"
 		}
-		return reply.Answer{Text: later + "Nothing is waiting for approval on " + c.scope(seen,
-			c.req.Cluster) + ". To see the last runs, type `runs`."}, err
+		return reply.Answer{Text: later + "Nothing is waiting for approval on " + c.scope(seen) +
+			". To see the last runs, type `runs`."}, err
 	}
 	text := later + als.Count(n, "request") + " to decide on. To see one, type `run ID`; to withdraw it, `cancel ID`. " +
 		"Approve or reject with its buttons"

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
 	"alsbot/als"
+	"alsbot/config"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -48,7 +50,7 @@ func (c call) showAudit(ctx context.Context) (reply.Answer, error) {
 			return err
 		}
 		return runs.EachEntry(tx, func(en runs.Entry) bool {
-			if seen.shows(c.clusterOf(tx, en)) && !en.OfRenaming() {
+			if (seen.shows(c.clusterOf(tx, en)) || seen.showsGroupRun(tx, en)) && !en.OfRenaming() {
 				list = append(list, en)
 			}
 			more = len(list) == maxRows || head.Seq-en.Seq >= maxAuditSearched
@@ -76,18 +78,18 @@ func (c call) showAudit(ctx context.Context) (reply.Answer, error) {
 // auditOf shows the entries of one run, also of one that retention has removed.
 func (h *Handler) auditOf(ctx context.Context, seen auditScope, id string) (reply.Answer, error) {
 	var list []runs.Entry
-	older, cluster := false, ""
+	older, ofGroup, cluster := false, false, ""
 	err := h.Store.View(ctx, func(tx store.Tx) (err error) {
 		list, older, err = runs.EntriesOf(tx, id, maxEntriesOfRun)
 		for _, en := range list {
-			cluster = cmp.Or(cluster, h.clusterOf(tx, en))
+			cluster, ofGroup = cmp.Or(cluster, h.clusterOf(tx, en)), ofGroup || seen.showsGroupRun(tx, en)
 		}
 		return err
 	})
 	if err != nil {
 		return reply.Answer{}, err
 	}
-	if len(list) == 0 || !seen.shows(cluster) {
+	if len(list) == 0 || !seen.shows(cluster) && !ofGroup {
 		return reply.Answer{}, &als.Refusal{
 			Text: fmt.Sprintf("The audit log has no run %s on a cluster that you operate", als.Code(id)),
 			Next: als.Advise("To see the last runs, type %s; to see your access, %s", als.Typed("runs"), als.Typed("whoami")),
@@ -109,6 +111,15 @@ type auditScope struct {
 // shows reports whether an entry about a cluster, "" for none, is shown.
 func (s auditScope) shows(cluster string) bool { return s.operates[cluster] || s.all }
 
+// showsGroupRun reports whether an entry belongs to a run on a group, all of whose members are shown.
+func (s auditScope) showsGroupRun(tx store.Tx, en runs.Entry) bool {
+	if en.Cluster != "" || en.Run == "" {
+		return false
+	}
+	r, _, _ := runs.Head(tx, en.Run) // Without the run's record, only operators of all clusters see the entry.
+	return len(r.Members) > 0 && !slices.ContainsFunc(r.Members, func(m runs.Member) bool { return !s.shows(m.Cluster) })
+}
+
 // auditScope refuses a person who operates no cluster, or not the one that
 // they name, or whose rights cannot be looked up.
 func (c call) auditScope(ctx context.Context) (auditScope, error) {
@@ -119,12 +130,15 @@ func (c call) auditScope(ctx context.Context) (auditScope, error) {
 	if err != nil {
 		return auditScope{}, err
 	}
+	if members, isGroup := c.Config.Group(c.req.Group); isGroup && c.req.Group != config.GroupAll {
+		operated = slices.DeleteFunc(operated, func(cl config.Cluster) bool { return !access.Clusters(members).Has(cl.Name) })
+	}
 	s := auditScope{operates: map[string]bool{}, all: len(operated) == len(c.Config.Clusters)}
 	for _, cl := range operated {
 		s.operates[cl.Name] = true
 	}
 	if len(s.operates) == 0 && len(c.Config.Clusters) > 0 {
-		return s, access.MissingRole(reply.Operator, "")
+		return s, access.MissingRole(reply.Operator, c.req.Group)
 	}
 	return s, nil
 }

@@ -31,6 +31,10 @@ var acceptCommand = definition{reply: call.acceptBackup, effect: als.Change, op:
 // acceptBackup makes a verified backup of one that is suspect only because of its size.
 func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 	id := c.req.Arg(0)
+	if c.req.Group != "" {
+		return reply.Answer{}, &als.Refusal{Text: "Nothing changed: a backup belongs to one cluster, and @" + c.req.Group + " is a group",
+			Next: als.Advise("Leave out @%s", c.req.Group)}
+	}
 	maker, err := c.makerOf(ctx, id)
 	if err == nil {
 		err = c.Rights.RequireRole(ctx, c.By, reply.Approver, maker.Request.Cluster)

@@ -176,11 +176,13 @@ func clusterWords(name string) string {
 }
 
 // scope names the clusters that an empty list has covered. Other clusters, which the person may not see, may have entries.
-func (h *Handler) scope(seen access.Clusters, only string) string {
+func (c call) scope(seen access.Clusters) string {
 	switch {
-	case only != "":
-		return "@" + only
-	case len(seen) == len(h.Config.Clusters):
+	case c.req.Cluster != "":
+		return "@" + c.req.Cluster
+	case c.req.Group != "":
+		return c.part(namesOf(seen))
+	case len(seen) == len(c.Config.Clusters):
 		return "any cluster"
 	}
 	return "the clusters that you can see"

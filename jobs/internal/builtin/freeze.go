@@ -28,6 +28,7 @@ var freezeCommand = definition{reply: call.freeze, effect: als.Change, op: als.O
 	Overridable: true,
 	Detail: "What runs finishes, and reads go on. Schedules are skipped, and a run whose turn comes meanwhile is no longer valid.\n" +
 		"Without a cluster, this freezes all that you operate, in any channel. Times are those of each cluster's zone.\n" +
+		"With a group, you must operate all its clusters. @all means all that you operate.\n" +
 		"A cluster can have several freezes, and the strictest holds. To extend your own freeze, or to change --allow-backups, " +
 		"repeat it with the same reason or the same end.",
 	Example:  `freeze --until Monday --reason "year-end closing" @prod`,
@@ -41,32 +42,38 @@ var freezeCommand = definition{reply: call.freeze, effect: als.Change, op: als.O
 // freeze adds a freeze to all clusters that the call means, or to none. A channel doesn't narrow the command to its cluster:
 // people rely on a bare `freeze` to stop everything.
 func (c call) freeze(ctx context.Context) (reply.Answer, error) {
-	operated, err := c.Rights.RequireAnywhere(ctx, c.By, reply.Operator, c.req.Cluster)
+	operated, err := c.operated(ctx)
 	if err != nil {
 		return reply.Answer{}, err
 	}
-	var said []string
+	var intro, said []string
+	var sum func([]freezeNews) string
+	if c.sumsUp(operated) {
+		sum = c.sumOfFreeze
+	}
+	if len(operated) > 1 && c.named() == "" {
+		intro = []string{"This freezes every cluster that you operate: " + report.NameClusters(namesOf(operated)) + "."}
+	}
 	err = c.Store.Update(ctx, func(tx store.Tx) error {
-		if said = nil; len(operated) > 1 {
-			said = append(said, "This freezes every cluster that you operate: "+strings.Join(operated.Names(), ", ")+".")
-		}
+		var all []freezeNews
 		for _, in := range operated {
 			until, err := c.freezeEnd(in, operated)
 			if err != nil {
 				return err
 			}
-			says, err := c.addFreeze(tx, in, report.Freeze{
+			news, err := c.addFreeze(tx, in, report.Freeze{
 				ID: runs.NewID("freeze/" + c.Key), Until: until, By: c.By.Name(), Reason: c.req.Reason,
 				Backups: c.req.Has("allow-backups"),
 			})
 			if err != nil {
 				return err
 			}
-			said = append(said, says)
+			all = append(all, news)
 		}
+		lines, untold := c.announce(tx, "frozen", all, sum)
 		stopped, err := c.showQueued(tx, operated)
-		said = append(said, stopped...)
-		return err
+		said = slices.Concat(intro, lines, stopped)
+		return errors.Join(untold, err)
 	})
 	return reply.Answer{Text: strings.Join(said, "\n")}, err
 }
@@ -86,18 +93,20 @@ func (c call) freezeEnd(in config.Cluster, all access.Clusters) (time.Time, erro
 	return until, refusal
 }
 
-// addFreeze adds a freeze to those of a cluster, in place of any that it repeats. It returns what holds now, in words.
-func (c call) addFreeze(tx store.Tx, in config.Cluster, f report.Freeze) (says string, err error) {
+// addFreeze adds a freeze to those of a cluster, in place of any that it repeats. It returns what holds now.
+func (c call) addFreeze(tx store.Tx, in config.Cluster, f report.Freeze) (freezeNews, error) {
 	present, err := report.FreezesAt(tx, c.Config, in, time.Now())
-	says = fmt.Sprintf("⛔ @%s is %s.", in.Name, f)
+	n := freezeNews{in: in, says: fmt.Sprintf("⛔ @%s is %s.", in.Name, f), freezes: []report.Freeze{f}}
 	for _, old := range replacedBy(f, present) {
-		says += fmt.Sprintf(" This replaces the freeze %s.", freezeWords(old))
+		n.replaces = true
+		n.says += fmt.Sprintf(" This replaces the freeze %s.", freezeWords(old))
 		err = errors.Join(err, report.EndFreeze(tx, in.Name, old))
 	}
 	err = errors.Join(err, report.AddFreeze(tx, in.Name, f))
 	holding, unread := c.freezesOn(tx, in)
-	says += " " + whatHolds(in.Name, f, holding)
-	return says, errors.Join(err, unread, c.announce(tx, "frozen", in.Name, says))
+	n.others = slices.DeleteFunc(holding, func(other report.Freeze) bool { return other.ID == f.ID })
+	n.says += " " + whatHolds(in.Name, f, n.others)
+	return n, errors.Join(err, unread)
 }
 
 // sameEnd is how far apart two ends can be and still mean the same: "in 3 days" is later each time that it is typed.
@@ -114,8 +123,7 @@ func replacedBy(f report.Freeze, present []report.Freeze) []report.Freeze {
 }
 
 // whatHolds says what a new freeze and the others that hold on its cluster mean together, and how to end the new one.
-func whatHolds(cluster string, f report.Freeze, holding []report.Freeze) string {
-	others := slices.DeleteFunc(slices.Clone(holding), func(other report.Freeze) bool { return other.ID == f.ID })
+func whatHolds(cluster string, f report.Freeze, others []report.Freeze) string {
 	strict := slices.IndexFunc(others, func(other report.Freeze) bool { return !other.Backups })
 	says, end := "No change starts, nor does a backup.", "unfreeze"
 	switch {
@@ -149,13 +157,7 @@ func (c call) freezesOn(tx store.Tx, in config.Cluster) (all []report.Freeze, er
 	return all, err
 }
 
-// announce records a change of a cluster's freezes in the audit log, and posts it in the cluster's channel.
-func (c call) announce(tx store.Tx, action, cluster, says string) error {
-	return errors.Join(runs.Note(tx, runs.Entry{By: c.By, Action: action, Cluster: cluster, Detail: says}),
-		runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: cluster, Text: says}))
-}
-
-// showQueued updates the messages of the queued runs on some clusters, and returns a sentence for each run that a freeze stops.
+// showQueued updates the messages of the queued runs on some clusters, and says which runs a freeze stops.
 func (h *Handler) showQueued(tx store.Tx, on access.Clusters) (stopped []string, err error) {
 	var queued []runs.Run
 	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(r runs.Run) error {
@@ -170,6 +172,9 @@ func (h *Handler) showQueued(tx store.Tx, on access.Clusters) (stopped []string,
 			stopped = append(stopped, fmt.Sprintf("Run %s (`%s`) won't start.", r.ID, r.Brief()))
 		}
 		err = errors.Join(err, unread, runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
+	}
+	if more := len(stopped) - maxToldSingly; more > 1 {
+		stopped = append(stopped[:maxToldSingly], fmt.Sprintf("%d more runs won't start. To see them, type `approvals`.", more))
 	}
 	return stopped, err
 }

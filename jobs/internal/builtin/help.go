@@ -30,7 +30,7 @@ func (c call) help(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{}, err
 	}
 	offered := c.Rights.Offered(ctx, c.By, seen)
-	all := seen.Catalogue(c.Rights.CommandsFor(ctx, c.By, c.Commands, c.req.Cluster, c.Origin.Channel))
+	all := seen.Catalogue(c.Rights.CommandsFor(ctx, c.By, c.Commands, c.named(), c.Origin.Channel))
 	if topic == "" && c.By.Source == runs.FromSlack {
 		return c.helpByTask(ctx, all, offered), nil
 	}
@@ -63,7 +63,7 @@ func (c call) helpByTask(ctx context.Context, all als.Catalogue, offered func(al
 		return !ok || !offered(op)
 	})
 	for i, f := range forms {
-		forms[i].Command = als.Command(als.Request{Operation: f.Command, Cluster: c.req.Cluster})
+		forms[i].Command = als.Command(als.Request{Operation: f.Command, Cluster: c.named()})
 	}
 	yours := slices.DeleteFunc(slices.Clone(all), func(op als.Operation) bool { return !offered(op) })
 	return reply.Answer{Forms: forms, Text: text + "\nFor the details of a command, type `help COMMAND`.", Groups: als.Overview(yours)}

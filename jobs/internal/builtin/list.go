@@ -1,6 +1,7 @@
 package builtin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,15 +24,16 @@ import (
 type tally struct{ running, waiting, lost, failed, unconfirmed int }
 
 // tally counts the runs of the clusters that a person sees; shows says which runs those are.
-func (c call) tally(tx store.Tx, seen access.Clusters, shows func(cluster string) bool) (t tally, err error) {
+func (c call) tally(tx store.Tx, seen access.Clusters, shows func(runs.Run) bool) (t tally, err error) {
 	open, unread := runs.Active(tx)
 	ended, unknown := runs.FailedSince(tx, time.Now().Add(-24*time.Hour))
 	err = errors.Join(unread, unknown)
-	for _, id := range append(open, ended...) {
+	ids, chosen := append(open, ended...), c.filter()
+	for _, id := range ids {
 		r, ok, bad := runs.Head(tx, id)
 		err = errors.Join(err, bad)
-		switch on := r.Request.Cluster; {
-		case !ok || !shows(on) || c.req.Cluster != "" && on != c.req.Cluster:
+		switch {
+		case !ok || !shows(r) || !chosen(r) || countedByMember(r, ids):
 		case r.State == runs.Running:
 			t.running++
 		case !r.State.Final():
@@ -103,28 +105,39 @@ func (h *Handler) FindRuns(ctx context.Context, by runs.Principal, req als.Reque
 	if _, err := als.Parse(als.Command(als.Request{Operation: req.Operation, Args: req.Args}), Operations); err != nil {
 		return RunList{}, err
 	}
-	return call{h, reply.Ask{By: by}, req}.findRuns(ctx, runs.Get, func(string) bool { return true }, n, math.MaxInt)
+	if _, isGroup := h.Config.Group(req.Cluster); isGroup {
+		req.Cluster, req.Group = "", req.Cluster
+	}
+	return call{h, reply.Ask{By: by}, req}.findRuns(ctx, runs.Get, func(runs.Run) bool { return true }, n, math.MaxInt)
 }
 
-func (c call) findRuns(ctx context.Context, read runs.Reader, shows func(cluster string) bool, n, most int) (found RunList, err error) {
+func (c call) findRuns(ctx context.Context, read runs.Reader, shows func(runs.Run) bool, n, most int) (found RunList, err error) {
 	if c.req.Flag("since") != "" {
 		in, named := c.Config.Cluster(c.req.Cluster)
-		if !named && len(c.Config.Clusters) > 0 {
+		if members, isGroup := c.Config.Group(c.req.Group); isGroup {
+			in = members[0]
+		} else if !named && len(c.Config.Clusters) > 0 {
 			in = c.Config.Clusters[0]
 		}
 		if found.Since, err = policy.FlagTime(c.req, "since", when.Since, in.Now()); err != nil {
 			return found, err
 		}
 	}
+	chosen := c.filter()
+	matches := func(r runs.Run) bool { return chosen(r) && shows(r) && inState(r, c.req.Arg(0)) && c.requestedBy(r.By) }
 	err = c.Store.View(ctx, func(tx store.Tx) error {
-		return runs.LatestSince(tx, c.req.Cluster, found.Since, read, func(r runs.Run) bool {
-			if shows(r.Request.Cluster) && inState(r, c.req.Arg(0)) && c.requestedBy(r.By) {
+		err := runs.LatestSince(tx, c.req.Cluster, found.Since, read, func(r runs.Run) bool {
+			if matches(r) {
 				found.Runs = append(found.Runs, r)
 			} else if most--; most == 0 {
 				found.Cut = r.Asked
 			}
 			return len(found.Runs) < n && most > 0
 		})
+		if err == nil && c.req.Cluster != "" {
+			found.Runs, err = withGroupRuns(tx, found, read, matches, n, maxSearched)
+		}
+		return err
 	})
 	return found, err
 }
@@ -151,11 +164,15 @@ func (c call) requestedBy(p runs.Principal) bool {
 }
 
 func (c call) listRuns(ctx context.Context) (reply.Answer, error) {
-	seen, err := c.Rights.Visible(ctx, c.By, c.req.Cluster)
-	if err != nil {
-		return reply.Answer{}, err
+	seen, err := c.clusters(ctx)
+	visible, unknown := c.Rights.Visible(ctx, c.By, "") // A run on a group may have members outside the filter.
+	if err != nil || unknown != nil && c.req.Cluster == "" {
+		return reply.Answer{}, cmp.Or(err, unknown)
 	}
-	shows := func(cluster string) bool { return c.Rights.Shows(seen, cluster) }
+	if unknown != nil { // Another cluster's failed lookup doesn't hide the runs of this one.
+		visible = seen
+	}
+	shows := func(r runs.Run) bool { return c.Rights.ShowsRun(visible, r) }
 	found, err := c.findRuns(ctx, runs.Head, shows, maxRows, maxSearched)
 	if err != nil {
 		return reply.Answer{}, err
@@ -171,7 +188,7 @@ func (c call) listRuns(ctx context.Context) (reply.Answer, error) {
 	case chosen:
 		says = "Found " + als.Count(len(found.Runs), "run") + "."
 	case len(found.Runs) == 0:
-		says = "There are no runs on " + c.scope(seen, c.req.Cluster) + " yet. To see what alsbot can do, type `help`."
+		says = "There are no runs on " + c.scope(seen) + " yet. To see what alsbot can do, type `help`."
 	default:
 		err = c.Store.View(ctx, func(tx store.Tx) error {
 			all, err := c.tally(tx, seen, shows)

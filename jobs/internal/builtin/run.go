@@ -1,6 +1,7 @@
 package builtin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -53,11 +54,12 @@ func (h *Handler) VisibleRun(ctx context.Context, by runs.Principal, id string) 
 	return r, a, nil
 }
 
-// namedRun is VisibleRun for the run that a command names. If the command also names a cluster, the run must belong to it.
+// namedRun is VisibleRun for the run that a command names. If the command also names a cluster or a group, the run must belong to it.
 func (c call) namedRun(ctx context.Context) (runs.Run, *runs.Approval, error) {
 	r, a, err := c.VisibleRun(ctx, c.By, c.req.Arg(0))
-	if named := c.req.Cluster; err == nil && named != "" && named != r.Request.Cluster {
-		err = &als.Refusal{Text: fmt.Sprintf("Run %s belongs to @%s, not to @%s. Nothing changed", r.ID, r.Request.Cluster, named),
+	own := cmp.Or(r.Request.Cluster, r.Request.Group)
+	if named := c.named(); err == nil && named != "" && named != own && (r.OnGroup() || !c.filter()(r)) {
+		err = &als.Refusal{Text: fmt.Sprintf("Run %s belongs to @%s, not to @%s. Nothing changed", r.ID, own, named),
 			Next: als.Advise("If you mean this run, leave out @%s", named)}
 	}
 	return r, a, err

@@ -77,8 +77,8 @@ func (c call) listSchedules(ctx context.Context) (reply.Answer, error) {
 		}
 	}
 	if len(coming)+len(todo) == 0 {
-		return reply.Answer{Text: "No schedules are configured for " + c.scope(seen,
-			c.req.Cluster) + ". To add one, edit `schedules:` in alsbot's config."}, err
+		return reply.Answer{Text: "No schedules are configured for " + c.scope(seen) +
+			". To add one, edit `schedules:` in alsbot's config."}, err
 	}
 	return t.answer(strings.Join(slices.Concat(nextSchedule(coming), todo, skippedSchedules(coming)), "\n")), err
 }

@@ -23,6 +23,7 @@ var unfreezeCommand = definition{reply: call.unfreeze, effect: als.Change, op: a
 	Listing:     als.Listing{Topic: als.TopicSchedules, Rank: 60, Text: "end a freeze"},
 	Overridable: true,
 	Detail: "In a cluster's channel, this applies to that cluster. Elsewhere, without a cluster, it covers all that you operate.\n" +
+		"With a group, you must operate all its clusters.\n" +
 		"If there are several freezes, Slack lists them with a button for each. The command line ends them all, and names each.\n" +
 		"A yearly freeze of the config comes again next year.",
 	Example: "unfreeze @prod",
@@ -50,14 +51,14 @@ func (c call) unfreeze(ctx context.Context) (ans reply.Answer, err error) {
 			return &als.Refusal{Text: "Nothing changed: no freeze with that ID holds now. It may have ended, or been replaced",
 				Next: als.Advise("To see what is frozen, type %s", als.Typed("clusters"))}
 		case len(found) > 1 && c.By.Source == runs.FromSlack:
-			ans = chooseFreeze(found)
+			ans = c.chooseFreeze(found)
 			return nil
 		}
 		said, err := c.endFreezes(tx, meant)
 		if len(found) == 0 {
 			said = []string{"Nothing is frozen."}
 			if len(meant) < len(c.Config.Clusters) {
-				said = []string{"Nothing is frozen on " + strings.Join(meant.Names(), ", ") + "."}
+				said = []string{"Nothing is frozen on " + c.part(namesOf(meant)) + "."}
 			}
 		}
 		elsewhere, unknown := c.stillFrozen(tx, beside)
@@ -70,9 +71,9 @@ func (c call) unfreeze(ctx context.Context) (ans reply.Answer, err error) {
 
 // toUnfreeze returns the clusters that the call means. If its channel has chosen them, beside has the others that the person operates.
 func (c call) toUnfreeze(ctx context.Context) (meant, beside access.Clusters, err error) {
-	operated, err := c.Rights.RequireAnywhere(ctx, c.By, reply.Operator, c.req.Cluster)
+	operated, err := c.operated(ctx)
 	here := c.Rights.ClustersOfChannel(c.Origin.Channel)
-	if err != nil || c.req.Cluster != "" || len(here) == 0 {
+	if err != nil || c.named() != "" || len(here) == 0 {
 		return operated, nil, err
 	}
 	for _, in := range operated {
@@ -113,35 +114,53 @@ func (c call) namedFreezes(tx store.Tx, on access.Clusters) (found []spreadFreez
 	return found, err
 }
 
-// endFreezes ends the freezes that the call names. It returns a line for each, and says where another freeze still holds.
+// endFreezes ends the freezes that the call names. It says which have ended, and where another freeze still holds.
 func (c call) endFreezes(tx store.Tx, on access.Clusters) (said []string, err error) {
-	ended := map[string][]string{}
+	var all []freezeNews
 	for _, in := range on {
 		named, unread := c.namedOn(tx, in)
 		err = errors.Join(err, unread)
 		for _, f := range named {
-			ended[in.Name] = append(ended[in.Name],
-				fmt.Sprintf("%s has ended the freeze of @%s %s.", c.By.Name(), in.Name, freezeWords(f)))
 			err = errors.Join(err, report.EndFreeze(tx, in.Name, f))
 		}
-	}
-	for _, in := range on {
-		if lines := ended[in.Name]; len(lines) > 0 {
-			left, unread := c.stillFrozen(tx, access.Clusters{in})
-			says := strings.Join(append(lines, left...), "\n")
-			said, err = append(said, says), errors.Join(err, unread, c.announce(tx, "unfrozen", in.Name, says))
+		if len(named) > 0 {
+			all = append(all, freezeNews{in: in, freezes: named})
 		}
 	}
-	return said, err
+	for i, n := range all { // Names for the same core share their freezes, so what still holds is known only now.
+		var lines []string
+		for _, f := range n.freezes {
+			lines = append(lines, fmt.Sprintf("%s has ended the freeze of @%s %s.", c.By.Name(), n.in.Name, freezeWords(f)))
+		}
+		others, unread := c.freezesOn(tx, n.in)
+		if err = errors.Join(err, unread); len(others) > 0 {
+			lines = append(lines, stillUntil(n.in.Name, others[0]))
+		}
+		all[i].says, all[i].others = strings.Join(lines, "\n"), others
+	}
+	var sum func([]freezeNews) string
+	if c.sumsUp(on) {
+		sum = c.sumOfUnfreeze
+	}
+	said, untold := c.announce(tx, "unfrozen", all, sum)
+	return said, errors.Join(err, untold)
 }
 
-// stillFrozen returns a line for each of some clusters on which a freeze holds.
+func stillUntil(cluster string, f report.Freeze) string {
+	return fmt.Sprintf("⛔ @%s is still %s.", cluster, f)
+}
+
+// stillFrozen says on which of some clusters a freeze holds.
 func (c call) stillFrozen(tx store.Tx, on access.Clusters) (lines []string, err error) {
+	var frozen []string
 	for _, in := range on {
 		holding, unread := c.freezesOn(tx, in)
 		if err = errors.Join(err, unread); len(holding) > 0 {
-			lines = append(lines, fmt.Sprintf("⛔ @%s is still %s.", in.Name, holding[0]))
+			lines, frozen = append(lines, stillUntil(in.Name, holding[0])), append(frozen, in.Name)
 		}
+	}
+	if len(frozen) > maxToldSingly {
+		lines = []string{stillFrozenLine(frozen)}
 	}
 	return lines, err
 }
@@ -150,15 +169,15 @@ func (c call) stillFrozen(tx store.Tx, on access.Clusters) (lines []string, err 
 const freezesListed = 20
 
 // chooseFreeze lists freezes, with a button for each. A button names its freeze by the ID, so an old button never ends another one.
-func chooseFreeze(found []spreadFreeze) reply.Answer {
+func (c call) chooseFreeze(found []spreadFreeze) reply.Answer {
 	ans := reply.Answer{Text: fmt.Sprintf("Nothing changed yet: %d freezes hold. Choose the one to end.", len(found))}
 	for i, f := range found[:min(len(found), freezesListed)] {
 		backups := ""
 		if f.Backups {
 			backups = " It allows backups."
 		}
-		ans.Text += fmt.Sprintf("\n%d. %s: %s.%s", i+1, strings.Join(f.on.Names(), ", "), f.Freeze, backups)
-		req := als.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {f.ID}}}
+		ans.Text += fmt.Sprintf("\n%d. %s: %s.%s", i+1, c.part(namesOf(f.on)), f.Freeze, backups)
+		req := als.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {f.ID}}, Group: c.req.Group}
 		if len(f.on) == 1 {
 			req.Cluster = f.on[0].Name
 		}

@@ -48,7 +48,7 @@ type Reporter struct {
 
 // Write makes the daily report and ends its run.
 func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) error {
-	seen, err := rp.Rights.Visible(ctx, r.By, r.Request.Cluster)
+	seen, err := rp.clustersOf(ctx, r)
 	if err != nil {
 		return planner.FailRun(ctx, rp.Ledger, r.ID, err)
 	}
@@ -97,6 +97,15 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 		return nil
 	})
 	return err
+}
+
+// clustersOf returns the clusters that a report covers. The report on a group has only the run's members, because they decide who
+// may read it.
+func (rp *Reporter) clustersOf(ctx context.Context, r runs.Run) (access.Clusters, error) {
+	seen, err := rp.Rights.Meant(ctx, r.By, r.Request)
+	return slices.DeleteFunc(seen, func(c config.Cluster) bool {
+		return r.OnGroup() && !slices.ContainsFunc(r.Members, func(m runs.Member) bool { return m.Cluster == c.Name || m.Cluster == c.Formerly })
+	}), err
 }
 
 // storeDetails stores the details of the report as the run's output, which is posted in the thread.
