@@ -41,18 +41,20 @@ type homeTabs struct {
 
 type homeTab struct {
 	opened time.Time
+	chosen string            // the cluster whose details are shown
 	shown  [sha256.Size]byte // the hash of the content that was published last
 }
 
-// openHome publishes a person's Home tab and keeps it up to date for a while.
+// openHome publishes a person's Home tab and keeps it up to date for a while. If the person has chosen a cluster in the tab's
+// menu, the delivery's value names that cluster.
 func (hs *homeTabs) openHome(ctx context.Context, d inbox.Delivery) {
 	hs.mu.Lock()
 	if hs.open == nil {
 		hs.open = map[string]homeTab{}
 	}
 	maps.DeleteFunc(hs.open, func(_ string, h homeTab) bool { return time.Since(h.opened) > homeRefreshFor })
-	if len(hs.open) < maxOpenHomes {
-		hs.open[d.User] = homeTab{opened: time.Now()}
+	if _, known := hs.open[d.User]; known || len(hs.open) < maxOpenHomes {
+		hs.open[d.User] = homeTab{opened: time.Now(), chosen: d.Value}
 	}
 	hs.mu.Unlock()
 	hs.publishHome(ctx, d, [sha256.Size]byte{})
@@ -98,6 +100,9 @@ func (hs *homeTabs) publishHome(ctx context.Context, d inbox.Delivery, shown [sh
 		d.Logger(hs.log).Error("making a Home tab", "error", err)
 		return
 	default:
+		hs.mu.Lock()
+		h.Chosen = cmp.Or(d.Value, hs.open[d.User].chosen)
+		hs.mu.Unlock()
 		view = hs.render.Home(h, time.Now())
 	}
 	now := sha256.Sum256(toJSON(view))

@@ -33,6 +33,11 @@ func (e *Engine) Form(ctx context.Context, by runs.Principal, req als.Request, c
 
 // Preview plans a command without creating a run. A person who may not request the command gets a refusal.
 func (e *Engine) Preview(ctx context.Context, by runs.Principal, text, channel string) (reply.Preview, error) {
+	if g, isGroup, err := e.rights.ResolveGroup(ctx, by, als.NamedCluster(text)); err != nil {
+		return reply.Preview{}, err
+	} else if isGroup {
+		return e.previewGroup(ctx, by, text, g)
+	}
 	return e.forms.Preview(ctx, by, text, channel)
 }
 

@@ -89,18 +89,50 @@ const (
 
 // Read returns what the store knows about a cluster, except for the readings that ReadLooks adds.
 func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
+	unheard, err := unheardRuns(tx, now)
+	c, bad := readRecords(tx, cfg, in, now)
+	c.Unheard = unheard[c.Name]
+	return c, errors.Join(err, bad)
+}
+
+// ReadAll is Read and ReadLooks for several clusters. It goes through the open runs once, however many clusters there are.
+func ReadAll(tx store.Tx, cfg *config.Config, clusters []config.Cluster, now time.Time) ([]Cluster, error) {
+	unheard, err := unheardRuns(tx, now)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]Cluster, 0, len(clusters))
+	for _, in := range clusters {
+		c, err := readRecords(tx, cfg, in, now)
+		if err = errors.Join(err, c.ReadLooks(tx)); err != nil {
+			return nil, err
+		}
+		c.Unheard = unheard[c.Name]
+		all = append(all, c)
+	}
+	return all, nil
+}
+
+// unheardRuns returns, by cluster, a run whose node hasn't answered for a long time.
+func unheardRuns(tx store.Tx, now time.Time) (map[string]string, error) {
+	unheard := map[string]string{}
+	return unheard, runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
+		if !r.Unheard.IsZero() && now.Sub(r.Unheard) > unheardFor {
+			unheard[r.Request.Cluster] = r.ID
+		}
+		return nil
+	})
+}
+
+// readRecords returns what the store keeps under a cluster's name.
+func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
 	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band}
-	var bad [10]error
+	var bad [9]error
 	c.Met, _, bad[0] = Met.Get(tx, c.Name)
 	c.Lost, bad[1] = runs.LostOn(tx, c.Name)
 	c.OldCode, bad[2] = runs.OldCode(tx, c.Name)
 	c.Unfinished, bad[3] = unfinished(tx, c.Name, now)
-	bad[4] = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
-		if r.Request.Cluster == c.Name && !r.Unheard.IsZero() && now.Sub(r.Unheard) > unheardFor {
-			c.Unheard = r.ID
-		}
-		return nil
-	})
+	c.Contact, bad[4] = ReadContact(tx, c.Name)
 	if in.IsHosts() {
 		c.Hosts, c.BackupProcedures = in.HostNames(), backupProcedures(cfg, in)
 		bad[5] = c.readProduced(tx, now)
@@ -115,7 +147,6 @@ func Read(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cl
 		}
 		return true
 	})
-	c.Contact, bad[9] = ReadContact(tx, c.Name)
 	return c, errors.Join(bad[:]...)
 }
 

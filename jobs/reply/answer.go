@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/report"
 	"alsbot/runs"
 )
 
@@ -46,6 +47,8 @@ type Answer struct {
 	Buttons []Filled `json:",omitempty"`
 	// Groups list commands, each with a short summary.
 	Groups []als.HelpGroup `json:",omitempty"`
+	// Clusters is the short form of a Table with many clusters. Slack shows it in place of the table.
+	Clusters []report.Row `json:"-"`
 	// Small is a line of small print.
 	Small string `json:",omitempty"`
 	// Form is the command as far as it was given, if only an argument is missing.

@@ -18,6 +18,7 @@ type Form struct {
 	Request    als.Request   // the command, as far as it is filled in
 	Operations als.Catalogue // the operations that the person may request on at least one cluster
 	Clusters   []string      // the clusters that the person may see
+	Groups     []Choice      // the groups that can take the operation; Request.Cluster may name one of them
 	Several    bool          // more than one cluster is configured, so a command has to name one
 	NeedReason bool          // a request that needs approval must give a reason
 	Names
@@ -85,6 +86,8 @@ func (k Names) Choices(kind als.Kind, names als.Named) []Choice {
 type Preview struct {
 	Run     runs.Run // has a plan, but is not stored
 	Guarded bool     // the command needs approval
+	// Sequence is set if the command names a group. It is the run on the group, and Run is the one on the group's first cluster.
+	Sequence *runs.Run
 }
 
 // CoversAll reports whether an operation concerns all clusters when its command names none.

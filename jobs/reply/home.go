@@ -26,7 +26,11 @@ type Home struct {
 	Schedules []NextRun
 	Mine      []runs.Run        // the person's last runs
 	Roles     map[string][]Role // the person's roles, by cluster
+	Chosen    string            // the cluster whose details the person has asked for, or ""
 }
+
+// FewClusters is how many clusters a screen shows with all their details. With more, it has one row for each.
+const FewClusters = 3
 
 // Request is a run that waits for approval.
 type Request struct {

@@ -67,5 +67,6 @@ func overview(c kernel.Catalogue) string {
 		}
 		b.WriteString("\n")
 	}
-	return b.String() + "help COMMAND shows details. @cluster chooses the cluster.\n--reason \"…\" adds a reason.\n"
+	return b.String() + "help COMMAND shows details. @cluster chooses the cluster.\n" +
+		"@group or @all chooses several; clusters lists the groups.\n--reason \"…\" adds a reason.\n"
 }

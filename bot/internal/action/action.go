@@ -41,6 +41,9 @@ const (
 	Resume = "continue"
 )
 
+// ChooseCluster is the action ID of the menu on the Home tab. The value of an option is a cluster's name.
+const ChooseCluster = "choose-cluster"
+
 // The prefixes of action IDs. A suffix follows, because Slack wants each ID to be unique in its block.
 const (
 	// OfferPrefix marks a command that a run's verdict suggests. The value is the run's ID and the number of the suggestion.

@@ -67,6 +67,7 @@ type (
 		Actions []struct {
 			ActionID string `json:"action_id"`
 			Value    string `json:"value"`
+			Option   option `json:"selected_option"`
 		} `json:"actions"`
 		Callback string `json:"callback_id"` // names a shortcut
 		Block    string `json:"block_id"`    // names the list in which a person searches for Value
@@ -132,6 +133,8 @@ func parseInteraction(raw []byte, fallbackID string) (Delivery, error) {
 	case pressed && strings.HasPrefix(in.Actions[0].ActionID+"-", action.FormPrefix+"-"):
 		d.Kind, d.Step = KindForm, FormOpen
 		_, d.Text, _ = strings.Cut(in.Actions[0].Value, " ")
+	case pressed && in.Actions[0].ActionID == action.ChooseCluster:
+		d.Kind, d.Value = KindHome, in.Actions[0].Option.Value
 	case callback == action.CallbackForm, callback == action.CallbackSend:
 		in.readForm(&d)
 	case in.Type == "view_submission" && decisionButtons[callback] != "":

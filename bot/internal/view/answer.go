@@ -51,7 +51,9 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 		lines = append(lines, richText(" ", nil), channel(id))
 	}
 	card.line(lines...)
-	if !card.table(a.Table) && !card.rowList(a.Table) {
+	if len(a.Clusters) > 0 {
+		addClusterRows(card, a.Clusters, maxRowsInAnswer)
+	} else if !card.table(a.Table) && !card.rowList(a.Table) {
 		card.pre(a.Pre, max)
 	}
 	var forms []slack.BlockElement

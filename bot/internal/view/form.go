@@ -123,7 +123,7 @@ func clusterChoices(f reply.Form) []reply.Choice {
 	for _, name := range f.Clusters {
 		all = append(all, reply.Choice{Value: name, Label: "@" + name})
 	}
-	return all
+	return append(all, f.Groups...)
 }
 
 func (rd Renderer) choiceOptions(choices []reply.Choice) []*slack.OptionBlockObject {

@@ -16,7 +16,7 @@ import (
 const (
 	maxHomeBlocks    = 100     // Slack accepts this many blocks on a Home tab.
 	maxHomeText      = 100_000 // This many code points stay below Slack's limit of 250 kB.
-	maxHomeClusters  = 12
+	maxHomeTroubled  = 5       // In a long list, this many of the worst clusters have their buttons below their rows.
 	maxHomeSchedules = 10
 	maxHomeRequests  = 8
 	maxHomeProblems  = 5

@@ -16,32 +16,93 @@ import (
 
 const (
 	buttonCheckAgain = "Check again"
+	chooseCluster    = "Details of a cluster"
 	maxPatchNames    = 3
 )
 
 // clusterHealth is a cluster on the Home tab.
 type clusterHealth struct {
 	report.Cluster
-	health report.Health
+	health   report.Health
+	row      report.Row
+	operator bool // The person may request changes there.
 }
 
-// addClusters adds the health of the clusters, the worst first.
+// addClusters adds the health of the clusters, the worst first. A few clusters are shown in detail. More get a row each, and a
+// menu shows the details of one.
 func addClusters(card *card, h reply.Home, now time.Time) {
 	var all []clusterHealth
 	for _, w := range h.Clusters {
-		all = append(all, clusterHealth{w, w.Health(now)})
+		health := w.Health(now)
+		all = append(all, clusterHealth{w, health, w.Row(health), slices.Contains(h.Roles[w.Name], reply.Operator)})
 	}
-	slices.SortStableFunc(all, func(a, b clusterHealth) int { return cmp.Compare(a.health.Rank(), b.health.Rank()) })
+	slices.SortStableFunc(all, func(a, b clusterHealth) int { return a.row.Compare(b.row) })
 	card.header(headClusters)
-	for _, c := range all[:min(len(all), maxHomeClusters)] {
-		lines := c.lines
-		if c.health.Unreachable() {
-			lines = c.unreachableLines
-		}
-		card.lines(append(lines(card), c.backupLine(card)...)...)
-		card.add(slack.NewActionBlock("cluster-"+c.Name, c.buttons(slices.Contains(h.Roles[c.Name], reply.Operator))...))
+	if len(all) > reply.FewClusters {
+		addManyClusters(card, all, h.Chosen)
+		return
 	}
-	addOmitted(card, len(all)-maxHomeClusters, "cluster", seeClusters)
+	for _, c := range all {
+		c.addDetails(card)
+	}
+}
+
+// addManyClusters adds a count, the menu with the details of the chosen cluster, and the rows. all is in the order of the rows.
+func addManyClusters(card *card, all []clusterHealth, chosen string) {
+	var rows []report.Row
+	for _, c := range all {
+		rows = append(rows, c.row)
+	}
+	card.line(card.text(report.Tally(rows)))
+	card.add(slack.NewActionBlock("menu-"+chosen, clusterMenu(rows, chosen))) // Under a new ID, Slack forgets the last choice.
+	if i := slices.IndexFunc(all, func(c clusterHealth) bool { return c.Name == chosen }); i >= 0 {
+		all[i].addDetails(card)
+		card.add(slack.NewDividerBlock())
+	}
+	n := 0
+	for ; n < min(len(all), maxHomeTroubled) && rows[n].NeedsAttention(); n++ {
+		card.line(clusterRow(card, rows[n])...)
+		card.add(slack.NewActionBlock("row-"+all[n].Name, all[n].firstAid()))
+	}
+	card.within(maxHomeText/2, func() { addClusterRows(card, rows[n:], maxRowsAtHome-n) })
+}
+
+// clusterMenu returns the menu of all clusters, by name. Slack takes more than maxOptions only in groups.
+func clusterMenu(rows []report.Row, chosen string) slack.BlockElement {
+	menu := slack.NewOptionsSelectBlockElement(slack.OptTypeStatic, plainText(chooseCluster, 150), action.ChooseCluster)
+	for _, r := range slices.SortedFunc(slices.Values(rows), func(a, b report.Row) int { return cmp.Compare(a.Name, b.Name) }) {
+		option := slack.NewOptionBlockObject(r.Name, plainText("@"+r.Name, maxButton), nil)
+		if menu.Options = append(menu.Options, option); r.Name == chosen {
+			menu.InitialOption = option
+		}
+	}
+	if len(menu.Options) > maxOptions {
+		for some := range slices.Chunk(menu.Options, maxOptions) {
+			label := plainText("From @"+some[0].Value, maxButton)
+			menu.OptionGroups = append(menu.OptionGroups, slack.NewOptionGroupBlockElement(label, some...))
+		}
+		menu.Options = nil
+	}
+	return menu
+}
+
+// addDetails adds all that is known of a cluster's health, and all its buttons.
+func (c clusterHealth) addDetails(card *card) {
+	lines := c.lines
+	if c.health.Unreachable() {
+		lines = c.unreachableLines
+	}
+	card.lines(append(lines(card), c.backupLine(card)...)...)
+	card.add(slack.NewActionBlock("cluster-"+c.Name, c.buttons()...))
+}
+
+// firstAid returns the one button that helps with a cluster's worst problem.
+func (c clusterHealth) firstAid() slack.BlockElement {
+	do := string(c.health.Problems[0].Do)
+	if do == "" || do == action.HomeCommand(action.Status, c.Name) || do == string(c.BackUp()) && !c.operator {
+		return button(action.Status, action.NoRun+" "+c.Name, action.Label(action.HomeCommand(action.Status, c.Name)), false)
+	}
+	return button(action.FormPrefix+"-do", action.NoRun+" "+do, action.Label(do), false)
 }
 
 // isUnreachable reports whether a cluster is unreachable. Such a cluster gets no buttons except "Check again".
@@ -49,14 +110,14 @@ func isUnreachable(h reply.Home, cluster string) bool {
 	return slices.ContainsFunc(h.Clusters, func(w report.Cluster) bool { return w.Name == cluster && w.Contact.Lost() })
 }
 
-func (c clusterHealth) buttons(operator bool) []slack.BlockElement {
+func (c clusterHealth) buttons() []slack.BlockElement {
 	if c.health.Unreachable() {
 		return []slack.BlockElement{button(action.Status, action.NoRun+" "+c.Name, buttonCheckAgain, false)}
 	}
 	buttons := append(c.formButtons(), button(action.Status, action.NoRun+" "+c.Name, buttonStatus, false))
-	if do := string(c.BackUp()); operator && c.IsHosts() && do != "" {
+	if do := string(c.BackUp()); c.operator && c.IsHosts() && do != "" {
 		buttons = append(buttons, button(action.FormPrefix+"-backup", action.NoRun+" "+do, buttonBackUp, false))
-	} else if operator && !c.IsHosts() {
+	} else if c.operator && !c.IsHosts() {
 		buttons = append(buttons, button(action.Backup, action.NoRun+" "+c.Name, buttonBackUp, false))
 		if b := cmp.Or(c.Backup, c.Former); b != nil {
 			restore := action.RestoreCommand(b.Run, c.Name)

@@ -30,20 +30,14 @@ func (rd Renderer) PlanFailed(why string) slack.ModalViewRequest {
 // Preview renders the plan of a form's command. The submit button sends the command from the modal's metadata, which is exactly
 // the command that is shown.
 func (rd Renderer) Preview(p reply.Preview, channel string) slack.ModalViewRequest {
+	if p.Sequence != nil {
+		return rd.previewSequence(p, channel)
+	}
 	r := p.Run
 	v := rd.Note(formChecks, "")
 	card := rd.newCard()
 	card.line(card.code(r.Text))
-	_, stopped := r.Plan.Stopped()
-	switch {
-	case r.Plan.Nothing != "" && r.At.IsZero():
-		card.line(card.text(nothingToDo + r.Plan.Nothing + "."))
-	case stopped:
-		card.lines(card.fitFindings(findingTexts(card, r.Plan.WorstFirst()), maxFindings)...)
-	default:
-		card.line(card.bold(impactText(r)))
-		addImpact(card, *r.Plan)
-		addPlan(card, *r.Plan, planRoom-addWarnings(card, *r.Plan))
+	if addPreviewedPlan(card, r) {
 		v.CallbackID, v.PrivateMetadata = action.CallbackSend, channel+" "+action.ShownPlan(r)+" "+r.Text
 		v.Submit = plainText(wordRunNow, 24)
 		if p.Guarded {
@@ -52,6 +46,22 @@ func (rd Renderer) Preview(p reply.Preview, channel string) slack.ModalViewReque
 	}
 	v.Blocks.BlockSet = card.blocks
 	return v
+}
+
+// addPreviewedPlan adds what a run would do, or why it would do nothing. It reports whether the run would go ahead.
+func addPreviewedPlan(card *card, r runs.Run) bool {
+	switch _, stopped := r.Plan.Stopped(); {
+	case r.Plan.Nothing != "" && r.At.IsZero():
+		card.line(card.text(nothingToDo + r.Plan.Nothing + "."))
+		return false
+	case stopped:
+		card.lines(card.fitFindings(findingTexts(card, r.Plan.WorstFirst()), maxFindings)...)
+		return false
+	}
+	card.line(card.bold(impactText(r)))
+	addImpact(card, *r.Plan)
+	addPlan(card, *r.Plan, planRoom-addWarnings(card, *r.Plan))
+	return true
 }
 
 // DecisionModal renders the modal that confirms an approval or a rejection. value and channel are those of the pressed button,

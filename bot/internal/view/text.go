@@ -267,7 +267,6 @@ const (
 	buttonResume      = "Resume"
 	buttonRunSchedule = "Run now"
 	seeApprovals      = ". To see them, type `approvals`."
-	seeClusters       = ". To see them, type `clusters`."
 	seeRuns           = ". To see them, type `runs`."
 	seeSchedules      = ". To see them, type `schedule list`."
 	seeDaily          = ". To see all, type `daily`."

@@ -1,9 +1,7 @@
 package builtin
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -11,8 +9,8 @@ import (
 	"time"
 
 	"alsbot/als"
-	"alsbot/als/kato"
 	"alsbot/config"
+	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -24,51 +22,105 @@ var clustersCommand = definition{reply: call.listClusters, effect: als.Read, op:
 	Name:    "clusters",
 	Summary: "list the clusters, their queues and the age of their last verified backups",
 	Listing: als.Listing{Topic: als.TopicCheck, Rank: 40, Text: "the health of all clusters"},
+	Detail:  "The worst cluster stands first. The answer also lists the groups. With a group, it shows only that group's clusters.",
 	Example: "clusters",
 }}
 
-// maxProblemLength is how many characters of a cluster's worst problem the list shows.
-const maxProblemLength = 120
+const (
+	maxTodo    = 3 // A list of many clusters says this many things to do. The rows show the other problems.
+	maxMembers = 6 // The list of groups names this many clusters of each group.
+)
+
+// listedCluster is a cluster in the answer to `clusters`.
+type listedCluster struct {
+	row   report.Row
+	cells []string
+	todo  []string // sentences that say what a person has to do
+}
 
 // listClusters lists the clusters that a person may see, the worst first: where each is, what is in its queue, how old
 // its backup is, and its health. What a person has to do comes first.
 func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
-	seen, err := c.Rights.Visible(ctx, c.By, c.req.Cluster)
+	seen, err := c.clusters(ctx)
 	if err != nil {
 		return reply.Answer{}, err
 	}
-	type row struct {
-		rank  int
-		cells []string
-	}
-	var rows []row
-	var todo []string
 	head, where := whereColumn(seen)
-	err = c.Store.View(ctx, func(tx store.Tx) error {
-		for _, cluster := range seen {
-			queueText, next, err := queueState(tx, cluster.Name)
-			known, unread := report.Read(tx, c.Config, cluster, time.Now())
-			if err := errors.Join(err, unread, known.ReadLooks(tx)); err != nil {
-				return err
-			}
-			if next != "" {
-				todo = append(todo, next)
-			}
-			for _, id := range known.Lost { // This includes lost runs in the separate queue of copies.
-				todo = append(todo, "The "+queue.BlockedText(cluster.Name, id)+".")
-			}
-			h := known.Health(cluster.Now())
-			rows = append(rows, row{h.Rank(),
-				[]string{"@" + cluster.Name, where(cluster), queueText, lastBackupWords(known), healthWords(h)}})
-		}
-		return nil
-	})
-	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(a.rank, b.rank) })
-	t := newTable("CLUSTER", head, "QUEUE", "LAST VERIFIED BACKUP", "HEALTH")
-	for _, r := range rows {
-		t.row(r.cells...)
+	var list []listedCluster
+	if err := c.Store.View(ctx, func(tx store.Tx) (err error) {
+		list, err = c.readClusters(tx, seen, where)
+		return err
+	}); err != nil {
+		return reply.Answer{}, err
 	}
-	return t.answer(strings.Join(todo, "\n")), err
+	slices.SortStableFunc(list, func(a, b listedCluster) int { return a.row.Compare(b.row) })
+	t := newTable("CLUSTER", head, "QUEUE", "LAST VERIFIED BACKUP", "HEALTH")
+	var rows []report.Row
+	var lines []string
+	for _, one := range list {
+		t.row(one.cells...)
+		rows, lines = append(rows, one.row), append(lines, one.todo...)
+	}
+	ans := t.answer("")
+	if len(rows) > reply.FewClusters {
+		ans.Clusters, lines = rows, append([]string{report.Tally(rows)}, lines[:min(len(lines), maxTodo)]...)
+		ans.Small = "For a cluster's queue and backup, type `clusters @" + rows[0].Name + "`."
+	}
+	if groups := c.groupsSentence(seen); c.By.Source == runs.FromSlack {
+		ans.Small = strings.TrimSpace(ans.Small + " " + groups)
+	} else if groups != "" { // The command line shows no small print.
+		lines = append(lines, groups)
+	}
+	ans.Text = strings.Join(lines, "\n")
+	return ans, nil
+}
+
+// readClusters reads what `clusters` says of each cluster.
+func (c call) readClusters(tx store.Tx, seen access.Clusters, where func(config.Cluster) string) (list []listedCluster, err error) {
+	all, err := report.ReadAll(tx, c.Config, seen, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	for i, known := range all {
+		queueText, next, err := queueState(tx, known.Name)
+		if err != nil {
+			return nil, err
+		}
+		h := known.Health(seen[i].Now())
+		one := listedCluster{row: known.Row(h),
+			cells: []string{"@" + known.Name, where(seen[i]), queueText, lastBackupWords(known), h.Headline()}}
+		if next != "" {
+			one.todo = append(one.todo, next)
+		}
+		for _, id := range known.Lost { // This includes lost runs in the separate queue of copies.
+			one.todo = append(one.todo, "The "+queue.BlockedText(known.Name, id)+".")
+		}
+		list = append(list, one)
+	}
+	return list, nil
+}
+
+// groupsSentence lists the groups with those of their clusters that the person may see. If the call names a group, it lists all
+// clusters of that group in their order, because the rows are sorted by health. It returns "" if there is nothing to list.
+func (c call) groupsSentence(seen access.Clusters) string {
+	switch {
+	case c.req.Cluster != "":
+		return ""
+	case c.req.Group != "" && c.req.Group != config.GroupAll:
+		return "The order of @" + c.req.Group + ": " + strings.Join(seen.Names(), ", ") + "."
+	}
+	var groups []string
+	for _, g := range c.Rights.NamedGroups(seen) {
+		members := strings.Join(g.Clusters.Names(), ", ")
+		if len(g.Clusters) > maxMembers {
+			members = als.Count(len(g.Clusters), "cluster")
+		}
+		groups = append(groups, "@"+g.Name+" ("+members+")")
+	}
+	if groups == nil {
+		return ""
+	}
+	return "Groups: " + strings.Join(groups, ", ") + "."
 }
 
 // whereColumn returns the head and the cells of the column that says where clusters are. Plain hosts have no core, so they are
@@ -90,22 +142,6 @@ func lastBackupWords(c report.Cluster) string {
 		return ago(c.Former.At) + " (run " + c.Former.Run + ", of another core)"
 	}
 	return "none known"
-}
-
-// healthWords says a cluster's worst problem and counts the others. Without a problem, it says what is unknown.
-func healthWords(h report.Health) string {
-	switch h.State() {
-	case report.Bad:
-		worst := kato.Printable(h.Problems[0].Text, maxProblemLength)
-		if more := len(h.Problems) - 1; more > 0 {
-			worst += " (and " + als.Count(more, "other problem") + ")"
-		}
-		return worst
-	case report.Unknown:
-		return strings.Join(h.Doubts(), "; ")
-	default:
-		return "good"
-	}
 }
 
 // queueState says in words what is in a cluster's queue and, if its node doesn't answer,

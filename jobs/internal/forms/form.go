@@ -47,14 +47,17 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req als.Request, 
 	}
 	f := reply.Form{Request: req, NeedReason: b.Config.Approval.Reason, Several: len(b.Config.Clusters) > 1,
 		Names: reply.Names{Named: map[als.Named][]reply.Choice{}}}
-	if f.Request.Cluster, err = b.Rights.ResolveCluster(ctx, by, req.Cluster, channel); err != nil || !seen.Has(f.Request.Cluster) {
+	groups, within := b.groupsOf(seen), seen
+	if i := slices.IndexFunc(groups, func(g access.Group) bool { return g.Name == req.Cluster }); i >= 0 {
+		within = groups[i].Clusters
+	} else if f.Request.Cluster, err = b.Rights.ResolveCluster(ctx, by, req.Cluster, channel); err != nil || !seen.Has(f.Request.Cluster) {
 		f.Request.Cluster = "" // Let the person choose a cluster.
 	}
 	for _, c := range seen {
 		f.Clusters = append(f.Clusters, c.Name)
 	}
 	offered := b.Rights.Offered(ctx, by, seen)
-	commands := b.commandsOf(&f, seen)
+	commands := b.commandsOf(&f, seen, within)
 	for _, op := range commands {
 		if words := len(op.Params) > 0 && op.Params[0].Kind == als.KindWords; !words && offered(op) {
 			if !slices.Contains(b.Config.Approval.BreakGlass, string(op.Effect(als.Request{Operation: op.Name}))) {
@@ -63,12 +66,14 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req als.Request, 
 			f.Operations = append(f.Operations, op)
 		}
 	}
+	b.offerGroups(&f, groups)
 	return f, b.Store.View(ctx, func(tx store.Tx) error { return fillForm(&f, tx, b.Config, b.Rights, seen) })
 }
 
-// commandsOf returns the commands of a form's cluster. It also adds what the config knows of plain hosts to the form.
-func (b *Builder) commandsOf(f *reply.Form, seen access.Clusters) als.Catalogue {
-	commands := seen.Catalogue(policy.CommandsOn(b.Config, b.Commands, f.Request.Cluster))
+// commandsOf returns the commands of a form's cluster. It also adds what the config knows of plain hosts to the form. within
+// has the clusters of the form's group, or else all that the person may see.
+func (b *Builder) commandsOf(f *reply.Form, seen, within access.Clusters) als.Catalogue {
+	commands := within.Catalogue(policy.CommandsOn(b.Config, b.Commands, f.Request.Cluster))
 	if op, ok := als.Meant(commands, f.Request.Operation); ok {
 		f.Request.Operation = op.Name
 	} else if op, ok := seen.Catalogue(b.Commands).Find(f.Request.Operation); ok { // The person can still choose another cluster.

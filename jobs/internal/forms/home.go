@@ -54,13 +54,11 @@ func (b *Builder) Home(ctx context.Context, by runs.Principal) (h reply.Home, er
 				h.Roles[c.Name] = append(h.Roles[c.Name], role)
 			}
 		}
-		w, err := b.Watched(ctx, c.Name)
-		if err != nil {
-			return h, err
-		}
-		h.Clusters = append(h.Clusters, w)
 	}
 	err = b.Store.View(ctx, func(tx store.Tx) error {
+		if h.Clusters, err = report.ReadAll(tx, b.Config, seen, time.Now()); err != nil {
+			return err
+		}
 		h.Coming, err = b.Queues.Coming(tx, b.Rights.Showing(seen))
 		h.Schedules = schedulesIn(b.Config, h.Coming)
 		return errors.Join(err, b.homeRuns(tx, by, seen, &h))

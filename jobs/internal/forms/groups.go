@@ -1,0 +1,49 @@
+package forms
+
+import (
+	"slices"
+
+	"alsbot/als"
+	"alsbot/config"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/reply"
+)
+
+// groupsOf returns the groups that a person may choose in a form, with `all` last.
+func (b *Builder) groupsOf(seen access.Clusters) []access.Group {
+	groups := b.Rights.NamedGroups(seen)
+	if _, taken := b.Config.Cluster(config.GroupAll); !taken && len(seen) > 1 {
+		groups = append(groups, access.Group{Name: config.GroupAll, Clusters: seen})
+	}
+	return groups
+}
+
+// offerGroups adds the groups that can take the form's operation. If the chosen group can't, the person has to choose again.
+func (b *Builder) offerGroups(f *reply.Form, groups []access.Group) {
+	op, chosen := f.Operations.Find(f.Request.Operation)
+	for _, g := range groups {
+		if !chosen || b.canTake(g, op, f.Request) {
+			f.Groups = append(f.Groups, reply.Choice{Value: g.Name, Label: "@" + g.Name + " (group)"})
+		} else if f.Request.Cluster == g.Name {
+			f.Request.Cluster = ""
+		}
+	}
+}
+
+// canTake reports whether a group is worth offering for an operation. The engine still checks the command that is sent.
+func (b *Builder) canTake(g access.Group, op als.Operation, req als.Request) bool {
+	if op.Builtin {
+		return true
+	}
+	if effect := op.Effect(req); effect == als.Destroy || effect != als.Read && g.Partial {
+		return false
+	}
+	kindHas := map[bool]bool{} // The key is true for plain hosts.
+	return !slices.ContainsFunc(g.Clusters, func(c config.Cluster) bool {
+		if _, known := kindHas[c.IsHosts()]; !known {
+			_, kindHas[c.IsHosts()] = als.Meant(policy.CommandsOn(b.Config, b.Commands, c.Name), op.Name)
+		}
+		return !kindHas[c.IsHosts()] || len(op.Clusters) > 0 && !slices.Contains(op.Clusters, c.Name)
+	})
+}

@@ -1,0 +1,27 @@
+package jobs
+
+import (
+	"context"
+
+	"alsbot/als"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/planner"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+)
+
+// previewGroup checks a command on a group as Ask would, and plans it for the group's first cluster.
+func (e *Engine) previewGroup(ctx context.Context, by runs.Principal, text string, g access.Group) (reply.Preview, error) {
+	req, op, err := planner.Parse(e.commandsFor(ctx, reply.Ask{By: by}, text), text)
+	if err != nil {
+		return reply.Preview{}, err
+	}
+	r := runs.Run{Request: req, Effect: op.Effect(req), By: by}
+	if err := e.addressGroup(ctx, &r, g); err != nil {
+		return reply.Preview{}, err
+	}
+	r.Text = als.Command(r.Request)
+	p, err := e.forms.Preview(ctx, by, r.Members[0].Command, "")
+	p.Sequence = &r
+	return p, err
+}
