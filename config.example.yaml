@@ -102,6 +102,7 @@ access:
   operator: [S0OPS, U123]   # requests anything, and reads
   approver: [S0LEADS]       # approves, and reads
 
+# The general rules of approval. A cluster can override each key.
 approval:
   # Effects that need a second person: any of change, restart, destroy.
   effects: [restart, destroy]
@@ -115,6 +116,19 @@ approval:
   reason: false
   # Effects that an operator may start alone with --break-glass and a reason, such as [restart].
   break_glass: []
+
+# What all clusters share: any key of a cluster except name, formerly, core, hosts,
+# addresses, nodes and os.never_reboot. A cluster's own key wins: maps merge, lists
+# replace. Plain hosts don't inherit kato, generation and scratch. For example:
+#   defaults:
+#     user: helion
+#     known_hosts: /etc/alsbot/known_hosts
+#     backup: {keep: {daily: 14}}
+defaults: {}
+
+# Names for several clusters, typed as @production. A change goes through them in
+# this order. @all is built in. As a variable: ALSBOT_GROUPS__PRODUCTION=prod-eu,prod-us
+groups: {}                  # e.g. {production: [prod-eu, prod-us]}
 
 clusters:
   # Lower-case letters, digits, dots, - and _. Typed as @prod.
@@ -169,6 +183,15 @@ clusters:
     runs_dir: .alsbot/runs
     # Lists that replace those under `access` on this cluster.
     access: {}              # e.g. {operator: [U123]}
+    # Keys that replace those under `approval` on this cluster. A key without a value
+    # inherits. Clusters that share a core or a host get the strictest of their rules.
+    approval:
+      effects:              # e.g. [] for no approvals
+      expires_after:
+      quorum:               # e.g. 2
+      self:
+      reason:               # e.g. true
+      break_glass:
     # The channel of this cluster: alsbot posts its reports there, and commands
     # typed there apply to this cluster. An ID, not a name. Default: none.
     channel: C0PROD

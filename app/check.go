@@ -71,7 +71,7 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 	if len(ids) > 0 {
 		c.say("warn", "config", "%s: too short for Slack IDs. Replace those of the example with yours", strings.Join(ids, ", "))
 	}
-	if me := OwnAccount(); len(cfg.Approval.Effects) > 0 && len(cfg.Admin.Users) > 0 && cfg.Admin.Users[me] == "" {
+	if me := OwnAccount(); cfg.AnyApproval() && len(cfg.Admin.Users) > 0 && cfg.Admin.Users[me] == "" {
 		c.say("warn", "config", "admin.users: doesn't list %s, your account on this host: on the command line, you can't request what needs approval", me)
 	}
 	if asService() && os.Getuid() == 0 {

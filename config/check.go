@@ -57,6 +57,7 @@ func (r *report) check(c *Config) {
 		cl.check(r, p)
 	}
 	r.checkFormerNames(c.Clusters)
+	r.checkGroups(c, names)
 	c.Monitoring.NewRelic.check(r, "monitoring.newrelic")
 	for i, f := range c.Freezes {
 		f.check(r, at("freezes", i), names)
@@ -136,44 +137,6 @@ func (r *report) ids(p string, ids []string) {
 	}
 }
 
-func (r *report) checkApproval(c *Config) {
-	a := c.Approval
-	for i, e := range a.BreakGlass {
-		r.oneOf(at("approval.break_glass", i), e, "change", "restart", "destroy")
-	}
-	for i, e := range a.Effects {
-		r.oneOf(at("approval.effects", i), e, "read", "change", "restart", "destroy")
-	}
-	if a.ExpiresAfter <= 0 {
-		r.add("approval.expires_after", "must be more than zero, such as 1h")
-	}
-	if a.Quorum < 1 {
-		r.add("approval.quorum", "%d isn't a quorum: use at least 1", a.Quorum)
-		return
-	}
-	if n, known := people(c.Access.Approver); known && a.Quorum > n {
-		r.add("approval.quorum", "%d can never be reached: access.approver has %d people", a.Quorum, n)
-	}
-	for i, cl := range c.Clusters {
-		if n, known := people(cl.Access.Approver); known && a.Quorum > n {
-			r.add(at("clusters", i)+".access.approver", "has %d people: the quorum of %d can never be reached", n, a.Quorum)
-		}
-	}
-}
-
-// people counts the people in a list. known is false for a list with a group,
-// which may have any number of members, and for an empty list, which means no
-// one on purpose.
-func people(ids []string) (n int, known bool) {
-	for _, id := range ids {
-		if !userForm().MatchString(id) {
-			return 0, false
-		}
-	}
-	distinct := slices.Compact(slices.Sorted(slices.Values(ids)))
-	return len(distinct), len(distinct) > 0
-}
-
 func (s Schedule) check(r *report, p string, clusters []string) {
 	r.name(p, "schedules", s.Name)
 	r.channel(p+".channel", s.Channel)
@@ -212,8 +175,10 @@ func (r *report) unique(p, list, value string) {
 	r.listed[[2]string{list, value}] = true
 }
 
+const notAName = "isn't a name: use up to 64 lower-case letters, digits, dots, - and _, with a letter or digit first"
+
 func (r *report) name(p, list, name string) {
-	r.match(p+".name", name, nameForm, "isn't a name: use up to 64 lower-case letters, digits, dots, - and _, with a letter or digit first")
+	r.match(p+".name", name, nameForm, notAName)
 	r.unique(p+".name", list, name)
 }
 

@@ -15,11 +15,19 @@ import (
 
 func (c Cluster) check(r *report, p string) {
 	c.checkKind(r, p)
-	c.checkRoll(r, p+".roll")
-	c.checkOS(r, p+".os")
 	r.required(p+".user", c.User)
 	r.match(p+".user", c.User, loginForm, "isn't a login name")
 	r.required(p+".known_hosts", c.KnownHosts)
+	r.addresses(p+".addresses", c.Addresses)
+	c.checkNodes(r, p+".nodes")
+	c.checkSharable(r, p)
+}
+
+// checkSharable checks the optional keys that `defaults` may have too.
+func (c Cluster) checkSharable(r *report, p string) {
+	c.checkRoll(r, p+".roll")
+	c.checkOS(r, p+".os")
+	c.Approval.check(r, p+".approval")
 	if c.RunAs != "" && !loginForm().MatchString(c.RunAs) {
 		r.add(p+".run_as", "%s isn't a login name", shown(c.RunAs))
 	}
@@ -28,8 +36,6 @@ func (c Cluster) check(r *report, p string) {
 	}
 	r.oneOf(p+".generation", c.Generation, "auto", "als10", "als11", "als13")
 	c.Bastions.check(r, p+".via")
-	r.addresses(p+".addresses", c.Addresses)
-	c.checkNodes(r, p+".nodes")
 	if !isRunsDir(c.RunsDir) {
 		r.add(p+".runs_dir", "%s should be a clean path under the login user's home or an absolute one, of letters, digits and _./+@=-",
 			shown(c.RunsDir))

@@ -20,7 +20,8 @@ type Config struct {
 	Store     Store      `koanf:"store"`
 	S3        S3         `koanf:"s3"`
 	Access    Access     `koanf:"access"`
-	Approval  Approval   `koanf:"approval"`
+	Approval  Approval   `koanf:"approval"`          // Approval has the general rules. ApprovalOf returns those that apply.
+	Defaults  struct{}   `koanf:"defaults" json:"-"` // Load moves the keys of this section into each cluster.
 	Clusters  []Cluster  `koanf:"clusters"`
 	Schedules []Schedule `koanf:"schedules"`
 	Freezes   []Freeze   `koanf:"freezes" json:",omitempty"`
@@ -153,6 +154,8 @@ type Cluster struct {
 	Hosts []Host `koanf:"hosts" json:",omitempty"` // Hosts are in the order of a roll.
 	Roll  Roll   `koanf:"roll" json:",omitzero"`
 	OS    OS     `koanf:"os" json:",omitzero"`
+
+	Approval OwnApproval `koanf:"approval" json:",omitzero"`
 }
 
 // Backup sets where exports go and how long alsbot keeps them.

@@ -12,8 +12,8 @@ const envPrefix = "ALSBOT_"
 
 // applyEnv overrides the tree with variables. ALSBOT_STORE__PATH is
 // store.path, ALSBOT_CLUSTERS__0__CORE is clusters[0].core. Commas separate a
-// list of words; a map is written KEY=VALUE,KEY=VALUE. A variable may add one
-// element after the last.
+// list of words; a map is written KEY=VALUE,KEY=VALUE, and a group as
+// ALSBOT_GROUPS__NAME=ONE,TWO. A variable may add one element after the last.
 func (r *reader) applyEnv(tree map[string]any, environ []string) {
 	for _, v := range slices.SortedFunc(slices.Values(environ), inOrder) {
 		name, value, _ := strings.Cut(v, "=")
@@ -68,7 +68,7 @@ func (r *reader) variable(path, name, value string, words []string, old any, t r
 		maps.DeleteFunc(r.places, func(p, _ string) bool { return within(p, path) })
 		r.places[path] = name
 		return r.whole(path, value, t)
-	case isScalar(t) || t.Kind() == reflect.Map:
+	case isScalar(t) || t.Kind() == reflect.Map && t != groupsType:
 		r.places[path] = name
 		r.add(path, "has no keys below it: use the variable %s", envName(path))
 		return nil
@@ -119,6 +119,12 @@ func (r *reader) whole(path, value string, t reflect.Type) any {
 			list = append(list, r.scalar(at(path, i), part, t.Elem()))
 		}
 		return list
+	case t == groupsType:
+		r.add(path, "isn't one value: set each group by itself, such as %s=prod-eu,prod-us", envName("groups.production"))
+		return nil
+	case path == sharedSection:
+		r.add(path, "isn't one value: set a key below it, such as %s", envName("defaults.user"))
+		return nil
 	case t.Kind() == reflect.Map:
 		m := map[string]any{}
 		for _, part := range split(value) {

@@ -21,6 +21,8 @@ type reader struct {
 	empty       []string          // empty has the empty variables, which change no value.
 	referred    map[string]bool   // referred marks the secrets that come from files.
 	secretFiles map[string]uint64 // secretFiles has the fingerprint of each secret's file, by absolute path.
+	cleared     map[string]bool   // cleared marks the lists that are written as "", which inherit nothing from `defaults`.
+	shared      *Cluster          // shared has the section `defaults`, if there is one.
 	credentials string            // credentials is the directory for secret files with a relative name.
 }
 
@@ -48,13 +50,15 @@ func LoadWithoutSecrets(path string, environ []string) (*Config, error) {
 
 // forgiveMissing removes the problems about missing secrets.
 func (r *reader) forgiveMissing(c *Config) {
-	c.eachSecret(func(key string, s Secret) {
+	forgive := func(key string, s Secret) {
 		r.problems = slices.DeleteFunc(r.problems, func(p Problem) bool { return s == "" && p.Path == key })
-	})
+	}
+	c.eachSecret(forgive)
+	r.eachSharedSecret(forgive)
 }
 
 func load(path string, environ []string, more func(*reader, *Config)) (*Config, error) {
-	r := &reader{referred: map[string]bool{}, secretFiles: map[string]uint64{}}
+	r := &reader{referred: map[string]bool{}, cleared: map[string]bool{}, secretFiles: map[string]uint64{}}
 	r.report = &report{places: map[string]string{}, listed: map[[2]string]bool{}}
 	for _, v := range environ {
 		if dir, ok := strings.CutPrefix(v, "CREDENTIALS_DIRECTORY="); ok {
@@ -68,14 +72,16 @@ func load(path string, environ []string, more func(*reader, *Config)) (*Config, 
 	r.places[""] = path
 	r.applyEnv(tree, environ)
 	r.procedureFiles(tree)
+	unshared := r.share(tree)
 	c, err := decode(tree)
-	if err == nil && path != "" {
+	if err = cmp.Or(unshared, err); err == nil && path != "" {
 		c.Path, err = filepath.Abs(path)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("reading the configuration %s: %w", path, err)
 	}
 	c.complete()
+	r.checkShared()
 	r.check(c)
 	more(r, c)
 	r.explainProblems()
@@ -89,6 +95,7 @@ func load(path string, environ []string, more func(*reader, *Config)) (*Config, 
 	c.warnSources(r, path)
 	c.warnNoAgent(environ)
 	c.warn()
+	c.warnOnce(r.report)
 	c.leaveOut(r.problems)
 	return c, nil
 }

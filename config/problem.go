@@ -34,20 +34,28 @@ func (e *Error) Error() string {
 
 // report collects problems and knows where each key was set.
 type report struct {
-	problems []Problem
-	doubts   []Problem          // The method doubt adds to doubts.
-	places   map[string]string  // places has the Place of each key, by path.
-	listed   map[[2]string]bool // The method unique remembers values in listed.
+	problems  []Problem
+	doubts    []Problem          // The method doubt adds to doubts.
+	places    map[string]string  // places has the Place of each key, by path.
+	listed    map[[2]string]bool // The method unique remembers values in listed.
+	inherited []string           // inherited has the paths of the keys that clusters got from `defaults`.
 }
 
 // add records a problem with the key at path. If the key has no place, the
 // problem gets the place of the key around it. A key that already has a
 // problem, or is inside one that has, isn't reported as missing too.
+// A problem with an inherited key is reported once, in `defaults`.
 func (r *report) add(path, format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	if origin := r.origin(path); origin != path {
+		path, text = origin, "for "+clusterPath().FindString(path)+": "+text
+	} else if r.lacksShared(path) {
+		return
+	}
 	if slices.ContainsFunc(r.problems, func(p Problem) bool { return p.Path != "" && within(path, p.Path) }) {
 		return
 	}
-	r.problems = append(r.problems, Problem{Place: r.place(path), Path: path, Text: fmt.Sprintf(format, args...)})
+	r.problems = append(r.problems, Problem{Place: r.place(path), Path: path, Text: text})
 }
 
 // doubt records what is probably a mistake, in a value that a release has accepted. It becomes a warning.

@@ -105,15 +105,22 @@ func (r *reader) key(place, path, key string, t reflect.Type) reflect.Type {
 	}
 	var names []string
 	for f := range t.Fields() {
-		switch name := f.Tag.Get("koanf"); name {
-		case "-":
-		case key:
-			return f.Type
-		default:
+		switch name := f.Tag.Get("koanf"); {
+		case name == "-" || isOwnKey(join(path, name)):
+		case name != key:
 			names = append(names, name)
+		case join(path, name) == sharedSection:
+			return reflect.TypeFor[Cluster]()
+		case f.Type.Kind() == reflect.Pointer:
+			return f.Type.Elem()
+		default:
+			return f.Type
 		}
 	}
 	text := fmt.Sprintf("isn't a key%s; use one of %s", suggest(key, names), strings.Join(names, ", "))
+	if isOwnKey(join(path, key)) {
+		text = "identifies one cluster or its machines, so clusters can't share it: move it to its cluster"
+	}
 	r.problems = append(r.problems, Problem{place, join(path, strings.Trim(shown(key), `"`)), text})
 	return nil
 }

@@ -17,9 +17,13 @@ import (
 func (c *Config) warnSources(r *reader, path string) {
 	secrets := false
 	c.eachSecret(func(key string, s Secret) {
+		key = r.origin(key)
 		secrets = secrets || s != "" && !r.referred[key] && strings.HasPrefix(r.places[key], path+":")
 	})
 	c.warnFile(path, secrets)
+	if r.shared != nil && r.shared.Scratch {
+		c.warnf("defaults.scratch: lets rehearsals wipe every ALS cluster, also one that is added later: set it for each cluster instead")
+	}
 	for _, file := range slices.Sorted(maps.Keys(c.secretFiles)) {
 		c.warnFile(file, true)
 	}
@@ -63,21 +67,17 @@ func (c *Config) warn() {
 		if cl.Channel == "" {
 			c.warnf("%s.channel: isn't set: reports of %s can't be posted", p, cl.Name)
 		}
-		if len(c.Approval.Effects) > 0 && len(cl.AccessOf(c.Access).Approver) == 0 {
-			c.warnf("%s: no one is an approver on %s: commands that need approval can't run", p, cl.Name)
-		} else if len(c.Approval.Effects) > 0 && cl.Approvals == "" {
-			c.warnf("%s.approvals: neither it nor channel is set: approval requests can't be posted", p)
-		}
+		c.warnApproval(p, cl)
 		if cl.Scratch && len(cl.Nodes) == 0 {
 			c.warnf("%s.nodes: is empty: if %s was cloned from another cluster, a rehearsal could wipe that one", p, cl.Name)
 		}
 	}
 	c.warnProcedures()
 	c.warnWatch()
-	if len(c.Approval.Effects) > 0 {
+	if c.AnyApproval() {
 		c.warnUsers()
-		c.warnEffects()
 	}
+	c.warnEffects("approval.effects", c.Approval.Effects)
 	daily := slices.ContainsFunc(c.Schedules, Schedule.Daily)
 	for i, s := range c.Schedules {
 		if s.Report == ReportDaily && !daily {
@@ -111,19 +111,6 @@ func (c *Config) warnZone(path, name string) {
 	}
 	if zone, err := window.ParseZone(name); err == nil && probably != "" && probably != name {
 		c.warnf("%s: %s is UTC%s all year. If that's not what you mean, write %s", path, name, time.Now().In(zone).Format("-07:00"), probably)
-	}
-}
-
-// warnEffects warns of a list that requires approval for a weaker effect but not for a stronger effect. Listing one effect doesn't
-// imply the others.
-func (c *Config) warnEffects() {
-	weaker := ""
-	for _, effect := range []string{"read", "change", "restart", "destroy"} {
-		if slices.Contains(c.Approval.Effects, effect) {
-			weaker = effect
-		} else if weaker != "" {
-			c.warnf("approval.effects: has %s and not %s: commands with the effect %s run without approval", weaker, effect, effect)
-		}
 	}
 }
 

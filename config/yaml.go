@@ -41,7 +41,13 @@ func (r *reader) node(file, path string, n *yaml.Node, t reflect.Type) any {
 	for n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
-	switch one := n.Kind == yaml.ScalarNode; {
+	one := n.Kind == yaml.ScalarNode
+	if one && n.Tag != "!!null" && n.Value == "" && !isScalar(t) {
+		r.cleared[path] = true
+	}
+	switch {
+	case t == groupsType.Elem() && one && n.Tag == "!!null" && within(path, "groups"):
+		return []any{} // The check reports the empty group.
 	case one && (n.Tag == "!!null" || t == placesType && n.Value == ""):
 	case one && t == placesType:
 		return r.list(file, path, nil, []*yaml.Node{n}, t.Elem())

@@ -123,6 +123,9 @@ type Run struct {
 	Former string `json:"former,omitempty"`
 	// Typed is the command as it was requested, if it named a backup as `latest`. Text and Request have that backup's ID.
 	Typed string `json:"typed,omitempty"`
+	// Quorum is how many approvals the rules have demanded for the run, and NotSelf that the requester's own doesn't count.
+	Quorum  int  `json:"quorum,omitempty"`
+	NotSelf bool `json:"not_self,omitempty"`
 	// Retry is true if the run was requested with `retry`. A roll then goes on where the same command has stopped.
 	Retry bool `json:"retry,omitempty"`
 	// Members has the clusters of a run on a group, as they were at the time of the request.

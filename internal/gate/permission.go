@@ -12,7 +12,7 @@ func (q question) glassAllowed() *Answer {
 	if !q.run.Request.Has(als.FlagBreakGlass) || q.BreaksGlass {
 		return nil
 	}
-	return q.end(runs.Void, "`approval.break_glass` in alsbot's config doesn't have "+string(q.run.Effect))
+	return q.end(runs.Void, "`approval.break_glass` in alsbot's config doesn't have "+string(q.run.Effect)+" for @"+q.run.Request.Cluster)
 }
 
 // notFrozen lets the strictest freeze decide. A run that follows another one without a request belongs to that run.

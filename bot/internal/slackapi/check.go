@@ -103,6 +103,7 @@ func (c *Client) checkGroups(ctx context.Context, cfg *config.Config) []Finding 
 		}
 	}
 	var found []Finding
+	members := map[string][]string{}
 	for _, id := range groups {
 		f := Finding{What: "slack group " + id}
 		users, err := c.fetchMembers(ctx, id)
@@ -112,11 +113,11 @@ func (c *Client) checkGroups(ctx context.Context, cfg *config.Config) []Finding 
 		case len(users) == 0:
 			f.Err = errors.New("has no members, so it gives no one access")
 		default:
-			f.Text = view.Plural(len(users), "member", "members")
+			f.Text, members[id] = view.Plural(len(users), "member", "members"), users
 		}
 		found = append(found, f)
 	}
-	return found
+	return append(found, checkQuorums(cfg, members)...)
 }
 
 // checkChannels checks that the bot is a member of every configured channel.

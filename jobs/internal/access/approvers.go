@@ -19,7 +19,7 @@ const approversLookupLimit = 5 * time.Second
 func (rs *Rights) WhyUnapprovable(ctx context.Context, r runs.Run) string {
 	ctx, cancel := context.WithTimeout(ctx, approversLookupLimit)
 	defer cancel()
-	quorum, cluster := rs.Config.Approval.Quorum, r.Request.Cluster
+	quorum, cluster := rs.approvalFor(r).Quorum, r.Request.Cluster
 	able, own, err := rs.approvers(ctx, r, quorum, Cached)
 	if err == nil && able < quorum { // The cache may lack approvers who were added recently.
 		able, own, err = rs.approvers(ctx, r, quorum, Fresh)
@@ -64,7 +64,7 @@ func (rs *Rights) approvers(ctx context.Context, r runs.Run, most int, f Freshne
 		case err != nil:
 			return 0, false, fmt.Errorf("looking up user %s: %w", user, err)
 		case !who.Standing.Counts():
-		case user == requester && !rs.Config.Approval.Self:
+		case user == requester && !rs.approvalFor(r).Self:
 			own = true
 		default:
 			able++

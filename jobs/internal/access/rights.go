@@ -147,11 +147,15 @@ func (rs *Rights) SamePerson(p, q runs.Principal) bool { return rs.Account(p) ==
 
 // OwnVote returns why an approval doesn't count if it is the requester's own, and "" otherwise. The config links accounts to
 // people, and may have changed since the approval.
-func (rs *Rights) OwnVote(voter, requester runs.Principal) string {
-	if rs.SamePerson(voter, requester) && !rs.Config.Approval.Self {
+func (rs *Rights) OwnVote(voter runs.Principal, r runs.Run) string {
+	if rs.SamePerson(voter, r.By) && !rs.approvalFor(r).Self {
 		return voter.Name() + " requested this, so someone else must approve it"
 	}
 	return ""
+}
+
+func (rs *Rights) approvalFor(r runs.Run) config.Approval {
+	return policy.Rules{Config: rs.Config}.ApprovalFor(r)
 }
 
 // Account returns the Slack account that the config links to a local user. Other principals are returned without their names.
@@ -201,7 +205,7 @@ func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op als.Opera
 	if guarded && !rs.Identified(by) {
 		return rs.unmapped(by, "This needs approval from someone other than the requester")
 	}
-	if guarded && rs.Config.Approval.Reason && req.Reason == "" {
+	if guarded && req.Reason == "" && rs.Config.ApprovalOf(req.Cluster).Reason {
 		return &als.Refusal{Text: "This needs approval, and approvers need a reason",
 			Next: als.Advise("Add --reason \"…\"")}
 	}

@@ -71,9 +71,8 @@ func (desk *Desk) MayDecide(ctx context.Context, id string, approve bool, by run
 			"and alsbot can't tell whether that is you. "+
 			"Type `cancel %s`, then have someone request it in Slack.", r.By.ID, id)}, nil
 	}
-	if approve && desk.Rights.SamePerson(by, r.By) && !desk.Config.Approval.Self {
-		return r, reply.Answer{Bad: true, Text: "Nothing changed: you requested this, so someone else must approve it. " +
-			"To withdraw it, type `cancel " + id + "`."}, nil
+	if approve && desk.Rights.OwnVote(by, r) != "" {
+		return r, desk.refuseOwn(r), nil
 	}
 	if !approve {
 		return r, reply.Answer{}, nil
@@ -83,6 +82,15 @@ func (desk *Desk) MayDecide(ctx context.Context, id string, approve bool, by run
 		return r, reply.Answer{Bad: true, Text: "Nothing changed: " + ans.Why + "."}, nil
 	}
 	return r, reply.Answer{}, err
+}
+
+// refuseOwn answers a requester who wants to approve their own request.
+func (desk *Desk) refuseOwn(r runs.Run) reply.Answer {
+	next := "To withdraw it, type `cancel " + r.ID + "`."
+	if desk.Config.ApprovalOf(r.Request.Cluster).Self {
+		next = "It keeps the rules from the time of its request. For the new rules, type `cancel " + r.ID + "` and request it again."
+	}
+	return reply.Answer{Bad: true, Text: "Nothing changed: you requested this, so someone else must approve it. " + next}
 }
 
 // record stores a decision, if the request is still open.
@@ -124,7 +132,7 @@ func (desk *Desk) record(ctx context.Context, id string, approve bool, why strin
 			r.Remark = "" // Remove any remark that nobody can approve the run.
 		}
 		a.Votes = append(a.Votes, runs.Decision{By: by, At: now, Why: why})
-		a.Quorum = desk.Rules.Quorum(a)
+		a.Quorum = desk.Rules.Quorum(*r, a)
 		ans = reply.Answer{Text: fmt.Sprintf("Approved: %d of %d. It can't start until %s.", len(a.Votes), a.Quorum,
 			moreApprovers(a.Quorum-len(a.Votes)))}
 		if len(a.Votes) >= a.Quorum {

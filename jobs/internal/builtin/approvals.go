@@ -10,6 +10,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/when"
+	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
@@ -145,12 +146,13 @@ func decisionWords(text string) []string {
 
 // whereToApprove says where a request waits, and for whom.
 func (h *Handler) whereToApprove(r runs.Run, a runs.Approval) reply.Answer {
+	rules := policy.Rules{Config: h.Config}
 	other := " other than the requester"
-	if h.Config.Approval.Self {
+	if rules.ApprovalFor(r).Self {
 		other = ""
 	}
 	needs := "1 approval"
-	if n := a.Quorum - len(a.Votes); n > 1 {
+	if n := rules.Quorum(r, a) - len(a.Votes); n > 1 {
 		needs = fmt.Sprintf("%d approvals", n)
 	}
 	ans := reply.Answer{Bad: true, Text: fmt.Sprintf("%s Run %s (%s) still needs %s from approvers on @%s%s.", byButton, r.ID,

@@ -9,6 +9,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -98,7 +99,8 @@ func (c call) whoami(ctx context.Context) (reply.Answer, error) {
 			return reply.Answer{Text: who + no.Error() + "."}, nil
 		}
 	}
-	n := 0
+	var seen []string
+	found := false
 	t := newTable("CLUSTER", "VIEWER", "OPERATOR", "APPROVER")
 	roles := []reply.Role{reply.Viewer, reply.Operator, reply.Approver}
 	rulings := c.Rights.Check(ctx, c.By, access.Cached, c.Rights.OnEachCluster(roles...)...)
@@ -116,12 +118,15 @@ func (c call) whoami(ctx context.Context) (reply.Answer, error) {
 		}
 		if some { // Don't reveal clusters that the person can't access.
 			t.row(row...)
-			n++
 		}
+		if slices.Contains(row, "yes") {
+			seen = append(seen, cluster.Name)
+		}
+		found = found || some
 	}
-	if n == 0 {
+	if !found {
 		return reply.Answer{Text: who + "You have no access to any cluster. The `access` section of alsbot's config controls this."}, nil
 	}
-	return t.answer(who + "Viewers can only read, operators can request commands, approvers can approve. " +
-		"`access` in alsbot's config sets who can do what."), nil
+	return t.answer(strings.TrimSpace(who + "Viewers can only read, operators can request commands, approvers can approve. " +
+		"`access` in alsbot's config sets who can do what.\n" + policy.Rules{Config: c.Config}.DescribeRules(seen))), nil
 }

@@ -45,7 +45,7 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req als.Request, 
 	if err != nil {
 		return reply.Form{}, err
 	}
-	f := reply.Form{Request: req, NeedReason: b.Config.Approval.Reason, Several: len(b.Config.Clusters) > 1,
+	f := reply.Form{Request: req, Several: len(b.Config.Clusters) > 1,
 		Names: reply.Names{Named: map[als.Named][]reply.Choice{}}}
 	groups, within := b.groupsOf(seen), seen
 	if i := slices.IndexFunc(groups, func(g access.Group) bool { return g.Name == req.Cluster }); i >= 0 {
@@ -56,11 +56,13 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req als.Request, 
 	for _, c := range seen {
 		f.Clusters = append(f.Clusters, c.Name)
 	}
+	rules := b.rulesOf(f.Request.Cluster, seen)
+	f.NeedReason = rules.Reason
 	offered := b.Rights.Offered(ctx, by, seen)
 	commands := b.commandsOf(&f, seen, within)
 	for _, op := range commands {
 		if words := len(op.Params) > 0 && op.Params[0].Kind == als.KindWords; !words && offered(op) {
-			if !slices.Contains(b.Config.Approval.BreakGlass, string(op.Effect(als.Request{Operation: op.Name}))) {
+			if !slices.Contains(rules.BreakGlass, string(op.Effect(als.Request{Operation: op.Name}))) {
 				op.Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl als.Flag) bool { return fl.Name == als.FlagBreakGlass })
 			}
 			f.Operations = append(f.Operations, op)
@@ -68,6 +70,20 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req als.Request, 
 	}
 	b.offerGroups(&f, groups)
 	return f, b.Store.View(ctx, func(tx store.Tx) error { return fillForm(&f, tx, b.Config, b.Rights, seen) })
+}
+
+// rulesOf returns the rules that shape the form of a cluster. Until a cluster is chosen, the form demands only what all clusters
+// demand, and offers what any of them allows.
+func (b *Builder) rulesOf(cluster string, seen access.Clusters) config.Approval {
+	all := config.Approval{Reason: true}
+	for _, c := range seen {
+		if cluster == "" || c.Name == cluster {
+			rules := b.Config.ApprovalOf(c.Name)
+			all.Reason = all.Reason && rules.Reason && len(rules.Effects) > 0
+			all.BreakGlass = append(all.BreakGlass, rules.BreakGlass...)
+		}
+	}
+	return all
 }
 
 // commandsOf returns the commands of a form's cluster. It also adds what the config knows of plain hosts to the form. within

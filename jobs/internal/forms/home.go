@@ -89,7 +89,7 @@ func (b *Builder) homeRuns(tx store.Tx, by runs.Principal, seen access.Clusters,
 		switch {
 		case r.State == runs.Awaiting && ok && a.State == runs.ApprovalWaiting:
 			may := slices.Contains(h.Roles[r.Request.Cluster], reply.Approver) &&
-				(b.Config.Approval.Self || !b.Rights.SamePerson(by, r.By))
+				b.Rights.OwnVote(by, r) == ""
 			h.Waiting = append(h.Waiting, reply.Request{Run: r, Approval: a, May: may})
 		case r.Effect != als.Read && !r.Request.Dry:
 			h.Running = append(h.Running, r)

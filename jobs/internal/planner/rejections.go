@@ -45,12 +45,13 @@ type otherDecision struct {
 // decisionsOn returns the recent decisions on requests like a run's, the newest first.
 func (p *Planner) decisionsOn(tx store.Tx, r runs.Run) (all []otherDecision, err error) {
 	since := r.Asked.Add(-rejectionMemory)
+	open := p.Rules.ApprovalFor(r).ExpiresAfter
 	var ids []string
 	err = runs.LatestHeads(tx, r.Request.Cluster, func(other runs.Run) bool {
 		if other.ID != r.ID && queue.Action(other) == queue.Action(r) {
 			ids = append(ids, other.ID)
 		}
-		return other.Asked.Add(p.Config.Approval.ExpiresAfter).After(since)
+		return other.Asked.Add(open).After(since)
 	})
 	for _, id := range ids {
 		a, _, unread := runs.GetApproval(tx, id)

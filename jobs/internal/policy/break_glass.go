@@ -11,9 +11,10 @@ import (
 	"alsbot/store"
 )
 
-// breaksGlass reports whether a run starts without the approval that it would need, and outside the cluster's windows.
+// breaksGlass reports whether a run starts without the approval that it would need, and outside the cluster's windows. A run that
+// has had to ask for approval breaks no glass any more.
 func (p Rules) breaksGlass(r runs.Run) bool {
-	return r.Request.Has(als.FlagBreakGlass) && slices.Contains(p.Config.Approval.BreakGlass, string(r.Effect))
+	return r.Request.Has(als.FlagBreakGlass) && r.Quorum == 0 && slices.Contains(p.ApprovalFor(r).BreakGlass, string(r.Effect))
 }
 
 // CheckGlassNeeded refuses --break-glass for a run that needs neither approval nor a maintenance window.

@@ -24,7 +24,7 @@ func (p Rules) MaySendStep(r runs.Run, i int) gate.Answer {
 func (p Rules) GatePolicy(r runs.Run) gate.Policy {
 	op, _ := p.Commands.Find(r.Request.Operation)
 	out := gate.Policy{
-		NeedsApproval: p.NeedsApproval(r), Quorum: p.Config.Approval.Quorum, BreaksGlass: p.breaksGlass(r),
+		NeedsApproval: p.NeedsApproval(r), Quorum: p.ApprovalFor(r).Quorum, BreaksGlass: p.breaksGlass(r),
 		Backup: als.BacksUp(r.Request) || p.producesBackup(r), Resumes: op.Resumes, NeedsBackup: op.Relies || r.Effect == als.Destroy,
 	}
 	out.Cluster, _ = p.Config.Cluster(r.Request.Cluster)

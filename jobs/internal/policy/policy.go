@@ -34,7 +34,7 @@ func (p Rules) Guards(req als.Request, effect als.Effect) bool {
 	if !c.IsHosts() && (SendsSecret(p.Config, req.Operation) || sendsBackup(p.Config, req.Operation)) {
 		return true
 	}
-	return slices.Contains(p.Config.Approval.Effects, string(effect)) && (!op.Scratch || !c.Scratch)
+	return slices.Contains(p.Config.ApprovalOf(req.Cluster).Effects, string(effect)) && (!op.Scratch || !c.Scratch)
 }
 
 // SendsSecret reports whether a command sends a secret to another node than the core. An approver has to see where the secret goes,
@@ -58,9 +58,10 @@ func IsScratch(cfg *config.Config, name string) bool {
 }
 
 // NeedsApproval reports whether a run needs approval. A scheduled run needs none as long as the config has its schedule unchanged.
-// Follow-up runs, which alsbot requests itself, and break-glass runs need none either.
+// Follow-up runs, which alsbot requests itself, and break-glass runs need none either. A run that has needed approval once keeps
+// needing it.
 func (p Rules) NeedsApproval(r runs.Run) bool {
-	return p.Guards(r.Request, r.Effect) && !p.fromCurrentSchedule(r) && r.By != runs.System && !p.breaksGlass(r)
+	return r.Quorum > 0 || p.Guards(r.Request, r.Effect) && !p.fromCurrentSchedule(r) && r.By != runs.System && !p.breaksGlass(r)
 }
 
 // fromCurrentSchedule reports whether the config still has the schedule that requested a run, with the same command.
@@ -75,20 +76,22 @@ func (p Rules) fromCurrentSchedule(r runs.Run) bool {
 
 // Quorum returns how many approvals a request needs: the number at the time of the request or the present number, whichever is
 // larger.
-func (p Rules) Quorum(a runs.Approval) int { return max(a.Quorum, p.Config.Approval.Quorum) }
+func (p Rules) Quorum(r runs.Run, a runs.Approval) int { return max(a.Quorum, p.ApprovalFor(r).Quorum) }
 
 // RequestApproval takes a run out of its queue, and makes it wait for approval of its plan.
 func (p Rules) RequestApproval(tx store.Tx, r *runs.Run) error {
-	open := gate.OpenFor(*r, time.Now(), p.Config.Approval.ExpiresAfter)
+	p.KeepRules(r)
+	rules := p.ApprovalFor(*r)
+	open := gate.OpenFor(*r, time.Now(), rules.ExpiresAfter)
 	r.Unstall()
-	return errors.Join(runs.Dequeue(tx, r), runs.RequestApproval(tx, r, p.Config.Approval.Quorum, open))
+	return errors.Join(runs.Dequeue(tx, r), runs.RequestApproval(tx, r, rules.Quorum, open))
 }
 
 // RequestMore reopens the request of an approved run, because it needs more approvals now. Approvers see the present plan.
 func (p Rules) RequestMore(tx store.Tx, r *runs.Run, a runs.Approval) error {
 	now := time.Now().UTC().Round(0)
-	a.State, a.Quorum, a.Digest = runs.ApprovalWaiting, p.Quorum(a), r.Digest
-	a.Expires = now.Add(gate.OpenFor(*r, now, p.Config.Approval.ExpiresAfter))
+	a.State, a.Quorum, a.Digest = runs.ApprovalWaiting, p.Quorum(*r, a), r.Digest
+	a.Expires = now.Add(gate.OpenFor(*r, now, p.ApprovalFor(*r).ExpiresAfter))
 	r.State = runs.Awaiting
 	r.Unstall()
 	return errors.Join(runs.Dequeue(tx, r), runs.PutApproval(tx, a))

@@ -23,7 +23,7 @@ func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 		return nil
 	}
 	if policy.ReadOnly(*r) {
-		routeRead(r)
+		q.routeRead(r)
 		return nil
 	}
 	a, _, err := runs.GetApproval(tx, r.ID)
@@ -50,14 +50,15 @@ func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 }
 
 // routeRead starts a read, and ends a dry run with its plan.
-func routeRead(r *runs.Run) {
+func (q *Manager) routeRead(r *runs.Run) {
 	switch {
 	case r.Plan.Nothing != "":
 		endWithNothingToDo(r)
 	case r.Request.Dry:
 		r.State = runs.Succeeded
-		r.Verdict = &als.Verdict{Outcome: als.Succeeded, Summary: "This is what would happen. Nothing ran.",
-			Report: describePlan(*r.Plan), Whole: true}
+		r.Verdict = &als.Verdict{Outcome: als.Succeeded,
+			Summary: "This is what would happen. Nothing ran. " + q.Rules.DescribeNeeds(*r),
+			Report:  describePlan(*r.Plan), Whole: true}
 	default:
 		MarkRunning(r)
 	}

@@ -166,7 +166,7 @@ func (rc *Rechecker) lookUp(ctx context.Context, r runs.Run) (*gate.Rights, erro
 
 // stillHas looks up whether a person still has the role with which they requested or approved a run.
 func (rc *Rechecker) stillHas(ctx context.Context, r runs.Run, person runs.Principal, role reply.Role) gate.Rights {
-	if why := rc.Rights.OwnVote(person, r.By); role == reply.Approver && why != "" {
+	if why := rc.Rights.OwnVote(person, r); role == reply.Approver && why != "" {
 		return gate.Rights{Lost: why}
 	}
 	switch ok, err := rc.Rights.May(ctx, person, role, r.Request.Cluster, access.Fresh); {

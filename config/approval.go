@@ -1,0 +1,113 @@
+package config
+
+import (
+	"net"
+	"reflect"
+	"slices"
+	"time"
+)
+
+// OwnApproval has the keys of `approval` that a cluster sets for itself. Each nil field inherits the general value.
+// To learn what applies to a cluster, use Config.ApprovalOf.
+type OwnApproval struct {
+	Effects      []string       `koanf:"effects"`
+	ExpiresAfter *time.Duration `koanf:"expires_after"`
+	Quorum       *int           `koanf:"quorum"`
+	Self         *bool          `koanf:"self"`
+	Reason       *bool          `koanf:"reason"`
+	BreakGlass   []string       `koanf:"break_glass"`
+}
+
+// effects lists the effects of commands, the weakest first.
+var effects = []string{"read", "change", "restart", "destroy"}
+
+// ApprovalOf returns the rules of approval that apply to a cluster: the general rules with the cluster's own keys laid over them.
+// Names that lead to the same machine get the strictest of their rules, so that no name is a way around another's. A name that
+// the config doesn't have gets the general rules.
+func (c *Config) ApprovalOf(cluster string) Approval {
+	cl, ok := c.Cluster(cluster)
+	if !ok {
+		return c.Approval
+	}
+	rules := cl.Approval.over(c.Approval)
+	for _, other := range c.otherRulesFor(&cl) {
+		rules = rules.strictest(other.Approval.over(c.Approval))
+	}
+	return rules
+}
+
+// AnyApproval reports whether some effect needs approval on some cluster.
+func (c *Config) AnyApproval() bool {
+	return slices.ContainsFunc(c.Clusters, func(cl Cluster) bool { return len(cl.Approval.over(c.Approval).Effects) > 0 })
+}
+
+func (own OwnApproval) over(general Approval) Approval {
+	if own.Effects != nil {
+		general.Effects = own.Effects
+	}
+	if own.BreakGlass != nil {
+		general.BreakGlass = own.BreakGlass
+	}
+	override(&general.ExpiresAfter, own.ExpiresAfter)
+	override(&general.Quorum, own.Quorum)
+	override(&general.Self, own.Self)
+	override(&general.Reason, own.Reason)
+	return general
+}
+
+func override[T any](value, own *T) {
+	if own != nil {
+		*value = *own
+	}
+}
+
+// strictest returns the rules that demand whatever a or b demands, and allow only what both allow.
+func (a Approval) strictest(b Approval) Approval {
+	both := Approval{
+		ExpiresAfter: min(a.ExpiresAfter, b.ExpiresAfter), Quorum: max(a.Quorum, b.Quorum),
+		Self: a.Self && b.Self, Reason: a.Reason || b.Reason,
+	}
+	for _, e := range effects {
+		if slices.Contains(a.Effects, e) || slices.Contains(b.Effects, e) {
+			both.Effects = append(both.Effects, e)
+		}
+		if slices.Contains(a.BreakGlass, e) && slices.Contains(b.BreakGlass, e) {
+			both.BreakGlass = append(both.BreakGlass, e)
+		}
+	}
+	return both
+}
+
+// otherRulesFor returns the clusters that have a machine in common with cl, and another `approval`. The core of one cluster may be
+// a plain host of the other.
+func (c *Config) otherRulesFor(cl *Cluster) (others []*Cluster) {
+	var own []string
+	for i := range c.Clusters {
+		other := &c.Clusters[i]
+		if other.Via != cl.Via || other.Approval.isZero() && cl.Approval.isZero() || reflect.DeepEqual(&other.Approval, &cl.Approval) {
+			continue
+		}
+		if own == nil {
+			own = slices.Sorted(slices.Values(cl.machines()))
+		}
+		if slices.ContainsFunc(other.machines(), func(m string) bool { _, found := slices.BinarySearch(own, m); return found }) {
+			others = append(others, other)
+		}
+	}
+	return others
+}
+
+func (own OwnApproval) isZero() bool {
+	return own.Effects == nil && own.BreakGlass == nil && own.ExpiresAfter == nil && own.Quorum == nil && own.Self == nil && own.Reason == nil
+}
+
+// machines returns the addresses of a cluster's core or hosts, each in the spelling of Host.Endpoint.
+func (c Cluster) machines() (all []string) {
+	if _, _, err := net.SplitHostPort(c.Core); err == nil {
+		all = append(all, Host{Address: c.Core}.Endpoint())
+	}
+	for _, h := range c.Hosts {
+		all = append(all, h.Endpoint())
+	}
+	return all
+}
