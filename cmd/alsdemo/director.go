@@ -67,6 +67,7 @@ func (d *director) controls() []workspace.Control {
 			Do: func(context.Context) error { return d.publish() }},
 		d.fault("down@"+worker, "yes", "Node "+worker+" down", "connections to it are refused"),
 		d.power(),
+		d.outage(),
 		d.fault("pretend", "yes:patch install", "kato lies", "patch install says ok and does nothing"),
 		d.fault("fatal", "dea", "dea goes FATAL", "when it is started again"),
 		d.fault("export", "truncated", "Exports are cut short", "the archive ends in the middle"),
@@ -94,20 +95,32 @@ func (d *director) hostState() string {
 
 // fault returns a switch that turns one of the cluster's faults on and off.
 func (d *director) fault(name, value, label, help string) workspace.Control {
-	return d.toggle(name, label, help, func() error { return d.scene.Cluster.Fault(name, value) })
+	return toggle(d.prod, name, label, help, func() error { return d.prod().Fault(name, value) })
+}
+
+// The switches are made before the scene, so they look their clusters up when they are used.
+func (d *director) prod() *node.Cluster   { return d.scene.Cluster }
+func (d *director) prodUS() *node.Cluster { return d.scene.ProdUS }
+
+// outage returns a switch that makes the core of @prod-us refuse connections.
+func (d *director) outage() workspace.Control {
+	const name = "down@" + scene.CoreOfProdUS
+	return toggle(d.prodUS, name, "@prod-us is unreachable", "a read on @all still answers, and a sequence stops there",
+		func() error { return d.prodUS().Fault(name, "yes") })
 }
 
 // power returns a switch that cuts the core's power in the middle of its work
 // and restores it. Commands on the core are then lost.
 func (d *director) power() workspace.Control {
-	return d.toggle("down@"+core, "The core loses its power", "what runs there ends, and nobody can know how; press again and it is back",
+	return toggle(d.prod, "down@"+core, "The core loses its power",
+		"what runs there ends, and nobody can know how; press again and it is back",
 		func() error { return d.scene.Cluster.Die(core) })
 }
 
-// toggle returns a switch that turns its fault on by calling do.
-func (d *director) toggle(name, label, help string, do func() error) workspace.Control {
+// toggle returns a switch that turns a fault of a cluster on by calling do.
+func toggle(cluster func() *node.Cluster, name, label, help string, do func() error) workspace.Control {
 	on := func() bool {
-		st, err := d.scene.Cluster.State()
+		st, err := cluster().State()
 		return err == nil && st.Faults[name] != ""
 	}
 	return workspace.Control{
@@ -120,7 +133,7 @@ func (d *director) toggle(name, label, help string, do func() error) workspace.C
 		},
 		Do: func(context.Context) error {
 			if on() {
-				return d.scene.Cluster.Fault(name, "")
+				return cluster().Fault(name, "")
 			}
 			return do()
 		},
@@ -141,13 +154,15 @@ func (d *director) missing() string {
 	return fmt.Sprintf("%d not installed", n)
 }
 
+// publish publishes a new patch for all ALS clusters.
 func (d *director) publish() error {
 	patches, err := d.scene.Cluster.Patches()
 	if err != nil {
 		return err
 	}
-	n := len(patches) + 1
-	return errors.Join(err, d.scene.Cluster.Publish(node.Patch{
-		Name: fmt.Sprintf("demo-fix-%d", n), Description: "A patch that the demo has published.", Severity: "recommended", Roles: []string{"dea", "router"},
-	}))
+	for _, c := range d.scene.ALS() {
+		err = errors.Join(err, c.Publish(node.Patch{Name: fmt.Sprintf("demo-fix-%d", len(patches)+1),
+			Description: "A patch that the demo has published.", Severity: "recommended", Roles: []string{"dea", "router"}}))
+	}
+	return err
 }

@@ -114,7 +114,7 @@ func demo(ctx context.Context, chosen scene.Options, replicas bool) error {
 	}
 	d.scene, err = scene.Start(scene.Options{
 		Dir: dir, Listen: chosen.Listen, Profile: chosen.Profile, Foreign: chosen.Foreign,
-		Pace: pace, Extra: extra, Reads: "private", Web: true,
+		Pace: pace, Extra: extra, Reads: "private", Web: true, Stages: true,
 		Suggest: suggest, Controls: d.controls(), Hints: hints,
 	})
 	if errors.Is(err, syscall.EADDRINUSE) {
@@ -143,7 +143,9 @@ func suggest(text string) (out []workspace.Suggestion) {
 	done := text[:strings.LastIndex(text, " ")+1]
 	values := func(_ als.Kind, names als.Named) []als.Suggestion {
 		return map[als.Named][]als.Suggestion{als.NamesCluster: {
-			{Text: "prod", Help: "the ALS cluster"}, {Text: "web", Help: "three plain Ubuntu hosts"}}}[names]
+			{Text: "prod", Help: "an ALS cluster"}, {Text: "prod-us", Help: "an ALS cluster in a second region"},
+			{Text: "staging", Help: "an ALS cluster that needs no approval"}, {Text: "web", Help: "three plain Ubuntu hosts"},
+			{Text: "production", Help: "the group of prod and prod-us"}, {Text: "all", Help: "the group of all clusters"}}}[names]
 	}
 	for _, s := range als.CompleteWord(strings.Fields(done), text[len(done):], jobs.Operations, values) {
 		out = append(out, workspace.Suggestion{Text: done + s.Text, Help: s.Help})
@@ -152,13 +154,16 @@ func suggest(text string) (out []workspace.Suggestion) {
 }
 
 var hints = []string{
-	"Look at what is missing: /als patch status @prod",
-	"Ask for a change, as Ann: /als patch install @prod",
+	"See what is missing on each cluster: /als patch status @all",
+	"Patch staging first, as Ann in #staging. It needs no approval: /als patch install @staging",
+	"When that has succeeded, press “Do the same on…” and choose @prod.",
 	"Switch to Bob, open #approvals and press Approve.",
 	"Press “Kill the bot” while it runs, then “Start the bot”: the run goes on, and the command ran once.",
+	"As Bob, get the auditor's answer, then open its CSV file and download it: /als changes",
+	"As Ann, change one cluster after the other. Bob approves each: /als restart router @production",
 	"Make a backup that is read back before it counts: /als export cluster @prod",
 	"Press “The core loses its power”: alsbot notices by itself, and tells #prod within half a minute.",
-	"Patch and reboot three Ubuntu hosts in #web: press “Break web2”, then /als patch install @web. Repair it, and try again.",
+	"Press “Break web2”, and see a roll of three Ubuntu hosts stop in #web. Repair web2, and try again: /als patch install @web",
 	"Find the rest: /als help",
 }
 
@@ -166,11 +171,16 @@ const welcome = `
 alsbot's demo is at %s
 
 Try, as Ann:
-  /als patch status @prod    what is missing on a simulated cluster of four nodes
-  /als patch install @prod   asks; then switch to Bob, look into #approvals and press Approve
-  /als export cluster @prod  a backup that is read back before it counts
-  /als patch install @web    patches and reboots three Ubuntu hosts in turn; "Break web2" stops it half-way
-  /als help                  everything else
+  /als patch status @all           what is missing on each simulated cluster
+  /als patch install @staging      needs no approval; then press "Do the same on…" and choose @prod
+                                   That asks: switch to Bob, look into #approvals and press Approve
+  /als restart router @production  changes @prod, then @prod-us
+  /als export cluster @prod        a backup that is read back before it counts
+  /als patch install @web          patches and reboots three Ubuntu hosts in turn; "Break web2" stops it half-way
+  /als help                        everything else
+
+Then, as Bob:
+  /als changes                     what was changed, by whom and why, with a CSV file
 
 While something runs: press "Kill the bot" on the page, wait, and start it again.
 The run goes on where it was; the command ran once.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -48,6 +49,9 @@ func (d *director) opening(ctx context.Context) error {
 	return err
 }
 
-func (d *director) setPace(pace time.Duration) error {
-	return d.scene.Cluster.Update(func(s *node.State) { s.Pace = pace })
+func (d *director) setPace(pace time.Duration) (err error) {
+	for _, c := range d.scene.ALS() {
+		err = errors.Join(err, c.Update(func(s *node.State) { s.Pace = pace }))
+	}
+	return err
 }

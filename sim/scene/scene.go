@@ -51,6 +51,8 @@ type Options struct {
 	// Fresh adds a second cluster, @fresh, that isn't set up yet and has no
 	// rabbit role. Its nodes know the first cluster's core as OldCore.
 	Fresh bool
+	// Stages adds @staging, which needs no approval, and @prod-us, each with its channel. The group @production has @prod and @prod-us.
+	Stages bool
 	// Web adds the cluster @web of three plain hosts, with the channel #web. OnlyWeb makes it the only cluster.
 	Web, OnlyWeb bool
 	// Outsiders adds a guest and a person of another organization, who are in
@@ -78,6 +80,8 @@ type Scene struct {
 	Cluster   *node.Cluster // the first cluster: @prod, or @web with Options.OnlyWeb
 	Web       *node.Cluster // nil without Options.Web and Options.OnlyWeb
 	Fresh     *node.Cluster // nil without Options.Fresh
+	Staging   *node.Cluster // nil without Options.Stages
+	ProdUS    *node.Cluster // nil without Options.Stages
 	Workspace *workspace.Workspace
 	Config    string // path of the bot's config
 	Dir       string
@@ -120,7 +124,10 @@ func (s *Scene) nodes(o Options) (err error) {
 	}
 	n := node.Options{Dir: filepath.Join(o.Dir, "nodes"), Profile: o.Profile, Version: o.Version, Shape: o.Shape, User: o.User,
 		Pace: o.Pace, Foreign: o.Foreign, Nodes: o.Nodes}
-	if s.Cluster, err = node.Start(n); err != nil || !o.Fresh {
+	if s.Cluster, err = node.Start(n); err == nil && o.Stages {
+		err = s.startStages(n)
+	}
+	if err != nil || !o.Fresh {
 		return err
 	}
 	if s.Fresh, err = node.Start(FreshNodes(n, filepath.Join(o.Dir, "fresh"))); err != nil {
@@ -172,6 +179,9 @@ func Cast(o Options) workspace.Options {
 			w.Groups[i].Members = append(w.Groups[i].Members, Gus, Sue)
 		}
 	}
+	if o.Stages {
+		w.Channels = slices.Insert(w.Channels, 1, stageChannels...)
+	}
 	if o.Fresh {
 		w.Channels = append(w.Channels, workspace.Channel{ID: Fresh, Name: "fresh", Topic: "the cluster that is to take over"})
 	}
@@ -196,20 +206,33 @@ func (s *Scene) yaml(o Options) string {
 	w("admin: {listen: \"127.0.0.1:0\", socket: %s}", filepath.Join(s.Dir, "alsbot.sock"))
 	w("store: {path: %s}", filepath.Join(s.Dir, "alsbot.db"))
 	w("access: {viewer: [\"*\"], operator: [S0OPS], approver: [S0LEADS]}")
+	if o.Stages {
+		w("defaults: {approvals: %s, reads: %s}", Approve, cmp.Or(o.Reads, "channel"))
+		w("groups: {production: [prod, prod-us]}")
+	}
 	w("clusters:")
 	one := func(name, channel string, c *node.Cluster) {
 		w("  - name: %s\n    core: %s\n    user: %s", name, c.Addr(c.Core), c.User)
 		w("    identity_file: %s\n    known_hosts: %s", c.IdentityFile, c.KnownHosts)
-		w("    channel: %s\n    approvals: %s", channel, Approve)
-		w("    reads: %s", cmp.Or(o.Reads, "channel"))
+		w("    channel: %s", channel)
+		if !o.Stages {
+			w("    approvals: %s\n    reads: %s", Approve, cmp.Or(o.Reads, "channel"))
+		}
 		w("    addresses:")
 		for ip, addr := range c.Addresses() {
 			w("      %s: %s", ip, addr)
 		}
 	}
+	if s.Staging != nil { // It stands first, so that a change on @all begins there.
+		one("staging", Staging, s.Staging)
+		w("    approval: {effects: []}")
+	}
 	if !o.OnlyWeb {
 		one("prod", Prod, s.Cluster)
 		w("    backup: {directory: %s}", s.Cluster.Path(Filesystem, "/mnt/nas"))
+	}
+	if s.ProdUS != nil {
+		one("prod-us", ProdUS, s.ProdUS)
 	}
 	if s.Fresh != nil {
 		one("fresh", Fresh, s.Fresh)
@@ -247,7 +270,7 @@ func (s *Scene) Close() error {
 	if s.Workspace != nil {
 		errs = append(errs, s.Workspace.Close())
 	}
-	for _, c := range []*node.Cluster{s.Cluster, s.Fresh, s.Web} {
+	for _, c := range []*node.Cluster{s.Cluster, s.Fresh, s.Web, s.Staging, s.ProdUS} {
 		if c != nil {
 			errs = append(errs, c.Close())
 		}

@@ -27,8 +27,9 @@ var clustersCommand = definition{reply: call.listClusters, effect: als.Read, op:
 }}
 
 const (
-	maxTodo    = 3 // A list of many clusters says this many things to do. The rows show the other problems.
-	maxMembers = 6 // The list of groups names this many clusters of each group.
+	rowsOnPhone = 10 // A phone shows this many rows at once.
+	maxTodo     = 3  // A list of many clusters says this many things to do. The rows show the other problems.
+	maxMembers  = 6  // The list of groups names this many clusters of each group.
 )
 
 // listedCluster is a cluster in the answer to `clusters`.
@@ -65,6 +66,9 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 	if len(rows) > reply.FewClusters {
 		ans.Clusters, lines = rows, append([]string{report.Tally(rows)}, lines[:min(len(lines), maxTodo)]...)
 		ans.Small = "For a cluster's queue and backup, type `clusters @" + rows[0].Name + "`."
+	}
+	if len(rows) > rowsOnPhone { // Slack scrolls to the end of a long message, where only the healthy clusters are.
+		ans.Small = report.Tally(rows) + " " + ans.Small
 	}
 	if groups := c.groupsSentence(seen); c.By.Source == runs.FromSlack {
 		ans.Small = strings.TrimSpace(ans.Small + " " + groups)

@@ -52,16 +52,19 @@ function open(view) {
 }
 
 export async function openFile(file) {
+  const address = 'page/file?id=' + encodeURIComponent(file.id);
   let content;
   try {
-    const response = await fetch('page/file?id=' + encodeURIComponent(file.id));
+    const response = await fetch(address);
     content = response.ok ? await response.text() : 'This file cannot be read.';
   } catch {
     content = 'The workspace does not answer.';
   }
   const close = () => { box.close(); box.remove(); };
   const box = h('dialog', { class: 'dialog wide', 'aria-labelledby': 'file-title', oncancel: () => box.remove() },
-    h('header', {}, h('h2', { id: 'file-title' }, file.name), h('span', { class: 'dim' }, size(file.size)), h('button', { type: 'button', class: 'icon', 'aria-label': 'Close', onclick: close }, icon('close'))),
+    h('header', {}, h('h2', { id: 'file-title' }, file.name), h('span', { class: 'dim' }, size(file.size)),
+      h('a', { class: 'button', href: address, download: file.name }, 'Download'),
+      h('button', { type: 'button', class: 'icon', 'aria-label': 'Close', onclick: close }, icon('close'))),
     h('div', { class: 'dialog-body' }, h('pre', { class: 'file-text', tabindex: '0' }, content)));
   home.append(box);
   box.showModal();
