@@ -8,6 +8,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"alsbot/als"
+	"alsbot/config"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
@@ -33,7 +34,9 @@ func (c call) help(ctx context.Context) (reply.Answer, error) {
 	offered := c.Rights.Offered(ctx, c.By, seen)
 	all := seen.Catalogue(c.Rights.CommandsFor(ctx, c.By, c.Commands, c.named(), c.Origin.Channel))
 	if topic == "" && c.By.Source == runs.FromSlack {
-		return c.helpByTask(ctx, all, offered), nil
+		ans := c.helpByTask(ctx, all, offered)
+		ans.Text += c.groupsHint(seen)
+		return ans, nil
 	}
 	text, err := als.Help(all, topic)
 	ans := reply.Answer{Pre: text}
@@ -68,6 +71,14 @@ func (c call) helpByTask(ctx context.Context, all als.Catalogue, offered func(al
 	}
 	yours := slices.DeleteFunc(slices.Clone(all), func(op als.Operation) bool { return !offered(op) })
 	return reply.Answer{Forms: forms, Text: text + "\nFor the details of a command, type `help COMMAND`.", Groups: als.Overview(yours)}
+}
+
+// groupsHint returns a line about groups, for a person who sees more than one cluster.
+func (c call) groupsHint(seen access.Clusters) string {
+	if _, taken := c.Config.Cluster(config.GroupAll); taken || len(seen) < 2 {
+		return ""
+	}
+	return "\nA group can stand for a cluster, as in `status @all`. To see the groups, type `clusters`."
 }
 
 // accessSentence says what a person may do on the default cluster of the channel. It returns "" if there is no such cluster.
