@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/jobs/internal/groupread"
 	"alsbot/jobs/internal/planner"
+	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
@@ -61,6 +63,9 @@ func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err er
 		return reply.Refused(err)
 	}
 	r.Text, r.Private = als.Command(req), e.rules.AnswersPrivately(a, req, r.Effect)
+	if r.OnGroup() {
+		r.Private = e.rules.GroupAnswersPrivately(r)
+	}
 	ans, err = e.accept(ctx, r)
 	if note := als.ReasonNote(a.Text, commands); note != "" && ans.Run != "" && a.By.Source != runs.FromLocal {
 		ans.Text += " " + note // The command line needs no note, because its answer repeats the parsed command.
@@ -79,7 +84,10 @@ func (e *Engine) address(ctx context.Context, r *runs.Run, op als.Operation) err
 		return err
 	}
 	if isGroup {
-		return e.addressGroup(ctx, r, g)
+		if err := e.addressGroup(ctx, r, g); err != nil || !policy.ReadOnly(*r) || op.Name == reply.Daily {
+			return err
+		}
+		return groupread.Prepare(r, op)
 	}
 	if r.Request.Cluster, err = e.rights.ResolveCluster(ctx, r.By, r.Request.Cluster, r.Origin.Channel); err != nil {
 		return err

@@ -11,9 +11,9 @@ import (
 )
 
 // advanceGroup is advance for a run on a group. A read asks all clusters at once, and a change takes one after the other.
-func (e *Engine) advanceGroup(ctx context.Context, _ *driver.Driver, r runs.Run) (pause time.Duration, err error) {
+func (e *Engine) advanceGroup(ctx context.Context, d *driver.Driver, r runs.Run) (pause time.Duration, err error) {
 	if policy.ReadOnly(r) {
-		return 0, e.ledger.Fail(ctx, r.ID, "this read takes no group", als.Advise("Name one cluster"))
+		return 0, e.poller.Poll(ctx, d, r)
 	}
 
 	return 0, e.ledger.Fail(ctx, r.ID, "this change takes no group", als.Advise("Name one cluster"))

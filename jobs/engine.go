@@ -22,12 +22,14 @@ import (
 	"alsbot/jobs/internal/daily"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/forms"
+	"alsbot/jobs/internal/groupread"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/output"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/internal/reach"
+	"alsbot/jobs/internal/reader"
 	"alsbot/jobs/internal/schedule"
 	"alsbot/jobs/internal/starter"
 	"alsbot/jobs/internal/worker"
@@ -58,6 +60,7 @@ type Engine struct {
 	worker    *worker.Worker
 	scheduler *schedule.Scheduler
 	reporter  *daily.Reporter
+	poller    *groupread.Poller
 	builtins  *builtin.Handler
 	forms     *forms.Builder
 	drivers   *driver.Pool
@@ -140,9 +143,14 @@ func (e *Engine) assemble(o Options) {
 		Config: e.cfg, Store: e.st, Log: e.log, Commands: e.all, Queues: e.queues, Kick: e.Kick,
 		CaughtUp: caughtUp,
 	}
+	reads := &reader.Reader{Store: e.st, Commands: e.all, Planner: e.planner, Prober: e.prober}
+	e.poller = &groupread.Poller{
+		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rules: e.rules, Queues: e.queues,
+		Planner: e.planner, Reader: reads, Signal: e.signal,
+	}
 	e.reporter = &daily.Reporter{
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Commands: e.all, Rights: e.rights, Queues: e.queues,
-		Planner: e.planner, Prober: e.prober,
+		Reader: reads, Prober: e.prober,
 	}
 	e.builtins = &builtin.Handler{
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rights: e.rights,

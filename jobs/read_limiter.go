@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 	"time"
@@ -55,9 +56,10 @@ func (l *readLimiter) acquire(r runs.Run) (ok bool, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	w := l.waiters[r.ID]
+	where := cmp.Or(r.Request.Cluster, r.Request.Group) // A read on a group takes one place, however many clusters it asks.
 	if w == nil {
-		person := r.Request.Cluster + "/" + string(r.By.Source) + "/" + r.By.ID
-		w = &waiter{run: r.ID, needs: []*semaphore{l.of(person, readsPerPerson), l.of(r.Request.Cluster, readsAtOnce)}}
+		person := where + "/" + string(r.By.Source) + "/" + r.By.ID
+		w = &waiter{run: r.ID, needs: []*semaphore{l.of(person, readsPerPerson), l.of(where, readsAtOnce)}}
 		w.timer = time.AfterFunc(reach.ProbeLimit, func() {
 			l.mu.Lock()
 			defer l.mu.Unlock()
@@ -72,7 +74,7 @@ func (l *readLimiter) acquire(r runs.Run) (ok bool, err error) {
 	}
 	return false, &als.Refusal{Next: als.Advise("Check that the cluster's nodes are up, then try again"),
 		Text: fmt.Sprintf("more than %d commands were waiting for @%s, and this one got no turn within %s. Nothing changed",
-			w.needs[w.has].size, r.Request.Cluster, reach.ProbeLimit)}
+			w.needs[w.has].size, where, reach.ProbeLimit)}
 }
 
 func (l *readLimiter) of(key string, most int) *semaphore {

@@ -32,6 +32,7 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 	tick := time.NewTicker(300 * time.Millisecond)
 	defer tick.Stop()
 	n, m, there := narrator{out: out, accepted: accepted}, meter{}, time.Now()
+	var rows earlyRows
 	for ; ; <-tick.C {
 		var r runs.Run
 		err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id), nil, &r)
@@ -57,6 +58,7 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 		if r.State.Final() {
 			return ended(ctx, l, r, out)
 		}
+		rows.print(out, r, there)
 		step := longStep(r, there)
 		bytes := m.written(ctx, l, id, step)
 		n.step(id, step, bytes, there)

@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"alsbot/app"
+	"alsbot/internal/rollcall"
 	"alsbot/runs"
 )
 
@@ -122,6 +123,9 @@ func ended(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
 	show(out, r.Next.Text)
 	switch r.State {
 	case runs.Succeeded:
+		if rollcall.Covers(r) && r.Verdict.Concern { // A script that checks a group can't be expected to read every row.
+			return exitError(1)
+		}
 		return nil
 	case runs.Unconfirmed:
 		return exitError(unconfirmedStatus)

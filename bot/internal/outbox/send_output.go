@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -121,7 +122,7 @@ func (s *attempt) uploadOutput(ctx context.Context, at slackapi.MessageRef, r ru
 		comment += outputEnds
 	}
 	err = s.client.Upload(ctx, at, slack.UploadFileParameters{
-		Filename:       strings.ReplaceAll(r.Request.Operation, " ", "-") + "-" + r.Request.Cluster + "-" + r.ID + ".txt",
+		Filename:       strings.ReplaceAll(r.Request.Operation, " ", "-") + "-" + cmp.Or(r.Request.Cluster, r.Request.Group) + "-" + r.ID + ".txt",
 		Title:          view.FileTitle(outputFile + r.Brief()),
 		InitialComment: view.Escape(s.render.Cleaner.Line(comment)),
 		FileSize:       int(length),

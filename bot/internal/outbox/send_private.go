@@ -23,14 +23,17 @@ func isPrivate(r runs.Run) bool { return r.Private && r.Shared == nil }
 
 // sendPrivate sends the result of a private read.
 func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m view.Message) error {
-	// An unfinished read has nothing to show, and the command line prints its own results.
-	if !r.State.Final() || r.By.Source == runs.FromLocal {
+	if r.By.Source == runs.FromLocal { // The command line prints its own results.
 		return nil
+	}
+	if handled, err := s.sendGrowing(ctx, r, m); handled || !r.State.Final() { // Any other unfinished read has nothing to show.
+		return err
 	}
 	if r.Origin.Channel != "" {
 		m = m.WithShareButton(r.ID)
 	}
-	more := r.State == runs.Succeeded && r.Printed() > 0 && (r.Verdict == nil || !r.Verdict.Whole)
+	answered := r.State == runs.Succeeded || r.OnGroup() && r.Verdict != nil // One failed cluster leaves the answers of the others.
+	more := answered && r.Printed() > 0 && (r.Verdict == nil || !r.Verdict.Whole)
 	answer := func(m view.Message) error {
 		if r.Origin.ResponseURL != "" {
 			return s.client.Respond(s.graceCtx, r.Origin.ResponseURL, m)

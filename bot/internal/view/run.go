@@ -10,6 +10,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/als"
+	"alsbot/internal/rollcall"
 	"alsbot/runs"
 )
 
@@ -45,6 +46,9 @@ func (rd Renderer) Run(v RunStatus) Message {
 		r.Unsure = cmp.Or(r.Unsure, r.Asked)
 	}
 	card := rd.newCard()
+	if rollcall.Covers(r) {
+		return groupRead(card, r)
+	}
 	if r.State == runs.Succeeded && r.Verdict != nil && r.Verdict.Lines != nil {
 		return shortReport(card, r)
 	}

@@ -1,11 +1,13 @@
 package builtin
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
 
 	"alsbot/als"
+	"alsbot/internal/rollcall"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -85,7 +87,7 @@ func describeRun(r runs.Run, a *runs.Approval, waits string) string {
 	d := &record{}
 	d.add("run", r.ID)
 	d.add("command", r.Text)
-	d.add("cluster", clusterWords(r.Request.Cluster))
+	d.add("cluster", clusterWords(cmp.Or(r.Request.Cluster, r.Request.Group)))
 	d.add("state", string(r.State))
 	d.add("requested", clock(r.Asked)+" by "+r.By.Name())
 	d.add("reason", r.Request.Reason)
@@ -96,6 +98,12 @@ func describeRun(r runs.Run, a *runs.Approval, waits string) string {
 		describeApproval(d, r, *a)
 	}
 	d.add("digest", r.Digest)
+	if rollcall.Covers(r) { // Its steps only hold the details of the rows.
+		for _, row := range rollcall.Rows(r) {
+			d.add(row.State.String(), row.Cluster+": "+row.Text)
+		}
+		r.Steps = nil
+	}
 	for i, s := range r.Steps {
 		state := stepState(s)
 		if r.Effect == als.Read && r.State == runs.Running { // The steps of a read are stored only at its end.

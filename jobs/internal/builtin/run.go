@@ -93,6 +93,12 @@ func (h *Handler) mayRead(ctx context.Context, by runs.Principal, r runs.Run) er
 	if r.Effect != als.Read || by.Source == runs.FromLocal || h.Rights.SamePerson(by, r.By) || reply.ForAllClusters(r.Request) {
 		return nil
 	}
+	if r.OnGroup() { // The person sees all its clusters, so only a procedure's list `who` can be in the way.
+		r.Request.Cluster = r.Members[0].Cluster
+		if c, known := h.Config.Cluster(r.Request.Cluster); known {
+			r.Request.Cluster = c.Name
+		}
+	}
 	op, ok := h.Commands.Find(r.Request.Operation)
 	if !ok { // The operation is gone, so its access rules are unknown.
 		return h.Rights.RequireRole(ctx, by, reply.Operator, r.Request.Cluster)

@@ -16,13 +16,13 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
-	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/internal/reach"
+	"alsbot/jobs/internal/reader"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -42,7 +42,7 @@ type Reporter struct {
 	Commands als.Catalogue
 	Rights   *access.Rights
 	Queues   *queue.Manager
-	Planner  *planner.Planner
+	Reader   *reader.Reader
 	Prober   *reach.Prober
 }
 
@@ -61,10 +61,9 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 	limited, cancel := context.WithTimeout(probing, readLimit)
 	g := errgroup.Group{}
 	g.SetLimit(clustersAtOnce)
-	news := make([][]backups.Archive, len(seen))
 	for i := range seen {
 		g.Go(func() error {
-			news[i] = rp.readCluster(limited, r, &day.Clusters[i], ours[seen[i].Name], day.From)
+			rp.readCluster(limited, r, &day.Clusters[i], ours[seen[i].Name], day.From)
 			return nil
 		})
 	}
@@ -75,7 +74,7 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 	if interrupted {
 		return nil
 	}
-	if err := rp.recordBackups(ctx, seen, &day, news, began); err != nil {
+	if err := rp.addHealth(ctx, seen, &day, began); err != nil {
 		return err
 	}
 	verdict := day.Verdict()
@@ -116,16 +115,12 @@ func (rp *Reporter) storeDetails(ctx context.Context, run, text string) ([]runs.
 		rp.Store.WriteBlob(ctx, id, 0, []byte(text))
 }
 
-// recordBackups records what the reads have found out about the archives, and completes the report from the store. Another run may
-// have read a cluster in the meantime.
-func (rp *Reporter) recordBackups(ctx context.Context, seen access.Clusters, day *report.Daily, news [][]backups.Archive,
-	began time.Time) error {
-	return rp.Store.Update(ctx, func(tx store.Tx) (err error) {
+// addHealth completes the report from the store, where the reads have recorded what they found. Another run may have read a cluster
+// in the meantime.
+func (rp *Reporter) addHealth(ctx context.Context, seen access.Clusters, day *report.Daily, began time.Time) error {
+	return rp.Store.View(ctx, func(tx store.Tx) (err error) {
 		for i, in := range seen {
 			c := &day.Clusters[i]
-			if err := runs.RecordBackupReadings(tx, c.Name, news[i], time.Now().UTC().Round(0)); err != nil {
-				return err
-			}
 			if c.Cluster, err = report.Read(tx, rp.Config, in, day.To); err != nil {
 				return err
 			}
@@ -154,23 +149,21 @@ type reading struct {
 	final   bool // the error says that the core is unreachable or the time is up, which holds for all reads of the cluster
 }
 
-// readCluster reads the state of a cluster into c, and returns the archives whose state has changed. It lists failed reads in
-// c.Unread.
-func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, ours []report.Ran,
-	since time.Time) (news []backups.Archive) {
-	began, explained := time.Now().UTC().Round(0), false
+// readCluster reads the state of a cluster into c. It lists failed reads in c.Unread.
+func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, ours []report.Ran, since time.Time) {
+	explained := false
 	in, _ := rp.Config.Cluster(c.Name)
 	commands := commandsFor(in)
 	for i, one := range rp.readTogether(ctx, r, c.Name, commands, ours, since) {
 		if one.err != nil {
 			if !explained || !one.final {
-				rp.noteFailure(ctx, r, c, commands[i], began, one.err)
+				why, _ := reach.Explain(one.err)
+				c.Unread = append(c.Unread, fmt.Sprintf("`%s` couldn't be read: %s", commands[i], why))
 			}
 			explained = explained || one.final
 			continue
 		}
 		v := one.verdict
-		news = append(news, v.Archives...)
 		c.Unread, c.Others = append(c.Unread, one.history.Unread...), append(c.Others, one.history.Others...)
 		c.Maintenance = cmp.Or(c.Maintenance, v.Data.Maintenance)
 		if why := v.Data.Unseen; why != "" && !explained {
@@ -180,7 +173,6 @@ func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, 
 			c.Unread = append(c.Unread, strings.TrimSuffix(v.Summary, "."))
 		}
 	}
-	return news
 }
 
 // readTogether runs all commands on a cluster at once, and returns their results in the order of the commands.
@@ -190,10 +182,11 @@ func (rp *Reporter) readTogether(ctx context.Context, r runs.Run, cluster string
 	var g errgroup.Group
 	for i, command := range commands {
 		g.Go(func() error {
-			v, seen, err := rp.read(ctx, r, cluster, command)
+			got, err := rp.Reader.Read(ctx, r, als.Request{Operation: command, Cluster: cluster})
+			v := got.Verdict
 			if err == nil && command == "history" && v.Table != nil { // Without a table, the history is empty or in an unknown layout.
 				all[i].history.Name = cluster
-				err = rp.noteOthers(ctx, &all[i].history, seen[0].Output, ours, since)
+				err = rp.noteOthers(ctx, &all[i].history, got.Results[0].Output, ours, since)
 			}
 			all[i].verdict, all[i].err, all[i].final = v, err, ctx.Err() != nil || errors.As(err, new(*reach.UnreachableError))
 			return nil
@@ -201,20 +194,6 @@ func (rp *Reporter) readTogether(ctx context.Context, r runs.Run, cluster string
 	}
 	_ = g.Wait() // Each reading has its own error.
 	return all
-}
-
-// noteFailure lists a failed read in c, and records it for the cluster's health.
-func (rp *Reporter) noteFailure(ctx context.Context, r runs.Run, c *report.Day, command string, began time.Time, failure error) {
-	why, _ := reach.Explain(failure)
-	c.Unread = append(c.Unread, fmt.Sprintf("`%s` couldn't be read: %s", command, why))
-	if errors.Is(ctx.Err(), context.Canceled) {
-		return
-	}
-	if err := rp.Store.Update(context.WithoutCancel(ctx), func(tx store.Tx) error {
-		return report.RecordFailure(tx, r.ID, c.Name, command, began)
-	}); err != nil {
-		c.Unread = append(c.Unread, err.Error())
-	}
 }
 
 const (
@@ -256,30 +235,4 @@ func (rp *Reporter) noteOthers(ctx context.Context, c *report.Day, history []byt
 	apart := func(node string) time.Duration { return max(off[als.Core], off[node]) } // The core or the node may have dated the entry.
 	c.Others = report.ByOthers(all, ours, since, apart)
 	return nil
-}
-
-// read runs a read on a cluster, as its command would.
-func (rp *Reporter) read(ctx context.Context, r runs.Run, cluster, command string) (als.Verdict, als.Results, error) {
-	req := als.Request{Operation: command, Cluster: cluster}
-	one := runs.Run{ID: r.ID, By: r.By, Asked: r.Asked, Request: req, Effect: als.Read}
-	op, err := planner.OperationOf(rp.Commands, one)
-	if err != nil {
-		return als.Verdict{}, nil, err
-	}
-	c, plan, err := rp.Planner.Build(ctx, one)
-	if err != nil {
-		return als.Verdict{}, nil, err
-	}
-	if f, stopped := plan.Stopped(); stopped {
-		return als.Verdict{}, nil, errors.New(f.Text)
-	}
-	seen, err := rp.Prober.Probe(ctx, c, plan.Steps)
-	if err != nil {
-		return als.Verdict{}, nil, err
-	}
-	v := op.Conclude(req, c, plan, seen)
-	if v.Outcome != als.Succeeded {
-		return v, seen, errors.New(v.Summary)
-	}
-	return v, seen, rp.Planner.RecordReading(ctx, r.ID, c, v.Data, seen)
 }

@@ -166,7 +166,7 @@ func (rd *Reader) Tail(ctx context.Context, s runs.StepRecord, max int) ([]byte,
 }
 
 // WriteOutput copies the whole output of a run to w, in the order of the steps. Unless raw is set, the output of several steps is
-// labelled by step and node.
+// labelled by step and node. The output of a group always is, because only the labels name its clusters.
 func (rd *Reader) WriteOutput(ctx context.Context, id string, w io.Writer, raw bool) error {
 	r, _, err := rd.Ledger.Load(ctx, id)
 	if err != nil {
@@ -174,7 +174,7 @@ func (rd *Reader) WriteOutput(ctx context.Context, id string, w io.Writer, raw b
 	}
 	for i, s := range r.Steps {
 		from := &blobReader{st: rd.Store, ctx: ctx, name: s.Blob}
-		if raw || len(r.Steps) == 1 {
+		if raw && !r.OnGroup() || len(r.Steps) == 1 {
 			_, err = io.Copy(w, from)
 		} else {
 			err = writeLabelled(w, r, i, from)

@@ -58,7 +58,7 @@ func (q *Manager) routeRead(r *runs.Run) {
 		r.State = runs.Succeeded
 		r.Verdict = &als.Verdict{Outcome: als.Succeeded,
 			Summary: "This is what would happen. Nothing ran. " + q.Rules.DescribeNeeds(*r),
-			Report:  describePlan(*r.Plan), Whole: true}
+			Report:  DescribePlan(*r.Plan), Whole: true}
 	default:
 		MarkRunning(r)
 	}
@@ -101,8 +101,8 @@ func MarkRunning(r *runs.Run) {
 	}
 }
 
-// describePlan shows the findings and the plan as text.
-func describePlan(p als.Plan) string {
+// DescribePlan shows the findings and the plan as text.
+func DescribePlan(p als.Plan) string {
 	var b strings.Builder
 	for _, f := range p.Findings {
 		fmt.Fprintf(&b, "%s: %s\n", f.Level, strings.TrimSuffix(f.Text+". "+f.Fix.Text, ". "))

@@ -1,0 +1,131 @@
+package view
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/slack-go/slack"
+
+	"alsbot/als"
+	"alsbot/bot/internal/action"
+	"alsbot/internal/rollcall"
+	"alsbot/runs"
+)
+
+// These limits keep the answer of a group on the screen of a phone.
+const (
+	maxOpenRows    = 6    // how many clusters are shown without a press
+	maxOpenPatches = 8    // how many rows the table of patches has
+	patchColumns   = 3    // how many clusters get a column each in the table of patches
+	roomForTheEnd  = 1500 // is kept free for the advice and the small print
+)
+
+var rowIcons = map[rollcall.State]string{rollcall.Failed: "❌", rollcall.Unwell: concernIcon, rollcall.Pending: "⏳", rollcall.Fine: "✅"}
+
+// groupRead renders a read or a dry run on a group: a row for each cluster, the worst first. Until the run ends, it shows the
+// answers that have arrived.
+func groupRead(card *card, r runs.Run) Message {
+	icon, words := runLabel(r)
+	summary, rows := rollcall.Summary(r), rollcall.Rows(r)
+	switch {
+	case !r.State.Final() && rollcall.Answered(r) == 0:
+		summary, rows = "Checking "+als.Count(len(r.Members), "cluster")+"…", nil
+	case r.State.Final() && r.Verdict == nil:
+		summary = words + ". " + summary
+	}
+	first, rest := firstSentence(summary)
+	card.line(card.text(icon+" "), card.boldText(first), card.text(rest))
+	open := openRows(rows)
+	addRows(card, r, rows[:open])
+	addPatchTable(card, r)
+	if folded := rows[open:]; len(folded) > 0 {
+		card.folded(foldedTitle(folded), func() { addRows(card, r, folded) })
+	}
+	card.line(card.text(Sentence(r.Trouble)))
+	if !r.Next.Empty() {
+		card.line(card.bold(wordNext), card.text(" "+r.Next.Text))
+	}
+	addSharedNote(card, r)
+	card.line(slices.Concat([]span{card.code(Shorten(r.Brief(), maxCommand)), card.text("  ")}, principal(card, r.By),
+		[]span{card.text(" asked "), date(r.Asked)})...)
+	card.context(elapsed(r), "run "+r.ID)
+	addGroupReadButtons(card, r)
+	return card.finish(fallbackText(r))
+}
+
+// openRows returns how many rows aren't folded. A short answer shows all, and a long one only the first that aren't fine.
+func openRows(rows []rollcall.Row) int {
+	if len(rows) <= maxOpenRows {
+		return len(rows)
+	}
+	if fine := slices.IndexFunc(rows, func(row rollcall.Row) bool { return row.State == rollcall.Fine }); fine >= 0 {
+		return min(fine, maxOpenRows)
+	}
+	return maxOpenRows
+}
+
+// foldedTitle says what a fold hides, so that no problem passes for a good row.
+func foldedTitle(rows []rollcall.Row) string {
+	fine := 0
+	for _, row := range rows {
+		if row.State == rollcall.Fine {
+			fine++
+		}
+	}
+	if fine == len(rows) {
+		return "✅ " + als.Count(fine, "cluster")
+	}
+	return fmt.Sprintf("%s %d more, and ✅ %d", rowIcons[rows[0].State], len(rows)-fine, fine)
+}
+
+// addRows adds a line for each row, as far as the message has room.
+func addRows(card *card, r runs.Run, rows []rollcall.Row) {
+	var lines [][]span
+	for i, row := range rows {
+		if card.remaining < roomForTheEnd {
+			lines = append(lines, []span{card.text(fmt.Sprintf("… and %d more. To see all, type `output %s`.", len(rows)-i, r.ID))})
+			break
+		}
+		lines = append(lines, []span{card.text(rowIcons[row.State] + " "), card.bold(row.Cluster), card.text(" " + row.Text)})
+	}
+	card.lines(lines...)
+}
+
+// addPatchTable adds the table of patches and clusters, if the run has one. The patches that don't fit on the screen are folded.
+func addPatchTable(card *card, r runs.Run) {
+	patches := rollcall.PatchesOf(r)
+	table := patches.Table(patchColumns)
+	shown := table[:min(len(table), 1+maxOpenPatches)]
+	if len(shown) > 1 && !card.table(shown) {
+		card.pre(als.TableText(shown), maxReport/2)
+	}
+	if more := table[len(shown):]; len(more) > 0 {
+		card.folded(Plural(len(more), "more patch", "more patches"), func() {
+			card.pre(als.TableText(slices.Concat(table[:1], more)), maxReport/2)
+		})
+	}
+	if patches.Everywhere > 0 {
+		card.line(card.text("Installed everywhere: " + als.Count(patches.Everywhere, "patch") + "."))
+	}
+}
+
+// addGroupReadButtons adds Cancel, or else the buttons of an ended run. The rows are only summaries, so a success has Output too.
+func addGroupReadButtons(card *card, r runs.Run) {
+	switch {
+	case !r.State.Final():
+		card.noButtonsHint = toCancelType + r.ID + "`."
+		card.add(slack.NewActionBlock("run-"+r.ID, cancelButton(r)))
+	case r.State == runs.Succeeded:
+		offered := suggestedButtons(card, r)
+		offered = offered[:min(len(offered), maxEndButtons-1)]
+		card.add(slack.NewActionBlock("offers-"+r.ID, append(offered, button(action.Output, r.ID+" ", buttonOutput, false))...))
+	default:
+		addEndButtons(card, r)
+	}
+}
+
+// WithNote returns m with a line of small print at its end.
+func (m Message) WithNote(text string) Message {
+	m.Blocks = append(slices.Clip(m.Blocks), slack.NewContextBlock("", plainText(text, maxContext)))
+	return m
+}

@@ -1,0 +1,41 @@
+package main
+
+import (
+	"io"
+	"slices"
+	"time"
+
+	"alsbot/als"
+	"alsbot/internal/rollcall"
+	"alsbot/runs"
+)
+
+// earlyRows prints the rows of a read on a group while some of its clusters keep the person waiting.
+type earlyRows struct {
+	first   time.Time       // when the first answer was seen
+	printed map[string]bool // the clusters whose answers are printed; nil before the first table
+}
+
+// print prints the whole table once the first answers have waited for a moment. After that it prints each new answer.
+func (e *earlyRows) print(out io.Writer, r runs.Run, now time.Time) {
+	if !rollcall.Covers(r) || rollcall.Answered(r) == 0 {
+		return
+	}
+	if e.first.IsZero() {
+		e.first = now
+	}
+	if now.Sub(e.first) < rollcall.ShowAfter {
+		return
+	}
+	rows, skip := rollcall.Rows(r), 0
+	if e.printed == nil {
+		e.printed = map[string]bool{}
+	} else {
+		rows = slices.DeleteFunc(rows, func(row rollcall.Row) bool { return row.State == rollcall.Pending || e.printed[row.Cluster] })
+		skip = 1 // The heads are already printed.
+	}
+	for _, row := range rows {
+		e.printed[row.Cluster] = row.State != rollcall.Pending
+	}
+	showRaw(out, als.TableText(rollcall.Table(rows)[skip:]))
+}

@@ -1,0 +1,177 @@
+package groupread
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/als/kato"
+	"alsbot/executor"
+	"alsbot/internal/rollcall"
+	"alsbot/jobs/internal/planner"
+	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/internal/reach"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// This file gets the answer of one cluster, and divides it into a row and its details.
+
+const (
+	maxRow     = 300 // how many characters a cluster's summary may have in its row
+	maxOneLine = 100 // Output of a single line with up to this many bytes is shown in the row.
+)
+
+// answer is all that one cluster has answered.
+type answer struct {
+	verdict   als.Verdict
+	results   als.Results
+	installed []string // see runs.Member.Installed
+	guarded   bool     // Only some people may read the output, so it stays out of the row.
+}
+
+// ask asks one member of a run, and stores the details of its answer.
+func (p *Poller) ask(ctx context.Context, r runs.Run, i int) arrival {
+	a := arrival{index: i, member: r.Members[i], step: r.Steps[i]}
+	a.step.Started = time.Now().UTC().Round(0)
+	got, err := p.answerOf(ctx, r, a.member)
+	if errors.Is(err, store.ErrUnavailable) || ctx.Err() != nil {
+		a.err = errors.Join(err, ctx.Err())
+		return a
+	}
+	if err != nil && got.verdict.Outcome == "" {
+		got.verdict = failure(r.ID, err)
+	}
+	details := got.details()
+	a.member.Verdict, a.member.Installed = got.row(), got.installed
+	a.step.Size, a.step.Ended = int64(len(details)), time.Now().UTC().Round(0)
+	if err == nil {
+		a.step.Exit = new(0)
+	} else {
+		a.step.Trouble = a.member.Verdict.Summary
+	}
+	a.err = p.storeDetails(ctx, a.step.Blob, details)
+	return a
+}
+
+// storeDetails replaces whatever an attempt before a restart has left in a blob.
+func (p *Poller) storeDetails(ctx context.Context, blob string, details []byte) error {
+	left, err := p.Store.BlobSize(ctx, blob)
+	if err == nil && left > 0 {
+		err = p.Store.DeleteBlob(ctx, blob)
+	}
+	if err != nil {
+		return err
+	}
+	return p.Store.WriteBlob(ctx, blob, 0, details)
+}
+
+// answerOf runs a member's command. A panic fails only this cluster's row.
+func (p *Poller) answerOf(ctx context.Context, r runs.Run, m runs.Member) (got answer, err error) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			p.Log.Error("panic", "run", r.ID, "cluster", m.Cluster, "panic", cause, "stack", string(debug.Stack()))
+			got, err = answer{}, &als.Refusal{Text: "alsbot stopped this read because of an internal error",
+				Next: als.Advise("Report it with the log lines that name run %s", r.ID)}
+		}
+	}()
+	req, op, err := p.requestOf(r, m)
+	switch {
+	case err != nil:
+		return got, err
+	case req.Dry:
+		return p.forecast(ctx, r, req, op)
+	case req.Operation == rollcall.PatchStatus:
+		return p.readPatches(ctx, r, req)
+	}
+	reading, err := p.Reader.Read(ctx, r, req)
+	return answer{verdict: reading.Verdict, results: reading.Results, guarded: len(op.Who) > 0}, err
+}
+
+// requestOf returns a member's request. The config may have been reloaded since the run was requested.
+func (p *Poller) requestOf(r runs.Run, m runs.Member) (als.Request, als.Operation, error) {
+	c, ok := p.Config.Cluster(m.Cluster)
+	if !ok {
+		return als.Request{}, als.Operation{}, &als.Refusal{Text: "@" + m.Cluster + " is no longer in alsbot's config"}
+	}
+	req, op, err := planner.Parse(policy.CommandsOn(p.Config, p.Commands, c.Name), m.Command)
+	req.Cluster, req.Definition = c.Name, r.Request.Definition // The planner refuses a procedure whose definition has changed.
+	return req, op, err
+}
+
+// failure returns the verdict on a cluster that gave no answer to judge.
+func failure(run string, err error) als.Verdict {
+	v := als.Verdict{Outcome: als.Failed, Whole: true}
+	v.Summary, v.Next = reach.Explain(err)
+	if away, ok := errors.AsType[*reach.UnreachableError](err); ok {
+		v.Summary, v.Next = away.Sentence, away.NextStep(run)
+	} else if node, ok := errors.AsType[*executor.Error](err); ok && node.Node != "" {
+		v.Summary = reach.NodeName(node) + ": " + v.Summary
+	}
+	v.Summary, v.Next = sentence(v.Summary), v.Next.AsSentence()
+	return v
+}
+
+func sentence(text string) string { return strings.TrimSuffix(text, ".") + "." }
+
+// row returns the part of a verdict that the run's record keeps, which has to hold those of all clusters. Whole is true if the row
+// answers the question without the details.
+func (a answer) row() *als.Verdict {
+	v := a.verdict
+	d := v.Data
+	hasFigures := d.Roles != nil || d.Patches != nil || d.OS != nil || d.Maintenance != "" || d.Version != ""
+	d.OS = nil // It has an entry for each node.
+	row := &als.Verdict{Outcome: als.Failed, Summary: kato.Printable(v.Summary, maxRow), Concern: v.Concern, Next: v.Next, Data: d, Whole: true}
+	if v.Outcome != als.Succeeded {
+		return row
+	}
+	row.Outcome, row.Whole = als.Succeeded, hasFigures || v.Whole && v.Report == ""
+	if line := a.onlyLine(); !row.Whole && !v.Whole && !v.Concern && !a.guarded && line != "" {
+		row.Summary, row.Whole = line, true
+	}
+	return row
+}
+
+// onlyLine returns the output in quotation marks if a single command has printed a single short line, and otherwise "".
+func (a answer) onlyLine() string {
+	if len(a.results) != 1 || len(a.results[0].Output) > maxOneLine || a.results[0].Cut {
+		return ""
+	}
+	line := strings.TrimSpace(string(a.results[0].Output))
+	if strings.ContainsAny(line, "\r\n") {
+		return ""
+	}
+	return kato.Quotation(line, maxOneLine)
+}
+
+// details returns what a read of this cluster alone would have shown.
+func (a answer) details() []byte {
+	v := a.verdict
+	text := bytes.NewBufferString(v.Summary + "\n")
+	for _, part := range []string{v.Report, v.Next.Specific().Text} {
+		if part != "" {
+			text.WriteString(strings.TrimRight(part, "\n") + "\n")
+		}
+	}
+	if v.Whole && v.Outcome == als.Succeeded {
+		return text.Bytes()
+	}
+	for _, res := range slices.DeleteFunc(slices.Clone(a.results), func(res als.Result) bool { return len(res.Output) == 0 }) {
+		output := res.Output
+		if res.Cut { // The first line is incomplete, and masking wouldn't recognize half a secret.
+			_, output, _ = bytes.Cut(output, []byte("\n"))
+			output = append([]byte("[only the end of the output]\n"), output...)
+		}
+		fmt.Fprintf(text, "%q on %s:\n", res.Step, res.Node)
+		for line := range bytes.Lines(output) { // The indentation keeps a node from printing a line that passes for a heading.
+			fmt.Fprintf(text, "  %s\n", bytes.TrimRight(line, "\n"))
+		}
+	}
+	return text.Bytes()
+}

@@ -1,0 +1,48 @@
+package groupread
+
+import (
+	"context"
+	"strings"
+
+	"alsbot/als"
+	"alsbot/jobs/internal/queue"
+	"alsbot/runs"
+)
+
+// forecast plans a dry run on one cluster. Its row says what the command would do, when, and which approval it needs.
+func (p *Poller) forecast(ctx context.Context, r runs.Run, req als.Request, op als.Operation) (answer, error) {
+	one := runs.Run{ID: r.ID, Text: als.Command(req), Request: req, Effect: op.Effect(req), By: r.By, Asked: r.Asked, State: runs.Planned}
+	err := p.Queues.Admit(ctx, &one)
+	if err == nil {
+		one, err = p.Planner.WithBackupID(ctx, one)
+	}
+	if err != nil {
+		return answer{}, err
+	}
+	c, plan, err := p.Planner.Build(ctx, one)
+	if err != nil {
+		return answer{}, err
+	}
+	if f, stopped := plan.Stopped(); stopped {
+		return answer{}, &als.Refusal{Text: f.Text, Next: f.Fix}
+	}
+	v := als.Verdict{Outcome: als.Succeeded, Whole: true, Summary: sentence("Nothing to do: " + plan.Nothing)}
+	if plan.Nothing != "" {
+		return answer{verdict: v}, nil
+	}
+	one.Request.Dry = false
+	v.Summary, v.Report = sentence(als.Question(one.Request, c, plan))+" "+p.conditions(one), queue.DescribePlan(plan)
+	if found := plan.Warnings(); len(found) > 0 {
+		v.Summary, v.Concern = v.Summary+" Warning: "+sentence(found[0].Text), true
+	}
+	return answer{verdict: v}, nil
+}
+
+// conditions says which approval a run would need, and when it would start if that isn't at once.
+func (p *Poller) conditions(meant runs.Run) string {
+	text := strings.Replace(p.Rules.DescribeNeeds(meant), "On @"+meant.Request.Cluster+" it", "It", 1) // The row has the name.
+	if when := p.Rules.StartClause(meant); when != "" {
+		text += " It starts" + when + "."
+	}
+	return text
+}

@@ -1,0 +1,84 @@
+package reader
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"alsbot/als"
+	"alsbot/runs"
+)
+
+// This file runs the steps of a read in the order that the worker keeps. Their output stays in memory.
+
+// askAgainAfter is the pause before a command is repeated whose result isn't yet as expected.
+const askAgainAfter = 3 * time.Second
+
+// runSteps runs together the steps that may, and the others in order. After a failure only clean-up steps run. The error is that of
+// the first step that had to answer and didn't.
+func (rd *Reader) runSteps(ctx context.Context, c als.Cluster, steps []als.Step) (all als.Results, failure error) {
+	broken := false
+	for len(steps) > 0 {
+		n := 1
+		for n < len(steps) && steps[n].RunsWith(steps[0]) {
+			n++
+		}
+		round := steps[:n]
+		if steps = steps[n:]; broken && !round[0].Always {
+			continue
+		}
+		seen, err := rd.runRound(ctx, c, round)
+		failure, broken = cmp.Or(failure, err), broken || err != nil
+		for i, s := range round {
+			broken = broken || !s.Tolerate && (seen[i].Trouble != "" || seen[i].Exit != als.GoodExit(s))
+		}
+		all = append(all, seen...)
+	}
+	return all, failure
+}
+
+// runRound runs steps together. It repeats them while one that has patience left doesn't answer as expected.
+func (rd *Reader) runRound(ctx context.Context, c als.Cluster, round []als.Step) (als.Results, error) {
+	for began := time.Now(); ; {
+		seen, err := rd.Prober.Probe(ctx, c, round)
+		waits := false
+		for i, s := range round {
+			if err != nil || seen[i].Trouble != "" {
+				waits = waits || time.Since(began) < s.Patience
+			} else if why := als.Unmet(s, seen[i]); why != "" {
+				if waits = waits || time.Since(began) < s.Patience; s.Enforced {
+					seen[i].Trouble = why
+				}
+			}
+		}
+		if !waits || !pause(ctx) {
+			return seen, err
+		}
+	}
+}
+
+// judge verifies a read until its verdict is clear, or the plan's patience is over.
+func (rd *Reader) judge(ctx context.Context, op als.Operation, one runs.Run, plan als.Plan, results als.Results) als.Verdict {
+	probes := slices.Clone(plan.Verify)
+	for i := range probes {
+		probes[i].Tolerate = true
+	}
+	for began := time.Now(); ; {
+		seen, _ := rd.Prober.Probe(ctx, one.Cluster, probes) // These probes report a failure in their results.
+		v := op.Conclude(one.Request, one.Cluster, plan, slices.Concat(results, seen))
+		if v.Outcome != als.Waiting || time.Since(began) > plan.Patience || !pause(ctx) {
+			return v
+		}
+	}
+}
+
+// pause waits before a command is repeated. It returns false if ctx has ended.
+func pause(ctx context.Context) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(askAgainAfter):
+		return true
+	}
+}
