@@ -82,6 +82,7 @@ func (ad *admin) auditRoutes(mux *http.ServeMux) {
 			panic(http.ErrAbortHandler) // A partial export must not look complete.
 		}
 	})
+	mux.HandleFunc("POST /changes", ad.listChanges)
 	mux.HandleFunc("POST /audit/trusted", func(w http.ResponseWriter, r *http.Request) {
 		var t Trusted
 		if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 64<<10)).Decode(&t); err != nil {

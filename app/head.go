@@ -8,13 +8,12 @@ import (
 	"time"
 
 	"alsbot/config"
+	"alsbot/internal/changes"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
-func headOf(cfg *config.Config) runs.HeadFile {
-	return runs.HeadFile{Path: store.HeadPath(cfg.Store.Path), Store: cfg.Store.Path, Shared: cfg.Store.Engine == "etcd"}
-}
+func headOf(cfg *config.Config) runs.HeadFile { return changes.HeadFile(cfg) }
 
 // noteRestored reports in the log, the audit log and the channels if the store isn't the one that alsbot last used. lost is true if
 // the store's file was missing. After a restore, the engine requires a new approval for earlier requests.

@@ -60,5 +60,10 @@ func Masked(text string, secrets ...config.Secret) string {
 	return mask.NewCleaner(secrets...).Text(text)
 }
 
+// LineCleaner returns a function that does what Masked does, and puts the text on one line.
+func LineCleaner(secrets ...config.Secret) func(string) string {
+	return mask.NewCleaner(secrets...).Line
+}
+
 // Manifest returns the manifest of the Slack app as YAML, for a slash command and a mode, which is "socket" or "http".
 func Manifest(command, mode string) ([]byte, error) { return slackapi.Manifest(command, mode) }

@@ -75,6 +75,9 @@ func (rev *revision) closeWith(r Run, by Principal) error {
 	}
 	for _, en := range rev.decisions {
 		en.Run, en.Cluster, en.Was, en.Covers = r.ID, r.Request.Cluster, rev.was, now
+		if en.Change, err = changeAt(rev.Tx, r, en.Action); err != nil {
+			return err
+		}
 		if err := auditlog.Append(rev.Tx, en); err != nil {
 			return err
 		}

@@ -27,6 +27,7 @@ const (
 	TellReminder Kind = "reminder" // Mention the approvers in the request's thread.
 	TellAlarm    Kind = "alarm"    // Post Text where approvers read, and mention them and the requester.
 	TellChannel  Kind = "channel"  // Post Text in the cluster's channel.
+	TellChanges  Kind = "changes"  // Send a person the list of changes that Text describes.
 )
 
 // Outgoing is one row of the outbox: a message to send, committed together with the change that it reports. The sender deletes the
@@ -87,6 +88,16 @@ func Unsent(tx store.Tx) (n int, since time.Time, err error) {
 		return true
 	})
 	return n, since, err
+}
+
+// EachUnsent calls fn with the rows of one kind that wait in the outbox.
+func EachUnsent(tx store.Tx, kind Kind, fn func(Outgoing)) error {
+	return outbox.Scan(tx, store.Range{}, func(_ string, row Outgoing) bool {
+		if row.Kind == kind {
+			fn(row)
+		}
+		return true
+	})
 }
 
 // approvalsWithin is how far Outbox searches for approval requests, as a multiple of the rows that were asked for.

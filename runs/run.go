@@ -128,6 +128,8 @@ type Run struct {
 	NotSelf bool `json:"not_self,omitempty"`
 	// Retry is true if the run was requested with `retry`. A roll then goes on where the same command has stopped.
 	Retry bool `json:"retry,omitempty"`
+	// Approvers is set only in a run that the command line gets. The store has them in the run's Approval.
+	Approvers []Principal `json:"approvers,omitempty"`
 	// Members has the clusters of a run on a group, as they were at the time of the request.
 	Members []Member `json:"members,omitempty"`
 }

@@ -149,7 +149,7 @@ func readFile(path, bucket string) (r reading) {
 		// here. Without it, the reference may reach other memory and look sound.
 		const reach = 8 << 30
 		opts.PreLoadFreelist, opts.Timeout, opts.InitialMmapSize = true, lockWait, int(info.Size())+reach
-		opts.MmapFlags = readWhole
+		readAhead(path)
 	}
 	db, err := bolt.Open(path, 0o600, &opts)
 	if err != nil {
@@ -174,6 +174,7 @@ func readFile(path, bucket string) (r reading) {
 
 // checkPages lets bbolt check its structure, and reads every key and value.
 func checkPages(tx *bolt.Tx, size int64) (first error) {
+	defer keepReleasing(tx)()
 	for err := range tx.Check() { // The channel has to be read to its end.
 		first = cmp.Or(first, err)
 	}

@@ -111,8 +111,8 @@ func command() *cobra.Command {
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		return usageError{advised{err, "For help, run `" + cmd.CommandPath() + " --help`"}}
 	})
-	root.AddCommand(c.serve(), c.check(), c.trust(), c.do(), c.runs(), c.output(), c.backup(), c.audit(), c.daily(), c.snapshot(),
-		c.reconcile(), c.nagios(), c.doctor(), c.manifest(), c.procedures(), c.reload(), c.replicas(), c.store(), demo(), version())
+	root.AddCommand(c.serve(), c.check(), c.trust(), c.do(), c.runs(), c.output(), c.backup(), c.audit(), c.changes(), c.daily(),
+		c.snapshot(), c.reconcile(), c.nagios(), c.doctor(), c.manifest(), c.procedures(), c.reload(), c.replicas(), c.store(), demo(), version())
 	family(root)
 	answerUsage(root)
 	inOneVoice(root)

@@ -187,7 +187,7 @@ func cutWords(words []word, first []string) (rest []word, ok bool) {
 }
 
 // timeContinuation matches a further word of a time that has no quotation marks.
-var timeContinuation = regexp.MustCompile(`^(\d[\d:]*[a-z]{0,3}|(?i:at|ago|am|pm|noon|(min|minute|hour|day|week)s?)|UTC|[A-Z]{2,3}T)$`)
+var timeContinuation = regexp.MustCompile(`^(\d[\d:]*[a-z]{0,3}|(?i:at|ago|am|pm|noon|(min|minute|hour|day|week|month|quarter|year)s?)|UTC|[A-Z]{2,3}T)$`)
 
 // rest reads the arguments and flags of an operation.
 func (p *parser) rest(op kernel.Operation, words []word) error {

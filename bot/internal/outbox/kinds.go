@@ -42,6 +42,7 @@ var messageKinds = map[runs.Kind]messageKind{
 	runs.TellReminder: {send: (*attempt).sendReminder, route: toOwnChannel},
 	runs.TellAlarm:    {send: (*attempt).sendAlarm, route: toOwnQueue},
 	runs.TellChannel:  {send: (*attempt).sendChannelNews, route: toClusterChannel, maxTexts: maxTextsPerMessage},
+	runs.TellChanges:  {send: (*attempt).sendChanges, route: toChangesQueue},
 	kindProgress:      {send: (*attempt).showProgress},
 	kindDigest:        {send: (*attempt).sendDigest},
 }

@@ -354,7 +354,7 @@ func (s *Sender) finish(o result) {
 	q.answerLost = q.answerLost || t.Class == slackapi.Unanswered
 	// A failure of the store says nothing about Slack, and neither does a failed upload.
 	storeFailed := errors.Is(o.err, store.ErrUnavailable) || errors.Is(o.err, store.ErrLost)
-	if !storeFailed && o.msg.kind != runs.TellPlan && o.msg.kind != runs.TellFile {
+	if !storeFailed && o.msg.kind != runs.TellPlan && o.msg.kind != runs.TellFile && o.msg.kind != runs.TellChanges {
 		s.health.SetSendError(slackapi.Explain(o.err))
 	}
 	if slackapi.IsUnreachable(o.err) {

@@ -63,6 +63,8 @@ type definition struct {
 	effect  als.Effect
 	reply   func(call, context.Context) (reply.Answer, error)
 	instead func(call, context.Context) (command string, err error)
+	// takesRemoved is true for a command that may name a cluster which has left the config. It calls resolve itself.
+	takesRemoved bool
 }
 
 // call is one use of a built-in command.
@@ -75,7 +77,7 @@ type call struct {
 // definitions lists the built-in commands in the order of help.
 var definitions = []definition{
 	helpCommand, clustersCommand, whoamiCommand, dailyCommand,
-	runsCommand, runCommand, outputCommand, cancelCommand, retryCommand, acknowledgeCommand, approvalsCommand, auditCommand,
+	runsCommand, runCommand, outputCommand, cancelCommand, retryCommand, acknowledgeCommand, approvalsCommand, auditCommand, changesCommand,
 	scheduleListCommand, scheduleRunCommand, schedulePauseCommand, scheduleResumeCommand, freezeCommand, unfreezeCommand,
 	acceptCommand,
 }
@@ -144,8 +146,10 @@ func (h *Handler) find(name string) definition {
 }
 
 func (h *Handler) call(ctx context.Context, command definition, c call) (ans reply.Answer, instead string, err error) {
-	if c.req, err = c.resolve(ctx); err != nil {
-		return ans, "", err
+	if !command.takesRemoved {
+		if c.req, err = c.resolve(ctx); err != nil {
+			return ans, "", err
+		}
 	}
 	if command.instead != nil {
 		instead, err = command.instead(c, ctx)

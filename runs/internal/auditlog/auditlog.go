@@ -36,7 +36,10 @@ type Entry struct {
 	Was    string `json:"was,omitempty"`
 	Covers string `json:"covers,omitempty"`
 	// Form is DigestForm. It is 0 in entries that name no run, and in those of the first release, which had no digests.
-	Form int    `json:"form,omitempty"`
+	Form int `json:"form,omitempty"`
+	// Change is set in the entries of a run's start and end, except in those of earlier versions.
+	Change *Change `json:"change,omitempty"`
+
 	Prev string `json:"prev"` // Prev is the Hash of the previous entry, or "" in the first entry.
 	Hash string `json:"hash"` // Hash is the hex SHA-256 of this entry's JSON with an empty Hash.
 }
@@ -83,9 +86,9 @@ func Append(tx store.Tx, en Entry) error {
 		return err
 	}
 	en.Seq, en.Prev, en.At = head.Seq+1, head.Hash, time.Now().UTC().Round(0)
-	for _, s := range []*string{&en.By.ID, &en.By.Handle, &en.Action, &en.Run, &en.Cluster, &en.Detail} {
-		// With valid UTF-8, an exported entry keeps its hash when it is decoded and encoded again.
-		*s = strings.ToValidUTF8(*s, "\uFFFD")
+	makeValid(&en.By.ID, &en.By.Handle, &en.Action, &en.Run, &en.Cluster, &en.Detail)
+	if en.Change != nil {
+		en.Change = en.Change.valid()
 	}
 	if en.Run != "" {
 		en.Form = DigestForm

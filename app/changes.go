@@ -1,0 +1,64 @@
+package app
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+
+	"alsbot/als"
+	"alsbot/bot"
+	"alsbot/config"
+	"alsbot/internal/changes"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// Changes returns the list of changes that a request asks for. It checks no access, because it serves the alsbot host. It masks the
+// secrets that cfg has.
+func Changes(ctx context.Context, cfg *config.Config, st store.Store, req als.Request) (changes.Report, error) {
+	var q changes.Query
+	err := st.View(ctx, func(tx store.Tx) error {
+		clusters, known, err := changes.Named(tx, cfg, req.Cluster)
+		if err == nil && !known {
+			err = &als.Refusal{Text: "There is no cluster or group " + als.Code(req.Cluster),
+				Next: als.Advise("Name one of the config, or none for the changes of all")}
+		}
+		if err == nil {
+			q, err = changes.NewQuery(tx, cfg, req, clusters)
+		}
+		return err
+	})
+	if err != nil {
+		return changes.Report{}, err
+	}
+	return changes.Source{Config: cfg, Store: st, Clean: bot.LineCleaner(cfg.Secrets()...)}.Find(ctx, q)
+}
+
+// listChanges answers `alsbot changes`.
+func (ad *admin) listChanges(w http.ResponseWriter, r *http.Request) {
+	var req als.Request
+	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 64<<10)).Decode(&req); err != nil {
+		say(w, http.StatusBadRequest, "reading the request: "+err.Error()+"\n")
+		return
+	}
+	report, err := Changes(r.Context(), ad.app.cfg, ad.app.store, req)
+	if err != nil {
+		reply(w, nil, err)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	if err := report.WriteJSON(w); err != nil {
+		ad.app.log.Warn("sending the changes to the command line", "error", err)
+		panic(http.ErrAbortHandler) // A partial list must not look complete.
+	}
+}
+
+// addApprovers adds the approvers to runs that the command line gets.
+func (ad *admin) addApprovers(ctx context.Context, list []runs.Run) error {
+	return ad.app.store.View(ctx, func(tx store.Tx) (err error) {
+		for i := 0; i < len(list) && err == nil; i++ {
+			list[i].Approvers, err = runs.Approvers(tx, list[i].ID)
+		}
+		return err
+	})
+}

@@ -1,0 +1,171 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"alsbot/als"
+	"alsbot/app"
+	"alsbot/config"
+	"alsbot/internal/changes"
+	"alsbot/store"
+)
+
+// periods are the words that complete a period.
+var periods = []string{"last-quarter", "this-quarter", "last-month", "this-month", "last-week", "last-year", "this-year", "yesterday", "today"}
+
+func (c *cli) changes() *cobra.Command {
+	var cluster, since, until string
+	var all, asCSV, asJSON bool
+	cmd := &cobra.Command{
+		Use: "changes [PERIOD] [@CLUSTER]", Short: "list what was changed in a period, from the audit log", Args: cobra.ArbitraryArgs,
+		Long: "List every run that has started and isn't a read, with its patches or packages, requester, approvers, reason and result.\n" +
+			"PERIOD is `last quarter`, `this month`, 2026-Q3, November, 2026 or a day. Without one, the list covers the whole audit log.\n" +
+			"Days are those of the clusters' zone, or of UTC if they have several. It works with and without a running bot.\n" +
+			"If the audit log's hash chain is broken, the header says so, and the exit status is 1.",
+		Example: `  alsbot changes last quarter @production
+  alsbot changes --since 2026-07-01 --until 2026-09-30 --csv >changes.csv
+  alsbot changes --json | jq -r '.changes[] | select(.broke_glass) | .run'`,
+		ValidArgsFunction: c.completeChanges,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			req, err := changesRequest(args, cluster, since, until, all)
+			write := changesTable
+			switch {
+			case err != nil:
+				return err
+			case asCSV && asJSON:
+				return usageError{errors.New("--csv and --json are two formats: give one")}
+			case asCSV:
+				write = changes.Report.WriteCSV
+			case asJSON:
+				write = changes.Report.WriteJSON
+			}
+			return c.printChanges(cmd, req, write)
+		},
+	}
+	cmd.Flags().StringVar(&since, "since", "", `from this day or time on: 2026-07-01, "1 Jul 14:00", 30d`)
+	cmd.Flags().StringVar(&until, "until", "", "up to this time, or up to and including this day")
+	cmd.Flags().BoolVar(&all, "all", false, "also list the routine backups that have succeeded")
+	cmd.Flags().BoolVar(&asCSV, "csv", false, "print CSV for a spreadsheet")
+	for _, flag := range []string{"since", "until"} { // Registering fails only for an unknown flag.
+		_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(periods, cobra.ShellCompDirectiveNoFileComp))
+	}
+	c.clusterFlag(cmd, &cluster, "only those of this cluster or group")
+	jsonFlag(cmd, &asJSON)
+	return cmd
+}
+
+func (c *completer) completeChanges(cmd *cobra.Command, args []string, last string) ([]string, cobra.ShellCompDirective) {
+	switch {
+	case len(args) > 0 && args[len(args)-1] == "@": // Bash takes @ for a word of its own.
+		return c.completeNames(als.NamesCluster, "")(cmd, nil, last)
+	case len(args) > 0 || strings.HasPrefix(last, "@"):
+		return c.completeNames(als.NamesCluster, "@")(cmd, nil, last)
+	}
+	return periods, cobra.ShellCompDirectiveNoFileComp
+}
+
+// changesRequest returns the command line as the request that Slack would have.
+func changesRequest(args []string, cluster, since, until string, all bool) (als.Request, error) {
+	req := als.Request{Operation: changes.Command, Cluster: strings.TrimPrefix(cluster, "@"),
+		Flags: map[string][]string{changes.FlagSince: {since}, changes.FlagUntil: {until}}}
+	if all {
+		req.Flags[changes.FlagAll] = []string{""}
+	}
+	for _, word := range args {
+		switch name, named := strings.CutPrefix(word, "@"); {
+		case !named:
+			req.Args = append(req.Args, word)
+		case req.Cluster != "" || name == "":
+			return req, usageError{errors.New("name one cluster or one group, or none for the changes of all")}
+		default:
+			req.Cluster = name
+		}
+	}
+	return req, nil
+}
+
+// printChanges prints the list of the bot or, if no bot runs, that of a copy of its store. It prints the list of a broken chain too,
+// and then fails.
+func (c *cli) printChanges(cmd *cobra.Command, req als.Request, write func(changes.Report, io.Writer) error) error {
+	cfg, err := c.loadBare()
+	if err != nil {
+		return err
+	}
+	endProgress := sync.OnceFunc(working(cmd.ErrOrStderr(), "reading the audit log").end)
+	defer endProgress()
+	use := func(r changes.Report) error {
+		endProgress()
+		if err := write(r, cmd.OutOrStdout()); err != nil {
+			return fmt.Errorf("listing the changes: %w. The output is incomplete", err)
+		}
+		if !r.Header.Verified {
+			return advised{errors.New("the audit log is not verified: " + r.Header.Problem), "Run `alsbot audit verify`"}
+		}
+		return nil
+	}
+	err = changesOfBot(cmd.Context(), cfg, req, use)
+	if !errors.Is(err, errNotRunning) {
+		return err
+	}
+	if withSecrets, err := c.load(); err == nil { // Without the config's secrets, only what looks like a secret is masked.
+		cfg = withSecrets
+	}
+	return offlineCopy(cfg, func(st store.Store) error {
+		r, err := app.Changes(cmd.Context(), cfg, st, req)
+		if err != nil {
+			return err
+		}
+		return use(r)
+	})
+}
+
+func changesOfBot(ctx context.Context, cfg *config.Config, req als.Request, use func(changes.Report) error) error {
+	body, err := newLocal(cfg.Admin.Socket).ask(ctx, http.MethodPost, "/changes", req)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	r, err := changes.ReadJSON(body)
+	if err != nil {
+		return fmt.Errorf("reading the answer of the running alsbot: %w", err)
+	}
+	return use(r)
+}
+
+// rowsPerTable is how many changes are aligned with each other. A longer list goes on in a new table.
+const rowsPerTable = 1000
+
+// changesTable prints the header, and the changes in columns. The patches or packages come last, because they can be many.
+func changesTable(r changes.Report, out io.Writer) error {
+	show(out, strings.Join(r.Header.Lines(), "\n"))
+	var rows [][]string
+	flush := func() error {
+		if len(rows) == 0 {
+			return nil
+		}
+		heads := []string{"STARTED", "RUN", "CLUSTER", "RESULT", "REQUESTER", "APPROVERS", "GLASS", "COMMAND", "REASON", "PATCHES OR PACKAGES"}
+		all := append([][]string{nil, heads}, rows...)
+		rows = nil
+		return table(out, all)
+	}
+	zone := r.Header.Location()
+	err := r.Rows(func(row changes.Row) error {
+		c := row.Cells()
+		rows = append(rows, []string{row.Started.In(zone).Format("2006-01-02 15:04"), row.Run, c.Cluster, c.Result, c.Requester, c.Approvers,
+			c.BrokenGlass, c.Command, cmp.Or(c.Reason, "-"), cmp.Or(c.Software, "-")})
+		if len(rows) < rowsPerTable {
+			return nil
+		}
+		return flush()
+	})
+	return errors.Join(err, flush())
+}

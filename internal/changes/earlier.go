@@ -1,0 +1,90 @@
+package changes
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"alsbot/als"
+	"alsbot/config"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// This file reads the entries of earlier versions. They have the command as one text, and neither its effect nor its software.
+
+// namesSoftware lists the operations of earlier versions whose plans have patches or packages.
+var namesSoftware = []string{"patch install", "patch reinstall", "patch revert", "patch reset", "os patch"}
+
+// earlier returns what a later version would have recorded at a run's start, and the name of its cluster at that time. It prefers
+// the log, which the chain protects, to the run's record. It notes in r what the record has added, and what nothing tells.
+func (x *index) earlier(tx store.Tx, s story, r *Row) (c *runs.Change, cluster string) {
+	c = &runs.Change{Approvers: s.approvers}
+	c.Command, c.Reason, cluster = splitCommand(s.asked.Detail)
+	if cluster = cmp.Or(s.start.Cluster, cluster); cluster == "" {
+		r.NotRecorded = append(r.NotRecorded, "cluster")
+	}
+	if c.Command == "" {
+		r.NotRecorded = append(r.NotRecorded, "command", "reason")
+	}
+	c.Operation, c.Effect = x.operationOf(c.Command)
+	needsSoftware := slices.Contains(namesSoftware, c.Operation) || c.Command == ""
+	if c.Effect != "" && !needsSoftware {
+		return c, cluster
+	}
+	recorded, ok := fromRecord(tx, r.Run)
+	c.Effect, c.Software, r.FromRecord = cmp.Or(c.Effect, recorded.Effect), recorded.Software, len(recorded.Software) > 0
+	if needsSoftware && !ok {
+		r.NotRecorded = append(r.NotRecorded, "software")
+	}
+	if c.Effect == "" {
+		r.NotRecorded = append(r.NotRecorded, "effect")
+		r.addDetail("Whether this command only reads is not recorded")
+	}
+	return c, cluster
+}
+
+// fromRecord returns what the record of a run says. ok is false if the record is gone or can't be read.
+func fromRecord(tx store.Tx, id string) (c runs.Change, ok bool) {
+	record, ok, err := runs.Get(tx, id)
+	if ok && err == nil {
+		c, err = runs.ChangeOf(tx, record)
+	}
+	for _, f := range cmp.Or(record.Plan, &als.Plan{}).Facts {
+		// In the plans of the first release, facts have no keys, by which later versions find the patches.
+		if f.Key == "" && (f.Name == "patches" || f.Name == "patches on record") {
+			c.Software = strings.Split(f.Value, ", ")
+		}
+	}
+	return c, ok && err == nil
+}
+
+// operationOf returns the name and the effect of alsbot's own operation that a command begins with. Both are "" for a procedure,
+// whose effect may have been another at that time.
+func (x *index) operationOf(command string) (name, effect string) {
+	begins := func(words string) bool { return strings.HasPrefix(command+" ", words+" ") }
+	if slices.ContainsFunc(x.cfg.Procedures, func(p config.Procedure) bool { return begins(p.Name) }) {
+		return "", ""
+	}
+	if begins("daily") || begins("plan") { // These reads have no operation in the catalogue.
+		return "", string(als.Read)
+	}
+	for i := range als.Operations { // An operation is too large to copy.
+		if op := &als.Operations[i]; len(op.Name) > len(name) && begins(op.Name) {
+			name, effect = op.Name, string(op.Effect(als.Request{Operation: op.Name}))
+		}
+	}
+	return name, effect
+}
+
+// splitCommand takes the reason and the cluster off the end of a text that als.Command has written.
+func splitCommand(text string) (command, reason, cluster string) {
+	if at := strings.LastIndex(text, " @"); at >= 0 && !strings.ContainsAny(text[at+2:], ` "'`) {
+		text, cluster = text[:at], text[at+2:]
+	}
+	command, reason, _ = strings.Cut(text, " --reason ")
+	if n := len(reason); n >= 2 && strings.ContainsRune(`"'`, rune(reason[0])) {
+		reason = strings.ReplaceAll(reason[1:n-1], `"'"'"`, `"`)
+	}
+	return command, reason, cluster
+}

@@ -1,0 +1,150 @@
+package changes
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/als/when"
+	"alsbot/config"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// The name and the flags of the command.
+const (
+	Command   = "changes"
+	FlagSince = "since"
+	FlagUntil = "until"
+	FlagAll   = "all"
+)
+
+// Query says which changes a report has: those that ran at any moment from Since to just before Until.
+type Query struct {
+	Since time.Time `json:"since,omitzero"`
+	Until time.Time `json:"until"`
+	Zone  string    `json:"zone"`
+	// Clusters is nil for all clusters, also those that were removed. It has the names as of the audit entry with the number Seen.
+	Clusters []string `json:"clusters,omitempty"`
+	Seen     uint64   `json:"seen"`
+	All      bool     `json:"all,omitempty"` // All lists routine backups too.
+}
+
+// Order is a query of a person in Slack. It waits in the outbox until the report is sent.
+type Order struct {
+	By    runs.Principal `json:"by"`
+	Query Query          `json:"query"`
+}
+
+// NewQuery returns the query of a request for some clusters, or with nil for all. An error in the request is an *als.Refusal.
+func NewQuery(tx store.Tx, cfg *config.Config, req als.Request, clusters []string) (Query, error) {
+	last, _ := runs.LastEntry(tx) // The report names an entry that can't be read.
+	now := localNow(cfg, clusters)
+	q := Query{Zone: now.Location().String(), Clusters: clusters, Seen: last.Seq, All: req.Has(FlagAll)}
+	var err error
+	if q.Since, q.Until, err = period(req, now); err != nil {
+		return q, err
+	}
+	if q.Until.IsZero() || q.Until.After(now) {
+		q.Until = now.Truncate(time.Second).Add(time.Second)
+	}
+	return q, nil
+}
+
+// Named returns the clusters that a name stands for, for somebody who may read all of them. They are nil for "" and for the group
+// `all`. ok is false if the name is unknown.
+func Named(tx store.Tx, cfg *config.Config, name string) (clusters []string, ok bool, err error) {
+	members, isGroup := cfg.Group(name)
+	if name == "" || isGroup && name == config.GroupAll {
+		return nil, true, nil
+	}
+	if c, known := cfg.Cluster(name); known {
+		members = append(members, c)
+	}
+	for _, c := range members {
+		clusters = append(clusters, c.Name)
+	}
+	if clusters != nil {
+		return clusters, true, nil
+	}
+	ok, err = Removed(tx, cfg, name)
+	return []string{name}, ok, err
+}
+
+// maxName is longer than the name of any cluster, and shorter than the store's limit for a key.
+const maxName = 200
+
+// Removed reports whether a name is that of a cluster which the store knows and the config doesn't.
+func Removed(tx store.Tx, cfg *config.Config, name string) (bool, error) {
+	_, isCluster := cfg.Cluster(name)
+	if _, isGroup := cfg.Group(name); isCluster || isGroup || name == "" || len(name) > maxName {
+		return false, nil
+	}
+	marks, err := runs.Core(tx, name)
+	known := marks != nil
+	unread := runs.LatestHeads(tx, name, func(runs.Run) bool {
+		known = true
+		return false
+	})
+	return known, cmp.Or(err, unread)
+}
+
+// localNow returns the time in the zone of the clusters, or in UTC if they have several.
+func localNow(cfg *config.Config, clusters []string) time.Time {
+	zones := map[string]config.Cluster{}
+	for _, c := range cfg.Clusters {
+		if clusters == nil || slices.Contains(clusters, c.Name) {
+			zones[c.Zone] = c
+		}
+	}
+	for _, c := range zones {
+		if len(zones) == 1 {
+			return c.Now()
+		}
+	}
+	return time.Now().UTC()
+}
+
+// period returns the times that a request names. A time that it leaves open is zero.
+func period(req als.Request, now time.Time) (since, until time.Time, err error) {
+	words := strings.Join(req.Args, " ")
+	switch {
+	case words != "" && (req.Flag(FlagSince) != "" || req.Flag(FlagUntil) != ""):
+		return since, until, &als.Refusal{Text: als.Code(words) + " stands beside --since or --until",
+			Next: als.Advise(`Give a period or those flags. Put a time of several words in quotes: --since "1 Jul".`)}
+	case words != "":
+		if since, until, err = when.Period(words, now); err != nil {
+			return since, until, &als.Refusal{Text: als.Code(words) + " " + err.Error(),
+				Next: als.Advise("Type it like `last quarter`, `2026-Q3`, `November` or `yesterday`. Write a cluster with its @.")}
+		}
+	default:
+		if since, err = flagTime(req, FlagSince, when.From, now); err != nil {
+			return since, until, err
+		}
+		until, err = flagTime(req, FlagUntil, when.Through, now)
+	}
+	switch {
+	case err != nil:
+	case since.After(now):
+		err = &als.Refusal{Text: "That period begins " + when.Full(since) + ", which hasn't come yet", Next: als.Advise("Name an earlier one.")}
+	case !until.IsZero() && !since.Before(until):
+		err = &als.Refusal{Text: fmt.Sprintf("That period would begin %s and end %s", when.Full(since), when.Full(until)),
+			Next: als.Advise("Give --until a later time than --since. Write dates with their year.")}
+	}
+	return since, until, err
+}
+
+func flagTime(req als.Request, flag string, read func(string, time.Time) (time.Time, error), now time.Time) (time.Time, error) {
+	if req.Flag(flag) == "" {
+		return time.Time{}, nil
+	}
+	at, err := read(req.Flag(flag), now)
+	if err != nil {
+		return at, &als.Refusal{Text: "--" + flag + " " + als.Code(req.Flag(flag)) + " " + err.Error(),
+			Next: als.Advise(`Type it like 2026-07-01, "1 Jul 14:00", "last quarter" or 30d.`)}
+	}
+	return at, nil
+}

@@ -1,0 +1,142 @@
+package changes
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/als"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// Row is one change.
+type Row struct {
+	Run        string           `json:"run"`
+	Started    time.Time        `json:"started"`
+	Ended      time.Time        `json:"ended,omitzero"`
+	Cluster    string           `json:"cluster"`          // Cluster is the present name.
+	Former     string           `json:"former,omitempty"` // Former is the cluster's name at the start, if that was another.
+	Command    string           `json:"command"`
+	Software   []string         `json:"software"` // Software has what was planned. Result says whether that came true.
+	Requester  runs.Principal   `json:"requester"`
+	Approvers  []runs.Principal `json:"approvers"`
+	Reason     string           `json:"reason"`
+	BrokeGlass bool             `json:"broke_glass"`
+	Result     runs.State       `json:"result"`
+	Details    string           `json:"details"`
+	Entry      uint64           `json:"entry"` // Entry is the number of the audit entry of the start.
+	// FromRecord is true if Software comes from the run's record, because the entry is of an earlier version.
+	FromRecord bool `json:"from_record,omitempty"`
+	// NotRecorded has the JSON names of the fields that are empty because nothing tells them.
+	NotRecorded []string `json:"not_recorded,omitempty"`
+
+	routine bool
+}
+
+// resultWords has the states in which a run can end, and the state of one that hasn't, as a report says them.
+var resultWords = map[runs.State]string{
+	runs.Succeeded: "succeeded", runs.Failed: "failed", runs.Unconfirmed: "not confirmed", runs.Lost: "outcome unknown",
+	runs.Cancelled: "cancelled", runs.Rejected: "rejected", runs.Expired: "expired", runs.Void: "no longer valid",
+	runs.Running: "still running",
+}
+
+// story has the entries of one run.
+type story struct {
+	asked, start runs.Entry
+	approvers    []runs.Principal
+}
+
+// row reads the entries of a run that has started. ok is false if the run turns out to be no change.
+func (x *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
+	r = Row{Result: runs.Running, Entry: uint64(links[0].start)}
+	var s story
+	for _, l := range links {
+		en, err := runs.EntryAt(tx, uint64(l.entry))
+		if err != nil {
+			return r, false, err
+		}
+		r.read(en, &s)
+	}
+	for _, seq := range x.later[r.Run] {
+		en, err := runs.EntryAt(tx, uint64(seq))
+		if err != nil {
+			return r, false, err
+		}
+		r.addDetail(strings.TrimSuffix(afterwards[en.Action]+person(en.By)+": "+en.Detail, ": "))
+	}
+	c, then := s.start.Change, s.start.Cluster
+	if c == nil {
+		c, then = x.earlier(tx, s, &r)
+	}
+	r.Command, r.Software, r.Approvers, r.Reason = c.Command, c.Software, c.Approvers, c.Reason
+	if r.Cluster = x.presentName(then, r.Entry); r.Cluster != then {
+		r.Former = then
+	}
+	if r.Requester = s.asked.By; s.asked.Action == "" {
+		r.NotRecorded = append(r.NotRecorded, "requester")
+	}
+	r.routine = isRoutine(c.Operation, r)
+	return r, isChange(*c), nil
+}
+
+// read takes what the next entry of the run says.
+func (r *Row) read(en runs.Entry, s *story) {
+	switch en.Action {
+	case actionAsked:
+		s.asked = en
+	case actionApproved:
+		if !slices.ContainsFunc(s.approvers, func(p runs.Principal) bool { return p.ID == en.By.ID }) {
+			s.approvers = append(s.approvers, en.By)
+		}
+	case actionGlass:
+		r.BrokeGlass = true
+	case actionCancel:
+		r.addDetail(person(en.By) + " asked to cancel it")
+	case string(runs.Running):
+		s.start, r.Run, r.Started = en, en.Run, en.At
+	default:
+		end := cmp.Or(en.Change, &runs.Change{})
+		r.Result, r.Ended = runs.State(en.Action), en.At
+		r.addDetail(cmp.Or(en.Detail, end.Summary))
+		for _, other := range end.Besides {
+			if !strings.Contains(r.Details, other) {
+				r.addDetail("Also changed: " + other)
+			}
+		}
+	}
+}
+
+func (r *Row) addDetail(sentence string) {
+	if sentence != "" {
+		r.Details = strings.TrimSpace(r.Details + " " + strings.TrimSuffix(sentence, ".") + ".")
+	}
+}
+
+// isRoutine reports whether a change is a backup by a schedule, or the copying or pruning that alsbot does after a backup, and has
+// succeeded. There are several each night, which would hide the other changes.
+func isRoutine(operation string, r Row) bool {
+	if r.Result != runs.Succeeded || r.Requester.Source != runs.FromSchedule && r.Requester != runs.System {
+		return false
+	}
+	op, ok := als.Operations.Find(operation)
+	return ok && (op.Earlier || op.Automatic)
+}
+
+// cleaned returns the row with every text made safe to show.
+func (r Row) cleaned(clean func(string) string) Row {
+	texts := []*string{&r.Run, &r.Cluster, &r.Former, &r.Command, &r.Reason, &r.Details, &r.Requester.ID, &r.Requester.Handle}
+	for i := range r.Approvers {
+		texts = append(texts, &r.Approvers[i].ID, &r.Approvers[i].Handle)
+	}
+	for i := range r.Software {
+		texts = append(texts, &r.Software[i])
+	}
+	for _, text := range texts {
+		if *text != "" {
+			*text = clean(*text)
+		}
+	}
+	return r
+}

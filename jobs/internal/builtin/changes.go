@@ -1,0 +1,115 @@
+package builtin
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"time"
+
+	"alsbot/als"
+	"alsbot/config"
+	"alsbot/internal/changes"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+var changesCommand = definition{reply: call.orderChanges, effect: als.Read, takesRemoved: true, op: als.Operation{
+	Name: changes.Command, Overridable: true,
+	Summary: "send you what was changed in a period, as a summary and a CSV file",
+	Listing: als.Listing{Topic: als.TopicRuns, Rank: 95, Text: "changes, for an auditor"},
+	Detail: "You need approver or operator access, and get only those clusters. The answer is a direct message.\n" +
+		"It comes from the audit log, and reaches as far back. Days are those of the clusters' zone, or of UTC if they have several.",
+	Example: "changes last quarter @prod",
+	Params: []als.Param{{Name: "PERIOD", Kind: als.KindName, Optional: true, Many: true,
+		Help: "`last quarter`, `this month`, `2026-Q3`, `November`, `yesterday`; without it, the whole audit log"}},
+	Flags: []als.Flag{
+		{Name: changes.FlagSince, Kind: als.KindTime, Help: `from this day or time on: 2026-07-01, "1 Jul 14:00", 30d`},
+		{Name: changes.FlagUntil, Kind: als.KindTime, Help: "up to this time, or up to and including this day"},
+		{Name: changes.FlagAll, Help: "also list the routine backups that have succeeded"},
+	},
+}}
+
+// maxOrders is how many reports one person may wait for. Each reads the whole audit log.
+const maxOrders = 3
+
+// orderChanges checks the request, and puts it into the outbox. Reading the audit log may take longer than Slack waits for an answer.
+func (c call) orderChanges(ctx context.Context) (ans reply.Answer, err error) {
+	if c.By.Source != runs.FromSlack {
+		return ans, &als.Refusal{Text: "`changes` sends a file to a person in Slack",
+			Next: als.Advise("On the alsbot host, run `alsbot changes`, without `do`")}
+	}
+	clusters, err := c.auditedClusters(ctx)
+	if err != nil {
+		return ans, err
+	}
+	err = c.Store.Update(ctx, func(tx store.Tx) error {
+		if done, again, err := storedAnswers.Get(tx, c.Key); again || err != nil {
+			ans = done.Answer
+			return err
+		}
+		q, err := changes.NewQuery(tx, c.Config, c.req, clusters)
+		if err != nil {
+			return err
+		}
+		ans = reply.Answer{Text: "Reading the changes " + changes.Header{Since: q.Since, Until: q.Until, Zone: q.Zone}.Period() +
+			". The summary and the CSV file will come as a direct message."}
+		return errors.Join(c.addOrder(tx, q), storedAnswers.Put(tx, c.Key, storedAnswer{At: time.Now(), Answer: ans}))
+	})
+	return ans, err
+}
+
+func (c call) addOrder(tx store.Tx, q changes.Query) error {
+	waiting := 0
+	err := runs.EachUnsent(tx, runs.TellChanges, func(row runs.Outgoing) {
+		if o := (changes.Order{}); json.Unmarshal([]byte(row.Text), &o) == nil && o.By.ID == c.By.ID {
+			waiting++
+		}
+	})
+	if waiting >= maxOrders {
+		return &als.Refusal{Text: "alsbot is still working on " + als.Count(waiting, "list") + " of changes for you",
+			Next: als.Advise("Ask again when they have arrived")}
+	}
+	order, bad := json.Marshal(changes.Order{By: c.By, Query: q})
+	return errors.Join(err, bad, runs.Tell(tx, runs.Outgoing{Kind: runs.TellChanges, Origin: c.Origin, Text: string(order)}))
+}
+
+// auditedClusters returns the clusters that the call means, as far as the person approves or operates them. Only somebody who does so
+// on every cluster gets removed clusters too, whose own access is no longer known. nil stands for all, including those.
+func (c call) auditedClusters(ctx context.Context) (names []string, err error) {
+	operated, err := c.Rights.ClustersWithRole(ctx, c.By, reply.Operator)
+	if err != nil {
+		return nil, err
+	}
+	approved, err := c.Rights.ClustersWithRole(ctx, c.By, reply.Approver)
+	if err != nil {
+		return nil, err
+	}
+	reads := access.Clusters(slices.Concat(operated, approved))
+	everything := len(reads) > 0 && !slices.ContainsFunc(c.Config.Clusters, func(cl config.Cluster) bool { return !reads.Has(cl.Name) })
+	if everything {
+		known := false
+		if err := c.Store.View(ctx, func(tx store.Tx) (err error) {
+			names, known, err = changes.Named(tx, c.Config, c.req.Cluster)
+			return err
+		}); known || err != nil {
+			return names, err
+		}
+	}
+	if c.req, err = c.resolve(ctx); err != nil {
+		return nil, err
+	}
+	meant, err := c.clusters(ctx)
+	names = nil
+	for _, cl := range meant {
+		if reads.Has(cl.Name) {
+			names = append(names, cl.Name)
+		}
+	}
+	if err == nil && names == nil {
+		err = access.MissingRole(reply.Approver+" or "+reply.Operator, c.named())
+	}
+	return names, err
+}

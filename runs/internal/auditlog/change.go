@@ -1,0 +1,45 @@
+package auditlog
+
+import (
+	"slices"
+	"strings"
+)
+
+// Change is what the list of changes needs to know of a run after retention has removed its record. The entry of a run's start has
+// the first fields, and the entry of its end has the last two. Earlier versions recorded none of this.
+//
+// No JSON name here may be that of a field of Entry, because Field and the hash take the first one that they find.
+type Change struct {
+	Effect    string      `json:"effect,omitempty"` // Effect is all that is recorded of a read.
+	Group     string      `json:"group,omitempty"`  // Group is set for a run that only stands for the runs of a group's clusters.
+	Operation string      `json:"operation,omitempty"`
+	Command   string      `json:"command,omitempty"` // Command has neither the reason nor the cluster.
+	Reason    string      `json:"reason,omitempty"`
+	Approvers []Principal `json:"approvers,omitempty"`
+	Software  []string    `json:"software,omitempty"` // Software has the patches, or the packages with their versions, of the plan.
+
+	Summary string   `json:"summary,omitempty"` // Summary is the verdict on a run that has succeeded.
+	Besides []string `json:"besides,omitempty"` // Besides says what has changed although nobody asked for it.
+}
+
+// valid returns a copy in which every text is valid UTF-8.
+func (c Change) valid() *Change {
+	c.Approvers, c.Software, c.Besides = slices.Clone(c.Approvers), slices.Clone(c.Software), slices.Clone(c.Besides)
+	makeValid(&c.Group, &c.Operation, &c.Command, &c.Reason, &c.Summary)
+	for i := range c.Approvers {
+		makeValid(&c.Approvers[i].ID, &c.Approvers[i].Handle)
+	}
+	for _, list := range [][]string{c.Software, c.Besides} {
+		for i := range list {
+			makeValid(&list[i])
+		}
+	}
+	return &c
+}
+
+// makeValid replaces invalid UTF-8, so that an exported entry keeps its hash when it is decoded and encoded again.
+func makeValid(texts ...*string) {
+	for _, s := range texts {
+		*s = strings.ToValidUTF8(*s, "\uFFFD")
+	}
+}
