@@ -23,7 +23,6 @@ import (
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/executor"
-	"alsbot/jobs"
 	"alsbot/notify"
 	"alsbot/report"
 	"alsbot/store"
@@ -60,7 +59,7 @@ func Check(ctx context.Context, cfg *config.Config, connect bool, tell func(Chec
 // progress don't overlap each other, but may overlap those of tell.
 func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, tell func(Checked), progress func(done, all int)) bool {
 	c := &checker{tell: tell, good: true}
-	c.say("ok", "config", "%s, %s", count(len(cfg.Clusters), "cluster"), count(len(cfg.Schedules), "schedule"))
+	c.say("ok", "config", "%s, %s", count(len(cfg.Clusters), "cluster"), count(len(cfg.SchedulesAsWritten()), "schedule"))
 	for _, w := range cfg.Warnings {
 		c.say("warn", "config", "%s", w)
 	}
@@ -92,12 +91,7 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 			c.bad("notify "+n.Name, err)
 		}
 	}
-	for _, b := range cfg.Broken {
-		c.bad("schedules "+b.Name, errors.New(b.String()))
-	}
-	for _, s := range cfg.Schedules {
-		c.say("ok", "schedules "+s.Name, "`%s` runs next on %s, %s time", jobs.CommandOf(s), strings.Join(jobs.NextTimes(s, time.Now(), 3), ", "), s.Timezone)
-	}
+	c.schedules(cfg)
 	c.freezes(cfg)
 	if connect {
 		c.connect(ctx, cfg, &nodeCount{show: progress})

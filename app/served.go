@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,11 +70,18 @@ func (a *App) noteBroken(ctx context.Context) error {
 	return a.store.Update(ctx, func(tx store.Tx) (err error) {
 		for _, b := range a.cfg.Broken {
 			a.log.Error(b.Says())
-			cluster, ok := a.cfg.Cluster(b.Cluster)
-			if !ok {
-				cluster = a.cfg.Clusters[0]
+			told := map[string]bool{}
+			for _, name := range a.cfg.ClustersOf(b.Schedule) {
+				cluster, ok := a.cfg.Cluster(name)
+				if !ok {
+					cluster = a.cfg.Clusters[0]
+				}
+				if channel := cmp.Or(b.Channel, cluster.Channel); !told[channel] {
+					told[channel] = true
+					err = errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: cluster.Name,
+						Origin: runs.Origin{Channel: b.Channel}, Text: "⚠️ " + b.Says()}))
+				}
 			}
-			err = errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: cluster.Name, Origin: runs.Origin{Channel: b.Channel}, Text: "⚠️ " + b.Says()}))
 		}
 		return err
 	})

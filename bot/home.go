@@ -130,7 +130,7 @@ func (b *Bot) pressHome(ctx context.Context, d inbox.Delivery, name string) (rep
 	if name == "" || strings.ContainsAny(name, " \t\n") {
 		return reply.Answer{}, errUnknownButton
 	}
-	if shown != "" && !slices.ContainsFunc(b.cfg.Schedules, func(s config.Schedule) bool {
+	if shown != "" && !slices.ContainsFunc(b.cfg.SchedulesAsWritten(), func(s config.Schedule) bool {
 		return s.Name == name && action.CommandDigest(jobs.CommandOf(s)) == shown
 	}) {
 		return reply.Answer{Bad: true, Text: fmt.Sprintf(textOldSchedule, name)}, nil

@@ -85,7 +85,7 @@ func (t threads) latestRun(ctx context.Context, d inbox.Delivery, run string) st
 		if err != nil || first.By.Source != runs.FromSchedule {
 			return err
 		}
-		s, _, err := runs.Schedules.Get(tx, first.By.ID)
+		s, _, err := runs.Schedules.Get(tx, t.cfg.ScheduleKey(first.By.ID, first.Request.Cluster))
 		if err != nil || s.Run == "" {
 			return err
 		}

@@ -69,7 +69,7 @@ func (r *report) check(c *Config) {
 	r.checkHooks(c, names)
 	r.oneOf("log.format", c.Log.Format, "text", "json")
 	for i, s := range c.Schedules {
-		s.check(r, at("schedules", i), names)
+		s.check(r, at("schedules", i), c, names)
 	}
 }
 
@@ -137,15 +137,21 @@ func (r *report) ids(p string, ids []string) {
 	}
 }
 
-func (s Schedule) check(r *report, p string, clusters []string) {
+func (s Schedule) check(r *report, p string, c *Config, clusters []string) {
 	r.name(p, "schedules", s.Name)
 	r.channel(p+".channel", s.Channel)
 	r.oneOf(p+".report", s.Report, ReportChannel, ReportDaily, ReportBoth, ReportChanges)
-	if s.Cluster == "" && s.Daily() {
+	groups := slices.Sorted(maps.Keys(c.Groups))
+	switch _, isGroup := c.Group(s.Cluster); {
+	case s.Daily() && (s.Cluster == "" || isGroup):
 		r.required(p+".channel", s.Channel)
-	} else if s.Cluster == "" {
+	case s.Cluster == "":
 		r.add(p+".cluster", "is required, except for the command daily")
-	} else {
+	case isGroup || slices.Contains(clusters, s.Cluster):
+	case len(groups) > 0:
+		r.add(p+".cluster", "%s is neither a cluster nor a group%s; the groups are: %s", shown(s.Cluster),
+			suggest(s.Cluster, slices.Concat(clusters, groups)), strings.Join(groups, ", "))
+	default:
 		r.cluster(p+".cluster", s.Cluster, clusters)
 	}
 	if strings.TrimSpace(s.Command) == "" {

@@ -204,6 +204,8 @@ type Schedule struct {
 	// does. PingPrivate allows an address that isn't on the internet.
 	Ping        Secret `koanf:"ping"`
 	PingPrivate bool   `koanf:"ping_private"`
+	// Group is set by Load if the config names a group as the schedule's cluster. See Expand.
+	Group string `koanf:"-" json:",omitempty"`
 }
 
 // Broken is a mistake in a schedule, which keeps only that one from running.
@@ -255,7 +257,7 @@ func (c *Config) Cluster(name string) (Cluster, bool) {
 	return c.Clusters[i], true
 }
 
-// ScheduleIndex returns the position in Schedules of the schedule with a name, or -1 if there is none.
+// ScheduleIndex returns the position in Schedules of the first schedule with a name, or -1 if there is none.
 func (c *Config) ScheduleIndex(name string) int {
 	if i := c.scheduleIndex[name]; i < len(c.Schedules) && c.Schedules[i].Name == name {
 		return i

@@ -122,9 +122,9 @@ func (r *reader) file(path string) (map[string]any, error) {
 	return map[string]any{}, r.err()
 }
 
-// leaveOut moves the schedules that have problems to Broken.
+// leaveOut moves the schedules that have problems to Broken, and expands the others.
 func (c *Config) leaveOut(problems []Problem) {
-	whole := c.Schedules[:0]
+	whole := c.Schedules[:0:0]
 	for i, s := range c.Schedules {
 		n := len(c.Broken)
 		s.Name = cmp.Or(s.Name, fmt.Sprint("number ", i+1))
@@ -134,11 +134,11 @@ func (c *Config) leaveOut(problems []Problem) {
 			}
 		}
 		if len(c.Broken) == n {
-			whole = append(whole, s)
+			whole = append(whole, c.Expand(s)...)
 		}
 	}
 	c.Schedules, c.scheduleIndex = whole, map[string]int{}
-	for i, s := range whole {
+	for i, s := range slices.Backward(whole) {
 		c.scheduleIndex[s.Name] = i
 	}
 }
@@ -175,8 +175,10 @@ func (c *Config) complete() {
 	c.presentNames()
 	for i := range c.Schedules {
 		s := &c.Schedules[i]
-		cl, _ := c.Cluster(s.Cluster)
-		s.Timezone = cmp.Or(s.Timezone, cl.Zone, "UTC")
+		if _, isGroup := c.Group(s.Cluster); !isGroup { // Expand gives each member of a group its own zone.
+			cl, _ := c.Cluster(s.Cluster)
+			s.Timezone = cmp.Or(s.Timezone, cl.Zone, "UTC")
+		}
 	}
 }
 

@@ -56,7 +56,7 @@ func (c *Config) OwnersOf(cluster string) (channels []string) {
 func (c *Config) ChannelsOf(cluster Cluster) []string {
 	all := append(c.OwnersOf(cluster.Name), cluster.Channel, cluster.Approvals)
 	for _, s := range c.Schedules {
-		if s.Cluster == "" || s.Cluster == cluster.Name {
+		if c.ScheduleCovers(s, cluster.Name) {
 			all = append(all, s.Channel)
 		}
 	}

@@ -14,7 +14,11 @@ import (
 // file's values, the environment's and the defaults. Secrets are masked, and so
 // are users and passwords in URLs; secrets that aren't set are left out.
 func (c *Config) Masked() (string, error) {
-	tree, err := written(reflect.ValueOf(*c))
+	told := *c
+	if len(c.Schedules) > 0 {
+		told.Schedules = c.SchedulesAsWritten()
+	}
+	tree, err := written(reflect.ValueOf(told))
 	if err != nil {
 		return "", fmt.Errorf("printing the config: %w", err)
 	}

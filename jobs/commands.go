@@ -123,16 +123,7 @@ func rival(all als.Catalogue, procedure als.Operation) string {
 func CheckCommands(cfg *config.Config) []config.Problem {
 	all, bad := Commands(cfg)
 	for i, s := range cfg.Schedules {
-		r, err := policy.ScheduledRun(cfg, all, s)
-		if op, _ := all.Find(r.Request.Operation); err == nil && op.Scratch && !policy.IsScratch(cfg, s.Cluster) {
-			err = fmt.Errorf("%q wipes the cluster, and %s isn't a scratch cluster: set `scratch: true` for it, or remove the schedule",
-				s.Command, s.Cluster)
-		}
-		c, _ := cfg.Cluster(s.Cluster)
-		if node := r.Request.Flag("node"); c.IsHosts() && node != "" && !slices.Contains(c.HostNames(), node) {
-			err = fmt.Errorf("@%s has no host %s: write one of %s", c.Name, node, strings.Join(c.HostNames(), ", "))
-		}
-		if err != nil {
+		if err := scheduleProblem(cfg, all, s); err != nil {
 			bad = append(bad, config.Problem{Path: fmt.Sprintf("schedules[%d].command", i), Text: err.Error()})
 		}
 	}

@@ -19,12 +19,7 @@ func Ended(cfg *config.Config) runs.EndHook {
 		n := runs.Notification{Run: r.ID, Cluster: r.Request.Cluster, Text: textOf(r)}
 		var bad error
 		if by := r.By; by.Source == runs.FromSchedule && cfg.Pings(by.ID) {
-			ping := n
-			ping.Signal = runs.SignalFail
-			if r.State == runs.Succeeded {
-				ping.Signal = runs.SignalSuccess
-			}
-			bad = runs.Notify(tx, ping, runs.PingOf(by.ID))
+			bad = pingEnd(tx, cfg, r, n)
 		}
 		targets := cfg.Notified(string(r.State), r.Request.Cluster)
 		switch {
@@ -46,9 +41,10 @@ const almostDay = 23 * time.Hour
 // notifyOfSchedule notifies each target of a schedule's first failure, of the number of further failures once a day, and of the
 // recovery.
 func notifyOfSchedule(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notification, targets []string) (err error) {
+	schedule := cfg.ScheduleKey(r.By.ID, r.Request.Cluster)
 	if r.State == runs.Succeeded {
 		for _, t := range cfg.Notify {
-			key := r.By.ID + "/" + t.Name
+			key := schedule + "/" + t.Name
 			_, heard, bad := failures.Get(tx, key)
 			if err = errors.Join(err, bad); !heard {
 				continue
@@ -65,7 +61,7 @@ func notifyOfSchedule(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notif
 		n.Text = fmt.Sprintf("%s. Failures in a row: %d, since run %s.", strings.TrimSuffix(n.Text, "."), r.Nth, r.Series)
 	}
 	for _, to := range targets {
-		key := r.By.ID + "/" + to
+		key := schedule + "/" + to
 		last, heard, bad := failures.Get(tx, key)
 		if err = errors.Join(err, bad); heard && r.Series != "" && r.Slot.Sub(last).Abs() < almostDay {
 			continue

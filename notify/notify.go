@@ -141,7 +141,7 @@ func targetsOf(cfg *config.Config) (list []target) {
 }
 
 func pingsOf(cfg *config.Config) (list []target) {
-	for _, s := range cfg.Schedules {
+	for _, s := range cfg.SchedulesAsWritten() {
 		if s.Ping != "" {
 			list = append(list, target{name: runs.PingOf(s.Name), send: newPing(s).send, inOrder: true})
 		}

@@ -26,6 +26,8 @@ type Event struct {
 	Paused bool `json:"paused,omitempty"`
 	// Cluster is "" for a schedule that covers all clusters.
 	Cluster string `json:"cluster,omitempty"`
+	// Group names the group of a schedule that has one. Each of its clusters has an event, except for the daily report.
+	Group string `json:"group,omitempty"`
 	// Skipped is a clause that says why the event won't start, or "" if it will.
 	Skipped string `json:"skipped,omitempty"`
 	// Resumes is when a skipped schedule runs again, if that is known.

@@ -19,10 +19,10 @@ const maxReasons = 2 // A message has at most this many lines of skipped events.
 
 // nextLines names the first two events that will start.
 func (d Daily) nextLines() (lines []als.Line) {
-	starting := slices.DeleteFunc(Starting(d.Coming), func(e Event) bool { return e.Schedule != "" && e.At.Sub(d.To) > ComingWithin })
+	starting := slices.DeleteFunc(Fold(Starting(d.Coming)), func(e Folded) bool { return e.Schedule != "" && e.At.Sub(d.To) > ComingWithin })
 	for i, e := range starting[:min(len(starting), 2)] {
 		if e.Run == "" {
-			e.What = strings.Replace(e.What, ": ", ", ", 1)
+			e.What = strings.Replace(e.What, ": ", ", ", 1) + e.Where()
 		}
 		if e.Asks {
 			e.What += " (will need approval)"
@@ -40,12 +40,12 @@ func (d Daily) nextLines() (lines []als.Line) {
 func (d Daily) skippedLines() (lines []als.Line) {
 	var reasons []string
 	names := map[string][]string{}
-	for _, e := range d.Coming {
+	for _, e := range Fold(d.Coming) {
 		if why := e.shortReason(); why != "" {
 			if names[why] == nil {
 				reasons = append(reasons, why)
 			}
-			names[why] = append(names[why], cmp.Or(e.Schedule, e.What))
+			names[why] = append(names[why], cmp.Or(e.Schedule, e.What)+e.Where())
 		}
 	}
 	more := 0
@@ -65,7 +65,7 @@ func (d Daily) skippedLines() (lines []als.Line) {
 // comingText returns a line of the details for each event.
 func (d Daily) comingText() (lines []string) {
 	zone, reasons := d.now().Location(), Reasons{}
-	for _, e := range d.Coming {
+	for _, e := range Fold(d.Coming) {
 		at := e.At.In(zone).Format("Mon 15:04 MST")
 		switch {
 		case e.InQueue:
@@ -73,12 +73,12 @@ func (d Daily) comingText() (lines []string) {
 		case e.At.Sub(d.To) > 6*ComingWithin: // The name of the day would be ambiguous.
 			at = when.Full(e.At.In(zone))
 		}
-		line := at + "  " + kato.Printable(e.What, 150)
+		line := at + "  " + kato.Printable(e.What, 150) + e.Where()
 		if e.Run != "" {
 			line += fmt.Sprintf(" (%s, run %s)", kato.Printable(e.By, 40), e.Run)
 		}
 		if e.Skipped != "" {
-			line += " won't start: " + reasons.Of(e)
+			line += " won't start: " + reasons.Of(e.Event)
 		} else if e.Asks {
 			line += " will need approval"
 		}
@@ -93,6 +93,6 @@ func (d Daily) comingText() (lines []string) {
 // pausedBesides returns the paused schedules that the list of what is coming doesn't name.
 func (d Daily) pausedBesides() []string {
 	return slices.DeleteFunc(slices.Clone(d.Slots.Paused), func(name string) bool {
-		return slices.ContainsFunc(d.Coming, func(e Event) bool { return e.Schedule == name })
+		return slices.ContainsFunc(d.Coming, func(e Event) bool { return e.Schedule == name || e.Schedule+" @"+e.Cluster == name })
 	})
 }

@@ -53,9 +53,27 @@ type Slot struct {
 
 // The buckets of schedules are written by the scheduler, and at the end of a scheduled run.
 var (
-	Schedules = store.Bucket[Schedule]{Name: "schedules"} // The key is the schedule's name.
+	Schedules = store.Bucket[Schedule]{Name: "schedules"} // The key is the schedule's name, with ` @CLUSTER` for a member.
 	slots     = store.Bucket[Slot]{Name: "slots"}         // The key is name/time.
 )
+
+// MoveSchedules moves the records of schedules to other keys, all at once. keys maps each former key to the present one.
+func MoveSchedules(tx store.Tx, keys map[string]string) (err error) {
+	var moved []Schedule
+	for from, to := range keys {
+		s, _, unread := Schedules.Get(tx, from)
+		s.Name = to
+		moved, err = append(moved, s), errors.Join(err, unread, Schedules.Delete(tx, from))
+	}
+	for _, s := range moved {
+		err = errors.Join(err, Schedules.Put(tx, s.Name, s))
+	}
+	for _, bucket := range []string{slots.Name, "notify.failures", "messages.said"} { // Their keys begin with a schedule's key.
+		_, bad := moveKeys(tx, bucket, keys)
+		err = errors.Join(err, bad)
+	}
+	return err
+}
 
 // PutSlot writes the row of one scheduled time.
 func PutSlot(tx store.Tx, schedule string, s Slot) error {

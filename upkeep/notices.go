@@ -40,24 +40,26 @@ func mentionRequester(cfg *config.Config) runs.EndHook {
 
 // countFailures is the EndHook that counts the consecutive failures of a schedule, announces its recovery, and records its last
 // success.
-func countFailures(tx store.Tx, r *runs.Run) error {
-	if r.By.Source != runs.FromSchedule || r.State == runs.Cancelled { // A cancellation isn't a failure.
-		return nil
-	}
-	s, ok, err := runs.Schedules.Get(tx, r.By.ID)
-	// A run doesn't count if the schedule's command changed while it was open.
-	if earlier := r.Asked.Before(s.From) && r.Ended.After(s.From); err != nil || !ok || earlier {
-		return err
-	}
-	if r.State == runs.Succeeded {
-		if s.Failing != "" {
-			err = runs.Tell(tx, runs.Outgoing{Kind: runs.TellNotice, Run: r.ID})
+func countFailures(cfg *config.Config) runs.EndHook {
+	return func(tx store.Tx, r *runs.Run) error {
+		if r.By.Source != runs.FromSchedule || r.State == runs.Cancelled { // A cancellation isn't a failure.
+			return nil
 		}
-		s.Failing, s.Failures, s.Good = "", 0, r.Ended.UTC().Round(0)
-	} else if s.Failures++; s.Failing == "" {
-		s.Failing = r.ID
+		s, ok, err := runs.Schedules.Get(tx, cfg.ScheduleKey(r.By.ID, r.Request.Cluster))
+		// A run doesn't count if the schedule's command changed while it was open.
+		if earlier := r.Asked.Before(s.From) && r.Ended.After(s.From); err != nil || !ok || earlier {
+			return err
+		}
+		if r.State == runs.Succeeded {
+			if s.Failing != "" {
+				err = runs.Tell(tx, runs.Outgoing{Kind: runs.TellNotice, Run: r.ID})
+			}
+			s.Failing, s.Failures, s.Good = "", 0, r.Ended.UTC().Round(0)
+		} else if s.Failures++; s.Failing == "" {
+			s.Failing = r.ID
+		}
+		return errors.Join(err, runs.Schedules.Put(tx, s.Name, s))
 	}
-	return errors.Join(err, runs.Schedules.Put(tx, s.Name, s))
 }
 
 // reminded holds when the approvers of a request were reminded.

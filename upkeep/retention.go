@@ -95,7 +95,7 @@ func (u *Upkeep) pruneRest(ctx context.Context, now, limit time.Time) error {
 		update(func(tx store.Tx) error { return runs.ForgetBackups(tx, limit, pruneAtOnce) }),
 	}
 	for _, s := range u.cfg.Schedules {
-		bad = append(bad, update(func(tx store.Tx) error { return runs.ForgetSlots(tx, s.Name, keepSlots, 10*pruneAtOnce) }))
+		bad = append(bad, update(func(tx store.Tx) error { return runs.ForgetSlots(tx, s.Key(), keepSlots, 10*pruneAtOnce) }))
 	}
 	return errors.Join(bad...)
 }

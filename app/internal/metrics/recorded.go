@@ -47,9 +47,9 @@ var (
 	approvals       = desc("approvals_waiting", "Requests that wait for an approver.", "cluster")
 	approvalAge     = desc("approval_age_seconds", "How long the oldest of the requests has waited for an approver; 0 if none waits.", "cluster")
 
-	scheduleAge      = desc("schedule_success_age_seconds", "Time since a run of the schedule succeeded; absent before the first.", "schedule")
-	scheduleFailures = desc("schedule_failures", "How many runs of the schedule have failed in a row.", "schedule")
-	scheduleMissed   = desc("schedule_missed_total", "Scheduled times that alsbot missed because it was down or late. Restarts don't reset it.", "schedule")
+	ofSchedule = newScheduleDescs("schedule")
+	// The members of a schedule on a group have one more label. Describe leaves them out, because it allows one set of labels for a name.
+	ofMember = newScheduleDescs("schedule", "cluster")
 
 	backupAge    = desc("backup_age_seconds", "Age of the last verified backup; absent if there is none.", "cluster")
 	backupMax    = desc("backup_max_age_seconds", "The age that the config allows (`backup.max_age`).", "cluster")
@@ -69,10 +69,23 @@ var (
 	storeSize  = desc("store_bytes", "Size of the store's database, without the output of runs.")
 )
 
+// scheduleDescs describes the metrics of a schedule.
+type scheduleDescs struct{ age, failures, missed *prometheus.Desc }
+
+func newScheduleDescs(labels ...string) scheduleDescs {
+	return scheduleDescs{
+		age:      desc("schedule_success_age_seconds", "Time since a run of the schedule succeeded; absent before the first.", labels...),
+		failures: desc("schedule_failures", "How many runs of the schedule have failed in a row.", labels...),
+		missed: desc("schedule_missed_total", "Scheduled times that alsbot missed because it was down or late. Restarts don't reset it.",
+			labels...),
+	}
+}
+
 // Describe implements prometheus.Collector.
 func (recorded) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
-		runsOpen, runsUnreachable, queueWaiting, queueLost, approvals, approvalAge, scheduleAge, scheduleFailures, scheduleMissed,
+		runsOpen, runsUnreachable, queueWaiting, queueLost, approvals, approvalAge,
+		ofSchedule.age, ofSchedule.failures, ofSchedule.missed,
 		backupAge, backupMax, backupLevel, backupSize, backupCopies, watched, health, healthAge, coreUnreachable,
 		outboxRows, outboxAge, storeSize,
 	} {
@@ -92,7 +105,7 @@ func (c recorded) Collect(ch chan<- prometheus.Metric) {
 			err = errors.Join(err, s.cluster(tx, cl), s.queue(tx, cl.Name))
 		}
 		for _, sched := range c.cfg.Schedules {
-			err = errors.Join(err, s.schedule(tx, sched.Name))
+			err = errors.Join(err, s.schedule(tx, sched))
 		}
 		return err
 	})
@@ -161,13 +174,17 @@ func (s scrape) outbox(tx store.Tx) error {
 	return err
 }
 
-func (s scrape) schedule(tx store.Tx, name string) error {
-	known, _, err := runs.Schedules.Get(tx, name)
-	if !known.Good.IsZero() && known.Good.Sub(s.now) < time.Minute { // A time in the future comes from a wrong clock, and has no age.
-		s.gauge(scheduleAge, s.since(known.Good), name)
+func (s scrape) schedule(tx store.Tx, sched config.Schedule) error {
+	of, labels := ofSchedule, []string{sched.Name}
+	if sched.IsMember() {
+		of, labels = ofMember, []string{sched.Name, sched.Cluster}
 	}
-	s.gauge(scheduleFailures, float64(known.Failures), name)
-	s.ch <- prometheus.MustNewConstMetric(scheduleMissed, prometheus.CounterValue, float64(known.Missed), name)
+	known, _, err := runs.Schedules.Get(tx, sched.Key())
+	if !known.Good.IsZero() && known.Good.Sub(s.now) < time.Minute { // A time in the future comes from a wrong clock, and has no age.
+		s.gauge(of.age, s.since(known.Good), labels...)
+	}
+	s.gauge(of.failures, float64(known.Failures), labels...)
+	s.ch <- prometheus.MustNewConstMetric(of.missed, prometheus.CounterValue, float64(known.Missed), labels...)
 	return err
 }
 

@@ -37,9 +37,9 @@ func (x messageIndex) find(ctx context.Context, key string) (at slackapi.Message
 	return at, ok, err
 }
 
-// lastPosted returns the digest of the answer that the run's schedule has posted last.
-func (x messageIndex) lastPosted(ctx context.Context, r runs.Run) (what string, err error) {
-	err = x.st.View(ctx, func(tx store.Tx) (err error) { what, _, err = lastAnswers.Get(tx, r.By.ID); return err })
+// lastPosted returns the digest of the answer that a schedule has posted last.
+func (x messageIndex) lastPosted(ctx context.Context, schedule string) (what string, err error) {
+	err = x.st.View(ctx, func(tx store.Tx) (err error) { what, _, err = lastAnswers.Get(tx, schedule); return err })
 	return what, err
 }
 

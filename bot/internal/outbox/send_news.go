@@ -11,7 +11,7 @@ import (
 	"alsbot/store"
 )
 
-// lastAnswers holds, by the name of a schedule, the digest of the answer that the schedule has posted last.
+// lastAnswers holds, by the key of a schedule, the digest of the answer that the schedule has posted last.
 var lastAnswers = store.Bucket[string]{Name: "messages.said"}
 
 // onlyNews reports whether a run belongs to a schedule that posts an answer only if it has changed. The schedule's setting can
@@ -30,7 +30,8 @@ func (s *attempt) isNews(ctx context.Context, r runs.Run, channel string) (bool,
 	if r.State != runs.Succeeded || r.Verdict == nil {
 		return r.State.Final(), nil
 	}
-	known, err := s.index.lastPosted(ctx, r)
+	schedule := s.cfg.ScheduleKey(r.By.ID, r.Request.Cluster)
+	known, err := s.index.lastPosted(ctx, schedule)
 	if err != nil {
 		return false, err
 	}
@@ -45,6 +46,6 @@ func (s *attempt) isNews(ctx context.Context, r runs.Run, channel string) (bool,
 	if answer == known && readable && r.Series == "" {
 		return false, nil
 	}
-	s.msg.inTx = func(tx store.Tx) error { return lastAnswers.Put(tx, r.By.ID, answer) }
+	s.msg.inTx = func(tx store.Tx) error { return lastAnswers.Put(tx, schedule, answer) }
 	return true, nil
 }

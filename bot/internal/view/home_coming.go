@@ -18,13 +18,18 @@ func addComing(card *card, h reply.Home, room int) {
 	}
 	card.header(headComing)
 	waiting, schedules, reasons := 0, 0, report.Reasons{}
+	listed := map[string]bool{}
 	for _, e := range h.Coming {
-		if e.Run != "" {
+		switch {
+		case e.Run != "":
 			if waiting++; waiting <= room {
 				addComingRun(card, h, e, reasons)
 			}
-		} else if schedules++; schedules <= maxHomeSchedules {
-			addComingSchedule(card, h, e, reasons)
+		case !listed[e.Schedule]: // A schedule on a group has an event for each cluster, and one entry.
+			listed[e.Schedule] = true
+			if schedules++; schedules <= maxHomeSchedules {
+				addComingSchedule(card, h, e, reasons)
+			}
 		}
 	}
 	addOmitted(card, waiting-room, "run", seeApprovals)
@@ -50,6 +55,10 @@ func addComingRun(card *card, h reply.Home, e report.Event, reasons report.Reaso
 }
 
 func addComingSchedule(card *card, h reply.Home, e report.Event, reasons report.Reasons) {
+	if e.IsMember() {
+		addGroupSchedule(card, h, e, reasons)
+		return
+	}
 	i := slices.IndexFunc(h.Schedules, func(s reply.NextRun) bool { return s.Name == e.Schedule })
 	if i < 0 {
 		return

@@ -38,7 +38,11 @@ func (rd Renderer) EndNotice(r runs.Run, asOf string) Message {
 	card := rd.newCard()
 	icon, words := runLabel(r)
 	if r.By.Source == runs.FromSchedule {
-		card.line(card.text(fmt.Sprintf(worksAgain, icon, r.By.ID, Plural(r.Nth-1, "run", "runs")) + asOf))
+		on := ""
+		if r.Request.Cluster != "" {
+			on = " on @" + r.Request.Cluster
+		}
+		card.line(card.text(fmt.Sprintf(worksAgain, icon, r.By.ID, on, Plural(r.Nth-1, "run", "runs")) + asOf))
 		return card.finish(fallbackText(r))
 	}
 	line := []span{user(r.By.ID), card.text(fmt.Sprintf(" %s %s: ", icon, words)), card.code(Shorten(r.Text, maxLine))}

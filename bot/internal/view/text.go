@@ -203,7 +203,7 @@ const (
 	cancelUnderWay       = ". alsbot is stopping the command on the node; clean-up steps still run."
 	toCancelType         = "To cancel it, type `cancel "
 	failedInARow         = "%d runs in a row without success, since run `%s`."
-	worksAgain           = "%s Schedule `%s` works again, after %s without success."
+	worksAgain           = "%s Schedule `%s` works again%s, after %s without success."
 	approvalRequested    = "Approval requested"
 	approvalNotRequested = "Couldn't request approval: "
 	runWaits             = ". The run is waiting"

@@ -1,9 +1,7 @@
 package builtin
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -34,6 +32,7 @@ var scheduleParam = []als.Param{{Name: "NAME", Kind: als.KindName, Names: als.Na
 var scheduleRunCommand = definition{instead: call.runSchedule, effect: als.Change, op: als.Operation{
 	Name:    "schedule run",
 	Summary: "run a schedule's command now",
+	Detail:  "For a schedule on a group, this requests the command on that group. To run it on one cluster, name the cluster.",
 	Listing: als.Listing{Topic: als.TopicSchedules, Rank: 20, Text: "run a schedule now"},
 	Example: "schedule run nightly-backup",
 	Params:  scheduleParam,
@@ -42,6 +41,7 @@ var scheduleRunCommand = definition{instead: call.runSchedule, effect: als.Chang
 var schedulePauseCommand = definition{reply: call.pauseSchedule, effect: als.Change, op: als.Operation{
 	Name:    "schedule pause",
 	Summary: "pause a schedule",
+	Detail:  "A schedule on a group pauses on all its clusters. To pause it on one cluster, name the cluster.",
 	Listing: als.Listing{Topic: als.TopicSchedules, Rank: 30, Text: "pause a schedule"},
 	Example: "schedule pause nightly-backup",
 	Params:  scheduleParam,
@@ -56,7 +56,7 @@ var scheduleResumeCommand = definition{reply: call.resumeSchedule, effect: als.C
 }}
 
 func (c call) listSchedules(ctx context.Context) (reply.Answer, error) {
-	seen, err := c.Rights.Visible(ctx, c.By, c.req.Cluster)
+	seen, err := c.clusters(ctx)
 	if err != nil {
 		return reply.Answer{}, err
 	}
@@ -72,7 +72,7 @@ func (c call) listSchedules(ctx context.Context) (reply.Answer, error) {
 		return err
 	})
 	for _, s := range c.Config.Broken {
-		if c.Rights.Shows(seen, s.Cluster) {
+		if c.Config.ScheduleWithin(s.Schedule, c.Rights.Showing(seen)) {
 			todo = append(todo, s.Says())
 		}
 	}
@@ -83,22 +83,26 @@ func (c call) listSchedules(ctx context.Context) (reply.Answer, error) {
 	return t.answer(strings.Join(slices.Concat(nextSchedule(coming), todo, skippedSchedules(coming)), "\n")), err
 }
 
-// scheduleRows adds a row for each coming schedule to a table. It returns what to do about those that didn't run the last time.
+// scheduleRows adds a row for each coming schedule to a table. The clusters of a schedule on a group share a row if their next time
+// is the same. It returns what to do about the schedules that didn't run the last time.
 func (h *Handler) scheduleRows(tx store.Tx, t *table, coming []report.Event) (todo []string, err error) {
-	byName := map[string]config.Schedule{}
-	for _, s := range h.Config.Schedules {
-		byName[s.Name] = s
-	}
-	for _, e := range coming {
-		s := byName[e.Schedule]
-		last, complaint, err := h.lastTime(tx, s, e.At.Location())
+	for _, line := range report.Fold(coming) {
+		s := h.Config.Schedules[h.Config.ScheduleOn(line.Schedule, line.Cluster)]
+		var last lastResult
+		command := schedule.CommandOf(s)
+		if len(line.Clusters) > 1 {
+			last.cell, last.complaint, err = h.lastTimes(tx, line)
+			command = s.Command + " " + report.NamePart(h.Config, s.Group, line.Clusters)
+		} else {
+			last, err = h.lastTime(tx, s, line.At.Location())
+		}
 		if err != nil {
 			return nil, err
 		}
-		if complaint != "" && !e.Paused {
-			todo = append(todo, complaint)
+		if last.complaint != "" && !line.Paused {
+			todo = append(todo, last.complaint)
 		}
-		t.row(s.Name, s.Cron+" "+s.Timezone, nextCell(e), last, schedule.CommandOf(s))
+		t.row(s.Name, s.Cron+" "+s.Timezone, nextCell(line.Event), last.cell, command)
 	}
 	return todo, nil
 }
@@ -118,49 +122,62 @@ func nextCell(e report.Event) string {
 
 // nextSchedule returns a line about the first schedule that will run, if there is one. Slack shows a time in UTC in the reader's zone.
 func nextSchedule(coming []report.Event) []string {
-	starting := report.Starting(coming)
+	starting := report.Fold(report.Starting(coming))
 	if len(starting) == 0 {
 		return nil
 	}
-	return []string{"Next: " + starting[0].Schedule + ", " + when.Full(starting[0].At.UTC()) + "."}
+	return []string{"Next: " + starting[0].Schedule + starting[0].Where() + ", " + when.Full(starting[0].At.UTC()) + "."}
 }
 
 // skippedSchedules returns a line for each schedule whose next time will be skipped. The table already shows which are paused.
 func skippedSchedules(coming []report.Event) (lines []string) {
 	reasons := report.Reasons{}
-	for _, e := range coming {
+	for _, e := range report.Fold(coming) {
 		if e.Skipped != "" && !e.Paused {
-			lines = append(lines, fmt.Sprintf("Won't start: %s, %s: %s", e.Schedule, when.Full(e.At.UTC()), reasons.Of(e)))
+			lines = append(lines, fmt.Sprintf("Won't start: %s, %s: %s", e.Schedule+e.Where(), when.Full(e.At.UTC()), reasons.Of(e.Event)))
 		}
 	}
 	return lines
 }
 
-// lastTime says in words what became of a schedule's last slot, or of a later run by hand. Unless that ran, complaint says what to do.
-func (h *Handler) lastTime(tx store.Tx, s config.Schedule, zone *time.Location) (last, complaint string, err error) {
-	row, ok, err := runs.LastSlot(tx, s.Name)
+// lastResult is what became of a schedule's last slot, or of a later run by hand.
+type lastResult struct {
+	result    string // the state of the run, or the outcome of a slot without one
+	cell      string // the result with its time and its run
+	complaint string // what to do, if the slot didn't run
+}
+
+const (
+	resultNever = "never"
+	resultGood  = string(runs.Succeeded)
+)
+
+// lastTime returns the last result of a schedule, with times in a zone.
+func (h *Handler) lastTime(tx store.Tx, s config.Schedule, zone *time.Location) (last lastResult, err error) {
+	row, ok, err := runs.LastSlot(tx, s.Key())
 	if err != nil {
-		return "", "", err
+		return last, err
 	}
 	if r, found, err := h.lastByHand(tx, s, row.At); found || err != nil {
-		return fmt.Sprintf("%s %s %s, by %s", r.Asked.In(zone).Format(reply.TimeLayout), strings.ReplaceAll(string(r.State), "_", " "),
-			r.ID,
-			r.By.Name()), "", err
+		last.result = strings.ReplaceAll(string(r.State), "_", " ")
+		last.cell = fmt.Sprintf("%s %s %s, by %s", r.Asked.In(zone).Format(reply.TimeLayout), last.result, r.ID, r.By.Name())
+		return last, err
 	}
 	if !ok {
-		return "never", "", nil
+		return lastResult{result: resultNever, cell: resultNever}, nil
 	}
-	became := string(row.Outcome)
+	last.result = string(row.Outcome)
 	if row.Run != "" {
 		var r runs.Run
-		if r, ok, err = runs.Get(tx, row.Run); ok {
-			became = strings.ReplaceAll(string(r.State), "_", " ")
+		if r, ok, err = runs.Head(tx, row.Run); ok {
+			last.result = strings.ReplaceAll(string(r.State), "_", " ")
 		}
 	}
 	if row.Outcome != runs.SlotRan {
-		complaint = schedule.MissedText(row, s.Name, zone, 0)
+		last.complaint = schedule.MissedText(row, s.Key(), zone, 0)
 	}
-	return fmt.Sprintf("%s %s %s", row.At.In(zone).Format(reply.TimeLayout), became, row.Run), complaint, err
+	last.cell = fmt.Sprintf("%s %s %s", row.At.In(zone).Format(reply.TimeLayout), last.result, row.Run)
+	return last, err
 }
 
 // maxRunsSearchedByHand is how many runs lastByHand reads at most, because Slack waits only three seconds for the list.
@@ -190,11 +207,18 @@ func (h *Handler) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (l
 	return last, found, err
 }
 
-// runSchedule returns a schedule's command, to be requested by the person who typed `schedule run`.
+// runSchedule returns a schedule's command, to be requested by the person who typed `schedule run`. For several members of a
+// schedule, that is the command on their group.
 func (c call) runSchedule(ctx context.Context) (command string, err error) {
-	s, err := c.visibleSchedule(ctx)
+	meant, err := c.visibleSchedules(ctx)
 	if err != nil {
 		return "", err
+	}
+	s := meant[0]
+	if len(meant) > 1 {
+		if s.Cluster, err = c.groupToRun(meant); err != nil {
+			return "", err
+		}
 	}
 	if r, err := policy.ScheduledRun(c.Config, c.Commands, s); err == nil {
 		return c.insteadOf(r.Request), nil
@@ -202,99 +226,31 @@ func (c call) runSchedule(ctx context.Context) (command string, err error) {
 	return schedule.CommandOf(s), nil
 }
 
-func (c call) pauseSchedule(ctx context.Context) (reply.Answer, error) {
-	return c.setPaused(ctx, true)
-}
-
-func (c call) resumeSchedule(ctx context.Context) (reply.Answer, error) {
-	return c.setPaused(ctx, false)
-}
-
-// visibleSchedule returns the schedule that a command names, if the person may see its cluster. Others are told that there is no
-// such schedule.
-func (c call) visibleSchedule(ctx context.Context) (config.Schedule, error) {
+// visibleSchedules returns the schedule that a command names, if the person may see its cluster. Others are told that there is no
+// such schedule. Of a schedule on a group, it returns the members that the person may see and that the call means.
+func (c call) visibleSchedules(ctx context.Context) (meant []config.Schedule, err error) {
 	name := c.req.Arg(0)
-	seen, err := c.Rights.Visible(ctx, c.By, c.req.Cluster)
+	seen, err := c.clusters(ctx)
 	if err != nil {
-		return config.Schedule{}, err
+		return nil, err
 	}
 	var names []string
 	for _, s := range c.Config.Schedules {
-		if !c.Rights.Shows(seen, s.Cluster) {
-			continue
+		switch {
+		case !c.Config.ScheduleWithin(s, c.Rights.Showing(seen)):
+		case s.Name == name:
+			meant = append(meant, s)
+		case !slices.Contains(names, s.Name):
+			names = append(names, s.Name)
 		}
-		if s.Name == name {
-			return s, nil
-		}
-		names = append(names, s.Name)
+	}
+	if len(meant) > 0 {
+		return meant, nil
 	}
 	where := ""
-	if c.req.Cluster != "" {
-		where = " of @" + c.req.Cluster
+	if c.named() != "" {
+		where = " of @" + c.named()
 	}
 	next := als.Advice{Text: als.DidYouMean(name, names)}.Or(als.Advise("To see them, type %s", als.Typed("schedule list")))
-	return config.Schedule{}, &als.Refusal{Text: fmt.Sprintf("There is no schedule %s%s", als.Code(name), where), Next: next}
-}
-
-// setPaused pauses a schedule or resumes it. The store keeps that, so it
-// survives a restart.
-func (c call) setPaused(ctx context.Context, stop bool) (reply.Answer, error) {
-	s, err := c.visibleSchedule(ctx)
-	if err == nil {
-		err = c.Rights.RequireRole(ctx, c.By, reply.Operator, s.Cluster)
-	}
-	if err != nil {
-		return reply.Answer{}, err
-	}
-	var ans reply.Answer
-	err = c.Store.Update(ctx, func(tx store.Tx) error {
-		st, ok, err := runs.Schedules.Get(tx, s.Name)
-		if err != nil {
-			return err
-		}
-		if !ok {
-			return &als.Refusal{Text: fmt.Sprintf("Schedule %s hasn't started yet", s.Name), Next: als.Advise("Try again in a moment")}
-		}
-		if (st.Paused != nil) == stop {
-			ans = reply.Answer{Text: unchangedText(st, stop)}
-			return nil
-		}
-		action := "resumed"
-		st.Paused = nil
-		ans = reply.Answer{Text: fmt.Sprintf("Schedule %s resumed by %s. To see its next run, type `schedule list`.", s.Name, c.By.Name()),
-			Public: true}
-		if stop {
-			action = "paused"
-			st.Paused = &runs.Decision{By: c.By, At: time.Now().UTC().Round(0)}
-			ans.Text = fmt.Sprintf("Schedule %s paused by %s. It won't run until someone types `schedule resume %s`.", s.Name,
-				c.By.Name(), s.Name)
-			if st.Run != "" {
-				state, goesOn, bad := runs.ActiveState(tx, st.Run)
-				if goesOn {
-					ans.Text += fmt.Sprintf(" Run %s, which it has already requested, isn't paused (%s). To stop it, type `cancel %s`.",
-						st.Run,
-						strings.ReplaceAll(string(state), "_", " "), st.Run)
-				}
-				err = errors.Join(err, bad)
-			}
-		}
-		cluster, _ := c.Config.Cluster(s.Cluster)
-		if reports := cmp.Or(s.Channel, cluster.Channel); reports != "" { // Tell the channel whose reports stop or resume.
-			ans.Public = false
-			err = errors.Join(err, runs.Tell(tx,
-				runs.Outgoing{Kind: runs.TellChannel, Cluster: s.Cluster, Origin: runs.Origin{Channel: reports}, Text: ans.Text}))
-		}
-		return errors.Join(err, runs.Schedules.Put(tx, s.Name, st),
-			runs.Note(tx, runs.Entry{By: c.By, Action: action, Cluster: s.Cluster, Detail: "schedule " + s.Name}))
-	})
-	return ans, err
-}
-
-// unchangedText answers a pause or a resume that changes nothing.
-func unchangedText(s runs.Schedule, paused bool) string {
-	if paused {
-		return fmt.Sprintf("Schedule %s was already paused by %s. To resume it, type `schedule resume %s`.", s.Name, s.Paused.By.Name(),
-			s.Name)
-	}
-	return fmt.Sprintf("Schedule %s isn't paused. To see its next run, type `schedule list`.", s.Name)
+	return nil, &als.Refusal{Text: fmt.Sprintf("There is no schedule %s%s", als.Code(name), where), Next: next}
 }

@@ -155,14 +155,14 @@ func lastSeen(r runs.Run, s runs.StepRecord) time.Time {
 // slotsOf counts what became of the scheduled times.
 func (rp *Reporter) slotsOf(ctx context.Context, tx store.Tx, d *report.Daily, covered func(string) bool) error {
 	for _, s := range rp.Config.Schedules {
-		if !covered(s.Cluster) {
+		if !rp.Config.ScheduleWithin(s, covered) {
 			continue
 		}
 		at, err := timetable.Parse(s.Cron, s.Timezone)
 		if err != nil {
 			return err
 		}
-		st, ok, err := runs.Schedules.Get(tx, s.Name)
+		st, ok, err := runs.Schedules.Get(tx, s.Key())
 		if err != nil {
 			return err
 		}
@@ -170,10 +170,10 @@ func (rp *Reporter) slotsOf(ctx context.Context, tx store.Tx, d *report.Daily, c
 			continue
 		}
 		if st.Paused != nil {
-			d.Slots.Paused = append(d.Slots.Paused, s.Name)
+			d.Slots.Paused = append(d.Slots.Paused, s.Key())
 		}
 		since := slices.MaxFunc([]time.Time{st.Since, d.From}, time.Time.Compare)
-		if err := d.Count(tx, s.Name, since); err != nil {
+		if err := d.Count(tx, s.Key(), since); err != nil {
 			return err
 		}
 		times, more := timetable.Between(ctx, at, since.Add(-time.Nanosecond), d.To.Add(-time.Nanosecond))

@@ -2,6 +2,7 @@
 package forms
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -104,8 +105,10 @@ func (b *Builder) commandsOf(f *reply.Form, seen, within access.Clusters) als.Ca
 
 // fillForm adds what the store knows of the chosen cluster.
 func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights, seen access.Clusters) error {
+	offered := map[string]bool{}
 	for _, s := range cfg.Schedules {
-		if rs.Shows(seen, s.Cluster) {
+		if cfg.ScheduleWithin(s, rs.Showing(seen)) && !offered[s.Name] {
+			offered[s.Name], s.Cluster = true, cmp.Or(s.Group, s.Cluster)
 			addChoice(f, als.NamesSchedule, s.Name, s.Name+": "+schedule.CommandOf(s))
 		}
 	}

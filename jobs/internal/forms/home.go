@@ -112,12 +112,12 @@ func (b *Builder) homeRuns(tx store.Tx, by runs.Principal, seen access.Clusters,
 func schedulesIn(cfg *config.Config, coming []report.Event) (next []reply.NextRun) {
 	commands := map[string]string{}
 	for _, s := range cfg.Schedules {
-		commands[s.Name] = schedule.CommandOf(s)
+		commands[s.Name+" @"+s.Cluster] = schedule.CommandOf(s)
 	}
 	for _, e := range coming {
 		if e.Schedule != "" {
-			next = append(next, reply.NextRun{Name: e.Schedule, Command: commands[e.Schedule], Cluster: e.Cluster, Next: e.At,
-				Paused: e.Paused})
+			next = append(next, reply.NextRun{Name: e.Schedule, Command: commands[e.Schedule+" @"+e.Cluster], Cluster: e.Cluster,
+				Next: e.At, Paused: e.Paused})
 		}
 	}
 	slices.SortStableFunc(next, func(a, b reply.NextRun) int { return trueFirst(b.Paused, a.Paused) })

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -43,7 +44,7 @@ func (p Rules) ScheduleOf(r runs.Run) int {
 	if r.By.Source != runs.FromSchedule {
 		return -1
 	}
-	return p.Config.ScheduleIndex(r.By.ID)
+	return p.Config.ScheduleOn(r.By.ID, r.Request.Cluster)
 }
 
 // producesBackup reports whether a run is a procedure that produces a file. One that also restarts or destroys
@@ -71,18 +72,25 @@ func ScheduledRun(cfg *config.Config, all als.Catalogue, s config.Schedule) (run
 			"remove the schedule and request it in Slack", s.Command)
 	case len(req.Plain().Flags) < len(req.Flags):
 		return runs.Run{}, fmt.Errorf("a schedule starts by its cron line, without approval: write %q", als.Command(req.Plain()))
-	case req.Cluster != "" && req.Cluster != s.Cluster:
+	case req.Cluster != "" && req.Cluster != s.Cluster && req.Cluster != s.Group:
 		return runs.Run{}, fmt.Errorf("%q names @%s, but the schedule's cluster is %s: leave @%s out", s.Command, req.Cluster,
-			s.Cluster, req.Cluster)
+			cmp.Or(s.Group, s.Cluster), req.Cluster)
 	}
 	req.Cluster = s.Cluster
+	var members []runs.Member
+	if s.Group != "" && !s.IsMember() { // The daily report on a group is one run.
+		req.Group = s.Group
+		for _, name := range cfg.ClustersOf(s) {
+			members = append(members, runs.Member{Cluster: name, Command: als.Command(als.Request{Operation: req.Operation, Cluster: name})})
+		}
+	}
 	effect := op.Effect(req)
 	if effect == als.Destroy && !op.Scratch && !req.Dry {
 		return runs.Run{}, fmt.Errorf("%q can destroy data, so it can't be scheduled: remove the schedule and request it in Slack",
 			s.Command)
 	}
 	return runs.Run{
-		Text: als.Command(req), Request: req, Effect: effect, State: runs.Planned,
+		Text: als.Command(req), Request: req, Effect: effect, State: runs.Planned, Members: members,
 		By: runs.Principal{Source: runs.FromSchedule, ID: s.Name}, Origin: runs.Origin{Channel: s.Channel},
 	}, nil
 }

@@ -49,7 +49,7 @@ func (q *Manager) Coming(tx store.Tx, shown func(cluster string) bool) ([]report
 		waiting[e.Run] = e.Event
 	}
 	for _, s := range q.Config.Schedules {
-		if !shown(s.Cluster) {
+		if !q.Config.ScheduleWithin(s, shown) {
 			continue
 		}
 		e, err := q.comingSchedule(tx, s, waiting)
@@ -100,13 +100,13 @@ func (q *Manager) comingSchedule(tx store.Tx, s config.Schedule, waiting map[str
 	if err != nil {
 		return comingEntry{}, err
 	}
-	st, _, err := runs.Schedules.Get(tx, s.Name)
+	st, _, err := runs.Schedules.Get(tx, s.Key())
 	if err != nil {
 		return comingEntry{}, err
 	}
 	slot := times.Next(time.Now())
 	e, err := q.forecastSlot(tx, s, slot, waiting[st.Run])
-	e.What, e.Schedule, e.Cluster = s.Name+": "+s.Command, s.Name, s.Cluster
+	e.What, e.Schedule, e.Cluster, e.Group = s.Name+": "+s.Command, s.Name, s.Cluster, s.Group
 	if st.Paused != nil {
 		e.Paused, e.Skipped = true, "paused by "+st.Paused.By.Name()
 		return e, err

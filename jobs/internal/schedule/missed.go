@@ -61,7 +61,7 @@ func (sc *Scheduler) reportMissed(tx store.Tx, s config.Schedule, zone *time.Loc
 	if row.Outcome == runs.SlotRan || paused || row.Frozen {
 		return nil
 	}
-	text := MissedText(row, s.Name, zone, n-1)
+	text := MissedText(row, s.Key(), zone, n-1)
 	err := runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: s.Cluster, Origin: runs.Origin{Channel: s.Channel}, Text: text})
 	if row.Outcome == runs.SlotMissed {
 		err = errors.Join(err, runs.Notify(tx, runs.Notification{Cluster: s.Cluster, Text: text},

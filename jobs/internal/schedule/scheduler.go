@@ -3,6 +3,7 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -117,23 +118,30 @@ func (sc *Scheduler) Run(ctx context.Context) error {
 func (sc *Scheduler) registerSchedules(ctx context.Context) ([]*timer, error) {
 	now := time.Now().UTC().Round(0)
 	if err := sc.Store.Update(ctx, func(tx store.Tx) error {
+		stored, err := storedSchedules(tx)
+		if err = errors.Join(err, sc.moveRecords(tx, stored)); err != nil {
+			return err
+		}
 		for _, s := range sc.Config.Schedules {
-			known, ok, err := runs.Schedules.Get(tx, s.Name)
+			known, ok, err := runs.Schedules.Get(tx, s.Key())
 			if err != nil {
 				return err
 			}
 			before := known
+			if !ok || known.Gone {
+				known.Paused = cmp.Or(known.Paused, commonPause(stored[s.Name]))
+			}
 			if known.Command != "" && known.Command != CommandOf(s) {
 				known.Failing, known.Failures, known.Good, known.From = "", 0, time.Time{}, now
 			}
 			known.Command = CommandOf(s)
 			if line := cronLineOf(s); !ok || known.Gone || known.Line != line {
-				known.Name, known.Line, known.Since, known.Last, known.Gone = s.Name, line, now, now, false
+				known.Name, known.Line, known.Since, known.Last, known.Gone = s.Key(), line, now, now, false
 			}
 			if known == before {
 				continue
 			}
-			if err := runs.Schedules.Put(tx, s.Name, known); err != nil {
+			if err := runs.Schedules.Put(tx, s.Key(), known); err != nil {
 				return err
 			}
 		}
@@ -169,7 +177,7 @@ func (sc *Scheduler) timers() ([]*timer, error) {
 func (sc *Scheduler) markRemoved(tx store.Tx) error {
 	present := map[string]bool{}
 	for _, s := range sc.Config.Schedules {
-		present[s.Name] = true
+		present[s.Key()] = true
 	}
 	var gone []runs.Schedule
 	err := runs.Schedules.Scan(tx, store.Range{}, func(name string, s runs.Schedule) bool {
@@ -187,8 +195,8 @@ func (sc *Scheduler) markRemoved(tx store.Tx) error {
 
 // CommandOf returns a schedule's command as a person would type it.
 func CommandOf(s config.Schedule) string {
-	if s.Cluster == "" {
-		return s.Command
+	if where := cmp.Or(s.Cluster, s.Group); where != "" {
+		return s.Command + " @" + where
 	}
-	return s.Command + " @" + s.Cluster
+	return s.Command
 }

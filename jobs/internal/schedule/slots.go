@@ -64,7 +64,7 @@ func (sc *Scheduler) settleDue(ctx context.Context, timers []*timer) {
 	failed := map[*timer]error{}
 	for _, d := range all {
 		if err := d.err; err != nil && ctx.Err() == nil {
-			sc.Log.Error("keeping a schedule", "schedule", d.schedule.Name, "error", err)
+			sc.Log.Error("keeping a schedule", "schedule", d.schedule.Key(), "error", err)
 			failed[d.timer] = err
 		}
 	}
@@ -77,7 +77,7 @@ func (sc *Scheduler) settleDue(ctx context.Context, timers []*timer) {
 func (sc *Scheduler) findDue(ctx context.Context, s config.Schedule, t *timer, now time.Time) *dueSlots {
 	d := &dueSlots{schedule: s, timer: t}
 	d.err = sc.Store.View(ctx, func(tx store.Tx) error {
-		known, _, err := runs.Schedules.Get(tx, s.Name)
+		known, _, err := runs.Schedules.Get(tx, s.Key())
 		d.last = known.Last
 		return err
 	})
@@ -123,7 +123,7 @@ func (sc *Scheduler) settleSlots(ctx context.Context, d *dueSlots, now time.Time
 	}
 	err := sc.Store.Update(ctx, func(tx store.Tx) error {
 		id = ""
-		st, ok, err := runs.Schedules.Get(tx, s.Name)
+		st, ok, err := runs.Schedules.Get(tx, s.Key())
 		if err != nil || !ok || !st.Last.Equal(d.last) {
 			return err // Somebody else has settled them.
 		}
@@ -172,7 +172,7 @@ func (sc *Scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t 
 		if i == 0 {
 			row.More = more
 		}
-		if err := runs.PutSlot(tx, s.Name, row); err != nil {
+		if err := runs.PutSlot(tx, s.Key(), row); err != nil {
 			return "", err
 		}
 	}
@@ -188,7 +188,7 @@ func (sc *Scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t 
 	}
 	return last.Run, errors.Join(
 		sc.reportMissed(tx, s, t.at.Zone, last, st.Paused != nil, len(times)+more),
-		runs.PutSlot(tx, s.Name, last), runs.Schedules.Put(tx, s.Name, st))
+		runs.PutSlot(tx, s.Key(), last), runs.Schedules.Put(tx, s.Key(), st))
 }
 
 // decideSlot decides what becomes of a slot that has come.
@@ -223,7 +223,7 @@ func (sc *Scheduler) decideSlot(tx store.Tx, s config.Schedule, st runs.Schedule
 			return row, nil
 		}
 	}
-	if r.ID, err = runs.SlotID(tx, s.Name, at); err != nil {
+	if r.ID, err = runs.SlotID(tx, s.Key(), at); err != nil {
 		return row, err
 	}
 	r.Slot, r.Asked = row.At, now.UTC().Round(0)
@@ -234,10 +234,5 @@ func (sc *Scheduler) decideSlot(tx store.Tx, s config.Schedule, st runs.Schedule
 	if _, ok, err := runs.Get(tx, r.ID); ok || err != nil {
 		return row, err
 	}
-	err = sc.Queues.Create(tx, &r)
-	if s.Ping != "" {
-		err = errors.Join(err, runs.Notify(tx, runs.Notification{Signal: runs.SignalStart, Run: r.ID, Cluster: s.Cluster,
-			Text: "Started: " + r.Text + ", run " + r.ID}, runs.PingOf(s.Name)))
-	}
-	return row, err
+	return row, errors.Join(sc.Queues.Create(tx, &r), sc.pingStart(tx, s, r))
 }

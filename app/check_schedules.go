@@ -1,0 +1,49 @@
+package app
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/config"
+	"alsbot/jobs"
+)
+
+// schedules reports the mistakes in schedules, and prints the next times of the others. A schedule on a group gets a line for each
+// time zone of its clusters.
+func (c *checker) schedules(cfg *config.Config) {
+	for _, b := range cfg.Broken {
+		c.bad("schedules "+b.Name, errors.New(b.String()))
+	}
+	for _, entry := range cfg.SchedulesAsWritten() {
+		members := slices.DeleteFunc(slices.Clone(cfg.Schedules), func(s config.Schedule) bool { return s.Name != entry.Name })
+		what, command := "schedules "+entry.Name, jobs.CommandOf(entry)
+		told := map[string]bool{}
+		for _, s := range members {
+			if !told[s.Timezone] {
+				c.say("ok", what, "`%s` runs next on %s, %s time%s", command, strings.Join(jobs.NextTimes(s, time.Now(), 3), ", "),
+					s.Timezone, membersIn(members, s.Timezone))
+			}
+			told[s.Timezone] = true
+		}
+		if len(members) > 1 && slices.ContainsFunc(members, func(s config.Schedule) bool { return jobs.Restarts(cfg, s) }) {
+			c.say("warn", what, "`%s` can restart services, and starts on all %d clusters at once, unless their zones or windows differ. "+
+				"A failure on one doesn't stop the others. To take one at a time, give each cluster a schedule", command, len(members))
+		}
+	}
+}
+
+// membersIn names the clusters on which a schedule on a group uses a time zone. It returns "" for any other schedule.
+func membersIn(members []config.Schedule, zone string) string {
+	var names []string
+	for _, s := range members {
+		if s.IsMember() && s.Timezone == zone {
+			names = append(names, "@"+s.Cluster)
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return ", on " + strings.Join(names, ", ")
+}

@@ -1,0 +1,97 @@
+package config
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Load turns a schedule that names a group into one schedule for each cluster of the group. These members share their name, and
+// each has its own records in the store. The daily report on a group stays one schedule.
+
+// IsMember reports whether the schedule is one cluster's part of a schedule on a group.
+func (s Schedule) IsMember() bool { return s.Group != "" && s.Cluster != "" }
+
+// Key returns the name under which the store keeps the schedule. People can type it too: a member's key is `nightly @prod-eu`.
+func (s Schedule) Key() string {
+	if s.IsMember() {
+		return s.Name + " @" + s.Cluster
+	}
+	return s.Name
+}
+
+// Expand returns the schedules that one entry of the config stands for.
+func (c *Config) Expand(s Schedule) (all []Schedule) {
+	members, isGroup := c.Group(s.Cluster)
+	if !isGroup || len(members) == 0 {
+		return []Schedule{s}
+	}
+	if s.Daily() {
+		s.Cluster, s.Group, s.Timezone = "", s.Cluster, cmp.Or(s.Timezone, members[0].Zone, "UTC")
+		if s.Group == GroupAll { // The report without a cluster already covers all.
+			s.Group = ""
+		}
+		return []Schedule{s}
+	}
+	for _, m := range members {
+		one := s
+		one.Cluster, one.Group, one.Timezone = m.Name, s.Cluster, cmp.Or(s.Timezone, m.Zone, "UTC")
+		all = append(all, one)
+	}
+	return all
+}
+
+// SchedulesAsWritten undoes Expand: it returns one schedule for each entry of the config. Timezone is empty if the members' differ.
+func (c *Config) SchedulesAsWritten() (all []Schedule) {
+	for _, s := range c.Schedules {
+		if last := len(all) - 1; s.IsMember() && last >= 0 && all[last].Name == s.Name {
+			if all[last].Timezone != s.Timezone {
+				all[last].Timezone = ""
+			}
+			continue
+		}
+		s.Cluster, s.Group = cmp.Or(s.Group, s.Cluster), ""
+		all = append(all, s)
+	}
+	return all
+}
+
+// ScheduleOn returns the position in Schedules of the schedule with a name, or -1 if there is none. Of a schedule on a group, it
+// finds the member for a cluster.
+func (c *Config) ScheduleOn(name, cluster string) int {
+	i := c.ScheduleIndex(name)
+	if i < 0 || !c.Schedules[i].IsMember() {
+		return i
+	}
+	return slices.IndexFunc(c.Schedules, func(s Schedule) bool { return s.Name == name && s.Cluster == cluster })
+}
+
+// ScheduleKey returns the Key of the schedule to which a scheduled run on a cluster counts. A run never counts for another cluster,
+// even if the config has changed since its request.
+func (c *Config) ScheduleKey(name, cluster string) string {
+	if i := c.ScheduleIndex(name); i >= 0 && cluster != "" && (c.Schedules[i].IsMember() || c.Schedules[i].Cluster != cluster) {
+		return name + " @" + cluster
+	}
+	return name
+}
+
+// ClustersOf returns the clusters that a schedule is about. The single name "" stands for all clusters.
+func (c *Config) ClustersOf(s Schedule) (names []string) {
+	members, isGroup := c.Group(cmp.Or(s.Cluster, s.Group))
+	if !isGroup {
+		return []string{s.Cluster}
+	}
+	for _, m := range members {
+		names = append(names, m.Name)
+	}
+	return names
+}
+
+// ScheduleWithin reports whether every cluster that a schedule is about meets a condition.
+func (c *Config) ScheduleWithin(s Schedule, is func(cluster string) bool) bool {
+	return !slices.ContainsFunc(c.ClustersOf(s), func(name string) bool { return !is(name) })
+}
+
+// ScheduleCovers reports whether a schedule is about a cluster.
+func (c *Config) ScheduleCovers(s Schedule, cluster string) bool {
+	return slices.ContainsFunc(c.ClustersOf(s), func(name string) bool { return name == "" || name == cluster })
+}

@@ -1,0 +1,71 @@
+package builtin
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"alsbot/als"
+	"alsbot/config"
+	"alsbot/report"
+	"alsbot/store"
+)
+
+// This file has what `schedule list` and `schedule run` need for a schedule on a group.
+
+func clustersOfSchedules(some []config.Schedule) (names []string) {
+	for _, s := range some {
+		names = append(names, s.Cluster)
+	}
+	return names
+}
+
+// lastTimes is lastTime for several clusters of a schedule on a group. It counts the results, and names the clusters of each but
+// the good one.
+func (h *Handler) lastTimes(tx store.Tx, line report.Folded) (cell, complaint string, err error) {
+	var results, idle []string
+	on := map[string][]string{}
+	for _, cluster := range line.Clusters {
+		last, err := h.lastTime(tx, h.Config.Schedules[h.Config.ScheduleOn(line.Schedule, cluster)], line.At.Location())
+		if err != nil {
+			return "", "", err
+		}
+		if on[last.result] == nil {
+			results = append(results, last.result)
+		}
+		if on[last.result] = append(on[last.result], cluster); last.complaint != "" {
+			idle, complaint = append(idle, cluster), last.complaint
+		}
+	}
+	if len(idle) > 1 {
+		complaint = fmt.Sprintf("Schedule %s didn't run the last time on %s. To see why, type `schedule list @%s`.", line.Schedule,
+			report.NameClusters(idle), idle[0])
+	}
+	var bad, good []string
+	for _, result := range results {
+		switch {
+		case len(results) == 1 && result == resultNever:
+			return result, complaint, nil
+		case len(results) == 1 || result == resultGood:
+			good = append(good, fmt.Sprintf("%s on %s", result, als.Count(len(on[result]), "cluster")))
+		default:
+			bad = append(bad, result+" on "+report.NameClusters(on[result]))
+		}
+	}
+	return strings.Join(append(bad, good...), "; "), complaint, nil
+}
+
+// groupToRun returns the group on which `schedule run` requests the command of several members. A request takes one group, so the
+// members must be all of the schedule's group, or all of the group that the call names.
+func (c call) groupToRun(meant []config.Schedule) (string, error) {
+	own, clusters := meant[0].Group, clustersOfSchedules(meant)
+	named, _ := c.Config.Group(c.req.Group)
+	switch {
+	case c.req.Group == "" || c.req.Group == config.GroupAll || report.IsWholeGroup(c.Config, own, clusters):
+		return own, nil
+	case !slices.ContainsFunc(named, func(m config.Cluster) bool { return c.Config.ScheduleOn(meant[0].Name, m.Name) < 0 }):
+		return c.req.Group, nil
+	}
+	return "", &als.Refusal{Text: fmt.Sprintf("Nothing started: schedule %s covers only a part of @%s", meant[0].Name, c.req.Group),
+		Next: als.Advise("For one cluster, type %s", als.Typed("schedule run "+meant[0].Key()))}
+}

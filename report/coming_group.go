@@ -1,0 +1,55 @@
+package report
+
+import (
+	"fmt"
+	"strings"
+	"time"
+)
+
+// Folded is one line in a list of what is coming. For a schedule on a group, it stands for all clusters on which the same will
+// happen at the same time. Its Event is that of the first cluster.
+type Folded struct {
+	Event
+	// Clusters is nil unless the event belongs to a schedule on a group.
+	Clusters []string
+}
+
+// IsMember reports whether the event is one cluster's part of a schedule on a group.
+func (e Event) IsMember() bool { return e.Group != "" && e.Cluster != "" }
+
+// Fold joins the events of each schedule on a group that differ only in their cluster. It keeps the order.
+func Fold(events []Event) (lines []Folded) {
+	type outlook struct {
+		schedule, skipped string
+		at, resumes       time.Time
+	}
+	lineOf := map[outlook]int{}
+	for _, e := range events {
+		if !e.IsMember() {
+			lines = append(lines, Folded{Event: e})
+			continue
+		}
+		same := outlook{e.Schedule, strings.Replace(e.Skipped, "@"+e.Cluster+" is ", "each is ", 1), e.At.UTC(), e.Resumes.UTC()}
+		if e.Paused {
+			same.at = time.Time{}
+		}
+		if i, ok := lineOf[same]; ok {
+			lines[i].Clusters, lines[i].Skipped = append(lines[i].Clusters, e.Cluster), same.skipped
+		} else {
+			lineOf[same], lines = len(lines), append(lines, Folded{e, []string{e.Cluster}})
+		}
+	}
+	return lines
+}
+
+// Where returns the words that follow a schedule's name or command to say which clusters the line stands for. It is "" unless the
+// schedule is on a group.
+func (f Folded) Where() string {
+	switch len(f.Clusters) {
+	case 0:
+		return ""
+	case 1, 2:
+		return " on " + NameClusters(f.Clusters)
+	}
+	return fmt.Sprintf(" on %d clusters of @%s", len(f.Clusters), f.Group)
+}
