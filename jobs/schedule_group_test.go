@@ -61,10 +61,10 @@ func TestAScheduleOnAGroupRunsOnEachClusterByItself(t *testing.T) {
 		wantNoonRuns(t, b, "prod succeeded")
 		textHas(t, b.Say(scene.Ann, "schedule list").Text, `skipped on @fresh; succeeded on 1 cluster`, `Schedule noon @fresh skipped`)
 
-		b.Fresh.SetDown(b.Fresh.IPs()[0], true)
+		b.Fresh.SetDown(b.Fresh.Core, true)
 		b.Sleep(24 * time.Hour)
 		wantNoonRuns(t, b, "fresh failed, prod succeeded, prod succeeded")
-		b.Fresh.SetDown(b.Fresh.IPs()[0], false)
+		b.Fresh.SetDown(b.Fresh.Core, false)
 		b.Sleep(24 * time.Hour)
 		b.See("Schedule .?noon.? works again on @fresh, after 1 run")
 		textHas(t, b.Transcript(), "!works again on @prod")
