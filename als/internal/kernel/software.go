@@ -38,7 +38,9 @@ func (p Proof) Software() (all []Software) {
 
 // SortedSoftware sorts a list as text, and removes its duplicates.
 func SortedSoftware(list []Software) []Software {
-	slices.SortFunc(list, func(a, b Software) int { return slices.Compare([]string{a.Name, a.Version}, []string{b.Name, b.Version}) })
+	slices.SortFunc(list, func(a, b Software) int {
+		return slices.Compare([]string{a.Name, a.Version}, []string{b.Name, b.Version})
+	})
 	return slices.Compact(list)
 }
 
