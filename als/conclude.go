@@ -39,7 +39,8 @@ func conclude(op Operation, r Request, c Cluster, p Plan, rs Results) Verdict {
 	v = v.WithSummary()
 	v.Account = kernel.Account{}
 	if list, err := probe.ReadPatches(c, rs, probe.PatchesAfterID); err == nil {
-		v.Data.Patches = judge.CountPatches(list)
+		all, _ := judge.AllPatches(c, rs, judge.ReadingAfter) // Without that list, only the missing patches are known.
+		v.Data.Patches, v.Data.PatchInventory = judge.CountPatches(list), judge.PatchInventory(list, all)
 	}
 	if status, err := probe.ReadStatus(c, rs, probe.RolesAfterID); err == nil && probe.StatusIsComplete(c.Nodes, status) {
 		v.Data.Roles = judge.CountRoles(status)

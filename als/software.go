@@ -1,9 +1,11 @@
 package als
 
 import (
+	"alsbot/als/internal/apt"
 	"alsbot/als/internal/kernel"
 	"alsbot/als/internal/ops/patch"
 	"alsbot/als/internal/ops/system"
+	"alsbot/als/internal/prose"
 )
 
 // These types say which patches and package versions a run is about.
@@ -43,3 +45,14 @@ func ProofOf(c Cluster, p Plan, v Verdict) (proof Proof, ok bool) {
 	}
 	return proof, len(proof.Software()) > 0
 }
+
+// InstallsSoftware reports whether a request is `patch install` or `os patch`, which take --like. A procedure of that name isn't.
+func InstallsSoftware(r Request) bool {
+	return r.Definition == "" && (r.Operation == patch.Install.Name || r.Operation == system.Patch.Name)
+}
+
+// CompareVersions orders two versions of a package by dpkg's rules.
+func CompareVersions(a, b string) int { return apt.CompareVersions(a, b) }
+
+// UpToThree names up to three things, and counts the others.
+func UpToThree(names []string) string { return prose.UpToThree(names) }

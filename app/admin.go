@@ -165,6 +165,10 @@ func (ad *admin) local() http.Handler {
 		bytes, err := e.Written(r.Context(), r.PathValue("id"))
 		reply(w, bytes, err)
 	})
+	mux.HandleFunc("GET /runs/{id}/promotion", func(w http.ResponseWriter, r *http.Request) {
+		run, _, err := ad.app.ledger.Load(r.Context(), r.PathValue("id"))
+		reply(w, e.Promotion(r.Context(), run), err)
+	})
 	mux.HandleFunc("GET /known", func(w http.ResponseWriter, r *http.Request) {
 		f, err := e.Form(r.Context(), peer(r), als.Request{Cluster: r.URL.Query().Get("cluster")}, "")
 		reply(w, f.Names, err)

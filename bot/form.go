@@ -127,7 +127,7 @@ func (b *Bot) submitForm(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	if p, err := b.engine.Preview(ctx, d.Principal(), typed, d.Channel); err != nil {
 		view = b.render.PlanFailed(b.failure(d, err).Text)
 	} else {
-		view = b.render.Preview(p, d.Channel)
+		view = b.render.WithPromotion(b.engine.Promotion(ctx, p.Run)).Preview(p, d.Channel)
 	}
 	if err := b.client.UpdateView(ctx, d.ViewID, "", view); err != nil {
 		d.Logger(b.log).Warn("showing a plan in a form", "error", err)

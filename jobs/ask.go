@@ -140,6 +140,9 @@ func (e *Engine) accept(ctx context.Context, r runs.Run) (reply.Answer, error) {
 		return reply.Answer{Bad: true, Text: "Nothing started: alsbot's store accepts no new runs: " + err.Error() +
 			". Runs in progress continue. Fix the store, then try again."}, nil
 	}
+	if err := e.checkLike(ctx, r); err != nil {
+		return reply.Refused(err)
+	}
 	if err := e.queues.Admit(ctx, &r); err != nil {
 		return reply.Refused(err)
 	}

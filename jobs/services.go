@@ -28,7 +28,14 @@ func (e *Engine) MayDecide(ctx context.Context, id string, approve bool, by runs
 
 // Form returns what a form offers a person, from the store alone. req is what the person has entered so far.
 func (e *Engine) Form(ctx context.Context, by runs.Principal, req als.Request, channel string) (reply.Form, error) {
-	return e.forms.Form(ctx, by, req, channel)
+	if req.Has(als.FlagLike) { // The channel's cluster is usually the one that already has the patches.
+		channel = ""
+	}
+	f, err := e.narrowedForm(ctx, by, req, channel)
+	if err == nil && req.Has(als.FlagLike) && f.Request.Cluster != req.Cluster { // The inputs depend on the cluster.
+		return e.narrowedForm(ctx, by, f.Request, channel)
+	}
+	return f, err
 }
 
 // Preview plans a command without creating a run. A person who may not request the command gets a refusal.

@@ -70,7 +70,7 @@ func RecordReading(tx store.Tx, run string, c als.Cluster, d als.Data) (err erro
 	if d.Patches != nil {
 		record(als.SubjectPatches, d.Patches.At, als.Data{Patches: d.Patches})
 	}
-	return err
+	return errors.Join(err, recordInventories(tx, c.Name, d, source{at: time.Now().UTC().Round(0)}))
 }
 
 // RecordLook is the former name of RecordReading.

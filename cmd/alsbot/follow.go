@@ -54,7 +54,10 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 			return err
 		}
 		there = time.Now()
-		n.state(r, there)
+		asks := r.State == runs.Awaiting && n.lastState != r.State
+		if n.state(r, there); asks {
+			showPromotion(ctx, l, r, out)
+		}
 		if r.State.Final() {
 			return ended(ctx, l, r, out)
 		}

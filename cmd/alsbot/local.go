@@ -121,6 +121,7 @@ func ended(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
 		}
 	}
 	show(out, r.Next.Text)
+	showPromotion(ctx, l, r, out)
 	switch r.State {
 	case runs.Succeeded:
 		if rollcall.Covers(r) && r.Verdict.Concern { // A script that checks a group can't be expected to read every row.

@@ -69,6 +69,8 @@ func (p Problem) Explain(node string) (clause string, fix kernel.Advice) {
 		return fullDisk(node, p.Detail)
 	case "gone":
 		return "the package archive of " + node + " no longer has " + names, again
+	case "unproved":
+		return "the updates of " + node + " also need " + names + ", which is held back or wasn't part of the earlier run", again
 	case "differs":
 		return "apt on " + node + " would now do something else than was planned, with " + names, again
 	case "hold":

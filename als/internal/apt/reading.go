@@ -53,6 +53,8 @@ type Reading struct {
 	SecuritySource bool
 	Updates        []Update
 	Plan           []Package // what apt would install, sorted by name
+	// Proved says, by package, what becomes of each version that LikeCommand names for the node's release.
+	Proved map[string]string
 
 	Newer     map[string]string // the installed versions that are above the planned ones
 	Changed   []string          // the packages whose line in dpkg's list an installation has changed
@@ -86,7 +88,8 @@ var heldWords = map[string]string{
 
 // Read reads the result of ReadCommand or InstallCommand.
 func Read(res kernel.Result) Reading {
-	r := Reading{Reboot: kernel.RebootUnknown, ListsAge: -1, Installed: map[string]Installed{}, Newer: map[string]string{}}
+	r := Reading{Reboot: kernel.RebootUnknown, ListsAge: -1, Installed: map[string]Installed{}, Newer: map[string]string{},
+		Proved: map[string]string{}}
 	ended, understood := false, true
 	for _, line := range kato.Lines(res.Output) {
 		fields, ours := strings.CutPrefix(line, "apt:")
@@ -139,6 +142,9 @@ func (r *Reading) takePackage(word, rest string) bool {
 		if m := haveLine.FindStringSubmatch(rest); m != nil {
 			r.Installed[m[1]] = Installed{Version: m[2], State: m[3]}
 		}
+	case "like":
+		name, state, _ := strings.Cut(rest, " ")
+		r.Proved[kato.QuotedName(name, 230)] = state
 	case "newer":
 		name, version, _ := strings.Cut(rest, " ")
 		r.Newer[name] = kato.QuotedName(version, 200)

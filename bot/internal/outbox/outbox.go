@@ -21,6 +21,7 @@ import (
 	"alsbot/bot/internal/slackapi"
 	"alsbot/bot/internal/view"
 	"alsbot/config"
+	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -33,6 +34,7 @@ type Engine interface {
 	WriteFile(ctx context.Context, id string, w io.Writer) error
 	Delivered(ctx context.Context, id string)
 	Waiting(ctx context.Context, id string) (string, error)
+	Promotion(ctx context.Context, r runs.Run) jobs.Promotion
 	Progress() <-chan string
 	UnderWay(ctx context.Context) ([]runs.Run, error)
 	Outbox(ctx context.Context, n int) ([]runs.Outgoing, error)

@@ -67,7 +67,7 @@ func (s *attempt) showProgress(ctx context.Context, r runs.Run, a *runs.Approval
 		if a == nil {
 			return nil
 		}
-		return s.update(ctx, at, s.approvalMessage(r, *a))
+		return s.update(ctx, at, s.approvalMessage(ctx, r, *a))
 	}
 	m, err := s.runMessage(ctx, r, a)
 	if err != nil {

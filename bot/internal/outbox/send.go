@@ -213,5 +213,5 @@ func (s *Sender) runMessage(ctx context.Context, r runs.Run, a *runs.Approval) (
 	case runs.Planned, runs.Succeeded, runs.Unconfirmed, runs.Failed, runs.Cancelled, runs.Lost, runs.Rejected, runs.Expired, runs.Void:
 		// In these states, the run itself has everything that its message shows.
 	}
-	return s.render.Run(v), err
+	return s.render.WithPromotion(s.engine.Promotion(ctx, r)).Run(v), err
 }

@@ -29,9 +29,9 @@ func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval
 	if at.TS != "" {
 		channels = append([]string{at.Channel}, channels...)
 	}
-	m := s.approvalMessage(r, *a)
+	m := s.approvalMessage(ctx, r, *a)
 	a.Unshown, a.Filed = s.render.WhyPlanIsIncomplete(r), false
-	fresh, code := s.approvalMessage(r, *a), noApprovalChannel
+	fresh, code := s.approvalMessage(ctx, r, *a), noApprovalChannel
 	if a.Outdated {
 		m = fresh
 	}
@@ -74,6 +74,6 @@ func (s *Sender) approvers(r runs.Run) []string {
 }
 
 // approvalMessage renders a request that mentions its approvers. Slack notifies them only when it is first posted.
-func (s *Sender) approvalMessage(r runs.Run, a runs.Approval) view.Message {
-	return s.render.ApprovalWithMentions(r, a, s.approvers(r))
+func (s *Sender) approvalMessage(ctx context.Context, r runs.Run, a runs.Approval) view.Message {
+	return s.render.WithPromotion(s.engine.Promotion(ctx, r)).ApprovalWithMentions(r, a, s.approvers(r))
 }

@@ -46,6 +46,9 @@ func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 	} else {
 		card.within(headRoom, func() { addRequest(card, r) })
 	}
+	if open {
+		addElsewhere(card)
+	}
 	card.within(votesRoom, func() { addVotes(card, a, open) })
 	card.within(closingRoom, func() { addClosing(card, a) })
 	volatile := func(f als.Finding) bool { return f.Volatile }
@@ -118,7 +121,7 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 func addRiskAndExtent(card *card, plan als.Plan) {
 	extent := strings.Split(als.Extent(plan), "\n")
 	lines := [][]span{{card.bold(als.Risk(plan)), card.text(strings.TrimRight(" "+extent[0], " "))}}
-	for _, change := range extent[1:] {
+	for _, change := range changeLines(card, plan, extent[1:]) {
 		lines = append(lines, []span{card.text(change)})
 	}
 	card.lines(lines...)

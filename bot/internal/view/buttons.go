@@ -55,8 +55,8 @@ const maxEndButtons = 3
 // addEndButtons adds the buttons of a run that has ended. If there are too many, suggested reads are dropped first. If the run
 // suggests a change, Output is dropped instead.
 func addEndButtons(card *card, r runs.Run) {
-	offered, others := suggestedButtons(card, r), retryButtons(r)
-	if r.State == runs.Lost || !suggestsChange(r) {
+	offered, others := append(sameButton(card, r), suggestedButtons(card, r)...), retryButtons(r)
+	if r.State == runs.Succeeded || r.State == runs.Lost || !suggestsChange(r) {
 		offered = offered[:min(len(offered), maxEndButtons-len(others))]
 	}
 	if len(offered) > 0 {

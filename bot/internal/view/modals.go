@@ -59,6 +59,7 @@ func addPreviewedPlan(card *card, r runs.Run) bool {
 		return false
 	}
 	card.line(card.bold(impactText(r)))
+	addElsewhere(card)
 	addImpact(card, *r.Plan)
 	addPlan(card, *r.Plan, planRoom-addWarnings(card, *r.Plan))
 	return true

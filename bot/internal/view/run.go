@@ -75,6 +75,9 @@ func (rd Renderer) Run(v RunStatus) Message {
 	if r.Nth > 1 && r.State.Final() && r.State != runs.Succeeded {
 		card.line(card.text(fmt.Sprintf(failedInARow, r.Nth, r.Series)))
 	}
+	if v.Approval == nil { // Otherwise the approval request has that line.
+		addElsewhere(card)
+	}
 	addRollProgress(card, r)
 	addOutcome(card, r)
 	addFindings(card, r, v.Approval != nil)

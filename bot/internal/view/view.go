@@ -9,12 +9,15 @@ package view
 import (
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/mask"
+	"alsbot/jobs/reply"
 )
 
 // Renderer makes messages, modals and the Home tab. It cleans all text from nodes and people.
 type Renderer struct {
 	Cleaner mask.Cleaner
 	Slash   string // the slash command, which is put before commands that people are told to type
+
+	promotion reply.Promotion // See WithPromotion.
 }
 
 // withSlash puts the slash command before the commands that a text tells people to type.

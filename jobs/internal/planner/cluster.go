@@ -13,6 +13,7 @@ import (
 	"alsbot/config"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/internal/promotion"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
 	"alsbot/store"
@@ -44,6 +45,9 @@ func (p *Planner) clusterOf(ctx context.Context, op als.Operation, r runs.Run) (
 		return cluster, fmt.Errorf("finding the socket %s: %w", p.Config.Admin.Socket, err)
 	}
 	if cluster.Core, err = identity.RecordCore(ctx, p.Store, c); err != nil {
+		return cluster, err
+	}
+	if cluster.Like, err = p.Promotions().Proof(ctx, r); err != nil {
 		return cluster, err
 	}
 	if op.Agent {
@@ -80,6 +84,11 @@ func (p *Planner) clusterOf(ctx context.Context, op als.Operation, r runs.Run) (
 	}
 	cluster.Busy, err = p.holder(ctx, r)
 	return cluster, err
+}
+
+// Promotions returns the finder of other clusters' patches.
+func (p *Planner) Promotions() promotion.Finder {
+	return promotion.Finder{Config: p.Config, Store: p.Store, Rights: p.Rights}
 }
 
 // expectedStart returns the time by which a run's plan names an archive. A run that has waited is planned again before it

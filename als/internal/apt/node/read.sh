@@ -3,13 +3,15 @@
 #   list       also the updates, and the installed versions of the packages that follow
 #   proof      as list, with the installed versions of all packages
 #   security, all, named   as list, and what apt would install for these updates
+#   like       as list, and what apt would install of the versions that follow (see like.sh)
 mode=$1 exclude=$2
 shift 2
 named=$*
 
 describe_node() {
-  say release $(sed -n 's/"//g; s/^ID=//p' /etc/os-release 2>/dev/null) $(sed -n 's/"//g; s/^VERSION_ID=//p' /etc/os-release 2>/dev/null)
-  [ -e /etc/os-release ] || say release $(sed -n 's/^DISTRIB_\(ID\|RELEASE\)=//p' /etc/lsb-release 2>/dev/null)
+  release="$(sed -n 's/"//g; s/^ID=//p' /etc/os-release 2>/dev/null) $(sed -n 's/"//g; s/^VERSION_ID=//p' /etc/os-release 2>/dev/null)"
+  [ -e /etc/os-release ] || release=$(sed -n 's/^DISTRIB_\(ID\|RELEASE\)=//p' /etc/lsb-release 2>/dev/null)
+  say release $release
   say reboot "$(reboot_need)"
   holder=$(lock_holder)
   list_packages
@@ -100,7 +102,7 @@ take() {
 
 read_updates() {
   # A plan needs new lists, or people would approve versions that have left the archive.
-  case $mode in security | all | named) fresh=0 ;; *) fresh=600 ;; esac
+  case $mode in security | all | named | like) fresh=0 ;; *) fresh=600 ;; esac
   failure=$(refresh $fresh) || { say age "$(lists_age)"; stop refresh "$(printf '%s\n' "$failure" | head -n 1)"; }
   say age "$(lists_age)"
   upgrade=$(unlocked apt-get -s dist-upgrade) || stop simulation "$(complaint "$upgrade")"
@@ -145,5 +147,5 @@ newline='
 describe_node
 say described
 [ "$mode" = state ] || read_updates
-case $mode in security | all | named) plan ;; esac
+case $mode in security | all | named) plan ;; like) plan_like ;; esac
 say end

@@ -32,6 +32,9 @@ func choosePatches(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *ker
 	if r.Operation != opInstallName {
 		candidates = installedOn(lists.all, lists.now, target)
 	}
+	if c.Like != nil {
+		return chooseProved(p, c, lists, candidates, target)
+	}
 	name := r.Arg(0)
 	if name == "" {
 		if len(candidates) == 0 {
@@ -66,7 +69,7 @@ func readPatchLists(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *ke
 	}
 	all, err := locatedPatches(c, rs, probe.AllPatchesID, probe.PatchNodesID)
 	_, waiting := now.Find(r.Arg(0))
-	if err != nil && (r.Operation != opInstallName || r.Arg(0) != "" && !waiting) {
+	if err != nil && (r.Operation != opInstallName || c.Like != nil || r.Arg(0) != "" && !waiting) {
 		p.Findings.Add(kernel.FindingOf(kernel.Stop, err))
 		return lists, false
 	}

@@ -86,7 +86,10 @@ func withFirstDEA(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 	dea := p.Roles[i].Node
 	// Every version of kato can patch the node on which it runs.
 	r.Flags = map[string][]string{kernel.FlagNode: {dea}, probe.FlagOnlyThis: {""}}
-	steps := []kernel.Step{roll.Bare(dea, stepFirst.Step(dea, patchArgv(r, c)))}
+	var steps []kernel.Step
+	for _, s := range patchSteps(stepFirst, dea, r, c, pendingOn(c, kato.PatchList{Patches: patches}, dea)) {
+		steps = append(steps, roll.Bare(dea, s))
+	}
 	for _, s := range p.Steps { // kato itself goes through the other nodes, so they share one turn.
 		steps = append(steps, roll.Bare("the other nodes", s))
 	}
@@ -128,8 +131,8 @@ func checkFirstDEA(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs kernel
 
 // stoppedAtFirst returns the result of the first DEA's step, and whether the patches went no further.
 func stoppedAtFirst(rs kernel.Results) (first kernel.Result, stopped bool) {
-	first, ran := rs.Of(stepFirst, "")
-	rest, wentOn := rs.Of(stepPatch, "")
+	first, ran := lastCall(rs, stepFirst)
+	rest, wentOn := lastCall(rs, stepPatch)
 	return first, ran && (!wentOn || rest.NotBegun)
 }
 

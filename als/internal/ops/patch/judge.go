@@ -55,9 +55,12 @@ var patchDone = map[string]string{opInstallName: "Installed", opReinstallName: "
 
 // patchOutcome returns what became of the command that patches.
 func patchOutcome(c kernel.Cluster, p kernel.Plan, rs kernel.Results) state.Fact {
-	r, _ := rs.Of(stepPatch, "")
-	bad := failure.Occurred(r, failure.CleanExit)
-	return judge.CommandFact(c, p, rs, p.Steps, len(p.Steps)-1, p.Operation, bad)
+	r, _ := lastCall(rs, stepPatch)
+	step := slices.IndexFunc(p.Steps, func(s kernel.Step) bool { return s.ResultKey() == r.Key })
+	if step < 0 {
+		step = len(p.Steps) - 1
+	}
+	return judge.CommandFact(c, p, rs, p.Steps, step, p.Operation, failure.Occurred(r, failure.CleanExit))
 }
 
 // patchWording words the result of install, reinstall and revert.
@@ -155,7 +158,7 @@ func completeListWants(before, now state.State) (wants []state.Want) {
 // unplannedPatches returns the patches that were installed although the plan didn't show them: kato itself fetches a patch that was
 // published after the last check. It leaves out those that the comparison of the states before and after already reports.
 func unplannedPatches(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) (changes []state.Change) {
-	r, _ := rs.Of(stepPatch, "")
+	r, _ := lastCall(rs, stepPatch)
 	names := kato.ReadPatched(r.Output)
 	if p.Operation == opInstallName {
 		names = append(names, newlyInstalled(c, p, rs, now)...)
@@ -240,6 +243,9 @@ func missingPatches(now state.State, p kernel.Plan) []state.Miss {
 // its record lacks.
 func installAgain(r kernel.Request, c kernel.Cluster) kernel.Typed {
 	words := kernel.WithNode(r, append([]string{opInstallName}, r.Args...)...)
+	if r.Has(kernel.FlagLike) {
+		words = append(words, "--"+kernel.FlagLike, r.Flag(kernel.FlagLike))
+	}
 	for _, flag := range []string{probe.FlagOnlyThis, FlagNoRestart} {
 		if r.Has(flag) {
 			words = append(words, "--"+flag)

@@ -19,7 +19,7 @@ func notRestartedBy(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 // rolesWithOldCode returns the roles that kato has patched but not restarted. Roles that don't run are left out, because they load
 // the new code when they start.
 func rolesWithOldCode(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.RolePairs {
-	if _, ran := rs.Of(stepPatch, ""); !ran {
+	if _, ran := lastCall(rs, stepPatch); !ran {
 		return nil
 	}
 	seen, roles := probe.RestartsOf(c, p, rs, p.Roles), p.Roles

@@ -22,7 +22,7 @@ func patchChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 	steps := []kernel.Step{patchesProbe(r, c, probe.PatchesID)}
 	// For installed patches ALS 1.0 tells the roles only here. Later versions
 	// tell them in PatchNodesID too.
-	if r.Operation != opUpdateName && (r.Arg(0) != "" || r.Operation != opInstallName || c.Generation == kernel.ALS10) {
+	if r.Operation != opUpdateName && (r.Arg(0) != "" || c.Like != nil || r.Operation != opInstallName || c.Generation == kernel.ALS10) {
 		steps = append(steps, probe.Kato(c, probe.AllPatchesID, "patch", "status", "--all"))
 	}
 	if r.Operation != opUpdateName && r.Operation != opResetName {
@@ -161,15 +161,17 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 		}
 	}
 	p.Facts = append(p.Facts, kernel.Fact{Key: key, Name: label, Value: prose.TextOrNone(kernel.AllRoleWords(pairs))})
-	p.Steps = []kernel.Step{stepPatch.Step(patchNode(r, c), patchArgv(r, c))}
+	p.Steps = patchSteps(stepPatch, patchNode(r, c), r, c, patches)
 	p.Verify = patchVerify(r, c, rs)
 	p.Patience = probe.RolePatience
-	p.Roles = pairs
+	if p.Roles = pairs; c.Like != nil && !r.Has(FlagNoRestart) {
+		warnOfRepeatedRestarts(&p, patches)
+	}
 	noteOldCode(&p, c, rs, target)
 	probe.NoteHistory(&p, rs, r.Operation)
 	judge.SetWants(&p, c, rs, "", patchWants(r, patchNames(patches), target, pairs)...)
 	probe.NoteProcesses(&p, c, rs)
-	p.Notes = append(p.Notes, p.DurationNote(c)...)
+	p.Notes = append(p.DurationNote(c), p.Notes...)
 	for _, pt := range patches {
 		note := "Patch " + pt.Name + ": " + kato.Quotation(pt.Description, 300)
 		if pt.Severity != "" {

@@ -14,11 +14,11 @@ import (
 const keptPrefix = "os-first:"
 
 // checkNodes stops a plan for each node that has a problem, and warns of a held lock.
-func checkNodes(p *kernel.Plan, nodes []node) {
+func checkNodes(p *kernel.Plan, c kernel.Cluster, nodes []node) {
 	for _, n := range nodes {
 		switch {
 		case len(n.Problems) > 0:
-			p.Findings.Stop(n.Problems[0].Explain(n.name()))
+			p.Findings.Stop(explain(c, n.Problems[0], n.name()))
 		case n.Lock != "":
 			p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "os-lock", Subjects: []string{n.ip}, Volatile: true,
 				Text: n.Lock + " holds dpkg's lock on " + n.name(), Fix: kernel.Advise("alsbot waits a few minutes for it, then stops.")})
@@ -28,8 +28,12 @@ func checkNodes(p *kernel.Plan, nodes []node) {
 
 // checkFresh adds the findings of a run's first plan, the worst first.
 func checkFresh(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node) {
-	checkNodes(p, nodes)
-	if i := slices.IndexFunc(nodes, isUnknown); i >= 0 && len(nodes[i].Problems) == 0 && len(r.Args) == 0 && !r.Has(flagAll) {
+	checkNodes(p, c, nodes)
+	held := leftOut(r, nodes)
+	if c.Like != nil {
+		checkReleases(p, c, nodes)
+		held = heldOfProved(nodes)
+	} else if i := slices.IndexFunc(nodes, isUnknown); i >= 0 && len(nodes[i].Problems) == 0 && len(r.Args) == 0 && !r.Has(flagAll) {
 		p.Findings.Stop(nodes[i].unknown())
 	}
 	checkNamed(p, r, c, nodes)
@@ -39,8 +43,11 @@ func checkFresh(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node
 	if ended := endedClause(c, nodes); ended != "" {
 		warn("unsupported", ended, kernel.Advice{})
 	}
-	if text := leftOut(r, nodes); text != "" {
-		warn("held", text, kernel.Advise("To see all that is held back, type %s.", command(r, c, "os", "status")))
+	if held != "" {
+		warn("held", held, kernel.Advise("To see all that is held back, type %s.", command(r, c, "os", "status")))
+	}
+	if newer := newerThanProved(nodes); newer != "" {
+		warn("newer", newer, kernel.Advice{})
 	}
 	if on := namesOf(nodes, func(n node) bool { return n.LogoutKills && len(n.Plan) > 0 }); len(on) > 0 {
 		warn("logout", "A lost connection would end dpkg on "+prose.NameOrCount(on, "node"),
@@ -95,7 +102,7 @@ func leftOut(r kernel.Request, nodes []node) string {
 
 // checkBound adds the facts and findings of a plan that is bound to the versions of an earlier one.
 func checkBound(p *kernel.Plan, c kernel.Cluster, w work, nodes []node) {
-	checkNodes(p, nodes)
+	checkNodes(p, c, nodes)
 	for _, n := range nodes {
 		if i := slices.IndexFunc(w[n.ip], func(p apt.Package) bool { return excluded(c, p.Name) }); i >= 0 {
 			p.Findings.Stop("os.exclude now names "+w[n.ip][i].Name, kernel.Advise("Request the command again."))

@@ -34,6 +34,9 @@ func judgePatch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 	}
 	remarkOnInstalls(&v, w, installed)
 	noteNewer(v.Data.OS, installed)
+	if v.Data.PackageInventory = inventoryOf(c, after); c.Like != nil && len(patched) == len(w) {
+		remarkOnWaiting(&v, r, c, after)
+	}
 	if text := leftOut(r, after); text != "" && len(patched) > 0 {
 		v.AddRemark(text, kernel.Advice{})
 	}
@@ -77,7 +80,7 @@ func conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 	if ip == kernel.Core {
 		ip = c.CoreIP()
 	}
-	clause, fix := apt.Read(rs[i]).Problems[0].Explain(kernel.NodeName(ip))
+	clause, fix := explain(c, apt.Read(rs[i]).Problems[0], kernel.NodeName(ip))
 	if rs[i].Trouble != "" {
 		clause = "The download on " + kernel.NodeName(ip) + " didn't finish: " + rs[i].Trouble
 	}

@@ -41,6 +41,7 @@ var Patch = kernel.Operation{
 	Flags: append([]kernel.Flag{
 		{Name: flagAll, Help: "install all updates, not only the security updates"},
 		{Name: flagNoReboot, Help: "reboot no node, and report those that need it"},
+		likeFlag,
 	}, kernel.NodeFlag("one node only")...),
 	Shows:               kernel.FixedShows("os status", "status"),
 	LeavesPartialChange: func(s kernel.Step) bool { return s.Key != stepDownload.Key },
@@ -94,6 +95,9 @@ func patchChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 		}
 		return checks, nil
 	}
+	if c.Like != nil {
+		return append(checks, probes(c, stepRead, ips, apt.LikeCommand(*c.Like, c.OS.Exclude))...), nil
+	}
 	scope := apt.PlanSecurity
 	switch {
 	case len(r.Args) > 0 && r.Has(flagAll):
@@ -127,14 +131,14 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 		nodes := readNodes(c, rs, stepRead, ips)
 		checkFresh(&p, r, c, nodes)
 		w = freshWork(r, c, nodes)
-		p.Facts = packageFacts(c, w)
+		p.Facts = append(packageFacts(c, w), skippedFacts(nodes)...)
 	}
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
 	addRoll(&p, r, c, rs, w)
 	if len(p.Steps) == 0 {
-		p.Nothing = withSpared(nothingToInstall(r), c, p)
+		p.Nothing = withSpared(nothingToInstall(r, c, p), c, p)
 		return p, nil
 	}
 	p.Verify = probes(c, stepAfter, ips, apt.ReadCommand(apt.Proof, c.OS.Exclude))
@@ -145,11 +149,12 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 	return p, nil
 }
 
-// freshWork returns what apt would install on each node. It adds the nodes that only need a reboot, unless packages are named.
+// freshWork returns what apt would install on each node. It adds the nodes that only need a reboot, unless the request chooses
+// packages. A retry with --like adds them too, because the run before it may have stopped between an installation and its reboot.
 func freshWork(r kernel.Request, c kernel.Cluster, nodes []node) work {
-	w := work{}
+	w, reboots := work{}, len(r.Args) == 0 && (c.Like == nil || c.History.Rolls.Retry)
 	for _, n := range nodes {
-		if len(n.Plan) > 0 || needsReboot(n) && len(r.Args) == 0 && !r.Has(flagNoReboot) && !rebootedBeforeRetry(c, n.ip) {
+		if len(n.Plan) > 0 || needsReboot(n) && reboots && !r.Has(flagNoReboot) && !rebootedBeforeRetry(c, n.ip) {
 			w[n.ip] = n.Plan
 		}
 	}
@@ -180,8 +185,10 @@ func addRoll(p *kernel.Plan, r kernel.Request, c kernel.Cluster, rs kernel.Resul
 	roll.Plan(p, c, rs, roll.Work{Turns: turns})
 }
 
-func nothingToInstall(r kernel.Request) string {
+func nothingToInstall(r kernel.Request, c kernel.Cluster, p kernel.Plan) string {
 	switch {
+	case c.Like != nil:
+		return nothingLike(c, p.Facts)
 	case len(r.Args) > 0:
 		return "apt has no update for " + prose.UpToThree(r.Args)
 	case r.Has(flagAll):

@@ -43,7 +43,7 @@ func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 		return p, err
 	}
 	nodes := readNodes(c, rs, stepRead, slices.DeleteFunc(roll.Order(c), func(ip string) bool { return !slices.Contains(ips, ip) }))
-	checkNodes(&p, nodes)
+	checkNodes(&p, c, nodes)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}

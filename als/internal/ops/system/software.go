@@ -1,6 +1,7 @@
 package system
 
 import (
+	"maps"
 	"slices"
 
 	"alsbot/als/internal/kernel"
@@ -45,4 +46,19 @@ func noteNewer(reading *kernel.OSReading, installed []node) {
 		}
 		slices.Sort(at.Newer)
 	}
+}
+
+// inventoryOf returns the installed versions of some nodes, which were read with the scope apt.Proof.
+func inventoryOf(c kernel.Cluster, nodes []node) *kernel.Inventory {
+	seen, distinct := &kernel.Inventory{Whole: len(nodes) == len(c.Nodes) && c.HasNodeList()}, map[kernel.Software]bool{}
+	for _, n := range nodes {
+		seen.Whole = seen.Whole && n.Described && len(n.Installed) > 0
+		for name, has := range n.Installed {
+			if n.Described && has.State == "installed" {
+				distinct[kernel.Software{Name: name, Version: has.Version}] = true
+			}
+		}
+	}
+	seen.Installed = kernel.SortedSoftware(slices.Collect(maps.Keys(distinct)))
+	return seen
 }

@@ -25,7 +25,7 @@ var Status = kernel.Operation{
 	Flags:   kernel.NodeFlag("one node only"),
 	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
 		ips, err := chosen(r, c)
-		return kernel.NewReadPlan(r, probes(c, stepRead, ips, apt.ReadCommand(apt.List, c.OS.Exclude, r.Args...))...), err
+		return kernel.NewReadPlan(r, probes(c, stepRead, ips, apt.ReadCommand(apt.Proof, c.OS.Exclude))...), err
 	},
 	Judge: judgeStatus,
 }
@@ -34,7 +34,7 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 	ips, _ := chosen(r, c) // The plan has refused an unknown node.
 	nodes := readNodes(c, rs, stepRead, ips)
 	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true}
-	v.Data.OS = readingOf(c, nodes, rs, stepRead)
+	v.Data.OS, v.Data.PackageInventory = readingOf(c, nodes, rs, stepRead), inventoryOf(c, nodes)
 	var found []string
 	if name := r.Arg(0); name != "" {
 		found, v.Report, v.Next = packageStatus(r, c, nodes, name)

@@ -1,0 +1,25 @@
+package main
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"net/url"
+
+	"alsbot/als"
+	"alsbot/jobs"
+	"alsbot/runs"
+)
+
+// showPromotion prints where the patches of a request are already installed, or how to do the same as a successful run elsewhere.
+func showPromotion(ctx context.Context, l *local, r runs.Run, out io.Writer) {
+	var p jobs.Promotion
+	// An older bot doesn't know the question, and the run's own result doesn't depend on the answer.
+	if !als.InstallsSoftware(r.Request) || l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(r.ID)+"/promotion", nil, &p) != nil {
+		return
+	}
+	show(out, p.Elsewhere)
+	if p.Command != "" {
+		show(out, "To do the same on another cluster, run `alsbot do \""+p.Command+" @"+p.Next+"\"`.")
+	}
+}

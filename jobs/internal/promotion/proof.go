@@ -1,0 +1,118 @@
+// Package promotion carries patches and package versions from one cluster to the next. It finds what the run in --like has proved,
+// says where else a request's patches are installed, and chooses the clusters that can get the same. It only reads the store.
+package promotion
+
+import (
+	"context"
+	"fmt"
+
+	"alsbot/als"
+	"alsbot/config"
+	"alsbot/jobs/internal/access"
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// Finder answers the questions about other clusters' patches.
+type Finder struct {
+	Config *config.Config
+	Store  store.Store
+	Rights *access.Rights
+}
+
+// Check refuses a new run whose --like can't work, on its cluster or on a member of its group.
+func (f Finder) Check(ctx context.Context, r runs.Run, commands func(cluster string) als.Catalogue) error {
+	if !r.OnGroup() || !r.Request.Has(als.FlagLike) {
+		_, err := f.Proof(ctx, r)
+		return err
+	}
+	for _, m := range r.Members {
+		req, err := als.Parse(m.Command, commands(m.Cluster))
+		if err == nil {
+			_, err = f.Proof(ctx, runs.Run{By: r.By, Request: req})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Proof returns what the run that a request names with --like has proved; nil without that flag. A run that is planned again keeps
+// its proof, even after retention has removed the earlier run. No refusal names the earlier run's cluster, because the readers of
+// the request's channel may not be allowed to see it.
+func (f Finder) Proof(ctx context.Context, r runs.Run) (*als.Proof, error) {
+	if !als.InstallsSoftware(r.Request) || !r.Request.Has(als.FlagLike) {
+		return nil, nil
+	}
+	id := r.Request.Flag(als.FlagLike)
+	if len(r.Request.Args) > 0 || r.Request.Has("all") {
+		return nil, refuse(als.Advise("Leave out either --like, or the names and --all"), "--like takes exactly what run %s installed", id)
+	}
+	var earlier runs.Run
+	var kept bool
+	if err := f.Store.View(ctx, func(tx store.Tx) (err error) { earlier, kept, err = runs.Get(tx, id); return err }); err != nil {
+		return nil, err
+	}
+	proof := r.Cluster.Like
+	if proof == nil {
+		if err := f.requireVisible(ctx, r.By, id, earlier, kept); err != nil {
+			return nil, err
+		}
+		proved, err := provedFor(r.Request, earlier)
+		if err != nil {
+			return nil, err
+		}
+		proof = &proved
+	}
+	if !kept {
+		return proof, nil
+	}
+	return proof, f.requireStillInstalled(ctx, earlier, *proof)
+}
+
+// requireVisible gives the same refusal for a run that the store lacks and for one that the person may not see.
+func (f Finder) requireVisible(ctx context.Context, by runs.Principal, id string, earlier runs.Run, kept bool) error {
+	seen, err := f.Rights.Visible(ctx, by, "")
+	if err != nil || kept && f.Rights.ShowsRun(seen, earlier) {
+		return err
+	}
+	return refuse(als.Advise("Old runs are removed. To see the latest, type %s", als.Typed("runs")), "There is no run %s", als.Code(id))
+}
+
+// provedFor returns what an earlier run has proved, or says why a request can't use it.
+func provedFor(req als.Request, earlier runs.Run) (als.Proof, error) {
+	proof, ok := report.Proved(earlier)
+	id, show := earlier.ID, als.Typed("run "+earlier.ID)
+	other := als.Advise("Name a run of %s that has succeeded. To see the latest runs, type %s", als.Code(req.Operation), als.Typed("runs"))
+	switch {
+	case earlier.OnGroup():
+		return proof, refuse(als.Advise("Name the run of one cluster. To list them, type %s", show), "Run %s was for a group of clusters", id)
+	case earlier.Request.Operation != req.Operation || earlier.Request.Definition != "":
+		return proof, refuse(other, "Run %s was %s, and this is %s", id, als.Code(earlier.Request.Operation), als.Code(req.Operation))
+	case !earlier.State.Final():
+		return proof, refuse(als.Advise("Wait until it has succeeded. To see its state, type %s", show), "Run %s hasn't ended yet", id)
+	case earlier.State != runs.Succeeded:
+		return proof, refuse(als.Advise("Name a run that has. To see how this one ended, type %s", show), "Run %s hasn't succeeded", id)
+	case !ok:
+		return proof, refuse(other, "Run %s installed nothing", id)
+	}
+	return proof, nil
+}
+
+// requireStillInstalled refuses a proof that somebody has taken back, because they may have had a reason.
+func (f Finder) requireStillInstalled(ctx context.Context, earlier runs.Run, proof als.Proof) error {
+	return f.Store.View(ctx, func(tx store.Tx) error {
+		gone, err := report.Reverted(tx, earlier, proof)
+		if err != nil || len(gone) == 0 {
+			return err
+		}
+		return refuse(als.Advise("Find out why. Then install it there again, or leave out --like"),
+			"Since run %s, %s has been reverted or is missing on a node of that run's cluster", earlier.ID, als.UpToThree(gone))
+	})
+}
+
+func refuse(next als.Advice, format string, args ...any) error {
+	return &als.Refusal{Text: fmt.Sprintf(format, args...), Next: next}
+}

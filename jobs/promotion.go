@@ -1,0 +1,40 @@
+package jobs
+
+import (
+	"context"
+
+	"alsbot/als"
+	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/reply"
+	"alsbot/runs"
+)
+
+// Promotion relates a run that installs patches or packages to the other clusters.
+type Promotion = reply.Promotion
+
+// Promotion returns what the messages of a run say about other clusters, from the store alone. A failure is only logged, because
+// the message has to go out anyway.
+func (e *Engine) Promotion(ctx context.Context, r runs.Run) reply.Promotion {
+	p, err := e.planner.Promotions().Of(ctx, r)
+	if err != nil {
+		e.log.Warn("reading which patches the other clusters have", "run", r.ID, "error", err)
+	}
+	if op, _ := e.all.Find(r.Request.Operation); op.Definition != "" { // A procedure has taken the command's name since.
+		p.Command = ""
+	}
+	return p
+}
+
+// checkLike refuses a new run at once if its --like can't work.
+func (e *Engine) checkLike(ctx context.Context, r runs.Run) error {
+	return e.planner.Promotions().Check(ctx, r, func(cluster string) als.Catalogue { return policy.CommandsOn(e.cfg, e.all, cluster) })
+}
+
+// narrowedForm returns a form whose choices fit the --like of its request.
+func (e *Engine) narrowedForm(ctx context.Context, by runs.Principal, req als.Request, channel string) (reply.Form, error) {
+	f, err := e.forms.Form(ctx, by, req, channel)
+	if err == nil {
+		err = e.planner.Promotions().Narrow(ctx, by, &f)
+	}
+	return f, err
+}
