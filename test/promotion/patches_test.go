@@ -214,7 +214,11 @@ func TestOnlyASuccessOfTheSameCommandIsAProof(t *testing.T) {
 func TestAnotherReleaseNeedsItsOwnProof(t *testing.T) {
 	withTeam(t, bubble.Options{}, func(m team) {
 		id := m.do("patch install @fresh")
-		m.must(m.Nodes.Update(func(s *node.State) { s.Version = "1.2.7" }))
+		m.must(m.Nodes.Update(func(s *node.State) {
+			for _, n := range s.Nodes {
+				n.Version = "1.2.7"
+			}
+		}))
 		m.stops("patch install @prod --like "+id, "@prod has kato 1.2.7, and run "+id)
 	})
 }

@@ -70,6 +70,9 @@ func ScheduledRun(cfg *config.Config, all als.Catalogue, s config.Schedule) (run
 	case op.Private && !req.Dry:
 		return runs.Run{}, fmt.Errorf("%q sends its file to the requester, so it can't be scheduled: "+
 			"remove the schedule and request it in Slack", s.Command)
+	case als.InstallsSoftware(req) && req.Has(als.FlagLike):
+		return runs.Run{}, fmt.Errorf("%q would install the same each time, so it can't be scheduled: leave out --like, "+
+			"or request it once with --at", s.Command)
 	case len(req.Plain().Flags) < len(req.Flags):
 		return runs.Run{}, fmt.Errorf("a schedule starts by its cron line, without approval: write %q", als.Command(req.Plain()))
 	case req.Cluster != "" && req.Cluster != s.Cluster && req.Cluster != s.Group:
