@@ -9,6 +9,7 @@ import (
 	"alsbot/als"
 	"alsbot/config"
 	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/groupread"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
 	"alsbot/runs"
@@ -41,7 +42,7 @@ func (e *Engine) addressGroup(ctx context.Context, r *runs.Run, g access.Group) 
 
 // requestOn returns a group's request as one of its clusters understands it. On plain hosts, `patch install` is `os patch`.
 func (e *Engine) requestOn(c config.Cluster, ofGroup als.Request) (als.Request, als.Operation, error) {
-	one := ofGroup
+	one := groupread.WithoutTableFlags(ofGroup)
 	one.Cluster, one.Group = c.Name, ""
 	commands := policy.CommandsOn(e.cfg, e.all, c.Name)
 	req, op, err := planner.Parse(commands, als.Command(one))

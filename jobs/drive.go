@@ -71,7 +71,8 @@ func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
 // error may last for days.
 func (e *Engine) pauseAfter(ctx context.Context, d *driver.Driver, r runs.Run, err error) time.Duration {
 	if errors.Is(err, store.ErrTooLong) { // Retrying is useless: the cluster's answer is too large for a record.
-		err = e.ledger.Fail(ctx, r.ID, fmt.Sprintf("@%s returned more than alsbot can store: %v", r.Request.Cluster, err), als.Advice{})
+		where := cmp.Or(r.Request.Cluster, r.Request.Group)
+		err = e.ledger.Fail(ctx, r.ID, fmt.Sprintf("@%s returned more than alsbot can store: %v", where, err), als.Advice{})
 	}
 	if err == nil || ctx.Err() != nil {
 		d.LastError = ""

@@ -40,6 +40,7 @@ func BenchmarkFigures(b *testing.B) {
 		{"store", durableWrites, false}, {"clusters", manyClusters, false}, {"schedules", manySchedules, false},
 		{"history", history, false}, {"output", output, false}, {"backups", backups, false},
 		{"fleet", oneCommandOnEach, false}, {"updates", updatesOfEach, false}, {"waits", waits, false},
+		{"group", readOnGroup, false},
 	} {
 		before := len(f.rows) + len(f.waits)
 		if part.short || !testing.Short() {

@@ -2,6 +2,7 @@
 package groupreads_test
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -202,10 +203,18 @@ func TestPatchStatusIsATableOfPatchesAndClusters(t *testing.T) {
 				must(t, b.Fresh.Publish(fix))
 				must(t, b.Nodes.Publish(node.Patch{ID: 91, Name: "eu-fix", Description: "EU", Severity: "required", Roles: fix.Roles}))
 				_, text := result(t, b, "patch status @all", runs.Succeeded)
-				matches(t, text, `@web .*security update.*PATCH\W+@prod\W+@fresh\W.*eu-fix\W+waiting\W+not offered.*tls-fix\W+waiting\W+installed`)
+				matches(t, text, `@web .*security update.*PATCH\W+@prod\W+@fresh\W`)
+				matches(t, text, `eu-fix\W+waiting\W+not offered.*tls-fix\W+waiting\W+installed`)
 				if known, _ := b.Engine().Watched(t.Context(), "prod"); known.Patches == nil || known.Patches.Data.Patches.Waiting != 4 {
 					t.Errorf("the health of @prod has the patches %+v", known.Patches)
 				}
+
+				fix.ID, fix.Name, fix.Installed = 92, "old-fix", append(fix.Installed, "10.0.0.10", "10.0.0.11", "10.0.0.12", "10.0.0.13")
+				must(t, errors.Join(b.Nodes.Publish(fix), b.Fresh.Publish(fix)))
+				_, text = result(t, b, "patch status @all", runs.Succeeded)
+				matches(t, text, `Installed everywhere: 1 patch`)
+				_, text = result(t, b, "patch status --all @all", runs.Succeeded)
+				matches(t, text, `old-fix\W+installed\W+installed`)
 
 				b.Fresh.SetDown(freshCore, true)
 				_, text = result(t, b, "patch status @both", runs.Failed)
@@ -219,7 +228,8 @@ func TestAPlanSaysWhatEachClusterWouldDo(t *testing.T) {
 	onThree(t, func(t *testing.T, b *bubble.Bubble) {
 		b.Say(scene.Ann, `freeze --until 2h --reason "audit" @fresh`)
 		_, text := result(t, b, "plan restart router @both", runs.Succeeded)
-		matches(t, text, `@fresh has a warning. Nothing ran.*⚠️ @fresh Restart router.*frozen.*@prod Restart router on @prod\. It needs 1 approval`)
+		matches(t, text, `@fresh has a warning. Nothing ran.*⚠️ @fresh Restart router.*frozen`)
+		matches(t, text, `✅ @prod Restart router on @prod\. It needs 1 approval`)
 		_, text = result(t, b, `plan restart mysql --node 10.0.0.11 --at "in 3 hours" @both`, runs.Failed)
 		matches(t, text, `can't start on @fresh.*@prod .*It starts on`)
 		if calls, _ := b.Nodes.Called("restart"); len(calls) > 0 {

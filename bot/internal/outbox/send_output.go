@@ -121,8 +121,9 @@ func (s *attempt) uploadOutput(ctx context.Context, at slackapi.MessageRef, r ru
 		length, copy = int64(len(ends)), func(_ context.Context, w io.Writer) error { _, err := io.WriteString(w, ends); return err }
 		comment += outputEnds
 	}
+	where := cmp.Or(r.Request.Cluster, r.Request.Group)
 	err = s.client.Upload(ctx, at, slack.UploadFileParameters{
-		Filename:       strings.ReplaceAll(r.Request.Operation, " ", "-") + "-" + cmp.Or(r.Request.Cluster, r.Request.Group) + "-" + r.ID + ".txt",
+		Filename:       strings.ReplaceAll(r.Request.Operation, " ", "-") + "-" + where + "-" + r.ID + ".txt",
 		Title:          view.FileTitle(outputFile + r.Brief()),
 		InitialComment: view.Escape(s.render.Cleaner.Line(comment)),
 		FileSize:       int(length),

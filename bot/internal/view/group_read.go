@@ -20,7 +20,9 @@ const (
 	roomForTheEnd  = 1500 // is kept free for the advice and the small print
 )
 
-var rowIcons = map[rollcall.State]string{rollcall.Failed: "❌", rollcall.Unwell: concernIcon, rollcall.Pending: "⏳", rollcall.Fine: "✅"}
+var rowIcons = map[rollcall.State]string{
+	rollcall.Failed: "❌", rollcall.Unwell: concernIcon, rollcall.Pending: "⏳", rollcall.Fine: "✅",
+}
 
 // groupRead renders a read or a dry run on a group: a row for each cluster, the worst first. Until the run ends, it shows the
 // answers that have arrived.
@@ -73,9 +75,14 @@ func foldedTitle(rows []rollcall.Row) string {
 		}
 	}
 	if fine == len(rows) {
-		return "✅ " + als.Count(fine, "cluster")
+		return "✅ " + Plural(fine, "cluster is fine", "clusters are fine")
 	}
-	return fmt.Sprintf("%s %d more, and ✅ %d", rowIcons[rows[0].State], len(rows)-fine, fine)
+	title := rowIcons[rows[0].State] + " " +
+		Plural(len(rows)-fine, "more needs attention or has no answer", "more need attention or have no answer")
+	if fine > 0 {
+		title += ", and " + Plural(fine, "is fine", "are fine")
+	}
+	return title
 }
 
 // addRows adds a line for each row, as far as the message has room.

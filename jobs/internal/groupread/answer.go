@@ -127,7 +127,8 @@ func (a answer) row() *als.Verdict {
 	d := v.Data
 	hasFigures := d.Roles != nil || d.Patches != nil || d.OS != nil || d.Maintenance != "" || d.Version != ""
 	d.OS = nil // It has an entry for each node.
-	row := &als.Verdict{Outcome: als.Failed, Summary: kato.Printable(v.Summary, maxRow), Concern: v.Concern, Next: v.Next, Data: d, Whole: true}
+	row := &als.Verdict{Outcome: als.Failed, Summary: kato.Printable(v.Summary, maxRow), Concern: v.Concern, Next: v.Next,
+		Data: d, Whole: true}
 	if v.Outcome != als.Succeeded {
 		return row
 	}

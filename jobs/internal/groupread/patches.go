@@ -9,14 +9,23 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/internal/rollcall"
 	"alsbot/jobs/internal/reader"
 	"alsbot/runs"
 )
 
+// WithoutTableFlags returns a group's request as its clusters get it. The only flag of `patch status`, --all, concerns the table of
+// patches, and plain hosts would refuse it.
+func WithoutTableFlags(req als.Request) als.Request {
+	if req.Operation == rollcall.PatchStatus {
+		req.Flags = nil
+	}
+	return req
+}
+
 // readPatches reads the waiting patches of a cluster and, at the same time, all that it knows. It takes both lists, because older
 // versions of kato don't say in the list of all patches which are installed.
 func (p *Poller) readPatches(ctx context.Context, r runs.Run, req als.Request) (answer, error) {
-	req.Flags = nil
 	var known kato.PatchList
 	var listed bool
 	var both errgroup.Group
