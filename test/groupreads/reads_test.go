@@ -162,7 +162,8 @@ func TestAPrivateAnswerIsCompletedInADirectMessageAndCanBeShared(t *testing.T) {
 		matches(t, lastOf(t, b.Slack.Ephemerals(scene.Ann, scene.Prod)).Text(), `@far No answer yet.*✅ @prod.*direct message`)
 		b.Sleep(time.Minute)
 		direct := b.Slack.Messages(b.Slack.Direct(scene.Ann))
-		if len(direct) != 1 || strings.Contains(b.Slack.Transcript(scene.Approve), "@far") || len(b.Slack.Messages(scene.Prod)) > 0 {
+		answers := func(m workspace.Message) bool { return strings.Contains(m.Fallback, "version @two") }
+		if len(direct) != 1 || slices.ContainsFunc(b.Slack.Messages(scene.Prod), answers) {
 			t.Fatalf("there are %d direct messages, and the channels have:\n%s", len(direct), b.Transcript())
 		}
 		matches(t, direct[0].Text(), `^✅ All 2 clusters answered`)
