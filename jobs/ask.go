@@ -11,6 +11,7 @@ import (
 	"alsbot/jobs/internal/groupread"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/internal/sequence"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
@@ -31,7 +32,7 @@ func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err er
 	if err != nil {
 		return e.notUnderstood(ctx, a, commands, &req, err)
 	}
-	retry := op.Builtin && op.Name == "retry"
+	retry, retried := op.Builtin && op.Name == "retry" && !req.Dry, req.Arg(0)
 	if op.Builtin && !req.Dry {
 		ans, instead, err := e.builtins.Answer(ctx, a, req)
 		if err != nil || instead == "" {
@@ -58,7 +59,11 @@ func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err er
 	}
 	r := runs.Run{ID: id, Request: req, Effect: op.Effect(req), By: a.By, Origin: a.Origin, State: runs.Planned, Asked: asked,
 		Shown: a.Shown.Digest, Retry: retry}
-	err = e.address(ctx, &r, op)
+	if retry {
+		err = e.addressRetry(ctx, &r, op, retried)
+	} else {
+		err = e.address(ctx, &r, op)
+	}
 	if req = r.Request; err != nil {
 		return reply.Refused(err)
 	}
@@ -143,11 +148,15 @@ func (e *Engine) accept(ctx context.Context, r runs.Run) (reply.Answer, error) {
 	if err := e.checkLike(ctx, r); err != nil {
 		return reply.Refused(err)
 	}
-	if err := e.queues.Admit(ctx, &r); err != nil {
+	admit, create := e.queues.Admit, e.queues.Create
+	if r.IsSequence() {
+		admit, create = e.sequences.Admit, e.sequences.Create
+	}
+	if err := admit(ctx, &r); err != nil {
 		return reply.Refused(err)
 	}
-	if err := e.ledger.BeginWith(ctx, r, e.queues.Create); err != nil {
-		return reply.Answer{}, fmt.Errorf("storing the command: %w", err)
+	if err := e.ledger.BeginWith(ctx, r, create); err != nil {
+		return reply.Refused(fmt.Errorf("storing the command: %w", err))
 	}
 	if ok, late := e.reads.acquire(r); ok || late != nil { // A read that has to wait is kicked when its turn comes.
 		e.Kick(r.ID)
@@ -157,6 +166,9 @@ func (e *Engine) accept(ctx context.Context, r runs.Run) (reply.Answer, error) {
 
 // accepted returns the answer to a command that has become a run.
 func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
+	if r.IsSequence() {
+		return sequence.Accepted(r)
+	}
 	var forms []reply.Filled
 	run, where := fmt.Sprintf("Run `%s`: ", r.ID), "all clusters"
 	if name := cmp.Or(r.Request.Cluster, r.Request.Group); name != "" {

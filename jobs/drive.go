@@ -31,6 +31,9 @@ func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
 	defer e.drivers.Remove(d)
 	for ctx.Err() == nil {
 		r, a, err := e.ledger.Load(ctx, d.Run)
+		if r.Sequence != nil { // Every change of a member's run is followed by a turn of this loop.
+			e.Kick(r.Sequence.Run)
+		}
 		var gone *runs.NotFoundError
 		switch {
 		case errors.As(err, &gone), ctx.Err() != nil:
@@ -230,6 +233,9 @@ func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster als.Cluster
 
 // finish follows the end of a run. It wakes the runs in the same queue, and calls Options.Ended.
 func (e *Engine) finish(ctx context.Context, r runs.Run) {
+	if r.IsSequence() { // It has no queue, and the metrics have counted the runs of its members.
+		return
+	}
 	if !policy.ReadOnly(r) {
 		e.queues.Wake(ctx, runs.QueueOf(r.Request))
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"alsbot/als"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/policy"
 	"alsbot/runs"
@@ -15,6 +14,5 @@ func (e *Engine) advanceGroup(ctx context.Context, d *driver.Driver, r runs.Run)
 	if policy.ReadOnly(r) {
 		return 0, e.poller.Poll(ctx, d, r)
 	}
-
-	return 0, e.ledger.Fail(ctx, r.ID, "this change takes no group", als.Advise("Name one cluster"))
+	return e.sequences.Advance(ctx, r)
 }

@@ -31,6 +31,7 @@ import (
 	"alsbot/jobs/internal/reach"
 	"alsbot/jobs/internal/reader"
 	"alsbot/jobs/internal/schedule"
+	"alsbot/jobs/internal/sequence"
 	"alsbot/jobs/internal/starter"
 	"alsbot/jobs/internal/worker"
 	"alsbot/runs"
@@ -62,6 +63,7 @@ type Engine struct {
 	reporter  *daily.Reporter
 	poller    *groupread.Poller
 	builtins  *builtin.Handler
+	sequences *sequence.Conductor
 	forms     *forms.Builder
 	drivers   *driver.Pool
 	reads     *readLimiter
@@ -155,6 +157,10 @@ func (e *Engine) assemble(o Options) {
 	e.builtins = &builtin.Handler{
 		Config: e.cfg, Store: e.st, Ledger: e.ledger, Log: e.log, Commands: e.all, Rights: e.rights,
 		Queues: e.queues, Outputs: e.outputs, Kick: e.Kick,
+	}
+	e.sequences = &sequence.Conductor{
+		Config: e.cfg, Store: e.st, Ledger: e.ledger, Commands: e.all, Rights: e.rights, Queues: e.queues, Kick: e.Kick,
+		Cancel: e.builtins.CancelMember,
 	}
 	e.forms = &forms.Builder{
 		Config: e.cfg, Store: e.st, Commands: e.all, Rules: e.rules, Rights: e.rights, Queues: e.queues,

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"alsbot/als"
@@ -28,7 +29,7 @@ func digestOf(tx store.Tx, r Run) (string, error) {
 	all := fmt.Appendf(nil, "alsbot run %d\n", auditlog.DigestForm)
 	for _, part := range []any{
 		coveredCommand(r),
-		append(coveredPerson(r.By), stamp(r.Asked), stamp(r.Slot), r.Replaces, r.After),
+		slices.Concat(coveredPerson(r.By), []string{stamp(r.Asked), stamp(r.Slot), r.Replaces, r.After}, coveredSequence(r)),
 		[]string{string(r.State), stamp(r.Started), stamp(r.Ended), r.Trouble},
 		coveredPlan(r), coveredSteps(r), coveredExits(r), coveredVerdict(r),
 		approval, votes, coveredDecision(r.Cancel), coveredDecision(r.Settled),
@@ -52,6 +53,20 @@ func stamp(t time.Time) string {
 }
 
 func coveredPerson(p Principal) []string { return []string{string(p.Source), p.ID, p.Handle} }
+
+// coveredSequence covers which runs belong to a sequence. It is empty for a run that has nothing to do with one.
+func coveredSequence(r Run) (all []string) {
+	if r.Sequence != nil {
+		return []string{r.Sequence.Run}
+	}
+	if r.IsSequence() {
+		all = []string{r.Request.Group, r.Continues}
+		for _, m := range r.Members {
+			all = append(all, m.Cluster, m.Command, m.Run)
+		}
+	}
+	return all
+}
 
 func coveredDecision(d *Decision) any {
 	if d == nil {

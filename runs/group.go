@@ -7,6 +7,13 @@ type Member struct {
 	Cluster string `json:"cluster"`
 	Command string `json:"command"`       // Command is the group's command as this cluster understands it.
 	Run     string `json:"run,omitempty"` // Run is the cluster's own run, once a sequence has requested it.
+
+	// The other fields say where the member of a sequence stands, as the sequence last saw it.
+	State  State  `json:"state,omitempty"`  // State is that of Run. It is Void if the run was refused, and "" before its turn.
+	Note   string `json:"note,omitempty"`   // Note is the state in words, with its reason.
+	Began  bool   `json:"began,omitempty"`  // Began is true once Run has started.
+	Warned bool   `json:"warned,omitempty"` // Warned is true if the verdict of Run has a warning.
+	Retry  bool   `json:"retry,omitempty"`  // Retry is true if an earlier sequence has tried this member.
 	// Verdict is the cluster's row in the answer to a read, once the cluster has answered.
 	Verdict *als.Verdict `json:"verdict,omitempty"`
 	// Installed has the patches that `patch status` has found installed. It is nil if they are unknown.

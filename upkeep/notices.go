@@ -27,11 +27,18 @@ func mentionRequester(cfg *config.Config) runs.EndHook {
 		if r.By.Source != runs.FromSlack || r.Request.Dry || r.Cancel != nil && r.Cancel.By.ID == r.By.ID {
 			return nil
 		}
+		if r.Sequence != nil && r.Origin.Channel != "" { // The sequence has a message there, and mentions the requester at its own end.
+			return nil
+		}
 		n := cfg.NoticeIn(r.Origin.Channel)
 		late := n.After > 0 && r.Ended.Sub(r.Asked) > n.After
 		waited := slices.Contains([]runs.State{runs.Rejected, runs.Expired, runs.Void}, r.State) // The run ended while it waited.
-		began := r.Effect != als.Read && (!r.Started.IsZero() || waited)
-		if !late && (!began || !slices.Contains(n.Mention, string(r.State))) {
+		began := r.Effect != als.Read && (!r.Started.IsZero() || waited || r.IsSequence())
+		mentions := func(s runs.State) bool { return slices.Contains(n.Mention, string(s)) }
+		if r.IsSequence() && r.Turn() < len(r.Members) && mentions(r.Members[r.Turn()].State) {
+			return runs.Tell(tx, runs.Outgoing{Kind: runs.TellNotice, Run: r.ID})
+		}
+		if !late && (!began || !mentions(r.State)) {
 			return nil
 		}
 		return runs.Tell(tx, runs.Outgoing{Kind: runs.TellNotice, Run: r.ID})

@@ -55,7 +55,9 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 		}
 		there = time.Now()
 		asks := r.State == runs.Awaiting && n.lastState != r.State
-		if n.state(r, there); asks {
+		if r.IsSequence() {
+			n.members(ctx, l, r)
+		} else if n.state(r, there); asks {
 			showPromotion(ctx, l, r, out)
 		}
 		if r.State.Final() {
@@ -78,6 +80,9 @@ type narrator struct {
 	lastStep  string
 	lastBytes int64
 	lastAt    time.Time
+
+	lastNotes  []string // lastNotes has what was printed last about each member of a sequence.
+	lastAsking string   // lastAsking is the last member's run that has waited for approval.
 }
 
 // state prints a run's state if that has changed.

@@ -136,12 +136,12 @@ func (s scrape) since(t time.Time) float64 {
 // runs reports the open runs. To stay cheap, it decodes only the records of running runs.
 func (s scrape) runs(tx store.Tx, clusters []config.Cluster) error {
 	open, err := runs.Open(tx)
-	for _, state := range []runs.State{runs.Planned, runs.Awaiting, runs.Queued, runs.Running} {
-		s.gauge(runsOpen, float64(open[state]), string(state))
-	}
 	unreachable, waiting, oldest := map[string]int{}, map[string]int{}, map[string]time.Time{}
 	err = errors.Join(err,
 		runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
+			if r.IsSequence() { // The open run of its member is counted.
+				open[runs.Running]--
+			}
 			if !r.Unheard.IsZero() {
 				unreachable[r.Request.Cluster]++
 			}
@@ -152,6 +152,9 @@ func (s scrape) runs(tx store.Tx, clusters []config.Cluster) error {
 				oldest[a.Cluster] = a.Posted
 			}
 		}))
+	for _, state := range []runs.State{runs.Planned, runs.Awaiting, runs.Queued, runs.Running} {
+		s.gauge(runsOpen, float64(open[state]), string(state))
+	}
 	for _, c := range clusters {
 		s.gauge(runsUnreachable, float64(unreachable[c.Name]), c.Name)
 		s.gauge(approvals, float64(waiting[c.Name]), c.Name)

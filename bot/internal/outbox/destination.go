@@ -48,6 +48,9 @@ func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel,
 	if own := ds.clusterChannel(r.Request.Cluster); channel == "" || own != "" && isChangeByDirectMessage(r) {
 		channel, thread = own, ""
 	}
+	if r.Sequence != nil && thread == "" {
+		return channel, ds.sequenceThread(ctx, r, channel)
+	}
 	first := cmp.Or(r.After, r.Series)
 	if first == "" || thread != "" {
 		return channel, thread

@@ -137,7 +137,7 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	}
 	err = s.updateOrPost(ctx, at, slackapi.MessageRef{Channel: channel, TS: thread}, m, m)
 	t := slackapi.Classify(err)
-	if err == nil && r.State.Final() && isChangeByDirectMessage(r) && channel != r.Origin.Channel {
+	if err == nil && r.State.Final() && isChangeByDirectMessage(r) && channel != r.Origin.Channel && r.Sequence == nil {
 		// The result went to the cluster's channel. Tell the requester too, who asked in a direct message.
 		s.notifyRequester(s.graceCtx, r, m, "")
 	}
@@ -192,6 +192,9 @@ func (s *Sender) notifyRequester(ctx context.Context, r runs.Run, m view.Message
 
 // runMessage renders a run as it is now.
 func (s *Sender) runMessage(ctx context.Context, r runs.Run, a *runs.Approval) (view.Message, error) {
+	if r.IsSequence() {
+		return s.sequenceMessage(ctx, r)
+	}
 	v := view.RunStatus{Run: r, Approval: a}
 	var err error
 	switch r.State {

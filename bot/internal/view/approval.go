@@ -142,6 +142,7 @@ func addRequest(card *card, r runs.Run) {
 		line = append(line, card.text(". "+wordWhy+" "), card.quote(r.Request.Reason))
 	}
 	card.line(line...)
+	addPlace(card, r)
 	addPlanChange(card, r)
 }
 

@@ -121,7 +121,7 @@ func cancelButton(r runs.Run) slack.BlockElement {
 	b.AccessibilityLabel = Shorten(cancelFor+r.ID, maxButton)
 	if r.Effect != als.Read && !r.Request.Dry {
 		b.Confirm = slack.NewConfirmationBlockObject(plainText(cancelTitle, 100),
-			plainText(cancelText(r), 300),
+			plainText(cancelWithSequence(r), 300),
 			plainText(cancelYes, 30), plainText(cancelNo, 30))
 	}
 	return b

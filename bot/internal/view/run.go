@@ -21,6 +21,8 @@ type RunStatus struct {
 	Request  RequestLocation // is set while the run waits for approval
 	WaitsFor string          // says what a queued run waits for
 	Tail     []byte          // the end of the output of a running run
+	// Approvers has the people and groups who can approve the request that a sequence waits for.
+	Approvers []string
 }
 
 // RequestLocation says where an approval request was posted, or why it wasn't.
@@ -41,6 +43,9 @@ const (
 // Run renders the one message of a run.
 func (rd Renderer) Run(v RunStatus) Message {
 	r := v.Run
+	if r.IsSequence() {
+		return rd.sequence(v)
+	}
 	// The request is already approved. Mark this copy of the run as stalled, so that it isn't labelled as waiting for approval.
 	if a := v.Approval; a != nil && a.State == runs.ApprovalChecking {
 		r.Unsure = cmp.Or(r.Unsure, r.Asked)
@@ -58,6 +63,7 @@ func (rd Renderer) Run(v RunStatus) Message {
 	if r.Request.Reason != "" {
 		card.line(card.text("Why: "), card.quote(r.Request.Reason))
 	}
+	addPlace(card, r)
 	addPlanChange(card, r)
 	if r.State == runs.Queued {
 		addWaitReason(card, v)

@@ -58,7 +58,8 @@ func (c call) retry(ctx context.Context) (command string, err error) {
 	req := r.Request.Plain()
 	if time.Now().Before(r.At) {
 		req = r.Request
-	} else if !r.At.IsZero() && time.Since(r.At) > time.Hour { // A change that was planned for the night must not start by day unnoticed.
+	} else if !r.At.IsZero() && time.Since(r.At) > time.Hour && !hasUsedItsTime(r) {
+		// A change that was planned for the night must not start by day unnoticed.
 		req.Reason = ""
 		return "", &als.Refusal{Text: "Run " + r.ID + " was meant for " + r.Request.Flag(als.FlagAt),
 			Next: als.Offer("To start it now, type %s. For another time, add --at.", als.Typed(als.Command(req)))}
@@ -71,18 +72,24 @@ func (c call) retry(ctx context.Context) (command string, err error) {
 
 // cancel ends a run: at once if it hasn't started, and otherwise by ending its commands on the nodes.
 func (c call) cancel(ctx context.Context) (reply.Answer, error) {
+	if r, _, err := c.namedRun(ctx); err == nil && r.IsSequence() {
+		return c.cancelSequence(ctx, r)
+	}
 	r, err := c.runToEnd(ctx)
 	if err != nil {
 		return reply.Answer{}, err
 	}
-	var ans reply.Answer
-	by := &runs.Decision{By: c.By, At: time.Now().UTC().Round(0)}
-	_, err = c.Ledger.Transition(ctx, r.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
-		ans, err = cancelRun(tx, r, by)
+	return c.cancelStored(ctx, r.ID, runs.Decision{By: c.By, At: time.Now().UTC().Round(0)})
+}
+
+// cancelStored cancels the run with an ID, and wakes its driver. The caller has checked the person's access.
+func (h *Handler) cancelStored(ctx context.Context, id string, d runs.Decision) (ans reply.Answer, err error) {
+	_, err = h.Ledger.Transition(ctx, id, d.By, func(tx store.Tx, r *runs.Run) (err error) {
+		ans, err = cancelRun(tx, r, &d)
 		return err
 	})
 	if err == nil {
-		c.Kick(r.ID)
+		h.Kick(id)
 	}
 	return ans, err
 }

@@ -91,6 +91,7 @@ func describeRun(r runs.Run, a *runs.Approval, waits string) string {
 	d.add("state", string(r.State))
 	d.add("requested", clock(r.Asked)+" by "+r.By.Name())
 	d.add("reason", r.Request.Reason)
+	describeSequence(d, r)
 	if r.Replaces != "" {
 		d.add("replaces", r.Replaces+": "+r.Changed)
 	}

@@ -114,6 +114,9 @@ func (c call) showOutput(ctx context.Context) (reply.Answer, error) {
 	if err != nil {
 		return reply.Answer{}, err
 	}
+	if r.IsSequence() {
+		return outputOfSequence(r), nil
+	}
 	out, size, whole, err := c.Outputs.Excerpt(ctx, r.ID, maxOutputShown)
 	if err != nil {
 		return reply.Answer{}, err

@@ -172,6 +172,9 @@ func (rd *Reader) WriteOutput(ctx context.Context, id string, w io.Writer, raw b
 	if err != nil {
 		return err
 	}
+	if r.IsSequence() {
+		return rd.writeMembers(ctx, r, w, raw)
+	}
 	for i, s := range r.Steps {
 		from := &blobReader{st: rd.Store, ctx: ctx, name: s.Blob}
 		if raw && !r.OnGroup() || len(r.Steps) == 1 {

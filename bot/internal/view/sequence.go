@@ -1,0 +1,154 @@
+package view
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/slack-go/slack"
+
+	"alsbot/bot/internal/action"
+	"alsbot/runs"
+)
+
+const (
+	maxMemberNote  = 300 // the length of what a line says of one cluster
+	maxWarnedLines = 3   // how many clusters that are done with a warning get a line of their own
+)
+
+// sequence renders the one message of a change on a group. Clusters that are done or untouched share a line, so that 50 clusters
+// fit on a phone.
+func (rd Renderer) sequence(v RunStatus) Message {
+	r, card := v.Run, rd.newCard()
+	icon, words := sequenceLabel(r)
+	card.line(card.text(icon+" "), card.bold(words), card.text("  "), card.code(Shorten(r.BriefWithoutTime(), maxCommand)))
+	asked := append(principal(card, r.By), card.text(" asked "), date(r.Asked))
+	if r.Request.Reason != "" {
+		asked = append(asked, card.text(". "+wordWhy+" "), card.quote(r.Request.Reason))
+	}
+	card.line(asked...)
+	card.lines(memberLines(card, v)...)
+	if r.Cancel != nil {
+		card.line(append([]span{card.text(cancelRequestedBy)}, principal(card, r.Cancel.By)...)...)
+	} else if r.Remark != "" {
+		card.line(card.text(concernIcon + " " + Sentence(r.Remark)))
+	}
+	if !r.Next.Empty() {
+		card.line(card.bold(wordNext), card.text(" "+r.Next.Text))
+	}
+	continues := ""
+	if r.Continues != "" {
+		continues = "continues run " + r.Continues
+	}
+	card.context(continues, "run "+r.ID)
+	addSequenceButtons(card, r)
+	return card.finish(strings.TrimSuffix(fallbackPrefix(icon, r)+". "+verdictSummary(r)+" "+Sentence(r.Trouble), ".  "))
+}
+
+// sequenceLabel returns the icon and the words for a sequence as it is now.
+func sequenceLabel(r runs.Run) (icon, words string) {
+	icon, _ = stateLabel(r.State)
+	i := r.Turn()
+	if i == len(r.Members) {
+		if slices.ContainsFunc(r.Members, hasWarning) {
+			icon = concernIcon
+		}
+		return icon, "Done on " + Plural(i, "cluster", "clusters")
+	}
+	at := fmt.Sprintf("@%s, %d of %d", r.Members[i].Cluster, i+1, len(r.Members))
+	switch {
+	case r.State == runs.Cancelled:
+		return icon, "Cancelled at " + at
+	case r.State.Final():
+		return icon, "Stopped at " + at
+	}
+	return icon, "Now at " + at
+}
+
+func hasWarning(m runs.Member) bool { return m.State == runs.Succeeded && m.Warned }
+
+// memberLines says which clusters are done, where the one stands whose turn it is, and which are untouched.
+func memberLines(card *card, v RunStatus) (lines [][]span) {
+	var warned, turn [][]span
+	var done, idle, later []string
+	now := v.Run.Turn()
+	for i, m := range v.Run.Members {
+		switch name := "@" + m.Cluster; {
+		case hasWarning(m) && len(warned) < maxWarnedLines:
+			warned = append(warned, []span{card.text(concernIcon + " " + name + ": " + Shorten(m.Note, maxListEntry))})
+		case m.State == runs.Succeeded && m.Began:
+			done = append(done, name)
+		case m.State == runs.Succeeded:
+			idle = append(idle, name)
+		case i == now:
+			turn = append(turn, turnLine(card, v, m))
+		default:
+			later = append(later, name)
+		}
+	}
+	list := func(icon string, names []string, words string) [][]span {
+		if len(names) == 0 {
+			return nil
+		}
+		return [][]span{{card.text(icon + " " + abbreviateList(names, "clusters", maxRollNames) + ": " + words)}}
+	}
+	rest := "untouched"
+	if v.Run.MayHaveRun {
+		rest = "not known"
+	}
+	return slices.Concat(list("✅", done, "done"), list("✅", idle, "nothing to do"), warned, turn, list("▫️", later, rest))
+}
+
+// turnLine says where the member stands whose turn it is. For an open request, it says who can approve it, and where.
+func turnLine(card *card, v RunStatus, m runs.Member) []span {
+	icon, _ := stateLabel(m.State)
+	if m.State == "" {
+		icon = "▫️"
+	}
+	line := []span{card.text(icon + " @" + m.Cluster + ": " + Shorten(m.Note, maxMemberNote))}
+	if v.Request.Refused != "" {
+		return append(line, card.text(". "+approvalNotRequested+v.Request.Refused))
+	}
+	if mentions := mentionsOf(v.Approvers); len(mentions) > 0 {
+		line = slices.Concat(line, []span{card.text(" by ")}, mentions[:len(mentions)-1])
+	}
+	if v.Request.Channel != "" {
+		line = append(line, card.text(" in "), channel(v.Request.Channel))
+	}
+	return line
+}
+
+// addSequenceButtons adds Cancel to an open sequence, and Retry to one that can go on.
+func addSequenceButtons(card *card, r runs.Run) {
+	switch {
+	case !r.State.Final() && r.Cancel == nil:
+		card.noButtonsHint = toCancelType + r.ID + "`."
+		card.add(slack.NewActionBlock("run-"+r.ID, cancelButton(r)))
+	case r.State.Final() && r.State != runs.Succeeded && r.Repeats():
+		card.add(slack.NewActionBlock("again-"+r.ID, button(action.Retry, r.ID+" ", buttonRetry, false)))
+	}
+}
+
+// addPlace says where the run of a member stands in its sequence. If the run has stopped the sequence, it says how to go on.
+func addPlace(card *card, r runs.Run) {
+	p := r.Sequence
+	if p == nil {
+		return
+	}
+	text := "Cluster " + p.String() + "."
+	if r.State.Final() && r.State != runs.Succeeded && p.Nth < p.Of && r.Repeats() {
+		text += " Retry repeats only this cluster. To go on with the others too, type `retry " + p.Run + "`."
+	}
+	card.line(card.text(text))
+}
+
+// cancelWithSequence says what the Cancel button of a run does, also to the rest of its sequence.
+func cancelWithSequence(r runs.Run) string {
+	switch {
+	case r.IsSequence():
+		return "alsbot will cancel the run that is open, and leave the later clusters untouched. What is done isn't undone."
+	case r.Sequence != nil && r.Sequence.Nth < r.Sequence.Of:
+		return cancelText(r) + " The later clusters of @" + r.Sequence.Group + " stay untouched."
+	}
+	return cancelText(r)
+}

@@ -1,0 +1,117 @@
+package sequence
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"alsbot/als"
+	"alsbot/internal/gate"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// Admit completes a new sequence. It refuses the sequence if its command takes no group, or if its first run would be refused.
+func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
+	for i := range seq.Members {
+		m := &seq.Members[i]
+		if m.State == runs.Succeeded {
+			continue
+		}
+		r, op, err := c.runOf(*seq, i)
+		if err != nil {
+			return err
+		}
+		if what := forOneCluster(*seq, op, r.Request); what != "" {
+			return &als.Refusal{Text: what + ", so it takes no group. Nothing started",
+				Next: als.Advise("Name one cluster, such as @%s", m.Cluster)}
+		}
+		if isFirst(*seq, i) {
+			if err := c.Queues.Admit(ctx, &r); err != nil {
+				return err
+			}
+			if seq.At = r.At; !r.At.IsZero() { // The time is now written in full, in the zone of the first cluster.
+				seq.Request = withStart(seq.Request, r.Request.Flag(als.FlagAt))
+			}
+		}
+		m.Command, m.Note = actOf(r.Request), untouched
+	}
+	seq.State, seq.Text = runs.Running, als.Command(seq.Request)
+	return c.Store.View(ctx, func(tx store.Tx) (err error) {
+		seq.Remark, err = c.frozenLater(tx, *seq)
+		return err
+	})
+}
+
+// forOneCluster says which part of a member's request makes sense on one cluster only. It returns "" if there is none.
+func forOneCluster(seq runs.Run, op als.Operation, req als.Request) string {
+	if seq.Request.Has(als.FlagBreakGlass) {
+		return "--" + als.FlagBreakGlass + " is for an emergency on one cluster"
+	}
+	isNode := func(k als.Kind) bool { return k == als.KindIP || k == als.KindHost }
+	for _, f := range op.Flags {
+		if req.Has(f.Name) && isNode(f.Kind) {
+			return "--" + f.Name + " names a node of one cluster"
+		}
+	}
+	for _, p := range op.Params[:min(len(op.Params), len(req.Args))] {
+		switch {
+		case isNode(p.Kind):
+			return "`" + op.Name + "` names a node of one cluster"
+		case p.Names == als.NamesBackup || p.Files != "":
+			return "`" + op.Name + "` names a backup of one cluster"
+		}
+	}
+	return ""
+}
+
+// actOf returns what a request does, without its cluster, its time and its reason.
+func actOf(req als.Request) string {
+	req.Cluster, req.Group, req.Reason = "", "", ""
+	return als.Command(req.Plain())
+}
+
+// Create stores a new sequence. It refuses one that would repeat what an open sequence has yet to do on some cluster.
+func (c *Conductor) Create(tx store.Tx, seq *runs.Run) error {
+	err := runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(other runs.Run) error {
+		twoTimes := !seq.At.IsZero() && !other.At.IsZero() && !seq.At.Equal(other.At)
+		if !other.IsSequence() || other.Cancel != nil || twoTimes {
+			return nil
+		}
+		for _, m := range seq.Members {
+			if m.State != runs.Succeeded && slices.ContainsFunc(other.Members, func(o runs.Member) bool {
+				return o.State != runs.Succeeded && o.Cluster == m.Cluster && o.Command == m.Command
+			}) {
+				return underWay(other.ID, m)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return runs.Create(tx, seq)
+}
+
+// underWay returns the refusal of a member's command because another run is going to do the same.
+func underWay(run string, m runs.Member) error {
+	return &als.Refusal{Text: fmt.Sprintf("Nothing started: run %s already has `%s` under way for @%s", run, m.Command, m.Cluster),
+		Next: als.Advise("To see where it stands, type %s", als.Typed("run "+run))}
+}
+
+// frozenLater warns of the first freeze that would stop a sequence at a later member. It returns "" if there is none.
+func (c *Conductor) frozenLater(tx store.Tx, seq runs.Run) (string, error) {
+	for i := seq.Turn() + 1; i < len(seq.Members); i++ {
+		r, _, refused := c.runOf(seq, i)
+		if refused != nil || seq.Members[i].State == runs.Succeeded {
+			continue
+		}
+		r.At = seq.At // No member starts before this time.
+		if ans, err := c.Queues.Forecast(tx, r); err != nil {
+			return "", err
+		} else if ans.Rule == gate.NotFrozen {
+			return fmt.Sprintf("%s. If that still holds at its turn, this stops before @%s", clause(ans.Why), r.Request.Cluster), nil
+		}
+	}
+	return "", nil
+}

@@ -1,0 +1,95 @@
+package sequence
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"alsbot/als"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// Continue makes a new run the sequence that goes on where an ended one has stopped. It has the same members, except for those that
+// have left the config. A member is done if its command has succeeded since the old sequence was requested, in whichever run.
+func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) error {
+	seq.Request.Cluster, seq.Request.Group, seq.Continues = "", old.Request.Group, old.ID
+	for _, m := range old.Members {
+		if _, known := c.Config.Cluster(m.Cluster); !known {
+			continue
+		}
+		if m.State != runs.Succeeded {
+			done, err := c.doneSince(ctx, m, old.Asked)
+			if err != nil {
+				return err
+			}
+			m = runs.Member{Cluster: m.Cluster, Command: m.Command, Retry: m.Retry || m.Run != ""}
+			if done.ID != "" {
+				m = standing(m, done, nil, "")
+			}
+		}
+		seq.Members = append(seq.Members, m)
+	}
+	if seq.Turn() == len(seq.Members) {
+		return &als.Refusal{Text: fmt.Sprintf("Nothing started: no cluster of run %s is left to do", old.ID),
+			Next: als.Advise("To repeat it on all of them, type %s", als.Typed(actOf(old.Request)+" @"+old.Request.Group))}
+	}
+	return c.authorize(ctx, *seq)
+}
+
+// authorize refuses a sequence unless its requester may give the command on each cluster that is left.
+func (c *Conductor) authorize(ctx context.Context, seq runs.Run) error {
+	for i, m := range seq.Members {
+		if m.State == runs.Succeeded {
+			continue
+		}
+		r, op, err := c.runOf(seq, i)
+		if err == nil {
+			err = c.Rights.Authorize(ctx, seq.By, op, r.Request)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CheckRetryAlone refuses to retry a member's run by itself if another run has taken over its work, as that of a continued sequence does.
+func (c *Conductor) CheckRetryAlone(ctx context.Context, old runs.Run) error {
+	if old.State == runs.Succeeded {
+		return nil
+	}
+	m := runs.Member{Cluster: old.Request.Cluster, Command: actOf(old.Request)}
+	done, err := c.doneSince(ctx, m, old.Asked)
+	if err != nil || done.ID == "" {
+		return err
+	}
+	return &als.Refusal{Text: fmt.Sprintf("Nothing started: run %s has done this on @%s since", done.ID, m.Cluster),
+		Next: als.Advise("To do it once more, type %s", als.Typed(m.Command+" @"+m.Cluster))}
+}
+
+// doneSince returns a run of a member's command that was requested since a time and has succeeded, or the zero Run. The error is a
+// refusal if such a run is still open, or if nobody knows its outcome.
+func (c *Conductor) doneSince(ctx context.Context, m runs.Member, since time.Time) (done runs.Run, err error) {
+	var same []runs.Run
+	err = c.Store.View(ctx, func(tx store.Tx) error {
+		return runs.LatestHeads(tx, m.Cluster, func(r runs.Run) bool {
+			if !r.Asked.Before(since) && actOf(r.Request) == m.Command {
+				same = append(same, r)
+			}
+			return !r.Asked.Before(since)
+		})
+	})
+	for _, r := range same {
+		switch {
+		case !r.State.Final():
+			return done, underWay(r.ID, m)
+		case r.State == runs.Lost && r.Settled == nil:
+			return done, &als.Refusal{Text: fmt.Sprintf("Nothing started: the outcome of run %s on @%s is unknown", r.ID, m.Cluster),
+				Next: als.Advise("Check the cluster, then type %s", als.Typed("acknowledge "+r.ID))}
+		case r.State == runs.Succeeded:
+			done = r
+		}
+	}
+	return done, err
+}

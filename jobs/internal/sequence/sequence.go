@@ -1,0 +1,155 @@
+// Package sequence carries out a change on a group as a sequence of ordinary runs, one for each cluster in the group's order.
+//
+// The run on the group is only the record of the sequence. It is running from its request to its end, and has no plan, approval or
+// place in a queue. Its field Started stays zero, because it sends nothing to a node. That keeps it out of the records of changes,
+// the daily report and the notifications, which all report the runs of its members.
+package sequence
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"alsbot/als"
+	"alsbot/config"
+	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/driver"
+	"alsbot/jobs/internal/queue"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// Conductor accepts sequences, and requests the run of each member when the one before it has succeeded.
+type Conductor struct {
+	Config   *config.Config
+	Store    store.Store
+	Ledger   *runs.Ledger
+	Commands als.Catalogue
+	Rights   *access.Rights
+	Queues   *queue.Manager
+	Kick     func(run string)                                             // wakes the driver of a run
+	Cancel   func(ctx context.Context, run string, d runs.Decision) error // cancels a member's run
+}
+
+// Advance makes the next move of an open sequence, and returns how long its driver may sleep unless it is woken. Each move is one
+// transaction, and follows from the stored records alone.
+func (c *Conductor) Advance(ctx context.Context, seq runs.Run) (pause time.Duration, err error) {
+	i := seq.Turn()
+	switch {
+	case i == len(seq.Members):
+		return 0, c.change(ctx, seq, succeed)
+	case seq.Members[i].Run != "":
+		return c.follow(ctx, seq, i)
+	case seq.Cancel != nil:
+		return 0, c.change(ctx, seq, stop)
+	}
+	return c.request(ctx, seq, i)
+}
+
+// follow copies the state of a member's run into the sequence. It stops the sequence if that run has ended without success.
+func (c *Conductor) follow(ctx context.Context, seq runs.Run, i int) (pause time.Duration, err error) {
+	r, a, err := c.Ledger.Load(ctx, seq.Members[i].Run)
+	if errors.As(err, new(*runs.NotFoundError)) {
+		return 0, c.refuse(ctx, seq, i, "the record of its run is missing from the store")
+	} else if err != nil {
+		return 0, err
+	}
+	if !r.State.Final() && seq.Cancel != nil && r.Cancel == nil { // alsbot was stopped between the two cancellations.
+		return 0, c.Cancel(ctx, r.ID, *seq.Cancel)
+	}
+	waits, err := c.Queues.Waiting(ctx, r.ID)
+	if err != nil {
+		return 0, err
+	}
+	now := standing(seq.Members[i], r, a, waits)
+	if !r.State.Final() {
+		return driver.MaxSleep, c.show(ctx, seq, i, now)
+	}
+	return 0, c.change(ctx, seq, func(tx store.Tx, seq *runs.Run) error {
+		if seq.Members[i] = now; seq.Cancel == nil {
+			seq.Cancel = r.Cancel // A run that succeeds in spite of its cancellation stops the sequence too.
+		}
+		if r.State == runs.Succeeded {
+			return nil
+		}
+		return stop(tx, seq)
+	})
+}
+
+// show records where a member stands and which later members are frozen, if either is news.
+func (c *Conductor) show(ctx context.Context, seq runs.Run, i int, now runs.Member) error {
+	var frozen string
+	if err := c.Store.View(ctx, func(tx store.Tx) (err error) {
+		frozen, err = c.frozenLater(tx, seq)
+		return err
+	}); err != nil || standsAlike(now, seq.Members[i]) && frozen == seq.Remark {
+		return err
+	}
+	return c.change(ctx, seq, func(_ store.Tx, seq *runs.Run) error {
+		seq.Members[i], seq.Remark = now, frozen
+		return nil
+	})
+}
+
+// change applies fn to a sequence and updates its message. It does nothing if the sequence has changed since the caller read it as
+// seen. The driver then decides again.
+func (c *Conductor) change(ctx context.Context, seen runs.Run, fn func(store.Tx, *runs.Run) error) error {
+	_, err := c.Ledger.Transition(ctx, seen.ID, runs.System, func(tx store.Tx, seq *runs.Run) error {
+		if seq.State.Final() || (seq.Cancel == nil) != (seen.Cancel == nil) || !slices.EqualFunc(seq.Members, seen.Members, standsAlike) {
+			return runs.ErrUnchanged
+		}
+		if err := fn(tx, seq); err != nil || seq.State.Final() { // The ledger reports a new state by itself.
+			return err
+		}
+		return runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: seq.ID})
+	})
+	return err
+}
+
+// standsAlike reports whether two records of a member say the same of where it stands.
+func standsAlike(a, b runs.Member) bool {
+	return a.Run == b.Run && a.State == b.State && a.Note == b.Note
+}
+
+// refuse stops a sequence at a member that gets no run. why is a clause.
+func (c *Conductor) refuse(ctx context.Context, seq runs.Run, i int, why string) error {
+	return c.change(ctx, seq, func(tx store.Tx, seq *runs.Run) error {
+		seq.Members[i].State, seq.Members[i].Note = runs.Void, "not started: "+why
+		return stop(tx, seq)
+	})
+}
+
+// succeed ends a sequence whose members have all succeeded.
+func succeed(_ store.Tx, seq *runs.Run) error {
+	seq.State, seq.Remark = runs.Succeeded, ""
+	seq.Verdict = &als.Verdict{Outcome: als.Succeeded, Summary: Progress(*seq), Report: als.TableText(Table(*seq)), Whole: true}
+	return nil
+}
+
+// stop ends a sequence at the member whose turn it is. A sequence is never lost: the member's own run blocks its queue.
+func stop(tx store.Tx, seq *runs.Run) error {
+	i := seq.Turn()
+	m := seq.Members[i]
+	seq.State, seq.Remark, seq.Next = runs.Failed, "", wayOn(*seq, m)
+	seq.Trouble = fmt.Sprintf("stopped at @%s: %s", m.Cluster, m.Note)
+	switch {
+	case m.State == runs.Lost:
+	case m.State == "":
+		seq.State, seq.Trouble = runs.Cancelled, fmt.Sprintf("cancelled by %s before @%s", seq.Cancel.By.Name(), m.Cluster)
+	case seq.Cancel != nil && m.State != runs.Failed:
+		seq.State = runs.Cancelled
+	case m.State == runs.Unconfirmed && i == len(seq.Members)-1: // With clusters left untouched, it would promise too much.
+		seq.State = runs.Unconfirmed
+	}
+	seq.Verdict = &als.Verdict{Outcome: als.Failed, Summary: Progress(*seq), Report: als.TableText(Table(*seq)), Whole: true}
+	if seq.State == runs.Unconfirmed {
+		seq.Verdict.Outcome = als.Unconfirmed
+	}
+	restored, err := runs.RestoredSince(tx, seq.Asked)
+	if restored { // The ledger then advises to reconcile, because the lost records may have shown further runs.
+		seq.State = runs.Void
+	}
+	return err
+}

@@ -1,0 +1,41 @@
+package runs
+
+import (
+	"fmt"
+	"slices"
+
+	"alsbot/als"
+)
+
+// IsSequence reports whether the run is the record of a change on a group. Each member has a run of its own, which does the work.
+func (r Run) IsSequence() bool { return r.OnGroup() && r.Effect != als.Read && !r.Request.Dry }
+
+// Turn returns the index of the first member of a sequence that hasn't succeeded, or the number of members if all have.
+func (r Run) Turn() int {
+	if i := slices.IndexFunc(r.Members, func(m Member) bool { return m.State != Succeeded }); i >= 0 {
+		return i
+	}
+	return len(r.Members)
+}
+
+// Place says where the run of a member stands in its sequence.
+type Place struct {
+	Run   string `json:"run"` // Run is the ID of the sequence.
+	Group string `json:"group"`
+	Nth   int    `json:"nth"`
+	Of    int    `json:"of"`
+	// After is the member before this one. It is "" if somebody who sees this member may not see that one. RenameAll knows its key.
+	After string `json:"cluster,omitempty"`
+}
+
+// String returns the place as a clause, such as "2 of 3 in @production; @prod-eu has succeeded".
+func (p Place) String() string {
+	text := fmt.Sprintf("%d of %d in @%s", p.Nth, p.Of, p.Group)
+	switch {
+	case p.After != "":
+		return text + "; @" + p.After + " has succeeded"
+	case p.Nth > 1:
+		return text + "; the cluster before it has succeeded"
+	}
+	return text
+}
