@@ -434,6 +434,7 @@ schedules:
     channel: C0OPS
     catch_up: 12h
   - name: nightly-backup
+    # A cluster, a group, or all. Each cluster of a group gets its own run.
     cluster: prod
     # Five fields as in crontab(5), or six with seconds in front.
     cron: "0 3 * * *"

@@ -101,7 +101,11 @@ func earlyData(data map[string]any) map[string]string {
 
 // watch answers monitoring requests over the socket.
 func (ad *admin) watch(w http.ResponseWriter, r *http.Request) {
-	seen, err := ad.app.engine.Watched(r.Context(), r.URL.Query().Get("cluster"))
+	name := r.URL.Query().Get("cluster")
+	seen, err := ad.app.engine.Watched(r.Context(), name)
+	if _, isGroup := ad.app.cfg.Group(name); isGroup { // One cluster's alarm would hide the next one's, so each needs its own check.
+		_, err = ClusterNamed(ad.app.cfg, name)
+	}
 	if bad := errors.Join(ad.app.store.Ready(), ad.app.bot.Ready(), ad.app.bot.Posts()); bad != nil {
 		seen.NotReady = bad.Error()
 	}

@@ -121,15 +121,22 @@ func (a *App) cores(ctx context.Context) (all map[string][]string, err error) {
 }
 
 // ClusterNamed returns a cluster of the config by its name. It accepts the
-// form that people type in Slack, with an @ in front.
+// form that people type in Slack, with an @ in front. It refuses a group.
 func ClusterNamed(cfg *config.Config, name string) (config.Cluster, error) {
 	cl, ok := cfg.Cluster(strings.TrimPrefix(name, "@"))
 	if ok {
 		return cl, nil
 	}
+	members, isGroup := cfg.Group(strings.TrimPrefix(name, "@"))
+	if !isGroup {
+		members = cfg.Clusters
+	}
 	var names []string
-	for _, c := range cfg.Clusters {
+	for _, c := range members {
 		names = append(names, c.Name)
+	}
+	if isGroup {
+		return cl, fmt.Errorf("%q is a group. Name one of its clusters: %s", name, strings.Join(names, ", "))
 	}
 	return cl, fmt.Errorf("there is no cluster %q in the config; it has: %s", name, strings.Join(names, ", "))
 }

@@ -42,7 +42,6 @@ func wantNoonRuns(t *testing.T, b *bubble.Bubble, want string) {
 // textHas fails the test unless a text matches each pattern. A pattern that begins with ! must not match.
 func textHas(t *testing.T, text string, patterns ...string) {
 	t.Helper()
-	t.Log(text)
 	for _, p := range patterns {
 		if p, not := strings.CutPrefix(p, "!"); regexp.MustCompile("(?s)"+p).MatchString(text) == not {
 			t.Errorf("want match %v for %q in:\n%s", !not, p, text)
@@ -164,5 +163,21 @@ func TestTheDailyReportOnAGroupIsOneRun(t *testing.T) {
 		textHas(t, b.See("daily @both").Text(), "@prod", "@web", "!@fresh")
 		textHas(t, b.Do("runs @web").Pre, "daily @both")
 		textHas(t, b.Do("runs @fresh").Pre, "!daily @both")
+	})
+}
+
+func TestTheButtonsOfAScheduleOnHomeActOnAllItsClusters(t *testing.T) {
+	bubble.Test(t, bubble.Options{Fresh: true, Config: noonOn("both", "version", "prod, fresh")}, func(t *testing.T, b *bubble.Bubble) {
+		press := func(button string) {
+			b.Home(scene.Ann)
+			if _, err := b.Slack.Use(t.Context(), scene.Ann, button); err != nil {
+				t.Fatal(err)
+			}
+			b.Sleep(time.Minute)
+		}
+		press("Run now")
+		textHas(t, b.Do("runs").Pre, "version @both")
+		press("Pause")
+		textHas(t, b.Home(scene.Ann), `@prod, @fresh: paused by @ann\n\[Run now\] \[Resume\]`)
 	})
 }

@@ -45,6 +45,9 @@ func (c *cli) backupCat() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if err := refuseGroup(cfg, cluster); err != nil {
+				return err
+			}
 			of := strings.TrimPrefix(cluster, "@")
 			if args[0] == "latest" && of == "" {
 				if len(cfg.Clusters) != 1 {
@@ -64,7 +67,7 @@ func (c *cli) backupCat() *cobra.Command {
 			return nil
 		},
 	}
-	c.clusterFlag(cmd, &cluster, "the backup's cluster")
+	c.oneClusterFlag(cmd, &cluster, "the backup's cluster")
 	return cmd
 }
 
@@ -132,7 +135,7 @@ func (c *cli) backupDecrypt() *cobra.Command {
 			return nil
 		},
 	}
-	c.clusterFlag(cmd, &cluster, "the cluster whose backup.age_identity is the key")
+	c.oneClusterFlag(cmd, &cluster, "the cluster whose backup.age_identity is the key")
 	cmd.Flags().StringVar(&identity, "identity", "", "the `file` with the key, as age-keygen writes it; no config is read")
 	return cmd
 }
@@ -145,6 +148,9 @@ func (c *cli) identity(cluster, file string) (string, error) {
 	}
 	cfg, err := c.loadBare()
 	if err != nil {
+		return "", err
+	}
+	if err := refuseGroup(cfg, cluster); err != nil {
 		return "", err
 	}
 	named, _ := cfg.Cluster(strings.TrimPrefix(cluster, "@"))

@@ -48,10 +48,13 @@ func (c *completer) vocabulary(ctx context.Context, cluster string) (als.Catalog
 		k.Nodes = configured(cfg, cluster).Nodes
 	}
 	return commands, func(kind als.Kind, named als.Named) (out []als.Suggestion) {
-		if named == als.NamesCluster {
+		if named == als.NamesCluster || named == namesOneCluster {
 			for _, cl := range cfg.Clusters {
 				out = append(out, als.Suggestion{Text: cl.Name, Help: "cluster"})
 			}
+		}
+		if named == als.NamesCluster {
+			out = append(out, groupSuggestions(cfg)...)
 		}
 		for _, choice := range k.Choices(kind, named) {
 			out = append(out, als.Suggestion{Text: choice.Value, Help: strings.TrimLeft(strings.TrimPrefix(choice.Label, choice.Value), ",: ")})
@@ -63,7 +66,7 @@ func (c *completer) vocabulary(ctx context.Context, cluster string) (als.Catalog
 // configured has the names that are in the config.
 func configured(cfg *config.Config, cluster string) jobs.Names {
 	k := jobs.Names{Named: map[als.Named][]jobs.Choice{}}
-	for _, s := range cfg.Schedules {
+	for _, s := range cfg.SchedulesAsWritten() {
 		k.Named[als.NamesSchedule] = append(k.Named[als.NamesSchedule], jobs.Choice{Value: s.Name, Label: s.Command})
 	}
 	for _, cl := range cfg.Clusters {
@@ -125,10 +128,19 @@ func (c *completer) completeNames(named als.Named, before string) cobra.Completi
 	}
 }
 
-// clusterFlag adds --cluster to a command, with its completion.
+// clusterFlag adds --cluster to a command that takes a cluster or a group.
 func (c *completer) clusterFlag(cmd *cobra.Command, cluster *string, usage string) {
+	c.completedClusterFlag(cmd, cluster, usage, als.NamesCluster)
+}
+
+// oneClusterFlag adds --cluster to a command that takes no group.
+func (c *completer) oneClusterFlag(cmd *cobra.Command, cluster *string, usage string) {
+	c.completedClusterFlag(cmd, cluster, usage, namesOneCluster)
+}
+
+func (c *completer) completedClusterFlag(cmd *cobra.Command, cluster *string, usage string, offered als.Named) {
 	cmd.Flags().StringVar(cluster, "cluster", "", usage)
-	complete := c.completeNames(als.NamesCluster, "")
+	complete := c.completeNames(offered, "")
 	_ = cmd.RegisterFlagCompletionFunc("cluster", func(cmd *cobra.Command, _ []string, last string) ([]string, cobra.ShellCompDirective) {
 		return complete(cmd, nil, last)
 	}) // Registering fails only for an unknown flag.

@@ -21,7 +21,7 @@ import (
 func (c *cli) daily() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
-		Use: "daily [@CLUSTER]", Short: "print the daily report", Args: cobra.MaximumNArgs(1),
+		Use: "daily [@CLUSTER|@GROUP]", Short: "print the daily report", Args: cobra.MaximumNArgs(1),
 		Example: `  alsbot daily
   alsbot daily @prod --json | jq '.clusters[].backup'`,
 		ValidArgsFunction: c.completeNames(als.NamesCluster, "@"),

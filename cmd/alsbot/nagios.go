@@ -49,7 +49,7 @@ func (c *cli) nagios() *cobra.Command {
 			return c.plugin(ctx, cmd.OutOrStdout(), args, cluster, socket)
 		},
 	}
-	c.clusterFlag(cmd, &cluster, "the cluster's `name`; optional if there is only one")
+	c.oneClusterFlag(cmd, &cluster, "the cluster's `name`; optional if there is only one")
 	cmd.Flags().StringVar(&socket, "socket", "", "the running bot's `socket`; with it and --cluster the config is not read")
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		return finding{state: nagiosUnknown, text: err.Error()}.tell(cmd.OutOrStdout(), "")

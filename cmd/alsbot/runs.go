@@ -77,7 +77,8 @@ func (c *cli) runs() *cobra.Command {
 			if err := newLocal(cfg.Admin.Socket).decode(cmd.Context(), http.MethodGet, "/runs?"+q.Encode(), nil, &list); err != nil {
 				return err
 			}
-			if len(list) == 0 && cluster != "" { // A cluster that was removed from the config may still have runs.
+			// A cluster that was removed from the config may still have runs.
+			if len(list) == 0 && cluster != "" && !isGroup(cfg, cluster) {
 				if _, err := app.ClusterNamed(cfg, cluster); err != nil {
 					return err
 				}
@@ -99,7 +100,7 @@ func (c *cli) runs() *cobra.Command {
 	cmd.Flags().IntVarP(&n, "number", "n", 20, "how many")
 	cmd.Flags().StringVar(&by, "by", "", "only those of a person, me, schedules, or one schedule")
 	cmd.Flags().StringVar(&since, "since", "", "only those requested, running or ended since then: yesterday, Monday, 2h")
-	c.clusterFlag(cmd, &cluster, "only those of this cluster")
+	c.clusterFlag(cmd, &cluster, "only those of this cluster or group")
 	jsonFlag(cmd, &asJSON)
 	return cmd
 }

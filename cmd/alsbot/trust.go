@@ -6,7 +6,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"alsbot/als"
 	"alsbot/app"
 	"alsbot/executor"
 )
@@ -17,7 +16,7 @@ func (c *cli) trust() *cobra.Command {
 		Use: "trust CLUSTER", Short: "show the host keys of a cluster's nodes and, with --yes, add them to known_hosts", Args: cobra.ExactArgs(1),
 		Example: `  alsbot trust prod          # compare the fingerprints with the nodes' consoles …
   alsbot trust prod --yes    # … and accept them`,
-		ValidArgsFunction: c.completeNames(als.NamesCluster, ""),
+		ValidArgsFunction: c.completeNames(namesOneCluster, ""),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cfg, err := c.loadBare()
 			if err != nil {
