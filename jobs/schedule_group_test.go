@@ -170,7 +170,8 @@ func TestTheButtonsOfAScheduleOnHomeActOnAllItsClusters(t *testing.T) {
 	bubble.Test(t, bubble.Options{Fresh: true, Config: noonOn("both", "version", "prod, fresh")}, func(t *testing.T, b *bubble.Bubble) {
 		press := func(button string) {
 			b.Home(scene.Ann)
-			if _, err := b.Slack.Use(t.Context(), scene.Ann, button); err != nil {
+			home, _ := b.Slack.Home(scene.Ann)
+			if _, err := b.Slack.PressView(t.Context(), scene.Ann, home.ID, button); err != nil {
 				t.Fatal(err)
 			}
 			b.Sleep(time.Minute)
