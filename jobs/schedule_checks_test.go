@@ -32,11 +32,11 @@ schedules: [{name: one, cron: "0 3 * * *", `+schedule+"}]\n"), 0o600); err != ni
 
 func TestAScheduleThatOneMemberCannotRunRunsNowhere(t *testing.T) {
 	for schedule, want := range map[string]string{
-		"cluster: all, command: maintenance off":         "@web belongs to @all, and has no command `maintenance off`",
-		"cluster: production, command: backups rehearse": "can destroy data, so it takes no group",
-		"cluster: production, command: version @eu":      "the schedule's cluster is production",
-		"cluster: production, command: daily":            `schedules\[0\].channel: is required`,
-		"cluster: produktion, command: version":          `neither a cluster nor a group \(did you mean production\?\)`,
+		"cluster: all, command: maintenance off":                "@web belongs to @all, and has no command `maintenance off`",
+		"cluster: production, command: backups rehearse latest": "can destroy data, so it takes no group",
+		"cluster: production, command: version @eu":             "the schedule's cluster is production",
+		"cluster: production, command: daily":                   `schedules\[0\].channel: is required`,
+		"cluster: produktion, command: version":                 `neither a cluster nor a group \(did you mean production\?\)`,
 	} {
 		cfg := loadWithSchedule(t, schedule)
 		if len(cfg.Schedules) != 0 || len(cfg.Broken) != 1 {
