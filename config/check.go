@@ -60,7 +60,7 @@ func (r *report) check(c *Config) {
 	r.checkGroups(c, names)
 	c.Monitoring.NewRelic.check(r, "monitoring.newrelic")
 	for i, f := range c.Freezes {
-		f.check(r, at("freezes", i), names)
+		r.checkFreeze(f, at("freezes", i), names)
 	}
 	r.checkNotices(c.Notices, names)
 	r.checkNotify(c.Notify, names)

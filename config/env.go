@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"alsbot/config/internal/source"
 )
 
 const envPrefix = "ALSBOT_"
@@ -15,40 +17,16 @@ const envPrefix = "ALSBOT_"
 // list of words; a map is written KEY=VALUE,KEY=VALUE, and a group as
 // ALSBOT_GROUPS__NAME=ONE,TWO. A variable may add one element after the last.
 func (r *reader) applyEnv(tree map[string]any, environ []string) {
-	for _, v := range slices.SortedFunc(slices.Values(environ), inOrder) {
+	for _, v := range slices.SortedFunc(slices.Values(environ), source.InOrder) {
 		name, value, _ := strings.Cut(v, "=")
 		switch rest, ours := strings.CutPrefix(name, envPrefix); {
 		case !ours:
-		case linkName().MatchString(rest) || linkValue().MatchString(v):
+		case source.IsLink(v):
 			r.foreign = append(r.foreign, name)
 		default:
 			r.variable("", name, value, strings.Split(strings.ToLower(rest), "__"), tree, reflect.TypeFor[Config]())
 		}
 	}
-}
-
-// Kubernetes, and links of containers, describe each service in variables of
-// every process. Those of a service called alsbot, or alsbot-http, begin with
-// ALSBOT_. Their names and values can't be those of a key: a key has two
-// underscores between its words, and no key is an address of this form.
-var (
-	linkName  = form(`^([A-Z0-9]+_)*(SERVICE_HOST|SERVICE_PORT(_[A-Z0-9]+)*|PORT_[0-9]+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?|ENV_[^=]+)$`)
-	linkValue = form(`^ALSBOT_([A-Z0-9]+_)*(PORT=(tcp|udp|sctp)://|NAME=/)`)
-)
-
-// inOrder sorts variables so that element 10 comes after element 9.
-func inOrder(a, b string) int {
-	nameA, _, _ := strings.Cut(a, "=")
-	nameB, _, _ := strings.Cut(b, "=")
-	x, y := strings.Split(nameA, "__"), strings.Split(nameB, "__")
-	return slices.CompareFunc(x, y, func(x, y string) int {
-		i, errX := strconv.Atoi(x)
-		j, errY := strconv.Atoi(y)
-		if errX == nil && errY == nil {
-			return i - j
-		}
-		return strings.Compare(x, y)
-	})
 }
 
 // emptiable is the only key with a default for which an empty text is a choice: it adds no source of packages.
@@ -59,7 +37,7 @@ const emptiable = "monitoring.newrelic.source"
 // commands as root.
 func (r *reader) variable(path, name, value string, words []string, old any, t reflect.Type) any {
 	switch {
-	case len(words) == 0 && len(split(value)) == 0 && (old != nil || !isScalar(t) && t != bastionsType):
+	case len(words) == 0 && len(source.Split(value)) == 0 && (old != nil || !isScalar(t) && t != bastionsType):
 		r.empty = append(r.empty, name)
 		return old
 	case len(words) == 0 && strings.TrimSpace(value) == "" && path != emptiable:
@@ -115,7 +93,7 @@ func (r *reader) whole(path, value string, t reflect.Type) any {
 		return spelledOut(value, t)
 	case t.Kind() == reflect.Slice && isScalar(t.Elem()):
 		list := []any{}
-		for i, part := range split(value) {
+		for i, part := range source.Split(value) {
 			list = append(list, r.scalar(at(path, i), part, t.Elem()))
 		}
 		return list
@@ -127,7 +105,7 @@ func (r *reader) whole(path, value string, t reflect.Type) any {
 		return nil
 	case t.Kind() == reflect.Map:
 		m := map[string]any{}
-		for _, part := range split(value) {
+		for _, part := range source.Split(value) {
 			k, v, ok := strings.Cut(part, "=")
 			if !ok {
 				r.add(path, "%s should be KEY=VALUE", shown(part))
@@ -142,15 +120,4 @@ func (r *reader) whole(path, value string, t reflect.Type) any {
 	}
 	r.add(path, "isn't one value: set a key below it, such as %s", envName(join(example, t.Field(0).Tag.Get("koanf"))))
 	return nil
-}
-
-// split splits at commas and trims spaces around the parts.
-func split(value string) []string {
-	var parts []string
-	for p := range strings.SplitSeq(value, ",") {
-		if p = strings.TrimSpace(p); p != "" {
-			parts = append(parts, p)
-		}
-	}
-	return parts
 }

@@ -2,68 +2,14 @@ package config
 
 import (
 	"errors"
-	"slices"
 	"time"
 
+	"alsbot/config/internal/freeze"
 	"alsbot/internal/calendar"
 )
 
 // Freeze is a span of days on which no change starts.
-type Freeze struct {
-	// From is the first day, such as 2026-12-20 or 20 Dec 2026. Without a year, the freeze is yearly.
-	From         string   `koanf:"from"`
-	To           string   `koanf:"to"` // To is the last day.
-	Reason       string   `koanf:"reason"`
-	Clusters     []string `koanf:"clusters"` // An empty list means all clusters.
-	AllowBackups bool     `koanf:"allow_backups"`
-}
-
-// Covers reports whether the freeze applies to a cluster.
-func (f Freeze) Covers(cluster string) bool {
-	return len(f.Clusters) == 0 || slices.Contains(f.Clusters, cluster)
-}
-
-// Yearly reports whether the freeze comes again every year.
-func (f Freeze) Yearly() bool {
-	from, _ := calendar.Read(f.From)
-	return calendar.Yearly(from)
-}
-
-// Ends returns the end of the freeze if a time is in it, and else the zero time. Days are those of that time's zone.
-func (f Freeze) Ends(at time.Time) time.Time {
-	if begin, end := f.Next(at); !at.Before(begin) {
-		return end
-	}
-	return time.Time{}
-}
-
-// leapGap is how many years can lie between one 29 February and the next.
-const leapGap = 8
-
-// Next returns the beginning and the end of the freeze's period that contains a time, or of the next period. Both are zero if the
-// freeze is over for good. Days are counted in the zone of that time.
-func (f Freeze) Next(at time.Time) (begin, end time.Time) {
-	from, _ := calendar.Read(f.From)
-	to, _ := calendar.Read(f.To)
-	// A day without its year is read in the year 0, which is a leap year. In other years, time.Date makes 29 February 1 March.
-	// That is the right day both for a beginning on 29 February and for the day after 28 February.
-	after := to.AddDate(0, 0, 1)
-	first, last, overNewYear := 0, 0, 0
-	if calendar.Yearly(from) {
-		first, last = at.Year()-1, at.Year()+leapGap
-	}
-	if to.Before(from) {
-		overNewYear = 1
-	}
-	for year := first; year <= last; year++ {
-		begin = calendar.Begins(year+from.Year(), from.Month(), from.Day(), at.Location())
-		end = calendar.Begins(year+overNewYear+after.Year(), after.Month(), after.Day(), at.Location())
-		if begin.Before(end) && at.Before(end) {
-			return begin, end
-		}
-	}
-	return time.Time{}, time.Time{}
-}
+type Freeze = freeze.Freeze
 
 // day reads a day. It reports a text that has no reading, or several.
 func (r *report) day(p, text string) (d time.Time, ok bool) {
@@ -76,7 +22,7 @@ func (r *report) day(p, text string) (d time.Time, ok bool) {
 	return d, err == nil
 }
 
-func (f Freeze) check(r *report, p string, clusters []string) {
+func (r *report) checkFreeze(f Freeze, p string, clusters []string) {
 	from, hasFrom := r.day(p+".from", f.From)
 	switch to, hasTo := r.day(p+".to", f.To); {
 	case !hasFrom || !hasTo:

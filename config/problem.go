@@ -6,31 +6,16 @@ import (
 	"strconv"
 	"strings"
 
-	"alsbot/internal/spelling"
+	"alsbot/config/internal/problem"
 )
 
 // Problem is one mistake in the configuration.
-type Problem struct {
-	Place string // Place is the file and line, or the variable. It may be empty.
-	Path  string // Path is the key's path, such as clusters[0].core.
-	Text  string // Text says what is wrong, and what to write instead.
-}
-
-func (p Problem) String() string {
-	return strings.Join(slices.DeleteFunc([]string{p.Place, p.Path, p.Text}, func(s string) bool { return s == "" }), ": ")
-}
+type Problem = problem.Problem
 
 // Error lists every mistake in the configuration.
-type Error struct{ Problems []Problem }
+type Error = problem.Error
 
-// Error returns one line for each problem.
-func (e *Error) Error() string {
-	lines := make([]string, len(e.Problems))
-	for i, p := range e.Problems {
-		lines[i] = p.String()
-	}
-	return strings.Join(lines, "\n")
-}
+func suggest(typed string, known []string) string { return problem.Suggest(typed, known) }
 
 // report collects problems and knows where each key was set.
 type report struct {
@@ -101,28 +86,5 @@ func (r *report) err() error {
 		return 1 << 30
 	}
 	slices.SortStableFunc(r.problems, func(a, b Problem) int { return order(a) - order(b) })
-	return &Error{r.problems}
-}
-
-// longestCompared is the length of the longest word that suggest compares, which limits the time that it takes.
-const longestCompared = 64
-
-// suggest returns " (did you mean X?)" with the known word nearest to typed,
-// or "".
-func suggest(typed string, known []string) string {
-	best, at := "", max(2, len(typed)/3)+1
-	typed = strings.ToLower(typed)
-	for _, k := range known {
-		word := strings.ToLower(k)
-		if len(typed) > longestCompared || len(word) > longestCompared {
-			continue
-		}
-		if d := spelling.Distance(typed, word, spelling.SwapIsTwoEdits); d < at && d < len(k) {
-			best, at = k, d
-		}
-	}
-	if best == "" {
-		return ""
-	}
-	return fmt.Sprintf(" (did you mean %s?)", best)
+	return &Error{Problems: r.problems}
 }

@@ -1,4 +1,4 @@
-// Package source reads the files of the config as text and as YAML. It knows none of the keys.
+// Package source reads the files and variables of the config as text and as YAML. It knows none of the keys.
 package source
 
 import (

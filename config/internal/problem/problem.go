@@ -1,0 +1,56 @@
+// Package problem has the mistakes of a config as people read them.
+package problem
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"alsbot/internal/spelling"
+)
+
+// Problem is one mistake in the configuration.
+type Problem struct {
+	Place string // Place is the file and line, or the variable. It may be empty.
+	Path  string // Path is the key's path, such as clusters[0].core.
+	Text  string // Text says what is wrong, and what to write instead.
+}
+
+func (p Problem) String() string {
+	return strings.Join(slices.DeleteFunc([]string{p.Place, p.Path, p.Text}, func(s string) bool { return s == "" }), ": ")
+}
+
+// Error lists every mistake in the configuration.
+type Error struct{ Problems []Problem }
+
+// Error returns one line for each problem.
+func (e *Error) Error() string {
+	lines := make([]string, len(e.Problems))
+	for i, p := range e.Problems {
+		lines[i] = p.String()
+	}
+	return strings.Join(lines, "\n")
+}
+
+// longestCompared is the length of the longest word that Suggest compares, which limits the time that it takes.
+const longestCompared = 64
+
+// Suggest returns " (did you mean X?)" with the known word nearest to typed,
+// or "".
+func Suggest(typed string, known []string) string {
+	best, at := "", max(2, len(typed)/3)+1
+	typed = strings.ToLower(typed)
+	for _, k := range known {
+		word := strings.ToLower(k)
+		if len(typed) > longestCompared || len(word) > longestCompared {
+			continue
+		}
+		if d := spelling.Distance(typed, word, spelling.SwapIsTwoEdits); d < at && d < len(k) {
+			best, at = k, d
+		}
+	}
+	if best == "" {
+		return ""
+	}
+	return fmt.Sprintf(" (did you mean %s?)", best)
+}
