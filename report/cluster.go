@@ -128,7 +128,9 @@ func unheardRuns(tx store.Tx, now time.Time) (map[string]string, error) {
 func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
 	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band}
 	var bad [9]error
-	c.Met, _, bad[0] = Met.Get(tx, c.Name)
+	if c.Met, _, bad[0] = Met.Get(tx, c.Name); c.Met.IsZero() {
+		c.Met = now.UTC().Round(0) // The first check for alerts can come before the engine has recorded a new cluster.
+	}
 	c.Lost, bad[1] = runs.LostOn(tx, c.Name)
 	c.OldCode, bad[2] = runs.OldCode(tx, c.Name)
 	c.Unfinished, bad[3] = unfinished(tx, c.Name, now)

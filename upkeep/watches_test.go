@@ -123,3 +123,17 @@ func TestTheChannelHearsOfWhatNobodyHasTold(t *testing.T) {
 		}
 	})
 }
+
+// A new cluster has a day for its first backup, even if the hourly check comes before the engine has recorded the cluster.
+func TestAClusterThatIsNotRecordedYetHasNoAlert(t *testing.T) {
+	t.Parallel()
+	enginetest.Bubble(t, func(*config.Config) {}, func(t *testing.T, h *enginetest.Rig) {
+		var known report.Cluster
+		if err := h.Store.View(t.Context(), func(tx store.Tx) (err error) {
+			known, err = report.Read(tx, h.Config, config.Cluster{Name: "new"}, time.Now())
+			return err
+		}); err != nil || len(known.Watches) > 0 {
+			t.Errorf("the alerts are %v, and the error is %v", known.Watches, err)
+		}
+	})
+}
