@@ -64,7 +64,7 @@ func newLife(r *rand.Rand) *life {
 	return l
 }
 
-// acts returns the acts of the week in order. No two have the same time.
+// acts invents the acts of the week.
 func (l *life) acts() []act {
 	episodes := []func(time.Time){l.request, l.request, l.request, l.plannedNight, l.plannedNight, l.plannedNight, l.freeze, l.emergency,
 		l.emergency, l.nodeOutage, l.nodeOutage, l.slackOutage, l.restart, l.reload, l.fallenRole, l.freeze}
@@ -74,6 +74,11 @@ func (l *life) acts() []act {
 	for range 2 {
 		l.at(l.begins.Add(l.between(time.Minute, 7*day)), (*week).look)
 	}
+	return l.inOrder()
+}
+
+// inOrder returns the planned acts in order. No two have the same time.
+func (l *life) inOrder() []act {
 	slices.SortStableFunc(l.planned, func(a, b act) int { return a.at.Compare(b.at) })
 	for i := range l.planned {
 		l.planned[i].at = l.planned[i].at.Add(time.Duration(i+1) * time.Millisecond)

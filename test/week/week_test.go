@@ -32,7 +32,10 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestWeeks(t *testing.T) {
+func TestWeeks(t *testing.T) { playWeeks(t, sights, play) }
+
+// playWeeks plays the weeks that the flags ask for. The usual weeks together have to get into every situation of sights.
+func playWeeks(t *testing.T, sights []sight, play func(t *testing.T, seed uint64) *week) {
 	var mu sync.Mutex
 	seen, passed := map[sight]int{}, 0
 	t.Cleanup(func() {
@@ -102,11 +105,7 @@ func play(t *testing.T, seed uint64) *week {
 	options := bubble.Options{Now: life.begins, Config: life.settings.config(), Nodes: cluster, Between: between}
 	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
 		w.t, w.Bubble = t, b
-		defer func() {
-			if t.Failed() || *tellStory {
-				fmt.Fprintf(t.Output(), "To play this week again: go test ./test/week -weeks 1 -seed %d -story\n%s", seed, w.told())
-			}
-		}()
+		defer w.printStory(seed)
 		w.setUp()
 		for _, a := range life.acts() {
 			w.pass(a.at)
@@ -149,6 +148,13 @@ func (w *week) fail(format string, args ...any) {
 	w.t.Helper()
 	w.tell("WRONG: "+format, args...)
 	w.t.Fatalf(format, args...)
+}
+
+// printStory prints the story of a week that has failed, or of any week with -story.
+func (w *week) printStory(seed uint64) {
+	if test, _, _ := strings.Cut(w.t.Name(), "/"); w.t.Failed() || *tellStory {
+		fmt.Fprintf(w.t.Output(), "To play this week again: go test ./test/week -run %s -weeks 1 -seed %d -story\n%s", test, seed, w.told())
+	}
 }
 
 // told returns the story, with the ends of the runs as alsbot has recorded them.
