@@ -60,6 +60,7 @@ func TestListsTakeAGroup(t *testing.T) {
 			"audit @pair": "@c10 is frozen", "audit @many": "!" + id, "audit @all": id,
 			"schedule list @many": "No schedules are configured for @many",
 			"run " + id + " @all": "version @prod", "cancel " + id + " @many": "belongs to @prod, not to @many",
+			"whoami @pair":           "!@prod",
 			"backups accept x @many": "@many is a group",
 		} {
 			ans := h.Ask("U0ANN", command)

@@ -131,7 +131,8 @@ func (c call) sumOfFreeze(all []freezeNews) string {
 	if some := where(all, func(n freezeNews) bool { return n.replaces }); len(some) > 0 {
 		holds += " This replaces " + f.By + "'s earlier freeze on " + c.part(some) + "."
 	}
-	if some := where(all, func(n freezeNews) bool { return len(n.others) > 0 && n.others[0].Until.After(n.freezes[0].Until) }); len(some) > 0 {
+	outlasted := func(n freezeNews) bool { return len(n.others) > 0 && n.others[0].Until.After(n.freezes[0].Until) }
+	if some := where(all, outlasted); len(some) > 0 {
 		holds += " Another freeze lasts longer on " + c.part(some) + "."
 	}
 	end := als.Request{Operation: "unfreeze", Group: c.req.Group}

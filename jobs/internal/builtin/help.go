@@ -115,7 +115,11 @@ func (c call) whoami(ctx context.Context) (reply.Answer, error) {
 	t := newTable("CLUSTER", "VIEWER", "OPERATOR", "APPROVER")
 	roles := []reply.Role{reply.Viewer, reply.Operator, reply.Approver}
 	rulings := c.Rights.Check(ctx, c.By, access.Cached, c.Rights.OnEachCluster(roles...)...)
+	members, _ := c.Config.Group(c.req.Group)
 	for i, cluster := range c.Config.Clusters {
+		if c.req.Group != config.GroupAll && len(members) > 0 && !access.Clusters(members).Has(cluster.Name) {
+			continue
+		}
 		row, some := []string{"@" + cluster.Name}, false
 		for _, v := range rulings[i*len(roles):][:len(roles)] {
 			word := "no"

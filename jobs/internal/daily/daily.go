@@ -103,7 +103,7 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 func (rp *Reporter) clustersOf(ctx context.Context, r runs.Run) (access.Clusters, error) {
 	seen, err := rp.Rights.Meant(ctx, r.By, r.Request)
 	return slices.DeleteFunc(seen, func(c config.Cluster) bool {
-		return r.OnGroup() && !slices.ContainsFunc(r.Members, func(m runs.Member) bool { return m.Cluster == c.Name || m.Cluster == c.Formerly })
+		return r.OnGroup() && !slices.ContainsFunc(r.Members, func(m runs.Member) bool { return m.Cluster == c.Name })
 	}), err
 }
 
