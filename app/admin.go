@@ -147,8 +147,8 @@ func (ad *admin) local() http.Handler {
 	})
 	mux.HandleFunc("GET /runs", ad.listRuns)
 	mux.HandleFunc("GET /runs/{id}", func(w http.ResponseWriter, r *http.Request) {
-		run, _, err := ad.app.ledger.Load(r.Context(), r.PathValue("id"))
-		run.Origin.ResponseURL = ""
+		run, approval, err := ad.app.ledger.Load(r.Context(), r.PathValue("id"))
+		run.Origin.ResponseURL, run.Approvers = "", approval.Approvers()
 		ad.replyRun(r, w, run, err)
 	})
 	mux.HandleFunc("GET /runs/{id}/output", func(w http.ResponseWriter, r *http.Request) {
@@ -218,7 +218,7 @@ func (ad *admin) listRuns(w http.ResponseWriter, r *http.Request) {
 	for i := range found.Runs {
 		found.Runs[i].Origin.ResponseURL = "" // Anyone with this URL can answer as alsbot.
 	}
-	replyTo(r, w, found.Runs, err)
+	replyTo(r, w, found.Runs, errors.Join(err, ad.addApprovers(r.Context(), found.Runs)))
 }
 
 func reply(w http.ResponseWriter, v any, err error) {

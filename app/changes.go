@@ -57,7 +57,9 @@ func (ad *admin) listChanges(w http.ResponseWriter, r *http.Request) {
 func (ad *admin) addApprovers(ctx context.Context, list []runs.Run) error {
 	return ad.app.store.View(ctx, func(tx store.Tx) (err error) {
 		for i := 0; i < len(list) && err == nil; i++ {
-			list[i].Approvers, err = runs.Approvers(tx, list[i].ID)
+			var a runs.Approval
+			a, _, err = runs.GetApproval(tx, list[i].ID)
+			list[i].Approvers = a.Approvers()
 		}
 		return err
 	})

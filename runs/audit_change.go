@@ -60,15 +60,18 @@ func ChangeOf(tx store.Tx, r Run) (c Change, err error) {
 			c.Software = append(c.Software, s.String())
 		}
 	}
-	c.Approvers, err = Approvers(tx, r.ID)
+	a, _, err := approvals.Get(tx, r.ID)
+	c.Approvers = a.Approvers()
 	return c, err
 }
 
-// Approvers returns the people who have approved a run so far, in the order of their approvals.
-func Approvers(tx store.Tx, id string) (people []Principal, err error) {
-	a, _, err := approvals.Get(tx, id)
+// Approvers returns the people who have approved so far, in the order of their approvals. a is nil for a run that needs none.
+func (a *Approval) Approvers() (people []Principal) {
+	if a == nil {
+		return nil
+	}
 	for _, vote := range a.Votes {
 		people = append(people, vote.By)
 	}
-	return people, err
+	return people
 }

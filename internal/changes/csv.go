@@ -61,10 +61,12 @@ func utc(t time.Time) string {
 // formulaStarts has the characters with which a spreadsheet begins a formula, and their wide forms.
 const formulaStarts = "=+-@＝＋－＠"
 
+// ofValue matches one part of a number, a date or a time.
+const ofValue = `([\d\s.,:/()%+\p{Sc}et-]|[ap]m|(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]{0,6})`
+
 var (
-	// valueForm matches what a spreadsheet would turn into a number, a date, a time, a truth value or an error.
-	valueForm = regexp.MustCompile(`(?i)^(true|false|#\S+|([\d\s.,:/()%+\p{Sc}et-]|[ap]m|` +
-		`(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]{0,6})+)$`)
+	// valueForm matches what a spreadsheet would turn into a truth value, an error, or, around a digit, a number, a date or a time.
+	valueForm = regexp.MustCompile(`(?i)^(true|false|#\S+|` + ofValue + `*\d` + ofValue + `*)$`)
 	// afterSemicolon matches a formula for a spreadsheet that takes semicolons for the ends of cells, as many in Europe do.
 	afterSemicolon = regexp.MustCompile(`;([\s"]*[-=+@＝＋－＠])`)
 )
