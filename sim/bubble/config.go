@@ -17,6 +17,7 @@ type Config struct {
 	Name    string // of the cluster; the default is prod
 	Cluster string // YAML without indentation: more keys of the cluster, such as `zone: Europe/Berlin`
 	Backup  string // YAML on one line: more keys of the cluster's backup, such as `max_age: 8h`
+	Store   string // YAML on one line: more keys of the store, such as `keep_runs: 1h`
 	More    string // YAML: more top-level keys, such as `approval: {quorum: 2}`
 }
 
@@ -25,7 +26,7 @@ func (b *Bubble) load(c Config) (*config.Config, error) {
 	var text strings.Builder
 	line := func(format string, args ...any) { fmt.Fprintf(&text, format+"\n", args...) }
 	line("slack: {mode: http, bot_token: xoxb-scene, signing_secret: scene-signing-secret, api_url: %q}", b.Slack.APIURL())
-	line("store: {path: %q}", filepath.Join(b.dir, "alsbot.db"))
+	line("store: {path: %q, %s}", filepath.Join(b.dir, "alsbot.db"), c.Store)
 	line(`access: {viewer: ["*"], operator: [S0OPS], approver: [S0LEADS]}`)
 	add := func(cluster config.Cluster) {
 		line("  - name: %s\n    core: %q\n    user: %s", cluster.Name, cluster.Core, cluster.User)

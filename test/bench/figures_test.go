@@ -38,7 +38,8 @@ func BenchmarkFigures(b *testing.B) {
 	}{
 		{"acknowledgement", acknowledgement, true}, {"crowd", crowd, false}, {"read", warmRead, true}, {"start", startUp, true},
 		{"store", durableWrites, false}, {"clusters", manyClusters, false}, {"schedules", manySchedules, false},
-		{"history", history, false}, {"output", output, false}, {"backups", backups, false},
+		{"history", history, false}, {"changes", changesOfALongLog, false},
+		{"output", output, false}, {"backups", backups, false},
 		{"fleet", oneCommandOnEach, false}, {"updates", updatesOfEach, false}, {"waits", waits, false},
 		{"group", readOnGroup, false},
 	} {

@@ -57,7 +57,7 @@ func match(t *testing.T, texts []string, patterns ...string) {
 }
 
 func TestAnAuditorGetsLastQuarterAfterItsRunsAreGone(t *testing.T) {
-	config := bubble.Config{Cluster: "zone: Europe/Berlin", More: "approval: {quorum: 2, break_glass: [restart]}\nwatch: {every: 24h}"}
+	config := bubble.Config{Cluster: "zone: Europe/Berlin", Store: "keep_runs: 1h", More: "approval: {quorum: 2, break_glass: [restart]}"}
 	bubble.Test(t, bubble.Options{Config: config, Web: true}, func(t *testing.T, b *bubble.Bubble) {
 		var ids []string
 		for _, command := range []string{`patch install --reason "=SUM(A1) für Jürgen" @prod`, "os patch --no-reboot @web"} {
@@ -68,11 +68,10 @@ func TestAnAuditorGetsLastQuarterAfterItsRunsAreGone(t *testing.T) {
 		}
 		b.Ended(b.Say(scene.Ann, `restart router --break-glass --reason "key scene-signing-secret leaked" @prod`).Run, runs.Succeeded)
 		b.Ended(b.Say(scene.Ann, "status @prod").Run, runs.Succeeded)
+		b.Sleep(4 * time.Hour)
 		b.Stop()
 		b.Sleep(100 * day)
 		b.Start()
-		b.Ended(b.Say(scene.Ann, "status @prod").Run, runs.Succeeded) // Retention trusts the clock only up to the newest run.
-		b.Sleep(day)
 		if slices.ContainsFunc(b.Runs(), func(r runs.Run) bool { return slices.Contains(ids, r.ID) }) {
 			t.Fatal("retention has kept the runs")
 		}
@@ -113,7 +112,7 @@ func TestPeopleGetOnlyTheClustersThatTheyApproveOrOperate(t *testing.T) {
 }
 
 func TestRoutineBackupsAreCountedAndTheirFailuresListed(t *testing.T) {
-	config := bubble.Config{Backup: "fetch: [{directory: " + t.TempDir() + "}]",
+	config := bubble.Config{Backup: "fetch: " + t.TempDir(),
 		More: `schedules: [{name: nightly, cluster: prod, cron: "0 3 * * *", command: export cluster}]`}
 	bubble.Test(t, bubble.Options{Config: config}, func(t *testing.T, b *bubble.Bubble) {
 		b.Sleep(day)

@@ -77,6 +77,7 @@ func (s *stage) runsOfEveryEnd(f facts) (export string) {
 		}
 	}
 	s.observe(f, "do", "leave note @prod")
+	s.approvedRun()
 	s.check(s.Fresh.SetRole("10.0.1.12", "dea", "FATAL")) // a concern with a next step
 	s.observe(f, "do", "status @fresh")
 	s.check(s.Fresh.Fault("missing", "yes")) // without kato a run fails, and the daily report has something unread
@@ -88,10 +89,19 @@ func (s *stage) runsOfEveryEnd(f facts) (export string) {
 	return export
 }
 
+// approvedRun makes a run that has an approver.
+func (s *stage) approvedRun() {
+	id := s.say(scene.Ann, scene.Prod, "restart router @prod")
+	s.approve(id)
+	s.await("the approved run to end", func() bool {
+		return slices.ContainsFunc(s.runs(), func(r record) bool { return r.ID == id && r.State == "succeeded" })
+	})
+}
+
 // reports runs the commands that only read.
 func (s *stage) reports(f facts, export string) {
 	for _, args := range [][]string{
-		{"version"}, {"check"}, {"trust", "prod"}, {"runs"}, {"do", "runs"}, {"daily"}, {"do", "daily"}, {"audit", "verify"},
+		{"version"}, {"check"}, {"trust", "prod"}, {"runs"}, {"do", "runs"}, {"daily"}, {"do", "daily"}, {"audit", "verify"}, {"changes"},
 		{"output", "nonsense"}, {"do", "nonsense"},
 	} {
 		s.observe(f, args...)
