@@ -51,8 +51,8 @@ func fromRecord(tx store.Tx, id string) (c runs.Change, ok bool) {
 		c, err = runs.ChangeOf(tx, record)
 	}
 	for _, f := range cmp.Or(record.Plan, &als.Plan{}).Facts {
-		// In the plans of the first release, facts have no keys, by which later versions find the patches.
-		if f.Key == "" && (f.Name == "patches" || f.Name == "patches on record") {
+		// Plans from before release 1.0.0 name their patches only in a fact.
+		if c.Software == nil && (f.Name == "patches" || f.Name == "patches on record") {
 			c.Software = strings.Split(f.Value, ", ")
 		}
 	}

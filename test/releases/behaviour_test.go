@@ -91,7 +91,7 @@ func (s *stage) runsOfEveryEnd(f facts) (export string) {
 
 // approvedRun makes a run that has an approver.
 func (s *stage) approvedRun() {
-	id := s.say(scene.Ann, scene.Prod, "restart router @prod")
+	id := s.say(scene.Ann, scene.Prod, "/als restart router @prod")
 	s.approve(id)
 	s.await("the approved run to end", func() bool {
 		return slices.ContainsFunc(s.runs(), func(r record) bool { return r.ID == id && r.State == "succeeded" })
