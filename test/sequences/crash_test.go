@@ -60,15 +60,36 @@ func TestACrashAtAnyCommitNeitherDoublesNorLosesAMember(t *testing.T) {
 
 func TestACancelOutlastsACrash(t *testing.T) {
 	withPair(t, func(t *testing.T, h *enginetest.Rig, _ func() int) {
+		h.Pass(0)
 		id := h.Run("U0ANN", "bounce @pair")
 		h.Pass(time.Minute)
-		h.Stop()
 		h.Offline(func(tx store.Tx) error { // The first of the two transactions of `cancel` is all that was stored.
 			r, _, _ := enginetest.Records.Get(tx, id)
 			r.Cancel = &runs.Decision{By: enginetest.Slack("U0ANN"), At: time.Now()}
 			return enginetest.Records.Put(tx, id, r)
 		})
 		h.Until(h.Until(id, runs.Cancelled).Members[0].Run, runs.Cancelled)
+	})
+}
+
+func TestAnUnknownOutcomeStopsASequenceUntilItIsAcknowledged(t *testing.T) {
+	withPair(t, func(t *testing.T, h *enginetest.Rig, _ func() int) {
+		h.Pass(0)
+		id := h.Run("U0ANN", "bounce @pair")
+		h.Pass(time.Minute)
+		lost := h.Until(id, runs.Running).Members[0].Run
+		if _, err := h.Ledger.Transition(t.Context(), lost, runs.System, func(_ store.Tx, r *runs.Run) error {
+			r.State = runs.Lost
+			return nil
+		}); err != nil {
+			t.Fatal(err)
+		}
+		h.Until(id, runs.Failed)
+		if a := h.Ask("U0ANN", "retry "+id); !strings.Contains(a.Text, "`acknowledge "+lost+"`") {
+			t.Errorf("the retry was answered with: %s", a.Text)
+		}
+		h.Ask("U0ANN", "acknowledge "+lost)
+		h.Run("U0ANN", "retry "+id)
 	})
 }
 

@@ -50,7 +50,6 @@ func withTrio(t *testing.T, test func(*testing.T, *bubble.Bubble)) {
 		test(t, b)
 		b.Sleep(time.Minute)
 		b.VerifyAudit()
-		t.Log(b.Transcript())
 	})
 }
 
@@ -140,6 +139,9 @@ func TestRetryGoesOnWhereAFailureHasStopped(t *testing.T) {
 		failed := b.Ended(id, runs.Failed).Members[1].Run
 		stopped := b.See("Stopped at @us, 2 of 3.*@eu: done.*unreachable.*@ap: untouched")
 		matches(t, b.Say(scene.Ann, "runs").Text, "^1 failed since")
+		if listed := b.Say(scene.Ann, "runs failed").Text; strings.Contains(listed, id) || !strings.Contains(listed, failed) {
+			t.Errorf("the list of failures should have only the member's run:\n%s", listed)
+		}
 		b.Web.SetDown("web2", false)
 		b.Ended(newest(t, b.PressOn(scene.Ann, "Retry", stopped)), runs.Succeeded)
 		b.Sleep(time.Minute)
@@ -196,7 +198,7 @@ func TestAFreezeIsSaidAtTheStartAndStopsTheSequence(t *testing.T) {
 		ran(t, b)
 		b.Sleep(3 * time.Hour)
 		b.Ended(a.Run, runs.Failed)
-		b.See("Stopped at @ap.*not started: @ap is frozen")
+		b.See("Stopped at @ap.*didn't start, because @ap is frozen")
 		matches(t, b.Say(scene.Ann, "retry "+a.Run).Text, "Nothing started: @ap is frozen")
 		b.Say(scene.Ann, "unfreeze @ap")
 		b.Ended(b.Say(scene.Ann, "retry "+a.Run).Run, runs.Succeeded)
@@ -218,6 +220,9 @@ func TestAReloadStopsASequenceAtTheMemberThatItConcerns(t *testing.T) {
 			decide(t, b, id, 0, "Approve")
 			matches(t, b.Ended(id, runs.Failed).Trouble, why)
 			ran(t, b, "eu")
+			if strings.Contains(why, "config") {
+				matches(t, b.Say(scene.Ann, "retry "+id).Text, "goes on with @ap. This leaves out @us")
+			}
 		})
 	}
 }

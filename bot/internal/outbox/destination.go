@@ -56,6 +56,9 @@ func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel,
 		return channel, thread
 	}
 	if at, ok, err := ds.index.find(ctx, runKey(first)); err == nil && ok && at.TS != "" {
+		if before, _, err := ds.index.engine.Load(ctx, first); err == nil && before.Sequence != nil { // Its message may be a reply.
+			return at.Channel, cmp.Or(ds.sequenceThread(ctx, before, at.Channel), at.TS)
+		}
 		return at.Channel, at.TS
 	}
 	return channel, ""

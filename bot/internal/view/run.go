@@ -86,6 +86,7 @@ func (rd Renderer) Run(v RunStatus) Message {
 	}
 	addRollProgress(card, r)
 	addOutcome(card, r)
+	addWayOn(card, r)
 	addFindings(card, r, v.Approval != nil)
 	if r.State == runs.Running {
 		card.tail(string(v.Tail), tailLinesOf(r), maxTail)

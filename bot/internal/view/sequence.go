@@ -28,6 +28,7 @@ func (rd Renderer) sequence(v RunStatus) Message {
 	}
 	card.line(asked...)
 	card.lines(memberLines(card, v)...)
+	card.line(card.text(Sentence(r.Changed)))
 	if r.Cancel != nil {
 		card.line(append([]span{card.text(cancelRequestedBy)}, principal(card, r.Cancel.By)...)...)
 	} else if r.Remark != "" {
@@ -42,7 +43,7 @@ func (rd Renderer) sequence(v RunStatus) Message {
 	}
 	card.context(continues, "run "+r.ID)
 	addSequenceButtons(card, r)
-	return card.finish(strings.TrimSuffix(fallbackPrefix(icon, r)+". "+verdictSummary(r)+" "+Sentence(r.Trouble), ".  "))
+	return card.finish(strings.TrimSpace(fallbackText(r) + " " + Sentence(r.Trouble)))
 }
 
 // sequenceLabel returns the icon and the words for a sequence as it is now.
@@ -70,11 +71,12 @@ func hasWarning(m runs.Member) bool { return m.State == runs.Succeeded && m.Warn
 // memberLines says which clusters are done, where the one stands whose turn it is, and which are untouched.
 func memberLines(card *card, v RunStatus) (lines [][]span) {
 	var warned, turn [][]span
-	var done, idle, later []string
+	var done, idle, later, concerned []string
 	now := v.Run.Turn()
 	for i, m := range v.Run.Members {
 		switch name := "@" + m.Cluster; {
-		case hasWarning(m) && len(warned) < maxWarnedLines:
+		case hasWarning(m):
+			concerned = append(concerned, name)
 			warned = append(warned, []span{card.text(concernIcon + " " + name + ": " + Shorten(m.Note, maxListEntry))})
 		case m.State == runs.Succeeded && m.Began:
 			done = append(done, name)
@@ -92,6 +94,9 @@ func memberLines(card *card, v RunStatus) (lines [][]span) {
 		}
 		return [][]span{{card.text(icon + " " + abbreviateList(names, "clusters", maxRollNames) + ": " + words)}}
 	}
+	if len(warned) > maxWarnedLines {
+		warned = list(concernIcon, concerned, "done, with warnings")
+	}
 	rest := "untouched"
 	if v.Run.MayHaveRun {
 		rest = "not known"
@@ -102,8 +107,11 @@ func memberLines(card *card, v RunStatus) (lines [][]span) {
 // turnLine says where the member stands whose turn it is. For an open request, it says who can approve it, and where.
 func turnLine(card *card, v RunStatus, m runs.Member) []span {
 	icon, _ := stateLabel(m.State)
-	if m.State == "" {
+	switch {
+	case m.State == "":
 		icon = "▫️"
+	case m.Run == "": // The run was refused.
+		icon = "⛔"
 	}
 	line := []span{card.text(icon + " @" + m.Cluster + ": " + Shorten(m.Note, maxMemberNote))}
 	if v.Request.Refused != "" {
@@ -129,17 +137,18 @@ func addSequenceButtons(card *card, r runs.Run) {
 	}
 }
 
-// addPlace says where the run of a member stands in its sequence. If the run has stopped the sequence, it says how to go on.
+// addPlace says where the run of a member stands in its sequence.
 func addPlace(card *card, r runs.Run) {
-	p := r.Sequence
-	if p == nil {
-		return
+	if r.Sequence != nil {
+		card.line(card.text("Cluster " + r.Sequence.String() + "."))
 	}
-	text := "Cluster " + p.String() + "."
-	if r.State.Final() && r.State != runs.Succeeded && p.Nth < p.Of && r.Repeats() {
-		text += " Retry repeats only this cluster. To go on with the others too, type `retry " + p.Run + "`."
+}
+
+// addWayOn says how to go on with a sequence that the run of a member has stopped.
+func addWayOn(card *card, r runs.Run) {
+	if p := r.Sequence; p != nil && r.State.Final() && r.State != runs.Succeeded && p.Nth < p.Of && r.Repeats() {
+		card.line(card.text("A retry of this run repeats only this cluster. To go on with the others too, type `retry " + p.Run + "`."))
 	}
-	card.line(card.text(text))
 }
 
 // cancelWithSequence says what the Cancel button of a run does, also to the rest of its sequence.

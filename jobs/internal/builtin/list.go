@@ -145,6 +145,9 @@ func (c call) findRuns(ctx context.Context, read runs.Reader, shows func(runs.Ru
 func inState(r runs.Run, word string) bool {
 	switch word {
 	case "failed":
+		if slices.ContainsFunc(r.Members, func(m runs.Member) bool { return inState(runs.Run{State: m.State}, word) }) {
+			return false // The list has the member's run that has stopped this sequence.
+		}
 		return r.State == runs.Failed && !r.Mistyped() || r.State == runs.Lost || r.State == runs.Unconfirmed
 	case "waiting":
 		return !r.State.Final() && r.State != runs.Running

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"alsbot/als"
-	"alsbot/config"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
@@ -74,6 +73,7 @@ func (c *Conductor) admitted(ctx context.Context, seq runs.Run, i int) (runs.Run
 	if err := c.Rights.Authorize(ctx, seq.By, op, r.Request); err != nil {
 		return r, err
 	}
+	r.Sequence.After = c.nameable(ctx, seq, i)
 	err = c.Queues.Admit(ctx, &r)
 	return r, err
 }
@@ -141,9 +141,6 @@ func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, als.Operation, error) 
 		req = withStart(req, seq.Request.Flag(als.FlagAt))
 	}
 	place := &runs.Place{Run: seq.ID, Group: seq.Request.Group, Nth: i + 1, Of: len(seq.Members)}
-	if i > 0 && c.mayName(seq.Members[i-1].Cluster, in) {
-		place.After = seq.Members[i-1].Cluster
-	}
 	return runs.Run{
 		ID: memberID(seq, i), Text: als.Command(req), Request: req, Effect: op.Effect(req), By: seq.By, Origin: seq.Origin,
 		State: runs.Planned, Asked: time.Now().UTC().Round(0), Retry: m.Retry, Sequence: place,
@@ -158,15 +155,18 @@ func withStart(req als.Request, at string) als.Request {
 	return req
 }
 
-// mayName reports whether the messages of the cluster in may name another cluster. The config must let everybody who sees the one
-// see the other too.
-func (c *Conductor) mayName(other string, in config.Cluster) bool {
-	viewers := func(of config.Cluster) []string {
-		a := of.AccessOf(c.Config.Access)
-		return slices.Concat(a.Viewer, a.Operator, a.Approver)
+// nameable returns the member before i if the messages of member i may name it, and "" otherwise.
+func (c *Conductor) nameable(ctx context.Context, seq runs.Run, i int) string {
+	if i == 0 {
+		return ""
 	}
-	named, known := c.Config.Cluster(other)
-	allowed := viewers(named)
-	return known && (slices.Contains(allowed, "*") ||
-		!slices.ContainsFunc(viewers(in), func(id string) bool { return !slices.Contains(allowed, id) }))
+	before, known := c.Config.Cluster(seq.Members[i-1].Cluster)
+	if !known {
+		return ""
+	}
+	// If Slack doesn't say who may see the cluster, the request does without its name.
+	if seen, err := c.Rights.SeenByViewersOf(ctx, seq.Members[i].Cluster, access.Clusters{before}); err != nil || len(seen) == 0 {
+		return ""
+	}
+	return before.Name
 }

@@ -14,8 +14,10 @@ import (
 // have left the config. A member is done if its command has succeeded since the old sequence was requested, in whichever run.
 func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) error {
 	seq.Request.Cluster, seq.Request.Group, seq.Continues = "", old.Request.Group, old.ID
+	var gone []string
 	for _, m := range old.Members {
 		if _, known := c.Config.Cluster(m.Cluster); !known {
+			gone = append(gone, "@"+m.Cluster)
 			continue
 		}
 		if m.State != runs.Succeeded {
@@ -29,6 +31,9 @@ func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) e
 			}
 		}
 		seq.Members = append(seq.Members, m)
+	}
+	if len(gone) > 0 {
+		seq.Changed = "This leaves out " + als.UpToThree(gone) + ", which the config no longer has"
 	}
 	if seq.Turn() == len(seq.Members) {
 		return &als.Refusal{Text: fmt.Sprintf("Nothing started: no cluster of run %s is left to do", old.ID),

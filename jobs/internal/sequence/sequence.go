@@ -116,7 +116,7 @@ func standsAlike(a, b runs.Member) bool {
 // refuse stops a sequence at a member that gets no run. why is a clause.
 func (c *Conductor) refuse(ctx context.Context, seq runs.Run, i int, why string) error {
 	return c.change(ctx, seq, func(tx store.Tx, seq *runs.Run) error {
-		seq.Members[i].State, seq.Members[i].Note = runs.Void, "not started: "+why
+		seq.Members[i].State, seq.Members[i].Note = runs.Void, "didn't start, because "+why
 		return stop(tx, seq)
 	})
 }

@@ -58,10 +58,11 @@ func wayOn(seq runs.Run, m runs.Member) als.Advice {
 	retry := als.Typed("retry " + seq.ID)
 	switch {
 	case m.State == runs.Lost:
-		return als.Advise("Check @%s and type %s. Then %s runs it there again and goes on.", m.Cluster, als.Typed("acknowledge "+m.Run), retry)
+		return als.Advise("Check @%s, then type %s. To repeat it there and go on, type %s.", m.Cluster,
+			als.Typed("acknowledge "+m.Run), retry)
 	case m.Began || m.State == runs.Failed:
-		return als.Advise("To see what happened, type %s. Then %s runs it on @%s again and goes on.",
-			als.Typed("run "+m.Run), retry, m.Cluster)
+		return als.Advise("To see what happened on @%s, type %s. To repeat it there and go on, type %s.", m.Cluster,
+			als.Typed("run "+m.Run), retry)
 	}
 	return als.Advise("To go on where it stopped, type %s.", retry)
 }
@@ -91,20 +92,34 @@ const maxNamed = 3
 
 // Accepted returns the answer to the command that has made a sequence.
 func Accepted(seq runs.Run) reply.Answer {
+	text := fmt.Sprintf("Run `%s`: ", seq.ID)
+	if seq.By.Source == runs.FromLocal { // Repeat the command, because a shell may have changed it.
+		text += seq.Text + ". It "
+	}
+	text += order(seq) + "."
+	if seq.Changed != "" {
+		text += " " + seq.Changed + "."
+	}
+	if als.OperationOf(seq.Request).RoleAction == als.StopsRoles && len(seq.Request.Args) == 0 {
+		text += " This will stop all roles on each cluster. To stop a run instead, type `cancel ID`; to withdraw this, `cancel " + seq.ID + "`."
+	}
+	if seq.Remark != "" {
+		text += " ⚠️ " + seq.Remark + "."
+	}
+	return reply.Answer{Text: text, Run: seq.ID}
+}
+
+// order says with which cluster a sequence begins, when it does, and which clusters follow.
+func order(seq runs.Run) string {
 	var left []string
 	for i, m := range seq.Members {
 		if m.State != runs.Succeeded || m.Run == memberID(seq, i) { // A repeated delivery gets the same answer.
 			left = append(left, "@"+m.Cluster)
 		}
 	}
-	text := fmt.Sprintf("Run `%s`: ", seq.ID)
-	if seq.By.Source == runs.FromLocal { // Repeat the command, because a shell may have changed it.
-		text += seq.Text + ". It "
-	}
-	if seq.Continues == "" {
-		text += "begins with " + left[0]
-	} else {
-		text += "goes on with " + left[0]
+	text := "begins with " + left[0]
+	if seq.Continues != "" {
+		text = "goes on with " + left[0]
 	}
 	if !seq.At.IsZero() {
 		text += " on " + seq.Request.Flag(als.FlagAt)
@@ -117,8 +132,5 @@ func Accepted(seq runs.Run) reply.Answer {
 	case len(later) > 0:
 		text += ". " + strings.Join(later, ", ") + " follow, each when the one before has succeeded"
 	}
-	if seq.Remark != "" {
-		text += ". ⚠️ " + seq.Remark
-	}
-	return reply.Answer{Text: text + ".", Run: seq.ID}
+	return text
 }
