@@ -26,7 +26,7 @@ func TestAMemberWaitsForItsWindow(t *testing.T) {
 		b.Ended(id, runs.Succeeded)
 		b.Say(scene.Ann, "changes")
 		b.Sleep(time.Minute)
-		matches(t, b.Slack.Transcript(b.Slack.Direct(scene.Ann)), `\b2 changes`)
+		matches(t, b.Slack.Transcript(b.Slack.Direct(scene.Ann)), `: 2 succeeded\.`)
 	})
 }
 
