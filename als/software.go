@@ -56,3 +56,6 @@ func CompareVersions(a, b string) int { return apt.CompareVersions(a, b) }
 
 // UpToThree names up to three things, and counts the others.
 func UpToThree(names []string) string { return prose.UpToThree(names) }
+
+// DurationOf says in a sentence how long a plan took last time.
+func DurationOf(p Plan) string { return kernel.DurationNoteOf(p) }

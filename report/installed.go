@@ -66,6 +66,12 @@ func RecordInstalled(tx store.Tx, r *runs.Run) error {
 	if als.OperationOf(r.Request).PatchAction == als.RevertsPatches && d.PatchInventory == nil {
 		d.PatchInventory = &als.Inventory{Missing: als.SoftwareOf(*r.Plan)} // Nobody knows whether the patches are still there.
 	}
+	if seen := d.PatchInventory; seen != nil && r.Cluster.Generation == als.ALS10 && r.Request.Has("only-this-node") {
+		// This kato's list may be true only of the node on which it ran.
+		planned := als.SoftwareOf(*r.Plan)
+		here := slices.DeleteFunc(planned, func(one als.Software) bool { return !slices.Contains(seen.Installed, one) })
+		d.PatchInventory = &als.Inventory{Partly: here, Missing: seen.Missing}
+	}
 	return recordInventories(tx, r.Request.Cluster, d, source{run: r.ID, planned: als.SoftwareOf(*r.Plan), at: r.Ended,
 		installs: als.InstallsSoftware(r.Request)})
 }

@@ -22,7 +22,7 @@ func TestTheSecondHostGetsTheVersionsOfTheFirst(t *testing.T) {
 	s.Withdraw("exact", "2")
 	s.refused(like, "web2 no longer has exact 2")
 	s.Publish(hostbed.Security, version("exact", "2"))
-	s.says(s.Request(s.Ask(like)).Text(), "held, pinned are held back on web2", "not installed on web2: unused")
+	s.says(s.Request(s.Ask(like)).Text(), "held and pinned are held back on web2", "not installed on web2 +unused")
 	s.patch(like, "still waiting: .*app")
 	s.hasExactly(s.Nodes[1], map[string]string{"app": "2", "fresh": "2", "exact": "2", "lib": "2", "held": "1", "pinned": "1", "late": "1"})
 }

@@ -40,9 +40,9 @@ func TestProductionGetsOnlyThePackagesOfStaging(t *testing.T) {
 		m.setPackages(m.Nodes, update("app", "1", "2"), update("lib", "1", "2"), update("kept", "1", "2"), update("ahead", "3", "3"),
 			update("other", "1", "2"))
 		id, text := m.request(like)
-		m.says(text, `Install 2 packages.*• app, lib\n.*kept is held back.*os.exclude names it.*ahead is already newer.*Already on @fresh since`)
-		m.says(text, "not installed on 4 nodes: absent")
-		m.says(m.approve(id, runs.Succeeded).Verdict.Summary, "Installed 2 packages.*still waiting: other")
+		m.says(text, `Install app and lib.*kept is held back.*os.exclude names it.*ahead is already newer.*Already on @fresh since`)
+		m.says(text, "not installed on 4 nodes +absent")
+		m.says(m.approve(id, runs.Succeeded).Verdict.Summary, "Installed app and lib.*still waiting: other")
 
 		m.setPackages(m.Fresh, update("app", "1", "2"), update("lib", "3", "3"))
 		m.Ended(m.Say(scene.Ann, "os status @fresh").Run, runs.Succeeded)

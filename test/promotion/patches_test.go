@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/config"
+	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/direct"
@@ -54,7 +56,8 @@ func (m team) offer(c *direct.Cluster, names ...string) {
 		s.Patches = slices.DeleteFunc(s.Patches, func(p *node.Patch) bool { return !slices.Contains(names, p.Name) })
 		for i, name := range names {
 			if !slices.ContainsFunc(s.Patches, func(p *node.Patch) bool { return p.Name == name }) {
-				s.Patches = append(s.Patches, &node.Patch{ID: i + 1, Name: name, Description: "A fix.", Severity: "optional", Roles: []string{"dea"}})
+				s.Patches = append(s.Patches, &node.Patch{ID: i + 1, Name: name, Description: "A fix.", Severity: "optional",
+					Roles: []string{"dea"}})
 			}
 		}
 	}))
@@ -141,7 +144,7 @@ func TestProductionGetsExactlyThePatchesOfStaging(t *testing.T) {
 					}
 					m.offer(m.Nodes, "one", "two", "three")
 					id, text := m.request("patch install @prod --like " + first + " " + flags)
-					m.says(text, `Install 2 patches.*restart more than once: dea.*Already on @fresh since`)
+					m.says(text, `Install one and two.*restart more than once: dea.*Already on @fresh since`)
 					m.offer(m.Nodes, "one", "two", "three", "four")
 					if r := m.approve(id, runs.Succeeded); r.Verdict.Concern {
 						t.Errorf("the run ends with a warning: %s", r.Verdict.Summary)
@@ -260,7 +263,7 @@ func TestTheHealthOfStagingIsShownAndVoidsNoApproval(t *testing.T) {
 		m.Fresh.SetDown(m.Run(m.Runs()[1].ID).Cluster.CoreIP(), true)
 		m.Ended(m.Say(scene.Ann, "status @fresh").Run, runs.Failed)
 		m.Sleep(10 * time.Minute)
-		m.says(m.Engine().Promotion(t.Context(), m.Run(id)).Elsewhere, "Not healthy: unreachable")
+		m.says(m.Engine().Promotion(m.t.Context(), m.Run(id)).Elsewhere, "Not healthy: unreachable")
 		m.approve(id, runs.Succeeded)
 	})
 }
@@ -277,11 +280,11 @@ func TestAHiddenClusterIsNeverNamed(t *testing.T) {
 			t.Errorf("the request tells of another cluster:\n%s", text)
 		}
 		like := als.Request{Operation: "patch install", Flags: map[string][]string{als.FlagLike: {m.approve(open, runs.Succeeded).ID}}}
-		f, err := m.Engine().Form(t.Context(), runs.Principal{Source: runs.FromSlack, ID: scene.Ann}, like, scene.Prod)
+		f, err := m.Engine().Form(m.t.Context(), runs.Principal{Source: runs.FromSlack, ID: scene.Ann}, like, scene.Prod)
 		if err == nil || strings.Contains(err.Error(), "prod") {
 			t.Errorf("Ann may choose from %q (%v)", f.Clusters, err)
 		}
-		f, err = m.Engine().Form(t.Context(), runs.Principal{Source: runs.FromSlack, ID: scene.Cat}, like, scene.Prod)
+		f, err = m.Engine().Form(m.t.Context(), runs.Principal{Source: runs.FromSlack, ID: scene.Cat}, like, scene.Prod)
 		if err != nil || !slices.Equal(f.Clusters, []string{"prod"}) || f.Request.Cluster != "prod" || len(f.Groups) > 0 {
 			t.Errorf("Cat may choose from %q and %q (%v)", f.Clusters, f.Groups, err)
 		}
@@ -305,5 +308,42 @@ func TestARenamedClusterKeepsItsPatches(t *testing.T) {
 		m.Reload(bubble.Config{Name: "live", Cluster: "formerly: prod"})
 		_, text := m.request("patch install @fresh")
 		m.says(text, "Already on @live since")
+	})
+}
+
+func TestAScheduleTakesNoLike(t *testing.T) {
+	cfg := &config.Config{Clusters: []config.Cluster{{Name: "prod"}},
+		Schedules: []config.Schedule{{Name: "again", Cluster: "prod", Command: "patch install --like k3v9t2k3v9"}}}
+	if bad := jobs.CheckCommands(cfg); len(bad) != 1 || !strings.Contains(bad[0].Text, "leave out --like") {
+		t.Errorf("the problems are %v", bad)
+	}
+}
+
+func TestAnApprovedRequestOutlivesTheRunThatItIsLike(t *testing.T) {
+	withTeam(t, bubble.Options{Config: bubble.Config{Store: "keep_runs: 1h"}}, func(m team) {
+		like := "patch install @prod --like " + m.do("patch install one @fresh")
+		m.do("patch install two @fresh")
+		id, _ := m.request(like + ` --at "in 30h"`)
+		m.Press(scene.Bob, "Approve", id)
+		m.Sleep(26 * time.Hour)
+		m.refused(like, "There is no run")
+		m.Sleep(5 * time.Hour)
+		m.Ended(id, runs.Succeeded)
+		m.has("one")
+	})
+}
+
+func TestASequenceTakesAProofAndIsNone(t *testing.T) {
+	withTeam(t, bubble.Options{}, func(m team) {
+		first := m.do("patch install one @fresh")
+		sequence := m.Say(scene.Ann, "patch install @all --like "+first).Run
+		m.Sleep(time.Minute)
+		member := m.approve(m.Run(sequence).Members[0].Run, runs.Succeeded)
+		m.Ended(sequence, runs.Succeeded)
+		m.has("one")
+		if _, offered := m.Offering(scene.Ann, "Do the same on…", "run "+member.ID); offered {
+			t.Error("the member of a sequence offers to do the same")
+		}
+		m.refused("patch install @prod --like "+sequence, "was for a group")
 	})
 }

@@ -64,6 +64,8 @@ func placeholder(k kernel.Kind) string {
 		return "PERSON"
 	case kernel.KindTime:
 		return "TIME"
+	case kernel.KindRun:
+		return "RUN"
 	case kernel.KindSeconds:
 		return "SECONDS"
 	default:

@@ -49,6 +49,7 @@ const (
 	KindSource  Kind = "source"  // an archive, the ID of a backup, or the host name of an old core
 	KindVersion Kind = "version" // digits and dots
 	KindPackage Kind = "package" // a Debian package, with its architecture if that is a foreign one
+	KindRun     Kind = "run"     // the ID of a run, which is checked as a name
 	KindSeconds Kind = "seconds" // a whole number, at most six digits
 	KindPerson  Kind = "person"  // a name or a mention
 	KindTime    Kind = "time"    // as package when reads it

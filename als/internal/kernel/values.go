@@ -63,6 +63,8 @@ func DescribeKind(k Kind) Advice {
 		return Advise("a version such as 1.3 or 3.4.2")
 	case KindPackage:
 		return Advise("the name of a package in lower case, such as openssl, without a version")
+	case KindRun:
+		return Advise("the ID of a run; %s lists them", Typed("runs"))
 	case KindTime:
 		return Advise(`a time such as "Sat 02:00"`)
 	case KindSeconds:

@@ -106,6 +106,7 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 	card.folded("Plan: "+Plural(len(plan.Steps), "step", "steps"), func() {
 		whole = card.within(maxImpact, func() { addImpact(card, plan) }) && whole
 		whole = card.within(room, func() { addPlan(card, plan, room) }) && whole
+		addFoldedExtent(card, plan)
 		switch {
 		case whole:
 		case a.Filed && a.Channel != "": // Earlier versions didn't record the channel.
@@ -119,9 +120,9 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 
 // addRiskAndExtent adds what approvers read first. A list of changes keeps its lines.
 func addRiskAndExtent(card *card, plan als.Plan) {
-	extent := strings.Split(als.Extent(plan), "\n")
+	extent := extentLines(card, plan)
 	lines := [][]span{{card.bold(als.Risk(plan)), card.text(strings.TrimRight(" "+extent[0], " "))}}
-	for _, change := range changeLines(card, plan, extent[1:]) {
+	for _, change := range extent[1:] {
 		lines = append(lines, []span{card.text(change)})
 	}
 	card.lines(lines...)

@@ -2,6 +2,7 @@ package view
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/slack-go/slack"
 
@@ -29,17 +30,34 @@ func addElsewhere(card *card) {
 	}
 }
 
-// changeLines returns the lines of a request that list versions. A phone has no room for both those and the line about other
-// clusters, so one line of names then takes their place. The plan has all versions.
-func changeLines(card *card, plan als.Plan, lines []string) []string {
-	if card.promotion.Elsewhere == "" || len(lines) < 2 {
-		return lines
+// foldsExtent reports whether a request for packages has to make room on a phone for the line about other clusters.
+func foldsExtent(card *card, plan als.Plan) bool {
+	return card.promotion.Elsewhere != "" && plan.Brief.Extent != ""
+}
+
+// extentLines returns the words that follow a request's risk, and then the lines that list its changes. Where room is short, only
+// the duration and the names of the packages stay. The plan has all versions.
+func extentLines(card *card, plan als.Plan) []string {
+	if !foldsExtent(card, plan) {
+		return strings.Split(als.Extent(plan), "\n")
 	}
 	var names []string
 	for _, one := range als.SoftwareOf(plan) {
 		names = append(names, one.Name)
 	}
-	return []string{"• " + als.UpToThree(slices.Compact(names))}
+	lines := []string{als.DurationOf(plan)}
+	if slices.ContainsFunc(names, func(name string) bool { return !strings.Contains(plan.Brief.What, name) }) {
+		lines = append(lines, "• "+als.UpToThree(slices.Compact(names)))
+	}
+	return lines
+}
+
+// addFoldedExtent adds to a folded plan the sentences that extentLines has left out.
+func addFoldedExtent(card *card, plan als.Plan) {
+	if foldsExtent(card, plan) {
+		sentences, _, _ := strings.Cut(als.Extent(plan), "\n")
+		card.within(elsewhereRoom, func() { card.line(card.text(sentences)) })
+	}
 }
 
 // sameButton returns the button that opens the form for doing the same on another cluster, if the run has one.

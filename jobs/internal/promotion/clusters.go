@@ -36,6 +36,7 @@ func (f Finder) Of(ctx context.Context, r runs.Run) (p reply.Promotion, err erro
 	_, stopped := r.Plan.Stopped()
 	switch _, proved := report.Proved(r); {
 	case len(peers) == 0 || len(list) == 0 || stopped:
+	case proved && r.Sequence != nil: // The sequence itself goes on to the next cluster.
 	case proved:
 		return f.offer(ctx, r, peers, list)
 	case !r.State.Final() || r.Request.Dry:

@@ -13,7 +13,7 @@ import (
 // With --like, kato is called once for each patch that an earlier run has proved. Without a name, kato would also install a patch
 // that is published a moment before the call.
 
-var likeFlag = kernel.Flag{Name: kernel.FlagLike, Kind: kernel.KindName, Label: "The same as run",
+var likeFlag = kernel.Flag{Name: kernel.FlagLike, Kind: kernel.KindRun, Label: "The same as run",
 	Help: "the ID of a successful run: install exactly the patches that it has installed"}
 
 // chooseProved returns those of the missing patches that the run has proved, in kato's order. It stops the plan if kato doesn't

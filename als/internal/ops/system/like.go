@@ -12,7 +12,7 @@ import (
 
 // With --like, the first plan has the versions that an earlier run has proved, in place of the newest ones.
 
-var likeFlag = kernel.Flag{Name: kernel.FlagLike, Kind: kernel.KindName, Label: "The same as run",
+var likeFlag = kernel.Flag{Name: kernel.FlagLike, Kind: kernel.KindRun, Label: "The same as run",
 	Help: "the ID of a successful run: install exactly the versions that it has installed"}
 
 // explain says what a node's first problem is, and what to do. With --like, another request would want the same versions.
@@ -70,7 +70,7 @@ func heldOfProved(nodes []node) string {
 	if len(names) == 0 {
 		return ""
 	}
-	text := prose.UpToThree(names) + " " + prose.IsOrAre(len(names)) + " held back on " + prose.NameOrCount(on, "node") + ", and left out"
+	text := prose.Series(names) + " " + prose.IsOrAre(len(names)) + " held back on " + prose.NameOrCount(on, "node") + ", and left out"
 	if len(names) == 1 && len(prose.Unique(reasons)) == 1 {
 		text += ": " + reasons[0]
 	}
@@ -83,7 +83,7 @@ func newerThanProved(nodes []node) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return prose.UpToThree(names) + " " + prose.IsOrAre(len(names)) + " already newer on " + prose.NameOrCount(on, "node") +
+	return prose.Series(names) + " " + prose.IsOrAre(len(names)) + " already newer on " + prose.NameOrCount(on, "node") +
 		", and not downgraded"
 }
 
@@ -91,7 +91,8 @@ func newerThanProved(nodes []node) string {
 func skippedFacts(nodes []node) (facts []kernel.Fact) {
 	for _, kind := range [][2]string{{apt.ProvedSame, "already installed on "}, {apt.ProvedAbsent, "left out, because not installed on "}} {
 		if names, on := unplanned(nodes, func(state string) bool { return state == kind[0] }); len(names) > 0 {
-			facts = append(facts, kernel.Fact{Key: keptPrefix + kind[0], Name: kind[1] + prose.NameOrCount(on, "node"), Value: prose.JoinAll(names)})
+			label := kind[1] + prose.NameOrCount(on, "node")
+			facts = append(facts, kernel.Fact{Key: keptPrefix + kind[0], Name: label, Value: prose.JoinAll(names)})
 		}
 	}
 	return facts
