@@ -104,6 +104,7 @@ func TestAFormOffersTheGroupsThatTakeItsCommand(t *testing.T) {
 			{scene.Ann, "patch install", "both mixed pair secret all"},
 			{scene.Ann, "export cluster", "mixed pair secret"}, // Plain hosts have no export.
 			{scene.Ann, "import cluster", ""},
+			{scene.Ann, "backups put", ""}, // A backup belongs to one cluster.
 		} {
 			by := runs.Principal{Source: runs.FromSlack, ID: tt.person}
 			f, err := b.Engine().Form(t.Context(), by, als.Request{Operation: tt.operation, Cluster: "pair"}, scene.Prod)
@@ -132,6 +133,9 @@ func TestAFormPreviewsAChangeOnAGroup(t *testing.T) {
 		for _, choice := range [][2]string{{"operation", "patch install"}, {"cluster/value", "both"}} {
 			modal, _ := b.Slack.Modal(scene.Ann)
 			use(t, b, modal.ID, choice[0], choice[1])
+		}
+		if modal, _ := b.Slack.Modal(scene.Ann); strings.Contains(modal.Text(), "Node") {
+			t.Errorf("the form of a group asks for a node:\n%s", modal.Text())
 		}
 		mustMatch(t, "the preview", submit(), `(?s)patch install @both\nOne cluster after the other: @prod, @web\..*First: @prod\nInstall `)
 		submit()

@@ -2,6 +2,8 @@ package jobs
 
 import (
 	"context"
+	"slices"
+	"time"
 
 	"alsbot/als"
 	"alsbot/jobs/internal/access"
@@ -21,6 +23,11 @@ func (e *Engine) previewGroup(ctx context.Context, by runs.Principal, text strin
 		return reply.Preview{}, err
 	}
 	r.Text = als.Command(r.Request)
+	trial := r // Admit rewrites the commands of the members.
+	trial.Members, trial.Asked = slices.Clone(r.Members), time.Now()
+	if err := e.sequences.Admit(ctx, &trial); err != nil {
+		return reply.Preview{}, err
+	}
 	p, err := e.forms.Preview(ctx, by, r.Members[0].Command, "")
 	p.Sequence = &r
 	return p, err

@@ -159,7 +159,7 @@ var hints = []string{
 	"When that has succeeded, press “Do the same on…” and choose @prod.",
 	"Switch to Bob, open #approvals and press Approve.",
 	"Press “Kill the bot” while it runs, then “Start the bot”: the run goes on, and the command ran once.",
-	"As Bob, get the auditor's answer, then open its CSV file and download it: /als changes",
+	"As Bob, list the changes for an auditor. The CSV file comes under “alsbot”, where you can download it: /als changes",
 	"As Ann, change one cluster after the other. Bob approves each: /als restart router @production",
 	"Make a backup that is read back before it counts: /als export cluster @prod",
 	"Press “The core loses its power”: alsbot notices by itself, and tells #prod within half a minute.",

@@ -91,10 +91,13 @@ func (p Patches) where(patch, state string) (clusters []string) {
 	return clusters
 }
 
+// HasColumns reports whether Table gives each cluster a column of its own.
+func (p Patches) HasColumns(columns int) bool { return len(p.clusters) <= columns }
+
 // Table has a row for each patch, below the heads. Up to `columns` clusters get a column each. With more, one cell says where the
 // patch is in which state, so the table is equally wide for any number of clusters.
 func (p Patches) Table(columns int) [][]string {
-	wide, heads := len(p.clusters) <= columns, []string{"PATCH", "CLUSTERS"}
+	wide, heads := p.HasColumns(columns), []string{"PATCH", "CLUSTERS"}
 	if wide {
 		heads = heads[:1]
 		for _, m := range p.clusters {

@@ -54,6 +54,9 @@ func Rows(r runs.Run) []Row {
 		}
 		if m.Verdict != nil {
 			row.verdict, row.State, row.Text = *m.Verdict, stateOf(*m.Verdict), withoutName(m.Verdict.Summary, row.Cluster)
+			if names := waitingOn(m); len(names) > 0 { // A phone shows only the first columns of the table of patches.
+				row.Text = strings.Replace(row.Text, " can be installed.", " can be installed: "+als.UpToThree(names)+".", 1)
+			}
 		}
 		rows = append(rows, row)
 	}

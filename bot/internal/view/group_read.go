@@ -103,7 +103,15 @@ func addPatchTable(card *card, r runs.Run) {
 	patches := rollcall.PatchesOf(r)
 	table := patches.Table(patchColumns)
 	shown := table[:min(len(table), 1+maxOpenPatches)]
-	if len(shown) > 1 && !card.table(shown) {
+	switch {
+	case len(shown) < 2:
+	case !patches.HasColumns(patchColumns): // On a phone, the wide second column would be outside the screen.
+		var lines [][]span
+		for _, row := range shown[1:] {
+			lines = append(lines, []span{card.bold(row[0]), card.text(" " + row[1])})
+		}
+		card.lines(lines...)
+	case !card.table(shown):
 		card.pre(als.TableText(shown), maxReport/2)
 	}
 	if more := table[len(shown):]; len(more) > 0 {

@@ -29,6 +29,9 @@ func (rd Renderer) previewSequence(p reply.Preview, channel string) slack.ModalV
 	if _, stopped := first.Plan.Stopped(); addPreviewedPlan(card, first) || !stopped {
 		v.CallbackID, v.PrivateMetadata = action.CallbackSend, channel+" "+p.Sequence.Text
 		v.Submit = plainText(buttonStartOn+names[0], 24)
+		if p.Guarded && first.Plan.Nothing == "" {
+			v.Submit = plainText(requestApproval, 24)
+		}
 	}
 	v.Blocks.BlockSet = card.blocks
 	return v

@@ -49,8 +49,9 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req als.Request, 
 	f := reply.Form{Request: req, Several: len(b.Config.Clusters) > 1,
 		Names: reply.Names{Named: map[als.Named][]reply.Choice{}}}
 	groups, within := b.groupsOf(seen), seen
-	if i := slices.IndexFunc(groups, func(g access.Group) bool { return g.Name == req.Cluster }); i >= 0 {
-		within = groups[i].Clusters
+	chosen := slices.IndexFunc(groups, func(g access.Group) bool { return g.Name == req.Cluster })
+	if chosen >= 0 {
+		within = groups[chosen].Clusters
 	} else if f.Request.Cluster, err = b.Rights.ResolveCluster(ctx, by, req.Cluster, channel); err != nil || !seen.Has(f.Request.Cluster) {
 		f.Request.Cluster = "" // Let the person choose a cluster.
 	}
@@ -68,6 +69,9 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req als.Request, 
 			}
 			f.Operations = append(f.Operations, op)
 		}
+	}
+	if chosen >= 0 {
+		b.fitToGroup(&f, within)
 	}
 	b.offerGroups(&f, groups)
 	return f, b.Store.View(ctx, func(tx store.Tx) error { return fillForm(&f, tx, b.Config, b.Rights, seen) })

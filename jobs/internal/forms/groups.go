@@ -31,12 +31,25 @@ func (b *Builder) offerGroups(f *reply.Form, groups []access.Group) {
 	}
 }
 
+// fitToGroup adapts a form to the group that is chosen in it. One cluster that demands a reason is enough, and a change on a group
+// names no node.
+func (b *Builder) fitToGroup(f *reply.Form, members access.Clusters) {
+	f.NeedReason = slices.ContainsFunc(members, func(c config.Cluster) bool { return b.rulesOf(c.Name, access.Clusters{c}).Reason })
+	for i, op := range f.Operations {
+		if op.Effect(als.Request{Operation: op.Name}) != als.Read && !needsOneCluster(op) {
+			f.Operations[i].Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl als.Flag) bool { return isNode(fl.Kind) })
+		}
+	}
+}
+
+func isNode(k als.Kind) bool { return k == als.KindIP || k == als.KindHost }
+
 // canTake reports whether a group is worth offering for an operation. The engine still checks the command that is sent.
 func (b *Builder) canTake(g access.Group, op als.Operation, req als.Request) bool {
 	if op.Builtin {
 		return true
 	}
-	if effect := op.Effect(req); effect == als.Destroy || effect != als.Read && g.Partial {
+	if effect := op.Effect(req); effect == als.Destroy || effect != als.Read && (g.Partial || needsOneCluster(op)) {
 		return false
 	}
 	kindHas := map[bool]bool{} // The key is true for plain hosts.
@@ -46,4 +59,12 @@ func (b *Builder) canTake(g access.Group, op als.Operation, req als.Request) boo
 		}
 		return !kindHas[c.IsHosts()] || len(op.Clusters) > 0 && !slices.Contains(op.Clusters, c.Name)
 	})
+}
+
+// needsOneCluster reports whether an operation can't be requested without naming a node or a backup, which belongs to one cluster.
+func needsOneCluster(op als.Operation) bool {
+	return slices.ContainsFunc(op.Flags, func(f als.Flag) bool { return f.Required && isNode(f.Kind) }) ||
+		slices.ContainsFunc(op.Params, func(p als.Param) bool {
+			return !p.Optional && (isNode(p.Kind) || p.Names == als.NamesBackup || p.Files != "")
+		})
 }
