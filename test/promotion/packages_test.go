@@ -45,7 +45,7 @@ func TestProductionGetsOnlyThePackagesOfStaging(t *testing.T) {
 		m.says(m.approve(id, runs.Succeeded).Verdict.Summary, "Installed app and lib.*still waiting: other")
 
 		m.setPackages(m.Fresh, update("app", "1", "2"), update("lib", "3", "3"))
-		m.Ended(m.Say(scene.Ann, "os status @fresh").Run, runs.Succeeded)
+		m.Ended(m.Say(scene.Ann, "os status @all").Run, runs.Succeeded)
 		m.refused(like, ", app 2 has been reverted")
 	})
 }

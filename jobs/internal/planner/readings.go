@@ -49,7 +49,7 @@ func (p *Planner) CheckRoles(ctx context.Context, cluster string) (als.Verdict, 
 // RecordReading records for monitoring what a run has read of a cluster in passing: the data in d, and the restarts in kato's
 // history.
 func (p *Planner) RecordReading(ctx context.Context, run string, c als.Cluster, d als.Data, seen als.Results) error {
-	if d.Roles == nil && d.Patches == nil && d.Maintenance == "" && len(c.History.OldCode) == 0 {
+	if d.Roles == nil && d.Patches == nil && d.PackageInventory == nil && d.Maintenance == "" && len(c.History.OldCode) == 0 {
 		return nil
 	}
 	return p.Store.Update(ctx, func(tx store.Tx) error {
