@@ -72,7 +72,7 @@ func openTemporary(write func(io.Writer) error) (_ store.Store, err error) {
 	if err := errors.Join(write(f), f.Close()); err != nil {
 		return nil, err
 	}
-	st, err := OpenStore(own, store.Ballast(0))
+	st, err := OpenStore(own, store.Ballast(0), store.Sparing())
 	if err != nil {
 		return nil, err
 	}

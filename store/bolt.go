@@ -31,12 +31,13 @@ type settings struct {
 	slow       func(commit time.Duration)
 	committed  func(commit time.Duration)
 	ballast    int64
+	check      string // check is everything or sparingly.
 	lost       func(output string)
 	truth      Truth // truth is nil unless the store is a mirror.
 }
 
 func newSettings(opts []Option) settings {
-	set := settings{ordered: map[string]bool{}, ballast: 64 << 20}
+	set := settings{ordered: map[string]bool{}, ballast: 64 << 20, check: everything}
 	for _, o := range opts {
 		o(&set)
 	}
@@ -89,6 +90,11 @@ func Lost(report func(output string)) Option {
 // MiB); 0 reserves none.
 func Ballast(bytes int64) Option {
 	return func(s *settings) { s.ballast = bytes }
+}
+
+// Sparing makes OpenBolt check the file without holding all of it in memory, which takes a little longer.
+func Sparing() Option {
+	return func(s *settings) { s.check = sparingly }
 }
 
 // boltStore keeps everything in one bbolt file, and blobs in files beside it:
@@ -172,7 +178,7 @@ func prepare(path string, set settings) error {
 	if err != nil {
 		return err
 	}
-	if err := check(path); err != nil {
+	if err := check(path, set.check); err != nil {
 		return err
 	}
 	if info.Mode().Perm() != 0o600 { // A restored snapshot may have other permissions.

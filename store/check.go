@@ -29,6 +29,7 @@ const (
 	childFlag   = "--alsbot-read-store" // The flag is followed by a bucket and the path.
 	saysReading = "reading\n"           // This line distinguishes a child that died from a program that doesn't know the flag.
 	everything  = "*"                   // Given as the bucket, this checks the whole file, which takes about a second per GiB.
+	sparingly   = "*sparingly"          // This does the same, without holding the whole file in memory.
 )
 
 // reading is the child's answer.
@@ -68,8 +69,9 @@ func Records(ctx context.Context, path, bucket string) (map[string]json.RawMessa
 }
 
 // check reads the whole file: a clean close doesn't show what the disk or a copy has done to it later.
-func check(path string) error {
-	_, err := readInChild(context.Background(), path, everything)
+// how is everything or sparingly.
+func check(path, how string) error {
+	_, err := readInChild(context.Background(), path, how)
 	if errors.Is(err, ErrDamaged) {
 		return fmt.Errorf("%w. alsbot didn't change it. To restore a snapshot, run\n  %s\nthen start alsbot and run `alsbot reconcile`",
 			err, RestoreCommand("SNAPSHOT", path))
@@ -143,20 +145,28 @@ func readFile(path, bucket string) (r reading) {
 		return reading{Damage: cmp.Or(err, errors.New("it is empty")).Error()}
 	}
 	opts := bolt.Options{ReadOnly: true, Timeout: lockWait / 10}
-	if bucket == everything {
+	whole := bucket == everything || bucket == sparingly
+	if whole {
 		// bbolt finds keys and values by 32-bit offsets and lengths. With that
 		// much address space behind the file, a reference out of the file faults
 		// here. Without it, the reference may reach other memory and look sound.
 		const reach = 8 << 30
 		opts.PreLoadFreelist, opts.Timeout, opts.InitialMmapSize = true, lockWait, int(info.Size())+reach
-		readAhead(path)
+		if bucket == sparingly {
+			readAhead(path)
+		} else {
+			opts.MmapFlags = readWhole
+		}
 	}
 	db, err := bolt.Open(path, 0o600, &opts)
 	if err != nil {
 		return reading{Held: errors.Is(err, bolterrors.ErrTimeout), Damage: err.Error()}
 	}
 	err = db.View(func(tx *bolt.Tx) (err error) {
-		if bucket == everything {
+		if bucket == sparingly {
+			defer keepReleasing(tx)()
+		}
+		if whole {
 			return checkPages(tx, info.Size())
 		}
 		b := tx.Bucket([]byte(bucket))
@@ -174,7 +184,6 @@ func readFile(path, bucket string) (r reading) {
 
 // checkPages lets bbolt check its structure, and reads every key and value.
 func checkPages(tx *bolt.Tx, size int64) (first error) {
-	defer keepReleasing(tx)()
 	for err := range tx.Check() { // The channel has to be read to its end.
 		first = cmp.Or(first, err)
 	}

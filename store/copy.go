@@ -27,7 +27,7 @@ func copyFile(path string, w io.Writer) (err error) {
 		return err
 	}
 	defer f.Close() //nolint:errcheck // it was only read
-	if err := check(path); err != nil {
+	if err := check(path, sparingly); err != nil {
 		return err
 	}
 	_, err = io.Copy(w, f)

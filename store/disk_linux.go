@@ -7,6 +7,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// readWhole has a mapped file read in order. bbolt turns reading ahead off: after a reboot, each page would be a wait for the disk.
+const readWhole = unix.MAP_POPULATE
+
 // releaseMapped takes the pages of a shared mapping of a file out of the process. The next access maps them again.
 func releaseMapped(start uintptr, size int64) {
 	_, _, _ = unix.Syscall(unix.SYS_MADVISE, start, uintptr(size), unix.MADV_DONTNEED) // A failure only leaves the pages where they are.

@@ -18,5 +18,7 @@ func allocate(f *os.File, size int64) error {
 	return nil
 }
 
+const readWhole = 0
+
 // releaseMapped leaves it to the system when mapped pages leave the process.
 func releaseMapped(uintptr, int64) {}

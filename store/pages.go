@@ -18,7 +18,8 @@ func ReleasePages(tx Tx) {
 	}
 }
 
-// releaseEvery is how often keepReleasing releases the pages. bbolt's check reads a few MiB in that time.
+// releaseEvery is how often keepReleasing releases the pages. bbolt's check maps about 10 MiB in that time, and more if a busy
+// machine delays the release.
 const releaseEvery = time.Millisecond
 
 // keepReleasing is ReleasePages for a reader that can't call it, such as bbolt's check. Call stop before the transaction ends.
