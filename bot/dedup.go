@@ -11,7 +11,7 @@ import (
 
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/inbox"
-	"alsbot/bot/internal/view"
+	"alsbot/bot/internal/phrase"
 	"alsbot/store"
 )
 
@@ -96,7 +96,7 @@ func (f *senderFilter) recordMention(ctx context.Context, d inbox.Delivery) {
 }
 
 // mentionKey returns the mention's key in the store, which sorts by time.
-func mentionKey(d inbox.Delivery) string { return view.Shorten(d.TS, 20) + " " + d.Key() }
+func mentionKey(d inbox.Delivery) string { return phrase.Shorten(d.TS, 20) + " " + d.Key() }
 
 // deleteOldMentions deletes up to 20 mentions that were written before a time.
 func deleteOldMentions(tx store.Tx, before time.Time) error {

@@ -11,6 +11,7 @@ import (
 	"alsbot/als"
 	"alsbot/bot/internal/grace"
 	"alsbot/bot/internal/inbox"
+	"alsbot/bot/internal/phrase"
 	"alsbot/bot/internal/slackapi"
 	"alsbot/bot/internal/view"
 	"alsbot/jobs/reply"
@@ -106,7 +107,7 @@ func (b *Bot) submitForm(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 		why := err.Error()
 		// Leave out the advice on how to type the command, which is useless in a form.
 		if no := (*als.Refusal)(nil); errors.As(err, &no) && no.Lacks {
-			why = view.Sentence(no.Text)
+			why = phrase.Sentence(no.Text)
 		}
 		ack(toJSON(slack.NewErrorsViewSubmissionResponse(view.FormErrors(d.Inputs, why))))
 		return

@@ -11,6 +11,7 @@ import (
 
 	"github.com/slack-go/slack"
 
+	"alsbot/bot/internal/phrase"
 	"alsbot/bot/internal/slackapi"
 	"alsbot/bot/internal/view"
 	"alsbot/runs"
@@ -113,10 +114,10 @@ func (s *attempt) uploadOutput(ctx context.Context, at slackapi.MessageRef, r ru
 	if err != nil {
 		return err
 	}
-	comment := r.OutputTitle() + ", " + view.Size(total)
+	comment := r.OutputTitle() + ", " + phrase.Size(total)
 	length, copy := m.size, func(ctx context.Context, w io.Writer) error { return s.copyOutput(ctx, r.ID, w) }
 	if m.size > maxFile {
-		ends := m.head.String() + fmt.Sprintf(outputCut, view.Size(total), r.ID) +
+		ends := m.head.String() + fmt.Sprintf(outputCut, phrase.Size(total), r.ID) +
 			s.render.Cleaner.Text(string(tail))
 		length, copy = int64(len(ends)), func(_ context.Context, w io.Writer) error { _, err := io.WriteString(w, ends); return err }
 		comment += outputEnds

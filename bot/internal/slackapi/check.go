@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/bot/internal/view"
+	"alsbot/bot/internal/phrase"
 	"alsbot/config"
 )
 
@@ -113,7 +113,7 @@ func (c *Client) checkGroups(ctx context.Context, cfg *config.Config) []Finding 
 		case len(users) == 0:
 			f.Err = errors.New("has no members, so it gives no one access")
 		default:
-			f.Text, members[id] = view.Plural(len(users), "member", "members"), users
+			f.Text, members[id] = phrase.Plural(len(users), "member", "members"), users
 		}
 		found = append(found, f)
 	}

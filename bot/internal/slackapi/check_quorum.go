@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/bot/internal/view"
+	"alsbot/bot/internal/phrase"
 	"alsbot/config"
 )
 
@@ -19,7 +19,7 @@ func checkQuorums(cfg *config.Config, members map[string][]string) (found []Find
 			found = append(found, Finding{What: "slack approvers of @" + cl.Name, Warn: true,
 				Text: fmt.Sprintf("the quorum of %d can't be reached, because the cluster has only %s. "+
 					"Add people to its user group or to access.approver, or lower approval.quorum",
-					rules.Quorum, view.Plural(n, "approver", "approvers"))})
+					rules.Quorum, phrase.Plural(n, "approver", "approvers"))})
 		}
 	}
 	return found

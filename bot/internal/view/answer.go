@@ -9,6 +9,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/phrase"
 	"alsbot/jobs/reply"
 )
 
@@ -30,13 +31,13 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 	card.remaining = min(card.remaining, max)
 	icon := ""
 	if a.Bad {
-		icon, a.Text = "⚠️ ", Sentence(a.Text)
+		icon, a.Text = "⚠️ ", phrase.Sentence(a.Text)
 	}
 	var lines []span
 	paragraphs := strings.Split(strings.TrimSpace(a.Text), "\n")
 	for i, p := range paragraphs {
 		if i == maxParagraphs || card.remaining <= 0 {
-			lines = append(lines, richText("\n"+omissionNote(strings.Join(paragraphs[i:], "\n")), nil))
+			lines = append(lines, richText("\n"+phrase.OmissionNote(strings.Join(paragraphs[i:], "\n")), nil))
 			break
 		}
 		if i == 0 {
@@ -66,7 +67,7 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 	addChoices(card, a.Buttons)
 	addCommandGroups(card, a.Groups)
 	card.context(card.withSlash(a.Small))
-	return card.finish(icon + Shorten(cmp.Or(a.Text, a.Pre), maxLine))
+	return card.finish(icon + phrase.Shorten(cmp.Or(a.Text, a.Pre), maxLine))
 }
 
 // addCommandGroups adds groups of commands, with a line for each command. It counts the commands that don't fit.
@@ -75,7 +76,7 @@ func addCommandGroups(card *card, groups []als.HelpGroup) {
 	for _, g := range groups {
 		lines := [][]span{{card.bold(g.Title)}}
 		for _, command := range g.Commands {
-			does := Shorten(command.Does, maxButton)
+			does := phrase.Shorten(command.Does, maxButton)
 			if left > 0 || card.remaining < len(command.Name)+len(does)+roomForOmission {
 				left++
 				continue
@@ -87,7 +88,7 @@ func addCommandGroups(card *card, groups []als.HelpGroup) {
 		}
 	}
 	if left > 0 {
-		card.context("… and " + Plural(left, "more command", "more commands") + seeForm)
+		card.context("… and " + phrase.Plural(left, "more command", "more commands") + seeForm)
 	}
 }
 

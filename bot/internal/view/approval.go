@@ -11,6 +11,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/phrase"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -58,7 +59,7 @@ func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 	}
 	// A remark may say, for example, that nobody can approve the request.
 	if open && r.Remark != "" {
-		card.within(closingRoom, func() { card.line(card.bold("⚠️ "), card.text(Sentence(r.Remark))) })
+		card.within(closingRoom, func() { card.line(card.bold("⚠️ "), card.text(phrase.Sentence(r.Remark))) })
 	}
 	if open && a.Unshown != "" {
 		card.line(card.bold(notApprovableYet), card.text(" "+a.Unshown+keepsTrying+a.Run+"`."))
@@ -69,7 +70,7 @@ func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 		card.moveFoldedToEnd()
 	}
 	card.context("run "+a.Run, "plan "+action.DigestPrefix(a.Digest))
-	return card.finish(fmt.Sprintf("%s %s: %s, run %s. %s", icon, words, Shorten(r.Brief(), maxLine), a.Run, impactText(r)))
+	return card.finish(fmt.Sprintf("%s %s: %s, run %s. %s", icon, words, phrase.Shorten(r.Brief(), maxLine), a.Run, impactText(r)))
 }
 
 // IsOpenRequest reports whether a request can still be decided.
@@ -80,7 +81,7 @@ func IsOpenRequest(r runs.Run, a runs.Approval) bool {
 // impactText says what a run does and whom it affects, which is what approvers must know first.
 func impactText(r runs.Run) string {
 	if r.Plan == nil {
-		return Sentence(effectText(r.Effect, r.Cluster.IsHosts()))
+		return phrase.Sentence(effectText(r.Effect, r.Cluster.IsHosts()))
 	}
 	return requestHeadline(r, maxLine) + ". " + cmp.Or(nothingToDoYet(r), r.Plan.ImpactLine())
 }
@@ -103,7 +104,7 @@ func addApprovedPlan(card *card, r runs.Run, a runs.Approval) (whole bool) {
 	if nothingToDoYet(r) != "" && len(plan.Steps) == 0 {
 		return whole
 	}
-	card.folded("Plan: "+Plural(len(plan.Steps), "step", "steps"), func() {
+	card.folded("Plan: "+phrase.Plural(len(plan.Steps), "step", "steps"), func() {
 		whole = card.within(maxImpact, func() { addImpact(card, plan) }) && whole
 		whole = card.within(room, func() { addPlan(card, plan, room) }) && whole
 		addFoldedExtent(card, plan)
@@ -153,7 +154,7 @@ func addVotes(card *card, a runs.Approval, open bool) {
 		card.line(card.text(strings.TrimPrefix(openUntil, ". ")), date(a.Expires))
 		return
 	}
-	line := []span{card.text(fmt.Sprintf("%d of %s", len(a.Votes), Plural(a.Quorum, "approval", "approvals")))}
+	line := []span{card.text(fmt.Sprintf("%d of %s", len(a.Votes), phrase.Plural(a.Quorum, "approval", "approvals")))}
 	for i, v := range a.Votes {
 		if i == maxVotes {
 			line = append(line, card.text(fmt.Sprintf(" and %d more", len(a.Votes)-i)))
@@ -167,7 +168,7 @@ func addVotes(card *card, a runs.Approval, open bool) {
 		line = append(line, principal(card, v.By)...)
 		line = append(line, card.text(" "), date(v.At))
 		if v.Why != "" {
-			line = append(line, card.text(" (“"), card.quote(Shorten(v.Why, maxComment)), card.text("”)"))
+			line = append(line, card.text(" (“"), card.quote(phrase.Shorten(v.Why, maxComment)), card.text("”)"))
 		}
 	}
 	if open {
@@ -190,9 +191,9 @@ func addClosing(card *card, a runs.Approval) {
 	switch {
 	case a.Why == "":
 	case a.State == runs.ApprovalRejected:
-		card.line(card.quote(Sentence(a.Why)))
+		card.line(card.quote(phrase.Sentence(a.Why)))
 	default:
-		card.line(card.text(Sentence(a.Why)))
+		card.line(card.text(phrase.Sentence(a.Why)))
 	}
 }
 
@@ -208,7 +209,7 @@ func decisionButtons(r runs.Run, a runs.Approval) []slack.BlockElement {
 func approveButton(r runs.Run, a runs.Approval) slack.BlockElement {
 	b := slack.NewButtonBlockElement(action.Approve, action.ButtonValue(a.Run, a.Digest), plainText(wordApprove, maxButton))
 	b.Style = slack.StylePrimary
-	b.AccessibilityLabel = Shorten("Approve "+r.Request.Operation+" on "+a.Cluster, maxButton)
+	b.AccessibilityLabel = phrase.Shorten("Approve "+r.Request.Operation+" on "+a.Cluster, maxButton)
 	// A modal asks for the cluster's name, so the button needs no confirmation of its own.
 	if reply.NeedsName(r) {
 		return b
@@ -223,7 +224,7 @@ func approveButton(r runs.Run, a runs.Approval) slack.BlockElement {
 func rejectButton(a runs.Approval) slack.BlockElement {
 	b := slack.NewButtonBlockElement(action.Reject, action.ButtonValue(a.Run, a.Digest), plainText(wordReject, maxButton))
 	b.Style = slack.StyleDanger
-	b.AccessibilityLabel = Shorten(rejectRequestOn+a.Cluster, maxButton)
+	b.AccessibilityLabel = phrase.Shorten(rejectRequestOn+a.Cluster, maxButton)
 	return b
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/phrase"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -82,7 +83,7 @@ func suggestedButtons(card *card, r runs.Run) (buttons []slack.BlockElement) {
 			label = "Undo…"
 		}
 		b := slack.NewButtonBlockElement(action.OfferPrefix+n, r.ID+" "+n, plainText(label, maxButton))
-		b.AccessibilityLabel = defuseMentions(Shorten("Run "+card.Cleaner.Line(command), maxButton))
+		b.AccessibilityLabel = defuseMentions(phrase.Shorten("Run "+card.Cleaner.Line(command), maxButton))
 		buttons = append(buttons, b)
 	}
 	return buttons
@@ -118,7 +119,7 @@ func button(action, value, label string, primary bool) *slack.ButtonBlockElement
 
 func cancelButton(r runs.Run) slack.BlockElement {
 	b := slack.NewButtonBlockElement(action.Cancel, action.ButtonValue(r.ID, r.Digest), plainText(wordCancel, maxButton))
-	b.AccessibilityLabel = Shorten(cancelFor+r.ID, maxButton)
+	b.AccessibilityLabel = phrase.Shorten(cancelFor+r.ID, maxButton)
 	if r.Effect != als.Read && !r.Request.Dry {
 		b.Confirm = slack.NewConfirmationBlockObject(plainText(cancelTitle, 100),
 			plainText(cancelWithSequence(r), 300),
@@ -128,5 +129,5 @@ func cancelButton(r runs.Run) slack.BlockElement {
 }
 
 func plainText(s string, max int) *slack.TextBlockObject {
-	return slack.NewTextBlockObject(slack.PlainTextType, defuseMentions(Shorten(s, max)), true, false)
+	return slack.NewTextBlockObject(slack.PlainTextType, defuseMentions(phrase.Shorten(s, max)), true, false)
 }

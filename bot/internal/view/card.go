@@ -6,6 +6,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/slack-go/slack"
+
+	"alsbot/bot/internal/phrase"
 )
 
 // These limits keep a message within what Slack accepts. Lengths are in code points.
@@ -45,7 +47,7 @@ func (c *card) take(s string, max int) string {
 		c.truncated = c.truncated || s != ""
 		return ""
 	}
-	short := Shorten(s, min(max, c.remaining))
+	short := phrase.Shorten(s, min(max, c.remaining))
 	c.truncated = c.truncated || short != s
 	c.remaining -= utf8.RuneCountInString(short)
 	return short
@@ -149,12 +151,12 @@ func (c *card) line(parts ...span) {
 }
 
 // pre appends monospaced lines, at most max code points.
-func (c *card) pre(s string, max int) { c.monospaced(c.Cleaner.Text(s), max, cut) }
+func (c *card) pre(s string, max int) { c.monospaced(c.Cleaner.Text(s), max, phrase.Cut) }
 
 // tail is like pre, for the last lines of a text. It cleans the whole text first, because the last lines of a private key alone
 // would not be recognized.
 func (c *card) tail(s string, lines, max int) {
-	c.monospaced(lastLines(c.Cleaner.Text(s), lines), max, cutStart)
+	c.monospaced(phrase.LastLines(c.Cleaner.Text(s), lines), max, phrase.CutStart)
 }
 
 // monospaced appends text that is already clean. If the text is too long, cut shortens it.
@@ -178,7 +180,7 @@ func (c *card) monospaced(s string, max int, cut func(string, int) string) {
 func preformatted(s string) slack.Block {
 	var els []slack.RichTextSectionElement
 	for s != "" {
-		piece := firstRunes(s, maxElement)
+		piece := phrase.FirstRunes(s, maxElement)
 		els = append(els, richText(piece, nil)...)
 		s = s[len(piece):]
 	}
@@ -218,4 +220,24 @@ func (c *card) context(pieces ...string) {
 // finish returns the card as a message. fallback is the text that notifications show.
 func (c *card) finish(fallback string) Message {
 	return Message{Text: escapeTo(c.Cleaner.Line(fallback), maxFallback), Blocks: c.blocks, noButtonsHint: c.withSlash(c.noButtonsHint)}
+}
+
+// fitLines returns the first lines that fit into room, followed by a line that counts the others.
+func (c *card) fitLines(lines []string, room int, one, many string) []string {
+	if phrase.TotalLength(lines) <= room {
+		return lines
+	}
+	c.truncated = true
+	var out []string
+	for i, l := range lines {
+		n := utf8.RuneCountInString(l) + 1
+		if room -= n; room < roomForOmission && i > 0 {
+			return append(out, "… and "+phrase.Plural(len(lines)-i, one, many))
+		}
+		if room < roomForOmission {
+			l = phrase.Shorten(l, max(n+room-roomForOmission, roomForOmission))
+		}
+		out = append(out, l)
+	}
+	return out
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/als"
+	"alsbot/bot/internal/phrase"
 )
 
 const (
@@ -22,7 +23,7 @@ func (c *card) chart(ch als.Chart) {
 	}
 	axes := slack.NewDataVisualizationAxisConfig(ch.Labels...).WithYLabel(ch.Unit)
 	chart := slack.NewDataVisualizationBarChart(axes, slack.NewDataVisualizationDataSeries(ch.Unit, points...))
-	if b := slack.NewDataVisualizationBlock(Shorten(ch.Title, maxChartTitle), chart); c.remaining >= chartCost && b.Validate() == nil {
+	if b := slack.NewDataVisualizationBlock(phrase.Shorten(ch.Title, maxChartTitle), chart); c.remaining >= chartCost && b.Validate() == nil {
 		c.remaining -= chartCost
 		c.add(b)
 	}

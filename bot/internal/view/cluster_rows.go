@@ -7,6 +7,7 @@ import (
 
 	"github.com/slack-go/slack"
 
+	"alsbot/bot/internal/phrase"
 	"alsbot/report"
 )
 
@@ -70,7 +71,7 @@ func clusterRow(card *card, r report.Row) []span {
 		line = append(line, card.text(unreachableSince), date(r.Unreachable))
 	}
 	if r.Text != "" {
-		line = append(line, card.text(": "+Shorten(r.Text, maxRowText)))
+		line = append(line, card.text(": "+phrase.Shorten(r.Text, maxRowText)))
 	}
 	return line
 }

@@ -6,6 +6,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/slack-go/slack"
+
+	"alsbot/bot/internal/phrase"
 )
 
 // escaper replaces the three control characters of Slack's markup. Every `text`
@@ -20,7 +22,7 @@ func Escape(s string) string { return escaper.Replace(s) }
 // escapeTo is like Escape, and shortens the result to max code points. Slack counts the escaped text.
 func escapeTo(s string, max int) string {
 	for n := max; ; n -= max / 8 {
-		if e := Escape(Shorten(s, n)); utf8.RuneCountInString(e) <= max || n <= max/8 {
+		if e := Escape(phrase.Shorten(s, n)); utf8.RuneCountInString(e) <= max || n <= max/8 {
 			return e
 		}
 	}

@@ -1,9 +1,4 @@
 package view
 
-// These private functions have tests of their own.
-var (
-	AbbreviateList = abbreviateList
-	Cut            = cut
-	DivideRoom     = divideRoom
-	Preformatted   = preformatted
-)
+// Preformatted is private, and has a test of its own.
+var Preformatted = preformatted

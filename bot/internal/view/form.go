@@ -10,6 +10,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/phrase"
 	"alsbot/jobs/reply"
 )
 
@@ -57,10 +58,10 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 		v.Submit = plainText(wordRunNow, 24)
 	}
 	if op.Builtin {
-		v.Submit = plainText(sentenceCase(op.Name), 24)
+		v.Submit = plainText(phrase.SentenceCase(op.Name), 24)
 	}
 	card := rd.newCard()
-	about := Sentence(op.Summary)
+	about := phrase.Sentence(op.Summary)
 	// A built-in command such as retry can stand for any other, so the form promises nothing about its effect.
 	if !op.Builtin || effect == als.Read {
 		about += formEffect + effectText(effect, op.Kinds == als.OnHosts) + "."
@@ -87,7 +88,7 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 func inputBlock(id, label, hint string, optional bool, e slack.BlockElement) *slack.InputBlock {
 	b := slack.NewInputBlock(id, plainText(label, 150), nil, e)
 	if hint != "" {
-		b.Hint = plainText(Sentence(strings.ReplaceAll(hint, "`", "")), 300)
+		b.Hint = plainText(phrase.Sentence(strings.ReplaceAll(hint, "`", "")), 300)
 	}
 	b.Optional = optional
 	return b
@@ -103,7 +104,7 @@ func operationSelect(f reply.Form) slack.BlockElement {
 	var groups []*slack.OptionGroupBlockObject
 	var chosen *slack.OptionBlockObject
 	for _, op := range f.Operations {
-		o := slack.NewOptionBlockObject(op.Name, plainText(op.Name, maxButton), plainText(sentenceCase(op.Summary), maxButton))
+		o := slack.NewOptionBlockObject(op.Name, plainText(op.Name, maxButton), plainText(phrase.SentenceCase(op.Summary), maxButton))
 		if op.Name == f.Request.Operation {
 			chosen = o
 		}
@@ -151,7 +152,7 @@ func (rd Renderer) choiceSelect(choices []reply.Choice, first string) slack.Bloc
 
 func textInput(first string) *slack.PlainTextInputBlockElement {
 	e := slack.NewPlainTextInputBlockElement(nil, "value")
-	e.InitialValue, e.MaxLength = firstRunes(first, maxLine), maxLine
+	e.InitialValue, e.MaxLength = phrase.FirstRunes(first, maxLine), maxLine
 	return e
 }
 
@@ -214,14 +215,14 @@ func (rd Renderer) flagBlocks(f reply.Form, op als.Operation) []slack.Block {
 			if choices := f.Choices(fl.Kind, ""); len(choices) > 0 {
 				e = rd.choiceSelect(choices, f.Request.Flag(fl.Name))
 			}
-			blocks = append(blocks, inputBlock(id, cmp.Or(fl.Label, sentenceCase(fl.Name)), fl.Help, !fl.Required, e))
+			blocks = append(blocks, inputBlock(id, cmp.Or(fl.Label, phrase.SentenceCase(fl.Name)), fl.Help, !fl.Required, e))
 			continue
 		}
-		group, label := cmp.Or(fl.Group, ungrouped), sentenceCase(cmp.Or(fl.Label, fl.Help))
+		group, label := cmp.Or(fl.Group, ungrouped), phrase.SentenceCase(cmp.Or(fl.Label, fl.Help))
 		if boxes[group] == nil {
 			groups = append(groups, group)
 			if group != ungrouped {
-				about[group] = sentenceCase(fl.Help)
+				about[group] = phrase.SentenceCase(fl.Help)
 			}
 		}
 		boxes[group] = append(boxes[group], slack.NewOptionBlockObject(fl.Name, plainText(label, maxButton), nil))

@@ -10,6 +10,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/phrase"
 	"alsbot/jobs/reply"
 )
 
@@ -61,7 +62,7 @@ func FormErrors(values action.Inputs, why string) map[string]string {
 			wrong = id
 		}
 	}
-	return map[string]string{wrong: Shorten(why, maxLine)}
+	return map[string]string{wrong: phrase.Shorten(why, maxLine)}
 }
 
 // MatchingOptions returns the options of a long list that contain what a person has typed. block is the list's ID.

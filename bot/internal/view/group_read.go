@@ -8,6 +8,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/phrase"
 	"alsbot/internal/rollcall"
 	"alsbot/runs"
 )
@@ -35,7 +36,7 @@ func groupRead(card *card, r runs.Run) Message {
 	case r.State.Final() && r.Verdict == nil:
 		summary = words + ". " + summary
 	}
-	first, rest := firstSentence(summary)
+	first, rest := phrase.FirstSentence(summary)
 	card.line(card.text(icon+" "), card.boldText(first), card.text(rest))
 	open := openRows(rows)
 	addRows(card, r, rows[:open])
@@ -43,12 +44,12 @@ func groupRead(card *card, r runs.Run) Message {
 	if folded := rows[open:]; len(folded) > 0 {
 		card.folded(foldedTitle(folded), func() { addRows(card, r, folded) })
 	}
-	card.line(card.text(Sentence(r.Trouble)))
+	card.line(card.text(phrase.Sentence(r.Trouble)))
 	if !r.Next.Empty() {
 		card.line(card.bold(wordNext), card.text(" "+r.Next.Text))
 	}
 	addSharedNote(card, r)
-	card.line(slices.Concat([]span{card.code(Shorten(r.Brief(), maxCommand)), card.text("  ")}, principal(card, r.By),
+	card.line(slices.Concat([]span{card.code(phrase.Shorten(r.Brief(), maxCommand)), card.text("  ")}, principal(card, r.By),
 		[]span{card.text(" asked "), date(r.Asked)})...)
 	card.context(elapsed(r), "run "+r.ID)
 	addGroupReadButtons(card, r)
@@ -75,12 +76,12 @@ func foldedTitle(rows []rollcall.Row) string {
 		}
 	}
 	if fine == len(rows) {
-		return "✅ " + Plural(fine, "cluster is fine", "clusters are fine")
+		return "✅ " + phrase.Plural(fine, "cluster is fine", "clusters are fine")
 	}
 	title := rowIcons[rows[0].State] + " " +
-		Plural(len(rows)-fine, "more needs attention or has no answer", "more need attention or have no answer")
+		phrase.Plural(len(rows)-fine, "more needs attention or has no answer", "more need attention or have no answer")
 	if fine > 0 {
-		title += ", and " + Plural(fine, "is fine", "are fine")
+		title += ", and " + phrase.Plural(fine, "is fine", "are fine")
 	}
 	return title
 }
@@ -115,7 +116,7 @@ func addPatchTable(card *card, r runs.Run) {
 		card.pre(als.TableText(shown), maxReport/2)
 	}
 	if more := table[len(shown):]; len(more) > 0 {
-		card.folded(Plural(len(more), "more patch", "more patches"), func() {
+		card.folded(phrase.Plural(len(more), "more patch", "more patches"), func() {
 			card.pre(als.TableText(slices.Concat(table[:1], more)), maxReport/2)
 		})
 	}

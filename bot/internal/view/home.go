@@ -8,6 +8,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/phrase"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -36,7 +37,7 @@ func (rd Renderer) Home(h reply.Home, now time.Time) slack.HomeTabViewRequest {
 		card.header(headRuns)
 		for _, r := range h.Mine {
 			icon, words := runLabel(r)
-			card.line(card.text(icon+" "+words+": "), card.code(Shorten(r.Text, maxListEntry)), card.text(" "), date(r.Ended))
+			card.line(card.text(icon+" "+words+": "), card.code(phrase.Shorten(r.Text, maxListEntry)), card.text(" "), date(r.Ended))
 			if !isUnreachable(h, r.Request.Cluster) {
 				card.add(slack.NewActionBlock("mine-"+r.ID, button(action.Retry, r.ID+" ", buttonRunAgain, false)))
 			}
@@ -48,7 +49,7 @@ func (rd Renderer) Home(h reply.Home, now time.Time) slack.HomeTabViewRequest {
 
 // HomeRefused renders the Home tab of a person who has no access.
 func (rd Renderer) HomeRefused(why string) slack.HomeTabViewRequest {
-	return slack.HomeTabViewRequest{Type: slack.VTHomeTab, Blocks: rd.Note("", Sentence(why)).Blocks}
+	return slack.HomeTabViewRequest{Type: slack.VTHomeTab, Blocks: rd.Note("", phrase.Sentence(why)).Blocks}
 }
 
 // WithTimestamp adds a last line to a Home tab that says when it was made. A person may keep the tab open for days.
@@ -62,7 +63,7 @@ func (rd Renderer) WithTimestamp(home slack.HomeTabViewRequest, now time.Time) s
 // addOmitted adds a line that counts the n entries which a list leaves out, and says how to see them.
 func addOmitted(card *card, n int, noun, see string) {
 	if n > 0 {
-		card.line(card.text("and " + Plural(n, "more "+noun, "more "+noun+"s") + see))
+		card.line(card.text("and " + phrase.Plural(n, "more "+noun, "more "+noun+"s") + see))
 	}
 }
 
@@ -82,7 +83,7 @@ func addWaiting(card *card, waiting []reply.Request) {
 	}
 	card.header(headWaiting)
 	for _, q := range waiting[:min(len(waiting), maxHomeRequests)] {
-		line := []span{card.text("🔐 "), card.code(Shorten(q.Run.Text, maxListEntry)), card.text(", requested by ")}
+		line := []span{card.text("🔐 "), card.code(phrase.Shorten(q.Run.Text, maxListEntry)), card.text(", requested by ")}
 		line = append(line, principal(card, q.Run.By)...)
 		card.line(append(line, card.text(", open until "), date(q.Approval.Expires))...)
 		label := buttonShowPlan
@@ -101,7 +102,7 @@ func addRunning(card *card, running []runs.Run) {
 	card.header(headRunning)
 	for _, r := range running[:min(len(running), maxHomeRequests)] {
 		icon, words := runLabel(r)
-		line := []span{card.text(icon + " " + words + ": "), card.code(Shorten(r.Text, maxListEntry)), card.text(" " + stepProgress(r))}
+		line := []span{card.text(icon + " " + words + ": "), card.code(phrase.Shorten(r.Text, maxListEntry)), card.text(" " + stepProgress(r))}
 		if !r.Started.IsZero() {
 			line = append(line, card.text(", since "), date(r.Started))
 		}

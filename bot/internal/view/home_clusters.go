@@ -10,6 +10,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/phrase"
 	"alsbot/jobs/reply"
 	"alsbot/report"
 )
@@ -157,7 +158,7 @@ func (c clusterHealth) unreachableLines(card *card) [][]span {
 	}
 	lines := [][]span{{card.text("❌ "), card.bold("@" + c.Name), card.text(unreachableSince), date(c.Contact.Since)}, cause}
 	if c.Contact.Login && !c.Contact.Fix.Empty() {
-		lines = append(lines, []span{card.text(Sentence(c.Contact.Fix.Text))})
+		lines = append(lines, []span{card.text(phrase.Sentence(c.Contact.Fix.Text))})
 	}
 	return lines
 }
@@ -165,7 +166,7 @@ func (c clusterHealth) unreachableLines(card *card) [][]span {
 // lines says what is wrong with a cluster, then what is unknown, then what is good.
 func (c clusterHealth) lines(card *card) (lines [][]span) {
 	add := func(icon, clause string, more ...span) {
-		line := []span{card.text(icon + " " + sentenceKeeping(c.Hosts, clause))}
+		line := []span{card.text(icon + " " + phrase.SentenceKeeping(c.Hosts, clause))}
 		if lines == nil {
 			line = []span{card.text(icon + " "), card.bold("@" + c.Name), card.text(": " + clause + ".")}
 		}
@@ -192,10 +193,10 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 		lines = [][]span{{card.text("✅ "), card.bold("@" + c.Name)}}
 	}
 	if roles {
-		lines = append(lines, append([]span{card.text(sentenceKeeping(c.Hosts, c.Roles.Summary))}, seenAt(card, c.health.Roles)...))
+		lines = append(lines, append([]span{card.text(phrase.SentenceKeeping(c.Hosts, c.Roles.Summary))}, seenAt(card, c.health.Roles)...))
 	}
 	if patches && c.IsHosts() {
-		lines = append(lines, append([]span{card.text(Sentence(c.Updates().String()))}, seenAt(card, c.health.Patches)...))
+		lines = append(lines, append([]span{card.text(phrase.Sentence(c.Updates().String()))}, seenAt(card, c.health.Patches)...))
 	} else if patches && c.Patches.Data.Patches != nil {
 		lines = append(lines, append([]span{card.text(c.waitingPatches())}, seenAt(card, c.health.Patches)...))
 	}
@@ -217,7 +218,7 @@ func (c clusterHealth) waitingPatches() string {
 	case n.Waiting == 0:
 		return "No patches are waiting."
 	case len(names) == 0:
-		return Plural(n.Waiting, "patch is", "patches are") + " waiting."
+		return phrase.Plural(n.Waiting, "patch is", "patches are") + " waiting."
 	case n.Waiting > len(names):
 		return fmt.Sprintf("Waiting patches: %s and %d more.", strings.Join(names, ", "), n.Waiting-len(names))
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/phrase"
 	"alsbot/jobs/reply"
 	"alsbot/report"
 	"alsbot/runs"
@@ -37,7 +38,7 @@ func addComing(card *card, h reply.Home, room int) {
 }
 
 func addComingRun(card *card, h reply.Home, e report.Event, reasons report.Reasons) {
-	line := []span{card.code(Shorten(e.What, maxListEntry))}
+	line := []span{card.code(phrase.Shorten(e.What, maxListEntry))}
 	switch {
 	case e.InQueue:
 		line = append(line, card.text(comingInQueue))
@@ -64,7 +65,7 @@ func addComingSchedule(card *card, h reply.Home, e report.Event, reasons report.
 		return
 	}
 	s := h.Schedules[i]
-	line := []span{card.bold(s.Name), card.text(": "), card.code(Shorten(s.Command, maxListEntry))}
+	line := []span{card.bold(s.Name), card.text(": "), card.code(phrase.Shorten(s.Command, maxListEntry))}
 	stop := button(action.Pause, action.NoRun+" "+s.Name, buttonPause, false)
 	switch {
 	case e.Paused:

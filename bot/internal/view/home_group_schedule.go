@@ -7,6 +7,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/phrase"
 	"alsbot/jobs/reply"
 	"alsbot/report"
 )
@@ -19,7 +20,7 @@ const maxScheduleParts = 4
 func addGroupSchedule(card *card, h reply.Home, first report.Event, reasons report.Reasons) {
 	members := slices.DeleteFunc(slices.Clone(h.Coming), func(e report.Event) bool { return e.Schedule != first.Schedule })
 	command := strings.TrimPrefix(first.What, first.Schedule+": ") + " @" + first.Group
-	line := []span{card.bold(first.Schedule), card.text(": "), card.code(Shorten(command, maxListEntry))}
+	line := []span{card.bold(first.Schedule), card.text(": "), card.code(phrase.Shorten(command, maxListEntry))}
 	parts := report.Fold(members)
 	for _, part := range parts[:min(len(parts), maxScheduleParts)] {
 		line = append(line, card.text("\n"+report.NameClusters(part.Clusters)))

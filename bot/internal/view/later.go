@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"alsbot/als"
+	"alsbot/bot/internal/phrase"
 	"alsbot/runs"
 )
 
@@ -18,7 +19,7 @@ func requestHeadline(r runs.Run, room int) string {
 	if !r.At.IsZero() {
 		at = ", " + r.Cluster.TitleTime(r.At)
 	}
-	return Shorten(question, room-utf8.RuneCountInString(at)) + at
+	return phrase.Shorten(question, room-utf8.RuneCountInString(at)) + at
 }
 
 // startsLater reports whether a run was requested for later, and has neither started nor ended.
@@ -46,6 +47,6 @@ func addWaitReason(card *card, v RunStatus) {
 	case onTime:
 		card.line(card.text(startsOnTime + ifStillAsPlanned))
 	default:
-		card.line(card.text(Sentence(waits)))
+		card.line(card.text(phrase.Sentence(waits)))
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/slack-go/slack"
 
+	"alsbot/bot/internal/phrase"
 	"alsbot/runs"
 )
 
@@ -51,7 +52,7 @@ func (m Message) WithBasicBlocks() (Message, bool) {
 	}
 	var blocks []slack.Block
 	for text := m.allText(); text != ""; {
-		piece := firstRunes(text, maxElement)
+		piece := phrase.FirstRunes(text, maxElement)
 		text = strings.TrimSpace(text[len(piece):])
 		section := slack.NewTextBlockObject(slack.PlainTextType, defuseMentions(piece), false, false)
 		blocks = append(blocks, slack.NewSectionBlock(section, nil, nil))
@@ -72,7 +73,7 @@ func (m Message) WithoutBlocks() Message {
 		typed = Escape("\n" + m.noButtonsHint)
 	}
 	most := maxFallback - utf8.RuneCountInString(typed)
-	m.Text = escapeTo(cut(text, most), most) + typed
+	m.Text = escapeTo(phrase.Cut(text, most), most) + typed
 	return m
 }
 

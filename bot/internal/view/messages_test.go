@@ -12,6 +12,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/als"
+	"alsbot/bot/internal/phrase"
 	"alsbot/bot/internal/view"
 	"alsbot/jobs"
 	"alsbot/jobs/reply"
@@ -156,11 +157,11 @@ func TestALongListSaysWhatItLacks(t *testing.T) {
 func TestCut(t *testing.T) {
 	t.Parallel()
 	long := strings.Repeat("äöü 12345\n", 1000)
-	got := view.Cut(long, 500)
+	got := phrase.Cut(long, 500)
 	if n := utf8.RuneCountInString(got); n > 500 || n < 300 || !strings.Contains(got, "more lines") || !strings.HasPrefix(got, "äöü") {
 		t.Errorf("%d code points: %q", n, got)
 	}
-	if view.Cut("short", 500) != "short" {
+	if phrase.Cut("short", 500) != "short" {
 		t.Error("what fits is cut")
 	}
 	for _, p := range view.SplitOutput(long) {

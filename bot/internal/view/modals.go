@@ -5,6 +5,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/phrase"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -24,7 +25,7 @@ func (rd Renderer) PlanPending() slack.ModalViewRequest { return rd.Note(formChe
 
 // PlanFailed renders the modal that says why there is no plan.
 func (rd Renderer) PlanFailed(why string) slack.ModalViewRequest {
-	return rd.Note(formRefused, Sentence(why))
+	return rd.Note(formRefused, phrase.Sentence(why))
 }
 
 // Preview renders the plan of a form's command. The submit button sends the command from the modal's metadata, which is exactly

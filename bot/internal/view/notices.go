@@ -8,6 +8,7 @@ import (
 
 	"github.com/slack-go/slack"
 
+	"alsbot/bot/internal/phrase"
 	"alsbot/runs"
 )
 
@@ -42,12 +43,12 @@ func (rd Renderer) EndNotice(r runs.Run, asOf string) Message {
 		if r.Request.Cluster != "" {
 			on = " on @" + r.Request.Cluster
 		}
-		card.line(card.text(fmt.Sprintf(worksAgain, icon, r.By.ID, on, Plural(r.Nth-1, "run", "runs")) + asOf))
+		card.line(card.text(fmt.Sprintf(worksAgain, icon, r.By.ID, on, phrase.Plural(r.Nth-1, "run", "runs")) + asOf))
 		return card.finish(fallbackText(r))
 	}
-	line := []span{user(r.By.ID), card.text(fmt.Sprintf(" %s %s: ", icon, words)), card.code(Shorten(r.Text, maxLine))}
+	line := []span{user(r.By.ID), card.text(fmt.Sprintf(" %s %s: ", icon, words)), card.code(phrase.Shorten(r.Text, maxLine))}
 	if r.Trouble != "" {
-		line = append(line, card.text(". "+Sentence(r.Trouble)))
+		line = append(line, card.text(". "+phrase.Sentence(r.Trouble)))
 	} else if r.Why() != "" {
 		line = append(line, card.text(". "+summaryText(r)))
 	}
@@ -70,7 +71,7 @@ func (rd Renderer) ApprovalWithMentions(r runs.Run, a runs.Approval, approvers [
 // Reminder reminds the approvers of a request that is still open.
 func (rd Renderer) Reminder(r runs.Run, a runs.Approval, approvers []string) Message {
 	card := rd.newCard()
-	line := append(mentionsOf(approvers), card.text(stillWaiting), card.code(Shorten(r.Text, maxLine)))
+	line := append(mentionsOf(approvers), card.text(stillWaiting), card.code(phrase.Shorten(r.Text, maxLine)))
 	card.line(append(line, card.text("; expires "), date(a.Expires))...)
 	addPlanChange(card, r)
 	return card.finish(fallbackPrefix("🔐", r))
@@ -89,7 +90,7 @@ func (rd Renderer) FollowUp(r runs.Run, text string) Message {
 	card := rd.newCard()
 	var lines [][]span
 	for line := range strings.Lines(text) {
-		lines = append(lines, []span{card.text(concernIcon + " " + Sentence(line))})
+		lines = append(lines, []span{card.text(concernIcon + " " + phrase.Sentence(line))})
 	}
 	card.lines(lines...)
 	card.context("run " + r.ID)
@@ -105,9 +106,9 @@ func (rd Renderer) Digest(runs []runs.Run) Message {
 		icon, words := runLabel(r)
 		what := cmp.Or(r.Trouble, verdictSummary(r))
 		if what != "" {
-			what = ": " + Shorten(what, maxListEntry)
+			what = ": " + phrase.Shorten(what, maxListEntry)
 		}
-		card.line(card.text(icon+" "+words+" "), card.code(Shorten(r.Text, maxListEntry)), card.text(" run "), card.code(r.ID), card.text(what))
+		card.line(card.text(icon+" "+words+" "), card.code(phrase.Shorten(r.Text, maxListEntry)), card.text(" run "), card.code(r.ID), card.text(what))
 	}
 	card.line(card.text(digestHint))
 	return card.finish(title)

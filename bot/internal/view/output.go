@@ -7,6 +7,7 @@ import (
 
 	"github.com/slack-go/slack"
 
+	"alsbot/bot/internal/phrase"
 	"alsbot/runs"
 )
 
@@ -22,7 +23,7 @@ func SplitOutput(text string) []string {
 			return append(out, text)
 		}
 		// Mark the rest of a split line, so that it can't pass for a whole line.
-		piece, goesOn := firstRunes(text, maxPiece), "…"
+		piece, goesOn := phrase.FirstRunes(text, maxPiece), "…"
 		if i := strings.LastIndexByte(piece, '\n'); i > 0 {
 			piece, goesOn = piece[:i+1], ""
 		}
@@ -41,7 +42,7 @@ func (rd Renderer) Output(title, piece string) Message {
 }
 
 // FileTitle shortens a text to the length of a file's title.
-func FileTitle(s string) string { return Shorten(s, maxHeader) }
+func FileTitle(s string) string { return phrase.Shorten(s, maxHeader) }
 
 // PlanFile returns the text of the file with everything that an approval of the run covers.
 func (rd Renderer) PlanFile(r runs.Run, a runs.Approval) string {

@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"alsbot/als"
+	"alsbot/bot/internal/phrase"
 )
 
 // An approval request shows a plan in three parts. First come the warnings of the checks, the worst first (addWarnings). A folded
@@ -32,7 +33,7 @@ func addWarnings(c *card, p als.Plan) (room int) {
 		warnings[i].Fix = als.Advice{}
 	}
 	found := findingTexts(c, warnings)
-	room = min(totalLength(found), planRoom*findingsPercent/100)
+	room = min(phrase.TotalLength(found), planRoom*findingsPercent/100)
 	c.lines(c.fitFindings(found, room)...)
 	return room
 }
@@ -55,19 +56,19 @@ func addPlan(c *card, p als.Plan, room int) {
 		}
 	}
 	rows := factRows(c, p.Bound())
-	needs := []int{totalLength(rows), totalLength(steps), totalLength(wants), totalLength(notes)}
+	needs := []int{phrase.TotalLength(rows), phrase.TotalLength(steps), phrase.TotalLength(wants), phrase.TotalLength(notes)}
 	room -= roomForOmission
 	if needs[0]+needs[1]+needs[2]+needs[3] > room {
 		needs[3] = min(needs[3], maxNotes) // The approval doesn't cover the notes, so they give way first.
 	}
-	share := divideRoom(needs, room)
+	share := phrase.DivideRoom(needs, room)
 	text := c.fitLines(rows, share[0], "more fact", "more facts")
 	text = append(text, c.fitLines(steps, share[1], "more command", "more commands")...)
 	if len(wants) > 0 {
 		text = append(append(text, "Afterwards:"), c.fitLines(wants, share[2], "more", "more")...)
 	}
 	text = append(text, c.fitLines(notes, share[3], "more note", "more notes")...)
-	c.monospaced(strings.Join(text, "\n"), room, cut)
+	c.monospaced(strings.Join(text, "\n"), room, phrase.Cut)
 }
 
 // addImpact adds which roles stop on which nodes. The plan repeats this further down, so leaving something out here doesn't mark
@@ -77,14 +78,14 @@ func addImpact(c *card, p als.Plan) {
 	c.within(maxImpact, func() {
 		var lines [][]span
 		for _, o := range i.Stops {
-			words := "• " + o.Role + " on " + abbreviateList(o.Nodes, "nodes", maxNamed)
+			words := "• " + o.Role + " on " + phrase.AbbreviateList(o.Nodes, "nodes", maxNamed)
 			if o.For != "" {
 				words += ": " + o.For
 			}
 			lines = append(lines, []span{c.text(words)})
 		}
 		if len(i.Nodes) > 0 {
-			lines = append(lines, []span{c.bold(nodesHead), c.text(" " + abbreviateList(i.Nodes, "nodes", maxNamed))})
+			lines = append(lines, []span{c.bold(nodesHead), c.text(" " + phrase.AbbreviateList(i.Nodes, "nodes", maxNamed))})
 		}
 		c.lines(lines...)
 	})
@@ -110,14 +111,14 @@ func (c *card) fitFindings(found []string, room int) [][]span {
 	for i, f := range found {
 		needs[i] = utf8.RuneCountInString(f) + 1
 	}
-	share := divideRoom(needs, room)
+	share := phrase.DivideRoom(needs, room)
 	var lines [][]span
 	for i, f := range found {
 		if share[i] < min(needs[i], minFinding) {
 			c.truncated = true
-			return append(lines, []span{c.text("… and " + Plural(len(found)-i, "more finding", "more findings"))})
+			return append(lines, []span{c.text("… and " + phrase.Plural(len(found)-i, "more finding", "more findings"))})
 		}
-		short := Shorten(f, share[i]-1)
+		short := phrase.Shorten(f, share[i]-1)
 		c.truncated = c.truncated || short != f
 		lines = append(lines, []span{c.text(short)})
 	}
@@ -155,7 +156,7 @@ func factRows(c *card, facts []als.Fact) (rows []string) {
 					items[i] = fmt.Sprintf("%s on %d nodes", role, strings.Count(nodes, ", ")+1)
 				}
 			}
-			f.Value, c.truncated = abbreviateList(items, f.Name, min(maxCounted, maxListed/len(facts))), true
+			f.Value, c.truncated = phrase.AbbreviateList(items, f.Name, min(maxCounted, maxListed/len(facts))), true
 		}
 		if strings.Contains(f.Value, " → ") { // Changes of versions are easier to compare with a line each.
 			rows = append(rows, c.oneLine(f.Name)+":\n  "+strings.ReplaceAll(c.oneLine(f.Value), ", ", "\n  "))

@@ -2,6 +2,7 @@ package view
 
 import (
 	"alsbot/als"
+	"alsbot/bot/internal/phrase"
 	"alsbot/runs"
 )
 
@@ -33,13 +34,13 @@ func addRollProgress(card *card, r runs.Run) {
 		}
 	}
 	if len(done) > 0 {
-		lines = append([][]span{{card.text("✅ " + abbreviateList(done, "nodes", maxRollNames) + ": done")}}, lines...)
+		lines = append([][]span{{card.text("✅ " + phrase.AbbreviateList(done, "nodes", maxRollNames) + ": done")}}, lines...)
 	}
 	if last.Step.Turn.Phase == als.PhasePause && last.Ended.IsZero() {
 		lines = append(lines, []span{card.text("🕒 Pause until "), date(last.Started.Add(last.Step.Patience))})
 	}
 	if len(untouched) > 0 {
-		lines = append(lines, []span{card.text("▫️ " + abbreviateList(untouched, "nodes", maxRollNames) + ": untouched")})
+		lines = append(lines, []span{card.text("▫️ " + phrase.AbbreviateList(untouched, "nodes", maxRollNames) + ": untouched")})
 	}
 	card.lines(lines...)
 }

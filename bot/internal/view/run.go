@@ -10,6 +10,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/als"
+	"alsbot/bot/internal/phrase"
 	"alsbot/internal/rollcall"
 	"alsbot/runs"
 )
@@ -72,7 +73,7 @@ func (rd Renderer) Run(v RunStatus) Message {
 		addRequestLocation(card, v.Request, a.Expires)
 	}
 	if r.Remark != "" && !r.State.Final() {
-		card.line(card.text("⚠️ " + Sentence(r.Remark)))
+		card.line(card.text("⚠️ " + phrase.Sentence(r.Remark)))
 	}
 	if r.Cancel != nil && !r.State.Final() {
 		card.line(append([]span{card.text(cancelRequestedBy)}, append(principal(card, r.Cancel.By),
@@ -127,7 +128,7 @@ func addRequester(card *card, r runs.Run, a *runs.Approval) {
 		if r.Mistyped() {
 			state = strings.ToLower(notStarted)
 		}
-		line = []span{card.code(Shorten(r.Brief(), maxCommand)), card.text("  "), card.text(state + " · ")}
+		line = []span{card.code(phrase.Shorten(r.Brief(), maxCommand)), card.text("  "), card.text(state + " · ")}
 	}
 	line = append(append(line, principal(card, r.By)...), card.text(" asked "), date(r.Asked))
 	last := r.Asked
@@ -208,7 +209,7 @@ func addOutcome(card *card, r runs.Run) {
 		card.line(card.text(problem))
 	}
 	if r.LookedAgain != nil {
-		card.line(card.text(concernIcon + " " + Sentence(r.LookedAgain.Text)))
+		card.line(card.text(concernIcon + " " + phrase.Sentence(r.LookedAgain.Text)))
 	}
 	if r.Settled != nil {
 		card.line(append([]span{card.text(acknowledgedBy)}, principal(card, r.Settled.By)...)...)
@@ -252,7 +253,7 @@ func stepProgress(r runs.Run) string {
 	total := len(r.Plan.Steps)
 	switch {
 	case begun == 0:
-		return Plural(total, "step", "steps")
+		return phrase.Plural(total, "step", "steps")
 	case begun == total && r.State.Final():
 		return ""
 	case r.State.Final() || r.Verifying():

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"alsbot/bot/internal/phrase"
 	"alsbot/runs"
 )
 
@@ -11,22 +12,22 @@ import (
 func addHeadline(card *card, r runs.Run) {
 	icon, words := runLabel(r)
 	if result := resultText(r); result != "" {
-		first, rest := firstSentence(result)
+		first, rest := phrase.FirstSentence(result)
 		if r.State == runs.Succeeded {
 			card.line(card.text(icon+" "), card.boldText(first), card.text(rest))
 			return
 		}
-		first, rest = splitLongSentence(first, rest)
+		first, rest = phrase.SplitLongSentence(first, rest)
 		card.line(card.text(icon+" "), card.boldText(first))
 		card.line(card.text(strings.TrimSpace(rest)))
 		return
 	}
 	if startsLater(r) {
-		command := card.code(Shorten(r.BriefWithoutTime(), maxLine))
+		command := card.code(phrase.Shorten(r.BriefWithoutTime(), maxLine))
 		card.line(card.text(icon+" "), card.bold(words), card.text("  "), command, card.text(", "), date(r.At))
 		return
 	}
-	command := card.code(Shorten(r.Text, maxLine))
+	command := card.code(phrase.Shorten(r.Text, maxLine))
 	if strings.EqualFold(words, string(r.State)) {
 		card.line(card.text(icon+" "), command, card.text("  "), card.text(string(r.State)))
 		return
@@ -58,7 +59,9 @@ func summaryText(r runs.Run) string {
 }
 
 // sentenceAbout is like Sentence, but a text that begins with the name of one of the run's hosts keeps that name's spelling.
-func sentenceAbout(r runs.Run, text string) string { return sentenceKeeping(r.Cluster.IPs(), text) }
+func sentenceAbout(r runs.Run, text string) string {
+	return phrase.SentenceKeeping(r.Cluster.IPs(), text)
+}
 
 // runLabel returns the icon and the words for a run as it is now.
 func runLabel(r runs.Run) (icon, words string) {
@@ -106,5 +109,5 @@ func fallbackText(r runs.Run) string {
 
 // fallbackPrefix returns the beginning of the fallback text of any message about a run.
 func fallbackPrefix(icon string, r runs.Run) string {
-	return fmt.Sprintf("%s %s: %s, run %s", icon, stateName(r.State), Shorten(r.Text, maxLine), r.ID)
+	return fmt.Sprintf("%s %s: %s, run %s", icon, stateName(r.State), phrase.Shorten(r.Text, maxLine), r.ID)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/bot/internal/action"
+	"alsbot/bot/internal/phrase"
 	"alsbot/runs"
 )
 
@@ -21,18 +22,18 @@ const (
 func (rd Renderer) sequence(v RunStatus) Message {
 	r, card := v.Run, rd.newCard()
 	icon, words := sequenceLabel(r)
-	card.line(card.text(icon+" "), card.bold(words), card.text("  "), card.code(Shorten(r.BriefWithoutTime(), maxCommand)))
+	card.line(card.text(icon+" "), card.bold(words), card.text("  "), card.code(phrase.Shorten(r.BriefWithoutTime(), maxCommand)))
 	asked := append(principal(card, r.By), card.text(" asked "), date(r.Asked))
 	if r.Request.Reason != "" {
 		asked = append(asked, card.text(". "+wordWhy+" "), card.quote(r.Request.Reason))
 	}
 	card.line(asked...)
 	card.lines(memberLines(card, v)...)
-	card.line(card.text(Sentence(r.Changed)))
+	card.line(card.text(phrase.Sentence(r.Changed)))
 	if r.Cancel != nil {
 		card.line(append([]span{card.text(cancelRequestedBy)}, principal(card, r.Cancel.By)...)...)
 	} else if r.Remark != "" {
-		card.line(card.text(concernIcon + " " + Sentence(r.Remark)))
+		card.line(card.text(concernIcon + " " + phrase.Sentence(r.Remark)))
 	}
 	if !r.Next.Empty() {
 		card.line(card.bold(wordNext), card.text(" "+r.Next.Text))
@@ -43,7 +44,7 @@ func (rd Renderer) sequence(v RunStatus) Message {
 	}
 	card.context(continues, "run "+r.ID)
 	addSequenceButtons(card, r)
-	return card.finish(strings.TrimSpace(fallbackText(r) + " " + Sentence(r.Trouble)))
+	return card.finish(strings.TrimSpace(fallbackText(r) + " " + phrase.Sentence(r.Trouble)))
 }
 
 // sequenceLabel returns the icon and the words for a sequence as it is now.
@@ -54,7 +55,7 @@ func sequenceLabel(r runs.Run) (icon, words string) {
 		if slices.ContainsFunc(r.Members, hasWarning) {
 			icon = concernIcon
 		}
-		return icon, "Done on " + Plural(i, "cluster", "clusters")
+		return icon, "Done on " + phrase.Plural(i, "cluster", "clusters")
 	}
 	at := fmt.Sprintf("@%s, %d of %d", r.Members[i].Cluster, i+1, len(r.Members))
 	switch {
@@ -77,7 +78,7 @@ func memberLines(card *card, v RunStatus) (lines [][]span) {
 		switch name := "@" + m.Cluster; {
 		case hasWarning(m):
 			concerned = append(concerned, name)
-			warned = append(warned, []span{card.text(concernIcon + " " + name + ": " + Shorten(m.Note, maxListEntry))})
+			warned = append(warned, []span{card.text(concernIcon + " " + name + ": " + phrase.Shorten(m.Note, maxListEntry))})
 		case m.State == runs.Succeeded && m.Began:
 			done = append(done, name)
 		case m.State == runs.Succeeded:
@@ -92,7 +93,7 @@ func memberLines(card *card, v RunStatus) (lines [][]span) {
 		if len(names) == 0 {
 			return nil
 		}
-		return [][]span{{card.text(icon + " " + abbreviateList(names, "clusters", maxRollNames) + ": " + words)}}
+		return [][]span{{card.text(icon + " " + phrase.AbbreviateList(names, "clusters", maxRollNames) + ": " + words)}}
 	}
 	if len(warned) > maxWarnedLines {
 		warned = list(concernIcon, concerned, "done, with warnings")
@@ -113,7 +114,7 @@ func turnLine(card *card, v RunStatus, m runs.Member) []span {
 	case m.Run == "": // The run was refused.
 		icon = "⛔"
 	}
-	line := []span{card.text(icon + " @" + m.Cluster + ": " + Shorten(m.Note, maxMemberNote))}
+	line := []span{card.text(icon + " @" + m.Cluster + ": " + phrase.Shorten(m.Note, maxMemberNote))}
 	if v.Request.Refused != "" {
 		return append(line, card.text(". "+approvalNotRequested+v.Request.Refused))
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/slack-go/slack"
 
 	"alsbot/als"
+	"alsbot/bot/internal/phrase"
 )
 
 // Slack's limits of a table. A message has at most one.
@@ -130,7 +131,7 @@ func (c *card) rowList(rows [][]string) bool {
 	var items []slack.RichTextElement
 	for n, row := range rows[1:] {
 		if need := utf8.RuneCountInString(strings.Join(slices.Concat(row, rows[0]), " · ")); n > 0 && c.remaining < need+roomForOmission {
-			items = append(items, slack.NewRichTextSection(c.text("… and "+Plural(len(rows)-1-n, "more row", "more rows"))...))
+			items = append(items, slack.NewRichTextSection(c.text("… and "+phrase.Plural(len(rows)-1-n, "more row", "more rows"))...))
 			c.truncated = true
 			break
 		}

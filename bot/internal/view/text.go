@@ -2,10 +2,10 @@ package view
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 
 	"alsbot/als"
+	"alsbot/bot/internal/phrase"
 	"alsbot/runs"
 )
 
@@ -44,7 +44,7 @@ const concernIcon = "⚠️"
 
 // stateName returns the name of a state for the fallback text, where programs and screen readers look for it.
 func stateName(s runs.State) string {
-	return sentenceCase(strings.ReplaceAll(string(s), "_", " "))
+	return phrase.SentenceCase(strings.ReplaceAll(string(s), "_", " "))
 }
 
 // dryRunLabel returns the icon and the words for a dry run, which only shows its
@@ -110,21 +110,13 @@ func levelIcon(l als.Level) string {
 	return "⚠️"
 }
 
-// omissionNote says how much a cut has left out.
-func omissionNote(s string) string {
-	if lines := strings.Count(strings.Trim(s, "\n"), "\n") + 1; lines > 1 {
-		return fmt.Sprintf("[%d more lines, %s]", lines, Size(int64(len(s))))
-	}
-	return fmt.Sprintf("[%s more]", Size(int64(len(s))))
-}
-
 // digestHint ends a list of runs.
 const digestHint = "To see one, type `run ID`; for its output, `output ID`."
 
 // digestTitle is the headline of a digest. It doesn't blame an outage, because the messages may also have waited for Slack's rate
 // limit.
 func digestTitle(n int) string {
-	return Plural(n, "run", "runs") + " ended while messages had to wait"
+	return phrase.Plural(n, "run", "runs") + " ended while messages had to wait"
 }
 
 // These texts say where the details of a short report are.

@@ -1,4 +1,4 @@
-package view
+package phrase
 
 import (
 	"fmt"
@@ -9,29 +9,9 @@ import (
 
 // This file makes text fit into its room: it divides the room, abbreviates lists and cuts long text.
 
-// fitLines returns the first lines that fit into room, followed by a line that counts the others.
-func (c *card) fitLines(lines []string, room int, one, many string) []string {
-	if totalLength(lines) <= room {
-		return lines
-	}
-	c.truncated = true
-	var out []string
-	for i, l := range lines {
-		n := utf8.RuneCountInString(l) + 1
-		if room -= n; room < roomForOmission && i > 0 {
-			return append(out, "… and "+Plural(len(lines)-i, one, many))
-		}
-		if room < roomForOmission {
-			l = Shorten(l, max(n+room-roomForOmission, roomForOmission))
-		}
-		out = append(out, l)
-	}
-	return out
-}
-
-// abbreviateList joins items in at most max code points. If they don't fit, it gives their number and the first few. noun follows
+// AbbreviateList joins items in at most max code points. If they don't fit, it gives their number and the first few. noun follows
 // the number if it is a single word in the plural.
-func abbreviateList(items []string, noun string, max int) string {
+func AbbreviateList(items []string, noun string, max int) string {
 	whole := strings.Join(items, ", ")
 	if utf8.RuneCountInString(whole) <= max {
 		return whole
@@ -59,16 +39,16 @@ func abbreviateList(items []string, noun string, max int) string {
 	return Shorten(s, max)
 }
 
-// totalLength returns the number of code points in lines, with one newline for each.
-func totalLength(lines []string) (n int) {
+// TotalLength returns the number of code points in lines, with one newline for each.
+func TotalLength(lines []string) (n int) {
 	for _, l := range lines {
 		n += utf8.RuneCountInString(l) + 1
 	}
 	return n
 }
 
-// divideRoom divides room fairly among parts with these needs. A part that needs less than its share leaves the rest to the others.
-func divideRoom(needs []int, room int) []int {
+// DivideRoom divides room fairly among parts with these needs. A part that needs less than its share leaves the rest to the others.
+func DivideRoom(needs []int, room int) []int {
 	order, share := make([]int, len(needs)), make([]int, len(needs))
 	for i := range order {
 		order[i] = i
@@ -81,34 +61,34 @@ func divideRoom(needs []int, room int) []int {
 	return share
 }
 
-// cut shortens a text to at most max code points, at the end of a line if
+// Cut shortens a text to at most max code points, at the end of a line if
 // possible, and says how much it left out.
-func cut(s string, max int) string {
+func Cut(s string, max int) string {
 	if utf8.RuneCountInString(s) <= max {
 		return s
 	}
 	const room = 40 // is kept free for the omission note
-	keep := firstRunes(s, max-room)
+	keep := FirstRunes(s, max-room)
 	if i := strings.LastIndexByte(keep, '\n'); i > len(keep)/2 {
 		keep = keep[:i]
 	}
-	return keep + "\n" + omissionNote(s[len(keep):])
+	return keep + "\n" + OmissionNote(s[len(keep):])
 }
 
-// cutStart is like cut, but keeps the end of the text.
-func cutStart(s string, max int) string {
+// CutStart is like Cut, but keeps the end of the text.
+func CutStart(s string, max int) string {
 	n := utf8.RuneCountInString(s)
 	if n <= max {
 		return s
 	}
 	const room = 40
-	keep, goesOn := s[len(firstRunes(s, n-max+room)):], ""
+	keep, goesOn := s[len(FirstRunes(s, n-max+room)):], ""
 	if i := strings.IndexByte(keep, '\n'); i >= 0 && i < len(keep)/2 {
 		keep = keep[i+1:]
 	} else {
 		goesOn = "…" // Mark the rest of a cut line, so that it can't pass for a whole line.
 	}
-	return omissionNote(s[:len(s)-len(keep)]) + "\n" + goesOn + keep
+	return OmissionNote(s[:len(s)-len(keep)]) + "\n" + goesOn + keep
 }
 
 // Shorten cuts a line to at most max code points, and marks the cut with an ellipsis.
@@ -116,11 +96,11 @@ func Shorten(s string, max int) string {
 	if utf8.RuneCountInString(s) <= max {
 		return s
 	}
-	return firstRunes(s, max-1) + "…"
+	return FirstRunes(s, max-1) + "…"
 }
 
-// firstRunes returns the first n code points of s.
-func firstRunes(s string, n int) string {
+// FirstRunes returns the first n code points of s.
+func FirstRunes(s string, n int) string {
 	if n <= 0 {
 		return ""
 	}
@@ -133,8 +113,8 @@ func firstRunes(s string, n int) string {
 	return s
 }
 
-// lastLines returns the last n lines of s.
-func lastLines(s string, n int) string {
+// LastLines returns the last n lines of s.
+func LastLines(s string, n int) string {
 	s = strings.TrimRight(s, "\r\n")
 	at := len(s)
 	for range n {
@@ -144,4 +124,12 @@ func lastLines(s string, n int) string {
 		}
 	}
 	return s[at+1:]
+}
+
+// OmissionNote says how much a cut has left out.
+func OmissionNote(s string) string {
+	if lines := strings.Count(strings.Trim(s, "\n"), "\n") + 1; lines > 1 {
+		return fmt.Sprintf("[%d more lines, %s]", lines, Size(int64(len(s))))
+	}
+	return fmt.Sprintf("[%s more]", Size(int64(len(s))))
 }

@@ -1,4 +1,6 @@
-package view
+// Package phrase shapes plain text for messages: it makes sentences and plurals, and cuts text to a length. It knows nothing of
+// Slack's blocks.
+package phrase
 
 import (
 	"fmt"
@@ -18,15 +20,15 @@ func Sentence(s string) string {
 	if s == "" {
 		return ""
 	}
-	s = sentenceCase(s)
+	s = SentenceCase(s)
 	if strings.ContainsAny(s[len(s)-1:], ".!?:") {
 		return s
 	}
 	return s + "."
 }
 
-// sentenceKeeping is Sentence for a text that may begin with one of some names. A host's name keeps its spelling.
-func sentenceKeeping(names []string, s string) string {
+// SentenceKeeping is Sentence for a text that may begin with one of some names. A host's name keeps its spelling.
+func SentenceKeeping(names []string, s string) string {
 	s = strings.TrimSpace(s)
 	first, _, _ := strings.Cut(s, " ")
 	if name := strings.TrimRight(first, ",:"); slices.Contains(names, name) {
@@ -35,8 +37,8 @@ func sentenceKeeping(names []string, s string) string {
 	return Sentence(s)
 }
 
-// sentenceCase capitalizes the first letter of a text, unless the text begins with the name of a program.
-func sentenceCase(s string) string {
+// SentenceCase capitalizes the first letter of a text, unless the text begins with the name of a program.
+func SentenceCase(s string) string {
 	r, n := utf8.DecodeRuneInString(s)
 	if n == 0 || action.StartsWithProgram(s) {
 		return s
@@ -44,8 +46,8 @@ func sentenceCase(s string) string {
 	return string(unicode.ToUpper(r)) + s[n:]
 }
 
-// firstSentence splits a text behind its first sentence. A command in back-ticks stays whole.
-func firstSentence(s string) (first, rest string) {
+// FirstSentence splits a text behind its first sentence. A command in back-ticks stays whole.
+func FirstSentence(s string) (first, rest string) {
 	i := strings.Index(s, ". ")
 	if i < 0 || strings.Count(s[:i], "`")%2 == 1 {
 		return s, ""
@@ -56,8 +58,8 @@ func firstSentence(s string) (first, rest string) {
 // firstLineWords is the longest first line, in words, that a person can take in at a glance.
 const firstLineWords = 20
 
-// splitLongSentence ends an overlong first sentence at its colon, and moves the remainder to the start of rest.
-func splitLongSentence(first, rest string) (string, string) {
+// SplitLongSentence ends an overlong first sentence at its colon, and moves the remainder to the start of rest.
+func SplitLongSentence(first, rest string) (string, string) {
 	head, tail, has := strings.Cut(first, ": ")
 	if !has || len(strings.Fields(first)) <= firstLineWords || strings.Count(head, "`")%2 == 1 || strings.Contains(head, "“") {
 		return first, rest
