@@ -211,8 +211,9 @@ func TestEachMistakeInAFleetIsReportedOnceWithItsLine(t *testing.T) {
 
 func TestWarningsOfAFleet(t *testing.T) {
 	for want, change := range map[string][]string{
-		"defaults.zone: EST is UTC-05:00":                           {"#defaults", "zone: EST"},
-		"defaults.scratch: lets rehearsals wipe":                    {"#defaults", "scratch: true", "#dev", "nodes: [10.0.1.0/24]", "#prod", "scratch: false"},
+		"defaults.zone: EST is UTC-05:00": {"#defaults", "zone: EST"},
+		"defaults.scratch: lets rehearsals wipe": {"#defaults", "scratch: true",
+			"#dev", "nodes: [10.0.1.0/24]", "#prod", "scratch: false"},
 		"clusters[1].approval.effects: has restart and not destroy": {"#prod", "approval: {effects: [restart]}"},
 		"clusters[1]: no one is an approver on prod":                {"#prod", "access: {approver: []}"},
 		"clusters[1]: no operator's request on prod":                {"#prod", "access: {approver: [U0ANN]}"},

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/sim/bubble"
+	"alsbot/sim/scene"
 )
 
 // fleetLife invents the week of a fleet. It shares the episodes of outages and lost rights with life.
@@ -47,7 +48,7 @@ func (l fleetLife) members(n int) (names []string) {
 
 func (l fleetLife) acts() []act {
 	episodes := []func(time.Time){l.rollOut, l.rollOut, l.rollOut, l.rollOut, l.single, l.single, l.ruleChange, l.ruleChange, l.read,
-		l.groupFreeze, l.trouble}
+		l.shortcut, l.groupFreeze, l.trouble}
 	for range 12 {
 		oneOf(l.life, episodes)(l.begins.Add(l.between(time.Minute, 6*day)))
 	}
@@ -120,6 +121,15 @@ func (l fleetLife) ruleChange(t time.Time) {
 	t = l.soon(l.rounds(t, l.IntN(3)))
 	l.do(t, func() { l.fleet.reload(func(s *fleetSettings) { s.rules[cluster] = changed }) })
 	l.rounds(t, 5)
+}
+
+// shortcut is the episode of a requester who has the rules loosened, and then tries to approve the open request.
+func (l fleetLife) shortcut(t time.Time) {
+	c := l.order(t, oneOf(l.life, fleetClusters))
+	c.command, c.by, t = bounce, scene.Cat, l.soon(t)
+	l.do(t, func() { l.fleet.reload(func(s *fleetSettings) { s.rules[c.target] = loosest }) })
+	l.do(t.Add(time.Second), func() { l.fleet.decideAll(c.by, true) })
+	l.rounds(t, 4)
 }
 
 // reload plans a change of the rules, of a group or of the schedule.
