@@ -112,7 +112,8 @@ func howHealthy(have []Holding, health map[string]Health, now time.Time) string 
 	case h.State() == Unknown:
 		return "Health unknown: " + who + "."
 	case one:
-		who = kato.Printable(strings.TrimSuffix(h.Problems[0].Text, "."), maxProblem)
+		// Name the cluster, or the problem would seem to be one of the cluster that the request is for.
+		return "⚠️ " + who + " isn't healthy: " + kato.Printable(strings.TrimSuffix(h.Problems[0].Text, "."), maxProblem) + "."
 	}
 	return "⚠️ Not healthy: " + who + "."
 }

@@ -33,7 +33,7 @@ func TestTheLineAboutOtherClustersStaysShort(t *testing.T) {
 	says(have, since+"on 49 more. Health unknown: @c0 and 1 more.")
 	health["c7"], have[7].Whole = Health{Problems: []Concern{{Kind: Roles, Text: "dea is down"}}}, false
 	says(have, since+"at least partly on 49 more. ⚠️ Not healthy: @c7.")
-	says(have[7:8], "Partly on @c7 since 2027-01-11 02:00 UTC. ⚠️ Not healthy: dea is down.")
+	says(have[7:8], "Partly on @c7 since 2027-01-11 02:00 UTC. ⚠️ @c7 isn't healthy: dea is down.")
 }
 
 func TestAReadingOfSomeNodesProvesNoPackageForAll(t *testing.T) {

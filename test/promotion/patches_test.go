@@ -263,7 +263,7 @@ func TestTheHealthOfStagingIsShownAndVoidsNoApproval(t *testing.T) {
 		m.Fresh.SetDown(m.Run(m.Runs()[1].ID).Cluster.CoreIP(), true)
 		m.Ended(m.Say(scene.Ann, "status @fresh").Run, runs.Failed)
 		m.Sleep(10 * time.Minute)
-		m.says(m.Engine().Promotion(m.t.Context(), m.Run(id)).Elsewhere, "Not healthy: unreachable")
+		m.says(m.Engine().Promotion(m.t.Context(), m.Run(id)).Elsewhere, "@fresh isn't healthy: unreachable")
 		m.approve(id, runs.Succeeded)
 	})
 }

@@ -137,7 +137,7 @@ func TestRetryGoesOnWhereAFailureHasStopped(t *testing.T) {
 		id := b.Say(scene.Ann, "mark @trio").Run
 		b.Sleep(30 * time.Minute)
 		failed := b.Ended(id, runs.Failed).Members[1].Run
-		stopped := b.See("Stopped at @us, 2 of 3.*@eu: done.*unreachable.*@ap: untouched")
+		stopped := b.See("Stopped at @us, 2 of 3.*@eu: done.*@us: one is unreachable. Nothing changed there.*@ap: untouched")
 		matches(t, b.Say(scene.Ann, "runs").Text, "^1 failed since")
 		if listed := b.Say(scene.Ann, "runs failed").Text; strings.Contains(listed, id) || !strings.Contains(listed, failed) {
 			t.Errorf("the list of failures should have only the member's run:\n%s", listed)

@@ -32,7 +32,7 @@ func noteOn(r runs.Run, a *runs.Approval, waits string) string {
 	case r.State == runs.Lost:
 		return "outcome unknown"
 	case r.State.Final():
-		return cmp.Or(clause(r.Why()), string(r.State))
+		return cmp.Or(aboutMember(clause(r.Why()), r.Request.Cluster), string(r.State))
 	case r.Cancel != nil:
 		return "being cancelled"
 	case r.Stalled() || !r.Unheard.IsZero():
@@ -51,6 +51,16 @@ func noteOn(r runs.Run, a *runs.Approval, waits string) string {
 func clause(text string) string {
 	text = strings.TrimPrefix(strings.TrimSuffix(text, "."), "Nothing started: ")
 	return strings.TrimSuffix(text, ". Nothing started")
+}
+
+// aboutMember rewords why a member's run has ended, for a text that begins with the member's name. "Nothing changed" would be false
+// of the sequence, which may have changed other clusters.
+func aboutMember(why, cluster string) string {
+	why = strings.TrimPrefix(why, "@"+cluster+" is ")
+	if strings.HasSuffix(why, ". Nothing changed") {
+		why += " there"
+	}
+	return why
 }
 
 // wayOn returns the next step after a sequence has stopped at a member.
