@@ -123,9 +123,8 @@ type Run struct {
 	Former string `json:"former,omitempty"`
 	// Typed is the command as it was requested, if it named a backup as `latest`. Text and Request have that backup's ID.
 	Typed string `json:"typed,omitempty"`
-	// Quorum is how many approvals the rules have demanded for the run, and NotSelf that the requester's own doesn't count.
-	Quorum  int  `json:"quorum,omitempty"`
-	NotSelf bool `json:"not_self,omitempty"`
+	// Quorum is how many approvals the rules have demanded for the run. A reload can't lower it.
+	Quorum int `json:"quorum,omitempty"`
 	// Retry is true if the run was requested with `retry`. A roll then goes on where the same command has stopped.
 	Retry bool `json:"retry,omitempty"`
 	// Approvers is set only in a run that the command line gets. The store has them in the run's Approval.

@@ -114,10 +114,11 @@ func votesFor(c *change, r rules) int {
 }
 
 // lacksConsent says whose consent or rights a change lacks now; "" if it has all. It must meet the rules of its own cluster, both
-// those at its request and the present ones.
+// those at its request and the present ones. Only the present ones say whether the requester's own approval counts.
 func (f *fleet) lacksConsent(c *change) string {
-	for _, r := range []rules{c.rules, f.now.rulesOf(c.target)} {
-		counted := slices.DeleteFunc(slices.Clone(c.votes), func(id string) bool { return id == c.by && !r.self || !f.member(approverGroup, id) })
+	now := f.now.rulesOf(c.target)
+	counted := slices.DeleteFunc(slices.Clone(c.votes), func(id string) bool { return id == c.by && !now.self || !f.member(approverGroup, id) })
+	for _, r := range []rules{c.rules, now} {
 		if len(counted) < votesFor(c, r) {
 			return fmt.Sprintf("it has %d approvals that count under the rules %s", len(counted), r)
 		}

@@ -72,7 +72,8 @@ func (desk *Desk) MayDecide(ctx context.Context, id string, approve bool, by run
 			"Type `cancel %s`, then have someone request it in Slack.", r.By.ID, id)}, nil
 	}
 	if approve && desk.Rights.OwnVote(by, r) != "" {
-		return r, desk.refuseOwn(r), nil
+		return r, reply.Answer{Bad: true, Text: "Nothing changed: you requested this, so someone else must approve it. " +
+			"To withdraw it, type `cancel " + id + "`."}, nil
 	}
 	if !approve {
 		return r, reply.Answer{}, nil
@@ -82,15 +83,6 @@ func (desk *Desk) MayDecide(ctx context.Context, id string, approve bool, by run
 		return r, reply.Answer{Bad: true, Text: "Nothing changed: " + ans.Why + "."}, nil
 	}
 	return r, reply.Answer{}, err
-}
-
-// refuseOwn answers a requester who wants to approve their own request.
-func (desk *Desk) refuseOwn(r runs.Run) reply.Answer {
-	next := "To withdraw it, type `cancel " + r.ID + "`."
-	if desk.Config.ApprovalOf(r.Request.Cluster).Self {
-		next = "It keeps the rules from the time of its request. For the new rules, type `cancel " + r.ID + "` and request it again."
-	}
-	return reply.Answer{Bad: true, Text: "Nothing changed: you requested this, so someone else must approve it. " + next}
 }
 
 // record stores a decision, if the request is still open.

@@ -12,18 +12,17 @@ import (
 	"alsbot/runs"
 )
 
-// ApprovalFor returns the rules of approval for a run: the present rules of its cluster, but never less than those at its request.
+// ApprovalFor returns the rules of approval for a run: the present rules of its cluster, but never fewer approvals than at its request.
 func (p Rules) ApprovalFor(r runs.Run) config.Approval {
 	rules := p.Config.ApprovalOf(r.Request.Cluster)
-	rules.Quorum, rules.Self = max(rules.Quorum, r.Quorum), rules.Self && !r.NotSelf
+	rules.Quorum = max(rules.Quorum, r.Quorum)
 	return rules
 }
 
-// KeepRules records in a change which approvals it needs now, so that a reload can't lower them.
+// KeepRules records in a change how many approvals it needs now, so that a reload can't lower that number.
 func (p Rules) KeepRules(r *runs.Run) {
 	if !ReadOnly(*r) && p.NeedsApproval(*r) {
-		rules := p.ApprovalFor(*r)
-		r.Quorum, r.NotSelf = rules.Quorum, !rules.Self
+		r.Quorum = p.ApprovalFor(*r).Quorum
 	}
 }
 
