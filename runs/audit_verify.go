@@ -104,7 +104,8 @@ func (v *verifier) records(tx store.Tx) error {
 	}
 	for _, id := range slices.Sorted(maps.Keys(v.newest)) {
 		if en := v.newest[id]; en.Covers != "" {
-			v.complain("run %s: its record is gone since audit entry %d (%s), and retention didn't remove it", id, en.Seq, auditlog.Describe(en))
+			v.complain("run %s: its record is gone since audit entry %d (%s), and retention didn't remove it",
+				id, en.Seq, auditlog.Describe(en))
 		}
 	}
 	return tx.Scan(approvals.Name, "", "", false, func(id string, _ []byte) bool {

@@ -69,7 +69,7 @@ func Records(ctx context.Context, path, bucket string) (map[string]json.RawMessa
 }
 
 // check reads the whole file: a clean close doesn't show what the disk or a copy has done to it later.
-// how is everything or sparingly.
+// The argument "how" is one of the constants everything and sparingly.
 func check(path, how string) error {
 	_, err := readInChild(context.Background(), path, how)
 	if errors.Is(err, ErrDamaged) {

@@ -20,7 +20,7 @@ import (
 )
 
 // periods are the words that complete a period.
-var periods = []string{"last-quarter", "this-quarter", "last-month", "this-month", "last-week", "last-year", "this-year", "yesterday", "today"}
+var periods = strings.Fields("last-quarter this-quarter last-month this-month last-week last-year this-year yesterday today")
 
 func (c *cli) changes() *cobra.Command {
 	var cluster, since, until string
@@ -28,7 +28,7 @@ func (c *cli) changes() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "changes [PERIOD] [@CLUSTER]", Short: "list what was changed in a period, from the audit log", Args: cobra.ArbitraryArgs,
 		Long: "List every run that has started and isn't a read, with its patches or packages, requester, approvers, reason and result.\n" +
-			"PERIOD is `last quarter`, `this month`, 2026-Q3, November, 2026 or a day. Without one, the list covers the whole audit log.\n" +
+			"PERIOD is `last quarter`, `this month`, 2026-Q3, November, 2026 or a day. Without one, it is the whole audit log.\n" +
 			"Days are those of the clusters' zone, or of UTC if they have several. It works with and without a running bot.\n" +
 			"If the audit log's hash chain is broken, the header says so, and the exit status is 1.",
 		Example: `  alsbot changes last quarter @production
@@ -152,7 +152,8 @@ func changesTable(r changes.Report, out io.Writer) error {
 		if len(rows) == 0 {
 			return nil
 		}
-		heads := []string{"STARTED", "RUN", "CLUSTER", "RESULT", "REQUESTER", "APPROVERS", "GLASS", "COMMAND", "REASON", "PATCHES OR PACKAGES"}
+		heads := []string{"STARTED", "RUN", "CLUSTER", "RESULT", "REQUESTER", "APPROVERS", "GLASS", "COMMAND", "REASON",
+			"PATCHES OR PACKAGES"}
 		all := append([][]string{nil, heads}, rows...)
 		rows = nil
 		return table(out, all)
@@ -160,8 +161,8 @@ func changesTable(r changes.Report, out io.Writer) error {
 	zone := r.Header.Location()
 	err := r.Rows(func(row changes.Row) error {
 		c := row.Cells()
-		rows = append(rows, []string{row.Started.In(zone).Format("2006-01-02 15:04"), row.Run, c.Cluster, c.Result, c.Requester, c.Approvers,
-			c.BrokenGlass, c.Command, cmp.Or(c.Reason, "-"), cmp.Or(c.Software, "-")})
+		rows = append(rows, []string{row.Started.In(zone).Format("2006-01-02 15:04"), row.Run, c.Cluster, c.Result, c.Requester,
+			c.Approvers, c.BrokenGlass, c.Command, cmp.Or(c.Reason, "-"), cmp.Or(c.Software, "-")})
 		if len(rows) < rowsPerTable {
 			return nil
 		}

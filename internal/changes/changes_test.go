@@ -167,7 +167,8 @@ func TestATamperedLogIsNotVerified(t *testing.T) {
 	for says, tamper := range map[string]func(store.Tx) error{
 		"entry 2 (running, 2000-01-01T00:00:00Z) was changed": func(tx store.Tx) error {
 			raw, err := tx.Get("audit", key(2))
-			return errors.Join(err, tx.Put("audit", key(2), bytes.Replace(raw, []byte(`"command":"restart`), []byte(`"command":"start`), 1)))
+			raw = bytes.Replace(raw, []byte(`"command":"restart`), []byte(`"command":"start`), 1)
+			return errors.Join(err, tx.Put("audit", key(2), raw))
 		},
 		"entry 1 is missing":    func(tx store.Tx) error { return tx.Delete("audit", key(1)) },
 		"entry 3 can't be read": func(tx store.Tx) error { return tx.Put("audit", key(3), []byte("{")) },
@@ -183,7 +184,8 @@ func TestATamperedLogIsNotVerified(t *testing.T) {
 			var csv, asJSON bytes.Buffer
 			in.must(errors.Join(report.WriteCSV(&csv), report.WriteJSON(&asJSON)))
 			for _, text := range []string{report.Header.Summary(), strings.TrimLeft(csv.String(), "\uFEFF\"")} {
-				if !strings.HasPrefix(text, "⛔ AUDIT LOG NOT VERIFIED") || !strings.Contains(text, says) || strings.Contains(text, "is verified") {
+				if !strings.HasPrefix(text, "⛔ AUDIT LOG NOT VERIFIED") || !strings.Contains(text, says) ||
+					strings.Contains(text, "is verified") {
 					t.Errorf("the header doesn't say %q:\n%s", says, text)
 				}
 			}

@@ -129,7 +129,8 @@ func period(req als.Request, now time.Time) (since, until time.Time, err error) 
 	switch {
 	case err != nil:
 	case since.After(now):
-		err = &als.Refusal{Text: "That period begins " + when.Full(since) + ", which hasn't come yet", Next: als.Advise("Name an earlier one.")}
+		err = &als.Refusal{Text: "That period begins " + when.Full(since) + ", which hasn't come yet",
+			Next: als.Advise("Name an earlier one.")}
 	case !until.IsZero() && !since.Before(until):
 		err = &als.Refusal{Text: fmt.Sprintf("That period would begin %s and end %s", when.Full(since), when.Full(until)),
 			Next: als.Advise("Give --until a later time than --since. Write dates with their year.")}

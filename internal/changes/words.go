@@ -175,9 +175,10 @@ func (r Row) Cells() Cells {
 		approvers = append(approvers, person(p))
 	}
 	c := Cells{
-		Cluster: known("cluster", r.Cluster), Command: known("command", r.Command), Software: known("software", strings.Join(r.Software, ", ")),
-		Requester: known("requester", person(r.Requester)), Approvers: cmp.Or(strings.Join(approvers, ", "), "none"),
-		Reason: known("reason", r.Reason), BrokenGlass: "no", Result: resultWords[r.Result],
+		Cluster: known("cluster", r.Cluster), Command: known("command", r.Command),
+		Software: known("software", strings.Join(r.Software, ", ")), Requester: known("requester", person(r.Requester)),
+		Approvers: cmp.Or(strings.Join(approvers, ", "), "none"),
+		Reason:    known("reason", r.Reason), BrokenGlass: "no", Result: resultWords[r.Result],
 	}
 	if r.BrokeGlass {
 		c.BrokenGlass = "yes"

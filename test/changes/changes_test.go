@@ -51,7 +51,8 @@ func ask(t *testing.T, b *bubble.Bubble, person, command string) (summary string
 
 func match(t *testing.T, texts []string, patterns ...string) {
 	t.Helper()
-	if !slices.EqualFunc(texts, patterns, func(text, pattern string) bool { return regexp.MustCompile("(?s)" + pattern).MatchString(text) }) {
+	matches := func(text, pattern string) bool { return regexp.MustCompile("(?s)" + pattern).MatchString(text) }
+	if !slices.EqualFunc(texts, patterns, matches) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(texts, "\n"), strings.Join(patterns, "\n"))
 	}
 }
@@ -76,9 +77,11 @@ func TestAnAuditorGetsLastQuarterAfterItsRunsAreGone(t *testing.T) {
 			t.Fatal("retention has kept the runs")
 		}
 		summary, rows := ask(t, b, scene.Bob, "changes last quarter @prod")
-		match(t, []string{summary}, `@prod, from 2027-01-01 through 2027-03-31 \(Europe/Berlin\): 2 succeeded.*is verified.*1 change started with broken`)
+		match(t, []string{summary},
+			`@prod, from 2027-01-01 through 2027-03-31 \(Europe/Berlin\): 2 succeeded.*is verified.*1 change started with broken`)
 		match(t, rows,
-			`^2027-01-11 09:0\d:\d\d .* 10:0\d CET \| prod \| patch install \| dea-memory-usage-reporting, vsphere-autoscaling-fix \| ann \(U0ANN\) \| `+
+			`^2027-01-11 09:0\d:\d\d .* 10:0\d CET \| prod \| patch install \| dea-memory-usage-reporting, `+
+				`vsphere-autoscaling-fix \| ann \(U0ANN\) \| `+
 				`cat \(U0CAT\), bob \(U0BOB\) \| '=SUM\(A1\) für Jürgen \| no \| succeeded \| .* run `+ids[0],
 			`restart router --break-glass \|  \| ann \(U0ANN\) \| none \| key •+ leaked \| yes \| succeeded`)
 		_, rows = ask(t, b, scene.Ann, "changes --since last quarter @web")
@@ -108,6 +111,17 @@ func TestPeopleGetOnlyTheClustersThatTheyApproveOrOperate(t *testing.T) {
 		b.Reload(bubble.Config{Name: "next", Cluster: config.Cluster + "\nformerly: prod"})
 		_, rows := ask(t, b, scene.Cat, "changes @next")
 		match(t, rows, `\| next \| maintenance on .*\| prod \| run `)
+	})
+}
+
+func TestASequenceHasARowForEachClusterThatItReached(t *testing.T) {
+	options := bubble.Options{Config: bubble.Config{More: "groups: {both: [prod, fresh]}"}, Fresh: true}
+	bubble.Test(t, options, func(t *testing.T, b *bubble.Bubble) {
+		b.Ended(b.Say(scene.Ann, "status @both").Run, runs.Succeeded)
+		b.Ended(b.Say(scene.Ann, `maintenance on --reason "move" @both`).Run, runs.Succeeded)
+		summary, rows := ask(t, b, scene.Bob, "changes today @both")
+		match(t, append(rows, summary), `prod \| maintenance on \|  \| ann .* move`, `fresh \| maintenance on \|  \| ann .* move`,
+			"2 succeeded.*By cluster: @fresh 1 · @prod 1")
 	})
 }
 
@@ -183,7 +197,8 @@ func TestABadPeriodIsRefusedAtOnce(t *testing.T) {
 }
 
 func TestAProcedureNamedChangesWins(t *testing.T) {
-	config := bubble.Config{More: `procedures: [{name: changes, summary: list our changes, effect: read, steps: [{name: list, run: [echo, ours]}]}]`}
+	config := bubble.Config{More: `procedures: [{name: changes, summary: list our changes, effect: read,
+  steps: [{name: list, run: [echo, ours]}]}]`}
 	bubble.Test(t, bubble.Options{Config: config}, func(t *testing.T, b *bubble.Bubble) {
 		b.Ended(b.Say(scene.Ann, "changes").Run, runs.Succeeded)
 	})

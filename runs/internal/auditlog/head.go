@@ -35,7 +35,8 @@ func ParseHead(text string) (AuditHead, error) {
 // LackedBy says why a log that ends with last doesn't have the entry that h names; "" if it does.
 func (h AuditHead) LackedBy(tx store.Tx, last Entry) (string, error) {
 	if h.Seq > last.Seq {
-		return fmt.Sprintf("the store is older. Its log ends at entry %d (%s) and doesn't have entry %d", last.Seq, Describe(last), h.Seq), nil
+		return fmt.Sprintf("the store is older. Its log ends at entry %d (%s) and doesn't have entry %d",
+			last.Seq, Describe(last), h.Seq), nil
 	}
 	en, _, err := Bucket.Get(tx, auditKey(h.Seq))
 	if err != nil || en.Hash == h.Hash {
