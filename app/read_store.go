@@ -32,6 +32,16 @@ func OpenCopy(cfg *config.Config) (store.Store, error) {
 	return openTemporary(func(w io.Writer) error { return WriteRecords(context.Background(), cfg, w) })
 }
 
+// OpenSparingCopy is OpenCopy for a reader whose memory must not grow with the store's file: see store.Sparing.
+func OpenSparingCopy(cfg *config.Config) (store.Store, error) {
+	if cfg.Store.Engine == "etcd" {
+		return OpenCopy(cfg)
+	}
+	return openTemporary(func(w io.Writer) error {
+		return ownership(store.CopySparingly(cfg.Store.Path, w), cfg.Store.Path, os.Getuid())
+	}, store.Sparing())
+}
+
 // OpenToRead opens the store that the config names if it has this version's schema. Otherwise it opens a copy, and what the
 // caller writes there is discarded.
 func OpenToRead(ctx context.Context, cfg *config.Config) (_ store.Store, copied bool, err error) {
@@ -53,7 +63,7 @@ func openUnmigrated(cfg *config.Config, opts ...store.Option) (st store.Store, o
 }
 
 // openTemporary opens the snapshot that write produces, migrated to this version's schema. Close removes it.
-func openTemporary(write func(io.Writer) error) (_ store.Store, err error) {
+func openTemporary(write func(io.Writer) error, opts ...store.Option) (_ store.Store, err error) {
 	dir, err := os.MkdirTemp("", "alsbot-store-")
 	if err != nil {
 		return nil, err
@@ -72,7 +82,7 @@ func openTemporary(write func(io.Writer) error) (_ store.Store, err error) {
 	if err := errors.Join(write(f), f.Close()); err != nil {
 		return nil, err
 	}
-	st, err := OpenStore(own, store.Ballast(0), store.Sparing())
+	st, err := OpenStore(own, append(opts, store.Ballast(0))...)
 	if err != nil {
 		return nil, err
 	}

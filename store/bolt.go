@@ -92,7 +92,7 @@ func Ballast(bytes int64) Option {
 	return func(s *settings) { s.ballast = bytes }
 }
 
-// Sparing makes OpenBolt check the file without holding all of it in memory, which takes a little longer.
+// Sparing makes OpenBolt check only the records of the file, which needs little memory. Use it only for a copy that is discarded.
 func Sparing() Option {
 	return func(s *settings) { s.check = sparingly }
 }

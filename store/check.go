@@ -29,7 +29,7 @@ const (
 	childFlag   = "--alsbot-read-store" // The flag is followed by a bucket and the path.
 	saysReading = "reading\n"           // This line distinguishes a child that died from a program that doesn't know the flag.
 	everything  = "*"                   // Given as the bucket, this checks the whole file, which takes about a second per GiB.
-	sparingly   = "*sparingly"          // This does the same, without holding the whole file in memory.
+	sparingly   = "*sparingly"          // This checks only the records, and needs little memory: see checkRecords.
 )
 
 // reading is the child's answer.
@@ -163,10 +163,10 @@ func readFile(path, bucket string) (r reading) {
 		return reading{Held: errors.Is(err, bolterrors.ErrTimeout), Damage: err.Error()}
 	}
 	err = db.View(func(tx *bolt.Tx) (err error) {
-		if bucket == sparingly {
-			defer keepReleasing(tx)()
-		}
-		if whole {
+		switch bucket {
+		case sparingly:
+			return cmp.Or(checkRecords(tx), checkSize(tx, info.Size()))
+		case everything:
 			return checkPages(tx, info.Size())
 		}
 		b := tx.Bucket([]byte(bucket))
@@ -190,15 +190,24 @@ func checkPages(tx *bolt.Tx, size int64) (first error) {
 	if first != nil {
 		return first
 	}
-	if size < tx.Size() { // bbolt will need the pages that are free now
-		return fmt.Errorf("it has %d bytes and should have %d", size, tx.Size())
+	if err := checkSize(tx, size); err != nil {
+		return err
 	}
-	return tx.ForEach(readAll)
+	return tx.ForEach(func(name []byte, b *bolt.Bucket) error {
+		return readAll(name, b, func(_, _ []byte) error { return nil })
+	})
 }
 
-// readAll reads every value of a bucket. bbolt's check reads only the
-// beginnings of keys.
-func readAll(name []byte, b *bolt.Bucket) error {
+// checkSize requires the file to have its free pages too, because bbolt will need them.
+func checkSize(tx *bolt.Tx, size int64) error {
+	if size < tx.Size() {
+		return fmt.Errorf("it has %d bytes and should have %d", size, tx.Size())
+	}
+	return nil
+}
+
+// readAll reads every value of a bucket, and then passes it to also. bbolt's check reads only the beginnings of keys.
+func readAll(name []byte, b *bolt.Bucket, also func(k, v []byte) error) error {
 	if b == nil {
 		return fmt.Errorf("key %q isn't a bucket", name)
 	}
@@ -212,7 +221,7 @@ func readAll(name []byte, b *bolt.Bucket) error {
 			return fmt.Errorf("a value of %d bytes at key %q in bucket %q", len(v), k, name)
 		}
 		_ = crc32.ChecksumIEEE(v)
-		return nil
+		return also(k, v)
 	})
 }
 

@@ -89,6 +89,33 @@ func TestDamagedFiles(t *testing.T) {
 	}
 }
 
+// The check that spares memory lets no file pass that a reader would stumble over.
+func TestASparingCopyOfADamagedFile(t *testing.T) {
+	raw, path, refused := sound(t), filepath.Join(t.TempDir(), "damaged.db"), 0
+	for seed := range 48 {
+		what, bad := storetest.Spoil(raw, rand.New(rand.NewPCG(uint64(seed), 1)))
+		if err := os.WriteFile(path, bad, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		s, err := store.OpenBolt(path, store.Ballast(0), store.Sparing())
+		if errors.Is(err, store.ErrDamaged) {
+			refused++
+			continue
+		} else if err != nil {
+			t.Fatalf("%d, %s: %v", seed, what, err)
+		}
+		err = s.View(t.Context(), func(tx store.Tx) error {
+			return tx.Scan("one", "", "", false, func(string, []byte) bool { return true })
+		})
+		if err = errors.Join(err, s.Close()); err != nil {
+			t.Errorf("%d, %s: %v", seed, what, err)
+		}
+	}
+	if refused < 12 {
+		t.Errorf("only %d were refused", refused)
+	}
+}
+
 // exercise reads everything and writes everywhere. Values may be altered:
 // bbolt keeps no checksums of them.
 func exercise(t *testing.T, s store.Store) {

@@ -1,10 +1,10 @@
 package store
 
 import (
+	"bytes"
+	"fmt"
 	"io"
 	"os"
-	"sync"
-	"time"
 
 	bolt "go.etcd.io/bbolt"
 )
@@ -18,28 +18,27 @@ func ReleasePages(tx Tx) {
 	}
 }
 
-// releaseEvery is how often keepReleasing releases the pages. bbolt's check maps about 10 MiB in that time, and more if a busy
-// machine delays the release.
-const releaseEvery = time.Millisecond
+// releaseEvery is after how many bytes of records checkRecords releases the pages.
+const releaseEvery = 1 << 20
 
-// keepReleasing is ReleasePages for a reader that can't call it, such as bbolt's check. Call stop before the transaction ends.
-func keepReleasing(tx *bolt.Tx) (stop func()) {
-	start, size, done := tx.DB().Info().Data, tx.Size(), make(chan struct{})
-	var releasing sync.WaitGroup
-	releasing.Go(func() {
-		for tick := time.Tick(releaseEvery); ; {
-			select {
-			case <-tick:
-				releaseMapped(start, size)
-			case <-done:
-				return
+// checkRecords reads every key and value, and requires the keys to be in order. Its memory doesn't grow with the file. It leaves out
+// bbolt's own check, which maps the whole file and has no point at which pages could be released. So it doesn't notice a wrong list of
+// free pages, which harms only a writer.
+func checkRecords(tx *bolt.Tx) error {
+	unreleased := 0
+	return tx.ForEach(func(name []byte, b *bolt.Bucket) error {
+		var last []byte
+		return readAll(name, b, func(k, v []byte) error {
+			if bytes.Compare(last, k) >= 0 {
+				return fmt.Errorf("key %q in bucket %q is out of order", k, name)
 			}
-		}
+			if last, unreleased = k, unreleased+len(k)+len(v); unreleased >= releaseEvery {
+				releaseMapped(tx.DB().Info().Data, tx.Size())
+				unreleased = 0
+			}
+			return nil
+		})
 	})
-	return func() {
-		close(done)
-		releasing.Wait()
-	}
 }
 
 // readAhead reads a file in order, which brings it into the system's cache. bbolt turns reading ahead off: after a reboot, each page
