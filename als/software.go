@@ -2,6 +2,7 @@ package als
 
 import (
 	"alsbot/als/internal/apt"
+	"alsbot/als/internal/judge"
 	"alsbot/als/internal/kernel"
 	"alsbot/als/internal/ops/patch"
 	"alsbot/als/internal/ops/system"
@@ -29,6 +30,16 @@ func SoftwareOf(p Plan) (list []Software) {
 	}
 	for _, name := range p.PatchNames() {
 		list = append(list, Software{Name: name})
+	}
+	return kernel.SortedSoftware(list)
+}
+
+// UnplannedPatches returns the patches that were installed during a run although its plan didn't have them, sorted.
+func UnplannedPatches(v Verdict) (list []Software) {
+	for _, change := range v.Found.Besides {
+		if change.Subject.Kind == kernel.SubjectPatch && change.After == judge.PatchInstalled {
+			list = append(list, Software{Name: change.Subject.Name})
+		}
 	}
 	return kernel.SortedSoftware(list)
 }

@@ -39,6 +39,9 @@ func changeAt(tx store.Tx, r Run, action string) (*Change, error) {
 		for _, other := range r.Verdict.Found.Besides {
 			c.Besides = append(c.Besides, other.String())
 		}
+		for _, patch := range als.UnplannedPatches(*r.Verdict) {
+			c.Unplanned = append(c.Unplanned, patch.Name)
+		}
 		return c, nil
 	}
 	return nil, nil

@@ -119,7 +119,7 @@ func (c *cli) printChanges(cmd *cobra.Command, req als.Request, write func(chang
 	if withSecrets, err := c.load(); err == nil { // Without the config's secrets, only what looks like a secret is masked.
 		cfg = withSecrets
 	}
-	return offlineCopy(cfg, func(st store.Store) error {
+	return withStore(cfg, func() (store.Store, error) { return app.OpenSparingCopy(cfg) }, func(st store.Store) error {
 		r, err := app.Changes(cmd.Context(), cfg, st, req)
 		if err != nil {
 			return err
@@ -128,8 +128,15 @@ func (c *cli) printChanges(cmd *cobra.Command, req als.Request, write func(chang
 	})
 }
 
+// unknownPath is how a bot answers a request that its version doesn't have.
+const unknownPath = "404 page not found"
+
 func changesOfBot(ctx context.Context, cfg *config.Config, req als.Request, use func(changes.Report) error) error {
 	body, err := newLocal(cfg.Admin.Socket).ask(ctx, http.MethodPost, "/changes", req)
+	if err != nil && strings.HasPrefix(err.Error(), unknownPath) {
+		return advised{errors.New("the running alsbot is older than this program, and has no list of changes"),
+			"Restart it with this version, or stop it. Then run this again"}
+	}
 	if err != nil {
 		return err
 	}

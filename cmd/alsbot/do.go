@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"alsbot/als"
+	"alsbot/internal/changes"
 	"alsbot/jobs"
 	"alsbot/runs"
 )
@@ -45,7 +46,7 @@ func (c *cli) do() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return l.do(cmd, als.Join(words), wait, asJSON)
+			return c.giveCommand(cmd, l, als.Join(words), wait, asJSON)
 		},
 	}
 	cmd.Flags().BoolVar(&wait, "wait", true, "wait for the run to end; exit with 0 only if it succeeded, with 5 if that is not confirmed")
@@ -87,12 +88,23 @@ type done struct {
 	Run    *runs.Run  `json:"run,omitempty"`
 }
 
-func (l *local) do(cmd *cobra.Command, text string, wait, asJSON bool) error {
-	ctx, out := cmd.Context(), cmd.OutOrStdout()
+// giveCommand sends a command to the bot, and prints what follows from it.
+func (c *cli) giveCommand(cmd *cobra.Command, l *local, text string, wait, asJSON bool) error {
 	var ans jobs.Answer
-	if err := l.decode(ctx, http.MethodPost, "/ask", map[string]string{"Key": rand.Text(), "Text": text}, &ans); err != nil {
+	switch err := l.decode(cmd.Context(), http.MethodPost, "/ask", map[string]string{"Key": rand.Text(), "Text": text}, &ans); {
+	case err != nil:
 		return err
+	case ans.Changes != nil && asJSON:
+		return c.printChanges(cmd, *ans.Changes, changes.Report.WriteJSON)
+	case ans.Changes != nil:
+		return c.printChanges(cmd, *ans.Changes, changesTable)
 	}
+	return l.printAnswer(cmd, text, ans, wait, asJSON)
+}
+
+// printAnswer prints the answer to a command. With wait, it follows the command's run to its end.
+func (l *local) printAnswer(cmd *cobra.Command, text string, ans jobs.Answer, wait, asJSON bool) error {
+	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	said := strings.Join(append([]string{ans.Text}, ans.Channels...), " ")
 	if ans.Bad && asJSON {
 		return advised{errors.New(strings.TrimSuffix(said, ". "+ans.Next)), cmp.Or(ans.Next, "To see all commands, run `alsbot do help`")}

@@ -25,7 +25,7 @@ func asksA(t *testing.T, h http.HandlerFunc) string {
 	cmd := &cobra.Command{}
 	cmd.SetContext(t.Context())
 	cmd.SetOut(io.Discard)
-	err = newLocal(path).do(cmd, "restart @prod", true, true)
+	err = new(cli).giveCommand(cmd, newLocal(path), "restart @prod", true, true)
 	if err == nil {
 		t.Fatal("do has succeeded")
 	}

@@ -27,6 +27,8 @@ type Row struct {
 	Result     runs.State       `json:"result"`
 	Details    string           `json:"details"`
 	Entry      uint64           `json:"entry"` // Entry is the number of the audit entry of the start.
+	// Unplanned has the patches that were installed although the plan didn't have them.
+	Unplanned []string `json:"unplanned,omitempty"`
 	// FromRecord is true if Software comes from the run's record, because the entry is of an earlier version.
 	FromRecord bool `json:"from_record,omitempty"`
 	// NotRecorded has the JSON names of the fields that are empty because nothing tells them.
@@ -98,7 +100,7 @@ func (r *Row) read(en runs.Entry, s *story) {
 		s.start, r.Run, r.Started = en, en.Run, en.At
 	default:
 		end := cmp.Or(en.Change, &runs.Change{})
-		r.Result, r.Ended = runs.State(en.Action), en.At
+		r.Result, r.Ended, r.Unplanned = runs.State(en.Action), en.At, end.Unplanned
 		r.addDetail(cmp.Or(en.Detail, end.Summary))
 		for _, other := range end.Besides {
 			if !strings.Contains(r.Details, other) {
@@ -130,8 +132,10 @@ func (r Row) cleaned(clean func(string) string) Row {
 	for i := range r.Approvers {
 		texts = append(texts, &r.Approvers[i].ID, &r.Approvers[i].Handle)
 	}
-	for i := range r.Software {
-		texts = append(texts, &r.Software[i])
+	for _, list := range [][]string{r.Software, r.Unplanned} {
+		for i := range list {
+			texts = append(texts, &list[i])
+		}
 	}
 	for _, text := range texts {
 		if *text != "" {

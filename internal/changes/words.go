@@ -159,6 +159,19 @@ func person(p runs.Principal) string {
 	return p.Handle + " (" + p.ID + ")"
 }
 
+// softwareWords lists the patches or packages. Only a success shows that the plan came true, so the list of any other run says that
+// it is a plan.
+func (r Row) softwareWords() string {
+	text := strings.Join(r.Software, ", ")
+	if text != "" && r.Result != runs.Succeeded {
+		text = "planned: " + text
+	}
+	if len(r.Unplanned) > 0 {
+		text = strings.TrimPrefix(text+"; installed without a plan: "+strings.Join(r.Unplanned, ", "), "; ")
+	}
+	return text
+}
+
 // Cells is a row in words.
 type Cells struct{ Cluster, Command, Software, Requester, Approvers, Reason, BrokenGlass, Result string }
 
@@ -176,7 +189,7 @@ func (r Row) Cells() Cells {
 	}
 	c := Cells{
 		Cluster: known("cluster", r.Cluster), Command: known("command", r.Command),
-		Software: known("software", strings.Join(r.Software, ", ")), Requester: known("requester", person(r.Requester)),
+		Software: known("software", r.softwareWords()), Requester: known("requester", person(r.Requester)),
 		Approvers: cmp.Or(strings.Join(approvers, ", "), "none"),
 		Reason:    known("reason", r.Reason), BrokenGlass: "no", Result: resultWords[r.Result],
 	}

@@ -53,6 +53,8 @@ type Answer struct {
 	Small string `json:",omitempty"`
 	// Form is the command as far as it was given, if only an argument is missing.
 	Form *als.Request `json:",omitempty"`
+	// Changes is the request for a list of changes, which the command line then fetches, because it may be too long for an answer.
+	Changes *als.Request `json:",omitempty"`
 	// Public is true when the channel should see the answer, not only the person who asked.
 	Public bool
 }

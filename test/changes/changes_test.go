@@ -201,5 +201,40 @@ func TestAProcedureNamedChangesWins(t *testing.T) {
   steps: [{name: list, run: [echo, ours]}]}]`}
 	bubble.Test(t, bubble.Options{Config: config}, func(t *testing.T, b *bubble.Bubble) {
 		b.Ended(b.Say(scene.Ann, "changes").Run, runs.Succeeded)
+		if answer := b.Do("changes"); answer.Changes != nil || answer.Run == "" {
+			t.Errorf("the command line gets %+v", answer)
+		}
+	})
+}
+
+func TestAnOddReasonStaysOneCellOfText(t *testing.T) {
+	bubble.Test(t, bubble.Options{}, func(t *testing.T, b *bubble.Bubble) {
+		for i, reason := range []string{`" =1+1"`, `"＝1+1"`, `'say "no", twice'`} {
+			answer := b.Say(scene.Ann, "maintenance "+[]string{"on", "off"}[i%2]+" --reason "+reason)
+			if answer.Run == "" {
+				t.Fatalf("%s: %s", reason, answer.Text)
+			}
+			b.Ended(answer.Run, runs.Succeeded)
+		}
+		_, rows := ask(t, b, scene.Bob, "changes")
+		match(t, rows, `\| '=1\+1 \|`, `\| '＝1\+1 \|`, `\| say "no", twice \|`)
+		match(t, []string{b.Say(scene.Ann, "maintenance off --reason \"one\n=two\"").Text}, "on one line")
+	})
+}
+
+func TestADayOnWhichTheClocksChangeIsOneDay(t *testing.T) {
+	bubble.Test(t, bubble.Options{Config: bubble.Config{Cluster: "zone: Europe/Berlin"}}, func(t *testing.T, b *bubble.Bubble) {
+		b.Stop()
+		b.Sleep(time.Until(time.Date(2027, time.March, 28, 21, 30, 0, 0, time.UTC))) // The day has 23 hours, and ends at 22:00 UTC.
+		b.Start()
+		b.Ended(b.Say(scene.Ann, "maintenance on").Run, runs.Succeeded)
+		b.Sleep(40 * time.Minute)
+		b.Ended(b.Say(scene.Ann, "maintenance off").Run, runs.Succeeded)
+		summary, rows := ask(t, b, scene.Bob, "changes yesterday")
+		match(t, append(rows, summary), `23:3\d CEST \| prod \| maintenance on`, "from 2027-03-28 through 2027-03-28")
+		summary, rows = ask(t, b, scene.Bob, "changes --until 2027-03-27")
+		match(t, append(rows, summary), `through 2027-03-27 \(Europe/Berlin\): none`)
+		_, rows = ask(t, b, scene.Bob, "changes --since today --until 2030-01-01")
+		match(t, rows, "maintenance off")
 	})
 }

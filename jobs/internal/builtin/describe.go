@@ -83,7 +83,7 @@ func resultLine(r runs.Run, a *runs.Approval) string {
 
 // describeRun shows a whole run: who asked, who decided, its steps and its end,
 // and then its whole plan. waits says what a queued run waits for.
-func describeRun(r runs.Run, a *runs.Approval, waits string) string {
+func describeRun(r runs.Run, a *runs.Approval, waits, elsewhere string) string {
 	d := &record{}
 	d.add("run", r.ID)
 	d.add("command", r.Text)
@@ -98,6 +98,7 @@ func describeRun(r runs.Run, a *runs.Approval, waits string) string {
 	if a != nil {
 		describeApproval(d, r, *a)
 	}
+	d.add("elsewhere", elsewhere)
 	d.add("digest", r.Digest)
 	if rollcall.Covers(r) { // Its steps only hold the details of the rows.
 		for _, row := range rollcall.Rows(r) {

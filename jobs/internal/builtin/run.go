@@ -8,6 +8,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/promotion"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -71,6 +72,10 @@ func (c call) showRun(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{}, err
 	}
 	waits, err := c.Queues.Waiting(ctx, r.ID)
+	others, unread := promotion.Finder{Config: c.Config, Store: c.Store, Rights: c.Rights}.Of(ctx, r)
+	if unread != nil { // The record says so, and is shown anyway.
+		c.Log.Warn("reading which patches the other clusters have", "run", r.ID, "error", unread)
+	}
 	ans := reply.Answer{}
 	if c.By.Source == runs.FromSlack { // On the command line, programs expect the record on the first line.
 		ans.Text = resultLine(r, a)
@@ -80,7 +85,7 @@ func (c call) showRun(ctx context.Context) (reply.Answer, error) {
 			r.Plan, ans.Small = &brief, fmt.Sprintf("To read the plan's scripts too, type `run %s --scripts`.", r.ID)
 		}
 	}
-	ans.Pre = describeRun(r, a, waits)
+	ans.Pre = describeRun(r, a, waits, others.Elsewhere)
 	return ans, err
 }
 

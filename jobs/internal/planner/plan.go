@@ -182,6 +182,9 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster als.Clust
 	if !r.At.IsZero() {
 		plan.Facts = append(plan.Facts, als.Fact{Key: als.FlagAt, Name: "start", Value: r.Request.Flag(als.FlagAt)})
 	}
+	if err := p.Promotions().WarnOfUnproved(ctx, r.Request.Cluster, cluster.Like, plan); err != nil {
+		return err
+	}
 	return p.addWarnings(ctx, r, continuedRun(cluster, *plan), plan)
 }
 

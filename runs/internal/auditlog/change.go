@@ -6,7 +6,7 @@ import (
 )
 
 // Change is what the list of changes needs to know of a run after retention has removed its record. The entry of a run's start has
-// the first fields, and the entry of its end has the last two. Earlier versions recorded none of this.
+// the first fields, and the entry of its end has the last three. Earlier versions recorded none of this.
 //
 // No JSON name here may be that of a field of Entry, because Field and the hash take the first one that they find.
 type Change struct {
@@ -20,16 +20,19 @@ type Change struct {
 
 	Summary string   `json:"summary,omitempty"` // Summary is the verdict on a run that has succeeded.
 	Besides []string `json:"besides,omitempty"` // Besides says what has changed although nobody asked for it.
+	// Unplanned has the patches that were installed although the plan didn't have them.
+	Unplanned []string `json:"unplanned,omitempty"`
 }
 
 // valid returns a copy in which every text is valid UTF-8.
 func (c Change) valid() *Change {
 	c.Approvers, c.Software, c.Besides = slices.Clone(c.Approvers), slices.Clone(c.Software), slices.Clone(c.Besides)
+	c.Unplanned = slices.Clone(c.Unplanned)
 	makeValid(&c.Group, &c.Operation, &c.Command, &c.Reason, &c.Summary)
 	for i := range c.Approvers {
 		makeValid(&c.Approvers[i].ID, &c.Approvers[i].Handle)
 	}
-	for _, list := range [][]string{c.Software, c.Besides} {
+	for _, list := range [][]string{c.Software, c.Besides, c.Unplanned} {
 		for i := range list {
 			makeValid(&list[i])
 		}
