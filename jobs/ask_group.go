@@ -30,7 +30,7 @@ func (e *Engine) addressGroup(ctx context.Context, r *runs.Run, g access.Group) 
 	for _, c := range g.Clusters {
 		req, op, err := e.requestOn(c, r.Request)
 		if err == nil {
-			err = e.rights.Authorize(ctx, r.By, op, req)
+			err = e.rights.AuthorizeMember(ctx, r.By, op, req)
 		}
 		if err != nil {
 			return err

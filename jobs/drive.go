@@ -115,6 +115,9 @@ func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, a *r
 		return 0, e.ledger.Fail(ctx, r.ID, "the approval request is missing from the store",
 			als.Advise("type %s", als.Typed("retry "+r.ID)))
 	}
+	if r.State == runs.Awaiting && e.approver.QuorumHasRisen(r, *a) {
+		return 0, e.approver.RaiseQuorum(ctx, r.ID)
+	}
 	return e.advanceChange(ctx, d, r, queue.MomentOf(r, *cmp.Or(a, &runs.Approval{})))
 }
 

@@ -45,6 +45,29 @@ func mentionRequester(cfg *config.Config) runs.EndHook {
 	}
 }
 
+// reportStoppedSequence is the EndHook that raises an alarm when a sequence with --at stops at a later cluster whose run never
+// started. Nobody is watching it, and no failed run reports it. The alarm goes to the people of that cluster, so it names no other.
+func reportStoppedSequence(cfg *config.Config) runs.EndHook {
+	return func(tx store.Tx, r *runs.Run) error {
+		if !r.IsSequence() || r.At.IsZero() || r.State != runs.Failed || r.MayHaveRun {
+			return nil
+		}
+		m := r.Members[r.Turn()]
+		if m.Began || m.State == runs.Rejected {
+			return nil
+		}
+		if m.Run != "" {
+			if own, _, err := runs.Get(tx, m.Run); err != nil || !own.At.IsZero() { // The first run raises its own alarm.
+				return err
+			}
+		}
+		about := *r
+		about.Request.Cluster = m.Cluster
+		text := fmt.Sprintf("⛔ `%s` %s. To go on there, type `retry %s`.", r.BriefWithoutTime(), r.Trouble, r.ID)
+		return runs.Alarm(tx, &about, text, cfg.Notified(string(runs.Failed), m.Cluster))
+	}
+}
+
 // countFailures is the EndHook that counts the consecutive failures of a schedule, announces its recovery, and records its last
 // success.
 func countFailures(cfg *config.Config) runs.EndHook {

@@ -43,6 +43,9 @@ func (s *attempt) sendReminder(ctx context.Context, r runs.Run, a *runs.Approval
 
 // sendAlarm mentions the requester and the approvers of a run, in the first of their channels that accepts the message.
 func (s *attempt) sendAlarm(ctx context.Context, r runs.Run, _ *runs.Approval) (err error) {
+	if r.IsSequence() { // Its alarm is about one of its clusters.
+		r.Request.Cluster = s.msg.rows[0].Cluster
+	}
 	m := s.render.Alarm(r, s.msg.texts()[0], s.approvers(r))
 	c, _ := s.cfg.Cluster(r.Request.Cluster)
 	for _, channel := range slices.DeleteFunc([]string{c.Approvals, c.Channel, r.Origin.Channel}, func(id string) bool { return id == "" }) {

@@ -34,7 +34,8 @@ func (rs *Rights) ResolveCluster(ctx context.Context, by runs.Principal, named, 
 	if err != nil {
 		return "", err
 	}
-	return "", ambiguousCluster(named, seen, slices.DeleteFunc(here, func(c config.Cluster) bool { return !seen.Has(c.Name) }))
+	here = slices.DeleteFunc(here, func(c config.Cluster) bool { return !seen.Has(c.Name) })
+	return "", ambiguousCluster(named, seen, here, rs.groupsToSuggest(seen, named))
 }
 
 // ClustersOfChannel returns the clusters that a channel belongs to.
@@ -55,8 +56,8 @@ func IsHidden(refusal error, cluster string) bool {
 }
 
 // ambiguousCluster returns the refusal for a command whose cluster is unknown or unclear. here has the clusters of the command's
-// channel.
-func ambiguousCluster(named string, seen, here Clusters) *als.Refusal {
+// channel, and groups has the groups that the person may have meant.
+func ambiguousCluster(named string, seen, here Clusters, groups []string) *als.Refusal {
 	no, names := &als.Refusal{Text: "No cluster named"}, seen.Names()
 	switch {
 	case named != "":
@@ -64,7 +65,7 @@ func ambiguousCluster(named string, seen, here Clusters) *als.Refusal {
 	case len(here) > 1:
 		no.Text, names = "This channel belongs to several clusters", here.Names()
 	}
-	near := als.DidYouMean("@"+named, names)
+	near := als.DidYouMean("@"+named, slices.Concat(names, groups))
 	switch {
 	case len(names) == 0:
 		no.Next = als.Advise("To see your access, type %s", als.Typed("whoami"))

@@ -3,6 +3,8 @@ package access
 import (
 	"maps"
 	"slices"
+
+	"alsbot/config"
 )
 
 // NamedGroups returns the config's groups by name, as somebody sees them who may see these clusters. It leaves out the group `all`,
@@ -15,4 +17,16 @@ func (rs *Rights) NamedGroups(seen Clusters) (groups []Group) {
 		}
 	}
 	return groups
+}
+
+// groupsToSuggest returns the groups of somebody who may see these clusters, as people type them. It leaves out the typed name,
+// which is refused only where a command takes no group.
+func (rs *Rights) groupsToSuggest(seen Clusters, typed string) (names []string) {
+	for _, g := range rs.NamedGroups(seen) {
+		names = append(names, "@"+g.Name)
+	}
+	if _, ok := rs.Config.Group(config.GroupAll); ok && len(seen) > 1 {
+		names = append(names, "@"+config.GroupAll)
+	}
+	return slices.DeleteFunc(names, func(name string) bool { return name == "@"+typed })
 }

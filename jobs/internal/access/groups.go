@@ -2,8 +2,10 @@ package access
 
 import (
 	"context"
+	"errors"
 	"slices"
 
+	"alsbot/als"
 	"alsbot/config"
 	"alsbot/runs"
 )
@@ -41,6 +43,15 @@ func (cs Clusters) group(name string, members []config.Cluster) Group {
 	listed := len(members)
 	members = slices.DeleteFunc(members, func(c config.Cluster) bool { return !cs.Has(c.Name) })
 	return Group{Name: name, Clusters: members, Partial: len(members) < listed}
+}
+
+// AuthorizeMember is Authorize for one cluster of a group. If a reason is missing, the refusal says which cluster demands it.
+func (rs *Rights) AuthorizeMember(ctx context.Context, by runs.Principal, op als.Operation, req als.Request) error {
+	err := rs.Authorize(ctx, by, op, req)
+	if no, refused := errors.AsType[*als.Refusal](err); refused && no.Text == textNoReason {
+		return &als.Refusal{Text: "Nothing started: the approvers of @" + req.Cluster + " need a reason", Next: no.Next}
+	}
+	return err
 }
 
 // ShowsRun reports whether a person who sees these clusters may see a run. A run on a group needs access to each of its clusters.

@@ -179,6 +179,8 @@ func (rs *Rights) access(cluster string) config.Access {
 	return general
 }
 
+const textNoReason = "This needs approval, and approvers need a reason"
+
 // Authorize refuses a request that the person may not make, or that lacks a required reason.
 func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op als.Operation, req als.Request) error {
 	effect := op.Effect(req)
@@ -206,7 +208,7 @@ func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op als.Opera
 		return rs.unmapped(by, "This needs approval from someone other than the requester")
 	}
 	if guarded && req.Reason == "" && rs.Config.ApprovalOf(req.Cluster).Reason {
-		return &als.Refusal{Text: "This needs approval, and approvers need a reason",
+		return &als.Refusal{Text: textNoReason,
 			Next: als.Advise("Add --reason \"…\"")}
 	}
 	return nil

@@ -175,6 +175,28 @@ func alreadyDecided(r runs.Run, a runs.Approval) string {
 	return text + ". Nothing changed. To see the run, type `run " + r.ID + "`."
 }
 
+// RaiseQuorum records in an open request that a reload has raised its quorum, so that its message shows the new number.
+func (desk *Desk) RaiseQuorum(ctx context.Context, id string) error {
+	_, err := desk.Ledger.Transition(ctx, id, runs.System, func(tx store.Tx, r *runs.Run) error {
+		a, _, err := runs.GetApproval(tx, id)
+		if err != nil {
+			return err
+		}
+		if r.State != runs.Awaiting || !desk.QuorumHasRisen(*r, a) {
+			return runs.ErrUnchanged
+		}
+		desk.Rules.KeepRules(r)
+		a.Quorum = desk.Rules.Quorum(*r, a)
+		return errors.Join(runs.PutApproval(tx, a), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: id}))
+	})
+	return err
+}
+
+// QuorumHasRisen reports whether an open request needs more approvals than its record says.
+func (desk *Desk) QuorumHasRisen(r runs.Run, a runs.Approval) bool {
+	return a.State == runs.ApprovalWaiting && desk.Rules.Quorum(r, a) > a.Quorum
+}
+
 // RecountApprovers checks whether enough people can still approve a request, and updates the request's message if that has changed.
 func (desk *Desk) RecountApprovers(ctx context.Context, r runs.Run) error {
 	if r.Stalled() {

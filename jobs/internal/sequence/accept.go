@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"alsbot/als"
+	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/runs"
 	"alsbot/store"
@@ -26,6 +27,11 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 			return &als.Refusal{Text: what + ", so it takes no group. Nothing started",
 				Next: als.Advise("Name one cluster, such as @%s", m.Cluster)}
 		}
+		if i < len(seq.Members)-1 && c.isNeverConfirmed(op) {
+			return &als.Refusal{
+				Text: fmt.Sprintf("Nothing started: `%s` verifies nothing, so alsbot would never go on after @%s", op.Name, m.Cluster),
+				Next: als.Advise("Add `verify` to the procedure in alsbot's config, or name one cluster at a time")}
+		}
 		if isFirst(*seq, i) {
 			if err := c.Queues.Admit(ctx, &r); err != nil {
 				return err
@@ -41,6 +47,11 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 		seq.Remark, err = c.frozenLater(tx, *seq)
 		return err
 	})
+}
+
+// isNeverConfirmed reports whether an operation is a procedure without `verify`. Its runs end as not confirmed at best.
+func (c *Conductor) isNeverConfirmed(op als.Operation) bool {
+	return slices.ContainsFunc(c.Config.Procedures, func(p config.Procedure) bool { return p.Name == op.Name && len(p.Verify) == 0 })
 }
 
 // forOneCluster says which part of a member's request makes sense on one cluster only. It returns "" if there is none.

@@ -70,7 +70,7 @@ func (c *Conductor) admitted(ctx context.Context, seq runs.Run, i int) (runs.Run
 	case !operator:
 		return r, &als.Refusal{Text: fmt.Sprintf("%s no longer has operator access on @%s", seq.By.Name(), r.Request.Cluster)}
 	}
-	if err := c.Rights.Authorize(ctx, seq.By, op, r.Request); err != nil {
+	if err := c.Rights.AuthorizeMember(ctx, seq.By, op, r.Request); err != nil {
 		return r, err
 	}
 	r.Sequence.After = c.nameable(ctx, seq, i)

@@ -14,6 +14,10 @@ import (
 // have left the config. A member is done if its command has succeeded since the old sequence was requested, in whichever run.
 func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) error {
 	seq.Request.Cluster, seq.Request.Group, seq.Continues = "", old.Request.Group, old.ID
+	if !seq.IsSequence() {
+		return &als.Refusal{Text: fmt.Sprintf("Nothing started: the config has made `%s` a read since run %s", seq.Request.Operation, old.ID),
+			Next: als.Advise("To run it as it is now, type %s", als.Typed(actOf(old.Request)+" @"+old.Request.Group))}
+	}
 	var gone []string
 	for _, m := range old.Members {
 		if _, known := c.Config.Cluster(m.Cluster); !known {
@@ -50,7 +54,7 @@ func (c *Conductor) authorize(ctx context.Context, seq runs.Run) error {
 		}
 		r, op, err := c.runOf(seq, i)
 		if err == nil {
-			err = c.Rights.Authorize(ctx, seq.By, op, r.Request)
+			err = c.Rights.AuthorizeMember(ctx, seq.By, op, r.Request)
 		}
 		if err != nil {
 			return err

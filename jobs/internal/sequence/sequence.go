@@ -125,6 +125,10 @@ func (c *Conductor) refuse(ctx context.Context, seq runs.Run, i int, why string)
 func succeed(_ store.Tx, seq *runs.Run) error {
 	seq.State, seq.Remark = runs.Succeeded, ""
 	seq.Verdict = &als.Verdict{Outcome: als.Succeeded, Summary: Progress(*seq), Report: als.TableText(Table(*seq)), Whole: true}
+	if i := slices.IndexFunc(seq.Members, func(m runs.Member) bool { return m.Warned }); i >= 0 {
+		seq.Verdict.Concern = true
+		seq.Verdict.Summary += fmt.Sprintf(" @%s is %s.", seq.Members[i].Cluster, seq.Members[i].Note)
+	}
 	return nil
 }
 
