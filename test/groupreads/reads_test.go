@@ -204,8 +204,8 @@ func TestPatchStatusIsATableOfPatchesAndClusters(t *testing.T) {
 				must(t, b.Fresh.Publish(fix))
 				must(t, b.Nodes.Publish(node.Patch{ID: 91, Name: "eu-fix", Description: "EU", Severity: "required", Roles: fix.Roles}))
 				_, text := result(t, b, "patch status @all", runs.Succeeded)
-				matches(t, text, `@web .*security update`)
-				matches(t, text, `eu-fix\W+waiting on @prod; not offered on @fresh.*tls-fix\W+waiting on @prod; installed on @fresh`)
+				matches(t, text, `@web .*security update.*PATCH\W+@prod\W+@fresh\W`)
+				matches(t, text, `eu-fix\W+waiting\W+not offered.*tls-fix\W+waiting\W+installed`)
 				if known, _ := b.Engine().Watched(t.Context(), "prod"); known.Patches == nil || known.Patches.Data.Patches.Waiting != 4 {
 					t.Errorf("the health of @prod has the patches %+v", known.Patches)
 				}
@@ -215,11 +215,11 @@ func TestPatchStatusIsATableOfPatchesAndClusters(t *testing.T) {
 				_, text = result(t, b, "patch status @all", runs.Succeeded)
 				matches(t, text, `Installed everywhere: 1 patch`)
 				_, text = result(t, b, "patch status --all @all", runs.Succeeded)
-				matches(t, text, `old-fix\W+installed on @prod\b[a-z, ]+@fresh`)
+				matches(t, text, `old-fix\W+installed\W+installed`)
 
 				b.Fresh.SetDown(freshCore, true)
 				_, text = result(t, b, "patch status @both", runs.Failed)
-				matches(t, text, `eu-fix\W+waiting on @prod; unknown on @fresh`)
+				matches(t, text, `eu-fix\W+waiting\W+unknown`)
 			})
 		})
 	}

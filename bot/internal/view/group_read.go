@@ -3,8 +3,6 @@ package view
 import (
 	"fmt"
 	"slices"
-	"strings"
-	"unicode/utf8"
 
 	"github.com/slack-go/slack"
 
@@ -20,7 +18,6 @@ const (
 	maxOpenRows    = 6    // how many clusters are shown without a press
 	maxOpenPatches = 8    // how many rows the table of patches has
 	patchColumns   = 3    // how many clusters get a column each in the table of patches
-	tableOnPhone   = 30   // how many characters a row of a table can have before the table scrolls sideways
 	roomForTheEnd  = 1500 // is kept free for the advice and the small print
 )
 
@@ -105,15 +102,11 @@ func addRows(card *card, r runs.Run, rows []rollcall.Row) {
 // addPatchTable adds the table of patches and clusters, if the run has one. The patches that don't fit on the screen are folded.
 func addPatchTable(card *card, r runs.Run) {
 	patches := rollcall.PatchesOf(r)
-	columns := patchColumns
-	if widthOf(patches.Table(columns)) > tableOnPhone {
-		columns = 0
-	}
-	table := patches.Table(columns)
+	table := patches.Table(patchColumns)
 	shown := table[:min(len(table), 1+maxOpenPatches)]
 	switch {
 	case len(shown) < 2:
-	case !patches.HasColumns(columns): // On a phone, the wide second column would be outside the screen.
+	case !patches.HasColumns(patchColumns): // On a phone, the wide second column would be outside the screen.
 		var lines [][]span
 		for _, row := range shown[1:] {
 			lines = append(lines, []span{card.bold(row[0]), card.text(" " + row[1])})
@@ -130,14 +123,6 @@ func addPatchTable(card *card, r runs.Run) {
 	if patches.Everywhere > 0 {
 		card.line(card.text("Installed everywhere: " + als.Count(patches.Everywhere, "patch") + "."))
 	}
-}
-
-// widthOf returns how many characters the longest line of a table has.
-func widthOf(table [][]string) (width int) {
-	for line := range strings.SplitSeq(als.TableText(table), "\n") {
-		width = max(width, utf8.RuneCountInString(line))
-	}
-	return width
 }
 
 // addGroupReadButtons adds Cancel, or else the buttons of an ended run. The rows are only summaries, so a success has Output too.

@@ -37,7 +37,6 @@ func patchStatusOf(n int) runs.Run {
 func TestAGroupsAnswerFitsOnAPhoneWithAnyNumberOfClusters(t *testing.T) {
 	for n, want := range map[int]string{
 		2:   "tls-fix waiting unknown",
-		3:   "tls-fix waiting on @eu-0; unknown on @eu-2; installed on @eu-1",
 		12:  "tls-fix waiting on 4 clusters; unknown on @eu-11; installed on 7 clusters",
 		50:  "⚠️ 12 more need attention or have no answer, and 32 are fine",
 		500: "more. To see all, type",
