@@ -164,12 +164,13 @@ func joined(e ast.Expr) string {
 	return ""
 }
 
-// README.md and config.example.yaml name the same files.
-func TestReadmeHasThePathsOfTheExample(t *testing.T) {
+// The config in docs/cluster.md and config.example.yaml name the same files.
+func TestTheFirstConfigHasThePathsOfTheExample(t *testing.T) {
 	example := read(t, "config.example.yaml")
-	paths := regexp.MustCompile(`(?:identity_file|known_hosts): \S+`).FindAllString(read(t, "README.md"), -1)
+	config := regexp.MustCompile("(?s)```yaml\n.*?```").FindString(read(t, "docs/cluster.md"))
+	paths := regexp.MustCompile(`(?:identity_file|known_hosts): \S+`).FindAllString(config, -1)
 	if len(paths) != 2 {
-		t.Errorf("README.md names %q", paths)
+		t.Errorf("docs/cluster.md names %q", paths)
 	}
 	for _, path := range paths {
 		if !strings.Contains(example, path+"\n") {
