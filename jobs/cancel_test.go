@@ -137,9 +137,12 @@ func TestCancelEndsTheVerification(t *testing.T) {
 		id := h.Run("U0ANN", "patch install")
 		h.Until(id, runs.Awaiting)
 		h.Fault("slow", "200ms:patch install")
+		if fault == "starting" { // A kato process reads the faults when it starts, and this fault is for the install itself.
+			h.Fault(fault, value)
+		}
 		h.Press("U0BOB", id, true)
 		pid := h.Kato("patch", "install")
-		if err := h.Cluster.Hold(pid); err != nil { // it does not end before the fault is there
+		if err := h.Cluster.Hold(pid); err != nil { // The verification must not begin before the fault is set.
 			t.Fatal(err)
 		}
 		h.Begun(id)
