@@ -57,7 +57,9 @@ func (e exchange) aboutAudit() bool { return strings.HasPrefix(e.Command, "audit
 // run to list. It doesn't find the fixture's other runs, because it searches the audit log, whose times aren't moved.
 func (s *stage) finishRunningChange() {
 	all := s.runs()
-	i := slices.IndexFunc(all, func(r record) bool { return strings.HasPrefix(r.Text, "export ") && strings.HasSuffix(r.Text, "@fresh") })
+	i := slices.IndexFunc(all, func(r record) bool {
+		return strings.HasPrefix(r.Text, "export ") && strings.HasSuffix(r.Text, "@fresh")
+	})
 	if i < 0 {
 		s.t.Fatal("the fixture has no export on @fresh")
 	}

@@ -91,7 +91,7 @@ func addRows(card *card, r runs.Run, rows []rollcall.Row) {
 	var lines [][]span
 	for i, row := range rows {
 		if card.remaining < roomForTheEnd {
-			lines = append(lines, []span{card.text(fmt.Sprintf("… and %d more. To see all, type `output %s`.", len(rows)-i, r.ID))})
+			lines = append(lines, []span{card.text(fmt.Sprintf(moreRows, len(rows)-i, r.ID))})
 			break
 		}
 		lines = append(lines, []span{card.text(rowIcons[row.State] + " "), card.bold(row.Cluster), card.text(" " + row.Text)})

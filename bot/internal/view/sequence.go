@@ -148,7 +148,7 @@ func addPlace(card *card, r runs.Run) {
 // addWayOn says how to go on with a sequence that the run of a member has stopped.
 func addWayOn(card *card, r runs.Run) {
 	if p := r.Sequence; p != nil && r.State.Final() && r.State != runs.Succeeded && p.Nth < p.Of && r.Repeats() {
-		card.line(card.text("A retry of this run repeats only this cluster. To go on with the others too, type `retry " + p.Run + "`."))
+		card.line(card.text(fmt.Sprintf(toRetrySequence, p.Run)))
 	}
 }
 

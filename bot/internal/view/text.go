@@ -137,6 +137,12 @@ const (
 	wordNext    = "Next:"
 )
 
+// The texts of a run on a group.
+const (
+	moreRows        = "… and %d more. To see all, type `output %s`."
+	toRetrySequence = "A retry of this run repeats only this cluster. To go on with the others too, type `retry %s`."
+)
+
 // The texts of an approval request.
 const (
 	askReview          = "please review this request."
