@@ -90,7 +90,7 @@ func (c call) auditedClusters(ctx context.Context) (names []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	reads := access.Clusters(slices.Concat(operated, approved))
+	reads := slices.Concat(operated, approved)
 	everything := len(reads) > 0 && !slices.ContainsFunc(c.Config.Clusters, func(cl config.Cluster) bool { return !reads.Has(cl.Name) })
 	if everything {
 		known := false
