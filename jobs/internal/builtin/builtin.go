@@ -54,6 +54,8 @@ type Handler struct {
 	Queues   *queue.Manager
 	Outputs  *output.Reader
 	Kick     func(run string) // wakes the driver of a run
+
+	listings sharedRead[[]listedCluster] // The health of a cluster is computed from its recent runs, which takes milliseconds.
 }
 
 // definition is a built-in command: its grammar, its help and its answer. reply answers at once, and instead returns another

@@ -47,19 +47,21 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{}, err
 	}
 	head, where := whereColumn(seen)
-	var list []listedCluster
-	if err := c.Store.View(ctx, func(tx store.Tx) (err error) {
-		list, err = c.readClusters(tx, seen, where)
-		return err
-	}); err != nil {
+	list, err := c.listings.get(strings.Join(seen.Names(), " "), func() (list []listedCluster, err error) {
+		err = c.Store.View(ctx, func(tx store.Tx) (err error) {
+			list, err = c.readClusters(tx, seen, where)
+			return err
+		})
+		return list, err
+	})
+	if err != nil {
 		return reply.Answer{}, err
 	}
-	slices.SortStableFunc(list, func(a, b listedCluster) int { return a.row.Compare(b.row) })
 	t := newTable("CLUSTER", head, "QUEUE", "LAST VERIFIED BACKUP", "HEALTH")
 	var rows []report.Row
 	var lines []string
 	for _, one := range list {
-		t.row(one.cells...)
+		t.row(slices.Clone(one.cells)...)
 		rows, lines = append(rows, one.row), append(lines, one.todo...)
 	}
 	ans := t.answer("")
@@ -79,7 +81,7 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 	return ans, nil
 }
 
-// readClusters reads what `clusters` says of each cluster.
+// readClusters reads what `clusters` says of each cluster, the worst first.
 func (c call) readClusters(tx store.Tx, seen access.Clusters, where func(config.Cluster) string) (list []listedCluster, err error) {
 	all, err := report.ReadAll(tx, c.Config, seen, time.Now())
 	if err != nil {
@@ -101,6 +103,7 @@ func (c call) readClusters(tx store.Tx, seen access.Clusters, where func(config.
 		}
 		list = append(list, one)
 	}
+	slices.SortStableFunc(list, func(a, b listedCluster) int { return a.row.Compare(b.row) })
 	return list, nil
 }
 

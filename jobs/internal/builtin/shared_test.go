@@ -1,0 +1,53 @@
+package builtin
+
+import (
+	"runtime"
+	"sync"
+	"testing"
+)
+
+// Callers that arrive during a read don't get its result, which may be out of date. They share the next one.
+func TestCallersShareOnlyALaterRead(t *testing.T) {
+	const callers = 5
+	var s sharedRead[int]
+	var all sync.WaitGroup
+	reads := 0
+	count := func() (int, error) { reads++; return reads, nil }
+	first, _ := s.get("prod", func() (int, error) {
+		for range callers {
+			all.Go(func() {
+				if got, _ := s.get("prod", count); got != 2 {
+					t.Errorf("a waiting caller got the result of read %d", got)
+				}
+			})
+		}
+		for s.arrived.Load() < 1+callers {
+			runtime.Gosched()
+		}
+		return count()
+	})
+	all.Wait()
+	if later, _ := s.get("prod", count); first != 1 || later != 3 {
+		t.Errorf("the first caller got read %d, and a later one read %d", first, later)
+	}
+}
+
+func TestCallersWithOtherKeysShareNothing(t *testing.T) {
+	var s sharedRead[string]
+	var all sync.WaitGroup
+	keys := []string{"prod", "dev", "prod", "vault"}
+	_, _ = s.get("", func() (string, error) {
+		for _, key := range keys {
+			all.Go(func() {
+				if got, _ := s.get(key, func() (string, error) { return key, nil }); got != key {
+					t.Errorf("the caller for %s got %s", key, got)
+				}
+			})
+		}
+		for s.arrived.Load() <= uint64(len(keys)) {
+			runtime.Gosched()
+		}
+		return "", nil
+	})
+	all.Wait()
+}
