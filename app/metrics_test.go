@@ -77,7 +77,7 @@ func TestMetricsDocument(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	table := "| metric | type | labels | what it tells |\n|---|---|---|---|\n"
+	table := "| metric | type | labels | meaning |\n|---|---|---|---|\n"
 	for _, f := range families {
 		if !strings.HasPrefix(f.GetName(), "alsbot_") {
 			continue

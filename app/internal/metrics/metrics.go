@@ -31,18 +31,19 @@ func New() *Set {
 	m := &Set{
 		registry: prometheus.NewRegistry(),
 		runs: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "alsbot_runs_total", Help: "Runs that have ended since alsbot started.",
+			Name: "alsbot_runs_total", Help: "Number of runs that have ended since alsbot started.",
 		}, []string{"operation", "cluster", "state"}),
 		took: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "alsbot_run_seconds", Help: "How long runs took from their first step to their end.",
+			Name: "alsbot_run_seconds", Help: "Duration of runs, from the first step to the end.",
 			Buckets: []float64{.1, .5, 1, 5, 15, 60, 300, 900, 3600, 14400},
 		}, []string{"operation"}),
 		commits: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "alsbot_store_commit_seconds", Help: "How long the store's disk took for a commit. Every answer waits for one.",
+			Name: "alsbot_store_commit_seconds", Help: "Duration of commits to the store. alsbot waits for a commit before each answer.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, 1, 3},
 		}),
 		slack: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "alsbot_slack_request_seconds", Help: "How long Slack took to answer requests, by HTTP status. 429 is a rate limit: alsbot waits as long as Slack says.",
+			Name:    "alsbot_slack_request_seconds",
+			Help:    "Duration of requests to Slack, by HTTP status. Status 429 is a rate limit, after which alsbot waits as long as Slack asks.",
 			Buckets: []float64{.05, .1, .25, .5, 1, 3, 10},
 		}, []string{"code"}),
 	}
@@ -57,7 +58,7 @@ func (m *Set) Watch(cfg *config.Config, st store.Store, slackReady func() error,
 		m.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help, ConstLabels: labels}, value))
 	}
 	for part, ready := range map[string]func() error{"store": st.Ready, "slack": slackReady} {
-		gauge("alsbot_ready", "1 if the store takes new work, and if Slack can reach alsbot; otherwise 0, and /readyz says why.",
+		gauge("alsbot_ready", "1 if the `part` (store or slack) is ready for new commands, otherwise 0. /readyz gives the reason for a 0.",
 			prometheus.Labels{"part": part}, func() float64 {
 				if ready() != nil {
 					return 0
@@ -65,7 +66,8 @@ func (m *Set) Watch(cfg *config.Config, st store.Store, slackReady func() error,
 				return 1
 			})
 	}
-	gauge("alsbot_node_connections", "Open SSH connections to nodes and bastions. alsbot connects when a run needs a node, and stays connected.",
+	gauge("alsbot_node_connections",
+		"Number of open SSH connections to nodes and bastions. alsbot keeps a connection open after its first use.",
 		nil, func() float64 { return float64(connections()) })
 	m.registry.MustRegister(recorded{cfg, st})
 }

@@ -40,32 +40,38 @@ func desc(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	runsOpen        = desc("runs_open", "Runs that have not ended.", "state")
-	runsUnreachable = desc("runs_unreachable", "Running runs whose node doesn't answer. Their commands keep running there.", "cluster")
-	queueWaiting    = desc("queue_waiting", "Runs that wait for their turn to change the cluster.", "cluster")
-	queueLost       = desc("queue_lost", "Lost runs that block the cluster's queue until someone acknowledges them.", "cluster")
-	approvals       = desc("approvals_waiting", "Requests that wait for an approver.", "cluster")
-	approvalAge     = desc("approval_age_seconds", "How long the oldest of the requests has waited for an approver; 0 if none waits.", "cluster")
+	runsOpen        = desc("runs_open", "Number of runs that have not ended.", "state")
+	runsUnreachable = desc("runs_unreachable",
+		"Number of runs in progress whose node doesn't answer. Their commands keep running on the node.", "cluster")
+	queueWaiting = desc("queue_waiting", "Number of runs that are waiting in the cluster's queue.", "cluster")
+	queueLost    = desc("queue_lost",
+		"Number of runs with an unknown outcome. They block the queue until somebody acknowledges them.", "cluster")
+	approvals   = desc("approvals_waiting", "Number of requests that are waiting for approval.", "cluster")
+	approvalAge = desc("approval_age_seconds",
+		"How long the oldest request has been waiting for approval. 0 if no request is waiting.", "cluster")
 
 	ofSchedule = newScheduleDescs("schedule")
 	// The members of a schedule on a group have one more label. Describe leaves them out, because it allows one set of labels for a name.
 	ofMember = newScheduleDescs("schedule", "cluster")
 
-	backupAge    = desc("backup_age_seconds", "Age of the last verified backup; absent if there is none.", "cluster")
-	backupMax    = desc("backup_max_age_seconds", "The age that the config allows (`backup.max_age`).", "cluster")
-	backupLevel  = desc("backup_level", "What is known of the newest backup: 0 it failed or is damaged, 1 it is suspect, 2 it is verified, 3 a rehearsal has restored it; absent if there is none.", "cluster")
+	backupAge   = desc("backup_age_seconds", "Age of the last verified backup. Absent if the cluster has no verified backup.", "cluster")
+	backupMax   = desc("backup_max_age_seconds", "Age at which a backup is overdue (`backup.max_age` in the config).", "cluster")
+	backupLevel = desc("backup_level", "State of the newest backup: 0 is failed or damaged, 1 is suspect, 2 is verified, "+
+		"3 is restored in a rehearsal. Absent if the cluster has no backup.", "cluster")
 	backupSize   = desc("backup_bytes", "Size of the last verified backup.", "cluster")
-	backupCopies = desc("backup_copies", "Sound copies of the last verified backup that alsbot can reach, besides the archive on its node.", "cluster")
-	watched      = desc("watch_seconds", "How long something has been wrong with a cluster; absent if all is well. `kind` is backup, copies, size, duration, rehearsal, change, export, archives, old-code, node or maintenance.", "cluster", "kind")
+	backupCopies = desc("backup_copies", "Number of undamaged copies of the last verified backup that alsbot can reach. "+
+		"The archive on the node isn't counted.", "cluster")
+	watched = desc("watch_seconds", "How long a cluster has had a problem. Absent if there is no problem. "+
+		"`kind` is backup, copies, size, duration, rehearsal, change, export, archives, old-code, node or maintenance.", "cluster", "kind")
 
-	health = desc("health", "1 for the present `state` (good, bad or unknown) of each `part` of a cluster's health: "+
-		"contact, roles, backup, patches, queue, freeze and maintenance.", "cluster", "part", "state")
-	healthAge = desc("health_age_seconds", "Time since a part of a cluster's health was last seen; absent if it never was.",
+	health = desc("health", "1 for the current `state` (good, bad or unknown) of each `part` of a cluster's health. "+
+		"The parts are contact, roles, backup, patches, queue, freeze and maintenance.", "cluster", "part", "state")
+	healthAge = desc("health_age_seconds", "Time since alsbot last checked a `part` of a cluster's health. Absent before the first check.",
 		"cluster", "part")
-	coreUnreachable = desc("unreachable_seconds", "How long the cluster has been unreachable; 0 if it isn't.", "cluster")
+	coreUnreachable = desc("unreachable_seconds", "How long the cluster has been unreachable. 0 if the cluster is reachable.", "cluster")
 
-	outboxRows = desc("outbox_rows", "Messages that Slack hasn't accepted yet.")
-	outboxAge  = desc("outbox_age_seconds", "How long the oldest message that Slack hasn't accepted has waited; 0 if none waits.")
+	outboxRows = desc("outbox_rows", "Number of messages that Slack hasn't accepted yet.")
+	outboxAge  = desc("outbox_age_seconds", "How long the oldest unsent message has been waiting for Slack. 0 if no message is waiting.")
 	storeSize  = desc("store_bytes", "Size of the store's database, without the output of runs.")
 )
 
@@ -73,10 +79,14 @@ var (
 type scheduleDescs struct{ age, failures, missed *prometheus.Desc }
 
 func newScheduleDescs(labels ...string) scheduleDescs {
+	const groupNote = " A schedule on a group also has the label `cluster`."
 	return scheduleDescs{
-		age:      desc("schedule_success_age_seconds", "Time since a run of the schedule succeeded; absent before the first.", labels...),
-		failures: desc("schedule_failures", "How many runs of the schedule have failed in a row.", labels...),
-		missed: desc("schedule_missed_total", "Scheduled times that alsbot missed because it was down or late. Restarts don't reset it.",
+		age: desc("schedule_success_age_seconds", "Time since the schedule's last successful run. Absent before the first success."+groupNote,
+			labels...),
+		failures: desc("schedule_failures", "Number of the schedule's runs in a row that didn't succeed."+groupNote,
+			labels...),
+		missed: desc("schedule_missed_total", "Number of scheduled times that alsbot missed because it was down or late. "+
+			"A restart doesn't reset the count."+groupNote,
 			labels...),
 	}
 }
