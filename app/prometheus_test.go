@@ -24,8 +24,7 @@ func tool(t *testing.T, name string) string {
 	return path
 }
 
-// The alert rules are valid, fire when they should, and name a section of the
-// manual that exists.
+// The alert rules are valid, and fire when they should.
 func TestAlertRules(t *testing.T) {
 	for _, args := range [][]string{{"check", "rules", "alerts.yml"}, {"test", "rules", "alerts_test.yml"}} {
 		cmd := exec.CommandContext(t.Context(), tool(t, "promtool"), args...)
@@ -34,25 +33,29 @@ func TestAlertRules(t *testing.T) {
 			t.Errorf("promtool %q: %v\n%s", args, err, out)
 		}
 	}
-	manual, err := os.ReadFile("../docs/operating.md")
+}
+
+// The runbook of every alert is a section of docs/troubleshooting.md.
+func TestRunbooksOfAlerts(t *testing.T) {
+	manual, err := os.ReadFile("../docs/troubleshooting.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	sections := map[string]bool{}
+	sections, toAnchor := map[string]bool{}, strings.NewReplacer(" ", "-", "'", "")
 	for _, m := range regexp.MustCompile(`(?m)^## (.*)$`).FindAllStringSubmatch(string(manual), -1) {
-		sections[strings.ReplaceAll(strings.ToLower(m[1]), " ", "-")] = true
+		sections[toAnchor.Replace(strings.ToLower(m[1]))] = true
 	}
 	rules, err := os.ReadFile("../deploy/prometheus/alerts.yml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	links := regexp.MustCompile(`runbook: docs/operating\.md#(\S+)`).FindAllStringSubmatch(string(rules), -1)
+	links := regexp.MustCompile(`runbook: docs/troubleshooting\.md#(\S+)`).FindAllStringSubmatch(string(rules), -1)
 	if alerts := strings.Count(string(rules), "- alert:"); alerts == 0 || len(links) != alerts {
 		t.Errorf("%d alerts have %d runbooks", alerts, len(links))
 	}
 	for _, m := range links {
 		if !sections[m[1]] {
-			t.Errorf("docs/operating.md has no section %s", m[1])
+			t.Errorf("docs/troubleshooting.md has no section %s", m[1])
 		}
 	}
 }

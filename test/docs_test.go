@@ -85,28 +85,38 @@ func followLinks(t *testing.T) {
 	}
 }
 
-// saying matches the first cell of a row of docs/operating.md that quotes what
-// alsbot says. An ellipsis stands for what differs each time.
-var saying = regexp.MustCompile(`(?m)^\| (“[^|]+”) \|`)
+var (
+	// quotation matches a message of alsbot in a document. An ellipsis stands for a part that varies.
+	quotation = regexp.MustCompile(`“([^”]*)”`)
+	// fencedBlock matches an example, in which quotation marks are part of the output.
+	fencedBlock = regexp.MustCompile("(?s)```.*?```")
+)
 
-// Every message that docs/operating.md quotes is in the source, word for word.
+// Every message that the pages about problems quote is in the source, word for word.
 func TestQuotedMessages(t *testing.T) {
 	said := sentences(t)
-	rows := saying.FindAllStringSubmatch(read(t, "docs/operating.md"), -1)
-	if len(rows) < 20 {
-		t.Errorf("only %d messages are quoted", len(rows))
-	}
-	for _, row := range rows {
-		for quote := range strings.SplitSeq(row[1], "”, “") {
-			quote = strings.Trim(quote, "“”")
-			var parts []string
-			for part := range strings.SplitSeq(quote, "…") {
-				parts = append(parts, regexp.QuoteMeta(part))
-			}
-			words := regexp.MustCompile(strings.Join(parts, ".*"))
+	for doc, least := range map[string]int{"docs/troubleshooting.md": 60, "docs/replicas.md": 5} {
+		text := fencedBlock.ReplaceAllString(read(t, doc), "")
+		quotes := quotation.FindAllStringSubmatch(text, -1)
+		if len(quotes) < least || len(quotes) != strings.Count(text, "“") {
+			t.Errorf("%s has %d whole quotations and %d opening marks, want at least %d of both", doc, len(quotes), strings.Count(text, "“"), least)
+		}
+		for _, m := range quotes {
+			quote := strings.Join(strings.Fields(m[1]), " ") // A quotation may continue on the next line.
+			words := regexp.MustCompile(strings.ReplaceAll(regexp.QuoteMeta(quote), "…", ".*"))
 			if !slices.ContainsFunc(said, words.MatchString) {
-				t.Errorf("nothing says %q", quote)
+				t.Errorf("%s quotes %q, which isn't in the source", doc, quote)
 			}
+		}
+	}
+}
+
+// The alert rules of release 1.0.0 link to these anchors, and people have copied those rules.
+func TestLinksOfEarlierAlertRules(t *testing.T) {
+	page := read(t, "docs/operating.md")
+	for _, id := range []string{"when-something-is-wrong", "lost-runs", "slack-is-down", "backups", "what-is-watched"} {
+		if !strings.Contains(page, `<a id="`+id+`">`) {
+			t.Errorf("docs/operating.md has no anchor %s", id)
 		}
 	}
 }

@@ -13,8 +13,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, cluster: prod}
             exp_annotations:
-              summary: "@prod is unreachable. `clusters` says why."
-              runbook: docs/operating.md#what-is-watched
+              summary: "@prod is unreachable. To see the cause, type /als clusters."
+              runbook: docs/troubleshooting.md#a-cluster-is-unreachable
   - name: a backup grows too old, and then far too old
     interval: 5m
     input_series:
@@ -28,15 +28,15 @@ tests:
           - exp_labels: {severity: warning, cluster: prod}
             exp_annotations:
               summary: The last verified backup of @prod is 1d 3h 0m 0s old.
-              runbook: docs/operating.md#backups
+              runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
       - {eval_time: 52h, alertname: AlsbotNoGoodBackup}
       - eval_time: 54h
         alertname: AlsbotNoGoodBackup
         exp_alerts:
           - exp_labels: {severity: critical, cluster: prod}
             exp_annotations:
-              summary: "@prod has no verified backup younger than twice its max_age."
-              runbook: docs/operating.md#backups
+              summary: "@prod has no verified backup, or the last one is older than twice backup.max_age."
+              runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
   - name: a cluster that alsbot has known for a day has no backup
     interval: 5m
     input_series:
@@ -50,8 +50,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, cluster: fresh}
             exp_annotations:
-              summary: "@fresh has no verified backup younger than twice its max_age."
-              runbook: docs/operating.md#backups
+              summary: "@fresh has no verified backup, or the last one is older than twice backup.max_age."
+              runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
   - name: alsbot was down at 03:00, and says so when it is back
     interval: 1m
     input_series:
@@ -64,16 +64,16 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: alsbot}
             exp_annotations:
-              summary: alsbot doesn't answer. Commands on nodes keep running; nothing new starts.
-              runbook: docs/operating.md#when-something-is-wrong
+              summary: "alsbot doesn't answer Prometheus. While alsbot is down, commands on nodes keep running, but no new run starts."
+              runbook: docs/troubleshooting.md#alsbot-doesnt-start
       - {eval_time: 2h, alertname: AlsbotScheduleMissed}
       - eval_time: 3h
         alertname: AlsbotScheduleMissed
         exp_alerts:
           - exp_labels: {severity: warning, schedule: nightly}
             exp_annotations:
-              summary: Schedule nightly missed a scheduled time within a day.
-              runbook: docs/operating.md#when-something-is-wrong
+              summary: "The schedule nightly missed a run in the last 24 hours."
+              runbook: docs/troubleshooting.md#a-schedule-didnt-run-or-keeps-failing
       - {eval_time: 30h, alertname: AlsbotScheduleMissed}
   - name: alsbot that is down says nothing of backups
     interval: 5m
@@ -99,22 +99,22 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: alsbot}
             exp_annotations:
-              summary: alsbot doesn't answer. Commands on nodes keep running; nothing new starts.
-              runbook: docs/operating.md#when-something-is-wrong
+              summary: "alsbot doesn't answer Prometheus. While alsbot is down, commands on nodes keep running, but no new run starts."
+              runbook: docs/troubleshooting.md#alsbot-doesnt-start
       - eval_time: 25h
         alertname: AlsbotScheduleMissed
         exp_alerts:
           - exp_labels: {severity: warning, schedule: nightly}
             exp_annotations:
-              summary: Schedule nightly missed a scheduled time within a day.
-              runbook: docs/operating.md#when-something-is-wrong
+              summary: "The schedule nightly missed a run in the last 24 hours."
+              runbook: docs/troubleshooting.md#a-schedule-didnt-run-or-keeps-failing
       - eval_time: 26h
         alertname: AlsbotNoGoodBackup
         exp_alerts:
           - exp_labels: {severity: critical, cluster: prod}
             exp_annotations:
-              summary: "@prod has no verified backup younger than twice its max_age."
-              runbook: docs/operating.md#backups
+              summary: "@prod has no verified backup, or the last one is older than twice backup.max_age."
+              runbook: docs/troubleshooting.md#a-backup-failed-or-is-late
   - name: Kubernetes has no place for alsbot, so there is nothing to scrape
     interval: 5m
     input_series:
@@ -126,8 +126,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: alsbot}
             exp_annotations:
-              summary: alsbot doesn't answer. Commands on nodes keep running; nothing new starts.
-              runbook: docs/operating.md#when-something-is-wrong
+              summary: "alsbot doesn't answer Prometheus. While alsbot is down, commands on nodes keep running, but no new run starts."
+              runbook: docs/troubleshooting.md#alsbot-doesnt-start
   - name: the dashboard counts what was missed before a takeover
     interval: 1h
     input_series:
@@ -146,5 +146,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, schedule: nightly}
             exp_annotations:
-              summary: None of the last 3 runs of schedule nightly is known to have worked.
-              runbook: docs/operating.md#when-something-is-wrong
+              summary: "The last 3 runs of the schedule nightly didn't succeed, or weren't confirmed."
+              runbook: docs/troubleshooting.md#a-schedule-didnt-run-or-keeps-failing
