@@ -13,11 +13,12 @@ var (
 	namedTest   = regexp.MustCompile("`([a-z0-9/]+)\\.((?:Test|Fuzz)[A-Za-z0-9]+)`")
 	namedFault  = regexp.MustCompile(`\bF\d{2}b?\b`)
 	namedScript = regexp.MustCompile("`(test/testdata/[a-z0-9_]+\\.txtar)`")
-	threatRow   = regexp.MustCompile(`(?m)^\| [A-Z].*$`)
+	// threatForm matches the text below a threat's heading: how the threat is met, and then its tests.
+	threatForm = regexp.MustCompile(`(?s)^\s*\S.*\.\n\nTests: (.*)`)
 )
 
-// Every test, fault and script that docs/security.md names exists, and each of
-// its threats has one.
+// Every test, fault and script that docs/security.md lists exists. Each threat
+// says how it is met, and has at least one of them.
 func TestSecurityDocument(t *testing.T) {
 	doc := read(t, "docs/security.md")
 	tests := map[string]string{} // the tests of a package, as source
@@ -39,14 +40,18 @@ func TestSecurityDocument(t *testing.T) {
 	for _, m := range namedScript.FindAllStringSubmatch(doc, -1) {
 		read(t, m[1])
 	}
-	rows := threatRow.FindAllString(doc, -1)
-	for _, row := range rows {
-		if !namedTest.MatchString(row) && !namedFault.MatchString(row) && !namedScript.MatchString(row) {
-			t.Errorf("it names no test: %s", row)
+	threats := strings.Split(doc, "\n### ")[1:]
+	for _, threat := range threats {
+		title, text, _ := strings.Cut(threat, "\n")
+		m := threatForm.FindStringSubmatch(text)
+		if m == nil {
+			t.Errorf("%q needs a paragraph on how it is met, and then one that begins with \"Tests:\"", title)
+		} else if !namedTest.MatchString(m[1]) && !namedFault.MatchString(m[1]) && !namedScript.MatchString(m[1]) {
+			t.Errorf("%q has no test", title)
 		}
 	}
-	if len(rows) < 20 {
-		t.Errorf("only %d threats were read", len(rows))
+	if len(threats) < 30 {
+		t.Errorf("only %d threats were read", len(threats))
 	}
 }
 
