@@ -91,7 +91,7 @@ check: test race ## exactly what CI runs: the tests, also with the race detector
 lint: ## gofmt, go mod tidy, and golangci-lint with vet
 	@scripts/lint
 
-bench: tools build bin/bolt/node_modules ## measure alsbot beside its peers and limits, into docs/performance.md; BENCH=-short only prints a few rows
+bench: tools build bin/bolt/node_modules ## measure alsbot beside other tools and baselines, into docs/performance.md; BENCH=-short only prints a few rows
 	$(if $(filter -short,$(BENCH)),,@scripts/setup peers)
 	go test ./test/bench -run '^$$' -bench Figures -benchtime 1x $(BENCH)
 

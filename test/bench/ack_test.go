@@ -119,15 +119,15 @@ func acknowledgement(b *testing.B, f *figures) {
 			r.grew = (server.memory("RssAnon") - before) / many
 			return r
 		}
-		ours, limit, rows, bolt := measure(h), measure(peer(b, f.limit, "row")), measure(peer(b, f.limit, "rows")), measure(boltJS(b))
+		ours, baseline, rows, bolt := measure(h), measure(peer(b, f.baseline, "row")), measure(peer(b, f.baseline, "rows")), measure(boltJS(b))
 		beside := f.add("acknowledgement, alone", seconds, ours.took)
-		beside("limit", limit.took, goal{most: 1.3})
-		beside("limit with alsbot's five rows", rows.took, goal{})
+		beside("baseline", baseline.took, goal{most: 1.3})
+		beside("baseline with alsbot's five rows", rows.took, goal{})
 		beside("bolt-js with fdatasync", bolt.took, goal{most: 1})
-		f.add("… written for it", size, ours.written)("limit", limit.written, goal{})
+		f.add("… written for it", size, ours.written)("baseline", baseline.written, goal{})
 		beside = f.add("acknowledgements, 64 at once", perSecond, ours.rate)
-		beside("limit", limit.rate, goal{least: 0.5})
-		beside("limit with alsbot's five rows", rows.rate, goal{})
+		beside("baseline", baseline.rate, goal{least: 0.5})
+		beside("baseline with alsbot's five rows", rows.rate, goal{})
 		beside("bolt-js with fdatasync", bolt.rate, goal{least: 2})
 		f.add("memory of a waiting command", size, ours.grew)("bound", 2048, goal{most: 1})
 	}

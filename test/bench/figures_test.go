@@ -1,5 +1,5 @@
-// Package bench_test measures alsbot beside its peers and its limits. A limit is the same
-// work in bare Go with nothing around it, in the same run, on the same disk.
+// Package bench_test measures alsbot beside other tools and baselines. A baseline is the same
+// work in a minimal Go program, in the same run, on the same disk.
 // `make bench` writes the tables of docs/performance.md, which explains them.
 package bench_test
 
@@ -29,7 +29,7 @@ func TestMain(m *testing.M) {
 // BenchmarkFigures runs once, whatever -benchtime says, and prints the tables. Whole ones go into the document.
 func BenchmarkFigures(b *testing.B) {
 	other := os.Getenv("BENCH_BINARY")
-	f := &figures{bin: cmp.Or(other, "../../bin/alsbot"), limit: build(b, "./testdata/limit")}
+	f := &figures{bin: cmp.Or(other, "../../bin/alsbot"), baseline: build(b, "./testdata/baseline")}
 	whole := other == ""
 	for _, part := range []struct {
 		name    string
@@ -71,9 +71,9 @@ func rounds() int {
 
 // figures collects the rows of the tables.
 type figures struct {
-	bin, limit string // the programs
-	rows       []*row
-	waits      []wait
+	bin, baseline string // the programs
+	rows          []*row
+	waits         []wait
 }
 
 // row holds what alsbot and what stands beside it have come to in each round.
@@ -115,7 +115,7 @@ func (f *figures) table() string {
 }
 
 func (f *figures) peerTable() string {
-	text := "| | alsbot | beside | | ratio | goal |\n|---|---|---|---|---|---|\n"
+	text := "| measured | alsbot | compared with | its figure | ratio | goal |\n|---|---|---|---|---|---|\n"
 	for i, r := range f.rows {
 		ours, theirs := median(r.ours), median(r.theirs)
 		first := r.what + " | " + r.unit(ours)

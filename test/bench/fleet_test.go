@@ -53,7 +53,7 @@ func oneCommandOnEach(b *testing.B, f *figures) {
 	hosts, atOnce := strings.Join(all.hosts, ","), fmt.Sprint(fleetSize)
 	for range rounds() {
 		beside := f.add("`uptime` on each of 50 real sshd, warm", seconds, timed(3, uptime))
-		beside("limit", timed(3, func() { onEach(b, all.clients, "uptime") }), goal{})
+		beside("baseline", timed(3, func() { onEach(b, all.clients, "uptime") }), goal{})
 		xargs := all.time(b, "xargs", "-P", atOnce, "-I", "HOST", "ssh", "-F", all.config, "HOST", "uptime")
 		beside("`ssh` with ControlMaster", xargs, goal{most: 1})
 		beside("pdsh", all.time(b, "pdsh", "-R", "ssh", "-f", atOnce, "-w", hosts, "uptime"), goal{most: 1})

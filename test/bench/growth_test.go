@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -119,9 +121,9 @@ func due(b *testing.B, n int) float64 {
 
 var manyRuns = flag.Int("runs", 100_000, "the length of the long history")
 
-// history measures a start, and a look at the last runs, with a short history and a long one.
+// history measures a start, a read of the last runs and the size of the store, with a short history and a long one.
 func history(b *testing.B, f *figures) {
-	measure := func(n int) (start, last float64) {
+	measure := func(n int) (start, last, bytes float64) {
 		h := furnish(b, f.bin, "http", standIn(b, saysVersion))
 		h.start()
 		model, _ := h.run("version")
@@ -141,11 +143,14 @@ func history(b *testing.B, f *figures) {
 			}
 		})
 		must(b, st.Close())
-		return h.starts(rounds()), last
+		file, err := os.Stat(filepath.Join(h.dir, "alsbot.db"))
+		must(b, err)
+		return h.starts(rounds()), last, float64(file.Size())
 	}
-	shortStart, shortLast := measure(1000)
-	start, last := measure(*manyRuns)
+	shortStart, shortLast, shortBytes := measure(1000)
+	start, last, bytes := measure(*manyRuns)
 	f.add(humanize.Comma(int64(*manyRuns))+" runs: start", seconds, start)("1,000 runs", shortStart, goal{most: 9})
+	f.add("… the store's file", size, bytes)("1,000 runs", shortBytes, goal{})
 	sql := sqlite(b)
 	sql(1, fmt.Sprintf("INSERT INTO runs(run) SELECT hex(randomblob(900)) FROM generate_series(1, %d);", *manyRuns))
 	for range rounds() {

@@ -47,13 +47,13 @@ func warmRead(b *testing.B, f *figures) {
 	client := bareSSH(b, h.scene.Cluster)
 	kato := filepath.Join(h.scene.Cluster.Home(h.scene.Cluster.Core), "kato-stand-in")
 	slack := &http.Client{}
-	limit := func() {
+	baseline := func() {
 		session, err := client.NewSession()
 		must(b, err)
 		out, err := session.Output(`exec "$SHELL" -l -c 'exec ` + kato + ` version' </dev/null 2>&1`)
 		must(b, err)
 		v := url.Values{"channel": {scene.Elsewhere}, "text": {string(out)},
-			"blocks": {`[{"type":"section","text":{"type":"mrkdwn","text":"limit"}}]`}}
+			"blocks": {`[{"type":"section","text":{"type":"mrkdwn","text":"baseline"}}]`}}
 		v.Set("ts", call(b, slack, h.scene.Workspace.APIURL()+"chat.postMessage", v))
 		call(b, slack, h.scene.Workspace.APIURL()+"chat.update", v)
 	}
@@ -61,7 +61,7 @@ func warmRead(b *testing.B, f *figures) {
 	for i := range 30 * rounds() {
 		ours := timed(1, func() { h.say(scene.Ann, "version"); h.answered(i + 2) })
 		time.Sleep(10 * time.Millisecond) // lets the work after an answer finish
-		f.add("warm read, command to answer", seconds, ours)("limit", timed(1, limit), goal{most: 1.5})
+		f.add("warm read, command to answer", seconds, ours)("baseline", timed(1, baseline), goal{most: 1.5})
 		time.Sleep(10 * time.Millisecond)
 	}
 }

@@ -17,14 +17,14 @@ func startUp(b *testing.B, f *figures) {
 	}
 	for range rounds() {
 		ours, ourMemory := measure(furnish(b, f.bin, "http", nil), 5)
-		limit, limitMemory := measure(peer(b, f.limit, "row"), 5)
+		baseline, baselineMemory := measure(peer(b, f.baseline, "row"), 5)
 		bolt, boltMemory := measure(boltJS(b), 1)
 		beside := f.add("start to ready", seconds, ours)
-		beside("limit", limit, goal{})
+		beside("baseline", baseline, goal{})
 		beside("bolt-js", bolt, goal{most: 0.2})
 		beside = f.add("idle memory", size, ourMemory)
 		beside("bound", 32*mib, goal{most: 1})
-		beside("limit", limitMemory, goal{})
+		beside("baseline", baselineMemory, goal{})
 		beside("bolt-js", boltMemory, goal{})
 	}
 	info, err := os.Stat(f.bin)

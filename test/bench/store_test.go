@@ -55,7 +55,7 @@ func durableWrites(b *testing.B, f *figures) {
 				return err
 			}))
 		}
-		beside("limit", total/time.Since(began).Seconds(), goal{least: 0.6})
+		beside("baseline", total/time.Since(began).Seconds(), goal{least: 0.6})
 		beside("SQLite WAL, one writer", 1/sql(2000, "INSERT INTO runs(run) VALUES (zeroblob(600));"), goal{})
 	}
 }

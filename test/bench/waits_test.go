@@ -158,7 +158,7 @@ func (p *person) bareCalls() {
 	}
 	began := time.Now()
 	onEach(p.b, clients, `exec "$SHELL" -l -c 'kato version'`)
-	p.note("limit: one bare call of kato on every node", waitGoal{}, began, time.Now())
+	p.note("baseline: one bare call of kato on every node", waitGoal{}, began, time.Now())
 }
 
 func (p *person) export() {

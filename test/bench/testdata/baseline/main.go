@@ -1,7 +1,7 @@
-// Limit is the least that a server can do for a slash command: it checks the signature, commits one row with all
+// Baseline is the least that a server can do for a slash command: it checks the signature, commits one row with all
 // that are queued, and answers. With "rows" it writes as many rows as alsbot does.
 //
-//	limit row|rows ADDRESS FILE SECRET
+//	baseline row|rows ADDRESS FILE SECRET
 package main
 
 import (
