@@ -3,12 +3,10 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"net"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -18,8 +16,6 @@ import (
 	"alsbot/sim/scene"
 	"alsbot/store"
 )
-
-var update = flag.Bool("update", false, "write the pictures in docs anew")
 
 func TestMain(m *testing.M) {
 	node.Main()
@@ -163,65 +159,85 @@ func (f film) turn(width, height int64) {
 	f.until(fmt.Sprintf("innerWidth === %d && (s => s.scrollHeight - s.scrollTop - s.clientHeight < 2)(document.querySelector('#scroll'))", width))
 }
 
-// picture takes what a phone shows, and keeps it with -update.
-func (f film) picture(name string) {
-	f.t.Helper()
-	time.Sleep(300 * time.Millisecond) // what scrolls comes to rest
-	png, err := chromedp.Run(f.ctx, chromedp.CaptureScreenshot())
-	if err == nil && *update {
-		err = os.WriteFile(filepath.Join("..", "..", "docs", name+".png"), png, 0o644)
-	}
-	if err != nil || len(png) < 1000 {
-		f.t.Fatalf("%s: %d bytes, %v", name, len(png), err)
-	}
-}
-
 const (
 	inProd    = `[data-channel="` + scene.Prod + `"]`
 	inApprove = `[data-channel="` + scene.Approve + `"]`
+	inWeb     = `[data-channel="` + scene.Web + `"]`
 	inApp     = `#apps [data-channel]`
 )
 
-// A newcomer with a phone installs a patch with approval, takes a backup and finds
-// out what failed, without typing a command: only the two commands that fail are
-// typed. The pictures in docs are of this conversation.
+// A newcomer with a phone installs a patch through the form, takes backups, patches plain hosts and sees a restart fail.
+// The pictures in docs show single messages of this conversation.
 func TestTheConversationInPictures(t *testing.T) {
 	if testing.Short() {
 		t.Skip("-short leaves it out")
 	}
 	f := shoot(t)
 	f.become(scene.Ann, inProd)
-	f.sees("the production cluster")
+	f.sees("Installed: dea-memory-usage-reporting") // The opening conversation has ended.
 	f.say("/als")
 	f.sees("Command")
 	f.choose("patch install")
 	f.sees("stops, starts or restarts roles")
-	f.picture("form")
 	f.press("Next")
-	f.sees("Request approval")
 	f.press("Request approval")
-	f.become(scene.Bob, inApprove)
-	f.sees("on @prod?")
-	f.picture("request")
-	f.press("Approve")
-	f.sees("Not now")
-	f.press("Approve")
+	request := f.approve("on @prod?")
 	f.become(scene.Ann, inProd)
-	f.until("[...document.querySelectorAll('button')].some((b) => b.innerText.trim() === 'Cancel')")
-	f.picture("running")
-	f.sees("Installed: vsphere-autoscaling-fix")
-	f.picture("done")
+	done := f.message("Installed: vsphere-autoscaling-fix")
 	f.turn(844, 390)
 	f.turn(390, 844)
 	f.say("/als patch install no-such-patch")
-	f.sees("no-such-patch")
 	f.sees("There is no patch")
-	f.picture("failed")
-	f.say("/als daily")
-	f.sees("@prod: no backup")
-	f.picture("daily")
+
+	for _, cluster := range []string{"@staging", "@prod", "@prod-us"} {
+		f.say("/als export cluster " + cluster)
+	}
+	f.become(scene.Ann, inWeb)
+	f.say(`/als patch install @web --reason "monthly security updates"`)
+	f.approve("@web")
+	f.become(scene.Ann, inWeb)
+	roll := f.message("@web", "run ")
+	if *update { // A busy machine may skip this state of the message, so only the picture depends on it.
+		roll = f.message("web1: done", "web2: ")
+	}
+	f.message("@web", "succeeded")
+
+	f.become(scene.Ann, inProd)
+	f.control("dea goes FATAL")
+	f.say(`/als restart dea @prod --reason "high memory use"`)
+	f.approve("Restart dea")
+	f.become(scene.Ann, inProd)
+	failed := f.message("❌", "FATAL")
+	f.say("/als daily @all")
+	daily := f.message("@staging", "@prod-us", "patches: ")
 	f.become(scene.Bob, inApp)
 	f.press("Home")
-	f.sees("no backup")
-	f.picture("home")
+	f.until("document.querySelector('#home').innerText.includes('FATAL')")
+	home := f.read("document.querySelector('#home').outerHTML")
+
+	f.picture("request", request)
+	f.picture("done", done)
+	f.picture("request-and-result", request, done)
+	f.picture("roll", roll)
+	f.picture("failed", failed)
+	f.picture("daily", daily)
+	f.picture("home", home)
+}
+
+// approve has Bob approve the open request that contains a text. It returns the request as Bob saw it.
+func (f film) approve(text string) string {
+	f.t.Helper()
+	f.become(scene.Bob, inApprove)
+	request := f.message(text, "Reject")
+	f.press("Approve")
+	f.sees("Not now")
+	f.press("Approve")
+	return request
+}
+
+// control presses a switch of the demo's panel, which a phone keeps closed.
+func (f film) control(label string) {
+	f.t.Helper()
+	f.until("(() => { const b = [...document.querySelectorAll('#controls button')].find((b) => b.textContent.trim() === " + quote(label) +
+		"); b?.click(); return Boolean(b); })()")
 }
