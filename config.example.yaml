@@ -1,190 +1,223 @@
-# alsbot's configuration: every key, with its default or, if it has none, an
-# example. To start alsbot with it:
+# Every setting of alsbot, with its default value or an example. Copy the keys that you need into
+# your own file. Then check the file and start alsbot:
 #
+#     alsbot check --config config.yaml
 #     alsbot serve --config config.yaml
 #
-# An environment variable sets or overrides any key: ALSBOT_ and the path in
-# capitals, joined by two underscores, such as ALSBOT_SLACK__BOT_TOKEN or
-# ALSBOT_CLUSTERS__0__CORE. There, separate a list of words with commas, and
-# write a map as KEY=VALUE,KEY=VALUE. An empty variable sets nothing: the key
-# keeps the file's value or its default. Only for monitoring.newrelic.source does
-# an empty variable replace the default.
+# `alsbot check` reports all mistakes at once. A mistake in a schedule stops only that schedule.
+# docs/concepts.md explains the terms. The "alsbot host" is the machine on which alsbot runs.
 #
-# Durations have a unit: 90s, 15m, 26h, 30d. So do sizes: 500GiB, 1.5TiB. On the
-# alsbot host, ~/ is the home directory of alsbot's user. `alsbot check` reports
-# every mistake at once. One in a schedule keeps only that schedule from running.
+# Values
+#   Durations need a unit: 90s, 15m, 26h, 30d. Sizes need a unit too: 500GiB, 1.5TiB.
+#   In a path on the alsbot host, ~/ is the home directory of alsbot's user.
 #
-# If the file holds tokens, only alsbot and its owner may read it. A secret can
-# also be in a file of its own: write file:/path/to/it, or file:NAME for one of
-# systemd's credentials (LoadCredential=). When such a file changes, alsbot uses
-# the new secret within seconds.
+# Environment variables
+#   A variable can set or override any key. Its name is ALSBOT_ and the key's path in capitals,
+#   with two underscores between the parts: ALSBOT_SLACK__BOT_TOKEN, ALSBOT_CLUSTERS__0__CORE.
+#   Write a list as ONE,TWO and a map as KEY=VALUE,KEY=VALUE.
+#   alsbot ignores an empty variable, so the key keeps the file's value or its default. The only
+#   exception is monitoring.newrelic.source, where an empty variable replaces the default.
+#
+# Secrets
+#   If this file contains tokens, only its owner and alsbot may be able to read it.
+#   A secret can also be in a separate file: write file:/path/to/secret as the value. For a
+#   credential of systemd (LoadCredential=), write file:NAME. When such a file changes, alsbot
+#   uses the new secret within seconds.
 
+# The connection to Slack. See docs/slack.md.
 slack:
-  # socket: alsbot calls Slack and needs no public address.
-  # http: Slack calls alsbot at http.listen.
+  # socket: alsbot connects to Slack, and needs no public address.
+  # http: Slack sends its requests to alsbot, at the address http.listen.
+  # Default: socket.
   mode: socket
-  # App-level token with connections:write; required in socket mode. Set
-  # secrets in the environment rather than here: ALSBOT_SLACK__APP_TOKEN,
-  # ALSBOT_SLACK__BOT_TOKEN and ALSBOT_SLACK__SIGNING_SECRET.
+  # The app-level token, with the scope connections:write. Required in socket mode. To keep it out
+  # of this file, set ALSBOT_SLACK__APP_TOKEN.
   app_token: xapp-example
-  # Bot token; always required.
+  # The bot token. Required. To keep it out of this file, set ALSBOT_SLACK__BOT_TOKEN.
   bot_token: xoxb-example
-  # Signing secret of the app; required in http mode.
+  # The app's signing secret. Required in http mode. To keep it out of this file, set
+  # ALSBOT_SLACK__SIGNING_SECRET.
   signing_secret: ""
-  # URL of Slack's Web API; ends in /. http:// works for this host only.
+  # The URL of Slack's Web API. It must end in /. A URL with http:// is allowed only for a server on
+  # the alsbot host. Default: https://slack.com/api/.
   api_url: https://slack.com/api/
-  # The slash command, as the app's manifest names it.
+  # The slash command that people type. It must match the Slack app's manifest. Default: /als.
   command: /als
 
-# In http mode alsbot listens here for /slack/commands, /slack/interactions
-# and /slack/events. Put a TLS proxy in front.
+# Used only with `slack.mode: http`. See docs/slack.md.
 http:
+  # The address at which alsbot serves /slack/commands, /slack/interactions and /slack/events. Put a
+  # TLS proxy in front of this address. Default: 127.0.0.1:8080.
   listen: 127.0.0.1:8080
 
+# Access for monitoring and for the command line. See docs/operating.md and docs/command-line.md.
 admin:
-  # /healthz, /readyz and /metrics.
+  # The address at which alsbot serves /healthz, /readyz and /metrics. Default: 127.0.0.1:9464.
   listen: 127.0.0.1:9464
-  # The socket on which the local command line reaches the running bot.
-  # Everyone who can open it is an operator.
+  # The Unix socket through which the `alsbot` command reaches the running bot. Everyone who can
+  # open the socket has operator access. Default: alsbot.sock.
   socket: alsbot.sock
-  # Slack IDs of this host's users, such as {alice: U0ALICE}: alice then can't
-  # approve in Slack what she requested on the command line. A user who isn't
-  # here can't request what needs approval. If this is empty, everyone can, and
-  # could approve it themselves; the request says so. Under sudo and su, the user who
-  # logged in counts; a service's own user counts where no one has logged in.
+  # Maps login names on the alsbot host to Slack user IDs, such as {ann: U0ANN}. Ann then can't
+  # approve in Slack what she requested on the command line. A user who isn't listed can't request
+  # commands that need approval.
+  # If the map is empty, every user can request such commands, and could approve their own request
+  # in Slack. The request shows a warning about this.
+  # Under sudo and su, alsbot uses the name of the person who logged in. If nobody logged in, as in
+  # a service, alsbot uses the name of the process's user. Default: empty.
   users: {}
 
+# The store is alsbot's database of runs, backups and audit entries. See docs/operating.md.
 store:
-  # bolt: one file, one bot. etcd: several replicas, of which one serves and the
-  # others stand by; see docs/replicas.md.
+  # bolt: one alsbot keeps the store in one file.
+  # etcd: several replicas of alsbot share the store. One replica is active, and the others stand
+  # by. See docs/replicas.md.
+  # Default: bolt.
   engine: bolt
-  # The file of engine bolt. Output of commands goes to PATH.output beside it.
-  # Engine etcd keeps a copy there for reading, and makes it again at each start.
+  # The store's file. The output of commands goes to the directory PATH.output beside it. With etcd,
+  # the file is a local copy for reading, which alsbot rebuilds at each start. Default: alsbot.db.
   path: alsbot.db
-  # Engine etcd only.
+  # Used only with `engine: etcd`. Keys that are empty here have no default.
   etcd:
-    endpoints: []           # e.g. [https://10.0.0.2:2379]; required with engine etcd
-    prefix: /alsbot/        # of every key; each alsbot needs its own
-    cert_file: ""           # client certificate; set both this and key_file, or neither
-    key_file: ""
-    ca_file: ""             # CA of etcd's certificate
-    user: ""                # set both this and password, or neither
-    password: ""            # set ALSBOT_STORE__ETCD__PASSWORD rather than this
-    # If the replica that serves is silent for this long, another one takes over.
+    endpoints: []           # etcd's URLs, e.g. [https://10.0.0.2:2379]; required
+    prefix: /alsbot/        # the prefix of all keys, one for each installation; default: /alsbot/
+    cert_file: ""           # the client certificate; set it together with key_file
+    key_file: ""            # the private key of the client certificate
+    ca_file: ""             # the certificate of the authority that signed etcd's certificate
+    user: ""                # the user in etcd; set it together with password
+    password: ""            # to keep it out of this file, set ALSBOT_STORE__ETCD__PASSWORD
+    # If the active replica doesn't contact etcd for this long, another replica takes over. Default:
+    # 10s.
     lease: 10s
-  # Where engine etcd keeps the output of commands. "" is etcd itself, with at most
-  # 64 MiB for each step. A directory that all replicas share, or S3, keeps all of it.
+  # Used only with `engine: etcd`: where alsbot keeps the output of commands.
   output:
-    url: ""                 # e.g. /mnt/nas/alsbot, or s3://bucket/alsbot with s3 below
-  # How long alsbot keeps runs and their output. It keeps the audit log forever.
+    # A directory that all replicas share, such as /mnt/nas/alsbot, or s3://bucket/alsbot. Both keep
+    # the whole output. Default: "", which keeps up to 64 MiB for each step in etcd.
+    url: ""
+  # How long alsbot keeps runs and their output. The audit log is kept forever. Default: 2160h,
+  # which is 90 days.
   keep_runs: 2160h
 
-# The object storage for places such as s3://bucket/als in backup.fetch.
+# The object storage for s3:// locations in backup.fetch and store.output.url. See docs/backups.md.
 s3:
-  # https://host:port of S3-compatible storage; "" is Amazon S3.
+  # The https://host:port of an S3-compatible storage. Default: "", which is Amazon S3.
   endpoint: ""
-  # "" asks the endpoint.
+  # The bucket's region. Default: "", which makes alsbot ask the endpoint.
   region: ""
-  # Set both or neither, and ALSBOT_S3__ACCESS_KEY and ALSBOT_S3__SECRET_KEY rather
-  # than these. Without them, alsbot uses AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY,
-  # or else the host's instance role.
+  # The credentials. Set both keys or neither. To keep them out of this file, set
+  # ALSBOT_S3__ACCESS_KEY and ALSBOT_S3__SECRET_KEY. By default, alsbot uses AWS_ACCESS_KEY_ID and
+  # AWS_SECRET_ACCESS_KEY, or else the host's instance role.
   access_key: ""
   secret_key: ""
-  # true puts the bucket into the path of a URL, not into the host name. Many
-  # self-hosted servers need it.
+  # true puts the bucket's name into the path of each URL, instead of the host name. Many
+  # self-hosted servers need this. Default: false.
   path_style: false
 
-# Who can do what: user IDs (U…, W…), user group IDs (S…), or "*" for every full
-# member of your workspace. Guests, bots and people from other organizations never
-# count. Default: no one.
+# Who can do what. Each list takes Slack user IDs (U…, W…), user group IDs (S…), or "*" for every
+# full member of your workspace. Guests, bots and people from other organizations never get access.
+# Default: nobody has access. See docs/slack.md.
 access:
-  viewer: ["*"]             # reads
-  operator: [S0OPS, U123]   # requests anything, and reads
-  approver: [S0LEADS]       # approves, and reads
+  viewer: ["*"]             # can run commands that only read
+  operator: [S0OPS, U123]   # can read, and request changes
+  approver: [S0LEADS]       # can read, and approve or reject requests
 
-# The general rules of approval. A cluster can override each key.
+# The rules of approval for all clusters. A cluster can override each key. See docs/daily-use.md.
 approval:
-  # Effects that need a second person: any of change, restart, destroy.
+  # Every command has an effect: read, change, restart or destroy. Commands with an effect in this
+  # list need approval. The list takes change, restart and destroy. Default: [restart, destroy].
   effects: [restart, destroy]
-  # How long a request stays open.
+  # A request expires if it is not approved within this time. Default: 1h.
   expires_after: 1h
-  # How many people must approve.
+  # How many people must approve a request. Default: 1.
   quorum: 1
-  # Whether the requester may be one of them.
+  # true lets an approver approve their own request. Default: false.
   self: false
-  # Whether a request needs --reason "…".
+  # With true, a request for approval must have a reason: --reason "…". Default: false.
   reason: false
-  # Effects that an operator may start alone with --break-glass and a reason, such as [restart].
+  # For emergencies. An operator may start commands with these effects without approval, by adding
+  # --break-glass and a reason. Example: [restart]. Default: none. See docs/planning.md.
   break_glass: []
 
-# What all clusters share: any key of a cluster except name, formerly, core, hosts,
-# addresses, nodes and os.never_reboot. A cluster's own key wins: maps merge, lists
-# replace. Plain hosts don't inherit kato, generation and scratch. For example:
+# Settings that every cluster inherits. Any key of a cluster is allowed, except name, formerly,
+# core, hosts, addresses, nodes and os.never_reboot. A cluster's own value wins: maps are merged,
+# and lists are replaced. Plain hosts don't inherit kato, generation and scratch.
+# Default: none. See docs/several-clusters.md. Example:
 #   defaults:
 #     user: helion
 #     known_hosts: /etc/alsbot/known_hosts
 #     backup: {keep: {daily: 14}}
 defaults: {}
 
-# Names for several clusters, typed as @production. A change goes through them in
-# this order. @all is built in. As a variable: ALSBOT_GROUPS__PRODUCTION=prod-eu,prod-us
+# Groups of clusters. People type a group like a cluster: @production. A change on a group goes
+# through its clusters in the listed order. The group @all always exists. As a variable, write
+# ALSBOT_GROUPS__PRODUCTION=prod-eu,prod-us. Default: none. See docs/several-clusters.md.
 groups: {}                  # e.g. {production: [prod-eu, prod-us]}
 
+# The clusters that alsbot operates. See docs/cluster.md for ALS, and docs/hosts.md for plain hosts.
 clusters:
-  # Lower-case letters, digits, dots, - and _. Typed as @prod.
+  # The cluster's name, which people type as @prod. Use lower-case letters, digits, dots, - and _.
+  # Required.
   - name: prod
-    # The name that the cluster had in this file before. Its runs, queue, schedules and
-    # backups then come along, also if another cluster takes that name. Default: none.
+    # When you rename a cluster, put its previous name here. The cluster then keeps its runs, queue,
+    # schedules and backups, even if another cluster takes the previous name. Default: none. See
+    # docs/operating.md.
     formerly: ""            # e.g. production
-    # als, or hosts for plain Debian or Ubuntu machines: see docs/hosts.md.
+    # als: an ALS or Stackato cluster. hosts: plain Debian or Ubuntu machines. Default: als.
     kind: als
-    # With `kind: hosts`, this list replaces core, kato, generation, addresses, nodes
-    # and scratch. alsbot works on the hosts in this order. Roles are your own words,
-    # by which procedures choose hosts:
+    # The machines of a cluster with `kind: hosts`. Such a cluster has no keys core, kato,
+    # generation, addresses, nodes and scratch. alsbot works on the hosts in the listed order. Roles
+    # are labels that you choose, and procedures use them to select hosts. Example:
     #   hosts:
     #     - {name: web1, address: "10.0.1.11:22", roles: [web]}
     #     - {name: web2, address: "10.0.1.12:22", roles: [web]}
     hosts: []
-    # The core node: host and port of its SSH server.
+    # The SSH address of the core, as host:port. The core is the node that controls an ALS cluster.
+    # Required for ALS.
     core: 10.0.0.10:22
-    # The login user and its key. `alsbot trust prod` shows the nodes' host
-    # keys and adds them to known_hosts; alsbot refuses an unknown key.
-    # A certificate beside the key, id_ecdsa-cert.pub, is offered too. The agent in
-    # SSH_AUTH_SOCK signs if identity_file isn't set, has a passphrase or is a public key.
+    # The user that alsbot logs in as. Required.
     user: helion
+    # The user's private SSH key. If a certificate such as id_ecdsa-cert.pub is beside the key,
+    # alsbot offers the certificate too. alsbot uses the SSH agent at SSH_AUTH_SOCK if this file has
+    # a passphrase or is a public key. Default: none, which also uses the agent. See docs/ssh.md.
     identity_file: /etc/alsbot/id_ecdsa
+    # The file with the nodes' host keys. alsbot refuses a node whose key isn't in this file.
+    # `alsbot trust prod` shows the keys, and adds them if you give --yes. Required.
     known_hosts: /etc/alsbot/known_hosts
-    # Run commands as another user: user root and run_as helion give
-    # `su - helion -c …`, as the ALS handbook does for scheduled exports.
+    # Runs commands as another user than the login user. With `user: root` and `run_as: helion`,
+    # alsbot runs `su - helion -c …`, as the ALS handbook does for scheduled exports. Default: the
+    # login user.
     run_as: ""
-    # kato on the nodes: a command that the login shell finds, or an absolute path.
+    # How to call kato, the administration tool of ALS, on the nodes. Write a command that the login
+    # shell finds, or an absolute path. Default: kato.
     kato: kato
-    # als10, als11, als13, or auto to detect it.
+    # The version of ALS: als10, als11 or als13. Default: auto, which detects the version.
     generation: auto
-    # A bastion to connect through, as user@host:port, or a list of them, the nearest
-    # to alsbot first. Each gets the cluster's key unless it has its own:
+    # A bastion (SSH jump host) to connect through, as user@host:port. For several bastions, write a
+    # list that begins with the one nearest to alsbot. A bastion without an identity_file uses the
+    # cluster's key. Default: none. See docs/ssh.md. Example:
     #   via:
     #     - ops@gate.example.com:22
     #     - {host: ops@10.0.0.2:22, identity_file: /etc/alsbot/id_inner}
     via: ""
-    # true also offers algorithms that are no longer safe. OpenSSH 5.9 doesn't
-    # need them.
+    # true also allows old SSH algorithms that are no longer safe. OpenSSH 5.9 works without them.
+    # Default: false.
     legacy_ssh: false
-    # For a node that alsbot can't reach by the IP that kato names, or on the
-    # core's port: that IP, and the host:port to dial instead. If `core` has no IP that
-    # kato knows, add the core's too: alsbot then knows which node it is.
+    # By default, alsbot connects to each node at the IP that kato reports, on the core's SSH port.
+    # If a node needs another address, map its IP to a host:port here. If `core` isn't written with
+    # the IP that kato reports, add the core too, so that alsbot can identify it.
     addresses: {}           # e.g. {10.0.0.11: "203.0.113.7:2211"}
-    # The nodes that the core may name: IP addresses, networks such as 10.0.0.0/24,
-    # host names. alsbot refuses any other node. Default: any node that is not
-    # another cluster's, by its core, nodes or addresses.
+    # The nodes that alsbot may connect to, as IP addresses, networks or host names. If the core
+    # reports any other node, alsbot refuses that node. Default: any node that doesn't appear in
+    # another cluster's core, nodes or addresses.
     nodes: []               # e.g. [10.0.0.10, 10.0.0.11, 10.0.1.0/28]
-    # The directory for alsbot's commands on every node: relative to the login
-    # user's home, or absolute.
+    # The directory on each node where alsbot keeps the state and output of its commands. A relative
+    # path starts in the login user's home directory. Default: .alsbot/runs.
     runs_dir: .alsbot/runs
-    # Lists that replace those under `access` on this cluster.
+    # Who can do what on this cluster. Each list here replaces the same list in the top-level
+    # `access`. Default: the top-level lists.
     access: {}              # e.g. {operator: [U123]}
-    # Keys that replace those under `approval` on this cluster. A key without a value
-    # inherits. Clusters that share a core or a host get the strictest of their rules.
+    # The rules of approval on this cluster. A key without a value comes from the top-level
+    # `approval`. If two clusters share a core or a host, the stricter rules apply to both. See
+    # docs/several-clusters.md.
     approval:
       effects:              # e.g. [] for no approvals
       expires_after:
@@ -192,268 +225,315 @@ clusters:
       self:
       reason:               # e.g. true
       break_glass:
-    # The channel of this cluster: alsbot posts its reports there, and commands
-    # typed there apply to this cluster. An ID, not a name. Default: none.
+    # The ID of the cluster's Slack channel, not its name. alsbot posts the cluster's reports there.
+    # Commands that people type there apply to this cluster. Default: none.
     channel: C0PROD
-    # The channel for approval requests. Default: channel.
+    # The ID of the channel for approval requests. Default: the cluster's channel.
     approvals: C0APPROVE
-    # When approved restarts may start: days (a list or a range; none means every
-    # day), hours, time zone (none means `zone`). Default: any time.
+    # Maintenance windows: the times at which approved restarts may start. A window has days (a list
+    # or a range), hours and a time zone. Without days, it applies every day. Without a time zone,
+    # it uses `zone`. Default: any time. See docs/planning.md.
     windows: []             # e.g. ["Sat 02:00-05:00 Europe/Berlin", "Mon-Fri 22:00-02:00"]
-    # Your time zone: of times that people read and type, and of windows and
-    # schedules that name none. Default: UTC.
+    # The time zone of the times that people read and type. Windows and schedules without their own
+    # time zone use it too. Default: UTC.
     zone: Europe/Berlin
-    # Who sees what a read finds, such as `status`: `private` answers only the
-    # person who asked, with a button to share it; `channel` shows it to everyone.
+    # Who sees the answer to a command that only reads, such as `status`.
+    # private: only the person who asked, who gets a button to share the answer.
+    # channel: everyone in the channel.
+    # Default: private.
     reads: private
-    # true if the cluster holds nothing of value. `backups rehearse` then may wipe
-    # it without approval, even on a schedule. In that case, list its `nodes`.
+    # true marks a cluster for test restores. `backups rehearse` may then WIPE this cluster without
+    # approval, even on a schedule. List the `nodes` of such a cluster. Default: false. See
+    # docs/backups.md.
     scratch: false
-    # What happens around the work on each node, when `os patch`, `os reboot` or a
-    # procedure with `roll: true` takes one node after the other. The steps are written
-    # as in procedures, without `on`. Default: none.
+    # A roll works on one node after the other. `os patch`, `os reboot` and procedures with `roll:
+    # true` are rolls. These keys add your own steps for each node. Write them like the steps of a
+    # procedure, but without `on`. Default: no steps. See docs/os-updates.md.
     roll:
-      # Before the work, e.g. [{name: leave the pool, run: [touch, /var/www/draining]}]
+      # Steps that take the node out of service before the work. Example:
+      #   [{name: leave the pool, run: [touch, /var/www/draining]}]
       drain: []
-      # Checks that only read. On plain hosts, `status` runs them too. E.g.
-      # [{name: it answers, run: [curl, -fs, "http://localhost/health"], patience: 5m}]
+      # Read-only checks that show whether a node is healthy. On plain hosts, `status` runs them
+      # too. Example:
+      #   [{name: it answers, run: [curl, -fs, "http://localhost/health"], patience: 5m}]
       healthy: []
-      # When the node is healthy again, e.g. [{name: join the pool, run: [rm, -f, /var/www/draining]}]
+      # Steps that put the node back into service when it is healthy again. Example:
+      #   [{name: join the pool, run: [rm, -f, /var/www/draining]}]
       undrain: []
-      # The time between two nodes.
+      # How long alsbot waits before it starts on the next node. Default: 0s.
       pause: 0s
+    # Updates of the operating system. See docs/os-updates.md.
     os:
-      # Packages that `os patch` leaves alone: names, or patterns with * and ?.
+      # Packages that `os patch` doesn't update: names, or patterns with * and ?. Default: none.
       exclude: []           # e.g. ["postgresql*"]
-      # Nodes that alsbot patches and never reboots: names of hosts, or IPs on ALS.
+      # Nodes that alsbot patches but never reboots. Write the names of plain hosts, or the IP
+      # addresses of ALS nodes. Default: none.
       never_reboot: []
+    # Where backups go, and how long they stay. See docs/backups.md.
     backup:
-      # Directory for exports on the node; "" is the login user's home.
+      # The directory on the node for backups. Default: the login user's home directory.
       directory: /mnt/nas
-      # A place for copies, or a list of them: a directory on the alsbot host, or
-      # s3://bucket/prefix. alsbot copies every verified export to each; "" copies
-      # none. A directory must exist and belong to alsbot's user.
+      # Where alsbot copies every verified backup: a directory on the alsbot host,
+      # s3://bucket/prefix, or a list of these. A directory must exist and belong to alsbot's user.
+      # Default: no copies.
       fetch: ""
-      # Public keys: alsbot encrypts copies with age before it writes them, and only
-      # someone with one of the private keys can read them. `age-keygen` makes a key.
-      # Default: not encrypted.
+      # Public keys for the encryption tool age; `age-keygen` makes a key pair. alsbot encrypts each
+      # copy with these keys. Reading a copy then takes one of the private keys. Default: copies
+      # aren't encrypted.
       age_recipients: []      # e.g. [age1…]
-      # The key with which alsbot reads encrypted copies. Without it alsbot can still
-      # make them. Set ALSBOT_CLUSTERS__0__BACKUP__AGE_IDENTITY rather than this.
+      # The private key that lets alsbot read encrypted copies. Writing copies doesn't need it. To
+      # keep it out of this file, set ALSBOT_CLUSTERS__0__BACKUP__AGE_IDENTITY. Default: none.
       age_identity: ""
-      # What retention keeps, on the nodes and in fetch; alsbot applies it after every
-      # verified export. `last: 3` keeps the newest three exports, `daily: 7` the
-      # newest one of each of the last seven days that have one. Days begin at
-      # midnight UTC. Exports of schedules and those that people request count
-      # separately. It always keeps the last verified export, and those that
-      # someone named (export cluster FILE); a name in a schedule's command
-      # doesn't count. If all are 0 and within is "", it removes none.
+      # Retention: which backups stay on the nodes and in the locations of `fetch`. alsbot removes
+      # the others after every verified backup. A backup stays if at least one key keeps it. Days
+      # begin at midnight UTC. Scheduled backups and each person's backups are counted separately.
+      # The last verified backup always stays. So does an archive whose name a person chose with
+      # `export cluster FILE`, but not one whose name is in a schedule.
+      # To keep everything, set all numbers to 0 and within to "". The values below are the
+      # defaults.
       keep:
-        last: 0
-        hourly: 0
-        daily: 7
-        weekly: 4
-        monthly: 12
-        yearly: 0
-        # Keeps every export from this period before the newest one: years, months,
-        # days, hours, such as 1y6m, 30d or 72h. Here, m is months.
+        last: 0             # keeps this many of the newest backups
+        hourly: 0           # keeps the newest backup of each of this many hours
+        daily: 7            # keeps the newest backup of each of this many days
+        weekly: 4           # keeps the newest backup of each of this many weeks
+        monthly: 12         # keeps the newest backup of each of this many months
+        yearly: 0           # keeps the newest backup of each of this many years
+        # Keeps every backup in this period, counted back from the newest verified backup. The units
+        # are y, m (months), d and h, as in 1y6m, 30d or 72h.
         within: ""
-      # alsbot alerts when the last verified export is older than this.
+      # alsbot alerts when the last verified backup is older than this. Default: 26h.
       max_age: 26h
-      # alsbot keeps and copies no archive that is larger than this: nodes say
-      # how large an archive is, and a wrong size must not fill a disk.
+      # alsbot doesn't keep or copy an archive that is larger than this. The limit protects your
+      # disks from a node that reports a wrong size. Default: 1TiB.
       max_size: 1TiB
-      # An archive below this fraction of the usual size is suspect. alsbot also alerts
-      # when a size or a duration is below this fraction of the usual one, or above its
-      # inverse (0.5: half, double). The usual one is the median of the last seven.
+      # How much a backup may differ from the usual one, which is the median of the last seven. With
+      # 0.5, an archive under half the usual size is suspect. alsbot also alerts when the size or
+      # the duration is under half or over double the usual value. Default: 0.5.
       band: 0.5
 
-# An edited message notifies no one. So alsbot mentions the requester of a run in
-# its thread when the run ends like this. An entry applies to one channel or, with
-# "*", to every channel without its own entry. Default: this entry.
+# When alsbot mentions the person who requested a run. alsbot shows a result by editing the run's
+# message, and Slack notifies nobody of an edit. A mention in the message's thread does notify the
+# requester. Default: the entry below. See docs/daily-use.md.
 notices:
+  # A channel's ID, or "*" for every channel that has no entry of its own.
   - channel: "*"
-    # Any of succeeded, unconfirmed, failed, cancelled, lost, rejected, expired, void.
+    # Mention the requester when the run ends in one of these states. The choices are succeeded,
+    # unconfirmed, failed, cancelled, lost, rejected, expired and void. docs/concepts.md explains
+    # them.
     mention: [rejected, expired, void, failed, lost, unconfirmed]
-    # Also when a run ends later than this after the request; 0s means never.
+    # Also mention the requester when the run ends more than this long after the request. 0s turns
+    # this off.
     after: 1m
-    # Clusters whose outages are announced in this channel, for the owners of their apps.
-    # An entry that sets only this doesn't change who is mentioned in its channel.
+    # Clusters whose outages alsbot announces in this channel, for the owners of their apps. An
+    # entry with only `channel` and `owners_of` doesn't change who is mentioned.
     owners_of: []
 
-# Days on which no change starts, in each cluster's zone. Default: none.
+# A freeze is a period in which no change starts. Its days follow each cluster's time zone. Default:
+# none. See docs/planning.md.
 freezes:
-  # The first and the last day: 2026-12-20, 20 Dec 2026, 20.12.2026, or any other
-  # form that has one reading. 03/01/2027 has two, and alsbot refuses it. Without
-  # a year (20 Dec, or month first as in 12-20), the freeze applies every year.
+  # `from` is the first day, and `to` is the last day. Write a date that has only one meaning, such
+  # as 2026-12-20, 20 Dec 2026 or 20.12.2026. alsbot refuses 03/01/2027, which could be in March or
+  # January. Without a year (20 Dec, or 12-20 with the month first), the freeze repeats every year.
   - from: 2025-12-24
     to: 2026-01-01
+    # Why changes are frozen. Required.
     reason: holidays
-    # Default: all.
+    # The frozen clusters. Default: all.
     clusters: [prod]
+    # true lets backups run during the freeze. Default: false.
     allow_backups: false
 
-# alsbot checks each cluster with one `status`, and tells the cluster's channel when
-# it is unreachable or roles are down at two checks in a row, and when that is over.
+# Automatic checks. alsbot runs `status` on each cluster at an interval. If two checks in a row find
+# the cluster unreachable or roles down, alsbot posts an alert in the cluster's channel. It posts
+# again when the cluster has recovered. See docs/daily-use.md.
 watch:
-  # The time between two checks; 0 turns them off.
+  # The time between two checks. 0 turns the checks off. Default: 5m.
   every: 5m
 
-# Notices outside Slack: see docs/notices.md. Default: no one.
+# Notifications outside Slack, by webhook or mail. Default: none. See docs/notices.md.
 notify:
+  # A name of your choice for this target.
   - name: oncall
-    # A webhook (https://…), which gets {"text": "…"}, or mail. Set
-    # ALSBOT_NOTIFY__0__URL, or use file:, rather than this. For a mail relay with its
-    # own certificate, add &ca=/path/to/ca.pem or &verify=no.
+    # A webhook (https://…), which receives {"text": "…"}, or a mail server as in this example. For
+    # a mail server with its own certificate, add &ca=/path/to/ca.pem or &verify=no. To keep the URL
+    # out of this file, set ALSBOT_NOTIFY__0__URL or write file:PATH.
     url: smtps://alsbot:PASSWORD@mail.example.com/?from=alsbot@example.com&to=oncall@example.com
-    # Runs that end like this; missed: a schedule missed its time; overdue: the last backup
-    # is older than backup.max_age; slack_away: no contact with Slack for 5 minutes.
-    # Default: [failed, lost, unconfirmed, missed, overdue, slack_away]. With [], the
-    # target gets no messages. The alerts of `watch`, unreachable and roles_down, go
-    # only to targets that list them.
+    # The events that this target receives. With [], it receives nothing.
+    #   failed, lost, unconfirmed   a run ended in this state
+    #   missed                      a schedule missed its time
+    #   overdue                     the last backup is older than backup.max_age
+    #   slack_away                  alsbot has had no contact with Slack for 5 minutes
+    #   unreachable, roles_down     an automatic check (`watch`) raised this alert
+    # Default: [failed, lost, unconfirmed, missed, overdue, slack_away].
     on: []
-    # Default: all clusters.
+    # The clusters whose events this target receives. Default: all.
     clusters: []            # e.g. [prod]
 
+# alsbot's own log. It goes to stderr, with one line for each entry.
 log:
-  # text or json, one line for each entry, on stderr.
+  # text or json. Default: text.
   format: text
-  # debug, info, warn or error.
+  # debug, info, warn or error. Default: info.
   level: info
 
-# Agents that alsbot can install on the nodes to monitor them.
+# Monitoring agents that alsbot can install on the nodes. See docs/commands.md.
 monitoring:
-  # `monitor newrelic install` installs New Relic's agent on every node. The
-  # vendor has retired it: these are the steps that the ALS handbook refers to.
-  # You can replace them with your own mirror or another agent.
+  # Settings for `monitor newrelic install`, which installs New Relic's agent on every node. The
+  # values below are the defaults, and follow the ALS handbook. New Relic has retired this agent, so
+  # you may need to use your own mirror or another agent.
   newrelic:
-    # 40 letters and digits. Set ALSBOT_MONITORING__NEWRELIC__LICENSE_KEY rather
-    # than this. alsbot sends it to the nodes on a command's stdin: it is in no
-    # argument, output or record.
+    # The license key: 40 letters and digits. To keep it out of this file, set
+    # ALSBOT_MONITORING__NEWRELIC__LICENSE_KEY. alsbot sends the key to the nodes on stdin, so it
+    # appears in no argument, output or record.
     license_key: ""
+    # The name of the agent's package.
     package: newrelic-sysmond
-    # A line for /etc/apt/sources.list.d/newrelic.list; "" leaves the file alone.
+    # The line that alsbot writes to /etc/apt/sources.list.d/newrelic.list. With "", alsbot doesn't
+    # touch that file.
     source: deb http://apt.newrelic.com/debian/ newrelic non-free
-    # alsbot runs these as root, in this order, without a shell: words with one
-    # space between them. {package} stands for the package's name.
+    # The commands that install the agent. alsbot runs them in order, as root and without a shell.
+    # Separate the words with single spaces. {package} stands for the package's name.
     install:
       - wget --quiet --output-document=/etc/apt/newrelic.gpg https://download.newrelic.com/548C16BF.gpg
       - apt-key add /etc/apt/newrelic.gpg
       - apt-get update
       - env DEBIAN_FRONTEND=noninteractive apt-get install --yes {package}
-    # alsbot writes the line license_key=… here, and sets mode 0640 with the
-    # file's own group, or 0600.
+    # The agent's config file, into which alsbot writes the line license_key=…. The file gets mode
+    # 0640 with its own group, or else 0600.
     config_file: /etc/newrelic/nrsysmond.cfg
-    # alsbot runs this as root after it has written the key.
+    # The command that starts the agent. alsbot runs it as root after writing the license key.
     start: /etc/init.d/newrelic-sysmond restart
     # The agent's process name, up to 15 characters.
     process: nrsysmond
 
-# Your own commands, for the work that kato leaves to people. They are checked,
-# approved, run and judged as kato's are: see docs/procedures.md. More can be in
-# the *.yaml files of procedures_dir, one or a list of them in each.
+# A directory with more procedures. Each *.yaml file there has one procedure or a list of
+# procedures. Default: none.
 procedures_dir: ""
+# Procedures are your own commands. alsbot checks, approves, runs and verifies them like its
+# built-in commands. Default: none. docs/procedures.md explains every key.
 procedures:
-  - name: db dump                  # the words to type; no other command's
-    summary: dump the external customers database
-    effect: change                 # read, change, restart or destroy
-    parallel: false                # true runs each step on all its nodes at once; only with the effect read
-    roll: false                    # true runs all steps on one node before the next, with the cluster's roll
-    clusters: []                   # those that have it; none means all on which it can run
-    who: []                        # the operators who may request it, as user or group IDs; none means all
-    # kind: name, role, ip, path, archive, version, seconds, one_of with values,
-    # or backup with files, a pattern for the name of a produced file such as
-    # customers-*.dump. {NAME} stands for the argument (for a backup: the path of
-    # its file), {RUN} for the run's ID and {CLUSTER} for the cluster's name, each
-    # inside one word: no shell reads them.
+  - name: db dump                  # the words that people type; no other command may have them
+    summary: dump the external customers database  # shown in `help`; required
+    effect: change                 # read, change, restart or destroy; required
+    parallel: false                # true runs each step on all its nodes at once; needs the effect read
+    roll: false                    # true finishes all steps on one node before the next node begins
+    clusters: []                   # the clusters that offer it; default: all on which it can run
+    who: []                        # user or group IDs of the operators who may request it; default: all
+    # The arguments that people type after the name. `kind` is name, role, ip, path, archive,
+    # version, seconds, one_of or backup. The kind one_of needs `values`. The kind backup needs
+    # `files`, a pattern for the backup's file name, such as customers-*.dump. `pattern` is a
+    # regular expression that the whole argument must match.
+    # In a command, {NAME} stands for the argument, or for the path of a backup's file. {RUN} stands
+    # for the run's ID, and {CLUSTER} for the cluster's name. A value always stays within one word
+    # of the command, and no shell interprets it. Default: no arguments.
     params:
       - {name: NAME, kind: one_of, values: [customers, orders], pattern: "", files: "", help: the database}
-    # They only read, before anyone is asked for approval. expect has the exit
-    # status, and a regular expression for the output: ^ and $ match at each line.
+    # Read-only commands that run before alsbot asks for approval. Default: none.
     checks:
       - name: is the database up
-        on: core                   # core, all, role:NAME, an IP, a host's name, or {PARAM} of kind ip
+        # Where the command runs: core, all, role:NAME, an IP, a host's name, or a {PARAM} of kind
+        # ip. Default: core, or all with `roll: true`. Plain hosts have no core.
+        on: core
+        # The command and its arguments. No shell interprets them.
         run: [pg_isready, -h, db1]
+        # The required exit status, and a regular expression that the output must match. ^ and $
+        # match at each line. Default: status 0 and any output.
         expect: {exit: 0, match: accepting}
-        limit: 1m
-        level: stop                # stop, or warn
+        limit: 1m                  # the time limit; default: 2m
+        level: stop                # if the check fails: stop (the default), or warn the approver
+        # If the check fails, alsbot shows `why` as the reason and `mend` as the fix.
         why: the database must accept connections
         mend: start it on db1
+    # The commands that do the work, in order. At least one step is required.
     steps:
       - name: write the dump
         on: role:filesystem
-        # The password is in ~/.pgpass on that node. Only the owner may read the dump.
+        # pg_dump reads the password from ~/.pgpass on the node. umask 077 keeps the dump private.
         run: [sh, -c, 'umask 077; exec pg_dump "$@"', pg_dump, -w, -h, db1, -Fc, -f, "/mnt/nas/{NAME}-{RUN}.dump", "{NAME}"]
-        limit: 1h                  # default 12h
-        always: false              # run it even after a failure, to clean up
-        tolerate: false            # go on if it fails
-        secret: ""                 # the one line of its stdin; file:PATH as for every secret
-        produces: "/mnt/nas/{NAME}-{RUN}.dump"   # a file that it makes, which then counts as a backup
-        expect: {exit: 0, match: ""}   # how it has to end, as for a check
-        patience: 0s               # how long to wait for that
-        reboots: false             # true if it reboots its node; needs the effect restart
-    # They only read, and prove that it has worked.
+        limit: 1h                  # the time limit; default: 12h
+        always: false              # true runs the step even after a failed step, to clean up
+        tolerate: false            # true continues the procedure if this step fails
+        secret: ""                 # one line for the command's stdin, or file:PATH; default: none
+        # A file that the step writes, and that alsbot then treats as a backup. Default: none.
+        produces: "/mnt/nas/{NAME}-{RUN}.dump"
+        expect: {exit: 0, match: ""}   # the required result, as for a check
+        patience: 0s               # how long alsbot repeats the step until it ends as expected
+        reboots: false             # true if the step reboots its node; needs the effect restart or destroy
+    # Read-only commands that prove that the steps have worked. Without them, a procedure that
+    # changes something ends as not confirmed. Default: none.
     verify:
       - name: read the whole dump
         on: role:filesystem
         run: [pg_restore, -f, /dev/null, "/mnt/nas/{NAME}-{RUN}.dump"]
         expect: {exit: 0, match: ""}
-        limit: 1h                  # default 2m
-        patience: 0s               # how long to repeat it until it is as expected
+        limit: 1h                  # the time limit; default: 2m
+        patience: 0s               # how long alsbot repeats the command until it ends as expected
 
-# Steps before and after a command. Approvers see them as part of its plan.
-# These examples would run: remove the ones that you don't need.
+# Hooks are your own steps before and after another command. Approvers see them in that command's
+# plan. The example below is active, so remove it if you don't need it. Default: none. See
+# docs/procedures.md.
 hooks:
-  - around: export cluster
-    clusters: []                   # those on which it runs; none means all that have the command
+  - around: export cluster         # the command, without arguments
+    clusters: []                   # where the hook applies; default: all clusters that have the command
+    # Steps that run before the command. Write them like the steps of a procedure.
     before:
       - name: dump the customers
         on: role:filesystem
-        # A hook has no verify, so the step itself reads the whole dump.
+        # A hook has no `verify`, so this step also reads the whole dump to check it.
         run: [sh, -c, 'umask 077; pg_dump -w -h db1 -Fc -f "$1" customers && pg_restore -f /dev/null "$1"', dump-customers, "/mnt/nas/customers-{RUN}.dump"]
         limit: 1h
         always: false
         tolerate: false
         secret: ""
         produces: "/mnt/nas/customers-{RUN}.dump"
-    # They run in any case.
+    # Steps that run after the command, even if the command has failed.
     after:
       - {name: say so, on: core, run: [logger, "alsbot exported {CLUSTER}"], limit: 1m, always: false, tolerate: false, secret: "", produces: ""}
-    on_failure: stop               # stop: the command fails too; warn: alsbot only reports it
+    # What a failed step of the hook does.
+    # stop: the run fails. If the step is in `before`, the command doesn't start.
+    # warn: alsbot only reports the failure.
+    # Default: stop.
+    on_failure: stop
 
-# A schedule types a command at a set time, as a person would. Default: none.
+# A schedule runs a command at set times, without approval. Default: none. See docs/planning.md.
 schedules:
+  # This schedule posts the daily report. Without `cluster`, the report covers all clusters.
   - name: morning
-    # The daily report. It covers all clusters unless there is a `cluster`.
     cron: "0 8 * * *"
-    # Default: the cluster's zone; without a cluster, UTC.
+    # The time zone of `cron`. Default: the cluster's zone, or UTC if there is no cluster.
     timezone: Europe/Berlin
     command: daily
-    # The channel for this schedule's reports. Default: the cluster's; without a
-    # cluster it is required.
+    # The ID of the channel for this schedule's reports. Default: the cluster's channel. Required if
+    # the schedule has no cluster.
     channel: C0OPS
     catch_up: 12h
+  # The name that people use in commands such as `schedule pause NAME`. Required.
   - name: nightly-backup
-    # A cluster, a group, or all. Each cluster of a group gets its own run.
+    # A cluster, a group, or all. Each cluster of a group gets its own run. Required, except for the
+    # daily report.
     cluster: prod
-    # Five fields as in crontab(5), or six with seconds in front.
+    # When the command runs: five fields as in crontab(5), or six fields with seconds first.
     cron: "0 3 * * *"
-    # As you would type it in Slack. alsbot refuses commands that can destroy
-    # data, except `backups rehearse` on a scratch cluster.
+    # The command as you would type it in Slack, without /als. alsbot refuses commands that can
+    # destroy data, except `backups rehearse` on a scratch cluster.
     command: export cluster
-    # How late alsbot still runs a missed time, once; 0s means never. A backup also
-    # waits this long for an unreachable cluster, and at least 10 minutes.
+    # If alsbot misses a scheduled time, it still runs the command once, up to this much later. A
+    # backup also waits this long for an unreachable cluster, and at least 10 minutes. Default: 0s,
+    # which doesn't make up for missed times.
     catch_up: 6h
-    # Where successful runs are reported: `channel` posts a message for each, `daily`
-    # leaves it to the daily report, `both` does both, `changes` posts only when
-    # the answer differs from the last one posted. Failures and missed times are
-    # always posted at once.
+    # Where successful runs are reported. Failures and missed times are always posted at once.
+    # channel: a message for each run.
+    # daily: only in the daily report.
+    # both: a message, and the daily report.
+    # changes: a message only if the result differs from the last one that was posted.
+    # Default: channel.
     report: channel
-    # The URL of a check at healthchecks.io or a similar monitor, which alerts when
-    # no run succeeds in time. alsbot calls URL/start, then URL or URL/fail. https
-    # only. Default: none.
+    # The https URL of a check at healthchecks.io or a similar monitor. The monitor alerts you when
+    # no run succeeds in time. alsbot calls URL/start when a run starts, then URL after a success or
+    # URL/fail after a failure. Default: none. See docs/notices.md.
     ping: ""                # e.g. https://hc-ping.com/UUID
-    # true if the monitor is in your own network, or behind a proxy that is.
+    # true allows a monitor in your own network, or behind a proxy in your own network. Default:
+    # false.
     ping_private: false
   - name: patch-check
     cluster: prod

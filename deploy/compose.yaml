@@ -1,8 +1,11 @@
-# One alsbot: podman compose -f deploy/compose.yaml up -d
-# Put config.yaml, id_ecdsa and the files of secrets into /etc/alsbot, owned by
-# user 10001. In the config write `bot_token: file:bot_token` and
-# `known_hosts: /var/lib/alsbot/known_hosts`. To add host keys to that:
-#   podman compose -f deploy/compose.yaml exec alsbot alsbot trust prod --yes
+# Runs one alsbot in a container. See docs/install.md.
+# 1. Put config.yaml, the SSH key id_ecdsa and the files with secrets into /etc/alsbot.
+#    They must belong to user 10001.
+# 2. In the config, write `bot_token: file:bot_token` and
+#    `known_hosts: /var/lib/alsbot/known_hosts`.
+# 3. Start alsbot, and add the nodes' host keys to known_hosts:
+#      podman compose -f deploy/compose.yaml up -d
+#      podman compose -f deploy/compose.yaml exec alsbot alsbot trust prod --yes
 services:
   alsbot:
     build: {context: .., dockerfile: deploy/Containerfile}
@@ -19,7 +22,8 @@ services:
     volumes:
       - /etc/alsbot:/etc/alsbot:ro
       - state:/var/lib/alsbot
-      # Not a tmpfs, whose owner podman can't set. A volume gets that of the image's directory.
+      # This is a volume because podman can't set the owner of a tmpfs. A volume gets the owner of
+      # the directory in the image.
       - run:/run/alsbot
 volumes:
   state: {}

@@ -1,6 +1,7 @@
-# Three replicas on etcd, of which one serves: no gap at a rollout, and another node of
-# Kubernetes takes over if one dies. Make known_hosts with `alsbot trust` on any machine.
-# Fill in the ConfigMap and the image, then:
+# Runs three replicas of alsbot on Kubernetes, with their store in etcd. See docs/replicas.md.
+# One replica is active. Another replica takes over during a rollout, or if a Kubernetes node fails.
+# First create the file known_hosts with `alsbot trust`, on any machine.
+# Fill in the ConfigMap and the image, then run:
 #   kubectl create secret generic alsbot --from-file=app_token --from-file=bot_token --from-file=id_ecdsa --from-file=known_hosts --from-file=etcd_password
 #   kubectl apply -f deploy/kubernetes-etcd.yaml
 #   kubectl exec deploy/alsbot -- alsbot check --connect
@@ -13,8 +14,9 @@ data:
     slack: {app_token: file:app_token, bot_token: file:bot_token}
     store:
       engine: etcd
-      etcd: {endpoints: ["https://etcd:2379"], user: alsbot, password: file:etcd_password} # ca_file, unless its certificate is from a public authority
-    admin: {listen: "0.0.0.0:9464"} # for the probes and Prometheus; it reveals nothing about runs
+      # Add ca_file, unless a public authority has signed etcd's certificate.
+      etcd: {endpoints: ["https://etcd:2379"], user: alsbot, password: file:etcd_password}
+    admin: {listen: "0.0.0.0:9464"} # for the probes and Prometheus; this port shows no details of runs
     access: {viewer: ["*"], operator: [S0OPS], approver: [S0LEADS]}
     clusters:
       - name: prod
@@ -36,18 +38,19 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {name: alsbot}
 spec:
-  replicas: 3 # one serves, the others stand by
+  replicas: 3 # one replica is active, and the others stand by
   selector: {matchLabels: {app: alsbot}}
   template:
     metadata: {labels: {app: alsbot}}
     spec:
       topologySpreadConstraints: [{maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: alsbot}}}]
       automountServiceAccountToken: false
-      enableServiceLinks: false # they would set variables that begin with ALSBOT_
+      enableServiceLinks: false # service links would set ALSBOT_… variables, which alsbot reads as config
       terminationGracePeriodSeconds: 15
       securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
       initContainers:
-        # A mounted secret can be read by its group; alsbot refuses such a key.
+        # alsbot refuses an SSH key that its group can read, as is the case for a mounted secret.
+        # This container makes a private copy of the key.
         - name: key
           image: docker.io/library/busybox:1.37
           command: [install, -m, "600", /run/secrets/alsbot/id_ecdsa, /run/alsbot/id_ecdsa]
@@ -60,7 +63,7 @@ spec:
           image: registry.example.com/alsbot # built from deploy/Containerfile
           env: [{name: CREDENTIALS_DIRECTORY, value: /run/secrets/alsbot}]
           ports: [{name: metrics, containerPort: 9464}]
-          startupProbe: {httpGet: {path: /healthz, port: metrics}, periodSeconds: 5, failureThreshold: 720} # the start checks the store
+          startupProbe: {httpGet: {path: /healthz, port: metrics}, periodSeconds: 5, failureThreshold: 720} # alsbot checks its whole store when it starts
           livenessProbe: {httpGet: {path: /healthz, port: metrics}, periodSeconds: 30, timeoutSeconds: 10}
           readinessProbe: {httpGet: {path: "/readyz?standby=ok", port: metrics}, timeoutSeconds: 5}
           resources: {requests: {cpu: 50m, memory: 128Mi}, limits: {memory: 512Mi}}
@@ -74,4 +77,4 @@ spec:
         - {name: config, configMap: {name: alsbot}}
         - {name: secrets, secret: {secretName: alsbot}}
         - {name: run, emptyDir: {medium: Memory, sizeLimit: 16Mi}}
-        - {name: state, emptyDir: {sizeLimit: 10Gi}} # a copy for reading; etcd has the records
+        - {name: state, emptyDir: {sizeLimit: 10Gi}} # only a local copy for reading; the store itself is in etcd

@@ -1,7 +1,9 @@
-# One alsbot on Kubernetes. Fill in the ConfigMap and the image, then:
+# Runs one alsbot on Kubernetes. See docs/install.md. Fill in the ConfigMap and the image, then run:
 #   kubectl create secret generic alsbot --from-file=app_token --from-file=bot_token --from-file=id_ecdsa
 #   kubectl apply -f deploy/kubernetes.yaml
-#   kubectl exec alsbot-0 -- alsbot trust prod          # compare, then the same with --yes, both twice
+#   kubectl exec alsbot-0 -- alsbot trust prod          # shows host keys: compare them with the nodes' own
+#   kubectl exec alsbot-0 -- alsbot trust prod --yes    # accepts the keys
+# Run the last two commands a second time, because alsbot finds the other nodes through the core. Then run:
 #   kubectl exec alsbot-0 -- alsbot check --connect
 apiVersion: v1
 kind: ConfigMap
@@ -9,7 +11,7 @@ metadata: {name: alsbot}
 data:
   config.yaml: |
     slack: {app_token: file:app_token, bot_token: file:bot_token}
-    admin: {listen: "0.0.0.0:9464"} # for the probes and Prometheus; it reveals nothing about runs
+    admin: {listen: "0.0.0.0:9464"} # for the probes and Prometheus; this port shows no details of runs
     access: {viewer: ["*"], operator: [S0OPS], approver: [S0LEADS]}
     clusters:
       - name: prod
@@ -32,17 +34,18 @@ kind: StatefulSet
 metadata: {name: alsbot}
 spec:
   serviceName: alsbot
-  replicas: 1 # the store belongs to one process
+  replicas: 1 # only one process can use the store; for more, see kubernetes-etcd.yaml
   selector: {matchLabels: {app: alsbot}}
   template:
     metadata: {labels: {app: alsbot}}
     spec:
       automountServiceAccountToken: false
-      enableServiceLinks: false # they would set variables that begin with ALSBOT_
+      enableServiceLinks: false # service links would set ALSBOT_… variables, which alsbot reads as config
       terminationGracePeriodSeconds: 15
       securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
       initContainers:
-        # A mounted secret can be read by its group; alsbot refuses such a key.
+        # alsbot refuses an SSH key that its group can read, as is the case for a mounted secret.
+        # This container makes a private copy of the key.
         - name: key
           image: docker.io/library/busybox:1.37
           command: [install, -m, "600", /run/secrets/alsbot/id_ecdsa, /run/alsbot/id_ecdsa]
@@ -55,7 +58,7 @@ spec:
           image: registry.example.com/alsbot # built from deploy/Containerfile
           env: [{name: CREDENTIALS_DIRECTORY, value: /run/secrets/alsbot}]
           ports: [{name: metrics, containerPort: 9464}]
-          startupProbe: {httpGet: {path: /healthz, port: metrics}, periodSeconds: 5, failureThreshold: 720} # the start checks the store
+          startupProbe: {httpGet: {path: /healthz, port: metrics}, periodSeconds: 5, failureThreshold: 720} # alsbot checks its whole store when it starts
           livenessProbe: {httpGet: {path: /healthz, port: metrics}, periodSeconds: 30, timeoutSeconds: 10}
           readinessProbe: {httpGet: {path: /readyz, port: metrics}, timeoutSeconds: 5}
           resources: {requests: {cpu: 50m, memory: 128Mi}, limits: {memory: 512Mi}}

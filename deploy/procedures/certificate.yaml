@@ -1,11 +1,14 @@
-# First put the new pair on each router: /etc/ssl/new/tls.key, without a
-# passphrase, and /etc/ssl/new/tls.crt, with its chain after the certificate.
-# The files may belong to root: the procedure needs sudo without a password.
+# Replaces the TLS certificate and key on every router of an ALS cluster. See docs/procedures.md.
+#
+# Before you type `certificate rotate`, put two files on each router:
+#   /etc/ssl/new/tls.key   the new key, without a passphrase
+#   /etc/ssl/new/tls.crt   the new certificate, followed by its chain
+# The files may belong to root. The procedure needs sudo without a password.
 #
 # On Stackato, replace helion with stackato in the two paths of the first check.
 #
-# The previous pair stays beside the new one, as FILE.before-RUN. To go back,
-# copy it to /etc/ssl/new and rotate again.
+# The previous certificate and key stay beside the new files, as FILE.before-RUN. To undo the
+# change, copy them to /etc/ssl/new as tls.crt and tls.key, and run the procedure again.
 name: certificate rotate
 summary: replace the routers' TLS certificate
 effect: restart
@@ -54,7 +57,7 @@ checks:
     why: it ends within a month
     mend: order a new one
 steps:
-  # cp onto an existing file keeps its owner and mode, so the router can still read it.
+  # Copying onto an existing file keeps that file's owner and mode, so the router can still read it.
   - name: install the pair
     on: role:router
     run:

@@ -1,9 +1,12 @@
-# The customers' PostgreSQL isn't an ALS service, so `export cluster` leaves it
-# out. db1 has the server; the node with the role filesystem has the NAS.
+# Dumps and restores a PostgreSQL database that runs outside ALS. `export cluster` doesn't include
+# such a database. See docs/procedures.md.
 #
-# That node needs PostgreSQL's client programs, and the password of the database
-# user alsbot, who owns the database. Put this line into ~/.pgpass of the user
-# that runs kato, and give the file mode 0600:
+# In this example, the database server is db1. The commands run on the node with the role
+# filesystem, which has the network storage (NAS) mounted.
+#
+# That node needs PostgreSQL's client programs. It also needs the password of the database user
+# alsbot, who owns the database. Put this line into ~/.pgpass of the user that runs kato, and
+# give the file mode 0600:
 #
 #     db1:5432:customers:alsbot:PASSWORD
 - name: customers dump
@@ -23,7 +26,7 @@
       why: the user alsbot must be able to log in to the database customers
       mend: check that the database exists, and that ~/.pgpass on that node has the password and mode 0600
   steps:
-    # Only the owner may read the dump, and a dump that fails leaves no file.
+    # umask 077 keeps the dump private. If pg_dump fails, the step removes the incomplete file.
     - name: write the dump
       on: role:filesystem
       run:
@@ -40,11 +43,11 @@
       produces: *dump
   verify:
     - {name: list the dump, on: role:filesystem, run: [pg_restore, -l, *dump], expect: {match: TABLE DATA}}
-    # The list is at the beginning of the file, so it says nothing about the rest.
+    # `pg_restore -l` reads only the beginning of the file, so a second command reads all of it.
     - {name: read the whole dump, on: role:filesystem, run: [pg_restore, -f, /dev/null, *dump], limit: 2h}
 
-# If the NAS has lost or damaged the dump, alsbot brings its copy to the node.
-# Tables that the dump doesn't have stay as they are.
+# If the dump on the NAS is missing or damaged, alsbot sends its own copy to the node. This needs
+# backup.fetch in the config. Tables that aren't in the dump stay as they are.
 - name: customers restore
   summary: replace the tables of the external customers database with those of a dump
   effect: destroy

@@ -1,4 +1,8 @@
-# As a roll, the procedure starts only while the other nodes are healthy. It ends when the node has a new boot ID and its roles run.
+# Reboots one DEA, which is an ALS node that runs applications. See docs/procedures.md.
+# The node needs sudo without a password.
+#
+# Because of `roll: true`, the procedure starts only if the other nodes are healthy. It succeeds
+# when the node has rebooted and its roles are running again.
 name: dea reboot
 summary: move the applications off a DEA and reboot it
 effect: restart
