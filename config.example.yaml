@@ -85,8 +85,8 @@ store:
     ca_file: ""             # the certificate of the authority that signed etcd's certificate
     user: ""                # the user in etcd; set it together with password
     password: ""            # to keep it out of this file, set ALSBOT_STORE__ETCD__PASSWORD
-    # If the active replica doesn't contact etcd for this long, another replica takes over. Default:
-    # 10s.
+    # If the active replica doesn't contact etcd for this long, another replica takes over.
+    # Default: 10s.
     lease: 10s
   # Used only with `engine: etcd`: where alsbot keeps the output of commands.
   output:
@@ -158,8 +158,8 @@ clusters:
   # Required.
   - name: prod
     # When you rename a cluster, put its previous name here. The cluster then keeps its runs, queue,
-    # schedules and backups, even if another cluster takes the previous name. Default: none. See
-    # docs/operating.md.
+    # schedules and backups, even if another cluster takes the previous name. Default: none.
+    # See docs/operating.md.
     formerly: ""            # e.g. production
     # als: an ALS or Stackato cluster. hosts: plain Debian or Ubuntu machines. Default: als.
     kind: als
@@ -216,8 +216,8 @@ clusters:
     # `access`. Default: the top-level lists.
     access: {}              # e.g. {operator: [U123]}
     # The rules of approval on this cluster. A key without a value comes from the top-level
-    # `approval`. If two clusters share a core or a host, the stricter rules apply to both. See
-    # docs/several-clusters.md.
+    # `approval`. If two clusters share a core or a host, the stricter rules apply to both.
+    # See docs/several-clusters.md.
     approval:
       effects:              # e.g. [] for no approvals
       expires_after:
@@ -243,8 +243,8 @@ clusters:
     # Default: private.
     reads: private
     # true marks a cluster for test restores. `backups rehearse` may then WIPE this cluster without
-    # approval, even on a schedule. List the `nodes` of such a cluster. Default: false. See
-    # docs/backups.md.
+    # approval, even on a schedule. List the `nodes` of such a cluster. Default: false.
+    # See docs/backups.md.
     scratch: false
     # A roll works on one node after the other. `os patch`, `os reboot` and procedures with `roll:
     # true` are rolls. These keys add your own steps for each node. Write them like the steps of a
@@ -287,17 +287,18 @@ clusters:
       # Retention: which backups stay on the nodes and in the locations of `fetch`. alsbot removes
       # the others after every verified backup. A backup stays if at least one key keeps it. Days
       # begin at midnight UTC. Scheduled backups and each person's backups are counted separately.
+      # Periods without a backup don't count toward the numbers.
       # The last verified backup always stays. So does an archive whose name a person chose with
       # `export cluster FILE`, but not one whose name is in a schedule.
       # To keep everything, set all numbers to 0 and within to "". The values below are the
       # defaults.
       keep:
         last: 0             # keeps this many of the newest backups
-        hourly: 0           # keeps the newest backup of each of this many hours
-        daily: 7            # keeps the newest backup of each of this many days
-        weekly: 4           # keeps the newest backup of each of this many weeks
-        monthly: 12         # keeps the newest backup of each of this many months
-        yearly: 0           # keeps the newest backup of each of this many years
+        hourly: 0           # keeps the newest backup of each hour, for this many hours
+        daily: 7            # keeps the newest backup of each day, for this many days
+        weekly: 4           # keeps the newest backup of each week, for this many weeks
+        monthly: 12         # keeps the newest backup of each month, for this many months
+        yearly: 0           # keeps the newest backup of each year, for this many years
         # Keeps every backup in this period, counted back from the newest verified backup. The units
         # are y, m (months), d and h, as in 1y6m, 30d or 72h.
         within: ""
@@ -328,8 +329,8 @@ notices:
     # entry with only `channel` and `owners_of` doesn't change who is mentioned.
     owners_of: []
 
-# A freeze is a period in which no change starts. Its days follow each cluster's time zone. Default:
-# none. See docs/planning.md.
+# A freeze is a period in which no change starts. Its days follow each cluster's time zone.
+# Default: none. See docs/planning.md.
 freezes:
   # `from` is the first day, and `to` is the last day. Write a date that has only one meaning, such
   # as 2026-12-20, 20 Dec 2026 or 20.12.2026. alsbot refuses 03/01/2027, which could be in March or
@@ -470,8 +471,8 @@ procedures:
         patience: 0s               # how long alsbot repeats the command until it ends as expected
 
 # Hooks are your own steps before and after another command. Approvers see them in that command's
-# plan. The example below is active, so remove it if you don't need it. Default: none. See
-# docs/procedures.md.
+# plan. The example below is active, so remove it if you don't need it. Default: none.
+# See docs/procedures.md.
 hooks:
   - around: export cluster         # the command, without arguments
     clusters: []                   # where the hook applies; default: all clusters that have the command
@@ -532,8 +533,8 @@ schedules:
     # no run succeeds in time. alsbot calls URL/start when a run starts, then URL after a success or
     # URL/fail after a failure. Default: none. See docs/notices.md.
     ping: ""                # e.g. https://hc-ping.com/UUID
-    # true allows a monitor in your own network, or behind a proxy in your own network. Default:
-    # false.
+    # true allows a monitor in your own network, or behind a proxy in your own network.
+    # Default: false.
     ping_private: false
   - name: patch-check
     cluster: prod
