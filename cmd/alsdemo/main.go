@@ -11,7 +11,6 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
@@ -101,6 +100,15 @@ notices: [{channel: ` + scene.Elsewhere + `, owners_of: [prod]}]
 
 // demo runs the scene, of which the flags have chosen the address and the kato.
 func demo(ctx context.Context, chosen scene.Options, replicas bool) error {
+	return withDemo(ctx, chosen, replicas, func(d *director) {
+		fmt.Print(d.welcome())
+		<-ctx.Done()
+		fmt.Println("\nThe demo has ended. It leaves no files behind.")
+	})
+}
+
+// withDemo starts the demo and calls use when the demo is ready. Afterwards it stops the demo and removes its files.
+func withDemo(ctx context.Context, chosen scene.Options, replicas bool, use func(*director)) error {
 	dir, err := os.MkdirTemp("", "alsdemo-")
 	if err != nil {
 		return fmt.Errorf("making the demo's directory: %w", err)
@@ -113,7 +121,7 @@ func demo(ctx context.Context, chosen scene.Options, replicas bool) error {
 		}
 	}
 	d.scene, err = scene.Start(scene.Options{
-		Dir: dir, Listen: chosen.Listen, Profile: chosen.Profile, Foreign: chosen.Foreign,
+		Dir: dir, Listen: chosen.Listen, Profile: chosen.Profile, Foreign: chosen.Foreign, Patience: chosen.Patience,
 		Pace: pace, Extra: extra, Reads: "private", Web: true, Stages: true,
 		Suggest: suggest, Controls: d.controls(), Hints: hints,
 	})
@@ -132,9 +140,7 @@ func demo(ctx context.Context, chosen scene.Options, replicas bool) error {
 	if err := errors.Join(d.opening(ctx), d.setPace(pace)); err != nil && ctx.Err() == nil {
 		fmt.Fprintf(os.Stderr, "alsdemo: the first conversation didn't end: %v\n", err)
 	}
-	fmt.Printf(welcome, d.scene.Workspace.URL(), d.scene.Config, filepath.Join(dir, "alsbot.log"))
-	<-ctx.Done()
-	fmt.Println("\nGood-bye. Nothing is left behind.")
+	use(d)
 	return nil
 }
 
@@ -152,41 +158,3 @@ func suggest(text string) (out []workspace.Suggestion) {
 	}
 	return out[:min(len(out), 12)]
 }
-
-var hints = []string{
-	"See what is missing on each cluster: /als patch status @all",
-	"Patch staging first, as Ann in #staging. It needs no approval: /als patch install @staging",
-	"When that has succeeded, press “Do the same on…” and choose @prod.",
-	"Switch to Bob, open #approvals and press Approve.",
-	"Press “Kill the bot” while it runs, then “Start the bot”: the run goes on, and the command ran once.",
-	"As Bob, list the changes for an auditor. The CSV file comes under “alsbot”, where you can download it: /als changes",
-	"As Ann, change one cluster after the other. Bob approves each: /als restart router @production",
-	"Make a backup that is read back before it counts: /als export cluster @prod",
-	"Press “The core loses its power”: alsbot notices by itself, and tells #prod within half a minute.",
-	"Press “Break web2”, and see a roll of three Ubuntu hosts stop in #web. Repair web2, and try again: /als patch install @web",
-	"Find the rest: /als help",
-}
-
-const welcome = `
-alsbot's demo is at %s
-
-Try, as Ann:
-  /als patch status @all           what is missing on each simulated cluster
-  /als patch install @staging      needs no approval; then press "Do the same on…" and choose @prod
-                                   That asks: switch to Bob, look into #approvals and press Approve
-  /als restart router @production  changes @prod, then @prod-us
-  /als export cluster @prod        a backup that is read back before it counts
-  /als patch install @web          patches and reboots three Ubuntu hosts in turn; "Break web2" stops it half-way
-  /als help                        everything else
-
-Then, as Bob:
-  /als changes                     what was changed, by whom and why, with a CSV file
-
-While something runs: press "Kill the bot" on the page, wait, and start it again.
-The run goes on where it was; the command ran once.
-Or let the core lose its power while a patch goes in: see what is told, and type acknowledge.
-
-The command line works here too, once installed:  alsbot --config %s do status @prod
-The bot's log: %s
-Ctrl-C ends the demo and removes everything.
-`

@@ -29,6 +29,7 @@ type View struct {
 	ID         string
 	CallbackID string
 	Title      string
+	Submit     string // the label of the button that submits a modal
 	Blocks     json.RawMessage
 	Errors     map[string]string // by block_id, from the last submission
 	Notice     string            // an error that the person sees, such as no answer
@@ -45,7 +46,7 @@ func (w *Workspace) exportView(v *view) (View, bool) {
 	}
 	return View{
 		ID: v.id, CallbackID: v.body.str("callback_id"), Title: v.body.obj("title").str("text"), Blocks: slices.Clone(v.blocks),
-		Errors: maps.Clone(v.errors), Notice: v.notice, names: w.names,
+		Submit: v.body.obj("submit").str("text"), Errors: maps.Clone(v.errors), Notice: v.notice, names: w.names,
 	}, true
 }
 
