@@ -51,7 +51,7 @@ func (c *checker) key(ctx context.Context, what, file string) {
 	ofLogin := func(dir string) bool { return strings.HasPrefix(login.Agent, dir) }
 	if asService() && slices.ContainsFunc([]string{"/tmp/", "/run/user/"}, ofLogin) {
 		c.say("warn", what, "the service can't use the SSH agent at %s, which belongs to a login session. "+
-			"Give the service an agent of its own, as docs/cluster.md shows", login.Agent)
+			"Give the service an agent of its own, as docs/ssh.md shows", login.Agent)
 	}
 }
 

@@ -3,7 +3,10 @@
 # calls it with the number of versions that are installed now.
 set -e
 case "$1 $2" in
-"configure " | "1 ") echo "alsbot is installed. To try it, run 'alsbot demo'. To set it up, read /usr/share/doc/alsbot/README.md" ;;
+"configure " | "1 ")
+	echo "alsbot is installed. To try it, run 'alsbot demo' and follow /usr/share/doc/alsbot/docs/tutorial.md."
+	echo "To set it up, follow cluster.md (ALS) or hosts.md (Debian, Ubuntu) in the same directory."
+	;;
 esac
 control=systemctl
 case "$1" in
