@@ -55,7 +55,7 @@ func TestHelp(t *testing.T) {
 func TestMarkdownNamesEveryCommand(t *testing.T) {
 	doc := als.Markdown(als.Operations)
 	for _, op := range als.Operations {
-		if !strings.Contains(doc, "| `"+als.Usage(op)+"` |") || !strings.Contains(doc, "\n### "+op.Name+"\n") {
+		if !strings.Contains(doc, "| ["+op.Name+"](#") || !strings.Contains(doc, "\n### "+op.Name+"\n\n    "+als.Usage(op)+"\n") {
 			t.Errorf("%s is missing", op.Name)
 		}
 	}

@@ -28,7 +28,7 @@ func (c *cli) auditVerify() *cobra.Command {
 	var head string
 	var asJSON bool
 	cmd := &cobra.Command{
-		Use: "verify", Short: "check the hash chain of the audit log, and the records of runs against it", Args: cobra.NoArgs,
+		Use: "verify", Short: "check that the audit log and the records of runs weren't altered", Args: cobra.NoArgs,
 		Example: `  alsbot audit verify
   alsbot audit verify --head "$(cat noted-head)"`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -58,7 +58,7 @@ func (c *cli) auditVerify() *cobra.Command {
 			return whole(cmd.OutOrStdout(), found)
 		},
 	}
-	cmd.Flags().StringVar(&head, "head", "", "`SEQ:HASH` of an entry that you noted earlier: the log must contain it")
+	cmd.Flags().StringVar(&head, "head", "", "also check that the log contains this entry, a `SEQ:HASH` from an earlier check")
 	jsonFlag(cmd, &asJSON)
 	return cmd
 }
@@ -94,7 +94,7 @@ func whole(out io.Writer, found runs.Verified) error {
 func (c *cli) auditExport() *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
-		Use: "export", Short: "print the audit log, one entry a line; the head comes last, on stderr", Args: cobra.NoArgs,
+		Use: "export", Short: "print the audit log as JSON Lines, and its head to stderr", Args: cobra.NoArgs,
 		Example: "  alsbot audit export | gzip >audit.jsonl.gz",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if format != "jsonl" {
@@ -120,7 +120,7 @@ func (c *cli) auditExport() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&format, "format", "jsonl", "the `format`: jsonl, JSON Lines")
+	cmd.Flags().StringVar(&format, "format", "jsonl", "the output `format`; only jsonl (JSON Lines) is supported")
 	return cmd
 }
 

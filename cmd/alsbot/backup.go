@@ -32,7 +32,7 @@ func (c *cli) backup() *cobra.Command {
 func (c *cli) backupCat() *cobra.Command {
 	var cluster string
 	cmd := &cobra.Command{
-		Use: "cat ID", Short: "write the archive of a backup to stdout from its best copy, and check its SHA-256", Args: cobra.ExactArgs(1),
+		Use: "cat ID", Short: "write a backup's archive to stdout, and check its SHA-256", Args: cobra.ExactArgs(1),
 		Example: `  alsbot backup cat k3v9t2m4qd >backup.tgz
   alsbot backup cat latest --cluster prod | tar -tz`,
 		ValidArgsFunction: c.completeNames(als.NamesBackup, ""),
@@ -103,7 +103,7 @@ func catBackup(ctx context.Context, cfg *config.Config, id, cluster string, out,
 func (c *cli) backupDecrypt() *cobra.Command {
 	var cluster, identity string
 	cmd := &cobra.Command{
-		Use: "decrypt [FILE]", Short: "decrypt a copy, from FILE or stdin, to stdout", Args: cobra.MaximumNArgs(1),
+		Use: "decrypt [FILE]", Short: "decrypt a backup copy from FILE or stdin, and write it to stdout", Args: cobra.MaximumNArgs(1),
 		Example: "  alsbot backup decrypt --identity key.txt copy.tgz.age >backup.tgz",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			out := cmd.OutOrStdout()
@@ -136,7 +136,7 @@ func (c *cli) backupDecrypt() *cobra.Command {
 		},
 	}
 	c.oneClusterFlag(cmd, &cluster, "the cluster whose backup.age_identity is the key")
-	cmd.Flags().StringVar(&identity, "identity", "", "the `file` with the key, as age-keygen writes it; no config is read")
+	cmd.Flags().StringVar(&identity, "identity", "", "the key `file` from age-keygen; with this flag, alsbot needs no config")
 	return cmd
 }
 

@@ -27,9 +27,10 @@ func (c *cli) changes() *cobra.Command {
 	var all, asCSV, asJSON bool
 	cmd := &cobra.Command{
 		Use: "changes [PERIOD] [@CLUSTER]", Short: "list what was changed in a period, from the audit log", Args: cobra.ArbitraryArgs,
-		Long: "List every run that has started and isn't a read, with its patches or packages, requester, approvers, reason and result.\n" +
-			"PERIOD is `last quarter`, `this month`, 2026-Q3, November, 2026 or a day. Without one, it is the whole audit log.\n" +
-			"Days are those of the clusters' zone, or of UTC if they have several. It works with and without a running bot.\n" +
+		Long: "List every change that has started, with its patches or packages, requester, approvers, reason and result.\n" +
+			"PERIOD is a phrase such as `last quarter`, `this month`, 2026-Q3, November or 2026, or a day. " +
+			"The default is the whole audit log.\n" +
+			"Dates are in the clusters' time zone, or in UTC if their zones differ. The bot doesn't have to be running.\n" +
 			"If the audit log's hash chain is broken, the header says so, and the exit status is 1.",
 		Example: `  alsbot changes last quarter @production
   alsbot changes --since 2026-07-01 --until 2026-09-30 --csv >changes.csv
@@ -51,14 +52,14 @@ func (c *cli) changes() *cobra.Command {
 			return c.printChanges(cmd, req, write)
 		},
 	}
-	cmd.Flags().StringVar(&since, "since", "", `from this day or time on: 2026-07-01, "1 Jul 14:00", 30d`)
-	cmd.Flags().StringVar(&until, "until", "", "up to this time, or up to and including this day")
+	cmd.Flags().StringVar(&since, "since", "", `the start of the period: 2026-07-01, "1 Jul 14:00", 30d`)
+	cmd.Flags().StringVar(&until, "until", "", "the end of the period; a date includes that whole day")
 	cmd.Flags().BoolVar(&all, "all", false, "also list the routine backups that have succeeded")
 	cmd.Flags().BoolVar(&asCSV, "csv", false, "print CSV for a spreadsheet")
 	for _, flag := range []string{"since", "until"} { // Registering fails only for an unknown flag.
 		_ = cmd.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(periods, cobra.ShellCompDirectiveNoFileComp))
 	}
-	c.clusterFlag(cmd, &cluster, "only those of this cluster or group")
+	c.clusterFlag(cmd, &cluster, "only this cluster or group")
 	jsonFlag(cmd, &asJSON)
 	return cmd
 }

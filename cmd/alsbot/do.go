@@ -22,9 +22,10 @@ import (
 func (c *cli) do() *cobra.Command {
 	var wait, asJSON bool
 	cmd := &cobra.Command{
-		Use: "do COMMAND", Short: "give the running bot a command; use it when Slack is down",
-		Long: "Gives the running bot a command, as people type it in Slack, and waits for its run to end.\n" +
-			"If an answer tells you to type a command, put `alsbot do` before it. `alsbot do help` lists the commands.",
+		Use: "do COMMAND", Short: "send a command to the running bot, without Slack",
+		Long: "Send a command to the running bot, as you would type it in Slack, and wait for its run to end.\n" +
+			"This also works while Slack is down. `alsbot do help` lists the commands.\n" +
+			"If an answer tells you to type a command, put `alsbot do` before that command.",
 		Example: `  alsbot do status @prod
   alsbot do patch install --no-restart --reason "advisory 12" @prod
   alsbot do help export cluster
@@ -49,7 +50,7 @@ func (c *cli) do() *cobra.Command {
 			return c.giveCommand(cmd, l, als.Join(words), wait, asJSON)
 		},
 	}
-	cmd.Flags().BoolVar(&wait, "wait", true, "wait for the run to end; exit with 0 only if it succeeded, with 5 if that is not confirmed")
+	cmd.Flags().BoolVar(&wait, "wait", true, "wait for the run to end; exit with 0 if it succeeded, or 5 if its effect isn't confirmed")
 	jsonFlag(cmd, &asJSON)
 	return cmd
 }

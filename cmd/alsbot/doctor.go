@@ -21,11 +21,15 @@ const botPatience = 10 * time.Second
 func (c *cli) doctor() *cobra.Command {
 	var connect bool
 	cmd := &cobra.Command{
-		Use: "doctor [FILE]", Short: "write a report for a bug report: versions, config, store, last errors; no secrets",
-		Long: "Write a text file to attach to a bug report. It has the versions, the config with its secrets masked, what `alsbot check` finds,\n" +
-			"and the metrics and last errors of the running bot. Without a running bot it reads the store. It also runs kato's read-only\n" +
-			"commands on each core, and adds the answers that alsbot doesn't understand. It names your hosts, channels and people's Slack IDs:\n" +
-			"read it before you share it. Run it as the bot's user or as root. It never overwrites a file. Use - as FILE for stdout.",
+		Use: "doctor [FILE]", Short: "write a file with diagnostics for a bug report, without secrets",
+		Long: "Write a text file that you can attach to a bug report. Run this as the bot's user or as root.\n" +
+			"\n" +
+			"The file has the versions, the config with its secrets masked, and the results of `alsbot check`.\n" +
+			"It also has the running bot's metrics and last errors. If the bot isn't running, doctor reads the store.\n" +
+			"doctor runs kato's read-only commands on each core, and adds any output that alsbot doesn't understand.\n" +
+			"\n" +
+			"Read the file before you share it: it contains your host names, channels and people's Slack IDs.\n" +
+			"doctor never overwrites a file. Use - as FILE to write to stdout.",
 		Example: "  alsbot doctor\n  alsbot doctor --connect /tmp/report.txt",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -52,7 +56,7 @@ func (c *cli) doctor() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&connect, "connect", false, "also ask Slack and every node: access, how fast they answer, clocks")
+	cmd.Flags().BoolVar(&connect, "connect", false, "also check access, response times and clocks of Slack and every node")
 	return cmd
 }
 

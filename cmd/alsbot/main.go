@@ -97,10 +97,11 @@ func command() *cobra.Command {
 	c := &cli{}
 	root := &cobra.Command{
 		Use:   "alsbot",
-		Short: "operates ALS and Stackato clusters from Slack",
-		Long: "alsbot operates ALS and Stackato clusters from Slack, by running kato on their nodes. `alsbot serve` is the bot;\n" +
-			"the other commands set it up, query it, and maintain its store.\n\n" +
-			"docs/operating.md lists the exit statuses. docs/command-line.md covers completion and --json.",
+		Short: "patch and back up ALS clusters and Debian or Ubuntu hosts from Slack",
+		Long: "alsbot patches and backs up ALS (Stackato) clusters and plain Debian or Ubuntu hosts, from Slack and on schedules.\n" +
+			"`alsbot serve` runs the bot. The other commands set it up, query it, and maintain its database, the store.\n" +
+			"\n" +
+			"docs/command-line.md explains the exit statuses, shell completion and --json.",
 		Example: `  alsbot check --connect        # is everything set up?
   alsbot do status @prod        # ask the running bot, without Slack
   alsbot runs --cluster prod`,
@@ -202,7 +203,7 @@ func (c *configFile) loadBy(load func(string, []string) (*config.Config, error))
 func (c *cli) serve() *cobra.Command {
 	var how app.Start
 	cmd := &cobra.Command{
-		Use: "serve", Short: "run the bot until it is told to stop", Args: cobra.NoArgs,
+		Use: "serve", Short: "run the bot until it gets SIGTERM or SIGINT", Args: cobra.NoArgs,
 		Example: "  alsbot serve --config /etc/alsbot/config.yaml",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cfg, err := c.load()
@@ -321,9 +322,9 @@ func (c *cli) check() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&connect, "connect", false, "also ask Slack for scopes and channels, and log in to every node")
+	cmd.Flags().BoolVar(&connect, "connect", false, "also check the Slack app's scopes and channels, and log in to every node")
 	cmd.Flags().BoolVar(&verbose, "verbose", false, "with --connect, also list the checks that passed")
-	cmd.Flags().BoolVar(&targets, "notify", false, "also send a test message to every target of notify")
+	cmd.Flags().BoolVar(&targets, "notify", false, "also send a test message to every target in the config's notify section")
 	jsonFlag(cmd, &asJSON)
 	return cmd
 }
@@ -369,7 +370,7 @@ func (c *cli) manifest() *cobra.Command {
 func version() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
-		Use: "version", Short: "print the version and the number of its store's schema", Args: cobra.NoArgs,
+		Use: "version", Short: "print alsbot's version and the schema version of its store", Args: cobra.NoArgs,
 		Example: "  alsbot version --json",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if asJSON {

@@ -37,10 +37,11 @@ func (c *cli) nagios() *cobra.Command {
 	var cluster, socket string
 	cmd := &cobra.Command{
 		Use:   "nagios CHECK",
-		Short: "a Nagios plugin: " + strings.Join(als.NagiosChecks, ", "),
-		Long: "A Nagios plugin. CHECK is one of " + strings.Join(als.NagiosChecks, ", ") + ".\n" +
-			"It reports what the bot knows: schedule `status` at least hourly and `patch status` at least daily,\n" +
-			"and run the plugin as the bot's own user, who can open the bot's socket.",
+		Short: "run a check as a Nagios plugin: " + strings.Join(als.NagiosChecks, ", "),
+		Long: "Run a check as a Nagios plugin. CHECK is one of " + strings.Join(als.NagiosChecks, ", ") + ".\n" +
+			"The plugin reports what the bot last saw, and contacts no node. Schedule `patch status` at least daily.\n" +
+			"If you have set watch.every to 0, also schedule `status` at least hourly.\n" +
+			"Run the plugin as the bot's user, so that it can open the bot's socket.",
 		Example:   "  alsbot nagios backup --cluster prod",
 		ValidArgs: als.NagiosChecks,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -50,7 +51,7 @@ func (c *cli) nagios() *cobra.Command {
 		},
 	}
 	c.oneClusterFlag(cmd, &cluster, "the cluster's `name`; optional if there is only one")
-	cmd.Flags().StringVar(&socket, "socket", "", "the running bot's `socket`; with it and --cluster the config is not read")
+	cmd.Flags().StringVar(&socket, "socket", "", "the running bot's `socket`; with this flag and --cluster, alsbot needs no config")
 	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		return finding{state: nagiosUnknown, text: err.Error()}.tell(cmd.OutOrStdout(), "")
 	})

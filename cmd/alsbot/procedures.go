@@ -8,9 +8,10 @@ import (
 
 // procedures are the commands about the config's own commands.
 func (c *cli) procedures() *cobra.Command {
-	root := &cobra.Command{Use: "procedures", Short: "try the commands that the config defines", Example: "  alsbot procedures test trials.yaml"}
+	root := &cobra.Command{Use: "procedures", Short: "test the procedures (your own commands) in the config",
+		Example: "  alsbot procedures test trials.yaml"}
 	root.AddCommand(&cobra.Command{
-		Use: "test FILE", Short: "plan and judge procedures with answers from a file; nothing runs", Args: cobra.ExactArgs(1),
+		Use: "test FILE", Short: "test procedures against sample output from FILE, without running anything", Args: cobra.ExactArgs(1),
 		Example: "  alsbot procedures test trials.yaml",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cfg, err := c.loadBare()

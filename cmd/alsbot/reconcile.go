@@ -18,7 +18,7 @@ import (
 func (c *cli) reconcile() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
-		Use: "reconcile", Short: "list commands on nodes that the store doesn't know, after restoring a snapshot; runs nothing", Args: cobra.NoArgs,
+		Use: "reconcile", Short: "after you restore a snapshot, list the commands on nodes that the store doesn't know", Args: cobra.NoArgs,
 		Example: "  alsbot reconcile",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			l, err := c.local()

@@ -11,9 +11,9 @@ import (
 func (c *cli) replicas() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
-		Use: "replicas", Short: "list the replicas of this alsbot, and which of them serves", Args: cobra.NoArgs,
-		Long: "List the replicas of this alsbot, and which of them serves. It asks etcd, so it works on every host and\n" +
-			"while no replica runs. See docs/replicas.md.",
+		Use: "replicas", Short: "list alsbot's replicas, and show which one is active", Args: cobra.NoArgs,
+		Long: "List alsbot's replicas, and show which one is active. The list comes from etcd, so this works on every host,\n" +
+			"even if no replica is running. See docs/replicas.md.",
 		Example: `  alsbot replicas
   alsbot replicas --json | jq -r '.[] | select(.serves) | .host'`,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -18,7 +18,7 @@ import (
 func (c *cli) output() *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
-		Use: "output RUN", Short: "print a run's whole output: raw to a pipe, escaped on a terminal", Args: cobra.ExactArgs(1),
+		Use: "output RUN", Short: "print a run's whole output; on a terminal, control characters are escaped", Args: cobra.ExactArgs(1),
 		Example: `  alsbot output k3v9t2m4qd | less
   alsbot output k3v9t2m4qd --json   # its steps and their exit statuses`,
 		ValidArgsFunction: c.completeNames(als.NamesRun, ""),
@@ -97,10 +97,10 @@ func (c *cli) runs() *cobra.Command {
 			return table(cmd.OutOrStdout(), rows)
 		},
 	}
-	cmd.Flags().IntVarP(&n, "number", "n", 20, "how many")
-	cmd.Flags().StringVar(&by, "by", "", "only those of a person, me, schedules, or one schedule")
-	cmd.Flags().StringVar(&since, "since", "", "only those requested, running or ended since then: yesterday, Monday, 2h")
-	c.clusterFlag(cmd, &cluster, "only those of this cluster or group")
+	cmd.Flags().IntVarP(&n, "number", "n", 20, "the number of runs to list")
+	cmd.Flags().StringVar(&by, "by", "", "only runs requested by a person, me, schedules, or the schedule with this name")
+	cmd.Flags().StringVar(&since, "since", "", "only runs that were active since this time: yesterday, Monday, 2h")
+	c.clusterFlag(cmd, &cluster, "only this cluster or group")
 	jsonFlag(cmd, &asJSON)
 	return cmd
 }

@@ -24,9 +24,10 @@ func (c *cli) storeCopy() *cobra.Command {
 	var from, to string
 	var replace bool
 	cmd := &cobra.Command{
-		Use: "copy --from STORE --to STORE", Short: "copy all records and output, and compare them", Args: cobra.NoArgs,
-		Long: "Copy all records and output into another store, and compare them. A store is bolt:PATH, or etcd: as in the\n" +
-			"config. Stop alsbot first. If the copy is interrupted, run it again. See docs/replicas.md.",
+		Use: "copy --from STORE --to STORE", Short: "copy all records and output to another store, and verify the copy", Args: cobra.NoArgs,
+		Long: "Copy all records and output to another store, and verify the copy. Stop alsbot first.\n" +
+			"STORE is bolt:PATH for a file, or etcd: for the etcd in the config.\n" +
+			"If the copy is interrupted, run the command again. See docs/replicas.md.",
 		Example: `  alsbot store copy --from bolt:/var/lib/alsbot/alsbot.db --to etcd:
   alsbot store copy --from etcd: --to bolt:/var/lib/alsbot/alsbot.db
   alsbot store copy --from bolt:/backup/alsbot.db --to etcd: --replace    # restores a snapshot`,

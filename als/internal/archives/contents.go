@@ -10,7 +10,7 @@ import (
 
 // IDParam is the parameter of the operations that take the ID of a backup.
 var IDParam = []kernel.Param{{Name: "ID", Kind: kernel.KindName, Names: kernel.NamesBackup,
-	Help: "`latest`, or the ID of an archive, as `backups` shows it: that of the run that made it"}}
+	Help: "`latest`, or the ID of a backup, as `backups` shows it"}}
 
 // Family is the family of the operations that export and import data.
 const Family = "data"
@@ -42,7 +42,7 @@ func ContentFlags() []kernel.Flag {
 		exclude = append(exclude, "exclude-"+n+"-data", "exclude-"+n+"-metadata")
 	}
 	exclude = append(exclude, "exclude-filesystem-data", "exclude-filesystem-user-creation")
-	add("CONTENT", "what to include; without any, all but resources and aok-config; only exports take the last",
+	add("CONTENT", "what to include; default: everything except resources and aok-config. Only exports can include aok-config",
 		append(contents, OnlyUsers)...)
 	out[len(out)-1].Since = "3.4.2"
 	add("exclude-CONTENT", "what to leave out", exclude...)

@@ -10,17 +10,17 @@ import (
 // HelpCommand is the operation `help`. The parser also turns --help and an empty command into it.
 var HelpCommand = kernel.Operation{
 	Name: "help", Family: kernel.FamilyBuiltin, Builtin: true, Effect: kernel.FixedEffect(kernel.Read),
-	Summary: "show all commands, or one in detail",
+	Summary: "list all commands, or explain one command",
 	Listing: kernel.Listing{Topic: kernel.TopicHelp, Rank: 10, Text: "explain a command"},
 	Example: "help patch install",
 	Params: []kernel.Param{{Name: "COMMAND", Kind: kernel.KindWords, Optional: true, Many: true,
-		Help: "a command, or the first word of several"}},
+		Help: "a command, or a first word such as `patch` to list the commands that begin with it"}},
 }
 
 // PlanCommand is the operation `plan`. The parser returns the command that follows it, with Request.Dry set.
 var PlanCommand = kernel.Operation{
 	Name: "plan", Family: kernel.FamilyBuiltin, Builtin: true, Effect: kernel.FixedEffect(kernel.Read),
-	Summary: "show what a command would do: run its checks, not its steps",
+	Summary: "show what a command would do, without changing anything",
 	Listing: kernel.Listing{Topic: kernel.TopicRuns, Rank: 50, Text: "what a command would do"},
 	Detail:  "The checks only read from the cluster. alsbot posts no approval request.",
 	Example: "plan patch install @prod",

@@ -1,7 +1,6 @@
 package grammar
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -103,17 +102,6 @@ func Help(c kernel.Catalogue, topic string) (string, error) {
 		"there is no command %q", topic)
 }
 
-// families returns the families in the order in which they first appear.
-func families(c kernel.Catalogue) []string {
-	var out []string
-	for _, op := range c {
-		if !slices.Contains(out, op.Family) {
-			out = append(out, op.Family)
-		}
-	}
-	return out
-}
-
 // wrap breaks a list into lines, after commas.
 func wrap(list string, width int) []string {
 	var lines []string
@@ -156,7 +144,7 @@ func describe(op kernel.Operation) string {
 		groups[f.Group] = true
 		var names []string
 		for _, g := range op.Flags {
-			if g.Group == f.Group && g.Name != "" {
+			if g.Group == f.Group {
 				names = append(names, "--"+g.Name)
 			}
 		}
@@ -170,72 +158,19 @@ func describe(op kernel.Operation) string {
 		b.WriteString("\n" + op.Detail + "\n")
 	}
 	if op.Proof != "" {
-		b.WriteString("\nProof: " + op.Proof + "\n")
+		b.WriteString("\nProof: the run succeeds if " + op.Proof + "\n")
 	}
 	return b.String()
 }
 
 // effects names an operation's effect, and the flags that change it.
 func effects(op kernel.Operation) string {
-	plain := op.Effect(kernel.Request{Operation: op.Name})
+	plain := plainEffect(op)
 	out := string(plain)
 	for _, f := range op.Flags {
-		with := op.Effect(kernel.Request{Operation: op.Name, Flags: map[string][]string{f.Name: {""}}})
-		if with != plain {
-			out += fmt.Sprintf("; %s with --%s", with, f.Name)
+		if with := effectWith(op, f.Name); with != plain {
+			out += fmt.Sprintf(", or %s with --%s", with, f.Name)
 		}
 	}
 	return out
 }
-
-// Markdown returns the text of docs/commands.md: every command of the
-// catalogue.
-func Markdown(c kernel.Catalogue) string {
-	var b strings.Builder
-	b.WriteString("# Commands\n\nWritten by `make generate` from the catalogue in `als/`; do not edit.\n\n")
-	b.WriteString("The same commands work in Slack, in a schedule's `command:` and on the command line:\n\n")
-	b.WriteString("    [verb …] [argument …] [--flag[=value] …] [--reason \"…\"] [@cluster]\n")
-	b.WriteString("\nA reason without quotation marks is one word, and the words after it are arguments. " +
-		"Names have no wildcards: alsbot refuses `dea*` and `@prod*`.\n")
-	b.WriteString("\nEvery command that changes a cluster also takes:\n\n")
-	for _, f := range kernel.CommonFlags {
-		fmt.Fprintf(&b, "    %-16s %s\n", flagWords(f), f.Help)
-	}
-	for _, family := range families(c) {
-		fmt.Fprintf(&b, "\n## %s\n\n| command | what it does | effect |\n|---|---|---|\n", prose.Capitalized(family))
-		for _, op := range c {
-			if op.Family == family {
-				fmt.Fprintf(&b, "| `%s` | %s | %s |\n", Usage(op), cell(op.Summary), effects(op))
-			}
-		}
-	}
-	b.WriteString("\n## In detail\n")
-	printed := map[string]string{} // the command that has a text first
-	for _, op := range c {
-		fmt.Fprintf(&b, "\n### %s\n\n```\n%s```\n", op.Name, describe(withoutRepeats(op, printed)))
-	}
-	return b.String()
-}
-
-// withoutRepeats returns an operation that refers to earlier ones for the texts and groups of flags that it shares with them.
-func withoutRepeats(op kernel.Operation, printed map[string]string) kernel.Operation {
-	earlier := func(text string) bool {
-		printed[text] = cmp.Or(printed[text], op.Name)
-		return text != "" && printed[text] != op.Name
-	}
-	if earlier(op.Detail) {
-		op.Detail = "Details: as for `" + printed[op.Detail] + "`."
-	}
-	if earlier(op.Proof) {
-		op.Proof = "as for `" + printed[op.Proof] + "`."
-	}
-	op.Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(f kernel.Flag) bool { return f.Common })
-	for i, f := range op.Flags {
-		if earlier(f.Group) {
-			op.Flags[i].Name, op.Flags[i].Help = "", "as for `"+printed[f.Group]+"`"
-		}
-	}
-	return op
-}
-
-func cell(s string) string { return strings.ReplaceAll(s, "|", `\|`) }

@@ -67,6 +67,8 @@ func overview(c kernel.Catalogue) string {
 		}
 		b.WriteString("\n")
 	}
-	return b.String() + "help COMMAND shows details. @cluster chooses the cluster.\n" +
-		"@group or @all chooses several; clusters lists the groups.\n--reason \"…\" adds a reason.\n"
+	return b.String() + "Type help COMMAND for details.\n" +
+		"Add @cluster to choose a cluster, or @group or @all for several.\n" +
+		"Type clusters to list the clusters and groups.\n" +
+		"Add --reason \"…\" to give a reason.\n"
 }

@@ -20,8 +20,8 @@ const FlagReason = "reason"
 // CommonFlags are the flags that every change takes. They say how a run starts, not what it does.
 var CommonFlags = []Flag{
 	{Name: FlagAt, Kind: KindTime, Common: true, Label: "Start later",
-		Help: `start at this time of the cluster's zone: "Sat 02:00", "tomorrow 2am", "in 2h"`},
-	{Name: FlagBreakGlass, Common: true, Help: "break glass: start now without approval, and tell everybody"},
+		Help: `start later, in the cluster's time zone: "Sat 02:00", "tomorrow 2am", "in 2h"`},
+	{Name: FlagBreakGlass, Common: true, Help: "break glass: in an emergency, start without approval and notify everybody"},
 }
 
 // WithCommonFlags returns the operation with the flags of every change, if it is one.

@@ -29,8 +29,8 @@ var (
 
 // These say for people what counts as evidence.
 const (
-	NewEntryWords     = "kato's log or its history has a new entry that says this command succeeded"
-	NewProcessesWords = "the affected roles run in new processes, as `ps` shows on their nodes"
+	NewEntryWords     = "kato's log or history records the command as successful"
+	NewProcessesWords = "`ps` shows new processes for the affected roles"
 )
 
 // History returns a probe of the history.

@@ -20,13 +20,15 @@ var acknowledgeCommand = definition{reply: call.acknowledge, effect: als.Change,
 	Name:    "acknowledge",
 	Summary: "accept a run's unknown outcome, so the next run can start",
 	Listing: als.Listing{Topic: als.TopicRuns, Rank: 80, Text: "accept an unknown outcome"},
-	Detail: "A run is `lost` when alsbot can't tell whether it finished. " +
-		"Check the cluster first: `status` and `history` show what it did. " +
-		"If a run's node has been unreachable for 10 minutes, this gives up on the run and unblocks the queue. " +
-		"Its command may still run there.\n" +
-		"A change that had begun and didn't succeed is named by the daily report, monitoring and later requests for a week, " +
-		"until the same command succeeds, or until you acknowledge it.\n" +
-		"The daily report names a run with --break-glass until an approver other than its requester acknowledges it.",
+	Detail: "If alsbot can't tell whether a run finished, the run is `lost` and blocks the cluster's queue. " +
+		"Check the cluster first: `status` and `history` show what happened. Then acknowledge the run to unblock the queue.\n" +
+		"You can also acknowledge a run in these cases:\n" +
+		"- Its node has been unreachable for 10 minutes. " +
+		"alsbot then gives up on the run, but the command may still be running there.\n" +
+		"- It started a change and didn't succeed. " +
+		"The daily report, monitoring and later requests warn of this for a week, or until the same command succeeds, or until " +
+		"you acknowledge it.\n" +
+		"- It used --break-glass. The daily report lists it until an approver other than the requester acknowledges it.",
 	AdaptToHosts: func(op *als.Operation) {
 		op.Detail = strings.Replace(op.Detail, "`status` and `history`", "`status` and `output ID`", 1)
 	},

@@ -19,7 +19,7 @@ import (
 
 var approvalsCommand = definition{reply: call.listApprovals, effect: als.Read, op: als.Operation{
 	Name:    "approvals",
-	Summary: "list requests that wait for approval, or for their time",
+	Summary: "list the requests that are waiting for approval or for their start time",
 	Listing: als.Listing{Topic: als.TopicRuns, Rank: 40, Text: "requests that are waiting"},
 	Detail:  "To approve or reject a request, use the buttons on its message in Slack.",
 	Example: "approvals",

@@ -18,10 +18,12 @@ import (
 
 var auditCommand = definition{reply: call.showAudit, effect: als.Read, op: als.Operation{
 	Name:    "audit",
-	Summary: "show the audit log: requests, decisions and refusals, with names",
+	Summary: "show the audit log: who requested, approved or was refused what",
 	Listing: als.Listing{Topic: als.TopicRuns, Rank: 90, Text: "who requested and approved"},
-	Detail: "You need operator access on the run's cluster. Without RUN it shows the newest entries of the clusters that you operate. " +
-		"Only people who operate every cluster see entries without a cluster, such as alsbot starts and snapshots.",
+	Detail: "You need operator access to the run's cluster. " +
+		"Without RUN, you get the newest entries of all clusters that you operate.\n" +
+		"Some entries belong to no cluster, such as alsbot's starts and snapshots. " +
+		"You see them only if you operate every cluster.",
 	Example: "audit k3v9t2",
 	Params: []als.Param{{Name: "RUN", Kind: als.KindName, Names: als.NamesRun, Optional: true,
 		Help: "the ID of a run, as `runs` shows it"}},

@@ -21,9 +21,10 @@ var acceptCommand = definition{reply: call.acceptBackup, effect: als.Change, op:
 	Name:    "backups accept",
 	Summary: "accept a backup that is smaller because the data has shrunk",
 	Listing: als.Listing{Topic: als.TopicBackup, Rank: 110, Text: "accept a smaller backup"},
-	Detail: "Only an approver can accept a backup, and only if its size is the sole reason why it is suspect.\n" +
-		"The backup then counts as verified: alsbot copies it, applies retention, and compares later backups with its size. " +
-		"Its file keeps its name. The audit log records who accepted it.",
+	Detail: "Only an approver can accept a backup, and only if its small size is the only reason why it is suspect.\n" +
+		"The backup then counts as verified. " +
+		"alsbot copies it, applies retention, and compares the size of later backups with it. The file keeps its name. " +
+		"The audit log records who accepted the backup.",
 	Example: "backups accept k3v9t2",
 	Params:  []als.Param{{Name: "ID", Kind: als.KindName, Help: "the ID of a suspect backup, as `backups` shows it"}},
 }}

@@ -20,9 +20,9 @@ var cancelCommand = definition{reply: call.cancel, effect: als.Change, op: als.O
 	Also:    "abort kill",
 	Summary: "stop a run, or withdraw it before it starts",
 	Listing: als.Listing{Topic: als.TopicRuns, Rank: 60, Text: "stop or withdraw a run"},
-	Detail: "alsbot ends the command and its child processes on the node. " +
-		"A process that started a session of its own, as daemons do, goes on: check the cluster afterwards. Clean-up steps still run.\n" +
-		"A change on a group stops too, and leaves its later clusters untouched.",
+	Detail: "alsbot ends the command and its child processes on the node. Clean-up steps still run. " +
+		"A process that started its own session, such as a daemon, keeps running, so check the cluster afterwards.\n" +
+		"If you cancel a change on a group, the remaining clusters stay untouched.",
 	Example: "cancel k3v9t2",
 	Params:  []als.Param{{Name: "ID", Kind: als.KindName, Names: als.NamesOpenRun, Help: "the ID of a run that hasn't ended"}},
 }}
@@ -31,8 +31,10 @@ var retryCommand = definition{instead: call.retry, effect: als.Change, op: als.O
 	Name:    "retry",
 	Summary: "request a finished run's command again",
 	Listing: als.Listing{Topic: als.TopicRuns, Rank: 70, Text: "request a run again"},
-	Detail: "This makes a new request, with new checks and, if needed, a new approval. It keeps an --at that is still to come.\n" +
-		"A change on a group goes on where it stopped. A retry of one cluster's run repeats only that cluster.",
+	Detail: "This makes a new request, with new checks and, if needed, a new approval. " +
+		"A time from --at is kept if it is still in the future.\n" +
+		"A change on a group continues at the cluster where it stopped. " +
+		"If you retry the run of one cluster, only that cluster is repeated.",
 	Example: "retry k3v9t2",
 	Params:  runParam,
 }}

@@ -18,16 +18,17 @@ import (
 
 var changesCommand = definition{reply: call.orderChanges, effect: als.Read, takesRemoved: true, op: als.Operation{
 	Name: changes.Command, Overridable: true,
-	Summary: "send you what was changed in a period, as a summary and a CSV file",
+	Summary: "list the changes of a period, as a summary and a CSV file",
 	Listing: als.Listing{Topic: als.TopicRuns, Rank: 95, Text: "changes, for an auditor"},
-	Detail: "You need approver or operator access, and get only those clusters. The answer is a direct message.\n" +
-		"It comes from the audit log, and reaches as far back. Days are those of the clusters' zone, or of UTC if they have several.",
+	Detail: "The list covers the clusters on which you have approver or operator access. You get it by direct message.\n" +
+		"The list comes from the audit log, so it can go back to the log's first entry. " +
+		"Dates are in the clusters' time zone, or in UTC if their zones differ.",
 	Example: "changes last quarter @prod",
 	Params: []als.Param{{Name: "PERIOD", Kind: als.KindName, Optional: true, Many: true,
-		Help: "`last quarter`, `this month`, `2026-Q3`, `November`, `yesterday`; without it, the whole audit log"}},
+		Help: "such as `last quarter`, `this month`, `2026-Q3`, `November` or `yesterday`; default: the whole audit log"}},
 	Flags: []als.Flag{
-		{Name: changes.FlagSince, Kind: als.KindTime, Help: `from this day or time on: 2026-07-01, "1 Jul 14:00", 30d`},
-		{Name: changes.FlagUntil, Kind: als.KindTime, Help: "up to this time, or up to and including this day"},
+		{Name: changes.FlagSince, Kind: als.KindTime, Help: `the start of the period: 2026-07-01, "1 Jul 14:00", 30d`},
+		{Name: changes.FlagUntil, Kind: als.KindTime, Help: "the end of the period; a date includes that whole day"},
 		{Name: changes.FlagAll, Help: "also list the routine backups that have succeeded"},
 	},
 }}

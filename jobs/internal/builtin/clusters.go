@@ -22,7 +22,7 @@ var clustersCommand = definition{reply: call.listClusters, effect: als.Read, op:
 	Name:    "clusters",
 	Summary: "list the clusters, their queues and the age of their last verified backups",
 	Listing: als.Listing{Topic: als.TopicCheck, Rank: 40, Text: "the health of all clusters"},
-	Detail:  "The worst cluster stands first. The answer also lists the groups. With a group, it shows only that group's clusters.",
+	Detail:  "The cluster in the worst health comes first. The answer also lists the groups. Add a group to see only its clusters.",
 	Example: "clusters",
 }}
 
@@ -186,15 +186,16 @@ var dailyCommand = definition{effect: als.Read, op: als.Operation{
 	Name:    reply.Daily,
 	Summary: "report on the last day: backups, patches, roles, runs, and what comes next",
 	Listing: als.Listing{Topic: als.TopicCheck, Rank: 30, Text: "the daily report"},
-	Detail: "Without a cluster, it covers all that you can see. " +
-		"alsbot checks each for at most 30 seconds, and names those that don't answer.\n" +
-		"What is wrong stands first, with buttons. " +
-		"The details list every run, kato's commands that others ran, and the result of every scheduled time.\n" +
-		"To get it every morning, add a schedule with `command: daily` and a channel: the details are in its thread. " +
-		"They end with the audit log's head, which can later prove that no earlier entry was changed.",
+	Detail: "Without a cluster, the report covers all clusters that you can see. " +
+		"alsbot checks each cluster for up to 30 seconds, and lists those that don't answer.\n" +
+		"Problems come first, with buttons. " +
+		"The details list every run, kato's commands that others ran, and the result of every scheduled time. " +
+		"They end with the hash of the newest audit log entry, which can later prove that no earlier entry was changed.\n" +
+		"To get the report every morning, add a schedule with `command: daily` and a channel. " +
+		"The details are then in the report's thread.",
 	Example: "daily",
 	AdaptToHosts: func(op *als.Operation) {
 		op.Summary = "report on the last day: backups, updates, health, runs, and what comes next"
-		op.Detail = strings.Replace(op.Detail, " kato's commands that others ran,", "", 1)
+		op.Detail = strings.Replace(op.Detail, ", kato's commands that others ran,", "", 1)
 	},
 }}

@@ -23,19 +23,20 @@ import (
 
 var freezeCommand = definition{reply: call.freeze, effect: als.Change, op: als.Operation{
 	Name:        "freeze",
-	Summary:     "let no change start until a time",
-	Listing:     als.Listing{Topic: als.TopicSchedules, Rank: 50, Text: "allow no changes until a time"},
+	Summary:     "block all changes until a given time",
+	Listing:     als.Listing{Topic: als.TopicSchedules, Rank: 50, Text: "block changes until a time"},
 	Overridable: true,
-	Detail: "What runs finishes, and reads go on. Schedules are skipped, and a run whose turn comes meanwhile is no longer valid.\n" +
-		"Without a cluster, this freezes all that you operate, in any channel. Times are those of each cluster's zone.\n" +
-		"With a group, you must operate all its clusters. @all means all that you operate.\n" +
-		"A cluster can have several freezes, and the strictest holds. To extend your own freeze, or to change --allow-backups, " +
-		"repeat it with the same reason or the same end.",
+	Detail: "During a freeze, no change starts. Changes that are already running finish, and reads still work. " +
+		"Scheduled changes are skipped. A waiting run is no longer valid if its turn comes during the freeze.\n" +
+		"Without a cluster, or with @all, this freezes all clusters that you operate, in whichever channel you type it. " +
+		"To freeze a group, you must operate all its clusters. TIME is in each cluster's time zone.\n" +
+		"A cluster can have several freezes, and the strictest applies. " +
+		"To extend your own freeze or to change --allow-backups, repeat the command with the same reason or the same end.",
 	Example:  `freeze --until Monday --reason "year-end closing" @prod`,
 	Reasoned: true,
 	Flags: []als.Flag{
-		{Name: "until", Kind: als.KindTime, Required: true, Help: `when it ends: "Monday", "Mon 08:00", "in 2h"`},
-		{Name: "allow-backups", Help: "let backups go on"},
+		{Name: "until", Kind: als.KindTime, Required: true, Help: `when the freeze ends: "Monday", "Mon 08:00", "in 2h"`},
+		{Name: "allow-backups", Help: "allow backups during the freeze"},
 	},
 }}
 

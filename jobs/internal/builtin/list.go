@@ -74,15 +74,17 @@ func (t tally) String() string {
 var runsCommand = definition{reply: call.listRuns, effect: als.Read, op: als.Operation{
 	Name:    "runs",
 	Also:    "failed failures errors jobs",
-	Summary: "list the last runs, or only some of them",
+	Summary: "list the most recent runs",
 	Listing: als.Listing{Topic: als.TopicRuns, Rank: 10, Text: "list the last runs"},
-	Detail:  "`failed` has runs with an unknown or unconfirmed outcome too, and none that somebody mistyped.",
+	Detail: "`failed` includes runs whose outcome is unknown or not confirmed. " +
+		"It leaves out runs that failed only because of a typing mistake.",
 	Example: "runs failed --by schedules --since Monday @prod",
 	Params: []als.Param{{Name: "STATE", Kind: als.KindName, Optional: true, Help: "only runs in this state, such as failed or waiting",
 		OneOf: RunStates}},
 	Flags: []als.Flag{
-		{Name: "by", Label: "Requested by", Kind: als.KindPerson, Help: "a person, `me`, `schedules`, or the name of one"},
-		{Name: "since", Kind: als.KindTime, Help: `requested, running or ended since then: "yesterday", "Monday", "2h"`},
+		{Name: "by", Label: "Requested by", Kind: als.KindPerson,
+			Help: "only runs requested by a person, `me`, `schedules`, or the schedule with this name"},
+		{Name: "since", Kind: als.KindTime, Help: `only runs that were active since this time: "yesterday", "Monday", "2h"`},
 	},
 }}
 

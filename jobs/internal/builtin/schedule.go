@@ -32,7 +32,7 @@ var scheduleParam = []als.Param{{Name: "NAME", Kind: als.KindName, Names: als.Na
 var scheduleRunCommand = definition{instead: call.runSchedule, effect: als.Change, op: als.Operation{
 	Name:    "schedule run",
 	Summary: "run a schedule's command now",
-	Detail:  "For a schedule on a group, this requests the command on that group. To run it on one cluster, name the cluster.",
+	Detail:  "If the schedule is for a group, this requests the command on that group. To run it on only one cluster, add @cluster.",
 	Listing: als.Listing{Topic: als.TopicSchedules, Rank: 20, Text: "run a schedule now"},
 	Example: "schedule run nightly-backup",
 	Params:  scheduleParam,
@@ -41,7 +41,8 @@ var scheduleRunCommand = definition{instead: call.runSchedule, effect: als.Chang
 var schedulePauseCommand = definition{reply: call.pauseSchedule, effect: als.Change, op: als.Operation{
 	Name:    "schedule pause",
 	Summary: "pause a schedule",
-	Detail:  "A schedule on a group pauses on all its clusters. To pause it on one cluster, name the cluster.",
+	Detail: "If the schedule is for a group, this pauses it on all clusters of the group. " +
+		"To pause it on only one cluster, add @cluster.",
 	Listing: als.Listing{Topic: als.TopicSchedules, Rank: 30, Text: "pause a schedule"},
 	Example: "schedule pause nightly-backup",
 	Params:  scheduleParam,

@@ -22,10 +22,10 @@ var unfreezeCommand = definition{reply: call.unfreeze, effect: als.Change, op: a
 	Summary:     "end a freeze now",
 	Listing:     als.Listing{Topic: als.TopicSchedules, Rank: 60, Text: "end a freeze"},
 	Overridable: true,
-	Detail: "In a cluster's channel, this applies to that cluster. Elsewhere, without a cluster, it covers all that you operate.\n" +
-		"With a group, you must operate all its clusters.\n" +
-		"If there are several freezes, Slack lists them with a button for each. The command line ends them all, and names each.\n" +
-		"A yearly freeze of the config comes again next year.",
+	Detail: "If you give no cluster in a cluster's channel, this unfreezes that cluster. " +
+		"In other channels it unfreezes all clusters that you operate. To unfreeze a group, you must operate all its clusters.\n" +
+		"If there are several freezes, Slack shows a button for each. The command line ends them all, and lists them.\n" +
+		"A yearly freeze from the config applies again next year.",
 	Example: "unfreeze @prod",
 	Flags:   []als.Flag{{Name: "id", Label: "Freeze", Kind: als.KindName, Help: "end only the freeze with this ID"}},
 }}

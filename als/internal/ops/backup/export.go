@@ -39,41 +39,49 @@ var exportSettle string
 //go:embed node/stamp.sh
 var stamp string
 
-const exportDetail = "kato writes the archive to a private directory next to FILE. The node then reads it in full. " +
-	"It gets FILE's name, with mode 0600, only if it is verified.\n" +
-	"The verdict is verified, suspect (kept next to FILE as .suspect.tgz; FILE isn't touched) or failed (removed).\n" +
-	"Suspect: kato reports that a part failed, a file changed while kato read it and kato's status isn't 0, " +
-	"the SHA-256 is that of an earlier archive, something is missing that all recent archives had, " +
-	"it contains no files or an empty database dump, it is under backup.band of the usual size (by default half), " +
-	"it unpacks to over 200 times its size, or the file at FILE changed after planning.\n" +
-	"If its size is the only doubt, an approver can accept it with `backups accept ID`.\n" +
-	"Failed: gzip or tar can't read it, the two zero blocks at the tar's end are missing, data follows the tar or the gzip, " +
-	"or it is larger than backup.max_size.\n" +
-	"A scheduled export replaces an earlier scheduled one at FILE, unless an import needs that. " +
-	"Any other file there is kept next to it, with -before- and the run's ID in its name. " +
-	"Retention applies to it if you or a schedule exported it.\n" +
-	"alsbot refuses to export if the directory's filesystem was mounted at the last export there and isn't now.\n" +
-	"Without FILE, the archive goes to the cluster's backup directory or, without one, the login user's home, " +
-	"with its start time in its name.\n" +
-	"It doesn't include external databases, applications' database settings from staging, or DEAs."
+const exportDetail = "kato writes the archive to a private directory next to FILE, and the node reads it back in full. " +
+	"The archive is then verified, suspect or failed.\n" +
+	"Without FILE, the archive goes to the cluster's backup directory, or else to the login user's home. " +
+	"Its name contains the start time.\n" +
+	"The archive doesn't include external databases, DEAs, or the database settings that applications got during staging.\n" +
+	"A verified archive is renamed to FILE, with mode 0600.\n" +
+	"A suspect archive is kept next to FILE as .suspect.tgz, and FILE stays unchanged. An archive is suspect if:\n" +
+	"- kato reports that a part failed\n" +
+	"- a file changed while kato read it, and kato's exit status isn't 0\n" +
+	"- it has the same SHA-256 as an earlier archive\n" +
+	"- it lacks a part that all recent archives had\n" +
+	"- it contains no files, or an empty database dump\n" +
+	"- it is smaller than backup.band times the usual size (by default half)\n" +
+	"- it unpacks to more than 200 times its size\n" +
+	"- FILE changed after the export was planned\n" +
+	"If the small size is the only problem, an approver can accept the archive with `backups accept ID`.\n" +
+	"A failed archive is removed. An archive has failed if:\n" +
+	"- gzip or tar can't read it\n" +
+	"- the two zero blocks at the end of the tar are missing\n" +
+	"- more data follows the end of the tar or the gzip\n" +
+	"- it is larger than backup.max_size\n" +
+	"If FILE exists, alsbot keeps the old file, and adds -before- and the run's ID to its name. " +
+	"Retention applies to the old file if you or a schedule exported it. " +
+	"But a scheduled export replaces an earlier scheduled export, unless an import needs that file.\n" +
+	"alsbot refuses to export if the directory's filesystem was mounted at the last export and isn't mounted now."
 
 // ExportCluster is `export cluster`, which backs up the whole cluster.
-var ExportCluster = exportOp("export cluster", "export the whole cluster to an archive, and read it back", nil).WithAlias("backup").
+var ExportCluster = exportOp("export cluster", "back up the whole cluster to an archive, and verify the archive", nil).WithAlias("backup").
 	WithListing(kernel.TopicBackup, 10, "take a backup")
 
 // ExportNode is `export node`, which backs up one node.
-var ExportNode = exportOp("export node", "export one node to an archive, and read it back",
-	[]kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "this node; without it, the node with the filesystem role"}}).
+var ExportNode = exportOp("export node", "export one node to an archive, and verify the archive",
+	[]kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "the node to export; default: the node with the filesystem role"}}).
 	WithListing(kernel.TopicBackup, 40, "back up one node")
 
 // exportOp builds an export operation. An export succeeds only if the node can read the archive to its end.
 func exportOp(name, summary string, flags []kernel.Flag) kernel.Operation {
-	flags = append(flags, kernel.Flag{Name: "maintenance", Help: "turn maintenance mode on, then restore its previous state"})
+	flags = append(flags, kernel.Flag{Name: "maintenance", Help: "turn maintenance mode on for the export, then restore its previous state"})
 	return kernel.Operation{
 		Name: name, Also: "backup dump save", Shell: archives.KatoData(name), Family: archives.Family,
 		Effect: kernel.FixedEffect(kernel.Change), Survey: true, Earlier: true,
 		Summary: summary, Detail: exportDetail,
-		Proof:   "the node reads the whole archive with gzip and tar, nothing makes it suspect, and FILE has the size that was read.",
+		Proof:   "gzip and tar can read the whole archive, the archive isn't suspect, and FILE has the size that was read.",
 		Example: name + " /mnt/nas/helion-backup.tgz @prod",
 		Asks:    "Back up {target}",
 		Params: []kernel.Param{{Name: "FILE", Kind: kernel.KindArchive, Optional: true,

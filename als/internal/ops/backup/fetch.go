@@ -28,11 +28,11 @@ var Fetch = kernel.Operation{
 	Listing:             kernel.Listing{Topic: kernel.TopicBackup, Rank: 80, Text: "copy a backup off its node"},
 	LeavesPartialChange: kernel.NoStep,
 	Automatic:           true,
-	Detail: "alsbot copies it to each place in the cluster's backup.fetch: a directory or s3://bucket/prefix. " +
-		"The copy gets its name once its SHA-256 matches the archive's.\n" +
-		"After an interruption, an unencrypted copy to a directory resumes. " +
-		"With backup.age_recipients, alsbot encrypts copies before it writes them. " +
-		"With backup.fetch set, alsbot fetches every verified backup automatically.",
+	Detail: "alsbot copies the archive to each location in the cluster's backup.fetch: a directory or s3://bucket/prefix. " +
+		"It also does this automatically after every verified backup.\n" +
+		"A copy gets its final name only when its SHA-256 matches the archive's. " +
+		"If an unencrypted copy to a directory is interrupted, alsbot resumes it.\n" +
+		"If backup.age_recipients is set, alsbot encrypts each copy before writing it.",
 	Proof:   "the copy has the recorded size and SHA-256.",
 	Example: "backups fetch k3v9t2 @prod",
 	Params:  archives.IDParam,

@@ -19,13 +19,16 @@ var probeArchivesAfter = kernel.StepID{Key: "archives-after", Label: "look for t
 // List is `backups`, which lists the archives on record and checks which of them are still on their nodes.
 var List = kernel.Operation{
 	Name: "backups", Also: "exports archives", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Read), Archives: true, Relies: true,
-	Summary: "list the backups, where they are, and when each was last read in full",
+	Summary: "list the backups, their locations, and when each was last verified",
 	Listing: kernel.Listing{Topic: kernel.TopicBackup, Rank: 20, Text: "list the backups"},
-	Detail: "PLACES are the node that made the archive, the alsbot host and S3. A question mark means that the place didn't answer.\n" +
-		"PROOF is `restored` or `read`, with the date of the last successful rehearsal or reading, or `listed`: on record only. " +
-		"To read a backup again, type `backups verify ID`; to rehearse it, `backups rehearse ID @scratch`.\n" +
-		"A second table shows why retention keeps each archive: " +
-		"a rule in the config's backup.keep (such as daily), because it is the last verified one, or because someone named it.",
+	Detail: "The column PLACES shows where each archive is: on the node that made it, on the alsbot host, or in S3. " +
+		"A question mark means that the location didn't answer.\n" +
+		"The column PROOF shows how the backup was last tested, and when:\n" +
+		"- `restored`: `backups rehearse ID @scratch` restored it into a scratch cluster\n" +
+		"- `read`: it was read in full, which `backups verify ID` does again\n" +
+		"- `listed`: alsbot only has a record of it\n" +
+		"A second table shows why each archive is kept. " +
+		"Either a rule in backup.keep applies, or it is the last verified backup, or a person chose its file name.",
 	Example: "backups @prod",
 	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
 		return kernel.NewReadPlan(r, archives.Probes(c, archives.ListID, backups.OnNodes(archives.Listed(c)))...), nil
@@ -33,9 +36,10 @@ var List = kernel.Operation{
 	Judge: judgeList,
 	Kinds: kernel.OnBoth,
 	AdaptToHosts: func(op *kernel.Operation) {
-		op.Detail = "A backup is a file that a step of a procedure or hook `produces`. " +
-			"PLACES are the host that made it, the alsbot host and S3. A question mark means that the place didn't answer.\n" +
-			"To read a backup again, type `backups verify ID`. A second table shows why retention keeps each one."
+		op.Detail = "A backup is a file that a step of a procedure or hook declares with `produces`.\n" +
+			"The column PLACES shows where each backup is: on the host that made it, on the alsbot host, or in S3. " +
+			"A question mark means that the location didn't answer.\n" +
+			"To check a backup again, type `backups verify ID`. A second table shows why each backup is kept."
 	},
 }
 

@@ -24,18 +24,20 @@ var stepPrune = kernel.StepID{Key: "prune", Label: "remove what retention does n
 // Prune is `backups prune`, which removes the archives that retention doesn't keep. It succeeds if a new probe no longer finds them.
 var Prune = kernel.Operation{
 	Name: "backups prune", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Change), Archives: true,
-	Summary:             "remove the archives that retention doesn't keep",
+	Summary:             "remove old archives, according to the retention rules",
 	Listing:             kernel.Listing{Topic: kernel.TopicBackup, Rank: 100, Text: "remove old backups"},
 	LeavesPartialChange: kernel.NoStep,
 	Automatic:           true,
-	Detail: "backup.keep in the config sets which verified archives stay: " +
-		"the last ones, the newest of each hour, day, week, month or year, and all within a period. " +
-		"A suspect one stays for a week, and until a later one is verified.\n" +
-		"The last verified archive always stays, and so do archives that a person named; a name in a schedule's command doesn't count. " +
-		"alsbot removes only its own, unchanged archives: regular files in the backup directory with the recorded size and SHA-256.\n" +
-		"alsbot does this after every verified backup. " +
-		"To see what would go, type `plan backups prune`; to see why the others stay, `backups`.",
-	Proof:   "a new check no longer finds the files.",
+	Detail: "alsbot runs this automatically after every verified backup. " +
+		"`plan backups prune` shows what would be removed, and `backups` shows why the other archives stay.\n" +
+		"backup.keep in the config sets which verified archives stay. " +
+		"It can keep the last few, all within a period, and the newest of each hour, day, week, month or year.\n" +
+		"A suspect archive stays for at least a week, and until a later archive is verified.\n" +
+		"The last verified archive always stays. " +
+		"So does an archive whose file name a person chose; a file name in a schedule doesn't count.\n" +
+		"alsbot removes only its own, unchanged archives: regular files in the backup directory that have the recorded size " +
+		"and SHA-256.",
+	Proof:   "the files are gone when alsbot checks again.",
 	Example: "plan backups prune @prod",
 	Asks:    "Delete old backups of {@}: {total}",
 	Checks: func(_ kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {

@@ -27,15 +27,17 @@ const flagCopy = "copy"
 var Verify = kernel.Operation{
 	Name: "backups verify", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Read), Archives: true,
 	Summary: "read a backup again in full, and compare it with its record",
-	Listing: kernel.Listing{Topic: kernel.TopicBackup, Rank: 60, Text: "read a backup again"},
-	Detail: "`latest` is the last verified backup of the whole cluster. " +
-		"alsbot reads the archive on its node or, if that is gone, the best copy.\n" +
-		"On the node, gzip and tar must read it in full. Its SHA-256 must match the export's. alsbot records the result.\n" +
-		"alsbot posts changes in the cluster's channel: once when a copy is damaged, gone or unreachable, and once when it is usable again.",
+	Listing: kernel.Listing{Topic: kernel.TopicBackup, Rank: 60, Text: "check a backup again"},
+	Detail: "`latest` is the last verified backup of the whole cluster. alsbot reads the archive on its node. " +
+		"If that file is gone, alsbot reads the best copy.\n" +
+		"The SHA-256 must be the same as after the export. " +
+		"On the node, gzip and tar must also be able to read the whole archive. alsbot records the result.\n" +
+		"alsbot posts in the cluster's channel when a copy becomes damaged, missing or unreachable, and when the copy is " +
+		"usable again.",
 	Example: "backups verify latest @prod",
 	Params: []kernel.Param{{Name: "ID", Kind: kernel.KindName, Names: kernel.NamesBackup,
 		Help: "`latest`, or the ID of a backup, as `backups` shows it"}},
-	Flags: []kernel.Flag{{Name: flagCopy, Kind: kernel.KindName, Help: "the place to read: `node`, `host`, `s3`, as `backups` shows it"}},
+	Flags: []kernel.Flag{{Name: flagCopy, Kind: kernel.KindName, Help: "the copy to read: `node`, `host` or `s3`, as `backups` shows it"}},
 	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
 		a, one, err := verifiable(r, c)
 		switch {
@@ -54,8 +56,8 @@ var Verify = kernel.Operation{
 	Judge: judgeVerify,
 	Kinds: kernel.OnBoth,
 	AdaptToHosts: func(op *kernel.Operation) {
-		op.Detail = "`latest` is the last verified backup. alsbot reads the file on its host or, if that is gone, the best copy. " +
-			"Its SHA-256 must match the record."
+		op.Detail = "`latest` is the last verified backup. alsbot reads the file on its host. " +
+			"If that file is gone, alsbot reads the best copy. The SHA-256 must match the record."
 	},
 }
 

@@ -16,16 +16,16 @@ import (
 
 const familyMaintenance = "maintenance"
 
-const maintenanceDetail = "In maintenance mode, applications keep running, but no one can deploy or change anything: " +
-	"the controller answers 503.\n" +
-	"It stays on until someone turns it off."
+const maintenanceDetail = "In maintenance mode, applications keep running, but no one can deploy or change anything. " +
+	"The controller answers with HTTP status 503.\n" +
+	"The mode stays on until someone turns it off."
 
 // Status is the operation `maintenance status`.
 var Status = kernel.Operation{
 	Name: "maintenance status", Shell: []string{"config get cloud_controller_ng maintenance_mode"}, Family: familyMaintenance,
 	Effect:  kernel.FixedEffect(kernel.Read),
 	Summary: "show whether maintenance mode is on", Detail: maintenanceDetail,
-	Listing: kernel.Listing{Topic: kernel.TopicStartStop, Rank: 60, Text: "on or off"},
+	Listing: kernel.Listing{Topic: kernel.TopicStartStop, Rank: 60, Text: "whether it is on or off"},
 	Example: "maintenance status @prod",
 	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
 		return kernel.NewReadPlan(r, probe.Maintenance(c, probe.MaintenanceID)), nil
@@ -63,7 +63,7 @@ func maintenanceSwitch(word string, on bool) kernel.Operation {
 		Name: "maintenance " + word, Family: familyMaintenance, Effect: kernel.FixedEffect(kernel.Change), Resumes: !on, SetsMode: word,
 		Shell:   []string{"config set cloud_controller_ng maintenance_mode " + strconv.FormatBool(on)},
 		Summary: "turn maintenance mode " + word, Detail: maintenanceDetail, Proof: "a new check shows that the mode is " + word + ".",
-		Example: "maintenance  " + word + " @prod",
+		Example: "maintenance " + word + " @prod",
 		Asks:    "Turn maintenance mode " + word + " for {@}",
 		Shows:   kernel.FixedShows("maintenance status"),
 		Undo:    undo,

@@ -49,7 +49,8 @@ var Nagios = kernel.Operation{
 	Name: "monitor nagios", Family: familyMonitor, Effect: kernel.FixedEffect(kernel.Read), Survey: true,
 	Summary: "print a Nagios configuration for this cluster",
 	Listing: kernel.Listing{Topic: kernel.TopicSetup, Rank: 120, Text: "print a Nagios config"},
-	Detail:  "Hosts by role, free disk, load and SSH of every node, and alsbot's own checks of backups, patches and roles.",
+	Detail: "The configuration groups the nodes by role, and checks each node's free disk, load and SSH. " +
+		"It also has alsbot's own checks of backups, patches and roles.",
 	Example: "monitor nagios @prod",
 	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
 		if len(c.IPs()) == 0 || c.Nodes[0].IP == kernel.Core {

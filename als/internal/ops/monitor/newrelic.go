@@ -26,10 +26,11 @@ var NewRelicInstall = kernel.Operation{
 	Summary: "install New Relic's server agent on every node and start it",
 	Listing: kernel.Listing{Topic: kernel.TopicSetup, Rank: 110, Text: "install the agent"},
 	Detail: "Set monitoring.newrelic.license_key in alsbot's config. " +
-		"Because the vendor has retired the agent, you can also set its package, source and steps there.\n" +
-		"Each node gets the key on a command's stdin: it is never in an argument, output or record. Needs sudo without a password, or root.\n" +
-		"alsbot skips nodes where the agent already runs with this key.",
-	Proof:   "on every node, a new check finds the agent running, and its config has the key and is unreadable to other users.",
+		"New Relic has retired this agent, so the config also lets you set its package, source and installation steps.\n" +
+		"alsbot sends the key to each node on stdin, so the key never appears in an argument, output or record. " +
+		"Nodes where the agent already runs with this key are skipped.\n" +
+		"The login user must be root, or have sudo without a password.",
+	Proof:   "the agent is running on every node, its config contains the key, and other users can't read that config.",
 	Example: "monitor newrelic install @prod",
 	Shows:   kernel.FixedShows("monitor status"),
 	Checks:  procedure.Checks(newRelicTasks),

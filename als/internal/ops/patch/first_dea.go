@@ -30,7 +30,7 @@ const (
 
 var (
 	firstFlag = kernel.Flag{Name: flagFirst, Label: "One DEA first",
-		Help: "patch one DEA first, and go on once its roles run and the apps are back"}
+		Help: "patch one DEA first, and continue when its roles and the apps are back"}
 
 	stepFirst      = kernel.StepID{Key: "patch-first", Label: "patch one DEA first"}
 	probeInstances = kernel.StepID{Key: "instances", Label: "count the running instances of apps"}

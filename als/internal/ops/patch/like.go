@@ -14,7 +14,7 @@ import (
 // that is published a moment before the call.
 
 var likeFlag = kernel.Flag{Name: kernel.FlagLike, Kind: kernel.KindRun, Label: "The same as run",
-	Help: "the ID of a successful run: install exactly the patches that it has installed"}
+	Help: "install exactly the patches that this successful run installed"}
 
 // chooseProved returns those of the missing patches that the run has proved, in kato's order. It stops the plan if kato doesn't
 // offer one of the proved patches.

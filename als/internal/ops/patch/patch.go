@@ -29,8 +29,8 @@ var stepPatch = kernel.StepID{Key: "patch", Label: "run kato patch"}
 var patchFlags = []kernel.Flag{
 	{Name: FlagNoRestart, Help: "don't restart the roles; they run the old code until you restart them"},
 	{Name: probe.FlagOnlyThis, Label: "Run kato only on the chosen node, or else the core",
-		Help: "run kato on one node only: the core, or the one that --node names"},
-	{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "one node only, reached by kato from the core (from ALS 1.1 on)"},
+		Help: "run kato on one node only: the core, or the node in --node"},
+	{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "only this node; kato reaches it from the core (ALS 1.1 and later)"},
 }
 
 // showsPatches names the commands that show the state after a patch run. They include `status`, because kato may have left roles
@@ -51,17 +51,18 @@ var Install = kernel.Operation{
 	Name:         "patch install",
 	HostsCommand: "os patch",
 	Also:         "install update", Family: familyPatch, Effect: restarts, Changes: kernel.ChangesPatches, Survey: true,
-	Summary: "install all missing patches, or one, and restart the roles that they affect",
+	Summary: "install one patch or all missing patches, and restart the affected roles",
 	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 20, Text: "install, and restart roles"},
 	Detail: "With --no-restart, the roles keep running the old code until you restart them.\n" +
-		"With --first, the apps are back once the DEAs together run as many containers as before. alsbot waits 5 minutes for that.",
+		"With --first, alsbot waits up to 5 minutes for the applications to come back. " +
+		"They are back when the DEAs together run as many containers as before.",
 	Proof: "a new `patch status` no longer lists the patches as missing, and " + probe.NewProcessesWords + ".\n" +
-		"Where alsbot can't see the processes, it is enough that the roles run and kato reports no error. " +
-		"If you patch one node but the list covers the whole cluster, it counts that " + probe.NewEntryWords + ".",
+		"If alsbot can't see the processes, it is enough that the roles are running and kato reports no error.\n" +
+		"If you patch one node and kato's list only covers the whole cluster, it is enough that " + probe.NewEntryWords + ".",
 	Example: "patch install dea-memory-usage-reporting @prod",
 	Asks:    "Install {patches} on {target}",
 	Params: []kernel.Param{{Name: "NAME", Kind: kernel.KindName, Names: kernel.NamesPatch, Optional: true,
-		Help: patchNameHelp + "; without it, all that are missing"}},
+		Help: patchNameHelp + "; default: all missing patches"}},
 	Flags:  append(slices.Clip(patchFlags), firstFlag, likeFlag),
 	Checks: patchChecks,
 	Shows:  showsPatches,
@@ -78,8 +79,8 @@ var Reinstall = kernel.Operation{
 	Name: opReinstallName, Family: familyPatch, Effect: restarts, Changes: kernel.ChangesPatches, Survey: true,
 	Summary:      "install a patch again, and restart the roles that it affects",
 	Listing:      kernel.Listing{Topic: kernel.TopicPatch, Rank: 40, Text: "install a patch again"},
-	Detail:       "`patch status --all` lists the installed patches. This doesn't change that list.",
-	Proof:        probe.NewEntryWords + ", the list still has the patch as installed, and " + probe.NewProcessesWords + ".",
+	Detail:       "`patch status --all` lists the installed patches. A reinstall doesn't change that list.",
+	Proof:        probe.NewEntryWords + ", the patch is still listed as installed, and " + probe.NewProcessesWords + ".",
 	Example:      "patch reinstall dea-memory-usage-reporting @prod",
 	Asks:         "Install {patches} on {target} again",
 	Params:       []kernel.Param{{Name: "NAME", Kind: kernel.KindName, Help: "the name of an installed patch"}},
@@ -98,13 +99,13 @@ var Revert = kernel.Operation{
 	GuardedWith: FlagNoRestart,
 	Summary:     "remove installed patches, and restart the roles that they affect",
 	Listing:     kernel.Listing{Topic: kernel.TopicPatch, Rank: 30, Text: "remove patches"},
-	Detail: "Without NAME, this removes every installed patch: see `patch status --all`. ALS 1.0 has no revert.\n" +
-		"With --no-restart, this needs approval, too: the next restart, whoever requests it, loads the code without the patches.",
+	Detail: "Without NAME, this removes every installed patch. `patch status --all` lists them. ALS 1.0 can't revert patches.\n" +
+		"With --no-restart, approval is still needed, because the next restart by anyone loads the code without the patches.",
 	Proof:   "a new `patch status` lists the patches as missing again, and " + probe.NewProcessesWords + ".",
 	Example: "patch revert dea-memory-usage-reporting @prod",
 	Asks:    "Uninstall {patches} from {target}", PatchAction: kernel.RevertsPatches,
 	Params: []kernel.Param{{Name: "NAME", Kind: kernel.KindName, Optional: true,
-		Help: "the name of an installed patch; without it, all that are installed"}},
+		Help: "the name of an installed patch; default: all installed patches"}},
 	Flags:        []kernel.Flag{patchFlags[0], patchFlags[2]},
 	Checks:       patchChecks,
 	Shows:        showsPatches,
@@ -118,7 +119,7 @@ var Update = kernel.Operation{
 	Name: opUpdateName, Family: familyPatch, Effect: kernel.FixedEffect(kernel.Change), Changes: kernel.ChangesPatches, Survey: true,
 	Summary:      "fetch the current list of patches from the patch server",
 	Listing:      kernel.Listing{Topic: kernel.TopicPatch, Rank: 50, Text: "fetch the list of patches"},
-	Proof:        "the list has changed, or " + probe.NewEntryWords + ".",
+	Proof:        "the list of patches has changed, or if " + probe.NewEntryWords + ".",
 	Example:      "patch update @prod",
 	Flags:        patchFlags[1:],
 	Checks:       patchChecks,
@@ -132,7 +133,7 @@ var Update = kernel.Operation{
 var Reset = kernel.Operation{
 	Name: opResetName, Family: familyPatch, Effect: kernel.FixedEffect(kernel.Destroy), Changes: kernel.ChangesPatches, Survey: true,
 	Summary: "make kato forget which patches are installed",
-	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 60, Text: "forget what is installed"},
+	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 60, Text: "reset kato's patch record"},
 	Loses:   "The patches stay and apps keep running, but nobody can tell any more which are installed",
 	Detail: "This deletes only kato's record, not the patches on the nodes. kato then offers every patch again. " +
 		"Use it only when the record is wrong.",

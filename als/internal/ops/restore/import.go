@@ -30,23 +30,26 @@ var (
 	stepImport  = kernel.StepID{Key: "import", Label: "import"}
 )
 
-const importDetail = "This first wipes the cluster's data. Use a new cluster, or export first.\n" +
-	"SOURCE is a .tgz on the core (on the node, for `import node`), the ID of a backup, or the host name of the old, running core.\n" +
-	"`latest` is the cluster's own last verified backup. It becomes that backup's ID before anyone approves.\n" +
-	"Ten lower-case letters and digits are always an ID, so write a host name with its domain. " +
-	"A backup may belong to another cluster if you are an operator there too.\n" +
-	"A backup that isn't on the node is copied to the login user's home there, and removed afterwards.\n" +
-	"For a host name, ssh and sudo must work there without prompts. " +
+const importDetail = "The import first wipes the cluster's data. Use a new cluster, or export the cluster first.\n" +
+	"SOURCE is one of these:\n" +
+	"- A .tgz file on the core, or on the node for `import node`.\n" +
+	"- The ID of a backup. It may be a backup of another cluster, if you are an operator of both.\n" +
+	"- `latest`, the cluster's own last verified backup. Approvers see the ID of that backup.\n" +
+	"- The host name of an old core that is still running. " +
+	"Include the domain, because alsbot reads any ten lower-case letters and digits as an ID.\n" +
+	"If a backup isn't on the node, alsbot copies it to the login user's home there, and removes the copy afterwards.\n" +
+	"On an old core, ssh and sudo must work without prompts. " +
 	"alsbot checks this first, because a prompt during the import would leave the cluster wiped.\n" +
-	"If the free disk is too small for the unpacked archive, or for the old core's services and droplets, alsbot only warns.\n" +
-	"An import doesn't include external databases or DEAs. Applications with database settings from staging must be staged again; " +
-	"a restart isn't enough."
+	"If the disk is too small for the unpacked archive, or for the old core's services and droplets, alsbot warns but " +
+	"doesn't refuse.\n" +
+	"An import doesn't include external databases or DEAs. " +
+	"Applications that got database settings during staging must be staged again. A restart isn't enough."
 
 const importProof = "kato reports no failed part or application, " + probe.NewEntryWords +
-	", and the roles run. If neither the log nor the history can be read, the import is not confirmed."
+	", and the roles are running. If alsbot can read neither the log nor the history, the run ends as not confirmed."
 
 var legacyFlags = []kernel.Flag{
-	{Name: "fix-app-paths", Help: "rewrite /app paths of applications from an old version", Since: "3.4"},
+	{Name: "fix-app-paths", Help: "rewrite the /app paths in applications that come from an old version", Since: "3.4"},
 	{Name: "timeout", Label: "Seconds for staging", Kind: kernel.KindSeconds,
 		Help: "the time limit for staging each application from an old version", Since: "3.4"},
 }
@@ -54,11 +57,11 @@ var legacyFlags = []kernel.Flag{
 // ImportCluster is `import cluster`, which wipes the cluster's data and replaces it with that of a backup or an old core.
 var ImportCluster = importOp("import cluster", "replace the whole cluster's data with data from a backup or an old core", "", nil).
 	WithAlias("restore").
-	WithListing(kernel.TopicBackup, 30, "WIPE, restore")
+	WithListing(kernel.TopicBackup, 30, "WIPE and restore")
 
 // ImportNode is `import node`, which wipes one node's data and replaces it with that of a backup or an old core.
 var ImportNode = importOp(opImportNodeName, "replace one node's data with data from a backup or an old core", "export node",
-	[]kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "this node; without it, the core"}}).
+	[]kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "the node; default: the core"}}).
 	WithListing(kernel.TopicBackup, 50, "WIPE and restore one node")
 
 // importOp builds an import operation. kato's report, a new entry in its log or history, and the running roles prove success. Only

@@ -28,19 +28,21 @@ var Put = kernel.Operation{
 	Summary:             "copy a backup back to a node",
 	Listing:             kernel.Listing{Topic: kernel.TopicBackup, Rank: 90, Text: "copy a backup to a node"},
 	LeavesPartialChange: kernel.NoStep,
-	Detail: "alsbot uses a copy that it kept or, if there is none, the archive on its node. The data passes through the alsbot host.\n" +
-		"The archive gets its name, with mode 0600, once its SHA-256 on the node matches the recorded one. An interrupted transfer resumes.\n" +
-		"Without --to, it goes to the cluster's backup directory or, without one, the login user's home. No file is overwritten.\n" +
-		"ID may be a backup of another cluster. You must be an operator of both.\n" +
-		"With --node, this always needs approval: a backup has the cluster's passwords and keys.",
+	Detail: "alsbot sends one of its own copies. If it has none, it takes the archive from the node that made it. " +
+		"The data passes through the alsbot host, and an interrupted transfer resumes.\n" +
+		"Without --to, the file goes to the cluster's backup directory, or else to the login user's home. " +
+		"No file is overwritten.\n" +
+		"The file gets its final name, with mode 0600, only when its SHA-256 on the node matches the record.\n" +
+		"ID may be a backup of another cluster, if you are an operator of both.\n" +
+		"With --node, approval is always needed, because a backup contains the cluster's passwords and keys.",
 	Proof:   "the archive on the node has the recorded SHA-256.",
 	Example: "backups put k3v9t2m7xq --to /mnt/nas/restored.tgz @prod",
 	Asks:    "Copy {backup} to {target}",
 	Params:  archives.IDParam,
 	Flags: []kernel.Flag{
-		{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "this node; without it, the core"},
+		{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "the node; default: the core"},
 		{Name: flagTo, Label: "Target file", Kind: kernel.KindFile,
-			Help: "an absolute path on the node that ends like the backup's file, such as .tgz"},
+			Help: "an absolute path on the node, with the same extension as the backup, such as .tgz"},
 	},
 	Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 		put, err := deliveryOf(r, c)

@@ -27,16 +27,16 @@ var Rehearse = kernel.Operation{
 	AnyCluster: true, Scratch: true,
 	Summary: "restore a backup into a scratch cluster, to prove that it can be restored",
 	Listing: kernel.Listing{Topic: kernel.TopicBackup, Rank: 70, Text: "test a restore"},
-	Detail: "This works only on a cluster with `scratch: true` in the config, and wipes its data. " +
-		"It needs no approval there, and can be scheduled.\n" +
-		"`latest` is the last verified backup of the cluster that --from names. You must be an operator of both clusters.\n" +
-		"kato doesn't list applications, so alsbot sees only those that kato reports as deployed again.",
-	Proof:   importProof + " The backup is then on record as `restored`.",
+	Detail: "This works only on a cluster that has `scratch: true` in the config, and it wipes that cluster's data. " +
+		"It needs no approval, and a schedule can run it.\n" +
+		"`latest` is the last verified backup of the cluster in --from. You must be an operator of both clusters.\n" +
+		"kato can't list applications, so alsbot knows only of the applications that kato reports as deployed again.",
+	Proof:   importProof + "\nAfter a success, `backups` shows the backup as `restored`.",
 	Example: "backups rehearse latest --from prod @scratch",
 	Params: []kernel.Param{{Name: "ID", Kind: kernel.KindName, Names: kernel.NamesBackup,
 		Help: "`latest`, or the ID of a backup, as `backups` shows it"}},
 	Flags: append([]kernel.Flag{{Name: flagFrom, Label: "Cluster of the backup", Kind: kernel.KindName,
-		Help: "the cluster that `latest` is a backup of; optional if there is only one"}}, legacyFlags...),
+		Help: "the cluster whose `latest` backup to use; optional if there is only one"}}, legacyFlags...),
 	Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 		r, err := rehearsal(r, c)
 		if err != nil {

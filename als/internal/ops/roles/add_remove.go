@@ -33,7 +33,7 @@ func addRemoveOperation(name string, action kernel.RoleAction, summary, detail, 
 		Example: name + " dea --node 10.0.0.12 @prod",
 		Asks:    map[string]string{opRoleAddName: "Add {roles} to", opRoleRemoveName: "Remove {roles} from"}[name] + " {target}",
 		Params:  []kernel.Param{{Name: "ROLE", Kind: kernel.KindRole, Many: true, Help: "roles or role groups (data-services, microcloud)"}},
-		Flags:   kernel.NodeFlag("this node; needed where there are several"),
+		Flags:   kernel.NodeFlag("the node; required if the cluster has several"),
 		Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 			if _, err := kernel.NamedNode(r, c); err != nil {
 				return nil, err
@@ -58,14 +58,14 @@ func addRemoveOperation(name string, action kernel.RoleAction, summary, detail, 
 
 // Add is `role add`. A new list of nodes and a new status prove success.
 var Add = addRemoveOperation(opRoleAddName, kernel.AddsRoles, "add roles to a node and start them",
-	"A new data service begins empty. Applications can use it once its role runs.",
-	"a new `kato node list` has the roles on the node, and a new `kato status` says that they run.").
+	"A new data service starts empty. Applications can use it when its role is running.",
+	"a new `kato node list` has the roles on the node, and a new `kato status` shows them running.").
 	WithListing(kernel.TopicSetup, 10, "add roles to a node")
 
 // Remove is `role remove`. A new list of nodes and a new status prove success.
 var Remove = addRemoveOperation(opRoleRemoveName, kernel.RemovesRoles, "stop roles on a node and remove them from it",
-	"Their data stays on the node. `role add` brings a role back.",
-	"a new `kato node list` doesn't have the roles on the node, and a new `kato status` doesn't say that they run there.").
+	"The data of the roles stays on the node. `role add` adds a role again.",
+	"a new `kato node list` doesn't have the roles on the node, and a new `kato status` doesn't show them running there.").
 	WithListing(kernel.TopicSetup, 20, "remove roles from a node")
 
 func planAddRemove(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {

@@ -19,7 +19,7 @@ var History = kernel.Operation{
 	Summary: "show the kato commands that anyone ran in the cluster",
 	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 120, Text: "who ran which kato command"},
 	Example: "history @prod",
-	Flags:   kernel.NodeFlag("this node only"),
+	Flags:   kernel.NodeFlag("only this node"),
 	Plan:    probe.PlanKatoRead(stepHistory, func(r kernel.Request) []string { return kernel.WithNode(r, "history", "--json") }),
 	Judge:   probe.JudgeAnswer(stepHistory, judgeHistory),
 }

@@ -29,19 +29,20 @@ var List = kernel.Operation{
 	Summary: "show which processes make up a role",
 	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 70, Text: "the processes of a role"},
 	Example: "roles mysql @prod",
-	Params:  []kernel.Param{{Name: "ROLE", Kind: kernel.KindRole, Optional: true, Many: true, Help: "roles; without any, all of them"}},
-	Plan:    probe.PlanKatoRead(stepRoleInfo, func(r kernel.Request) []string { return append([]string{"role", "info"}, r.Args...) }),
-	Judge:   probe.JudgeAnswer(stepRoleInfo, probe.ShowAnswer),
+	Params: []kernel.Param{{Name: "ROLE", Kind: kernel.KindRole, Optional: true, Many: true,
+		Help: "the roles to show; default: all roles"}},
+	Plan:  probe.PlanKatoRead(stepRoleInfo, func(r kernel.Request) []string { return append([]string{"role", "info"}, r.Args...) }),
+	Judge: probe.JudgeAnswer(stepRoleInfo, probe.ShowAnswer),
 }
 
 // Processes is `processes`, which shows whether each process of each node runs.
 var Processes = kernel.Operation{
 	Name: "processes", Family: familyRoles, Effect: kernel.FixedEffect(kernel.Read),
 	Shell:   []string{"process list"},
-	Summary: "show the processes of every node, or of one, and whether they run",
+	Summary: "show each node's processes, and whether they are running",
 	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 60, Text: "which processes are running"},
 	Example: "processes --node 10.0.0.12 @prod",
-	Flags:   kernel.NodeFlag("this node only"),
+	Flags:   kernel.NodeFlag("only this node"),
 	Plan:    planProcesses,
 	Judge:   judgeProcesses,
 }
@@ -111,10 +112,10 @@ func judgeProcesses(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 // Info is `info`, which shows what `kato info` says about a node.
 var Info = kernel.Operation{
 	Name: "info", Family: familyRoles, Effect: kernel.FixedEffect(kernel.Read),
-	Summary: "show a node's roles, the roles it could have, and the cluster's endpoint",
+	Summary: "show a node's current and available roles, and the cluster's endpoint",
 	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 80, Text: "a node's roles and endpoint"},
 	Example: "info --node 10.0.0.12 @prod",
-	Flags:   kernel.NodeFlag("this node; without it, the core"),
+	Flags:   kernel.NodeFlag("the node; default: the core"),
 	Plan:    probe.PlanKatoRead(stepInfo, func(r kernel.Request) []string { return kernel.WithNode(r, "info") }),
 	Judge:   probe.JudgeAnswer(stepInfo, probe.ShowAnswer),
 }

@@ -45,11 +45,12 @@ var SSHSetup = kernel.Operation{
 	Guarded: true,
 	Summary: "let the core reach every node by SSH without a password",
 	Listing: kernel.Listing{Topic: kernel.TopicSetup, Rank: 30, Text: "let the core reach all nodes"},
-	Detail: "The core's public key is added to each node's authorized_keys, and each node's host keys to the core's known_hosts. " +
-		"alsbot reads the host keys on\n" +
-		"the nodes themselves. Nothing is overwritten: if the core knows another host key of a node, alsbot leaves that to you.\n" +
-		"If the core has no key yet, the first run only makes one. This command always needs approval: " +
-		"compare the key's fingerprint with the core's console.",
+	Detail: "alsbot adds the core's public key to each node's authorized_keys. " +
+		"It also reads each node's host keys on that node, and adds them to the core's known_hosts.\n" +
+		"Nothing is overwritten. If the core already has a different host key for a node, you have to correct that yourself.\n" +
+		"If the core has no key yet, the first run only creates one.\n" +
+		"This command always needs approval. " +
+		"Before you approve, compare the key's fingerprint with the one on the core's console.",
 	Proof:   "the core logs in to every node without a prompt.",
 	Example: "ssh setup @prod",
 	Loses:   "Whoever controls the core then controls every node",

@@ -29,9 +29,9 @@ func startStopOperation(name string, action kernel.RoleAction, summary, detail, 
 		Example: name + " dea --node 10.0.0.12 @prod",
 		Asks:    prose.Capitalized(name) + " {roles} on {target}",
 		Params: []kernel.Param{{Name: "ROLE", Kind: kernel.KindRole, Optional: true, Many: true,
-			Help: "roles or role groups (data-services, microcloud); without any, all roles"}},
+			Help: "roles or role groups (data-services, microcloud); default: all roles"}},
 		Flags: []kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP,
-			Help: "on this node only; without it, on every node that has the role"}},
+			Help: "only this node; default: every node that has the role"}},
 		Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 			if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
 				return nil, err
@@ -59,7 +59,7 @@ func startStopOperation(name string, action kernel.RoleAction, summary, detail, 
 }
 
 // Start is `start`, which starts roles. A new status proves success.
-var Start = startStopOperation(opStartName, kernel.StartsRoles, "start roles", "", "a new `kato status` says that the roles run.").
+var Start = startStopOperation(opStartName, kernel.StartsRoles, "start roles", "", "a new `kato status` shows the roles running.").
 	WithListing(kernel.TopicStartStop, 20, "start roles")
 
 // Stop is `stop`, which stops roles. A new status proves success.
@@ -77,10 +77,10 @@ const (
 // Restart is `restart`. New processes and a new status prove success. The status alone proves nothing, since the roles ran before
 // too.
 var Restart = startStopOperation(opRestartName, kernel.RestartsRoles, "stop roles and start them again",
-	"alsbot restarts node after node. It stops at kato's first error, and where a role doesn't run again within 2 minutes: "+
-		"it leaves the other nodes as they are.",
-	probe.NewProcessesWords+", and a new `kato status` says that they run. Running roles alone prove nothing.\n"+
-		"Where alsbot can't see the processes, it is enough that "+probe.NewEntryWords+". Without either, the restart is not confirmed.").
+	"alsbot restarts one node at a time. It stops if kato reports an error, or if a role isn't running again within 2 minutes. "+
+		"The remaining nodes stay untouched.",
+	probe.NewProcessesWords+", and a new `kato status` shows them running.\n"+
+		"If alsbot can't see the processes, it is enough that "+probe.NewEntryWords+". Otherwise the run ends as not confirmed.").
 	WithListing(kernel.TopicStartStop, 10, "restart roles")
 
 // roleNeeds returns the preconditions of every operation that changes roles. They only warn, so that they never block the repair of

@@ -99,7 +99,7 @@ func missingInStatus(p kernel.Plan, rs kernel.Results, status kato.Status, roles
 // Status is `status`, which shows whether each role of each node runs.
 var Status = kernel.Operation{
 	Name: "status", Also: "health healthy check ok state", Family: familyRoles, Effect: kernel.FixedEffect(kernel.Read),
-	Summary: "show the roles of every node and whether they run",
+	Summary: "show each node's roles, and whether they are running",
 	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 10, Text: "which roles are running"},
 	Example: "status @prod",
 	Flags:   []kernel.Flag{{Name: "all", Help: "include roles that no node has"}},

@@ -21,7 +21,7 @@ const checkContact = "contact"
 
 func adaptStatus(op *kernel.Operation) {
 	op.Summary, op.Listing.Text, op.Flags = "show whether each host answers and is healthy", "which hosts are healthy", nil
-	op.Detail = "A host is healthy if it answers and passes the checks in roll.healthy of its cluster's config."
+	op.Detail = "A host is healthy if it answers and passes the checks that the config lists in roll.healthy."
 }
 
 // planHostStatus returns probes that are independent of each other, so that a dead host delays no other.

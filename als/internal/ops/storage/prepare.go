@@ -34,12 +34,13 @@ var Prepare = kernel.Operation{
 	Name: "storage prepare", Family: familyStorage, Effect: kernel.FixedEffect(storageTasks.Effect), Survey: true,
 	Summary: "make a filesystem on an empty volume, and mount it with quotas",
 	Listing: kernel.Listing{Topic: kernel.TopicSetup, Rank: 40, Text: "format and mount a volume"},
-	Detail: "A device that isn't empty gets no new filesystem: " +
-		"alsbot mounts an ext3 or ext4 filesystem as it is, and refuses anything else.\n" +
-		"It then makes a directory in PATH for all that the node holds and `relocate` can move, such as PATH/services, " +
-		"unless PATH itself has such a name.\n" +
-		"alsbot keeps the previous /etc/fstab next to it. Needs sudo without a password, or root.",
-	Proof:   "a new check finds the device mounted at PATH, its line in /etc/fstab, and its quotas on.",
+	Detail: "alsbot formats only an empty device. " +
+		"It mounts an existing ext3 or ext4 filesystem unchanged, and refuses any other content.\n" +
+		"It then creates a directory such as PATH/services for each kind of data that `relocate` can move on this node. " +
+		"It skips this if PATH itself has such a name.\n" +
+		"alsbot keeps a copy of the previous /etc/fstab next to the new one. " +
+		"The login user must be root, or have sudo without a password.",
+	Proof:   "the device is mounted at PATH, /etc/fstab has its line, and its quotas are on.",
 	Example: "storage prepare /mnt/data --device /dev/vdb --node 10.0.0.11 @prod",
 	Asks:    "Set up {device} as {PATH} on {target}",
 	Params:  storageTasks.Params,
@@ -52,7 +53,7 @@ var Prepare = kernel.Operation{
 
 var storageTasks = procedure.Procedure{
 	Effect: kernel.Change,
-	Params: []kernel.Param{{Name: "PATH", Kind: kernel.KindPath, Help: "where to mount it; a new or empty directory"}},
+	Params: []kernel.Param{{Name: "PATH", Kind: kernel.KindPath, Help: "the mount point: a new or empty directory"}},
 	Once:   true, Words: storageWords,
 	Facts: []kernel.Fact{{Key: "node", Name: "node", Value: "{NODE}"}, {Key: "device", Name: "device", Value: "{DEVICE}"},
 		{Key: "holds", Name: "it holds", Value: "{HOLDS}"}, {Key: "to", Name: "mounted at", Value: "{PATH}"}},

@@ -17,7 +17,7 @@ var quotaEnable string
 
 var (
 	quotaParam = []kernel.Param{{Name: "PATH", Kind: kernel.KindPath, Help: "any directory on the filesystem"}}
-	quotaNode  = kernel.NodeFlag("this node; needed where there are several")
+	quotaNode  = kernel.NodeFlag("the node; required if the cluster has several")
 )
 
 // expectFilesystem expects an answer about the filesystem of a directory.
@@ -47,10 +47,11 @@ var QuotaEnable = kernel.Operation{
 	Shell:   []string{"mount -o remount,usrjquota=aquota.user,grpjquota=aquota.group,jqfmt=vfsv0", "quotacheck -vgumb", "quotaon -v"},
 	Summary: "turn a filesystem's quotas on, now and after every reboot",
 	Listing: kernel.Listing{Topic: kernel.TopicSetup, Rank: 90, Text: "turn quotas on"},
-	Detail: "alsbot remounts the filesystem with quota options, checks it and turns its quotas on. " +
-		"A block in the boot script repeats this.\n" +
-		"alsbot keeps the boot script's previous version next to it. Needs sudo without a password, or root.",
-	Proof:   "a new check finds the quotas in the mount options, `quotaon -p` and the boot script.",
+	Detail: "alsbot remounts the filesystem with quota options, checks it, and turns its quotas on. " +
+		"It adds a block to the boot script that does the same after a reboot.\n" +
+		"alsbot keeps a copy of the previous boot script next to the new one. " +
+		"The login user must be root, or have sudo without a password.",
+	Proof:   "the mount options, `quotaon -p` and the boot script all show the quotas.",
 	Example: "quota enable /mnt/containers --node 10.0.0.12 @prod",
 	Params:  quotaTasks.Params,
 	Flags:   quotaNode,
@@ -90,7 +91,7 @@ var quotaTasks = procedure.Procedure{
 // QuotaStatus is the operation `quota status`.
 var QuotaStatus = kernel.Operation{
 	Name: "quota status", Family: familyStorage, Effect: kernel.FixedEffect(kernel.Read), Survey: true,
-	Summary: "show whether a filesystem's quotas are on, and set in the boot script",
+	Summary: "show whether a filesystem's quotas are on, now and after a reboot",
 	Listing: kernel.Listing{Topic: kernel.TopicSetup, Rank: 80, Text: "whether quotas are on"},
 	Example: "quota status /mnt/containers --node 10.0.0.12 @prod",
 	Params:  quotaParam,

@@ -70,17 +70,18 @@ func relocateOp(what, summary, example string) kernel.Operation {
 	return kernel.Operation{
 		Name: "relocate " + what, Family: familyStorage, Effect: kernel.FixedEffect(kernel.Restart), Survey: true,
 		Summary: summary,
-		Detail: "All roles on the node stop, the data moves, and the roles start again, even after a failure.\n" +
-			"alsbot measures the data first; it must fit.\n" +
-			"The filesystem has to be mounted: `storage prepare` does that with an empty volume, and `quota enable` turns quotas on.\n" +
-			"If PATH has a directory " + what + ", the data goes there.",
-		Proof: "the new place holds as much as the old one did, the old one is empty or links to the new one, " +
-			"and a new `kato status` says that the roles run.",
+		Detail: "alsbot first checks that the data fits. " +
+			"It then stops all roles on the node, moves the data, and starts the roles again, even after a failure.\n" +
+			"The filesystem must be mounted already. " +
+			"`storage prepare` formats and mounts an empty volume, and `quota enable` turns quotas on.\n" +
+			"If PATH has a subdirectory named " + what + ", the data goes there.",
+		Proof: "the new location has as much data as the old one had, the old location is empty or links to the new one, and a " +
+			"new `kato status` shows the roles running.",
 		Example: "relocate " + what + " " + example + " --node 10.0.0.11 @prod",
 		Asks:    "Move the " + what + " of {target} to {PATH}",
 		Params: []kernel.Param{{Name: "PATH", Kind: kernel.KindPath,
-			Help: "an existing directory on the node, empty or with one named " + what}},
-		Flags: kernel.NodeFlag("this node; without it, the only one that holds them"),
+			Help: "an existing directory on the node: empty, or with a subdirectory named " + what}},
+		Flags: kernel.NodeFlag("the node; required if several nodes have this data"),
 		Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 			ip, err := dataNode(r, c)
 			if err != nil {

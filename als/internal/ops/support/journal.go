@@ -24,7 +24,7 @@ func adaptLogs(op *kernel.Operation) {
 	op.Detail = "The answer shows the last lines from at most three hosts. The run's output has up to 200 entries from each host."
 	op.Example = "logs nginx --node web1 @prod"
 	op.Params = []kernel.Param{{Name: "UNIT", Kind: kernel.KindUnit, Help: "a unit of systemd, such as nginx"}}
-	op.Flags = []kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindHost, Help: "this host; without it, all hosts"}}
+	op.Flags = []kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindHost, Help: "only this host; default: all hosts"}}
 }
 
 func planJournal(r kernel.Request, c kernel.Cluster) kernel.Plan {

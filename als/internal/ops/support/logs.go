@@ -19,13 +19,14 @@ var stepLogs = kernel.StepID{Key: "logs", Label: "read the end of the logs"}
 var Logs = kernel.Operation{
 	Name: "logs", Family: familySupport, Effect: kernel.FixedEffect(kernel.Read), Survey: true,
 	Summary: "show the end of a node's logs, with passwords hidden",
-	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 20, Text: "the end of a role's log"},
-	Detail: "Without --node, alsbot reads the nodes on which NAME runs: at most three, and first those where it is down. " +
-		"Other logs are read on the core.\nThe answer shows the last lines. The run's output has up to 200 lines from each node.",
+	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 20, Text: "the last lines of a log"},
+	Detail: "Without --node, alsbot reads up to three nodes that have the process or role, and prefers nodes where it is down. " +
+		"It reads all other logs on the core.\n" +
+		"The answer shows the last lines. The run's output has up to 200 lines from each node.",
 	Example: "logs dea @prod",
 	Params: []kernel.Param{{Name: "NAME", Kind: kernel.KindName, Optional: true,
-		Help: "a process, or a role; without it, the end of the eight latest logs"}},
-	Flags:  kernel.NodeFlag("this node; without it, the nodes on which NAME runs, or else the core"),
+		Help: "a process or a role; default: the eight newest logs"}},
+	Flags:  kernel.NodeFlag("only this node; default: the nodes that run NAME, or else the core"),
 	Checks: logChecks,
 	Plan:   planLogs,
 	Judge:  judgeLogs,

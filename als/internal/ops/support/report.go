@@ -31,13 +31,14 @@ var reportMake string
 // Report is the operation `report`, which makes kato's report for support and sends it to the requester.
 var Report = kernel.Operation{
 	Name: "report", Family: familySupport, Effect: kernel.FixedEffect(kernel.Read), Private: true, Survey: true,
-	Summary: "make kato's report of the cluster, or of one node, for support",
+	Summary: "create kato's support report for the cluster or for one node",
 	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 130, Text: "make a report for support"},
-	Detail: "It is a .tgz of logs and configuration. alsbot sends it by direct message to the requester, who must be an operator, " +
-		"or keeps it on its host if Slack doesn't take it. Then it removes it from the core. A report over 50 MiB stays there.\n" +
-		"It can contain passwords, so share it with care.",
+	Detail: "The report is a .tgz file with logs and configuration. " +
+		"It can contain passwords, so you need operator access, and should share it with care.\n" +
+		"alsbot sends you the file by direct message, and then removes it from the core. " +
+		"If Slack doesn't accept the file, alsbot keeps it on the alsbot host. A report over 50 MiB stays on the core.",
 	Example: "report --node 10.0.0.12 @prod",
-	Flags:   kernel.NodeFlag("of this node only"),
+	Flags:   kernel.NodeFlag("only this node"),
 	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
 		if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
 			return kernel.Plan{}, err

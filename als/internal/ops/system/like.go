@@ -13,7 +13,7 @@ import (
 // With --like, the first plan has the versions that an earlier run has proved, in place of the newest ones.
 
 var likeFlag = kernel.Flag{Name: kernel.FlagLike, Kind: kernel.KindRun, Label: "The same as run",
-	Help: "the ID of a successful run: install exactly the versions that it has installed"}
+	Help: "install exactly the package versions that this successful run installed"}
 
 // explain says what a node's first problem is, and what to do. With --like, another request would want the same versions.
 func explain(c kernel.Cluster, problem apt.Problem, name string) (clause string, fix kernel.Advice) {

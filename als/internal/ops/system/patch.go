@@ -29,20 +29,22 @@ var (
 var Patch = kernel.Operation{
 	Name: "os patch", Family: family, Effect: kernel.FixedEffect(kernel.Restart), // Packages restart their services.
 	Kinds: kernel.OnBoth, Survey: true, Overridable: true,
-	Summary: "install security updates node by node, and reboot where that is needed",
+	Summary: "install security updates node by node, and reboot the nodes that need it",
 	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 64, Text: "install security updates"},
-	Detail: "Each node gets exactly the planned versions, or nothing. No package is removed, and local config files are kept.\n" +
-		"The first failure stops the roll. Needs Debian or Ubuntu, and sudo without a password.",
+	Detail: "alsbot updates one node at a time, and stops at the first failure. " +
+		"Each node gets exactly the planned versions, or no update at all. " +
+		"No package is removed, and local config files are kept.\n" +
+		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
 	Proof:   "dpkg lists the planned versions as installed, each rebooted node has a new boot ID, and each node is healthy.",
 	Example: "os patch @prod",
 	Asks:    "Install {what} on {target}",
 	Params: []kernel.Param{{Name: "PACKAGE", Kind: kernel.KindPackage, Optional: true, Many: true,
-		Help: "update only these packages, and what they need"}},
+		Help: "update only these packages and their dependencies"}},
 	Flags: append([]kernel.Flag{
 		{Name: flagAll, Help: "install all updates, not only the security updates"},
-		{Name: flagNoReboot, Help: "reboot no node, and report those that need it"},
+		{Name: flagNoReboot, Help: "don't reboot; only report which nodes need a reboot"},
 		likeFlag,
-	}, kernel.NodeFlag("one node only")...),
+	}, kernel.NodeFlag("only this node")...),
 	Shows:               kernel.FixedShows("os status", "status"),
 	LeavesPartialChange: func(s kernel.Step) bool { return s.Key != stepDownload.Key },
 	Checks:              patchChecks,

@@ -21,12 +21,12 @@ var Reboot = kernel.Operation{
 	Kinds: kernel.OnBoth, Survey: true, Overridable: true,
 	Summary: "reboot the nodes that need it, one after the other",
 	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 66, Text: "reboot where it is needed"},
-	Detail: "The first failure stops the roll. alsbot never reboots the machine that it runs on, or a node in os.never_reboot. " +
-		"Needs Debian or Ubuntu, and sudo without a password.",
+	Detail: "alsbot stops at the first failure. It never reboots the alsbot host, or a node that is listed in os.never_reboot.\n" +
+		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
 	Proof:   "each node has a new boot ID, and is healthy.",
 	Example: "os reboot @prod",
 	Asks:    "Reboot {what} of {@}",
-	Flags:   append([]kernel.Flag{{Name: flagAll, Help: "also reboot the nodes that don't need it"}}, kernel.NodeFlag("one node only")...),
+	Flags:   append([]kernel.Flag{{Name: flagAll, Help: "also reboot the nodes that don't need it"}}, kernel.NodeFlag("only this node")...),
 	Shows:   kernel.FixedShows("os status", "status"),
 	Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 		ips, err := changeable(r, c)

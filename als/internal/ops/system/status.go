@@ -18,11 +18,12 @@ var Status = kernel.Operation{
 	Kinds: kernel.OnBoth, Survey: true, Overridable: true,
 	Summary: "list each node's system updates, and whether it needs a reboot",
 	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 62, Text: "waiting system updates"},
-	Detail: "alsbot refreshes package lists of its own, at most every ten minutes, and never takes apt's lock. " +
-		"Needs Debian or Ubuntu, and sudo without a password.",
+	Detail: "alsbot keeps its own package lists on each node, and refreshes them at most every ten minutes. " +
+		"It never takes apt's lock.\n" +
+		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
 	Example: "os status @prod",
 	Params:  []kernel.Param{{Name: "PACKAGE", Kind: kernel.KindPackage, Optional: true, Help: "show the versions of this package"}},
-	Flags:   kernel.NodeFlag("one node only"),
+	Flags:   kernel.NodeFlag("only this node"),
 	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
 		ips, err := chosen(r, c)
 		return kernel.NewReadPlan(r, probes(c, stepRead, ips, apt.ReadCommand(apt.Proof, c.OS.Exclude))...), err

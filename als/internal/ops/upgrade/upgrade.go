@@ -29,11 +29,12 @@ const (
 
 var stepUpgrade = kernel.StepID{Key: "upgrade", Label: "upgrade"}
 
-const upgradeDetail = "alsbot first checks every node's free disk and memory, SSH from the core, sudo without a password, all roles, " +
-	"and that no other kato job is running there.\n" +
-	"Maintenance mode is on during the upgrade, then as before.\n" +
+const upgradeDetail = "alsbot first checks each node: free disk and memory, SSH from the core, sudo without a password, and the " +
+	"roles. No other kato job may be running.\n" +
+	"Maintenance mode is on during the upgrade. Afterwards alsbot restores its previous state.\n" +
 	upgradeLoses + " Nodes restart.\n" +
-	"Only ALS 1.2 can be upgraded to 1.3 in place. No version can be upgraded to 2.x in place: export and import instead."
+	"Only ALS 1.2 can be upgraded to 1.3 in place. No version can be upgraded to 2.x in place. " +
+	"Export the cluster and import it instead."
 
 const upgradeLoses = "An upgrade loses custom buildpacks, files under /s/code, edits in /s/etc and /s/static, " +
 	"proxy settings of the app store, and health-check timeouts that were changed. Windows DEAs can't be upgraded."
@@ -44,7 +45,7 @@ var Cluster = upgradeOp("upgrade cluster", "upgrade every node to a new version"
 
 // Node is the operation `upgrade node`.
 var Node = upgradeOp("upgrade node", "upgrade one node to a new version",
-	[]kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "this node; without it, the core"}}).
+	[]kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "the node; default: the core"}}).
 	WithListing(kernel.TopicPatch, 90, "upgrade one node")
 
 // upgradeOp returns an upgrade. It is proven by the version that every node
@@ -55,12 +56,12 @@ func upgradeOp(name, summary string, flags []kernel.Flag) kernel.Operation {
 		Survey: true, Archives: true,
 		Relies: true, Wide: true,
 		Summary: summary, Detail: upgradeDetail,
-		Proof:   "a new `kato node version` on the core reports the new version for every node, and a new `kato status` says that the roles run.",
+		Proof:   "a new `kato node version` on the core reports the new version for every node, and a new `kato status` shows the roles running.",
 		Example: name + " --version 3.4.2 @prod",
 		Asks:    "Upgrade {target} to {to}",
 		Flags: append(flags,
-			kernel.Flag{Name: "version", Kind: kernel.KindVersion, Help: "to this version; without it, to the newest that kato knows"},
-			kernel.Flag{Name: "resume", Help: "resume an interrupted upgrade; only when kato says so"},
+			kernel.Flag{Name: "version", Kind: kernel.KindVersion, Help: "the version to upgrade to; default: the newest that kato knows"},
+			kernel.Flag{Name: "resume", Help: "resume an interrupted upgrade; use this only if kato tells you to"},
 			kernel.Flag{Name: "rollback", Help: "go back to the old version (ALS 1.0 only)"}),
 		Checks: upgradeChecks,
 		Plan:   planUpgrade,
