@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
@@ -33,6 +34,13 @@ const unverified = `procedures:
   - {name: leave note, summary: leave a note, effect: change, steps: [{name: write it, on: core, run: ["true"]}]}
 `
 
+// severalClusters has the keys that came with groups. The caller fills in the hour of the schedule: the daily report has to list
+// the schedule as coming, and it must not run during the test.
+const severalClusters = `groups: {both: [prod, fresh]}
+defaults: {approval: {effects: []}}
+schedules: [{name: later, cluster: both, cron: "0 %d * * *", timezone: UTC, command: maintenance off}]
+`
+
 // behaviourOf starts a program with a new store, uses it as people and their scripts do, and returns what they can rely on.
 // example is the program's config.example.yaml, which tells what features it has.
 func behaviourOf(t *testing.T, program, example string) facts {
@@ -43,6 +51,10 @@ func behaviourOf(t *testing.T, program, example string) facts {
 	if strings.Contains(example, "\nprocedures:") {
 		options.Extra = unverified
 	}
+	hasGroups := strings.Contains(example, "\ngroups:")
+	if hasGroups {
+		options.Extra += fmt.Sprintf(severalClusters, (time.Now().UTC().Hour()+12)%24)
+	}
 	var err error
 	s.Scene, err = scene.Start(options)
 	s.check(err)
@@ -52,12 +64,21 @@ func behaviourOf(t *testing.T, program, example string) facts {
 	for range 2 { // a key that the first release doesn't have
 		s.editConfig("    reads: channel\n", "")
 	}
+	if hasGroups {
+		s.editConfig("  - name: prod\n", "  - name: prod\n    approval: {effects: [restart, destroy]}\n")
+	}
 	s.start()
+	if hasGroups {
+		s.runsOnSeveralClusters(f)
+	}
 	export := s.runsOfEveryEnd(f)
 	s.slackRoutes(f)
 	s.routes(f, admin, export)
 	s.reports(f, export)
 	s.end()
+	if hasGroups {
+		s.changesAfterARename(f)
+	}
 	if help, _ := s.cli("--help"); strings.Contains(help, "replicas") {
 		s.editConfig("alsbot.db", "replica.db") // the kept head of the first store doesn't match an empty etcd
 		s.useEtcd()
@@ -87,6 +108,28 @@ func (s *stage) runsOfEveryEnd(f facts) (export string) {
 		return !slices.ContainsFunc(s.runs(), func(r record) bool { return r.State == "planned" })
 	})
 	return export
+}
+
+// runsOnSeveralClusters makes a read and a change on a group, and shows that each cluster has its own rules of approval.
+func (s *stage) runsOnSeveralClusters(f facts) {
+	s.observe(f, "do", "patch status @both")
+	s.observe(f, "do", "patch install --no-restart @both")
+	if _, status := s.cli("do", "restart router @fresh"); status == 0 {
+		f.add("a cluster gets the keys of defaults")
+	}
+	s.pressCancel(s.say(scene.Ann, scene.Prod, "/als restart dea @prod")) // fails the test unless the run waits for approval
+	f.add("a cluster's own approval overrides defaults")
+}
+
+// changesAfterARename lists the changes with a running bot and without one, after a cluster has got a new name.
+func (s *stage) changesAfterARename(f facts) {
+	s.editConfig("  - name: fresh\n", "  - name: renamed\n    formerly: fresh\n")
+	s.editConfig("[prod, fresh]", "[prod, renamed]")
+	s.start()
+	s.observe(f, "changes", "--since", "30d", "@both")
+	s.observe(f, "changes", "--csv")
+	s.end()
+	s.observeAs(f, "changes without a bot", "changes")
 }
 
 // approvedRun makes a run that has an approver.

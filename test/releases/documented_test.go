@@ -74,7 +74,7 @@ func jsonWords(t *testing.T) map[string][]string {
 	for _, row := range find(t, "(?m)^\\| `(.*)", commands) {
 		command := find(t, `^(\w+)`, row)[0]
 		if _, prints, _ := strings.Cut(row, "|"); command != "runs" {
-			all[command] = find(t, quotedWord, prints)
+			all[command] = append(all[command], find(t, quotedWord, prints)...)
 		}
 	}
 	return all
