@@ -52,9 +52,9 @@ const (
 
 func (d *director) controls() []workspace.Control {
 	bots := []workspace.Control{
-		{Name: "kill", Label: "Kill the bot", Help: "kill -9, in the middle of whatever it does", State: d.bot.running,
+		{Name: "kill", Label: "Kill the bot", Help: "Ends the bot with kill -9, whatever it is doing.", State: d.bot.running,
 			Do: func(context.Context) error { d.bot.kill(); return nil }},
-		{Name: "start", Label: "Start the bot", Help: "it picks up what is under way", Do: d.start},
+		{Name: "start", Label: "Start the bot", Help: "The bot continues the runs that were in progress.", Do: d.start},
 	}
 	if len(d.replicas) > 0 {
 		bots = nil
@@ -63,17 +63,17 @@ func (d *director) controls() []workspace.Control {
 		}
 	}
 	return append(bots, []workspace.Control{
-		{Name: "patch", Label: "Publish a patch", Help: "one more patch to install; an approval given before is void", State: d.missing,
+		{Name: "patch", Label: "Publish a patch", Help: "Adds a patch. A waiting request for all patches is then no longer valid.", State: d.missing,
 			Do: func(context.Context) error { return d.publish() }},
-		d.fault("down@"+worker, "yes", "Node "+worker+" down", "connections to it are refused"),
+		d.fault("down@"+worker, "yes", "Node "+worker+" down", "This node of @prod refuses connections."),
 		d.power(),
 		d.outage(),
-		d.fault("pretend", "yes:patch install", "kato lies", "patch install says ok and does nothing"),
-		d.fault("fatal", "dea", "dea goes FATAL", "when it is started again"),
-		d.fault("export", "truncated", "Exports are cut short", "the archive ends in the middle"),
-		{Name: "break-web2", Label: "Break " + brokenHost, Help: "its nginx won't start after its next reboot, which stops a roll of @web",
+		d.fault("pretend", "yes:patch install", "kato lies", "On @prod, patch install reports success but installs nothing."),
+		d.fault("fatal", "dea", "dea goes FATAL", "On @prod, the role dea fails at its next start."),
+		d.fault("export", "truncated", "Exports are cut short", "Backups of @prod get an incomplete archive."),
+		{Name: "break-web2", Label: "Break " + brokenHost, Help: "nginx won't start after the next reboot, which stops a roll of @web.",
 			State: d.hostState, Do: func(context.Context) error { return d.scene.Web.Fault("boot@"+brokenHost, "unhealthy") }},
-		{Name: "repair-web2", Label: "Repair " + brokenHost, Help: "its nginx runs again, and the roll can go on",
+		{Name: "repair-web2", Label: "Repair " + brokenHost, Help: "nginx runs again, so you can retry the roll.",
 			Do: func(context.Context) error {
 				return errors.Join(d.scene.Web.Fault("boot@"+brokenHost, ""), d.scene.Web.Fault("unhealthy@"+brokenHost, ""))
 			}},
@@ -105,7 +105,7 @@ func (d *director) prodUS() *node.Cluster { return d.scene.ProdUS }
 // outage returns a switch that makes the core of @prod-us refuse connections.
 func (d *director) outage() workspace.Control {
 	const name = "down@" + scene.CoreOfProdUS
-	return toggle(d.prodUS, name, "@prod-us is unreachable", "a read on @all still answers, and a sequence stops there",
+	return toggle(d.prodUS, name, "@prod-us is unreachable", "A read on @all still answers. A change on @production stops there.",
 		func() error { return d.prodUS().Fault(name, "yes") })
 }
 
@@ -113,7 +113,7 @@ func (d *director) outage() workspace.Control {
 // and restores it. Commands on the core are then lost.
 func (d *director) power() workspace.Control {
 	return toggle(d.prod, "down@"+core, "The core loses its power",
-		"what runs there ends, and nobody can know how; press again and it is back",
+		"Commands on the main node of @prod end with an unknown result. Press again to restore the power.",
 		func() error { return d.scene.Cluster.Die(core) })
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"net"
+	"os"
 	"path/filepath"
 	"strings"
 )
@@ -21,9 +22,10 @@ var hints = []string{
 	"As Ann in #staging, patch the staging cluster, which needs no approval: /als patch install @staging",
 	"Press “Do the same on…” in the result, choose @prod-us, and request approval.",
 	"As Bob, list all changes. A CSV file arrives under “alsbot” in the sidebar: /als changes",
-	"Restart a role on two clusters, one after the other. Bob approves each cluster: /als restart router @production",
+	"As Ann, restart a role on two clusters, one after the other. Bob approves each cluster: /als restart router @production",
 	"While a command runs, press “Kill the bot” and then “Start the bot”. The run continues, and the command runs only once.",
 	"Press “The core loses its power”. alsbot reports the outage in #prod within half a minute.",
+	"Cut the core's power during a patch. alsbot reports that the result is unknown, and tells you what to do next.",
 	"List all commands: /als help",
 }
 
@@ -32,7 +34,7 @@ alsbot's demo is at %[1]s
 
 Open this address in a browser. The clusters and the Slack workspace are simulated.
 As Ann in #prod, type:  /als patch status @prod
-The list "Try this" on the page has the next steps, and docs/tutorial.md explains them.
+The list "Try this" on the page has the next steps. The tutorial explains them: %[6]s
 
 If your browser is on another computer, run this command there, and open http://127.0.0.1:%[2]s
   ssh -N -L %[2]s:%[3]s USER@THIS-SERVER
@@ -49,5 +51,19 @@ func (d *director) welcome() string {
 	url := d.scene.Workspace.URL()
 	address := strings.TrimPrefix(url, "http://")
 	_, port, _ := net.SplitHostPort(address) // The address is that of a listener, so it has a port.
-	return fmt.Sprintf(welcome, url, port, address, d.scene.Config, filepath.Join(d.dir, "alsbot.log"))
+	return fmt.Sprintf(welcome, url, port, address, d.scene.Config, filepath.Join(d.dir, "alsbot.log"), tutorialPath())
+}
+
+// tutorialPath returns where the tutorial is installed, or else its path in a clone.
+func tutorialPath() string {
+	const page = "docs/tutorial.md"
+	self, err := os.Executable()
+	if err != nil {
+		return page
+	}
+	installed := filepath.Join(filepath.Dir(self), "..", "share", "doc", "alsbot", page)
+	if _, err := os.Stat(installed); err != nil {
+		return page
+	}
+	return installed
 }
