@@ -51,7 +51,9 @@ func TestEarlierCommandLinesAreAnswered(t *testing.T) {
 }
 
 // aboutAudit reports whether an exchange needs a store whose times weren't moved: moved times don't match the audit log.
-func (e exchange) aboutAudit() bool { return strings.HasPrefix(e.Command, "audit ") }
+func (e exchange) aboutAudit() bool {
+	return strings.HasPrefix(e.Command, "audit ") || e.Command == "changes"
+}
 
 // finishRunningChange waits for the end of the change that was running when the fixture was recorded. The daily report then has a
 // run to list. It doesn't find the fixture's other runs, because it searches the audit log, whose times aren't moved.

@@ -120,7 +120,7 @@ func exchangesOf(t *testing.T, release, program string) (all []exchange) {
 		export := runs[slices.IndexFunc(runs, func(r record) bool { return r.State == "succeeded" && r.Text == "export cluster @prod" })].ID
 		commands := [][]string{
 			{"runs"}, {"output", export}, {"do", "version @prod"}, {"reconcile"}, {"snapshot", "copy.db"}, {"daily"}, {"daily", "--json"},
-			{"backup", "cat", export}, {"check"}, {"doctor", "-"}, {"__complete", "do", "restart", "@prod", ""}, {"changes"},
+			{"backup", "cat", export}, {"check"}, {"doctor", "-"}, {"__complete", "do", "restart", "@prod", ""},
 		}
 		for _, check := range []string{"backup", "patches", "roles", "alsbot"} {
 			commands = append(commands, []string{"nagios", check, "--cluster", "prod"})
@@ -133,7 +133,7 @@ func exchangesOf(t *testing.T, release, program string) (all []exchange) {
 		s := playAsRecorded(t, release)
 		s.program = program
 		s.start()
-		all = slices.Concat(all, s.learn("audit", "verify"), s.learn("audit", "export"))
+		all = slices.Concat(all, s.learn("audit", "verify"), s.learn("audit", "export"), s.learn("changes"))
 	})
 	return all
 }
