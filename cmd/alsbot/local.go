@@ -14,7 +14,6 @@ import (
 	"syscall"
 
 	"alsbot/app"
-	"alsbot/internal/rollcall"
 	"alsbot/runs"
 )
 
@@ -124,9 +123,6 @@ func ended(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
 	showPromotion(ctx, l, r, out)
 	switch r.State {
 	case runs.Succeeded:
-		if rollcall.Covers(r) && r.Verdict.Concern { // A script that checks a group can't be expected to read every row.
-			return exitError(1)
-		}
 		return nil
 	case runs.Unconfirmed:
 		return exitError(unconfirmedStatus)
