@@ -51,7 +51,7 @@ func TestBackupsVerify(t *testing.T) {
 			name, seen, want string
 			change           func(t *testing.T, file string)
 		}{
-			{"sound", backups.Sound, "Sound: ", func(*testing.T, string) {}},
+			{"sound", backups.Sound, "Intact: ", func(*testing.T, string) {}},
 			{"gone", backups.Missing, "Gone: ", func(t *testing.T, file string) { must(t, os.Remove(file)) }},
 			{"a bit flipped", backups.Damaged, "Damaged: ", garble},
 			{"cut", backups.Damaged, "Damaged: ", func(t *testing.T, file string) { must(t, os.Truncate(file, 100)) }},

@@ -141,16 +141,16 @@ func TestBackupsVerifyNews(t *testing.T) {
 		output, summary, seen string
 		away, news            bool
 	}{
-		{"tar=0\nsha256=" + sum + "\nstate=read", "Sound: ", backups.Sound, false, false},
+		{"tar=0\nsha256=" + sum + "\nstate=read", "Intact: ", backups.Sound, false, false},
 		{"why=no route\nstate=unreachable", "Unreachable: ", backups.Sound, true, true},
 		{"why=no route\nstate=unreachable", "Unreachable: ", backups.Sound, true, false},
-		{"tar=0\nsha256=" + sum + "\nstate=read", "Sound again: ", backups.Sound, false, true},
+		{"tar=0\nsha256=" + sum + "\nstate=read", "Intact again: ", backups.Sound, false, true},
 		{"why=cut\nstate=damaged", "Damaged: ", backups.Damaged, false, true},
 		{"why=cut\nstate=damaged", "Damaged: ", backups.Damaged, false, false},
 		{"why=\nstate=missing", "Gone: ", backups.Missing, false, true},
 		{"tar=0\nsha256=00\nstate=read", "Altered: ", backups.Altered, false, true},
-		{"tar=0\nsha256=" + sum + "\nstate=read", "Sound again: ", backups.Sound, false, true},
-		{"tar=0\nsha256=" + sum + "\nstate=read", "Sound: ", backups.Sound, false, false},
+		{"tar=0\nsha256=" + sum + "\nstate=read", "Intact again: ", backups.Sound, false, true},
+		{"tar=0\nsha256=" + sum + "\nstate=read", "Intact: ", backups.Sound, false, false},
 	} {
 		c := keeping("/mnt/nas", a)
 		req, err := als.Parse("backups verify abc --copy host", als.Operations)
@@ -161,7 +161,7 @@ func TestBackupsVerifyNews(t *testing.T) {
 		res := plan.Steps[0].Result()
 		res.Output = []byte(tt.output + "\n")
 		v := op.Judge(req, c, plan, als.Results{res})
-		if !strings.HasPrefix(v.Summary, tt.summary) || v.News != tt.news || (v.Outcome == als.Succeeded) != strings.HasPrefix(tt.summary, "Sound") {
+		if !strings.HasPrefix(v.Summary, tt.summary) || v.News != tt.news || (v.Outcome == als.Succeeded) != strings.HasPrefix(tt.summary, "Intact") {
 			t.Errorf("%s: %s, news %t: %s", tt.output, v.Outcome, v.News, v.Summary)
 		}
 		a = a.With(v.Archives[0])

@@ -41,7 +41,7 @@ func TestAMonthOfBackups(t *testing.T) {
 		}
 		c.seeNone("no answer from", scene.Prod)
 		c.shows("backups @prod", `\b[3-7] archives of @prod`)
-		c.shows("backups verify "+last+" --copy s3 @prod", "Sound: .*s3://als/prod/")
+		c.shows("backups verify "+last+" --copy s3 @prod", "Intact: .*s3://als/prod/")
 
 		for ip := range c.Nodes.Addresses() {
 			c.must(c.Nodes.Die(ip))

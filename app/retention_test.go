@@ -60,7 +60,7 @@ func TestRetentionOverDays(t *testing.T) {
 		c.must(c.Nodes.Fault("export", "truncated"))
 		c.shows("export cluster", `export cluster[^\n]*  failed`)
 		c.shows("backups prune", "Nothing to do")
-		c.shows("backups verify "+three, "Sound: ")
+		c.shows("backups verify "+three, "Intact: ")
 		c.must(c.Nodes.Fault("export", ""))
 
 		c.keepWhatHasChanged(three, ofNode)
@@ -113,7 +113,7 @@ func TestRetentionOfASuspectArchive(t *testing.T) {
 		c.must(c.Nodes.Fault("export", "nofile"))
 		suspect := c.shows("export cluster", `export cluster[^\n]*  failed.*suspect`)
 		c.shows("backups", suspect+".*suspect +read .*suspect, no later one is verified")
-		c.shows("backups verify "+suspect, "Sound: .*it is unchanged since run "+suspect+" made it .suspect")
+		c.shows("backups verify "+suspect, "Intact: .*it is unchanged since run "+suspect+" made it .suspect")
 		c.away(200 * time.Hour)
 		c.must(c.Nodes.Fault("export", ""))
 		c.succeeds("export cluster")
@@ -140,7 +140,7 @@ func TestRetentionWhileTheNodeOfTheArchivesIsDown(t *testing.T) {
 			c.t.Errorf("there are left: %v", left)
 		}
 		c.Nodes.SetDown(scene.Filesystem, false)
-		c.shows("backups verify "+one, "Sound: ")
+		c.shows("backups verify "+one, "Intact: ")
 		c.shows("backups prune", `backups prune [^\n]*  succeeded.*Removed 1 archive`)
 	})
 }

@@ -7,6 +7,7 @@ import (
 )
 
 // ParseCron reads a cron line as crontab(5) defines it, with optional seconds in front, or a descriptor such as @daily.
+// Load is stricter: it refuses descriptors in a config.
 func ParseCron(line string) (cron.Schedule, error) { return cronline.Parse(line) }
 
 // cron checks a schedule's cron line.

@@ -68,7 +68,7 @@ func TestAllScreensShowThePlannedNight(t *testing.T) {
 			"restart dea @prod, planned for 2027-01-12 01:00 UTC", "⛔ Won't start: @prod is frozen", "[Cancel]",
 			"maintenance on @prod, starts 2027-01-12 02:00 UTC", "[Cancel]", "export cluster @prod, starts 2027-01-12 02:00 UTC", "[Cancel]",
 			"patch install @prod, starts 2027-01-12 02:00 UTC", "[Cancel]", "maintenance off @prod, starts 2027-01-12 02:00 UTC", "[Cancel]",
-			"nightly: export cluster @prod, next 2027-01-12 02:00 UTC", "[Run now] [Pause]")
+			"nightly: export cluster @prod, next run 2027-01-12 02:00 UTC", "[Run now] [Pause]")
 		hasLines(t, "approvals", b.Do("approvals").Text,
 			"Won't start: `restart dea @prod`, Tue 2027-01-12 01:00 UTC "+by(4)+": "+frozen+"`audit`",
 			"Will start: `maintenance on @prod`, Tue 2027-01-12 02:00 UTC "+by(0),

@@ -36,10 +36,10 @@ func TestAProducedFileIsABackup(t *testing.T) {
 		}
 		t.Errorf("%s: %s %s %+v", command, r.State, r.Why(), r.Verdict)
 	}
-	ends("backups verify "+dump, "Sound: alsbot read")
+	ends("backups verify "+dump, "unchanged since run "+id+" made it")
 	ends("backups put "+dump, "Its SHA-256 matches the record")
 	ends("import cluster "+dump, "isn't a kato archive")
-	ends("backups verify latest", "Sound: alsbot read "+v.Archive(id).Path)
+	ends("backups verify latest", "Intact: alsbot read "+v.Archive(id).Path)
 }
 
 // The dump of a hook around an export must not count as an earlier export: an export

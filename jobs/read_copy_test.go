@@ -38,7 +38,7 @@ func TestVerifyReadsCopies(t *testing.T) {
 			t.Errorf("on record %+v: %s", now, r.Verdict.Summary)
 		}
 	}
-	check(runs.Succeeded, backups.Sound, "Sound: alsbot read "+file+" in full")
+	check(runs.Succeeded, backups.Sound, "Intact: alsbot read "+file+" in full")
 	for _, data := range [][]byte{nil, good[:len(good)/2], flipped, append(bytes.Clone(good), 'x')} {
 		write(data)
 		check(runs.Failed, backups.Altered, "has changed since run")
@@ -48,7 +48,7 @@ func TestVerifyReadsCopies(t *testing.T) {
 	}
 	check(runs.Failed, backups.Missing, "Gone: ")
 	write(good)
-	check(runs.Succeeded, backups.Sound, "Sound again: ")
+	check(runs.Succeeded, backups.Sound, "Intact again: ")
 	if err := os.Rename(v.Dir, v.Dir+".away"); err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +64,7 @@ func TestVerifyReadsCopies(t *testing.T) {
 	}
 	v.Until(v.Run("U0DAN", "backups verify latest"), runs.Failed)
 	r := v.Until(v.Run("U0DAN", "backups verify latest"), runs.Succeeded) // the copy takes its place
-	if !strings.Contains(r.Verdict.Summary, "Sound again: alsbot read "+file+" in full") {
+	if !strings.Contains(r.Verdict.Summary, "Intact again: alsbot read "+file+" in full") {
 		t.Errorf("the latest: %s", r.Verdict.Summary)
 	}
 }

@@ -102,7 +102,7 @@ func problemLines(problems []problem, most int) (lines []als.Line) {
 		if p.cause != "" {
 			text += ": " + p.cause
 		}
-		lines = append(lines, als.Line{Text: text, Wrong: true})
+		lines = append(lines, als.Line{Text: text, Wrong: true, Urgent: p.urgent})
 	}
 	if more := len(problems) - most; more > 0 {
 		lines = append(lines, als.Line{Text: "and " + als.Count(more, "more problem"), Wrong: true})

@@ -67,6 +67,9 @@ func TestABadDayBeginsWithTheWorst(t *testing.T) {
 		"@test: no backup · no patches waiting",
 		"@prod: backup 03:04 UTC, 1.2 GiB, verified, 2 copies · patches: fix",
 		"Last 24 h: 1 run.")
+	if lines := d.Verdict().Lines; !lines[0].Urgent || lines[1].Urgent || !strings.Contains(d.Text(), "❌ unreachable") {
+		t.Errorf("only the unreachable cluster is urgent: %+v\n%s", lines, d.Text())
+	}
 	if offers := d.Verdict().Next.Offers; !slices.Equal(offers, []string{"status @us", "export cluster @test", "patch status @prod"}) {
 		t.Errorf("it offers %q", offers)
 	}

@@ -62,6 +62,7 @@ func fineOf(clusters []judgedDay) []judgedDay {
 type problem struct {
 	headline, cause string // Neither has a full stop. A notification shows only the headline.
 	do              als.Typed
+	urgent          bool
 }
 
 // problemsOf returns the problems of all clusters, the worst first. If they are too many for a message, clusters with
@@ -90,7 +91,7 @@ func problemsOf(clusters []judgedDay, now time.Time) (problems []problem) {
 	slices.SortStableFunc(all, func(a, b shared) int { return cmp.Compare(a.Rank(), b.Rank()) })
 	for _, s := range all {
 		names := "@" + named(s.of, len(s.of), maxNames, ", @")
-		p := problem{headline: names + ": " + s.Text, do: s.Do}
+		p := problem{headline: names + ": " + s.Text, do: s.Do, urgent: s.Urgent()}
 		if s.Kind == Unreachable && len(s.of) > 1 {
 			p.headline = names + " are unreachable"
 		} else if s.Kind == Unreachable {

@@ -16,7 +16,11 @@ func (d Daily) Text() string {
 	for _, c := range d.judged() {
 		say("%s", c.details(d.now()))
 		for _, w := range c.problems {
-			say("  ⚠️ %s%s", w.Text, map[bool]string{true: ": " + string(w.Do)}[w.Do != ""])
+			icon := "⚠️"
+			if w.Urgent() {
+				icon = "❌"
+			}
+			say("  %s %s%s", icon, w.Text, map[bool]string{true: ": " + string(w.Do)}[w.Do != ""])
 		}
 		for _, a := range c.Others {
 			say("  run by others: %s on %s, %s %s", kato.Printable(a.Command, 100), cmp.Or(kato.Printable(a.Node, 45), "a node"),

@@ -159,6 +159,9 @@ func (c Concern) Rank() int {
 	return rankRest
 }
 
+// Urgent reports whether a problem needs somebody now: lost contact, a run with an unknown outcome, or roles that are down.
+func (c Concern) Urgent() bool { return c.Rank() <= rankRoles }
+
 // Concerns lists what is wrong with a cluster, the worst first. It returns the Problems of its Health.
 func (c Cluster) Concerns(now time.Time) []Concern { return c.Health(now).Problems }
 

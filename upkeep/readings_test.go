@@ -46,5 +46,5 @@ func TestAReadingIsToldOnce(t *testing.T) {
 	}
 	verify("back", "C0ELSE", runs.Succeeded)
 	verify("still there", "C0ELSE", runs.Succeeded)
-	told("Gone: ", "Sound again: ")
+	told("Gone: ", "Intact again: ")
 }

@@ -76,7 +76,7 @@ func TestPageHasEmoji(t *testing.T) {
 		t.Fatal(err)
 	}
 	used := map[rune]string{}
-	for _, room := range []string{"als", "app", "bot", "jobs", "runs", "upkeep"} {
+	for _, room := range []string{"als", "app", "bot", "internal", "jobs", "report", "runs", "upkeep"} {
 		var files []string
 		err := filepath.WalkDir("../../"+room, func(name string, _ os.DirEntry, err error) error {
 			if strings.HasSuffix(name, ".go") {
@@ -95,8 +95,9 @@ func TestPageHasEmoji(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, c := range string(text) {
-				if c >= 0x1f000 || c >= 0x2600 && c < 0x27c0 || c >= 0x23e9 && c <= 0x23fa || c == 0x231b || c == 0x25b6 {
+			for i, c := range string(text) {
+				asEmoji := strings.HasPrefix(string(text[i:min(i+7, len(text))]), string(c)+"\ufe0f") // The selector makes any sign an emoji.
+				if asEmoji || c >= 0x1f000 || c >= 0x2600 && c < 0x27c0 || c >= 0x23e9 && c <= 0x23fa || c == 0x231b || c == 0x25b6 {
 					used[c] = file
 				}
 			}

@@ -171,10 +171,10 @@ func ReadOutcome(a backups.Archive, where string, seen map[string]string) (state
 	case seen["state"] == "damaged" || seen["state"] == "read" && seen["tar"] != "0":
 		return backups.Damaged, fmt.Sprintf("Damaged: %s is no longer usable: %s.", where, cmp.Or(why, "it can't be read in full"))
 	case seen["state"] == "read" && seen["sha256"] != a.SHA256:
-		return backups.Altered, fmt.Sprintf("Altered: %s has changed since run %s made it.", where, a.Run)
+		return backups.Altered, fmt.Sprintf("Altered: %s has changed since run %s made it.", where, cmp.Or(a.Of, a.Run))
 	case seen["state"] == "read":
-		return backups.Sound, fmt.Sprintf("Sound: alsbot read %s in full, and it is unchanged since run %s made it (%s).",
-			where, a.Run, a.Verdict)
+		return backups.Sound, fmt.Sprintf("Intact: alsbot read %s in full, and it is unchanged since run %s made it (%s).",
+			where, cmp.Or(a.Of, a.Run), a.Verdict)
 	}
 	return "", ""
 }

@@ -48,10 +48,30 @@ func (p *parser) absentOnHosts(words []word) error {
 	if err != nil || op.AvailableOn(kernel.HostsCluster) {
 		return nil //nolint:nilerr // The caller refuses words that are no command at all.
 	}
+	return p.refuseOnHosts(op)
+}
+
+// absentSubcommand refuses a command that plain hosts don't have, if its name begins with that of a command that they have:
+// `backups put` isn't `backups` with an argument. It returns nil for other words.
+func (p *parser) absentSubcommand(op kernel.Operation, rest []word) error {
+	if len(rest) == 0 || len(op.Params) > 0 || op.Definition != "" || !p.catalogue.IsForHosts() {
+		return nil
+	}
+	if longer, ok := kernel.Registered().Find(op.Name + " " + strings.ToLower(rest[0].text)); ok && !longer.AvailableOn(kernel.HostsCluster) {
+		return p.refuseOnHosts(longer)
+	}
+	return nil
+}
+
+// refuseOnHosts says that plain hosts don't have an operation, and what they have instead.
+func (p *parser) refuseOnHosts(op kernel.Operation) error {
 	subject, next := "Plain hosts have", "They have %s. To see all commands, type %s."
 	help := kernel.Cluster{Name: p.req.Cluster}.Command("help")
 	if p.req.Cluster != "" {
 		subject, next = "@"+p.req.Cluster+" has", "It has %s. To see all commands, type %s."
+	}
+	if op.Name == "export cluster" {
+		next = "To take a backup, run a procedure with a step that `produces` a file. " + next
 	}
 	return kernel.Refuse(kernel.Advise(next, prose.JoinAll(p.mainCommands()), help), "%s no command `%s`", subject, op.Name)
 }

@@ -135,7 +135,7 @@ func (p *parser) operation(words []word) (kernel.Operation, []word, error) {
 			name = append(name, strings.ToLower(w.text))
 		}
 		if op, ok := p.catalogue.Find(strings.Join(name, " ")); ok {
-			return op, words[n:], nil
+			return op, words[n:], p.absentSubcommand(op, words[n:])
 		}
 	}
 	if op, ok := byAlias(p.catalogue, words); ok {

@@ -76,6 +76,8 @@ type Line struct {
 	At    time.Time `json:"at,omitzero"`
 	Text  string    `json:"text"`
 	Wrong bool      `json:"wrong,omitempty"`
+	// Urgent is true if what is wrong needs somebody now, such as a role that is down.
+	Urgent bool `json:"urgent,omitempty"`
 }
 
 // Chart has a value for each label.

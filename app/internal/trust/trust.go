@@ -57,7 +57,7 @@ func Cluster(ctx context.Context, cl config.Cluster, add bool, note func(Additio
 		_, err = fmt.Fprintf(out, "\nEvery key of @%s is trusted. To check everything else, run `alsbot check --connect`.\n", cl.Name)
 	case !add:
 		_, err = fmt.Fprintf(out, "\nCompare the fingerprints with the hosts' consoles "+
-			"(ssh-keygen -lf /etc/ssh/ssh_host_ecdsa_key.pub), then run `alsbot trust %s --yes`.\n", cl.Name)
+			"(cat /etc/ssh/ssh_host_*_key.pub | ssh-keygen -lf -), then run `alsbot trust %s --yes`.\n", cl.Name)
 	default:
 		if err = addKeys(Addition{Cluster: cl.Name, File: cl.KnownHosts, Keys: s.names}, s.lines, note); err == nil {
 			_, err = fmt.Fprintf(out, "\nAdded to %s: %s. Run `alsbot trust %s` again to see %s.\n", cl.KnownHosts, als.Count(len(s.lines), "key"),

@@ -32,7 +32,7 @@ const (
 func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 	icon, words := approvalLabel(a.State)
 	open := IsOpenRequest(r, a)
-	if a.State == runs.ApprovalWaiting && !open {
+	if a.State == runs.ApprovalWaiting && !open || a.State == runs.ApprovalVoid && r.State == runs.Cancelled {
 		icon, words = stateLabel(r.State) // The run has moved on, so nobody has to decide any more.
 	}
 	card := rd.newCard()
@@ -51,7 +51,7 @@ func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 		addElsewhere(card)
 	}
 	card.within(votesRoom, func() { addVotes(card, a, open) })
-	card.within(closingRoom, func() { addClosing(card, a) })
+	card.within(closingRoom, func() { addClosing(card, a, words) })
 	volatile := func(f als.Finding) bool { return f.Volatile }
 	if a.State == runs.ApprovalGiven && r.Plan != nil && slices.ContainsFunc(r.Plan.Findings, volatile) {
 		// The run's plan was checked again after the approval, so its warnings may be newer than those that the approvers saw.
@@ -177,9 +177,8 @@ func addVotes(card *card, a runs.Approval, open bool) {
 	card.line(line...)
 }
 
-// addClosing adds who has closed the request, when, and why.
-func addClosing(card *card, a runs.Approval) {
-	_, words := approvalLabel(a.State)
+// addClosing adds who has closed the request, when, and why. words says how it was closed.
+func addClosing(card *card, a runs.Approval, words string) {
 	if a.Closed != nil {
 		line := []span{card.bold(words)}
 		if a.Closed.By.ID != "" && a.State == runs.ApprovalRejected {

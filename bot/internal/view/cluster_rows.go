@@ -83,7 +83,7 @@ func rowIcon(r report.Row) string {
 	case r.State == report.Unknown:
 		return "❓"
 	case r.Urgent():
-		return "❌"
+		return urgentIcon
 	}
 	return concernIcon
 }

@@ -204,8 +204,8 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 }
 
 func problemIcon(about report.Concern) string {
-	if about.Kind == report.Roles || about.Kind == report.Lost {
-		return "❌"
+	if about.Urgent() {
+		return urgentIcon
 	}
 	return concernIcon
 }

@@ -73,7 +73,7 @@ func addComingSchedule(card *card, h reply.Home, e report.Event, reasons report.
 	case e.Skipped != "":
 		line = slices.Concat(line, []span{card.text(", planned for "), date(e.At)}, skipReason(card, e, reasons))
 	default:
-		line = append(line, card.text(", next "), date(e.At))
+		line = append(line, card.text(", next run "), date(e.At))
 	}
 	card.line(line...)
 	if s.Cluster == "" || slices.Contains(h.Roles[s.Cluster], reply.Operator) {

@@ -30,7 +30,7 @@ func addGroupSchedule(card *card, h reply.Home, first report.Event, reasons repo
 		case part.Skipped != "":
 			line = slices.Concat(line, []span{card.text(": planned for "), date(part.At)}, skipReason(card, part.Event, reasons))
 		default:
-			line = append(line, card.text(": next "), date(part.At))
+			line = append(line, card.text(": next run "), date(part.At))
 		}
 	}
 	card.line(line...)

@@ -1,6 +1,8 @@
 package view
 
 import (
+	"regexp"
+
 	"alsbot/als"
 	"alsbot/bot/internal/phrase"
 	"alsbot/runs"
@@ -40,7 +42,7 @@ func addRollProgress(card *card, r runs.Run) {
 		lines = append(lines, []span{card.text("🕒 Pause until "), date(last.Started.Add(last.Step.Patience))})
 	}
 	if len(untouched) > 0 {
-		lines = append(lines, []span{card.text("▫️ " + phrase.AbbreviateList(untouched, "nodes", maxRollNames) + ": untouched")})
+		lines = append(lines, []span{card.text("• " + phrase.AbbreviateList(untouched, "nodes", maxRollNames) + ": untouched")})
 	}
 	card.lines(lines...)
 }
@@ -54,6 +56,22 @@ func tailLinesOf(r runs.Run) int {
 		return rollTailLines
 	}
 	return tailLines
+}
+
+var (
+	// markerLine matches a line that a roll's script prints for alsbot, with or without the name of its node in front.
+	markerLine = regexp.MustCompile(`(?m)^(\S+ \| )?(apt:[a-z].*|boot=[0-9a-f-]+|reboot=(yes|no|unknown))(\n|\z)`)
+	// emptySteps matches headings of steps that have no output below them. Its last group is the next heading, if there is one.
+	emptySteps = regexp.MustCompile(`(?m)(?:^Step \d+, ".*:\n)+(^Step \d+, ".*:\n|\z)`)
+)
+
+// withoutMarkers returns the output of a roll without the lines that only alsbot reads. It doesn't change the output of other runs.
+func withoutMarkers(r runs.Run, output string) string {
+	if r.Plan == nil || r.Plan.Roll == nil {
+		return output
+	}
+	output = markerLine.ReplaceAllString(output, "")
+	return emptySteps.ReplaceAllString(output, "$1")
 }
 
 // turnText says what is happening to a node whose turn isn't complete. last is the roll's newest step.

@@ -27,7 +27,11 @@ func addHeadline(card *card, r runs.Run) {
 		card.line(card.text(icon+" "), card.bold(words), card.text("  "), command, card.text(", "), date(r.At))
 		return
 	}
-	command := card.code(phrase.Shorten(r.Text, maxLine))
+	text := r.Text
+	if r.Request.Reason != "" { // The reason has a line of its own.
+		text = r.Brief()
+	}
+	command := card.code(phrase.Shorten(text, maxLine))
 	if strings.EqualFold(words, string(r.State)) {
 		card.line(card.text(icon+" "), command, card.text("  "), card.text(string(r.State)))
 		return

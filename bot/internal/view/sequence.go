@@ -102,7 +102,7 @@ func memberLines(card *card, v RunStatus) (lines [][]span) {
 	if v.Run.MayHaveRun {
 		rest = "not known"
 	}
-	return slices.Concat(list("✅", done, "done"), list("✅", idle, "nothing to do"), warned, turn, list("▫️", later, rest))
+	return slices.Concat(list("✅", done, "done"), list("✅", idle, "nothing to do"), warned, turn, list("•", later, rest))
 }
 
 // turnLine says where the member stands whose turn it is. For an open request, it says who can approve it, and where.
@@ -110,7 +110,7 @@ func turnLine(card *card, v RunStatus, m runs.Member) []span {
 	icon, _ := stateLabel(m.State)
 	switch {
 	case m.State == "":
-		icon = "▫️"
+		icon = "•"
 	case m.Run == "": // The run was refused.
 		icon = "⛔"
 	}

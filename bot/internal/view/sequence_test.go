@@ -24,7 +24,7 @@ func TestASequenceOfFiftyClustersFitsOnAPhone(t *testing.T) {
 	}
 	text := Renderer{}.Run(RunStatus{Run: r}).allText()
 	want := `(?s)Now at @region-25, 26 of 50.*✅ 20 clusters.*: done\n⚠️ [^\n]*@region-20: done, with warnings\n` +
-		`🕒 @region-25: waiting for its window\n▫️ 24 clusters.*: untouched`
+		`🕒 @region-25: waiting for its window\n• 24 clusters.*: untouched`
 	if !regexp.MustCompile(want).MatchString(text) || utf8.RuneCountInString(text) > 600 {
 		t.Errorf("the message reads:\n%s", text)
 	}

@@ -12,6 +12,9 @@ import (
 func shortReport(card *card, r runs.Run) Message {
 	v := r.Verdict
 	icon, _ := runLabel(r)
+	if len(v.Lines) > 0 && v.Lines[0].Urgent {
+		icon = urgentIcon
+	}
 	draw := func(lines []als.Line) {
 		var all [][]span
 		for i, l := range lines {

@@ -42,6 +42,9 @@ const notStarted = "Not started"
 // concernIcon marks a read that has found a problem.
 const concernIcon = "⚠️"
 
+// urgentIcon marks a problem that needs somebody now.
+const urgentIcon = "❌"
+
 // stateName returns the name of a state for the fallback text, where programs and screen readers look for it.
 func stateName(s runs.State) string {
 	return phrase.SentenceCase(strings.ReplaceAll(string(s), "_", " "))

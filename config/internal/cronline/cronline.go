@@ -21,6 +21,7 @@ const starBit = 1 << 63
 
 // Parse reads a cron line as crontab(5) defines it, with optional seconds in front, or a descriptor such as @daily. It corrects
 // two deviations of the library, which refuses 7 for Sunday, and treats a day field with a step as having no star.
+// Check is stricter: it refuses descriptors, so a config can't have them.
 func Parse(line string) (cron.Schedule, error) {
 	fields := strings.Fields(line)
 	if len(fields) < 5 {

@@ -26,8 +26,8 @@ type Timetable struct {
 // cache has the parsed timetables by line and zone, because loading a zone reads a file.
 var cache sync.Map
 
-// Parse reads a cron line of five fields, six with seconds in front, or
-// a descriptor such as @daily.
+// Parse reads a cron line of five fields, or six with seconds in front. It also reads a descriptor such as @daily, although the
+// check of the config refuses those.
 func Parse(line, zone string) (Timetable, error) {
 	if s, ok := cache.Load([2]string{line, zone}); ok {
 		return s.(Timetable), nil

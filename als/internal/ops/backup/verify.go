@@ -119,7 +119,7 @@ func judgeVerify(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 		return v
 	}
 	if v.Outcome = kernel.Succeeded; v.News {
-		v.Summary = strings.Replace(found, "Sound", "Sound again", 1)
+		v.Summary = strings.Replace(found, "Intact", "Intact again", 1)
 	}
 	// The request didn't ask for a copy, so say why the original wasn't read.
 	if one != nil && r.Flag(flagCopy) == "" {

@@ -61,6 +61,11 @@ func importWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 	if said.Value == probe.CommandFailed || len(in.Failed) > 0 {
 		end.Touched = "The cluster may have only part of the data"
 	}
+	skipped := strings.Fields(p.Noted(judge.SubjectWithout))
+	if len(skipped) > 0 {
+		end.Done += " only in part"
+		end.More = " Not imported, because a role is missing: " + prose.List(skipped) + "." + end.More
+	}
 	if n := len(in.Redeployed); n > 0 {
 		end.Done += ", " + prose.Count(n, "application") + " deployed again"
 	}
@@ -68,10 +73,8 @@ func importWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 		end.Report, end.More = "", end.More+" alsbot doesn't know the layout of kato's report."
 		end.Next = kernel.Advise("Read the output of this run for applications that weren't deployed again.").And(end.Next)
 	}
-	if w := strings.Fields(p.Noted(judge.SubjectWithout)); len(w) > 0 {
-		end.More += " Not imported, because a role is missing: " + prose.List(w) + "."
-	}
 	addSourceOutcome(&end, c, p, rs)
+	end.Concern = end.Concern || len(skipped) > 0
 	return end
 }
 

@@ -1,0 +1,36 @@
+package view_test
+
+import (
+	"strings"
+	"testing"
+
+	"alsbot/als"
+	"alsbot/bot/internal/view"
+	"alsbot/runs"
+)
+
+func TestARunShowsItsReasonOnce(t *testing.T) {
+	for _, state := range []runs.State{runs.Awaiting, runs.Running, runs.Cancelled} {
+		r := run(state, func(r *runs.Run) { r.Text = als.Command(r.Request) })
+		if _, _, text := parts(render.Run(view.RunStatus{Run: r})); strings.Count(text, r.Request.Reason) != 1 {
+			t.Errorf("%s: %s", state, text)
+		}
+	}
+}
+
+func TestAReportThatBeginsWithAnUrgentProblemHasACross(t *testing.T) {
+	r := run(runs.Succeeded, func(r *runs.Run) {
+		r.Verdict = &als.Verdict{Concern: true, Lines: []als.Line{{Text: "@prod is unreachable", Wrong: true, Urgent: true}}}
+	})
+	if _, _, text := parts(render.Run(view.RunStatus{Run: r})); !strings.HasPrefix(text, "❌ @prod is unreachable") {
+		t.Error(text)
+	}
+}
+
+func TestTheRequestOfACancelledRunReadsCancelled(t *testing.T) {
+	r := run(runs.Cancelled, nil)
+	a := runs.Approval{Run: r.ID, State: runs.ApprovalVoid, Quorum: 1, Closed: &runs.Decision{By: r.By, At: asked}}
+	if _, _, text := parts(render.Approval(r, a)); !strings.HasPrefix(text, "🚫 Cancelled") || strings.Contains(text, "No longer valid") {
+		t.Error(text)
+	}
+}
