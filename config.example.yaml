@@ -19,7 +19,7 @@
 #   exception is monitoring.newrelic.source, where an empty variable replaces the default.
 #
 # Secrets
-#   If this file contains tokens, only its owner and alsbot may be able to read it.
+#   If this file contains tokens, make sure that only its owner and alsbot can read it.
 #   A secret can also be in a separate file: write file:/path/to/secret as the value. For a
 #   credential of systemd (LoadCredential=), write file:NAME. When such a file changes, alsbot
 #   uses the new secret within seconds.
@@ -60,8 +60,9 @@ admin:
   # Maps login names on the alsbot host to Slack user IDs, such as {ann: U0ANN}. Ann then can't
   # approve in Slack what she requested on the command line. A user who isn't listed can't request
   # commands that need approval.
-  # If the map is empty, every user can request such commands, and could approve their own request
-  # in Slack. The request shows a warning about this.
+  # Warning: if the map is empty, alsbot can't match login names with people in Slack. Everybody who
+  # can use the command line can then request such commands. An approver can approve their own
+  # request in Slack, even with approval.self: false. The request shows a warning about this.
   # Under sudo and su, alsbot uses the name of the person who logged in. If nobody logged in, as in
   # a service, alsbot uses the name of the process's user. Default: empty.
   users: {}
