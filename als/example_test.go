@@ -58,6 +58,6 @@ func ExampleOperation_plan() {
 	// Afterwards:
 	//  - dea on 10.0.0.12: running
 	//
-	// Duration unknown (first time here).
+	// No time estimate yet.
 	// Checked: no other kato job is running on the core.
 }

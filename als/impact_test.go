@@ -77,7 +77,7 @@ func TestImpact(t *testing.T) {
 	if one := restartDEAs(t, manyDEAs(1)).Impact().Stops; len(one) != 1 || !strings.Contains(one[0].For, "all apps are down") {
 		t.Errorf("on one node: %+v", one)
 	}
-	if !strings.Contains(i.Last, "Duration unknown") {
+	if !strings.Contains(i.Last, "No time estimate") {
 		t.Errorf("last time: %q", i.Last)
 	}
 	c := manyDEAs(3)
@@ -206,6 +206,9 @@ func TestTheLastDEAHasNoOthers(t *testing.T) {
 		plan, err := op.Plan(req, testCluster(), seen)
 		must(t, err)
 		plan.NoteElsewhere(testCluster(), seen)
+		if tt.text == "restart dea" && strings.Contains(plan.ImpactLine(), "Other DEAs") {
+			t.Errorf("DEAs that restart in turn are counted as absent: %s", plan.ImpactLine())
+		}
 		if one := tt.others && req.Has("node"); strings.Contains(plan.ImpactLine(), "Other DEAs known to run: 1.") != one {
 			t.Errorf("%s: %s", tt.text, plan.ImpactLine())
 		}

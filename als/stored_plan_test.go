@@ -102,7 +102,7 @@ var reworded = map[string]string{
 	"The import ended without a complaint, 1 application deployed again, and all roles run. Not imported, for want of a role: mongodb.": "Imported only in part, 1 application deployed again. Not imported, because a role is missing: mongodb. All roles are running.",
 	"Moved: the new place holds data, and the node's roles run.":                                                                        "The data has moved.",
 	"Maintenance mode is on, by a fresh look.":                                                                                          "Maintenance mode is on.",
-	"2 patches installed, by a fresh list; all 3 affected roles run.":                                                                   "Installed: dea-memory, router-fix. All 3 roles are running.",
+	"2 patches installed, by a fresh list; all 3 affected roles run.":                                                                   "Installed: dea-memory, router-fix. All 3 affected roles are running.",
 	"Restarted, by kato's history; all 2 roles run.":                                                                                    "Restarted: dea on 10.0.0.12, 10.0.0.13.",
 	"4 nodes at 3.4.2, read back from every one, and all roles run.":                                                                    "4 nodes are at 3.4.2.",
 }

@@ -74,11 +74,16 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 		c.say("warn", "config", "admin.users: doesn't list %s, your account on this host: on the command line, you can't request what needs approval", me)
 	}
 	if asService() && os.Getuid() == 0 {
-		c.say("warn", "config", "root can read everything, and the service runs as %s: to check as that user, run `runuser -u %s -- alsbot check`", serviceUser, serviceUser)
+		c.say("warn", "config", "this check runs as root, so it can't tell whether the service's user %s can read the files: "+
+			"to check as that user, run `runuser -u %s -- alsbot check`", serviceUser, serviceUser)
 	}
 	c.store(ctx, cfg, connect)
 	for _, cl := range cfg.Clusters {
-		c.say("ok", "clusters "+cl.Name, "people read and type times in %s; to change that, set zone", cl.Zone)
+		hint := ""
+		if cl.Zone == "UTC" { // the default
+			hint = "; to change that, set zone"
+		}
+		c.say("ok", "clusters "+cl.Name, "people read and type times in %s%s", cl.Zone, hint)
 		c.keys(ctx, cl)
 		for _, l := range executor.UnreadLines(cl.KnownHosts) {
 			c.say("warn", "clusters "+cl.Name, "known_hosts: %s", trust.IgnoredLine(cl.KnownHosts, l))

@@ -108,7 +108,8 @@ func (r *reader) file(path string) (map[string]any, error) {
 	}
 	raw, err := source.Read(path)
 	if errors.Is(err, os.ErrNotExist) {
-		err = fmt.Errorf("%w. Copy the config from docs/cluster.md or docs/hosts.md, or name another file with --config", err)
+		err = fmt.Errorf("%w. Copy the config from docs/cluster.md or docs/hosts.md to ./config.yaml or /etc/alsbot/config.yaml, "+
+			"or name another file with --config", err)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("reading the configuration: %w", err)

@@ -81,7 +81,8 @@ func TestDefaults(t *testing.T) {
 		t.Errorf("the file was %s", got.Path)
 	}
 	want.Path = got.Path
-	want.Warnings = []string{"admin.users: is empty: people can approve in Slack what they requested on the command line"}
+	want.Warnings = []string{"admin.users: is empty: alsbot can't stop people from approving their own command-line requests in Slack. " +
+		"Map each Unix user to a Slack user ID there"}
 	if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(config.Config{})); diff != "" {
 		t.Error(diff)
 	}
@@ -481,7 +482,7 @@ clusters: [{name: prod, core: "a:1", user: u, identity_file: i, known_hosts: k},
 		t.Fatal(err)
 	}
 	all := strings.Join(c.Warnings, "\n")
-	for _, want := range []string{"slack.app_token", "chmod go-w", "chmod o-rwx", "no one can do anything", "clusters[0].channel", "clusters[1].core: is also the core of prod", "no one is an approver", "admin.listen", "admin.users: is empty: people can approve in Slack what they requested on the command line"} {
+	for _, want := range []string{"slack.app_token", "chmod go-w", "chmod o-rwx", "no one can do anything", "clusters[0].channel", "clusters[1].core: is also the core of prod", "no one is an approver", "admin.listen", "admin.users: is empty"} {
 		if !strings.Contains(all, want) {
 			t.Errorf("no warning says %s:\n%s", want, all)
 		}

@@ -117,7 +117,8 @@ func (c *Config) warnZone(path, name string) {
 // warnUsers warns of local users who have no Slack identity, or whose identity may be another person's.
 func (c *Config) warnUsers() {
 	if len(c.Admin.Users) == 0 {
-		c.warnf("admin.users: is empty: people can approve in Slack what they requested on the command line")
+		c.warnf("admin.users: is empty: alsbot can't stop people from approving their own command-line requests in Slack. " +
+			"Map each Unix user to a Slack user ID there")
 	}
 	if id := c.Admin.Users["root"]; id != "" {
 		c.warnf("admin.users.root: everyone who logs in as root, and every service of root's, counts as %s: map the users who log in", id)

@@ -87,7 +87,7 @@ func stateReason(state string) string {
 	case "rebooted":
 		return "the node rebooted while it ran, so its exit status is gone"
 	case "lost":
-		return "its wrapper was killed, so its exit status is gone, and no process of it is left"
+		return "the command no longer runs, and its result wasn't recorded: it was killed, or the node went down"
 	case "corrupt":
 		return "its record on the node is damaged"
 	case "denied":

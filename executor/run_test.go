@@ -229,8 +229,8 @@ func TestRunLost(t *testing.T) {
 		why   string
 		files map[string]string
 	}{
-		{name: "pid of another process", field: 1, value: fmt.Sprint(os.Getpid()), state: executor.Lost, why: "wrapper was killed"},
-		{name: "other start time", field: 2, value: "1", state: executor.Lost, why: "wrapper was killed"},
+		{name: "pid of another process", field: 1, value: fmt.Sprint(os.Getpid()), state: executor.Lost, why: "result wasn't recorded"},
+		{name: "other start time", field: 2, value: "1", state: executor.Lost, why: "result wasn't recorded"},
 		{name: "rebooted", field: 4, value: "00000000-0000-0000-0000-000000000000", state: executor.Lost, why: "rebooted"},
 		{name: "rebooted before it began", field: 4, value: "0", state: executor.NotBegun, why: "before it began", files: map[string]string{"state": "claimed\n"}},
 		{name: "half a claim", field: 5, value: "en", state: executor.Lost, why: "damaged"},

@@ -87,11 +87,20 @@ func whereInstalled(have []Holding, list []als.Software) string {
 	text += since + inUTC(first.Since)
 	switch more := len(have) - 1; {
 	case more > 0 && len(counted) == len(have):
-		text += fmt.Sprintf(", and on %d more", more)
+		text += ", and on " + otherClusters(have, first.Cluster)
 	case more > 0:
-		text += fmt.Sprintf(", and at least partly on %d more", more)
+		text += ", and at least partly on " + otherClusters(have, first.Cluster)
 	}
 	return text + "."
+}
+
+// otherClusters names the only cluster besides the given one, or counts the others if there are several.
+func otherClusters(all []Holding, besides string) string {
+	others := slices.DeleteFunc(slices.Clone(all), func(h Holding) bool { return h.Cluster == besides })
+	if len(others) == 1 {
+		return "@" + others[0].Cluster
+	}
+	return fmt.Sprintf("%d other clusters", len(others))
 }
 
 // howHealthy gives good health its time, because the message may stay as it is for hours.
@@ -100,7 +109,7 @@ func howHealthy(have []Holding, health map[string]Health, now time.Time) string 
 	h, who := health[worst.Cluster], "@"+worst.Cluster
 	alike := slices.DeleteFunc(slices.Clone(have), func(other Holding) bool { return health[other.Cluster].State() != h.State() })
 	if len(alike) > 1 {
-		who += fmt.Sprintf(" and %d more", len(alike)-1)
+		who += " and " + otherClusters(alike, worst.Cluster)
 	}
 	switch one := len(have) == 1; {
 	case h.State() == Good && one:
@@ -111,7 +120,7 @@ func howHealthy(have []Holding, health map[string]Health, now time.Time) string 
 		return "Its health is unknown."
 	case h.State() == Unknown:
 		return "Health unknown: " + who + "."
-	case one:
+	case len(alike) == 1 && len(h.Problems) > 0:
 		// Name the cluster, or the problem would seem to be one of the cluster that the request is for.
 		return "⚠️ " + who + " isn't healthy: " + kato.Printable(strings.TrimSuffix(h.Problems[0].Text, "."), maxProblem) + "."
 	}

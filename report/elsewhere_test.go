@@ -27,12 +27,12 @@ func TestTheLineAboutOtherClustersStaysShort(t *testing.T) {
 	}
 	const since = "Already on @c49 since 2027-01-09 08:00 UTC, and "
 	says(have[:1], "Already on @c0 since 2027-01-11 09:00 UTC. Healthy at 2027-01-11 09:00 UTC.")
-	says(have, since+"on 49 more. All healthy at 2027-01-11 09:00 UTC.")
+	says(have, since+"on 49 other clusters. All healthy at 2027-01-11 09:00 UTC.")
 	health["c0"], health["c8"] = Health{}, Health{}
 	says(have[:1], "Already on @c0 since 2027-01-11 09:00 UTC. Its health is unknown.")
-	says(have, since+"on 49 more. Health unknown: @c0 and 1 more.")
+	says(have, since+"on 49 other clusters. Health unknown: @c0 and @c8.")
 	health["c7"], have[7].Whole = Health{Problems: []Concern{{Kind: Roles, Text: "dea is down"}}}, false
-	says(have, since+"at least partly on 49 more. ⚠️ Not healthy: @c7.")
+	says(have, since+"at least partly on 49 other clusters. ⚠️ @c7 isn't healthy: dea is down.")
 	says(have[7:8], "Partly on @c7 since 2027-01-11 02:00 UTC. ⚠️ @c7 isn't healthy: dea is down.")
 }
 

@@ -80,7 +80,8 @@ func verifyAudit(ctx context.Context, cfg *config.Config, head runs.AuditHead) (
 }
 
 func whole(out io.Writer, found runs.Verified) error {
-	text := fmt.Sprintf("the audit log is intact: %d entries\nruns that match it: %d\n", found.Entries, found.Runs)
+	text := fmt.Sprintf("the audit log is intact: %d entries\nruns that match it: %d of %d\n", found.Entries, found.Runs,
+		found.Runs+found.Earlier)
 	if found.Earlier > 0 {
 		text += fmt.Sprintf("runs that it doesn't cover, because an earlier version recorded them: %d\n", found.Earlier)
 	}

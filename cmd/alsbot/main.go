@@ -108,7 +108,8 @@ func command() *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.PersistentFlags().StringVar(&c.path, "config", where("config.yaml", systemConfig), "the configuration `file`")
+	root.PersistentFlags().StringVar(&c.path, "config", where("config.yaml", systemConfig),
+		"the configuration `file`: ./config.yaml if it exists, or else "+systemConfig)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		return usageError{advised{err, "For help, run `" + cmd.CommandPath() + " --help`"}}
 	})

@@ -56,7 +56,7 @@ func TestFromStagingToTheAuditorsFile(t *testing.T) {
 		t.Fatalf("the file has\n%q, not\n%q:\n%s", got, want, file)
 	}
 	runs := columns(t, file, "Run", "Command")
-	if like := "--like " + strings.TrimPrefix(runs[1][0], "run "); !strings.Contains(runs[2][1], like) {
+	if like := "--like " + strings.TrimPrefix(runs[1][0], "'"); !strings.Contains(runs[2][1], like) {
 		t.Errorf("the command on @prod is %q, without %s", runs[2][1], like)
 	}
 }

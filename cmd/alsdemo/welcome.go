@@ -24,8 +24,9 @@ var hints = []string{
 	"As Bob, list all changes. A CSV file arrives under “alsbot” in the sidebar: /als changes",
 	"As Ann, restart a role on two clusters, one after the other. Bob approves each cluster: /als restart router @production",
 	"While a command runs, press “Kill the bot” and then “Start the bot”. The run continues, and the command runs only once.",
-	"Press “The core loses its power”. alsbot reports the outage in #prod within half a minute.",
-	"Cut the core's power during a patch. alsbot reports that the result is unknown, and tells you what to do next.",
+	"Press “The core loses its power”. alsbot reports the outage in #prod within half a minute. Then restore the power.",
+	"Cut the core's power during a patch. alsbot reports that the result is unknown, and tells you what to do next. " +
+		"Then restore the power.",
 	"List all commands: /als help",
 }
 

@@ -40,12 +40,12 @@ func (r Report) WriteCSV(w io.Writer) error {
 	return out.Error()
 }
 
-// csv returns the cells of a row. The word before the run's ID keeps an ID such as 1234e56789 from becoming a number.
+// csv returns the cells of a row. A run's ID such as 1234e56789 gets an apostrophe too, or it would become a number.
 func (r Row) csv(zone *time.Location) []string {
 	c := r.Cells()
 	cells := []string{utc(r.Started), utc(r.Ended), r.Started.In(zone).Format("2006-01-02 15:04 MST")}
 	for _, text := range []string{c.Cluster, c.Command, c.Software, c.Requester, c.Approvers, c.Reason, c.BrokenGlass, c.Result, r.Details,
-		r.Former, "run " + r.Run} {
+		r.Former, r.Run} {
 		cells = append(cells, textCell(text))
 	}
 	return append(cells, strconv.FormatUint(r.Entry, 10))

@@ -52,7 +52,7 @@ func (h Header) notes() (lines []string) {
 		n          int
 		noun, says string
 	}{
-		{h.BrokenGlass, "change", "⚠️ %s started with broken glass."},
+		{h.BrokenGlass, "change", "⚠️ %s started with --break-glass, without approval."},
 		{h.Routine, "routine backup run", "Not listed: %s that succeeded. To list them, add --all."},
 		{h.Incomplete, "change", "Something is not recorded of %s."},
 		{h.FromRecords, "older change", "The patches or packages of %s come from the records of runs, which `alsbot audit verify` checks."},

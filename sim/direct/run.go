@@ -134,7 +134,7 @@ func (a *attachment) exit(seen *durable) (executor.Exit, error) {
 	case seen.state == executor.Revoked && a.tooLate():
 		return a.notBegun(), nil
 	case seen.state == executor.Lost:
-		exit.Why, exit.Over = "its wrapper was killed, so its exit status is gone, and no process of it is left", true
+		exit.Why, exit.Over = "the command no longer runs, and its result wasn't recorded: it was killed, or the node went down", true
 	}
 	exit.State, exit.Status, exit.Size = seen.state, seen.status, max(seen.size, a.cmd.Offset)
 	if a.cmd.Offset == seen.size {

@@ -82,7 +82,7 @@ func TestAnAuditorGetsLastQuarterAfterItsRunsAreGone(t *testing.T) {
 		match(t, rows,
 			`^2027-01-11 09:0\d:\d\d .* 10:0\d CET \| prod \| patch install \| dea-memory-usage-reporting, `+
 				`vsphere-autoscaling-fix \| ann \(U0ANN\) \| `+
-				`cat \(U0CAT\), bob \(U0BOB\) \| '=SUM\(A1\) für Jürgen \| no \| succeeded \| .* run `+ids[0],
+				`cat \(U0CAT\), bob \(U0BOB\) \| '=SUM\(A1\) für Jürgen \| no \| succeeded \| .* '?`+ids[0],
 			`restart router --break-glass \|  \| ann \(U0ANN\) \| none \| key •+ leaked \| yes \| succeeded`)
 		_, rows = ask(t, b, scene.Ann, "changes --since last quarter @web")
 		match(t, rows, `web \| os patch --no-reboot \| [a-z]\S+ \d\S+`)
@@ -110,7 +110,7 @@ func TestPeopleGetOnlyTheClustersThatTheyApproveOrOperate(t *testing.T) {
 
 		b.Reload(bubble.Config{Name: "next", Cluster: config.Cluster + "\nformerly: prod"})
 		_, rows := ask(t, b, scene.Cat, "changes @next")
-		match(t, rows, `\| next \| maintenance on .*\| prod \| run `)
+		match(t, rows, `\| next \| maintenance on .*\| prod \| '?\w{10} `)
 	})
 }
 

@@ -96,10 +96,12 @@ func Extent(p kernel.Plan) string {
 		verb := map[bool]string{true: "Stops ", false: "Restarts "}[p.RoleAction().OnlyStops()]
 		said = append(said, verb+prose.NameOrCount(roles, "role")+" on "+prose.NameOrCount(kernel.NodesOf(p.Roles), "node")+".")
 	}
-	if len(i.Stops) > 0 && i.Stops[0].Role == "dea" {
+	// DEAs that restart in turn take over each other's apps, so the number of untouched DEAs would mislead.
+	inTurn := p.RoleAction() == kernel.RestartsRoles && len(i.Nodes) > 1
+	if len(i.Stops) > 0 && i.Stops[0].Role == "dea" && (!inTurn || len(i.Stops[0].Nodes) == 1) {
 		said = append(said, fmt.Sprintf("Other DEAs known to run: %d.", otherDEAs(p)))
 	}
-	if p.RoleAction() == kernel.RestartsRoles && len(i.Nodes) > 1 {
+	if inTurn {
 		said = append(said, "One node at a time.")
 	}
 	if dea := p.FactByKey(FactFirstDEA).Value; dea != "" {

@@ -21,7 +21,8 @@ const FlagReason = "reason"
 var CommonFlags = []Flag{
 	{Name: FlagAt, Kind: KindTime, Common: true, Label: "Start later",
 		Help: `start later, in the cluster's time zone: "Sat 02:00", "tomorrow 2am", "in 2h"`},
-	{Name: FlagBreakGlass, Common: true, Help: "break glass: in an emergency, start without approval and notify everybody"},
+	{Name: FlagBreakGlass, Common: true, Label: "break glass: in an emergency, start without approval and notify everybody",
+		Help: "in an emergency, start without approval and notify everybody; works only if approval.break_glass in the config allows it"},
 }
 
 // WithCommonFlags returns the operation with the flags of every change, if it is one.

@@ -39,6 +39,9 @@ type Outage struct {
 // DurationNoteOf returns the plan's note on how long it took last time, "" if it
 // has none.
 func DurationNoteOf(p Plan) string {
+	if slices.Contains(p.Notes, durationUnknownBefore) {
+		return DurationUnknown
+	}
 	i := slices.IndexFunc(p.Notes, func(n string) bool {
 		return n == DurationUnknown || strings.HasPrefix(n, tookBefore) && strings.HasSuffix(n, tookAfter)
 	})
@@ -50,9 +53,12 @@ func DurationNoteOf(p Plan) string {
 
 const (
 	// DurationUnknown is the note of a plan whose work has not been done on this cluster before.
-	DurationUnknown = "Duration unknown (first time here)."
+	DurationUnknown = "No time estimate yet."
 	tookBefore      = "It took "
 	tookAfter       = " last time."
+
+	// durationUnknownBefore is DurationUnknown in the plans that release 1.0.0 has stored.
+	durationUnknownBefore = "Duration unknown (first time here)."
 )
 
 // DurationNote returns the note on how long the same work took last time. Call it after the plan's wants, roles and SubjectBytes

@@ -105,9 +105,9 @@ func (t Target) whole() string {
 		as += " via " + t.Via
 	}
 	if t.Kato != "" { // Plain hosts have none.
-		as += ", kato " + t.Kato
+		as += ", kato command “" + t.Kato + "”"
 	}
-	return fmt.Sprintf("%s at %s as %s, runs_dir %s, host keys %s", NodeName(t.Node), t.Addr, as, t.RunsDir,
+	return fmt.Sprintf("%s at %s as %s, run records in %s, host keys %s", NodeName(t.Node), t.Addr, as, t.RunsDir,
 		prose.TextOrNone(strings.Join(t.HostKeys, " ")))
 }
 

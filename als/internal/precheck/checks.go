@@ -182,7 +182,7 @@ var RolesRun = Check{
 			o := withSubjects(problem(kernel.Stop, "not all roles are running, "+prose.List(byNodeIfSilent(status, bad))), bad)
 			o.Volatile = probe.OnlyMoving(status)
 			if slices.ContainsFunc(status.Nodes(""), status.Silent) {
-				o.Fix = probe.StatusAdvice(c, status).And(kernel.Advise("If a node is gone for good, take it out of the cluster: run %s on the core.",
+				o.Fix = probe.StatusAdvice(c, status).And(kernel.Advise("If a node is permanently gone, take it out of the cluster: run %s on the core.",
 					kernel.Typed("kato node remove --skip-detach IP")))
 			}
 			return o

@@ -62,11 +62,11 @@ func MergeUnreachable(p *kernel.Plan, c kernel.Cluster, checks kernel.Results) {
 	}
 	once := kernel.Finding{Level: kernel.Stop, Key: "unreachable", Subjects: nodes,
 		Text: prose.UpToThree(nodes) + " " + prose.IsOrAre(len(nodes)) + " unreachable. Nothing changed",
-		Fix: kernel.Advise("Check that the node is up and that sshd is running there. If it is gone for good, run %s on the core.",
+		Fix: kernel.Advise("Check that the node is up and that sshd is running there. If it is permanently gone, run %s on the core.",
 			kernel.Typed("kato node remove --skip-detach "+nodes[0]))}
 	if c.IsHosts() {
 		once.Fix = kernel.Advise("Check that the host is up and that sshd is running there. " +
-			"If it is gone for good, remove it from the config.")
+			"If it is permanently gone, remove it from the config.")
 	}
 	p.Findings = append(kernel.Findings{once}, slices.DeleteFunc(p.Findings, about)...)
 }

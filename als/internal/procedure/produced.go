@@ -61,7 +61,7 @@ func ProducedFiles(p kernel.Plan, c kernel.Cluster, rs kernel.Results) (out []ba
 			doubts = append(doubts, fmt.Sprintf("%s is suspect: it has only %d bytes; going by earlier ones, the minimum is %d.",
 				s.Produces, bytes, least))
 			if a.OnlySmall {
-				doubts = append(doubts, "If the data has shrunk for good, an approver can type `backups accept ID`.")
+				doubts = append(doubts, "If the data has shrunk permanently, an approver can type `backups accept ID`.")
 			}
 		} else if refuted {
 			a.Verdict = backups.Suspect

@@ -71,15 +71,15 @@ func IsOrAre(n int) string {
 	return "are"
 }
 
-// RunningClause says that n roles are running: "both roles are running".
-func RunningClause(n int) string {
+// RunningClause says that n things are running: "both roles are running" for the noun "role".
+func RunningClause(n int, noun string) string {
 	switch n {
 	case 1:
-		return "the role is running"
+		return "the " + noun + " is running"
 	case 2:
-		return "both roles are running"
+		return "both " + noun + "s are running"
 	}
-	return fmt.Sprintf("all %d roles are running", n)
+	return fmt.Sprintf("all %d %ss are running", n, noun)
 }
 
 // Uncapitalized returns a sentence so that it can continue another. Names of roles, patches and nodes are lower case anyway.

@@ -126,6 +126,12 @@ func Rebooted(p kernel.Plan, rs kernel.Results) (nodes []string) {
 	return nodes
 }
 
+// RebootedNow is like Rebooted, without the reboots of the run that a retry continues.
+func RebootedNow(p kernel.Plan, rs kernel.Results) []string {
+	p.Roll = nil
+	return Rebooted(p, rs)
+}
+
 // Conclude adds the roll to an operation's verdict. If the roll went through, it only reports the spared nodes that need a reboot.
 // Otherwise the verdict fails, and says why, in what state the failed node was left, and which nodes are done or untouched.
 // If one of the operation's own steps has failed, the verdict's own Account.Wrong and Next are kept, where it has them.

@@ -158,7 +158,7 @@ const (
 	keepsTrying        = ". alsbot keeps trying. To see the plan, type `run "
 	shortenedFile      = "📄 Shortened here. The whole plan is a file in the request's thread"
 	shortenedSeeRun    = "Shortened here. To see the whole plan, type `run "
-	warnedAfter        = "The warnings are of the last check before the start, after the approval."
+	warnedAfter        = "alsbot checked again after the approval. The warnings come from that check."
 	replacesRun        = "Replaces run `"
 	changedMeanwhile   = "Changed since this was requested: "
 	textNoButtons      = "Slack rejected this request's buttons, so no one can approve or reject it. " +

@@ -20,7 +20,7 @@ import (
 
 var clustersCommand = definition{reply: call.listClusters, effect: als.Read, op: als.Operation{
 	Name:    "clusters",
-	Summary: "list the clusters, their queues and the age of their last verified backups",
+	Summary: "list the clusters with their health, their queues and the age of their last verified backups",
 	Listing: als.Listing{Topic: als.TopicCheck, Rank: 40, Text: "the health of all clusters"},
 	Detail:  "The cluster in the worst health comes first. The answer also lists the groups. Add a group to see only its clusters.",
 	Example: "clusters",

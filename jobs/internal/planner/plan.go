@@ -222,7 +222,7 @@ func (p *Planner) addWarnings(ctx context.Context, r runs.Run, continued string,
 		if r.By.Source == runs.FromLocal && p.Config.Admin.Users[r.By.ID] == "" && !r.Request.Dry &&
 			p.Rules.NeedsApproval(r) {
 			plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Key: "unlinked", Volatile: true,
-				Text: "From the alsbot host, by Unix user " + r.By.ID + ", not linked to Slack"})
+				Text: "From the alsbot host, by Unix user " + r.By.ID + ". alsbot doesn't know which person that is"})
 		}
 		if op, _ := p.Commands.Find(plan.Operation); err == nil && (r.Effect == als.Destroy || op.Relies) {
 			plan.Restore, err = runs.RestoreTime(tx, r.Request.Cluster)

@@ -203,7 +203,7 @@ func planExport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 		p.Notes = append(p.Notes, other)
 	}
 	p.Notes = append(append(p.Notes, p.DurationNote(c)...),
-		"The export doesn't include external databases, applications' database settings from staging, or DEAs.")
+		"The export doesn't include external databases, DEAs, or database settings that applications got when they were built.")
 	if !r.Has("maintenance") {
 		p.Notes = append(p.Notes, "Applications keep writing during the export; --maintenance at least stops deployments.")
 	}

@@ -128,6 +128,6 @@ const sizeSamples = 7
 // tooSmallAdvice explains that an archive is suspect only because of its size, and offers to accept it.
 func tooSmallAdvice(c kernel.Cluster, h kernel.History, a backups.Archive) (why string, next kernel.Advice) {
 	return fmt.Sprintf("its size is %s, and the usual size is %s", prose.Size(a.Size), prose.Size(archives.UsualSize(h))),
-		kernel.Offer("If the data has shrunk for good, an approver can accept this backup with %s. The config's backup.band sets the limit.",
+		kernel.Offer("If the data has shrunk permanently, an approver can accept this backup with %s. The config's backup.band sets the limit.",
 			c.Command("backups", "accept", c.Run))
 }

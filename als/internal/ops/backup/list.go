@@ -186,7 +186,7 @@ func retentionTable(c kernel.Cluster, shown, there []backups.Archive) string {
 		return ""
 	}
 	fates := backups.Retain(c.Keep, there, c.Asked)
-	rows := [][]string{{"ID", "KEPT ON ITS NODE AS"}}
+	rows := [][]string{{"ID", "RETENTION ON THE NODE"}}
 	for _, a := range shown {
 		why := fates[a.Run].Why
 		if fates[a.Run].Go {

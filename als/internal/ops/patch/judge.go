@@ -82,7 +82,7 @@ func patchWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 	if !r.Has(FlagNoRestart) {
 		end.More = " No role had to restart."
 		if len(p.Roles) > 0 {
-			end.More = " " + prose.Capitalized(prose.RunningClause(len(p.Roles))) + "."
+			end.More = " " + prose.Capitalized(prose.RunningClause(len(p.Roles), "affected role")) + "."
 		}
 		return end
 	}

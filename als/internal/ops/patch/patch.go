@@ -100,7 +100,8 @@ var Revert = kernel.Operation{
 	Summary:     "remove installed patches, and restart the roles that they affect",
 	Listing:     kernel.Listing{Topic: kernel.TopicPatch, Rank: 30, Text: "remove patches"},
 	Detail: "Without NAME, this removes every installed patch. `patch status --all` lists them. ALS 1.0 can't revert patches.\n" +
-		"With --no-restart, approval is still needed, because the next restart by anyone loads the code without the patches.",
+		"With --no-restart, a revert always needs approval, unlike `patch install --no-restart`. " +
+		"The reason is that the next restart, by anyone, loads the code without the patches.",
 	Proof:   "a new `patch status` lists the patches as missing again, and " + probe.NewProcessesWords + ".",
 	Example: "patch revert dea-memory-usage-reporting @prod",
 	Asks:    "Uninstall {patches} from {target}", PatchAction: kernel.RevertsPatches,

@@ -30,7 +30,8 @@ var (
 	stepImport  = kernel.StepID{Key: "import", Label: "import"}
 )
 
-const importDetail = "The import first wipes the cluster's data. Use a new cluster, or export the cluster first.\n" +
+const importDetail = "The import deletes the cluster's current data before it restores anything. " +
+	"To keep that data, back it up with `export cluster`, or import into a new cluster.\n" +
 	"SOURCE is one of these:\n" +
 	"- A .tgz file on the core, or on the node for `import node`.\n" +
 	"- The ID of a backup. It may be a backup of another cluster, if you are an operator of both.\n" +
@@ -43,7 +44,7 @@ const importDetail = "The import first wipes the cluster's data. Use a new clust
 	"If the disk is too small for the unpacked archive, or for the old core's services and droplets, alsbot warns but " +
 	"doesn't refuse.\n" +
 	"An import doesn't include external databases or DEAs. " +
-	"Applications that got database settings during staging must be staged again. A restart isn't enough."
+	"Applications that got database settings when they were built must be built again (restaged). A restart isn't enough."
 
 const importProof = "kato reports no failed part or application, " + probe.NewEntryWords +
 	", and the roles are running. If alsbot can read neither the log nor the history, the run ends as not confirmed."
@@ -76,7 +77,7 @@ func importOp(name, summary, restores string, flags []kernel.Flag) kernel.Operat
 			return !kernel.FromArchive(r) && !kernel.FromBackup(r) && r.Arg(0) != kernel.Latest
 		},
 		Summary: summary, Detail: importDetail,
-		Loses:   "Present users, apps and service data are lost. External databases aren't restored",
+		Loses:   "Current users, apps and service data will be deleted. External databases aren't restored",
 		Proof:   importProof,
 		Example: name + " /mnt/nas/helion-backup.tgz @fresh",
 		Asks:    "WIPE {target} and restore {backup}",
@@ -200,7 +201,8 @@ func planImport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	p.Roles = pairs
 	p.Note(kernel.SubjectBytes, strconv.FormatInt(size.bytes, 10))
 	p.Notes = append(append(p.Notes, p.DurationNote(c)...),
-		"The import doesn't include external databases or DEAs; applications with database settings from staging must be staged again.")
+		"The import doesn't include external databases or DEAs. "+
+			"Applications that got database settings when they were built must be built again (restaged).")
 	probe.NoteHistory(&p, rs, judge.SubjectImport)
 	judge.SetWants(&p, c, rs, "", importWants(pairs)...)
 	return p, nil
@@ -213,8 +215,11 @@ func wipeWarning(c kernel.Cluster) kernel.Finding {
 		Fix: kernel.Advise("To back up first, type %s.", c.Command("export", "cluster"))}
 	if last := c.History.Backup; last != nil {
 		f.Key = "wipe"
-		f.Text = fmt.Sprintf("@%s's last verified backup is %s old%s%s", c.Name, prose.Age(c.PlannedAt(), last.Taken()), last.LeftOut(),
-			last.ButUnseen())
+		age := prose.Age(c.PlannedAt(), last.Taken()) + " old" + last.LeftOut()
+		f.Text = fmt.Sprintf("Data since @%s's last verified backup (%s) will be lost", c.Name, age)
+		if but := last.ButUnseen(); but != "" {
+			f.Text = fmt.Sprintf("@%s's last verified backup is %s%s", c.Name, age, but)
+		}
 		// Approvers rely on the last backup, so one that wasn't found makes this a different finding.
 		if last.Unseen() != "" {
 			f.Key = "wipe-unseen-backup"

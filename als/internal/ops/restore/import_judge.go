@@ -54,7 +54,8 @@ func importWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 		unread = "kato named nothing that it imported"
 	}
 	end := judge.Wording{Done: "Imported", More: " All roles are running.", Report: importReport(r, p, in), Again: importAdvice(r, said, in),
-		Next: kernel.Advise("Ask the owners to check their applications; those with database settings from staging must be staged again.")}
+		Next: kernel.Advise("Ask the owners to check their applications. " +
+			"Those that got database settings when they were built must be built again (restaged).")}
 	end.Facts = state.State{{Kind: judge.SubjectImport}: said, {Kind: judge.SubjectNothing}: {Value: prose.TextOrNone(unread)},
 		{Kind: judge.SubjectParts}: {Value: prose.ListOrNone(kato.QuotedNames(in.Failed))},
 		{Kind: judge.SubjectApps}:  {Value: prose.ListOrNone(kato.QuotedNames(in.Lost))}}
@@ -98,10 +99,10 @@ func importReport(r kernel.Request, p kernel.Plan, in kato.Imported) string {
 	return prose.Table([][]string{
 		{"source", r.Arg(0)},
 		{"imported", partList(in.Done)},
-		{"no role for it here", prose.ListOrNone(strings.Fields(p.Noted(judge.SubjectWithout)))},
+		{"skipped, role missing", prose.ListOrNone(strings.Fields(p.Noted(judge.SubjectWithout)))},
 		{"deployed again", partList(in.Redeployed)},
 		{"never imported", "external databases; DEAs"},
-		{"to be staged again", "applications with database settings from staging"},
+		{"to be built again", "applications that got database settings when they were built"},
 	})
 }
 

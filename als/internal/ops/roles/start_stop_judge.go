@@ -24,7 +24,7 @@ func startStopWants(operation string, pairs []kernel.RoleOnNode) []state.Want {
 
 func startStopWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
 	pairs := p.Roles
-	end := judge.Wording{Done: prose.Capitalized(prose.RunningClause(len(pairs)))}
+	end := judge.Wording{Done: prose.Capitalized(prose.RunningClause(len(pairs), "role"))}
 	switch r.Operation {
 	case opStartName:
 		// After a stop of everything, kato may have listed only the core, so the other roles must run too.

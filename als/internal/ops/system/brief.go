@@ -72,16 +72,40 @@ func changeLines(changes []string) string {
 	return "\n• " + strings.Join(changes, "\n• ")
 }
 
-// rebootRisk says which nodes a plan reboots, or may reboot.
-func rebootRisk(c kernel.Cluster, p kernel.Plan) string {
-	var names []string
-	certain, core := true, false
+// rebootBrief asks only about the nodes that the plan reboots. A node that an earlier run has left drained may need no reboot.
+func rebootBrief(c kernel.Cluster, p kernel.Plan) kernel.Brief {
+	b := kernel.Brief{Risk: rebootRisk(c, p), Extent: extent(p)}
+	names, _, _ := rebootsOf(p)
+	if len(names) > 0 {
+		b.What = prose.NameOrCount(names, "node")
+	}
+	var back []string
+	for _, ip := range c.History.Rolls.Drained {
+		if name := kernel.NodeName(ip); !slices.Contains(names, name) && slices.Contains(p.FactByKey(roll.FactOrder).Items(), name) {
+			back = append(back, name)
+		}
+	}
+	if len(back) > 0 {
+		b.Risk += " " + prose.NameOrCount(back, "node") + " " + prose.IsOrAre(len(back)) + " only put back in service."
+	}
+	return b
+}
+
+// rebootsOf returns the nodes that a plan reboots or may reboot, whether all of that is certain, and whether the core is among them.
+func rebootsOf(p kernel.Plan) (names []string, certain, core bool) {
+	certain = true
 	for _, s := range p.Steps {
 		if s.Reboots && s.Turn.Node != "" {
 			names, certain, core = append(names, kernel.NodeName(s.Turn.Node)), certain && s.If == "", core || s.Node == kernel.Core
 		}
 	}
-	if names = prose.Unique(names); len(names) == 0 {
+	return prose.Unique(names), certain, core
+}
+
+// rebootRisk says which nodes a plan reboots, or may reboot.
+func rebootRisk(c kernel.Cluster, p kernel.Plan) string {
+	names, certain, core := rebootsOf(p)
+	if len(names) == 0 {
 		return "No node reboots."
 	}
 	risk := prose.NameOrCount(names, "node") + agree(names, " reboots", " reboot")

@@ -174,7 +174,7 @@ func remarkOnRepeatedNeed(v *kernel.Verdict, nodes []node, rebooted []string) {
 
 func rebootResult(p kernel.Plan, rs kernel.Results) string {
 	var names []string
-	for _, ip := range roll.Rebooted(p, rs) {
+	for _, ip := range roll.RebootedNow(p, rs) {
 		names = append(names, kernel.NodeName(ip))
 	}
 	if len(names) == 0 {

@@ -44,7 +44,7 @@ var Patch = kernel.Operation{
 		{Name: flagAll, Help: "install all updates, not only the security updates"},
 		{Name: flagNoReboot, Help: "don't reboot; only report which nodes need a reboot"},
 		likeFlag,
-	}, kernel.NodeFlag("only this node")...),
+	}, kernel.NodeFlag(nodeHelp)...),
 	Shows:               kernel.FixedShows("os status", "status"),
 	LeavesPartialChange: func(s kernel.Step) bool { return s.Key != stepDownload.Key },
 	Checks:              patchChecks,

@@ -10,6 +10,9 @@ import (
 	"alsbot/als/internal/roll"
 )
 
+// nodeHelp describes --node, which takes an IP address on ALS.
+const nodeHelp = "only this node; on plain hosts, give the host's name"
+
 // idleLimit is longer than the script's own wait for dpkg's lock, so that the script can name the holder.
 const idleLimit = 30 * time.Minute
 
@@ -26,7 +29,7 @@ var Reboot = kernel.Operation{
 	Proof:   "each node has a new boot ID, and is healthy.",
 	Example: "os reboot @prod",
 	Asks:    "Reboot {what} of {@}",
-	Flags:   append([]kernel.Flag{{Name: flagAll, Help: "also reboot the nodes that don't need it"}}, kernel.NodeFlag("only this node")...),
+	Flags:   append([]kernel.Flag{{Name: flagAll, Help: "also reboot the nodes that don't need it"}}, kernel.NodeFlag(nodeHelp)...),
 	Shows:   kernel.FixedShows("os status", "status"),
 	Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 		ips, err := changeable(r, c)
@@ -60,7 +63,7 @@ func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	switch {
 	case len(p.Steps) > 0:
 		p.Verify, p.Notes = probes(c, stepAfter, ips, apt.ReadCommand(apt.List, c.OS.Exclude)), p.DurationNote(c)
-		p.Brief = kernel.Brief{What: prose.NameOrCount(p.FactByKey(roll.FactOrder).Items(), "node"), Risk: rebootRisk(c, p), Extent: extent(p)}
+		p.Brief = rebootBrief(c, p)
 	case len(turns) > 0:
 		p.Nothing = withSpared("no node is left that alsbot may reboot", c, p)
 	default:

@@ -23,7 +23,7 @@ var Status = kernel.Operation{
 		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
 	Example: "os status @prod",
 	Params:  []kernel.Param{{Name: "PACKAGE", Kind: kernel.KindPackage, Optional: true, Help: "show the versions of this package"}},
-	Flags:   kernel.NodeFlag("only this node"),
+	Flags:   kernel.NodeFlag(nodeHelp),
 	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
 		ips, err := chosen(r, c)
 		return kernel.NewReadPlan(r, probes(c, stepRead, ips, apt.ReadCommand(apt.Proof, c.OS.Exclude))...), err
