@@ -159,15 +159,15 @@ func TestAnImportLooksForTheLastBackup(t *testing.T) {
 		return id
 	}
 	lose(made[2].Path)
-	id := asked(made[2].Run, "last verified backup (")
+	id := asked(made[2].Run, "last backup (")
 	lose(made[2].Copies[0].Place, made[1].Path)
 	v.Press("U0BOB", id, true)
 	if r := v.Until(id, runs.Void, runs.Succeeded); !strings.Contains(r.Why(), "which is no longer usable; it is now run "+made[1].Run) {
 		t.Errorf("%s: %s", r.State, r.Why())
 	}
-	asked(made[1].Run, "last verified backup (")
+	asked(made[1].Run, "last backup (")
 	lose(made[1].Copies[0].Place, made[0].Path)
-	asked(made[0].Run, "last verified backup (")
+	asked(made[0].Run, "last backup (")
 	lose(made[0].Copies[0].Place) // the directory may be away
 	asked(made[0].Run, "old, but alsbot can't see it now: "+made[0].Copies[0].Place+" can't be reached")
 	v.Called(0, "data", "import")

@@ -78,7 +78,7 @@ func TestAnAuditorGetsLastQuarterAfterItsRunsAreGone(t *testing.T) {
 		}
 		summary, rows := ask(t, b, scene.Bob, "changes last quarter @prod")
 		match(t, []string{summary},
-			`@prod, from 2027-01-01 through 2027-03-31 \(Europe/Berlin\): 2 succeeded.*is verified.*1 change started with broken`)
+			`@prod, from 2027-01-01 through 2027-03-31 \(Europe/Berlin\): 2 succeeded.*is verified.*1 change started with --break-glass`)
 		match(t, rows,
 			`^2027-01-11 09:0\d:\d\d .* 10:0\d CET \| prod \| patch install \| dea-memory-usage-reporting, `+
 				`vsphere-autoscaling-fix \| ann \(U0ANN\) \| `+

@@ -77,7 +77,7 @@ func importOp(name, summary, restores string, flags []kernel.Flag) kernel.Operat
 			return !kernel.FromArchive(r) && !kernel.FromBackup(r) && r.Arg(0) != kernel.Latest
 		},
 		Summary: summary, Detail: importDetail,
-		Loses:   "Current users, apps and service data will be deleted. External databases aren't restored",
+		Loses:   "This deletes current users, apps and service data. External databases aren't restored",
 		Proof:   importProof,
 		Example: name + " /mnt/nas/helion-backup.tgz @fresh",
 		Asks:    "WIPE {target} and restore {backup}",
@@ -216,7 +216,7 @@ func wipeWarning(c kernel.Cluster) kernel.Finding {
 	if last := c.History.Backup; last != nil {
 		f.Key = "wipe"
 		age := prose.Age(c.PlannedAt(), last.Taken()) + " old" + last.LeftOut()
-		f.Text = fmt.Sprintf("Data since @%s's last verified backup (%s) will be lost", c.Name, age)
+		f.Text = fmt.Sprintf("Data since @%s's last backup (%s) will be lost", c.Name, age)
 		if but := last.ButUnseen(); but != "" {
 			f.Text = fmt.Sprintf("@%s's last verified backup is %s%s", c.Name, age, but)
 		}
