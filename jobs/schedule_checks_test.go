@@ -36,7 +36,7 @@ func TestAScheduleThatOneMemberCannotRunRunsNowhere(t *testing.T) {
 		"cluster: production, command: backups rehearse latest": "can destroy data, so it takes no group",
 		"cluster: production, command: version @eu":             "the schedule's cluster is production",
 		"cluster: production, command: daily":                   `schedules\[0\].channel: is required`,
-		"cluster: prodction, command: version":                 `neither a cluster nor a group \(did you mean production\?\)`,
+		"cluster: prodction, command: version":                  `neither a cluster nor a group \(did you mean production\?\)`,
 	} {
 		cfg := loadWithSchedule(t, schedule)
 		if len(cfg.Schedules) != 0 || len(cfg.Broken) != 1 {
