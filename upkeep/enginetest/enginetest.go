@@ -159,7 +159,11 @@ func (h *Rig) Stop() {
 		return
 	}
 	defer func() { h.halt = nil }()
-	if err := errors.Join(h.halt(), h.Close()); err != nil {
+	ended := h.halt()
+	if errors.Is(ended, errDead) { // A planned death can come while the engine is still starting.
+		ended = nil
+	}
+	if err := errors.Join(ended, h.Close()); err != nil {
 		h.T.Error(err)
 	}
 }
