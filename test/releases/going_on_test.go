@@ -60,7 +60,7 @@ func states(all []record) (states []string) {
 
 // inTurn orders requests so that none changes what another one is about.
 func inTurn(r record) int {
-	for i, text := range []string{"patch install --no-restart", "export ", "maintenance on"} {
+	for i, text := range []string{"patch install --no-restart", "export ", "maintenance on", "patch update @all"} {
 		if strings.HasPrefix(r.Text, text) {
 			return i + 1
 		}
@@ -72,6 +72,10 @@ func inTurn(r record) int {
 // why.
 func (s *stage) goesOn(was record) {
 	s.t.Helper()
+	if len(was.Members) > 0 {
+		s.sequenceGoesOn(was)
+		return
+	}
 	now := s.run(was.ID)
 	if was.State == "queued" && now.State == "awaiting_approval" || now.Changed != "" {
 		s.t.Logf("%s is to be approved anew: %s", was.Text, now.Changed)
@@ -91,6 +95,23 @@ func (s *stage) goesOn(was record) {
 	if now.State != "queued" && now.State != "succeeded" {
 		s.t.Errorf("%s was %s, and is %s: %s%s", was.Text, was.State, now.State, now.Trouble, now.Verdict.Summary)
 	}
+}
+
+// sequenceGoesOn approves the remaining runs of an open sequence, which then has to succeed.
+func (s *stage) sequenceGoesOn(was record) {
+	s.t.Helper()
+	for i := range was.Members {
+		var member string
+		s.await("the next run of "+was.Text, func() bool {
+			member = s.run(was.ID).Members[i].Run
+			return member != ""
+		})
+		if s.reaches(member, "awaiting_approval", "succeeded").State != "succeeded" {
+			s.approve(member)
+		}
+		s.reaches(member, "succeeded")
+	}
+	s.reaches(was.ID, "succeeded")
 }
 
 // mentioned reports whether the thread of a request mentions those who can approve it.

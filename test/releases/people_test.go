@@ -29,6 +29,9 @@ type record struct {
 	Replaces string
 	Shared   *struct{}
 	Changed  string
+
+	Members  []struct{ Run string } // of a run on a group
+	Sequence *struct{}              // is set for the run of a sequence's member
 }
 
 func (r record) ended() bool {
@@ -76,7 +79,7 @@ func (s *stage) say(person, channel, text string) (id string) {
 	s.t.Helper()
 	byPeople := func() (ids []string) {
 		for _, r := range s.runs() {
-			if r.By.Source == "slack" {
+			if r.By.Source == "slack" && r.Sequence == nil {
 				ids = append(ids, r.ID)
 			}
 		}

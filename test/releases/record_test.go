@@ -55,7 +55,7 @@ func TestRecord(t *testing.T) {
 		for _, c := range []*node.Cluster{s.Cluster, s.Fresh} {
 			s.check(c.Update(func(st *node.State) { st.ExportSize = 2 << 10 }))
 		}
-		s.live()
+		s.live(bytes.Contains(committed(t, "config.example.yaml"), []byte("\ngroups:")))
 		messages, err := json.MarshalIndent(s.messages(), "", "\t")
 		s.check(err)
 		s.check(os.WriteFile(s.path("messages.json"), messages, 0o600))
@@ -210,17 +210,23 @@ schedules:
 `
 
 // live is the life of a release until its last moment.
-func (s *stage) live() {
+func (s *stage) live(hasGroups bool) {
 	plain, err := os.ReadFile(s.Config)
 	s.check(err)
 	s.check(os.Mkdir(s.path("copies"), 0o700))
 	s.configure(string(plain), "", "0", more)
 	s.start()
 	s.past()
+	if hasGroups {
+		s.pastOnGroups()
+	}
 	s.kill()
 	s.configure(string(plain), "    windows: [\"Sun 04:00-04:01\"]\n", "1", "approval: {effects: [change, restart, destroy], expires_after: 24h}\n"+more)
 	s.start()
 	s.requests()
+	if hasGroups {
+		s.reaches(s.firstMember(s.ann(scene.Prod, "patch update @all")), "awaiting_approval")
+	}
 	s.lastMoment()
 }
 
@@ -261,6 +267,25 @@ func (s *stage) past() {
 	s.await("a schedule's run", func() bool {
 		return slices.ContainsFunc(s.runs(), func(r record) bool { return r.By.Source == "schedule" && r.ended() })
 	})
+}
+
+// pastOnGroups makes a read on a group, sequences that succeed, and a sequence that stops.
+func (s *stage) pastOnGroups() {
+	for _, text := range []string{"patch status @all", "maintenance on @all", "maintenance off @all"} {
+		s.reaches(s.ann(scene.Prod, text), "succeeded")
+	}
+	stopped := s.ann(scene.Prod, "restart controller @all")
+	s.reject(s.firstMember(stopped))
+	s.reaches(stopped, "failed")
+}
+
+// firstMember waits for the first run of a sequence, and returns its ID.
+func (s *stage) firstMember(sequence string) (id string) {
+	s.await("the first run of sequence "+sequence, func() bool {
+		id = s.run(sequence).Members[0].Run
+		return id != ""
+	})
+	return id
 }
 
 // reject has Bob reject a request.
