@@ -75,7 +75,7 @@ func TestUnknownOfferIsRefused(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, nil)
 	s.engine.set(t, bottest.RunWithOffers(restartDea), runs.TellRun)
-	s.engine.set(t, bottest.NewRun("r2", runs.Succeeded, prod)) // as older versions have stored it
+	s.engine.set(t, bottest.NewRun("r2", runs.Succeeded, prod)) // Older versions stored a run without offers.
 	running := bottest.RunWithOffers(restartDea)
 	running.ID, running.State = "r3", runs.Running
 	s.engine.set(t, running)

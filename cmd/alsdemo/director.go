@@ -63,7 +63,8 @@ func (d *director) controls() []workspace.Control {
 		}
 	}
 	return append(bots, []workspace.Control{
-		{Name: "patch", Label: "Publish a patch", Help: "Adds a patch. A waiting request for all patches is then no longer valid.", State: d.missing,
+		{Name: "patch", Label: "Publish a patch",
+			Help: "Adds a patch. A waiting request for all patches is then no longer valid.", State: d.missing,
 			Do: func(context.Context) error { return d.publish() }},
 		d.fault("down@"+worker, "yes", "Node "+worker+" down", "This node of @prod refuses connections."),
 		d.power(),

@@ -54,15 +54,18 @@ func (d *director) startReplicas(ctx context.Context) error {
 func (r *replica) controls() []workspace.Control {
 	title := strings.ReplaceAll(r.name, "-", " ")
 	return []workspace.Control{
-		{Name: r.name + "-kill", Label: "Kill " + title, Help: "Ends this replica with kill -9. Press again to start it.", State: r.running, Do: func(context.Context) error {
-			if r.running() == "not running" {
-				return r.start()
-			}
-			r.kill()
-			return nil
-		}},
-		{Name: r.name + "-pause", Label: "Pause " + title, Help: "Freezes this replica. Press again to let it continue.", Do: func(context.Context) error { return r.pause() }},
-		{Name: r.name + "-cut", Label: "Cut off " + title, Help: "This replica can't reach etcd. Press again to reconnect it.", State: r.line.state, Do: func(context.Context) error { r.line.toggle(); return nil }},
+		{Name: r.name + "-kill", Label: "Kill " + title,
+			Help: "Ends this replica with kill -9. Press again to start it.", State: r.running, Do: func(context.Context) error {
+				if r.running() == "not running" {
+					return r.start()
+				}
+				r.kill()
+				return nil
+			}},
+		{Name: r.name + "-pause", Label: "Pause " + title,
+			Help: "Freezes this replica. Press again to let it continue.", Do: func(context.Context) error { return r.pause() }},
+		{Name: r.name + "-cut", Label: "Cut off " + title,
+			Help: "This replica can't reach etcd. Press again to reconnect it.", State: r.line.state, Do: func(context.Context) error { r.line.toggle(); return nil }},
 	}
 }
 

@@ -117,7 +117,9 @@ func votesFor(c *change, r rules) int {
 // those at its request and the present ones. Only the present ones say whether the requester's own approval counts.
 func (f *fleet) lacksConsent(c *change) string {
 	now := f.now.rulesOf(c.target)
-	counted := slices.DeleteFunc(slices.Clone(c.votes), func(id string) bool { return id == c.by && !now.self || !f.member(approverGroup, id) })
+	counted := slices.DeleteFunc(slices.Clone(c.votes), func(id string) bool {
+		return id == c.by && !now.self || !f.member(approverGroup, id)
+	})
 	for _, r := range []rules{c.rules, now} {
 		if len(counted) < votesFor(c, r) {
 			return fmt.Sprintf("it has %d approvals that count under the rules %s", len(counted), r)

@@ -75,7 +75,7 @@ type request struct {
 
 	id       string // of the run; "" unless alsbot has accepted the request
 	asked    time.Time
-	votes    []string  // who has pressed Approve while being an approver
+	votes    []string  // These people pressed Approve while they were approvers.
 	approved time.Time // the last approval that alsbot has counted
 	refused  string    // how a person has ended it
 	repeated *request  // the new request that alsbot has made of this one, because the plan had changed

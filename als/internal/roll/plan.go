@@ -17,7 +17,7 @@ import (
 
 // Turn is what an operation wants done for one node.
 type Turn struct {
-	Node string // as Order names it
+	Node string // Node is the name that Order has returned for the node.
 	// Steps usually run on Cluster.StepNode(Node). Set Finishes in a step that a cancel or a time limit must wait for.
 	Steps []kernel.Step
 	// Reboot reboots the node after the steps. With Needed, it does so only if that read-only command then prints the line
