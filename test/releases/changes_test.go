@@ -10,17 +10,25 @@ import (
 	"alsbot/store"
 )
 
+// withoutPatchesInTheLog lists the releases whose audit entries don't say what a run installed.
+var withoutPatchesInTheLog = []string{"2026-11-24", "2026-12-23", "2026-12-24", "1.0.0"}
+
 // The changes of a release come from what its audit log has, and from the records of its runs for as long as those exist.
 func TestTheChangesOfAReleaseAreListed(t *testing.T) {
 	for _, release := range releases(t) {
 		t.Run(release, func(t *testing.T) {
 			s := playAsRecorded(t, release)
+			logged := !slices.Contains(withoutPatchesInTheLog, release)
 			with := s.patchedRouter()
-			if !slices.Equal(with.Software, []string{"router-fix"}) || !with.FromRecord || with.NotRecorded != nil {
+			if !slices.Equal(with.Software, []string{"router-fix"}) || with.FromRecord == logged || with.NotRecorded != nil {
 				t.Errorf("with its record, the patch is %+v", with)
 			}
 			s.forgetRun(with.Run)
-			if without := s.patchedRouter(); without.Cells().Software != "not recorded" {
+			want := "not recorded"
+			if logged {
+				want = "router-fix"
+			}
+			if without := s.patchedRouter(); without.Cells().Software != want {
 				t.Errorf("without its record, the patch is %+v", without)
 			}
 		})

@@ -66,6 +66,7 @@ func variables(name string, v any) (all []string) {
 		if words != nil {
 			all = append(all, name+"="+strings.Join(words, ","))
 		}
+	case nil: // A key without a value sets nothing.
 	case time.Time:
 		all = append(all, name+"="+v.Format(time.DateOnly))
 	default:

@@ -83,10 +83,14 @@ func (s *stage) statuses(f facts) {
 	}
 }
 
-// values adds the fields that --json prints.
+// values adds the fields that --json prints. `audit verify` fails on a store whose times were moved, so behaviourOf observes it.
 func (s *stage) values(f facts) {
-	for _, args := range [][]string{{"runs"}, {"do", "version @prod"}, {"do", "runs"}, {"reconcile"}, {"audit", "verify"}, {"check"}, {"replicas"}} {
-		out, _ := s.cli(append(args, "--json")...)
+	for _, args := range [][]string{{"runs"}, {"do", "version @prod"}, {"do", "runs"}, {"reconcile"}, {"check"}, {"replicas"}} {
+		flags := []string{"--json"}
+		if args[0] == "runs" { // The last 20 runs would depend on how often a schedule has run since the start.
+			flags = append(flags, "-n", "500")
+		}
+		out, _ := s.cli(append(args, flags...)...)
 		var v any
 		if json.Unmarshal([]byte(out), &v) != nil {
 			continue // an early release has none here

@@ -116,10 +116,12 @@ func exchangesOf(t *testing.T, release, program string) (all []exchange) {
 		s := play(t, release)
 		s.program = program
 		s.start()
+		s.finishRunningChange()
 		runs := s.runs()
 		export := runs[slices.IndexFunc(runs, func(r record) bool { return r.State == "succeeded" && r.Text == "export cluster @prod" })].ID
 		commands := [][]string{
-			{"runs"}, {"output", export}, {"do", "version @prod"}, {"reconcile"}, {"snapshot", "copy.db"}, {"daily"}, {"daily", "--json"},
+			{"runs"}, {"output", export}, {"do", "version @prod"}, {"reconcile"}, {"snapshot", "copy.db"}, {"daily", "--json"},
+			{"daily", "@fresh"}, // The report of both clusters is near the length at which its details become the run's output.
 			{"backup", "cat", export}, {"check"}, {"doctor", "-"}, {"__complete", "do", "restart", "@prod", ""},
 		}
 		for _, check := range []string{"backup", "patches", "roles", "alsbot"} {

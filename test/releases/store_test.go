@@ -131,6 +131,7 @@ func (s *stage) compareRuns(old map[string][]byte) {
 	}
 	type run struct {
 		ID, Text, Effect, State, Trouble string
+		Request                          struct{ Group string }
 		By                               struct{ Source, ID, Handle string }
 		Asked, Queued, Started, Ended    time.Time
 		Steps                            []step
@@ -157,7 +158,11 @@ func (s *stage) compareRuns(old map[string][]byte) {
 		for _, step := range was.Steps {
 			steps = append(steps, printedStep{step.Step.Name, step.Step.Node, step.Exit, step.Size})
 			printed, err := os.ReadFile(s.path("alsbot.db.output/" + step.ID))
-			if err == nil && !strings.Contains(string(output), string(printed)) {
+			parts := []string{string(printed)}
+			if was.Request.Group != "" { // In the output of a read on a group, each line begins with its cluster.
+				parts = slices.Collect(strings.Lines(string(printed)))
+			}
+			if err == nil && slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(string(output), part) }) {
 				s.t.Errorf("run %s has lost output of %s", id, step.ID)
 			}
 		}
