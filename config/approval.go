@@ -30,10 +30,21 @@ func (c *Config) ApprovalOf(cluster string) Approval {
 		return c.Approval
 	}
 	rules := cl.Approval.over(c.Approval)
+	if c.soleRules[cl.Name] {
+		return rules
+	}
 	for _, other := range c.otherRulesFor(&cl) {
 		rules = rules.strictest(other.Approval.over(c.Approval))
 	}
 	return rules
+}
+
+// findSoleRules spares ApprovalOf a search through all clusters, for each cluster on which the search would find nothing.
+func (c *Config) findSoleRules() {
+	c.soleRules = map[string]bool{}
+	for i := range c.Clusters {
+		c.soleRules[c.Clusters[i].Name] = c.otherRulesFor(&c.Clusters[i]) == nil
+	}
 }
 
 // AnyApproval reports whether some effect needs approval on some cluster.

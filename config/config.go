@@ -51,6 +51,7 @@ type Config struct {
 	renamed       map[string]string `koanf:"-"` // Renamed sets this map.
 	index         map[string]int    `koanf:"-"` // index has the position of each cluster in Clusters, by name.
 	scheduleIndex map[string]int    `koanf:"-"` // scheduleIndex has the position of each schedule in Schedules, by name.
+	soleRules     map[string]bool   `koanf:"-"` // soleRules has the clusters whose machines Load found under no other rules of approval.
 }
 
 // Slack sets how alsbot reaches the workspace.

@@ -172,6 +172,7 @@ func (c *Config) complete() {
 			}
 		}
 	}
+	c.findSoleRules()
 	c.completeProcedures()
 	c.presentNames()
 	for i := range c.Schedules {

@@ -62,7 +62,12 @@ func (c *Config) ScheduleOn(name, cluster string) int {
 	if i < 0 || !c.Schedules[i].IsMember() {
 		return i
 	}
-	return slices.IndexFunc(c.Schedules, func(s Schedule) bool { return s.Name == name && s.Cluster == cluster })
+	for ; i < len(c.Schedules) && c.Schedules[i].Name == name; i++ { // Expand keeps the members of a schedule together.
+		if c.Schedules[i].Cluster == cluster {
+			return i
+		}
+	}
+	return -1
 }
 
 // ScheduleKey returns the Key of the schedule to which a scheduled run on a cluster counts. A run never counts for another cluster,
