@@ -84,8 +84,9 @@ func coveredCommand(r Run) any {
 		Dry                 bool
 		Effect              string
 		At                  string `json:",omitempty"`
+		Quorum              int    `json:",omitempty"`
 	}{r.ID, r.Text, r.Request.Operation, r.Request.Args, r.Request.Flags, r.Request.Reason, r.Request.Cluster, r.Request.Dry,
-		string(r.Effect), stamp(r.At)}
+		string(r.Effect), stamp(r.At), r.Quorum}
 }
 
 // coveredPlan covers the plan's own digest, and the findings and facts that people were shown.

@@ -69,7 +69,7 @@ func (d *engineBed) decided() (ids []string, err error) {
 // These fields are covered, or progress. A field that is neither fails the row:
 // whoever adds one decides.
 var (
-	coveredFields = regexp.MustCompile(`^(runs(\.id|\.text|\.request\..*|\.effect|\.by\..*|\.state|\.asked|\.started|\.ended|\.digest|\.trouble|\.cancel\..*|\.settled\..*|\.replaces|\.after|\.slot` +
+	coveredFields = regexp.MustCompile(`^(runs(\.id|\.text|\.request\..*|\.effect|\.by\..*|\.state|\.asked|\.started|\.ended|\.digest|\.trouble|\.cancel\..*|\.settled\..*|\.replaces|\.after|\.slot|\.quorum` +
 		`|\.plan\.(format|operation|effect|nothing|backup|notes\.#|facts\.#\.(key|name|value)|findings\.#\.(level|text|key|subjects\.#|mend\.text)|targets\.#\..*|steps\.#\.(key|node|argv\.#)|verify\.#\.(key|name|node|argv\.#|tolerate)|wants\.#\.(subject|value|relation))` +
 		`|\.steps\.#\.(id|blob|exit|trouble|place|started|ended|step\.(key|name|node|argv\.#|tolerate|always))|\.verdict\.(outcome|summary|report))` +
 		`|approvals(\.run|\.cluster|\.digest|\.state|\.quorum|\.posted|\.expires|\.votes\.#\..*|\.closed\..*|\.why))$`)
