@@ -37,17 +37,17 @@ func Markdown(c kernel.Catalogue) string {
 	r.WriteString(strings.Replace(referenceIntro, "{common flags}", common, 1) + "\n## Contents\n")
 	groups := Overview(c)
 	for _, g := range groups {
-		fmt.Fprintf(r, "\n**%s**\n\n| command | what it does | effect | on plain hosts |\n|---|---|---|---|\n", g.Title)
+		fmt.Fprintf(&r.Builder, "\n**%s**\n\n| command | what it does | effect | on plain hosts |\n|---|---|---|---|\n", g.Title)
 		for _, line := range g.Commands {
 			op, _ := c.Find(line.Name)
-			fmt.Fprintf(r, "| %s | %s | %s | %s |\n", linkTo(op.Name), cell(op.Summary), plainEffect(op), hostsCell(op))
+			fmt.Fprintf(&r.Builder, "| %s | %s | %s | %s |\n", linkTo(op.Name), cell(op.Summary), plainEffect(op), hostsCell(op))
 		}
 	}
 	for _, g := range groups {
 		if g.Title == string(kernel.TopicHelp) {
 			g.Title = "Get help" // A heading "Help" would take the anchor of the command `help`.
 		}
-		fmt.Fprintf(r, "\n## %s\n", g.Title)
+		fmt.Fprintf(&r.Builder, "\n## %s\n", g.Title)
 		for _, line := range g.Commands {
 			op, _ := c.Find(line.Name)
 			r.command(op)
@@ -58,7 +58,7 @@ func Markdown(c kernel.Catalogue) string {
 
 // command writes the section of one command.
 func (r *reference) command(op kernel.Operation) {
-	fmt.Fprintf(r, "\n### %s\n\n    %s\n", op.Name, Usage(op))
+	fmt.Fprintf(&r.Builder, "\n### %s\n\n    %s\n", op.Name, Usage(op))
 	about := prose.Capitalized(op.Summary) + "."
 	if op.Alias != "" {
 		about += " The short form is `" + op.Alias + "`."
