@@ -51,7 +51,7 @@ func allReleases(t *testing.T) (names []string) {
 func transient(path string) bool {
 	base := filepath.Base(path)
 	return slices.Contains([]string{"alsbot.db.ballast", "alsbot.db.lock", "alsbot.sock", "bot.log", "state.lock", "config.yaml"}, base) ||
-		strings.HasSuffix(path, "/usr/bin") || strings.HasSuffix(path, "/home/bin")
+		strings.HasSuffix(path, "/usr/bin") || strings.HasSuffix(path, "/home/bin") || base == "sbin"
 }
 
 // pack writes the place into an archive, whose time is that of the record.

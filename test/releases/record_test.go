@@ -136,6 +136,8 @@ func exchangesOf(t *testing.T, release, program string) (all []exchange) {
 		s.program = program
 		s.start()
 		all = slices.Concat(all, s.learn("audit", "verify"), s.learn("audit", "export"), s.learn("changes"))
+		last := &all[len(all)-1] // Whether a change is running at that moment depends on the machine's speed.
+		last.Needs = slices.DeleteFunc(last.Needs, func(field string) bool { return field == ".header.results.running" })
 	})
 	return all
 }
