@@ -60,13 +60,13 @@ func (r *report) check(c *Config) {
 	r.checkGroups(c, names)
 	c.Monitoring.NewRelic.check(r, "monitoring.newrelic")
 	for i, f := range c.Freezes {
-		r.checkFreeze(f, at("freezes", i), names)
+		r.checkFreeze(c, f, at("freezes", i))
 	}
-	r.checkNotices(c.Notices, names)
-	r.checkNotify(c.Notify, names)
+	r.checkNotices(c)
+	r.checkNotify(c)
 	c.Watch.check(r)
-	r.checkProcedures(c, names)
-	r.checkHooks(c, names)
+	r.checkProcedures(c)
+	r.checkHooks(c)
 	r.oneOf("log.format", c.Log.Format, "text", "json")
 	for i, s := range c.Schedules {
 		s.check(r, at("schedules", i), c, names)

@@ -22,7 +22,7 @@ func (r *report) day(p, text string) (d time.Time, ok bool) {
 	return d, err == nil
 }
 
-func (r *report) checkFreeze(f Freeze, p string, clusters []string) {
+func (r *report) checkFreeze(c *Config, f Freeze, p string) {
 	from, hasFrom := r.day(p+".from", f.From)
 	switch to, hasTo := r.day(p+".to", f.To); {
 	case !hasFrom || !hasTo:
@@ -32,7 +32,5 @@ func (r *report) checkFreeze(f Freeze, p string, clusters []string) {
 		r.add(p+".to", "%s is before the first day, %s", to.Format("2 Jan 2006"), from.Format("2 Jan 2006"))
 	}
 	r.required(p+".reason", f.Reason)
-	for i, name := range f.Clusters {
-		r.cluster(at(p+".clusters", i), name, clusters)
-	}
+	r.checkClusterList(c, p+".clusters", f.Clusters)
 }

@@ -228,11 +228,17 @@ func (r *report) checkFit(c *Config, p string, proc Procedure) {
 		return // The mistake that is already reported may be the cause.
 	}
 	for _, name := range proc.Clusters {
-		if cl, _ := c.Cluster(name); proc.Misfit(cl) != "" {
+		cl, isCluster := c.Cluster(name)
+		members, isGroup := c.Group(name)
+		switch {
+		case isCluster && proc.Misfit(cl) != "":
 			r.add(p, "%s", proc.Misfit(cl))
+		case isGroup && name != GroupAll:
+			r.checkFitOfGroup(p, proc, members)
 		}
 	}
-	if len(proc.Clusters) == 0 && !slices.ContainsFunc(c.Clusters, func(cl Cluster) bool { return proc.Misfit(cl) == "" }) {
+	everywhere := len(proc.Clusters) == 0 || c.namesAll(proc.Clusters)
+	if everywhere && !slices.ContainsFunc(c.Clusters, func(cl Cluster) bool { return proc.Misfit(cl) == "" }) {
 		r.add(p, "%s", proc.Misfit(c.Clusters[max(0, slices.IndexFunc(c.Clusters, Cluster.IsHosts))]))
 	}
 }

@@ -83,6 +83,7 @@ func load(path string, environ []string, more func(*reader, *Config)) (*Config, 
 	c.complete()
 	r.checkShared()
 	r.check(c)
+	c.expandGroups()
 	more(r, c)
 	r.explainProblems()
 	if err := r.err(); slices.ContainsFunc(r.problems, func(p Problem) bool { return !strings.HasPrefix(p.Path, "schedules[") }) {
@@ -194,19 +195,14 @@ func (c *Config) presentNames() {
 	for i := range c.Schedules {
 		present(&c.Schedules[i].Cluster)
 	}
-	for _, n := range c.Notify {
-		for i := range n.Clusters {
-			present(&n.Clusters[i])
+	for _, list := range c.clusterLists() {
+		for i := range *list {
+			present(&(*list)[i])
 		}
 	}
-	for _, p := range c.Procedures {
-		for i := range p.Clusters {
-			present(&p.Clusters[i])
-		}
-	}
-	for _, h := range c.Hooks {
-		for i := range h.Clusters {
-			present(&h.Clusters[i])
+	for _, n := range c.Notices {
+		for i := range n.OwnersOf {
+			present(&n.OwnersOf[i])
 		}
 	}
 }

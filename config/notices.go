@@ -64,13 +64,11 @@ func (c *Config) ChannelsOf(cluster Cluster) []string {
 	return slices.DeleteFunc(slices.Compact(all), func(channel string) bool { return channel == "" })
 }
 
-func (r *report) checkNotices(notices []Notice, clusters []string) {
-	for i, n := range notices {
+func (r *report) checkNotices(c *Config) {
+	for i, n := range c.Notices {
 		p := at("notices", i)
 		r.required(p+".channel", n.Channel)
-		for k, name := range n.OwnersOf {
-			r.cluster(at(p+".owners_of", k), name, clusters)
-		}
+		r.checkClusterList(c, p+".owners_of", n.OwnersOf)
 		if n.Channel != everyChannel || len(n.OwnersOf) > 0 {
 			r.channel(p+".channel", n.Channel)
 		}

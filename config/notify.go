@@ -58,8 +58,8 @@ type Mail = mailurl.Mail
 // The error doesn't show the URL.
 func (n Notify) Mail() (m Mail, ok bool, err error) { return mailurl.Parse(n.URL.Reveal(), isHost) }
 
-func (r *report) checkNotify(targets []Notify, clusters []string) {
-	for i, n := range targets {
+func (r *report) checkNotify(c *Config) {
+	for i, n := range c.Notify {
 		p := at("notify", i)
 		r.name(p, "notify", n.Name)
 		r.secret(p+".url", n.URL, "")
@@ -69,9 +69,7 @@ func (r *report) checkNotify(targets []Notify, clusters []string) {
 		for k, event := range n.On {
 			r.oneOf(at(p+".on", k), event, events...)
 		}
-		for k, cluster := range n.Clusters {
-			r.cluster(at(p+".clusters", k), cluster, clusters)
-		}
+		r.checkClusterList(c, p+".clusters", n.Clusters)
 	}
 }
 

@@ -29,7 +29,7 @@ const (
 // inserts are what {…} may stand for besides a procedure's params.
 var inserts = []string{"RUN", "CLUSTER"}
 
-func (r *report) checkProcedures(c *Config, clusters []string) {
+func (r *report) checkProcedures(c *Config) {
 	hosts := c.allHostNames()
 	for i, proc := range c.Procedures {
 		p := at("procedures", i)
@@ -40,9 +40,7 @@ func (r *report) checkProcedures(c *Config, clusters []string) {
 		if proc.Parallel && proc.Effect != "read" {
 			r.add(p+".parallel", "is only for procedures with the effect read, because a change must stop at the first node that fails: remove it")
 		}
-		for k, name := range proc.Clusters {
-			r.oneOf(at(p+".clusters", k), name, clusters...)
-		}
+		r.checkClusterList(c, p+".clusters", proc.Clusters)
 		r.ids(p+".who", proc.Who)
 		known := r.checkParams(p+".params", proc.Params)
 		r.checkBackupParam(p, proc)
@@ -73,15 +71,13 @@ func (r *report) checkProcedures(c *Config, clusters []string) {
 	}
 }
 
-func (r *report) checkHooks(c *Config, clusters []string) {
+func (r *report) checkHooks(c *Config) {
 	tasks := tasks{report: r, hosts: c.allHostNames()}
 	for i, h := range c.Hooks {
 		p := at("hooks", i)
 		r.required(p+".around", h.Around)
 		r.oneOf(p+".on_failure", h.OnFailure, HookStops, HookWarns)
-		for k, name := range h.Clusters {
-			r.cluster(at(p+".clusters", k), name, clusters)
-		}
+		r.checkClusterList(c, p+".clusters", h.Clusters)
 		check := func(list string, steps []Step) {
 			for k, t := range steps {
 				// Secrets and results are found by name, so names must be unique among all hooks of one command.
@@ -145,6 +141,28 @@ func (t *tasks) check(p, list, name, on string, run []string) {
 	for i, word := range run {
 		t.word(at(p+".run", i), run, i, word)
 	}
+	if operator := shellOperator(run); operator != "" {
+		t.doubt(p+".run", "has %s, which only a shell understands, and no shell reads this command. "+
+			"If you need one, write [sh, -c, 'THE WHOLE COMMAND']", shown(operator))
+	}
+}
+
+// operatorForm matches the words with which a shell joins commands or redirects them, such as && and 2>/dev/null.
+var operatorForm = form(`^(\|[|&]?|&&?|;|[0-9&]?>>?([^=\s]\S*)?|<{1,3}|</[^>\s]+)$`)
+
+// shellOperator returns the first word of a command that is an operator of the shell, or "".
+func shellOperator(run []string) string {
+	endsWithSemicolon := slices.ContainsFunc(run, func(word string) bool { return word == "-exec" || word == "-execdir" })
+	// A whole command line may stand in the place of the program's name.
+	for _, word := range slices.Concat(strings.Fields(run[0]), run[1:]) {
+		if word == ";" && endsWithSemicolon { // find takes this word itself.
+			continue
+		}
+		if operatorForm().MatchString(word) {
+			return word
+		}
+	}
+	return ""
 }
 
 // produces checks the file that a step makes. Two runs must not make the same one: the

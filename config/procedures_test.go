@@ -16,7 +16,7 @@ func TestMistakesInProcedures(t *testing.T) {
 	for _, tt := range []struct{ old, new, want string }{
 		{"name: db dump", "name: DB dump", "isn't a command"},
 		{"effect: change", "effect: chnge", "did you mean change?"},
-		{"effect: change", "effect: change, clusters: [stage]", `"stage" should be one of prod`},
+		{"effect: change", "effect: change, clusters: [stage]", `"stage" isn't configured; the clusters are: prod`},
 		{"effect: change", "effect: change, parallel: true", "parallel: is only for procedures with the effect read"},
 		{"kind: name}]", "kind: nam}]", "did you mean name?"},
 		{"kind: name}]", "kind: one_of}]", "set both or neither"},
