@@ -85,6 +85,9 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 		}
 		c.say("ok", "clusters "+cl.Name, "people read and type times in %s%s", cl.Zone, hint)
 		c.keys(ctx, cl)
+		if _, err := os.ReadFile(cl.KnownHosts); errors.Is(err, os.ErrPermission) {
+			c.say("warn", "clusters "+cl.Name, "known_hosts: %v. Let the user who runs alsbot read it", err)
+		}
 		for _, l := range executor.UnreadLines(cl.KnownHosts) {
 			c.say("warn", "clusters "+cl.Name, "known_hosts: %s", trust.IgnoredLine(cl.KnownHosts, l))
 		}

@@ -77,14 +77,19 @@ func (c exitError) Error() string { return fmt.Sprintf("exit status %d", int(c))
 // commands that messages name work in any directory of the alsbot host.
 const systemConfig = "/etc/alsbot/config.yaml"
 
-// where returns the first file that exists, or else the first name.
-func where(files ...string) string {
-	for _, f := range files {
-		if _, err := os.Stat(f); err == nil {
-			return f
-		}
+// localConfig is the config of the working directory.
+const localConfig = "config.yaml"
+
+// where chooses between the config of the working directory and that of the system. It prefers one that is seen to exist. If the
+// system's directory is closed to this user, it chooses that config, so that the error is about the permission.
+func where(local, system string) string {
+	if _, err := os.Stat(local); err == nil {
+		return local
 	}
-	return files[0]
+	if _, err := os.Stat(system); err == nil || errors.Is(err, os.ErrPermission) {
+		return system
+	}
+	return local
 }
 
 // cli holds what the subcommands share.
@@ -108,7 +113,7 @@ func command() *cobra.Command {
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.PersistentFlags().StringVar(&c.path, "config", where("config.yaml", systemConfig),
+	root.PersistentFlags().StringVar(&c.path, "config", where(localConfig, systemConfig),
 		"the configuration `file`: ./config.yaml if it exists, or else "+systemConfig)
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		return usageError{advised{err, "For help, run `" + cmd.CommandPath() + " --help`"}}
@@ -358,7 +363,13 @@ func (c *cli) manifest() *cobra.Command {
 		Use: "manifest", Short: "print the manifest of the Slack app", Args: cobra.NoArgs,
 		Example: "  alsbot manifest --config /etc/alsbot/config.yaml",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			m, err := app.Manifest(c.path, os.Environ())
+			path := c.path
+			_, err := os.Stat(path)
+			if errors.Is(err, os.ErrPermission) && path == systemConfig && !cmd.Flags().Changed("config") {
+				show(cmd.ErrOrStderr(), "This is the manifest for the default settings, because you have no permission to read "+path+".")
+				path = localConfig // This file is missing, and a missing file stands for the defaults.
+			}
+			m, err := app.Manifest(path, os.Environ())
 			if err != nil {
 				return err
 			}

@@ -53,6 +53,9 @@ func takeSnapshot(ctx context.Context, cfg *config.Config, file string, p *progr
 	if isDir(file) {
 		return fmt.Errorf("%s is a directory: name a file in it", file)
 	}
+	if _, err := os.Stat(file); errors.Is(err, os.ErrPermission) {
+		return advised{fmt.Errorf("can't write %s: %w", file, os.ErrPermission), "Name a file in a directory that you may write to"}
+	}
 	if dir := filepath.Dir(file); !isDir(dir) {
 		return fmt.Errorf("there is no directory %s", dir)
 	}
