@@ -33,7 +33,8 @@ func (c *checker) cluster(ctx context.Context, r survey.Reader, count *nodeCount
 	}
 	cluster := seen.Cluster
 	c.say("ok", "@"+r.Cluster.Name, "kato %s, generation %s, %d nodes", cluster.Version, cluster.Generation, len(cluster.Nodes))
-	probes := cluster.AnswerProbes()
+	cluster.OS = als.OS(r.Cluster.OS)
+	probes := append(cluster.AnswerProbes(), als.ExclusionProbes(cluster)...)
 	for _, need := range als.Preconditions(cluster) {
 		probes = append(probes, need.Probes(cluster)...)
 	}
@@ -45,7 +46,15 @@ func (c *checker) cluster(ctx context.Context, r survey.Reader, count *nodeCount
 	c.answers(cluster, results)
 	c.retell(logins)
 	c.preconditions(cluster, results)
+	c.exclusions(cluster, results)
 	c.backupDirectory(ctx, r, cluster.Nodes)
+}
+
+// exclusions warns of the patterns of os.exclude that protect no package.
+func (c *checker) exclusions(cluster als.Cluster, rs als.Results) {
+	for _, f := range als.ExclusionFindings(cluster, rs) {
+		c.say("warn", "@"+cluster.Name, "%s", strings.TrimSpace(f.Text+". "+f.Fix.Text))
+	}
 }
 
 // backupDirectory looks for the directory in which exports go, on the node that makes them.

@@ -19,6 +19,7 @@ echo asked`
 func (c *checker) hosts(ctx context.Context, r survey.Reader, progress *nodeCount) {
 	names := r.Cluster.HostNames()
 	found := make([]findings, len(names))
+	reached := make([]bool, len(names))
 	progress.add(0, len(names))
 	fanout.Each(names, func(name string) string { return name }, func(i int, name string) {
 		one := found[i].checker()
@@ -26,11 +27,18 @@ func (c *checker) hosts(ctx context.Context, r survey.Reader, progress *nodeCoun
 		if one.node(ctx, r, nil, name); one.good {
 			one.hostNeeds(ctx, r, name)
 		}
+		reached[i] = one.good
 		progress.add(1, 0)
 	})
-	for _, f := range found {
-		c.retell(f)
+	cluster := als.Cluster{Name: r.Cluster.Name, Kind: als.HostsCluster, OS: als.OS(r.Cluster.OS)}
+	for i, name := range names {
+		c.retell(found[i])
+		if reached[i] {
+			cluster.Nodes = append(cluster.Nodes, kato.Node{IP: name})
+		}
 	}
+	results, _ := r.Probe(ctx, cluster, als.ExclusionProbes(cluster)) // Each result has its own error.
+	c.exclusions(cluster, results)
 }
 
 // hostNeeds checks sudo and apt on a host. Procedures work without them, so a lack is a warning.

@@ -48,6 +48,10 @@ type Reading struct {
 	Installed map[string]Installed
 	// Unattended is true if unattended-upgrades is on, and LogoutKills if logind ends a session's processes with the session.
 	Unattended, LogoutKills bool
+	// Architecture is the node's own one, such as amd64. The names of its packages don't have it.
+	Architecture string
+	// Unmatched has the patterns of os.exclude that match no installed package.
+	Unmatched []string
 
 	ListsAge       time.Duration // negative if the lists were never refreshed
 	SecuritySource bool
@@ -163,6 +167,10 @@ func (r *Reading) takeState(word, rest string) {
 		r.Listed = true
 	case "release":
 		r.Release = releaseOf(rest)
+	case "architecture":
+		r.Architecture = rest
+	case "unmatched":
+		r.Unmatched = append(r.Unmatched, rest)
 	case "esm":
 		r.Release.Extended = true
 	case "reboot":

@@ -8,15 +8,20 @@ mode=$1 exclude=$2
 shift 2
 named=$*
 
+# apt leaves the node's own architecture out of a package's name, and so does $named.
+if [ "$mode" != like ]; then named=$(echo " $named " | sed -E "s/:($native|all) / /g"); fi
+
 describe_node() {
   release="$(sed -n 's/"//g; s/^ID=//p' /etc/os-release 2>/dev/null) $(sed -n 's/"//g; s/^VERSION_ID=//p' /etc/os-release 2>/dev/null)"
   [ -e /etc/os-release ] || release=$(sed -n 's/^DISTRIB_\(ID\|RELEASE\)=//p' /etc/lsb-release 2>/dev/null)
   say release $release
+  say architecture "$native"
   say reboot "$(reboot_need)"
   holder=$(lock_holder)
   list_packages
   if [ -n "$holder" ]; then say lock "$holder"; elif left=$(unfinished); then say problem interrupted $left; fi
   printf '%s\n' "$packages" | awk -v mode="$mode" -v named=" $named " 'mode == "proof" || index(named, " " $1 " ")' | each have
+  report_unmatched
   if command -v unattended-upgrade >/dev/null && apt-config shell on APT::Periodic::Unattended-Upgrade | grep -q "='[1-9a]"; then
     say unattended
   fi
@@ -44,11 +49,32 @@ read_policy() {
     END { flush() }'
 }
 
+# Succeeds if the pattern $2 of os.exclude matches the package $1. A pattern without an architecture matches all architectures.
+matches() {
+  case $1 in $2 | $2:*) return 0 ;; *:*) return 1 ;; esac
+  case $2 in *:*) ;; *) return 1 ;; esac
+  case $1 in ${2%:*}) ;; *) return 1 ;; esac
+  case $native in ${2##*:}) return 0 ;; esac
+  [ "${2##*:}" = all ]
+}
+
 excluded() {
   for pattern in $exclude; do
-    case $1 in $pattern | $pattern:*) return 0 ;; esac
+    if matches "$1" "$pattern"; then return 0; fi
   done
   return 1
+}
+
+# Reports each pattern of os.exclude that matches no installed package.
+report_unmatched() {
+  [ -n "$exclude" ] || return 0
+  installed=$(printf '%s\n' "$packages" | cut -d ' ' -f 1)
+  for pattern in $exclude; do
+    for name in $installed; do
+      if matches "$name" "$pattern"; then continue 2; fi
+    done
+    say unmatched "$pattern"
+  done
 }
 
 # Reports each update, and collects those that nothing holds back in $security and $other.

@@ -1,7 +1,6 @@
 package system
 
 import (
-	"path"
 	"slices"
 	"strings"
 
@@ -28,6 +27,9 @@ func checkNodes(p *kernel.Plan, c kernel.Cluster, nodes []node) {
 
 // checkFresh adds the findings of a run's first plan, the worst first.
 func checkFresh(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node) {
+	if clause, fix := misplacedNodes(r, c, nodes); clause != "" {
+		p.Findings.Stop(clause, fix)
+	}
 	checkNodes(p, c, nodes)
 	held := leftOut(r, nodes)
 	if c.Like != nil {
@@ -40,6 +42,7 @@ func checkFresh(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node
 	warn := func(key, text string, fix kernel.Advice) {
 		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: keptPrefix + key, Text: text, Fix: fix})
 	}
+	p.Findings.Add(unmatchedExclusions(c, nodes)...)
 	if ended := endedClause(c, nodes); ended != "" {
 		warn("unsupported", ended, kernel.Advice{})
 	}
@@ -61,17 +64,24 @@ func checkFresh(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node
 // checkNamed stops a plan if a package that the request names can be updated on no node, unless it is up to date.
 func checkNamed(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node) {
 	for _, name := range r.Args {
-		if !slices.ContainsFunc(nodes, func(n node) bool { _, has := n.Installed[name]; return has || !n.Described }) {
+		if isMisplacedNode(r, c, nodes, name) {
+			continue
+		}
+		if !slices.ContainsFunc(nodes, func(n node) bool { return n.Has(name) || !n.Described }) {
 			p.Findings.Stop(name+" isn't installed on "+prose.NameOrCount(namesOf(nodes, func(node) bool { return true }), "node"),
 				kernel.Advise("alsbot only updates installed packages. To list the updates, type %s.", command(r, c, "os", "status")).
 					NeedingOtherWords())
 			continue
 		}
-		if free, _ := updateNames(nodes, func(u apt.Update) bool { return u.Name == name && u.Held == "" }); len(free) > 0 {
+		canUpdate := func(n node) bool {
+			u, waits := n.Update(n.NameOf(name))
+			return waits && u.Held == "" && !isUnknown(n)
+		}
+		if slices.ContainsFunc(nodes, canUpdate) {
 			continue
 		}
 		for _, n := range nodes {
-			if u, has := n.Update(name); has && u.Held != "" {
+			if u, has := n.Update(n.NameOf(name)); has && u.Held != "" {
 				p.Findings.Stop(name+" is held back on "+n.name()+": "+u.Held, kernel.Advise("Change that first, or update it by hand."))
 				break
 			}
@@ -84,7 +94,8 @@ func leftOut(r kernel.Request, nodes []node) string {
 	var names, reasons []string
 	for _, n := range nodes {
 		for _, u := range n.Updates {
-			asked := slices.Contains(r.Args, u.Name) || len(r.Args) == 0 && (u.Security || r.Has(flagAll))
+			named := slices.ContainsFunc(r.Args, func(typed string) bool { return n.NameOf(typed) == u.Name })
+			asked := named || len(r.Args) == 0 && (u.Security || r.Has(flagAll))
 			planned := slices.ContainsFunc(n.Plan, func(p apt.Package) bool { return p.Name == u.Name })
 			if asked && u.Held != "" && !planned {
 				names, reasons = append(names, u.Name), append(reasons, u.Held)
@@ -101,14 +112,9 @@ func leftOut(r kernel.Request, nodes []node) string {
 }
 
 // checkBound adds the facts and findings of a plan that is bound to the versions of an earlier one.
-func checkBound(p *kernel.Plan, c kernel.Cluster, w work, nodes []node) {
-	checkNodes(p, c, nodes)
-	for _, n := range nodes {
-		if i := slices.IndexFunc(w[n.ip], func(p apt.Package) bool { return excluded(c, p.Name) }); i >= 0 {
-			p.Findings.Stop("os.exclude now names "+w[n.ip][i].Name, kernel.Advise("Request the command again."))
-			break
-		}
-	}
+func checkBound(p *kernel.Plan, c kernel.Cluster, w work, rs kernel.Results) {
+	checkNodes(p, c, readNodes(c, rs, stepCheck, w.nodes(c)))
+	checkNewExclusions(p, c, w, rs)
 	for _, f := range c.Planned.Facts {
 		if strings.HasPrefix(f.Key, keptPrefix) {
 			p.Facts = append(p.Facts, f)
@@ -119,14 +125,4 @@ func checkBound(p *kernel.Plan, c kernel.Cluster, w work, nodes []node) {
 			p.Findings.Add(f)
 		}
 	}
-}
-
-// excluded reports whether the config excludes a package, with or without its architecture.
-func excluded(c kernel.Cluster, name string) bool {
-	bare, _, _ := strings.Cut(name, ":")
-	return slices.ContainsFunc(c.OS.Exclude, func(pattern string) bool {
-		whole, _ := path.Match(pattern, name) // The config has refused malformed patterns.
-		part, _ := path.Match(pattern, bare)
-		return whole || part
-	})
 }

@@ -95,7 +95,7 @@ func patchChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 		for _, ip := range w.nodes(c) {
 			checks = append(checks, probes(c, stepCheck, []string{ip}, apt.InstallCommand(apt.Check, w[ip]))...)
 		}
-		return checks, nil
+		return append(checks, architectureProbes(c, w)...), nil
 	}
 	if c.Like != nil {
 		return append(checks, probes(c, stepRead, ips, apt.LikeCommand(*c.Like, c.OS.Exclude))...), nil
@@ -103,6 +103,9 @@ func patchChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 	scope := apt.PlanSecurity
 	switch {
 	case len(r.Args) > 0 && r.Has(flagAll):
+		if named := nodesAmongArgs(r, c); len(named) == len(r.Args) {
+			return nil, kernel.Refuse(offerNodeFlag(r, c, named), "--all takes no packages, and %s", areNodes(c, named))
+		}
 		return nil, kernel.Refuse(kernel.Advise("Leave out --all, or the names."), "--all installs every update, so it takes no packages")
 	case len(r.Args) > 0:
 		scope = apt.PlanNamed
@@ -128,7 +131,7 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 	}
 	w, bound := boundWork(c)
 	if bound {
-		checkBound(&p, c, w, readNodes(c, rs, stepCheck, w.nodes(c)))
+		checkBound(&p, c, w, rs)
 	} else {
 		nodes := readNodes(c, rs, stepRead, ips)
 		checkFresh(&p, r, c, nodes)

@@ -2,6 +2,7 @@ package system
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -119,5 +120,38 @@ func TestOnlyTheListOfDpkgProvesAnInstallation(t *testing.T) {
 		if v := Patch.Judge(patchRequest, c, p, append(answer(p.Steps, outputs), answer(p.Verify, outputs)...)); v.Outcome != tt.want {
 			t.Errorf("%q: %s: %s", tt.after, v.Outcome, v.Summary)
 		}
+	}
+}
+
+func TestALaterPlanHeedsAnExclusionWithAnArchitecture(t *testing.T) {
+	c := hosts(1)
+	first := planned(t, c, offering("2", 1))
+	c.Planned = &first
+	c.OS.Exclude = []string{"lib000:amd64"}
+	for output, want := range map[string]string{
+		"apt:architecture amd64\napt:described\n": "os.exclude now names lib000",
+		"apt:architecture arm64\napt:described\n": "",
+		"apt:problem sudo\n":                      "sudo",
+	} {
+		later := planned(t, c, map[string]string{stepExclude.Key: output})
+		if f, stopped := later.Stopped(); stopped != (want != "") || !strings.Contains(f.Text, want) {
+			t.Errorf("%q: %v", output, later.Findings)
+		}
+	}
+}
+
+func TestAnExclusionThatMatchesOnOneNodeIsNoWarning(t *testing.T) {
+	c := hosts(2)
+	c.OS.Exclude = []string{"postgresql*", "openssl.*"}
+	steps := ExclusionProbes(c)
+	results := slices.Concat(
+		answer(steps[:1], map[string]string{stepExclude.Key: "apt:unmatched postgresql*\napt:unmatched openssl.*\napt:described\n"}),
+		answer(steps[1:], map[string]string{stepExclude.Key: "apt:unmatched openssl.*\napt:described\n"}))
+	if found := ExclusionFindings(c, results); len(found) != 1 || !strings.Contains(found[0].Text, "openssl.*") {
+		t.Errorf("got %v", found)
+	}
+	unread := answer(steps, map[string]string{stepExclude.Key: "apt:problem sudo\n"})
+	if found := ExclusionFindings(c, unread); len(found) != 1 || !strings.Contains(found[0].Text, "couldn't be checked") {
+		t.Errorf("without a reading: %v", found)
 	}
 }

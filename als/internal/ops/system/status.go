@@ -36,6 +36,11 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 	nodes := readNodes(c, rs, stepRead, ips)
 	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true}
 	v.Data.OS, v.Data.PackageInventory = readingOf(c, nodes, rs, stepRead), inventoryOf(c, nodes)
+	if clause, fix := misplacedNodes(r, c, nodes); clause != "" {
+		v.Outcome = kernel.Failed
+		v.Summary, v.Next = clause+".", fix
+		return v
+	}
 	var found []string
 	if name := r.Arg(0); name != "" {
 		found, v.Report, v.Next = packageStatus(r, c, nodes, name)
@@ -226,12 +231,12 @@ func packageStatus(r kernel.Request, c kernel.Cluster, nodes []node, name string
 	var rows [][]string
 	var states groups
 	for _, n := range nodes {
-		state := packageState(n, name)
+		state := packageState(n, n.NameOf(name))
 		rows = append(rows, []string{n.name(), state})
 		if !isUnknown(n) {
 			states.add(state, n.name())
 		}
-		if u, ok := n.Update(name); ok && u.Held == "" {
+		if u, ok := n.Update(n.NameOf(name)); ok && u.Held == "" {
 			next = kernel.Offer("To install, type %s.", command(r, c, "os", "patch", name))
 		}
 	}
