@@ -87,6 +87,9 @@ func (w *Worker) runReboot(ctx context.Context, d *driver.Driver, r *runs.Run, i
 // carryOut returns the trouble with which the step fails, or nil. err is a fault of alsbot's own, after which the driver tries again.
 func (b *reboot) carryOut(ctx, waiting context.Context) (trouble, err error) {
 	s := b.k.rec
+	if err := b.w.adoptNeverReboot(ctx, b.r); err != nil {
+		return nil, err
+	}
 	if !s.Sent {
 		from, trouble := b.firstBootID(waiting)
 		if trouble != nil {
@@ -112,6 +115,23 @@ func (b *reboot) carryOut(ctx, waiting context.Context) (trouble, err error) {
 		again = again && trouble != nil && b.running && waiting.Err() == nil // The patience counts from the end of the command.
 	}
 	return trouble, err
+}
+
+// adoptNeverReboot adds to a run the nodes that the config has put into os.never_reboot since the run was planned. It stores them,
+// because the verdict says why a node was spared.
+func (w *Worker) adoptNeverReboot(ctx context.Context, r *runs.Run) error {
+	configured, _ := w.Config.Cluster(r.Request.Cluster)
+	spared := slices.Clone(r.Cluster.OS.NeverReboot)
+	for _, node := range configured.OS.NeverReboot {
+		if !slices.Contains(spared, node) {
+			spared = append(spared, node)
+		}
+	}
+	if len(spared) == len(r.Cluster.OS.NeverReboot) {
+		return nil
+	}
+	r.Cluster.OS.NeverReboot = spared
+	return w.Ledger.Amend(ctx, r.ID, func(stored *runs.Run) { stored.Cluster.OS.NeverReboot = spared })
 }
 
 // firstBootID reads the ID that the node has before the order.
@@ -179,9 +199,14 @@ func (b *reboot) order(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, contactLimit)
 	defer cancel()
 	s := b.k.rec
+	startBy := b.k.startBy()
+	forbidden := !als.MayReboot(b.r.Cluster, s.Step.Node, s.Reboot.From)
+	if forbidden { // After StartBy, the executor revokes an order that hasn't begun, and follows one that has.
+		startBy = time.Unix(1, 0)
+	}
 	exit, err := b.w.Runner.Run(ctx, b.k.target, executor.Command{
 		ID: s.ID, Argv: als.RebootOrder(s.Step, s.Reboot.From), Input: b.w.Config.Secret(s.Step.Secret).Reveal(),
-		Offset: s.Size, Started: s.Begun, StartBy: b.k.startBy(), Sent: b.sent,
+		Offset: s.Size, Started: s.Begun, StartBy: startBy, Sent: b.sent,
 	}, expectingOutage{b.k})
 	b.sent, b.over, b.running = true, exit.State != "", exit.State == "" && s.Begun && ctx.Err() != nil
 	const bySignal = 128 // A shutdown ends the command that has ordered it.
@@ -189,6 +214,8 @@ func (b *reboot) order(ctx context.Context) {
 	switch {
 	case exit.State == executor.Finished && exit.Status != 0 && exit.Status < bySignal:
 		b.exit, b.refusal = exit, b.w.unmet(b.k.ctx, *s, exit)
+	case forbidden && (exit.State == executor.NotBegun || exit.State == executor.Revoked):
+		b.refusal = errors.New("the order wasn't sent, because os.never_reboot now lists the node")
 	case exit.State == executor.NotBegun, exit.State == executor.Revoked:
 		b.refusal = errors.New("the order wasn't sent in time")
 	case !s.Begun && errors.As(err, &refused) &&
