@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"runtime/debug"
 	"slices"
 	"time"
@@ -73,9 +72,9 @@ func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
 // pauseAfter returns how long a driver sleeps after an error, or 0 without an error. It logs each error only once, because the same
 // error may last for days.
 func (e *Engine) pauseAfter(ctx context.Context, d *driver.Driver, r runs.Run, err error) time.Duration {
-	if errors.Is(err, store.ErrTooLong) { // Retrying is useless: the cluster's answer is too large for a record.
-		where := cmp.Or(r.Request.Cluster, r.Request.Group)
-		err = e.ledger.Fail(ctx, r.ID, fmt.Sprintf("@%s returned more than alsbot can store: %v", where, err), als.Advice{})
+	if errors.Is(err, store.ErrTooLong) { // Retrying is useless: the same record would be refused again.
+		e.log.Error("a run ends because it can't be stored", "run", r.ID, "error", err)
+		err = e.ledger.EndTooLarge(ctx, r.ID)
 	}
 	if err == nil || ctx.Err() != nil {
 		d.LastError = ""

@@ -24,7 +24,7 @@ func TestMoreThanARecordHoldsEndsInWords(t *testing.T) {
 	h.Press("U0BOB", approved, true)
 	h.Until(approved, runs.Void)
 	r := h.Until(h.Run("U0ANN", "restart"), runs.Failed)
-	if !strings.Contains(r.Trouble, "returned more than alsbot can store") || !strings.Contains(r.Next.Text, "retry "+r.ID) {
+	if !strings.Contains(r.Trouble, "alsbot can store") || !strings.Contains(r.Next.Text, "retry "+r.ID) {
 		t.Errorf("%.300s\n%s", r.Trouble, r.Next.Text)
 	}
 	if _, a, err := h.Ledger.Load(t.Context(), approved); err != nil || a.State != runs.ApprovalVoid {

@@ -171,7 +171,7 @@ func (l *Ledger) end(tx store.Tx, r *Run) error {
 			return err
 		}
 	}
-	if err := errors.Join(recordChange(tx, r), recordLeftovers(tx, r), recordResults(tx, r), recordRoll(tx, r)); err != nil {
+	if err := errors.Join(recordChange(tx, r), recordLeftovers(tx, r), recordResults(tx, r), recordRollThatFits(tx, r)); err != nil {
 		return err
 	}
 	for _, hook := range l.onEnd {

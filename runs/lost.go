@@ -44,16 +44,24 @@ func (r *Run) ShownBy() als.Advice {
 	return als.Advise("the cluster (type %s)", commands)
 }
 
-// notCleaned returns a sentence that lists the clean-up steps after step i. After a lost run, people have to run them.
+// maxNotCleaned is how many clean-up steps a message lists. A run may have one for each of its nodes.
+const maxNotCleaned = 20
+
+// notCleaned returns a sentence that lists the clean-up steps after step i, which people have to run. It leaves out those of the
+// nodes whose turn in a roll hasn't come.
 func (r *Run) notCleaned(i int) string {
 	var left []string
 	for _, s := range r.Steps[i+1:] {
-		if s.Step.Always && s.Ended.IsZero() {
+		hadTurn := s.Step.Turn.Node == "" || s.Step.Turn.Node == r.Steps[i].Step.Turn.Node
+		if s.Step.Always && s.Ended.IsZero() && hadTurn {
 			left = append(left, fmt.Sprintf("%q on %s (`%s`)", s.Step.Name, s.Step.Node, s.Step.Line()))
 		}
 	}
 	if len(left) == 0 {
 		return ""
+	}
+	if more := len(left) - maxNotCleaned; more > 0 {
+		left = append(left[:maxNotCleaned], fmt.Sprintf("and %d more", more))
 	}
 	return ". These clean-up steps didn't run: " + strings.Join(left, ", ")
 }

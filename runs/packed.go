@@ -1,6 +1,8 @@
 package runs
 
 import (
+	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -20,13 +22,29 @@ type plainRun Run
 type packedRun struct {
 	*plainRun
 	Words []string `json:"argv_words,omitempty"`
+	// Compressed has the bulk of a run that has ended, if the record couldn't hold it otherwise.
+	Compressed []byte `json:"compressed,omitempty"`
 }
 
-// runBucket stores large runs packed. Run.UnmarshalJSON reads both forms.
+// runBucket stores large runs packed. Run.UnmarshalJSON reads every form.
 type runBucket struct{ store.Bucket[Run] }
 
-// Put stores a run.
+// Put stores a run. A run that has ended is compressed if it doesn't fit otherwise, so that a full record has room for its end.
 func (b runBucket) Put(tx store.Tx, id string, r Run) error {
+	stored := store.Bucket[packedRun]{Name: b.Name}
+	err := stored.Put(tx, id, storedForm(r))
+	if !errors.Is(err, store.ErrTooLong) || !r.State.Final() {
+		return err
+	}
+	compressed, err := compress(r)
+	if err != nil {
+		return err
+	}
+	return stored.Put(tx, id, compressed)
+}
+
+// storedForm returns a run as the store gets it, which is packed if its commands are large.
+func storedForm(r Run) packedRun {
 	size := 0
 	for _, argv := range r.commands() {
 		for _, word := range *argv {
@@ -34,9 +52,18 @@ func (b runBucket) Put(tx store.Tx, id string, r Run) error {
 		}
 	}
 	if size <= packAbove {
-		return b.Bucket.Put(tx, id, r)
+		return packedRun{plainRun: (*plainRun)(&r)}
 	}
-	return store.Bucket[packedRun]{Name: b.Name}.Put(tx, id, pack(r))
+	return pack(r)
+}
+
+// RecordSize returns how many bytes the record of an open run takes in the store, which keeps up to store.MaxValue.
+func (r Run) RecordSize() (int, error) {
+	record, err := json.Marshal(storedForm(r))
+	if err != nil {
+		return 0, fmt.Errorf("measuring the record of run %s: %w", r.ID, err)
+	}
+	return len(record), nil
 }
 
 // commands returns the Argv of each step of the run and of its plan.
@@ -80,8 +107,11 @@ func pack(r Run) packedRun {
 	return packed
 }
 
-// unpack gives each step its words back.
+// unpack restores what pack or compress has taken out of a run.
 func (p packedRun) unpack() error {
+	if len(p.Compressed) > 0 {
+		return p.decompress()
+	}
 	if len(p.Words) == 0 {
 		return nil
 	}

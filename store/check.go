@@ -217,7 +217,7 @@ func readAll(name []byte, b *bolt.Bucket, also func(k, v []byte) error) error {
 			return fmt.Errorf("a key of %d bytes in bucket %q", len(k), name)
 		case v == nil: // alsbot nests no buckets
 			return fmt.Errorf("key %q in bucket %q isn't a value", k, name)
-		case len(v) > maxValue:
+		case len(v) > MaxValue:
 			return fmt.Errorf("a value of %d bytes at key %q in bucket %q", len(v), k, name)
 		}
 		_ = crc32.ChecksumIEEE(v)

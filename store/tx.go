@@ -8,11 +8,11 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// These limits apply to every engine.
-const (
-	maxKey   = 1 << 10
-	maxValue = 1 << 20
-)
+// maxKey is the length of the longest key, in bytes. It applies to every engine.
+const maxKey = 1 << 10
+
+// MaxValue is the length of the longest value, in bytes. It applies to every engine.
+const MaxValue = 1 << 20
 
 var (
 	errEnded    = errors.New("the transaction has ended")
@@ -47,8 +47,8 @@ func (t *boltTx) Get(bucket, key string) ([]byte, error) {
 }
 
 func (t *boltTx) Put(bucket, key string, value []byte) error {
-	if len(value) > maxValue {
-		return fmt.Errorf("writing %s/%s: %w: it has %d bytes, the limit is %d", bucket, key, ErrTooLong, len(value), maxValue)
+	if len(value) > MaxValue {
+		return fmt.Errorf("writing %s/%s: %w: it has %d bytes, the limit is %d", bucket, key, ErrTooLong, len(value), MaxValue)
 	}
 	if err := t.writing(bucket, key); err != nil {
 		return err

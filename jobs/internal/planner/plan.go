@@ -53,10 +53,13 @@ func OperationOf(all als.Catalogue, r runs.Run) (als.Operation, error) {
 	return op, nil
 }
 
-// FailRun ends a run that could not be planned, with the cause and the fix. If the store was unavailable, it only returns that
-// error.
+// FailRun ends a run that could not be planned, with the cause and the fix. If the store was unavailable or has refused a
+// record, it only returns that error.
 func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) error {
 	if errors.Is(err, store.ErrUnavailable) { // This says nothing about the request, so the driver tries again.
+		return err
+	}
+	if errors.Is(err, store.ErrTooLong) { // The driver ends the run.
 		return err
 	}
 	var ref *als.Refusal
@@ -153,7 +156,11 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (als.Cluster, als.Plan,
 		}
 	}
 	plan.Findings, plan.Version = append(found.Findings, plan.Findings...), p.Version
-	return cluster, plan, p.addBindings(ctx, r, cluster, &plan)
+	if err := p.addBindings(ctx, r, cluster, &plan); err != nil {
+		return cluster, plan, err
+	}
+	err = p.stopIfTooLarge(op, r, cluster, &plan)
+	return cluster, plan, err
 }
 
 // addBindings adds to a plan the other things that an approval covers: how each node is reached, and when the run may start.

@@ -8,6 +8,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/store"
 )
 
 // UnreachableError is an error of the executor which means that a cluster's core can't be reached.
@@ -52,6 +53,8 @@ func Explain(err error) (what string, fix als.Advice) {
 		bare, fix := SplitAdvice(node)
 		bare.Node = ""
 		return bare.Error(), fix
+	case errors.Is(err, store.ErrTooLong):
+		return "the answer is more than alsbot can store", als.Advise("divide the cluster into smaller ones in the config")
 	}
 	return err.Error(), als.Advice{}
 }

@@ -112,3 +112,8 @@ func ForeignNodes(c config.Cluster, nodes []kato.Node) (found []als.Finding) {
 func TargetOf(node string, t executor.Target) als.Target {
 	return als.Target{Node: node, Addr: t.Addr, User: t.User, RunAs: t.RunAs, Via: t.Via}
 }
+
+// RunsDirID identifies the directory in which a target keeps its commands.
+func RunsDirID(t executor.Target) string {
+	return t.RunsDir + " of " + t.User + " at " + t.Addr
+}

@@ -40,7 +40,7 @@ func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op als.Operatio
 	if r.Plan.FollowsHooks(i) {
 		again, err := w.afterHooks(ctx, d, *r)
 		switch {
-		case errors.Is(err, store.ErrUnavailable), ctx.Err() != nil:
+		case errors.Is(err, store.ErrUnavailable), errors.Is(err, store.ErrTooLong), ctx.Err() != nil:
 			return false, err
 		case err != nil:
 			return false, withhold(err)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -139,9 +138,7 @@ func refusedByNode(err error) bool {
 }
 
 // RunsDirID identifies the directory in which a target keeps its commands.
-func RunsDirID(t executor.Target) string {
-	return fmt.Sprintf("%s of %s at %s", t.RunsDir, t.User, t.Addr)
-}
+func RunsDirID(t executor.Target) string { return reach.RunsDirID(t) }
 
 // TargetAsSent returns a target with the runs_dir to which a step was sent. The config may name another directory by now.
 func TargetAsSent(t executor.Target, s runs.StepRecord) executor.Target {

@@ -1,0 +1,119 @@
+package runs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"alsbot/als"
+	"alsbot/store"
+)
+
+// EndTooLarge ends a run whose next move the store has refused with store.ErrTooLong. The message says what the run has touched. A
+// step is stored before it is sent, so the record knows that even though its last change is missing.
+func (l *Ledger) EndTooLarge(ctx context.Context, id string) error {
+	cause := fmt.Sprintf("the run's record would exceed the %d MiB that alsbot can store", store.MaxValue>>20)
+	_, err := l.Transition(ctx, id, System, func(tx store.Tx, r *Run) error {
+		if r.State.Final() {
+			return ErrUnchanged
+		}
+		r.Unstall()
+		r.Remark = ""
+		switch {
+		case r.State == Awaiting:
+			return Invalidate(tx, r, cause+". Nothing changed")
+		case r.IsSequence():
+			r.State = Failed
+			r.Trouble = cause + ". " + r.reachOfSequence()
+			r.Next = als.Advise("Request the command on each remaining cluster. To see the latest runs, type %s.", als.Typed("runs"))
+		case r.Effect == als.Read || r.Request.Dry || !slices.ContainsFunc(r.Steps, StepRecord.OnNode):
+			r.State = Failed
+			r.Trouble = cause + ". Nothing changed"
+			r.Next = r.askForLess()
+		default:
+			r.stopHalfway(cause)
+		}
+		return nil
+	})
+	return err
+}
+
+// askForLess returns the advice that leads to a smaller record.
+func (r *Run) askForLess() als.Advice {
+	if r.Request.Cluster == "" {
+		return als.Advise("Request it for fewer clusters at a time. To see the clusters, type %s.", als.Typed("clusters"))
+	}
+	return als.Advise("Request it for fewer nodes. If @%s has plain hosts, divide it into smaller clusters in the config.",
+		r.Request.Cluster)
+}
+
+// reachOfSequence says how far a sequence has come. The run of a member doesn't end with its sequence.
+func (r *Run) reachOfSequence() string {
+	turn := r.Turn()
+	text := fmt.Sprintf("%d of %d clusters are done", turn, len(r.Members))
+	if turn == len(r.Members) {
+		return text
+	}
+	member := r.Members[turn]
+	if member.Run == "" {
+		return text + ". The others are untouched"
+	}
+	return text + fmt.Sprintf(". Run %s on @%s wasn't cancelled. The clusters after it are untouched", member.Run, member.Cluster)
+}
+
+// stopHalfway ends a run that has sent a change to a node, and can't record anything more.
+func (r *Run) stopHalfway(cause string) {
+	if i := r.InFlight(); i >= 0 {
+		r.Lose(i, cause)
+		r.Trouble = strings.Join(append([]string{r.Trouble}, als.RollTouched(r.RollProgress())...), ". ")
+		r.Next = r.Next.AsSentence().And(r.askForLess())
+		return
+	}
+	next := slices.IndexFunc(r.Steps, func(s StepRecord) bool { return s.Ended.IsZero() })
+	if next < 0 && !slices.ContainsFunc(r.Steps, StepRecord.Bad) {
+		r.State = Unconfirmed
+		r.Trouble = "all steps have run, but their result is unknown: " + cause
+		r.Next = als.Advise("Check %s.", r.ShownBy())
+		return
+	}
+	last := r.lastChange()
+	sentences := []string{cause, fmt.Sprintf("The last command was %q on %s", r.Steps[last].Step.Name, r.Steps[last].Step.Node)}
+	if bad := slices.IndexFunc(r.Steps, StepRecord.Bad); bad >= 0 {
+		sentences = append(sentences, fmt.Sprintf("%q on %s has failed", r.Steps[bad].Step.Name, r.Steps[bad].Step.Node))
+	}
+	sentences = append(sentences, als.RollTouched(r.RollProgress())...)
+	r.State = Failed
+	r.Trouble = strings.Join(sentences, ". ") + r.notCleaned(last)
+	r.Next = als.Advise("Check %s.", r.ShownBy()).And(r.askForLess())
+}
+
+// lastChange returns the index of the last step that has sent a change to a node, or -1.
+func (r *Run) lastChange() int {
+	for i, s := range slices.Backward(r.Steps) {
+		if s.OnNode() {
+			return i
+		}
+	}
+	return -1
+}
+
+// recordRollThatFits is recordRoll, which forgets the cluster's oldest stopped rolls if it lacks room. Otherwise the run could
+// never end. The list of drained nodes is always kept.
+func recordRollThatFits(tx store.Tx, r *Run) error {
+	for {
+		refused := recordRoll(tx, r)
+		if !errors.Is(refused, store.ErrTooLong) {
+			return refused
+		}
+		left, _, err := rolls.Get(tx, r.Request.Cluster)
+		if err != nil || len(left.Stopped) == 0 {
+			return errors.Join(refused, err)
+		}
+		left.Stopped = left.Stopped[:len(left.Stopped)-1]
+		if err := rolls.Put(tx, r.Request.Cluster, left); err != nil {
+			return err
+		}
+	}
+}
