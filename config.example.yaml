@@ -523,6 +523,9 @@ schedules:
     # backup also waits this long for an unreachable cluster, and at least 10 minutes. Default: 0s,
     # which doesn't make up for missed times.
     catch_up: 6h
+    # For a group: true takes the clusters in the group's order, and stops at the first one that
+    # doesn't succeed. Default: false, which starts all clusters at once.
+    one_at_a_time: false
     # Where successful runs are reported. Failures and missed times are always posted at once.
     # channel: a message for each run.
     # daily: only in the daily report.

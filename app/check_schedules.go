@@ -27,9 +27,12 @@ func (c *checker) schedules(cfg *config.Config) {
 			}
 			told[s.Timezone] = true
 		}
-		if len(members) > 1 && slices.ContainsFunc(members, func(s config.Schedule) bool { return jobs.Restarts(cfg, s) }) {
+		if entry.OneAtATime && !members[0].IsMember() {
+			c.say("warn", what, "`one_at_a_time` has no effect, because `%s` doesn't run on each cluster of a group. Remove the key", command)
+		}
+		if len(members) > 1 && !entry.OneAtATime && slices.ContainsFunc(members, func(s config.Schedule) bool { return jobs.Restarts(cfg, s) }) {
 			c.say("warn", what, "`%s` can restart services, and starts on all %d clusters at once, unless their zones or windows differ. "+
-				"A failure on one doesn't stop the others. To take one at a time, give each cluster a schedule", command, len(members))
+				"A failure on one doesn't stop the others. To take one at a time, set `one_at_a_time: true`", command, len(members))
 		}
 	}
 }

@@ -51,6 +51,7 @@ type Config struct {
 	renamed       map[string]string `koanf:"-"` // Renamed sets this map.
 	index         map[string]int    `koanf:"-"` // index has the position of each cluster in Clusters, by name.
 	scheduleIndex map[string]int    `koanf:"-"` // scheduleIndex has the position of each schedule in Schedules, by name.
+	leftOut       map[string]bool   `koanf:"-"` // leftOut has the keys of the members of schedules that don't run.
 	soleRules     map[string]bool   `koanf:"-"` // soleRules has the clusters whose machines Load found under no other rules of approval.
 }
 
@@ -205,6 +206,8 @@ type Schedule struct {
 	// does. PingPrivate allows an address that isn't on the internet.
 	Ping        Secret `koanf:"ping"`
 	PingPrivate bool   `koanf:"ping_private"`
+	// OneAtATime makes each cluster of a group wait until the clusters before it have succeeded.
+	OneAtATime bool `koanf:"one_at_a_time" json:",omitempty"`
 	// Group is set by Load if the config names a group as the schedule's cluster. See Expand.
 	Group string `koanf:"-" json:",omitempty"`
 }

@@ -33,11 +33,28 @@ func (c *Config) Expand(s Schedule) (all []Schedule) {
 		return []Schedule{s}
 	}
 	for _, m := range members {
+		zone := m.Zone
+		if s.OneAtATime { // The members share each scheduled time.
+			zone = members[0].Zone
+		}
 		one := s
-		one.Cluster, one.Group, one.Timezone = m.Name, s.Cluster, cmp.Or(s.Timezone, m.Zone, "UTC")
-		all = append(all, one)
+		one.Cluster = m.Name
+		one.Group = s.Cluster
+		one.Timezone = cmp.Or(s.Timezone, zone, "UTC")
+		if !c.leftOut[one.Key()] {
+			all = append(all, one)
+		}
 	}
 	return all
+}
+
+// LeaveOut removes one cluster from a schedule on a group, with a warning. It is for the checks that Load calls.
+func (c *Config) LeaveOut(member Schedule, why string) {
+	if c.leftOut == nil {
+		c.leftOut = map[string]bool{}
+	}
+	c.leftOut[member.Key()] = true
+	c.warnf("schedule %s leaves out @%s, %s", member.Name, member.Cluster, why)
 }
 
 // SchedulesAsWritten undoes Expand: it returns one schedule for each entry of the config. Timezone is empty if the members' differ.

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"alsbot/als"
+	"alsbot/config"
 	"alsbot/jobs/internal/groupread"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
@@ -31,6 +33,10 @@ func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err er
 	defer func() { e.builtins.RecordRefused(ctx, a, req, ans) }()
 	if err != nil {
 		return e.notUnderstood(ctx, a, commands, &req, err)
+	}
+	schedule := "" // the schedule whose command `schedule run` requests
+	if op.Builtin && op.Name == "schedule run" {
+		schedule = req.Arg(0)
 	}
 	retry, retried := op.Builtin && op.Name == "retry" && !req.Dry, req.Arg(0)
 	if op.Builtin && !req.Dry {
@@ -62,7 +68,7 @@ func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err er
 	if retry {
 		err = e.addressRetry(ctx, &r, op, retried)
 	} else {
-		err = e.address(ctx, &r, op)
+		err = e.address(ctx, &r, op, schedule)
 	}
 	if req = r.Request; err != nil {
 		return reply.Refused(err)
@@ -78,8 +84,9 @@ func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err er
 	return ans, err
 }
 
-// address finds the cluster or the group that a new run is meant for, and checks the requester's access there.
-func (e *Engine) address(ctx context.Context, r *runs.Run, op als.Operation) error {
+// address finds the cluster or the group that a new run is meant for, and checks the requester's access there. If the run stands
+// for a schedule, it leaves out the clusters of the group that the schedule leaves out.
+func (e *Engine) address(ctx context.Context, r *runs.Run, op als.Operation, schedule string) error {
 	if reply.ForAllClusters(r.Request) {
 		_, err := e.rights.Visible(ctx, r.By, "")
 		return err
@@ -89,6 +96,9 @@ func (e *Engine) address(ctx context.Context, r *runs.Run, op als.Operation) err
 		return err
 	}
 	if isGroup {
+		if schedule != "" {
+			g.Clusters = slices.DeleteFunc(g.Clusters, func(c config.Cluster) bool { return e.cfg.ScheduleOn(schedule, c.Name) < 0 })
+		}
 		if err := e.addressGroup(ctx, r, g); err != nil || !policy.ReadOnly(*r) || op.Name == reply.Daily {
 			return err
 		}

@@ -21,5 +21,5 @@ func (e *Engine) addressRetry(ctx context.Context, r *runs.Run, op als.Operation
 	if err != nil {
 		return err
 	}
-	return e.address(ctx, r, op)
+	return e.address(ctx, r, op, "")
 }

@@ -235,6 +235,7 @@ func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster als.Cluster
 
 // finish follows the end of a run. It wakes the runs in the same queue, and calls Options.Ended.
 func (e *Engine) finish(ctx context.Context, r runs.Run) {
+	e.queues.WakeNight(ctx, r)
 	if r.IsSequence() { // It has no queue, and the metrics have counted the runs of its members.
 		return
 	}

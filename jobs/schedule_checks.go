@@ -11,34 +11,37 @@ import (
 	"alsbot/jobs/internal/policy"
 )
 
-// scheduleProblem says why an entry of the config's schedules can't run. One that names a group must be able to run on each member.
+// scheduleProblem says why an entry of the config's schedules can't run. A cluster of a group that lacks the command is left out
+// with a warning, so that a new cluster doesn't stop the backups of the others.
 func scheduleProblem(cfg *config.Config, all als.Catalogue, entry config.Schedule) error {
-	for _, s := range cfg.Expand(entry) {
-		if s.IsMember() {
-			if err := memberProblem(cfg, all, s); err != nil {
-				return err
-			}
+	members := cfg.Expand(entry)
+	if !members[0].IsMember() {
+		return commandProblem(cfg, all, members[0])
+	}
+	req, err := als.ParseForAnyKind(entry.Command, all)
+	if err != nil {
+		return err
+	}
+	var lacking []config.Schedule
+	for _, s := range members {
+		c, _ := cfg.Cluster(s.Cluster)
+		op, has := als.Meant(policy.CommandsOn(cfg, all, c.Name), req.Operation)
+		if !has || planner.RequireOperation(op, c) != nil {
+			lacking = append(lacking, s)
+			continue
+		}
+		if op.Effect(req) == als.Destroy && !req.Dry {
+			return fmt.Errorf("%q can destroy data, so it takes no group", s.Command)
 		}
 		if err := commandProblem(cfg, all, s); err != nil {
 			return err
 		}
 	}
-	return nil
-}
-
-// memberProblem says why one cluster of a group keeps the group's schedule from running.
-func memberProblem(cfg *config.Config, all als.Catalogue, s config.Schedule) error {
-	req, err := als.ParseForAnyKind(s.Command, all)
-	if err != nil {
-		return err
+	if len(lacking) == len(members) {
+		return fmt.Errorf("no cluster of @%s has the command `%s`: name another group", entry.Cluster, req.Operation)
 	}
-	c, _ := cfg.Cluster(s.Cluster)
-	op, has := als.Meant(policy.CommandsOn(cfg, all, c.Name), req.Operation)
-	switch {
-	case !has || planner.RequireOperation(op, c) != nil:
-		return fmt.Errorf("@%s belongs to @%s, and has no command `%s`: name a group without it", c.Name, s.Group, req.Operation)
-	case op.Effect(req) == als.Destroy && !req.Dry:
-		return fmt.Errorf("%q can destroy data, so it takes no group", s.Command)
+	for _, s := range lacking {
+		cfg.LeaveOut(s, fmt.Sprintf("which has no command `%s`: to end this warning, name a group without it", req.Operation))
 	}
 	return nil
 }

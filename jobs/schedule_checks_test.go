@@ -3,6 +3,7 @@ package jobs_test
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"alsbot/config"
@@ -19,7 +20,7 @@ clusters:
   - {name: eu, core: "192.0.2.1:22", user: helion, scratch: true, zone: Europe/Berlin}
   - {name: us, core: "192.0.2.2:22", user: helion, scratch: true}
   - {name: web, kind: hosts, user: ops, hosts: [{name: web1, address: "192.0.2.3:22"}]}
-groups: {production: [eu, us]}
+groups: {production: [eu, us], hosts: [web]}
 schedules: [{name: one, cron: "0 3 * * *", `+schedule+"}]\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -30,9 +31,9 @@ schedules: [{name: one, cron: "0 3 * * *", `+schedule+"}]\n"), 0o600); err != ni
 	return cfg
 }
 
-func TestAScheduleThatOneMemberCannotRunRunsNowhere(t *testing.T) {
+func TestAScheduleWithAMistakeRunsNowhere(t *testing.T) {
 	for schedule, want := range map[string]string{
-		"cluster: all, command: maintenance off":                "@web belongs to @all, and has no command `maintenance off`",
+		"cluster: hosts, command: maintenance off":              "no cluster of @hosts has the command `maintenance off`",
 		"cluster: production, command: backups rehearse latest": "can destroy data, so it takes no group",
 		"cluster: production, command: version @eu":             "the schedule's cluster is production",
 		"cluster: production, command: daily":                   `schedules\[0\].channel: is required`,
@@ -43,6 +44,22 @@ func TestAScheduleThatOneMemberCannotRunRunsNowhere(t *testing.T) {
 			t.Fatalf("%s: %d schedules run, and the mistakes are %v", schedule, len(cfg.Schedules), cfg.Broken)
 		}
 		textHas(t, cfg.Broken[0].Says(), want)
+	}
+}
+
+func TestAScheduleLeavesOutAClusterThatLacksItsCommand(t *testing.T) {
+	cfg := loadWithSchedule(t, "cluster: all, command: export cluster")
+	if len(cfg.Broken) != 0 || len(cfg.Schedules) != 2 || cfg.ScheduleOn("one", "web") >= 0 {
+		t.Fatalf("the schedules are %v, and the mistakes are %v", cfg.Schedules, cfg.Broken)
+	}
+	textHas(t, strings.Join(cfg.Warnings, "\n"), "schedule one leaves out @web, which has no command `export cluster`")
+}
+
+func TestClustersThatGoOneAtATimeShareTheirZone(t *testing.T) {
+	for _, s := range loadWithSchedule(t, "cluster: production, command: patch install, one_at_a_time: true").Schedules {
+		if s.Timezone != "Europe/Berlin" {
+			t.Errorf("%s runs in %s", s.Key(), s.Timezone)
+		}
 	}
 }
 

@@ -8,6 +8,9 @@ type Member struct {
 	Command string `json:"command"`       // Command is the group's command as this cluster understands it.
 	Run     string `json:"run,omitempty"` // Run is the cluster's own run, once a sequence has requested it.
 
+	// Hidden is true if some readers of the channel in which the run was requested may not see this cluster.
+	Hidden bool `json:"hidden,omitempty"`
+
 	// The other fields say where the member of a sequence stands, as the sequence last saw it.
 	State  State  `json:"state,omitempty"`  // State is that of Run. It is Void if the run was refused, and "" before its turn.
 	Note   string `json:"note,omitempty"`   // Note is the state in words, with its reason.

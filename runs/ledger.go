@@ -57,6 +57,7 @@ func Create(tx store.Tx, r *Run) error {
 		byCluster.Put(tx, r.Request.Cluster+"/"+at, r.ID),
 		records.Put(tx, r.ID, *r),
 		active.Put(tx, r.ID, r.State),
+		addToNight(tx, *r),
 		recordAsked(tx, r),
 	)
 	if err != nil || r.Private {

@@ -234,7 +234,7 @@ func Forget(tx store.Tx, old []Run) error {
 		at := TimeKey(r.Asked) + "/" + r.ID
 		if err := errors.Join(
 			byTime.Delete(tx, at), byCluster.Delete(tx, r.Request.Cluster+"/"+at),
-			approvals.Delete(tx, r.ID), records.Delete(tx, r.ID),
+			approvals.Delete(tx, r.ID), records.Delete(tx, r.ID), removeFromNight(tx, r),
 			unfinished.DeleteFunc(tx, store.Range{Prefix: r.Request.Cluster + "/"}, 0, func(_, id string) bool { return id == r.ID }),
 		); err != nil {
 			return err

@@ -19,7 +19,7 @@ import (
 var keyedByCluster = []string{
 	byCluster.Name, queue.Name, changed.Name, archives.Name, durations.Name, cores.Name, oldCode.Name, unfinished.Name, "watches",
 	"daily.met", "daily.history", "looks", "maintenance.off", "freezes", "unreviewed", "contacts", "alerts", "owners.waiting", rolls.Name,
-	"inventories",
+	"inventories", nights.Name,
 }
 
 // Rename moves everything on record of a cluster from its former name to the present one, and

@@ -71,6 +71,8 @@ type Run struct {
 	// already in the queue.
 	Joined time.Time `json:"joined,omitzero"`
 	Ahead  []string  `json:"ahead,omitempty"`
+	// Held is when the run first had to wait outside its queue for an earlier run of its night.
+	Held time.Time `json:"held,omitzero"`
 	// NoContact is set while the run waits to start because a node doesn't answer.
 	NoContact *Outage `json:"no_contact,omitempty"`
 

@@ -49,6 +49,8 @@ type Slot struct {
 	More    int       `json:"more,omitempty"` // More counts earlier slots that had the same outcome and have no row.
 	// Frozen is true if a freeze caused the skip. The channel already knows about the freeze.
 	Frozen bool `json:"frozen,omitempty"`
+	// Paused is true if the schedule was paused.
+	Paused bool `json:"paused,omitempty"`
 }
 
 // The buckets of schedules are written by the scheduler, and at the end of a scheduled run.

@@ -3,6 +3,7 @@ package runs
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"alsbot/als"
 )
@@ -18,6 +19,11 @@ func (r Run) Turn() int {
 	return len(r.Members)
 }
 
+// HidesMembers reports whether the messages of a sequence must name no cluster, because some of their readers may not see one.
+func HidesMembers(r Run) bool {
+	return slices.ContainsFunc(r.Members, func(m Member) bool { return m.Hidden })
+}
+
 // Place says where the run of a member stands in its sequence.
 type Place struct {
 	Run   string `json:"run"` // Run is the ID of the sequence.
@@ -26,6 +32,9 @@ type Place struct {
 	Of    int    `json:"of"`
 	// After is the member before this one. It is "" if somebody who sees this member may not see that one. RenameAll knows its key.
 	After string `json:"cluster,omitempty"`
+	// At and Asked are the sequence's --at and the time of its request. They give the run its place in a night.
+	At    time.Time `json:"at,omitzero"`
+	Asked time.Time `json:"asked,omitzero"`
 }
 
 // String returns the place as a clause, such as "2 of 3 in @production; @prod-eu has succeeded".

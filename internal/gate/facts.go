@@ -15,6 +15,7 @@ type Facts struct {
 	Approval runs.Approval // the zero value if no approval was requested
 	Freezes  []Freeze      // the freezes at the time that StartsAt returns
 	Queue    Queue
+	Night    Night
 	// Twin is a run of the same act that has begun since this run was requested. In a forecast it may be queued before it.
 	Twin *runs.Run
 	Step int // the index of the step that is to be sent

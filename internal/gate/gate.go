@@ -31,11 +31,13 @@ const (
 var rules = []rule{
 	{GlassAllowed, Request, question.glassAllowed},
 	{TimeInWindow, Request, question.timeInWindow},
+	{LeadersSucceeded, Planning | Queued | Forecast, question.leadersSucceeded},
+	{NightInOrder, Queued, question.nightInOrder},
 	{TakesItsPlace, Queued, question.takesItsPlace},
 	{InTime, Planning | Asking | Approved | Queued | Started, question.inTime},
 	{StepInTime, Step, question.stepInTime},
 	{NoTwinRan, Asking | Approved | Queued | Forecast, question.noTwinRan},
-	{NoFailureBefore, Queued | Forecast, question.noFailureBefore},
+	{NoFailureBefore, Planning | Queued | Forecast, question.noFailureBefore},
 	{SameName, Queued | Forecast, question.sameName},
 	{TimeHasCome, Queued, question.timeHasCome},
 	{WindowOpen, Queued | AfterHooks, question.windowOpen},
@@ -54,24 +56,26 @@ type Rule string
 
 // The rules.
 const (
-	GlassAllowed    Rule = "only what the config lists may break the glass"
-	TimeInWindow    Rule = "the time of --at lies in a window"
-	TakesItsPlace   Rule = "a run that is due joins the queue"
-	InTime          Rule = "nothing starts long after its turn has come"
-	StepInTime      Rule = "no role stops long after the step before"
-	NoTwinRan       Rule = "the same act is not repeated unseen"
-	NoFailureBefore Rule = "a planned restart doesn't follow a failure"
-	SameName        Rule = "the cluster still has its name"
-	TimeHasCome     Rule = "nothing starts before its time"
-	WindowOpen      Rule = "what restarts or destroys needs an open window"
-	TurnHasCome     Rule = "one change at a time, and no run overtakes another"
-	NotFrozen       Rule = "no change starts in a freeze"
-	RightsHold      Rule = "requester and approvers still have their access"
-	InContact       Rule = "no contact is a reason to wait"
-	SamePlan        Rule = "what starts is what was shown"
-	WayBack         Rule = "the backup that could undo the run is still recent"
-	HasApprovals    Rule = "what is guarded has its approvals"
-	Announce        Rule = "a run that is coming starts when it is due"
+	GlassAllowed     Rule = "only what the config lists may break the glass"
+	TimeInWindow     Rule = "the time of --at lies in a window"
+	LeadersSucceeded Rule = "a schedule that takes one cluster at a time stops at the first failure"
+	NightInOrder     Rule = "the commands of a night run in their order on each cluster"
+	TakesItsPlace    Rule = "a run that is due joins the queue"
+	InTime           Rule = "nothing starts long after its turn has come"
+	StepInTime       Rule = "no role stops long after the step before"
+	NoTwinRan        Rule = "the same act is not repeated unseen"
+	NoFailureBefore  Rule = "a planned restart doesn't follow a failure"
+	SameName         Rule = "the cluster still has its name"
+	TimeHasCome      Rule = "nothing starts before its time"
+	WindowOpen       Rule = "what restarts or destroys needs an open window"
+	TurnHasCome      Rule = "one change at a time, and no run overtakes another"
+	NotFrozen        Rule = "no change starts in a freeze"
+	RightsHold       Rule = "requester and approvers still have their access"
+	InContact        Rule = "no contact is a reason to wait"
+	SamePlan         Rule = "what starts is what was shown"
+	WayBack          Rule = "the backup that could undo the run is still recent"
+	HasApprovals     Rule = "what is guarded has its approvals"
+	Announce         Rule = "a run that is coming starts when it is due"
 )
 
 type rule struct {
@@ -121,6 +125,7 @@ const (
 	Time Need = iota + 1
 	Window
 	Turn
+	Others   // earlier runs of the night have to reach the queue, or earlier clusters have to succeed
 	Name     // the config has to say that the cluster was renamed
 	Slack    // Slack didn't say who has access
 	Contact  // a node didn't answer

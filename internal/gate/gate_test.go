@@ -101,6 +101,7 @@ func TestRules(t *testing.T) {
 		"after a failure":          {func(s *situation) { s.behind(runs.Failed, 0) }, gate.NoFailureBefore, runs.Void},
 		"after an unknown outcome": {func(s *situation) { s.behind(runs.Lost, 0) }, gate.NoFailureBefore, runs.Void},
 		"after a cancel":           {func(s *situation) { s.behind(runs.Cancelled, 0) }, "", starts},
+		"after an unconfirmed run": {func(s *situation) { s.behind(runs.Unconfirmed, 0) }, gate.NoFailureBefore, runs.Void},
 		"start, after a failure":   {func(s *situation) { s.behind(runs.Failed, 0).Resumes = true }, "", starts},
 		"behind yesterday's lost run": {func(s *situation) { s.behind(runs.Lost, -24*time.Hour).after(10 * time.Minute) },
 			gate.InTime, runs.Expired},

@@ -97,7 +97,14 @@ func (q question) queueDeadline() (by time.Time, why string) {
 // timedDeadline is deadline for a queued run with --at. Its lateness counts from the moment when its turn comes.
 func (q question) timedDeadline() (by time.Time, why string) {
 	due := latest(q.run.At, q.Approval.Posted)
-	if !q.Queue.Joined || q.run.Joined.After(due.Add(StartBy)) { // alsbot was down at the run's time.
+	var attended time.Time
+	switch {
+	case !q.run.Held.IsZero():
+		attended = q.run.Held
+	case q.Queue.Joined:
+		attended = q.run.Joined
+	}
+	if attended.IsZero() || attended.After(due.Add(StartBy)) { // alsbot was down at the run's time.
 		return due.Add(StartBy), notInTime(due)
 	}
 	limit := approvalHolds
@@ -115,6 +122,14 @@ func (q question) timedDeadline() (by time.Time, why string) {
 // while one is still there. A restart doesn't wait for an older run with an unknown outcome.
 func (q question) turnAfter(due time.Time) (turn time.Time, came bool) {
 	turn = due
+	if !q.run.Held.IsZero() {
+		if q.Night.HasOpenEarlier() {
+			return turn, false
+		}
+		for _, e := range q.Night.Earlier {
+			turn = latest(turn, e.Run.Ended)
+		}
+	}
 	for _, other := range q.Queue.Ahead {
 		left := other.Ended
 		switch {

@@ -121,35 +121,6 @@ func (q question) turnHasCome() *Answer {
 	return wait(Turn, time.Time{}, "")
 }
 
-// noFailureBefore keeps a patch from starting after the backup that was planned before it has failed.
-func (q question) noFailureBefore() *Answer {
-	if !q.plannedDisruption() {
-		return nil
-	}
-	for _, other := range q.Queue.Ahead {
-		if how := failures[other.State]; how != "" && q.dueWith(other) && !other.Mistyped() {
-			return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) came before it and %s", other.ID, other.Brief(), how))
-		}
-	}
-	return nil
-}
-
-// failures has the words for each end that isn't known to be good, and that no person has chosen.
-var failures = map[runs.State]string{
-	runs.Failed: "failed", runs.Unconfirmed: "couldn't be confirmed", runs.Lost: "has an unknown outcome",
-	runs.Void: "didn't start", runs.Expired: "didn't start",
-}
-
-// plannedDisruption reports whether the run is to stop roles, or destroy data, at a time that somebody has chosen.
-func (q question) plannedDisruption() bool {
-	return !q.run.At.IsZero() && disrupts(q.run) && !q.Resumes
-}
-
-// dueWith reports whether another run was still open at this run's time.
-func (q question) dueWith(other runs.Run) bool {
-	return !other.State.Final() || !other.Ended.Before(q.run.At)
-}
-
 // announce says when a run that nothing stops is due. The windows may have changed since the request.
 func (q question) announce() *Answer {
 	if q.outsideWindows(q.run.At) {

@@ -36,6 +36,7 @@ func mentionsOf(ids []string) (mentions []span) {
 // EndNotice tells the requester that a run has ended, or says that a schedule works again. asOf ends the text of a notice
 // that comes late, and is empty otherwise.
 func (rd Renderer) EndNotice(r runs.Run, asOf string) Message {
+	r = withoutHiddenClusters(r)
 	card := rd.newCard()
 	icon, words := runLabel(r)
 	if r.By.Source == runs.FromSchedule {

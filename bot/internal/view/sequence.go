@@ -7,6 +7,7 @@ import (
 
 	"github.com/slack-go/slack"
 
+	"alsbot/als"
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
 	"alsbot/runs"
@@ -20,7 +21,12 @@ const (
 // sequence renders the one message of a change on a group. Clusters that are done or untouched share a line, so that 50 clusters
 // fit on a phone.
 func (rd Renderer) sequence(v RunStatus) Message {
-	r, card := v.Run, rd.newCard()
+	r := withoutHiddenClusters(v.Run)
+	if i := r.Turn(); i < len(r.Members) && r.Members[i].Hidden {
+		v = RunStatus{} // The approvers and their channel would reveal the cluster too.
+	}
+	v.Run = r
+	card := rd.newCard()
 	icon, words := sequenceLabel(r)
 	card.line(card.text(icon+" "), card.bold(words), card.text("  "), card.code(phrase.Shorten(r.BriefWithoutTime(), maxCommand)))
 	asked := append(principal(card, r.By), card.text(" asked "), date(r.Asked))
@@ -47,6 +53,38 @@ func (rd Renderer) sequence(v RunStatus) Message {
 	return card.finish(strings.TrimSpace(fallbackText(r) + " " + phrase.Sentence(r.Trouble)))
 }
 
+// withoutHiddenClusters returns a sequence as its channel may read it. A cluster that not everybody there may see loses its name,
+// and all that is said about it except for its state.
+func withoutHiddenClusters(r runs.Run) runs.Run {
+	if !runs.HidesMembers(r) {
+		return r
+	}
+	r.Members = slices.Clone(r.Members)
+	for i, m := range r.Members {
+		if m.Hidden {
+			_, state := stateLabel(m.State)
+			r.Members[i].Cluster = ""
+			r.Members[i].Note = strings.ToLower(state)
+		}
+	}
+	r.Remark, r.Changed, r.Verdict = "", "", nil
+	if i := r.Turn(); r.State.Final() && i < len(r.Members) && r.Members[i].Hidden {
+		r.Trouble = "stopped at " + hiddenCluster
+		r.Next = als.Advise("For the details, type %s.", als.Typed("run "+r.ID))
+	}
+	return r
+}
+
+const hiddenCluster = "a restricted cluster"
+
+// memberName returns the name of a member of a sequence that has passed withoutHiddenClusters.
+func memberName(m runs.Member) string {
+	if m.Hidden {
+		return hiddenCluster
+	}
+	return "@" + m.Cluster
+}
+
 // sequenceLabel returns the icon and the words for a sequence as it is now.
 func sequenceLabel(r runs.Run) (icon, words string) {
 	icon, _ = stateLabel(r.State)
@@ -57,7 +95,7 @@ func sequenceLabel(r runs.Run) (icon, words string) {
 		}
 		return icon, "Done on " + phrase.Plural(i, "cluster", "clusters")
 	}
-	at := fmt.Sprintf("@%s, %d of %d", r.Members[i].Cluster, i+1, len(r.Members))
+	at := fmt.Sprintf("%s, %d of %d", memberName(r.Members[i]), i+1, len(r.Members))
 	switch {
 	case r.State == runs.Cancelled:
 		return icon, "Cancelled at " + at
@@ -75,7 +113,7 @@ func memberLines(card *card, v RunStatus) (lines [][]span) {
 	var done, idle, later, concerned []string
 	now := v.Run.Turn()
 	for i, m := range v.Run.Members {
-		switch name := "@" + m.Cluster; {
+		switch name := memberName(m); {
 		case hasWarning(m):
 			concerned = append(concerned, name)
 			warned = append(warned, []span{card.text(concernIcon + " " + name + ": " + phrase.Shorten(m.Note, maxListEntry))})
@@ -114,7 +152,7 @@ func turnLine(card *card, v RunStatus, m runs.Member) []span {
 	case m.Run == "": // The run was refused.
 		icon = "⛔"
 	}
-	line := []span{card.text(icon + " @" + m.Cluster + ": " + phrase.Shorten(m.Note, maxMemberNote))}
+	line := []span{card.text(icon + " " + memberName(m) + ": " + phrase.Shorten(m.Note, maxMemberNote))}
 	if v.Request.Refused != "" {
 		return append(line, card.text(". "+approvalNotRequested+v.Request.Refused))
 	}

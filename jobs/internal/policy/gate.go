@@ -47,6 +47,11 @@ func (p Rules) ScheduleOf(r runs.Run) int {
 	return p.Config.ScheduleOn(r.By.ID, r.Request.Cluster)
 }
 
+// TakesBackup reports whether a run makes a new backup.
+func (p Rules) TakesBackup(r runs.Run) bool {
+	return als.OperationOf(r.Request).Earlier || p.producesBackup(r)
+}
+
 // producesBackup reports whether a run is a procedure that produces a file. One that also restarts or destroys
 // does more than take a backup.
 func (p Rules) producesBackup(r runs.Run) bool {

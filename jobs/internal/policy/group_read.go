@@ -15,9 +15,15 @@ func (p Rules) GroupAnswersPrivately(r runs.Run) bool {
 	}
 	return slices.ContainsFunc(r.Members, func(m runs.Member) bool {
 		c, _ := p.Config.Cluster(m.Cluster)
-		own := c.Access.Viewer != nil || c.Access.Operator != nil || c.Access.Approver != nil
-		restricted := own && !slices.Contains(c.AccessOf(p.Config.Access).Viewer, "*")
-		elsewhere := r.Origin.Channel == "" || r.Origin.Channel != c.Channel && r.Origin.Channel != c.Approvals
-		return restricted && elsewhere || c.Reads == config.ReadsPrivate && r.Origin.Thread == ""
+		return p.HiddenIn(r.Origin.Channel, c) || c.Reads == config.ReadsPrivate && r.Origin.Thread == ""
 	})
+}
+
+// HiddenIn reports whether some readers of a channel may not be allowed to see a cluster. That holds outside the cluster's own
+// channels, if the cluster has its own access lists and not everybody may see it.
+func (p Rules) HiddenIn(channel string, c config.Cluster) bool {
+	own := c.Access.Viewer != nil || c.Access.Operator != nil || c.Access.Approver != nil
+	restricted := own && !slices.Contains(c.AccessOf(p.Config.Access).Viewer, "*")
+	elsewhere := channel == "" || channel != c.Channel && channel != c.Approvals
+	return restricted && elsewhere
 }

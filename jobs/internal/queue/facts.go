@@ -52,7 +52,7 @@ func watchesForTwins(r runs.Run, p gate.Policy) bool {
 // factsOf returns the facts that are on record about a run.
 func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.Time) (gate.Facts, error) {
 	f := gate.Facts{Moment: moment, Policy: q.Rules.GatePolicy(r)}
-	var errs [4]error
+	var errs [5]error
 	if r.State != runs.Planned {
 		f.Approval, _, errs[0] = runs.GetApproval(tx, r.ID)
 	}
@@ -65,9 +65,12 @@ func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.
 			f.Queue.Ahead, errs[2] = q.withoutNeedless(tx, f.Queue.Ahead)
 		}
 	}
+	if moment&(gate.Planning|gate.Queued|gate.Forecast) != 0 {
+		f.Night, errs[4] = q.nightOf(tx, r)
+	}
 	// The search for a twin reads the audit log since the request, so a run for later is spared it until it is due.
 	if watchesForTwins(r, f.Policy) && (moment != gate.Queued || !startsAt.After(now)) {
-		f.Twin, errs[3] = begunTwin(tx, r)
+		f.Twin, errs[3] = q.begunTwin(tx, r)
 	}
 	return f, errors.Join(errs[:]...)
 }

@@ -88,7 +88,7 @@ func (q *Manager) Join(tx store.Tx, r *runs.Run) error {
 	slices.SortFunc(due, func(a, b *runs.Run) int { return gate.Compare(positions[a.ID], positions[b.ID]) })
 	for _, one := range due {
 		if one != r {
-			err = errors.Join(err, runs.EnqueueStored(tx, one))
+			err = errors.Join(err, q.joinUnlessHeld(tx, one))
 			continue
 		}
 		// After a stop of alsbot, other schedules may still have times to catch up on that come before the later runs.
@@ -97,6 +97,15 @@ func (q *Manager) Join(tx store.Tx, r *runs.Run) error {
 		}
 	}
 	return err
+}
+
+// joinUnlessHeld puts a stored run into its queue, unless the run has to wait outside for others of its night.
+func (q *Manager) joinUnlessHeld(tx store.Tx, r *runs.Run) error {
+	night, err := q.nightOf(tx, *r)
+	if err != nil || night.WaitsFor() != "" {
+		return err
+	}
+	return runs.EnqueueStored(tx, r)
 }
 
 // otherDueRuns returns the other runs of a run's cluster that are due and have yet to join their queue.
@@ -144,6 +153,10 @@ func (q *Manager) waiting(tx store.Tx, r runs.Run) (string, error) {
 		return "starts" + q.Rules.StartClause(r) + ", if the cluster is still as planned", nil
 	case ans.For == gate.Window:
 		return "waiting for its window, which opens at " + policy.FormatOpening(ans.Until), nil
+	}
+	night, err := q.nightOf(tx, r)
+	if others := night.WaitsFor(); others != "" || err != nil {
+		return "waiting for " + others, err
 	}
 	return describePosition(tx, r)
 }

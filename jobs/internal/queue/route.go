@@ -32,13 +32,20 @@ func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 	}
 	asks := q.Rules.NeedsApproval(*r) && a.State != runs.ApprovalGiven
 	if r.Plan.Nothing != "" {
-		if early, err := mayHaveWorkLater(tx, *r); err != nil || !early {
+		night, err := q.nightOf(tx, *r)
+		if err != nil {
+			return err
+		}
+		if early, err := mayHaveWorkLater(tx, *r); err != nil || !early && !night.HasOpenEarlier() {
 			endWithNothingToDo(r)
 			return err
 		}
 		// Approvers can't judge a plan without steps, unless the command only brings service back.
 		// For any other command they are asked when it is due and has something to do.
 		asks = asks && q.Rules.GatePolicy(*r).Resumes
+		if r.At.IsZero() && night.HasOpenEarlier() { // On the later clusters of a group, approvers are asked in the night's order.
+			asks = false
+		}
 	}
 	switch {
 	case asks:

@@ -14,14 +14,42 @@ import (
 	"alsbot/store"
 )
 
-// Twins are runs of the same act: the same operation with the same arguments on the same cluster.
+// Twins are runs of the same act: the same operation with the same arguments on the same machines.
 
-// isTwin reports whether another run makes a run needless. Runs for two different times are not twins. For a run that destroys
-// data, the arguments don't matter, because the data that it was meant for is gone.
-func isTwin(other, r runs.Run) bool {
+// isTwin reports whether another run makes a run needless. Runs for two different times are not twins.
+func (q *Manager) isTwin(other, r runs.Run) bool {
 	its := cmp.Or(other.At, other.Slot)
 	twoTimes := !r.At.IsZero() && !its.IsZero() && !its.Equal(r.At)
-	return mayBeTwin(other, r) && !twoTimes && (r.Effect == als.Destroy || SameAction(other, r))
+	switch {
+	case !mayBeTwin(other, r) || twoTimes:
+		return false
+	case restoreSameData(other, r):
+		return true
+	case r.Effect != als.Destroy && q.triedEarlier(other, r):
+		return false
+	}
+	return SameAction(other, r)
+}
+
+// restoreSameData reports whether two runs of one operation restore onto the same cluster or node. The archives don't matter,
+// because the first restore replaces the data that the second one was meant for.
+func restoreSameData(a, b runs.Run) bool {
+	op := als.OperationOf(b.Request)
+	if b.Effect != als.Destroy || !op.AnyCluster {
+		return false
+	}
+	one, other := a.Request.Flag("node"), b.Request.Flag("node")
+	return one == "" || other == "" || one == other
+}
+
+// triedEarlier reports whether a run is for a later time than another one that hasn't done the work: it has failed, was
+// cancelled, or is still running.
+func (q *Manager) triedEarlier(other, r runs.Run) bool {
+	due := gate.StartsAt(r, r.Asked, q.Rules.GatePolicy(r))
+	if other.Started.IsZero() || !other.Started.Before(due) {
+		return false
+	}
+	return other.State == runs.Failed || other.State == runs.Cancelled || other.State == runs.Running
 }
 
 // mayBeTwin is the part of isTwin for which the head of a record is enough.
@@ -30,7 +58,7 @@ func mayBeTwin(other, r runs.Run) bool {
 }
 
 // begunTwin returns a twin that has begun since a run was requested; nil if there is none.
-func begunTwin(tx store.Tx, r runs.Run) (*runs.Run, error) {
+func (q *Manager) begunTwin(tx store.Tx, r runs.Run) (*runs.Run, error) {
 	ids, err := runs.BegunSince(tx, r.Asked)
 	if err != nil {
 		return nil, err
@@ -46,7 +74,7 @@ func begunTwin(tx store.Tx, r runs.Run) (*runs.Run, error) {
 		if other, _, err = runs.Get(tx, id); err != nil {
 			return nil, err
 		}
-		if isTwin(other, r) {
+		if q.isTwin(other, r) {
 			return &other, nil
 		}
 	}
@@ -61,7 +89,10 @@ func (q *Manager) withoutNeedless(tx store.Tx, heads []runs.Run) (_ []runs.Run, 
 			return false
 		}
 		r, _, unread := runs.Get(tx, head.ID)
-		twin, unknown := begunTwin(tx, r)
+		if r.IsSequence() { // The head stands in for a member that was never requested.
+			return false
+		}
+		twin, unknown := q.begunTwin(tx, r)
 		err = errors.Join(err, unread, unknown)
 		return twin != nil && !twin.Started.After(r.Ended) && gate.WatchesForTwins(r, q.Rules.GatePolicy(r))
 	})
@@ -72,7 +103,7 @@ func (q *Manager) withoutNeedless(tx store.Tx, heads []runs.Run) (_ []runs.Run, 
 func (q *Manager) queuedTwin(tx store.Tx, r runs.Run, now time.Time) (twin *runs.Run, err error) {
 	own := q.Position(r)
 	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(other runs.Run) error {
-		if twin != nil || !isTwin(other, r) || other.Plan.Nothing != "" || gate.Compare(q.Position(other), own) >= 0 {
+		if twin != nil || !q.isTwin(other, r) || other.Plan.Nothing != "" || gate.Compare(q.Position(other), own) >= 0 {
 			return nil
 		}
 		f, err := q.factsOf(tx, other, gate.Forecast, now)
@@ -89,8 +120,28 @@ func Action(r runs.Run) string {
 	return strings.TrimSuffix(strings.TrimSuffix(r.Request.Operation, " cluster"), " node")
 }
 
-// SameAction reports whether two runs of one operation were typed alike, or do the same on the same nodes.
-func SameAction(a, b runs.Run) bool { return typedAlike(a.Request, b.Request) || sameFacts(a, b) }
+// SameAction reports whether two runs of one operation do the same on the same nodes.
+func SameAction(a, b runs.Run) bool {
+	planned := func(r runs.Run) bool { return r.Plan != nil && len(r.Plan.Steps) > 0 }
+	switch {
+	case !planned(a) || !planned(b):
+		return typedAlike(a.Request, b.Request)
+	case typedAlike(a.Request, b.Request): // A retry is typed like its first run, and may cover fewer nodes.
+		return slices.Equal(nodesOf(*a.Plan), nodesOf(*b.Plan))
+	case a.Request.Definition != "": // Only its author knows whether the arguments of a procedure matter.
+		return false
+	}
+	return slices.Equal(factsWithoutTime(*a.Plan), factsWithoutTime(*b.Plan)) && als.SameCommands(*a.Plan, *b.Plan)
+}
+
+// nodesOf returns the sorted nodes on which a plan works. In a roll, those are the nodes that have a turn.
+func nodesOf(p als.Plan) (nodes []string) {
+	for _, s := range p.Steps {
+		nodes = append(nodes, cmp.Or(s.Turn.Node, s.Node))
+	}
+	slices.Sort(nodes)
+	return slices.Compact(nodes)
+}
 
 // typedAlike reports whether two requests differ at most in their reasons and in how they start.
 func typedAlike(a, b als.Request) bool {
@@ -98,11 +149,7 @@ func typedAlike(a, b als.Request) bool {
 	return als.Command(a.Plain()) == als.Command(b.Plain())
 }
 
-// sameFacts reports whether two runs do the same, however they were typed and whenever they start.
-func sameFacts(a, b runs.Run) bool {
-	facts := func(p *als.Plan) []als.Fact {
-		return slices.DeleteFunc(slices.Clone(p.Facts), func(f als.Fact) bool { return f.Key == als.FlagAt || f.Key == policy.FactWindow })
-	}
-	planned := func(r runs.Run) bool { return r.Plan != nil && r.Plan.Nothing == "" }
-	return planned(a) && planned(b) && slices.Equal(facts(a.Plan), facts(b.Plan))
+// factsWithoutTime returns the facts of a plan, apart from those that say when it starts.
+func factsWithoutTime(p als.Plan) []als.Fact {
+	return slices.DeleteFunc(slices.Clone(p.Facts), func(f als.Fact) bool { return f.Key == als.FlagAt || f.Key == policy.FactWindow })
 }

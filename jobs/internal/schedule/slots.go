@@ -194,7 +194,7 @@ func (sc *Scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t 
 // decideSlot decides what becomes of a slot that has come.
 func (sc *Scheduler) decideSlot(tx store.Tx, s config.Schedule, st runs.Schedule, at, now time.Time,
 	why func(slot, now time.Time) string) (runs.Slot, error) {
-	row := runs.Slot{At: at.UTC()}
+	row := runs.Slot{At: at.UTC(), Paused: st.Paused != nil}
 	r, err := policy.ScheduledRun(sc.Config, sc.Commands, s)
 	if err != nil {
 		return row, err

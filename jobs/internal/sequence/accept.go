@@ -16,6 +16,8 @@ import (
 func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 	for i := range seq.Members {
 		m := &seq.Members[i]
+		cluster, _ := c.Config.Cluster(m.Cluster)
+		m.Hidden = seq.Origin.Channel != "" && c.Queues.Rules.HiddenIn(seq.Origin.Channel, cluster)
 		if m.State == runs.Succeeded {
 			continue
 		}

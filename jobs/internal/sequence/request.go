@@ -140,9 +140,13 @@ func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, als.Operation, error) 
 	if seq.Request.Has(als.FlagAt) && isFirst(seq, i) {
 		req = withStart(req, seq.Request.Flag(als.FlagAt))
 	}
-	place := &runs.Place{Run: seq.ID, Group: seq.Request.Group, Nth: i + 1, Of: len(seq.Members)}
+	place := &runs.Place{Run: seq.ID, Group: seq.Request.Group, Nth: i + 1, Of: len(seq.Members), At: seq.At, Asked: seq.Asked}
+	origin := seq.Origin
+	if m.Hidden { // The run's messages go to the cluster's own channel.
+		origin = runs.Origin{}
+	}
 	return runs.Run{
-		ID: memberID(seq, i), Text: als.Command(req), Request: req, Effect: op.Effect(req), By: seq.By, Origin: seq.Origin,
+		ID: memberID(seq, i), Text: als.Command(req), Request: req, Effect: op.Effect(req), By: seq.By, Origin: origin,
 		State: runs.Planned, Asked: time.Now().UTC().Round(0), Retry: m.Retry, Sequence: place,
 	}, op, nil
 }

@@ -65,6 +65,9 @@ func (s *Starter) Proceed(ctx context.Context, d *driver.Driver, r runs.Run, mom
 		d.Rights = found.Rights // If the run's turn has come already, they are fresh enough for its start.
 	case ans.For == gate.Turn:
 		err = s.showWait(ctx, d)
+	case ans.For == gate.Others:
+		err = s.showWait(ctx, d)
+		s.Queues.Wake(ctx, runs.QueueOf(r.Request))
 	case ans.For == gate.Window || ans.For == gate.Name || ans.For == gate.Approval:
 		s.Queues.Wake(ctx, runs.QueueOf(r.Request)) // The run may have left its queue just now.
 	}
@@ -76,7 +79,7 @@ func PauseFor(ans gate.Answer, r runs.Run) (pause time.Duration) {
 	switch ans.For {
 	case gate.Time, gate.Window:
 		pause = min(time.Until(ans.Until), maxWaitForStart)
-	case gate.Turn, gate.Name:
+	case gate.Turn, gate.Others, gate.Name:
 		pause = driver.MaxSleep
 	case gate.Slack:
 		pause = slackRetry
@@ -160,6 +163,8 @@ func (s *Starter) handleWait(tx store.Tx, r *runs.Run, a runs.Approval, ans gate
 		return s.Queues.Join(tx, r)
 	case gate.Time, gate.Window, gate.Name:
 		return waitOutsideQueue(tx, r)
+	case gate.Others:
+		return hold(tx, r)
 	case gate.Turn:
 		if r.Waited {
 			return runs.ErrUnchanged
@@ -200,6 +205,16 @@ func waitOutsideQueue(tx store.Tx, r *runs.Run) error {
 	if r.Waited && !in {
 		return runs.ErrUnchanged
 	}
+	r.Unstall()
+	return errors.Join(queue.Leave(tx, r), updateMessage(tx, r))
+}
+
+// hold keeps a run outside its queue while it waits for others of its night.
+func hold(tx store.Tx, r *runs.Run) error {
+	if !r.Held.IsZero() {
+		return waitOutsideQueue(tx, r)
+	}
+	r.Held = time.Now().UTC().Round(0)
 	r.Unstall()
 	return errors.Join(queue.Leave(tx, r), updateMessage(tx, r))
 }

@@ -1,0 +1,170 @@
+package gate
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"alsbot/runs"
+)
+
+// Night is what has to happen before a run that has --at or a schedule.
+type Night struct {
+	// Earlier has the commands of the same night that come before the run on its cluster, in their order.
+	Earlier []Earlier
+	// Leaders has the clusters that come before the run's cluster in a schedule with one_at_a_time, in their order.
+	Leaders []Leader
+}
+
+// Earlier is a command that comes before a run in its night. If a sequence hasn't requested the command on this cluster, Run
+// stands in for it, and has the sequence's ID.
+type Earlier struct {
+	Run    runs.Run
+	Backup bool // The command takes a backup.
+	// Pending is true if the command should run first, and isn't ahead in the queue. It waits for an approval, or for another cluster.
+	Pending bool
+}
+
+// Leader is how the same scheduled time stands on an earlier cluster of a group.
+type Leader struct {
+	Open  bool      // The cluster's run hasn't ended, or hasn't been created yet.
+	Bad   string    // Bad is a clause that says why the cluster hasn't succeeded. It is "" if the cluster is open or has succeeded.
+	Ended time.Time // Ended is when the cluster's work was over.
+}
+
+// followBy is how long after the cluster before it a cluster of a schedule still begins. After that, nobody expects a change.
+const followBy = time.Hour
+
+// PlannedAt returns when a person or the config put a run into its night. The runs of a night have this order.
+func PlannedAt(r runs.Run) time.Time {
+	switch {
+	case !r.Slot.IsZero():
+		return r.Slot
+	case r.Sequence != nil && !r.Sequence.Asked.IsZero():
+		return r.Sequence.Asked
+	}
+	return r.Asked
+}
+
+// WaitsFor returns a clause that says what a run of this night waits for outside its queue, or "".
+func (n Night) WaitsFor() string {
+	for _, e := range n.Earlier {
+		if e.Pending {
+			return fmt.Sprintf("run %s (`%s`), which was planned before it", e.Run.ID, e.Run.BriefWithoutTime())
+		}
+	}
+	if slices.ContainsFunc(n.Leaders, func(l Leader) bool { return l.Open }) {
+		return "the clusters before it in the group"
+	}
+	return ""
+}
+
+// HasOpenEarlier reports whether an earlier command of the night has yet to end, so that the cluster may still change.
+func (n Night) HasOpenEarlier() bool {
+	return slices.ContainsFunc(n.Earlier, func(e Earlier) bool { return !e.Run.State.Final() })
+}
+
+// nightInOrder keeps a run out of the queue until all that comes before it is ahead of it there. In the queue, the run would block
+// the very runs that it waits for.
+func (q question) nightInOrder() *Answer {
+	why := q.Night.WaitsFor()
+	if why == "" || !IsDue(q.run, q.now, q.Policy) {
+		return nil
+	}
+	if late := q.inTime(); late != nil {
+		return late
+	}
+	return wait(Others, time.Time{}, why)
+}
+
+// leadersSucceeded stops a schedule with one_at_a_time at the first cluster that hasn't succeeded.
+func (q question) leadersSucceeded() *Answer {
+	var turn time.Time
+	for _, l := range q.Night.Leaders {
+		if l.Bad != "" {
+			return q.end(runs.Void, "the schedule takes one cluster at a time, and "+l.Bad)
+		}
+		turn = latest(turn, l.Ended)
+	}
+	unattended := !q.run.Held.IsZero() && !q.Queue.Joined && q.Night.WaitsFor() == "" && !q.Windowed(q.run)
+	if unattended && !turn.IsZero() && q.now.Sub(turn) > followBy {
+		return q.end(runs.Expired, "its turn came at "+clock(turn)+", while alsbot was stopped")
+	}
+	return nil
+}
+
+// noFailureBefore keeps a patch from starting after the backup that was planned before it has failed.
+func (q question) noFailureBefore() *Answer {
+	night := runs.NightOf(q.run)
+	if night.IsZero() || !disrupts(q.run) || q.Resumes {
+		return nil
+	}
+	if q.Moment != Forecast && night.After(q.now) {
+		return nil
+	}
+	if backup, missing := q.missingBackup(); missing {
+		return q.endAfter(backup)
+	}
+	if !q.run.Slot.IsZero() { // Schedules are independent of each other, apart from their backups.
+		return nil
+	}
+	others := slices.Clone(q.Queue.Ahead)
+	for _, e := range q.Night.Earlier {
+		neverApproved := e.Run.State == runs.Expired && e.Run.Queued.IsZero()
+		if !e.Backup && !neverApproved {
+			others = append(others, e.Run)
+		}
+	}
+	for _, other := range others {
+		if failures[other.State] != "" && q.dueWith(other) && !other.Mistyped() {
+			return q.endAfter(other)
+		}
+	}
+	return nil
+}
+
+// missingBackup returns an earlier backup of the night that has ended without success. A backup doesn't count if a later one of the
+// same command replaces it, or if it had ended before the run was planned.
+func (q question) missingBackup() (backup runs.Run, missing bool) {
+	for i, e := range q.Night.Earlier {
+		r := e.Run
+		if !e.Backup || !r.State.Final() || r.State == runs.Succeeded || r.Mistyped() || r.Ended.Before(PlannedAt(q.run)) {
+			continue
+		}
+		replaced := slices.ContainsFunc(q.Night.Earlier[i+1:], func(later Earlier) bool {
+			return later.Run.Request.Operation == r.Request.Operation && later.Run.Asked.After(r.Ended)
+		})
+		if !replaced {
+			return r, true
+		}
+	}
+	return runs.Run{}, false
+}
+
+func (q question) endAfter(other runs.Run) *Answer {
+	return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) came before it and %s", other.ID, other.Brief(), HowItEnded(other.State)))
+}
+
+// failures has the words for each end that isn't known to be good, and that no person has chosen.
+var failures = map[runs.State]string{
+	runs.Failed: "failed", runs.Unconfirmed: "couldn't be confirmed", runs.Lost: "has an unknown outcome",
+	runs.Void: "didn't start", runs.Expired: "didn't start",
+}
+
+// HowItEnded completes a sentence about a run that has ended without success.
+func HowItEnded(state runs.State) string {
+	if words, failed := failures[state]; failed {
+		return words
+	}
+	return "was " + string(state)
+}
+
+// plannedDisruption reports whether the run is to stop roles, or destroy data, at a time that somebody has chosen.
+func (q question) plannedDisruption() bool {
+	return !q.run.At.IsZero() && disrupts(q.run) && !q.Resumes
+}
+
+// dueWith reports whether another run was still open at the time of this run's night, and when this run was planned.
+func (q question) dueWith(other runs.Run) bool {
+	return !other.State.Final() || !other.Ended.Before(latest(runs.NightOf(q.run), PlannedAt(q.run)))
+}

@@ -1,0 +1,74 @@
+package runs
+
+import (
+	"errors"
+	"time"
+
+	"alsbot/als"
+	"alsbot/store"
+)
+
+// A night is the changes that have the same --at, or the schedules of one moment. On each cluster they run in their order.
+
+// nights lists the runs of each night. A sequence is listed under each of its clusters.
+var nights = store.Bucket[string]{Name: "runs.nights"} // cluster/time/ID → ID
+
+// NightOf returns the time of the night to which a run belongs, or the zero time.
+func NightOf(r Run) time.Time {
+	switch {
+	case r.Effect == als.Read || r.Request.Dry:
+		return time.Time{}
+	case !r.At.IsZero():
+		return r.At
+	case r.Sequence != nil:
+		return r.Sequence.At
+	}
+	return r.Slot
+}
+
+// ClustersOf returns the members of a run on a group, or else the run's own cluster.
+func ClustersOf(r Run) []string {
+	if !r.OnGroup() {
+		return []string{r.Request.Cluster}
+	}
+	var names []string
+	for _, m := range r.Members {
+		names = append(names, m.Cluster)
+	}
+	return names
+}
+
+// OfNight returns the IDs of the runs and sequences that a cluster has in a night.
+func OfNight(tx store.Tx, cluster string, night time.Time) (ids []string, err error) {
+	err = nights.Scan(tx, store.Range{Prefix: cluster + "/" + TimeKey(night) + "/"}, func(_, id string) bool {
+		ids = append(ids, id)
+		return true
+	})
+	return ids, err
+}
+
+// nightKeys returns the keys under which the bucket of nights lists a run.
+func nightKeys(r Run) (keys []string) {
+	night := NightOf(r)
+	if night.IsZero() {
+		return nil
+	}
+	for _, cluster := range ClustersOf(r) {
+		keys = append(keys, cluster+"/"+TimeKey(night)+"/"+r.ID)
+	}
+	return keys
+}
+
+func addToNight(tx store.Tx, r Run) (err error) {
+	for _, key := range nightKeys(r) {
+		err = errors.Join(err, nights.Put(tx, key, r.ID))
+	}
+	return err
+}
+
+func removeFromNight(tx store.Tx, r Run) (err error) {
+	for _, key := range nightKeys(r) {
+		err = errors.Join(err, nights.Delete(tx, key))
+	}
+	return err
+}
