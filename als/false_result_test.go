@@ -12,8 +12,8 @@ import (
 )
 
 // No change may end as succeeded without its effect, or as failed with it, whichever of its sources can't be read. Each
-// change runs on the simulated cluster twice: kato first only pretends, and then does the work. The simulator's own state
-// tells whether the effect is there. Each run is then judged again for each source, with that source's answer spoiled.
+// change runs on the simulated cluster three times: kato pretends, pretends and logs success, and then does the work. The simulator's
+// own state tells whether the effect is there. Each run is then judged again for each source, with that source's answer spoiled.
 
 // change is a command, and how the simulator's state shows its effect.
 type change struct {
@@ -23,7 +23,16 @@ type change struct {
 	prepare func(t *testing.T, b *bench)
 	// fault is the kato command that pretends; "" stands for the text.
 	fault string
+	// onRecord is true if only kato's log and history show the effect.
+	onRecord bool
 }
+
+// The ways in which kato behaves. The two lies are values of the simulator's fault "pretend".
+const (
+	quietLie  = "yes"
+	loggedLie = "logged"
+	honest    = ""
+)
 
 func patchedOn(name, ip string, want bool) func(_, after *node.State) bool {
 	return func(_, s *node.State) bool {
@@ -102,7 +111,7 @@ func changes(b *bench) []change {
 	imported := func(a, b *node.State) bool { return b.Data.Imports > a.Data.Imports }
 	exported := func(a, b *node.State) bool { return b.Exports > a.Exports }
 	all := []change{
-		{text: "patch update", effect: recorded},
+		{text: "patch update", effect: recorded, onRecord: true},
 		{text: "patch install --only-this-node --node " + dea, fault: "patch", effect: patchedOn(fix, dea, true)},
 		{text: "patch install " + fix + " --no-restart", fault: "patch", effect: patchedOn(fix, "10.0.0.13", true)},
 		{text: "patch install", effect: patchedOn("vsphere-autoscaling-fix", core, true)},
@@ -112,7 +121,11 @@ func changes(b *bench) []change {
 		{text: "patch install " + fix + " --node " + dea, fault: "patch", effect: patchedOn(fix, dea, true)},
 		{text: "patch reset", effect: patchedOn(fix, dea, false)},
 		{text: "restart dea", effect: restartedOn("dea", "10.0.0.13")},
-		{text: "stop mysql", effect: roleIs("mysql", data, "STOPPED")},
+		{text: "restart mysql", effect: restartedOn("mysql", data), onRecord: true, prepare: func(t *testing.T, b *bench) {
+			must(t, b.sim.Fault("exit@"+data, "1:ps axeww"))
+		}},
+		{text: "stop mysql", prepare: func(t *testing.T, b *bench) { must(t, b.sim.Fault("exit@"+data, "")) },
+			effect: roleIs("mysql", data, "STOPPED")},
 		{text: "start mysql", effect: roleIs("mysql", data, "RUNNING")},
 		{text: "role add router --node " + dea, effect: roleIs("router", dea, "RUNNING")},
 		{text: "role remove router --node " + dea, effect: roleIs("router", dea, ""), prepare: resurvey},
@@ -120,11 +133,11 @@ func changes(b *bench) []change {
 		{text: "maintenance off", fault: "config set", effect: modeIs(false)},
 		{text: "export cluster --maintenance", fault: "data", effect: exported},
 		{text: "export node", fault: "data", effect: exported},
-		{text: "import cluster " + archive, fault: "data", effect: imported, prepare: func(t *testing.T, b *bench) {
+		{text: "import cluster " + archive, fault: "data", effect: imported, onRecord: true, prepare: func(t *testing.T, b *bench) {
 			b.c.Run += "x"
 			must(t, os.Rename(b.good(t, "export cluster", "is good").Archives[0].Path, archive))
 		}},
-		{text: "import node " + archive, fault: "data", effect: imported},
+		{text: "import node " + archive, fault: "data", effect: imported, onRecord: true},
 		{text: "upgrade node --node " + dea, fault: "node upgrade --node", effect: upgradedOn(dea)},
 		{text: "upgrade cluster", fault: "node upgrade", effect: upgradedOn(core)},
 	}
@@ -226,8 +239,9 @@ func spoiled(rs als.Results, source string, spoil func(*als.Result)) als.Results
 }
 
 // tryChange runs a change once, and judges it with each source spoiled in each way. It returns how many verdicts it saw.
-func tryChange(t *testing.T, b *bench, c change, works bool) (verdicts int) {
+func tryChange(t *testing.T, b *bench, c change, lie string) (verdicts int) {
 	t.Helper()
+	works := lie == honest
 	req, op := asked(t, c.text)
 	checks, err := op.Checks(req, b.c)
 	must(t, err)
@@ -254,6 +268,10 @@ func tryChange(t *testing.T, b *bench, c change, works bool) (verdicts int) {
 	sources := slices.Concat([]string{""}, planned, after.sources(), readsAmong(plan.Steps))
 	slices.Sort(sources)
 	for _, source := range slices.Compact(sources) {
+		// Without the history, nothing tells a false line in kato's log from a true one.
+		if lie == loggedLie && c.onRecord && strings.HasPrefix(source, "history") {
+			continue
+		}
 		for how, spoil := range spoilings {
 			p, err := plan, error(nil)
 			if slices.Contains(planned, source) {
@@ -268,7 +286,7 @@ func tryChange(t *testing.T, b *bench, c change, works bool) (verdicts int) {
 			verdicts++
 			v := op.Conclude(req, b.c, p, slices.Concat(spoiled(ran, source, spoil), after.results(p.Verify, source, spoil)))
 			if problem := falseResult(v, works, source); problem != "" {
-				t.Errorf("%s, when %q %s: %s: %s: %s\nnext: %s", c.text, source, how, problem, v.Outcome, v.Summary, v.Next.Text)
+				t.Errorf("%s, lie %q, when %q %s: %s: %s: %s\nnext: %s", c.text, lie, source, how, problem, v.Outcome, v.Summary, v.Next.Text)
 			}
 		}
 	}
@@ -315,10 +333,17 @@ func TestNoFalseResult(t *testing.T) {
 				if c.fault == "" {
 					c.fault = req.Operation
 				}
-				for _, works := range []bool{false, true} {
-					b.c.Run = fmt.Sprintf("r%d%t", i, works)
-					must(t, b.sim.Fault("pretend", map[bool]string{false: "yes:" + c.fault}[works]))
-					verdicts += tryChange(t, b, c, works)
+				for _, lie := range []string{quietLie, loggedLie, honest} {
+					if lie == loggedLie && c.fault == scripted {
+						continue
+					}
+					b.c.Run = fmt.Sprintf("r%d%s", i, lie)
+					fault := ""
+					if lie != honest {
+						fault = lie + ":" + c.fault
+					}
+					must(t, b.sim.Fault("pretend", fault))
+					verdicts += tryChange(t, b, c, lie)
 				}
 			}
 			for _, op := range als.Operations {

@@ -23,7 +23,7 @@ import (
 //	slow       DURATION             kato waits before every line
 //	silent     [yes:COMMAND]        kato never prints or ends
 //	prompt     sudo|tty|password|confirm|yesno|forever [:COMMAND]  see prompts
-//	pretend    [yes:COMMAND]        the usual output, status 0, no effect
+//	pretend    yes|logged [:COMMAND]  the usual output, status 0, no effect, no entry in the history; with logged, kato.log reports success
 //	exit       STATUS[:COMMAND]     that exit status, whatever happened
 //	crash      [yes:COMMAND]        kato prints a Ruby trace in the middle and ends
 //	busy       JOB                  as if that job were running: export, import, upgrade, patch; ps shows it on the core, or on @IP

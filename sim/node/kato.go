@@ -251,9 +251,10 @@ func (k *kato) target() string {
 	return k.node
 }
 
-// log records an administrative command in kato.log and the history.
+// log records an administrative command in kato.log and the history. A command that only pretends never reaches the stored history.
 func (k *kato) log(status int) {
-	if !k.cmd.admin || k.has("status") || k.dry {
+	leavesNoTrace := k.dry && k.faults.value("pretend") != "logged"
+	if !k.cmd.admin || k.has("status") || leavesNoTrace {
 		return
 	}
 	word := "succeeded"

@@ -49,6 +49,8 @@ func CommandFact(c kernel.Cluster, p kernel.Plan, rs kernel.Results, steps []ker
 		return state.Fact{Value: probe.CommandFailed}
 	case said == probe.EvidenceMissing:
 		return state.Fact{Value: probe.NotInHistory}
+	case said == probe.EvidenceDisputed:
+		return state.Fact{Unread: "kato's log reports success, but its history doesn't have the command"}
 	case said == probe.EvidenceSuccess:
 		return state.Fact{Value: probe.CommandDone}
 	}

@@ -2,11 +2,13 @@ package probe
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"alsbot/als/internal/failure"
 	"alsbot/als/internal/kernel"
 	"alsbot/als/kato"
 )
@@ -16,9 +18,9 @@ import (
 // An entry is evidence of a step only if it is newer than the step: it was not
 // in the list that was read just before, and its time, by the clock of the node
 // that wrote it, is not before that. It must be of the same node and the same
-// command: people run kato too. The history can contradict what kato printed.
-// Nobody knows its real layout, so it is the last source: see processes.go
-// and kato_log.go for the better ones.
+// command: people run kato too. The history can contradict what kato printed or logged.
+// Nobody knows its real layout, so a command doesn't need its confirmation: see
+// processes.go and kato_log.go for the other sources.
 
 // The IDs of the probes of kato's history and of a node's clock.
 var (
@@ -91,14 +93,38 @@ func ReadClock(rs kernel.Results, node string) time.Time {
 const (
 	SubjectHistory = "kato's history"
 	SubjectClock   = "the node's clock"
+
+	subjectHistoryText = "the digest of kato's history"
 )
 
 // NoteHistory notes what HistoryBefore found about a command.
 func NoteHistory(p *kernel.Plan, rs kernel.Results, command string) {
 	p.Note(SubjectHistory, baseline(rs, HistoryID, command))
+	if p.Noted(SubjectHistory) == "" {
+		p.Note(subjectHistoryText, historyDigest(rs, HistoryID))
+	}
 	if at := ReadClock(rs, ""); !at.IsZero() {
 		p.Note(SubjectClock, at.Format(time.RFC3339Nano))
 	}
+}
+
+// historyDigest identifies the text of a history, whatever its layout is. It returns "" if kato printed nothing, an error or its usage.
+func historyDigest(rs kernel.Results, id kernel.StepID) string {
+	r, ran := rs.Of(id, "")
+	text := strings.TrimSpace(strings.Join(kato.Lines(r.Output), "\n"))
+	if !ran || text == "" || failure.Occurred(r, failure.CompleteOutput) || historyRefusal.MatchString(text) {
+		return ""
+	}
+	return kernel.DigestOf(text)[:16]
+}
+
+// historyRefusal matches the answer of a kato that lacks the command `history` or its flag. Old versions end with status 0 even then.
+var historyRefusal = regexp.MustCompile(`(?i)usage:|not a kato command`)
+
+// historyUnchanged reports whether a history of an unknown layout has the same text as before the run, and so has no new entry.
+func historyUnchanged(p kernel.Plan, rs kernel.Results) bool {
+	before := p.Noted(subjectHistoryText)
+	return before != "" && before == historyDigest(rs, probeHistoryAfter)
 }
 
 // evidence is what the history says of a command since the plan was made.
@@ -110,6 +136,7 @@ const (
 	EvidenceMissing                 // the history has no new entry
 	EvidenceSuccess
 	EvidenceFailure
+	EvidenceDisputed // the log reports success, but the history has no new entry
 )
 
 // readHistory returns the entries of a command. known is false if the history
@@ -242,11 +269,24 @@ func recordsArguments(all []kato.Action, command string) bool {
 	})
 }
 
-// RecordedOf returns what kato has recorded of one of the steps that run a command: in its log, or else in its history.
+// RecordedOf returns what kato has recorded of one of the steps that run a command. A failure in its log or its history counts.
+// A success in the log counts unless the history contradicts it, because kato can log success for a command that did nothing.
 func RecordedOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, steps []kernel.Step, step int, command string) evidence {
-	if logged := loggedOf(c, rs, steps, step, command); logged == EvidenceSuccess || logged == EvidenceFailure {
-		return logged
+	logged := loggedOf(c, rs, steps, step, command)
+	listed := listedOf(c, p, rs, steps, step, command)
+	switch {
+	case logged == EvidenceFailure, listed == EvidenceFailure:
+		return EvidenceFailure
+	case logged != EvidenceSuccess:
+		return listed
+	case listed == EvidenceMissing, historyUnchanged(p, rs):
+		return EvidenceDisputed
 	}
+	return EvidenceSuccess
+}
+
+// listedOf returns what kato's history says of one of the steps that run a command.
+func listedOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, steps []kernel.Step, step int, command string) evidence {
 	fresh, known := newEntries(p, rs, command)
 	if !known {
 		return evidenceNone

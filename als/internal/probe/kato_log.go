@@ -11,9 +11,9 @@ import (
 )
 
 // This file uses kato.log as evidence. kato logs the result of each command on the node where it runs. A real
-// sample of that line exists, and none of `kato history`, so the log ranks above the history. A line is newer than a step
-// if it stands behind the place at which the log ended just before. That a line is missing proves nothing: the log may
-// have been rotated.
+// sample of that line exists, and none of `kato history`, so the log alone is enough if the history can't be read.
+// A line is newer than a step if it stands behind the place at which the log ended just before.
+// That a line is missing proves nothing: the log may have been rotated.
 
 //go:embed node/kato_log.sh
 var katoLogScript string
