@@ -1,12 +1,14 @@
 package kernel
 
 import (
+	"fmt"
 	"math/bits"
 	"slices"
 	"strconv"
 	"strings"
 
 	"alsbot/als/internal/prose"
+	"alsbot/als/internal/turn"
 )
 
 // Impact is what an approver has to know first: what stops, for whom, on which nodes, and how long it took last time. It is
@@ -61,14 +63,16 @@ const (
 	durationUnknownBefore = "Duration unknown (first time here)."
 )
 
-// DurationNote returns the note on how long the same work took last time. Call it after the plan's wants, roles and SubjectBytes
-// are set, because Scope depends on them.
+// DurationNote returns the note on how long the same work took last time. Call it after the plan's steps, wants, roles and
+// SubjectBytes are set, because Scope depends on them.
 func (p Plan) DurationNote(c Cluster) []string {
-	last := c.History.Last
-	if c.History.Took != nil {
-		last = c.History.Took[p.Scope()]
+	last := c.History.Took[p.Scope()]
+	if c.History.Took == nil && p.extent() == "" {
+		last = c.History.Last // The first releases stored one duration for each command, without a scope.
 	}
-	if last <= 0 {
+	// A procedure's plan may still have the nodes that its retry will leave out.
+	continuesRoll := c.History.Rolls.Retry && len(c.History.Rolls.Nodes) > 0
+	if last <= 0 || continuesRoll {
 		return []string{DurationUnknown}
 	}
 	return []string{tookBefore + prose.Duration(last) + tookAfter}
@@ -77,5 +81,37 @@ func (p Plan) DurationNote(c Cluster) []string {
 // Scope identifies what a plan changes, as far as its duration depends on that.
 func (p Plan) Scope() string {
 	magnitude := bits.Len64(uint64(max(prose.ParseBytes(p.Noted(SubjectBytes)), 0))) / 2
-	return DigestOf([]string{AllRoleWords(p.Roles), strings.Join(p.PatchNames(), " "), strconv.Itoa(magnitude)})[:12]
+	parts := []string{AllRoleWords(p.Roles), strings.Join(p.PatchNames(), " "), strconv.Itoa(magnitude)}
+	if extent := p.extent(); extent != "" {
+		parts = append(parts, extent)
+	}
+	return DigestOf(parts)[:12]
+}
+
+// extent counts the nodes, packages and reboots of a plan. It returns "" for kato's work, which roles, patches and sizes describe.
+// It ignores the steps around the work, such as hooks and drains, because they may be added after DurationNote is called.
+func (p Plan) extent() string {
+	exports := slices.ContainsFunc(p.Steps, func(s Step) bool { return s.ResultKey() == StepExport.Key })
+	if p.Roll == nil && (len(p.Roles) > 0 || len(p.PatchNames()) > 0 || exports) {
+		return ""
+	}
+	nodes := map[string]bool{}
+	var packageWords, reboots int
+	for _, s := range p.Steps {
+		aroundTurn := s.Turn.Phase != "" && s.Turn.Phase != turn.Work
+		if aroundTurn || s.Repeatable || s.Always || s.OfHook() || s.Key == StepPrepare.Key {
+			continue
+		}
+		nodes[s.Node] = true
+		if s.Finishes { // Such a step installs packages, and has one argument for each of them.
+			packageWords += len(s.Argv)
+		}
+		if s.Reboots {
+			reboots++
+		}
+	}
+	if len(nodes) == 0 {
+		return ""
+	}
+	return fmt.Sprint(len(nodes), packageWords, reboots)
 }
