@@ -25,7 +25,7 @@ func stepFailure(p kernel.Plan, rs kernel.Results) (first kernel.Finding, others
 		case bad && !s.Tolerate:
 			others = append(others, s.Name)
 		case bad:
-		case strings.HasPrefix(r.Trouble, "cancelled"): // The run's message says who cancelled it.
+		case wasCancelled(r): // The run's message says who cancelled it.
 			bad = true
 		case r.Trouble != "" && !strings.Contains(f.Text, "at a prompt"):
 			first, bad = kernel.Finding{Text: "The run stopped at “" + s.Name + "”: " + kato.Printable(r.Trouble, 200), Fix: f.Fix}, true

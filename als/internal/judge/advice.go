@@ -2,10 +2,12 @@ package judge
 
 import (
 	"slices"
+	"strings"
 
 	"alsbot/als/internal/kernel"
 	"alsbot/als/internal/probe"
 	"alsbot/als/internal/prose"
+	"alsbot/als/kato"
 	"alsbot/als/state"
 )
 
@@ -24,7 +26,7 @@ func undoAdvice(r kernel.Request, c kernel.Cluster, p kernel.Plan) kernel.Advice
 }
 
 // nextStep returns the one thing to do after a failure. A role that is down, or a mode that is left on, comes before another try.
-func nextStep(c kernel.Cluster, misses []state.Miss, end Wording) kernel.Advice {
+func nextStep(c kernel.Cluster, p kernel.Plan, misses []state.Miss, end Wording) kernel.Advice {
 	if end.Halted != "" {
 		return end.Again
 	}
@@ -50,6 +52,8 @@ func nextStep(c kernel.Cluster, misses []state.Miss, end Wording) kernel.Advice 
 	switch down := roles["running"]; {
 	case len(silent) > 0:
 		return kernel.Offer("Check the connection to "+prose.UpToThree(prose.Unique(silent))+", then type %s.", c.Command("status")).And(mode)
+	case len(down) > 0 && p.RoleAction() == kernel.StartsRoles:
+		return kernel.Offer("To try again, type %s.", kernel.RoleCommands(c, "start", down)...).And(mode)
 	case len(down) > 0:
 		start, logs := kernel.RoleCommands(c, "start", down), probe.LogsCommand(c, down[0])
 		return kernel.Advise("Type %s, or first %s to see why.", start, logs).WithOffers(append(start, logs)...).And(mode)
@@ -60,6 +64,25 @@ func nextStep(c kernel.Cluster, misses []state.Miss, end Wording) kernel.Advice 
 	}
 	return mode.Or(end.Again).Or(kernel.ReadOutput)
 }
+
+// causeFirst puts the search for the cause before an advice that only repeats the failed command, which would fail in the same way.
+// A cancelled command needs no such search.
+func causeFirst(next kernel.Advice, c kernel.Cluster, p kernel.Plan, rs kernel.Results, misses []state.Miss) kernel.Advice {
+	repeats := len(next.Offers) > 0 && next.Offers[0] == next.Commands[0] && strings.HasPrefix(next.Offers[0], p.Operation+" ")
+	if !repeats || slices.ContainsFunc(rs, wasCancelled) {
+		return next
+	}
+	logs := c.Command("logs", "kato")
+	if len(p.Steps) > 0 && kato.IsIP(p.Steps[0].Node) {
+		logs = c.Command("logs", "kato", "--node", p.Steps[0].Node)
+	}
+	if role, down := firstRoleDown(misses); down {
+		logs = probe.LogsCommand(c, role)
+	}
+	return kernel.Offer("Find the cause first: type %s.", logs).And(next)
+}
+
+func wasCancelled(r kernel.Result) bool { return strings.HasPrefix(r.Trouble, "cancelled") }
 
 // fixKatoGone is the handbook's advice if an upgrade removed kato and did not
 // install the new one.

@@ -144,7 +144,10 @@ func verdictOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.Sta
 		v.Report, v.Next = end.Report, step.Fix.And(end.Next)
 	} else {
 		v.Account = failureAccount(p, rs, found, end, step)
-		v.Next = step.Fix.And(nextStep(c, found.Misses, end))
+		v.Next = step.Fix.And(nextStep(c, p, found.Misses, end))
+		if step.Fix.Empty() {
+			v.Next = causeFirst(v.Next, c, p, rs, found.Misses)
+		}
 		if len(v.Account.Wrong) > kernel.MaxProblems {
 			v.Report = missTable(found.Misses)
 		}
