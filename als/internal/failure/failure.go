@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"alsbot/als/internal/kernel"
@@ -166,7 +167,8 @@ func LastWords(out []byte) string {
 	if why := kato.Quotation(kernel.KeyValues(out)["why"], 300); why != "" {
 		return ": " + why
 	}
-	return cmp.Or(kato.LastLine(out), " and printed nothing")
+	lines := slices.DeleteFunc(kato.Lines(out), kernel.AptMarker.MatchString)
+	return cmp.Or(kato.LastLine([]byte(strings.Join(lines, "\n"))), " and printed nothing")
 }
 
 // MissingKato reports whether a command ended because the node has no kato.

@@ -1,4 +1,5 @@
-// Package output reads back from the store what the steps of a run have printed.
+// Package output reads back from the store what the steps of a run have printed. Tail returns it unchanged, for the judges.
+// The other functions are for people, and leave out the lines that are meant for alsbot.
 package output
 
 import (
@@ -44,9 +45,12 @@ func (rd *Reader) Excerpt(ctx context.Context, id string, max int) (tail []byte,
 		if parts[i], err = rd.Tail(ctx, s, max); err != nil {
 			return nil, 0, false, err
 		}
-		size += s.Size
-		cut := s.Size > int64(len(parts[i]))
-		whole = whole && !cut
+		unread := s.Size - int64(len(parts[i]))
+		whole = whole && unread == 0
+		if parts[i], err = io.ReadAll(withoutMarkers(r, i, bytes.NewReader(parts[i]))); err != nil {
+			return nil, 0, false, err
+		}
+		size += unread + int64(len(parts[i]))
 		if len(r.Steps) == 1 {
 			return parts[i], size, whole, nil
 		}
@@ -176,7 +180,7 @@ func (rd *Reader) WriteOutput(ctx context.Context, id string, w io.Writer, raw b
 		return rd.writeMembers(ctx, r, w, raw)
 	}
 	for i, s := range r.Steps {
-		from := &blobReader{st: rd.Store, ctx: ctx, name: s.Blob}
+		from := withoutMarkers(r, i, &blobReader{st: rd.Store, ctx: ctx, name: s.Blob})
 		if raw && !r.OnGroup() || len(r.Steps) == 1 {
 			_, err = io.Copy(w, from)
 		} else {
