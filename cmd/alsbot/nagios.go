@@ -121,20 +121,43 @@ var kindsOf = map[string][]string{
 }
 
 func judged(check string, w report.Cluster, now time.Time) finding {
-	var f finding
 	h := w.Health(now)
 	switch check {
 	case "backup":
-		f = backupFinding(w, now)
+		return backupFinding(w, now).withConcerns(check, h)
 	case "patches":
-		f = patchesFinding(w, h, now)
+		seen := patchesFinding(w, h).withConcerns(check, h)
+		command := "patch status"
+		if w.IsHosts() {
+			command = "os status"
+		}
+		// A patch that was waiting still waits while its cluster is unreachable.
+		stands := seen.state == nagiosCritical || seen.state == nagiosWarning && h.Unreachable()
+		return seen.withDoubt(h.Patches, unknown(h, h.Patches, command, report.PatchesFresh, now), stands, now)
 	case "roles":
-		f = rolesFinding(w, h, now)
+		seen := rolesFinding(w, h).withConcerns(check, h)
+		return seen.withDoubt(h.Roles, unknown(h, h.Roles, "status", report.RolesFresh, now), seen.state == nagiosCritical, now)
 	case "alsbot":
 		return ownFinding(w)
-	default:
-		return finding{state: nagiosUnknown, text: "there is no check " + check}
 	}
+	return finding{state: nagiosUnknown, text: "there is no check " + check}
+}
+
+// withDoubt returns a finding about the last reading of a part as it is, unless that part is unknown now. A finding that still
+// stands then keeps its state and its data, and gets the doubt and its age. Any other finding gives way to the doubt.
+func (f finding) withDoubt(p report.Part, doubt finding, stands bool, now time.Time) finding {
+	switch {
+	case p.State != report.Unknown:
+		return f
+	case !stands:
+		return doubt
+	}
+	f.text = fmt.Sprintf("%s. But %s. The data is %s old", strings.TrimSuffix(f.text, "."), doubt.text, als.Age(now, p.At))
+	return f
+}
+
+// withConcerns adds the concerns that a check reports.
+func (f finding) withConcerns(check string, h report.Health) finding {
 	if f.state == nagiosUnknown {
 		return f
 	}
@@ -170,7 +193,7 @@ func backupFinding(w report.Cluster, now time.Time) finding {
 }
 
 // updatesFinding is the check of patches on plain hosts. A problem on one host counts even if another host is unknown.
-func updatesFinding(w report.Cluster, h report.Health, now time.Time) finding {
+func updatesFinding(w report.Cluster, h report.Health) finding {
 	u, f := w.Updates(), finding{}
 	for _, about := range h.Patches.Concerns {
 		if f.state = max(f.state, nagiosWarning); about.Critical {
@@ -179,22 +202,16 @@ func updatesFinding(w report.Cluster, h report.Health, now time.Time) finding {
 	}
 	f.text = "updates on " + w.Name + ": " + u.String()
 	f.perf = fmt.Sprintf("security=%d;;0;0 other=%d;;;0 reboots=%d;0;;0", u.Security, u.Other, len(u.Reboot))
-	if h.Patches.State == report.Unknown {
-		doubt := unknown(h, h.Patches, "os status", report.PatchesFresh, now)
-		if f.state != nagiosCritical {
-			return doubt
-		}
-		f.text += ". But " + doubt.text
-	}
 	return f
 }
 
-func patchesFinding(w report.Cluster, h report.Health, now time.Time) finding {
+// patchesFinding judges the last reading of the patches, however old it is.
+func patchesFinding(w report.Cluster, h report.Health) finding {
 	if w.IsHosts() {
-		return updatesFinding(w, h, now)
+		return updatesFinding(w, h)
 	}
-	if h.Patches.State == report.Unknown {
-		return unknown(h, h.Patches, "patch status", report.PatchesFresh, now)
+	if w.Patches == nil {
+		return finding{state: nagiosUnknown}
 	}
 	n := w.Patches.Data.Patches
 	if n == nil {
@@ -241,25 +258,18 @@ func severities(counts map[string]int) (words, perf string) {
 	return words, perf
 }
 
-// rolesFinding is critical while a role is known to be down, whatever else is unknown.
-func rolesFinding(w report.Cluster, h report.Health, now time.Time) finding {
-	var doubt finding
-	down := slices.ContainsFunc(h.Roles.Concerns, func(about report.Concern) bool { return about.Kind == report.Roles })
-	if h.Roles.State == report.Unknown {
-		if doubt = unknown(h, h.Roles, "status", report.RolesFresh, now); !down {
-			return doubt
-		}
+// rolesFinding judges the last reading of the roles, however old it is.
+func rolesFinding(w report.Cluster, h report.Health) finding {
+	if w.Roles == nil {
+		return finding{state: nagiosUnknown}
 	}
 	n := w.Roles.Data.Roles
 	if n == nil {
 		return noNumber(w.Roles, "down")
 	}
 	f := finding{text: w.Roles.Summary, perf: fmt.Sprintf("down=%d;;0;0", n.Down)}
-	if down {
+	if slices.ContainsFunc(h.Roles.Concerns, func(about report.Concern) bool { return about.Kind == report.Roles }) {
 		f.state = nagiosCritical
-	}
-	if doubt.text != "" {
-		f.text += " But " + doubt.text
 	}
 	return f
 }

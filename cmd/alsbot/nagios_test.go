@@ -76,6 +76,25 @@ func TestNagiosStates(t *testing.T) {
 		}, nagiosWarning, "run x (import cluster) failed"},
 		{"an old look", "roles", func(w *report.Cluster) { w.Roles.At = now.Add(-2 * time.Hour) }, nagiosUnknown, "more than 1 h old: check that"},
 		{"unreachable", "patches", func(w *report.Cluster) { w.Contact.Cause = "10.0.0.10 doesn't answer" }, nagiosUnknown, "@prod is unreachable: 10.0.0.10 doesn't answer\n"},
+		{"unreachable, with required patches", "patches", func(w *report.Cluster) {
+			n := w.Patches.Data.Patches
+			n.Waiting, n.Urgent, n.Severities["required"] = 2, 2, 2
+			w.Contact.Cause = "10.0.0.10 doesn't answer"
+		}, nagiosCritical, "2 (2 required). But @prod is unreachable: 10.0.0.10 doesn't answer. The data is 1 h old | waiting=2;0;;0 "},
+		{"unreachable, with optional patches", "patches", func(w *report.Cluster) {
+			w.Patches.Data.Patches.Waiting = 2
+			w.Contact.Cause = "10.0.0.10 doesn't answer"
+		}, nagiosWarning, "The data is 1 h old | waiting=2;0;;0 "},
+		{"unreachable, with a role down", "roles", func(w *report.Cluster) {
+			w.Roles.Data.Roles.Down = 1
+			w.Contact.Cause = "10.0.0.10 doesn't answer"
+		}, nagiosCritical, "The data is 1 min old | down=1;"},
+		{"unreachable hosts, with security updates", "patches", func(w *report.Cluster) {
+			seen := als.OSReading{At: now.Add(-time.Hour), Nodes: []als.OSNode{{Node: "web1", Security: 3}}}
+			w.OS = &report.Reading{At: seen.At, Data: als.Data{OS: &seen}}
+			w.Hosts = []string{"web1"}
+			w.Contact.Cause = "web1 doesn't answer"
+		}, nagiosCritical, "The data is 1 h old | security=3;"},
 		{"unreachable, and no backup", "backup", func(w *report.Cluster) { w.Contact.Cause, w.Backup = "10.0.0.10 doesn't answer", nil }, nagiosCritical, "no backup"},
 		{"changed since", "roles", func(w *report.Cluster) { w.Roles.Since = "y" }, nagiosUnknown, "run y may have changed the cluster since the last check\n"},
 		{"down, and changed since", "roles", func(w *report.Cluster) {
