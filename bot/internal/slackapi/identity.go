@@ -113,6 +113,7 @@ func (c *Client) AuthTest(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, CallLimit)
 	defer cancel()
 	self, err := c.api.AuthTestContext(ctx)
+	c.Outages.tried(botToken, err)
 	if err != nil {
 		return fmt.Errorf("asking Slack who the bot is: %w", Explain(err))
 	}

@@ -1,6 +1,7 @@
 package slackapi
 
 import (
+	"errors"
 	"log/slog"
 	"sync"
 	"time"
@@ -18,6 +19,30 @@ type OutageLog struct {
 	began    time.Time
 	logged   time.Time
 	attempts int
+	refused  map[token]bool // the tokens that Slack has refused, and hasn't accepted since
+}
+
+// token names one of the two tokens. Slack may accept either and refuse the other.
+type token int
+
+const (
+	botToken token = iota
+	appToken
+)
+
+// tried records how a call with a token has ended. A failure of the network says nothing about the token.
+func (o *OutageLog) tried(which token, err error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.refused == nil {
+		o.refused = map[token]bool{}
+	}
+	switch {
+	case err == nil:
+		delete(o.refused, which)
+	case IsPermanent(err), errors.Is(err, errSocketModeOff):
+		o.refused[which] = true
+	}
 }
 
 // Failed records an attempt that failed.
@@ -35,10 +60,13 @@ func (o *OutageLog) Failed(err error) {
 	}
 }
 
-// Recovered records that Slack answers.
+// Recovered records that Slack answers. The outage goes on while Slack refuses a token, even if calls with the other token work.
 func (o *OutageLog) Recovered() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+	if len(o.refused) > 0 {
+		return
+	}
 	if o.attempts > 0 {
 		o.log.Info("Slack answers again", "attempts", o.attempts, "after", time.Since(o.began).Round(time.Second))
 	}

@@ -57,6 +57,7 @@ func (c *copyingClient) Do(req *http.Request) (*http.Response, error) {
 // OpenSocket asks Slack for the address of a socket, and connects to it.
 func (c *Client) OpenSocket(ctx context.Context) (*websocket.Conn, error) {
 	address, err := c.requestSocket(ctx)
+	c.Outages.tried(appToken, err)
 	if err != nil {
 		return nil, err
 	}
