@@ -23,7 +23,7 @@ var (
 // or a day such as "yesterday". from is its first moment, and to is the first moment after it. Weeks begin on Monday. A quarter, a
 // month or a day without a year is the latest one that has begun.
 func Period(text string, now time.Time) (from, to time.Time, err error) {
-	words := strings.ToLower(strings.Join(strings.Fields(text), " "))
+	words := plain(text)
 	if m := relativeForm.FindStringSubmatch(words); m != nil {
 		from, to = relative(m[2], m[1] == "last", now)
 		return from, to, nil

@@ -47,3 +47,31 @@ func TestTheEndsOfAPeriod(t *testing.T) {
 		}
 	}
 }
+
+func TestEveryPrintedTimeIsReadBack(t *testing.T) {
+	now := friday(t, 17)
+	want := time.Date(2026, 12, 24, 9, 5, 0, 0, now.Location())
+	for _, text := range []string{
+		"Thu 2026-12-24 09:05 CET", "2026-12-24 08:05 UTC", "2026-12-24 08:05:00 UTC", "2026-12-24 09:05", "2026-12-24 09:05:00",
+		"2026-12-24T08:05:00Z", "2026-12-24T08:05:00.123456789Z", "2026-12-24T09:05:00+01:00", "2026-12-24T13:35:00+05:30",
+		"20261224T080500Z", "2026-12-24 05:05 -03", "2026-12-24 13:50 +0545", "2026-12-24 08:05 (UTC)",
+		"2026-12-24 03:05 (America/New_York)", "Thu 24 Dec 09:05 CET", "24 Dec 08:05 UTC", "Thu 09:05 CET", "yesterday 09:05 CET",
+		"Yesterday at 9:05 AM", "yesterday at 9:05\u202fAM", "yesterday at 09:05", "Dec 24, 2026 at 9:05 AM", "Dec 24th at 9:05",
+	} {
+		from, early := when.From(text, now)
+		to, late := when.Through(text, now)
+		if early != nil || late != nil || !from.Equal(want) || !to.Equal(want) {
+			t.Errorf("%q is read as %s and %s: %v, %v", text, from, to, early, late)
+		}
+	}
+}
+
+func TestAPeriodBeginsWhereItsNameDoes(t *testing.T) {
+	now := friday(t, 17)
+	for _, text := range []string{"last week", "last-week", "Last Week", "this week", "last month", "last year", "last Friday", "Q3"} {
+		want, _, noPeriod := when.Period(text, now)
+		if got, err := when.From(text, now); err != nil || noPeriod != nil || !got.Equal(want) {
+			t.Errorf("%q begins %s, but as a start it is %s: %v, %v", text, want, got, noPeriod, err)
+		}
+	}
+}

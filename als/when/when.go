@@ -75,8 +75,13 @@ func (p phrase) whyPast(last time.Time) error {
 	return &DoubtError{[]time.Time{last}}
 }
 
-// Since reads a time that has passed: "2h", "yesterday", "Mon", "last week".
+// Since reads a time that has passed: "2h", "yesterday", "Mon", or any time as alsbot prints it. "Last week" and "this month" stand
+// for the beginning of the period that Period reads in them.
 func Since(text string, now time.Time) (time.Time, error) {
+	if m := relativeForm.FindStringSubmatch(plain(text)); m != nil {
+		from, _ := relative(m[2], m[1] == "last", now)
+		return from, nil
+	}
 	rest, last := strings.CutPrefix(text, "last ")
 	if last && spanForm.FindString("1 "+rest) == "1 "+rest {
 		rest = "1 " + rest
@@ -84,6 +89,14 @@ func Since(text string, now time.Time) (time.Time, error) {
 	p, err := read(rest, now)
 	if err != nil || p.span > 0 {
 		return now.Add(-p.span).Truncate(time.Second), err
+	}
+	// A spreadsheet prints 09:05 as 9:05, so a date with hours and minutes is read on the 24-hour clock.
+	if p.dated && p.hasMinutes {
+		p.hours = p.hours[:1]
+	}
+	// On a Monday, "last Monday" is a week ago.
+	if last && p.weekday {
+		p.days = append(p.days, noon(p.from, 0).After)
 	}
 	past, _ := p.around(now)
 	if past.IsZero() {
@@ -104,6 +117,9 @@ type phrase struct {
 	explicit       bool // explicit is true if the text says which half of the day it means.
 	yearly         bool // yearly is true for a date without a year.
 	ambiguousDay   bool // ambiguousDay is true if the text can mean two days.
+	dated          bool // dated is true if the text has a day of a month.
+	weekday        bool // weekday is true if the text names a day of the week.
+	hasMinutes     bool // hasMinutes is true if the time of day has a colon.
 }
 
 var (
@@ -115,10 +131,28 @@ var (
 	units     = map[byte]time.Duration{'s': time.Second, 'm': time.Minute, 'h': time.Hour, 'd': 24 * time.Hour, 'w': 7 * 24 * time.Hour}
 	spelled   = strings.NewReplacer(",", " ", " am", "am", " pm", "pm", " AM", "am", " PM", "pm", "noon", "12:00")
 	joined    = regexp.MustCompile(`(\d)T(\d)|(\d[dhm])(\d)`)
+
+	// basicStamp matches a time in the name of a file: 20261226T140533Z.
+	basicStamp = regexp.MustCompile(`^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$`)
+	// stampEnd matches the end of a time of RFC 3339: the time of day, a fraction of a second, and the zone.
+	stampEnd = regexp.MustCompile(`(\d[T ]\d\d:\d\d(?::\d\d)?)(?:\.\d+)?(Z|[+-]\d\d:?\d\d)$`)
+	// offsetForm matches a zone that is written as its distance from UTC: +02:00, +0530, -03.
+	offsetForm = regexp.MustCompile(`^([+-])([01]\d)(?::?([0-5]\d))?$`)
 )
 
+// plain returns a text in lower case, with one blank between its words.
+func plain(text string) string { return strings.ToLower(strings.Join(strings.Fields(text), " ")) }
+
+// inWords puts one blank between the date, the time of day and the zone, also where a program has printed them as one word.
+func inWords(text string) string {
+	text = strings.Join(strings.Fields(text), " ")
+	text = basicStamp.ReplaceAllString(text, "$1-$2-$3 $4:$5:$6 Z")
+	text = stampEnd.ReplaceAllString(text, "$1 $2")
+	return joined.ReplaceAllString(spelled.Replace(text), "$1$3 $2$4")
+}
+
 func read(text string, now time.Time) (p phrase, err error) {
-	text = joined.ReplaceAllString(spelled.Replace(text), "$1$3 $2$4")
+	text = inWords(text)
 	rest := strings.TrimSpace(spanForm.ReplaceAllStringFunc(strings.ToLower(text), func(part string) string {
 		m := spanForm.FindStringSubmatch(part)
 		n, _ := strconv.Atoi(m[1])
@@ -133,6 +167,9 @@ func read(text string, now time.Time) (p phrase, err error) {
 		taken, err := p.takeDate(words)
 		if err != nil {
 			return p, err
+		}
+		if taken == 0 && len(words) > 1 && p.takeComingDay(strings.ToLower(words[0]), strings.ToLower(words[1])) {
+			taken = 2
 		}
 		if word := strings.ToLower(words[0]); taken == 0 && word != "at" && word != "on" && !p.takeDay(word) && !p.takeClock(word) {
 			return p, errNoTime
@@ -153,18 +190,37 @@ func (p *phrase) takeZone(words []string) []string {
 	if len(words) == 0 {
 		return nil
 	}
-	last, rest := words[len(words)-1], words[:len(words)-1]
+	last := strings.Trim(words[len(words)-1], "()")
+	rest := words[:len(words)-1]
+	if zone := offsetZone(last); zone != nil {
+		p.from = p.from.In(zone)
+		return rest
+	}
 	for month := range 12 {
 		if name, seconds := p.from.AddDate(0, month, 0).Zone(); strings.EqualFold(name, last) {
 			p.offset = time.FixedZone(name, seconds)
 			return rest
 		}
 	}
-	if zone, err := time.LoadLocation(strings.Replace(last, "utc", "UTC", 1)); err == nil && last != "Local" {
+	if zone, err := time.LoadLocation(strings.Replace(last, "utc", "UTC", 1)); err == nil && last != "Local" && last != "" {
 		p.from = p.from.In(zone)
 		return rest
 	}
 	return words
+}
+
+// offsetZone returns the zone of a word such as Z or +02:00, or nil for any other word.
+func offsetZone(word string) *time.Location {
+	if word == "Z" {
+		return time.UTC
+	}
+	m := offsetForm.FindStringSubmatch(word)
+	if m == nil {
+		return nil
+	}
+	hours, _ := strconv.Atoi(m[1] + m[2])
+	minutes, _ := strconv.Atoi(m[1] + m[3]) // An offset without minutes leaves only the sign, which counts as 0.
+	return time.FixedZone(word, hours*3600+minutes*60)
 }
 
 // dateForm matches the words that can be a date beside a time of day. It leaves out what can be an hour or a range of hours:
@@ -186,6 +242,7 @@ func (p *phrase) takeDate(words []string) (taken int, err error) {
 			}
 			p.from = date.In(p.from.Location())
 		}
+		p.dated = true
 		p.days = append(p.days, func(t time.Time) bool {
 			return slices.ContainsFunc(dates, func(d time.Time) bool {
 				return d.Month() == t.Month() && d.Day() == t.Day() && (calendar.Yearly(d) || d.Year() == t.Year())
@@ -199,18 +256,47 @@ func (p *phrase) takeDate(words []string) (taken int, err error) {
 // smallHours is until when people who haven't slept may call the day that has begun "tomorrow".
 const smallHours = 4
 
+// namesWeekday reports whether a word in lower case is the weekday of a day, in full or in short.
+func namesWeekday(word string, day time.Time) bool {
+	return len(word) >= 3 && strings.HasPrefix(strings.ToLower(day.Weekday().String()), word)
+}
+
+// takeComingDay reads "this Tuesday" or "next Tuesday". If the present week still has a Tuesday, some people call that day "next
+// Tuesday" and others the one after it, so both are readings. The week may begin on Sunday or on Monday.
+func (p *phrase) takeComingDay(which, word string) bool {
+	for ahead := 1; ahead <= 7; ahead++ {
+		first := noon(p.from, ahead)
+		switch {
+		case !namesWeekday(word, first):
+		case which == "this":
+			return p.takeDay(word)
+		case which == "next":
+			sinceSunday := int(p.from.Weekday())
+			sinceMonday := (sinceSunday + 6) % 7
+			days := []time.Time{first}
+			if min(sinceSunday, sinceMonday)+ahead < 7 {
+				days = append(days, noon(first, 7))
+				p.ambiguousDay = true
+			}
+			p.days = append(p.days, func(day time.Time) bool { return slices.ContainsFunc(days, day.Equal) })
+			return true
+		}
+	}
+	return false
+}
+
 func (p *phrase) takeDay(word string) bool {
 	ahead, now := map[string][]int{"yesterday": {-1}, "today": {0}, "tonight": {0, 1}, "tomorrow": {1}}[word], p.from
 	if word == "tomorrow" && now.Hour() < smallHours {
 		ahead, p.ambiguousDay = []int{0, 1}, true
 	}
 	is := func(day time.Time) bool {
-		return len(word) >= 3 && strings.HasPrefix(strings.ToLower(day.Weekday().String()), word) ||
-			slices.ContainsFunc(ahead, func(n int) bool { return noon(now, n).Equal(day) })
+		return namesWeekday(word, day) || slices.ContainsFunc(ahead, func(n int) bool { return noon(now, n).Equal(day) })
 	}
 	for n := range 7 {
 		if is(noon(now, n-1)) {
 			p.days = append(p.days, is)
+			p.weekday = p.weekday || ahead == nil
 			return true
 		}
 	}
@@ -230,6 +316,7 @@ func (p *phrase) takeClock(word string) bool {
 	hour, _ := strconv.Atoi(m[1])
 	p.minute, _ = strconv.Atoi(m[2])
 	p.second, _ = strconv.Atoi(m[3])
+	p.hasMinutes = m[2] != ""
 	p.explicit = m[4] != "" || hour > 12 || word[0] == '0'
 	switch half := hour >= 1 && hour <= 12; {
 	case m[4] != "":

@@ -45,7 +45,7 @@ func NewQuery(tx store.Tx, cfg *config.Config, req als.Request, clusters []strin
 	now := localNow(cfg, clusters)
 	q := Query{Zone: now.Location().String(), Clusters: clusters, Seen: last.Seq, All: req.Has(FlagAll)}
 	var err error
-	if q.Since, q.Until, err = period(req, now); err != nil {
+	if q.Since, q.Until, err = period(cfg, req, now); err != nil {
 		return q, err
 	}
 	if q.Until.IsZero() || q.Until.After(now) {
@@ -109,7 +109,7 @@ func localNow(cfg *config.Config, clusters []string) time.Time {
 }
 
 // period returns the times that a request names. A time that it leaves open is zero.
-func period(req als.Request, now time.Time) (since, until time.Time, err error) {
+func period(cfg *config.Config, req als.Request, now time.Time) (since, until time.Time, err error) {
 	words := strings.Join(req.Args, " ")
 	switch {
 	case words != "" && (req.Flag(FlagSince) != "" || req.Flag(FlagUntil) != ""):
@@ -121,10 +121,10 @@ func period(req als.Request, now time.Time) (since, until time.Time, err error) 
 				Next: als.Advise("Type it like `last quarter`, `2026-Q3`, `November` or `yesterday`. Write a cluster with its @.")}
 		}
 	default:
-		if since, err = flagTime(req, FlagSince, when.From, now); err != nil {
+		if since, err = flagTime(cfg, req, FlagSince, when.From, now); err != nil {
 			return since, until, err
 		}
-		until, err = flagTime(req, FlagUntil, when.Through, now)
+		until, err = flagTime(cfg, req, FlagUntil, when.Through, now)
 	}
 	switch {
 	case err != nil:
@@ -138,14 +138,44 @@ func period(req als.Request, now time.Time) (since, until time.Time, err error) 
 	return since, until, err
 }
 
-func flagTime(req als.Request, flag string, read func(string, time.Time) (time.Time, error), now time.Time) (time.Time, error) {
-	if req.Flag(flag) == "" {
+// timeReader reads a time in the zone of now.
+type timeReader func(text string, now time.Time) (time.Time, error)
+
+func flagTime(cfg *config.Config, req als.Request, flag string, read timeReader, now time.Time) (time.Time, error) {
+	text := req.Flag(flag)
+	if text == "" {
 		return time.Time{}, nil
 	}
-	at, err := read(req.Flag(flag), now)
-	if err != nil {
-		return at, &als.Refusal{Text: "--" + flag + " " + als.Code(req.Flag(flag)) + " " + err.Error(),
-			Next: als.Advise(`Type it like 2026-07-01, "1 Jul 14:00", "last quarter" or 30d.`)}
+	at, err := read(text, now)
+	if err == nil {
+		return at, nil
 	}
-	return at, nil
+	next := als.Advise(`Type it like 2026-07-01, "1 Jul 14:00", "last quarter" or 30d.`)
+	switch readings := inOtherZones(cfg, text, read, now); len(readings) {
+	case 0:
+	case 1:
+		return readings[0].In(now.Location()), nil
+	default:
+		err = &when.DoubtError{Readings: []time.Time{readings[0].UTC(), readings[1].UTC()}}
+		next = als.Advise("Type the time in UTC.")
+	}
+	return at, &als.Refusal{Text: "--" + flag + " " + als.Code(text) + " " + err.Error(), Next: next}
+}
+
+// inOtherZones returns the readings of a time that ends in the short name of some cluster's zone, such as CEST. Only the config can
+// say what such a name means, and two zones may share it.
+func inOtherZones(cfg *config.Config, text string, read timeReader, now time.Time) (readings []time.Time) {
+	tried := map[string]bool{}
+	for _, c := range cfg.Clusters {
+		if tried[c.Zone] {
+			continue
+		}
+		tried[c.Zone] = true
+		at, err := read(text, now.In(c.Now().Location()))
+		name, _ := at.Zone()
+		if err == nil && strings.HasSuffix(strings.ToUpper(text), " "+name) && !slices.ContainsFunc(readings, at.Equal) {
+			readings = append(readings, at)
+		}
+	}
+	return readings
 }

@@ -75,7 +75,7 @@ func (h Header) title() string {
 
 // Period says the period. Whole days are named as days, and the last one is included.
 func (h Header) Period() string {
-	end := "until " + h.moment(h.Until)
+	end := "until " + h.exactly(h.Until)
 	if h.beginsDay(h.Until) {
 		end = "through " + h.day(h.Until.Add(-time.Second))
 	}
@@ -84,7 +84,7 @@ func (h Header) Period() string {
 	case h.beginsDay(h.Since):
 		end = "from " + h.day(h.Since) + " " + end
 	default:
-		end = "from " + h.moment(h.Since) + " " + end
+		end = "from " + h.exactly(h.Since) + " " + end
 	}
 	return end + " (" + h.Zone + ")"
 }
@@ -96,6 +96,11 @@ func (h Header) beginsDay(t time.Time) bool {
 
 func (h Header) day(t time.Time) string    { return t.In(h.Location()).Format(time.DateOnly) }
 func (h Header) moment(t time.Time) string { return t.In(h.Location()).Format("2006-01-02 15:04") }
+
+// exactly is moment with the seconds, if the time has any.
+func (h Header) exactly(t time.Time) string {
+	return strings.TrimSuffix(t.In(h.Location()).Format(time.DateTime), ":00")
+}
 
 // tally counts the changes by their results, the successes last.
 func (h Header) tally() string {

@@ -183,7 +183,7 @@ func TestABadPeriodIsRefusedAtOnce(t *testing.T) {
 			"changes prod":                                  "isn't a period.*with its @",
 			"changes 2030":                                  "hasn't come yet",
 			"changes --since soon":                          "soon.? isn't a time",
-			"changes --since 1 Jul":                         "several words in quotes",
+			"changes --since 1 Julx":                        "several words in quotes",
 			"changes --until 1/2/2026":                      "can mean 2 Jan 2026 or 1 Feb 2026",
 			"changes --since 2026-10-01 --until 2026-09-30": "later time than --since",
 			"changes @nowhere":                              "no cluster",

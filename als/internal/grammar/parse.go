@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -186,9 +185,6 @@ func cutWords(words []word, first []string) (rest []word, ok bool) {
 	return rest, true
 }
 
-// timeContinuation matches a further word of a time that has no quotation marks.
-var timeContinuation = regexp.MustCompile(`^(\d[\d:]*[a-z]{0,3}|(?i:at|ago|am|pm|noon|(min|minute|hour|day|week|month|quarter|year)s?)|UTC|[A-Z]{2,3}T)$`)
-
 // rest reads the arguments and flags of an operation.
 func (p *parser) rest(op kernel.Operation, words []word) error {
 	for len(words) > 0 {
@@ -196,6 +192,9 @@ func (p *parser) rest(op kernel.Operation, words []word) error {
 		words = words[1:]
 		if err := kernel.CheckMention(w.text); err != nil {
 			return err
+		}
+		if !w.quotes && len(words) > 0 && isBareTimeFlag(op, w.text) {
+			w.text = "--" + strings.ToLower(w.text)
 		}
 		if w.quoted || !strings.HasPrefix(w.text, "-") {
 			p.req.Args = append(p.req.Args, w.text)
@@ -212,7 +211,7 @@ func (p *parser) rest(op kernel.Operation, words []word) error {
 			p.loose, p.looseAt = looseWords(left), len(p.req.Args)
 			p.req.Args, left = append(p.req.Args, p.loose...), left[len(p.loose):]
 		}
-		for flag.Kind == kernel.KindTime && !w.quotes && len(left) > 0 && timeContinuation.MatchString(left[0].text) {
+		for flag.Kind == kernel.KindTime && !w.quotes && len(left) > 0 && continuesTime(flag, value, left[0].text) {
 			value, left = value+" "+left[0].text, left[1:]
 		}
 		if err := p.setFlag(op, flag, value); err != nil {
