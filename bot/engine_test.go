@@ -134,6 +134,8 @@ func (e *engine) UnderWay(ctx context.Context) (open []runs.Run, err error) {
 	return open, err
 }
 
+func (e *engine) Frozen(context.Context, runs.Run) string { return "" }
+
 func (e *engine) Promotion(context.Context, runs.Run) jobs.Promotion { return jobs.Promotion{} }
 
 func (e *engine) Waiting(context.Context, string) (string, error) { return "next in line", nil }

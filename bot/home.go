@@ -150,7 +150,7 @@ func (b *Bot) renderRequest(ctx context.Context, d inbox.Delivery, run string) (
 	case !a.Filed:
 		a.Unshown = cmp.Or(a.Unshown, b.render.WhyPlanIsIncomplete(r))
 	}
-	return b.render.WithPromotion(b.engine.Promotion(ctx, r)).Approval(r, *a), nil
+	return b.render.WithPromotion(b.engine.Promotion(ctx, r)).WithFreeze(b.engine.Frozen(ctx, r)).Approval(r, *a), nil
 }
 
 // review shows an approval request, or its outcome, in a modal.

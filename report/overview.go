@@ -22,6 +22,8 @@ type Row struct {
 	Unreachable time.Time
 	// Intended is true if the cluster has problems, and people have chosen all of them: a freeze, or maintenance mode.
 	Intended bool
+	// Frozen and InMaintenance are true in those states, whatever else is wrong with the cluster.
+	Frozen, InMaintenance bool
 }
 
 // maxHeadline is how many characters of a cluster's worst problem a list shows.
@@ -47,6 +49,8 @@ func (h Health) Headline() string {
 func (c Cluster) Row(h Health) Row {
 	row := Row{Name: c.Name, State: h.State(), Rank: h.Rank(), Text: h.Headline()}
 	row.Intended = row.State == Bad && !slices.ContainsFunc(h.Problems, func(about Concern) bool { return !about.Intended() })
+	row.Frozen = len(h.Freeze.Concerns) > 0
+	row.InMaintenance = len(h.Maintenance.Concerns) > 0
 	switch patches := c.Patches.patches(); {
 	case h.Unreachable():
 		row.Unreachable, row.Text = c.Contact.Since, kato.Printable(c.Contact.Cause, maxHeadline)
@@ -69,28 +73,34 @@ func (r Row) Urgent() bool { return r.Rank <= rankRoles }
 // NeedsAttention reports whether the cluster has a problem that nobody has chosen.
 func (r Row) NeedsAttention() bool { return r.State == Bad && !r.Intended }
 
-// classWords has the words for each class of rows, the worst first.
-var classWords = [...]string{"unreachable", "with a problem", "frozen or in maintenance", "unknown", "healthy"}
-
-// class returns the index of a row's words in classWords.
+// class orders the rows of one rank, the worst first.
 func (r Row) class() int {
 	return slices.Index([]bool{r.Rank == rankUnreachable, r.NeedsAttention(), r.Intended, r.State == Unknown, true}, true)
 }
 
-// Tally counts clusters by their health, in one sentence.
+// Tally counts clusters by their health, in one sentence. A cluster that is frozen or in maintenance mode counts as such even if
+// it has a problem too.
 func Tally(rows []Row) string {
-	var counts [len(classWords)]int
-	for _, r := range rows {
-		counts[r.class()]++
-	}
-	if counts[len(counts)-1] == len(rows) {
+	if !slices.ContainsFunc(rows, func(r Row) bool { return r.State != Good }) {
 		return fmt.Sprintf("All %d clusters are healthy.", len(rows))
 	}
 	var parts []string
-	for class, n := range counts {
+	count := func(words string, is func(Row) bool) {
+		n := 0
+		for _, r := range rows {
+			if is(r) {
+				n++
+			}
+		}
 		if n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", n, classWords[class]))
+			parts = append(parts, fmt.Sprintf("%d %s", n, words))
 		}
 	}
+	count("unreachable", func(r Row) bool { return r.Rank == rankUnreachable })
+	count("with a problem", func(r Row) bool { return r.Rank != rankUnreachable && r.NeedsAttention() })
+	count("frozen", func(r Row) bool { return r.Frozen })
+	count("in maintenance mode", func(r Row) bool { return r.InMaintenance })
+	count("unknown", func(r Row) bool { return r.State == Unknown })
+	count("healthy", func(r Row) bool { return r.State == Good })
 	return als.Count(len(rows), "cluster") + ": " + strings.Join(parts, ", ") + "."
 }

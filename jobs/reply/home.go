@@ -27,6 +27,7 @@ type Home struct {
 	Mine      []runs.Run        // the person's last runs
 	Roles     map[string][]Role // the person's roles, by cluster
 	Chosen    string            // the cluster whose details the person has asked for, or ""
+	Forbidden map[string]bool   // the commands of buttons that a freeze would refuse now
 }
 
 // FewClusters is how many clusters a screen shows with all their details. With more, it has one row for each.
@@ -36,7 +37,8 @@ const FewClusters = 3
 type Request struct {
 	Run      runs.Run
 	Approval runs.Approval
-	May      bool // the person may approve or reject the run
+	May      bool   // the person may approve or reject the run
+	Frozen   string // a clause about the freeze in which the run would start, or ""
 }
 
 // NextRun is a schedule and when it runs next.

@@ -75,5 +75,6 @@ func (s *Sender) approvers(r runs.Run) []string {
 
 // approvalMessage renders a request that mentions its approvers. Slack notifies them only when it is first posted.
 func (s *Sender) approvalMessage(ctx context.Context, r runs.Run, a runs.Approval) view.Message {
-	return s.render.WithPromotion(s.engine.Promotion(ctx, r)).ApprovalWithMentions(r, a, s.approvers(r))
+	render := s.render.WithPromotion(s.engine.Promotion(ctx, r)).WithFreeze(s.engine.Frozen(ctx, r))
+	return render.ApprovalWithMentions(r, a, s.approvers(r))
 }

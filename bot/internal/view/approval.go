@@ -23,6 +23,7 @@ const (
 	planRoom    = 6000
 	votesRoom   = 500
 	closingRoom = 500
+	freezeRoom  = 250
 	maxVotes    = 10 // how many voters are named
 	maxComment  = 100
 )
@@ -41,6 +42,9 @@ func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 		before, after = icon+" ", "?"
 	}
 	card.header(before + requestHeadline(r, maxHeader-utf8.RuneCountInString(before+after)) + after)
+	if open && rd.freeze != "" {
+		card.within(freezeRoom, func() { card.line(card.text(wontStartWhile(rd.freeze))) })
+	}
 	// A void or expired request shows no plan, because nobody has decided about that plan.
 	if r.Plan != nil && a.State != runs.ApprovalVoid && a.State != runs.ApprovalExpired {
 		addApprovedPlan(card, r, a)
@@ -72,6 +76,14 @@ func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 	card.context("run "+a.Run, "plan "+action.DigestPrefix(a.Digest))
 	return card.finish(fmt.Sprintf("%s %s: %s, run %s. %s", icon, words, phrase.Shorten(r.Brief(), maxLine), a.Run, impactText(r)))
 }
+
+// WithFreeze returns a renderer for a request that would start in a freeze. why is a clause about that freeze, or "" for none.
+func (rd Renderer) WithFreeze(why string) Renderer {
+	rd.freeze = why
+	return rd
+}
+
+func wontStartWhile(why string) string { return "⛔ Won't start while " + why + "." }
 
 // IsOpenRequest reports whether a request can still be decided.
 func IsOpenRequest(r runs.Run, a runs.Approval) bool {

@@ -38,7 +38,7 @@ func (rd Renderer) Home(h reply.Home, now time.Time) slack.HomeTabViewRequest {
 		for _, r := range h.Mine {
 			icon, words := runLabel(r)
 			card.line(card.text(icon+" "+words+": "), card.code(phrase.Shorten(r.Text, maxListEntry)), card.text(" "), date(r.Ended))
-			if !isUnreachable(h, r.Request.Cluster) {
+			if !isUnreachable(h, r.Request.Cluster) && !h.Forbidden[r.Text] {
 				card.add(slack.NewActionBlock("mine-"+r.ID, button(action.Retry, r.ID+" ", buttonRunAgain, false)))
 			}
 		}
@@ -85,7 +85,11 @@ func addWaiting(card *card, waiting []reply.Request) {
 	for _, q := range waiting[:min(len(waiting), maxHomeRequests)] {
 		line := []span{card.text("🔐 "), card.code(phrase.Shorten(q.Run.Text, maxListEntry)), card.text(", requested by ")}
 		line = append(line, principal(card, q.Run.By)...)
-		card.line(append(line, card.text(", open until "), date(q.Approval.Expires))...)
+		line = append(line, card.text(", open until "), date(q.Approval.Expires))
+		if q.Frozen != "" {
+			line = append(line, card.text("\n"+wontStartWhile(q.Frozen)))
+		}
+		card.line(line...)
 		label := buttonShowPlan
 		if q.May {
 			label = buttonReview

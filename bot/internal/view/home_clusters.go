@@ -24,9 +24,10 @@ const (
 // clusterHealth is a cluster on the Home tab.
 type clusterHealth struct {
 	report.Cluster
-	health   report.Health
-	row      report.Row
-	operator bool // The person may request changes there.
+	health    report.Health
+	row       report.Row
+	operator  bool // The person may request changes there.
+	mayBackUp bool // The person may request a backup, and no freeze forbids it.
 }
 
 // addClusters adds the health of the clusters, the worst first. A few clusters are shown in detail. More get a row each, and a
@@ -35,7 +36,9 @@ func addClusters(card *card, h reply.Home, now time.Time) {
 	var all []clusterHealth
 	for _, w := range h.Clusters {
 		health := w.Health(now)
-		all = append(all, clusterHealth{w, health, w.Row(health), slices.Contains(h.Roles[w.Name], reply.Operator)})
+		operator := slices.Contains(h.Roles[w.Name], reply.Operator)
+		mayBackUp := operator && !h.Forbidden[string(w.BackUp())]
+		all = append(all, clusterHealth{Cluster: w, health: health, row: w.Row(health), operator: operator, mayBackUp: mayBackUp})
 	}
 	slices.SortStableFunc(all, func(a, b clusterHealth) int { return a.row.Compare(b.row) })
 	card.header(headClusters)
@@ -100,7 +103,7 @@ func (c clusterHealth) addDetails(card *card) {
 // firstAid returns the one button that helps with a cluster's worst problem.
 func (c clusterHealth) firstAid() slack.BlockElement {
 	do := string(c.health.Problems[0].Do)
-	if do == "" || do == action.HomeCommand(action.Status, c.Name) || do == string(c.BackUp()) && !c.operator {
+	if do == "" || do == action.HomeCommand(action.Status, c.Name) || do == string(c.BackUp()) && !c.mayBackUp {
 		return button(action.Status, action.NoRun+" "+c.Name, action.Label(action.HomeCommand(action.Status, c.Name)), false)
 	}
 	return button(action.FormPrefix+"-do", action.NoRun+" "+do, action.Label(do), false)
@@ -116,10 +119,12 @@ func (c clusterHealth) buttons() []slack.BlockElement {
 		return []slack.BlockElement{button(action.Status, action.NoRun+" "+c.Name, buttonCheckAgain, false)}
 	}
 	buttons := append(c.formButtons(), button(action.Status, action.NoRun+" "+c.Name, buttonStatus, false))
-	if do := string(c.BackUp()); c.operator && c.IsHosts() && do != "" {
+	if do := string(c.BackUp()); c.mayBackUp && c.IsHosts() && do != "" {
 		buttons = append(buttons, button(action.FormPrefix+"-backup", action.NoRun+" "+do, buttonBackUp, false))
 	} else if c.operator && !c.IsHosts() {
-		buttons = append(buttons, button(action.Backup, action.NoRun+" "+c.Name, buttonBackUp, false))
+		if c.mayBackUp {
+			buttons = append(buttons, button(action.Backup, action.NoRun+" "+c.Name, buttonBackUp, false))
+		}
 		if b := cmp.Or(c.Backup, c.Former); b != nil {
 			restore := action.RestoreCommand(b.Run, c.Name)
 			buttons = append(buttons, button(action.FormPrefix+"-restore", action.NoRun+" "+restore, buttonRestore, false))

@@ -79,7 +79,7 @@ func addComingSchedule(card *card, h reply.Home, e report.Event, reasons report.
 	if s.Cluster == "" || slices.Contains(h.Roles[s.Cluster], reply.Operator) {
 		runNow := button(action.RunNow, action.NoRun+" "+s.Name+" "+action.CommandDigest(s.Command), buttonRunSchedule, false)
 		buttons := []slack.BlockElement{runNow, stop}
-		if isUnreachable(h, s.Cluster) {
+		if isUnreachable(h, s.Cluster) || h.Forbidden[s.Command] {
 			buttons = buttons[1:]
 		}
 		card.add(slack.NewActionBlock("schedule-"+s.Name, buttons...))

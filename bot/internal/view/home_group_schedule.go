@@ -39,7 +39,10 @@ func addGroupSchedule(card *card, h reply.Home, first report.Event, reasons repo
 		return
 	}
 	value := action.NoRun + " " + first.Schedule
-	buttons := []slack.BlockElement{button(action.RunNow, value+" "+action.CommandDigest(command), buttonRunSchedule, false)}
+	var buttons []slack.BlockElement
+	if slices.ContainsFunc(h.Schedules, func(s reply.NextRun) bool { return s.Name == first.Schedule && !h.Forbidden[s.Command] }) {
+		buttons = append(buttons, button(action.RunNow, value+" "+action.CommandDigest(command), buttonRunSchedule, false))
+	}
 	if slices.ContainsFunc(members, func(e report.Event) bool { return !e.Paused }) {
 		buttons = append(buttons, button(action.Pause, value, buttonPause, false))
 	}

@@ -18,6 +18,7 @@ type Renderer struct {
 	Slash   string // the slash command, which is put before commands that people are told to type
 
 	promotion reply.Promotion // See WithPromotion.
+	freeze    string          // See WithFreeze.
 }
 
 // withSlash puts the slash command before the commands that a text tells people to type.

@@ -72,7 +72,7 @@ func (c call) freeze(ctx context.Context) (reply.Answer, error) {
 			all = append(all, news)
 		}
 		lines, untold := c.announce(tx, "frozen", all, sum)
-		stopped, err := c.showQueued(tx, operated)
+		stopped, err := c.showWaiting(tx, operated)
 		said = slices.Concat(intro, lines, stopped)
 		return errors.Join(untold, err)
 	})
@@ -158,18 +158,23 @@ func (c call) freezesOn(tx store.Tx, in config.Cluster) (all []report.Freeze, er
 	return all, err
 }
 
-// showQueued updates the messages of the queued runs on some clusters, and says which runs a freeze stops.
-func (h *Handler) showQueued(tx store.Tx, on access.Clusters) (stopped []string, err error) {
-	var queued []runs.Run
-	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(r runs.Run) error {
-		if on.Has(r.Request.Cluster) {
-			queued = append(queued, r)
+// showWaiting updates the messages of the requests and queued runs on some clusters, under any of their names. It says which of
+// them a freeze stops.
+func (h *Handler) showWaiting(tx store.Tx, on access.Clusters) (stopped []string, err error) {
+	var waiting []runs.Run
+	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued || s == runs.Awaiting }, func(r runs.Run) error {
+		in, known := h.Config.Cluster(r.Request.Cluster)
+		if known && slices.ContainsFunc(identity.NamesOfCore(h.Config, in), func(same config.Cluster) bool { return on.Has(same.Name) }) {
+			waiting = append(waiting, r)
 		}
 		return nil
 	})
-	for _, r := range queued {
+	for _, r := range waiting {
+		if r.State == runs.Awaiting {
+			err = errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellApproval, Run: r.ID}))
+		}
 		ans, unread := h.Queues.Forecast(tx, r)
-		if ans.Rule == gate.NotFrozen {
+		if ans.Rule == gate.NotFrozen && on.Has(r.Request.Cluster) { // The person may not see the cluster's other names.
 			stopped = append(stopped, fmt.Sprintf("Run %s (`%s`) won't start.", r.ID, r.Brief()))
 		}
 		err = errors.Join(err, unread, runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))

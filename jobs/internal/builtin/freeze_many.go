@@ -165,6 +165,13 @@ func (c call) sumOfUnfreeze(all []freezeNews) string {
 	return strings.Join(lines, "\n")
 }
 
+// maxNamedFrozen is how many of the clusters that stay frozen an answer names.
+const maxNamedFrozen = 20
+
 func stillFrozenLine(clusters []string) string {
-	return "⛔ Still frozen: " + report.NameClusters(clusters) + ". To see until when, type `clusters`."
+	names := "@" + strings.Join(clusters[:min(len(clusters), maxNamedFrozen)], ", @")
+	if more := len(clusters) - maxNamedFrozen; more > 0 {
+		names += fmt.Sprintf(" and %d more", more)
+	}
+	return "⛔ Still frozen: " + names + ". To see until when, type `clusters`."
 }

@@ -22,7 +22,7 @@ var unfreezeCommand = definition{reply: call.unfreeze, effect: als.Change, op: a
 	Summary:     "end a freeze now",
 	Listing:     als.Listing{Topic: als.TopicSchedules, Rank: 60, Text: "end a freeze"},
 	Overridable: true,
-	Detail: "If you give no cluster in a cluster's channel, this unfreezes that cluster. " +
+	Detail: "If you give no cluster in a cluster's channel, this unfreezes that cluster, and offers a button for those that stay frozen. " +
 		"In other channels it unfreezes all clusters that you operate. To unfreeze a group, you must operate all its clusters.\n" +
 		"If there are several freezes, Slack shows a button for each. The command line ends them all, and lists them.\n" +
 		"A yearly freeze from the config applies again next year.",
@@ -62,16 +62,22 @@ func (c call) unfreeze(ctx context.Context) (ans reply.Answer, err error) {
 			}
 		}
 		elsewhere, unknown := c.stillFrozen(tx, beside)
-		stopped, unread := c.showQueued(tx, meant)
-		ans = reply.Answer{Text: strings.Join(slices.Concat(said, elsewhere, stopped), "\n")}
-		return errors.Join(err, unknown, unread)
+		left, unlisted := c.namedFreezes(tx, beside)
+		stopped, unread := c.showWaiting(tx, meant)
+		ans = reply.Answer{Text: strings.Join(slices.Concat(said, elsewhere, stopped), "\n"), Buttons: c.endButtons(left)}
+		return errors.Join(err, unknown, unlisted, unread)
 	})
 	return ans, err
 }
 
-// toUnfreeze returns the clusters that the call means. If its channel has chosen them, beside has the others that the person operates.
+// toUnfreeze returns the clusters that the call means. If its channel or a button has chosen them, beside has the others that the
+// person operates.
 func (c call) toUnfreeze(ctx context.Context) (meant, beside access.Clusters, err error) {
 	operated, err := c.operated(ctx)
+	if err == nil && c.named() != "" && c.req.Has("id") {
+		all, err := c.Rights.ClustersWithRole(ctx, c.By, reply.Operator)
+		return operated, slices.DeleteFunc(all, func(in config.Cluster) bool { return operated.Has(in.Name) }), err
+	}
 	here := c.Rights.ClustersOfChannel(c.Origin.Channel)
 	if err != nil || c.named() != "" || len(here) == 0 {
 		return operated, nil, err
@@ -93,8 +99,11 @@ func (c call) toUnfreeze(ctx context.Context) (meant, beside access.Clusters, er
 // namedOn returns the present freezes of a cluster, or only the one that --id names.
 func (c call) namedOn(tx store.Tx, in config.Cluster) ([]report.Freeze, error) {
 	present, err := report.FreezesAt(tx, c.Config, in, time.Now())
-	return slices.DeleteFunc(present, func(f report.Freeze) bool { return c.req.Has("id") && f.ID != c.req.Flag("id") }), err
+	return slices.DeleteFunc(present, c.namesAnother), err
 }
+
+// namesAnother reports whether --id names another freeze than f.
+func (c call) namesAnother(f report.Freeze) bool { return c.req.Has("id") && f.ID != c.req.Flag("id") }
 
 // namedFreezes returns the freezes that the call would end on some clusters. A freeze that holds on several of them counts once.
 func (c call) namedFreezes(tx store.Tx, on access.Clusters) (found []spreadFreeze, err error) {
@@ -150,12 +159,14 @@ func stillUntil(cluster string, f report.Freeze) string {
 	return fmt.Sprintf("⛔ @%s is still %s.", cluster, f)
 }
 
-// stillFrozen says on which of some clusters a freeze holds.
+// stillFrozen says on which of some clusters a freeze holds. With --id, only that freeze counts.
 func (c call) stillFrozen(tx store.Tx, on access.Clusters) (lines []string, err error) {
 	var frozen []string
 	for _, in := range on {
 		holding, unread := c.freezesOn(tx, in)
-		if err = errors.Join(err, unread); len(holding) > 0 {
+		err = errors.Join(err, unread)
+		holding = slices.DeleteFunc(holding, c.namesAnother)
+		if len(holding) > 0 {
 			lines, frozen = append(lines, stillUntil(in.Name, holding[0])), append(frozen, in.Name)
 		}
 	}
@@ -167,6 +178,30 @@ func (c call) stillFrozen(tx store.Tx, on access.Clusters) (lines []string, err 
 
 // freezesListed is how many freezes an answer offers to end. Slack takes 25 buttons in a row.
 const freezesListed = 20
+
+// endButtons returns buttons that end some freezes on all their clusters. A button names its freeze by the ID, so an old button never
+// ends another one.
+func (c call) endButtons(freezes []spreadFreeze) (buttons []reply.Filled) {
+	_, hasGroupAll := c.Config.Group(config.GroupAll) // A cluster may have that name.
+	for _, f := range freezes {
+		add := func(clusters []string, where string) {
+			label := "Unfreeze " + report.NameClusters(clusters)
+			if len(freezes) > 1 {
+				label += ": " + f.Reason
+			}
+			req := als.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {f.ID}}, Cluster: where}
+			buttons = append(buttons, reply.Filled{Label: label, Command: als.Command(req)})
+		}
+		if len(f.on) > 1 && hasGroupAll {
+			add(namesOf(f.on), config.GroupAll)
+			continue
+		}
+		for _, name := range namesOf(f.on) {
+			add([]string{name}, name)
+		}
+	}
+	return buttons[:min(len(buttons), freezesListed)]
+}
 
 // chooseFreeze lists freezes, with a button for each. A button names its freeze by the ID, so an old button never ends another one.
 func (c call) chooseFreeze(found []spreadFreeze) reply.Answer {

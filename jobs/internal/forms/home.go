@@ -61,7 +61,7 @@ func (b *Builder) Home(ctx context.Context, by runs.Principal) (h reply.Home, er
 		}
 		h.Coming, err = b.Queues.Coming(tx, b.Rights.Showing(seen))
 		h.Schedules = schedulesIn(b.Config, h.Coming)
-		return errors.Join(err, b.homeRuns(tx, by, seen, &h))
+		return errors.Join(err, b.homeRuns(tx, by, seen, &h), b.markForbidden(tx, by, &h))
 	})
 	slices.SortStableFunc(h.Waiting, func(x, y reply.Request) int {
 		return cmp.Or(trueFirst(x.May, y.May), x.Approval.Expires.Compare(y.Approval.Expires))
@@ -90,7 +90,9 @@ func (b *Builder) homeRuns(tx store.Tx, by runs.Principal, seen access.Clusters,
 		case r.State == runs.Awaiting && ok && a.State == runs.ApprovalWaiting:
 			may := slices.Contains(h.Roles[r.Request.Cluster], reply.Approver) &&
 				b.Rights.OwnVote(by, r) == ""
-			h.Waiting = append(h.Waiting, reply.Request{Run: r, Approval: a, May: may})
+			frozen, unread := b.Frozen(tx, r)
+			err = errors.Join(err, unread)
+			h.Waiting = append(h.Waiting, reply.Request{Run: r, Approval: a, May: may, Frozen: frozen})
 		case r.Effect != als.Read && !r.Request.Dry:
 			h.Running = append(h.Running, r)
 		}
