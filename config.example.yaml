@@ -326,7 +326,7 @@ notices:
     # Also mention the requester when the run ends more than this long after the request. 0s turns
     # this off.
     after: 1m
-    # Clusters whose outages alsbot announces in this channel, for the owners of their apps. An
+    # Clusters or groups whose outages alsbot announces in this channel, for their apps' owners. An
     # entry with only `channel` and `owners_of` doesn't change who is mentioned.
     owners_of: []
 
@@ -340,7 +340,7 @@ freezes:
     to: 2026-01-01
     # Why changes are frozen. Required.
     reason: holidays
-    # The frozen clusters. Default: all.
+    # The frozen clusters or groups. Default: all.
     clusters: [prod]
     # true lets backups run during the freeze. Default: false.
     allow_backups: false
@@ -368,7 +368,7 @@ notify:
     #   unreachable, roles_down     an automatic check (`watch`) raised this alert
     # Default: [failed, lost, unconfirmed, missed, overdue, slack_away].
     on: []
-    # The clusters whose events this target receives. Default: all.
+    # The clusters or groups whose events this target receives. Default: all.
     clusters: []            # e.g. [prod]
 
 # alsbot's own log. It goes to stderr, with one line for each entry.
@@ -419,7 +419,7 @@ procedures:
     effect: change                 # read, change, restart or destroy; required
     parallel: false                # true runs each step on all its nodes at once; needs the effect read
     roll: false                    # true finishes all steps on one node before the next node begins
-    clusters: []                   # the clusters that offer it; default: all on which it can run
+    clusters: []                   # the clusters or groups that offer it; default: all on which it can run
     who: []                        # user or group IDs of the operators who may request it; default: all
     # The arguments that people type after the name. `kind` is name, role, ip, path, archive,
     # version, seconds, one_of or backup. The kind one_of needs `values`. The kind backup needs
@@ -476,7 +476,7 @@ procedures:
 # See docs/procedures.md.
 hooks:
   - around: export cluster         # the command, without arguments
-    clusters: []                   # where the hook applies; default: all clusters that have the command
+    clusters: []                   # clusters or groups; default: all clusters that have the command
     # Steps that run before the command. Write them like the steps of a procedure.
     before:
       - name: dump the customers

@@ -156,7 +156,13 @@ func (ad *admin) local() http.Handler {
 			reply(w, nil, err)
 			return
 		}
-		if err := e.WriteOutput(r.Context(), r.PathValue("id"), w, !r.URL.Query().Has("marked")); err != nil {
+		var err error
+		if query := r.URL.Query(); query.Has("plain") {
+			err = e.WritePlainOutput(r.Context(), r.PathValue("id"), w)
+		} else {
+			err = e.WriteOutput(r.Context(), r.PathValue("id"), w, !query.Has("marked"))
+		}
+		if err != nil {
 			ad.app.log.Error("sending output to the command line", "run", r.PathValue("id"), "error", err)
 			panic(http.ErrAbortHandler) // a partial output must not look complete
 		}

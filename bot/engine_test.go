@@ -134,11 +134,14 @@ func (e *engine) UnderWay(ctx context.Context) (open []runs.Run, err error) {
 	return open, err
 }
 
-func (e *engine) Frozen(context.Context, runs.Run) string { return "" }
-
 func (e *engine) Promotion(context.Context, runs.Run) jobs.Promotion { return jobs.Promotion{} }
 
-func (e *engine) Waiting(context.Context, string) (string, error) { return "next in line", nil }
+func (e *engine) Waiting(ctx context.Context, id string) (string, error) {
+	if r, _, err := e.Load(ctx, id); err != nil || r.State != runs.Queued {
+		return "", err
+	}
+	return "next in line", nil
+}
 
 func (e *engine) Progress() <-chan string { return e.progress }
 

@@ -150,7 +150,8 @@ func (b *Bot) renderRequest(ctx context.Context, d inbox.Delivery, run string) (
 	case !a.Filed:
 		a.Unshown = cmp.Or(a.Unshown, b.render.WhyPlanIsIncomplete(r))
 	}
-	return b.render.WithPromotion(b.engine.Promotion(ctx, r)).WithFreeze(b.engine.Frozen(ctx, r)).Approval(r, *a), nil
+	frozen, err := b.engine.Waiting(ctx, r.ID)
+	return b.render.WithPromotion(b.engine.Promotion(ctx, r)).WithFreeze(frozen).Approval(r, *a), err
 }
 
 // review shows an approval request, or its outcome, in a modal.

@@ -7,6 +7,7 @@ import (
 	"alsbot/als"
 	"alsbot/executor"
 	"alsbot/jobs/internal/builtin"
+	"alsbot/jobs/internal/output"
 	"alsbot/jobs/internal/reach"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -68,7 +69,8 @@ func (e *Engine) CheckRoles(ctx context.Context, cluster string) (als.Verdict, e
 	return e.planner.CheckRoles(ctx, cluster)
 }
 
-// Waiting says what a queued run waits for. It returns "" if the run is not queued.
+// Waiting says what a queued run waits for. Of a request for approval, it says in which freeze it would start.
+// Otherwise it returns "".
 func (e *Engine) Waiting(ctx context.Context, id string) (string, error) {
 	return e.queues.Waiting(ctx, id)
 }
@@ -85,7 +87,15 @@ func (e *Engine) Output(ctx context.Context, id string, max int) (tail []byte, s
 
 // WriteOutput copies the whole output of a run to w. Unless raw is set, the output of several steps is labelled by step and node.
 func (e *Engine) WriteOutput(ctx context.Context, id string, w io.Writer, raw bool) error {
-	return e.outputs.WriteOutput(ctx, id, w, raw)
+	if raw {
+		return e.outputs.WriteOutput(ctx, id, w, output.Unchanged)
+	}
+	return e.outputs.WriteOutput(ctx, id, w, output.Labelled)
+}
+
+// WritePlainOutput is WriteOutput without labels, and without the lines that scripts print for alsbot.
+func (e *Engine) WritePlainOutput(ctx context.Context, id string, w io.Writer) error {
+	return e.outputs.WriteOutput(ctx, id, w, output.Plain)
 }
 
 // WriteFile copies the file that a run has made from its node to w. The error is a *NotThereError if the file is gone or changed.

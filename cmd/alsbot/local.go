@@ -147,6 +147,8 @@ func printOutput(ctx context.Context, l *local, id string, out io.Writer, mark s
 	path := "/runs/" + url.PathEscape(id) + "/output"
 	if isTerminal(out) {
 		path += "?marked"
+	} else if mark != "" { // The output is a part of a result, which people read.
+		path += "?plain"
 	}
 	body, err := l.ask(ctx, http.MethodGet, path, nil)
 	if err != nil {

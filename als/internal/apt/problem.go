@@ -48,7 +48,9 @@ func noAnswer(res kernel.Result) Problem {
 	case res.Key == "":
 		return Problem{Kind: unanswered, Detail: "the command didn't run"}
 	}
-	return Problem{Kind: unanswered, Detail: fmt.Sprintf("the command ended early, with status %d%s", res.Exit, kato.LastLine(res.Output))}
+	lines := slices.DeleteFunc(kato.Lines(res.Output), kernel.AptMarker.MatchString)
+	last := kato.LastLine([]byte(strings.Join(lines, "\n")))
+	return Problem{Kind: unanswered, Detail: fmt.Sprintf("the command ended early, with status %d%s", res.Exit, last)}
 }
 
 // repair finishes an interrupted dpkg, and keeps the local config files.

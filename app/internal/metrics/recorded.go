@@ -42,7 +42,7 @@ func desc(name, help string, labels ...string) *prometheus.Desc {
 var (
 	runsOpen        = desc("runs_open", "Number of runs that have not ended.", "state")
 	runsUnreachable = desc("runs_unreachable",
-		"Number of runs in progress whose node doesn't answer. Their commands keep running on the node.", "cluster")
+		"Number of runs in progress whose node doesn't answer. Their commands may still be running on the node.", "cluster")
 	queueWaiting = desc("queue_waiting", "Number of runs that are waiting in the cluster's queue.", "cluster")
 	queueLost    = desc("queue_lost",
 		"Number of runs with an unknown outcome. They block the queue until somebody acknowledges them.", "cluster")

@@ -35,7 +35,6 @@ type Engine interface {
 	Delivered(ctx context.Context, id string)
 	Waiting(ctx context.Context, id string) (string, error)
 	Promotion(ctx context.Context, r runs.Run) jobs.Promotion
-	Frozen(ctx context.Context, r runs.Run) string
 	Progress() <-chan string
 	UnderWay(ctx context.Context) ([]runs.Run, error)
 	Outbox(ctx context.Context, n int) ([]runs.Outgoing, error)

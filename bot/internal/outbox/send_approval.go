@@ -75,6 +75,10 @@ func (s *Sender) approvers(r runs.Run) []string {
 
 // approvalMessage renders a request that mentions its approvers. Slack notifies them only when it is first posted.
 func (s *Sender) approvalMessage(ctx context.Context, r runs.Run, a runs.Approval) view.Message {
-	render := s.render.WithPromotion(s.engine.Promotion(ctx, r)).WithFreeze(s.engine.Frozen(ctx, r))
+	frozen, err := s.engine.Waiting(ctx, r.ID)
+	if err != nil { // The request has to be shown anyway, and the gate is asked again at the approval.
+		s.log.Warn("reading whether a request falls into a freeze", "run", r.ID, "error", err)
+	}
+	render := s.render.WithPromotion(s.engine.Promotion(ctx, r)).WithFreeze(frozen)
 	return render.ApprovalWithMentions(r, a, s.approvers(r))
 }

@@ -43,7 +43,7 @@ func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 	}
 	card.header(before + requestHeadline(r, maxHeader-utf8.RuneCountInString(before+after)) + after)
 	if open && rd.freeze != "" {
-		card.within(freezeRoom, func() { card.line(card.text(wontStartWhile(rd.freeze))) })
+		card.within(freezeRoom, func() { card.line(card.text("⛔ " + phrase.Sentence(rd.freeze))) })
 	}
 	// A void or expired request shows no plan, because nobody has decided about that plan.
 	if r.Plan != nil && a.State != runs.ApprovalVoid && a.State != runs.ApprovalExpired {

@@ -58,19 +58,14 @@ func tailLinesOf(r runs.Run) int {
 	return tailLines
 }
 
-var (
-	// markerLine matches a line that a roll's script prints for alsbot, with or without the name of its node in front.
-	markerLine = regexp.MustCompile(`(?m)^(\S+ \| )?(apt:[a-z].*|boot=[0-9a-f-]+|reboot=(yes|no|unknown))(\n|\z)`)
-	// emptySteps matches headings of steps that have no output below them. Its last group is the next heading, if there is one.
-	emptySteps = regexp.MustCompile(`(?m)(?:^Step \d+, ".*:\n)+(^Step \d+, ".*:\n|\z)`)
-)
+// emptySteps matches headings of steps that have no output below them. Its last group is the next heading, if there is one.
+var emptySteps = regexp.MustCompile(`(?m)(?:^Step \d+, ".*:\n)+(^Step \d+, ".*:\n|\z)`)
 
-// withoutMarkers returns the output of a roll without the lines that only alsbot reads. It doesn't change the output of other runs.
-func withoutMarkers(r runs.Run, output string) string {
+// withoutEmptySteps returns the output of a roll without the headings of steps that have printed nothing for people.
+func withoutEmptySteps(r runs.Run, output string) string {
 	if r.Plan == nil || r.Plan.Roll == nil {
 		return output
 	}
-	output = markerLine.ReplaceAllString(output, "")
 	return emptySteps.ReplaceAllString(output, "$1")
 }
 

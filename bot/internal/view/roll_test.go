@@ -31,18 +31,18 @@ func TestTheProgressOfFiftyNodesHasThreeLines(t *testing.T) {
 	}
 }
 
-func TestARunningRollHidesTheLinesThatOnlyAlsbotReads(t *testing.T) {
+func TestARunningRollHidesTheStepsThatPrintedNothing(t *testing.T) {
 	r := run(runs.Running, nil)
 	if err := json.Unmarshal([]byte(`{"roll": {}}`), r.Plan); err != nil {
 		t.Fatal(err)
 	}
-	const output = "Step 1, \"install\" on web1:\nweb1 | Setting up apt:amd64\nweb1 | apt:end\n" +
-		"Step 2, \"check\" on web1:\nweb1 | reboot=yes\nStep 3, \"read\" on web1:\nweb1 | apt:listed\n"
+	const output = "Step 1, \"install\" on web1:\nweb1 | Setting up apt:amd64\n" +
+		"Step 2, \"check\" on web1:\nStep 3, \"read\" on web1:\n"
 	_, _, text := parts(render.Run(view.RunStatus{Run: r, Tail: []byte(output)}))
 	if !strings.Contains(text, "Step 1, \"install\" on web1:\nweb1 | Setting up apt:amd64") {
 		t.Errorf("the message lacks the output of the installation: %s", text)
 	}
-	for _, hidden := range []string{"apt:end", "apt:listed", "reboot=yes", "Step 2", "Step 3"} {
+	for _, hidden := range []string{"Step 2", "Step 3"} {
 		if strings.Contains(text, hidden) {
 			t.Errorf("the message shows %q: %s", hidden, text)
 		}

@@ -90,7 +90,7 @@ func (rd Renderer) Run(v RunStatus) Message {
 	addWayOn(card, r)
 	addFindings(card, r, v.Approval != nil)
 	if r.State == runs.Running {
-		card.tail(withoutMarkers(r, string(v.Tail)), tailLinesOf(r), maxTail)
+		card.tail(withoutEmptySteps(r, string(v.Tail)), tailLinesOf(r), maxTail)
 	}
 	card.context(smallPrint(r)...)
 	if !r.State.Final() && r.Cancel == nil {

@@ -11,7 +11,7 @@ import (
 	"alsbot/store"
 )
 
-func TestOnlyTheJudgesGetMarkers(t *testing.T) {
+func TestPeopleGetNoMarkers(t *testing.T) {
 	st, err := store.OpenBolt(filepath.Join(t.TempDir(), "a.db"))
 	if err != nil {
 		t.Fatal(err)
@@ -44,8 +44,12 @@ func TestOnlyTheJudgesGetMarkers(t *testing.T) {
 			t.Errorf("%s: the excerpt is %q of %d bytes, whole: %t, %v", tt.name, excerpt, size, whole, err)
 		}
 		var all strings.Builder
-		if err := rd.WriteOutput(t.Context(), r.ID, &all, true); err != nil || all.String() != tt.shown {
+		if err := rd.WriteOutput(t.Context(), r.ID, &all, Plain); err != nil || all.String() != tt.shown {
 			t.Errorf("%s: the output is %q, %v", tt.name, all.String(), err)
+		}
+		all.Reset()
+		if err := rd.WriteOutput(t.Context(), r.ID, &all, Unchanged); err != nil || all.String() != tt.printed {
+			t.Errorf("%s: a program gets %q, %v", tt.name, all.String(), err)
 		}
 		if judged, err := rd.Tail(t.Context(), step, 1<<20); err != nil || string(judged) != tt.printed {
 			t.Errorf("%s: the judge gets %q, %v", tt.name, judged, err)

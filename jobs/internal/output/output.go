@@ -1,5 +1,5 @@
-// Package output reads back from the store what the steps of a run have printed. Tail returns it unchanged, for the judges.
-// The other functions are for people, and leave out the lines that are meant for alsbot.
+// Package output reads back from the store what the steps of a run have printed. Judges and programs get it unchanged.
+// People get it without the lines that are meant for alsbot.
 package output
 
 import (
@@ -169,19 +169,31 @@ func (rd *Reader) Tail(ctx context.Context, s runs.StepRecord, max int) ([]byte,
 	return p, nil
 }
 
-// WriteOutput copies the whole output of a run to w, in the order of the steps. Unless raw is set, the output of several steps is
-// labelled by step and node. The output of a group always is, because only the labels name its clusters.
-func (rd *Reader) WriteOutput(ctx context.Context, id string, w io.Writer, raw bool) error {
+// Form says how WriteOutput presents the output of a run.
+type Form int
+
+// The forms. The output of a group is always labelled, because only the labels name its clusters.
+const (
+	Unchanged Form = iota // every byte, for programs
+	Plain                 // without the lines that are meant for alsbot
+	Labelled              // like Plain, and the output of several steps is labelled by step and node
+)
+
+// WriteOutput copies the whole output of a run to w, in the order of the steps.
+func (rd *Reader) WriteOutput(ctx context.Context, id string, w io.Writer, form Form) error {
 	r, _, err := rd.Ledger.Load(ctx, id)
 	if err != nil {
 		return err
 	}
 	if r.IsSequence() {
-		return rd.writeMembers(ctx, r, w, raw)
+		return rd.writeMembers(ctx, r, w, form)
 	}
 	for i, s := range r.Steps {
-		from := withoutMarkers(r, i, &blobReader{st: rd.Store, ctx: ctx, name: s.Blob})
-		if raw && !r.OnGroup() || len(r.Steps) == 1 {
+		var from io.Reader = &blobReader{st: rd.Store, ctx: ctx, name: s.Blob}
+		if form != Unchanged {
+			from = withoutMarkers(r, i, from)
+		}
+		if form != Labelled && !r.OnGroup() || len(r.Steps) == 1 {
 			_, err = io.Copy(w, from)
 		} else {
 			err = writeLabelled(w, r, i, from)

@@ -10,7 +10,7 @@ import (
 )
 
 // writeMembers copies the output of each member of a sequence to w, below a line that names its cluster.
-func (rd *Reader) writeMembers(ctx context.Context, seq runs.Run, w io.Writer, raw bool) error {
+func (rd *Reader) writeMembers(ctx context.Context, seq runs.Run, w io.Writer, form Form) error {
 	for _, m := range seq.Members {
 		if !m.Began {
 			continue
@@ -19,7 +19,7 @@ func (rd *Reader) writeMembers(ctx context.Context, seq runs.Run, w io.Writer, r
 			return err
 		}
 		// Retention removes the run of a member before the sequence, which has ended later.
-		if err := rd.WriteOutput(ctx, m.Run, w, raw); err != nil && !errors.As(err, new(*runs.NotFoundError)) {
+		if err := rd.WriteOutput(ctx, m.Run, w, form); err != nil && !errors.As(err, new(*runs.NotFoundError)) {
 			return err
 		}
 	}

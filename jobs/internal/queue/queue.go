@@ -125,10 +125,11 @@ func (q *Manager) otherDueRuns(tx store.Tx, r runs.Run) (due []*runs.Run, err er
 	return due, err
 }
 
-// Waiting says what a queued run waits for. It returns "" if the run is not queued.
+// Waiting says what a queued run waits for. Of a request for approval, it says in which freeze it would start.
+// Otherwise it returns "".
 func (q *Manager) Waiting(ctx context.Context, id string) (says string, err error) {
 	r, _, err := q.Ledger.Load(ctx, id)
-	if err != nil || r.State != runs.Queued {
+	if err != nil || r.State != runs.Queued && r.State != runs.Awaiting {
 		return "", err
 	}
 	err = q.Store.View(ctx, func(tx store.Tx) error {
@@ -142,11 +143,13 @@ func (q *Manager) waiting(tx store.Tx, r runs.Run) (string, error) {
 	switch ans, err := q.Forecast(tx, r); {
 	case err != nil:
 		return "", err
+	case ans.Rule == gate.NotFrozen:
+		return "won't start while " + ans.Why, nil
+	case r.State == runs.Awaiting:
+		return "", nil
 	case ans.Rule == gate.SameName:
 		c, _ := q.Config.Cluster(r.Request.Cluster)
 		return "waiting: " + identity.RenameAdvice(r.Request.Cluster, c.Name), nil
-	case ans.Rule == gate.NotFrozen:
-		return "won't start while " + ans.Why, nil
 	case ans.Ends():
 		return "won't start: " + ans.Why, nil
 	case ans.For == gate.Time:

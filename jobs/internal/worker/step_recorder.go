@@ -241,7 +241,7 @@ func (k *stepRecorder) showLink(err error) {
 		}
 		r.Remark = err.Error()
 		if of.Kind == executor.Interrupted {
-			r.Remark = k.target.Name + ": the connection was lost. Commands there keep running without it, and alsbot keeps trying"
+			r.Remark = k.target.Name + ": the connection was lost. The command may still be running there, and alsbot keeps trying"
 		}
 		k.mu.Lock()
 		defer k.mu.Unlock()
