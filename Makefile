@@ -17,14 +17,7 @@ go:
 	@have=$$(go env GOVERSION); printf '%s\n' go$(GO_MIN) "$$have" | sort -CV || { \
 		echo "alsbot needs Go $(GO_MIN) or newer, and found $${have:-none}. Install it from https://go.dev/dl, first in PATH." >&2; exit 1; }
 
-# gRPC's debug pages bring text/template, with which the linker keeps every exported method (6 MiB). Only the code that
-# moves bytes and records is inlined: the rest runs once, or mostly waits for the network.
-FAST    = std $(MODULE)/runs $(MODULE)/store go.etcd.io/bbolt/... golang.org/x/crypto/chacha20poly1305
-COLD    = archive/... compress/... log/... mime/... os/... text/... math/big net net/netip net/mail net/smtp regexp/syntax
-COLD   += $(addprefix encoding/,asn1 gob pem xml) $(addprefix crypto/,ecdsa rsa tls x509/... internal/fips140/mlkem/...)
-COLD   += vendor/golang.org/x/text/... vendor/golang.org/x/net/...
-SHIPPED = -trimpath -buildvcs=false -tags grpcnotrace -gcflags all=-l $(foreach p,$(FAST),-gcflags $p=) $(foreach p,$(COLD),-gcflags $p=-l) \
-	-ldflags '-s -w -funcalign=4 -X $(MODULE)/app.version=$(VERSION)'
+SHIPPED = -trimpath -buildvcs=false -ldflags '-s -w -X $(MODULE)/app.version=$(VERSION)'
 BUILT   = $(GOBIN)
 PROGRAM = $(BUILT)/alsbot
 build: ## build bin/alsbot

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"alsbot/als"
+	"alsbot/internal/grammar"
 )
 
 // A verdict stays on record, and people read it: however much a node prints, it
@@ -31,7 +32,7 @@ func TestVerdictsAreBounded(t *testing.T) {
 			"admins": out("- a@b.c\n"), "sudo": out(""), "maintenance": out("false\n"), "roles": out(running), "jobs": out(idle), "ssh": out("bad=\n"), "clock": out("2026-11-23T03:30:00Z\n"),
 			"history": out(started), "put-target": place("/home/helion"), "prepare": out(""), "same-archive": out(""), "clean": out(""), "import": out(tasks.String()), "roles-after": out(running), "history-after": out(imported("succeeded"))},
 	} {
-		req, err := als.Parse(text, als.Operations)
+		req, err := grammar.Parse(text, als.Operations)
 		must(t, err)
 		op, _ := als.Operations.Find(req.Operation)
 		_, v := tellWith(t, testCluster(), text, s, op.Conclude)

@@ -1,42 +1,42 @@
-// Package als defines every operation on Application Lifecycle Service (ALS) and Stackato clusters: its grammar, its plan, its
-// commands, and how their output is read and judged. It is pure: it uses no network, no clock and no store.
+// Package als has the catalogue of all operations, on ALS and Stackato clusters and on plain hosts, and answers the questions that
+// need the catalogue. It is pure: it uses no network, no clock and no store.
 //
-// This package has the catalogue of operations and the names that other packages use. The shared types are defined in
-// internal/kernel, and each family of operations has a package below internal/ops.
+// The operations' shared types are in internal/kernel, and each family of operations has a package below internal/ops.
 package als
 
 import (
-	"alsbot/als/internal/archives"
-	"alsbot/als/internal/grammar"
-	"alsbot/als/internal/impact"
-	"alsbot/als/internal/judge"
-	"alsbot/als/internal/kernel"
-	"alsbot/als/internal/ops/backup"
-	"alsbot/als/internal/ops/maintenance"
-	"alsbot/als/internal/ops/monitor"
-	"alsbot/als/internal/ops/patch"
-	"alsbot/als/internal/ops/restore"
-	"alsbot/als/internal/ops/roles"
-	"alsbot/als/internal/ops/storage"
-	"alsbot/als/internal/ops/support"
-	"alsbot/als/internal/ops/system"
-	"alsbot/als/internal/ops/upgrade"
-	"alsbot/als/internal/probe"
-	"alsbot/als/internal/procedure"
+	"alsbot/internal/archives"
+	"alsbot/internal/grammar"
+	"alsbot/internal/impact"
+	"alsbot/internal/judge"
+	"alsbot/internal/kernel"
+	"alsbot/internal/ops/backup"
+	"alsbot/internal/ops/katopatch"
+	"alsbot/internal/ops/logs"
+	"alsbot/internal/ops/maintenance"
+	"alsbot/internal/ops/monitor"
+	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/ops/restore"
+	"alsbot/internal/ops/roles"
+	"alsbot/internal/ops/status"
+	"alsbot/internal/ops/storage"
+	"alsbot/internal/ops/upgrade"
+	"alsbot/internal/probe"
+	"alsbot/internal/procedure"
 )
 
 // Operations is everything that can be asked, in the order of help. The list
 // is written out; a test finds an operation that is declared and not listed.
-var Operations = Catalogue{
-	patch.Status,
-	patch.Install,
-	patch.Reinstall,
-	patch.Update,
-	patch.Revert,
-	patch.Reset,
-	system.Status,
-	system.Patch,
-	system.Reboot,
+var Operations = kernel.Catalogue{
+	katopatch.Status,
+	katopatch.Install,
+	katopatch.Reinstall,
+	katopatch.Update,
+	katopatch.Revert,
+	katopatch.Reset,
+	ospatch.Status,
+	ospatch.Patch,
+	ospatch.Reboot,
 	backup.ExportCluster,
 	backup.ExportNode,
 	restore.ImportCluster,
@@ -59,15 +59,15 @@ var Operations = Catalogue{
 	storage.Prepare,
 	storage.QuotaStatus,
 	storage.QuotaEnable,
-	roles.Status,
-	roles.Nodes,
-	roles.List,
-	roles.Processes,
-	roles.Version,
-	roles.Info,
-	roles.Inspect,
-	roles.Uptime,
-	roles.History,
+	status.Status,
+	status.Nodes,
+	status.Roles,
+	status.Processes,
+	status.Version,
+	status.Info,
+	status.Inspect,
+	status.Uptime,
+	status.History,
 	roles.Start,
 	roles.Stop,
 	roles.Restart,
@@ -77,15 +77,15 @@ var Operations = Catalogue{
 	monitor.Status,
 	monitor.NewRelicInstall,
 	monitor.Nagios,
-	support.Report,
-	support.Logs,
+	logs.Report,
+	logs.Logs,
 	grammar.HelpCommand,
 	grammar.PlanCommand,
 }
 
 // init connects the kernel to the catalogue and to the code that knows kato.
 func init() {
-	kernel.Register(Platform{
+	kernel.Register(kernel.Platform{
 		Operations:         &Operations,
 		Conclude:           conclude,
 		Counts:             judge.Counts,

@@ -14,6 +14,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"alsbot/als"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -41,21 +43,21 @@ func golden(t *testing.T, name, got string) {
 
 func TestHelp(t *testing.T) {
 	for _, topic := range []string{"patch install", "export cluster", "patch", "stop"} {
-		text, err := als.Help(als.Operations, " "+strings.ToUpper(topic)+" ")
+		text, err := grammar.Help(als.Operations, " "+strings.ToUpper(topic)+" ")
 		if err != nil {
 			t.Fatal(err)
 		}
 		golden(t, "help-"+strings.ReplaceAll(topic, " ", "-")+".txt", text)
 	}
-	if _, err := als.Help(als.Operations, "patch instal"); err == nil || !strings.Contains(err.Error(), "Did you mean `help patch install`") {
+	if _, err := grammar.Help(als.Operations, "patch instal"); err == nil || !strings.Contains(err.Error(), "Did you mean `help patch install`") {
 		t.Errorf("help for an unknown command: %v", err)
 	}
 }
 
 func TestMarkdownNamesEveryCommand(t *testing.T) {
-	doc := als.Markdown(als.Operations)
+	doc := grammar.Markdown(als.Operations)
 	for _, op := range als.Operations {
-		if !strings.Contains(doc, "| ["+op.Name+"](#") || !strings.Contains(doc, "\n### "+op.Name+"\n\n    "+als.Usage(op)+"\n") {
+		if !strings.Contains(doc, "| ["+op.Name+"](#") || !strings.Contains(doc, "\n### "+op.Name+"\n\n    "+grammar.Usage(op)+"\n") {
 			t.Errorf("%s is missing", op.Name)
 		}
 	}
@@ -113,8 +115,8 @@ func TestEveryOperationIsListed(t *testing.T) {
 // What monitoring knows of patches is out of date after these operations.
 func TestOperationsSayWhatTheyChange(t *testing.T) {
 	for _, op := range als.Operations {
-		changesPatches := (op.Family == "patch" || op.Family == "upgrade") && op.Effect(als.Request{Operation: op.Name}) != als.Read
-		if slices.Contains(op.Changes, als.SubjectPatches) != changesPatches {
+		changesPatches := (op.Family == "patch" || op.Family == "upgrade") && op.Effect(kernel.Request{Operation: op.Name}) != kernel.Read
+		if slices.Contains(op.Changes, kernel.SubjectPatches) != changesPatches {
 			t.Errorf("%s changes %v", op.Name, op.Changes)
 		}
 	}

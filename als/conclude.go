@@ -3,19 +3,19 @@ package als
 import (
 	"slices"
 
-	"alsbot/als/internal/judge"
-	"alsbot/als/internal/kernel"
-	"alsbot/als/internal/oldcode"
-	"alsbot/als/internal/probe"
-	"alsbot/als/internal/procedure"
-	"alsbot/als/internal/prose"
 	"alsbot/als/kato"
+	"alsbot/internal/judge"
+	"alsbot/internal/kernel"
+	"alsbot/internal/oldcode"
+	"alsbot/internal/probe"
+	"alsbot/internal/procedure"
+	"alsbot/internal/prose"
 )
 
 // conclude calls Judge, and adds to its verdict what is the same for all operations, such as the outcome of hooks. It also
 // counts the patches and roles that the verification has read completely, and notes the maintenance mode, so that monitoring
 // needs no read of its own.
-func conclude(op Operation, r Request, c Cluster, p Plan, rs Results) Verdict {
+func conclude(op kernel.Operation, r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
 	if p.Format < kernel.PlanFormat && p.Roles == nil {
 		p.Roles = kernel.EarlierRoles(p)
 	}
@@ -27,14 +27,14 @@ func conclude(op Operation, r Request, c Cluster, p Plan, rs Results) Verdict {
 	if op.NotRestarted != nil {
 		v.Unturned, v.Untouched = op.NotRestarted(r, c, own, results, v.Outcome)
 	}
-	if i := slices.IndexFunc(p.Findings, func(f Finding) bool { return f.Key == oldcode.FindingKey }); i >= 0 && v.Outcome == Succeeded {
+	if i := slices.IndexFunc(p.Findings, func(f kernel.Finding) bool { return f.Key == oldcode.FindingKey }); i >= 0 && v.Outcome == kernel.Succeeded {
 		v.AddRemark(p.Findings[i].Text, p.Findings[i].Fix) // This run hasn't restarted those roles either.
 	}
 	procedure.NoteHooks(&v, p, rs)
 	files, doubts := procedure.ProducedFiles(p, c, rs)
 	v.Archives = append(v.Archives, files...)
 	for _, doubt := range doubts {
-		v.AddRemark(doubt, Advice{})
+		v.AddRemark(doubt, kernel.Advice{})
 	}
 	v = v.WithSummary()
 	v.Account = kernel.Account{}

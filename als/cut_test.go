@@ -7,6 +7,8 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 )
 
 // An output may be cut off anywhere, since kato may be killed at any time, and
@@ -193,21 +195,21 @@ func TestHistoryCut(t *testing.T) {
 // failed.
 func TestInspectCut(t *testing.T) {
 	inspect, _ := als.Operations.Find("inspect")
-	judge := func(out string, exit int) als.Verdict {
-		return inspect.Judge(als.Request{}, testCluster(), als.Plan{}, als.Results{{Key: "kato:inspect", Output: []byte(out), Exit: exit}})
+	judge := func(out string, exit int) kernel.Verdict {
+		return inspect.Judge(kernel.Request{}, testCluster(), kernel.Plan{}, kernel.Results{{Key: "kato:inspect", Output: []byte(out), Exit: exit}})
 	}
 	const failing, passing = "system/disk_space      FAILED\n    only 3 MB free\nroles/processes        ok\n2 tests run, 1 failed\n", "system/disk_space      ok\nroles/processes        ok\n2 tests run, 0 failed\n"
-	if v := judge(failing, 137); v.Outcome != als.Failed || !strings.Contains(v.Summary, "status 137") {
+	if v := judge(failing, 137); v.Outcome != kernel.Failed || !strings.Contains(v.Summary, "status 137") {
 		t.Errorf("%s: %s", v.Outcome, v.Summary)
 	}
 	cuts(failing, func(cut string, all bool) {
 		v := judge(cut, 1)
-		if (v.Outcome == als.Succeeded) != all || all && (!v.Concern || v.Summary != "1 of 2 tests failed: system/disk_space.") {
+		if (v.Outcome == kernel.Succeeded) != all || all && (!v.Concern || v.Summary != "1 of 2 tests failed: system/disk_space.") {
 			t.Errorf("%q: %s: %s", cut, v.Outcome, v.Summary)
 		}
 	})
 	cuts(passing, func(cut string, all bool) {
-		if v := judge(cut, 137); v.Outcome == als.Succeeded {
+		if v := judge(cut, 137); v.Outcome == kernel.Succeeded {
 			t.Errorf("%q: %s: %s", cut, v.Outcome, v.Summary)
 		}
 		if v := judge(cut, 0); all && (v.Concern || v.Summary != "All 2 tests passed.") {
@@ -263,17 +265,17 @@ func FuzzJudges(f *testing.F) {
 // judged plans and judges a command with one text as every answer.
 func judged(t *testing.T, text string, out []byte) {
 	t.Helper()
-	req, err := als.Parse(text, als.Operations)
+	req, err := grammar.Parse(text, als.Operations)
 	must(t, err)
 	op, _ := als.Operations.Find(req.Operation)
 	c := testCluster()
-	answers := func(steps []als.Step) (rs als.Results) {
+	answers := func(steps []kernel.Step) (rs kernel.Results) {
 		for _, s := range steps {
-			rs = append(rs, als.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: out})
+			rs = append(rs, kernel.Result{Key: s.Key, Step: s.Name, Node: s.Node, Output: out})
 		}
 		return rs
 	}
-	var rs als.Results
+	var rs kernel.Results
 	if op.Checks != nil {
 		steps, err := op.Checks(req, c)
 		if err != nil {
@@ -298,7 +300,7 @@ func judged(t *testing.T, text string, out []byte) {
 	checkText(t, v.Next.Text)
 	checkOffers(t, v)
 	checkText(t, strings.ReplaceAll(v.Report, "\n", ""))
-	if v.Outcome == als.Failed && v.Next.Text == "" {
+	if v.Outcome == kernel.Failed && v.Next.Text == "" {
 		t.Fatalf("%s failed, and nothing says what to do: %s", text, v.Summary)
 	}
 }

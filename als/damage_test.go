@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 )
 
 // A damaged output is never good news. kato may be killed at any time, and its versions
@@ -85,12 +85,12 @@ func TestDamagedTextIsNoGoodNews(t *testing.T) {
 	n := 0
 	for _, l := range looksToDamage() {
 		c := testCluster()
-		judge := func(text string) als.Verdict {
+		judge := func(text string) kernel.Verdict {
 			_, v := tell(t, c, l.command, l.others.with(said{l.key: {Output: []byte(text)}}))
 			return v
 		}
 		whole := judge(l.text)
-		if whole.Outcome != als.Succeeded {
+		if whole.Outcome != kernel.Succeeded {
 			t.Errorf("%s %q: %s", l.command, l.text, whole.Summary)
 		}
 		blind := regexp.MustCompile(l.blind)
@@ -98,10 +98,10 @@ func TestDamagedTextIsNoGoodNews(t *testing.T) {
 			n++
 			v := judge(d.text)
 			same := v.Summary == whole.Summary && v.Report == whole.Report
-			if v.Outcome == als.Succeeded && !v.Concern && !same && (l.blind == "" || !blind.MatchString(d.how+": "+d.line)) {
+			if v.Outcome == kernel.Succeeded && !v.Concern && !same && (l.blind == "" || !blind.MatchString(d.how+": "+d.line)) {
 				t.Errorf("%s, %s: %q: %s\n%s", l.command, d.how, d.line, v.Summary, d.text)
 			}
-			if v.Outcome == als.Failed && (v.Summary == "" || v.Next.Empty()) {
+			if v.Outcome == kernel.Failed && (v.Summary == "" || v.Next.Empty()) {
 				t.Errorf("%s, %s: %q: nothing says what is wrong", l.command, d.how, d.line)
 			}
 		}
@@ -115,13 +115,13 @@ func TestReadWithAnotherStatusIsNoGoodNews(t *testing.T) {
 	t.Parallel()
 	for _, l := range looksToDamage() {
 		_, whole := tell(t, testCluster(), l.command, l.others.with(said{l.key: {Output: []byte(l.text)}}))
-		for _, r := range []als.Result{{Output: []byte(l.text), Exit: 70}, {Output: []byte(l.text), Cut: true}, {Output: []byte(l.text), Trouble: "the wire is cut"}} {
+		for _, r := range []kernel.Result{{Output: []byte(l.text), Exit: 70}, {Output: []byte(l.text), Cut: true}, {Output: []byte(l.text), Trouble: "the wire is cut"}} {
 			_, v := tell(t, testCluster(), l.command, l.others.with(said{l.key: r}))
 			want := map[bool]string{true: "70", false: "1 MiB"}[r.Exit == 70]
 			if r.Trouble != "" {
 				want = r.Trouble
 			}
-			if v.Outcome != als.Failed || !strings.Contains(v.Summary, want) {
+			if v.Outcome != kernel.Failed || !strings.Contains(v.Summary, want) {
 				t.Errorf("%s, %q: %s: %s", l.command, want, v.Outcome, v.Summary)
 			}
 			if l.command != "version" && whole.Report == "" {
@@ -169,7 +169,7 @@ func TestDamagedProofProvesNothing(t *testing.T) {
 			n++
 			a[tt.line] = answer{d.text, 0}
 			v := begun.judge(t, a)
-			if v.Outcome == als.Succeeded && (tt.blind == "" || !blind.MatchString(d.how+": "+d.line)) {
+			if v.Outcome == kernel.Succeeded && (tt.blind == "" || !blind.MatchString(d.how+": "+d.line)) {
 				t.Errorf("%s, %s of %s: %q: %s\n%s", tt.command, d.how, tt.line, d.line, v.Summary, d.text)
 			}
 		}

@@ -6,15 +6,17 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 )
 
 func ExampleParse() {
-	req, err := als.Parse(`patch install dea-memory --no-restart --reason "ticket 4711" @prod`, als.Operations)
+	req, err := grammar.Parse(`patch install dea-memory --no-restart --reason "ticket 4711" @prod`, als.Operations)
 	fmt.Println(req.Operation, req.Args, req.Has("no-restart"), req.Cluster, err)
-	fmt.Println(als.Command(req))
+	fmt.Println(kernel.Command(req))
 
-	var refusal *als.Refusal
-	_, err = als.Parse("patch instal @prod", als.Operations)
+	var refusal *kernel.Refusal
+	_, err = grammar.Parse("patch instal @prod", als.Operations)
 	fmt.Println(errors.As(err, &refusal), err)
 	// Output:
 	// patch install [dea-memory] true prod <nil>
@@ -25,7 +27,7 @@ func ExampleParse() {
 // A plan is made from a request, a cluster and the results of the checks. It is
 // data: nothing has run on a node but the checks.
 func ExampleOperation_plan() {
-	cluster := als.Cluster{Name: "prod", Kato: "kato", Generation: als.ALS13, Nodes: []kato.Node{
+	cluster := kernel.Cluster{Name: "prod", Kato: "kato", Generation: kernel.ALS13, Nodes: []kato.Node{
 		{IP: "10.0.0.10", Roles: []string{"base", "primary", "router"}},
 		{IP: "10.0.0.12", Roles: []string{"base", "dea"}},
 	}}
@@ -34,10 +36,10 @@ func ExampleOperation_plan() {
 		"history": "[]\n",
 		"jobs":    "    1 /sbin/init\n",
 	}
-	req, _ := als.Parse("restart dea @prod", als.Operations)
+	req, _ := grammar.Parse("restart dea @prod", als.Operations)
 	op, _ := als.Operations.Find(req.Operation)
 	checks, _ := op.Checks(req, cluster)
-	var seen als.Results
+	var seen kernel.Results
 	for _, step := range checks {
 		r := step.Result()
 		r.Output = []byte(answers[step.Key])

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
 	"alsbot/sim/node"
 )
 
@@ -152,7 +154,7 @@ func changes(b *bench) []change {
 			}})
 	}
 	return slices.DeleteFunc(all, func(c change) bool { // ALS 1.0 has neither revert nor --node for patches.
-		return b.c.Generation == als.ALS10 && (strings.HasPrefix(c.text, "patch revert") || strings.HasSuffix(c.text, fix+" --node "+dea))
+		return b.c.Generation == kernel.ALS10 && (strings.HasPrefix(c.text, "patch revert") || strings.HasSuffix(c.text, fix+" --node "+dea))
 	})
 }
 
@@ -163,29 +165,29 @@ var notTried = []string{"backups fetch", "backups put", "backups prune", "backup
 	"os reboot"}
 
 func resurvey(t *testing.T, b *bench) {
-	_, _, b.c.Nodes, _ = als.ReadSurvey(b.probe(t, als.SurveySteps("kato")), "")
+	_, _, b.c.Nodes, _ = probe.ReadSurvey(b.probe(t, probe.SurveySteps("kato")), "")
 }
 
 // spoilings are the ways in which a source can't be read.
-var spoilings = map[string]func(*als.Result){
-	"fails": func(r *als.Result) {
+var spoilings = map[string]func(*kernel.Result){
+	"fails": func(r *kernel.Result) {
 		r.Exit, r.Output = 1, []byte("Error connecting to Redis on 127.0.0.1:7474 (ECONNREFUSED)\n")
 	},
-	"is silent":  func(r *als.Result) { r.Exit, r.Output = 0, nil },
-	"is strange": func(r *als.Result) { r.Exit, r.Output = 0, []byte("lorem 12 ipsum\n\tdolor: sit\n") },
-	"times out":  func(r *als.Result) { r.Exit, r.Output, r.Trouble = 0, nil, "it didn't end within 2m0s" },
+	"is silent":  func(r *kernel.Result) { r.Exit, r.Output = 0, nil },
+	"is strange": func(r *kernel.Result) { r.Exit, r.Output = 0, []byte("lorem 12 ipsum\n\tdolor: sit\n") },
+	"times out":  func(r *kernel.Result) { r.Exit, r.Output, r.Trouble = 0, nil, "it didn't end within 2m0s" },
 }
 
 // reading has the answers of some probes and of all their second sources, by key and node.
 type reading struct {
 	b       *bench
-	answers map[string]als.Result
+	answers map[string]kernel.Result
 }
 
-func (b *bench) readAll(t *testing.T, steps []als.Step) reading {
+func (b *bench) readAll(t *testing.T, steps []kernel.Step) reading {
 	t.Helper()
-	r := reading{b, map[string]als.Result{}}
-	var silent als.Results
+	r := reading{b, map[string]kernel.Result{}}
+	var silent kernel.Results
 	for _, s := range steps {
 		silent = append(silent, s.Result())
 	}
@@ -196,8 +198,8 @@ func (b *bench) readAll(t *testing.T, steps []als.Step) reading {
 }
 
 // results returns what the engine would get for some steps if one source were spoiled.
-func (r reading) results(steps []als.Step, source string, spoil func(*als.Result)) (rs als.Results) {
-	add := func(steps []als.Step) {
+func (r reading) results(steps []kernel.Step, source string, spoil func(*kernel.Result)) (rs kernel.Results) {
+	add := func(steps []kernel.Step) {
 		for _, s := range steps {
 			answer := r.answers[s.Key+"@"+s.Node]
 			if s.Key == source {
@@ -219,7 +221,7 @@ func (r reading) sources() (keys []string) {
 }
 
 // readsAmong returns the steps of a plan that only read, and after whose failure the plan goes on.
-func readsAmong(steps []als.Step) (keys []string) {
+func readsAmong(steps []kernel.Step) (keys []string) {
 	for _, s := range steps {
 		if s.Repeatable && s.Tolerate {
 			keys = append(keys, s.Key)
@@ -228,7 +230,7 @@ func readsAmong(steps []als.Step) (keys []string) {
 	return keys
 }
 
-func spoiled(rs als.Results, source string, spoil func(*als.Result)) als.Results {
+func spoiled(rs kernel.Results, source string, spoil func(*kernel.Result)) kernel.Results {
 	rs = slices.Clone(rs)
 	for i := range rs {
 		if rs[i].Key == source {
@@ -251,7 +253,7 @@ func tryChange(t *testing.T, b *bench, c change, lie string) (verdicts int) {
 		t.Fatalf("%s: %v %s %+v", c.text, err, plan.Nothing, plan.Findings)
 	}
 	was, _ := b.sim.State()
-	var ran als.Results
+	var ran kernel.Results
 	if c.fault == scripted && !works {
 		for _, s := range plan.Steps {
 			ran = append(ran, s.Result())
@@ -277,7 +279,7 @@ func tryChange(t *testing.T, b *bench, c change, lie string) (verdicts int) {
 			if slices.Contains(planned, source) {
 				p, err = op.Plan(req, b.c, before.results(checks, source, spoil))
 			}
-			if _, stopped := p.Stopped(); err != nil || stopped || !als.SameCommands(p, plan) {
+			if _, stopped := p.Stopped(); err != nil || stopped || !kernel.SameCommands(p, plan) {
 				if p.Nothing != "" {
 					t.Errorf("%s, when %s %s: nothing to do: %s", c.text, source, how, p.Nothing)
 				}
@@ -296,19 +298,19 @@ func tryChange(t *testing.T, b *bench, c change, lie string) (verdicts int) {
 // dispensable are the sources for which another one always stands in.
 var dispensable = []string{"", "clock", "history", "history-after", "supervised", "supervised-after"}
 
-func falseResult(v als.Verdict, works bool, source string) string {
-	failed := v.Outcome == als.Failed || v.Outcome == als.Waiting && !v.Unseen
+func falseResult(v kernel.Verdict, works bool, source string) string {
+	failed := v.Outcome == kernel.Failed || v.Outcome == kernel.Waiting && !v.Unseen
 	advises := func(command string) bool {
 		return slices.ContainsFunc(v.Next.Offers, func(offer string) bool { return strings.HasPrefix(offer, command) })
 	}
 	switch {
-	case !works && v.Outcome == als.Succeeded:
+	case !works && v.Outcome == kernel.Succeeded:
 		return "a success without the effect"
 	case works && failed:
 		return "a failure with the effect"
-	case works && v.Outcome != als.Succeeded && slices.Contains(dispensable, source):
+	case works && v.Outcome != kernel.Succeeded && slices.Contains(dispensable, source):
 		return "not confirmed, although other sources prove it"
-	case v.Outcome == als.Unconfirmed && (advises("restart") || strings.Contains(v.Next.Text, "import again")):
+	case v.Outcome == kernel.Unconfirmed && (advises("restart") || strings.Contains(v.Next.Text, "import again")):
 		return "advises a restart or an import for what can't be known"
 	}
 	return ""
@@ -347,8 +349,8 @@ func TestNoFalseResult(t *testing.T) {
 				}
 			}
 			for _, op := range als.Operations {
-				changing := !op.Builtin && op.Effect(als.Request{}) != als.Read
-				if changing && !slices.Contains(tried, op.Name) && b.c.Generation != als.ALS10 {
+				changing := !op.Builtin && op.Effect(kernel.Request{}) != kernel.Read
+				if changing && !slices.Contains(tried, op.Name) && b.c.Generation != kernel.ALS10 {
 					t.Errorf("%s is not tried", op.Name)
 				}
 			}

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"alsbot/als"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 )
 
 // Not every kato has every flag of an import and an export: what it lacks is refused before
@@ -12,20 +14,20 @@ import (
 func TestFlagsThatCameLater(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		generation         als.Generation
+		generation         kernel.Generation
 		version            string
 		imports, onlyUsers bool // has the flags
 	}{
-		{als.ALS10, "1.0", false, false},
-		{als.ALS10, "2.10.6", false, false},
-		{als.ALS10, "3.0.1", false, false},
-		{als.ALS11, "3.2.1", false, false},
-		{als.ALS11, "3.4", true, false},
-		{als.ALS11, "3.4.1", true, false},
-		{als.ALS11, "3.4.2", true, true},
-		{als.ALS11, "1.1.0.19", true, true},
-		{als.ALS13, "1.3", true, true},
-		{als.ALS13, "3.6", true, true},
+		{kernel.ALS10, "1.0", false, false},
+		{kernel.ALS10, "2.10.6", false, false},
+		{kernel.ALS10, "3.0.1", false, false},
+		{kernel.ALS11, "3.2.1", false, false},
+		{kernel.ALS11, "3.4", true, false},
+		{kernel.ALS11, "3.4.1", true, false},
+		{kernel.ALS11, "3.4.2", true, true},
+		{kernel.ALS11, "1.1.0.19", true, true},
+		{kernel.ALS13, "1.3", true, true},
+		{kernel.ALS13, "3.6", true, true},
 	} {
 		c := testCluster()
 		c.Generation, c.Version = tt.generation, tt.version
@@ -36,13 +38,13 @@ func TestFlagsThatCameLater(t *testing.T) {
 			"export cluster --only-users-orgs":      tt.onlyUsers,
 			"export cluster --license":              true,
 		} {
-			req, err := als.Parse(text, als.Operations)
+			req, err := grammar.Parse(text, als.Operations)
 			if err != nil {
 				t.Fatal(err)
 			}
 			op, _ := als.Operations.Find(req.Operation)
 			_, err = op.Checks(req, c)
-			var refused *als.Refusal
+			var refused *kernel.Refusal
 			if has != (err == nil) || !has && !errors.As(err, &refused) {
 				t.Errorf("%s on %s: %v", text, tt.version, err)
 			}

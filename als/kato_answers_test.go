@@ -7,6 +7,8 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 )
 
 // answer is what a fake kato prints, and its exit status.
@@ -19,7 +21,7 @@ type answer struct {
 // not know. A list of processes that it does not know has no kato in it.
 type replies map[string]answer
 
-func (k replies) run(t *testing.T, s als.Step) als.Result {
+func (k replies) run(t *testing.T, s kernel.Step) kernel.Result {
 	t.Helper()
 	line := s.Node + "$ " + strings.Join(s.Command(), " ")
 	a, ok := k[line]
@@ -37,7 +39,7 @@ func (k replies) run(t *testing.T, s als.Step) als.Result {
 	if !ok {
 		t.Errorf("unexpected command in %q: %s", s.Name, line)
 	}
-	return als.Result{Key: s.Key, Step: s.Name, Node: s.Node, Exit: a.exit, Output: []byte(a.out)}
+	return kernel.Result{Key: s.Key, Step: s.Name, Node: s.Node, Exit: a.exit, Output: []byte(a.out)}
 }
 
 // with returns a kato with some other answers.
@@ -54,34 +56,34 @@ func (k replies) with(other replies) replies {
 
 // drive runs a command from its words to its verdict. before answers the
 // checks and the steps, after answers the verification.
-func drive(t *testing.T, c als.Cluster, text string, before, after replies) (als.Plan, als.Verdict, error) {
+func drive(t *testing.T, c kernel.Cluster, text string, before, after replies) (kernel.Plan, kernel.Verdict, error) {
 	t.Helper()
 	d, err := begin(t, c, text, before)
 	if err != nil || !d.ran {
-		return d.plan, als.Verdict{}, err
+		return d.plan, kernel.Verdict{}, err
 	}
 	return d.plan, d.judge(t, after), nil
 }
 
 // driven is a command whose steps, if it has any, were run.
 type driven struct {
-	op   als.Operation
-	req  als.Request
-	c    als.Cluster
-	plan als.Plan
-	rs   als.Results
+	op   kernel.Operation
+	req  kernel.Request
+	c    kernel.Cluster
+	plan kernel.Plan
+	rs   kernel.Results
 	ran  bool // false if the plan is stopped or there is nothing to do
 }
 
 // begin runs a command from its words to the end of its steps.
-func begin(t *testing.T, c als.Cluster, text string, answers replies) (driven, error) {
+func begin(t *testing.T, c kernel.Cluster, text string, answers replies) (driven, error) {
 	t.Helper()
-	req, err := als.Parse(text, als.Operations)
+	req, err := grammar.Parse(text, als.Operations)
 	if err != nil {
 		t.Fatal(err)
 	}
 	op, _ := als.Operations.Find(req.Operation)
-	var rs als.Results
+	var rs kernel.Results
 	if op.Checks != nil {
 		steps, err := op.Checks(req, c)
 		if err != nil {
@@ -117,7 +119,7 @@ func begin(t *testing.T, c als.Cluster, text string, answers replies) (driven, e
 }
 
 // judge verifies what the steps did.
-func (d driven) judge(t *testing.T, after replies) als.Verdict {
+func (d driven) judge(t *testing.T, after replies) kernel.Verdict {
 	t.Helper()
 	rs := slices.Clone(d.rs)
 	for _, s := range d.plan.Verify {
@@ -131,20 +133,20 @@ func (d driven) judge(t *testing.T, after replies) als.Verdict {
 
 // checkOffers fails unless every command that a verdict offers can be
 // requested as it is, is named in Next, and destroys nothing.
-func checkOffers(t *testing.T, v als.Verdict) {
+func checkOffers(t *testing.T, v kernel.Verdict) {
 	t.Helper()
 	checkAdvice(t, v.Next)
-	if len(v.Next.Offers) > als.MaxOffers {
+	if len(v.Next.Offers) > kernel.MaxOffers {
 		t.Errorf("%d offers: %q", len(v.Next.Offers), v.Next.Offers)
 	}
 	for _, command := range v.Next.Offers {
-		req, err := als.Parse(command, als.Operations)
+		req, err := grammar.Parse(command, als.Operations)
 		if err != nil {
 			t.Errorf("%q is offered: %v", command, err)
 			continue
 		}
 		op, _ := als.Operations.Find(req.Operation)
-		if req.Cluster == "" || op.Effect(req) == als.Destroy {
+		if req.Cluster == "" || op.Effect(req) == kernel.Destroy {
 			t.Errorf("%q is offered; next: %s", command, v.Next.Text)
 		}
 	}
@@ -211,22 +213,22 @@ func status(role string, c kato.Condition) replies {
 
 // staysInScope fails the test if an advice changes more than was requested: another node, or
 // all roles instead of some.
-func staysInScope(t *testing.T, req als.Request, a als.Advice) {
+func staysInScope(t *testing.T, req kernel.Request, a kernel.Advice) {
 	t.Helper()
 	for _, command := range a.Commands {
-		next, err := als.Parse(command, als.Operations)
+		next, err := grammar.Parse(command, als.Operations)
 		op, _ := als.Operations.Find(next.Operation)
-		if err != nil || op.Effect == nil || op.Effect(next) == als.Read || next.Dry {
+		if err != nil || op.Effect == nil || op.Effect(next) == kernel.Read || next.Dry {
 			continue
 		}
 		takes := func(flag string) bool {
-			return slices.ContainsFunc(op.Flags, func(f als.Flag) bool { return f.Name == flag })
+			return slices.ContainsFunc(op.Flags, func(f kernel.Flag) bool { return f.Name == flag })
 		}
 		if req.Has("node") && takes("node") && !next.Has("node") {
-			t.Errorf("%q advises %q, which changes other nodes", als.Command(req), command)
+			t.Errorf("%q advises %q, which changes other nodes", kernel.Command(req), command)
 		}
-		if len(req.Args) > 0 && len(next.Args) == 0 && len(op.Params) > 0 && op.Params[0].Kind == als.KindRole && !next.Has("node") {
-			t.Errorf("%q advises %q, which changes all roles", als.Command(req), command)
+		if len(req.Args) > 0 && len(next.Args) == 0 && len(op.Params) > 0 && op.Params[0].Kind == kernel.KindRole && !next.Has("node") {
+			t.Errorf("%q advises %q, which changes all roles", kernel.Command(req), command)
 		}
 	}
 }

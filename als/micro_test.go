@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/internal/kernel"
 )
 
 // A micro cloud knows itself as 127.0.0.1. alsbot must never connect there,
@@ -29,9 +29,9 @@ func TestMicroCloud(t *testing.T) {
 		}
 	}
 	req, op := asked(t, "export cluster")
-	plan, err := op.Plan(req, c, als.Results{{Key: "target", Node: als.Core, Output: []byte("dir=/home/helion\nreal=/home/helion\nstate=writable\ntarget=absent\ntemp=absent\nfree=100000000000\nmount=/\n")}})
+	plan, err := op.Plan(req, c, kernel.Results{{Key: "target", Node: kernel.Core, Output: []byte("dir=/home/helion\nreal=/home/helion\nstate=writable\ntarget=absent\ntemp=absent\nfree=100000000000\nmount=/\n")}})
 	must(t, err)
-	if len(plan.Steps) < 2 || plan.Steps[1].Node != als.Core || plan.Steps[1].Line() != "kato data export --only-this-node /home/helion/.alsbot-k3v9t2/archive.tgz" {
+	if len(plan.Steps) < 2 || plan.Steps[1].Node != kernel.Core || plan.Steps[1].Line() != "kato data export --only-this-node /home/helion/.alsbot-k3v9t2/archive.tgz" {
 		t.Errorf("steps: %+v, %+v", plan.Steps, plan.Findings)
 	}
 }
@@ -50,13 +50,13 @@ func TestCoreAndMicro(t *testing.T) {
 		micro bool
 	}{
 		{"primary", []kato.Node{node("10.0.0.10", "dea"), node("10.0.0.11", "primary")}, "10.0.0.11", false},
-		{"no primary", []kato.Node{node("10.0.0.10"), node("10.0.0.11", "dea")}, als.Core, false},
+		{"no primary", []kato.Node{node("10.0.0.10"), node("10.0.0.11", "dea")}, kernel.Core, false},
 		{"the only one", []kato.Node{node("10.0.0.10")}, "10.0.0.10", false},
 		{"micro", []kato.Node{node("127.0.0.1", "primary")}, "127.0.0.1", true},
 		{"a loopback address among others", []kato.Node{node("127.0.0.1", "primary"), node("10.0.0.11")}, "127.0.0.1", false},
-		{"none", nil, als.Core, false},
+		{"none", nil, kernel.Core, false},
 	} {
-		c := als.Cluster{Nodes: tt.nodes}
+		c := kernel.Cluster{Nodes: tt.nodes}
 		if c.CoreIP() != tt.core || c.Micro() != tt.micro {
 			t.Errorf("%s: %s, %t", tt.name, c.CoreIP(), c.Micro())
 		}

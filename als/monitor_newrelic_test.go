@@ -8,15 +8,15 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 )
 
 const licence = "0123456789abcdefABCDEF0123456789abcdef01"
 
 // watched is a cluster whose config has all that the agent needs.
-func watched(file string) als.Cluster {
+func watched(file string) kernel.Cluster {
 	c := testCluster()
-	c.Agent = als.Agent{Key: true, Package: "newrelic-sysmond", Install: []string{"get {package}"}, Config: file, Start: "agent restart", Process: "nrsysmond"}
+	c.Agent = kernel.Agent{Key: true, Package: "newrelic-sysmond", Install: []string{"get {package}"}, Config: file, Start: "agent restart", Process: "nrsysmond"}
 	return c
 }
 
@@ -26,24 +26,24 @@ func TestNewRelic(t *testing.T) {
 	good := func() said {
 		return said{"sudo": out(""), look: out("agent=no\nmode=\nkey=no\n"), name: out("done=key\ndone=start\n"), left: out(""), look + "-after": out(well)}
 	}
-	with := func(step string, r als.Result) said {
+	with := func(step string, r kernel.Result) said {
 		return good().with(said{step: r})
 	}
 	c, keyless := watched("/etc/newrelic/nrsysmond.cfg"), watched("/etc/newrelic/nrsysmond.cfg")
 	keyless.Agent.Key = false
 	const text = "monitor newrelic install"
 	tellAll(t, []telling{
-		{"good", text, c, good(), "", als.Succeeded, "the agent runs"},
+		{"good", text, c, good(), "", kernel.Succeeded, "the agent runs"},
 		{"no key", text, keyless, good(), "there is no licence key for New Relic", "", ""},
-		{"sudo asks", text, c, with("sudo", als.Result{Exit: 1}), "stop: sudo on the core asks for a password", "", ""},
-		{"lies", text, c, with(look+"-after", out(none)), "", als.Waiting, "no agent runs on the core"},
+		{"sudo asks", text, c, with("sudo", kernel.Result{Exit: 1}), "stop: sudo on the core asks for a password", "", ""},
+		{"lies", text, c, with(look+"-after", out(none)), "", kernel.Waiting, "no agent runs on the core"},
 		{"stopped", text, c, good().with(said{look: out(none), name: {Exit: 1, Output: []byte("why=running get newrelic-sysmond\n")}, look + "-after": out(none)}),
-			"", als.Failed, "Install the agent on the core: it ended with status 1: “running get newrelic-sysmond”"},
-		{"runs, and yet", text, c, with(name, als.Result{Exit: 1, Output: []byte("why=starting\n")}), "", als.Failed, "starting"},
-		{"everybody reads it", text, c, with(look+"-after", out("agent=yes\nmode=644\nkey=yes\n")), "", als.Waiting, "everyone on the core can read the agent's config"},
-		{"no key in it", text, c, with(look+"-after", out("agent=yes\nmode=640\nkey=missing\n")), "", als.Waiting, "its licence key is missing"},
-		{"cannot be seen", text, c, with(look+"-after", als.Result{Trouble: "refused"}), "", als.Waiting, "refused"},
-		{"says nothing", text, c, with(look+"-after", out("")), "", als.Waiting, "its answer couldn't be read"},
+			"", kernel.Failed, "Install the agent on the core: it ended with status 1: “running get newrelic-sysmond”"},
+		{"runs, and yet", text, c, with(name, kernel.Result{Exit: 1, Output: []byte("why=starting\n")}), "", kernel.Failed, "starting"},
+		{"everybody reads it", text, c, with(look+"-after", out("agent=yes\nmode=644\nkey=yes\n")), "", kernel.Waiting, "everyone on the core can read the agent's config"},
+		{"no key in it", text, c, with(look+"-after", out("agent=yes\nmode=640\nkey=missing\n")), "", kernel.Waiting, "its licence key is missing"},
+		{"cannot be seen", text, c, with(look+"-after", kernel.Result{Trouble: "refused"}), "", kernel.Waiting, "refused"},
+		{"says nothing", text, c, with(look+"-after", out("")), "", kernel.Waiting, "its answer couldn't be read"},
 	})
 }
 
@@ -60,7 +60,7 @@ func TestNewRelicScript(t *testing.T) {
 			must(t, os.WriteFile(filepath.Join(dir, "sudo"), []byte("#!/bin/sh\necho sudo \"$@\" >>"+dir+"/notes\nshift\nexec \"$@\"\n"), 0o700))
 			t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
 			must(t, os.WriteFile(file, []byte("a=b\n license_key = old\nlicense_key=older\nc=d\n"), 0o644))
-			install := func(key string) als.Result { return runWith(t, shell, installStep(t, file), key) }
+			install := func(key string) kernel.Result { return runWith(t, shell, installStep(t, file), key) }
 			if r := install(licence + "\n"); r.Exit != 0 || bytes.Contains(r.Output, []byte(licence)) || !strings.Contains(string(r.Output), "done=start") {
 				t.Fatalf("status %d:\n%s", r.Exit, r.Output)
 			}
@@ -94,12 +94,12 @@ func TestNewRelicScript(t *testing.T) {
 	}
 }
 
-func installStep(t *testing.T, file string) als.Step {
+func installStep(t *testing.T, file string) kernel.Step {
 	t.Helper()
 	req, op := asked(t, "monitor newrelic install")
-	var rs als.Results
-	for _, node := range []string{als.Core, "10.0.0.11", "10.0.0.12", "10.0.0.13"} {
-		rs = append(rs, als.Result{Key: "sudo", Node: node})
+	var rs kernel.Results
+	for _, node := range []string{kernel.Core, "10.0.0.11", "10.0.0.12", "10.0.0.13"} {
+		rs = append(rs, kernel.Result{Key: "sudo", Node: node})
 	}
 	plan, err := op.Plan(req, watched(file), rs)
 	must(t, err)
@@ -112,11 +112,11 @@ func installStep(t *testing.T, file string) als.Step {
 		}
 	}
 	t.Fatal("no step gets the key")
-	return als.Step{}
+	return kernel.Step{}
 }
 
 // runWith is like run, with text on stdin.
-func runWith(t *testing.T, shell []string, s als.Step, stdin string) als.Result {
+func runWith(t *testing.T, shell []string, s kernel.Step, stdin string) kernel.Result {
 	t.Helper()
 	argv := append(append([]string{}, shell...), s.Argv[1:]...)
 	cmd := exec.Command(argv[0], argv[1:]...)
@@ -125,7 +125,7 @@ func runWith(t *testing.T, shell []string, s als.Step, stdin string) als.Result 
 	if err != nil && cmd.ProcessState == nil {
 		t.Fatal(err)
 	}
-	return als.Result{Key: s.Key, Step: s.Name, Node: s.Node, Exit: cmd.ProcessState.ExitCode(), Output: out}
+	return kernel.Result{Key: s.Key, Step: s.Name, Node: s.Node, Exit: cmd.ProcessState.ExitCode(), Output: out}
 }
 
 func read(t *testing.T, file string) string {

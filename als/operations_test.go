@@ -6,39 +6,42 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
 )
 
 func TestPatchInstall(t *testing.T) {
 	for _, tt := range []struct {
 		name, text    string
 		before, after replies
-		outcome       als.Outcome
+		outcome       kernel.Outcome
 		summary, next string
 	}{
-		{"installed", "patch install", fresh(), patched(), als.Succeeded, "succeeded:", ""},
-		{"one of two", "patch install dea-memory", fresh(), patched(), als.Succeeded, "succeeded +patch/router-fix@:", ""},
-		{"no restart", "patch install --no-restart", fresh(), patched(), als.Succeeded, "succeeded:", "restart dea router @prod"},
-		{"no restart, and kato restarts", "patch install --no-restart", fresh().with(replies{"core$ kato patch install --no-restart": {"10.0.0.12: role dea restarting...          ok\n10.0.0.13: role dea restarting...          ok\n", 0}}), patched(), als.Succeeded, "succeeded:", "`restart router --node 10.0.0.10 @prod`"},
-		{"no restart, and a restarted role is down", "patch install --no-restart", fresh().with(replies{"core$ kato patch install --no-restart": {"10.0.0.12: role dea restarting...          ok\n", 0}}), patched().with(status("dea", "FATAL")), als.Succeeded, "succeeded +role/dea@10.0.0.12:", "`status @prod`"},
-		{"kato lies", "patch install", fresh(), fresh(), als.Failed, "failed patch/dea-memory@ patch/router-fix@:", "patch install @prod"},
-		{"one node left", "patch install", fresh(), patched().with(replies{"core$ kato patch status": {deaLeft, 0}}), als.Failed, "failed patch/dea-memory@:", "`patch install @prod` only once more"},
-		{"kato fails behind the list", "patch install", fresh().with(replies{"core$ kato patch install": {"boom\n", 1}}), patched(), als.Failed, "failed restart/@:", "restart dea router @prod"},
-		{"kato fails, no role to restart", "patch install --no-restart", fresh().with(replies{"core$ kato patch install --no-restart": {"boom\n", 1}}), patched(), als.Succeeded, "succeeded:", ""},
-		{"kato has lost its list", "patch install", fresh().with(replies{whereLine: {whereMissing, 0}}), patched().with(replies{whereLine: {"[]", 0}}), als.Unconfirmed, "unconfirmed patches on kato's list/@:", "patch status --all @prod"},
-		{"kato never had that list", "patch install", fresh().with(replies{whereLine: {"[]", 0}}), patched().with(replies{whereLine: {"[]", 0}}), als.Succeeded, "succeeded:", ""},
-		{"kato fails and has lost its record", "patch install --no-restart", fresh().with(replies{"core$ kato patch install --no-restart": {"boom\n", 1}}), patched().with(replies{whereLine: {"[]", 0}}), als.Unconfirmed, "unconfirmed patches on kato's list/@:", ""},
-		{"a prompt behind the list", "patch install", fresh().with(replies{"core$ kato patch install": {"[sudo] password for helion: ", 0}}), patched(), als.Failed, "failed restart/@:", "restart dea router @prod"},
-		{"the history says otherwise", "patch install", fresh(), patched().with(replies{historyLine: {history("kato patch install", "failed"), 0}}), als.Failed, "failed restart/@:", "restart dea router @prod"},
-		{"the history misses it", "patch install", fresh(), patched().with(replies{historyLine: {started, 0}}), als.Succeeded, "succeeded:", ""},
-		{"no history", "patch install", fresh(), patched().with(replies{historyLine: {"Usage: kato", 1}}), als.Succeeded, "succeeded:", ""},
-		{"a role is starting", "patch install", fresh(), patched().with(status("dea", "STARTING")), als.Waiting, "dea is still STARTING on 10.0.0.12", ""},
-		{"a role is down", "patch install", fresh(), patched().with(status("dea", "FATAL")), als.Failed, "dea didn't come back on 10.0.0.12 (FATAL)", "start dea --node 10.0.0.12 @prod"},
-		{"a role is stopped", "patch install", fresh(), patched().with(status("router", "STOPPED")), als.Failed, "failed role/router@10.0.0.10:", "start router --node 10.0.0.10"},
-		{"a role is unknown", "patch install", fresh(), patched().with(status("router", "WOBBLY")), als.Unconfirmed, `alsbot can't read “router WOBBLY”`, ""},
-		{"a prompt", "patch install", fresh().with(replies{"core$ kato patch install": {"helion@10.0.0.12's password: ", 255}}), fresh(), als.Failed, "failed patch/dea-memory@ patch/router-fix@:", "ssh setup"},
-		{"no kato", "patch install", fresh().with(replies{"core$ kato patch install": {"-bash: kato: command not found", 127}}), fresh(), als.Failed, "failed patch/dea-memory@ patch/router-fix@:", "clusters[].kato"},
-		{"unreadable afterwards", "patch install", fresh(), replies{"core$ kato patch status": {"", 0}, "core$ kato status": {running, 0}, whereLine: {"", 0}, historyLine: {started, 0}}, als.Unconfirmed, "unconfirmed patch/dea-memory@ patch/router-fix@:", "patch status --all @prod"},
-		{"status unreadable afterwards", "patch install", fresh(), patched().with(replies{"core$ kato status": {"/s/x.rb:1:in `x'\n", 1}}), als.Unconfirmed, "unconfirmed role/dea@10.0.0.12 role/dea@10.0.0.13 role/router@10.0.0.10:", ""},
+		{"installed", "patch install", fresh(), patched(), kernel.Succeeded, "succeeded:", ""},
+		{"one of two", "patch install dea-memory", fresh(), patched(), kernel.Succeeded, "succeeded +patch/router-fix@:", ""},
+		{"no restart", "patch install --no-restart", fresh(), patched(), kernel.Succeeded, "succeeded:", "restart dea router @prod"},
+		{"no restart, and kato restarts", "patch install --no-restart", fresh().with(replies{"core$ kato patch install --no-restart": {"10.0.0.12: role dea restarting...          ok\n10.0.0.13: role dea restarting...          ok\n", 0}}), patched(), kernel.Succeeded, "succeeded:", "`restart router --node 10.0.0.10 @prod`"},
+		{"no restart, and a restarted role is down", "patch install --no-restart", fresh().with(replies{"core$ kato patch install --no-restart": {"10.0.0.12: role dea restarting...          ok\n", 0}}), patched().with(status("dea", "FATAL")), kernel.Succeeded, "succeeded +role/dea@10.0.0.12:", "`status @prod`"},
+		{"kato lies", "patch install", fresh(), fresh(), kernel.Failed, "failed patch/dea-memory@ patch/router-fix@:", "patch install @prod"},
+		{"one node left", "patch install", fresh(), patched().with(replies{"core$ kato patch status": {deaLeft, 0}}), kernel.Failed, "failed patch/dea-memory@:", "`patch install @prod` only once more"},
+		{"kato fails behind the list", "patch install", fresh().with(replies{"core$ kato patch install": {"boom\n", 1}}), patched(), kernel.Failed, "failed restart/@:", "restart dea router @prod"},
+		{"kato fails, no role to restart", "patch install --no-restart", fresh().with(replies{"core$ kato patch install --no-restart": {"boom\n", 1}}), patched(), kernel.Succeeded, "succeeded:", ""},
+		{"kato has lost its list", "patch install", fresh().with(replies{whereLine: {whereMissing, 0}}), patched().with(replies{whereLine: {"[]", 0}}), kernel.Unconfirmed, "unconfirmed patches on kato's list/@:", "patch status --all @prod"},
+		{"kato never had that list", "patch install", fresh().with(replies{whereLine: {"[]", 0}}), patched().with(replies{whereLine: {"[]", 0}}), kernel.Succeeded, "succeeded:", ""},
+		{"kato fails and has lost its record", "patch install --no-restart", fresh().with(replies{"core$ kato patch install --no-restart": {"boom\n", 1}}), patched().with(replies{whereLine: {"[]", 0}}), kernel.Unconfirmed, "unconfirmed patches on kato's list/@:", ""},
+		{"a prompt behind the list", "patch install", fresh().with(replies{"core$ kato patch install": {"[sudo] password for helion: ", 0}}), patched(), kernel.Failed, "failed restart/@:", "restart dea router @prod"},
+		{"the history says otherwise", "patch install", fresh(), patched().with(replies{historyLine: {history("kato patch install", "failed"), 0}}), kernel.Failed, "failed restart/@:", "restart dea router @prod"},
+		{"the history misses it", "patch install", fresh(), patched().with(replies{historyLine: {started, 0}}), kernel.Succeeded, "succeeded:", ""},
+		{"no history", "patch install", fresh(), patched().with(replies{historyLine: {"Usage: kato", 1}}), kernel.Succeeded, "succeeded:", ""},
+		{"a role is starting", "patch install", fresh(), patched().with(status("dea", "STARTING")), kernel.Waiting, "dea is still STARTING on 10.0.0.12", ""},
+		{"a role is down", "patch install", fresh(), patched().with(status("dea", "FATAL")), kernel.Failed, "dea didn't come back on 10.0.0.12 (FATAL)", "start dea --node 10.0.0.12 @prod"},
+		{"a role is stopped", "patch install", fresh(), patched().with(status("router", "STOPPED")), kernel.Failed, "failed role/router@10.0.0.10:", "start router --node 10.0.0.10"},
+		{"a role is unknown", "patch install", fresh(), patched().with(status("router", "WOBBLY")), kernel.Unconfirmed, `alsbot can't read “router WOBBLY”`, ""},
+		{"a prompt", "patch install", fresh().with(replies{"core$ kato patch install": {"helion@10.0.0.12's password: ", 255}}), fresh(), kernel.Failed, "failed patch/dea-memory@ patch/router-fix@:", "ssh setup"},
+		{"no kato", "patch install", fresh().with(replies{"core$ kato patch install": {"-bash: kato: command not found", 127}}), fresh(), kernel.Failed, "failed patch/dea-memory@ patch/router-fix@:", "clusters[].kato"},
+		{"unreadable afterwards", "patch install", fresh(), replies{"core$ kato patch status": {"", 0}, "core$ kato status": {running, 0}, whereLine: {"", 0}, historyLine: {started, 0}}, kernel.Unconfirmed, "unconfirmed patch/dea-memory@ patch/router-fix@:", "patch status --all @prod"},
+		{"status unreadable afterwards", "patch install", fresh(), patched().with(replies{"core$ kato status": {"/s/x.rb:1:in `x'\n", 1}}), kernel.Unconfirmed, "unconfirmed role/dea@10.0.0.12 role/dea@10.0.0.13 role/router@10.0.0.10:", ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			plan, v, err := drive(t, testCluster(), tt.text, tt.before, tt.after)
@@ -57,11 +60,11 @@ func TestPatchInstall(t *testing.T) {
 
 func TestPatchPlans(t *testing.T) {
 	c10 := testCluster()
-	c10.Generation, c10.Version = als.ALS10, "3.0"
+	c10.Generation, c10.Version = kernel.ALS10, "3.0"
 	busy := replies{"core" + psWords: {exporting, 0}}
 	for _, tt := range []struct {
 		name, text string
-		c          als.Cluster
+		c          kernel.Cluster
 		before     replies
 		want       string // in the digest's facts, the steps, the findings or the refusal
 	}{
@@ -111,14 +114,14 @@ func TestPatchPlans(t *testing.T) {
 }
 
 // planned returns all that a plan says, as text.
-func planned(t *testing.T, c als.Cluster, text string, before replies) string {
+func planned(t *testing.T, c kernel.Cluster, text string, before replies) string {
 	t.Helper()
-	req, err := als.Parse(text, als.Operations)
+	req, err := grammar.Parse(text, als.Operations)
 	if err != nil {
 		t.Fatal(err)
 	}
 	op, _ := als.Operations.Find(req.Operation)
-	var rs als.Results
+	var rs kernel.Results
 	if op.Checks != nil {
 		steps, err := op.Checks(req, c)
 		if err != nil {
@@ -172,36 +175,36 @@ func TestPatchFamilyVerdicts(t *testing.T) {
 	for _, tt := range []struct {
 		name, text    string
 		before, after replies
-		outcome       als.Outcome
+		outcome       kernel.Outcome
 		summary       string
 	}{
-		{"status", "patch status", fresh(), nil, als.Succeeded, "2 patches can be installed."},
-		{"status, none", "patch status", patched(), nil, als.Succeeded, "No patches are waiting."},
-		{"status, unreadable", "patch status", replies{"core$ kato patch status": {"Usage: kato", 0}}, nil, als.Failed, "Usage: kato"},
-		{"status, no kato", "patch status", replies{"core$ kato patch status": {"sh: 1: kato: not found", 127}}, nil, als.Failed, "kato not found on the core"},
-		{"reverted", "patch revert dea-memory", patched().with(replies{"core$ kato patch revert dea-memory": {}}), fresh().with(replies{historyLine: {history("kato patch revert dea-memory", "succeeded"), 0}}), als.Succeeded, "succeeded +patch/router-fix@:"},
-		{"revert, a lie", "patch revert dea-memory", patched().with(replies{"core$ kato patch revert dea-memory": {}}), patched(), als.Failed, "failed patch/dea-memory@:"},
-		{"revert, no history", "patch revert dea-memory", patched().with(replies{"core$ kato patch revert dea-memory": {}}), fresh().with(replies{historyLine: {"", 1}}), als.Succeeded, "succeeded +patch/router-fix@:"},
-		{"revert, the restart fails", "patch revert dea-memory", patched().with(replies{"core$ kato patch revert dea-memory": {"10.0.0.12: role dea restarting...   failed\n", 1}}), fresh(), als.Failed, "failed restart/@ +patch/router-fix@:"},
-		{"update", "patch update", patched().with(replies{"core$ kato patch update": {}}), fresh(), als.Succeeded, "2 patches are missing, 2 of them new"},
-		{"update, nothing new", "patch update", fresh().with(replies{"core$ kato patch update": {}}), fresh().with(replies{historyLine: {history("kato patch update", "succeeded"), 0}}), als.Succeeded, "The list was fetched: 2 patches are missing, 0 of them new"},
-		{"update, and nobody knows the list before", "patch update", fresh().with(replies{"core$ kato patch status": {"", 1}, "core$ kato patch update": {}}), fresh().with(replies{historyLine: {history("kato patch update", "succeeded"), 0}}), als.Succeeded, "succeeded:"},
-		{"update, and a new patch is missing nowhere", "patch update", patched().with(replies{"core$ kato patch update": {}}), patched().with(replies{"core$ kato patch status": {allInstalled, 0}}), als.Succeeded, "The list was fetched: 0 patches are missing, 0 of them new."},
-		{"update, a lie", "patch update", fresh().with(replies{"core$ kato patch update": {}}), fresh(), als.Failed, "failed fetching the list of patches/@:"},
-		{"update, denied", "patch update", fresh().with(replies{"core$ kato patch update": {}}), patched().with(replies{historyLine: {history("kato patch update", "failed"), 0}}), als.Failed, "failed fetching the list of patches/@:"},
-		{"update, no history", "patch update", fresh().with(replies{"core$ kato patch update": {}}), fresh().with(replies{historyLine: {"", 1}}), als.Unconfirmed, "unconfirmed fetching the list of patches/@:"},
-		{"update asks", "patch update", fresh().with(replies{"core$ kato patch update": {"[sudo] password for helion: ", 0}}), fresh().with(replies{historyLine: {history("kato patch update", "succeeded"), 0}}), als.Failed, "failed fetching the list of patches/@:"},
-		{"update fails", "patch update", patched().with(replies{"core$ kato patch update": {"Error: connection timed out", 0}}), fresh(), als.Failed, "failed fetching the list of patches/@:"},
-		{"update fails, honestly", "patch update", patched().with(replies{"core$ kato patch update": {"Error: connection timed out", 1}}), fresh(), als.Failed, "connection timed out"},
-		{"reset", "patch reset", patched().with(replies{"core$ kato patch reset": {}}), fresh(), als.Succeeded, "kato offers 2 patches"},
-		{"reset, and nobody knows the record before", "patch reset", patched().with(replies{"core$ kato patch status": {"", 1}, "core$ kato patch reset": {}}), patched().with(replies{"core$ kato patch status": {allInstalled, 0}}), als.Unconfirmed, "unconfirmed the record of installed patches/@:"},
-		{"reset, a lie", "patch reset", patched().with(replies{"core$ kato patch reset": {}}), patched(), als.Failed, "failed patch/dea-memory@:"},
-		{"reinstall", "patch reinstall dea-memory", reinstall("", 0), again("succeeded"), als.Succeeded, "succeeded:"},
-		{"reinstall, a lie", "patch reinstall dea-memory", reinstall("", 0), patched(), als.Failed, "failed patch reinstall/@:"},
-		{"reinstall, denied", "patch reinstall dea-memory", reinstall("", 0), again("failed"), als.Failed, "failed patch reinstall/@:"},
-		{"reinstall fails", "patch reinstall dea-memory", reinstall("boom\n", 1), again("succeeded"), als.Failed, "failed patch reinstall/@:"},
-		{"reinstall asks", "patch reinstall dea-memory", reinstall("[sudo] password for helion: ", 0), again("succeeded"), als.Failed, "failed patch reinstall/@:"},
-		{"reinstall, no history", "patch reinstall dea-memory", reinstall("", 0), patched().with(replies{historyLine: {"", 1}}), als.Unconfirmed, "unconfirmed patch reinstall/@:"},
+		{"status", "patch status", fresh(), nil, kernel.Succeeded, "2 patches can be installed."},
+		{"status, none", "patch status", patched(), nil, kernel.Succeeded, "No patches are waiting."},
+		{"status, unreadable", "patch status", replies{"core$ kato patch status": {"Usage: kato", 0}}, nil, kernel.Failed, "Usage: kato"},
+		{"status, no kato", "patch status", replies{"core$ kato patch status": {"sh: 1: kato: not found", 127}}, nil, kernel.Failed, "kato not found on the core"},
+		{"reverted", "patch revert dea-memory", patched().with(replies{"core$ kato patch revert dea-memory": {}}), fresh().with(replies{historyLine: {history("kato patch revert dea-memory", "succeeded"), 0}}), kernel.Succeeded, "succeeded +patch/router-fix@:"},
+		{"revert, a lie", "patch revert dea-memory", patched().with(replies{"core$ kato patch revert dea-memory": {}}), patched(), kernel.Failed, "failed patch/dea-memory@:"},
+		{"revert, no history", "patch revert dea-memory", patched().with(replies{"core$ kato patch revert dea-memory": {}}), fresh().with(replies{historyLine: {"", 1}}), kernel.Succeeded, "succeeded +patch/router-fix@:"},
+		{"revert, the restart fails", "patch revert dea-memory", patched().with(replies{"core$ kato patch revert dea-memory": {"10.0.0.12: role dea restarting...   failed\n", 1}}), fresh(), kernel.Failed, "failed restart/@ +patch/router-fix@:"},
+		{"update", "patch update", patched().with(replies{"core$ kato patch update": {}}), fresh(), kernel.Succeeded, "2 patches are missing, 2 of them new"},
+		{"update, nothing new", "patch update", fresh().with(replies{"core$ kato patch update": {}}), fresh().with(replies{historyLine: {history("kato patch update", "succeeded"), 0}}), kernel.Succeeded, "The list was fetched: 2 patches are missing, 0 of them new"},
+		{"update, and nobody knows the list before", "patch update", fresh().with(replies{"core$ kato patch status": {"", 1}, "core$ kato patch update": {}}), fresh().with(replies{historyLine: {history("kato patch update", "succeeded"), 0}}), kernel.Succeeded, "succeeded:"},
+		{"update, and a new patch is missing nowhere", "patch update", patched().with(replies{"core$ kato patch update": {}}), patched().with(replies{"core$ kato patch status": {allInstalled, 0}}), kernel.Succeeded, "The list was fetched: 0 patches are missing, 0 of them new."},
+		{"update, a lie", "patch update", fresh().with(replies{"core$ kato patch update": {}}), fresh(), kernel.Failed, "failed fetching the list of patches/@:"},
+		{"update, denied", "patch update", fresh().with(replies{"core$ kato patch update": {}}), patched().with(replies{historyLine: {history("kato patch update", "failed"), 0}}), kernel.Failed, "failed fetching the list of patches/@:"},
+		{"update, no history", "patch update", fresh().with(replies{"core$ kato patch update": {}}), fresh().with(replies{historyLine: {"", 1}}), kernel.Unconfirmed, "unconfirmed fetching the list of patches/@:"},
+		{"update asks", "patch update", fresh().with(replies{"core$ kato patch update": {"[sudo] password for helion: ", 0}}), fresh().with(replies{historyLine: {history("kato patch update", "succeeded"), 0}}), kernel.Failed, "failed fetching the list of patches/@:"},
+		{"update fails", "patch update", patched().with(replies{"core$ kato patch update": {"Error: connection timed out", 0}}), fresh(), kernel.Failed, "failed fetching the list of patches/@:"},
+		{"update fails, honestly", "patch update", patched().with(replies{"core$ kato patch update": {"Error: connection timed out", 1}}), fresh(), kernel.Failed, "connection timed out"},
+		{"reset", "patch reset", patched().with(replies{"core$ kato patch reset": {}}), fresh(), kernel.Succeeded, "kato offers 2 patches"},
+		{"reset, and nobody knows the record before", "patch reset", patched().with(replies{"core$ kato patch status": {"", 1}, "core$ kato patch reset": {}}), patched().with(replies{"core$ kato patch status": {allInstalled, 0}}), kernel.Unconfirmed, "unconfirmed the record of installed patches/@:"},
+		{"reset, a lie", "patch reset", patched().with(replies{"core$ kato patch reset": {}}), patched(), kernel.Failed, "failed patch/dea-memory@:"},
+		{"reinstall", "patch reinstall dea-memory", reinstall("", 0), again("succeeded"), kernel.Succeeded, "succeeded:"},
+		{"reinstall, a lie", "patch reinstall dea-memory", reinstall("", 0), patched(), kernel.Failed, "failed patch reinstall/@:"},
+		{"reinstall, denied", "patch reinstall dea-memory", reinstall("", 0), again("failed"), kernel.Failed, "failed patch reinstall/@:"},
+		{"reinstall fails", "patch reinstall dea-memory", reinstall("boom\n", 1), again("succeeded"), kernel.Failed, "failed patch reinstall/@:"},
+		{"reinstall asks", "patch reinstall dea-memory", reinstall("[sudo] password for helion: ", 0), again("succeeded"), kernel.Failed, "failed patch reinstall/@:"},
+		{"reinstall, no history", "patch reinstall dea-memory", reinstall("", 0), patched().with(replies{historyLine: {"", 1}}), kernel.Unconfirmed, "unconfirmed patch reinstall/@:"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			_, v, err := drive(t, testCluster(), tt.text, tt.before, tt.after)
@@ -222,7 +225,7 @@ func TestReads(t *testing.T) {
 		"status": "All 13 roles on 4 nodes are running.", "nodes": "4 nodes.", "version": "kato 3.4.2, which behaves as als11.", "maintenance status": "Maintenance mode is on.",
 	} {
 		_, v, err := drive(t, testCluster(), text, k, nil)
-		if err != nil || v.Outcome != als.Succeeded || v.Summary != want {
+		if err != nil || v.Outcome != kernel.Succeeded || v.Summary != want {
 			t.Errorf("%s: got %s %q, %v", text, v.Outcome, v.Summary, err)
 		}
 	}
@@ -238,13 +241,13 @@ func TestMaintenance(t *testing.T) {
 	for _, tt := range []struct {
 		text          string
 		before, after replies
-		outcome       als.Outcome
+		outcome       kernel.Outcome
 		summary       string
 	}{
-		{"maintenance on", off, on, als.Succeeded, "is on."},
-		{"maintenance off", on, off, als.Succeeded, "is off."},
-		{"maintenance on", off, off, als.Failed, "maintenance mode is still off"},
-		{"maintenance off", on, replies{get: {"", 0}}, als.Unconfirmed, "Not confirmed"},
+		{"maintenance on", off, on, kernel.Succeeded, "is on."},
+		{"maintenance off", on, off, kernel.Succeeded, "is off."},
+		{"maintenance on", off, off, kernel.Failed, "maintenance mode is still off"},
+		{"maintenance off", on, replies{get: {"", 0}}, kernel.Unconfirmed, "Not confirmed"},
 	} {
 		_, v, err := drive(t, testCluster(), tt.text, tt.before, tt.after)
 		if err != nil || v.Outcome != tt.outcome || !strings.Contains(v.Summary, tt.summary) {
@@ -260,9 +263,9 @@ func TestMaintenance(t *testing.T) {
 }
 
 func TestSurvey(t *testing.T) {
-	survey := func(version, nodes string, configured als.Generation) (als.Generation, int, string) {
-		rs := als.Results{{Key: "version", Node: als.Core, Output: []byte(version + "\n")}, {Key: "nodes", Node: als.Core, Output: []byte(nodes)}}
-		g, _, ns, findings := als.ReadSurvey(rs, configured)
+	survey := func(version, nodes string, configured kernel.Generation) (kernel.Generation, int, string) {
+		rs := kernel.Results{{Key: "version", Node: kernel.Core, Output: []byte(version + "\n")}, {Key: "nodes", Node: kernel.Core, Output: []byte(nodes)}}
+		g, _, ns, findings := probe.ReadSurvey(rs, configured)
 		words := ""
 		for _, f := range findings {
 			words += string(f.Level) + ": " + f.Text + ". " + f.Fix.Text
@@ -272,34 +275,34 @@ func TestSurvey(t *testing.T) {
 	const two = "10.0.0.10 base primary\n10.0.0.12 base dea\n"
 	for _, tt := range []struct {
 		version, nodes string
-		configured     als.Generation
-		g              als.Generation
+		configured     kernel.Generation
+		g              kernel.Generation
 		n              int
 		words          string
 	}{
-		{"1.0", two, "", als.ALS10, 2, ""},
-		{"2.10.4", two, "", als.ALS10, 2, ""},
-		{"3.0.1", two, "", als.ALS10, 2, ""},
-		{"1.1.0.19", two, "", als.ALS11, 2, ""},
-		{"3.2.1", two, "", als.ALS11, 2, ""},
-		{"3.4.2", two, "", als.ALS11, 2, ""},
-		{"Application Lifecycle Service 1.3", two, "", als.ALS13, 2, ""},
-		{"1.2", two, "", als.ALS13, 2, ""},
-		{"3.6.0", two, "", als.ALS13, 2, ""},
+		{"1.0", two, "", kernel.ALS10, 2, ""},
+		{"2.10.4", two, "", kernel.ALS10, 2, ""},
+		{"3.0.1", two, "", kernel.ALS10, 2, ""},
+		{"1.1.0.19", two, "", kernel.ALS11, 2, ""},
+		{"3.2.1", two, "", kernel.ALS11, 2, ""},
+		{"3.4.2", two, "", kernel.ALS11, 2, ""},
+		{"Application Lifecycle Service 1.3", two, "", kernel.ALS13, 2, ""},
+		{"1.2", two, "", kernel.ALS13, 2, ""},
+		{"3.6.0", two, "", kernel.ALS13, 2, ""},
 		{"4.0", two, "", "", 0, "stop: kato 4.0 is a version that alsbot doesn't know. Set `generation`"},
 		{"hello", two, "", "", 0, "stop: kato's version couldn't be read"},
-		{"hello", two, als.ALS11, als.ALS11, 2, ""},
+		{"hello", two, kernel.ALS11, kernel.ALS11, 2, ""},
 		{"-bash: kato: command not found", "-bash: kato: command not found", "", "", 0, "stop: kato not found on the core"},
-		{"-bash: kato: command not found", "-bash: kato: command not found", als.ALS11, als.ALS11, 0, "stop: kato not found on the core"},
-		{"3.4.2", "Ruby trace", "", als.ALS11, 1, "warn: the list of nodes couldn't be read: it begins with “Ruby trace”; alsbot knows only the core, and there may be other nodes"}, // on which kato works too
-		{"3.4.2", "10.0.0.10 base primary\n10.0.0.1x base dea\n", "", als.ALS11, 1, "; alsbot knows only the nodes that it could read, and there may be others"},
+		{"-bash: kato: command not found", "-bash: kato: command not found", kernel.ALS11, kernel.ALS11, 0, "stop: kato not found on the core"},
+		{"3.4.2", "Ruby trace", "", kernel.ALS11, 1, "warn: the list of nodes couldn't be read: it begins with “Ruby trace”; alsbot knows only the core, and there may be other nodes"}, // on which kato works too
+		{"3.4.2", "10.0.0.10 base primary\n10.0.0.1x base dea\n", "", kernel.ALS11, 1, "; alsbot knows only the nodes that it could read, and there may be others"},
 	} {
 		g, n, words := survey(tt.version, tt.nodes, tt.configured)
 		if g != tt.g || n != tt.n || !strings.Contains(words, tt.words) || tt.words == "" && words != "" {
 			t.Errorf("%q, %q: got %q, %d nodes, %s", tt.version, tt.configured, g, n, words)
 		}
 	}
-	if got := als.SurveySteps("/home/helion/bin/kato"); len(got) != 2 || got[0].Argv[0] != "/home/helion/bin/kato" || !got[0].Repeatable || got[1].Node != als.Core {
+	if got := probe.SurveySteps("/home/helion/bin/kato"); len(got) != 2 || got[0].Argv[0] != "/home/helion/bin/kato" || !got[0].Repeatable || got[1].Node != kernel.Core {
 		t.Errorf("survey: %+v", got)
 	}
 }
@@ -308,17 +311,17 @@ func TestExportMaintenance(t *testing.T) {
 	dir := t.TempDir()
 	const get = "config get cloud_controller_ng maintenance_mode"
 	for _, was := range []string{"true", "false"} {
-		req, err := als.Parse("export cluster "+dir+"/b.tgz --maintenance", als.Operations)
+		req, err := grammar.Parse("export cluster "+dir+"/b.tgz --maintenance", als.Operations)
 		must(t, err)
 		op, _ := als.Operations.Find(req.Operation)
 		c := testCluster()
 		checks, err := op.Checks(req, c)
 		must(t, err)
-		rs := als.Results{run(t, []string{"/bin/sh"}, checks[0])}
+		rs := kernel.Results{run(t, []string{"/bin/sh"}, checks[0])}
 		if strings.Join(checks[1].Argv[1:], " ") != get {
 			t.Fatalf("checks: %v", checks[1])
 		}
-		rs = append(rs, als.Result{Key: checks[1].Key, Node: als.Core, Output: []byte(was + "\n")})
+		rs = append(rs, kernel.Result{Key: checks[1].Key, Node: kernel.Core, Output: []byte(was + "\n")})
 		plan, err := op.Plan(req, c, rs)
 		must(t, err)
 		last := plan.Steps[len(plan.Steps)-1]
@@ -329,8 +332,8 @@ func TestExportMaintenance(t *testing.T) {
 		if was == "true" {
 			continue
 		}
-		v := op.Judge(req, c, plan, append(rs, last.Result(), als.Result{Key: "maintenance-after", Node: als.Core, Output: []byte("true\n")}))
-		if v.Outcome != als.Failed || !strings.Contains(v.Summary, "Maintenance mode is still on") || !strings.Contains(v.Next.Text, "maintenance off @prod") {
+		v := op.Judge(req, c, plan, append(rs, last.Result(), kernel.Result{Key: "maintenance-after", Node: kernel.Core, Output: []byte("true\n")}))
+		if v.Outcome != kernel.Failed || !strings.Contains(v.Summary, "Maintenance mode is still on") || !strings.Contains(v.Next.Text, "maintenance off @prod") {
 			t.Errorf("left on: %s %s, %s", v.Outcome, v.Summary, v.Next.Text)
 		}
 	}
@@ -341,7 +344,7 @@ func TestStepLine(t *testing.T) {
 		"kato patch install":               {"kato", "patch", "install"},
 		`alsbot-clean /mnt/x.tgz "" "a b"`: {"sh", "-c", "rm x", "alsbot-clean", "/mnt/x.tgz", "", "a b"},
 	} {
-		if got := (als.Step{Argv: argv}).Line(); got != want {
+		if got := (kernel.Step{Argv: argv}).Line(); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

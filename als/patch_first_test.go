@@ -3,7 +3,8 @@ package als_test
 import (
 	"testing"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
 	"alsbot/sim/node"
 )
 
@@ -12,13 +13,13 @@ func TestOtherNodesWaitForTheAppsOfTheFirstDEA(t *testing.T) {
 	const text = "patch install dea-memory-usage-reporting --first"
 	b := newBench(t, node.ALS13)
 	_, op := asked(t, text)
-	plan, _ := b.planned(t, map[string]als.Result{}, text)
+	plan, _ := b.planned(t, map[string]kernel.Result{}, text)
 	first := b.run(t, plan.Steps[0])
 	must(t, b.sim.SetRole(first.Node, "dea", "RUNNING"))
 	for lost, want := range map[string]string{"shop": "only 5 of 6 instances of apps are back", "": ""} {
 		must(t, b.sim.Fault("redeploy", lost))
-		rs := als.Results{first}
-		for _, s := range append(als.RoleProbes(b.c), plan.Between...) {
+		rs := kernel.Results{first}
+		for _, s := range append(probe.RoleProbes(b.c), plan.Between...) {
 			rs = append(rs, b.run(t, s))
 		}
 		if why, waits := op.Holds(b.c, plan, plan.Steps[0], rs); why != want || waits != (want != "") {

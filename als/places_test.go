@@ -8,6 +8,10 @@ import (
 
 	"alsbot/als"
 	"alsbot/backups"
+	"alsbot/internal/archives"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
+	"alsbot/internal/ops/backup"
 )
 
 const copyDir = "/var/backups/als"
@@ -24,15 +28,15 @@ func copied(run string, at time.Time, dirs ...string) backups.Archive {
 	return a
 }
 
-func listing(t *testing.T, c als.Cluster, output string) als.Verdict {
+func listing(t *testing.T, c kernel.Cluster, output string) kernel.Verdict {
 	t.Helper()
 	op, _ := als.Operations.Find("backups")
-	req := als.Request{Operation: "backups"}
+	req := kernel.Request{Operation: "backups"}
 	plan, err := op.Plan(req, c, nil)
 	must(t, err)
-	var rs als.Results
+	var rs kernel.Results
 	for _, s := range plan.Steps {
-		rs = append(rs, als.Result{Key: s.Key, Node: s.Node, Output: []byte(output)})
+		rs = append(rs, kernel.Result{Key: s.Key, Node: s.Node, Output: []byte(output)})
 	}
 	return op.Judge(req, c, plan, rs)
 }
@@ -111,17 +115,17 @@ func TestBackupsVerifyChooses(t *testing.T) {
 				tt.change(&a)
 			}
 			c := keeping("/mnt/nas", a)
-			c.CopyTo = []als.Host{{Dir: "/one"}, {Dir: "/two/"}, {Dir: "s3://bucket"}}
+			c.CopyTo = []kernel.Host{{Dir: "/one"}, {Dir: "/two/"}, {Dir: "s3://bucket"}}
 			if a.Good() {
 				c.History.Backup = &a
 			}
-			req, err := als.Parse("backups verify "+tt.text, als.Operations)
+			req, err := grammar.Parse("backups verify "+tt.text, als.Operations)
 			must(t, err)
 			op, _ := als.Operations.Find(req.Operation)
 			plan, err := op.Plan(req, c, nil)
 			got := fmt.Sprint(err)
 			if err == nil {
-				if got = plan.Steps[0].Node; got == als.Here {
+				if got = plan.Steps[0].Node; got == kernel.Here {
 					got = plan.Steps[0].Copy.Place
 				}
 			}
@@ -153,15 +157,15 @@ func TestBackupsVerifyNews(t *testing.T) {
 		{"tar=0\nsha256=" + sum + "\nstate=read", "Intact: ", backups.Sound, false, false},
 	} {
 		c := keeping("/mnt/nas", a)
-		req, err := als.Parse("backups verify abc --copy host", als.Operations)
+		req, err := grammar.Parse("backups verify abc --copy host", als.Operations)
 		must(t, err)
 		op, _ := als.Operations.Find(req.Operation)
 		plan, err := op.Plan(req, c, nil)
 		must(t, err)
 		res := plan.Steps[0].Result()
 		res.Output = []byte(tt.output + "\n")
-		v := op.Judge(req, c, plan, als.Results{res})
-		if !strings.HasPrefix(v.Summary, tt.summary) || v.News != tt.news || (v.Outcome == als.Succeeded) != strings.HasPrefix(tt.summary, "Intact") {
+		v := op.Judge(req, c, plan, kernel.Results{res})
+		if !strings.HasPrefix(v.Summary, tt.summary) || v.News != tt.news || (v.Outcome == kernel.Succeeded) != strings.HasPrefix(tt.summary, "Intact") {
 			t.Errorf("%s: %s, news %t: %s", tt.output, v.Outcome, v.News, v.Summary)
 		}
 		a = a.With(v.Archives[0])
@@ -205,7 +209,7 @@ func TestARehearsalOfAPartIsNoProof(t *testing.T) {
 	a.Cluster, a.Services = "old", []string{"filesystem", "mysql"}
 	c := testCluster()
 	c.Scratch, c.History.Archives = true, []backups.Archive{a}
-	for parts, want := range map[string]als.Outcome{"mysql filesystem": als.Succeeded, "mysql": als.Unconfirmed} {
+	for parts, want := range map[string]kernel.Outcome{"mysql filesystem": kernel.Succeeded, "mysql": kernel.Unconfirmed} {
 		said := said{"put-target": out("dir=/home/helion\nreal=/home/helion\nstate=writable\ntarget=absent\ntemp=absent\nfree=99999999999\n"), "put": out("state=there\n"), "clean": out(""), "prepare": out(""),
 			"room": out("free=99999999999\nmemory=1\n"), "jobs": out(idle), "roles": out(running), "roles-after": out(running), "admins": out("- a@example.com\n"), "maintenance": out("false\n"),
 			"ssh": out("bad=\n"), "sudo": out(""), "history": out(started), "history-after": out(imported("succeeded"))}
@@ -215,11 +219,11 @@ func TestARehearsalOfAPartIsNoProof(t *testing.T) {
 		}
 		said["import"] = out(printed)
 		plan, v := tell(t, c, "backups rehearse "+a.Run, said)
-		if v.Outcome != want || len(v.Archives) > 0 != (want == als.Succeeded) {
+		if v.Outcome != want || len(v.Archives) > 0 != (want == kernel.Succeeded) {
 			t.Errorf("%s: %s %s %+v\n%s", parts, v.Outcome, v.Summary, v.Archives, plan)
 		}
-		said["clean"] = als.Result{Trouble: "no route to host"}
-		if _, v = tell(t, c, "backups rehearse "+a.Run, said); v.Outcome != want || !v.Concern && want == als.Succeeded ||
+		said["clean"] = kernel.Result{Trouble: "no route to host"}
+		if _, v = tell(t, c, "backups rehearse "+a.Run, said); v.Outcome != want || !v.Concern && want == kernel.Succeeded ||
 			!strings.Contains(v.Summary, "in /home/helion/.alsbot-k3v9t2") {
 			t.Errorf("%s, and the archive stays there: %s", parts, v.Summary)
 		}
@@ -279,11 +283,11 @@ func TestFindBackup(t *testing.T) {
 			last := copied("new", today, "/one")
 			c := keeping("/mnt/nas", copied("old", today.AddDate(0, 0, -1), "/one"), last)
 			c.History.Backup = &last
-			var rs als.Results
-			for _, s := range als.BackupProbes(c) {
-				rs = append(rs, als.Result{Key: s.Key, Node: s.Node, Output: []byte("dir=/mnt/nas\n" + tt.node)})
+			var rs kernel.Results
+			for _, s := range archives.BackupProbes(c) {
+				rs = append(rs, kernel.Result{Key: s.Key, Node: s.Node, Output: []byte("dir=/mnt/nas\n" + tt.node)})
 			}
-			c, news := als.FindBackup(c, rs, func(one backups.Copy) backups.Copy {
+			c, news := archives.FindBackup(c, rs, func(one backups.Copy) backups.Copy {
 				found := tt.copy
 				found.Place = one.Place
 				return found
@@ -306,12 +310,12 @@ func TestABackupThatWasFoundIsSeen(t *testing.T) {
 	last := copied("new", time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC))
 	c := keeping("/mnt/nas", last)
 	c.History.Backup = &last
-	c, _ = als.WithReadings(als.Request{}, c, nil)
-	var rs als.Results
-	for _, s := range als.BackupProbes(c) {
-		rs = append(rs, als.Result{Key: s.Key, Node: s.Node, Output: []byte("dir=/mnt/nas\nf0=1073741824\n")})
+	c, _ = backup.WithReadings(kernel.Request{}, c, nil)
+	var rs kernel.Results
+	for _, s := range archives.BackupProbes(c) {
+		rs = append(rs, kernel.Result{Key: s.Key, Node: s.Node, Output: []byte("dir=/mnt/nas\nf0=1073741824\n")})
 	}
-	c, _ = als.FindBackup(c, rs, nil)
+	c, _ = archives.FindBackup(c, rs, nil)
 	if b := c.History.Backup; b == nil || b.Unseen() != "" {
 		t.Errorf("it is %+v", b)
 	}

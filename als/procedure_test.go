@@ -5,26 +5,28 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
+	"alsbot/internal/procedure"
 )
 
-func dump() als.Procedure {
-	return als.Procedure{
-		Name: "db dump", Summary: "dump a database", Effect: als.Change, Clusters: []string{"prod"},
-		Params: []als.Param{{Name: "NAME", Kind: als.KindName, Pattern: "[a-z]+"}, {Name: "NODE", Kind: als.KindIP}},
-		Checks: []als.Task{{Name: "ready", On: als.Core, Run: []string{"pg_isready"}, Expect: als.Expect{Exit: 1, Match: "accepting"}, Level: als.Stop, Why: "the database must run", Fix: "start it"}},
-		Steps:  []als.Task{{Name: "dump", On: "role:filesystem", Run: []string{"pg_dump", "-f", "/mnt/{NAME}-{RUN}"}}, {Name: "tidy", On: "{NODE}", Run: []string{"rm", "old"}, Always: true}},
-		Verify: []als.Task{{Name: "list", On: "all", Run: []string{"pg_restore", "-l"}, Expect: als.Expect{Match: "^TABLE"}, Patience: time.Minute}},
+func dump() procedure.Procedure {
+	return procedure.Procedure{
+		Name: "db dump", Summary: "dump a database", Effect: kernel.Change, Clusters: []string{"prod"},
+		Params: []kernel.Param{{Name: "NAME", Kind: kernel.KindName, Pattern: "[a-z]+"}, {Name: "NODE", Kind: kernel.KindIP}},
+		Checks: []kernel.Task{{Name: "ready", On: kernel.Core, Run: []string{"pg_isready"}, Expect: kernel.Expect{Exit: 1, Match: "accepting"}, Level: kernel.Stop, Why: "the database must run", Fix: "start it"}},
+		Steps:  []kernel.Task{{Name: "dump", On: "role:filesystem", Run: []string{"pg_dump", "-f", "/mnt/{NAME}-{RUN}"}}, {Name: "tidy", On: "{NODE}", Run: []string{"rm", "old"}, Always: true}},
+		Verify: []kernel.Task{{Name: "list", On: "all", Run: []string{"pg_restore", "-l"}, Expect: kernel.Expect{Match: "^TABLE"}, Patience: time.Minute}},
 	}
 }
 
-var dumpCluster = als.Cluster{Name: "prod", Host: "10.0.0.10", Run: "abc", Nodes: []kato.Node{{IP: "10.0.0.10", Roles: []string{"primary"}}, {IP: "10.0.0.11", Roles: []string{"filesystem"}}}}
+var dumpCluster = kernel.Cluster{Name: "prod", Host: "10.0.0.10", Run: "abc", Nodes: []kato.Node{{IP: "10.0.0.10", Roles: []string{"primary"}}, {IP: "10.0.0.11", Roles: []string{"filesystem"}}}}
 
-func dumpRequest(t *testing.T, text string) (als.Operation, als.Request) {
+func dumpRequest(t *testing.T, text string) (kernel.Operation, kernel.Request) {
 	t.Helper()
 	op := dump().Operation()
-	req, err := als.Parse(text, als.Catalogue{op})
+	req, err := grammar.Parse(text, kernel.Catalogue{op})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,35 +43,35 @@ func TestProcedureIsJudgedByWhatItExpects(t *testing.T) {
 	}
 	ready := checks[0].Result()
 	ready.Exit, ready.Output = 1, []byte("\x1b[1maccepting\x1b[0m connections\n")
-	plan, err := op.Plan(req, dumpCluster, als.Results{ready})
+	plan, err := op.Plan(req, dumpCluster, kernel.Results{ready})
 	if err != nil || len(plan.Findings) > 0 || len(plan.Steps) != 2 || len(plan.Verify) != 2 {
 		t.Fatalf("%+v %v", plan, err)
 	}
 	if got := plan.Steps[0].Line() + " on " + plan.Steps[0].Node; got != "pg_dump -f /mnt/customers-abc on 10.0.0.11" {
 		t.Error(got)
 	}
-	good := als.Results{plan.Steps[0].Result(), plan.Steps[1].Result(), plan.Verify[0].Result(), plan.Verify[1].Result()}
+	good := kernel.Results{plan.Steps[0].Result(), plan.Steps[1].Result(), plan.Verify[0].Result(), plan.Verify[1].Result()}
 	for i := range plan.Verify {
 		good[2+i].Output = []byte("; an archive\nTABLE customers\n")
 	}
-	judge := func(change func(als.Results) als.Results) als.Verdict {
-		return op.Conclude(req, dumpCluster, plan, change(append(als.Results{}, good...)))
+	judge := func(change func(kernel.Results) kernel.Results) kernel.Verdict {
+		return op.Conclude(req, dumpCluster, plan, change(append(kernel.Results{}, good...)))
 	}
-	if v := judge(func(rs als.Results) als.Results { return rs }); v.Outcome != als.Succeeded {
+	if v := judge(func(rs kernel.Results) kernel.Results { return rs }); v.Outcome != kernel.Succeeded {
 		t.Errorf("all is as expected: %+v", v)
 	}
-	for name, change := range map[string]func(als.Results) als.Results{
-		"a step failed":            func(rs als.Results) als.Results { rs[0].Exit = 1; return rs },
-		"a step never ran":         func(rs als.Results) als.Results { return rs[1:] },
-		"the last step is missing": func(rs als.Results) als.Results { return append(rs[:1:1], rs[2:]...) },
-		"a node didn't answer":     func(rs als.Results) als.Results { rs[3].Trouble = "unreachable"; return rs },
-		"a node wasn't asked":      func(rs als.Results) als.Results { return rs[:3] },
-		"another status":           func(rs als.Results) als.Results { rs[2].Exit = 3; return rs },
-		"another output":           func(rs als.Results) als.Results { rs[2].Output = []byte("no TABLE\n"); return rs },
-		"no output":                func(rs als.Results) als.Results { rs[2].Output = nil; return rs },
-		"an empty line at the end": func(rs als.Results) als.Results { rs[2].Output = []byte("no\n"); return rs },
+	for name, change := range map[string]func(kernel.Results) kernel.Results{
+		"a step failed":            func(rs kernel.Results) kernel.Results { rs[0].Exit = 1; return rs },
+		"a step never ran":         func(rs kernel.Results) kernel.Results { return rs[1:] },
+		"the last step is missing": func(rs kernel.Results) kernel.Results { return append(rs[:1:1], rs[2:]...) },
+		"a node didn't answer":     func(rs kernel.Results) kernel.Results { rs[3].Trouble = "unreachable"; return rs },
+		"a node wasn't asked":      func(rs kernel.Results) kernel.Results { return rs[:3] },
+		"another status":           func(rs kernel.Results) kernel.Results { rs[2].Exit = 3; return rs },
+		"another output":           func(rs kernel.Results) kernel.Results { rs[2].Output = []byte("no TABLE\n"); return rs },
+		"no output":                func(rs kernel.Results) kernel.Results { rs[2].Output = nil; return rs },
+		"an empty line at the end": func(rs kernel.Results) kernel.Results { rs[2].Output = []byte("no\n"); return rs },
 	} {
-		if v := judge(change); v.Outcome == als.Succeeded || v.Summary == "" {
+		if v := judge(change); v.Outcome == kernel.Succeeded || v.Summary == "" {
 			t.Errorf("%s: %+v", name, v)
 		}
 	}
@@ -81,7 +83,7 @@ func TestProcedureSaysWhatIsMissing(t *testing.T) {
 	if f, stopped := plan.Stopped(); err != nil || !stopped || !strings.Contains(f.Text, "the database must run: ready on the core: it didn't run") || f.Fix.Text != "Start it." {
 		t.Errorf("%+v %v", f, err)
 	}
-	if _, err := op.Checks(req, als.Cluster{Name: "stage"}); err == nil || err.Error() != "@stage has no command `db dump`. To see the commands that it has, type `help`." {
+	if _, err := op.Checks(req, kernel.Cluster{Name: "stage"}); err == nil || err.Error() != "@stage has no command `db dump`. To see the commands that it has, type `help`." {
 		t.Error(err)
 	}
 	for text, want := range map[string]string{
@@ -89,7 +91,7 @@ func TestProcedureSaysWhatIsMissing(t *testing.T) {
 		"db dump customers --all":     "has no flag --all",
 		"db dump customers":           "needs NODE",
 	} {
-		if _, err := als.Parse(text, als.Catalogue{op}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := grammar.Parse(text, kernel.Catalogue{op}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", text, err)
 		}
 	}
@@ -97,9 +99,9 @@ func TestProcedureSaysWhatIsMissing(t *testing.T) {
 
 // An approval binds all that decides what a procedure does and how it is judged.
 func TestProcedureDigest(t *testing.T) {
-	digest := func(p als.Procedure) string {
+	digest := func(p procedure.Procedure) string {
 		op := p.Operation()
-		req, err := als.Parse("db dump customers 10.0.0.11", als.Catalogue{op})
+		req, err := grammar.Parse("db dump customers 10.0.0.11", kernel.Catalogue{op})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -113,11 +115,11 @@ func TestProcedureDigest(t *testing.T) {
 	if again := digest(dump()); again != first {
 		t.Error("the same procedure has two digests")
 	}
-	for name, change := range map[string]func(*als.Procedure){
-		"a step's argument":   func(p *als.Procedure) { p.Steps[0].Run[0] = "true" },
-		"what is expected":    func(p *als.Procedure) { p.Verify[0].Expect.Match = "" },
-		"a verification less": func(p *als.Procedure) { p.Verify = nil },
-		"a tolerated step":    func(p *als.Procedure) { p.Steps[0].Tolerate = true },
+	for name, change := range map[string]func(*procedure.Procedure){
+		"a step's argument":   func(p *procedure.Procedure) { p.Steps[0].Run[0] = "true" },
+		"what is expected":    func(p *procedure.Procedure) { p.Verify[0].Expect.Match = "" },
+		"a verification less": func(p *procedure.Procedure) { p.Verify = nil },
+		"a tolerated step":    func(p *procedure.Procedure) { p.Steps[0].Tolerate = true },
 	} {
 		p := dump()
 		if change(&p); digest(p) == first {
@@ -129,13 +131,13 @@ func TestProcedureDigest(t *testing.T) {
 // A step that may fail and did is told: not every step ended with status 0 then.
 func TestATolerableFailureIsTold(t *testing.T) {
 	t.Parallel()
-	for _, verify := range [][]als.Task{nil, {{Name: "list", On: als.Core, Run: []string{"true"}}}} {
-		op := als.Procedure{Name: "db tidy", Summary: "x", Effect: als.Change, Verify: verify,
-			Steps: []als.Task{{Name: "drain", On: als.Core, Run: []string{"drain"}, Tolerate: true}, {Name: "tidy", On: als.Core, Run: []string{"tidy"}}}}.Operation()
-		req := als.Request{Operation: op.Name}
+	for _, verify := range [][]kernel.Task{nil, {{Name: "list", On: kernel.Core, Run: []string{"true"}}}} {
+		op := procedure.Procedure{Name: "db tidy", Summary: "x", Effect: kernel.Change, Verify: verify,
+			Steps: []kernel.Task{{Name: "drain", On: kernel.Core, Run: []string{"drain"}, Tolerate: true}, {Name: "tidy", On: kernel.Core, Run: []string{"tidy"}}}}.Operation()
+		req := kernel.Request{Operation: op.Name}
 		plan, err := op.Plan(req, dumpCluster, nil)
 		must(t, err)
-		rs := als.Results{plan.Steps[0].Result(), plan.Steps[1].Result()}
+		rs := kernel.Results{plan.Steps[0].Result(), plan.Steps[1].Result()}
 		rs[0].Exit = 5
 		for _, s := range plan.Verify {
 			rs = append(rs, s.Result())

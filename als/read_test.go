@@ -6,8 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
 )
 
 // Outputs as kato.md quotes them.
@@ -266,7 +267,7 @@ func FuzzReaders(f *testing.F) {
 		}
 		_, _ = kato.ReadList(out)
 		_, _ = kato.ReadBool(out)
-		_, _, _, findings := als.ReadSurvey(als.Results{{Key: "version", Output: out}, {Key: "nodes", Output: out}}, "")
+		_, _, _, findings := probe.ReadSurvey(kernel.Results{{Key: "version", Output: out}, {Key: "nodes", Output: out}}, "")
 		for _, f := range findings {
 			checkText(t, f.Text)
 		}

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"alsbot/als"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 )
 
 func TestRefusals(t *testing.T) {
@@ -82,8 +84,8 @@ func TestRefusals(t *testing.T) {
 		{"plan help", "nothing to plan"},
 		{"plan plan status", "Type `plan` once"},
 	} {
-		req, err := als.Parse(tt.text, als.Operations)
-		var r *als.Refusal
+		req, err := grammar.Parse(tt.text, als.Operations)
+		var r *kernel.Refusal
 		if !errors.As(err, &r) {
 			t.Errorf("%q: got %+v, %v", tt.text, req, err)
 			continue
@@ -106,17 +108,17 @@ func FuzzParse(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		req, err := als.Parse(text, als.Operations)
-		als.CompleteWord(strings.Fields(text), "", als.Operations, func(als.Kind, als.Named) []als.Suggestion { return nil })
+		req, err := grammar.Parse(text, als.Operations)
+		grammar.CompleteWord(strings.Fields(text), "", als.Operations, func(kernel.Kind, kernel.Named) []grammar.Suggestion { return nil })
 		if err != nil {
-			var r *als.Refusal
+			var r *kernel.Refusal
 			if !errors.As(err, &r) || r.Text == "" || r.Next.Text == "" {
 				t.Fatalf("%q is refused without words: %#v", text, err)
 			}
 			return
 		}
-		words := als.Command(req)
-		again, err := als.Parse(words, als.Operations)
+		words := kernel.Command(req)
+		again, err := grammar.Parse(words, als.Operations)
 		if err != nil || !reflect.DeepEqual(req, again) {
 			t.Fatalf("%q is %+v, written %q, and read back as %+v, %v", text, req, words, again, err)
 		}

@@ -4,25 +4,25 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als/internal/archives"
-	"alsbot/als/internal/kernel"
-	"alsbot/als/internal/ops/patch"
-	"alsbot/als/internal/ops/upgrade"
-	"alsbot/als/internal/precheck"
+	"alsbot/internal/archives"
+	"alsbot/internal/kernel"
+	"alsbot/internal/ops/katopatch"
+	"alsbot/internal/ops/upgrade"
+	"alsbot/internal/precheck"
 )
 
 // BacksUp reports whether a request only makes or maintains backups.
-func BacksUp(r Request) bool {
+func BacksUp(r kernel.Request) bool {
 	op, _ := Operations.Find(r.Operation)
-	return op.Family == archives.Family && op.Effect(r) != Destroy
+	return op.Family == archives.Family && op.Effect(r) != kernel.Destroy
 }
 
 // OperationOf returns the operation of a request. For a procedure or a command of alsbot itself, it returns the zero Operation.
-func OperationOf(r Request) Operation { return kernel.Lookup(r.Operation) }
+func OperationOf(r kernel.Request) kernel.Operation { return kernel.Lookup(r.Operation) }
 
 // About names the roles, nodes, contents and arguments that a request is about; "" is the whole cluster. The archive of an
 // import is left out.
-func About(r Request) string {
+func About(r kernel.Request) string {
 	about := append(archives.ExportFlags(r), r.Flags[kernel.FlagNode]...)
 	if op, _ := Operations.Find(r.Operation); !op.AnyCluster {
 		about = append(about, r.Args...)
@@ -32,13 +32,13 @@ func About(r Request) string {
 
 // PartOf names the roles, nodes or contents that a request chooses; "" is the whole
 // cluster. How long an operation takes depends on it.
-func PartOf(r Request) string {
+func PartOf(r kernel.Request) string {
 	part := append(archives.ExportFlags(r), r.Flags[kernel.FlagNode]...)
-	if r.Has(patch.FlagNoRestart) {
-		part = append(part, patch.FlagNoRestart)
+	if r.Has(katopatch.FlagNoRestart) {
+		part = append(part, katopatch.FlagNoRestart)
 	}
 	// An operation that is not in the catalogue is a procedure.
-	if op, ours := Operations.Find(r.Operation); !ours || len(op.Params) > 0 && op.Params[0].Kind == KindRole {
+	if op, ours := Operations.Find(r.Operation); !ours || len(op.Params) > 0 && op.Params[0].Kind == kernel.KindRole {
 		part = append(part, r.Args...)
 	}
 	slices.Sort(part)
@@ -48,13 +48,13 @@ func PartOf(r Request) string {
 // Preconditions returns every check on every node where it applies: those that
 // `alsbot check --connect` makes. They only warn, since no operation waits for
 // them. Disk and memory are those that an upgrade needs.
-func Preconditions(c Cluster) []precheck.Need {
-	needs := []precheck.Need{{Check: precheck.FilesystemNode, Node: Core, Warn: true}, {Check: precheck.RolesRun, Node: Core, Warn: true},
-		{Check: precheck.NotInMaintenance, Node: Core, Warn: true}}
+func Preconditions(c kernel.Cluster) []precheck.Need {
+	needs := []precheck.Need{{Check: precheck.FilesystemNode, Node: kernel.Core, Warn: true}, {Check: precheck.RolesRun, Node: kernel.Core, Warn: true},
+		{Check: precheck.NotInMaintenance, Node: kernel.Core, Warn: true}}
 	if len(c.Nodes) > 1 {
-		needs = append(needs, precheck.Need{Check: precheck.CoreReaches, Node: Core, Warn: true})
+		needs = append(needs, precheck.Need{Check: precheck.CoreReaches, Node: kernel.Core, Warn: true})
 	}
-	for _, ip := range c.IPs() {
+	for _, ip := range c.NodeNames() {
 		disk, memory := upgrade.RequiredRoom(c, ip)
 		for _, k := range []precheck.Check{precheck.SudoAsksNothing, precheck.FreeDisk(disk), precheck.FreeMemory(memory), precheck.NoOtherJob} {
 			needs = append(needs, precheck.Need{Check: k, Node: c.StepNode(ip), Warn: true})

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
 )
 
 // kato's status is held against its list of nodes, also where there is only
@@ -15,18 +17,18 @@ func TestStatusIsHeldAgainstTheNodes(t *testing.T) {
 	const unnamed, named, both = "  base RUNNING\n  router RUNNING\n", "Node 10.0.0.10\n  base RUNNING\n  router RUNNING\n", "Node 10.0.0.10\n  base RUNNING\n  router RUNNING\nNode 10.0.0.11\n  base RUNNING\n"
 	for _, tt := range []struct {
 		name, nodes, status string
-		outcome             als.Outcome
+		outcome             kernel.Outcome
 		concern             bool
 		summary             string
 	}{
-		{"the only node", one, named, als.Succeeded, false, "All 2 roles on 1 node are running."},
-		{"the only node, unnamed", one, unnamed, als.Succeeded, false, "All 2 roles on 1 node are running."},
-		{"the only node lacks a role", one, "Node 10.0.0.10\n  base RUNNING\n", als.Failed, false, "kato's status doesn't show roles that are in its list of nodes: router on 10.0.0.10"},
-		{"a node more than is listed", one, both, als.Succeeded, true, "In kato's status but not in its list of nodes: 10.0.0.11."},
-		{"a node more than two", two, both + "Node 10.0.0.12\n  base RUNNING\n", als.Succeeded, true, "In kato's status but not in its list of nodes: 10.0.0.12."},
-		{"a node less", two, named, als.Failed, false, "kato's status doesn't show 1 of 2 nodes: 10.0.0.11"},
-		{"both nodes", two, both, als.Succeeded, false, "All 3 roles on 2 nodes are running."},
-		{"no list of nodes", "", both, als.Failed, false, "alsbot couldn't check whether these are all nodes"},
+		{"the only node", one, named, kernel.Succeeded, false, "All 2 roles on 1 node are running."},
+		{"the only node, unnamed", one, unnamed, kernel.Succeeded, false, "All 2 roles on 1 node are running."},
+		{"the only node lacks a role", one, "Node 10.0.0.10\n  base RUNNING\n", kernel.Failed, false, "kato's status doesn't show roles that are in its list of nodes: router on 10.0.0.10"},
+		{"a node more than is listed", one, both, kernel.Succeeded, true, "In kato's status but not in its list of nodes: 10.0.0.11."},
+		{"a node more than two", two, both + "Node 10.0.0.12\n  base RUNNING\n", kernel.Succeeded, true, "In kato's status but not in its list of nodes: 10.0.0.12."},
+		{"a node less", two, named, kernel.Failed, false, "kato's status doesn't show 1 of 2 nodes: 10.0.0.11"},
+		{"both nodes", two, both, kernel.Succeeded, false, "All 3 roles on 2 nodes are running."},
+		{"no list of nodes", "", both, kernel.Failed, false, "alsbot couldn't check whether these are all nodes"},
 	} {
 		_, v := tell(t, testCluster(), "status", said{"nodes": out(tt.nodes), "roles": out(tt.status)})
 		if v.Outcome != tt.outcome || v.Concern != tt.concern || !strings.Contains(v.Summary, tt.summary) {
@@ -34,9 +36,9 @@ func TestStatusIsHeldAgainstTheNodes(t *testing.T) {
 		}
 	}
 	op, _ := als.Operations.Find("status")
-	old := als.Plan{Steps: []als.Step{{Key: "roles"}}} // a plan of before the list of nodes was asked for
-	v := op.Judge(als.Request{Operation: "status"}, testCluster(), old, als.Results{{Key: "roles", Output: []byte(both)}})
-	if v.Outcome != als.Succeeded || v.Concern {
+	old := kernel.Plan{Steps: []kernel.Step{{Key: "roles"}}} // a plan of before the list of nodes was asked for
+	v := op.Judge(kernel.Request{Operation: "status"}, testCluster(), old, kernel.Results{{Key: "roles", Output: []byte(both)}})
+	if v.Outcome != kernel.Succeeded || v.Concern {
 		t.Errorf("a plan without the list of nodes: %s: %s", v.Outcome, v.Summary)
 	}
 }
@@ -59,7 +61,7 @@ func TestFallen(t *testing.T) {
 		d, err := begin(t, testCluster(), tt.text, replies{"core$ kato status": {running, 0}, historyLine: {started, 0}, "core$ kato restart dea --node 10.0.0.12": {}, "core$ kato restart dea --node 10.0.0.13": {},
 			"core$ kato stop dea --node 10.0.0.12": {}, "core$ kato stop dea --node 10.0.0.13": {}, "core$ kato restart router": {}})
 		must(t, err)
-		got, err := als.Fallen(testCluster(), d.plan, als.Results{{Key: "roles", Exit: tt.exit, Output: []byte(tt.status)}})
+		got, err := probe.Fallen(testCluster(), d.plan, kernel.Results{{Key: "roles", Exit: tt.exit, Output: []byte(tt.status)}})
 		if got != tt.want || err != nil != (tt.exit != 0) {
 			t.Errorf("%s: %q, not %q", tt.text, got, tt.want)
 		}
@@ -70,7 +72,7 @@ func TestFallen(t *testing.T) {
 func TestSetsMaintenance(t *testing.T) {
 	t.Parallel()
 	for key, want := range map[string][2]bool{"maintenance-on": {true, true}, "maintenance-off": {false, true}, "maintenance": {false, false}} {
-		if on, ok := als.SetsMaintenance(als.Step{Key: key}); on != want[0] || ok != want[1] {
+		if on, ok := probe.SetsMaintenance(kernel.Step{Key: key}); on != want[0] || ok != want[1] {
 			t.Errorf("%s: %t, %t", key, on, ok)
 		}
 	}

@@ -10,9 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/als"
 	"alsbot/als/state"
 	"alsbot/executor"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
 	"alsbot/sim/node"
 )
 
@@ -34,7 +35,7 @@ func TestMain(m *testing.M) {
 type bench struct {
 	sim *node.Cluster
 	x   *executor.Executor
-	c   als.Cluster
+	c   kernel.Cluster
 	// earlier has runs judged with no more of their plans than the releases up to 2026-12-24 stored.
 	earlier bool
 }
@@ -50,26 +51,26 @@ func newBench(t *testing.T, style string) *bench {
 	t.Cleanup(func() { must(t, sim.Close()) })
 	b := &bench{sim: sim, x: executor.New(slog.New(slog.DiscardHandler))}
 	t.Cleanup(func() { must(t, b.x.Close()) })
-	b.c = als.Cluster{Name: "sim", Kato: "kato", Run: "k3v9t2", Asked: time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)}
-	rs := b.probe(t, als.SurveySteps("kato"))
-	var findings []als.Finding
-	b.c.Generation, b.c.Version, b.c.Nodes, findings = als.ReadSurvey(rs, "")
+	b.c = kernel.Cluster{Name: "sim", Kato: "kato", Run: "k3v9t2", Asked: time.Date(2026, 11, 23, 3, 0, 0, 0, time.UTC)}
+	rs := b.probe(t, probe.SurveySteps("kato"))
+	var findings []kernel.Finding
+	b.c.Generation, b.c.Version, b.c.Nodes, findings = probe.ReadSurvey(rs, "")
 	if string(b.c.Generation) != profile || len(b.c.Nodes) != 4 || len(findings) > 0 {
 		t.Fatalf("survey: %q, %d nodes, %v", b.c.Generation, len(b.c.Nodes), findings)
 	}
 	return b
 }
 
-func (b *bench) run(t *testing.T, s als.Step) als.Result {
+func (b *bench) run(t *testing.T, s kernel.Step) kernel.Result {
 	t.Helper()
 	ip := s.Node
-	if ip == als.Core {
+	if ip == kernel.Core {
 		ip = b.sim.Core
 	}
 	var out bytes.Buffer
 	target := executor.Target{Name: ip, Addr: b.sim.Addr(ip), User: b.sim.User, IdentityFile: b.sim.IdentityFile, KnownHosts: b.sim.KnownHosts}
 	status, err := b.x.Exec(t.Context(), target, s.Command(), &out)
-	r := als.Result{Key: s.Key, Step: s.Name, Node: s.Node, Exit: status, Output: out.Bytes()}
+	r := kernel.Result{Key: s.Key, Step: s.Name, Node: s.Node, Exit: status, Output: out.Bytes()}
 	if err != nil {
 		r.Trouble = err.Error()
 	}
@@ -77,7 +78,7 @@ func (b *bench) run(t *testing.T, s als.Step) als.Result {
 }
 
 // probe runs reads and their second sources, as the engine does.
-func (b *bench) probe(t *testing.T, steps []als.Step) (rs als.Results) {
+func (b *bench) probe(t *testing.T, steps []kernel.Step) (rs kernel.Results) {
 	t.Helper()
 	for _, s := range steps {
 		rs = append(rs, b.run(t, s))
@@ -89,7 +90,7 @@ func (b *bench) probe(t *testing.T, steps []als.Step) (rs als.Results) {
 }
 
 // runSteps runs a plan's steps and adds their results to others. After a failure only clean-up steps run.
-func (b *bench) runSteps(t *testing.T, req als.Request, plan als.Plan, rs als.Results) als.Results {
+func (b *bench) runSteps(t *testing.T, req kernel.Request, plan kernel.Plan, rs kernel.Results) kernel.Results {
 	t.Helper()
 	broken := false
 	for _, s := range plan.Steps {
@@ -108,35 +109,35 @@ func (b *bench) runSteps(t *testing.T, req als.Request, plan als.Plan, rs als.Re
 }
 
 // do runs a command on the simulated cluster.
-func (b *bench) do(t *testing.T, text string) (als.Plan, als.Verdict) {
+func (b *bench) do(t *testing.T, text string) (kernel.Plan, kernel.Verdict) {
 	t.Helper()
 	req, op := asked(t, text)
-	var rs als.Results
+	var rs kernel.Results
 	if op.Checks != nil {
 		steps, err := op.Checks(req, b.c)
 		if err != nil {
-			return als.Plan{Nothing: err.Error()}, als.Verdict{}
+			return kernel.Plan{Nothing: err.Error()}, kernel.Verdict{}
 		}
 		rs = b.probe(t, steps)
 	}
 	plan, err := op.Plan(req, b.c, rs)
 	if err != nil {
-		return als.Plan{Nothing: err.Error()}, als.Verdict{}
+		return kernel.Plan{Nothing: err.Error()}, kernel.Verdict{}
 	}
 	if _, stopped := plan.Stopped(); stopped || plan.Nothing != "" {
-		return plan, als.Verdict{}
+		return plan, kernel.Verdict{}
 	}
 	rs = b.runSteps(t, req, plan, rs)
 	rs = append(rs, b.probe(t, b.c.SecondSources(plan.Steps, rs))...)
 	judge := op.Judge
 	if b.earlier {
 		plan.Earlier.History, plan.Earlier.Roles = plan.Before[state.Subject{Kind: "kato's history"}].Value, plan.Roles
-		plan.Verify = slices.DeleteFunc(plan.Verify, func(s als.Step) bool { return s.Key == "log-after" || s.Key == "supervised-after" })
+		plan.Verify = slices.DeleteFunc(plan.Verify, func(s kernel.Step) bool { return s.Key == "log-after" || s.Key == "supervised-after" })
 		plan.Format, plan.Wants, plan.Before, plan.Roles, judge = 1, nil, nil, nil, op.Conclude
 	}
-	var v als.Verdict
+	var v kernel.Verdict
 	for range 300 { // roles are starting for a moment
-		if v = judge(req, b.c, plan, slices.Concat(rs, b.probe(t, plan.Verify))); v.Outcome != als.Waiting {
+		if v = judge(req, b.c, plan, slices.Concat(rs, b.probe(t, plan.Verify))); v.Outcome != kernel.Waiting {
 			break
 		}
 	}
@@ -144,10 +145,10 @@ func (b *bench) do(t *testing.T, text string) (als.Plan, als.Verdict) {
 }
 
 // good runs a command and fails unless it succeeds with this summary.
-func (b *bench) good(t *testing.T, text, summary string) als.Verdict {
+func (b *bench) good(t *testing.T, text, summary string) kernel.Verdict {
 	t.Helper()
 	plan, v := b.do(t, text)
-	if v.Outcome != als.Succeeded || !strings.Contains(v.Summary, summary) {
+	if v.Outcome != kernel.Succeeded || !strings.Contains(v.Summary, summary) {
 		t.Errorf("%s: %s %s %+v\nnext: %s\n%s", text, v.Outcome, v.Summary+plan.Nothing, plan.Findings, v.Next.Text, v.Report)
 	}
 	return v
@@ -223,24 +224,24 @@ func TestARunOfAnEarlierReleaseIsJudgedByTheState(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, node.ALS13)
 	b.earlier = true
-	ends := func(text string, want als.Outcome) {
-		if _, v := b.do(t, text); v.Outcome != want || want == als.Succeeded && v.Concern {
+	ends := func(text string, want kernel.Outcome) {
+		if _, v := b.do(t, text); v.Outcome != want || want == kernel.Succeeded && v.Concern {
 			t.Errorf("%s: %s: %s", text, v.Outcome, v.Summary)
 		}
 	}
 	must(t, b.sim.Fault("core-only", "yes"))
-	ends("patch install", als.Failed)
+	ends("patch install", kernel.Failed)
 	must(t, b.sim.Fault("core-only", ""))
 	for _, text := range []string{"patch install", "patch revert", "stop dea", "start dea", "role add router --node 10.0.0.12", "upgrade cluster"} {
-		ends(text, als.Succeeded)
+		ends(text, kernel.Succeeded)
 	}
-	ends("restart dea", als.Succeeded)
+	ends("restart dea", kernel.Succeeded)
 	archive := b.sim.Home(b.sim.Core) + "/b.tgz"
 	must(t, os.Rename(b.good(t, "export cluster", "is good").Archives[0].Path, archive))
-	ends("import cluster "+archive, als.Succeeded)
+	ends("import cluster "+archive, kernel.Succeeded)
 	must(t, b.sim.Fault("pretend", "yes"))
-	ends("restart dea", als.Failed)
-	ends("import cluster "+archive, als.Failed)
+	ends("restart dea", kernel.Failed)
+	ends("import cluster "+archive, kernel.Failed)
 	must(t, b.sim.Fault("pretend", ""))
 	b.relocate(t)
 }
@@ -251,12 +252,12 @@ func TestSimulatedLies(t *testing.T) {
 			t.Parallel()
 			b := newBench(t, profile)
 			must(t, b.sim.Fault("core-only", "yes"))
-			if _, v := b.do(t, "patch install"); v.Outcome != als.Failed || !strings.Contains(v.Summary, "is not installed") {
+			if _, v := b.do(t, "patch install"); v.Outcome != kernel.Failed || !strings.Contains(v.Summary, "is not installed") {
 				t.Errorf("patches on the core only: %s %s", v.Outcome, v.Summary)
 			}
 			must(t, b.sim.Fault("core-only", ""))
 			must(t, b.sim.Fault("missing", "yes"))
-			if _, v := b.do(t, "status"); v.Outcome != als.Failed || !strings.Contains(v.Summary, "not found") || !strings.Contains(v.Next.Text, "clusters[].kato") {
+			if _, v := b.do(t, "status"); v.Outcome != kernel.Failed || !strings.Contains(v.Summary, "not found") || !strings.Contains(v.Next.Text, "clusters[].kato") {
 				t.Errorf("kato missing: %s %s", v.Outcome, v.Summary)
 			}
 			must(t, b.sim.Fault("missing", ""))
@@ -276,7 +277,7 @@ func (b *bench) relocate(t *testing.T) {
 	must(t, os.MkdirAll(to, 0o755))
 	must(t, os.WriteFile(b.sim.Path(ip, "/var/helion/services")+"/db", []byte("x"), 0o600))
 	plan, v := b.do(t, "relocate services "+to)
-	if v.Outcome != als.Succeeded {
+	if v.Outcome != kernel.Succeeded {
 		t.Errorf("relocate: %s %s %+v %s", v.Outcome, v.Summary, plan.Findings, plan.Nothing)
 	}
 	if _, err := os.Stat(to + "/db"); err != nil {

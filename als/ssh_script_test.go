@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"alsbot/als/internal/kernel"
-	"alsbot/als/internal/precheck"
+	"alsbot/internal/kernel"
+	"alsbot/internal/precheck"
 )
 
 // waitsForAll is an ssh that gets in only if all 40 tries are under way at once.

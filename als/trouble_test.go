@@ -8,6 +8,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/backups"
+	"alsbot/internal/kernel"
 	"alsbot/sim/node"
 )
 
@@ -30,13 +31,13 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 	newer := a
 	newer.Run, newer.At = "a2", b.c.Asked.Add(-time.Hour)
 	b.c.History.Archives, b.c.History.Backup = []backups.Archive{newer, a}, &newer
-	b.c.Keep, b.c.CopyTo = backups.Keep{Daily: 1}, []als.Host{{Dir: t.TempDir(), Free: 1 << 40}}
-	b.c.Agent = als.Agent{Key: true, Package: "newrelic-sysmond", Install: []string{"true"}, Config: "/etc/newrelic/nrsysmond.cfg", Start: "true", Process: "nrsysmond"}
+	b.c.Keep, b.c.CopyTo = backups.Keep{Daily: 1}, []kernel.Host{{Dir: t.TempDir(), Free: 1 << 40}}
+	b.c.Agent = kernel.Agent{Key: true, Package: "newrelic-sysmond", Install: []string{"true"}, Config: "/etc/newrelic/nrsysmond.cfg", Start: "true", Process: "nrsysmond"}
 	exempt := map[string]bool{
 		"monitor nagios": true, "backups": true, // no steps; a table of what became of which
 		"maintenance off": true, "relocate services": true, "relocate droplets": true, "backups rehearse": true, // as their twins
 	}
-	known := map[string]als.Result{} // nothing changes the cluster, so each script runs once
+	known := map[string]kernel.Result{} // nothing changes the cluster, so each script runs once
 	texts := []string{
 		"patch status", "patch install", "patch install --no-restart", "patch install dea-memory-usage-reporting --node 10.0.0.12",
 		"patch reinstall vsphere-autoscaling-fix", "patch revert", "patch update", "patch reset",
@@ -66,13 +67,13 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 		}
 		first := plan.Steps[0]
 		for _, mend := range []string{"splice the wire", ""} {
-			rs := append(als.Results{{Key: first.Key, Node: first.Node, Trouble: "the wire is cut", Fix: als.Advice{Text: mend}}}, seen...)
+			rs := append(kernel.Results{{Key: first.Key, Node: first.Node, Trouble: "the wire is cut", Fix: kernel.Advice{Text: mend}}}, seen...)
 			v := op.Conclude(req, b.c, plan, rs)
 			said := v.Summary
 			if !strings.Contains(said, "wire is cut") {
 				said += v.Report
 			}
-			if n := strings.Count(said, "wire is cut"); v.Outcome == als.Succeeded || n != 1 {
+			if n := strings.Count(said, "wire is cut"); v.Outcome == kernel.Succeeded || n != 1 {
 				t.Errorf("%s: %s, said %d times: %s\n%s", text, v.Outcome, n, v.Summary, v.Report)
 			}
 			if mend != "" != strings.Contains(v.Next.Text, "Splice the wire.") || strings.Contains(v.Next.Text, "login user can read") || v.Next.Text == "" {
@@ -101,9 +102,9 @@ func examplesOfTheRest(t *testing.T, commands []string, exempt map[string]bool) 
 
 // planned plans a command on the simulated cluster and runs its verification,
 // but not its steps. It runs no step whose result is known.
-func (b *bench) planned(t *testing.T, known map[string]als.Result, text string) (als.Plan, als.Results) {
+func (b *bench) planned(t *testing.T, known map[string]kernel.Result, text string) (kernel.Plan, kernel.Results) {
 	t.Helper()
-	ask := func(s als.Step) als.Result {
+	ask := func(s kernel.Step) kernel.Result {
 		script := s.Node + " " + strings.Join(s.Command(), " ")
 		r, ok := known[script]
 		if !ok {
@@ -114,7 +115,7 @@ func (b *bench) planned(t *testing.T, known map[string]als.Result, text string) 
 		return r
 	}
 	req, op := asked(t, text)
-	var checked, seen als.Results
+	var checked, seen kernel.Results
 	if op.Checks != nil {
 		steps, err := op.Checks(req, b.c)
 		must(t, err)

@@ -14,9 +14,9 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
-	"alsbot/als"
 	"alsbot/app/internal/metrics"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/jobs"
 	"alsbot/runs"
 )
@@ -176,7 +176,7 @@ func (ad *admin) local() http.Handler {
 		reply(w, e.Promotion(r.Context(), run), err)
 	})
 	mux.HandleFunc("GET /known", func(w http.ResponseWriter, r *http.Request) {
-		f, err := e.Form(r.Context(), peer(r), als.Request{Cluster: r.URL.Query().Get("cluster")}, "")
+		f, err := e.Form(r.Context(), peer(r), kernel.Request{Cluster: r.URL.Query().Get("cluster")}, "")
 		reply(w, f.Names, err)
 	})
 	mux.HandleFunc("GET /cores", func(w http.ResponseWriter, r *http.Request) {
@@ -214,7 +214,7 @@ func (ad *admin) listRuns(w http.ResponseWriter, r *http.Request) {
 	if err != nil || n < 1 {
 		n = 20
 	}
-	req := als.Request{Operation: "runs", Args: q["state"], Flags: q, Cluster: q.Get("cluster")}
+	req := kernel.Request{Operation: "runs", Args: q["state"], Flags: q, Cluster: q.Get("cluster")}
 	found, err := ad.app.engine.FindRuns(r.Context(), peer(r), req, n)
 	// The cluster was given by its former name, and its runs have moved to the present name.
 	if c, ok := ad.app.cfg.Cluster(req.Cluster); ok && c.Name != req.Cluster && len(found.Runs) == 0 && err == nil {
@@ -238,7 +238,7 @@ func reply(w http.ResponseWriter, v any, err error) {
 			return
 		}
 		code := http.StatusInternalServerError
-		if errors.As(err, new(*als.Refusal)) {
+		if errors.As(err, new(*kernel.Refusal)) {
 			code = http.StatusBadRequest
 		}
 		say(w, code, err.Error()+"\n")

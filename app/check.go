@@ -16,13 +16,13 @@ import (
 	"syscall"
 	"time"
 
-	"alsbot/als"
 	"alsbot/app/internal/survey"
 	"alsbot/app/internal/trust"
 	"alsbot/bot"
 	"alsbot/config"
 	"alsbot/copies"
 	"alsbot/executor"
+	"alsbot/internal/prose"
 	"alsbot/notify"
 	"alsbot/report"
 	"alsbot/store"
@@ -30,7 +30,7 @@ import (
 
 // PrintChecks returns what prints one line for each result.
 func PrintChecks(out io.Writer) func(Checked) {
-	return func(c Checked) { _, _ = fmt.Fprintf(out, "%-4s  %s: %s\n", c.Result, c.What, als.Visible(c.Text)) }
+	return func(c Checked) { _, _ = fmt.Fprintf(out, "%-4s  %s: %s\n", c.Result, c.What, prose.Visible(c.Text)) }
 }
 
 // Checked is the result of one check.

@@ -8,18 +8,18 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/als"
-	"alsbot/als/kato"
 	"alsbot/app/internal/survey"
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
 )
 
 // KatoAnswers is the end of the What of the check that says which of kato's answers alsbot understands.
 const KatoAnswers = " kato"
 
 // answers says which of a cluster's answers alsbot understands, and warns of each other one.
-func (c *checker) answers(cluster als.Cluster, results als.Results) {
+func (c *checker) answers(cluster kernel.Cluster, results kernel.Results) {
 	what := "@" + cluster.Name + KatoAnswers
 	answers := cluster.Answers(results)
 	var understood []string
@@ -78,7 +78,7 @@ func unreadAnswersOf(ctx context.Context, exec *executor.Executor, cfg *config.C
 			continue
 		}
 		fmt.Fprintf(&b, "@%s, %s: %s\n", cl.Name, a.Source, a.Problem)
-		lines := strings.Split(masked(strings.Join(kato.Lines(a.Output), "\n"), cfg.Secrets()...), "\n")
+		lines := strings.Split(masked(strings.Join(printed.Lines(a.Output), "\n"), cfg.Secrets()...), "\n")
 		for _, line := range lines[:min(len(lines), answerLines)] {
 			fmt.Fprintf(&b, "  | %s\n", strings.ToValidUTF8(line[:min(len(line), answerWidth)], ""))
 		}

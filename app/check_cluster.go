@@ -12,6 +12,8 @@ import (
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/app/internal/survey"
+	"alsbot/internal/kernel"
+	"alsbot/internal/ops/ospatch"
 )
 
 // maxSkew is the largest allowed error of a node's clock. Beyond it, the
@@ -33,12 +35,12 @@ func (c *checker) cluster(ctx context.Context, r survey.Reader, count *nodeCount
 	}
 	cluster := seen.Cluster
 	c.say("ok", "@"+r.Cluster.Name, "kato %s, generation %s, %d nodes", cluster.Version, cluster.Generation, len(cluster.Nodes))
-	cluster.OS = als.OS(r.Cluster.OS)
-	probes := append(cluster.AnswerProbes(), als.ExclusionProbes(cluster)...)
+	cluster.OS = kernel.OS(r.Cluster.OS)
+	probes := append(cluster.AnswerProbes(), ospatch.ExclusionProbes(cluster)...)
 	for _, need := range als.Preconditions(cluster) {
 		probes = append(probes, need.Probes(cluster)...)
 	}
-	var results als.Results
+	var results kernel.Results
 	var logins findings
 	for _, n := range readNodes(ctx, r, cluster, probes, count) {
 		results, logins = append(results, n.results...), append(logins, n.login...)
@@ -51,8 +53,8 @@ func (c *checker) cluster(ctx context.Context, r survey.Reader, count *nodeCount
 }
 
 // exclusions warns of the patterns of os.exclude that protect no package.
-func (c *checker) exclusions(cluster als.Cluster, rs als.Results) {
-	for _, f := range als.ExclusionFindings(cluster, rs) {
+func (c *checker) exclusions(cluster kernel.Cluster, rs kernel.Results) {
+	for _, f := range ospatch.ExclusionFindings(cluster, rs) {
 		c.say("warn", "@"+cluster.Name, "%s", strings.TrimSpace(f.Text+". "+f.Fix.Text))
 	}
 }
@@ -63,11 +65,11 @@ func (c *checker) backupDirectory(ctx context.Context, r survey.Reader, nodes []
 	if cl.Backup.Directory == "" {
 		return
 	}
-	on := als.Core
-	if n, ok := (als.Cluster{Nodes: nodes}).NodeWith("filesystem"); ok {
+	on := kernel.Core
+	if n, ok := (kernel.Cluster{Nodes: nodes}).NodeWith("filesystem"); ok {
 		on = n.IP
 	}
-	probe := als.Step{Node: on, Argv: []string{"sh", "-c", `cd -- "$1" 2>/dev/null && test -w .`, "alsbot-look", cl.Backup.Directory}}
+	probe := kernel.Step{Node: on, Argv: []string{"sh", "-c", `cd -- "$1" 2>/dev/null && test -w .`, "alsbot-look", cl.Backup.Directory}}
 	switch _, status, err := r.Read(ctx, nodes, probe); {
 	case err != nil: // The check of the node has already reported the error.
 	case status == 0:
@@ -81,7 +83,7 @@ func (c *checker) backupDirectory(ctx context.Context, r survey.Reader, nodes []
 // alsbot is connected.
 func (c *checker) node(ctx context.Context, r survey.Reader, nodes []kato.Node, ip string) {
 	what := "@" + r.Cluster.Name + " " + ip
-	probe := als.Step{Node: ip, Argv: []string{"sh", "-c", "id -un; date +%s"}}
+	probe := kernel.Step{Node: ip, Argv: []string{"sh", "-c", "id -un; date +%s"}}
 	if _, _, err := r.Read(ctx, nodes, probe); err != nil {
 		if _, mapped := r.Cluster.Addresses[ip]; !mapped && !r.Cluster.IsHosts() && errors.Is(err, syscall.ECONNREFUSED) {
 			err = fmt.Errorf("%w. If its SSH has another address or port, set clusters[].addresses", err)
@@ -116,7 +118,7 @@ func (c *checker) node(ctx context.Context, r survey.Reader, nodes []kato.Node, 
 
 // preconditions judges the checks that several operations share. An unmet one is
 // a warning: the operations that need it refuse.
-func (c *checker) preconditions(cluster als.Cluster, rs als.Results) {
+func (c *checker) preconditions(cluster kernel.Cluster, rs kernel.Results) {
 	for _, need := range als.Preconditions(cluster) {
 		what := "@" + cluster.Name + " " + need.Node
 		if f, amiss := need.Finding(cluster, rs); amiss {

@@ -4,10 +4,12 @@ import (
 	"context"
 	"strings"
 
-	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/app/internal/survey"
 	"alsbot/internal/fanout"
+	"alsbot/internal/kernel"
+	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/printed"
 )
 
 // hostNeeds prints a word for each thing that a plain host has of what the os commands need. It changes nothing.
@@ -30,28 +32,28 @@ func (c *checker) hosts(ctx context.Context, r survey.Reader, progress *nodeCoun
 		reached[i] = one.good
 		progress.add(1, 0)
 	})
-	cluster := als.Cluster{Name: r.Cluster.Name, Kind: als.HostsCluster, OS: als.OS(r.Cluster.OS)}
+	cluster := kernel.Cluster{Name: r.Cluster.Name, Kind: kernel.HostsCluster, OS: kernel.OS(r.Cluster.OS)}
 	for i, name := range names {
 		c.retell(found[i])
 		if reached[i] {
 			cluster.Nodes = append(cluster.Nodes, kato.Node{IP: name})
 		}
 	}
-	results, _ := r.Probe(ctx, cluster, als.ExclusionProbes(cluster)) // Each result has its own error.
+	results, _ := r.Probe(ctx, cluster, ospatch.ExclusionProbes(cluster)) // Each result has its own error.
 	c.exclusions(cluster, results)
 }
 
 // hostNeeds checks sudo and apt on a host. Procedures work without them, so a lack is a warning.
 func (c *checker) hostNeeds(ctx context.Context, r survey.Reader, name string) {
 	what := "@" + r.Cluster.Name + " " + name
-	out, _, err := r.Read(ctx, nil, als.Step{Node: name, Argv: []string{"sh", "-c", hostNeeds}})
+	out, _, err := r.Read(ctx, nil, kernel.Step{Node: name, Argv: []string{"sh", "-c", hostNeeds}})
 	has := func(word string) bool { return strings.Contains(string(out), word+"\n") }
 	switch {
 	case err != nil:
 		c.bad(what, err)
 		return
 	case !has("asked"):
-		c.say("warn", what, "sudo and apt couldn't be checked: its shell printed %q", kato.Printable(string(out), 200))
+		c.say("warn", what, "sudo and apt couldn't be checked: its shell printed %q", printed.Printable(string(out), 200))
 		return
 	case has("has-root"):
 		c.say("ok", what, "sudo asks for no password")

@@ -10,9 +10,9 @@ import (
 
 	"al.essio.dev/pkg/shellescape"
 
-	"alsbot/als"
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/kernel"
 	"alsbot/jobs"
 )
 
@@ -20,7 +20,7 @@ import (
 func (c *checker) keys(ctx context.Context, cl config.Cluster) {
 	what := "clusters " + cl.Name
 	c.key(ctx, what, cl.IdentityFile)
-	core, _ := jobs.Target(cl, nil, als.Core) // loading the config has checked the core and the bastions
+	core, _ := jobs.Target(cl, nil, kernel.Core) // loading the config has checked the core and the bastions
 	bastions, _ := core.Bastions()
 	for _, b := range bastions {
 		if b.IdentityFile != cl.IdentityFile {

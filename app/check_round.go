@@ -5,23 +5,23 @@ import (
 	"slices"
 	"sync"
 
-	"alsbot/als"
 	"alsbot/app/internal/survey"
 	"alsbot/internal/fanout"
+	"alsbot/internal/kernel"
 )
 
 // nodeReading is what `check` asks of one node, and what it has found there.
 type nodeReading struct {
 	node    string // the node as steps name it
 	ip      string // empty for a core that kato's list lacks
-	probes  []als.Step
+	probes  []kernel.Step
 	login   findings
-	results als.Results
+	results kernel.Results
 }
 
 // readNodes checks the login of every node and then runs the node's probes. No node waits for another. The readings are in the
 // order of the nodes.
-func readNodes(ctx context.Context, r survey.Reader, cluster als.Cluster, probes []als.Step, count *nodeCount) []*nodeReading {
+func readNodes(ctx context.Context, r survey.Reader, cluster kernel.Cluster, probes []kernel.Step, count *nodeCount) []*nodeReading {
 	readings := probesByNode(cluster, probes)
 	count.add(0, len(readings))
 	fanout.Each(readings, func(n *nodeReading) string { return n.node }, func(_ int, n *nodeReading) {
@@ -35,7 +35,7 @@ func readNodes(ctx context.Context, r survey.Reader, cluster als.Cluster, probes
 }
 
 // probesByNode returns a reading for each node, with each of its probes once.
-func probesByNode(cluster als.Cluster, probes []als.Step) (readings []*nodeReading) {
+func probesByNode(cluster kernel.Cluster, probes []kernel.Step) (readings []*nodeReading) {
 	for _, n := range cluster.Nodes {
 		readings = append(readings, &nodeReading{node: cluster.StepNode(n.IP), ip: n.IP})
 	}
@@ -45,7 +45,7 @@ func probesByNode(cluster als.Cluster, probes []als.Step) (readings []*nodeReadi
 		if i < 0 {
 			i, readings = len(readings), append(readings, &nodeReading{node: node})
 		}
-		if n := readings[i]; !slices.ContainsFunc(n.probes, func(had als.Step) bool { return had.ResultKey() == s.ResultKey() }) {
+		if n := readings[i]; !slices.ContainsFunc(n.probes, func(had kernel.Step) bool { return had.ResultKey() == s.ResultKey() }) {
 			n.probes = append(n.probes, s)
 		}
 	}

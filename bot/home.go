@@ -14,12 +14,12 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/als"
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/grace"
 	"alsbot/bot/internal/inbox"
 	"alsbot/bot/internal/view"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/jobs"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -91,7 +91,7 @@ func (hs *homeTabs) refreshHomes(ctx context.Context) error {
 // publishHome publishes a person's Home tab, unless the hash of its content equals shown.
 func (hs *homeTabs) publishHome(ctx context.Context, d inbox.Delivery, shown [sha256.Size]byte) {
 	h, err := hs.engine.Home(ctx, d.Principal())
-	var no *als.Refusal
+	var no *kernel.Refusal
 	var view slack.HomeTabViewRequest
 	switch {
 	case errors.As(err, &no):
@@ -146,7 +146,7 @@ func (b *Bot) renderRequest(ctx context.Context, d inbox.Delivery, run string) (
 	case err != nil:
 		return view.Message{}, err
 	case a == nil:
-		return view.Message{}, &als.Refusal{Text: "this run needs no approval"}
+		return view.Message{}, &kernel.Refusal{Text: "this run needs no approval"}
 	case !a.Filed:
 		a.Unshown = cmp.Or(a.Unshown, b.render.WhyPlanIsIncomplete(r))
 	}

@@ -6,10 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/inbox"
 	"alsbot/bot/internal/slackapi"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/reply"
 )
 
@@ -25,7 +26,7 @@ func (b *Bot) press(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	b.answer(ctx, d, ack, a)
 }
 
-var errUnknownButton = &als.Refusal{Text: textUnknownButton}
+var errUnknownButton = &kernel.Refusal{Text: textUnknownButton}
 
 // runButton does what a button stands for. A button's value proves nothing, so the engine checks whether the person may do it.
 func (b *Bot) runButton(ctx context.Context, d inbox.Delivery) (reply.Answer, error) {
@@ -72,7 +73,7 @@ func (b *Bot) acceptOffer(ctx context.Context, d inbox.Delivery, run, which stri
 
 // acceptChoice runs the built-in command of a button. It refuses if a procedure in the config has since taken the command's name.
 func (b *Bot) acceptChoice(ctx context.Context, d inbox.Delivery, command string) (reply.Answer, error) {
-	req, err := als.Parse(command, b.engine.Commands())
+	req, err := grammar.Parse(command, b.engine.Commands())
 	if op, known := b.engine.Commands().Find(req.Operation); err != nil || !known || !op.Builtin {
 		return reply.Answer{}, errUnknownButton
 	}

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"testing"
 
-	"alsbot/als"
 	"alsbot/bot/internal/bottest"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 )
@@ -115,7 +115,7 @@ func TestAThreadThatTakesNothingHidesNoFailure(t *testing.T) {
 	t.Parallel()
 	s := newStage(t, func(c *config.Config) { c.Schedules = []config.Schedule{{Name: "nightly"}} })
 	first := scheduled("r1", "nightly", "export cluster", "")
-	first.Effect, first.State, first.Verdict = als.Change, runs.Failed, nil
+	first.Effect, first.State, first.Verdict = kernel.Change, runs.Failed, nil
 	s.engine.set(t, first, runs.TellRun)
 	s.waitAllSent()
 	second := first

@@ -7,10 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/bot/internal/inbox"
 	"alsbot/bot/internal/outbox"
 	"alsbot/bot/internal/slackapi"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
@@ -32,7 +33,7 @@ func (t threads) expandCommand(ctx context.Context, d inbox.Delivery) string {
 		return d.Text
 	}
 	op, _ := t.engine.Commands().Find(strings.TrimSpace(command))
-	changes := op.Effect(als.Request{}) != als.Read
+	changes := op.Effect(kernel.Request{}) != kernel.Read
 	if run := t.runAt(ctx, d, d.Thread); run != "" && (!changes || !t.hasOtherRuns(ctx, d)) {
 		return command + t.latestRun(ctx, d, run)
 	}
@@ -49,7 +50,7 @@ func (t threads) hasOtherRuns(ctx context.Context, d inbox.Delivery) (others boo
 			}
 			var r runs.Run
 			r, _, bad = runs.Get(tx, id)
-			others = r.Origin.Thread == d.Thread && (!r.State.Final() || r.Effect != als.Read && !r.Request.Dry)
+			others = r.Origin.Thread == d.Thread && (!r.State.Final() || r.Effect != kernel.Read && !r.Request.Dry)
 			return bad == nil && !others
 		})
 		return errors.Join(err, bad)
@@ -67,11 +68,11 @@ const maxMentionAge = 10 * time.Minute
 // refuseLate refuses a change whose mention is older than maxMentionAge. Reads and dry runs do no harm, and are allowed.
 func (t threads) refuseLate(d inbox.Delivery, command string) (no reply.Answer, late bool) {
 	written := time.Unix(unixSeconds(d.TS), 0)
-	req, err := als.ParseForAnyKind(command, t.engine.Commands())
+	req, err := grammar.ParseForAnyKind(command, t.engine.Commands())
 	if err != nil || d.TS == "" || time.Since(written) < maxMentionAge {
 		return no, false
 	}
-	if op, _ := t.engine.Commands().Find(req.Operation); req.Dry || op.Effect(req) == als.Read {
+	if op, _ := t.engine.Commands().Find(req.Operation); req.Dry || op.Effect(req) == kernel.Read {
 		return no, false
 	}
 	return reply.Answer{Bad: true, Text: fmt.Sprintf(textLateMention, written.UTC().Format("2006-01-02 15:04 MST"))}, true

@@ -14,16 +14,16 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/backups"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 )
 
 // Place is where copies are kept.
 type Place interface {
 	// Begin starts a file. It appears when it is kept, in the place of one that
 	// has its name.
-	Begin(ctx context.Context, s als.Save) (Draft, error)
+	Begin(ctx context.Context, s kernel.Save) (Draft, error)
 	// Open returns a file from its byte offset on.
 	Open(ctx context.Context, name string, offset int64) (io.ReadCloser, error)
 	// Size returns a file's size, or -1 if it isn't a regular file. The error is

@@ -11,14 +11,15 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/ops/backup"
 )
 
 // file is a copy that is being written to a directory of this host. It has a temporary name until it is complete.
 type file struct {
 	*os.File
 	dir    *os.Root
-	want   als.Save
+	want   kernel.Save
 	whole  bool       // whole is true if the complete copy already existed.
 	off    int64      // off counts the bytes in the file.
 	look   int64      // At this offset, the free space is checked again.
@@ -28,7 +29,7 @@ type file struct {
 }
 
 // Begin holds the file, so that no other run writes it.
-func (d directory) Begin(_ context.Context, s als.Save) (Draft, error) {
+func (d directory) Begin(_ context.Context, s kernel.Save) (Draft, error) {
 	root, err := d.root()
 	if err != nil {
 		return nil, err
@@ -142,9 +143,9 @@ func (f *file) trouble(err error) error {
 // room returns an error if the rest would make the disk too full.
 func (f *file) room() error {
 	free := Free(f.want.Dir)
-	if still := f.want.Size - f.off; free >= 0 && free-als.SpareRoom < still {
+	if still := f.want.Size - f.off; free >= 0 && free-backup.SpareRoom < still {
 		return fmt.Errorf("%s is free in %s on the alsbot host; the copy needs %s more, and %s must stay free. alsbot removed the partial copy",
-			humanize.IBytes(uint64(free)), f.want.Dir, humanize.IBytes(uint64(still)), humanize.IBytes(als.SpareRoom))
+			humanize.IBytes(uint64(free)), f.want.Dir, humanize.IBytes(uint64(still)), humanize.IBytes(backup.SpareRoom))
 	}
 	return nil
 }

@@ -9,14 +9,15 @@ import (
 	"syscall"
 	"testing"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
+	"alsbot/internal/ops/backup"
 )
 
 // halfCopy goes on with a copy of which 4 bytes are there.
 func halfCopy(t *testing.T, size int64) (*Writer, *file, string) {
 	t.Helper()
-	want := als.Save{Dir: t.TempDir(), Name: "x.tgz", Size: size, SHA256: "00"}
+	want := kernel.Save{Dir: t.TempDir(), Name: "x.tgz", Size: size, SHA256: "00"}
 	part := filepath.Join(want.Dir, PartName(want.Name))
 	if err := os.WriteFile(part, []byte("half"), 0o600); err != nil {
 		t.Fatal(err)
@@ -43,7 +44,7 @@ func left(t *testing.T, part string) {
 // However large an archive is said to be, it is refused if it doesn't fit, and
 // what has come of it goes.
 func TestNoRoomForWhatIsClaimed(t *testing.T) {
-	for _, size := range []int64{1 << 50, math.MaxInt64 - als.SpareRoom, math.MaxInt64 - als.SpareRoom + 1, math.MaxInt64 - 1} {
+	for _, size := range []int64{1 << 50, math.MaxInt64 - backup.SpareRoom, math.MaxInt64 - backup.SpareRoom + 1, math.MaxInt64 - 1} {
 		w, _, part := halfCopy(t, size)
 		if _, err := w.Write([]byte("more")); err == nil || !strings.Contains(err.Error(), "alsbot removed the partial copy") {
 			t.Errorf("room for %d bytes: %v", size, err)

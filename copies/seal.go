@@ -12,14 +12,14 @@ import (
 
 	"filippo.io/age"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 )
 
 // Writer stores an archive that comes in order, and encrypts it first if it is
 // to be.
 type Writer struct {
-	want  als.Save
+	want  kernel.Save
 	draft Draft
 	seal  io.WriteCloser // seal is nil if the copy isn't encrypted.
 	sum   hash.Hash      // sum and size describe the encrypted bytes.
@@ -27,7 +27,7 @@ type Writer struct {
 }
 
 // Create begins a copy. Close must follow.
-func Create(ctx context.Context, cfg *config.Config, s als.Save) (*Writer, error) {
+func Create(ctx context.Context, cfg *config.Config, s kernel.Save) (*Writer, error) {
 	place, err := At(cfg, s.Dir)
 	if err != nil {
 		return nil, err

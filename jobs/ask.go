@@ -10,6 +10,8 @@ import (
 
 	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/groupread"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
@@ -61,7 +63,7 @@ func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err er
 	if time.Since(asked) > shownFor {
 		return reply.Answer{Bad: true, Text: "Nothing started: the form showed this plan more than " + shownFor.String() +
 			" ago. Open the form again to see the current plan.",
-			Forms: []reply.Filled{{Label: "Open the form", Command: als.Command(req)}}}, nil
+			Forms: []reply.Filled{{Label: "Open the form", Command: kernel.Command(req)}}}, nil
 	}
 	r := runs.Run{ID: id, Request: req, Effect: op.Effect(req), By: a.By, Origin: a.Origin, State: runs.Planned, Asked: asked,
 		Shown: a.Shown.Digest, Retry: retry}
@@ -73,12 +75,12 @@ func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err er
 	if req = r.Request; err != nil {
 		return reply.Refused(err)
 	}
-	r.Text, r.Private = als.Command(req), e.rules.AnswersPrivately(a, req, r.Effect)
+	r.Text, r.Private = kernel.Command(req), e.rules.AnswersPrivately(a, req, r.Effect)
 	if r.OnGroup() {
 		r.Private = e.rules.GroupAnswersPrivately(r)
 	}
 	ans, err = e.accept(ctx, r)
-	if note := als.ReasonNote(a.Text, commands); note != "" && ans.Run != "" && a.By.Source != runs.FromLocal {
+	if note := grammar.ReasonNote(a.Text, commands); note != "" && ans.Run != "" && a.By.Source != runs.FromLocal {
 		ans.Text += " " + note // The command line needs no note, because its answer repeats the parsed command.
 	}
 	return ans, err
@@ -86,7 +88,7 @@ func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err er
 
 // address finds the cluster or the group that a new run is meant for, and checks the requester's access there. If the run stands
 // for a schedule, it leaves out the clusters of the group that the schedule leaves out.
-func (e *Engine) address(ctx context.Context, r *runs.Run, op als.Operation, schedule string) error {
+func (e *Engine) address(ctx context.Context, r *runs.Run, op kernel.Operation, schedule string) error {
 	if reply.ForAllClusters(r.Request) {
 		_, err := e.rights.Visible(ctx, r.By, "")
 		return err
@@ -111,20 +113,20 @@ func (e *Engine) address(ctx context.Context, r *runs.Run, op als.Operation, sch
 }
 
 // commandsFor returns the commands of the cluster that a text is meant for.
-func (e *Engine) commandsFor(ctx context.Context, a reply.Ask, text string) als.Catalogue {
+func (e *Engine) commandsFor(ctx context.Context, a reply.Ask, text string) kernel.Catalogue {
 	if !e.cfg.HasHosts() {
 		return e.all
 	}
-	return e.rights.CommandsFor(ctx, a.By, e.all, als.NamedCluster(text), a.Origin.Channel)
+	return e.rights.CommandsFor(ctx, a.By, e.all, grammar.NamedCluster(text), a.Origin.Channel)
 }
 
 // notUnderstood answers text that isn't a valid command. It suggests what the person may have meant, or offers the form of an
 // incomplete command.
-func (e *Engine) notUnderstood(ctx context.Context, a reply.Ask, all als.Catalogue, req *als.Request, why error) (reply.Answer, error) {
+func (e *Engine) notUnderstood(ctx context.Context, a reply.Ask, all kernel.Catalogue, req *kernel.Request, why error) (reply.Answer, error) {
 	if ans, decides, err := e.builtins.TypedDecision(ctx, a.By, a.Text); decides {
 		return ans, err
 	}
-	if times, line := als.Crontab(a.Text); line != "" {
+	if times, line := grammar.Crontab(a.Text); line != "" {
 		return e.crontab(ctx, a, all, times, line)
 	}
 	seen, err := e.rights.Visible(ctx, a.By, "")
@@ -134,8 +136,8 @@ func (e *Engine) notUnderstood(ctx context.Context, a reply.Ask, all als.Catalog
 	if own, _, bad := planner.Parse(seen.Catalogue(all), a.Text); bad != nil {
 		*req, why = own, bad // Parsed with only the commands that this person may see, the suggestions reveal no others.
 	}
-	if _, bad := als.ParseForAnyKind(a.Text, seen.Catalogue(all)); bad == nil { // The command may only lack its cluster.
-		if _, unclear := e.rights.ResolveCluster(ctx, a.By, als.NamedCluster(a.Text), a.Origin.Channel); unclear != nil {
+	if _, bad := grammar.ParseForAnyKind(a.Text, seen.Catalogue(all)); bad == nil { // The command may only lack its cluster.
+		if _, unclear := e.rights.ResolveCluster(ctx, a.By, grammar.NamedCluster(a.Text), a.Origin.Channel); unclear != nil {
 			why = unclear
 		}
 	}
@@ -192,7 +194,7 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 	switch {
 	case r.Private && r.By.Source == runs.FromSlack: // The result follows in a moment, and has the run's ID.
 		text = "Checking " + where + "…"
-	case als.OperationOf(r.Request).RoleAction == als.StopsRoles && len(r.Request.Args) == 0 && !r.Request.Has("node") && !r.Request.Dry:
+	case als.OperationOf(r.Request).RoleAction == kernel.StopsRoles && len(r.Request.Args) == 0 && !r.Request.Has("node") && !r.Request.Dry:
 		text = run + r.Text + ". This will stop all roles on " + where
 		forms = e.cancelForms(ctx, r.Request.Cluster)
 		if approved {
@@ -204,7 +206,7 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 		text = strings.TrimSuffix(text, ".") + ". It then needs approval."
 	}
 	if !r.At.IsZero() && !r.Request.Dry {
-		text += " Start: " + r.Request.Flag(als.FlagAt) + "."
+		text += " Start: " + r.Request.Flag(kernel.FlagAt) + "."
 	}
 	return reply.Answer{Text: text, Run: r.ID, Forms: forms}
 }

@@ -6,8 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/groupread"
 	"alsbot/jobs/internal/planner"
@@ -20,12 +21,12 @@ import (
 func (e *Engine) addressGroup(ctx context.Context, r *runs.Run, g access.Group) error {
 	r.Request.Cluster, r.Request.Group = "", g.Name
 	switch {
-	case r.Effect == als.Destroy:
-		return &als.Refusal{Text: fmt.Sprintf("`%s` can destroy data, so it takes no group. Nothing started", r.Request.Operation),
-			Next: als.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)}
+	case r.Effect == kernel.Destroy:
+		return &kernel.Refusal{Text: fmt.Sprintf("`%s` can destroy data, so it takes no group. Nothing started", r.Request.Operation),
+			Next: kernel.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)}
 	case g.Partial && !policy.ReadOnly(*r):
-		return &als.Refusal{Text: fmt.Sprintf("You don't have access to all clusters of @%s. Nothing started", g.Name),
-			Next: als.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)}
+		return &kernel.Refusal{Text: fmt.Sprintf("You don't have access to all clusters of @%s. Nothing started", g.Name),
+			Next: kernel.Advise("Name one cluster, such as @%s", g.Clusters[0].Name)}
 	}
 	for _, c := range g.Clusters {
 		req, op, err := e.requestOn(c, r.Request)
@@ -35,26 +36,26 @@ func (e *Engine) addressGroup(ctx context.Context, r *runs.Run, g access.Group) 
 		if err != nil {
 			return err
 		}
-		r.Members = append(r.Members, runs.Member{Cluster: c.Name, Command: als.Command(req)})
+		r.Members = append(r.Members, runs.Member{Cluster: c.Name, Command: kernel.Command(req)})
 	}
 	return nil
 }
 
 // requestOn returns a group's request as one of its clusters understands it. On plain hosts, `patch install` is `os patch`.
-func (e *Engine) requestOn(c config.Cluster, ofGroup als.Request) (als.Request, als.Operation, error) {
+func (e *Engine) requestOn(c config.Cluster, ofGroup kernel.Request) (kernel.Request, kernel.Operation, error) {
 	one := groupread.WithoutTableFlags(ofGroup)
 	one.Cluster, one.Group = c.Name, ""
 	commands := policy.CommandsOn(e.cfg, e.all, c.Name)
-	req, op, err := planner.Parse(commands, als.Command(one))
-	_, has := als.Meant(commands, one.Operation)
-	var no *als.Refusal
+	req, op, err := planner.Parse(commands, kernel.Command(one))
+	_, has := grammar.Meant(commands, one.Operation)
+	var no *kernel.Refusal
 	switch {
 	case err == nil && len(op.Clusters) > 0 && !slices.Contains(op.Clusters, c.Name), err != nil && !has:
-		err = &als.Refusal{
+		err = &kernel.Refusal{
 			Text: fmt.Sprintf("@%s belongs to @%s, and has no command `%s`. Nothing started", c.Name, ofGroup.Group, one.Operation),
-			Next: als.Advise("Name a cluster or a group that has it. To see them, type %s", als.Typed("clusters"))}
+			Next: kernel.Advise("Name a cluster or a group that has it. To see them, type %s", kernel.Typed("clusters"))}
 	case errors.As(err, &no):
-		err = &als.Refusal{Text: fmt.Sprintf("Nothing started, because of @%s: %s", c.Name, no.Text), Next: no.Next}
+		err = &kernel.Refusal{Text: fmt.Sprintf("Nothing started, because of @%s: %s", c.Name, no.Text), Next: no.Next}
 	}
 	return req, op, err
 }

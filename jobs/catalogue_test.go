@@ -8,7 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"alsbot/als"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs"
 )
 
@@ -16,7 +17,7 @@ var update = flag.Bool("update", false, "write the golden files")
 
 func TestHelpIsGroupedAndFitsOnAPhone(t *testing.T) {
 	t.Parallel()
-	overview, err := als.Help(jobs.Operations, "")
+	overview, err := grammar.Help(jobs.Operations, "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +35,7 @@ func TestHelpIsGroupedAndFitsOnAPhone(t *testing.T) {
 		t.Errorf("%s (run the test with -update to accept):\n%s", file, diff)
 	}
 	listed := 0
-	for _, group := range als.Overview(jobs.Operations) {
+	for _, group := range grammar.Overview(jobs.Operations) {
 		for _, line := range group.Commands {
 			listed++
 			if strings.Contains(group.Title, "procedures") {
@@ -52,11 +53,11 @@ func TestHelpIsGroupedAndFitsOnAPhone(t *testing.T) {
 
 func TestBuiltinsAreParsed(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]als.Request{
+	for text, want := range map[string]kernel.Request{
 		"run k3v9t2":                    {Operation: "run", Args: []string{"k3v9t2"}},
 		"schedule pause nightly-backup": {Operation: "schedule pause", Args: []string{"nightly-backup"}},
 	} {
-		if got, err := als.Parse(text, jobs.Operations); err != nil || cmp.Diff(want, got) != "" {
+		if got, err := grammar.Parse(text, jobs.Operations); err != nil || cmp.Diff(want, got) != "" {
 			t.Errorf("%q: %+v, %v", text, got, err)
 		}
 	}
@@ -64,7 +65,7 @@ func TestBuiltinsAreParsed(t *testing.T) {
 		"run":       "`run` needs ID, the ID of a run",
 		"plan runs": "nothing to plan",
 	} {
-		if _, err := als.Parse(text, jobs.Operations); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := grammar.Parse(text, jobs.Operations); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", text, err)
 		}
 	}

@@ -5,8 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/builtin"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
@@ -14,7 +15,7 @@ import (
 
 // Commands returns all commands of a config: Operations and the config's procedures. It reports procedures whose name is taken, and
 // hooks that can't be used. A config with only plain hosts gets only their commands.
-func Commands(cfg *config.Config) (all als.Catalogue, bad []config.Problem) {
+func Commands(cfg *config.Config) (all kernel.Catalogue, bad []config.Problem) {
 	all = slices.Clone(builtin.Operations)
 	for i, p := range cfg.Procedures {
 		own := placed(cfg, p)
@@ -27,7 +28,7 @@ func Commands(cfg *config.Config) (all als.Catalogue, bad []config.Problem) {
 		all = append(all, own)
 	}
 	if cfg.OnlyHosts() {
-		all = all.For(als.HostsCluster)
+		all = all.For(kernel.HostsCluster)
 	}
 	for i, h := range cfg.Hooks {
 		if key, text := hookProblem(cfg, all, h); text != "" {
@@ -38,7 +39,7 @@ func Commands(cfg *config.Config) (all als.Catalogue, bad []config.Problem) {
 }
 
 // placed returns a procedure as an operation of those clusters on which it can run.
-func placed(cfg *config.Config, p config.Procedure) als.Operation {
+func placed(cfg *config.Config, p config.Procedure) kernel.Operation {
 	op := planner.Procedure(p).Operation().WithCommonFlags()
 	if !cfg.HasHosts() {
 		return op
@@ -55,16 +56,16 @@ func placed(cfg *config.Config, p config.Procedure) als.Operation {
 	}
 	switch {
 	case onALS && !onHosts:
-		op.Kinds = als.OnALS
+		op.Kinds = kernel.OnALS
 	case onHosts && !onALS:
-		op.Kinds = als.OnHosts
+		op.Kinds = kernel.OnHosts
 	}
 	return op
 }
 
 // withoutOverridden removes the commands and aliases over which a procedure wins.
-func withoutOverridden(all als.Catalogue, procedure als.Operation) als.Catalogue {
-	all = slices.DeleteFunc(all, func(op als.Operation) bool { return op.Overridable && rival(als.Catalogue{op}, procedure) != "" })
+func withoutOverridden(all kernel.Catalogue, procedure kernel.Operation) kernel.Catalogue {
+	all = slices.DeleteFunc(all, func(op kernel.Operation) bool { return op.Overridable && rival(kernel.Catalogue{op}, procedure) != "" })
 	verb, _, _ := strings.Cut(procedure.Name, " ")
 	for i, op := range all {
 		if verb == op.Alias {
@@ -75,16 +76,16 @@ func withoutOverridden(all als.Catalogue, procedure als.Operation) als.Catalogue
 }
 
 // hookProblem says why a hook can't be used, and which of its keys is wrong. The text is "" for a usable hook.
-func hookProblem(cfg *config.Config, all als.Catalogue, h config.Hook) (key, text string) {
+func hookProblem(cfg *config.Config, all kernel.Catalogue, h config.Hook) (key, text string) {
 	op, ok := all.Find(h.Around)
-	switch meant, known := als.Meant(all, h.Around); {
+	switch meant, known := grammar.Meant(all, h.Around); {
 	case !ok && known && all.IsForHosts():
 		return ".around", fmt.Sprintf("%q is another name for `%s`: write that", h.Around, meant.Name)
 	case !ok && all.IsForHosts():
 		return ".around", fmt.Sprintf("there is no command %q: write one without its arguments, such as os patch", h.Around)
 	case !ok:
 		return ".around", fmt.Sprintf("there is no command %q: write one without its arguments, such as export cluster", h.Around)
-	case op.Builtin || op.Effect(als.Request{Operation: op.Name}) == als.Read:
+	case op.Builtin || op.Effect(kernel.Request{Operation: op.Name}) == kernel.Read:
 		return ".around", fmt.Sprintf("`%s` changes nothing on a cluster, so it can't have hooks", h.Around)
 	case op.Automatic && slices.ContainsFunc(slices.Concat(h.Before, h.After), func(s config.Step) bool { return s.Produces != "" }):
 		return "", fmt.Sprintf("`%s` copies and removes backups, so its hooks can't produce any", h.Around)
@@ -107,10 +108,10 @@ func hookProblem(cfg *config.Config, all als.Catalogue, h config.Hook) (key, tex
 
 // rival returns a command that would hide a procedure or be hidden by it, or "". The parser takes the longest name that the typed
 // words begin with. A procedure for plain hosts may begin like a command that they don't have, as `restart nginx` does.
-func rival(all als.Catalogue, procedure als.Operation) string {
+func rival(all kernel.Catalogue, procedure kernel.Operation) string {
 	name := procedure.Name
 	for _, op := range all {
-		apart := procedure.Kinds == als.OnHosts && !op.AvailableOn(als.HostsCluster) && op.Name != name
+		apart := procedure.Kinds == kernel.OnHosts && !op.AvailableOn(kernel.HostsCluster) && op.Name != name
 		if !apart && (strings.HasPrefix(op.Name+" ", name+" ") || strings.HasPrefix(name+" ", op.Name+" ")) {
 			return op.Name
 		}

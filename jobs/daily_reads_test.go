@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 	"alsbot/store"
 	"alsbot/upkeep/enginetest"
@@ -44,7 +44,7 @@ func TestReadsHideNothingFromTheDailyReport(t *testing.T) {
 		err = errors.Join(err, enginetest.Records.Put(tx, failed, r))
 		for i := range 5001 {
 			at := time.Now().UTC()
-			r := runs.Run{ID: fmt.Sprintf("read%06d", i), Text: "version @prod", Request: als.Request{Operation: "version", Cluster: "prod"}, Effect: als.Read, State: runs.Succeeded, Asked: at, Ended: at}
+			r := runs.Run{ID: fmt.Sprintf("read%06d", i), Text: "version @prod", Request: kernel.Request{Operation: "version", Cluster: "prod"}, Effect: kernel.Read, State: runs.Succeeded, Asked: at, Ended: at}
 			key := runs.TimeKey(at) + "/" + r.ID
 			err = errors.Join(err, enginetest.Records.Put(tx, r.ID, r), store.Bucket[string]{Name: "runs.time"}.Put(tx, key, r.ID),
 				store.Bucket[string]{Name: "runs.cluster"}.Put(tx, "prod/"+key, r.ID))

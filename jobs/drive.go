@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
 	"alsbot/executor"
 	"alsbot/internal/gate"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
@@ -94,13 +94,13 @@ func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, a *r
 		if p := recover(); p != nil {
 			e.log.Error("panic", "run", r.ID, "panic", p, "stack", string(debug.Stack()))
 			err = e.ledger.Fail(ctx, r.ID, "alsbot stopped this run because of an internal error",
-				als.Advise("report it with the log lines that name run %s; check the cluster before you try again", r.ID))
+				kernel.Advise("report it with the log lines that name run %s; check the cluster before you try again", r.ID))
 		}
 	}()
 	if r.OnGroup() && r.Request.Operation != reply.Daily {
 		return e.advanceGroup(ctx, d, r)
 	}
-	if r.Effect != als.Read && hasChangedNothing(r) && !d.StoreChecked {
+	if r.Effect != kernel.Read && hasChangedNothing(r) && !d.StoreChecked {
 		if d.StoreChecked, err = e.voidIfStoreRestored(ctx, r); !d.StoreChecked || err != nil {
 			return 0, err
 		}
@@ -112,7 +112,7 @@ func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, a *r
 		return 0, e.worker.Work(ctx, d, r)
 	case a == nil && r.State == runs.Awaiting:
 		return 0, e.ledger.Fail(ctx, r.ID, "the approval request is missing from the store",
-			als.Advise("type %s", als.Typed("retry "+r.ID)))
+			kernel.Advise("type %s", kernel.Typed("retry "+r.ID)))
 	}
 	if r.State == runs.Awaiting && e.approver.QuorumHasRisen(r, *a) {
 		return 0, e.approver.RaiseQuorum(ctx, r.ID)
@@ -175,7 +175,7 @@ func (e *Engine) voidIfStoreRestored(ctx context.Context, r runs.Run) (ok bool, 
 			!e.rules.NeedsApproval(*r) {
 			return err
 		}
-		r.Next = als.Advise("a new request says what changed: to see it, type %s", als.Typed("run "+again.ID))
+		r.Next = kernel.Advise("a new request says what changed: to see it, type %s", kernel.Typed("run "+again.ID))
 		r.Next.Offers = r.Next.Commands // Offer the new request in place of the Retry button.
 		return runs.Create(tx, &again)
 	})
@@ -191,8 +191,8 @@ func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (pause 
 	if r.Request.Operation == reply.Daily {
 		return 0, e.reporter.Write(ctx, d, r)
 	}
-	var cluster als.Cluster
-	var plan als.Plan
+	var cluster kernel.Cluster
+	var plan kernel.Plan
 	r, err := e.planner.ResolveLatest(ctx, r)
 	if err == nil {
 		cluster, plan, err = e.planner.BuildForApprovers(ctx, d, r)
@@ -214,7 +214,7 @@ func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (pause 
 }
 
 // recordPlan stores the first plan of a run, and routes the run to its next state.
-func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster als.Cluster, plan als.Plan) error {
+func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster kernel.Cluster, plan kernel.Plan) error {
 	nobody := ""
 	if !r.Request.Dry && e.rules.NeedsApproval(r) && plan.Nothing == "" && !planner.IsStopped(plan) {
 		nobody = e.rights.WhyUnapprovable(ctx, r)

@@ -13,9 +13,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"alsbot/als"
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/approval"
 	"alsbot/jobs/internal/builtin"
@@ -44,7 +44,7 @@ type Engine struct {
 	st     store.Store
 	ledger *runs.Ledger
 	log    *slog.Logger
-	all    als.Catalogue // all commands of this config
+	all    kernel.Catalogue // all commands of this config
 	ended  func(context.Context, runs.Run)
 	moved  chan string // see Progress
 
@@ -193,7 +193,7 @@ func (e *Engine) Run(ctx context.Context) error {
 }
 
 // Commands returns all commands of the engine's config.
-func (e *Engine) Commands() als.Catalogue { return e.all }
+func (e *Engine) Commands() kernel.Catalogue { return e.all }
 
 // resume starts a driver for every run that is not final.
 func (e *Engine) resume(ctx context.Context) error {

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
@@ -72,7 +72,7 @@ func (l *readLimiter) acquire(r runs.Run) (ok bool, err error) {
 	if ok = w.has == len(w.needs); ok || !w.late {
 		return ok, nil
 	}
-	return false, &als.Refusal{Next: als.Advise("Check that the cluster's nodes are up, then try again"),
+	return false, &kernel.Refusal{Next: kernel.Advise("Check that the cluster's nodes are up, then try again"),
 		Text: fmt.Sprintf("more than %d commands were waiting for @%s, and this one got no turn within %s. Nothing changed",
 			w.needs[w.has].size, where, reach.ProbeLimit)}
 }

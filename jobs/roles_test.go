@@ -5,8 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs"
 	"alsbot/upkeep/enginetest"
 )
@@ -23,12 +24,12 @@ func TestEveryCommandNeedsItsRole(t *testing.T) {
 		}
 		tried++
 		text := regexp.MustCompile(`@[a-z]+`).ReplaceAllString(op.Example, "") + " @prod"
-		req, err := als.Parse(text, jobs.Operations)
+		req, err := grammar.Parse(text, jobs.Operations)
 		if err != nil {
 			t.Fatalf("%s: %v", text, err)
 		}
 		lacking := []string{"U0EVE"} // has no role at all
-		if (op.Effect(req) != als.Read || op.Private) && !req.Dry {
+		if (op.Effect(req) != kernel.Read || op.Private) && !req.Dry {
 			lacking = append(lacking, "U0DAN") // a viewer
 		}
 		for _, user := range lacking {

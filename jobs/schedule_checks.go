@@ -5,32 +5,33 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
 )
 
 // scheduleProblem says why an entry of the config's schedules can't run. A cluster of a group that lacks the command is left out
 // with a warning, so that a new cluster doesn't stop the backups of the others.
-func scheduleProblem(cfg *config.Config, all als.Catalogue, entry config.Schedule) error {
+func scheduleProblem(cfg *config.Config, all kernel.Catalogue, entry config.Schedule) error {
 	members := cfg.Expand(entry)
 	if !members[0].IsMember() {
 		return commandProblem(cfg, all, members[0])
 	}
-	req, err := als.ParseForAnyKind(entry.Command, all)
+	req, err := grammar.ParseForAnyKind(entry.Command, all)
 	if err != nil {
 		return err
 	}
 	var lacking []config.Schedule
 	for _, s := range members {
 		c, _ := cfg.Cluster(s.Cluster)
-		op, has := als.Meant(policy.CommandsOn(cfg, all, c.Name), req.Operation)
+		op, has := grammar.Meant(policy.CommandsOn(cfg, all, c.Name), req.Operation)
 		if !has || planner.RequireOperation(op, c) != nil {
 			lacking = append(lacking, s)
 			continue
 		}
-		if op.Effect(req) == als.Destroy && !req.Dry {
+		if op.Effect(req) == kernel.Destroy && !req.Dry {
 			return fmt.Errorf("%q can destroy data, so it takes no group", s.Command)
 		}
 		if err := commandProblem(cfg, all, s); err != nil {
@@ -47,7 +48,7 @@ func scheduleProblem(cfg *config.Config, all als.Catalogue, entry config.Schedul
 }
 
 // commandProblem says why a schedule's command can't run on its cluster.
-func commandProblem(cfg *config.Config, all als.Catalogue, s config.Schedule) error {
+func commandProblem(cfg *config.Config, all kernel.Catalogue, s config.Schedule) error {
 	r, err := policy.ScheduledRun(cfg, all, s)
 	c, _ := cfg.Cluster(s.Cluster)
 	if node := r.Request.Flag("node"); c.IsHosts() && node != "" && !slices.Contains(c.HostNames(), node) {
@@ -64,5 +65,5 @@ func commandProblem(cfg *config.Config, all als.Catalogue, s config.Schedule) er
 func Restarts(cfg *config.Config, s config.Schedule) bool {
 	all, _ := Commands(cfg) // Loading the config has reported the mistakes.
 	r, err := policy.ScheduledRun(cfg, all, s)
-	return err == nil && r.Effect == als.Restart && !r.Request.Dry
+	return err == nil && r.Effect == kernel.Restart && !r.Request.Dry
 }

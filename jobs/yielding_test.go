@@ -3,8 +3,8 @@ package jobs_test
 import (
 	"testing"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/grammar"
 	"alsbot/jobs"
 )
 
@@ -21,14 +21,14 @@ func TestAnAliasGivesWayToAProcedure(t *testing.T) {
 		{Name: "restore", Effect: "change"}, {Name: "backup db", Effect: "change"},
 	}})
 	for _, name := range []string{"restore", "backup db"} {
-		if req, err := als.Parse(name, all); len(bad) > 0 || err != nil || req.Operation != name {
+		if req, err := grammar.Parse(name, all); len(bad) > 0 || err != nil || req.Operation != name {
 			t.Errorf("%s is %s: %v, %v", name, req.Operation, bad, err)
 		}
 	}
-	if req, err := als.Parse("backup", all); err == nil {
+	if req, err := grammar.Parse("backup", all); err == nil {
 		t.Errorf("half of a procedure's name is %s", req.Operation)
 	}
-	if _, err := als.Parse("backup", jobs.Operations); err != nil {
+	if _, err := grammar.Parse("backup", jobs.Operations); err != nil {
 		t.Errorf("without the procedure: %v", err)
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -75,7 +75,7 @@ func notifyOfSchedule(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notif
 // it was a read, or it never began.
 func answered(r *runs.Run) bool {
 	person := r.By.Source == runs.FromSlack || r.By.Source == runs.FromLocal
-	return person && (r.Effect == als.Read || r.Request.Dry || r.Started.IsZero())
+	return person && (r.Effect == kernel.Read || r.Request.Dry || r.Started.IsZero())
 }
 
 // textOf says how a run ended, in the form that Slack's messages have for

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -41,10 +41,10 @@ type Cluster struct {
 	// Archives has a clause for each problem that was found with the cluster's backups in the last day.
 	Archives []string `json:"archives,omitempty"`
 
-	Freezes []Freeze      `json:"freezes,omitempty"`
-	Lost    []string      `json:"lost,omitempty"`     // Lost has the runs whose outcome is unknown.
-	Unheard string        `json:"unheard,omitempty"`  // Unheard is a run whose node doesn't answer.
-	OldCode []als.OldCode `json:"old_code,omitempty"` // OldCode has the roles that weren't restarted after a patch.
+	Freezes []Freeze         `json:"freezes,omitempty"`
+	Lost    []string         `json:"lost,omitempty"`     // Lost has the runs whose outcome is unknown.
+	Unheard string           `json:"unheard,omitempty"`  // Unheard is a run whose node doesn't answer.
+	OldCode []kernel.OldCode `json:"old_code,omitempty"` // OldCode has the roles that weren't restarted after a patch.
 	// Unfinished has the changes that began and didn't succeed, unless the same operation has succeeded since.
 	Unfinished []Run `json:"unfinished,omitempty"`
 	Unreviewed []Run `json:"unreviewed,omitempty"`
@@ -60,14 +60,14 @@ type Cluster struct {
 
 // Run is a run in a report.
 type Run struct {
-	ID      string     `json:"id"`
-	Text    string     `json:"text"`
-	By      string     `json:"by"`
-	Cluster string     `json:"cluster"`
-	State   string     `json:"state"`
-	Good    bool       `json:"good"`
-	Effect  als.Effect `json:"effect"`
-	Why     string     `json:"why,omitempty"`
+	ID      string        `json:"id"`
+	Text    string        `json:"text"`
+	By      string        `json:"by"`
+	Cluster string        `json:"cluster"`
+	State   string        `json:"state"`
+	Good    bool          `json:"good"`
+	Effect  kernel.Effect `json:"effect"`
+	Why     string        `json:"why,omitempty"`
 }
 
 // RunOf returns what a report says of a run.

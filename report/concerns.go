@@ -7,21 +7,23 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
-	"alsbot/als/kato"
 	"alsbot/backups"
+	"alsbot/internal/kernel"
+	"alsbot/internal/oldcode"
+	"alsbot/internal/printed"
+	"alsbot/internal/prose"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
 // Concern is a problem of a cluster.
 type Concern struct {
-	Kind     string    `json:"kind"`
-	Text     string    `json:"text"` // Text is a clause, such as "its last backup is 50 h old".
-	Since    time.Time `json:"since"`
-	Told     time.Time `json:"told"` // Told is when the concern was last posted in the cluster's channel.
-	Do       als.Typed `json:"do,omitempty"`
-	Critical bool      `json:"critical,omitempty"`
+	Kind     string       `json:"kind"`
+	Text     string       `json:"text"` // Text is a clause, such as "its last backup is 50 h old".
+	Since    time.Time    `json:"since"`
+	Told     time.Time    `json:"told"` // Told is when the concern was last posted in the cluster's channel.
+	Do       kernel.Typed `json:"do,omitempty"`
+	Critical bool         `json:"critical,omitempty"`
 }
 
 // These kinds of concerns are posted in the cluster's channel. They are also labels of metrics.
@@ -80,7 +82,7 @@ const (
 type concerns []Concern
 
 func (l *concerns) add(kind, do, format string, args ...any) *Concern {
-	*l = append(*l, Concern{Kind: kind, Do: als.Typed(do), Text: fmt.Sprintf(format, args...)})
+	*l = append(*l, Concern{Kind: kind, Do: kernel.Typed(do), Text: fmt.Sprintf(format, args...)})
 	return &(*l)[len(*l)-1]
 }
 
@@ -120,7 +122,7 @@ func (c Cluster) recorded(now time.Time) []Concern {
 	if len(c.Archives) > 0 {
 		list.add(archives, "backups @"+c.Name, "%s", some(c.Archives))
 	}
-	if text, run := als.OldCodeWords(c.OldCode); text != "" {
+	if text, run := oldcode.Summary(c.OldCode); text != "" {
 		list.add(oldCode, "run "+run, "%s", text)
 	}
 	if c.Unheard != "" {
@@ -133,12 +135,12 @@ func halfChanged(by []Run) Concern {
 	became := map[string]string{"failed": "failed", "cancelled": "was cancelled after it had begun", "unconfirmed": "isn't confirmed"}
 	var half []string
 	for _, r := range by {
-		half = append(half, fmt.Sprintf("run %s (%s) %s", r.ID, kato.Printable(r.Text, 60), became[r.State]))
+		half = append(half, fmt.Sprintf("run %s (%s) %s", r.ID, printed.Printable(r.Text, 60), became[r.State]))
 	}
 	if half == nil {
 		return Concern{}
 	}
-	return Concern{Kind: Change, Text: some(half), Do: als.Typed("run " + by[0].ID)}
+	return Concern{Kind: Change, Text: some(half), Do: kernel.Typed("run " + by[0].ID)}
 }
 
 func (c Cluster) judgeBackups(list *concerns, now time.Time) {
@@ -158,22 +160,22 @@ func (c Cluster) judgeBackups(list *concerns, now time.Time) {
 	case b == nil:
 		list.add(Backup, string(c.BackUp()), "no backup").Critical = true
 	case c.Limit > 0 && now.Sub(b.At) > c.Limit:
-		list.add(Backup, string(c.BackUp()), "its last backup is %s old, the limit is %s", als.Age(now, b.At),
-			als.Duration(c.Limit)).Critical = now.Sub(b.At) > 2*c.Limit
+		list.add(Backup, string(c.BackUp()), "its last backup is %s old, the limit is %s", prose.Age(now, b.At),
+			prose.Duration(c.Limit)).Critical = now.Sub(b.At) > 2*c.Limit
 	}
 	if b == nil {
 		return
 	}
 	c.judgeCopies(list, now)
 	if last, usual, ok := c.usual(func(a runs.Backup) int64 { return a.Size }); ok && c.outside(last, usual) {
-		list.add(sizes, "backups @"+c.Name, "its last backup has %s, and %s are usual", als.Size(last), als.Size(usual))
+		list.add(sizes, "backups @"+c.Name, "its last backup has %s, and %s are usual", prose.Size(last), prose.Size(usual))
 	}
 	if last, usual, ok := c.usual(took); ok && time.Duration(max(last, usual)) > shortExport && c.outside(last, usual) {
-		list.add(duration, "backups @"+c.Name, "its last export took %s, and %s are usual", als.Duration(time.Duration(last)),
-			als.Duration(time.Duration(usual)))
+		list.add(duration, "backups @"+c.Name, "its last export took %s, and %s are usual", prose.Duration(time.Duration(last)),
+			prose.Duration(time.Duration(usual)))
 	}
 	if !c.Restored.IsZero() && now.Sub(c.Restored) > rehearsedWithin {
-		list.add(rehearsal, "backups @"+c.Name, "its backups haven't been rehearsed for %s", als.Age(now, c.Restored))
+		list.add(rehearsal, "backups @"+c.Name, "its backups haven't been rehearsed for %s", prose.Age(now, c.Restored))
 	}
 }
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
-	"alsbot/als/kato"
 	"alsbot/als/when"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
 )
 
 // ComingWithin is how far a daily report looks ahead for schedules and windows.
@@ -18,7 +18,7 @@ const ComingWithin = 24 * time.Hour
 const maxReasons = 2 // A message has at most this many lines of skipped events.
 
 // nextLines names the first two events that will start.
-func (d Daily) nextLines() (lines []als.Line) {
+func (d Daily) nextLines() (lines []kernel.Line) {
 	starting := slices.DeleteFunc(Fold(Starting(d.Coming)), func(e Folded) bool { return e.Schedule != "" && e.At.Sub(d.To) > ComingWithin })
 	for i, e := range starting[:min(len(starting), 2)] {
 		if e.Run == "" {
@@ -27,9 +27,9 @@ func (d Daily) nextLines() (lines []als.Line) {
 		if e.Asks {
 			e.What += " (will need approval)"
 		}
-		line := als.Line{At: e.At, Text: []string{"Next: ", "Then: "}[i] + e.What}
+		line := kernel.Line{At: e.At, Text: []string{"Next: ", "Then: "}[i] + e.What}
 		if e.InQueue {
-			line = als.Line{Text: line.Text + ", in the queue"}
+			line = kernel.Line{Text: line.Text + ", in the queue"}
 		}
 		lines = append(lines, line)
 	}
@@ -37,7 +37,7 @@ func (d Daily) nextLines() (lines []als.Line) {
 }
 
 // skippedLines names the events that won't start, in one line for each reason.
-func (d Daily) skippedLines() (lines []als.Line) {
+func (d Daily) skippedLines() (lines []kernel.Line) {
 	var reasons []string
 	names := map[string][]string{}
 	for _, e := range Fold(d.Coming) {
@@ -54,10 +54,10 @@ func (d Daily) skippedLines() (lines []als.Line) {
 			more += len(names[why])
 			continue
 		}
-		lines = append(lines, als.Line{Text: fmt.Sprintf("Won't start: %s (%s)", named(names[why], len(names[why]), maxNames, ", "), why)})
+		lines = append(lines, kernel.Line{Text: fmt.Sprintf("Won't start: %s (%s)", named(names[why], len(names[why]), maxNames, ", "), why)})
 	}
 	if more > 0 {
-		lines = append(lines, als.Line{Text: fmt.Sprintf("The details have %d more that won't start.", more)})
+		lines = append(lines, kernel.Line{Text: fmt.Sprintf("The details have %d more that won't start.", more)})
 	}
 	return lines
 }
@@ -73,9 +73,9 @@ func (d Daily) comingText() (lines []string) {
 		case e.At.Sub(d.To) > 6*ComingWithin: // The name of the day would be ambiguous.
 			at = when.Full(e.At.In(zone))
 		}
-		line := at + "  " + kato.Printable(e.What, 150) + e.Where()
+		line := at + "  " + printed.Printable(e.What, 150) + e.Where()
 		if e.Run != "" {
-			line += fmt.Sprintf(" (%s, run %s)", kato.Printable(e.By, 40), e.Run)
+			line += fmt.Sprintf(" (%s, run %s)", printed.Printable(e.By, 40), e.Run)
 		}
 		if e.Skipped != "" {
 			line += " won't start: " + reasons.Of(e.Event)

@@ -6,7 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 )
 
 // details returns the cluster's line in the details, which has the backup's age, all patches, and the roles.
@@ -19,7 +20,7 @@ func (d Day) details(now time.Time) string {
 		names = len(d.Patches.Names)
 	}
 	if d.Roles != nil {
-		roles = als.Count(d.Roles.Down, "role") + " down"
+		roles = prose.Count(d.Roles.Down, "role") + " down"
 	}
 	return "@" + d.Name + ": " + d.backupWords(now, true) + " · " + patchWords(d.Patches, names) + " · " + roles + d.osSuffix(now)
 }
@@ -49,7 +50,7 @@ func (d Day) backupWords(now time.Time, whole bool) string {
 	case whole:
 		return text + "the last good one: " + d.goodBackup(now, true)
 	}
-	return text + "the last good one is " + als.Age(now, cmp.Or(b.Begun, b.At)) + " old"
+	return text + "the last good one is " + prose.Age(now, cmp.Or(b.Begun, b.At)) + " old"
 }
 
 func (d Day) goodBackup(now time.Time, withAge bool) string {
@@ -57,9 +58,9 @@ func (d Day) goodBackup(now time.Time, withAge bool) string {
 	made := cmp.Or(b.Begun, b.At) // A backup has the data from when its export began.
 	text := timeWords(made, now, "")
 	if withAge {
-		text += ", " + als.Age(now, made) + " old"
+		text += ", " + prose.Age(now, made) + " old"
 	}
-	text += b.LeftOut() + ", " + als.Size(b.Size) + ", verified"
+	text += b.LeftOut() + ", " + prose.Size(b.Size) + ", verified"
 	if !b.Restored.IsZero() {
 		text += ", restored in a rehearsal"
 	}
@@ -89,14 +90,14 @@ func timeWords(t, now time.Time, today string) string {
 }
 
 // patchWords says which patches are waiting. It names at most names of them.
-func patchWords(p *als.PatchCount, names int) string {
+func patchWords(p *kernel.PatchCount, names int) string {
 	switch {
 	case p == nil, p.Waiting == 0 && p.Doubt != "":
 		return "patches unknown"
 	case p.Waiting == 0:
 		return "no patches waiting"
 	case len(p.Names) == 0, names == 0:
-		return als.Count(p.Waiting, "patch") + " waiting"
+		return prose.Count(p.Waiting, "patch") + " waiting"
 	}
 	return "patches: " + named(p.Names, p.Waiting, names, ", ")
 }
@@ -109,7 +110,7 @@ func (d Day) samePatches(other judgedDay) bool {
 
 // together returns one line for clusters that are fine: the oldest of their backups, and the patches that wait on any of them.
 func together(fine []judgedDay, now time.Time, names int) string {
-	oldest, waiting := now, als.PatchCount{}
+	oldest, waiting := now, kernel.PatchCount{}
 	if !slices.ContainsFunc(fine, func(c judgedDay) bool { return c.HasBackups() }) {
 		return "Their hosts are healthy · no security updates waiting"
 	}
@@ -124,5 +125,5 @@ func together(fine []judgedDay, now time.Time, names int) string {
 	slices.Sort(waiting.Names)
 	waiting.Names = slices.Compact(waiting.Names)
 	waiting.Waiting = max(waiting.Waiting, len(waiting.Names))
-	return "Their backups are verified, and at most " + als.Age(now, oldest) + " old · " + patchWords(&waiting, names)
+	return "Their backups are verified, and at most " + prose.Age(now, oldest) + " old · " + patchWords(&waiting, names)
 }

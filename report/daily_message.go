@@ -6,8 +6,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"alsbot/als"
 	"alsbot/backups"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 )
 
 const (
@@ -36,25 +37,25 @@ var layouts = []layout{
 
 // Verdict writes the report as a message: the problems with their buttons, a line for each cluster, and what comes next.
 // Text has the rest.
-func (d Daily) Verdict() als.Verdict {
+func (d Daily) Verdict() kernel.Verdict {
 	clusters := d.judged()
 	problems := problemsOf(clusters, d.now())
 	for _, text := range d.events() {
 		problems = append(problems, problem{headline: text})
 	}
-	v := als.Verdict{Outcome: als.Succeeded, Concern: len(problems) > 0, Summary: d.fine(clusters), Table: d.table()}
-	v.Report = als.TableText(v.Table)
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Concern: len(problems) > 0, Summary: d.fine(clusters), Table: d.table()}
+	v.Report = prose.Table(v.Table)
 	if v.Concern {
 		v.Summary = brief(problems)
 	}
-	var todo []als.Typed
+	var todo []kernel.Typed
 	for _, p := range problems {
-		if p.do != "" && !slices.Contains(todo, p.do) && len(todo) < als.MaxOffers {
+		if p.do != "" && !slices.Contains(todo, p.do) && len(todo) < kernel.MaxOffers {
 			todo = append(todo, p.do)
 		}
 	}
 	if len(todo) > 0 {
-		v.Next = als.Offer("Begin with %s.", todo...)
+		v.Next = kernel.Offer("Begin with %s.", todo...)
 	}
 	for _, l := range layouts {
 		v.Lines = slices.Concat(problemLines(problems, l.problems), d.clusterLines(clusters, v.Concern, l), d.closingLines())
@@ -68,7 +69,7 @@ func (d Daily) Verdict() als.Verdict {
 }
 
 // rows estimates how many rows some lines take on a phone, which breaks them after a blank or a hyphen.
-func rows(lines []als.Line) (n int) {
+func rows(lines []kernel.Line) (n int) {
 	for _, l := range lines {
 		used, text := phoneColumns, strings.ReplaceAll(l.Text, "-", " ")
 		if !l.At.IsZero() {
@@ -96,23 +97,23 @@ func brief(problems []problem) string {
 	return strings.Join(texts, ". ") + "."
 }
 
-func problemLines(problems []problem, most int) (lines []als.Line) {
+func problemLines(problems []problem, most int) (lines []kernel.Line) {
 	for _, p := range problems[:min(len(problems), most)] {
 		text := p.headline
 		if p.cause != "" {
 			text += ": " + p.cause
 		}
-		lines = append(lines, als.Line{Text: text, Wrong: true, Urgent: p.urgent})
+		lines = append(lines, kernel.Line{Text: text, Wrong: true, Urgent: p.urgent})
 	}
 	if more := len(problems) - most; more > 0 {
-		lines = append(lines, als.Line{Text: "and " + als.Count(more, "more problem"), Wrong: true})
+		lines = append(lines, kernel.Line{Text: "and " + prose.Count(more, "more problem"), Wrong: true})
 	}
 	return lines
 }
 
 // clusterLines returns a line for each cluster. In a large fleet, only the worst clusters get a line, and the others are counted.
-func (d Daily) clusterLines(clusters []judgedDay, bad bool, l layout) (lines []als.Line) {
-	say := func(text string) { lines = append(lines, als.Line{Text: text}) }
+func (d Daily) clusterLines(clusters []judgedDay, bad bool, l layout) (lines []kernel.Line) {
+	say := func(text string) { lines = append(lines, kernel.Line{Text: text}) }
 	if !bad {
 		say(d.fine(clusters))
 	}
@@ -136,7 +137,7 @@ func (d Daily) clusterLines(clusters []judgedDay, bad bool, l layout) (lines []a
 		return lines
 	}
 	if more := unwell - len(shown); more > 0 {
-		say("The details have " + als.Count(more, "more cluster") + " with problems.")
+		say("The details have " + prose.Count(more, "more cluster") + " with problems.")
 	}
 	if len(healthy) > 0 {
 		if bad {
@@ -156,31 +157,33 @@ func (d Daily) fine(clusters []judgedDay) string {
 }
 
 // closingLines says what else happened, and what comes next.
-func (d Daily) closingLines() (lines []als.Line) {
-	say := func(format string, args ...any) { lines = append(lines, als.Line{Text: fmt.Sprintf(format, args...)}) }
+func (d Daily) closingLines() (lines []kernel.Line) {
+	say := func(format string, args ...any) {
+		lines = append(lines, kernel.Line{Text: fmt.Sprintf(format, args...)})
+	}
 	others := 0
 	for _, c := range d.Clusters {
 		others += len(c.Others)
 	}
 	if len(d.Runs) > 0 {
-		say("Last %.0f h: %s.", d.To.Sub(d.From).Hours(), als.Count(len(d.Runs), "run"))
+		say("Last %.0f h: %s.", d.To.Sub(d.From).Hours(), prose.Count(len(d.Runs), "run"))
 	}
 	if others > 0 {
-		say("Others ran %s of kato.", als.Count(others, "command"))
+		say("Others ran %s of kato.", prose.Count(others, "command"))
 	}
 	if n := len(d.Waiting); n > 0 {
-		say("%s for approval: type `approvals`.", als.Count(n, "open request"))
+		say("%s for approval: type `approvals`.", prose.Count(n, "open request"))
 	}
 	return slices.Concat(lines, d.nextLines(), d.skippedLines())
 }
 
 // charts returns a chart of recent backup sizes for up to two clusters whose last backup has an unusual size.
-func (d Daily) charts() (out []als.Chart) {
+func (d Daily) charts() (out []kernel.Chart) {
 	for _, c := range d.Clusters {
 		if last, usual, ok := c.usual(func(b backups.Archive) int64 { return b.Size }); !ok || !c.outside(last, usual) || len(out) == 2 {
 			continue
 		}
-		ch := als.Chart{Title: "Backups of @" + c.Name, Unit: "MiB"}
+		ch := kernel.Chart{Title: "Backups of @" + c.Name, Unit: "MiB"}
 		for _, b := range c.Exports[max(len(c.Exports)-usualOf-1, 0):] {
 			ch.Labels, ch.Values = append(ch.Labels, b.At.Format("2 Jan 15:04")), append(ch.Values, float64(b.Size>>20))
 		}

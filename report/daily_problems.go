@@ -7,7 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 )
 
 // concerns returns the problems of the cluster's health, and then what only the daily report finds out. Without contact,
@@ -61,7 +62,7 @@ func fineOf(clusters []judgedDay) []judgedDay {
 // problem is a line at the top of the daily report.
 type problem struct {
 	headline, cause string // Neither has a full stop. A notification shows only the headline.
-	do              als.Typed
+	do              kernel.Typed
 	urgent          bool
 }
 
@@ -121,19 +122,19 @@ func (d Daily) events() (said []string) {
 		}
 	}
 	if n := ended["failed"]; n > 0 {
-		said = append(said, als.Count(n, "run")+" failed")
+		said = append(said, prose.Count(n, "run")+" failed")
 	}
 	if n := ended["lost"] + ended["unconfirmed"]; n > 0 { // A lost or unconfirmed run may have worked.
-		said = append(said, als.Count(n, "run")+" not confirmed")
+		said = append(said, prose.Count(n, "run")+" not confirmed")
 	}
 	if n := d.Slots.Missed; n > 0 {
-		said = append(said, als.Count(n, "scheduled run")+" didn't start")
+		said = append(said, prose.Count(n, "scheduled run")+" didn't start")
 	}
 	if d.Own != "" {
 		said = append(said, "alsbot itself: "+d.Own)
 	}
 	if d.Late > time.Minute {
-		said = append(said, "This report is "+als.Duration(d.Late)+" late")
+		said = append(said, "This report is "+prose.Duration(d.Late)+" late")
 	}
 	return said
 }
@@ -142,7 +143,7 @@ func (d Daily) events() (said []string) {
 func (d Day) explains(r Run) bool {
 	// Lost contact is then the cluster's only problem. It explains failed reads, and no other run.
 	if d.Contact.Lost() {
-		return r.Cluster == d.Name && r.Effect == als.Read
+		return r.Cluster == d.Name && r.Effect == kernel.Read
 	}
 	return slices.Contains(d.Lost, r.ID) || slices.ContainsFunc(d.Unfinished, func(half Run) bool { return half.ID == r.ID })
 }

@@ -7,7 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/runs"
 )
 
@@ -33,7 +34,7 @@ func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 		return "none", "", ""
 	}
 	proof, _ := b.Proof()
-	backup, size = als.Age(now, cmp.Or(b.Begun, b.At))+", "+string(proof), als.Size(b.Size)
+	backup, size = prose.Age(now, cmp.Or(b.Begun, b.At))+", "+string(proof), prose.Size(b.Size)
 	if b.LeftOut() != "" {
 		backup += ", partial"
 	}
@@ -49,7 +50,7 @@ func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 func (d Day) patchesCell(now time.Time) string {
 	p := d.Patches
 	if u := d.Updates(); d.IsHosts() && d.osDoubt(now) == "" && len(u.Unsupported) == 0 {
-		p = &als.PatchCount{Waiting: u.Security + u.Other, Urgent: u.Security}
+		p = &kernel.PatchCount{Waiting: u.Security + u.Other, Urgent: u.Security}
 	}
 	if p == nil {
 		return "?"

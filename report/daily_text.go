@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"alsbot/als"
-	"alsbot/als/kato"
+	"alsbot/internal/printed"
+	"alsbot/internal/prose"
 )
 
 // Text returns the whole report, with the worst clusters first.
@@ -23,17 +23,17 @@ func (d Daily) Text() string {
 			say("  %s %s%s", icon, w.Text, map[bool]string{true: ": " + string(w.Do)}[w.Do != ""])
 		}
 		for _, a := range c.Others {
-			say("  run by others: %s on %s, %s %s", kato.Printable(a.Command, 100), cmp.Or(kato.Printable(a.Node, 45), "a node"),
-				kato.Printable(a.Status, 40), kato.Printable(a.When, 40))
+			say("  run by others: %s on %s, %s %s", printed.Printable(a.Command, 100), cmp.Or(printed.Printable(a.Node, 45), "a node"),
+				printed.Printable(a.Status, 40), printed.Printable(a.When, 40))
 		}
 	}
-	say("\nLast %.0f h: %s, %s", d.To.Sub(d.From).Hours(), als.Count(len(d.Runs), "run"), als.Count(d.Looks, "check"))
+	say("\nLast %.0f h: %s, %s", d.To.Sub(d.From).Hours(), prose.Count(len(d.Runs), "run"), prose.Count(d.Looks, "check"))
 	for _, r := range d.Runs {
 		why := ""
 		if !r.Good && r.Why != "" {
-			why = ": " + strings.TrimSuffix(kato.Printable(r.Why, 150), ".")
+			why = ": " + strings.TrimSuffix(printed.Printable(r.Why, 150), ".")
 		}
-		say("  %s %s%s (%s, run %s)", kato.Printable(r.Text, 60), r.State, why, kato.Printable(r.By, 40), r.ID)
+		say("  %s %s%s (%s, run %s)", printed.Printable(r.Text, 60), r.State, why, printed.Printable(r.By, 40), r.ID)
 	}
 	if d.Slots.Came > 0 {
 		say("  %s", d.Slots.words())
@@ -45,7 +45,7 @@ func (d Daily) Text() string {
 		say("\nComing up")
 	}
 	for _, r := range d.Waiting {
-		say("  needs approval: %s (%s, run %s)", kato.Printable(r.Text, 60), kato.Printable(r.By, 40), r.ID)
+		say("  needs approval: %s (%s, run %s)", printed.Printable(r.Text, 60), printed.Printable(r.By, 40), r.ID)
 	}
 	for _, line := range d.comingText() {
 		say("  %s", line)
@@ -70,5 +70,5 @@ func (s Slots) words() string {
 	if len(s.Misses) > 0 {
 		missed = " (" + strings.Join(s.Misses, ", ") + ")"
 	}
-	return als.Count(s.Came, "scheduled run") + " due: " + strings.Join(parts, ", ") + missed
+	return prose.Count(s.Came, "scheduled run") + " due: " + strings.Join(parts, ", ") + missed
 }

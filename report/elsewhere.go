@@ -8,9 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
-	"alsbot/als/kato"
 	"alsbot/config"
+	"alsbot/internal/apt"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
 	"alsbot/store"
 )
 
@@ -26,7 +27,7 @@ type Holding struct {
 }
 
 // HoldingOf returns how much of a list, which isn't empty, a cluster is known to have.
-func HoldingOf(tx store.Tx, cluster string, list []als.Software) (Holding, error) {
+func HoldingOf(tx store.Tx, cluster string, list []kernel.Software) (Holding, error) {
 	inv, err := readInventory(tx, cluster, list[0].Version != "")
 	h := Holding{Cluster: cluster, Whole: true}
 	for _, one := range list {
@@ -36,7 +37,7 @@ func HoldingOf(tx store.Tx, cluster string, list []als.Software) (Holding, error
 			h.Whole = false
 			continue
 		}
-		behind := slices.ContainsFunc(entries, func(e entry) bool { return als.CompareVersions(e.Version, one.Version) < 0 })
+		behind := slices.ContainsFunc(entries, func(e entry) bool { return apt.CompareVersions(e.Version, one.Version) < 0 })
 		h.Count, h.Whole = h.Count+1, h.Whole && !entries[i].Partly && !behind
 		if entries[i].Since.After(h.Since) {
 			h.Since, h.FirstSeen = entries[i].Since, entries[i].Run == ""
@@ -50,7 +51,7 @@ const maxProblem = 50
 
 // Elsewhere says in two short sentences which of some clusters have these patches or package versions, since when, and how healthy
 // those clusters are. It names the cluster that has had all of them the longest, and the one in the worst health.
-func Elsewhere(tx store.Tx, cfg *config.Config, clusters []config.Cluster, list []als.Software, now time.Time) (string, error) {
+func Elsewhere(tx store.Tx, cfg *config.Config, clusters []config.Cluster, list []kernel.Software, now time.Time) (string, error) {
 	var have []Holding
 	health := map[string]Health{}
 	for _, in := range clusters {
@@ -70,7 +71,7 @@ func Elsewhere(tx store.Tx, cfg *config.Config, clusters []config.Cluster, list 
 	return whereInstalled(have, list) + " " + howHealthy(have, health, now), nil
 }
 
-func whereInstalled(have []Holding, list []als.Software) string {
+func whereInstalled(have []Holding, list []kernel.Software) string {
 	whole := slices.DeleteFunc(slices.Clone(have), func(h Holding) bool { return !h.Whole })
 	text, counted := "Already on @", whole
 	if len(whole) == 0 {
@@ -122,7 +123,7 @@ func howHealthy(have []Holding, health map[string]Health, now time.Time) string 
 		return "Health unknown: " + who + "."
 	case len(alike) == 1 && len(h.Problems) > 0:
 		// Name the cluster, or the problem would seem to be one of the cluster that the request is for.
-		return "⚠️ " + who + " isn't healthy: " + kato.Printable(strings.TrimSuffix(h.Problems[0].Text, "."), maxProblem) + "."
+		return "⚠️ " + who + " isn't healthy: " + printed.Printable(strings.TrimSuffix(h.Problems[0].Text, "."), maxProblem) + "."
 	}
 	return "⚠️ Not healthy: " + who + "."
 }

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/als/when"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -99,5 +99,5 @@ func EndFreeze(tx store.Tx, cluster string, f Freeze) error {
 }
 
 func (f Freeze) String() string {
-	return fmt.Sprintf("frozen until %s by %s: %s", when.Full(f.Until), f.By, als.Code(f.Reason))
+	return fmt.Sprintf("frozen until %s by %s: %s", when.Full(f.Until), f.By, kernel.Code(f.Reason))
 }

@@ -7,7 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 )
 
 // State is the condition of a cluster, or of one part of its health. The zero value is Unknown.
@@ -30,7 +31,7 @@ type Part struct {
 	// Why says, as a clause, why the state is Unknown.
 	Why string
 	// Check is the command that reads the part; "" if alsbot knows the part from its own records.
-	Check als.Typed
+	Check kernel.Typed
 	// Concerns has what was wrong when the part was last seen, also if the cluster is unreachable now.
 	Concerns []Concern
 
@@ -194,7 +195,7 @@ func (c Cluster) Health(now time.Time) Health {
 		Problems:    all,
 	}
 	h.Contact.Check, h.Roles.Check = CheckAgain(c.Name), CheckAgain(c.Name)
-	h.Patches.Check, h.Maintenance.Check = als.Typed("patch status @"+c.Name), als.Typed("maintenance status @"+c.Name)
+	h.Patches.Check, h.Maintenance.Check = kernel.Typed("patch status @"+c.Name), kernel.Typed("maintenance status @"+c.Name)
 	if c.IsHosts() {
 		h.Patches = part("patches", c.Updates().At, c.osDoubt(now), Patches)
 		h.forHosts(c)
@@ -255,7 +256,7 @@ func (c Cluster) doubt(l *Reading, command string, fresh time.Duration, now time
 
 // olderThan says that a check is outdated, in words that stay true on a page that is open for hours.
 func olderThan(fresh time.Duration) string {
-	return "the last check is more than " + als.Duration(fresh) + " old"
+	return "the last check is more than " + prose.Duration(fresh) + " old"
 }
 
 // allConcerns lists what is wrong with every part, in no particular order.
@@ -279,7 +280,7 @@ func (c Cluster) allConcerns(now time.Time) []Concern {
 	}
 	list = c.withMaintenance(append(list, c.lasting(now)...))
 	if n := c.Patches.patches(); n != nil && n.Urgent > 0 {
-		list.add(Patches, "patch status @"+c.Name, "%s missing", als.Count(n.Urgent, "urgent patch")).Critical = true
+		list.add(Patches, "patch status @"+c.Name, "%s missing", prose.Count(n.Urgent, "urgent patch")).Critical = true
 	} else if n != nil && n.Doubt != "" {
 		list.add(Patches, "patch status @"+c.Name, "%s", n.Doubt)
 	}

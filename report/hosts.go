@@ -5,8 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -21,12 +22,12 @@ func (c Cluster) IsHosts() bool { return len(c.Hosts) > 0 }
 func (c Cluster) HasBackups() bool { return !c.IsHosts() || len(c.BackupProcedures) > 0 }
 
 // BackUp returns the command that backs the cluster up; "" if there is none.
-func (c Cluster) BackUp() als.Typed {
+func (c Cluster) BackUp() kernel.Typed {
 	switch {
 	case !c.IsHosts():
-		return als.Typed("export cluster @" + c.Name)
+		return kernel.Typed("export cluster @" + c.Name)
 	case c.HasBackups():
-		return als.Typed(c.BackupProcedures[0] + " @" + c.Name)
+		return kernel.Typed(c.BackupProcedures[0] + " @" + c.Name)
 	}
 	return ""
 }
@@ -77,7 +78,7 @@ func (c Cluster) judgeLastFile(list *concerns) {
 // forHosts adapts the parts of a cluster's health to plain hosts.
 func (h *Health) forHosts(c Cluster) {
 	h.Roles.word = "hosts"
-	h.Patches.word, h.Patches.Check = "updates", als.Typed(readOS+" @"+c.Name)
+	h.Patches.word, h.Patches.Check = "updates", kernel.Typed(readOS+" @"+c.Name)
 	h.Maintenance = Part{Name: h.Maintenance.Name, State: Good, absent: true}
 	h.Backup.absent = !c.HasBackups()
 }
@@ -88,9 +89,9 @@ func (d Day) hostsLine(now time.Time, whole bool) string {
 	switch {
 	case d.Roles == nil:
 	case d.Roles.Down > 0:
-		hosts = als.Count(d.Roles.Down, "host") + " not healthy"
+		hosts = prose.Count(d.Roles.Down, "host") + " not healthy"
 	default:
-		hosts = als.Count(len(d.Hosts), "host") + " healthy"
+		hosts = prose.Count(len(d.Hosts), "host") + " healthy"
 	}
 	if d.HasBackups() {
 		hosts = d.backupWords(now, whole) + " · " + hosts

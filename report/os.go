@@ -8,15 +8,16 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
-	"alsbot/als/kato"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+	"alsbot/internal/prose"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
 // This file keeps the last reading of the operating system's updates, and puts it into words.
 
-const subjectOS als.Subject = "os"
+const subjectOS kernel.Subject = "os"
 
 const (
 	readOS = "os status"
@@ -32,7 +33,7 @@ func RecordOS(tx store.Tx, r *runs.Run) error {
 	}
 	key, seen := r.Request.Cluster+"/"+string(subjectOS), *r.Verdict.Data.OS
 	at := cmp.Or(seen.At, r.Ended)
-	if r.Effect == als.Read {
+	if r.Effect == kernel.Read {
 		at = cmp.Or(seen.At, began(*r))
 	}
 	seen.At = at
@@ -45,15 +46,15 @@ func RecordOS(tx store.Tx, r *runs.Run) error {
 	case last != nil && seen.Partial:
 		seen = withNodes(*last.Data.OS, seen)
 	}
-	return lastReadings.Put(tx, key, runs.Run{ID: r.ID, Effect: als.Read, Asked: at, Started: at,
-		Cluster: als.Cluster{Changed: r.Cluster.Changed, Core: r.Cluster.Core}, Verdict: &als.Verdict{Data: als.Data{OS: &seen}}})
+	return lastReadings.Put(tx, key, runs.Run{ID: r.ID, Effect: kernel.Read, Asked: at, Started: at,
+		Cluster: kernel.Cluster{Changed: r.Cluster.Changed, Core: r.Cluster.Core}, Verdict: &kernel.Verdict{Data: kernel.Data{OS: &seen}}})
 }
 
 // withNodes returns an earlier reading with the nodes of a newer one.
-func withNodes(earlier, newer als.OSReading) als.OSReading {
+func withNodes(earlier, newer kernel.OSReading) kernel.OSReading {
 	earlier.Nodes = slices.Clone(earlier.Nodes)
 	for _, n := range newer.Nodes {
-		if i := slices.IndexFunc(earlier.Nodes, func(old als.OSNode) bool { return old.Node == n.Node }); i >= 0 {
+		if i := slices.IndexFunc(earlier.Nodes, func(old kernel.OSNode) bool { return old.Node == n.Node }); i >= 0 {
 			earlier.Nodes[i] = n
 		} else {
 			earlier.Nodes = append(earlier.Nodes, n)
@@ -78,7 +79,7 @@ func lastOS(tx store.Tx, cluster string) (*Reading, error) {
 
 // changesOS reports whether a run has begun to install updates of the operating system, or to reboot for them.
 func changesOS(r runs.Run) bool {
-	return r.Effect != als.Read && !r.Started.IsZero() && strings.HasPrefix(r.Request.Operation, "os ")
+	return r.Effect != kernel.Read && !r.Started.IsZero() && strings.HasPrefix(r.Request.Operation, "os ")
 }
 
 // Updates is what the last reading says of the operating system on all nodes of a cluster.
@@ -108,7 +109,7 @@ func (c Cluster) Updates() (u Updates) {
 		}
 	}
 	for _, host := range c.Hosts {
-		if !slices.ContainsFunc(seen.Nodes, func(n als.OSNode) bool { return n.Node == host }) {
+		if !slices.ContainsFunc(seen.Nodes, func(n kernel.OSNode) bool { return n.Node == host }) {
 			u.Unknown = append(u.Unknown, host+" hasn't been read")
 		}
 	}
@@ -120,21 +121,21 @@ func (c Cluster) Updates() (u Updates) {
 	return u
 }
 
-func (u *Updates) add(n als.OSNode) {
+func (u *Updates) add(n kernel.OSNode) {
 	note := func(nodes *[]string, applies bool) {
 		if applies {
 			*nodes = append(*nodes, n.Node)
 		}
 	}
 	note(&u.Unsupported, n.Unsupported)
-	note(&u.Reboot, n.Reboot == als.RebootNeeded)
+	note(&u.Reboot, n.Reboot == kernel.RebootNeeded)
 	if n.Unknown != "" {
-		u.Unknown = append(u.Unknown, n.Node+": "+strings.TrimSuffix(kato.Printable(n.Unknown, maxReason), "."))
+		u.Unknown = append(u.Unknown, n.Node+": "+strings.TrimSuffix(printed.Printable(n.Unknown, maxReason), "."))
 		return
 	}
 	note(&u.Insecure, n.Security > 0)
 	note(&u.Held, n.HeldSecurity > 0)
-	note(&u.RebootUnknown, n.Reboot == als.RebootUnknown)
+	note(&u.RebootUnknown, n.Reboot == kernel.RebootUnknown)
 	u.Security, u.Other, u.Names = max(u.Security, n.Security), max(u.Other, n.Other), append(u.Names, n.Names...)
 }
 
@@ -143,7 +144,7 @@ func (u Updates) concerns(cluster string) (list concerns) {
 	on := func(nodes []string) string { return named(nodes, len(nodes), maxNames, ", ") }
 	status := readOS + " @" + cluster
 	if len(u.Insecure) > 0 {
-		list.add(Patches, "os patch @"+cluster, "%s missing on %s", als.Count(max(u.Security, len(u.Names)), "security update"),
+		list.add(Patches, "os patch @"+cluster, "%s missing on %s", prose.Count(max(u.Security, len(u.Names)), "security update"),
 			on(u.Insecure)).Critical = true
 	}
 	if len(u.Unsupported) > 0 {
@@ -171,7 +172,7 @@ func (u Updates) String() string {
 		clauses = append(clauses, "no security updates waiting")
 	}
 	if u.Other > 0 {
-		clauses = append(clauses, als.Count(u.Other, "other update"))
+		clauses = append(clauses, prose.Count(u.Other, "other update"))
 	}
 	if n := len(u.RebootUnknown); n > 0 {
 		clauses = append(clauses, named(u.RebootUnknown, n, maxNames, ", ")+" may need a reboot")
@@ -200,5 +201,5 @@ func (c Cluster) osWords(now time.Time) string {
 	if c.OS.Since != "" {
 		after = ", before run " + c.OS.Since
 	}
-	return fmt.Sprintf("%s (read %s ago%s)", u, als.Age(now, u.At), after)
+	return fmt.Sprintf("%s (read %s ago%s)", u, prose.Age(now, u.At), after)
 }

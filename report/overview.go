@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
-	"alsbot/als/kato"
+	"alsbot/internal/printed"
+	"alsbot/internal/prose"
 )
 
 // Row is the health of a cluster in one line, for screens that list many clusters.
@@ -33,9 +33,9 @@ const maxHeadline = 120
 func (h Health) Headline() string {
 	switch h.State() {
 	case Bad:
-		worst := kato.Printable(h.Problems[0].Text, maxHeadline)
+		worst := printed.Printable(h.Problems[0].Text, maxHeadline)
 		if more := len(h.Problems) - 1; more > 0 {
-			worst += " (and " + als.Count(more, "other problem") + ")"
+			worst += " (and " + prose.Count(more, "other problem") + ")"
 		}
 		return worst
 	case Unknown:
@@ -53,9 +53,9 @@ func (c Cluster) Row(h Health) Row {
 	row.InMaintenance = len(h.Maintenance.Concerns) > 0
 	switch patches := c.Patches.patches(); {
 	case h.Unreachable():
-		row.Unreachable, row.Text = c.Contact.Since, kato.Printable(c.Contact.Cause, maxHeadline)
+		row.Unreachable, row.Text = c.Contact.Since, printed.Printable(c.Contact.Cause, maxHeadline)
 	case row.State == Good && patches != nil && patches.Waiting > 0:
-		row.Text = als.Count(patches.Waiting, "patch") + " waiting"
+		row.Text = prose.Count(patches.Waiting, "patch") + " waiting"
 	case row.State == Good:
 		row.Text = ""
 	}
@@ -102,5 +102,5 @@ func Tally(rows []Row) string {
 	count("in maintenance mode", func(r Row) bool { return r.InMaintenance })
 	count("unknown", func(r Row) bool { return r.State == Unknown })
 	count("healthy", func(r Row) bool { return r.State == Good })
-	return als.Count(len(rows), "cluster") + ": " + strings.Join(parts, ", ") + "."
+	return prose.Count(len(rows), "cluster") + ": " + strings.Join(parts, ", ") + "."
 }

@@ -2,11 +2,12 @@ package report
 
 import (
 	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 )
 
 // Proved returns the patches or package versions that a run has installed and verified. ok is false if there are none.
-func Proved(r runs.Run) (proof als.Proof, ok bool) {
+func Proved(r runs.Run) (proof kernel.Proof, ok bool) {
 	if r.State != runs.Succeeded || r.Started.IsZero() || r.Request.Dry || r.Request.Definition != "" || r.Plan == nil || r.Verdict == nil {
 		return proof, false
 	}

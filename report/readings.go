@@ -6,17 +6,18 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
 // Reading is what a read of the cluster has seen.
 type Reading struct {
-	Run     string    `json:"run"`
-	At      time.Time `json:"at"` // The reading includes every change that ended before At.
-	Summary string    `json:"summary"`
-	Data    als.Data  `json:"data"`
+	Run     string      `json:"run"`
+	At      time.Time   `json:"at"` // The reading includes every change that ended before At.
+	Summary string      `json:"summary"`
+	Data    kernel.Data `json:"data"`
 	// Since names a run that has changed the subject after this reading, if there is one.
 	Since string `json:"since,omitempty"`
 	// Failed names a later run that tried to read the subject again and failed, if there is one.
@@ -27,7 +28,7 @@ type Reading struct {
 }
 
 // subjectMode is maintenance mode as the subject of a reading.
-const subjectMode als.Subject = "maintenance"
+const subjectMode kernel.Subject = "maintenance"
 
 func (l *Reading) at() time.Time {
 	if l == nil {
@@ -36,14 +37,14 @@ func (l *Reading) at() time.Time {
 	return l.At
 }
 
-func (l *Reading) roles() *als.RoleCount {
+func (l *Reading) roles() *kernel.RoleCount {
 	if l == nil {
 		return nil
 	}
 	return l.Data.Roles
 }
 
-func (l *Reading) patches() *als.PatchCount {
+func (l *Reading) patches() *kernel.PatchCount {
 	if l == nil {
 		return nil
 	}
@@ -55,42 +56,42 @@ func (l *Reading) patches() *als.PatchCount {
 var lastReadings = store.Bucket[runs.Run]{Name: ReadingsBucket} // The key is cluster/subject.
 
 // RecordReading records the roles and patches that a run has read in passing, unless a newer reading is on record.
-func RecordReading(tx store.Tx, run string, c als.Cluster, d als.Data) (err error) {
-	record := func(of als.Subject, at time.Time, d als.Data) {
+func RecordReading(tx store.Tx, run string, c kernel.Cluster, d kernel.Data) (err error) {
+	record := func(of kernel.Subject, at time.Time, d kernel.Data) {
 		last, _, bad := lastReadings.Get(tx, c.Name+"/"+string(of))
 		if err = errors.Join(err, bad); last.Started.After(at) && !last.Started.After(time.Now().Add(time.Minute)) {
 			return // The stored reading is newer, and its time is plausible.
 		}
-		err = errors.Join(err, lastReadings.Put(tx, c.Name+"/"+string(of), runs.Run{ID: run, Effect: als.Read, Asked: at, Started: at,
-			Cluster: als.Cluster{Changed: c.Changed, Core: c.Core}, Verdict: &als.Verdict{Data: d}}))
+		err = errors.Join(err, lastReadings.Put(tx, c.Name+"/"+string(of), runs.Run{ID: run, Effect: kernel.Read, Asked: at, Started: at,
+			Cluster: kernel.Cluster{Changed: c.Changed, Core: c.Core}, Verdict: &kernel.Verdict{Data: d}}))
 	}
 	if d.Roles != nil {
-		record(als.SubjectRoles, d.Roles.At, als.Data{Roles: d.Roles})
+		record(kernel.SubjectRoles, d.Roles.At, kernel.Data{Roles: d.Roles})
 	}
 	if d.Patches != nil {
-		record(als.SubjectPatches, d.Patches.At, als.Data{Patches: d.Patches})
+		record(kernel.SubjectPatches, d.Patches.At, kernel.Data{Patches: d.Patches})
 	}
 	return errors.Join(err, recordInventories(tx, c.Name, d, source{at: time.Now().UTC().Round(0)}))
 }
 
 // RecordLook is the former name of RecordReading.
-func RecordLook(tx store.Tx, run string, c als.Cluster, d als.Data) error {
+func RecordLook(tx store.Tx, run string, c kernel.Cluster, d kernel.Data) error {
 	return RecordReading(tx, run, c, d)
 }
 
 // RecordMode records whether maintenance mode was "on" or "off" in a reading that began at a time.
 func RecordMode(tx store.Tx, run, cluster, mode string, began time.Time) error {
 	core, err := runs.Core(tx, cluster)
-	return errors.Join(err, lastReadings.Put(tx, cluster+"/"+string(subjectMode), runs.Run{ID: run, Effect: als.Read,
+	return errors.Join(err, lastReadings.Put(tx, cluster+"/"+string(subjectMode), runs.Run{ID: run, Effect: kernel.Read,
 		Asked: began, Started: began,
-		Cluster: als.Cluster{Core: core}, Verdict: &als.Verdict{Data: als.Data{Maintenance: mode}}}))
+		Cluster: kernel.Cluster{Core: core}, Verdict: &kernel.Verdict{Data: kernel.Data{Maintenance: mode}}}))
 }
 
 // RecordFailure records a failed attempt to read what a command shows. run is "" for alsbot's periodic checks.
 func RecordFailure(tx store.Tx, run, cluster, command string, began time.Time) error {
 	core, err := runs.Core(tx, cluster)
-	return errors.Join(err, lastReadings.Put(tx, cluster+"/failed "+command, runs.Run{ID: run, State: runs.Failed, Effect: als.Read,
-		Request: als.Request{Operation: command}, Asked: began, Started: began, Cluster: als.Cluster{Core: core}}))
+	return errors.Join(err, lastReadings.Put(tx, cluster+"/failed "+command, runs.Run{ID: run, State: runs.Failed, Effect: kernel.Read,
+		Request: kernel.Request{Operation: command}, Asked: began, Started: began, Cluster: kernel.Cluster{Core: core}}))
 }
 
 const (
@@ -107,7 +108,7 @@ const (
 func (c *Cluster) ReadLooks(tx store.Tx) error {
 	now := time.Now().Add(time.Minute)
 	limit := now.Add(-maxReadingAge)
-	changes, failed := map[als.Subject][]runs.Run{}, map[string]runs.Run{}
+	changes, failed := map[kernel.Subject][]runs.Run{}, map[string]runs.Run{}
 	core, unknown := runs.Core(tx, c.Name)
 	var unread error
 	c.OS, unread = lastOS(tx, c.Name)
@@ -142,17 +143,17 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 			}
 			return true
 		}))
-	c.Roles.outdatedBy(changes[als.SubjectRoles], failed["status"])
-	c.Patches.outdatedBy(changes[als.SubjectPatches], failed["patch status"])
+	c.Roles.outdatedBy(changes[kernel.SubjectRoles], failed["status"])
+	c.Patches.outdatedBy(changes[kernel.SubjectPatches], failed["patch status"])
 	c.OS.outdatedBy(changes[subjectOS], failed[readOS])
 	c.Mode.outdatedBy(changes[subjectMode], failed["maintenance status"])
 	return err
 }
 
 // changedBy returns the subjects whose readings a run outdates. kato itself turns maintenance mode on while it replaces data.
-func changedBy(r runs.Run) []als.Subject {
-	switches := func(s runs.StepRecord) bool { _, ok := als.SetsMaintenance(s.Step); return ok && s.Sent }
-	if r.Effect == als.Destroy && !r.Started.IsZero() || slices.ContainsFunc(r.Steps, switches) {
+func changedBy(r runs.Run) []kernel.Subject {
+	switches := func(s runs.StepRecord) bool { _, ok := probe.SetsMaintenance(s.Step); return ok && s.Sent }
+	if r.Effect == kernel.Destroy && !r.Started.IsZero() || slices.ContainsFunc(r.Steps, switches) {
 		return append(slices.Clip(runs.Changes(r)), subjectMode)
 	}
 	return runs.Changes(r)
@@ -166,7 +167,7 @@ func (c *Cluster) see(r runs.Run, now time.Time) {
 	}
 	reading := Reading{Run: r.ID, At: r.Ended, Summary: r.Verdict.Summary, Data: r.Verdict.Data, lastChange: r.Cluster.Changed}
 	// A read is dated by its start, because the cluster may change while a slow node is still answering.
-	if r.Effect == als.Read {
+	if r.Effect == kernel.Read {
 		reading.At = r.Started
 	}
 	if reading.At.After(now) {
@@ -182,7 +183,7 @@ func (c *Cluster) see(r runs.Run, now time.Time) {
 	}
 	if roles := reading.Data.Roles; roles != nil {
 		if l := r.LookedAgain; l != nil { // A later check found that roles have failed since.
-			roles = &als.RoleCount{Down: max(roles.Down, 1), Text: l.Text, At: l.At}
+			roles = &kernel.RoleCount{Down: max(roles.Down, 1), Text: l.Text, At: l.At}
 		}
 		reading.At, reading.Summary, reading.Data.Roles = cmp.Or(roles.At, reading.At), cmp.Or(roles.Text, reading.Summary), roles
 		c.Roles = newer(c.Roles, reading)

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/store"
 )
 
@@ -128,7 +128,7 @@ func endBeforeStart(tx store.Tx, r *Run, state State, approval ApprovalState, wh
 	if r.State.Final() {
 		return ErrUnchanged
 	}
-	r.State, r.Trouble, r.Next = state, why, als.Advise("To request it again, type %s.", als.Typed("retry "+r.ID))
+	r.State, r.Trouble, r.Next = state, why, kernel.Advise("To request it again, type %s.", kernel.Typed("retry "+r.ID))
 	a, ok, err := approvals.Get(tx, r.ID)
 	if err != nil || !ok {
 		return err

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
@@ -31,7 +32,7 @@ func changeAt(tx store.Tx, r Run, action string) (*Change, error) {
 	case r.State == Running:
 		c, err := ChangeOf(tx, r)
 		return &c, err
-	case r.State.Final() && r.Effect != als.Read && !r.Started.IsZero() && r.Verdict != nil:
+	case r.State.Final() && r.Effect != kernel.Read && !r.Started.IsZero() && r.Verdict != nil:
 		c := &Change{}
 		if r.State == Succeeded {
 			c.Summary = auditlog.Cut(r.Verdict.Summary, maxSummaryBytes)
@@ -51,12 +52,12 @@ const maxSummaryBytes = 2000
 
 // ChangeOf returns what the audit log records when a run starts.
 func ChangeOf(tx store.Tx, r Run) (c Change, err error) {
-	if r.Effect == als.Read || r.Request.Dry {
-		return Change{Effect: string(als.Read)}, nil
+	if r.Effect == kernel.Read || r.Request.Dry {
+		return Change{Effect: string(kernel.Read)}, nil
 	}
 	bare := r.Request
 	bare.Reason, bare.Cluster = "", ""
-	c = Change{Effect: string(r.Effect), Group: r.Request.Group, Operation: bare.Operation, Command: als.Command(bare),
+	c = Change{Effect: string(r.Effect), Group: r.Request.Group, Operation: bare.Operation, Command: kernel.Command(bare),
 		Reason: r.Request.Reason}
 	if r.Plan != nil {
 		for _, s := range als.SoftwareOf(*r.Plan) {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
@@ -109,12 +109,12 @@ type coveredStep struct {
 	Argv             []string `json:",omitempty"`
 	Secret           string
 	Always, Tolerate bool
-	Save             []string    `json:",omitempty"` // Save has the directory, name, SHA-256 and recipients.
-	Load             []string    `json:",omitempty"` // Load has the run, cluster, node, SHA-256 and the locations of the copies.
-	Expect           *als.Expect `json:",omitempty"`
+	Save             []string       `json:",omitempty"` // Save has the directory, name, SHA-256 and recipients.
+	Load             []string       `json:",omitempty"` // Load has the run, cluster, node, SHA-256 and the locations of the copies.
+	Expect           *kernel.Expect `json:",omitempty"`
 }
 
-func coveredArgv(steps []als.Step) (all []coveredStep) {
+func coveredArgv(steps []kernel.Step) (all []coveredStep) {
 	for _, s := range steps {
 		c := coveredStep{s.ResultKey(), s.Name, s.Node, s.Argv, s.Secret, s.Always, s.Tolerate, nil, nil, s.Expect}
 		if s.Save != nil {
@@ -133,7 +133,7 @@ func coveredArgv(steps []als.Step) (all []coveredStep) {
 
 func coveredSteps(r Run) any {
 	var ids []string
-	var steps []als.Step
+	var steps []kernel.Step
 	for _, s := range r.Steps {
 		ids, steps = append(ids, s.ID, s.Blob), append(steps, s.Step)
 	}

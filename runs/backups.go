@@ -10,6 +10,9 @@ import (
 
 	"alsbot/als"
 	"alsbot/backups"
+	"alsbot/internal/archives"
+	"alsbot/internal/kernel"
+	"alsbot/internal/ops/backup"
 	"alsbot/store"
 )
 
@@ -17,13 +20,13 @@ import (
 type Backup = backups.Archive
 
 var (
-	archives = store.Bucket[Backup]{Name: "backups"} // The key is cluster/time.
+	backupRecords = store.Bucket[Backup]{Name: "backups"} // The key is cluster/time.
 	// durations holds how long the last successful run of an operation took. The key is cluster/operation#scope, or
 	// cluster/operation/part#scope for a run on a part of the cluster. Keys of earlier versions have no #scope.
 	durations = store.Bucket[time.Duration]{Name: "durations"}
 )
 
-func durationKey(req als.Request) string {
+func durationKey(req kernel.Request) string {
 	key := req.Cluster + "/" + req.Operation
 	if part := als.PartOf(req); part != "" {
 		key += "/" + part
@@ -34,7 +37,7 @@ func durationKey(req als.Request) string {
 // recordResults stores what later runs need from a finished run: its duration, and the archives that it made or found changed.
 func recordResults(tx store.Tx, r *Run) error {
 	took := r.workedUntil().Sub(r.Started) // This is negative if the clock was set back.
-	if r.State == Succeeded && r.Plan != nil && r.Verdict != nil && !r.Verdict.Idle && len(r.Steps) > 0 && r.Effect != als.Read && took > 0 {
+	if r.State == Succeeded && r.Plan != nil && r.Verdict != nil && !r.Verdict.Idle && len(r.Steps) > 0 && r.Effect != kernel.Read && took > 0 {
 		if err := durations.Put(tx, durationKey(r.Request)+"#"+r.Plan.Scope(), took); err != nil {
 			return err
 		}
@@ -141,7 +144,7 @@ func idOf(r *Run, b Backup) string {
 // already missing or altered and somebody else made it, it stays on record in that state. after is added to the time, so that each
 // backup of one run has its own key.
 func addBackup(tx store.Tx, r *Run, b Backup, after time.Duration) error {
-	b.Run, b.Operation, b.Cluster, b.Contents = idOf(r, b), r.Request.Operation, r.Request.Cluster, als.Contents(r.Request)
+	b.Run, b.Operation, b.Cluster, b.Contents = idOf(r, b), r.Request.Operation, r.Request.Cluster, archives.Contents(r.Request)
 	b.Core, b.Former = r.Cluster.Core, r.Former
 	b.Begun, b.At, b.Scheduled = r.Started, r.workedUntil().Add(after), r.By.Source == FromSchedule
 	if b.File != "" {
@@ -152,7 +155,7 @@ func addBackup(tx store.Tx, r *Run, b Backup, after time.Duration) error {
 		if err := UpdateBackups(tx, b.Cluster, func(old Backup) (Backup, bool) {
 			if (old.Seen == backups.Missing || old.Seen == backups.Altered) && old.By != b.By && old.Path == b.Path &&
 				old.Node == b.Node && old.Gone == "" {
-				old.Path = als.AsideName(b.Path, r.ID) // If the old archive still exists, it has this name now.
+				old.Path = backup.AsideName(b.Path, r.ID) // If the old archive still exists, it has this name now.
 				return old, true
 			}
 			return old.With(gone), old.Path == b.Path && old.Node == b.Node && old.Gone == ""
@@ -160,14 +163,14 @@ func addBackup(tx store.Tx, r *Run, b Backup, after time.Duration) error {
 			return err
 		}
 	}
-	return archives.Put(tx, b.Cluster+"/"+TimeKey(b.At), b)
+	return backupRecords.Put(tx, b.Cluster+"/"+TimeKey(b.At), b)
 }
 
 // UpdateBackups rewrites those of a cluster's backups for which fn returns
 // true.
 func UpdateBackups(tx store.Tx, cluster string, fn func(Backup) (Backup, bool)) error {
 	changed := map[string]Backup{}
-	if err := archives.Scan(tx, store.Range{Prefix: cluster + "/"}, func(key string, b Backup) bool {
+	if err := backupRecords.Scan(tx, store.Range{Prefix: cluster + "/"}, func(key string, b Backup) bool {
 		if b, ok := fn(b); ok {
 			changed[key] = b
 		}
@@ -176,7 +179,7 @@ func UpdateBackups(tx store.Tx, cluster string, fn func(Backup) (Backup, bool)) 
 		return err
 	}
 	for key, b := range changed {
-		if err := archives.Put(tx, key, b); err != nil {
+		if err := backupRecords.Put(tx, key, b); err != nil {
 			return err
 		}
 	}
@@ -186,7 +189,7 @@ func UpdateBackups(tx store.Tx, cluster string, fn func(Backup) (Backup, bool)) 
 // Backups returns all backups of a cluster, oldest first.
 func Backups(tx store.Tx, cluster string) (list []Backup, err error) {
 	held, bad := heldBackups(tx)
-	err = archives.Scan(tx, store.Range{Prefix: cluster + "/"}, func(_ string, b Backup) bool {
+	err = backupRecords.Scan(tx, store.Range{Prefix: cluster + "/"}, func(_ string, b Backup) bool {
 		b.Held = held[b.Run] || held[b.Of] || held[b.SHA256] || held[b.Path]
 		list = append(list, b)
 		return true
@@ -200,7 +203,7 @@ func (r Run) checksumAt(word string) string {
 	if r.Plan == nil || !strings.HasPrefix(word, "/") {
 		return ""
 	}
-	i := slices.IndexFunc(r.Plan.Facts, func(f als.Fact) bool { return f.Key == "sha256" })
+	i := slices.IndexFunc(r.Plan.Facts, func(f kernel.Fact) bool { return f.Key == "sha256" })
 	if i < 0 {
 		return ""
 	}
@@ -214,7 +217,7 @@ func (r Run) checksumAt(word string) string {
 func heldBackups(tx store.Tx) (map[string]bool, error) {
 	held := map[string]bool{}
 	hold := func(r Run) error {
-		if r.Effect != als.Read && r.After == "" {
+		if r.Effect != kernel.Read && r.After == "" {
 			for _, word := range r.Request.Args {
 				held[cmp.Or(r.checksumAt(word), word)] = true
 			}
@@ -235,7 +238,7 @@ func heldBackups(tx store.Tx) (map[string]bool, error) {
 	replaced := func(r Run) error {
 		cluster := r.Request.Cluster + "/"
 		before := store.Range{Prefix: cluster, From: cluster + TimeKey(r.Started), Reverse: true}
-		return errors.Join(hold(r), archives.Scan(tx, before, func(_ string, b Backup) bool {
+		return errors.Join(hold(r), backupRecords.Scan(tx, before, func(_ string, b Backup) bool {
 			good := b.Whole() && b.Good()
 			if good {
 				held[b.Run] = true
@@ -252,7 +255,7 @@ func heldBackups(tx store.Tx) (map[string]bool, error) {
 	})
 	half := unfinished.Scan(tx, store.Range{}, func(_, id string) bool {
 		r, _, err := records.Get(tx, id)
-		if bad = errors.Join(bad, err); r.Effect == als.Destroy && r.Unfinished() {
+		if bad = errors.Join(bad, err); r.Effect == kernel.Destroy && r.Unfinished() {
 			bad = errors.Join(bad, replaced(r))
 		}
 		return true
@@ -271,7 +274,7 @@ func BackupsOf(tx store.Tx, sha256 string) ([]Backup, error) {
 }
 
 func backupsOf(tx store.Tx, wanted func(Backup) bool) (list []Backup, err error) {
-	err = archives.Scan(tx, store.Range{}, func(_ string, b Backup) bool {
+	err = backupRecords.Scan(tx, store.Range{}, func(_ string, b Backup) bool {
 		if b.Members = nil; wanted(b) {
 			list = append(list, b)
 		}
@@ -312,7 +315,7 @@ func NewestBackup(tx store.Tx, cluster string) (*Backup, error) {
 // future, which would never become too old. If core is given, it also ignores the backups of other cores.
 func newest(tx store.Tx, cluster string, core []string, wanted func(Backup) bool) (found *Backup, err error) {
 	now := time.Now().Add(time.Minute)
-	err = archives.Scan(tx, store.Range{Prefix: cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
+	err = backupRecords.Scan(tx, store.Range{Prefix: cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
 		if b.Whole() && b.At.Before(now) && SameCore(b.Core, core) && wanted(b) {
 			found = &b
 		}
@@ -324,7 +327,7 @@ func newest(tx store.Tx, cluster string, core []string, wanted func(Backup) bool
 // ForgetBackups removes the records of archives that were gone before limit, and of exports that failed before limit. One call
 // removes no more than most.
 func ForgetBackups(tx store.Tx, limit time.Time, most int) error {
-	return archives.DeleteFunc(tx, store.Range{}, most, func(_ string, b Backup) bool {
+	return backupRecords.DeleteFunc(tx, store.Range{}, most, func(_ string, b Backup) bool {
 		return b.Gone != "" && len(b.Copies) == 0 && b.GoneAt.Before(limit) || b.Path == "" && b.At.Before(limit)
 	})
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -19,9 +19,9 @@ func BenchmarkVerifyAudit(b *testing.B) {
 		b.Fatal(err)
 	}
 	defer st.Close()
-	plan := als.Plan{Operation: "patch install", Format: 1, Effect: als.Restart}
+	plan := kernel.Plan{Operation: "patch install", Format: 1, Effect: kernel.Restart}
 	for i := range 8 {
-		plan.Steps = append(plan.Steps, als.Step{Key: fmt.Sprint("step", i), Name: "install patches", Node: "10.0.0.10", Argv: []string{"kato", "patch", "install"}})
+		plan.Steps = append(plan.Steps, kernel.Step{Key: fmt.Sprint("step", i), Name: "install patches", Node: "10.0.0.10", Argv: []string{"kato", "patch", "install"}})
 	}
 	for part := range 20 {
 		if err := st.Update(b.Context(), func(tx store.Tx) error {

@@ -7,12 +7,12 @@ import (
 	"errors"
 	"fmt"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 )
 
 // bulk has the parts of a run that grow with the number of its nodes or clusters. They repeat themselves, and so compress well.
 type bulk struct {
-	Plan    *als.Plan    `json:"plan,omitempty"`
+	Plan    *kernel.Plan `json:"plan,omitempty"`
 	Steps   []StepRecord `json:"steps,omitempty"`
 	Members []Member     `json:"members,omitempty"`
 }

@@ -1,6 +1,8 @@
 package runs
 
-import "alsbot/als"
+import (
+	"alsbot/internal/kernel"
+)
 
 // Member is one cluster of a run on a group.
 type Member struct {
@@ -18,7 +20,7 @@ type Member struct {
 	Warned bool   `json:"warned,omitempty"` // Warned is true if the verdict of Run has a warning.
 	Retry  bool   `json:"retry,omitempty"`  // Retry is true if an earlier sequence has tried this member.
 	// Verdict is the cluster's row in the answer to a read, once the cluster has answered.
-	Verdict *als.Verdict `json:"verdict,omitempty"`
+	Verdict *kernel.Verdict `json:"verdict,omitempty"`
 	// Installed has the patches that `patch status` has found installed. It is nil if they are unknown.
 	Installed []string `json:"installed,omitzero"`
 }

@@ -7,8 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/backups"
+	"alsbot/internal/archives"
+	"alsbot/internal/kernel"
 	"alsbot/store"
 )
 
@@ -20,7 +21,7 @@ const (
 
 // History returns what the store knows about an operation on a cluster. withArchives adds the existing archives and the last good
 // backup. earlier adds the archives with which a new archive is compared.
-func (l *Ledger) History(ctx context.Context, req als.Request, withArchives, earlier bool) (h als.History, err error) {
+func (l *Ledger) History(ctx context.Context, req kernel.Request, withArchives, earlier bool) (h kernel.History, err error) {
 	err = l.st.View(ctx, func(tx store.Tx) (err error) {
 		if h, err = ownArchives(tx, req, withArchives, earlier); err == nil && earlier {
 			err = othersArchives(tx, req, &h)
@@ -38,8 +39,8 @@ func (l *Ledger) History(ctx context.Context, req als.Request, withArchives, ear
 }
 
 // ownArchives returns a history with the archives of the request's cluster.
-func ownArchives(tx store.Tx, req als.Request, withArchives, earlier bool) (h als.History, err error) {
-	contents := als.Contents(req)
+func ownArchives(tx store.Tx, req kernel.Request, withArchives, earlier bool) (h kernel.History, err error) {
+	contents := archives.Contents(req)
 	alike := map[string]int{} // alike counts the comparable archives by node.
 	recovered := false        // The scan has passed a good backup, so older failures don't matter.
 	resized := false          // The scan has passed an accepted backup, so older sizes are no baseline.
@@ -50,7 +51,7 @@ func ownArchives(tx store.Tx, req als.Request, withArchives, earlier bool) (h al
 		held, unread = heldBackups(tx)
 	}
 	core, unknown := Core(tx, req.Cluster)
-	err = archives.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
+	err = backupRecords.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
 		// An export's own request names its path, which doesn't hold the earlier archive there.
 		b.Held = held[b.Run] || held[b.Of] || held[b.SHA256] || held[b.Path] && !earlier
 		same := SameCore(b.Core, core)
@@ -82,8 +83,8 @@ func ownArchives(tx store.Tx, req als.Request, withArchives, earlier bool) (h al
 }
 
 // othersArchives adds the archives of other clusters that a new archive may equal or replace.
-func othersArchives(tx store.Tx, req als.Request, h *als.History) error {
-	return archives.Scan(tx, store.Range{Reverse: true}, func(_ string, b Backup) bool {
+func othersArchives(tx store.Tx, req kernel.Request, h *kernel.History) error {
+	return backupRecords.Scan(tx, store.Range{Reverse: true}, func(_ string, b Backup) bool {
 		if b.Cluster != req.Cluster && b.SHA256 != "" && b.File == "" && len(h.Elsewhere) < maxArchives {
 			h.Elsewhere = append(h.Elsewhere, b.SHA256)
 		}
@@ -95,7 +96,7 @@ func othersArchives(tx store.Tx, req als.Request, h *als.History) error {
 	})
 }
 
-func pastDurations(tx store.Tx, req als.Request, h *als.History) (err error) {
+func pastDurations(tx store.Tx, req kernel.Request, h *kernel.History) (err error) {
 	if h.Last, _, err = durations.Get(tx, durationKey(req)); err != nil {
 		return err
 	}
@@ -110,10 +111,10 @@ func pastDurations(tx store.Tx, req als.Request, h *als.History) (err error) {
 
 // Files returns the last verified files that hooks or a procedure have made for a command, newest first. It returns up to maxSizes
 // of each file.
-func (l *Ledger) Files(ctx context.Context, req als.Request) (files []Backup, err error) {
+func (l *Ledger) Files(ctx context.Context, req kernel.Request) (files []Backup, err error) {
 	alike := map[string]int{}
 	err = l.st.View(ctx, func(tx store.Tx) error {
-		return archives.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
+		return backupRecords.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
 			of := b.Node + "/" + b.File
 			if b.File != "" && b.Verdict == "verified" && b.Operation == req.Operation && b.Contents == strings.Join(req.Args, " ") &&
 				alike[of] < maxSizes {
@@ -132,7 +133,7 @@ func (l *Ledger) Files(ctx context.Context, req als.Request) (files []Backup, er
 // RestoreTime returns how long the last rehearsal of one of a cluster's backups took; 0 if that isn't on record.
 func RestoreTime(tx store.Tx, cluster string) (time.Duration, error) {
 	var last Backup
-	err := archives.Scan(tx, store.Range{Prefix: cluster + "/"}, func(_ string, b Backup) bool {
+	err := backupRecords.Scan(tx, store.Range{Prefix: cluster + "/"}, func(_ string, b Backup) bool {
 		if b.RestoreTook > 0 && b.Whole() && b.Restored.After(last.Restored) {
 			last = b
 		}

@@ -9,25 +9,28 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/oldcode"
+	"alsbot/internal/ops/katopatch"
 	"alsbot/store"
 )
 
 // oldCode holds, by cluster, the roles that still run the code from before a patch.
-var oldCode = store.Bucket[[]als.OldCode]{Name: "runs.interrupted"}
+var oldCode = store.Bucket[[]kernel.OldCode]{Name: "runs.interrupted"}
 
 // OldCode returns the roles of a cluster that still run the code from before a patch.
-func OldCode(tx store.Tx, cluster string) ([]als.OldCode, error) {
+func OldCode(tx store.Tx, cluster string) ([]kernel.OldCode, error) {
 	list, _, err := oldCode.Get(tx, cluster)
 	return list, err
 }
 
 // RecordRestarts removes roles from OldCode that were restarted or removed without alsbot, according to the results in seen.
-func RecordRestarts(tx store.Tx, c als.Cluster, seen als.Results) error {
+func RecordRestarts(tx store.Tx, c kernel.Cluster, seen kernel.Results) error {
 	before, _, err := oldCode.Get(tx, c.Name)
 	if err != nil || len(before) == 0 {
 		return err
 	}
-	return oldCode.Put(tx, c.Name, als.StillOld(c, before, seen))
+	return oldCode.Put(tx, c.Name, oldcode.Remaining(c, before, seen))
 }
 
 // unfinished holds the ID of the last run that may have left a partial change. The key is cluster/operation/target, followed by
@@ -40,7 +43,7 @@ const unfinishedFor = 7 * 24 * time.Hour
 // recordLeftovers records what a finished run leaves on its cluster: a partial change, and roles with old code. A run that found
 // nothing to do counts as a success.
 func recordLeftovers(tx store.Tx, r *Run) error {
-	if r.Effect == als.Read || r.Request.Dry {
+	if r.Effect == kernel.Read || r.Request.Dry {
 		return nil
 	}
 	err := updateUnfinished(tx, r)
@@ -48,7 +51,7 @@ func recordLeftovers(tx store.Tx, r *Run) error {
 		return err
 	}
 	before, bad := OldCode(tx, r.Request.Cluster)
-	return errors.Join(err, bad, oldCode.Put(tx, r.Request.Cluster, als.OldCodeAfter(r.Cluster, before, r.ID, r.Started, *r.Plan, *r.Verdict)))
+	return errors.Join(err, bad, oldCode.Put(tx, r.Request.Cluster, katopatch.OldCodeAfter(r.Cluster, before, r.ID, r.Started, *r.Plan, *r.Verdict)))
 }
 
 func unfinishedKey(r *Run) string {
@@ -61,7 +64,7 @@ func unfinishedKey(r *Run) string {
 func updateUnfinished(tx store.Tx, r *Run) error {
 	own, source := unfinishedKey(r), ""
 	same := own
-	if r.Effect == als.Destroy && len(r.Request.Args) > 0 {
+	if r.Effect == kernel.Destroy && len(r.Request.Args) > 0 {
 		source = cmp.Or(r.checksumAt(r.Request.Args[0]), r.Request.Args[0])
 		same += "/" + source
 	}
@@ -87,7 +90,7 @@ func supersedes(tx store.Tx, r *Run, source string) (func(key string) bool, erro
 	}
 	contents := map[string]string{} // Each backup is entered by its ID and by its SHA-256.
 	known := false
-	err := archives.Scan(tx, store.Range{}, func(_ string, b Backup) bool {
+	err := backupRecords.Scan(tx, store.Range{}, func(_ string, b Backup) bool {
 		known = known || b.Run == source
 		if b.Verdict == "verified" && (b.Whole() || op.Restores != "" && b.Operation == op.Restores) {
 			contents[b.Run], contents[b.SHA256] = b.Contents, b.Contents
@@ -118,7 +121,7 @@ func Unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err err
 		}
 		return bad == nil
 	})
-	effect := func(r Run) int { return slices.Index(als.Effects, r.Plan.Effect) }
+	effect := func(r Run) int { return slices.Index(kernel.Effects, r.Plan.Effect) }
 	slices.SortStableFunc(list, func(a, b Run) int { return cmp.Compare(effect(b), effect(a)) })
 	return list, errors.Join(err, bad)
 }

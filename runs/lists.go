@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
@@ -135,7 +135,7 @@ func olderThatRanSince(tx store.Tx, cluster string, since time.Time, get Reader,
 // head has the fields of a stored run that lists show. It decodes several times faster than a Run.
 type head struct {
 	ID, Text              string
-	Request               als.Request
+	Request               kernel.Request
 	By                    Principal
 	State                 State
 	Asked, Started, Ended time.Time
@@ -195,7 +195,7 @@ func (l *Ledger) UnderWay(ctx context.Context) ([]Run, error) {
 	var open []Run
 	err := l.st.View(ctx, func(tx store.Tx) error {
 		return EachActive(tx, func(State) bool { return true }, func(r Run) error {
-			if r.Effect != als.Read && !r.Request.Dry {
+			if r.Effect != kernel.Read && !r.Request.Dry {
 				open = append(open, r)
 			}
 			return nil
@@ -257,7 +257,7 @@ func recordRemoval(tx store.Tx, id string) error {
 func Counts(tx store.Tx) (string, error) {
 	var text []string
 	var bad error
-	for _, b := range []string{byTime.Name, approvals.Name, auditlog.Bucket.Name, archives.Name, slots.Name, outbox.Name} {
+	for _, b := range []string{byTime.Name, approvals.Name, auditlog.Bucket.Name, backupRecords.Name, slots.Name, outbox.Name} {
 		n := 0
 		bad = errors.Join(bad, tx.Scan(b, "", "", false, func(string, []byte) bool { n++; return true }))
 		text = append(text, fmt.Sprintf("%s %d", strings.TrimSuffix(b, ".time"), n))

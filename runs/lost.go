@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/internal/kernel"
 )
 
 // Lose ends a run because the outcome of step i is unknown. The run blocks its queue until a person acknowledges it.
@@ -14,8 +15,8 @@ func (r *Run) Lose(i int, why string) {
 	s.Ended, s.Trouble = time.Now().UTC().Round(0), why
 	r.State = Lost
 	r.Trouble = fmt.Sprintf("alsbot can't tell whether %q on %s finished: %s. Its output until then is kept. The later steps didn't run, and alsbot won't rerun anything%s", s.Step.Name, s.Step.Node, why, r.notCleaned(i))
-	r.Next = als.Advise("check %s and the output (type %s). Once you know the outcome, type %s: other runs can then start",
-		r.ShownBy(), als.Typed("output "+r.ID), als.Typed("acknowledge "+r.ID))
+	r.Next = kernel.Advise("check %s and the output (type %s). Once you know the outcome, type %s: other runs can then start",
+		r.ShownBy(), kernel.Typed("output "+r.ID), kernel.Typed("acknowledge "+r.ID))
 }
 
 // LostStep returns the index of the step with the unknown outcome, which is
@@ -32,16 +33,16 @@ func (r *Run) LostStep() int {
 }
 
 // ShownBy returns a phrase with the commands that show what a run has changed.
-func (r *Run) ShownBy() als.Advice {
+func (r *Run) ShownBy() kernel.Advice {
 	words := []string{"status"}
 	if op, ok := als.Operations.Find(r.Request.Operation); ok && op.Shows != nil {
 		words = op.Shows(r.Request)
 	}
-	commands := make([]als.Typed, len(words))
+	commands := make([]kernel.Typed, len(words))
 	for i, w := range words {
-		commands[i] = als.Typed(w + " @" + r.Request.Cluster)
+		commands[i] = kernel.Typed(w + " @" + r.Request.Cluster)
 	}
-	return als.Advise("the cluster (type %s)", commands)
+	return kernel.Advise("the cluster (type %s)", commands)
 }
 
 // maxNotCleaned is how many clean-up steps a message lists. A run may have one for each of its nodes.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/store"
 )
 
@@ -16,7 +16,7 @@ var nights = store.Bucket[string]{Name: "runs.nights"} // cluster/time/ID → ID
 // NightOf returns the time of the night to which a run belongs, or the zero time.
 func NightOf(r Run) time.Time {
 	switch {
-	case r.Effect == als.Read || r.Request.Dry:
+	case r.Effect == kernel.Read || r.Request.Dry:
 		return time.Time{}
 	case !r.At.IsZero():
 		return r.At

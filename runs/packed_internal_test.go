@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/store"
 )
 
@@ -17,9 +17,9 @@ func TestARunWithTheSameScriptOnManyNodesFitsARecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer st.Close()
-	r := Run{ID: "many", Plan: &als.Plan{Verify: []als.Step{{Name: "without a command"}}}}
+	r := Run{ID: "many", Plan: &kernel.Plan{Verify: []kernel.Step{{Name: "without a command"}}}}
 	for i := range 100 {
-		step := als.Step{Argv: []string{"sh", "-c", strings.Repeat("echo 1\n", 2000), "", "0 1", fmt.Sprint(i)}}
+		step := kernel.Step{Argv: []string{"sh", "-c", strings.Repeat("echo 1\n", 2000), "", "0 1", fmt.Sprint(i)}}
 		r.Plan.Steps, r.Plan.Verify = append(r.Plan.Steps, step), append(r.Plan.Verify, step)
 		r.Steps = append(r.Steps, StepRecord{Step: step})
 	}

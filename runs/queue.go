@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/store"
 )
 
@@ -18,7 +19,7 @@ var queue = store.Bucket[string]{Name: "line"} // cluster/time/ID → ID
 const ownQueueSuffix = "+aside"
 
 // QueueOf returns the name of the queue that a request belongs to.
-func QueueOf(req als.Request) string {
+func QueueOf(req kernel.Request) string {
 	if op, _ := als.Operations.Find(req.Operation); op.Aside {
 		return req.Cluster + ownQueueSuffix
 	}
@@ -189,7 +190,7 @@ func MissedTurn(tx store.Tx, r *Run) (came time.Time, err error) {
 func ChangedBy(tx store.Tx, cluster string) (list []Run, err error) {
 	now, err := Holder(tx, cluster, "")
 	ids := []string{now}
-	for _, of := range []als.Subject{als.SubjectRoles, als.SubjectPatches} {
+	for _, of := range []kernel.Subject{kernel.SubjectRoles, kernel.SubjectPatches} {
 		id, _, bad := changed.Get(tx, cluster+"/"+string(of))
 		ids, err = append(ids, id), errors.Join(err, bad)
 	}
@@ -206,24 +207,24 @@ func ChangedBy(tx store.Tx, cluster string) (list []Run, err error) {
 }
 
 // Changes lists the subjects that a run may have changed on its cluster.
-func Changes(r Run) []als.Subject {
-	if r.Effect == als.Read || r.Started.IsZero() {
+func Changes(r Run) []kernel.Subject {
+	if r.Effect == kernel.Read || r.Started.IsZero() {
 		return nil
 	}
 	op, _ := als.Operations.Find(r.Request.Operation) // A procedure isn't in the catalogue, so only its effect counts.
-	if r.Effect == als.Restart || r.Effect == als.Destroy {
-		return append([]als.Subject{als.SubjectRoles}, op.Changes...)
+	if r.Effect == kernel.Restart || r.Effect == kernel.Destroy {
+		return append([]kernel.Subject{kernel.SubjectRoles}, op.Changes...)
 	}
 	return op.Changes
 }
 
 // recordChange records the end of a run that may have changed its cluster.
 func recordChange(tx store.Tx, r *Run) error {
-	if r.Effect == als.Read || r.Started.IsZero() || QueueOf(r.Request) != r.Request.Cluster {
+	if r.Effect == kernel.Read || r.Started.IsZero() || QueueOf(r.Request) != r.Request.Cluster {
 		return nil
 	}
 	subjects := []string{""}
-	if r.Effect == als.Destroy {
+	if r.Effect == kernel.Destroy {
 		subjects = append(subjects, replacedData)
 	}
 	for _, of := range Changes(*r) {

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
@@ -17,7 +17,7 @@ import (
 // keyedByCluster lists the buckets whose keys begin with a cluster's name, including the buckets of other packages. The name is the
 // whole key, or is followed by a slash or by ownQueueSuffix.
 var keyedByCluster = []string{
-	byCluster.Name, queue.Name, changed.Name, archives.Name, durations.Name, cores.Name, oldCode.Name, unfinished.Name, "watches",
+	byCluster.Name, queue.Name, changed.Name, backupRecords.Name, durations.Name, cores.Name, oldCode.Name, unfinished.Name, "watches",
 	"daily.met", "daily.history", "looks", "maintenance.off", "freezes", "unreviewed", "contacts", "alerts", "owners.waiting", rolls.Name,
 	"inventories", nights.Name,
 }
@@ -118,7 +118,7 @@ func joinOldCode(tx store.Tx, present map[string]string) (err error) {
 	for from, to := range present {
 		old, bad := OldCode(tx, from)
 		if _, leaves := present[to]; len(old) > 0 && bad == nil && !leaves {
-			var newer []als.OldCode
+			var newer []kernel.OldCode
 			newer, bad = OldCode(tx, to)
 			bad = errors.Join(bad, oldCode.Put(tx, to, append(old, newer...)))
 		}

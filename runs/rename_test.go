@@ -10,8 +10,8 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 	"alsbot/store"
 	"alsbot/upkeep/enginetest"
@@ -112,11 +112,11 @@ func TestRecordsOfBothNames(t *testing.T) {
 	var (
 		changed = store.Bucket[string]{Name: "runs.changed"}
 		backups = store.Bucket[runs.Backup]{Name: "backups"}
-		oldCode = store.Bucket[[]als.OldCode]{Name: "runs.interrupted"}
+		oldCode = store.Bucket[[]kernel.OldCode]{Name: "runs.interrupted"}
 	)
 	if err := st.Update(t.Context(), func(tx store.Tx) error {
 		for _, name := range []string{"prod", "prod-eu", "prod-2"} {
-			if err := errors.Join(changed.Put(tx, name, name), oldCode.Put(tx, name, []als.OldCode{{Run: name}}),
+			if err := errors.Join(changed.Put(tx, name, name), oldCode.Put(tx, name, []kernel.OldCode{{Run: name}}),
 				backups.Put(tx, name+"/20260101T000000.00000000"+strconv.Itoa(len(name))+"Z", runs.Backup{Run: name, Cluster: name, Path: "/b/helion-export-" + name + "-20260101T000000Z.tgz"})); err != nil {
 				return err
 			}

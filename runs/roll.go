@@ -3,7 +3,9 @@ package runs
 import (
 	"slices"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/roll"
+	"alsbot/internal/turn"
 	"alsbot/store"
 )
 
@@ -16,24 +18,24 @@ type leftByRolls struct {
 }
 
 type stoppedRoll struct {
-	Command string             `json:"command"`
-	Run     string             `json:"run"`
-	Nodes   []als.NodeProgress `json:"nodes"`
+	Command string          `json:"command"`
+	Run     string          `json:"run"`
+	Nodes   []turn.Progress `json:"nodes"`
 }
 
 // maxStoppedRolls is how many different commands of a cluster a retry can continue.
 const maxStoppedRolls = 10
 
 // rollCommand identifies the requests that continue each other. A procedure whose definition has changed is another command.
-func rollCommand(req als.Request) string {
+func rollCommand(req kernel.Request) string {
 	req.Cluster, req.Reason, req.Dry = "", "", false
-	return als.Command(req.Plain()) + " " + req.Definition
+	return kernel.Command(req.Plain()) + " " + req.Definition
 }
 
 // rollsLeft returns what earlier rolls have left that concerns a request.
-func rollsLeft(tx store.Tx, req als.Request) (als.RollsLeft, error) {
+func rollsLeft(tx store.Tx, req kernel.Request) (turn.Left, error) {
 	all, _, err := rolls.Get(tx, req.Cluster)
-	left := als.RollsLeft{Drained: all.Drained}
+	left := turn.Left{Drained: all.Drained}
 	if i := slices.IndexFunc(all.Stopped, func(s stoppedRoll) bool { return s.Command == rollCommand(req) }); i >= 0 {
 		left.Run, left.Nodes = all.Stopped[i].Run, all.Stopped[i].Nodes
 	}
@@ -57,23 +59,23 @@ func recordRoll(tx store.Tx, r *Run) error {
 		case !hadTurn:
 		case at.Drained && listed < 0:
 			all.Drained = append(all.Drained, at.Node)
-		case !at.Drained && at.State != als.TurnUntouched && listed >= 0:
+		case !at.Drained && at.State != turn.Untouched && listed >= 0:
 			all.Drained = slices.Delete(all.Drained, listed, listed+1)
 		}
 	}
 	all.Stopped = slices.DeleteFunc(all.Stopped, func(s stoppedRoll) bool { return s.Command == own.Command })
-	if slices.ContainsFunc(own.Nodes, func(at als.NodeProgress) bool { return at.State != als.TurnDone }) {
+	if slices.ContainsFunc(own.Nodes, func(at turn.Progress) bool { return at.State != turn.Done }) {
 		all.Stopped = slices.Insert(all.Stopped[:min(len(all.Stopped), maxStoppedRolls-1)], 0, own)
 	}
 	return rolls.Put(tx, r.Request.Cluster, all)
 }
 
 // RollProgress says what the run's roll has done to each node so far. It returns nil for a run that is no roll.
-func (r Run) RollProgress() []als.NodeProgress {
+func (r Run) RollProgress() []turn.Progress {
 	if r.Plan == nil {
 		return nil
 	}
-	var results als.Results
+	var results kernel.Results
 	for _, s := range r.Steps {
 		switch res := s.Result(); {
 		case s.Sent && (s.Ended.IsZero() || r.State == Lost && s.Exit == nil): // The command may be at work on its node.
@@ -83,16 +85,16 @@ func (r Run) RollProgress() []als.NodeProgress {
 			results = append(results, res)
 		}
 	}
-	return als.RollProgress(*r.Plan, results)
+	return roll.Progress(*r.Plan, results)
 }
 
 // Result returns how a step has ended, without its output.
-func (s StepRecord) Result() als.Result {
+func (s StepRecord) Result() kernel.Result {
 	res := s.Step.Result()
 	res.Trouble, res.Fix, res.Began, res.Reboot = s.Trouble, s.Fix, s.Started, s.Reboot
 	if s.Exit != nil {
 		res.Exit = *s.Exit
 	}
-	res.NotBegun = s.Exit == nil && !s.Begun && !s.Step.Repeatable && s.Reboot.State != als.RebootOrdered
+	res.NotBegun = s.Exit == nil && !s.Begun && !s.Step.Repeatable && s.Reboot.State != turn.Ordered
 	return res
 }

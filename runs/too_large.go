@@ -7,7 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/roll"
 	"alsbot/store"
 )
 
@@ -27,8 +28,8 @@ func (l *Ledger) EndTooLarge(ctx context.Context, id string) error {
 		case r.IsSequence():
 			r.State = Failed
 			r.Trouble = cause + ". " + r.reachOfSequence()
-			r.Next = als.Advise("Request the command on each remaining cluster. To see the latest runs, type %s.", als.Typed("runs"))
-		case r.Effect == als.Read || r.Request.Dry || !slices.ContainsFunc(r.Steps, StepRecord.OnNode):
+			r.Next = kernel.Advise("Request the command on each remaining cluster. To see the latest runs, type %s.", kernel.Typed("runs"))
+		case r.Effect == kernel.Read || r.Request.Dry || !slices.ContainsFunc(r.Steps, StepRecord.OnNode):
 			r.State = Failed
 			r.Trouble = cause + ". Nothing changed"
 			r.Next = r.askForLess()
@@ -41,11 +42,11 @@ func (l *Ledger) EndTooLarge(ctx context.Context, id string) error {
 }
 
 // askForLess returns the advice that leads to a smaller record.
-func (r *Run) askForLess() als.Advice {
+func (r *Run) askForLess() kernel.Advice {
 	if r.Request.Cluster == "" {
-		return als.Advise("Request it for fewer clusters at a time. To see the clusters, type %s.", als.Typed("clusters"))
+		return kernel.Advise("Request it for fewer clusters at a time. To see the clusters, type %s.", kernel.Typed("clusters"))
 	}
-	return als.Advise("Request it for fewer nodes. If @%s has plain hosts, divide it into smaller clusters in the config.",
+	return kernel.Advise("Request it for fewer nodes. If @%s has plain hosts, divide it into smaller clusters in the config.",
 		r.Request.Cluster)
 }
 
@@ -67,7 +68,7 @@ func (r *Run) reachOfSequence() string {
 func (r *Run) stopHalfway(cause string) {
 	if i := r.InFlight(); i >= 0 {
 		r.Lose(i, cause)
-		r.Trouble = strings.Join(append([]string{r.Trouble}, als.RollTouched(r.RollProgress())...), ". ")
+		r.Trouble = strings.Join(append([]string{r.Trouble}, roll.Touched(r.RollProgress())...), ". ")
 		r.Next = r.Next.AsSentence().And(r.askForLess())
 		return
 	}
@@ -75,7 +76,7 @@ func (r *Run) stopHalfway(cause string) {
 	if next < 0 && !slices.ContainsFunc(r.Steps, StepRecord.Bad) {
 		r.State = Unconfirmed
 		r.Trouble = "all steps have run, but their result is unknown: " + cause
-		r.Next = als.Advise("Check %s.", r.ShownBy())
+		r.Next = kernel.Advise("Check %s.", r.ShownBy())
 		return
 	}
 	last := r.lastChange()
@@ -83,10 +84,10 @@ func (r *Run) stopHalfway(cause string) {
 	if bad := slices.IndexFunc(r.Steps, StepRecord.Bad); bad >= 0 {
 		sentences = append(sentences, fmt.Sprintf("%q on %s has failed", r.Steps[bad].Step.Name, r.Steps[bad].Step.Node))
 	}
-	sentences = append(sentences, als.RollTouched(r.RollProgress())...)
+	sentences = append(sentences, roll.Touched(r.RollProgress())...)
 	r.State = Failed
 	r.Trouble = strings.Join(sentences, ". ") + r.notCleaned(last)
-	r.Next = als.Advise("Check %s.", r.ShownBy()).And(r.askForLess())
+	r.Next = kernel.Advise("Check %s.", r.ShownBy()).And(r.askForLess())
 }
 
 // lastChange returns the index of the last step that has sent a change to a node, or -1.

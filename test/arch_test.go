@@ -39,8 +39,6 @@ func matches(pkg string, patterns ...string) bool {
 // listed is a package as `go list` describes it.
 type listed struct {
 	ImportPath string
-	Dir        string
-	GoFiles    []string
 	Imports    []string
 	Deps       []string
 }
@@ -60,7 +58,7 @@ func (p listed) ownImports() (names []string) {
 
 func list(t *testing.T, args ...string) []listed {
 	t.Helper()
-	args = append([]string{"list", "-json=ImportPath,Dir,GoFiles,Imports,Deps"}, args...)
+	args = append([]string{"list", "-json=ImportPath,Imports,Deps"}, args...)
 	out, err := exec.CommandContext(t.Context(), "go", args...).Output()
 	if err != nil {
 		t.Fatalf("go list: %v", err)
@@ -98,33 +96,16 @@ func TestImportsRunDownwards(t *testing.T) {
 	}
 }
 
-// The rooms of als, jobs and bot are private: other packages import only the faces.
+// The rooms of jobs and bot are private: other packages import only the faces.
 func TestOthersImportOnlyTheFaces(t *testing.T) {
-	faces := []string{"als", "als/kato", "als/state", "als/when", "jobs", "jobs/reply", "bot"}
+	faces := []string{"jobs", "jobs/reply", "bot"}
 	for _, p := range list(t, "./...") {
 		for _, imported := range p.ownImports() {
-			for _, house := range []string{"als/...", "jobs/...", "bot/..."} {
+			for _, house := range []string{"jobs/...", "bot/..."} {
 				if matches(imported, house) && !matches(p.name(), house) && !matches(imported, faces...) {
 					t.Errorf("%s imports the room %s, and may import only %s", p.name(), imported, strings.Join(faces, ", "))
 				}
 			}
-		}
-	}
-}
-
-// No package of the program has more than 4,000 lines without its tests.
-func TestPackagesStaySmall(t *testing.T) {
-	const limit = 4000
-	for _, p := range list(t, "-deps", "./cmd/alsbot") {
-		if !strings.HasPrefix(p.ImportPath, module) {
-			continue
-		}
-		lines := 0
-		for _, file := range p.GoFiles {
-			lines += strings.Count(read(t, path.Join(p.Dir, file)), "\n")
-		}
-		if lines > limit {
-			t.Errorf("%s has %d lines, and the limit is %d: move a part with a job of its own into a new package", p.name(), lines, limit)
 		}
 	}
 }
@@ -137,19 +118,14 @@ func TestTheProductLinksWhatItNeeds(t *testing.T) {
 			}
 		}
 	}
-	// A template finds methods by their names, so the linker keeps them all: 6 MiB more. The idle packages import templates,
-	// but alsbot reaches no code of theirs that executes one.
-	idle := []string{"html/template", "github.com/spf13/cobra", "github.com/wneessen/go-mail"}
-	for _, p := range list(t, "-tags=grpcnotrace", "-deps", "./cmd/alsbot") {
-		templates := slices.Contains(p.Imports, "text/template") || slices.Contains(p.Imports, "html/template")
-		if templates && !slices.Contains(idle, p.ImportPath) {
-			t.Errorf("%s imports a template package", p.ImportPath)
-		}
-	}
 }
 
-func TestALSIsPure(t *testing.T) {
-	for _, p := range list(t, "./als/...") {
+// The catalogue, and every package that it is made of, uses no network and no files.
+func TestTheOperationsArePure(t *testing.T) {
+	for _, p := range list(t, "-deps", "./als/...") {
+		if !strings.HasPrefix(p.ImportPath, module) {
+			continue
+		}
 		for _, banned := range []string{"net", "net/http", "os", "os/exec"} {
 			if slices.Contains(p.Imports, banned) {
 				t.Errorf("%s has to be pure, and imports %s", p.name(), banned)

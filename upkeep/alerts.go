@@ -9,9 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/als"
-	"alsbot/als/kato"
 	"alsbot/config"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+	"alsbot/internal/prose"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -72,7 +73,7 @@ func (u *Upkeep) checkClusters(ctx context.Context) {
 // rolesCheck is what one check has found of a cluster's roles.
 type rolesCheck struct {
 	began   time.Time
-	verdict als.Verdict
+	verdict kernel.Verdict
 	down    roleStates // down is nil if the roles couldn't be read.
 	changes []runs.Run // changes has the runs since the previous check. It is empty if all roles run.
 }
@@ -137,7 +138,7 @@ func (a *alerter) noteContact(contact report.Contact) error {
 	case !a.Missed && open:
 		lasted := a.now.Sub(a.Unreachable)
 		a.Unreachable = time.Time{}
-		return a.tell(config.OnUnreachable, "✅", fmt.Sprintf("@%s is reachable again after %s.", name, als.Duration(lasted)))
+		return a.tell(config.OnUnreachable, "✅", fmt.Sprintf("@%s is reachable again after %s.", name, prose.Duration(lasted)))
 	}
 	return nil
 }
@@ -183,7 +184,7 @@ func rolesProblem(c report.Cluster, now time.Time, check rolesCheck) string {
 		unread = "its hosts can't be checked: "
 	}
 	if check.down == nil {
-		return unread + strings.TrimSuffix(kato.Printable(check.verdict.Summary, 300), ".")
+		return unread + strings.TrimSuffix(printed.Printable(check.verdict.Summary, 300), ".")
 	}
 	if i := slices.IndexFunc(roles.Concerns, func(c report.Concern) bool { return c.Kind == report.Roles }); i >= 0 {
 		return roles.Concerns[i].Text

@@ -8,6 +8,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -24,7 +25,7 @@ type roleStates map[string]kato.Condition
 func notRunning(table [][]string) roleStates {
 	down := roleStates{}
 	for _, row := range table[min(1, len(table)):] {
-		if state := kato.Condition(row[2]); !state.Healthy() && state != als.CheckPassed {
+		if state := kato.Condition(row[2]); !state.Healthy() && state != kernel.CheckPassed {
 			down[row[1]+" on "+row[0]] = state
 		}
 	}
@@ -50,7 +51,7 @@ func (c rolesCheck) unexpected(stopped []string) (found []string) {
 // changesSince returns the runs that have changed a cluster's roles since a time, in the order in which they started.
 func changesSince(tx store.Tx, cluster string, since time.Time) (changes []runs.Run, err error) {
 	err = runs.EachTouched(tx, cluster, since, func(r runs.Run) {
-		if r.Plan != nil && slices.Contains(runs.Changes(r), als.SubjectRoles) && (r.State == runs.Running || !r.Ended.Before(since)) {
+		if r.Plan != nil && slices.Contains(runs.Changes(r), kernel.SubjectRoles) && (r.State == runs.Running || !r.Ended.Before(since)) {
 			changes = append(changes, r)
 		}
 	})
@@ -64,9 +65,9 @@ func stoppedOnPurpose(before []string, changes []runs.Run, down roleStates) []st
 	stopped := slices.Clone(before)
 	for _, r := range changes {
 		switch als.OperationOf(r.Request).RoleAction {
-		case als.StopsRoles:
+		case kernel.StopsRoles:
 			stopped = append(stopped, plannedRoles(r)...)
-		case als.StartsRoles, als.RestartsRoles:
+		case kernel.StartsRoles, kernel.RestartsRoles:
 			planned := plannedRoles(r)
 			stopped = slices.DeleteFunc(stopped, func(role string) bool { return slices.Contains(planned, role) })
 		default:

@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"alsbot/als"
 	"alsbot/executor"
+	"alsbot/internal/kernel"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
@@ -101,7 +101,7 @@ func (u *Upkeep) removeTemporary(ctx context.Context, r *runs.Run, s runs.StepRe
 	if err != nil || down[t] {
 		return false
 	}
-	seen, err := u.prober.Probe(ctx, r.Cluster, []als.Step{s.Step}) // Probe applies the step's time limit.
+	seen, err := u.prober.Probe(ctx, r.Cluster, []kernel.Step{s.Step}) // Probe applies the step's time limit.
 	if ctx.Err() == nil {
 		u.logNode(r, s, err)
 	}

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"alsbot/als"
 	"alsbot/executor"
+	"alsbot/internal/kernel"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
@@ -76,7 +76,7 @@ func (u *Upkeep) recordOutcome(ctx context.Context, r *runs.Run, i int, what str
 	_, err := u.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, now *runs.Run) error {
 		now.Steps[i] = r.Steps[i]
 		now.Trouble += ". Later, alsbot found that it " + what
-		now.Next = als.Advise("check the output (type %s) and %s, then request what is left to do", als.Typed("output "+r.ID), r.ShownBy())
+		now.Next = kernel.Advise("check the output (type %s) and %s, then request what is left to do", kernel.Typed("output "+r.ID), r.ShownBy())
 		text := fmt.Sprintf("Run %s (%s) %s. To see whether it worked, %s.", r.ID, r.Brief(), what, now.Next.Text)
 		return errors.Join(
 			remoteFilesOf.Put(tx, r.ID, remoteFiles{Notified: true, Found: true}),

@@ -10,6 +10,9 @@ import (
 
 	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
+	"alsbot/internal/precheck"
+	"alsbot/internal/probe"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -62,26 +65,26 @@ const readMaintenance = "maintenance status"
 // maintenance reads a cluster's maintenance mode: "on", "off", or "" if it can't be read. needed is true
 // while kato does something for which somebody may have turned the mode on.
 func (u *Upkeep) maintenance(ctx context.Context, c config.Cluster) (mode string, needed bool) {
-	req := als.Request{Operation: readMaintenance, Cluster: c.Name}
+	req := kernel.Request{Operation: readMaintenance, Cluster: c.Name}
 	op, ok := als.Operations.Find(req.Operation)
 	if !ok {
 		return "", false
 	}
-	cluster := als.Cluster{Name: c.Name, Kato: c.Kato}
+	cluster := kernel.Cluster{Name: c.Name, Kato: c.Kato}
 	plan, err := op.Plan(req, cluster, nil)
 	if err != nil {
 		return "", false
 	}
-	seen, err := u.prober.Probe(ctx, cluster, append(plan.Steps, als.NoneNeedsMaintenance.Probes(cluster)...))
+	seen, err := u.prober.Probe(ctx, cluster, append(plan.Steps, precheck.NoneNeedsMaintenance.Probes(cluster)...))
 	if err != nil {
 		u.log.Debug("looking at maintenance mode", "cluster", c.Name, "error", err)
 		return "", false
 	}
 	v := op.Judge(req, cluster, plan, seen)
-	if v.Outcome != als.Succeeded {
+	if v.Outcome != kernel.Succeeded {
 		return "", false
 	}
-	_, needed = als.NoneNeedsMaintenance.Finding(cluster, seen)
+	_, needed = precheck.NoneNeedsMaintenance.Finding(cluster, seen)
 	return v.Data.Maintenance, needed
 }
 
@@ -103,7 +106,7 @@ func (u *Upkeep) noteMaintenance(tx store.Tx, c config.Cluster, on bool, began t
 				since.UTC().Format("2006-01-02 15:04 MST"))
 		}
 		about.Text = "maintenance mode is on, but no run needs it: " + by + ". No one can deploy or change anything"
-		about.Do = als.Typed("maintenance off @" + c.Name)
+		about.Do = kernel.Typed("maintenance off @" + c.Name)
 		if who != nil && who.State == runs.Lost {
 			_, mayRun, err := remoteFilesOf.Get(tx, who.ID)
 			if err != nil {
@@ -112,7 +115,7 @@ func (u *Upkeep) noteMaintenance(tx store.Tx, c config.Cluster, on bool, began t
 			if mayRun {
 				about.Text = "maintenance mode is on: " + by +
 					", and that run, whose outcome is unknown, may still need it. No one can deploy or change anything"
-				about.Do = als.Typed("run " + who.ID)
+				about.Do = kernel.Typed("run " + who.ID)
 			}
 		}
 	}
@@ -130,7 +133,7 @@ func turnedOn(tx store.Tx, cluster string, began time.Time) (who *runs.Run, sinc
 		if r.Verdict != nil && r.Verdict.Data.Maintenance == "off" && r.Ended.After(off) {
 			off = r.Ended
 		}
-		if r.Effect == als.Read {
+		if r.Effect == kernel.Read {
 			return true
 		}
 		n++
@@ -152,7 +155,7 @@ func turnedOn(tx store.Tx, cluster string, began time.Time) (who *runs.Run, sinc
 // count if the mode was still on afterwards.
 func switched(r runs.Run) (on bool, at time.Time) {
 	for _, s := range r.Steps {
-		to, ok := als.SetsMaintenance(s.Step)
+		to, ok := probe.SetsMaintenance(s.Step)
 		if !to && r.Verdict != nil && r.Verdict.Data.Maintenance == "on" {
 			continue
 		}

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -33,7 +33,7 @@ func mentionRequester(cfg *config.Config) runs.EndHook {
 		n := cfg.NoticeIn(r.Origin.Channel)
 		late := n.After > 0 && r.Ended.Sub(r.Asked) > n.After
 		waited := slices.Contains([]runs.State{runs.Rejected, runs.Expired, runs.Void}, r.State) // The run ended while it waited.
-		began := r.Effect != als.Read && (!r.Started.IsZero() || waited || r.IsSequence())
+		began := r.Effect != kernel.Read && (!r.Started.IsZero() || waited || r.IsSequence())
 		mentions := func(s runs.State) bool { return slices.Contains(n.Mention, string(s)) }
 		if r.IsSequence() && r.Turn() < len(r.Members) && mentions(r.Members[r.Turn()].State) {
 			return runs.Tell(tx, runs.Outgoing{Kind: runs.TellNotice, Run: r.ID})

@@ -6,7 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
@@ -24,7 +25,7 @@ const (
 
 // planRecheck is the EndHook that plans a recheck for a run that restarted roles and didn't fail.
 func planRecheck(tx store.Tx, r *runs.Run) error {
-	if r.Effect != als.Restart || r.Cluster.IsHosts() || len(r.Steps) == 0 || r.State != runs.Succeeded && r.State != runs.Unconfirmed {
+	if r.Effect != kernel.Restart || r.Cluster.IsHosts() || len(r.Steps) == 0 || r.State != runs.Succeeded && r.State != runs.Unconfirmed {
 		return nil
 	}
 	return rechecks.Put(tx, r.ID, r.Ended.Add(recheckAfter))
@@ -86,13 +87,13 @@ func (u *Upkeep) recheckRun(ctx context.Context, id string) error {
 
 // fallenSince says which roles have failed since a run ended, or returns "".
 func (u *Upkeep) fallenSince(ctx context.Context, r runs.Run) (string, error) {
-	t, err := u.prober.Target(r.Cluster, als.Core)
-	if err != nil || r.Plan.Moved(jobs.TargetOf(als.Core, t)) != "" { // The config may now name another machine.
+	t, err := u.prober.Target(r.Cluster, kernel.Core)
+	if err != nil || r.Plan.Moved(jobs.TargetOf(kernel.Core, t)) != "" { // The config may now name another machine.
 		return "", err
 	}
-	seen, err := u.prober.Probe(ctx, r.Cluster, als.RoleProbes(r.Cluster))
+	seen, err := u.prober.Probe(ctx, r.Cluster, probe.RoleProbes(r.Cluster))
 	if err != nil {
 		return "", err
 	}
-	return als.Fallen(r.Cluster, *r.Plan, seen)
+	return probe.Fallen(r.Cluster, *r.Plan, seen)
 }

@@ -11,10 +11,10 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/kernel"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/store"
@@ -107,7 +107,7 @@ func (u reconciler) everyNode(ctx context.Context, found *Reconciled) ([]executo
 		}
 		var ips []string
 		if !c.IsHosts() {
-			ips = []string{als.Core}
+			ips = []string{kernel.Core}
 		}
 		for _, n := range nodes {
 			ips = append(ips, n.IP)

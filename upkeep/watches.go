@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -53,7 +53,7 @@ func unknownStill(tx store.Tx, cluster string) (about report.Concern, err error)
 		}
 		r, _, err := runs.Get(tx, run)
 		if bad = err; r.State == runs.Lost && !r.Unheard.IsZero() && r.Request.Cluster == cluster {
-			about.Text, about.Do = "the node of run "+run+", which someone gave up on, doesn't answer", als.Typed("run "+run)
+			about.Text, about.Do = "the node of run "+run+", which someone gave up on, doesn't answer", kernel.Typed("run "+run)
 		}
 		return bad == nil && about.Text == ""
 	})

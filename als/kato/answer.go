@@ -11,6 +11,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"alsbot/internal/printed"
 )
 
 // readLines calls understand for each line of an answer. Its error shows the lines that it
@@ -18,7 +20,7 @@ import (
 func readLines(out []byte, what string, understand func(line string) bool) error {
 	var odd []string
 	silent := true
-	lines := Lines(out)
+	lines := printed.Lines(out)
 	end := Ended(out)
 	if end != nil {
 		lines = lines[:len(lines)-1]
@@ -27,7 +29,7 @@ func readLines(out []byte, what string, understand func(line string) bool) error
 		if understand(l) {
 			silent = false
 		} else if !isNoise(l) {
-			odd = append(odd, Quotation(l, 120))
+			odd = append(odd, printed.Quotation(l, 120))
 		}
 	}
 	switch {
@@ -48,9 +50,9 @@ func unreadable(out []byte, what string) error {
 	if said := Complaint(out); said != "" {
 		return fmt.Errorf("%s couldn't be read: %s", what, said)
 	}
-	for _, l := range Lines(out) {
+	for _, l := range printed.Lines(out) {
 		if !isNoise(l) {
-			return fmt.Errorf("%s couldn't be read: it begins with %s", what, Quotation(l, 120))
+			return fmt.Errorf("%s couldn't be read: it begins with %s", what, printed.Quotation(l, 120))
 		}
 	}
 	return errors.New(what + " couldn't be read: kato didn't print it")
@@ -58,14 +60,14 @@ func unreadable(out []byte, what string) error {
 
 // Ended returns an error if an answer breaks off in the middle of a line.
 func Ended(out []byte) error {
-	if last := Lines(out[strings.LastIndexByte(string(out), '\n')+1:])[0]; !isNoise(last) {
-		return fmt.Errorf("the output is cut off at %s", Quotation(last, 60))
+	if last := printed.Lines(out[strings.LastIndexByte(string(out), '\n')+1:])[0]; !isNoise(last) {
+		return fmt.Errorf("the output is cut off at %s", printed.Quotation(last, 60))
 	}
 	return nil
 }
 
 // isJSON reports whether an answer is JSON, and returns it without the noise around and in it.
 func isJSON(out []byte) ([]byte, bool) {
-	text := strings.TrimSpace(strings.Join(slices.DeleteFunc(Lines(out), isNoise), "\n"))
+	text := strings.TrimSpace(strings.Join(slices.DeleteFunc(printed.Lines(out), isNoise), "\n"))
 	return []byte(text), json.Valid([]byte(text)) && strings.ContainsAny(text[:1], "[{")
 }

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"alsbot/internal/printed"
 )
 
 // question matches what a command asks a person. Commands have no terminal
@@ -15,11 +17,11 @@ var question = regexp.MustCompile(`(?i)^\[sudo\] password for .*:$|^sudo: (no tt
 // Prompt reports whether an output ends with a question that waits for an
 // answer, and quotes it. tail may begin in the middle of a line.
 func Prompt(tail []byte) (text string, ok bool) {
-	lines := Lines(tail[max(0, len(tail)-4096):])
+	lines := printed.Lines(tail[max(0, len(tail)-4096):])
 	lines = slices.DeleteFunc(lines, func(l string) bool { return l == "" })
 	for _, l := range lines[max(0, len(lines)-3):] {
 		if question.MatchString(strings.TrimSpace(l)) {
-			return Quotation(l, 200), true
+			return printed.Quotation(l, 200), true
 		}
 	}
 	return "", false
@@ -29,7 +31,7 @@ var notFound = regexp.MustCompile(`(?i)(^|[:/ ])kato:? (command )?not found$|/ka
 
 // Gone reports whether an output says that the node has no kato.
 func Gone(out []byte) bool {
-	return slices.ContainsFunc(Lines(out), func(l string) bool { return strings.Contains(l, "kato") && notFound.MatchString(l) })
+	return slices.ContainsFunc(printed.Lines(out), func(l string) bool { return strings.Contains(l, "kato") && notFound.MatchString(l) })
 }
 
 // complaints match the lines with which kato, Ruby and the programs that kato calls report an error.
@@ -52,10 +54,10 @@ var complaints = []*regexp.Regexp{
 // explains failures and casts doubt on an exit status of 0. It never proves
 // success.
 func Complaint(out []byte) string {
-	for _, l := range Lines(out) {
+	for _, l := range printed.Lines(out) {
 		l = strings.TrimSpace(l)
 		if !isNoise(l) && slices.ContainsFunc(complaints, func(c *regexp.Regexp) bool { return c.MatchString(l) }) {
-			return Quotation(l, 200)
+			return printed.Quotation(l, 200)
 		}
 	}
 	return ""

@@ -1,6 +1,10 @@
 package kato
 
-import "regexp"
+import (
+	"regexp"
+
+	"alsbot/internal/printed"
+)
 
 var (
 	// doubtful matches lines by which a part of an export or an import is missing.
@@ -15,9 +19,9 @@ var (
 // read and that made kato's status other than 0. With status 0, any complaint
 // does. It is "" if there is no such line.
 func ExportDoubt(out []byte, exit int) string {
-	for _, l := range Lines(out) {
+	for _, l := range printed.Lines(out) {
 		if doubtful.MatchString(l) && !isNoise(l) || exit != 0 && changedAsRead.MatchString(l) {
-			return Quotation(l, 200)
+			return printed.Quotation(l, 200)
 		}
 	}
 	if exit == 0 {

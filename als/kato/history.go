@@ -5,6 +5,8 @@ import (
 	"errors"
 	"regexp"
 	"strings"
+
+	"alsbot/internal/printed"
 )
 
 // Mark returns the time and the status of an entry, by which a later reading of the history recognizes it.
@@ -50,7 +52,7 @@ func ReadHistory(out []byte) (actions []Action, err error) {
 		}
 		when, _ := e.Time.(string)
 		// The command is compared with alsbot's own, which may have many flags.
-		actions = append(actions, Action{Printable(when, 40), Printable(e.Node, 45), Printable(e.Command, 8000), Printable(e.Status, 40)})
+		actions = append(actions, Action{printed.Printable(when, 40), printed.Printable(e.Node, 45), printed.Printable(e.Command, 8000), printed.Printable(e.Status, 40)})
 	}
 	return actions, err
 }

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"alsbot/internal/printed"
 )
 
 // Imported is what `kato data import` reports.
@@ -28,14 +30,14 @@ func ReadImport(out []byte) (Imported, error) {
 	listed := false
 	err := readLines(out, "kato's report on the import", func(line string) bool {
 		if name := strings.TrimSpace(line); listed && name != line && !isNoise(line) {
-			if name = Printable(name, 100); !slices.Contains(in.Lost, name) {
+			if name = printed.Printable(name, 100); !slices.Contains(in.Lost, name) {
 				in.Lost = append(in.Lost, name)
 			}
 			return true
 		}
 		if m := taskLine.FindStringSubmatch(line); m != nil {
 			listed = false
-			in.task(Printable(m[1], 100), m[2] != "")
+			in.task(printed.Printable(m[1], 100), m[2] != "")
 			return true
 		}
 		now := strings.Contains(line, "could not be redeployed")
@@ -50,7 +52,7 @@ var failure = regexp.MustCompile(`(?i)\b(fail(s|ed|ures?)?|errors?|fatal|abort(e
 // ImportDoubt says why the report of an import that ReadImport can't read casts doubt on the import: it is empty, is cut
 // off, or has a word of failure. It returns "" if only its layout is unknown.
 func ImportDoubt(out []byte) string {
-	lines := slices.DeleteFunc(Lines(out), isNoise)
+	lines := slices.DeleteFunc(printed.Lines(out), isNoise)
 	if len(lines) == 0 {
 		return "kato named nothing that it imported"
 	}
@@ -58,7 +60,7 @@ func ImportDoubt(out []byte) string {
 		return err.Error()
 	}
 	if i := slices.IndexFunc(lines, tellsOfFailure); i >= 0 {
-		return "kato printed " + Quotation(lines[i], 120)
+		return "kato printed " + printed.Quotation(lines[i], 120)
 	}
 	return ""
 }
@@ -68,13 +70,13 @@ func tellsOfFailure(line string) bool {
 }
 
 // TellsOfFailure reports whether an output, in whatever layout, has a word of failure.
-func TellsOfFailure(out []byte) bool { return slices.ContainsFunc(Lines(out), tellsOfFailure) }
+func TellsOfFailure(out []byte) bool { return slices.ContainsFunc(printed.Lines(out), tellsOfFailure) }
 
 // LastError quotes the last line of a log that has a word of failure; "" if none has.
 func LastError(log []byte) string {
-	for _, line := range slices.Backward(Lines(log)) {
+	for _, line := range slices.Backward(printed.Lines(log)) {
 		if !strings.HasPrefix(line, "==> ") && !isNoise(line) && (failure.MatchString(line) || Complaint([]byte(line)) != "") {
-			return Quotation(line, 160)
+			return printed.Quotation(line, 160)
 		}
 	}
 	return ""

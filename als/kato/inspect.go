@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"alsbot/internal/printed"
 )
 
 // Tests is what `kato inspect` prints.
@@ -34,7 +36,7 @@ func ReadTests(out []byte) (Tests, error) {
 			// Indented lines below a failed test explain the failure.
 			return failed && strings.HasPrefix(line, " ")
 		}
-		name := QuotedName(m[1], 60)
+		name := printed.QuotedName(m[1], 60)
 		in.Rows = append(in.Rows, []string{name, m[2]})
 		if failed = !strings.EqualFold(m[2], "ok") && !strings.EqualFold(m[2], "passed"); failed {
 			in.Failed = append(in.Failed, name)

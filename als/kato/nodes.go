@@ -34,6 +34,9 @@ type Node struct {
 	Also  []string `json:"also,omitempty"` // other names of the same machine in kato's list
 }
 
+// Name returns what people call the node: the name of a plain host, or the address of an ALS node. Both are stored in IP.
+func (n Node) Name() string { return n.IP }
+
 // Merge returns one node for two entries of kato's list that are the same machine. It keeps the name of n.
 func (n Node) Merge(other Node) Node {
 	n.Also = slices.Concat(n.Also, []string{other.IP}, other.Also)

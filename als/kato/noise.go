@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"alsbot/internal/printed"
 )
 
 // Noise is what the nodes print between the lines of an answer and what says
@@ -33,7 +35,7 @@ var noise = []*regexp.Regexp{
 // Calm reports whether an output is not empty, ends with a complete line, and has no word that reports a problem. Nothing more can
 // be concluded from an output in an unknown layout.
 func Calm(out []byte) bool {
-	lines := slices.DeleteFunc(Lines(out), isNoise)
+	lines := slices.DeleteFunc(printed.Lines(out), isNoise)
 	_, asks := Prompt(out)
 	return len(lines) > 0 && Ended(out) == nil && !asks && Complaint(out) == "" && !slices.ContainsFunc(lines, alarming.MatchString)
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"alsbot/internal/printed"
 )
 
 // Patch is one patch as `kato patch status` lists it.
@@ -87,7 +89,7 @@ func ReadPatches(out []byte) (PatchList, error) {
 	}
 	for _, p := range list.Patches {
 		if err == nil && !p.complete() {
-			err = fmt.Errorf("%s is incomplete: alsbot can't read the entry of %s", what, QuotedName(p.Name, 64))
+			err = fmt.Errorf("%s is incomplete: alsbot can't read the entry of %s", what, printed.QuotedName(p.Name, 64))
 		}
 	}
 	return list, err
@@ -141,7 +143,7 @@ func (t *patchText) line(line string) bool {
 	}
 	m := patchHead.FindStringSubmatch(line)
 	if m != nil {
-		l.Patches, t.depth = append(l.Patches, Patch{Name: m[1], Description: Printable(m[2], 300)}), depth
+		l.Patches, t.depth = append(l.Patches, Patch{Name: m[1], Description: printed.Printable(m[2], 300)}), depth
 	}
 	return m != nil || patchTitle.MatchString(line)
 }
@@ -150,7 +152,7 @@ func (t *patchText) line(line string) bool {
 func (p *Patch) set(key, value string) bool {
 	switch strings.ToLower(key) {
 	case "severity":
-		p.Severity = Printable(value, 40)
+		p.Severity = printed.Printable(value, 40)
 	case "roles affected", "role affected":
 		p.Roles = namesIn(value)
 	case "patch id":
@@ -210,7 +212,7 @@ func patchesFromJSON(text []byte) ([]Patch, bool) {
 	}
 	var out []Patch
 	for _, p := range all {
-		out = append(out, Patch{Name: p.Name, Description: Printable(p.Description, 300), ID: p.ID, Severity: Printable(p.Severity, 40),
+		out = append(out, Patch{Name: p.Name, Description: printed.Printable(p.Description, 300), ID: p.ID, Severity: printed.Printable(p.Severity, 40),
 			Roles: append(p.Roles, p.Affected...), Nodes: p.MissingOn != nil, InstalledOn: p.InstalledOn, MissingOn: p.MissingOn})
 	}
 	return out, true

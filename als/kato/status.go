@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"alsbot/internal/printed"
 )
 
 // Condition is the state of a role or a process, in kato's words and in
@@ -132,7 +134,7 @@ func (s Status) DeniedBy(text []byte) bool {
 			}
 		}
 	}
-	return slices.ContainsFunc(Lines(text), func(line string) bool {
+	return slices.ContainsFunc(printed.Lines(text), func(line string) bool {
 		return !strings.Contains(line, "not configured") &&
 			slices.ContainsFunc(wordsOf(line), func(word string) bool { return len(s.Nodes(word)) > 0 }) &&
 			alarming.MatchString(line) && Complaint([]byte(line)) == ""

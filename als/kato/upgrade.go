@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"alsbot/internal/printed"
 )
 
 // Progress is how far one node's upgrade has come.
@@ -39,7 +41,7 @@ func ReadUpgrade(out []byte) (nodes []Progress, err error) {
 		if m == nil || !IsIP(m[1]) {
 			return upgradeNone.MatchString(line)
 		}
-		p := Progress{m[1], strings.ToLower(m[2]), Printable(m[3], 60), m[4], m[5]}
+		p := Progress{m[1], strings.ToLower(m[2]), printed.Printable(m[3], 60), m[4], m[5]}
 		nodes = append(nodes, p)
 		return p.Complete() || slices.Contains([]string{"in progress", "pending", "failed"}, p.State)
 	})
@@ -51,7 +53,7 @@ var versionWord = regexp.MustCompile(`^\(?v?(\d+(?:\.\d+){1,3})[.,)]?$`)
 
 // versionsIn returns the words of an answer that may be a version, each once.
 func versionsIn(out []byte) (found []string) {
-	for word := range strings.FieldsSeq(strings.Join(slices.DeleteFunc(Lines(out), isNoise), " ")) {
+	for word := range strings.FieldsSeq(strings.Join(slices.DeleteFunc(printed.Lines(out), isNoise), " ")) {
 		if m := versionWord.FindStringSubmatch(word); m != nil && isVersion(m[1]) && !slices.Contains(found, m[1]) {
 			found = append(found, m[1])
 		}

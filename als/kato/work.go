@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"alsbot/internal/printed"
 )
 
 // This file parses what kato prints while it changes something.
@@ -17,7 +19,7 @@ var (
 
 // ReadPatched returns the patches that an output names as installed or removed.
 func ReadPatched(out []byte) (names []string) {
-	for _, l := range Lines(out) {
+	for _, l := range printed.Lines(out) {
 		if m := patchedLine.FindStringSubmatch(strings.TrimSpace(l)); m != nil {
 			names = append(names, m[1])
 		}
@@ -30,7 +32,7 @@ type Turned struct{ Node, Role string }
 
 // ReadTurned returns the roles that an output names as stopped or restarted.
 func ReadTurned(out []byte) (roles []Turned) {
-	for _, l := range Lines(out) {
+	for _, l := range printed.Lines(out) {
 		l = strings.TrimSpace(l)
 		if m := turnedLine.FindStringSubmatch(l); m != nil && !strings.HasSuffix(l, "failed") {
 			roles = append(roles, Turned{m[1], m[2]})
@@ -42,7 +44,7 @@ func ReadTurned(out []byte) (roles []Turned) {
 // NothingNewer reports whether an upgrade found no newer version. kato's wording is not documented, so only the last line counts,
 // and only if it has no "not".
 func NothingNewer(out []byte) bool {
-	lines := slices.DeleteFunc(Lines(out), isNoise)
+	lines := slices.DeleteFunc(printed.Lines(out), isNoise)
 	if Complaint(out) != "" || len(lines) == 0 {
 		return false
 	}

@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"alsbot/als"
 	"alsbot/app"
 	"alsbot/config"
 	"alsbot/internal/changes"
+	"alsbot/internal/kernel"
 	"alsbot/store"
 )
 
@@ -67,16 +67,16 @@ func (c *cli) changes() *cobra.Command {
 func (c *completer) completeChanges(cmd *cobra.Command, args []string, last string) ([]string, cobra.ShellCompDirective) {
 	switch {
 	case len(args) > 0 && args[len(args)-1] == "@": // Bash takes @ for a word of its own.
-		return c.completeNames(als.NamesCluster, "")(cmd, nil, last)
+		return c.completeNames(kernel.NamesCluster, "")(cmd, nil, last)
 	case len(args) > 0 || strings.HasPrefix(last, "@"):
-		return c.completeNames(als.NamesCluster, "@")(cmd, nil, last)
+		return c.completeNames(kernel.NamesCluster, "@")(cmd, nil, last)
 	}
 	return periods, cobra.ShellCompDirectiveNoFileComp
 }
 
 // changesRequest returns the command line as the request that Slack would have.
-func changesRequest(args []string, cluster, since, until string, all bool) (als.Request, error) {
-	req := als.Request{Operation: changes.Command, Cluster: strings.TrimPrefix(cluster, "@"),
+func changesRequest(args []string, cluster, since, until string, all bool) (kernel.Request, error) {
+	req := kernel.Request{Operation: changes.Command, Cluster: strings.TrimPrefix(cluster, "@"),
 		Flags: map[string][]string{changes.FlagSince: {since}, changes.FlagUntil: {until}}}
 	if all {
 		req.Flags[changes.FlagAll] = []string{""}
@@ -96,7 +96,7 @@ func changesRequest(args []string, cluster, since, until string, all bool) (als.
 
 // printChanges prints the list of the bot or, if no bot runs, that of a copy of its store. It prints the list of a broken chain too,
 // and then fails.
-func (c *cli) printChanges(cmd *cobra.Command, req als.Request, write func(changes.Report, io.Writer) error) error {
+func (c *cli) printChanges(cmd *cobra.Command, req kernel.Request, write func(changes.Report, io.Writer) error) error {
 	cfg, err := c.loadBare()
 	if err != nil {
 		return err
@@ -132,7 +132,7 @@ func (c *cli) printChanges(cmd *cobra.Command, req als.Request, write func(chang
 // unknownPath is how a bot answers a request that its version doesn't have.
 const unknownPath = "404 page not found"
 
-func changesOfBot(ctx context.Context, cfg *config.Config, req als.Request, use func(changes.Report) error) error {
+func changesOfBot(ctx context.Context, cfg *config.Config, req kernel.Request, use func(changes.Report) error) error {
 	body, err := newLocal(cfg.Admin.Socket).ask(ctx, http.MethodPost, "/changes", req)
 	if err != nil && strings.HasPrefix(err.Error(), unknownPath) {
 		return advised{errors.New("the running alsbot is older than this program, and has no list of changes"),

@@ -9,8 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs"
 )
 
@@ -21,22 +22,22 @@ const completeWait = 2 * time.Second
 type completer struct{ configFile }
 
 // names returns what there is of a kind, as far as it is known.
-type names func(als.Kind, als.Named) []als.Suggestion
+type names func(kernel.Kind, kernel.Named) []grammar.Suggestion
 
 // vocabulary returns all commands, and the names that the running bot's store has for a
 // cluster, "" for the only one. No cluster is asked. Without a bot the names are
 // those in the config, and without a config there are none: a completion has no
 // place for errors.
-func (c *completer) vocabulary(ctx context.Context, cluster string) (als.Catalogue, names) {
+func (c *completer) vocabulary(ctx context.Context, cluster string) (kernel.Catalogue, names) {
 	cfg, err := c.loadBare()
 	if err != nil {
-		return jobs.Operations, func(als.Kind, als.Named) []als.Suggestion { return nil }
+		return jobs.Operations, func(kernel.Kind, kernel.Named) []grammar.Suggestion { return nil }
 	}
 	commands, _ := jobs.Commands(cfg) // A procedure with a mistake is left out.
 	if cl, ok := cfg.Cluster(cluster); ok && cl.IsHosts() {
-		commands = commands.For(als.HostsCluster)
+		commands = commands.For(kernel.HostsCluster)
 	} else if ok {
-		commands = commands.For(als.ALSCluster)
+		commands = commands.For(kernel.ALSCluster)
 	}
 	ctx, cancel := context.WithTimeout(ctx, completeWait)
 	defer cancel()
@@ -47,17 +48,17 @@ func (c *completer) vocabulary(ctx context.Context, cluster string) (als.Catalog
 	if k.Nodes == nil { // The bot hasn't surveyed the cluster yet.
 		k.Nodes = configured(cfg, cluster).Nodes
 	}
-	return commands, func(kind als.Kind, named als.Named) (out []als.Suggestion) {
-		if named == als.NamesCluster || named == namesOneCluster {
+	return commands, func(kind kernel.Kind, named kernel.Named) (out []grammar.Suggestion) {
+		if named == kernel.NamesCluster || named == namesOneCluster {
 			for _, cl := range cfg.Clusters {
-				out = append(out, als.Suggestion{Text: cl.Name, Help: "cluster"})
+				out = append(out, grammar.Suggestion{Text: cl.Name, Help: "cluster"})
 			}
 		}
-		if named == als.NamesCluster {
+		if named == kernel.NamesCluster {
 			out = append(out, groupSuggestions(cfg)...)
 		}
 		for _, choice := range k.Choices(kind, named) {
-			out = append(out, als.Suggestion{Text: choice.Value, Help: strings.TrimLeft(strings.TrimPrefix(choice.Label, choice.Value), ",: ")})
+			out = append(out, grammar.Suggestion{Text: choice.Value, Help: strings.TrimLeft(strings.TrimPrefix(choice.Label, choice.Value), ",: ")})
 		}
 		return out
 	}
@@ -65,9 +66,9 @@ func (c *completer) vocabulary(ctx context.Context, cluster string) (als.Catalog
 
 // configured has the names that are in the config.
 func configured(cfg *config.Config, cluster string) jobs.Names {
-	k := jobs.Names{Named: map[als.Named][]jobs.Choice{}}
+	k := jobs.Names{Named: map[kernel.Named][]jobs.Choice{}}
 	for _, s := range cfg.SchedulesAsWritten() {
-		k.Named[als.NamesSchedule] = append(k.Named[als.NamesSchedule], jobs.Choice{Value: s.Name, Label: s.Command})
+		k.Named[kernel.NamesSchedule] = append(k.Named[kernel.NamesSchedule], jobs.Choice{Value: s.Name, Label: s.Command})
 	}
 	for _, cl := range cfg.Clusters {
 		if cluster != "" && cl.Name != cluster {
@@ -105,7 +106,7 @@ func (c *completer) completeCommand(cmd *cobra.Command, args []string, last stri
 	}
 	commands, there := c.vocabulary(cmd.Context(), cluster)
 	var out []string
-	for _, s := range als.CompleteWord(typed, last, commands, there) {
+	for _, s := range grammar.CompleteWord(typed, last, commands, there) {
 		out = append(out, cobra.CompletionWithDesc(strings.TrimPrefix(s.Text, before), s.Help))
 	}
 	return out, cobra.ShellCompDirectiveNoFileComp
@@ -113,13 +114,13 @@ func (c *completer) completeCommand(cmd *cobra.Command, args []string, last stri
 
 // completeNames completes the one argument of a command with names; before stands
 // in front of each.
-func (c *completer) completeNames(named als.Named, before string) cobra.CompletionFunc {
+func (c *completer) completeNames(named kernel.Named, before string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, last string) (out []string, _ cobra.ShellCompDirective) {
 		if len(args) > 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 		_, there := c.vocabulary(cmd.Context(), "")
-		for _, s := range there(als.KindName, named) {
+		for _, s := range there(kernel.KindName, named) {
 			if strings.HasPrefix(before+s.Text, last) {
 				out = append(out, cobra.CompletionWithDesc(before+s.Text, s.Help))
 			}
@@ -130,7 +131,7 @@ func (c *completer) completeNames(named als.Named, before string) cobra.Completi
 
 // clusterFlag adds --cluster to a command that takes a cluster or a group.
 func (c *completer) clusterFlag(cmd *cobra.Command, cluster *string, usage string) {
-	c.completedClusterFlag(cmd, cluster, usage, als.NamesCluster)
+	c.completedClusterFlag(cmd, cluster, usage, kernel.NamesCluster)
 }
 
 // oneClusterFlag adds --cluster to a command that takes no group.
@@ -138,7 +139,7 @@ func (c *completer) oneClusterFlag(cmd *cobra.Command, cluster *string, usage st
 	c.completedClusterFlag(cmd, cluster, usage, namesOneCluster)
 }
 
-func (c *completer) completedClusterFlag(cmd *cobra.Command, cluster *string, usage string, offered als.Named) {
+func (c *completer) completedClusterFlag(cmd *cobra.Command, cluster *string, usage string, offered kernel.Named) {
 	cmd.Flags().StringVar(cluster, "cluster", "", usage)
 	complete := c.completeNames(offered, "")
 	_ = cmd.RegisterFlagCompletionFunc("cluster", func(cmd *cobra.Command, _ []string, last string) ([]string, cobra.ShellCompDirective) {

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"alsbot/als"
 	"alsbot/internal/changes"
+	"alsbot/internal/grammar"
 	"alsbot/jobs"
 	"alsbot/runs"
 )
@@ -47,7 +47,7 @@ func (c *cli) do() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return c.giveCommand(cmd, l, als.Join(words), wait, asJSON)
+			return c.giveCommand(cmd, l, grammar.Join(words), wait, asJSON)
 		},
 	}
 	cmd.Flags().BoolVar(&wait, "wait", true, "wait for the run to end; exit with 0 if it succeeded, or 5 if its effect isn't confirmed")
@@ -116,7 +116,7 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, ans jobs.Answer, wa
 	var end error
 	if ans.Run != "" && wait && !ans.Bad {
 		accepted := said
-		if als.ReasonNote(text, jobs.Operations) != "" { // The command is ambiguous, so even a quick run shows how it was read.
+		if grammar.ReasonNote(text, jobs.Operations) != "" { // The command is ambiguous, so even a quick run shows how it was read.
 			show(out, said)
 			accepted = ""
 		}

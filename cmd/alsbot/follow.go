@@ -9,7 +9,7 @@ import (
 	"net/url"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/prose"
 	"alsbot/runs"
 )
 
@@ -122,7 +122,7 @@ func (n *narrator) step(id, step string, bytes int64, now time.Time) {
 	}
 	n.lastStep, n.lastBytes, n.lastAt = step, bytes, now
 	if bytes > 0 {
-		step += ", " + als.Size(bytes) + " written"
+		step += ", " + prose.Size(bytes) + " written"
 	}
 	show(n.out, "run "+id+": "+step)
 }

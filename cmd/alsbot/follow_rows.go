@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/prose"
 	"alsbot/internal/rollcall"
 	"alsbot/runs"
 )
@@ -37,5 +37,5 @@ func (e *earlyRows) print(out io.Writer, r runs.Run, now time.Time) {
 	for _, row := range rows {
 		e.printed[row.Cluster] = row.State != rollcall.Pending
 	}
-	showRaw(out, als.TableText(rollcall.Table(rows)[skip:]))
+	showRaw(out, prose.Table(rollcall.Table(rows)[skip:]))
 }

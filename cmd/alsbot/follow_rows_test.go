@@ -5,14 +5,14 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/internal/rollcall"
 	"alsbot/runs"
 )
 
 func TestEarlyRowsArePrintedOnceAfterAMoment(t *testing.T) {
-	fine := &als.Verdict{Outcome: als.Succeeded, Summary: "Fine."}
-	r := runs.Run{Request: als.Request{Group: "all"}, Effect: als.Read, State: runs.Planned, Steps: make([]runs.StepRecord, 3),
+	fine := &kernel.Verdict{Outcome: kernel.Succeeded, Summary: "Fine."}
+	r := runs.Run{Request: kernel.Request{Group: "all"}, Effect: kernel.Read, State: runs.Planned, Steps: make([]runs.StepRecord, 3),
 		Members: []runs.Member{{Cluster: "a", Verdict: fine}, {Cluster: "b"}, {Cluster: "c"}}}
 	var rows earlyRows
 	now := time.Unix(1, 0)

@@ -16,6 +16,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"alsbot/als"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 	"alsbot/sim/node"
 	"alsbot/sim/workspace"
@@ -287,7 +289,7 @@ func TestGallery(t *testing.T) {
 	g, dir := &gallery{messages: map[string]string{}, kept: map[*stage]*node.State{}}, t.TempDir()
 	shown := append(writeHostExhibits(t, dir), notExhibited...)
 	for i, e := range exhibits() {
-		req, err := als.Parse(strings.NewReplacer("$ID", "k3v9t2k3v9", "$N", "/n").Replace(e.command), als.Operations)
+		req, err := grammar.Parse(strings.NewReplacer("$ID", "k3v9t2k3v9", "$N", "/n").Replace(e.command), als.Operations)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -298,7 +300,7 @@ func TestGallery(t *testing.T) {
 		}
 	}
 	for _, op := range als.Operations {
-		if !op.Builtin && op.Effect(als.Request{}) != als.Read && !slices.Contains(shown, op.Name) {
+		if !op.Builtin && op.Effect(kernel.Request{}) != kernel.Read && !slices.Contains(shown, op.Name) {
 			t.Errorf("%s isn't in the gallery", op.Name)
 		}
 	}

@@ -5,17 +5,18 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als"
 	"alsbot/app"
 	"alsbot/config"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/report"
 )
 
-// namesOneCluster is completed with the clusters alone. als.NamesCluster is completed with the groups too.
-const namesOneCluster als.Named = "one cluster"
+// namesOneCluster is completed with the clusters alone. kernel.NamesCluster is completed with the groups too.
+const namesOneCluster kernel.Named = "one cluster"
 
 // groupSuggestions returns the config's groups for completion. It has `all` only if there are several clusters.
-func groupSuggestions(cfg *config.Config) (out []als.Suggestion) {
+func groupSuggestions(cfg *config.Config) (out []grammar.Suggestion) {
 	names := slices.Sorted(maps.Keys(cfg.Groups))
 	if len(cfg.Clusters) > 1 {
 		names = append(names, config.GroupAll)
@@ -27,7 +28,7 @@ func groupSuggestions(cfg *config.Config) (out []als.Suggestion) {
 			clusters = append(clusters, m.Name)
 		}
 		if ok {
-			out = append(out, als.Suggestion{Text: name, Help: "group: " + report.NameClusters(clusters)})
+			out = append(out, grammar.Suggestion{Text: name, Help: "group: " + report.NameClusters(clusters)})
 		}
 	}
 	return out

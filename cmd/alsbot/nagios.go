@@ -16,7 +16,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/ops/monitor"
+	"alsbot/internal/prose"
 	"alsbot/report"
 )
 
@@ -37,13 +39,13 @@ func (c *cli) nagios() *cobra.Command {
 	var cluster, socket string
 	cmd := &cobra.Command{
 		Use:   "nagios CHECK",
-		Short: "run a check as a Nagios plugin: " + strings.Join(als.NagiosChecks, ", "),
-		Long: "Run a check as a Nagios plugin. CHECK is one of " + strings.Join(als.NagiosChecks, ", ") + ".\n" +
+		Short: "run a check as a Nagios plugin: " + strings.Join(monitor.NagiosChecks, ", "),
+		Long: "Run a check as a Nagios plugin. CHECK is one of " + strings.Join(monitor.NagiosChecks, ", ") + ".\n" +
 			"The plugin reports what the bot last saw, and contacts no node. Schedule `patch status` at least daily.\n" +
 			"If you have set watch.every to 0, also schedule `status` at least hourly.\n" +
 			"Run the plugin as the bot's user, so that it can open the bot's socket.",
 		Example:   "  alsbot nagios backup --cluster prod",
-		ValidArgs: als.NagiosChecks,
+		ValidArgs: monitor.NagiosChecks,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, cancel := context.WithTimeout(cmd.Context(), nagiosPatience)
 			defer cancel()
@@ -81,8 +83,8 @@ func (f finding) tell(out io.Writer, check string) error {
 }
 
 func (c *cli) plugin(ctx context.Context, out io.Writer, args []string, cluster, socket string) error {
-	if len(args) != 1 || !slices.Contains(als.NagiosChecks, args[0]) {
-		return finding{state: nagiosUnknown, text: "name one check: " + strings.Join(als.NagiosChecks, ", ")}.tell(out, "")
+	if len(args) != 1 || !slices.Contains(monitor.NagiosChecks, args[0]) {
+		return finding{state: nagiosUnknown, text: "name one check: " + strings.Join(monitor.NagiosChecks, ", ")}.tell(out, "")
 	}
 	check := args[0]
 	w, err := c.watched(ctx, cluster, socket)
@@ -152,7 +154,7 @@ func (f finding) withDoubt(p report.Part, doubt finding, stands bool, now time.T
 	case !stands:
 		return doubt
 	}
-	f.text = fmt.Sprintf("%s. But %s. The data is %s old", strings.TrimSuffix(f.text, "."), doubt.text, als.Age(now, p.At))
+	f.text = fmt.Sprintf("%s. But %s. The data is %s old", strings.TrimSuffix(f.text, "."), doubt.text, prose.Age(now, p.At))
 	return f
 }
 
@@ -235,15 +237,15 @@ func patchesFinding(w report.Cluster, h report.Health) finding {
 // is critical. If the severity of some patches is unknown, a count of zero is written as U, Nagios's mark for an unknown value.
 func severities(counts map[string]int) (words, perf string) {
 	var said []string
-	unknown, counted := counts[als.UnknownSeverity]
+	unknown, counted := counts[kernel.UnknownSeverity]
 	vague := !counted || unknown > 0
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		number, limits := strconv.Itoa(counts[name]), ";;0;0"
-		if als.Mild(name) {
+		if kernel.Mild(name) {
 			limits = ";0;;0"
 		}
 		switch {
-		case number != "0" && name == als.UnknownSeverity:
+		case number != "0" && name == kernel.UnknownSeverity:
 			said = append(said, number+" of unknown severity")
 		case number != "0":
 			said = append(said, number+" "+name)
@@ -278,7 +280,7 @@ func rolesFinding(w report.Cluster, h report.Health) finding {
 func unknown(h report.Health, p report.Part, command string, fresh time.Duration, now time.Time) finding {
 	f := finding{state: nagiosUnknown, text: p.Why}
 	if !h.Unreachable() && now.Sub(p.At) > fresh {
-		f.text += fmt.Sprintf(": check that a schedule runs `%s` at least every %s", command, als.Duration(fresh))
+		f.text += fmt.Sprintf(": check that a schedule runs `%s` at least every %s", command, prose.Duration(fresh))
 	}
 	return f
 }

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"alsbot/als"
 	"alsbot/app"
+	"alsbot/internal/kernel"
 	"alsbot/jobs"
 	"alsbot/runs"
 )
@@ -21,7 +21,7 @@ func (c *cli) output() *cobra.Command {
 		Use: "output RUN", Short: "print a run's whole output; on a terminal, control characters are escaped", Args: cobra.ExactArgs(1),
 		Example: `  alsbot output k3v9t2m4qd | less
   alsbot output k3v9t2m4qd --json   # its steps and their exit statuses`,
-		ValidArgsFunction: c.completeNames(als.NamesRun, ""),
+		ValidArgsFunction: c.completeNames(kernel.NamesRun, ""),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			l, err := c.local()
 			if err != nil {
@@ -41,8 +41,8 @@ func (c *cli) output() *cobra.Command {
 	return cmd
 }
 
-// printed says what a step of a run has printed, without the output itself.
-type printed struct {
+// stepOutput says what a step of a run has printed, without the output itself.
+type stepOutput struct {
 	Step  string    `json:"step"`
 	Node  string    `json:"node"`
 	Exit  *int      `json:"exit"`  // Exit is null if the step has no exit status.
@@ -50,10 +50,10 @@ type printed struct {
 	Ended time.Time `json:"ended,omitzero"`
 }
 
-func printedBy(r runs.Run) []printed {
-	steps := []printed{}
+func printedBy(r runs.Run) []stepOutput {
+	steps := []stepOutput{}
 	for _, s := range r.Steps {
-		steps = append(steps, printed{Step: s.Step.Name, Node: s.Step.Node, Exit: s.Exit, Bytes: s.Size, Ended: s.Ended})
+		steps = append(steps, stepOutput{Step: s.Step.Name, Node: s.Step.Node, Exit: s.Exit, Bytes: s.Size, Ended: s.Ended})
 	}
 	return steps
 }

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"alsbot/als"
-	"alsbot/als/kato"
+	"alsbot/internal/printed"
+	"alsbot/internal/prose"
 	"alsbot/runs"
 )
 
@@ -142,8 +142,8 @@ func (s shown) Write(p []byte) (int, error) {
 // inert removes escape sequences from text, and shows what is invisible by its
 // code.
 func inert(text string) string {
-	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(kato.StripANSI(text))
-	return als.Visible(text)
+	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(printed.StripANSI(text))
+	return prose.Visible(text)
 }
 
 // table prints rows in columns, two blanks apart. If the terminal is too narrow,

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als"
 	"alsbot/executor"
+	"alsbot/internal/kernel"
 )
 
 // advised is an error and what to do about it.
@@ -24,7 +24,7 @@ func (a advised) Unwrap() error { return a.error }
 // of the error has both in one.
 func apart(err error) (what, next string) {
 	var own advised
-	var refused *als.Refusal
+	var refused *kernel.Refusal
 	var node *executor.Error
 	switch {
 	case errors.As(err, &own):

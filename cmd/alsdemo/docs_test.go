@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"alsbot/als"
+	"alsbot/internal/grammar"
 	"alsbot/jobs"
 )
 
@@ -14,7 +14,7 @@ func TestCommandsAreDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if string(have) != als.Markdown(jobs.Operations) {
+	if string(have) != grammar.Markdown(jobs.Operations) {
 		t.Error("docs/commands.md is not what the catalogue says: run `make generate`")
 	}
 }

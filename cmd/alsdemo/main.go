@@ -15,9 +15,10 @@ import (
 	"syscall"
 	"time"
 
-	"alsbot/als"
 	"alsbot/app"
 	"alsbot/config"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs"
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
@@ -41,7 +42,7 @@ func run(ctx context.Context, args []string) error {
 	case len(args) == 2 && args[0] == "bot":
 		return bot(ctx, args[1])
 	case len(args) == 1 && args[0] == "commands":
-		_, err := fmt.Print(als.Markdown(jobs.Operations))
+		_, err := fmt.Print(grammar.Markdown(jobs.Operations))
 		return err
 	}
 	flags := flag.NewFlagSet("alsdemo", flag.ContinueOnError)
@@ -147,13 +148,13 @@ func withDemo(ctx context.Context, chosen scene.Options, replicas bool, use func
 // suggest completes the last word under the message field, as a shell would.
 func suggest(text string) (out []workspace.Suggestion) {
 	done := text[:strings.LastIndex(text, " ")+1]
-	values := func(_ als.Kind, names als.Named) []als.Suggestion {
-		return map[als.Named][]als.Suggestion{als.NamesCluster: {
+	values := func(_ kernel.Kind, names kernel.Named) []grammar.Suggestion {
+		return map[kernel.Named][]grammar.Suggestion{kernel.NamesCluster: {
 			{Text: "prod", Help: "an ALS cluster"}, {Text: "prod-us", Help: "an ALS cluster in a second region"},
 			{Text: "staging", Help: "an ALS cluster that needs no approval"}, {Text: "web", Help: "three plain Ubuntu hosts"},
 			{Text: "production", Help: "the group of prod and prod-us"}, {Text: "all", Help: "the group of all clusters"}}}[names]
 	}
-	for _, s := range als.CompleteWord(strings.Fields(done), text[len(done):], jobs.Operations, values) {
+	for _, s := range grammar.CompleteWord(strings.Fields(done), text[len(done):], jobs.Operations, values) {
 		out = append(out, workspace.Suggestion{Text: done + s.Text, Help: s.Help})
 	}
 	return out[:min(len(out), 12)]

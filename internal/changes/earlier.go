@@ -7,6 +7,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -50,7 +51,7 @@ func fromRecord(tx store.Tx, id string) (c runs.Change, ok bool) {
 	if ok && err == nil {
 		c, err = runs.ChangeOf(tx, record)
 	}
-	for _, f := range cmp.Or(record.Plan, &als.Plan{}).Facts {
+	for _, f := range cmp.Or(record.Plan, &kernel.Plan{}).Facts {
 		// Plans from before release 1.0.0 name their patches only in a fact.
 		if c.Software == nil && (f.Name == "patches" || f.Name == "patches on record") {
 			c.Software = strings.Split(f.Value, ", ")
@@ -67,17 +68,17 @@ func (x *index) operationOf(command string) (name, effect string) {
 		return "", ""
 	}
 	if begins("daily") || begins("plan") { // These reads have no operation in the catalogue.
-		return "", string(als.Read)
+		return "", string(kernel.Read)
 	}
 	for i := range als.Operations { // An operation is too large to copy.
 		if op := &als.Operations[i]; len(op.Name) > len(name) && begins(op.Name) {
-			name, effect = op.Name, string(op.Effect(als.Request{Operation: op.Name}))
+			name, effect = op.Name, string(op.Effect(kernel.Request{Operation: op.Name}))
 		}
 	}
 	return name, effect
 }
 
-// splitCommand takes the reason and the cluster off the end of a text that als.Command has written.
+// splitCommand takes the reason and the cluster off the end of a text that kernel.Command has written.
 func splitCommand(text string) (command, reason, cluster string) {
 	if at := strings.LastIndex(text, " @"); at >= 0 && !strings.ContainsAny(text[at+2:], ` "'`) {
 		text, cluster = text[:at], text[at+2:]

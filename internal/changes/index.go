@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 )
 
@@ -102,7 +102,7 @@ func (x *index) addOfRun(en runs.Entry) {
 
 // isChange reports whether a run that has started belongs in a report. A run on a group doesn't, because each of its clusters has a
 // run of its own.
-func isChange(c runs.Change) bool { return c.Effect != string(als.Read) && c.Group == "" }
+func isChange(c runs.Change) bool { return c.Effect != string(kernel.Read) && c.Group == "" }
 
 func (x *index) run(id string) *openRun {
 	if x.open[id] == nil {

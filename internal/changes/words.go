@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/internal/calendar"
+	"alsbot/internal/prose"
 	"alsbot/runs"
 )
 
@@ -58,7 +58,7 @@ func (h Header) notes() (lines []string) {
 		{h.FromRecords, "older change", "The patches or packages of %s come from the records of runs, which `alsbot audit verify` checks."},
 	} {
 		if note.n > 0 {
-			lines = append(lines, fmt.Sprintf(note.says, als.Count(note.n, note.noun)))
+			lines = append(lines, fmt.Sprintf(note.says, prose.Count(note.n, note.noun)))
 		}
 	}
 	return lines

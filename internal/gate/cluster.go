@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/runs"
 )
 
@@ -45,7 +46,7 @@ func (q question) contactBy() time.Time {
 	scheduled := r.By.Source == runs.FromSchedule
 	until := since.Add(StartBy)
 	switch {
-	case q.Moment == Planning && (!scheduled || r.Effect == als.Read || r.Request.Dry): // Somebody waits for the answer.
+	case q.Moment == Planning && (!scheduled || r.Effect == kernel.Read || r.Request.Dry): // Somebody waits for the answer.
 		return time.Time{}
 	case q.Moment == AfterHooks:
 		return lastEnd(r.Steps).Add(StartBy - blip) // The command must still be in time afterwards.
@@ -70,7 +71,7 @@ func (q question) samePlan() *Answer {
 		return q.end(runs.Void, q.Reading.Failed)
 	}
 	shown, now := *q.run.Plan, q.Reading.Plan
-	diff := als.InSentences(als.Differences(shown, now))
+	diff := kernel.InSentences(kernel.Differences(shown, now))
 	_, stopped := now.Stopped()
 	timed := !q.run.At.IsZero()
 	switch {
@@ -112,13 +113,13 @@ func (q question) wayBack() *Answer {
 	}
 	now := "there is no verified backup"
 	if !is.IsZero() {
-		now = fmt.Sprintf("the last verified backup is %s old, more than the limit of %s", als.Duration(q.now.Sub(is)), als.Duration(limit))
+		now = fmt.Sprintf("the last verified backup is %s old, more than the limit of %s", prose.Duration(q.now.Sub(is)), prose.Duration(limit))
 	}
 	return q.end(runs.Void, "only a backup can undo it, and "+now+". There was a recent backup when it was "+what)
 }
 
 // lastBackup returns the time of the newest verified backup that a plan knows of; the zero time if there is none.
-func lastBackup(c als.Cluster, p als.Plan) time.Time {
+func lastBackup(c kernel.Cluster, p kernel.Plan) time.Time {
 	if b := c.History.Backup; b != nil {
 		return b.At
 	}

@@ -3,8 +3,8 @@ package gate
 import (
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 )
 
@@ -70,8 +70,8 @@ type Rights struct {
 
 // Reading is the result of planning a run again.
 type Reading struct {
-	Cluster als.Cluster
-	Plan    als.Plan
+	Cluster kernel.Cluster
+	Plan    kernel.Plan
 	Failed  string // why there is no plan
 
 	// NoContact says which node didn't answer, if that may be why there is no plan or another plan.
@@ -85,7 +85,7 @@ func (p Policy) Windowed(r runs.Run) bool {
 }
 
 // disrupts reports whether a run restarts roles or destroys data.
-func disrupts(r runs.Run) bool { return r.Effect == als.Restart || r.Effect == als.Destroy }
+func disrupts(r runs.Run) bool { return r.Effect == kernel.Restart || r.Effect == kernel.Destroy }
 
 func (q question) approved() bool { return len(q.Approval.Votes) > 0 }
 

@@ -5,7 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
 	"alsbot/runs"
 )
 
@@ -52,7 +53,7 @@ func (q question) deadline() (by time.Time, why string) {
 	since, _ := q.decided()
 	sent := func(s runs.StepRecord) bool { return s.Sent || !s.Ended.IsZero() }
 	switch {
-	case r.Effect == als.Read || r.Request.Dry || r.Cancel != nil:
+	case r.Effect == kernel.Read || r.Request.Dry || r.Cancel != nil:
 	case r.State == runs.Planned && q.badWhenLate() && !q.NeedsApproval:
 		return r.Asked.Add(max(planBy, q.CatchUp)), notInTime(r.Asked)
 	case r.State == runs.Awaiting && q.Approval.State == runs.ApprovalWaiting:
@@ -156,7 +157,7 @@ func notInTime(due time.Time) string {
 // badWhenLate reports whether the run does harm long after its request: the person who made it may have
 // done without it, or roles would stop. A schedule's backup is welcome later, too.
 func (q question) badWhenLate() bool {
-	return q.run.By.Source == runs.FromSlack || q.run.By.Source == runs.FromLocal || q.run.Effect == als.Restart
+	return q.run.By.Source == runs.FromSlack || q.run.By.Source == runs.FromLocal || q.run.Effect == kernel.Restart
 }
 
 // stepInTime withholds a step that alsbot comes to long after the step before, because alsbot was down or had no
@@ -166,7 +167,7 @@ func (q question) stepInTime() *Answer {
 		return q.rollInTime()
 	}
 	step, before := q.run.Steps[q.Step].Step, q.run.Steps[:q.Step]
-	on, setsMode := als.SetsMaintenance(step)
+	on, setsMode := probe.SetsMaintenance(step)
 	endsMode := setsMode && !on
 	if i := slices.IndexFunc(before, func(s runs.StepRecord) bool { return s.Late }); endsMode && i >= 0 {
 		return q.learnedLate(before[i].Ended)

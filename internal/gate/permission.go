@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 )
 
 func (q question) glassAllowed() *Answer {
-	if !q.run.Request.Has(als.FlagBreakGlass) || q.BreaksGlass {
+	if !q.run.Request.Has(kernel.FlagBreakGlass) || q.BreaksGlass {
 		return nil
 	}
 	return q.end(runs.Void, "`approval.break_glass` in alsbot's config doesn't have "+string(q.run.Effect)+" for @"+q.run.Request.Cluster)
@@ -17,7 +17,7 @@ func (q question) glassAllowed() *Answer {
 
 // notFrozen lets the strictest freeze decide. A run that follows another one without a request belongs to that run.
 func (q question) notFrozen() *Answer {
-	if q.run.Effect == als.Read || q.run.Request.Dry || q.run.By == runs.System {
+	if q.run.Effect == kernel.Read || q.run.Request.Dry || q.run.By == runs.System {
 		return nil
 	}
 	for _, f := range q.Freezes {

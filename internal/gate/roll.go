@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/prose"
+	"alsbot/internal/turn"
 	"alsbot/runs"
 )
 
@@ -18,7 +19,7 @@ func (q question) inGuardedRoll() bool {
 func (q question) rollInTime() *Answer {
 	step := q.run.Steps[q.Step].Step
 	onlyAsks := step.Repeatable && step.Tolerate
-	if step.Turn.Phase == als.PhaseHealthy || step.Turn.Phase == als.PhaseUndrain || step.Always || onlyAsks {
+	if step.Turn.Phase == turn.Healthy || step.Turn.Phase == turn.Undrain || step.Always || onlyAsks {
 		return nil
 	}
 	if !wasAbsent(q.run.Steps[:q.Step], q.now) {
@@ -28,7 +29,7 @@ func (q question) rollInTime() *Answer {
 }
 
 func (q question) absent() *Answer {
-	return q.end(runs.Failed, fmt.Sprintf("alsbot was down or had no contact for more than %s during the run", als.Duration(StartBy)))
+	return q.end(runs.Failed, fmt.Sprintf("alsbot was down or had no contact for more than %s during the run", prose.Duration(StartBy)))
 }
 
 // wasAbsent reports whether alsbot has left some steps unattended for long. Waiting for a reboot, or in a pause, is no absence.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als"
+	"alsbot/internal/prose"
 	"alsbot/runs"
 )
 
@@ -140,5 +140,5 @@ func waitingPatches(r runs.Run) string {
 	case 1:
 		return "1 patch is waiting."
 	}
-	return als.Count(len(waits), "patch") + " are waiting."
+	return prose.Count(len(waits), "patch") + " are waiting."
 }

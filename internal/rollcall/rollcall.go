@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/runs"
 )
 
@@ -35,13 +37,13 @@ type Row struct {
 	Cluster string // with its @
 	State   State
 	Text    string
-	verdict als.Verdict
+	verdict kernel.Verdict
 }
 
 // Covers reports whether a run is a read or a dry run on a group, whose members have answers of their own.
 func Covers(r runs.Run) bool {
-	return r.OnGroup() && (r.Effect == als.Read || r.Request.Dry) && len(r.Members) > 0 && len(r.Steps) == len(r.Members) &&
-		r.Steps[0].Step.Node != als.Here
+	return r.OnGroup() && (r.Effect == kernel.Read || r.Request.Dry) && len(r.Members) > 0 && len(r.Steps) == len(r.Members) &&
+		r.Steps[0].Step.Node != kernel.Here
 }
 
 // Rows returns a row for each cluster of a run, the worst first. Rows that are equally bad keep the group's order.
@@ -55,7 +57,7 @@ func Rows(r runs.Run) []Row {
 		if m.Verdict != nil {
 			row.verdict, row.State, row.Text = *m.Verdict, stateOf(*m.Verdict), withoutName(m.Verdict.Summary, row.Cluster)
 			if names := waitingOn(m); len(names) > 0 { // A phone shows only the first columns of the table of patches.
-				row.Text = strings.Replace(row.Text, " can be installed.", " can be installed: "+als.UpToThree(names)+".", 1)
+				row.Text = strings.Replace(row.Text, " can be installed.", " can be installed: "+prose.UpToThree(names)+".", 1)
 			}
 		}
 		rows = append(rows, row)
@@ -64,9 +66,9 @@ func Rows(r runs.Run) []Row {
 	return rows
 }
 
-func stateOf(v als.Verdict) State {
+func stateOf(v kernel.Verdict) State {
 	switch {
-	case v.Outcome != als.Succeeded:
+	case v.Outcome != kernel.Succeeded:
 		return Failed
 	case v.Concern:
 		return Unwell
@@ -118,7 +120,7 @@ func Summary(r runs.Run) string {
 			says = append(says, fmt.Sprintf(many, nameOrCount(names[s])))
 		}
 	}
-	all := als.Count(len(r.Members), "cluster")
+	all := prose.Count(len(r.Members), "cluster")
 	if r.Request.Dry {
 		say(Failed, "It can't start on %s.", "It can't start on %s.")
 		say(Unwell, "%s has a warning.", "%s have warnings.")
@@ -151,7 +153,7 @@ func nameOrCount(clusters []string) string {
 	last := len(clusters) - 1
 	switch {
 	case last >= maxNames:
-		return als.Count(len(clusters), "cluster")
+		return prose.Count(len(clusters), "cluster")
 	case last < 1:
 		return strings.Join(clusters, "")
 	}
@@ -168,24 +170,24 @@ func Table(rows []Row) [][]string {
 }
 
 // Verdict judges a run whose clusters have all answered. It fails if one of them has failed, and has a concern if one has.
-func Verdict(r runs.Run) als.Verdict {
+func Verdict(r runs.Run) kernel.Verdict {
 	rows := Rows(r)
-	v := als.Verdict{Outcome: als.Succeeded, Summary: Summary(r), Concern: rows[0].State != Fine, Table: Table(rows)}
-	v.Report = als.TableText(v.Table)
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Summary: Summary(r), Concern: rows[0].State != Fine, Table: Table(rows)}
+	v.Report = prose.Table(v.Table)
 	if patches := PatchesOf(r); len(patches.Names) > 0 {
-		v.Report += "\n" + als.TableText(patches.Table(columnsInTerminal))
+		v.Report += "\n" + prose.Table(patches.Table(columnsInTerminal))
 	}
 	v.Whole = r.Request.Dry || als.OperationOf(r.Request).Archives ||
 		!slices.ContainsFunc(rows, func(row Row) bool { return !row.verdict.Whole })
 	if rows[0].State == Failed {
-		v.Outcome = als.Failed
+		v.Outcome = kernel.Failed
 	}
 	v.Next = nextStep(r, rows)
 	return v.Truncated()
 }
 
 // nextStep returns the advice of the worst row that has any. After a failure it always includes `retry`.
-func nextStep(r runs.Run, rows []Row) (next als.Advice) {
+func nextStep(r runs.Run, rows []Row) (next kernel.Advice) {
 	for _, row := range rows {
 		if own := row.verdict.Next.Specific(); !own.Empty() && row.State == rows[0].State {
 			next, next.Reword = own.Ended(), false
@@ -197,7 +199,7 @@ func nextStep(r runs.Run, rows []Row) (next als.Advice) {
 	}
 	retry := "retry " + r.ID
 	if rows[0].State == Failed && !slices.Contains(next.Commands, retry) {
-		return next.And(als.Advise("To ask all clusters again, type %s.", als.Typed(retry)))
+		return next.And(kernel.Advise("To ask all clusters again, type %s.", kernel.Typed(retry)))
 	}
 	return next
 }

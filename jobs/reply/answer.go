@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/report"
 	"alsbot/runs"
 )
@@ -46,15 +48,15 @@ type Answer struct {
 	// Buttons are built-in commands that the person may choose. Slack shows each as a button that sends the command at once.
 	Buttons []Filled `json:",omitempty"`
 	// Groups list commands, each with a short summary.
-	Groups []als.HelpGroup `json:",omitempty"`
+	Groups []grammar.HelpGroup `json:",omitempty"`
 	// Clusters is the short form of a Table with many clusters. Slack shows it in place of the table.
 	Clusters []report.Row `json:"-"`
 	// Small is a line of small print.
 	Small string `json:",omitempty"`
 	// Form is the command as far as it was given, if only an argument is missing.
-	Form *als.Request `json:",omitempty"`
+	Form *kernel.Request `json:",omitempty"`
 	// Changes is the request for a list of changes, which the command line then fetches, because it may be too long for an answer.
-	Changes *als.Request `json:",omitempty"`
+	Changes *kernel.Request `json:",omitempty"`
 	// Public is true when the channel should see the answer, not only the person who asked.
 	Public bool
 }
@@ -68,18 +70,18 @@ const TimeLayout = "2006-01-02 15:04 MST"
 // OneLine returns typed text as one line without invisible characters, cut to the length of a reason.
 func OneLine(text string) string {
 	text = strings.Map(func(r rune) rune {
-		if als.Invisible(r) {
+		if prose.Invisible(r) {
 			return ' '
 		}
 		return r
 	}, text)
 	text = strings.Join(strings.Fields(text), " ")
-	return strings.ToValidUTF8(text[:min(len(text), als.MaxReason)], "")
+	return strings.ToValidUTF8(text[:min(len(text), grammar.MaxReason)], "")
 }
 
 // Refused turns a refusal or an unknown run ID into an answer. Any other error is alsbot's own, and is returned as it is.
 func Refused(err error) (Answer, error) {
-	var ref *als.Refusal
+	var ref *kernel.Refusal
 	var unknown *runs.NotFoundError
 	switch {
 	case errors.As(err, &ref):

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 )
 
@@ -15,31 +16,31 @@ const Daily = "daily"
 
 // Form has what a person can fill in instead of typing a command.
 type Form struct {
-	Request    als.Request   // the command, as far as it is filled in
-	Operations als.Catalogue // the operations that the person may request on at least one cluster
-	Clusters   []string      // the clusters that the person may see
-	Groups     []Choice      // the groups that can take the operation; Request.Cluster may name one of them
-	Several    bool          // more than one cluster is configured, so a command has to name one
-	NeedReason bool          // a request that needs approval must give a reason
+	Request    kernel.Request   // the command, as far as it is filled in
+	Operations kernel.Catalogue // the operations that the person may request on at least one cluster
+	Clusters   []string         // the clusters that the person may see
+	Groups     []Choice         // the groups that can take the operation; Request.Cluster may name one of them
+	Several    bool             // more than one cluster is configured, so a command has to name one
+	NeedReason bool             // a request that needs approval must give a reason
 	Names
 }
 
 // Names has the values that the store knows for the arguments of commands.
 type Names struct {
-	Nodes []Choice               `json:"nodes,omitempty"`
-	Roles []Choice               `json:"roles,omitempty"`
-	Named map[als.Named][]Choice `json:"named,omitempty"`
+	Nodes []Choice                  `json:"nodes,omitempty"`
+	Roles []Choice                  `json:"roles,omitempty"`
+	Named map[kernel.Named][]Choice `json:"named,omitempty"`
 }
 
 // The names of plain hosts and their roles are kept in Names.Named.
 const (
-	namesHost     = als.Named(als.KindHost)
-	namesHostRole = als.Named(als.KindHostRole)
+	namesHost     = kernel.Named(kernel.KindHost)
+	namesHostRole = kernel.Named(kernel.KindHostRole)
 )
 
 // AddHost offers a plain host and its roles. Named must not be nil.
 func (k Names) AddHost(name string, roles []string) {
-	add := func(what als.Named, value string) {
+	add := func(what kernel.Named, value string) {
 		if choice := (Choice{value, value}); !slices.Contains(k.Named[what], choice) && len(k.Named[what]) < MaxChoices {
 			k.Named[what] = append(k.Named[what], choice)
 		}
@@ -57,7 +58,7 @@ type Choice struct {
 }
 
 // ChoicesOf returns the known values of an argument.
-func (f Form) ChoicesOf(p als.Param) []Choice {
+func (f Form) ChoicesOf(p kernel.Param) []Choice {
 	var all []Choice
 	for _, v := range p.OneOf {
 		all = append(all, Choice{v, v})
@@ -69,15 +70,15 @@ func (f Form) ChoicesOf(p als.Param) []Choice {
 }
 
 // Choices returns the known values of an argument or a flag. If there are none, the person types the value.
-func (k Names) Choices(kind als.Kind, names als.Named) []Choice {
-	if kind == als.KindIP {
+func (k Names) Choices(kind kernel.Kind, names kernel.Named) []Choice {
+	if kind == kernel.KindIP {
 		return k.Nodes
 	}
-	if kind == als.KindRole {
+	if kind == kernel.KindRole {
 		return k.Roles
 	}
-	if kind == als.KindHost || kind == als.KindHostRole {
-		return k.Named[als.Named(kind)]
+	if kind == kernel.KindHost || kind == kernel.KindHostRole {
+		return k.Named[kernel.Named(kind)]
 	}
 	return k.Named[names]
 }
@@ -91,10 +92,10 @@ type Preview struct {
 }
 
 // CoversAll reports whether an operation concerns all clusters when its command names none.
-func CoversAll(op als.Operation) bool { return op.Name == Daily }
+func CoversAll(op kernel.Operation) bool { return op.Name == Daily }
 
 // ForAllClusters reports whether a request concerns all clusters.
-func ForAllClusters(req als.Request) bool {
+func ForAllClusters(req kernel.Request) bool {
 	return req.Operation == Daily && req.Cluster == "" && req.Group == ""
 }
 
@@ -103,5 +104,5 @@ func NeedsName(r runs.Run) bool {
 	if op, ok := als.Operations.Find(r.Request.Operation); ok {
 		return op.NeedsName(r.Request)
 	}
-	return r.Effect == als.Destroy // The operation is a procedure from the config.
+	return r.Effect == kernel.Destroy // The operation is a procedure from the config.
 }

@@ -11,9 +11,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/kernel"
 	"alsbot/jobs"
 	"alsbot/sim/direct"
 	"alsbot/sim/node"
@@ -127,7 +127,7 @@ type caller struct {
 }
 
 func record(t *testing.T, r executor.Runner, cluster config.Cluster, fault func(name, value string) error, calls func(*caller)) string {
-	core, err := jobs.Target(cluster, nil, als.Core)
+	core, err := jobs.Target(cluster, nil, kernel.Core)
 	must(t, err)
 	c := &caller{Runner: r, t: t, core: core, fault: func(name, value string) { must(t, fault(name, value)) }}
 	calls(c)

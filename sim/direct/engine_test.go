@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/jobs"
 	"alsbot/runs"
 	"alsbot/upkeep/enginetest"
@@ -62,7 +62,7 @@ func TestACommandOutlivesAlsbotAndAnOutage(t *testing.T) {
 func TestRememberedOutputFollowsTheCluster(t *testing.T) {
 	t.Parallel()
 	enginetest.Bubble(t, nil, func(t *testing.T, h *enginetest.Rig) {
-		core, err := jobs.Target(h.Config.Clusters[0], nil, als.Core)
+		core, err := jobs.Target(h.Config.Clusters[0], nil, kernel.Core)
 		must(t, err)
 		processes := func() string {
 			var out strings.Builder

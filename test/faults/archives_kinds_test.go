@@ -17,6 +17,8 @@ import (
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/backups"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 )
 
 // falseArchives tests archives that can be read to their end and are still not
@@ -132,7 +134,7 @@ func (k falseKind) try(t *testing.T, random *rand.Rand) error {
 	if err := os.WriteFile(x.target, last, 0o600); err != nil {
 		return err
 	}
-	var v als.Verdict
+	var v kernel.Verdict
 	switch {
 	case k.verdict == "stopped":
 		return k.stopped(x)
@@ -140,7 +142,7 @@ func (k falseKind) try(t *testing.T, random *rand.Rand) error {
 		steps := x.plan.Steps
 		args := steps[0].Argv
 		args[len(args)-1] = "point=" + x.dir + "\nsource=nas:/backup\ntype=nfs"
-		v = x.op.Judge(x.req, x.cluster, x.plan, als.Results{x.step(steps[0])})
+		v = x.op.Judge(x.req, x.cluster, x.plan, kernel.Results{x.step(steps[0])})
 	default:
 		bad, err := k.left(last, next, random)
 		if err != nil {
@@ -148,7 +150,7 @@ func (k falseKind) try(t *testing.T, random *rand.Rand) error {
 		}
 		v = x.judgeAfter(bad, k.said, k.exit)
 	}
-	if v.Outcome == als.Succeeded || v.Archives[0].Verdict != k.verdict || !strings.Contains(v.Summary, k.why) {
+	if v.Outcome == kernel.Succeeded || v.Archives[0].Verdict != k.verdict || !strings.Contains(v.Summary, k.why) {
 		return fmt.Errorf("%s: %s %+v: %s", k.name, v.Outcome, v.Archives, v.Summary)
 	}
 	if now, err := os.ReadFile(x.target); err != nil || !bytes.Equal(now, last) {
@@ -166,7 +168,7 @@ func (k falseKind) stopped(x *exporting) error {
 	if err != nil {
 		return err
 	}
-	var seen als.Results
+	var seen kernel.Results
 	for _, s := range checks {
 		seen = append(seen, x.step(s))
 	}
@@ -193,7 +195,7 @@ func claimedSizes(_ *testing.T, r *report) {
 
 func claimed(size, free int64, limited bool) error {
 	a := backups.Archive{Run: "abc", Operation: "export cluster", Cluster: "prod", Path: "/mnt/helion-export-prod-20261101T030000Z.tgz", Node: "10.0.0.11", Size: size, SHA256: "00", Verdict: "verified"}
-	c := als.Cluster{Name: "prod", Kato: "kato", CopyTo: []als.Host{{Dir: "/var/backups", Free: free}}, History: als.History{Archives: []backups.Archive{a}, Sizes: []int64{size, size}},
+	c := kernel.Cluster{Name: "prod", Kato: "kato", CopyTo: []kernel.Host{{Dir: "/var/backups", Free: free}}, History: kernel.History{Archives: []backups.Archive{a}, Sizes: []int64{size, size}},
 		Nodes: []kato.Node{{IP: "10.0.0.11", Roles: []string{"base", "primary", "filesystem"}}}}
 	if limited {
 		c.MaxSize = 4 << 40
@@ -203,7 +205,7 @@ func claimed(size, free int64, limited bool) error {
 		"export cluster":    fmt.Sprintf("dir=/mnt\nreal=/mnt\nstate=writable\ntarget=absent\ntemp=absent\nfree=%d\n", free),
 	}
 	for text, answer := range answers {
-		req, err := als.Parse(text, als.Operations)
+		req, err := grammar.Parse(text, als.Operations)
 		if err != nil {
 			return err
 		}
@@ -213,7 +215,7 @@ func claimed(size, free int64, limited bool) error {
 			return err
 		}
 		s := checks[0]
-		plan, err := op.Plan(req, c, als.Results{{Key: s.Key, Step: s.Name, Node: s.Node, Output: []byte(answer)}})
+		plan, err := op.Plan(req, c, kernel.Results{{Key: s.Key, Step: s.Name, Node: s.Node, Output: []byte(answer)}})
 		if _, stops := plan.Stopped(); err != nil || !stops || len(plan.Steps) > 0 {
 			return fmt.Errorf("%s of %d bytes, with %d free: %w, %+v", text, size, free, err, plan.Findings)
 		}

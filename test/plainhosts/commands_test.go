@@ -9,7 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
 	"alsbot/sim/node"
@@ -116,9 +117,9 @@ schedules: [{name: updates, cluster: web, cron: "10 9 * * *", command: "patch st
 			t.Errorf("the schedule has run %q", got)
 		}
 		form, err := b.Engine().Form(t.Context(), runs.Principal{Source: runs.FromSlack, ID: scene.Ann},
-			als.Request{Operation: "patch status", Cluster: "web"}, "")
+			kernel.Request{Operation: "patch status", Cluster: "web"}, "")
 		_, offered := form.Operations.Find("export cluster")
-		if err != nil || offered || form.Request.Operation != "os status" || len(form.Choices(als.KindHost, "")) != 3 {
+		if err != nil || offered || form.Request.Operation != "os status" || len(form.Choices(kernel.KindHost, "")) != 3 {
 			t.Errorf("the form is for %q, offers exports: %t, has the names %v: %v", form.Request.Operation, offered, form.Names, err)
 		}
 	})
@@ -167,7 +168,7 @@ hooks: [{around: bounce node, before: [{name: warn, on: all, run: ["true"]}]}]`,
 				read = append(read, r.Plan.Text())
 			}
 		}
-		help, _ := als.Help(commands, "")
+		help, _ := grammar.Help(commands, "")
 		all := strings.Join(append(read, help, b.Transcript()), "\n")
 		for _, found := range slices.Compact(slices.Sorted(slices.Values(wordsOfALS.FindAllString(all, -1)))) {
 			t.Errorf("the team has read: %s", found)

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/als"
+	"alsbot/internal/grammar"
 	"alsbot/jobs"
 )
 
@@ -35,7 +35,7 @@ func TestOutsideStays(t *testing.T) {
 			s.start()
 			now := s.outside()
 			for _, op := range jobs.Operations {
-				help, err := als.Help(jobs.Operations, op.Name)
+				help, err := grammar.Help(jobs.Operations, op.Name)
 				s.check(err)
 				now.catalogue(op.Name, help)
 			}

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/turn"
 	"alsbot/runs"
 )
 
@@ -81,7 +81,7 @@ func TestAnOrderIsNotSentAfterALongAbsence(t *testing.T) {
 	onHosts(t, nil, func(_ *testing.T, f fleet) {
 		id := f.request("renew")
 		f.DiesWhen(id, func(r runs.Run, _ runs.Approval) bool {
-			return slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Reboot.State == als.RebootOrdered })
+			return slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Reboot.State == turn.Ordered })
 		})
 		f.Press("U0BOB", id, true)
 		f.Away(time.Hour)

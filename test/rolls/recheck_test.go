@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/turn"
 	"alsbot/runs"
 )
 
@@ -27,7 +27,7 @@ func (f fleet) diesAt(is func(runs.StepRecord) bool) (id string) {
 
 // clearsWeb2 reports whether a step has found that web2 may leave service.
 func clearsWeb2(s runs.StepRecord) bool {
-	return s.Step.Turn.Node == "web2" && s.Step.Turn.Phase == als.PhaseOthers && s.Exit != nil
+	return s.Step.Turn.Node == "web2" && s.Step.Turn.Phase == turn.Others && s.Exit != nil
 }
 
 func TestAfterARestartTheOtherHostsAreCheckedAgain(t *testing.T) {
@@ -62,7 +62,7 @@ func TestAHostThatJoinsNeverRebootDuringARollIsSpared(t *testing.T) {
 
 func TestAnOrderThatIsOnlyStoredIsNotSentToAHostInNeverReboot(t *testing.T) {
 	onHosts(t, nil, func(_ *testing.T, f fleet) {
-		id := f.diesAt(func(s runs.StepRecord) bool { return s.Reboot.State == als.RebootOrdered })
+		id := f.diesAt(func(s runs.StepRecord) bool { return s.Reboot.State == turn.Ordered })
 		f.Config.Clusters[0].OS.NeverReboot = []string{"web1"}
 		f.Open()
 		f.ends(id, runs.Failed, "os.never_reboot now lists", "web1 wasn't rebooted")

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/turn"
 	"alsbot/runs"
 	"alsbot/store"
 	"alsbot/upkeep/enginetest"
@@ -58,7 +58,7 @@ func TestARollWhoseRecordIsFullEndsAndSaysWhatItHasTouched(t *testing.T) {
 			state: runs.Lost, says: []string{`whether "work" on web1 finished`, "web1 may still be drained", "web2 and web3 are untouched"},
 			did: [][]string{on("web1", "drain", "work")}},
 		"during a reboot": {
-			full:  func(s runs.StepRecord) bool { return s.Reboot.State == als.RebootOrdered },
+			full:  func(s runs.StepRecord) bool { return s.Reboot.State == turn.Ordered },
 			state: runs.Lost, says: []string{"web1 may still be drained", "web1 was told to reboot"},
 			did: [][]string{on("web1", "drain", "work", "reboot")}},
 	} {

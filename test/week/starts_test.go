@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 )
 
@@ -37,7 +37,7 @@ func (w *week) meetRuns() {
 		return
 	}
 	for _, run := range slices.Backward(w.RunsSince(w.met)) {
-		if w.requests[run.ID] != nil || run.Effect == als.Read {
+		if w.requests[run.ID] != nil || run.Effect == kernel.Read {
 			continue
 		}
 		if run.By == runs.System && w.requests[run.After] != nil {

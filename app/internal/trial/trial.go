@@ -13,9 +13,11 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/config"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
+	"alsbot/internal/roll"
 	"alsbot/jobs"
 )
 
@@ -75,7 +77,7 @@ func withoutBackups(cfg *config.Config) *config.Config {
 		params := slices.Clone(p.Params)
 		for k := range params {
 			if params[k].Files != "" {
-				params[k].Kind, params[k].Files = string(als.KindName), ""
+				params[k].Kind, params[k].Files = string(kernel.KindName), ""
 			}
 		}
 		out.Procedures[i].Params = params
@@ -84,8 +86,8 @@ func withoutBackups(cfg *config.Config) *config.Config {
 }
 
 // run returns the outcome of the command and its summary.
-func (t trial) run(cfg *config.Config, all als.Catalogue) (ended, says string, err error) {
-	req, err := als.ParseForAnyKind(t.Command, all)
+func (t trial) run(cfg *config.Config, all kernel.Catalogue) (ended, says string, err error) {
+	req, err := grammar.ParseForAnyKind(t.Command, all)
 	if err != nil {
 		return "", "", err
 	}
@@ -103,37 +105,37 @@ func (t trial) run(cfg *config.Config, all als.Catalogue) (ended, says string, e
 		return "", "", err
 	}
 	// A trial is about the procedure, so it takes the nodes of a roll for healthy.
-	plan.Findings = slices.DeleteFunc(plan.Findings, func(f als.Finding) bool { return f.Key == als.FindingUnwell })
+	plan.Findings = slices.DeleteFunc(plan.Findings, func(f kernel.Finding) bool { return f.Key == roll.FindingUnwell })
 	if f, stopped := plan.Stopped(); stopped {
 		return "stopped", f.Text, nil
 	}
-	var results als.Results
+	var results kernel.Results
 	broken := false
 	for _, s := range plan.Steps {
 		if broken && !s.Always {
 			continue
 		}
-		r := t.answers([]als.Step{s})
+		r := t.answers([]kernel.Step{s})
 		if s.Enforced {
-			r[0].Trouble = als.Unmet(s, r[0])
+			r[0].Trouble = roll.Unmet(s, r[0])
 		}
-		broken = broken || (r[0].Trouble != "" || r[0].Exit != als.GoodExit(s)) && !s.Tolerate
+		broken = broken || (r[0].Trouble != "" || r[0].Exit != roll.GoodExit(s)) && !s.Tolerate
 		results = append(results, r...)
 	}
 	v := op.Conclude(req, c, plan, append(results, t.answers(plan.Verify)...))
-	if v.Outcome == als.Waiting { // Waiting is pointless, because the answers never change.
-		v.Outcome = als.Failed
+	if v.Outcome == kernel.Waiting { // Waiting is pointless, because the answers never change.
+		v.Outcome = kernel.Failed
 	}
 	return string(v.Outcome), v.Summary, nil
 }
 
-func (t trial) cluster(cfg *config.Config, name string) als.Cluster {
-	c := als.Cluster{Name: name, Host: "10.0.0.10", Run: "trial", Asked: time.Now()}
+func (t trial) cluster(cfg *config.Config, name string) kernel.Cluster {
+	c := kernel.Cluster{Name: name, Host: "10.0.0.10", Run: "trial", Asked: time.Now()}
 	if name == "" {
 		c.Name = cfg.Clusters[0].Name
 	}
 	if cl, _ := cfg.Cluster(c.Name); cl.IsHosts() {
-		c.Kind = als.HostsCluster
+		c.Kind = kernel.HostsCluster
 		for _, h := range cl.Hosts {
 			c.Nodes = append(c.Nodes, kato.Node{IP: h.Name, Roles: h.Roles})
 		}
@@ -149,8 +151,8 @@ func (t trial) cluster(cfg *config.Config, name string) als.Cluster {
 	return c
 }
 
-func (t trial) answers(steps []als.Step) als.Results {
-	var all als.Results
+func (t trial) answers(steps []kernel.Step) kernel.Results {
+	var all kernel.Results
 	for _, s := range steps {
 		r := s.Result()
 		a := t.Answers[s.Name]

@@ -12,10 +12,11 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als"
 	"alsbot/app/internal/survey"
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/jobs"
 	"alsbot/runs"
 )
@@ -60,7 +61,7 @@ func Cluster(ctx context.Context, cl config.Cluster, add bool, note func(Additio
 			"(cat /etc/ssh/ssh_host_*_key.pub | ssh-keygen -lf -), then run `alsbot trust %s --yes`.\n", cl.Name)
 	default:
 		if err = addKeys(Addition{Cluster: cl.Name, File: cl.KnownHosts, Keys: s.names}, s.lines, note); err == nil {
-			_, err = fmt.Fprintf(out, "\nAdded to %s: %s. Run `alsbot trust %s` again to see %s.\n", cl.KnownHosts, als.Count(len(s.lines), "key"),
+			_, err = fmt.Fprintf(out, "\nAdded to %s: %s. Run `alsbot trust %s` again to see %s.\n", cl.KnownHosts, prose.Count(len(s.lines), "key"),
 				cl.Name, s.next)
 		}
 	}
@@ -167,7 +168,7 @@ func configuredNodes(cl config.Cluster) ([]executor.Target, error) {
 	if cl.IsHosts() {
 		return configuredHosts(cl)
 	}
-	core, err := jobs.Target(cl, nil, als.Core)
+	core, err := jobs.Target(cl, nil, kernel.Core)
 	if err != nil {
 		return nil, err
 	}

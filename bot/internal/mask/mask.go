@@ -6,9 +6,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"alsbot/als"
-	"alsbot/als/kato"
 	"alsbot/config"
+	"alsbot/internal/printed"
+	"alsbot/internal/prose"
 )
 
 // Cleaner makes text from nodes and people safe to show. The result can't control a terminal, change the direction of writing,
@@ -20,13 +20,13 @@ type Cleaner struct {
 
 // Text cleans text of several lines.
 func (c Cleaner) Text(s string) string {
-	return showHidden(c.secrets.mask(&multilineSecrets{}, normalizeNewlines(kato.StripANSI(s))))
+	return showHidden(c.secrets.mask(&multilineSecrets{}, normalizeNewlines(printed.StripANSI(s))))
 }
 
 // Command cleans a command that people are asked to approve. It masks only the known secrets, because approvers must see exactly
 // what would run. Commands get their secrets on stdin, and not as arguments.
 func (c Cleaner) Command(s string) string {
-	return showHidden(c.secrets.maskKnown(normalizeNewlines(kato.StripANSI(s))))
+	return showHidden(c.secrets.maskKnown(normalizeNewlines(printed.StripANSI(s))))
 }
 
 // Line cleans text and puts it on one line.
@@ -43,7 +43,7 @@ func normalizeNewlines(s string) string {
 const tabWidth = 8
 
 // showHidden replaces each invisible character with its code, and tabs with blanks.
-func showHidden(s string) string { return als.Visible(expandTabs(s)) }
+func showHidden(s string) string { return prose.Visible(expandTabs(s)) }
 
 // expandTabs replaces tabs with the blanks that a terminal shows for them.
 func expandTabs(s string) string {

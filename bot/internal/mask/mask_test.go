@@ -9,9 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/als"
 	"alsbot/bot/internal/mask"
 	"alsbot/config"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs"
 )
 
@@ -217,11 +218,11 @@ func TestWhatIsApprovedIsNotMasked(t *testing.T) {
 		"patch install xoxb-1234567890", "patch install a.xapp-1-A0B1C2", "patch install AKIAABCDEFGHIJKLMNOP", "patch install xoxe.xoxp-1-abcdef",
 		"import cluster /mnt/xoxp-abcdef/b.tgz", "import cluster xoxb-abcdef.example.com",
 	} {
-		req, err := als.Parse(text, jobs.Operations)
+		req, err := grammar.Parse(text, jobs.Operations)
 		if err != nil {
 			continue
 		}
-		if typed := als.Command(req); clean(typed) != typed {
+		if typed := kernel.Command(req); clean(typed) != typed {
 			t.Errorf("%s is shown as %s", typed, clean(typed))
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"io"
 
-	"alsbot/als/kato"
+	"alsbot/internal/printed"
 )
 
 // writer cleans output that is too long to hold in memory. It cleans whole lines, and splits a line only if it is very long.
@@ -63,7 +63,7 @@ func (w *writer) flush(p []byte) error {
 	if len(p) == 0 {
 		return nil
 	}
-	text := w.cleaner.secrets.mask(&w.open, normalizeNewlines(kato.StripANSI(string(p))))
+	text := w.cleaner.secrets.mask(&w.open, normalizeNewlines(printed.StripANSI(string(p))))
 	_, err := io.WriteString(w.to, showHidden(text))
 	return err
 }

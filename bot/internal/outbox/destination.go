@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als"
 	"alsbot/bot/internal/slackapi"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 )
 
@@ -67,7 +67,7 @@ func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel,
 // isChangeByDirectMessage reports whether a change was requested in a direct message. Its message goes to the cluster's channel,
 // because the other operators and the approvers must see how it ends.
 func isChangeByDirectMessage(r runs.Run) bool {
-	return strings.HasPrefix(r.Origin.Channel, "D") && r.Effect != als.Read && !r.Request.Dry
+	return strings.HasPrefix(r.Origin.Channel, "D") && r.Effect != kernel.Read && !r.Request.Dry
 }
 
 // onlyInDailyReport reports whether a run gets no message of its own. That holds for runs of a schedule with `report: daily`, and

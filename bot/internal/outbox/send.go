@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/bot/internal/grace"
 	"alsbot/bot/internal/slackapi"
 	"alsbot/bot/internal/view"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -153,7 +153,7 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	if isChangeByDirectMessage(r) {
 		own = r.Origin.Channel
 	}
-	if own == "" || own == channel || (r.Effect == als.Read || r.Request.Dry) && r.By.Source != runs.FromSchedule {
+	if own == "" || own == channel || (r.Effect == kernel.Read || r.Request.Dry) && r.By.Source != runs.FromSchedule {
 		return nil
 	}
 	return s.updateOrPost(ctx, slackapi.MessageRef{}, slackapi.MessageRef{Channel: own}, m, m)

@@ -7,9 +7,9 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/als"
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/grammar"
 	"alsbot/jobs/reply"
 )
 
@@ -71,7 +71,7 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 }
 
 // addCommandGroups adds groups of commands, with a line for each command. It counts the commands that don't fit.
-func addCommandGroups(card *card, groups []als.HelpGroup) {
+func addCommandGroups(card *card, groups []grammar.HelpGroup) {
 	left := 0
 	for _, g := range groups {
 		lines := [][]span{{card.bold(g.Title)}}

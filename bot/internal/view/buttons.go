@@ -10,6 +10,8 @@ import (
 	"alsbot/als"
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -38,9 +40,9 @@ func retryButtons(r runs.Run) []slack.BlockElement {
 // suggested change is the better way to go on.
 func suggestsChange(r runs.Run) bool {
 	return r.Verdict != nil && slices.ContainsFunc(r.Offers(), func(command string) bool {
-		req, err := als.ParseForAnyKind(command, als.Operations)
+		req, err := grammar.ParseForAnyKind(command, als.Operations)
 		op, known := als.Operations.Find(req.Operation)
-		return err == nil && known && op.Effect(req) != als.Read
+		return err == nil && known && op.Effect(req) != kernel.Read
 	})
 }
 
@@ -120,7 +122,7 @@ func button(action, value, label string, primary bool) *slack.ButtonBlockElement
 func cancelButton(r runs.Run) slack.BlockElement {
 	b := slack.NewButtonBlockElement(action.Cancel, action.ButtonValue(r.ID, r.Digest), plainText(wordCancel, maxButton))
 	b.AccessibilityLabel = phrase.Shorten(cancelFor+r.ID, maxButton)
-	if r.Effect != als.Read && !r.Request.Dry {
+	if r.Effect != kernel.Read && !r.Request.Dry {
 		b.Confirm = slack.NewConfirmationBlockObject(plainText(cancelTitle, 100),
 			plainText(cancelWithSequence(r), 300),
 			plainText(cancelYes, 30), plainText(cancelNo, 30))

@@ -5,9 +5,9 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/als"
 	"alsbot/bot/internal/bottest"
 	"alsbot/bot/internal/view"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -45,14 +45,14 @@ func run(state runs.State, change func(*runs.Run)) runs.Run {
 }
 
 func forLater(r *runs.Run) {
-	r.At, r.Cluster.Zone, r.Request.Flags = at(22*60), "Europe/Berlin", map[string][]string{als.FlagAt: {"Tue 2026-11-24 02:00 CET"}}
+	r.At, r.Cluster.Zone, r.Request.Flags = at(22*60), "Europe/Berlin", map[string][]string{kernel.FlagAt: {"Tue 2026-11-24 02:00 CET"}}
 }
 
 func startBehindAStop(r *runs.Run) {
-	r.Request = als.Request{Operation: "start", Args: []string{"mysql"}, Cluster: "prod"}
-	r.Plan = &als.Plan{Operation: "start", Effect: als.Restart, Nothing: "these roles run already: mysql on 10.0.0.13"}
+	r.Request = kernel.Request{Operation: "start", Args: []string{"mysql"}, Cluster: "prod"}
+	r.Plan = &kernel.Plan{Operation: "start", Effect: kernel.Restart, Nothing: "these roles run already: mysql on 10.0.0.13"}
 	forLater(r)
-	r.Text = als.Command(r.Request)
+	r.Text = kernel.Command(r.Request)
 }
 
 func answer(a reply.Answer) view.Message { return render.Answer(a, view.MaxMessage) }

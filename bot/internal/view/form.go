@@ -8,9 +8,10 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/als"
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/reply"
 )
 
@@ -54,7 +55,7 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 	}
 	effect := op.Effect(f.Request)
 	// These commands run at once, without showing a plan.
-	if effect == als.Read || op.Builtin {
+	if effect == kernel.Read || op.Builtin {
 		v.Submit = plainText(wordRunNow, 24)
 	}
 	if op.Builtin {
@@ -63,8 +64,8 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 	card := rd.newCard()
 	about := phrase.Sentence(op.Summary)
 	// A built-in command such as retry can stand for any other, so the form promises nothing about its effect.
-	if !op.Builtin || effect == als.Read {
-		about += formEffect + effectText(effect, op.Kinds == als.OnHosts) + "."
+	if !op.Builtin || effect == kernel.Read {
+		about += formEffect + effectText(effect, op.Kinds == kernel.OnHosts) + "."
 	}
 	card.line(card.text(about))
 	v.Blocks.BlockSet = append(v.Blocks.BlockSet, card.blocks...)
@@ -77,9 +78,9 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 		v.Blocks.BlockSet = append(v.Blocks.BlockSet, rd.argBlocks(f, op, i, p)...)
 	}
 	v.Blocks.BlockSet = append(v.Blocks.BlockSet, rd.flagBlocks(f, op)...)
-	if op.Reasoned || !op.Builtin && effect != als.Read {
+	if op.Reasoned || !op.Builtin && effect != kernel.Read {
 		text := textInput(f.Request.Reason)
-		text.MaxLength = als.MaxReason
+		text.MaxLength = grammar.MaxReason
 		v.Blocks.BlockSet = append(v.Blocks.BlockSet, inputBlock(blockReason, wordReason, reasonHint, !f.NeedReason && !op.Reasoned, text))
 	}
 	return v
@@ -158,13 +159,13 @@ func textInput(first string) *slack.PlainTextInputBlockElement {
 
 // argBlocks returns the inputs for an argument. That is a list if alsbot knows the possible values, and a text field if it
 // doesn't. If a list can't have every possible value, there are both.
-func (rd Renderer) argBlocks(f reply.Form, op als.Operation, i int, p als.Param) []slack.Block {
+func (rd Renderer) argBlocks(f reply.Form, op kernel.Operation, i int, p kernel.Param) []slack.Block {
 	given, label := f.Request.Arg(i), capitalizedName(p.Name)
 	id := func(part string) string { return fmt.Sprintf("%s %d %s", part, i, op.Name) }
 	choices := f.ChoicesOf(p)
 	known := slices.ContainsFunc(choices, func(ch reply.Choice) bool { return ch.Value == given })
 	switch {
-	case len(choices) == 0 || given != "" && !known && p.Kind != als.KindSource:
+	case len(choices) == 0 || given != "" && !known && p.Kind != kernel.KindSource:
 		if p.Many {
 			given = strings.Join(f.Request.Args[min(i, len(f.Request.Args)):], " ")
 		}
@@ -179,7 +180,7 @@ func (rd Renderer) argBlocks(f reply.Form, op als.Operation, i int, p als.Param)
 		}
 		return []slack.Block{inputBlock(id(partArg), label, p.Help, p.Optional, e)}
 	}
-	both := p.Kind == als.KindSource
+	both := p.Kind == kernel.KindSource
 	// Drop the part of the help that explains how to spell a name, which is useless beside a list.
 	if p.Names != "" {
 		label = cmp.Or(listLabels[p.Names], label)
@@ -204,7 +205,7 @@ func capitalizedName(s string) string {
 
 // flagBlocks returns the inputs of an operation's flags: one list for each group,
 // check boxes for the others without a value, and one input for each with a value.
-func (rd Renderer) flagBlocks(f reply.Form, op als.Operation) []slack.Block {
+func (rd Renderer) flagBlocks(f reply.Form, op kernel.Operation) []slack.Block {
 	var blocks []slack.Block
 	var groups []string
 	boxes, about := map[string][]*slack.OptionBlockObject{}, map[string]string{ungrouped: "Options"}

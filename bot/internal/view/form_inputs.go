@@ -8,16 +8,16 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/als"
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/reply"
 )
 
 // FormRequest returns the request that the inputs of a form stand for. It checks nothing: the caller parses the request's text
 // like a typed command.
-func FormRequest(values action.Inputs, catalogue als.Catalogue) als.Request {
-	req := als.Request{Operation: values.First(blockOperation), Cluster: values.First(blockCluster), Reason: values.First(blockReason)}
+func FormRequest(values action.Inputs, catalogue kernel.Catalogue) kernel.Request {
+	req := kernel.Request{Operation: values.First(blockOperation), Cluster: values.First(blockCluster), Reason: values.First(blockReason)}
 	op, ok := catalogue.Find(req.Operation)
 	if !ok {
 		return req
@@ -90,7 +90,7 @@ func choicesIn(f reply.Form, block string) []reply.Choice {
 			return f.ChoicesOf(op.Params[i])
 		}
 	case partFlag:
-		if i := slices.IndexFunc(op.Flags, func(fl als.Flag) bool { return fl.Name == which }); i >= 0 {
+		if i := slices.IndexFunc(op.Flags, func(fl kernel.Flag) bool { return fl.Name == which }); i >= 0 {
 			return f.Choices(op.Flags[i].Kind, "")
 		}
 	}

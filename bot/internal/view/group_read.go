@@ -6,9 +6,9 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/als"
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/prose"
 	"alsbot/internal/rollcall"
 	"alsbot/runs"
 )
@@ -32,7 +32,7 @@ func groupRead(card *card, r runs.Run) Message {
 	summary, rows := rollcall.Summary(r), rollcall.Rows(r)
 	switch {
 	case !r.State.Final() && rollcall.Answered(r) == 0:
-		summary, rows = "Checking "+als.Count(len(r.Members), "cluster")+"…", nil
+		summary, rows = "Checking "+prose.Count(len(r.Members), "cluster")+"…", nil
 	case r.State.Final() && r.Verdict == nil:
 		summary = words + ". " + summary
 	}
@@ -113,15 +113,15 @@ func addPatchTable(card *card, r runs.Run) {
 		}
 		card.lines(lines...)
 	case !card.table(shown):
-		card.pre(als.TableText(shown), maxReport/2)
+		card.pre(prose.Table(shown), maxReport/2)
 	}
 	if more := table[len(shown):]; len(more) > 0 {
 		card.folded(phrase.Plural(len(more), "more patch", "more patches"), func() {
-			card.pre(als.TableText(slices.Concat(table[:1], more)), maxReport/2)
+			card.pre(prose.Table(slices.Concat(table[:1], more)), maxReport/2)
 		})
 	}
 	if patches.Everywhere > 0 {
-		card.line(card.text("Installed everywhere: " + als.Count(patches.Everywhere, "patch") + "."))
+		card.line(card.text("Installed everywhere: " + prose.Count(patches.Everywhere, "patch") + "."))
 	}
 }
 

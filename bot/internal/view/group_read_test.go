@@ -7,25 +7,25 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/internal/rollcall"
 	"alsbot/runs"
 )
 
 // patchStatusOf returns an ended `patch status` on n clusters. The last one is unreachable, and a patch waits on every third.
 func patchStatusOf(n int) runs.Run {
-	r := runs.Run{ID: "k3v9t2m4qd", Request: als.Request{Operation: "patch status", Group: "all"}, Effect: als.Read, State: runs.Failed,
+	r := runs.Run{ID: "k3v9t2m4qd", Request: kernel.Request{Operation: "patch status", Group: "all"}, Effect: kernel.Read, State: runs.Failed,
 		Steps: make([]runs.StepRecord, n)}
 	for i := range n {
 		m := runs.Member{Cluster: fmt.Sprint("eu-", i), Command: "patch status", Installed: []string{"old-fix", "tls-fix"},
-			Verdict: &als.Verdict{Outcome: als.Succeeded, Summary: "No patches are waiting."}}
+			Verdict: &kernel.Verdict{Outcome: kernel.Succeeded, Summary: "No patches are waiting."}}
 		switch {
 		case i == n-1:
-			m.Installed, m.Verdict = nil, &als.Verdict{Outcome: als.Failed, Summary: "Unreachable."}
+			m.Installed, m.Verdict = nil, &kernel.Verdict{Outcome: kernel.Failed, Summary: "Unreachable."}
 		case i%3 == 0:
 			m.Installed = m.Installed[:1]
-			m.Verdict = &als.Verdict{Outcome: als.Succeeded, Summary: "1 patch can be installed.", Concern: true}
-			m.Verdict.Data.Patches = &als.PatchCount{Waiting: 1, Names: []string{"tls-fix"}}
+			m.Verdict = &kernel.Verdict{Outcome: kernel.Succeeded, Summary: "1 patch can be installed.", Concern: true}
+			m.Verdict.Data.Patches = &kernel.PatchCount{Waiting: 1, Names: []string{"tls-fix"}}
 		}
 		r.Members = append(r.Members, m)
 	}

@@ -5,8 +5,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"alsbot/als"
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/impact"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 )
 
@@ -15,7 +16,7 @@ import (
 // requestHeadline says in at most room code points what a request does, and when. Slack can't show the reader's time zone in a
 // header, so the time is in the cluster's zone.
 func requestHeadline(r runs.Run, room int) string {
-	question, at := als.Question(r.Request, r.Cluster, *cmp.Or(r.Plan, &als.Plan{})), ""
+	question, at := impact.Question(r.Request, r.Cluster, *cmp.Or(r.Plan, &kernel.Plan{})), ""
 	if !r.At.IsZero() {
 		at = ", " + r.Cluster.TitleTime(r.At)
 	}
@@ -32,7 +33,7 @@ func nothingToDoYet(r runs.Run) string {
 	if r.At.IsZero() || r.Plan == nil || r.Plan.Nothing == "" {
 		return ""
 	}
-	return als.NothingYet(r.Request, *r.Plan)
+	return impact.NothingYet(r.Request, *r.Plan)
 }
 
 // addWaitReason says what a queued run waits for. It doesn't repeat a start time, which the headline has.
@@ -40,7 +41,7 @@ func addWaitReason(card *card, v RunStatus) {
 	r, waits := v.Run, v.WaitsFor
 	onTime := startsLater(r) && strings.HasPrefix(waits, "starts on ")
 	switch {
-	case onTime && nothingToDoYet(r) != "" && v.Approval == nil && r.Effect != als.Change:
+	case onTime && nothingToDoYet(r) != "" && v.Approval == nil && r.Effect != kernel.Change:
 		card.line(card.text(startsOnTime + ". " + nothingToDoYet(r) + approvalThen))
 	case onTime && nothingToDoYet(r) != "":
 		card.line(card.text(startsOnTime + ". " + nothingToDoYet(r)))

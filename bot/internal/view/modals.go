@@ -3,9 +3,9 @@ package view
 import (
 	"github.com/slack-go/slack"
 
-	"alsbot/als"
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/grammar"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -88,7 +88,7 @@ func (rd Renderer) DecisionModal(r runs.Run, approve bool, value, channel string
 		}
 	}
 	text := slack.NewPlainTextInputBlockElement(plainText(example, 150), action.InputReason)
-	text.Multiline, text.MaxLength = true, als.MaxReason
+	text.Multiline, text.MaxLength = true, grammar.MaxReason
 	why := slack.NewInputBlock(action.InputReason, plainText(label, 150), nil, text)
 	why.Optional = true
 	add(why)

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"alsbot/als"
 	"alsbot/bot/internal/bottest"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 	"alsbot/sim/workspace"
 )
@@ -48,25 +48,25 @@ func TestBigRequestShowsWhatMatters(t *testing.T) {
 // Hostile or huge values don't make a plan break Slack's limits.
 func TestEveryPlanStaysWithinSlackLimits(t *testing.T) {
 	t.Parallel()
-	for name, change := range map[string]func(*als.Plan){
-		"long names": func(p *als.Plan) { p.Facts[0].Name = strings.Repeat("n", 5000) },
-		"many facts": func(p *als.Plan) {
+	for name, change := range map[string]func(*kernel.Plan){
+		"long names": func(p *kernel.Plan) { p.Facts[0].Name = strings.Repeat("n", 5000) },
+		"many facts": func(p *kernel.Plan) {
 			for range 9 {
 				p.Facts = append(p.Facts, p.Facts...)
 			}
 		},
-		"long step": func(p *als.Plan) { p.Steps[0].Argv = []string{strings.Repeat("x", 20000)} },
-		"many verify": func(p *als.Plan) {
+		"long step": func(p *kernel.Plan) { p.Steps[0].Argv = []string{strings.Repeat("x", 20000)} },
+		"many verify": func(p *kernel.Plan) {
 			for range 3 {
 				p.Verify = append(p.Verify, p.Steps...)
 			}
 		},
-		"many finding": func(p *als.Plan) {
+		"many finding": func(p *kernel.Plan) {
 			for range 5 {
 				p.Findings = append(p.Findings, p.Findings...)
 			}
 		},
-		"long nodes": func(p *als.Plan) { p.Steps[0].Node = strings.Repeat("n", 9000) },
+		"long nodes": func(p *kernel.Plan) { p.Steps[0].Node = strings.Repeat("n", 9000) },
 	} {
 		r, a := bottest.BigRequest(t)
 		change(r.Plan)

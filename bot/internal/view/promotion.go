@@ -8,6 +8,9 @@ import (
 
 	"alsbot/als"
 	"alsbot/bot/internal/action"
+	"alsbot/internal/impact"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -31,31 +34,31 @@ func addElsewhere(card *card) {
 }
 
 // foldsExtent reports whether a request for packages has to make room on a phone for the line about other clusters.
-func foldsExtent(card *card, plan als.Plan) bool {
+func foldsExtent(card *card, plan kernel.Plan) bool {
 	return card.promotion.Elsewhere != "" && plan.Brief.Extent != ""
 }
 
 // extentLines returns the words that follow a request's risk, and then the lines that list its changes. Where room is short, only
 // the duration and the names of the packages stay. The plan has all versions.
-func extentLines(card *card, plan als.Plan) []string {
+func extentLines(card *card, plan kernel.Plan) []string {
 	if !foldsExtent(card, plan) {
-		return strings.Split(als.Extent(plan), "\n")
+		return strings.Split(impact.Extent(plan), "\n")
 	}
 	var names []string
 	for _, one := range als.SoftwareOf(plan) {
 		names = append(names, one.Name)
 	}
-	lines := []string{als.DurationOf(plan)}
+	lines := []string{kernel.DurationNoteOf(plan)}
 	if slices.ContainsFunc(names, func(name string) bool { return !strings.Contains(plan.Brief.What, name) }) {
-		lines = append(lines, "• "+als.UpToThree(slices.Compact(names)))
+		lines = append(lines, "• "+prose.UpToThree(slices.Compact(names)))
 	}
 	return lines
 }
 
 // addFoldedExtent adds to a folded plan the sentences that extentLines has left out.
-func addFoldedExtent(card *card, plan als.Plan) {
+func addFoldedExtent(card *card, plan kernel.Plan) {
 	if foldsExtent(card, plan) {
-		sentences, _, _ := strings.Cut(als.Extent(plan), "\n")
+		sentences, _, _ := strings.Cut(impact.Extent(plan), "\n")
 		card.within(elsewhereRoom, func() { card.line(card.text(sentences)) })
 	}
 }

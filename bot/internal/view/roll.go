@@ -3,8 +3,9 @@ package view
 import (
 	"regexp"
 
-	"alsbot/als"
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/kernel"
+	"alsbot/internal/turn"
 	"alsbot/runs"
 )
 
@@ -26,10 +27,10 @@ func addRollProgress(card *card, r runs.Run) {
 	var done, untouched []string
 	var lines [][]span
 	for _, at := range all {
-		switch name := als.NodeName(at.Node); {
-		case at.State == als.TurnDone:
+		switch name := kernel.NodeName(at.Node); {
+		case at.State == turn.Done:
 			done = append(done, name)
-		case at.State == als.TurnBegun || at.Node == last.Step.Turn.Node:
+		case at.State == turn.Begun || at.Node == last.Step.Turn.Node:
 			lines = append(lines, []span{card.text(turnText(r, at, last))})
 		default:
 			untouched = append(untouched, name)
@@ -38,7 +39,7 @@ func addRollProgress(card *card, r runs.Run) {
 	if len(done) > 0 {
 		lines = append([][]span{{card.text("✅ " + phrase.AbbreviateList(done, "nodes", maxRollNames) + ": done")}}, lines...)
 	}
-	if last.Step.Turn.Phase == als.PhasePause && last.Ended.IsZero() {
+	if last.Step.Turn.Phase == turn.Pause && last.Ended.IsZero() {
 		lines = append(lines, []span{card.text("🕒 Pause until "), date(last.Started.Add(last.Step.Patience))})
 	}
 	if len(untouched) > 0 {
@@ -70,7 +71,7 @@ func withoutEmptySteps(r runs.Run, output string) string {
 }
 
 // turnText says what is happening to a node whose turn isn't complete. last is the roll's newest step.
-func turnText(r runs.Run, at als.NodeProgress, last runs.StepRecord) string {
+func turnText(r runs.Run, at turn.Progress, last runs.StepRecord) string {
 	icon, doing := "⏳ ", last.Step.Name
 	switch phase := last.Step.Turn.Phase; {
 	case r.State == runs.Lost:
@@ -81,15 +82,15 @@ func turnText(r runs.Run, at als.NodeProgress, last runs.StepRecord) string {
 		icon, doing = "❌ ", "stopped"
 	case last.Step.Reboots:
 		doing = "rebooting"
-	case phase == als.PhaseOthers:
+	case phase == turn.Others:
 		doing = "checking the other nodes first"
-	case phase == als.PhaseHealthy:
+	case phase == turn.Healthy:
 		doing = "waiting until it is healthy"
 	}
 	if at.Drained {
 		doing += " (drained)"
 	}
-	return icon + als.NodeName(at.Node) + ": " + doing
+	return icon + kernel.NodeName(at.Node) + ": " + doing
 }
 
 // cancelInRoll says what a cancel does to a running step that it can't simply end. It returns "" for all other steps.

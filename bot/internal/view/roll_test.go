@@ -7,17 +7,18 @@ import (
 	"testing"
 	"time"
 
-	"alsbot/als"
 	"alsbot/bot/internal/view"
+	"alsbot/internal/kernel"
+	"alsbot/internal/turn"
 	"alsbot/runs"
 )
 
 func TestTheProgressOfFiftyNodesHasThreeLines(t *testing.T) {
 	at, good := time.Date(2027, 1, 11, 9, 0, 0, 0, time.UTC), 0
-	r := runs.Run{ID: "k3v9t2", Text: "os reboot @web", State: runs.Running, Effect: als.Restart, Plan: &als.Plan{}}
+	r := runs.Run{ID: "k3v9t2", Text: "os reboot @web", State: runs.Running, Effect: kernel.Restart, Plan: &kernel.Plan{}}
 	for n := 1; n <= 50; n++ {
-		s := runs.StepRecord{Step: als.Step{Key: "reboot", Name: "reboot", Node: fmt.Sprint("web", n)}}
-		s.Step.Turn.Node, s.Step.Turn.Phase, s.Step.Reboots = s.Step.Node, als.PhaseWork, true
+		s := runs.StepRecord{Step: kernel.Step{Key: "reboot", Name: "reboot", Node: fmt.Sprint("web", n)}}
+		s.Step.Turn.Node, s.Step.Turn.Phase, s.Step.Reboots = s.Step.Node, turn.Work, true
 		if s.Sent = n <= 25; n < 25 {
 			s.Started, s.Ended, s.Exit = at, at, &good
 		}

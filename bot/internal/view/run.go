@@ -9,8 +9,11 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/als"
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/kernel"
+	"alsbot/internal/precheck"
+	"alsbot/internal/prose"
+	"alsbot/internal/roll"
 	"alsbot/internal/rollcall"
 	"alsbot/runs"
 )
@@ -155,10 +158,10 @@ func addFindings(card *card, r runs.Run, approved bool) {
 	if r.Plan == nil || r.Request.Dry && r.State != runs.Failed {
 		return
 	}
-	found := slices.DeleteFunc(r.Plan.WorstFirst(), func(f als.Finding) bool {
-		warned := f.Level != als.Stop && (approved || !r.State.Final())
+	found := slices.DeleteFunc(r.Plan.WorstFirst(), func(f kernel.Finding) bool {
+		warned := f.Level != kernel.Stop && (approved || !r.State.Final())
 		said := r.Verdict != nil && strings.Contains(r.Verdict.Summary, f.Text)
-		return f.Text == r.Trouble || said || warned || f.Key == als.RolesDown && rolesSeenAfter(r)
+		return f.Text == r.Trouble || said || warned || f.Key == precheck.RolesDown && rolesSeenAfter(r)
 	})
 	if len(found) > 0 {
 		card.lines(card.fitFindings(findingTexts(card, found), min(maxFindings, card.remaining))...)
@@ -168,7 +171,7 @@ func addFindings(card *card, r runs.Run, approved bool) {
 // rolesSeenAfter reports whether the verdict describes the roles after a change that didn't fail. Findings about the roles from
 // before the change may then be out of date.
 func rolesSeenAfter(r runs.Run) bool {
-	return r.Effect != als.Read && r.State != runs.Failed && r.Verdict != nil && r.Verdict.Data.Roles != nil
+	return r.Effect != kernel.Read && r.State != runs.Failed && r.Verdict != nil && r.Verdict.Data.Roles != nil
 }
 
 // addRequestLocation says where the approval request is, and until when it is open.
@@ -219,7 +222,7 @@ func addOutcome(card *card, r runs.Run) {
 	}
 	// Fold the report of a change away if it only confirms a success, or if the summary already explains a failure.
 	evidence := r.State == runs.Succeeded && r.Verdict != nil && !r.Verdict.Concern && rows == nil
-	if r.Effect != als.Read && !r.Request.Dry && (evidence || r.State != runs.Succeeded) {
+	if r.Effect != kernel.Read && !r.Request.Dry && (evidence || r.State != runs.Succeeded) {
 		card.folded(wordDetails, func() { card.pre(report, maxReport) })
 		return
 	}
@@ -274,11 +277,11 @@ func exitText(r runs.Run) string {
 			continue
 		}
 		counts = &r.Steps[i]
-		if *s.Exit != als.GoodExit(s.Step) && !s.Step.Tolerate {
+		if *s.Exit != roll.GoodExit(s.Step) && !s.Step.Tolerate {
 			break
 		}
 	}
-	if counts == nil || *counts.Exit == als.GoodExit(counts.Step) {
+	if counts == nil || *counts.Exit == roll.GoodExit(counts.Step) {
 		return ""
 	}
 	return fmt.Sprintf(exitStatus, *counts.Exit, counts.Step.Name, counts.Step.Node)
@@ -289,5 +292,5 @@ func elapsed(r runs.Run) string {
 	if r.Started.IsZero() || r.Ended.IsZero() || r.State == runs.Lost {
 		return ""
 	}
-	return "took " + als.Duration(r.Ended.Sub(r.Started))
+	return "took " + prose.Duration(r.Ended.Sub(r.Started))
 }

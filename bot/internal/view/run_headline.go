@@ -64,7 +64,7 @@ func summaryText(r runs.Run) string {
 
 // sentenceAbout is like Sentence, but a text that begins with the name of one of the run's hosts keeps that name's spelling.
 func sentenceAbout(r runs.Run, text string) string {
-	return phrase.SentenceKeeping(r.Cluster.IPs(), text)
+	return phrase.SentenceKeeping(r.Cluster.NodeNames(), text)
 }
 
 // runLabel returns the icon and the words for a run as it is now.

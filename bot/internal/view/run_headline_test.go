@@ -4,14 +4,14 @@ import (
 	"strings"
 	"testing"
 
-	"alsbot/als"
 	"alsbot/bot/internal/view"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 )
 
 func TestARunShowsItsReasonOnce(t *testing.T) {
 	for _, state := range []runs.State{runs.Awaiting, runs.Running, runs.Cancelled} {
-		r := run(state, func(r *runs.Run) { r.Text = als.Command(r.Request) })
+		r := run(state, func(r *runs.Run) { r.Text = kernel.Command(r.Request) })
 		if _, _, text := parts(render.Run(view.RunStatus{Run: r})); strings.Count(text, r.Request.Reason) != 1 {
 			t.Errorf("%s: %s", state, text)
 		}
@@ -20,7 +20,7 @@ func TestARunShowsItsReasonOnce(t *testing.T) {
 
 func TestAReportThatBeginsWithAnUrgentProblemHasACross(t *testing.T) {
 	r := run(runs.Succeeded, func(r *runs.Run) {
-		r.Verdict = &als.Verdict{Concern: true, Lines: []als.Line{{Text: "@prod is unreachable", Wrong: true, Urgent: true}}}
+		r.Verdict = &kernel.Verdict{Concern: true, Lines: []kernel.Line{{Text: "@prod is unreachable", Wrong: true, Urgent: true}}}
 	})
 	if _, _, text := parts(render.Run(view.RunStatus{Run: r})); !strings.HasPrefix(text, "❌ @prod is unreachable") {
 		t.Error(text)

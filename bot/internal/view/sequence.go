@@ -7,9 +7,9 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/als"
 	"alsbot/bot/internal/action"
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 )
 
@@ -70,7 +70,7 @@ func withoutHiddenClusters(r runs.Run) runs.Run {
 	r.Remark, r.Changed, r.Verdict = "", "", nil
 	if i := r.Turn(); r.State.Final() && i < len(r.Members) && r.Members[i].Hidden {
 		r.Trouble = "stopped at " + hiddenCluster
-		r.Next = als.Advise("For the details, type %s.", als.Typed("run "+r.ID))
+		r.Next = kernel.Advise("For the details, type %s.", kernel.Typed("run "+r.ID))
 	}
 	return r
 }

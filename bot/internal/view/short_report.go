@@ -3,7 +3,7 @@ package view
 import (
 	"slices"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 )
 
@@ -15,7 +15,7 @@ func shortReport(card *card, r runs.Run) Message {
 	if len(v.Lines) > 0 && v.Lines[0].Urgent {
 		icon = urgentIcon
 	}
-	draw := func(lines []als.Line) {
+	draw := func(lines []kernel.Line) {
 		var all [][]span
 		for i, l := range lines {
 			line := []span{card.text(l.Text)}
@@ -29,7 +29,7 @@ func shortReport(card *card, r runs.Run) Message {
 		}
 		card.lines(all...)
 	}
-	firstGood := slices.IndexFunc(v.Lines, func(l als.Line) bool { return !l.Wrong })
+	firstGood := slices.IndexFunc(v.Lines, func(l kernel.Line) bool { return !l.Wrong })
 	if firstGood < 0 {
 		firstGood = len(v.Lines)
 	}

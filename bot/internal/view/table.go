@@ -8,8 +8,8 @@ import (
 
 	"github.com/slack-go/slack"
 
-	"alsbot/als"
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/prose"
 )
 
 // Slack's limits of a table. A message has at most one.
@@ -86,19 +86,19 @@ func tableText(b *slack.TableBlock) string {
 			rows[i] = append(rows[i], text)
 		}
 	}
-	return als.TableText(rows)
+	return prose.Table(rows)
 }
 
 // report appends a run's report, with the rows in it as a table.
 func (c *card) report(text string, rows [][]string) {
-	before, after, found := strings.Cut(text, als.TableText(rows))
+	before, after, found := strings.Cut(text, prose.Table(rows))
 	if len(rows) < 2 || !found {
 		c.pre(text, maxReport)
 		return
 	}
 	c.pre(before, maxReport)
 	if !c.table(rows) {
-		after = als.TableText(rows) + after
+		after = prose.Table(rows) + after
 	}
 	c.pre(after, maxReport)
 }
@@ -124,7 +124,7 @@ const lineOnPhone = 45
 // has appended the list.
 func (c *card) rowList(rows [][]string) bool {
 	wraps := func(line string) bool { return utf8.RuneCountInString(line) > lineOnPhone }
-	wide := slices.ContainsFunc(strings.Split(als.TableText(rows), "\n"), wraps)
+	wide := slices.ContainsFunc(strings.Split(prose.Table(rows), "\n"), wraps)
 	if len(rows) < 2 || !wide || len(rows) > maxTableRows {
 		return false
 	}

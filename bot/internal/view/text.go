@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"strings"
 
-	"alsbot/als"
 	"alsbot/bot/internal/phrase"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 )
 
@@ -75,18 +75,18 @@ var approvalLabels = map[runs.ApprovalState]struct{ icon, words string }{
 }
 
 // effectText explains an effect to a person who has to decide.
-func effectText(e als.Effect, onHosts bool) string {
-	if e == als.Restart && onHosts {
+func effectText(e kernel.Effect, onHosts bool) string {
+	if e == kernel.Restart && onHosts {
 		return "restarts services or hosts"
 	}
 	switch e {
-	case als.Read:
+	case kernel.Read:
 		return "changes nothing"
-	case als.Change:
+	case kernel.Change:
 		return "makes changes"
-	case als.Restart:
+	case kernel.Restart:
 		return "stops, starts or restarts roles"
-	case als.Destroy:
+	case kernel.Destroy:
 		return "overwrites or discards data"
 	}
 	return string(e)
@@ -106,8 +106,8 @@ func cancelText(r runs.Run) string {
 }
 
 // levelIcon returns the icon of a finding's level.
-func levelIcon(l als.Level) string {
-	if l == als.Stop {
+func levelIcon(l kernel.Level) string {
+	if l == kernel.Stop {
 		return "⛔"
 	}
 	return "⚠️"
@@ -238,8 +238,8 @@ const (
 )
 
 // listLabels has the label of each kind of list in the form.
-var listLabels = map[als.Named]string{
-	als.NamesPatch: "Patch", als.NamesBackup: "Backup", als.NamesSchedule: "Schedule", als.NamesRun: wordRun, als.NamesOpenRun: wordRun,
+var listLabels = map[kernel.Named]string{
+	kernel.NamesPatch: "Patch", kernel.NamesBackup: "Backup", kernel.NamesSchedule: "Schedule", kernel.NamesRun: wordRun, kernel.NamesOpenRun: wordRun,
 }
 
 // The texts of requests with a start time.

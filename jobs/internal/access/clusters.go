@@ -7,8 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -51,30 +52,30 @@ func (rs *Rights) ClustersOfChannel(channel string) (here Clusters) {
 // IsHidden reports whether a refusal says that the person may not see a cluster. The caller must then act as if the cluster and its
 // runs didn't exist.
 func IsHidden(refusal error, cluster string) bool {
-	var no *als.Refusal
+	var no *kernel.Refusal
 	return errors.As(refusal, &no) && no.Text == MissingRole(reply.Viewer, cluster).Text
 }
 
 // ambiguousCluster returns the refusal for a command whose cluster is unknown or unclear. here has the clusters of the command's
 // channel, and groups has the groups that the person may have meant.
-func ambiguousCluster(named string, seen, here Clusters, groups []string) *als.Refusal {
-	no, names := &als.Refusal{Text: "No cluster named"}, seen.Names()
+func ambiguousCluster(named string, seen, here Clusters, groups []string) *kernel.Refusal {
+	no, names := &kernel.Refusal{Text: "No cluster named"}, seen.Names()
 	switch {
 	case named != "":
-		no.Text = fmt.Sprintf("There is no cluster %s that you can see", als.Code(named))
+		no.Text = fmt.Sprintf("There is no cluster %s that you can see", kernel.Code(named))
 	case len(here) > 1:
 		no.Text, names = "This channel belongs to several clusters", here.Names()
 	}
-	near := als.DidYouMean("@"+named, slices.Concat(names, groups))
+	near := grammar.DidYouMean("@"+named, slices.Concat(names, groups))
 	switch {
 	case len(names) == 0:
-		no.Next = als.Advise("To see your access, type %s", als.Typed("whoami"))
+		no.Next = kernel.Advise("To see your access, type %s", kernel.Typed("whoami"))
 	case named == "":
-		no.Next = als.Advise("Add one of %s", strings.Join(names, ", "))
+		no.Next = kernel.Advise("Add one of %s", strings.Join(names, ", "))
 	case near != "":
-		no.Next = als.Advise("%s To see all, type %s", near, als.Typed("clusters"))
+		no.Next = kernel.Advise("%s To see all, type %s", near, kernel.Typed("clusters"))
 	default:
-		no.Next = als.Advise("The clusters are %s", strings.Join(names, ", "))
+		no.Next = kernel.Advise("The clusters are %s", strings.Join(names, ", "))
 	}
 	return no
 }
@@ -117,11 +118,11 @@ func (rs *Rights) Shows(seen Clusters, cluster string) bool {
 
 // Catalogue returns the operations without the procedures that exist only on other clusters. If all these clusters consist of
 // plain hosts, it returns only their operations.
-func (cs Clusters) Catalogue(all als.Catalogue) als.Catalogue {
+func (cs Clusters) Catalogue(all kernel.Catalogue) kernel.Catalogue {
 	if cs.onlyHosts() {
-		all = all.For(als.HostsCluster)
+		all = all.For(kernel.HostsCluster)
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(op als.Operation) bool {
+	return slices.DeleteFunc(slices.Clone(all), func(op kernel.Operation) bool {
 		return len(op.Clusters) > 0 && !slices.ContainsFunc(op.Clusters, cs.Has)
 	})
 }
@@ -132,30 +133,30 @@ func (cs Clusters) onlyHosts() bool {
 
 // CommandsFor returns the commands of the cluster that a person means, by name or by channel. If that is unclear, it returns the
 // commands of all kinds of cluster that the person may see.
-func (rs *Rights) CommandsFor(ctx context.Context, by runs.Principal, all als.Catalogue, named, channel string) als.Catalogue {
+func (rs *Rights) CommandsFor(ctx context.Context, by runs.Principal, all kernel.Catalogue, named, channel string) kernel.Catalogue {
 	if !rs.Config.HasHosts() || all.IsForHosts() {
 		return all
 	}
 	if g, ok, _ := rs.ResolveGroup(ctx, by, named); ok && g.Clusters.onlyHosts() { // The command reports a failed lookup.
-		return all.For(als.HostsCluster)
+		return all.For(kernel.HostsCluster)
 	}
 	if cluster, err := rs.ResolveCluster(ctx, by, named, channel); err == nil {
 		return policy.CommandsOn(rs.Config, all, cluster)
 	}
 	if seen, err := rs.Visible(ctx, by, ""); err == nil && seen.onlyHosts() {
-		return all.For(als.HostsCluster)
+		return all.For(kernel.HostsCluster)
 	}
 	return all
 }
 
 // Offered returns a filter for the operations to offer to a person: all of them to an operator of any cluster, and only reads to
 // others.
-func (rs *Rights) Offered(ctx context.Context, by runs.Principal, seen Clusters) func(als.Operation) bool {
+func (rs *Rights) Offered(ctx context.Context, by runs.Principal, seen Clusters) func(kernel.Operation) bool {
 	operator := slices.ContainsFunc(seen, func(c config.Cluster) bool {
 		ok, err := rs.May(ctx, by, reply.Operator, c.Name, Cached)
 		return ok && err == nil
 	})
-	return func(op als.Operation) bool {
-		return operator || op.Effect(als.Request{Operation: op.Name}) == als.Read
+	return func(op kernel.Operation) bool {
+		return operator || op.Effect(kernel.Request{Operation: op.Name}) == kernel.Read
 	}
 }

@@ -3,7 +3,7 @@ package access
 import (
 	"context"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 )
 
 // Directory answers who is who in Slack, and which channels can be reached. If Slack doesn't answer, it returns an error and never
@@ -53,7 +53,7 @@ const (
 func (s Standing) Counts() bool { return s == FullMember || s == NotLookedUp }
 
 // Refusal says why a person with this standing has no access at all. It returns nil if the person can have access.
-func (s Standing) Refusal() *als.Refusal {
+func (s Standing) Refusal() *kernel.Refusal {
 	what := "is unknown to Slack"
 	switch s {
 	case FullMember, NotLookedUp:
@@ -68,7 +68,7 @@ func (s Standing) Refusal() *als.Refusal {
 		what = "is deactivated"
 	case Nobody:
 	}
-	return &als.Refusal{Text: "Your Slack account " + what +
+	return &kernel.Refusal{Text: "Your Slack account " + what +
 		", and only full members of alsbot's own workspace can use alsbot. Nothing changed",
-		Next: als.Advise("Ask a full member of the workspace")}
+		Next: kernel.Advise("Ask a full member of the workspace")}
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/worker"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -16,10 +16,10 @@ import (
 	"alsbot/store"
 )
 
-var acknowledgeCommand = definition{reply: call.acknowledge, effect: als.Change, op: als.Operation{
+var acknowledgeCommand = definition{reply: call.acknowledge, effect: kernel.Change, op: kernel.Operation{
 	Name:    "acknowledge",
 	Summary: "accept a run's unknown outcome, so the next run can start",
-	Listing: als.Listing{Topic: als.TopicRuns, Rank: 80, Text: "accept an unknown outcome"},
+	Listing: kernel.Listing{Topic: kernel.TopicRuns, Rank: 80, Text: "accept an unknown outcome"},
 	Detail: "If alsbot can't tell whether a run finished, the run is `lost` and blocks the cluster's queue. " +
 		"Check the cluster first: `status` and `history` show what happened. Then acknowledge the run to unblock the queue.\n" +
 		"You can also acknowledge a run in these cases:\n" +
@@ -29,7 +29,7 @@ var acknowledgeCommand = definition{reply: call.acknowledge, effect: als.Change,
 		"The daily report, monitoring and later requests warn of this for a week, or until the same command succeeds, or until " +
 		"you acknowledge it.\n" +
 		"- It used --break-glass. The daily report lists it until an approver other than the requester acknowledges it.",
-	AdaptToHosts: func(op *als.Operation) {
+	AdaptToHosts: func(op *kernel.Operation) {
 		op.Detail = strings.Replace(op.Detail, "`status` and `history`", "`status` and `output ID`", 1)
 	},
 	Example: "acknowledge k3v9t2",
@@ -82,7 +82,7 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 		r.Lose(i, fmt.Sprintf("the node has not answered since %s, and %s gave up on it", since, d.By.Name()))
 	}
 	if r.Settled = &d; r.State == runs.Lost {
-		r.Next = als.Advise("check %s and the output (type %s), then request what is left to do", r.ShownBy(), als.Typed("output "+r.ID))
+		r.Next = kernel.Advise("check %s and the output (type %s), then request what is left to do", r.ShownBy(), kernel.Typed("output "+r.ID))
 	}
 	return reply.Answer{Text: text, Public: true}, errors.Join(runs.Dequeue(tx, r),
 		runs.Record(tx, d.By, "acknowledged", r.ID, ""), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
@@ -121,12 +121,12 @@ func whyNotGiveUp(r *runs.Run, now time.Time) string {
 // the run needs no review, or has an outcome to acknowledge.
 func (c call) review(ctx context.Context) (ans reply.Answer, ok bool, err error) {
 	r, _, err := c.namedRun(ctx)
-	if err != nil || !r.Request.Has(als.FlagBreakGlass) || !r.State.Final() || r.State == runs.Lost && r.Settled == nil {
+	if err != nil || !r.Request.Has(kernel.FlagBreakGlass) || !r.State.Final() || r.State == runs.Lost && r.Settled == nil {
 		return ans, false, err
 	}
 	no := c.Rights.RequireRole(ctx, c.By, reply.Approver, r.Request.Cluster)
 	if c.Rights.SamePerson(c.By, r.By) {
-		no = &als.Refusal{Text: "You started this alone, so another approver has to review it"}
+		no = &kernel.Refusal{Text: "You started this alone, so another approver has to review it"}
 	}
 	if no != nil && r.Unfinished() {
 		return ans, false, nil

@@ -8,8 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als"
 	"alsbot/als/when"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -17,10 +18,10 @@ import (
 	"alsbot/store"
 )
 
-var approvalsCommand = definition{reply: call.listApprovals, effect: als.Read, op: als.Operation{
+var approvalsCommand = definition{reply: call.listApprovals, effect: kernel.Read, op: kernel.Operation{
 	Name:    "approvals",
 	Summary: "list the requests that are waiting for approval or for their start time",
-	Listing: als.Listing{Topic: als.TopicRuns, Rank: 40, Text: "requests that are waiting"},
+	Listing: kernel.Listing{Topic: kernel.TopicRuns, Rank: 40, Text: "requests that are waiting"},
 	Detail:  "To approve or reject a request, use the buttons on its message in Slack.",
 	Example: "approvals",
 }}
@@ -59,7 +60,7 @@ func (c call) listApprovals(ctx context.Context) (reply.Answer, error) {
 		return reply.Answer{Text: later + "Nothing is waiting for approval on " + c.scope(seen) +
 			". To see the last runs, type `runs`."}, err
 	}
-	text := later + als.Count(n, "request") + " to decide on. To see one, type `run ID`; to withdraw it, `cancel ID`. " +
+	text := later + prose.Count(n, "request") + " to decide on. To see one, type `run ID`; to withdraw it, `cancel ID`. " +
 		"Approve or reject with its buttons"
 	if len(channels) > 0 {
 		text += ", in:"

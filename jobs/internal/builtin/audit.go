@@ -8,24 +8,24 @@ import (
 	"strconv"
 	"strings"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
-var auditCommand = definition{reply: call.showAudit, effect: als.Read, op: als.Operation{
+var auditCommand = definition{reply: call.showAudit, effect: kernel.Read, op: kernel.Operation{
 	Name:    "audit",
 	Summary: "show the audit log: who requested, approved or was refused what",
-	Listing: als.Listing{Topic: als.TopicRuns, Rank: 90, Text: "who requested and approved"},
+	Listing: kernel.Listing{Topic: kernel.TopicRuns, Rank: 90, Text: "who requested and approved"},
 	Detail: "You need operator access to the run's cluster. " +
 		"Without RUN, you get the newest entries of all clusters that you operate.\n" +
 		"Some entries belong to no cluster, such as alsbot's starts and snapshots. " +
 		"You see them only if you operate every cluster.",
 	Example: "audit k3v9t2",
-	Params: []als.Param{{Name: "RUN", Kind: als.KindName, Names: als.NamesRun, Optional: true,
+	Params: []kernel.Param{{Name: "RUN", Kind: kernel.KindName, Names: kernel.NamesRun, Optional: true,
 		Help: "the ID of a run, as `runs` shows it"}},
 }}
 
@@ -92,9 +92,9 @@ func (h *Handler) auditOf(ctx context.Context, seen auditScope, id string) (repl
 		return reply.Answer{}, err
 	}
 	if len(list) == 0 || !seen.shows(cluster) && !ofGroup {
-		return reply.Answer{}, &als.Refusal{
-			Text: fmt.Sprintf("The audit log has no run %s on a cluster that you operate", als.Code(id)),
-			Next: als.Advise("To see the last runs, type %s; to see your access, %s", als.Typed("runs"), als.Typed("whoami")),
+		return reply.Answer{}, &kernel.Refusal{
+			Text: fmt.Sprintf("The audit log has no run %s on a cluster that you operate", kernel.Code(id)),
+			Next: kernel.Advise("To see the last runs, type %s; to see your access, %s", kernel.Typed("runs"), kernel.Typed("whoami")),
 		}
 	}
 	text := ""

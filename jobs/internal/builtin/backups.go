@@ -8,33 +8,34 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
 	"alsbot/backups"
 	"alsbot/internal/followup"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
 // acceptCommand can't collide with a procedure, because its name begins with that of the command `backups`.
-var acceptCommand = definition{reply: call.acceptBackup, effect: als.Change, op: als.Operation{
+var acceptCommand = definition{reply: call.acceptBackup, effect: kernel.Change, op: kernel.Operation{
 	Name:    "backups accept",
 	Summary: "accept a backup that is smaller because the data has shrunk",
-	Listing: als.Listing{Topic: als.TopicBackup, Rank: 110, Text: "accept a smaller backup"},
+	Listing: kernel.Listing{Topic: kernel.TopicBackup, Rank: 110, Text: "accept a smaller backup"},
 	Detail: "Only an approver can accept a backup, and only if its small size is the only reason why it is suspect.\n" +
 		"The backup then counts as verified. " +
 		"alsbot copies it, applies retention, and compares the size of later backups with it. The file keeps its name. " +
 		"The audit log records who accepted the backup.",
 	Example: "backups accept k3v9t2",
-	Params:  []als.Param{{Name: "ID", Kind: als.KindName, Help: "the ID of a suspect backup, as `backups` shows it"}},
+	Params:  []kernel.Param{{Name: "ID", Kind: kernel.KindName, Help: "the ID of a suspect backup, as `backups` shows it"}},
 }}
 
 // acceptBackup makes a verified backup of one that is suspect only because of its size.
 func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 	id := c.req.Arg(0)
 	if c.req.Group != "" {
-		return reply.Answer{}, &als.Refusal{Text: "Nothing changed: a backup belongs to one cluster, and @" + c.req.Group + " is a group",
-			Next: als.Advise("Leave out @%s", c.req.Group)}
+		return reply.Answer{}, &kernel.Refusal{Text: "Nothing changed: a backup belongs to one cluster, and @" + c.req.Group + " is a group",
+			Next: kernel.Advise("Leave out @%s", c.req.Group)}
 	}
 	maker, err := c.makerOf(ctx, id)
 	if err == nil {
@@ -57,10 +58,10 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 			return err
 		}
 		if b.File == "" { // The run was an export, and this archive was its only result.
-			r.Next = als.Advise("%s has accepted this backup, so it counts. To see it, type %s.", c.By.Name(),
-				als.Typed("backups @"+cluster))
+			r.Next = kernel.Advise("%s has accepted this backup, so it counts. To see it, type %s.", c.By.Name(),
+				kernel.Typed("backups @"+cluster))
 		}
-		detail := fmt.Sprintf("backup %s, %s", id, als.Size(b.Size))
+		detail := fmt.Sprintf("backup %s, %s", id, prose.Size(b.Size))
 		if c.req.Reason != "" {
 			detail += ": " + c.req.Reason
 		}
@@ -72,7 +73,7 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 	}
 	followup.Accepted(&maker, id).Kick(c.Kick)
 	return reply.Answer{Public: true, Text: fmt.Sprintf("%s has accepted backup %s of @%s. Later backups are compared with its size, %s.",
-		c.By.Name(), id, cluster, als.Size(b.Size))}, nil
+		c.By.Name(), id, cluster, prose.Size(b.Size))}, nil
 }
 
 // makerOf returns the run that made a backup. People who may not see its cluster are told that there is no such backup.
@@ -96,8 +97,8 @@ func (c call) makerOf(ctx context.Context, id string) (r runs.Run, err error) {
 }
 
 func noSuchBackup(id string) error {
-	return &als.Refusal{Text: "There is no backup " + als.Code(id) + " to accept",
-		Next: als.Advise("To see the backups, type %s", als.Typed("backups"))}
+	return &kernel.Refusal{Text: "There is no backup " + kernel.Code(id) + " to accept",
+		Next: kernel.Advise("To see the backups, type %s", kernel.Typed("backups"))}
 }
 
 // acceptable returns a backup of a cluster, or the refusal that says why nobody can accept it now.
@@ -112,10 +113,10 @@ func (c call) acceptable(tx store.Tx, cluster, id string) (b runs.Backup, err er
 		return o.Series() == b.Series() && o.Good() && o.At.After(b.At) && !o.At.After(time.Now())
 	})
 	// Retention follows, which a freeze may forbid.
-	prune, err := c.Queues.Forecast(tx, runs.Run{By: c.By, Effect: als.Change, State: runs.Planned,
-		Request: als.Request{Operation: "backups prune", Cluster: cluster}})
+	prune, err := c.Queues.Forecast(tx, runs.Run{By: c.By, Effect: kernel.Change, State: runs.Planned,
+		Request: kernel.Request{Operation: "backups prune", Cluster: cluster}})
 	var why string
-	next := als.Advise("To see the backups, type %s", als.Typed("backups @"+cluster))
+	next := kernel.Advise("To see the backups, type %s", kernel.Typed("backups @"+cluster))
 	switch {
 	case err != nil:
 		return b, err
@@ -125,15 +126,15 @@ func (c call) acceptable(tx store.Tx, cluster, id string) (b runs.Backup, err er
 		why = "backup " + id + " is already verified"
 	case !b.OnlySmall:
 		why = "only a backup whose sole doubt is its size can be accepted"
-		next = als.Advise("To see what is wrong with this one, type %s", als.Typed("run "+cmp.Or(b.Of, id)))
+		next = kernel.Advise("To see what is wrong with this one, type %s", kernel.Typed("run "+cmp.Or(b.Of, id)))
 	case !slices.ContainsFunc(b.Places(), backups.Copy.Good):
 		why = "the file of backup " + id + " is gone or has changed"
 	case later >= 0:
 		why = "a later backup, " + all[later].Run + ", is verified"
 	case prune.Ends():
-		why, next = prune.Why, als.Advise("Accept the backup after the freeze")
+		why, next = prune.Why, kernel.Advise("Accept the backup after the freeze")
 	default:
 		return b, nil
 	}
-	return b, &als.Refusal{Text: "Nothing changed: " + why, Next: next}
+	return b, &kernel.Refusal{Text: "Nothing changed: " + why, Next: next}
 }

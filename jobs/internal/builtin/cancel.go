@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/worker"
 	"alsbot/jobs/reply"
@@ -15,22 +15,22 @@ import (
 	"alsbot/store"
 )
 
-var cancelCommand = definition{reply: call.cancel, effect: als.Change, op: als.Operation{
+var cancelCommand = definition{reply: call.cancel, effect: kernel.Change, op: kernel.Operation{
 	Name:    "cancel",
 	Also:    "abort kill",
 	Summary: "stop a run, or withdraw it before it starts",
-	Listing: als.Listing{Topic: als.TopicRuns, Rank: 60, Text: "stop or withdraw a run"},
+	Listing: kernel.Listing{Topic: kernel.TopicRuns, Rank: 60, Text: "stop or withdraw a run"},
 	Detail: "alsbot ends the command and its child processes on the node. Clean-up steps still run. " +
 		"A process that started its own session, such as a daemon, keeps running, so check the cluster afterwards.\n" +
 		"If you cancel a change on a group, the remaining clusters stay untouched.",
 	Example: "cancel k3v9t2",
-	Params:  []als.Param{{Name: "ID", Kind: als.KindName, Names: als.NamesOpenRun, Help: "the ID of a run that hasn't ended"}},
+	Params:  []kernel.Param{{Name: "ID", Kind: kernel.KindName, Names: kernel.NamesOpenRun, Help: "the ID of a run that hasn't ended"}},
 }}
 
-var retryCommand = definition{instead: call.retry, effect: als.Change, op: als.Operation{
+var retryCommand = definition{instead: call.retry, effect: kernel.Change, op: kernel.Operation{
 	Name:    "retry",
 	Summary: "request a finished run's command again",
-	Listing: als.Listing{Topic: als.TopicRuns, Rank: 70, Text: "request a run again"},
+	Listing: kernel.Listing{Topic: kernel.TopicRuns, Rank: 70, Text: "request a run again"},
 	Detail: "This makes a new request, with new checks and, if needed, a new approval. " +
 		"A time from --at is kept if it is still in the future.\n" +
 		"A change on a group continues at the cluster where it stopped. " +
@@ -56,8 +56,8 @@ func (c call) retry(ctx context.Context) (command string, err error) {
 		return "", err
 	}
 	if !r.State.Final() {
-		return "", &als.Refusal{Text: fmt.Sprintf("Run %s is still %s", r.ID, strings.ReplaceAll(string(r.State), "_", " ")),
-			Next: als.Advise("Wait for it to end, or type %s.", als.Typed("cancel "+r.ID))}
+		return "", &kernel.Refusal{Text: fmt.Sprintf("Run %s is still %s", r.ID, strings.ReplaceAll(string(r.State), "_", " ")),
+			Next: kernel.Advise("Wait for it to end, or type %s.", kernel.Typed("cancel "+r.ID))}
 	}
 	req := r.Request.Plain()
 	if time.Now().Before(r.At) {
@@ -65,8 +65,8 @@ func (c call) retry(ctx context.Context) (command string, err error) {
 	} else if !r.At.IsZero() && time.Since(r.At) > time.Hour && !hasUsedItsTime(r) {
 		// A change that was planned for the night must not start by day unnoticed.
 		req.Reason = ""
-		return "", &als.Refusal{Text: "Run " + r.ID + " was meant for " + r.Request.Flag(als.FlagAt),
-			Next: als.Offer("To start it now, type %s. For another time, add --at.", als.Typed(als.Command(req)))}
+		return "", &kernel.Refusal{Text: "Run " + r.ID + " was meant for " + r.Request.Flag(kernel.FlagAt),
+			Next: kernel.Offer("To start it now, type %s. For another time, add --at.", kernel.Typed(kernel.Command(req)))}
 	}
 	if r.By.Source != runs.FromSchedule && !c.Rights.SamePerson(c.By, r.By) {
 		req.Reason = "" // Don't reuse another person's reason.

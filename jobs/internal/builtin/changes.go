@@ -7,28 +7,29 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/changes"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
 )
 
-var changesCommand = definition{reply: call.orderChanges, effect: als.Read, takesRemoved: true, op: als.Operation{
+var changesCommand = definition{reply: call.orderChanges, effect: kernel.Read, takesRemoved: true, op: kernel.Operation{
 	Name: changes.Command, Overridable: true,
 	Summary: "list the changes of a period, as a summary and a CSV file",
-	Listing: als.Listing{Topic: als.TopicRuns, Rank: 95, Text: "changes, for an auditor"},
+	Listing: kernel.Listing{Topic: kernel.TopicRuns, Rank: 95, Text: "changes, for an auditor"},
 	Detail: "The list covers the clusters on which you have approver or operator access. You get it by direct message.\n" +
 		"The list comes from the audit log, so it can go back to the log's first entry. " +
 		"Dates are in the clusters' time zone, or in UTC if their zones differ.",
 	Example: "changes last quarter @prod",
-	Params: []als.Param{{Name: "PERIOD", Kind: als.KindName, Optional: true, Many: true,
+	Params: []kernel.Param{{Name: "PERIOD", Kind: kernel.KindName, Optional: true, Many: true,
 		Help: "such as `last quarter`, `this month`, `2026-Q3`, `November` or `yesterday`; default: the whole audit log"}},
-	Flags: []als.Flag{
-		{Name: changes.FlagSince, Kind: als.KindTime, Help: `the start of the period: 2026-07-01, "1 Jul 14:00", 30d`},
-		{Name: changes.FlagUntil, Kind: als.KindTime, Help: "the end of the period; a date includes that whole day"},
+	Flags: []kernel.Flag{
+		{Name: changes.FlagSince, Kind: kernel.KindTime, Help: `the start of the period: 2026-07-01, "1 Jul 14:00", 30d`},
+		{Name: changes.FlagUntil, Kind: kernel.KindTime, Help: "the end of the period; a date includes that whole day"},
 		{Name: changes.FlagAll, Help: "also list the routine backups that have succeeded"},
 	},
 }}
@@ -42,8 +43,8 @@ func (c call) orderChanges(ctx context.Context) (ans reply.Answer, err error) {
 		return reply.Answer{Text: "To list the changes, run `alsbot changes` with the bot's own version.", Changes: &c.req}, nil
 	}
 	if c.By.Source != runs.FromSlack {
-		return ans, &als.Refusal{Text: "`changes` sends a file to a person in Slack",
-			Next: als.Advise("On the alsbot host, run `alsbot changes`")}
+		return ans, &kernel.Refusal{Text: "`changes` sends a file to a person in Slack",
+			Next: kernel.Advise("On the alsbot host, run `alsbot changes`")}
 	}
 	clusters, err := c.auditedClusters(ctx)
 	if err != nil {
@@ -73,8 +74,8 @@ func (c call) addOrder(tx store.Tx, q changes.Query) error {
 		}
 	})
 	if waiting >= maxOrders {
-		return &als.Refusal{Text: "alsbot is still working on " + als.Count(waiting, "list") + " of changes for you",
-			Next: als.Advise("Ask again when they have arrived")}
+		return &kernel.Refusal{Text: "alsbot is still working on " + prose.Count(waiting, "list") + " of changes for you",
+			Next: kernel.Advise("Ask again when they have arrived")}
 	}
 	order, bad := json.Marshal(changes.Order{By: c.By, Query: q})
 	return errors.Join(err, bad, runs.Tell(tx, runs.Outgoing{Kind: runs.TellChanges, Origin: c.Origin, Text: string(order)}))

@@ -8,8 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/reply"
@@ -18,10 +19,10 @@ import (
 	"alsbot/store"
 )
 
-var clustersCommand = definition{reply: call.listClusters, effect: als.Read, op: als.Operation{
+var clustersCommand = definition{reply: call.listClusters, effect: kernel.Read, op: kernel.Operation{
 	Name:    "clusters",
 	Summary: "list the clusters with their health, their queues and the age of their last verified backups",
-	Listing: als.Listing{Topic: als.TopicCheck, Rank: 40, Text: "the health of all clusters"},
+	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 40, Text: "the health of all clusters"},
 	Detail:  "The cluster in the worst health comes first. The answer also lists the groups. Add a group to see only its clusters.",
 	Example: "clusters",
 }}
@@ -120,7 +121,7 @@ func (c call) groupsSentence(seen access.Clusters) string {
 	for _, g := range c.Rights.NamedGroups(seen) {
 		members := strings.Join(g.Clusters.Names(), ", ")
 		if len(g.Clusters) > maxMembers {
-			members = als.Count(len(g.Clusters), "cluster")
+			members = prose.Count(len(g.Clusters), "cluster")
 		}
 		groups = append(groups, "@"+g.Name+" ("+members+")")
 	}
@@ -182,10 +183,10 @@ func queueState(tx store.Tx, cluster string) (says, next string, err error) {
 	return says, next, nil
 }
 
-var dailyCommand = definition{effect: als.Read, op: als.Operation{
+var dailyCommand = definition{effect: kernel.Read, op: kernel.Operation{
 	Name:    reply.Daily,
 	Summary: "report on the last day: backups, patches, roles, runs, and what comes next",
-	Listing: als.Listing{Topic: als.TopicCheck, Rank: 30, Text: "the daily report"},
+	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 30, Text: "the daily report"},
 	Detail: "Without a cluster, the report covers all clusters that you can see. " +
 		"alsbot checks each cluster for up to 30 seconds, and lists those that don't answer.\n" +
 		"Problems come first, with buttons. " +
@@ -194,7 +195,7 @@ var dailyCommand = definition{effect: als.Read, op: als.Operation{
 		"To get the report every morning, add a schedule with `command: daily` and a channel. " +
 		"The details are then in the report's thread.",
 	Example: "daily",
-	AdaptToHosts: func(op *als.Operation) {
+	AdaptToHosts: func(op *kernel.Operation) {
 		op.Summary = "report on the last day: backups, updates, health, runs, and what comes next"
 		op.Detail = strings.Replace(op.Detail, ", kato's commands that others ran,", "", 1)
 	},

@@ -6,7 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/internal/rollcall"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
@@ -22,7 +23,7 @@ func (t *table) row(cells ...string) { *t = append(*t, cells) }
 
 // answer returns the table below a text.
 func (t *table) answer(text string) reply.Answer {
-	return reply.Answer{Text: text, Table: *t, Pre: strings.TrimRight(als.TableText(*t), "\n")}
+	return reply.Answer{Text: text, Table: *t, Pre: strings.TrimRight(prose.Table(*t), "\n")}
 }
 
 // ago renders how long ago a time was, in the largest unit that fits.
@@ -108,7 +109,7 @@ func describeRun(r runs.Run, a *runs.Approval, waits, elsewhere string) string {
 	}
 	for i, s := range r.Steps {
 		state := stepState(s)
-		if r.Effect == als.Read && r.State == runs.Running { // The steps of a read are stored only at its end.
+		if r.Effect == kernel.Read && r.State == runs.Running { // The steps of a read are stored only at its end.
 			state = "no result yet"
 		} else if r.MayHaveRun && !s.OnNode() {
 			state = "not known"
@@ -168,7 +169,7 @@ func stepState(s runs.StepRecord) string {
 	case s.Exit != nil && s.Trouble != "":
 		return fmt.Sprintf("exit %d, %s", *s.Exit, s.Trouble)
 	case s.Exit != nil:
-		return fmt.Sprintf("exit %d, %s", *s.Exit, als.Duration(s.Ended.Sub(s.Started)))
+		return fmt.Sprintf("exit %d, %s", *s.Exit, prose.Duration(s.Ended.Sub(s.Started)))
 	case s.Trouble != "":
 		return s.Trouble
 	case !s.Started.IsZero():

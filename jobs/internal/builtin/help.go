@@ -7,8 +7,9 @@ import (
 
 	"github.com/dustin/go-humanize/english"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
@@ -16,12 +17,12 @@ import (
 )
 
 // helpCommand answers `help`, whose grammar the parser knows.
-var helpCommand = definition{reply: call.help, effect: als.Read, op: als.Operation{Name: "help"}}
+var helpCommand = definition{reply: call.help, effect: kernel.Read, op: kernel.Operation{Name: "help"}}
 
-var whoamiCommand = definition{reply: call.whoami, effect: als.Read, op: als.Operation{
+var whoamiCommand = definition{reply: call.whoami, effect: kernel.Read, op: kernel.Operation{
 	Name:    "whoami",
 	Summary: "show what you may do, and on which clusters",
-	Listing: als.Listing{Topic: als.TopicHelp, Rank: 20, Text: "what you may do"},
+	Listing: kernel.Listing{Topic: kernel.TopicHelp, Rank: 20, Text: "what you may do"},
 	Example: "whoami",
 }}
 
@@ -38,7 +39,7 @@ func (c call) help(ctx context.Context) (reply.Answer, error) {
 		ans.Text += c.groupsHint(seen)
 		return ans, nil
 	}
-	text, err := als.Help(all, topic)
+	text, err := grammar.Help(all, topic)
 	ans := reply.Answer{Pre: text}
 	if op, ok := all.Find(strings.ToLower(topic)); ok && !op.Builtin && offered(op) {
 		ans.Forms = []reply.Filled{{Label: "Fill in the example", Command: op.Example}}
@@ -57,20 +58,20 @@ var commonTasks = []reply.Filled{
 }
 
 // helpByTask answers `help` in Slack, with a button for each common task.
-func (c call) helpByTask(ctx context.Context, all als.Catalogue, offered func(als.Operation) bool) reply.Answer {
+func (c call) helpByTask(ctx context.Context, all kernel.Catalogue, offered func(kernel.Operation) bool) reply.Answer {
 	text := "What do you want to do? Each button opens a form. Nothing runs until you submit it."
 	if may := c.accessSentence(ctx); may != "" {
 		text += "\n" + may
 	}
 	forms := slices.DeleteFunc(slices.Clone(commonTasks), func(f reply.Filled) bool {
-		op, ok := als.Meant(all, f.Command)
+		op, ok := grammar.Meant(all, f.Command)
 		return !ok || !offered(op)
 	})
 	for i, f := range forms {
-		forms[i].Command = als.Command(als.Request{Operation: f.Command, Cluster: c.named()})
+		forms[i].Command = kernel.Command(kernel.Request{Operation: f.Command, Cluster: c.named()})
 	}
-	yours := slices.DeleteFunc(slices.Clone(all), func(op als.Operation) bool { return !offered(op) })
-	return reply.Answer{Forms: forms, Text: text + "\nFor the details of a command, type `help COMMAND`.", Groups: als.Overview(yours)}
+	yours := slices.DeleteFunc(slices.Clone(all), func(op kernel.Operation) bool { return !offered(op) })
+	return reply.Answer{Forms: forms, Text: text + "\nFor the details of a command, type `help COMMAND`.", Groups: grammar.Overview(yours)}
 }
 
 // groupsHint returns a line about groups, for a person who sees more than one cluster.

@@ -10,9 +10,11 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
-	"alsbot/als/kato"
 	"alsbot/als/when"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+	"alsbot/internal/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
@@ -71,20 +73,20 @@ func (t tally) String() string {
 	return strings.Join(says, ", ") + "."
 }
 
-var runsCommand = definition{reply: call.listRuns, effect: als.Read, op: als.Operation{
+var runsCommand = definition{reply: call.listRuns, effect: kernel.Read, op: kernel.Operation{
 	Name:    "runs",
 	Also:    "failed failures errors jobs",
 	Summary: "list the most recent runs",
-	Listing: als.Listing{Topic: als.TopicRuns, Rank: 10, Text: "list the last runs"},
+	Listing: kernel.Listing{Topic: kernel.TopicRuns, Rank: 10, Text: "list the last runs"},
 	Detail: "`failed` includes runs whose outcome is unknown or not confirmed. " +
 		"It leaves out runs that failed only because of a typing mistake.",
 	Example: "runs failed --by schedules --since Monday @prod",
-	Params: []als.Param{{Name: "STATE", Kind: als.KindName, Optional: true, Help: "only runs in this state, such as failed or waiting",
+	Params: []kernel.Param{{Name: "STATE", Kind: kernel.KindName, Optional: true, Help: "only runs in this state, such as failed or waiting",
 		OneOf: RunStates}},
-	Flags: []als.Flag{
-		{Name: "by", Label: "Requested by", Kind: als.KindPerson,
+	Flags: []kernel.Flag{
+		{Name: "by", Label: "Requested by", Kind: kernel.KindPerson,
 			Help: "only runs requested by a person, `me`, `schedules`, or the schedule with this name"},
-		{Name: "since", Kind: als.KindTime, Help: `only runs that were active since this time: "yesterday", "Monday", "2h"`},
+		{Name: "since", Kind: kernel.KindTime, Help: `only runs that were active since this time: "yesterday", "Monday", "2h"`},
 	},
 }}
 
@@ -103,8 +105,8 @@ type RunList struct {
 
 // FindRuns returns up to n runs that match a request for `runs`. It serves the alsbot host, so it checks no access and searches all
 // runs.
-func (h *Handler) FindRuns(ctx context.Context, by runs.Principal, req als.Request, n int) (RunList, error) {
-	if _, err := als.Parse(als.Command(als.Request{Operation: req.Operation, Args: req.Args}), Operations); err != nil {
+func (h *Handler) FindRuns(ctx context.Context, by runs.Principal, req kernel.Request, n int) (RunList, error) {
+	if _, err := grammar.Parse(kernel.Command(kernel.Request{Operation: req.Operation, Args: req.Args}), Operations); err != nil {
 		return RunList{}, err
 	}
 	if _, isGroup := h.Config.Group(req.Cluster); isGroup {
@@ -191,7 +193,7 @@ func (c call) listRuns(ctx context.Context) (reply.Answer, error) {
 	case chosen && len(found.Runs) == 0:
 		says = "No run matches."
 	case chosen:
-		says = "Found " + als.Count(len(found.Runs), "run") + "."
+		says = "Found " + prose.Count(len(found.Runs), "run") + "."
 	case len(found.Runs) == 0:
 		says = "There are no runs on " + c.scope(seen) + " yet. To see what alsbot can do, type `help`."
 	default:
@@ -235,7 +237,7 @@ func (c call) runTable(ctx context.Context, list []runs.Run) (*table, error) {
 			cause, _, _ = strings.Cut(whole.Why(), ". ")
 		}
 		row := []string{r.ID, c.stateOf(r), ago(r.Asked), r.By.Name(), r.Text,
-			kato.Printable(strings.TrimSuffix(cause, "."), maxCauseLength)}
+			printed.Printable(strings.TrimSuffix(cause, "."), maxCauseLength)}
 		t.row(row[:len(heads)]...)
 	}
 	return t, nil

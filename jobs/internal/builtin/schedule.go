@@ -7,9 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/als/when"
 	"alsbot/config"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/schedule"
 	"alsbot/jobs/reply"
@@ -18,40 +19,40 @@ import (
 	"alsbot/store"
 )
 
-var scheduleListCommand = definition{reply: call.listSchedules, effect: als.Read, op: als.Operation{
+var scheduleListCommand = definition{reply: call.listSchedules, effect: kernel.Read, op: kernel.Operation{
 	Name:    "schedule list",
 	Also:    "schedules cron crontab",
 	Summary: "list the schedules: last run, next run, paused or not",
-	Listing: als.Listing{Topic: als.TopicSchedules, Rank: 10, Text: "last and next runs"},
+	Listing: kernel.Listing{Topic: kernel.TopicSchedules, Rank: 10, Text: "last and next runs"},
 	Example: "schedule list",
 }}
 
-var scheduleParam = []als.Param{{Name: "NAME", Kind: als.KindName, Names: als.NamesSchedule,
+var scheduleParam = []kernel.Param{{Name: "NAME", Kind: kernel.KindName, Names: kernel.NamesSchedule,
 	Help: "the name of a schedule, as `schedule list` shows it"}}
 
-var scheduleRunCommand = definition{instead: call.runSchedule, effect: als.Change, op: als.Operation{
+var scheduleRunCommand = definition{instead: call.runSchedule, effect: kernel.Change, op: kernel.Operation{
 	Name:    "schedule run",
 	Summary: "run a schedule's command now",
 	Detail:  "If the schedule is for a group, this requests the command on that group. To run it on only one cluster, add @cluster.",
-	Listing: als.Listing{Topic: als.TopicSchedules, Rank: 20, Text: "run a schedule now"},
+	Listing: kernel.Listing{Topic: kernel.TopicSchedules, Rank: 20, Text: "run a schedule now"},
 	Example: "schedule run nightly-backup",
 	Params:  scheduleParam,
 }}
 
-var schedulePauseCommand = definition{reply: call.pauseSchedule, effect: als.Change, op: als.Operation{
+var schedulePauseCommand = definition{reply: call.pauseSchedule, effect: kernel.Change, op: kernel.Operation{
 	Name:    "schedule pause",
 	Summary: "pause a schedule",
 	Detail: "If the schedule is for a group, this pauses it on all clusters of the group. " +
 		"To pause it on only one cluster, add @cluster.",
-	Listing: als.Listing{Topic: als.TopicSchedules, Rank: 30, Text: "pause a schedule"},
+	Listing: kernel.Listing{Topic: kernel.TopicSchedules, Rank: 30, Text: "pause a schedule"},
 	Example: "schedule pause nightly-backup",
 	Params:  scheduleParam,
 }}
 
-var scheduleResumeCommand = definition{reply: call.resumeSchedule, effect: als.Change, op: als.Operation{
+var scheduleResumeCommand = definition{reply: call.resumeSchedule, effect: kernel.Change, op: kernel.Operation{
 	Name:    "schedule resume",
 	Summary: "resume a paused schedule",
-	Listing: als.Listing{Topic: als.TopicSchedules, Rank: 40, Text: "resume a schedule"},
+	Listing: kernel.Listing{Topic: kernel.TopicSchedules, Rank: 40, Text: "resume a schedule"},
 	Example: "schedule resume nightly-backup",
 	Params:  scheduleParam,
 }}
@@ -199,10 +200,10 @@ func (h *Handler) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (l
 		}
 		last = r
 		if r.Typed != "" {
-			r.Request, _ = als.ParseForAnyKind(r.Typed, h.Commands) // A command that no longer parses isn't the schedule's.
+			r.Request, _ = grammar.ParseForAnyKind(r.Typed, h.Commands) // A command that no longer parses isn't the schedule's.
 		}
 		r.Request.Reason = ""
-		found = r.By.Source != runs.FromSchedule && als.Command(r.Request) == als.Command(own.Request)
+		found = r.By.Source != runs.FromSchedule && kernel.Command(r.Request) == kernel.Command(own.Request)
 		return !found
 	})
 	return last, found, err
@@ -252,6 +253,6 @@ func (c call) visibleSchedules(ctx context.Context) (meant []config.Schedule, er
 	if c.named() != "" {
 		where = " of @" + c.named()
 	}
-	next := als.Advice{Text: als.DidYouMean(name, names)}.Or(als.Advise("To see them, type %s", als.Typed("schedule list")))
-	return nil, &als.Refusal{Text: fmt.Sprintf("There is no schedule %s%s", als.Code(name), where), Next: next}
+	next := kernel.Advice{Text: grammar.DidYouMean(name, names)}.Or(kernel.Advise("To see them, type %s", kernel.Typed("schedule list")))
+	return nil, &kernel.Refusal{Text: fmt.Sprintf("There is no schedule %s%s", kernel.Code(name), where), Next: next}
 }

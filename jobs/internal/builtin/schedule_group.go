@@ -5,8 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/report"
 	"alsbot/store"
 )
@@ -47,7 +48,7 @@ func (h *Handler) lastTimes(tx store.Tx, line report.Folded) (cell, complaint st
 		case len(results) == 1 && result == resultNever:
 			return result, complaint, nil
 		case len(results) == 1 || result == resultGood:
-			good = append(good, fmt.Sprintf("%s on %s", result, als.Count(len(on[result]), "cluster")))
+			good = append(good, fmt.Sprintf("%s on %s", result, prose.Count(len(on[result]), "cluster")))
 		default:
 			bad = append(bad, result+" on "+report.NameClusters(on[result]))
 		}
@@ -66,6 +67,6 @@ func (c call) groupToRun(meant []config.Schedule) (string, error) {
 	case !slices.ContainsFunc(named, func(m config.Cluster) bool { return c.Config.ScheduleOn(meant[0].Name, m.Name) < 0 }):
 		return c.req.Group, nil
 	}
-	return "", &als.Refusal{Text: fmt.Sprintf("Nothing started: schedule %s covers only a part of @%s", meant[0].Name, c.req.Group),
-		Next: als.Advise("For one cluster, type %s", als.Typed("schedule run "+meant[0].Key()))}
+	return "", &kernel.Refusal{Text: fmt.Sprintf("Nothing started: schedule %s covers only a part of @%s", meant[0].Name, c.req.Group),
+		Next: kernel.Advise("For one cluster, type %s", kernel.Typed("schedule run "+meant[0].Key()))}
 }

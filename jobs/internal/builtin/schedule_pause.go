@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -52,7 +52,7 @@ func (c call) setPaused(ctx context.Context, pause *runs.Decision) (ans reply.An
 			case err != nil:
 				return err
 			case !ok:
-				return &als.Refusal{Text: fmt.Sprintf("Schedule %s hasn't started yet", s.Name), Next: als.Advise("Try again in a moment")}
+				return &kernel.Refusal{Text: fmt.Sprintf("Schedule %s hasn't started yet", s.Name), Next: kernel.Advise("Try again in a moment")}
 			case (st.Paused == nil) == (pause == nil):
 				ans = reply.Answer{Text: unchangedText(c.typedName(meant), st.Paused)}
 				continue
@@ -87,10 +87,10 @@ func (c call) requireOperatorOf(ctx context.Context, meant []config.Schedule) er
 	case len(own) == 0:
 		return access.MissingRole(reply.Operator, cmp.Or(meant[0].Cluster, meant[0].Group))
 	}
-	return &als.Refusal{
+	return &kernel.Refusal{
 		Text: fmt.Sprintf("Nothing changed: of the clusters of schedule %s, you operate only %s", own[0].Name,
 			report.NameClusters(clustersOfSchedules(own))),
-		Next: als.Advise("For one cluster, type %s", als.Typed(c.req.Operation+" "+own[0].Key()))}
+		Next: kernel.Advise("For one cluster, type %s", kernel.Typed(c.req.Operation+" "+own[0].Key()))}
 }
 
 // storePause stores a schedule's record with its new pause, and writes that to the audit log.

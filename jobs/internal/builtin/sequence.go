@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/prose"
 	"alsbot/jobs/internal/sequence"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -67,7 +67,7 @@ func describeSequence(d *record, r runs.Run) {
 	}
 	d.add("continues", r.Continues)
 	name := "members"
-	for row := range strings.Lines(als.TableText(sequence.Table(r)[1:])) {
+	for row := range strings.Lines(prose.Table(sequence.Table(r)[1:])) {
 		d.add(name, strings.TrimRight(row, "\n"))
 		name = ""
 	}

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -17,17 +17,17 @@ import (
 	"alsbot/store"
 )
 
-var unfreezeCommand = definition{reply: call.unfreeze, effect: als.Change, op: als.Operation{
+var unfreezeCommand = definition{reply: call.unfreeze, effect: kernel.Change, op: kernel.Operation{
 	Name: "unfreeze", Also: "thaw",
 	Summary:     "end a freeze now",
-	Listing:     als.Listing{Topic: als.TopicSchedules, Rank: 60, Text: "end a freeze"},
+	Listing:     kernel.Listing{Topic: kernel.TopicSchedules, Rank: 60, Text: "end a freeze"},
 	Overridable: true,
 	Detail: "If you give no cluster in a cluster's channel, this unfreezes that cluster, and offers a button for those that stay frozen. " +
 		"In other channels it unfreezes all clusters that you operate. To unfreeze a group, you must operate all its clusters.\n" +
 		"If there are several freezes, Slack shows a button for each. The command line ends them all, and lists them.\n" +
 		"A yearly freeze from the config applies again next year.",
 	Example: "unfreeze @prod",
-	Flags:   []als.Flag{{Name: "id", Label: "Freeze", Kind: als.KindName, Help: "end only the freeze with this ID"}},
+	Flags:   []kernel.Flag{{Name: "id", Label: "Freeze", Kind: kernel.KindName, Help: "end only the freeze with this ID"}},
 }}
 
 // spreadFreeze is one freeze with the clusters on which it holds.
@@ -48,8 +48,8 @@ func (c call) unfreeze(ctx context.Context) (ans reply.Answer, err error) {
 		case err != nil:
 			return err
 		case len(found) == 0 && c.req.Has("id"):
-			return &als.Refusal{Text: "Nothing changed: no freeze with that ID holds now. It may have ended, or been replaced",
-				Next: als.Advise("To see what is frozen, type %s", als.Typed("clusters"))}
+			return &kernel.Refusal{Text: "Nothing changed: no freeze with that ID holds now. It may have ended, or been replaced",
+				Next: kernel.Advise("To see what is frozen, type %s", kernel.Typed("clusters"))}
 		case len(found) > 1 && c.By.Source == runs.FromSlack:
 			ans = c.chooseFreeze(found)
 			return nil
@@ -90,8 +90,8 @@ func (c call) toUnfreeze(ctx context.Context) (meant, beside access.Clusters, er
 		}
 	}
 	if len(meant) == 0 {
-		return nil, nil, &als.Refusal{Text: "Nothing changed: you don't operate the cluster of this channel",
-			Next: als.Advise("Add one of %s", strings.Join(operated.Names(), ", "))}
+		return nil, nil, &kernel.Refusal{Text: "Nothing changed: you don't operate the cluster of this channel",
+			Next: kernel.Advise("Add one of %s", strings.Join(operated.Names(), ", "))}
 	}
 	return meant, beside, nil
 }
@@ -189,8 +189,8 @@ func (c call) endButtons(freezes []spreadFreeze) (buttons []reply.Filled) {
 			if len(freezes) > 1 {
 				label += ": " + f.Reason
 			}
-			req := als.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {f.ID}}, Cluster: where}
-			buttons = append(buttons, reply.Filled{Label: label, Command: als.Command(req)})
+			req := kernel.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {f.ID}}, Cluster: where}
+			buttons = append(buttons, reply.Filled{Label: label, Command: kernel.Command(req)})
 		}
 		if len(f.on) > 1 && hasGroupAll {
 			add(namesOf(f.on), config.GroupAll)
@@ -212,11 +212,11 @@ func (c call) chooseFreeze(found []spreadFreeze) reply.Answer {
 			backups = " It allows backups."
 		}
 		ans.Text += fmt.Sprintf("\n%d. %s: %s.%s", i+1, c.part(namesOf(f.on)), f.Freeze, backups)
-		req := als.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {f.ID}}, Group: c.req.Group}
+		req := kernel.Request{Operation: "unfreeze", Flags: map[string][]string{"id": {f.ID}}, Group: c.req.Group}
 		if len(f.on) == 1 {
 			req.Cluster = f.on[0].Name
 		}
-		ans.Buttons = append(ans.Buttons, reply.Filled{Label: fmt.Sprintf("End %d: %s", i+1, f.Reason), Command: als.Command(req)})
+		ans.Buttons = append(ans.Buttons, reply.Filled{Label: fmt.Sprintf("End %d: %s", i+1, f.Reason), Command: kernel.Command(req)})
 	}
 	if more := len(found) - freezesListed; more > 0 {
 		ans.Small = fmt.Sprintf("To see the other %d, name a cluster.", more)

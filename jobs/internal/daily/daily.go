@@ -14,9 +14,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/config"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/planner"
@@ -39,7 +41,7 @@ type Reporter struct {
 	Config   *config.Config
 	Store    store.Store
 	Ledger   *runs.Ledger
-	Commands als.Catalogue
+	Commands kernel.Catalogue
 	Rights   *access.Rights
 	Queues   *queue.Manager
 	Reader   *reader.Reader
@@ -110,7 +112,7 @@ func (rp *Reporter) clustersOf(ctx context.Context, r runs.Run) (access.Clusters
 // storeDetails stores the details of the report as the run's output, which is posted in the thread.
 func (rp *Reporter) storeDetails(ctx context.Context, run, text string) ([]runs.StepRecord, error) {
 	id, now, done := run+"-1", time.Now().UTC().Round(0), 0
-	step := als.Step{Key: "report", Name: "write the report", Node: als.Here, Repeatable: true}
+	step := kernel.Step{Key: "report", Name: "write the report", Node: kernel.Here, Repeatable: true}
 	return []runs.StepRecord{{Step: step, ID: id, Blob: id, Size: int64(len(text)), Exit: &done, Started: now, Ended: now}},
 		rp.Store.WriteBlob(ctx, id, 0, []byte(text))
 }
@@ -143,7 +145,7 @@ func commandsFor(c config.Cluster) []string {
 
 // reading is the result of one of the commands.
 type reading struct {
-	verdict als.Verdict
+	verdict kernel.Verdict
 	history report.Day // what noteOthers has found
 	err     error
 	final   bool // the error says that the core is unreachable or the time is up, which holds for all reads of the cluster
@@ -182,7 +184,7 @@ func (rp *Reporter) readTogether(ctx context.Context, r runs.Run, cluster string
 	var g errgroup.Group
 	for i, command := range commands {
 		g.Go(func() error {
-			got, err := rp.Reader.Read(ctx, r, als.Request{Operation: command, Cluster: cluster})
+			got, err := rp.Reader.Read(ctx, r, kernel.Request{Operation: command, Cluster: cluster})
 			v := got.Verdict
 			if err == nil && command == "history" && v.Table != nil { // Without a table, the history is empty or in an unknown layout.
 				all[i].history.Name = cluster
@@ -212,27 +214,27 @@ func (rp *Reporter) noteOthers(ctx context.Context, c *report.Day, history []byt
 	if len(some) == 0 {
 		return nil
 	}
-	clocks := []als.Step{als.ProbeClock(als.Core)}
+	clocks := []kernel.Step{probe.Clock(kernel.Core)}
 	for _, a := range some {
-		if a.Node != "" && !slices.ContainsFunc(clocks, func(s als.Step) bool { return s.Node == a.Node }) {
-			clocks = append(clocks, als.ProbeClock(a.Node))
+		if a.Node != "" && !slices.ContainsFunc(clocks, func(s kernel.Step) bool { return s.Node == a.Node }) {
+			clocks = append(clocks, probe.Clock(a.Node))
 		}
 	}
 	for i := range clocks {
 		clocks[i].Limit = clockLimit
 	}
-	seen, _ := rp.Prober.Probe(ctx, als.Cluster{Name: c.Name}, clocks) // An unreadable clock counts as correct.
+	seen, _ := rp.Prober.Probe(ctx, kernel.Cluster{Name: c.Name}, clocks) // An unreadable clock counts as correct.
 	off, now := map[string]time.Duration{}, time.Now()
 	for _, clock := range clocks {
-		if at := als.ReadClock(seen, clock.Node); !at.IsZero() {
+		if at := probe.ReadClock(seen, clock.Node); !at.IsZero() {
 			off[clock.Node] = at.Sub(now).Abs()
 		}
 		if off[clock.Node] > clocksApart {
 			c.Unread = append(c.Unread,
-				fmt.Sprintf("the clock of %s is %s off", clock.Node, als.Duration(off[clock.Node].Round(time.Minute))))
+				fmt.Sprintf("the clock of %s is %s off", clock.Node, prose.Duration(off[clock.Node].Round(time.Minute))))
 		}
 	}
-	apart := func(node string) time.Duration { return max(off[als.Core], off[node]) } // The core or the node may have dated the entry.
+	apart := func(node string) time.Duration { return max(off[kernel.Core], off[node]) } // The core or the node may have dated the entry.
 	c.Others = report.ByOthers(all, ours, since, apart)
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/timetable"
 	"alsbot/report"
@@ -120,7 +121,7 @@ func (rp *Reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[s
 		case r.Request.Dry:
 		case rp.isUserMistake(r):
 		case !r.State.Final() || r.Ended.Before(d.From) || !r.Ended.Before(d.To): // A run that ended later belongs to the next report.
-		case r.Effect == als.Read && told.Good:
+		case r.Effect == kernel.Read && told.Good:
 			d.Looks++
 		default:
 			d.Runs = append(d.Runs, told)
@@ -139,7 +140,7 @@ func (rp *Reporter) isUserMistake(r runs.Run) bool {
 	}
 	op, builtIn := als.Operations.Find(r.Request.Operation)
 	answered := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Exit != nil })
-	return r.State == runs.Failed && r.Effect == als.Read &&
+	return r.State == runs.Failed && r.Effect == kernel.Read &&
 		(r.Next.Reword || builtIn && !op.Archives && len(r.Request.Args) > 0 && answered)
 }
 

@@ -11,9 +11,10 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"alsbot/als"
 	"alsbot/backups"
 	"alsbot/config"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
@@ -29,7 +30,7 @@ import (
 type Builder struct {
 	Config   *config.Config
 	Store    store.Store
-	Commands als.Catalogue
+	Commands kernel.Catalogue
 	Rules    policy.Rules
 	Rights   *access.Rights
 	Queues   *queue.Manager
@@ -41,13 +42,13 @@ const maxRunsRead = 300
 
 // Form returns what a form offers a person, from the store alone. req is what the person has entered so far, and may be empty. A
 // person without any access gets a refusal.
-func (b *Builder) Form(ctx context.Context, by runs.Principal, req als.Request, channel string) (reply.Form, error) {
+func (b *Builder) Form(ctx context.Context, by runs.Principal, req kernel.Request, channel string) (reply.Form, error) {
 	seen, err := b.Rights.Visible(ctx, by, "")
 	if err != nil {
 		return reply.Form{}, err
 	}
 	f := reply.Form{Request: req, Several: len(b.Config.Clusters) > 1,
-		Names: reply.Names{Named: map[als.Named][]reply.Choice{}}}
+		Names: reply.Names{Named: map[kernel.Named][]reply.Choice{}}}
 	groups, within := b.groupsOf(seen), seen
 	chosen := slices.IndexFunc(groups, func(g access.Group) bool { return g.Name == req.Cluster })
 	if chosen >= 0 {
@@ -63,9 +64,9 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req als.Request, 
 	offered := b.Rights.Offered(ctx, by, seen)
 	commands := b.commandsOf(&f, seen, within)
 	for _, op := range commands {
-		if words := len(op.Params) > 0 && op.Params[0].Kind == als.KindWords; !words && offered(op) {
-			if !slices.Contains(rules.BreakGlass, string(op.Effect(als.Request{Operation: op.Name}))) {
-				op.Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl als.Flag) bool { return fl.Name == als.FlagBreakGlass })
+		if words := len(op.Params) > 0 && op.Params[0].Kind == kernel.KindWords; !words && offered(op) {
+			if !slices.Contains(rules.BreakGlass, string(op.Effect(kernel.Request{Operation: op.Name}))) {
+				op.Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl kernel.Flag) bool { return fl.Name == kernel.FlagBreakGlass })
 			}
 			f.Operations = append(f.Operations, op)
 		}
@@ -93,9 +94,9 @@ func (b *Builder) rulesOf(cluster string, seen access.Clusters) config.Approval 
 
 // commandsOf returns the commands of a form's cluster. It also adds what the config knows of plain hosts to the form. within
 // has the clusters of the form's group, or else all that the person may see.
-func (b *Builder) commandsOf(f *reply.Form, seen, within access.Clusters) als.Catalogue {
+func (b *Builder) commandsOf(f *reply.Form, seen, within access.Clusters) kernel.Catalogue {
 	commands := within.Catalogue(policy.CommandsOn(b.Config, b.Commands, f.Request.Cluster))
-	if op, ok := als.Meant(commands, f.Request.Operation); ok {
+	if op, ok := grammar.Meant(commands, f.Request.Operation); ok {
 		f.Request.Operation = op.Name
 	} else if op, ok := seen.Catalogue(b.Commands).Find(f.Request.Operation); ok { // The person can still choose another cluster.
 		commands = append(commands, op)
@@ -113,7 +114,7 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 	for _, s := range cfg.Schedules {
 		if cfg.ScheduleWithin(s, rs.Showing(seen)) && !offered[s.Name] {
 			offered[s.Name], s.Cluster = true, cmp.Or(s.Group, s.Cluster)
-			addChoice(f, als.NamesSchedule, s.Name, s.Name+": "+schedule.CommandOf(s))
+			addChoice(f, kernel.NamesSchedule, s.Name, s.Name+": "+schedule.CommandOf(s))
 		}
 	}
 	err := addBackups(f, tx, f.Request.Cluster, "")
@@ -129,9 +130,9 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 		read++
 		if seen.Has(r.Request.Cluster) {
 			label := fmt.Sprintf("%s, %s: %s", r.ID, r.State, r.Text)
-			addChoice(f, als.NamesRun, r.ID, label)
+			addChoice(f, kernel.NamesRun, r.ID, label)
 			if !r.State.Final() {
-				addChoice(f, als.NamesOpenRun, r.ID, label)
+				addChoice(f, kernel.NamesOpenRun, r.ID, label)
 			}
 		}
 		if r.Request.Cluster == "" || r.Request.Cluster != f.Request.Cluster {
@@ -140,9 +141,9 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 		if f.Nodes == nil && !r.Cluster.IsHosts() {
 			addSurvey(f, r.Cluster)
 		}
-		if r.Verdict != nil && r.Verdict.Data.Patches != nil && f.Named[als.NamesPatch] == nil {
+		if r.Verdict != nil && r.Verdict.Data.Patches != nil && f.Named[kernel.NamesPatch] == nil {
 			for _, name := range r.Verdict.Data.Patches.Names {
-				addChoice(f, als.NamesPatch, name, name)
+				addChoice(f, kernel.NamesPatch, name, name)
 			}
 		}
 		return read < reply.MaxChoices
@@ -160,22 +161,22 @@ func addBackups(f *reply.Form, tx store.Tx, cluster, prefix string) error {
 			b.Seen, label = "", label+", was missing"
 		}
 		if b.Good() {
-			addChoice(f, als.NamesBackup, b.Run, prefix+label)
+			addChoice(f, kernel.NamesBackup, b.Run, prefix+label)
 		}
 	}
 	return err
 }
 
-func addChoice(f *reply.Form, what als.Named, value, label string) {
+func addChoice(f *reply.Form, what kernel.Named, value, label string) {
 	if len(f.Named[what]) < reply.MaxChoices {
 		f.Named[what] = append(f.Named[what], reply.Choice{Value: value, Label: label})
 	}
 }
 
 // addSurvey offers the nodes, the roles and kato's flags of a cluster as it was surveyed.
-func addSurvey(f *reply.Form, c als.Cluster) {
+func addSurvey(f *reply.Form, c kernel.Cluster) {
 	for i, op := range f.Operations {
-		f.Operations[i].Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl als.Flag) bool { return !c.HasFlag(fl) })
+		f.Operations[i].Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl kernel.Flag) bool { return !c.HasFlag(fl) })
 	}
 	var roles []string
 	for _, n := range c.Nodes[:min(len(c.Nodes), reply.MaxChoices)] {
@@ -197,7 +198,7 @@ const previewLimit = time.Minute
 func (b *Builder) Preview(ctx context.Context, by runs.Principal, text, channel string) (reply.Preview, error) {
 	ctx, cancel := context.WithTimeout(ctx, previewLimit)
 	defer cancel()
-	req, op, err := planner.Parse(b.Rights.CommandsFor(ctx, by, b.Commands, als.NamedCluster(text), channel), text)
+	req, op, err := planner.Parse(b.Rights.CommandsFor(ctx, by, b.Commands, grammar.NamedCluster(text), channel), text)
 	if err != nil {
 		return reply.Preview{}, err
 	}
@@ -208,23 +209,23 @@ func (b *Builder) Preview(ctx context.Context, by runs.Principal, text, channel 
 		return reply.Preview{}, err
 	}
 	now := time.Now().UTC().Round(0)
-	r := runs.Run{ID: planner.PreviewID(by, now), Text: als.Command(req), Request: req, Effect: op.Effect(req), By: by, Asked: now,
+	r := runs.Run{ID: planner.PreviewID(by, now), Text: kernel.Command(req), Request: req, Effect: op.Effect(req), By: by, Asked: now,
 		State: runs.Planned}
 	if err := b.Queues.Admit(ctx, &r); err != nil {
 		return reply.Preview{}, err
 	}
-	var c als.Cluster
-	var plan als.Plan
+	var c kernel.Cluster
+	var plan kernel.Plan
 	if r, err = b.Planner.WithBackupID(ctx, r); err == nil {
 		c, plan, err = b.Planner.Build(ctx, r)
 	}
 	if ctx.Err() != nil {
-		return reply.Preview{}, &als.Refusal{Text: "The checks take longer than " + previewLimit.String() + ", so there is no preview",
-			Next: als.Advise("To request it, type %s. Approvers see the plan", als.Typed(r.Text))}
+		return reply.Preview{}, &kernel.Refusal{Text: "The checks take longer than " + previewLimit.String() + ", so there is no preview",
+			Next: kernel.Advise("To request it, type %s. Approvers see the plan", kernel.Typed(r.Text))}
 	}
 	if err != nil {
 		why, next := reach.Explain(err)
-		return reply.Preview{}, &als.Refusal{Text: why, Next: next}
+		return reply.Preview{}, &kernel.Refusal{Text: why, Next: next}
 	}
 	r.Cluster, r.Plan = c, &plan
 	return reply.Preview{Run: r, Guarded: b.Rules.NeedsApproval(r)}, nil

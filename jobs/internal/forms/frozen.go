@@ -3,8 +3,9 @@ package forms
 import (
 	"errors"
 
-	"alsbot/als"
 	"alsbot/internal/gate"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -25,9 +26,9 @@ func (b *Builder) markForbidden(tx store.Tx, by runs.Principal, h *reply.Home) (
 	h.Forbidden = map[string]bool{}
 	mark := func(command, cluster string) {
 		catalogue := policy.CommandsOn(b.Config, b.Commands, cluster)
-		req, bad := als.Parse(command, catalogue)
+		req, bad := grammar.Parse(command, catalogue)
 		op, known := catalogue.Find(req.Operation)
-		if bad != nil || !known || op.Builtin || cluster == "" || req.Has(als.FlagAt) {
+		if bad != nil || !known || op.Builtin || cluster == "" || req.Has(kernel.FlagAt) {
 			return
 		}
 		req.Cluster = cluster

@@ -3,8 +3,9 @@ package forms
 import (
 	"slices"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
@@ -36,35 +37,35 @@ func (b *Builder) offerGroups(f *reply.Form, groups []access.Group) {
 func (b *Builder) fitToGroup(f *reply.Form, members access.Clusters) {
 	f.NeedReason = slices.ContainsFunc(members, func(c config.Cluster) bool { return b.rulesOf(c.Name, access.Clusters{c}).Reason })
 	for i, op := range f.Operations {
-		if op.Effect(als.Request{Operation: op.Name}) != als.Read && !needsOneCluster(op) {
-			f.Operations[i].Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl als.Flag) bool { return isNode(fl.Kind) })
+		if op.Effect(kernel.Request{Operation: op.Name}) != kernel.Read && !needsOneCluster(op) {
+			f.Operations[i].Flags = slices.DeleteFunc(slices.Clone(op.Flags), func(fl kernel.Flag) bool { return isNode(fl.Kind) })
 		}
 	}
 }
 
-func isNode(k als.Kind) bool { return k == als.KindIP || k == als.KindHost }
+func isNode(k kernel.Kind) bool { return k == kernel.KindIP || k == kernel.KindHost }
 
 // canTake reports whether a group is worth offering for an operation. The engine still checks the command that is sent.
-func (b *Builder) canTake(g access.Group, op als.Operation, req als.Request) bool {
+func (b *Builder) canTake(g access.Group, op kernel.Operation, req kernel.Request) bool {
 	if op.Builtin {
 		return true
 	}
-	if effect := op.Effect(req); effect == als.Destroy || effect != als.Read && (g.Partial || needsOneCluster(op)) {
+	if effect := op.Effect(req); effect == kernel.Destroy || effect != kernel.Read && (g.Partial || needsOneCluster(op)) {
 		return false
 	}
 	kindHas := map[bool]bool{} // The key is true for plain hosts.
 	return !slices.ContainsFunc(g.Clusters, func(c config.Cluster) bool {
 		if _, known := kindHas[c.IsHosts()]; !known {
-			_, kindHas[c.IsHosts()] = als.Meant(policy.CommandsOn(b.Config, b.Commands, c.Name), op.Name)
+			_, kindHas[c.IsHosts()] = grammar.Meant(policy.CommandsOn(b.Config, b.Commands, c.Name), op.Name)
 		}
 		return !kindHas[c.IsHosts()] || len(op.Clusters) > 0 && !slices.Contains(op.Clusters, c.Name)
 	})
 }
 
 // needsOneCluster reports whether an operation can't be requested without naming a node or a backup, which belongs to one cluster.
-func needsOneCluster(op als.Operation) bool {
-	return slices.ContainsFunc(op.Flags, func(f als.Flag) bool { return f.Required && isNode(f.Kind) }) ||
-		slices.ContainsFunc(op.Params, func(p als.Param) bool {
-			return !p.Optional && (isNode(p.Kind) || p.Names == als.NamesBackup || p.Files != "")
+func needsOneCluster(op kernel.Operation) bool {
+	return slices.ContainsFunc(op.Flags, func(f kernel.Flag) bool { return f.Required && isNode(f.Kind) }) ||
+		slices.ContainsFunc(op.Params, func(p kernel.Param) bool {
+			return !p.Optional && (isNode(p.Kind) || p.Names == kernel.NamesBackup || p.Files != "")
 		})
 }

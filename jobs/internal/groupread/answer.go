@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
-	"alsbot/als/kato"
 	"alsbot/executor"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
 	"alsbot/internal/rollcall"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
@@ -30,8 +30,8 @@ const (
 
 // answer is all that one cluster has answered.
 type answer struct {
-	verdict   als.Verdict
-	results   als.Results
+	verdict   kernel.Verdict
+	results   kernel.Results
 	installed []string // see runs.Member.Installed
 	guarded   bool     // Only some people may read the output, so it stays out of the row.
 }
@@ -77,8 +77,8 @@ func (p *Poller) answerOf(ctx context.Context, r runs.Run, m runs.Member) (got a
 	defer func() {
 		if cause := recover(); cause != nil {
 			p.Log.Error("panic", "run", r.ID, "cluster", m.Cluster, "panic", cause, "stack", string(debug.Stack()))
-			got, err = answer{}, &als.Refusal{Text: "alsbot stopped this read because of an internal error",
-				Next: als.Advise("Report it with the log lines that name run %s", r.ID)}
+			got, err = answer{}, &kernel.Refusal{Text: "alsbot stopped this read because of an internal error",
+				Next: kernel.Advise("Report it with the log lines that name run %s", r.ID)}
 		}
 	}()
 	req, op, err := p.requestOf(r, m)
@@ -95,10 +95,10 @@ func (p *Poller) answerOf(ctx context.Context, r runs.Run, m runs.Member) (got a
 }
 
 // requestOf returns a member's request. The config may have been reloaded since the run was requested.
-func (p *Poller) requestOf(r runs.Run, m runs.Member) (als.Request, als.Operation, error) {
+func (p *Poller) requestOf(r runs.Run, m runs.Member) (kernel.Request, kernel.Operation, error) {
 	c, ok := p.Config.Cluster(m.Cluster)
 	if !ok {
-		return als.Request{}, als.Operation{}, &als.Refusal{Text: "@" + m.Cluster + " is no longer in alsbot's config"}
+		return kernel.Request{}, kernel.Operation{}, &kernel.Refusal{Text: "@" + m.Cluster + " is no longer in alsbot's config"}
 	}
 	req, op, err := planner.Parse(policy.CommandsOn(p.Config, p.Commands, c.Name), m.Command)
 	req.Cluster, req.Definition = c.Name, r.Request.Definition // The planner refuses a procedure whose definition has changed.
@@ -106,8 +106,8 @@ func (p *Poller) requestOf(r runs.Run, m runs.Member) (als.Request, als.Operatio
 }
 
 // failure returns the verdict on a cluster that gave no answer to judge.
-func failure(run string, err error) als.Verdict {
-	v := als.Verdict{Outcome: als.Failed, Whole: true}
+func failure(run string, err error) kernel.Verdict {
+	v := kernel.Verdict{Outcome: kernel.Failed, Whole: true}
 	v.Summary, v.Next = reach.Explain(err)
 	if away, ok := errors.AsType[*reach.UnreachableError](err); ok {
 		v.Summary, v.Next = away.Sentence, away.NextStep(run)
@@ -122,17 +122,17 @@ func sentence(text string) string { return strings.TrimSuffix(text, ".") + "." }
 
 // row returns the part of a verdict that the run's record keeps, which has to hold those of all clusters. Whole is true if the row
 // answers the question without the details.
-func (a answer) row() *als.Verdict {
+func (a answer) row() *kernel.Verdict {
 	v := a.verdict
 	d := v.Data
 	hasFigures := d.Roles != nil || d.Patches != nil || d.OS != nil || d.Maintenance != "" || d.Version != ""
 	d.OS = nil // It has an entry for each node.
-	row := &als.Verdict{Outcome: als.Failed, Summary: kato.Printable(v.Summary, maxRow), Concern: v.Concern, Next: v.Next,
+	row := &kernel.Verdict{Outcome: kernel.Failed, Summary: printed.Printable(v.Summary, maxRow), Concern: v.Concern, Next: v.Next,
 		Data: d, Whole: true}
-	if v.Outcome != als.Succeeded {
+	if v.Outcome != kernel.Succeeded {
 		return row
 	}
-	row.Outcome, row.Whole = als.Succeeded, hasFigures || v.Whole && v.Report == ""
+	row.Outcome, row.Whole = kernel.Succeeded, hasFigures || v.Whole && v.Report == ""
 	if line := a.onlyLine(); !row.Whole && !v.Whole && !v.Concern && !a.guarded && line != "" {
 		row.Summary, row.Whole = line, true
 	}
@@ -148,7 +148,7 @@ func (a answer) onlyLine() string {
 	if strings.ContainsAny(line, "\r\n") {
 		return ""
 	}
-	return kato.Quotation(line, maxOneLine)
+	return printed.Quotation(line, maxOneLine)
 }
 
 // details returns what a read of this cluster alone would have shown.
@@ -160,10 +160,10 @@ func (a answer) details() []byte {
 			text.WriteString(strings.TrimRight(part, "\n") + "\n")
 		}
 	}
-	if v.Whole && v.Outcome == als.Succeeded {
+	if v.Whole && v.Outcome == kernel.Succeeded {
 		return text.Bytes()
 	}
-	for _, res := range slices.DeleteFunc(slices.Clone(a.results), func(res als.Result) bool { return len(res.Output) == 0 }) {
+	for _, res := range slices.DeleteFunc(slices.Clone(a.results), func(res kernel.Result) bool { return len(res.Output) == 0 }) {
 		output := res.Output
 		if res.Cut { // The first line is incomplete, and masking wouldn't recognize half a secret.
 			_, output, _ = bytes.Cut(output, []byte("\n"))

@@ -4,14 +4,15 @@ import (
 	"context"
 	"strings"
 
-	"alsbot/als"
+	"alsbot/internal/impact"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/queue"
 	"alsbot/runs"
 )
 
 // forecast plans a dry run on one cluster. Its row says what the command would do, when, and which approval it needs.
-func (p *Poller) forecast(ctx context.Context, r runs.Run, req als.Request, op als.Operation) (answer, error) {
-	one := runs.Run{ID: r.ID, Text: als.Command(req), Request: req, Effect: op.Effect(req), By: r.By, Asked: r.Asked, State: runs.Planned}
+func (p *Poller) forecast(ctx context.Context, r runs.Run, req kernel.Request, op kernel.Operation) (answer, error) {
+	one := runs.Run{ID: r.ID, Text: kernel.Command(req), Request: req, Effect: op.Effect(req), By: r.By, Asked: r.Asked, State: runs.Planned}
 	err := p.Queues.Admit(ctx, &one)
 	if err == nil {
 		one, err = p.Planner.WithBackupID(ctx, one)
@@ -24,14 +25,14 @@ func (p *Poller) forecast(ctx context.Context, r runs.Run, req als.Request, op a
 		return answer{}, err
 	}
 	if f, stopped := plan.Stopped(); stopped {
-		return answer{}, &als.Refusal{Text: f.Text, Next: f.Fix}
+		return answer{}, &kernel.Refusal{Text: f.Text, Next: f.Fix}
 	}
-	v := als.Verdict{Outcome: als.Succeeded, Whole: true, Summary: sentence("Nothing to do: " + plan.Nothing)}
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Summary: sentence("Nothing to do: " + plan.Nothing)}
 	if plan.Nothing != "" {
 		return answer{verdict: v}, nil
 	}
 	one.Request.Dry = false
-	v.Summary, v.Report = sentence(als.Question(one.Request, c, plan))+" "+p.conditions(one), queue.DescribePlan(plan)
+	v.Summary, v.Report = sentence(impact.Question(one.Request, c, plan))+" "+p.conditions(one), queue.DescribePlan(plan)
 	if found := plan.Warnings(); len(found) > 0 {
 		v.Summary, v.Concern = v.Summary+" Warning: "+sentence(found[0].Text), true
 	}

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/internal/rollcall"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/planner"
@@ -32,7 +32,7 @@ type Poller struct {
 	Store    store.Store
 	Ledger   *runs.Ledger
 	Log      *slog.Logger
-	Commands als.Catalogue
+	Commands kernel.Catalogue
 	Rules    policy.Rules
 	Queues   *queue.Manager
 	Planner  *planner.Planner
@@ -42,7 +42,7 @@ type Poller struct {
 
 // Prepare refuses a read whose answer can't be a row. Otherwise it gives the new run a step for each cluster, whose output will be
 // the details of that cluster's answer.
-func Prepare(r *runs.Run, op als.Operation) error {
+func Prepare(r *runs.Run, op kernel.Operation) error {
 	single := r.Request
 	single.Cluster, single.Group = r.Members[0].Cluster, ""
 	why := ""
@@ -50,16 +50,16 @@ func Prepare(r *runs.Run, op als.Operation) error {
 	case r.Request.Dry:
 	case op.Private:
 		why = "sends you a file"
-	case slices.ContainsFunc(op.Params, func(p als.Param) bool { return p.Names == als.NamesBackup || p.Files != "" }):
+	case slices.ContainsFunc(op.Params, func(p kernel.Param) bool { return p.Names == kernel.NamesBackup || p.Files != "" }):
 		why = "reads one backup"
 	}
 	if why != "" {
-		return &als.Refusal{Text: fmt.Sprintf("`%s` %s, so it takes no group. Nothing started", op.Name, why),
-			Next: als.Advise("Name one cluster, as in %s", als.Typed(als.Command(single)))}
+		return &kernel.Refusal{Text: fmt.Sprintf("`%s` %s, so it takes no group. Nothing started", op.Name, why),
+			Next: kernel.Advise("Name one cluster, as in %s", kernel.Typed(kernel.Command(single)))}
 	}
 	for i, m := range r.Members {
 		id := fmt.Sprintf("%s-%d", r.ID, i+1)
-		step := als.Step{Key: "cluster", Name: op.Name, Node: "@" + m.Cluster, Repeatable: true}
+		step := kernel.Step{Key: "cluster", Name: op.Name, Node: "@" + m.Cluster, Repeatable: true}
 		r.Steps = append(r.Steps, runs.StepRecord{Step: step, ID: id, Blob: id})
 	}
 	return nil
@@ -154,7 +154,7 @@ func (p *Poller) store(ctx context.Context, id string, some []arrival) (runs.Run
 			return nil
 		}
 		v := rollcall.Verdict(*r)
-		if r.State, r.Verdict, r.Next = runs.Succeeded, &v, v.Next; v.Outcome != als.Succeeded {
+		if r.State, r.Verdict, r.Next = runs.Succeeded, &v, v.Next; v.Outcome != kernel.Succeeded {
 			r.State = runs.Failed
 		}
 		if !r.Request.Dry { // A dry run with a start would count as a change.

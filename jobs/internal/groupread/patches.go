@@ -7,8 +7,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
 	"alsbot/internal/rollcall"
 	"alsbot/jobs/internal/reader"
 	"alsbot/runs"
@@ -16,7 +17,7 @@ import (
 
 // WithoutTableFlags returns a group's request as its clusters get it. The only flag of `patch status`, --all, concerns the table of
 // patches, and plain hosts would refuse it.
-func WithoutTableFlags(req als.Request) als.Request {
+func WithoutTableFlags(req kernel.Request) kernel.Request {
 	if req.Operation == rollcall.PatchStatus {
 		req.Flags = nil
 	}
@@ -25,7 +26,7 @@ func WithoutTableFlags(req als.Request) als.Request {
 
 // readPatches reads the waiting patches of a cluster and, at the same time, all that it knows. It takes both lists, because older
 // versions of kato don't say in the list of all patches which are installed.
-func (p *Poller) readPatches(ctx context.Context, r runs.Run, req als.Request) (answer, error) {
+func (p *Poller) readPatches(ctx context.Context, r runs.Run, req kernel.Request) (answer, error) {
 	var known kato.PatchList
 	var listed bool
 	var both errgroup.Group
@@ -50,9 +51,9 @@ func (p *Poller) readPatches(ctx context.Context, r runs.Run, req als.Request) (
 
 // knownPatches returns the list of `patch status --all`. A failure isn't recorded, because the cluster's health depends only on the
 // list of waiting patches.
-func (p *Poller) knownPatches(ctx context.Context, r runs.Run, req als.Request) (list kato.PatchList, ok bool) {
+func (p *Poller) knownPatches(ctx context.Context, r runs.Run, req kernel.Request) (list kato.PatchList, ok bool) {
 	req.Flags = map[string][]string{"all": {""}}
-	c, plan, err := p.Planner.Build(ctx, runs.Run{ID: r.ID, By: r.By, Asked: r.Asked, Request: req, Effect: als.Read})
+	c, plan, err := p.Planner.Build(ctx, runs.Run{ID: r.ID, By: r.By, Asked: r.Asked, Request: req, Effect: kernel.Read})
 	if err != nil {
 		return list, false
 	}
@@ -81,7 +82,7 @@ func installed(known kato.PatchList, waiting reader.Reading) []string {
 		case patch.Nodes && patch.Pending() != waits: // The lists contradict each other.
 			return nil
 		case !waits:
-			names = append(names, kato.Printable(patch.Name, maxOneLine))
+			names = append(names, printed.Printable(patch.Name, maxOneLine))
 		}
 	}
 	return names

@@ -11,7 +11,7 @@ import (
 	"io"
 	"slices"
 
-	"alsbot/als"
+	"alsbot/internal/prose"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -76,7 +76,7 @@ func (rd *Reader) Excerpt(ctx context.Context, id string, max int) (tail []byte,
 
 // slackSize returns how many bytes a text takes in a message to Slack.
 func slackSize(text []byte) int {
-	sent, _ := json.Marshal(als.Visible(string(text)))
+	sent, _ := json.Marshal(prose.Visible(string(text)))
 	return len(sent) - len(`""`) + 7*bytes.Count(text, []byte("\t"))
 }
 

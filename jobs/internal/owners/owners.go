@@ -8,10 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/als/when"
 	"alsbot/config"
 	"alsbot/internal/gate"
+	"alsbot/internal/impact"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/jobs/internal/policy"
 	"alsbot/report"
 	"alsbot/runs"
@@ -49,7 +51,7 @@ func TellOwners(cfg *config.Config) runs.EndHook {
 // affect apps.
 func announcement(cfg *config.Config, r runs.Run) string {
 	c, _ := cfg.Cluster(r.Request.Cluster)
-	switch d := als.DisruptionOf(*r.Plan); {
+	switch d := impact.DisruptionOf(*r.Plan); {
 	case d.What == "" || d.Ends:
 	case r.State == runs.Queued:
 		at := gate.StartsAt(r, time.Now(), policy.Rules{Config: cfg}.GatePolicy(r)).In(c.Now().Location())
@@ -63,7 +65,7 @@ func announcement(cfg *config.Config, r runs.Run) string {
 // closingNews returns the message for owners at the end of a run, or "". It records whether the owners still wait for the
 // maintenance to end.
 func closingNews(tx store.Tx, r runs.Run) (text string, err error) {
-	cluster, d := r.Request.Cluster, als.DisruptionOf(*r.Plan)
+	cluster, d := r.Request.Cluster, impact.DisruptionOf(*r.Plan)
 	_, waiting, err := ownersWait.Get(tx, cluster)
 	noticed := !r.Started.IsZero() && (r.Announced || d.Ends && d.What != "")
 	switch {
@@ -89,7 +91,7 @@ func closingNews(tx store.Tx, r runs.Run) (text string, err error) {
 }
 
 // calledOff says that an announced run won't start. A run that was planned again may no longer mean anything for apps.
-func calledOff(cluster string, d als.Disruption) string {
+func calledOff(cluster string, d impact.Disruption) string {
 	text := "🚫 Maintenance of @" + cluster + " is called off."
 	if d.What != "" {
 		text += " It would have meant: " + d.What + "."
@@ -114,14 +116,14 @@ func appsOf(tx store.Tx, cluster string) (a apps, err error) {
 		a.lack = append(a.lack, "no one can deploy or change apps")
 	}
 	unfinished, unread := runs.Unfinished(tx, cluster, now)
-	if slices.ContainsFunc(unfinished, func(r runs.Run) bool { return r.Effect == als.Destroy }) {
+	if slices.ContainsFunc(unfinished, func(r runs.Run) bool { return r.Effect == kernel.Destroy }) {
 		a.lack = append(a.lack, "apps may lack some of their data")
 	}
 	return a, errors.Join(err, unread)
 }
 
 // after says how apps are after a run that has ended, and whether the maintenance is over.
-func (a apps) after(r runs.Run, d als.Disruption) (text string, over bool) {
+func (a apps) after(r runs.Run, d impact.Disruption) (text string, over bool) {
 	on, lack, running := "@"+r.Request.Cluster, strings.Join(a.lack, ", and "), ""
 	if a.read {
 		running = " Everything that apps need is running."
@@ -142,5 +144,5 @@ func (a apps) after(r runs.Run, d als.Disruption) (text string, over bool) {
 	case d.Ends:
 		return fmt.Sprintf("✅ %s was under maintenance, and this is over.%s", on, running), true
 	}
-	return fmt.Sprintf("✅ Maintenance of %s is over.%s It took %s.", on, running, als.Duration(r.Ended.Sub(r.Started))), true
+	return fmt.Sprintf("✅ Maintenance of %s is over.%s It took %s.", on, running, prose.Duration(r.Ended.Sub(r.Started))), true
 }

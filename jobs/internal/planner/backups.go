@@ -6,9 +6,11 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
 	"alsbot/backups"
 	"alsbot/copies"
+	"alsbot/internal/archives"
+	"alsbot/internal/kernel"
+	"alsbot/internal/ops/backup"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/reach"
@@ -34,7 +36,7 @@ func (p *Planner) WithBackupID(ctx context.Context, r runs.Run) (runs.Run, error
 	if err != nil {
 		return r, err
 	}
-	r.Typed, r.Text, r.Request = r.Text, als.Command(req), req
+	r.Typed, r.Text, r.Request = r.Text, kernel.Command(req), req
 	return r, nil
 }
 
@@ -57,7 +59,7 @@ func (p *Planner) ResolveLatest(ctx context.Context, r runs.Run) (runs.Run, erro
 
 // addForeignBackups adds to a history the backup of another cluster that a request names, and for a rehearsal the last good backup
 // of each cluster. It adds only backups of clusters that the requester operates.
-func (p *Planner) addForeignBackups(ctx context.Context, op als.Operation, r runs.Run, h *als.History) error {
+func (p *Planner) addForeignBackups(ctx context.Context, op kernel.Operation, r runs.Run, h *kernel.History) error {
 	var found []runs.Backup
 	if err := p.Store.View(ctx, func(tx store.Tx) (err error) {
 		found, err = runs.BackupsElsewhere(tx, r.Request.Cluster, r.Request.Args)
@@ -89,7 +91,7 @@ func (p *Planner) addForeignBackups(ctx context.Context, op als.Operation, r run
 
 // addBackupsAtPath adds to a history the records of the archive that an import has found at a path. It refuses an archive of
 // another cluster that the requester doesn't operate.
-func (p *Planner) addBackupsAtPath(ctx context.Context, r runs.Run, sum string, h *als.History) error {
+func (p *Planner) addBackupsAtPath(ctx context.Context, r runs.Run, sum string, h *kernel.History) error {
 	if sum == "" {
 		return nil
 	}
@@ -113,15 +115,15 @@ func (p *Planner) addBackupsAtPath(ctx context.Context, r runs.Run, sum string, 
 		}
 	}
 	if foreign && !own {
-		return &als.Refusal{Text: r.Request.Arg(0) + " is a backup of another cluster, and you aren't an operator there",
-			Next: als.Advise("Ask one of its operators to run the import.")}
+		return &kernel.Refusal{Text: r.Request.Arg(0) + " is a backup of another cluster, and you aren't an operator there",
+			Next: kernel.Advise("Ask one of its operators to run the import.")}
 	}
 	return nil
 }
 
 // mayImport refuses an import from the core of another cluster that the requester doesn't operate. That core has the same data as
 // its backups.
-func (p *Planner) mayImport(ctx context.Context, op als.Operation, r runs.Run) error {
+func (p *Planner) mayImport(ctx context.Context, op kernel.Operation, r runs.Run) error {
 	host := op.OldCore(r.Request)
 	if host == "" {
 		return nil
@@ -135,8 +137,8 @@ func (p *Planner) mayImport(ctx context.Context, op als.Operation, r runs.Run) e
 			return p.Rights.LookupFailed(r.By, err)
 		}
 		if !ok {
-			return &als.Refusal{Text: "you aren't an operator of the cluster to which " + host + " belongs",
-				Next: als.Advise("Ask one of its operators to run the import.")}
+			return &kernel.Refusal{Text: "you aren't an operator of the cluster to which " + host + " belongs",
+				Next: kernel.Advise("Ask one of its operators to run the import.")}
 		}
 	}
 	return nil
@@ -144,12 +146,12 @@ func (p *Planner) mayImport(ctx context.Context, op als.Operation, r runs.Run) e
 
 // recordArchives records what the checks have found out about archives. If the operation needs the last verified backup, it checks
 // that the backup still exists, and otherwise falls back to an earlier one.
-func (p *Planner) recordArchives(ctx context.Context, op als.Operation, r runs.Run, seen als.Results, cluster *als.Cluster) error {
-	now, news := als.WithReadings(r.Request, *cluster, seen)
+func (p *Planner) recordArchives(ctx context.Context, op kernel.Operation, r runs.Run, seen kernel.Results, cluster *kernel.Cluster) error {
+	now, news := backup.WithReadings(r.Request, *cluster, seen)
 	if !op.Relies {
 		return p.recordBackups(ctx, cluster, news)
 	}
-	seen, err := p.Prober.Probe(ctx, now, als.BackupProbes(now))
+	seen, err := p.Prober.Probe(ctx, now, archives.BackupProbes(now))
 	if err != nil {
 		return err
 	}
@@ -158,7 +160,7 @@ func (p *Planner) recordArchives(ctx context.Context, op als.Operation, r runs.R
 		all = append(all, a.Copies...)
 	}
 	var lost []backups.Archive
-	*cluster, lost = als.FindBackup(now, seen, func(c backups.Copy) backups.Copy {
+	*cluster, lost = archives.FindBackup(now, seen, func(c backups.Copy) backups.Copy {
 		found, _ := copies.Probe(ctx, p.Config, c, all) // Upkeep reports why a copy is unreachable.
 		return found
 	})
@@ -167,7 +169,7 @@ func (p *Planner) recordArchives(ctx context.Context, op als.Operation, r runs.R
 
 // findMissing searches again for missing backups that a request may use. Someone may have moved them back, or mounted their
 // filesystem again.
-func (p *Planner) findMissing(ctx context.Context, op als.Operation, r runs.Run) error {
+func (p *Planner) findMissing(ctx context.Context, op kernel.Operation, r runs.Run) error {
 	if !op.Archives {
 		return nil
 	}
@@ -175,7 +177,7 @@ func (p *Planner) findMissing(ctx context.Context, op als.Operation, r runs.Run)
 		if c.Name != r.Request.Cluster && !op.AnyCluster {
 			continue
 		}
-		cluster := als.Cluster{Name: c.Name, Host: reach.CoreHost(c), BackupDir: c.Backup.Directory, Asked: r.Asked,
+		cluster := kernel.Cluster{Name: c.Name, Host: reach.CoreHost(c), BackupDir: c.Backup.Directory, Asked: r.Asked,
 			Now: time.Now().UTC().Round(0)}
 		if err := p.Store.View(ctx, func(tx store.Tx) error {
 			all, err := runs.Backups(tx, c.Name)
@@ -186,11 +188,11 @@ func (p *Planner) findMissing(ctx context.Context, op als.Operation, r runs.Run)
 		}); err != nil {
 			return err
 		}
-		seen, err := p.Prober.Probe(ctx, cluster, als.ArchiveProbes(cluster))
+		seen, err := p.Prober.Probe(ctx, cluster, archives.ProbeAll(cluster))
 		if err != nil {
 			return err
 		}
-		_, news := als.WithReadings(als.Request{}, cluster, seen)
+		_, news := backup.WithReadings(kernel.Request{}, cluster, seen)
 		if err := p.recordBackups(ctx, &cluster, news); err != nil {
 			return err
 		}
@@ -198,7 +200,7 @@ func (p *Planner) findMissing(ctx context.Context, op als.Operation, r runs.Run)
 	return nil
 }
 
-func (p *Planner) recordBackups(ctx context.Context, cluster *als.Cluster, news []backups.Archive) error {
+func (p *Planner) recordBackups(ctx context.Context, cluster *kernel.Cluster, news []backups.Archive) error {
 	if len(news) == 0 || ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -210,17 +212,17 @@ const diskLimit = 5 * time.Second
 
 // copyDirectory reads a directory for copies of archives on the alsbot host. It marks the result Silent if the disk doesn't answer
 // in time, as with a file server that is down.
-func (p *Planner) copyDirectory(dir string) als.Host {
+func (p *Planner) copyDirectory(dir string) kernel.Host {
 	select {
 	case r := <-p.disks.DoChan(dir, func() (any, error) { return readCopyDirectory(dir), nil }):
-		return r.Val.(als.Host)
+		return r.Val.(kernel.Host)
 	case <-time.After(diskLimit):
-		return als.Host{Dir: dir, Free: -1, Silent: true}
+		return kernel.Host{Dir: dir, Free: -1, Silent: true}
 	}
 }
 
-func readCopyDirectory(dir string) als.Host {
-	h := als.Host{Dir: dir, Free: copies.Free(dir), Point: copies.Point(dir)}
+func readCopyDirectory(dir string) kernel.Host {
+	h := kernel.Host{Dir: dir, Free: copies.Free(dir), Point: copies.Point(dir)}
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return h // The fetch will report what is wrong with the directory.

@@ -4,7 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/oldcode"
+	"alsbot/internal/ops/restore"
+	"alsbot/internal/probe"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
 )
@@ -13,13 +16,13 @@ import (
 
 // answered are checks that have run, and what Probe has returned for them.
 type answered struct {
-	steps   []als.Step
-	results als.Results
+	steps   []kernel.Step
+	results kernel.Results
 	err     error
 }
 
 // runChecks runs those of the operation's checks that early doesn't answer, and returns the results of all.
-func (p *Planner) runChecks(ctx context.Context, op als.Operation, r runs.Run, cluster *als.Cluster, early answered) (als.Results, error) {
+func (p *Planner) runChecks(ctx context.Context, op kernel.Operation, r runs.Run, cluster *kernel.Cluster, early answered) (kernel.Results, error) {
 	if op.Checks == nil {
 		return nil, nil
 	}
@@ -32,7 +35,7 @@ func (p *Planner) runChecks(ctx context.Context, op als.Operation, r runs.Run, c
 		seen, err = p.renewHistory(ctx, *cluster, checks, seen)
 	}
 	if err == nil {
-		err = p.addBackupsAtPath(ctx, r, als.ReadAtPath(r.Request, seen), &cluster.History)
+		err = p.addBackupsAtPath(ctx, r, restore.ReadAtPath(r.Request, seen), &cluster.History)
 	}
 	if err != nil || cluster.Busy != "" {
 		return seen, err
@@ -43,7 +46,7 @@ func (p *Planner) runChecks(ctx context.Context, op als.Operation, r runs.Run, c
 
 // checksOf returns the checks of a run. kato's history waits for the other checks only if one of them may take long. Otherwise the
 // clock, which is read after all of them, tells which entries are older than the run.
-func (p *Planner) checksOf(op als.Operation, r runs.Run, c als.Cluster) ([]als.Step, error) {
+func (p *Planner) checksOf(op kernel.Operation, r runs.Run, c kernel.Cluster) ([]kernel.Step, error) {
 	if op.Checks == nil {
 		return nil, nil
 	}
@@ -51,8 +54,8 @@ func (p *Planner) checksOf(op als.Operation, r runs.Run, c als.Cluster) ([]als.S
 	if err != nil {
 		return nil, err
 	}
-	if checks = slices.Clone(checks); r.Effect == als.Restart && !c.IsHosts() {
-		checks = als.ProbesOldCode(c, checks)
+	if checks = slices.Clone(checks); r.Effect == kernel.Restart && !c.IsHosts() {
+		checks = oldcode.WithProbe(c, checks)
 	}
 	if !p.mayStartOnThisReading(r) || !slices.ContainsFunc(checks, isLong) {
 		for i := range checks {
@@ -67,23 +70,23 @@ func (p *Planner) mayStartOnThisReading(r runs.Run) bool {
 	return !r.Request.Dry && (r.State != runs.Planned || !p.Rules.NeedsApproval(r))
 }
 
-func isLong(s als.Step) bool { return s.Limit > reach.ProbeLimit }
+func isLong(s kernel.Step) bool { return s.Limit > reach.ProbeLimit }
 
 // probeRest runs the checks that early lacks. It returns the results of all checks in their order, and then those of second
 // sources. If early has a step that isn't among the checks, all of them run.
-func (p *Planner) probeRest(ctx context.Context, c als.Cluster, checks []als.Step, early answered) (als.Results, error) {
-	if slices.ContainsFunc(early.steps, func(s als.Step) bool { return indexOf(checks, s) < 0 }) {
+func (p *Planner) probeRest(ctx context.Context, c kernel.Cluster, checks []kernel.Step, early answered) (kernel.Results, error) {
+	if slices.ContainsFunc(early.steps, func(s kernel.Step) bool { return indexOf(checks, s) < 0 }) {
 		early = answered{}
 	}
 	if early.err != nil {
 		return nil, early.err
 	}
-	rest := slices.DeleteFunc(slices.Clone(checks), func(s als.Step) bool { return indexOf(early.steps, s) >= 0 })
+	rest := slices.DeleteFunc(slices.Clone(checks), func(s kernel.Step) bool { return indexOf(early.steps, s) >= 0 })
 	results, err := p.Prober.Probe(ctx, c, rest)
 	if err != nil {
 		return nil, err
 	}
-	var seen als.Results
+	var seen kernel.Results
 	for _, s := range checks {
 		if i := indexOf(early.steps, s); i >= 0 {
 			seen = append(seen, early.results[i])
@@ -95,20 +98,20 @@ func (p *Planner) probeRest(ctx context.Context, c als.Cluster, checks []als.Ste
 }
 
 // indexOf finds a step that reads the same as s, in the same way and at the same time. It returns -1 if there is none.
-func indexOf(steps []als.Step, s als.Step) int {
-	return slices.IndexFunc(steps, func(o als.Step) bool {
+func indexOf(steps []kernel.Step, s kernel.Step) int {
+	return slices.IndexFunc(steps, func(o kernel.Step) bool {
 		return o.Key == s.Key && o.Node == s.Node && o.Tolerate == s.Tolerate && o.Last == s.Last && slices.Equal(o.Command(), s.Command())
 	})
 }
 
 // renewHistory reads kato's history again if it was read beside other checks, and the clock can't make up for that. The checks that
 // have to be the newest follow it again.
-func (p *Planner) renewHistory(ctx context.Context, c als.Cluster, checks []als.Step, seen als.Results) (als.Results, error) {
-	history, undated := als.UndatedHistory(checks, seen)
+func (p *Planner) renewHistory(ctx context.Context, c kernel.Cluster, checks []kernel.Step, seen kernel.Results) (kernel.Results, error) {
+	history, undated := probe.UndatedHistory(checks, seen)
 	if !undated || history.Last {
 		return seen, nil
 	}
-	again := append(slices.DeleteFunc(slices.Clone(checks), func(s als.Step) bool { return !s.Last }), history)
+	again := append(slices.DeleteFunc(slices.Clone(checks), func(s kernel.Step) bool { return !s.Last }), history)
 	newer, err := p.Prober.Probe(ctx, c, again)
 	return append(seen, newer...), err
 }

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
 	"alsbot/backups"
 	"alsbot/config"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/promotion"
@@ -20,23 +20,23 @@ import (
 )
 
 // clusterOf returns what the config and the store know of a run's cluster.
-func (p *Planner) clusterOf(ctx context.Context, op als.Operation, r runs.Run) (cluster als.Cluster, err error) {
+func (p *Planner) clusterOf(ctx context.Context, op kernel.Operation, r runs.Run) (cluster kernel.Cluster, err error) {
 	c, ok := p.Config.Cluster(r.Request.Cluster)
 	if !ok {
-		return cluster, &als.Refusal{Text: fmt.Sprintf("Cluster @%s is no longer in alsbot's config", r.Request.Cluster),
-			Next: als.Advise("To see the clusters, type %s", als.Typed("clusters"))}
+		return cluster, &kernel.Refusal{Text: fmt.Sprintf("Cluster @%s is no longer in alsbot's config", r.Request.Cluster),
+			Next: kernel.Advise("To see the clusters, type %s", kernel.Typed("clusters"))}
 	}
 	if err := RequireOperation(op, c); err != nil {
 		return cluster, err
 	}
-	cluster = als.Cluster{
+	cluster = kernel.Cluster{
 		Name: c.Name, Host: reach.CoreHost(c), Kato: c.Kato, BackupDir: c.Backup.Directory, Config: p.Config.Path, Run: r.ID,
 		Asked: r.Asked,
 		Now:   time.Now().UTC().Round(0), Starts: expectedStart(r),
 		Generation: reach.ConfiguredGeneration(c), Keep: backups.Keep(c.Backup.Keep), MaxAge: c.Backup.MaxAge,
 		MaxSize: int64(c.Backup.MaxSize),
 		Scratch: policy.IsScratch(p.Config, c.Name), Scheduled: r.By.Source == runs.FromSchedule, Zone: c.Zone, Band: c.Backup.Band,
-		Kind: reach.KindOf(c), Nodes: reach.Hosts(c), Roll: rollOf(c), OS: als.OS(c.OS), OwnBootID: ownBootID(),
+		Kind: reach.KindOf(c), Nodes: reach.Hosts(c), Roll: rollOf(c), OS: kernel.OS(c.OS), OwnBootID: ownBootID(),
 	}
 	if c.IsHosts() {
 		cluster.Kato = ""
@@ -118,8 +118,8 @@ func (p *Planner) holder(ctx context.Context, r runs.Run) (id string, err error)
 }
 
 // agent returns the config's settings for New Relic, without the license key itself.
-func agent(n config.NewRelic) als.Agent {
-	return als.Agent{Key: n.LicenseKey != "", Package: n.Package, Source: n.Source, Install: n.Install, Config: n.ConfigFile,
+func agent(n config.NewRelic) kernel.Agent {
+	return kernel.Agent{Key: n.LicenseKey != "", Package: n.Package, Source: n.Source, Install: n.Install, Config: n.ConfigFile,
 		Start:   n.Start,
 		Process: n.Process}
 }

@@ -7,20 +7,21 @@ import (
 	"strings"
 	"sync"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
 	"alsbot/jobs/internal/reach"
 )
 
 // rollOf converts the roll of a cluster in the config to the type of package als.
-func rollOf(c config.Cluster) als.Roll {
-	tasks := func(steps []config.Step) (out []als.Task) {
+func rollOf(c config.Cluster) kernel.Roll {
+	tasks := func(steps []config.Step) (out []kernel.Task) {
 		for _, s := range steps {
 			out = append(out, task(s, c.SecretOf(s)))
 		}
 		return out
 	}
-	return als.Roll{Drain: tasks(c.Roll.Drain), Healthy: tasks(c.Roll.Healthy), Undrain: tasks(c.Roll.Undrain), Pause: c.Roll.Pause}
+	return kernel.Roll{Drain: tasks(c.Roll.Drain), Healthy: tasks(c.Roll.Healthy), Undrain: tasks(c.Roll.Undrain), Pause: c.Roll.Pause}
 }
 
 // ownBootID returns the boot ID of the alsbot host, or "" on a system that has none.
@@ -30,32 +31,32 @@ var ownBootID = sync.OnceValue(func() string {
 })
 
 // RequireOperation refuses an operation that a cluster doesn't have. The config may have changed since the request was parsed.
-func RequireOperation(op als.Operation, c config.Cluster) error {
+func RequireOperation(op kernel.Operation, c config.Cluster) error {
 	if op.AvailableOn(reach.KindOf(c)) && (len(op.Clusters) == 0 || slices.Contains(op.Clusters, c.Name)) {
 		return nil
 	}
-	return &als.Refusal{Text: "@" + c.Name + " has no command `" + op.Name + "`",
-		Next: als.Advise("To see the commands that it has, type %s.", als.Typed("help"))}
+	return &kernel.Refusal{Text: "@" + c.Name + " has no command `" + op.Name + "`",
+		Next: kernel.Advise("To see the commands that it has, type %s.", kernel.Typed("help"))}
 }
 
 // checkContact stops a procedure that would change plain hosts if one of them doesn't answer. Its own checks may not reach every
 // host, and the gate can wait only for a host that planning has missed. A roll checks the hosts itself.
 // It returns seen with the new results.
-func (p *Planner) checkContact(ctx context.Context, op als.Operation, c als.Cluster, plan *als.Plan,
-	seen als.Results) (als.Results, error) {
-	if !c.IsHosts() || op.Definition == "" || plan.Effect == als.Read || IsStopped(*plan) || len(plan.Health) > 0 {
+func (p *Planner) checkContact(ctx context.Context, op kernel.Operation, c kernel.Cluster, plan *kernel.Plan,
+	seen kernel.Results) (kernel.Results, error) {
+	if !c.IsHosts() || op.Definition == "" || plan.Effect == kernel.Read || IsStopped(*plan) || len(plan.Health) > 0 {
 		return seen, nil
 	}
-	var probes []als.Step
-	for _, host := range c.IPs() {
-		if slices.ContainsFunc(plan.Steps, func(s als.Step) bool { return s.Node == host && !s.Tolerate }) {
-			probes = append(probes, als.ContactProbe(host))
+	var probes []kernel.Step
+	for _, host := range c.NodeNames() {
+		if slices.ContainsFunc(plan.Steps, func(s kernel.Step) bool { return s.Node == host && !s.Tolerate }) {
+			probes = append(probes, probe.Contact(host))
 		}
 	}
 	answers, err := p.Prober.Probe(ctx, c, probes)
 	for _, a := range answers {
 		if a.Trouble != "" {
-			plan.Findings = append(plan.Findings, als.Finding{Level: als.Stop, Key: "no-contact", Subjects: []string{a.Node},
+			plan.Findings = append(plan.Findings, kernel.Finding{Level: kernel.Stop, Key: "no-contact", Subjects: []string{a.Node},
 				Text: a.Node + ": " + a.Trouble, Fix: a.Fix.AsSentence()})
 		}
 	}

@@ -13,9 +13,11 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
-	"alsbot/als"
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
+	"alsbot/internal/procedure"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/policy"
@@ -31,7 +33,7 @@ type Planner struct {
 	Config   *config.Config
 	Store    store.Store
 	Ledger   *runs.Ledger
-	Commands als.Catalogue
+	Commands kernel.Catalogue
 	Rules    policy.Rules
 	Rights   *access.Rights
 	Queues   *queue.Manager
@@ -44,11 +46,11 @@ type Planner struct {
 
 // OperationOf returns the operation of a stored run. It returns a refusal if this version of alsbot or its config no longer has the
 // operation.
-func OperationOf(all als.Catalogue, r runs.Run) (als.Operation, error) {
+func OperationOf(all kernel.Catalogue, r runs.Run) (kernel.Operation, error) {
 	op, ok := all.Find(r.Request.Operation)
 	if !ok || op.Builtin {
-		return op, &als.Refusal{Text: fmt.Sprintf("alsbot no longer has the command `%s`", r.Request.Operation),
-			Next: als.Advise("To see all commands, type %s", als.Typed("help"))}
+		return op, &kernel.Refusal{Text: fmt.Sprintf("alsbot no longer has the command `%s`", r.Request.Operation),
+			Next: kernel.Advise("To see all commands, type %s", kernel.Typed("help"))}
 	}
 	return op, nil
 }
@@ -62,7 +64,7 @@ func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) err
 	if errors.Is(err, store.ErrTooLong) { // The driver ends the run.
 		return err
 	}
-	var ref *als.Refusal
+	var ref *kernel.Refusal
 	if errors.As(err, &ref) {
 		return ledger.Fail(ctx, id, ref.Text, ref.Next)
 	}
@@ -70,7 +72,7 @@ func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) err
 	if errors.As(err, &away) {
 		return ledger.Fail(ctx, id, away.Sentence+". Nothing changed", away.NextStep(id))
 	}
-	what, fix := err.Error(), als.Advice{}
+	what, fix := err.Error(), kernel.Advice{}
 	var node *executor.Error
 	if errors.As(err, &node) {
 		bare, advice := reach.SplitAdvice(node)
@@ -81,12 +83,12 @@ func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) err
 		}
 	}
 	return ledger.Fail(ctx, id, what+". Nothing changed",
-		fix.And(als.Advise("When that is fixed, type %s. To check every node, run %s on the alsbot host", als.Typed("retry "+id),
-			als.Typed("alsbot check --connect"))))
+		fix.And(kernel.Advise("When that is fixed, type %s. To check every node, run %s on the alsbot host", kernel.Typed("retry "+id),
+			kernel.Typed("alsbot check --connect"))))
 }
 
 // BuildUntilCancelled is Build that returns driver.ErrInterrupted as soon as a person cancels or ends the run.
-func (p *Planner) BuildUntilCancelled(ctx context.Context, d *driver.Driver, r runs.Run) (als.Cluster, als.Plan, error) {
+func (p *Planner) BuildUntilCancelled(ctx context.Context, d *driver.Driver, r runs.Run) (kernel.Cluster, kernel.Plan, error) {
 	probing, stop := d.CancelOnDecision(ctx, p.Ledger, r)
 	defer stop()
 	cluster, plan, err := p.Build(probing, r)
@@ -98,27 +100,27 @@ func (p *Planner) BuildUntilCancelled(ctx context.Context, d *driver.Driver, r r
 
 // Build surveys the cluster, runs the operation's checks and plans. It
 // changes nothing, so it may be called again at any time.
-func (p *Planner) Build(ctx context.Context, r runs.Run) (als.Cluster, als.Plan, error) {
+func (p *Planner) Build(ctx context.Context, r runs.Run) (kernel.Cluster, kernel.Plan, error) {
 	op, err := OperationOf(p.Commands, r)
 	if err != nil {
-		return als.Cluster{}, als.Plan{}, err
+		return kernel.Cluster{}, kernel.Plan{}, err
 	}
 	if op.Definition != r.Request.Definition {
-		return als.Cluster{}, als.Plan{},
-			&als.Refusal{Text: fmt.Sprintf("alsbot's config now defines `%s` differently than when this was requested", op.Name),
-				Next: als.Advise("To see what it does now, type %s.", als.Typed("help "+op.Name))}
+		return kernel.Cluster{}, kernel.Plan{},
+			&kernel.Refusal{Text: fmt.Sprintf("alsbot's config now defines `%s` differently than when this was requested", op.Name),
+				Next: kernel.Advise("To see what it does now, type %s.", kernel.Typed("help "+op.Name))}
 	}
 	cluster, err := p.clusterOf(ctx, op, r)
 	if err != nil {
-		return cluster, als.Plan{}, err
+		return cluster, kernel.Plan{}, err
 	}
 	cluster.Planned = r.Plan
-	var found als.Plan
+	var found kernel.Plan
 	var early answered
 	hooks := hooksOf(p.Config, op.Name, cluster.Name)
-	if op.Survey || als.HooksSurvey(hooks) {
+	if op.Survey || procedure.HooksSurvey(hooks) {
 		if found, early, err = p.survey(ctx, op, r, &cluster); err != nil {
-			return cluster, als.Plan{}, err
+			return cluster, kernel.Plan{}, err
 		}
 		if IsStopped(found) {
 			found.Operation, found.Version, found.Effect = op.Name, p.Version, r.Effect
@@ -130,11 +132,11 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (als.Cluster, als.Plan,
 		err = p.RecordReading(ctx, r.ID, cluster, cluster.Counts(seen), seen)
 	}
 	if err != nil {
-		return cluster, als.Plan{}, err
+		return cluster, kernel.Plan{}, err
 	}
 	if op.Archives {
 		if err := p.recordArchives(ctx, op, r, seen, &cluster); err != nil {
-			return cluster, als.Plan{}, err
+			return cluster, kernel.Plan{}, err
 		}
 	}
 	plan, err := op.Plan(r.Request, cluster, seen)
@@ -150,7 +152,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (als.Cluster, als.Plan,
 	if plan, err = plan.WithHooks(cluster, hooks); err != nil {
 		return cluster, plan, err
 	}
-	if slices.ContainsFunc(plan.Steps, func(s als.Step) bool { return s.Produces != "" }) {
+	if slices.ContainsFunc(plan.Steps, func(s kernel.Step) bool { return s.Produces != "" }) {
 		if cluster.History.Files, err = p.Ledger.Files(ctx, r.Request); err != nil {
 			return cluster, plan, err
 		}
@@ -164,7 +166,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (als.Cluster, als.Plan,
 }
 
 // addBindings adds to a plan the other things that an approval covers: how each node is reached, and when the run may start.
-func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster als.Cluster, plan *als.Plan) error {
+func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster kernel.Cluster, plan *kernel.Plan) error {
 	seen := map[string]bool{}
 	for _, s := range slices.Concat(plan.Steps, plan.Verify) {
 		if seen[s.Node] || s.Copy != nil {
@@ -184,10 +186,10 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster als.Clust
 		for _, w := range rules.Cluster.Windows {
 			windows = append(windows, w.String())
 		}
-		plan.Facts = append(plan.Facts, als.Fact{Key: policy.FactWindow, Name: "maintenance window", Value: strings.Join(windows, "; ")})
+		plan.Facts = append(plan.Facts, kernel.Fact{Key: policy.FactWindow, Name: "maintenance window", Value: strings.Join(windows, "; ")})
 	}
 	if !r.At.IsZero() {
-		plan.Facts = append(plan.Facts, als.Fact{Key: als.FlagAt, Name: "start", Value: r.Request.Flag(als.FlagAt)})
+		plan.Facts = append(plan.Facts, kernel.Fact{Key: kernel.FlagAt, Name: "start", Value: r.Request.Flag(kernel.FlagAt)})
 	}
 	if err := p.Promotions().WarnOfUnproved(ctx, r.Request.Cluster, cluster.Like, plan); err != nil {
 		return err
@@ -196,7 +198,7 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster als.Clust
 }
 
 // continuedRun returns the ID of the run whose roll a retry continues, or "".
-func continuedRun(cluster als.Cluster, plan als.Plan) string {
+func continuedRun(cluster kernel.Cluster, plan kernel.Plan) string {
 	if left := cluster.History.Rolls; left.Retry && plan.Roll != nil {
 		return left.Run
 	}
@@ -205,36 +207,36 @@ func continuedRun(cluster als.Cluster, plan als.Plan) string {
 
 // addWarnings adds to a plan what approvers need to know about other runs. If the run destroys data, it also adds the last good
 // backup. It doesn't warn about the run that the plan continues.
-func (p *Planner) addWarnings(ctx context.Context, r runs.Run, continued string, plan *als.Plan) error {
+func (p *Planner) addWarnings(ctx context.Context, r runs.Run, continued string, plan *kernel.Plan) error {
 	return p.Store.View(ctx, func(tx store.Tx) error {
 		lost, err := runs.LostRuns(tx, runs.QueueOf(r.Request))
-		if len(lost) > 0 && r.Effect != als.Read {
-			plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Key: "blocked", Volatile: true,
+		if len(lost) > 0 && r.Effect != kernel.Read {
+			plan.Findings = append(plan.Findings, kernel.Finding{Level: kernel.Warn, Key: "blocked", Volatile: true,
 				Text: fmt.Sprintf("this run must wait, because the outcome of run %s is unknown", lost[0]),
-				Fix:  als.Advise("Find out how that run ended, then type %s.", als.Typed("acknowledge "+lost[0]))})
+				Fix:  kernel.Advise("Find out how that run ended, then type %s.", kernel.Typed("acknowledge "+lost[0]))})
 		}
-		if err == nil && plan.Nothing == "" && (r.Effect == als.Restart || r.Effect == als.Destroy) {
+		if err == nil && plan.Nothing == "" && (r.Effect == kernel.Restart || r.Effect == kernel.Destroy) {
 			var half report.Concern
 			if half, err = report.HalfChangedBesides(tx, r.Request.Cluster, continued, time.Now()); half.Text != "" {
-				plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Key: half.Kind, Volatile: true, Text: half.Text,
-					Fix: als.Advise("To see what it did, type %s.", half.Do)})
+				plan.Findings = append(plan.Findings, kernel.Finding{Level: kernel.Warn, Key: half.Kind, Volatile: true, Text: half.Text,
+					Fix: kernel.Advise("To see what it did, type %s.", half.Do)})
 			}
 		}
 		if meant := r; r.Request.Dry { // A run that isn't dry is refused, or ends at its turn.
 			meant.Request.Dry = false
 			if ans, _ := p.Queues.Forecast(tx, meant); ans.Ends() {
-				plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Text: ans.Why})
+				plan.Findings = append(plan.Findings, kernel.Finding{Level: kernel.Warn, Text: ans.Why})
 			}
 		}
 		if r.By.Source == runs.FromLocal && p.Config.Admin.Users[r.By.ID] == "" && !r.Request.Dry &&
 			p.Rules.NeedsApproval(r) {
-			plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Key: "unlinked", Volatile: true,
+			plan.Findings = append(plan.Findings, kernel.Finding{Level: kernel.Warn, Key: "unlinked", Volatile: true,
 				Text: "From the alsbot host, by Unix user " + r.By.ID + ". alsbot doesn't know which person that is"})
 		}
-		if op, _ := p.Commands.Find(plan.Operation); err == nil && (r.Effect == als.Destroy || op.Relies) {
+		if op, _ := p.Commands.Find(plan.Operation); err == nil && (r.Effect == kernel.Destroy || op.Relies) {
 			plan.Restore, err = runs.RestoreTime(tx, r.Request.Cluster)
 		}
-		if err != nil || r.Effect != als.Destroy {
+		if err != nil || r.Effect != kernel.Destroy {
 			return err
 		}
 		last, ok, err := runs.LastBackup(tx, r.Request.Cluster)
@@ -246,7 +248,7 @@ func (p *Planner) addWarnings(ctx context.Context, r runs.Run, continued string,
 }
 
 // IsStopped reports whether a plan has a finding that stops the run.
-func IsStopped(p als.Plan) bool {
+func IsStopped(p kernel.Plan) bool {
 	_, stopped := p.Stopped()
 	return stopped
 }
@@ -257,15 +259,15 @@ func PreviewID(by runs.Principal, at time.Time) string {
 }
 
 // Parse reads a command, and returns its request and its operation.
-func Parse(all als.Catalogue, text string) (als.Request, als.Operation, error) {
-	req, err := als.Parse(text, all)
+func Parse(all kernel.Catalogue, text string) (kernel.Request, kernel.Operation, error) {
+	req, err := grammar.Parse(text, all)
 	if err != nil {
-		return req, als.Operation{}, err // The request is empty, unless only an argument is missing.
+		return req, kernel.Operation{}, err // The request is empty, unless only an argument is missing.
 	}
 	op, ok := all.Find(req.Operation)
 	if !ok {
-		return req, op, &als.Refusal{Text: fmt.Sprintf("%s isn't an alsbot command", als.Code(req.Operation)),
-			Next: als.Advise("Type %s", als.Typed("help"))}
+		return req, op, &kernel.Refusal{Text: fmt.Sprintf("%s isn't an alsbot command", kernel.Code(req.Operation)),
+			Next: kernel.Advise("Type %s", kernel.Typed("help"))}
 	}
 	return req, op, nil
 }

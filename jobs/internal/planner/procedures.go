@@ -3,57 +3,58 @@ package planner
 import (
 	"cmp"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
+	"alsbot/internal/procedure"
 )
 
 // Procedure converts a procedure of the config to the type of package als.
-func Procedure(p config.Procedure) als.Procedure {
-	out := als.Procedure{Name: p.Name, Summary: p.Summary, Effect: als.Effect(p.Effect), Clusters: p.Clusters, Who: p.Who,
+func Procedure(p config.Procedure) procedure.Procedure {
+	out := procedure.Procedure{Name: p.Name, Summary: p.Summary, Effect: kernel.Effect(p.Effect), Clusters: p.Clusters, Who: p.Who,
 		Parallel: p.Parallel, Roll: p.Roll}
 	for _, param := range p.Params {
 		out.Params = append(out.Params, parameter(param))
 	}
 	for _, c := range p.Checks {
-		out.Checks = append(out.Checks, als.Task{
-			Name: c.Name, On: c.On, Run: c.Run, Limit: c.Limit, Expect: als.Expect{Exit: c.Expect.Exit, Match: c.Expect.Match},
-			Level: als.Level(c.Level), Why: c.Why, Fix: c.Mend,
+		out.Checks = append(out.Checks, kernel.Task{
+			Name: c.Name, On: c.On, Run: c.Run, Limit: c.Limit, Expect: kernel.Expect{Exit: c.Expect.Exit, Match: c.Expect.Match},
+			Level: kernel.Level(c.Level), Why: c.Why, Fix: c.Mend,
 		})
 	}
 	for _, s := range p.Steps {
 		out.Steps = append(out.Steps, task(s, p.SecretOf(s)))
 	}
 	for _, v := range p.Verify {
-		out.Verify = append(out.Verify, als.Task{Name: v.Name, On: v.On, Run: v.Run, Limit: v.Limit,
-			Expect: als.Expect{Exit: v.Expect.Exit, Match: v.Expect.Match}, Patience: v.Patience})
+		out.Verify = append(out.Verify, kernel.Task{Name: v.Name, On: v.On, Run: v.Run, Limit: v.Limit,
+			Expect: kernel.Expect{Exit: v.Expect.Exit, Match: v.Expect.Match}, Patience: v.Patience})
 	}
 	return out
 }
 
-func parameter(p config.Param) als.Param {
-	out := als.Param{Name: p.Name, Kind: als.Kind(p.Kind), OneOf: p.Values, Pattern: p.Pattern, Files: p.Files, Help: p.Help}
+func parameter(p config.Param) kernel.Param {
+	out := kernel.Param{Name: p.Name, Kind: kernel.Kind(p.Kind), OneOf: p.Values, Pattern: p.Pattern, Files: p.Files, Help: p.Help}
 	if len(p.Values) > 0 {
-		out.Kind = als.KindName
+		out.Kind = kernel.KindName
 	}
 	if p.Files != "" {
-		out.Kind, out.Names, out.Help = als.KindName, als.NamesBackup, cmp.Or(p.Help, "the ID of a backup, as `backups` shows it")
+		out.Kind, out.Names, out.Help = kernel.KindName, kernel.NamesBackup, cmp.Or(p.Help, "the ID of a backup, as `backups` shows it")
 	}
 	return out
 }
 
-func task(s config.Step, secret string) als.Task {
-	return als.Task{Name: s.Name, On: s.On, Run: s.Run, Limit: s.Limit, Always: s.Always, Tolerate: s.Tolerate, Secret: secret,
-		Produces: s.Produces, Reboots: s.Reboots, Expect: als.Expect{Exit: s.Expect.Exit, Match: s.Expect.Match}, Patience: s.Patience}
+func task(s config.Step, secret string) kernel.Task {
+	return kernel.Task{Name: s.Name, On: s.On, Run: s.Run, Limit: s.Limit, Always: s.Always, Tolerate: s.Tolerate, Secret: secret,
+		Produces: s.Produces, Reboots: s.Reboots, Expect: kernel.Expect{Exit: s.Expect.Exit, Match: s.Expect.Match}, Patience: s.Patience}
 }
 
 // hooksOf returns the config's hooks around an operation.
-func hooksOf(cfg *config.Config, operation, cluster string) []als.Hook {
-	var out []als.Hook
+func hooksOf(cfg *config.Config, operation, cluster string) []kernel.Hook {
+	var out []kernel.Hook
 	for _, h := range cfg.Hooks {
 		if h.Around != operation || !h.AppliesTo(cluster) {
 			continue
 		}
-		hook := als.Hook{Stops: h.OnFailure == config.HookStops}
+		hook := kernel.Hook{Stops: h.OnFailure == config.HookStops}
 		for _, s := range h.Before {
 			hook.Before = append(hook.Before, task(s, h.SecretOf(s)))
 		}

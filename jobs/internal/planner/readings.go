@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/reach"
 	"alsbot/report"
 	"alsbot/runs"
@@ -14,26 +14,26 @@ import (
 
 // CheckRoles reads a cluster's roles as `status` does, and records contact and roles for the cluster's health. It creates no run
 // and no audit entry. A cluster that can't be read gives a failed verdict. An error comes from the store or from ctx.
-func (p *Planner) CheckRoles(ctx context.Context, cluster string) (als.Verdict, error) {
+func (p *Planner) CheckRoles(ctx context.Context, cluster string) (kernel.Verdict, error) {
 	began := time.Now().UTC().Round(0)
-	r := runs.Run{Asked: began, Request: als.Request{Operation: "status", Cluster: cluster}, Effect: als.Read}
+	r := runs.Run{Asked: began, Request: kernel.Request{Operation: "status", Cluster: cluster}, Effect: kernel.Read}
 	op, err := OperationOf(p.Commands, r)
 	if err != nil {
-		return als.Verdict{}, err
+		return kernel.Verdict{}, err
 	}
 	c, err := p.clusterOf(ctx, op, r)
 	if err != nil {
-		return als.Verdict{}, err
+		return kernel.Verdict{}, err
 	}
 	plan, err := op.Plan(r.Request, c, nil)
 	if err != nil {
-		return als.Verdict{}, err
+		return kernel.Verdict{}, err
 	}
 	seen, err := p.Prober.Probe(ctx, c, plan.Steps)
 	if ctx.Err() != nil {
-		return als.Verdict{}, ctx.Err()
+		return kernel.Verdict{}, ctx.Err()
 	}
-	v := als.Verdict{Outcome: als.Failed}
+	v := kernel.Verdict{Outcome: kernel.Failed}
 	if err != nil {
 		v.Summary, v.Next = reach.Explain(err)
 	} else {
@@ -48,7 +48,7 @@ func (p *Planner) CheckRoles(ctx context.Context, cluster string) (als.Verdict, 
 
 // RecordReading records for monitoring what a run has read of a cluster in passing: the data in d, and the restarts in kato's
 // history.
-func (p *Planner) RecordReading(ctx context.Context, run string, c als.Cluster, d als.Data, seen als.Results) error {
+func (p *Planner) RecordReading(ctx context.Context, run string, c kernel.Cluster, d kernel.Data, seen kernel.Results) error {
 	if d.Roles == nil && d.Patches == nil && d.PackageInventory == nil && d.Maintenance == "" && len(c.History.OldCode) == 0 {
 		return nil
 	}

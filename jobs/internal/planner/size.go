@@ -5,7 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+	"alsbot/internal/turn"
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
@@ -16,8 +18,8 @@ import (
 const usualBootID = "00000000-0000-0000-0000-000000000000"
 
 // stopIfTooLarge stops the plan of a change whose record can't hold the results of all its steps. Such a run would end halfway.
-func (p *Planner) stopIfTooLarge(op als.Operation, r runs.Run, cluster als.Cluster, plan *als.Plan) error {
-	if r.Effect == als.Read || r.State == runs.Running || len(plan.Steps) == 0 || IsStopped(*plan) {
+func (p *Planner) stopIfTooLarge(op kernel.Operation, r runs.Run, cluster kernel.Cluster, plan *kernel.Plan) error {
+	if r.Effect == kernel.Read || r.State == runs.Running || len(plan.Steps) == 0 || IsStopped(*plan) {
 		return nil
 	}
 	size, err := p.afterLastStep(r, cluster, plan).RecordSize()
@@ -26,28 +28,28 @@ func (p *Planner) stopIfTooLarge(op als.Operation, r runs.Run, cluster als.Clust
 	}
 	nodes := max(len(plan.Targets), 1)
 	fitting := nodes * (store.MaxValue * 9 / 10) / size // A tenth is left for what the estimate lacks.
-	plan.Findings.Add(als.Finding{Level: als.Stop, Key: "too-large", Fix: howToShrink(op, cluster, fitting),
+	plan.Findings.Add(kernel.Finding{Level: kernel.Stop, Key: "too-large", Fix: howToShrink(op, cluster, fitting),
 		Text: fmt.Sprintf("The record of %s on %s would exceed the %d MiB that alsbot can store for a run",
-			als.Count(len(plan.Steps), "step"), als.Count(nodes, "node"), store.MaxValue>>20)})
+			prose.Count(len(plan.Steps), "step"), prose.Count(nodes, "node"), store.MaxValue>>20)})
 	return nil
 }
 
 // howToShrink returns the advice that leads to a smaller plan. fitting is how many nodes the plan could have.
-func howToShrink(op als.Operation, cluster als.Cluster, fitting int) als.Advice {
-	takesNodes := slices.ContainsFunc(op.Params, func(param als.Param) bool { return param.Name == "node" })
-	nodes := als.Count(fitting, "node")
+func howToShrink(op kernel.Operation, cluster kernel.Cluster, fitting int) kernel.Advice {
+	takesNodes := slices.ContainsFunc(op.Params, func(param kernel.Param) bool { return param.Name == "node" })
+	nodes := prose.Count(fitting, "node")
 	switch {
 	case fitting > 0 && cluster.IsHosts():
-		return als.Advise("In the config, divide @%s into clusters of up to %s, and put them into a group.", cluster.Name, nodes)
+		return kernel.Advise("In the config, divide @%s into clusters of up to %s, and put them into a group.", cluster.Name, nodes)
 	case fitting > 0 && takesNodes:
-		return als.Advise("Choose up to %s with --node.", nodes)
+		return kernel.Advise("Choose up to %s with --node.", nodes)
 	}
-	return als.Advise("Divide the work into several commands with fewer steps.")
+	return kernel.Advise("Divide the work into several commands with fewer steps.")
 }
 
 // afterLastStep returns the smallest record that a run can have when all steps of a plan have succeeded. It has no output and no
 // verdict, so that no plan is stopped that could be completed.
-func (p *Planner) afterLastStep(r runs.Run, cluster als.Cluster, plan *als.Plan) runs.Run {
+func (p *Planner) afterLastStep(r runs.Run, cluster kernel.Cluster, plan *kernel.Plan) runs.Run {
 	r.Cluster = cluster
 	r.Plan = plan
 	queue.MarkRunning(&r)
@@ -65,7 +67,7 @@ func (p *Planner) afterLastStep(r runs.Run, cluster als.Cluster, plan *als.Plan)
 		s.Exit = new(int)
 		switch {
 		case s.Step.If != "": // The node may need no reboot.
-			s.Reboot.State = als.RebootNeedless
+			s.Reboot.State = turn.Needless
 		case s.Step.Turn.Waits():
 			s.Sent = true
 		default:
@@ -73,7 +75,7 @@ func (p *Planner) afterLastStep(r runs.Run, cluster als.Cluster, plan *als.Plan)
 			s.Place = places[s.Step.Node]
 			s.Begun = !s.Step.Repeatable && !s.Step.Reboots // A node may go down before it confirms the order to reboot.
 			if s.Step.Reboots {
-				s.Reboot = als.Reboot{State: als.RebootProved, From: usualBootID}
+				s.Reboot = turn.Reboot{State: turn.Rebooted, From: usualBootID}
 			}
 		}
 	}

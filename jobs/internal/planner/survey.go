@@ -7,8 +7,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"alsbot/als"
 	"alsbot/als/kato"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
 	"alsbot/store"
@@ -22,18 +23,18 @@ const runsSearched = 50
 
 // surveyed is what a survey has found.
 type surveyed struct {
-	generation als.Generation
+	generation kernel.Generation
 	version    string
 	nodes      []kato.Node
 }
 
-func surveyOf(c als.Cluster) surveyed { return surveyed{c.Generation, c.Version, c.Nodes} }
+func surveyOf(c kernel.Cluster) surveyed { return surveyed{c.Generation, c.Version, c.Nodes} }
 
 // survey reads the version and the nodes into cluster. It returns a plan that has only the survey's findings, and the answers to
 // the checks that ran beside the survey.
-func (p *Planner) survey(ctx context.Context, op als.Operation, r runs.Run, cluster *als.Cluster) (als.Plan, answered, error) {
+func (p *Planner) survey(ctx context.Context, op kernel.Operation, r runs.Run, cluster *kernel.Cluster) (kernel.Plan, answered, error) {
 	if cluster.IsHosts() { // The config has already named the nodes.
-		return als.Plan{}, answered{}, nil
+		return kernel.Plan{}, answered{}, nil
 	}
 	assumed, early := p.earlyChecks(ctx, op, r, *cluster)
 	beside, cancel := context.WithCancel(ctx)
@@ -54,12 +55,12 @@ func (p *Planner) survey(ctx context.Context, op als.Operation, r runs.Run, clus
 	return found, early, err
 }
 
-func (p *Planner) readSurvey(ctx context.Context, cluster *als.Cluster) (found als.Plan, err error) {
-	seen, err := p.Prober.Probe(ctx, *cluster, als.SurveySteps(cluster.Kato))
+func (p *Planner) readSurvey(ctx context.Context, cluster *kernel.Cluster) (found kernel.Plan, err error) {
+	seen, err := p.Prober.Probe(ctx, *cluster, probe.SurveySteps(cluster.Kato))
 	if err != nil {
 		return found, err
 	}
-	cluster.Generation, cluster.Version, cluster.Nodes, found.Findings = als.ReadSurvey(seen, cluster.Generation)
+	cluster.Generation, cluster.Version, cluster.Nodes, found.Findings = probe.ReadSurvey(seen, cluster.Generation)
 	c, _ := p.Config.Cluster(cluster.Name)
 	machines, more := reach.Machines(c, cluster.Nodes)
 	cluster.Nodes, found.Findings, found.Unreached = machines, append(found.Findings, more...), seen.Unreached()
@@ -70,7 +71,7 @@ func (p *Planner) readSurvey(ctx context.Context, cluster *als.Cluster) (found a
 }
 
 // earlyChecks returns the cluster as it was last surveyed, and the checks that may run before a new survey has confirmed that.
-func (p *Planner) earlyChecks(ctx context.Context, op als.Operation, r runs.Run, c als.Cluster) (als.Cluster, answered) {
+func (p *Planner) earlyChecks(ctx context.Context, op kernel.Operation, r runs.Run, c kernel.Cluster) (kernel.Cluster, answered) {
 	last := p.lastSurvey(ctx, r)
 	if len(last.nodes) == 0 {
 		return c, answered{}
@@ -82,17 +83,17 @@ func (p *Planner) earlyChecks(ctx context.Context, op als.Operation, r runs.Run,
 	if err != nil { // Only the new survey can be a reason to refuse the request.
 		return c, answered{}
 	}
-	return c, answered{steps: slices.DeleteFunc(checks, func(s als.Step) bool { return !mayRunEarly(c, s) })}
+	return c, answered{steps: slices.DeleteFunc(checks, func(s kernel.Step) bool { return !mayRunEarly(c, s) })}
 }
 
 // mayRunEarly reports whether a check is a short call of kato on the core that names no node. Any other check might reach a machine
 // that has left the cluster.
-func mayRunEarly(c als.Cluster, s als.Step) bool {
-	if s.Node != als.Core || s.Last || isLong(s) || len(s.Argv) == 0 || s.Argv[0] != c.KatoArgv()[0] {
+func mayRunEarly(c kernel.Cluster, s kernel.Step) bool {
+	if s.Node != kernel.Core || s.Last || isLong(s) || len(s.Argv) == 0 || s.Argv[0] != c.KatoArgv()[0] {
 		return false
 	}
 	line := strings.Join(s.Argv, " ")
-	return !slices.ContainsFunc(c.IPs(), func(ip string) bool { return strings.Contains(line, ip) })
+	return !slices.ContainsFunc(c.NodeNames(), func(ip string) bool { return strings.Contains(line, ip) })
 }
 
 // lastSurvey returns the newest survey of a run's cluster. It has no nodes if there is none.

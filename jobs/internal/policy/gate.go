@@ -9,6 +9,8 @@ import (
 	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/gate"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/timetable"
 	"alsbot/runs"
 )
@@ -26,7 +28,7 @@ func (p Rules) GatePolicy(r runs.Run) gate.Policy {
 	op, _ := p.Commands.Find(r.Request.Operation)
 	out := gate.Policy{
 		NeedsApproval: p.NeedsApproval(r), Quorum: p.ApprovalFor(r).Quorum, BreaksGlass: p.breaksGlass(r),
-		Backup: als.BacksUp(r.Request) || p.producesBackup(r), Resumes: op.Resumes, NeedsBackup: op.Relies || r.Effect == als.Destroy,
+		Backup: als.BacksUp(r.Request) || p.producesBackup(r), Resumes: op.Resumes, NeedsBackup: op.Relies || r.Effect == kernel.Destroy,
 	}
 	out.Cluster, _ = p.Config.Cluster(r.Request.Cluster)
 	if i := p.ScheduleOf(r); i >= 0 {
@@ -56,15 +58,15 @@ func (p Rules) TakesBackup(r runs.Run) bool {
 // does more than take a backup.
 func (p Rules) producesBackup(r runs.Run) bool {
 	produces := func(s config.Step) bool { return s.Produces != "" }
-	return r.Effect == als.Change && slices.ContainsFunc(p.Config.Procedures, func(one config.Procedure) bool {
+	return r.Effect == kernel.Change && slices.ContainsFunc(p.Config.Procedures, func(one config.Procedure) bool {
 		return one.Name == r.Request.Operation && slices.ContainsFunc(one.Steps, produces)
 	})
 }
 
 // ScheduledRun returns the run that a schedule requests, without an ID or a time. It refuses a command that can't be scheduled.
-func ScheduledRun(cfg *config.Config, all als.Catalogue, s config.Schedule) (runs.Run, error) {
+func ScheduledRun(cfg *config.Config, all kernel.Catalogue, s config.Schedule) (runs.Run, error) {
 	catalogue := CommandsOn(cfg, all, s.Cluster)
-	req, err := als.Parse(s.Command, catalogue)
+	req, err := grammar.Parse(s.Command, catalogue)
 	if err != nil {
 		return runs.Run{}, err
 	}
@@ -75,11 +77,11 @@ func ScheduledRun(cfg *config.Config, all als.Catalogue, s config.Schedule) (run
 	case op.Private && !req.Dry:
 		return runs.Run{}, fmt.Errorf("%q sends its file to the requester, so it can't be scheduled: "+
 			"remove the schedule and request it in Slack", s.Command)
-	case als.InstallsSoftware(req) && req.Has(als.FlagLike):
+	case als.InstallsSoftware(req) && req.Has(kernel.FlagLike):
 		return runs.Run{}, fmt.Errorf("%q would install the same each time, so it can't be scheduled: leave out --like, "+
 			"or request it once with --at", s.Command)
 	case len(req.Plain().Flags) < len(req.Flags):
-		return runs.Run{}, fmt.Errorf("a schedule starts by its cron line, without approval: write %q", als.Command(req.Plain()))
+		return runs.Run{}, fmt.Errorf("a schedule starts by its cron line, without approval: write %q", kernel.Command(req.Plain()))
 	case req.Cluster != "" && req.Cluster != s.Cluster && req.Cluster != s.Group:
 		return runs.Run{}, fmt.Errorf("%q names @%s, but the schedule's cluster is %s: leave @%s out", s.Command, req.Cluster,
 			cmp.Or(s.Group, s.Cluster), req.Cluster)
@@ -89,16 +91,16 @@ func ScheduledRun(cfg *config.Config, all als.Catalogue, s config.Schedule) (run
 	if s.Group != "" && !s.IsMember() { // The daily report on a group is one run.
 		req.Group = s.Group
 		for _, name := range cfg.ClustersOf(s) {
-			members = append(members, runs.Member{Cluster: name, Command: als.Command(als.Request{Operation: req.Operation, Cluster: name})})
+			members = append(members, runs.Member{Cluster: name, Command: kernel.Command(kernel.Request{Operation: req.Operation, Cluster: name})})
 		}
 	}
 	effect := op.Effect(req)
-	if effect == als.Destroy && !op.Scratch && !req.Dry {
+	if effect == kernel.Destroy && !op.Scratch && !req.Dry {
 		return runs.Run{}, fmt.Errorf("%q can destroy data, so it can't be scheduled: remove the schedule and request it in Slack",
 			s.Command)
 	}
 	return runs.Run{
-		Text: als.Command(req), Request: req, Effect: effect, State: runs.Planned, Members: members,
+		Text: kernel.Command(req), Request: req, Effect: effect, State: runs.Planned, Members: members,
 		By: runs.Principal{Source: runs.FromSchedule, ID: s.Name}, Origin: runs.Origin{Channel: s.Channel},
 	}, nil
 }

@@ -10,6 +10,7 @@ import (
 	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/gate"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -19,12 +20,12 @@ import (
 // Rules answers from the config and the catalogue which runs need approval and when they may start.
 type Rules struct {
 	Config   *config.Config
-	Commands als.Catalogue
+	Commands kernel.Catalogue
 }
 
 // Guards reports whether a request with this effect needs approval, whoever makes it. An operation that only wipes a scratch
 // cluster needs none.
-func (p Rules) Guards(req als.Request, effect als.Effect) bool {
+func (p Rules) Guards(req kernel.Request, effect kernel.Effect) bool {
 	op, _ := als.Operations.Find(req.Operation) // Procedures aren't needed here: none is limited to scratch clusters.
 	c, _ := p.Config.Cluster(req.Cluster)
 	if op.Guarded || op.GuardedWith != "" && req.Has(op.GuardedWith) {
@@ -42,7 +43,7 @@ func (p Rules) Guards(req als.Request, effect als.Effect) bool {
 // claim as its own.
 func SendsSecret(cfg *config.Config, operation string) bool {
 	sends := func(steps []config.Step) bool {
-		return slices.ContainsFunc(steps, func(s config.Step) bool { return s.Secret != "" && s.On != als.Core })
+		return slices.ContainsFunc(steps, func(s config.Step) bool { return s.Secret != "" && s.On != kernel.Core })
 	}
 	return slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool { return p.Name == operation && sends(p.Steps) }) ||
 		slices.ContainsFunc(cfg.Hooks, func(h config.Hook) bool { return h.Around == operation && (sends(h.Before) || sends(h.After)) })
@@ -101,21 +102,21 @@ func (p Rules) RequestMore(tx store.Tx, r *runs.Run, a runs.Approval) error {
 func asRequested(r runs.Run) string { return cmp.Or(r.Typed, r.Text) }
 
 // ReadOnly reports whether a run changes nothing.
-func ReadOnly(r runs.Run) bool { return r.Effect == als.Read || r.Request.Dry }
+func ReadOnly(r runs.Run) bool { return r.Effect == kernel.Read || r.Request.Dry }
 
 // sendsBackup reports whether a procedure may bring a backup to another node than the core. As with
 // `backups put --node`, an approver has to see where the backup goes.
 func sendsBackup(cfg *config.Config, operation string) bool {
 	return slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool {
 		return p.Name == operation && slices.ContainsFunc(p.Params, func(param config.Param) bool { return param.Files != "" }) &&
-			slices.ContainsFunc(p.Steps, func(s config.Step) bool { return s.On != als.Core })
+			slices.ContainsFunc(p.Steps, func(s config.Step) bool { return s.On != kernel.Core })
 	})
 }
 
 // AnswersPrivately reports whether the result of a read is shown only to the person who typed it.
-func (p Rules) AnswersPrivately(a reply.Ask, req als.Request, effect als.Effect) bool {
+func (p Rules) AnswersPrivately(a reply.Ask, req kernel.Request, effect kernel.Effect) bool {
 	person := a.By.Source == runs.FromSlack || a.By.Source == runs.FromLocal
-	if effect != als.Read && !req.Dry || !person || a.Origin.Thread != "" { // A mention is answered in its thread, which others see.
+	if effect != kernel.Read && !req.Dry || !person || a.Origin.Thread != "" { // A mention is answered in its thread, which others see.
 		return false
 	}
 	return slices.ContainsFunc(p.Config.Clusters, func(c config.Cluster) bool {

@@ -5,9 +5,9 @@ import (
 	"maps"
 	"time"
 
-	"alsbot/als"
 	"alsbot/als/when"
 	"alsbot/internal/gate"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -16,60 +16,60 @@ import (
 const maxAhead = 31 * 24 * time.Hour
 
 // Refusal adds the next step to the gate's refusal of a request.
-func (p Rules) Refusal(r runs.Run, ans gate.Answer) *als.Refusal {
+func (p Rules) Refusal(r runs.Run, ans gate.Answer) *kernel.Refusal {
 	switch c, _ := p.Config.Cluster(r.Request.Cluster); {
 	case ans.Rule == gate.GlassAllowed:
-		return &als.Refusal{Text: "Nothing started: " + ans.Why, Next: requestAsUsual(r)}
+		return &kernel.Refusal{Text: "Nothing started: " + ans.Why, Next: requestAsUsual(r)}
 	case ans.Rule == gate.TimeInWindow:
-		next := withTime(r.Request, als.FlagAt, r.At.Add(c.Opens(r.At)).In(c.Now().Location()))
-		return &als.Refusal{Text: ans.Why, Next: als.Offer("For the next one, type %s.", als.Typed(als.Command(next)))}
+		next := withTime(r.Request, kernel.FlagAt, r.At.Add(c.Opens(r.At)).In(c.Now().Location()))
+		return &kernel.Refusal{Text: ans.Why, Next: kernel.Offer("For the next one, type %s.", kernel.Typed(kernel.Command(next)))}
 	case p.StartsIn(r) > 0:
-		return &als.Refusal{Text: "When this would start, " + ans.Why, Next: als.Advise("Choose another time with --at.")}
+		return &kernel.Refusal{Text: "When this would start, " + ans.Why, Next: kernel.Advise("Choose another time with --at.")}
 	}
-	return &als.Refusal{Text: "Nothing started: " + ans.Why,
-		Next: als.Offer("If it can't wait, type %s.", als.Typed("unfreeze @"+r.Request.Cluster))}
+	return &kernel.Refusal{Text: "Nothing started: " + ans.Why,
+		Next: kernel.Offer("If it can't wait, type %s.", kernel.Typed("unfreeze @"+r.Request.Cluster))}
 }
 
 // SetStart reads --at into the start time of a run, and writes that time in full into the run's command.
 func (p Rules) SetStart(r *runs.Run) error {
-	if !r.Request.Has(als.FlagAt) {
+	if !r.Request.Has(kernel.FlagAt) {
 		return nil
 	}
 	c, _ := p.Config.Cluster(r.Request.Cluster)
-	at, err := FlagTime(r.Request, als.FlagAt, when.Start, c.Now())
+	at, err := FlagTime(r.Request, kernel.FlagAt, when.Start, c.Now())
 	switch {
 	case err != nil:
 		return err
 	case time.Until(at) > maxAhead:
-		return &als.Refusal{Text: when.Full(at) + " is more than 31 days ahead", Next: als.Advise("Request it nearer to that day.")}
+		return &kernel.Refusal{Text: when.Full(at) + " is more than 31 days ahead", Next: kernel.Advise("Request it nearer to that day.")}
 	}
-	r.At, r.Request = at.UTC(), withTime(r.Request, als.FlagAt, at)
-	r.Text = als.Command(r.Request)
+	r.At, r.Request = at.UTC(), withTime(r.Request, kernel.FlagAt, at)
+	r.Text = kernel.Command(r.Request)
 	return nil
 }
 
 // FlagTime reads the time in a flag. If the time is ambiguous, the refusal offers the command with each meaning that lies in the
 // future.
-func FlagTime(req als.Request, flag string, read func(string, time.Time) (time.Time, error), now time.Time) (time.Time, error) {
+func FlagTime(req kernel.Request, flag string, read func(string, time.Time) (time.Time, error), now time.Time) (time.Time, error) {
 	at, err := read(req.Flag(flag), now)
 	if err == nil {
 		return at, nil
 	}
-	no := &als.Refusal{Text: als.Code(req.Flag(flag)) + " " + err.Error(),
-		Next: als.Advise(`Type it like "Sat 02:00", "27 Dec 2am" or "2h".`)}
+	no := &kernel.Refusal{Text: kernel.Code(req.Flag(flag)) + " " + err.Error(),
+		Next: kernel.Advise(`Type it like "Sat 02:00", "27 Dec 2am" or "2h".`)}
 	if doubt, ok := errors.AsType[*when.DoubtError](err); ok {
-		var commands []als.Typed
+		var commands []kernel.Typed
 		for _, t := range doubt.Readings {
 			if t.After(now) {
-				commands = append(commands, als.Typed(als.Command(withTime(req, flag, t))))
-				no.Next = als.Offer("Type it in full: %s.", commands...)
+				commands = append(commands, kernel.Typed(kernel.Command(withTime(req, flag, t))))
+				no.Next = kernel.Offer("Type it in full: %s.", commands...)
 			}
 		}
 	}
 	return at, no
 }
 
-func withTime(req als.Request, flag string, t time.Time) als.Request {
+func withTime(req kernel.Request, flag string, t time.Time) kernel.Request {
 	req.Flags = maps.Clone(req.Flags)
 	req.Flags[flag] = []string{when.Full(t)}
 	return req
@@ -89,7 +89,7 @@ func (p Rules) StartClause(r runs.Run) string {
 	now := time.Now()
 	switch at := gate.StartsAt(r, now, p.GatePolicy(r)); {
 	case now.Before(r.At):
-		return " on " + r.Request.Flag(als.FlagAt)
+		return " on " + r.Request.Flag(kernel.FlagAt)
 	case at.After(now):
 		return " when its window opens, at " + FormatOpening(at)
 	}

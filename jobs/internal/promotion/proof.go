@@ -8,6 +8,9 @@ import (
 
 	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/grammar"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/report"
 	"alsbot/runs"
@@ -22,13 +25,13 @@ type Finder struct {
 }
 
 // Check refuses a new run whose --like can't work, on its cluster or on a member of its group.
-func (f Finder) Check(ctx context.Context, r runs.Run, commands func(cluster string) als.Catalogue) error {
-	if !r.OnGroup() || !r.Request.Has(als.FlagLike) {
+func (f Finder) Check(ctx context.Context, r runs.Run, commands func(cluster string) kernel.Catalogue) error {
+	if !r.OnGroup() || !r.Request.Has(kernel.FlagLike) {
 		_, err := f.Proof(ctx, r)
 		return err
 	}
 	for _, m := range r.Members {
-		req, err := als.Parse(m.Command, commands(m.Cluster))
+		req, err := grammar.Parse(m.Command, commands(m.Cluster))
 		if err == nil {
 			_, err = f.Proof(ctx, runs.Run{By: r.By, Request: req})
 		}
@@ -42,13 +45,13 @@ func (f Finder) Check(ctx context.Context, r runs.Run, commands func(cluster str
 // Proof returns what the run that a request names with --like has proved; nil without that flag. A run that is planned again keeps
 // its proof, even after retention has removed the earlier run. No refusal names the earlier run's cluster, because the readers of
 // the request's channel may not be allowed to see it.
-func (f Finder) Proof(ctx context.Context, r runs.Run) (*als.Proof, error) {
-	if !als.InstallsSoftware(r.Request) || !r.Request.Has(als.FlagLike) {
+func (f Finder) Proof(ctx context.Context, r runs.Run) (*kernel.Proof, error) {
+	if !als.InstallsSoftware(r.Request) || !r.Request.Has(kernel.FlagLike) {
 		return nil, nil
 	}
-	id := r.Request.Flag(als.FlagLike)
+	id := r.Request.Flag(kernel.FlagLike)
 	if len(r.Request.Args) > 0 || r.Request.Has("all") {
-		return nil, refuse(als.Advise("Leave out either --like, or the names and --all"), "--like takes exactly what run %s installed", id)
+		return nil, refuse(kernel.Advise("Leave out either --like, or the names and --all"), "--like takes exactly what run %s installed", id)
 	}
 	var earlier runs.Run
 	var kept bool
@@ -78,23 +81,23 @@ func (f Finder) requireVisible(ctx context.Context, by runs.Principal, id string
 	if err != nil || kept && f.Rights.ShowsRun(seen, earlier) {
 		return err
 	}
-	return refuse(als.Advise("Old runs are removed. To see the latest, type %s", als.Typed("runs")), "There is no run %s", als.Code(id))
+	return refuse(kernel.Advise("Old runs are removed. To see the latest, type %s", kernel.Typed("runs")), "There is no run %s", kernel.Code(id))
 }
 
 // provedFor returns what an earlier run has proved, or says why a request can't use it.
-func provedFor(req als.Request, earlier runs.Run) (als.Proof, error) {
+func provedFor(req kernel.Request, earlier runs.Run) (kernel.Proof, error) {
 	proof, ok := report.Proved(earlier)
-	id, show := earlier.ID, als.Typed("run "+earlier.ID)
-	other := als.Advise("Name a run of %s that has succeeded. To see the latest runs, type %s", als.Code(req.Operation), als.Typed("runs"))
+	id, show := earlier.ID, kernel.Typed("run "+earlier.ID)
+	other := kernel.Advise("Name a run of %s that has succeeded. To see the latest runs, type %s", kernel.Code(req.Operation), kernel.Typed("runs"))
 	switch {
 	case earlier.OnGroup():
-		return proof, refuse(als.Advise("Name the run of one cluster. To list them, type %s", show), "Run %s was for a group of clusters", id)
+		return proof, refuse(kernel.Advise("Name the run of one cluster. To list them, type %s", show), "Run %s was for a group of clusters", id)
 	case earlier.Request.Operation != req.Operation || earlier.Request.Definition != "":
-		return proof, refuse(other, "Run %s was %s, and this is %s", id, als.Code(earlier.Request.Operation), als.Code(req.Operation))
+		return proof, refuse(other, "Run %s was %s, and this is %s", id, kernel.Code(earlier.Request.Operation), kernel.Code(req.Operation))
 	case !earlier.State.Final():
-		return proof, refuse(als.Advise("Wait until it has succeeded. To see its state, type %s", show), "Run %s hasn't ended yet", id)
+		return proof, refuse(kernel.Advise("Wait until it has succeeded. To see its state, type %s", show), "Run %s hasn't ended yet", id)
 	case earlier.State != runs.Succeeded:
-		return proof, refuse(als.Advise("Name a run that has. To see how this one ended, type %s", show), "Run %s hasn't succeeded", id)
+		return proof, refuse(kernel.Advise("Name a run that has. To see how this one ended, type %s", show), "Run %s hasn't succeeded", id)
 	case !ok:
 		return proof, refuse(other, "Run %s installed nothing", id)
 	}
@@ -102,17 +105,17 @@ func provedFor(req als.Request, earlier runs.Run) (als.Proof, error) {
 }
 
 // requireStillInstalled refuses a proof that somebody has taken back, because they may have had a reason.
-func (f Finder) requireStillInstalled(ctx context.Context, earlier runs.Run, proof als.Proof) error {
+func (f Finder) requireStillInstalled(ctx context.Context, earlier runs.Run, proof kernel.Proof) error {
 	return f.Store.View(ctx, func(tx store.Tx) error {
 		gone, err := report.Reverted(tx, earlier, proof)
 		if err != nil || len(gone) == 0 {
 			return err
 		}
-		return refuse(als.Advise("Find out why. Then install it there again, or leave out --like"),
-			"Since run %s, %s has been reverted or is missing on a node of that run's cluster", earlier.ID, als.UpToThree(gone))
+		return refuse(kernel.Advise("Find out why. Then install it there again, or leave out --like"),
+			"Since run %s, %s has been reverted or is missing on a node of that run's cluster", earlier.ID, prose.UpToThree(gone))
 	})
 }
 
-func refuse(next als.Advice, format string, args ...any) error {
-	return &als.Refusal{Text: fmt.Sprintf(format, args...), Next: next}
+func refuse(next kernel.Advice, format string, args ...any) error {
+	return &kernel.Refusal{Text: fmt.Sprintf(format, args...), Next: next}
 }

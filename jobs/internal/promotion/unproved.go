@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
@@ -17,13 +19,13 @@ const attemptsWithin = 14 * 24 * time.Hour
 
 // unproved is what a cluster got around the time of a successful run, and what is no part of that run's proof.
 type unproved struct {
-	software []als.Software
+	software []kernel.Software
 	origin   string // origin says where the software came from, as the end of a sentence.
 }
 
 // WarnOfUnproved adds to the plan of a request with --like what it leaves out although people may expect it: what an attempt before
 // the proof's run has installed, and what was installed beside that run's plan. proof is nil for a request without the flag.
-func (f Finder) WarnOfUnproved(ctx context.Context, cluster string, proof *als.Proof, plan *als.Plan) error {
+func (f Finder) WarnOfUnproved(ctx context.Context, cluster string, proof *kernel.Proof, plan *kernel.Plan) error {
 	if proof == nil {
 		return nil
 	}
@@ -37,8 +39,8 @@ func (f Finder) WarnOfUnproved(ctx context.Context, cluster string, proof *als.P
 		for _, u := range all {
 			names, unread := onlyOn(tx, earlier.Request.Cluster, cluster, u.software)
 			if err = errors.Join(err, unread); len(names) > 0 {
-				plan.Findings = append(plan.Findings, als.Finding{Level: als.Warn, Key: "like-unproved", Volatile: true,
-					Text: "Left out: " + als.UpToThree(names) + ", " + u.origin, Fix: als.Advise("To get that too, request it by name.")})
+				plan.Findings = append(plan.Findings, kernel.Finding{Level: kernel.Warn, Key: "like-unproved", Volatile: true,
+					Text: "Left out: " + prose.UpToThree(names) + ", " + u.origin, Fix: kernel.Advise("To get that too, request it by name.")})
 			}
 		}
 		return err
@@ -47,7 +49,7 @@ func (f Finder) WarnOfUnproved(ctx context.Context, cluster string, proof *als.P
 
 // attemptsBefore returns what the unsuccessful runs of the same command before a run had planned, the newest first. It leaves out what
 // is proved, and what a later run had planned too.
-func attemptsBefore(tx store.Tx, r runs.Run, proved []als.Software) (attempts []unproved, err error) {
+func attemptsBefore(tx store.Tx, r runs.Run, proved []kernel.Software) (attempts []unproved, err error) {
 	var ids []string
 	err = runs.LatestSince(tx, r.Request.Cluster, r.Started.Add(-attemptsWithin), runs.Head, func(h runs.Run) bool {
 		if h.Request.Operation == r.Request.Operation && !h.Request.Dry && !h.Started.IsZero() && h.Started.Before(r.Started) {
@@ -60,8 +62,8 @@ func attemptsBefore(tx store.Tx, r runs.Run, proved []als.Software) (attempts []
 		if err = errors.Join(err, unread); before.Plan == nil {
 			continue
 		}
-		own := slices.DeleteFunc(als.SoftwareOf(*before.Plan), func(one als.Software) bool {
-			return slices.ContainsFunc(proved, func(later als.Software) bool { return later.Name == one.Name })
+		own := slices.DeleteFunc(als.SoftwareOf(*before.Plan), func(one kernel.Software) bool {
+			return slices.ContainsFunc(proved, func(later kernel.Software) bool { return later.Name == one.Name })
 		})
 		if proved = append(proved, own...); before.State != runs.Succeeded {
 			attempts = append(attempts, unproved{own, "from an earlier attempt that didn't succeed (run " + id + ")"})
@@ -71,10 +73,10 @@ func attemptsBefore(tx store.Tx, r runs.Run, proved []als.Software) (attempts []
 }
 
 // onlyOn names the software that one cluster has, and that another isn't known to have.
-func onlyOn(tx store.Tx, cluster, other string, list []als.Software) (names []string, err error) {
+func onlyOn(tx store.Tx, cluster, other string, list []kernel.Software) (names []string, err error) {
 	for _, one := range list {
-		here, err := report.HoldingOf(tx, cluster, []als.Software{one})
-		there, unread := report.HoldingOf(tx, other, []als.Software{one})
+		here, err := report.HoldingOf(tx, cluster, []kernel.Software{one})
+		there, unread := report.HoldingOf(tx, other, []kernel.Software{one})
 		if err = errors.Join(err, unread); err != nil {
 			return nil, err
 		}

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/gate"
+	"alsbot/internal/grammar"
 	"alsbot/jobs/internal/policy"
 	"alsbot/runs"
 	"alsbot/store"
@@ -82,7 +82,7 @@ func (q *Manager) unrequestedMember(seq runs.Run, cluster string) (standIn runs.
 		return runs.Run{}, false
 	}
 	commands := policy.CommandsOn(q.Config, q.Commands, cluster)
-	req, err := als.Parse(seq.Members[i].Command, commands)
+	req, err := grammar.Parse(seq.Members[i].Command, commands)
 	if err != nil { // The config no longer has the command, so the sequence will stop before this cluster.
 		req = seq.Request
 	}

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/gate"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/owners"
 	"alsbot/jobs/internal/policy"
@@ -27,7 +27,7 @@ type Manager struct {
 	Store    store.Store
 	Ledger   *runs.Ledger
 	Log      *slog.Logger
-	Commands als.Catalogue
+	Commands kernel.Catalogue
 	Rules    policy.Rules
 	Kick     func(run string) // wakes the driver of a run
 }

@@ -10,6 +10,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/gate"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/policy"
 	"alsbot/runs"
 	"alsbot/store"
@@ -63,7 +64,7 @@ func (q *Manager) routeRead(r *runs.Run) {
 		endWithNothingToDo(r)
 	case r.Request.Dry:
 		r.State = runs.Succeeded
-		r.Verdict = &als.Verdict{Outcome: als.Succeeded,
+		r.Verdict = &kernel.Verdict{Outcome: kernel.Succeeded,
 			Summary: "This is what would happen. Nothing ran. " + q.Rules.DescribeNeeds(*r),
 			Report:  DescribePlan(*r.Plan), Whole: true}
 	default:
@@ -83,15 +84,15 @@ func mayHaveWorkLater(tx store.Tx, r runs.Run) (bool, error) {
 }
 
 func endWithNothingToDo(r *runs.Run) {
-	v := WithWorstFinding(als.Verdict{Outcome: als.Succeeded, Summary: "Nothing to do: " + r.Plan.Nothing, Whole: true,
+	v := WithWorstFinding(kernel.Verdict{Outcome: kernel.Succeeded, Summary: "Nothing to do: " + r.Plan.Nothing, Whole: true,
 		Next: r.Plan.Next}, *r.Plan)
 	v.Data.Maintenance = als.OperationOf(r.Request).SetsMode // The checks found this mode.
 	r.State, r.Next, r.Verdict = runs.Succeeded, r.Plan.Next, &v
 }
 
 // WithWorstFinding adds the worst finding of the plan to a successful verdict, for example that the list of nodes was unreadable.
-func WithWorstFinding(v als.Verdict, p als.Plan) als.Verdict {
-	if found := p.WorstFirst(); v.Outcome == als.Succeeded && len(found) > 0 {
+func WithWorstFinding(v kernel.Verdict, p kernel.Plan) kernel.Verdict {
+	if found := p.WorstFirst(); v.Outcome == kernel.Succeeded && len(found) > 0 {
 		return v.WithFinding(found[0])
 	}
 	return v
@@ -109,7 +110,7 @@ func MarkRunning(r *runs.Run) {
 }
 
 // DescribePlan shows the findings and the plan as text.
-func DescribePlan(p als.Plan) string {
+func DescribePlan(p kernel.Plan) string {
 	var b strings.Builder
 	for _, f := range p.Findings {
 		fmt.Fprintf(&b, "%s: %s\n", f.Level, strings.TrimSuffix(f.Text+". "+f.Fix.Text, ". "))
@@ -122,7 +123,7 @@ func (q *Manager) Admit(ctx context.Context, r *runs.Run) error {
 	if err := cmp.Or(q.Rules.CheckGlassNeeded(*r), q.Rules.SetStart(r)); err != nil {
 		return err
 	}
-	if policy.ReadOnly(*r) && !r.Request.Has(als.FlagAt) && !r.Request.Has(als.FlagBreakGlass) {
+	if policy.ReadOnly(*r) && !r.Request.Has(kernel.FlagAt) && !r.Request.Has(kernel.FlagBreakGlass) {
 		return nil
 	}
 	switch ans, err := q.ConsultGate(ctx, *r, gate.Request, gate.Found{}); {

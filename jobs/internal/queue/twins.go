@@ -9,6 +9,7 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/gate"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/policy"
 	"alsbot/runs"
 	"alsbot/store"
@@ -25,7 +26,7 @@ func (q *Manager) isTwin(other, r runs.Run) bool {
 		return false
 	case restoreSameData(other, r):
 		return true
-	case r.Effect != als.Destroy && q.triedEarlier(other, r):
+	case r.Effect != kernel.Destroy && q.triedEarlier(other, r):
 		return false
 	}
 	return SameAction(other, r)
@@ -35,7 +36,7 @@ func (q *Manager) isTwin(other, r runs.Run) bool {
 // because the first restore replaces the data that the second one was meant for.
 func restoreSameData(a, b runs.Run) bool {
 	op := als.OperationOf(b.Request)
-	if b.Effect != als.Destroy || !op.AnyCluster {
+	if b.Effect != kernel.Destroy || !op.AnyCluster {
 		return false
 	}
 	one, other := a.Request.Flag("node"), b.Request.Flag("node")
@@ -131,11 +132,11 @@ func SameAction(a, b runs.Run) bool {
 	case a.Request.Definition != "": // Only its author knows whether the arguments of a procedure matter.
 		return false
 	}
-	return slices.Equal(factsWithoutTime(*a.Plan), factsWithoutTime(*b.Plan)) && als.SameCommands(*a.Plan, *b.Plan)
+	return slices.Equal(factsWithoutTime(*a.Plan), factsWithoutTime(*b.Plan)) && kernel.SameCommands(*a.Plan, *b.Plan)
 }
 
 // nodesOf returns the sorted nodes on which a plan works. In a roll, those are the nodes that have a turn.
-func nodesOf(p als.Plan) (nodes []string) {
+func nodesOf(p kernel.Plan) (nodes []string) {
 	for _, s := range p.Steps {
 		nodes = append(nodes, cmp.Or(s.Turn.Node, s.Node))
 	}
@@ -144,12 +145,12 @@ func nodesOf(p als.Plan) (nodes []string) {
 }
 
 // typedAlike reports whether two requests differ at most in their reasons and in how they start.
-func typedAlike(a, b als.Request) bool {
+func typedAlike(a, b kernel.Request) bool {
 	a.Reason, a.Dry = b.Reason, b.Dry
-	return als.Command(a.Plain()) == als.Command(b.Plain())
+	return kernel.Command(a.Plain()) == kernel.Command(b.Plain())
 }
 
 // factsWithoutTime returns the facts of a plan, apart from those that say when it starts.
-func factsWithoutTime(p als.Plan) []als.Fact {
-	return slices.DeleteFunc(slices.Clone(p.Facts), func(f als.Fact) bool { return f.Key == als.FlagAt || f.Key == policy.FactWindow })
+func factsWithoutTime(p kernel.Plan) []kernel.Fact {
+	return slices.DeleteFunc(slices.Clone(p.Facts), func(f kernel.Fact) bool { return f.Key == kernel.FlagAt || f.Key == policy.FactWindow })
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/queue"
 	"alsbot/runs"
 	"alsbot/sim/bubble"
@@ -58,8 +59,8 @@ const procedures = `procedures:
 // Only runs that restart or destroy can make each other needless. A rehearsal needs no approval, so it has no twins.
 func TestTheTableOfActsHasEveryDisruptiveOperation(t *testing.T) {
 	for _, op := range als.Operations {
-		effect := op.Effect(als.Request{Operation: op.Name})
-		if (effect == als.Restart || effect == als.Destroy) && !op.Scratch && len(acts[op.Name]) < 2 {
+		effect := op.Effect(kernel.Request{Operation: op.Name})
+		if (effect == kernel.Restart || effect == kernel.Destroy) && !op.Scratch && len(acts[op.Name]) < 2 {
 			t.Errorf("the table needs two acts of `%s`", op.Name)
 		}
 	}

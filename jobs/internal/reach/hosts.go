@@ -3,18 +3,18 @@ package reach
 import (
 	"strings"
 
-	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/kernel"
 )
 
 // KindOf returns the kind of a configured cluster.
-func KindOf(c config.Cluster) als.ClusterKind {
+func KindOf(c config.Cluster) kernel.ClusterKind {
 	if c.IsHosts() {
-		return als.HostsCluster
+		return kernel.HostsCluster
 	}
-	return als.ALSCluster
+	return kernel.ALSCluster
 }
 
 // Hosts returns the plain hosts of a cluster as nodes, in the order of the config. An ALS cluster has none.
@@ -25,14 +25,14 @@ func Hosts(c config.Cluster) (nodes []kato.Node) {
 	return nodes
 }
 
-// hostTarget returns how a plain host is reached. A name that the config doesn't have is an error, of type *als.Refusal.
+// hostTarget returns how a plain host is reached. A name that the config doesn't have is an error, of type *kernel.Refusal.
 func hostTarget(c config.Cluster, name string) (executor.Target, error) {
 	h, ok := c.Host(name)
 	t := CoreTarget(c)
 	t.Name, t.Addr = name+" (@"+c.Name+")", h.Address
 	if !ok {
-		return t, &als.Refusal{Text: "@" + c.Name + " has no host " + name + " in alsbot's config",
-			Next: als.Advise("Its hosts are %s.", strings.Join(c.HostNames(), ", "))}
+		return t, &kernel.Refusal{Text: "@" + c.Name + " has no host " + name + " in alsbot's config",
+			Next: kernel.Advise("Its hosts are %s.", strings.Join(c.HostNames(), ", "))}
 	}
 	return t, nil
 }

@@ -8,11 +8,12 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/fanout"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
 	"alsbot/jobs/internal/driver"
 )
 
@@ -41,28 +42,28 @@ func NewProberOn(cfg *config.Config, exec executor.Runner) *Prober {
 // package fanout, and steps marked Last run after all others.
 // An unreachable node is an error, unless the step tolerates failure. If an answer is unreadable, the results
 // of its second sources are appended.
-func (p *Prober) Probe(ctx context.Context, cluster als.Cluster, steps []als.Step) (als.Results, error) {
-	results := make(als.Results, len(steps))
-	read := func(which func(als.Step) bool) error { return p.round(ctx, cluster, steps, which, results) }
-	err := read(func(s als.Step) bool { return !s.Last })
+func (p *Prober) Probe(ctx context.Context, cluster kernel.Cluster, steps []kernel.Step) (kernel.Results, error) {
+	results := make(kernel.Results, len(steps))
+	read := func(which func(kernel.Step) bool) error { return p.round(ctx, cluster, steps, which, results) }
+	err := read(func(s kernel.Step) bool { return !s.Last })
 	if err != nil {
 		return results, err
 	}
 	second := p.SecondSources(ctx, cluster, steps, results)
-	if err = read(func(s als.Step) bool { return s.Last && !s.VeryLast }); err == nil {
-		err = read(func(s als.Step) bool { return s.Last && s.VeryLast })
+	if err = read(func(s kernel.Step) bool { return s.Last && !s.VeryLast }); err == nil {
+		err = read(func(s kernel.Step) bool { return s.Last && s.VeryLast })
 	}
 	return append(results, second...), err
 }
 
 // round runs the chosen steps together, and puts each result at the index of its step. The first failure that isn't tolerated ends
 // the other steps, and is returned.
-func (p *Prober) round(ctx context.Context, c als.Cluster, steps []als.Step, which func(als.Step) bool, results als.Results) error {
+func (p *Prober) round(ctx context.Context, c kernel.Cluster, steps []kernel.Step, which func(kernel.Step) bool, results kernel.Results) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var first sync.Once
 	var failure error
-	fanout.Each(steps, func(s als.Step) string { return c.StepNode(s.Node) }, func(i int, s als.Step) {
+	fanout.Each(steps, func(s kernel.Step) string { return c.StepNode(s.Node) }, func(i int, s kernel.Step) {
 		if !which(s) {
 			return
 		}
@@ -78,7 +79,7 @@ func (p *Prober) round(ctx context.Context, c als.Cluster, steps []als.Step, whi
 }
 
 // SecondSources runs the alternative probes that the cluster offers for results that are unreadable.
-func (p *Prober) SecondSources(ctx context.Context, cluster als.Cluster, steps []als.Step, results als.Results) als.Results {
+func (p *Prober) SecondSources(ctx context.Context, cluster kernel.Cluster, steps []kernel.Step, results kernel.Results) kernel.Results {
 	more := cluster.SecondSources(steps, results)
 	if len(more) == 0 {
 		return nil
@@ -88,7 +89,7 @@ func (p *Prober) SecondSources(ctx context.Context, cluster als.Cluster, steps [
 }
 
 // probe runs one read-only step over a plain exec, and repeats it once if the connection breaks.
-func (p *Prober) probe(ctx context.Context, cluster als.Cluster, s als.Step) (als.Result, error) {
+func (p *Prober) probe(ctx context.Context, cluster kernel.Cluster, s kernel.Step) (kernel.Result, error) {
 	limit := s.Limit
 	if limit == 0 {
 		limit = ProbeLimit
@@ -125,9 +126,9 @@ func (p *Prober) probe(ctx context.Context, cluster als.Cluster, s als.Step) (al
 	}
 	res.Trouble, res.Fix = Explain(err)
 	res.Unreachable = errors.As(err, &broken) && broken.Kind == executor.Unreachable
-	var slow *als.Refusal
+	var slow *kernel.Refusal
 	if errors.As(err, &slow) {
-		err = &als.Refusal{Text: fmt.Sprintf("%s on %s: %s", s.Name, t.Name, slow.Text), Next: slow.Next}
+		err = &kernel.Refusal{Text: fmt.Sprintf("%s on %s: %s", s.Name, t.Name, slow.Text), Next: slow.Next}
 	}
 	return res, AsUnreachable(p.cfg, cluster.Name, t, err)
 }
@@ -138,11 +139,11 @@ func (p *Prober) Nodes(ctx context.Context, c config.Cluster) ([]kato.Node, erro
 		return Hosts(c), nil
 	}
 	generation := ConfiguredGeneration(c)
-	seen, err := p.Probe(ctx, als.Cluster{Name: c.Name, Host: CoreHost(c), Kato: c.Kato, Generation: generation}, als.SurveySteps(c.Kato))
+	seen, err := p.Probe(ctx, kernel.Cluster{Name: c.Name, Host: CoreHost(c), Kato: c.Kato, Generation: generation}, probe.SurveySteps(c.Kato))
 	if err != nil {
 		return nil, err
 	}
-	_, _, nodes, findings := als.ReadSurvey(seen, generation)
+	_, _, nodes, findings := probe.ReadSurvey(seen, generation)
 	if len(nodes) > 0 {
 		nodes, _ = Machines(c, nodes) // A node that the config doesn't allow is refused where it is dialled.
 		return nodes, nil
@@ -163,14 +164,14 @@ func AtPrompt(out []byte) bool {
 // prompt.
 func TooSlow(limit time.Duration, out []byte) error {
 	if q, ok := kato.Prompt(out); ok {
-		return &als.Refusal{
+		return &kernel.Refusal{
 			Text: fmt.Sprintf("it waited at a prompt (%s), and alsbot never answers prompts", q),
-			Next: als.Advise("Set up what it asks for (passwordless sudo or SSH keys between the nodes), then try again"),
+			Next: kernel.Advise("Set up what it asks for (passwordless sudo or SSH keys between the nodes), then try again"),
 		}
 	}
-	return &als.Refusal{
+	return &kernel.Refusal{
 		Text: fmt.Sprintf("it didn't end within %s", limit),
-		Next: als.Advise("Check whether the node is overloaded or the command hangs there, then try again"),
+		Next: kernel.Advise("Check whether the node is overloaded or the command hangs there, then try again"),
 	}
 }
 
@@ -180,9 +181,9 @@ func NewRecordingProber(exec executor.Runner, contacts *ContactLog) *Prober {
 }
 
 // ConfiguredGeneration returns the generation of kato that the config sets for a cluster, or "" if alsbot is to detect it.
-func ConfiguredGeneration(c config.Cluster) als.Generation {
+func ConfiguredGeneration(c config.Cluster) kernel.Generation {
 	if c.Generation == "auto" {
 		return ""
 	}
-	return als.Generation(c.Generation)
+	return kernel.Generation(c.Generation)
 }

@@ -8,14 +8,14 @@ import (
 	"net"
 	"slices"
 
-	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/kernel"
 )
 
 // Target returns how a node of a cluster is reached. It looks the cluster up in the config, and calls the function Target.
-func (p *Prober) Target(cluster als.Cluster, node string) (executor.Target, error) {
+func (p *Prober) Target(cluster kernel.Cluster, node string) (executor.Target, error) {
 	c, ok := p.cfg.Cluster(cluster.Name)
 	if !ok {
 		return executor.Target{}, fmt.Errorf("cluster @%s is no longer in alsbot's config", cluster.Name)
@@ -26,7 +26,7 @@ func (p *Prober) Target(cluster als.Cluster, node string) (executor.Target, erro
 // Target returns how a node of a configured cluster is reached. Everything that
 // alsbot dials goes through here. The core is dialled at its own address;
 // another node at the address configured for it, else at its IP on the core's
-// port. A node that the config doesn't allow is an error, of type *als.Refusal.
+// port. A node that the config doesn't allow is an error, of type *kernel.Refusal.
 func Target(c config.Cluster, nodes []kato.Node, node string) (executor.Target, error) {
 	if c.IsHosts() {
 		return hostTarget(c, node)
@@ -37,7 +37,7 @@ func Target(c config.Cluster, nodes []kato.Node, node string) (executor.Target, 
 	}
 	t, host := CoreTarget(c), CoreHost(c)
 	t.Name = node + " (@" + c.Name + ")"
-	if node == als.Core || node == host || kato.IsLoopback(node) || node == als.CoreOf(nodes, host) {
+	if node == kernel.Core || node == host || kato.IsLoopback(node) || node == kernel.CoreOf(nodes, host) {
 		return t, nil
 	}
 	t.Addr = net.JoinHostPort(node, port)
@@ -73,7 +73,7 @@ func CoreHost(c config.Cluster) string {
 
 // Machines merges the nodes that alsbot dials at the same address, so that nothing runs twice on one machine. It returns a warning
 // for each merged node, and the findings of ForeignNodes.
-func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, found []als.Finding) {
+func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, found []kernel.Finding) {
 	at := map[string]int{} // the index in machines, by address
 	for _, n := range nodes {
 		t, _ := Target(c, nodes, n.IP)
@@ -83,25 +83,25 @@ func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, found 
 			continue
 		}
 		kept, other := machines[i], n
-		if other.IP == als.CoreOf(nodes, CoreHost(c)) {
+		if other.IP == kernel.CoreOf(nodes, CoreHost(c)) {
 			kept, other = other, kept
 		}
 		machines[i] = kept.Merge(other)
-		found = append(found, als.Finding{Level: als.Warn, Key: "one-machine", Subjects: []string{kept.IP, other.IP},
+		found = append(found, kernel.Finding{Level: kernel.Warn, Key: "one-machine", Subjects: []string{kept.IP, other.IP},
 			Text: fmt.Sprintf("alsbot reaches %s and %s at the same address, so they count as one node, %[1]s", kept.IP, other.IP),
-			Fix:  als.Advise("If they are two nodes, correct %s of the cluster in alsbot's config.", als.Typed("addresses"))})
+			Fix:  kernel.Advise("If they are two nodes, correct %s of the cluster in alsbot's config.", kernel.Typed("addresses"))})
 	}
 	return machines, append(found, ForeignNodes(c, nodes)...)
 }
 
 // ForeignNodes returns a stopping finding for each node that the config doesn't allow. The core of a cloned cluster still lists the
 // nodes of the original.
-func ForeignNodes(c config.Cluster, nodes []kato.Node) (found []als.Finding) {
+func ForeignNodes(c config.Cluster, nodes []kato.Node) (found []kernel.Finding) {
 	for _, n := range nodes {
-		var refusal *als.Refusal
+		var refusal *kernel.Refusal
 		if _, err := Target(c, nodes, n.IP); errors.As(err, &refusal) {
-			found = append(found, als.Finding{
-				Level: als.Stop, Key: "foreign-node", Subjects: []string{n.IP}, Text: refusal.Text, Fix: refusal.Next,
+			found = append(found, kernel.Finding{
+				Level: kernel.Stop, Key: "foreign-node", Subjects: []string{n.IP}, Text: refusal.Text, Fix: refusal.Next,
 			})
 		}
 	}
@@ -109,8 +109,8 @@ func ForeignNodes(c config.Cluster, nodes []kato.Node) (found []als.Finding) {
 }
 
 // TargetOf returns the machine and the account that a target leads to.
-func TargetOf(node string, t executor.Target) als.Target {
-	return als.Target{Node: node, Addr: t.Addr, User: t.User, RunAs: t.RunAs, Via: t.Via}
+func TargetOf(node string, t executor.Target) kernel.Target {
+	return kernel.Target{Node: node, Addr: t.Addr, User: t.User, RunAs: t.RunAs, Via: t.Via}
 }
 
 // RunsDirID identifies the directory in which a target keeps its commands.

@@ -6,7 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/roll"
 	"alsbot/runs"
 )
 
@@ -17,7 +18,7 @@ const askAgainAfter = 3 * time.Second
 
 // runSteps runs together the steps that may, and the others in order. After a failure only clean-up steps run. The error is that of
 // the first step that had to answer and didn't.
-func (rd *Reader) runSteps(ctx context.Context, c als.Cluster, steps []als.Step) (all als.Results, failure error) {
+func (rd *Reader) runSteps(ctx context.Context, c kernel.Cluster, steps []kernel.Step) (all kernel.Results, failure error) {
 	broken := false
 	for len(steps) > 0 {
 		n := 1
@@ -31,7 +32,7 @@ func (rd *Reader) runSteps(ctx context.Context, c als.Cluster, steps []als.Step)
 		seen, err := rd.runRound(ctx, c, round)
 		failure, broken = cmp.Or(failure, err), broken || err != nil
 		for i, s := range round {
-			broken = broken || !s.Tolerate && (seen[i].Trouble != "" || seen[i].Exit != als.GoodExit(s))
+			broken = broken || !s.Tolerate && (seen[i].Trouble != "" || seen[i].Exit != roll.GoodExit(s))
 		}
 		all = append(all, seen...)
 	}
@@ -39,14 +40,14 @@ func (rd *Reader) runSteps(ctx context.Context, c als.Cluster, steps []als.Step)
 }
 
 // runRound runs steps together. It repeats them while one that has patience left doesn't answer as expected.
-func (rd *Reader) runRound(ctx context.Context, c als.Cluster, round []als.Step) (als.Results, error) {
+func (rd *Reader) runRound(ctx context.Context, c kernel.Cluster, round []kernel.Step) (kernel.Results, error) {
 	for began := time.Now(); ; {
 		seen, err := rd.Prober.Probe(ctx, c, round)
 		waits := false
 		for i, s := range round {
 			if err != nil || seen[i].Trouble != "" {
 				waits = waits || time.Since(began) < s.Patience
-			} else if why := als.Unmet(s, seen[i]); why != "" {
+			} else if why := roll.Unmet(s, seen[i]); why != "" {
 				if waits = waits || time.Since(began) < s.Patience; s.Enforced {
 					seen[i].Trouble = why
 				}
@@ -59,7 +60,7 @@ func (rd *Reader) runRound(ctx context.Context, c als.Cluster, round []als.Step)
 }
 
 // judge verifies a read until its verdict is clear, or the plan's patience is over.
-func (rd *Reader) judge(ctx context.Context, op als.Operation, one runs.Run, plan als.Plan, results als.Results) als.Verdict {
+func (rd *Reader) judge(ctx context.Context, op kernel.Operation, one runs.Run, plan kernel.Plan, results kernel.Results) kernel.Verdict {
 	probes := slices.Clone(plan.Verify)
 	for i := range probes {
 		probes[i].Tolerate = true
@@ -67,7 +68,7 @@ func (rd *Reader) judge(ctx context.Context, op als.Operation, one runs.Run, pla
 	for began := time.Now(); ; {
 		seen, _ := rd.Prober.Probe(ctx, one.Cluster, probes) // These probes report a failure in their results.
 		v := op.Conclude(one.Request, one.Cluster, plan, slices.Concat(results, seen))
-		if v.Outcome != als.Waiting || time.Since(began) > plan.Patience || !pause(ctx) {
+		if v.Outcome != kernel.Waiting || time.Since(began) > plan.Patience || !pause(ctx) {
 			return v
 		}
 	}

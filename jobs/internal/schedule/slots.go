@@ -10,9 +10,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/gate"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/timetable"
@@ -155,7 +155,7 @@ func (sc *Scheduler) settle(tx store.Tx, s config.Schedule, st runs.Schedule, t 
 			why = func(time.Time, time.Time) string {
 				return "alsbot's store was restored since, so it may have run all the same"
 			}
-			if r, err := policy.ScheduledRun(sc.Config, sc.Commands, s); err != nil || r.Effect != als.Read {
+			if r, err := policy.ScheduledRun(sc.Config, sc.Commands, s); err != nil || r.Effect != kernel.Read {
 				s.CatchUp = 0 // Don't catch up on a change that may already have run.
 			}
 		}

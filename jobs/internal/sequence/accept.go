@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"alsbot/als"
 	"alsbot/config"
 	"alsbot/internal/gate"
+	"alsbot/internal/kernel"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -26,25 +26,25 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 			return err
 		}
 		if what := forOneCluster(*seq, op, r.Request); what != "" {
-			return &als.Refusal{Text: what + ", so it takes no group. Nothing started",
-				Next: als.Advise("Name one cluster, such as @%s", m.Cluster)}
+			return &kernel.Refusal{Text: what + ", so it takes no group. Nothing started",
+				Next: kernel.Advise("Name one cluster, such as @%s", m.Cluster)}
 		}
 		if i < len(seq.Members)-1 && c.isNeverConfirmed(op) {
-			return &als.Refusal{
+			return &kernel.Refusal{
 				Text: fmt.Sprintf("Nothing started: `%s` verifies nothing, so alsbot would never go on after @%s", op.Name, m.Cluster),
-				Next: als.Advise("Add `verify` to the procedure in alsbot's config, or name one cluster at a time")}
+				Next: kernel.Advise("Add `verify` to the procedure in alsbot's config, or name one cluster at a time")}
 		}
 		if isFirst(*seq, i) {
 			if err := c.Queues.Admit(ctx, &r); err != nil {
 				return err
 			}
 			if seq.At = r.At; !r.At.IsZero() { // The time is now written in full, in the zone of the first cluster.
-				seq.Request = withStart(seq.Request, r.Request.Flag(als.FlagAt))
+				seq.Request = withStart(seq.Request, r.Request.Flag(kernel.FlagAt))
 			}
 		}
 		m.Command, m.Note = actOf(r.Request), untouched
 	}
-	seq.State, seq.Text = runs.Running, als.Command(seq.Request)
+	seq.State, seq.Text = runs.Running, kernel.Command(seq.Request)
 	return c.Store.View(ctx, func(tx store.Tx) (err error) {
 		seq.Remark, err = c.frozenLater(tx, *seq)
 		return err
@@ -52,16 +52,16 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 }
 
 // isNeverConfirmed reports whether an operation is a procedure without `verify`. Its runs end as not confirmed at best.
-func (c *Conductor) isNeverConfirmed(op als.Operation) bool {
+func (c *Conductor) isNeverConfirmed(op kernel.Operation) bool {
 	return slices.ContainsFunc(c.Config.Procedures, func(p config.Procedure) bool { return p.Name == op.Name && len(p.Verify) == 0 })
 }
 
 // forOneCluster says which part of a member's request makes sense on one cluster only. It returns "" if there is none.
-func forOneCluster(seq runs.Run, op als.Operation, req als.Request) string {
-	if seq.Request.Has(als.FlagBreakGlass) {
-		return "--" + als.FlagBreakGlass + " is for an emergency on one cluster"
+func forOneCluster(seq runs.Run, op kernel.Operation, req kernel.Request) string {
+	if seq.Request.Has(kernel.FlagBreakGlass) {
+		return "--" + kernel.FlagBreakGlass + " is for an emergency on one cluster"
 	}
-	isNode := func(k als.Kind) bool { return k == als.KindIP || k == als.KindHost }
+	isNode := func(k kernel.Kind) bool { return k == kernel.KindIP || k == kernel.KindHost }
 	for _, f := range op.Flags {
 		if req.Has(f.Name) && isNode(f.Kind) {
 			return "--" + f.Name + " names a node of one cluster"
@@ -71,7 +71,7 @@ func forOneCluster(seq runs.Run, op als.Operation, req als.Request) string {
 		switch {
 		case isNode(p.Kind):
 			return "`" + op.Name + "` names a node of one cluster"
-		case p.Names == als.NamesBackup || p.Files != "":
+		case p.Names == kernel.NamesBackup || p.Files != "":
 			return "`" + op.Name + "` names a backup of one cluster"
 		}
 	}
@@ -79,9 +79,9 @@ func forOneCluster(seq runs.Run, op als.Operation, req als.Request) string {
 }
 
 // actOf returns what a request does, without its cluster, its time and its reason.
-func actOf(req als.Request) string {
+func actOf(req kernel.Request) string {
 	req.Cluster, req.Group, req.Reason = "", "", ""
-	return als.Command(req.Plain())
+	return kernel.Command(req.Plain())
 }
 
 // Create stores a new sequence. It refuses one that would repeat what an open sequence has yet to do on some cluster.
@@ -108,8 +108,8 @@ func (c *Conductor) Create(tx store.Tx, seq *runs.Run) error {
 
 // underWay returns the refusal of a member's command because another run is going to do the same.
 func underWay(run string, m runs.Member) error {
-	return &als.Refusal{Text: fmt.Sprintf("Nothing started: run %s already has `%s` under way for @%s", run, m.Command, m.Cluster),
-		Next: als.Advise("To see where it stands, type %s", als.Typed("run "+run))}
+	return &kernel.Refusal{Text: fmt.Sprintf("Nothing started: run %s already has `%s` under way for @%s", run, m.Command, m.Cluster),
+		Next: kernel.Advise("To see where it stands, type %s", kernel.Typed("run "+run))}
 }
 
 // frozenLater warns of the first freeze that would stop a sequence at a later member. It returns "" if there is none.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
@@ -32,7 +32,7 @@ func (c *Conductor) request(ctx context.Context, seq runs.Run, i int) (pause tim
 		waiting := seq.Members[i]
 		waiting.Note = "waiting: " + err.Error()
 		return lookUpAgain, c.show(ctx, seq, i, waiting)
-	} else if no, refused := errors.AsType[*als.Refusal](err); refused {
+	} else if no, refused := errors.AsType[*kernel.Refusal](err); refused {
 		return 0, c.refuse(ctx, seq, i, clause(no.Text))
 	} else if err != nil {
 		return 0, err
@@ -68,7 +68,7 @@ func (c *Conductor) admitted(ctx context.Context, seq runs.Run, i int) (runs.Run
 	case err != nil || unknown != nil:
 		return r, errNoLookup
 	case !operator:
-		return r, &als.Refusal{Text: fmt.Sprintf("%s no longer has operator access on @%s", seq.By.Name(), r.Request.Cluster)}
+		return r, &kernel.Refusal{Text: fmt.Sprintf("%s no longer has operator access on @%s", seq.By.Name(), r.Request.Cluster)}
 	}
 	if err := c.Rights.AuthorizeMember(ctx, seq.By, op, r.Request); err != nil {
 		return r, err
@@ -83,7 +83,7 @@ func checkUnbroken(tx store.Tx, seq runs.Run, i int) error {
 	if restored, err := runs.RestoredSince(tx, seq.Asked); err != nil {
 		return err
 	} else if restored {
-		return &als.Refusal{Text: "alsbot's store was restored since this was requested"}
+		return &kernel.Refusal{Text: "alsbot's store was restored since this was requested"}
 	}
 	came := seq.Asked
 	if !isFirst(seq, i) {
@@ -99,7 +99,7 @@ func checkUnbroken(tx store.Tx, seq runs.Run, i int) error {
 		return nil
 	}
 	if time.Since(came) > requestBy {
-		return &als.Refusal{Text: "its turn came more than an hour ago, while alsbot was stopped or couldn't reach Slack"}
+		return &kernel.Refusal{Text: "its turn came more than an hour ago, while alsbot was stopped or couldn't reach Slack"}
 	}
 	return nil
 }
@@ -122,23 +122,23 @@ func lastRequested(seq runs.Run, i int) runs.Member {
 func isFirst(seq runs.Run, i int) bool { return i == seq.Turn() && lastRequested(seq, i).Run == "" }
 
 // runOf returns the new run of member i, with its operation. The error is a refusal if the config no longer allows that run.
-func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, als.Operation, error) {
+func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, kernel.Operation, error) {
 	m := seq.Members[i]
 	in, known := c.Config.Cluster(m.Cluster)
 	if !known {
-		return runs.Run{}, als.Operation{}, &als.Refusal{Text: "@" + m.Cluster + " is no longer in the config"}
+		return runs.Run{}, kernel.Operation{}, &kernel.Refusal{Text: "@" + m.Cluster + " is no longer in the config"}
 	}
 	req, op, err := planner.Parse(policy.CommandsOn(c.Config, c.Commands, in.Name), m.Command)
 	switch {
 	case err != nil:
-		return runs.Run{}, op, &als.Refusal{Text: fmt.Sprintf("@%s no longer accepts `%s`", in.Name, seq.Request.Operation)}
-	case req.Operation == seq.Request.Operation && req.Definition != seq.Request.Definition, op.Effect(req) == als.Destroy:
-		return runs.Run{}, op, &als.Refusal{Text: fmt.Sprintf("the config has changed `%s` since this was requested", op.Name)}
+		return runs.Run{}, op, &kernel.Refusal{Text: fmt.Sprintf("@%s no longer accepts `%s`", in.Name, seq.Request.Operation)}
+	case req.Operation == seq.Request.Operation && req.Definition != seq.Request.Definition, op.Effect(req) == kernel.Destroy:
+		return runs.Run{}, op, &kernel.Refusal{Text: fmt.Sprintf("the config has changed `%s` since this was requested", op.Name)}
 	}
 	req = req.Plain()
 	req.Cluster, req.Reason = in.Name, seq.Request.Reason
-	if seq.Request.Has(als.FlagAt) && isFirst(seq, i) {
-		req = withStart(req, seq.Request.Flag(als.FlagAt))
+	if seq.Request.Has(kernel.FlagAt) && isFirst(seq, i) {
+		req = withStart(req, seq.Request.Flag(kernel.FlagAt))
 	}
 	place := &runs.Place{Run: seq.ID, Group: seq.Request.Group, Nth: i + 1, Of: len(seq.Members), At: seq.At, Asked: seq.Asked}
 	origin := seq.Origin
@@ -146,16 +146,16 @@ func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, als.Operation, error) 
 		origin = runs.Origin{}
 	}
 	return runs.Run{
-		ID: memberID(seq, i), Text: als.Command(req), Request: req, Effect: op.Effect(req), By: seq.By, Origin: origin,
+		ID: memberID(seq, i), Text: kernel.Command(req), Request: req, Effect: op.Effect(req), By: seq.By, Origin: origin,
 		State: runs.Planned, Asked: time.Now().UTC().Round(0), Retry: m.Retry, Sequence: place,
 	}, op, nil
 }
 
 // withStart returns a request with the flag --at.
-func withStart(req als.Request, at string) als.Request {
+func withStart(req kernel.Request, at string) kernel.Request {
 	flags := map[string][]string{}
 	maps.Copy(flags, req.Flags)
-	flags[als.FlagAt], req.Flags = []string{at}, flags
+	flags[kernel.FlagAt], req.Flags = []string{at}, flags
 	return req
 }
 

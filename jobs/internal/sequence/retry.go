@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -15,8 +16,8 @@ import (
 func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) error {
 	seq.Request.Cluster, seq.Request.Group, seq.Continues = "", old.Request.Group, old.ID
 	if !seq.IsSequence() {
-		return &als.Refusal{Text: fmt.Sprintf("Nothing started: the config has made `%s` a read since run %s", seq.Request.Operation, old.ID),
-			Next: als.Advise("To run it as it is now, type %s", als.Typed(actOf(old.Request)+" @"+old.Request.Group))}
+		return &kernel.Refusal{Text: fmt.Sprintf("Nothing started: the config has made `%s` a read since run %s", seq.Request.Operation, old.ID),
+			Next: kernel.Advise("To run it as it is now, type %s", kernel.Typed(actOf(old.Request)+" @"+old.Request.Group))}
 	}
 	var gone []string
 	for _, m := range old.Members {
@@ -37,11 +38,11 @@ func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) e
 		seq.Members = append(seq.Members, m)
 	}
 	if len(gone) > 0 {
-		seq.Changed = "This leaves out " + als.UpToThree(gone) + ", which the config no longer has"
+		seq.Changed = "This leaves out " + prose.UpToThree(gone) + ", which the config no longer has"
 	}
 	if seq.Turn() == len(seq.Members) {
-		return &als.Refusal{Text: fmt.Sprintf("Nothing started: no cluster of run %s is left to do", old.ID),
-			Next: als.Advise("To repeat it on all of them, type %s", als.Typed(actOf(old.Request)+" @"+old.Request.Group))}
+		return &kernel.Refusal{Text: fmt.Sprintf("Nothing started: no cluster of run %s is left to do", old.ID),
+			Next: kernel.Advise("To repeat it on all of them, type %s", kernel.Typed(actOf(old.Request)+" @"+old.Request.Group))}
 	}
 	return c.authorize(ctx, *seq)
 }
@@ -73,8 +74,8 @@ func (c *Conductor) CheckRetryAlone(ctx context.Context, old runs.Run) error {
 	if err != nil || done.ID == "" {
 		return err
 	}
-	return &als.Refusal{Text: fmt.Sprintf("Nothing started: run %s has done this on @%s since", done.ID, m.Cluster),
-		Next: als.Advise("To do it once more, type %s", als.Typed(m.Command+" @"+m.Cluster))}
+	return &kernel.Refusal{Text: fmt.Sprintf("Nothing started: run %s has done this on @%s since", done.ID, m.Cluster),
+		Next: kernel.Advise("To do it once more, type %s", kernel.Typed(m.Command+" @"+m.Cluster))}
 }
 
 // doneSince returns a run of a member's command that was requested since a time and has succeeded, or the zero Run. The error is a
@@ -94,8 +95,8 @@ func (c *Conductor) doneSince(ctx context.Context, m runs.Member, since time.Tim
 		case !r.State.Final():
 			return done, underWay(r.ID, m)
 		case r.State == runs.Lost && r.Settled == nil:
-			return done, &als.Refusal{Text: fmt.Sprintf("Nothing started: the outcome of run %s on @%s is unknown", r.ID, m.Cluster),
-				Next: als.Advise("Check the cluster, then type %s", als.Typed("acknowledge "+r.ID))}
+			return done, &kernel.Refusal{Text: fmt.Sprintf("Nothing started: the outcome of run %s on @%s is unknown", r.ID, m.Cluster),
+				Next: kernel.Advise("Check the cluster, then type %s", kernel.Typed("acknowledge "+r.ID))}
 		case r.State == runs.Succeeded:
 			done = r
 		}

@@ -12,8 +12,9 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/queue"
@@ -26,7 +27,7 @@ type Conductor struct {
 	Config   *config.Config
 	Store    store.Store
 	Ledger   *runs.Ledger
-	Commands als.Catalogue
+	Commands kernel.Catalogue
 	Rights   *access.Rights
 	Queues   *queue.Manager
 	Kick     func(run string)                                             // wakes the driver of a run
@@ -124,7 +125,7 @@ func (c *Conductor) refuse(ctx context.Context, seq runs.Run, i int, why string)
 // succeed ends a sequence whose members have all succeeded.
 func succeed(_ store.Tx, seq *runs.Run) error {
 	seq.State, seq.Remark = runs.Succeeded, ""
-	seq.Verdict = &als.Verdict{Outcome: als.Succeeded, Summary: Progress(*seq), Report: als.TableText(Table(*seq)), Whole: true}
+	seq.Verdict = &kernel.Verdict{Outcome: kernel.Succeeded, Summary: Progress(*seq), Report: prose.Table(Table(*seq)), Whole: true}
 	if i := slices.IndexFunc(seq.Members, func(m runs.Member) bool { return m.Warned }); i >= 0 {
 		seq.Verdict.Concern = true
 		seq.Verdict.Summary += fmt.Sprintf(" @%s is %s.", seq.Members[i].Cluster, seq.Members[i].Note)
@@ -147,9 +148,9 @@ func stop(tx store.Tx, seq *runs.Run) error {
 	case m.State == runs.Unconfirmed && i == len(seq.Members)-1: // With clusters left untouched, it would promise too much.
 		seq.State = runs.Unconfirmed
 	}
-	seq.Verdict = &als.Verdict{Outcome: als.Failed, Summary: Progress(*seq), Report: als.TableText(Table(*seq)), Whole: true}
+	seq.Verdict = &kernel.Verdict{Outcome: kernel.Failed, Summary: Progress(*seq), Report: prose.Table(Table(*seq)), Whole: true}
 	if seq.State == runs.Unconfirmed {
-		seq.Verdict.Outcome = als.Unconfirmed
+		seq.Verdict.Outcome = kernel.Unconfirmed
 	}
 	restored, err := runs.RestoredSince(tx, seq.Asked)
 	if restored { // The ledger then advises to reconcile, because the lost records may have shown further runs.

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 )
@@ -42,7 +44,7 @@ func noteOn(r runs.Run, a *runs.Approval, waits string) string {
 	case r.State == runs.Queued:
 		return cmp.Or(waits, "next in the queue")
 	case r.State == runs.Awaiting && a != nil && a.State == runs.ApprovalWaiting:
-		return "waiting for " + als.Count(max(a.Quorum-len(a.Votes), 1), "approval")
+		return "waiting for " + prose.Count(max(a.Quorum-len(a.Votes), 1), "approval")
 	}
 	return "checking the cluster"
 }
@@ -64,17 +66,17 @@ func aboutMember(why, cluster string) string {
 }
 
 // wayOn returns the next step after a sequence has stopped at a member.
-func wayOn(seq runs.Run, m runs.Member) als.Advice {
-	retry := als.Typed("retry " + seq.ID)
+func wayOn(seq runs.Run, m runs.Member) kernel.Advice {
+	retry := kernel.Typed("retry " + seq.ID)
 	switch {
 	case m.State == runs.Lost:
-		return als.Advise("Check @%s, then type %s. To repeat it there and go on, type %s.", m.Cluster,
-			als.Typed("acknowledge "+m.Run), retry)
+		return kernel.Advise("Check @%s, then type %s. To repeat it there and go on, type %s.", m.Cluster,
+			kernel.Typed("acknowledge "+m.Run), retry)
 	case m.Began || m.State == runs.Failed:
-		return als.Advise("To see what happened on @%s, type %s. To repeat it there and go on, type %s.", m.Cluster,
-			als.Typed("run "+m.Run), retry)
+		return kernel.Advise("To see what happened on @%s, type %s. To repeat it there and go on, type %s.", m.Cluster,
+			kernel.Typed("run "+m.Run), retry)
 	}
-	return als.Advise("To go on where it stopped, type %s.", retry)
+	return kernel.Advise("To go on where it stopped, type %s.", retry)
 }
 
 // Progress says on how many clusters a sequence is done.
@@ -85,7 +87,7 @@ func Progress(seq runs.Run) string {
 			done++
 		}
 	}
-	return fmt.Sprintf("Done on %d of %s of @%s.", done, als.Count(len(seq.Members), "cluster"), seq.Request.Group)
+	return fmt.Sprintf("Done on %d of %s of @%s.", done, prose.Count(len(seq.Members), "cluster"), seq.Request.Group)
 }
 
 // Table returns a row for each member of a sequence, below a row of headings.
@@ -110,7 +112,7 @@ func Accepted(seq runs.Run) reply.Answer {
 	if seq.Changed != "" {
 		text += " " + seq.Changed + "."
 	}
-	if als.OperationOf(seq.Request).RoleAction == als.StopsRoles && len(seq.Request.Args) == 0 {
+	if als.OperationOf(seq.Request).RoleAction == kernel.StopsRoles && len(seq.Request.Args) == 0 {
 		text += " This will stop all roles on each cluster. To stop a run instead, type `cancel ID`; to withdraw this, `cancel " + seq.ID + "`."
 	}
 	if seq.Remark != "" {
@@ -132,7 +134,7 @@ func order(seq runs.Run) string {
 		text = "goes on with " + left[0]
 	}
 	if !seq.At.IsZero() {
-		text += " on " + seq.Request.Flag(als.FlagAt)
+		text += " on " + seq.Request.Flag(kernel.FlagAt)
 	}
 	switch later := left[1:]; {
 	case len(later) == 1:

@@ -6,9 +6,10 @@ import (
 	"errors"
 	"time"
 
-	"alsbot/als"
 	"alsbot/executor"
 	"alsbot/internal/gate"
+	"alsbot/internal/roll"
+	"alsbot/internal/turn"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
@@ -53,14 +54,14 @@ func (w *Worker) stillWatching(ctx context.Context, run string, i int, s *runs.S
 func resume(r *runs.Run) {
 	for i := range r.Steps {
 		s := &r.Steps[i]
-		if s.Step.Turn.Phase == als.PhaseOthers && s.Exit != nil && !r.Steps[i+1].Sent && r.Steps[i+1].Ended.IsZero() {
+		if s.Step.Turn.Phase == turn.Others && s.Exit != nil && !r.Steps[i+1].Sent && r.Steps[i+1].Ended.IsZero() {
 			s.Watched, s.Ended, s.Exit = s.Ended, time.Time{}, nil
 		}
 		if !s.Sent || !s.Ended.IsZero() || s.Step.Patience == 0 && (s.Step.Turn.Node == "" || !s.Step.Repeatable) {
 			continue
 		}
 		attended := cmp.Or(s.Watched, s.Started)
-		if s.Step.Turn.Phase == als.PhasePause {
+		if s.Step.Turn.Phase == turn.Pause {
 			attended = s.Started.Add(s.Step.Patience)
 		}
 		s.Late = s.Late || time.Since(attended) > gate.StartBy
@@ -87,7 +88,7 @@ func (w *Worker) runWait(ctx context.Context, d *driver.Driver, r *runs.Run, i i
 	defer stop()
 	var why string
 	var err error
-	if s := r.Steps[i]; s.Step.Turn.Phase == als.PhasePause {
+	if s := r.Steps[i]; s.Step.Turn.Phase == turn.Pause {
 		select {
 		case <-waiting.Done():
 		case <-time.After(min(s.Step.Patience, time.Until(s.Started.Add(s.Step.Patience)))):
@@ -113,7 +114,7 @@ func (w *Worker) checkHealth(ctx, probing context.Context, r *runs.Run, i int) (
 	if err := w.stillWatching(ctx, r.ID, i, s); err != nil {
 		return "", false, err
 	}
-	probes := als.HealthProbes(r.Cluster, *r.Plan, s.Step)
+	probes := roll.HealthProbes(r.Cluster, *r.Plan, s.Step)
 	if moved := w.movedNode(*r, probes); moved != "" {
 		return "the config has changed: " + moved, false, nil
 	}
@@ -121,12 +122,12 @@ func (w *Worker) checkHealth(ctx, probing context.Context, r *runs.Run, i int) (
 	if err != nil {
 		return "", false, err
 	}
-	if s.Step.Turn.Phase == als.PhaseOthers {
+	if s.Step.Turn.Phase == turn.Others {
 		if ans, err := w.Recheck.Queues.ConsultGate(ctx, *r, gate.NextNode, gate.Found{}); err != nil || ans.Ends() {
 			return ans.Why, false, err
 		}
 	}
-	return als.Unhealthy(r.Cluster, *r.Plan, s.Step, seen), true, nil
+	return roll.Unhealthy(r.Cluster, *r.Plan, s.Step, seen), true, nil
 }
 
 // readPatiently is readUntil for a step that may have patience. Such a step runs again until it ends as expected.
@@ -157,7 +158,7 @@ func (w *Worker) unmet(ctx context.Context, s runs.StepRecord, exit executor.Exi
 	if res.Output, err = w.Outputs.Tail(ctx, s, reach.MaxResultSize); err != nil {
 		return err
 	}
-	if why := als.Unmet(s.Step, res); why != "" {
+	if why := roll.Unmet(s.Step, res); why != "" {
 		return errors.New(why)
 	}
 	return nil

@@ -6,9 +6,10 @@ import (
 	"errors"
 	"time"
 
-	"alsbot/als"
 	"alsbot/executor"
 	"alsbot/internal/gate"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/starter"
 	"alsbot/runs"
@@ -16,7 +17,7 @@ import (
 )
 
 // mayBegin reports whether step i may begin. If it may not, only clean-up steps follow.
-func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op als.Operation, r *runs.Run, i int) (bool, error) {
+func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op kernel.Operation, r *runs.Run, i int) (bool, error) {
 	if r.Steps[i].Sent {
 		return true, nil
 	}
@@ -105,14 +106,14 @@ const betweenProbeLimit = 30 * time.Second
 
 // checkBetweenSteps waits until the run may continue after step i. It returns true if the step has to count as failed instead, so
 // that no further change follows.
-func (w *Worker) checkBetweenSteps(ctx context.Context, d *driver.Driver, op als.Operation, r *runs.Run, i int) (bool, error) {
+func (w *Worker) checkBetweenSteps(ctx context.Context, d *driver.Driver, op kernel.Operation, r *runs.Run, i int) (bool, error) {
 	results, err := w.results(ctx, *r)
 	if err != nil {
 		return false, err
 	}
 	probing, stop := d.CancelOnDecision(ctx, w.Ledger, *r)
 	defer stop()
-	probes := tolerant(append(als.RoleProbes(r.Cluster), r.Plan.Between...))
+	probes := tolerant(append(probe.RoleProbes(r.Cluster), r.Plan.Between...))
 	for i := range probes {
 		probes[i].Limit = betweenProbeLimit
 	}

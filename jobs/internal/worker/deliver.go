@@ -7,8 +7,8 @@ import (
 	"io"
 	"time"
 
-	"alsbot/als"
 	"alsbot/executor"
+	"alsbot/internal/kernel"
 )
 
 // NotThereError says that a run's file is no longer on its node as it was.
@@ -57,13 +57,13 @@ func (co Courier) Delivered(ctx context.Context, id string) {
 	}
 }
 
-func (co Courier) fileOf(ctx context.Context, id string) (als.File, executor.Target, error) {
+func (co Courier) fileOf(ctx context.Context, id string) (kernel.File, executor.Target, error) {
 	r, _, err := co.Ledger.Load(ctx, id)
 	if err != nil {
-		return als.File{}, executor.Target{}, err
+		return kernel.File{}, executor.Target{}, err
 	}
 	if r.Verdict == nil || r.Verdict.File == nil {
-		return als.File{}, executor.Target{}, fmt.Errorf("run %s has no file", id)
+		return kernel.File{}, executor.Target{}, fmt.Errorf("run %s has no file", id)
 	}
 	t, err := co.Prober.Target(r.Cluster, r.Verdict.File.Node)
 	return *r.Verdict.File, t, err

@@ -8,8 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"alsbot/als"
 	"alsbot/executor"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+	"alsbot/internal/roll"
+	"alsbot/internal/turn"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
@@ -48,10 +51,10 @@ func (w *Worker) skipNeedlessReboot(ctx context.Context, r *runs.Run, i int) (sk
 		return o.Step.Key != s.Step.If || o.Step.Node != s.Step.Node
 	})}
 	answers, err := w.results(ctx, asked)
-	if err != nil || als.RebootWanted(s.Step, answers) {
+	if err != nil || roll.RebootWanted(s.Step, answers) {
 		return false, err
 	}
-	s.Started, s.Reboot.State = time.Now().UTC().Round(0), als.RebootNeedless
+	s.Started, s.Reboot.State = time.Now().UTC().Round(0), turn.Needless
 	return true, w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
 }
 
@@ -95,11 +98,11 @@ func (b *reboot) carryOut(ctx, waiting context.Context) (trouble, err error) {
 		if trouble != nil {
 			return trouble, nil
 		}
-		if !als.MayReboot(b.r.Cluster, s.Step.Node, from) {
-			s.Reboot.State = als.RebootSpared
+		if !roll.MayReboot(b.r.Cluster, s.Step.Node, from) {
+			s.Reboot.State = turn.Spared
 			return nil, nil
 		}
-		s.Reboot, s.Place = als.Reboot{State: als.RebootOrdered, From: from}, RunsDirID(b.k.target)
+		s.Reboot, s.Place = turn.Reboot{State: turn.Ordered, From: from}, RunsDirID(b.k.target)
 	}
 	if err := cmp.Or(b.k.loadEarlierOutput(), b.w.begin(ctx, b.r, b.k.i)); err != nil {
 		return nil, err
@@ -150,10 +153,10 @@ func (b *reboot) bootID(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, contactLimit)
 	defer cancel()
 	out := &reach.Tail{Keep: promptTail, Limit: reach.MaxResultSize}
-	if _, err := b.w.Runner.Exec(ctx, b.k.target, als.BootProbe(b.k.rec.Step.Node).Command(), out); err != nil {
+	if _, err := b.w.Runner.Exec(ctx, b.k.target, roll.BootProbe(b.k.rec.Step.Node).Command(), out); err != nil {
 		return "", err
 	}
-	if id := als.BootID(out.Bytes()); id != "" {
+	if id := turn.BootID(out.Bytes()); id != "" {
 		return id, nil
 	}
 	return "", errors.New("its boot ID can't be read")
@@ -172,18 +175,18 @@ func (b *reboot) look(ctx context.Context) (trouble error, waits bool) {
 	b.running = false
 	switch {
 	case err == nil && id != s.Reboot.From:
-		s.Reboot.State = als.RebootProved
+		s.Reboot.State = turn.Rebooted
 		return nil, false
 	case b.r.Cancel != nil && !s.Step.Always:
 		return driver.ErrCancelled, false
 	case hasOtherHostKey(err):
-		return &als.Refusal{Text: "the node's host key has changed", Next: als.Advise(
-			"find out why, and if the new key is the node's own, run %s on the alsbot host", als.Typed("alsbot trust"))}, false
+		return &kernel.Refusal{Text: "the node's host key has changed", Next: kernel.Advise(
+			"find out why, and if the new key is the node's own, run %s on the alsbot host", kernel.Typed("alsbot trust"))}, false
 	case err != nil:
-		return &als.Refusal{Text: "the node didn't come back within " + als.Duration(s.Step.Patience),
-			Next: als.Advise("look at the console of %s", als.NodeName(s.Step.Node))}, true
+		return &kernel.Refusal{Text: "the node didn't come back within " + prose.Duration(s.Step.Patience),
+			Next: kernel.Advise("look at the console of %s", kernel.NodeName(s.Step.Node))}, true
 	case b.refusal != nil: // The node is still up, so the order hasn't just been cut off by the shutdown.
-		s.Reboot.State = als.RebootRefused
+		s.Reboot.State = turn.Refused
 		return b.refusal, false
 	case !b.over:
 		b.order(ctx)
@@ -191,7 +194,7 @@ func (b *reboot) look(ctx context.Context) (trouble error, waits bool) {
 	if b.running && b.k.left() < 0 {
 		return reach.TooSlow(b.k.limit(), nil), false
 	}
-	return fmt.Errorf("the node still has its old boot ID after %s", als.Duration(s.Step.Patience)), true
+	return fmt.Errorf("the node still has its old boot ID after %s", prose.Duration(s.Step.Patience)), true
 }
 
 // order starts the order on the node, or attaches to it for a while. It is a durable command, so the node starts it only once.
@@ -200,12 +203,12 @@ func (b *reboot) order(ctx context.Context) {
 	defer cancel()
 	s := b.k.rec
 	startBy := b.k.startBy()
-	forbidden := !als.MayReboot(b.r.Cluster, s.Step.Node, s.Reboot.From)
+	forbidden := !roll.MayReboot(b.r.Cluster, s.Step.Node, s.Reboot.From)
 	if forbidden { // After StartBy, the executor revokes an order that hasn't begun, and follows one that has.
 		startBy = time.Unix(1, 0)
 	}
 	exit, err := b.w.Runner.Run(ctx, b.k.target, executor.Command{
-		ID: s.ID, Argv: als.RebootOrder(s.Step, s.Reboot.From), Input: b.w.Config.Secret(s.Step.Secret).Reveal(),
+		ID: s.ID, Argv: roll.RebootOrder(s.Step, s.Reboot.From), Input: b.w.Config.Secret(s.Step.Secret).Reveal(),
 		Offset: s.Size, Started: s.Begun, StartBy: startBy, Sent: b.sent,
 	}, expectingOutage{b.k})
 	b.sent, b.over, b.running = true, exit.State != "", exit.State == "" && s.Begun && ctx.Err() != nil

@@ -7,15 +7,15 @@ import (
 	"os"
 	"strings"
 
-	"alsbot/als"
 	"alsbot/backups"
 	"alsbot/config"
 	"alsbot/copies"
+	"alsbot/internal/kernel"
 )
 
 // save writes the file that a step prints into a copy. It continues after a lost connection, and for an unencrypted file on this
 // host also after a crash. The copy gets its name only when it has the expected length and SHA-256, and is on disk.
-func (co Courier) save(ctx context.Context, k *stepRecorder, s als.Save) (int, error) {
+func (co Courier) save(ctx context.Context, k *stepRecorder, s kernel.Save) (int, error) {
 	to, err := copies.Create(ctx, co.Config, s)
 	if err != nil {
 		return 0, err
@@ -52,7 +52,7 @@ func (co Courier) save(ctx context.Context, k *stepRecorder, s als.Save) (int, e
 }
 
 // keepCopy gives a copy that has the right SHA-256 its name.
-func (co Courier) keepCopy(k *stepRecorder, s als.Save, to *copies.Writer) error {
+func (co Courier) keepCopy(k *stepRecorder, s kernel.Save, to *copies.Writer) error {
 	size, stored, err := to.Keep()
 	if err != nil {
 		return err

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/executor"
 	"alsbot/internal/gate"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
@@ -50,7 +50,7 @@ func (w *Worker) runStepWith(ctx context.Context, d *driver.Driver, r *runs.Run,
 	target, err := w.target(r.Cluster, s.Step)
 	target = TargetAsSent(target, *s)
 	rec := &stepRecorder{w: w, ctx: ctx, run: r.ID, cluster: r.Request.Cluster, i: i, rec: s, target: target,
-		maybeSent: s.Sent, stale: r.Remark != "", onlyReads: r.Effect == als.Read, attempted: time.Now()}
+		maybeSent: s.Sent, stale: r.Remark != "", onlyReads: r.Effect == kernel.Read, attempted: time.Now()}
 	if err == nil {
 		err = checkTarget(r, *s, target)
 	}
@@ -62,7 +62,7 @@ func (w *Worker) runStepWith(ctx context.Context, d *driver.Driver, r *runs.Run,
 	}
 	resumed := s.Sent
 	s.Sent, s.Place = true, RunsDirID(target)
-	if r.Effect != als.Read {
+	if r.Effect != kernel.Read {
 		if err := w.putStep(ctx, r.ID, i, *s); err != nil {
 			return executor.Exit{}, err
 		}
@@ -151,7 +151,7 @@ func TargetAsSent(t executor.Target, s runs.StepRecord) executor.Target {
 // checkTarget refuses to send a step to another machine than the plan names. The config may have changed, and an approval holds for
 // one machine only. If an earlier start has reached the old machine, the command would also run twice.
 func checkTarget(r *runs.Run, s runs.StepRecord, t executor.Target) error {
-	if s.Begun || s.Step.Copy != nil || r.Effect == als.Read {
+	if s.Begun || s.Step.Copy != nil || r.Effect == kernel.Read {
 		return nil
 	}
 	if moved := r.Plan.Moved(reach.TargetOf(s.Step.Node, t)); moved != "" {
@@ -168,7 +168,7 @@ func (w *Worker) runPlainly(ctx context.Context, d *driver.Driver, k *stepRecord
 }
 
 // untilDecision returns a context that ends when a person cancels or ends the run of a step.
-func (w *Worker) untilDecision(ctx context.Context, d *driver.Driver, run string, s als.Step) (reading context.Context, stop func()) {
+func (w *Worker) untilDecision(ctx context.Context, d *driver.Driver, run string, s kernel.Step) (reading context.Context, stop func()) {
 	r := runs.Run{ID: run}
 	if s.Always { // A cancel doesn't end a clean-up step.
 		r.Cancel = &runs.Decision{}
@@ -250,7 +250,7 @@ func (w *Worker) endStep(ctx context.Context, r *runs.Run, i int, exit executor.
 	if trouble != nil {
 		s.Trouble, s.Fix = reach.Explain(trouble)
 	}
-	if r.Effect == als.Read {
+	if r.Effect == kernel.Read {
 		return nil // The steps of a read are stored only with its verdict.
 	}
 	if err := w.putStep(ctx, r.ID, i, *s); err != nil {
@@ -261,9 +261,9 @@ func (w *Worker) endStep(ctx context.Context, r *runs.Run, i int, exit executor.
 }
 
 // target returns how the node of a step is reached. A step that reads a copy runs on the alsbot host.
-func (w *Worker) target(cluster als.Cluster, s als.Step) (executor.Target, error) {
+func (w *Worker) target(cluster kernel.Cluster, s kernel.Step) (executor.Target, error) {
 	if s.Copy != nil {
-		return executor.Target{Name: als.Here}, nil
+		return executor.Target{Name: kernel.Here}, nil
 	}
 	return w.Prober.Target(cluster, s.Node)
 }
@@ -286,7 +286,7 @@ func (w *Worker) read(ctx context.Context, k *stepRecorder) (int, error) {
 func (w *Worker) needsCore(r runs.Run, i int) bool {
 	op, _ := w.Commands.Find(r.Request.Operation)
 	goesOn := func(s runs.StepRecord) bool { return s.Step.Always }
-	return r.Effect == als.Read && i == 0 && !r.Steps[i].Step.Tolerate && !op.Archives && !slices.ContainsFunc(r.Steps, goesOn)
+	return r.Effect == kernel.Read && i == 0 && !r.Steps[i].Step.Tolerate && !op.Archives && !slices.ContainsFunc(r.Steps, goesOn)
 }
 
 // endUnreachable ends a read whose first step couldn't reach the core. It returns driver.ErrEnded once the end is on record.
@@ -299,7 +299,7 @@ func (w *Worker) endUnreachable(ctx context.Context, r *runs.Run, away *reach.Un
 			return runs.ErrUnchanged
 		}
 		now.Steps = r.Steps
-		conclude(now, als.Verdict{Outcome: als.Failed, Summary: away.Sentence + ". Nothing changed.", Next: away.NextStep(r.ID)})
+		conclude(now, kernel.Verdict{Outcome: kernel.Failed, Summary: away.Sentence + ". Nothing changed.", Next: away.NextStep(r.ID)})
 		return nil
 	})
 	return cmp.Or(err, driver.ErrEnded)

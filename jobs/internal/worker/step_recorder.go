@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
-	"alsbot/als"
 	"alsbot/executor"
 	"alsbot/internal/gate"
+	"alsbot/internal/turn"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
 )
@@ -74,7 +74,7 @@ func (k *stepRecorder) startBy() time.Time {
 	switch {
 	case k.rec.Step.Always:
 		return time.Time{}
-	case k.rec.Step.Turn.Phase == als.PhaseUndrain:
+	case k.rec.Step.Turn.Phase == turn.Undrain:
 		return k.attempted.Add(gate.StartBy)
 	}
 	return k.rec.Started.Add(gate.StartBy)

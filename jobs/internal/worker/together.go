@@ -5,9 +5,9 @@ import (
 	"context"
 	"slices"
 
-	"alsbot/als"
 	"alsbot/executor"
 	"alsbot/internal/fanout"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/driver"
 	"alsbot/runs"
 )
@@ -17,7 +17,7 @@ import (
 // together returns how many steps run together from step i on. The steps of a change always run one after the other.
 func together(r runs.Run, i int) int {
 	n := 1
-	for r.Effect == als.Read && i+n < len(r.Steps) && !r.Steps[i+n].Sent && r.Steps[i+n].Step.RunsWith(r.Steps[i].Step) {
+	for r.Effect == kernel.Read && i+n < len(r.Steps) && !r.Steps[i+n].Sent && r.Steps[i+n].Step.RunsWith(r.Steps[i].Step) {
 		n++
 	}
 	return n

@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"alsbot/als"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/queue"
 	"alsbot/jobs/internal/reach"
@@ -18,7 +18,7 @@ import (
 const verifyPause = 3 * time.Second
 
 // judge verifies the effect of a run on the cluster, and ends the run.
-func (w *Worker) judge(ctx context.Context, d *driver.Driver, op als.Operation, r runs.Run) error {
+func (w *Worker) judge(ctx context.Context, d *driver.Driver, op kernel.Operation, r runs.Run) error {
 	results, err := w.results(ctx, r)
 	if err != nil {
 		return err
@@ -43,7 +43,7 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op als.Operation, 
 // verify probes the cluster until the verdict is clear, the plan's patience is
 // over, or probing ends: then the last verdict stands. It returns no verdict
 // when ctx has ended.
-func (w *Worker) verify(ctx, probing context.Context, op als.Operation, r runs.Run, results als.Results) (als.Verdict, error) {
+func (w *Worker) verify(ctx, probing context.Context, op kernel.Operation, r runs.Run, results kernel.Results) (kernel.Verdict, error) {
 	if moved := w.resultsIfMoved(r); moved != nil {
 		return op.Conclude(r.Request, r.Cluster, *r.Plan, append(results[:len(results):len(results)], moved...)), nil
 	}
@@ -52,11 +52,11 @@ func (w *Worker) verify(ctx, probing context.Context, op als.Operation, r runs.R
 	for {
 		seen, err := w.Prober.Probe(probing, r.Cluster, tolerant(r.Plan.Verify))
 		if err != nil || ctx.Err() != nil {
-			return als.Verdict{}, ignoreIfDone(ctx, err)
+			return kernel.Verdict{}, ignoreIfDone(ctx, err)
 		}
 		seen = append(results[:len(results):len(results)], seen...)
 		verdict := op.Conclude(r.Request, r.Cluster, *r.Plan, seen)
-		if verdict.Outcome != als.Waiting || r.Cancel != nil || time.Now().After(until) {
+		if verdict.Outcome != kernel.Waiting || r.Cancel != nil || time.Now().After(until) {
 			if probes := verdict.LogProbes(r.Cluster); len(probes) > 0 {
 				logs, _ := w.Prober.Probe(probing, r.Cluster, probes) // The verdict stands without the log.
 				verdict = op.Conclude(r.Request, r.Cluster, *r.Plan, append(seen, logs...))
@@ -73,23 +73,23 @@ func (w *Worker) verify(ctx, probing context.Context, op als.Operation, r runs.R
 
 // resultsIfMoved returns failed results for the verification if the config now leads to other machines than the steps ran on.
 // Otherwise it returns nil.
-func (w *Worker) resultsIfMoved(r runs.Run) als.Results {
+func (w *Worker) resultsIfMoved(r runs.Run) kernel.Results {
 	moved := w.movedNode(r, r.Plan.Verify)
 	if moved == "" {
 		return nil
 	}
-	var out als.Results
+	var out kernel.Results
 	for _, s := range r.Plan.Verify {
-		out = append(out, als.Result{Key: s.ResultKey(), Step: s.Name, Node: s.Node, Trouble: "the config has changed: " + moved})
+		out = append(out, kernel.Result{Key: s.ResultKey(), Step: s.Name, Node: s.Node, Trouble: "the config has changed: " + moved})
 	}
 	return out
 }
 
 // movedNode says, as a clause, how the config now leads one of some probes to another machine than a change's plan names.
-func (w *Worker) movedNode(r runs.Run, probes []als.Step) (moved string) {
+func (w *Worker) movedNode(r runs.Run, probes []kernel.Step) (moved string) {
 	for _, s := range probes {
 		t, err := w.target(r.Cluster, s)
-		if err == nil && r.Effect != als.Read && s.Copy == nil {
+		if err == nil && r.Effect != kernel.Read && s.Copy == nil {
 			moved = cmp.Or(moved, r.Plan.Moved(reach.TargetOf(s.Node, t)))
 		}
 	}
@@ -105,8 +105,8 @@ func ignoreIfDone(ctx context.Context, err error) error {
 
 // tolerant returns copies of probes that report a failure in their result and not as an error, because a verdict is needed in any
 // case.
-func tolerant(steps []als.Step) []als.Step {
-	out := make([]als.Step, len(steps))
+func tolerant(steps []kernel.Step) []kernel.Step {
+	out := make([]kernel.Step, len(steps))
 	for i, s := range steps {
 		s.Tolerate = true
 		out[i] = s
@@ -116,22 +116,22 @@ func tolerant(steps []als.Step) []als.Step {
 
 // conclude turns a verdict into the run's final state. The verdict says what
 // became of the steps.
-func conclude(r *runs.Run, v als.Verdict) {
-	if r.Effect == als.Read && r.Plan != nil {
+func conclude(r *runs.Run, v kernel.Verdict) {
+	if r.Effect == kernel.Read && r.Plan != nil {
 		v = queue.WithWorstFinding(v, *r.Plan)
 	}
 	r.Verdict, r.Next = &v, v.Next
 	switch {
-	case r.Cancel != nil && (v.Outcome != als.Failed && v.Outcome != als.Succeeded || cutShort(*r)):
+	case r.Cancel != nil && (v.Outcome != kernel.Failed && v.Outcome != kernel.Succeeded || cutShort(*r)):
 		r.State, r.Trouble = runs.Cancelled, "cancelled by "+r.Cancel.By.Name()
-		if r.Effect != als.Read {
+		if r.Effect != kernel.Read {
 			r.Trouble += "; steps already done aren't undone"
 		}
-	case v.Outcome == als.Succeeded:
+	case v.Outcome == kernel.Succeeded:
 		r.State = runs.Succeeded
-	case (v.Outcome == als.Unconfirmed || v.Outcome == als.Waiting && v.Unseen) && r.Effect != als.Read:
+	case (v.Outcome == kernel.Unconfirmed || v.Outcome == kernel.Waiting && v.Unseen) && r.Effect != kernel.Read:
 		r.State = runs.Unconfirmed
-	case v.Outcome == als.Waiting:
+	case v.Outcome == kernel.Waiting:
 		r.State, r.Trouble = runs.Failed, "the change didn't take effect in time"
 	default:
 		r.State = runs.Failed
@@ -156,8 +156,8 @@ func cutShort(r runs.Run) bool {
 const readPatience = time.Minute
 
 // results returns what the steps printed, read back from the store.
-func (w *Worker) results(ctx context.Context, r runs.Run) (als.Results, error) {
-	var rs als.Results
+func (w *Worker) results(ctx context.Context, r runs.Run) (kernel.Results, error) {
+	var rs kernel.Results
 	for _, s := range r.Steps {
 		if s.Ended.IsZero() {
 			continue
@@ -170,7 +170,7 @@ func (w *Worker) results(ctx context.Context, r runs.Run) (als.Results, error) {
 				return nil, err
 			}
 			res.Trouble, res.Fix = "its output couldn't be read on the alsbot host: "+err.Error(),
-				als.Advise("check the alsbot host's disk")
+				kernel.Advise("check the alsbot host's disk")
 		}
 		rs = append(rs, res)
 	}

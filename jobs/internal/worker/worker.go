@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als"
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/output"
 	"alsbot/jobs/internal/planner"
@@ -35,7 +35,7 @@ func (w *Worker) Written(ctx context.Context, id string) (int64, error) {
 	if !writes {
 		return 0, nil
 	}
-	seen, err := w.Prober.Probe(ctx, r.Cluster, []als.Step{probe})
+	seen, err := w.Prober.Probe(ctx, r.Cluster, []kernel.Step{probe})
 	if err != nil || !seen[0].OK() {
 		return 0, err
 	}
@@ -54,7 +54,7 @@ type Worker struct {
 	Store    store.Store
 	Ledger   *runs.Ledger
 	Log      *slog.Logger
-	Commands als.Catalogue
+	Commands kernel.Catalogue
 	Rules    policy.Rules
 	Runner   executor.Runner
 	Prober   *reach.Prober
@@ -113,7 +113,7 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 		if err != nil || now.State.Final() {
 			return err
 		}
-		if r.Effect == als.Read {
+		if r.Effect == kernel.Read {
 			now.Steps = r.Steps // The steps of a read are stored only with its verdict.
 		}
 		r = now

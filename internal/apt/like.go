@@ -1,0 +1,46 @@
+package apt
+
+import (
+	_ "embed"
+	"maps"
+	"slices"
+	"strings"
+
+	"alsbot/internal/kernel"
+)
+
+var (
+	//go:embed node/like.sh
+	planningLike string
+
+	likeScript = script(beginning, rebootNeed, planningLike, reading)
+)
+
+// These are the values of Reading.Proved, besides those for which HeldWords has a reason.
+const (
+	ProvedDue    = "due"    // The node has an older version, and gets the proved one.
+	ProvedSame   = "same"   // The node has that version.
+	ProvedNewer  = "newer"  // The node has a newer version, which stays.
+	ProvedAbsent = "absent" // The node lacks the package, and gets it only if an update needs it.
+)
+
+// HeldWords says, as a clause, why a value of Reading.Proved holds a package back. It returns "" if it doesn't.
+func HeldWords(state string) string { return heldWords[state] }
+
+// LikeCommand returns the command that reads a node, and plans the versions that a run has proved on the node's release. If the run
+// has proved several versions of a package there, the command takes the newest.
+func LikeCommand(proof kernel.Proof, exclude []string) []string {
+	args := []string{"like", strings.Join(exclude, " ")}
+	for _, release := range slices.Sorted(maps.Keys(proof.Releases)) {
+		newest := map[string]string{}
+		for _, p := range proof.Releases[release] {
+			if other, seen := newest[p.Name]; !seen || CompareVersions(p.Version, other) > 0 {
+				newest[p.Name] = p.Version
+			}
+		}
+		for _, name := range slices.Sorted(maps.Keys(newest)) {
+			args = append(args, strings.ToLower(strings.ReplaceAll(release, " ", "-"))+"/"+name+"="+newest[name])
+		}
+	}
+	return kernel.Script(likeScript, "apt-read", args...)
+}

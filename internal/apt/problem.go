@@ -1,0 +1,141 @@
+package apt
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+	"alsbot/internal/prose"
+)
+
+// Problem is something that keeps a node from being read or patched.
+type Problem struct {
+	Kind   string // a word of the scripts, or one of the constants
+	Detail string // what the script has printed after that word, which is untrusted
+	fix    kernel.Advice
+}
+
+// These kinds of problem come from the reader, and not from a script.
+const (
+	unreachable = "unreachable"
+	unanswered  = "unanswered"
+	unreadable  = "unreadable"
+)
+
+// problemOf reads "KIND DETAIL". An installation prints its output as it comes, so its error is looked up there.
+func problemOf(line string, output []byte) Problem {
+	kind, detail, _ := strings.Cut(line, " ")
+	if kind == "install" {
+		lines := printed.Lines(output)
+		isError := func(l string) bool { return strings.HasPrefix(l, "E: ") || strings.HasPrefix(l, "dpkg: error") }
+		if i := slices.IndexFunc(lines, isError); i >= 0 {
+			detail = lines[i]
+		}
+	}
+	return Problem{Kind: kind, Detail: detail}
+}
+
+// noAnswer returns the problem of a script that didn't reach its end, and didn't say why.
+func noAnswer(res kernel.Result) Problem {
+	switch {
+	case res.Unreachable:
+		return Problem{unreachable, res.Trouble, res.Fix.AsSentence()}
+	case res.Trouble != "":
+		return Problem{unanswered, res.Trouble, res.Fix.AsSentence()}
+	case res.Key == "":
+		return Problem{Kind: unanswered, Detail: "the command didn't run"}
+	}
+	lines := slices.DeleteFunc(printed.Lines(res.Output), kernel.AptMarker.MatchString)
+	last := printed.LastLine([]byte(strings.Join(lines, "\n")))
+	return Problem{Kind: unanswered, Detail: fmt.Sprintf("the command ended early, with status %d%s", res.Exit, last)}
+}
+
+// repair finishes an interrupted dpkg, and keeps the local config files.
+const repair = kernel.Typed("sudo dpkg --force-confdef --force-confold --configure -a")
+
+// Explain returns a clause that says what is wrong on a node, and what to do about it.
+func (p Problem) Explain(node string) (clause string, fix kernel.Advice) {
+	if clause, fix = p.ofReading(node); clause != "" {
+		return clause, fix
+	}
+	names := p.names()
+	again := kernel.Advise("Request the command again, to see the versions that are available now.")
+	switch p.Kind {
+	case "lock":
+		return "dpkg's lock on " + node + " is held by " + holderOf(p.Detail),
+			kernel.Advise("Let it finish, then try again. Do not delete the lock.")
+	case "full":
+		return fullDisk(node, p.Detail)
+	case "gone":
+		return "the package archive of " + node + " no longer has " + names, again
+	case "unproved":
+		return "the updates of " + node + " also need " + names + ", which is held back or wasn't part of the earlier run", again
+	case "differs":
+		return "apt on " + node + " would now do something else than was planned, with " + names, again
+	case "hold":
+		return names + " is now on hold on " + node, again
+	case "removed":
+		return names + " has been removed from " + node + " since the plan was made", again
+	case "download":
+		return node + " couldn't download the packages" + p.quoted(), kernel.Advise("Check that it reaches its package sources.")
+	case "install":
+		return "apt failed on " + node + p.quoted(), kernel.ReadOutput
+	case "missing":
+		return "apt reported success on " + node + ", but didn't install " + names, kernel.ReadOutput
+	}
+	return "alsbot can't read what apt printed on " + node, kernel.ReadOutput
+}
+
+// ofReading explains the problems that any read can meet. It returns "" for the others.
+func (p Problem) ofReading(node string) (clause string, fix kernel.Advice) {
+	switch p.Kind {
+	case unreachable:
+		return node + " is unreachable: " + printed.Printable(p.Detail, 200), p.fix.Or(kernel.Advise("Check that it is up and runs sshd."))
+	case unanswered:
+		return node + " gave no answer: " + printed.Printable(p.Detail, 300), p.fix
+	case "no-apt":
+		return node + " has no apt", kernel.Advise("alsbot patches only Debian and Ubuntu. Choose another node with --node.")
+	case "sudo":
+		return "sudo asks for a password on " + node, kernel.Advise("Let alsbot's user run sudo there without a password.")
+	case "dpkg":
+		return "dpkg can't list the packages of " + node, kernel.Advise("To see why, run %s there.", kernel.Typed("sudo dpkg --audit"))
+	case "interrupted":
+		if clause = "dpkg was interrupted on " + node; p.Detail != "-" {
+			clause = "dpkg has left " + p.names() + " half installed on " + node
+		}
+		return clause, kernel.Advise("Run %s there.", repair)
+	case "refresh":
+		return node + " couldn't refresh its package lists" + p.quoted(),
+			kernel.Advise("Run %s there, and fix the source that fails.", kernel.Typed("sudo apt-get update"))
+	case "simulation":
+		return "apt can't plan the updates of " + node + p.quoted(),
+			kernel.Advise("To see why, run %s there.", kernel.Typed("sudo apt-get -s dist-upgrade"))
+	}
+	return "", kernel.Advice{}
+}
+
+// names lists the packages in the detail, each with its version if it has one.
+func (p Problem) names() string {
+	return strings.ReplaceAll(prose.UpToThree(printed.QuotedNames(strings.Fields(p.Detail))), "=", " ")
+}
+
+// quoted quotes the detail as the end of a sentence.
+func (p Problem) quoted() string {
+	if p.Detail == "" {
+		return ""
+	}
+	return ": " + printed.Quotation(p.Detail, 200)
+}
+
+// fullDisk explains "MOUNT FREE NEEDED", whose sizes are in KiB.
+func fullDisk(node, detail string) (clause string, fix kernel.Advice) {
+	var mount string
+	var free, needed int64
+	_, _ = fmt.Sscan(detail, &mount, &free, &needed) // Without the numbers, the filesystem is still too full.
+	clause = fmt.Sprintf("%s is too full on %s: %s are free, and the updates need %s",
+		cmp.Or(printed.QuotedName(mount, 60), "a disk"), node, prose.Size(free<<10), prose.Size(needed<<10))
+	return clause, kernel.Advise("Free some space there. %s removes old kernels.", kernel.Typed("sudo apt-get autoremove"))
+}

@@ -1,0 +1,224 @@
+package apt
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+)
+
+// Package is a version to install. A package of a foreign architecture has that in its name, as in libm:i386.
+type Package struct {
+	Name, Version string
+	New           bool   // The package isn't installed yet.
+	Old           string // the installed version, if it is known
+}
+
+// Update is a newer version of an installed package.
+type Update struct {
+	Package
+	// Security is true if any version above the installed one, up to this one, comes from a security source.
+	Security bool
+	// Held says, as a clause, why the update is held back; "" if it isn't.
+	Held string
+}
+
+// Installed is a line of dpkg's list.
+type Installed struct {
+	Version string
+	State   string // "installed", unless dpkg hasn't finished with the package
+}
+
+// Reading is what one of the scripts has printed on a node. Each script fills only some fields.
+type Reading struct {
+	// Problems has what has stopped the script, or would stop an installation. A result that is incomplete always has one.
+	Problems []Problem
+	// Described is true if Release, Reboot and Installed were read, and Listed if Updates were.
+	Described, Listed bool
+
+	Release   Release
+	Reboot    kernel.RebootNeed
+	RebootFor string // the packages or the kernel that need the reboot, if that is known
+	Lock      string // the process that holds dpkg's lock, in words
+	Installed map[string]Installed
+	// Unattended is true if unattended-upgrades is on, and LogoutKills if logind ends a session's processes with the session.
+	Unattended, LogoutKills bool
+	// Architecture is the node's own one, such as amd64. The names of its packages don't have it.
+	Architecture string
+	// Unmatched has the patterns of os.exclude that match no installed package.
+	Unmatched []string
+
+	ListsAge       time.Duration // negative if the lists were never refreshed
+	SecuritySource bool
+	Updates        []Update
+	Plan           []Package // what apt would install, sorted by name
+	// Proved says, by package, what becomes of each version that LikeCommand names for the node's release.
+	Proved map[string]string
+
+	Newer     map[string]string // the installed versions that are above the planned ones
+	Changed   []string          // the packages whose line in dpkg's list an installation has changed
+	Kept      []string          // the new .dpkg-dist and .ucf-dist files
+	MarksLost bool              // apt's auto marks couldn't be restored
+}
+
+const (
+	namePattern    = `[A-Za-z0-9][A-Za-z0-9+._-]{0,199}(?::[a-z0-9-]{1,20})?`
+	versionPattern = `[A-Za-z0-9][A-Za-z0-9.+:~_-]{0,199}`
+)
+
+// Names and versions come from a node and become arguments, so only these forms are accepted.
+var (
+	planLine   = regexp.MustCompile(`^Inst (` + namePattern + `) (?:\[(` + versionPattern + `)\] )?\((` + versionPattern + `) .*\)`)
+	updateLine = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `) (` + versionPattern + `) (security|other) ?(.*)$`)
+	haveLine   = regexp.MustCompile(`^(` + namePattern + `) (` + versionPattern + `) [a-z]+ ([a-z-]{1,20})$`)
+)
+
+// heldWords has the reasons for which the scripts hold an update back.
+var heldWords = map[string]string{
+	"excluded":       "os.exclude names it",
+	"hold":           "it is on hold",
+	"phased":         "its phased release hasn't reached this node",
+	"pinned":         "a pin keeps it",
+	"removal":        "it would remove another package",
+	"needs-held":     "it needs a package that is on hold",
+	"needs-excluded": "it needs a package that os.exclude names",
+	"dependencies":   "apt can't meet its dependencies",
+}
+
+// Read reads the result of ReadCommand or InstallCommand.
+func Read(res kernel.Result) Reading {
+	r := Reading{Reboot: kernel.RebootUnknown, ListsAge: -1, Installed: map[string]Installed{}, Newer: map[string]string{},
+		Proved: map[string]string{}}
+	ended, understood := false, true
+	for _, line := range printed.Lines(res.Output) {
+		fields, ours := strings.CutPrefix(line, "apt:")
+		switch word, rest, _ := strings.Cut(fields, " "); {
+		case !ours:
+		case word == "end":
+			ended = true
+		case word == "problem":
+			r.Problems = append(r.Problems, problemOf(rest, res.Output))
+		case !r.takePackage(word, rest):
+			understood = false
+		default:
+			r.takeState(word, rest)
+		}
+	}
+	// An installation prints much, and its last lines are all that matters. A list has to be whole.
+	if !understood || res.Cut && len(r.Changed) == 0 {
+		r.Problems, r.Described, r.Listed = append(r.Problems, Problem{Kind: unreadable}), false, false
+	}
+	if res.Trouble != "" || len(r.Problems) == 0 && (!ended || res.Exit != 0) {
+		r.Problems = append([]Problem{noAnswer(res)}, r.Problems...)
+	}
+	slices.SortFunc(r.Plan, func(a, b Package) int { return strings.Compare(a.Name, b.Name) })
+	return r
+}
+
+// takePackage reads a line about one package. It returns false if the line is one, and has a form that isn't known.
+func (r *Reading) takePackage(word, rest string) bool {
+	switch word {
+	case "plan":
+		m := planLine.FindStringSubmatch(rest)
+		if m == nil {
+			return false
+		}
+		r.Plan = append(r.Plan, Package{Name: m[1], New: m[2] == "", Old: m[2], Version: m[3]})
+	case "update":
+		m := updateLine.FindStringSubmatch(rest)
+		if m == nil || m[5] != "" && heldWords[m[5]] == "" {
+			return false
+		}
+		r.Updates = append(r.Updates, Update{Package{Name: m[1], Old: m[2], Version: m[3]}, m[4] == "security", heldWords[m[5]]})
+	case "aside":
+		name, why, _ := strings.Cut(rest, " ")
+		i := slices.IndexFunc(r.Updates, func(u Update) bool { return u.Name == name })
+		if i < 0 || heldWords[why] == "" {
+			return false
+		}
+		r.Updates[i].Held = heldWords[why]
+	case "have": // A package with an odd name is left out: no plan can have it.
+		if m := haveLine.FindStringSubmatch(rest); m != nil {
+			r.Installed[m[1]] = Installed{Version: m[2], State: m[3]}
+		}
+	case "like":
+		name, state, _ := strings.Cut(rest, " ")
+		r.Proved[printed.QuotedName(name, 230)] = state
+	case "newer":
+		name, version, _ := strings.Cut(rest, " ")
+		r.Newer[name] = printed.QuotedName(version, 200)
+	case "changed":
+		r.Changed = append(r.Changed, printed.QuotedName(rest, 100))
+	}
+	return true
+}
+
+// takeState reads a line about the node as a whole.
+func (r *Reading) takeState(word, rest string) {
+	switch word {
+	case "described":
+		r.Described = true
+	case "listed":
+		r.Listed = true
+	case "release":
+		r.Release = releaseOf(rest)
+	case "architecture":
+		r.Architecture = rest
+	case "unmatched":
+		r.Unmatched = append(r.Unmatched, rest)
+	case "esm":
+		r.Release.Extended = true
+	case "reboot":
+		r.Reboot, r.RebootFor = rebootOf(rest)
+	case "lock":
+		r.Lock = holderOf(rest)
+	case "unattended":
+		r.Unattended = true
+	case "logout-kills":
+		r.LogoutKills = true
+	case "security-source":
+		r.SecuritySource = true
+	case "age":
+		if seconds, err := strconv.ParseInt(rest, 10, 32); err == nil {
+			r.ListsAge = time.Duration(seconds) * time.Second
+		}
+	case "kept":
+		r.Kept = append(r.Kept, printed.QuotedName(rest, 200))
+	case "marks-lost":
+		r.MarksLost = true
+	}
+}
+
+// rebootOf reads the answer of reboot_need. Anything but a clear answer is unknown.
+func rebootOf(answer string) (need kernel.RebootNeed, reason string) {
+	switch words := strings.Fields(answer); {
+	case len(words) == 1 && words[0] == "no":
+		return kernel.RebootNotNeeded, ""
+	case len(words) < 2 || words[0] != "yes":
+		return kernel.RebootUnknown, ""
+	case words[1] == "kernel":
+		return kernel.RebootNeeded, printed.Printable(strings.Join(words[1:], " "), 80)
+	default:
+		return kernel.RebootNeeded, printed.Printable(strings.Join(words[2:], ", "), 80)
+	}
+}
+
+// holderOf puts "PID NAME" into words.
+func holderOf(process string) string {
+	pid, name, _ := strings.Cut(process, " ")
+	return cmp.Or(printed.QuotedName(name, 40), "a program") + " (process " + printed.QuotedName(pid, 10) + ")"
+}
+
+// Update returns the update of a package.
+func (r Reading) Update(name string) (Update, bool) {
+	i := slices.IndexFunc(r.Updates, func(u Update) bool { return u.Name == name })
+	if i < 0 {
+		return Update{}, false
+	}
+	return r.Updates[i], true
+}

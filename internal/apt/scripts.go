@@ -1,0 +1,93 @@
+// Package apt has the scripts that read and install the updates of a Debian or Ubuntu node, and the readers of their output.
+//
+// The scripts keep package lists and downloads of their own below /var/cache/alsbot/apt, so a read never takes apt's locks.
+package apt
+
+import (
+	_ "embed"
+	"slices"
+	"strings"
+
+	"alsbot/internal/kernel"
+)
+
+var (
+	//go:embed node/apt.sh
+	beginning string
+	//go:embed node/reboot.sh
+	rebootNeed string
+	//go:embed node/read.sh
+	reading string
+	//go:embed node/install.sh
+	installing string
+
+	readScript    = script(beginning, rebootNeed, reading)
+	installScript = script(beginning, installing)
+)
+
+// script joins the parts of a script without comments and indentation, because a plan stores the text once for each step.
+func script(parts ...string) string {
+	var b strings.Builder
+	for line := range strings.Lines(strings.Join(parts, "")) {
+		if line = strings.TrimLeft(line, " "); line != "\n" && !strings.HasPrefix(line, "#") {
+			b.WriteString(line)
+		}
+	}
+	return b.String()
+}
+
+// Scope says how much ReadCommand reads.
+type Scope string
+
+// Each scope includes State. The last three also ask apt what it would install.
+const (
+	State        Scope = "state"    // the state of dpkg, and whether a reboot is needed
+	List         Scope = "list"     // the updates, and the installed versions of the named packages
+	Proof        Scope = "proof"    // the updates, and the installed versions of all packages
+	PlanSecurity Scope = "security" // the security updates
+	PlanAll      Scope = "all"      // all updates
+	PlanNamed    Scope = "named"    // the updates of the named packages
+)
+
+// ReadCommand returns the command that reads a node. exclude has the patterns of packages that must stay as they are.
+func ReadCommand(scope Scope, exclude []string, names ...string) []string {
+	return kernel.Script(readScript, "apt-read", slices.Concat([]string{string(scope), strings.Join(exclude, " ")}, names)...)
+}
+
+// Stage says how far InstallCommand goes.
+type Stage string
+
+// Each stage first checks that apt would install exactly the versions that are missing, and that there is room for them.
+const (
+	Check    Stage = "check"    // changes nothing, and doesn't wait for dpkg's lock
+	Download Stage = "download" // is safe to end at any time
+	Install  Stage = "install"  // must not be ended
+)
+
+// InstallCommand returns the command that installs exactly these versions, or nothing. It leaves out a package that already has
+// its version, or a newer one. Without packages, it only makes sure that dpkg is neither running nor interrupted.
+func InstallCommand(stage Stage, packages []Package) []string {
+	args := []string{string(stage)}
+	for _, p := range packages {
+		if p.New {
+			p.Name = "+" + p.Name
+		}
+		args = append(args, p.Name+"="+p.Version)
+	}
+	return kernel.Script(installScript, "apt-install", args...)
+}
+
+// PackagesOf returns the packages of a command that InstallCommand has made.
+func PackagesOf(argv []string) (packages []Package) {
+	for _, arg := range argv[min(len(argv), len(InstallCommand(Check, nil))):] {
+		arg, added := strings.CutPrefix(arg, "+")
+		name, version, _ := strings.Cut(arg, "=")
+		packages = append(packages, Package{Name: name, Version: version, New: added})
+	}
+	return packages
+}
+
+// RebootNeedCommand returns a command that prints whether the node needs a reboot: reboot=yes, reboot=no or reboot=unknown.
+func RebootNeedCommand() []string {
+	return kernel.Script(script("LC_ALL=C; export LC_ALL; set -f\n", rebootNeed, `set -- $(reboot_need); echo "reboot=$1"`), "reboot-needed")
+}

@@ -1,0 +1,93 @@
+package archives
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"alsbot/internal/kernel"
+)
+
+// IDParam is the parameter of the operations that take the ID of a backup.
+var IDParam = []kernel.Param{{Name: "ID", Kind: kernel.KindName, Names: kernel.NamesBackup,
+	Help: "`latest`, or the ID of a backup, as `backups` shows it"}}
+
+// Family is the family of the operations that export and import data.
+const Family = "data"
+
+// KatoData returns the kato command lines that people may type in place of the export or import with this name.
+func KatoData(name string) []string {
+	name = strings.NewReplacer(" cluster", " --cluster", " node", " --only-this-node").Replace(name)
+	return []string{"data " + name, name}
+}
+
+// ContentFlags returns kato's flags that choose the contents of an export.
+func ContentFlags() []kernel.Flag {
+	var out []kernel.Flag
+	words := strings.NewReplacer("exclude-", "", "mongodb", "MongoDB", "db", "database", "aok", "sign-in (AOK)", "rest", "REST",
+		"mysql", "MySQL", "postgresql", "PostgreSQL", "rabbit3", "RabbitMQ 3", "rabbit", "RabbitMQ", "-", " ")
+	add := func(group, help string, names ...string) {
+		for _, n := range names {
+			out = append(out, kernel.Flag{Name: n, Label: words.Replace(n), Group: group, Help: help})
+		}
+	}
+	contents := []string{"droplets", "packages", "resources", "license", "db-encryption-key", "main-db", "aok-db", "aok-config",
+		"helion-rest-db", "stackato-rest-db", "filesystem", "harbor", "mysql", "postgresql", "mongodb", "memcached", "redis",
+		"rabbit", "rabbit3"}
+	var exclude []string
+	for _, n := range contents {
+		exclude = append(exclude, "exclude-"+n)
+	}
+	for _, n := range []string{"harbor", "mysql", "postgresql", "mongodb", "memcached", "redis", "rabbit", "rabbit3"} {
+		exclude = append(exclude, "exclude-"+n+"-data", "exclude-"+n+"-metadata")
+	}
+	exclude = append(exclude, "exclude-filesystem-data", "exclude-filesystem-user-creation")
+	add("CONTENT", "what to include; default: everything except resources and aok-config. Only exports can include aok-config",
+		append(contents, OnlyUsers)...)
+	out[len(out)-1].Since = "3.4.2"
+	add("exclude-CONTENT", "what to leave out", exclude...)
+	return out
+}
+
+// OnlyUsers is kato's flag that limits an export or import to users and organizations.
+const OnlyUsers = "only-users-orgs"
+
+// ExportFlags returns the content flags that a request has set, in the form that kato takes.
+func ExportFlags(r kernel.Request) []string {
+	var out []string
+	for _, f := range ContentFlags() {
+		if r.Has(f.Name) {
+			out = append(out, "--"+f.Name)
+		}
+	}
+	return out
+}
+
+// Contents lists the flags of an export that choose its contents, in the form
+// that Archive stores.
+func Contents(r kernel.Request) string { return strings.Join(ExportFlags(r), " ") }
+
+// Covers reports whether the flags of an export choose a service's data.
+func Covers(r kernel.Request, service string) bool {
+	chosen := slices.ContainsFunc(ExportFlags(r), func(flag string) bool { return !strings.HasPrefix(flag, "--exclude-") })
+	return (!chosen || r.Has(service)) && !r.Has("exclude-"+service) && !r.Has("exclude-"+service+"-data")
+}
+
+// Services lists the roles that hold the data of applications.
+var Services = []string{"filesystem", "harbor", "mysql", "postgresql", "mongodb", "memcached", "redis", "rabbit", "rabbit3"}
+
+// defaultBand is the default of Cluster.Band.
+const defaultBand = 0.5
+
+// MinSize returns the size below which an archive is suspect: a fraction of the median size of earlier archives.
+func MinSize(c kernel.Cluster) int64 {
+	return int64(float64(UsualSize(c.History)) * cmp.Or(c.Band, defaultBand))
+}
+
+// UsualSize returns the median of the earlier sizes; 0 if there are none.
+func UsualSize(h kernel.History) int64 {
+	if len(h.Sizes) == 0 {
+		return 0
+	}
+	return slices.Sorted(slices.Values(h.Sizes))[len(h.Sizes)/2]
+}

@@ -1,0 +1,176 @@
+package grammar
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+)
+
+// Usage returns the usage line of an operation: its words, arguments and
+// flags.
+func Usage(op kernel.Operation) string {
+	parts := []string{op.Name}
+	for _, p := range op.Params {
+		w := p.Name
+		if p.Many {
+			w += "…"
+		}
+		if p.Optional {
+			w = "[" + w + "]"
+		}
+		parts = append(parts, w)
+	}
+	for _, f := range op.Flags {
+		w := flagWords(f)
+		if !f.Required {
+			w = "[" + w + "]"
+		}
+		if f.Group != "" {
+			w = "[--" + f.Group + " …]"
+		}
+		if !f.Common && !slices.Contains(parts, w) {
+			parts = append(parts, w)
+		}
+	}
+	return strings.Join(parts, " ")
+}
+
+func flagWords(f kernel.Flag) string {
+	if f.Kind == "" {
+		return "--" + f.Name
+	}
+	return "--" + f.Name + " " + placeholder(f.Kind)
+}
+
+func placeholder(k kernel.Kind) string {
+	switch k {
+	case kernel.KindIP:
+		return "IP"
+	case kernel.KindHost:
+		return "HOST"
+	case kernel.KindRole:
+		return "ROLE"
+	case kernel.KindPath:
+		return "DIR"
+	case kernel.KindArchive, kernel.KindFile:
+		return "FILE"
+	case kernel.KindVersion:
+		return "V"
+	case kernel.KindPerson:
+		return "PERSON"
+	case kernel.KindTime:
+		return "TIME"
+	case kernel.KindRun:
+		return "RUN"
+	case kernel.KindSeconds:
+		return "SECONDS"
+	default:
+		return "NAME"
+	}
+}
+
+// Help returns the help for a topic as plain text: for "" all commands, for a
+// command its details, for the first word of several commands all of them. An
+// unknown topic is a *Refusal.
+func Help(c kernel.Catalogue, topic string) (string, error) {
+	topic = strings.TrimPrefix(strings.ToLower(strings.Join(strings.Fields(topic), " ")), "kato ")
+	if topic == "" {
+		return overview(c), nil
+	}
+	if op, ok := c.Find(topic); ok {
+		return describe(op), nil
+	}
+	if op, ok := Meant(c, topic); ok && c.IsForHosts() {
+		return describe(op), nil
+	}
+	if op, ok := aliased(c, topic); ok {
+		return describe(op), nil
+	}
+	var b strings.Builder
+	for _, op := range c {
+		if verb, _, _ := strings.Cut(op.Name, " "); verb == topic || strings.ToLower(op.Family) == topic {
+			fmt.Fprintf(&b, "%s\n    %s (%s)\n", Usage(op), op.Summary, op.Effect(kernel.Request{Operation: op.Name}))
+		}
+	}
+	if b.Len() > 0 {
+		return b.String(), nil
+	}
+	return "", kernel.Refuse(suggestHelp(c, topic).Or(kernel.Advise("To see all commands, type %s.", kernel.Typed("help"))),
+		"there is no command %q", topic)
+}
+
+// wrap breaks a list into lines, after commas.
+func wrap(list string, width int) []string {
+	var lines []string
+	line := ""
+	for _, item := range strings.SplitAfter(list, ", ") {
+		if line != "" && len(line)+len(strings.TrimSpace(item)) > width {
+			lines = append(lines, strings.TrimSpace(line))
+			line = ""
+		}
+		line += item
+	}
+	if line == "" {
+		return lines
+	}
+	return append(lines, line)
+}
+
+// describe returns the help for one command.
+func describe(op kernel.Operation) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s\n\n%s.\nEffect: %s\n", Usage(op), prose.Capitalized(op.Summary), effects(op))
+	if op.Alias != "" {
+		fmt.Fprintf(&b, "Short form: %s\n", op.Alias)
+	}
+	if len(op.Params)+len(op.Flags) > 0 {
+		b.WriteString("\n")
+	}
+	for _, p := range op.Params {
+		fmt.Fprintf(&b, "  %-20s %s\n", p.Name, p.Help)
+	}
+	groups := map[string]bool{}
+	for _, f := range op.Flags {
+		if f.Group == "" {
+			fmt.Fprintf(&b, "  %-20s %s\n", flagWords(f), f.Help)
+			continue
+		}
+		if groups[f.Group] {
+			continue
+		}
+		groups[f.Group] = true
+		var names []string
+		for _, g := range op.Flags {
+			if g.Group == f.Group {
+				names = append(names, "--"+g.Name)
+			}
+		}
+		fmt.Fprintf(&b, "  %s: %s\n", f.Group, f.Help)
+		for _, line := range wrap(strings.Join(names, ", "), 90) {
+			b.WriteString("      " + line + "\n")
+		}
+	}
+	fmt.Fprintf(&b, "\nExample: %s\n", op.Example)
+	if op.Detail != "" {
+		b.WriteString("\n" + op.Detail + "\n")
+	}
+	if op.Proof != "" {
+		b.WriteString("\nProof: the run succeeds if " + op.Proof + "\n")
+	}
+	return b.String()
+}
+
+// effects names an operation's effect, and the flags that change it.
+func effects(op kernel.Operation) string {
+	plain := plainEffect(op)
+	out := string(plain)
+	for _, f := range op.Flags {
+		if with := effectWith(op, f.Name); with != plain {
+			out += fmt.Sprintf(", or %s with --%s", with, f.Name)
+		}
+	}
+	return out
+}

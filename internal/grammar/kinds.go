@@ -1,0 +1,102 @@
+package grammar
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+)
+
+// This file has what the parser needs because the kind of a cluster decides which commands it has.
+
+// NamedCluster returns the cluster that a command names, or "". It reads nothing else, so it needs no catalogue.
+func NamedCluster(text string) string {
+	var p parser
+	words, _ := split(text) // Parse reports the mistakes.
+	words, _ = p.takeClusters(words)
+	for i, w := range words {
+		if name, ok := strings.CutPrefix(w.text, "--"+flagCluster+"="); ok && !w.quoted {
+			return name
+		}
+		if w.text == "--"+flagCluster && !w.quoted && i+1 < len(words) {
+			return words[i+1].text
+		}
+	}
+	return p.req.Cluster
+}
+
+// ParseForAnyKind is Parse for callers that don't know the cluster. It accepts a command that is right for one kind of cluster.
+func ParseForAnyKind(text string, c kernel.Catalogue) (kernel.Request, error) {
+	req, err := Parse(text, c)
+	if err == nil {
+		return req, nil
+	}
+	if onHosts, bad := Parse(text, c.For(kernel.HostsCluster)); bad == nil {
+		return onHosts, nil
+	}
+	return req, err
+}
+
+// absentOnHosts refuses a command of alsbot that plain hosts don't have, and names their commands. It returns nil for other words.
+func (p *parser) absentOnHosts(words []word) error {
+	if !p.catalogue.IsForHosts() {
+		return nil
+	}
+	everything := parser{catalogue: kernel.Registered()}
+	op, _, err := everything.operation(words)
+	if err != nil || op.AvailableOn(kernel.HostsCluster) {
+		return nil //nolint:nilerr // The caller refuses words that are no command at all.
+	}
+	return p.refuseOnHosts(op)
+}
+
+// absentSubcommand refuses a command that plain hosts don't have, if its name begins with that of a command that they have:
+// `backups put` isn't `backups` with an argument. It returns nil for other words.
+func (p *parser) absentSubcommand(op kernel.Operation, rest []word) error {
+	if len(rest) == 0 || len(op.Params) > 0 || op.Definition != "" || !p.catalogue.IsForHosts() {
+		return nil
+	}
+	if longer, ok := kernel.Registered().Find(op.Name + " " + strings.ToLower(rest[0].text)); ok && !longer.AvailableOn(kernel.HostsCluster) {
+		return p.refuseOnHosts(longer)
+	}
+	return nil
+}
+
+// refuseOnHosts says that plain hosts don't have an operation, and what they have instead.
+func (p *parser) refuseOnHosts(op kernel.Operation) error {
+	subject, next := "Plain hosts have", "They have %s. To see all commands, type %s."
+	help := kernel.Cluster{Name: p.req.Cluster}.Command("help")
+	if p.req.Cluster != "" {
+		subject, next = "@"+p.req.Cluster+" has", "It has %s. To see all commands, type %s."
+	}
+	if op.Name == "export cluster" {
+		next = "To take a backup, run a procedure with a step that `produces` a file. " + next
+	}
+	return kernel.Refuse(kernel.Advise(next, prose.JoinAll(p.mainCommands()), help), "%s no command `%s`", subject, op.Name)
+}
+
+// maxMainCommands keeps a refusal short on a cluster with many procedures.
+const maxMainCommands = 12
+
+// mainCommands returns the names of the commands that run on the request's cluster, without those that only look after backups.
+func (p *parser) mainCommands() (names []string) {
+	for _, op := range p.catalogue {
+		elsewhere := len(op.Clusters) > 0 && p.req.Cluster != "" && !slices.Contains(op.Clusters, p.req.Cluster)
+		if op.Family != kernel.FamilyBuiltin && !elsewhere && !strings.HasPrefix(op.Name, "backups ") {
+			names = append(names, "`"+op.Name+"`")
+		}
+	}
+	return names[:min(len(names), maxMainCommands)]
+}
+
+// Meant returns the operation of a catalogue that a name stands for, such as `os patch` for `patch install` on plain hosts.
+func Meant(c kernel.Catalogue, name string) (kernel.Operation, bool) {
+	if op, ok := c.Find(name); ok {
+		return op, true
+	}
+	if i := slices.IndexFunc(c, func(op kernel.Operation) bool { return slices.Contains(op.Shell, name) }); i >= 0 {
+		return c[i], true
+	}
+	return kernel.Operation{}, false
+}

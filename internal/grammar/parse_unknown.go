@@ -1,0 +1,139 @@
+package grammar
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+)
+
+// unknown refuses words that no operation's name begins with.
+func (p *parser) unknown(words []word) error {
+	if len(words) == 0 {
+		return kernel.Refuse(kernel.Advise("Type %s.", kernel.Typed("help")), "the command is empty")
+	}
+	first := words[0].text
+	if strings.HasPrefix(first, "-") {
+		return kernel.Refuse(kernel.Advise("Start with a command, e.g. status %s.", first), "a command can't begin with the flag %s", first)
+	}
+	if err := kernel.CheckMention(first); err != nil {
+		return err
+	}
+	for _, r := range first {
+		if r > 127 {
+			return kernel.Refuse(kernel.Advise("Type it again by hand."), "%q isn't a command: it contains %s", first, prose.DescribeRune(r))
+		}
+	}
+	var family []string
+	for _, op := range p.catalogue {
+		if verb, _, _ := strings.Cut(op.Name, " "); strings.EqualFold(verb, first) {
+			family = append(family, op.Name)
+		}
+	}
+	if len(family) > 0 && len(words) == 1 {
+		return kernel.Refuse(p.corrections("Type one of: %s.", family, words), "%q needs a second word", first)
+	}
+	typed, second := first, ""
+	if len(words) > 1 {
+		typed, second = first+" "+words[1].text, words[1].text
+	}
+	meant := meantCommands(p.catalogue, typed)
+	if meant == nil && len(family) > 0 {
+		return kernel.Refuse(p.corrections("Type one of: %s.", family, words), "there is no command %q", typed)
+	}
+	for _, one := range []string{first, second} {
+		if meant == nil {
+			meant = meantCommands(p.catalogue, one)
+		}
+	}
+	if meant == nil {
+		return kernel.Refuse(kernel.Advise("To see all commands, type %s.", kernel.Typed("help")), "there is no command %q", typed)
+	}
+	return kernel.Refuse(p.corrections("Did you mean %s?", meant, words), "there is no command %q", typed)
+}
+
+// corrections advises the operations that the words may mean. A button never does more than what was typed: its
+// command keeps `plan`, the arguments, the flags and the cluster. A change that can't keep them gets no button.
+func (p *parser) corrections(sentence string, names []string, words []word) kernel.Advice {
+	var shown, offered []kernel.Typed
+	for _, name := range names {
+		op, _ := p.catalogue.Find(name)
+		req := kernel.Request{Operation: name, Cluster: p.req.Cluster, Dry: p.req.Dry && !op.Builtin}
+		whole := parser{catalogue: p.catalogue, req: req}
+		err := whole.rest(op, withoutName(op, words))
+		if no, ok := errors.AsType[*kernel.Refusal](err); err == nil || ok && no.Lacks {
+			req = whole.req
+		} else if op.Builtin || op.Effect(req) != kernel.Read { // `unfreeze` alone applies to all clusters
+			shown = append(shown, kernel.Typed(name))
+			continue
+		}
+		shown, offered = append(shown, kernel.Typed(kernel.Command(req))), append(offered, kernel.Typed(kernel.Command(req)))
+	}
+	return kernel.Advise(sentence, shown).WithOffers(offered...)
+}
+
+// withoutName returns the words without those of the first two that stand for an operation's name, as a misspelling
+// or as another word for it.
+func withoutName(op kernel.Operation, words []word) (rest []word) {
+	own := strings.Fields(op.Name)
+	if len(own) > 1 && len(words) > 1 && prose.Nearest(words[0].text+" "+words[1].text, []string{op.Name}) != nil {
+		return words[2:]
+	}
+	for i, w := range words {
+		text := strings.ToLower(w.text)
+		near := prose.Nearest(text, own)
+		switch {
+		case i > 1 || strings.HasPrefix(text, "-"):
+			rest = append(rest, w)
+		case near != nil:
+			own = slices.DeleteFunc(own, func(name string) bool { return name == near[0] })
+		case i == 0 && (slices.Contains(strings.Fields(op.Also), text) || prose.Nearest(text, []string{op.Name}) != nil):
+		default:
+			rest = append(rest, w)
+		}
+	}
+	return rest
+}
+
+// DidYouMean returns a sentence with the names that s may have meant, or "" if
+// none is near.
+func DidYouMean(s string, names []string) string {
+	near := prose.Nearest(s, names)
+	if len(near) == 0 {
+		return ""
+	}
+	return "Did you mean " + strings.Join(near, " or ") + "?"
+}
+
+// meantCommands returns the commands for which people type these words: other words for them, their own
+// in another order, or a misspelling.
+func meantCommands(c kernel.Catalogue, typed string) []string {
+	words := strings.Fields(strings.ToLower(typed))
+	var names, found []string
+	for _, op := range c {
+		names = append(names, op.Name)
+		own := strings.Fields(op.Name)
+		turned := len(words) > 1 && len(own) == 2 && own[0] == words[1] && own[1] == words[0]
+		if turned || len(words) > 0 && slices.Contains(strings.Fields(op.Also), words[0]) {
+			found = append(found, op.Name)
+		}
+	}
+	if found == nil {
+		found = prose.Nearest(typed, names)
+	}
+	return found
+}
+
+// suggestHelp offers help on the commands that are meant. The advice is empty if there are none.
+func suggestHelp(c kernel.Catalogue, typed string) kernel.Advice {
+	var commands []kernel.Typed
+	for _, name := range meantCommands(c, typed) {
+		commands = append(commands, kernel.Typed("help "+name))
+	}
+	if commands == nil {
+		return kernel.Advice{}
+	}
+	return kernel.Offer("Did you mean %s?", commands...)
+}

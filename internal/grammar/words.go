@@ -1,0 +1,268 @@
+package grammar
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+)
+
+// withoutBold removes the stars of bold text: those before a word, together with as many after the same word or a
+// later one. A star before the first word needs no partner, because no command begins with a wildcard. Every other
+// star stays, so that dea* is refused and not read as dea.
+func withoutBold(text string) string {
+	const removed = -1
+	runes := []rune(text)
+	var open []int // where the stars are that no star has closed yet
+	for n, w := range wordSpans(runes) {
+		first, last := w[0], w[1]-1
+		var before []int
+		for ; first <= last && (runes[first] == '*' || runes[first] == '`'); first++ {
+			if runes[first] == '*' {
+				before = append(before, first)
+			}
+		}
+		if first > last { // the word has only marks
+			continue
+		}
+		for _, i := range before {
+			if open = append(open, i); n == 0 {
+				runes[i] = removed
+			}
+		}
+		for ; runes[last] == '*' || runes[last] == '`'; last-- {
+			if top := len(open) - 1; runes[last] == '*' && top >= 0 {
+				runes[last], runes[open[top]], open = removed, removed, open[:top]
+			}
+		}
+	}
+	return string(slices.DeleteFunc(runes, func(r rune) bool { return r == removed }))
+}
+
+// wordSpans returns where each word begins and ends, with its quotation marks.
+func wordSpans(runes []rune) (spans [][2]int) {
+	quotes, inWord := "", false
+	for i, r := range runes {
+		if kind := quotesOf(r); kind == quotes {
+			quotes = ""
+		} else if quotes == "" {
+			quotes = kind
+		}
+		blank := quotes == "" && unicode.IsSpace(r)
+		if !blank && !inWord {
+			spans = append(spans, [2]int{i, i})
+		}
+		if inWord = !blank; inWord {
+			spans[len(spans)-1][1] = i + 1
+		}
+	}
+	return spans
+}
+
+// Limits of one command. A longer one is refused, not cut.
+const (
+	MaxWords  = 64  // words of a command
+	MaxReason = 500 // bytes of a reason
+)
+
+// word is one word of a command.
+type word struct {
+	text string
+	// quoted is true if the word began in quotes. It is neither a flag nor a
+	// cluster then.
+	quoted bool
+	quotes bool // The word has quotes somewhere.
+}
+
+// link matches what Slack makes of a host name or an address:
+// <http://a.b|a.b>.
+var link = regexp.MustCompile(`<(?:https?|ftp|mailto|tel|ssh):[^<>|]*(?:\|([^<>]*))?>`)
+
+var entities = strings.NewReplacer("&amp;", "&", "&lt;", "<", "&gt;", ">")
+
+// unslack restores what Slack changed in a command: entities, and names that
+// it made links. Mentions stay, so that they can be refused.
+func unslack(text string) string {
+	for {
+		plain := link.ReplaceAllStringFunc(entities.Replace(text), func(l string) string {
+			inner := l[1 : len(l)-1]
+			if _, label, ok := strings.Cut(inner, "|"); ok && label != "" {
+				return label
+			}
+			url, _, _ := strings.Cut(inner, "|")
+			return strings.TrimPrefix(url, "mailto:")
+		})
+		if plain == text { // The loop ends, because every change shortens the text.
+			return text
+		}
+		text = plain
+	}
+}
+
+// mention matches what Slack makes of @name where a person has that name.
+var mention = regexp.MustCompile(`<@([A-Z0-9]+)(?:\|([^<>|]*))?>`)
+
+// unmarked returns a text as it was typed or copied, without the marks of a block of code.
+func unmarked(text string) string {
+	return strings.TrimSpace(strings.Trim(strings.TrimSpace(unslack(text)), "`"))
+}
+
+// mentionsAsNames writes the mentions of people in a sentence as names.
+func mentionsAsNames(text string) string {
+	return mention.ReplaceAllStringFunc(text, func(m string) string {
+		if part := mention.FindStringSubmatch(m); part[2] != "" {
+			return "@" + part[2]
+		}
+		return "@" + mention.FindStringSubmatch(m)[1]
+	})
+}
+
+// split cuts a command into words as a shell would, but expands nothing.
+func split(text string) ([]word, error) {
+	if len(text) > kernel.MaxText {
+		return nil, kernel.Refuse(kernel.Advise("Type a shorter command."),
+			"the command has %d bytes; %d are allowed", len(text), kernel.MaxText)
+	}
+	if !utf8.ValidString(text) {
+		return nil, kernel.Refuse(kernel.Advise("Type it again instead of pasting it."), "the command isn't valid UTF-8 text")
+	}
+	var s splitter
+	for _, r := range withoutBold(unmarked(text)) {
+		if r = plainBlank(r); r == '`' {
+			r = 'ˋ' // This looks like a backtick, but doesn't start code in a message that repeats the word.
+		}
+		if prose.Untypable(r) {
+			return nil, kernel.Refuse(kernel.Advise("Type the command on one line, without it."),
+				"%s can't be part of a command", prose.DescribeRune(r))
+		}
+		s.take(r)
+	}
+	if s.quotes != "" {
+		return nil, kernel.Refuse(kernel.Advise("Close it, or leave it out."), "the quote %c isn't closed", []rune(s.quotes)[0])
+	}
+	s.end()
+	if len(s.words) > MaxWords {
+		return nil, kernel.Refuse(kernel.Advise("Shorten the command."), "the command has %d words; %d are allowed", len(s.words), MaxWords)
+	}
+	for i, w := range s.words {
+		if !w.quotes {
+			w.text = cmp.Or(strings.Trim(w.text, kernel.CodeMark), w.text)
+		}
+		if !w.quoted {
+			s.words[i].text = kernel.RestoreDashes(w.text)
+		}
+	}
+	return s.words, nil
+}
+
+// splitter collects words, character by character.
+type splitter struct {
+	words     []word
+	text      strings.Builder // the present word
+	inWord    bool
+	quoted    bool   // the present word began in quotes
+	quotes    string // the kind of quotes that are open, or ""
+	hasQuotes bool   // the present word contains quotes
+}
+
+func (s *splitter) take(r rune) {
+	kind := quotesOf(r)
+	switch {
+	case s.quotes != "" && kind == s.quotes:
+		s.quotes = ""
+	case s.quotes == "" && kind != "":
+		s.quoted = s.quoted || !s.inWord
+		s.inWord, s.hasQuotes, s.quotes = true, true, kind
+	case s.quotes == "" && (r == ' ' || r == '\t'):
+		s.end()
+	default:
+		s.inWord = true
+		s.text.WriteRune(straightQuote(r))
+	}
+}
+
+// end completes the present word, if there is one.
+func (s *splitter) end() {
+	if s.inWord {
+		s.words = append(s.words, word{text: s.text.String(), quoted: s.quoted, quotes: s.hasQuotes})
+	}
+	s.text.Reset()
+	s.inWord, s.quoted, s.hasQuotes = false, false, false
+}
+
+// quotesOf returns the kind of quotes that a character belongs to, or "".
+func quotesOf(r rune) string {
+	for _, kind := range []string{kernel.DoubleQuotes, kernel.SingleQuotes} {
+		if strings.ContainsRune(kind, r) {
+			return kind
+		}
+	}
+	return ""
+}
+
+// straightQuote returns the straight quote for a curved one.
+func straightQuote(r rune) rune {
+	switch {
+	case strings.ContainsRune(kernel.DoubleQuotes, r):
+		return '"'
+	case strings.ContainsRune(kernel.SingleQuotes, r):
+		return '\''
+	}
+	return r
+}
+
+// plainBlank returns a blank for every kind of blank: chat clients and keyboards
+// put others where people see one.
+func plainBlank(r rune) rune {
+	if unicode.Is(unicode.Zs, r) {
+		return ' '
+	}
+	return r
+}
+
+// Join returns the words that a shell has made of a command as one text. A word
+// with blanks is a part of the command, as in `do "patch install"`, unless it is
+// the value of a flag.
+func Join(words []string) string {
+	out := slices.Clone(words)
+	for i, w := range words {
+		flag, value, valued := strings.Cut(w, "=")
+		switch {
+		case strings.TrimSpace(w) == "":
+			out[i] = kernel.AlwaysQuote(w)
+		case !strings.ContainsAny(w, " \t"+kernel.DoubleQuotes+kernel.SingleQuotes):
+		case valued && strings.HasPrefix(w, "--") && !strings.ContainsAny(flag, " \t"):
+			out[i] = flag + "=" + kernel.Quote(value)
+		case !strings.ContainsAny(w, " \t"), i > 0 && strings.HasPrefix(words[i-1], "--") && !strings.ContainsAny(words[i-1], "= \t"):
+			out[i] = kernel.Quote(w)
+		}
+	}
+	return strings.Join(out, " ")
+}
+
+var (
+	// crontab matches what a crontab or su runs with kato: the times, su, the quote that su's command opens, and the rest.
+	crontab = regexp.MustCompile(`^(?:([\d*]\S*(?:\s+[\w*/,-]+){4})\s+(?:\w+\s+)?)?(?:\S*su\s[^'"]*-c\s+(['"]))?(?:\S*/)?kato\s+(.+)$`)
+	// redirection matches what only says where the output of a shell's command goes.
+	redirection = regexp.MustCompile(`(?:\s+\d|\s*&?)>>?\s*(?:&\d|[^\s;&|]+)|\s*\|\s*[^|;&]+$`)
+)
+
+// Crontab splits a crontab line that runs kato into its times and its kato command. times is "" for a line with only su, and
+// both are "" for any other text. Redirections are removed from the command. Everything else stays, such as a second command
+// after &&, so that Parse refuses what alsbot can't do.
+func Crontab(text string) (times, command string) {
+	m := crontab.FindStringSubmatch(strings.Map(straightQuote, unmarked(text)))
+	if m == nil || m[1]+m[2] == "" {
+		return "", ""
+	}
+	command = m[3]
+	if end := strings.LastIndex(command, m[2]); m[2] != "" && end >= 0 {
+		command = command[:end] + command[end+1:]
+	}
+	return m[1], strings.TrimRight(redirection.ReplaceAllString(command, ""), " ;&")
+}

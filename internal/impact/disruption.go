@@ -1,0 +1,70 @@
+package impact
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/als/kato"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+// Disruption is what the owners of apps notice of a run.
+type Disruption struct {
+	What  string // What is a clause that describes the disruption, or "" if there is none.
+	Lasts string // Lasts is a sentence that says how long the disruption lasts.
+	Stays bool   // Stays is true if the disruption continues after the run.
+	Ends  bool   // Ends is true if the run ends a disruption instead of causing one.
+}
+
+// DisruptionOf returns what the owners of apps notice of a plan. It leaves out roles whose work other nodes take over.
+func DisruptionOf(p kernel.Plan) Disruption {
+	stops, mode := Of(p), kernel.Lookup(p.Operation).SetsMode
+	d := Disruption{Lasts: stops.Last, Stays: p.RoleAction().OnlyStops() || mode == "on",
+		Ends: p.RoleAction() == kernel.StartsRoles || mode == "off"}
+	var clauses []string
+	roles, _ := kernel.GroupByRole(p.Roles)
+	for _, role := range roles {
+		switch others := slices.Contains(rolesCovered(p), role); {
+		case p.Effect != kernel.Restart || p.RoleAction() == kernel.AddsRoles:
+		case others && role == "dea":
+			clauses = append(clauses, "some apps restart")
+		case !others && role != "base" && OutageByRole[role] != "":
+			clauses = append(clauses, OutageByRole[role])
+		}
+	}
+	if slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { _, sets := probe.SetsMaintenance(s); return sets }) {
+		clauses = append(clauses, "no one can deploy or change apps")
+	}
+	switch d.What = strings.Join(prose.Unique(clauses), "; "); {
+	case p.Effect == kernel.Destroy && len(roles) > 0:
+		d.What = "apps are down, and their data is replaced by that of a backup"
+	case slices.Contains(clauses, OutageByRole["primary"]):
+		d.What = OutageByRole["primary"]
+	case d.What == "" && !stops.Known:
+		d.What = "apps may be interrupted"
+	}
+	if d.Stays {
+		d.Lasts = "That lasts until further notice."
+	}
+	return d
+}
+
+// OutageOfStatus says, as a clause, what the owners of apps notice of the roles that don't run; "" if nothing.
+func OutageOfStatus(status kato.Status) string {
+	var clauses []string
+	for _, node := range status.Nodes("") {
+		for _, role := range status.Roles(node) {
+			healthy := func(ip string) bool { return status.Of(ip, role).Healthy() }
+			replaced := slices.Contains(interchangeable, role) && slices.ContainsFunc(status.Nodes(role), healthy)
+			if !healthy(node) && !replaced && role != "base" && OutageByRole[role] != "" {
+				clauses = append(clauses, OutageByRole[role])
+			}
+		}
+	}
+	if slices.Contains(clauses, OutageByRole["primary"]) {
+		return OutageByRole["primary"]
+	}
+	return strings.Join(prose.Unique(clauses), ", and ")
+}

@@ -1,0 +1,105 @@
+package judge
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"alsbot/als/kato"
+	"alsbot/als/state"
+	"alsbot/internal/failure"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+// stepFailure describes the first step that failed, with advice, and returns the names of the other steps that failed. The result
+// "bad" is false if every step that ran has succeeded.
+func stepFailure(p kernel.Plan, rs kernel.Results) (first kernel.Finding, others []string, bad bool) {
+	for _, s := range p.Steps {
+		r, ran := rs.Find(s.ResultKey(), s.Node)
+		f, wrong := failure.Why(r, failure.CleanExit)
+		switch {
+		case !ran || !wrong:
+		// A tolerated step is left out here, because the missed wants report its effect.
+		case bad && !s.Tolerate:
+			others = append(others, s.Name)
+		case bad:
+		case wasCancelled(r): // The run's message says who cancelled it.
+			bad = true
+		case r.Trouble != "" && !strings.Contains(f.Text, "at a prompt"):
+			first, bad = kernel.Finding{Text: "The run stopped at “" + s.Name + "”: " + printed.Printable(r.Trouble, 200), Fix: f.Fix}, true
+		default:
+			subject := r.Step + " on " + kernel.NodeName(r.Node)
+			if rest, has := strings.CutPrefix(f.Text, subject); has && katoCommandOf(s) != "" {
+				if f.Text = katoCommandOf(s) + rest; strings.HasPrefix(rest, ": ") {
+					f.Text = katoCommandOf(s) + " printed" + rest[1:]
+				}
+			}
+			first, bad = kernel.Finding{Text: prose.Capitalized(f.Text), Fix: f.Fix}, true
+		}
+	}
+	return first, others, bad
+}
+
+// katoCommandOf returns the command of kato that a step runs, such as "kato patch install"; "" if it runs something else.
+func katoCommandOf(s kernel.Step) string {
+	if len(s.Argv) < 2 || s.IsScript() || s.Argv[0] != "kato" && !strings.HasSuffix(s.Argv[0], "/kato") {
+		return ""
+	}
+	words := 2
+	if len(s.Argv) > 2 && slices.Contains([]string{"patch", "data", "node", "role", "config"}, s.Argv[1]) {
+		words = 3
+	}
+	return "kato " + strings.Join(s.Argv[1:words], " ")
+}
+
+// katoClaimedSuccess reports whether kato ran, and each of its steps ended with status 0 and without a word of failure.
+func katoClaimedSuccess(p kernel.Plan, rs kernel.Results) (claimed bool) {
+	for _, s := range p.Steps {
+		if katoCommandOf(s) == "" {
+			continue
+		}
+		r, ran := rs.Find(s.ResultKey(), s.Node)
+		if !ran || failure.Occurred(r, failure.CleanExit) || kato.TellsOfFailure(r.Output) {
+			return false
+		}
+		claimed = true
+	}
+	return claimed
+}
+
+var probeFailedRoleLog = kernel.StepID{Key: "fallen-log", Label: "read the log of the role that is down"}
+
+// LogProbes returns the probe of the log of a role that didn't come up, or none. Conclude quotes the log's last error if it
+// gets the result.
+func LogProbes(v kernel.Verdict, c kernel.Cluster) []kernel.Step {
+	on, fell := firstRoleDown(v.Found.Misses)
+	if !fell {
+		return nil
+	}
+	name := cmp.Or(map[string]string{"base": "supervisord", "primary": "supervisord"}[on.Role], on.Role)
+	tail := kernel.Script(probe.LogTailScript, "alsbot-logs", name, "200")
+	return []kernel.Step{probeFailedRoleLog.Probe(c.StepNode(on.Node), tail).Tolerated().WithLimit(probe.SupervisedLimit)}
+}
+
+// firstRoleDown returns the first role that should run, and is known not to.
+func firstRoleDown(misses []state.Miss) (kernel.RoleOnNode, bool) {
+	for _, m := range misses {
+		if m.Want.Subject.Kind == kernel.SubjectRole && m.Want.Value == "running" &&
+			!slices.Contains([]string{"", Unreachable, RoleAbsent}, m.Found.Value) {
+			return kernel.RoleOnNode{Role: m.Want.Subject.Name, Node: m.Want.Subject.Node}, true
+		}
+	}
+	return kernel.RoleOnNode{}, false
+}
+
+// lastLogError quotes the last error that LogProbes has found; "" if there is none.
+func lastLogError(rs kernel.Results, misses []state.Miss) string {
+	r, _ := rs.Of(probeFailedRoleLog, "")
+	if on, fell := firstRoleDown(misses); fell && r.OK() && kato.LastError(r.Output) != "" {
+		return "Last error in " + on.Role + "'s log: " + kato.LastError(r.Output)
+	}
+	return ""
+}

@@ -1,0 +1,90 @@
+package judge
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/als/kato"
+	"alsbot/als/state"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+// undoAdvice offers the command that undoes a request, if there is one.
+func undoAdvice(r kernel.Request, c kernel.Cluster, p kernel.Plan) kernel.Advice {
+	var words []string
+	if undo := kernel.Lookup(r.Operation).Undo; undo != nil {
+		words = undo(r, c, p)
+	}
+	if words == nil {
+		return kernel.Advice{}
+	}
+	next := kernel.Offer("To undo this, type %s.", c.Command(kernel.WithNode(r, words...)...))
+	next.Undo = true
+	return next
+}
+
+// nextStep returns the one thing to do after a failure. A role that is down, or a mode that is left on, comes before another try.
+func nextStep(c kernel.Cluster, p kernel.Plan, misses []state.Miss, end Wording) kernel.Advice {
+	if end.Halted != "" {
+		return end.Again
+	}
+	var silent []string
+	var mode kernel.Advice
+	roles := map[string][]kernel.RoleOnNode{}
+	for _, m := range misses {
+		switch subject := m.Want.Subject; {
+		case m.Found.Value == katoGone:
+			return fixKatoGone
+		case (missGroup{Miss: m}).silent():
+			silent = append(silent, subject.Node)
+		case (missGroup{Miss: m}).followsRoleList() && slices.ContainsFunc(groupMisses(misses), missGroup.isRoleList):
+		case subject.Kind == kernel.SubjectRole:
+			wanted := map[bool]string{true: m.Want.Value}[m.Found.Value != ""]
+			roles[wanted] = append(roles[wanted], kernel.RoleOnNode{Role: subject.Name, Node: subject.Node})
+		case subject.Kind == subjectMode && m.Found.Value != "":
+			mode = kernel.Offer("To turn maintenance mode "+m.Want.Value+", type %s.", c.Command("maintenance", m.Want.Value))
+		case subject.Kind == subjectMode:
+			mode = kernel.Offer("To check, type %s.", c.Command("maintenance", "status"))
+		}
+	}
+	switch down := roles["running"]; {
+	case len(silent) > 0:
+		return kernel.Offer("Check the connection to "+prose.UpToThree(prose.Unique(silent))+", then type %s.", c.Command("status")).And(mode)
+	case len(down) > 0 && p.RoleAction() == kernel.StartsRoles:
+		return kernel.Offer("To try again, type %s.", kernel.RoleCommands(c, "start", down)...).And(mode)
+	case len(down) > 0:
+		start, logs := kernel.RoleCommands(c, "start", down), probe.LogsCommand(c, down[0])
+		return kernel.Advise("Type %s, or first %s to see why.", start, logs).WithOffers(append(start, logs)...).And(mode)
+	case len(roles["stopped"]) > 0:
+		return kernel.Offer("To try again, type %s.", kernel.RoleCommands(c, "stop", roles["stopped"])...)
+	case len(roles[""]) > 0 && onlyRoles(misses):
+		return kernel.Offer("To check, type %s.", c.Command("status"))
+	}
+	return mode.Or(end.Again).Or(kernel.ReadOutput)
+}
+
+// causeFirst puts the search for the cause before an advice that only repeats the failed command, which would fail in the same way.
+// A cancelled command needs no such search.
+func causeFirst(next kernel.Advice, c kernel.Cluster, p kernel.Plan, rs kernel.Results, misses []state.Miss) kernel.Advice {
+	repeats := len(next.Offers) > 0 && next.Offers[0] == next.Commands[0] && strings.HasPrefix(next.Offers[0], p.Operation+" ")
+	if !repeats || slices.ContainsFunc(rs, wasCancelled) {
+		return next
+	}
+	logs := c.Command("logs", "kato")
+	if len(p.Steps) > 0 && kato.IsIP(p.Steps[0].Node) {
+		logs = c.Command("logs", "kato", "--node", p.Steps[0].Node)
+	}
+	if role, down := firstRoleDown(misses); down {
+		logs = probe.LogsCommand(c, role)
+	}
+	return kernel.Offer("Find the cause first: type %s.", logs).And(next)
+}
+
+func wasCancelled(r kernel.Result) bool { return strings.HasPrefix(r.Trouble, "cancelled") }
+
+// fixKatoGone is the handbook's advice if an upgrade removed kato and did not
+// install the new one.
+var fixKatoGone = kernel.Advise("On the core, in /s/code/sentinel/cli, run the last %s line of /s/logs/sentinel-cli.log again; "+
+	"on Stackato 3.2 run /var/stackato/upgrade/fix-kato.sh.", kernel.Typed("bin/sentinel upgrade …"))

@@ -1,0 +1,109 @@
+package judge
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/als/kato"
+	"alsbot/internal/impact"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+// SetReadTimes stamps the counts with the time at which their probes began. The end time would be misleading, because a node can
+// delay its answer.
+func SetReadTimes(d *kernel.Data, rs kernel.Results) {
+	began := func(at *time.Time, steps ...kernel.StepID) {
+		for _, id := range steps {
+			if r, ok := rs.Of(id, ""); ok {
+				*at = r.Began
+			}
+		}
+	}
+	if d.Roles != nil {
+		began(&d.Roles.At, probe.RolesID, probe.RolesAfterID)
+	}
+	if d.Patches != nil {
+		began(&d.Patches.At, probe.PatchesID, probe.PatchesAfterID)
+	}
+}
+
+// maxPatchNames is how many options Slack takes in a list.
+const maxPatchNames = 100
+
+// CountPatches counts the patches of a list that are not installed.
+func CountPatches(list kato.PatchList) *kernel.PatchCount {
+	n := &kernel.PatchCount{Doubt: list.Mismatch(), Severities: map[string]int{"required": 0, "recommended": 0, "optional": 0,
+		kernel.UnknownSeverity: 0}}
+	for _, p := range list.Pending() {
+		s := strings.ToLower(p.Severity)
+		if s == "" || len(s) > 20 || strings.Trim(s, "abcdefghijklmnopqrstuvwxyz") != "" {
+			s = kernel.UnknownSeverity
+		}
+		n.Waiting++
+		if len(n.Names) < maxPatchNames && kernel.CheckValue("NAME", kernel.KindName, p.Name) == nil {
+			n.Names = append(n.Names, p.Name)
+		}
+		n.Severities[s]++
+		if !kernel.Mild(s) {
+			n.Urgent++
+		}
+	}
+	return n
+}
+
+// CountRoles counts the roles of a status that do not run.
+func CountRoles(status kato.Status) *kernel.RoleCount {
+	bad, roles := probe.Unhealthy(status)
+	text := fmt.Sprintf("All %s on %s are running.", prose.Count(roles, "role"), prose.Count(len(status), "node"))
+	switch {
+	case len(bad) > 0:
+		text = describeRolesDown(status, len(bad), roles)
+	case roles == 1:
+		text = "The only role is running."
+	}
+	return &kernel.RoleCount{Down: len(bad), Text: text, Outage: impact.OutageOfStatus(status)}
+}
+
+// describeRolesDown says in one sentence which nodes cannot be reached, how many
+// roles run, and which others do not.
+func describeRolesDown(status kato.Status, down, all int) string {
+	text := ""
+	rest := kato.Status{}
+	var away []string
+	for _, node := range status.Nodes("") {
+		roles := slices.Collect(maps.Values(status[node]))
+		if len(roles) > 0 && !slices.ContainsFunc(roles, func(c kato.Condition) bool { return !c.Silent() }) {
+			away = append(away, kernel.NodeName(node))
+			continue
+		}
+		rest[node] = status[node]
+	}
+	if len(away) > 0 {
+		text = fmt.Sprintf("%d of %s %s unreachable (%s), ", len(away), prose.Count(len(status), "node"), prose.IsOrAre(len(away)),
+			prose.List(away))
+	}
+	text += fmt.Sprintf("%d of %s %s running", all-down, prose.Count(all, "role"), prose.IsOrAre(all-down))
+	if bad, _ := probe.Unhealthy(rest); len(bad) > 0 {
+		text += ": " + prose.List(bad)
+	}
+	return text + "."
+}
+
+// Counts counts the pending patches and the stopped roles in the results of a plan's checks. A count is nil if its reading is
+// incomplete.
+func Counts(c kernel.Cluster, checks kernel.Results) (d kernel.Data) {
+	if list, err := probe.ReadPatches(c, checks, probe.PatchesID); err == nil {
+		all, _ := AllPatches(c, checks, ReadingBefore) // Without that list, only the missing patches are known.
+		d.Patches, d.PatchInventory = CountPatches(list), PatchInventory(list, all)
+	}
+	if status, err := probe.ReadStatus(c, checks, probe.RolesID); err == nil && probe.StatusIsComplete(c.Nodes, status) {
+		d.Roles = CountRoles(status)
+	}
+	SetReadTimes(&d, checks)
+	return d
+}

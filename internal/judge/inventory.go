@@ -1,0 +1,31 @@
+package judge
+
+import (
+	"slices"
+
+	"alsbot/als/kato"
+	"alsbot/internal/kernel"
+)
+
+// PatchInventory says which patches a cluster has. waiting is kato's list of the missing patches. all is the list that has the
+// installed patches too, and may be empty.
+func PatchInventory(waiting, all kato.PatchList) *kernel.Inventory {
+	seen, done := &kernel.Inventory{Whole: waiting.Mismatch() == ""}, map[string]bool{}
+	for _, p := range slices.Concat(waiting.Patches, all.Patches) {
+		_, waits := waiting.Find(p.Name)
+		if located, ok := all.Find(p.Name); ok && located.Nodes && !p.Nodes && (located.Pending() || !waits) {
+			p = located
+		}
+		switch one := (kernel.Software{Name: p.Name}); {
+		case done[p.Name]:
+		case p.Nodes && len(p.InstalledOn) > 0 && p.Pending():
+			seen.Partly = append(seen.Partly, one)
+		case p.Nodes && len(p.InstalledOn) > 0, !p.Nodes && !waits && seen.Whole:
+			seen.Installed = append(seen.Installed, one)
+		case p.Pending() && (p.Nodes || waits):
+			seen.Missing = append(seen.Missing, one)
+		}
+		done[p.Name] = true
+	}
+	return seen
+}

@@ -1,0 +1,99 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+
+	"alsbot/als/kato"
+	"alsbot/als/state"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+// AppliesTo reports whether a patch is for a role of the node. It returns true
+// if that is not known.
+func AppliesTo(c kernel.Cluster, p kato.Patch, ip string) bool {
+	n, ok := c.Node(ip)
+	return !ok || len(n.Roles) == 0 || len(p.Roles) == 0 ||
+		slices.ContainsFunc(p.Roles, func(role string) bool { return slices.Contains(n.Roles, role) })
+}
+
+// onlyFor reports whether a patch is for no other node than this one.
+func onlyFor(c kernel.Cluster, p kato.Patch, ip string) bool {
+	return !slices.ContainsFunc(c.Nodes, func(n kato.Node) bool { return n.IP != ip && AppliesTo(c, p, n.IP) })
+}
+
+// These are the kinds of subjects about patches, and the values of their facts.
+const (
+	SubjectListed    = "patches on kato's list"
+	SubjectCounted   = "patches that kato counts otherwise"
+	SubjectReinstall = "patch reinstall"
+	SubjectFetched   = "fetching the list of patches"
+	PatchInstalled   = "installed"
+	PatchMissing     = "missing"
+	NotByNode        = "kato's list covers the whole cluster"
+)
+
+// PatchOn returns the subject of a patch on a node, or on the whole cluster if node is "".
+func PatchOn(name, node string) state.Subject {
+	return state.Subject{Kind: kernel.SubjectPatch, Name: name, Node: node}
+}
+
+// readPatches notes where each patch is that kato lists or a want names.
+func readPatches(c kernel.Cluster, s state.State, rs kernel.Results, in Reading, wants []state.Want) {
+	waiting, err := probe.ReadPatches(c, rs, in.patches)
+	all, unread := AllPatches(c, rs, in)
+	for _, w := range wants {
+		if on := w.Subject; on.Kind == kernel.SubjectPatch {
+			s[on] = patchFact(c, on, waiting, all, err)
+		}
+	}
+	if err != nil {
+		return
+	}
+	s[state.Subject{Kind: SubjectCounted}] = state.Fact{Value: state.None}
+	if m := waiting.Mismatch(); m != "" {
+		s[state.Subject{Kind: SubjectCounted}] = state.Fact{Unread: m}
+	}
+	if unread == nil {
+		s[state.Subject{Kind: SubjectListed}] = state.Fact{Value: fmt.Sprintf("%d patches", len(all.Patches))}
+	}
+	for _, pt := range slices.Concat(waiting.Patches, all.Patches) {
+		onOneNode := func(w state.Want) bool { return w.Subject.Name == pt.Name && w.Subject.Node != "" }
+		if on := PatchOn(pt.Name, ""); !slices.ContainsFunc(wants, onOneNode) {
+			s[on] = patchFact(c, on, waiting, all, nil)
+		}
+	}
+}
+
+// AllPatches reads the list that has the installed patches too, from the first source that can be read.
+func AllPatches(c kernel.Cluster, rs kernel.Results, in Reading) (all kato.PatchList, err error) {
+	for _, id := range []kernel.StepID{in.patchNodes, in.allPatches, probe.PatchText.ID(in.patchNodes)} {
+		if all, err = probe.ReadPatches(c, rs, id); err == nil {
+			break
+		}
+	}
+	return all, err
+}
+
+// patchFact says whether a patch is installed on a node or, if the subject has no node, on all nodes that need it. Old versions of
+// kato list pending patches only for the whole cluster, so the list of all patches is preferred if it names nodes.
+func patchFact(c kernel.Cluster, on state.Subject, waiting, all kato.PatchList, err error) state.Fact {
+	pt, waits := waiting.Find(on.Name)
+	if known, ok := all.Find(on.Name); ok && known.Nodes && !pt.Nodes && (known.Pending() || !waits) {
+		pt, waits, err = known, true, nil
+	}
+	left := slices.DeleteFunc(slices.Clone(pt.MissingOn), func(ip string) bool { return on.Node != "" && ip != on.Node })
+	switch {
+	case err != nil:
+		return FactOf("", err)
+	case !waits, pt.Nodes && len(left) == 0:
+		return state.Fact{Value: PatchInstalled}
+	case on.Node == "" && len(pt.InstalledOn) > 0:
+		return state.Fact{Value: PatchMissing + " on " + prose.List(left)}
+	case on.Node != "" && !pt.Nodes && !onlyFor(c, pt, on.Node):
+		return state.Fact{Unread: NotByNode}
+	}
+	return state.Fact{Value: PatchMissing}
+}

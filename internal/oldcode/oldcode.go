@@ -1,0 +1,120 @@
+// Package oldcode tracks the roles that still run the code from before a patch, until alsbot or, by kato's history, somebody
+// else restarts them.
+package oldcode
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/als/kato"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+// Describe says, as a clause, which roles may still run the old code, and which run caused that.
+func Describe(o kernel.OldCode) string {
+	code := "old"
+	if words := strings.Fields(o.What); len(words) > 1 && kernel.Lookup(words[0]+" "+words[1]).PatchAction == kernel.RevertsPatches {
+		code = "patched"
+	}
+	return fmt.Sprintf("%s may still run the %s code: run %s changed their patches and didn't restart them", kernel.RoleWords(o.Roles), code,
+		o.Run)
+}
+
+// Summary joins the descriptions of all records, and returns the ID of the last run among them. Both are "" if no role runs old
+// code.
+func Summary(all []kernel.OldCode) (text, run string) {
+	var old []string
+	for _, o := range all {
+		if len(o.Roles) > 0 {
+			old, run = append(old, Describe(o)), o.Run
+		}
+	}
+	return prose.List(old), run
+}
+
+// waitsOnlyFor reports whether the record is about no other patches than these.
+func waitsOnlyFor(o kernel.OldCode, patches []string) bool {
+	names := strings.Fields(o.What)
+	return len(names) > 2 && !slices.ContainsFunc(names[2:], func(name string) bool { return !slices.Contains(patches, name) })
+}
+
+// Without returns the record without the roles for which gone returns true.
+func Without(o kernel.OldCode, gone func(kernel.RoleOnNode) bool) kernel.OldCode {
+	o.Roles, o.Away = slices.DeleteFunc(slices.Clone(o.Roles), gone), slices.DeleteFunc(slices.Clone(o.Away), gone)
+	return o
+}
+
+// Remaining returns the records without the roles that somebody has restarted since, according to kato's history. Roles that
+// kato's status doesn't show move to Away.
+func Remaining(c kernel.Cluster, known []kernel.OldCode, rs kernel.Results) (left []kernel.OldCode) {
+	history, err := probe.ReadStep(rs, probe.HistoryID, kato.ReadHistory)
+	// The run itself may be the command `history`, whose step has another key.
+	if err != nil {
+		history, _ = probe.ReadStep(rs, probe.KatoID.For("history", ""), kato.ReadHistory)
+	}
+	status, unread := probe.ReadStatus(c, rs, probe.RolesID)
+	for _, o := range known {
+		// Earlier releases also recorded patches that others had installed. Those records have no run.
+		if o.Run == "" {
+			continue
+		}
+		old := oldCode{core: cmp.Or(o.Core, c.CoreIP()), roles: slices.Concat(o.Roles, o.Away)}
+		for _, a := range history {
+			if at, err := time.Parse(time.RFC3339Nano, a.When); err != nil || !at.Before(o.Since) {
+				a.Node = c.CanonicalName(a.Node)
+				old.follow(a)
+			}
+		}
+		if len(old.roles) == 0 {
+			continue
+		}
+		away := func(on kernel.RoleOnNode) bool {
+			if unread != nil {
+				return slices.Contains(o.Away, on)
+			}
+			return !slices.Contains(status.Nodes(on.Role), on.Node)
+		}
+		now := o
+		now.Roles = slices.DeleteFunc(slices.Clone(old.roles), away)
+		now.Away = slices.DeleteFunc(slices.Clone(old.roles), func(on kernel.RoleOnNode) bool { return !away(on) })
+		left = append(left, now)
+	}
+	return left
+}
+
+// FindingKey is the key of the finding that roles run the old code. Stored plans have it.
+const FindingKey = "interrupted"
+
+// WithProbe adds the probe of kato's history to a plan's checks, if roles are recorded as running old code.
+func WithProbe(c kernel.Cluster, checks []kernel.Step) []kernel.Step {
+	if len(c.History.OldCode) == 0 || slices.ContainsFunc(checks, func(s kernel.Step) bool { return s.Key == probe.HistoryID.Key }) {
+		return checks
+	}
+	return append(checks, probe.History(c, probe.HistoryID))
+}
+
+// Warnings warns if a plan restarts roles that will then load patches of an earlier run, because approving the plan also activates
+// those patches. It doesn't warn of the patches that the plan itself is about.
+func Warnings(c kernel.Cluster, p kernel.Plan, rs kernel.Results) (out kernel.Findings) {
+	if p.Effect != kernel.Restart && p.Effect != kernel.Destroy {
+		return nil
+	}
+	for _, o := range Remaining(c, c.History.OldCode, rs) {
+		o = Without(o, func(on kernel.RoleOnNode) bool { return !slices.Contains(p.Roles, on) })
+		if len(o.Roles) == 0 || waitsOnlyFor(o, p.PatchNames()) {
+			continue
+		}
+		text := fmt.Sprintf("%s will load other code when started again: run %s changed their patches (%s) and didn't restart them",
+			kernel.RoleWords(o.Roles), o.Run, cmp.Or(printed.QuotedName(o.What, 200), "kato patch"))
+		out = append(out, kernel.Finding{Level: kernel.Warn, Key: "loads-code", Subjects: []string{o.Run, kernel.AllRoleWords(o.Roles)},
+			Text: text,
+			Fix:  kernel.Advise("To see what was changed, type %s.", kernel.Typed("run "+o.Run))})
+	}
+	return out
+}

@@ -1,0 +1,277 @@
+// Package backup has the operations that export a cluster or a node to an archive, and those that list, verify, copy and prune
+// the archives.
+package backup
+
+import (
+	"cmp"
+	_ "embed" // the scripts that run on a node
+	"path"
+	"strings"
+	"time"
+
+	"alsbot/als/state"
+	"alsbot/backups"
+	"alsbot/internal/archives"
+	"alsbot/internal/judge"
+	"alsbot/internal/kernel"
+	"alsbot/internal/precheck"
+	"alsbot/internal/probe"
+)
+
+// In an export, kato writes the archive into a private directory beside the target,
+// the node reads it back, alsbot judges the reading, and only then the
+// archive gets the target's name.
+
+var (
+	probeTargetAfter = kernel.StepID{Key: "target-after", Label: "look at the target again"}
+	stepSettle       = kernel.StepID{Key: "settle", Label: "read the archive back"}
+	stepKeep         = kernel.StepID{Key: "keep", Label: "give the archive its name"}
+)
+
+//go:embed node/export_keep.sh
+var exportKeep string
+
+//go:embed node/export_settle.sh
+var exportSettle string
+
+// stamp has the shell function that tells whether somebody wrote to a file.
+//
+//go:embed node/stamp.sh
+var stamp string
+
+const exportDetail = "kato writes the archive to a private directory next to FILE, and the node reads it back in full. " +
+	"The archive is then verified, suspect or failed.\n" +
+	"Without FILE, the archive goes to the cluster's backup directory, or else to the login user's home. " +
+	"Its name contains the start time.\n" +
+	"The archive doesn't include external databases, DEAs, or the database settings that applications got during staging.\n" +
+	"A verified archive is renamed to FILE, with mode 0600.\n" +
+	"A suspect archive is kept next to FILE as .suspect.tgz, and FILE stays unchanged. An archive is suspect if:\n" +
+	"- kato reports that a part failed\n" +
+	"- a file changed while kato read it, and kato's exit status isn't 0\n" +
+	"- it has the same SHA-256 as an earlier archive\n" +
+	"- it lacks a part that all recent archives had\n" +
+	"- it contains no files, or an empty database dump\n" +
+	"- it is smaller than backup.band times the usual size (by default half)\n" +
+	"- it unpacks to more than 200 times its size\n" +
+	"- FILE changed after the export was planned\n" +
+	"If the small size is the only problem, an approver can accept the archive with `backups accept ID`.\n" +
+	"A failed archive is removed. An archive has failed if:\n" +
+	"- gzip or tar can't read it\n" +
+	"- the two zero blocks at the end of the tar are missing\n" +
+	"- more data follows the end of the tar or the gzip\n" +
+	"- it is larger than backup.max_size\n" +
+	"If FILE exists, alsbot keeps the old file, and adds -before- and the run's ID to its name. " +
+	"Retention applies to the old file if you or a schedule exported it. " +
+	"But a scheduled export replaces an earlier scheduled export, unless an import needs that file.\n" +
+	"alsbot refuses to export if the directory's filesystem was mounted at the last export and isn't mounted now."
+
+// ExportCluster is `export cluster`, which backs up the whole cluster.
+var ExportCluster = exportOp("export cluster", "back up the whole cluster to an archive, and verify the archive", nil).WithAlias("backup").
+	WithListing(kernel.TopicBackup, 10, "take a backup")
+
+// ExportNode is `export node`, which backs up one node.
+var ExportNode = exportOp("export node", "export one node to an archive, and verify the archive",
+	[]kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "the node to export; default: the node with the filesystem role"}}).
+	WithListing(kernel.TopicBackup, 40, "back up one node")
+
+// exportOp builds an export operation. An export succeeds only if the node can read the archive to its end.
+func exportOp(name, summary string, flags []kernel.Flag) kernel.Operation {
+	flags = append(flags, kernel.Flag{Name: "maintenance", Help: "turn maintenance mode on for the export, then restore its previous state"})
+	return kernel.Operation{
+		Name: name, Also: "backup dump save", Shell: archives.KatoData(name), Family: archives.Family,
+		Effect: kernel.FixedEffect(kernel.Change), Survey: true, Earlier: true,
+		Summary: summary, Detail: exportDetail,
+		Proof:   "gzip and tar can read the whole archive, the archive isn't suspect, and FILE has the size that was read.",
+		Example: name + " /mnt/nas/helion-backup.tgz @prod",
+		Asks:    "Back up {target}",
+		Params: []kernel.Param{{Name: "FILE", Kind: kernel.KindArchive, Optional: true,
+			Help: "an absolute path on the node that ends in .tgz"}},
+		Flags:  append(flags, archives.ContentFlags()...),
+		Checks: exportChecks,
+		Plan:   planExport,
+		Judge:  judge.ByWants(exportWording),
+
+		LeavesPartialChange: kernel.NoStep, ComputeFigures: exportFigures, AlignPlan: withArchiveNameOf, EarlierWants: earlierExportWants,
+	}
+}
+
+// exportNode returns the node on which an export runs, as kato names it.
+func exportNode(r kernel.Request, c kernel.Cluster) string {
+	if r.Has(kernel.FlagNode) {
+		return r.Flag(kernel.FlagNode)
+	}
+	if n, ok := c.NodeWith("filesystem"); ok {
+		return n.IP
+	}
+	return c.CoreIP()
+}
+
+func exportChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+	if err := exportAllowed(r, c); err != nil {
+		return nil, err
+	}
+	dir, base, temp, err := exportNames(r, c)
+	if err != nil {
+		return nil, err
+	}
+	steps := []kernel.Step{targetProbe(archives.TargetID, c.StepNode(exportNode(r, c)), dir, base, temp)}
+	if r.Has("maintenance") {
+		steps = append(steps, probe.Maintenance(c, probe.MaintenanceID))
+	}
+	return append(steps, precheck.Probes(c, exportNeeds(r, c))...), nil
+}
+
+// exportNeeds returns an export's preconditions, on its node and on the core. To export a cluster, kato connects by SSH from both to
+// the other nodes. Which of them it needs depends on the contents, so that check only warns.
+func exportNeeds(r kernel.Request, c kernel.Cluster) []precheck.Need {
+	var needs []precheck.Need
+	if !r.Has(kernel.FlagNode) {
+		needs = append(needs, precheck.Need{Check: precheck.FilesystemNode, Node: kernel.Core})
+	}
+	nodes := []string{c.StepNode(exportNode(r, c))}
+	if nodes[0] != kernel.Core {
+		nodes = append(nodes, kernel.Core)
+	}
+	for _, node := range nodes {
+		needs = append(needs, precheck.Need{Check: precheck.NoOtherJob, Node: node})
+		if r.Operation == "export cluster" && len(c.Nodes) > 1 {
+			needs = append(needs, precheck.Need{Check: precheck.CoreReaches, Node: node, Warn: true})
+		}
+	}
+	return needs
+}
+
+func exportAllowed(r kernel.Request, c kernel.Cluster) error {
+	if err := c.RequireFlags(r, archives.ContentFlags()); err != nil {
+		return err
+	}
+	return c.RequireNode(r.Flag(kernel.FlagNode))
+}
+
+func planExport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+	p := kernel.NewPlan(r, kernel.Change)
+	c.History = comparableHistory(r, c)
+	if err := exportAllowed(r, c); err != nil {
+		return p, err
+	}
+	_, base, temp, err := exportNames(r, c)
+	if err != nil {
+		return p, err
+	}
+	precheck.Apply(&p, c, exportNeeds(r, c), rs)
+	probe, ok := rs.Of(archives.TargetID, "")
+	if !ok {
+		p.Findings.Stop("alsbot didn't check the target's directory", kernel.Advise("Try again."))
+		return p, nil
+	}
+	seen := kernel.KeyValues(probe.Output)
+	if f, bad := (archives.TargetArg{Value: cmp.Or(r.Arg(0), c.BackupDir), Word: "FILE"}).Finding(probe, seen, base); bad {
+		p.Findings.Add(f)
+		return p, nil
+	}
+	if r.Arg(0) == "" && seen["target"] == "file" {
+		// Another export began in the same second. An archive may replace another
+		// one only if a person named the file.
+		base, seen["target"] = archiveName(c, true), "absent"
+	}
+	x := destinationOf(c, c.StepNode(exportNode(r, c)), base, temp, seen)
+	if of := foreignBackupAt(r, c, x.node, x.target, x.mount); of != "" && seen["target"] == "file" {
+		p.Findings.Stop(x.target+" is the backup of "+of, kernel.Advise("Name another FILE."))
+		return p, nil
+	}
+	p.Findings = append(append(p.Findings, spaceFindings(c, seen, exportNode(r, c))...), archives.MountFindings(c, x.node, x.dir, x.mount)...)
+	if _, full := p.Stopped(); full {
+		return p, nil
+	}
+	p.Facts = []kernel.Fact{
+		{Key: "node", Name: "node", Value: kernel.NodeName(exportNode(r, c))},
+		{Key: "archive", Name: "archive", Value: x.target + x.replaces(seen)},
+		{Key: "mount", Name: "filesystem", Value: x.mount.String()},
+	}
+	if flags := archives.ExportFlags(r); len(flags) > 0 {
+		p.Facts = append(p.Facts, kernel.Fact{Key: "contents", Name: "contents", Value: strings.Join(flags, " ")})
+	}
+	p.Steps = exportSteps(r, c, x)
+	p.Verify = []kernel.Step{targetProbe(probeTargetAfter, x.node, x.dir, base, temp)}
+	if r.Has("maintenance") && !judge.WithMaintenance(c, &p, rs) {
+		return p, nil
+	}
+	want := exportWant(x.node, x.target)
+	judge.SetWants(&p, c, rs, "", append([]state.Want{want}, judge.ModeWants(p)...)...)
+	p.Before[want.Subject] = fileFact(seen)
+	if other := archives.OtherMount(c, x.node, x.dir, x.mount); other != "" {
+		p.Notes = append(p.Notes, other)
+	}
+	p.Notes = append(append(p.Notes, p.DurationNote(c)...),
+		"The export doesn't include external databases, DEAs, or database settings that applications got when they were built.")
+	if !r.Has("maintenance") {
+		p.Notes = append(p.Notes, "Applications keep writing during the export; --maintenance at least stops deployments.")
+	}
+	return p, nil
+}
+
+// destination says where an export goes.
+type destination struct {
+	node, dir, temp string // temp is the private directory in dir
+	target, suspect string
+	was             string // the size of the file at the target, or absent
+	aside           string // the name that this file gets; "" if the archive replaces it
+	// mount is the filesystem that holds dir.
+	mount backups.Mount
+}
+
+func destinationOf(c kernel.Cluster, node, base, temp string, seen map[string]string) destination {
+	x := destination{node: node, dir: seen["real"], temp: temp, target: path.Join(seen["real"], base), was: cmp.Or(seen["size"], "absent"),
+		mount: archives.ReadMount(seen)}
+	name := strings.TrimSuffix(x.target, ".tgz")
+	// Keep an earlier suspect archive: people may not have examined it yet.
+	if seen["suspect"] == "present" {
+		name += "-" + c.Run
+	}
+	x.suspect = name + ".suspect.tgz"
+	there, known := archiveAt(c, node, x.target, seen["size"], x.mount)
+	// Only a scheduled export replaces a file, and only an earlier scheduled archive that isn't held.
+	if seen["target"] == "file" && (!known || !c.Scheduled || !there.Scheduled || there.Held) {
+		x.aside = AsideName(x.target, c.Run)
+	}
+	return x
+}
+
+// replaces says what becomes of the file that is at the target.
+func (x destination) replaces(seen map[string]string) string {
+	switch {
+	case x.aside != "":
+		return "; the file that is there is kept as " + path.Base(x.aside)
+	case seen["target"] == "file":
+		return ", in place of the archive that is there"
+	}
+	return ""
+}
+
+// exportSteps returns an export's steps. The node reads the archive even if kato fails, because a partial archive may be worth
+// keeping as suspect.
+func exportSteps(r kernel.Request, c kernel.Cluster, x destination) []kernel.Step {
+	private := path.Join(x.dir, x.temp)
+	archive := path.Join(private, "archive.tgz")
+	prepare := kernel.Script(archives.MountScript+archives.PrepareScript, "alsbot-prepare", x.dir, x.temp, archives.MountLines(x.mount))
+	return []kernel.Step{
+		kernel.StepPrepare.Step(x.node, prepare).WithLimit(kernel.ProbeLimit),
+		kernel.StepExport.Step(x.node, append(exportArgv(r, c), archive)).Tolerated(),
+		{Key: stepSettle.Key, Name: stepSettle.Label, Node: x.node,
+			Argv:    kernel.Script(stamp+archives.ReadScript+exportSettle, "alsbot-settle", archive),
+			Figures: []int64{c.MaxSize}, Limit: 6 * time.Hour},
+		{Key: stepKeep.Key, Name: stepKeep.Label, Node: x.node,
+			Argv: kernel.Script(stamp+exportKeep, "alsbot-keep", archive, x.target, x.suspect, x.was, x.aside), Weigh: true,
+			Limit: kernel.ReadLimit},
+		kernel.StepClean.Step(x.node, kernel.Script(archives.CleanScript, "alsbot-clean", private)).AsCleanup().WithLimit(kernel.ProbeLimit),
+	}
+}
+
+// exportArgv returns kato's command line without the file.
+func exportArgv(r kernel.Request, c kernel.Cluster) []string {
+	mode := "--cluster"
+	if r.Operation == "export node" || c.Micro() {
+		mode = "--only-this-node"
+	}
+	return append(c.KatoArgv("data", "export", mode), archives.ExportFlags(r)...)
+}

@@ -1,0 +1,148 @@
+package backup
+
+import (
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"alsbot/als/kato"
+	"alsbot/backups"
+	"alsbot/internal/archives"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+	"alsbot/internal/prose"
+)
+
+// This file reads what kato and the node report about a new archive, and finds the parts that it lacks.
+
+// katoWarning quotes the line of kato's output that makes a readable archive suspect. It returns "" if there is none.
+func katoWarning(r kernel.Result) string {
+	if said := kato.ExportDoubt(r.Output, r.Exit); said != "" {
+		return fmt.Sprintf("%s (status %d)", said, r.Exit)
+	}
+	return ""
+}
+
+// readMembers returns the first two components of the paths in the archive. The node lists them only if there are not too many.
+func readMembers(seen map[string]string) (members []string) {
+	for i := 1; seen["members"] == ""; i++ {
+		m, ok := seen["m"+strconv.Itoa(i)]
+		if !ok {
+			break
+		}
+		members = append(members, volatileNamePart.ReplaceAllString(printed.Printable(m, 120), "*"))
+	}
+	slices.Sort(members)
+	return slices.Compact(members)
+}
+
+// readServices returns the services whose data an archive has, as far as the names in it tell; nil if the node hasn't looked.
+func readServices(seen map[string]string) []string {
+	held, listed := seen["holds"]
+	if !listed {
+		return nil
+	}
+	return slices.DeleteFunc(strings.Fields(held), func(s string) bool { return !slices.Contains(archives.Services, s) })
+}
+
+// varying matches what differs from one export to the next although the
+// contents are the same: times, numbers and IDs in names.
+var volatileNamePart = regexp.MustCompile(`[0-9a-fA-F-]*[0-9][0-9a-fA-F-]{6,}`)
+
+// missingParts returns the parts that an archive lacks although all recent archives of the same node and kato version have them.
+func missingParts(c kernel.Cluster, a backups.Archive) (parts []string) {
+	first := true
+	for _, old := range c.History.Earlier {
+		switch {
+		case old.Verdict != backups.Verified || old.Members == nil || old.Node != a.Node || c.Version != "" && old.Version != c.Version:
+		case first:
+			parts, first = partsNotIn(c, a, old.Members), false
+		default:
+			parts = slices.DeleteFunc(parts, func(m string) bool { return !slices.Contains(old.Members, m) })
+		}
+	}
+	return parts
+}
+
+// partsNotIn returns the parts of other archives that an archive doesn't have. The data of a service whose role no node has
+// any more isn't missed. The node also lists the data in a key, which counts only if there is such a key.
+func partsNotIn(c kernel.Cluster, a backups.Archive, others []string) []string {
+	return slices.DeleteFunc(slices.Clone(others), func(m string) bool {
+		key, data := strings.CutPrefix(m, "data in ")
+		return a.Members == nil || slices.Contains(a.Members, m) || data && !slices.Contains(a.Members, key) || withoutRole(c, m)
+	})
+}
+
+// withoutRole reports whether a part is the data of a service whose role no node of the cluster has. A node whose roles
+// couldn't be read may have it.
+func withoutRole(c kernel.Cluster, part string) bool {
+	name, _, _ := strings.Cut(path.Base(part), ".")
+	unread := slices.ContainsFunc(c.Nodes, func(n kato.Node) bool { return len(n.Roles) == 0 })
+	return len(c.Nodes) > 0 && !unread && slices.Contains(archives.Services, name) && len(c.NodesWith(name)) == 0
+}
+
+// exportGaps warns of data that may be missing from an archive although it is verified.
+func exportGaps(r kernel.Request, c kernel.Cluster, a backups.Archive) (gaps []kernel.Finding) {
+	gap := func(fix kernel.Advice, format string, args ...any) {
+		gaps = append(gaps, kernel.Finding{Text: fmt.Sprintf(format, args...), Fix: fix})
+	}
+	inspect := kernel.Advise("Check its contents with %s.", kernel.Typed("tar -tzf"))
+	if lacks := servicesWithoutData(r, c, a.Services); len(comparableHistory(r, c).Sizes) == 0 && len(lacks) > 0 {
+		gap(inspect, "It seems to hold no data of %s, although the cluster has such roles", prose.List(lacks))
+	}
+	last := lastVerifiedOn(c.History, a.Node)
+	if news := slices.DeleteFunc(slices.Clone(a.Lacks), func(m string) bool { return !slices.Contains(last.Members, m) }); len(news) > 0 {
+		gap(inspect, "It lacks parts that the last archive, made by kato %s, had: %s", printed.QuotedName(last.Version, 60),
+			prose.List(printed.QuotedNames(news)))
+	}
+	if others := otherFilesystemNodes(r, c); len(others) > 0 {
+		gap(kernel.Advise("To export them, type %s.", c.Command("export", "node", "--node", others[0])),
+			"It may lack the filesystem service's files on %s: kato reads only those of the node where it runs", prose.List(others))
+	}
+	return gaps
+}
+
+// lastVerifiedOn returns the last verified archive of a node whose parts are known.
+func lastVerifiedOn(h kernel.History, node string) (last backups.Archive) {
+	i := slices.IndexFunc(h.Earlier, func(a backups.Archive) bool {
+		return a.Verdict == backups.Verified && a.Members != nil && a.Node == node
+	})
+	if i >= 0 {
+		last = h.Earlier[i]
+	}
+	return last
+}
+
+// lackingParts returns the parts that the last archive lacked, and those that it had if another version of kato made it.
+func lackingParts(c kernel.Cluster, a backups.Archive) []string {
+	last := lastVerifiedOn(c.History, a.Node)
+	lacks := partsNotIn(c, a, last.Lacks)
+	if c.Version != "" && last.Version != "" && last.Version != c.Version {
+		lacks = append(lacks, partsNotIn(c, a, last.Members)...)
+	}
+	return lacks
+}
+
+// servicesWithoutData returns the services that an export covers and whose data the archive doesn't have, as far as the names in it
+// tell. memcached keeps none.
+func servicesWithoutData(r kernel.Request, c kernel.Cluster, holds []string) []string {
+	return slices.DeleteFunc(slices.Clone(archives.Services), func(s string) bool {
+		onNode := func(n kato.Node) bool { return r.Operation == "export cluster" || n.IP == exportNode(r, c) }
+		return holds == nil || s == "memcached" || slices.Contains(holds, s) || !archives.Covers(r, s) ||
+			!slices.ContainsFunc(c.NodesWith(s), onNode)
+	})
+}
+
+// otherFilesystemNodes returns the other nodes with the filesystem service. kato reads its files with a local shell, so those of one
+// node only.
+func otherFilesystemNodes(r kernel.Request, c kernel.Cluster) (nodes []string) {
+	for _, n := range c.NodesWith("filesystem") {
+		if r.Operation == "export cluster" && archives.Covers(r, "filesystem") && n.IP != exportNode(r, c) {
+			nodes = append(nodes, n.IP)
+		}
+	}
+	return nodes
+}

@@ -1,0 +1,287 @@
+package backup
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"alsbot/als/kato"
+	"alsbot/als/state"
+	"alsbot/backups"
+	"alsbot/internal/archives"
+	"alsbot/internal/failure"
+	"alsbot/internal/judge"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+	"alsbot/internal/prose"
+)
+
+// An export must produce an archive that its node has read to the end and that nothing casts doubt on. The archive's
+// properties are judged as a state of their own. An unmet want marked Doubt makes it suspect; any other makes it failed.
+
+const (
+	factFailure = "failure"
+	factReport  = "kato's report"
+	factFiles   = "number of files"
+	factEmpty   = "empty database dump"
+	factCopy    = "copy of"
+	factLacking = "missing parts"
+	factSize    = "size"
+	factTaken   = "FILE"
+)
+
+// exportWant wants the file at a path on a node to be a verified archive.
+func exportWant(node, file string) state.Want {
+	return state.Want{Subject: state.Subject{Kind: judge.SubjectFile, Name: file, Node: node}, Value: backups.Verified}
+}
+
+// newArchive returns the archive that an export has made, as far as its steps have come, and what is wrong with it.
+func newArchive(r kernel.Request, c kernel.Cluster, rs kernel.Results) (a backups.Archive, found state.Verdict) {
+	settle, _ := rs.Of(stepSettle, "")
+	seen := kernel.KeyValues(settle.Output)
+	a = backups.Archive{Node: settle.Node, Size: prose.ParseBytes(seen["size"]), SHA256: seen["sha256"], Version: c.Version,
+		Files: printed.QuotedName(seen["files"], 20), Members: readMembers(seen), Services: readServices(seen)}
+	prepare, _ := rs.Of(kernel.StepPrepare, "")
+	if mount := archives.ReadMount(kernel.KeyValues(prepare.Output)); mount != (backups.Mount{}) {
+		a.Mount = &mount
+	}
+	c.History = comparableHistory(r, c)
+	now, wants := archiveState(c, a, seen, rs)
+	found = state.Judge(nil, now, wants, false)
+	a.Verdict = map[state.Outcome]string{state.Succeeded: backups.Verified, state.Unconfirmed: backups.Suspect,
+		state.Failed: backups.Failed}[found.Outcome()]
+	a.OnlySmall = len(found.Misses) == 1 && found.Misses[0].Want.Subject.Kind == factSize
+	if a.Verdict == backups.Verified || a.OnlySmall {
+		a.Lacks = lackingParts(c, a)
+	}
+	return a, found
+}
+
+// exportAdvice says what to do after an export that made no archive.
+func exportAdvice(a backups.Archive, rs kernel.Results) kernel.Advice {
+	export, _ := rs.Of(kernel.StepExport, "")
+	if strings.Contains(strings.ToLower(kato.Complaint(export.Output)), "no space left") {
+		return kernel.Advise("Make room on the node that is full, then try again.")
+	}
+	return exportFailure(a, rs).Fix.Or(kernel.ReadOutput)
+}
+
+// archiveState returns what is known of an archive, and what is wanted of one that counts as a backup.
+func archiveState(c kernel.Cluster, a backups.Archive, seen map[string]string, rs kernel.Results) (now state.State, wants []state.Want) {
+	export, _ := rs.Of(kernel.StepExport, "")
+	keep, _ := rs.Of(stepKeep, "")
+	now = state.State{
+		{Kind: factFiles}: {Value: a.Files},
+		{Kind: factSize}:  {Value: fmt.Sprintf("%d bytes", a.Size)},
+	}
+	if a.Files == "unknown" {
+		now[state.Subject{Kind: factFiles}] = state.Fact{Unread: "it unpacks to more than 200 times its size, so the node stopped reading it"}
+	}
+	wants = []state.Want{
+		{Subject: state.Subject{Kind: factFiles}, Relation: state.AtLeast, Value: "1", Doubt: true},
+		{Subject: state.Subject{Kind: factSize}, Relation: state.AtLeast, Value: fmt.Sprintf("%d bytes", archives.MinSize(c)), Doubt: true},
+	}
+	report := katoWarning(export)
+	if report == "" && export.Cut {
+		report = "longer than the 1 MiB that alsbot reads"
+	}
+	taken := ""
+	if kernel.KeyValues(keep.Output)["taken"] != "" {
+		taken = "another file has come there since the plan"
+	}
+	for _, wrong := range []struct {
+		kind, value string
+		doubt       bool
+	}{
+		{factFailure, exportFailure(a, rs).Text, false},
+		{factReport, report, true},
+		{factEmpty, printed.QuotedName(seen["hollow"], 120), true},
+		{factCopy, duplicateOf(c.History, a.SHA256), true},
+		{factLacking, prose.List(printed.QuotedNames(missingParts(c, a))), true},
+		{factTaken, taken, true},
+	} {
+		now[state.Subject{Kind: wrong.kind}] = state.Fact{Value: prose.TextOrNone(wrong.value)}
+		wants = append(wants, judge.WantNone(wrong.kind, wrong.doubt))
+	}
+	return now, wants
+}
+
+// exportFailure says why the export produced no usable archive, or returns the zero Finding. If kato names the part that failed,
+// that is no failure here: the rest may be worth keeping.
+func exportFailure(a backups.Archive, rs kernel.Results) kernel.Finding {
+	said := ""
+	for _, id := range []kernel.StepID{kernel.StepPrepare, kernel.StepExport, stepSettle, stepKeep} {
+		r, ran := rs.Of(id, "")
+		if id == kernel.StepExport && r.Trouble == "" {
+			said = katoWarning(r)
+		}
+		if !ran || r.OK() || id == kernel.StepExport && said != "" {
+			continue
+		}
+		f, _ := failure.Why(r, failure.CleanExit)
+		if why := printed.Quotation(kernel.KeyValues(r.Output)["why"], 300); why != "" {
+			f.Text = why
+		}
+		if said != "" {
+			f.Text += "; " + factReport + ": " + said
+		}
+		return f.Finding
+	}
+	if settle, _ := rs.Of(stepSettle, ""); settle.Cut || a.Size <= 0 || !kernel.SHA256Pattern.MatchString(a.SHA256) {
+		return kernel.Finding{Text: "it wasn't read back"}
+	}
+	return kernel.Finding{}
+}
+
+// duplicateOf names the earlier archive that has this SHA-256; "" if none has.
+func duplicateOf(h kernel.History, sum string) string {
+	if i := slices.IndexFunc(h.Earlier, func(a backups.Archive) bool { return a.SHA256 == sum }); i >= 0 {
+		return "the archive of run " + h.Earlier[i].Run
+	}
+	if slices.Contains(h.Elsewhere, sum) {
+		return "an archive of another cluster"
+	}
+	return ""
+}
+
+// keepFigures returns what stepKeep needs: the name that the archive gets (1 is the target, 2 the suspect name, 0 none), its
+// size, its stamp from before it was read, and its SHA-256 in numbers.
+func keepFigures(a backups.Archive, stamp int64) []int64 {
+	out := []int64{map[string]int64{backups.Verified: 1, backups.Suspect: 2}[a.Verdict], a.Size}
+	if stamp == 0 || a.Verdict == backups.Failed {
+		return out
+	}
+	out = append(out, stamp)
+	for part := range slices.Chunk([]byte(a.SHA256), 8) {
+		n, _ := strconv.ParseInt(string(part), 16, 64)
+		out = append(out, n)
+	}
+	return out
+}
+
+// exportFigures returns the figures of the step that names the archive: the verdict on the archive decides which name it gets.
+func exportFigures(r kernel.Request, c kernel.Cluster, rs kernel.Results) []int64 {
+	a, _ := newArchive(r, c, rs)
+	settle, _ := rs.Of(stepSettle, "")
+	return keepFigures(a, prose.ParseBytes(kernel.KeyValues(settle.Output)["stamp"]))
+}
+
+// exportWording judges the archive, and words the result of the export.
+func exportWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, _ state.State) judge.Wording {
+	a, found := newArchive(r, c, rs)
+	keep, ran := rs.Of(stepKeep, "")
+	// Early versions read an archive and named it in one step.
+	if !ran {
+		keep, _ = rs.Of(stepSettle, "")
+	}
+	probe, _ := rs.Of(probeTargetAfter, "")
+	named, again := kernel.KeyValues(keep.Output), fileFact(kernel.KeyValues(probe.Output))
+	why, file := found.Missing(), p.Wants[0].Subject
+	_, began := rs.Of(kernel.StepPrepare, "")
+	end := judge.Wording{Told: began, Again: exportAdvice(a, rs)}
+	switch a.Path = named["path"]; {
+	case a.Verdict == backups.Failed:
+		why = found.Misses[0].Found.Value
+	case a.Path == "":
+		a.Verdict, why = backups.Failed, stepKeep.Label+" didn't run"
+	case a.OnlySmall:
+		why, end.Again = tooSmallAdvice(c, comparableHistory(r, c), a)
+	case a.Verdict == backups.Suspect:
+		end.Again = kernel.Advise("To see what is in it, type %s on %s. To check that all data roles run, type %s.",
+			kernel.Typed("tar -tzf "+a.Path), kernel.NodeName(a.Node), c.Command("status"))
+	case probe.OK() && again.Value != "" && again.Value != byteCount(a.Size):
+		a.Verdict, why = backups.Failed, "the archive was good, but is no longer there"
+	default:
+		why, end.Report, end.Archives = "", exportReport(a), displacedArchives(c, a, p.Before[file].Value, named["aside"])
+		end.Done = fmt.Sprintf("Backup %s is good: %s", c.Run, prose.Size(a.Size))
+		end.More, end.Next = permissionWarning(rs)
+		if aside := named["aside"]; aside != "" {
+			end.More = " The file that was there is now " + printed.QuotedName(aside, 400) + "." + end.More
+		}
+		if a.Mount != nil {
+			end.More += strings.TrimSuffix(" "+archives.OtherMount(c, a.Node, path.Dir(a.Path), *a.Mount), " ")
+		}
+		for _, gap := range exportGaps(r, c, a) {
+			end.More, end.Next, end.Concern = end.More+" "+gap.Text+".", gap.Fix.And(end.Next), true
+		}
+	}
+	if a.Verdict == backups.Failed {
+		a = backups.Archive{Verdict: backups.Failed}
+	}
+	became := map[string]string{backups.Verified: backups.Verified, backups.Suspect: "this backup is suspect",
+		backups.Failed: "no backup was made"}
+	end.Facts, end.Touched = state.State{file: {Value: became[a.Verdict]}}, lastBackupAge(c)
+	if export, ran := rs.Of(kernel.StepExport, ""); (began || ran) && a.Verdict != backups.Verified &&
+		!strings.HasPrefix(export.Trouble, "cancelled") {
+		end.Cause = "Cause: " + why
+	}
+	end.Archives = append([]backups.Archive{a}, end.Archives...)
+	return end
+}
+
+// lastBackupAge says how old the last good backup is, for the result of a failed export.
+func lastBackupAge(c kernel.Cluster) string {
+	if i := slices.IndexFunc(c.History.Earlier, func(a backups.Archive) bool { return a.Good() && a.Whole() }); i >= 0 {
+		return "The last good backup is " + prose.Age(c.PlannedAt(), c.History.Earlier[i].Taken()) + " old"
+	}
+	return ""
+}
+
+// fileFact returns what a probe has found at FILE.
+func fileFact(seen map[string]string) state.Fact {
+	if seen["target"] != "file" {
+		return state.Fact{Value: seen["target"]}
+	}
+	return state.Fact{Value: seen["size"] + " bytes"}
+}
+
+func byteCount(n int64) string { return fmt.Sprintf("%d bytes", n) }
+
+// displacedArchives returns updates to the records of earlier archives at the new archive's path. Their file was moved aside, or had
+// already been changed or removed.
+func displacedArchives(c kernel.Cluster, a backups.Archive, was, aside string) (news []backups.Archive) {
+	var mount backups.Mount
+	if a.Mount != nil {
+		mount = *a.Mount
+	}
+	for _, old := range c.History.Earlier {
+		own := c.StepNode(old.Node) == a.Node && (old.Mount == nil || *old.Mount == mount)
+		switch same := byteCount(old.Size) == was; {
+		case was == "" || old.Gone != "" || !archives.IsAt(c, old, a.Node, a.Path, mount):
+		case same && aside != "":
+			news = append(news, backups.Archive{Run: old.Run, Path: AsideName(a.Path, c.Run)})
+		case !same && own && aside != "":
+			news = append(news, backups.Archive{Run: old.Run, Seen: backups.Altered})
+		case !same && own:
+			news = append(news, backups.Archive{Run: old.Run, Seen: backups.Missing})
+		}
+	}
+	return news
+}
+
+// exportReport is the table of a verified archive.
+func exportReport(a backups.Archive) string {
+	return prose.Table([][]string{{"verdict", a.Verdict}, {"archive", a.Path}, {"node", kernel.NodeName(a.Node)},
+		{"size", prose.Size(a.Size)}, {"files", a.Files}, {"sha256", a.SHA256}, {"filesystem", cmp.Or(a.Mount, new(backups.Mount)).String()}})
+}
+
+// permissionWarning warns that other users may be able to read the archive, which happens on a filesystem that ignores file modes.
+func permissionWarning(rs kernel.Results) (note string, fix kernel.Advice) {
+	for _, id := range []kernel.StepID{kernel.StepPrepare, stepSettle} {
+		r, _ := rs.Of(id, "")
+		if mode := kernel.KeyValues(r.Output)["mode"]; len(mode) == 10 && mode[4:] != "------" {
+			return " Other users of its node may be able to read it: its mode is " + printed.QuotedName(mode, 10) + ".",
+				kernel.Advise("Mount that filesystem so that only its owner can read it (for CIFS: " +
+					"file_mode=0600,dir_mode=0700), or name a FILE in another directory.")
+		}
+	}
+	return "", kernel.Advice{}
+}
+
+// earlierExportWants derives the wants of an old plan from its request.
+func earlierExportWants(r kernel.Request, c kernel.Cluster, p kernel.Plan) []state.Want {
+	return append([]state.Want{exportWant(c.StepNode(exportNode(r, c)), r.Arg(0))}, judge.ModeWants(p)...)
+}

@@ -1,0 +1,133 @@
+package backup
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	"alsbot/backups"
+	"alsbot/internal/archives"
+	"alsbot/internal/kernel"
+	"alsbot/internal/precheck"
+	"alsbot/internal/prose"
+)
+
+// This file checks an export's destination: whether it is allowed, which file is there now, and how much space is free.
+
+// exportNames returns the directory ("" is the login user's home) and the base
+// names of the target and of the private directory.
+func exportNames(r kernel.Request, c kernel.Cluster) (dir, base, temp string, err error) {
+	base = archiveName(c, false)
+	dir = c.BackupDir
+	if file := r.Arg(0); file != "" {
+		dir, base = path.Split(file)
+		if dir = path.Clean(dir); dir == "/tmp" {
+			return "", "", "", kernel.Refuse(precheck.ChooseBackupDir, "a reboot may empty /tmp, so archives can't go there")
+		}
+	}
+	if dir != "" {
+		if err := kernel.CheckPath("the directory", kernel.KindPath, dir); err != nil {
+			return "", "", "", err
+		}
+		if s, own := precheck.SystemDir(dir); own {
+			return "", "", "", precheck.RefuseSystemDir(dir, s)
+		}
+	}
+	return dir, base, ".alsbot-" + c.Run, nil
+}
+
+func targetProbe(id kernel.StepID, node, dir, base, temp string) kernel.Step {
+	return id.Probe(node, kernel.Script(archives.MountScript+archives.TargetScript, "alsbot-look", dir, base, temp))
+}
+
+// archiveAt finds the recorded backup with this path and size.
+func archiveAt(c kernel.Cluster, node, file, bytes string, mount backups.Mount) (backups.Archive, bool) {
+	i := slices.IndexFunc(c.History.Earlier, func(a backups.Archive) bool {
+		return a.Gone == "" && archives.IsAt(c, a, node, file, mount) && strconv.FormatInt(a.Size, 10) == bytes
+	})
+	if i < 0 {
+		return backups.Archive{}, false
+	}
+	return c.History.Earlier[i], true
+}
+
+// foreignBackupAt names the origin of the backup at a path if it belongs to another series or cluster, which this export must not
+// replace. Otherwise it returns "".
+func foreignBackupAt(r kernel.Request, c kernel.Cluster, node, file string, mount backups.Mount) string {
+	own := backups.Archive{Operation: r.Operation, Contents: archives.Contents(r), Node: node}
+	for _, a := range c.History.Earlier {
+		if a.Gone == "" && archives.IsAt(c, a, node, file, mount) && a.Series() != own.Series() {
+			return a.Origin()
+		}
+	}
+	if mount.Remote() && slices.ContainsFunc(c.History.Foreign,
+		func(a backups.Archive) bool { return a.Mount != nil && *a.Mount == mount && a.Path == file }) {
+		// The other cluster isn't named, because the requester may not be allowed to see it.
+		return "another cluster"
+	}
+	return ""
+}
+
+// AsideName returns the name under which a run keeps the file that was at its export's target.
+func AsideName(target, run string) string {
+	return strings.TrimSuffix(target, ".tgz") + "-before-" + run + ".tgz"
+}
+
+// spaceFindings compares the free space with the size of the last archive.
+func spaceFindings(c kernel.Cluster, seen map[string]string, ip string) []kernel.Finding {
+	var out kernel.Findings
+	dir := seen["real"]
+	free, err := strconv.ParseInt(seen["free"], 10, 64)
+	switch {
+	case err != nil:
+		out = append(out, kernel.Finding{Level: kernel.Warn, Key: "unseen-free-space", Subjects: []string{ip},
+			Text: "the free space in " + dir + " on " + kernel.NodeName(ip) + " couldn't be read",
+			Fix:  kernel.Advise("Check with %s there.", kernel.Typed("df"))})
+	case len(c.History.Sizes) == 0 && free < 1<<30:
+		out = append(out, kernel.Finding{Level: kernel.Warn, Key: "free-space", Subjects: []string{ip}, Volatile: true,
+			Text: fmt.Sprintf("%s is free in %s on %s, and there is no earlier export to compare with", prose.Size(free), dir, kernel.NodeName(ip)),
+			Fix:  kernel.Advise("Make sure it is enough.")})
+	case len(c.History.Sizes) == 0:
+	case free < c.History.Sizes[0]:
+		out = append(out, kernel.Finding{Level: kernel.Stop, Key: "free-space", Subjects: []string{ip}, Volatile: true,
+			Text: fmt.Sprintf("%s is free in %s on %s, but the last archive took %s", prose.Size(free), dir, kernel.NodeName(ip),
+				prose.Size(c.History.Sizes[0])),
+			Fix: kernel.Advise("Make room, or name another FILE.")})
+	case free-c.History.Sizes[0] < c.History.Sizes[0]/2:
+		out = append(out, kernel.Finding{Level: kernel.Warn, Key: "free-space", Subjects: []string{ip}, Volatile: true,
+			Text: fmt.Sprintf("only %s is free in %s on %s, and the last archive took %s", prose.Size(free), dir, kernel.NodeName(ip),
+				prose.Size(c.History.Sizes[0])), Fix: kernel.Advise("Make room soon.")})
+	}
+	return out
+}
+
+// comparableHistory returns the history with only the sizes that this export can be compared with: the archives of different nodes
+// differ in size.
+func comparableHistory(r kernel.Request, c kernel.Cluster) kernel.History {
+	h := c.History
+	if r.Operation != "export node" {
+		return h
+	}
+	own := backups.Archive{Operation: r.Operation, Contents: archives.Contents(r), Node: c.StepNode(exportNode(r, c))}
+	h.Sizes = nil
+	for _, a := range h.Earlier {
+		if a.Verdict == backups.Verified && a.Series() == own.Series() && len(h.Sizes) < sizeSamples {
+			if h.Sizes = append(h.Sizes, a.Size); a.AcceptedBy != "" {
+				break
+			}
+		}
+	}
+	return h
+}
+
+// sizeSamples is the number of earlier archives from which the usual size is computed.
+const sizeSamples = 7
+
+// tooSmallAdvice explains that an archive is suspect only because of its size, and offers to accept it.
+func tooSmallAdvice(c kernel.Cluster, h kernel.History, a backups.Archive) (why string, next kernel.Advice) {
+	return fmt.Sprintf("its size is %s, and the usual size is %s", prose.Size(a.Size), prose.Size(archives.UsualSize(h))),
+		kernel.Offer("If the data has shrunk permanently, an approver can accept this backup with %s. The config's backup.band sets the limit.",
+			c.Command("backups", "accept", c.Run))
+}

@@ -1,0 +1,203 @@
+package backup
+
+import (
+	"cmp"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/backups"
+	"alsbot/internal/archives"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+)
+
+var probeArchivesAfter = kernel.StepID{Key: "archives-after", Label: "look for the archives again"}
+
+// List is `backups`, which lists the archives on record and checks which of them are still on their nodes.
+var List = kernel.Operation{
+	Name: "backups", Also: "exports archives", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Read), Archives: true, Relies: true,
+	Summary: "list the backups, their locations, and when each was last verified",
+	Listing: kernel.Listing{Topic: kernel.TopicBackup, Rank: 20, Text: "list the backups"},
+	Detail: "The column PLACES shows where each archive is: on the node that made it, on the alsbot host, or in S3. " +
+		"A question mark means that the location didn't answer.\n" +
+		"The column PROOF shows how the backup was last tested, and when:\n" +
+		"- `restored`: `backups rehearse ID @scratch` restored it into a scratch cluster\n" +
+		"- `read`: it was read in full, which `backups verify ID` does again\n" +
+		"- `listed`: alsbot only has a record of it\n" +
+		"A second table shows why each archive is kept. " +
+		"Either a rule in backup.keep applies, or it is the last verified backup, or a person chose its file name.",
+	Example: "backups @prod",
+	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+		return kernel.NewReadPlan(r, archives.Probes(c, archives.ListID, backups.OnNodes(archives.Listed(c)))...), nil
+	},
+	Judge: judgeList,
+	Kinds: kernel.OnBoth,
+	AdaptToHosts: func(op *kernel.Operation) {
+		op.Detail = "A backup is a file that a step of a procedure or hook declares with `produces`.\n" +
+			"The column PLACES shows where each backup is: on the host that made it, on the alsbot host, or in S3. " +
+			"A question mark means that the location didn't answer.\n" +
+			"To check a backup again, type `backups verify ID`. A second table shows why each backup is kept."
+	},
+}
+
+// retainable returns the archives that retention decides on: those in the backup
+// directory with the recorded size.
+func retainable(all []backups.Archive, states map[string]string) []backups.Archive {
+	return slices.DeleteFunc(slices.Clone(all), func(a backups.Archive) bool { return states[a.Run] != backups.Sound })
+}
+
+// maxListed limits the archives in a list, since a message is limited too.
+const maxListed = 30
+
+func judgeList(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+	all := archives.Listed(c)
+	if len(all) == 0 {
+		v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Concern: true, Summary: "@" + c.Name + " has no archives yet."}
+		if v.Next = kernel.Offer("To take one, type %s.", c.Command("export", "cluster")); c.IsHosts() {
+			v.Concern, v.Summary, v.Next = false, "@"+c.Name+" has no backups yet.", archives.TakeOneOnHosts
+		}
+		return v
+	}
+	states := archives.States(rs, archives.ListID, backups.OnNodes(all))
+	c, news := archives.WithStates(c, states)
+	all = archives.Listed(c)
+	shown := all[:min(len(all), maxListed)]
+	rows := [][]string{{"ID", "AGE", "SIZE", "VERDICT", "PROOF", "PLACES", "FILE"}}
+	for _, a := range shown {
+		rows = append(rows, backupRow(c, a))
+	}
+	total := prose.Count(len(all)+c.History.Older, "archive") + " of @" + c.Name + "."
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Summary: archives.LastBackup(c) + archives.FailedSince(c) + " " + total,
+		Report: prose.Table(rows), Table: rows, Archives: news}
+	if n := len(all) - len(shown) + c.History.Older; n > 0 {
+		v.Report += fmt.Sprintf("and %d older\n", n)
+	}
+	v.Report += placeLegend(c, shown) + placeRemarks(c, shown) + retentionTable(c, shown, retainable(all, states))
+	last := archives.LastGood(c)
+	v.Concern = last == nil || c.MaxAge > 0 && c.Asked.Sub(last.At) > c.MaxAge
+	if last != nil {
+		v.Data.Unseen = last.Unseen()
+	}
+	for _, a := range backups.OnNodes(all) {
+		if v.Concern = v.Concern || !a.OnNode() || !a.Away.IsZero(); !a.OnNode() {
+			v.Next = kernel.Advise("Find out what happened to the missing or changed archives. To read one again, type %s.",
+				c.Command("backups verify ID"))
+		}
+	}
+	return v
+}
+
+// WithReadings updates the cluster's history with what a request's checks found out about the recorded archives. It also returns the
+// changes, for the caller to store.
+func WithReadings(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Cluster, []backups.Archive) {
+	some := backups.OnNodes(c.History.Archives)
+	if len(r.Args) > 0 {
+		some = slices.DeleteFunc(some, func(a backups.Archive) bool { return r.Arg(0) != a.Run && r.Arg(0) != a.Path })
+	}
+	states := archives.States(rs, archives.ListID, some)
+	if probe, ok := rs.Of(archives.ReadID, ""); ok && probe.OK() {
+		seen := kernel.KeyValues(probe.Output)
+		for _, a := range some {
+			file := r.Arg(0)
+			if kernel.FromBackup(r) {
+				file = path.Join(c.BackupDir, archives.LocalName(a))
+			}
+			switch {
+			case a.Cluster != c.Name || a.Node == "":
+			case c.StepNode(a.Node) == c.StepNode(probe.Node):
+				states[a.Run], _ = archives.ReadOutcome(a, "", seen)
+			case archives.IsAt(c, a, c.StepNode(probe.Node), file, archives.ReadMount(seen)) && kernel.SHA256Pattern.MatchString(seen["sha256"]) &&
+				seen["sha256"] != a.SHA256:
+				states[a.Run] = backups.Altered
+			}
+		}
+	}
+	return archives.WithStates(c, states)
+}
+
+// backupRow returns the line of a backup in the list. Slack breaks lines of more
+// than 120 characters or so: the file's name comes last, without its directory.
+func backupRow(c kernel.Cluster, a backups.Archive) []string {
+	var places []string
+	for _, one := range a.Places() {
+		word := archives.PlaceOf(c, one)
+		if !one.Away.IsZero() {
+			word += "?"
+		}
+		if one.Good() {
+			places = append(places, word)
+		}
+	}
+	proof, at := a.Proof()
+	proven := string(proof)
+	if !at.IsZero() {
+		proven += " " + at.UTC().Format(time.DateOnly)
+	}
+	word := a.Word()
+	if len(places) > 0 {
+		word = a.Verdict
+	}
+	return []string{a.Run, prose.Age(c.Asked, a.Taken()), prose.Size(a.Size), word, proven, cmp.Or(strings.Join(places, ", "), "NONE"),
+		path.Base(a.Path)}
+}
+
+// placeLegend explains the short names of places in the list.
+func placeLegend(c kernel.Cluster, shown []backups.Archive) string {
+	var b strings.Builder
+	var nodes []string
+	for _, a := range shown {
+		if a.Gone == "" {
+			nodes = append(nodes, path.Dir(a.Path)+" on "+kernel.NodeName(a.Node))
+		}
+	}
+	if len(nodes) > 0 {
+		fmt.Fprintf(&b, "\n%s: %s\n", archives.OnItsNode, prose.List(prose.Unique(nodes)))
+	}
+	for _, p := range archives.CopyPlaces(c) {
+		if slices.ContainsFunc(shown, func(a backups.Archive) bool { return slices.Contains(archives.PlacesOf(c, a), p.Word) }) {
+			fmt.Fprintf(&b, "%s: %s\n", p.Word, p.Dir)
+		}
+	}
+	return b.String()
+}
+
+// placeRemarks lists the copies that are damaged, missing or unreachable.
+func placeRemarks(c kernel.Cluster, shown []backups.Archive) string {
+	var b strings.Builder
+	for _, a := range shown {
+		for _, one := range a.Places() {
+			switch {
+			case !one.Good():
+				fmt.Fprintf(&b, "%s: %s at %s, found at %s\n", a.Run, one.Seen, archives.PlaceOf(c, one), c.FormatTime(one.SeenAt))
+			case !one.Away.IsZero():
+				fmt.Fprintf(&b, "%s: %s has been unreachable since %s\n", a.Run, archives.PlaceOf(c, one), c.FormatTime(one.Away))
+			}
+		}
+	}
+	return b.String()
+}
+
+// retentionTable shows why retention keeps each archive on its node.
+func retentionTable(c kernel.Cluster, shown, there []backups.Archive) string {
+	if c.Keep.Off() {
+		return ""
+	}
+	fates := backups.Retain(c.Keep, there, c.Asked)
+	rows := [][]string{{"ID", "RETENTION ON THE NODE"}}
+	for _, a := range shown {
+		why := fates[a.Run].Why
+		if fates[a.Run].Go {
+			why = "removed next"
+		}
+		if why != "" {
+			rows = append(rows, []string{a.Run, why})
+		}
+	}
+	if len(rows) == 1 {
+		return ""
+	}
+	return "\n" + prose.Table(rows)
+}

@@ -1,0 +1,206 @@
+package backup
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"alsbot/backups"
+	"alsbot/internal/archives"
+	"alsbot/internal/failure"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+	"alsbot/internal/prose"
+)
+
+// maxPruned limits the archives that one run removes. The next run
+// continues.
+const maxPruned = 50
+
+var stepPrune = kernel.StepID{Key: "prune", Label: "remove what retention does not keep"}
+
+// Prune is `backups prune`, which removes the archives that retention doesn't keep. It succeeds if a new probe no longer finds them.
+var Prune = kernel.Operation{
+	Name: "backups prune", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Change), Archives: true,
+	Summary:             "remove old archives, according to the retention rules",
+	Listing:             kernel.Listing{Topic: kernel.TopicBackup, Rank: 100, Text: "remove old backups"},
+	LeavesPartialChange: kernel.NoStep,
+	Automatic:           true,
+	Detail: "alsbot runs this automatically after every verified backup. " +
+		"`plan backups prune` shows what would be removed, and `backups` shows why the other archives stay.\n" +
+		"backup.keep in the config sets which verified archives stay. " +
+		"It can keep the last few, all within a period, and the newest of each hour, day, week, month or year.\n" +
+		"A suspect archive stays for at least a week, and until a later archive is verified.\n" +
+		"The last verified archive always stays. " +
+		"So does an archive whose file name a person chose; a file name in a schedule doesn't count.\n" +
+		"alsbot removes only its own, unchanged archives: regular files in the backup directory that have the recorded size " +
+		"and SHA-256.",
+	Proof:   "the files are gone when alsbot checks again.",
+	Example: "plan backups prune @prod",
+	Asks:    "Delete old backups of {@}: {total}",
+	Checks: func(_ kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+		return archives.ProbeAll(c), nil
+	},
+	Plan:  planPrune,
+	Judge: judgePrune,
+	Kinds: kernel.OnBoth,
+}
+
+func planPrune(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+	p := kernel.NewPlan(r, kernel.Change)
+	if c.Keep.Off() {
+		return p, kernel.Refuse(kernel.Advise("Set clusters[].backup.keep, and restart alsbot."),
+			"retention is off for @%s: every value in its backup.keep is 0", c.Name)
+	}
+	all := backups.OnNodes(c.History.Archives)
+	states := archives.States(rs, archives.ListID, all)
+	there := retainable(all, states)
+	fates := backups.Retain(c.Keep, there, retentionTime(c.Asked, all, rs))
+	going := slices.DeleteFunc(slices.Clone(there), func(a backups.Archive) bool { return !fates[a.Run].Go })
+	slices.SortFunc(going, backups.Older)
+	going = going[:min(len(going), maxPruned)]
+	if silent := silentNodes(all, states); len(silent) > 0 {
+		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "unseen-archives", Subjects: silent,
+			Text: "no answer from " + prose.List(silent) + ", so alsbot removes no archives there",
+			Fix:  kernel.Advise("When it is back, type %s.", c.Command("backups", "prune"))})
+	}
+	if len(going) == 0 {
+		p.Nothing = fmt.Sprintf("retention (%s) removes none of %s; `backups` shows why each one stays", c.Keep,
+			prose.Count(len(there), "archive"))
+		return p, nil
+	}
+	var bytes int64
+	for _, a := range going {
+		bytes = prose.AddSizes(bytes, a.Size)
+		p.Facts = append(p.Facts, kernel.Fact{Key: "removes:" + a.Run, Name: "removes " + a.Run,
+			Value: fmt.Sprintf("%s: %s, of %s, %s", a.Place(), a.Verdict, c.FormatTime(a.Taken()), prose.Size(a.Size))})
+	}
+	p.Facts = append(p.Facts, kernel.Fact{Key: "total", Name: "in all",
+		Value: fmt.Sprintf("%s, %s", prose.Count(len(going), "archive"), prose.Size(bytes))})
+	for _, a := range all {
+		switch {
+		case states[a.Run] != backups.Sound:
+			p.Notes = append(p.Notes, a.Place()+" is left alone: "+
+				cmp.Or(map[string]string{archives.StateOutside: "not in the backup directory"}[states[a.Run]], states[a.Run]))
+		case !fates[a.Run].Go:
+			p.Notes = append(p.Notes, a.Place()+" stays: "+fates[a.Run].Why)
+		}
+	}
+	stays := slices.DeleteFunc(slices.Clone(there), func(a backups.Archive) bool {
+		return fates[a.Run].Go || a.Verdict != backups.Verified || a.Spoiled()
+	})
+	for _, b := range archives.Batches(stepPrune, going) {
+		p.Steps = append(p.Steps, b.ID.Step(b.Node, pruneArgv(c, b, newestKept(stays, b.Node))).Tolerated().WithLimit(kernel.ReadLimit))
+	}
+	p.Verify = archives.Probes(c, probeArchivesAfter, going)
+	return p, nil
+}
+
+// retentionTime returns the time by which retention decides. That is now, unless a node's clock is more than a day behind: then the
+// node's time counts, so that a host clock that has jumped ahead expires nothing.
+func retentionTime(now time.Time, all []backups.Archive, rs kernel.Results) time.Time {
+	for _, b := range archives.Batches(archives.ListID, all) {
+		r, _ := rs.Of(b.ID, b.Node)
+		if at := time.Unix(prose.ParseBytes(kernel.KeyValues(r.Output)["now"]), 0); at.Unix() > 0 && now.After(at.AddDate(0, 0, 1)) {
+			now = at
+		}
+	}
+	return now
+}
+
+// silentNodes returns the nodes that did not tell which archives are there.
+func silentNodes(all []backups.Archive, states map[string]string) []string {
+	var nodes []string
+	for _, a := range all {
+		if states[a.Run] == archives.StateUnknown {
+			nodes = append(nodes, kernel.NodeName(a.Node))
+		}
+	}
+	return prose.Unique(nodes)
+}
+
+// newestKept returns the two newest archives of each series that stay on a node. The script reads them, and removes nothing from the
+// node if one has changed. One is not enough: the newest may be only minutes old, so damage that recurs daily would go unnoticed.
+func newestKept(stays []backups.Archive, node string) (out []backups.Archive) {
+	kept := map[string]int{}
+	slices.SortFunc(stays, backups.Older)
+	for _, a := range slices.Backward(stays) {
+		if a.Node == node && !a.NamedByPerson() && kept[a.Series()] < 2 {
+			kept[a.Series()]++
+			out = append(out, a)
+		}
+	}
+	return out
+}
+
+func pruneArgv(c kernel.Cluster, b archives.Batch, stays []backups.Archive) []string {
+	args := []string{c.BackupDir, strconv.Itoa(len(stays))}
+	for _, a := range slices.Concat(stays, b.Archives) {
+		args = append(args, a.Path, strconv.FormatInt(a.Size, 10), a.SHA256)
+	}
+	return kernel.Script(archives.PruneScript, "alsbot-prune", args...)
+}
+
+// keepReasons explains the words by which the script says why a file stays.
+var keepReasons = map[string]string{
+	"elsewhere": "it isn't in the backup directory, so it stays",
+	"altered":   "it has changed since it was made, so it stays",
+	"stuck":     "the login user can't remove it",
+}
+
+// judgePrune counts an archive as removed only if a new probe no longer
+// finds it.
+func judgePrune(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	going := slices.DeleteFunc(slices.Clone(c.History.Archives), func(a backups.Archive) bool {
+		return p.FactByKey("removes:"+a.Run).Value == ""
+	})
+	slices.SortFunc(going, backups.Older)
+	states := archives.States(rs, probeArchivesAfter, going)
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true}
+	var bytes int64
+	var rows [][]string
+	gone, before, fix := 0, 0, kernel.Advice{}
+	for _, b := range archives.Batches(stepPrune, going) {
+		res, _ := rs.Of(b.ID, b.Node)
+		said := kernel.KeyValues(res.Output)
+		f, _ := failure.Why(res, failure.CleanExit)
+		fix = fix.Or(f.Fix)
+		for _, a := range c.History.Archives {
+			if said["altered"] != "" && a.Node == b.Node && a.Path == said["altered"] && a.Gone == "" {
+				v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Seen: backups.Altered})
+			}
+		}
+		for i, a := range b.Archives {
+			word, where, found := said["f"+strconv.Itoa(i)], a.Place(), backups.Archive{Run: a.Run}
+			switch {
+			// If the script gives a reason, it has removed nothing.
+			case states[a.Run] != backups.Missing || said["why"] != "":
+				where += ": " + cmp.Or(keepReasons[word], printed.Printable(cmp.Or(res.Trouble, said["why"]), 200), "unknown reason")
+				if word == backups.Altered {
+					found.Seen = backups.Altered
+				}
+				word = "STAYS"
+			// Someone else has removed or moved the file.
+			case word == backups.Missing:
+				before, found.Seen = before+1, backups.Missing
+			default:
+				gone, bytes, word, found.Gone = gone+1, prose.AddSizes(bytes, a.Size), "removed", "removed by retention"
+			}
+			if rows = append(rows, []string{a.Run, word, prose.Size(a.Size), where}); found.Seen+found.Gone != "" {
+				v.Archives = append(v.Archives, found)
+			}
+		}
+	}
+	v.Report = prose.Table(rows)
+	v.Summary = fmt.Sprintf("Removed %s, %s.", prose.Count(gone, "archive"), prose.Size(bytes))
+	if gone+before < len(going) {
+		v.Outcome, v.Next = kernel.Failed, fix.And(kernel.Advise("Check the reasons, then type %s.", c.Command("backups")))
+		v.Summary = fmt.Sprintf("Removed %d of %s, %s.", gone, prose.Count(len(going), "archive"), prose.Size(bytes))
+	}
+	if before > 0 {
+		v.Summary += fmt.Sprintf(" Already gone: %s.", prose.Count(before, "archive"))
+	}
+	return v
+}

@@ -1,0 +1,166 @@
+package backup
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/dustin/go-humanize"
+
+	"alsbot/backups"
+	"alsbot/internal/archives"
+	"alsbot/internal/failure"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+var (
+	stepReadAgain = kernel.StepID{Key: "archive-again", Label: "read the archive again"}
+	stepReadCopy  = kernel.StepID{Key: "copy-again", Label: "read the copy again"}
+)
+
+const flagCopy = "copy"
+
+// Verify is `backups verify`, which reads an archive or one of its copies in full and compares it with the record.
+var Verify = kernel.Operation{
+	Name: "backups verify", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Read), Archives: true,
+	Summary: "read a backup again in full, and compare it with its record",
+	Listing: kernel.Listing{Topic: kernel.TopicBackup, Rank: 60, Text: "check a backup again"},
+	Detail: "`latest` is the last verified backup of the whole cluster. alsbot reads the archive on its node. " +
+		"If that file is gone, alsbot reads the best copy.\n" +
+		"The SHA-256 must be the same as after the export. " +
+		"On the node, gzip and tar must also be able to read the whole archive. alsbot records the result.\n" +
+		"alsbot posts in the cluster's channel when a copy becomes damaged, missing or unreachable, and when the copy is " +
+		"usable again.",
+	Example: "backups verify latest @prod",
+	Params: []kernel.Param{{Name: "ID", Kind: kernel.KindName, Names: kernel.NamesBackup,
+		Help: "`latest`, or the ID of a backup, as `backups` shows it"}},
+	Flags: []kernel.Flag{{Name: flagCopy, Kind: kernel.KindName, Help: "the copy to read: `node`, `host` or `s3`, as `backups` shows it"}},
+	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+		a, one, err := verifiable(r, c)
+		switch {
+		case err != nil:
+			return kernel.Plan{}, err
+		case one != nil:
+			return kernel.NewReadPlan(r, kernel.Step{Key: stepReadCopy.Key, Name: stepReadCopy.Label, Node: kernel.Here,
+				Argv: []string{"read", one.Place}, Copy: one, Repeatable: true, Tolerate: true, Limit: kernel.ReadLimit}), nil
+		}
+		read := kernel.Script(archives.MountScript+archives.ReadScript+archives.InspectScript, "alsbot-read", a.Path)
+		if a.File != "" {
+			read = kernel.Script(archives.FileScript, "alsbot-file", a.Path)
+		}
+		return kernel.NewReadPlan(r, stepReadAgain.Step(a.Node, read).Tolerated().WithLimit(kernel.ReadLimit)), nil
+	},
+	Judge: judgeVerify,
+	Kinds: kernel.OnBoth,
+	AdaptToHosts: func(op *kernel.Operation) {
+		op.Detail = "`latest` is the last verified backup. alsbot reads the file on its host. " +
+			"If that file is gone, alsbot reads the best copy. The SHA-256 must match the record."
+	},
+}
+
+// verifiable returns the backup that a request names, and the copy to read; nil
+// is the archive on its node.
+func verifiable(r kernel.Request, c kernel.Cluster) (backups.Archive, *backups.Copy, error) {
+	if r.Arg(0) == kernel.Latest { // Earlier versions stored the word, not the ID.
+		id, err := archives.LatestBackup(r, c, false)
+		if err != nil {
+			return backups.Archive{}, nil, err
+		}
+		r.Args = []string{id}
+	}
+	a, err := archives.Recorded(c, r.Arg(0))
+	if err != nil {
+		return a, nil, err
+	}
+	one, err := archives.CopyToRead(c, a, r.Flag(flagCopy))
+	return a, one, err
+}
+
+func judgeVerify(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+	a, one, err := verifiable(r, c)
+	if err != nil {
+		return probe.UnreadVerdict(kernel.FindingOf(kernel.Stop, err))
+	}
+	step, where, was := stepReadAgain, a.Place(), a.Seen
+	if one != nil {
+		step, where, was = stepReadCopy, one.Place, one.Seen
+		if !one.Away.IsZero() {
+			was = archives.StateUnreachable
+		}
+	}
+	res, _ := rs.Of(step, "")
+	if !res.OK() {
+		f, _ := failure.Why(res, failure.CleanExit)
+		return probe.UnreadVerdict(f.Finding)
+	}
+	seen := kernel.KeyValues(res.Output)
+	state, found := archives.ReadOutcome(a, where, seen)
+	if state == "" {
+		return probe.UnreadVerdict(kernel.Finding{Level: kernel.Stop, Text: where + " couldn't be read",
+			Fix: kernel.Advise("Check that the login user can read it.")})
+	}
+	v := kernel.Verdict{Outcome: kernel.Failed, Whole: true, Summary: found, Archives: []backups.Archive{{Run: a.Run, Seen: state}},
+		News: state != cmp.Or(was, backups.Sound)}
+	if one != nil {
+		news := backups.Copy{Place: one.Place, Seen: state, SeenAt: c.Asked}
+		if state == archives.StateUnreachable {
+			news = backups.Copy{Place: one.Place, Away: c.Asked}
+		}
+		v.Archives = []backups.Archive{{Run: a.Run, Copies: []backups.Copy{news}}}
+	} else if state == archives.StateUnreachable {
+		// An unreachable node says nothing about the archive, so its record stays.
+		v.Archives, v.News = nil, false
+	}
+	if state != backups.Sound {
+		v.Next = badCopyAdvice(c, a, one, state)
+		return v
+	}
+	if v.Outcome = kernel.Succeeded; v.News {
+		v.Summary = strings.Replace(found, "Intact", "Intact again", 1)
+	}
+	// The request didn't ask for a copy, so say why the original wasn't read.
+	if one != nil && r.Flag(flagCopy) == "" {
+		how := "gone"
+		if a.Gone == "" && a.Seen != backups.Missing {
+			how = a.Seen
+		}
+		v.Concern, v.Summary = true, fmt.Sprintf("%s is %s. %s", a.Place(), how, v.Summary)
+	}
+	v.Report = prose.Table([][]string{
+		{"verdict", a.Verdict}, {"read", where}, {"taken", c.FormatTime(a.Taken())},
+		{"size", fmt.Sprintf("%s (%s bytes)", prose.Size(a.Size), humanize.Comma(a.Size))},
+		{"files", printed.Printable(cmp.Or(seen["files"], a.Files), 20)}, {"sha256", a.SHA256}})
+	return v
+}
+
+// badCopyAdvice says what to do about a copy that is not good; nil is the archive on
+// its node.
+func badCopyAdvice(c kernel.Cluster, a backups.Archive, bad *backups.Copy, state string) kernel.Advice {
+	var others []string
+	for _, one := range a.Places() {
+		if is := bad == nil && one.Original || bad != nil && one.Place == bad.Place; !is && one.Good() {
+			others = append(others, archives.PlaceOf(c, one))
+		}
+	}
+	var next kernel.Advice
+	if len(others) > 0 {
+		next = kernel.Advise("The backup is also at: %s.", prose.JoinAll(others))
+	}
+	switch {
+	case state == archives.StateUnreachable:
+		return kernel.Advise("Check that the place is mounted and that alsbot may read it, then try again.").And(next)
+	case bad != nil && a.OnNode() && state == backups.Missing:
+		return next.And(kernel.Advise("To make a new copy, type %s.", c.Command("backups", "fetch", a.Run)))
+	case bad != nil && a.OnNode():
+		return next.And(kernel.Advise("Move %s away. To make a new copy, type %s.", bad.Place, c.Command("backups", "fetch", a.Run)))
+	}
+	again := c.Command("export", "cluster")
+	// A backup of one node, of chosen contents or of a file is made again by repeating its run.
+	if a.Series() != "export cluster" {
+		again = kernel.Typed("retry " + cmp.Or(a.Of, a.Run))
+	}
+	return next.And(kernel.Advise("To take a new one, type %s.", again))
+}

@@ -1,0 +1,146 @@
+package katopatch
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/als/kato"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+// With --like, kato is called once for each patch that an earlier run has proved. Without a name, kato would also install a patch
+// that is published a moment before the call.
+
+var likeFlag = kernel.Flag{Name: kernel.FlagLike, Kind: kernel.KindRun, Label: "The same as run",
+	Help: "install exactly the patches that this successful run installed"}
+
+// chooseProved returns those of the missing patches that the run has proved, in kato's order. It stops the plan if kato doesn't
+// offer one of the proved patches.
+func chooseProved(p *kernel.Plan, c kernel.Cluster, lists patchLists, missing []kato.Patch, target string) (_ []kato.Patch, stop bool) {
+	if !checkRelease(p, c) {
+		return nil, true
+	}
+	var gone, skipped, others []string
+	proved := c.Like.Software()
+	for _, one := range proved {
+		_, waiting := lists.now.Find(one.Name)
+		if known, listed := lists.find(one.Name); !listed {
+			gone = append(gone, one.Name)
+		} else if !slices.Contains(patchNames(missing), one.Name) {
+			skipped = append(skipped, notMissing(c, known, target, waiting))
+		}
+	}
+	if len(gone) > 0 {
+		p.Findings.Stop("kato on @"+c.Name+" doesn't offer "+prose.List(gone)+", which run "+c.Like.Run+" installed",
+			kernel.Offer("To fetch the current list of patches, type %s.", c.Command("patch", "update")))
+		return nil, true
+	}
+	chosen := slices.DeleteFunc(slices.Clone(missing), func(pt kato.Patch) bool {
+		other := !slices.Contains(proved, kernel.Software{Name: pt.Name})
+		if other {
+			others = append(others, pt.Name)
+		}
+		return other
+	})
+	if len(others) > 0 {
+		p.Notes = append(p.Notes, "Not part of run "+c.Like.Run+", and still missing afterwards: "+prose.List(others))
+	}
+	if len(chosen) == 0 {
+		p.Nothing = prose.UpToThree(skipped)
+	} else if len(skipped) > 0 {
+		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "like-skipped", Volatile: true, Text: "Left out: " + prose.UpToThree(skipped)})
+	}
+	return chosen, false
+}
+
+// checkRelease stops a plan if the patches were proved on another release, because a patch of the same name has other code there.
+func checkRelease(p *kernel.Plan, c kernel.Cluster) (ok bool) {
+	withoutBuild := func(version string) []string {
+		numbers := strings.Split(version, ".")
+		return numbers[:min(len(numbers), 3)]
+	}
+	for version := range c.Like.Releases {
+		switch {
+		case version == "" || c.Version == "":
+			p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "like-release",
+				Text: "It is unknown whether run " + c.Like.Run + " was on the same version of kato"})
+		case !slices.Equal(withoutBuild(version), withoutBuild(c.Version)):
+			p.Findings.Stop("@"+c.Name+" has kato "+c.Version+", and run "+c.Like.Run+" installed its patches on kato "+version,
+				kernel.Offer("Name a run on the same version. To see this cluster's own patches, type %s.",
+					c.Command("patch", "status")).NeedingOtherWords())
+			return false
+		}
+	}
+	return true
+}
+
+// patchSteps returns the calls of kato on a node. The last has the key of id, and the keys of the others begin with that key.
+func patchSteps(id kernel.StepID, node string, r kernel.Request, c kernel.Cluster, patches []kato.Patch) (steps []kernel.Step) {
+	if c.Like == nil {
+		return []kernel.Step{id.Step(node, patchArgv(r, c))}
+	}
+	for i, pt := range patches {
+		own := kernel.StepID{Key: id.Key + ":" + pt.Name, Label: id.Label + " for " + pt.Name}
+		if r.Args = []string{pt.Name}; i == len(patches)-1 {
+			own.Key = id.Key
+		}
+		steps = append(steps, own.Step(node, patchArgv(r, c)))
+	}
+	return steps
+}
+
+// lastCall returns the result of the last of the calls of patchSteps that has begun, or else of the first.
+func lastCall(rs kernel.Results, id kernel.StepID) (last kernel.Result, ran bool) {
+	for _, r := range rs {
+		if (r.Key == id.Key || strings.HasPrefix(r.Key, id.Key+":")) && (!ran || !r.NotBegun) {
+			last, ran = r, true
+		}
+	}
+	return last, ran
+}
+
+// warnOfRepeatedRestarts warns of the roles that several of the patches restart.
+func warnOfRepeatedRestarts(p *kernel.Plan, patches []kato.Patch) {
+	count := map[string]int{}
+	for _, pt := range patches {
+		for _, role := range pt.Roles {
+			count[role]++
+		}
+	}
+	var roles []string
+	for _, on := range p.Roles {
+		if count[on.Role] > 1 {
+			roles = append(roles, on.Role)
+		}
+	}
+	if len(roles) > 0 {
+		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "like-restarts",
+			Text: "The patches are installed one by one. These roles restart more than once: " + prose.UpToThree(prose.Unique(roles))})
+	}
+}
+
+// checkBetweenCalls says why the next call of kato must not follow yet, and whether waiting may help. The roles that ran before the
+// run have to run again.
+func checkBetweenCalls(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs kernel.Results) (why string, waits bool) {
+	if after.Key == stepFirst.Key {
+		return checkFirstDEA(c, p, after, rs)
+	}
+	r, _ := rs.Find(after.ResultKey(), after.Node)
+	if said := kato.Complaint(r.Output); said != "" {
+		return said, false
+	}
+	status, unread := probe.ReadStatus(c, rs, probe.RolesID)
+	if unread != nil {
+		return unread.Error(), true
+	}
+	down, moving := probe.NotRunning(status, slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool {
+		was := p.Before[on.Subject()].Value
+		return was != "" && was != "running"
+	}))
+	if len(down)+len(moving) == 0 {
+		return "", false
+	}
+	return prose.List(append(down, moving...)), len(down) == 0
+}

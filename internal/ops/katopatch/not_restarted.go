@@ -1,0 +1,114 @@
+package katopatch
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/internal/kernel"
+	"alsbot/internal/oldcode"
+	"alsbot/internal/probe"
+)
+
+// notRestartedBy returns the roles that a patch run has changed without a restart, and those that it hasn't touched.
+func notRestartedBy(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results,
+	outcome kernel.Outcome) (kernel.RolePairs, kernel.RolePairs) {
+	return rolesWithOldCode(r, c, p, rs), untouchedRoles(c, p, rs, outcome)
+}
+
+// rolesWithOldCode returns the roles that kato has patched but not restarted. Roles that don't run are left out, because they load
+// the new code when they start.
+func rolesWithOldCode(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.RolePairs {
+	if _, ran := lastCall(rs, stepPatch); !ran {
+		return nil
+	}
+	seen, roles := probe.RestartsOf(c, p, rs, p.Roles), p.Roles
+	if !r.Has(FlagNoRestart) && (p.Effect != kernel.Restart || patchOutcome(c, p, rs).Value != probe.CommandFailed) {
+		if roles = seen.Same; len(roles) == 0 {
+			return nil
+		}
+	}
+	after, unread := locatedPatches(c, rs, probe.PatchesAfterID, probe.PatchNodesAfterID)
+	where, _ := probe.ReadPatches(c, rs, probe.PatchNodesAfterID)
+	status, unseen := probe.ReadStatus(c, rs, probe.RolesAfterID)
+	claimed := slices.DeleteFunc(probe.RestartedRoles(c, p, rs, nil), func(on kernel.RoleOnNode) bool {
+		return slices.Contains(seen.Same, on)
+	})
+	restarted := append(claimed, seen.Renewed...)
+	return slices.DeleteFunc(slices.Clone(roles), func(on kernel.RoleOnNode) bool {
+		changed := func(name string) bool {
+			known, listed := where.Find(name)
+			pt, waits := after.Find(name)
+			if listed && !slices.Contains(known.Roles, on.Role) {
+				return false
+			}
+			return (waits && pt.PendingOn(on.Node)) == (p.Operation == opRevertName)
+		}
+		return slices.Contains(restarted, on) || unseen == nil && !status.Of(on.Node, on.Role).Healthy() ||
+			unread == nil && !slices.ContainsFunc(p.PatchNames(), changed)
+	})
+}
+
+// untouchedRoles returns the roles that an unsuccessful patch run should have restarted, and that show no sign of a restart. Failed
+// roles are left out, because they load the new code when they start.
+func untouchedRoles(c kernel.Cluster, p kernel.Plan, rs kernel.Results, outcome kernel.Outcome) kernel.RolePairs {
+	if outcome == kernel.Succeeded || len(p.PatchNames()) == 0 {
+		return nil
+	}
+	seen, claimed := probe.RestartsOf(c, p, rs, p.Roles), probe.RestartedRoles(c, p, rs, nil)
+	status, unread := probe.ReadStatus(c, rs, probe.RolesAfterID)
+	done := patchOutcome(c, p, rs).Value == probe.CommandDone
+	return slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool {
+		restarted := done || slices.Contains(claimed, on) || slices.Contains(seen.Renewed, on)
+		return restarted && !slices.Contains(seen.Same, on) || unread == nil && status.Of(on.Node, on.Role) == "FATAL"
+	})
+}
+
+// OldCodeAfter updates the record of roles that run old code when a run has ended. It drops the roles that the run restarted, and
+// adds those that it patched without a restart.
+func OldCodeAfter(c kernel.Cluster, before []kernel.OldCode, run string, started time.Time, p kernel.Plan,
+	v kernel.Verdict) (left []kernel.OldCode) {
+	patched := slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { return s.ResultKey() == stepPatch.Key })
+	restarted := p.Effect == kernel.Restart && !p.RoleAction().OnlyStarts() && (patched || v.Outcome == kernel.Succeeded)
+	for _, o := range before {
+		if o = oldcode.Without(o, func(on kernel.RoleOnNode) bool {
+			return restarted && slices.Contains(p.Roles, on) && !slices.Contains(v.Untouched, on) || slices.Contains(v.Unturned, on)
+		}); len(o.Roles)+len(o.Away) > 0 && o.Run != run {
+			left = append(left, o)
+		}
+	}
+	if len(v.Unturned) > 0 {
+		if at, err := time.Parse(time.RFC3339, p.Noted(probe.SubjectClock)); err == nil {
+			started = at
+		}
+		left = append(left, kernel.OldCode{Run: run, Since: started, Roles: v.Unturned, Core: c.CoreIP(),
+			What: p.Operation + " " + strings.Join(p.PatchNames(), " ")})
+	}
+	return left
+}
+
+// noteOldCode tells in the plan which roles of a node ("" for any) run old code and won't be restarted by it, and offers to restart
+// them.
+func noteOldCode(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, target string) {
+	var said []string
+	var all []kernel.RoleOnNode
+	for _, o := range oldcode.Remaining(c, c.History.OldCode, rs) {
+		if o = oldcode.Without(o, func(on kernel.RoleOnNode) bool {
+			n, _ := c.Node(on.Node)
+			return target != "" && on.Node != target || slices.Contains(p.Roles, on) || !slices.Contains(n.Roles, on.Role)
+		}); len(o.Roles) > 0 {
+			said, all = append(said, oldcode.Describe(o)), append(all, o.Roles...)
+		}
+	}
+	if len(all) == 0 {
+		return
+	}
+	next := kernel.Offer("To restart them, type %s.", kernel.RoleCommands(c, "restart", all)...)
+	text := strings.Join(said, ". Also, ")
+	if p.Nothing != "" {
+		p.Nothing, p.Next = p.Nothing+". However, "+text, p.Next.And(next)
+		return
+	}
+	p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: oldcode.FindingKey, Subjects: []string{kernel.AllRoleWords(all)},
+		Text: text, Fix: next})
+}

@@ -1,0 +1,100 @@
+package logs
+
+import (
+	_ "embed"
+	"fmt"
+	"slices"
+	"strings"
+
+	"alsbot/internal/failure"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+	"alsbot/internal/prose"
+)
+
+// This file has `logs` for plain hosts, which reads systemd's journal.
+
+//go:embed journal.sh
+var journalScript string
+
+var stepJournal = kernel.StepID{Key: "journal", Label: "read the journal"}
+
+func adaptLogs(op *kernel.Operation) {
+	op.Summary, op.Listing.Text = "show the end of a service's journal, with passwords hidden", "the end of a service's journal"
+	op.Detail = "The answer shows the last lines from at most three hosts. The run's output has up to 200 entries from each host."
+	op.Example = "logs nginx --node web1 @prod"
+	op.Params = []kernel.Param{{Name: "UNIT", Kind: kernel.KindUnit, Help: "a unit of systemd, such as nginx"}}
+	op.Flags = []kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindHost, Help: "only this host; default: all hosts"}}
+}
+
+func planJournal(r kernel.Request, c kernel.Cluster) kernel.Plan {
+	p, hosts := kernel.NewReadPlan(r), c.NodeNames()
+	if r.Has(kernel.FlagNode) {
+		hosts = []string{r.Flag(kernel.FlagNode)}
+	}
+	for _, host := range hosts {
+		argv := kernel.Script(journalScript, "alsbot-journal", r.Arg(0), "200")
+		p.Steps = append(p.Steps, stepJournal.Probe(host, argv).Tolerated().WithLimit(kernel.ProbeLimit))
+	}
+	return p
+}
+
+// journal is the entries of one host.
+type journal struct {
+	host  string
+	lines []string
+}
+
+func judgeJournal(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	var found []journal
+	var hosts, empty, missed, said []string
+	v := kernel.Verdict{Outcome: kernel.Succeeded}
+	for _, s := range p.Steps {
+		res, _ := rs.Of(stepJournal, s.Node)
+		lines := slices.DeleteFunc(printed.Lines(res.Output), func(line string) bool { return line == "" || strings.HasPrefix(line, "-- ") })
+		switch f, bad := failure.Why(res, failure.ExpectationOf(s)); {
+		case bad && missed == nil:
+			missed, said, v.Next = []string{s.Node}, []string{prose.Sentence("On " + s.Node + ": " + f.Reason)}, f.Fix
+		case bad:
+			missed = append(missed, s.Node)
+		case len(lines) == 0:
+			empty = append(empty, s.Node)
+		default:
+			found, hosts = append(found, journal{s.Node, lines}), append(hosts, s.Node)
+		}
+	}
+	if missed != nil {
+		v.Concern, said = true, slices.Insert(said, 0, "Not read: "+prose.List(missed)+".")
+	}
+	shown := min(len(found), maxLogNodes)
+	switch {
+	case shown > 0:
+		v.Report, v.Whole = journalExcerpt(found[:shown])
+		said = slices.Insert(said, 0, fmt.Sprintf("The last lines of %s on %s.", r.Arg(0), prose.List(hosts[:shown])))
+	case empty != nil:
+		v.Concern, v.Whole = true, true
+		said = slices.Insert(said, 0, fmt.Sprintf("The journal has no entries of %s on %s.", r.Arg(0), prose.List(empty)))
+		v.Next = v.Next.Or(kernel.Advise("Check the unit's name."))
+	default:
+		v.Outcome, v.Concern = kernel.Failed, false
+	}
+	if shown < len(found) {
+		v.Whole = false
+		v.Next = v.Next.Or(kernel.Advise("To see another host, type %s.", c.Command("logs", r.Arg(0), "--node", hosts[shown])))
+	}
+	v.Summary = strings.Join(said, " ")
+	return v
+}
+
+// journalExcerpt returns the last lines of each journal, and whether those are all of its lines. The lines are indented, so that
+// none passes for alsbot's own.
+func journalExcerpt(found []journal) (text string, whole bool) {
+	var b strings.Builder
+	whole = true
+	for _, j := range found {
+		from := entryStart(j.lines, max(0, len(j.lines)-maxLogLines/len(found)))
+		whole = whole && from == 0
+		fmt.Fprintf(&b, "%s:\n  %s\n", j.host, strings.Join(j.lines[from:], "\n  "))
+	}
+	return b.String(), whole
+}

@@ -1,0 +1,94 @@
+// Package logs has the operations that collect evidence about a problem: the end of a role's log, and kato's report for
+// support.
+package logs
+
+import (
+	_ "embed" // The directive go:embed needs this import.
+	"fmt"
+	"path"
+	"strconv"
+	"time"
+
+	"alsbot/als/kato"
+	"alsbot/internal/archives"
+	"alsbot/internal/failure"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+const (
+	familySupport = "support"
+	// maxReportSize limits the size of a report that is posted, in bytes.
+	maxReportSize = 50 << 20
+)
+
+var stepReport = kernel.StepID{Key: "report", Label: "make the report"}
+
+//go:embed node/report_make.sh
+var reportMake string
+
+// Report is the operation `report`, which makes kato's report for support and sends it to the requester.
+var Report = kernel.Operation{
+	Name: "report", Family: familySupport, Effect: kernel.FixedEffect(kernel.Read), Private: true, Survey: true,
+	Summary: "create kato's support report for the cluster or for one node",
+	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 130, Text: "make a report for support"},
+	Detail: "The report is a .tgz file with logs and configuration. " +
+		"It can contain passwords, so you need operator access, and should share it with care.\n" +
+		"alsbot sends you the file by direct message, and then removes it from the core. " +
+		"If Slack doesn't accept the file, alsbot keeps it on the alsbot host. A report over 50 MiB stays on the core.",
+	Example: "report --node 10.0.0.12 @prod",
+	Flags:   kernel.NodeFlag("only this node"),
+	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+		if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
+			return kernel.Plan{}, err
+		}
+		argv := c.KatoArgv("report", "--cluster")
+		if r.Has(kernel.FlagNode) {
+			argv = c.KatoArgv("report", "--node", r.Flag(kernel.FlagNode))
+		}
+		return kernel.NewReadPlan(r, stepReport.Step(kernel.Core, kernel.Script(reportMake, "alsbot-report", argv...)).WithLimit(time.Hour)), nil
+	},
+	Judge: judgeReport,
+}
+
+func judgeReport(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+	r, _ := rs.Of(stepReport, "")
+	seen := kernel.KeyValues(r.Output)
+	bytes, err := strconv.ParseInt(seen["size"], 10, 64)
+	if err != nil || bytes <= 0 || kernel.CheckPath("the report", kernel.KindPath, seen["file"]) != nil ||
+		!kernel.SHA256Pattern.MatchString(seen["sha256"]) {
+		if f, bad := failure.Why(r, failure.CleanExit); bad {
+			return probe.UnreadVerdict(f.Finding)
+		}
+		return kernel.Verdict{Outcome: kernel.Failed, Summary: "kato ended, but alsbot found no new report.", Next: kernel.ReadOutput}
+	}
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Summary: fmt.Sprintf("The report is %s on the core, %s.", seen["file"], prose.Size(bytes)),
+		Report: prose.Table([][]string{{"file", seen["file"]}, {"size", prose.Size(bytes)}, {"sha256", seen["sha256"]}})}
+	if said := kato.Complaint(r.Output); r.Exit != 0 {
+		v.Concern = true
+		v.Summary += fmt.Sprintf(" kato ended with status %d, so it may be incomplete.", r.Exit)
+	} else if said != "" {
+		v.Concern = true
+		v.Summary += " kato said " + said + ", so it may be incomplete."
+	}
+	switch {
+	case seen["sound"] != "yes":
+		v.Outcome, v.Summary, v.Next = kernel.Failed, "The report "+seen["file"]+" is damaged: gzip can't read it.", kernel.Advise("Try again.")
+	case bytes > maxReportSize:
+		v.Next = kernel.Advise("It stays there because it is larger than %s. Copy it with scp, then remove it.", prose.Size(maxReportSize))
+	default:
+		v.Summary += " alsbot will send it to the requester by direct message, then remove it from the core."
+		v.File = reportFile(c, seen, bytes)
+	}
+	return v
+}
+
+func reportFile(c kernel.Cluster, seen map[string]string, bytes int64) *kernel.File {
+	file := seen["file"]
+	return &kernel.File{
+		Name: "report-" + c.Name + "-" + c.Run + ".tgz", Place: file + " on the core", Node: kernel.Core, Size: bytes, SHA256: seen["sha256"],
+		Send:   kernel.Script(archives.SendScript, "alsbot-send", file, seen["size"], "1"),
+		Remove: kernel.Script(archives.PruneScript, "alsbot-remove", path.Dir(file), "0", file, seen["size"], seen["sha256"]),
+	}
+}

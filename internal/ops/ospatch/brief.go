@@ -1,0 +1,133 @@
+package ospatch
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+	"alsbot/internal/roll"
+)
+
+// This file has what approvers read. Its first lines have the same length for 200 packages on 50 nodes as for three on three.
+
+// baseImageNote is for ALS, whose applications run in containers with an operating system of their own.
+const baseImageNote = "The applications' base image isn't patched"
+
+// packageFacts lists each version once, in one fact for each set of nodes that get the same.
+func packageFacts(c kernel.Cluster, w work) (facts []kernel.Fact) {
+	var byChange, byNodes groups
+	for _, ip := range w.nodes(c) {
+		for _, p := range w[ip] {
+			byChange.add(change(p), kernel.NodeName(ip))
+		}
+	}
+	for _, text := range byChange.texts {
+		byNodes.add(prose.JoinAll(byChange.nodes[text]), text)
+	}
+	for i, nodes := range byNodes.texts {
+		on := strings.Split(nodes, ", ")
+		name := "packages on " + prose.List(on)
+		if len(on) == len(w) && len(on) > 1 {
+			name = "packages on each node"
+		}
+		facts = append(facts, kernel.Fact{Key: keptPrefix + strconv.Itoa(i), Name: name, Value: prose.JoinAll(byNodes.nodes[nodes])})
+	}
+	return facts
+}
+
+// packageNames returns the packages of all nodes, each once, and each with its new version. The old one wouldn't fit on a phone.
+func (w work) packageNames(c kernel.Cluster) (names, changes []string) {
+	for _, ip := range w.nodes(c) {
+		for _, p := range w[ip] {
+			names, changes = append(names, p.Name), append(changes, p.Name+" → "+p.Version)
+		}
+	}
+	return prose.Unique(names), prose.Unique(changes)
+}
+
+func patchBrief(c kernel.Cluster, p kernel.Plan, w work) kernel.Brief {
+	names, changes := w.packageNames(c)
+	if len(names) == 0 {
+		return kernel.Brief{Risk: rebootRisk(c, p), Extent: extent(p)}
+	}
+	b := kernel.Brief{What: prose.NameOrCount(names, "package"), Risk: "Updated services restart. " + rebootRisk(c, p), Extent: extent(p)}
+	if !c.IsHosts() {
+		b.Extent += " " + baseImageNote + "."
+	}
+	b.Extent += changeLines(changes)
+	return b
+}
+
+// maxChangeLines is how many lines of versions approvers get before the plan, which has them all.
+const maxChangeLines = 4
+
+// changeLines gives each change a line. The last line counts those that don't fit.
+func changeLines(changes []string) string {
+	if len(changes) > maxChangeLines {
+		named := changes[:maxChangeLines-1]
+		changes = slices.Concat(named, []string{"and " + strconv.Itoa(len(changes)-len(named)) + " more in the plan"})
+	}
+	return "\n• " + strings.Join(changes, "\n• ")
+}
+
+// rebootBrief asks only about the nodes that the plan reboots. A node that an earlier run has left drained may need no reboot.
+func rebootBrief(c kernel.Cluster, p kernel.Plan) kernel.Brief {
+	b := kernel.Brief{Risk: rebootRisk(c, p), Extent: extent(p)}
+	names, _, _ := rebootsOf(p)
+	if len(names) > 0 {
+		b.What = prose.NameOrCount(names, "node")
+	}
+	var back []string
+	for _, ip := range c.History.Rolls.Drained {
+		if name := kernel.NodeName(ip); !slices.Contains(names, name) && slices.Contains(p.FactByKey(roll.FactOrder).Items(), name) {
+			back = append(back, name)
+		}
+	}
+	if len(back) > 0 {
+		b.Risk += " " + prose.NameOrCount(back, "node") + " " + prose.IsOrAre(len(back)) + " only put back in service."
+	}
+	return b
+}
+
+// rebootsOf returns the nodes that a plan reboots or may reboot, whether all of that is certain, and whether the core is among them.
+func rebootsOf(p kernel.Plan) (names []string, certain, core bool) {
+	certain = true
+	for _, s := range p.Steps {
+		if s.Reboots && s.Turn.Node != "" {
+			names, certain, core = append(names, kernel.NodeName(s.Turn.Node)), certain && s.If == "", core || s.Node == kernel.Core
+		}
+	}
+	return prose.Unique(names), certain, core
+}
+
+// rebootRisk says which nodes a plan reboots, or may reboot.
+func rebootRisk(c kernel.Cluster, p kernel.Plan) string {
+	names, certain, core := rebootsOf(p)
+	if len(names) == 0 {
+		return "No node reboots."
+	}
+	risk := prose.NameOrCount(names, "node") + agree(names, " reboots", " reboot")
+	if !certain {
+		risk += " if needed"
+	}
+	if core || len(c.Nodes) == 1 {
+		return risk + ". The whole cluster is down while " + agree(c.NodeNames(), "it", "the core") + " reboots."
+	}
+	return risk + "."
+}
+
+// extent gives the order of the nodes, and the duration.
+func extent(p kernel.Plan) string {
+	order := p.FactByKey(roll.FactOrder).Items()
+	if len(order) == 1 {
+		return "Only on " + order[0] + ". " + kernel.DurationNoteOf(p)
+	}
+	return "One after the other: " + prose.UpToThree(order) + ". " + kernel.DurationNoteOf(p)
+}
+
+// withSpared adds to the reason why there is nothing to do which nodes need a reboot that alsbot doesn't give them.
+func withSpared(nothing string, c kernel.Cluster, p kernel.Plan) string {
+	return strings.TrimSuffix(strings.Join(slices.Insert(roll.NeedingReboot(c, p, nil), 0, nothing+"."), " "), ".")
+}

@@ -1,0 +1,56 @@
+package ospatch
+
+import (
+	"alsbot/internal/apt"
+	"alsbot/internal/kernel"
+)
+
+// unknown says why a node's updates aren't known, and what to do. The clause is "" if they are known.
+func (n node) unknown() (clause string, fix kernel.Advice) {
+	switch {
+	case len(n.Problems) > 0:
+		return n.Problems[0].Explain(n.name())
+	case !n.Listed:
+		return apt.Problem{}.Explain(n.name())
+	case !n.SecuritySource:
+		return n.name() + " has no security source, so apt can't tell which updates are security updates",
+			kernel.Advise("Add the security source of its release to apt's sources, or install all updates with --all.")
+	}
+	return "", kernel.Advice{}
+}
+
+// counted returns what monitoring keeps of a node.
+func (n node) counted(c kernel.Cluster) kernel.OSNode {
+	out := kernel.OSNode{Node: n.ip, Release: n.Release.String(), Unsupported: n.Release.Ended(c.PlannedAt()), Reboot: n.Reboot,
+		ListsAge: max(n.ListsAge, 0)}
+	if out.Unknown, _ = n.unknown(); out.Unknown != "" {
+		return out
+	}
+	for _, u := range n.Updates {
+		switch {
+		case u.Held != "" && u.Security:
+			out.Held, out.HeldSecurity = out.Held+1, out.HeldSecurity+1
+		case u.Held != "":
+			out.Held++
+		case !u.Security:
+			out.Other++
+		default:
+			if out.Security++; len(out.Names) < kernel.MaxOSNames {
+				out.Names = append(out.Names, u.Name)
+			}
+		}
+	}
+	return out
+}
+
+// readingOf returns what monitoring keeps of the nodes that a step has read.
+func readingOf(c kernel.Cluster, nodes []node, rs kernel.Results, id kernel.StepID) *kernel.OSReading {
+	reading := &kernel.OSReading{Partial: len(nodes) < len(c.Nodes)}
+	for _, n := range nodes {
+		reading.Nodes = append(reading.Nodes, n.counted(c))
+		if result, _ := rs.Of(id, c.StepNode(n.ip)); reading.At.IsZero() {
+			reading.At = result.Began
+		}
+	}
+	return reading
+}

@@ -1,0 +1,83 @@
+package ospatch
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/internal/apt"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+)
+
+var stepExclude = kernel.StepID{Key: "os-exclude", Label: "compare os.exclude with the packages"}
+
+// ExclusionProbes returns the reads that ExclusionFindings needs. It returns none for a cluster without os.exclude.
+func ExclusionProbes(c kernel.Cluster) []kernel.Step {
+	if len(c.OS.Exclude) == 0 {
+		return nil
+	}
+	return probes(c, stepExclude, c.NodeNames(), apt.ReadCommand(apt.State, c.OS.Exclude))
+}
+
+// ExclusionFindings warns of each pattern of os.exclude that matches no installed package, or that no node could be asked.
+func ExclusionFindings(c kernel.Cluster, rs kernel.Results) []kernel.Finding {
+	nodes := readNodes(c, rs, stepExclude, c.NodeNames())
+	if len(c.OS.Exclude) == 0 || len(nodes) == 0 {
+		return nil
+	}
+	if slices.ContainsFunc(nodes, isDescribed) {
+		return unmatchedExclusions(c, nodes)
+	}
+	clause, fix := nodes[0].unknown()
+	return []kernel.Finding{{Level: kernel.Warn, Text: "os.exclude couldn't be checked: " + clause, Fix: fix}}
+}
+
+func isDescribed(n node) bool { return n.Described }
+
+// unmatchedExclusions warns of each pattern of os.exclude that matches no package on any of the nodes that could be read.
+func unmatchedExclusions(c kernel.Cluster, nodes []node) (found []kernel.Finding) {
+	read := namesOf(nodes, isDescribed)
+	for _, pattern := range prose.Unique(slices.Clone(c.OS.Exclude)) {
+		matchesThere := func(n node) bool { return n.Described && !slices.Contains(n.Unmatched, pattern) }
+		if len(read) == 0 || slices.ContainsFunc(nodes, matchesThere) {
+			continue
+		}
+		fix := kernel.Advise("If it should protect a package, correct it in the config.")
+		if strings.Contains(pattern, ".*") {
+			fix = kernel.Advise("A dot matches only a dot, so you may mean `%s`.", strings.ReplaceAll(pattern, ".*", "*"))
+		}
+		// The warning is volatile because it changes nothing of what is installed, so no approval depends on it.
+		found = append(found, kernel.Finding{Level: kernel.Warn, Key: keptPrefix + "unmatched", Subjects: []string{pattern}, Volatile: true,
+			Text: "`" + pattern + "` in os.exclude matches no installed package on " + prose.NameOrCount(read, "node"), Fix: fix})
+	}
+	return found
+}
+
+// excludesByArchitecture reports whether a pattern of os.exclude has an architecture, as libc6:amd64 does.
+func excludesByArchitecture(c kernel.Cluster) bool {
+	return slices.ContainsFunc(c.OS.Exclude, func(pattern string) bool { return strings.Contains(pattern, ":") })
+}
+
+// architectureProbes returns the reads that checkNewExclusions needs.
+func architectureProbes(c kernel.Cluster, w work) []kernel.Step {
+	if !excludesByArchitecture(c) {
+		return nil
+	}
+	return probes(c, stepExclude, w.nodes(c), apt.ReadCommand(apt.State, nil))
+}
+
+// checkNewExclusions stops a plan that is bound to a package which os.exclude has come to name since the first plan.
+func checkNewExclusions(p *kernel.Plan, c kernel.Cluster, w work, rs kernel.Results) {
+	for _, n := range readNodes(c, rs, stepExclude, w.nodes(c)) {
+		if excludesByArchitecture(c) && !n.Described {
+			p.Findings.Stop(n.unknown())
+			return
+		}
+		for _, planned := range w[n.ip] {
+			if n.Excludes(c.OS.Exclude, planned.Name) {
+				p.Findings.Stop("os.exclude now names "+planned.Name, kernel.Advise("Request the command again."))
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,128 @@
+package ospatch
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/internal/apt"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+)
+
+// keptPrefix begins the keys of the facts and findings that only a run's first plan can make. Later plans take them over.
+const keptPrefix = "os-first:"
+
+// checkNodes stops a plan for each node that has a problem, and warns of a held lock.
+func checkNodes(p *kernel.Plan, c kernel.Cluster, nodes []node) {
+	for _, n := range nodes {
+		switch {
+		case len(n.Problems) > 0:
+			p.Findings.Stop(explain(c, n.Problems[0], n.name()))
+		case n.Lock != "":
+			p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "os-lock", Subjects: []string{n.ip}, Volatile: true,
+				Text: n.Lock + " holds dpkg's lock on " + n.name(), Fix: kernel.Advise("alsbot waits a few minutes for it, then stops.")})
+		}
+	}
+}
+
+// checkFresh adds the findings of a run's first plan, the worst first.
+func checkFresh(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node) {
+	if clause, fix := misplacedNodes(r, c, nodes); clause != "" {
+		p.Findings.Stop(clause, fix)
+	}
+	checkNodes(p, c, nodes)
+	held := leftOut(r, nodes)
+	if c.Like != nil {
+		checkReleases(p, c, nodes)
+		held = heldOfProved(nodes)
+	} else if i := slices.IndexFunc(nodes, isUnknown); i >= 0 && len(nodes[i].Problems) == 0 && len(r.Args) == 0 && !r.Has(flagAll) {
+		p.Findings.Stop(nodes[i].unknown())
+	}
+	checkNamed(p, r, c, nodes)
+	warn := func(key, text string, fix kernel.Advice) {
+		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: keptPrefix + key, Text: text, Fix: fix})
+	}
+	p.Findings.Add(unmatchedExclusions(c, nodes)...)
+	if ended := endedClause(c, nodes); ended != "" {
+		warn("unsupported", ended, kernel.Advice{})
+	}
+	if held != "" {
+		warn("held", held, kernel.Advise("To see all that is held back, type %s.", command(r, c, "os", "status")))
+	}
+	if newer := newerThanProved(nodes); newer != "" {
+		warn("newer", newer, kernel.Advice{})
+	}
+	if on := namesOf(nodes, func(n node) bool { return n.LogoutKills && len(n.Plan) > 0 }); len(on) > 0 {
+		warn("logout", "A lost connection would end dpkg on "+prose.NameOrCount(on, "node"),
+			kernel.Advise("Set KillUserProcesses=no in /etc/systemd/logind.conf."))
+	}
+	if on := namesOf(nodes, func(n node) bool { return n.Unattended && len(n.Plan) > 0 }); len(on) > 0 {
+		warn("unattended", "unattended-upgrades also installs updates on "+prose.NameOrCount(on, "node")+", without approval", kernel.Advice{})
+	}
+}
+
+// checkNamed stops a plan if a package that the request names can be updated on no node, unless it is up to date.
+func checkNamed(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node) {
+	for _, name := range r.Args {
+		if isMisplacedNode(r, c, nodes, name) {
+			continue
+		}
+		if !slices.ContainsFunc(nodes, func(n node) bool { return n.Has(name) || !n.Described }) {
+			p.Findings.Stop(name+" isn't installed on "+prose.NameOrCount(namesOf(nodes, func(node) bool { return true }), "node"),
+				kernel.Advise("alsbot only updates installed packages. To list the updates, type %s.", command(r, c, "os", "status")).
+					NeedingOtherWords())
+			continue
+		}
+		canUpdate := func(n node) bool {
+			u, waits := n.Update(n.NameOf(name))
+			return waits && u.Held == "" && !isUnknown(n)
+		}
+		if slices.ContainsFunc(nodes, canUpdate) {
+			continue
+		}
+		for _, n := range nodes {
+			if u, has := n.Update(n.NameOf(name)); has && u.Held != "" {
+				p.Findings.Stop(name+" is held back on "+n.name()+": "+u.Held, kernel.Advise("Change that first, or update it by hand."))
+				break
+			}
+		}
+	}
+}
+
+// leftOut names the updates that a request asks for, and that are held back. It returns "" if there are none.
+func leftOut(r kernel.Request, nodes []node) string {
+	var names, reasons []string
+	for _, n := range nodes {
+		for _, u := range n.Updates {
+			named := slices.ContainsFunc(r.Args, func(typed string) bool { return n.NameOf(typed) == u.Name })
+			asked := named || len(r.Args) == 0 && (u.Security || r.Has(flagAll))
+			planned := slices.ContainsFunc(n.Plan, func(p apt.Package) bool { return p.Name == u.Name })
+			if asked && u.Held != "" && !planned {
+				names, reasons = append(names, u.Name), append(reasons, u.Held)
+			}
+		}
+	}
+	switch names, reasons = prose.Unique(names), prose.Unique(reasons); {
+	case len(names) == 0:
+		return ""
+	case len(names) == 1 && len(reasons) == 1:
+		return "The update of " + names[0] + " is left out: " + reasons[0]
+	}
+	return "Updates that are held back are left out: " + prose.UpToThree(names)
+}
+
+// checkBound adds the facts and findings of a plan that is bound to the versions of an earlier one.
+func checkBound(p *kernel.Plan, c kernel.Cluster, w work, rs kernel.Results) {
+	checkNodes(p, c, readNodes(c, rs, stepCheck, w.nodes(c)))
+	checkNewExclusions(p, c, w, rs)
+	for _, f := range c.Planned.Facts {
+		if strings.HasPrefix(f.Key, keptPrefix) {
+			p.Facts = append(p.Facts, f)
+		}
+	}
+	for _, f := range c.Planned.Findings {
+		if strings.HasPrefix(f.Key, keptPrefix) {
+			p.Findings.Add(f)
+		}
+	}
+}

@@ -1,0 +1,184 @@
+package ospatch
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/internal/apt"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+	"alsbot/internal/roll"
+)
+
+// judgePatch compares dpkg's list of each node whose installation has run with the versions of the plan.
+func judgePatch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	v, after := afterwards(r, c, rs)
+	w := workOf(p)
+	var installed []node
+	var patched []string
+	for _, n := range after {
+		result, ran := rs.Of(stepInstall, c.StepNode(n.ip))
+		if !ran {
+			continue
+		}
+		during := node{apt.Read(result), n.ip}
+		if installed = append(installed, during); result.OK() {
+			prove(&v, c, w[n.ip], during, n)
+			patched = append(patched, n.ip)
+		}
+	}
+	names, _ := w.packageNames(c)
+	if v.Account.Result = rebootResult(p, rs); len(names) > 0 {
+		v.Account.Result = "Installed " + prose.NameOrCount(names, "package") + " on " +
+			prose.NameOrCount(namesOf(installed, func(node) bool { return true }), "node") + ". " + v.Account.Result
+	}
+	remarkOnInstalls(&v, w, installed)
+	noteNewer(v.Data.OS, installed)
+	if v.Data.PackageInventory = inventoryOf(c, after); c.Like != nil && len(patched) == len(w) {
+		remarkOnWaiting(&v, r, c, after)
+	}
+	if text := leftOut(r, after); text != "" && len(patched) > 0 {
+		v.AddRemark(text, kernel.Advice{})
+	}
+	changed := slices.DeleteFunc(slices.Clone(after), func(n node) bool { return !slices.Contains(patched, n.ip) })
+	remarkOnReboots(&v, r, c, changed, roll.Rebooted(p, rs))
+	if len(patched) > 0 && !c.IsHosts() {
+		v.Account.Remarks = append(v.Account.Remarks, baseImageNote)
+	}
+	remarkOnRepeatedNeed(&v, after, roll.Rebooted(p, rs))
+	return conclude(v, c, p, rs)
+}
+
+// judgeReboot leaves the proof to the roll, whose step ends only with a new boot ID.
+func judgeReboot(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	v, after := afterwards(r, c, rs)
+	v.Account.Result = rebootResult(p, rs)
+	remarkOnRepeatedNeed(&v, after, roll.Rebooted(p, rs))
+	return conclude(v, c, p, rs)
+}
+
+// afterwards returns a success that has the verification as its data, and the nodes as the verification has read them.
+func afterwards(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Verdict, []node) {
+	ips, _ := chosen(r, c) // The plan has refused an unknown node.
+	v, nodes := kernel.Verdict{Outcome: kernel.Succeeded}, readNodes(c, rs, stepAfter, ips)
+	if _, read := rs.Of(stepAfter, ""); read {
+		v.Data.OS = readingOf(c, nodes, rs, stepAfter)
+	}
+	return v, nodes
+}
+
+// conclude adds the problem of the script that has stopped a run, if one has, and how far the roll has come.
+func conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	i := slices.IndexFunc(rs, func(r kernel.Result) bool {
+		return r.Key == stepDownload.Key && !r.OK() ||
+			(r.Key == stepInstall.Key || r.Key == stepIdle.Key) && r.Trouble == "" && r.Exit != 0
+	})
+	if i < 0 {
+		return roll.Conclude(v, c, p, rs)
+	}
+	ip := rs[i].Node
+	if ip == kernel.Core {
+		ip = c.CoreIP()
+	}
+	clause, fix := explain(c, apt.Read(rs[i]).Problems[0], kernel.NodeName(ip))
+	if rs[i].Trouble != "" {
+		clause = "The download on " + kernel.NodeName(ip) + " didn't finish: " + rs[i].Trouble
+	}
+	v.Outcome, v.Account.Wrong, v.Next = kernel.Failed, []string{clause}, fix
+	if rs[i].Key != stepDownload.Key {
+		return roll.Conclude(v, c, p, rs)
+	}
+	v.Account.Touched = []string{"Nothing was installed on any node"}
+	v.Next = fix.Specific().And(kernel.Advise("To try again, type %s.", kernel.Typed("retry "+c.Run)))
+	return v.WithSummary()
+}
+
+// prove fails a verdict unless a node has each planned version, or the newer one that the installation has found there.
+func prove(v *kernel.Verdict, c kernel.Cluster, planned []apt.Package, during, after node) {
+	if !after.Described {
+		if clause, _ := after.unknown(); v.Outcome == kernel.Succeeded {
+			v.Outcome, v.Account.Wrong = kernel.Unconfirmed, []string{clause}
+			v.Next = kernel.Offer("Check this: %s.", c.Command("os", "status"))
+		}
+		return
+	}
+	var missing []string
+	for _, p := range planned {
+		has := after.Installed[p.Name]
+		if has.State != "installed" || has.Version != p.Version && has.Version != during.Newer[p.Name] {
+			missing = append(missing, p.Name+" "+p.Version)
+		}
+	}
+	if len(missing) == 0 {
+		return
+	}
+	if v.Outcome == kernel.Unconfirmed {
+		v.Account.Wrong = nil
+	}
+	v.Outcome, v.Next = kernel.Failed, kernel.Offer("To see what is installed, type %s.", c.Command("os", "status"))
+	v.Account.Wrong = append(v.Account.Wrong, prose.UpToThree(missing)+" "+prose.IsOrAre(len(missing))+" not installed on "+after.name())
+}
+
+// remarkOnInstalls reports what the installations have met besides the plan. The report has each item, with its nodes.
+func remarkOnInstalls(v *kernel.Verdict, w work, nodes []node) {
+	var kept, newer, unplanned groups
+	for _, n := range nodes {
+		for _, file := range n.Kept {
+			kept.add(file, n.name())
+		}
+		for _, p := range w[n.ip] {
+			if version := n.Newer[p.Name]; version != "" {
+				newer.add(p.Name+" "+version, n.name())
+			}
+		}
+		for _, name := range n.Changed {
+			if !slices.ContainsFunc(w[n.ip], func(p apt.Package) bool { return p.Name == name }) {
+				unplanned.add(name, n.name())
+			}
+		}
+	}
+	remark := func(g groups, heading string) {
+		if len(g.texts) > 0 {
+			v.AddRemark(heading+": "+prose.UpToThree(g.texts), kernel.Advice{})
+			v.Report += g.section(heading, len(nodes)+1)
+		}
+	}
+	remark(unplanned, "Something else has changed packages at the same time")
+	remark(newer, "Newer versions were already installed, and stay")
+	remark(kept, "Local config files were kept. The packages' own are beside them")
+	v.Report = strings.TrimPrefix(v.Report, "\n")
+	if on := namesOf(nodes, func(n node) bool { return n.MarksLost }); len(on) > 0 {
+		v.AddRemark("apt's auto marks couldn't be restored on "+prose.NameOrCount(on, "node"), kernel.Advice{})
+	}
+}
+
+// remarkOnReboots reports the patched nodes that weren't rebooted, and may need it. The roll reports those that it has spared.
+func remarkOnReboots(v *kernel.Verdict, r kernel.Request, c kernel.Cluster, patched []node, rebooted []string) {
+	patched = slices.DeleteFunc(patched, func(n node) bool { return slices.Contains(rebooted, n.ip) })
+	if names := namesOf(patched, needsReboot); len(names) > 0 && r.Has(flagNoReboot) {
+		v.AddRemark(prose.NameOrCount(names, "node")+agree(names, " needs", " need")+" a reboot",
+			kernel.Offer("To reboot, type %s.", command(r, c, "os", "reboot")))
+	}
+	if text, fix := undecided(r, c, patched); text != "" {
+		v.AddRemark(text, fix)
+	}
+}
+
+// remarkOnRepeatedNeed reports the nodes that ask for a reboot although they have just had one.
+func remarkOnRepeatedNeed(v *kernel.Verdict, nodes []node, rebooted []string) {
+	if names := namesOf(nodes, func(n node) bool { return needsReboot(n) && slices.Contains(rebooted, n.ip) }); len(names) > 0 {
+		v.AddRemark(prose.NameOrCount(names, "node")+agree(names, " still asks", " still ask")+" for a reboot, and didn't get a second one",
+			kernel.Advise("Check which kernel the boot loader starts."))
+	}
+}
+
+func rebootResult(p kernel.Plan, rs kernel.Results) string {
+	var names []string
+	for _, ip := range roll.RebootedNow(p, rs) {
+		names = append(names, kernel.NodeName(ip))
+	}
+	if len(names) == 0 {
+		return "No node was rebooted"
+	}
+	return "Rebooted " + prose.NameOrCount(names, "node")
+}

@@ -1,0 +1,116 @@
+package ospatch
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"alsbot/internal/apt"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+)
+
+// With --like, the first plan has the versions that an earlier run has proved, in place of the newest ones.
+
+var likeFlag = kernel.Flag{Name: kernel.FlagLike, Kind: kernel.KindRun, Label: "The same as run",
+	Help: "install exactly the package versions that this successful run installed"}
+
+// explain says what a node's first problem is, and what to do. With --like, another request would want the same versions.
+func explain(c kernel.Cluster, problem apt.Problem, name string) (clause string, fix kernel.Advice) {
+	clause, fix = problem.Explain(name)
+	if c.Like != nil && (problem.Kind == "gone" || problem.Kind == "unproved") {
+		fix = kernel.Advise("Patch the cluster of run %s again, and use the new run. To take the newest versions untried, type %s.",
+			c.Like.Run, c.Command("os", "patch"))
+		if problem.Kind == "unproved" {
+			fix = kernel.Advise("Update or release that package first. To see what is waiting, type %s.", c.Command("os", "status"))
+		}
+	}
+	return clause, fix
+}
+
+// checkReleases stops a plan unless the run has proved versions for each node's release, and the node has accounted for all of them.
+func checkReleases(p *kernel.Plan, c kernel.Cluster, nodes []node) {
+	for _, n := range nodes {
+		proved := c.Like.Releases[n.Release.String()]
+		switch {
+		case len(n.Problems) > 0:
+		case len(proved) == 0 || n.Release.String() == "":
+			p.Findings.Stop(n.name()+" runs "+cmp.Or(n.Release.String(), "an unknown release")+", and run "+c.Like.Run+
+				" installed packages only on "+cmp.Or(prose.List(slices.Sorted(maps.Keys(c.Like.Releases))), "an unknown release"),
+				kernel.Advise("Name a run on the same release, or choose another node with --node.").NeedingOtherWords())
+			return
+		case slices.ContainsFunc(proved, func(s kernel.Software) bool { return n.Proved[s.Name] == "" }):
+			p.Findings.Stop(apt.Problem{}.Explain(n.name()))
+		}
+	}
+}
+
+// unplanned returns the proved packages that are in some state on a node, and that this node doesn't get. It also returns those nodes.
+func unplanned(nodes []node, is func(state string) bool) (names, on []string) {
+	for _, n := range nodes {
+		for name, state := range n.Proved {
+			if is(state) && !slices.ContainsFunc(n.Plan, func(p apt.Package) bool { return p.Name == name }) {
+				names, on = append(names, name), append(on, n.name())
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names), prose.Unique(on)
+}
+
+// heldOfProved says which proved versions are held back, and why. It returns "" if there are none.
+func heldOfProved(nodes []node) string {
+	var reasons []string
+	names, on := unplanned(nodes, func(state string) bool {
+		if why := apt.HeldWords(state); why != "" {
+			reasons = append(reasons, why)
+		}
+		return apt.HeldWords(state) != ""
+	})
+	if len(names) == 0 {
+		return ""
+	}
+	text := prose.Series(names) + " " + prose.IsOrAre(len(names)) + " held back on " + prose.NameOrCount(on, "node") + ", and left out"
+	if len(names) == 1 && len(prose.Unique(reasons)) == 1 {
+		text += ": " + reasons[0]
+	}
+	return text
+}
+
+// newerThanProved says which packages are newer than the proved versions. It returns "" if there are none.
+func newerThanProved(nodes []node) string {
+	names, on := unplanned(nodes, func(state string) bool { return state == apt.ProvedNewer })
+	if len(names) == 0 {
+		return ""
+	}
+	return prose.Series(names) + " " + prose.IsOrAre(len(names)) + " already newer on " + prose.NameOrCount(on, "node") +
+		", and not downgraded"
+}
+
+// skippedFacts lists the proved packages that some nodes don't need.
+func skippedFacts(nodes []node) (facts []kernel.Fact) {
+	for _, kind := range [][2]string{{apt.ProvedSame, "already installed on "}, {apt.ProvedAbsent, "left out, because not installed on "}} {
+		if names, on := unplanned(nodes, func(state string) bool { return state == kind[0] }); len(names) > 0 {
+			label := kind[1] + prose.NameOrCount(on, "node")
+			facts = append(facts, kernel.Fact{Key: keptPrefix + kind[0], Name: label, Value: prose.JoinAll(names)})
+		}
+	}
+	return facts
+}
+
+// nothingLike says why no node gets one of the proved versions. A finding reports those that are held back or older.
+func nothingLike(c kernel.Cluster, skipped []kernel.Fact) string {
+	text := "no version of run " + c.Like.Run + " is left to install"
+	for _, f := range skipped {
+		text += ". " + prose.Capitalized(f.Name) + ": " + prose.UpToThree(f.Items())
+	}
+	return text
+}
+
+// remarkOnWaiting reports the security updates that a run with --like has left, because people may take the cluster for up to date.
+func remarkOnWaiting(v *kernel.Verdict, r kernel.Request, c kernel.Cluster, after []node) {
+	if names, _ := updateNames(after, func(u apt.Update) bool { return u.Security && u.Held == "" }); len(names) > 0 {
+		v.AddRemark("Security updates that run "+c.Like.Run+" didn't install are still waiting: "+prose.UpToThree(names),
+			kernel.Offer("To see them, type %s.", command(r, c, "os", "status")))
+	}
+}

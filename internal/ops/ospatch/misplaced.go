@@ -1,0 +1,64 @@
+package ospatch
+
+import (
+	"maps"
+	"slices"
+
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+)
+
+// People type `os patch web2` and mean `os patch --node web2`. A host may also be named like a package, such as nginx, so only the
+// nodes can tell which is meant.
+
+// nodesAmongArgs returns the arguments that are names of nodes. A request with --node has none, because it has chosen its node.
+func nodesAmongArgs(r kernel.Request, c kernel.Cluster) (named []string) {
+	if r.Has(kernel.FlagNode) {
+		return nil
+	}
+	for _, arg := range r.Args {
+		if _, isNode := c.Node(c.CanonicalName(arg)); isNode {
+			named = append(named, arg)
+		}
+	}
+	return named
+}
+
+// isMisplacedNode reports whether an argument is the name of a node, and no node is known to have a package of that name.
+func isMisplacedNode(r kernel.Request, c kernel.Cluster, nodes []node, arg string) bool {
+	return slices.Contains(nodesAmongArgs(r, c), arg) && !slices.ContainsFunc(nodes, func(n node) bool { return n.Has(arg) })
+}
+
+// misplacedNodes says which nodes a request has in the place of packages, and what to type. The clause is "" if it has none.
+func misplacedNodes(r kernel.Request, c kernel.Cluster, nodes []node) (clause string, fix kernel.Advice) {
+	misplaced := slices.DeleteFunc(slices.Clone(r.Args), func(arg string) bool { return !isMisplacedNode(r, c, nodes, arg) })
+	misplaced = prose.Unique(misplaced)
+	if len(misplaced) == 0 {
+		return "", fix
+	}
+	return areNodes(c, misplaced) + ", and this command expects a package there", offerNodeFlag(r, c, misplaced)
+}
+
+// areNodes says in a clause that some names are those of nodes.
+func areNodes(c kernel.Cluster, names []string) string {
+	noun := "node"
+	if c.IsHosts() {
+		noun = "host"
+	}
+	return prose.UpToThree(names) + agree(names, " is a "+noun, " are "+noun+"s")
+}
+
+// offerNodeFlag offers the request once for each of some nodes among its arguments, with that node behind --node.
+func offerNodeFlag(r kernel.Request, c kernel.Cluster, named []string) kernel.Advice {
+	meant := r
+	meant.Cluster = c.Name
+	meant.Args = slices.DeleteFunc(slices.Clone(r.Args), func(arg string) bool { return slices.Contains(named, arg) })
+	meant.Flags = map[string][]string{}
+	maps.Copy(meant.Flags, r.Flags)
+	var commands []kernel.Typed
+	for _, name := range named {
+		meant.Flags[kernel.FlagNode] = []string{name}
+		commands = append(commands, kernel.Typed(kernel.Command(meant)))
+	}
+	return kernel.Offer("Type %s.", commands...).NeedingOtherWords()
+}

@@ -1,0 +1,89 @@
+// Package ospatch has the operations that list and install the updates of the nodes' operating system, and reboot the nodes.
+package ospatch
+
+import (
+	"time"
+
+	"alsbot/internal/apt"
+	"alsbot/internal/kernel"
+)
+
+const family = "operating system"
+
+// readLimit leaves a read the time to refresh the package lists from a slow mirror.
+const readLimit = 5 * time.Minute
+
+var stepRead = kernel.StepID{Key: "os", Label: "read the updates"}
+
+// node is a node with what a script has printed there.
+type node struct {
+	apt.Reading
+	ip string // The node is named as in Cluster.Nodes, so a plain host has its name here.
+}
+
+func (n node) name() string { return kernel.NodeName(n.ip) }
+
+// chosen returns the nodes that a request is about, in the cluster's order.
+func chosen(r kernel.Request, c kernel.Cluster) ([]string, error) {
+	if !r.Has(kernel.FlagNode) {
+		return c.NodeNames(), nil
+	}
+	ip := c.CanonicalName(r.Flag(kernel.FlagNode))
+	return []string{ip}, c.RequireListedNode(ip)
+}
+
+// probes returns the same read for some nodes. The reads run together, and a node that fails hinders no other.
+func probes(c kernel.Cluster, id kernel.StepID, ips []string, argv []string) (steps []kernel.Step) {
+	for _, ip := range ips {
+		steps = append(steps, id.Probe(c.StepNode(ip), argv).Tolerated().WithLimit(readLimit))
+	}
+	return steps
+}
+
+// readNodes reads the results of one step on some nodes. A node without a result has a problem.
+func readNodes(c kernel.Cluster, rs kernel.Results, id kernel.StepID, ips []string) (nodes []node) {
+	for _, ip := range ips {
+		result, _ := rs.Of(id, c.StepNode(ip))
+		nodes = append(nodes, node{apt.Read(result), ip})
+	}
+	return nodes
+}
+
+// namesOf returns the names of the nodes for which a condition holds.
+func namesOf(nodes []node, holds func(node) bool) (names []string) {
+	for _, n := range nodes {
+		if holds(n) {
+			names = append(names, n.name())
+		}
+	}
+	return names
+}
+
+// agree returns the verb for a subject that names one thing, or several.
+func agree(names []string, one, several string) string {
+	if len(names) == 1 {
+		return one
+	}
+	return several
+}
+
+// command returns one of the commands, with some arguments and the --node of a request.
+func command(r kernel.Request, c kernel.Cluster, words ...string) kernel.Typed {
+	return c.Command(kernel.WithNode(r, words...)...)
+}
+
+// groups collects the nodes for which the same is true, in the order in which each text has first come.
+type groups struct {
+	texts []string
+	nodes map[string][]string
+}
+
+func (g *groups) add(text, node string) {
+	if g.nodes == nil {
+		g.nodes = map[string][]string{}
+	}
+	if g.nodes[text] == nil {
+		g.texts = append(g.texts, text)
+	}
+	g.nodes[text] = append(g.nodes[text], node)
+}

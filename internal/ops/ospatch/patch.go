@@ -1,0 +1,203 @@
+package ospatch
+
+import (
+	"slices"
+	"time"
+
+	"alsbot/internal/apt"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+	"alsbot/internal/roll"
+	"alsbot/internal/turn"
+)
+
+const (
+	flagAll      = "all"
+	flagNoReboot = "no-reboot"
+
+	downloadLimit = 2 * time.Hour
+)
+
+var (
+	stepCheck    = kernel.StepID{Key: "os-check", Label: "check the planned versions"}
+	stepDownload = kernel.StepID{Key: "os-download", Label: "download the packages"}
+	stepInstall  = kernel.StepID{Key: "os-install", Label: "install the packages"}
+	stepAfter    = kernel.StepID{Key: "os-after", Label: "read the updates again"}
+)
+
+// Patch is `os patch`. dpkg's list of each node proves success.
+var Patch = kernel.Operation{
+	Name: "os patch", Family: family, Effect: kernel.FixedEffect(kernel.Restart), // Packages restart their services.
+	Kinds: kernel.OnBoth, Survey: true, Overridable: true,
+	Summary: "install security updates node by node, and reboot the nodes that need it",
+	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 64, Text: "install security updates"},
+	Detail: "alsbot updates one node at a time, and stops at the first failure. " +
+		"Each node gets exactly the planned versions, or no update at all. " +
+		"No package is removed, and local config files are kept.\n" +
+		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
+	Proof:   "dpkg lists the planned versions as installed, each rebooted node has a new boot ID, and each node is healthy.",
+	Example: "os patch @prod",
+	Asks:    "Install {what} on {target}",
+	Params: []kernel.Param{{Name: "PACKAGE", Kind: kernel.KindPackage, Optional: true, Many: true,
+		Help: "update only these packages and their dependencies"}},
+	Flags: append([]kernel.Flag{
+		{Name: flagAll, Help: "install all updates, not only the security updates"},
+		{Name: flagNoReboot, Help: "don't reboot; only report which nodes need a reboot"},
+		likeFlag,
+	}, kernel.NodeFlag(nodeHelp)...),
+	Shows:               kernel.FixedShows("os status", "status"),
+	LeavesPartialChange: func(s kernel.Step) bool { return s.Key != stepDownload.Key },
+	Checks:              patchChecks,
+	Plan:                planPatch,
+	Judge:               judgePatch,
+}
+
+// work has the packages for each node of a roll. A node without packages is only there for its reboot.
+type work map[string][]apt.Package
+
+// workOf returns the work of a plan.
+func workOf(p kernel.Plan) work {
+	w := work{}
+	if p.Roll != nil {
+		for _, ip := range p.Roll.Spared {
+			w[ip] = nil
+		}
+	}
+	for _, s := range p.Steps {
+		if s.Key == stepInstall.Key || s.Key == stepIdle.Key {
+			w[s.Turn.Node] = apt.PackagesOf(s.Argv)
+		}
+	}
+	return w
+}
+
+// boundWork returns the work that a run is bound to: that of its first plan with something to do. Approvers have seen those
+// versions, or a schedule has planned them, so a later plan only checks that they can still be installed.
+func boundWork(c kernel.Cluster) (w work, bound bool) {
+	if c.Planned == nil || len(c.Planned.Steps) == 0 {
+		return nil, false
+	}
+	return workOf(*c.Planned), true
+}
+
+// nodes returns the nodes of the work, in the order of a roll.
+func (w work) nodes(c kernel.Cluster) []string {
+	return slices.DeleteFunc(roll.Order(c), func(ip string) bool { _, has := w[ip]; return !has })
+}
+
+func patchChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+	ips, err := changeable(r, c)
+	if err != nil {
+		return nil, err
+	}
+	checks := roll.Checks(c)
+	if w, bound := boundWork(c); bound {
+		for _, ip := range w.nodes(c) {
+			checks = append(checks, probes(c, stepCheck, []string{ip}, apt.InstallCommand(apt.Check, w[ip]))...)
+		}
+		return append(checks, architectureProbes(c, w)...), nil
+	}
+	if c.Like != nil {
+		return append(checks, probes(c, stepRead, ips, apt.LikeCommand(*c.Like, c.OS.Exclude))...), nil
+	}
+	scope := apt.PlanSecurity
+	switch {
+	case len(r.Args) > 0 && r.Has(flagAll):
+		if named := nodesAmongArgs(r, c); len(named) == len(r.Args) {
+			return nil, kernel.Refuse(offerNodeFlag(r, c, named), "--all takes no packages, and %s", areNodes(c, named))
+		}
+		return nil, kernel.Refuse(kernel.Advise("Leave out --all, or the names."), "--all installs every update, so it takes no packages")
+	case len(r.Args) > 0:
+		scope = apt.PlanNamed
+	case r.Has(flagAll):
+		scope = apt.PlanAll
+	}
+	return append(checks, probes(c, stepRead, ips, apt.ReadCommand(scope, c.OS.Exclude, r.Args...))...), nil
+}
+
+// changeable is like chosen for a change, which must not take the core for the whole cluster.
+func changeable(r kernel.Request, c kernel.Cluster) ([]string, error) {
+	if !c.HasNodeList() {
+		return nil, kernel.Refuse(kernel.Advise("Type %s to see why.", c.Command("nodes")), "alsbot couldn't read which nodes @%s has", c.Name)
+	}
+	return chosen(r, c)
+}
+
+func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+	p := kernel.NewPlan(r, kernel.Restart)
+	ips, err := chosen(r, c)
+	if err != nil {
+		return p, err
+	}
+	w, bound := boundWork(c)
+	if bound {
+		checkBound(&p, c, w, rs)
+	} else {
+		nodes := readNodes(c, rs, stepRead, ips)
+		checkFresh(&p, r, c, nodes)
+		w = freshWork(r, c, nodes)
+		p.Facts = append(packageFacts(c, w), skippedFacts(nodes)...)
+	}
+	if _, stopped := p.Stopped(); stopped {
+		return p, nil
+	}
+	addRoll(&p, r, c, rs, w)
+	if len(p.Steps) == 0 {
+		p.Nothing = withSpared(nothingToInstall(r, c, p), c, p)
+		return p, nil
+	}
+	p.Verify = probes(c, stepAfter, ips, apt.ReadCommand(apt.Proof, c.OS.Exclude))
+	p.Notes = p.DurationNote(c)
+	if p.Brief = patchBrief(c, p, w); bound {
+		p.Brief = c.Planned.Brief // Only the first reading has the versions that were installed before.
+	}
+	return p, nil
+}
+
+// freshWork returns what apt would install on each node. It adds the nodes that only need a reboot, unless the request chooses
+// packages. A retry with --like adds them too, because the run before it may have stopped between an installation and its reboot.
+func freshWork(r kernel.Request, c kernel.Cluster, nodes []node) work {
+	w, reboots := work{}, len(r.Args) == 0 && (c.Like == nil || c.History.Rolls.Retry)
+	for _, n := range nodes {
+		if len(n.Plan) > 0 || needsReboot(n) && reboots && !r.Has(flagNoReboot) && !rebootedBeforeRetry(c, n.ip) {
+			w[n.ip] = n.Plan
+		}
+	}
+	return w
+}
+
+// rebootedBeforeRetry reports whether the run that a retry continues has rebooted a node. Another reboot wouldn't help then.
+func rebootedBeforeRetry(c kernel.Cluster, ip string) bool {
+	return c.History.Rolls.Retry && slices.ContainsFunc(c.History.Rolls.Nodes, func(at turn.Progress) bool {
+		return at.Node == ip && at.Reboot.State == turn.Rebooted
+	})
+}
+
+// addRoll adds the steps. All downloads come before the roll, so that no node is touched unless every node has its packages.
+func addRoll(p *kernel.Plan, r kernel.Request, c kernel.Cluster, rs kernel.Results, w work) {
+	var turns []roll.Turn
+	for _, ip := range w.nodes(c) {
+		if len(w[ip]) == 0 {
+			turns = append(turns, rebootTurn(c, rs, ip, apt.RebootNeedCommand()))
+			continue
+		}
+		on := c.StepNode(ip)
+		p.Steps = append(p.Steps, stepDownload.Step(on, apt.InstallCommand(apt.Download, w[ip])).WithLimit(downloadLimit))
+		install := stepInstall.Step(on, apt.InstallCommand(apt.Install, w[ip]))
+		install.Finishes = true
+		turns = append(turns, roll.Turn{Node: ip, Steps: []kernel.Step{install}, Reboot: !r.Has(flagNoReboot), Needed: apt.RebootNeedCommand()})
+	}
+	roll.Plan(p, c, rs, roll.Work{Turns: turns})
+}
+
+func nothingToInstall(r kernel.Request, c kernel.Cluster, p kernel.Plan) string {
+	switch {
+	case c.Like != nil:
+		return nothingLike(c, p.Facts)
+	case len(r.Args) > 0:
+		return "apt has no update for " + prose.UpToThree(r.Args)
+	case r.Has(flagAll):
+		return "apt has no updates to install"
+	}
+	return "apt has no security updates to install"
+}

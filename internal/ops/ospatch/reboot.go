@@ -1,0 +1,92 @@
+package ospatch
+
+import (
+	"slices"
+	"time"
+
+	"alsbot/internal/apt"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+	"alsbot/internal/roll"
+)
+
+// nodeHelp describes --node, which takes an IP address on ALS.
+const nodeHelp = "only this node; on plain hosts, give the host's name"
+
+// idleLimit is longer than the script's own wait for dpkg's lock, so that the script can name the holder.
+const idleLimit = 30 * time.Minute
+
+var stepIdle = kernel.StepID{Key: "os-idle", Label: "check that dpkg isn't at work"}
+
+// Reboot is `os reboot`. A new boot ID of each node proves success.
+var Reboot = kernel.Operation{
+	Name: "os reboot", Also: "reboot", Family: family, Effect: kernel.FixedEffect(kernel.Restart),
+	Kinds: kernel.OnBoth, Survey: true, Overridable: true,
+	Summary: "reboot the nodes that need it, one after the other",
+	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 66, Text: "reboot where it is needed"},
+	Detail: "alsbot stops at the first failure. It never reboots the alsbot host, or a node that is listed in os.never_reboot.\n" +
+		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
+	Proof:   "each node has a new boot ID, and is healthy.",
+	Example: "os reboot @prod",
+	Asks:    "Reboot {what} of {@}",
+	Flags:   append([]kernel.Flag{{Name: flagAll, Help: "also reboot the nodes that don't need it"}}, kernel.NodeFlag(nodeHelp)...),
+	Shows:   kernel.FixedShows("os status", "status"),
+	Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+		ips, err := changeable(r, c)
+		return append(roll.Checks(c), probes(c, stepRead, ips, apt.ReadCommand(apt.State, nil))...), err
+	},
+	Plan:  planReboot,
+	Judge: judgeReboot,
+}
+
+func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+	p := kernel.NewPlan(r, kernel.Restart)
+	ips, err := chosen(r, c)
+	if err != nil {
+		return p, err
+	}
+	nodes := readNodes(c, rs, stepRead, slices.DeleteFunc(roll.Order(c), func(ip string) bool { return !slices.Contains(ips, ip) }))
+	checkNodes(&p, c, nodes)
+	if _, stopped := p.Stopped(); stopped {
+		return p, nil
+	}
+	var turns []roll.Turn
+	for _, n := range nodes {
+		if r.Has(flagAll) || needsReboot(n) {
+			turns = append(turns, rebootTurn(c, rs, n.ip, nil))
+		}
+	}
+	if text, fix := undecided(r, c, nodes); text != "" && !r.Has(flagAll) {
+		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "os-undecided", Volatile: true, Text: text, Fix: fix})
+	}
+	roll.Plan(&p, c, rs, roll.Work{Turns: turns, Repeats: true})
+	switch {
+	case len(p.Steps) > 0:
+		p.Verify, p.Notes = probes(c, stepAfter, ips, apt.ReadCommand(apt.List, c.OS.Exclude)), p.DurationNote(c)
+		p.Brief = rebootBrief(c, p)
+	case len(turns) > 0:
+		p.Nothing = withSpared("no node is left that alsbot may reboot", c, p)
+	default:
+		p.Nothing, p.Next = "no node asks for a reboot", kernel.Advise("To reboot anyway, type %s.", command(r, c, "os", "reboot", "--all"))
+	}
+	return p, nil
+}
+
+// rebootTurn returns a turn that only reboots, and never while dpkg is at work. needed is as in roll.Turn.
+func rebootTurn(c kernel.Cluster, rs kernel.Results, ip string, needed []string) roll.Turn {
+	t := roll.Turn{Node: ip, Reboot: true, Needed: needed}
+	if roll.Spared(c, rs, ip) == "" { // A step would have a node drained that isn't rebooted.
+		t.Steps = []kernel.Step{stepIdle.Probe(c.StepNode(ip), apt.InstallCommand(apt.Download, nil)).WithLimit(idleLimit)}
+	}
+	return t
+}
+
+// undecided says which nodes can't tell whether they need a reboot; "" if all can.
+func undecided(r kernel.Request, c kernel.Cluster, nodes []node) (text string, fix kernel.Advice) {
+	names := namesOf(nodes, func(n node) bool { return n.Described && n.Reboot == kernel.RebootUnknown })
+	if len(names) == 0 {
+		return "", fix
+	}
+	return "It is unknown whether " + prose.NameOrCount(names, "node") + agree(names, " needs", " need") + " a reboot",
+		kernel.Advise("To be sure, type %s.", command(r, c, "os", "reboot", "--all"))
+}

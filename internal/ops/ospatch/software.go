@@ -1,0 +1,64 @@
+package ospatch
+
+import (
+	"maps"
+	"slices"
+
+	"alsbot/internal/kernel"
+)
+
+// PlannedPackages returns the package versions that a plan installs on any node, sorted.
+func PlannedPackages(p kernel.Plan) (all []kernel.Software) {
+	for _, packages := range workOf(p) {
+		for _, one := range packages {
+			all = append(all, kernel.Software{Name: one.Name, Version: one.Version})
+		}
+	}
+	return kernel.SortedSoftware(all)
+}
+
+// ProvedPackages returns, by release, the package versions that a successful run has left on its nodes. A version doesn't count for
+// a node that had a newer one by the time of the installation.
+func ProvedPackages(p kernel.Plan, after kernel.OSReading) map[string][]kernel.Software {
+	w, proved := workOf(p), map[string][]kernel.Software{}
+	for _, n := range after.Nodes {
+		for _, one := range w[n.Node] {
+			if !slices.Contains(n.Newer, one.Name) {
+				proved[n.Release] = append(proved[n.Release], kernel.Software{Name: one.Name, Version: one.Version})
+			}
+		}
+	}
+	for release, list := range proved {
+		proved[release] = kernel.SortedSoftware(list)
+	}
+	return proved
+}
+
+// noteNewer records in a reading which planned packages each node had in a newer version during its installation.
+func noteNewer(reading *kernel.OSReading, installed []node) {
+	if reading == nil {
+		return
+	}
+	for _, n := range installed {
+		at := &reading.Nodes[slices.IndexFunc(reading.Nodes, func(read kernel.OSNode) bool { return read.Node == n.ip })]
+		for name := range n.Newer {
+			at.Newer = append(at.Newer, name)
+		}
+		slices.Sort(at.Newer)
+	}
+}
+
+// inventoryOf returns the installed versions of some nodes, which were read with the scope apt.Proof.
+func inventoryOf(c kernel.Cluster, nodes []node) *kernel.Inventory {
+	seen, distinct := &kernel.Inventory{Whole: len(nodes) == len(c.Nodes) && c.HasNodeList()}, map[kernel.Software]bool{}
+	for _, n := range nodes {
+		seen.Whole = seen.Whole && n.Described && len(n.Installed) > 0
+		for name, has := range n.Installed {
+			if n.Described && has.State == "installed" {
+				distinct[kernel.Software{Name: name, Version: has.Version}] = true
+			}
+		}
+	}
+	seen.Installed = kernel.SortedSoftware(slices.Collect(maps.Keys(distinct)))
+	return seen
+}

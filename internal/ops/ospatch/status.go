@@ -1,0 +1,269 @@
+package ospatch
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"alsbot/internal/apt"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+)
+
+// Status is `os status`, which lists the updates of each node.
+var Status = kernel.Operation{
+	Name: "os status", Also: "apt packages", Family: family, Effect: kernel.FixedEffect(kernel.Read),
+	Kinds: kernel.OnBoth, Survey: true, Overridable: true,
+	Summary: "list each node's system updates, and whether it needs a reboot",
+	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 62, Text: "waiting system updates"},
+	Detail: "alsbot keeps its own package lists on each node, and refreshes them at most every ten minutes. " +
+		"It never takes apt's lock.\n" +
+		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
+	Example: "os status @prod",
+	Params:  []kernel.Param{{Name: "PACKAGE", Kind: kernel.KindPackage, Optional: true, Help: "show the versions of this package"}},
+	Flags:   kernel.NodeFlag(nodeHelp),
+	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+		ips, err := chosen(r, c)
+		return kernel.NewReadPlan(r, probes(c, stepRead, ips, apt.ReadCommand(apt.Proof, c.OS.Exclude))...), err
+	},
+	Judge: judgeStatus,
+}
+
+func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+	ips, _ := chosen(r, c) // The plan has refused an unknown node.
+	nodes := readNodes(c, rs, stepRead, ips)
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true}
+	v.Data.OS, v.Data.PackageInventory = readingOf(c, nodes, rs, stepRead), inventoryOf(c, nodes)
+	if clause, fix := misplacedNodes(r, c, nodes); clause != "" {
+		v.Outcome = kernel.Failed
+		v.Summary, v.Next = clause+".", fix
+		return v
+	}
+	var found []string
+	if name := r.Arg(0); name != "" {
+		found, v.Report, v.Next = packageStatus(r, c, nodes, name)
+	} else {
+		found, v.Next = waiting(r, c, nodes)
+		v.Report = statusTable(c, nodes) + updateLists(nodes) + rebootList(nodes) + ageList(nodes)
+	}
+	if ended := endedClause(c, nodes); ended != "" {
+		found = append([]string{ended}, found...)
+	}
+	v.Concern = slices.ContainsFunc(v.Data.OS.Nodes, func(n kernel.OSNode) bool {
+		return n.Unsupported || n.Security+n.HeldSecurity > 0 || n.Reboot == kernel.RebootNeeded
+	})
+	if unknown := namesOf(nodes, isUnknown); len(unknown) > 0 {
+		clause, fix := nodes[slices.IndexFunc(nodes, isUnknown)].unknown()
+		found = append([]string{"Updates are unknown on " + prose.NameOrCount(unknown, "node"), clause}, found...)
+		v.Outcome, v.Next, v.Report = kernel.Failed, fix.Or(kernel.ReadOutput), v.Report+unknownList(nodes)
+	}
+	v.Summary = strings.Join(found, ". ") + "."
+	return v
+}
+
+func isUnknown(n node) bool { clause, _ := n.unknown(); return clause != "" }
+
+func needsReboot(n node) bool { return n.Reboot == kernel.RebootNeeded }
+
+// endedClause says which nodes have a release that is no longer supported; "" if none has.
+func endedClause(c kernel.Cluster, nodes []node) string {
+	ended := func(n node) bool { return n.Release.Ended(c.PlannedAt()) }
+	i := slices.IndexFunc(nodes, ended)
+	if i < 0 {
+		return ""
+	}
+	same := namesOf(nodes, func(n node) bool { return ended(n) && n.Release.String() == nodes[i].Release.String() })
+	release, all := nodes[i].Release.String(), namesOf(nodes, ended)
+	if len(all) > len(same) {
+		release = "The release"
+	}
+	return release + " on " + prose.NameOrCount(all, "node") + " is no longer supported, and gets no new security updates"
+}
+
+// updateNames returns the packages of the updates that meet a condition, and the nodes that have one. Unknown nodes don't count.
+func updateNames(nodes []node, meets func(apt.Update) bool) (packages, on []string) {
+	for _, n := range nodes {
+		for _, u := range n.Updates {
+			if meets(u) && !isUnknown(n) {
+				packages, on = append(packages, u.Name), append(on, n.name())
+			}
+		}
+	}
+	return prose.Unique(packages), prose.Unique(on)
+}
+
+// waiting says in sentences what is waiting on the nodes that could be read, and what to do first.
+func waiting(r kernel.Request, c kernel.Cluster, nodes []node) (found []string, next kernel.Advice) {
+	security, on := updateNames(nodes, func(u apt.Update) bool { return u.Security && u.Held == "" })
+	held, _ := updateNames(nodes, func(u apt.Update) bool { return u.Security && u.Held != "" })
+	other, _ := updateNames(nodes, func(u apt.Update) bool { return !u.Security && u.Held == "" })
+	fine := namesOf(nodes, func(n node) bool { return !isUnknown(n) && !n.Release.Ended(c.PlannedAt()) })
+	switch {
+	case len(security) > 0:
+		found = append(found, prose.CountIs(len(security), "security update")+" waiting on "+prose.NameOrCount(on, "node")+": "+
+			prose.UpToThree(security))
+		next = kernel.Offer("To install, type %s.", command(r, c, "os", "patch"))
+	case len(held) == 0 && len(fine) > 0:
+		found = append(found, "No security updates are waiting on "+prose.NameOrCount(fine, "node"))
+	}
+	if len(held) > 0 {
+		found = append(found, prose.CountIs(len(held), "security update")+" held back: "+prose.UpToThree(held))
+	}
+	if len(other) > 0 {
+		found = append(found, prose.CountIs(len(other), "other update")+" waiting")
+	}
+	if names := namesOf(nodes, needsReboot); len(names) > 0 {
+		found = append(found, prose.NameOrCount(names, "node")+agree(names, " needs", " need")+" a reboot")
+		next = next.Or(kernel.Offer("To reboot, type %s.", command(r, c, "os", "reboot")))
+	}
+	return found, next
+}
+
+// statusTable has a row for each node. It has only as many columns as fit on a phone, and the lists below it have the rest.
+func statusTable(c kernel.Cluster, nodes []node) string {
+	rows := [][]string{{"node", "security", "other", "reboot"}}
+	for _, n := range nodes {
+		counted := n.counted(c)
+		row := []string{n.name(), strconv.Itoa(counted.Security), strconv.Itoa(counted.Other), string(n.Reboot)}
+		switch {
+		case !n.Described:
+			row = []string{n.name(), "unknown"}
+		case counted.Unknown != "":
+			row[1], row[2] = "unknown", "?"
+		case counted.Unsupported && counted.Security == 0:
+			row[1] = "unsupported"
+		case counted.HeldSecurity > 0:
+			row[1] += " +" + strconv.Itoa(counted.HeldSecurity) + " held"
+		}
+		rows = append(rows, row)
+	}
+	return prose.Table(rows)
+}
+
+// ageList says how old the package lists of the nodes are.
+func ageList(nodes []node) string {
+	var ages groups
+	for _, n := range nodes {
+		switch {
+		case n.ListsAge >= time.Minute:
+			ages.add(prose.Duration(n.ListsAge.Truncate(time.Minute))+" old", n.name())
+		case n.ListsAge >= 0:
+			ages.add("under a minute old", n.name())
+		case n.Described:
+			ages.add("never refreshed", n.name())
+		}
+	}
+	return ages.section("Package lists", len(nodes))
+}
+
+// updateLists lists each update once, with the nodes that have it unless all do.
+func updateLists(nodes []node) string {
+	var security, other, held groups
+	for _, n := range nodes {
+		for _, u := range n.Updates {
+			switch {
+			case u.Held != "" && u.Security:
+				held.add(change(u.Package)+" (security): "+u.Held, n.name())
+			case u.Held != "":
+				held.add(change(u.Package)+": "+u.Held, n.name())
+			case u.Security:
+				security.add(change(u.Package), n.name())
+			default:
+				other.add(change(u.Package), n.name())
+			}
+		}
+	}
+	return security.section("Security updates", len(nodes)) + held.section("Held back", len(nodes)) +
+		other.section("Other updates", len(nodes))
+}
+
+// change shows a package with its versions.
+func change(p apt.Package) string { return p.Name + " " + cmp.Or(p.Old, "(new)") + " → " + p.Version }
+
+// section lists the texts under a heading. It names the nodes of a text that isn't true of all nodes.
+func (g *groups) section(heading string, all int) string {
+	if len(g.texts) == 0 {
+		return ""
+	}
+	var b strings.Builder
+	b.WriteString("\n" + heading + ":\n")
+	for _, text := range g.texts {
+		if on := g.nodes[text]; len(on) < all {
+			text += " (" + prose.List(on) + ")"
+		}
+		b.WriteString("  " + text + "\n")
+	}
+	return b.String()
+}
+
+// rebootList gives the reasons for the column "reboot".
+func rebootList(nodes []node) string {
+	var reasons groups
+	for _, n := range nodes {
+		switch {
+		case n.RebootFor != "":
+			reasons.add("needed for "+n.RebootFor, n.name())
+		case n.Described && n.Reboot == kernel.RebootUnknown:
+			reasons.add("unknown: /boot lacks the running kernel, and no hook writes reboot-required", n.name())
+		}
+	}
+	return reasons.section("Reboot", len(nodes))
+}
+
+// unknownList says for each node why its updates are unknown, if there are several. The summary has the first reason.
+func unknownList(nodes []node) string {
+	var reasons []string
+	for _, n := range nodes {
+		if clause, _ := n.unknown(); clause != "" {
+			reasons = append(reasons, clause)
+		}
+	}
+	if len(reasons) < 2 {
+		return ""
+	}
+	return "\nUnknown:\n  " + strings.Join(reasons, "\n  ") + "\n"
+}
+
+// packageStatus says which version of one package each node has, and which update is waiting for it.
+func packageStatus(r kernel.Request, c kernel.Cluster, nodes []node, name string) (found []string, report string, next kernel.Advice) {
+	var rows [][]string
+	var states groups
+	for _, n := range nodes {
+		state := packageState(n, n.NameOf(name))
+		rows = append(rows, []string{n.name(), state})
+		if !isUnknown(n) {
+			states.add(state, n.name())
+		}
+		if u, ok := n.Update(n.NameOf(name)); ok && u.Held == "" {
+			next = kernel.Offer("To install, type %s.", command(r, c, "os", "patch", name))
+		}
+	}
+	for _, state := range states.texts[:min(len(states.texts), kernel.MaxProblems)] {
+		found = append(found, name+" on "+prose.NameOrCount(states.nodes[state], "node")+": "+state)
+	}
+	return found, prose.Table(rows), next
+}
+
+func packageState(n node, name string) string {
+	installed, has := n.Installed[name]
+	u, waits := n.Update(name)
+	kind := "update"
+	if u.Security {
+		kind = "security update"
+	}
+	switch {
+	case !n.Described:
+		return "unknown"
+	case !has:
+		return "not installed"
+	case isUnknown(n):
+		return installed.Version + ", updates unknown"
+	case !waits:
+		return installed.Version + ", no update is waiting"
+	case u.Held != "":
+		return installed.Version + ", " + kind + " " + u.Version + " is held back: " + u.Held
+	}
+	return installed.Version + ", " + kind + " " + u.Version + " is waiting"
+}

@@ -1,0 +1,125 @@
+package restore
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"alsbot/als/kato"
+	"alsbot/backups"
+	"alsbot/internal/archives"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+	"alsbot/internal/prose"
+)
+
+// To import a backup by its ID, the plan brings the archive to the node
+// first unless it is there, and imports it as it would a path.
+
+// importDelivery returns the backup that an import names, and where its private copy goes.
+func importDelivery(r kernel.Request, c kernel.Cluster) (archives.Delivery, error) {
+	put, err := deliveryOf(r, c)
+	if err == nil && put.Archive.File != "" {
+		return put, kernel.Refuse(kernel.Advise("To copy it to a node, type %s. Then restore it there.",
+			c.Command("backups", "put", put.Archive.Run)),
+			"backup %s isn't a kato archive: %s made it", put.Archive.Run, put.Archive.File)
+	}
+	if err == nil && put.Archive.Files == "0" {
+		return put, kernel.Refuse(kernel.Advise("Use a different backup."), "backup %s contains no files", put.Archive.Run)
+	}
+	var no *kernel.Refusal
+	if errors.As(err, &no) && put.Archive.Run == "" {
+		return put, &kernel.Refusal{Text: no.Text,
+			Next: no.Next.And(kernel.Advise("If it is the old core, write its host name with the domain."))}
+	}
+	private := archives.PrivateDelivery(c, put.Node, put.Base)
+	private.Archive = put.Archive
+	return private, err
+}
+
+// sourceProbes returns the probes for an import by ID. They check where a copy would go, and read the archive if the node may have
+// it already.
+func sourceProbes(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+	put, err := importDelivery(r, c)
+	if err != nil {
+		return nil, err
+	}
+	probes := []kernel.Step{put.Probe()}
+	if file := put.LocalPath(c); file != "" {
+		probes = append(probes, archiveProbe(put.Node, file))
+	}
+	return probes, nil
+}
+
+// backupFindings returns the path of the private copy that kato imports, how much it brings, and
+// the steps that bring it to the node.
+func backupFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results,
+	p *kernel.Plan) (file string, size importSize, steps []kernel.Step) {
+	put, err := importDelivery(r, c)
+	if err != nil {
+		p.Findings.Add(kernel.FindingOf(kernel.Stop, err))
+		return "", size, nil
+	}
+	a := put.Archive
+	p.Facts = archives.Facts(a, c)
+	p.Findings = append(append(p.Findings, archives.Doubts(a)...), sourceFindings(r, a, c)...)
+	p.Notes = append(p.Notes, archives.AgeNote(c, a))
+	// Warn of the backup's secrets unless this node made it.
+	if a.Cluster != c.Name || a.Node == "" || c.StepNode(a.Node) != put.Node {
+		p.Findings.Add(put.Secrets(c)...)
+	}
+	size = importSize{a.Size, "Its unpacked size is unknown until it is on the node.", a.Size}
+	probe, _ := rs.Of(archives.ReadID, "")
+	seen, there := kernel.KeyValues(probe.Output), put.LocalPath(c)
+	if probe.OK() && seen["sha256"] == a.SHA256 {
+		if state, _ := archives.ReadOutcome(a, "", seen); state == backups.Damaged {
+			p.Findings.Stop(fmt.Sprintf("backup %s is damaged: %s can't read %s in full: %s", a.Run, kernel.NodeName(put.Node), there,
+				printed.Quotation(cmp.Or(seen["why"], "tar failed"), 200)), kernel.Advise("Use a different backup.").NeedingOtherWords())
+		}
+		size.bytes, _ = strconv.ParseInt(seen["unpacked"], 10, 64)
+		size.words = fmt.Sprintf("It unpacks to %s. The node read it in full.", prose.Size(size.bytes))
+		serviceFindings(r, c, strings.Fields(seen["holds"]), "the archive", p)
+		p.Note(factRecorded, strings.Join(archives.RunsThatMade(c, put.Node, there, a.SHA256, archives.ReadMount(seen)), " "))
+		size.archive = 0
+		return there, size, []kernel.Step{archives.UnchangedStep(put.Node, there, a.SHA256)}
+	}
+	_, mount, findings := put.ReadTarget(rs)
+	p.Findings.Add(findings...)
+	serviceFindings(r, c, a.Services, "the backup", p)
+	if a.Services == nil {
+		p.Notes = append(p.Notes, "alsbot doesn't know which services the backup contains. "+
+			"kato skips services that have no role in this cluster.")
+	}
+	return put.Target(), size, put.Steps(mount, put.LoadStep())
+}
+
+// sourceFindings warns of an import of another cluster's data, and adds the warnings of coverageFindings.
+func sourceFindings(r kernel.Request, a backups.Archive, c kernel.Cluster) (out kernel.Findings) {
+	if a.Cluster != c.Name && !isRehearsal(r) {
+		out = append(out, kernel.Finding{Level: kernel.Warn, Key: "other-cluster", Subjects: []string{a.Cluster},
+			Text: fmt.Sprintf("the backup is of @%s, and the import replaces the data of @%s with it", a.Cluster, c.Name)})
+	}
+	return append(out, coverageFindings(r, a, c)...)
+}
+
+// coverageFindings warns of an import of the whole cluster from an archive that covers
+// less, and of one node's data into another.
+func coverageFindings(r kernel.Request, a backups.Archive, c kernel.Cluster) []kernel.Finding {
+	if node := importNode(r, c); !wholeCluster(r) && a.Operation == "export node" && a.Cluster == c.Name && a.Node != "" &&
+		c.StepNode(a.Node) != node {
+		fix := kernel.Advise("Name the node with %s.", kernel.Typed("--node "+a.Node))
+		if !kato.IsIP(a.Node) {
+			fix = kernel.Advise("Leave out %s.", kernel.Typed("--node"))
+		}
+		return []kernel.Finding{{Level: kernel.Warn,
+			Text: "the archive has the data of " + kernel.NodeName(a.Node) + ", and the import wipes that of " + kernel.NodeName(node), Fix: fix}}
+	}
+	if !wholeCluster(r) || a.Whole() && a.Contents == "" {
+		return nil
+	}
+	return []kernel.Finding{{Level: kernel.Warn, Text: "the archive doesn't cover the whole cluster: it was made by " + a.Series() +
+		", and the import also wipes data that the archive doesn't have",
+		Fix: kernel.Advise("Type %s. Use one that %s made.", kernel.Typed("backups @"+a.Cluster), kernel.Typed("export cluster"))}}
+}

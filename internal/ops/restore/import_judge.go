@@ -1,0 +1,156 @@
+package restore
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/als/kato"
+	"alsbot/als/state"
+	"alsbot/backups"
+	"alsbot/internal/archives"
+	"alsbot/internal/failure"
+	"alsbot/internal/judge"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+// This file judges imports. alsbot can see only kato's report and the roles; the applications' owners must check the rest.
+
+const factRecorded = "runs that made the archive"
+
+func importWants(pairs []kernel.RoleOnNode) []state.Want {
+	wants := []state.Want{
+		{Subject: state.Subject{Kind: judge.SubjectImport}, Value: probe.CommandDone},
+		judge.WantNone(judge.SubjectParts, false),
+		judge.WantNone(judge.SubjectApps, false),
+		judge.WantNone(judge.SubjectNothing, true),
+	}
+	return append(wants, judge.RoleWants(pairs, "running")...)
+}
+
+// importWording reads kato's report, and words the result of an import.
+func importWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, _ state.State) judge.Wording {
+	res, _ := rs.Of(stepImport, "")
+	in, err := kato.ReadImport(res.Output)
+	bad := failure.Occurred(res, failure.CleanExit)
+	// What looks like an error may be only an application's name, so the parsed report decides.
+	if _, asked := kato.Prompt(res.Output); bad && res.OK() && !asked && !failure.MissingKato(res) {
+		bad = err != nil
+	}
+	only := slices.DeleteFunc(slices.Clone(p.Steps), func(s kernel.Step) bool { return s.ResultKey() != stepImport.Key })
+	said := judge.CommandFact(c, p, rs, only, 0, judge.SubjectImport, bad)
+	unread := ""
+	if err != nil {
+		unread = kato.ImportDoubt(res.Output)
+	}
+	switch {
+	// The failure is reported already, so doubts about the output add nothing.
+	case said.Value != probe.CommandDone, len(in.Failed)+len(in.Lost) > 0:
+		unread = ""
+	case res.Cut:
+		unread = "alsbot reads only the last 1 MiB"
+	case err == nil && len(in.Done)+len(in.Redeployed) == 0: // An archive without data prints no parts.
+		unread = "kato named nothing that it imported"
+	}
+	end := judge.Wording{Done: "Imported", More: " All roles are running.", Report: importReport(r, p, in), Again: importAdvice(r, said, in),
+		Next: kernel.Advise("Ask the owners to check their applications. " +
+			"Those that got database settings when they were built must be built again (restaged).")}
+	end.Facts = state.State{{Kind: judge.SubjectImport}: said, {Kind: judge.SubjectNothing}: {Value: prose.TextOrNone(unread)},
+		{Kind: judge.SubjectParts}: {Value: prose.ListOrNone(printed.QuotedNames(in.Failed))},
+		{Kind: judge.SubjectApps}:  {Value: prose.ListOrNone(printed.QuotedNames(in.Lost))}}
+	if said.Value == probe.CommandFailed || len(in.Failed) > 0 {
+		end.Touched = "The cluster may have only part of the data"
+	}
+	skipped := strings.Fields(p.Noted(judge.SubjectWithout))
+	if len(skipped) > 0 {
+		end.Done += " only in part"
+		end.More = " Not imported, because a role is missing: " + prose.List(skipped) + "." + end.More
+	}
+	if n := len(in.Redeployed); n > 0 {
+		end.Done += ", " + prose.Count(n, "application") + " deployed again"
+	}
+	if err != nil {
+		end.Report, end.More = "", end.More+" alsbot doesn't know the layout of kato's report."
+		end.Next = kernel.Advise("Read the output of this run for applications that weren't deployed again.").And(end.Next)
+	}
+	addSourceOutcome(&end, c, p, rs)
+	end.Concern = end.Concern || len(skipped) > 0
+	return end
+}
+
+// importAdvice says what to do after an import that didn't succeed.
+func importAdvice(r kernel.Request, said state.Fact, in kato.Imported) kernel.Advice {
+	switch {
+	case said.Value == probe.NotInHistory:
+		return kernel.Advise("Check the console for the applications.")
+	case said.Value == "", said.Value == probe.CommandDone && len(in.Failed)+len(in.Lost) == 0:
+		return kernel.Advise("Read the output of this run, and check the console for the applications.")
+	case said.Value == probe.CommandDone && len(in.Failed) == 0:
+		return kernel.Advise("Deploy these applications again by hand.")
+	case isRehearsal(r):
+		return kernel.Advise("Fix the cause, then rehearse again.")
+	}
+	return kernel.Advise("Fix the cause, then import again from the same source.")
+}
+
+// importReport returns the table of what was imported and what was not.
+func importReport(r kernel.Request, p kernel.Plan, in kato.Imported) string {
+	return prose.Table([][]string{
+		{"source", r.Arg(0)},
+		{"imported", partList(in.Done)},
+		{"skipped, role missing", prose.ListOrNone(strings.Fields(p.Noted(judge.SubjectWithout)))},
+		{"deployed again", partList(in.Redeployed)},
+		{"never imported", "external databases; DEAs"},
+		{"to be built again", "applications that got database settings when they were built"},
+	})
+}
+
+// partList lists the parts that kato named, or says that it named none.
+func partList(words []string) string {
+	if len(words) == 0 {
+		return "kato named none"
+	}
+	short := make([]string, len(words))
+	for i, w := range words {
+		_, after, ok := strings.Cut(w, ": importing ")
+		if short[i] = w; ok {
+			short[i] = after
+		}
+	}
+	return strings.Join(short, ", ")
+}
+
+// addSourceOutcome adds to the wording what happened before the import: a copy was found changed, the archive is no longer the
+// approved one, or another step kept the import from starting.
+func addSourceOutcome(end *judge.Wording, c kernel.Cluster, p kernel.Plan, rs kernel.Results) {
+	if res, ran := rs.Of(stepImport, ""); !ran || res.NotBegun {
+		end.Halted, end.Touched = "Nothing was imported, and nothing was wiped", ""
+		end.Again = kernel.Advise("When that is fixed, request it again.")
+		for _, w := range p.Wants[1:] {
+			end.Moot = append(end.Moot, w.Subject)
+		}
+	}
+	if i := slices.IndexFunc(p.Steps, func(s kernel.Step) bool { return s.Load != nil }); i >= 0 {
+		a, _ := archives.Recorded(c, p.Steps[i].Load.Archive) // The plan was made with this record.
+		brought := archives.DeliveryVerdict(c, a, p, rs)
+		end.Archives, end.News, end.Concern = brought.Archives, brought.News, brought.Concern
+		if brought.Concern {
+			end.Remarks = append(end.Remarks, brought.Summary)
+		}
+	}
+	check, _ := rs.Of(archives.StepSame, "")
+	if now := printed.QuotedName(kernel.KeyValues(check.Output)["now"], 64); now != "" {
+		end.Told, end.Again = true, kernel.Advise("Find out what wrote to it, then make the request again.")
+		end.Remarks = append(end.Remarks, "The archive is no longer the one that was approved. Its SHA-256 is now "+now)
+		for _, run := range strings.Fields(p.Noted(factRecorded)) {
+			end.Archives, end.News, end.Concern = append(end.Archives, backups.Archive{Run: run, Seen: backups.Altered}), true, true
+		}
+	}
+}
+
+// earlierImportWants derives the wants of an old plan from its roles.
+func earlierImportWants(_ kernel.Request, _ kernel.Cluster, p kernel.Plan) []state.Want {
+	return importWants(p.Roles)
+}

@@ -1,0 +1,149 @@
+package restore
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"alsbot/als/kato"
+	"alsbot/als/state"
+	"alsbot/backups"
+	"alsbot/internal/archives"
+	"alsbot/internal/judge"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+// A rehearsal imports a backup into a scratch cluster, which holds nothing of
+// value. Nothing else proves that the backup can be restored.
+
+const flagFrom = "from"
+
+// Rehearse is `backups rehearse`, which imports a backup into a scratch cluster and records that it can be restored.
+var Rehearse = kernel.Operation{
+	Name: "backups rehearse", Family: archives.Family, Effect: kernel.FixedEffect(kernel.Destroy), Survey: true, Archives: true,
+	AnyCluster: true, Scratch: true,
+	Summary: "restore a backup into a scratch cluster, to prove that it can be restored",
+	Listing: kernel.Listing{Topic: kernel.TopicBackup, Rank: 70, Text: "test a restore"},
+	Detail: "This works only on a cluster that has `scratch: true` in the config, and it wipes that cluster's data. " +
+		"It needs no approval, and a schedule can run it.\n" +
+		"`latest` is the last verified backup of the cluster in --from. You must be an operator of both clusters.\n" +
+		"kato can't list applications, so alsbot knows only of the applications that kato reports as deployed again.",
+	Proof:   importProof + "\nAfter a success, `backups` shows the backup as `restored`.",
+	Example: "backups rehearse latest --from prod @scratch",
+	Params: []kernel.Param{{Name: "ID", Kind: kernel.KindName, Names: kernel.NamesBackup,
+		Help: "`latest`, or the ID of a backup, as `backups` shows it"}},
+	Flags: append([]kernel.Flag{{Name: flagFrom, Label: "Cluster of the backup", Kind: kernel.KindName,
+		Help: "the cluster whose `latest` backup to use; optional if there is only one"}}, legacyFlags...),
+	Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+		r, err := rehearsal(r, c)
+		if err != nil {
+			return nil, err
+		}
+		return importChecks(r, c)
+	},
+	Plan: func(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+		r, err := rehearsal(r, c)
+		if err != nil {
+			return kernel.NewPlan(r, kernel.Destroy), err
+		}
+		return planImport(r, c, rs)
+	},
+	Judge: judgeRehearsal,
+
+	ChooseLatest: rehearsal, LeavesPartialChange: isImportStep, EarlierWants: earlierImportWants,
+}
+
+// isRehearsal reports whether a request is a rehearsal.
+func isRehearsal(r kernel.Request) bool { return r.Operation == opRehearseName }
+
+const opRehearseName = "backups rehearse"
+
+// rehearsal returns the request with the ID of the backup that `latest` stands
+// for. It refuses a cluster that is not there to be wiped.
+func rehearsal(r kernel.Request, c kernel.Cluster) (kernel.Request, error) {
+	if !c.Scratch {
+		return r, kernel.Refuse(kernel.Advise("Name a scratch cluster. If @%s holds nothing of value, set %s for it in alsbot's config.", c.Name,
+			kernel.Typed("scratch: true")), "@%s isn't a scratch cluster, and a rehearsal wipes a cluster's data", c.Name)
+	}
+	if r.Arg(0) != kernel.Latest {
+		if !kernel.FromBackup(r) {
+			return r, kernel.Refuse(kernel.Advise("Give the ID of a backup, as %s shows it, or %s.", kernel.Typed("backups"),
+				kernel.Typed(kernel.Latest)), "%q isn't a backup's ID", r.Arg(0))
+		}
+		return r, nil
+	}
+	last := map[string]backups.Archive{}
+	for _, a := range c.History.Archives {
+		from := r.Flag(flagFrom)
+		if a.Cluster != c.Name && (from == "" || a.Cluster == from) && a.Whole() && a.Good() && a.At.After(last[a.Cluster].At) {
+			last[a.Cluster] = a
+		}
+	}
+	clusters := slices.Sorted(maps.Keys(last))
+	switch {
+	case len(clusters) > 1:
+		return r, kernel.Refuse(kernel.Advise("Name one: %s.", kernel.Typed("--from "+clusters[0])),
+			"more than one cluster has a verified backup: %s", prose.List(clusters))
+	case len(clusters) == 0 && r.Has(flagFrom):
+		return r, kernel.Refuse(kernel.Advise("To see the backups, type %s.", kernel.Typed("backups @"+r.Flag(flagFrom))),
+			"there is no verified backup of @%s, or you aren't an operator there", r.Flag(flagFrom))
+	case len(clusters) == 0:
+		return r, kernel.Refuse(kernel.Advise("To take one, type %s.", kernel.Typed("export cluster")),
+			"there is no verified backup of another cluster")
+	}
+	r.Args = []string{last[clusters[0]].Run}
+	return r, nil
+}
+
+// judgeRehearsal judges the import, and puts on record that the backup can be restored.
+func judgeRehearsal(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	r, err := rehearsal(r, c)
+	if err != nil {
+		return probe.UnreadVerdict(kernel.FindingOf(kernel.Stop, err))
+	}
+	v := judge.ByWants(rehearsalWording)(r, c, p, rs)
+	if a, _ := archives.Usable(c, r.Arg(0)); v.Outcome == kernel.Succeeded {
+		v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Cluster: a.Cluster, Restored: c.Asked})
+	}
+	return v
+}
+
+// rehearsalWording words the result of a rehearsal. Unlike an import, a rehearsal must restore every service in the backup.
+func rehearsalWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
+	end := importWording(r, c, p, rs, now)
+	a, _ := archives.Usable(c, r.Arg(0))
+	what := fmt.Sprintf("backup %s of @%s, begun %s", a.Run, a.Cluster, c.FormatTime(a.Taken()))
+	if len(judge.WithFacts(now, end.Facts).Misses(p.Wants)) > 0 || end.Halted != "" {
+		end.Remarks = append(end.Remarks, "Not restored: "+what)
+		return end
+	}
+	gap, want := "", judge.WantNone(judge.SubjectRestored, true)
+	switch without := strings.Fields(p.Noted(judge.SubjectWithout)); {
+	case len(without) > 0:
+		gap, want.Doubt = fmt.Sprintf("no node of @%s has the role %s, so kato skipped that data", c.Name, prose.List(without)), false
+		end.Again = kernel.Advise("Add the role on a node of @%s with %s, then rehearse again.", c.Name,
+			kernel.Typed("kato role add "+without[0]))
+	case a.Services == nil:
+		gap, end.Again = "the backup is older than alsbot's record of which services a backup holds", kernel.Advise("Rehearse a newer backup.")
+	case len(unreportedServices(a.Services, rs)) > 0:
+		gap, end.Again = "kato names other parts, but not "+prose.List(unreportedServices(a.Services, rs)), kernel.ReadOutput
+	}
+	end.Facts[want.Subject], end.Wants = state.Fact{Value: prose.TextOrNone(gap)}, append(end.Wants, want)
+	end.Done, end.Touched, end.Next = "Restored: "+what+". "+end.Done, "Imported: "+what, kernel.Advice{}
+	return end
+}
+
+// unreportedServices returns the services that kato doesn't name among the parts that it imported. It
+// returns none if kato names no service at all: perhaps this version doesn't.
+func unreportedServices(held []string, rs kernel.Results) []string {
+	res, _ := rs.Of(stepImport, "")
+	in, _ := kato.ReadImport(res.Output)
+	named := strings.Fields(strings.Join(in.Done, " "))
+	if !slices.ContainsFunc(archives.Services, func(s string) bool { return slices.Contains(named, s) }) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(held), func(s string) bool { return slices.Contains(named, s) })
+}

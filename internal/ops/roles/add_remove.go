@@ -1,0 +1,193 @@
+package roles
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"alsbot/als/kato"
+	"alsbot/als/state"
+	"alsbot/internal/grammar"
+	"alsbot/internal/impact"
+	"alsbot/internal/judge"
+	"alsbot/internal/kernel"
+	"alsbot/internal/precheck"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+// `kato role add` and `kato role remove` change which roles a node has.
+
+var stepSetRoles = kernel.StepID{Key: "role-set", Label: "change the node's roles"}
+
+const (
+	opRoleAddName    = "role add"
+	opRoleRemoveName = "role remove"
+)
+
+// addRemoveOperation returns the operation that adds roles to a node, or removes them.
+func addRemoveOperation(name string, action kernel.RoleAction, summary, detail, proof string) kernel.Operation {
+	op := kernel.Operation{
+		Name: name, Family: familyRoles, Effect: kernel.FixedEffect(kernel.Restart), Survey: true,
+		Summary: summary, Detail: detail, Proof: proof, RoleAction: action,
+		Example: name + " dea --node 10.0.0.12 @prod",
+		Asks:    map[string]string{opRoleAddName: "Add {roles} to", opRoleRemoveName: "Remove {roles} from"}[name] + " {target}",
+		Params:  []kernel.Param{{Name: "ROLE", Kind: kernel.KindRole, Many: true, Help: "roles or role groups (data-services, microcloud)"}},
+		Flags:   kernel.NodeFlag("the node; required if the cluster has several"),
+		Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+			if _, err := kernel.NamedNode(r, c); err != nil {
+				return nil, err
+			}
+			return append([]kernel.Step{probe.Roles(c)}, precheck.Probes(c, roleNeeds(r, c))...), nil
+		},
+		Plan:  planAddRemove,
+		Judge: judge.ByWants(addRemoveWording),
+		Shows: func(kernel.Request) []string { return []string{"nodes", "status"} },
+		EarlierWants: func(_ kernel.Request, c kernel.Cluster, p kernel.Plan) []state.Want {
+			if len(p.Roles) == 0 {
+				return nil
+			}
+			return addRemoveWants(c, name, p.Roles)
+		},
+	}
+	if action == kernel.AddsRoles {
+		op.Undo = kernel.UndoneBy(opRoleRemoveName)
+	}
+	return op
+}
+
+// Add is `role add`. A new list of nodes and a new status prove success.
+var Add = addRemoveOperation(opRoleAddName, kernel.AddsRoles, "add roles to a node and start them",
+	"A new data service starts empty. Applications can use it when its role is running.",
+	"a new `kato node list` has the roles on the node, and a new `kato status` shows them running.").
+	WithListing(kernel.TopicSetup, 10, "add roles to a node")
+
+// Remove is `role remove`. A new list of nodes and a new status prove success.
+var Remove = addRemoveOperation(opRoleRemoveName, kernel.RemovesRoles, "stop roles on a node and remove them from it",
+	"The data of the roles stays on the node. `role add` adds a role again.",
+	"a new `kato node list` doesn't have the roles on the node, and a new `kato status` doesn't show them running there.").
+	WithListing(kernel.TopicSetup, 20, "remove roles from a node")
+
+func planAddRemove(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+	p := kernel.NewPlan(r, kernel.Restart)
+	p.Patience = probe.RolePatience
+	ip, err := kernel.NamedNode(r, c)
+	if err != nil {
+		return p, err
+	}
+	status, err := probe.ReadStatus(c, rs, probe.RolesID)
+	if err != nil {
+		p.Findings.Add(kernel.FindingOf(kernel.Warn, err))
+	}
+	var have []string
+	for _, w := range kernel.AllRoles(c, status) {
+		if w.Node == ip {
+			have = append(have, w.Role)
+		}
+	}
+	if len(have) == 0 {
+		p.Findings.Stop("alsbot doesn't know which roles "+kernel.NodeName(ip)+" has", kernel.Advise("To check, type %s.", c.Command("nodes")))
+		return p, nil
+	}
+	remove := r.Operation == opRoleRemoveName
+	var pairs []kernel.RoleOnNode
+	var roles []string
+	for _, role := range probe.ExpandGroups(r.Args) {
+		if slices.Contains(have, role) == remove && !slices.Contains(roles, role) {
+			roles, pairs = append(roles, role), append(pairs, kernel.RoleOnNode{Role: role, Node: ip})
+		}
+	}
+	if len(pairs) == 0 {
+		p.Nothing = kernel.NodeName(ip) + map[bool]string{false: " already has ", true: " doesn't have "}[remove] + prose.List(r.Args)
+		return p, nil
+	}
+	p.Findings.Add(addRemoveFindings(c, status, pairs, remove)...)
+	if _, stopped := p.Stopped(); stopped {
+		return p, nil
+	}
+	argv := append(append(c.KatoArgv(strings.Fields(r.Operation)...), roles...), "--node", ip)
+	if c.StepNode(ip) == kernel.Core {
+		argv = argv[:len(argv)-2]
+	}
+	p.Facts = []kernel.Fact{{Key: "roles", Name: "roles", Value: kernel.AllRoleWords(pairs)}}
+	p.Steps = []kernel.Step{stepSetRoles.Step(kernel.Core, argv)}
+	p.Verify = []kernel.Step{probe.Kato(c, probe.NodesAfterID, "node", "list"), probe.Kato(c, probe.RolesAfterID, "status")}
+	p.Roles = pairs
+	judge.SetWants(&p, c, rs, "", addRemoveWants(c, r.Operation, pairs)...)
+	p.Notes = p.DurationNote(c)
+	precheck.Apply(&p, c, roleNeeds(r, c), rs)
+	return p, nil
+}
+
+// addRemoveFindings refuses roles that can't be added or removed, and warns of unknown roles and of what a removal interrupts.
+func addRemoveFindings(c kernel.Cluster, s kato.Status, pairs []kernel.RoleOnNode, remove bool) (out kernel.Findings) {
+	for _, on := range pairs {
+		role := on.Role
+		_, known := impact.OutageByRole[role]
+		switch hosts := c.NodesWith(role); {
+		case !remove && role == "primary":
+			out.Stop("a cluster has one core, "+kernel.NodeName(c.CoreIP())+", and only that has the role primary",
+				kernel.Advise("Leave it out, and name the other roles one by one.").NeedingOtherWords())
+		case !remove && !known && len(hosts) == 0:
+			out = append(out, kernel.Finding{Level: kernel.Warn, Key: "unknown-role", Subjects: []string{role},
+				Text: "alsbot doesn't know the role " + role,
+				Fix: kernel.Advice{Text: grammar.DidYouMean(role, slices.Sorted(maps.Keys(impact.OutageByRole)))}.And(
+					kernel.Advise("To see all roles, type %s.", c.Command("roles")))})
+		case remove && (role == "base" || role == "primary"):
+			out.Stop("a node can't lose the role "+role, kernel.Advise("Leave it out.").NeedingOtherWords())
+		case remove && c.StepNode(on.Node) == kernel.Core && (role == "controller" || role == "router"):
+			out.Warn("the core needs the role "+role+", even if other nodes have it", kernel.Advise("Leave it out."))
+		case remove && len(hosts) > 1 && slices.Contains(probe.RoleGroups["data-services"], role):
+			out.Warn("the data that "+role+" has on this node doesn't move to the others", kernel.Advice{})
+		}
+	}
+	if remove {
+		out = append(out, stopFindings(c, opRoleRemoveName, pairs, s)...)
+	}
+	return out
+}
+
+// addRemoveWants returns the goal of the change: kato lists the node with its new set of roles, added roles run, and removed roles
+// have stopped.
+func addRemoveWants(c kernel.Cluster, operation string, pairs []kernel.RoleOnNode) []state.Want {
+	node, _ := c.Node(pairs[0].Node)
+	roles, value := slices.Clone(node.Roles), "running"
+	for _, on := range pairs {
+		roles = append(roles, on.Role)
+	}
+	if operation == opRoleRemoveName {
+		value = "stopped"
+		roles = slices.DeleteFunc(roles, func(role string) bool { return slices.Contains(pairs, kernel.RoleOnNode{Role: role, Node: node.IP}) })
+	}
+	list := state.Want{Subject: state.Subject{Kind: judge.SubjectRoleList, Node: node.IP}, Value: judge.RolesValue(roles)}
+	return append([]state.Want{list}, judge.RoleWants(pairs, value)...)
+}
+
+func addRemoveWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
+	end := judge.Wording{Done: "Added: " + kernel.RoleWords(p.Roles), Again: kernel.ReadOutput, Facts: state.State{}}
+	gone := state.Fact{Value: judge.RoleAbsent}
+	if r.Operation == opRoleRemoveName {
+		end.Done, gone.Value = "Removed: "+kernel.RoleWords(p.Roles), "stopped"
+	}
+	status, unread := probe.ReadStatus(c, rs, probe.RolesAfterID)
+	for _, on := range p.Roles {
+		_, shown := status[on.Node][on.Role]
+		has := strings.Split(now[state.Subject{Kind: judge.SubjectRoleList, Node: on.Node}].Value, ", ")
+		switch found := now[on.Subject()]; {
+		case has[0] == "":
+		case slices.Contains(has, on.Role):
+			// kato stops a role before it removes it. If the removal failed, the role must still run.
+			if r.Operation == opRoleRemoveName {
+				end.Wants = append(end.Wants, judge.RoleWants([]kernel.RoleOnNode{on}, "running")...)
+			}
+		// The status doesn't list a role that the node no longer has.
+		case unread == nil && !shown:
+			end.Facts[on.Subject()] = gone
+		// A removed role may take a moment to stop.
+		case found.Value == "running":
+			found.Moving = true
+			end.Facts[on.Subject()] = found
+		}
+	}
+	return end
+}

@@ -1,0 +1,111 @@
+package roles
+
+import (
+	"cmp"
+	_ "embed" // the scripts that run on a node
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/internal/kernel"
+	"alsbot/internal/precheck"
+	"alsbot/internal/printed"
+	"alsbot/internal/procedure"
+)
+
+// Exports and upgrades of a cluster need SSH from the core to the other nodes without a password. The handbook leaves its
+// setup to the administrator (see "Exporting the Data").
+
+var (
+	//go:embed node/ssh_look.sh
+	sshLook string
+	//go:embed node/ssh_key.sh
+	sshKey string
+	//go:embed node/ssh_accept.sh
+	sshAccept string
+	//go:embed node/ssh_know.sh
+	sshKnow string
+)
+
+// publicKey matches an SSH public key. Nothing else may be written to another node's files.
+const publicKey = "(ssh-rsa|ssh-ed25519|ecdsa-sha2-nistp[0-9]+) [A-Za-z0-9+/]{40,}=*"
+
+// coreReachesAll logs in from the core to every other node.
+var coreReachesAll = kernel.Task{
+	Name: "the core reaches every node by SSH without a password", Key: "ssh", On: "{ASKING}",
+	Run:    kernel.Script(precheck.SSHScript, "alsbot-ssh", "{OTHERS}"),
+	Expect: kernel.Expect{Match: "^bad=$", Else: "the core can't reach {bad} by SSH"}, Limit: 15 * time.Minute,
+}
+
+// SSHSetup is `ssh setup`, which lets the core log in to every node without a password. If the core has no key, the first run only
+// makes one, because approvers must see the key before the nodes accept it.
+var SSHSetup = kernel.Operation{
+	Name: "ssh setup", Family: familyRoles, Effect: kernel.FixedEffect(sshSetupTasks.Effect), Survey: true,
+	// Approval is always needed: whoever controls the core chooses the key that every node will accept.
+	Guarded: true,
+	Summary: "let the core reach every node by SSH without a password",
+	Listing: kernel.Listing{Topic: kernel.TopicSetup, Rank: 30, Text: "let the core reach all nodes"},
+	Detail: "alsbot adds the core's public key to each node's authorized_keys. " +
+		"It also reads each node's host keys on that node, and adds them to the core's known_hosts.\n" +
+		"Nothing is overwritten. If the core already has a different host key for a node, you have to correct that yourself.\n" +
+		"If the core has no key yet, the first run only creates one.\n" +
+		"This command always needs approval. " +
+		"Before you approve, compare the key's fingerprint with the one on the core's console.",
+	Proof:   "the core logs in to every node without a prompt.",
+	Example: "ssh setup @prod",
+	Loses:   "Whoever controls the core then controls every node",
+	Asks:    "Let the core of {@} log in to every node without a password",
+	Checks:  procedure.Checks(sshSetupTasks),
+	Plan:    procedure.Plan(sshSetupTasks),
+	Judge:   procedure.Judge(sshSetupTasks),
+}
+
+var sshSetupTasks = procedure.Procedure{
+	Effect: kernel.Change,
+	Once:   true, Words: sshPlaceholders,
+	Facts: []kernel.Fact{{Key: "key", Name: "the core's key", Value: "{FINGERPRINT}"}, {Key: "nodes", Name: "nodes", Value: "{AWAY}"}},
+	Checks: []kernel.Task{{
+		Name: "every node has a host key", Key: "keys", On: "all", Run: kernel.Script(sshLook, "alsbot-keys"), Level: kernel.Stop,
+		Expect: kernel.Expect{Match: "^(rsa|ecdsa|ed25519)=" + publicKey + "$", Else: "the host keys of {HERE} couldn't be read",
+			Fix: "Check that the node is reachable, then try again", Also: []kernel.Expect{
+				{Match: "^own=(" + publicKey + ")?$", Else: "the public key of {HERE} can't be read", Fix: "Look at ~/.ssh there"}}},
+	}},
+	Steps: []kernel.Task{
+		{Name: "make a key for the core", Key: "core-key", On: "{KEYLESS}", Run: kernel.Script(sshKey, "alsbot-key", "core-of-{CLUSTER}")},
+		{Name: "accept the core's key", Key: "accept", On: "{AWAY}", Run: kernel.Script(sshAccept, "alsbot-accept", "{KEY} core-of-{CLUSTER}")},
+		{Name: "tell the core the nodes' host keys", Key: "known-hosts", On: "{ASKING}", Run: kernel.Script(sshKnow, "alsbot-known", "{HOSTS}")},
+	},
+	Verify: []kernel.Task{coreReachesAll, {
+		Name: "the core has a key, which the nodes don't accept yet", Key: "keys", On: "{KEYLESS}", Run: kernel.Script(sshLook, "alsbot-keys"),
+		Expect: kernel.Expect{Match: "^own=" + publicKey + "$", Else: "the core has no key", Then: "ssh setup"},
+	}},
+}
+
+// sshPlaceholders fills in the placeholders of sshSetupTasks from the checks. {ASKING} is the core if it has a key, and {KEYLESS} if
+// it has none. {AWAY} lists the nodes that the core can't reach yet, and {HOSTS} their host keys.
+func sshPlaceholders(_ kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Placeholders, error) {
+	w := kernel.Placeholders{"{ASKING}": {kernel.Core}, "{KEYLESS}": nil,
+		"{OTHERS}": slices.DeleteFunc(c.NodeNames(), func(ip string) bool { return c.StepNode(ip) == kernel.Core })}
+	// Without a list of nodes, "every node" would mean only the core.
+	if err := c.RequireListedNode(""); err != nil || rs == nil {
+		return w, err
+	}
+	reached, _ := rs.Find(coreReachesAll.Key, kernel.Core)
+	keys, _ := rs.Find("keys", kernel.Core)
+	seen := kernel.KeyValues(keys.Output)
+	if seen["own"] == "" {
+		w["{ASKING}"], w["{KEYLESS}"], w["{AWAY}"], w["{FINGERPRINT}"] = nil, []string{kernel.Core}, nil, []string{"a new one, in ~/.ssh/id_rsa"}
+		return w, nil
+	}
+	w["{KEY}"], w["{FINGERPRINT}"] = []string{seen["own"]}, []string{printed.QuotedName(cmp.Or(seen["fingerprint"], seen["own"]), 200)}
+	w["{AWAY}"] = strings.Fields(kernel.KeyValues(reached.Output)["bad"])
+	for _, ip := range w["{AWAY}"] {
+		keys, _ := rs.Find("keys", c.StepNode(ip))
+		for _, kind := range []string{"rsa", "ecdsa", "ed25519"} {
+			if key := kernel.KeyValues(keys.Output)[kind]; key != "" {
+				w["{HOSTS}"] = append(w["{HOSTS}"], ip+" "+key)
+			}
+		}
+	}
+	return w, nil
+}

@@ -1,0 +1,282 @@
+// Package roles has the operations that start, stop, restart, add and remove the roles of ALS nodes, and the setup of SSH
+// between nodes.
+package roles
+
+import (
+	"fmt"
+	"slices"
+
+	"alsbot/als/kato"
+	"alsbot/als/state"
+	"alsbot/internal/grammar"
+	"alsbot/internal/impact"
+	"alsbot/internal/judge"
+	"alsbot/internal/kernel"
+	"alsbot/internal/precheck"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+	"alsbot/internal/roll"
+)
+
+const familyRoles = "roles"
+
+// startStopOperation returns the operation start, stop or restart.
+func startStopOperation(name string, action kernel.RoleAction, summary, detail, proof string) kernel.Operation {
+	op := kernel.Operation{
+		Name: name, Family: familyRoles, Effect: kernel.FixedEffect(kernel.Restart), Survey: true, Wide: name != opStartName,
+		Resumes: name == opStartName,
+		Summary: summary, Detail: detail, Proof: proof, RoleAction: action,
+		Example: name + " dea --node 10.0.0.12 @prod",
+		Asks:    prose.Capitalized(name) + " {roles} on {target}",
+		Params: []kernel.Param{{Name: "ROLE", Kind: kernel.KindRole, Optional: true, Many: true,
+			Help: "roles or role groups (data-services, microcloud); default: all roles"}},
+		Flags: []kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP,
+			Help: "only this node; default: every node that has the role"}},
+		Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+			if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
+				return nil, err
+			}
+			probes := []kernel.Step{probe.Roles(c)}
+			if name == opRestartName {
+				probes = slices.Concat(probes, probe.HistoryBefore(c, kernel.Core),
+					probe.Supervised(c, probe.ExpandGroups(r.Args), r.Flag(kernel.FlagNode)))
+			}
+			return append(probes, precheck.Probes(c, roleNeeds(r, c))...), nil
+		},
+		Plan:  planStartStop,
+		Judge: judge.ByWants(startStopWording),
+		EarlierWants: func(_ kernel.Request, _ kernel.Cluster, p kernel.Plan) []state.Want {
+			return startStopWants(name, p.Roles)
+		},
+	}
+	switch name {
+	case opRestartName:
+		op.Holds = checkRestartedNode
+	case opStopName:
+		op.Undo = kernel.UndoneBy(opStartName)
+	}
+	return op
+}
+
+// Start is `start`, which starts roles. A new status proves success.
+var Start = startStopOperation(opStartName, kernel.StartsRoles, "start roles", "", "a new `kato status` shows the roles running.").
+	WithListing(kernel.TopicStartStop, 20, "start roles")
+
+// Stop is `stop`, which stops roles. A new status proves success.
+var Stop = startStopOperation(opStopName, kernel.StopsRoles, "stop roles",
+	"Without ROLE and --node, everything on every node stops, including applications.",
+	"a new `kato status` says that the roles are stopped.").
+	WithListing(kernel.TopicStartStop, 30, "stop roles")
+
+const (
+	opStartName   = "start"
+	opStopName    = "stop"
+	opRestartName = "restart"
+)
+
+// Restart is `restart`. New processes and a new status prove success. The status alone proves nothing, since the roles ran before
+// too.
+var Restart = startStopOperation(opRestartName, kernel.RestartsRoles, "stop roles and start them again",
+	"alsbot restarts one node at a time. It stops if kato reports an error, or if a role isn't running again within 2 minutes. "+
+		"The remaining nodes stay untouched.",
+	probe.NewProcessesWords+", and a new `kato status` shows them running.\n"+
+		"If alsbot can't see the processes, it is enough that "+probe.NewEntryWords+". Otherwise the run ends as not confirmed.").
+	WithListing(kernel.TopicStartStop, 10, "restart roles")
+
+// roleNeeds returns the preconditions of every operation that changes roles. They only warn, so that they never block the repair of
+// a cluster that hangs.
+func roleNeeds(r kernel.Request, c kernel.Cluster) []precheck.Need {
+	needs := []precheck.Need{{Check: precheck.NoOtherJob, Node: kernel.Core, Warn: true}}
+	if node := c.StepNode(r.Flag(kernel.FlagNode)); r.Has(kernel.FlagNode) && node != kernel.Core {
+		needs = append(needs, precheck.Need{Check: precheck.NoOtherJob, Node: node, Warn: true})
+	}
+	return needs
+}
+
+// planStartStop plans start, stop and restart: one kato command for each node, with
+// that node's roles.
+func planStartStop(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+	if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
+		return kernel.Plan{}, err
+	}
+	p := kernel.NewPlan(r, kernel.Restart)
+	p.Patience = probe.RolePatience
+	status, err := probe.ReadStatus(c, rs, probe.RolesID)
+	if err != nil {
+		f := kernel.FindingOf(kernel.Warn, err)
+		f.Text += "; alsbot can't check afterwards whether it worked"
+		p.Findings.Add(f)
+	}
+	pairs, err := requestedRoles(r, c, status)
+	if err != nil {
+		return kernel.Plan{}, err
+	}
+	left := slices.DeleteFunc(probe.UnlistedNodes(c.Nodes, status), func(ip string) bool {
+		return slices.ContainsFunc(pairs, func(p kernel.RoleOnNode) bool { return p.Node == ip })
+	})
+	if len(left) > 0 {
+		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "strangers", Subjects: left,
+			Text: "kato's status has nodes that its list of nodes lacks, " + prose.List(left) + ": alsbot leaves their roles alone",
+			Fix:  kernel.Advise("Name one with %s.", kernel.Typed("--node IP"))})
+	}
+	already := "these roles run already: "
+	if r.Operation == opStopName {
+		already = "these roles are stopped already: "
+	}
+	if judge.SetWants(&p, c, rs, already+kernel.RoleWords(pairs), startStopWants(r.Operation, pairs)...); p.Nothing != "" &&
+		r.Operation != opRestartName {
+		return p, nil
+	}
+	p.Nothing = ""
+	p.Facts = []kernel.Fact{{Key: "roles", Name: "roles", Value: kernel.AllRoleWords(pairs)}}
+	p.Steps = startStopSteps(r, c, pairs)
+	p.Verify = []kernel.Step{probe.Kato(c, probe.RolesAfterID, "status")}
+	p.Roles = pairs
+	if r.Operation == opRestartName {
+		p.Verify = append(p.Verify, probe.HistoryAfter(c, rs, opRestartName)...)
+		probe.NoteHistory(&p, rs, opRestartName)
+		probe.NoteProcesses(&p, c, rs)
+	}
+	p.Notes = p.DurationNote(c)
+	precheck.Apply(&p, c, roleNeeds(r, c), rs)
+	p.Findings.Add(startStopFindings(r, c, pairs, status)...)
+	return p, nil
+}
+
+// requestedRoles returns the roles that a request is about, node by node. It
+// refuses a role that no node has, and a cluster whose roles are not known.
+func requestedRoles(r kernel.Request, c kernel.Cluster, s kato.Status) ([]kernel.RoleOnNode, error) {
+	have, wanted := kernel.AllRoles(c, s), probe.ExpandGroups(r.Args)
+	var out []kernel.RoleOnNode
+	for _, pair := range have {
+		if (len(wanted) == 0 || slices.Contains(wanted, pair.Role)) && (!r.Has(kernel.FlagNode) || r.Flag(kernel.FlagNode) == pair.Node) {
+			out = append(out, pair)
+		}
+	}
+	for _, arg := range r.Args {
+		named := probe.ExpandGroups([]string{arg})
+		if !slices.ContainsFunc(out, func(p kernel.RoleOnNode) bool { return slices.Contains(named, p.Role) }) {
+			return nil, unknownRoleError(arg, r.Flag(kernel.FlagNode), have)
+		}
+	}
+	if len(out) == 0 {
+		return nil, kernel.Refuse(kernel.Advise("Name the roles: type %s.", c.Command(r.Operation, "ROLE")),
+			"alsbot doesn't know the cluster's roles")
+	}
+	return out, nil
+}
+
+func unknownRoleError(role, node string, have []kernel.RoleOnNode) error {
+	var roles []string
+	for _, p := range have {
+		if (node == "" || p.Node == node) && !slices.Contains(roles, p.Role) {
+			roles = append(roles, p.Role)
+		}
+	}
+	slices.Sort(roles)
+	place := "no node of the cluster has"
+	if node != "" {
+		place = "node " + node + " doesn't have"
+	}
+	return kernel.Refuse(kernel.Advice{Text: grammar.DidYouMean(role, roles)}.And(kernel.Advise("Roles: %s.", prose.ListOrNone(roles))),
+		"%s the role %s", place, role)
+}
+
+// startStopSteps returns one step for each node. The core starts first and stops
+// last, since the other nodes need it.
+func startStopSteps(r kernel.Request, c kernel.Cluster, pairs []kernel.RoleOnNode) []kernel.Step {
+	var nodes []string
+	roles := map[string][]string{}
+	for _, p := range pairs {
+		if !slices.Contains(nodes, p.Node) {
+			nodes = append(nodes, p.Node)
+		}
+		roles[p.Node] = append(roles[p.Node], p.Role)
+	}
+	slices.SortStableFunc(nodes, func(a, b string) int {
+		if x, y := a == c.CoreIP(), b == c.CoreIP(); x != y {
+			if x == (r.Operation != opStopName) {
+				return -1
+			}
+			return 1
+		}
+		return kato.ByIP(a, b)
+	})
+	var steps []kernel.Step
+	for _, ip := range nodes {
+		argv := c.KatoArgv(r.Operation)
+		if len(r.Args) > 0 {
+			argv = append(argv, roles[ip]...)
+		}
+		id := kernel.StepID{Key: r.Operation, Label: r.Operation + " roles"}.For(ip, " on "+kernel.NodeName(ip))
+		if c.StepNode(ip) != kernel.Core {
+			argv = append(argv, "--node", ip)
+		}
+		// If one node fails, a start or stop continues with the others, and the
+		// new status tells which failed. A restart ends there: if roles do not
+		// come back on one node, the next node must not go down too.
+		if step := id.Step(kernel.Core, argv); r.Operation == opRestartName {
+			steps = append(steps, roll.Bare(ip, step))
+		} else {
+			steps = append(steps, step.Tolerated())
+		}
+	}
+	return steps
+}
+
+// startStopFindings warns of what will stop working.
+func startStopFindings(r kernel.Request, c kernel.Cluster, pairs []kernel.RoleOnNode, s kato.Status) []kernel.Finding {
+	var out kernel.Findings
+	if len(r.Args) == 0 && !r.Has(kernel.FlagNode) && len(c.Nodes) > 1 {
+		out.Warn(fmt.Sprintf("this affects everything, on all %d nodes", len(c.Nodes)),
+			kernel.Advise("One role only: %s.", c.Command(r.Operation, "dea")))
+	}
+	if r.Operation == opStartName {
+		return out
+	}
+	down := slices.DeleteFunc(slices.Clone(pairs), func(p kernel.RoleOnNode) bool { return !s.Of(p.Node, p.Role).Down() })
+	if len(down) > 0 && r.Operation == opRestartName {
+		out = append(out, kernel.Finding{Level: kernel.Warn, Key: "starts-stopped", Subjects: []string{kernel.RoleWords(down)},
+			Text: "stopped now, and the restart starts them: " + kernel.RoleWords(down),
+			Fix:  kernel.Advise("If somebody stopped them on purpose, name the roles to restart.")})
+	}
+	return append(append(out, stopFindings(c, r.Operation, pairs, s)...), sharedFindings(c, pairs)...)
+}
+
+// stopFindings says what stops working with each role.
+func stopFindings(c kernel.Cluster, operation string, pairs []kernel.RoleOnNode, s kato.Status) (out kernel.Findings) {
+	until := map[string]string{opRestartName: ", while it restarts", opStopName: ", until it starts again"}[operation]
+	roles, _ := kernel.GroupByRole(pairs)
+	for _, role := range roles {
+		if w := impact.OutageOfRole(role, impact.RolesElsewhere(c, kernel.Lookup(operation).RoleAction, pairs, s)); w != "" {
+			out = append(out, kernel.Finding{Level: kernel.Warn, Text: role + " stops: " + w + until, Stops: true})
+		}
+	}
+	return out
+}
+
+// sharedFindings warns of processes that other roles of the same node also
+// need.
+func sharedFindings(c kernel.Cluster, pairs []kernel.RoleOnNode) []kernel.Finding {
+	var out kernel.Findings
+	for _, process := range []string{"postgresql", "redis_server"} {
+		users := kato.RolesSharing(process)
+		for _, n := range c.Nodes {
+			var stopping, staying []string
+			for _, role := range n.Roles {
+				switch {
+				case !slices.Contains(users, role):
+				case slices.Contains(pairs, kernel.RoleOnNode{Role: role, Node: n.IP}):
+					stopping = append(stopping, role)
+				default:
+					staying = append(staying, role)
+				}
+			}
+			if len(stopping) > 0 && len(staying) > 0 {
+				out.Warn(fmt.Sprintf("this may also interrupt %s on %s: they share the process %s with %s", prose.List(staying), n.IP, process,
+					prose.List(stopping)), kernel.Advice{})
+			}
+		}
+	}
+	return out
+}

@@ -1,0 +1,128 @@
+package roles
+
+import (
+	"slices"
+
+	"alsbot/als/kato"
+	"alsbot/als/state"
+	"alsbot/internal/failure"
+	"alsbot/internal/judge"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+// This file judges start, stop and restart. The roles' state proves a start or a stop. It doesn't prove a
+// restart, since the roles ran before too: their processes must be new, or else kato must have recorded it.
+
+func startStopWants(operation string, pairs []kernel.RoleOnNode) []state.Want {
+	if operation == opStopName {
+		return judge.RoleWants(pairs, "stopped")
+	}
+	return judge.RoleWants(pairs, "running")
+}
+
+func startStopWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
+	pairs := p.Roles
+	end := judge.Wording{Done: prose.Capitalized(prose.RunningClause(len(pairs), "role"))}
+	switch r.Operation {
+	case opStartName:
+		// After a stop of everything, kato may have listed only the core, so the other roles must run too.
+		if len(r.Args) == 0 && !r.Has(kernel.FlagNode) {
+			end.Wants = startStopWants(opStartName, probe.OtherRoles(now, pairs))
+		}
+	case opStopName:
+		end.Done = "Stopped: " + kernel.RoleWords(pairs)
+		end.Next = kernel.Offer("To start again, type %s.", kernel.RoleCommands(c, opStartName, pairs)...)
+		var failed []kernel.RoleOnNode
+		if end.Facts, failed = afterStop(now, pairs); len(failed) > 0 {
+			end.Done += ". Failed before: " + kernel.RoleWords(failed)
+		}
+		for _, on := range failed {
+			end.Moot = append(end.Moot, on.Subject())
+		}
+		stopped := slices.DeleteFunc(slices.Clone(pairs), func(on kernel.RoleOnNode) bool { return now[on.Subject()].Value != "stopped" })
+		if len(stopped) > 0 && len(stopped)+len(failed) < len(pairs) {
+			end.Touched = "Stopped: " + kernel.RoleWords(stopped)
+		}
+	case opRestartName:
+		end.Done = "Restarted: " + kernel.RoleWords(pairs)
+		end.Facts, end.Wants = restartWants(c, p, rs)
+		end.Again = kernel.Advise("To check, type %s.", c.Command("logs", "supervisord"))
+		if left := stillToRestart(pairs, end.Facts); len(left) > 0 {
+			end.Again = kernel.Offer("To try again, type %s.", kernel.RoleCommands(c, opRestartName, left)...)
+		}
+		done := slices.DeleteFunc(slices.Clone(pairs), func(on kernel.RoleOnNode) bool {
+			is := now[on.Subject()].Value
+			return end.Facts[judge.RestartOf(on.Node)].Value != probe.CommandDone || is != "running" && is != ""
+		})
+		if len(done) > 0 {
+			end.Touched = "Restarted: " + kernel.RoleWords(done)
+		}
+	}
+	return end
+}
+
+// afterStop returns the roles that had failed, and so needn't stop. Its facts say that a role is in an unknown state while its
+// node doesn't answer.
+func afterStop(now state.State, pairs []kernel.RoleOnNode) (facts state.State, failed []kernel.RoleOnNode) {
+	facts = state.State{}
+	for _, on := range pairs {
+		switch now[on.Subject()].Value {
+		case "FATAL":
+			failed = append(failed, on)
+		case judge.Unreachable:
+			facts[on.Subject()] = state.Fact{Unread: judge.NodeSilent}
+		}
+	}
+	return facts, failed
+}
+
+// restartWants wants the roles of each node to have restarted.
+func restartWants(c kernel.Cluster, p kernel.Plan, rs kernel.Results) (facts state.State, wants []state.Want) {
+	facts = state.State{}
+	for i, s := range p.Steps {
+		r, _ := rs.Find(s.ResultKey(), s.Node)
+		bad := failure.Occurred(r, failure.CleanExit)
+		node := targetNode(c, s)
+		there := slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool { return on.Node != node })
+		facts[judge.RestartOf(node)] = probe.RestartsOf(c, p, rs, there).Fact(judge.CommandFact(c, p, rs, p.Steps, i, p.Operation, bad))
+		wants = append(wants, state.Want{Subject: judge.RestartOf(node), Value: probe.CommandDone})
+	}
+	return facts, wants
+}
+
+// stillToRestart returns the roles that are known not to have restarted. An unknown outcome is no reason for another restart.
+func stillToRestart(pairs []kernel.RoleOnNode, now state.State) []kernel.RoleOnNode {
+	return slices.DeleteFunc(slices.Clone(pairs), func(on kernel.RoleOnNode) bool {
+		became := now[judge.RestartOf(on.Node)].Value
+		return became == probe.CommandDone || became == ""
+	})
+}
+
+// targetNode returns the node whose roles a step starts, stops or restarts.
+func targetNode(c kernel.Cluster, s kernel.Step) string {
+	if i := slices.Index(s.Argv, "--node"); i >= 0 {
+		return s.Argv[i+1]
+	}
+	return c.CoreIP()
+}
+
+// checkRestartedNode says why a restart must not go on to the next node, and whether waiting may help. It reads the status, because
+// old versions of kato exit with 0 even if the roles don't come back.
+func checkRestartedNode(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs kernel.Results) (why string, waits bool) {
+	r, _ := rs.Find(after.ResultKey(), after.Node)
+	if said := kato.Complaint(r.Output); said != "" {
+		return said, false
+	}
+	status, err := probe.ReadStatus(c, rs, probe.RolesID)
+	// Without a status, only kato's output is known, and it shows no error.
+	if err != nil {
+		return "", false
+	}
+	node := targetNode(c, after)
+	down, moving := probe.NotRunning(status, slices.DeleteFunc(slices.Clone(p.Roles), func(w kernel.RoleOnNode) bool {
+		return w.Node != node
+	}))
+	return prose.List(append(down, moving...)), len(down) == 0 && len(moving) > 0
+}

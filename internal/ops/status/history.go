@@ -1,0 +1,64 @@
+package status
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"alsbot/als/kato"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+var stepHistory = probe.KatoStepID("history")
+
+// History is `history`, which shows the kato commands that alsbot or anyone else ran in the cluster.
+var History = kernel.Operation{
+	Name: "history", Family: family, Effect: kernel.FixedEffect(kernel.Read),
+	Summary: "show the kato commands that anyone ran in the cluster",
+	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 120, Text: "who ran which kato command"},
+	Example: "history @prod",
+	Flags:   kernel.NodeFlag("only this node"),
+	Plan:    probe.PlanKatoRead(stepHistory, func(r kernel.Request) []string { return kernel.WithNode(r, "history", "--json") }),
+	Judge:   probe.JudgeAnswer(stepHistory, judgeHistory),
+}
+
+// toSecond shortens a time that kato wrote to seconds. It returns a text that
+// is no such time unchanged.
+func toSecond(when string) string {
+	t, err := time.Parse(time.RFC3339Nano, when)
+	if err != nil {
+		return when
+	}
+	return t.UTC().Format("2006-01-02 15:04:05 UTC")
+}
+
+func judgeHistory(answer kernel.Result) kernel.Verdict {
+	actions, err := probe.ReadAnswer(answer, answer.Step, kato.ReadHistory)
+	if err == nil && len(actions) == 0 {
+		return kernel.Verdict{Outcome: kernel.Succeeded, Summary: "kato's history is empty."}
+	}
+	if shown, only := probe.ShownAsItIs(answer); err != nil && len(actions) == 0 && only {
+		return shown
+	}
+	if probe.NewestFirst(actions) {
+		slices.Reverse(actions)
+	}
+	const most, commandShown = 50, 300
+	skipped := max(0, len(actions)-most)
+	rows := [][]string{{"AT", "NODE", "STATUS", "COMMAND"}}
+	for _, a := range actions[skipped:] {
+		rows = append(rows, []string{toSecond(a.When), a.Node, a.Status, printed.Printable(a.Command, commandShown)})
+	}
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: skipped == 0, Summary: prose.Count(len(actions), "action") + ".",
+		Report: prose.Table(rows), Table: rows}
+	if skipped > 0 {
+		v.Summary = fmt.Sprintf("The last %d of %d actions.", most, len(actions))
+	}
+	if err != nil {
+		return probe.PartialVerdict(err, prose.Count(len(actions), "action"), v)
+	}
+	return v
+}

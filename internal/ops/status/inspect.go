@@ -1,0 +1,173 @@
+package status
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"alsbot/als/kato"
+	"alsbot/internal/failure"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+// This file has the reads that show details of roles, processes and nodes, and the read that runs kato's own health tests.
+
+var (
+	stepRoleInfo = probe.KatoStepID("roles")
+	stepInfo     = probe.KatoStepID("info")
+	stepInspect  = probe.KatoStepID("inspect")
+	stepUptime   = kernel.StepID{Key: "uptime", Label: "ask how long the node has been up"}
+)
+
+// Roles is `roles`, which shows the processes that make up each role.
+var Roles = kernel.Operation{
+	Name: "roles", Family: family, Effect: kernel.FixedEffect(kernel.Read),
+	Shell:   []string{"role info"},
+	Summary: "show which processes make up a role",
+	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 70, Text: "the processes of a role"},
+	Example: "roles mysql @prod",
+	Params: []kernel.Param{{Name: "ROLE", Kind: kernel.KindRole, Optional: true, Many: true,
+		Help: "the roles to show; default: all roles"}},
+	Plan:  probe.PlanKatoRead(stepRoleInfo, func(r kernel.Request) []string { return append([]string{"role", "info"}, r.Args...) }),
+	Judge: probe.JudgeAnswer(stepRoleInfo, probe.ShowAnswer),
+}
+
+// Processes is `processes`, which shows whether each process of each node runs.
+var Processes = kernel.Operation{
+	Name: "processes", Family: family, Effect: kernel.FixedEffect(kernel.Read),
+	Shell:   []string{"process list"},
+	Summary: "show each node's processes, and whether they are running",
+	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 60, Text: "which processes are running"},
+	Example: "processes --node 10.0.0.12 @prod",
+	Flags:   kernel.NodeFlag("only this node"),
+	Plan:    planProcesses,
+	Judge:   judgeProcesses,
+}
+
+// planProcesses also lists the nodes if the request is for the whole cluster, so that a node which kato leaves out is noticed.
+func planProcesses(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+	if r.Has(kernel.FlagNode) {
+		return kernel.NewReadPlan(r, probe.Kato(c, probe.ProcessesID, kernel.WithNode(r, "process", "list")...)), nil
+	}
+	return kernel.NewReadPlan(r, probe.Kato(c, probe.ProcessesID, "process", "list", "--cluster"), probe.Nodes(c)), nil
+}
+
+func judgeProcesses(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	if _, ok := rs.Of(probe.ProcessesID, ""); !ok {
+		return probe.NoAnswer()
+	}
+	s, err := probe.ProcessesIn(rs, probe.ProcessesID)
+	if len(c.Nodes) == 0 { // The operation has no survey, so the nodes come from the plan's own step.
+		c.Nodes, _ = probe.IfComplete(probe.NodeListIn(rs, probe.NodesID))
+	}
+	s = probe.WithCanonicalNames(c, s)
+	if err == nil {
+		err = missingInStatus(p, rs, s, false)
+	}
+	if ip := r.Flag(kernel.FlagNode); err == nil && ip != "" && s[""] == nil && (len(s) > 1 || s[ip] == nil) {
+		err = fmt.Errorf("alsbot asked kato for %s, but got %s", ip, prose.List(s.Nodes("")))
+	}
+	rows := [][]string{{"NODE", "PROCESS", "STATE"}}
+	var bad []string
+	total, down := 0, 0
+	for _, node := range s.Nodes("") {
+		name := node
+		if name == "" {
+			name = r.Flag(kernel.FlagNode)
+		}
+		where := kernel.NodeName(name)
+		alike := map[kato.Condition][]string{}
+		for _, process := range s.Roles(node) {
+			total++
+			st := s.Of(node, process)
+			rows = append(rows, []string{where, process, string(st)})
+			if !st.Healthy() {
+				down++
+				alike[st] = append(alike[st], process)
+			}
+		}
+		for _, st := range slices.Sorted(maps.Keys(alike)) {
+			bad = append(bad, fmt.Sprintf("%s on %s %s %s", prose.List(alike[st]), where, prose.IsOrAre(len(alike[st])), st))
+		}
+	}
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Report: prose.Table(rows), Table: rows, Whole: true,
+		Summary: "All " + prose.Count(total, "process") + " are running."}
+	if total == 1 {
+		v.Summary = "The only process is running."
+	}
+	if err != nil {
+		return probe.PartialVerdict(err, runningCount(s, "process"), v)
+	}
+	if len(bad) > 0 {
+		v.Concern = true
+		v.Summary = fmt.Sprintf("%d of %s %sn't running: %s.", down, prose.Count(total, "process"), prose.IsOrAre(down), strings.Join(bad, "; "))
+		v.Next = kernel.Advise("To start a process, start its role. To find its role, type %s.", c.Command("roles"))
+	}
+	return v
+}
+
+// Info is `info`, which shows what `kato info` says about a node.
+var Info = kernel.Operation{
+	Name: "info", Family: family, Effect: kernel.FixedEffect(kernel.Read),
+	Summary: "show a node's current and available roles, and the cluster's endpoint",
+	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 80, Text: "a node's roles and endpoint"},
+	Example: "info --node 10.0.0.12 @prod",
+	Flags:   kernel.NodeFlag("the node; default: the core"),
+	Plan:    probe.PlanKatoRead(stepInfo, func(r kernel.Request) []string { return kernel.WithNode(r, "info") }),
+	Judge:   probe.JudgeAnswer(stepInfo, probe.ShowAnswer),
+}
+
+// Uptime is `uptime`, which shows the uptime and load of every node.
+var Uptime = kernel.Operation{
+	Name: "uptime", Family: family, Effect: kernel.FixedEffect(kernel.Read), Survey: true,
+	Summary:     "show how long each node has been up, and its load",
+	Listing:     kernel.Listing{Topic: kernel.TopicCheck, Rank: 100, Text: "uptime and load of each node"},
+	Overridable: true,
+	Kinds:       kernel.OnBoth,
+	Example:     "uptime @prod",
+	Plan:        probe.PlanOnEveryNode(stepUptime, func(kernel.Cluster) []string { return []string{"uptime"} }),
+	Judge:       probe.JudgeEveryNode(stepUptime, uptimeRow, ""),
+}
+
+// uptimeRow returns what the command uptime prints after the time of day.
+func uptimeRow(output []byte) (text string, healthy bool) {
+	_, up, _ := strings.Cut(printed.Printable(strings.Join(printed.Lines(output), " "), 200), " up ")
+	return up, true
+}
+
+// Inspect is `inspect`, which runs kato's health tests on the core.
+var Inspect = kernel.Operation{
+	Name: "inspect", Family: family, Effect: kernel.FixedEffect(kernel.Read),
+	Summary: "run kato's health tests on the core",
+	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 110, Text: "run kato's health tests"},
+	Example: "inspect @prod",
+	Plan:    probe.PlanKatoRead(stepInspect, func(kernel.Request) []string { return []string{"inspect"} }),
+	Judge:   probe.JudgeAnswer(stepInspect, judgeInspect),
+}
+
+// judgeInspect counts the tests by their lines, and compares that with kato's own count. kato's exit status says only whether a test
+// failed, and in old versions not even that.
+func judgeInspect(answer kernel.Result) kernel.Verdict {
+	in, err := probe.ReadAnswer(answer, answer.Step, kato.ReadTests)
+	if answer.Trouble == "" && answer.Exit == 1 && !failure.MissingKato(answer) && !answer.Cut && len(in.Failed) > 0 {
+		// Status 1 only says that a test has failed, so the answer is valid.
+		in, err = kato.ReadTests(answer.Output)
+	}
+	if shown, only := probe.ShownAsItIs(answer); err != nil && len(in.Rows) == 0 && only {
+		return shown
+	}
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Report: prose.Table(in.Rows), Summary: fmt.Sprintf("All %d tests passed.", in.Passed)}
+	switch {
+	case err != nil:
+		return probe.PartialVerdict(err, fmt.Sprintf("%s, %d of them failed", prose.Count(in.Passed+len(in.Failed), "test"), len(in.Failed)), v)
+	case len(in.Failed) > 0:
+		v.Concern, v.Next = true, kernel.Advise("Read the output of this run for the reasons.")
+		v.Summary = fmt.Sprintf("%d of %d tests failed: %s.", len(in.Failed), in.Passed+len(in.Failed), prose.List(in.Failed))
+	}
+	v.Report = ""
+	return v
+}

@@ -1,0 +1,189 @@
+// Package status has the operations that show how a cluster is: `status` on both kinds of cluster, and the nodes, roles,
+// processes, version and history of ALS.
+package status
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"alsbot/als/kato"
+	"alsbot/internal/judge"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+// family is the heading in help, which these operations share with those that start and stop roles.
+const family = "roles"
+
+// The output of `kato status` is compared with the list of nodes, because kato may leave out a node, and a role that is not
+// in the status is not known to run.
+
+func roleList(roles []string) string {
+	if len(roles) == 0 {
+		return "(roles not read)"
+	}
+	return strings.Join(roles, " ")
+}
+
+func judgeStatus(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	if c.IsHosts() {
+		return judgeHostStatus(c, rs)
+	}
+	status, err := probe.RolesIn(rs, probe.RolesID)
+	// The operation has no survey, so the nodes come from the plan's own step.
+	if len(c.Nodes) == 0 {
+		c.Nodes, _ = probe.IfComplete(probe.NodeListIn(rs, probe.NodesID))
+	}
+	status = probe.WithCanonicalNames(c, status)
+	rows := [][]string{{"NODE", "ROLE", "STATE"}}
+	for _, node := range status.Nodes("") {
+		for _, role := range status.Roles(node) {
+			rows = append(rows, []string{kernel.NodeName(node), role, string(status.Of(node, role))})
+		}
+	}
+	slices.SortStableFunc(rows[1:], func(a, b []string) int { // Roles that don't run come first.
+		switch runs := kato.Condition(a[2]).Healthy(); {
+		case runs == kato.Condition(b[2]).Healthy():
+			return 0
+		case runs:
+			return 1
+		}
+		return -1
+	})
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Report: prose.Table(rows), Table: rows, Whole: !r.Has("all"),
+		Next: probe.StatusAdvice(c, status)}
+	if err == nil {
+		err = missingInStatus(p, rs, status, true)
+	}
+	if err != nil {
+		return probe.PartialVerdict(err, runningCount(status, "role"), v)
+	}
+	v.Data.Roles = judge.CountRoles(status)
+	v.Summary = v.Data.Roles.Text
+	v.Concern = v.Data.Roles.Down > 0
+	if nodes, unread := probe.IfComplete(probe.NodeListIn(rs, probe.NodesID)); unread == nil {
+		if more := probe.UnlistedNodes(nodes, status); len(more) > 0 {
+			v.Concern = true
+			v.Summary += " In kato's status but not in its list of nodes: " + prose.List(more) + "."
+		}
+	}
+	return v
+}
+
+// runningCount says how many roles or processes run, for a status that could be read only in part.
+func runningCount(status kato.Status, noun string) string {
+	bad, all := probe.Unhealthy(status)
+	return fmt.Sprintf("%d of %s on %s %s running", all-len(bad), prose.Count(all, noun), prose.Count(len(status), "node"),
+		prose.IsOrAre(all-len(bad)))
+}
+
+// missingInStatus compares a status with the list of nodes. It returns an error if the status lacks a node or the list can't be
+// read. If roles is true, a missing role is an error too.
+func missingInStatus(p kernel.Plan, rs kernel.Results, status kato.Status, roles bool) error {
+	if !slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { return s.ResultKey() == probe.NodesID.Key }) {
+		// Plans of earlier versions don't list the nodes.
+		return nil
+	}
+	nodes, err := probe.IfComplete(probe.NodeListIn(rs, probe.NodesID))
+	if err != nil {
+		return fmt.Errorf("alsbot couldn't check whether these are all nodes: %w", err)
+	}
+	absent, missing := status.Lacks(nodes)
+	switch {
+	case len(absent) > 0:
+		return fmt.Errorf("kato's status doesn't show %d of %s: %s", len(absent), prose.Count(len(nodes), "node"), prose.List(absent))
+	case len(missing) > 0 && roles:
+		return errors.New("kato's status doesn't show roles that are in its list of nodes: " + prose.List(missing))
+	}
+	return nil
+}
+
+// Status is `status`, which shows whether each role of each node runs.
+var Status = kernel.Operation{
+	Name: "status", Also: "health healthy check ok state", Family: family, Effect: kernel.FixedEffect(kernel.Read),
+	Summary: "show each node's roles, and whether they are running",
+	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 10, Text: "which roles are running"},
+	Example: "status @prod",
+	Flags:   []kernel.Flag{{Name: "all", Help: "include roles that no node has"}},
+	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+		if c.IsHosts() {
+			return planHostStatus(r, c), nil
+		}
+		args := []string{"status"}
+		if r.Has("all") {
+			args = append(args, "--all")
+		}
+		return kernel.NewReadPlan(r, probe.Kato(c, probe.RolesID, args...), probe.Nodes(c)), nil
+	},
+	Judge: judgeStatus,
+	Kinds: kernel.OnBoth, AdaptToHosts: adaptStatus,
+}
+
+// Nodes is `nodes`, which lists the nodes and their roles.
+var Nodes = kernel.Operation{
+	Name: "nodes", Shell: []string{"node list"}, Family: family, Effect: kernel.FixedEffect(kernel.Read),
+	Summary: "list the nodes and their roles",
+	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 50, Text: "nodes and their roles"},
+	Example: "nodes @prod",
+	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+		return kernel.NewReadPlan(r, probe.Kato(c, probe.NodesID, "node", "list")), nil
+	},
+	Judge: func(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+		nodes, err := probe.NodeListIn(rs, probe.NodesID)
+		rows := [][]string{{"NODE", "CORE", "ROLES"}}
+		core := 0
+		for _, n := range nodes {
+			mark := ""
+			if slices.Contains(n.Roles, "primary") {
+				mark = "core"
+				core++
+			}
+			rows = append(rows, []string{n.IP, mark, roleList(n.Roles)})
+		}
+		v := kernel.Verdict{Outcome: kernel.Succeeded, Summary: prose.Count(len(nodes), "node") + ".", Report: prose.Table(rows),
+			Table: rows, Whole: true}
+		switch {
+		case err != nil:
+			return probe.PartialVerdict(err, prose.Count(len(nodes), "node"), v)
+		// The core's line may be missing from kato's output.
+		case core != 1:
+			v.Concern = true
+			v.Summary = fmt.Sprintf("%s, %d of them with the role primary: normally only one has it.", prose.Count(len(nodes), "node"), core)
+		}
+		return v
+	},
+}
+
+// Version is `version`, which shows kato's version and the generation that alsbot takes it for.
+var Version = kernel.Operation{
+	Name: "version", Shell: []string{"node version"}, Family: family, Effect: kernel.FixedEffect(kernel.Read),
+	Summary: "show the version of kato on the core",
+	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 90, Text: "the version of kato"},
+	Example: "version @prod",
+	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+		return kernel.NewReadPlan(r, probe.Kato(c, probe.VersionID, "version")), nil
+	},
+	Judge: func(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+		v, err := probe.ReadPart(rs, probe.VersionID, kato.ReadVersion)
+		if err != nil && v != "" {
+			return probe.PartialVerdict(err, v, kernel.Verdict{Report: v + "\n"})
+		}
+		if err != nil {
+			return probe.UnreadVerdict(kernel.FindingOf(kernel.Stop, err))
+		}
+		g := c.Generation
+		if g == "" {
+			g = probe.GenerationOf(v)
+		}
+		if g == "" {
+			return kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Concern: true,
+				Summary: "kato " + v + ", a version that alsbot doesn't know.",
+				Next:    probe.FixGeneration}
+		}
+		return kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Summary: "kato " + v + ", which behaves as " + string(g) + ".",
+			Data: kernel.Data{Version: v}}
+	},
+}

@@ -1,0 +1,153 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"alsbot/internal/failure"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+// This file has `status` for plain hosts: contact with each host, and the checks of the config's roll.healthy.
+
+var stepHealthy = kernel.StepID{Key: "healthy", Label: "check"}
+
+// checkContact is the name of the check that every host has.
+const checkContact = "contact"
+
+func adaptStatus(op *kernel.Operation) {
+	op.Summary, op.Listing.Text, op.Flags = "show whether each host answers and is healthy", "which hosts are healthy", nil
+	op.Detail = "A host is healthy if it answers and passes the checks that the config lists in roll.healthy."
+}
+
+// planHostStatus returns probes that are independent of each other, so that a dead host delays no other.
+func planHostStatus(r kernel.Request, c kernel.Cluster) kernel.Plan {
+	p := kernel.NewReadPlan(r)
+	for _, host := range c.NodeNames() {
+		p.Steps = append(p.Steps, probe.Contact(host))
+		words := kernel.Placeholders{"{RUN}": {c.Run}, "{CLUSTER}": {c.Name}}
+		for _, t := range c.Roll.Healthy {
+			var argv []string
+			for _, word := range t.Run {
+				argv = append(argv, words.Fill(word))
+			}
+			p.Steps = append(p.Steps, healthID(t).Probe(host, argv).Tolerated().WithLimit(cmp.Or(t.Limit, kernel.ProbeLimit)))
+		}
+	}
+	return p
+}
+
+func healthID(t kernel.Task) kernel.StepID { return stepHealthy.For(t.Name, ": "+t.Name) }
+
+// hostState is what `status` has found of one host.
+type hostState struct {
+	name   string
+	rows   [][]string // the host's rows in the table
+	silent bool
+	failed string // the first check of roll.healthy that has failed, or ""
+	cause  string
+	fix    kernel.Advice
+}
+
+func readHost(c kernel.Cluster, host string, rs kernel.Results) hostState {
+	h := hostState{name: host}
+	answer, _ := rs.Of(probe.ContactID, host)
+	if f, bad := failure.Why(answer, failure.ExpectationOf(probe.Contact(host))); bad {
+		h.silent, h.cause, h.fix = true, f.Reason, f.Fix
+		h.rows = [][]string{{host, checkContact, "unreachable"}}
+		return h
+	}
+	for _, t := range c.Roll.Healthy {
+		res, _ := rs.Of(healthID(t), host)
+		state := kernel.CheckPassed
+		if f, bad := failure.Why(res, failure.ExpectationOf(kernel.Step{Expect: &t.Expect})); bad {
+			state = "failed"
+			h.failed, h.cause = cmp.Or(h.failed, t.Name), cmp.Or(h.cause, f.Reason)
+		}
+		h.rows = append(h.rows, []string{host, t.Name, state})
+	}
+	if h.rows == nil {
+		h.rows = [][]string{{host, checkContact, kernel.CheckPassed}}
+	}
+	return h
+}
+
+func judgeHostStatus(c kernel.Cluster, rs kernel.Results) kernel.Verdict {
+	var bad, good []hostState
+	for _, host := range c.NodeNames() {
+		if h := readHost(c, host, rs); h.silent || h.failed != "" {
+			bad = append(bad, h)
+		} else {
+			good = append(good, h)
+		}
+	}
+	rows := [][]string{{"HOST", "CHECK", "STATE"}}
+	for _, h := range slices.Concat(bad, good) {
+		rows = append(rows, h.rows...)
+	}
+	count := &kernel.RoleCount{Down: len(bad), Text: hostsSentence(c, bad)}
+	if len(rs) > 0 {
+		count.At = rs[0].Began
+	}
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Table: rows, Report: prose.Table(rows), Summary: count.Text,
+		Concern: len(bad) > 0, Data: kernel.Data{Roles: count}}
+	if len(bad) == 0 {
+		return v
+	}
+	cause := prose.Sentence("On " + bad[0].name + ": " + bad[0].cause)
+	v.Summary += " " + cause
+	v.Next = bad[0].fix.Or(kernel.Advise("To read the log of a service, type %s.", c.Command("logs", "UNIT", "--node", bad[0].name)))
+	if len(good) == 0 && !slices.ContainsFunc(bad, func(h hostState) bool { return !h.silent }) {
+		return kernel.Verdict{Outcome: kernel.Failed, Summary: "@" + c.Name + " is unreachable: no host answers. " + cause, Next: v.Next}
+	}
+	return v
+}
+
+// maxNamedHosts is how many unhealthy hosts a sentence names.
+const maxNamedHosts = 3
+
+// hostsSentence says in one sentence how the hosts are.
+func hostsSentence(c kernel.Cluster, bad []hostState) string {
+	all, checked := len(c.Nodes), len(c.Roll.Healthy) > 0
+	switch {
+	case len(bad) > maxNamedHosts:
+		var names []string
+		for _, h := range bad {
+			names = append(names, h.name)
+		}
+		return fmt.Sprintf("%d of %d hosts are unreachable or unhealthy: %s.", len(bad), all, prose.UpToThree(names))
+	case len(bad) > 0:
+		return problemsSentence(bad)
+	case all == 1 && checked:
+		return c.Nodes[0].IP + " is healthy."
+	case all == 1:
+		return c.Nodes[0].IP + " answers."
+	case checked:
+		return fmt.Sprintf("All %d hosts are healthy.", all)
+	}
+	return fmt.Sprintf("All %d hosts answer.", all)
+}
+
+// problemsSentence names what is wrong with a few hosts. Hosts with the same problem share a clause.
+func problemsSentence(bad []hostState) string {
+	var checks, clauses []string
+	hosts := map[string][]string{}
+	for _, h := range bad {
+		checks, hosts[h.failed] = append(checks, h.failed), append(hosts[h.failed], h.name)
+	}
+	for _, check := range prose.Unique(checks) {
+		switch names := hosts[check]; {
+		case check == "":
+			clauses = append(clauses, prose.UpToThree(names)+" "+prose.IsOrAre(len(names))+" unreachable")
+		case len(names) == 1:
+			clauses = append(clauses, fmt.Sprintf("%s fails the check %q", names[0], check))
+		default:
+			clauses = append(clauses, fmt.Sprintf("%s fail the check %q", prose.UpToThree(names), check))
+		}
+	}
+	return strings.Join(clauses, ", and ") + "."
+}

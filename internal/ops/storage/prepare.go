@@ -1,0 +1,109 @@
+package storage
+
+import (
+	_ "embed" // The directive go:embed needs this import.
+	"path"
+	"slices"
+	"strings"
+
+	"alsbot/internal/kernel"
+	"alsbot/internal/precheck"
+	"alsbot/internal/procedure"
+)
+
+//go:embed node/storage_probe.sh
+var storageProbe string
+
+//go:embed node/storage_prepare.sh
+var storagePrepare string
+
+const flagDevice = "device"
+
+var volumeMounted = kernel.Task{
+	Name: "the volume is mounted, now and after a reboot", Key: "device", On: "{NODE}",
+	Run: kernel.Script(storageProbe, "alsbot-device", "{PATH}", "{DEVICE}"),
+	Expect: kernel.Expect{
+		Match: "^mounted={PATH}$", Else: "{DEVICE} isn't mounted at {PATH}",
+		Also: []kernel.Expect{{Match: "^fstab=yes$", Else: "/etc/fstab doesn't mount {PATH} after a reboot"}},
+	},
+}
+
+// Prepare is the operation `storage prepare`. It sets up a volume for the data that `relocate` moves, which the ALS handbook
+// leaves to the administrator (see "Relocating Services, Droplets, and Containers").
+var Prepare = kernel.Operation{
+	Name: "storage prepare", Family: familyStorage, Effect: kernel.FixedEffect(storageTasks.Effect), Survey: true,
+	Summary: "make a filesystem on an empty volume, and mount it with quotas",
+	Listing: kernel.Listing{Topic: kernel.TopicSetup, Rank: 40, Text: "format and mount a volume"},
+	Detail: "alsbot formats only an empty device. " +
+		"It mounts an existing ext3 or ext4 filesystem unchanged, and refuses any other content.\n" +
+		"It then creates a directory such as PATH/services for each kind of data that `relocate` can move on this node. " +
+		"It skips this if PATH itself has such a name.\n" +
+		"alsbot keeps a copy of the previous /etc/fstab next to the new one. " +
+		"The login user must be root, or have sudo without a password.",
+	Proof:   "the device is mounted at PATH, /etc/fstab has its line, and its quotas are on.",
+	Example: "storage prepare /mnt/data --device /dev/vdb --node 10.0.0.11 @prod",
+	Asks:    "Set up {device} as {PATH} on {target}",
+	Params:  storageTasks.Params,
+	Flags: append([]kernel.Flag{{Name: flagDevice, Kind: kernel.KindPath, Required: true, Help: "the whole volume, such as /dev/vdb"}},
+		quotaNode...),
+	Checks: procedure.Checks(storageTasks),
+	Plan:   procedure.Plan(storageTasks),
+	Judge:  procedure.Judge(storageTasks),
+}
+
+var storageTasks = procedure.Procedure{
+	Effect: kernel.Change,
+	Params: []kernel.Param{{Name: "PATH", Kind: kernel.KindPath, Help: "the mount point: a new or empty directory"}},
+	Once:   true, Words: storageWords,
+	Facts: []kernel.Fact{{Key: "node", Name: "node", Value: "{NODE}"}, {Key: "device", Name: "device", Value: "{DEVICE}"},
+		{Key: "holds", Name: "it holds", Value: "{HOLDS}"}, {Key: "to", Name: "mounted at", Value: "{PATH}"}},
+	Checks: []kernel.Task{procedure.SudoTask("{NODE}"), {
+		Name: "the volume and its directory can be used", Key: volumeMounted.Key, On: "{NODE}", Run: volumeMounted.Run, Level: kernel.Stop,
+		Expect: kernel.Expect{Match: "^size=", Else: "there is no device {DEVICE} on {HERE}", Fix: "To list them, run lsblk on the node",
+			Also: []kernel.Expect{
+				{Match: "^device=(empty|ext3|ext4)$", Else: "{DEVICE} on {HERE} isn't empty: it holds {device}",
+					Fix: "Use an empty volume, or clear this one on the node if no one needs its data"},
+				{Match: "^mounted=({PATH})?$", Else: "{DEVICE} is mounted at {mounted}", Fix: "Name that directory, or unmount it first"},
+				{Match: "^fstab=(yes|nobootwait)?$", Else: "/etc/fstab on {HERE} has another line for {PATH} or {DEVICE}",
+					Fix: "Correct that line on the node first"},
+				{Match: "^fstab=(yes)?$", Else: "the line for {PATH} in /etc/fstab has the option nobootwait, with which {HERE} can't mount it",
+					Fix: "Remove nobootwait from that line"},
+				{Match: "^(mounted=/.*|place=missing|place=0)$", Else: "{PATH} on {HERE} isn't an empty directory",
+					Fix: "Choose a new or empty directory"},
+			}},
+	}},
+	Steps: append([]kernel.Task{
+		{Name: "make the filesystem and mount it", Key: "storage", On: "{NODE}",
+			Run: kernel.Script(storagePrepare, "alsbot-storage", "{PATH}", "{DEVICE}", "{HOLDS}", "{RUN}", "{DIRECTORIES}")},
+		procedure.RemoveTask("fstab-copy", "{NODE}", "/etc/fstab.alsbot"),
+	}, quotaSteps...),
+	Verify: []kernel.Task{volumeMounted, quotasOn},
+}
+
+func storageWords(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Placeholders, error) {
+	to, device := r.Arg(0), r.Flag(flagDevice)
+	if !strings.HasPrefix(device, "/dev/") {
+		return nil, kernel.Refuse(kernel.Advise("Name it as %s on the node does, such as /dev/vdb.", kernel.Typed("lsblk")),
+			"%s isn't a device", device)
+	}
+	if s, own := precheck.SystemDir(to); own {
+		return nil, kernel.Refuse(kernel.Advise("Choose another directory, such as /mnt/data."),
+			"%s is part of the node's operating system (%s)", to, s)
+	}
+	ip, err := kernel.NamedNode(r, c)
+	node, _ := c.Node(ip)
+	probe, _ := rs.Find(volumeMounted.Key, c.StepNode(ip))
+	// Each kind of data on the node gets a directory, unless the mount point itself is named after one kind.
+	var directories []string
+	for _, what := range []string{"services", "droplets", "containers"} {
+		if path.Base(to) == what {
+			directories = nil
+			break
+		}
+		if slices.ContainsFunc(dataRoles["relocate "+what], func(role string) bool { return slices.Contains(node.Roles, role) }) {
+			directories = append(directories, what)
+		}
+	}
+	return kernel.Placeholders{"{NODE}": {ip}, "{DEVICE}": {device}, "{MOUNT}": {to}, "{HOLDS}": {kernel.KeyValues(probe.Output)["device"]},
+		"{DIRECTORIES}": {strings.Join(directories, " ")}}, err
+}

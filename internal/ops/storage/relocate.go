@@ -1,0 +1,302 @@
+// Package storage has the operations on the disks of a node: they prepare a volume, move data to it, and turn on quotas.
+package storage
+
+import (
+	_ "embed" // The directive go:embed needs this import.
+	"fmt"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"alsbot/als/kato"
+	"alsbot/backups"
+	"alsbot/internal/archives"
+	"alsbot/internal/failure"
+	"alsbot/internal/judge"
+	"alsbot/internal/kernel"
+	"alsbot/internal/precheck"
+	"alsbot/internal/printed"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+// Relocation: `kato relocate` moves data to another filesystem. kato stops the
+// node's roles first and starts none of them again, so the plan does.
+
+//go:embed node/place_probe.sh
+var placeProbe string
+
+//go:embed node/data_probe.sh
+var dataProbe string
+
+const familyStorage = "storage"
+
+var (
+	probePlace      = kernel.StepID{Key: "place", Label: "look at the new place"}
+	probePlaceAfter = kernel.StepID{Key: "place-after", Label: "look at the new place again"}
+	stepStopNode    = kernel.StepID{Key: "node-stop", Label: "stop the node's roles"}
+	stepStartNode   = kernel.StepID{Key: "node-start", Label: "start the node's roles"}
+	stepRelocate    = kernel.StepID{Key: "relocate", Label: "relocate"}
+	probeData       = kernel.StepID{Key: "data", Label: "measure what is to move"}
+	stepBefore      = kernel.StepID{Key: "data-before", Label: "measure it before the move"}
+	stepAfter       = kernel.StepID{Key: "data-moved", Label: "measure it at the new place"}
+	probeDataAfter  = kernel.StepID{Key: "data-after", Label: "look at the old place again"}
+)
+
+// dataStep returns the step that measures the first directory that exists. It
+// may take long on a big disk, so it tolerates a failure: the move is possible
+// without a figure.
+func dataStep(id kernel.StepID, node string, places ...string) kernel.Step {
+	return id.Probe(node, kernel.Script(dataProbe, "alsbot-data", places...)).Tolerated().WithLimit(10 * time.Minute)
+}
+
+// RelocateServices is the operation `relocate services`.
+var RelocateServices = relocateOp("services", "move the data services' files on a node to another filesystem", "/mnt/ebs/services").
+	WithListing(kernel.TopicSetup, 50, "move service data")
+
+// RelocateDroplets is the operation `relocate droplets`.
+var RelocateDroplets = relocateOp("droplets", "move the applications' droplets on a controller to another filesystem",
+	"/mnt/ebs/droplets").
+	WithListing(kernel.TopicSetup, 60, "move app droplets")
+
+// RelocateContainers is the operation `relocate containers`.
+var RelocateContainers = relocateOp("containers", "move the containers on a DEA to another filesystem", "/mnt/containers").
+	WithListing(kernel.TopicSetup, 70, "move DEA containers")
+
+// relocateOp returns a relocation. It is proven by measuring both places and
+// by a new status.
+func relocateOp(what, summary, example string) kernel.Operation {
+	return kernel.Operation{
+		Name: "relocate " + what, Family: familyStorage, Effect: kernel.FixedEffect(kernel.Restart), Survey: true,
+		Summary: summary,
+		Detail: "alsbot first checks that the data fits. " +
+			"It then stops all roles on the node, moves the data, and starts the roles again, even after a failure.\n" +
+			"The filesystem must be mounted already. " +
+			"`storage prepare` formats and mounts an empty volume, and `quota enable` turns quotas on.\n" +
+			"If PATH has a subdirectory named " + what + ", the data goes there.",
+		Proof: "the new location has as much data as the old one had, the old location is empty or links to the new one, and a " +
+			"new `kato status` shows the roles running.",
+		Example: "relocate " + what + " " + example + " --node 10.0.0.11 @prod",
+		Asks:    "Move the " + what + " of {target} to {PATH}",
+		Params: []kernel.Param{{Name: "PATH", Kind: kernel.KindPath,
+			Help: "an existing directory on the node: empty, or with a subdirectory named " + what}},
+		Flags: kernel.NodeFlag("the node; required if several nodes have this data"),
+		Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+			ip, err := dataNode(r, c)
+			if err != nil {
+				return nil, err
+			}
+			probes := []kernel.Step{probePlace.Probe(c.StepNode(ip), kernel.Script(placeProbe, "alsbot-place", r.Arg(0), what)), probe.Roles(c),
+				dataStep(probeData, c.StepNode(ip), precheck.DataDirs(what)...)}
+			return append(probes, precheck.Probes(c, precheck.NoOtherJobs(c.StepNode(ip)))...), nil
+		},
+		Plan:  planRelocate,
+		Judge: judge.ByWants(relocateWording),
+		Holds: checkRolesStopped,
+	}
+}
+
+// dataRoles maps each operation to the roles whose nodes hold what it moves.
+var dataRoles = map[string][]string{
+	"relocate services":   archives.Services,
+	"relocate droplets":   {"controller"},
+	"relocate containers": {"dea"},
+}
+
+// dataNode returns the node that holds what is moved. If several do, the
+// request must name one.
+func dataNode(r kernel.Request, c kernel.Cluster) (string, error) {
+	if err := c.RequireNode(r.Flag(kernel.FlagNode)); err != nil {
+		return "", err
+	}
+	if s, own := precheck.SystemDir(r.Arg(0)); own {
+		return "", kernel.Refuse(kernel.Advise("Choose a mounted directory, e.g. /mnt/data."), "%s is part of the node's operating system (%s)",
+			r.Arg(0), s)
+	}
+	var have []string
+	for _, n := range c.Nodes {
+		if slices.ContainsFunc(dataRoles[r.Operation], func(role string) bool { return slices.Contains(n.Roles, role) }) {
+			have = append(have, n.IP)
+		}
+	}
+	what := strings.TrimPrefix(r.Operation, "relocate ")
+	switch ip := r.Flag(kernel.FlagNode); {
+	case ip != "" && len(have) > 0 && !slices.Contains(have, ip):
+		return "", kernel.Refuse(kernel.Advise("Choose one of %s.", prose.List(have)), "node %s holds no %s", ip, what)
+	case ip != "":
+		return ip, nil
+	case len(have) == 1:
+		return have[0], nil
+	case len(have) == 0:
+		return "", kernel.Refuse(kernel.Advise("Name the node with --node IP."), "alsbot knows no node that holds %s", what)
+	}
+	return "", kernel.Refuse(kernel.Advise("Which node? Add --node: %s.", prose.List(have)), "%d nodes hold %s", len(have), what)
+}
+
+func planRelocate(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+	p := kernel.NewPlan(r, kernel.Restart)
+	p.Patience = probe.RolePatience
+	ip, err := dataNode(r, c)
+	if err != nil {
+		return p, err
+	}
+	what := strings.TrimPrefix(r.Operation, "relocate ")
+	probed, _ := rs.Of(probePlace, "")
+	seen := kernel.KeyValues(probed.Output)
+	to := r.Arg(0)
+	if seen["inside"] == "yes" {
+		to = path.Join(to, what)
+	}
+	source := readMeasure(rs, probeData)
+	p.Findings = append(placeFindings(probed, seen, to, what, c.Command("quota", "enable", to, "--node", ip)),
+		freeSpaceFindings(seen, source, to, what)...)
+	precheck.Apply(&p, c, precheck.NoOtherJobs(c.StepNode(ip)), rs)
+	if _, stopped := p.Stopped(); stopped {
+		return p, nil
+	}
+	status, err := probe.ReadStatus(c, rs, probe.RolesID)
+	if err != nil {
+		p.Findings.Add(kernel.FindingOf(kernel.Warn, err))
+	}
+	all := kernel.RolesOnNodes(c, []string{ip}, status)
+	if len(all) == 0 {
+		p.Findings.Stop("alsbot doesn't know which roles "+kernel.NodeName(ip)+" has, and all of them would stop",
+			kernel.Advise("To check, type %s and %s.", c.Command("nodes"), c.Command("status")))
+		return p, nil
+	}
+	pairs, stop, start := stopAndStart(c, all, status)
+	if what == "droplets" && len(c.NodesWith("controller")) > 1 {
+		p.Findings.Warn("several controllers share the droplets: this moves them for all",
+			kernel.Advise("Check that every controller sees the new place."))
+	}
+	node := c.StepNode(ip)
+	p.Facts = append([]kernel.Fact{{Key: "node", Name: "node", Value: kernel.NodeName(ip)}, {Key: "from", Name: "from", Value: what},
+		{Key: "to", Name: "to", Value: to + " on " + printed.QuotedName(seen["mount"], 100)}}, pausedFacts(all, pairs)...)
+	p.Steps = []kernel.Step{
+		stepStopNode.Step(node, stop),
+		dataStep(stepBefore, node, precheck.DataDirs(what)...),
+		stepRelocate.Step(node, c.KatoArgv("relocate", what, to)),
+		dataStep(stepAfter, node, to),
+	}
+	if len(pairs) > 0 {
+		p.Steps = append(p.Steps, stepStartNode.Step(node, start).AsCleanup())
+	}
+	p.Verify = []kernel.Step{dataStep(probePlaceAfter, node, to), dataStep(probeDataAfter, node, precheck.DataDirs(what)...),
+		probe.Kato(c, probe.RolesAfterID, "status")}
+	p.Roles = pairs
+	judge.SetWants(&p, c, rs, "", append(relocateWants(seen["real"], seen["device"]), judge.RoleWants(pairs, "running")...)...)
+	if source.known {
+		p.Note(kernel.SubjectBytes, strconv.FormatInt(source.bytes, 10))
+	}
+	p.Notes = append(p.DurationNote(c), sizeNotes(source, seen["free"])...)
+	return p, nil
+}
+
+// pausedFacts says which of a node's roles stop and start, and which stay stopped.
+func pausedFacts(all, running []kernel.RoleOnNode) []kernel.Fact {
+	facts := []kernel.Fact{{Key: "stopping-roles", Name: "roles that stop and start", Value: prose.TextOrNone(kernel.AllRoleWords(running))}}
+	if len(running) >= len(all) {
+		return facts
+	}
+	stopped := slices.DeleteFunc(all, func(w kernel.RoleOnNode) bool { return slices.Contains(running, w) })
+	return append(facts, kernel.Fact{Key: "stopped-roles", Name: "roles that are stopped, and stay so", Value: kernel.AllRoleWords(stopped)})
+}
+
+// stopAndStart returns the running roles, and the commands that stop and start them. If some roles are already stopped, the
+// commands name the others, because a plain `kato start` would start all.
+func stopAndStart(c kernel.Cluster, all []kernel.RoleOnNode, status kato.Status) (pairs []kernel.RoleOnNode, stop, start []string) {
+	pairs = slices.DeleteFunc(slices.Clone(all), func(w kernel.RoleOnNode) bool {
+		return len(status) > 0 && status.Of(w.Node, w.Role).Down()
+	})
+	stop, start = c.KatoArgv("stop"), c.KatoArgv("start")
+	if len(pairs) < len(all) {
+		for _, w := range pairs {
+			start, stop = append(start, w.Role), append(stop, w.Role)
+		}
+	}
+	return pairs, stop, start
+}
+
+// sizeNotes says how much moves, and how much is free there.
+func sizeNotes(source measure, free string) (notes []string) {
+	if source.known {
+		notes = append(notes, fmt.Sprintf("%s in %s will move.", prose.Size(source.bytes), entriesWords(source.entries)))
+	}
+	if n, err := strconv.ParseInt(free, 10, 64); err == nil {
+		notes = append(notes, prose.Size(n)+" is free there.")
+	}
+	return notes
+}
+
+// checkRolesStopped keeps data from being moved while roles still run. Old versions of kato exit with status 0 even if they can't
+// stop them.
+func checkRolesStopped(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs kernel.Results) (why string, waits bool) {
+	r, _ := rs.Find(after.ResultKey(), after.Node)
+	if said := kato.Complaint(r.Output); said != "" {
+		return said, false
+	}
+	// The error is ignored, because kato may not answer while the core's roles are stopped.
+	status, _ := probe.ReadStatus(c, rs, probe.RolesID)
+	pairs := p.Roles
+	// Check all roles of the node: somebody may have started others since the plan was made.
+	if len(pairs) > 0 {
+		pairs = kernel.RolesOnNodes(c, []string{pairs[0].Node}, status)
+	}
+	st := judge.StopStateOf(status, pairs)
+	if left := slices.Concat(st.Running, st.Moving); len(left) > 0 {
+		return "not stopped: " + prose.List(left), len(st.Running) == 0
+	}
+	return "", false
+}
+
+// placeFindings checks the new place against what a move needs. quotas is the command that turns them on there.
+func placeFindings(probe kernel.Result, seen map[string]string, path, what string, quotas kernel.Typed) []kernel.Finding {
+	var out kernel.Findings
+	add := func(l kernel.Level, fix kernel.Advice, format string, args ...any) {
+		out = append(out, kernel.Finding{Level: l, Text: fmt.Sprintf(format, args...), Fix: fix})
+	}
+	who := kernel.NodeName(probe.Node)
+	switch seen["state"] {
+	case "missing":
+		add(kernel.Stop, kernel.Advise("Mount the filesystem and make the directory first."), "there is no directory %s on %s", path, who)
+		return out
+	case "":
+		if f, bad := failure.Why(probe, failure.CleanExit); bad {
+			return append(out, f.Finding)
+		}
+		add(kernel.Stop, kernel.Advise("Try again."), "%s on %s couldn't be checked", path, who)
+		return out
+	}
+	if s, own := precheck.SystemDir(seen["real"]); own {
+		add(kernel.Stop, kernel.Advise("Choose a mounted directory."), "%s is %s, which is part of the node's operating system (%s)", path,
+			printed.QuotedName(seen["real"], 200), s)
+		out[len(out)-1].Fix.Reword = true
+	}
+	if seen["state"] == "readonly" {
+		add(kernel.Stop, kernel.Advise("Let the system user write there, or mount it for writing."), "%s on %s isn't writable", path, who)
+	}
+	if seen["entries"] != "0" {
+		add(kernel.Stop, kernel.Advise("Make an empty directory for them."), "%s on %s isn't empty", path, who)
+	}
+	if (backups.Mount{Type: seen["type"]}).InMemory() {
+		add(kernel.Stop, kernel.Advise("Choose a filesystem on a disk."), "%s on %s is in memory, and empty after a reboot", path, who)
+	}
+	if seen["mount"] == "/" {
+		add(kernel.Warn, kernel.Advise("Mount the filesystem first, or the move gains nothing."), "%s is on the node's root filesystem", path)
+	}
+	if seen["fstab"] == "no" {
+		add(kernel.Warn, kernel.Advise("Add it to /etc/fstab on the node first."),
+			"/etc/fstab doesn't mount %s after a reboot: the %s would be missing then",
+			printed.QuotedName(seen["mount"], 100), what)
+	}
+	if seen["quotas"] != "on" {
+		add(kernel.Warn, kernel.Advise("To turn them on, type %s.", quotas),
+			"quotas are off for the filesystem of %s, so nothing limits disk use", path)
+	}
+	if what == "services" && strings.HasPrefix(seen["type"], "nfs") {
+		add(kernel.Warn, kernel.Advise("Use block storage or SSHFS."), "%s is on NFS, which the filesystem service must not use", path)
+	}
+	return out
+}

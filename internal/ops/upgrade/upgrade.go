@@ -1,0 +1,302 @@
+// Package upgrade has the operations that upgrade a cluster or a node to another version, and show the progress.
+package upgrade
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"alsbot/als/kato"
+	"alsbot/internal/archives"
+	"alsbot/internal/impact"
+	"alsbot/internal/judge"
+	"alsbot/internal/kernel"
+	"alsbot/internal/precheck"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+const (
+	familyUpgrade = "upgrade"
+
+	// The handbook's minimum for every node, and for the core.
+	upgradeDisk       = 4 << 30
+	upgradeMemory     = 512 << 20
+	upgradeCoreDisk   = 10 << 30
+	upgradeCoreMemory = 1 << 30
+)
+
+var stepUpgrade = kernel.StepID{Key: "upgrade", Label: "upgrade"}
+
+const upgradeDetail = "alsbot first checks each node: free disk and memory, SSH from the core, sudo without a password, and the " +
+	"roles. No other kato job may be running.\n" +
+	"Maintenance mode is on during the upgrade. Afterwards alsbot restores its previous state.\n" +
+	upgradeLoses + " Nodes restart.\n" +
+	"Only ALS 1.2 can be upgraded to 1.3 in place. No version can be upgraded to 2.x in place. " +
+	"Export the cluster and import it instead."
+
+const upgradeLoses = "An upgrade loses custom buildpacks, files under /s/code, edits in /s/etc and /s/static, " +
+	"proxy settings of the app store, and health-check timeouts that were changed. Windows DEAs can't be upgraded."
+
+// Cluster is the operation `upgrade cluster`.
+var Cluster = upgradeOp("upgrade cluster", "upgrade every node to a new version", nil).
+	WithListing(kernel.TopicPatch, 80, "upgrade every node")
+
+// Node is the operation `upgrade node`.
+var Node = upgradeOp("upgrade node", "upgrade one node to a new version",
+	[]kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "the node; default: the core"}}).
+	WithListing(kernel.TopicPatch, 90, "upgrade one node")
+
+// upgradeOp returns an upgrade. It is proven by the version that every node
+// tells, and by a new status.
+func upgradeOp(name, summary string, flags []kernel.Flag) kernel.Operation {
+	return kernel.Operation{
+		Name: name, Family: familyUpgrade, Effect: kernel.FixedEffect(kernel.Restart), Changes: kernel.ChangesPatches,
+		Survey: true, Archives: true,
+		Relies: true, Wide: true,
+		Summary: summary, Detail: upgradeDetail,
+		Proof:   "a new `kato node version` on the core reports the new version for every node, and a new `kato status` shows the roles running.",
+		Example: name + " --version 3.4.2 @prod",
+		Asks:    "Upgrade {target} to {to}",
+		Flags: append(flags,
+			kernel.Flag{Name: "version", Kind: kernel.KindVersion, Help: "the version to upgrade to; default: the newest that kato knows"},
+			kernel.Flag{Name: "resume", Help: "resume an interrupted upgrade; use this only if kato tells you to"},
+			kernel.Flag{Name: "rollback", Help: "go back to the old version (ALS 1.0 only)"}),
+		Checks: upgradeChecks,
+		Plan:   planUpgrade,
+		Judge:  judge.ByWants(upgradeWording),
+		Shows:  kernel.FixedShows("upgrade status", "status"),
+
+		EarlierWants: earlierUpgradeWants,
+	}
+}
+
+// upgradeNodes returns the nodes to upgrade, in kato's order: DEAs,
+// controllers, routers, all others, the core. Up to Stackato 3.0 and ALS 1.0
+// the core goes before the others.
+func upgradeNodes(r kernel.Request, c kernel.Cluster) []string {
+	if r.Operation == "upgrade node" {
+		if r.Has(kernel.FlagNode) {
+			return []string{r.Flag(kernel.FlagNode)}
+		}
+		return []string{c.CoreIP()}
+	}
+	rank := func(ip string) int {
+		n, _ := c.Node(ip)
+		for i, role := range []string{"dea", "controller", "router"} {
+			if slices.Contains(n.Roles, role) && ip != c.CoreIP() {
+				return i
+			}
+		}
+		switch {
+		case ip != c.CoreIP():
+			return 4
+		case c.Generation == kernel.ALS10:
+			return 3
+		}
+		return 5
+	}
+	out := c.NodeNames()
+	slices.SortStableFunc(out, func(a, b string) int { return rank(a) - rank(b) })
+	return out
+}
+
+func upgradeAllowed(r kernel.Request, c kernel.Cluster) error {
+	if r.Has("rollback") && c.Generation != kernel.ALS10 {
+		return kernel.Refuse(kernel.Advise("Restore a backup or snapshots instead."), "%s has no --rollback", c.KatoName())
+	}
+	if r.Has("rollback") && (r.Has("resume") || r.Has("version")) {
+		return kernel.Refuse(kernel.Advise("Type --rollback alone."), "--rollback can't be combined with --resume or --version")
+	}
+	if to := r.Flag("version"); notInPlace(c.Version, to) {
+		return kernel.Refuse(kernel.Advise("Export here, then import into a new cluster. To export, type %s.", c.Command("export", "cluster")),
+			"ALS %s can't be upgraded in place to %s", c.Version, to)
+	}
+	if r.Operation == "upgrade node" && !kato.IsIP(upgradeNodes(r, c)[0]) {
+		// Without --node some versions would upgrade the whole cluster.
+		return kernel.Refuse(kernel.Advise("Name the node: type %s.", c.Command("upgrade", "node", "--node", "IP")),
+			"kato's list of nodes doesn't have the core's address")
+	}
+	return c.RequireNode(r.Flag(kernel.FlagNode))
+}
+
+// notInPlace reports whether the handbook rules the upgrade out. It knows only
+// ALS's own version numbers, not those of Stackato, which kato may print too.
+func notInPlace(from, to string) bool {
+	if !strings.HasPrefix(from, "1.") {
+		return false
+	}
+	minor, _, _ := strings.Cut(from[2:], ".")
+	return strings.HasPrefix(to, "2.") || to == "2" || (to == "1.3" || strings.HasPrefix(to, "1.3.")) && (minor == "0" || minor == "1")
+}
+
+func versionStep(c kernel.Cluster, id kernel.StepID, ip string) kernel.Step {
+	s := probe.Kato(c, probe.NodeVersionID(id, ip), "node", "version", ip)
+	if !kato.IsIP(ip) {
+		s.Argv = c.KatoArgv("version")
+	}
+	s.Tolerate = true
+	return s
+}
+
+func upgradeChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+	if err := upgradeAllowed(r, c); err != nil {
+		return nil, err
+	}
+	nodes := upgradeNodes(r, c)
+	steps := append([]kernel.Step{probe.Maintenance(c, probe.MaintenanceID)}, precheck.Probes(c, upgradeNeeds(c, nodes))...)
+	for _, ip := range slices.Concat(nodes, otherNodes(c, nodes)) {
+		steps = append(steps, versionStep(c, probe.VersionID, ip))
+	}
+	// Measure all DEAs, because those that aren't upgraded take over the apps of the others.
+	for _, n := range c.NodesWith("dea") {
+		steps = append(steps, precheck.RoomProbe(c.StepNode(n.IP)))
+	}
+	if r.Has("resume") {
+		steps = append(steps, probe.Kato(c, probe.UpgradeID, "node", "upgrade", "--status"))
+	}
+	return kernel.UniqueSteps(steps), nil
+}
+
+// otherNodes returns the nodes that are not among these: kato may upgrade them, too.
+func otherNodes(c kernel.Cluster, nodes []string) []string {
+	return slices.DeleteFunc(c.NodeNames(), func(ip string) bool { return slices.Contains(nodes, ip) })
+}
+
+// upgradeNeeds returns the preconditions of an upgrade of the nodes. Roles
+// that do not run only warn: kato validates the nodes first, and may stop at
+// that.
+func upgradeNeeds(c kernel.Cluster, nodes []string) []precheck.Need {
+	needs := []precheck.Need{{Check: precheck.CoreReaches, Node: kernel.Core}, {Check: precheck.NoOtherJob, Node: kernel.Core},
+		{Check: precheck.RolesRun, Node: kernel.Core, Warn: true}}
+	for _, ip := range nodes {
+		disk, memory := RequiredRoom(c, ip)
+		for _, k := range []precheck.Check{precheck.FreeDisk(disk), precheck.FreeMemory(memory), precheck.SudoAsksNothing} {
+			needs = append(needs, precheck.Need{Check: k, Node: c.StepNode(ip)})
+		}
+	}
+	return needs
+}
+
+// RequiredRoom returns the free disk and memory that the handbook requires on a
+// node, in bytes.
+func RequiredRoom(c kernel.Cluster, ip string) (disk, memory int64) {
+	if c.StepNode(ip) == kernel.Core {
+		return upgradeCoreDisk, upgradeCoreMemory
+	}
+	return upgradeDisk, upgradeMemory
+}
+
+// deaMemoryNotes notes how much memory the DEAs have free for each other's
+// applications.
+func deaMemoryNotes(c kernel.Cluster, rs kernel.Results, nodes []string) []string {
+	var free []string
+	empties := false
+	for _, n := range c.NodesWith("dea") {
+		empties = empties || slices.Contains(nodes, n.IP)
+		r, _ := rs.Of(precheck.RoomID, c.StepNode(n.IP))
+		words := "unknown"
+		if bytes, err := strconv.ParseInt(kernel.KeyValues(r.Output)["memory"], 10, 64); err == nil {
+			words = prose.Size(bytes)
+		}
+		free = append(free, n.IP+" "+words)
+	}
+	// No note is needed if no DEA is upgraded. upgradeFindings warns if there is only one DEA.
+	if !empties || len(free) == 1 {
+		return nil
+	}
+	return []string{"Each DEA is emptied in turn: the others must have room for its applications. Free memory now: " + prose.List(free) + "."}
+}
+
+func planUpgrade(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+	p := kernel.NewPlan(r, kernel.Restart)
+	p.Patience = 2 * probe.RolePatience
+	if err := upgradeAllowed(r, c); err != nil {
+		return p, err
+	}
+	nodes := upgradeNodes(r, c)
+	precheck.Apply(&p, c, upgradeNeeds(c, nodes), rs)
+	// The error is ignored, because the precondition RolesRun has already reported it.
+	status, _ := probe.ReadStatus(c, rs, probe.RolesID)
+	p.Findings.Add(upgradeFindings(c, nodes, status)...)
+	if under, err := probe.ReadStep(rs, probe.UpgradeID, kato.ReadUpgrade); r.Has("resume") && err == nil && len(under) == 0 {
+		p.Findings.Stop("no upgrade is in progress, so there is none to resume",
+			kernel.Advise("To begin one, type %s.", c.Command(kernel.WithNode(r, r.Operation)...)).NeedingOtherWords())
+	}
+	if _, stopped := p.Stopped(); stopped {
+		return p, nil
+	}
+	var versions []string
+	for _, ip := range nodes {
+		v, err := probe.ReadStep(rs, probe.NodeVersionID(probe.VersionID, ip), kato.ReadVersion)
+		if err != nil {
+			v = "unknown"
+		}
+		versions = append(versions, ip+" "+v)
+		p.Verify = append(p.Verify, versionStep(c, probe.VersionAfterID, ip))
+	}
+	if to := r.Flag("version"); to != "" && !r.Has("resume") &&
+		!slices.ContainsFunc(versions, func(v string) bool { return !strings.HasSuffix(v, " "+to) }) {
+		p.Verify, p.Nothing = nil, prose.CountIs(len(nodes), "node")+" at "+to+" already"
+		return p, nil
+	}
+	for _, ip := range otherNodes(c, nodes) {
+		p.Verify = append(p.Verify, versionStep(c, probe.VersionAfterID, ip))
+	}
+	p.Roles = kernel.RolesOnNodes(c, nodes, status)
+	p.Facts = []kernel.Fact{{Key: "upgrade-order", Name: "nodes, in this order", Value: prose.JoinAll(versions)},
+		{Key: "to", Name: "to", Value: targetVersion(r)},
+		{Key: "restarting-roles", Name: "roles that restart", Value: prose.TextOrNone(kernel.AllRoleWords(p.Roles))}}
+	p.Verify = append(p.Verify, probe.Kato(c, probe.RolesAfterID, "status"),
+		probe.Kato(c, probe.UpgradeAfterID, "node", "upgrade", "--status"))
+	p.Steps = []kernel.Step{stepUpgrade.Step(kernel.Core, upgradeArgv(r, c, nodes)).WithLimit(12 * time.Hour)}
+	if !judge.WithMaintenance(c, &p, rs) {
+		return p, nil
+	}
+	wants := upgradeWants(r, nodes, judge.ReadState(c, rs, judge.ReadingBefore, nil), p.Roles)
+	judge.SetWants(&p, c, rs, "", append(wants, judge.ModeWants(p)...)...)
+	p.Notes = append(append(append(p.Notes, p.DurationNote(c)...), upgradeLoses,
+		"Nodes restart. The core downloads from the vendor's hosts; if it needs a proxy, set it in the environment of kato's user."),
+		deaMemoryNotes(c, rs, nodes)...)
+	return p, nil
+}
+
+// upgradeArgv returns the command `kato node upgrade`. It always has --cluster or --node: without either, some versions of kato
+// upgrade one node and others the whole cluster.
+func upgradeArgv(r kernel.Request, c kernel.Cluster, nodes []string) []string {
+	argv := c.KatoArgv("node", "upgrade")
+	if r.Operation == "upgrade cluster" {
+		argv = append(argv, "--cluster")
+	} else if kato.IsIP(nodes[0]) {
+		argv = append(argv, "--node", nodes[0])
+	}
+	if r.Has("version") {
+		argv = append(argv, "--version", r.Flag("version"))
+	}
+	for _, f := range []string{"resume", "rollback"} {
+		if r.Has(f) {
+			argv = append(argv, "--"+f)
+		}
+	}
+	return append(argv, "--skip-confirmation")
+}
+
+func targetVersion(r kernel.Request) string {
+	switch {
+	case r.Has("rollback"):
+		return "the version before"
+	case r.Has("version"):
+		return r.Flag("version")
+	}
+	return impact.NewestKnown
+}
+
+func upgradeFindings(c kernel.Cluster, nodes []string, s kato.Status) []kernel.Finding {
+	var out kernel.Findings
+	if deas := kernel.NodesWithRole(c, s, "dea"); len(deas) == 1 && slices.Contains(nodes, deas[0]) {
+		out.Warn("there is only one DEA: applications stop while it is upgraded", kernel.Advise("Add a DEA first if that matters."))
+	}
+	return append(out, archives.BackupFinding(c,
+		"only a backup"+map[bool]string{true: " or --rollback", false: ""}[c.Generation == kernel.ALS10]+" can undo this"))
+}

@@ -1,0 +1,288 @@
+package precheck
+
+import (
+	_ "embed" // The directive go:embed needs this import.
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"alsbot/als/kato"
+	"alsbot/internal/failure"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+)
+
+//go:embed node/check_room.sh
+var checkRoom string
+
+// SSHScript tries SSH without a password to each of its arguments, and prints the addresses that failed.
+//
+//go:embed node/check_ssh.sh
+var SSHScript string
+
+// No text of a finding may end in "password". A colon would follow it, and the bot masks the word after "password:".
+
+// These IDs identify the probes of the checks. Other packages read the result of RoomProbe by RoomID.
+var (
+	probeSSH  = kernel.StepID{Key: "ssh", Label: "see that every node is reached by SSH"}
+	probeSudo = kernel.StepID{Key: "sudo", Label: "see that sudo asks nothing"}
+	RoomID    = kernel.StepID{Key: "room", Label: "measure free disk and memory"}
+	probeJobs = kernel.StepID{Key: "jobs", Label: "see what kato is doing"}
+)
+
+// CoreReaches checks that a node, usually the core, reaches all other nodes by SSH without a password.
+var CoreReaches = Check{
+	Key:  "ssh",
+	Name: "every node is reachable by SSH without a password",
+	Why:  "kato connects there during its work, and would hang at a prompt",
+	Fix:  kernel.Advise("Copy its key there: %s for each of them, as the system user, on NODE.", kernel.Typed("ssh-copy-id IP")),
+	probes: func(c kernel.Cluster, node string) []kernel.Step {
+		var others []string
+		for _, ip := range c.NodeNames() {
+			if c.StepNode(ip) != node && kato.IsIP(ip) {
+				others = append(others, ip)
+			}
+		}
+		return []kernel.Step{probeSSH.Probe(node,
+			kernel.Script(SSHScript, "alsbot-ssh", others...)).Tolerated().WithLimit(time.Minute + time.Duration(len(others))*12*time.Second)}
+	},
+	read: func(c kernel.Cluster, node string, rs kernel.Results) kernel.Finding {
+		r, ok := rs.Of(probeSSH, node)
+		seen := kernel.KeyValues(r.Output)
+		bad, said := seen["bad"]
+		down := nodesIn(seen["down"])
+		switch {
+		case len(down) > 0:
+			return withSubjects(unseen(kernel.Stop, kernel.NodeName(node)+" can't connect to "+prose.List(down)+" by SSH, and kato needs that",
+				kernel.Advise("Check that the node is up, and that sshd is running there.")), down)
+		case !ok || !r.OK() || !said:
+			return unseen(kernel.Warn, "alsbot couldn't check whether "+kernel.NodeName(node)+" reaches the other nodes by SSH",
+				kernel.Advise("Try %s on %s by hand.", kernel.Typed("ssh IP true"), kernel.NodeName(node)))
+		case strings.TrimSpace(bad) != "":
+			away := nodesIn(bad)
+			o := withSubjects(problem(kernel.Stop, kernel.NodeName(node)+" can't reach "+prose.List(away)+" by SSH without a password yet"), away)
+			if node == kernel.Core {
+				o.Fix = kernel.Advise("To set it up, type %s.", c.Command("ssh", "setup"))
+			}
+			return o
+		}
+		return kernel.Finding{}
+	},
+}
+
+// nodesIn returns the IP addresses in a node's output. It drops all other words, because the result is shown to people.
+func nodesIn(text string) []string {
+	return slices.DeleteFunc(strings.Fields(text), func(word string) bool { return !kato.IsIP(word) })
+}
+
+// SudoAsksNothing checks that sudo needs no password.
+var SudoAsksNothing = Check{
+	Key:  "sudo",
+	Name: "sudo asks for no password",
+	Why:  "commands that need root would hang at a prompt",
+	Fix: kernel.Advise("Add a file to /etc/sudoers.d there, owned by root with mode 0440, " +
+		"that lets the system user (usually helion) run ALL as root with the tag NOPASSWD. Remove it afterwards."),
+	probes: func(_ kernel.Cluster, node string) []kernel.Step {
+		return []kernel.Step{probeSudo.Probe(node, []string{"sudo", "-n", "true"}).Tolerated()}
+	},
+	read: func(_ kernel.Cluster, node string, rs kernel.Results) kernel.Finding {
+		r, ok := rs.Of(probeSudo, node)
+		if ok && r.OK() {
+			return kernel.Finding{}
+		}
+		if f, bad := failure.Why(r, failure.CleanExit); bad && r.Trouble != "" {
+			return unseen(f.Level, f.Text, f.Fix)
+		}
+		return problem(kernel.Stop, "sudo on "+kernel.NodeName(node)+" asks for a password first")
+	},
+}
+
+// FreeDisk checks that so many bytes of disk are free.
+func FreeDisk(need int64) Check {
+	return FreeResource("disk", "free", need, kernel.Stop, "archives and versions are unpacked there, and a full disk would interrupt this",
+		kernel.Advise("Make room on NODE."))
+}
+
+// FreeMemory checks that so many bytes of memory are free.
+func FreeMemory(need int64) Check {
+	return FreeResource("memory", "memory", need, kernel.Warn, "processes that restart may be killed when memory runs out",
+		kernel.Advise("Stop roles on NODE that you don't need right now."))
+}
+
+// FreeResource returns a check that at least need bytes of a resource are free. The argument "what" names the resource in messages,
+// and key names it in the output of RoomProbe.
+func FreeResource(what, key string, need int64, level kernel.Level, why string, fix kernel.Advice) Check {
+	return Check{
+		Name: "enough " + what + " is free", Key: "free-" + what, Why: why, Fix: fix,
+		probes: func(_ kernel.Cluster, node string) []kernel.Step { return []kernel.Step{RoomProbe(node)} },
+		read: func(_ kernel.Cluster, node string, rs kernel.Results) kernel.Finding {
+			r, ok := rs.Of(RoomID, node)
+			if !ok || r.Trouble != "" {
+				why := prose.TextOrNone(printed.Printable(r.Trouble, 160))
+				return unseen(kernel.Stop, kernel.NodeName(node)+" didn't report its free "+what+": "+why, r.Fix.AsSentence())
+			}
+			free, err := strconv.ParseInt(kernel.KeyValues(r.Output)[key], 10, 64)
+			switch {
+			case err != nil:
+				return unseen(kernel.Warn, "the free "+what+" of "+kernel.NodeName(node)+" couldn't be read",
+					kernel.Advise("Check with %s and %s on the node.", kernel.Typed("df"), kernel.Typed("free")))
+			case free < need:
+				return kernel.Finding{Level: level,
+					Text:     fmt.Sprintf("%s has %s of free %s, but needs %s", kernel.NodeName(node), prose.Size(free), what, prose.Size(need)),
+					Volatile: true}
+			}
+			return kernel.Finding{}
+		},
+	}
+}
+
+// RoomProbe returns the probe of a node's free disk and memory.
+func RoomProbe(node string) kernel.Step {
+	return RoomID.Probe(node, kernel.Script(checkRoom, "alsbot-room")).Tolerated()
+}
+
+// FilesystemNode checks that a cluster of several nodes has a node with the filesystem role.
+var FilesystemNode = Check{
+	Key:  "filesystem-role",
+	Name: "a node has the filesystem role",
+	Why:  "exports run on that node; without it they run on the core",
+	Fix: kernel.Advise("If files of the filesystem service are missing from exports, add the role to their node: type %s.",
+		kernel.Typed("role add filesystem --node IP @CLUSTER")),
+	read: func(c kernel.Cluster, _ string, _ kernel.Results) kernel.Finding {
+		if _, ok := c.NodeWith("filesystem"); ok || c.Micro() {
+			return kernel.Finding{}
+		}
+		return problem(kernel.Warn, "alsbot found no node with the filesystem role")
+	},
+}
+
+// RolesDown is the key of the finding that roles aren't running.
+const RolesDown = "roles-down"
+
+// RolesRun checks that all roles run, and that kato's status agrees with its list of nodes.
+var RolesRun = Check{
+	Key:    RolesDown,
+	Name:   "all roles are running",
+	Why:    "kato may start such roles, skip them, or stop at them",
+	Fix:    kernel.Advise("Start the ones you need: type %s.", kernel.Typed("start ROLE --node IP @CLUSTER")),
+	probes: func(c kernel.Cluster, _ string) []kernel.Step { return []kernel.Step{probe.Roles(c)} },
+	read: func(c kernel.Cluster, _ string, rs kernel.Results) kernel.Finding {
+		status, err := probe.ReadStatus(c, rs, probe.RolesID)
+		if err != nil {
+			f := kernel.FindingOf(kernel.Stop, err)
+			f.Key = unseenKey
+			return f
+		}
+		bad, _ := probe.Unhealthy(status)
+		if len(bad) > 0 {
+			o := withSubjects(problem(kernel.Stop, "not all roles are running, "+prose.List(byNodeIfSilent(status, bad))), bad)
+			o.Volatile = probe.OnlyMoving(status)
+			if slices.ContainsFunc(status.Nodes(""), status.Silent) {
+				o.Fix = probe.StatusAdvice(c, status).And(kernel.Advise("If a node is permanently gone, take it out of the cluster: run %s on the core.",
+					kernel.Typed("kato node remove --skip-detach IP")))
+			}
+			return o
+		}
+		if more := probe.UnlistedNodes(c.Nodes, status); len(more) > 0 {
+			return problem(kernel.Stop, "kato's status has nodes that its list lacks, "+prose.List(more))
+		}
+		// Without a list of nodes, there is nothing to compare the status with.
+		if c.CoreIP() == kernel.Core {
+			return kernel.Finding{}
+		}
+		absent, missing := status.Lacks(c.Nodes)
+		if unseen := append(absent, missing...); len(unseen) > 0 {
+			return withSubjects(problem(kernel.Stop, "kato's status doesn't show "+prose.List(unseen)), unseen)
+		}
+		return kernel.Finding{}
+	},
+}
+
+// byNodeIfSilent replaces the roles of each node that doesn't answer by one clause about that node.
+func byNodeIfSilent(status kato.Status, roles []string) (clauses []string) {
+	for _, node := range status.Nodes("") {
+		if status.Silent(node) {
+			clauses = append(clauses, kernel.NodeName(node)+" is unreachable")
+			roles = slices.DeleteFunc(slices.Clone(roles), func(role string) bool {
+				return strings.Contains(role, " on "+kernel.NodeName(node)+" is ")
+			})
+		}
+	}
+	return append(clauses, roles...)
+}
+
+// NotInMaintenance checks that maintenance mode is off.
+var NotInMaintenance = Check{
+	Key:  "maintenance",
+	Name: "maintenance mode is off",
+	Why:  "the controller refuses changes, including those of an import",
+	Fix:  kernel.Advise("To turn it off, type %s.", kernel.Typed("maintenance off @CLUSTER")),
+	probes: func(c kernel.Cluster, _ string) []kernel.Step {
+		return []kernel.Step{probe.Maintenance(c, probe.MaintenanceID).Tolerated()}
+	},
+	read: func(c kernel.Cluster, _ string, rs kernel.Results) kernel.Finding {
+		on, err := probe.ReadStep(rs, probe.MaintenanceID, kato.ReadBool)
+		switch {
+		case err != nil:
+			return unseen(kernel.Warn, "alsbot couldn't check whether maintenance mode is on: "+err.Error(),
+				kernel.Advise("To check, type %s.", c.Command("maintenance", "status")))
+		case on:
+			return problem(kernel.Warn, "maintenance mode is on")
+		}
+		return kernel.Finding{}
+	},
+}
+
+// NoOtherJob checks the processes of a node, since kato has no lock. A run of
+// alsbot itself is no conflict: runs of one cluster wait for each other.
+var NoOtherJob = Check{
+	Key:  "kato-busy",
+	Name: "no other kato job is running there",
+	Why:  "kato has no lock, and two kato jobs at once interfere",
+	Fix:  kernel.Advise("Wait until it ends. To see who started it, run %s on NODE.", kernel.Typed("ps -ef")),
+	probes: func(_ kernel.Cluster, node string) []kernel.Step {
+		return []kernel.Step{probeJobs.Probe(node, []string{"ps", "-e", "-ww", "-o", "pid=", "-o", "args="}).Tolerated()}
+	},
+	read: func(c kernel.Cluster, node string, rs kernel.Results) kernel.Finding {
+		r, _ := rs.Of(probeJobs, node)
+		jobs, err := kato.ReadJobs(r.Output)
+		if !r.OK() || r.Cut {
+			err = errors.New("alsbot found no processes")
+		}
+		switch {
+		case c.Busy != "":
+			return kernel.Finding{}
+		case err != nil && len(jobs) == 0:
+			return unseen(kernel.Warn, "alsbot couldn't check whether another kato job is running on "+kernel.NodeName(node),
+				kernel.Advise("Check with %s there.", kernel.Typed("ps -ef")))
+		case len(jobs) > 0:
+			return kernel.Finding{Level: kernel.Stop, Volatile: true,
+				Text: fmt.Sprintf("`kato %s` is already running on %s, as process %d", jobs[0].Command, kernel.NodeName(node), jobs[0].PID)}
+		}
+		return kernel.Finding{}
+	},
+}
+
+// NoOtherJobs returns the need on the node where kato will run and on the
+// core: from there kato works on all nodes.
+func NoOtherJobs(node string) []Need {
+	needs := []Need{{Check: NoOtherJob, Node: node}}
+	if node != kernel.Core {
+		needs = append(needs, Need{Check: NoOtherJob, Node: kernel.Core})
+	}
+	return needs
+}
+
+// NoneNeedsMaintenance warns if a kato job runs on the core, because somebody may have turned maintenance mode on for that job. It
+// doesn't stop the plan, because the job may hang.
+var NoneNeedsMaintenance = func() Need {
+	n := Need{NoOtherJob, kernel.Core, true}
+	n.Why = "it may need maintenance mode"
+	n.Fix = kernel.Advise("If it does, turn the mode on again: type %s.", kernel.Typed("maintenance on @CLUSTER"))
+	return n
+}()

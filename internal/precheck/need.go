@@ -1,0 +1,146 @@
+// Package precheck has the preconditions that several operations share, such as free disk space, and turns those that are not
+// met into findings of a plan.
+package precheck
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/internal/failure"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+)
+
+// A Need is the only kind of precondition. An operation lists its needs, returns Probes from its Checks, and calls Apply in its
+// Plan. The checks that several operations share are in checks.go. CommandNeed makes a Need from one command and the result that
+// it must have, which is how the checks of a procedure become needs.
+
+// Check says what a precondition is and how to read it. A Need applies it to one node.
+type Check struct {
+	Name string // Name states the precondition as a clause, such as "all roles are running".
+	Key  string // Key identifies the check's findings, and never changes.
+	Why  string // Why is a clause that says what would happen without the precondition.
+	// Fix is what to do if the check fails. In its text, NODE stands for the node and @CLUSTER for the cluster.
+	Fix kernel.Advice
+
+	// probes returns the read-only steps whose results read needs. It is nil if the survey of the cluster is enough.
+	probes func(c kernel.Cluster, node string) []kernel.Step
+	// read returns an empty Finding if the precondition is met. A finding without a Key gets the check's Key, Why and Fix.
+	read func(c kernel.Cluster, node string, rs kernel.Results) kernel.Finding
+}
+
+// unseenKey begins the key of a finding which says that a precondition couldn't be checked.
+const unseenKey = "unseen"
+
+// problem says that a precondition isn't met. The check's Why and Fix complete it.
+func problem(level kernel.Level, text string) kernel.Finding {
+	return kernel.Finding{Level: level, Text: text}
+}
+
+// unseen says that a precondition couldn't be checked.
+func unseen(level kernel.Level, text string, fix kernel.Advice) kernel.Finding {
+	return kernel.Finding{Level: level, Text: text, Fix: fix, Key: unseenKey}
+}
+
+// withSubjects sets the subjects of a finding. Without it, the subject is the node of the Need.
+func withSubjects(f kernel.Finding, subjects []string) kernel.Finding {
+	f.Subjects = subjects
+	return f
+}
+
+// Need is a precondition on one node.
+type Need struct {
+	Check
+	Node string // Node is an IP or Core, as in a Step.
+	// Warn is true if the operation may begin although the check fails.
+	Warn bool
+}
+
+// CommandNeed returns the precondition that a read-only step ends as its Expect says. If it doesn't, the finding has this level,
+// and its text begins with why. fix replaces the advice of the Expect. why and fix may be empty.
+func CommandNeed(s kernel.Step, level kernel.Level, why, fix string) Need {
+	return Need{Node: s.Node, Check: Check{
+		Name: s.Name, Key: s.Key,
+		probes: func(kernel.Cluster, string) []kernel.Step { return []kernel.Step{s} },
+		read: func(_ kernel.Cluster, _ string, rs kernel.Results) kernel.Finding {
+			r, _ := rs.Find(s.Key, s.Node)
+			f, failed := failure.Why(r, failure.ExpectationOf(s))
+			if !failed {
+				return kernel.Finding{}
+			}
+			return kernel.Finding{
+				Level: level, Key: s.Key, Subjects: []string{kernel.NodeName(s.Node), f.Reason},
+				Text: strings.TrimPrefix(why+": ", ": ") + f.Text, Fix: kernel.Advice{Text: prose.Sentence(fix)}.Or(f.Fix),
+			}
+		},
+	}}
+}
+
+// Probes returns the read-only steps whose results Finding needs.
+func (n Need) Probes(c kernel.Cluster) []kernel.Step {
+	if n.probes == nil {
+		return nil
+	}
+	return n.probes(c, n.Node)
+}
+
+// Finding returns what is wrong by the results of Probes, why it matters and
+// how to fix it. It returns false if the precondition is met.
+func (n Need) Finding(c kernel.Cluster, rs kernel.Results) (kernel.Finding, bool) {
+	f := n.read(c, n.Node, rs)
+	switch {
+	case f.Text == "":
+		return kernel.Finding{}, false
+	case f.Key == unseenKey:
+		f.Key += "-" + n.Key
+	case f.Key == "":
+		f.Key, f.Text = n.Key, f.Text+": "+n.Why
+		f.Fix = f.Fix.Or(n.Fix.Filled(strings.NewReplacer("NODE", kernel.NodeName(n.Node), "@CLUSTER", "@"+c.Name)))
+	}
+	if len(f.Subjects) == 0 {
+		f.Subjects = []string{n.Node}
+	}
+	if n.Warn {
+		f.Level = kernel.Warn
+	}
+	return f, true
+}
+
+// Probes returns the probes of all needs, each once.
+func Probes(c kernel.Cluster, needs []Need) []kernel.Step {
+	var out []kernel.Step
+	for _, n := range needs {
+		out = append(out, n.Probes(c)...)
+	}
+	return kernel.UniqueSteps(out)
+}
+
+// Evaluate returns a finding for each need that isn't met, and the names of the checks that are met on all of their nodes.
+func Evaluate(c kernel.Cluster, needs []Need, rs kernel.Results) (findings []kernel.Finding, met []string) {
+	var unmet []string
+	for _, n := range needs {
+		if f, found := n.Finding(c, rs); found {
+			findings, unmet = append(findings, f), append(unmet, n.Name)
+		}
+		if !slices.Contains(met, n.Name) {
+			met = append(met, n.Name)
+		}
+	}
+	return findings, slices.DeleteFunc(met, func(name string) bool { return slices.Contains(unmet, name) })
+}
+
+// Apply adds a finding to the plan for each need that is not met, and one note that names those that are. In the note, the
+// word "there" at the end of a check's name becomes the list of nodes.
+func Apply(p *kernel.Plan, c kernel.Cluster, needs []Need, rs kernel.Results) {
+	findings, met := Evaluate(c, needs, rs)
+	p.Findings = append(p.Findings, findings...)
+	var nodes []string
+	for _, n := range needs {
+		if node := kernel.NodeName(n.Node); strings.HasSuffix(n.Name, " there") && !slices.Contains(nodes, node) {
+			nodes = append(nodes, node)
+		}
+	}
+	if len(met) > 0 {
+		p.Notes = append(p.Notes, "Checked: "+strings.ReplaceAll(strings.Join(met, "; "), " there", " on "+prose.List(nodes))+".")
+	}
+}

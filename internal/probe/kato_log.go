@@ -1,0 +1,68 @@
+package probe
+
+import (
+	_ "embed" // the scripts that run on a node
+	"regexp"
+	"slices"
+	"strings"
+
+	"alsbot/als/kato"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+)
+
+// This file uses kato.log as evidence. kato logs the result of each command on the node where it runs. A real
+// sample of that line exists, and none of `kato history`, so the log alone is enough if the history can't be read.
+// A line is newer than a step if it stands behind the place at which the log ended just before.
+// That a line is missing proves nothing: the log may have been rotated.
+
+//go:embed node/kato_log.sh
+var katoLogScript string
+
+var (
+	probeLog      = kernel.StepID{Key: "log", Label: "find the end of kato's log"}
+	probeLogAfter = kernel.StepID{Key: "log-after", Label: "read what kato has logged"}
+
+	logMark = regexp.MustCompile(`^\d{1,20}:\d{1,18}$`)
+)
+
+// logProbe returns the probe of the end of the log on the node where kato will run.
+func logProbe(node string) kernel.Step {
+	probe := probeLog.Probe(node, kernel.Script(katoLogScript, "alsbot-kato-log")).Tolerated()
+	probe.Last, probe.VeryLast = true, true
+	return probe
+}
+
+// logAfter returns the probe of what kato has logged about a command since logProbe ran, or none if that failed.
+func logAfter(rs kernel.Results, command string) []kernel.Step {
+	r, _ := rs.Of(probeLog, "")
+	mark := kernel.KeyValues(r.Output)["mark"]
+	if !r.OK() || !logMark.MatchString(mark) {
+		return nil
+	}
+	return []kernel.Step{probeLogAfter.Probe(r.Node, kernel.Script(katoLogScript, "alsbot-kato-log", mark, command)).Tolerated()}
+}
+
+// loggedOf returns what kato's log says of one of the steps that run a command.
+func loggedOf(c kernel.Cluster, rs kernel.Results, steps []kernel.Step, step int, command string) evidence {
+	r, _ := rs.Of(probeLogAfter, "")
+	if !r.OK() || r.Cut {
+		return evidenceNone
+	}
+	lines := slices.DeleteFunc(printed.Lines(r.Output), func(l string) bool { return !strings.Contains(l, "INVOKE-ADMIN-ACTION") })
+	fresh, err := kato.ReadHistory([]byte(strings.Join(lines, "\n") + "\n"))
+	if err != nil {
+		return evidenceNone
+	}
+	for i := range fresh {
+		if fresh[i].Node = r.Node; r.Node == kernel.Core {
+			fresh[i].Node = c.CoreIP()
+		}
+	}
+	return evidenceOf(matchEntries(c, fresh, steps, command, recordsArguments(fresh, command))[step])
+}
+
+// LogTailScript prints the last lines of logs on a node.
+//
+//go:embed node/logs_end.sh
+var LogTailScript string

@@ -1,0 +1,137 @@
+package probe
+
+import (
+	_ "embed" // the scripts that run on a node
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/als/kato"
+	"alsbot/als/state"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+	"alsbot/internal/prose"
+)
+
+// This file uses process IDs as evidence of a restart: afterwards a role runs in other processes than before. That holds
+// whatever kato prints, so it ranks above kato's word, its log and its history. Processes are compared by ID, not by start
+// time, because ps computes that from a clock that may be set meanwhile.
+
+//go:embed node/processes.sh
+var processesScript string
+
+var (
+	probeSupervised      = kernel.StepID{Key: "supervised", Label: "list the roles' processes"}
+	probeSupervisedAfter = kernel.StepID{Key: "supervised-after", Label: "list the roles' processes again"}
+)
+
+const (
+	// factProcesses is the kind of fact that lists a node's processes as NAME=PID.
+	factProcesses = "processes before the run"
+	// NotRestarted is the outcome of a restart after which a role still has its old processes.
+	NotRestarted = "the same processes still run"
+
+	// SupervisedLimit and supervisedNodes bound the wait for this optional evidence, since alsbot may reach only the core.
+	SupervisedLimit = 15 * time.Second
+	supervisedNodes = 40
+)
+
+func supervisedProbe(c kernel.Cluster, id kernel.StepID, ip string) kernel.Step {
+	return id.Probe(c.StepNode(ip), kernel.Script(processesScript, "alsbot-processes")).Tolerated().WithLimit(SupervisedLimit)
+}
+
+// Supervised returns the probes of the processes before a restart of some roles (none: any) on a node ("": any).
+// They run last, so that somebody else's restart is unlikely to fall between them and the run.
+func Supervised(c kernel.Cluster, roles []string, node string) (probes []kernel.Step) {
+	for _, n := range c.Nodes {
+		has := len(roles) == 0 || slices.ContainsFunc(roles, func(role string) bool { return slices.Contains(n.Roles, role) })
+		if node == n.IP || node == "" && has {
+			probe := supervisedProbe(c, probeSupervised, n.IP)
+			probe.Last, probe.VeryLast = true, true
+			probes = append(probes, probe)
+		}
+	}
+	if len(probes) > supervisedNodes {
+		return nil
+	}
+	return probes
+}
+
+// readSupervised returns the processes that supervisord runs on a node, as NAME=PID. known is false if that can't be seen.
+func readSupervised(c kernel.Cluster, rs kernel.Results, id kernel.StepID, ip string) (processes []string, known bool) {
+	r, _ := rs.Of(id, c.StepNode(ip))
+	for _, line := range printed.Lines(r.Output) {
+		if process, is := strings.CutPrefix(line, "process "); is && len(process) < 100 && len(processes) < 200 {
+			processes = append(processes, process)
+		}
+	}
+	slices.Sort(processes)
+	return processes, r.OK() && !r.Cut && kernel.KeyValues(r.Output)["supervisord"] == "yes"
+}
+
+// NoteProcesses notes the processes of the nodes whose roles a plan restarts, and has them listed again afterwards.
+func NoteProcesses(p *kernel.Plan, c kernel.Cluster, rs kernel.Results) {
+	asked := map[string]bool{}
+	for _, on := range p.Roles {
+		if asked[on.Node] {
+			continue
+		}
+		asked[on.Node] = true
+		subject := state.Subject{Kind: factProcesses, Node: on.Node}
+		if processes, known := readSupervised(c, rs, probeSupervised, on.Node); known && p.Before[subject].Value == "" {
+			p.Before[subject] = state.Fact{Value: prose.TextOrNone(strings.Join(processes, " "))}
+			p.Verify = append(p.Verify, supervisedProbe(c, probeSupervisedAfter, on.Node))
+		}
+	}
+}
+
+// Restarts is what processes show of the restart of some roles.
+type Restarts struct {
+	Renewed []kernel.RoleOnNode // all of their processes are new
+	Partly  []kernel.RoleOnNode // some of their processes are new
+	Same    []kernel.RoleOnNode // none of their processes is new
+	Unseen  []kernel.RoleOnNode
+}
+
+// RestartsOf compares the processes of roles with those before the run. Processes that roles share don't count, since
+// kato keeps them for the other roles.
+func RestartsOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, pairs []kernel.RoleOnNode) (seen Restarts) {
+	for _, on := range pairs {
+		// No source says that kato restarts the role base together with a node's other roles.
+		if on.Role == "base" && slices.ContainsFunc(pairs, func(o kernel.RoleOnNode) bool { return o.Node == on.Node && o != on }) {
+			continue
+		}
+		before := strings.Fields(p.Before[state.Subject{Kind: factProcesses, Node: on.Node}].Value)
+		now, known := readSupervised(c, rs, probeSupervisedAfter, on.Node)
+		now = slices.DeleteFunc(now, func(process string) bool {
+			name, _, _ := strings.Cut(process, "=")
+			return !kato.OwnProcess(on.Role, name)
+		})
+		old := slices.DeleteFunc(slices.Clone(now), func(process string) bool { return !slices.Contains(before, process) })
+		switch {
+		case !known || len(before) == 0 || len(now) == 0:
+			seen.Unseen = append(seen.Unseen, on)
+		case len(old) == 0:
+			seen.Renewed = append(seen.Renewed, on)
+		case len(old) < len(now):
+			seen.Partly = append(seen.Partly, on)
+		default:
+			seen.Same = append(seen.Same, on)
+		}
+	}
+	return seen
+}
+
+// Fact returns the outcome of a restart. said is what kato reports, which counts only if the processes don't decide.
+func (seen Restarts) Fact(said state.Fact) state.Fact {
+	switch some := len(seen.Renewed)+len(seen.Partly) > 0; {
+	case said.Value == NotBegun:
+	case len(seen.Same) > 0 && said.Value != CommandFailed:
+		return state.Fact{Value: NotRestarted}
+	case some && len(seen.Partly)+len(seen.Same)+len(seen.Unseen) == 0:
+		return state.Fact{Value: CommandDone}
+	case some && len(seen.Unseen) == 0 && said.Value != CommandFailed:
+		return state.Fact{Value: CommandDone}
+	}
+	return said
+}

@@ -1,0 +1,105 @@
+package probe
+
+import (
+	"fmt"
+
+	"alsbot/internal/failure"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+)
+
+// This file has ready-made values for the fields Plan and Judge of an Operation that only reads. Each of them works with a
+// hand-written function in the other field, because both find the step by its ID.
+
+// The types of Operation.Plan and Operation.Judge.
+type (
+	planFunc  = func(kernel.Request, kernel.Cluster, kernel.Results) (kernel.Plan, error)
+	judgeFunc = func(kernel.Request, kernel.Cluster, kernel.Plan, kernel.Results) kernel.Verdict
+)
+
+// KatoID is the common part of the IDs that KatoStepID returns.
+var KatoID = kernel.StepID{Key: "kato", Label: "run kato"}
+
+// KatoStepID returns the ID for the step of a read that runs one kato command. word is the first word of the operation's name.
+func KatoStepID(word string) kernel.StepID { return KatoID.For(word, " "+word) }
+
+// PlanKatoRead returns a Plan that runs one kato command on the core. args returns the words that follow "kato".
+func PlanKatoRead(id kernel.StepID, args func(kernel.Request) []string) planFunc {
+	return func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+		return kernel.NewReadPlan(r, Kato(c, id, args(r)...)), nil
+	}
+}
+
+// JudgeAnswer returns a Judge that passes the result of one step to judge, for example to ShowAnswer. The run fails if the
+// step has no result.
+func JudgeAnswer(id kernel.StepID, judge func(answer kernel.Result) kernel.Verdict) judgeFunc {
+	return func(_ kernel.Request, _ kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+		answer, ok := rs.Of(id, "")
+		if !ok {
+			return NoAnswer()
+		}
+		return judge(answer)
+	}
+}
+
+// NoAnswer returns the verdict on a read whose step has no result.
+func NoAnswer() kernel.Verdict {
+	return kernel.Verdict{Outcome: kernel.Failed, Summary: "No answer.", Next: kernel.Advise("Try again.")}
+}
+
+// ShowAnswer accepts any complete answer of kato that is not empty. The verdict has no report, so people see the output itself.
+func ShowAnswer(answer kernel.Result) kernel.Verdict {
+	if f, bad := failure.Why(answer, failure.CompleteOutput); bad {
+		return UnreadVerdict(f.Finding)
+	}
+	if ShownLines(answer.Output) == 0 {
+		return UnreadVerdict(kernel.Finding{Text: "kato printed nothing"})
+	}
+	return kernel.Verdict{Outcome: kernel.Succeeded, Summary: fmt.Sprintf("kato's answer: %d lines.", ShownLines(answer.Output))}
+}
+
+// PlanOnEveryNode returns a Plan that runs the same read-only command on every node, and continues if a node fails. The
+// operation must set Survey, or the nodes are unknown.
+func PlanOnEveryNode(id kernel.StepID, argv func(kernel.Cluster) []string) planFunc {
+	return func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+		p := kernel.NewReadPlan(r)
+		for _, ip := range c.NodeNames() {
+			p.Steps = append(p.Steps, id.Probe(c.StepNode(ip), argv(c)).Tolerated().WithLimit(kernel.ProbeLimit))
+		}
+		return p, nil
+	}
+}
+
+// nodeRow turns the output of one node into the text of its row in a table. An empty text means that the output is no answer.
+// healthy is false if the answer needs attention.
+type nodeRow func(output []byte) (text string, healthy bool)
+
+// JudgeEveryNode returns a Judge that shows a table with one row for each node. The run fails if a node didn't answer.
+// unhealthy completes the summary "2 of 5 nodes …". If it is empty, the summary says only that all nodes answered.
+func JudgeEveryNode(id kernel.StepID, row nodeRow, unhealthy string) judgeFunc {
+	return func(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+		var rows [][]string
+		silent, concerns, fix := 0, 0, kernel.Advice{}
+		for _, ip := range c.NodeNames() {
+			r, _ := rs.Of(id, c.StepNode(ip))
+			text, healthy := row(r.Output)
+			if f, bad := failure.Why(r, failure.CompleteOutput); bad || text == "" {
+				silent++
+				text, fix = "no answer: "+prose.TextOrNone(f.Text), fix.Or(f.Fix)
+			} else if !healthy {
+				concerns++
+			}
+			rows = append(rows, []string{kernel.NodeName(ip), text})
+		}
+		v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Report: prose.Table(rows), Concern: concerns > 0}
+		v.Summary = "All " + prose.Count(len(rows), "node") + " answered."
+		if unhealthy != "" {
+			v.Summary = fmt.Sprintf("%d of %s %s.", concerns, prose.Count(len(rows), "node"), unhealthy)
+		}
+		if silent > 0 {
+			v.Outcome, v.Summary = kernel.Failed, prose.Count(silent, "node")+" didn't answer."
+			v.Next = fix.Or(kernel.Advise("To check these nodes, type %s.", c.Command("status")))
+		}
+		return v
+	}
+}

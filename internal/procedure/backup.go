@@ -1,0 +1,121 @@
+package procedure
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"alsbot/backups"
+	"alsbot/internal/archives"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+)
+
+// A procedure can take the ID of a file that a hook or a procedure has produced, such as a dump to restore. In its
+// steps, the parameter stands for a path on the node that has the file with its recorded SHA-256: the original if it
+// is still there, and otherwise a private copy that alsbot brings first and removes afterwards.
+
+var probeFile = kernel.StepID{Key: "file", Label: "read the backup's file"}
+
+// neededFile is the backup that a procedure's request names, and the node whose steps read it.
+type neededFile struct {
+	archives.Delivery
+	placeholder string
+}
+
+// neededFile returns the backup that a request names; nil if the procedure takes none.
+func (p Procedure) neededFile(r kernel.Request, c kernel.Cluster, w kernel.Placeholders) (*neededFile, error) {
+	i := slices.IndexFunc(p.Params, kernel.Param.TakesBackup)
+	if i < 0 {
+		return nil, nil
+	}
+	a, err := archives.NamedBackup(p.Params[i], c, r.Arg(i))
+	if err != nil {
+		return nil, err
+	}
+	placeholder := "{" + p.Params[i].Name + "}"
+	readers, err := tasksOn(c, "step", slices.DeleteFunc(slices.Clone(p.Steps), func(t kernel.Task) bool {
+		return !taskUses(t, placeholder)
+	}), w)
+	if err != nil {
+		return nil, err
+	}
+	var nodes []string
+	for _, s := range readers {
+		nodes = append(nodes, s.Node)
+	}
+	if nodes = prose.Unique(nodes); len(nodes) != 1 {
+		return nil, kernel.Refuse(kernel.Advise("In alsbot's config, let `on` of these steps name one node."),
+			"the steps that use %s would run on %s, but a backup is restored on one", placeholder, prose.Count(len(nodes), "node"))
+	}
+	f := &neededFile{archives.PrivateDelivery(c, nodes[0], archives.LocalName(a)), placeholder}
+	f.Archive = a
+	return f, nil
+}
+
+// probes returns the steps that read the original file and check the free space for a copy. The original is tried on any node,
+// because it may be on a shared disk.
+func (f *neededFile) probes() []kernel.Step {
+	if f == nil {
+		return nil
+	}
+	return []kernel.Step{f.Probe(),
+		probeFile.Probe(f.Node, kernel.Script(archives.FileScript, "alsbot-file", f.Archive.Path)).Tolerated().WithLimit(kernel.ReadLimit)}
+}
+
+// provide adds the backup's facts and findings to a plan. It returns the placeholders with the file's path, and the
+// steps that go before and after the procedure's own.
+func (f *neededFile) provide(out *kernel.Plan, c kernel.Cluster, w kernel.Placeholders,
+	rs kernel.Results) (filled kernel.Placeholders, before, after []kernel.Step) {
+	if f == nil {
+		return w, nil, nil
+	}
+	a, filled := f.Archive, maps.Clone(w)
+	out.Facts = append(out.Facts, archives.Facts(a, c)...)
+	out.Findings.Add(archives.Doubts(a)...)
+	out.Notes = append(out.Notes, archives.AgeNote(c, a))
+	read, _ := rs.Of(probeFile, f.Node)
+	state, _ := archives.ReadOutcome(a, "", kernel.KeyValues(read.Output))
+	if read.OK() && state == backups.Sound {
+		unchanged := archives.UnchangedStep(f.Node, a.Path, a.SHA256)
+		unchanged.Expect = &kernel.Expect{Else: "the backup's file on {HERE} is no longer the one that was approved",
+			Fix: "Find out what wrote to it"}
+		filled[f.placeholder] = []string{a.Path}
+		return filled, []kernel.Step{unchanged}, nil
+	}
+	if c.StepNode(a.Node) != f.Node {
+		out.Findings.Add(f.Secrets(c)...)
+	} else if state != "" {
+		lost := a.Place() + " is " + state
+		if f.Archive.Seen = state; len(a.GoodCopies()) == 0 {
+			out.Findings.Stop(fmt.Sprintf("%s, and backup %s has no copy", lost, a.Run), archives.SeeBackups(c))
+			return w, nil, nil
+		}
+		out.Notes = append(out.Notes, lost+", so alsbot uses a copy.")
+	}
+	_, mount, findings := f.ReadTarget(rs)
+	out.Findings.Add(findings...)
+	filled[f.placeholder] = []string{f.Target()}
+	steps := f.Steps(mount, f.LoadStep())
+	last := len(steps) - 1
+	return filled, steps[:last], []kernel.Step{steps[last].Tolerated()}
+}
+
+// withDelivery adds to a procedure's verdict how its backup came to the node, if a copy was brought there.
+func withDelivery(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	i := slices.IndexFunc(p.Steps, func(s kernel.Step) bool { return s.Load != nil })
+	if i < 0 {
+		return v
+	}
+	// The error is ignored, because the plan was made from this record.
+	a, _ := archives.Recorded(c, p.Steps[i].Load.Archive)
+	brought := archives.DeliveryVerdict(c, a, p, rs)
+	v.Archives, v.News, v.Concern = brought.Archives, brought.News, v.Concern || brought.Concern
+	if brought.Outcome != kernel.Succeeded {
+		v.Outcome, v.Next = kernel.Failed, brought.Next
+		v.Account = kernel.Account{Wrong: []string{brought.Summary}, Touched: []string{"Nothing was restored"}}
+		return v.WithSummary()
+	}
+	v.Account.Remarks = append(v.Account.Remarks, "alsbot used a copy of backup "+a.Run, brought.Summary)
+	return v.WithSummary()
+}

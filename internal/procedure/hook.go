@@ -1,0 +1,115 @@
+package procedure
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/internal/failure"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+)
+
+// Hooks are a team's own commands before and after an operation, as alsbot's
+// config defines them, such as the dump of a database that kato's export leaves
+// out. They are steps of the plan, so approvers see them and the digest covers
+// them.
+
+// HooksSurvey reports whether hooks need the cluster's list of nodes.
+func HooksSurvey(hooks []kernel.Hook) bool {
+	return slices.ContainsFunc(hooks, func(h kernel.Hook) bool { return needsSurvey(h.Before, h.After) })
+}
+
+// WithHooks returns the plan with the steps of hooks around its own. A plan without steps gets no hooks.
+func WithHooks(p kernel.Plan, c kernel.Cluster, hooks []kernel.Hook) (kernel.Plan, error) {
+	if len(p.Steps) == 0 {
+		return p, nil
+	}
+	values := kernel.Placeholders{"{RUN}": {c.Run}, "{CLUSTER}": {c.Name}}
+	var before, after []kernel.Step
+	for _, h := range hooks {
+		first, err := hookSteps(c, "before", h.Before, h, values)
+		if err != nil {
+			return p, err
+		}
+		last, err := hookSteps(c, "after", h.After, h, values)
+		if err != nil {
+			return p, err
+		}
+		for i := range last {
+			last[i].Always = true
+		}
+		before, after = append(before, first...), append(after, last...)
+	}
+	p.Steps = slices.Concat(before, p.Steps, after)
+	p.Facts = append(p.Facts, hookFailureFacts(slices.Concat(before, after))...)
+	return p, nil
+}
+
+// hookFailureFacts lists which hooks fail the run and which only warn. As facts they are covered by the approval, so a later
+// change of the config can't weaken a hook unnoticed.
+func hookFailureFacts(hooks []kernel.Step) []kernel.Fact {
+	var stop, warn []string
+	for _, s := range hooks {
+		if s.Produces != "" {
+			continue
+		}
+		if s.Tolerate {
+			warn = append(warn, s.Name)
+		} else {
+			stop = append(stop, s.Name)
+		}
+	}
+	var facts []kernel.Fact
+	for _, f := range []kernel.Fact{{Key: "hooks-stop", Name: "fail the run", Value: strings.Join(prose.Unique(stop), ", ")},
+		{Key: "hooks-warn", Name: "only warn", Value: strings.Join(prose.Unique(warn), ", ")}} {
+		if f.Value != "" {
+			facts = append(facts, f)
+		}
+	}
+	return facts
+}
+
+// PlanWithoutHooks returns the plan as the operation made it, for the operation's Judge.
+func PlanWithoutHooks(p kernel.Plan) kernel.Plan {
+	p.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s kernel.Step) bool { return kernel.IsHookKey(s.Key) })
+	return p
+}
+
+// ResultsWithoutHooks returns the results of the operation's own steps, for the operation's Judge.
+func ResultsWithoutHooks(rs kernel.Results) kernel.Results {
+	return slices.DeleteFunc(slices.Clone(rs), func(r kernel.Result) bool { return kernel.IsHookKey(r.Key) })
+}
+
+func hookSteps(c kernel.Cluster, when string, tasks []kernel.Task, h kernel.Hook, values kernel.Placeholders) ([]kernel.Step, error) {
+	steps, err := tasksOn(c, kernel.HookPrefix+when, tasks, values)
+	for i := range steps {
+		steps[i].Name = "hook " + steps[i].Name
+		steps[i].Tolerate = steps[i].Tolerate || !h.Stops
+	}
+	return steps, err
+}
+
+// NoteHooks adds to a verdict's account what has become of the hooks. The operation's own judge knows nothing of them.
+func NoteHooks(v *kernel.Verdict, p kernel.Plan, rs kernel.Results) {
+	for _, s := range p.Steps {
+		if !kernel.IsHookKey(s.Key) {
+			continue
+		}
+		r, ran := rs.Find(s.Key, s.Node)
+		f, failed := failure.Why(r, failure.ExpectationOf(s))
+		if !failed || !ran && !s.Always { // A hook that didn't run follows one that has failed.
+			continue
+		}
+		told := strings.TrimPrefix(f.Text, "hook ")
+		switch {
+		case s.Tolerate, s.Always && v.Outcome != kernel.Succeeded:
+			v.AddRemark("A hook failed: "+told, kernel.Advice{})
+		case s.Always:
+			v.Outcome, v.Next = kernel.Failed, kernel.ReadOutput
+			v.Account.Wrong, v.Account.Touched = []string{"A hook failed: " + told}, []string{v.Account.Result}
+		default:
+			v.Outcome, v.Next, v.Report = kernel.Failed, kernel.ReadOutput, ""
+			v.Account = kernel.Account{Wrong: []string{"The command itself didn't run, because a hook failed: " + told}}
+		}
+	}
+}

@@ -1,0 +1,68 @@
+package procedure
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+)
+
+// This file has what differs for procedures and hooks on plain hosts.
+
+// adaptToHosts lets a parameter that chooses a node take a host's name. Any other IP address stays one.
+func (p Procedure) adaptToHosts(op *kernel.Operation) {
+	words := []string{p.Name}
+	for i, param := range op.Params {
+		chooses := func(t kernel.Task) bool { return t.On == "{"+param.Name+"}" }
+		switch {
+		case param.Kind == kernel.KindRole:
+			param.Kind = kernel.KindHostRole
+		case param.Kind == kernel.KindIP && slices.ContainsFunc(slices.Concat(p.Checks, p.Steps, p.Verify), chooses):
+			param.Kind = kernel.KindHost
+		}
+		if param.Help == kernel.DescribeKind(op.Params[i].Kind).Text {
+			param.Help = helpOnHosts(param)
+		}
+		op.Params[i], words = param, append(words, param.Example())
+	}
+	op.Example = strings.Join(words, " ")
+}
+
+// helpOnHosts returns the help for a parameter that has none in the config.
+func helpOnHosts(param kernel.Param) string {
+	switch param.Kind {
+	case kernel.KindIP:
+		return "an IP address"
+	case kernel.KindArchive:
+		return "an absolute path that ends in .tgz"
+	default:
+		return kernel.DescribeKind(param.Kind).Text
+	}
+}
+
+// hostsOf returns the plain hosts that a task's On stands for. A task that names no host has the value Core there. alsbot runs it
+// only if the cluster has a single host, because neither "the first" nor "all" would be a safe guess.
+func hostsOf(c kernel.Cluster, on string) ([]string, error) {
+	role, byRole := strings.CutPrefix(on, "role:")
+	switch {
+	case on == "all", on == kernel.Core && len(c.Nodes) == 1:
+		return c.NodeNames(), nil
+	case on == kernel.Core:
+		return nil, kernel.Refuse(kernel.Advise("In alsbot's config, set its `on` to all, role:NAME or a host's name."),
+			"a step doesn't say on which hosts of @%s it runs", c.Name)
+	case !byRole:
+		return []string{on}, c.RequireNode(on)
+	}
+	var hosts, roles []string
+	for _, n := range c.Nodes {
+		if roles = append(roles, n.Roles...); slices.Contains(n.Roles, role) {
+			hosts = append(hosts, n.IP)
+		}
+	}
+	if hosts == nil {
+		return nil, kernel.Refuse(kernel.Advise("Its roles: %s.", prose.ListOrNone(prose.Unique(roles))),
+			"no host of @%s has the role %s", c.Name, role)
+	}
+	return hosts, nil
+}

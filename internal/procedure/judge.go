@@ -1,0 +1,86 @@
+package procedure
+
+import (
+	"cmp"
+	"fmt"
+
+	"alsbot/als/state"
+	"alsbot/internal/failure"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+)
+
+// asExpected is what a procedure wants of each command that verifies it.
+const asExpected = "as expected"
+
+// judgeProcedure judges by what the plan expects, so a run that is under way is
+// judged by the definition that was approved.
+func judgeProcedure(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	rows, tolerated, status := [][]string{{"COMMAND", "NODE", "RESULT"}}, []string(nil), " with status 0"
+	now, wants, fix := state.State{}, []state.Want{}, kernel.Advice{}
+	misses := func(steps []kernel.Step, good string) (bad []string) {
+		for _, s := range steps {
+			res, ran := rs.Find(s.ResultKey(), s.Node)
+			f, _ := failure.Why(res, failure.ExpectationOf(s))
+			why := f.Reason
+			rows = append(rows, []string{s.Name, kernel.NodeName(s.Node), cmp.Or(why, good)})
+			now[wantOf(s).Subject] = state.Fact{Value: cmp.Or(why, asExpected)}
+			if !ran || res.Trouble != "" {
+				now[wantOf(s).Subject] = state.Fact{Unread: why}
+			}
+			switch {
+			case why == "":
+			case s.Repeatable && s.Patience == 0 || !s.Tolerate || s.Expect != nil && s.Expect.Counts:
+				bad, fix = append(bad, f.Text), fix.Or(f.Fix)
+			default:
+				tolerated, status = append(tolerated, "A tolerated step failed: "+f.Text), ""
+			}
+		}
+		return bad
+	}
+	failed := misses(p.Steps, "done")
+	stepFix := fix
+	unmet := misses(p.Verify, asExpected)
+	for _, s := range p.Verify {
+		wants = append(wants, wantOf(s))
+	}
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Table: rows, Report: prose.Table(rows),
+		Found: state.Judge(nil, now, wants, len(failed) > 0)}
+	switch {
+	case len(failed) > 0:
+		v.Outcome, v.Summary = kernel.Failed, prose.Sentence(failed[0])
+		if v.Next = kernel.ReadOutput; !stepFix.Empty() {
+			v.Next = stepFix.And(kernel.Advise("When that is fixed, type %s.", kernel.Typed(kernel.Command(r.Plain()))))
+		}
+	case len(unmet) > 0:
+		v.Outcome, v.Summary, v.Next = kernel.Outcome(v.Found.Outcome()), "Every step ended, but "+unmet[0]+".", fix.Or(kernel.ReadOutput)
+		if p.Patience > 0 {
+			v.Outcome, v.Unseen = kernel.Waiting, v.Outcome == kernel.Unconfirmed
+		}
+	case p.Effect == kernel.Read:
+		v.Summary = fmt.Sprintf("%s ended as expected.", prose.Count(len(p.Steps), "command"))
+		// A read shows its output instead of the table.
+		v.Report, v.Table = "", nil
+	case len(p.Verify) == 0:
+		v.Outcome, v.Next = kernel.Unconfirmed, kernel.Advise("To have alsbot confirm it, add `verify` to the procedure in alsbot's config.")
+		v.Summary = "Every step ended" + status + ". Not confirmed: the procedure verifies nothing."
+	default:
+		v.Summary = fmt.Sprintf("Done and verified: %s.", prose.ListOrNone(prose.Unique(stepNames(p.Verify))))
+		if e := p.Verify[0].Expect; e != nil && e.Then != "" {
+			v.Next = kernel.Offer("Then type %s again.", c.Command(e.Then))
+		}
+	}
+	v = v.WithAccount()
+	for _, text := range tolerated {
+		v.AddRemark(text, kernel.Advice{})
+	}
+	return v.WithSummary()
+}
+
+func stepNames(steps []kernel.Step) []string {
+	var names []string
+	for _, s := range steps {
+		names = append(names, s.Name)
+	}
+	return names
+}

@@ -1,0 +1,247 @@
+// Package procedure plans and judges lists of commands: the procedures and hooks of the config, and the procedures that alsbot
+// brings itself.
+package procedure
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/als/state"
+	"alsbot/internal/kernel"
+	"alsbot/internal/precheck"
+	"alsbot/internal/prose"
+	"alsbot/internal/roll"
+)
+
+// Procedures are operations that a team defines in alsbot's config, for the work
+// that kato leaves to people: dumps of external databases, certificates, drains.
+// They are planned, approved, run and judged as kato's operations are. Their
+// commands are argvs from end to end: no argument meets a shell.
+
+// Procedure is an operation as lists of commands. Most come from the config, which has checked their values.
+//
+// The names and the order of the fields are hashed into Operation.Definition. Changing them voids open requests.
+type Procedure struct {
+	Name     string
+	Summary  string
+	Effect   kernel.Effect
+	Clusters []string // Only these clusters have the procedure. An empty list means all.
+	Who      []string // Only these Slack IDs may request the procedure. An empty list means everyone.
+	Params   []kernel.Param
+	Checks   []kernel.Task // Checks run before the approval, and only read.
+	Steps    []kernel.Task
+	Verify   []kernel.Task // Verifications run after the steps, and only read.
+	// Parallel runs each step of a read on all its nodes at once. If false, it is left out of the JSON, and so of the Definition.
+	Parallel bool `json:",omitempty"`
+	// Roll runs all steps on one node before the next node begins. If false, it is left out of the Definition.
+	Roll bool `json:",omitempty"`
+
+	// The config can't set the remaining fields. They are for alsbot's own procedures.
+
+	// Facts are shown to approvers. Their values may have placeholders.
+	Facts []kernel.Fact `json:",omitempty"`
+	// Once is true if there is nothing to do when all verifications are met before the run.
+	Once bool `json:",omitempty"`
+	// Words returns the values of further placeholders, such as {NODE}. It is called before the checks with nil, and after
+	// them with their results. An error refuses the request.
+	Words func(kernel.Request, kernel.Cluster, kernel.Results) (kernel.Placeholders, error) `json:"-"`
+}
+
+// Operation returns the procedure as an operation of the catalogue.
+func (p Procedure) Operation() kernel.Operation {
+	op := kernel.Operation{
+		Name: p.Name, Clusters: p.Clusters, Who: p.Who, Family: kernel.FamilyProcedures, Effect: kernel.FixedEffect(p.Effect),
+		Kinds: kernel.OnBoth, AdaptToHosts: p.adaptToHosts,
+		Survey:  p.Roll || needsSurvey(p.Checks, p.Steps, p.Verify),
+		Summary: p.Summary, Detail: "alsbot's config defines this command.",
+		Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+			if len(p.Clusters) > 0 && !slices.Contains(p.Clusters, c.Name) {
+				return nil, kernel.Refuse(kernel.Advise("To see the commands that it has, type %s.", kernel.Typed("help")),
+					"@%s has no command `%s`", c.Name, p.Name)
+			}
+			return p.probes(r, c)
+		},
+		Plan: p.plan, Definition: kernel.DigestOf(p)[:12], Leaves: func(kernel.Request) bool { return p.checksParams() },
+		Archives: slices.ContainsFunc(p.Params, kernel.Param.TakesBackup),
+		Judge:    judgeConfigured,
+	}
+	words := []string{p.Name}
+	op.Params = slices.Clone(p.Params)
+	for i, param := range p.Params {
+		words = append(words, param.Example())
+		if param.Help == "" && len(param.OneOf) > 0 {
+			op.Params[i].Help = "one of " + prose.JoinAll(param.OneOf)
+		} else if param.Help == "" {
+			op.Params[i].Help = kernel.DescribeKind(param.Kind).Text
+		}
+		if param.TakesBackup() {
+			op.Params[i].Help = strings.TrimSuffix(op.Params[i].Help, ".") + "; or `latest`"
+		}
+	}
+	op.Example = strings.Join(words, " ")
+	if len(p.Clusters) > 0 { // The clusters aren't named, because not everyone may know of them.
+		op.Detail += " Not every cluster has it."
+	}
+	if p.Effect != kernel.Read && len(p.Verify) > 0 {
+		op.Proof = "these commands end as the config expects: " + taskNames(p.Verify) + "."
+	}
+	return op
+}
+
+// checksParams reports whether a check runs with what the requester has typed.
+func (p Procedure) checksParams() bool {
+	return slices.ContainsFunc(p.Checks, func(t kernel.Task) bool {
+		return slices.ContainsFunc(p.Params, func(param kernel.Param) bool { return taskUses(t, "{"+param.Name+"}") })
+	})
+}
+
+// taskUses reports whether a task's command contains a placeholder.
+func taskUses(t kernel.Task, placeholder string) bool {
+	return strings.Contains(strings.Join(t.Run, " "), placeholder)
+}
+
+func taskNames(tasks []kernel.Task) string {
+	var names []string
+	for _, t := range tasks {
+		names = append(names, t.Name)
+	}
+	return prose.JoinAll(names)
+}
+
+// needsSurvey reports whether a task needs the cluster's list of nodes.
+func needsSurvey(lists ...[]kernel.Task) bool {
+	return slices.ContainsFunc(slices.Concat(lists...), func(t kernel.Task) bool { return t.On != kernel.Core })
+}
+
+// probes returns the read-only steps whose results the plan needs, each once.
+func (p Procedure) probes(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+	w, err := p.placeholders(r, c, nil)
+	if err != nil {
+		return nil, err
+	}
+	file, err := p.neededFile(r, c, w)
+	if err != nil {
+		return nil, err
+	}
+	tasks := p.Checks
+	if p.Once {
+		tasks = slices.Concat(tasks, p.Verify)
+	}
+	needs, err := p.needs(tasks, c, w)
+	probes := append(precheck.Probes(c, needs), file.probes()...)
+	if p.Roll {
+		probes = append(probes, roll.Checks(c)...)
+	}
+	return probes, err
+}
+
+// needs turns tasks into preconditions, one for each node of each task.
+func (p Procedure) needs(tasks []kernel.Task, c kernel.Cluster, w kernel.Placeholders) ([]precheck.Need, error) {
+	var needs []precheck.Need
+	for _, t := range tasks {
+		steps, err := p.steps("check", []kernel.Task{t}, c, w)
+		if err != nil {
+			return nil, err
+		}
+		for _, s := range steps {
+			needs = append(needs, precheck.CommandNeed(s, t.Level, t.Why, t.Fix))
+		}
+	}
+	return needs, nil
+}
+
+// alreadyDone returns the names of the verifications if the procedure has Once set and all of them are met before it runs.
+// Otherwise it returns "".
+func (p Procedure) alreadyDone(r kernel.Request, c kernel.Cluster, rs kernel.Results) string {
+	if !p.Once {
+		return ""
+	}
+	w, _ := p.placeholders(r, c, nil) // The probes were made without results too, so this gives the same steps.
+	needs, err := p.needs(p.Verify, c, w)
+	findings, met := precheck.Evaluate(c, needs, rs)
+	if err != nil || len(findings) > 0 {
+		return ""
+	}
+	return strings.Join(met, ", and ")
+}
+
+func (p Procedure) plan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+	out := kernel.NewPlan(r, p.Effect)
+	if out.Nothing = p.alreadyDone(r, c, rs); out.Nothing != "" {
+		return out, nil
+	}
+	w, err := p.placeholders(r, c, rs)
+	if err != nil {
+		return out, err
+	}
+	if r.Definition != "" { // The definition also says how the steps are judged, so the approval must cover it.
+		out.Facts = []kernel.Fact{{Key: "definition", Name: "definition", Value: r.Definition}}
+	}
+	for _, f := range p.Facts {
+		if f.Value = strings.Join(w.Expand(f.Value), ", "); f.Value != "" {
+			out.Facts = append(out.Facts, f)
+		}
+	}
+	if err := p.check(&out, c, w, rs); err != nil {
+		return out, err
+	}
+	file, err := p.neededFile(r, c, w)
+	if err != nil {
+		return out, err
+	}
+	w, before, after := file.provide(&out, c, w, rs)
+	if _, stopped := out.Stopped(); stopped {
+		return out, nil
+	}
+	if out, err = p.withSteps(out, c, w); err != nil {
+		return out, err
+	}
+	if p.Roll {
+		if out, err = rolled(out, c, rs); err != nil || out.Nothing != "" {
+			return out, err
+		}
+	}
+	out.Steps = slices.Concat(before, out.Steps, after)
+	return out, nil
+}
+
+// withSteps returns a plan with the procedure's steps and verifications.
+func (p Procedure) withSteps(out kernel.Plan, c kernel.Cluster, w kernel.Placeholders) (_ kernel.Plan, err error) {
+	if out.Steps, err = p.steps("step", p.Steps, c, w); err != nil {
+		return out, err
+	}
+	if out.Verify, err = p.steps("verify", p.Verify, c, w); err != nil {
+		return out, err
+	}
+	for _, t := range p.Verify {
+		out.Patience = max(out.Patience, t.Patience)
+	}
+	for _, s := range out.Verify {
+		out.Wants = append(out.Wants, wantOf(s))
+	}
+	if p.Effect != kernel.Read {
+		out.Notes = append(out.Notes, out.DurationNote(c)...)
+		return out, nil
+	}
+	for i := range out.Steps {
+		out.Steps[i].Repeatable, out.Steps[i].Parallel = true, p.Parallel
+		out.Steps[i].Tolerate = out.Steps[i].Tolerate || c.IsHosts() // One dead host must not keep the others from being read.
+	}
+	return out, nil
+}
+
+// check adds a finding to the plan for each check that has failed, and one note that names the others.
+func (p Procedure) check(out *kernel.Plan, c kernel.Cluster, w kernel.Placeholders, rs kernel.Results) error {
+	needs, err := p.needs(p.Checks, c, w)
+	findings, met := precheck.Evaluate(c, needs, rs)
+	out.Findings = append(out.Findings, findings...)
+	if len(met) > 0 {
+		out.Notes = append(out.Notes, "Checked: "+prose.JoinAll(met)+".")
+	}
+	return err
+}
+
+// wantOf returns the wanted state of a procedure's verification: its command ends as expected.
+func wantOf(s kernel.Step) state.Want {
+	return state.Want{Subject: state.Subject{Kind: s.Name, Node: kernel.NodeName(s.Node)}, Value: asExpected}
+}

@@ -1,0 +1,81 @@
+package procedure
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"alsbot/backups"
+	"alsbot/internal/archives"
+	"alsbot/internal/failure"
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+)
+
+// A hook or a procedure can name a file that its command makes, such as the dump of a database that kato's export leaves out.
+// alsbot treats the file as a backup with its own ID: it lists, copies, verifies and restores it. alsbot doesn't know the file's
+// format, so it verifies only the SHA-256.
+
+const fileKey = ":file"
+
+// readingStep returns the step that reads what a task's step has made.
+func readingStep(t kernel.Task, s kernel.Step, file string) kernel.Step {
+	return kernel.Step{Key: s.Key + fileKey, Name: "read " + path.Base(file), Node: s.Node,
+		Argv:       kernel.Script(archives.FileScript, "alsbot-file", file, "new"),
+		Repeatable: true, Tolerate: true, Always: t.Always, Limit: kernel.ReadLimit, Produces: file}
+}
+
+// ProducedFiles returns the files that a run's commands have made. It skips the file of a failed command, which may be partial or
+// old. The doubts report files that are too large, failed their verification, or are suspiciously small. A small file can mean
+// that the first command of a pipe failed, which a shell doesn't report.
+func ProducedFiles(p kernel.Plan, c kernel.Cluster, rs kernel.Results) (out []backups.Archive, doubts []string) {
+	for i, s := range p.Steps {
+		if s.Produces == "" || i == 0 {
+			continue
+		}
+		maker := p.Steps[i-1]
+		made, _ := rs.Find(maker.Key, maker.Node)
+		read, ok := rs.Find(s.Key, s.Node)
+		seen := kernel.KeyValues(read.Output)
+		bytes := prose.ParseBytes(seen["size"])
+		if !ok || !read.OK() || read.Cut || failure.Occurred(made, failure.ExpectationOf(maker)) || bytes <= 0 ||
+			!kernel.SHA256Pattern.MatchString(seen["sha256"]) {
+			continue
+		}
+		if c.MaxSize > 0 && bytes > c.MaxSize {
+			doubts = append(doubts, fmt.Sprintf("%s is no backup: its size, %s, is more than backup.max_size.", s.Produces, prose.Size(bytes)))
+			continue
+		}
+		a := backups.Archive{File: strings.TrimPrefix(maker.Name, "hook "), Node: s.Node, Path: s.Produces, Size: bytes, SHA256: seen["sha256"],
+			Verdict: backups.Verified}
+		c.History.Sizes = nil
+		for _, old := range c.History.Files {
+			if old.File == a.File && old.Node == a.Node {
+				c.History.Sizes = append(c.History.Sizes, old.Size)
+			}
+		}
+		refuted := !s.OfHook() && failsVerification(s.Produces, p, rs)
+		if least := archives.MinSize(c); bytes < least {
+			a.Verdict, a.OnlySmall = backups.Suspect, !refuted
+			doubts = append(doubts, fmt.Sprintf("%s is suspect: it has only %d bytes; going by earlier ones, the minimum is %d.",
+				s.Produces, bytes, least))
+			if a.OnlySmall {
+				doubts = append(doubts, "If the data has shrunk permanently, an approver can type `backups accept ID`.")
+			}
+		} else if refuted {
+			a.Verdict = backups.Suspect
+			doubts = append(doubts, fmt.Sprintf("%s is suspect, and replaces no earlier backup.", s.Produces))
+		}
+		out = append(out, a)
+	}
+	return out, doubts
+}
+
+// failsVerification reports whether a verification that names a file didn't end as expected.
+func failsVerification(file string, p kernel.Plan, rs kernel.Results) bool {
+	return slices.ContainsFunc(p.Verify, func(s kernel.Step) bool {
+		res, _ := rs.Find(s.ResultKey(), s.Node)
+		return strings.Contains(strings.Join(s.Argv, " "), file) && failure.Occurred(res, failure.ExpectationOf(s))
+	})
+}

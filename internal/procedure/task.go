@@ -1,0 +1,131 @@
+package procedure
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"alsbot/internal/kernel"
+	"alsbot/internal/roll"
+)
+
+// FillExpect returns the expectation with the placeholders of one of alsbot's own procedures filled in.
+func FillExpect(e kernel.Expect, w kernel.Placeholders) *kernel.Expect {
+	literal := kernel.Placeholders{}
+	for name, all := range w {
+		literal[name] = []string{regexp.QuoteMeta(strings.Join(all, " "))}
+	}
+	e.Match, e.Else, e.Also = literal.Fill(e.Match), w.Fill(e.Else), slices.Clone(e.Also)
+	for i, also := range e.Also {
+		e.Also[i] = *FillExpect(also, w)
+	}
+	return &e
+}
+
+// placeholders returns the values of a request's placeholders. Before the checks have run, rs is nil.
+func (p Procedure) placeholders(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Placeholders, error) {
+	w := kernel.Placeholders{}
+	for i, param := range p.Params {
+		w["{"+param.Name+"}"] = []string{r.Arg(i)}
+	}
+	w["{RUN}"], w["{CLUSTER}"] = []string{c.Run}, []string{c.Name}
+	if p.Words == nil {
+		return w, nil
+	}
+	own, err := p.Words(r, c, rs)
+	maps.Copy(w, own)
+	return w, err
+}
+
+// steps returns the steps of tasks, node by node. part begins their keys.
+func (p Procedure) steps(part string, tasks []kernel.Task, c kernel.Cluster, w kernel.Placeholders) ([]kernel.Step, error) {
+	steps, err := tasksOn(c, part, tasks, w)
+	for i := range steps {
+		if reads := part != "step"; reads { // A failed read must not stop the run: the plan or the verdict reports it.
+			steps[i].Tolerate, steps[i].Repeatable = true, true
+		}
+		if e := steps[i].Expect; e != nil && len(p.Who) > 0 && p.Effect == kernel.Read {
+			steps[i].Expect = &kernel.Expect{Exit: e.Exit, Match: e.Match, Private: true}
+		}
+	}
+	return steps, err
+}
+
+// taskKey returns the key of a task's steps. A task that is both a check and a verification gets a different key for each use.
+func taskKey(t kernel.Task, part string) string {
+	if t.Key != "" && part == "verify" {
+		return t.Key + "-after"
+	}
+	return cmp.Or(t.Key, part+":"+t.Name)
+}
+
+// tasksOn returns one step for each task and node, with the placeholders filled in.
+func tasksOn(c kernel.Cluster, part string, tasks []kernel.Task, w kernel.Placeholders) ([]kernel.Step, error) {
+	var out []kernel.Step
+	for _, t := range tasks {
+		var nodes []string
+		for _, on := range w.Expand(t.On) {
+			some, err := taskNodes(c, on)
+			if err != nil {
+				return nil, err
+			}
+			nodes = append(nodes, some...)
+		}
+		var argv []string
+		for _, word := range t.Run {
+			argv = append(argv, w.Expand(word)...)
+		}
+		for _, node := range nodes {
+			s := kernel.StepID{Key: taskKey(t, part), Label: t.Name}.Step(node, argv)
+			s.Expect, s.Limit, s.Always, s.Tolerate, s.Secret = &t.Expect, t.Limit, t.Always, t.Tolerate, t.Secret
+			if t.Key != "" {
+				s.Expect = FillExpect(t.Expect, w)
+			} else if part != "check" && part != "verify" { // alsbot's own tasks have keys, and only their verdict reads Expect.
+				s = roll.WithConduct(s, t)
+			}
+			out = append(out, s)
+			if t.Produces != "" {
+				out = append(out, readingStep(t, s, w.Fill(t.Produces)))
+			}
+		}
+	}
+	return out, nil
+}
+
+// taskNodes returns the nodes that core, all, role:NAME or an IP stands for, as
+// steps name them.
+func taskNodes(c kernel.Cluster, on string) ([]string, error) {
+	if c.IsHosts() {
+		return hostsOf(c, on)
+	}
+	var nodes []string
+	role, byRole := strings.CutPrefix(on, "role:")
+	if on == kernel.Core {
+		return []string{kernel.Core}, nil
+	}
+	if err := c.RequireListedNode(""); err != nil {
+		return nil, err
+	}
+	switch {
+	case on == "all":
+		for _, ip := range c.NodeNames() {
+			nodes = append(nodes, c.StepNode(ip))
+		}
+	case byRole:
+		for _, n := range c.NodesWith(role) {
+			nodes = append(nodes, c.StepNode(n.IP))
+		}
+	default:
+		if err := c.RequireNode(on); err != nil {
+			return nil, err
+		}
+		nodes = []string{c.StepNode(on)}
+	}
+	if len(nodes) == 0 {
+		return nil, kernel.Refuse(kernel.Advise("To see the roles of each node, type %s.", c.Command("nodes")),
+			"no node of @%s has the role %s", c.Name, role)
+	}
+	return nodes, nil
+}

@@ -1,0 +1,140 @@
+package roll
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"alsbot/internal/failure"
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+	"alsbot/internal/probe"
+	"alsbot/internal/prose"
+	"alsbot/internal/turn"
+)
+
+const (
+	// defaultPatience is how long a node may take to become healthy, if no check of the config has a patience.
+	defaultPatience = 5 * time.Minute
+	// othersPatience limits the wait for the other nodes. They should be healthy already, so it only has to outlast a hiccup.
+	othersPatience = 30 * time.Second
+)
+
+// FindingUnwell is the key of the finding that stops a roll because a node isn't healthy.
+const FindingUnwell = "roll-unwell"
+
+// Checks returns the probes that show whether the nodes are healthy. A node is healthy if alsbot reaches it and it passes the
+// config's roll.healthy. On ALS its roles must run too. Pass the operation's checks and these through kernel.UniqueSteps.
+func Checks(c kernel.Cluster) (probes []kernel.Step) {
+	if !c.IsHosts() {
+		probes = append(probes, probe.Roles(c))
+	}
+	for _, node := range c.NodeNames() {
+		probes = append(probes, BootProbe(c.StepNode(node)))
+		for _, s := range taskSteps(c, "roll-check", c.Roll.Healthy, c.StepNode(node)) {
+			s.Repeatable, s.Tolerate, s.Conduct = true, true, kernel.Conduct{Enforced: true}
+			probes = append(probes, s)
+		}
+	}
+	return probes
+}
+
+func healthPatience(c kernel.Cluster) (longest time.Duration) {
+	for _, t := range c.Roll.Healthy {
+		longest = max(longest, t.Patience)
+	}
+	if !c.IsHosts() { // Roles need their time, however short the config's patience is.
+		return max(longest, defaultPatience)
+	}
+	return cmp.Or(longest, defaultPatience)
+}
+
+// checkedBy returns the nodes whose health a step waits for.
+func checkedBy(c kernel.Cluster, s kernel.Step) []string {
+	return slices.DeleteFunc(c.NodeNames(), func(node string) bool { return (node == s.Turn.Node) == (s.Turn.Phase == turn.Others) })
+}
+
+// HealthProbes returns those of a plan's health checks that a step of the phase Others or Healthy needs.
+func HealthProbes(c kernel.Cluster, p kernel.Plan, s kernel.Step) []kernel.Step {
+	nodes := map[string]bool{}
+	for _, node := range checkedBy(c, s) {
+		nodes[c.StepNode(node)] = true
+	}
+	return slices.DeleteFunc(slices.Clone(p.Health), func(check kernel.Step) bool {
+		return len(nodes) == 0 || !nodes[check.Node] && check.Key != probe.RolesID.Key
+	})
+}
+
+// Unhealthy says, as a clause, why the results of HealthProbes don't let a step end. It returns "" if they do.
+func Unhealthy(c kernel.Cluster, p kernel.Plan, s kernel.Step, rs kernel.Results) string {
+	f, _ := firstUnwell(c, p.Health, checkedBy(c, s), rs)
+	return f.Text
+}
+
+// firstUnwell returns a finding about the first of some nodes that isn't healthy. A state that can't be read counts as unhealthy.
+func firstUnwell(c kernel.Cluster, checks []kernel.Step, nodes []string, rs kernel.Results) (f kernel.Finding, found bool) {
+	for _, node := range nodes {
+		why, fix := failedCheck(checks, c.StepNode(node), rs)
+		if why == "" && !c.IsHosts() {
+			why = rolesDown(c, node, rs)
+		}
+		if why != "" {
+			return kernel.Finding{Level: kernel.Stop, Key: FindingUnwell, Subjects: []string{node},
+				Text: kernel.NodeName(node) + " isn't healthy: " + why, Fix: fix}, true
+		}
+	}
+	return f, false
+}
+
+func failedCheck(checks []kernel.Step, on string, rs kernel.Results) (why string, fix kernel.Advice) {
+	for _, s := range checks {
+		if s.Node != on || s.Key == probe.RolesID.Key {
+			continue
+		}
+		r, _ := rs.Find(s.Key, on)
+		switch f, failed := failure.Why(r, failure.ExpectationOf(s)); {
+		case !failed:
+		case s.Key == probeBoot.Key:
+			return f.Reason, f.Fix
+		default:
+			return "the check “" + s.Name + "” failed (" + f.Reason + ")", f.Fix
+		}
+	}
+	return "", fix
+}
+
+func rolesDown(c kernel.Cluster, node string, rs kernel.Results) string {
+	status, err := probe.ReadStatus(c, rs, probe.RolesID)
+	if err != nil {
+		return "its roles can't be read (" + printed.Printable(err.Error(), 150) + ")"
+	}
+	var down []string
+	for _, on := range kernel.AllRoles(c, status) {
+		if state := status.Of(on.Node, on.Role); on.Node == node && !state.Healthy() {
+			down = append(down, fmt.Sprintf("%s is %s", on.Role, state))
+		}
+	}
+	return prose.List(down)
+}
+
+// stopIfUnwell stops a plan whose roll couldn't get past its first turn. The first node itself may be unwell, since the work may be
+// its repair. That doesn't hold if the same command has failed on it before.
+func stopIfUnwell(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, first Turn) {
+	left := c.History.Rolls
+	failed := func(node string) bool { return progressOf(left.Nodes, node).State == turn.Begun }
+	nodes := slices.DeleteFunc(Order(c), func(node string) bool {
+		r, _ := rs.Of(probeBoot, c.StepNode(node))
+		return node == first.Node && len(first.Steps) > 0 && !failed(node) && r.OK()
+	})
+	f, found := firstUnwell(c, p.Health, nodes, rs)
+	if !found {
+		return
+	}
+	if failed(f.Subjects[0]) {
+		f.Text += ". Run " + left.Run + " stopped there"
+	}
+	f.Fix = f.Fix.Or(kernel.Advise("Repair %s first.", kernel.NodeName(f.Subjects[0]))).
+		And(kernel.Advise("Then type %s.", kernel.Typed("retry "+c.Run)))
+	p.Findings.Add(f)
+}

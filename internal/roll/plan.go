@@ -1,0 +1,162 @@
+// Package roll plans work on one node after the other, and says how far it has come. Each node's turn is:
+//
+//	the other nodes are healthy → drain → the steps → reboot → this node is healthy → undrain → pause
+//
+// An operation adds Checks to its own checks, calls Plan with a Turn for each node in Order, and passes its verdict through Conclude.
+package roll
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"alsbot/internal/kernel"
+	"alsbot/internal/prose"
+	"alsbot/internal/turn"
+)
+
+// Turn is what an operation wants done for one node.
+type Turn struct {
+	Node string // Node is the name that Order has returned for the node.
+	// Steps usually run on Cluster.StepNode(Node). Set Finishes in a step that a cancel or a time limit must wait for.
+	Steps []kernel.Step
+	// Reboot reboots the node after the steps. With Needed, it does so only if that read-only command then prints the line
+	// reboot=yes on the node. Any other answer, and a failure, is no reason to reboot.
+	Reboot bool
+	Needed []string
+}
+
+// Work is what an operation wants of a roll.
+type Work struct {
+	Turns []Turn // in the order of the roll; leave out the nodes that need nothing
+	// Repeats is for work that the checks can't see as done, such as `os reboot --all`. A retry then leaves out what the earlier
+	// run has done.
+	Repeats bool
+}
+
+// FactOrder is the key of the fact that lists the nodes in their order.
+const FactOrder = "roll-order"
+
+var (
+	stepOthers  = kernel.StepID{Key: "roll-others", Label: "check that the other nodes are healthy"}
+	stepHealthy = kernel.StepID{Key: "roll-healthy", Label: "wait until the node is healthy"}
+	stepPause   = kernel.StepID{Key: "roll-pause", Label: "pause"}
+)
+
+// Order returns all nodes in the order of a roll. Plain hosts have the order of the config. On ALS the DEAs come first, then the
+// controllers, the routers and the rest, and the core is last.
+func Order(c kernel.Cluster) []string {
+	nodes := c.NodeNames()
+	if c.IsHosts() {
+		return nodes
+	}
+	first := []string{"dea", "controller", "router"}
+	rank := func(ip string) int {
+		n, _ := c.Node(ip)
+		if c.StepNode(ip) == kernel.Core {
+			return len(first) + 1
+		}
+		if i := slices.IndexFunc(first, func(role string) bool { return slices.Contains(n.Roles, role) }); i >= 0 {
+			return i
+		}
+		return len(first)
+	}
+	slices.SortStableFunc(nodes, func(a, b string) int { return cmp.Compare(rank(a), rank(b)) })
+	return nodes
+}
+
+// Plan adds a roll to a plan: its steps, its order as a fact, and a finding that stops it if a node isn't healthy. rs must have the
+// results of Checks. Call it even without turns, because an earlier roll may have left a node drained. If it adds no step, there is
+// nothing to do, and the caller says so.
+func Plan(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) {
+	p.Roll = &turn.Roll{Drained: c.History.Rolls.Drained}
+	turns := remaining(p, c, rs, w)
+	for i := range turns {
+		turns[i].Steps = ownSteps(p, c, rs, turns[i])
+	}
+	turns = drainedFirst(c, slices.DeleteFunc(turns, func(t Turn) bool { return len(t.Steps) == 0 && !unfinished(*p, t.Node) }))
+	if len(turns) == 0 {
+		return
+	}
+	var order []string
+	for i, t := range turns {
+		order = append(order, kernel.NodeName(t.Node))
+		p.Steps = append(p.Steps, turnSteps(c, t, i == len(turns)-1)...)
+	}
+	p.Health = Checks(c)
+	p.Facts = append(p.Facts, kernel.Fact{Key: FactOrder, Name: "one after the other", Value: strings.Join(order, ", ")})
+	stopIfUnwell(p, c, rs, turns[0])
+}
+
+// turnSteps returns all steps of a turn. A turn without steps of its own only brings its node back into service.
+func turnSteps(c kernel.Cluster, t Turn, last bool) (steps []kernel.Step) {
+	on := c.StepNode(t.Node)
+	add := func(phase turn.Phase, some ...kernel.Step) {
+		for _, s := range some {
+			s.Turn = turn.Part{Node: t.Node, Phase: phase}
+			steps = append(steps, s)
+		}
+	}
+	if len(t.Steps) > 0 {
+		others := stepOthers.Probe(on, []string{"health", "checks"})
+		others.Patience = min(healthPatience(c), othersPatience)
+		add(turn.Others, others)
+		add(turn.Drain, taskSteps(c, "roll-drain", c.Roll.Drain, on)...)
+		add(turn.Work, t.Steps...)
+	}
+	healthy := stepHealthy.Probe(on, []string{"health", "checks"})
+	healthy.Patience = healthPatience(c)
+	add(turn.Healthy, healthy)
+	add(turn.Undrain, taskSteps(c, "roll-undrain", c.Roll.Undrain, on)...)
+	if c.Roll.Pause > 0 && !last {
+		pause := stepPause.Probe(on, []string{"wait", c.Roll.Pause.String()})
+		pause.Patience = c.Roll.Pause
+		add(turn.Pause, pause)
+	}
+	return steps
+}
+
+// Bare places a step in a node's turn, in a roll that has no other steps: no health checks, no drain and no pause. `restart` is
+// such a roll, because people use it to repair a cluster. The operation's Holds decides whether the next node may follow.
+func Bare(node string, s kernel.Step) kernel.Step {
+	s.Turn = turn.Part{Node: node, Phase: turn.Work}
+	return s
+}
+
+// taskSteps returns the steps of the config's tasks on one node.
+func taskSteps(c kernel.Cluster, prefix string, tasks []kernel.Task, node string) (steps []kernel.Step) {
+	values := kernel.Placeholders{"{RUN}": {c.Run}, "{CLUSTER}": {c.Name}}
+	for _, t := range tasks {
+		var argv []string
+		for _, word := range t.Run {
+			argv = append(argv, values.Fill(word))
+		}
+		s := kernel.StepID{Key: prefix + ":" + t.Name, Label: t.Name}.Step(node, argv)
+		s.Expect, s.Limit, s.Always, s.Tolerate, s.Secret = &t.Expect, t.Limit, t.Always, t.Tolerate, t.Secret
+		steps = append(steps, WithConduct(s, t))
+	}
+	return steps
+}
+
+// WithConduct returns a step with what the config's `reboots`, `expect` and `patience` say about it. A step with patience runs
+// again until it ends as expected, unless it reboots.
+func WithConduct(s kernel.Step, t kernel.Task) kernel.Step {
+	if t.Reboots {
+		s.Reboots, s.Patience, s.Expect = true, cmp.Or(t.Patience, RebootPatience), nil // The new boot ID is what counts.
+		return s
+	}
+	s.Enforced = t.Patience > 0 || t.Expect.Exit != 0 || t.Expect.Match != ""
+	s.Patience, s.Repeatable = t.Patience, s.Repeatable || t.Patience > 0
+	return s
+}
+
+// nodeList names a few nodes for a sentence, and counts the rest.
+func nodeList(nodes []string) string { return prose.Series(nodeNames(nodes)) }
+
+func nodeNames(nodes []string) []string {
+	names := make([]string, len(nodes))
+	for i, node := range nodes {
+		names[i] = kernel.NodeName(node)
+	}
+	return names
+}

@@ -1,0 +1,119 @@
+package roll
+
+import (
+	"slices"
+	"time"
+
+	"alsbot/internal/kernel"
+	"alsbot/internal/turn"
+)
+
+// RebootPatience is how long a node may take to return, unless its step says otherwise.
+const RebootPatience = 15 * time.Minute
+
+var (
+	stepReboot  = kernel.StepID{Key: "roll-reboot", Label: "reboot"}
+	probeNeeded = kernel.StepID{Key: "roll-needed", Label: "ask whether a reboot is needed"}
+	probeBoot   = kernel.StepID{Key: "roll-boot", Label: "read the boot ID"}
+)
+
+const (
+	readBootID = `echo "boot=$(cat /proc/sys/kernel/random/boot_id)"`
+	// A login user's PATH often lacks the directories of shutdown.
+	shutDown = `PATH=$PATH:/usr/sbin:/sbin; if [ "$(id -u)" = 0 ]; then exec shutdown -r now; fi; exec sudo -n shutdown -r now`
+	// A repeated order is harmless, because a node that has rebooted has another ID.
+	onlyInThisBoot = `[ "$(cat /proc/sys/kernel/random/boot_id)" = "$1" ] || exit 0; shift; exec "$@"`
+)
+
+// BootProbe returns the probe whose output turn.BootID reads. It also shows that alsbot has contact with the node.
+func BootProbe(node string) kernel.Step {
+	return probeBoot.Probe(node, kernel.Script(readBootID, "alsbot-boot-id")).Tolerated()
+}
+
+// RebootOrder returns the command of a step that reboots, in a form that a node obeys only while it has a certain boot ID.
+func RebootOrder(s kernel.Step, bootID string) []string {
+	return kernel.Script(onlyInThisBoot, "alsbot-reboot-once", append([]string{bootID}, s.Command()...)...)
+}
+
+// RebootWanted reports whether a step has to reboot its node, given the results of the steps before it.
+func RebootWanted(s kernel.Step, rs kernel.Results) bool {
+	return s.If == "" || saysNeeded(rs, s.If, s.Node)
+}
+
+func saysNeeded(rs kernel.Results, key, node string) bool {
+	r, ran := rs.Find(key, node)
+	return ran && r.OK() && kernel.KeyValues(r.Output)["reboot"] == string(kernel.RebootNeeded)
+}
+
+func bootID(c kernel.Cluster, rs kernel.Results, node string) string {
+	r, _ := rs.Of(probeBoot, c.StepNode(node))
+	return turn.BootID(r.Output)
+}
+
+// Spared says, as a clause, why alsbot never reboots a node. It returns "" for a node that may reboot. rs has the results of Checks.
+func Spared(c kernel.Cluster, rs kernel.Results, node string) string {
+	if MayReboot(c, node, bootID(c, rs, node)) {
+		return ""
+	}
+	return whySpared(c, node)
+}
+
+// MayReboot reports whether alsbot may reboot a node that has a certain boot ID.
+func MayReboot(c kernel.Cluster, node, id string) bool {
+	return !neverReboots(c, node) && (id == "" || id != c.OwnBootID)
+}
+
+func neverReboots(c kernel.Cluster, node string) bool {
+	return slices.ContainsFunc(c.OS.NeverReboot, func(name string) bool {
+		return name == node || !c.IsHosts() && c.StepNode(c.CanonicalName(name)) == c.StepNode(node)
+	})
+}
+
+func whySpared(c kernel.Cluster, node string) string {
+	if neverReboots(c, node) {
+		return "os.never_reboot lists it"
+	}
+	return "alsbot runs on it"
+}
+
+// ownSteps returns the steps of a turn with its reboot. A node that is spared gets no step that reboots.
+func ownSteps(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, t Turn) []kernel.Step {
+	on := c.StepNode(t.Node)
+	steps := slices.Clone(t.Steps)
+	if t.Reboot {
+		reboot := stepReboot.Step(on, kernel.Script(shutDown, "alsbot-reboot"))
+		reboot.Reboots, reboot.Patience = true, RebootPatience
+		if t.Needed != nil {
+			steps, reboot.If = append(steps, probeNeeded.Probe(on, t.Needed).Tolerated()), probeNeeded.Key
+		}
+		steps = append(steps, reboot)
+	}
+	reboots := func(s kernel.Step) bool { return s.Reboots }
+	why := Spared(c, rs, t.Node)
+	if why == "" || !slices.ContainsFunc(steps, reboots) {
+		return steps
+	}
+	p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "roll-spared", Subjects: []string{t.Node},
+		Text: kernel.NodeName(t.Node) + " won't be rebooted, because " + why})
+	if t.Needed == nil || len(t.Steps) == 0 {
+		p.Roll.Spared = append(p.Roll.Spared, t.Node)
+	}
+	if len(t.Steps) == 0 { // Nothing is left for which the node should be drained.
+		return nil
+	}
+	return slices.DeleteFunc(steps, reboots)
+}
+
+// NeedingReboot returns a sentence for each node that needs a reboot and that alsbot has spared. Without results, it knows only
+// the nodes that were to reboot in any case. Use it so where Plan has added no step.
+func NeedingReboot(c kernel.Cluster, p kernel.Plan, rs kernel.Results) (sentences []string) {
+	for _, node := range Order(c) {
+		on := c.StepNode(node)
+		planned := slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { return s.Reboots && s.Node == on })
+		noticed := slices.ContainsFunc(rs, func(r kernel.Result) bool { return r.Node == on && r.Reboot.State == turn.Spared })
+		if noticed || !planned && saysNeeded(rs, probeNeeded.Key, on) || p.Roll != nil && slices.Contains(p.Roll.Spared, node) {
+			sentences = append(sentences, kernel.NodeName(node)+" needs a reboot by hand, because "+whySpared(c, node)+".")
+		}
+	}
+	return sentences
+}
