@@ -58,7 +58,8 @@ const repair = kernel.Typed("sudo dpkg --force-confdef --force-confold --configu
 
 // Explain returns a clause that says what is wrong on a node, and what to do about it.
 func (p Problem) Explain(node string) (clause string, fix kernel.Advice) {
-	if clause, fix = p.ofReading(node); clause != "" {
+	clause, fix = p.ofReading(node)
+	if clause != "" {
 		return clause, fix
 	}
 	names := p.names()
@@ -103,7 +104,8 @@ func (p Problem) ofReading(node string) (clause string, fix kernel.Advice) {
 	case "dpkg":
 		return "dpkg can't list the packages of " + node, kernel.Advise("To see why, run %s there.", kernel.Typed("sudo dpkg --audit"))
 	case "interrupted":
-		if clause = "dpkg was interrupted on " + node; p.Detail != "-" {
+		clause = "dpkg was interrupted on " + node
+		if p.Detail != "-" {
 			clause = "dpkg has left " + p.names() + " half installed on " + node
 		}
 		return clause, kernel.Advise("Run %s there.", repair)

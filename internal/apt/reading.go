@@ -94,10 +94,12 @@ var heldWords = map[string]string{
 func Read(res kernel.Result) Reading {
 	r := Reading{Reboot: kernel.RebootUnknown, ListsAge: -1, Installed: map[string]Installed{}, Newer: map[string]string{},
 		Proved: map[string]string{}}
-	ended, understood := false, true
+	ended := false
+	understood := true
 	for _, line := range printed.Lines(res.Output) {
 		fields, ours := strings.CutPrefix(line, "apt:")
-		switch word, rest, _ := strings.Cut(fields, " "); {
+		word, rest, _ := strings.Cut(fields, " ")
+		switch {
 		case !ours:
 		case word == "end":
 			ended = true
@@ -111,7 +113,9 @@ func Read(res kernel.Result) Reading {
 	}
 	// An installation prints much, and its last lines are all that matters. A list has to be whole.
 	if !understood || res.Cut && len(r.Changed) == 0 {
-		r.Problems, r.Described, r.Listed = append(r.Problems, Problem{Kind: unreadable}), false, false
+		r.Problems = append(r.Problems, Problem{Kind: unreadable})
+		r.Described = false
+		r.Listed = false
 	}
 	if res.Trouble != "" || len(r.Problems) == 0 && (!ended || res.Exit != 0) {
 		r.Problems = append([]Problem{noAnswer(res)}, r.Problems...)
@@ -120,7 +124,7 @@ func Read(res kernel.Result) Reading {
 	return r
 }
 
-// takePackage reads a line about one package. It returns false if the line is one, and has a form that isn't known.
+// takePackage reads a line about one package. It returns false if such a line is malformed. It ignores all other lines.
 func (r *Reading) takePackage(word, rest string) bool {
 	switch word {
 	case "plan":
@@ -131,10 +135,14 @@ func (r *Reading) takePackage(word, rest string) bool {
 		r.Plan = append(r.Plan, Package{Name: m[1], New: m[2] == "", Old: m[2], Version: m[3]})
 	case "update":
 		m := updateLine.FindStringSubmatch(rest)
-		if m == nil || m[5] != "" && heldWords[m[5]] == "" {
+		if m == nil {
 			return false
 		}
-		r.Updates = append(r.Updates, Update{Package{Name: m[1], Old: m[2], Version: m[3]}, m[4] == "security", heldWords[m[5]]})
+		held := heldWords[m[5]]
+		if m[5] != "" && held == "" {
+			return false
+		}
+		r.Updates = append(r.Updates, Update{Package: Package{Name: m[1], Old: m[2], Version: m[3]}, Security: m[4] == "security", Held: held})
 	case "aside":
 		name, why, _ := strings.Cut(rest, " ")
 		i := slices.IndexFunc(r.Updates, func(u Update) bool { return u.Name == name })

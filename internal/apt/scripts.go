@@ -29,7 +29,8 @@ var (
 func script(parts ...string) string {
 	var b strings.Builder
 	for line := range strings.Lines(strings.Join(parts, "")) {
-		if line = strings.TrimLeft(line, " "); line != "\n" && !strings.HasPrefix(line, "#") {
+		line = strings.TrimLeft(line, " ")
+		if line != "\n" && !strings.HasPrefix(line, "#") {
 			b.WriteString(line)
 		}
 	}

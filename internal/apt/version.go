@@ -14,10 +14,12 @@ func CompareVersions(a, b string) int {
 // versionParts returns the epoch, the upstream version and the revision.
 func versionParts(version string) (parts [3]string) {
 	if epoch, rest, found := strings.Cut(version, ":"); found {
-		parts[0], version = epoch, rest
+		parts[0] = epoch
+		version = rest
 	}
 	if i := strings.LastIndexByte(version, '-'); i >= 0 {
-		version, parts[2] = version[:i], version[i+1:]
+		parts[2] = version[i+1:]
+		version = version[:i]
 	}
 	parts[1] = version
 	return parts
@@ -27,14 +29,18 @@ func versionParts(version string) (parts [3]string) {
 func comparePart(a, b string) int {
 	const digits = "0123456789"
 	for a != "" || b != "" {
-		if x, y := weight(a), weight(b); x != y {
-			return cmp.Compare(x, y)
-		} else if x != 0 {
+		weightA, weightB := weight(a), weight(b)
+		if weightA != weightB {
+			return cmp.Compare(weightA, weightB)
+		}
+		if weightA != 0 {
 			a, b = a[1:], b[1:]
 			continue
 		}
+		// Both texts are at a number or at their end. Without leading zeros, the longer number is the greater one.
 		a, b = strings.TrimLeft(a, "0"), strings.TrimLeft(b, "0")
-		i, j := len(a)-len(strings.TrimLeft(a, digits)), len(b)-len(strings.TrimLeft(b, digits))
+		i := len(a) - len(strings.TrimLeft(a, digits))
+		j := len(b) - len(strings.TrimLeft(b, digits))
 		if order := cmp.Or(cmp.Compare(i, j), strings.Compare(a[:i], b[:j])); order != 0 {
 			return order
 		}

@@ -24,7 +24,7 @@ type neededFile struct {
 }
 
 // neededFile returns the backup that a request names; nil if the procedure takes none.
-func (p Procedure) neededFile(r kernel.Request, c kernel.Cluster, w kernel.Placeholders) (*neededFile, error) {
+func (p Procedure) neededFile(r kernel.Request, c kernel.Cluster, values kernel.Placeholders) (*neededFile, error) {
 	i := slices.IndexFunc(p.Params, kernel.Param.TakesBackup)
 	if i < 0 {
 		return nil, nil
@@ -34,9 +34,8 @@ func (p Procedure) neededFile(r kernel.Request, c kernel.Cluster, w kernel.Place
 		return nil, err
 	}
 	placeholder := "{" + p.Params[i].Name + "}"
-	readers, err := tasksOn(c, "step", slices.DeleteFunc(slices.Clone(p.Steps), func(t kernel.Task) bool {
-		return !taskUses(t, placeholder)
-	}), w)
+	tasks := slices.DeleteFunc(slices.Clone(p.Steps), func(t kernel.Task) bool { return !taskUses(t, placeholder) })
+	readers, err := tasksOn(c, "step", tasks, values)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +43,8 @@ func (p Procedure) neededFile(r kernel.Request, c kernel.Cluster, w kernel.Place
 	for _, s := range readers {
 		nodes = append(nodes, s.Node)
 	}
-	if nodes = prose.Unique(nodes); len(nodes) != 1 {
+	nodes = prose.Unique(nodes)
+	if len(nodes) != 1 {
 		return nil, kernel.Refuse(kernel.Advise("In alsbot's config, let `on` of these steps name one node."),
 			"the steps that use %s would run on %s, but a backup is restored on one", placeholder, prose.Count(len(nodes), "node"))
 	}
@@ -65,12 +65,13 @@ func (f *neededFile) probes() []kernel.Step {
 
 // provide adds the backup's facts and findings to a plan. It returns the placeholders with the file's path, and the
 // steps that go before and after the procedure's own.
-func (f *neededFile) provide(out *kernel.Plan, c kernel.Cluster, w kernel.Placeholders,
+func (f *neededFile) provide(out *kernel.Plan, c kernel.Cluster, values kernel.Placeholders,
 	rs kernel.Results) (filled kernel.Placeholders, before, after []kernel.Step) {
 	if f == nil {
-		return w, nil, nil
+		return values, nil, nil
 	}
-	a, filled := f.Archive, maps.Clone(w)
+	a := f.Archive
+	filled = maps.Clone(values)
 	out.Facts = append(out.Facts, archives.Facts(a, c)...)
 	out.Findings.Add(archives.Doubts(a)...)
 	out.Notes = append(out.Notes, archives.AgeNote(c, a))
@@ -87,9 +88,10 @@ func (f *neededFile) provide(out *kernel.Plan, c kernel.Cluster, w kernel.Placeh
 		out.Findings.Add(f.Secrets(c)...)
 	} else if state != "" {
 		lost := a.Place() + " is " + state
-		if f.Archive.Seen = state; len(a.GoodCopies()) == 0 {
+		f.Archive.Seen = state
+		if len(a.GoodCopies()) == 0 {
 			out.Findings.Stop(fmt.Sprintf("%s, and backup %s has no copy", lost, a.Run), archives.SeeBackups(c))
-			return w, nil, nil
+			return values, nil, nil
 		}
 		out.Notes = append(out.Notes, lost+", so alsbot uses a copy.")
 	}
@@ -110,9 +112,12 @@ func withDelivery(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.R
 	// The error is ignored, because the plan was made from this record.
 	a, _ := archives.Recorded(c, p.Steps[i].Load.Archive)
 	brought := archives.DeliveryVerdict(c, a, p, rs)
-	v.Archives, v.News, v.Concern = brought.Archives, brought.News, v.Concern || brought.Concern
+	v.Archives = brought.Archives
+	v.News = brought.News
+	v.Concern = v.Concern || brought.Concern
 	if brought.Outcome != kernel.Succeeded {
-		v.Outcome, v.Next = kernel.Failed, brought.Next
+		v.Outcome = kernel.Failed
+		v.Next = brought.Next
 		v.Account = kernel.Account{Wrong: []string{brought.Summary}, Touched: []string{"Nothing was restored"}}
 		return v.WithSummary()
 	}

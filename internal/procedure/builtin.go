@@ -25,12 +25,12 @@ func Plan(p Procedure) func(kernel.Request, kernel.Cluster, kernel.Results) (ker
 func Judge(p Procedure) func(kernel.Request, kernel.Cluster, kernel.Plan, kernel.Results) kernel.Verdict {
 	return func(r kernel.Request, c kernel.Cluster, plan kernel.Plan, rs kernel.Results) kernel.Verdict {
 		plan.Verify = slices.Clone(plan.Verify)
-		w, _ := p.placeholders(r, c, nil)
+		values, _ := p.placeholders(r, c, nil)
 		// A plan that an earlier release has stored has no expectations. Take them from the procedure.
 		for i, s := range plan.Verify {
 			for _, t := range p.Verify {
 				if s.Expect == nil && s.ResultKey() == taskKey(t, "verify") {
-					plan.Verify[i].Expect = FillExpect(t.Expect, w)
+					plan.Verify[i].Expect = FillExpect(t.Expect, values)
 				}
 			}
 		}

@@ -38,7 +38,8 @@ func WithHooks(p kernel.Plan, c kernel.Cluster, hooks []kernel.Hook) (kernel.Pla
 		for i := range last {
 			last[i].Always = true
 		}
-		before, after = append(before, first...), append(after, last...)
+		before = append(before, first...)
+		after = append(after, last...)
 	}
 	p.Steps = slices.Concat(before, p.Steps, after)
 	p.Facts = append(p.Facts, hookFailureFacts(slices.Concat(before, after))...)
@@ -80,6 +81,7 @@ func ResultsWithoutHooks(rs kernel.Results) kernel.Results {
 	return slices.DeleteFunc(slices.Clone(rs), func(r kernel.Result) bool { return kernel.IsHookKey(r.Key) })
 }
 
+// hookSteps returns the steps of a hook's tasks. when is "before" or "after". Their failure is tolerated unless the hook stops the run.
 func hookSteps(c kernel.Cluster, when string, tasks []kernel.Task, h kernel.Hook, values kernel.Placeholders) ([]kernel.Step, error) {
 	steps, err := tasksOn(c, kernel.HookPrefix+when, tasks, values)
 	for i := range steps {
@@ -105,10 +107,14 @@ func NoteHooks(v *kernel.Verdict, p kernel.Plan, rs kernel.Results) {
 		case s.Tolerate, s.Always && v.Outcome != kernel.Succeeded:
 			v.AddRemark("A hook failed: "+told, kernel.Advice{})
 		case s.Always:
-			v.Outcome, v.Next = kernel.Failed, kernel.ReadOutput
-			v.Account.Wrong, v.Account.Touched = []string{"A hook failed: " + told}, []string{v.Account.Result}
+			v.Outcome = kernel.Failed
+			v.Next = kernel.ReadOutput
+			v.Account.Wrong = []string{"A hook failed: " + told}
+			v.Account.Touched = []string{v.Account.Result}
 		default:
-			v.Outcome, v.Next, v.Report = kernel.Failed, kernel.ReadOutput, ""
+			v.Outcome = kernel.Failed
+			v.Next = kernel.ReadOutput
+			v.Report = ""
 			v.Account = kernel.Account{Wrong: []string{"The command itself didn't run, because a hook failed: " + told}}
 		}
 	}

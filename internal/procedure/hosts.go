@@ -24,7 +24,8 @@ func (p Procedure) adaptToHosts(op *kernel.Operation) {
 		if param.Help == kernel.DescribeKind(op.Params[i].Kind).Text {
 			param.Help = helpOnHosts(param)
 		}
-		op.Params[i], words = param, append(words, param.Example())
+		op.Params[i] = param
+		words = append(words, param.Example())
 	}
 	op.Example = strings.Join(words, " ")
 }
@@ -56,8 +57,9 @@ func hostsOf(c kernel.Cluster, on string) ([]string, error) {
 	}
 	var hosts, roles []string
 	for _, n := range c.Nodes {
-		if roles = append(roles, n.Roles...); slices.Contains(n.Roles, role) {
-			hosts = append(hosts, n.IP)
+		roles = append(roles, n.Roles...)
+		if slices.Contains(n.Roles, role) {
+			hosts = append(hosts, n.Name())
 		}
 	}
 	if hosts == nil {

@@ -16,31 +16,38 @@ const asExpected = "as expected"
 // judgeProcedure judges by what the plan expects, so a run that is under way is
 // judged by the definition that was approved.
 func judgeProcedure(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
-	rows, tolerated, status := [][]string{{"COMMAND", "NODE", "RESULT"}}, []string(nil), " with status 0"
-	now, wants, fix := state.State{}, []state.Want{}, kernel.Advice{}
-	misses := func(steps []kernel.Step, good string) (bad []string) {
+	var (
+		rows      = [][]string{{"COMMAND", "NODE", "RESULT"}}
+		now       = state.State{}
+		tolerated []string
+		fix       kernel.Advice // This is the first advice that a failed step or verification has.
+	)
+	// record adds steps to the table and to the state. It returns a text for each failure that isn't tolerated.
+	record := func(steps []kernel.Step, good string) (bad []string) {
 		for _, s := range steps {
-			res, ran := rs.Find(s.ResultKey(), s.Node)
-			f, _ := failure.Why(res, failure.ExpectationOf(s))
+			result, ran := rs.Find(s.ResultKey(), s.Node)
+			f, _ := failure.Why(result, failure.ExpectationOf(s))
 			why := f.Reason
 			rows = append(rows, []string{s.Name, kernel.NodeName(s.Node), cmp.Or(why, good)})
 			now[wantOf(s).Subject] = state.Fact{Value: cmp.Or(why, asExpected)}
-			if !ran || res.Trouble != "" {
+			if !ran || result.Trouble != "" {
 				now[wantOf(s).Subject] = state.Fact{Unread: why}
 			}
 			switch {
 			case why == "":
-			case s.Repeatable && s.Patience == 0 || !s.Tolerate || s.Expect != nil && s.Expect.Counts:
-				bad, fix = append(bad, f.Text), fix.Or(f.Fix)
+			case failureCounts(s):
+				bad = append(bad, f.Text)
+				fix = fix.Or(f.Fix)
 			default:
-				tolerated, status = append(tolerated, "A tolerated step failed: "+f.Text), ""
+				tolerated = append(tolerated, "A tolerated step failed: "+f.Text)
 			}
 		}
 		return bad
 	}
-	failed := misses(p.Steps, "done")
+	failed := record(p.Steps, "done")
 	stepFix := fix
-	unmet := misses(p.Verify, asExpected)
+	unmet := record(p.Verify, asExpected)
+	wants := []state.Want{}
 	for _, s := range p.Verify {
 		wants = append(wants, wantOf(s))
 	}
@@ -48,21 +55,31 @@ func judgeProcedure(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 		Found: state.Judge(nil, now, wants, len(failed) > 0)}
 	switch {
 	case len(failed) > 0:
-		v.Outcome, v.Summary = kernel.Failed, prose.Sentence(failed[0])
-		if v.Next = kernel.ReadOutput; !stepFix.Empty() {
+		v.Outcome = kernel.Failed
+		v.Summary = prose.Sentence(failed[0])
+		v.Next = kernel.ReadOutput
+		if !stepFix.Empty() {
 			v.Next = stepFix.And(kernel.Advise("When that is fixed, type %s.", kernel.Typed(kernel.Command(r.Plain()))))
 		}
 	case len(unmet) > 0:
-		v.Outcome, v.Summary, v.Next = kernel.Outcome(v.Found.Outcome()), "Every step ended, but "+unmet[0]+".", fix.Or(kernel.ReadOutput)
+		v.Outcome = kernel.Outcome(v.Found.Outcome())
+		v.Summary = "Every step ended, but " + unmet[0] + "."
+		v.Next = fix.Or(kernel.ReadOutput)
 		if p.Patience > 0 {
-			v.Outcome, v.Unseen = kernel.Waiting, v.Outcome == kernel.Unconfirmed
+			v.Unseen = v.Outcome == kernel.Unconfirmed
+			v.Outcome = kernel.Waiting
 		}
 	case p.Effect == kernel.Read:
 		v.Summary = fmt.Sprintf("%s ended as expected.", prose.Count(len(p.Steps), "command"))
 		// A read shows its output instead of the table.
 		v.Report, v.Table = "", nil
 	case len(p.Verify) == 0:
-		v.Outcome, v.Next = kernel.Unconfirmed, kernel.Advise("To have alsbot confirm it, add `verify` to the procedure in alsbot's config.")
+		v.Outcome = kernel.Unconfirmed
+		v.Next = kernel.Advise("To have alsbot confirm it, add `verify` to the procedure in alsbot's config.")
+		status := " with status 0"
+		if len(tolerated) > 0 {
+			status = ""
+		}
 		v.Summary = "Every step ended" + status + ". Not confirmed: the procedure verifies nothing."
 	default:
 		v.Summary = fmt.Sprintf("Done and verified: %s.", prose.ListOrNone(prose.Unique(stepNames(p.Verify))))
@@ -75,6 +92,12 @@ func judgeProcedure(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 		v.AddRemark(text, kernel.Advice{})
 	}
 	return v.WithSummary()
+}
+
+// failureCounts reports whether the failure of a step counts against the procedure. A read counts even if the run went on after it.
+func failureCounts(s kernel.Step) bool {
+	isRead := s.Repeatable && s.Patience == 0
+	return isRead || !s.Tolerate || s.Expect != nil && s.Expect.Counts
 }
 
 func stepNames(steps []kernel.Step) []string {

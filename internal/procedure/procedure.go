@@ -115,11 +115,11 @@ func needsSurvey(lists ...[]kernel.Task) bool {
 
 // probes returns the read-only steps whose results the plan needs, each once.
 func (p Procedure) probes(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
-	w, err := p.placeholders(r, c, nil)
+	values, err := p.placeholders(r, c, nil)
 	if err != nil {
 		return nil, err
 	}
-	file, err := p.neededFile(r, c, w)
+	file, err := p.neededFile(r, c, values)
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +127,7 @@ func (p Procedure) probes(r kernel.Request, c kernel.Cluster) ([]kernel.Step, er
 	if p.Once {
 		tasks = slices.Concat(tasks, p.Verify)
 	}
-	needs, err := p.needs(tasks, c, w)
+	needs, err := p.needs(tasks, c, values)
 	probes := append(precheck.Probes(c, needs), file.probes()...)
 	if p.Roll {
 		probes = append(probes, roll.Checks(c)...)
@@ -136,10 +136,10 @@ func (p Procedure) probes(r kernel.Request, c kernel.Cluster) ([]kernel.Step, er
 }
 
 // needs turns tasks into preconditions, one for each node of each task.
-func (p Procedure) needs(tasks []kernel.Task, c kernel.Cluster, w kernel.Placeholders) ([]precheck.Need, error) {
+func (p Procedure) needs(tasks []kernel.Task, c kernel.Cluster, values kernel.Placeholders) ([]precheck.Need, error) {
 	var needs []precheck.Need
 	for _, t := range tasks {
-		steps, err := p.steps("check", []kernel.Task{t}, c, w)
+		steps, err := p.steps("check", []kernel.Task{t}, c, values)
 		if err != nil {
 			return nil, err
 		}
@@ -156,8 +156,8 @@ func (p Procedure) alreadyDone(r kernel.Request, c kernel.Cluster, rs kernel.Res
 	if !p.Once {
 		return ""
 	}
-	w, _ := p.placeholders(r, c, nil) // The probes were made without results too, so this gives the same steps.
-	needs, err := p.needs(p.Verify, c, w)
+	values, _ := p.placeholders(r, c, nil) // The probes were made without results too, so this gives the same steps.
+	needs, err := p.needs(p.Verify, c, values)
 	findings, met := precheck.Evaluate(c, needs, rs)
 	if err != nil || len(findings) > 0 {
 		return ""
@@ -165,12 +165,14 @@ func (p Procedure) alreadyDone(r kernel.Request, c kernel.Cluster, rs kernel.Res
 	return strings.Join(met, ", and ")
 }
 
+// plan returns the plan of a request: the findings of the checks, and the steps, with the delivery of a backup around them.
 func (p Procedure) plan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
 	out := kernel.NewPlan(r, p.Effect)
-	if out.Nothing = p.alreadyDone(r, c, rs); out.Nothing != "" {
+	out.Nothing = p.alreadyDone(r, c, rs)
+	if out.Nothing != "" {
 		return out, nil
 	}
-	w, err := p.placeholders(r, c, rs)
+	values, err := p.placeholders(r, c, rs)
 	if err != nil {
 		return out, err
 	}
@@ -178,26 +180,28 @@ func (p Procedure) plan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (
 		out.Facts = []kernel.Fact{{Key: "definition", Name: "definition", Value: r.Definition}}
 	}
 	for _, f := range p.Facts {
-		if f.Value = strings.Join(w.Expand(f.Value), ", "); f.Value != "" {
+		f.Value = strings.Join(values.Expand(f.Value), ", ")
+		if f.Value != "" {
 			out.Facts = append(out.Facts, f)
 		}
 	}
-	if err := p.check(&out, c, w, rs); err != nil {
+	if err := p.check(&out, c, values, rs); err != nil {
 		return out, err
 	}
-	file, err := p.neededFile(r, c, w)
+	file, err := p.neededFile(r, c, values)
 	if err != nil {
 		return out, err
 	}
-	w, before, after := file.provide(&out, c, w, rs)
+	values, before, after := file.provide(&out, c, values, rs)
 	if _, stopped := out.Stopped(); stopped {
 		return out, nil
 	}
-	if out, err = p.withSteps(out, c, w); err != nil {
+	if out, err = p.withSteps(out, c, values); err != nil {
 		return out, err
 	}
 	if p.Roll {
-		if out, err = rolled(out, c, rs); err != nil || out.Nothing != "" {
+		out, err = rolled(out, c, rs)
+		if err != nil || out.Nothing != "" {
 			return out, err
 		}
 	}
@@ -206,11 +210,11 @@ func (p Procedure) plan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (
 }
 
 // withSteps returns a plan with the procedure's steps and verifications.
-func (p Procedure) withSteps(out kernel.Plan, c kernel.Cluster, w kernel.Placeholders) (_ kernel.Plan, err error) {
-	if out.Steps, err = p.steps("step", p.Steps, c, w); err != nil {
+func (p Procedure) withSteps(out kernel.Plan, c kernel.Cluster, values kernel.Placeholders) (_ kernel.Plan, err error) {
+	if out.Steps, err = p.steps("step", p.Steps, c, values); err != nil {
 		return out, err
 	}
-	if out.Verify, err = p.steps("verify", p.Verify, c, w); err != nil {
+	if out.Verify, err = p.steps("verify", p.Verify, c, values); err != nil {
 		return out, err
 	}
 	for _, t := range p.Verify {
@@ -224,15 +228,16 @@ func (p Procedure) withSteps(out kernel.Plan, c kernel.Cluster, w kernel.Placeho
 		return out, nil
 	}
 	for i := range out.Steps {
-		out.Steps[i].Repeatable, out.Steps[i].Parallel = true, p.Parallel
+		out.Steps[i].Repeatable = true
+		out.Steps[i].Parallel = p.Parallel
 		out.Steps[i].Tolerate = out.Steps[i].Tolerate || c.IsHosts() // One dead host must not keep the others from being read.
 	}
 	return out, nil
 }
 
 // check adds a finding to the plan for each check that has failed, and one note that names the others.
-func (p Procedure) check(out *kernel.Plan, c kernel.Cluster, w kernel.Placeholders, rs kernel.Results) error {
-	needs, err := p.needs(p.Checks, c, w)
+func (p Procedure) check(out *kernel.Plan, c kernel.Cluster, values kernel.Placeholders, rs kernel.Results) error {
+	needs, err := p.needs(p.Checks, c, values)
 	findings, met := precheck.Evaluate(c, needs, rs)
 	out.Findings = append(out.Findings, findings...)
 	if len(met) > 0 {

@@ -39,8 +39,8 @@ func ProducedFiles(p kernel.Plan, c kernel.Cluster, rs kernel.Results) (out []ba
 		read, ok := rs.Find(s.Key, s.Node)
 		seen := kernel.KeyValues(read.Output)
 		bytes := prose.ParseBytes(seen["size"])
-		if !ok || !read.OK() || read.Cut || failure.Occurred(made, failure.ExpectationOf(maker)) || bytes <= 0 ||
-			!kernel.SHA256Pattern.MatchString(seen["sha256"]) {
+		complete := ok && read.OK() && !read.Cut && bytes > 0 && kernel.SHA256Pattern.MatchString(seen["sha256"])
+		if !complete || failure.Occurred(made, failure.ExpectationOf(maker)) {
 			continue
 		}
 		if c.MaxSize > 0 && bytes > c.MaxSize {
@@ -49,7 +49,7 @@ func ProducedFiles(p kernel.Plan, c kernel.Cluster, rs kernel.Results) (out []ba
 		}
 		a := backups.Archive{File: strings.TrimPrefix(maker.Name, "hook "), Node: s.Node, Path: s.Produces, Size: bytes, SHA256: seen["sha256"],
 			Verdict: backups.Verified}
-		c.History.Sizes = nil
+		c.History.Sizes = nil // The minimum size is derived from the earlier files of the same command and node.
 		for _, old := range c.History.Files {
 			if old.File == a.File && old.Node == a.Node {
 				c.History.Sizes = append(c.History.Sizes, old.Size)
@@ -57,7 +57,8 @@ func ProducedFiles(p kernel.Plan, c kernel.Cluster, rs kernel.Results) (out []ba
 		}
 		refuted := !s.OfHook() && failsVerification(s.Produces, p, rs)
 		if least := archives.MinSize(c); bytes < least {
-			a.Verdict, a.OnlySmall = backups.Suspect, !refuted
+			a.Verdict = backups.Suspect
+			a.OnlySmall = !refuted
 			doubts = append(doubts, fmt.Sprintf("%s is suspect: it has only %d bytes; going by earlier ones, the minimum is %d.",
 				s.Produces, bytes, least))
 			if a.OnlySmall {

@@ -21,7 +21,8 @@ func rolled(out kernel.Plan, c kernel.Cluster, rs kernel.Results) (kernel.Plan, 
 		}
 	}
 	out.Steps = nil
-	if roll.Plan(&out, c, rs, work); len(out.Steps) == 0 {
+	roll.Plan(&out, c, rs, work)
+	if len(out.Steps) == 0 {
 		out.Nothing = strings.TrimSpace("no node is left to work on. " + strings.Join(roll.NeedingReboot(c, out, nil), " "))
 		out.Nothing = strings.TrimSuffix(out.Nothing, ".")
 	}
@@ -30,7 +31,10 @@ func rolled(out kernel.Plan, c kernel.Cluster, rs kernel.Results) (kernel.Plan, 
 
 // judgeConfigured judges a procedure of the config, which may be a roll or reboot nodes.
 func judgeConfigured(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
-	ran := func(s kernel.Step) bool { _, found := rs.Find(s.Key, s.Node); return found }
+	ran := func(s kernel.Step) bool {
+		_, found := rs.Find(s.Key, s.Node)
+		return found
+	}
 	commands := p
 	commands.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s kernel.Step) bool {
 		return s.Turn.Node != "" && (s.Turn.Waits() || !ran(s))

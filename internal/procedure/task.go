@@ -12,38 +12,41 @@ import (
 )
 
 // FillExpect returns the expectation with the placeholders of one of alsbot's own procedures filled in.
-func FillExpect(e kernel.Expect, w kernel.Placeholders) *kernel.Expect {
+func FillExpect(e kernel.Expect, values kernel.Placeholders) *kernel.Expect {
 	literal := kernel.Placeholders{}
-	for name, all := range w {
+	for name, all := range values {
 		literal[name] = []string{regexp.QuoteMeta(strings.Join(all, " "))}
 	}
-	e.Match, e.Else, e.Also = literal.Fill(e.Match), w.Fill(e.Else), slices.Clone(e.Also)
+	e.Match = literal.Fill(e.Match)
+	e.Else = values.Fill(e.Else)
+	e.Also = slices.Clone(e.Also)
 	for i, also := range e.Also {
-		e.Also[i] = *FillExpect(also, w)
+		e.Also[i] = *FillExpect(also, values)
 	}
 	return &e
 }
 
 // placeholders returns the values of a request's placeholders. Before the checks have run, rs is nil.
 func (p Procedure) placeholders(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Placeholders, error) {
-	w := kernel.Placeholders{}
+	values := kernel.Placeholders{}
 	for i, param := range p.Params {
-		w["{"+param.Name+"}"] = []string{r.Arg(i)}
+		values["{"+param.Name+"}"] = []string{r.Arg(i)}
 	}
-	w["{RUN}"], w["{CLUSTER}"] = []string{c.Run}, []string{c.Name}
+	values["{RUN}"] = []string{c.Run}
+	values["{CLUSTER}"] = []string{c.Name}
 	if p.Words == nil {
-		return w, nil
+		return values, nil
 	}
 	own, err := p.Words(r, c, rs)
-	maps.Copy(w, own)
-	return w, err
+	maps.Copy(values, own)
+	return values, err
 }
 
 // steps returns the steps of tasks, node by node. part begins their keys.
-func (p Procedure) steps(part string, tasks []kernel.Task, c kernel.Cluster, w kernel.Placeholders) ([]kernel.Step, error) {
-	steps, err := tasksOn(c, part, tasks, w)
+func (p Procedure) steps(part string, tasks []kernel.Task, c kernel.Cluster, values kernel.Placeholders) ([]kernel.Step, error) {
+	steps, err := tasksOn(c, part, tasks, values)
 	for i := range steps {
-		if reads := part != "step"; reads { // A failed read must not stop the run: the plan or the verdict reports it.
+		if part != "step" { // Checks and verifications only read. Their failure must not stop the run: the plan or the verdict reports it.
 			steps[i].Tolerate, steps[i].Repeatable = true, true
 		}
 		if e := steps[i].Expect; e != nil && len(p.Who) > 0 && p.Effect == kernel.Read {
@@ -62,11 +65,11 @@ func taskKey(t kernel.Task, part string) string {
 }
 
 // tasksOn returns one step for each task and node, with the placeholders filled in.
-func tasksOn(c kernel.Cluster, part string, tasks []kernel.Task, w kernel.Placeholders) ([]kernel.Step, error) {
+func tasksOn(c kernel.Cluster, part string, tasks []kernel.Task, values kernel.Placeholders) ([]kernel.Step, error) {
 	var out []kernel.Step
 	for _, t := range tasks {
 		var nodes []string
-		for _, on := range w.Expand(t.On) {
+		for _, on := range values.Expand(t.On) {
 			some, err := taskNodes(c, on)
 			if err != nil {
 				return nil, err
@@ -75,19 +78,23 @@ func tasksOn(c kernel.Cluster, part string, tasks []kernel.Task, w kernel.Placeh
 		}
 		var argv []string
 		for _, word := range t.Run {
-			argv = append(argv, w.Expand(word)...)
+			argv = append(argv, values.Expand(word)...)
 		}
 		for _, node := range nodes {
 			s := kernel.StepID{Key: taskKey(t, part), Label: t.Name}.Step(node, argv)
-			s.Expect, s.Limit, s.Always, s.Tolerate, s.Secret = &t.Expect, t.Limit, t.Always, t.Tolerate, t.Secret
+			s.Expect = &t.Expect
+			s.Limit = t.Limit
+			s.Always = t.Always
+			s.Tolerate = t.Tolerate
+			s.Secret = t.Secret
 			if t.Key != "" {
-				s.Expect = FillExpect(t.Expect, w)
+				s.Expect = FillExpect(t.Expect, values)
 			} else if part != "check" && part != "verify" { // alsbot's own tasks have keys, and only their verdict reads Expect.
 				s = roll.WithConduct(s, t)
 			}
 			out = append(out, s)
 			if t.Produces != "" {
-				out = append(out, readingStep(t, s, w.Fill(t.Produces)))
+				out = append(out, readingStep(t, s, values.Fill(t.Produces)))
 			}
 		}
 	}

@@ -33,13 +33,16 @@ func Checks(c kernel.Cluster) (probes []kernel.Step) {
 	for _, node := range c.NodeNames() {
 		probes = append(probes, BootProbe(c.StepNode(node)))
 		for _, s := range taskSteps(c, "roll-check", c.Roll.Healthy, c.StepNode(node)) {
-			s.Repeatable, s.Tolerate, s.Conduct = true, true, kernel.Conduct{Enforced: true}
+			s.Repeatable = true
+			s.Tolerate = true
+			s.Conduct = kernel.Conduct{Enforced: true}
 			probes = append(probes, s)
 		}
 	}
 	return probes
 }
 
+// healthPatience returns how long a node may take to become healthy.
 func healthPatience(c kernel.Cluster) (longest time.Duration) {
 	for _, t := range c.Roll.Healthy {
 		longest = max(longest, t.Patience)
@@ -52,7 +55,12 @@ func healthPatience(c kernel.Cluster) (longest time.Duration) {
 
 // checkedBy returns the nodes whose health a step waits for.
 func checkedBy(c kernel.Cluster, s kernel.Step) []string {
-	return slices.DeleteFunc(c.NodeNames(), func(node string) bool { return (node == s.Turn.Node) == (s.Turn.Phase == turn.Others) })
+	return slices.DeleteFunc(c.NodeNames(), func(node string) bool {
+		if s.Turn.Phase == turn.Others {
+			return node == s.Turn.Node
+		}
+		return node != s.Turn.Node
+	})
 }
 
 // HealthProbes returns those of a plan's health checks that a step of the phase Others or Healthy needs.
@@ -62,7 +70,8 @@ func HealthProbes(c kernel.Cluster, p kernel.Plan, s kernel.Step) []kernel.Step 
 		nodes[c.StepNode(node)] = true
 	}
 	return slices.DeleteFunc(slices.Clone(p.Health), func(check kernel.Step) bool {
-		return len(nodes) == 0 || !nodes[check.Node] && check.Key != probe.RolesID.Key
+		needed := len(nodes) > 0 && (nodes[check.Node] || check.Key == probe.RolesID.Key)
+		return !needed
 	})
 }
 
@@ -87,6 +96,8 @@ func firstUnwell(c kernel.Cluster, checks []kernel.Step, nodes []string, rs kern
 	return f, false
 }
 
+// failedCheck says why the first of a node's checks has failed, and what to do. It returns "" if all have passed. It skips the
+// check of the roles.
 func failedCheck(checks []kernel.Step, on string, rs kernel.Results) (why string, fix kernel.Advice) {
 	for _, s := range checks {
 		if s.Node != on || s.Key == probe.RolesID.Key {
@@ -104,6 +115,7 @@ func failedCheck(checks []kernel.Step, on string, rs kernel.Results) (why string
 	return "", fix
 }
 
+// rolesDown lists the roles of an ALS node that don't run, or says that they can't be read. It returns "" if all run.
 func rolesDown(c kernel.Cluster, node string, rs kernel.Results) string {
 	status, err := probe.ReadStatus(c, rs, probe.RolesID)
 	if err != nil {
@@ -121,18 +133,19 @@ func rolesDown(c kernel.Cluster, node string, rs kernel.Results) string {
 // stopIfUnwell stops a plan whose roll couldn't get past its first turn. The first node itself may be unwell, since the work may be
 // its repair. That doesn't hold if the same command has failed on it before.
 func stopIfUnwell(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, first Turn) {
-	left := c.History.Rolls
-	failed := func(node string) bool { return progressOf(left.Nodes, node).State == turn.Begun }
+	earlier := c.History.Rolls
+	failed := func(node string) bool { return progressOf(earlier.Nodes, node).State == turn.Begun }
 	nodes := slices.DeleteFunc(Order(c), func(node string) bool {
-		r, _ := rs.Of(probeBoot, c.StepNode(node))
-		return node == first.Node && len(first.Steps) > 0 && !failed(node) && r.OK()
+		contact, _ := rs.Of(probeBoot, c.StepNode(node))
+		mayBeUnwell := node == first.Node && len(first.Steps) > 0 && !failed(node) && contact.OK()
+		return mayBeUnwell
 	})
 	f, found := firstUnwell(c, p.Health, nodes, rs)
 	if !found {
 		return
 	}
 	if failed(f.Subjects[0]) {
-		f.Text += ". Run " + left.Run + " stopped there"
+		f.Text += ". Run " + earlier.Run + " stopped there"
 	}
 	f.Fix = f.Fix.Or(kernel.Advise("Repair %s first.", kernel.NodeName(f.Subjects[0]))).
 		And(kernel.Advise("Then type %s.", kernel.Typed("retry "+c.Run)))

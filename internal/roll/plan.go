@@ -74,7 +74,8 @@ func Plan(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) {
 	for i := range turns {
 		turns[i].Steps = ownSteps(p, c, rs, turns[i])
 	}
-	turns = drainedFirst(c, slices.DeleteFunc(turns, func(t Turn) bool { return len(t.Steps) == 0 && !unfinished(*p, t.Node) }))
+	turns = slices.DeleteFunc(turns, func(t Turn) bool { return len(t.Steps) == 0 && !unfinished(*p, t.Node) })
+	turns = drainedFirst(c, turns)
 	if len(turns) == 0 {
 		return
 	}
@@ -132,7 +133,11 @@ func taskSteps(c kernel.Cluster, prefix string, tasks []kernel.Task, node string
 			argv = append(argv, values.Fill(word))
 		}
 		s := kernel.StepID{Key: prefix + ":" + t.Name, Label: t.Name}.Step(node, argv)
-		s.Expect, s.Limit, s.Always, s.Tolerate, s.Secret = &t.Expect, t.Limit, t.Always, t.Tolerate, t.Secret
+		s.Expect = &t.Expect
+		s.Limit = t.Limit
+		s.Always = t.Always
+		s.Tolerate = t.Tolerate
+		s.Secret = t.Secret
 		steps = append(steps, WithConduct(s, t))
 	}
 	return steps
@@ -142,11 +147,15 @@ func taskSteps(c kernel.Cluster, prefix string, tasks []kernel.Task, node string
 // again until it ends as expected, unless it reboots.
 func WithConduct(s kernel.Step, t kernel.Task) kernel.Step {
 	if t.Reboots {
-		s.Reboots, s.Patience, s.Expect = true, cmp.Or(t.Patience, RebootPatience), nil // The new boot ID is what counts.
+		// The new boot ID is what counts.
+		s.Reboots = true
+		s.Patience = cmp.Or(t.Patience, RebootPatience)
+		s.Expect = nil
 		return s
 	}
 	s.Enforced = t.Patience > 0 || t.Expect.Exit != 0 || t.Expect.Match != ""
-	s.Patience, s.Repeatable = t.Patience, s.Repeatable || t.Patience > 0
+	s.Patience = t.Patience
+	s.Repeatable = s.Repeatable || t.Patience > 0
 	return s
 }
 

@@ -49,19 +49,29 @@ func advanced(at turn.Progress, steps []kernel.Step, rs kernel.Results) turn.Pro
 	for _, s := range steps {
 		r, ran := rs.Find(s.ResultKey(), s.Node)
 		if ran && !r.NotBegun && s.Turn.Disturbs() {
-			at.State, at.Drained = turn.Begun, at.Drained || s.Turn.Phase == turn.Drain
+			at.State = turn.Begun
+			if s.Turn.Phase == turn.Drain {
+				at.Drained = true
+			}
 		}
 		if r.Reboot.State != "" {
-			at.Reboot, at.RebootKey = r.Reboot, s.Key
+			at.Reboot = r.Reboot
+			at.RebootKey = s.Key
 		}
 		if !passed(s, r, ran) {
-			complete, worked = false, worked && s.Turn.Phase != turn.Work
+			complete = false
+			if s.Turn.Phase == turn.Work {
+				worked = false
+			}
 		}
-		at.Drained = at.Drained && !undrained(s, steps, rs)
+		if undrained(s, steps, rs) {
+			at.Drained = false
+		}
 	}
 	at.Worked = worked && at.State == turn.Begun
 	if complete {
-		at.State, at.Drained = turn.Done, false
+		at.State = turn.Done
+		at.Drained = false
 	}
 	return at
 }
@@ -76,7 +86,10 @@ func undrained(s kernel.Step, steps []kernel.Step, rs kernel.Results) bool {
 
 // passed reports whether a roll goes on after a step.
 func passed(s kernel.Step, r kernel.Result, ran bool) bool {
-	return ran && !r.NotBegun && (s.Tolerate || r.Trouble == "" && r.Exit == GoodExit(s))
+	if !ran || r.NotBegun {
+		return false
+	}
+	return s.Tolerate || r.Trouble == "" && r.Exit == GoodExit(s)
 }
 
 // GoodExit returns the exit status with which a step succeeds.
@@ -138,12 +151,18 @@ func RebootedNow(p kernel.Plan, rs kernel.Results) []string {
 func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
 	if s, stopped := StoppedAt(p, rs); stopped {
 		r, ran := rs.Find(s.ResultKey(), s.Node)
-		own := ran && !r.NotBegun && s.Turn.Phase == turn.Work && !s.Reboots && len(v.Account.Wrong) > 0
-		if !own {
-			v.Account.Wrong, v.Account.Cause, v.Next = []string{whyStopped(s, r, ran)}, "", r.Fix.AsSentence()
+		explained := ran && !r.NotBegun && s.Turn.Phase == turn.Work && !s.Reboots && len(v.Account.Wrong) > 0
+		if !explained {
+			v.Account.Wrong = []string{whyStopped(s, r, ran)}
+			v.Account.Cause = ""
+			v.Next = r.Fix.AsSentence()
 		}
-		v.Outcome, v.Unseen, v.Idle, v.Account.Touched = kernel.Failed, false, false, whatWasTouched(Progress(p, rs))
-		if v.Next = v.Next.Specific(); v.Next.Empty() && s.Turn.Phase == turn.Healthy {
+		v.Outcome = kernel.Failed
+		v.Unseen = false
+		v.Idle = false
+		v.Account.Touched = whatWasTouched(Progress(p, rs))
+		v.Next = v.Next.Specific()
+		if v.Next.Empty() && s.Turn.Phase == turn.Healthy {
 			v.Next = kernel.Advise("Repair %s.", kernel.NodeName(s.Turn.Node))
 		}
 		v.Next = v.Next.And(kernel.Advise("To go on from there, type %s.", kernel.Typed("retry "+c.Run)))

@@ -40,6 +40,7 @@ func RebootWanted(s kernel.Step, rs kernel.Results) bool {
 	return s.If == "" || saysNeeded(rs, s.If, s.Node)
 }
 
+// saysNeeded reports whether the step with a key has printed that its node needs a reboot.
 func saysNeeded(rs kernel.Results, key, node string) bool {
 	r, ran := rs.Find(key, node)
 	return ran && r.OK() && kernel.KeyValues(r.Output)["reboot"] == string(kernel.RebootNeeded)
@@ -63,6 +64,7 @@ func MayReboot(c kernel.Cluster, node, id string) bool {
 	return !neverReboots(c, node) && (id == "" || id != c.OwnBootID)
 }
 
+// neverReboots reports whether os.never_reboot lists a node, on ALS under any of its addresses.
 func neverReboots(c kernel.Cluster, node string) bool {
 	return slices.ContainsFunc(c.OS.NeverReboot, func(name string) bool {
 		return name == node || !c.IsHosts() && c.StepNode(c.CanonicalName(name)) == c.StepNode(node)
@@ -82,9 +84,11 @@ func ownSteps(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, t Turn) []ker
 	steps := slices.Clone(t.Steps)
 	if t.Reboot {
 		reboot := stepReboot.Step(on, kernel.Script(shutDown, "alsbot-reboot"))
-		reboot.Reboots, reboot.Patience = true, RebootPatience
+		reboot.Reboots = true
+		reboot.Patience = RebootPatience
 		if t.Needed != nil {
-			steps, reboot.If = append(steps, probeNeeded.Probe(on, t.Needed).Tolerated()), probeNeeded.Key
+			steps = append(steps, probeNeeded.Probe(on, t.Needed).Tolerated())
+			reboot.If = probeNeeded.Key
 		}
 		steps = append(steps, reboot)
 	}
@@ -111,7 +115,9 @@ func NeedingReboot(c kernel.Cluster, p kernel.Plan, rs kernel.Results) (sentence
 		on := c.StepNode(node)
 		planned := slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { return s.Reboots && s.Node == on })
 		noticed := slices.ContainsFunc(rs, func(r kernel.Result) bool { return r.Node == on && r.Reboot.State == turn.Spared })
-		if noticed || !planned && saysNeeded(rs, probeNeeded.Key, on) || p.Roll != nil && slices.Contains(p.Roll.Spared, node) {
+		sparedByPlan := p.Roll != nil && slices.Contains(p.Roll.Spared, node)
+		needsUnplanned := !planned && saysNeeded(rs, probeNeeded.Key, on)
+		if noticed || needsUnplanned || sparedByPlan {
 			sentences = append(sentences, kernel.NodeName(node)+" needs a reboot by hand, because "+whySpared(c, node)+".")
 		}
 	}

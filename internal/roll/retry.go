@@ -12,13 +12,13 @@ import (
 
 // remaining returns the turns without the work that the run before a retry has done, and notes that run's progress in the plan.
 func remaining(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) (turns []Turn) {
-	left := c.History.Rolls
-	if !w.Repeats || !left.Retry {
+	earlier := c.History.Rolls
+	if !w.Repeats || !earlier.Retry {
 		return slices.Clone(w.Turns)
 	}
 	var done []string
 	for _, t := range w.Turns {
-		was := progressOf(left.Nodes, t.Node)
+		was := progressOf(earlier.Nodes, t.Node)
 		if now := bootID(c, rs, t.Node); was.Reboot.State == turn.Ordered && now != "" && now != was.Reboot.From {
 			was.Reboot.State = turn.Rebooted // The node has returned after alsbot gave up on it.
 		}
@@ -47,7 +47,8 @@ func afterReboot(t Turn, key string) Turn {
 	if key == stepReboot.Key {
 		return Turn{Node: t.Node}
 	}
-	t.Steps = t.Steps[slices.IndexFunc(t.Steps, func(s kernel.Step) bool { return s.Key == key })+1:]
+	reboot := slices.IndexFunc(t.Steps, func(s kernel.Step) bool { return s.Key == key })
+	t.Steps = t.Steps[reboot+1:]
 	return t
 }
 

@@ -17,36 +17,40 @@ const baseImageNote = "The applications' base image isn't patched"
 
 // packageFacts lists each version once, in one fact for each set of nodes that get the same.
 func packageFacts(c kernel.Cluster, w work) (facts []kernel.Fact) {
-	var byChange, byNodes groups
-	for _, ip := range w.nodes(c) {
-		for _, p := range w[ip] {
-			byChange.add(change(p), kernel.NodeName(ip))
+	var byChange groups
+	for _, name := range w.nodes(c) {
+		for _, p := range w[name] {
+			byChange.add(change(p), kernel.NodeName(name))
 		}
 	}
+	var byNodes groups // Here each text is a list of nodes, and its members are the changes that those nodes get.
 	for _, text := range byChange.texts {
 		byNodes.add(prose.JoinAll(byChange.nodes[text]), text)
 	}
 	for i, nodes := range byNodes.texts {
 		on := strings.Split(nodes, ", ")
-		name := "packages on " + prose.List(on)
+		label := "packages on " + prose.List(on)
 		if len(on) == len(w) && len(on) > 1 {
-			name = "packages on each node"
+			label = "packages on each node"
 		}
-		facts = append(facts, kernel.Fact{Key: keptPrefix + strconv.Itoa(i), Name: name, Value: prose.JoinAll(byNodes.nodes[nodes])})
+		changes := byNodes.nodes[nodes]
+		facts = append(facts, kernel.Fact{Key: keptPrefix + strconv.Itoa(i), Name: label, Value: prose.JoinAll(changes)})
 	}
 	return facts
 }
 
 // packageNames returns the packages of all nodes, each once, and each with its new version. The old one wouldn't fit on a phone.
 func (w work) packageNames(c kernel.Cluster) (names, changes []string) {
-	for _, ip := range w.nodes(c) {
-		for _, p := range w[ip] {
-			names, changes = append(names, p.Name), append(changes, p.Name+" → "+p.Version)
+	for _, name := range w.nodes(c) {
+		for _, p := range w[name] {
+			names = append(names, p.Name)
+			changes = append(changes, p.Name+" → "+p.Version)
 		}
 	}
 	return prose.Unique(names), prose.Unique(changes)
 }
 
+// patchBrief returns what approvers of `os patch` read first: the packages, the reboots, and the order of the nodes.
 func patchBrief(c kernel.Cluster, p kernel.Plan, w work) kernel.Brief {
 	names, changes := w.packageNames(c)
 	if len(names) == 0 {
@@ -80,8 +84,9 @@ func rebootBrief(c kernel.Cluster, p kernel.Plan) kernel.Brief {
 		b.What = prose.NameOrCount(names, "node")
 	}
 	var back []string
-	for _, ip := range c.History.Rolls.Drained {
-		if name := kernel.NodeName(ip); !slices.Contains(names, name) && slices.Contains(p.FactByKey(roll.FactOrder).Items(), name) {
+	for _, drained := range c.History.Rolls.Drained {
+		name := kernel.NodeName(drained)
+		if !slices.Contains(names, name) && slices.Contains(p.FactByKey(roll.FactOrder).Items(), name) {
 			back = append(back, name)
 		}
 	}
@@ -96,7 +101,9 @@ func rebootsOf(p kernel.Plan) (names []string, certain, core bool) {
 	certain = true
 	for _, s := range p.Steps {
 		if s.Reboots && s.Turn.Node != "" {
-			names, certain, core = append(names, kernel.NodeName(s.Turn.Node)), certain && s.If == "", core || s.Node == kernel.Core
+			names = append(names, kernel.NodeName(s.Turn.Node))
+			certain = certain && s.If == ""
+			core = core || s.Node == kernel.Core
 		}
 	}
 	return prose.Unique(names), certain, core
@@ -129,5 +136,6 @@ func extent(p kernel.Plan) string {
 
 // withSpared adds to the reason why there is nothing to do which nodes need a reboot that alsbot doesn't give them.
 func withSpared(nothing string, c kernel.Cluster, p kernel.Plan) string {
-	return strings.TrimSuffix(strings.Join(slices.Insert(roll.NeedingReboot(c, p, nil), 0, nothing+"."), " "), ".")
+	sentences := append([]string{nothing + "."}, roll.NeedingReboot(c, p, nil)...)
+	return strings.TrimSuffix(strings.Join(sentences, " "), ".")
 }

@@ -21,21 +21,24 @@ func (n node) unknown() (clause string, fix kernel.Advice) {
 
 // counted returns what monitoring keeps of a node.
 func (n node) counted(c kernel.Cluster) kernel.OSNode {
-	out := kernel.OSNode{Node: n.ip, Release: n.Release.String(), Unsupported: n.Release.Ended(c.PlannedAt()), Reboot: n.Reboot,
+	out := kernel.OSNode{Node: n.listedName, Release: n.Release.String(), Unsupported: n.Release.Ended(c.PlannedAt()), Reboot: n.Reboot,
 		ListsAge: max(n.ListsAge, 0)}
-	if out.Unknown, _ = n.unknown(); out.Unknown != "" {
+	out.Unknown, _ = n.unknown()
+	if out.Unknown != "" {
 		return out
 	}
 	for _, u := range n.Updates {
 		switch {
 		case u.Held != "" && u.Security:
-			out.Held, out.HeldSecurity = out.Held+1, out.HeldSecurity+1
+			out.Held++
+			out.HeldSecurity++
 		case u.Held != "":
 			out.Held++
 		case !u.Security:
 			out.Other++
 		default:
-			if out.Security++; len(out.Names) < kernel.MaxOSNames {
+			out.Security++
+			if len(out.Names) < kernel.MaxOSNames {
 				out.Names = append(out.Names, u.Name)
 			}
 		}
@@ -48,7 +51,8 @@ func readingOf(c kernel.Cluster, nodes []node, rs kernel.Results, id kernel.Step
 	reading := &kernel.OSReading{Partial: len(nodes) < len(c.Nodes)}
 	for _, n := range nodes {
 		reading.Nodes = append(reading.Nodes, n.counted(c))
-		if result, _ := rs.Of(id, c.StepNode(n.ip)); reading.At.IsZero() {
+		if reading.At.IsZero() {
+			result, _ := rs.Of(id, c.StepNode(n.listedName))
 			reading.At = result.Began
 		}
 	}

@@ -73,7 +73,7 @@ func checkNewExclusions(p *kernel.Plan, c kernel.Cluster, w work, rs kernel.Resu
 			p.Findings.Stop(n.unknown())
 			return
 		}
-		for _, planned := range w[n.ip] {
+		for _, planned := range w[n.listedName] {
 			if n.Excludes(c.OS.Exclude, planned.Name) {
 				p.Findings.Stop("os.exclude now names "+planned.Name, kernel.Advise("Request the command again."))
 				return

@@ -19,7 +19,7 @@ func checkNodes(p *kernel.Plan, c kernel.Cluster, nodes []node) {
 		case len(n.Problems) > 0:
 			p.Findings.Stop(explain(c, n.Problems[0], n.name()))
 		case n.Lock != "":
-			p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "os-lock", Subjects: []string{n.ip}, Volatile: true,
+			p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "os-lock", Subjects: []string{n.listedName}, Volatile: true,
 				Text: n.Lock + " holds dpkg's lock on " + n.name(), Fix: kernel.Advise("alsbot waits a few minutes for it, then stops.")})
 		}
 	}
@@ -35,8 +35,12 @@ func checkFresh(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node
 	if c.Like != nil {
 		checkReleases(p, c, nodes)
 		held = heldOfProved(nodes)
-	} else if i := slices.IndexFunc(nodes, isUnknown); i >= 0 && len(nodes[i].Problems) == 0 && len(r.Args) == 0 && !r.Has(flagAll) {
-		p.Findings.Stop(nodes[i].unknown())
+	} else if len(r.Args) == 0 && !r.Has(flagAll) {
+		// Only security updates are wanted, so apt must be able to tell them from the others. checkNodes has reported any problem.
+		i := slices.IndexFunc(nodes, isUnknown)
+		if i >= 0 && len(nodes[i].Problems) == 0 {
+			p.Findings.Stop(nodes[i].unknown())
+		}
 	}
 	checkNamed(p, r, c, nodes)
 	warn := func(key, text string, fix kernel.Advice) {
@@ -98,11 +102,14 @@ func leftOut(r kernel.Request, nodes []node) string {
 			asked := named || len(r.Args) == 0 && (u.Security || r.Has(flagAll))
 			planned := slices.ContainsFunc(n.Plan, func(p apt.Package) bool { return p.Name == u.Name })
 			if asked && u.Held != "" && !planned {
-				names, reasons = append(names, u.Name), append(reasons, u.Held)
+				names = append(names, u.Name)
+				reasons = append(reasons, u.Held)
 			}
 		}
 	}
-	switch names, reasons = prose.Unique(names), prose.Unique(reasons); {
+	names = prose.Unique(names)
+	reasons = prose.Unique(reasons)
+	switch {
 	case len(names) == 0:
 		return ""
 	case len(names) == 1 && len(reasons) == 1:

@@ -17,30 +17,33 @@ func judgePatch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 	var installed []node
 	var patched []string
 	for _, n := range after {
-		result, ran := rs.Of(stepInstall, c.StepNode(n.ip))
+		result, ran := rs.Of(stepInstall, c.StepNode(n.listedName))
 		if !ran {
 			continue
 		}
-		during := node{apt.Read(result), n.ip}
-		if installed = append(installed, during); result.OK() {
-			prove(&v, c, w[n.ip], during, n)
-			patched = append(patched, n.ip)
+		during := node{apt.Read(result), n.listedName}
+		installed = append(installed, during)
+		if result.OK() {
+			prove(&v, c, w[n.listedName], during, n)
+			patched = append(patched, n.listedName)
 		}
 	}
 	names, _ := w.packageNames(c)
-	if v.Account.Result = rebootResult(p, rs); len(names) > 0 {
+	v.Account.Result = rebootResult(p, rs)
+	if len(names) > 0 {
 		v.Account.Result = "Installed " + prose.NameOrCount(names, "package") + " on " +
 			prose.NameOrCount(namesOf(installed, func(node) bool { return true }), "node") + ". " + v.Account.Result
 	}
 	remarkOnInstalls(&v, w, installed)
 	noteNewer(v.Data.OS, installed)
-	if v.Data.PackageInventory = inventoryOf(c, after); c.Like != nil && len(patched) == len(w) {
+	v.Data.PackageInventory = inventoryOf(c, after)
+	if c.Like != nil && len(patched) == len(w) {
 		remarkOnWaiting(&v, r, c, after)
 	}
 	if text := leftOut(r, after); text != "" && len(patched) > 0 {
 		v.AddRemark(text, kernel.Advice{})
 	}
-	changed := slices.DeleteFunc(slices.Clone(after), func(n node) bool { return !slices.Contains(patched, n.ip) })
+	changed := slices.DeleteFunc(slices.Clone(after), func(n node) bool { return !slices.Contains(patched, n.listedName) })
 	remarkOnReboots(&v, r, c, changed, roll.Rebooted(p, rs))
 	if len(patched) > 0 && !c.IsHosts() {
 		v.Account.Remarks = append(v.Account.Remarks, baseImageNote)
@@ -59,8 +62,9 @@ func judgeReboot(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Re
 
 // afterwards returns a success that has the verification as its data, and the nodes as the verification has read them.
 func afterwards(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Verdict, []node) {
-	ips, _ := chosen(r, c) // The plan has refused an unknown node.
-	v, nodes := kernel.Verdict{Outcome: kernel.Succeeded}, readNodes(c, rs, stepAfter, ips)
+	names, _ := chosen(r, c) // The plan has refused an unknown node.
+	v := kernel.Verdict{Outcome: kernel.Succeeded}
+	nodes := readNodes(c, rs, stepAfter, names)
 	if _, read := rs.Of(stepAfter, ""); read {
 		v.Data.OS = readingOf(c, nodes, rs, stepAfter)
 	}
@@ -69,23 +73,23 @@ func afterwards(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.V
 
 // conclude adds the problem of the script that has stopped a run, if one has, and how far the roll has come.
 func conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
-	i := slices.IndexFunc(rs, func(r kernel.Result) bool {
-		return r.Key == stepDownload.Key && !r.OK() ||
-			(r.Key == stepInstall.Key || r.Key == stepIdle.Key) && r.Trouble == "" && r.Exit != 0
-	})
+	i := slices.IndexFunc(rs, isFailedScript)
 	if i < 0 {
 		return roll.Conclude(v, c, p, rs)
 	}
-	ip := rs[i].Node
-	if ip == kernel.Core {
-		ip = c.CoreIP()
+	failed := rs[i]
+	name := failed.Node
+	if name == kernel.Core {
+		name = c.CoreIP()
 	}
-	clause, fix := explain(c, apt.Read(rs[i]).Problems[0], kernel.NodeName(ip))
-	if rs[i].Trouble != "" {
-		clause = "The download on " + kernel.NodeName(ip) + " didn't finish: " + rs[i].Trouble
+	clause, fix := explain(c, apt.Read(failed).Problems[0], kernel.NodeName(name))
+	if failed.Trouble != "" {
+		clause = "The download on " + kernel.NodeName(name) + " didn't finish: " + failed.Trouble
 	}
-	v.Outcome, v.Account.Wrong, v.Next = kernel.Failed, []string{clause}, fix
-	if rs[i].Key != stepDownload.Key {
+	v.Outcome = kernel.Failed
+	v.Account.Wrong = []string{clause}
+	v.Next = fix
+	if failed.Key != stepDownload.Key {
 		return roll.Conclude(v, c, p, rs)
 	}
 	v.Account.Touched = []string{"Nothing was installed on any node"}
@@ -93,11 +97,24 @@ func conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 	return v.WithSummary()
 }
 
+// isFailedScript reports whether a result is a download that failed in any way, or another apt script that exited with an error.
+func isFailedScript(r kernel.Result) bool {
+	switch r.Key {
+	case stepDownload.Key:
+		return !r.OK()
+	case stepInstall.Key, stepIdle.Key:
+		return r.Trouble == "" && r.Exit != 0
+	}
+	return false
+}
+
 // prove fails a verdict unless a node has each planned version, or the newer one that the installation has found there.
 func prove(v *kernel.Verdict, c kernel.Cluster, planned []apt.Package, during, after node) {
 	if !after.Described {
-		if clause, _ := after.unknown(); v.Outcome == kernel.Succeeded {
-			v.Outcome, v.Account.Wrong = kernel.Unconfirmed, []string{clause}
+		if v.Outcome == kernel.Succeeded {
+			clause, _ := after.unknown()
+			v.Outcome = kernel.Unconfirmed
+			v.Account.Wrong = []string{clause}
 			v.Next = kernel.Offer("Check this: %s.", c.Command("os", "status"))
 		}
 		return
@@ -105,7 +122,8 @@ func prove(v *kernel.Verdict, c kernel.Cluster, planned []apt.Package, during, a
 	var missing []string
 	for _, p := range planned {
 		has := after.Installed[p.Name]
-		if has.State != "installed" || has.Version != p.Version && has.Version != during.Newer[p.Name] {
+		rightVersion := has.Version == p.Version || has.Version == during.Newer[p.Name]
+		if has.State != "installed" || !rightVersion {
 			missing = append(missing, p.Name+" "+p.Version)
 		}
 	}
@@ -115,7 +133,8 @@ func prove(v *kernel.Verdict, c kernel.Cluster, planned []apt.Package, during, a
 	if v.Outcome == kernel.Unconfirmed {
 		v.Account.Wrong = nil
 	}
-	v.Outcome, v.Next = kernel.Failed, kernel.Offer("To see what is installed, type %s.", c.Command("os", "status"))
+	v.Outcome = kernel.Failed
+	v.Next = kernel.Offer("To see what is installed, type %s.", c.Command("os", "status"))
 	v.Account.Wrong = append(v.Account.Wrong, prose.UpToThree(missing)+" "+prose.IsOrAre(len(missing))+" not installed on "+after.name())
 }
 
@@ -126,13 +145,13 @@ func remarkOnInstalls(v *kernel.Verdict, w work, nodes []node) {
 		for _, file := range n.Kept {
 			kept.add(file, n.name())
 		}
-		for _, p := range w[n.ip] {
+		for _, p := range w[n.listedName] {
 			if version := n.Newer[p.Name]; version != "" {
 				newer.add(p.Name+" "+version, n.name())
 			}
 		}
 		for _, name := range n.Changed {
-			if !slices.ContainsFunc(w[n.ip], func(p apt.Package) bool { return p.Name == name }) {
+			if !slices.ContainsFunc(w[n.listedName], func(p apt.Package) bool { return p.Name == name }) {
 				unplanned.add(name, n.name())
 			}
 		}
@@ -154,7 +173,7 @@ func remarkOnInstalls(v *kernel.Verdict, w work, nodes []node) {
 
 // remarkOnReboots reports the patched nodes that weren't rebooted, and may need it. The roll reports those that it has spared.
 func remarkOnReboots(v *kernel.Verdict, r kernel.Request, c kernel.Cluster, patched []node, rebooted []string) {
-	patched = slices.DeleteFunc(patched, func(n node) bool { return slices.Contains(rebooted, n.ip) })
+	patched = slices.DeleteFunc(patched, func(n node) bool { return slices.Contains(rebooted, n.listedName) })
 	if names := namesOf(patched, needsReboot); len(names) > 0 && r.Has(flagNoReboot) {
 		v.AddRemark(prose.NameOrCount(names, "node")+agree(names, " needs", " need")+" a reboot",
 			kernel.Offer("To reboot, type %s.", command(r, c, "os", "reboot")))
@@ -166,16 +185,17 @@ func remarkOnReboots(v *kernel.Verdict, r kernel.Request, c kernel.Cluster, patc
 
 // remarkOnRepeatedNeed reports the nodes that ask for a reboot although they have just had one.
 func remarkOnRepeatedNeed(v *kernel.Verdict, nodes []node, rebooted []string) {
-	if names := namesOf(nodes, func(n node) bool { return needsReboot(n) && slices.Contains(rebooted, n.ip) }); len(names) > 0 {
+	if names := namesOf(nodes, func(n node) bool { return needsReboot(n) && slices.Contains(rebooted, n.listedName) }); len(names) > 0 {
 		v.AddRemark(prose.NameOrCount(names, "node")+agree(names, " still asks", " still ask")+" for a reboot, and didn't get a second one",
 			kernel.Advise("Check which kernel the boot loader starts."))
 	}
 }
 
+// rebootResult says which nodes this run has rebooted.
 func rebootResult(p kernel.Plan, rs kernel.Results) string {
 	var names []string
-	for _, ip := range roll.RebootedNow(p, rs) {
-		names = append(names, kernel.NodeName(ip))
+	for _, name := range roll.RebootedNow(p, rs) {
+		names = append(names, kernel.NodeName(name))
 	}
 	if len(names) == 0 {
 		return "No node was rebooted"

@@ -50,7 +50,8 @@ func unplanned(nodes []node, is func(state string) bool) (names, on []string) {
 	for _, n := range nodes {
 		for name, state := range n.Proved {
 			if is(state) && !slices.ContainsFunc(n.Plan, func(p apt.Package) bool { return p.Name == name }) {
-				names, on = append(names, name), append(on, n.name())
+				names = append(names, name)
+				on = append(on, n.name())
 			}
 		}
 	}
@@ -89,10 +90,15 @@ func newerThanProved(nodes []node) string {
 
 // skippedFacts lists the proved packages that some nodes don't need.
 func skippedFacts(nodes []node) (facts []kernel.Fact) {
-	for _, kind := range [][2]string{{apt.ProvedSame, "already installed on "}, {apt.ProvedAbsent, "left out, because not installed on "}} {
-		if names, on := unplanned(nodes, func(state string) bool { return state == kind[0] }); len(names) > 0 {
-			label := kind[1] + prose.NameOrCount(on, "node")
-			facts = append(facts, kernel.Fact{Key: keptPrefix + kind[0], Name: label, Value: prose.JoinAll(names)})
+	kinds := []struct{ state, label string }{
+		{apt.ProvedSame, "already installed on "},
+		{apt.ProvedAbsent, "left out, because not installed on "},
+	}
+	for _, kind := range kinds {
+		names, on := unplanned(nodes, func(state string) bool { return state == kind.state })
+		if len(names) > 0 {
+			label := kind.label + prose.NameOrCount(on, "node")
+			facts = append(facts, kernel.Fact{Key: keptPrefix + kind.state, Name: label, Value: prose.JoinAll(names)})
 		}
 	}
 	return facts

@@ -18,33 +18,34 @@ var stepRead = kernel.StepID{Key: "os", Label: "read the updates"}
 // node is a node with what a script has printed there.
 type node struct {
 	apt.Reading
-	ip string // The node is named as in Cluster.Nodes, so a plain host has its name here.
+	listedName string // This is the name in Cluster.Nodes: an IP address on ALS, and the host's name on plain hosts.
 }
 
-func (n node) name() string { return kernel.NodeName(n.ip) }
+// name returns the node's name for messages.
+func (n node) name() string { return kernel.NodeName(n.listedName) }
 
 // chosen returns the nodes that a request is about, in the cluster's order.
 func chosen(r kernel.Request, c kernel.Cluster) ([]string, error) {
 	if !r.Has(kernel.FlagNode) {
 		return c.NodeNames(), nil
 	}
-	ip := c.CanonicalName(r.Flag(kernel.FlagNode))
-	return []string{ip}, c.RequireListedNode(ip)
+	name := c.CanonicalName(r.Flag(kernel.FlagNode))
+	return []string{name}, c.RequireListedNode(name)
 }
 
 // probes returns the same read for some nodes. The reads run together, and a node that fails hinders no other.
-func probes(c kernel.Cluster, id kernel.StepID, ips []string, argv []string) (steps []kernel.Step) {
-	for _, ip := range ips {
-		steps = append(steps, id.Probe(c.StepNode(ip), argv).Tolerated().WithLimit(readLimit))
+func probes(c kernel.Cluster, id kernel.StepID, names []string, argv []string) (steps []kernel.Step) {
+	for _, name := range names {
+		steps = append(steps, id.Probe(c.StepNode(name), argv).Tolerated().WithLimit(readLimit))
 	}
 	return steps
 }
 
 // readNodes reads the results of one step on some nodes. A node without a result has a problem.
-func readNodes(c kernel.Cluster, rs kernel.Results, id kernel.StepID, ips []string) (nodes []node) {
-	for _, ip := range ips {
-		result, _ := rs.Of(id, c.StepNode(ip))
-		nodes = append(nodes, node{apt.Read(result), ip})
+func readNodes(c kernel.Cluster, rs kernel.Results, id kernel.StepID, names []string) (nodes []node) {
+	for _, name := range names {
+		result, _ := rs.Of(id, c.StepNode(name))
+		nodes = append(nodes, node{apt.Read(result), name})
 	}
 	return nodes
 }
@@ -67,7 +68,7 @@ func agree(names []string, one, several string) string {
 	return several
 }
 
-// command returns one of the commands, with some arguments and the --node of a request.
+// command returns a command for people to type, with the cluster and the --node of a request.
 func command(r kernel.Request, c kernel.Cluster, words ...string) kernel.Typed {
 	return c.Command(kernel.WithNode(r, words...)...)
 }

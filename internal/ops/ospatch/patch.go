@@ -59,8 +59,8 @@ type work map[string][]apt.Package
 func workOf(p kernel.Plan) work {
 	w := work{}
 	if p.Roll != nil {
-		for _, ip := range p.Roll.Spared {
-			w[ip] = nil
+		for _, name := range p.Roll.Spared {
+			w[name] = nil
 		}
 	}
 	for _, s := range p.Steps {
@@ -82,23 +82,28 @@ func boundWork(c kernel.Cluster) (w work, bound bool) {
 
 // nodes returns the nodes of the work, in the order of a roll.
 func (w work) nodes(c kernel.Cluster) []string {
-	return slices.DeleteFunc(roll.Order(c), func(ip string) bool { _, has := w[ip]; return !has })
+	return slices.DeleteFunc(roll.Order(c), func(name string) bool {
+		_, has := w[name]
+		return !has
+	})
 }
 
+// patchChecks returns the reads that planPatch needs. A first plan asks apt what it would install. A later plan only checks that
+// the planned versions can still be installed.
 func patchChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
-	ips, err := changeable(r, c)
+	names, err := changeable(r, c)
 	if err != nil {
 		return nil, err
 	}
 	checks := roll.Checks(c)
 	if w, bound := boundWork(c); bound {
-		for _, ip := range w.nodes(c) {
-			checks = append(checks, probes(c, stepCheck, []string{ip}, apt.InstallCommand(apt.Check, w[ip]))...)
+		for _, name := range w.nodes(c) {
+			checks = append(checks, probes(c, stepCheck, []string{name}, apt.InstallCommand(apt.Check, w[name]))...)
 		}
 		return append(checks, architectureProbes(c, w)...), nil
 	}
 	if c.Like != nil {
-		return append(checks, probes(c, stepRead, ips, apt.LikeCommand(*c.Like, c.OS.Exclude))...), nil
+		return append(checks, probes(c, stepRead, names, apt.LikeCommand(*c.Like, c.OS.Exclude))...), nil
 	}
 	scope := apt.PlanSecurity
 	switch {
@@ -112,10 +117,11 @@ func patchChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 	case r.Has(flagAll):
 		scope = apt.PlanAll
 	}
-	return append(checks, probes(c, stepRead, ips, apt.ReadCommand(scope, c.OS.Exclude, r.Args...))...), nil
+	return append(checks, probes(c, stepRead, names, apt.ReadCommand(scope, c.OS.Exclude, r.Args...))...), nil
 }
 
-// changeable is like chosen for a change, which must not take the core for the whole cluster.
+// changeable returns the nodes that a request may change. It refuses if the list of nodes is unknown, because the core alone would
+// then be taken for the whole cluster.
 func changeable(r kernel.Request, c kernel.Cluster) ([]string, error) {
 	if !c.HasNodeList() {
 		return nil, kernel.Refuse(kernel.Advise("Type %s to see why.", c.Command("nodes")), "alsbot couldn't read which nodes @%s has", c.Name)
@@ -123,9 +129,10 @@ func changeable(r kernel.Request, c kernel.Cluster) ([]string, error) {
 	return chosen(r, c)
 }
 
+// planPatch plans the downloads, and then the installation and reboot of one node after the other.
 func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
 	p := kernel.NewPlan(r, kernel.Restart)
-	ips, err := chosen(r, c)
+	names, err := chosen(r, c)
 	if err != nil {
 		return p, err
 	}
@@ -133,7 +140,7 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 	if bound {
 		checkBound(&p, c, w, rs)
 	} else {
-		nodes := readNodes(c, rs, stepRead, ips)
+		nodes := readNodes(c, rs, stepRead, names)
 		checkFresh(&p, r, c, nodes)
 		w = freshWork(r, c, nodes)
 		p.Facts = append(packageFacts(c, w), skippedFacts(nodes)...)
@@ -146,9 +153,10 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 		p.Nothing = withSpared(nothingToInstall(r, c, p), c, p)
 		return p, nil
 	}
-	p.Verify = probes(c, stepAfter, ips, apt.ReadCommand(apt.Proof, c.OS.Exclude))
+	p.Verify = probes(c, stepAfter, names, apt.ReadCommand(apt.Proof, c.OS.Exclude))
 	p.Notes = p.DurationNote(c)
-	if p.Brief = patchBrief(c, p, w); bound {
+	p.Brief = patchBrief(c, p, w)
+	if bound {
 		p.Brief = c.Planned.Brief // Only the first reading has the versions that were installed before.
 	}
 	return p, nil
@@ -157,39 +165,42 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 // freshWork returns what apt would install on each node. It adds the nodes that only need a reboot, unless the request chooses
 // packages. A retry with --like adds them too, because the run before it may have stopped between an installation and its reboot.
 func freshWork(r kernel.Request, c kernel.Cluster, nodes []node) work {
-	w, reboots := work{}, len(r.Args) == 0 && (c.Like == nil || c.History.Rolls.Retry)
+	w := work{}
+	mayReboot := !r.Has(flagNoReboot) && len(r.Args) == 0 && (c.Like == nil || c.History.Rolls.Retry)
 	for _, n := range nodes {
-		if len(n.Plan) > 0 || needsReboot(n) && reboots && !r.Has(flagNoReboot) && !rebootedBeforeRetry(c, n.ip) {
-			w[n.ip] = n.Plan
+		rebootDue := mayReboot && needsReboot(n) && !rebootedBeforeRetry(c, n.listedName)
+		if len(n.Plan) > 0 || rebootDue {
+			w[n.listedName] = n.Plan
 		}
 	}
 	return w
 }
 
 // rebootedBeforeRetry reports whether the run that a retry continues has rebooted a node. Another reboot wouldn't help then.
-func rebootedBeforeRetry(c kernel.Cluster, ip string) bool {
+func rebootedBeforeRetry(c kernel.Cluster, name string) bool {
 	return c.History.Rolls.Retry && slices.ContainsFunc(c.History.Rolls.Nodes, func(at turn.Progress) bool {
-		return at.Node == ip && at.Reboot.State == turn.Rebooted
+		return at.Node == name && at.Reboot.State == turn.Rebooted
 	})
 }
 
 // addRoll adds the steps. All downloads come before the roll, so that no node is touched unless every node has its packages.
 func addRoll(p *kernel.Plan, r kernel.Request, c kernel.Cluster, rs kernel.Results, w work) {
 	var turns []roll.Turn
-	for _, ip := range w.nodes(c) {
-		if len(w[ip]) == 0 {
-			turns = append(turns, rebootTurn(c, rs, ip, apt.RebootNeedCommand()))
+	for _, name := range w.nodes(c) {
+		if len(w[name]) == 0 {
+			turns = append(turns, rebootTurn(c, rs, name, apt.RebootNeedCommand()))
 			continue
 		}
-		on := c.StepNode(ip)
-		p.Steps = append(p.Steps, stepDownload.Step(on, apt.InstallCommand(apt.Download, w[ip])).WithLimit(downloadLimit))
-		install := stepInstall.Step(on, apt.InstallCommand(apt.Install, w[ip]))
+		on := c.StepNode(name)
+		p.Steps = append(p.Steps, stepDownload.Step(on, apt.InstallCommand(apt.Download, w[name])).WithLimit(downloadLimit))
+		install := stepInstall.Step(on, apt.InstallCommand(apt.Install, w[name]))
 		install.Finishes = true
-		turns = append(turns, roll.Turn{Node: ip, Steps: []kernel.Step{install}, Reboot: !r.Has(flagNoReboot), Needed: apt.RebootNeedCommand()})
+		turns = append(turns, roll.Turn{Node: name, Steps: []kernel.Step{install}, Reboot: !r.Has(flagNoReboot), Needed: apt.RebootNeedCommand()})
 	}
 	roll.Plan(p, c, rs, roll.Work{Turns: turns})
 }
 
+// nothingToInstall says why a request leads to no installation.
 func nothingToInstall(r kernel.Request, c kernel.Cluster, p kernel.Plan) string {
 	switch {
 	case c.Like != nil:

@@ -32,8 +32,8 @@ var Reboot = kernel.Operation{
 	Flags:   append([]kernel.Flag{{Name: flagAll, Help: "also reboot the nodes that don't need it"}}, kernel.NodeFlag(nodeHelp)...),
 	Shows:   kernel.FixedShows("os status", "status"),
 	Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
-		ips, err := changeable(r, c)
-		return append(roll.Checks(c), probes(c, stepRead, ips, apt.ReadCommand(apt.State, nil))...), err
+		names, err := changeable(r, c)
+		return append(roll.Checks(c), probes(c, stepRead, names, apt.ReadCommand(apt.State, nil))...), err
 	},
 	Plan:  planReboot,
 	Judge: judgeReboot,
@@ -41,11 +41,12 @@ var Reboot = kernel.Operation{
 
 func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
 	p := kernel.NewPlan(r, kernel.Restart)
-	ips, err := chosen(r, c)
+	names, err := chosen(r, c)
 	if err != nil {
 		return p, err
 	}
-	nodes := readNodes(c, rs, stepRead, slices.DeleteFunc(roll.Order(c), func(ip string) bool { return !slices.Contains(ips, ip) }))
+	inOrder := slices.DeleteFunc(roll.Order(c), func(name string) bool { return !slices.Contains(names, name) })
+	nodes := readNodes(c, rs, stepRead, inOrder)
 	checkNodes(&p, c, nodes)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
@@ -53,7 +54,7 @@ func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	var turns []roll.Turn
 	for _, n := range nodes {
 		if r.Has(flagAll) || needsReboot(n) {
-			turns = append(turns, rebootTurn(c, rs, n.ip, nil))
+			turns = append(turns, rebootTurn(c, rs, n.listedName, nil))
 		}
 	}
 	if text, fix := undecided(r, c, nodes); text != "" && !r.Has(flagAll) {
@@ -62,21 +63,24 @@ func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	roll.Plan(&p, c, rs, roll.Work{Turns: turns, Repeats: true})
 	switch {
 	case len(p.Steps) > 0:
-		p.Verify, p.Notes = probes(c, stepAfter, ips, apt.ReadCommand(apt.List, c.OS.Exclude)), p.DurationNote(c)
+		p.Verify = probes(c, stepAfter, names, apt.ReadCommand(apt.List, c.OS.Exclude))
+		p.Notes = p.DurationNote(c)
 		p.Brief = rebootBrief(c, p)
 	case len(turns) > 0:
 		p.Nothing = withSpared("no node is left that alsbot may reboot", c, p)
 	default:
-		p.Nothing, p.Next = "no node asks for a reboot", kernel.Advise("To reboot anyway, type %s.", command(r, c, "os", "reboot", "--all"))
+		p.Nothing = "no node asks for a reboot"
+		p.Next = kernel.Advise("To reboot anyway, type %s.", command(r, c, "os", "reboot", "--all"))
 	}
 	return p, nil
 }
 
-// rebootTurn returns a turn that only reboots, and never while dpkg is at work. needed is as in roll.Turn.
-func rebootTurn(c kernel.Cluster, rs kernel.Results, ip string, needed []string) roll.Turn {
-	t := roll.Turn{Node: ip, Reboot: true, Needed: needed}
-	if roll.Spared(c, rs, ip) == "" { // A step would have a node drained that isn't rebooted.
-		t.Steps = []kernel.Step{stepIdle.Probe(c.StepNode(ip), apt.InstallCommand(apt.Download, nil)).WithLimit(idleLimit)}
+// rebootTurn returns a turn that only reboots, and never while dpkg is at work. If needed isn't nil, the node reboots only if that
+// command says so.
+func rebootTurn(c kernel.Cluster, rs kernel.Results, name string, needed []string) roll.Turn {
+	t := roll.Turn{Node: name, Reboot: true, Needed: needed}
+	if roll.Spared(c, rs, name) == "" { // A spared node gets no step, because any step would drain it for nothing.
+		t.Steps = []kernel.Step{stepIdle.Probe(c.StepNode(name), apt.InstallCommand(apt.Download, nil)).WithLimit(idleLimit)}
 	}
 	return t
 }

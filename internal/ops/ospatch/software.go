@@ -20,7 +20,8 @@ func PlannedPackages(p kernel.Plan) (all []kernel.Software) {
 // ProvedPackages returns, by release, the package versions that a successful run has left on its nodes. A version doesn't count for
 // a node that had a newer one by the time of the installation.
 func ProvedPackages(p kernel.Plan, after kernel.OSReading) map[string][]kernel.Software {
-	w, proved := workOf(p), map[string][]kernel.Software{}
+	w := workOf(p)
+	proved := map[string][]kernel.Software{}
 	for _, n := range after.Nodes {
 		for _, one := range w[n.Node] {
 			if !slices.Contains(n.Newer, one.Name) {
@@ -40,7 +41,8 @@ func noteNewer(reading *kernel.OSReading, installed []node) {
 		return
 	}
 	for _, n := range installed {
-		at := &reading.Nodes[slices.IndexFunc(reading.Nodes, func(read kernel.OSNode) bool { return read.Node == n.ip })]
+		i := slices.IndexFunc(reading.Nodes, func(read kernel.OSNode) bool { return read.Node == n.listedName })
+		at := &reading.Nodes[i]
 		for name := range n.Newer {
 			at.Newer = append(at.Newer, name)
 		}
@@ -50,7 +52,8 @@ func noteNewer(reading *kernel.OSReading, installed []node) {
 
 // inventoryOf returns the installed versions of some nodes, which were read with the scope apt.Proof.
 func inventoryOf(c kernel.Cluster, nodes []node) *kernel.Inventory {
-	seen, distinct := &kernel.Inventory{Whole: len(nodes) == len(c.Nodes) && c.HasNodeList()}, map[kernel.Software]bool{}
+	seen := &kernel.Inventory{Whole: len(nodes) == len(c.Nodes) && c.HasNodeList()}
+	distinct := map[kernel.Software]bool{}
 	for _, n := range nodes {
 		seen.Whole = seen.Whole && n.Described && len(n.Installed) > 0
 		for name, has := range n.Installed {

@@ -25,20 +25,22 @@ var Status = kernel.Operation{
 	Params:  []kernel.Param{{Name: "PACKAGE", Kind: kernel.KindPackage, Optional: true, Help: "show the versions of this package"}},
 	Flags:   kernel.NodeFlag(nodeHelp),
 	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
-		ips, err := chosen(r, c)
-		return kernel.NewReadPlan(r, probes(c, stepRead, ips, apt.ReadCommand(apt.Proof, c.OS.Exclude))...), err
+		names, err := chosen(r, c)
+		return kernel.NewReadPlan(r, probes(c, stepRead, names, apt.ReadCommand(apt.Proof, c.OS.Exclude))...), err
 	},
 	Judge: judgeStatus,
 }
 
 func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
-	ips, _ := chosen(r, c) // The plan has refused an unknown node.
-	nodes := readNodes(c, rs, stepRead, ips)
+	names, _ := chosen(r, c) // The plan has refused an unknown node.
+	nodes := readNodes(c, rs, stepRead, names)
 	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true}
-	v.Data.OS, v.Data.PackageInventory = readingOf(c, nodes, rs, stepRead), inventoryOf(c, nodes)
+	v.Data.OS = readingOf(c, nodes, rs, stepRead)
+	v.Data.PackageInventory = inventoryOf(c, nodes)
 	if clause, fix := misplacedNodes(r, c, nodes); clause != "" {
 		v.Outcome = kernel.Failed
-		v.Summary, v.Next = clause+".", fix
+		v.Summary = clause + "."
+		v.Next = fix
 		return v
 	}
 	var found []string
@@ -57,13 +59,19 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 	if unknown := namesOf(nodes, isUnknown); len(unknown) > 0 {
 		clause, fix := nodes[slices.IndexFunc(nodes, isUnknown)].unknown()
 		found = append([]string{"Updates are unknown on " + prose.NameOrCount(unknown, "node"), clause}, found...)
-		v.Outcome, v.Next, v.Report = kernel.Failed, fix.Or(kernel.ReadOutput), v.Report+unknownList(nodes)
+		v.Outcome = kernel.Failed
+		v.Next = fix.Or(kernel.ReadOutput)
+		v.Report += unknownList(nodes)
 	}
 	v.Summary = strings.Join(found, ". ") + "."
 	return v
 }
 
-func isUnknown(n node) bool { clause, _ := n.unknown(); return clause != "" }
+// isUnknown reports whether a node's updates couldn't be determined.
+func isUnknown(n node) bool {
+	clause, _ := n.unknown()
+	return clause != ""
+}
 
 func needsReboot(n node) bool { return n.Reboot == kernel.RebootNeeded }
 
@@ -75,7 +83,8 @@ func endedClause(c kernel.Cluster, nodes []node) string {
 		return ""
 	}
 	same := namesOf(nodes, func(n node) bool { return ended(n) && n.Release.String() == nodes[i].Release.String() })
-	release, all := nodes[i].Release.String(), namesOf(nodes, ended)
+	release := nodes[i].Release.String()
+	all := namesOf(nodes, ended)
 	if len(all) > len(same) {
 		release = "The release"
 	}
@@ -87,7 +96,8 @@ func updateNames(nodes []node, meets func(apt.Update) bool) (packages, on []stri
 	for _, n := range nodes {
 		for _, u := range n.Updates {
 			if meets(u) && !isUnknown(n) {
-				packages, on = append(packages, u.Name), append(on, n.name())
+				packages = append(packages, u.Name)
+				on = append(on, n.name())
 			}
 		}
 	}
@@ -246,6 +256,7 @@ func packageStatus(r kernel.Request, c kernel.Cluster, nodes []node, name string
 	return found, prose.Table(rows), next
 }
 
+// packageState says which version of a package a node has, and whether an update is waiting.
 func packageState(n node, name string) string {
 	installed, has := n.Installed[name]
 	u, waits := n.Update(name)

@@ -60,38 +60,41 @@ func judgeProcesses(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 	if _, ok := rs.Of(probe.ProcessesID, ""); !ok {
 		return probe.NoAnswer()
 	}
-	s, err := probe.ProcessesIn(rs, probe.ProcessesID)
+	processes, err := probe.ProcessesIn(rs, probe.ProcessesID)
 	if len(c.Nodes) == 0 { // The operation has no survey, so the nodes come from the plan's own step.
 		c.Nodes, _ = probe.IfComplete(probe.NodeListIn(rs, probe.NodesID))
 	}
-	s = probe.WithCanonicalNames(c, s)
+	processes = probe.WithCanonicalNames(c, processes)
 	if err == nil {
-		err = missingInStatus(p, rs, s, false)
+		err = missingInStatus(p, rs, processes, false)
 	}
-	if ip := r.Flag(kernel.FlagNode); err == nil && ip != "" && s[""] == nil && (len(s) > 1 || s[ip] == nil) {
-		err = fmt.Errorf("alsbot asked kato for %s, but got %s", ip, prose.List(s.Nodes("")))
+	asked := r.Flag(kernel.FlagNode)
+	// The answer must be about the requested node alone, unless kato has named no node in it.
+	if err == nil && asked != "" && processes[""] == nil && (len(processes) > 1 || processes[asked] == nil) {
+		err = fmt.Errorf("alsbot asked kato for %s, but got %s", asked, prose.List(processes.Nodes("")))
 	}
 	rows := [][]string{{"NODE", "PROCESS", "STATE"}}
 	var bad []string
 	total, down := 0, 0
-	for _, node := range s.Nodes("") {
+	for _, node := range processes.Nodes("") {
 		name := node
 		if name == "" {
-			name = r.Flag(kernel.FlagNode)
+			name = asked
 		}
 		where := kernel.NodeName(name)
 		alike := map[kato.Condition][]string{}
-		for _, process := range s.Roles(node) {
+		for _, process := range processes.Roles(node) {
 			total++
-			st := s.Of(node, process)
-			rows = append(rows, []string{where, process, string(st)})
-			if !st.Healthy() {
+			condition := processes.Of(node, process)
+			rows = append(rows, []string{where, process, string(condition)})
+			if !condition.Healthy() {
 				down++
-				alike[st] = append(alike[st], process)
+				alike[condition] = append(alike[condition], process)
 			}
 		}
-		for _, st := range slices.Sorted(maps.Keys(alike)) {
-			bad = append(bad, fmt.Sprintf("%s on %s %s %s", prose.List(alike[st]), where, prose.IsOrAre(len(alike[st])), st))
+		for _, condition := range slices.Sorted(maps.Keys(alike)) {
+			names := alike[condition]
+			bad = append(bad, fmt.Sprintf("%s on %s %s %s", prose.List(names), where, prose.IsOrAre(len(names)), condition))
 		}
 	}
 	v := kernel.Verdict{Outcome: kernel.Succeeded, Report: prose.Table(rows), Table: rows, Whole: true,
@@ -100,7 +103,7 @@ func judgeProcesses(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 		v.Summary = "The only process is running."
 	}
 	if err != nil {
-		return probe.PartialVerdict(err, runningCount(s, "process"), v)
+		return probe.PartialVerdict(err, runningCount(processes, "process"), v)
 	}
 	if len(bad) > 0 {
 		v.Concern = true
@@ -152,21 +155,23 @@ var Inspect = kernel.Operation{
 // judgeInspect counts the tests by their lines, and compares that with kato's own count. kato's exit status says only whether a test
 // failed, and in old versions not even that.
 func judgeInspect(answer kernel.Result) kernel.Verdict {
-	in, err := probe.ReadAnswer(answer, answer.Step, kato.ReadTests)
-	if answer.Trouble == "" && answer.Exit == 1 && !failure.MissingKato(answer) && !answer.Cut && len(in.Failed) > 0 {
+	tests, err := probe.ReadAnswer(answer, answer.Step, kato.ReadTests)
+	if answer.Trouble == "" && answer.Exit == 1 && !failure.MissingKato(answer) && !answer.Cut && len(tests.Failed) > 0 {
 		// Status 1 only says that a test has failed, so the answer is valid.
-		in, err = kato.ReadTests(answer.Output)
+		tests, err = kato.ReadTests(answer.Output)
 	}
-	if shown, only := probe.ShownAsItIs(answer); err != nil && len(in.Rows) == 0 && only {
+	if shown, only := probe.ShownAsItIs(answer); err != nil && len(tests.Rows) == 0 && only {
 		return shown
 	}
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Report: prose.Table(in.Rows), Summary: fmt.Sprintf("All %d tests passed.", in.Passed)}
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Report: prose.Table(tests.Rows), Summary: fmt.Sprintf("All %d tests passed.", tests.Passed)}
 	switch {
 	case err != nil:
-		return probe.PartialVerdict(err, fmt.Sprintf("%s, %d of them failed", prose.Count(in.Passed+len(in.Failed), "test"), len(in.Failed)), v)
-	case len(in.Failed) > 0:
-		v.Concern, v.Next = true, kernel.Advise("Read the output of this run for the reasons.")
-		v.Summary = fmt.Sprintf("%d of %d tests failed: %s.", len(in.Failed), in.Passed+len(in.Failed), prose.List(in.Failed))
+		read := fmt.Sprintf("%s, %d of them failed", prose.Count(tests.Passed+len(tests.Failed), "test"), len(tests.Failed))
+		return probe.PartialVerdict(err, read, v)
+	case len(tests.Failed) > 0:
+		v.Concern = true
+		v.Next = kernel.Advise("Read the output of this run for the reasons.")
+		v.Summary = fmt.Sprintf("%d of %d tests failed: %s.", len(tests.Failed), tests.Passed+len(tests.Failed), prose.List(tests.Failed))
 	}
 	v.Report = ""
 	return v

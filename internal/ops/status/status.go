@@ -18,9 +18,7 @@ import (
 // family is the heading in help, which these operations share with those that start and stop roles.
 const family = "roles"
 
-// The output of `kato status` is compared with the list of nodes, because kato may leave out a node, and a role that is not
-// in the status is not known to run.
-
+// roleList returns a node's roles for the table of `nodes`.
 func roleList(roles []string) string {
 	if len(roles) == 0 {
 		return "(roles not read)"
@@ -28,6 +26,8 @@ func roleList(roles []string) string {
 	return strings.Join(roles, " ")
 }
 
+// judgeStatus reports which roles run. It compares kato's status with the list of nodes, because kato may leave out a node, and a
+// role that is not in the status is not known to run.
 func judgeStatus(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
 	if c.IsHosts() {
 		return judgeHostStatus(c, rs)
@@ -45,10 +45,11 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Re
 		}
 	}
 	slices.SortStableFunc(rows[1:], func(a, b []string) int { // Roles that don't run come first.
-		switch runs := kato.Condition(a[2]).Healthy(); {
-		case runs == kato.Condition(b[2]).Healthy():
+		aRuns, bRuns := kato.Condition(a[2]).Healthy(), kato.Condition(b[2]).Healthy()
+		switch {
+		case aRuns == bRuns:
 			return 0
-		case runs:
+		case aRuns:
 			return 1
 		}
 		return -1
@@ -167,23 +168,23 @@ var Version = kernel.Operation{
 		return kernel.NewReadPlan(r, probe.Kato(c, probe.VersionID, "version")), nil
 	},
 	Judge: func(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
-		v, err := probe.ReadPart(rs, probe.VersionID, kato.ReadVersion)
-		if err != nil && v != "" {
-			return probe.PartialVerdict(err, v, kernel.Verdict{Report: v + "\n"})
+		version, err := probe.ReadPart(rs, probe.VersionID, kato.ReadVersion)
+		if err != nil && version != "" {
+			return probe.PartialVerdict(err, version, kernel.Verdict{Report: version + "\n"})
 		}
 		if err != nil {
 			return probe.UnreadVerdict(kernel.FindingOf(kernel.Stop, err))
 		}
-		g := c.Generation
-		if g == "" {
-			g = probe.GenerationOf(v)
+		generation := c.Generation
+		if generation == "" {
+			generation = probe.GenerationOf(version)
 		}
-		if g == "" {
+		if generation == "" {
 			return kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Concern: true,
-				Summary: "kato " + v + ", a version that alsbot doesn't know.",
+				Summary: "kato " + version + ", a version that alsbot doesn't know.",
 				Next:    probe.FixGeneration}
 		}
-		return kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Summary: "kato " + v + ", which behaves as " + string(g) + ".",
-			Data: kernel.Data{Version: v}}
+		return kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Data: kernel.Data{Version: version},
+			Summary: "kato " + version + ", which behaves as " + string(generation) + "."}
 	},
 }

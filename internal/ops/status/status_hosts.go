@@ -19,8 +19,11 @@ var stepHealthy = kernel.StepID{Key: "healthy", Label: "check"}
 // checkContact is the name of the check that every host has.
 const checkContact = "contact"
 
+// adaptStatus gives `status` its help for plain hosts, where it has no flags.
 func adaptStatus(op *kernel.Operation) {
-	op.Summary, op.Listing.Text, op.Flags = "show whether each host answers and is healthy", "which hosts are healthy", nil
+	op.Summary = "show whether each host answers and is healthy"
+	op.Listing.Text = "which hosts are healthy"
+	op.Flags = nil
 	op.Detail = "A host is healthy if it answers and passes the checks that the config lists in roll.healthy."
 }
 
@@ -47,17 +50,20 @@ func healthID(t kernel.Task) kernel.StepID { return stepHealthy.For(t.Name, ": "
 type hostState struct {
 	name   string
 	rows   [][]string // the host's rows in the table
-	silent bool
-	failed string // the first check of roll.healthy that has failed, or ""
+	silent bool       // The host doesn't answer.
+	failed string     // the first check of roll.healthy that has failed, or ""
 	cause  string
 	fix    kernel.Advice
 }
 
+// readHost returns the state of a host from the results of planHostStatus.
 func readHost(c kernel.Cluster, host string, rs kernel.Results) hostState {
 	h := hostState{name: host}
 	answer, _ := rs.Of(probe.ContactID, host)
 	if f, bad := failure.Why(answer, failure.ExpectationOf(probe.Contact(host))); bad {
-		h.silent, h.cause, h.fix = true, f.Reason, f.Fix
+		h.silent = true
+		h.cause = f.Reason
+		h.fix = f.Fix
 		h.rows = [][]string{{host, checkContact, "unreachable"}}
 		return h
 	}
@@ -66,7 +72,8 @@ func readHost(c kernel.Cluster, host string, rs kernel.Results) hostState {
 		state := kernel.CheckPassed
 		if f, bad := failure.Why(res, failure.ExpectationOf(kernel.Step{Expect: &t.Expect})); bad {
 			state = "failed"
-			h.failed, h.cause = cmp.Or(h.failed, t.Name), cmp.Or(h.cause, f.Reason)
+			h.failed = cmp.Or(h.failed, t.Name)
+			h.cause = cmp.Or(h.cause, f.Reason)
 		}
 		h.rows = append(h.rows, []string{host, t.Name, state})
 	}
@@ -101,7 +108,8 @@ func judgeHostStatus(c kernel.Cluster, rs kernel.Results) kernel.Verdict {
 	cause := prose.Sentence("On " + bad[0].name + ": " + bad[0].cause)
 	v.Summary += " " + cause
 	v.Next = bad[0].fix.Or(kernel.Advise("To read the log of a service, type %s.", c.Command("logs", "UNIT", "--node", bad[0].name)))
-	if len(good) == 0 && !slices.ContainsFunc(bad, func(h hostState) bool { return !h.silent }) {
+	allSilent := len(good) == 0 && !slices.ContainsFunc(bad, func(h hostState) bool { return !h.silent })
+	if allSilent {
 		return kernel.Verdict{Outcome: kernel.Failed, Summary: "@" + c.Name + " is unreachable: no host answers. " + cause, Next: v.Next}
 	}
 	return v
@@ -112,7 +120,8 @@ const maxNamedHosts = 3
 
 // hostsSentence says in one sentence how the hosts are.
 func hostsSentence(c kernel.Cluster, bad []hostState) string {
-	all, checked := len(c.Nodes), len(c.Roll.Healthy) > 0
+	all := len(c.Nodes)
+	checked := len(c.Roll.Healthy) > 0
 	switch {
 	case len(bad) > maxNamedHosts:
 		var names []string
@@ -123,9 +132,9 @@ func hostsSentence(c kernel.Cluster, bad []hostState) string {
 	case len(bad) > 0:
 		return problemsSentence(bad)
 	case all == 1 && checked:
-		return c.Nodes[0].IP + " is healthy."
+		return c.Nodes[0].Name() + " is healthy."
 	case all == 1:
-		return c.Nodes[0].IP + " answers."
+		return c.Nodes[0].Name() + " answers."
 	case checked:
 		return fmt.Sprintf("All %d hosts are healthy.", all)
 	}
@@ -137,7 +146,8 @@ func problemsSentence(bad []hostState) string {
 	var checks, clauses []string
 	hosts := map[string][]string{}
 	for _, h := range bad {
-		checks, hosts[h.failed] = append(checks, h.failed), append(hosts[h.failed], h.name)
+		checks = append(checks, h.failed)
+		hosts[h.failed] = append(hosts[h.failed], h.name)
 	}
 	for _, check := range prose.Unique(checks) {
 		switch names := hosts[check]; {
