@@ -19,15 +19,17 @@ func conclude(op kernel.Operation, r kernel.Request, c kernel.Cluster, p kernel.
 	if p.Format < kernel.PlanFormat && p.Roles == nil {
 		p.Roles = kernel.EarlierRoles(p)
 	}
-	own, results := procedure.PlanWithoutHooks(p), procedure.ResultsWithoutHooks(rs)
-	v := op.Judge(r, c, own, results).WithAccount()
+	ownPlan := procedure.PlanWithoutHooks(p)
+	ownResults := procedure.ResultsWithoutHooks(rs)
+	v := op.Judge(r, c, ownPlan, ownResults).WithAccount()
 	if op.Definition == "" {
-		judge.NoteRestarts(&v, c, own, results)
+		judge.NoteRestarts(&v, c, ownPlan, ownResults)
 	}
 	if op.NotRestarted != nil {
-		v.Unturned, v.Untouched = op.NotRestarted(r, c, own, results, v.Outcome)
+		v.Unturned, v.Untouched = op.NotRestarted(r, c, ownPlan, ownResults, v.Outcome)
 	}
-	if i := slices.IndexFunc(p.Findings, func(f kernel.Finding) bool { return f.Key == oldcode.FindingKey }); i >= 0 && v.Outcome == kernel.Succeeded {
+	i := slices.IndexFunc(p.Findings, func(f kernel.Finding) bool { return f.Key == oldcode.FindingKey })
+	if i >= 0 && v.Outcome == kernel.Succeeded {
 		v.AddRemark(p.Findings[i].Text, p.Findings[i].Fix) // This run hasn't restarted those roles either.
 	}
 	procedure.NoteHooks(&v, p, rs)
@@ -40,7 +42,8 @@ func conclude(op kernel.Operation, r kernel.Request, c kernel.Cluster, p kernel.
 	v.Account = kernel.Account{}
 	if list, err := probe.ReadPatches(c, rs, probe.PatchesAfterID); err == nil {
 		all, _ := judge.AllPatches(c, rs, judge.ReadingAfter) // Without that list, only the missing patches are known.
-		v.Data.Patches, v.Data.PatchInventory = judge.CountPatches(list), judge.PatchInventory(list, all)
+		v.Data.Patches = judge.CountPatches(list)
+		v.Data.PatchInventory = judge.PatchInventory(list, all)
 	}
 	if status, err := probe.ReadStatus(c, rs, probe.RolesAfterID); err == nil && probe.StatusIsComplete(c.Nodes, status) {
 		v.Data.Roles = judge.CountRoles(status)

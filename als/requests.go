@@ -49,15 +49,19 @@ func PartOf(r kernel.Request) string {
 // `alsbot check --connect` makes. They only warn, since no operation waits for
 // them. Disk and memory are those that an upgrade needs.
 func Preconditions(c kernel.Cluster) []precheck.Need {
-	needs := []precheck.Need{{Check: precheck.FilesystemNode, Node: kernel.Core, Warn: true}, {Check: precheck.RolesRun, Node: kernel.Core, Warn: true},
-		{Check: precheck.NotInMaintenance, Node: kernel.Core, Warn: true}}
+	needs := []precheck.Need{
+		{Check: precheck.FilesystemNode, Node: kernel.Core, Warn: true},
+		{Check: precheck.RolesRun, Node: kernel.Core, Warn: true},
+		{Check: precheck.NotInMaintenance, Node: kernel.Core, Warn: true},
+	}
 	if len(c.Nodes) > 1 {
 		needs = append(needs, precheck.Need{Check: precheck.CoreReaches, Node: kernel.Core, Warn: true})
 	}
-	for _, ip := range c.NodeNames() {
-		disk, memory := upgrade.RequiredRoom(c, ip)
-		for _, k := range []precheck.Check{precheck.SudoAsksNothing, precheck.FreeDisk(disk), precheck.FreeMemory(memory), precheck.NoOtherJob} {
-			needs = append(needs, precheck.Need{Check: k, Node: c.StepNode(ip), Warn: true})
+	for _, node := range c.NodeNames() {
+		disk, memory := upgrade.RequiredRoom(c, node)
+		checks := []precheck.Check{precheck.SudoAsksNothing, precheck.FreeDisk(disk), precheck.FreeMemory(memory), precheck.NoOtherJob}
+		for _, check := range checks {
+			needs = append(needs, precheck.Need{Check: check, Node: c.StepNode(node), Warn: true})
 		}
 	}
 	return needs

@@ -1,5 +1,5 @@
 // Package backups says what a backup is: its record, the places where it is, whether it is good there, and which ones
-// retention keeps. It is pure. The commands are in als, the ledger of records in runs, the files in copies.
+// retention keeps. It is pure. The commands are in internal/ops, the ledger of records in runs, the files in copies.
 package backups
 
 import (
@@ -24,13 +24,13 @@ type Archive struct {
 	Cluster   string `json:"cluster"`
 	// Former is the cluster's name when the archive was made, if the cluster was renamed since.
 	Former string `json:"former,omitempty"`
-	// Core identifies the cluster's core when the archive was made: see als.Cluster.Core.
+	// Core identifies the cluster's core when the archive was made: see kernel.Cluster.Core.
 	Core []string `json:"core,omitempty"`
 	// Contents has the flags that chose the contents, and is "" for everything. For a File, it has the command's arguments.
 	Contents string `json:"contents,omitempty"`
 	// Path is the path on the node, or "" if there is no archive.
 	Path string `json:"path"`
-	// Node is an IP as kato names it, or the word for the core. Early versions left it empty.
+	// Node is a host's name, an ALS node's address, or the word for the core. Early versions left it empty.
 	Node   string `json:"node"`
 	Size   int64  `json:"size"`   // Size is in bytes.
 	SHA256 string `json:"sha256"` // SHA256 is in hex.
@@ -87,7 +87,7 @@ type Archive struct {
 	// Named is true of a copy whose archive has its name from a person. The copy's own name is
 	// alsbot's. It isn't on record.
 	Named bool `json:"-"`
-	// Away is when a look couldn't tell whether the archive is on its node. It isn't on record.
+	// Away is when a check couldn't tell whether the archive is on its node. It isn't on record.
 	Away time.Time `json:"-"`
 	// Gone says why the archive is no longer on its node, if alsbot knows why.
 	Gone   string    `json:"gone,omitempty"`
@@ -120,7 +120,10 @@ func (a Archive) With(news Archive) Archive {
 		a.Restored, a.RestoreTook = news.Restored, news.RestoreTook
 	}
 	if news.Path != "" { // The archive was moved.
-		a.Path, a.Replaced = news.Path, a.Replaced || a.By != "" && a.By == news.By
+		a.Path = news.Path
+		if a.By != "" && a.By == news.By {
+			a.Replaced = true
+		}
 	}
 	a.Copies = slices.Clone(a.Copies)
 	for _, c := range news.Copies {
@@ -141,7 +144,7 @@ func (a Archive) With(news Archive) Archive {
 	return a
 }
 
-// ReadingTrouble says, as a clause, what a look since a time has found wrong with the archive
+// ReadingTrouble says, as a clause, what a check since a time has found wrong with the archive
 // on its node; "" if nothing.
 func (a Archive) ReadingTrouble(since time.Time) string {
 	if a.Gone != "" || !a.Spoiled() || a.SeenAt.Before(since) {

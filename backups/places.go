@@ -50,7 +50,9 @@ func (c Copy) with(found Copy) Copy {
 	case found.Seen == Present:
 		c.Away = time.Time{}
 	case found.Seen != "":
-		c.Seen, c.SeenAt, c.Away = found.Seen, found.SeenAt, time.Time{}
+		c.Seen = found.Seen
+		c.SeenAt = found.SeenAt
+		c.Away = time.Time{}
 	case c.Away.IsZero():
 		c.Away = found.Away
 	}
@@ -97,7 +99,8 @@ func (a Archive) Places() []Copy {
 	}
 	node := Copy{Place: a.Place(), Seen: a.Seen, SeenAt: a.SeenAt, Away: a.Away, Original: true}
 	if node.Seen == "" { // The export has read the archive to its end.
-		node.Seen, node.SeenAt = Sound, a.At
+		node.Seen = Sound
+		node.SeenAt = a.At
 	}
 	return append([]Copy{node}, a.Copies...)
 }
@@ -150,7 +153,7 @@ func (a Archive) Unseen() string {
 	return strings.Join(away, ", ") + " can't be reached"
 }
 
-// ButUnseen ends a sentence that speaks of an archive.
+// ButUnseen returns a clause that begins with ", but" if the archive is unreachable or only in a node's memory, and otherwise "".
 func (a Archive) ButUnseen() string {
 	switch why := a.Unseen(); {
 	case why != "":

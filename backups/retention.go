@@ -58,7 +58,10 @@ func (k Keep) within() string {
 // since returns the time after which Within keeps everything. It counts from
 // the newest archive, as restic does: when exports stop, none becomes too old.
 func (k Keep) since(newest time.Time) time.Time {
-	years, months, days, hours := k.Within[0], k.Within[1], k.Within[2], k.Within[3]
+	years := k.Within[0]
+	months := k.Within[1]
+	days := k.Within[2]
+	hours := k.Within[3]
 	return newest.UTC().AddDate(-years, -months, -days).Add(-time.Duration(hours) * time.Hour)
 }
 
@@ -95,7 +98,8 @@ func (c *class) keeps(a Archive) bool {
 	if c.left <= 0 || period == c.last {
 		return false
 	}
-	c.left, c.last = c.left-1, period
+	c.left--
+	c.last = period
 	return true
 }
 
@@ -161,7 +165,9 @@ func Retain(keep Keep, archives []Archive, now time.Time) map[string]Fate {
 // Successor returns the newest verified archive that stays of an archive's series.
 func Successor(gone Archive, archives []Archive, fates map[string]Fate) (next Archive, ok bool) {
 	for _, a := range archives {
-		if a.Series() == gone.Series() && a.Verdict == Verified && !fates[a.Run].Go && !a.Spoiled() && (!ok || Older(next, a) < 0) {
+		usable := a.Verdict == Verified && !fates[a.Run].Go && !a.Spoiled()
+		newest := !ok || Older(next, a) < 0
+		if a.Series() == gone.Series() && usable && newest {
 			next, ok = a, true
 		}
 	}
@@ -174,48 +180,51 @@ func (a Archive) NamedByPerson() bool {
 	return a.Named || a.File == "" && !a.Scheduled && !a.Replaced && !a.namedByAlsbot()
 }
 
-// generations decides about one series, sorted from the newest.
-func generations(keep Keep, some []Archive, now time.Time, fates map[string]Fate) {
-	classes, within := map[string][]class{}, keep.within()
+// generations stores in fates whether each archive of one series stays, and why. The series must be sorted, the newest first.
+func generations(keep Keep, series []Archive, now time.Time, fates map[string]Fate) {
+	classes := map[string][]class{}
+	within := keep.within()
 	var since time.Time      // since is zero until the newest verified archive is found.
 	met := map[string]bool{} // met marks the rules that have kept an archive.
-	for _, a := range some {
+	for _, a := range series {
 		if a.Verdict != Verified {
 			fates[a.Run] = suspectFate(a, now, since, within)
 			continue
 		}
-		var kept []string
-		last := func(key, rule string, holds bool) {
+		var reasons []string
+		keepIfNewest := func(key, rule string, holds bool) {
 			if holds && !met[key] {
-				met[key], kept = true, append(kept, rule)
+				met[key] = true
+				reasons = append(reasons, rule)
 			}
 		}
-		if last("verified", "the last verified", true); since.IsZero() {
+		keepIfNewest("verified", "the last verified", true)
+		if since.IsZero() {
 			since = keep.since(a.Taken())
 		}
-		last("on "+a.Node, "the last verified on "+kato.NodeName(a.Node), true)
-		last("whole", "the last that lacks nothing", len(a.Lacks) == 0)
-		last("restored", "the last restored", !a.Restored.IsZero())
-		kept = kept[:min(len(kept), 1)] // One reason is enough for the message.
-		by := "person " + a.By
+		keepIfNewest("on "+a.Node, "the last verified on "+kato.NodeName(a.Node), true)
+		keepIfNewest("whole", "the last that lacks nothing", len(a.Lacks) == 0)
+		keepIfNewest("restored", "the last restored", !a.Restored.IsZero())
+		reasons = reasons[:min(len(reasons), 1)] // One reason is enough for the message.
+		requester := "person " + a.By
 		if a.Scheduled {
-			by = "schedule"
+			requester = "schedule"
 		}
-		if classes[by] == nil {
-			classes[by] = keep.classes()
+		if classes[requester] == nil {
+			classes[requester] = keep.classes()
 		}
-		for i := range classes[by] {
-			if c := &classes[by][i]; c.keeps(a) {
-				kept = append(kept, c.name)
+		for i := range classes[requester] {
+			if c := &classes[requester][i]; c.keeps(a) {
+				reasons = append(reasons, c.name)
 			}
 		}
 		if a.Taken().After(since) {
-			kept = append(kept, within)
+			reasons = append(reasons, within)
 		}
-		if len(kept) == 0 && !a.Scheduled && now.Sub(a.Taken()) < requestedStay {
-			kept = append(kept, "requested within a day")
+		if len(reasons) == 0 && !a.Scheduled && now.Sub(a.Taken()) < requestedStay {
+			reasons = append(reasons, "requested within a day")
 		}
-		fates[a.Run] = Fate{Go: len(kept) == 0, Why: strings.Join(kept, ", ")}
+		fates[a.Run] = Fate{Go: len(reasons) == 0, Why: strings.Join(reasons, ", ")}
 	}
 }
 

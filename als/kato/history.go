@@ -52,7 +52,12 @@ func ReadHistory(out []byte) (actions []Action, err error) {
 		}
 		when, _ := e.Time.(string)
 		// The command is compared with alsbot's own, which may have many flags.
-		actions = append(actions, Action{printed.Printable(when, 40), printed.Printable(e.Node, 45), printed.Printable(e.Command, 8000), printed.Printable(e.Status, 40)})
+		actions = append(actions, Action{
+			When:    printed.Printable(when, 40),
+			Node:    printed.Printable(e.Node, 45),
+			Command: printed.Printable(e.Command, 8000),
+			Status:  printed.Printable(e.Status, 40),
+		})
 	}
 	return actions, err
 }

@@ -26,25 +26,26 @@ var (
 // applications that could not be deployed again. It returns only what kato
 // names, so an empty result is no success.
 func ReadImport(out []byte) (Imported, error) {
-	var in Imported
-	listed := false
+	var report Imported
+	inLostList := false
 	err := readLines(out, "kato's report on the import", func(line string) bool {
-		if name := strings.TrimSpace(line); listed && name != line && !isNoise(line) {
-			if name = printed.Printable(name, 100); !slices.Contains(in.Lost, name) {
-				in.Lost = append(in.Lost, name)
+		if name := strings.TrimSpace(line); inLostList && name != line && !isNoise(line) {
+			name = printed.Printable(name, 100)
+			if !slices.Contains(report.Lost, name) {
+				report.Lost = append(report.Lost, name)
 			}
 			return true
 		}
 		if m := taskLine.FindStringSubmatch(line); m != nil {
-			listed = false
-			in.task(printed.Printable(m[1], 100), m[2] != "")
+			inLostList = false
+			report.task(printed.Printable(m[1], 100), m[2] != "")
 			return true
 		}
-		now := strings.Contains(line, "could not be redeployed")
-		listed = now || listed && isNoise(line)
-		return now || importEnds.MatchString(line)
+		beginsLostList := strings.Contains(line, "could not be redeployed")
+		inLostList = beginsLostList || inLostList && isNoise(line)
+		return beginsLostList || importEnds.MatchString(line)
 	})
-	return in, err
+	return report, err
 }
 
 var failure = regexp.MustCompile(`(?i)\b(fail(s|ed|ures?)?|errors?|fatal|abort(ed)?|exception|denied|refused|nok)\b`)
@@ -82,15 +83,17 @@ func LastError(log []byte) string {
 	return ""
 }
 
-func (in *Imported) task(text string, well bool) {
+// task adds a task of kato's report to the list for its outcome. For the redeployment of an application, it adds only the name.
+func (in *Imported) task(text string, succeeded bool) {
 	list := &in.Failed
 	if app := redeployTask.FindStringSubmatch(text); app != nil {
-		text, list = app[1], &in.Lost
-		if well {
+		text = app[1]
+		list = &in.Lost
+		if succeeded {
 			list = &in.Redeployed
 		}
 		// kato also prints "ok" for a task that it skipped, so the text is checked too.
-	} else if well && !doubtful.MatchString(text) {
+	} else if succeeded && !doubtful.MatchString(text) {
 		list = &in.Done
 	}
 	*list = append(*list, text)

@@ -24,11 +24,12 @@ var (
 // ReadTests reads the output of `kato inspect`: a line for each test, below a
 // failed one what is wrong, and at the end how many there are.
 func ReadTests(out []byte) (Tests, error) {
-	var in Tests
-	failed, counted := false, false
+	var tests Tests
+	failed := false
+	counted := false
 	err := readLines(out, "the list of tests", func(line string) bool {
 		if m := testCount.FindStringSubmatch(line); m != nil {
-			counted = m[1] == strconv.Itoa(in.Passed+len(in.Failed)) && m[2] == strconv.Itoa(len(in.Failed))
+			counted = m[1] == strconv.Itoa(tests.Passed+len(tests.Failed)) && m[2] == strconv.Itoa(len(tests.Failed))
 			return counted
 		}
 		m := testLine.FindStringSubmatch(line)
@@ -37,16 +38,17 @@ func ReadTests(out []byte) (Tests, error) {
 			return failed && strings.HasPrefix(line, " ")
 		}
 		name := printed.QuotedName(m[1], 60)
-		in.Rows = append(in.Rows, []string{name, m[2]})
-		if failed = !strings.EqualFold(m[2], "ok") && !strings.EqualFold(m[2], "passed"); failed {
-			in.Failed = append(in.Failed, name)
+		tests.Rows = append(tests.Rows, []string{name, m[2]})
+		failed = !strings.EqualFold(m[2], "ok") && !strings.EqualFold(m[2], "passed")
+		if failed {
+			tests.Failed = append(tests.Failed, name)
 		} else {
-			in.Passed++
+			tests.Passed++
 		}
 		return true
 	})
 	if err == nil && !counted {
 		err = errors.New("the list of tests is incomplete: kato's count of them is missing")
 	}
-	return in, err
+	return tests, err
 }

@@ -58,7 +58,8 @@ func oneCore(nodes []Node) []Node {
 		switch {
 		case !IsLoopback(n.IP):
 		case core < 0:
-			core, machines = len(machines), append(machines, n)
+			core = len(machines)
+			machines = append(machines, n)
 		default:
 			machines[core].Also = append(machines[core].Also, n.IP)
 		}
@@ -80,12 +81,12 @@ func ReadNodes(out []byte) ([]Node, error) {
 			return false
 		}
 		roles := strings.FieldsFunc(rest, func(r rune) bool { return strings.ContainsRune(", []", r) })
-		are := areRoles(roles)
-		if !are {
+		understood := areRoles(roles)
+		if !understood {
 			roles = nil
 		}
 		nodes = append(nodes, Node{IP: ip, Roles: roles})
-		return are
+		return understood
 	})
 	if !slices.ContainsFunc(nodes, func(n Node) bool { return len(n.Roles) > 0 }) {
 		return nil, err

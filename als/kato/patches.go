@@ -97,10 +97,10 @@ func ReadPatches(out []byte) (PatchList, error) {
 
 // complete reports whether a patch has what restarts and verdicts depend on. If kato tells IDs, it tells the nodes too.
 func (p Patch) complete() bool {
-	role := func(r string) bool { return !RolePattern.MatchString(r) }
-	node := func(n string) bool { return !IsIP(n) }
+	badRole := func(r string) bool { return !RolePattern.MatchString(r) }
+	badNode := func(n string) bool { return !IsIP(n) }
 	return NamePattern.MatchString(p.Name) && p.Roles != nil && (p.ID == 0 || p.Nodes) &&
-		!slices.ContainsFunc(p.Roles, role) && !slices.ContainsFunc(slices.Concat(p.InstalledOn, p.MissingOn), node)
+		!slices.ContainsFunc(p.Roles, badRole) && !slices.ContainsFunc(slices.Concat(p.InstalledOn, p.MissingOn), badNode)
 }
 
 var (
@@ -124,26 +124,28 @@ type patchText struct {
 
 // line reads the count, a patch's name, or what is below the name.
 func (t *patchText) line(line string) bool {
-	l, depth := t.list, len(line)-len(strings.TrimLeft(line, " "))
+	list := t.list
+	depth := len(line) - len(strings.TrimLeft(line, " "))
 	if noPatches.MatchString(line) {
-		l.Count = 0
+		list.Count = 0
 		return true
 	}
 	if m := patchCount.FindStringSubmatch(line); m != nil {
 		// The word "no" is not a number, and gives 0.
-		l.Count, _ = strconv.Atoi(m[1])
+		list.Count, _ = strconv.Atoi(m[1])
 		return true
 	}
 	key, value, keyed := strings.Cut(strings.TrimSpace(line), ":")
-	if n := len(l.Patches); n > 0 && l.Patches[n-1].set(key, strings.TrimSpace(value)) {
+	if n := len(list.Patches); n > 0 && list.Patches[n-1].set(key, strings.TrimSpace(value)) {
 		return true
 	}
-	if len(l.Patches) > 0 && depth > t.depth { // Another kato may tell more of a patch, such as its date.
+	if len(list.Patches) > 0 && depth > t.depth { // Another kato may tell more of a patch, such as its date.
 		return keyed && !alarming.MatchString(line)
 	}
 	m := patchHead.FindStringSubmatch(line)
 	if m != nil {
-		l.Patches, t.depth = append(l.Patches, Patch{Name: m[1], Description: printed.Printable(m[2], 300)}), depth
+		list.Patches = append(list.Patches, Patch{Name: m[1], Description: printed.Printable(m[2], 300)})
+		t.depth = depth
 	}
 	return m != nil || patchTitle.MatchString(line)
 }
@@ -160,7 +162,8 @@ func (p *Patch) set(key, value string) bool {
 	case "installed on":
 		p.InstalledOn = namesIn(value)
 	case "to be installed on":
-		p.MissingOn, p.Nodes = namesIn(value), true
+		p.MissingOn = namesIn(value)
+		p.Nodes = true
 	default:
 		return false
 	}
@@ -212,8 +215,16 @@ func patchesFromJSON(text []byte) ([]Patch, bool) {
 	}
 	var out []Patch
 	for _, p := range all {
-		out = append(out, Patch{Name: p.Name, Description: printed.Printable(p.Description, 300), ID: p.ID, Severity: printed.Printable(p.Severity, 40),
-			Roles: append(p.Roles, p.Affected...), Nodes: p.MissingOn != nil, InstalledOn: p.InstalledOn, MissingOn: p.MissingOn})
+		out = append(out, Patch{
+			Name:        p.Name,
+			Description: printed.Printable(p.Description, 300),
+			ID:          p.ID,
+			Severity:    printed.Printable(p.Severity, 40),
+			Roles:       append(p.Roles, p.Affected...),
+			Nodes:       p.MissingOn != nil,
+			InstalledOn: p.InstalledOn,
+			MissingOn:   p.MissingOn,
+		})
 	}
 	return out, true
 }

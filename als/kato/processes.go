@@ -97,27 +97,29 @@ func (s Status) ByRole(nodes []Node) Status {
 // addRoles adds the conditions of one node's roles.
 func (s Status) addRoles(node string, roles []string, processes map[string]Condition) {
 	names := slices.Sorted(maps.Keys(processes))
-	strays, well := slices.Clone(names), true
+	strays := slices.Clone(names)
+	allHealthy := true
 	for _, role := range roles {
 		for _, process := range names {
-			is, shared := processes[process], slices.Contains(sharedProcesses[process], role)
+			condition := processes[process]
+			shared := slices.Contains(sharedProcesses[process], role)
 			if !shared && !OwnProcess(role, process) {
 				continue
 			}
 			strays = slices.DeleteFunc(strays, func(other string) bool { return other == process })
-			if !shared || !is.Healthy() { // A shared process may run for another role, while this one is stopped.
-				s.add(node, role, is)
+			if !shared || !condition.Healthy() { // A shared process may run for another role, while this one is stopped.
+				s.add(node, role, condition)
 			}
 		}
 		if _, told := s[node][role]; !told {
 			s.add(node, role, Unknown)
 		}
-		well = well && s[node][role].Healthy()
+		allHealthy = allHealthy && s[node][role].Healthy()
 	}
 	// An assigned process that alsbot doesn't know must not hide behind healthy roles. It counts for base, which every node has.
 	for _, process := range strays {
-		if is := processes[process]; well && !is.Healthy() && is != "ROGUE" {
-			s.add(node, "base", is)
+		if condition := processes[process]; allHealthy && !condition.Healthy() && condition != "ROGUE" {
+			s.add(node, "base", condition)
 		}
 	}
 }

@@ -67,10 +67,15 @@ func ReadProcesses(out []byte) (Status, error) {
 	return readConditions(out, "the list of processes")
 }
 
+// readConditions parses a listing of roles or processes with their conditions. A line that is indented below a role counts for that
+// role. what names the listing in errors.
 func readConditions(out []byte, what string) (Status, error) {
-	s, node, role, indent := Status{}, "", "", -1
+	status := Status{}
+	node := ""
+	role := ""
+	roleDepth := -1
 	err := readLines(out, what, func(line string) bool {
-		if node == "" && len(s) == 0 && isHeading(line) {
+		if node == "" && len(status) == 0 && isHeading(line) {
 			return true
 		}
 		words := strings.Fields(strings.TrimPrefix(line, "Node "))
@@ -79,7 +84,10 @@ func readConditions(out []byte, what string) (Status, error) {
 		}
 		words = slices.DeleteFunc(words, func(w string) bool { return w == "" })
 		if len(words) > 0 && isNodeName(words[0]) {
-			node, role, indent, words = words[0], "", -1, words[1:]
+			node = words[0]
+			role = ""
+			roleDepth = -1
+			words = words[1:]
 			if len(words) == 0 {
 				return true
 			}
@@ -87,31 +95,33 @@ func readConditions(out []byte, what string) (Status, error) {
 		if len(words) < 2 || !RolePattern.MatchString(words[0]) {
 			return false
 		}
-		name, is, in := words[0], Condition(strings.ToUpper(words[1])), len(line)-len(strings.TrimLeft(line, " "))
+		name := words[0]
+		condition := Condition(strings.ToUpper(words[1]))
+		depth := len(line) - len(strings.TrimLeft(line, " "))
 		// `kato status --all` also lists the roles that a node doesn't have.
 		if strings.Join(words[1:], " ") == "not configured" {
 			role = ""
 			return true
 		}
-		if len(words) > 2 || !slices.Contains(conditions, is) {
+		if len(words) > 2 || !slices.Contains(conditions, condition) {
 			return false
 		}
-		if indent < 0 {
-			indent = in
+		if roleDepth < 0 {
+			roleDepth = depth
 		}
-		if in <= indent {
+		if depth <= roleDepth {
 			role = name
 		}
 		if role != "" {
-			s.add(node, role, is)
+			status.add(node, role, condition)
 		}
 		return role != ""
 	})
 	// An output that has only headings is unreadable.
-	if err == nil && len(s) == 0 {
+	if err == nil && len(status) == 0 {
 		err = unreadable(out, what)
 	}
-	return s, err
+	return status, err
 }
 
 var notInHeadings = regexp.MustCompile(`\d+\.\d+\.\d+\.\d+|[0-9a-f]:[0-9a-f:]|localhost|\d+ of \d`)
@@ -125,7 +135,8 @@ func isHeading(line string) bool {
 	return !isNoise(line) && !notInHeadings.MatchString(line) && !slices.ContainsFunc(wordsOf(line), tells) && Calm([]byte(line+"\n"))
 }
 
-// DeniedBy reports whether all roles run by this status, while a text that couldn't be read has bad news of a role.
+// DeniedBy reports whether a text that couldn't be parsed contradicts the status: the status shows all roles as healthy, but the
+// text reports a problem with one of them.
 func (s Status) DeniedBy(text []byte) bool {
 	for _, roles := range s {
 		for _, is := range roles {
@@ -145,6 +156,7 @@ func wordsOf(line string) []string {
 	return strings.FieldsFunc(line, func(r rune) bool { return strings.ContainsRune(" :,|[](){}\"", r) })
 }
 
+// add records the condition of a role on a node. If the role has a condition already, the worse one counts.
 func (s Status) add(node, role string, is Condition) {
 	if s[node] == nil {
 		s[node] = map[string]Condition{}

@@ -39,7 +39,9 @@ func (s *Subject) UnmarshalText(text []byte) error {
 	if slash < 0 || at < slash {
 		return fmt.Errorf("subject %q is not KIND/NAME@NODE", text)
 	}
-	s.Kind, s.Name, s.Node = string(text[:slash]), string(text[slash+1:at]), string(text[at+1:])
+	s.Kind = string(text[:slash])
+	s.Name = string(text[slash+1 : at])
+	s.Node = string(text[at+1:])
 	return nil
 }
 

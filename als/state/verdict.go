@@ -61,11 +61,18 @@ func (v Verdict) Moving() bool {
 
 // Sentence says in one line what became of the run: done if all is as wanted, or else what isn't.
 func (v Verdict) Sentence(done string) string {
-	s := map[Outcome]string{Succeeded: done, Failed: "Not done: ", Unconfirmed: "Not confirmed: "}[v.Outcome()]
-	if v.Moving() {
-		s = "Not yet: "
+	var opening string
+	switch {
+	case v.Moving():
+		opening = "Not yet: "
+	case v.Outcome() == Succeeded:
+		opening = done
+	case v.Outcome() == Failed:
+		opening = "Not done: "
+	default:
+		opening = "Not confirmed: "
 	}
-	return s + v.Missing() + "." + v.Beyond()
+	return opening + v.Missing() + "." + v.Beyond()
 }
 
 // Beyond returns a sentence about the changes that nobody asked for, or "" if there are none.
@@ -105,6 +112,7 @@ func list[T interface{ String() string }](items []T) string {
 	return join(words, "; ", 2)
 }
 
+// join joins at most so many words with a separator, and counts the rest.
 func join(words []string, by string, most int) string {
 	if more := len(words) - most; more > 0 {
 		words = append(words[:most:most], "and "+strconv.Itoa(more)+" more")

@@ -23,16 +23,17 @@ func Listed(wants []Want) (lines []string) {
 	nodes := map[Want][]string{}
 	var order []Want
 	for _, w := range wants {
-		like := w
-		like.Subject.Node, like.Doubt = "", false
-		if nodes[like] == nil {
-			order = append(order, like)
+		shared := w
+		shared.Subject.Node = ""
+		shared.Doubt = false
+		if nodes[shared] == nil {
+			order = append(order, shared)
 		}
-		nodes[like] = append(nodes[like], w.Subject.Node)
+		nodes[shared] = append(nodes[shared], w.Subject.Node)
 	}
-	for _, like := range order {
-		like.Subject.Node = strings.Join(nodes[like], ", ")
-		lines = append(lines, like.Subject.String()+": "+cmp.Or(strings.TrimSpace(string(like.Relation)+" "+like.Value), "as it should be"))
+	for _, shared := range order {
+		shared.Subject.Node = strings.Join(nodes[shared], ", ")
+		lines = append(lines, shared.Subject.String()+": "+cmp.Or(strings.TrimSpace(string(shared.Relation)+" "+shared.Value), "as it should be"))
 	}
 	return lines
 }
@@ -64,7 +65,8 @@ type Miss struct {
 }
 
 func (m Miss) String() string {
-	subject, found := m.Want.Subject.String(), m.Found.String()
+	subject := m.Want.Subject.String()
+	found := m.Found.String()
 	switch {
 	case slices.Contains(results, m.Want.Value):
 		return subject + ": " + found
@@ -99,16 +101,16 @@ func (w Want) holds(f Fact) (held, known bool) {
 	}
 	order, known := Compare(f.Value, w.Value)
 	// A value in another numbering can't be ordered, but it shows that the version has changed.
-	left := !known && f.Value != w.Value
+	renumbered := !known && f.Value != w.Value
 	switch w.Relation {
 	case Is:
 		return f.Value == w.Value, true
 	case Within:
 		held = strings.HasPrefix(f.Value+".", w.Value+".")
 	case Above:
-		return order > 0 || left, known || left
+		return order > 0 || renumbered, known || renumbered
 	case Below:
-		return order < 0 || left, known || left
+		return order < 0 || renumbered, known || renumbered
 	case AtLeast:
 		held = order >= 0
 	}

@@ -30,7 +30,8 @@ func Period(text string, now time.Time) (from, to time.Time, err error) {
 	}
 	if year, first, months := namedMonths(words); months > 0 {
 		if year == 0 {
-			if year = now.Year(); first > now.Month() {
+			year = now.Year()
+			if first > now.Month() {
 				year--
 			}
 		}

@@ -151,6 +151,7 @@ func inWords(text string) string {
 	return joined.ReplaceAllString(spelled.Replace(text), "$1$3 $2$4")
 }
 
+// read parses a text into a phrase: either a distance from now, or conditions on the day together with a time of day.
 func read(text string, now time.Time) (p phrase, err error) {
 	text = inWords(text)
 	rest := strings.TrimSpace(spanForm.ReplaceAllStringFunc(strings.ToLower(text), func(part string) string {
@@ -159,7 +160,9 @@ func read(text string, now time.Time) (p phrase, err error) {
 		p.span += time.Duration(n) * units[m[2][0]]
 		return ""
 	}))
-	if p.from, p.ago = now, rest == "ago"; p.span > 0 && (p.ago || rest == "in" || rest == "") {
+	p.from = now
+	p.ago = rest == "ago"
+	if p.span > 0 && (p.ago || rest == "in" || rest == "") {
 		return p, nil
 	}
 	words := p.takeZone(strings.Fields(text))
@@ -171,8 +174,12 @@ func read(text string, now time.Time) (p phrase, err error) {
 		if taken == 0 && len(words) > 1 && p.takeComingDay(strings.ToLower(words[0]), strings.ToLower(words[1])) {
 			taken = 2
 		}
-		if word := strings.ToLower(words[0]); taken == 0 && word != "at" && word != "on" && !p.takeDay(word) && !p.takeClock(word) {
-			return p, errNoTime
+		if taken == 0 {
+			word := strings.ToLower(words[0])
+			understood := word == "at" || word == "on" || p.takeDay(word) || p.takeClock(word)
+			if !understood {
+				return p, errNoTime
+			}
 		}
 		words = words[max(taken, 1):]
 	}
@@ -235,7 +242,9 @@ func (p *phrase) takeDate(words []string) (taken int, err error) {
 		if dates == nil || !dateForm.MatchString(text) {
 			continue
 		}
-		if p.ambiguousDay, p.yearly = len(dates) > 1, calendar.Yearly(dates[0]); !p.yearly {
+		p.ambiguousDay = len(dates) > 1
+		p.yearly = calendar.Yearly(dates[0])
+		if !p.yearly {
 			date, err := calendar.Read(text)
 			if err != nil {
 				return 0, err
@@ -285,17 +294,20 @@ func (p *phrase) takeComingDay(which, word string) bool {
 	return false
 }
 
+// takeDay reads a weekday or a word such as "tomorrow" into the phrase. It returns false for any other word.
 func (p *phrase) takeDay(word string) bool {
-	ahead, now := map[string][]int{"yesterday": {-1}, "today": {0}, "tonight": {0, 1}, "tomorrow": {1}}[word], p.from
+	ahead := map[string][]int{"yesterday": {-1}, "today": {0}, "tonight": {0, 1}, "tomorrow": {1}}[word]
+	now := p.from
 	if word == "tomorrow" && now.Hour() < smallHours {
-		ahead, p.ambiguousDay = []int{0, 1}, true
+		ahead = []int{0, 1}
+		p.ambiguousDay = true
 	}
-	is := func(day time.Time) bool {
+	matches := func(day time.Time) bool {
 		return namesWeekday(word, day) || slices.ContainsFunc(ahead, func(n int) bool { return noon(now, n).Equal(day) })
 	}
 	for n := range 7 {
-		if is(noon(now, n-1)) {
-			p.days = append(p.days, is)
+		if matches(noon(now, n-1)) {
+			p.days = append(p.days, matches)
 			p.weekday = p.weekday || ahead == nil
 			return true
 		}
@@ -308,6 +320,7 @@ func noon(t time.Time, n int) time.Time {
 	return time.Date(t.Year(), t.Month(), t.Day()+n, 12, 0, 0, 0, t.Location())
 }
 
+// takeClock reads a time of day such as 14:30 or 2am into the phrase. It returns false for any other word, and for a second time.
 func (p *phrase) takeClock(word string) bool {
 	m := clockForm.FindStringSubmatch(word)
 	if m == nil || p.hours != nil {
@@ -318,11 +331,14 @@ func (p *phrase) takeClock(word string) bool {
 	p.second, _ = strconv.Atoi(m[3])
 	p.hasMinutes = m[2] != ""
 	p.explicit = m[4] != "" || hour > 12 || word[0] == '0'
-	switch half := hour >= 1 && hour <= 12; {
+	switch fitsTwelveHours := hour >= 1 && hour <= 12; {
 	case m[4] != "":
-		p.hours = []int{hour%12 + map[string]int{"pm": 12}[m[4]]}
-		return half
-	case half && (len(m[1]) == 1 || m[2] == ""):
+		p.hours = []int{hour % 12}
+		if m[4] == "pm" {
+			p.hours[0] += 12
+		}
+		return fitsTwelveHours
+	case fitsTwelveHours && (len(m[1]) == 1 || m[2] == ""):
 		p.hours = []int{hour % 12, hour%12 + 12}
 	default:
 		p.hours = []int{hour}
@@ -338,7 +354,8 @@ func (p phrase) around(now time.Time) (past time.Time, coming []time.Time) {
 			continue
 		}
 		for _, t := range p.on(day) {
-			if t = t.In(now.Location()); t.After(now) {
+			t = t.In(now.Location())
+			if t.After(now) {
 				coming = append(coming, t)
 			} else {
 				past = t

@@ -61,10 +61,12 @@ func Readings(text string) (all []time.Time) {
 	if !shape.MatchString(text) {
 		return nil
 	}
-	parts, weekday := part.FindAllString(text, -1), ""
+	parts := part.FindAllString(text, -1)
+	weekday := ""
 	for d := range time.Weekday(7) {
 		if len(parts) == 4 && abbreviates(parts[0], d.String()) {
-			parts, weekday = parts[1:], d.String()
+			parts = parts[1:]
+			weekday = d.String()
 		}
 	}
 	for _, order := range orders(text, parts) {

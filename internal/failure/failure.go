@@ -115,7 +115,8 @@ var quotations = regexp.MustCompile(`“[^”]*”`)
 func firstUnmet(e kernel.Expect, r kernel.Result) (reason string, unmet kernel.Expect) {
 	last := LastWords(r.Output)
 	if e.Private {
-		last, r.Trouble = "", quotations.ReplaceAllString(r.Trouble, "“…”")
+		last = ""
+		r.Trouble = quotations.ReplaceAllString(r.Trouble, "“…”")
 	}
 	switch {
 	case r.Key == "":

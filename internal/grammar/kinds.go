@@ -65,10 +65,12 @@ func (p *parser) absentSubcommand(op kernel.Operation, rest []word) error {
 
 // refuseOnHosts says that plain hosts don't have an operation, and what they have instead.
 func (p *parser) refuseOnHosts(op kernel.Operation) error {
-	subject, next := "Plain hosts have", "They have %s. To see all commands, type %s."
+	subject := "Plain hosts have"
+	next := "They have %s. To see all commands, type %s."
 	help := kernel.Cluster{Name: p.req.Cluster}.Command("help")
 	if p.req.Cluster != "" {
-		subject, next = "@"+p.req.Cluster+" has", "It has %s. To see all commands, type %s."
+		subject = "@" + p.req.Cluster + " has"
+		next = "It has %s. To see all commands, type %s."
 	}
 	if op.Name == "export cluster" {
 		next = "To take a backup, run a procedure with a step that `produces` a file. " + next

@@ -81,6 +81,7 @@ func (p *parser) setCluster(name string) error {
 	return nil
 }
 
+// parse reads the words of a command, without its @cluster, into the request.
 func (p *parser) parse(words []word) error {
 	op, rest, err := p.operation(words)
 	if err != nil {
@@ -90,10 +91,13 @@ func (p *parser) parse(words []word) error {
 		return p.plan(op, rest)
 	}
 	if op.Name != "help" && asksHelp(rest) {
-		p.req.Operation, p.req.Args, p.req.Dry = "help", strings.Fields(op.Name), false
+		p.req.Operation = "help"
+		p.req.Args = strings.Fields(op.Name)
+		p.req.Dry = false
 		return nil
 	}
-	p.req.Operation, p.req.Definition = op.Name, op.Definition
+	p.req.Operation = op.Name
+	p.req.Definition = op.Definition
 	return p.rest(op, rest)
 }
 
@@ -208,11 +212,14 @@ func (p *parser) rest(op kernel.Operation, words []word) error {
 			w = words[0] // the flag's value
 		}
 		if flag.Name == kernel.FlagReason && !w.quotes {
-			p.loose, p.looseAt = looseWords(left), len(p.req.Args)
-			p.req.Args, left = append(p.req.Args, p.loose...), left[len(p.loose):]
+			p.loose = looseWords(left)
+			p.looseAt = len(p.req.Args)
+			p.req.Args = append(p.req.Args, p.loose...)
+			left = left[len(p.loose):]
 		}
 		for flag.Kind == kernel.KindTime && !w.quotes && len(left) > 0 && continuesTime(flag, value, left[0].text) {
-			value, left = value+" "+left[0].text, left[1:]
+			value += " " + left[0].text
+			left = left[1:]
 		}
 		if err := p.setFlag(op, flag, value); err != nil {
 			return err
@@ -283,13 +290,15 @@ func findFlag(op kernel.Operation, typed string) (kernel.Flag, error) {
 	return kernel.Flag{}, kernel.Refuse(hint, "`%s` has no flag --%s", op.Name, name)
 }
 
+// setFlag checks the value of a flag and stores it in the request.
 func (p *parser) setFlag(op kernel.Operation, f kernel.Flag, value string) error {
 	switch f.Name {
 	case kernel.FlagReason:
 		if p.req.Reason != "" {
 			return kernel.Refuse(kernel.Advise("Give one reason."), "--reason is given twice")
 		}
-		if value = strings.TrimSpace(mentionsAsNames(value)); value == "" {
+		value = strings.TrimSpace(mentionsAsNames(value))
+		if value == "" {
 			return kernel.Refuse(kernel.Advise("Type --reason \"why\"."), "the reason is empty")
 		}
 		value = strings.Join(strings.Fields(value), " ") // In a table, a run of blanks could look like a new line.

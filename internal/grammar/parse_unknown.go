@@ -35,9 +35,11 @@ func (p *parser) unknown(words []word) error {
 	if len(family) > 0 && len(words) == 1 {
 		return kernel.Refuse(p.corrections("Type one of: %s.", family, words), "%q needs a second word", first)
 	}
-	typed, second := first, ""
+	typed := first
+	second := ""
 	if len(words) > 1 {
-		typed, second = first+" "+words[1].text, words[1].text
+		typed = first + " " + words[1].text
+		second = words[1].text
 	}
 	meant := meantCommands(p.catalogue, typed)
 	if meant == nil && len(family) > 0 {
@@ -69,7 +71,8 @@ func (p *parser) corrections(sentence string, names []string, words []word) kern
 			shown = append(shown, kernel.Typed(name))
 			continue
 		}
-		shown, offered = append(shown, kernel.Typed(kernel.Command(req))), append(offered, kernel.Typed(kernel.Command(req)))
+		shown = append(shown, kernel.Typed(kernel.Command(req)))
+		offered = append(offered, kernel.Typed(kernel.Command(req)))
 	}
 	return kernel.Advise(sentence, shown).WithOffers(offered...)
 }

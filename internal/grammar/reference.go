@@ -110,11 +110,13 @@ func (r *reference) once(op kernel.Operation, text, sentence string) string {
 func (r *reference) paragraphs(text string) {
 	inList := false
 	for paragraph := range strings.Lines(text) {
-		item, indent := strings.HasPrefix(paragraph, "- "), ""
+		item := strings.HasPrefix(paragraph, "- ")
+		indent := ""
 		if !item || !inList {
 			r.WriteString("\n")
 		}
-		if inList = item; item {
+		inList = item
+		if item {
 			indent = "  "
 		}
 		words := strings.Fields(paragraph)

@@ -31,13 +31,16 @@ func withoutBold(text string) string {
 			continue
 		}
 		for _, i := range before {
-			if open = append(open, i); n == 0 {
+			open = append(open, i)
+			if n == 0 {
 				runes[i] = removed
 			}
 		}
 		for ; runes[last] == '*' || runes[last] == '`'; last-- {
 			if top := len(open) - 1; runes[last] == '*' && top >= 0 {
-				runes[last], runes[open[top]], open = removed, removed, open[:top]
+				runes[last] = removed
+				runes[open[top]] = removed
+				open = open[:top]
 			}
 		}
 	}
@@ -46,7 +49,8 @@ func withoutBold(text string) string {
 
 // wordSpans returns where each word begins and ends, with its quotation marks.
 func wordSpans(runes []rune) (spans [][2]int) {
-	quotes, inWord := "", false
+	quotes := ""
+	inWord := false
 	for i, r := range runes {
 		if kind := quotesOf(r); kind == quotes {
 			quotes = ""
@@ -57,7 +61,8 @@ func wordSpans(runes []rune) (spans [][2]int) {
 		if !blank && !inWord {
 			spans = append(spans, [2]int{i, i})
 		}
-		if inWord = !blank; inWord {
+		inWord = !blank
+		if inWord {
 			spans[len(spans)-1][1] = i + 1
 		}
 	}
@@ -133,7 +138,8 @@ func split(text string) ([]word, error) {
 	}
 	var s splitter
 	for _, r := range withoutBold(unmarked(text)) {
-		if r = plainBlank(r); r == '`' {
+		r = plainBlank(r)
+		if r == '`' {
 			r = 'ˋ' // This looks like a backtick, but doesn't start code in a message that repeats the word.
 		}
 		if prose.Untypable(r) {
@@ -170,6 +176,7 @@ type splitter struct {
 	hasQuotes bool   // the present word contains quotes
 }
 
+// take adds the next character of a command: it opens or closes quotes, ends the present word, or becomes part of that word.
 func (s *splitter) take(r rune) {
 	kind := quotesOf(r)
 	switch {
@@ -177,7 +184,9 @@ func (s *splitter) take(r rune) {
 		s.quotes = ""
 	case s.quotes == "" && kind != "":
 		s.quoted = s.quoted || !s.inWord
-		s.inWord, s.hasQuotes, s.quotes = true, true, kind
+		s.inWord = true
+		s.hasQuotes = true
+		s.quotes = kind
 	case s.quotes == "" && (r == ' ' || r == '\t'):
 		s.end()
 	default:
@@ -192,7 +201,9 @@ func (s *splitter) end() {
 		s.words = append(s.words, word{text: s.text.String(), quoted: s.quoted, quotes: s.hasQuotes})
 	}
 	s.text.Reset()
-	s.inWord, s.quoted, s.hasQuotes = false, false, false
+	s.inWord = false
+	s.quoted = false
+	s.hasQuotes = false
 }
 
 // quotesOf returns the kind of quotes that a character belongs to, or "".
@@ -232,13 +243,14 @@ func Join(words []string) string {
 	out := slices.Clone(words)
 	for i, w := range words {
 		flag, value, valued := strings.Cut(w, "=")
+		followsFlag := i > 0 && strings.HasPrefix(words[i-1], "--") && !strings.ContainsAny(words[i-1], "= \t")
 		switch {
 		case strings.TrimSpace(w) == "":
 			out[i] = kernel.AlwaysQuote(w)
 		case !strings.ContainsAny(w, " \t"+kernel.DoubleQuotes+kernel.SingleQuotes):
 		case valued && strings.HasPrefix(w, "--") && !strings.ContainsAny(flag, " \t"):
 			out[i] = flag + "=" + kernel.Quote(value)
-		case !strings.ContainsAny(w, " \t"), i > 0 && strings.HasPrefix(words[i-1], "--") && !strings.ContainsAny(words[i-1], "= \t"):
+		case !strings.ContainsAny(w, " \t"), followsFlag:
 			out[i] = kernel.Quote(w)
 		}
 	}

@@ -20,7 +20,8 @@ type Disruption struct {
 
 // DisruptionOf returns what the owners of apps notice of a plan. It leaves out roles whose work other nodes take over.
 func DisruptionOf(p kernel.Plan) Disruption {
-	stops, mode := Of(p), kernel.Lookup(p.Operation).SetsMode
+	stops := Of(p)
+	mode := kernel.Lookup(p.Operation).SetsMode
 	d := Disruption{Lasts: stops.Last, Stays: p.RoleAction().OnlyStops() || mode == "on",
 		Ends: p.RoleAction() == kernel.StartsRoles || mode == "off"}
 	var clauses []string
@@ -37,7 +38,8 @@ func DisruptionOf(p kernel.Plan) Disruption {
 	if slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { _, sets := probe.SetsMaintenance(s); return sets }) {
 		clauses = append(clauses, "no one can deploy or change apps")
 	}
-	switch d.What = strings.Join(prose.Unique(clauses), "; "); {
+	d.What = strings.Join(prose.Unique(clauses), "; ")
+	switch {
 	case p.Effect == kernel.Destroy && len(roles) > 0:
 		d.What = "apps are down, and their data is replaced by that of a backup"
 	case slices.Contains(clauses, OutageByRole["primary"]):
@@ -56,7 +58,7 @@ func OutageOfStatus(status kato.Status) string {
 	var clauses []string
 	for _, node := range status.Nodes("") {
 		for _, role := range status.Roles(node) {
-			healthy := func(ip string) bool { return status.Of(ip, role).Healthy() }
+			healthy := func(name string) bool { return status.Of(name, role).Healthy() }
 			replaced := slices.Contains(interchangeable, role) && slices.ContainsFunc(status.Nodes(role), healthy)
 			if !healthy(node) && !replaced && role != "base" && OutageByRole[role] != "" {
 				clauses = append(clauses, OutageByRole[role])

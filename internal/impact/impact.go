@@ -48,7 +48,11 @@ func Of(p kernel.Plan) kernel.Impact {
 // otherOutage describes what a plan interrupts apart from roles. alsbot can't know what a hook stops.
 func otherOutage(p kernel.Plan) string {
 	hooks := slices.ContainsFunc(p.Steps, kernel.Step.OfHook)
-	switch maintenance := slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { on, _ := probe.SetsMaintenance(s); return on }); {
+	maintenance := slices.ContainsFunc(p.Steps, func(s kernel.Step) bool {
+		turnsOn, _ := probe.SetsMaintenance(s)
+		return turnsOn
+	})
+	switch {
 	case maintenance && hooks:
 		return "deployments and all other changes by users, while maintenance mode is on; its hooks may stop more"
 	case maintenance:
@@ -119,12 +123,12 @@ func OutageOfRole(role string, elsewhere []string) string {
 func RolesElsewhere(c kernel.Cluster, action kernel.RoleAction, pairs []kernel.RoleOnNode, s kato.Status) (roles []string) {
 	for _, role := range interchangeable {
 		stopping := 0
-		goesOn := slices.ContainsFunc(kernel.NodesWithRole(c, s, role), func(ip string) bool {
-			if slices.Contains(pairs, kernel.RoleOnNode{Role: role, Node: ip}) {
+		goesOn := slices.ContainsFunc(kernel.NodesWithRole(c, s, role), func(node string) bool {
+			if slices.Contains(pairs, kernel.RoleOnNode{Role: role, Node: node}) {
 				stopping++
 				return false
 			}
-			return len(s) == 0 || s.Of(ip, role).Healthy()
+			return len(s) == 0 || s.Of(node, role).Healthy()
 		})
 		if goesOn || role == "dea" && stopping > 1 && !action.OnlyStops() {
 			roles = append(roles, role)

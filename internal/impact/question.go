@@ -19,34 +19,36 @@ import (
 // with that key.
 func Question(r kernel.Request, c kernel.Cluster, p kernel.Plan) string {
 	op := kernel.Lookup(r.Operation)
-	w := kernel.Placeholders{"{@}": {"@" + r.Cluster}, "{target}": {"@" + r.Cluster}, "{PATH}": r.Args, "{backup}": {"from " + r.Arg(0)}}
+	values := kernel.Placeholders{"{@}": {"@" + r.Cluster}, "{target}": {"@" + r.Cluster}, "{PATH}": r.Args, "{backup}": {"from " + r.Arg(0)}}
 	for _, f := range p.Facts {
-		w["{"+f.StableKey()+"}"] = []string{strings.Replace(f.Value, NewestKnown, "the newest version", 1)}
+		values["{"+f.StableKey()+"}"] = []string{strings.Replace(f.Value, NewestKnown, "the newest version", 1)}
 	}
 	if p.Brief.What != "" {
-		w["{what}"] = []string{p.Brief.What}
+		values["{what}"] = []string{p.Brief.What}
 	}
 	if names := p.FactByKey("patches"); names.Value != "" {
-		w["{patches}"] = []string{prose.NameOrCount(names.Items(), "patch")}
+		values["{patches}"] = []string{prose.NameOrCount(names.Items(), "patch")}
 	}
-	if w["{roles}"] = []string{"everything"}; len(r.Args) > 0 {
-		w["{roles}"] = []string{prose.NameOrCount(r.Args, "role")}
+	values["{roles}"] = []string{"everything"}
+	if len(r.Args) > 0 {
+		values["{roles}"] = []string{prose.NameOrCount(r.Args, "role")}
 	}
 	// The last word of the name gives the scope. This also holds for procedures of the config, such as "drain node".
 	if node := cmp.Or(r.Flag(kernel.FlagNode), p.FactByKey("node").Value); node != "" && !strings.HasSuffix(r.Operation, " cluster") {
-		w["{target}"] = []string{node + " of @" + r.Cluster}
+		values["{target}"] = []string{node + " of @" + r.Cluster}
 	} else if !c.IsHosts() && strings.HasSuffix(r.Operation, " node") || r.Has(probe.FlagOnlyThis) {
-		w["{target}"] = []string{"the core of @" + r.Cluster}
+		values["{target}"] = []string{"the core of @" + r.Cluster}
 	}
 	for _, a := range c.History.Archives {
 		if a.Run == r.Arg(0) || kernel.FromArchive(r) && a.SHA256 != "" && a.SHA256 == p.FactByKey("sha256").Value {
-			w["{backup}"] = []string{"@" + a.Cluster + "'s backup of " + c.FormatTime(a.Taken())}
+			values["{backup}"] = []string{"@" + a.Cluster + "'s backup of " + c.FormatTime(a.Taken())}
 		}
 	}
-	if op.Asks == "" || slices.ContainsFunc(placeholderPattern.FindAllString(op.Asks, -1), func(name string) bool { return w[name] == nil }) {
-		return "Run " + r.Operation + " on " + w.Fill("{target}")
+	unfilled := func(name string) bool { return values[name] == nil }
+	if op.Asks == "" || slices.ContainsFunc(placeholderPattern.FindAllString(op.Asks, -1), unfilled) {
+		return "Run " + r.Operation + " on " + values.Fill("{target}")
 	}
-	return w.Fill(op.Asks)
+	return values.Fill(op.Asks)
 }
 
 var placeholderPattern = regexp.MustCompile(`\{.*?\}`)
@@ -56,27 +58,27 @@ func Risk(p kernel.Plan) string {
 	if p.Brief.Risk != "" {
 		return p.Brief.Risk
 	}
-	i := Of(p)
+	impact := Of(p)
 	switch op := kernel.Lookup(p.Operation); {
 	case p.Effect == kernel.Destroy, op.Loses != "":
 		return cmp.Or(op.Loses, "Overwrites or discards data") + "."
-	case !i.Known && len(p.Steps) > 0 && kernel.IsHostName(p.Steps[0].Node):
-		return "May interrupt service on " + prose.NameOrCount(i.Nodes, "host") + "."
-	case !i.Known:
+	case !impact.Known && len(p.Steps) > 0 && kernel.IsHostName(p.Steps[0].Node):
+		return "May interrupt service on " + prose.NameOrCount(impact.Nodes, "host") + "."
+	case !impact.Known:
 		return "Stops roles, and the plan can't tell which."
-	case len(i.Stops) == 0:
-		return "Stops " + i.Else + "."
+	case len(impact.Stops) == 0:
+		return "Stops " + impact.Else + "."
 	}
 	const unreachable = "apps can't reach "
-	worst := cmp.Or(i.Stops[0].For, i.Stops[0].Role+" is down")
+	worst := cmp.Or(impact.Stops[0].For, impact.Stops[0].Role+" is down")
 	var services []string
-	for _, o := range i.Stops {
+	for _, o := range impact.Stops {
 		if service, ok := strings.CutPrefix(o.For, unreachable); ok && strings.HasPrefix(worst, unreachable) {
 			services = append(services, service)
 			worst = unreachable + english.WordSeries(prose.Unique(slices.Clone(services)), "or")
 		}
 	}
-	if role := i.Stops[0].Role; (role == "dea" || role == "router") && !slices.Contains(rolesCovered(p), role) {
+	if role := impact.Stops[0].Role; (role == "dea" || role == "router") && !slices.Contains(rolesCovered(p), role) {
 		worst += ": no other " + role + " runs"
 	}
 	if p.RoleAction().OnlyStops() {
@@ -90,30 +92,33 @@ func Extent(p kernel.Plan) string {
 	if p.Brief.Extent != "" {
 		return p.Brief.Extent
 	}
-	var said []string
-	i := Of(p)
-	if roles, _ := kernel.GroupByRole(p.Roles); len(i.Stops) > 0 {
-		verb := map[bool]string{true: "Stops ", false: "Restarts "}[p.RoleAction().OnlyStops()]
-		said = append(said, verb+prose.NameOrCount(roles, "role")+" on "+prose.NameOrCount(kernel.NodesOf(p.Roles), "node")+".")
+	var sentences []string
+	impact := Of(p)
+	if roles, _ := kernel.GroupByRole(p.Roles); len(impact.Stops) > 0 {
+		verb := "Restarts "
+		if p.RoleAction().OnlyStops() {
+			verb = "Stops "
+		}
+		sentences = append(sentences, verb+prose.NameOrCount(roles, "role")+" on "+prose.NameOrCount(kernel.NodesOf(p.Roles), "node")+".")
 	}
 	// DEAs that restart in turn take over each other's apps, so the number of untouched DEAs would mislead.
-	inTurn := p.RoleAction() == kernel.RestartsRoles && len(i.Nodes) > 1
-	if len(i.Stops) > 0 && i.Stops[0].Role == "dea" && (!inTurn || len(i.Stops[0].Nodes) == 1) {
-		said = append(said, fmt.Sprintf("Other DEAs known to run: %d.", otherDEAs(p)))
+	inTurn := p.RoleAction() == kernel.RestartsRoles && len(impact.Nodes) > 1
+	if len(impact.Stops) > 0 && impact.Stops[0].Role == "dea" && (!inTurn || len(impact.Stops[0].Nodes) == 1) {
+		sentences = append(sentences, fmt.Sprintf("Other DEAs known to run: %d.", otherDEAs(p)))
 	}
 	if inTurn {
-		said = append(said, "One node at a time.")
+		sentences = append(sentences, "One node at a time.")
 	}
 	if dea := p.FactByKey(FactFirstDEA).Value; dea != "" {
-		said = append(said, dea+" goes first, the others only if it is well.")
+		sentences = append(sentences, dea+" goes first, the others only if it is well.")
 	}
-	if p.Restore == 0 || i.Last != kernel.DurationUnknown {
-		said = append(said, i.Last)
+	if p.Restore == 0 || impact.Last != kernel.DurationUnknown {
+		sentences = append(sentences, impact.Last)
 	}
 	if p.Restore > 0 {
-		said = append(said, RestoreWords(p))
+		sentences = append(sentences, RestoreWords(p))
 	}
-	return strings.TrimSpace(strings.Join(said, " "))
+	return strings.TrimSpace(strings.Join(sentences, " "))
 }
 
 // Line joins Risk and the first line of Extent, for messages that already show the command.
@@ -134,16 +139,21 @@ func otherDEAs(p kernel.Plan) (n int) {
 
 // NothingYet explains a request for later whose plan has nothing to do at present, such as a start behind a planned stop.
 func NothingYet(r kernel.Request, p kernel.Plan) string {
-	now, then := "Nothing to do now: "+p.Nothing, "runs the command if there is something to do"
-	is, them, are := "The roles are", "them", "they are"
+	now := "Nothing to do now: " + p.Nothing
+	then := "runs the command if there is something to do"
+	rolesAre := "The roles are"
+	them := "them"
+	theyAre := "they are"
 	if len(r.Args) == 1 {
-		is, them, are = r.Args[0]+" is", "it", "it is"
+		rolesAre = r.Args[0] + " is"
+		them = "it"
+		theyAre = "it is"
 	}
 	switch op := kernel.Lookup(r.Operation); {
 	case op.RoleAction == kernel.StartsRoles:
-		now, then = is+" running now", "starts "+them+" if "+are+" stopped"
+		now, then = rolesAre+" running now", "starts "+them+" if "+theyAre+" stopped"
 	case op.RoleAction == kernel.StopsRoles:
-		now, then = is+" stopped now", "stops "+them+" if "+are+" running"
+		now, then = rolesAre+" stopped now", "stops "+them+" if "+theyAre+" running"
 	case op.SetsMode == "on":
 		now, then = "Maintenance mode is on now", "turns it on if it is off"
 	case op.SetsMode == "off":

@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -17,27 +16,30 @@ import (
 // stepFailure describes the first step that failed, with advice, and returns the names of the other steps that failed. The result
 // "bad" is false if every step that ran has succeeded.
 func stepFailure(p kernel.Plan, rs kernel.Results) (first kernel.Finding, others []string, bad bool) {
-	for _, s := range p.Steps {
-		r, ran := rs.Find(s.ResultKey(), s.Node)
-		f, wrong := failure.Why(r, failure.CleanExit)
+	for _, step := range p.Steps {
+		result, ran := rs.Find(step.ResultKey(), step.Node)
+		cause, failed := failure.Why(result, failure.CleanExit)
 		switch {
-		case !ran || !wrong:
+		case !ran || !failed:
 		// A tolerated step is left out here, because the missed wants report its effect.
-		case bad && !s.Tolerate:
-			others = append(others, s.Name)
+		case bad && !step.Tolerate:
+			others = append(others, step.Name)
 		case bad:
-		case wasCancelled(r): // The run's message says who cancelled it.
+		case wasCancelled(result): // The run's message says who cancelled it.
 			bad = true
-		case r.Trouble != "" && !strings.Contains(f.Text, "at a prompt"):
-			first, bad = kernel.Finding{Text: "The run stopped at “" + s.Name + "”: " + printed.Printable(r.Trouble, 200), Fix: f.Fix}, true
+		case result.Trouble != "" && !strings.Contains(cause.Text, "at a prompt"):
+			first = kernel.Finding{Text: "The run stopped at “" + step.Name + "”: " + printed.Printable(result.Trouble, 200), Fix: cause.Fix}
+			bad = true
 		default:
-			subject := r.Step + " on " + kernel.NodeName(r.Node)
-			if rest, has := strings.CutPrefix(f.Text, subject); has && katoCommandOf(s) != "" {
-				if f.Text = katoCommandOf(s) + rest; strings.HasPrefix(rest, ": ") {
-					f.Text = katoCommandOf(s) + " printed" + rest[1:]
+			subject := result.Step + " on " + kernel.NodeName(result.Node)
+			if rest, has := strings.CutPrefix(cause.Text, subject); has && katoCommandOf(step) != "" {
+				cause.Text = katoCommandOf(step) + rest
+				if strings.HasPrefix(rest, ": ") {
+					cause.Text = katoCommandOf(step) + " printed" + rest[1:]
 				}
 			}
-			first, bad = kernel.Finding{Text: prose.Capitalized(f.Text), Fix: f.Fix}, true
+			first = kernel.Finding{Text: prose.Capitalized(cause.Text), Fix: cause.Fix}
+			bad = true
 		}
 	}
 	return first, others, bad
@@ -79,7 +81,10 @@ func LogProbes(v kernel.Verdict, c kernel.Cluster) []kernel.Step {
 	if !fell {
 		return nil
 	}
-	name := cmp.Or(map[string]string{"base": "supervisord", "primary": "supervisord"}[on.Role], on.Role)
+	name := on.Role
+	if on.Role == "base" || on.Role == "primary" {
+		name = "supervisord"
+	}
 	tail := kernel.Script(probe.LogTailScript, "alsbot-logs", name, "200")
 	return []kernel.Step{probeFailedRoleLog.Probe(c.StepNode(on.Node), tail).Tolerated().WithLimit(probe.SupervisedLimit)}
 }

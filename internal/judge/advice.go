@@ -41,7 +41,10 @@ func nextStep(c kernel.Cluster, p kernel.Plan, misses []state.Miss, end Wording)
 			silent = append(silent, subject.Node)
 		case (missGroup{Miss: m}).followsRoleList() && slices.ContainsFunc(groupMisses(misses), missGroup.isRoleList):
 		case subject.Kind == kernel.SubjectRole:
-			wanted := map[bool]string{true: m.Want.Value}[m.Found.Value != ""]
+			wanted := "" // Roles whose state is unknown are collected under "".
+			if m.Found.Value != "" {
+				wanted = m.Want.Value
+			}
 			roles[wanted] = append(roles[wanted], kernel.RoleOnNode{Role: subject.Name, Node: subject.Node})
 		case subject.Kind == subjectMode && m.Found.Value != "":
 			mode = kernel.Offer("To turn maintenance mode "+m.Want.Value+", type %s.", c.Command("maintenance", m.Want.Value))
@@ -55,7 +58,8 @@ func nextStep(c kernel.Cluster, p kernel.Plan, misses []state.Miss, end Wording)
 	case len(down) > 0 && p.RoleAction() == kernel.StartsRoles:
 		return kernel.Offer("To try again, type %s.", kernel.RoleCommands(c, "start", down)...).And(mode)
 	case len(down) > 0:
-		start, logs := kernel.RoleCommands(c, "start", down), probe.LogsCommand(c, down[0])
+		start := kernel.RoleCommands(c, "start", down)
+		logs := probe.LogsCommand(c, down[0])
 		return kernel.Advise("Type %s, or first %s to see why.", start, logs).WithOffers(append(start, logs)...).And(mode)
 	case len(roles["stopped"]) > 0:
 		return kernel.Offer("To try again, type %s.", kernel.RoleCommands(c, "stop", roles["stopped"])...)

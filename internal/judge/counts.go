@@ -99,7 +99,8 @@ func describeRolesDown(status kato.Status, down, all int) string {
 func Counts(c kernel.Cluster, checks kernel.Results) (d kernel.Data) {
 	if list, err := probe.ReadPatches(c, checks, probe.PatchesID); err == nil {
 		all, _ := AllPatches(c, checks, ReadingBefore) // Without that list, only the missing patches are known.
-		d.Patches, d.PatchInventory = CountPatches(list), PatchInventory(list, all)
+		d.Patches = CountPatches(list)
+		d.PatchInventory = PatchInventory(list, all)
 	}
 	if status, err := probe.ReadStatus(c, checks, probe.RolesID); err == nil && probe.StatusIsComplete(c.Nodes, status) {
 		d.Roles = CountRoles(status)

@@ -57,9 +57,9 @@ func ReadState(c kernel.Cluster, rs kernel.Results, in Reading, wants []state.Wa
 			nodes = append(nodes, w.Subject.Node)
 		}
 	}
-	for _, ip := range nodes {
-		if _, asked := rs.Of(probe.NodeVersionID(in.version, ip), ""); asked {
-			s[state.Subject{Kind: SubjectVersion, Node: ip}] = versionFact(rs, probe.NodeVersionID(in.version, ip))
+	for _, node := range nodes {
+		if _, asked := rs.Of(probe.NodeVersionID(in.version, node), ""); asked {
+			s[state.Subject{Kind: SubjectVersion, Node: node}] = versionFact(rs, probe.NodeVersionID(in.version, node))
 		}
 	}
 	if _, asked := rs.Of(probe.UpgradeAfterID, ""); asked {
@@ -75,7 +75,8 @@ func ReadState(c kernel.Cluster, rs kernel.Results, in Reading, wants []state.Wa
 
 // readNodes adds the roles of each node to the state. Before a change, they come from the survey of the cluster.
 func readNodes(c kernel.Cluster, s state.State, rs kernel.Results, in Reading, wants []state.Want) {
-	nodes, err := c.Nodes, error(nil)
+	nodes := c.Nodes
+	var err error
 	if in != ReadingBefore {
 		nodes, err = probe.NodeListIn(rs, probe.NodesAfterID)
 	}
@@ -103,6 +104,7 @@ func RolesValue(roles []string) string {
 	return strings.Join(slices.Sorted(slices.Values(prose.Unique(roles))), ", ")
 }
 
+// readRoles adds the condition of each role to the state, and the nodes that are in kato's status but not in its list of nodes.
 func readRoles(c kernel.Cluster, s state.State, rs kernel.Results, id kernel.StepID, wants []state.Want) {
 	status, err := probe.ReadStatus(c, rs, id)
 	for _, w := range wants {
@@ -132,6 +134,7 @@ func FactOf(value string, err error) state.Fact {
 // Unreachable is the value of a role whose node doesn't answer.
 const Unreachable = "unreachable"
 
+// roleFact turns kato's condition of a role into a fact. err is the error of reading the status.
 func roleFact(is kato.Condition, err error) state.Fact {
 	switch {
 	case err != nil:
@@ -181,6 +184,7 @@ func versionsOf(s state.State, wants []state.Want) (versions []string) {
 	return versions
 }
 
+// differing lists the versions if there are several, and otherwise returns state.None.
 func differing(versions []string) string {
 	if len(versions) < 2 {
 		return state.None

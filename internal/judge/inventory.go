@@ -10,7 +10,8 @@ import (
 // PatchInventory says which patches a cluster has. waiting is kato's list of the missing patches. all is the list that has the
 // installed patches too, and may be empty.
 func PatchInventory(waiting, all kato.PatchList) *kernel.Inventory {
-	seen, done := &kernel.Inventory{Whole: waiting.Mismatch() == ""}, map[string]bool{}
+	seen := &kernel.Inventory{Whole: waiting.Mismatch() == ""}
+	done := map[string]bool{}
 	for _, p := range slices.Concat(waiting.Patches, all.Patches) {
 		_, waits := waiting.Find(p.Name)
 		if located, ok := all.Find(p.Name); ok && located.Nodes && !p.Nodes && (located.Pending() || !waits) {

@@ -73,17 +73,17 @@ func ByWants(
 		}
 		now := ReadState(c, rs, ReadingAfter, p.Wants)
 		noteGone(p.Before, now)
-		end := describe(r, c, p, rs, now)
-		now = WithFacts(now, end.Facts)
-		p.Wants = slices.Concat(p.Wants, end.Wants)
-		if end.Idle {
+		wording := describe(r, c, p, rs, now)
+		now = WithFacts(now, wording.Facts)
+		p.Wants = slices.Concat(p.Wants, wording.Wants)
+		if wording.Idle {
 			p.Wants = allowSameVersion(p.Wants)
 		}
 		found := state.Judge(p.Before, now, p.Wants, StepFailed(p, rs))
-		found.Misses = slices.DeleteFunc(found.Misses, func(m state.Miss) bool { return slices.Contains(end.Moot, m.Want.Subject) })
-		found.Besides = append(found.Besides, end.Besides...)
+		found.Misses = slices.DeleteFunc(found.Misses, func(m state.Miss) bool { return slices.Contains(wording.Moot, m.Want.Subject) })
+		found.Besides = append(found.Besides, wording.Besides...)
 		slices.SortFunc(found.Besides, func(a, b state.Change) int { return cmp.Compare(a.Subject.String(), b.Subject.String()) })
-		v := verdictOf(c, p, rs, now, found, end)
+		v := verdictOf(c, p, rs, now, found, wording)
 		if v.Outcome == kernel.Succeeded && !v.Idle && !v.Concern {
 			v.Next = v.Next.Or(undoAdvice(r, c, p))
 		}
@@ -125,37 +125,51 @@ func allowSameVersion(wants []state.Want) []state.Want {
 }
 
 // verdictOf returns the verdict on what was found, with its account.
-func verdictOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State, found state.Verdict, end Wording) kernel.Verdict {
-	v := kernel.Verdict{Found: found, Outcome: kernel.Outcome(found.Outcome()), Concern: end.Concern, Archives: end.Archives, News: end.News}
+func verdictOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State, found state.Verdict, wording Wording) kernel.Verdict {
+	v := kernel.Verdict{
+		Found:    found,
+		Outcome:  kernel.Outcome(found.Outcome()),
+		Concern:  wording.Concern,
+		Archives: wording.Archives,
+		News:     wording.News,
+	}
 	switch {
-	case end.Halted != "":
+	case wording.Halted != "":
 		v.Outcome = kernel.Failed
 	case found.Moving():
-		v.Outcome, v.Unseen = kernel.Waiting, found.Outcome() == state.Unconfirmed
+		v.Outcome = kernel.Waiting
+		v.Unseen = found.Outcome() == state.Unconfirmed
 	}
-	step, others, bad := stepFailure(p, rs)
-	if v.Whole = !bad && (!end.Told || v.Outcome == kernel.Succeeded); end.Told {
-		step, others = kernel.Finding{}, nil
+	failedStep, failedToo, anyFailed := stepFailure(p, rs)
+	v.Whole = !anyFailed && (!wording.Told || v.Outcome == kernel.Succeeded)
+	if wording.Told {
+		failedStep = kernel.Finding{}
+		failedToo = nil
 	}
 	if v.Outcome == kernel.Succeeded {
-		v.Idle = end.Idle && len(p.Before.Changes(now, nil)) == 0
-		v.Account.Result = map[bool]string{true: "Nothing to do: "}[v.Idle] + prose.Capitalized(end.Done) + "." + end.More
-		v.Account.Cause, v.Concern = step.Text, v.Concern || step.Text != ""
-		v.Report, v.Next = end.Report, step.Fix.And(end.Next)
+		v.Idle = wording.Idle && len(p.Before.Changes(now, nil)) == 0
+		v.Account.Result = prose.Capitalized(wording.Done) + "." + wording.More
+		if v.Idle {
+			v.Account.Result = "Nothing to do: " + v.Account.Result
+		}
+		v.Account.Cause = failedStep.Text
+		v.Concern = v.Concern || failedStep.Text != ""
+		v.Report = wording.Report
+		v.Next = failedStep.Fix.And(wording.Next)
 	} else {
-		v.Account = failureAccount(p, rs, found, end, step)
-		v.Next = step.Fix.And(nextStep(c, p, found.Misses, end))
-		if step.Fix.Empty() {
+		v.Account = failureAccount(p, rs, found, wording, failedStep)
+		v.Next = failedStep.Fix.And(nextStep(c, p, found.Misses, wording))
+		if failedStep.Fix.Empty() {
 			v.Next = causeFirst(v.Next, c, p, rs, found.Misses)
 		}
 		if len(v.Account.Wrong) > kernel.MaxProblems {
 			v.Report = missTable(found.Misses)
 		}
 	}
-	noteSideEffects(&v, c, p, now, others)
-	v.Account.Remarks = append(v.Account.Remarks, end.Remarks...)
-	if len(end.Archives) > 0 {
-		v.Data.Files = end.Archives[0].Files
+	noteSideEffects(&v, c, p, now, failedToo)
+	v.Account.Remarks = append(v.Account.Remarks, wording.Remarks...)
+	if len(wording.Archives) > 0 {
+		v.Data.Files = wording.Archives[0].Files
 	}
 	if versions := versionsOf(now, p.Wants); len(versions) == 1 && versions[0] != katoGone && v.Outcome != kernel.Waiting {
 		v.Data.Version = strings.TrimPrefix(versions[0], "ALS ")
@@ -164,43 +178,44 @@ func verdictOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.Sta
 }
 
 // failureAccount returns the account of a run that hasn't brought about all that was wanted.
-func failureAccount(p kernel.Plan, rs kernel.Results, found state.Verdict, end Wording, step kernel.Finding) kernel.Account {
+func failureAccount(p kernel.Plan, rs kernel.Results, found state.Verdict, wording Wording, failedStep kernel.Finding) kernel.Account {
 	misses := found.Misses
-	if end.Halted != "" {
+	if wording.Halted != "" {
 		misses = slices.DeleteFunc(slices.Clone(misses), func(m state.Miss) bool {
 			return m.Want.Subject.Kind != kernel.SubjectRole || m.Found.Value == ""
 		})
 	}
 	groups := groupMisses(misses)
 	wrong, untouched, unread := describeMisses(groups, p)
-	a := kernel.Account{Wrong: wrong, Cause: cmp.Or(end.Cause, step.Text, unread), Log: lastLogError(rs, misses)}
-	if slices.ContainsFunc(misses, func(m state.Miss) bool { return repeats(step.Text, m) }) {
-		a.Cause = ""
+	account := kernel.Account{Wrong: wrong, Cause: cmp.Or(wording.Cause, failedStep.Text, unread), Log: lastLogError(rs, misses)}
+	if slices.ContainsFunc(misses, func(m state.Miss) bool { return repeats(failedStep.Text, m) }) {
+		account.Cause = ""
 	}
 	switch {
-	case end.Halted != "":
-		a.Wrong = append([]string{end.Halted}, wrong...)
+	case wording.Halted != "":
+		account.Wrong = append([]string{wording.Halted}, wrong...)
 	case len(wrong) == 0:
-		a.Wrong = []string{"Nothing was restarted"}
+		account.Wrong = []string{"Nothing was restarted"}
 	case groups[0].Proven && groups[0].Found.Value != "" && !groups[0].silent() && !groups[0].Found.Moving:
-		fell := groups[0].Want.Value == "running" && (groups[0].Found.Value != "stopped" || !p.RoleAction().OnlyStarts())
-		a.Claimed = !fell && groups[0].Found.Value != probe.CommandFailed && groups[0].Want.Subject.Kind != SubjectRestored &&
-			katoClaimedSuccess(p, rs)
+		worst := groups[0]
+		roleFell := worst.Want.Value == "running" && (worst.Found.Value != "stopped" || !p.RoleAction().OnlyStarts())
+		blamesKato := !roleFell && worst.Found.Value != probe.CommandFailed && worst.Want.Subject.Kind != SubjectRestored
+		account.Claimed = blamesKato && katoClaimedSuccess(p, rs)
 	}
 	// If only roles are missing, the change itself has worked.
-	if end.Halted == "" && onlyRoles(found.Misses) && !onlyRoles(state.State{}.Misses(p.Wants)) {
-		a.Touched = append(a.Touched, prose.Capitalized(end.Done))
+	if wording.Halted == "" && onlyRoles(found.Misses) && !onlyRoles(state.State{}.Misses(p.Wants)) {
+		account.Touched = append(account.Touched, prose.Capitalized(wording.Done))
 	}
 	if len(untouched) == 1 {
-		a.Touched = append(a.Touched, untouched[0]+" wasn't touched")
+		account.Touched = append(account.Touched, untouched[0]+" wasn't touched")
 	} else if len(untouched) > 1 {
-		a.Touched = append(a.Touched, prose.UpToThree(untouched)+" weren't touched")
+		account.Touched = append(account.Touched, prose.UpToThree(untouched)+" weren't touched")
 	}
-	a.Touched = append(a.Touched, end.Touched)
-	if end.Halted == "" {
-		a.Touched = append(a.Touched, rolesRunningNote(p.Wants, found.Misses))
+	account.Touched = append(account.Touched, wording.Touched)
+	if wording.Halted == "" {
+		account.Touched = append(account.Touched, rolesRunningNote(p.Wants, found.Misses))
 	}
-	return a
+	return account
 }
 
 // repeats reports whether the reason why a run stopped between two steps is only that a role is in the state of a miss.
@@ -235,14 +250,16 @@ func noteSideEffects(v *kernel.Verdict, c kernel.Cluster, p kernel.Plan, now sta
 // startedAlong returns the roles that were stopped before the run and run now. Somebody may have stopped them on purpose.
 func startedAlong(p kernel.Plan, now state.State) (started []kernel.RoleOnNode) {
 	for _, w := range p.Wants {
-		if on := w.Subject; on.Kind == kernel.SubjectRole && !p.RoleAction().OnlyStarts() && p.Before[on].Value == "stopped" &&
-			now[on].Value == "running" {
+		on := w.Subject
+		cameUp := p.Before[on].Value == "stopped" && now[on].Value == "running"
+		if on.Kind == kernel.SubjectRole && cameUp && !p.RoleAction().OnlyStarts() {
 			started = append(started, kernel.RoleOnNode{Role: on.Name, Node: on.Node})
 		}
 	}
 	return started
 }
 
+// onlyRoles reports whether there are misses, and all of them are about roles or their restart.
 func onlyRoles(misses []state.Miss) bool {
 	other := func(m state.Miss) bool {
 		return m.Want.Subject.Kind != kernel.SubjectRole && m.Want.Subject.Kind != subjectRestart

@@ -19,7 +19,8 @@ func ModeWant(value string) state.Want {
 func WithMaintenance(c kernel.Cluster, p *kernel.Plan, rs kernel.Results) (ok bool) {
 	was, err := probe.ReadStep(rs, probe.MaintenanceID, kato.ReadBool)
 	if err != nil {
-		p.Findings, p.Steps = append(p.Findings, probe.ModeUnread(err)), nil
+		p.Findings = append(p.Findings, probe.ModeUnread(err))
+		p.Steps = nil
 		return false
 	}
 	p.Verify = append(p.Verify, probe.Maintenance(c, probe.MaintenanceAfterID))
@@ -28,8 +29,10 @@ func WithMaintenance(c kernel.Cluster, p *kernel.Plan, rs kernel.Results) (ok bo
 		return true
 	}
 	p.Facts = append(p.Facts, kernel.Fact{Key: "maintenance", Name: "maintenance mode", Value: "off; on meanwhile, then off again"})
-	meanwhile, off := probe.Maintenance(c, probe.MaintenanceDuringID), probe.SetMaintenance(c, false)
-	meanwhile.Tolerate, off.Always = true, true
+	meanwhile := probe.Maintenance(c, probe.MaintenanceDuringID)
+	off := probe.SetMaintenance(c, false)
+	meanwhile.Tolerate = true
+	off.Always = true
 	p.Steps = append(append([]kernel.Step{probe.SetMaintenance(c, true), meanwhile}, p.Steps...), off)
 	return true
 }

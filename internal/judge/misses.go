@@ -26,9 +26,11 @@ func groupMisses(misses []state.Miss) (groups []missGroup) {
 		about := m.Want.Subject
 		i := slices.IndexFunc(groups, func(g missGroup) bool { return g.takes(m) })
 		if i < 0 {
-			i, groups = len(groups), append(groups, missGroup{Miss: m})
+			i = len(groups)
+			groups = append(groups, missGroup{Miss: m})
 		}
-		groups[i].names, groups[i].nodes = prose.Unique(append(groups[i].names, about.Name)), prose.Unique(append(groups[i].nodes, about.Node))
+		groups[i].names = prose.Unique(append(groups[i].names, about.Name))
+		groups[i].nodes = prose.Unique(append(groups[i].nodes, about.Node))
 	}
 	rank := func(g missGroup) int {
 		switch {
@@ -57,6 +59,7 @@ func (g missGroup) takes(m state.Miss) bool {
 	return only(g.names, about.Name) || named && (only(g.nodes, about.Node) || g.Found.Value == "" || g.silent())
 }
 
+// silent reports whether the group is about roles on nodes that don't answer.
 func (g missGroup) silent() bool {
 	return g.Want.Subject.Kind == kernel.SubjectRole && (g.Found.Value == Unreachable || g.Found.Unread == NodeSilent)
 }
@@ -144,6 +147,7 @@ func (g missGroup) unknown(p kernel.Plan) string {
 	return prose.Capitalized(cmp.Or(g.names[0], g.Want.Subject.Kind)) + " is unknown"
 }
 
+// ofRoles returns the sentence for roles that aren't in the wanted state.
 func (g missGroup) ofRoles(p kernel.Plan) string {
 	roles := prose.UpToThree(g.names)
 	switch found := g.Found.Value; {
@@ -160,6 +164,7 @@ func (g missGroup) ofRoles(p kernel.Plan) string {
 	}
 }
 
+// ofPatches returns the sentence for patches that weren't installed, removed or forgotten.
 func (g missGroup) ofPatches(p kernel.Plan) string {
 	patches := prose.UpToThree(g.names) + " " + prose.IsOrAre(len(g.names))
 	switch where := strings.TrimPrefix(g.Found.Value, PatchMissing); {
@@ -182,6 +187,7 @@ func (g missGroup) rolesOf(p kernel.Plan) []string {
 	return roles
 }
 
+// ofRestart returns the sentence for a restart that failed or didn't happen.
 func (g missGroup) ofRestart(p kernel.Plan) string {
 	if which, named := strings.CutPrefix(g.Found.Value, probe.NotRestarted+" for "); named {
 		return which + " didn't restart: " + probe.NotRestarted
@@ -195,6 +201,7 @@ func (g missGroup) ofRestart(p kernel.Plan) string {
 	return prose.UpToThree(g.rolesOf(p)) + " didn't restart" + g.on()
 }
 
+// ofRoleList returns the sentence for a node that lacks a wanted role, or has an unwanted one.
 func (g missGroup) ofRoleList(p kernel.Plan) string {
 	has, wanted := strings.Split(g.Found.Value, ", "), strings.Split(g.Want.Value, ", ")
 	without := func(all, some []string) []string {
@@ -226,12 +233,13 @@ func describeMisses(groups []missGroup, p kernel.Plan) (wrong, untouched []strin
 		case kind == kernel.SubjectRole && (g.silent() || g.Found.Value != ""):
 			down = append(down, g.nodes...)
 		case kind == SubjectVersion:
-			down = append(down, "") // The versions explain that they differ, and that the upgrade isn't over.
+			down = append(down, "") // A wrong version explains the misses about the whole cluster, whose node is "".
 		}
 		if g.followsRoleList() && slices.ContainsFunc(groups, missGroup.isRoleList) {
 			continue
 		}
-		if wrong = append(wrong, g.sentence(p)); g.Found.Value == "" && !g.silent() {
+		wrong = append(wrong, g.sentence(p))
+		if g.Found.Value == "" && !g.silent() {
 			cause = cmp.Or(cause, g.Found.Unread)
 		}
 	}
@@ -242,6 +250,7 @@ func (g missGroup) isRoleList() bool { return g.Want.Subject.Kind == SubjectRole
 
 // followsRoleList reports whether a role's miss may only be the consequence of a role that wasn't added or removed.
 func (g missGroup) followsRoleList() bool {
-	return g.Want.Subject.Kind == kernel.SubjectRole && (g.Found.Value == RoleAbsent || g.Want.Value == "stopped" &&
-		g.Found.Value == "running")
+	notAdded := g.Found.Value == RoleAbsent
+	notRemoved := g.Want.Value == "stopped" && g.Found.Value == "running"
+	return g.Want.Subject.Kind == kernel.SubjectRole && (notAdded || notRemoved)
 }

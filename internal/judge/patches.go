@@ -13,15 +13,15 @@ import (
 
 // AppliesTo reports whether a patch is for a role of the node. It returns true
 // if that is not known.
-func AppliesTo(c kernel.Cluster, p kato.Patch, ip string) bool {
-	n, ok := c.Node(ip)
+func AppliesTo(c kernel.Cluster, p kato.Patch, node string) bool {
+	n, ok := c.Node(node)
 	return !ok || len(n.Roles) == 0 || len(p.Roles) == 0 ||
 		slices.ContainsFunc(p.Roles, func(role string) bool { return slices.Contains(n.Roles, role) })
 }
 
 // onlyFor reports whether a patch is for no other node than this one.
-func onlyFor(c kernel.Cluster, p kato.Patch, ip string) bool {
-	return !slices.ContainsFunc(c.Nodes, func(n kato.Node) bool { return n.IP != ip && AppliesTo(c, p, n.IP) })
+func onlyFor(c kernel.Cluster, p kato.Patch, node string) bool {
+	return !slices.ContainsFunc(c.Nodes, func(n kato.Node) bool { return n.IP != node && AppliesTo(c, p, n.IP) })
 }
 
 // These are the kinds of subjects about patches, and the values of their facts.
@@ -59,9 +59,9 @@ func readPatches(c kernel.Cluster, s state.State, rs kernel.Results, in Reading,
 	if unread == nil {
 		s[state.Subject{Kind: SubjectListed}] = state.Fact{Value: fmt.Sprintf("%d patches", len(all.Patches))}
 	}
-	for _, pt := range slices.Concat(waiting.Patches, all.Patches) {
-		onOneNode := func(w state.Want) bool { return w.Subject.Name == pt.Name && w.Subject.Node != "" }
-		if on := PatchOn(pt.Name, ""); !slices.ContainsFunc(wants, onOneNode) {
+	for _, patch := range slices.Concat(waiting.Patches, all.Patches) {
+		onOneNode := func(w state.Want) bool { return w.Subject.Name == patch.Name && w.Subject.Node != "" }
+		if on := PatchOn(patch.Name, ""); !slices.ContainsFunc(wants, onOneNode) {
 			s[on] = patchFact(c, on, waiting, all, nil)
 		}
 	}
@@ -80,19 +80,21 @@ func AllPatches(c kernel.Cluster, rs kernel.Results, in Reading) (all kato.Patch
 // patchFact says whether a patch is installed on a node or, if the subject has no node, on all nodes that need it. Old versions of
 // kato list pending patches only for the whole cluster, so the list of all patches is preferred if it names nodes.
 func patchFact(c kernel.Cluster, on state.Subject, waiting, all kato.PatchList, err error) state.Fact {
-	pt, waits := waiting.Find(on.Name)
-	if known, ok := all.Find(on.Name); ok && known.Nodes && !pt.Nodes && (known.Pending() || !waits) {
-		pt, waits, err = known, true, nil
+	patch, waits := waiting.Find(on.Name)
+	if known, ok := all.Find(on.Name); ok && known.Nodes && !patch.Nodes && (known.Pending() || !waits) {
+		patch = known
+		waits = true
+		err = nil
 	}
-	left := slices.DeleteFunc(slices.Clone(pt.MissingOn), func(ip string) bool { return on.Node != "" && ip != on.Node })
+	missingOn := slices.DeleteFunc(slices.Clone(patch.MissingOn), func(node string) bool { return on.Node != "" && node != on.Node })
 	switch {
 	case err != nil:
 		return FactOf("", err)
-	case !waits, pt.Nodes && len(left) == 0:
+	case !waits, patch.Nodes && len(missingOn) == 0:
 		return state.Fact{Value: PatchInstalled}
-	case on.Node == "" && len(pt.InstalledOn) > 0:
-		return state.Fact{Value: PatchMissing + " on " + prose.List(left)}
-	case on.Node != "" && !pt.Nodes && !onlyFor(c, pt, on.Node):
+	case on.Node == "" && len(patch.InstalledOn) > 0:
+		return state.Fact{Value: PatchMissing + " on " + prose.List(missingOn)}
+	case on.Node != "" && !patch.Nodes && !onlyFor(c, patch, on.Node):
 		return state.Fact{Unread: NotByNode}
 	}
 	return state.Fact{Value: PatchMissing}

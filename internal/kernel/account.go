@@ -37,7 +37,8 @@ func (v Verdict) WithSummary() Verdict {
 	}
 	var sentences []string
 	for _, text := range slices.Concat(wrong, a.Touched, []string{a.Cause, a.Log}, a.Remarks) {
-		if text = strings.TrimSpace(text); text != "" && !strings.ContainsAny(text[len(text)-1:], ".?!") {
+		text = strings.TrimSpace(text)
+		if text != "" && !strings.ContainsAny(text[len(text)-1:], ".?!") {
 			text += "."
 		}
 		if text != "" && !slices.Contains(sentences, text) {
@@ -58,7 +59,8 @@ func (v Verdict) WithAccount() Verdict {
 
 // AddRemark adds something that people should know to the account, and marks the verdict as a Concern.
 func (v *Verdict) AddRemark(text string, next Advice) {
-	v.Account.Remarks, v.Concern = append(v.Account.Remarks, text), true
+	v.Account.Remarks = append(v.Account.Remarks, text)
+	v.Concern = true
 	if v.Outcome == Succeeded {
 		v.Next = v.Next.And(next)
 	}
@@ -66,7 +68,8 @@ func (v *Verdict) AddRemark(text string, next Advice) {
 
 // WithFinding returns a successful verdict with a warning of the checks added to its summary.
 func (v Verdict) WithFinding(f Finding) Verdict {
-	v.Account, v.Next = Account{Result: v.Summary}, f.Fix.Or(v.Next)
+	v.Account = Account{Result: v.Summary}
+	v.Next = f.Fix.Or(v.Next)
 	v.AddRemark(prose.Capitalized(f.Text), Advice{})
 	v = v.WithSummary()
 	v.Account = Account{}

@@ -111,7 +111,8 @@ func (a Advice) And(next Advice) Advice {
 // Specific returns the advice without the generic sentence of ReadOutput.
 func (a Advice) Specific() Advice {
 	if a.Generic {
-		a.Text, a.Generic = strings.TrimSpace(strings.TrimPrefix(a.Text, readOutput)), false
+		a.Text = strings.TrimSpace(strings.TrimPrefix(a.Text, readOutput))
+		a.Generic = false
 	}
 	return a
 }
@@ -138,7 +139,8 @@ func (a Advice) Ended() Advice {
 
 // Filled returns the advice with its placeholders filled in.
 func (a Advice) Filled(places *strings.Replacer) Advice {
-	a.Text, a.Commands = places.Replace(a.Text), slices.Clone(a.Commands)
+	a.Text = places.Replace(a.Text)
+	a.Commands = slices.Clone(a.Commands)
 	for i, command := range a.Commands {
 		a.Commands[i] = places.Replace(command)
 	}

@@ -114,7 +114,7 @@ func (c Cluster) PlannedAt() time.Time {
 	return c.Now
 }
 
-// NodesWith returns the nodes that have a role, in order of their IPs.
+// NodesWith returns the nodes that have a role, in the cluster's order.
 func (c Cluster) NodesWith(role string) []kato.Node {
 	var out []kato.Node
 	for _, n := range c.Nodes {
@@ -133,10 +133,10 @@ func (c Cluster) NodeWith(role string) (kato.Node, bool) {
 	return kato.Node{}, false
 }
 
-// Node returns the node with this IP.
-func (c Cluster) Node(ip string) (kato.Node, bool) {
+// Node returns the node with this name, which for an ALS node is its address.
+func (c Cluster) Node(name string) (kato.Node, bool) {
 	for _, n := range c.Nodes {
-		if n.IP == ip {
+		if n.Name() == name {
 			return n, true
 		}
 	}
@@ -144,28 +144,28 @@ func (c Cluster) Node(ip string) (kato.Node, bool) {
 }
 
 // RequireNode refuses a node that the cluster does not have.
-func (c Cluster) RequireNode(ip string) error {
-	if ip == "" || !c.HasNodeList() {
+func (c Cluster) RequireNode(name string) error {
+	if name == "" || !c.HasNodeList() {
 		return nil
 	}
-	if _, ok := c.Node(ip); !ok {
-		return Refuse(Advise("Its nodes are %s.", prose.List(c.NodeNames())), "the cluster has no node %s", ip)
+	if _, ok := c.Node(name); !ok {
+		return Refuse(Advise("Its nodes are %s.", prose.List(c.NodeNames())), "the cluster has no node %s", name)
 	}
 	return nil
 }
 
 // RequireListedNode refuses a node unless the cluster has listed it. Use it where alsbot itself logs in to the node. RequireNode
 // is enough where the address is only passed to kato.
-func (c Cluster) RequireListedNode(ip string) error {
+func (c Cluster) RequireListedNode(name string) error {
 	if !c.HasNodeList() {
 		return Refuse(Advise("Type %s to see why.", c.Command("nodes")),
 			"alsbot couldn't read which nodes @%s has, so it works only on the core", c.Name)
 	}
-	return c.RequireNode(ip)
+	return c.RequireNode(name)
 }
 
 // HasNodeList reports whether the cluster's list of nodes could be read.
-func (c Cluster) HasNodeList() bool { return len(c.Nodes) > 0 && c.Nodes[0].IP != Core }
+func (c Cluster) HasNodeList() bool { return len(c.Nodes) > 0 && c.Nodes[0].Name() != Core }
 
 // CoreIP returns the core as kato names it, or Core if it is not known.
 func (c Cluster) CoreIP() string {
@@ -194,7 +194,7 @@ func CoreOf(nodes []kato.Node, host string) string {
 func (c Cluster) CanonicalName(name string) string {
 	for _, n := range c.Nodes {
 		if slices.Contains(n.Also, name) {
-			return n.IP
+			return n.Name()
 		}
 	}
 	if kato.IsLoopback(name) && c.CoreIP() != Core {
@@ -212,11 +212,11 @@ func (c Cluster) Micro() bool {
 // StepNode returns where a step for a node runs. For the core that is Core, so that
 // the step uses the connection in the config. It is never a loopback address,
 // which would be the alsbot host.
-func (c Cluster) StepNode(ip string) string {
-	if !c.IsHosts() && (ip == c.CoreIP() || kato.IsLoopback(ip)) {
+func (c Cluster) StepNode(name string) string {
+	if !c.IsHosts() && (name == c.CoreIP() || kato.IsLoopback(name)) {
 		return Core
 	}
-	return ip
+	return name
 }
 
 // KatoArgv returns a kato command line.
@@ -298,10 +298,10 @@ func NamedNode(r Request, c Cluster) (string, error) {
 		return "", Refuse(Advise("Which node? Add --node: %s.", prose.List(c.NodeNames())), "the cluster has %d nodes", len(c.Nodes))
 	}
 	if c.IsHosts() && len(c.Nodes) == 1 {
-		return c.Nodes[0].IP, nil
+		return c.Nodes[0].Name(), nil
 	}
 	return c.CoreIP(), nil
 }
 
-// NodeName returns how a sentence names a node: by its IP, or as "the core".
+// NodeName returns how a sentence names a node: by its name or address, or as "the core".
 var NodeName = kato.NodeName

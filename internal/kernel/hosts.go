@@ -30,7 +30,14 @@ const (
 
 // Has reports whether clusters of a kind have the operation.
 func (k Kinds) Has(kind ClusterKind) bool {
-	return k == OnBoth || (k == OnHosts) == (kind == HostsCluster)
+	switch k {
+	case OnBoth:
+		return true
+	case OnHosts:
+		return kind == HostsCluster
+	default:
+		return kind != HostsCluster
+	}
 }
 
 // Roll has the config's tasks around the work on each node of a roll. They run on the node whose turn it is.
@@ -44,7 +51,7 @@ type Roll struct {
 // OS has the config's limits on changes to the operating system.
 type OS struct {
 	Exclude     []string `json:"exclude,omitempty"`      // Exclude has patterns of package names, as path.Match reads them.
-	NeverReboot []string `json:"never_reboot,omitempty"` // NeverReboot has nodes, as the field IP of a node names them.
+	NeverReboot []string `json:"never_reboot,omitempty"` // NeverReboot has nodes, as kato.Node.Name names them.
 }
 
 // CheckPassed is the state of a check that has passed, in the table of `status` on plain hosts. The columns of that table are

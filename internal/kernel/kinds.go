@@ -16,7 +16,10 @@ const (
 // to every kind. The caller must not change the result.
 func (c Catalogue) For(kind ClusterKind) Catalogue {
 	lacks := func(op Operation) bool { return !op.AvailableOn(kind) }
-	if kind != HostsCluster && !slices.ContainsFunc(c, lacks) || kind == HostsCluster && c.IsForHosts() {
+	if kind == HostsCluster && c.IsForHosts() {
+		return c
+	}
+	if kind != HostsCluster && !slices.ContainsFunc(c, lacks) {
 		return c
 	}
 	own := slices.DeleteFunc(slices.Clone(c), lacks)
@@ -46,7 +49,9 @@ func (op Operation) AvailableOn(kind ClusterKind) bool {
 
 // forHosts returns the operation as plain hosts have it: --node takes a name.
 func (op Operation) forHosts() Operation {
-	op.Kinds, op.Flags, op.Params = OnHosts, slices.Clone(op.Flags), slices.Clone(op.Params)
+	op.Kinds = OnHosts
+	op.Flags = slices.Clone(op.Flags)
+	op.Params = slices.Clone(op.Params)
 	for i, f := range op.Flags {
 		if f.Name == FlagNode {
 			op.Flags[i].Kind = KindHost

@@ -264,8 +264,8 @@ type Operation struct {
 }
 
 // FamilyBuiltin is the family of alsbot's own commands. They are answered from
-// the store and run nothing on a node. The two that the parser itself knows are
-// here; package jobs has the others, with their answers.
+// the store and run nothing on a node. Package grammar has the two that the
+// parser itself knows; package jobs has the others, with their answers.
 const FamilyBuiltin = "alsbot"
 
 // FamilyProcedures is the family of the operations that the config defines.
@@ -288,7 +288,9 @@ func (op Operation) WithAlias(alias string) Operation {
 // NeedsName reports whether whoever approves a request should type the cluster's
 // name: it destroys data, or takes the whole cluster.
 func (op Operation) NeedsName(r Request) bool {
-	return op.Effect(r) == Destroy && !op.Scratch || op.Wide && len(r.Args) == 0 && !r.Has(FlagNode)
+	destroysData := op.Effect(r) == Destroy && !op.Scratch
+	takesWholeCluster := op.Wide && len(r.Args) == 0 && !r.Has(FlagNode)
+	return destroysData || takesWholeCluster
 }
 
 // Catalogue is a list of operations.

@@ -50,7 +50,7 @@ type Plan struct {
 	Nothing string `json:"nothing,omitempty"`
 	// Next accompanies Nothing: what people may want instead.
 	Next Advice `json:"next,omitzero"`
-	// Patience is how long Verify is typedWord while Judge returns Waiting.
+	// Patience is how long Verify is repeated while Judge returns Waiting.
 	Patience time.Duration `json:"patience,omitempty"`
 	// Before is what the checks have found, and Wants is what has to be true after the run.
 	Before state.State  `json:"before,omitempty"`

@@ -22,12 +22,15 @@ func Differences(shown, now Plan) []string {
 	if align := Lookup(shown.Operation).AlignPlan; align != nil {
 		shown = align(shown, now)
 	}
-	was, is, updated := shown.Facts, now.Facts, shown.Version != now.Version
-	if updated {
-		was, is = sharedFacts(is, was), sharedFacts(was, is)
+	shownFacts := shown.Facts
+	presentFacts := now.Facts
+	otherVersion := shown.Version != now.Version
+	if otherVersion {
+		shownFacts = sharedFacts(now.Facts, shown.Facts)
+		presentFacts = sharedFacts(shown.Facts, now.Facts)
 	}
-	diff := append(factDifferences(now.Operation, was, is), targetDifferences(shown.Targets, now.Targets)...)
-	if !updated {
+	diff := append(factDifferences(now.Operation, shownFacts, presentFacts), targetDifferences(shown.Targets, now.Targets)...)
+	if !otherVersion {
 		diff = append(diff, worseFindings(shown.Findings, now.Findings)...)
 		if shown.Backup != "" && now.Backup == "" {
 			diff = append(diff, "the last verified backup was run "+shown.Backup+", and there is none now")
@@ -35,7 +38,7 @@ func Differences(shown, now Plan) []string {
 			diff = append(diff, "the last verified backup was run "+shown.Backup+", which is no longer usable; it is now run "+now.Backup)
 		}
 	}
-	if len(diff) == 0 && (!SameCommands(shown, now) || !updated && !slices.Equal(shown.Afterwards(), now.Afterwards())) {
+	if len(diff) == 0 && (!SameCommands(shown, now) || !otherVersion && !slices.Equal(shown.Afterwards(), now.Afterwards())) {
 		diff = append(diff, "the commands or nodes differ from those shown")
 	}
 	return diff
@@ -45,7 +48,8 @@ func Differences(shown, now Plan) []string {
 func InSentences(clauses []string) string {
 	var text []string
 	for i, clause := range clauses {
-		if clause = strings.TrimSuffix(clause, "."); i > 0 {
+		clause = strings.TrimSuffix(clause, ".")
+		if i > 0 {
 			clause = prose.Capitalized(clause)
 		}
 		text = append(text, clause)
@@ -107,10 +111,12 @@ func worseFindings(shown, now []Finding) (diff []string) {
 		key   string
 		level Level
 	}
-	known, about := map[kind]bool{}, map[kind][]string{}
+	known := map[kind]bool{}
+	about := map[kind][]string{}
 	for _, f := range shown {
 		k := kind{f.key(), f.Level}
-		known[k], about[k] = true, append(about[k], f.Subjects...)
+		known[k] = true
+		about[k] = append(about[k], f.Subjects...)
 	}
 	for _, f := range now {
 		k := kind{f.key(), f.Level}
@@ -130,7 +136,9 @@ func (p Plan) Moved(now Target) string {
 	if i < 0 {
 		return ""
 	}
-	now.HostKeys, now.RunsDir, now.Kato = p.Targets[i].HostKeys, p.Targets[i].RunsDir, p.Targets[i].Kato
+	now.HostKeys = p.Targets[i].HostKeys
+	now.RunsDir = p.Targets[i].RunsDir
+	now.Kato = p.Targets[i].Kato
 	return strings.Join(targetDifferences(p.Targets[i:i+1], []Target{now}), "; ")
 }
 

@@ -58,7 +58,8 @@ func (f Fact) words(members []string) string {
 		if placed && f.listsRoles() && role == last {
 			member = node
 		}
-		words, last = append(words, member), role
+		words = append(words, member)
+		last = role
 	}
 	return prose.List(words)
 }

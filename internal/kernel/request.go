@@ -130,15 +130,17 @@ const (
 // RestoreDashes turns the en and em dashes that chat clients write at the
 // beginning of a word back into two hyphens.
 func RestoreDashes(s string) string {
-	rest, n, typographic := s, 0, false
-	for n < 2 {
+	rest := s
+	dashes := 0
+	typographic := false
+	for dashes < 2 {
 		r, size := utf8.DecodeRuneInString(rest)
 		if r != '-' && r != '–' && r != '—' {
 			break
 		}
 		typographic = typographic || r != '-'
 		rest = rest[size:]
-		n++
+		dashes++
 	}
 	if !typographic {
 		return s

@@ -74,11 +74,11 @@ func GroupByRole(pairs []RoleOnNode) (roles []string, nodes map[string][]string)
 func NodesWithRole(c Cluster, s kato.Status, role string) []string {
 	var out []string
 	for _, n := range c.NodesWith(role) {
-		out = append(out, n.IP)
+		out = append(out, n.Name())
 	}
-	for _, ip := range s.Nodes(role) {
-		if ip != "" && !slices.Contains(out, ip) {
-			out = append(out, ip)
+	for _, node := range s.Nodes(role) {
+		if node != "" && !slices.Contains(out, node) {
+			out = append(out, node)
 		}
 	}
 	slices.SortFunc(out, kato.ByIP)
@@ -107,7 +107,7 @@ func RolesOnNodes(c Cluster, nodes []string, s kato.Status) []RoleOnNode {
 func RoleCommands(c Cluster, word string, pairs []RoleOnNode) []Typed {
 	words := []string{word}
 	var nodes []string
-	more := false // more is true if a command without --node would touch other nodes.
+	touchesOthers := false // touchesOthers is true if a command without --node would touch other nodes.
 	for _, p := range pairs {
 		if !slices.Contains(words, p.Role) {
 			words = append(words, p.Role)
@@ -116,21 +116,22 @@ func RoleCommands(c Cluster, word string, pairs []RoleOnNode) []Typed {
 			nodes = append(nodes, p.Node)
 		}
 		for _, n := range c.NodesWith(p.Role) {
-			more = more || !slices.Contains(pairs, RoleOnNode{p.Role, n.IP})
+			touchesOthers = touchesOthers || !slices.Contains(pairs, RoleOnNode{p.Role, n.Name()})
 		}
 	}
-	if len(nodes) != 1 && !more || slices.ContainsFunc(nodes, func(n string) bool { return !kato.IsIP(n) }) {
+	unaddressable := slices.ContainsFunc(nodes, func(node string) bool { return !kato.IsIP(node) })
+	if len(nodes) != 1 && !touchesOthers || unaddressable {
 		return []Typed{c.Command(words...)}
 	}
 	var commands []Typed
-	for _, ip := range nodes {
+	for _, node := range nodes {
 		one := []string{word}
 		for _, p := range pairs {
-			if p.Node == ip {
+			if p.Node == node {
 				one = append(one, p.Role)
 			}
 		}
-		commands = append(commands, c.Command(append(one, "--node", ip)...))
+		commands = append(commands, c.Command(append(one, "--node", node)...))
 	}
 	return commands
 }
@@ -151,20 +152,21 @@ func AllRoles(c Cluster, s kato.Status) []RoleOnNode {
 	add := func(node string, roles []string) {
 		for _, role := range roles {
 			if pair := (RoleOnNode{role, node}); !known[pair] {
-				have, known[pair] = append(have, pair), true
+				have = append(have, pair)
+				known[pair] = true
 			}
 		}
 	}
 	for _, n := range c.Nodes {
-		add(n.IP, n.Roles)
-		add(n.IP, s.Roles(n.IP)) // kato lists no role that doesn't run
+		add(n.Name(), n.Roles)
+		add(n.Name(), s.Roles(n.Name())) // kato lists no role that doesn't run
 	}
 	if len(c.Nodes) > 1 {
 		return have
 	}
-	for _, ip := range s.Nodes("") { // the survey found only the core: the status may list more nodes
-		if ip != "" {
-			add(ip, s.Roles(ip))
+	for _, node := range s.Nodes("") { // the survey found only the core: the status may list more nodes
+		if node != "" {
+			add(node, s.Roles(node))
 		}
 	}
 	return have

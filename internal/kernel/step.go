@@ -18,7 +18,7 @@ type Step struct {
 	// plans stored before steps had keys: see ResultKey.
 	Key  string   `json:"key,omitempty"`
 	Name string   `json:"name"` // the label: what it does, for people, e.g. "install patches"
-	Node string   `json:"node"` // an IP as kato names it, or Core
+	Node string   `json:"node"` // a host's name, an ALS node's address, or Core
 	Argv []string `json:"argv"`
 	// Figures are appended to Argv when the step runs. The digest does not cover
 	// them, since they change by themselves, as the usual size of an archive
@@ -217,13 +217,22 @@ func (id StepID) Probe(node string, argv []string) Step {
 }
 
 // Tolerated returns the step with Tolerate set: the plan continues if the step fails.
-func (s Step) Tolerated() Step { s.Tolerate = true; return s }
+func (s Step) Tolerated() Step {
+	s.Tolerate = true
+	return s
+}
 
 // AsCleanup returns the step with Always set: it runs even after a failure.
-func (s Step) AsCleanup() Step { s.Always = true; return s }
+func (s Step) AsCleanup() Step {
+	s.Always = true
+	return s
+}
 
 // WithLimit returns the step with a time limit.
-func (s Step) WithLimit(limit time.Duration) Step { s.Limit = limit; return s }
+func (s Step) WithLimit(limit time.Duration) Step {
+	s.Limit = limit
+	return s
+}
 
 var probeWritten = StepID{"written", "measure the archive"}
 

@@ -19,13 +19,14 @@ type katoCommand struct {
 // onlyPrepares matches an upgrade that changes no version.
 var onlyPrepares = regexp.MustCompile(`--(status|download-only|prepare)`)
 
+// readCommand parses the command line of an entry of kato's history into its words and the node that it works on.
 func readCommand(a kato.Action) katoCommand {
-	var k katoCommand
+	var command katoCommand
 	fields := strings.Fields(a.Command)
 	all := false
 	for i := 1; i < len(fields); i++ {
 		if ip, ok := strings.CutPrefix(fields[i], "--node="); ok && kato.IsIP(ip) {
-			k.node = ip
+			command.node = ip
 			continue
 		}
 		next := ""
@@ -34,22 +35,22 @@ func readCommand(a kato.Action) katoCommand {
 		}
 		switch w := fields[i]; {
 		case (w == "--node" || w == "-n") && kato.IsIP(next):
-			k.node = next
+			command.node = next
 			i++
 		case w == "--local", w == "--only-this-node":
-			k.node = a.Node
+			command.node = a.Node
 		case w == "--all", w == "-a", w == "--cluster":
 			all = true
 		case !strings.HasPrefix(w, "-"):
-			k.words = append(k.words, w)
+			command.words = append(command.words, w)
 		}
 	}
 	// Without --node, kato restarts, stops or removes the roles of the node on which it
 	// runs.
-	if !all && k.node == "" && k.is("restart", "stop", "role") && kato.IsIP(a.Node) {
-		k.node = a.Node
+	if !all && command.node == "" && command.is("restart", "stop", "role") && kato.IsIP(a.Node) {
+		command.node = a.Node
 	}
-	return k
+	return command
 }
 
 // is reports whether the command's first word is one of the words.
@@ -66,16 +67,16 @@ type oldCode struct {
 
 // follow takes the next entry of the history into account.
 func (o *oldCode) follow(a kato.Action) {
-	k := readCommand(a)
+	command := readCommand(a)
 	// A command on a node other than the core can only affect that node.
-	may := func(p kernel.RoleOnNode) bool { return a.Node == "" || a.Node == o.core || a.Node == p.Node }
+	mayAffect := func(p kernel.RoleOnNode) bool { return a.Node == "" || a.Node == o.core || a.Node == p.Node }
 	switch {
 	case !strings.EqualFold(a.Status, "succeeded"):
-	case k.is("restart", "stop"), len(k.words) > 2 && k.is("role") && k.words[1] == "remove":
-		o.roles = slices.DeleteFunc(o.roles, func(p kernel.RoleOnNode) bool { return may(p) && k.includesRole(p) })
+	case command.is("restart", "stop"), len(command.words) > 2 && command.is("role") && command.words[1] == "remove":
+		o.roles = slices.DeleteFunc(o.roles, func(p kernel.RoleOnNode) bool { return mayAffect(p) && command.includesRole(p) })
 	// An import or an upgrade restarts all roles.
-	case len(k.words) > 1 && (k.words[1] == "import" || k.words[1] == "upgrade" && !onlyPrepares.MatchString(a.Command)):
-		o.roles = slices.DeleteFunc(o.roles, func(p kernel.RoleOnNode) bool { return may(p) && k.touches(p.Node) })
+	case len(command.words) > 1 && (command.words[1] == "import" || command.words[1] == "upgrade" && !onlyPrepares.MatchString(a.Command)):
+		o.roles = slices.DeleteFunc(o.roles, func(p kernel.RoleOnNode) bool { return mayAffect(p) && command.touches(p.Node) })
 	}
 }
 

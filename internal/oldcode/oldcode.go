@@ -32,7 +32,8 @@ func Summary(all []kernel.OldCode) (text, run string) {
 	var old []string
 	for _, o := range all {
 		if len(o.Roles) > 0 {
-			old, run = append(old, Describe(o)), o.Run
+			old = append(old, Describe(o))
+			run = o.Run
 		}
 	}
 	return prose.List(old), run
@@ -46,7 +47,8 @@ func waitsOnlyFor(o kernel.OldCode, patches []string) bool {
 
 // Without returns the record without the roles for which gone returns true.
 func Without(o kernel.OldCode, gone func(kernel.RoleOnNode) bool) kernel.OldCode {
-	o.Roles, o.Away = slices.DeleteFunc(slices.Clone(o.Roles), gone), slices.DeleteFunc(slices.Clone(o.Away), gone)
+	o.Roles = slices.DeleteFunc(slices.Clone(o.Roles), gone)
+	o.Away = slices.DeleteFunc(slices.Clone(o.Away), gone)
 	return o
 }
 

@@ -51,7 +51,7 @@ func withSubjects(f kernel.Finding, subjects []string) kernel.Finding {
 // Need is a precondition on one node.
 type Need struct {
 	Check
-	Node string // Node is an IP or Core, as in a Step.
+	Node string // Node is a node's name or Core, as in a Step.
 	// Warn is true if the operation may begin although the check fails.
 	Warn bool
 }
@@ -94,7 +94,8 @@ func (n Need) Finding(c kernel.Cluster, rs kernel.Results) (kernel.Finding, bool
 	case f.Key == unseenKey:
 		f.Key += "-" + n.Key
 	case f.Key == "":
-		f.Key, f.Text = n.Key, f.Text+": "+n.Why
+		f.Key = n.Key
+		f.Text += ": " + n.Why
 		f.Fix = f.Fix.Or(n.Fix.Filled(strings.NewReplacer("NODE", kernel.NodeName(n.Node), "@CLUSTER", "@"+c.Name)))
 	}
 	if len(f.Subjects) == 0 {
@@ -120,7 +121,8 @@ func Evaluate(c kernel.Cluster, needs []Need, rs kernel.Results) (findings []ker
 	var unmet []string
 	for _, n := range needs {
 		if f, found := n.Finding(c, rs); found {
-			findings, unmet = append(findings, f), append(unmet, n.Name)
+			findings = append(findings, f)
+			unmet = append(unmet, n.Name)
 		}
 		if !slices.Contains(met, n.Name) {
 			met = append(met, n.Name)

@@ -58,7 +58,8 @@ func Printable(s string, n int) string {
 // Quotation is Printable for the output of a node. It adds quotation marks that the text can't close, so that the text never reads
 // as alsbot's own words. An empty text stays empty.
 func Quotation(s string, n int) string {
-	if s = strings.TrimRight(Printable(s, n), ". "); s == "" {
+	s = strings.TrimRight(Printable(s, n), ". ")
+	if s == "" {
 		return ""
 	}
 	return "“" + quotes.ReplaceAllString(strings.Map(plainQuote, s), "'") + "”"
@@ -80,7 +81,8 @@ func plainQuote(r rune) rune {
 
 // QuotedName is Quotation for a name. It adds quotation marks only if the name has blanks.
 func QuotedName(s string, n int) string {
-	if s = Printable(s, n); strings.Contains(s, " ") {
+	s = Printable(s, n)
+	if strings.Contains(s, " ") {
 		return Quotation(s, n)
 	}
 	return s
@@ -98,7 +100,8 @@ func QuotedNames(names []string) []string {
 // LastLine quotes the last line of an output, as the end of a sentence.
 func LastLine(out []byte) string {
 	for _, l := range slices.Backward(Lines(out)) {
-		if l = Quotation(l, 160); l != "" {
+		l = Quotation(l, 160)
+		if l != "" {
 			return "; its last line was " + l
 		}
 	}

@@ -28,7 +28,11 @@ func katoTest[T any](c kernel.Cluster, id kernel.StepID, words string, read func
 		read: func(rs kernel.Results) error { return errorOf(ReadStep(rs, id, read)) }}
 }
 
-func (t sourceTest) or(second func(rs kernel.Results) error) sourceTest { t.second = second; return t }
+// or returns the test with a reader that also uses the second source.
+func (t sourceTest) or(second func(rs kernel.Results) error) sourceTest {
+	t.second = second
+	return t
+}
 
 func sourceTests(c kernel.Cluster) []sourceTest {
 	const asItIs = "alsbot shows the output of that command as it is."

@@ -47,7 +47,8 @@ func History(c kernel.Cluster, id kernel.StepID) kernel.Step {
 // earlier, unless UndatedHistory objects.
 func HistoryBefore(c kernel.Cluster, node string) []kernel.Step {
 	clock := Clock(node)
-	clock.Last, clock.VeryLast = true, true
+	clock.Last = true
+	clock.VeryLast = true
 	history := History(c, HistoryID)
 	history.Last = true
 	return []kernel.Step{clock, history, logProbe(node)}
@@ -196,7 +197,7 @@ func newEntries(p kernel.Plan, rs kernel.Results, command string) (fresh []kato.
 	before := p.Noted(SubjectHistory)
 	now, known := readHistory(rs, probeHistoryAfter, command)
 	count, newest, _ := strings.Cut(before, " ")
-	count, _, whole := strings.Cut(count, ":")
+	count, _, hasDigest := strings.Cut(count, ":")
 	had, err := strconv.Atoi(count)
 	if !known || err != nil || had < 0 {
 		return nil, false
@@ -204,7 +205,7 @@ func newEntries(p kernel.Plan, rs kernel.Results, command string) (fresh []kato.
 	switch at := lastMarked(now, newest); {
 	case had == 0:
 		fresh = now
-	case len(now) >= had && (fingerprint(now[:had]) == before || !whole && now[had-1].Mark() == newest):
+	case len(now) >= had && (fingerprint(now[:had]) == before || !hasDigest && now[had-1].Mark() == newest):
 		// An earlier version stored only the newest entry, without a digest.
 		fresh = now[had:]
 	case at >= 0 && at < had && now[at].When != "" && p.Noted(SubjectClock) != "": // kato has dropped old entries since
@@ -245,11 +246,16 @@ func markEarlierUnclear(entries []kato.Action, clock string) (out []kato.Action,
 	return out, true
 }
 
-// entryOf reports whether an entry can be of a step: it is of the step's node, if
-// kato tells the node, and has the step's words, or only the command's, unless that is "".
+// entryOf reports whether an entry of kato's history can belong to a step. The nodes must match if both are known. The entry must
+// have all words of the step or, if command isn't "", exactly the words of command.
 func entryOf(a kato.Action, c kernel.Cluster, s kernel.Step, command string) bool {
-	core, node := c.CoreIP(), c.CanonicalName(a.Node)
-	if node != "" && (s.Node != kernel.Core && node != s.Node || s.Node == kernel.Core && core != kernel.Core && node != core) {
+	core := c.CoreIP()
+	node := c.CanonicalName(a.Node)
+	stepNode := s.Node
+	if stepNode == kernel.Core {
+		stepNode = core // It stays Core if the core's address is unknown.
+	}
+	if node != "" && stepNode != kernel.Core && node != stepNode {
 		return false
 	}
 	words := strings.Fields(a.Command)
@@ -298,7 +304,8 @@ func listedOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, steps []kernel
 
 // matchEntries finds the entry of each step among new ones, in order. Each entry counts once.
 func matchEntries(c kernel.Cluster, fresh []kato.Action, steps []kernel.Step, command string, withArguments bool) []kato.Action {
-	found, counted := make([]kato.Action, len(steps)), make([]bool, len(fresh))
+	found := make([]kato.Action, len(steps))
+	counted := make([]bool, len(fresh))
 	if withArguments {
 		command = ""
 	}
@@ -308,7 +315,8 @@ func matchEntries(c kernel.Cluster, fresh []kato.Action, steps []kernel.Step, co
 			if counted[j] || !entryOf(a, c, s, command) {
 				continue
 			}
-			found[i], counted[j] = a, true
+			found[i] = a
+			counted[j] = true
 			if e := evidenceOf(a); e == EvidenceSuccess || e == EvidenceFailure {
 				break
 			}

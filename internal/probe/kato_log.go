@@ -29,7 +29,8 @@ var (
 // logProbe returns the probe of the end of the log on the node where kato will run.
 func logProbe(node string) kernel.Step {
 	probe := probeLog.Probe(node, kernel.Script(katoLogScript, "alsbot-kato-log")).Tolerated()
-	probe.Last, probe.VeryLast = true, true
+	probe.Last = true
+	probe.VeryLast = true
 	return probe
 }
 
@@ -55,7 +56,8 @@ func loggedOf(c kernel.Cluster, rs kernel.Results, steps []kernel.Step, step int
 		return evidenceNone
 	}
 	for i := range fresh {
-		if fresh[i].Node = r.Node; r.Node == kernel.Core {
+		fresh[i].Node = r.Node
+		if r.Node == kernel.Core {
 			fresh[i].Node = c.CoreIP()
 		}
 	}

@@ -26,9 +26,9 @@ func UnlistedNodes(nodes []kato.Node, status kato.Status) []string {
 		return nil
 	}
 	var out []string
-	for _, ip := range status.Nodes("") {
-		if !slices.ContainsFunc(nodes, func(n kato.Node) bool { return n.IP == ip }) {
-			out = append(out, kernel.NodeName(ip))
+	for _, node := range status.Nodes("") {
+		if !slices.ContainsFunc(nodes, func(n kato.Node) bool { return n.Name() == node }) {
+			out = append(out, kernel.NodeName(node))
 		}
 	}
 	return out

@@ -36,8 +36,9 @@ const (
 	supervisedNodes = 40
 )
 
-func supervisedProbe(c kernel.Cluster, id kernel.StepID, ip string) kernel.Step {
-	return id.Probe(c.StepNode(ip), kernel.Script(processesScript, "alsbot-processes")).Tolerated().WithLimit(SupervisedLimit)
+// supervisedProbe returns the probe that lists the processes which supervisord runs on a node.
+func supervisedProbe(c kernel.Cluster, id kernel.StepID, node string) kernel.Step {
+	return id.Probe(c.StepNode(node), kernel.Script(processesScript, "alsbot-processes")).Tolerated().WithLimit(SupervisedLimit)
 }
 
 // Supervised returns the probes of the processes before a restart of some roles (none: any) on a node ("": any).
@@ -47,7 +48,8 @@ func Supervised(c kernel.Cluster, roles []string, node string) (probes []kernel.
 		has := len(roles) == 0 || slices.ContainsFunc(roles, func(role string) bool { return slices.Contains(n.Roles, role) })
 		if node == n.IP || node == "" && has {
 			probe := supervisedProbe(c, probeSupervised, n.IP)
-			probe.Last, probe.VeryLast = true, true
+			probe.Last = true
+			probe.VeryLast = true
 			probes = append(probes, probe)
 		}
 	}
@@ -58,8 +60,8 @@ func Supervised(c kernel.Cluster, roles []string, node string) (probes []kernel.
 }
 
 // readSupervised returns the processes that supervisord runs on a node, as NAME=PID. known is false if that can't be seen.
-func readSupervised(c kernel.Cluster, rs kernel.Results, id kernel.StepID, ip string) (processes []string, known bool) {
-	r, _ := rs.Of(id, c.StepNode(ip))
+func readSupervised(c kernel.Cluster, rs kernel.Results, id kernel.StepID, node string) (processes []string, known bool) {
+	r, _ := rs.Of(id, c.StepNode(node))
 	for _, line := range printed.Lines(r.Output) {
 		if process, is := strings.CutPrefix(line, "process "); is && len(process) < 100 && len(processes) < 200 {
 			processes = append(processes, process)

@@ -63,8 +63,8 @@ func ShowAnswer(answer kernel.Result) kernel.Verdict {
 func PlanOnEveryNode(id kernel.StepID, argv func(kernel.Cluster) []string) planFunc {
 	return func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
 		p := kernel.NewReadPlan(r)
-		for _, ip := range c.NodeNames() {
-			p.Steps = append(p.Steps, id.Probe(c.StepNode(ip), argv(c)).Tolerated().WithLimit(kernel.ProbeLimit))
+		for _, node := range c.NodeNames() {
+			p.Steps = append(p.Steps, id.Probe(c.StepNode(node), argv(c)).Tolerated().WithLimit(kernel.ProbeLimit))
 		}
 		return p, nil
 	}
@@ -79,17 +79,20 @@ type nodeRow func(output []byte) (text string, healthy bool)
 func JudgeEveryNode(id kernel.StepID, row nodeRow, unhealthy string) judgeFunc {
 	return func(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
 		var rows [][]string
-		silent, concerns, fix := 0, 0, kernel.Advice{}
-		for _, ip := range c.NodeNames() {
-			r, _ := rs.Of(id, c.StepNode(ip))
+		silent := 0
+		concerns := 0
+		fix := kernel.Advice{}
+		for _, node := range c.NodeNames() {
+			r, _ := rs.Of(id, c.StepNode(node))
 			text, healthy := row(r.Output)
 			if f, bad := failure.Why(r, failure.CompleteOutput); bad || text == "" {
 				silent++
-				text, fix = "no answer: "+prose.TextOrNone(f.Text), fix.Or(f.Fix)
+				text = "no answer: " + prose.TextOrNone(f.Text)
+				fix = fix.Or(f.Fix)
 			} else if !healthy {
 				concerns++
 			}
-			rows = append(rows, []string{kernel.NodeName(ip), text})
+			rows = append(rows, []string{kernel.NodeName(node), text})
 		}
 		v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Report: prose.Table(rows), Concern: concerns > 0}
 		v.Summary = "All " + prose.Count(len(rows), "node") + " answered."
@@ -97,7 +100,8 @@ func JudgeEveryNode(id kernel.StepID, row nodeRow, unhealthy string) judgeFunc {
 			v.Summary = fmt.Sprintf("%d of %s %s.", concerns, prose.Count(len(rows), "node"), unhealthy)
 		}
 		if silent > 0 {
-			v.Outcome, v.Summary = kernel.Failed, prose.Count(silent, "node")+" didn't answer."
+			v.Outcome = kernel.Failed
+			v.Summary = prose.Count(silent, "node") + " didn't answer."
 			v.Next = fix.Or(kernel.Advise("To check these nodes, type %s.", c.Command("status")))
 		}
 		return v

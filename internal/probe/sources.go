@@ -63,7 +63,8 @@ func SecondSources(c kernel.Cluster, steps []kernel.Step, rs kernel.Results) (mo
 				continue
 			}
 			for _, second := range s.instead {
-				if second != patchArray || c.Generation != kernel.ALS10 && !slices.Contains(step.Argv, "--all") {
+				arrayHelps := c.Generation != kernel.ALS10 && !slices.Contains(step.Argv, "--all")
+				if second != patchArray || arrayHelps {
 					more = append(more, second.probe(s.probes[i], step))
 				}
 			}
@@ -84,7 +85,7 @@ func (s secondSource) probe(id kernel.StepID, first kernel.Step) kernel.Step {
 	return s.ID(id).Probe(first.Node, append(first.Argv[:1:1], words...)).Tolerated().WithLimit(first.Limit)
 }
 
-// NodeListIn reads a list of nodes. With an error it returns what could be made out, for people only.
+// NodeListIn reads a list of nodes, from the second source if necessary. With an error it returns the readable part, only for display.
 func NodeListIn(rs kernel.Results, id kernel.StepID) ([]kato.Node, error) {
 	nodes, err := ReadPart(rs, id, kato.ReadNodes)
 	second, unread := ReadStep(rs, nodeMap.ID(id), kato.ReadNodeConfig)
@@ -98,7 +99,7 @@ func NodeListIn(rs kernel.Results, id kernel.StepID) ([]kato.Node, error) {
 	return nodes, err
 }
 
-// RolesIn reads a status of roles. With an error it returns what could be made out, for people only.
+// RolesIn reads a status of roles, from the second source if necessary. With an error it returns the readable part, only for display.
 func RolesIn(rs kernel.Results, id kernel.StepID) (kato.Status, error) {
 	status, err := ReadPart(rs, id, kato.ReadStatus)
 	if err == nil {
@@ -116,7 +117,7 @@ func RolesIn(rs kernel.Results, id kernel.StepID) (kato.Status, error) {
 	return status, err
 }
 
-// ProcessesIn reads a list of processes. With an error it returns what could be made out, for people only.
+// ProcessesIn reads a list of processes, from the second source if necessary. With an error it returns the readable part, only for display.
 func ProcessesIn(rs kernel.Results, id kernel.StepID) (kato.Status, error) {
 	status, err := ReadPart(rs, id, kato.ReadProcesses)
 	if second, unread := ReadStep(rs, processMap.ID(id), kato.ReadProcessStates); err != nil && unread == nil {
@@ -125,7 +126,7 @@ func ProcessesIn(rs kernel.Results, id kernel.StepID) (kato.Status, error) {
 	return status, err
 }
 
-// PatchesIn reads a list of patches. With an error it returns what could be made out, for people only.
+// PatchesIn reads a list of patches, from the second source if necessary. With an error it returns the readable part, only for display.
 func PatchesIn(rs kernel.Results, id kernel.StepID) (kato.PatchList, error) {
 	list, err := ReadPart(rs, id, kato.ReadPatches)
 	second, unread := ReadStep(rs, patchArray.ID(id), kato.ReadPatches)
@@ -133,7 +134,9 @@ func PatchesIn(rs kernel.Results, id kernel.StepID) (kato.PatchList, error) {
 		return list, err
 	}
 	// Some versions print an empty array whatever waits. It counts only beside a text that shows no patch and no trouble.
-	if first, _ := rs.Of(id, ""); len(second.Patches) == 0 && (len(list.Patches) > 0 || list.Count > 0 || !onlyOneSentence(first)) {
+	first, _ := rs.Of(id, "")
+	textMayHavePatches := len(list.Patches) > 0 || list.Count > 0 || !onlyOneSentence(first)
+	if len(second.Patches) == 0 && textMayHavePatches {
 		return list, err
 	}
 	return second, nil

@@ -24,39 +24,40 @@ func SurveySteps(kato string) []kernel.Step {
 // nothing can be planned.
 func ReadSurvey(rs kernel.Results, configured kernel.Generation) (kernel.Generation, string, []kato.Node, []kernel.Finding) {
 	var findings []kernel.Finding
-	g := configured
+	generation := configured
 	version, err := surveyVersion(rs)
-	if err != nil && g == "" {
+	if err != nil && generation == "" {
 		return "", "", nil, append(findings, stopFor(rs, VersionID, err, FixGeneration))
 	}
-	if g == "" {
-		if g = GenerationOf(version); g == "" {
+	if generation == "" {
+		generation = GenerationOf(version)
+		if generation == "" {
 			return "", version, nil, append(findings,
 				kernel.Finding{Level: kernel.Stop, Text: "kato " + version + " is a version that alsbot doesn't know", Fix: FixGeneration})
 		}
 	}
 	r, ok := rs.Of(NodesID, "")
 	if !ok {
-		return g, version, []kato.Node{{IP: kernel.Core}},
+		return generation, version, []kato.Node{{IP: kernel.Core}},
 			append(findings, kernel.Finding{Level: kernel.Warn,
 				Text: "kato didn't list the nodes: alsbot knows only the core, and there may be other nodes"})
 	}
 	if r.Trouble != "" || failure.MissingKato(r) {
 		f, _ := failure.Why(r, failure.CleanExit)
-		return g, version, nil, append(findings, f.Finding)
+		return generation, version, nil, append(findings, f.Finding)
 	}
 	nodes, err := NodeListIn(rs, NodesID)
 	if err != nil && len(nodes) > 0 && !(kernel.Cluster{Nodes: nodes}).Micro() { // the nodes that could not be read may be all others
-		return g, version, nodes, append(findings,
+		return generation, version, nodes, append(findings,
 			kernel.Finding{Level: kernel.Warn, Text: err.Error() + "; alsbot knows only the nodes that it could read, and there may be others",
 				Fix: kernel.Advise("Run %s on the core by hand and see what it prints.", kernel.Typed("kato node list"))})
 	}
 	if err != nil {
-		return g, version, []kato.Node{{IP: kernel.Core}},
+		return generation, version, []kato.Node{{IP: kernel.Core}},
 			append(findings, kernel.Finding{Level: kernel.Warn, Text: err.Error() + "; alsbot knows only the core, and there may be other nodes",
 				Fix: kernel.Advise("Run %s on the core by hand and see what it prints.", kernel.Typed("kato node list"))})
 	}
-	return g, version, nodes, append(findings, twoCores(nodes)...)
+	return generation, version, nodes, append(findings, twoCores(nodes)...)
 }
 
 // FixGeneration is the advice if alsbot can't tell a cluster's generation from its version.
@@ -107,8 +108,8 @@ var (
 )
 
 // NodeVersionID returns the ID of the step that reads one node's version.
-func NodeVersionID(id kernel.StepID, ip string) kernel.StepID {
-	return id.For(ip, " of "+kernel.NodeName(ip))
+func NodeVersionID(id kernel.StepID, node string) kernel.StepID {
+	return id.For(node, " of "+kernel.NodeName(node))
 }
 
 // The IDs of the probes of kato's version, before and after a change.

@@ -46,10 +46,12 @@ func Visible(s string) string {
 	}
 	var b strings.Builder
 	b.Grow(len(s) + len(s)/8)
-	before, marks := rune(0), 0
+	before := rune(0)
+	marks := 0
 	for len(s) > 0 {
 		r, n := utf8.DecodeRuneInString(s)
-		if marks++; !isMark(r) {
+		marks++
+		if !isMark(r) {
 			marks = 0
 		}
 		switch {
@@ -62,7 +64,8 @@ func Visible(s string) string {
 		default:
 			b.WriteString(s[:n])
 		}
-		before, s = r, s[n:]
+		before = r
+		s = s[n:]
 	}
 	return b.String()
 }

@@ -14,7 +14,9 @@ const (
 // len(a)*len(b), so callers limit the length of what people type.
 func Distance(a, b string, swap SwapCost) int {
 	// These are the last three rows of the table of distances between the prefixes of a and those of b.
-	older, previous, current := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
+	older := make([]int, len(b)+1)
+	previous := make([]int, len(b)+1)
+	current := make([]int, len(b)+1)
 	for j := range previous {
 		previous[j] = j
 	}
@@ -30,7 +32,10 @@ func Distance(a, b string, swap SwapCost) int {
 				current[j] = min(current[j], older[j-2]+int(swap))
 			}
 		}
-		older, previous, current = previous, current, older
+		spare := older
+		older = previous
+		previous = current
+		current = spare
 	}
 	return previous[len(b)]
 }
