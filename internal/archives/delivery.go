@@ -77,7 +77,8 @@ func (t *Delivery) ReadTarget(rs kernel.Results) (there bool, mount backups.Moun
 		return false, mount, out
 	}
 	seen := kernel.KeyValues(probe.Output)
-	t.real, mount = seen["real"], ReadMount(seen)
+	t.real = seen["real"]
+	mount = ReadMount(seen)
 	who := kernel.NodeName(t.Node)
 	if seen["target"] == "file" && seen["sha256"] == t.Archive.SHA256 {
 		return true, mount, nil
@@ -137,7 +138,8 @@ func (t Delivery) Secrets(c kernel.Cluster) []kernel.Finding {
 	if t.Node == kernel.Core {
 		return nil
 	}
-	who, has := t.Node, "may have"
+	who := t.Node
+	has := "may have"
 	if n, _ := c.Node(t.Node); len(n.Roles) > 0 {
 		who += " (" + prose.List(n.Roles) + ")"
 	}
@@ -178,7 +180,8 @@ func DeliveryVerdict(c kernel.Cluster, a backups.Archive, p kernel.Plan, rs kern
 	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true}
 	res, _ := rs.Of(stepPut, "")
 	seen := kernel.KeyValues(res.Output)
-	news, bad := backups.Archive{Run: a.Run, Cluster: a.Cluster}, []string{}
+	news := backups.Archive{Run: a.Run, Cluster: a.Cluster}
+	bad := []string{}
 	wrong := func(key string) bool { return seen[key] == backups.Altered || seen[key] == backups.Missing }
 	for _, s := range p.Steps {
 		if s.Load == nil {
@@ -187,15 +190,19 @@ func DeliveryVerdict(c kernel.Cluster, a backups.Archive, p kernel.Plan, rs kern
 		for i, made := range s.Load.Copies {
 			if key := "c" + strconv.Itoa(i); wrong(key) {
 				made.Seen, made.SeenAt = seen[key], c.Asked
-				news.Copies, bad = append(news.Copies, made), append(bad, made.Place+" is "+made.Seen)
+				news.Copies = append(news.Copies, made)
+				bad = append(bad, made.Place+" is "+made.Seen)
 			}
 		}
 	}
 	if wrong("node") {
-		news.Seen, bad = seen["node"], append(bad, a.Place()+" is "+seen["node"])
+		news.Seen = seen["node"]
+		bad = append(bad, a.Place()+" is "+seen["node"])
 	}
 	if len(bad) > 0 {
-		v.Archives, v.News, v.Concern = []backups.Archive{news}, true, true
+		v.Archives = []backups.Archive{news}
+		v.News = true
+		v.Concern = true
 	}
 	if res.OK() && seen["state"] == "there" {
 		if len(bad) > 0 {
@@ -210,7 +217,8 @@ func DeliveryVerdict(c kernel.Cluster, a backups.Archive, p kernel.Plan, rs kern
 		if seen["why"] != "" {
 			why = printed.Quotation(seen["why"], 300)
 		}
-		v.Summary, v.Next = "The backup wasn't copied: "+why+".", f.Fix.And(again)
+		v.Summary = "The backup wasn't copied: " + why + "."
+		v.Next = f.Fix.And(again)
 		return v
 	}
 	left := ", and a partial copy may be left on the node"

@@ -43,7 +43,8 @@ func FindBackup(c kernel.Cluster, rs kernel.Results, look func(backups.Copy) bac
 		for _, one := range a.GoodCopies() {
 			found.Copies = append(found.Copies, look(one))
 		}
-		if a = a.With(found); a.Good() {
+		a = a.With(found)
+		if a.Good() {
 			return c, news
 		}
 		news = append(news, found)
@@ -60,7 +61,8 @@ func FindBackup(c kernel.Cluster, rs kernel.Results, look func(backups.Copy) bac
 // BackupFinding warns before something that only a backup can undo. It says
 // how old the last verified backup is.
 func BackupFinding(c kernel.Cluster, why string) kernel.Finding {
-	last, fix := c.History.Backup, kernel.Advise("Take one first: type %s.", c.Command("export", "cluster"))
+	last := c.History.Backup
+	fix := kernel.Advise("Take one first: type %s.", c.Command("export", "cluster"))
 	switch {
 	case last == nil:
 		return kernel.Finding{Level: kernel.Warn, Key: "backup-none", Text: why + ", and there is no verified one of the whole cluster",
@@ -79,7 +81,10 @@ func formerBackup(c kernel.Cluster) (backups.Archive, bool) {
 	all := slices.DeleteFunc(Listed(c), func(a backups.Archive) bool {
 		return c.History.Backup != nil || a.Cluster != c.Name || !a.Whole() || !a.Good() || a.At.After(c.PlannedAt())
 	})
-	return append(all, backups.Archive{})[0], len(all) > 0
+	if len(all) == 0 {
+		return backups.Archive{}, false
+	}
+	return all[0], true
 }
 
 // LastGood returns the cluster's last verified backup, or nil. On plain hosts, every produced file counts.

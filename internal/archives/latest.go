@@ -36,7 +36,8 @@ func WithBackupID(op kernel.Operation, r kernel.Request, c kernel.Cluster) (kern
 func LatestBackup(r kernel.Request, c kernel.Cluster, takesOthers bool) (string, error) {
 	if a, ok := formerBackup(c); ok {
 		byID := r.Plain()
-		byID.Args, byID.Reason = []string{a.Run}, ""
+		byID.Args = []string{a.Run}
+		byID.Reason = ""
 		return "", kernel.Refuse(kernel.Advise("To use that backup, type %s.", kernel.Typed(kernel.Command(byID))),
 			"@%s has no verified backup of its present core: %s", c.Name, a.OfFormerCore())
 	}

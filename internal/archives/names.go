@@ -37,7 +37,8 @@ func OwnCopyName(a backups.Archive) string {
 	}
 	end := ".tgz"
 	if a.File != "" {
-		if end = path.Ext(a.Path); !fileExtension.MatchString(end) {
+		end = path.Ext(a.Path)
+		if !fileExtension.MatchString(end) {
 			end = ".file"
 		}
 	}

@@ -29,7 +29,8 @@ func CopyPlaces(c kernel.Cluster) []Place {
 		if strings.HasPrefix(dir, "s3://") {
 			word = "s3"
 		}
-		if count[word]++; count[word] > 1 {
+		count[word]++
+		if count[word] > 1 {
 			word = fmt.Sprintf("%s-%d", word, count[word])
 		}
 		all = append(all, Place{word, dir})
@@ -69,7 +70,9 @@ func PlacesOf(c kernel.Cluster, a backups.Archive) (words []string) {
 // CopyToRead returns the copy of an archive at a place. A nil copy stands for the original on its node. If place is "", it prefers
 // a good original, and otherwise returns the best copy, even if that one was found damaged before.
 func CopyToRead(c kernel.Cluster, a backups.Archive, place string) (*backups.Copy, error) {
-	if _, err := OnNode(c, a.Run); place == OnItsNode || place == "" && (len(a.Copies) == 0 || err == nil && a.OnNode()) {
+	_, err := OnNode(c, a.Run)
+	goodOriginal := err == nil && a.OnNode()
+	if place == OnItsNode || place == "" && (len(a.Copies) == 0 || goodOriginal) {
 		return nil, err
 	}
 	if place == "" {

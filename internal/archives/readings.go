@@ -35,21 +35,23 @@ func Batches(id kernel.StepID, all []backups.Archive) []Batch {
 		if a.Node == "" {
 			continue
 		}
-		n := 0
-		i := -1
-		for j, b := range out {
+		count := 0 // The node has this many batches so far.
+		last := -1
+		for i, b := range out {
 			if b.Node == a.Node {
-				i, n = j, n+1
+				last = i
+				count++
 			}
 		}
-		if i < 0 || len(out[i].Archives) == maxBatchSize {
+		if last < 0 || len(out[last].Archives) == maxBatchSize {
 			part := id
-			if n > 0 {
-				part = id.For(strconv.Itoa(n+1), fmt.Sprintf(", part %d", n+1))
+			if count > 0 {
+				part = id.For(strconv.Itoa(count+1), fmt.Sprintf(", part %d", count+1))
 			}
-			out, i = append(out, Batch{Node: a.Node, ID: part}), len(out)
+			last = len(out)
+			out = append(out, Batch{Node: a.Node, ID: part})
 		}
-		out[i].Archives = append(out[i].Archives, a)
+		out[last].Archives = append(out[last].Archives, a)
 	}
 	return out
 }
@@ -134,15 +136,18 @@ func WithStates(c kernel.Cluster, states map[string]string) (kernel.Cluster, []b
 			found.Seen = backups.Present
 		}
 		if found.Seen != "" {
-			news, a = append(news, found), a.With(found)
+			news = append(news, found)
+			a = a.With(found)
 		}
-		if c.History.Archives[i] = a; last != nil && a.Run == last.Run {
+		c.History.Archives[i] = a
+		if last != nil && a.Run == last.Run {
 			c.History.Backup = &a
 		}
 	}
 	if last != nil && !c.History.Backup.Good() {
 		good := goodBackups(c)
-		if c.History.Backup = nil; len(good) > 0 {
+		c.History.Backup = nil
+		if len(good) > 0 {
 			c.History.Backup = &good[0]
 		}
 	}

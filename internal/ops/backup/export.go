@@ -172,37 +172,40 @@ func planExport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	if r.Arg(0) == "" && seen["target"] == "file" {
 		// Another export began in the same second. An archive may replace another
 		// one only if a person named the file.
-		base, seen["target"] = archiveName(c, true), "absent"
+		base = archiveName(c, true)
+		seen["target"] = "absent"
 	}
-	x := destinationOf(c, c.StepNode(exportNode(r, c)), base, temp, seen)
-	if of := foreignBackupAt(r, c, x.node, x.target, x.mount); of != "" && seen["target"] == "file" {
-		p.Findings.Stop(x.target+" is the backup of "+of, kernel.Advise("Name another FILE."))
+	dest := destinationOf(c, c.StepNode(exportNode(r, c)), base, temp, seen)
+	if of := foreignBackupAt(r, c, dest.node, dest.target, dest.mount); of != "" && seen["target"] == "file" {
+		p.Findings.Stop(dest.target+" is the backup of "+of, kernel.Advise("Name another FILE."))
 		return p, nil
 	}
-	p.Findings = append(append(p.Findings, spaceFindings(c, seen, exportNode(r, c))...), archives.MountFindings(c, x.node, x.dir, x.mount)...)
+	p.Findings = append(p.Findings, spaceFindings(c, seen, exportNode(r, c))...)
+	p.Findings = append(p.Findings, archives.MountFindings(c, dest.node, dest.dir, dest.mount)...)
 	if _, full := p.Stopped(); full {
 		return p, nil
 	}
 	p.Facts = []kernel.Fact{
 		{Key: "node", Name: "node", Value: kernel.NodeName(exportNode(r, c))},
-		{Key: "archive", Name: "archive", Value: x.target + x.replaces(seen)},
-		{Key: "mount", Name: "filesystem", Value: x.mount.String()},
+		{Key: "archive", Name: "archive", Value: dest.target + dest.replaces(seen)},
+		{Key: "mount", Name: "filesystem", Value: dest.mount.String()},
 	}
 	if flags := archives.ExportFlags(r); len(flags) > 0 {
 		p.Facts = append(p.Facts, kernel.Fact{Key: "contents", Name: "contents", Value: strings.Join(flags, " ")})
 	}
-	p.Steps = exportSteps(r, c, x)
-	p.Verify = []kernel.Step{targetProbe(probeTargetAfter, x.node, x.dir, base, temp)}
+	p.Steps = exportSteps(r, c, dest)
+	p.Verify = []kernel.Step{targetProbe(probeTargetAfter, dest.node, dest.dir, base, temp)}
 	if r.Has("maintenance") && !judge.WithMaintenance(c, &p, rs) {
 		return p, nil
 	}
-	want := exportWant(x.node, x.target)
+	want := exportWant(dest.node, dest.target)
 	judge.SetWants(&p, c, rs, "", append([]state.Want{want}, judge.ModeWants(p)...)...)
 	p.Before[want.Subject] = fileFact(seen)
-	if other := archives.OtherMount(c, x.node, x.dir, x.mount); other != "" {
+	if other := archives.OtherMount(c, dest.node, dest.dir, dest.mount); other != "" {
 		p.Notes = append(p.Notes, other)
 	}
-	p.Notes = append(append(p.Notes, p.DurationNote(c)...),
+	p.Notes = append(p.Notes, p.DurationNote(c)...)
+	p.Notes = append(p.Notes,
 		"The export doesn't include external databases, DEAs, or database settings that applications got when they were built.")
 	if !r.Has("maintenance") {
 		p.Notes = append(p.Notes, "Applications keep writing during the export; --maintenance at least stops deployments.")
@@ -220,28 +223,29 @@ type destination struct {
 	mount backups.Mount
 }
 
+// destinationOf returns the destination of an export, from what the probe of its target has seen.
 func destinationOf(c kernel.Cluster, node, base, temp string, seen map[string]string) destination {
-	x := destination{node: node, dir: seen["real"], temp: temp, target: path.Join(seen["real"], base), was: cmp.Or(seen["size"], "absent"),
-		mount: archives.ReadMount(seen)}
-	name := strings.TrimSuffix(x.target, ".tgz")
+	dest := destination{node: node, dir: seen["real"], temp: temp, target: path.Join(seen["real"], base),
+		was: cmp.Or(seen["size"], "absent"), mount: archives.ReadMount(seen)}
+	name := strings.TrimSuffix(dest.target, ".tgz")
 	// Keep an earlier suspect archive: people may not have examined it yet.
 	if seen["suspect"] == "present" {
 		name += "-" + c.Run
 	}
-	x.suspect = name + ".suspect.tgz"
-	there, known := archiveAt(c, node, x.target, seen["size"], x.mount)
+	dest.suspect = name + ".suspect.tgz"
+	there, known := archiveAt(c, node, dest.target, seen["size"], dest.mount)
 	// Only a scheduled export replaces a file, and only an earlier scheduled archive that isn't held.
 	if seen["target"] == "file" && (!known || !c.Scheduled || !there.Scheduled || there.Held) {
-		x.aside = AsideName(x.target, c.Run)
+		dest.aside = AsideName(dest.target, c.Run)
 	}
-	return x
+	return dest
 }
 
 // replaces says what becomes of the file that is at the target.
-func (x destination) replaces(seen map[string]string) string {
+func (dest destination) replaces(seen map[string]string) string {
 	switch {
-	case x.aside != "":
-		return "; the file that is there is kept as " + path.Base(x.aside)
+	case dest.aside != "":
+		return "; the file that is there is kept as " + path.Base(dest.aside)
 	case seen["target"] == "file":
 		return ", in place of the archive that is there"
 	}
@@ -250,20 +254,21 @@ func (x destination) replaces(seen map[string]string) string {
 
 // exportSteps returns an export's steps. The node reads the archive even if kato fails, because a partial archive may be worth
 // keeping as suspect.
-func exportSteps(r kernel.Request, c kernel.Cluster, x destination) []kernel.Step {
-	private := path.Join(x.dir, x.temp)
+func exportSteps(r kernel.Request, c kernel.Cluster, dest destination) []kernel.Step {
+	private := path.Join(dest.dir, dest.temp)
 	archive := path.Join(private, "archive.tgz")
-	prepare := kernel.Script(archives.MountScript+archives.PrepareScript, "alsbot-prepare", x.dir, x.temp, archives.MountLines(x.mount))
+	prepare := kernel.Script(archives.MountScript+archives.PrepareScript, "alsbot-prepare", dest.dir, dest.temp,
+		archives.MountLines(dest.mount))
 	return []kernel.Step{
-		kernel.StepPrepare.Step(x.node, prepare).WithLimit(kernel.ProbeLimit),
-		kernel.StepExport.Step(x.node, append(exportArgv(r, c), archive)).Tolerated(),
-		{Key: stepSettle.Key, Name: stepSettle.Label, Node: x.node,
+		kernel.StepPrepare.Step(dest.node, prepare).WithLimit(kernel.ProbeLimit),
+		kernel.StepExport.Step(dest.node, append(exportArgv(r, c), archive)).Tolerated(),
+		{Key: stepSettle.Key, Name: stepSettle.Label, Node: dest.node,
 			Argv:    kernel.Script(stamp+archives.ReadScript+exportSettle, "alsbot-settle", archive),
 			Figures: []int64{c.MaxSize}, Limit: 6 * time.Hour},
-		{Key: stepKeep.Key, Name: stepKeep.Label, Node: x.node,
-			Argv: kernel.Script(stamp+exportKeep, "alsbot-keep", archive, x.target, x.suspect, x.was, x.aside), Weigh: true,
+		{Key: stepKeep.Key, Name: stepKeep.Label, Node: dest.node,
+			Argv: kernel.Script(stamp+exportKeep, "alsbot-keep", archive, dest.target, dest.suspect, dest.was, dest.aside), Weigh: true,
 			Limit: kernel.ReadLimit},
-		kernel.StepClean.Step(x.node, kernel.Script(archives.CleanScript, "alsbot-clean", private)).AsCleanup().WithLimit(kernel.ProbeLimit),
+		kernel.StepClean.Step(dest.node, kernel.Script(archives.CleanScript, "alsbot-clean", private)).AsCleanup().WithLimit(kernel.ProbeLimit),
 	}
 }
 

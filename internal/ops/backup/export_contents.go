@@ -48,7 +48,7 @@ func readServices(seen map[string]string) []string {
 	return slices.DeleteFunc(strings.Fields(held), func(s string) bool { return !slices.Contains(archives.Services, s) })
 }
 
-// varying matches what differs from one export to the next although the
+// volatileNamePart matches what differs from one export to the next although the
 // contents are the same: times, numbers and IDs in names.
 var volatileNamePart = regexp.MustCompile(`[0-9a-fA-F-]*[0-9][0-9a-fA-F-]{6,}`)
 
@@ -56,10 +56,13 @@ var volatileNamePart = regexp.MustCompile(`[0-9a-fA-F-]*[0-9][0-9a-fA-F-]{6,}`)
 func missingParts(c kernel.Cluster, a backups.Archive) (parts []string) {
 	first := true
 	for _, old := range c.History.Earlier {
+		usable := old.Verdict == backups.Verified && old.Members != nil && old.Node == a.Node
+		sameVersion := c.Version == "" || old.Version == c.Version
 		switch {
-		case old.Verdict != backups.Verified || old.Members == nil || old.Node != a.Node || c.Version != "" && old.Version != c.Version:
+		case !usable || !sameVersion:
 		case first:
-			parts, first = partsNotIn(c, a, old.Members), false
+			parts = partsNotIn(c, a, old.Members)
+			first = false
 		default:
 			parts = slices.DeleteFunc(parts, func(m string) bool { return !slices.Contains(old.Members, m) })
 		}

@@ -51,8 +51,14 @@ func newArchive(r kernel.Request, c kernel.Cluster, rs kernel.Results) (a backup
 	c.History = comparableHistory(r, c)
 	now, wants := archiveState(c, a, seen, rs)
 	found = state.Judge(nil, now, wants, false)
-	a.Verdict = map[state.Outcome]string{state.Succeeded: backups.Verified, state.Unconfirmed: backups.Suspect,
-		state.Failed: backups.Failed}[found.Outcome()]
+	switch found.Outcome() {
+	case state.Succeeded:
+		a.Verdict = backups.Verified
+	case state.Unconfirmed:
+		a.Verdict = backups.Suspect
+	case state.Failed:
+		a.Verdict = backups.Failed
+	}
 	a.OnlySmall = len(found.Misses) == 1 && found.Misses[0].Want.Subject.Kind == factSize
 	if a.Verdict == backups.Verified || a.OnlySmall {
 		a.Lacks = lackingParts(c, a)
@@ -150,7 +156,14 @@ func duplicateOf(h kernel.History, sum string) string {
 // keepFigures returns what stepKeep needs: the name that the archive gets (1 is the target, 2 the suspect name, 0 none), its
 // size, its stamp from before it was read, and its SHA-256 in numbers.
 func keepFigures(a backups.Archive, stamp int64) []int64 {
-	out := []int64{map[string]int64{backups.Verified: 1, backups.Suspect: 2}[a.Verdict], a.Size}
+	var name int64
+	switch a.Verdict {
+	case backups.Verified:
+		name = 1
+	case backups.Suspect:
+		name = 2
+	}
+	out := []int64{name, a.Size}
 	if stamp == 0 || a.Verdict == backups.Failed {
 		return out
 	}
@@ -178,24 +191,31 @@ func exportWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 		keep, _ = rs.Of(stepSettle, "")
 	}
 	probe, _ := rs.Of(probeTargetAfter, "")
-	named, again := kernel.KeyValues(keep.Output), fileFact(kernel.KeyValues(probe.Output))
-	why, file := found.Missing(), p.Wants[0].Subject
+	named := kernel.KeyValues(keep.Output)
+	again := fileFact(kernel.KeyValues(probe.Output))
+	why := found.Missing()
+	file := p.Wants[0].Subject
 	_, began := rs.Of(kernel.StepPrepare, "")
 	end := judge.Wording{Told: began, Again: exportAdvice(a, rs)}
-	switch a.Path = named["path"]; {
+	a.Path = named["path"]
+	switch {
 	case a.Verdict == backups.Failed:
 		why = found.Misses[0].Found.Value
 	case a.Path == "":
-		a.Verdict, why = backups.Failed, stepKeep.Label+" didn't run"
+		a.Verdict = backups.Failed
+		why = stepKeep.Label + " didn't run"
 	case a.OnlySmall:
 		why, end.Again = tooSmallAdvice(c, comparableHistory(r, c), a)
 	case a.Verdict == backups.Suspect:
 		end.Again = kernel.Advise("To see what is in it, type %s on %s. To check that all data roles run, type %s.",
 			kernel.Typed("tar -tzf "+a.Path), kernel.NodeName(a.Node), c.Command("status"))
 	case probe.OK() && again.Value != "" && again.Value != byteCount(a.Size):
-		a.Verdict, why = backups.Failed, "the archive was good, but is no longer there"
+		a.Verdict = backups.Failed
+		why = "the archive was good, but is no longer there"
 	default:
-		why, end.Report, end.Archives = "", exportReport(a), displacedArchives(c, a, p.Before[file].Value, named["aside"])
+		why = ""
+		end.Report = exportReport(a)
+		end.Archives = displacedArchives(c, a, p.Before[file].Value, named["aside"])
 		end.Done = fmt.Sprintf("Backup %s is good: %s", c.Run, prose.Size(a.Size))
 		end.More, end.Next = permissionWarning(rs)
 		if aside := named["aside"]; aside != "" {
@@ -205,17 +225,28 @@ func exportWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 			end.More += strings.TrimSuffix(" "+archives.OtherMount(c, a.Node, path.Dir(a.Path), *a.Mount), " ")
 		}
 		for _, gap := range exportGaps(r, c, a) {
-			end.More, end.Next, end.Concern = end.More+" "+gap.Text+".", gap.Fix.And(end.Next), true
+			end.More += " " + gap.Text + "."
+			end.Next = gap.Fix.And(end.Next)
+			end.Concern = true
 		}
 	}
 	if a.Verdict == backups.Failed {
 		a = backups.Archive{Verdict: backups.Failed}
 	}
-	became := map[string]string{backups.Verified: backups.Verified, backups.Suspect: "this backup is suspect",
-		backups.Failed: "no backup was made"}
-	end.Facts, end.Touched = state.State{file: {Value: became[a.Verdict]}}, lastBackupAge(c)
-	if export, ran := rs.Of(kernel.StepExport, ""); (began || ran) && a.Verdict != backups.Verified &&
-		!strings.HasPrefix(export.Trouble, "cancelled") {
+	var became string
+	switch a.Verdict {
+	case backups.Verified:
+		became = backups.Verified
+	case backups.Suspect:
+		became = "this backup is suspect"
+	case backups.Failed:
+		became = "no backup was made"
+	}
+	end.Facts = state.State{file: {Value: became}}
+	end.Touched = lastBackupAge(c)
+	export, exported := rs.Of(kernel.StepExport, "")
+	cancelled := strings.HasPrefix(export.Trouble, "cancelled")
+	if (began || exported) && a.Verdict != backups.Verified && !cancelled {
 		end.Cause = "Cause: " + why
 	}
 	end.Archives = append([]backups.Archive{a}, end.Archives...)

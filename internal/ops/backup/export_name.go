@@ -30,7 +30,8 @@ var timedName = regexp.MustCompile(`/(helion-export-[a-z0-9._-]+-\d{8}T\d{6}Z)\.
 // withArchiveNameOf returns an export's plan with the archive's name of a later plan for the same request, so that the time in
 // the name is no difference between them. A plan whose request names the file is returned as it is.
 func withArchiveNameOf(p, later kernel.Plan) kernel.Plan {
-	was, is := timedName.FindStringSubmatch(p.FactByKey("archive").Value), timedName.FindStringSubmatch(later.FactByKey("archive").Value)
+	was := timedName.FindStringSubmatch(p.FactByKey("archive").Value)
+	is := timedName.FindStringSubmatch(later.FactByKey("archive").Value)
 	if was == nil || is == nil || was[1] == is[1] {
 		return p
 	}

@@ -23,7 +23,8 @@ func exportNames(r kernel.Request, c kernel.Cluster) (dir, base, temp string, er
 	dir = c.BackupDir
 	if file := r.Arg(0); file != "" {
 		dir, base = path.Split(file)
-		if dir = path.Clean(dir); dir == "/tmp" {
+		dir = path.Clean(dir)
+		if dir == "/tmp" {
 			return "", "", "", kernel.Refuse(precheck.ChooseBackupDir, "a reboot may empty /tmp, so archives can't go there")
 		}
 	}
@@ -114,7 +115,8 @@ func comparableHistory(r kernel.Request, c kernel.Cluster) kernel.History {
 	h.Sizes = nil
 	for _, a := range h.Earlier {
 		if a.Verdict == backups.Verified && a.Series() == own.Series() && len(h.Sizes) < sizeSamples {
-			if h.Sizes = append(h.Sizes, a.Size); a.AcceptedBy != "" {
+			h.Sizes = append(h.Sizes, a.Size)
+			if a.AcceptedBy != "" {
 				break
 			}
 		}

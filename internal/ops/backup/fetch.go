@@ -89,7 +89,11 @@ func planFetch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 	if len(c.Recipients) > 0 {
 		p.Facts = append(p.Facts, kernel.Fact{Key: "encrypted", Name: "encrypted to", Value: strings.Join(c.Recipients, ", ")})
 	}
-	p.Notes = append(p.Notes, prose.Size(a.Size)+" to copy over SSH"+map[bool]string{true: " for each copy"}[len(p.Steps) > 1]+".")
+	note := prose.Size(a.Size) + " to copy over SSH"
+	if len(p.Steps) > 1 {
+		note += " for each copy"
+	}
+	p.Notes = append(p.Notes, note+".")
 	return p, nil
 }
 
@@ -101,6 +105,7 @@ func fetchStep(i int) kernel.StepID {
 	return stepFetch.For(strconv.Itoa(i+1), fmt.Sprintf(", copy %d", i+1))
 }
 
+// numberedKey returns the key of the i-th fact of a kind, counted from 0. The first has no number.
 func numberedKey(key string, i int) string {
 	if i == 0 {
 		return key
@@ -128,15 +133,15 @@ func fetchFindings(c kernel.Cluster, a backups.Archive, rs kernel.Results) []ker
 		stop(kernel.Advise("If the size is right, raise clusters[].backup.max_size and restart alsbot."),
 			"%s has a recorded size of %s, more than backup.max_size (%s)", a.Place(), prose.Size(a.Size), prose.Size(c.MaxSize))
 	}
-	var no []kernel.Finding
+	var obstacles []kernel.Finding
 	for _, to := range c.CopyTo {
 		if f, bad := destinationProblem(c, a, to); bad {
-			no = append(no, f)
+			obstacles = append(obstacles, f)
 		}
 	}
 	// Stop only if no place can take a copy. Otherwise the usable places get theirs.
-	if len(no) == len(c.CopyTo) {
-		out = append(out, no...)
+	if len(obstacles) == len(c.CopyTo) {
+		out = append(out, obstacles...)
 	}
 	if a.Verdict != backups.Verified || a.Seen == backups.Altered || a.Seen == backups.Damaged {
 		out.Warn("the archive is "+a.Word(), kernel.Advise("Do not rely on it."))
@@ -207,9 +212,11 @@ func judgeFetch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 		if why != "" {
 			// The transfer was complete, so the archive itself has changed.
 			if kernel.KeyValues(res.Output)["state"] == "different" {
-				got.Seen, v.News = backups.Altered, a.Seen != backups.Altered
+				got.Seen = backups.Altered
+				v.News = a.Seen != backups.Altered
 			}
-			v.Outcome, v.Next = kernel.Failed, v.Next.Or(next)
+			v.Outcome = kernel.Failed
+			v.Next = v.Next.Or(next)
 			missed = append(missed, fmt.Sprintf("Not fetched to %s: %s.", s.Save.Dir, why))
 			continue
 		}
@@ -218,7 +225,8 @@ func judgeFetch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 	}
 	for _, to := range c.CopyTo {
 		if f, bad := destinationProblem(c, a, to); bad {
-			v.Outcome, v.Next = kernel.Failed, v.Next.Or(f.Fix)
+			v.Outcome = kernel.Failed
+			v.Next = v.Next.Or(f.Fix)
 			missed = append(missed, fmt.Sprintf("Not fetched to %s: %s.", to.Dir, f.Text))
 		}
 	}
@@ -263,7 +271,9 @@ func fetchedCopy(c kernel.Cluster, a backups.Archive, want kernel.Save, res kern
 		if err != nil || len(seen["storedsha256"]) != 64 {
 			return backups.Copy{}, "alsbot didn't record what it stored" + failure.LastWords(res.Output), kernel.Advise("Try again.")
 		}
-		made.Size, made.SHA256, made.Encrypted = stored, seen["storedsha256"], true
+		made.Size = stored
+		made.SHA256 = seen["storedsha256"]
+		made.Encrypted = true
 	}
 	return made, "", kernel.Advice{}
 }

@@ -56,8 +56,11 @@ func judgeList(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Resu
 	all := archives.Listed(c)
 	if len(all) == 0 {
 		v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Concern: true, Summary: "@" + c.Name + " has no archives yet."}
-		if v.Next = kernel.Offer("To take one, type %s.", c.Command("export", "cluster")); c.IsHosts() {
-			v.Concern, v.Summary, v.Next = false, "@"+c.Name+" has no backups yet.", archives.TakeOneOnHosts
+		v.Next = kernel.Offer("To take one, type %s.", c.Command("export", "cluster"))
+		if c.IsHosts() {
+			v.Concern = false
+			v.Summary = "@" + c.Name + " has no backups yet."
+			v.Next = archives.TakeOneOnHosts
 		}
 		return v
 	}
@@ -82,7 +85,10 @@ func judgeList(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Resu
 		v.Data.Unseen = last.Unseen()
 	}
 	for _, a := range backups.OnNodes(all) {
-		if v.Concern = v.Concern || !a.OnNode() || !a.Away.IsZero(); !a.OnNode() {
+		if !a.OnNode() || !a.Away.IsZero() {
+			v.Concern = true
+		}
+		if !a.OnNode() {
 			v.Next = kernel.Advise("Find out what happened to the missing or changed archives. To read one again, type %s.",
 				c.Command("backups verify ID"))
 		}

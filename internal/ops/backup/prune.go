@@ -82,8 +82,11 @@ func planPrune(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 	for _, a := range all {
 		switch {
 		case states[a.Run] != backups.Sound:
-			p.Notes = append(p.Notes, a.Place()+" is left alone: "+
-				cmp.Or(map[string]string{archives.StateOutside: "not in the backup directory"}[states[a.Run]], states[a.Run]))
+			why := states[a.Run]
+			if why == archives.StateOutside {
+				why = "not in the backup directory"
+			}
+			p.Notes = append(p.Notes, a.Place()+" is left alone: "+why)
 		case !fates[a.Run].Go:
 			p.Notes = append(p.Notes, a.Place()+" stays: "+fates[a.Run].Why)
 		}
@@ -135,6 +138,7 @@ func newestKept(stays []backups.Archive, node string) (out []backups.Archive) {
 	return out
 }
 
+// pruneArgv returns the command that removes a batch of archives, provided that the archives in stays are unchanged.
 func pruneArgv(c kernel.Cluster, b archives.Batch, stays []backups.Archive) []string {
 	args := []string{c.BackupDir, strconv.Itoa(len(stays))}
 	for _, a := range slices.Concat(stays, b.Archives) {
@@ -161,7 +165,8 @@ func judgePrune(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true}
 	var bytes int64
 	var rows [][]string
-	gone, before, fix := 0, 0, kernel.Advice{}
+	var removed, alreadyGone int
+	var fix kernel.Advice
 	for _, b := range archives.Batches(stepPrune, going) {
 		res, _ := rs.Of(b.ID, b.Node)
 		said := kernel.KeyValues(res.Output)
@@ -173,7 +178,9 @@ func judgePrune(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 			}
 		}
 		for i, a := range b.Archives {
-			word, where, found := said["f"+strconv.Itoa(i)], a.Place(), backups.Archive{Run: a.Run}
+			word := said["f"+strconv.Itoa(i)]
+			where := a.Place()
+			found := backups.Archive{Run: a.Run}
 			switch {
 			// If the script gives a reason, it has removed nothing.
 			case states[a.Run] != backups.Missing || said["why"] != "":
@@ -184,23 +191,29 @@ func judgePrune(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 				word = "STAYS"
 			// Someone else has removed or moved the file.
 			case word == backups.Missing:
-				before, found.Seen = before+1, backups.Missing
+				alreadyGone++
+				found.Seen = backups.Missing
 			default:
-				gone, bytes, word, found.Gone = gone+1, prose.AddSizes(bytes, a.Size), "removed", "removed by retention"
+				removed++
+				bytes = prose.AddSizes(bytes, a.Size)
+				word = "removed"
+				found.Gone = "removed by retention"
 			}
-			if rows = append(rows, []string{a.Run, word, prose.Size(a.Size), where}); found.Seen+found.Gone != "" {
+			rows = append(rows, []string{a.Run, word, prose.Size(a.Size), where})
+			if found.Seen != "" || found.Gone != "" {
 				v.Archives = append(v.Archives, found)
 			}
 		}
 	}
 	v.Report = prose.Table(rows)
-	v.Summary = fmt.Sprintf("Removed %s, %s.", prose.Count(gone, "archive"), prose.Size(bytes))
-	if gone+before < len(going) {
-		v.Outcome, v.Next = kernel.Failed, fix.And(kernel.Advise("Check the reasons, then type %s.", c.Command("backups")))
-		v.Summary = fmt.Sprintf("Removed %d of %s, %s.", gone, prose.Count(len(going), "archive"), prose.Size(bytes))
+	v.Summary = fmt.Sprintf("Removed %s, %s.", prose.Count(removed, "archive"), prose.Size(bytes))
+	if removed+alreadyGone < len(going) {
+		v.Outcome = kernel.Failed
+		v.Next = fix.And(kernel.Advise("Check the reasons, then type %s.", c.Command("backups")))
+		v.Summary = fmt.Sprintf("Removed %d of %s, %s.", removed, prose.Count(len(going), "archive"), prose.Size(bytes))
 	}
-	if before > 0 {
-		v.Summary += fmt.Sprintf(" Already gone: %s.", prose.Count(before, "archive"))
+	if alreadyGone > 0 {
+		v.Summary += fmt.Sprintf(" Already gone: %s.", prose.Count(alreadyGone, "archive"))
 	}
 	return v
 }

@@ -84,9 +84,13 @@ func judgeVerify(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 	if err != nil {
 		return probe.UnreadVerdict(kernel.FindingOf(kernel.Stop, err))
 	}
-	step, where, was := stepReadAgain, a.Place(), a.Seen
+	step := stepReadAgain
+	where := a.Place()
+	was := a.Seen
 	if one != nil {
-		step, where, was = stepReadCopy, one.Place, one.Seen
+		step = stepReadCopy
+		where = one.Place
+		was = one.Seen
 		if !one.Away.IsZero() {
 			was = archives.StateUnreachable
 		}
@@ -112,13 +116,15 @@ func judgeVerify(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 		v.Archives = []backups.Archive{{Run: a.Run, Copies: []backups.Copy{news}}}
 	} else if state == archives.StateUnreachable {
 		// An unreachable node says nothing about the archive, so its record stays.
-		v.Archives, v.News = nil, false
+		v.Archives = nil
+		v.News = false
 	}
 	if state != backups.Sound {
 		v.Next = badCopyAdvice(c, a, one, state)
 		return v
 	}
-	if v.Outcome = kernel.Succeeded; v.News {
+	v.Outcome = kernel.Succeeded
+	if v.News {
 		v.Summary = strings.Replace(found, "Intact", "Intact again", 1)
 	}
 	// The request didn't ask for a copy, so say why the original wasn't read.
@@ -127,7 +133,8 @@ func judgeVerify(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 		if a.Gone == "" && a.Seen != backups.Missing {
 			how = a.Seen
 		}
-		v.Concern, v.Summary = true, fmt.Sprintf("%s is %s. %s", a.Place(), how, v.Summary)
+		v.Concern = true
+		v.Summary = fmt.Sprintf("%s is %s. %s", a.Place(), how, v.Summary)
 	}
 	v.Report = prose.Table([][]string{
 		{"verdict", a.Verdict}, {"read", where}, {"taken", c.FormatTime(a.Taken())},
@@ -141,7 +148,8 @@ func judgeVerify(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 func badCopyAdvice(c kernel.Cluster, a backups.Archive, bad *backups.Copy, state string) kernel.Advice {
 	var others []string
 	for _, one := range a.Places() {
-		if is := bad == nil && one.Original || bad != nil && one.Place == bad.Place; !is && one.Good() {
+		isBad := bad == nil && one.Original || bad != nil && one.Place == bad.Place
+		if !isBad && one.Good() {
 			others = append(others, archives.PlaceOf(c, one))
 		}
 	}

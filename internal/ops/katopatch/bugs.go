@@ -41,8 +41,8 @@ var bugs = []bug{
 // knownBug returns the workaround for a known bug of this kato version whose symptoms match the run.
 func knownBug(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) (workaround kernel.Advice, is bool) {
 	for _, b := range bugs {
-		has := b.versions == nil || slices.Contains(b.versions, c.Generation)
-		if has && slices.Contains(b.operations, r.Operation) && b.sign(c, p, rs, now) {
+		affected := b.versions == nil || slices.Contains(b.versions, c.Generation)
+		if affected && slices.Contains(b.operations, r.Operation) && b.sign(c, p, rs, now) {
 			return b.workaround(c, r), true
 		}
 	}
@@ -61,8 +61,14 @@ func onlyCorePatched(c kernel.Cluster, p kernel.Plan, rs kernel.Results, _ state
 	left := slices.DeleteFunc(after.Pending(), func(pt kato.Patch) bool { return !slices.Contains(p.PatchNames(), pt.Name) })
 	elsewhere := func(ip string) bool { return ip != c.CoreIP() }
 	onOne := func(w state.Want) bool { return w.Subject.Kind == kernel.SubjectPatch && w.Subject.Node != "" }
-	return err == nil && len(left) > 0 && !slices.ContainsFunc(p.Wants, onOne) &&
-		!slices.ContainsFunc(left, func(pt kato.Patch) bool {
-			return !pt.Nodes || slices.ContainsFunc(pt.InstalledOn, elsewhere) || !slices.ContainsFunc(pt.MissingOn, elsewhere)
-		})
+	if err != nil || len(left) == 0 || slices.ContainsFunc(p.Wants, onOne) {
+		return false
+	}
+	for _, patch := range left {
+		onlyOnCore := patch.Nodes && !slices.ContainsFunc(patch.InstalledOn, elsewhere) && slices.ContainsFunc(patch.MissingOn, elsewhere)
+		if !onlyOnCore {
+			return false
+		}
+	}
+	return true
 }

@@ -69,7 +69,8 @@ func readPatchLists(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *ke
 	}
 	all, err := locatedPatches(c, rs, probe.AllPatchesID, probe.PatchNodesID)
 	_, waiting := now.Find(r.Arg(0))
-	if err != nil && (r.Operation != opInstallName || c.Like != nil || r.Arg(0) != "" && !waiting) {
+	needsAll := r.Operation != opInstallName || c.Like != nil || r.Arg(0) != "" && !waiting
+	if err != nil && needsAll {
 		p.Findings.Add(kernel.FindingOf(kernel.Stop, err))
 		return lists, false
 	}
@@ -79,9 +80,11 @@ func readPatchLists(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *ke
 // explainNoPatches notes in the plan that there is no patch to install or revert, and whether other nodes have one.
 func explainNoPatches(r kernel.Request, p *kernel.Plan, c kernel.Cluster, rs kernel.Results, lists patchLists) {
 	target := patchTarget(r, c)
-	state, elsewhere := "missing", lists.now.Pending()
+	state := "missing"
+	elsewhere := lists.now.Pending()
 	if r.Operation != opInstallName {
-		state, elsewhere = "installed", installedOn(lists.all, lists.now, "")
+		state = "installed"
+		elsewhere = installedOn(lists.all, lists.now, "")
 	}
 	p.Nothing = "no patch is " + state
 	if target != "" {
@@ -118,8 +121,7 @@ func (l patchLists) find(name string) (kato.Patch, bool) {
 	return now, ok
 }
 
-// notMissing says why a patch that kato lists is not missing on a node ("":
-// anywhere).
+// notMissing says why a patch that kato lists is not missing on the target node, or on any node if target is "".
 func notMissing(c kernel.Cluster, p kato.Patch, target string, waiting bool) string {
 	switch {
 	case p.Nodes && len(p.InstalledOn)+len(p.MissingOn) == 0 &&
@@ -152,8 +154,7 @@ func missingWords(p kato.Patch, target string) string {
 	return "; it is missing nowhere"
 }
 
-// notInstalledWords says that a patch is not installed on a node ("":
-// anywhere), and where it is.
+// notInstalledWords says that a patch is not installed on the target node, or on any node if target is "". It adds where it is.
 func notInstalledWords(p kato.Patch, target string) string {
 	said := p.Name + " is not installed"
 	if target == "" {
@@ -187,14 +188,16 @@ func locatedPatches(c kernel.Cluster, rs kernel.Results, list, where kernel.Step
 	}
 	for i, p := range l.Patches {
 		if known, ok := nodes.Find(p.Name); ok && !p.Nodes && known.Nodes && known.Pending() {
-			l.Patches[i].Nodes, l.Patches[i].InstalledOn, l.Patches[i].MissingOn = true, known.InstalledOn, known.MissingOn
+			l.Patches[i].Nodes = true
+			l.Patches[i].InstalledOn = known.InstalledOn
+			l.Patches[i].MissingOn = known.MissingOn
 		}
 	}
 	return l, nil
 }
 
-// pendingOn returns the patches that a node ("": any) still needs. If kato
-// does not tell nodes, the patch's roles decide.
+// pendingOn returns the patches that the target node still needs, or any node if target is "". If kato doesn't list patches by
+// node, the patch's roles decide.
 func pendingOn(c kernel.Cluster, l kato.PatchList, target string) []kato.Patch {
 	var out []kato.Patch
 	for _, p := range l.Pending() {
@@ -205,8 +208,8 @@ func pendingOn(c kernel.Cluster, l kato.PatchList, target string) []kato.Patch {
 	return out
 }
 
-// installedOn returns the patches that a node ("": any) has. If kato does not
-// tell nodes, these are the patches that only the whole list has.
+// installedOn returns the patches that the target node has, or any node if target is "". If kato doesn't list patches by node,
+// these are the patches that are in the list of all patches, and not in the list of waiting ones.
 func installedOn(all, now kato.PatchList, target string) []kato.Patch {
 	var out []kato.Patch
 	for _, p := range all.Patches {
@@ -270,7 +273,8 @@ func patchedNodes(c kernel.Cluster, patches []kato.Patch, target string, install
 		out = append(out, nodes...)
 	}
 	slices.SortFunc(out, kato.ByIP)
-	if out = slices.Compact(out); len(out) == 0 {
+	out = slices.Compact(out)
+	if len(out) == 0 {
 		return "as kato decides"
 	}
 	return strings.Join(out, ", ")

@@ -64,7 +64,8 @@ func instances(c kernel.Cluster, rs kernel.Results) (n int, err error) {
 // withFirstDEA puts the step for one DEA before a plan's own.
 func withFirstDEA(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, patches []kato.Patch) (kernel.Plan, error) {
 	if f, unwell := unhealthyPatchedDEA(c, rs, patches); unwell {
-		p.Findings, p.Steps = append(p.Findings, f), nil
+		p.Findings = append(p.Findings, f)
+		p.Steps = nil
 		return p, nil
 	}
 	i := slices.IndexFunc(p.Roles, func(on kernel.RoleOnNode) bool {
@@ -143,7 +144,8 @@ func haltedAtFirst(end *judge.Wording, c kernel.Cluster, p kernel.Plan, rs kerne
 	if !stopped {
 		return
 	}
-	end.Halted, end.Touched = "Stopped at the first DEA, "+first.Node, "The other nodes weren't touched"
+	end.Halted = "Stopped at the first DEA, " + first.Node
+	end.Touched = "The other nodes weren't touched"
 	for _, on := range p.Roles {
 		if on.Node != first.Node {
 			end.Moot = append(end.Moot, on.Subject())
@@ -162,8 +164,9 @@ func haltedAtFirst(end *judge.Wording, c kernel.Cluster, p kernel.Plan, rs kerne
 	case len(back) == 0:
 		end.Again = kernel.ReadOutput
 		if first.Exit == 0 && strings.Contains(first.Trouble, " is "+judge.PatchMissing) {
-			end.Told, end.Cause = true, "kato reported success, but "+prose.UpToThree(p.PatchNames())+" "+prose.IsOrAre(len(p.PatchNames()))+
-				" missing there"
+			names := p.PatchNames()
+			end.Told = true
+			end.Cause = "kato reported success, but " + prose.UpToThree(names) + " " + prose.IsOrAre(len(names)) + " missing there"
 		}
 	case c.Generation == kernel.ALS10: // ALS 1.0 has no revert.
 		end.Again = kernel.Offer("To see why, type %s.", logs)

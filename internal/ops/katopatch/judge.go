@@ -71,12 +71,15 @@ func patchWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 		said = seen.Fact(said)
 	}
 	end := judge.Wording{Done: patchDone[r.Operation] + ": " + prose.List(p.PatchNames()), Facts: patchesByRecord(p, said, seen, now)}
-	end.Facts[state.Subject{Kind: r.Operation}], end.Facts[judge.RestartOf("")] = said, patchRestart(seen, said)
-	end.Besides, end.Wants = unplannedPatches(c, p, rs, now), completeListWants(p.Before, now)
+	end.Facts[state.Subject{Kind: r.Operation}] = said
+	end.Facts[judge.RestartOf("")] = patchRestart(seen, said)
+	end.Besides = unplannedPatches(c, p, rs, now)
+	end.Wants = completeListWants(p.Before, now)
 	now = judge.WithFacts(now, end.Facts)
 	end.Again = patchAdvice(r, c, p, rs, now, seen)
 	if missing := missingPatches(now, p); len(missing) > 0 { // A missing patch explains the missing restart.
-		end.Moot, end.Touched = []state.Subject{judge.RestartOf("")}, partialResult(p, missing, seen)
+		end.Moot = []state.Subject{judge.RestartOf("")}
+		end.Touched = partialResult(p, missing, seen)
 	}
 	haltedAtFirst(&end, c, p, rs)
 	if !r.Has(FlagNoRestart) {
@@ -88,7 +91,8 @@ func patchWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 	}
 	restarted := probe.RestartedRoles(c, p, rs, nil)
 	old := slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool { return slices.Contains(restarted, on) })
-	if end.More = " No role restarted."; len(old) > 0 {
+	end.More = " No role restarted."
+	if len(old) > 0 {
 		end.More = " Still running the old code: " + kernel.RoleWords(old) + "."
 		end.Next = kernel.Offer("To load the new code, type %s.", kernel.RoleCommands(c, "restart", old)...)
 	}
@@ -117,9 +121,15 @@ func patchesByRecord(p kernel.Plan, said state.Fact, seen probe.Restarts, now st
 		case now[w.Subject].Unread != judge.NotByNode:
 		case said.Value == probe.CommandDone, seen.Fact(said).Value == probe.CommandDone:
 			facts[w.Subject] = state.Fact{Value: w.Value}
-		case said.Value != "":
-			facts[w.Subject] = state.Fact{Value: map[string]string{judge.PatchInstalled: judge.PatchMissing,
-				judge.PatchMissing: judge.PatchInstalled}[w.Value]}
+		case said.Value != "": // The command is known not to have succeeded, so the patch isn't in the wanted state.
+			var opposite string
+			switch w.Value {
+			case judge.PatchInstalled:
+				opposite = judge.PatchMissing
+			case judge.PatchMissing:
+				opposite = judge.PatchInstalled
+			}
+			facts[w.Subject] = state.Fact{Value: opposite}
 		}
 	}
 	return facts
@@ -145,7 +155,8 @@ func partialResult(p kernel.Plan, missing []state.Miss, seen probe.Restarts) (sa
 // completeListWants requires kato's lists to be as complete as before the run. A truncated list doesn't show a patch as missing, but
 // that doesn't prove it installed.
 func completeListWants(before, now state.State) (wants []state.Want) {
-	listed, counted := state.Subject{Kind: judge.SubjectListed}, state.Subject{Kind: judge.SubjectCounted}
+	listed := state.Subject{Kind: judge.SubjectListed}
+	counted := state.Subject{Kind: judge.SubjectCounted}
 	if had := before[listed].Value; had != "" && now[listed].Value != "" {
 		wants = append(wants, state.Want{Subject: listed, Relation: state.AtLeast, Value: had, Doubt: true})
 	}
@@ -220,15 +231,16 @@ func patchAdvice(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Re
 	if bug, is := knownBug(r, c, p, rs, now); is {
 		next = bug
 	}
-	in := func(name string) bool {
+	installed := func(name string) bool {
 		return now[judge.PatchOn(name, patchTarget(r, c))].Value == judge.PatchInstalled
 	}
-	if judge.StepFailed(p, rs) && slices.ContainsFunc(p.PatchNames(), in) && len(old) > 0 {
+	if judge.StepFailed(p, rs) && slices.ContainsFunc(p.PatchNames(), installed) && len(old) > 0 {
 		next = next.And(restartAdvice("The others are in, but their", c, old))
 	}
 	return next
 }
 
+// restartAdvice offers to restart roles that may run old code. whose begins the sentence, as in "Their".
 func restartAdvice(whose string, c kernel.Cluster, old []kernel.RoleOnNode) kernel.Advice {
 	return kernel.Offer(whose+" roles may still run the old code. To load the new code, type %s.", kernel.RoleCommands(c, "restart", old)...)
 }
@@ -256,7 +268,8 @@ func installAgain(r kernel.Request, c kernel.Cluster) kernel.Typed {
 
 // updateWording words the result of `patch update`. A changed list proves that it was fetched; otherwise kato's history decides.
 func updateWording(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
-	fetched, listed := patchOutcome(c, p, rs), patchesOf(now)
+	fetched := patchOutcome(c, p, rs)
+	listed := patchesOf(now)
 	_, read := p.Before[state.Subject{Kind: judge.SubjectCounted}]
 	changed := read && !slices.Equal(patchesOf(p.Before), listed)
 	switch {
@@ -292,6 +305,7 @@ func patchesOf(s state.State) (names []string) {
 	return names
 }
 
+// resetWording words the result of `patch reset`.
 func resetWording(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results, _ state.State) judge.Wording {
 	after, _ := probe.ReadPatches(c, rs, probe.PatchesAfterID)
 	return judge.Wording{Done: "The record of installed patches is gone; kato offers " + prose.Count(len(after.Pending()), "patch"),

@@ -83,7 +83,8 @@ func patchSteps(id kernel.StepID, node string, r kernel.Request, c kernel.Cluste
 	}
 	for i, pt := range patches {
 		own := kernel.StepID{Key: id.Key + ":" + pt.Name, Label: id.Label + " for " + pt.Name}
-		if r.Args = []string{pt.Name}; i == len(patches)-1 {
+		r.Args = []string{pt.Name}
+		if i == len(patches)-1 {
 			own.Key = id.Key
 		}
 		steps = append(steps, own.Step(node, patchArgv(r, c)))

@@ -22,9 +22,12 @@ func rolesWithOldCode(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kern
 	if _, ran := lastCall(rs, stepPatch); !ran {
 		return nil
 	}
-	seen, roles := probe.RestartsOf(c, p, rs, p.Roles), p.Roles
-	if !r.Has(FlagNoRestart) && (p.Effect != kernel.Restart || patchOutcome(c, p, rs).Value != probe.CommandFailed) {
-		if roles = seen.Same; len(roles) == 0 {
+	seen := probe.RestartsOf(c, p, rs, p.Roles)
+	roles := p.Roles
+	shouldHaveRestarted := !r.Has(FlagNoRestart) && (p.Effect != kernel.Restart || patchOutcome(c, p, rs).Value != probe.CommandFailed)
+	if shouldHaveRestarted { // Then only the roles whose processes are still the same can run old code.
+		roles = seen.Same
+		if len(roles) == 0 {
 			return nil
 		}
 	}
@@ -42,10 +45,15 @@ func rolesWithOldCode(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kern
 			if listed && !slices.Contains(known.Roles, on.Role) {
 				return false
 			}
-			return (waits && pt.PendingOn(on.Node)) == (p.Operation == opRevertName)
+			pending := waits && pt.PendingOn(on.Node)
+			if p.Operation == opRevertName {
+				return pending
+			}
+			return !pending
 		}
-		return slices.Contains(restarted, on) || unseen == nil && !status.Of(on.Node, on.Role).Healthy() ||
-			unread == nil && !slices.ContainsFunc(p.PatchNames(), changed)
+		notRunning := unseen == nil && !status.Of(on.Node, on.Role).Healthy()
+		unchanged := unread == nil && !slices.ContainsFunc(p.PatchNames(), changed)
+		return slices.Contains(restarted, on) || notRunning || unchanged
 	})
 }
 
@@ -55,7 +63,8 @@ func untouchedRoles(c kernel.Cluster, p kernel.Plan, rs kernel.Results, outcome 
 	if outcome == kernel.Succeeded || len(p.PatchNames()) == 0 {
 		return nil
 	}
-	seen, claimed := probe.RestartsOf(c, p, rs, p.Roles), probe.RestartedRoles(c, p, rs, nil)
+	seen := probe.RestartsOf(c, p, rs, p.Roles)
+	claimed := probe.RestartedRoles(c, p, rs, nil)
 	status, unread := probe.ReadStatus(c, rs, probe.RolesAfterID)
 	done := patchOutcome(c, p, rs).Value == probe.CommandDone
 	return slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool {
@@ -70,10 +79,14 @@ func OldCodeAfter(c kernel.Cluster, before []kernel.OldCode, run string, started
 	v kernel.Verdict) (left []kernel.OldCode) {
 	patched := slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { return s.ResultKey() == stepPatch.Key })
 	restarted := p.Effect == kernel.Restart && !p.RoleAction().OnlyStarts() && (patched || v.Outcome == kernel.Succeeded)
+	// A role leaves the earlier records if this run has restarted it, or gets a record of this run.
+	superseded := func(on kernel.RoleOnNode) bool {
+		renewed := restarted && slices.Contains(p.Roles, on) && !slices.Contains(v.Untouched, on)
+		return renewed || slices.Contains(v.Unturned, on)
+	}
 	for _, o := range before {
-		if o = oldcode.Without(o, func(on kernel.RoleOnNode) bool {
-			return restarted && slices.Contains(p.Roles, on) && !slices.Contains(v.Untouched, on) || slices.Contains(v.Unturned, on)
-		}); len(o.Roles)+len(o.Away) > 0 && o.Run != run {
+		o = oldcode.Without(o, superseded)
+		if len(o.Roles)+len(o.Away) > 0 && o.Run != run {
 			left = append(left, o)
 		}
 	}
@@ -92,12 +105,16 @@ func OldCodeAfter(c kernel.Cluster, before []kernel.OldCode, run string, started
 func noteOldCode(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, target string) {
 	var said []string
 	var all []kernel.RoleOnNode
+	irrelevant := func(on kernel.RoleOnNode) bool {
+		n, _ := c.Node(on.Node)
+		otherNode := target != "" && on.Node != target
+		return otherNode || slices.Contains(p.Roles, on) || !slices.Contains(n.Roles, on.Role)
+	}
 	for _, o := range oldcode.Remaining(c, c.History.OldCode, rs) {
-		if o = oldcode.Without(o, func(on kernel.RoleOnNode) bool {
-			n, _ := c.Node(on.Node)
-			return target != "" && on.Node != target || slices.Contains(p.Roles, on) || !slices.Contains(n.Roles, on.Role)
-		}); len(o.Roles) > 0 {
-			said, all = append(said, oldcode.Describe(o)), append(all, o.Roles...)
+		o = oldcode.Without(o, irrelevant)
+		if len(o.Roles) > 0 {
+			said = append(said, oldcode.Describe(o))
+			all = append(all, o.Roles...)
 		}
 	}
 	if len(all) == 0 {
@@ -106,7 +123,8 @@ func noteOldCode(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, target str
 	next := kernel.Offer("To restart them, type %s.", kernel.RoleCommands(c, "restart", all)...)
 	text := strings.Join(said, ". Also, ")
 	if p.Nothing != "" {
-		p.Nothing, p.Next = p.Nothing+". However, "+text, p.Next.And(next)
+		p.Nothing += ". However, " + text
+		p.Next = p.Next.And(next)
 		return
 	}
 	p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: oldcode.FindingKey, Subjects: []string{kernel.AllRoleWords(all)},

@@ -21,8 +21,8 @@ func patchChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 		return nil, err
 	}
 	steps := []kernel.Step{patchesProbe(r, c, probe.PatchesID)}
-	// For installed patches ALS 1.0 tells the roles only here. Later versions
-	// tell them in PatchNodesID too.
+	// For installed patches ALS 1.0 prints the roles only with --all. Later versions
+	// also print them in the list by node.
 	if r.Operation != opUpdateName && (r.Arg(0) != "" || c.Like != nil || r.Operation != opInstallName || c.Generation == kernel.ALS10) {
 		steps = append(steps, probe.Kato(c, probe.AllPatchesID, "patch", "status", "--all"))
 	}
@@ -165,7 +165,8 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 	p.Steps = patchSteps(stepPatch, patchNode(r, c), r, c, patches)
 	p.Verify = patchVerify(r, c, rs)
 	p.Patience = probe.RolePatience
-	if p.Roles = pairs; c.Like != nil && !r.Has(FlagNoRestart) {
+	p.Roles = pairs
+	if c.Like != nil && !r.Has(FlagNoRestart) {
 		warnOfRepeatedRestarts(&p, patches)
 	}
 	noteOldCode(&p, c, rs, target)

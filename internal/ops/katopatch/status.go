@@ -60,7 +60,8 @@ func judgePatchStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kern
 		v.Summary += " " + m + "."
 		v.Report += "\n" + prose.Capitalized(m) + "; alsbot uses the list.\n"
 	}
-	v.Data.Patches, v.Data.PatchInventory = judge.CountPatches(list), judge.PatchInventory(list, kato.PatchList{})
+	v.Data.Patches = judge.CountPatches(list)
+	v.Data.PatchInventory = judge.PatchInventory(list, kato.PatchList{})
 	v.Concern = v.Data.Patches.Urgent > 0 || list.Mismatch() != ""
 	if old, run := oldcode.Summary(c.History.OldCode); old != "" {
 		v = v.WithAccount()

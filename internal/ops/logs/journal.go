@@ -19,8 +19,10 @@ var journalScript string
 
 var stepJournal = kernel.StepID{Key: "journal", Label: "read the journal"}
 
+// adaptLogs gives `logs` its help and arguments for plain hosts.
 func adaptLogs(op *kernel.Operation) {
-	op.Summary, op.Listing.Text = "show the end of a service's journal, with passwords hidden", "the end of a service's journal"
+	op.Summary = "show the end of a service's journal, with passwords hidden"
+	op.Listing.Text = "the end of a service's journal"
 	op.Detail = "The answer shows the last lines from at most three hosts. The run's output has up to 200 entries from each host."
 	op.Example = "logs nginx --node web1 @prod"
 	op.Params = []kernel.Param{{Name: "UNIT", Kind: kernel.KindUnit, Help: "a unit of systemd, such as nginx"}}
@@ -28,7 +30,8 @@ func adaptLogs(op *kernel.Operation) {
 }
 
 func planJournal(r kernel.Request, c kernel.Cluster) kernel.Plan {
-	p, hosts := kernel.NewReadPlan(r), c.NodeNames()
+	p := kernel.NewReadPlan(r)
+	hosts := c.NodeNames()
 	if r.Has(kernel.FlagNode) {
 		hosts = []string{r.Flag(kernel.FlagNode)}
 	}
@@ -54,17 +57,21 @@ func judgeJournal(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 		lines := slices.DeleteFunc(printed.Lines(res.Output), func(line string) bool { return line == "" || strings.HasPrefix(line, "-- ") })
 		switch f, bad := failure.Why(res, failure.ExpectationOf(s)); {
 		case bad && missed == nil:
-			missed, said, v.Next = []string{s.Node}, []string{prose.Sentence("On " + s.Node + ": " + f.Reason)}, f.Fix
+			missed = []string{s.Node}
+			said = []string{prose.Sentence("On " + s.Node + ": " + f.Reason)}
+			v.Next = f.Fix
 		case bad:
 			missed = append(missed, s.Node)
 		case len(lines) == 0:
 			empty = append(empty, s.Node)
 		default:
-			found, hosts = append(found, journal{s.Node, lines}), append(hosts, s.Node)
+			found = append(found, journal{s.Node, lines})
+			hosts = append(hosts, s.Node)
 		}
 	}
 	if missed != nil {
-		v.Concern, said = true, slices.Insert(said, 0, "Not read: "+prose.List(missed)+".")
+		v.Concern = true
+		said = slices.Insert(said, 0, "Not read: "+prose.List(missed)+".")
 	}
 	shown := min(len(found), maxLogNodes)
 	switch {
@@ -72,11 +79,13 @@ func judgeJournal(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 		v.Report, v.Whole = journalExcerpt(found[:shown])
 		said = slices.Insert(said, 0, fmt.Sprintf("The last lines of %s on %s.", r.Arg(0), prose.List(hosts[:shown])))
 	case empty != nil:
-		v.Concern, v.Whole = true, true
+		v.Concern = true
+		v.Whole = true
 		said = slices.Insert(said, 0, fmt.Sprintf("The journal has no entries of %s on %s.", r.Arg(0), prose.List(empty)))
 		v.Next = v.Next.Or(kernel.Advise("Check the unit's name."))
 	default:
-		v.Outcome, v.Concern = kernel.Failed, false
+		v.Outcome = kernel.Failed
+		v.Concern = false
 	}
 	if shown < len(found) {
 		v.Whole = false

@@ -50,7 +50,8 @@ func planLogs(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pla
 	if c.IsHosts() {
 		return planJournal(r, c), nil
 	}
-	p, places := kernel.NewReadPlan(r), logPlaces(r, c, rs)
+	p := kernel.NewReadPlan(r)
+	places := logPlaces(r, c, rs)
 	var others []string
 	for i, at := range places {
 		if i >= maxLogNodes {
@@ -81,7 +82,8 @@ func judgeLogs(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Resu
 			missed = append(missed, v)
 			continue
 		}
-		read, nodes = append(read, res), append(nodes, kernel.NodeName(res.Node))
+		read = append(read, res)
+		nodes = append(nodes, kernel.NodeName(res.Node))
 	}
 	var said []string
 	if down := p.Noted(factLogDown); down != "" {
@@ -89,15 +91,18 @@ func judgeLogs(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Resu
 	}
 	v := kernel.Verdict{Outcome: kernel.Failed}
 	if len(read) > 0 {
-		v.Outcome, v.Concern = kernel.Succeeded, len(said)+len(missed) > 0
-		if v.Report, v.Whole = logExcerpt(read); v.Report == "" {
+		v.Outcome = kernel.Succeeded
+		v.Concern = len(said)+len(missed) > 0
+		v.Report, v.Whole = logExcerpt(read)
+		if v.Report == "" {
 			said = append(said, "The logs are empty.")
 		} else {
 			said = append(said, fmt.Sprintf("The last lines of %s on %s.", cmp.Or(r.Arg(0), "the latest logs"), prose.List(nodes)))
 		}
 	}
 	for _, miss := range missed {
-		said, v.Next = append(said, miss.Summary), v.Next.Or(miss.Next)
+		said = append(said, miss.Summary)
+		v.Next = v.Next.Or(miss.Next)
 	}
 	if others := p.Noted(factLogOthers); others != "" {
 		said = append(said, "Not read: "+others+".")
@@ -138,7 +143,8 @@ func noLog(r kernel.Request, c kernel.Cluster, res kernel.Result) kernel.Verdict
 			Summary: "No log was read on " + kernel.NodeName(res.Node) + ": " + printed.Quotation(why, 160) + ".",
 			Next:    kernel.Advise("To check whether that node is set up, type %s.", c.Command("status"))}
 	}
-	again := []string{"logs", append(prose.Nearest(r.Arg(0), names), names...)[0]}
+	suggestions := append(prose.Nearest(r.Arg(0), names), names...)
+	again := []string{"logs", suggestions[0]}
 	if kato.IsIP(res.Node) {
 		again = append(again, "--node", res.Node)
 	} else {

@@ -52,7 +52,8 @@ func logChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 
 // logPlaces returns where the logs of a request are: at least one place, the most telling first.
 func logPlaces(r kernel.Request, c kernel.Cluster, rs kernel.Results) (places []logPlace) {
-	name, nodes := r.Arg(0), nodesRunning(c, r.Arg(0))
+	name := r.Arg(0)
+	nodes := nodesRunning(c, r.Arg(0))
 	if r.Has(kernel.FlagNode) || len(nodes) == 0 {
 		return []logPlace{{node: cmp.Or(r.Flag(kernel.FlagNode), kernel.Core), log: name}}
 	}
@@ -75,6 +76,7 @@ func nodesRunning(c kernel.Cluster, name string) []kato.Node {
 	})
 }
 
+// partOfRole reports whether a name is that of a role, or of one of the processes that the role has or shares.
 func partOfRole(role, name string) bool {
 	return name == role || kato.OwnProcess(role, name) || slices.Contains(kato.RolesSharing(name), role)
 }

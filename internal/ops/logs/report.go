@@ -65,7 +65,8 @@ func judgeReport(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 	}
 	v := kernel.Verdict{Outcome: kernel.Succeeded, Summary: fmt.Sprintf("The report is %s on the core, %s.", seen["file"], prose.Size(bytes)),
 		Report: prose.Table([][]string{{"file", seen["file"]}, {"size", prose.Size(bytes)}, {"sha256", seen["sha256"]}})}
-	if said := kato.Complaint(r.Output); r.Exit != 0 {
+	said := kato.Complaint(r.Output)
+	if r.Exit != 0 {
 		v.Concern = true
 		v.Summary += fmt.Sprintf(" kato ended with status %d, so it may be incomplete.", r.Exit)
 	} else if said != "" {
@@ -74,7 +75,9 @@ func judgeReport(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 	}
 	switch {
 	case seen["sound"] != "yes":
-		v.Outcome, v.Summary, v.Next = kernel.Failed, "The report "+seen["file"]+" is damaged: gzip can't read it.", kernel.Advise("Try again.")
+		v.Outcome = kernel.Failed
+		v.Summary = "The report " + seen["file"] + " is damaged: gzip can't read it."
+		v.Next = kernel.Advise("Try again.")
 	case bytes > maxReportSize:
 		v.Next = kernel.Advise("It stays there because it is larger than %s. Copy it with scp, then remove it.", prose.Size(maxReportSize))
 	default:
@@ -84,6 +87,7 @@ func judgeReport(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 	return v
 }
 
+// reportFile describes the report on the core, with the commands that send it and then remove it.
 func reportFile(c kernel.Cluster, seen map[string]string, bytes int64) *kernel.File {
 	file := seen["file"]
 	return &kernel.File{

@@ -84,7 +84,8 @@ func maintenanceSwitch(word string, on bool) kernel.Operation {
 				p.Findings.Add(probe.ModeUnread(err))
 				return p, nil
 			}
-			if judge.SetWants(&p, c, rs, "maintenance mode is "+word+" already", judge.ModeWant(word)); p.Nothing != "" {
+			judge.SetWants(&p, c, rs, "maintenance mode is "+word+" already", judge.ModeWant(word))
+			if p.Nothing != "" {
 				return p, nil
 			}
 			p.Facts = []kernel.Fact{{Key: "maintenance", Name: "maintenance mode", Value: prose.OnOff(was)}}

@@ -47,12 +47,12 @@ var newRelicTasks = procedure.Procedure{
 				secretNewRelic),
 				"there is no licence key for New Relic")
 		}
-		w := kernel.Placeholders{"{PROCESS}": {a.Process}, "{FILE}": {a.Config}, "{SOURCE}": {a.Source}, "{START}": {a.Start},
+		values := kernel.Placeholders{"{PROCESS}": {a.Process}, "{FILE}": {a.Config}, "{SOURCE}": {a.Source}, "{START}": {a.Start},
 			"{PACKAGE}": {a.Package}}
 		for _, line := range a.Install {
-			w["{INSTALL}"] = append(w["{INSTALL}"], strings.ReplaceAll(line, "{package}", a.Package))
+			values["{INSTALL}"] = append(values["{INSTALL}"], strings.ReplaceAll(line, "{package}", a.Package))
 		}
-		return w, nil
+		return values, nil
 	},
 	Facts:  []kernel.Fact{{Key: "package", Name: "package", Value: "{PACKAGE}"}, {Key: "source", Name: "source", Value: "{SOURCE}"}},
 	Checks: []kernel.Task{procedure.SudoTask("all")},

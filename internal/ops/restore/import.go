@@ -186,8 +186,11 @@ func planImport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	p.Facts = append([]kernel.Fact{{Key: "source", Name: "source", Value: r.Arg(0)},
 		{Key: "node", Name: "node", Value: kernel.NodeName(importNode(r, c))}}, p.Facts...)
 	p.Steps = []kernel.Step{stepImport.Step(importNode(r, c), append(argv, source))}
-	after := slices.IndexFunc(append(delivery, kernel.Step{Always: true}), func(s kernel.Step) bool { return s.Always })
-	p.Steps = slices.Insert(delivery, after, p.Steps...)
+	cleanup := slices.IndexFunc(delivery, func(s kernel.Step) bool { return s.Always })
+	if cleanup < 0 {
+		cleanup = len(delivery)
+	}
+	p.Steps = slices.Insert(delivery, cleanup, p.Steps...)
 	if !isRehearsal(r) {
 		p.Findings.Add(wipeWarning(c))
 	}
@@ -201,7 +204,8 @@ func planImport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	}
 	p.Roles = pairs
 	p.Note(kernel.SubjectBytes, strconv.FormatInt(size.bytes, 10))
-	p.Notes = append(append(p.Notes, p.DurationNote(c)...),
+	p.Notes = append(p.Notes, p.DurationNote(c)...)
+	p.Notes = append(p.Notes,
 		"The import doesn't include external databases or DEAs. "+
 			"Applications that got database settings when they were built must be built again (restaged).")
 	probe.NoteHistory(&p, rs, judge.SubjectImport)
@@ -254,7 +258,8 @@ func originFindings(r kernel.Request, c kernel.Cluster, sum string, p *kernel.Pl
 		if a.Cluster != c.Name {
 			p.Facts = append(p.Facts, kernel.Fact{Key: "from", Name: "from", Value: "@" + a.Cluster})
 		}
-		p.Findings = append(append(p.Findings, archives.Doubts(a)...), sourceFindings(r, a, c)...)
+		p.Findings = append(p.Findings, archives.Doubts(a)...)
+		p.Findings = append(p.Findings, sourceFindings(r, a, c)...)
 		return
 	}
 	for _, a := range c.History.Archives {

@@ -64,15 +64,17 @@ func backupFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results,
 	}
 	a := put.Archive
 	p.Facts = archives.Facts(a, c)
-	p.Findings = append(append(p.Findings, archives.Doubts(a)...), sourceFindings(r, a, c)...)
+	p.Findings = append(p.Findings, archives.Doubts(a)...)
+	p.Findings = append(p.Findings, sourceFindings(r, a, c)...)
 	p.Notes = append(p.Notes, archives.AgeNote(c, a))
 	// Warn of the backup's secrets unless this node made it.
 	if a.Cluster != c.Name || a.Node == "" || c.StepNode(a.Node) != put.Node {
 		p.Findings.Add(put.Secrets(c)...)
 	}
-	size = importSize{a.Size, "Its unpacked size is unknown until it is on the node.", a.Size}
+	size = importSize{bytes: a.Size, words: "Its unpacked size is unknown until it is on the node.", archive: a.Size}
 	probe, _ := rs.Of(archives.ReadID, "")
-	seen, there := kernel.KeyValues(probe.Output), put.LocalPath(c)
+	seen := kernel.KeyValues(probe.Output)
+	there := put.LocalPath(c)
 	if probe.OK() && seen["sha256"] == a.SHA256 {
 		if state, _ := archives.ReadOutcome(a, "", seen); state == backups.Damaged {
 			p.Findings.Stop(fmt.Sprintf("backup %s is damaged: %s can't read %s in full: %s", a.Run, kernel.NodeName(put.Node), there,
@@ -107,8 +109,9 @@ func sourceFindings(r kernel.Request, a backups.Archive, c kernel.Cluster) (out 
 // coverageFindings warns of an import of the whole cluster from an archive that covers
 // less, and of one node's data into another.
 func coverageFindings(r kernel.Request, a backups.Archive, c kernel.Cluster) []kernel.Finding {
-	if node := importNode(r, c); !wholeCluster(r) && a.Operation == "export node" && a.Cluster == c.Name && a.Node != "" &&
-		c.StepNode(a.Node) != node {
+	node := importNode(r, c)
+	ofOwnNode := a.Operation == "export node" && a.Cluster == c.Name && a.Node != ""
+	if !wholeCluster(r) && ofOwnNode && c.StepNode(a.Node) != node {
 		fix := kernel.Advise("Name the node with %s.", kernel.Typed("--node "+a.Node))
 		if !kato.IsIP(a.Node) {
 			fix = kernel.Advise("Leave out %s.", kernel.Typed("--node"))

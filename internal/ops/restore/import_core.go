@@ -61,7 +61,8 @@ func measureCommand() string {
 func oldCoreSize(rs kernel.Results) importSize {
 	probed, _ := rs.Of(probeOldData, "")
 	var bytes int64
-	partly, sizes := false, 0
+	partly := false
+	sizes := 0
 	for _, l := range printed.Lines(probed.Output) {
 		words := strings.Fields(l)
 		switch {
@@ -69,7 +70,8 @@ func oldCoreSize(rs kernel.Results) importSize {
 			partly = true
 		case len(words) == 2 && strings.HasPrefix(words[1], "/"):
 			if kb, err := strconv.ParseInt(words[0], 10, 64); err == nil && kb >= 0 && kb < 1<<40 {
-				bytes, sizes = bytes+kb<<10, sizes+1
+				bytes += kb << 10
+				sizes++
 			}
 			// Only two sizes are expected, for services and droplets. A sum of many could overflow.
 			if sizes > 2 {
@@ -101,8 +103,10 @@ func oldCoreFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *k
 	probed, _ := rs.Of(probeOldCore, "")
 	seen := kernel.KeyValues(probed.Output)
 	at := append(strings.Fields(seen["at"]), host)
-	if wholeCluster(r) && slices.ContainsFunc(at,
-		func(ip string) bool { return !kato.IsLoopback(ip) && slices.Contains(c.NodeNames(), c.CanonicalName(ip)) }) {
+	isOwnNode := func(address string) bool {
+		return !kato.IsLoopback(address) && slices.Contains(c.NodeNames(), c.CanonicalName(address))
+	}
+	if wholeCluster(r) && slices.ContainsFunc(at, isOwnNode) {
 		p.Findings.Stop(host+" is a node of this cluster: an import would wipe its own source",
 			kernel.Advise("Name the core of the old cluster.").NeedingOtherWords())
 		return importSize{}

@@ -33,7 +33,7 @@ func importWants(pairs []kernel.RoleOnNode) []state.Want {
 // importWording reads kato's report, and words the result of an import.
 func importWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, _ state.State) judge.Wording {
 	res, _ := rs.Of(stepImport, "")
-	in, err := kato.ReadImport(res.Output)
+	imported, err := kato.ReadImport(res.Output)
 	bad := failure.Occurred(res, failure.CleanExit)
 	// What looks like an error may be only an application's name, so the parsed report decides.
 	if _, asked := kato.Prompt(res.Output); bad && res.OK() && !asked && !failure.MissingKato(res) {
@@ -47,20 +47,21 @@ func importWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 	}
 	switch {
 	// The failure is reported already, so doubts about the output add nothing.
-	case said.Value != probe.CommandDone, len(in.Failed)+len(in.Lost) > 0:
+	case said.Value != probe.CommandDone, len(imported.Failed)+len(imported.Lost) > 0:
 		unread = ""
 	case res.Cut:
 		unread = "alsbot reads only the last 1 MiB"
-	case err == nil && len(in.Done)+len(in.Redeployed) == 0: // An archive without data prints no parts.
+	case err == nil && len(imported.Done)+len(imported.Redeployed) == 0: // An archive without data prints no parts.
 		unread = "kato named nothing that it imported"
 	}
-	end := judge.Wording{Done: "Imported", More: " All roles are running.", Report: importReport(r, p, in), Again: importAdvice(r, said, in),
+	end := judge.Wording{Done: "Imported", More: " All roles are running.",
+		Report: importReport(r, p, imported), Again: importAdvice(r, said, imported),
 		Next: kernel.Advise("Ask the owners to check their applications. " +
 			"Those that got database settings when they were built must be built again (restaged).")}
 	end.Facts = state.State{{Kind: judge.SubjectImport}: said, {Kind: judge.SubjectNothing}: {Value: prose.TextOrNone(unread)},
-		{Kind: judge.SubjectParts}: {Value: prose.ListOrNone(printed.QuotedNames(in.Failed))},
-		{Kind: judge.SubjectApps}:  {Value: prose.ListOrNone(printed.QuotedNames(in.Lost))}}
-	if said.Value == probe.CommandFailed || len(in.Failed) > 0 {
+		{Kind: judge.SubjectParts}: {Value: prose.ListOrNone(printed.QuotedNames(imported.Failed))},
+		{Kind: judge.SubjectApps}:  {Value: prose.ListOrNone(printed.QuotedNames(imported.Lost))}}
+	if said.Value == probe.CommandFailed || len(imported.Failed) > 0 {
 		end.Touched = "The cluster may have only part of the data"
 	}
 	skipped := strings.Fields(p.Noted(judge.SubjectWithout))
@@ -68,11 +69,12 @@ func importWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 		end.Done += " only in part"
 		end.More = " Not imported, because a role is missing: " + prose.List(skipped) + "." + end.More
 	}
-	if n := len(in.Redeployed); n > 0 {
+	if n := len(imported.Redeployed); n > 0 {
 		end.Done += ", " + prose.Count(n, "application") + " deployed again"
 	}
 	if err != nil {
-		end.Report, end.More = "", end.More+" alsbot doesn't know the layout of kato's report."
+		end.Report = ""
+		end.More += " alsbot doesn't know the layout of kato's report."
 		end.Next = kernel.Advise("Read the output of this run for applications that weren't deployed again.").And(end.Next)
 	}
 	addSourceOutcome(&end, c, p, rs)
@@ -115,7 +117,8 @@ func partList(words []string) string {
 	short := make([]string, len(words))
 	for i, w := range words {
 		_, after, ok := strings.Cut(w, ": importing ")
-		if short[i] = w; ok {
+		short[i] = w
+		if ok {
 			short[i] = after
 		}
 	}
@@ -126,7 +129,8 @@ func partList(words []string) string {
 // approved one, or another step kept the import from starting.
 func addSourceOutcome(end *judge.Wording, c kernel.Cluster, p kernel.Plan, rs kernel.Results) {
 	if res, ran := rs.Of(stepImport, ""); !ran || res.NotBegun {
-		end.Halted, end.Touched = "Nothing was imported, and nothing was wiped", ""
+		end.Halted = "Nothing was imported, and nothing was wiped"
+		end.Touched = ""
 		end.Again = kernel.Advise("When that is fixed, request it again.")
 		for _, w := range p.Wants[1:] {
 			end.Moot = append(end.Moot, w.Subject)
@@ -135,17 +139,22 @@ func addSourceOutcome(end *judge.Wording, c kernel.Cluster, p kernel.Plan, rs ke
 	if i := slices.IndexFunc(p.Steps, func(s kernel.Step) bool { return s.Load != nil }); i >= 0 {
 		a, _ := archives.Recorded(c, p.Steps[i].Load.Archive) // The plan was made with this record.
 		brought := archives.DeliveryVerdict(c, a, p, rs)
-		end.Archives, end.News, end.Concern = brought.Archives, brought.News, brought.Concern
+		end.Archives = brought.Archives
+		end.News = brought.News
+		end.Concern = brought.Concern
 		if brought.Concern {
 			end.Remarks = append(end.Remarks, brought.Summary)
 		}
 	}
 	check, _ := rs.Of(archives.StepSame, "")
 	if now := printed.QuotedName(kernel.KeyValues(check.Output)["now"], 64); now != "" {
-		end.Told, end.Again = true, kernel.Advise("Find out what wrote to it, then make the request again.")
+		end.Told = true
+		end.Again = kernel.Advise("Find out what wrote to it, then make the request again.")
 		end.Remarks = append(end.Remarks, "The archive is no longer the one that was approved. Its SHA-256 is now "+now)
 		for _, run := range strings.Fields(p.Noted(factRecorded)) {
-			end.Archives, end.News, end.Concern = append(end.Archives, backups.Archive{Run: run, Seen: backups.Altered}), true, true
+			end.Archives = append(end.Archives, backups.Archive{Run: run, Seen: backups.Altered})
+			end.News = true
+			end.Concern = true
 		}
 	}
 }

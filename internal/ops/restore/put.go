@@ -96,7 +96,8 @@ func planPut(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan
 		return p, err
 	}
 	there, mount, findings := put.ReadTarget(rs)
-	if p.Findings = findings; there {
+	p.Findings = findings
+	if there {
 		p.Nothing = fmt.Sprintf("backup %s is already at %s on %s, with the recorded SHA-256", put.Archive.Run, put.Target(),
 			kernel.NodeName(put.Node))
 		return p, nil
@@ -104,7 +105,8 @@ func planPut(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
-	p.Findings = append(append(p.Findings, put.Secrets(c)...), archives.Doubts(put.Archive)...)
+	p.Findings = append(p.Findings, put.Secrets(c)...)
+	p.Findings = append(p.Findings, archives.Doubts(put.Archive)...)
 	p.Facts = append([]kernel.Fact{{Key: "node", Name: "node", Value: kernel.NodeName(put.Node)},
 		{Key: "to", Name: "to", Value: put.Target()}}, archives.Facts(put.Archive, c)...)
 	p.Steps = put.Steps(mount, put.LoadStep())

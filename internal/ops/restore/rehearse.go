@@ -120,19 +120,26 @@ func rehearsalWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kern
 		end.Remarks = append(end.Remarks, "Not restored: "+what)
 		return end
 	}
-	gap, want := "", judge.WantNone(judge.SubjectRestored, true)
+	gap := ""
+	want := judge.WantNone(judge.SubjectRestored, true)
 	switch without := strings.Fields(p.Noted(judge.SubjectWithout)); {
 	case len(without) > 0:
-		gap, want.Doubt = fmt.Sprintf("no node of @%s has the role %s, so kato skipped that data", c.Name, prose.List(without)), false
+		gap = fmt.Sprintf("no node of @%s has the role %s, so kato skipped that data", c.Name, prose.List(without))
+		want.Doubt = false
 		end.Again = kernel.Advise("Add the role on a node of @%s with %s, then rehearse again.", c.Name,
 			kernel.Typed("kato role add "+without[0]))
 	case a.Services == nil:
-		gap, end.Again = "the backup is older than alsbot's record of which services a backup holds", kernel.Advise("Rehearse a newer backup.")
+		gap = "the backup is older than alsbot's record of which services a backup holds"
+		end.Again = kernel.Advise("Rehearse a newer backup.")
 	case len(unreportedServices(a.Services, rs)) > 0:
-		gap, end.Again = "kato names other parts, but not "+prose.List(unreportedServices(a.Services, rs)), kernel.ReadOutput
+		gap = "kato names other parts, but not " + prose.List(unreportedServices(a.Services, rs))
+		end.Again = kernel.ReadOutput
 	}
-	end.Facts[want.Subject], end.Wants = state.Fact{Value: prose.TextOrNone(gap)}, append(end.Wants, want)
-	end.Done, end.Touched, end.Next = "Restored: "+what+". "+end.Done, "Imported: "+what, kernel.Advice{}
+	end.Facts[want.Subject] = state.Fact{Value: prose.TextOrNone(gap)}
+	end.Wants = append(end.Wants, want)
+	end.Done = "Restored: " + what + ". " + end.Done
+	end.Touched = "Imported: " + what
+	end.Next = kernel.Advice{}
 	return end
 }
 

@@ -27,11 +27,15 @@ const (
 
 // addRemoveOperation returns the operation that adds roles to a node, or removes them.
 func addRemoveOperation(name string, action kernel.RoleAction, summary, detail, proof string) kernel.Operation {
+	asks := "Add {roles} to {target}"
+	if name == opRoleRemoveName {
+		asks = "Remove {roles} from {target}"
+	}
 	op := kernel.Operation{
 		Name: name, Family: familyRoles, Effect: kernel.FixedEffect(kernel.Restart), Survey: true,
 		Summary: summary, Detail: detail, Proof: proof, RoleAction: action,
 		Example: name + " dea --node 10.0.0.12 @prod",
-		Asks:    map[string]string{opRoleAddName: "Add {roles} to", opRoleRemoveName: "Remove {roles} from"}[name] + " {target}",
+		Asks:    asks,
 		Params:  []kernel.Param{{Name: "ROLE", Kind: kernel.KindRole, Many: true, Help: "roles or role groups (data-services, microcloud)"}},
 		Flags:   kernel.NodeFlag("the node; required if the cluster has several"),
 		Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
@@ -93,21 +97,28 @@ func planAddRemove(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kerne
 	var pairs []kernel.RoleOnNode
 	var roles []string
 	for _, role := range probe.ExpandGroups(r.Args) {
-		if slices.Contains(have, role) == remove && !slices.Contains(roles, role) {
-			roles, pairs = append(roles, role), append(pairs, kernel.RoleOnNode{Role: role, Node: ip})
+		hasRole := slices.Contains(have, role)
+		changes := remove && hasRole || !remove && !hasRole
+		if changes && !slices.Contains(roles, role) {
+			roles = append(roles, role)
+			pairs = append(pairs, kernel.RoleOnNode{Role: role, Node: ip})
 		}
 	}
 	if len(pairs) == 0 {
-		p.Nothing = kernel.NodeName(ip) + map[bool]string{false: " already has ", true: " doesn't have "}[remove] + prose.List(r.Args)
+		verb := " already has "
+		if remove {
+			verb = " doesn't have "
+		}
+		p.Nothing = kernel.NodeName(ip) + verb + prose.List(r.Args)
 		return p, nil
 	}
 	p.Findings.Add(addRemoveFindings(c, status, pairs, remove)...)
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
-	argv := append(append(c.KatoArgv(strings.Fields(r.Operation)...), roles...), "--node", ip)
-	if c.StepNode(ip) == kernel.Core {
-		argv = argv[:len(argv)-2]
+	argv := append(c.KatoArgv(strings.Fields(r.Operation)...), roles...)
+	if c.StepNode(ip) != kernel.Core {
+		argv = append(argv, "--node", ip)
 	}
 	p.Facts = []kernel.Fact{{Key: "roles", Name: "roles", Value: kernel.AllRoleWords(pairs)}}
 	p.Steps = []kernel.Step{stepSetRoles.Step(kernel.Core, argv)}
@@ -151,7 +162,8 @@ func addRemoveFindings(c kernel.Cluster, s kato.Status, pairs []kernel.RoleOnNod
 // have stopped.
 func addRemoveWants(c kernel.Cluster, operation string, pairs []kernel.RoleOnNode) []state.Want {
 	node, _ := c.Node(pairs[0].Node)
-	roles, value := slices.Clone(node.Roles), "running"
+	roles := slices.Clone(node.Roles)
+	value := "running"
 	for _, on := range pairs {
 		roles = append(roles, on.Role)
 	}
@@ -167,7 +179,8 @@ func addRemoveWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kern
 	end := judge.Wording{Done: "Added: " + kernel.RoleWords(p.Roles), Again: kernel.ReadOutput, Facts: state.State{}}
 	gone := state.Fact{Value: judge.RoleAbsent}
 	if r.Operation == opRoleRemoveName {
-		end.Done, gone.Value = "Removed: "+kernel.RoleWords(p.Roles), "stopped"
+		end.Done = "Removed: " + kernel.RoleWords(p.Roles)
+		gone.Value = "stopped"
 	}
 	status, unread := probe.ReadStatus(c, rs, probe.RolesAfterID)
 	for _, on := range p.Roles {

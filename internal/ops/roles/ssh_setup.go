@@ -84,28 +84,32 @@ var sshSetupTasks = procedure.Procedure{
 // sshPlaceholders fills in the placeholders of sshSetupTasks from the checks. {ASKING} is the core if it has a key, and {KEYLESS} if
 // it has none. {AWAY} lists the nodes that the core can't reach yet, and {HOSTS} their host keys.
 func sshPlaceholders(_ kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Placeholders, error) {
-	w := kernel.Placeholders{"{ASKING}": {kernel.Core}, "{KEYLESS}": nil,
+	values := kernel.Placeholders{"{ASKING}": {kernel.Core}, "{KEYLESS}": nil,
 		"{OTHERS}": slices.DeleteFunc(c.NodeNames(), func(ip string) bool { return c.StepNode(ip) == kernel.Core })}
 	// Without a list of nodes, "every node" would mean only the core.
 	if err := c.RequireListedNode(""); err != nil || rs == nil {
-		return w, err
+		return values, err
 	}
 	reached, _ := rs.Find(coreReachesAll.Key, kernel.Core)
 	keys, _ := rs.Find("keys", kernel.Core)
 	seen := kernel.KeyValues(keys.Output)
 	if seen["own"] == "" {
-		w["{ASKING}"], w["{KEYLESS}"], w["{AWAY}"], w["{FINGERPRINT}"] = nil, []string{kernel.Core}, nil, []string{"a new one, in ~/.ssh/id_rsa"}
-		return w, nil
+		values["{ASKING}"] = nil
+		values["{KEYLESS}"] = []string{kernel.Core}
+		values["{AWAY}"] = nil
+		values["{FINGERPRINT}"] = []string{"a new one, in ~/.ssh/id_rsa"}
+		return values, nil
 	}
-	w["{KEY}"], w["{FINGERPRINT}"] = []string{seen["own"]}, []string{printed.QuotedName(cmp.Or(seen["fingerprint"], seen["own"]), 200)}
-	w["{AWAY}"] = strings.Fields(kernel.KeyValues(reached.Output)["bad"])
-	for _, ip := range w["{AWAY}"] {
+	values["{KEY}"] = []string{seen["own"]}
+	values["{FINGERPRINT}"] = []string{printed.QuotedName(cmp.Or(seen["fingerprint"], seen["own"]), 200)}
+	values["{AWAY}"] = strings.Fields(kernel.KeyValues(reached.Output)["bad"])
+	for _, ip := range values["{AWAY}"] {
 		keys, _ := rs.Find("keys", c.StepNode(ip))
 		for _, kind := range []string{"rsa", "ecdsa", "ed25519"} {
 			if key := kernel.KeyValues(keys.Output)[kind]; key != "" {
-				w["{HOSTS}"] = append(w["{HOSTS}"], ip+" "+key)
+				values["{HOSTS}"] = append(values["{HOSTS}"], ip+" "+key)
 			}
 		}
 	}
-	return w, nil
+	return values, nil
 }

@@ -123,8 +123,8 @@ func planStartStop(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kerne
 	if r.Operation == opStopName {
 		already = "these roles are stopped already: "
 	}
-	if judge.SetWants(&p, c, rs, already+kernel.RoleWords(pairs), startStopWants(r.Operation, pairs)...); p.Nothing != "" &&
-		r.Operation != opRestartName {
+	judge.SetWants(&p, c, rs, already+kernel.RoleWords(pairs), startStopWants(r.Operation, pairs)...)
+	if p.Nothing != "" && r.Operation != opRestartName {
 		return p, nil
 	}
 	p.Nothing = ""
@@ -146,7 +146,8 @@ func planStartStop(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kerne
 // requestedRoles returns the roles that a request is about, node by node. It
 // refuses a role that no node has, and a cluster whose roles are not known.
 func requestedRoles(r kernel.Request, c kernel.Cluster, s kato.Status) ([]kernel.RoleOnNode, error) {
-	have, wanted := kernel.AllRoles(c, s), probe.ExpandGroups(r.Args)
+	have := kernel.AllRoles(c, s)
+	wanted := probe.ExpandGroups(r.Args)
 	var out []kernel.RoleOnNode
 	for _, pair := range have {
 		if (len(wanted) == 0 || slices.Contains(wanted, pair.Role)) && (!r.Has(kernel.FlagNode) || r.Flag(kernel.FlagNode) == pair.Node) {
@@ -193,12 +194,17 @@ func startStopSteps(r kernel.Request, c kernel.Cluster, pairs []kernel.RoleOnNod
 		}
 		roles[p.Node] = append(roles[p.Node], p.Role)
 	}
+	coreOrder := -1
+	if r.Operation == opStopName {
+		coreOrder = 1
+	}
 	slices.SortStableFunc(nodes, func(a, b string) int {
-		if x, y := a == c.CoreIP(), b == c.CoreIP(); x != y {
-			if x == (r.Operation != opStopName) {
-				return -1
-			}
-			return 1
+		aIsCore, bIsCore := a == c.CoreIP(), b == c.CoreIP()
+		switch {
+		case aIsCore && !bIsCore:
+			return coreOrder
+		case bIsCore && !aIsCore:
+			return -coreOrder
 		}
 		return kato.ByIP(a, b)
 	})
@@ -215,7 +221,8 @@ func startStopSteps(r kernel.Request, c kernel.Cluster, pairs []kernel.RoleOnNod
 		// If one node fails, a start or stop continues with the others, and the
 		// new status tells which failed. A restart ends there: if roles do not
 		// come back on one node, the next node must not go down too.
-		if step := id.Step(kernel.Core, argv); r.Operation == opRestartName {
+		step := id.Step(kernel.Core, argv)
+		if r.Operation == opRestartName {
 			steps = append(steps, roll.Bare(ip, step))
 		} else {
 			steps = append(steps, step.Tolerated())
@@ -240,12 +247,19 @@ func startStopFindings(r kernel.Request, c kernel.Cluster, pairs []kernel.RoleOn
 			Text: "stopped now, and the restart starts them: " + kernel.RoleWords(down),
 			Fix:  kernel.Advise("If somebody stopped them on purpose, name the roles to restart.")})
 	}
-	return append(append(out, stopFindings(c, r.Operation, pairs, s)...), sharedFindings(c, pairs)...)
+	out = append(out, stopFindings(c, r.Operation, pairs, s)...)
+	return append(out, sharedFindings(c, pairs)...)
 }
 
 // stopFindings says what stops working with each role.
 func stopFindings(c kernel.Cluster, operation string, pairs []kernel.RoleOnNode, s kato.Status) (out kernel.Findings) {
-	until := map[string]string{opRestartName: ", while it restarts", opStopName: ", until it starts again"}[operation]
+	var until string
+	switch operation {
+	case opRestartName:
+		until = ", while it restarts"
+	case opStopName:
+		until = ", until it starts again"
+	}
 	roles, _ := kernel.GroupByRole(pairs)
 	for _, role := range roles {
 		if w := impact.OutageOfRole(role, impact.RolesElsewhere(c, kernel.Lookup(operation).RoleAction, pairs, s)); w != "" {

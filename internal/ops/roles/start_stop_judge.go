@@ -35,7 +35,8 @@ func startStopWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kern
 		end.Done = "Stopped: " + kernel.RoleWords(pairs)
 		end.Next = kernel.Offer("To start again, type %s.", kernel.RoleCommands(c, opStartName, pairs)...)
 		var failed []kernel.RoleOnNode
-		if end.Facts, failed = afterStop(now, pairs); len(failed) > 0 {
+		end.Facts, failed = afterStop(now, pairs)
+		if len(failed) > 0 {
 			end.Done += ". Failed before: " + kernel.RoleWords(failed)
 		}
 		for _, on := range failed {

@@ -80,8 +80,10 @@ var storageTasks = procedure.Procedure{
 	Verify: []kernel.Task{volumeMounted, quotasOn},
 }
 
+// storageWords returns the placeholders of storageTasks. It refuses a device outside /dev, and a directory of the operating system.
 func storageWords(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Placeholders, error) {
-	to, device := r.Arg(0), r.Flag(flagDevice)
+	to := r.Arg(0)
+	device := r.Flag(flagDevice)
 	if !strings.HasPrefix(device, "/dev/") {
 		return nil, kernel.Refuse(kernel.Advise("Name it as %s on the node does, such as /dev/vdb.", kernel.Typed("lsblk")),
 			"%s isn't a device", device)

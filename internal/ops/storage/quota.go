@@ -25,7 +25,7 @@ func expectFilesystem(also ...kernel.Expect) kernel.Expect {
 	return kernel.Expect{Match: "^mount=/", Else: "there is no directory {PATH} on {HERE}", Fix: "Mount the filesystem first", Also: also}
 }
 
-// quotasOn looks at a filesystem. Its quotas can only be on if it is mounted with them.
+// quotasOn checks that a filesystem's quotas are on, and that the boot script turns them on.
 var quotasOn = kernel.Task{
 	Name: "quotas are on, and set in the boot script", Key: "quota", On: "{NODE}", Run: kernel.Script(placeProbe, "alsbot-place", "{PATH}"),
 	Expect: expectFilesystem(
@@ -114,7 +114,8 @@ var QuotaStatus = kernel.Operation{
 		}
 		v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Report: prose.Table(rows), Summary: prose.Capitalized(quotasOn.Name) + "."}
 		if f, off := failure.Why(probe, failure.ExpectationOf(kernel.Step{Expect: &quotasOn.Expect})); off {
-			v.Concern, v.Summary = true, prose.Sentence(f.Reason)
+			v.Concern = true
+			v.Summary = prose.Sentence(f.Reason)
 			v.Next = kernel.Offer("To turn them on, type %s.",
 				c.Command(kernel.Command(kernel.Request{Operation: "quota enable", Args: r.Args, Flags: r.Flags})))
 		}

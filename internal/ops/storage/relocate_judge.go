@@ -28,14 +28,15 @@ type measure struct {
 	device  string
 }
 
+// readMeasure returns what a step that dataStep has made found in its directory.
 func readMeasure(rs kernel.Results, step kernel.StepID) measure {
 	r, _ := rs.Of(step, "")
 	seen := kernel.KeyValues(r.Output)
-	entries, errE := strconv.Atoi(seen["entries"])
+	entries, entriesErr := strconv.Atoi(seen["entries"])
 	files, _ := strconv.Atoi(seen["files"])
 	length, _ := strconv.ParseInt(seen["length"], 10, 64)
-	bytes, errB := strconv.ParseInt(seen["bytes"], 10, 64)
-	return measure{known: r.OK() && errE == nil && errB == nil, partly: seen["partly"] == "yes", entries: entries, files: files,
+	bytes, bytesErr := strconv.ParseInt(seen["bytes"], 10, 64)
+	return measure{known: r.OK() && entriesErr == nil && bytesErr == nil, partly: seen["partly"] == "yes", entries: entries, files: files,
 		bytes: bytes, length: length, real: seen["real"], device: seen["device"]}
 }
 
@@ -92,7 +93,7 @@ func freeSpaceFindings(seen map[string]string, source measure, path, what string
 
 var findTheData = kernel.Advise("Find the data on the node before you try again.")
 
-// relocateWants wants the new place to be the one that was looked at: a filesystem that isn't mounted any more
+// relocateWants wants the new place to be the one that the plan checked: a filesystem that isn't mounted any more
 // leaves an empty directory.
 func relocateWants(place, device string) (wants []state.Want) {
 	for _, w := range []state.Want{{Subject: state.Subject{Kind: factPlace}, Value: place},
@@ -123,7 +124,8 @@ func relocateWording(_ kernel.Request, _ kernel.Cluster, _ kernel.Plan, rs kerne
 	devices := []string{printed.QuotedName(cmp.Or(after.device, there.device), 200), printed.QuotedName(there.device, 200)}
 	facts[state.Subject{Kind: factDevice}] = there.fact(strings.Join(prose.Unique(devices), ", then "))
 	link := state.Want{Subject: state.Subject{Kind: judge.SubjectOldPlace}, Value: linksThere, Doubt: old.entries == 0 && before.entries > 0}
-	switch facts[link.Subject] = old.fact(old.String()); {
+	facts[link.Subject] = old.fact(old.String())
+	switch {
 	case !there.known:
 		facts[link.Subject] = there.fact("")
 	case old.known && old.real == there.real:

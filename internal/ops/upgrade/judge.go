@@ -22,7 +22,10 @@ func upgradeWants(r kernel.Request, nodes []string, before state.State, roles []
 			were = append(were, v)
 		}
 	}
-	slices.SortFunc(were, func(a, b string) int { order, _ := state.Compare(a, b); return order })
+	slices.SortFunc(were, func(a, b string) int {
+		order, _ := state.Compare(a, b)
+		return order
+	})
 	if len(were) > 0 {
 		want.Value = were[0]
 	}
@@ -30,17 +33,19 @@ func upgradeWants(r kernel.Request, nodes []string, before state.State, roles []
 		want.Relation = state.Below
 		want.Value = strings.Join(were[max(0, len(were)-1):], "")
 	}
-	if to := judge.WithNumbering(r.Flag("version")); to != "" &&
-		(want.Value == "" || strings.HasPrefix(to, "ALS") == strings.HasPrefix(want.Value, "ALS")) {
-		want.Relation, want.Value = state.Within, to
+	to := judge.WithNumbering(r.Flag("version"))
+	sameNumbering := want.Value == "" || strings.HasPrefix(to, "ALS") == strings.HasPrefix(want.Value, "ALS")
+	if to != "" && sameNumbering {
+		want.Relation = state.Within
+		want.Value = to
 	}
 	var wants []state.Want
 	for _, ip := range nodes {
 		want.Subject = state.Subject{Kind: judge.SubjectVersion, Node: ip}
 		wants = append(wants, want)
 	}
-	wants = append(append(wants, judge.RoleWants(roles, "running")...), judge.WantNone(judge.SubjectVersions, false),
-		judge.WantNone(judge.SubjectUpgrading, !r.Has("resume")))
+	wants = append(wants, judge.RoleWants(roles, "running")...)
+	wants = append(wants, judge.WantNone(judge.SubjectVersions, false), judge.WantNone(judge.SubjectUpgrading, !r.Has("resume")))
 	if r.Operation == "upgrade cluster" {
 		wants = append(wants, judge.WantNone(judge.SubjectUnlisted, true))
 	}
@@ -57,6 +62,7 @@ func upgradeWording(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel
 	}
 }
 
+// nothingNewer reports whether kato has answered that there is no newer version.
 func nothingNewer(rs kernel.Results) bool {
 	r, ok := rs.Of(stepUpgrade, "")
 	return ok && r.OK() && kato.NothingNewer(r.Output)

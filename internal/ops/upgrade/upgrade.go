@@ -48,8 +48,7 @@ var Node = upgradeOp("upgrade node", "upgrade one node to a new version",
 	[]kernel.Flag{{Name: kernel.FlagNode, Kind: kernel.KindIP, Help: "the node; default: the core"}}).
 	WithListing(kernel.TopicPatch, 90, "upgrade one node")
 
-// upgradeOp returns an upgrade. It is proven by the version that every node
-// tells, and by a new status.
+// upgradeOp returns an upgrade. The version that every node reports and a new status prove success.
 func upgradeOp(name, summary string, flags []kernel.Flag) kernel.Operation {
 	return kernel.Operation{
 		Name: name, Family: familyUpgrade, Effect: kernel.FixedEffect(kernel.Restart), Changes: kernel.ChangesPatches,
@@ -128,9 +127,12 @@ func notInPlace(from, to string) bool {
 		return false
 	}
 	minor, _, _ := strings.Cut(from[2:], ".")
-	return strings.HasPrefix(to, "2.") || to == "2" || (to == "1.3" || strings.HasPrefix(to, "1.3.")) && (minor == "0" || minor == "1")
+	toVersion2 := to == "2" || strings.HasPrefix(to, "2.")
+	toVersion13 := to == "1.3" || strings.HasPrefix(to, "1.3.")
+	return toVersion2 || toVersion13 && (minor == "0" || minor == "1")
 }
 
+// versionStep returns the probe that asks kato on the core for a node's version.
 func versionStep(c kernel.Cluster, id kernel.StepID, ip string) kernel.Step {
 	s := probe.Kato(c, probe.NodeVersionID(id, ip), "node", "version", ip)
 	if !kato.IsIP(ip) {
@@ -236,9 +238,11 @@ func planUpgrade(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.
 		versions = append(versions, ip+" "+v)
 		p.Verify = append(p.Verify, versionStep(c, probe.VersionAfterID, ip))
 	}
-	if to := r.Flag("version"); to != "" && !r.Has("resume") &&
-		!slices.ContainsFunc(versions, func(v string) bool { return !strings.HasSuffix(v, " "+to) }) {
-		p.Verify, p.Nothing = nil, prose.CountIs(len(nodes), "node")+" at "+to+" already"
+	to := r.Flag("version")
+	differs := func(version string) bool { return !strings.HasSuffix(version, " "+to) }
+	if to != "" && !r.Has("resume") && !slices.ContainsFunc(versions, differs) {
+		p.Verify = nil
+		p.Nothing = prose.CountIs(len(nodes), "node") + " at " + to + " already"
 		return p, nil
 	}
 	for _, ip := range otherNodes(c, nodes) {
@@ -256,9 +260,10 @@ func planUpgrade(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.
 	}
 	wants := upgradeWants(r, nodes, judge.ReadState(c, rs, judge.ReadingBefore, nil), p.Roles)
 	judge.SetWants(&p, c, rs, "", append(wants, judge.ModeWants(p)...)...)
-	p.Notes = append(append(append(p.Notes, p.DurationNote(c)...), upgradeLoses,
-		"Nodes restart. The core downloads from the vendor's hosts; if it needs a proxy, set it in the environment of kato's user."),
-		deaMemoryNotes(c, rs, nodes)...)
+	p.Notes = append(p.Notes, p.DurationNote(c)...)
+	p.Notes = append(p.Notes, upgradeLoses,
+		"Nodes restart. The core downloads from the vendor's hosts; if it needs a proxy, set it in the environment of kato's user.")
+	p.Notes = append(p.Notes, deaMemoryNotes(c, rs, nodes)...)
 	return p, nil
 }
 
@@ -292,11 +297,15 @@ func targetVersion(r kernel.Request) string {
 	return impact.NewestKnown
 }
 
+// upgradeFindings warns if the only DEA is upgraded, and says how old the backup is that could undo the upgrade.
 func upgradeFindings(c kernel.Cluster, nodes []string, s kato.Status) []kernel.Finding {
 	var out kernel.Findings
 	if deas := kernel.NodesWithRole(c, s, "dea"); len(deas) == 1 && slices.Contains(nodes, deas[0]) {
 		out.Warn("there is only one DEA: applications stop while it is upgraded", kernel.Advise("Add a DEA first if that matters."))
 	}
-	return append(out, archives.BackupFinding(c,
-		"only a backup"+map[bool]string{true: " or --rollback", false: ""}[c.Generation == kernel.ALS10]+" can undo this"))
+	why := "only a backup can undo this"
+	if c.Generation == kernel.ALS10 {
+		why = "only a backup or --rollback can undo this"
+	}
+	return append(out, archives.BackupFinding(c, why))
 }
