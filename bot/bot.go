@@ -3,7 +3,7 @@
 // message is, which mentions it has answered, and what each schedule has posted last.
 //
 // This package decides what a delivery from Slack means: filter.go and dedup.go admit it, and dispatch.go handles it. The
-// rest is in the rooms below internal:
+// rest is in the packages below internal:
 //
 //   - inbox receives and parses deliveries, over Socket Mode or HTTP.
 //   - outbox sends the rows of the engine's outbox as messages.
@@ -139,8 +139,8 @@ func (b *Bot) Posts() (bad error) {
 	if b.client.IsOrgWide() {
 		return slackapi.ErrOrgWide
 	}
-	if company := b.client.SharedAppWarning(); company != "" {
-		bad = errors.New(company)
+	if warning := b.client.SharedAppWarning(); warning != "" {
+		bad = errors.New(warning)
 	}
 	for _, c := range b.cfg.Clusters {
 		for _, channel := range b.cfg.ChannelsOf(c) {

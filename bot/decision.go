@@ -23,7 +23,8 @@ var closeAll = toJSON(slack.NewClearViewSubmissionResponse())
 func (b *Bot) submitDecision(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	run, _, _ := strings.Cut(d.Value, " ")
 	name := strings.TrimPrefix(d.Inputs.First(action.InputName), "@")
-	switch r, _, err := b.engine.Load(ctx, run); {
+	r, _, err := b.engine.Load(ctx, run)
+	switch {
 	case err != nil:
 		b.answer(ctx, d, ack, b.failure(d, err))
 	case d.Action == action.Approve && reply.NeedsName(r) && !strings.EqualFold(name, r.Request.Cluster):
@@ -38,22 +39,26 @@ func (b *Bot) submitDecision(ctx context.Context, d inbox.Delivery, ack inbox.Ac
 // pressDecision handles a press of Approve or Reject. It refuses a button that belongs to an earlier plan, and opens a modal if
 // the decision needs a reason, a comment or the cluster's name.
 func (b *Bot) pressDecision(ctx context.Context, d inbox.Delivery, run, digest string) (reply.Answer, error) {
-	r, a, err := b.engine.Load(ctx, run)
+	r, approval, err := b.engine.Load(ctx, run)
 	// An unknown run goes on to the engine, which records the press in the audit log.
 	if err != nil && !isUnknownRun(err) {
 		return reply.Answer{}, err
 	}
-	if a != nil && action.DigestPrefix(a.Digest) != digest && (a.Same == "" || action.DigestPrefix(a.Same) != digest) {
+	isShown := func(full string) bool { return action.DigestPrefix(full) == digest }
+	if approval != nil && !isShown(approval.Digest) && (approval.Same == "" || !isShown(approval.Same)) {
 		return b.filter.auditRefusal(ctx, d, reply.Answer{Bad: true, Text: textStaleButton}), nil
 	}
-	by, approve := d.Principal(), d.Action != action.Reject
-	if d.Kind == inbox.KindPress && (d.Action != action.Approve || err != nil || reply.NeedsName(r)) {
-		switch r, no, err := b.engine.MayDecide(ctx, run, approve, by); {
+	by := d.Principal()
+	approve := d.Action != action.Reject
+	mayNeedModal := d.Action != action.Approve || err != nil || reply.NeedsName(r)
+	if d.Kind == inbox.KindPress && mayNeedModal {
+		r, refusal, err := b.engine.MayDecide(ctx, run, approve, by)
+		switch {
 		case approve && err != nil:
-			return no, err
-		case approve && no.Bad:
-			return b.filter.auditRefusal(ctx, d, no), nil
-		case err == nil && !no.Bad && r.State == runs.Awaiting:
+			return refusal, err
+		case approve && refusal.Bad:
+			return b.filter.auditRefusal(ctx, d, refusal), nil
+		case err == nil && !refusal.Bad && r.State == runs.Awaiting:
 			if err = b.showModal(ctx, d, b.render.DecisionModal(r, approve, d.Value, d.Channel)); err == nil {
 				return reply.Answer{}, nil
 			}

@@ -183,7 +183,9 @@ func (b *Bot) answer(ctx context.Context, d inbox.Delivery, ack inbox.Ack, a rep
 	if err != nil {
 		d.Logger(b.log).Error("writing an acknowledgement", "error", err)
 	}
-	if carried := ack(payload); !carried || !d.Received.IsZero() && time.Since(d.Received) > ackTooLate {
+	carried := ack(payload)
+	tooLate := !d.Received.IsZero() && time.Since(d.Received) > ackTooLate
+	if !carried || tooLate {
 		b.reply(ctx, d, a)
 	}
 }

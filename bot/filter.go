@@ -29,7 +29,14 @@ func (f *senderFilter) isMentionWithoutCommand(ctx context.Context, d inbox.Deli
 	if d.Kind != inbox.KindMention {
 		return false
 	}
-	return d.Mentioned == "" || f.client.AwaitIdentity(ctx) && (d.Mentioned != f.client.BotUser() || d.User == f.client.BotUser())
+	if d.Mentioned == "" {
+		return true
+	}
+	if !f.client.AwaitIdentity(ctx) {
+		return false
+	}
+	self := f.client.BotUser()
+	return d.Mentioned != self || d.User == self
 }
 
 // refuseSender refuses a delivery from a person outside the bot's workspace, or from a person who presses or mentions too often.
@@ -80,11 +87,13 @@ func (f *senderFilter) auditRefusal(ctx context.Context, d inbox.Delivery, no re
 // limitSender refuses a person who has pressed buttons or mentioned the bot too often. Slash commands have no limit, because
 // their answers travel in the acknowledgement and need no call of Slack.
 func (f *senderFilter) limitSender(d inbox.Delivery) (no reply.Answer, tooMany bool) {
-	limits, words := &f.presses, textTooMany
+	limits := &f.presses
+	words := textTooMany
 	switch d.Kind {
 	case inbox.KindPress, inbox.KindDecision, inbox.KindForm, inbox.KindHome:
 	case inbox.KindMention:
-		limits, words = &f.mentions, textTooManyMentions
+		limits = &f.mentions
+		words = textTooManyMentions
 	case inbox.KindSuggest:
 		limits = &f.typing
 	case inbox.KindCommand, inbox.KindIgnored:
@@ -134,7 +143,8 @@ func (l *userLimits) allow(user string, now time.Time) (ok, tell bool) {
 	if p.limiter.AllowN(now, 1) {
 		return true, false
 	}
-	if tell = now.Sub(p.warned) >= warnEvery; tell {
+	tell = now.Sub(p.warned) >= warnEvery
+	if tell {
 		p.warned = now
 	}
 	return false, tell

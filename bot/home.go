@@ -63,8 +63,10 @@ func (hs *homeTabs) openHome(ctx context.Context, d inbox.Delivery) {
 // refreshHomes publishes the open Home tabs whose content has changed, until ctx
 // ends.
 func (hs *homeTabs) refreshHomes(ctx context.Context) error {
-	changed, schedules := hs.engine.OutboxChanged(ctx), hs.st.Watch(ctx, runs.Schedules.Name)
-	contacts, readings := hs.st.Watch(ctx, report.ContactsBucket), hs.st.Watch(ctx, report.ReadingsBucket)
+	changed := hs.engine.OutboxChanged(ctx)
+	schedules := hs.st.Watch(ctx, runs.Schedules.Name)
+	contacts := hs.st.Watch(ctx, report.ContactsBucket)
+	readings := hs.st.Watch(ctx, report.ReadingsBucket)
 	for {
 		select {
 		case <-changed:
@@ -105,8 +107,8 @@ func (hs *homeTabs) publishHome(ctx context.Context, d inbox.Delivery, shown [sh
 		hs.mu.Unlock()
 		view = hs.render.Home(h, time.Now())
 	}
-	now := sha256.Sum256(toJSON(view))
-	if now == shown {
+	hash := sha256.Sum256(toJSON(view))
+	if hash == shown {
 		return
 	}
 	if err := hs.client.PublishHome(ctx, d.User, hs.render.WithTimestamp(view, time.Now())); err != nil {
@@ -116,7 +118,7 @@ func (hs *homeTabs) publishHome(ctx context.Context, d inbox.Delivery, shown [sh
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
 	if h, ok := hs.open[d.User]; ok {
-		h.shown = now
+		h.shown = hash
 		hs.open[d.User] = h
 	}
 }

@@ -32,7 +32,8 @@ var errUnknownButton = &kernel.Refusal{Text: textUnknownButton}
 func (b *Bot) runButton(ctx context.Context, d inbox.Delivery) (reply.Answer, error) {
 	ctx, cancel := context.WithTimeout(ctx, pressLimit)
 	defer cancel()
-	switch run, rest, _ := strings.Cut(d.Value, " "); {
+	run, rest, _ := strings.Cut(d.Value, " ")
+	switch {
 	case run == "":
 	case d.Action == action.Approve, d.Action == action.Reject, d.Action == action.Comment:
 		return b.pressDecision(ctx, d, run, rest)
@@ -59,14 +60,14 @@ func (b *Bot) acceptOffer(ctx context.Context, d inbox.Delivery, run, which stri
 		return reply.Answer{}, err
 	}
 	n, err := strconv.Atoi(which)
-	some := r.Offers()
-	if err != nil || n < 0 || n >= len(some) {
+	offers := r.Offers()
+	if err != nil || n < 0 || n >= len(offers) {
 		return reply.Answer{}, errUnknownButton
 	}
-	a := b.ask(ctx, d, some[n])
+	a := b.ask(ctx, d, offers[n])
 	// Name the command, because the person hasn't typed it and may now have to.
 	if a.Bad {
-		a.Text = "`" + some[n] + "`: " + a.Text
+		a.Text = "`" + offers[n] + "`: " + a.Text
 	}
 	return a, nil
 }
@@ -88,7 +89,8 @@ func (b *Bot) share(ctx context.Context, d inbox.Delivery, run string) (reply.An
 		return reply.Answer{}, err
 	}
 	ch, err := b.client.ChannelInfo(ctx, r.Origin.Channel)
-	if code := slackapi.Classify(err).Code; code != "missing_scope" && (err != nil || ch.IsExtShared || ch.IsPendingExtShared) {
+	lacksPermission := slackapi.Classify(err).Code == "missing_scope"
+	if !lacksPermission && (err != nil || ch.IsExtShared || ch.IsPendingExtShared) {
 		b.log.Warn("a result is not shared", "run", run, "channel", r.Origin.Channel, "error", err)
 		return reply.Answer{Bad: true, Text: textNotShared}, nil
 	}

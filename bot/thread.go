@@ -50,7 +50,8 @@ func (t threads) hasOtherRuns(ctx context.Context, d inbox.Delivery) (others boo
 			}
 			var r runs.Run
 			r, _, bad = runs.Get(tx, id)
-			others = r.Origin.Thread == d.Thread && (!r.State.Final() || r.Effect != kernel.Read && !r.Request.Dry)
+			isChange := r.Effect != kernel.Read && !r.Request.Dry
+			others = r.Origin.Thread == d.Thread && (!r.State.Final() || isChange)
 			return bad == nil && !others
 		})
 		return errors.Join(err, bad)

@@ -62,7 +62,8 @@ func WithSlash(slash, s string) string {
 	if slash == "" {
 		return s
 	}
-	pieces, typing := strings.Split(s, "`"), false
+	pieces := strings.Split(s, "`")
+	typing := false
 	for i, piece := range pieces {
 		switch {
 		case i%2 == 0:

@@ -1,4 +1,4 @@
-// Package bottest has what the tests of several rooms of the bot share: sample runs, and an HTTP proxy.
+// Package bottest has what the tests of several packages of the bot share: sample runs, and an HTTP proxy.
 package bottest
 
 import (
@@ -65,7 +65,8 @@ func BigPlan(t *testing.T) *kernel.Plan {
 	}
 	for i := range 100 {
 		ip := fmt.Sprintf("10.20.30.%d", i)
-		nodes, pairs = append(nodes, ip), append(pairs, "dea@"+ip)
+		nodes = append(nodes, ip)
+		pairs = append(pairs, "dea@"+ip)
 		p.Steps = append(p.Steps, kernel.Step{Key: "patch:" + ip, Name: "run kato patch on " + ip, Node: kernel.Core,
 			Argv: []string{"kato", "patch", "install", "--node", ip}})
 	}

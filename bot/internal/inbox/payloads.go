@@ -126,23 +126,34 @@ func parseInteraction(raw []byte, fallbackID string) (Delivery, error) {
 			d.Inputs[block] = append(d.Inputs[block], e.values()...)
 		}
 	}
-	pressed, callback := in.Type == "block_actions" && len(in.Actions) > 0, in.View.Callback
+	pressed := in.Type == "block_actions" && len(in.Actions) > 0
+	callback := in.View.Callback
 	switch {
 	case in.Type == "shortcut" && in.Callback == action.ShortcutCommand, in.Type == "message_action" && in.Callback == action.ShortcutAgain:
-		d.Kind, d.Step, d.TS = KindForm, FormOpen, in.Message.TS
+		d.Kind = KindForm
+		d.Step = FormOpen
+		d.TS = in.Message.TS
 	case pressed && strings.HasPrefix(in.Actions[0].ActionID+"-", action.FormPrefix+"-"):
-		d.Kind, d.Step = KindForm, FormOpen
+		d.Kind = KindForm
+		d.Step = FormOpen
 		_, d.Text, _ = strings.Cut(in.Actions[0].Value, " ")
 	case pressed && in.Actions[0].ActionID == action.ChooseCluster:
-		d.Kind, d.Value = KindHome, in.Actions[0].Option.Value
+		d.Kind = KindHome
+		d.Value = in.Actions[0].Option.Value
 	case callback == action.CallbackForm, callback == action.CallbackSend:
 		in.readForm(&d)
 	case in.Type == "view_submission" && decisionButtons[callback] != "":
 		at := max(strings.LastIndex(in.View.Private, " "), 0)
-		d.Kind, d.Action, d.Text = KindDecision, decisionButtons[callback], d.Inputs.First(action.InputReason)
-		d.Value, d.Channel = in.View.Private[:at], strings.TrimSpace(in.View.Private[at:])
+		d.Kind = KindDecision
+		d.Action = decisionButtons[callback]
+		d.Text = d.Inputs.First(action.InputReason)
+		d.Value = in.View.Private[:at]
+		d.Channel = strings.TrimSpace(in.View.Private[at:])
 	case pressed:
-		d.Kind, d.ID, d.Action, d.Value = KindPress, cmp.Or(in.TriggerID, fallbackID), in.Actions[0].ActionID, in.Actions[0].Value
+		d.Kind = KindPress
+		d.ID = cmp.Or(in.TriggerID, fallbackID)
+		d.Action = in.Actions[0].ActionID
+		d.Value = in.Actions[0].Value
 		d.OnHome = in.View.Type == "home"
 	}
 	if d.Kind != KindIgnored && d.User == "" {
@@ -157,13 +168,18 @@ func (in interaction) readForm(d *Delivery) {
 	d.Channel, d.Text, _ = strings.Cut(in.View.Private, " ")
 	switch in.Type + " " + in.View.Callback {
 	case "block_suggestion " + action.CallbackForm:
-		d.Kind, d.Action, d.Text = KindSuggest, in.Block, in.Value
+		d.Kind = KindSuggest
+		d.Action = in.Block
+		d.Text = in.Value
 	case "block_actions " + action.CallbackForm:
-		d.Kind, d.Step = KindForm, FormChange
+		d.Kind = KindForm
+		d.Step = FormChange
 	case "view_submission " + action.CallbackForm:
-		d.Kind, d.Step = KindForm, FormNext
+		d.Kind = KindForm
+		d.Step = FormNext
 	case "view_submission " + action.CallbackSend:
-		d.Kind, d.Step = KindForm, FormSend
+		d.Kind = KindForm
+		d.Step = FormSend
 		// The forms of earlier versions don't say which plan they show.
 		if strings.HasPrefix(d.Text, action.ShownPrefix) {
 			d.ShownPlan, d.Text, _ = strings.Cut(d.Text, " ")
@@ -212,8 +228,10 @@ func parseEvent(raw []byte) (d Delivery, challenge string, err error) {
 		return Delivery{Kind: KindHome, ID: e.EventID, Team: e.TeamID, User: m.User}, "", nil
 	}
 	direct := m.Type == "message" && m.ChannelType == "im"
-	if e.Type != "event_callback" || m.Type != "app_mention" && !direct || m.Subtype != "" || m.BotID != "" || m.AppID != "" ||
-		len(m.Edited) > 0 || len(m.Files) > 0 || m.User == "" || m.Channel == "" {
+	toBot := e.Type == "event_callback" && (m.Type == "app_mention" || direct)
+	fromProgram := m.BotID != "" || m.AppID != ""
+	justTyped := m.Subtype == "" && len(m.Edited) == 0 && len(m.Files) == 0
+	if !toBot || fromProgram || !justTyped || m.User == "" || m.Channel == "" {
 		return Delivery{}, "", nil
 	}
 	mentioned, rest := splitMention(m.Text)
@@ -251,7 +269,9 @@ var unescaper = strings.NewReplacer("&lt;", "<", "&gt;", ">", "&amp;", "&")
 func unescape(s string) string {
 	s = reference.ReplaceAllStringFunc(s, func(m string) string {
 		part := reference.FindStringSubmatch(m)
-		sign, id, label := part[1], part[2], part[3]
+		sign := part[1]
+		id := part[2]
+		label := part[3]
 		switch sign {
 		case "@":
 			return m

@@ -45,7 +45,8 @@ func (l Listener) connect(ctx context.Context) error {
 func (l Listener) keepConnected(ctx context.Context) {
 	var all sync.WaitGroup
 	defer all.Wait()
-	retire, wait := func() {}, time.Duration(0)
+	retire := func() {} // This function closes the previous socket.
+	wait := time.Duration(0)
 	for {
 		began := time.Now()
 		life, end := context.WithCancel(ctx)
@@ -134,7 +135,8 @@ func (s *socket) serve(ctx context.Context) error {
 		slackapi.SendClose(s.conn)
 		time.AfterFunc(closeLimit, func() { _ = s.conn.Close() })
 	})()
-	if err = s.read(ctx); ctx.Err() == nil {
+	err = s.read(ctx)
+	if ctx.Err() == nil {
 		s.Log.Info("socket to Slack ended", "error", err)
 	}
 	return fmt.Errorf("the socket to Slack was closed: %w", err)

@@ -55,7 +55,8 @@ func expandTabs(s string) string {
 		piece, tab := strings.CutSuffix(piece, "\t")
 		b.WriteString(piece)
 		// Each piece begins at a tab stop, so its length gives the column.
-		if col := utf8.RuneCountInString(piece[strings.LastIndexByte(piece, '\n')+1:]); tab {
+		if tab {
+			col := utf8.RuneCountInString(piece[strings.LastIndexByte(piece, '\n')+1:])
 			b.WriteString(strings.Repeat(" ", tabWidth-col%tabWidth))
 		}
 	}

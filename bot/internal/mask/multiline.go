@@ -77,12 +77,14 @@ func (k *keyBlock) maskLine(line string) (string, bool) {
 	if begin == nil {
 		return line, true
 	}
-	head, tail := line[:begin[0]]+privateKey, line[begin[1]:]
+	head := line[:begin[0]] + privateKey
+	tail := line[begin[1]:]
 	if end := keyEnd.FindStringIndex(tail); end != nil {
 		rest, _ := k.maskLine(tail[end[1]:])
 		return head + rest, true
 	}
-	k.inside, k.prefixWords = true, len(strings.Fields(line[:begin[0]]))
+	k.inside = true
+	k.prefixWords = len(strings.Fields(line[:begin[0]]))
 	return head, true
 }
 
@@ -109,7 +111,8 @@ func (y *yamlBlock) mask(text string) string {
 		y.inside = false
 		if mayStartBlock(bare) {
 			if at := blockStart.FindStringSubmatchIndex(bare); at != nil {
-				y.inside, y.column = true, at[0]
+				y.inside = true
+				y.column = at[0]
 				line = line[:at[2]] + placeholder + line[at[3]:]
 			}
 		}
@@ -122,7 +125,8 @@ func (y *yamlBlock) mask(text string) string {
 func mayStartBlock(line string) bool {
 	for {
 		_, rest, found := strings.Cut(line, ":")
-		if line = strings.TrimLeft(rest, " \t\f"); !found || line == "" {
+		line = strings.TrimLeft(rest, " \t\f")
+		if !found || line == "" {
 			return false
 		}
 		if line[0] == '|' || line[0] == '>' {

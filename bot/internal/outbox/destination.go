@@ -45,7 +45,8 @@ func (ds destinations) channelOf(ctx context.Context, key string, row runs.Outgo
 // run goes into the thread of the run that it follows. Repeated failures of a schedule go into the thread of the first failure.
 func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel, thread string) {
 	channel, thread = r.Origin.Channel, r.Origin.Thread
-	if own := ds.clusterChannel(r.Request.Cluster); channel == "" || own != "" && isChangeByDirectMessage(r) {
+	own := ds.clusterChannel(r.Request.Cluster)
+	if channel == "" || (own != "" && isChangeByDirectMessage(r)) {
 		channel, thread = own, ""
 	}
 	if r.Sequence != nil && thread == "" {
@@ -56,7 +57,8 @@ func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel,
 		return channel, thread
 	}
 	if at, ok, err := ds.index.find(ctx, runKey(first)); err == nil && ok && at.TS != "" {
-		if before, _, err := ds.index.engine.Load(ctx, first); err == nil && before.Sequence != nil { // Its message may be a reply.
+		// The message of a run in a sequence may itself be a reply, in the thread of that sequence.
+		if before, _, err := ds.index.engine.Load(ctx, first); err == nil && before.Sequence != nil {
 			return at.Channel, cmp.Or(ds.sequenceThread(ctx, before, at.Channel), at.TS)
 		}
 		return at.Channel, at.TS
@@ -73,7 +75,8 @@ func isChangeByDirectMessage(r runs.Run) bool {
 // onlyInDailyReport reports whether a run gets no message of its own. That holds for runs of a schedule with `report: daily`, and
 // their follow-up runs, as long as nothing is wrong. The first success after failures always gets a message.
 func (ds destinations) onlyInDailyReport(ctx context.Context, r runs.Run) bool {
-	if fine := !r.State.Final() || r.State == runs.Succeeded && (r.Verdict == nil || !r.Verdict.Concern); !fine {
+	succeededCleanly := r.State == runs.Succeeded && (r.Verdict == nil || !r.Verdict.Concern)
+	if r.State.Final() && !succeededCleanly {
 		return false
 	}
 	if r.Series != "" {
@@ -102,13 +105,13 @@ func (ds destinations) clusterChannel(name string) string {
 // best first.
 func (ds destinations) approvalChannels(r runs.Run) []string {
 	c, _ := ds.config.Cluster(r.Request.Cluster)
-	var some []string
+	var channels []string
 	for _, channel := range []string{c.Approvals, c.Channel, r.Origin.Channel} {
 		if channel != "" {
-			some = append(some, channel)
+			channels = append(channels, channel)
 		}
 	}
-	return some
+	return channels
 }
 
 // approvalRef returns where a run's approval request is, or the channel it will

@@ -180,7 +180,8 @@ func (s *Sender) Run(ctx context.Context) error {
 			scanNow = true
 		case o := <-s.finished:
 			s.finish(o)
-			if scanNow = !s.hasBacklog; !scanNow && o.err == nil {
+			scanNow = !s.hasBacklog
+			if !scanNow && o.err == nil {
 				s.continueQueue(ctx, o.msg)
 			}
 		case id := <-progress:
@@ -220,16 +221,21 @@ func (s *Sender) scan(ctx context.Context) time.Duration {
 		}
 	}
 	again = min(again, s.showDirty(ctx, now))
-	s.hasBacklog, s.nextScan = len(rows) > backlog, now.Add(time.Duration(len(rows))*rescanPerRow)
+	s.hasBacklog = len(rows) > backlog
+	s.nextScan = now.Add(time.Duration(len(rows)) * rescanPerRow)
 	return again
 }
 
 // startNext starts the next message of an idle queue, if there is room for it.
 func (s *Sender) startNext(ctx context.Context, q *channelQueue) {
 	msg := q.nextMessage(time.Now())
-	if s.active < maxActive && (msg.kind != runs.TellFile || s.files[""] < maxFiles && s.files[msg.rows[0].Cluster] < maxFilesPerCluster) {
-		s.start(ctx, q, msg)
+	if s.active >= maxActive {
+		return
 	}
+	if msg.kind == runs.TellFile && (s.files[""] >= maxFiles || s.files[msg.rows[0].Cluster] >= maxFilesPerCluster) {
+		return
+	}
+	s.start(ctx, q, msg)
 }
 
 // continueQueue starts the next message of a queue after one was sent. It uses the result of the last scan, so that a backlog
@@ -260,11 +266,13 @@ func (s *Sender) enqueue(ctx context.Context, rows []runs.Outgoing) {
 	merged := make(map[string]*message)
 	for _, row := range rows {
 		msg := s.messageOf(ctx, row, known)
-		if same := merged[msg.queue+"\x00"+msg.key]; same != nil && len(same.rows) < cmp.Or(kindOf(row.Kind).maxTexts, scanLimit) {
+		id := msg.queue + "\x00" + msg.key
+		maxRows := cmp.Or(kindOf(row.Kind).maxTexts, scanLimit)
+		if same := merged[id]; same != nil && len(same.rows) < maxRows {
 			same.rows = append(same.rows, row)
 			continue
 		}
-		merged[msg.queue+"\x00"+msg.key] = msg
+		merged[id] = msg
 		q := s.queue(msg.queue)
 		q.messages = append(q.messages, msg)
 	}
@@ -287,6 +295,7 @@ func (s *Sender) messageOf(ctx context.Context, row runs.Outgoing, known map[str
 	return msg
 }
 
+// countFile adds n to the numbers of running uploads from nodes, if the message is such an upload.
 func (s *Sender) countFile(msg *message, n int) {
 	if msg.kind != runs.TellFile {
 		return
@@ -320,48 +329,50 @@ func (s *Sender) start(ctx context.Context, q *channelQueue, msg *message) {
 }
 
 // finish records the result of an attempt. After an error, it decides when the queue tries again.
-func (s *Sender) finish(o result) {
+func (s *Sender) finish(done result) {
 	s.active--
-	s.countFile(o.msg, -1)
-	delete(s.inFlight, o.msg.key)
-	q := s.queue(o.msg.queue)
+	s.countFile(done.msg, -1)
+	delete(s.inFlight, done.msg.key)
+	q := s.queue(done.msg.queue)
 	q.busy = false
-	if o.err == nil {
-		q.backoff, q.answerLost = 0, false
-		delete(q.counts, o.msg.key)
+	if done.err == nil {
+		q.backoff = 0
+		q.answerLost = false
+		delete(q.counts, done.msg.key)
 		s.client.Outages.Recovered()
 		s.health.SetSendError(nil)
-		if o.msg.misplaced {
-			s.markDirty(runKey(o.msg.run)) // The run's message names the channel of the request, so it must be updated.
+		if done.msg.misplaced {
+			s.markDirty(runKey(done.msg.run)) // The run's message names the channel of the request, so it must be updated.
 		}
 		return
 	}
-	if errors.Is(o.err, context.Canceled) {
+	if errors.Is(done.err, context.Canceled) {
 		return // alsbot is stopping. The message is sent after the next start.
 	}
-	t := slackapi.Classify(o.err)
-	if o.msg.kind == kindProgress {
-		if t.Class != slackapi.Refused {
-			s.dirty[o.msg.key] = time.Now() // Try again soon, because the run may print nothing new for a long time.
+	failure := slackapi.Classify(done.err)
+	if done.msg.kind == kindProgress {
+		if failure.Class != slackapi.Refused {
+			s.dirty[done.msg.key] = time.Now() // Try again soon, because the run may print nothing new for a long time.
 		}
 		return
 	}
-	if t.Class == slackapi.RateLimited {
-		q.notBefore = time.Now().Add(t.RetryAfter)
-		s.log.Info("Slack rate-limited alsbot; waiting", "lane", o.msg.queue, "seconds", t.RetryAfter.Seconds())
+	if failure.Class == slackapi.RateLimited {
+		q.notBefore = time.Now().Add(failure.RetryAfter)
+		s.log.Info("Slack rate-limited alsbot; waiting", "lane", done.msg.queue, "seconds", failure.RetryAfter.Seconds())
 		return
 	}
 	q.backoff = min(max(q.backoff*2, s.retryFirst), slackapi.RetryMax)
 	q.notBefore = time.Now().Add(q.backoff)
-	q.answerLost = q.answerLost || t.Class == slackapi.Unanswered
+	q.answerLost = q.answerLost || failure.Class == slackapi.Unanswered
 	// A failure of the store says nothing about Slack, and neither does a failed upload.
-	storeFailed := errors.Is(o.err, store.ErrUnavailable) || errors.Is(o.err, store.ErrLost)
-	if !storeFailed && o.msg.kind != runs.TellPlan && o.msg.kind != runs.TellFile && o.msg.kind != runs.TellChanges {
-		s.health.SetSendError(slackapi.Explain(o.err))
+	storeFailed := errors.Is(done.err, store.ErrUnavailable) || errors.Is(done.err, store.ErrLost)
+	isUpload := done.msg.kind == runs.TellPlan || done.msg.kind == runs.TellFile || done.msg.kind == runs.TellChanges
+	if !storeFailed && !isUpload {
+		s.health.SetSendError(slackapi.Explain(done.err))
 	}
-	if slackapi.IsUnreachable(o.err) {
-		s.client.Outages.Failed(o.err)
+	if slackapi.IsUnreachable(done.err) {
+		s.client.Outages.Failed(done.err)
 		return
 	}
-	s.log.Warn("posting to Slack failed, trying again", "what", o.msg.key, "rows", len(o.msg.rows), "in", q.backoff, "error", o.err)
+	s.log.Warn("posting to Slack failed, trying again", "what", done.msg.key, "rows", len(done.msg.rows), "in", q.backoff, "error", done.err)
 }

@@ -51,7 +51,8 @@ func (s *attempt) send(ctx context.Context) error {
 	} else if err != nil && (s.msg.kind == kindProgress || !s.rejected(err, s.msg.queue)) {
 		return err
 	}
-	if err = s.index.ackRows(s.graceCtx, s.msg); err == nil && s.msg.afterCommit != nil {
+	err = s.index.ackRows(s.graceCtx, s.msg)
+	if err == nil && s.msg.afterCommit != nil {
 		s.msg.afterCommit()
 	}
 	return err
@@ -136,7 +137,7 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 		return err
 	}
 	err = s.updateOrPost(ctx, at, slackapi.MessageRef{Channel: channel, TS: thread}, m, m)
-	t := slackapi.Classify(err)
+	failure := slackapi.Classify(err)
 	if err == nil && r.State.Final() && isChangeByDirectMessage(r) && channel != r.Origin.Channel && r.Sequence == nil {
 		// The result went to the cluster's channel. Tell the requester too, who asked in a direct message.
 		s.notifyRequester(s.graceCtx, r, m, "")
@@ -145,18 +146,20 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 		return err
 	}
 	if at.Refused == "" || r.State.Final() {
-		s.notifyRequester(s.graceCtx, r, m, t.Code)
+		s.notifyRequester(s.graceCtx, r, m, failure.Code)
 	}
 	// Nobody has read the message, so don't record it as a schedule's last answer.
-	s.msg.at, s.msg.inTx = &slackapi.MessageRef{Channel: channel, Refused: t.Code}, nil
-	own := s.clusterChannel(r.Request.Cluster)
+	s.msg.at = &slackapi.MessageRef{Channel: channel, Refused: failure.Code}
+	s.msg.inTx = nil
+	fallback := s.clusterChannel(r.Request.Cluster)
 	if isChangeByDirectMessage(r) {
-		own = r.Origin.Channel
+		fallback = r.Origin.Channel
 	}
-	if own == "" || own == channel || (r.Effect == kernel.Read || r.Request.Dry) && r.By.Source != runs.FromSchedule {
+	readByPerson := (r.Effect == kernel.Read || r.Request.Dry) && r.By.Source != runs.FromSchedule
+	if fallback == "" || fallback == channel || readByPerson {
 		return nil
 	}
-	return s.updateOrPost(ctx, slackapi.MessageRef{}, slackapi.MessageRef{Channel: own}, m, m)
+	return s.updateOrPost(ctx, slackapi.MessageRef{}, slackapi.MessageRef{Channel: fallback}, m, m)
 }
 
 // updateOrPost replaces the message at the location at with m. If there is no such message or it can't be updated, it posts fresh

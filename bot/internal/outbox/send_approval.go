@@ -30,17 +30,19 @@ func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval
 		channels = append([]string{at.Channel}, channels...)
 	}
 	m := s.approvalMessage(ctx, r, *a)
-	a.Unshown, a.Filed = s.render.WhyPlanIsIncomplete(r), false
-	fresh, code := s.approvalMessage(ctx, r, *a), noApprovalChannel
+	a.Unshown = s.render.WhyPlanIsIncomplete(r)
+	a.Filed = false
+	fresh := s.approvalMessage(ctx, r, *a)
+	code := noApprovalChannel
 	if a.Outdated {
 		m = fresh
 	}
 	for _, channel := range channels {
 		err := s.updateOrPost(ctx, at, slackapi.MessageRef{Channel: channel}, m, fresh)
-		if now := s.msg.at; now != nil {
-			s.msg.misplaced = now.Channel != channels[0]
+		if posted := s.msg.at; posted != nil {
+			s.msg.misplaced = posted.Channel != channels[0]
 			s.msg.inTx = func(tx store.Tx) error {
-				return errors.Join(runs.SetPosted(tx, r.ID, now.Channel), recordUnshown(tx, *a))
+				return errors.Join(runs.SetPosted(tx, r.ID, posted.Channel), recordUnshown(tx, *a))
 			}
 		} else if a.Outdated && err == nil {
 			s.msg.inTx = func(tx store.Tx) error { return recordUnshown(tx, *a) }
@@ -48,10 +50,12 @@ func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval
 		if !s.rejected(err, channel) {
 			return err
 		}
-		code, at = slackapi.Classify(err).Code, slackapi.MessageRef{}
+		code = slackapi.Classify(err).Code
+		at = slackapi.MessageRef{}
 	}
 	s.notifyRequester(s.graceCtx, r, fresh, code)
-	s.msg.at, s.msg.misplaced = &slackapi.MessageRef{Channel: s.msg.queue, Refused: code}, true
+	s.msg.at = &slackapi.MessageRef{Channel: s.msg.queue, Refused: code}
+	s.msg.misplaced = true
 	return nil
 }
 

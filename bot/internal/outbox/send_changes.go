@@ -35,26 +35,29 @@ func (s *attempt) sendChanges(ctx context.Context, _ runs.Run, _ *runs.Approval)
 		s.log.Error("a request for the list of changes can't be read", "row", s.msg.rows[0].Seq, "error", err)
 		return nil
 	}
-	direct, closed := s.client.OpenDirect(ctx, order.By.ID)
-	if closed != nil && slackapi.Classify(closed).Class != slackapi.Refused {
-		return closed
+	direct, openErr := s.client.OpenDirect(ctx, order.By.ID)
+	if openErr != nil && slackapi.Classify(openErr).Class != slackapi.Refused {
+		return openErr
 	}
 	tell := func(text string) error { return s.tellAsker(ctx, order.By, direct, text) }
 	report, err := changes.Source{Config: s.cfg, Store: s.st, Clean: s.render.Cleaner.Line}.Find(ctx, order.Query)
 	if err != nil {
-		if s.counts.unread++; ctx.Err() != nil || s.counts.unread < maxAttempts {
+		s.counts.unread++
+		if ctx.Err() != nil || s.counts.unread < maxAttempts {
 			return err
 		}
 		return tell(fmt.Sprintf(changesNotRead, err))
 	}
-	if err = closed; err == nil {
+	err = openErr
+	if err == nil {
 		err = s.uploadChanges(ctx, direct, report)
 	}
-	t := slackapi.Classify(err)
-	if err == nil || ctx.Err() != nil || t.Class == slackapi.RateLimited {
+	failure := slackapi.Classify(err)
+	if err == nil || ctx.Err() != nil || failure.Class == slackapi.RateLimited {
 		return err
 	}
-	if s.counts.failed++; t.Class != slackapi.Refused && s.counts.failed < maxAttempts {
+	s.counts.failed++
+	if failure.Class != slackapi.Refused && s.counts.failed < maxAttempts {
 		return err
 	}
 	s.log.Error("the file with the changes could not be sent", "user", order.By.ID, "error", err)
@@ -88,7 +91,8 @@ func (s *attempt) uploadChanges(ctx context.Context, to slackapi.MessageRef, rep
 // tellAsker sends a text to the person who asked for a list of changes, and to nobody else. Without a direct conversation, it
 // answers where the person asked.
 func (s *attempt) tellAsker(ctx context.Context, by runs.Principal, direct slackapi.MessageRef, text string) error {
-	m, origin := s.render.Text(text), s.msg.rows[0].Origin
+	m := s.render.Text(text)
+	origin := s.msg.rows[0].Origin
 	if direct.Channel != "" {
 		if _, err := s.client.Post(ctx, direct, m); slackapi.Classify(err).Class != slackapi.Refused {
 			return err

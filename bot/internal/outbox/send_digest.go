@@ -51,12 +51,14 @@ func (s *attempt) sendDigest(ctx context.Context, _ runs.Run, _ *runs.Approval) 
 		}
 	}
 	if len(ended) < digestMin {
-		s.q.notDigested, s.msg.rows = s.msg.candidates[0].key, nil
+		s.q.notDigested = s.msg.candidates[0].key
+		s.msg.rows = nil
 		return nil // The next scan sends the first message by itself.
 	}
 	_, err := s.post(ctx, slackapi.MessageRef{Channel: s.msg.queue}, s.render.Digest(ended))
 	if t := slackapi.Classify(err); t.Class == slackapi.Refused {
-		s.q.notDigested, s.msg.rows = s.msg.candidates[0].key, nil
+		s.q.notDigested = s.msg.candidates[0].key
+		s.msg.rows = nil
 		return nil
 	}
 	if err != nil {

@@ -95,12 +95,12 @@ func (s *attempt) uploadAttachment(ctx context.Context, at slackapi.MessageRef, 
 		lost = s.engine.WriteFile(ctx, r.ID, w)
 		return lost
 	})
-	t := slackapi.Classify(err)
+	failure := slackapi.Classify(err)
 	switch {
 	case err == nil:
 		s.msg.afterCommit = func() { s.engine.Delivered(s.graceCtx, r.ID) }
 		return nil
-	case ctx.Err() != nil, t.Class == slackapi.RateLimited:
+	case ctx.Err() != nil, failure.Class == slackapi.RateLimited:
 		return err
 	}
 	s.counts.failed++
@@ -108,11 +108,11 @@ func (s *attempt) uploadAttachment(ctx context.Context, at slackapi.MessageRef, 
 		lost = nil // Slack has stopped reading, so the node is not at fault.
 	}
 	var missing *jobs.NotThereError
-	never := errors.As(lost, &missing) || lost == nil && t.Class == slackapi.Refused
-	if !never && s.counts.failed < maxAttempts {
+	hopeless := errors.As(lost, &missing) || lost == nil && failure.Class == slackapi.Refused
+	if !hopeless && s.counts.failed < maxAttempts {
 		return cmp.Or(lost, err) // Slack refuses a file that breaks off, but the next attempt may succeed.
 	}
-	s.keepFile(ctx, r, uploadError(lost, t))
+	s.keepFile(ctx, r, uploadError(lost, failure))
 	return nil
 }
 

@@ -17,8 +17,11 @@ const textContinuesInDirect = "This message doesn't change. The answer is comple
 // It reports false if the answer is complete and has no message yet, which makes it an ordinary private answer.
 func (s *attempt) sendGrowing(ctx context.Context, r runs.Run, m view.Message) (handled bool, err error) {
 	at, _, err := s.index.find(ctx, s.msg.key)
-	if err != nil || !rollcall.Covers(r) || r.State.Final() && at.TS == "" {
-		return err != nil, err
+	if err != nil {
+		return true, err
+	}
+	if !rollcall.Covers(r) || (r.State.Final() && at.TS == "") {
+		return false, nil
 	}
 	if r.State.Final() && r.Origin.Channel != "" {
 		m = m.WithShareButton(r.ID)

@@ -3,7 +3,6 @@ package outbox
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 
 	"alsbot/bot/internal/slackapi"
@@ -43,12 +42,11 @@ func (s *attempt) sendReminder(ctx context.Context, r runs.Run, a *runs.Approval
 
 // sendAlarm mentions the requester and the approvers of a run, in the first of their channels that accepts the message.
 func (s *attempt) sendAlarm(ctx context.Context, r runs.Run, _ *runs.Approval) (err error) {
-	if r.IsSequence() { // Its alarm is about one of its clusters.
+	if r.IsSequence() { // The alarm of a sequence is about one of its clusters.
 		r.Request.Cluster = s.msg.rows[0].Cluster
 	}
 	m := s.render.Alarm(r, s.msg.texts()[0], s.approvers(r))
-	c, _ := s.cfg.Cluster(r.Request.Cluster)
-	for _, channel := range slices.DeleteFunc([]string{c.Approvals, c.Channel, r.Origin.Channel}, func(id string) bool { return id == "" }) {
+	for _, channel := range s.approvalChannels(r) {
 		if _, err = s.post(ctx, slackapi.MessageRef{Channel: channel}, m); slackapi.Classify(err).Class != slackapi.Refused {
 			break
 		}
@@ -66,7 +64,8 @@ func (s *attempt) sendFollowUp(ctx context.Context, r runs.Run, _ *runs.Approval
 	m := s.render.FollowUp(r, strings.Join(s.msg.texts(), "\n"))
 	switch {
 	case at.TS == "" && isPrivate(r):
-		switch at, err = s.directTo(ctx, r); {
+		at, err = s.directTo(ctx, r)
+		switch {
 		case err == nil:
 		case slackapi.Classify(err).Class != slackapi.Refused:
 			return err
@@ -106,7 +105,8 @@ func (s *attempt) sendChannelNews(ctx context.Context, _ runs.Run, _ *runs.Appro
 	}
 	_, err := s.post(ctx, slackapi.MessageRef{Channel: s.msg.queue}, s.render.Text(text))
 	// If a schedule's own channel refuses the message, use the cluster's channel.
-	if own := s.clusterChannel(s.msg.rows[0].Cluster); slackapi.Classify(err).Class == slackapi.Refused && own != "" && own != s.msg.queue {
+	own := s.clusterChannel(s.msg.rows[0].Cluster)
+	if slackapi.Classify(err).Class == slackapi.Refused && own != "" && own != s.msg.queue {
 		_, err = s.post(ctx, slackapi.MessageRef{Channel: own}, s.render.Text(text))
 	}
 	return err

@@ -36,7 +36,8 @@ type outputMeter struct {
 
 func (m *outputMeter) Write(p []byte) (int, error) {
 	m.head.Write(p[:min(len(p), endBytes-m.head.Len())])
-	if m.size += int64(len(p)); m.size > maxFile {
+	m.size += int64(len(p))
+	if m.size > maxFile {
 		return 0, errTooLong
 	}
 	return len(p), nil
@@ -73,7 +74,8 @@ func (s *attempt) sendOutput(ctx context.Context, r runs.Run, _ *runs.Approval) 
 // postUnreadable handles output that can't be read from the store. After maxAttempts it posts the error instead, because the
 // channel's other messages are waiting.
 func (s *attempt) postUnreadable(ctx context.Context, at slackapi.MessageRef, r runs.Run, why error) error {
-	if s.counts.unread++; ctx.Err() != nil || s.counts.unread < maxAttempts {
+	s.counts.unread++
+	if ctx.Err() != nil || s.counts.unread < maxAttempts {
 		return why
 	}
 	s.log.Error("the output of a run cannot be read", "run", r.ID, "error", why)
@@ -92,13 +94,13 @@ func (s *Sender) copyOutput(ctx context.Context, run string, w io.Writer) error 
 }
 
 // postPieces posts output as messages. After a failure, the next attempt continues with the first piece that Slack doesn't have.
-func (s *attempt) postPieces(ctx context.Context, at slackapi.MessageRef, r runs.Run, some []string, intro string) error {
-	for i := s.counts.pieces; i < len(some); i++ {
+func (s *attempt) postPieces(ctx context.Context, at slackapi.MessageRef, r runs.Run, pieces []string, intro string) error {
+	for i := s.counts.pieces; i < len(pieces); i++ {
 		title := intro + r.OutputTitle()
-		if len(some) > 1 {
-			title += fmt.Sprintf(outputPart, i+1, len(some))
+		if len(pieces) > 1 {
+			title += fmt.Sprintf(outputPart, i+1, len(pieces))
 		}
-		m := s.render.Output(title, some[i])
+		m := s.render.Output(title, pieces[i])
 		if _, err := s.post(ctx, at, m); err != nil {
 			return err
 		}
@@ -115,11 +117,13 @@ func (s *attempt) uploadOutput(ctx context.Context, at slackapi.MessageRef, r ru
 		return err
 	}
 	comment := r.OutputTitle() + ", " + phrase.Size(total)
-	length, copy := m.size, func(ctx context.Context, w io.Writer) error { return s.copyOutput(ctx, r.ID, w) }
+	length := m.size
+	write := func(ctx context.Context, w io.Writer) error { return s.copyOutput(ctx, r.ID, w) }
 	if m.size > maxFile {
 		ends := m.head.String() + fmt.Sprintf(outputCut, phrase.Size(total), r.ID) +
 			s.render.Cleaner.Text(string(tail))
-		length, copy = int64(len(ends)), func(_ context.Context, w io.Writer) error { _, err := io.WriteString(w, ends); return err }
+		length = int64(len(ends))
+		write = func(_ context.Context, w io.Writer) error { _, err := io.WriteString(w, ends); return err }
 		comment += outputEnds
 	}
 	where := cmp.Or(r.Request.Cluster, r.Request.Group)
@@ -129,16 +133,16 @@ func (s *attempt) uploadOutput(ctx context.Context, at slackapi.MessageRef, r ru
 		InitialComment: view.Escape(s.render.Cleaner.Line(comment)),
 		FileSize:       int(length),
 		SnippetType:    "text",
-	}, copy)
-	t := slackapi.Classify(err)
-	switch t.Class {
+	}, write)
+	failure := slackapi.Classify(err)
+	switch failure.Class {
 	case slackapi.Unanswered:
 		s.counts.failed++
 	case slackapi.Temporary:
 		s.counts.deferred++
 	case slackapi.Accepted, slackapi.Refused, slackapi.RateLimited:
 	}
-	if t.Class == slackapi.Refused || s.counts.failed >= maxAttempts || s.counts.deferred >= maxDeferrals {
+	if failure.Class == slackapi.Refused || s.counts.failed >= maxAttempts || s.counts.deferred >= maxDeferrals {
 		s.log.Error("uploading a run's output; its end is posted instead", "run", r.ID, "error", err)
 		end := view.SplitOutput(strings.Trim(s.render.Cleaner.Text(string(tail)), "\n"))
 		end = end[max(0, len(end)-1):]

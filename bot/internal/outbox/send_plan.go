@@ -29,7 +29,8 @@ func (s *attempt) sendPlan(ctx context.Context, r runs.Run, a *runs.Approval) er
 	if err != nil || at.TS == "" {
 		return err // The request will ask for the file again once it is posted.
 	}
-	text, advice := s.render.PlanFile(r, *a), readBeforeApproving
+	text := s.render.PlanFile(r, *a)
+	advice := readBeforeApproving
 	if r.Changed != "" {
 		advice += replacesEarlierFile
 	}

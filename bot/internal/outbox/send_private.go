@@ -33,7 +33,7 @@ func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m view.Message) e
 		m = m.WithShareButton(r.ID)
 	}
 	answered := r.State == runs.Succeeded || r.OnGroup() && r.Verdict != nil // One failed cluster leaves the answers of the others.
-	more := answered && r.Printed() > 0 && (r.Verdict == nil || !r.Verdict.Whole)
+	hasOutput := answered && r.Printed() > 0 && (r.Verdict == nil || !r.Verdict.Whole)
 	answer := func(m view.Message) error {
 		if r.Origin.ResponseURL != "" {
 			return s.client.Respond(s.graceCtx, r.Origin.ResponseURL, m)
@@ -41,11 +41,11 @@ func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m view.Message) e
 		// A request from a form has no response URL.
 		return s.client.PostEphemeral(s.graceCtx, r.Origin.Channel, r.By.ID, m)
 	}
-	soon := r.Ended.Sub(r.Asked) < quickRead && r.Origin != (runs.Origin{})
+	stillWatching := r.Ended.Sub(r.Asked) < quickRead && r.Origin != (runs.Origin{})
 	if r.Origin.ResponseURL != "" && !responseURLValid(r) {
-		soon = false
+		stillWatching = false
 	}
-	if !more && soon && s.counts.failed < maxResponseFailures {
+	if !hasOutput && stillWatching && s.counts.failed < maxResponseFailures {
 		if err := answer(m); !s.needsDirect(r, err) {
 			return err
 		}
@@ -58,7 +58,7 @@ func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m view.Message) e
 		s.respondToRequester(s.graceCtx, r, m) // Answer without the output. The person can get that with the run's ID.
 	}
 	// The requester is looking at the channel, so say there where the answer is.
-	if err == nil && more && soon && at.Channel != r.Origin.Channel {
+	if err == nil && hasOutput && stillWatching && at.Channel != r.Origin.Channel {
 		if bad := answer(s.render.Text(fmt.Sprintf(textInDirect, r.Brief()))); bad != nil {
 			s.log.Warn("saying where an answer is", "run", r.ID, "error", bad)
 		}
@@ -69,11 +69,12 @@ func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m view.Message) e
 // needsDirect reports whether a private answer has to become a direct message, after an attempt that ended with err. Response
 // URLs are on another host than the Web API, so a firewall may block them permanently while the API works.
 func (s *attempt) needsDirect(r runs.Run, err error) bool {
-	fate := slackapi.Classify(err).Class
-	if r.Origin.ResponseURL == "" || fate != slackapi.Unanswered && fate != slackapi.Temporary {
-		return fate == slackapi.Refused
+	class := slackapi.Classify(err).Class
+	if r.Origin.ResponseURL == "" || class != slackapi.Unanswered && class != slackapi.Temporary {
+		return class == slackapi.Refused
 	}
-	if s.counts.failed++; s.counts.failed < maxResponseFailures {
+	s.counts.failed++
+	if s.counts.failed < maxResponseFailures {
 		return false
 	}
 	s.log.Warn("a response URL doesn't work; sending a direct message", "run", r.ID, "error", err,

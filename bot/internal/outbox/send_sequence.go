@@ -22,7 +22,8 @@ func (s *Sender) sequenceMessage(ctx context.Context, seq runs.Run) (view.Messag
 			if err != nil {
 				return view.Message{}, err
 			}
-			if v.Request.Channel = at.Channel; at.Refused != "" {
+			v.Request.Channel = at.Channel
+			if at.Refused != "" {
 				v.Request.Refused = slackapi.Advice(at.Refused)
 			}
 			v.Approvers = slices.DeleteFunc(slices.Clone(s.approvers(r)), func(id string) bool { return id == r.By.ID })

@@ -49,7 +49,8 @@ func TotalLength(lines []string) (n int) {
 
 // DivideRoom divides room fairly among parts with these needs. A part that needs less than its share leaves the rest to the others.
 func DivideRoom(needs []int, room int) []int {
-	order, share := make([]int, len(needs)), make([]int, len(needs))
+	order := make([]int, len(needs))
+	share := make([]int, len(needs))
 	for i := range order {
 		order[i] = i
 	}
@@ -82,7 +83,8 @@ func CutStart(s string, max int) string {
 		return s
 	}
 	const room = 40
-	keep, goesOn := s[len(FirstRunes(s, n-max+room)):], ""
+	keep := s[len(FirstRunes(s, n-max+room)):]
+	goesOn := ""
 	if i := strings.IndexByte(keep, '\n'); i >= 0 && i < len(keep)/2 {
 		keep = keep[i+1:]
 	} else {

@@ -48,10 +48,11 @@ func (c *Client) Check(ctx context.Context, cfg *config.Config, running bool) []
 func checkScopes(header string) Finding {
 	f := Finding{What: "slack permissions"}
 	if header == "" {
-		f.Warn, f.Text = true, "Slack didn't list the app's permissions. Compare them with those in `alsbot manifest`"
+		f.Warn = true
+		f.Text = "Slack didn't list the app's permissions. Compare them with those in `alsbot manifest`"
 		return f
 	}
-	var granted, missing, worse, optional []string
+	var granted, missing, recommended, optional []string
 	for s := range strings.SplitSeq(header, ",") {
 		granted = append(granted, strings.TrimSpace(s))
 	}
@@ -59,7 +60,7 @@ func checkScopes(header string) Finding {
 		switch {
 		case slices.Contains(granted, s.name):
 		case s.without != "":
-			worse = append(worse, fmt.Sprintf("%s (without it, %s)", s.name, s.without))
+			recommended = append(recommended, fmt.Sprintf("%s (without it, %s)", s.name, s.without))
 		default:
 			missing = append(missing, fmt.Sprintf("%s (%s)", s.name, s.purpose))
 		}
@@ -71,11 +72,12 @@ func checkScopes(header string) Finding {
 	}
 	const add = "missing: %s. Add them under the app's OAuth & Permissions, then reinstall the app"
 	if len(missing) > 0 {
-		f.Err = fmt.Errorf(add, strings.Join(append(missing, worse...), ", "))
+		f.Err = fmt.Errorf(add, strings.Join(append(missing, recommended...), ", "))
 		return f
 	}
-	if len(worse) > 0 {
-		f.Warn, f.Text = true, fmt.Sprintf(add, strings.Join(worse, ", "))
+	if len(recommended) > 0 {
+		f.Warn = true
+		f.Text = fmt.Sprintf(add, strings.Join(recommended, ", "))
 		return f
 	}
 	f.Text = "all required ones granted"
@@ -113,7 +115,8 @@ func (c *Client) checkGroups(ctx context.Context, cfg *config.Config) []Finding 
 		case len(users) == 0:
 			f.Err = errors.New("has no members, so it gives no one access")
 		default:
-			f.Text, members[id] = phrase.Plural(len(users), "member", "members"), users
+			f.Text = phrase.Plural(len(users), "member", "members")
+			members[id] = users
 		}
 		found = append(found, f)
 	}
@@ -145,7 +148,8 @@ func (c *Client) checkChannel(ctx context.Context, of, id string) Finding {
 	info, err := c.ChannelInfo(ctx, id)
 	switch t := Classify(err); {
 	case t.Code == "missing_scope":
-		f.Warn, f.Text = true, "not checked: without the scopes channels:read and groups:read, alsbot can't tell whether it is a member. "+
+		f.Warn = true
+		f.Text = "not checked: without the scopes channels:read and groups:read, alsbot can't tell whether it is a member. " +
 			"To make sure: /invite @alsbot"
 	case t.Code == "channel_not_found":
 		f.Err = errors.New("alsbot can't see it. Check the ID. If the channel is private, invite the bot: /invite @alsbot")
@@ -156,7 +160,8 @@ func (c *Client) checkChannel(ctx context.Context, of, id string) Finding {
 	case !info.IsMember:
 		f.Err = fmt.Errorf("alsbot isn't in #%s. Invite it there: /invite @alsbot", info.Name)
 	case info.IsExtShared || info.IsPendingExtShared:
-		f.Warn, f.Text = true, "#"+info.Name+" is shared with another organization (Slack Connect): "+
+		f.Warn = true
+		f.Text = "#" + info.Name + " is shared with another organization (Slack Connect): " +
 			"its people read everything that alsbot posts there"
 	default:
 		f.Text = "#" + info.Name
@@ -177,11 +182,13 @@ func (c *Client) checkAppToken(ctx context.Context, running bool) Finding {
 	if err != nil || running {
 		return f
 	}
-	switch all, err := c.countSockets(ctx, url); {
+	all, err := c.countSockets(ctx, url)
+	switch {
 	case err != nil:
 		f.Err = fmt.Errorf("opening a socket to Slack: %w. Check that this host reaches wss-primary.slack.com", err)
 	case all > 1:
-		f.Warn, f.Text = true, sharedAppWarning
+		f.Warn = true
+		f.Text = sharedAppWarning
 	default:
 		f.Text += ", and no other program uses the app"
 	}

@@ -67,11 +67,13 @@ func Dial(cfg config.Slack, log *slog.Logger, secrets ...config.Secret) (*Client
 	c.web = &http.Client{Transport: c.route.transport(), CheckRedirect: noRedirects}
 	retry := slack.DefaultRetryConfig()
 	retry.Handlers = append(slack.AllBuiltinRetryHandlers(retry), slack.NewServerErrorRetryHandler(retry))
-	address, via := slack.OptionAPIURL(cfg.APIURL), slack.OptionHTTPClient(c.web)
+	address := slack.OptionAPIURL(cfg.APIURL)
+	via := slack.OptionHTTPClient(c.web)
 	c.api = slack.New(cfg.BotToken.Reveal(), address, via)
 	c.retrying = slack.New(cfg.BotToken.Reveal(), address, via, slack.OptionRetryConfig(retry))
 	limit := newLookupLimit()
-	c.members, c.people = &cache[[]string]{fetch: c.fetchMembers, limit: limit}, &cache[jobs.Person]{fetch: c.fetchPerson, limit: limit}
+	c.members = &cache[[]string]{fetch: c.fetchMembers, limit: limit}
+	c.people = &cache[jobs.Person]{fetch: c.fetchPerson, limit: limit}
 	return c, nil
 }
 

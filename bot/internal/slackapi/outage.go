@@ -50,8 +50,10 @@ func (o *OutageLog) Failed(err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	now := time.Now()
-	if o.attempts++; o.attempts == 1 {
-		o.began, o.logged = now, now
+	o.attempts++
+	if o.attempts == 1 {
+		o.began = now
+		o.logged = now
 		o.log.Warn("can't connect to Slack; alsbot keeps trying, and runs continue", "error", err, "next", outageAdvice(err))
 	}
 	if now.Sub(o.logged) >= outageLogEvery {

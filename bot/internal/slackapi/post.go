@@ -55,7 +55,8 @@ func (c *Client) Post(ctx context.Context, to MessageRef, m view.Message) (at Me
 		if to.TS != "" && m.Broadcast {
 			opts = append(opts, slack.MsgOptionBroadcast())
 		}
-		if at.Channel, at.TS, err = c.api.PostMessageContext(ctx, to.Channel, opts...); err == nil && at.TS == "" {
+		at.Channel, at.TS, err = c.api.PostMessageContext(ctx, to.Channel, opts...)
+		if err == nil && at.TS == "" {
 			return errors.New("nothing in Slack's answer says where the message is")
 		}
 		return err
@@ -107,7 +108,8 @@ func (c *Client) send(ctx context.Context, method string, m view.Message, reques
 	}
 	classic, newer := m.WithClassicBlocks()
 	if newer && time.Now().UnixNano() < c.classicUntil.Load() {
-		m, newer = classic, false
+		m = classic
+		newer = false
 	}
 	err := send(m)
 	if !c.refusesLayout(err) {
@@ -163,7 +165,9 @@ func (c *Client) Upload(ctx context.Context, at MessageRef, file slack.UploadFil
 		defer close(done)
 		pw.CloseWithError(write(copying, pw))
 	}()
-	file.Reader, file.Channel, file.ThreadTimestamp = pr, at.Channel, at.TS
+	file.Reader = pr
+	file.Channel = at.Channel
+	file.ThreadTimestamp = at.TS
 	err := c.call(ctx, methodUpload, uploadLimit, func(ctx context.Context) error {
 		_, err := c.api.UploadFileContext(ctx, file)
 		return err

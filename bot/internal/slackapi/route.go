@@ -59,7 +59,8 @@ func (r route) dialSocket(ctx context.Context, address string) (*websocket.Conn,
 	}
 	// net/http treats socks5 and socks5h alike, but the websocket library knows only socks5.
 	if proxy != nil && (proxy.Scheme == "socks5" || proxy.Scheme == "socks5h") {
-		dialer.Proxy, proxy = http.ProxyURL(&url.URL{Scheme: "socks5", User: proxy.User, Host: hostOfProxy(proxy)}), nil
+		dialer.Proxy = http.ProxyURL(&url.URL{Scheme: "socks5", User: proxy.User, Host: hostOfProxy(proxy)})
+		proxy = nil
 	}
 	release := func() bool { return false }
 	defer func() { release() }()

@@ -42,7 +42,8 @@ func (c *SocketCount) Compare(all int, staleFor time.Duration, log *slog.Logger)
 	was := c.shared
 	switch {
 	case all <= c.open:
-		c.since, c.shared = time.Time{}, false
+		c.since = time.Time{}
+		c.shared = false
 	case all > c.started && c.since.IsZero():
 		c.since = time.Now()
 	case all > c.started && time.Since(c.since) >= staleFor:

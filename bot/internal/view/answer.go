@@ -31,7 +31,8 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 	card.remaining = min(card.remaining, max)
 	icon := ""
 	if a.Bad {
-		icon, a.Text = "⚠️ ", phrase.Sentence(a.Text)
+		icon = "⚠️ "
+		a.Text = phrase.Sentence(a.Text)
 	}
 	var lines []span
 	paragraphs := strings.Split(strings.TrimSpace(a.Text), "\n")
@@ -72,13 +73,13 @@ func renderAnswer(card *card, a reply.Answer, max int) Message {
 
 // addCommandGroups adds groups of commands, with a line for each command. It counts the commands that don't fit.
 func addCommandGroups(card *card, groups []grammar.HelpGroup) {
-	left := 0
+	omitted := 0
 	for _, g := range groups {
 		lines := [][]span{{card.bold(g.Title)}}
 		for _, command := range g.Commands {
 			does := phrase.Shorten(command.Does, maxButton)
-			if left > 0 || card.remaining < len(command.Name)+len(does)+roomForOmission {
-				left++
+			if omitted > 0 || card.remaining < len(command.Name)+len(does)+roomForOmission {
+				omitted++
 				continue
 			}
 			lines = append(lines, []span{card.code(command.Name), card.text(" " + does)})
@@ -87,8 +88,8 @@ func addCommandGroups(card *card, groups []grammar.HelpGroup) {
 			card.lines(lines...)
 		}
 	}
-	if left > 0 {
-		card.context("… and " + phrase.Plural(left, "more command", "more commands") + seeForm)
+	if omitted > 0 {
+		card.context("… and " + phrase.Plural(omitted, "more command", "more commands") + seeForm)
 	}
 }
 

@@ -34,7 +34,9 @@ const (
 func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 	icon, words := approvalLabel(a.State)
 	open := IsOpenRequest(r, a)
-	if a.State == runs.ApprovalWaiting && !open || a.State == runs.ApprovalVoid && r.State == runs.Cancelled {
+	overtaken := a.State == runs.ApprovalWaiting && !open
+	cancelled := a.State == runs.ApprovalVoid && r.State == runs.Cancelled
+	if overtaken || cancelled {
 		icon, words = stateLabel(r.State) // The run has moved on, so nobody has to decide any more.
 	}
 	card := rd.newCard()

@@ -58,14 +58,16 @@ const maxEndButtons = 3
 // addEndButtons adds the buttons of a run that has ended. If there are too many, suggested reads are dropped first. If the run
 // suggests a change, Output is dropped instead.
 func addEndButtons(card *card, r runs.Run) {
-	offered, others := append(sameButton(card, r), suggestedButtons(card, r)...), retryButtons(r)
+	offered := append(sameButton(card, r), suggestedButtons(card, r)...)
+	others := retryButtons(r)
 	if r.State == runs.Succeeded || r.State == runs.Lost || !suggestsChange(r) {
 		offered = offered[:min(len(offered), maxEndButtons-len(others))]
 	}
 	if len(offered) > 0 {
 		card.add(slack.NewActionBlock("offers-"+r.ID, offered...))
 	}
-	if others = others[:min(len(others), maxEndButtons-len(offered))]; len(others) > 0 {
+	others = others[:min(len(others), maxEndButtons-len(offered))]
+	if len(others) > 0 {
 		card.add(slack.NewActionBlock("again-"+r.ID, others...))
 	}
 }

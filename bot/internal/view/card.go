@@ -55,11 +55,14 @@ func (c *card) take(s string, max int) string {
 
 // within calls draw with the room limited to max code points, and reports whether everything that draw added has fit.
 func (c *card) within(max int, draw func()) (whole bool) {
-	rest, was := c.remaining-min(max, c.remaining), c.truncated
-	c.remaining, c.truncated = c.remaining-rest, false
+	reserved := c.remaining - min(max, c.remaining)
+	wasTruncated := c.truncated
+	c.remaining -= reserved
+	c.truncated = false
 	draw()
 	whole = !c.truncated
-	c.remaining, c.truncated = c.remaining+rest, was || c.truncated
+	c.remaining += reserved
+	c.truncated = wasTruncated || c.truncated
 	return whole
 }
 
@@ -189,7 +192,8 @@ func preformatted(s string) slack.Block {
 
 // header appends a headline.
 func (c *card) header(s string) {
-	if s = c.take(c.Cleaner.Line(s), maxHeader); s == "" {
+	s = c.take(c.Cleaner.Line(s), maxHeader)
+	if s == "" {
 		return
 	}
 	c.add(slack.NewHeaderBlock(slack.NewTextBlockObject(slack.PlainTextType, defuseMentions(s), true, false)))
@@ -204,7 +208,8 @@ func (c *card) context(pieces ...string) {
 		for i, h := range halves {
 			halves[i] = c.Cleaner.Line(h)
 		}
-		if p = strings.Join(halves, between); p != "" {
+		p = strings.Join(halves, between)
+		if p != "" {
 			some = append(some, p)
 		}
 	}
@@ -231,7 +236,8 @@ func (c *card) fitLines(lines []string, room int, one, many string) []string {
 	var out []string
 	for i, l := range lines {
 		n := utf8.RuneCountInString(l) + 1
-		if room -= n; room < roomForOmission && i > 0 {
+		room -= n
+		if room < roomForOmission && i > 0 {
 			return append(out, "… and "+phrase.Plural(len(lines)-i, one, many))
 		}
 		if room < roomForOmission {

@@ -23,7 +23,8 @@ func (c *card) chart(ch kernel.Chart) {
 	}
 	axes := slack.NewDataVisualizationAxisConfig(ch.Labels...).WithYLabel(ch.Unit)
 	chart := slack.NewDataVisualizationBarChart(axes, slack.NewDataVisualizationDataSeries(ch.Unit, points...))
-	if b := slack.NewDataVisualizationBlock(phrase.Shorten(ch.Title, maxChartTitle), chart); c.remaining >= chartCost && b.Validate() == nil {
+	b := slack.NewDataVisualizationBlock(phrase.Shorten(ch.Title, maxChartTitle), chart)
+	if c.remaining >= chartCost && b.Validate() == nil {
 		c.remaining -= chartCost
 		c.add(b)
 	}

@@ -33,7 +33,8 @@ func addClusterRows(card *card, rows []report.Row, most int) {
 		if card.remaining-forNames < min(utf8.RuneCountInString(r.Text), maxRowText)+rowOverhead {
 			break
 		}
-		lines, forNames = append(lines, clusterRow(card, r)), forNames-nameLength(r)
+		lines = append(lines, clusterRow(card, r))
+		forNames -= nameLength(r)
 	}
 	for some := range slices.Chunk(lines, rowsInBlock) {
 		card.line(joinTightly(some))
@@ -57,7 +58,8 @@ func joinTightly(lines [][]span) (joined span) {
 				last.Text += text.Text
 				continue
 			}
-			joined, last = append(joined, element), text
+			joined = append(joined, element)
+			last = text
 		}
 	}
 	return joined
@@ -92,10 +94,13 @@ func rowIcon(r report.Row) string {
 func addClusterNames(card *card, rows []report.Row) {
 	var lines [][]span
 	for len(rows) > 0 && card.remaining > nameLength(rows[0])+roomForOmission {
-		icon, room := rowIcon(rows[0]), min(card.remaining-roomForOmission, maxLine)
+		icon := rowIcon(rows[0])
+		room := min(card.remaining-roomForOmission, maxLine)
 		var names []string
 		for len(rows) > 0 && rowIcon(rows[0]) == icon && nameLength(rows[0]) <= room {
-			names, room, rows = append(names, "@"+rows[0].Name), room-nameLength(rows[0]), rows[1:]
+			names = append(names, "@"+rows[0].Name)
+			room -= nameLength(rows[0])
+			rows = rows[1:]
 		}
 		lines = append(lines, []span{card.text(icon + " " + strings.Join(names, ", "))})
 	}

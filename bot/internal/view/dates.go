@@ -47,7 +47,8 @@ func withDates(text string, style *slack.RichTextSectionTextStyle) (p span) {
 			continue
 		}
 		p = append(p, richText(text[done:at[0]], style)...)
-		p, done = append(p, dateWithFallback(t, text[at[0]:at[1]])...), at[1]
+		p = append(p, dateWithFallback(t, text[at[0]:at[1]])...)
+		done = at[1]
 	}
 	return append(p, richText(text[done:], style)...)
 }

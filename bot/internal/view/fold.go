@@ -18,7 +18,9 @@ func (c *card) folded(title string, draw func()) {
 	c.blocks = outer
 	for part := range slices.Chunk(inner, maxFolded) {
 		b := slack.NewContainerBlock(part...)
-		b.Title, b.IsCollapsible, b.DefaultCollapsed = plainText(title, maxHeader), true, true
+		b.Title = plainText(title, maxHeader)
+		b.IsCollapsible = true
+		b.DefaultCollapsed = true
 		c.add(b)
 	}
 }
@@ -40,7 +42,8 @@ func (c *card) moveFoldedToEnd() {
 func unfolded(blocks []slack.Block) (out []slack.Block, found bool) {
 	for _, block := range blocks {
 		if b, ok := block.(*slack.ContainerBlock); ok {
-			out, found = append(out, b.ChildBlocks.BlockSet...), true
+			out = append(out, b.ChildBlocks.BlockSet...)
+			found = true
 			continue
 		}
 		out = append(out, block)

@@ -153,14 +153,16 @@ func (rd Renderer) choiceSelect(choices []reply.Choice, first string) slack.Bloc
 
 func textInput(first string) *slack.PlainTextInputBlockElement {
 	e := slack.NewPlainTextInputBlockElement(nil, "value")
-	e.InitialValue, e.MaxLength = phrase.FirstRunes(first, maxLine), maxLine
+	e.InitialValue = phrase.FirstRunes(first, maxLine)
+	e.MaxLength = maxLine
 	return e
 }
 
 // argBlocks returns the inputs for an argument. That is a list if alsbot knows the possible values, and a text field if it
 // doesn't. If a list can't have every possible value, there are both.
 func (rd Renderer) argBlocks(f reply.Form, op kernel.Operation, i int, p kernel.Param) []slack.Block {
-	given, label := f.Request.Arg(i), capitalizedName(p.Name)
+	given := f.Request.Arg(i)
+	label := capitalizedName(p.Name)
 	id := func(part string) string { return fmt.Sprintf("%s %d %s", part, i, op.Name) }
 	choices := f.ChoicesOf(p)
 	known := slices.ContainsFunc(choices, func(ch reply.Choice) bool { return ch.Value == given })
@@ -208,25 +210,27 @@ func capitalizedName(s string) string {
 func (rd Renderer) flagBlocks(f reply.Form, op kernel.Operation) []slack.Block {
 	var blocks []slack.Block
 	var groups []string
-	boxes, about := map[string][]*slack.OptionBlockObject{}, map[string]string{ungrouped: "Options"}
-	for _, fl := range op.Flags {
-		if fl.Kind != "" {
-			id := partFlag + " " + fl.Name + " " + op.Name
-			var e slack.BlockElement = textInput(f.Request.Flag(fl.Name))
-			if choices := f.Choices(fl.Kind, ""); len(choices) > 0 {
-				e = rd.choiceSelect(choices, f.Request.Flag(fl.Name))
+	boxes := map[string][]*slack.OptionBlockObject{}
+	about := map[string]string{ungrouped: "Options"}
+	for _, flag := range op.Flags {
+		if flag.Kind != "" {
+			id := partFlag + " " + flag.Name + " " + op.Name
+			var e slack.BlockElement = textInput(f.Request.Flag(flag.Name))
+			if choices := f.Choices(flag.Kind, ""); len(choices) > 0 {
+				e = rd.choiceSelect(choices, f.Request.Flag(flag.Name))
 			}
-			blocks = append(blocks, inputBlock(id, cmp.Or(fl.Label, phrase.SentenceCase(fl.Name)), fl.Help, !fl.Required, e))
+			blocks = append(blocks, inputBlock(id, cmp.Or(flag.Label, phrase.SentenceCase(flag.Name)), flag.Help, !flag.Required, e))
 			continue
 		}
-		group, label := cmp.Or(fl.Group, ungrouped), phrase.SentenceCase(cmp.Or(fl.Label, fl.Help))
+		group := cmp.Or(flag.Group, ungrouped)
+		label := phrase.SentenceCase(cmp.Or(flag.Label, flag.Help))
 		if boxes[group] == nil {
 			groups = append(groups, group)
 			if group != ungrouped {
-				about[group] = phrase.SentenceCase(fl.Help)
+				about[group] = phrase.SentenceCase(flag.Help)
 			}
 		}
-		boxes[group] = append(boxes[group], slack.NewOptionBlockObject(fl.Name, plainText(label, maxButton), nil))
+		boxes[group] = append(boxes[group], slack.NewOptionBlockObject(flag.Name, plainText(label, maxButton), nil))
 	}
 	for _, group := range groups {
 		all := boxes[group]

@@ -29,10 +29,12 @@ var rowIcons = map[rollcall.State]string{
 // answers that have arrived.
 func groupRead(card *card, r runs.Run) Message {
 	icon, words := runLabel(r)
-	summary, rows := rollcall.Summary(r), rollcall.Rows(r)
+	summary := rollcall.Summary(r)
+	rows := rollcall.Rows(r)
 	switch {
 	case !r.State.Final() && rollcall.Answered(r) == 0:
-		summary, rows = "Checking "+prose.Count(len(r.Members), "cluster")+"…", nil
+		summary = "Checking " + prose.Count(len(r.Members), "cluster") + "…"
+		rows = nil
 	case r.State.Final() && r.Verdict == nil:
 		summary = words + ". " + summary
 	}

@@ -26,7 +26,8 @@ const (
 // Home renders a person's Home tab. The tab may stay unchanged for hours, so it shows times and not ages.
 func (rd Renderer) Home(h reply.Home, now time.Time) slack.HomeTabViewRequest {
 	card := rd.newCard()
-	card.blockLimit, card.remaining = maxHomeBlocks-1, maxHomeText // Leave one block for WithTimestamp.
+	card.blockLimit = maxHomeBlocks - 1 // Leave one block for WithTimestamp.
+	card.remaining = maxHomeText
 	card.add(slack.NewActionBlock("do", button(action.FormPrefix, action.NoRun, formTitle, true)))
 	addWaiting(card, h.Waiting)
 	running := slices.DeleteFunc(slices.Clone(h.Running), runs.Run.IsComing)

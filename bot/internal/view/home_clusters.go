@@ -63,12 +63,12 @@ func addManyClusters(card *card, all []clusterHealth, chosen string) {
 		all[i].addDetails(card)
 		card.add(slack.NewDividerBlock())
 	}
-	n := 0
-	for ; n < min(len(all), maxHomeTroubled) && rows[n].NeedsAttention(); n++ {
-		card.line(clusterRow(card, rows[n])...)
-		card.add(slack.NewActionBlock("row-"+all[n].Name, all[n].firstAid()))
+	troubled := 0
+	for ; troubled < min(len(all), maxHomeTroubled) && rows[troubled].NeedsAttention(); troubled++ {
+		card.line(clusterRow(card, rows[troubled])...)
+		card.add(slack.NewActionBlock("row-"+all[troubled].Name, all[troubled].firstAid()))
 	}
-	card.within(maxHomeText/2, func() { addClusterRows(card, rows[n:], maxRowsAtHome-n) })
+	card.within(maxHomeText/2, func() { addClusterRows(card, rows[troubled:], maxRowsAtHome-troubled) })
 }
 
 // clusterMenu returns the menu of all clusters, by name. Slack takes more than maxOptions only in groups.
@@ -76,7 +76,8 @@ func clusterMenu(rows []report.Row, chosen string) slack.BlockElement {
 	menu := slack.NewOptionsSelectBlockElement(slack.OptTypeStatic, plainText(chooseCluster, 150), action.ChooseCluster)
 	for _, r := range slices.SortedFunc(slices.Values(rows), func(a, b report.Row) int { return cmp.Compare(a.Name, b.Name) }) {
 		option := slack.NewOptionBlockObject(r.Name, plainText("@"+r.Name, maxButton), nil)
-		if menu.Options = append(menu.Options, option); r.Name == chosen {
+		menu.Options = append(menu.Options, option)
+		if r.Name == chosen {
 			menu.InitialOption = option
 		}
 	}
@@ -102,11 +103,13 @@ func (c clusterHealth) addDetails(card *card) {
 
 // firstAid returns the one button that helps with a cluster's worst problem.
 func (c clusterHealth) firstAid() slack.BlockElement {
-	do := string(c.health.Problems[0].Do)
-	if do == "" || do == action.HomeCommand(action.Status, c.Name) || do == string(c.BackUp()) && !c.mayBackUp {
-		return button(action.Status, action.NoRun+" "+c.Name, action.Label(action.HomeCommand(action.Status, c.Name)), false)
+	fix := string(c.health.Problems[0].Do)
+	status := action.HomeCommand(action.Status, c.Name)
+	forbiddenBackup := fix == string(c.BackUp()) && !c.mayBackUp
+	if fix == "" || fix == status || forbiddenBackup {
+		return button(action.Status, action.NoRun+" "+c.Name, action.Label(status), false)
 	}
-	return button(action.FormPrefix+"-do", action.NoRun+" "+do, action.Label(do), false)
+	return button(action.FormPrefix+"-do", action.NoRun+" "+fix, action.Label(fix), false)
 }
 
 // isUnreachable reports whether a cluster is unreachable. Such a cluster gets no buttons except "Check again".
@@ -177,16 +180,19 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 		}
 		lines = append(lines, append(line, more...))
 	}
-	roles, patches := c.health.Roles.State != report.Unknown, c.health.Patches.State != report.Unknown
-	for _, about := range c.health.Problems[:min(len(c.health.Problems), maxHomeProblems)] {
+	showRoles := c.health.Roles.State != report.Unknown
+	showPatches := c.health.Patches.State != report.Unknown
+	for _, problem := range c.health.Problems[:min(len(c.health.Problems), maxHomeProblems)] {
 		var seen []span
-		switch about.Kind {
+		switch problem.Kind {
 		case report.Roles:
-			seen, roles = seenAt(card, c.health.Roles), false
+			seen = seenAt(card, c.health.Roles)
+			showRoles = false
 		case report.Patches:
-			seen, patches = seenAt(card, c.health.Patches), false
+			seen = seenAt(card, c.health.Patches)
+			showPatches = false
 		}
-		add(problemIcon(about), about.Text, seen...)
+		add(problemIcon(problem), problem.Text, seen...)
 	}
 	if more := len(c.health.Problems) - maxHomeProblems; more > 0 {
 		lines = append(lines, []span{card.text(fmt.Sprintf("and %d more", more) + seeDaily)})
@@ -197,12 +203,12 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 	if c.health.State() == report.Good {
 		lines = [][]span{{card.text("✅ "), card.bold("@" + c.Name)}}
 	}
-	if roles {
+	if showRoles {
 		lines = append(lines, append([]span{card.text(phrase.SentenceKeeping(c.Hosts, c.Roles.Summary))}, seenAt(card, c.health.Roles)...))
 	}
-	if patches && c.IsHosts() {
+	if showPatches && c.IsHosts() {
 		lines = append(lines, append([]span{card.text(phrase.Sentence(c.Updates().String()))}, seenAt(card, c.health.Patches)...))
-	} else if patches && c.Patches.Data.Patches != nil {
+	} else if showPatches && c.Patches.Data.Patches != nil {
 		lines = append(lines, append([]span{card.text(c.waitingPatches())}, seenAt(card, c.health.Patches)...))
 	}
 	return lines

@@ -18,17 +18,21 @@ func addComing(card *card, h reply.Home, room int) {
 		return
 	}
 	card.header(headComing)
-	waiting, schedules, reasons := 0, 0, report.Reasons{}
+	waiting := 0
+	schedules := 0
+	reasons := report.Reasons{}
 	listed := map[string]bool{}
 	for _, e := range h.Coming {
 		switch {
 		case e.Run != "":
-			if waiting++; waiting <= room {
+			waiting++
+			if waiting <= room {
 				addComingRun(card, h, e, reasons)
 			}
 		case !listed[e.Schedule]: // A schedule on a group has an event for each cluster, and one entry.
 			listed[e.Schedule] = true
-			if schedules++; schedules <= maxHomeSchedules {
+			schedules++
+			if schedules <= maxHomeSchedules {
 				addComingSchedule(card, h, e, reasons)
 			}
 		}
@@ -60,29 +64,30 @@ func addComingSchedule(card *card, h reply.Home, e report.Event, reasons report.
 		addGroupSchedule(card, h, e, reasons)
 		return
 	}
-	i := slices.IndexFunc(h.Schedules, func(s reply.NextRun) bool { return s.Name == e.Schedule })
+	i := slices.IndexFunc(h.Schedules, func(schedule reply.NextRun) bool { return schedule.Name == e.Schedule })
 	if i < 0 {
 		return
 	}
-	s := h.Schedules[i]
-	line := []span{card.bold(s.Name), card.text(": "), card.code(phrase.Shorten(s.Command, maxListEntry))}
-	stop := button(action.Pause, action.NoRun+" "+s.Name, buttonPause, false)
+	schedule := h.Schedules[i]
+	line := []span{card.bold(schedule.Name), card.text(": "), card.code(phrase.Shorten(schedule.Command, maxListEntry))}
+	pauseOrResume := button(action.Pause, action.NoRun+" "+schedule.Name, buttonPause, false)
 	switch {
 	case e.Paused:
-		line, stop = append(line, card.text(", "+e.Skipped)), button(action.Resume, action.NoRun+" "+s.Name, buttonResume, false)
+		line = append(line, card.text(", "+e.Skipped))
+		pauseOrResume = button(action.Resume, action.NoRun+" "+schedule.Name, buttonResume, false)
 	case e.Skipped != "":
 		line = slices.Concat(line, []span{card.text(", planned for "), date(e.At)}, skipReason(card, e, reasons))
 	default:
 		line = append(line, card.text(", next run "), date(e.At))
 	}
 	card.line(line...)
-	if s.Cluster == "" || slices.Contains(h.Roles[s.Cluster], reply.Operator) {
-		runNow := button(action.RunNow, action.NoRun+" "+s.Name+" "+action.CommandDigest(s.Command), buttonRunSchedule, false)
-		buttons := []slack.BlockElement{runNow, stop}
-		if isUnreachable(h, s.Cluster) || h.Forbidden[s.Command] {
+	if schedule.Cluster == "" || slices.Contains(h.Roles[schedule.Cluster], reply.Operator) {
+		runNow := button(action.RunNow, action.NoRun+" "+schedule.Name+" "+action.CommandDigest(schedule.Command), buttonRunSchedule, false)
+		buttons := []slack.BlockElement{runNow, pauseOrResume}
+		if isUnreachable(h, schedule.Cluster) || h.Forbidden[schedule.Command] {
 			buttons = buttons[1:]
 		}
-		card.add(slack.NewActionBlock("schedule-"+s.Name, buttons...))
+		card.add(slack.NewActionBlock("schedule-"+schedule.Name, buttons...))
 	}
 }
 

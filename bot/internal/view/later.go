@@ -16,7 +16,8 @@ import (
 // requestHeadline says in at most room code points what a request does, and when. Slack can't show the reader's time zone in a
 // header, so the time is in the cluster's zone.
 func requestHeadline(r runs.Run, room int) string {
-	question, at := impact.Question(r.Request, r.Cluster, *cmp.Or(r.Plan, &kernel.Plan{})), ""
+	question := impact.Question(r.Request, r.Cluster, *cmp.Or(r.Plan, &kernel.Plan{}))
+	at := ""
 	if !r.At.IsZero() {
 		at = ", " + r.Cluster.TitleTime(r.At)
 	}
@@ -38,7 +39,8 @@ func nothingToDoYet(r runs.Run) string {
 
 // addWaitReason says what a queued run waits for. It doesn't repeat a start time, which the headline has.
 func addWaitReason(card *card, v RunStatus) {
-	r, waits := v.Run, v.WaitsFor
+	r := v.Run
+	waits := v.WaitsFor
 	onTime := startsLater(r) && strings.HasPrefix(waits, "starts on ")
 	switch {
 	case onTime && nothingToDoYet(r) != "" && v.Approval == nil && r.Effect != kernel.Change:

@@ -30,9 +30,11 @@ func (m Message) WithClassicBlocks() (Message, bool) {
 	for i, block := range m.Blocks {
 		switch b := block.(type) {
 		case *slack.DataVisualizationBlock:
-			m.Blocks[i], found = preformatted(chartText(b)), true
+			m.Blocks[i] = preformatted(chartText(b))
+			found = true
 		case *slack.TableBlock:
-			m.Blocks[i], found = preformatted(tableText(b)), true
+			m.Blocks[i] = preformatted(tableText(b))
+			found = true
 		}
 	}
 	return m, found
@@ -65,7 +67,8 @@ func (m Message) WithBasicBlocks() (Message, bool) {
 // of pressing a button.
 func (m Message) WithoutBlocks() Message {
 	text := m.allText()
-	if m.Blocks = nil; text == "" {
+	m.Blocks = nil
+	if text == "" {
 		return m
 	}
 	typed := ""

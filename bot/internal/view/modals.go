@@ -39,7 +39,8 @@ func (rd Renderer) Preview(p reply.Preview, channel string) slack.ModalViewReque
 	card := rd.newCard()
 	card.line(card.code(r.Text))
 	if addPreviewedPlan(card, r) {
-		v.CallbackID, v.PrivateMetadata = action.CallbackSend, channel+" "+action.ShownPlan(r)+" "+r.Text
+		v.CallbackID = action.CallbackSend
+		v.PrivateMetadata = channel + " " + action.ShownPlan(r) + " " + r.Text
 		v.Submit = plainText(wordRunNow, 24)
 		if p.Guarded {
 			v.Submit = plainText(requestApproval, 24)
@@ -51,7 +52,8 @@ func (rd Renderer) Preview(p reply.Preview, channel string) slack.ModalViewReque
 
 // addPreviewedPlan adds what a run would do, or why it would do nothing. It reports whether the run would go ahead.
 func addPreviewedPlan(card *card, r runs.Run) bool {
-	switch _, stopped := r.Plan.Stopped(); {
+	_, stopped := r.Plan.Stopped()
+	switch {
 	case r.Plan.Nothing != "" && r.At.IsZero():
 		card.line(card.text(nothingToDo + r.Plan.Nothing + "."))
 		return false
@@ -80,7 +82,9 @@ func (rd Renderer) DecisionModal(r runs.Run, approve bool, value, channel string
 	add := func(b slack.Block) { v.Blocks.BlockSet = append(v.Blocks.BlockSet, b) }
 	label, example := rejectLabel, rejectExample
 	if approve {
-		v.CallbackID, v.Title, v.Submit = action.CallbackApprove, plainText(approveTitle, 24), plainText(wordApprove, 24)
+		v.CallbackID = action.CallbackApprove
+		v.Title = plainText(approveTitle, 24)
+		v.Submit = plainText(wordApprove, 24)
 		label, example = approveLabel, approveExample
 		if reply.NeedsName(r) {
 			name := slack.NewPlainTextInputBlockElement(nil, action.InputName)
@@ -88,7 +92,8 @@ func (rd Renderer) DecisionModal(r runs.Run, approve bool, value, channel string
 		}
 	}
 	text := slack.NewPlainTextInputBlockElement(plainText(example, 150), action.InputReason)
-	text.Multiline, text.MaxLength = true, grammar.MaxReason
+	text.Multiline = true
+	text.MaxLength = grammar.MaxReason
 	why := slack.NewInputBlock(action.InputReason, plainText(label, 150), nil, text)
 	why.Optional = true
 	add(why)

@@ -23,12 +23,15 @@ func SplitOutput(text string) []string {
 			return append(out, text)
 		}
 		// Mark the rest of a split line, so that it can't pass for a whole line.
-		piece, goesOn := phrase.FirstRunes(text, maxPiece), "…"
+		piece := phrase.FirstRunes(text, maxPiece)
+		goesOn := "…"
 		if i := strings.LastIndexByte(piece, '\n'); i > 0 {
-			piece, goesOn = piece[:i+1], ""
+			piece = piece[:i+1]
+			goesOn = ""
 		}
 		text = goesOn + text[len(piece):]
-		if piece = strings.TrimRight(piece, "\n"); piece != "" {
+		piece = strings.TrimRight(piece, "\n")
+		if piece != "" {
 			out = append(out, piece)
 		}
 	}

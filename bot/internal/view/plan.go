@@ -74,22 +74,23 @@ func addPlan(c *card, p kernel.Plan, room int) {
 // addImpact adds which roles stop on which nodes. The plan repeats this further down, so leaving something out here doesn't mark
 // the card as truncated.
 func addImpact(c *card, p kernel.Plan) {
-	was, i := c.truncated, p.Impact()
+	wasTruncated := c.truncated
+	affected := p.Impact()
 	c.within(maxImpact, func() {
 		var lines [][]span
-		for _, o := range i.Stops {
-			words := "• " + o.Role + " on " + phrase.AbbreviateList(o.Nodes, "nodes", maxNamed)
-			if o.For != "" {
-				words += ": " + o.For
+		for _, stop := range affected.Stops {
+			words := "• " + stop.Role + " on " + phrase.AbbreviateList(stop.Nodes, "nodes", maxNamed)
+			if stop.For != "" {
+				words += ": " + stop.For
 			}
 			lines = append(lines, []span{c.text(words)})
 		}
-		if len(i.Nodes) > 0 {
-			lines = append(lines, []span{c.bold(nodesHead), c.text(" " + phrase.AbbreviateList(i.Nodes, "nodes", maxNamed))})
+		if len(affected.Nodes) > 0 {
+			lines = append(lines, []span{c.bold(nodesHead), c.text(" " + phrase.AbbreviateList(affected.Nodes, "nodes", maxNamed))})
 		}
 		c.lines(lines...)
 	})
-	c.truncated = was
+	c.truncated = wasTruncated
 }
 
 // findingTexts returns a line for each finding.
@@ -156,7 +157,8 @@ func factRows(c *card, facts []kernel.Fact) (rows []string) {
 					items[i] = fmt.Sprintf("%s on %d nodes", role, strings.Count(nodes, ", ")+1)
 				}
 			}
-			f.Value, c.truncated = phrase.AbbreviateList(items, f.Name, min(maxCounted, maxListed/len(facts))), true
+			f.Value = phrase.AbbreviateList(items, f.Name, min(maxCounted, maxListed/len(facts)))
+			c.truncated = true
 		}
 		if strings.Contains(f.Value, " → ") { // Changes of versions are easier to compare with a line each.
 			rows = append(rows, c.oneLine(f.Name)+":\n  "+strings.ReplaceAll(c.oneLine(f.Value), ", ", "\n  "))

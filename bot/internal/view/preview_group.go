@@ -18,7 +18,9 @@ const (
 // previewSequence renders a form's command on a group: the order of the clusters, and what the command would do on the first. The
 // submission names no plan, because each cluster is planned when its turn comes.
 func (rd Renderer) previewSequence(p reply.Preview, channel string) slack.ModalViewRequest {
-	first, v, card := p.Run, rd.Note(formChecks, ""), rd.newCard()
+	first := p.Run
+	v := rd.Note(formChecks, "")
+	card := rd.newCard()
 	var names []string
 	for _, m := range p.Sequence.Members {
 		names = append(names, "@"+m.Cluster)
@@ -26,8 +28,11 @@ func (rd Renderer) previewSequence(p reply.Preview, channel string) slack.ModalV
 	card.line(card.code(p.Sequence.Text))
 	card.lines([]span{card.text(sequenceOrder + strings.Join(names, ", ") + ".")}, []span{card.text(sequenceRules)})
 	card.header("First: " + names[0])
-	if _, stopped := first.Plan.Stopped(); addPreviewedPlan(card, first) || !stopped {
-		v.CallbackID, v.PrivateMetadata = action.CallbackSend, channel+" "+p.Sequence.Text
+	_, stopped := first.Plan.Stopped()
+	goesAhead := addPreviewedPlan(card, first)
+	if goesAhead || !stopped {
+		v.CallbackID = action.CallbackSend
+		v.PrivateMetadata = channel + " " + p.Sequence.Text
 		v.Submit = plainText(buttonStartOn+names[0], 24)
 		if p.Guarded && first.Plan.Nothing == "" {
 			v.Submit = plainText(requestApproval, 24)

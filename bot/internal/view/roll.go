@@ -15,7 +15,10 @@ const maxRollNames = 100
 // addRollProgress says how far a roll has come: the nodes that are done, the node whose turn it is, and the rest.
 func addRollProgress(card *card, r runs.Run) {
 	all := r.RollProgress()
-	if r.State != runs.Running && r.State != runs.Lost || len(all) == 0 || len(all) == 1 && r.Plan.Roll == nil {
+	if r.State != runs.Running && r.State != runs.Lost {
+		return
+	}
+	if len(all) == 0 || (len(all) == 1 && r.Plan.Roll == nil) {
 		return
 	}
 	var last runs.StepRecord

@@ -138,7 +138,8 @@ func addRequester(card *card, r runs.Run, a *runs.Approval) {
 	if a != nil && a.State == runs.ApprovalGiven {
 		for _, v := range a.Votes {
 			line = append(append(line, card.text(", ")), principal(card, v.By)...)
-			line, last = append(line, card.text(" approved "), dateAfter(last, v.At)), v.At
+			line = append(line, card.text(" approved "), dateAfter(last, v.At))
+			last = v.At
 		}
 	}
 	if !r.Started.IsZero() && elapsed(r) == "" {
@@ -201,12 +202,16 @@ func cancellationText(r runs.Run) string {
 
 // addOutcome adds how the run ended: the verdict, the error, the next step and the report.
 func addOutcome(card *card, r runs.Run) {
-	next, report, rows := r.Next, "", [][]string(nil)
+	next := r.Next
+	report := ""
+	var rows [][]string
 	if v := r.Verdict; v != nil {
 		if v.Summary != "" && resultText(r) == "" {
 			card.line(card.text(summaryText(r)))
 		}
-		next, report, rows = r.Next.Or(v.Next), v.Report, v.Table
+		next = r.Next.Or(v.Next)
+		report = v.Report
+		rows = v.Table
 	}
 	if problem := sentenceAbout(r, r.Trouble); problem != resultText(r) {
 		card.line(card.text(problem))
@@ -247,10 +252,12 @@ func stepProgress(r runs.Run) string {
 	if r.Plan == nil || len(r.Plan.Steps) == 0 {
 		return ""
 	}
-	begun, last := 0, runs.StepRecord{}
+	begun := 0
+	last := runs.StepRecord{}
 	for _, s := range r.Steps {
 		if !s.Started.IsZero() {
-			begun, last = begun+1, s
+			begun++
+			last = s
 		}
 	}
 	total := len(r.Plan.Steps)
@@ -268,7 +275,7 @@ func stepProgress(r runs.Run) string {
 // exitText reports the exit status of the first step that failed, or else of the last step. It returns "" for status 0, and says
 // that the status of a lost step is unknown.
 func exitText(r runs.Run) string {
-	var counts *runs.StepRecord
+	var decisive *runs.StepRecord
 	for i, s := range r.Steps {
 		if r.State == runs.Lost && s.Exit == nil && !s.Ended.IsZero() {
 			return fmt.Sprintf(exitUnknown, s.Step.Name, s.Step.Node)
@@ -276,15 +283,15 @@ func exitText(r runs.Run) string {
 		if s.Exit == nil {
 			continue
 		}
-		counts = &r.Steps[i]
+		decisive = &r.Steps[i]
 		if *s.Exit != roll.GoodExit(s.Step) && !s.Step.Tolerate {
 			break
 		}
 	}
-	if counts == nil || *counts.Exit == roll.GoodExit(counts.Step) {
+	if decisive == nil || *decisive.Exit == roll.GoodExit(decisive.Step) {
 		return ""
 	}
-	return fmt.Sprintf(exitStatus, *counts.Exit, counts.Step.Name, counts.Step.Node)
+	return fmt.Sprintf(exitStatus, *decisive.Exit, decisive.Step.Name, decisive.Step.Node)
 }
 
 // elapsed says how long a run took. It returns "" if the run hasn't started or ended, or is lost, because then its end is unknown.

@@ -67,7 +67,9 @@ func withoutHiddenClusters(r runs.Run) runs.Run {
 			r.Members[i].Note = strings.ToLower(state)
 		}
 	}
-	r.Remark, r.Changed, r.Verdict = "", "", nil
+	r.Remark = ""
+	r.Changed = ""
+	r.Verdict = nil
 	if i := r.Turn(); r.State.Final() && i < len(r.Members) && r.Members[i].Hidden {
 		r.Trouble = "stopped at " + hiddenCluster
 		r.Next = kernel.Advise("For the details, type %s.", kernel.Typed("run "+r.ID))
@@ -176,7 +178,7 @@ func addSequenceButtons(card *card, r runs.Run) {
 	}
 }
 
-// addPlace says where the run of a member stands in its sequence.
+// addPlace adds the position of a run's cluster in its sequence, if the run belongs to a sequence.
 func addPlace(card *card, r runs.Run) {
 	if r.Sequence != nil {
 		card.line(card.text("Cluster " + r.Sequence.String() + "."))

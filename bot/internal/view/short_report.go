@@ -15,13 +15,15 @@ func shortReport(card *card, r runs.Run) Message {
 	if len(v.Lines) > 0 && v.Lines[0].Urgent {
 		icon = urgentIcon
 	}
+	// Only the first line of the message gets the icon, so draw clears the icon after using it.
 	draw := func(lines []kernel.Line) {
 		var all [][]span
 		for i, l := range lines {
 			line := []span{card.text(l.Text)}
 			switch {
 			case icon != "" && i == 0:
-				line, icon = []span{card.text(icon + " "), card.boldText(l.Text)}, ""
+				line = []span{card.text(icon + " "), card.boldText(l.Text)}
+				icon = ""
 			case !l.At.IsZero():
 				line = []span{card.text(l.Text + ", "), date(l.At)}
 			}

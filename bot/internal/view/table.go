@@ -31,7 +31,8 @@ func (c *card) table(rows [][]string) bool {
 	if len(rows) < 2 || len(rows) > maxTableRows || c.hasTable {
 		return false
 	}
-	b, length := slack.NewTableBlock(""), 0
+	b := slack.NewTableBlock("")
+	length := 0
 	columns := make([]slack.ColumnSetting, len(rows[0]))
 	for j := range columns {
 		columns[j].Align = slack.ColumnAlignmentLeft
@@ -130,7 +131,8 @@ func (c *card) rowList(rows [][]string) bool {
 	}
 	var items []slack.RichTextElement
 	for n, row := range rows[1:] {
-		if need := utf8.RuneCountInString(strings.Join(slices.Concat(row, rows[0]), " · ")); n > 0 && c.remaining < need+roomForOmission {
+		need := utf8.RuneCountInString(strings.Join(slices.Concat(row, rows[0]), " · "))
+		if n > 0 && c.remaining < need+roomForOmission {
 			items = append(items, slack.NewRichTextSection(c.text("… and "+phrase.Plural(len(rows)-1-n, "more row", "more rows"))...))
 			c.truncated = true
 			break
