@@ -12,8 +12,7 @@ import (
 	"alsbot/store"
 )
 
-// Ended is the EndHook by which targets hear of a run's end, and the monitor of
-// its schedule too.
+// Ended returns the hook that reports the end of a run to the notification targets, and to the monitor of the run's schedule.
 func Ended(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
 		n := runs.Notification{Run: r.ID, Cluster: r.Request.Cluster, Text: textOf(r)}
@@ -32,7 +31,7 @@ func Ended(cfg *config.Config) runs.EndHook {
 	}
 }
 
-// failures holds when a target last heard that a schedule fails.
+// failures holds when a target was last notified that a schedule fails.
 var failures = store.Bucket[time.Time]{Name: "notify.failures"} // The key is schedule/target.
 
 // almostDay is less than the day on which clocks go forward.
@@ -45,8 +44,9 @@ func notifyOfSchedule(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notif
 	if r.State == runs.Succeeded {
 		for _, t := range cfg.Notify {
 			key := schedule + "/" + t.Name
-			_, heard, bad := failures.Get(tx, key)
-			if err = errors.Join(err, bad); !heard {
+			_, notified, readErr := failures.Get(tx, key)
+			err = errors.Join(err, readErr)
+			if !notified {
 				continue
 			}
 			if r.Series != "" { // Without a series, the schedule's command has changed since the run began.
@@ -62,8 +62,9 @@ func notifyOfSchedule(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notif
 	}
 	for _, to := range targets {
 		key := schedule + "/" + to
-		last, heard, bad := failures.Get(tx, key)
-		if err = errors.Join(err, bad); heard && r.Series != "" && r.Slot.Sub(last).Abs() < almostDay {
+		last, notified, readErr := failures.Get(tx, key)
+		err = errors.Join(err, readErr)
+		if notified && r.Series != "" && r.Slot.Sub(last).Abs() < almostDay {
 			continue
 		}
 		err = errors.Join(err, runs.Notify(tx, n, to), failures.Put(tx, key, r.Slot))

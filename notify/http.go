@@ -44,6 +44,7 @@ var (
 	everybody = regexp.MustCompile(`(?i)@(all|channel|everyone|here)\b`)
 )
 
+// literal defuses the markup with which chat services make links and mentions.
 func literal(text string) string { return everybody.ReplaceAllString(markup.Replace(text), "@ $1") }
 
 // ping calls the monitor of a schedule: URL/start, URL, URL/fail.

@@ -95,8 +95,8 @@ func (m mailer) client(ctx context.Context) (*mail.Client, error) {
 		return nil, err
 	}
 	// Nobody on the way to a relay on this host can read along, and its certificate is seldom for such a name.
-	here := slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, m.Host)
-	anyCert := m.AnyCert || here && m.CAFile == ""
+	onThisHost := slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, m.Host)
+	anyCert := m.AnyCert || onThisHost && m.CAFile == ""
 	secure := &tls.Config{ServerName: m.Host, MinVersion: tls.VersionTLS12, InsecureSkipVerify: anyCert} //nolint:gosec // see above
 	// The CA file is read for each mail, so that a renewed one needs no reload.
 	if secure.RootCAs, err = m.CAs(); err != nil {
@@ -114,7 +114,7 @@ func (m mailer) client(ctx context.Context) (*mail.Client, error) {
 		return conn, err
 	}
 	policy := mail.TLSOpportunistic
-	if m.CAFile != "" || m.User != nil && !here {
+	if m.CAFile != "" || m.User != nil && !onThisHost {
 		policy = mail.TLSMandatory
 	}
 	opts := []mail.Option{

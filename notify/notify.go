@@ -1,5 +1,5 @@
 // Package notify tells people and monitors beyond Slack: by webhooks, by mail,
-// and by the pings of schedules. It sends what the ledger has committed, at
+// and by the pings of schedules. It sends what the store has committed, at
 // least once, and gives up after a day. No target waits for another one.
 package notify
 
@@ -61,7 +61,7 @@ type target struct {
 	send func(ctx context.Context, n runs.Notification) error
 	// If recipients is set instead of send, each recipient gets the target's notifications through its own queue.
 	recipients []target
-	// inOrder is true of a monitor: it takes what comes last for the present state.
+	// inOrder is true for a monitor, which treats the last ping as the present state and so must get pings in order.
 	inOrder bool
 }
 
@@ -106,6 +106,7 @@ func Try(ctx context.Context, cfg *config.Config, text string, report func(targe
 	}
 }
 
+// test sends a text once, without the queue, to the target or to each of its recipients.
 func (t target) test(ctx context.Context, text string) error {
 	if t.send != nil {
 		limited, cancel := context.WithTimeout(ctx, sendLimit)
@@ -163,7 +164,7 @@ func (nf *Notifier) outdated(n runs.Notification) bool {
 	})
 }
 
-// dropOrphans gives up on what is for targets that the config has no longer.
+// dropOrphans deletes the notifications for targets that are no longer in the config.
 func (nf *Notifier) dropOrphans(ctx context.Context, targets []target) error {
 	var orphans []runs.Notification
 	err := nf.Store.View(ctx, func(tx store.Tx) error {

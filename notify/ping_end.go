@@ -10,7 +10,7 @@ import (
 )
 
 // pingEnd tells the monitor of a run's schedule how the run has ended. A schedule on a group has one monitor for all its clusters.
-// That monitor hears of a failure at once, and of a success only when the last scheduled time has succeeded on every cluster.
+// That monitor is told of a failure at once, and of a success only when the last scheduled time has succeeded on every cluster.
 func pingEnd(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notification) error {
 	n.Signal = runs.SignalFail
 	if r.State == runs.Succeeded {
@@ -35,10 +35,11 @@ func otherMembers(tx store.Tx, cfg *config.Config, r *runs.Run) (failed []string
 		if s.Name != r.By.ID || s.Cluster == r.Request.Cluster || !s.IsMember() {
 			continue
 		}
-		st, _, unread := runs.Schedules.Get(tx, s.Key())
-		state, unknown := lastResult(tx, st)
-		switch err = errors.Join(err, unread, unknown); {
-		case st.Line == own.Line && st.Last.Before(r.Slot), !state.Final(): // The scheduler may not have got to this cluster yet.
+		member, _, readErr := runs.Schedules.Get(tx, s.Key())
+		state, resultErr := lastResult(tx, member)
+		err = errors.Join(err, readErr, resultErr)
+		switch {
+		case member.Line == own.Line && member.Last.Before(r.Slot), !state.Final(): // The scheduler may not have got to this cluster yet.
 			pending = true
 		case state != runs.Succeeded:
 			failed = append(failed, "@"+s.Cluster)

@@ -30,8 +30,8 @@ const (
 	restMost  = time.Hour // A target can ask for a pause of at most this long.
 )
 
-// serve sends a target's notifications, the oldest first, until ctx ends. One that the target
-// refuses waits by itself.
+// serve sends a target's notifications, the oldest first, until ctx ends. A notification that the target
+// refuses doesn't delay the others, unless the target needs them in order.
 func (nf *Notifier) serve(ctx context.Context, q *queue) {
 	changed := runs.NotificationsChanged(ctx, nf.Store)
 	for {
@@ -45,12 +45,12 @@ func (nf *Notifier) serve(ctx context.Context, q *queue) {
 		}
 		var wake <-chan time.Time
 		if !due.IsZero() {
-			if wait := time.Until(due); wait > 0 || err != nil {
-				wake = time.After(wait)
-			} else {
+			wait := time.Until(due)
+			if wait <= 0 && err == nil {
 				nf.handle(ctx, q, n)
 				continue
 			}
+			wake = time.After(wait)
 		}
 		select {
 		case <-wake:
@@ -86,8 +86,8 @@ func (nf *Notifier) next(ctx context.Context, q *queue) (n runs.Notification, du
 
 // handle sends a notification, gives it up, or says when to try again.
 func (nf *Notifier) handle(ctx context.Context, q *queue, n runs.Notification) {
-	this := q.tries[n.Seq]
-	err := nf.send(ctx, q, n, this.told)
+	retry := q.tries[n.Seq]
+	err := nf.send(ctx, q, n, retry.told)
 	if ctx.Err() != nil {
 		return
 	}
@@ -95,21 +95,22 @@ func (nf *Notifier) handle(ctx context.Context, q *queue, n runs.Notification) {
 		delete(q.tries, n.Seq)
 		return
 	}
-	this.pause = min(max(2*this.pause, nf.timing.retryFirst), retryMost)
-	this.at = time.Now().Add(this.pause)
+	retry.pause = min(max(2*retry.pause, nf.timing.retryFirst), retryMost)
+	retry.at = time.Now().Add(retry.pause)
 	if !errors.As(err, &refusedError{}) {
-		rest, busy := min(this.pause, restTimes*nf.timing.retryFirst), busyError{}
+		rest := min(retry.pause, restTimes*nf.timing.retryFirst)
+		busy := busyError{}
 		if errors.As(err, &busy) {
 			rest = max(rest, busy.after)
 		}
 		q.rest = time.Now().Add(rest)
 	}
-	nf.Log.Warn("a notification was not sent, trying again", "target", q.name, "in", this.pause, "error", err)
-	if !this.told && time.Since(n.At) > nf.timing.tellAfter && !nf.Away() {
+	nf.Log.Warn("a notification was not sent, trying again", "target", q.name, "in", retry.pause, "error", err)
+	if !retry.told && time.Since(n.At) > nf.timing.tellAfter && !nf.Away() {
 		bad := nf.Store.Update(ctx, func(tx store.Tx) error { return nf.tellMissed(tx, n, err.Error()+". alsbot keeps trying for a day") })
-		this.told = bad == nil
+		retry.told = bad == nil
 	}
-	q.tries[n.Seq] = this
+	q.tries[n.Seq] = retry
 }
 
 // send sends a notification and deletes it. It gives up on one that is too old, or that the

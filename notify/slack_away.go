@@ -10,11 +10,10 @@ import (
 	"alsbot/store"
 )
 
-// awayLeast is how long Slack must be out of reach before it is said: Slack
-// closes connections, and networks flap.
+// awayLeast is how long Slack must be unreachable before the targets are notified. Short interruptions are normal.
 const awayLeast = 5 * time.Minute
 
-// toldAway holds since when Slack is out of reach, once that was said.
+// toldAway holds the start of an outage of Slack, once the targets were notified of that outage.
 var toldAway = store.Bucket[time.Time]{Name: "slack_away"}
 
 const awayKey = "since"
@@ -49,8 +48,14 @@ func (nf *Notifier) lookAtSlack(ctx context.Context, now time.Time) error {
 		since, told, err = toldAway.Get(tx, awayKey)
 		return err
 	})
-	if err != nil || away == told || away && now.Sub(nf.awaySince) < awayLeast {
+	if err != nil {
 		return err
+	}
+	if away == told { // The targets already know the present state.
+		return nil
+	}
+	if away && now.Sub(nf.awaySince) < awayLeast {
+		return nil
 	}
 	return nf.Store.Update(ctx, func(tx store.Tx) error {
 		if away {

@@ -61,25 +61,26 @@ type Gap struct {
 
 // Find reads and verifies the whole audit log, and returns the report. A broken chain is no error: the header has it.
 func (s Source) Find(ctx context.Context, q Query) (Report, error) {
-	x := newIndex(s.Config, q)
-	h := Header{Since: q.Since, Until: q.Until, Zone: q.Zone, Results: map[string]int{}, ByCluster: map[string]int{}}
-	if err := s.verify(ctx, x, &h); err != nil {
+	found := newIndex(s.Config, q)
+	header := Header{Since: q.Since, Until: q.Until, Zone: q.Zone, Results: map[string]int{}, ByCluster: map[string]int{}}
+	if err := s.verify(ctx, found, &header); err != nil {
 		return Report{}, err
 	}
-	x.finish()
-	h.Begins, h.Gaps = x.begins, x.gaps
+	found.finish()
+	header.Begins = found.begins
+	header.Gaps = found.gaps
 	for _, name := range q.Clusters {
-		h.Clusters = append(h.Clusters, x.presentName(name, q.Seen))
+		header.Clusters = append(header.Clusters, found.presentName(name, q.Seen))
 	}
-	asked := func(r Row) bool { return q.Clusters == nil || slices.Contains(h.Clusters, r.Cluster) }
-	err := s.eachRow(ctx, x, func(r Row) error {
+	asked := func(r Row) bool { return q.Clusters == nil || slices.Contains(header.Clusters, r.Cluster) }
+	err := s.eachRow(ctx, found, func(r Row) error {
 		if asked(r) {
-			h.count(r, q.All)
+			header.count(r, q.All)
 		}
 		return nil
 	})
-	return Report{Header: h, Rows: func(fn func(Row) error) error {
-		return s.eachRow(ctx, x, func(r Row) error {
+	return Report{Header: header, Rows: func(fn func(Row) error) error {
+		return s.eachRow(ctx, found, func(r Row) error {
 			if !asked(r) || r.routine && !q.All {
 				return nil
 			}
@@ -94,12 +95,15 @@ func (s Source) verify(ctx context.Context, x *index, h *Header) error {
 	if err != nil {
 		return err
 	}
-	kept := HeadFile(s.Config).Check(ctx, s.Store)
-	if kept != nil && chain.Broken == nil && !errors.Is(kept, runs.ErrHead) {
-		return kept
+	headErr := HeadFile(s.Config).Check(ctx, s.Store)
+	if headErr != nil && chain.Broken == nil && !errors.Is(headErr, runs.ErrHead) {
+		return headErr
 	}
-	problem := cmp.Or(chain.Broken, kept)
-	if h.Verified, h.Entries, h.Head = problem == nil, chain.Entries, chain.Head; problem != nil {
+	problem := cmp.Or(chain.Broken, headErr)
+	h.Verified = problem == nil
+	h.Entries = chain.Entries
+	h.Head = chain.Head
+	if problem != nil {
 		h.Problem = s.Clean(problem.Error())
 	}
 	return nil

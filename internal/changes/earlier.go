@@ -18,31 +18,34 @@ import (
 var namesSoftware = []string{"patch install", "patch reinstall", "patch revert", "patch reset", "os patch"}
 
 // earlier returns what a later version would have recorded at a run's start, and the name of its cluster at that time. It prefers
-// the log, which the chain protects, to the run's record. It notes in r what the record has added, and what nothing tells.
-func (x *index) earlier(tx store.Tx, s story, r *Row) (c *runs.Change, cluster string) {
-	c = &runs.Change{Approvers: s.approvers}
-	c.Command, c.Reason, cluster = splitCommand(s.asked.Detail)
-	if cluster = cmp.Or(s.start.Cluster, cluster); cluster == "" {
+// the log, which the chain protects, to the run's record. It notes in r what comes from the record, and what is not recorded.
+func (x *index) earlier(tx store.Tx, s story, r *Row) (change *runs.Change, cluster string) {
+	change = &runs.Change{Approvers: s.approvers}
+	change.Command, change.Reason, cluster = splitCommand(s.asked.Detail)
+	cluster = cmp.Or(s.start.Cluster, cluster)
+	if cluster == "" {
 		r.NotRecorded = append(r.NotRecorded, "cluster")
 	}
-	if c.Command == "" {
+	if change.Command == "" {
 		r.NotRecorded = append(r.NotRecorded, "command", "reason")
 	}
-	c.Operation, c.Effect = x.operationOf(c.Command)
-	needsSoftware := slices.Contains(namesSoftware, c.Operation) || c.Command == ""
-	if c.Effect != "" && !needsSoftware {
-		return c, cluster
+	change.Operation, change.Effect = x.operationOf(change.Command)
+	needsSoftware := slices.Contains(namesSoftware, change.Operation) || change.Command == ""
+	if change.Effect != "" && !needsSoftware {
+		return change, cluster
 	}
 	recorded, ok := fromRecord(tx, r.Run)
-	c.Effect, c.Software, r.FromRecord = cmp.Or(c.Effect, recorded.Effect), recorded.Software, len(recorded.Software) > 0
+	change.Effect = cmp.Or(change.Effect, recorded.Effect)
+	change.Software = recorded.Software
+	r.FromRecord = len(recorded.Software) > 0
 	if needsSoftware && !ok {
 		r.NotRecorded = append(r.NotRecorded, "software")
 	}
-	if c.Effect == "" {
+	if change.Effect == "" {
 		r.NotRecorded = append(r.NotRecorded, "effect")
 		r.addDetail("Whether this command only reads is not recorded")
 	}
-	return c, cluster
+	return change, cluster
 }
 
 // fromRecord returns what the record of a run says. ok is false if the record is gone or can't be read.
@@ -61,7 +64,7 @@ func fromRecord(tx store.Tx, id string) (c runs.Change, ok bool) {
 }
 
 // operationOf returns the name and the effect of alsbot's own operation that a command begins with. Both are "" for a procedure,
-// whose effect may have been another at that time.
+// whose effect may have changed since.
 func (x *index) operationOf(command string) (name, effect string) {
 	begins := func(words string) bool { return strings.HasPrefix(command+" ", words+" ") }
 	if slices.ContainsFunc(x.cfg.Procedures, func(p config.Procedure) bool { return begins(p.Name) }) {
@@ -81,7 +84,8 @@ func (x *index) operationOf(command string) (name, effect string) {
 // splitCommand takes the reason and the cluster off the end of a text that kernel.Command has written.
 func splitCommand(text string) (command, reason, cluster string) {
 	if at := strings.LastIndex(text, " @"); at >= 0 && !strings.ContainsAny(text[at+2:], ` "'`) {
-		text, cluster = text[:at], text[at+2:]
+		cluster = text[at+2:]
+		text = text[:at]
 	}
 	command, reason, _ = strings.Cut(text, " --reason ")
 	if n := len(reason); n >= 2 && strings.ContainsRune(`"'`, rune(reason[0])) {

@@ -61,7 +61,7 @@ func newIndex(cfg *config.Config, q Query) *index {
 	return &index{cfg: cfg, query: q, open: map[string]*openRun{}, later: map[string][]uint32{}}
 }
 
-// add takes the next entry of the log.
+// add indexes the next entry of the audit log.
 func (x *index) add(en runs.Entry) {
 	switch {
 	case en.Action == actionRestored:
@@ -73,11 +73,13 @@ func (x *index) add(en runs.Entry) {
 	case en.Action == actionRenamed:
 		x.addRenaming(en)
 	}
-	if x.last = en.At; x.begins.IsZero() {
+	x.last = en.At
+	if x.begins.IsZero() {
 		x.begins = en.At
 	}
 }
 
+// addOfRun takes an entry that belongs to a run. When the run ends within or after the period, its entries go into the index.
 func (x *index) addOfRun(en runs.Entry) {
 	seq := uint32(en.Seq)
 	switch state := runs.State(en.Action); {
@@ -88,7 +90,8 @@ func (x *index) addOfRun(en runs.Entry) {
 		r.entries = append(r.entries, seq)
 	case state == runs.Running:
 		if r := x.run(en.Run); r.start == 0 {
-			r.entries, r.start = append(r.entries, seq), seq
+			r.entries = append(r.entries, seq)
+			r.start = seq
 			r.ignored = !en.At.Before(x.query.Until) || en.Change != nil && !isChange(*en.Change)
 		}
 	case resultWords[state] != "":
@@ -104,6 +107,7 @@ func (x *index) addOfRun(en runs.Entry) {
 // run of its own.
 func isChange(c runs.Change) bool { return c.Effect != string(kernel.Read) && c.Group == "" }
 
+// run returns the open run with this ID, and creates it if it is new.
 func (x *index) run(id string) *openRun {
 	if x.open[id] == nil {
 		x.open[id] = &openRun{}
@@ -111,6 +115,7 @@ func (x *index) run(id string) *openRun {
 	return x.open[id]
 }
 
+// keep adds the entries of a run to the index, if the run has started and belongs in the report.
 func (x *index) keep(r *openRun) {
 	if r.start == 0 || r.ignored {
 		return
@@ -148,8 +153,9 @@ func (x *index) addRenaming(en runs.Entry) {
 	if n := len(x.renames); n == 0 || x.renames[n-1].last != en.Seq-1 {
 		x.renames = append(x.renames, renaming{to: map[string]string{}})
 	}
-	now := &x.renames[len(x.renames)-1]
-	now.last, now.to[m[1]] = en.Seq, m[2]
+	current := &x.renames[len(x.renames)-1]
+	current.last = en.Seq
+	current.to[m[1]] = m[2]
 }
 
 // presentName returns today's name of the cluster that had a name at the time of an entry.

@@ -39,7 +39,7 @@ type Order struct {
 	Query Query          `json:"query"`
 }
 
-// NewQuery returns the query of a request for some clusters, or with nil for all. An error in the request is an *kernel.Refusal.
+// NewQuery returns the query of a request for some clusters, or with nil for all. An error in the request is a *kernel.Refusal.
 func NewQuery(tx store.Tx, cfg *config.Config, req kernel.Request, clusters []string) (Query, error) {
 	last, _ := runs.LastEntry(tx) // The report names an entry that can't be read.
 	now := localNow(cfg, clusters)
@@ -100,8 +100,8 @@ func localNow(cfg *config.Config, clusters []string) time.Time {
 			zones[c.Zone] = c
 		}
 	}
-	for _, c := range zones {
-		if len(zones) == 1 {
+	if len(zones) == 1 {
+		for _, c := range zones {
 			return c.Now()
 		}
 	}
@@ -141,6 +141,7 @@ func period(cfg *config.Config, req kernel.Request, now time.Time) (since, until
 // timeReader reads a time in the zone of now.
 type timeReader func(text string, now time.Time) (time.Time, error)
 
+// flagTime returns the time that a flag names, or the zero time if the request doesn't have the flag.
 func flagTime(cfg *config.Config, req kernel.Request, flag string, read timeReader, now time.Time) (time.Time, error) {
 	text := req.Flag(flag)
 	if text == "" {

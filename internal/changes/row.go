@@ -31,7 +31,7 @@ type Row struct {
 	Unplanned []string `json:"unplanned,omitempty"`
 	// FromRecord is true if Software comes from the run's record, because the entry is of an earlier version.
 	FromRecord bool `json:"from_record,omitempty"`
-	// NotRecorded has the JSON names of the fields that are empty because nothing tells them.
+	// NotRecorded has the JSON names of the fields that are empty because they were not recorded.
 	NotRecorded []string `json:"not_recorded,omitempty"`
 
 	routine bool
@@ -68,22 +68,28 @@ func (x *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 		}
 		r.addDetail(strings.TrimSuffix(afterwards[en.Action]+person(en.By)+": "+en.Detail, ": "))
 	}
-	c, then := s.start.Change, s.start.Cluster
-	if c == nil {
-		c, then = x.earlier(tx, s, &r)
+	change := s.start.Change
+	clusterThen := s.start.Cluster
+	if change == nil {
+		change, clusterThen = x.earlier(tx, s, &r)
 	}
-	r.Command, r.Software, r.Approvers, r.Reason = c.Command, c.Software, c.Approvers, c.Reason
-	if r.Cluster = x.presentName(then, r.Entry); r.Cluster != then {
-		r.Former = then
+	r.Command = change.Command
+	r.Software = change.Software
+	r.Approvers = change.Approvers
+	r.Reason = change.Reason
+	r.Cluster = x.presentName(clusterThen, r.Entry)
+	if r.Cluster != clusterThen {
+		r.Former = clusterThen
 	}
-	if r.Requester = s.asked.By; s.asked.Action == "" {
+	r.Requester = s.asked.By
+	if s.asked.Action == "" {
 		r.NotRecorded = append(r.NotRecorded, "requester")
 	}
-	r.routine = isRoutine(c.Operation, r)
-	return r, isChange(*c), nil
+	r.routine = isRoutine(change.Operation, r)
+	return r, isChange(*change), nil
 }
 
-// read takes what the next entry of the run says.
+// read copies what the next audit entry of the run says into the row and the story.
 func (r *Row) read(en runs.Entry, s *story) {
 	switch en.Action {
 	case actionAsked:
@@ -97,10 +103,14 @@ func (r *Row) read(en runs.Entry, s *story) {
 	case actionCancel:
 		r.addDetail(person(en.By) + " asked to cancel it")
 	case string(runs.Running):
-		s.start, r.Run, r.Started = en, en.Run, en.At
+		s.start = en
+		r.Run = en.Run
+		r.Started = en.At
 	default:
 		end := cmp.Or(en.Change, &runs.Change{})
-		r.Result, r.Ended, r.Unplanned = runs.State(en.Action), en.At, end.Unplanned
+		r.Result = runs.State(en.Action)
+		r.Ended = en.At
+		r.Unplanned = end.Unplanned
 		r.addDetail(cmp.Or(en.Detail, end.Summary))
 		for _, other := range end.Besides {
 			if !strings.Contains(r.Details, other) {

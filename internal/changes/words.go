@@ -97,7 +97,7 @@ func (h Header) beginsDay(t time.Time) bool {
 func (h Header) day(t time.Time) string    { return t.In(h.Location()).Format(time.DateOnly) }
 func (h Header) moment(t time.Time) string { return t.In(h.Location()).Format("2006-01-02 15:04") }
 
-// exactly is moment with the seconds, if the time has any.
+// exactly formats a time in the report's zone, with the seconds unless they are zero.
 func (h Header) exactly(t time.Time) string {
 	return strings.TrimSuffix(t.In(h.Location()).Format(time.DateTime), ":00")
 }

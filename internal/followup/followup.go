@@ -68,6 +68,7 @@ func (b Backups) Kick(kick func(id string)) {
 	}
 }
 
+// run returns a new follow-up run, which alsbot itself requests.
 func (b Backups) run(operation string, args ...string) *runs.Run {
 	req := kernel.Request{Operation: operation, Args: args, Cluster: b.of.Request.Cluster}
 	op, _ := als.Operations.Find(operation)
@@ -77,6 +78,7 @@ func (b Backups) run(operation string, args ...string) *runs.Run {
 	}
 }
 
+// runID returns the ID of a follow-up run. The ID is derived from the first run's ID, so Create and Kick get the same one.
 func (b Backups) runID(operation string, args ...string) string {
 	key := b.of.ID + b.occasion + "/" + operation
 	if len(args) > 0 && args[0] != b.of.ID {

@@ -23,7 +23,7 @@ func (q question) needsReading() bool {
 	return q.Moment != Queued || r.Waited || q.now.Sub(r.Queued) > planHolds || q.Queue.LastChange != r.Cluster.Changed
 }
 
-// inContact waits for a node that doesn't answer. When that patience is over, the next rule ends the run with what was found.
+// inContact makes a run wait for a node that doesn't answer. Once that wait has timed out, the rule samePlan decides.
 func (q question) inContact() *Answer {
 	switch {
 	case q.Reading == nil && q.needsReading():
@@ -39,7 +39,8 @@ func (q question) inContact() *Answer {
 
 // contactBy returns until when the run waits for contact.
 func (q question) contactBy() time.Time {
-	r, since := q.run, q.now
+	r := q.run
+	since := q.now
 	if r.NoContact != nil {
 		since = r.NoContact.Since
 	}
@@ -70,9 +71,10 @@ func (q question) samePlan() *Answer {
 	if q.Reading.Failed != "" {
 		return q.end(runs.Void, q.Reading.Failed)
 	}
-	shown, now := *q.run.Plan, q.Reading.Plan
-	diff := kernel.InSentences(kernel.Differences(shown, now))
-	_, stopped := now.Stopped()
+	shown := *q.run.Plan
+	current := q.Reading.Plan
+	diff := kernel.InSentences(kernel.Differences(shown, current))
+	_, stopped := current.Stopped()
 	timed := !q.run.At.IsZero()
 	switch {
 	case diff == "":
@@ -81,7 +83,7 @@ func (q question) samePlan() *Answer {
 		return q.end(runs.Failed, "the cluster changed while the hooks ran: "+diff)
 	case q.Moment == Approved && shown.Nothing != "" && !stopped: // What there is to do is decided when the run is due.
 		return nil
-	case q.Moment == Queued && timed && now.Nothing != "" && !stopped,
+	case q.Moment == Queued && timed && current.Nothing != "" && !stopped,
 		shown.Nothing != "" && (!q.approved() || q.Resumes && !stopped):
 		return wait(NewPlan, q.now, "")
 	case q.approved():
@@ -103,19 +105,22 @@ func approvedBy(a runs.Approval) string {
 // wayBack ends a run that only a backup can undo, if people decided about it with a recent backup and there is none now.
 func (q question) wayBack() *Answer {
 	limit := q.Cluster.Backup.MaxAge
-	if !q.NeedsBackup || limit <= 0 || q.Reading == nil || !q.approved() && q.run.At.IsZero() {
+	decidedEarlier := q.approved() || !q.run.At.IsZero()
+	if !q.NeedsBackup || limit <= 0 || q.Reading == nil || !decidedEarlier {
 		return nil
 	}
 	decided, what := q.decided()
-	was, is := lastBackup(q.run.Cluster, *q.run.Plan), lastBackup(q.Reading.Cluster, q.Reading.Plan)
-	if was.IsZero() || decided.Sub(was) > limit || q.now.Sub(is) <= limit {
+	backupThen := lastBackup(q.run.Cluster, *q.run.Plan)
+	backupNow := lastBackup(q.Reading.Cluster, q.Reading.Plan)
+	if backupThen.IsZero() || decided.Sub(backupThen) > limit || q.now.Sub(backupNow) <= limit {
 		return nil
 	}
-	now := "there is no verified backup"
-	if !is.IsZero() {
-		now = fmt.Sprintf("the last verified backup is %s old, more than the limit of %s", prose.Duration(q.now.Sub(is)), prose.Duration(limit))
+	problem := "there is no verified backup"
+	if !backupNow.IsZero() {
+		age := q.now.Sub(backupNow)
+		problem = fmt.Sprintf("the last verified backup is %s old, more than the limit of %s", prose.Duration(age), prose.Duration(limit))
 	}
-	return q.end(runs.Void, "only a backup can undo it, and "+now+". There was a recent backup when it was "+what)
+	return q.end(runs.Void, "only a backup can undo it, and "+problem+". There was a recent backup when it was "+what)
 }
 
 // lastBackup returns the time of the newest verified backup that a plan knows of; the zero time if there is none.

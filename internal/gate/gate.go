@@ -120,7 +120,7 @@ const (
 // Need is what a run waits for.
 type Need int
 
-// The engine can meet the needs from Place on by itself, and then asks again.
+// The needs. The engine itself can meet Place and the needs after it, and then asks the gate again.
 const (
 	Time Need = iota + 1
 	Window
@@ -160,6 +160,7 @@ func wait(need Need, until time.Time, why string) *Answer {
 	return &Answer{Verdict: Wait, For: need, Until: until, Why: why}
 }
 
+// end returns the answer that ends the run in a state, without starting it.
 func (q question) end(state runs.State, why string) *Answer {
 	return &Answer{Verdict: End, State: state, Why: why, Until: q.startsAt()}
 }

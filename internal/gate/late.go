@@ -36,6 +36,7 @@ func OpenFor(r runs.Run, now time.Time, most time.Duration) time.Duration {
 	return min(most, r.At.Add(StartBy).Sub(now))
 }
 
+// inTime ends a run whose deadline has passed.
 func (q question) inTime() *Answer {
 	by, why := q.deadline()
 	if by.IsZero() || q.now.Before(by) {
@@ -59,8 +60,8 @@ func (q question) deadline() (by time.Time, why string) {
 	case r.State == runs.Awaiting && q.Approval.State == runs.ApprovalWaiting:
 		return q.Approval.Expires, "no one approved it in time"
 	case (r.State == runs.Awaiting || r.State == runs.Queued) && !r.Unsure.IsZero():
-		by, why = r.Unsure.Add(StartBy),
-			fmt.Sprintf("for %s, alsbot couldn't look up the access of its requester or approvers in Slack", StartBy)
+		by = r.Unsure.Add(StartBy)
+		why = fmt.Sprintf("for %s, alsbot couldn't look up the access of its requester or approvers in Slack", StartBy)
 		if own, _ := q.queueDeadline(); r.State == runs.Queued && !own.IsZero() {
 			by = earliest(by, own)
 		}
@@ -74,7 +75,7 @@ func (q question) deadline() (by time.Time, why string) {
 	return by, why
 }
 
-// queueDeadline is deadline for a queued run.
+// queueDeadline returns when a queued run expires, and the reason to show then. The zero time means never.
 func (q question) queueDeadline() (by time.Time, why string) {
 	r := q.run
 	since, what := q.decided()
@@ -95,7 +96,7 @@ func (q question) queueDeadline() (by time.Time, why string) {
 	return by, why
 }
 
-// timedDeadline is deadline for a queued run with --at. Its lateness counts from the moment when its turn comes.
+// timedDeadline returns when a queued run with --at expires, and why. Its lateness counts from the moment when its turn comes.
 func (q question) timedDeadline() (by time.Time, why string) {
 	due := latest(q.run.At, q.Approval.Posted)
 	var attended time.Time
@@ -112,7 +113,8 @@ func (q question) timedDeadline() (by time.Time, why string) {
 	if q.plannedDisruption() {
 		limit = queueFor
 	}
-	by, why = due.Add(limit), fmt.Sprintf("its turn didn't come within %.0f hours after %s", limit.Hours(), clock(due))
+	by = due.Add(limit)
+	why = fmt.Sprintf("its turn didn't come within %.0f hours after %s", limit.Hours(), clock(due))
 	if turn, came := q.turnAfter(due); came && turn.Add(StartBy).Before(by) {
 		return turn.Add(StartBy), notInTime(turn)
 	}
@@ -160,19 +162,22 @@ func (q question) badWhenLate() bool {
 	return q.run.By.Source == runs.FromSlack || q.run.By.Source == runs.FromLocal || q.run.Effect == kernel.Restart
 }
 
-// stepInTime withholds a step that alsbot comes to long after the step before, because alsbot was down or had no
-// contact. Roles are started later, too. Maintenance mode stays on: somebody else may have turned it on since.
+// stepInTime ends a run whose next step would stop roles long after the step before, because alsbot was down or had no
+// contact. A step that starts roles may still run late. A late step that ends maintenance mode may not, because somebody else
+// may have turned that mode on since.
 func (q question) stepInTime() *Answer {
 	if q.inGuardedRoll() {
 		return q.rollInTime()
 	}
-	step, before := q.run.Steps[q.Step].Step, q.run.Steps[:q.Step]
+	step := q.run.Steps[q.Step].Step
+	before := q.run.Steps[:q.Step]
 	on, setsMode := probe.SetsMaintenance(step)
 	endsMode := setsMode && !on
 	if i := slices.IndexFunc(before, func(s runs.StepRecord) bool { return s.Late }); endsMode && i >= 0 {
 		return q.learnedLate(before[i].Ended)
 	}
-	if !endsMode && (!disrupts(q.run) || step.Always || step.Repeatable && step.Patience == 0 || q.Resumes) {
+	harmlessWhenLate := !disrupts(q.run) || step.Always || (step.Repeatable && step.Patience == 0) || q.Resumes
+	if !endsMode && harmlessWhenLate {
 		return nil
 	}
 	if since := lastEnd(before); !since.IsZero() && q.now.Sub(since) > StartBy {
@@ -184,6 +189,7 @@ func (q question) stepInTime() *Answer {
 	return nil
 }
 
+// learnedLate fails a run because alsbot has noticed the end of an earlier step too late.
 func (q question) learnedLate(ended time.Time) *Answer {
 	return q.end(runs.Failed, "a step before it ended at "+clock(ended)+", and alsbot learned of that only now")
 }

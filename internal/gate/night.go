@@ -141,6 +141,7 @@ func (q question) missingBackup() (backup runs.Run, missing bool) {
 	return runs.Run{}, false
 }
 
+// endAfter makes a run void because another run before it has ended without success.
 func (q question) endAfter(other runs.Run) *Answer {
 	return q.end(runs.Void, fmt.Sprintf("run %s (`%s`) came before it and %s", other.ID, other.Brief(), HowItEnded(other.State)))
 }

@@ -60,11 +60,13 @@ func IsDue(r runs.Run, now time.Time, p Policy) bool {
 
 func (q question) startsAt() time.Time { return StartsAt(q.run, q.now, q.Policy) }
 
+// renamed reports whether the config has given the run's cluster another name since the request.
 func renamed(r runs.Run, p Policy) bool {
 	return p.Cluster.Name != "" && p.Cluster.Name != r.Request.Cluster
 }
 
-// takesItsPlace comes before the rules that end a run, so that the runs which are due with this one learn how it ends.
+// takesItsPlace lets a run that is due join its queue. This rule comes before most rules that end a run, so that the runs which
+// are due at the same time learn how this one ends.
 func (q question) takesItsPlace() *Answer {
 	if q.Queue.Joined || !IsDue(q.run, q.now, q.Policy) {
 		return nil
@@ -72,6 +74,7 @@ func (q question) takesItsPlace() *Answer {
 	return wait(Place, q.now, "")
 }
 
+// sameName holds back a run whose cluster was renamed. A forecast says that such a run expires.
 func (q question) sameName() *Answer {
 	if !renamed(q.run, q.Policy) {
 		return nil
@@ -83,6 +86,7 @@ func (q question) sameName() *Answer {
 	return wait(Name, time.Time{}, why)
 }
 
+// timeHasCome makes a run wait until the time of its --at.
 func (q question) timeHasCome() *Answer {
 	if !q.run.At.After(q.now) {
 		return nil
@@ -90,6 +94,7 @@ func (q question) timeHasCome() *Answer {
 	return wait(Time, q.run.At, "")
 }
 
+// timeInWindow ends a run that needs a maintenance window, if its --at is outside all windows.
 func (q question) timeInWindow() *Answer {
 	if !q.outsideWindows(q.run.At) {
 		return nil
@@ -114,6 +119,7 @@ func (q question) windowOpen() *Answer {
 	return wait(Window, q.startsAt(), "")
 }
 
+// turnHasCome makes a run wait until it is first in its queue and the cluster is free.
 func (q question) turnHasCome() *Answer {
 	if q.Queue.Free {
 		return nil

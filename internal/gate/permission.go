@@ -8,6 +8,7 @@ import (
 	"alsbot/runs"
 )
 
+// glassAllowed ends a run with --break-glass, unless the config allows that flag for the run.
 func (q question) glassAllowed() *Answer {
 	if !q.run.Request.Has(kernel.FlagBreakGlass) || q.BreaksGlass {
 		return nil
@@ -28,6 +29,8 @@ func (q question) notFrozen() *Answer {
 	return nil
 }
 
+// rightsHold ends a run whose requester or approvers have lost their access. If Slack doesn't answer, the run waits, unless
+// its hooks have already run.
 func (q question) rightsHold() *Answer {
 	switch rights := q.Rights; {
 	case rights == nil:
@@ -44,11 +47,12 @@ func (q question) rightsHold() *Answer {
 	return nil
 }
 
-// lacksVotes compares with as many approvals as the config asks for now, or asked for at the request if that was more.
+// lacksVotes reports whether a run has too few approvals. The quorum is the higher of today's and the one at the request.
 func (q question) lacksVotes() bool {
 	return len(q.Approval.Votes) < max(q.Approval.Quorum, q.Quorum, 1)
 }
 
+// hasApprovals makes a run wait for the approvals that it needs, and ends a run whose approval is for another plan.
 func (q question) hasApprovals() *Answer {
 	switch a := q.Approval; {
 	case q.Moment == Asking:
@@ -69,6 +73,7 @@ func WatchesForTwins(r runs.Run, p Policy) bool {
 	return disrupts(r) && !r.Request.Dry && (p.NeedsApproval || p.BreaksGlass)
 }
 
+// noTwinRan ends a run if another run that does the same has begun since the request, or will begin first.
 func (q question) noTwinRan() *Answer {
 	switch {
 	case q.Twin == nil:

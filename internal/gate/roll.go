@@ -28,6 +28,7 @@ func (q question) rollInTime() *Answer {
 	return q.absent()
 }
 
+// absent fails a run that alsbot has left unattended for too long.
 func (q question) absent() *Answer {
 	return q.end(runs.Failed, fmt.Sprintf("alsbot was down or had no contact for more than %s during the run", prose.Duration(StartBy)))
 }

@@ -44,7 +44,7 @@ func PatchesOf(r runs.Run) (p Patches) {
 		}
 		p.clusters = append(p.clusters, m)
 		for _, name := range m.Installed {
-			waitsOn[name] += 0
+			waitsOn[name] += 0 // List the patch even if it waits on no cluster.
 		}
 		for _, name := range waitingOn(m) {
 			waitsOn[name]++
@@ -97,7 +97,8 @@ func (p Patches) HasColumns(columns int) bool { return len(p.clusters) <= column
 // Table has a row for each patch, below the heads. Up to `columns` clusters get a column each. With more, one cell says where the
 // patch is in which state, so the table is equally wide for any number of clusters.
 func (p Patches) Table(columns int) [][]string {
-	wide, heads := p.HasColumns(columns), []string{"PATCH", "CLUSTERS"}
+	wide := p.HasColumns(columns)
+	heads := []string{"PATCH", "CLUSTERS"}
 	if wide {
 		heads = heads[:1]
 		for _, m := range p.clusters {

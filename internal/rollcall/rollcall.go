@@ -55,7 +55,9 @@ func Rows(r runs.Run) []Row {
 			row.Text = "No answer before the run ended."
 		}
 		if m.Verdict != nil {
-			row.verdict, row.State, row.Text = *m.Verdict, stateOf(*m.Verdict), withoutName(m.Verdict.Summary, row.Cluster)
+			row.verdict = *m.Verdict
+			row.State = stateOf(*m.Verdict)
+			row.Text = withoutName(m.Verdict.Summary, row.Cluster)
 			if names := waitingOn(m); len(names) > 0 { // A phone shows only the first columns of the table of patches.
 				row.Text = strings.Replace(row.Text, " can be installed.", " can be installed: "+prose.UpToThree(names)+".", 1)
 			}
@@ -190,7 +192,8 @@ func Verdict(r runs.Run) kernel.Verdict {
 func nextStep(r runs.Run, rows []Row) (next kernel.Advice) {
 	for _, row := range rows {
 		if own := row.verdict.Next.Specific(); !own.Empty() && row.State == rows[0].State {
-			next, next.Reword = own.Ended(), false
+			next = own.Ended()
+			next.Reword = false
 			if !strings.Contains(own.Text, row.Cluster) {
 				next.Text = row.Cluster + ": " + next.Text
 			}
