@@ -28,62 +28,78 @@ const shownFor = 10 * time.Minute
 // Ask takes a command. It parses the command, finds its cluster and checks the requester's access. Then it answers from the store,
 // or creates a run that is on disk when Ask returns. It never waits for a cluster. An error is a fault of alsbot itself. A mistake
 // in the command is reported in the answer.
-func (e *Engine) Ask(ctx context.Context, a reply.Ask) (ans reply.Answer, err error) {
-	a.By = e.rights.WithName(ctx, a.By)
-	commands := e.commandsFor(ctx, a, a.Text)
-	req, op, err := planner.Parse(commands, a.Text)
-	defer func() { e.builtins.RecordRefused(ctx, a, req, ans) }()
+func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, err error) {
+	ask.By = e.rights.WithName(ctx, ask.By)
+	commands := e.commandsFor(ctx, ask, ask.Text)
+	req, op, err := planner.Parse(commands, ask.Text)
+	// A refused command goes into the audit log, with the request as far as it was understood by then.
+	defer func() { e.builtins.RecordRefused(ctx, ask, req, answer) }()
 	if err != nil {
-		return e.notUnderstood(ctx, a, commands, &req, err)
+		return e.notUnderstood(ctx, ask, commands, &req, err)
 	}
-	schedule := "" // the schedule whose command `schedule run` requests
+
+	// A built-in command answers at once. Only `retry` and `schedule run` name another command, which is requested instead.
+	var schedule string // the schedule whose command `schedule run` requests
 	if op.Builtin && op.Name == "schedule run" {
 		schedule = req.Arg(0)
 	}
-	retry, retried := op.Builtin && op.Name == "retry" && !req.Dry, req.Arg(0)
+	isRetry := op.Builtin && op.Name == "retry" && !req.Dry
+	retriedRun := req.Arg(0)
 	if op.Builtin && !req.Dry {
-		ans, instead, err := e.builtins.Answer(ctx, a, req)
+		answer, instead, err := e.builtins.Answer(ctx, ask, req)
 		if err != nil || instead == "" {
-			return ans, err
+			return answer, err
 		}
-		if req, op, err = planner.Parse(e.commandsFor(ctx, a, instead), instead); err != nil {
+		req, op, err = planner.Parse(e.commandsFor(ctx, ask, instead), instead)
+		if err != nil {
 			return reply.Refused(err)
 		}
 	}
-	if ans, meant := e.stopsRun(ctx, a.By, req); meant {
-		return ans, nil
+	if correction, meantCancel := e.stopsRun(ctx, ask.By, req); meantCancel {
+		return correction, nil
 	}
-	id, asked := runs.NewID(a.Key), time.Now().UTC().Round(0)
-	if a.Shown != (reply.Shown{}) {
-		id, asked = planner.PreviewID(a.By, a.Shown.At), a.Shown.At.UTC()
+
+	// The run's ID follows from the delivery, or from the plan that a form has shown, so no command becomes two runs.
+	id := runs.NewID(ask.Key)
+	askedAt := time.Now().UTC().Round(0)
+	if ask.Shown != (reply.Shown{}) {
+		id = planner.PreviewID(ask.By, ask.Shown.At)
+		askedAt = ask.Shown.At.UTC()
 	}
-	if r, _, err := e.ledger.Load(ctx, id); err == nil {
-		return e.accepted(ctx, r), nil // A repeated delivery gets its answer even while alsbot accepts no new runs.
+	if existing, _, err := e.ledger.Load(ctx, id); err == nil {
+		return e.accepted(ctx, existing), nil // A repeated delivery gets its answer even while alsbot accepts no new runs.
 	}
-	if time.Since(asked) > shownFor {
+	if time.Since(askedAt) > shownFor {
 		return reply.Answer{Bad: true, Text: "Nothing started: the form showed this plan more than " + shownFor.String() +
 			" ago. Open the form again to see the current plan.",
 			Forms: []reply.Filled{{Label: "Open the form", Command: kernel.Command(req)}}}, nil
 	}
-	r := runs.Run{ID: id, Request: req, Effect: op.Effect(req), By: a.By, Origin: a.Origin, State: runs.Planned, Asked: asked,
-		Shown: a.Shown.Digest, Retry: retry}
-	if retry {
-		err = e.addressRetry(ctx, &r, op, retried)
+
+	// Find the run's cluster or group, and check the requester's access there.
+	run := runs.Run{ID: id, Request: req, Effect: op.Effect(req), By: ask.By, Origin: ask.Origin, State: runs.Planned, Asked: askedAt,
+		Shown: ask.Shown.Digest, Retry: isRetry}
+	if isRetry {
+		err = e.addressRetry(ctx, &run, op, retriedRun)
 	} else {
-		err = e.address(ctx, &r, op, schedule)
+		err = e.address(ctx, &run, op, schedule)
 	}
-	if req = r.Request; err != nil {
+	req = run.Request // The audit entry of a refusal names the cluster that was found.
+	if err != nil {
 		return reply.Refused(err)
 	}
-	r.Text, r.Private = kernel.Command(req), e.rules.AnswersPrivately(a, req, r.Effect)
-	if r.OnGroup() {
-		r.Private = e.rules.GroupAnswersPrivately(r)
+	run.Text = kernel.Command(req)
+	if run.OnGroup() {
+		run.Private = e.rules.GroupAnswersPrivately(run)
+	} else {
+		run.Private = e.rules.AnswersPrivately(ask, req, run.Effect)
 	}
-	ans, err = e.accept(ctx, r)
-	if note := grammar.ReasonNote(a.Text, commands); note != "" && ans.Run != "" && a.By.Source != runs.FromLocal {
-		ans.Text += " " + note // The command line needs no note, because its answer repeats the parsed command.
+
+	answer, err = e.accept(ctx, run)
+	note := grammar.ReasonNote(ask.Text, commands)
+	if note != "" && answer.Run != "" && ask.By.Source != runs.FromLocal {
+		answer.Text += " " + note // The command line needs no note, because its answer repeats the parsed command.
 	}
-	return ans, err
+	return answer, err
 }
 
 // address finds the cluster or the group that a new run is meant for, and checks the requester's access there. If the run stands
@@ -133,8 +149,10 @@ func (e *Engine) notUnderstood(ctx context.Context, a reply.Ask, all kernel.Cata
 	if err != nil {
 		return reply.Refused(err)
 	}
+	// Parse again with only the commands that this person may see, so that suggestions reveal no others.
 	if own, _, bad := planner.Parse(seen.Catalogue(all), a.Text); bad != nil {
-		*req, why = own, bad // Parsed with only the commands that this person may see, the suggestions reveal no others.
+		*req = own
+		why = bad
 	}
 	if _, bad := grammar.ParseForAnyKind(a.Text, seen.Catalogue(all)); bad == nil { // The command may only lack its cluster.
 		if _, unclear := e.rights.ResolveCluster(ctx, a.By, grammar.NamedCluster(a.Text), a.Origin.Channel); unclear != nil {
@@ -182,7 +200,8 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 		return sequence.Accepted(r)
 	}
 	var forms []reply.Filled
-	run, where := fmt.Sprintf("Run `%s`: ", r.ID), "all clusters"
+	run := fmt.Sprintf("Run `%s`: ", r.ID)
+	where := "all clusters"
 	if name := cmp.Or(r.Request.Cluster, r.Request.Group); name != "" {
 		where = "@" + name
 	}
@@ -190,19 +209,20 @@ func (e *Engine) accepted(ctx context.Context, r runs.Run) reply.Answer {
 	if r.By.Source == runs.FromLocal { // Repeat the command, because a shell may have changed it.
 		text = run + r.Text
 	}
-	approved := e.rules.NeedsApproval(r) && !r.Request.Dry
+	needsApproval := e.rules.NeedsApproval(r) && !r.Request.Dry
+	stopsAllRoles := als.OperationOf(r.Request).RoleAction == kernel.StopsRoles && len(r.Request.Args) == 0 && !r.Request.Has("node")
 	switch {
 	case r.Private && r.By.Source == runs.FromSlack: // The result follows in a moment, and has the run's ID.
 		text = "Checking " + where + "…"
-	case als.OperationOf(r.Request).RoleAction == kernel.StopsRoles && len(r.Request.Args) == 0 && !r.Request.Has("node") && !r.Request.Dry:
+	case stopsAllRoles && !r.Request.Dry:
 		text = run + r.Text + ". This will stop all roles on " + where
 		forms = e.cancelForms(ctx, r.Request.Cluster)
-		if approved {
+		if needsApproval {
 			text += " once someone approves it"
 		}
 		text += e.rules.StartClause(r)
 		text += ". To stop a run instead, type `cancel ID`; to withdraw this, `cancel " + r.ID + "`."
-	case approved:
+	case needsApproval:
 		text = strings.TrimSuffix(text, ".") + ". It then needs approval."
 	}
 	if !r.At.IsZero() && !r.Request.Dry {

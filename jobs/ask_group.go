@@ -48,9 +48,11 @@ func (e *Engine) requestOn(c config.Cluster, ofGroup kernel.Request) (kernel.Req
 	commands := policy.CommandsOn(e.cfg, e.all, c.Name)
 	req, op, err := planner.Parse(commands, kernel.Command(one))
 	_, has := grammar.Meant(commands, one.Operation)
+	lacksCommand := err != nil && !has
+	forOtherClusters := err == nil && len(op.Clusters) > 0 && !slices.Contains(op.Clusters, c.Name)
 	var no *kernel.Refusal
 	switch {
-	case err == nil && len(op.Clusters) > 0 && !slices.Contains(op.Clusters, c.Name), err != nil && !has:
+	case lacksCommand || forOtherClusters:
 		err = &kernel.Refusal{
 			Text: fmt.Sprintf("@%s belongs to @%s, and has no command `%s`. Nothing started", c.Name, ofGroup.Group, one.Operation),
 			Next: kernel.Advise("Name a cluster or a group that has it. To see them, type %s", kernel.Typed("clusters"))}

@@ -45,10 +45,13 @@ func placed(cfg *config.Config, p config.Procedure) kernel.Operation {
 		return op
 	}
 	var fitting []string
-	onALS, onHosts := false, false
+	onALS := false
+	onHosts := false
 	for _, c := range cfg.Clusters {
 		if (len(p.Clusters) == 0 || slices.Contains(p.Clusters, c.Name)) && p.Misfit(c) == "" {
-			fitting, onALS, onHosts = append(fitting, c.Name), onALS || !c.IsHosts(), onHosts || c.IsHosts()
+			fitting = append(fitting, c.Name)
+			onALS = onALS || !c.IsHosts()
+			onHosts = onHosts || c.IsHosts()
 		}
 	}
 	if len(fitting) < len(cfg.Clusters) {

@@ -63,7 +63,8 @@ func (e *Engine) drive(ctx context.Context, d *driver.Driver) {
 			}
 		}
 		pause, err := e.advance(going, d, r, a)
-		if pause = max(pause, e.pauseAfter(ctx, d, r, err)); pause > 0 {
+		pause = max(pause, e.pauseAfter(ctx, d, r, err))
+		if pause > 0 {
 			d.Sleep(ctx, pause)
 		}
 	}
@@ -101,7 +102,8 @@ func (e *Engine) advance(ctx context.Context, d *driver.Driver, r runs.Run, a *r
 		return e.advanceGroup(ctx, d, r)
 	}
 	if r.Effect != kernel.Read && hasChangedNothing(r) && !d.StoreChecked {
-		if d.StoreChecked, err = e.voidIfStoreRestored(ctx, r); !d.StoreChecked || err != nil {
+		d.StoreChecked, err = e.voidIfStoreRestored(ctx, r)
+		if !d.StoreChecked || err != nil {
 			return 0, err
 		}
 	}
@@ -163,7 +165,8 @@ func (e *Engine) voidIfStoreRestored(ctx context.Context, r runs.Run) (ok bool, 
 	}
 	_, err = e.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
 		restored, err := runs.RestoredSince(tx, r.Asked)
-		if ok = !restored; ok || err != nil {
+		ok = !restored
+		if ok || err != nil {
 			return cmp.Or(err, runs.ErrUnchanged)
 		}
 		a, _, err := runs.GetApproval(tx, r.ID)
@@ -171,9 +174,11 @@ func (e *Engine) voidIfStoreRestored(ctx context.Context, r runs.Run) (ok bool, 
 			return err
 		}
 		late := a.State == runs.ApprovalWaiting && now.After(a.Expires) || !r.At.IsZero() && now.After(r.At)
-		if err := runs.Invalidate(tx, r, "alsbot's store was restored since this was requested"); err != nil || late || r.Cancel != nil ||
-			!e.rules.NeedsApproval(*r) {
+		if err := runs.Invalidate(tx, r, "alsbot's store was restored since this was requested"); err != nil {
 			return err
+		}
+		if late || r.Cancel != nil || !e.rules.NeedsApproval(*r) {
+			return nil // No new request replaces the run.
 		}
 		r.Next = kernel.Advise("a new request says what changed: to see it, type %s", kernel.Typed("run "+again.ID))
 		r.Next.Offers = r.Next.Commands // Offer the new request in place of the Retry button.
@@ -200,7 +205,8 @@ func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (pause 
 	if errors.Is(err, driver.ErrInterrupted) {
 		return 0, nil // The run is cancelled, or the next start of alsbot plans it again.
 	}
-	if found := (gate.Found{Reading: starter.Reading(r, cluster, plan, err)}); found.Reading.NoContact != "" {
+	found := gate.Found{Reading: starter.Reading(r, cluster, plan, err)}
+	if found.Reading.NoContact != "" { // The gate decides whether the run waits for contact or ends.
 		if ans, err := e.queues.ConsultGate(ctx, r, gate.Planning, found); err != nil {
 			return 0, err
 		} else if !ans.Starts() {
@@ -215,18 +221,20 @@ func (e *Engine) plan(ctx context.Context, d *driver.Driver, r runs.Run) (pause 
 
 // recordPlan stores the first plan of a run, and routes the run to its next state.
 func (e *Engine) recordPlan(ctx context.Context, r runs.Run, cluster kernel.Cluster, plan kernel.Plan) error {
-	nobody := ""
+	unapprovable := "" // why the request can't get enough approvals
 	if !r.Request.Dry && e.rules.NeedsApproval(r) && plan.Nothing == "" && !planner.IsStopped(plan) {
-		nobody = e.rights.WhyUnapprovable(ctx, r)
+		unapprovable = e.rights.WhyUnapprovable(ctx, r)
 	}
 	_, err := e.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, r *runs.Run) error {
 		if r.State != runs.Planned {
 			return runs.ErrUnchanged // The run was cancelled in the meantime.
 		}
-		r.Cluster, r.Plan, r.Digest = cluster, &plan, plan.Digest()
+		r.Cluster = cluster
+		r.Plan = &plan
+		r.Digest = plan.Digest()
 		err := e.queues.Route(tx, r)
 		if r.State == runs.Awaiting {
-			r.Remark = nobody
+			r.Remark = unapprovable
 		}
 		return err
 	})

@@ -24,7 +24,8 @@ func (e *Engine) previewGroup(ctx context.Context, by runs.Principal, text strin
 	}
 	r.Text = kernel.Command(r.Request)
 	trial := r // Admit rewrites the commands of the members.
-	trial.Members, trial.Asked = slices.Clone(r.Members), time.Now()
+	trial.Members = slices.Clone(r.Members)
+	trial.Asked = time.Now()
 	if err := e.sequences.Admit(ctx, &trial); err != nil {
 		return reply.Preview{}, err
 	}

@@ -69,17 +69,21 @@ func (l *readLimiter) acquire(r runs.Run) (ok bool, err error) {
 		l.waiters[r.ID] = w
 		w.advance()
 	}
-	if ok = w.has == len(w.needs); ok || !w.late {
-		return ok, nil
+	if w.has == len(w.needs) {
+		return true, nil
+	}
+	if !w.late {
+		return false, nil
 	}
 	return false, &kernel.Refusal{Next: kernel.Advise("Check that the cluster's nodes are up, then try again"),
 		Text: fmt.Sprintf("more than %d commands were waiting for @%s, and this one got no turn within %s. Nothing changed",
 			w.needs[w.has].size, where, reach.ProbeLimit)}
 }
 
-func (l *readLimiter) of(key string, most int) *semaphore {
+// of returns the semaphore with a key. If there is none yet, it makes one of the given size.
+func (l *readLimiter) of(key string, size int) *semaphore {
 	if l.semaphores[key] == nil {
-		l.semaphores[key] = &semaphore{size: most}
+		l.semaphores[key] = &semaphore{size: size}
 	}
 	return l.semaphores[key]
 }
@@ -110,10 +114,14 @@ func (l *readLimiter) release(run string) bool {
 	delete(l.waiters, run)
 	w.timer.Stop()
 	for _, p := range w.needs[:w.has] {
-		for p.taken--; p.taken < p.size && len(p.waiting) > 0; p.waiting = p.waiting[1:] {
-			if next := p.waiting[0]; l.waiters[next.run] == next && next.advance() {
+		p.taken--
+		for p.taken < p.size && len(p.waiting) > 0 {
+			next := p.waiting[0]
+			stillWaits := l.waiters[next.run] == next
+			if stillWaits && next.advance() {
 				l.kick(next.run)
 			}
+			p.waiting = p.waiting[1:]
 		}
 	}
 	return true

@@ -19,7 +19,8 @@ const approversLookupLimit = 5 * time.Second
 func (rs *Rights) WhyUnapprovable(ctx context.Context, r runs.Run) string {
 	ctx, cancel := context.WithTimeout(ctx, approversLookupLimit)
 	defer cancel()
-	quorum, cluster := rs.approvalFor(r).Quorum, r.Request.Cluster
+	quorum := rs.approvalFor(r).Quorum
+	cluster := r.Request.Cluster
 	able, own, err := rs.approvers(ctx, r, quorum, Cached)
 	if err == nil && able < quorum { // The cache may lack approvers who were added recently.
 		able, own, err = rs.approvers(ctx, r, quorum, Fresh)

@@ -9,7 +9,7 @@ import (
 	"alsbot/jobs/reply"
 )
 
-// SeenByViewersOf returns those of some clusters that everybody may see who may see one cluster. Only those may be named in that
+// SeenByViewersOf returns those of the other clusters that every viewer of a cluster may see too. Only those may be named in the
 // cluster's channels.
 func (rs *Rights) SeenByViewersOf(ctx context.Context, cluster string, others Clusters) (seen Clusters, err error) {
 	ctx, cancel := context.WithTimeout(ctx, lookupLimit)
@@ -27,17 +27,25 @@ func (rs *Rights) SeenByViewersOf(ctx context.Context, cluster string, others Cl
 	return seen, nil
 }
 
-// covers reports whether one list of users and groups has everybody on another. It looks groups up only if the lists don't tell.
+// covers reports whether every reader is allowed. Both lists have IDs of users and user groups. It looks up the members of groups
+// only if comparing the IDs isn't enough.
 func (rs *Rights) covers(ctx context.Context, allowed, readers []string) (bool, error) {
 	rest := slices.DeleteFunc(slices.Clone(readers), func(id string) bool { return namesUser(allowed, id) })
-	if len(rest) == 0 || slices.Contains(rest, "*") {
-		return len(rest) == 0, nil
+	if len(rest) == 0 {
+		return true, nil
 	}
-	rest, err := rs.usersOf(ctx, rest)
-	if err == nil {
-		allowed, err = rs.usersOf(ctx, allowed)
+	if slices.Contains(rest, "*") {
+		return false, nil
 	}
-	return err == nil && !slices.ContainsFunc(rest, func(user string) bool { return !slices.Contains(allowed, user) }), err
+	restUsers, err := rs.usersOf(ctx, rest)
+	if err != nil {
+		return false, err
+	}
+	allowedUsers, err := rs.usersOf(ctx, allowed)
+	if err != nil {
+		return false, err
+	}
+	return !slices.ContainsFunc(restUsers, func(user string) bool { return !slices.Contains(allowedUsers, user) }), nil
 }
 
 // usersOf returns a list with the members of each group in place of the group.

@@ -59,12 +59,14 @@ func IsHidden(refusal error, cluster string) bool {
 // ambiguousCluster returns the refusal for a command whose cluster is unknown or unclear. here has the clusters of the command's
 // channel, and groups has the groups that the person may have meant.
 func ambiguousCluster(named string, seen, here Clusters, groups []string) *kernel.Refusal {
-	no, names := &kernel.Refusal{Text: "No cluster named"}, seen.Names()
+	no := &kernel.Refusal{Text: "No cluster named"}
+	names := seen.Names()
 	switch {
 	case named != "":
 		no.Text = fmt.Sprintf("There is no cluster %s that you can see", kernel.Code(named))
 	case len(here) > 1:
-		no.Text, names = "This channel belongs to several clusters", here.Names()
+		no.Text = "This channel belongs to several clusters"
+		names = here.Names()
 	}
 	near := grammar.DidYouMean("@"+named, slices.Concat(names, groups))
 	switch {

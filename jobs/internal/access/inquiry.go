@@ -77,8 +77,11 @@ func inBackground(lookUp func() (Person, error)) func() (Person, error) {
 // listed reports whether the user is on one of the inquiry's lists, by name or by group. It returns as soon as one group has the
 // user, so a group that can't be looked up holds up nobody who is in another.
 func (q *inquiry) listed(ids []string) (bool, error) {
-	if q.user == "" || namesUser(ids, q.user) {
-		return q.user != "", nil
+	if q.user == "" {
+		return false, nil
+	}
+	if namesUser(ids, q.user) {
+		return true, nil
 	}
 	for {
 		var trouble error
@@ -88,7 +91,8 @@ func (q *inquiry) listed(ids []string) (bool, error) {
 			if m.member {
 				return true, nil
 			}
-			open, trouble = open || !ok, errors.Join(trouble, m.err)
+			open = open || !ok
+			trouble = errors.Join(trouble, m.err)
 		}
 		if !open {
 			return false, trouble
@@ -98,10 +102,12 @@ func (q *inquiry) listed(ids []string) (bool, error) {
 	}
 }
 
+// namesUser reports whether a list of IDs has a user, or "*" for everybody. It ignores user groups.
 func namesUser(ids []string, user string) bool {
 	return slices.Contains(ids, user) || slices.Contains(ids, "*")
 }
 
+// groupsAmong returns the IDs of user groups in a list. In Slack, those begin with S.
 func groupsAmong(ids []string) []string {
 	return slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return !strings.HasPrefix(id, "S") })
 }

@@ -107,9 +107,12 @@ func (rs *Rights) OnEachCluster(roles ...reply.Role) (grants []Grant) {
 
 // MissingRole returns the refusal for a person who lacks a role.
 func MissingRole(role reply.Role, cluster string) *kernel.Refusal {
-	what, where, after := "You need", "", ""
+	what := "You need"
+	where := ""
+	after := ""
 	if role == reply.Approver {
-		what, after = "To decide this, you need", ". Nothing changed"
+		what = "To decide this, you need"
+		after = ". Nothing changed"
 	}
 	if cluster != "" {
 		where = " on @" + cluster

@@ -105,7 +105,8 @@ func (desk *Desk) record(ctx context.Context, id string, approve bool, why strin
 			return runs.ErrUnchanged // The run's driver records the expiry.
 		case !approve:
 			ans = reply.Answer{Text: "Rejected. Nothing ran."}
-			a.State, a.Closed = runs.ApprovalRejected, &runs.Decision{By: by, At: now}
+			a.State = runs.ApprovalRejected
+			a.Closed = &runs.Decision{By: by, At: now}
 			r.State = runs.Rejected
 			r.Trouble = "rejected by " + by.Name()
 			if why != "" {

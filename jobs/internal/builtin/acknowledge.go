@@ -60,6 +60,8 @@ func (c call) acknowledge(ctx context.Context) (reply.Answer, error) {
 	return ans, err
 }
 
+// acknowledgeRun records that a person accepts the outcome of a run, and takes the run out of its queue. It gives up on a running
+// run whose node has long been unreachable. If there is nothing to acknowledge, the error is runs.ErrUnchanged and the answer says why.
 func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer, err error) {
 	queue, err := queueWithout(tx, r)
 	text := fmt.Sprintf("Run %s is acknowledged. The %s.", r.ID, queue)
@@ -81,7 +83,8 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 		since := r.Unheard.Format("2006-01-02 15:04 MST")
 		r.Lose(i, fmt.Sprintf("the node has not answered since %s, and %s gave up on it", since, d.By.Name()))
 	}
-	if r.Settled = &d; r.State == runs.Lost {
+	r.Settled = &d
+	if r.State == runs.Lost {
 		r.Next = kernel.Advise("check %s and the output (type %s), then request what is left to do", r.ShownBy(), kernel.Typed("output "+r.ID))
 	}
 	return reply.Answer{Text: text, Public: true}, errors.Join(runs.Dequeue(tx, r),
@@ -133,7 +136,8 @@ func (c call) review(ctx context.Context) (ans reply.Answer, ok bool, err error)
 	}
 	key := r.Request.Cluster + "/" + r.ID
 	_, err = c.Ledger.Transition(ctx, r.ID, c.By, func(tx store.Tx, _ *runs.Run) (err error) {
-		if _, ok, err = report.Unreviewed.Get(tx, key); !ok || err != nil {
+		_, ok, err = report.Unreviewed.Get(tx, key)
+		if !ok || err != nil {
 			return cmp.Or(err, runs.ErrUnchanged)
 		}
 		if no != nil {

@@ -78,7 +78,9 @@ func waitingRuns(coming []report.Event) string {
 		if e.Run == "" {
 			continue
 		}
-		will, at, why := "Will start", when.Full(e.At.UTC()), ""
+		will := "Will start"
+		at := when.Full(e.At.UTC())
+		why := ""
 		if e.InQueue {
 			at = "in the queue"
 		}
@@ -86,7 +88,8 @@ func waitingRuns(coming []report.Event) string {
 			will = "Will need approval"
 		}
 		if e.Skipped != "" {
-			will, why = "Won't start", ": "+reasons.Of(e)
+			will = "Won't start"
+			why = ": " + reasons.Of(e)
 		}
 		fmt.Fprintf(&b, "%s: `%s`, %s (%s, run %s)%s\n", will, e.What, at, e.By, e.Run, why)
 	}
@@ -118,7 +121,8 @@ func (h *Handler) TypedDecision(ctx context.Context, by runs.Principal, text str
 	if err != nil {
 		var unknown *runs.NotFoundError
 		isUnknown := errors.As(err, &unknown)
-		if ans, err = reply.Refused(err); isUnknown {
+		ans, err = reply.Refused(err)
+		if isUnknown {
 			ans.Text = byButton + " Also, " + ans.Text + "."
 		}
 		return ans, true, err
@@ -160,7 +164,8 @@ func (h *Handler) whereToApprove(r runs.Run, a runs.Approval) reply.Answer {
 		r.Brief(), needs,
 		r.Request.Cluster, other)}
 	if at := h.approvalsChannel(r, a); at != "" {
-		ans.Text, ans.Channels = ans.Text+" Its request is in:", []string{at}
+		ans.Text += " Its request is in:"
+		ans.Channels = []string{at}
 	}
 	return ans
 }

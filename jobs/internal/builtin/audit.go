@@ -80,11 +80,14 @@ func (c call) showAudit(ctx context.Context) (reply.Answer, error) {
 // auditOf shows the entries of one run, also of one that retention has removed.
 func (h *Handler) auditOf(ctx context.Context, seen auditScope, id string) (reply.Answer, error) {
 	var list []runs.Entry
-	older, ofGroup, cluster := false, false, ""
+	older := false
+	ofGroup := false
+	cluster := ""
 	err := h.Store.View(ctx, func(tx store.Tx) (err error) {
 		list, older, err = runs.EntriesOf(tx, id, maxEntriesOfRun)
 		for _, en := range list {
-			cluster, ofGroup = cmp.Or(cluster, h.clusterOf(tx, en)), ofGroup || seen.showsGroupRun(tx, en)
+			cluster = cmp.Or(cluster, h.clusterOf(tx, en))
+			ofGroup = ofGroup || seen.showsGroupRun(tx, en)
 		}
 		return err
 	})

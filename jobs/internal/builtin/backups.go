@@ -50,9 +50,11 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 		if b, err = c.acceptable(tx, cluster, id); err != nil {
 			return err
 		}
-		b.Verdict, b.AcceptedBy = backups.Verified, c.By.Name()
+		b.Verdict = backups.Verified
+		b.AcceptedBy = c.By.Name()
 		if err := runs.UpdateBackups(tx, cluster, func(old runs.Backup) (runs.Backup, bool) {
-			old.Verdict, old.AcceptedBy = b.Verdict, b.AcceptedBy
+			old.Verdict = b.Verdict
+			old.AcceptedBy = b.AcceptedBy
 			return old, old.Run == id
 		}); err != nil {
 			return err
@@ -90,7 +92,8 @@ func (c call) makerOf(ctx context.Context, id string) (r runs.Run, err error) {
 		return r, unknown
 	}
 	var gone *runs.NotFoundError
-	if r, _, err = c.VisibleRun(ctx, c.By, cmp.Or(found[0].Of, id)); errors.As(err, &gone) {
+	r, _, err = c.VisibleRun(ctx, c.By, cmp.Or(found[0].Of, id))
+	if errors.As(err, &gone) {
 		return r, unknown
 	}
 	return r, err
@@ -132,7 +135,8 @@ func (c call) acceptable(tx store.Tx, cluster, id string) (b runs.Backup, err er
 	case later >= 0:
 		why = "a later backup, " + all[later].Run + ", is verified"
 	case prune.Ends():
-		why, next = prune.Why, kernel.Advise("Accept the backup after the freeze")
+		why = prune.Why
+		next = kernel.Advise("Accept the backup after the freeze")
 	default:
 		return b, nil
 	}

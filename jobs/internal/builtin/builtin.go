@@ -98,7 +98,8 @@ func catalogue(own []definition) kernel.Catalogue {
 		if _, known := all.Find(op.Name); known {
 			continue // The parser defines this command itself.
 		}
-		op.Family, op.Builtin = kernel.FamilyBuiltin, b.reply != nil || b.instead != nil
+		op.Family = kernel.FamilyBuiltin
+		op.Builtin = b.reply != nil || b.instead != nil
 		op.Effect = func(kernel.Request) kernel.Effect { return b.effect }
 		all = append(all, op)
 	}
@@ -148,6 +149,7 @@ func (h *Handler) find(name string) definition {
 	return definitions[i]
 }
 
+// call runs a built-in command, after it has resolved the cluster or the group that the command names.
 func (h *Handler) call(ctx context.Context, command definition, c call) (ans reply.Answer, instead string, err error) {
 	if !command.takesRemoved {
 		if c.req, err = c.resolve(ctx); err != nil {

@@ -98,6 +98,8 @@ func (h *Handler) cancelStored(ctx context.Context, id string, d runs.Decision) 
 	return ans, err
 }
 
+// cancelRun ends a run that hasn't started, and asks a running one to stop. If there is nothing to cancel, the error is
+// runs.ErrUnchanged and the answer says why.
 func cancelRun(tx store.Tx, r *runs.Run, d *runs.Decision) (reply.Answer, error) {
 	switch {
 	case r.State == runs.Lost:
@@ -126,11 +128,15 @@ func cancelRun(tx store.Tx, r *runs.Run, d *runs.Decision) (reply.Answer, error)
 		return ans, errors.Join(runs.Record(tx, d.By, "cancel", r.ID, ""), runs.Tell(tx, runs.Outgoing{Kind: runs.TellRun, Run: r.ID}))
 	}
 	ans := reply.Answer{Text: fmt.Sprintf("Run %s is cancelled. Nothing ran.", r.ID)}
-	r.State, r.Cancel, r.Trouble = runs.Cancelled, d, "cancelled by "+d.By.Name()
+	r.State = runs.Cancelled
+	r.Cancel = d
+	r.Trouble = "cancelled by " + d.By.Name()
 	a, ok, err := runs.GetApproval(tx, r.ID)
 	if err != nil || !ok {
 		return ans, err
 	}
-	a.State, a.Why, a.Closed = runs.ApprovalVoid, "the request was cancelled", d
+	a.State = runs.ApprovalVoid
+	a.Why = "the request was cancelled"
+	a.Closed = d
 	return ans, runs.PutApproval(tx, a)
 }

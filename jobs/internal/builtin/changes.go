@@ -66,6 +66,7 @@ func (c call) orderChanges(ctx context.Context) (ans reply.Answer, err error) {
 	return ans, err
 }
 
+// addOrder puts a person's order for a list of changes into the outbox. It refuses a person who already waits for too many lists.
 func (c call) addOrder(tx store.Tx, q changes.Query) error {
 	waiting := 0
 	err := runs.EachUnsent(tx, runs.TellChanges, func(row runs.Outgoing) {

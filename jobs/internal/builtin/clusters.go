@@ -63,11 +63,13 @@ func (c call) listClusters(ctx context.Context) (reply.Answer, error) {
 	var lines []string
 	for _, one := range list {
 		t.row(slices.Clone(one.cells)...)
-		rows, lines = append(rows, one.row), append(lines, one.todo...)
+		rows = append(rows, one.row)
+		lines = append(lines, one.todo...)
 	}
 	ans := t.answer("")
 	if len(rows) > reply.FewClusters {
-		ans.Clusters, lines = rows, append([]string{report.Tally(rows)}, lines[:min(len(lines), maxTodo)]...)
+		ans.Clusters = rows
+		lines = append([]string{report.Tally(rows)}, lines[:min(len(lines), maxTodo)]...)
 		ans.Small = "For a cluster's queue and backup, type `clusters @" + rows[0].Name + "`."
 	}
 	if len(rows) > rowsOnPhone { // Slack scrolls to the end of a long message, where only the healthy clusters are.

@@ -119,14 +119,18 @@ const sameEnd = 10 * time.Minute
 func replacedBy(f report.Freeze, present []report.Freeze) []report.Freeze {
 	own := slices.DeleteFunc(present, func(old report.Freeze) bool { return old.By != f.By || old.Until.After(f.Until) })
 	repeated := func(old report.Freeze) bool { return old.Reason == f.Reason || f.Until.Sub(old.Until) <= sameEnd }
-	allows := f.Backups && slices.ContainsFunc(own, func(old report.Freeze) bool { return repeated(old) && !old.Backups })
-	return slices.DeleteFunc(own, func(old report.Freeze) bool { return !repeated(old) && (!allows || old.Backups) })
+	allowsBackupsNow := f.Backups && slices.ContainsFunc(own, func(old report.Freeze) bool { return repeated(old) && !old.Backups })
+	return slices.DeleteFunc(own, func(old report.Freeze) bool {
+		replaced := repeated(old) || allowsBackupsNow && !old.Backups
+		return !replaced
+	})
 }
 
 // whatHolds says what a new freeze and the others that hold on its cluster mean together, and how to end the new one.
 func whatHolds(cluster string, f report.Freeze, others []report.Freeze) string {
 	strict := slices.IndexFunc(others, func(other report.Freeze) bool { return !other.Backups })
-	says, end := "No change starts, nor does a backup.", "unfreeze"
+	says := "No change starts, nor does a backup."
+	end := "unfreeze"
 	switch {
 	case f.Backups && strict < 0:
 		says = "No change starts, but backups go on."
@@ -152,7 +156,8 @@ func freezeWords(f report.Freeze) string {
 func (c call) freezesOn(tx store.Tx, in config.Cluster) (all []report.Freeze, err error) {
 	for _, same := range identity.NamesOfCore(c.Config, in) {
 		some, unread := report.FreezesAt(tx, c.Config, same, time.Now())
-		all, err = append(all, some...), errors.Join(err, unread)
+		all = append(all, some...)
+		err = errors.Join(err, unread)
 	}
 	slices.SortStableFunc(all, func(a, b report.Freeze) int { return b.Until.Compare(a.Until) })
 	return all, err

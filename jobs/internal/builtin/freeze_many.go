@@ -98,7 +98,8 @@ func (c call) announce(tx store.Tx, action string, all []freezeNews, sum func([]
 			if told[n.in.Channel] {
 				continue
 			}
-			text, told[n.in.Channel] = sum(together), true
+			text = sum(together)
+			told[n.in.Channel] = true
 		}
 		err = errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: n.in.Name, Text: text}))
 	}
@@ -110,13 +111,15 @@ func (c call) announce(tx store.Tx, action string, all []freezeNews, sum func([]
 
 // sumOfFreeze says in a few lines what one new freeze means for several clusters.
 func (c call) sumOfFreeze(all []freezeNews) string {
-	f, on := all[0].freezes[0], where(all, func(freezeNews) bool { return true })
+	f := all[0].freezes[0]
+	on := where(all, func(freezeNews) bool { return true })
 	lines := []string{fmt.Sprintf("⛔ %d clusters are %s: %s.", len(on), f, report.NameClusters(on))}
 	if c.req.Group != "" && report.IsWholeGroup(c.Config, c.req.Group, on) {
 		lines = []string{fmt.Sprintf("⛔ @%s is %s. That is %s.", c.req.Group, f, report.NameClusters(on))}
 	}
 	byEnd := func(a, b freezeNews) int { return a.freezes[0].Until.Compare(b.freezes[0].Until) }
-	if first, last := slices.MinFunc(all, byEnd), slices.MaxFunc(all, byEnd); last.freezes[0].Until.Sub(first.freezes[0].Until) > sameEnd {
+	first, last := slices.MinFunc(all, byEnd), slices.MaxFunc(all, byEnd)
+	if last.freezes[0].Until.Sub(first.freezes[0].Until) > sameEnd {
 		lines = append(lines, fmt.Sprintf("Each cluster uses its own time zone. The freeze ends first on @%s, %s, and last on @%s, %s.",
 			first.in.Name, when.Full(first.freezes[0].Until), last.in.Name, when.Full(last.freezes[0].Until)))
 	}

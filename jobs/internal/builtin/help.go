@@ -121,7 +121,8 @@ func (c call) whoami(ctx context.Context) (reply.Answer, error) {
 		if c.req.Group != config.GroupAll && len(members) > 0 && !access.Clusters(members).Has(cluster.Name) {
 			continue
 		}
-		row, some := []string{"@" + cluster.Name}, false
+		row := []string{"@" + cluster.Name}
+		some := false
 		for _, v := range rulings[i*len(roles):][:len(roles)] {
 			word := "no"
 			switch {
@@ -130,7 +131,8 @@ func (c call) whoami(ctx context.Context) (reply.Answer, error) {
 			case v.Refusal == nil:
 				word = "yes"
 			}
-			row, some = append(row, word), some || word != "no"
+			row = append(row, word)
+			some = some || word != "no"
 		}
 		if some { // Don't reveal clusters that the person can't access.
 			t.row(row...)

@@ -30,7 +30,8 @@ func (c call) tally(tx store.Tx, seen access.Clusters, shows func(runs.Run) bool
 	open, unread := runs.Active(tx)
 	ended, unknown := runs.FailedSince(tx, time.Now().Add(-24*time.Hour))
 	err = errors.Join(unread, unknown)
-	ids, chosen := append(open, ended...), c.filter()
+	ids := slices.Concat(open, ended)
+	chosen := c.filter()
 	for _, id := range ids {
 		r, ok, bad := runs.Head(tx, id)
 		err = errors.Join(err, bad)
@@ -48,7 +49,8 @@ func (c call) tally(tx store.Tx, seen access.Clusters, shows func(runs.Run) bool
 	}
 	for _, in := range seen {
 		lost, bad := runs.LostOn(tx, in.Name)
-		t.lost, err = t.lost+len(lost), errors.Join(err, bad)
+		t.lost += len(lost)
+		err = errors.Join(err, bad)
 	}
 	return t, err
 }
@@ -110,11 +112,13 @@ func (h *Handler) FindRuns(ctx context.Context, by runs.Principal, req kernel.Re
 		return RunList{}, err
 	}
 	if _, isGroup := h.Config.Group(req.Cluster); isGroup {
-		req.Cluster, req.Group = "", req.Cluster
+		req.Group = req.Cluster
+		req.Cluster = ""
 	}
 	return call{h, reply.Ask{By: by}, req}.findRuns(ctx, runs.Get, func(runs.Run) bool { return true }, n, math.MaxInt)
 }
 
+// findRuns returns the newest n runs that match the call and that shows accepts. most limits how many others it skips.
 func (c call) findRuns(ctx context.Context, read runs.Reader, shows func(runs.Run) bool, n, most int) (found RunList, err error) {
 	if c.req.Flag("since") != "" {
 		in, named := c.Config.Cluster(c.req.Cluster)
@@ -133,8 +137,11 @@ func (c call) findRuns(ctx context.Context, read runs.Reader, shows func(runs.Ru
 		err := runs.LatestSince(tx, c.req.Cluster, found.Since, read, func(r runs.Run) bool {
 			if matches(r) {
 				found.Runs = append(found.Runs, r)
-			} else if most--; most == 0 {
-				found.Cut = r.Asked
+			} else {
+				most--
+				if most == 0 {
+					found.Cut = r.Asked
+				}
 			}
 			return len(found.Runs) < n && most > 0
 		})
@@ -146,6 +153,7 @@ func (c call) findRuns(ctx context.Context, read runs.Reader, shows func(runs.Ru
 	return found, err
 }
 
+// inState reports whether a run matches one of RunStates. Every run matches "".
 func inState(r runs.Run, word string) bool {
 	switch word {
 	case "failed":
@@ -159,6 +167,7 @@ func inState(r runs.Run, word string) bool {
 	return word == "" || word == string(r.State)
 }
 
+// requestedBy reports whether a requester matches the call's --by. Without that flag, everybody matches.
 func (c call) requestedBy(p runs.Principal) bool {
 	switch name := c.req.Flag("by"); name {
 	case "schedules":

@@ -32,7 +32,9 @@ func (c call) filter() func(runs.Run) bool {
 
 // withGroupRuns adds the matching runs on groups to the newest n runs of one cluster, because that cluster's index doesn't have them.
 func withGroupRuns(tx store.Tx, found RunList, read runs.Reader, matches func(runs.Run) bool, n, most int) ([]runs.Run, error) {
-	list, oldest, added := found.Runs, found.Cut, 0
+	list := found.Runs
+	oldest := found.Cut
+	added := 0
 	if len(list) == n {
 		oldest = list[n-1].Asked
 	}
@@ -41,7 +43,8 @@ func withGroupRuns(tx store.Tx, found RunList, read runs.Reader, matches func(ru
 			return false
 		}
 		if activeSince(r, found.Since) && matches(r) {
-			list, added = append(list, r), added+1
+			list = append(list, r)
+			added++
 		}
 		most--
 		return added < n && most > 0

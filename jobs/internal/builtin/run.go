@@ -43,11 +43,15 @@ func (h *Handler) VisibleRun(ctx context.Context, by runs.Principal, id string) 
 	}
 	if reply.ForAllClusters(r.Request) || r.OnGroup() {
 		var seen access.Clusters
-		if seen, err = h.Rights.Visible(ctx, by, ""); err == nil && !h.Rights.ShowsRun(seen, r) {
+		seen, err = h.Rights.Visible(ctx, by, "")
+		if err == nil && !h.Rights.ShowsRun(seen, r) {
 			err = &runs.NotFoundError{ID: id}
 		}
-	} else if err = h.Rights.RequireRole(ctx, by, reply.Viewer, r.Request.Cluster); access.IsHidden(err, r.Request.Cluster) {
-		err = &runs.NotFoundError{ID: id}
+	} else {
+		err = h.Rights.RequireRole(ctx, by, reply.Viewer, r.Request.Cluster)
+		if access.IsHidden(err, r.Request.Cluster) {
+			err = &runs.NotFoundError{ID: id}
+		}
 	}
 	if err != nil {
 		return runs.Run{}, nil, err
@@ -82,7 +86,8 @@ func (c call) showRun(ctx context.Context) (reply.Answer, error) {
 	}
 	if r.Plan != nil && r.State != runs.Awaiting && !c.req.Has("scripts") { // Approvers always see the whole plan.
 		if brief := r.Plan.WithoutScripts(); brief.Whole() != r.Plan.Whole() {
-			r.Plan, ans.Small = &brief, fmt.Sprintf("To read the plan's scripts too, type `run %s --scripts`.", r.ID)
+			r.Plan = &brief
+			ans.Small = fmt.Sprintf("To read the plan's scripts too, type `run %s --scripts`.", r.ID)
 		}
 	}
 	ans.Pre = describeRun(r, a, waits, others.Elsewhere)

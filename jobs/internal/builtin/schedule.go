@@ -171,7 +171,8 @@ func (h *Handler) lastTime(tx store.Tx, s config.Schedule, zone *time.Location) 
 	last.result = string(row.Outcome)
 	if row.Run != "" {
 		var r runs.Run
-		if r, ok, err = runs.Head(tx, row.Run); ok {
+		r, ok, err = runs.Head(tx, row.Run)
+		if ok {
 			last.result = strings.ReplaceAll(string(r.State), "_", " ")
 		}
 	}

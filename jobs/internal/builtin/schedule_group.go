@@ -34,8 +34,10 @@ func (h *Handler) lastTimes(tx store.Tx, line report.Folded) (cell, complaint st
 		if on[last.result] == nil {
 			results = append(results, last.result)
 		}
-		if on[last.result] = append(on[last.result], cluster); last.complaint != "" {
-			idle, complaint = append(idle, cluster), last.complaint
+		on[last.result] = append(on[last.result], cluster)
+		if last.complaint != "" {
+			idle = append(idle, cluster)
+			complaint = last.complaint
 		}
 	}
 	if len(idle) > 1 {
@@ -59,7 +61,8 @@ func (h *Handler) lastTimes(tx store.Tx, line report.Folded) (cell, complaint st
 // groupToRun returns the group on which `schedule run` requests the command of several members. A request takes one group, so the
 // members must be all of the schedule's group, or all of the group that the call names.
 func (c call) groupToRun(meant []config.Schedule) (string, error) {
-	own, clusters := meant[0].Group, clustersOfSchedules(meant)
+	own := meant[0].Group
+	clusters := clustersOfSchedules(meant)
 	named, _ := c.Config.Group(c.req.Group)
 	switch {
 	case c.req.Group == "" || c.req.Group == config.GroupAll || report.IsWholeGroup(c.Config, own, clusters):

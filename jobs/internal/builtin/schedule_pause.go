@@ -44,16 +44,18 @@ func (c call) setPaused(ctx context.Context, pause *runs.Decision) (ans reply.An
 	if err != nil {
 		return ans, err
 	}
+	wantPaused := pause != nil
 	err = c.Store.Update(ctx, func(tx store.Tx) error {
 		var changed []switched
 		for _, s := range meant {
 			st, ok, err := runs.Schedules.Get(tx, s.Key())
+			isPaused := st.Paused != nil
 			switch {
 			case err != nil:
 				return err
 			case !ok:
 				return &kernel.Refusal{Text: fmt.Sprintf("Schedule %s hasn't started yet", s.Name), Next: kernel.Advise("Try again in a moment")}
-			case (st.Paused == nil) == (pause == nil):
+			case isPaused == wantPaused:
 				ans = reply.Answer{Text: unchangedText(c.typedName(meant), st.Paused)}
 				continue
 			}
@@ -67,9 +69,9 @@ func (c call) setPaused(ctx context.Context, pause *runs.Decision) (ans reply.An
 		if len(changed) == 0 {
 			return nil
 		}
-		ans = reply.Answer{Text: c.switchedText(changed, pause != nil),
+		ans = reply.Answer{Text: c.switchedText(changed, wantPaused),
 			Public: slices.ContainsFunc(changed, func(s switched) bool { return s.channel == "" })}
-		return c.tellSwitched(tx, changed, pause != nil)
+		return c.tellSwitched(tx, changed, wantPaused)
 	})
 	return ans, err
 }
@@ -103,7 +105,8 @@ func (c call) storePause(tx store.Tx, s config.Schedule, st runs.Schedule) (one 
 	}
 	if st.Paused != nil && st.Run != "" {
 		var open bool
-		if one.state, open, err = runs.ActiveState(tx, st.Run); open {
+		one.state, open, err = runs.ActiveState(tx, st.Run)
+		if open {
 			one.run = st.Run
 		}
 	}
@@ -141,13 +144,17 @@ func (c call) switchedText(changed []switched, paused bool) string {
 	var all []config.Schedule
 	var open []switched
 	for _, s := range changed {
-		if all = append(all, s.Schedule); s.run != "" {
+		all = append(all, s.Schedule)
+		if s.run != "" {
 			open = append(open, s)
 		}
 	}
-	name, on, there := all[0].Name, "", ""
+	name := all[0].Name
+	on := ""
+	there := ""
 	if all[0].IsMember() {
-		on, there = " on "+report.NameClusters(clustersOfSchedules(all)), " there"
+		on = " on " + report.NameClusters(clustersOfSchedules(all))
+		there = " there"
 	}
 	if !paused {
 		return fmt.Sprintf("Schedule %s resumed by %s%s. To see its next run, type `schedule list`.", name, c.By.Name(), on)

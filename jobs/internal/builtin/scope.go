@@ -11,7 +11,8 @@ import (
 // resolve returns the call's request with the present name of its cluster. If the name is that of a group, it moves to Group. A
 // name that the person may not see is refused like an unknown one.
 func (c call) resolve(ctx context.Context) (req kernel.Request, err error) {
-	if req = c.req; req.Cluster == "" {
+	req = c.req
+	if req.Cluster == "" {
 		return req, nil
 	}
 	g, isGroup, err := c.Rights.ResolveGroup(ctx, c.By, req.Cluster)

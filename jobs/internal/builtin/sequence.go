@@ -25,7 +25,8 @@ func (c call) cancelSequence(ctx context.Context, seq runs.Run) (ans reply.Answe
 	}
 	d := runs.Decision{By: c.By, At: time.Now().UTC().Round(0)}
 	seq, err = c.Ledger.Transition(ctx, seq.ID, c.By, func(tx store.Tx, r *runs.Run) (err error) {
-		if ans = (reply.Answer{}); r.State.Final() || r.Cancel != nil {
+		ans = reply.Answer{}
+		if r.State.Final() || r.Cancel != nil {
 			ans, err = cancelRun(tx, r, &d) // It only says why there is nothing to cancel.
 			return err
 		}

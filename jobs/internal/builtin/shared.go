@@ -27,7 +27,9 @@ func (s *sharedRead[T]) get(key string, read func() (T, error)) (T, error) {
 	upTo := s.arrived.Load()
 	result, err := read()
 	if err == nil {
-		s.key, s.upTo, s.result = key, upTo, result
+		s.key = key
+		s.upTo = upTo
+		s.result = result
 	}
 	return result, err
 }

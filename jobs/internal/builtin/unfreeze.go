@@ -113,7 +113,8 @@ func (c call) namedFreezes(tx store.Tx, on access.Clusters) (found []spreadFreez
 		for _, f := range named {
 			i := slices.IndexFunc(found, func(s spreadFreeze) bool { return s.ID == f.ID })
 			if i < 0 {
-				i, found = len(found), append(found, spreadFreeze{Freeze: f})
+				i = len(found)
+				found = append(found, spreadFreeze{Freeze: f})
 			}
 			if !found[i].on.Has(in.Name) {
 				found[i].on = append(found[i].on, in)
@@ -142,10 +143,12 @@ func (c call) endFreezes(tx store.Tx, on access.Clusters) (said []string, err er
 			lines = append(lines, fmt.Sprintf("%s has ended the freeze of @%s %s.", c.By.Name(), n.in.Name, freezeWords(f)))
 		}
 		others, unread := c.freezesOn(tx, n.in)
-		if err = errors.Join(err, unread); len(others) > 0 {
+		err = errors.Join(err, unread)
+		if len(others) > 0 {
 			lines = append(lines, stillUntil(n.in.Name, others[0]))
 		}
-		all[i].says, all[i].others = strings.Join(lines, "\n"), others
+		all[i].says = strings.Join(lines, "\n")
+		all[i].others = others
 	}
 	var sum func([]freezeNews) string
 	if c.sumsUp(on) {
@@ -167,7 +170,8 @@ func (c call) stillFrozen(tx store.Tx, on access.Clusters) (lines []string, err 
 		err = errors.Join(err, unread)
 		holding = slices.DeleteFunc(holding, c.namesAnother)
 		if len(holding) > 0 {
-			lines, frozen = append(lines, stillUntil(in.Name, holding[0])), append(frozen, in.Name)
+			lines = append(lines, stillUntil(in.Name, holding[0]))
+			frozen = append(frozen, in.Name)
 		}
 	}
 	if len(frozen) > maxToldSingly {

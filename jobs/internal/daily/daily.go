@@ -85,7 +85,8 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 	}
 	details := day.Text()
 	var whole []runs.StepRecord
-	if verdict.Whole = (r.Private || r.By.Source == runs.FromLocal) && len(details) < maxInlineDetails; verdict.Whole {
+	verdict.Whole = (r.Private || r.By.Source == runs.FromLocal) && len(details) < maxInlineDetails
+	if verdict.Whole {
 		verdict.Report = details
 	} else if whole, err = rp.storeDetails(ctx, r.ID, details); err != nil {
 		return err
@@ -94,7 +95,11 @@ func (rp *Reporter) Write(ctx context.Context, d *driver.Driver, r runs.Run) err
 		if r.State != runs.Planned {
 			return runs.ErrUnchanged
 		}
-		r.State, r.Started, r.Verdict, r.Next, r.Steps = runs.Succeeded, began, &verdict, verdict.Next, whole
+		r.State = runs.Succeeded
+		r.Started = began
+		r.Verdict = &verdict
+		r.Next = verdict.Next
+		r.Steps = whole
 		return nil
 	})
 	return err
@@ -111,7 +116,9 @@ func (rp *Reporter) clustersOf(ctx context.Context, r runs.Run) (access.Clusters
 
 // storeDetails stores the details of the report as the run's output, which is posted in the thread.
 func (rp *Reporter) storeDetails(ctx context.Context, run, text string) ([]runs.StepRecord, error) {
-	id, now, done := run+"-1", time.Now().UTC().Round(0), 0
+	id := run + "-1"
+	now := time.Now().UTC().Round(0)
+	done := 0
 	step := kernel.Step{Key: "report", Name: "write the report", Node: kernel.Here, Repeatable: true}
 	return []runs.StepRecord{{Step: step, ID: id, Blob: id, Size: int64(len(text)), Exit: &done, Started: now, Ended: now}},
 		rp.Store.WriteBlob(ctx, id, 0, []byte(text))
@@ -166,7 +173,8 @@ func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, 
 			continue
 		}
 		v := one.verdict
-		c.Unread, c.Others = append(c.Unread, one.history.Unread...), append(c.Others, one.history.Others...)
+		c.Unread = append(c.Unread, one.history.Unread...)
+		c.Others = append(c.Others, one.history.Others...)
 		c.Maintenance = cmp.Or(c.Maintenance, v.Data.Maintenance)
 		if why := v.Data.Unseen; why != "" && !explained {
 			c.Unread = append(c.Unread, "its last verified backup can't be seen: "+why)
@@ -190,7 +198,9 @@ func (rp *Reporter) readTogether(ctx context.Context, r runs.Run, cluster string
 				all[i].history.Name = cluster
 				err = rp.noteOthers(ctx, &all[i].history, got.Results[0].Output, ours, since)
 			}
-			all[i].verdict, all[i].err, all[i].final = v, err, ctx.Err() != nil || errors.As(err, new(*reach.UnreachableError))
+			all[i].verdict = v
+			all[i].err = err
+			all[i].final = ctx.Err() != nil || errors.As(err, new(*reach.UnreachableError))
 			return nil
 		})
 	}
@@ -224,7 +234,8 @@ func (rp *Reporter) noteOthers(ctx context.Context, c *report.Day, history []byt
 		clocks[i].Limit = clockLimit
 	}
 	seen, _ := rp.Prober.Probe(ctx, kernel.Cluster{Name: c.Name}, clocks) // An unreadable clock counts as correct.
-	off, now := map[string]time.Duration{}, time.Now()
+	off := map[string]time.Duration{}
+	now := time.Now()
 	for _, clock := range clocks {
 		if at := probe.ReadClock(seen, clock.Node); !at.IsZero() {
 			off[clock.Node] = at.Sub(now).Abs()

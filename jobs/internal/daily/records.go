@@ -32,7 +32,8 @@ func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Cluste
 		return seen.Has(cluster) || cluster == "" && r.Request.Cluster == "" && rp.Rights.Shows(seen, "")
 	}
 	err = rp.Store.View(ctx, func(tx store.Tx) error {
-		d, ours = report.Daily{From: from, To: to, Late: late, Own: rp.Rights.Directory.Company()}, map[string][]report.Ran{}
+		d = report.Daily{From: from, To: to, Late: late, Own: rp.Rights.Directory.Company()}
+		ours = map[string][]report.Ran{}
 		if r.Slot.IsZero() { // A schedule has its own zone.
 			d.Zone = sharedZone(seen)
 		}
@@ -87,7 +88,8 @@ func (rp *Reporter) span(r runs.Run) (from, to time.Time, late time.Duration) {
 	zone := time.UTC
 	to = r.Asked
 	if !r.Slot.IsZero() {
-		to, late = r.Slot, r.Asked.Sub(r.Slot)
+		to = r.Slot
+		late = r.Asked.Sub(r.Slot)
 		for _, s := range rp.Config.Schedules {
 			if at, err := timetable.Parse(s.Cron, s.Timezone); err == nil && s.Name == r.By.ID {
 				zone = at.Zone

@@ -33,7 +33,8 @@ func (p *Pool) Open(start func(*Driver)) {
 func (p *Pool) Close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.shut, p.start = true, nil
+	p.shut = true
+	p.start = nil
 }
 
 // Closed reports whether Close was called.

@@ -49,12 +49,16 @@ func (b *Builder) Form(ctx context.Context, by runs.Principal, req kernel.Reques
 	}
 	f := reply.Form{Request: req, Several: len(b.Config.Clusters) > 1,
 		Names: reply.Names{Named: map[kernel.Named][]reply.Choice{}}}
-	groups, within := b.groupsOf(seen), seen
+	groups := b.groupsOf(seen)
+	within := seen
 	chosen := slices.IndexFunc(groups, func(g access.Group) bool { return g.Name == req.Cluster })
 	if chosen >= 0 {
 		within = groups[chosen].Clusters
-	} else if f.Request.Cluster, err = b.Rights.ResolveCluster(ctx, by, req.Cluster, channel); err != nil || !seen.Has(f.Request.Cluster) {
-		f.Request.Cluster = "" // Let the person choose a cluster.
+	} else {
+		f.Request.Cluster, err = b.Rights.ResolveCluster(ctx, by, req.Cluster, channel)
+		if err != nil || !seen.Has(f.Request.Cluster) {
+			f.Request.Cluster = "" // Let the person choose a cluster.
+		}
 	}
 	for _, c := range seen {
 		f.Clusters = append(f.Clusters, c.Name)
@@ -113,7 +117,8 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 	offered := map[string]bool{}
 	for _, s := range cfg.Schedules {
 		if cfg.ScheduleWithin(s, rs.Showing(seen)) && !offered[s.Name] {
-			offered[s.Name], s.Cluster = true, cmp.Or(s.Group, s.Cluster)
+			offered[s.Name] = true
+			s.Cluster = cmp.Or(s.Group, s.Cluster)
 			addChoice(f, kernel.NamesSchedule, s.Name, s.Name+": "+schedule.CommandOf(s))
 		}
 	}
@@ -158,7 +163,8 @@ func addBackups(f *reply.Form, tx store.Tx, cluster, prefix string) error {
 	for _, b := range archives {
 		label := fmt.Sprintf("%s, %s, %s", b.At.UTC().Format("2 Jan 15:04 MST"), humanize.IBytes(uint64(max(b.Size, 0))), b.Operation)
 		if !b.Good() && b.Gone == "" && b.Seen == backups.Missing { // The file may be back, and the planner checks again.
-			b.Seen, label = "", label+", was missing"
+			b.Seen = ""
+			label += ", was missing"
 		}
 		if b.Good() {
 			addChoice(f, kernel.NamesBackup, b.Run, prefix+label)
@@ -180,7 +186,7 @@ func addSurvey(f *reply.Form, c kernel.Cluster) {
 	}
 	var roles []string
 	for _, n := range c.Nodes[:min(len(c.Nodes), reply.MaxChoices)] {
-		f.Nodes = append(f.Nodes, reply.Choice{Value: n.IP, Label: n.IP})
+		f.Nodes = append(f.Nodes, reply.Choice{Value: n.Name(), Label: n.Name()})
 		roles = append(roles, n.Roles...)
 	}
 	slices.Sort(roles)
@@ -227,6 +233,7 @@ func (b *Builder) Preview(ctx context.Context, by runs.Principal, text, channel 
 		why, next := reach.Explain(err)
 		return reply.Preview{}, &kernel.Refusal{Text: why, Next: next}
 	}
-	r.Cluster, r.Plan = c, &plan
+	r.Cluster = c
+	r.Plan = &plan
 	return reply.Preview{Run: r, Guarded: b.Rules.NeedsApproval(r)}, nil
 }

@@ -8,6 +8,7 @@ import (
 	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/policy"
+	"alsbot/jobs/internal/reach"
 	"alsbot/jobs/reply"
 )
 
@@ -53,13 +54,18 @@ func (b *Builder) canTake(g access.Group, op kernel.Operation, req kernel.Reques
 	if effect := op.Effect(req); effect == kernel.Destroy || effect != kernel.Read && (g.Partial || needsOneCluster(op)) {
 		return false
 	}
-	kindHas := map[bool]bool{} // The key is true for plain hosts.
-	return !slices.ContainsFunc(g.Clusters, func(c config.Cluster) bool {
-		if _, known := kindHas[c.IsHosts()]; !known {
-			_, kindHas[c.IsHosts()] = grammar.Meant(policy.CommandsOn(b.Config, b.Commands, c.Name), op.Name)
+	kindHasCommand := map[kernel.ClusterKind]bool{} // The catalogue of each kind of cluster is built only once.
+	for _, c := range g.Clusters {
+		kind := reach.KindOf(c)
+		if _, known := kindHasCommand[kind]; !known {
+			_, kindHasCommand[kind] = grammar.Meant(policy.CommandsOn(b.Config, b.Commands, c.Name), op.Name)
 		}
-		return !kindHas[c.IsHosts()] || len(op.Clusters) > 0 && !slices.Contains(op.Clusters, c.Name)
-	})
+		forOtherClusters := len(op.Clusters) > 0 && !slices.Contains(op.Clusters, c.Name)
+		if !kindHasCommand[kind] || forOtherClusters {
+			return false
+		}
+	}
+	return true
 }
 
 // needsOneCluster reports whether an operation can't be requested without naming a node or a backup, which belongs to one cluster.

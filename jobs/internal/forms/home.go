@@ -80,6 +80,7 @@ func trueFirst(a, b bool) int {
 	return 1
 }
 
+// homeRuns adds to a Home page the requests that wait for approval, the open changes, and the person's own last runs.
 func (b *Builder) homeRuns(tx store.Tx, by runs.Principal, seen access.Clusters, h *reply.Home) error {
 	err := runs.EachActive(tx, func(runs.State) bool { return true }, func(r runs.Run) error {
 		if !seen.Has(r.Request.Cluster) {
@@ -102,7 +103,8 @@ func (b *Builder) homeRuns(tx store.Tx, by runs.Principal, seen access.Clusters,
 	unlisted := runs.LatestHeads(tx, "", func(head runs.Run) bool {
 		if b.Rights.SamePerson(by, head.By) && head.State.Final() && seen.Has(head.Request.Cluster) {
 			r, _, unread := runs.Get(tx, head.ID)
-			h.Mine, err = append(h.Mine, r), errors.Join(err, unread)
+			h.Mine = append(h.Mine, r)
+			err = errors.Join(err, unread)
 		}
 		read++
 		return len(h.Mine) < homeRuns && read < homeReadBack

@@ -49,8 +49,10 @@ func (p *Poller) ask(ctx context.Context, r runs.Run, i int) arrival {
 		got.verdict = failure(r.ID, err)
 	}
 	details := got.details()
-	a.member.Verdict, a.member.Installed = got.row(), got.installed
-	a.step.Size, a.step.Ended = int64(len(details)), time.Now().UTC().Round(0)
+	a.member.Verdict = got.row()
+	a.member.Installed = got.installed
+	a.step.Size = int64(len(details))
+	a.step.Ended = time.Now().UTC().Round(0)
 	if err == nil {
 		a.step.Exit = new(0)
 	} else {
@@ -101,7 +103,8 @@ func (p *Poller) requestOf(r runs.Run, m runs.Member) (kernel.Request, kernel.Op
 		return kernel.Request{}, kernel.Operation{}, &kernel.Refusal{Text: "@" + m.Cluster + " is no longer in alsbot's config"}
 	}
 	req, op, err := planner.Parse(policy.CommandsOn(p.Config, p.Commands, c.Name), m.Command)
-	req.Cluster, req.Definition = c.Name, r.Request.Definition // The planner refuses a procedure whose definition has changed.
+	req.Cluster = c.Name
+	req.Definition = r.Request.Definition // The planner refuses a procedure whose definition has changed.
 	return req, op, err
 }
 
@@ -114,7 +117,8 @@ func failure(run string, err error) kernel.Verdict {
 	} else if node, ok := errors.AsType[*executor.Error](err); ok && node.Node != "" {
 		v.Summary = reach.NodeName(node) + ": " + v.Summary
 	}
-	v.Summary, v.Next = sentence(v.Summary), v.Next.AsSentence()
+	v.Summary = sentence(v.Summary)
+	v.Next = v.Next.AsSentence()
 	return v
 }
 
@@ -132,9 +136,11 @@ func (a answer) row() *kernel.Verdict {
 	if v.Outcome != kernel.Succeeded {
 		return row
 	}
-	row.Outcome, row.Whole = kernel.Succeeded, hasFigures || v.Whole && v.Report == ""
+	row.Outcome = kernel.Succeeded
+	row.Whole = hasFigures || v.Whole && v.Report == ""
 	if line := a.onlyLine(); !row.Whole && !v.Whole && !v.Concern && !a.guarded && line != "" {
-		row.Summary, row.Whole = line, true
+		row.Summary = line
+		row.Whole = true
 	}
 	return row
 }

@@ -32,9 +32,11 @@ func (p *Poller) forecast(ctx context.Context, r runs.Run, req kernel.Request, o
 		return answer{verdict: v}, nil
 	}
 	one.Request.Dry = false
-	v.Summary, v.Report = sentence(impact.Question(one.Request, c, plan))+" "+p.conditions(one), queue.DescribePlan(plan)
+	v.Summary = sentence(impact.Question(one.Request, c, plan)) + " " + p.conditions(one)
+	v.Report = queue.DescribePlan(plan)
 	if found := plan.Warnings(); len(found) > 0 {
-		v.Summary, v.Concern = v.Summary+" Warning: "+sentence(found[0].Text), true
+		v.Summary += " Warning: " + sentence(found[0].Text)
+		v.Concern = true
 	}
 	return answer{verdict: v}, nil
 }

@@ -104,7 +104,8 @@ func (p *Poller) forgetStale(ctx context.Context, r runs.Run) (runs.Run, error) 
 		}
 		for i, s := range r.Steps {
 			if stale(s) {
-				r.Members[i].Verdict, r.Members[i].Installed = nil, nil
+				r.Members[i].Verdict = nil
+				r.Members[i].Installed = nil
 				r.Steps[i] = runs.StepRecord{Step: s.Step, ID: s.ID, Blob: s.Blob}
 			}
 		}
@@ -148,13 +149,17 @@ func (p *Poller) store(ctx context.Context, id string, some []arrival) (runs.Run
 			if err := cmp.Or(a.err, ctx.Err()); err != nil { // An interrupted read says nothing about its cluster.
 				return err
 			}
-			r.Members[a.index], r.Steps[a.index] = a.member, a.step
+			r.Members[a.index] = a.member
+			r.Steps[a.index] = a.step
 		}
 		if rollcall.Answered(*r) < len(r.Members) {
 			return nil
 		}
 		v := rollcall.Verdict(*r)
-		if r.State, r.Verdict, r.Next = runs.Succeeded, &v, v.Next; v.Outcome != kernel.Succeeded {
+		r.State = runs.Succeeded
+		r.Verdict = &v
+		r.Next = v.Next
+		if v.Outcome != kernel.Succeeded {
 			r.State = runs.Failed
 		}
 		if !r.Request.Dry { // A dry run with a start would count as a change.

@@ -40,8 +40,10 @@ func (p *Poller) readPatches(ctx context.Context, r runs.Run, req kernel.Request
 	if err != nil {
 		return got, err
 	}
-	if got.installed = installed(known, waiting); !listed || got.installed == nil {
-		got.installed, got.verdict.Concern = nil, true
+	got.installed = installed(known, waiting)
+	if !listed || got.installed == nil {
+		got.installed = nil
+		got.verdict.Concern = true
 		got.verdict.Summary += " Which patches are installed is unknown."
 	} else if len(got.installed) > 0 {
 		got.verdict.Report += "installed: " + strings.Join(got.installed, ", ") + "\n"

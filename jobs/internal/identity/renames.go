@@ -41,6 +41,8 @@ func Renames(cfg *config.Config, cores map[string][]string) (present map[string]
 	return present, problems
 }
 
+// wrongOwnerProblem says that the records under a name belong to owner but would pass to another cluster, and how to correct the
+// config. gets is the name of that other cluster.
 func wrongOwnerProblem(name, gets string, owner config.Cluster) string {
 	fix := fmt.Sprintf("To keep them with their cluster, set `formerly: %s` below `name: %s`", name, owner.Name)
 	if owner.Name == name {
@@ -87,11 +89,18 @@ func (m matcher) evidence(cluster, name string) (found int) {
 // outranks reports whether the records under a name belong to a cluster rather than to its rival. They don't if the cluster is only
 // a clone of that core, and has records under its own name.
 func (m matcher) outranks(cluster, rival, name string) bool {
-	found, own := m.evidence(cluster, name), m.evidence(cluster, cluster)
+	found := m.evidence(cluster, name)
+	own := m.evidence(cluster, cluster)
 	if own > 0 && cluster != name && runs.IsHostMark(m.marks[cluster][0]) { // A host has only moved from one cluster to another.
 		return false
 	}
-	return found > m.evidence(rival, name) && (found > own || found == own && (cluster == name || found&sameAddress != 0))
+	if found <= m.evidence(rival, name) {
+		return false
+	}
+	if found != own {
+		return found > own
+	}
+	return cluster == name || found&sameAddress != 0
 }
 
 // follows reports whether the records under a cluster's former name have to move to it. If another cluster
@@ -101,7 +110,8 @@ func (m matcher) follows(c config.Cluster) (moves bool, problem string) {
 	if m.marks[from] == nil {
 		return from != "", ""
 	}
-	stays, known := m.evidence(from, from), m.cores[c.Name] != nil
+	stays := m.evidence(from, from)
+	known := m.cores[c.Name] != nil
 	switch {
 	case m.cores[from] == nil:
 		return false, ""

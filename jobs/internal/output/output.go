@@ -37,7 +37,8 @@ func (rd *Reader) Excerpt(ctx context.Context, id string, max int) (tail []byte,
 		return nil, 0, false, err
 	}
 	whole = true
-	parts, rooms := make([][]byte, len(r.Steps)), make([]int, len(r.Steps))
+	parts := make([][]byte, len(r.Steps))
+	rooms := make([]int, len(r.Steps))
 	for i, s := range r.Steps {
 		if s.Size, err = rd.Store.BlobSize(ctx, s.Blob); err != nil {
 			return nil, 0, false, err
@@ -58,8 +59,10 @@ func (rd *Reader) Excerpt(ctx context.Context, id string, max int) (tail []byte,
 		if err := writeLabelled(&b, r, i, bytes.NewReader(parts[i])); err != nil {
 			return nil, 0, false, err
 		}
-		parts[i], rooms[i] = b.Bytes(), slackSize(b.Bytes())
+		parts[i] = b.Bytes()
+		rooms[i] = slackSize(b.Bytes())
 	}
+	// Share out max, the smallest output first, so that what a step doesn't need goes to the larger ones.
 	most := 0 // the largest share of a step with which all steps fit
 	for i, n := range slices.Sorted(slices.Values(rooms)) {
 		most = max / (len(rooms) - i)
@@ -67,7 +70,8 @@ func (rd *Reader) Excerpt(ctx context.Context, id string, max int) (tail []byte,
 	}
 	for i, p := range parts {
 		if rooms[i] > most {
-			whole, p = false, shortened(p, most)
+			whole = false
+			p = shortened(p, most)
 		}
 		tail = append(tail, p...)
 	}
@@ -86,7 +90,8 @@ func shortened(part []byte, most int) []byte {
 	lines := bytes.SplitAfter(bytes.TrimSuffix(part, []byte("\n")), []byte("\n"))
 	at := len(lines)
 	for left := most - slackSize(lines[0]); at > 1; at-- {
-		if left -= slackSize(lines[at-1]); left < 0 {
+		left -= slackSize(lines[at-1])
+		if left < 0 {
 			break
 		}
 	}
@@ -163,7 +168,8 @@ func (rd *Reader) Tail(ctx context.Context, s runs.StepRecord, max int) ([]byte,
 			return nil, fmt.Errorf("reading the output of %s: %w", s.ID, err)
 		}
 	}
-	if p = p[:n]; int64(n) < s.Size {
+	p = p[:n]
+	if int64(n) < s.Size {
 		p = dropPartialStart(p)
 	}
 	return p, nil

@@ -65,15 +65,19 @@ func announcement(cfg *config.Config, r runs.Run) string {
 // closingNews returns the message for owners at the end of a run, or "". It records whether the owners still wait for the
 // maintenance to end.
 func closingNews(tx store.Tx, r runs.Run) (text string, err error) {
-	cluster, d := r.Request.Cluster, impact.DisruptionOf(*r.Plan)
+	cluster := r.Request.Cluster
+	d := impact.DisruptionOf(*r.Plan)
 	_, waiting, err := ownersWait.Get(tx, cluster)
-	noticed := !r.Started.IsZero() && (r.Announced || d.Ends && d.What != "")
+	noticed := !r.Started.IsZero() && (r.Announced || d.Ends && d.What != "") // The run has started, and owners know or feel it.
+	endsAwaitedOutage := d.Ends && waiting
 	switch {
 	case err != nil:
 		return "", err
 	case r.Announced && r.Started.IsZero():
 		return calledOff(cluster, d), nil
-	case d.Ends && r.State != runs.Succeeded, !noticed && (!d.Ends || !waiting):
+	case d.Ends && r.State != runs.Succeeded: // The outage goes on, as owners were last told.
+		return "", nil
+	case !noticed && !endsAwaitedOutage:
 		return "", nil
 	}
 	apps, err := appsOf(tx, cluster)
@@ -105,8 +109,10 @@ type apps struct {
 	read bool     // the reading of the roles is current
 }
 
+// appsOf reads from the store what doesn't work for the apps of a cluster.
 func appsOf(tx store.Tx, cluster string) (a apps, err error) {
-	now, c := time.Now(), report.Cluster{Name: cluster}
+	now := time.Now()
+	c := report.Cluster{Name: cluster}
 	err = c.ReadLooks(tx)
 	a.read = c.Health(now).Roles.State != report.Unknown
 	if c.Roles != nil && c.Roles.Data.Roles.Outage != "" {
@@ -124,7 +130,9 @@ func appsOf(tx store.Tx, cluster string) (a apps, err error) {
 
 // after says how apps are after a run that has ended, and whether the maintenance is over.
 func (a apps) after(r runs.Run, d impact.Disruption) (text string, over bool) {
-	on, lack, running := "@"+r.Request.Cluster, strings.Join(a.lack, ", and "), ""
+	on := "@" + r.Request.Cluster
+	lack := strings.Join(a.lack, ", and ")
+	running := ""
 	if a.read {
 		running = " Everything that apps need is running."
 	}

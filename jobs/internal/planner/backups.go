@@ -36,7 +36,9 @@ func (p *Planner) WithBackupID(ctx context.Context, r runs.Run) (runs.Run, error
 	if err != nil {
 		return r, err
 	}
-	r.Typed, r.Text, r.Request = r.Text, kernel.Command(req), req
+	r.Typed = r.Text
+	r.Text = kernel.Command(req)
+	r.Request = req
 	return r, nil
 }
 
@@ -51,7 +53,9 @@ func (p *Planner) ResolveLatest(ctx context.Context, r runs.Run) (runs.Run, erro
 		if r.State != runs.Planned {
 			return runs.ErrUnchanged // The run was cancelled in the meantime.
 		}
-		r.Typed, r.Text, r.Request = settled.Typed, settled.Text, settled.Request
+		r.Typed = settled.Typed
+		r.Text = settled.Text
+		r.Request = settled.Request
 		return nil
 	})
 	return settled, err
@@ -68,7 +72,8 @@ func (p *Planner) addForeignBackups(ctx context.Context, op kernel.Operation, r 
 				continue
 			}
 			last, ok, bad := runs.LastBackup(tx, c.Name)
-			if last.Members = nil; ok && !slices.Contains(r.Request.Args, last.Run) {
+			last.Members = nil
+			if ok && !slices.Contains(r.Request.Args, last.Run) {
 				found = append(found, last)
 			}
 			err = bad
@@ -99,7 +104,8 @@ func (p *Planner) addBackupsAtPath(ctx context.Context, r runs.Run, sum string, 
 	if err := p.Store.View(ctx, func(tx store.Tx) (err error) { found, err = runs.BackupsOf(tx, sum); return err }); err != nil {
 		return err
 	}
-	own, foreign := false, false
+	own := false
+	foreign := false
 	for _, b := range found {
 		ok := b.Cluster == r.Request.Cluster
 		if !ok {
@@ -109,7 +115,8 @@ func (p *Planner) addBackupsAtPath(ctx context.Context, r runs.Run, sum string, 
 			}
 		}
 		_, known := p.Config.Cluster(b.Cluster) // A cluster that the config lacks may have been renamed.
-		own, foreign = own || ok, foreign || known && !ok
+		own = own || ok
+		foreign = foreign || known && !ok
 		if ok && !slices.ContainsFunc(h.Archives, func(a backups.Archive) bool { return a.Run == b.Run }) {
 			h.Archives = append(h.Archives, b)
 		}

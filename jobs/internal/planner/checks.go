@@ -54,7 +54,8 @@ func (p *Planner) checksOf(op kernel.Operation, r runs.Run, c kernel.Cluster) ([
 	if err != nil {
 		return nil, err
 	}
-	if checks = slices.Clone(checks); r.Effect == kernel.Restart && !c.IsHosts() {
+	checks = slices.Clone(checks)
+	if r.Effect == kernel.Restart && !c.IsHosts() {
 		checks = oldcode.WithProbe(c, checks)
 	}
 	if !p.mayStartOnThisReading(r) || !slices.ContainsFunc(checks, isLong) {
@@ -91,7 +92,8 @@ func (p *Planner) probeRest(ctx context.Context, c kernel.Cluster, checks []kern
 		if i := indexOf(early.steps, s); i >= 0 {
 			seen = append(seen, early.results[i])
 		} else {
-			seen, results = append(seen, results[0]), results[1:]
+			seen = append(seen, results[0])
+			results = results[1:]
 		}
 	}
 	return slices.Concat(seen, early.results[len(early.steps):], results), nil

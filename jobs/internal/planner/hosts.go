@@ -13,7 +13,7 @@ import (
 	"alsbot/jobs/internal/reach"
 )
 
-// rollOf converts the roll of a cluster in the config to the type of package als.
+// rollOf converts the roll of a cluster in the config to the type that operations use.
 func rollOf(c config.Cluster) kernel.Roll {
 	tasks := func(steps []config.Step) (out []kernel.Task) {
 		for _, s := range steps {

@@ -41,7 +41,7 @@ type Planner struct {
 	Version  string // the version of this alsbot
 
 	disks   singleflight.Group // reads of directories on the alsbot host, by path
-	surveys sync.Map           // the last surveyed of each cluster, by its name
+	surveys sync.Map           // the result of each cluster's last survey, by the cluster's name
 }
 
 // OperationOf returns the operation of a stored run. It returns a refusal if this version of alsbot or its config no longer has the
@@ -72,11 +72,14 @@ func FailRun(ctx context.Context, ledger *runs.Ledger, id string, err error) err
 	if errors.As(err, &away) {
 		return ledger.Fail(ctx, id, away.Sentence+". Nothing changed", away.NextStep(id))
 	}
-	what, fix := err.Error(), kernel.Advice{}
+	what := err.Error()
+	fix := kernel.Advice{}
 	var node *executor.Error
 	if errors.As(err, &node) {
 		bare, advice := reach.SplitAdvice(node)
-		if what, fix = bare.Error(), advice.Ended(); node.Kind == executor.Unreachable && node.Node != "" {
+		what = bare.Error()
+		fix = advice.Ended()
+		if node.Kind == executor.Unreachable && node.Node != "" {
 			away = &reach.UnreachableError{Fix: advice}
 			return ledger.Fail(ctx, id, reach.NodeName(node)+" is unreachable: "+node.NoContact("it")+". Nothing changed",
 				away.NextStep(id))
@@ -123,7 +126,9 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (kernel.Cluster, kernel
 			return cluster, kernel.Plan{}, err
 		}
 		if IsStopped(found) {
-			found.Operation, found.Version, found.Effect = op.Name, p.Version, r.Effect
+			found.Operation = op.Name
+			found.Version = p.Version
+			found.Effect = r.Effect
 			return cluster, found, nil
 		}
 	}
@@ -157,7 +162,8 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (kernel.Cluster, kernel
 			return cluster, plan, err
 		}
 	}
-	plan.Findings, plan.Version = append(found.Findings, plan.Findings...), p.Version
+	plan.Findings = append(found.Findings, plan.Findings...)
+	plan.Version = p.Version
 	if err := p.addBindings(ctx, r, cluster, &plan); err != nil {
 		return cluster, plan, err
 	}
@@ -178,7 +184,9 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster kernel.Cl
 			return err
 		}
 		bound := reach.TargetOf(s.Node, t)
-		bound.HostKeys, bound.RunsDir, bound.Kato = executor.KnownKeys(t), t.RunsDir, cluster.Kato
+		bound.HostKeys = executor.KnownKeys(t)
+		bound.RunsDir = t.RunsDir
+		bound.Kato = cluster.Kato
 		plan.Targets = append(plan.Targets, bound)
 	}
 	if rules := p.Rules.GatePolicy(r); rules.Windowed(r) {
@@ -217,12 +225,14 @@ func (p *Planner) addWarnings(ctx context.Context, r runs.Run, continued string,
 		}
 		if err == nil && plan.Nothing == "" && (r.Effect == kernel.Restart || r.Effect == kernel.Destroy) {
 			var half report.Concern
-			if half, err = report.HalfChangedBesides(tx, r.Request.Cluster, continued, time.Now()); half.Text != "" {
+			half, err = report.HalfChangedBesides(tx, r.Request.Cluster, continued, time.Now())
+			if half.Text != "" {
 				plan.Findings = append(plan.Findings, kernel.Finding{Level: kernel.Warn, Key: half.Kind, Volatile: true, Text: half.Text,
 					Fix: kernel.Advise("To see what it did, type %s.", half.Do)})
 			}
 		}
-		if meant := r; r.Request.Dry { // A run that isn't dry is refused, or ends at its turn.
+		if r.Request.Dry { // A run that isn't dry is refused, or ends at its turn.
+			meant := r
 			meant.Request.Dry = false
 			if ans, _ := p.Queues.Forecast(tx, meant); ans.Ends() {
 				plan.Findings = append(plan.Findings, kernel.Finding{Level: kernel.Warn, Text: ans.Why})

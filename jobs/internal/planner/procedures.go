@@ -8,7 +8,7 @@ import (
 	"alsbot/internal/procedure"
 )
 
-// Procedure converts a procedure of the config to the type of package als.
+// Procedure converts a procedure of the config to the type that operations use.
 func Procedure(p config.Procedure) procedure.Procedure {
 	out := procedure.Procedure{Name: p.Name, Summary: p.Summary, Effect: kernel.Effect(p.Effect), Clusters: p.Clusters, Who: p.Who,
 		Parallel: p.Parallel, Roll: p.Roll}
@@ -37,7 +37,9 @@ func parameter(p config.Param) kernel.Param {
 		out.Kind = kernel.KindName
 	}
 	if p.Files != "" {
-		out.Kind, out.Names, out.Help = kernel.KindName, kernel.NamesBackup, cmp.Or(p.Help, "the ID of a backup, as `backups` shows it")
+		out.Kind = kernel.KindName
+		out.Names = kernel.NamesBackup
+		out.Help = cmp.Or(p.Help, "the ID of a backup, as `backups` shows it")
 	}
 	return out
 }

@@ -65,7 +65,8 @@ func (p *Planner) decisionsOn(tx store.Tx, r runs.Run) (all []otherDecision, err
 		if d.At.After(since) {
 			d.run, _, unread = runs.Get(tx, id)
 			d.identical = queue.SameAction(d.run, r)
-			all, err = append(all, d), errors.Join(err, unread)
+			all = append(all, d)
+			err = errors.Join(err, unread)
 		}
 	}
 	slices.SortFunc(all, func(a, b otherDecision) int { return b.At.Compare(a.At) })

@@ -63,7 +63,9 @@ func (p *Planner) readSurvey(ctx context.Context, cluster *kernel.Cluster) (foun
 	cluster.Generation, cluster.Version, cluster.Nodes, found.Findings = probe.ReadSurvey(seen, cluster.Generation)
 	c, _ := p.Config.Cluster(cluster.Name)
 	machines, more := reach.Machines(c, cluster.Nodes)
-	cluster.Nodes, found.Findings, found.Unreached = machines, append(found.Findings, more...), seen.Unreached()
+	cluster.Nodes = machines
+	found.Findings = append(found.Findings, more...)
+	found.Unreached = seen.Unreached()
 	if len(machines) > 0 {
 		p.surveys.Store(cluster.Name, surveyOf(*cluster))
 	}
@@ -76,7 +78,9 @@ func (p *Planner) earlyChecks(ctx context.Context, op kernel.Operation, r runs.R
 	if len(last.nodes) == 0 {
 		return c, answered{}
 	}
-	if c.Version, c.Nodes = last.version, last.nodes; c.Generation == "" {
+	c.Version = last.version
+	c.Nodes = last.nodes
+	if c.Generation == "" {
 		c.Generation = last.generation
 	}
 	checks, err := p.checksOf(op, r, c)
@@ -93,7 +97,7 @@ func mayRunEarly(c kernel.Cluster, s kernel.Step) bool {
 		return false
 	}
 	line := strings.Join(s.Argv, " ")
-	return !slices.ContainsFunc(c.NodeNames(), func(ip string) bool { return strings.Contains(line, ip) })
+	return !slices.ContainsFunc(c.NodeNames(), func(node string) bool { return strings.Contains(line, node) })
 }
 
 // lastSurvey returns the newest survey of a run's cluster. It has no nodes if there is none.
@@ -102,13 +106,15 @@ func (p *Planner) lastSurvey(ctx context.Context, r runs.Run) surveyed {
 	if last, ok := known.(surveyed); ok {
 		return last
 	}
-	last, read := surveyOf(r.Cluster), 0
+	last := surveyOf(r.Cluster)
+	read := 0
 	if len(last.nodes) > 0 {
 		return last
 	}
 	_ = p.Store.View(ctx, func(tx store.Tx) error { // Without the store's answer, the checks only wait for the survey.
 		return runs.Latest(tx, r.Request.Cluster, func(other runs.Run) bool {
-			last, read = surveyOf(other.Cluster), read+1
+			last = surveyOf(other.Cluster)
+			read++
 			return len(last.nodes) == 0 && read < runsSearched
 		})
 	})

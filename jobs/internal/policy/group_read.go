@@ -10,7 +10,8 @@ import (
 // GroupAnswersPrivately is AnswersPrivately for a run on a group. The person hasn't named each cluster. So a cluster that has its own
 // access lists, and that not everybody may see, keeps the answer private outside its own channels. This holds for mentions too.
 func (p Rules) GroupAnswersPrivately(r runs.Run) bool {
-	if person := r.By.Source == runs.FromSlack || r.By.Source == runs.FromLocal; !person || !ReadOnly(r) {
+	byPerson := r.By.Source == runs.FromSlack || r.By.Source == runs.FromLocal
+	if !byPerson || !ReadOnly(r) {
 		return false
 	}
 	return slices.ContainsFunc(r.Members, func(m runs.Member) bool {

@@ -62,7 +62,14 @@ func IsScratch(cfg *config.Config, name string) bool {
 // Follow-up runs, which alsbot requests itself, and break-glass runs need none either. A run that has needed approval once keeps
 // needing it.
 func (p Rules) NeedsApproval(r runs.Run) bool {
-	return r.Quorum > 0 || p.Guards(r.Request, r.Effect) && !p.fromCurrentSchedule(r) && r.By != runs.System && !p.breaksGlass(r)
+	if r.Quorum > 0 {
+		return true
+	}
+	if !p.Guards(r.Request, r.Effect) {
+		return false
+	}
+	exempt := p.fromCurrentSchedule(r) || r.By == runs.System || p.breaksGlass(r)
+	return !exempt
 }
 
 // fromCurrentSchedule reports whether the config still has the schedule that requested a run, with the same command.
@@ -91,7 +98,9 @@ func (p Rules) RequestApproval(tx store.Tx, r *runs.Run) error {
 // RequestMore reopens the request of an approved run, because it needs more approvals now. Approvers see the present plan.
 func (p Rules) RequestMore(tx store.Tx, r *runs.Run, a runs.Approval) error {
 	now := time.Now().UTC().Round(0)
-	a.State, a.Quorum, a.Digest = runs.ApprovalWaiting, p.Quorum(*r, a), r.Digest
+	a.State = runs.ApprovalWaiting
+	a.Quorum = p.Quorum(*r, a)
+	a.Digest = r.Digest
 	a.Expires = now.Add(gate.OpenFor(*r, now, p.ApprovalFor(*r).ExpiresAfter))
 	r.State = runs.Awaiting
 	r.Unstall()

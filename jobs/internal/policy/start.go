@@ -43,7 +43,8 @@ func (p Rules) SetStart(r *runs.Run) error {
 	case time.Until(at) > maxAhead:
 		return &kernel.Refusal{Text: when.Full(at) + " is more than 31 days ahead", Next: kernel.Advise("Request it nearer to that day.")}
 	}
-	r.At, r.Request = at.UTC(), withTime(r.Request, kernel.FlagAt, at)
+	r.At = at.UTC()
+	r.Request = withTime(r.Request, kernel.FlagAt, at)
 	r.Text = kernel.Command(r.Request)
 	return nil
 }

@@ -33,7 +33,8 @@ func (f Finder) Of(ctx context.Context, r runs.Run) (p reply.Promotion, err erro
 	if !als.InstallsSoftware(r.Request) || r.Plan == nil {
 		return p, nil
 	}
-	peers, list := f.peers(r.Request.Cluster), als.SoftwareOf(*r.Plan)
+	peers := f.peers(r.Request.Cluster)
+	list := als.SoftwareOf(*r.Plan)
 	_, stopped := r.Plan.Stopped()
 	switch _, proved := report.Proved(r); {
 	case len(peers) == 0 || len(list) == 0 || stopped:
@@ -50,7 +51,8 @@ func (f Finder) Of(ctx context.Context, r runs.Run) (p reply.Promotion, err erro
 
 // elsewhere leaves out the clusters that some reader of the request may not see. It returns "" if that leaves none.
 func (f Finder) elsewhere(ctx context.Context, cluster string, peers access.Clusters, list []kernel.Software) (text string, err error) {
-	if peers, err = f.Rights.SeenByViewersOf(ctx, cluster, peers); err != nil || len(peers) == 0 {
+	peers, err = f.Rights.SeenByViewersOf(ctx, cluster, peers)
+	if err != nil || len(peers) == 0 {
 		return "", err
 	}
 	err = f.Store.View(ctx, func(tx store.Tx) (err error) {
@@ -100,7 +102,8 @@ func (f Finder) Narrow(ctx context.Context, by runs.Principal, form *reply.Form)
 	}
 	peers := f.peers(earlier.Request.Cluster)
 	unfit := func(name string) bool { return !peers.Has(name) || !operated.Has(name) }
-	if form.Clusters = slices.DeleteFunc(form.Clusters, unfit); len(form.Clusters) == 0 {
+	form.Clusters = slices.DeleteFunc(form.Clusters, unfit)
+	if len(form.Clusters) == 0 {
 		return refuse(kernel.Advise("To see your access, type %s", kernel.Typed("whoami")), "You can't patch any other cluster of this kind")
 	}
 	form.Groups = slices.DeleteFunc(form.Groups, func(g reply.Choice) bool {
@@ -109,7 +112,8 @@ func (f Finder) Narrow(ctx context.Context, by runs.Principal, form *reply.Form)
 	})
 	chosen := form.Request.Cluster
 	if !slices.Contains(form.Clusters, chosen) && !slices.ContainsFunc(form.Groups, func(g reply.Choice) bool { return g.Value == chosen }) {
-		if form.Request.Cluster = ""; len(form.Clusters) == 1 {
+		form.Request.Cluster = ""
+		if len(form.Clusters) == 1 {
 			form.Request.Cluster = form.Clusters[0]
 		}
 	}
@@ -122,12 +126,14 @@ func inputsOf(op kernel.Operation, like bool) kernel.Operation {
 	if at < 0 {
 		return op
 	}
-	if op.Flags = slices.Clone(op.Flags); !like {
+	op.Flags = slices.Clone(op.Flags)
+	if !like {
 		op.Flags = slices.Delete(op.Flags, at, at+1)
 		return op
 	}
 	op.Flags[at].Required = true
-	op.Summary, op.Params = "install exactly what an earlier run has installed", nil
+	op.Summary = "install exactly what an earlier run has installed"
+	op.Params = nil
 	op.Flags = slices.DeleteFunc(op.Flags, func(fl kernel.Flag) bool { return fl.Name == "all" })
 	return op
 }

@@ -87,7 +87,8 @@ func (f Finder) requireVisible(ctx context.Context, by runs.Principal, id string
 // provedFor returns what an earlier run has proved, or says why a request can't use it.
 func provedFor(req kernel.Request, earlier runs.Run) (kernel.Proof, error) {
 	proof, ok := report.Proved(earlier)
-	id, show := earlier.ID, kernel.Typed("run "+earlier.ID)
+	id := earlier.ID
+	show := kernel.Typed("run " + earlier.ID)
 	other := kernel.Advise("Name a run of %s that has succeeded. To see the latest runs, type %s", kernel.Code(req.Operation), kernel.Typed("runs"))
 	switch {
 	case earlier.OnGroup():

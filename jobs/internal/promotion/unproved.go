@@ -38,7 +38,8 @@ func (f Finder) WarnOfUnproved(ctx context.Context, cluster string, proof *kerne
 		all = append(all, unproved{als.UnplannedPatches(*earlier.Verdict), "installed without a plan during run " + earlier.ID})
 		for _, u := range all {
 			names, unread := onlyOn(tx, earlier.Request.Cluster, cluster, u.software)
-			if err = errors.Join(err, unread); len(names) > 0 {
+			err = errors.Join(err, unread)
+			if len(names) > 0 {
 				plan.Findings = append(plan.Findings, kernel.Finding{Level: kernel.Warn, Key: "like-unproved", Volatile: true,
 					Text: "Left out: " + prose.UpToThree(names) + ", " + u.origin, Fix: kernel.Advise("To get that too, request it by name.")})
 			}
@@ -59,13 +60,15 @@ func attemptsBefore(tx store.Tx, r runs.Run, proved []kernel.Software) (attempts
 	})
 	for _, id := range ids {
 		before, _, unread := runs.Get(tx, id)
-		if err = errors.Join(err, unread); before.Plan == nil {
+		err = errors.Join(err, unread)
+		if before.Plan == nil {
 			continue
 		}
 		own := slices.DeleteFunc(als.SoftwareOf(*before.Plan), func(one kernel.Software) bool {
 			return slices.ContainsFunc(proved, func(later kernel.Software) bool { return later.Name == one.Name })
 		})
-		if proved = append(proved, own...); before.State != runs.Succeeded {
+		proved = append(proved, own...)
+		if before.State != runs.Succeeded {
 			attempts = append(attempts, unproved{own, "from an earlier attempt that didn't succeed (run " + id + ")"})
 		}
 	}

@@ -80,13 +80,17 @@ func (q *Manager) comingRuns(tx store.Tx, shown func(cluster string) bool) (entr
 		if err != nil {
 			return err
 		}
-		e.What, e.Run, e.By, e.Cluster = r.BriefWithoutTime(), r.ID, r.By.Name(), c.Name
+		e.What = r.BriefWithoutTime()
+		e.Run = r.ID
+		e.By = r.By.Name()
+		e.Cluster = c.Name
 		name := runs.QueueOf(r.Request)
 		if _, read := queues[name]; !read {
 			queues[name], err = runs.Queue(tx, name)
 		}
 		if i := slices.Index(queues[name], r.ID); i >= 0 {
-			e.InQueue, e.inQueue = true, i
+			e.InQueue = true
+			e.inQueue = i
 		}
 		entries = append(entries, e)
 		return err
@@ -106,17 +110,23 @@ func (q *Manager) comingSchedule(tx store.Tx, s config.Schedule, waiting map[str
 	}
 	slot := times.Next(time.Now())
 	e, err := q.forecastSlot(tx, s, slot, waiting[st.Run])
-	e.What, e.Schedule, e.Cluster, e.Group = s.Name+": "+s.Command, s.Name, s.Cluster, s.Group
+	e.What = s.Name + ": " + s.Command
+	e.Schedule = s.Name
+	e.Cluster = s.Cluster
+	e.Group = s.Group
 	if st.Paused != nil {
-		e.Paused, e.Skipped = true, "paused by "+st.Paused.By.Name()
+		e.Paused = true
+		e.Skipped = "paused by " + st.Paused.By.Name()
 		return e, err
 	}
 	for i := 0; i < slotsAhead && err == nil && e.Skipped != "" && e.Resumes.IsZero(); i++ {
-		if slot = times.Next(slot); slot.IsZero() {
+		slot = times.Next(slot)
+		if slot.IsZero() {
 			break
 		}
 		var later comingEntry
-		if later, err = q.forecastSlot(tx, s, slot, waiting[st.Run]); later.Skipped == "" {
+		later, err = q.forecastSlot(tx, s, slot, waiting[st.Run])
+		if later.Skipped == "" {
 			e.Resumes = later.At
 		}
 	}
@@ -126,7 +136,8 @@ func (q *Manager) comingSchedule(tx store.Tx, s config.Schedule, waiting map[str
 // forecastSlot says what will become of one slot of a schedule. last is the schedule's last run, if that run still waits.
 func (q *Manager) forecastSlot(tx store.Tx, s config.Schedule, slot time.Time, last report.Event) (comingEntry, error) {
 	r, bad := policy.ScheduledRun(q.Config, q.Commands, s)
-	r.Slot, r.Asked = slot.UTC(), slot.UTC()
+	r.Slot = slot.UTC()
+	r.Asked = slot.UTC()
 	if bad != nil {
 		return comingEntry{Event: report.Event{At: slot, Skipped: bad.Error()}, position: q.Position(r)}, nil
 	}
@@ -141,7 +152,10 @@ func (q *Manager) forecastSlot(tx store.Tx, s config.Schedule, slot time.Time, l
 // forecastEntry asks the gate when a run is due and whether it will start then.
 func (q *Manager) forecastEntry(tx store.Tx, r runs.Run) (e comingEntry, err error) {
 	ans, err := q.Forecast(tx, r)
-	if e.position, e.At, e.Asks = q.Position(r), ans.Until, ans.Asks; ans.Ends() {
+	e.position = q.Position(r)
+	e.At = ans.Until
+	e.Asks = ans.Asks
+	if ans.Ends() {
 		e.Skipped = ans.Why
 	}
 	return e, err

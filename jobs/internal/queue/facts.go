@@ -36,7 +36,8 @@ func MomentOf(r runs.Run, a runs.Approval) gate.Moment {
 func (q *Manager) AskGate(tx store.Tx, r runs.Run, moment gate.Moment, found gate.Found) (gate.Answer, error) {
 	now := time.Now()
 	f, err := q.factsOf(tx, r, moment, now)
-	if f.Found = found; err == nil && moment == gate.Forecast && f.Twin == nil && watchesForTwins(r, f.Policy) {
+	f.Found = found
+	if err == nil && moment == gate.Forecast && f.Twin == nil && watchesForTwins(r, f.Policy) {
 		f.Twin, err = q.queuedTwin(tx, r, now)
 	}
 	if err != nil {
@@ -45,6 +46,7 @@ func (q *Manager) AskGate(tx store.Tx, r runs.Run, moment gate.Moment, found gat
 	return gate.Decide(r, now, f), nil
 }
 
+// watchesForTwins reports whether a run still waits, and has to end if a twin, a run that does the same, begins first.
 func watchesForTwins(r runs.Run, p gate.Policy) bool {
 	return (r.State == runs.Awaiting || r.State == runs.Queued) && gate.WatchesForTwins(r, p)
 }
@@ -52,27 +54,28 @@ func watchesForTwins(r runs.Run, p gate.Policy) bool {
 // factsOf returns the facts that are on record about a run.
 func (q *Manager) factsOf(tx store.Tx, r runs.Run, moment gate.Moment, now time.Time) (gate.Facts, error) {
 	f := gate.Facts{Moment: moment, Policy: q.Rules.GatePolicy(r)}
-	var errs [5]error
+	var approvalErr, freezesErr, queueErr, twinErr, nightErr error
 	if r.State != runs.Planned {
-		f.Approval, _, errs[0] = runs.GetApproval(tx, r.ID)
+		f.Approval, _, approvalErr = runs.GetApproval(tx, r.ID)
 	}
 	startsAt := gate.StartsAt(r, now, f.Policy)
 	if !policy.ReadOnly(r) {
-		f.Freezes, errs[1] = q.freezesAt(tx, f.Cluster, startsAt)
+		f.Freezes, freezesErr = q.freezesAt(tx, f.Cluster, startsAt)
 	}
 	if !r.Queued.IsZero() && r.State != runs.Running {
-		if f.Queue, errs[2] = queueFacts(tx, r); errs[2] == nil {
-			f.Queue.Ahead, errs[2] = q.withoutNeedless(tx, f.Queue.Ahead)
+		f.Queue, queueErr = queueFacts(tx, r)
+		if queueErr == nil {
+			f.Queue.Ahead, queueErr = q.withoutNeedless(tx, f.Queue.Ahead)
 		}
 	}
 	if moment&(gate.Planning|gate.Queued|gate.Forecast) != 0 {
-		f.Night, errs[4] = q.nightOf(tx, r)
+		f.Night, nightErr = q.nightOf(tx, r)
 	}
 	// The search for a twin reads the audit log since the request, so a run for later is spared it until it is due.
 	if watchesForTwins(r, f.Policy) && (moment != gate.Queued || !startsAt.After(now)) {
-		f.Twin, errs[3] = q.begunTwin(tx, r)
+		f.Twin, twinErr = q.begunTwin(tx, r)
 	}
-	return f, errors.Join(errs[:]...)
+	return f, errors.Join(approvalErr, freezesErr, queueErr, twinErr, nightErr)
 }
 
 // ConsultGate is AskGate in its own read-only transaction.
@@ -115,16 +118,18 @@ func queueFacts(tx store.Tx, r runs.Run) (q gate.Queue, err error) {
 	}
 	ids, err := runs.Queue(tx, runs.QueueOf(r.Request))
 	q.Behind = len(ids) - 1 - slices.Index(ids, r.ID)
-	var errs [3]error
-	if q.Free, errs[0] = runs.TryAcquire(tx, &r); q.Free {
-		q.MissedTurn, errs[1] = runs.MissedTurn(tx, &r)
-		q.LastChange, errs[2] = runs.LastChange(tx, r.Request.Cluster)
+	var acquireErr, turnErr, changeErr error
+	q.Free, acquireErr = runs.TryAcquire(tx, &r)
+	if q.Free {
+		q.MissedTurn, turnErr = runs.MissedTurn(tx, &r)
+		q.LastChange, changeErr = runs.LastChange(tx, r.Request.Cluster)
 	}
 	for _, id := range r.Ahead {
 		other, ok, unread := runs.Head(tx, id)
-		if err = errors.Join(err, unread); ok {
+		err = errors.Join(err, unread)
+		if ok {
 			q.Ahead = append(q.Ahead, other)
 		}
 	}
-	return q, errors.Join(err, errors.Join(errs[:]...))
+	return q, errors.Join(err, acquireErr, turnErr, changeErr)
 }

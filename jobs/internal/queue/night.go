@@ -15,7 +15,7 @@ import (
 	"alsbot/store"
 )
 
-// nightOf returns the gate's facts about the night of a run.
+// nightOf returns the gate's facts about a run's night: the runs that are planned for the same time, and have to keep their order.
 func (q *Manager) nightOf(tx store.Tx, r runs.Run) (night gate.Night, err error) {
 	if runs.NightOf(r).IsZero() {
 		return night, nil
@@ -103,12 +103,13 @@ func (q *Manager) isPending(earlier, r runs.Run, queued []string) bool {
 	if earlier.State.Final() || !due { // A run that waits for its window delays no other run.
 		return false
 	}
-	its := slices.Index(queued, earlier.ID)
-	if own := slices.Index(queued, r.ID); own >= 0 {
-		return its < 0 || its > own
+	earlierPosition := slices.Index(queued, earlier.ID)
+	earlierInQueue := earlierPosition >= 0
+	if ownPosition := slices.Index(queued, r.ID); ownPosition >= 0 {
+		return !earlierInQueue || earlierPosition > ownPosition
 	}
-	joinsWithIt := earlier.State == runs.Queued && earlier.Held.IsZero()
-	return its < 0 && !joinsWithIt
+	joinTogether := earlier.State == runs.Queued && earlier.Held.IsZero()
+	return !earlierInQueue && !joinTogether
 }
 
 // scheduleMembers returns the members of a run's schedule if that schedule takes one cluster at a time, and otherwise nil.

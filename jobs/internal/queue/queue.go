@@ -66,7 +66,9 @@ func (q *Manager) Enqueue(tx store.Tx, r *runs.Run) error {
 // Leave takes a queued run out of its queue, to wait outside. The run will be planned again before it starts.
 func Leave(tx store.Tx, r *runs.Run) error {
 	err := runs.Dequeue(tx, r)
-	r.Queued, r.Waited, r.Ahead = time.Now().UTC().Round(0), true, nil
+	r.Queued = time.Now().UTC().Round(0)
+	r.Waited = true
+	r.Ahead = nil
 	return err
 }
 
@@ -92,7 +94,8 @@ func (q *Manager) Join(tx store.Tx, r *runs.Run) error {
 			continue
 		}
 		// After a stop of alsbot, other schedules may still have times to catch up on that come before the later runs.
-		if err = errors.Join(err, runs.Enqueue(tx, r)); r.State == runs.Planned && !r.Slot.IsZero() {
+		err = errors.Join(err, runs.Enqueue(tx, r))
+		if r.State == runs.Planned && !r.Slot.IsZero() {
 			break
 		}
 	}
@@ -139,6 +142,7 @@ func (q *Manager) Waiting(ctx context.Context, id string) (says string, err erro
 	return says, err
 }
 
+// waiting is Waiting for a run that is queued or awaits approval, within a transaction.
 func (q *Manager) waiting(tx store.Tx, r runs.Run) (string, error) {
 	switch ans, err := q.Forecast(tx, r); {
 	case err != nil:
@@ -173,7 +177,8 @@ func describePosition(tx store.Tx, r runs.Run) (string, error) {
 	}
 	ids, unread := runs.Queue(tx, name)
 	i := slices.Index(ids, r.ID)
-	if err = errors.Join(err, unread); i <= 0 || err != nil {
+	err = errors.Join(err, unread)
+	if i <= 0 || err != nil {
 		return "next in the queue", err
 	}
 	first, _, err := runs.Head(tx, ids[0])

@@ -20,7 +20,9 @@ import (
 func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 	r.Unstall()
 	if f, stop := r.Plan.Stopped(); stop {
-		r.State, r.Trouble, r.Next = runs.Failed, f.Text, f.Fix
+		r.State = runs.Failed
+		r.Trouble = f.Text
+		r.Next = f.Fix
 		return nil
 	}
 	if policy.ReadOnly(*r) {
@@ -37,7 +39,8 @@ func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 		if err != nil {
 			return err
 		}
-		if early, err := mayHaveWorkLater(tx, *r); err != nil || !early && !night.HasOpenEarlier() {
+		workLater, err := mayHaveWorkLater(tx, *r)
+		if err != nil || !workLater && !night.HasOpenEarlier() {
 			endWithNothingToDo(r)
 			return err
 		}
@@ -87,7 +90,9 @@ func endWithNothingToDo(r *runs.Run) {
 	v := WithWorstFinding(kernel.Verdict{Outcome: kernel.Succeeded, Summary: "Nothing to do: " + r.Plan.Nothing, Whole: true,
 		Next: r.Plan.Next}, *r.Plan)
 	v.Data.Maintenance = als.OperationOf(r.Request).SetsMode // The checks found this mode.
-	r.State, r.Next, r.Verdict = runs.Succeeded, r.Plan.Next, &v
+	r.State = runs.Succeeded
+	r.Next = r.Plan.Next
+	r.Verdict = &v
 }
 
 // WithWorstFinding adds the worst finding of the plan to a successful verdict, for example that the list of nodes was unreadable.
@@ -100,7 +105,8 @@ func WithWorstFinding(v kernel.Verdict, p kernel.Plan) kernel.Verdict {
 
 // MarkRunning puts a run into the state Running, with a record for each step of its plan.
 func MarkRunning(r *runs.Run) {
-	r.State, r.Started = runs.Running, time.Now().UTC().Round(0)
+	r.State = runs.Running
+	r.Started = time.Now().UTC().Round(0)
 	r.Unstall()
 	r.Steps = make([]runs.StepRecord, len(r.Plan.Steps))
 	for i, s := range r.Plan.Steps {

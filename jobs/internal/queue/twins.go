@@ -19,8 +19,8 @@ import (
 
 // isTwin reports whether another run makes a run needless. Runs for two different times are not twins.
 func (q *Manager) isTwin(other, r runs.Run) bool {
-	its := cmp.Or(other.At, other.Slot)
-	twoTimes := !r.At.IsZero() && !its.IsZero() && !its.Equal(r.At)
+	otherTime := cmp.Or(other.At, other.Slot)
+	twoTimes := !r.At.IsZero() && !otherTime.IsZero() && !otherTime.Equal(r.At)
 	switch {
 	case !mayBeTwin(other, r) || twoTimes:
 		return false
@@ -146,7 +146,8 @@ func nodesOf(p kernel.Plan) (nodes []string) {
 
 // typedAlike reports whether two requests differ at most in their reasons and in how they start.
 func typedAlike(a, b kernel.Request) bool {
-	a.Reason, a.Dry = b.Reason, b.Dry
+	a.Reason = b.Reason
+	a.Dry = b.Dry
 	return kernel.Command(a.Plain()) == kernel.Command(b.Plain())
 }
 

@@ -53,7 +53,8 @@ func (l *ContactLog) Record(ctx context.Context, cluster string, t executor.Targ
 			return
 		}
 	}
-	if attempt.At = time.Now().UTC().Round(0); err == nil {
+	attempt.At = time.Now().UTC().Round(0)
+	if err == nil {
 		core.reached = attempt.At
 	}
 	attempt.Reached = core.reached

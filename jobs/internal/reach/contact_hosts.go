@@ -12,7 +12,8 @@ type hostAttempts map[string]report.Contact
 // add notes a call to one host, and returns what follows for the whole cluster. The cluster is reached if that host has answered,
 // and unreachable if the last call to every host has failed. In all other cases known is false.
 func (last hostAttempts) add(c config.Cluster, t executor.Target, attempt report.Contact) (cluster report.Contact, known bool) {
-	if last[t.Addr] = attempt; !attempt.Lost() {
+	last[t.Addr] = attempt
+	if !attempt.Lost() {
 		return attempt, true
 	}
 	cluster = last[c.Hosts[0].Address]

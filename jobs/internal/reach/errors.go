@@ -61,7 +61,8 @@ func Explain(err error) (what string, fix kernel.Advice) {
 
 // SplitAdvice returns an error of the executor without its advice, and the advice separately.
 func SplitAdvice(err *executor.Error) (bare executor.Error, fix kernel.Advice) {
-	bare, fix = *err, kernel.Advice{Text: err.Next, Commands: err.Commands}
+	bare = *err
+	fix = kernel.Advice{Text: err.Next, Commands: err.Commands}
 	bare.Next, bare.Commands = "", nil
 	if fix.Empty() && (err.Kind == executor.Unreachable || err.Kind == executor.Interrupted) {
 		fix = kernel.Advise("check that the node is up and reachable")

@@ -106,7 +106,8 @@ func (p *Prober) probe(ctx context.Context, cluster kernel.Cluster, s kernel.Ste
 		res.Began = time.Now().UTC().Round(0)
 		out := &Tail{Keep: MaxResultSize, Limit: MaxReadSize}
 		res.Exit, err = p.exec.Exec(sctx, t, s.Command(), out)
-		res.Output, res.Cut = out.Bytes(), out.Truncated()
+		res.Output = out.Bytes()
+		res.Cut = out.Truncated()
 		return err
 	}
 	err = read()

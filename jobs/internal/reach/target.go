@@ -35,7 +35,8 @@ func Target(c config.Cluster, nodes []kato.Node, node string) (executor.Target, 
 	if err != nil {
 		return executor.Target{}, fmt.Errorf("clusters.%s.core: %w", c.Name, err)
 	}
-	t, host := CoreTarget(c), CoreHost(c)
+	t := CoreTarget(c)
+	host := CoreHost(c)
 	t.Name = node + " (@" + c.Name + ")"
 	if node == kernel.Core || node == host || kato.IsLoopback(node) || node == kernel.CoreOf(nodes, host) {
 		return t, nil
@@ -79,10 +80,12 @@ func Machines(c config.Cluster, nodes []kato.Node) (machines []kato.Node, found 
 		t, _ := Target(c, nodes, n.IP)
 		i, twice := at[t.Addr]
 		if !twice {
-			at[t.Addr], machines = len(machines), append(machines, n)
+			at[t.Addr] = len(machines)
+			machines = append(machines, n)
 			continue
 		}
-		kept, other := machines[i], n
+		kept := machines[i]
+		other := n
 		if other.IP == kernel.CoreOf(nodes, CoreHost(c)) {
 			kept, other = other, kept
 		}

@@ -84,7 +84,8 @@ func (rd *Reader) record(ctx context.Context, one runs.Run, got Reading, failed 
 	if !failed && v.Data.OS == nil && len(v.Archives) == 0 {
 		return nil
 	}
-	one.Verdict, one.Ended = &v, time.Now().UTC().Round(0)
+	one.Verdict = &v
+	one.Ended = time.Now().UTC().Round(0)
 	return rd.Store.Update(ctx, func(tx store.Tx) error {
 		err := errors.Join(report.RecordOS(tx, &one), runs.RecordBackupReadings(tx, one.Request.Cluster, v.Archives, one.Ended))
 		if failed {

@@ -26,11 +26,13 @@ func (rd *Reader) runSteps(ctx context.Context, c kernel.Cluster, steps []kernel
 			n++
 		}
 		round := steps[:n]
-		if steps = steps[n:]; broken && !round[0].Always {
+		steps = steps[n:]
+		if broken && !round[0].Always {
 			continue
 		}
 		seen, err := rd.runRound(ctx, c, round)
-		failure, broken = cmp.Or(failure, err), broken || err != nil
+		failure = cmp.Or(failure, err)
+		broken = broken || err != nil
 		for i, s := range round {
 			broken = broken || !s.Tolerate && (seen[i].Trouble != "" || seen[i].Exit != roll.GoodExit(s))
 		}
@@ -48,7 +50,8 @@ func (rd *Reader) runRound(ctx context.Context, c kernel.Cluster, round []kernel
 			if err != nil || seen[i].Trouble != "" {
 				waits = waits || time.Since(began) < s.Patience
 			} else if why := roll.Unmet(s, seen[i]); why != "" {
-				if waits = waits || time.Since(began) < s.Patience; s.Enforced {
+				waits = waits || time.Since(began) < s.Patience
+				if s.Enforced {
 					seen[i].Trouble = why
 				}
 			}

@@ -32,7 +32,9 @@ func (sc *Scheduler) moveRecords(tx store.Tx, stored map[string][]runs.Schedule)
 		own := slices.DeleteFunc(slices.Clone(stored[s.Name]), func(old runs.Schedule) bool {
 			return s.Cluster == "" || !strings.HasSuffix(old.Command, " @"+s.Cluster)
 		})
-		if own = lastInUse(own); len(own) > 0 && !slices.ContainsFunc(own, func(old runs.Schedule) bool { return old.Name == s.Key() }) {
+		own = lastInUse(own)
+		hasRecord := slices.ContainsFunc(own, func(old runs.Schedule) bool { return old.Name == s.Key() })
+		if len(own) > 0 && !hasRecord {
 			keys[own[0].Name] = s.Key()
 		}
 	}

@@ -30,7 +30,8 @@ func newSlotChecks() *slotChecks {
 func (l *slotChecks) done(now time.Time, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.failed = err; err == nil {
+	l.failed = err
+	if err == nil {
 		l.last = now.Round(0)
 	}
 }

@@ -132,11 +132,18 @@ func (sc *Scheduler) registerSchedules(ctx context.Context) ([]*timer, error) {
 				known.Paused = cmp.Or(known.Paused, commonPause(stored[s.Name]))
 			}
 			if known.Command != "" && known.Command != CommandOf(s) {
-				known.Failing, known.Failures, known.Good, known.From = "", 0, time.Time{}, now
+				known.Failing = ""
+				known.Failures = 0
+				known.Good = time.Time{}
+				known.From = now
 			}
 			known.Command = CommandOf(s)
 			if line := cronLineOf(s); !ok || known.Gone || known.Line != line {
-				known.Name, known.Line, known.Since, known.Last, known.Gone = s.Key(), line, now, now, false
+				known.Name = s.Key()
+				known.Line = line
+				known.Since = now
+				known.Last = now
+				known.Gone = false
 			}
 			if known == before {
 				continue

@@ -46,7 +46,8 @@ func (sc *Scheduler) settleDue(ctx context.Context, timers []*timer) {
 		t.quietFrom, t.quietUntil = now.Round(0), t.at.Next(now)
 		for _, s := range t.schedules {
 			if d := sc.findDue(ctx, s, t, now); len(d.times) > 0 || d.err != nil {
-				all, t.quietUntil = append(all, d), time.Time{}
+				all = append(all, d)
+				t.quietUntil = time.Time{}
 			}
 		}
 	}
@@ -94,7 +95,8 @@ func (sc *Scheduler) findDue(ctx context.Context, s config.Schedule, t *timer, n
 // inOrder returns the schedules that have slots, in series that can be settled at the same time. The changes of one
 // cluster are one series in the gate's order, because their runs join the queue as they are created.
 func (sc *Scheduler) inOrder(all []*dueSlots) (series [][]*dueSlots) {
-	changes, positions := map[string][]*dueSlots{}, map[*dueSlots]gate.Position{}
+	changes := map[string][]*dueSlots{}
+	positions := map[*dueSlots]gate.Position{}
 	for _, d := range all {
 		if len(d.times) == 0 {
 			continue
@@ -106,7 +108,8 @@ func (sc *Scheduler) inOrder(all []*dueSlots) (series [][]*dueSlots) {
 		}
 		r.Slot = d.newest()
 		c, _ := sc.Config.Cluster(d.schedule.Cluster)
-		changes[identity.Address(c)], positions[d] = append(changes[identity.Address(c)], d), sc.Queues.Position(r)
+		changes[identity.Address(c)] = append(changes[identity.Address(c)], d)
+		positions[d] = sc.Queues.Position(r)
 	}
 	for _, ofCluster := range changes {
 		slices.SortFunc(ofCluster, func(a, b *dueSlots) int { return gate.Compare(positions[a], positions[b]) })
@@ -117,7 +120,8 @@ func (sc *Scheduler) inOrder(all []*dueSlots) (series [][]*dueSlots) {
 
 // settleSlots records the due slots of a schedule, and starts the driver of the newest slot's run, if it has one.
 func (sc *Scheduler) settleSlots(ctx context.Context, d *dueSlots, now time.Time) error {
-	s, id := d.schedule, ""
+	s := d.schedule
+	id := ""
 	if ctx.Err() != nil { // The list of slots may be incomplete.
 		return ctx.Err()
 	}
@@ -205,7 +209,9 @@ func (sc *Scheduler) decideSlot(tx store.Tx, s config.Schedule, st runs.Schedule
 	}
 	switch late := now.Sub(at); {
 	case !ans.Starts():
-		row.Outcome, row.Why, row.Frozen = runs.SlotSkipped, ans.Why, ans.Rule == gate.NotFrozen
+		row.Outcome = runs.SlotSkipped
+		row.Why = ans.Why
+		row.Frozen = ans.Rule == gate.NotFrozen
 		return row, err
 	case st.Paused != nil:
 		row.Outcome, row.Why = runs.SlotSkipped, "paused by "+st.Paused.By.Name()
@@ -226,11 +232,14 @@ func (sc *Scheduler) decideSlot(tx store.Tx, s config.Schedule, st runs.Schedule
 	if r.ID, err = runs.SlotID(tx, s.Key(), at); err != nil {
 		return row, err
 	}
-	r.Slot, r.Asked = row.At, now.UTC().Round(0)
+	r.Slot = row.At
+	r.Asked = now.UTC().Round(0)
 	if st.Failing != "" {
-		r.Series, r.Nth = st.Failing, st.Failures+1
+		r.Series = st.Failing
+		r.Nth = st.Failures + 1
 	}
-	row.Outcome, row.Run = runs.SlotRan, r.ID
+	row.Outcome = runs.SlotRan
+	row.Run = r.ID
 	if _, ok, err := runs.Get(tx, r.ID); ok || err != nil {
 		return row, err
 	}

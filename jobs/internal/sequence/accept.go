@@ -38,13 +38,16 @@ func (c *Conductor) Admit(ctx context.Context, seq *runs.Run) error {
 			if err := c.Queues.Admit(ctx, &r); err != nil {
 				return err
 			}
-			if seq.At = r.At; !r.At.IsZero() { // The time is now written in full, in the zone of the first cluster.
+			seq.At = r.At
+			if !r.At.IsZero() { // The time is now written in full, in the zone of the first cluster.
 				seq.Request = withStart(seq.Request, r.Request.Flag(kernel.FlagAt))
 			}
 		}
-		m.Command, m.Note = actOf(r.Request), untouched
+		m.Command = actOf(r.Request)
+		m.Note = untouched
 	}
-	seq.State, seq.Text = runs.Running, kernel.Command(seq.Request)
+	seq.State = runs.Running
+	seq.Text = kernel.Command(seq.Request)
 	return c.Store.View(ctx, func(tx store.Tx) (err error) {
 		seq.Remark, err = c.frozenLater(tx, *seq)
 		return err
@@ -80,7 +83,9 @@ func forOneCluster(seq runs.Run, op kernel.Operation, req kernel.Request) string
 
 // actOf returns what a request does, without its cluster, its time and its reason.
 func actOf(req kernel.Request) string {
-	req.Cluster, req.Group, req.Reason = "", "", ""
+	req.Cluster = ""
+	req.Group = ""
+	req.Reason = ""
 	return kernel.Command(req.Plain())
 }
 

@@ -20,8 +20,10 @@ import (
 const (
 	// requestBy is how long after its turn has come a member may be requested. After a longer outage, nobody expects a change.
 	requestBy = time.Hour
-	// lookupLimit is how long Slack may take to say who has access, and lookUpAgain is the pause after a failure.
-	lookupLimit, lookUpAgain = 10 * time.Second, 15 * time.Second
+	// lookupLimit is how long Slack may take to say who has access.
+	lookupLimit = 10 * time.Second
+	// lookUpAgain is the pause after a failed lookup.
+	lookUpAgain = 15 * time.Second
 )
 
 // request creates the run of member i, or stops the sequence if that run would be refused. The run and its entry in the sequence
@@ -136,7 +138,8 @@ func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, kernel.Operation, erro
 		return runs.Run{}, op, &kernel.Refusal{Text: fmt.Sprintf("the config has changed `%s` since this was requested", op.Name)}
 	}
 	req = req.Plain()
-	req.Cluster, req.Reason = in.Name, seq.Request.Reason
+	req.Cluster = in.Name
+	req.Reason = seq.Request.Reason
 	if seq.Request.Has(kernel.FlagAt) && isFirst(seq, i) {
 		req = withStart(req, seq.Request.Flag(kernel.FlagAt))
 	}
@@ -155,7 +158,8 @@ func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, kernel.Operation, erro
 func withStart(req kernel.Request, at string) kernel.Request {
 	flags := map[string][]string{}
 	maps.Copy(flags, req.Flags)
-	flags[kernel.FlagAt], req.Flags = []string{at}, flags
+	flags[kernel.FlagAt] = []string{at}
+	req.Flags = flags
 	return req
 }
 

@@ -14,7 +14,9 @@ import (
 // Continue makes a new run the sequence that goes on where an ended one has stopped. It has the same members, except for those that
 // have left the config. A member is done if its command has succeeded since the old sequence was requested, in whichever run.
 func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) error {
-	seq.Request.Cluster, seq.Request.Group, seq.Continues = "", old.Request.Group, old.ID
+	seq.Request.Cluster = ""
+	seq.Request.Group = old.Request.Group
+	seq.Continues = old.ID
 	if !seq.IsSequence() {
 		return &kernel.Refusal{Text: fmt.Sprintf("Nothing started: the config has made `%s` a read since run %s", seq.Request.Operation, old.ID),
 			Next: kernel.Advise("To run it as it is now, type %s", kernel.Typed(actOf(old.Request)+" @"+old.Request.Group))}

@@ -69,7 +69,8 @@ func (c *Conductor) follow(ctx context.Context, seq runs.Run, i int) (pause time
 		return driver.MaxSleep, c.show(ctx, seq, i, now)
 	}
 	return 0, c.change(ctx, seq, func(tx store.Tx, seq *runs.Run) error {
-		if seq.Members[i] = now; seq.Cancel == nil {
+		seq.Members[i] = now
+		if seq.Cancel == nil {
 			seq.Cancel = r.Cancel // A run that succeeds in spite of its cancellation stops the sequence too.
 		}
 		if r.State == runs.Succeeded {
@@ -89,7 +90,8 @@ func (c *Conductor) show(ctx context.Context, seq runs.Run, i int, now runs.Memb
 		return err
 	}
 	return c.change(ctx, seq, func(_ store.Tx, seq *runs.Run) error {
-		seq.Members[i], seq.Remark = now, frozen
+		seq.Members[i] = now
+		seq.Remark = frozen
 		return nil
 	})
 }
@@ -98,7 +100,9 @@ func (c *Conductor) show(ctx context.Context, seq runs.Run, i int, now runs.Memb
 // seen. The driver then decides again.
 func (c *Conductor) change(ctx context.Context, seen runs.Run, fn func(store.Tx, *runs.Run) error) error {
 	_, err := c.Ledger.Transition(ctx, seen.ID, runs.System, func(tx store.Tx, seq *runs.Run) error {
-		if seq.State.Final() || (seq.Cancel == nil) != (seen.Cancel == nil) || !slices.EqualFunc(seq.Members, seen.Members, standsAlike) {
+		cancelledMeanwhile := (seq.Cancel != nil) != (seen.Cancel != nil)
+		membersMoved := !slices.EqualFunc(seq.Members, seen.Members, standsAlike)
+		if seq.State.Final() || cancelledMeanwhile || membersMoved {
 			return runs.ErrUnchanged
 		}
 		if err := fn(tx, seq); err != nil || seq.State.Final() { // The ledger reports a new state by itself.
@@ -117,14 +121,16 @@ func standsAlike(a, b runs.Member) bool {
 // refuse stops a sequence at a member that gets no run. why is a clause.
 func (c *Conductor) refuse(ctx context.Context, seq runs.Run, i int, why string) error {
 	return c.change(ctx, seq, func(tx store.Tx, seq *runs.Run) error {
-		seq.Members[i].State, seq.Members[i].Note = runs.Void, "didn't start, because "+why
+		seq.Members[i].State = runs.Void
+		seq.Members[i].Note = "didn't start, because " + why
 		return stop(tx, seq)
 	})
 }
 
 // succeed ends a sequence whose members have all succeeded.
 func succeed(_ store.Tx, seq *runs.Run) error {
-	seq.State, seq.Remark = runs.Succeeded, ""
+	seq.State = runs.Succeeded
+	seq.Remark = ""
 	seq.Verdict = &kernel.Verdict{Outcome: kernel.Succeeded, Summary: Progress(*seq), Report: prose.Table(Table(*seq)), Whole: true}
 	if i := slices.IndexFunc(seq.Members, func(m runs.Member) bool { return m.Warned }); i >= 0 {
 		seq.Verdict.Concern = true
@@ -137,12 +143,15 @@ func succeed(_ store.Tx, seq *runs.Run) error {
 func stop(tx store.Tx, seq *runs.Run) error {
 	i := seq.Turn()
 	m := seq.Members[i]
-	seq.State, seq.Remark, seq.Next = runs.Failed, "", wayOn(*seq, m)
+	seq.State = runs.Failed
+	seq.Remark = ""
+	seq.Next = wayOn(*seq, m)
 	seq.Trouble = fmt.Sprintf("stopped at @%s: %s", m.Cluster, m.Note)
 	switch {
 	case m.State == runs.Lost:
 	case m.State == "":
-		seq.State, seq.Trouble = runs.Cancelled, fmt.Sprintf("cancelled by %s before @%s", seq.Cancel.By.Name(), m.Cluster)
+		seq.State = runs.Cancelled
+		seq.Trouble = fmt.Sprintf("cancelled by %s before @%s", seq.Cancel.By.Name(), m.Cluster)
 	case seq.Cancel != nil && m.State != runs.Failed:
 		seq.State = runs.Cancelled
 	case m.State == runs.Unconfirmed && i == len(seq.Members)-1: // With clusters left untouched, it would promise too much.

@@ -17,8 +17,11 @@ const untouched = "untouched"
 
 // standing returns a member with the present state of its run. waits says what a queued run waits for.
 func standing(m runs.Member, r runs.Run, a *runs.Approval, waits string) runs.Member {
-	m.Run, m.State, m.Note = r.ID, r.State, noteOn(r, a, waits)
-	m.Began, m.Warned = !r.Started.IsZero(), r.Verdict != nil && r.Verdict.Concern
+	m.Run = r.ID
+	m.State = r.State
+	m.Note = noteOn(r, a, waits)
+	m.Began = !r.Started.IsZero()
+	m.Warned = r.Verdict != nil && r.Verdict.Concern
 	return m
 }
 

@@ -38,7 +38,8 @@ func (rc *Rechecker) ReplanAfterUpdate(ctx context.Context, d *driver.Driver, r 
 	}
 	// Keep the old plan. The check before the start handles these cases.
 	if plan.Nothing != "" || r.Plan.Nothing != "" || planner.IsStopped(plan) {
-		cluster, plan = r.Cluster, *r.Plan
+		cluster = r.Cluster
+		plan = *r.Plan
 		plan.Version = rc.Planner.Version
 	}
 	diff := kernel.Differences(*r.Plan, plan)
@@ -51,16 +52,20 @@ func (rc *Rechecker) ReplanAfterUpdate(ctx context.Context, d *driver.Driver, r 
 		if err != nil || !asked {
 			return err
 		}
-		if a.Same, a.Digest = "", now.Digest; len(diff) == 0 {
+		a.Same = ""
+		a.Digest = now.Digest
+		if len(diff) == 0 {
 			a.Same = r.Digest
 		} else {
-			a.Outdated, a.Filed = true, false
+			a.Outdated = true
+			a.Filed = false
 		}
 		// No approval is lost, and approvers see the present plan.
 		if len(diff) == 0 || len(a.Votes) == 0 && kernel.SameCommands(*r.Plan, plan) {
 			return runs.PutApproval(tx, a)
 		}
-		now.Changed, a.Votes = "alsbot was updated: "+strings.Join(diff, "; "), nil
+		now.Changed = "alsbot was updated: " + strings.Join(diff, "; ")
+		a.Votes = nil
 		return errors.Join(rc.Rules.RequestMore(tx, now, a), runs.Tell(tx, runs.Outgoing{Kind: runs.TellReminder, Run: r.ID}))
 	})
 	return true, err
@@ -116,7 +121,8 @@ func (rc *Rechecker) lookUpAndRead(ctx context.Context, d *driver.Driver, r runs
 	var allowed atomic.Bool
 	var g errgroup.Group
 	g.Go(func() (err error) {
-		if found.Rights, err = rc.lookUp(ctx, r); err == nil && *found.Rights == (gate.Rights{}) {
+		found.Rights, err = rc.lookUp(ctx, r)
+		if err == nil && *found.Rights == (gate.Rights{}) {
 			allowed.Store(true)
 		} else {
 			cancel()
@@ -202,7 +208,8 @@ func (rc *Rechecker) read(ctx context.Context, d *driver.Driver, r runs.Run) (*g
 	}
 	reading := Reading(r, cluster, now, err)
 	if moved := rc.movedNode(r); reading.NoContact != "" && moved != "" { // Contact at the new address would end the run too.
-		reading.Failed, reading.NoContact = "the config has changed: "+moved, ""
+		reading.Failed = "the config has changed: " + moved
+		reading.NoContact = ""
 	}
 	return reading, nil
 }
@@ -229,12 +236,15 @@ func Reading(r runs.Run, cluster kernel.Cluster, plan kernel.Plan, err error) *g
 	case err == nil:
 		out.NoContact, out.CoreDown = missingNodes(r, plan)
 		if out.NoContact != "" && cluster.IsHosts() && len(plan.Unreached) == len(cluster.Nodes) {
-			out.NoContact, out.CoreDown = "@"+cluster.Name+" is unreachable", true
+			out.NoContact = "@" + cluster.Name + " is unreachable"
+			out.CoreDown = true
 		}
 	case errors.As(err, &refusal):
 		out.Failed = refusal.Text
 	case errors.As(err, &away):
-		out.Failed, out.NoContact, out.CoreDown = away.Sentence, away.Sentence, true
+		out.Failed = away.Sentence
+		out.NoContact = away.Sentence
+		out.CoreDown = true
 	default:
 		out.Failed = "alsbot couldn't check the cluster again: " + err.Error()
 		if errors.As(err, &node) && (node.Kind == executor.Unreachable || node.Kind == executor.Interrupted) {
@@ -266,7 +276,9 @@ func AdoptPlan(r *runs.Run, now *gate.Reading) {
 	if now == nil {
 		return
 	}
-	r.Cluster, r.Plan, r.Digest = now.Cluster, &now.Plan, now.Plan.Digest()
+	r.Cluster = now.Cluster
+	r.Plan = &now.Plan
+	r.Digest = now.Plan.Digest()
 	for i := range r.Steps {
 		if !r.Steps[i].Sent {
 			r.Steps[i].Step = now.Plan.Steps[i]

@@ -84,7 +84,8 @@ func PauseFor(ans gate.Answer, r runs.Run) (pause time.Duration) {
 	case gate.Slack:
 		pause = slackRetry
 	case gate.Contact:
-		if pause = contactRetry; r.NoContact != nil {
+		pause = contactRetry
+		if r.NoContact != nil {
 			pause = min(max(pause, time.Since(r.NoContact.Since)/8), driver.MaxSleep)
 		}
 		pause = min(pause, time.Until(ans.Until))
@@ -226,9 +227,12 @@ func stall(tx store.Tx, r *runs.Run, ans gate.Answer) error {
 		return runs.ErrUnchanged
 	}
 	r.Unstall()
-	until, words := ans.Until, "%s. alsbot keeps trying. The run will start once there is contact, or end at %s"
+	until := ans.Until
+	words := "%s. alsbot keeps trying. The run will start once there is contact, or end at %s"
 	if ans.For == gate.Slack {
-		r.Unsure, until, words = now, now.Add(gate.StartBy), "%s. The run will start once that works, or expire at %s"
+		r.Unsure = now
+		until = now.Add(gate.StartBy)
+		words = "%s. The run will start once that works, or expire at %s"
 	} else {
 		r.NoContact = &runs.Outage{Since: now, Cause: ans.Why}
 	}
@@ -244,6 +248,10 @@ func (s *Starter) replan(tx store.Tx, r *runs.Run, ans gate.Answer, now *gate.Re
 	if r.Plan.Nothing != "" { // A form has shown no steps that the new plan could differ from.
 		r.Shown = ""
 	}
-	r.Cluster, r.Plan, r.Digest, r.Waited, r.Changed = now.Cluster, &now.Plan, now.Plan.Digest(), false, ans.Why
+	r.Cluster = now.Cluster
+	r.Plan = &now.Plan
+	r.Digest = now.Plan.Digest()
+	r.Waited = false
+	r.Changed = ans.Why
 	return s.Queues.Route(tx, r)
 }

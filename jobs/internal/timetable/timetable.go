@@ -146,7 +146,8 @@ func Between(ctx context.Context, at Timetable, last, now time.Time) (times []ti
 	for t := at.Next(last); !t.IsZero() && !t.After(now) && ctx.Err() == nil; t = at.Next(t) {
 		times = append(times, t)
 		if len(times) > maxSlots {
-			times, more = times[1:], more+1
+			times = times[1:]
+			more++
 		}
 	}
 	return times, more

@@ -23,8 +23,8 @@ const watchEvery = time.Minute
 // obstacle says, as a clause, why a run can't go on yet; "" if it can. waits is true if the obstacle may soon go away.
 type obstacle func() (why string, waits bool, err error)
 
-// await looks until the obstacle is gone or final, or the patience is over, and returns the last obstacle. It also returns when ctx
-// ends, so the caller must check ctx before it believes the answer.
+// await calls look until the obstacle is gone or final, or the patience is over, and returns the last obstacle. It also returns when
+// ctx ends, so the caller must check ctx before it believes the answer.
 func await(ctx context.Context, patience time.Duration, look obstacle) (string, error) {
 	for until := time.Now().Add(patience); ; {
 		why, waits, err := look()
@@ -54,10 +54,15 @@ func (w *Worker) stillWatching(ctx context.Context, run string, i int, s *runs.S
 func resume(r *runs.Run) {
 	for i := range r.Steps {
 		s := &r.Steps[i]
-		if s.Step.Turn.Phase == turn.Others && s.Exit != nil && !r.Steps[i+1].Sent && r.Steps[i+1].Ended.IsZero() {
-			s.Watched, s.Ended, s.Exit = s.Ended, time.Time{}, nil
+		checkedOthers := s.Step.Turn.Phase == turn.Others && s.Exit != nil
+		if checkedOthers && !r.Steps[i+1].Sent && r.Steps[i+1].Ended.IsZero() {
+			s.Watched = s.Ended
+			s.Ended = time.Time{}
+			s.Exit = nil
 		}
-		if !s.Sent || !s.Ended.IsZero() || s.Step.Patience == 0 && (s.Step.Turn.Node == "" || !s.Step.Repeatable) {
+		underWay := s.Sent && s.Ended.IsZero()
+		needsAlsbot := s.Step.Patience != 0 || s.Step.Turn.Node != "" && s.Step.Repeatable // The step waits, or is a read in a roll.
+		if !underWay || !needsAlsbot {
 			continue
 		}
 		attended := cmp.Or(s.Watched, s.Started)
@@ -71,7 +76,8 @@ func resume(r *runs.Run) {
 // begin records that a step which alsbot carries out itself has begun, and shows it.
 func (w *Worker) begin(ctx context.Context, r *runs.Run, i int) error {
 	s := &r.Steps[i]
-	s.Sent, s.Started = true, cmp.Or(s.Started, time.Now().UTC().Round(0))
+	s.Sent = true
+	s.Started = cmp.Or(s.Started, time.Now().UTC().Round(0))
 	if err := w.putStep(ctx, r.ID, i, *s); err != nil {
 		return err
 	}
@@ -131,22 +137,22 @@ func (w *Worker) checkHealth(ctx, probing context.Context, r *runs.Run, i int) (
 }
 
 // readPatiently is readUntil for a step that may have patience. Such a step runs again until it ends as expected.
-func (w *Worker) readPatiently(ctx, reading context.Context, k *stepRecorder, cancelled bool) (exit executor.Exit, trouble error) {
-	if k.rec.Step.Patience == 0 || cancelled {
-		return w.readUntil(ctx, reading, k, cancelled)
+func (w *Worker) readPatiently(ctx, reading context.Context, recorder *stepRecorder, cancelled bool) (exit executor.Exit, trouble error) {
+	if recorder.rec.Step.Patience == 0 || cancelled {
+		return w.readUntil(ctx, reading, recorder, cancelled)
 	}
-	_, err := await(reading, k.rec.Step.Patience, func() (string, bool, error) {
-		exit, trouble = w.readUntil(ctx, reading, k, false)
-		if trouble == nil && w.unmet(ctx, *k.rec, exit) == nil {
+	_, err := await(reading, recorder.rec.Step.Patience, func() (string, bool, error) {
+		exit, trouble = w.readUntil(ctx, reading, recorder, false)
+		if trouble == nil && w.unmet(ctx, *recorder.rec, exit) == nil {
 			return "", false, nil
 		}
-		if k.onlyReads {
+		if recorder.onlyReads {
 			return "not yet", true, nil
 		}
-		return "not yet", true, w.stillWatching(ctx, k.run, k.i, k.rec)
+		return "not yet", true, w.stillWatching(ctx, recorder.run, recorder.i, recorder.rec)
 	})
 	if why := context.Cause(reading); errors.Is(why, driver.ErrCancelled) || errors.Is(why, driver.ErrEnded) {
-		k.setCut(why)
+		recorder.setCut(why)
 	}
 	return exit, cmp.Or(err, trouble)
 }
@@ -154,7 +160,8 @@ func (w *Worker) readPatiently(ctx, reading context.Context, k *stepRecorder, ca
 // unmet returns an error if a command that has ended doesn't meet the Expect of its step.
 func (w *Worker) unmet(ctx context.Context, s runs.StepRecord, exit executor.Exit) (err error) {
 	res := s.Step.Result()
-	res.Exit, res.Cut = exit.Status, s.Size > reach.MaxResultSize
+	res.Exit = exit.Status
+	res.Cut = s.Size > reach.MaxResultSize
 	if res.Output, err = w.Outputs.Tail(ctx, s, reach.MaxResultSize); err != nil {
 		return err
 	}

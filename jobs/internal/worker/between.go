@@ -94,10 +94,12 @@ func changedBefore(r runs.Run, i int) int {
 	if !changes(r.Steps[i]) {
 		return -1
 	}
-	for i--; i >= 0 && !changes(r.Steps[i]); {
-		i--
+	for before := i - 1; before >= 0; before-- {
+		if changes(r.Steps[before]) {
+			return before
+		}
 	}
-	return i
+	return -1
 }
 
 // betweenProbeLimit is how long a probe between two steps may take. Roles are down at that time, perhaps those of the core, and

@@ -48,7 +48,8 @@ func (co Courier) Delivered(ctx context.Context, id string) {
 	f, t, err := co.fileOf(ctx, id)
 	if err == nil {
 		var status int
-		if status, err = co.Runner.Exec(ctx, t, f.Remove, io.Discard); err == nil && status != 0 {
+		status, err = co.Runner.Exec(ctx, t, f.Remove, io.Discard)
+		if err == nil && status != 0 {
 			err = &NotThereError{f.Place}
 		}
 	}
@@ -57,6 +58,7 @@ func (co Courier) Delivered(ctx context.Context, id string) {
 	}
 }
 
+// fileOf returns the file that a run's verdict names, and how its node is reached.
 func (co Courier) fileOf(ctx context.Context, id string) (kernel.File, executor.Target, error) {
 	r, _, err := co.Ledger.Load(ctx, id)
 	if err != nil {

@@ -19,8 +19,8 @@ import (
 	"alsbot/jobs/internal/reach"
 )
 
-// loadBlock is the unit in which a node says how much it has, and the obs of
-// node/backups_put.sh.
+// loadBlock is the unit in which a node says how much of an archive it has. It must equal the block size that dd uses in the
+// script backups_put.sh.
 const loadBlock = 1 << 20
 
 // location is where an archive can be read: a copy, or a node.
@@ -32,21 +32,21 @@ type location struct {
 // load sends an archive to a step's node, from the first location where the archive is intact. It continues an interrupted call:
 // the node keeps what has arrived, and gives the file its name only when it is complete. The step's output says which locations
 // were missing or changed.
-func (co Courier) load(ctx context.Context, k *stepRecorder, l kernel.Load) (int, error) {
+func (co Courier) load(ctx context.Context, recorder *stepRecorder, l kernel.Load) (int, error) {
 	var unread error
 	for _, from := range co.locations(l) {
-		k.line("from=%s", from.name)
-		status, err := co.loadFrom(ctx, k, l, from)
+		recorder.line("from=%s", from.name)
+		status, err := co.loadFrom(ctx, recorder, l, from)
 		var bad *locationError
 		if !errors.As(err, &bad) || ctx.Err() != nil {
 			return status, err
 		}
-		k.line("%s=%s", from.key, bad.state)
+		recorder.line("%s=%s", from.key, bad.state)
 		switch bad.state {
 		case unreadable:
 			unread = errors.Join(unread, bad)
 		case backups.Altered: // The part that has arrived is useless for the next location.
-			if _, status, err := co.askLoad(ctx, k, "drop"); err != nil || status != 0 {
+			if _, status, err := co.askLoad(ctx, recorder, "drop"); err != nil || status != 0 {
 				return status, err
 			}
 		}
@@ -77,53 +77,54 @@ func (co Courier) locations(l kernel.Load) []location {
 }
 
 // loadFrom sends the archive from one location, and retries when a connection is lost.
-func (co Courier) loadFrom(ctx context.Context, k *stepRecorder, l kernel.Load, from location) (status int, err error) {
+func (co Courier) loadFrom(ctx context.Context, recorder *stepRecorder, l kernel.Load, from location) (status int, err error) {
 	t := newTransfer(nil, l.Size)
-	t.report = k.line
-	err = retryTransfer(ctx, k.remark, func() (int64, error) {
-		status, err = co.loadOnce(ctx, k, l, from, t)
+	t.report = recorder.line
+	err = retryTransfer(ctx, recorder.remark, func() (int64, error) {
+		status, err = co.loadOnce(ctx, recorder, l, from, t)
 		return t.written, err
 	})
 	return status, err
 }
 
 // loadOnce sends what the node still lacks, and has the node verify the checksum.
-func (co Courier) loadOnce(ctx context.Context, k *stepRecorder, l kernel.Load, from location, t *transfer) (status int, err error) {
+func (co Courier) loadOnce(ctx context.Context, recorder *stepRecorder, l kernel.Load, from location, t *transfer) (status int, err error) {
 	for {
-		said, status, err := co.askLoad(ctx, k, "look")
+		said, status, err := co.askLoad(ctx, recorder, "look")
 		if err != nil || status != 0 || said["state"] == "there" {
 			return status, err
 		}
 		have, err := strconv.ParseInt(said["have"], 10, 64)
 		if err != nil || have < 0 || said["state"] != "partly" {
-			return 0, fmt.Errorf("%s doesn't say how much of the archive it has", k.target.Name)
+			return 0, fmt.Errorf("%s doesn't say how much of the archive it has", recorder.target.Name)
 		}
 		if have > l.Size {
 			have = 0
 		}
 		block := have / loadBlock
-		if status, err = co.send(ctx, k, l, from, t, block); err != nil || status != 0 {
+		if status, err = co.send(ctx, recorder, l, from, t, block); err != nil || status != 0 {
 			return status, err
 		}
-		said, status, err = co.askLoad(ctx, k, "keep")
+		said, status, err = co.askLoad(ctx, recorder, "keep")
 		if err != nil || status != 0 || said["state"] == "there" {
 			return status, err
 		}
 		// The part from an earlier attempt may be damaged. Start again from the beginning.
-		if _, status, err = co.askLoad(ctx, k, "drop"); err != nil || status != 0 {
+		if _, status, err = co.askLoad(ctx, recorder, "drop"); err != nil || status != 0 {
 			return status, err
 		}
 		if block == 0 {
-			k.line("why=the data on the node differs from what alsbot sent")
+			recorder.line("why=the data on the node differs from what alsbot sent")
 			return 1, nil
 		}
 	}
 }
 
 // send sends the archive, starting at a block. It fails with a locationError if the location has a different archive, or none.
-func (co Courier) send(ctx context.Context, k *stepRecorder, l kernel.Load, from location, t *transfer, block int64) (int, error) {
+func (co Courier) send(ctx context.Context, recorder *stepRecorder, l kernel.Load, from location, t *transfer, block int64) (int, error) {
 	in, to := io.Pipe()
-	t.to, t.written = to, block*loadBlock
+	t.to = to
+	t.written = block * loadBlock
 	t.off = min(t.summed, t.written) // After a restart of alsbot, the part that the node has must be hashed again.
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
@@ -138,7 +139,7 @@ func (co Courier) send(ctx context.Context, k *stepRecorder, l kernel.Load, from
 	}()
 	var out reach.Tail
 	out.Keep = reach.MaxResultSize
-	status, err := co.Runner.Feed(ctx, k.target, loadArgv(k, "take", strconv.FormatInt(block, 10)), in, &out)
+	status, err := co.Runner.Feed(ctx, recorder.target, loadArgv(recorder, "take", strconv.FormatInt(block, 10)), in, &out)
 	stop()
 	_ = in.Close() // This never fails.
 	select {
@@ -157,7 +158,7 @@ func (co Courier) send(ctx context.Context, k *stepRecorder, l kernel.Load, from
 	case err != nil:
 		return status, err
 	case status != 0:
-		_, err := k.Write(out.Bytes())
+		_, err := recorder.Write(out.Bytes())
 		return status, err
 	case t.summed != l.Size || t.sha256() != l.SHA256:
 		return 0, &locationError{backups.Altered, fmt.Errorf("%s isn't the archive that run %s made", from.name, l.Archive)}
@@ -165,17 +166,18 @@ func (co Courier) send(ctx context.Context, k *stepRecorder, l kernel.Load, from
 	return 0, nil
 }
 
-func loadArgv(k *stepRecorder, words ...string) []string {
-	argv := k.rec.Step.Argv
+// loadArgv returns the command of a step with further arguments.
+func loadArgv(recorder *stepRecorder, words ...string) []string {
+	argv := recorder.rec.Step.Argv
 	return append(argv[:len(argv):len(argv)], words...)
 }
 
 // askLoad runs one of the short parts of the node's script. If that fails, what
 // it prints is the step's output.
-func (co Courier) askLoad(ctx context.Context, k *stepRecorder, do string) (said map[string]string, status int, err error) {
+func (co Courier) askLoad(ctx context.Context, recorder *stepRecorder, do string) (said map[string]string, status int, err error) {
 	var out reach.Tail
 	out.Keep = reach.MaxResultSize
-	status, err = co.Runner.Exec(ctx, k.target, loadArgv(k, do), &out)
+	status, err = co.Runner.Exec(ctx, recorder.target, loadArgv(recorder, do), &out)
 	if err != nil {
 		return nil, status, err
 	}
@@ -186,7 +188,7 @@ func (co Courier) askLoad(ctx context.Context, k *stepRecorder, do string) (said
 		}
 	}
 	if status != 0 || said["state"] == "there" {
-		_, err = k.Write(out.Bytes())
+		_, err = recorder.Write(out.Bytes())
 	}
 	return said, status, err
 }

@@ -30,12 +30,12 @@ const (
 
 // reboot is one attempt to carry out a step that reboots. After a crash, the next attempt goes on from the step's record.
 type reboot struct {
-	w *Worker
-	r *runs.Run
-	k *stepRecorder
+	w        *Worker
+	r        *runs.Run
+	recorder *stepRecorder
 
 	sent    bool          // The order may have reached the node.
-	running bool          // The order's command ran at the last look.
+	running bool          // The order's command ran when alsbot last checked.
 	over    bool          // The order's command has ended, or the node has lost it.
 	refusal error         // why the order seems to have failed
 	exit    executor.Exit // how the order has failed
@@ -54,7 +54,8 @@ func (w *Worker) skipNeedlessReboot(ctx context.Context, r *runs.Run, i int) (sk
 	if err != nil || roll.RebootWanted(s.Step, answers) {
 		return false, err
 	}
-	s.Started, s.Reboot.State = time.Now().UTC().Round(0), turn.Needless
+	s.Started = time.Now().UTC().Round(0)
+	s.Reboot.State = turn.Needless
 	return true, w.endStep(ctx, r, i, executor.Exit{State: executor.Finished}, nil)
 }
 
@@ -71,7 +72,7 @@ func (w *Worker) runReboot(ctx context.Context, d *driver.Driver, r *runs.Run, i
 		return w.endStep(ctx, r, i, executor.Exit{}, err)
 	}
 	b := &reboot{w: w, r: r, sent: s.Sent}
-	b.k = &stepRecorder{w: w, ctx: ctx, run: r.ID, i: i, rec: s, target: target, attempted: time.Now()}
+	b.recorder = &stepRecorder{w: w, ctx: ctx, run: r.ID, i: i, rec: s, target: target, attempted: time.Now()}
 	waiting, stop := d.CancelOnDecision(ctx, w.Ledger, *r)
 	defer stop()
 	trouble, err := b.carryOut(ctx, waiting)
@@ -89,7 +90,7 @@ func (w *Worker) runReboot(ctx context.Context, d *driver.Driver, r *runs.Run, i
 
 // carryOut returns the trouble with which the step fails, or nil. err is a fault of alsbot's own, after which the driver tries again.
 func (b *reboot) carryOut(ctx, waiting context.Context) (trouble, err error) {
-	s := b.k.rec
+	s := b.recorder.rec
 	if err := b.w.adoptNeverReboot(ctx, b.r); err != nil {
 		return nil, err
 	}
@@ -102,18 +103,20 @@ func (b *reboot) carryOut(ctx, waiting context.Context) (trouble, err error) {
 			s.Reboot.State = turn.Spared
 			return nil, nil
 		}
-		s.Reboot, s.Place = turn.Reboot{State: turn.Ordered, From: from}, RunsDirID(b.k.target)
+		s.Reboot = turn.Reboot{State: turn.Ordered, From: from}
+		s.Place = RunsDirID(b.recorder.target)
 	}
-	if err := cmp.Or(b.k.loadEarlierOutput(), b.w.begin(ctx, b.r, b.k.i)); err != nil {
+	if err := cmp.Or(b.recorder.loadEarlierOutput(), b.w.begin(ctx, b.r, b.recorder.i)); err != nil {
 		return nil, err
 	}
 	for again := true; again && err == nil; {
 		_, err = await(waiting, s.Step.Patience, func() (why string, waits bool, err error) {
-			if trouble, waits = b.look(waiting); trouble == nil {
+			trouble, waits = b.look(waiting)
+			if trouble == nil {
 				return "", false, nil
 			}
 			again = waits
-			return trouble.Error(), waits && !b.running, b.w.stillWatching(ctx, b.r.ID, b.k.i, s)
+			return trouble.Error(), waits && !b.running, b.w.stillWatching(ctx, b.r.ID, b.recorder.i, s)
 		})
 		again = again && trouble != nil && b.running && waiting.Err() == nil // The patience counts from the end of the command.
 	}
@@ -140,7 +143,8 @@ func (w *Worker) adoptNeverReboot(ctx context.Context, r *runs.Run) error {
 // firstBootID reads the ID that the node has before the order.
 func (b *reboot) firstBootID(ctx context.Context) (id string, trouble error) {
 	_, err := await(ctx, firstContact, func() (string, bool, error) {
-		if id, trouble = b.bootID(ctx); trouble == nil {
+		id, trouble = b.bootID(ctx)
+		if trouble == nil {
 			return "", false, nil
 		}
 		return trouble.Error(), !hasOtherHostKey(trouble), nil
@@ -153,7 +157,7 @@ func (b *reboot) bootID(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, contactLimit)
 	defer cancel()
 	out := &reach.Tail{Keep: promptTail, Limit: reach.MaxResultSize}
-	if _, err := b.w.Runner.Exec(ctx, b.k.target, roll.BootProbe(b.k.rec.Step.Node).Command(), out); err != nil {
+	if _, err := b.w.Runner.Exec(ctx, b.recorder.target, roll.BootProbe(b.recorder.rec.Step.Node).Command(), out); err != nil {
 		return "", err
 	}
 	if id := turn.BootID(out.Bytes()); id != "" {
@@ -170,7 +174,7 @@ func hasOtherHostKey(err error) bool {
 // look reads the boot ID, and sends or follows the order while the node has its old one. It returns nil once the node has rebooted.
 // Otherwise it returns the trouble with which the step ends if alsbot stops waiting now.
 func (b *reboot) look(ctx context.Context) (trouble error, waits bool) {
-	s := b.k.rec
+	s := b.recorder.rec
 	id, err := b.bootID(ctx)
 	b.running = false
 	switch {
@@ -191,8 +195,8 @@ func (b *reboot) look(ctx context.Context) (trouble error, waits bool) {
 	case !b.over:
 		b.order(ctx)
 	}
-	if b.running && b.k.left() < 0 {
-		return reach.TooSlow(b.k.limit(), nil), false
+	if b.running && b.recorder.left() < 0 {
+		return reach.TooSlow(b.recorder.limit(), nil), false
 	}
 	return fmt.Errorf("the node still has its old boot ID after %s", prose.Duration(s.Step.Patience)), true
 }
@@ -201,22 +205,25 @@ func (b *reboot) look(ctx context.Context) (trouble error, waits bool) {
 func (b *reboot) order(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, contactLimit)
 	defer cancel()
-	s := b.k.rec
-	startBy := b.k.startBy()
+	s := b.recorder.rec
+	startBy := b.recorder.startBy()
 	forbidden := !roll.MayReboot(b.r.Cluster, s.Step.Node, s.Reboot.From)
 	if forbidden { // After StartBy, the executor revokes an order that hasn't begun, and follows one that has.
 		startBy = time.Unix(1, 0)
 	}
-	exit, err := b.w.Runner.Run(ctx, b.k.target, executor.Command{
+	exit, err := b.w.Runner.Run(ctx, b.recorder.target, executor.Command{
 		ID: s.ID, Argv: roll.RebootOrder(s.Step, s.Reboot.From), Input: b.w.Config.Secret(s.Step.Secret).Reveal(),
 		Offset: s.Size, Started: s.Begun, StartBy: startBy, Sent: b.sent,
-	}, expectingOutage{b.k})
-	b.sent, b.over, b.running = true, exit.State != "", exit.State == "" && s.Begun && ctx.Err() != nil
+	}, expectingOutage{b.recorder})
+	b.sent = true
+	b.over = exit.State != ""
+	b.running = exit.State == "" && s.Begun && ctx.Err() != nil
 	const bySignal = 128 // A shutdown ends the command that has ordered it.
 	var refused *executor.Error
 	switch {
 	case exit.State == executor.Finished && exit.Status != 0 && exit.Status < bySignal:
-		b.exit, b.refusal = exit, b.w.unmet(b.k.ctx, *s, exit)
+		b.exit = exit
+		b.refusal = b.w.unmet(b.recorder.ctx, *s, exit)
 	case forbidden && (exit.State == executor.NotBegun || exit.State == executor.Revoked):
 		b.refusal = errors.New("the order wasn't sent, because os.never_reboot now lists the node")
 	case exit.State == executor.NotBegun, exit.State == executor.Revoked:
@@ -234,8 +241,8 @@ func (b *reboot) withdraw(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, contactLimit)
 	defer cancel()
-	if err := b.w.Runner.Cancel(ctx, b.k.target, b.k.rec.ID, CancelGrace); err != nil {
-		b.w.Log.Info("withdrawing the order to reboot", "run", b.r.ID, "node", b.k.target.Name, "error", err)
+	if err := b.w.Runner.Cancel(ctx, b.recorder.target, b.recorder.rec.ID, CancelGrace); err != nil {
+		b.w.Log.Info("withdrawing the order to reboot", "run", b.r.ID, "node", b.recorder.target.Name, "error", err)
 	}
 }
 

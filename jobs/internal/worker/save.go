@@ -15,21 +15,23 @@ import (
 
 // save writes the file that a step prints into a copy. It continues after a lost connection, and for an unencrypted file on this
 // host also after a crash. The copy gets its name only when it has the expected length and SHA-256, and is on disk.
-func (co Courier) save(ctx context.Context, k *stepRecorder, s kernel.Save) (int, error) {
+func (co Courier) save(ctx context.Context, recorder *stepRecorder, s kernel.Save) (int, error) {
 	to, err := copies.Create(ctx, co.Config, s)
 	if err != nil {
 		return 0, err
 	}
 	defer to.Close() //nolint:errcheck // The next attempt, or upkeep, removes what is left.
 	t := newTransfer(to, s.Size)
-	t.report = k.line
+	t.report = recorder.line
 	earlier, err := to.Resume(ctx, t.sum)
 	if err != nil {
 		return 0, err
 	}
 	for {
-		t.off, t.summed, t.written = earlier, earlier, earlier
-		err := t.fetch(ctx, fromNode(co.Runner, k.target, k.rec.Step.Argv), k.remark)
+		t.off = earlier
+		t.summed = earlier
+		t.written = earlier
+		err := t.fetch(ctx, fromNode(co.Runner, recorder.target, recorder.rec.Step.Argv), recorder.remark)
 		var ended *exitError
 		switch {
 		case errors.As(err, &ended):
@@ -37,9 +39,9 @@ func (co Courier) save(ctx context.Context, k *stepRecorder, s kernel.Save) (int
 		case err != nil:
 			return 0, err
 		case t.sha256() == s.SHA256:
-			return 0, co.keepCopy(k, s, to)
+			return 0, co.keepCopy(recorder, s, to)
 		case earlier == 0:
-			k.line("sha256=%s\nstate=different", t.sha256())
+			recorder.line("sha256=%s\nstate=different", t.sha256())
 			return 1, to.Drop()
 		}
 		// The part from an earlier attempt may be damaged. Start again from the beginning.
@@ -52,17 +54,17 @@ func (co Courier) save(ctx context.Context, k *stepRecorder, s kernel.Save) (int
 }
 
 // keepCopy gives a copy that has the right SHA-256 its name.
-func (co Courier) keepCopy(k *stepRecorder, s kernel.Save, to *copies.Writer) error {
+func (co Courier) keepCopy(recorder *stepRecorder, s kernel.Save, to *copies.Writer) error {
 	size, stored, err := to.Keep()
 	if err != nil {
 		return err
 	}
 	if _, _, remote := config.Bucket(s.Dir); !remote && co.Config.Store.Engine == "etcd" {
 		host, _ := os.Hostname()
-		k.line("host=%s", host)
+		recorder.line("host=%s", host)
 	}
-	k.line("path=%s\nsize=%d\nsha256=%s\nstoredsize=%d\nstoredsha256=%s\npoint=%s\nstate=saved", s.Place(), s.Size, s.SHA256, size, stored,
-		copies.Point(s.Dir))
+	recorder.line("path=%s\nsize=%d\nsha256=%s\nstoredsize=%d\nstoredsha256=%s\npoint=%s\nstate=saved",
+		s.Place(), s.Size, s.SHA256, size, stored, copies.Point(s.Dir))
 	return nil
 }
 
@@ -75,8 +77,8 @@ func (k *stepRecorder) line(format string, args ...any) {
 
 // readCopy reads a copy of an archive to its end, and prints the result as the step's output. An unreachable copy is a result, not
 // an error.
-func (co Courier) readCopy(ctx context.Context, k *stepRecorder, c backups.Copy) error {
-	r, _, err := co.Ledger.Load(ctx, k.run)
+func (co Courier) readCopy(ctx context.Context, recorder *stepRecorder, c backups.Copy) error {
+	r, _, err := co.Ledger.Load(ctx, recorder.run)
 	if err != nil {
 		return err
 	}
@@ -89,9 +91,9 @@ func (co Courier) readCopy(ctx context.Context, k *stepRecorder, c backups.Copy)
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err != nil:
-		k.line("why=%s\nstate=unreachable", strings.Join(strings.Fields(err.Error()), " "))
+		recorder.line("why=%s\nstate=unreachable", strings.Join(strings.Fields(err.Error()), " "))
 	default:
-		k.line("tar=0\nsha256=%s\nstate=%s", found.SHA256, found.State)
+		recorder.line("tar=0\nsha256=%s\nstate=%s", found.SHA256, found.State)
 	}
 	return nil
 }

@@ -40,70 +40,88 @@ func (w *Worker) runStep(ctx context.Context, d *driver.Driver, r *runs.Run, i i
 }
 
 // stepRunner sends a step to its node and waits for its end.
-type stepRunner func(ctx context.Context, d *driver.Driver, k *stepRecorder, cancelled bool) (executor.Exit, error)
+type stepRunner func(ctx context.Context, d *driver.Driver, recorder *stepRecorder, cancelled bool) (executor.Exit, error)
 
-func (w *Worker) runStepWith(ctx context.Context, d *driver.Driver, r *runs.Run, i int, run stepRunner) (executor.Exit, error) {
-	s := &r.Steps[i]
-	if s.Started.IsZero() {
-		s.Started = time.Now().UTC().Round(0)
+// runStepWith sends step i of a run to its node with send, waits for its end, and records the result.
+//
+// A command that fails is no error: the failure is in the step's record. If the outcome is unknown, the exit has the state Lost and
+// the step stays open. An error is driver.ErrEnded if the run has ended. After any other error, the driver tries the step again.
+func (w *Worker) runStepWith(ctx context.Context, d *driver.Driver, r *runs.Run, i int, send stepRunner) (executor.Exit, error) {
+	record := &r.Steps[i]
+	if record.Started.IsZero() {
+		record.Started = time.Now().UTC().Round(0)
 	}
-	target, err := w.target(r.Cluster, s.Step)
-	target = TargetAsSent(target, *s)
-	rec := &stepRecorder{w: w, ctx: ctx, run: r.ID, cluster: r.Request.Cluster, i: i, rec: s, target: target,
-		maybeSent: s.Sent, stale: r.Remark != "", onlyReads: r.Effect == kernel.Read, attempted: time.Now()}
+	durable := !record.Step.Repeatable // The command runs only once, and goes on without alsbot.
+	sentBefore := record.Sent
+
+	// Find the node, and check that it is still the machine that the plan names.
+	target, err := w.target(r.Cluster, record.Step)
+	target = TargetAsSent(target, *record)
+	recorder := &stepRecorder{w: w, ctx: ctx, run: r.ID, cluster: r.Request.Cluster, i: i, rec: record, target: target,
+		maybeSent: sentBefore, stale: r.Remark != "", onlyReads: r.Effect == kernel.Read, attempted: time.Now()}
 	if err == nil {
-		err = checkTarget(r, *s, target)
+		err = checkTarget(r, *record, target)
 	}
 	if err != nil {
-		if s.Sent && !s.Step.Repeatable {
+		if sentBefore && durable {
 			return executor.Exit{State: executor.Lost, Why: err.Error()}, nil
 		}
 		return executor.Exit{}, w.endStep(ctx, r, i, executor.Exit{}, err)
 	}
-	resumed := s.Sent
-	s.Sent, s.Place = true, RunsDirID(target)
+
+	// The step of a change is stored as sent before it is sent, so that alsbot looks for its command after a crash.
+	record.Sent = true
+	record.Place = RunsDirID(target)
 	if r.Effect != kernel.Read {
-		if err := w.putStep(ctx, r.ID, i, *s); err != nil {
+		if err := w.putStep(ctx, r.ID, i, *record); err != nil {
 			return executor.Exit{}, err
 		}
 		w.Signal(r.ID) // Show the step now, because it may print nothing for hours.
 	}
-	exit, err := run(ctx, d, rec, r.Cancel != nil && !s.Step.Always)
+	cancelled := r.Cancel != nil && !record.Step.Always
+	exit, err := send(ctx, d, recorder, cancelled)
 	if ctx.Err() != nil || exit.State == executor.Lost {
 		return exit, nil
 	}
 	w.Contacts.Record(ctx, r.Request.Cluster, target, err)
-	if of := (*executor.Error)(nil); errors.As(err, &of) && of.Kind == executor.Conflict {
+
+	// Some errors don't tell how the command has ended. The step then stays open.
+	if nodeErr, ok := errors.AsType[*executor.Error](err); ok && nodeErr.Kind == executor.Conflict {
 		return executor.Exit{State: executor.Lost,
 			Why: "the node holds another command of this run, so it ran before alsbot's store was restored"}, nil
 	}
 	if errors.Is(err, store.ErrUnavailable) { // This says nothing about the command, so the driver tries again.
 		return exit, err
 	}
-	if err != nil && exit.State == executor.Finished && s.Size < exit.Size && !s.Step.Repeatable {
-		if restored, bad := w.restoredSince(ctx, r.Asked); restored || bad != nil {
-			return executor.Exit{State: executor.Lost, Why: storeRestored}, bad
+	finished := exit.State == executor.Finished
+	outputMissing := finished && record.Size < exit.Size
+	if err != nil && durable && outputMissing {
+		if restored, storeErr := w.restoredSince(ctx, r.Asked); restored || storeErr != nil {
+			return executor.Exit{State: executor.Lost, Why: storeRestored}, storeErr
 		}
 	}
-	if err != nil && exit.State == "" && rec.mayRun(err) {
+	if err != nil && exit.State == "" && recorder.mayRun(err) {
 		// The command may be running. An error of alsbot's own, such as a bad key or a full disk, doesn't
 		// end it, so the driver attaches again until the command has ended.
-		rec.showLink(err)
+		recorder.showLink(err)
 		return exit, err
 	}
-	if why := rec.cutReason(); why != nil {
+
+	// The step has ended. If alsbot has ended it, the reason for that is the step's error.
+	if why := recorder.cutReason(); why != nil {
 		err = why
 	}
-	if away := (*reach.UnreachableError)(nil); errors.As(reach.AsUnreachable(w.Config, r.Request.Cluster, target, err), &away) &&
-		w.needsCore(*r, i) {
+	away, coreUnreachable := errors.AsType[*reach.UnreachableError](reach.AsUnreachable(w.Config, r.Request.Cluster, target, err))
+	if coreUnreachable && w.needsCore(*r, i) {
 		return exit, w.endUnreachable(ctx, r, away)
 	}
-	if err == nil && (resumed || rec.lostContact()) && exit.State == executor.Finished && !s.Step.Repeatable {
-		s.Ended = w.endOnNode(ctx, target, *s)
-		s.Late = !s.Ended.IsZero()
+	unwatched := sentBefore || recorder.lostContact() // The command may have ended long before alsbot noticed.
+	if err == nil && durable && finished && unwatched {
+		record.Ended = w.endOnNode(ctx, target, *record)
+		record.Late = !record.Ended.IsZero()
 	}
-	if err == nil && s.Step.Enforced {
-		err = w.unmet(ctx, *s, exit)
+	if err == nil && record.Step.Enforced {
+		err = w.unmet(ctx, *record, exit)
 	}
 	return exit, w.endStep(ctx, r, i, exit, err)
 }
@@ -161,10 +179,10 @@ func checkTarget(r *runs.Run, s runs.StepRecord, t executor.Target) error {
 }
 
 // runPlainly runs a read over a plain exec; after a crash it simply runs again.
-func (w *Worker) runPlainly(ctx context.Context, d *driver.Driver, k *stepRecorder, cancelled bool) (executor.Exit, error) {
-	reading, stop := w.untilDecision(ctx, d, k.run, k.rec.Step)
+func (w *Worker) runPlainly(ctx context.Context, d *driver.Driver, recorder *stepRecorder, cancelled bool) (executor.Exit, error) {
+	reading, stop := w.untilDecision(ctx, d, recorder.run, recorder.rec.Step)
 	defer stop()
-	return w.readPatiently(ctx, reading, k, cancelled)
+	return w.readPatiently(ctx, reading, recorder, cancelled)
 }
 
 // untilDecision returns a context that ends when a person cancels or ends the run of a step.
@@ -177,22 +195,22 @@ func (w *Worker) untilDecision(ctx context.Context, d *driver.Driver, run string
 }
 
 // readUntil runs a read until it ends, its time is up, or the context from untilDecision ends.
-func (w *Worker) readUntil(ctx, reading context.Context, k *stepRecorder, cancelled bool) (executor.Exit, error) {
+func (w *Worker) readUntil(ctx, reading context.Context, recorder *stepRecorder, cancelled bool) (executor.Exit, error) {
 	if cancelled {
 		return executor.Exit{}, driver.ErrCancelled
 	}
-	if err := w.forgetOutput(ctx, k.rec); err != nil {
+	if err := w.forgetOutput(ctx, recorder.rec); err != nil {
 		return executor.Exit{}, err
 	}
-	sctx, cancel := context.WithTimeout(reading, k.limit())
+	sctx, cancel := context.WithTimeout(reading, recorder.limit())
 	defer cancel()
-	status, err := w.read(sctx, k)
+	status, err := w.read(sctx, recorder)
 	if why := context.Cause(sctx); errors.Is(why, driver.ErrCancelled) || errors.Is(why, driver.ErrEnded) {
-		k.setCut(why)
+		recorder.setCut(why)
 	} else if err != nil && sctx.Err() != nil && ctx.Err() == nil {
-		err = reach.TooSlow(k.limit(), k.last.Bytes())
+		err = reach.TooSlow(recorder.limit(), recorder.last.Bytes())
 	}
-	return executor.Exit{State: executor.Finished, Status: status, Size: k.rec.Size}, err
+	return executor.Exit{State: executor.Finished, Status: status, Size: recorder.rec.Size}, err
 }
 
 // forgetOutput removes the output of an earlier attempt of a step, including bytes that a crash kept from being counted. Otherwise
@@ -208,14 +226,14 @@ func (w *Worker) forgetOutput(ctx context.Context, s *runs.StepRecord) error {
 
 // interruption returns driver.ErrCancelled or driver.ErrEnded if a person has cancelled or ended the run of a step, and otherwise
 // nil.
-func (w *Worker) interruption(ctx context.Context, k *stepRecorder) error {
-	r, _, err := w.Ledger.Load(ctx, k.run)
+func (w *Worker) interruption(ctx context.Context, recorder *stepRecorder) error {
+	r, _, err := w.Ledger.Load(ctx, recorder.run)
 	switch {
 	case err != nil:
 		return nil
 	case r.State.Final():
 		return driver.ErrEnded
-	case r.Cancel != nil && !k.rec.Step.Always:
+	case r.Cancel != nil && !recorder.rec.Step.Always:
 		return driver.ErrCancelled
 	}
 	return nil
@@ -226,7 +244,8 @@ func (w *Worker) interruption(ctx context.Context, k *stepRecorder) error {
 func (w *Worker) putStep(ctx context.Context, id string, i int, s runs.StepRecord) error {
 	gone := false
 	err := w.Ledger.Amend(ctx, id, func(r *runs.Run) {
-		if gone = r.State.Final() && s.Ended.IsZero(); !gone {
+		gone = r.State.Final() && s.Ended.IsZero()
+		if !gone {
 			r.Steps[i] = s
 		}
 	})
@@ -269,16 +288,16 @@ func (w *Worker) target(cluster kernel.Cluster, s kernel.Step) (executor.Target,
 }
 
 // read runs a repeatable step once. Its output goes to the store. A step that reads, loads or saves an archive goes to the courier.
-func (w *Worker) read(ctx context.Context, k *stepRecorder) (int, error) {
-	switch s := k.rec.Step; {
+func (w *Worker) read(ctx context.Context, recorder *stepRecorder) (int, error) {
+	switch s := recorder.rec.Step; {
 	case s.Copy != nil:
-		return 0, w.Courier.readCopy(ctx, k, *s.Copy)
+		return 0, w.Courier.readCopy(ctx, recorder, *s.Copy)
 	case s.Load != nil:
-		return w.Courier.load(ctx, k, *s.Load)
+		return w.Courier.load(ctx, recorder, *s.Load)
 	case s.Save != nil:
-		return w.Courier.save(ctx, k, *s.Save)
+		return w.Courier.save(ctx, recorder, *s.Save)
 	}
-	return w.Runner.Exec(ctx, k.target, k.rec.Step.Command(), k)
+	return w.Runner.Exec(ctx, recorder.target, recorder.rec.Step.Command(), recorder)
 }
 
 // needsCore reports whether step i is the first of a read that has nothing to report if the step can't be sent.

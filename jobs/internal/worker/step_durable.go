@@ -19,19 +19,19 @@ const watchAtLeast = 10 * time.Minute
 
 // runDurably starts a step on its node or attaches to it, and guards it until
 // it ends.
-func (w *Worker) runDurably(ctx context.Context, d *driver.Driver, k *stepRecorder, cancelled bool) (executor.Exit, error) {
-	if err := k.loadEarlierOutput(); err != nil {
+func (w *Worker) runDurably(ctx context.Context, d *driver.Driver, recorder *stepRecorder, cancelled bool) (executor.Exit, error) {
+	if err := recorder.loadEarlierOutput(); err != nil {
 		return executor.Exit{}, err
 	}
-	secret := w.Config.Secret(k.rec.Step.Secret).Reveal()
-	if secret == "" && k.rec.Step.Secret != "" && !k.maybeSent {
-		return executor.Exit{}, fmt.Errorf("it wasn't sent, because the config no longer has %s", k.rec.Step.Secret)
+	secret := w.Config.Secret(recorder.rec.Step.Secret).Reveal()
+	if secret == "" && recorder.rec.Step.Secret != "" && !recorder.maybeSent {
+		return executor.Exit{}, fmt.Errorf("it wasn't sent, because the config no longer has %s", recorder.rec.Step.Secret)
 	}
-	if k.rec.Step.Finishes {
-		return w.runToItsEnd(ctx, d, k, secret, cancelled)
+	if recorder.rec.Step.Finishes {
+		return w.runToItsEnd(ctx, d, recorder, secret, cancelled)
 	}
 	gctx, detach := context.WithCancel(ctx)
-	g := &guard{w: w, d: d, k: k, detach: detach, nodeKnows: make(chan struct{}), revoking: cancelled && !k.rec.Begun}
+	g := &guard{w: w, d: d, recorder: recorder, detach: detach, nodeKnows: make(chan struct{}), revoking: cancelled && !recorder.rec.Begun}
 	if cancelled {
 		g.why = driver.ErrCancelled
 	}
@@ -47,13 +47,13 @@ func (w *Worker) runDurably(ctx context.Context, d *driver.Driver, k *stepRecord
 		case <-gctx.Done():
 		}
 	}
-	exit, err := w.Runner.Run(gctx, k.target, k.command(secret), k)
+	exit, err := w.Runner.Run(gctx, recorder.target, recorder.command(secret), recorder)
 	detach()
 	<-watched
-	if errors.Is(k.cutReason(), driver.ErrEnded) {
+	if errors.Is(recorder.cutReason(), driver.ErrEnded) {
 		return executor.Exit{State: executor.Lost, Why: driver.ErrEnded.Error()}, nil
 	}
-	return exit, w.readExit(ctx, k.rec, exit, err)
+	return exit, w.readExit(ctx, recorder.rec, exit, err)
 }
 
 // command returns the step as a durable command that goes on from its record.
@@ -66,20 +66,22 @@ func (k *stepRecorder) command(secret string) executor.Command {
 
 // runToItsEnd is runDurably for a command that must not be interrupted. A cancel only keeps it from beginning. A command that has
 // exceeded its time limit fails once it has ended.
-func (w *Worker) runToItsEnd(ctx context.Context, d *driver.Driver, k *stepRecorder, secret string, cancelled bool) (executor.Exit, error) {
-	command, known := k.command(secret), runs.Run{ID: k.run}
+func (w *Worker) runToItsEnd(ctx context.Context, d *driver.Driver, recorder *stepRecorder, secret string,
+	cancelled bool) (executor.Exit, error) {
+	command := recorder.command(secret)
+	known := runs.Run{ID: recorder.run}
 	if cancelled { // After StartBy, the executor revokes a command that hasn't begun, and follows one that has.
 		command.StartBy = time.Unix(1, 0)
 	}
-	if cancelled || k.rec.Step.Always {
+	if cancelled || recorder.rec.Step.Always {
 		known.Cancel = &runs.Decision{}
 	}
-	overdue := time.AfterFunc(max(k.left(), min(k.limit(), watchAtLeast)), func() {
-		k.setCut(reach.TooSlow(k.limit(), nil))
-		k.remark("the step has exceeded its time limit. It must not be interrupted, so alsbot waits for its end and stops then")
+	overdue := time.AfterFunc(max(recorder.left(), min(recorder.limit(), watchAtLeast)), func() {
+		recorder.setCut(reach.TooSlow(recorder.limit(), nil))
+		recorder.remark("the step has exceeded its time limit. It must not be interrupted, so alsbot waits for its end and stops then")
 	})
 	attached, stop := d.CancelOnDecision(ctx, w.Ledger, known)
-	exit, err := w.Runner.Run(attached, k.target, command, k)
+	exit, err := w.Runner.Run(attached, recorder.target, command, recorder)
 	decision := context.Cause(attached)
 	stop()
 	overdue.Stop()
@@ -87,12 +89,12 @@ func (w *Worker) runToItsEnd(ctx context.Context, d *driver.Driver, k *stepRecor
 	case errors.Is(decision, driver.ErrEnded):
 		return executor.Exit{State: executor.Lost, Why: driver.ErrEnded.Error()}, nil
 	case errors.Is(decision, driver.ErrCancelled) && err != nil:
-		k.maybeSent = true
-		return w.runToItsEnd(ctx, d, k, secret, true)
+		recorder.maybeSent = true
+		return w.runToItsEnd(ctx, d, recorder, secret, true)
 	case cancelled && exit.State == executor.NotBegun:
 		exit.State = executor.Revoked
 	}
-	return exit, w.readExit(ctx, k.rec, exit, err)
+	return exit, w.readExit(ctx, recorder.rec, exit, err)
 }
 
 // readExit returns the error that an exit amounts to.
@@ -128,11 +130,11 @@ func (w *Worker) adoptStoredOutput(ctx context.Context, s *runs.StepRecord, size
 // is cancelled, takes too long, or waits at a prompt that nobody will answer.
 // It leaves a step alone whose run a person has given up.
 type guard struct {
-	w      *Worker
-	d      *driver.Driver
-	k      *stepRecorder
-	detach func()
-	why    error // why the step has to end; nil while it may run
+	w        *Worker
+	d        *driver.Driver
+	recorder *stepRecorder
+	detach   func()
+	why      error // why the step has to end; nil while it may run
 	// revoking is true while a step has to end that may never have begun. Once
 	// the node knows that, so that a start begins nothing, nodeKnows is closed.
 	revoking  bool
@@ -143,7 +145,7 @@ type guard struct {
 func (g *guard) watch(ctx context.Context) {
 	tick := time.NewTicker(verifyPause)
 	defer tick.Stop()
-	deadline := time.NewTimer(max(g.k.left(), min(g.k.limit(), watchAtLeast)))
+	deadline := time.NewTimer(max(g.recorder.left(), min(g.recorder.limit(), watchAtLeast)))
 	defer deadline.Stop()
 	for acked := false; ; {
 		if g.why != nil && !acked {
@@ -154,19 +156,20 @@ func (g *guard) watch(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-g.d.Wake:
-			if why = g.w.interruption(ctx, g.k); errors.Is(why, driver.ErrEnded) {
-				g.k.setCut(why)
+			why = g.w.interruption(ctx, g.recorder)
+			if errors.Is(why, driver.ErrEnded) {
+				g.recorder.setCut(why)
 				g.detach()
 				return
 			}
 		case <-deadline.C:
-			if left := g.k.left(); left > 0 {
+			if left := g.recorder.left(); left > 0 {
 				deadline.Reset(left)
 			} else {
-				why = reach.TooSlow(g.k.limit(), nil)
+				why = reach.TooSlow(g.recorder.limit(), nil)
 			}
 		case <-tick.C:
-			why = g.k.unansweredPrompt()
+			why = g.recorder.unansweredPrompt()
 		}
 		g.why = cmp.Or(g.why, why)
 	}
@@ -175,21 +178,21 @@ func (g *guard) watch(ctx context.Context) {
 // end tells the node to end the step, and reports whether the node has
 // confirmed it.
 func (g *guard) end(ctx context.Context) (acked bool) {
-	g.k.setCut(g.why)
-	err := g.w.Runner.Cancel(ctx, g.k.target, g.k.rec.ID, CancelGrace)
+	g.recorder.setCut(g.why)
+	err := g.w.Runner.Cancel(ctx, g.recorder.target, g.recorder.rec.ID, CancelGrace)
 	if err != nil && ctx.Err() == nil {
-		g.w.Log.Warn("cancelling a step", "run", g.k.run, "node", g.k.target.Name, "error", err)
+		g.w.Log.Warn("cancelling a step", "run", g.recorder.run, "node", g.recorder.target.Name, "error", err)
 	}
 	switch known := err == nil || errors.Is(err, executor.ErrRunsOn); {
 	case !g.revoking:
 	case known:
 		if ctx.Err() == nil {
-			g.k.showLink(nil)
+			g.recorder.showLink(nil)
 		}
 		g.revoking = false
 		close(g.nodeKnows)
 	case ctx.Err() == nil: // No other call reaches the node now, so report the lost contact here.
-		g.k.showLink(err)
+		g.recorder.showLink(err)
 	}
 	return err == nil
 }

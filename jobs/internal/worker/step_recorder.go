@@ -142,7 +142,8 @@ func (k *stepRecorder) Output(offset int64, p []byte) error {
 func (k *stepRecorder) remember(now time.Time, p []byte) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.last.Keep, k.grew = promptTail, now
+	k.last.Keep = promptTail
+	k.grew = now
 	_, err := k.last.Write(p)
 	return err
 }
@@ -154,7 +155,8 @@ func (k *stepRecorder) loadEarlierOutput() error {
 	if err != nil {
 		return err
 	}
-	if k.rec.Size = min(k.rec.Size, n); k.rec.Size == 0 {
+	k.rec.Size = min(k.rec.Size, n)
+	if k.rec.Size == 0 {
 		return nil
 	}
 	tail, err := k.w.Outputs.Tail(k.ctx, *k.rec, promptTail)
@@ -193,6 +195,7 @@ func (k *stepRecorder) Orphan() {
 		"Wait for it, or type `cancel " + k.run + "`")
 }
 
+// remark shows a text in the message of the step's run. The text "" removes an earlier remark.
 func (k *stepRecorder) remark(text string) {
 	k.amend(func(r *runs.Run) { r.Remark = text })
 }
@@ -233,7 +236,8 @@ func (k *stepRecorder) showLink(err error) {
 	}
 	k.amend(func(r *runs.Run) {
 		if err == nil {
-			r.Remark, r.Unheard = "", time.Time{}
+			r.Remark = ""
+			r.Unheard = time.Time{}
 			return
 		}
 		if r.Unheard.IsZero() {

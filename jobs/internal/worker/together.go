@@ -28,20 +28,20 @@ func together(r runs.Run, i int) int {
 func (w *Worker) readTogether(ctx context.Context, d *driver.Driver, r *runs.Run, first, n int) error {
 	reading, stop := w.untilDecision(ctx, d, r.ID, r.Steps[first].Step) // A driver has only one signal, so the steps share the watch.
 	defer stop()
-	read := func(ctx context.Context, _ *driver.Driver, k *stepRecorder, cancelled bool) (executor.Exit, error) {
-		return w.readPatiently(ctx, reading, k, cancelled)
+	read := func(ctx context.Context, _ *driver.Driver, recorder *stepRecorder, cancelled bool) (executor.Exit, error) {
+		return w.readPatiently(ctx, reading, recorder, cancelled)
 	}
 	// The first step may end the run and store all its steps. It gets its own copy, because the other steps change meanwhile.
 	own := *r
 	own.Steps = slices.Clone(r.Steps)
 	errs := make([]error, n)
 	nodeOf := func(s runs.StepRecord) string { return r.Cluster.StepNode(s.Step.Node) }
-	fanout.Each(r.Steps[first:first+n], nodeOf, func(k int, _ runs.StepRecord) {
+	fanout.Each(r.Steps[first:first+n], nodeOf, func(nth int, _ runs.StepRecord) {
 		switch {
-		case k == 0:
-			_, errs[k] = w.runStepWith(ctx, d, &own, first, read)
+		case nth == 0:
+			_, errs[nth] = w.runStepWith(ctx, d, &own, first, read)
 		case reading.Err() == nil:
-			_, errs[k] = w.runStepWith(ctx, d, r, first+k, read)
+			_, errs[nth] = w.runStepWith(ctx, d, r, first+nth, read)
 		}
 	})
 	r.Steps[first] = own.Steps[first]

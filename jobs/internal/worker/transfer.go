@@ -68,7 +68,8 @@ func (t *transfer) Write(p []byte) (int, error) {
 		}
 		t.written = end
 	}
-	if t.off = end; end >= t.nextReport {
+	t.off = end
+	if end >= t.nextReport {
 		t.nextReport = end + t.size/10
 		t.report("%s of %s", humanize.IBytes(uint64(end)), humanize.IBytes(uint64(t.size)))
 	}
@@ -130,10 +131,12 @@ var errShort = errors.New("the connection ended early")
 // have arrived so far.
 func retryTransfer(ctx context.Context, remark func(string), try func() (came int64, err error)) error {
 	told := false
-	for tries, most := 0, int64(0); ; tries++ {
+	var most int64 // the most bytes that have arrived; tries counts the attempts since that has grown
+	for tries := 0; ; tries++ {
 		came, err := try()
 		if came > most {
-			tries, most = 0, came
+			tries = 0
+			most = came
 		}
 		var of *executor.Error
 		again := errors.Is(err, errShort) || errors.As(err, &of) && (of.Kind == executor.Unreachable || of.Kind == executor.Interrupted)

@@ -120,10 +120,13 @@ func conclude(r *runs.Run, v kernel.Verdict) {
 	if r.Effect == kernel.Read && r.Plan != nil {
 		v = queue.WithWorstFinding(v, *r.Plan)
 	}
-	r.Verdict, r.Next = &v, v.Next
+	r.Verdict = &v
+	r.Next = v.Next
+	decided := v.Outcome == kernel.Failed || v.Outcome == kernel.Succeeded
 	switch {
-	case r.Cancel != nil && (v.Outcome != kernel.Failed && v.Outcome != kernel.Succeeded || cutShort(*r)):
-		r.State, r.Trouble = runs.Cancelled, "cancelled by "+r.Cancel.By.Name()
+	case r.Cancel != nil && (!decided || cutShort(*r)):
+		r.State = runs.Cancelled
+		r.Trouble = "cancelled by " + r.Cancel.By.Name()
 		if r.Effect != kernel.Read {
 			r.Trouble += "; steps already done aren't undone"
 		}
@@ -132,7 +135,8 @@ func conclude(r *runs.Run, v kernel.Verdict) {
 	case (v.Outcome == kernel.Unconfirmed || v.Outcome == kernel.Waiting && v.Unseen) && r.Effect != kernel.Read:
 		r.State = runs.Unconfirmed
 	case v.Outcome == kernel.Waiting:
-		r.State, r.Trouble = runs.Failed, "the change didn't take effect in time"
+		r.State = runs.Failed
+		r.Trouble = "the change didn't take effect in time"
 	default:
 		r.State = runs.Failed
 	}

@@ -121,6 +121,7 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 	return w.judge(ctx, d, op, r)
 }
 
+// markLost ends a run with an unknown outcome at a step, unless the run has already ended.
 func (w *Worker) markLost(ctx context.Context, id string, step int, exit executor.Exit) error {
 	_, err := w.Ledger.Transition(ctx, id, runs.System, func(_ store.Tx, r *runs.Run) error {
 		if r.State.Final() {
@@ -145,11 +146,11 @@ func (w *Worker) restoredSince(ctx context.Context, since time.Time) (restored b
 // updates r and the stored output, but not the ledger. If the command has finished, an error concerns only its output.
 func (w *Worker) Collect(ctx context.Context, r *runs.Run, i int, t executor.Target) (executor.Exit, error) {
 	s := &r.Steps[i]
-	k := &stepRecorder{w: w, ctx: ctx, run: r.ID, i: i, rec: s, target: t}
-	if err := k.loadEarlierOutput(); err != nil {
+	recorder := &stepRecorder{w: w, ctx: ctx, run: r.ID, i: i, rec: s, target: t}
+	if err := recorder.loadEarlierOutput(); err != nil {
 		return executor.Exit{}, err
 	}
-	exit, err := w.Runner.Run(ctx, t, executor.Command{ID: s.ID, Argv: s.Step.Command(), Offset: s.Size, Started: true}, k)
+	exit, err := w.Runner.Run(ctx, t, executor.Command{ID: s.ID, Argv: s.Step.Command(), Offset: s.Size, Started: true}, recorder)
 	if exit.State == executor.Finished {
 		s.Exit = &exit.Status
 	}
