@@ -148,7 +148,8 @@ func (ad *admin) local() http.Handler {
 	mux.HandleFunc("GET /runs", ad.listRuns)
 	mux.HandleFunc("GET /runs/{id}", func(w http.ResponseWriter, r *http.Request) {
 		run, approval, err := ad.app.ledger.Load(r.Context(), r.PathValue("id"))
-		run.Origin.ResponseURL, run.Approvers = "", approval.Approvers()
+		run.Origin.ResponseURL = ""
+		run.Approvers = approval.Approvers()
 		ad.replyRun(r, w, run, err)
 	})
 	mux.HandleFunc("GET /runs/{id}/output", func(w http.ResponseWriter, r *http.Request) {
@@ -227,6 +228,7 @@ func (ad *admin) listRuns(w http.ResponseWriter, r *http.Request) {
 	replyTo(r, w, found.Runs, errors.Join(err, ad.addApprovers(r.Context(), found.Runs)))
 }
 
+// reply answers with v as JSON or, if err isn't nil, with the error's text and a fitting HTTP status.
 func reply(w http.ResponseWriter, v any, err error) {
 	if errors.Is(err, context.Canceled) {
 		panic(http.ErrAbortHandler) // The bot is stopping or the client is gone, so there is no answer.
@@ -250,6 +252,7 @@ func reply(w http.ResponseWriter, v any, err error) {
 	}
 }
 
+// say answers with plain text.
 func say(w http.ResponseWriter, code int, text string) {
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	w.WriteHeader(code)

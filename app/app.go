@@ -47,8 +47,8 @@ type App struct {
 
 // Start is what a start depends on besides the config.
 type Start struct {
-	// Reload has alsbot start again with a changed config. It returns the mistakes
-	// that keep it from that.
+	// Reload makes alsbot start again with a changed config. It returns the errors
+	// that prevent the reload.
 	Reload func() error
 
 	// Changed reports whether the config has changed since this start.
@@ -118,13 +118,14 @@ func New(cfg *config.Config, log *slog.Logger, how Start) (_ *App, err error) {
 	a.notifier = notify.New(notify.Options{Config: cfg, Store: st, Log: log, Clean: client.Clean, Away: a.bot.Away})
 	m.Watch(cfg, st, a.bot.Ready, exec.Connections)
 	a.admin = newAdmin(a, m)
-	if a.admin.reload = how.Reload; how.Reload == nil {
+	a.admin.reload = how.Reload
+	if how.Reload == nil {
 		a.admin.reload = func() error { return errors.New("this alsbot can't reload its config: restart it") }
 	}
 	return a, nil
 }
 
-// openStore opens the store, and has it log what happens to it. lost says that its file was missing.
+// openStore opens the store with callbacks that log migrations and slow commits. lost is true if the store's file was missing.
 func (how *Start) openStore(cfg *config.Config, m *metrics.Set, log *slog.Logger) (st store.Store, lost bool, err error) {
 	opts := []store.Option{store.Committed(m.Committed),
 		store.Lost(func(output string) {
@@ -146,7 +147,7 @@ func (how *Start) openStore(cfg *config.Config, m *metrics.Set, log *slog.Logger
 	return st, lost, err
 }
 
-// desk is what the bot asks: the engine decides, the ledger knows.
+// desk gives the Slack bot the engine, which decides on requests, and the ledger, which has the records of runs.
 type desk struct {
 	*jobs.Engine
 	*runs.Ledger

@@ -30,8 +30,8 @@ func (a *App) noteStart(ctx context.Context) {
 	}
 }
 
-// noteStop has the audit log know of a stop, and of refusals that were not
-// counted there yet.
+// noteStop records the stop in the audit log, with the refusals that were not counted there yet. cause is why the
+// context ended, and why is the error of a part that failed, or nil.
 func (a *App) noteStop(cause, why error) {
 	ctx := context.Background()
 	detail := "told to stop"
@@ -57,7 +57,7 @@ func NoteIn(ctx context.Context, st store.Store, en runs.Entry) error {
 	return st.Update(ctx, func(tx store.Tx) error { return runs.Note(tx, en) })
 }
 
-// SnapshotEntry is the entry of a snapshot. It is in the snapshot too.
+// SnapshotEntry returns the audit entry for taking a snapshot. The snapshot contains its own entry.
 func SnapshotEntry(by runs.Principal, file string) runs.Entry {
 	return runs.Entry{By: by, Action: runs.ActionSnapshot, Detail: file}
 }
@@ -93,8 +93,7 @@ func (ad *admin) auditRoutes(mux *http.ServeMux) {
 	})
 }
 
-// snapshot sends a copy of the store. One that cannot be noted, as on a full
-// disk, is sent all the same.
+// snapshot sends a copy of the store. It sends the copy even if the audit log can't record that, as on a full disk.
 func (ad *admin) snapshot(w http.ResponseWriter, r *http.Request) {
 	if err := ad.app.note(r.Context(), SnapshotEntry(peer(r), r.URL.Query().Get("file"))); err != nil {
 		ad.app.log.Error("noting a snapshot in the audit log", "error", err)

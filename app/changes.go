@@ -55,12 +55,14 @@ func (ad *admin) listChanges(w http.ResponseWriter, r *http.Request) {
 
 // addApprovers adds the approvers to runs that the command line gets.
 func (ad *admin) addApprovers(ctx context.Context, list []runs.Run) error {
-	return ad.app.store.View(ctx, func(tx store.Tx) (err error) {
-		for i := 0; i < len(list) && err == nil; i++ {
-			var a runs.Approval
-			a, _, err = runs.GetApproval(tx, list[i].ID)
-			list[i].Approvers = a.Approvers()
+	return ad.app.store.View(ctx, func(tx store.Tx) error {
+		for i := range list {
+			approval, _, err := runs.GetApproval(tx, list[i].ID)
+			list[i].Approvers = approval.Approvers()
+			if err != nil {
+				return err
+			}
 		}
-		return err
+		return nil
 	})
 }

@@ -28,7 +28,7 @@ import (
 	"alsbot/store"
 )
 
-// PrintChecks returns what prints one line for each result.
+// PrintChecks returns a function that prints one line for each result.
 func PrintChecks(out io.Writer) func(Checked) {
 	return func(c Checked) { _, _ = fmt.Fprintf(out, "%-4s  %s: %s\n", c.Result, c.What, prose.Visible(c.Text)) }
 }
@@ -107,7 +107,7 @@ func CheckWithProgress(ctx context.Context, cfg *config.Config, connect bool, te
 	return c.good
 }
 
-// connect checks Slack and all clusters at once, and tells the results in the order of the config.
+// connect checks Slack and all clusters at once, and reports the results in the order of the config.
 func (c *checker) connect(ctx context.Context, cfg *config.Config, count *nodeCount) {
 	exec := executor.New(slog.New(slog.DiscardHandler))
 	defer exec.Close() //nolint:errcheck // the process ends here
@@ -221,7 +221,7 @@ func (c *checker) fetch(ctx context.Context, cfg *config.Config, cl config.Clust
 	}
 }
 
-// tryPlace writes to a place, and leaves nothing there.
+// tryPlace checks that alsbot can write to a directory or bucket. It leaves no file there.
 func tryPlace(ctx context.Context, cfg *config.Config, where string) error {
 	place, err := copies.At(cfg, where)
 	if err != nil {

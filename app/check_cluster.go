@@ -43,7 +43,8 @@ func (c *checker) cluster(ctx context.Context, r survey.Reader, count *nodeCount
 	var results kernel.Results
 	var logins findings
 	for _, n := range readNodes(ctx, r, cluster, probes, count) {
-		results, logins = append(results, n.results...), append(logins, n.login...)
+		results = append(results, n.results...)
+		logins = append(logins, n.login...)
 	}
 	c.answers(cluster, results)
 	c.retell(logins)
@@ -70,7 +71,8 @@ func (c *checker) backupDirectory(ctx context.Context, r survey.Reader, nodes []
 		on = n.IP
 	}
 	probe := kernel.Step{Node: on, Argv: []string{"sh", "-c", `cd -- "$1" 2>/dev/null && test -w .`, "alsbot-look", cl.Backup.Directory}}
-	switch _, status, err := r.Read(ctx, nodes, probe); {
+	_, status, err := r.Read(ctx, nodes, probe)
+	switch {
 	case err != nil: // The check of the node has already reported the error.
 	case status == 0:
 		c.say("ok", "@"+cl.Name, "backup.directory: %s on %s can be written to", cl.Backup.Directory, on)
@@ -79,13 +81,14 @@ func (c *checker) backupDirectory(ctx context.Context, r survey.Reader, nodes []
 	}
 }
 
-// node checks the login and the clock of one node, and how fast it answers once
-// alsbot is connected.
-func (c *checker) node(ctx context.Context, r survey.Reader, nodes []kato.Node, ip string) {
-	what := "@" + r.Cluster.Name + " " + ip
-	probe := kernel.Step{Node: ip, Argv: []string{"sh", "-c", "id -un; date +%s"}}
+// node checks the login and the clock of one node, and how fast it answers once alsbot is connected. name is the
+// address of an ALS node, or the name of a plain host.
+func (c *checker) node(ctx context.Context, r survey.Reader, nodes []kato.Node, name string) {
+	what := "@" + r.Cluster.Name + " " + name
+	probe := kernel.Step{Node: name, Argv: []string{"sh", "-c", "id -un; date +%s"}}
 	if _, _, err := r.Read(ctx, nodes, probe); err != nil {
-		if _, mapped := r.Cluster.Addresses[ip]; !mapped && !r.Cluster.IsHosts() && errors.Is(err, syscall.ECONNREFUSED) {
+		_, mapped := r.Cluster.Addresses[name]
+		if !mapped && !r.Cluster.IsHosts() && errors.Is(err, syscall.ECONNREFUSED) {
 			err = fmt.Errorf("%w. If its SSH has another address or port, set clusters[].addresses", err)
 		}
 		c.bad(what, err)

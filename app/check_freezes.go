@@ -15,7 +15,8 @@ const mostOfAYear = 183
 // freezes prints the days of each freeze of the config: the present ones, or else the next.
 func (c *checker) freezes(cfg *config.Config) {
 	for _, f := range cfg.Freezes {
-		what, now := "freezes "+f.Reason, time.Now().UTC()
+		what := "freezes " + f.Reason
+		now := time.Now().UTC()
 		if i := slices.IndexFunc(cfg.Clusters, func(cl config.Cluster) bool { return f.Covers(cl.Name) }); i >= 0 {
 			now = cfg.Clusters[i].Now()
 		}
@@ -25,7 +26,10 @@ func (c *checker) freezes(cfg *config.Config) {
 			continue
 		}
 		const day, form = 24 * time.Hour, "Mon 2 Jan 2006"
-		days, holds, on, backups := int(end.Sub(begin).Round(day)/day), "holds now", "all clusters", "backups stop too"
+		days := int(end.Sub(begin).Round(day) / day)
+		holds := "holds now"
+		on := "all clusters"
+		backups := "backups stop too"
 		if now.Before(begin) {
 			holds = "holds next"
 		}

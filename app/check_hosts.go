@@ -26,7 +26,8 @@ func (c *checker) hosts(ctx context.Context, r survey.Reader, progress *nodeCoun
 	fanout.Each(names, func(name string) string { return name }, func(i int, name string) {
 		one := found[i].checker()
 		one.good = true
-		if one.node(ctx, r, nil, name); one.good {
+		one.node(ctx, r, nil, name)
+		if one.good {
 			one.hostNeeds(ctx, r, name)
 		}
 		reached[i] = one.good

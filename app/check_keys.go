@@ -62,9 +62,12 @@ func canOpenKey(path string) error {
 	}
 	f, err := os.Open(path)
 	file := shellescape.Quote(path)
-	create, give, who := "ssh-keygen -t ecdsa -N '' -f "+file, "chown "+serviceUser+" "+file, "the user who runs alsbot"
+	create := "ssh-keygen -t ecdsa -N '' -f " + file
+	give := "chown " + serviceUser + " " + file
+	who := "the user who runs alsbot"
 	if asService() { // The service can't write to /etc/alsbot.
-		create, who = create+" && "+give, "root"
+		create += " && " + give
+		who = "root"
 	}
 	switch {
 	case errors.Is(err, os.ErrNotExist):

@@ -43,7 +43,8 @@ func probesByNode(cluster kernel.Cluster, probes []kernel.Step) (readings []*nod
 		node := cluster.StepNode(s.Node)
 		i := slices.IndexFunc(readings, func(n *nodeReading) bool { return n.node == node })
 		if i < 0 {
-			i, readings = len(readings), append(readings, &nodeReading{node: node})
+			i = len(readings)
+			readings = append(readings, &nodeReading{node: node})
 		}
 		if n := readings[i]; !slices.ContainsFunc(n.probes, func(had kernel.Step) bool { return had.ResultKey() == s.ResultKey() }) {
 			n.probes = append(n.probes, s)
@@ -52,13 +53,15 @@ func probesByNode(cluster kernel.Cluster, probes []kernel.Step) (readings []*nod
 	return readings
 }
 
-// findings keeps the results of checks that run beside others, until it is their turn to be told.
+// findings keeps the results of checks that run in parallel, so that they can be reported in order.
 type findings []Checked
 
+// checker returns a checker that appends its results to f.
 func (f *findings) checker() *checker {
 	return &checker{tell: func(c Checked) { *f = append(*f, c) }}
 }
 
+// retell reports results that were collected earlier.
 func (c *checker) retell(found findings) {
 	for _, f := range found {
 		c.good = c.good && f.Result != "bad"
@@ -76,6 +79,7 @@ type nodeCount struct {
 func (n *nodeCount) add(done, all int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.done, n.all = n.done+done, n.all+all
+	n.done += done
+	n.all += all
 	n.show(n.done, n.all)
 }

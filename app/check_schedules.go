@@ -18,7 +18,8 @@ func (c *checker) schedules(cfg *config.Config) {
 	}
 	for _, entry := range cfg.SchedulesAsWritten() {
 		members := slices.DeleteFunc(slices.Clone(cfg.Schedules), func(s config.Schedule) bool { return s.Name != entry.Name })
-		what, command := "schedules "+entry.Name, jobs.CommandOf(entry)
+		what := "schedules " + entry.Name
+		command := jobs.CommandOf(entry)
 		told := map[string]bool{}
 		for _, s := range members {
 			if !told[s.Timezone] {

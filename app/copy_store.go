@@ -54,7 +54,8 @@ func CopyStore(ctx context.Context, cfg *config.Config, from, to string, replace
 		return n, err
 	}
 	c := storeCopy{ctx: ctx, from: st, told: w, replace: replace}
-	switch c.blobs, err = blobNames(ctx, st); {
+	c.blobs, err = blobNames(ctx, st)
+	switch {
 	case err != nil:
 	case target.Store.Engine == "etcd":
 		err = c.intoEtcd(target)
@@ -192,6 +193,7 @@ func (c *storeCopy) outputs(to store.Output) error {
 	return nil
 }
 
+// output copies one output in pieces, and reads each piece back to compare it.
 func (c *storeCopy) output(to store.Output, name string) error {
 	size, err := c.from.BlobSize(c.ctx, name)
 	if err != nil || size == 0 {
@@ -200,7 +202,8 @@ func (c *storeCopy) output(to store.Output, name string) error {
 	if most := to.MaxBlob(); size > most {
 		return fmt.Errorf("output %s has %s, and etcd keeps at most %s: set store.output.url", name, humanize.IBytes(uint64(size)), humanize.IBytes(uint64(most)))
 	}
-	piece, back := make([]byte, 1<<20), make([]byte, 1<<20)
+	piece := make([]byte, 1<<20)
+	readBack := make([]byte, 1<<20)
 	for at := int64(0); at < size; {
 		n, err := c.from.ReadBlob(c.ctx, name, at, piece)
 		if err != nil {
@@ -209,9 +212,11 @@ func (c *storeCopy) output(to store.Output, name string) error {
 		if err := to.WriteBlob(c.ctx, name, at, piece[:n]); err != nil {
 			return err
 		}
-		if m, err := to.ReadBlob(c.ctx, name, at, back[:n]); err != nil {
+		read, err := to.ReadBlob(c.ctx, name, at, readBack[:n])
+		if err != nil {
 			return err
-		} else if !bytes.Equal(back[:m], piece[:n]) {
+		}
+		if !bytes.Equal(readBack[:read], piece[:n]) {
 			return fmt.Errorf("%w: output %s isn't what was written", store.ErrDamaged, name)
 		}
 		_, _ = c.told.Write(piece[:n]) // The writer only counts bytes, and can't fail.

@@ -84,13 +84,14 @@ func versions() string {
 		unix.ByteSliceToString(u.Release[:]), userName(os.Getuid()), time.Now().Format(time.RFC3339))
 }
 
-// storeFiles lists the store's file and those beside it, and the room there.
+// storeFiles lists the store's file, the files beside it, and the free space on their disk.
 func storeFiles(path string) (string, error) {
 	var out strings.Builder
 	names, err := filepath.Glob(path + "*")
 	for _, name := range names {
 		info, bad := os.Stat(name)
-		if err = errors.Join(err, bad); bad == nil {
+		err = errors.Join(err, bad)
+		if bad == nil {
 			fmt.Fprintf(&out, "%s %12d %s %s\n", info.Mode(), info.Size(), info.ModTime().UTC().Format(time.RFC3339), name)
 		}
 	}
@@ -102,7 +103,7 @@ func storeFiles(path string) (string, error) {
 	return out.String(), err
 }
 
-// brief keeps what a reader of metrics needs.
+// brief keeps only alsbot's and the process's metrics, without the buckets of histograms.
 func brief(figures string) string {
 	var b strings.Builder
 	for line := range strings.Lines(figures) {
@@ -139,7 +140,7 @@ func records(ctx context.Context, st store.Store) (string, error) {
 	err := st.View(ctx, func(tx store.Tx) error {
 		counts, err := runs.Counts(tx)
 		fmt.Fprintln(&b, counts)
-		found, read := 0, 0
+		var found, read int
 		return errors.Join(err, runs.EachEntry(tx, func(en runs.Entry) bool {
 			if en.By == runs.System && (en.Action == "started" || en.Action == "stopped") {
 				fmt.Fprintf(&b, "%s %s: %s\n", en.At.UTC().Format(time.RFC3339), en.Action, en.Detail)

@@ -43,6 +43,7 @@ func (ad *admin) replyAudit(r *http.Request, w http.ResponseWriter, found runs.V
 	reply(w, found, err)
 }
 
+// early converts a value to the JSON form that command lines of early releases can read.
 func early(v any) (tree any, err error) {
 	b, err := json.Marshal(v)
 	if err != nil {
@@ -54,15 +55,16 @@ func early(v any) (tree any, err error) {
 	return earlyValue("", tree), err
 }
 
+// earlyValue converts one decoded JSON value and everything below it. key is the value's key in its parent object.
 func earlyValue(key string, v any) any {
-	object, ok := v.(map[string]any)
-	if list, is := v.([]any); is {
+	if list, isList := v.([]any); isList {
 		for i := range list {
 			list[i] = earlyValue("", list[i])
 		}
 	}
+	object, isObject := v.(map[string]any)
 	switch {
-	case !ok:
+	case !isObject:
 		return v
 	case key == "next", key == "mend":
 		text, _ := object["text"].(string)
@@ -78,7 +80,7 @@ func earlyValue(key string, v any) any {
 	return object
 }
 
-// earlyData returns the data of a verdict in the form that als.Data reads, too.
+// earlyData flattens the data of a verdict into the strings that early command lines read.
 func earlyData(data map[string]any) map[string]string {
 	flat := map[string]string{}
 	for key, v := range data {
@@ -87,10 +89,12 @@ func earlyData(data map[string]any) map[string]string {
 		}
 	}
 	if roles, ok := data["role_count"].(map[string]any); ok {
-		flat["down"], flat["roles"] = fmt.Sprint(roles["down"]), fmt.Sprint(roles["text"])
+		flat["down"] = fmt.Sprint(roles["down"])
+		flat["roles"] = fmt.Sprint(roles["text"])
 	}
 	if patches, ok := data["patch_count"].(map[string]any); ok {
-		flat["waiting"], flat["urgent"] = fmt.Sprint(patches["waiting"]), fmt.Sprint(patches["urgent"])
+		flat["waiting"] = fmt.Sprint(patches["waiting"])
+		flat["urgent"] = fmt.Sprint(patches["urgent"])
 		severities, _ := patches["severities"].(map[string]any)
 		for name, n := range severities {
 			flat["severity-"+name] = fmt.Sprint(n)

@@ -44,7 +44,7 @@ func (ad *admin) callerOf(r *http.Request) caller {
 	return last
 }
 
-// builtAs knows the release of November by the etcd client, which only later releases contain.
+// builtAs returns which early release a program is. Only releases after November contain the etcd client.
 func builtAs(info *debug.BuildInfo) caller {
 	if slices.ContainsFunc(info.Deps, func(m *debug.Module) bool { return strings.HasPrefix(m.Path, "go.etcd.io/etcd/") }) {
 		return decemberCaller

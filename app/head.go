@@ -18,7 +18,8 @@ func headOf(cfg *config.Config) runs.HeadFile { return changes.HeadFile(cfg) }
 // noteRestored reports in the log, the audit log and the channels if the store isn't the one that alsbot last used. lost is true if
 // the store's file was missing. After a restore, the engine requires a new approval for earlier requests.
 func noteRestored(cfg *config.Config, st store.Store, lost bool, log *slog.Logger) error {
-	head, ctx := headOf(cfg), context.Background()
+	head := headOf(cfg)
+	ctx := context.Background()
 	err := head.Check(ctx, st)
 	if lost && err == nil {
 		err = fmt.Errorf("%w: its file was gone", runs.ErrHead)
@@ -54,6 +55,7 @@ func KeepHead(cfg *config.Config, st store.Store) error {
 	return err
 }
 
+// headTrouble logs that the head file can't be written or, if err is nil, that it can be written again.
 func (a *App) headTrouble(err error) {
 	if err != nil {
 		a.log.Error("the head of the audit log beside the store lags behind", "error", err)

@@ -74,7 +74,8 @@ func openTemporary(write func(io.Writer) error, opts ...store.Option) (_ store.S
 		}
 	}()
 	own := &config.Config{}
-	own.Store.Engine, own.Store.Path = "bolt", filepath.Join(dir, "records")
+	own.Store.Engine = "bolt"
+	own.Store.Path = filepath.Join(dir, "records")
 	f, err := os.OpenFile(own.Store.Path, os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
 		return nil, err

@@ -20,7 +20,9 @@ const (
 func (l *recentLog) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.lines = append(l.lines[max(len(l.lines)-recentLines+1, 0):], strings.TrimSuffix(string(line[:min(len(line), recentLine)]), "\n")+"\n")
+	text := strings.TrimSuffix(string(line[:min(len(line), recentLine)]), "\n") + "\n"
+	dropped := max(len(l.lines)-recentLines+1, 0)
+	l.lines = append(l.lines[dropped:], text)
 	return len(line), nil
 }
 

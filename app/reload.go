@@ -31,7 +31,7 @@ type Reloader struct {
 	serves atomic.Pointer[App]
 }
 
-// Serves tells Reload which bot runs: its records have to fit a changed config.
+// Serves tells Reload which bot is running. Reload checks a changed config against that bot's records.
 func (r *Reloader) Serves(a *App) { r.serves.Store(a) }
 
 // Run runs a bot, and starts the program again when Reload has ended the bot's
@@ -46,7 +46,7 @@ func (r *Reloader) Run(ctx context.Context, bot func(context.Context) error) err
 	return startAgain()
 }
 
-// Changed reports whether the config is another one than cfg, and has no mistake.
+// Changed reports whether the config file differs from cfg and is valid.
 func (r *Reloader) Changed(cfg *config.Config) bool {
 	changed, err := r.changed(cfg)
 	if err != nil {
@@ -66,14 +66,15 @@ func (r *Reloader) changed(cfg *config.Config) (bool, error) {
 	return err == nil && one != other, err
 }
 
-// lookAtSecrets is how often alsbot looks whether a secret's file has changed.
+// lookAtSecrets is how often alsbot checks whether a secret's file has changed.
 const lookAtSecrets = 5 * time.Second
 
 // TakeUpSecrets reloads the config whenever a file with one of its secrets changes, until ctx ends. If the rest of the config has
 // changed too, it doesn't reload, because the person who edits the config decides when that applies.
 func (r *Reloader) TakeUpSecrets(ctx context.Context, cfg *config.Config) {
-	var last, done uint64
-	for tick := time.Tick(lookAtSecrets); ; {
+	var last, done uint64 // These identify the secrets that the previous check saw, and those that were last acted on.
+	tick := time.Tick(lookAtSecrets)
+	for {
 		select {
 		case <-ctx.Done():
 			return
@@ -94,9 +95,9 @@ func (r *Reloader) TakeUpSecrets(ctx context.Context, cfg *config.Config) {
 	}
 }
 
-// Reload stops the bot so that it starts again, if it can start with the config. Else
-// the bot continues with the config that it has. Only the function that Run calls,
-// and what it starts, may call Reload.
+// Reload stops the bot so that it starts again with the changed config. If that start would fail, Reload returns
+// the reason, and the bot continues with its present config. Only the function that Run calls, and what that
+// function starts, may call Reload.
 func (r *Reloader) Reload() error {
 	r.alone.Lock()
 	defer r.alone.Unlock()
@@ -107,7 +108,8 @@ func (r *Reloader) Reload() error {
 		if s.serving != nil {
 			s.running = s.serving.cfg
 		}
-		why, err = "a start with this config would fail or lose records", s.check(context.Background())
+		why = "a start with this config would fail or lose records"
+		err = s.check(context.Background())
 	}
 	if err != nil {
 		err = fmt.Errorf("%s, so alsbot keeps using the previous one: %w", why, err)

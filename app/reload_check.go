@@ -24,7 +24,7 @@ type restart struct {
 	next    *config.Config
 }
 
-// check returns everything that would end the start, or bring it to another store. It changes nothing.
+// check returns every error that would make the start fail or open another store. It changes nothing.
 func (s restart) check(ctx context.Context) error {
 	_, err := bot.Dial(s.next.Slack, slog.New(slog.DiscardHandler))
 	return errors.Join(err, checkProgram(), s.checkPorts(ctx), s.checkSocket(ctx), s.checkStore(ctx))
@@ -70,6 +70,7 @@ func (s restart) checkStore(ctx context.Context) error {
 	return s.serving.namesFit(s.next)
 }
 
+// anotherStore returns the error for a config key that now names another store. move says how to move the store.
 func anotherStore(key, present, move string) error {
 	return fmt.Errorf("%s: names another store, which doesn't have the present runs, requests and backups. Set it back to %s. "+
 		"To move the store, %s", key, present, move)

@@ -84,7 +84,7 @@ func (s restart) checkReplicaFiles() error {
 	return errors.Join(err, writableDirectory("store.output.url", output))
 }
 
-// checkNamesInEtcd returns what would end a replica that stands by at the moment when it has to serve.
+// checkNamesInEtcd checks the clusters' names against the records in etcd. A mismatch would stop a standby replica when it takes over.
 func (s restart) checkNamesInEtcd(ctx context.Context) error {
 	if s.next.Store.Engine != "etcd" {
 		return nil

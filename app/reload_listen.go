@@ -104,7 +104,8 @@ func onlyOwnListeners(addr *net.TCPAddr) (own bool) {
 		if socket.St != tcpListen || !overlap(addr, at) {
 			continue
 		}
-		if own = slices.Contains(files, fmt.Sprintf("socket:[%d]", socket.Inode)); !own {
+		own = slices.Contains(files, fmt.Sprintf("socket:[%d]", socket.Inode))
+		if !own {
 			return false
 		}
 	}

@@ -22,7 +22,8 @@ func applyRenames(ctx context.Context, cfg *config.Config, st store.Store, log *
 	var came, stay []string
 	var left map[string]string
 	err := st.Update(ctx, func(tx store.Tx) error {
-		came, stay = nil, nil
+		came = nil
+		stay = nil
 		tell := func(c config.Cluster, text string) error {
 			if c.Channel == "" {
 				return nil
@@ -106,7 +107,9 @@ func (a *App) namesFit(cfg *config.Config) error {
 	CheckNames(cfg, cores, func(c Checked) { err = errors.Join(err, errors.New(c.Text)) })
 	return errors.Join(err, a.store.View(context.Background(), func(tx store.Tx) (lost error) {
 		bad := runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
-			if _, known := cfg.Cluster(r.Request.Cluster); !known && left[r.Request.Cluster] == "" && r.Request.Cluster != "" {
+			cluster := r.Request.Cluster
+			_, known := cfg.Cluster(cluster)
+			if cluster != "" && !known && left[cluster] == "" {
 				lost = errors.Join(lost, fmt.Errorf("run %s (%s) is at work, and the config no longer has @%s: wait for its end, or cancel it", r.ID, r.Brief(), r.Request.Cluster))
 			}
 			return nil
@@ -116,7 +119,10 @@ func (a *App) namesFit(cfg *config.Config) error {
 }
 
 func (a *App) cores(ctx context.Context) (all map[string][]string, err error) {
-	err = a.store.View(ctx, func(tx store.Tx) error { all, err = runs.Cores(tx); return err })
+	err = a.store.View(ctx, func(tx store.Tx) error {
+		all, err = runs.Cores(tx)
+		return err
+	})
 	return all, err
 }
 

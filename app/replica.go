@@ -116,7 +116,7 @@ type standby struct {
 	serving atomic.Pointer[etcd.Replica] // serving is nil if the serving replica is unknown.
 }
 
-// now notes what this replica does, and logs it if that is news.
+// now sets the replica's state, and logs it if it has changed.
 func (s *standby) now(state string) {
 	if old := s.state.Swap(&state); old == nil || *old != state {
 		s.log.Info(state)
@@ -128,7 +128,8 @@ func (s *standby) wait(ctx context.Context, cfg *config.Config, r *replica) (err
 	trouble := func(err error) { s.now("this replica can't join the others: " + err.Error()) }
 	for {
 		var foreign *config.Error
-		if r.session, err = join(ctx, cfg); err == nil || errors.As(err, &foreign) {
+		r.session, err = join(ctx, cfg)
+		if err == nil || errors.As(err, &foreign) {
 			break
 		}
 		trouble(err)

@@ -13,7 +13,7 @@ import (
 	"alsbot/store"
 )
 
-// served says which replica's config counted last.
+// served records the replica that served last, and its config.
 type served struct {
 	Host   string `json:"host"`
 	Config string `json:"config"` // Config is the digest of the settings that all replicas should share.
@@ -33,7 +33,10 @@ func (a *App) noteConfig(ctx context.Context) error {
 
 func noteConfigOf(tx store.Tx, cfg *config.Config, host string) error {
 	alike := *cfg
-	alike.HTTP, alike.Admin, alike.Store, alike.Log = config.HTTP{}, config.Admin{Users: cfg.Admin.Users}, config.Store{}, config.Log{}
+	alike.HTTP = config.HTTP{}
+	alike.Admin = config.Admin{Users: cfg.Admin.Users}
+	alike.Store = config.Store{}
+	alike.Log = config.Log{}
 	digest, err := alike.Digest()
 	if err != nil {
 		return err
@@ -52,7 +55,7 @@ func noteConfigOf(tx store.Tx, cfg *config.Config, host string) error {
 		"⚠️ alsbot now runs on %s, where its config differs from that on %s: access, approvals or schedules may be different. If no one has changed the config, copy the right one to %s and run `alsbot reload` there.", host, before.Host, host))
 }
 
-// tellChannels says a text once in each channel of a cluster.
+// tellChannels posts a text once in every channel that belongs to a cluster.
 func tellChannels(tx store.Tx, cfg *config.Config, text string) (err error) {
 	var told []string
 	for _, c := range cfg.Clusters {

@@ -197,8 +197,8 @@ func (b *bucket) Size(ctx context.Context, name string) (int64, error) {
 	return info.Size, err
 }
 
-// stat tells an object that is missing from a bucket that is: to HEAD, the
-// storage answers both alike.
+// stat returns an object's metadata. It distinguishes a missing object from a missing bucket, although the storage
+// answers a HEAD request for both alike.
 func (b *bucket) stat(ctx context.Context, name string) (minio.ObjectInfo, error) {
 	info, err := b.core.StatObject(ctx, b.name, b.key(name), minio.StatObjectOptions{})
 	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
@@ -218,14 +218,19 @@ func (b *bucket) stat(ctx context.Context, name string) (minio.ObjectInfo, error
 	return info, nil
 }
 
-// Check goes by the size and the MD5s that the storage compared: to read the
-// object again would cost its whole traffic.
+// Check compares only the size and the checksum in the metadata, because downloading the object would cost its whole
+// traffic. The storage has compared the MD5 of each part during the upload.
 func (b *bucket) Check(ctx context.Context, name string, c backups.Copy) error {
 	info, err := b.stat(ctx, name)
-	if err == nil && (info.Size != c.Size || info.UserMetadata[metaSum] == "" || !c.Encrypted && info.UserMetadata[metaSum] != c.SHA256) {
-		err = fmt.Errorf("%s: %w: move it away", c.Place, ErrOther)
+	if err != nil {
+		return err
 	}
-	return err
+	sum := info.UserMetadata[metaSum]
+	wrongSum := sum == "" || !c.Encrypted && sum != c.SHA256
+	if info.Size != c.Size || wrongSum {
+		return fmt.Errorf("%s: %w: move it away", c.Place, ErrOther)
+	}
+	return nil
 }
 
 func (b *bucket) Remove(ctx context.Context, name string, c backups.Copy) error {
@@ -233,15 +238,15 @@ func (b *bucket) Remove(ctx context.Context, name string, c backups.Copy) error 
 		return err
 	}
 	// With versions, a removal would only hide a locked object.
-	if mode, until, err := b.core.GetObjectRetention(ctx, b.name, b.key(name), ""); err == nil && mode != nil && until != nil &&
-		until.After(time.Now()) {
+	mode, until, err := b.core.GetObjectRetention(ctx, b.name, b.key(name), "")
+	if err == nil && mode != nil && until != nil && until.After(time.Now()) {
 		return &LockedError{Place: c.Place, Until: *until}
 	}
-	if hold, err := b.core.GetObjectLegalHold(ctx, b.name, b.key(name), minio.GetObjectLegalHoldOptions{}); err == nil &&
-		*hold == minio.LegalHoldEnabled {
+	hold, err := b.core.GetObjectLegalHold(ctx, b.name, b.key(name), minio.GetObjectLegalHoldOptions{})
+	if err == nil && *hold == minio.LegalHoldEnabled {
 		return &LockedError{Place: c.Place}
 	}
-	err := b.core.RemoveObject(ctx, b.name, b.key(name), minio.RemoveObjectOptions{})
+	err = b.core.RemoveObject(ctx, b.name, b.key(name), minio.RemoveObjectOptions{})
 	switch {
 	case err == nil:
 		return nil

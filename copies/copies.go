@@ -21,8 +21,7 @@ import (
 
 // Place is where copies are kept.
 type Place interface {
-	// Begin starts a file. It appears when it is kept, in the place of one that
-	// has its name.
+	// Begin starts a file. The file appears only after Draft.Keep, and replaces any file of the same name.
 	Begin(ctx context.Context, s kernel.Save) (Draft, error)
 	// Open returns a file from its byte offset on.
 	Open(ctx context.Context, name string, offset int64) (io.ReadCloser, error)
@@ -34,7 +33,7 @@ type Place interface {
 	// Remove removes a copy that is still what was stored. The error is a *LockedError
 	// if it may not be removed yet.
 	Remove(ctx context.Context, name string, c backups.Copy) error
-	// Tidy removes what was begun before a time and never kept.
+	// Tidy removes the unfinished files that were begun before a time.
 	Tidy(ctx context.Context, before time.Time) error
 	// Try returns an error if copies can't be made there, or, in a bucket, not read or removed.
 	Try(ctx context.Context) error
@@ -106,14 +105,16 @@ func Probe(ctx context.Context, cfg *config.Config, c backups.Copy, all []backup
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		_, _, remote := config.Bucket(where)
-		switch why := away(c); {
-		case why != nil:
-			err = why
-		case remote || slices.ContainsFunc(all, func(o backups.Copy) bool {
-			name, in := In(where, o.Place)
+		hasOther := func(other backups.Copy) bool {
+			name, in := In(where, other.Place)
 			_, err := place.Size(ctx, name)
 			return in && err == nil
-		}):
+		}
+		why := away(c)
+		switch {
+		case why != nil:
+			err = why
+		case remote || slices.ContainsFunc(all, hasOther):
 			found.Seen = backups.Missing
 			return found, nil
 		default:
@@ -175,7 +176,8 @@ func Open(ctx context.Context, cfg *config.Config, cluster config.Cluster, c bac
 	}{plain, f}, nil
 }
 
-// identityOf returns a cluster's keys. One that has left the config may have another name there.
+// identityOf returns a cluster's age keys. If the config no longer has the cluster, it may have been renamed, so the
+// keys of all clusters are returned.
 func identityOf(cfg *config.Config, cluster config.Cluster) string {
 	keys := cluster.Backup.AgeIdentity.Reveal()
 	if _, known := cfg.Cluster(cluster.Name); !known {

@@ -166,8 +166,11 @@ func (d directory) Tidy(_ context.Context, before time.Time) error {
 	entries, err := list.ReadDir(-1)
 	for _, entry := range entries {
 		info, bad := entry.Info()
-		if whole, ok := PartOf(entry.Name()); !ok || bad != nil || !backups.OwnCopy(whole) || !info.Mode().IsRegular() ||
-			!info.ModTime().Before(before) {
+		whole, isPart := PartOf(entry.Name())
+		if !isPart || bad != nil || !backups.OwnCopy(whole) {
+			continue
+		}
+		if !info.Mode().IsRegular() || !info.ModTime().Before(before) {
 			continue
 		}
 		err = errors.Join(err, root.Remove(entry.Name()))

@@ -41,11 +41,14 @@ func (d directory) Begin(_ context.Context, s kernel.Save) (Draft, error) {
 	return f, nil
 }
 
+// open opens and locks the partial file. If an unencrypted copy of the wanted size already exists, it opens that copy instead.
 func (f *file) open() (err error) {
 	name := PartName(f.want.Name)
 	if len(f.want.Recipients) == 0 { // An encrypted copy can't be compared, and is replaced.
 		if info, err := f.dir.Lstat(f.want.Name); err == nil {
-			if name, f.whole = f.want.Name, true; info.Size() != f.want.Size {
+			name = f.want.Name
+			f.whole = true
+			if info.Size() != f.want.Size {
 				return f.other(name)
 			}
 		}
@@ -68,11 +71,12 @@ func (f *file) open() (err error) {
 	return nil
 }
 
+// other returns the error for an unrelated file that has the copy's name.
 func (f *file) other(name string) error {
 	return fmt.Errorf("%s on the alsbot host is a different file: move it away", filepath.Join(f.want.Dir, name))
 }
 
-// resume copies to sum what is there.
+// resume copies the file's present content to sum, and returns its length. Writing continues at that offset.
 func (f *file) resume(ctx context.Context, sum io.Writer) (n int64, err error) {
 	info, err := f.Stat()
 	if err == nil && info.Size() > f.want.Size {
@@ -87,12 +91,13 @@ func (f *file) resume(ctx context.Context, sum io.Writer) (n int64, err error) {
 	return f.off, nil
 }
 
-// restart forgets what is there.
+// restart empties the partial file. It refuses to empty a complete copy that already existed.
 func (f *file) restart() error {
 	if f.whole {
 		return f.other(f.want.Name)
 	}
-	f.off, f.look = 0, 0
+	f.off = 0
+	f.look = 0
 	_, err := f.Seek(0, io.SeekStart)
 	return errors.Join(err, f.Truncate(0))
 }
@@ -123,7 +128,8 @@ func (f *file) Write(p []byte) (int, error) {
 	diskIdle := f.synced == nil || len(f.synced) > 0
 	if err == nil && (f.loose >= maxLoose || f.loose >= syncEvery && diskIdle) {
 		err = f.awaitSync()
-		f.loose, f.synced = 0, make(chan error, 1)
+		f.loose = 0
+		f.synced = make(chan error, 1)
 		go func(done chan<- error) { done <- f.Sync() }(f.synced)
 	}
 	return n, f.trouble(err)
@@ -181,7 +187,7 @@ func (f *file) Keep() error {
 	return f.close()
 }
 
-// Drop removes what has come of a file that is of no use.
+// Drop removes the partial file and closes it.
 func (f *file) Drop() error {
 	if f.done {
 		return nil
@@ -193,7 +199,7 @@ func (f *file) Drop() error {
 	return errors.Join(err, f.close())
 }
 
-// close leaves what is there to a later try: what counts of it was synced, or is read again.
+// close keeps the partial file for a later attempt. A failed sync is harmless, because that attempt reads the file again.
 func (f *file) close() error {
 	if f.done {
 		return nil

@@ -43,7 +43,7 @@ func (b *bucket) putAtGoogle(ctx context.Context, key string, from io.Reader, op
 
 // putParts sends all that from has, in parts of the buffer's size.
 func (b *bucket) putParts(ctx context.Context, key, id string, from io.Reader, buffer []byte) (parts []minio.CompletePart, err error) {
-	for n := len(buffer); n == len(buffer); {
+	for n := len(buffer); n == len(buffer); { // A part that doesn't fill the buffer is the last one.
 		n, err = io.ReadFull(from, buffer)
 		if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
 			return nil, err

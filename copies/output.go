@@ -66,7 +66,7 @@ func (o *output) check(ctx context.Context, name string) error {
 	return store.CheckBlobName(name)
 }
 
-// trouble is what the storage said, for a caller that tries again.
+// trouble wraps an error of the storage in store.ErrUnavailable, so that the caller tries again.
 func (o *output) trouble(doing, name string, err error) error {
 	return fmt.Errorf("%s output %s: %w (%w)", doing, name, store.ErrUnavailable, o.explain("s3://"+o.name, err))
 }

@@ -46,7 +46,8 @@ func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c bac
 	case size < 0:
 		return Reading{State: Other}, nil
 	}
-	sum, n := sha256.New(), int64(0)
+	sum := sha256.New()
+	n := int64(0)
 	f, err := Open(ctx, cfg, cluster, c, 0)
 	if err == nil {
 		defer f.Close()
@@ -61,7 +62,7 @@ func Read(ctx context.Context, cfg *config.Config, cluster config.Cluster, c bac
 	return Reading{Whole, hex.EncodeToString(sum.Sum(nil))}, nil
 }
 
-// Unhurried returns a reader that reads from r until ctx ends.
+// Unhurried returns a reader that reads from r until ctx ends, and then returns the context's error.
 func Unhurried(ctx context.Context, r io.Reader) io.Reader { return &source{ctx: ctx, r: r} }
 
 // source reads until ctx ends, and remembers the error that ended the reading. Decryption would report that error as damage.

@@ -16,8 +16,7 @@ import (
 	"alsbot/internal/kernel"
 )
 
-// Writer stores an archive that comes in order, and encrypts it first if it is
-// to be.
+// Writer stores an archive whose bytes arrive in order. It encrypts the archive if the copy has recipients.
 type Writer struct {
 	want  kernel.Save
 	draft Draft
@@ -39,7 +38,8 @@ func Create(ctx context.Context, cfg *config.Config, s kernel.Save) (*Writer, er
 		}
 	}
 	w := &Writer{want: s, sum: sha256.New()}
-	if w.draft, err = place.Begin(ctx, s); err != nil || to == nil {
+	w.draft, err = place.Begin(ctx, s)
+	if err != nil || to == nil {
 		return w, err
 	}
 	if w.seal, err = age.Encrypt(sealed{w}, to...); err != nil {
@@ -48,7 +48,7 @@ func Create(ctx context.Context, cfg *config.Config, s kernel.Save) (*Writer, er
 	return w, nil
 }
 
-// sealed takes what is encrypted.
+// sealed receives the encrypted bytes. It writes them to the draft, and counts and hashes them.
 type sealed struct{ w *Writer }
 
 func (s sealed) Write(p []byte) (int, error) {
@@ -78,8 +78,8 @@ func (w *Writer) Resume(ctx context.Context, sum io.Writer) (int64, error) {
 // Restart forgets what an earlier try has left.
 func (w *Writer) Restart() error { return w.draft.(*file).restart() }
 
-// Keep finishes the copy and returns the size and the SHA-256 of what is stored. Without
-// encryption, what was written must have those that were wanted.
+// Keep finishes the copy and returns the size and the SHA-256 of what is stored. For an unencrypted copy it returns the
+// wanted values, so the caller must have checked that the written bytes match them.
 func (w *Writer) Keep() (size int64, sum string, err error) {
 	if w.seal == nil {
 		return w.want.Size, w.want.SHA256, w.draft.Keep()
@@ -93,7 +93,7 @@ func (w *Writer) Keep() (size int64, sum string, err error) {
 // Drop leaves nothing of a copy that wasn't kept.
 func (w *Writer) Drop() error { return w.draft.Drop() }
 
-// Close leaves only what a later try can go on with.
+// Close keeps an unencrypted partial file, which a later attempt can resume. It drops any other unfinished copy.
 func (w *Writer) Close() error {
 	if f, ok := w.draft.(*file); ok && w.seal == nil {
 		return f.close()
@@ -123,7 +123,7 @@ func Decrypt(r io.Reader, identity string) (io.Reader, error) {
 // ErrDamaged is the error for a copy that was read and can't be decrypted.
 var ErrDamaged = errors.New("it is damaged")
 
-// unsealed reads what raw holds. What ends it is damage, unless that ended raw too.
+// unsealed reads the decrypted content of raw. It reports an error as ErrDamaged, unless reading raw itself has failed.
 type unsealed struct {
 	io.Reader
 	raw *source

@@ -52,7 +52,8 @@ func (l *login) useAgent(ctx context.Context, why string, public ssh.PublicKey) 
 		lacks = "doesn't have this key"
 		signers = slices.DeleteFunc(signers, func(s ssh.Signer) bool { return !sameKey(plainKey(s.PublicKey()), plainKey(public)) })
 	}
-	if l.signers = signers; len(signers) > 0 {
+	l.signers = signers
+	if len(signers) > 0 {
 		return nil
 	}
 	l.close()

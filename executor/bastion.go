@@ -28,7 +28,8 @@ func (t Target) Bastions() ([]Target, error) {
 	if t.Via == "" {
 		return nil, nil
 	}
-	hops, own := strings.Split(t.Via, ","), strings.Split(t.viaKeys, keyEnd)
+	hops := strings.Split(t.Via, ",")
+	own := strings.Split(t.viaKeys, keyEnd)
 	var all []Target
 	var keys []string
 	for i, hop := range hops {
@@ -42,7 +43,8 @@ func (t Target) Bastions() ([]Target, error) {
 		if i < len(own)-1 {
 			b.IdentityFile = own[i]
 		}
-		all, keys = append(all, b.Through(keys...)), append(keys, b.IdentityFile)
+		all = append(all, b.Through(keys...))
+		keys = append(keys, b.IdentityFile)
 	}
 	return all, nil
 }

@@ -36,7 +36,7 @@ type conn struct {
 	polls       chan struct{}
 	lowPriority chan struct{}
 	done        chan struct{}
-	reading     chan struct{} // reading is that of the activityConn.
+	reading     chan struct{} // reading is the channel activityConn.reading of this connection.
 	retired     atomic.Bool   // A retired connection takes no new calls.
 
 	abandonTimeout time.Duration
@@ -152,18 +152,21 @@ func Patient(ctx context.Context) context.Context { return WithLowPriority(ctx) 
 
 // acquireSession waits for a free session.
 func (c *conn) acquireSession(ctx context.Context) (release func(), err error) {
-	wait := func() {}
+	freeLowPriority := func() {}
 	if ctx.Value(lowPriorityKey{}) != nil {
-		if wait, err = acquire(ctx, c.lowPriority); err != nil {
+		if freeLowPriority, err = acquire(ctx, c.lowPriority); err != nil {
 			return nil, err
 		}
 	}
-	free, err := acquire(ctx, c.sessions)
+	freeSession, err := acquire(ctx, c.sessions)
 	if err != nil {
-		wait()
+		freeLowPriority()
 		return nil, err
 	}
-	return func() { free(); wait() }, nil
+	return func() {
+		freeSession()
+		freeLowPriority()
+	}, nil
 }
 
 // acquire waits for a free slot; release frees it again.

@@ -137,7 +137,9 @@ func (x *Executor) call(ctx context.Context, t Target, silenceLimit time.Duratio
 	err = replyError(t, s, r, doing, read(s, r))
 	if err != nil && limited.Err() != nil && ctx.Err() == nil {
 		late := interrupted(err)
-		late.Node, late.Doing, late.Cause = t.Name, doing, fmt.Sprintf("the node gave no complete answer within %v", answerLimit+silenceLimit)
+		late.Node = t.Name
+		late.Doing = doing
+		late.Cause = fmt.Sprintf("the node gave no complete answer within %v", answerLimit+silenceLimit)
 		return late
 	}
 	return contextError(ctx, t, err)

@@ -27,7 +27,9 @@ const (
 type endpoint Target
 
 func (t Target) endpoint() endpoint {
-	t.Name, t.RunAs, t.RunsDir = "", "", ""
+	t.Name = ""
+	t.RunAs = ""
+	t.RunsDir = ""
 	return endpoint(t)
 }
 

@@ -71,7 +71,8 @@ func (e *Error) advised(words string, commands ...string) *Error {
 	for i, c := range commands {
 		quoted[i] = "`" + c + "`"
 	}
-	e.Next, e.Commands = fmt.Sprintf(words, quoted...), commands
+	e.Next = fmt.Sprintf(words, quoted...)
+	e.Commands = commands
 	return e
 }
 
@@ -105,19 +106,23 @@ func dialError(addr, bastion string, err error) *Error {
 	var refused *ssh.OpenChannelError
 	switch {
 	case errors.As(err, &dns) && dns.IsNotFound:
-		e.Cause, e.symptom = "there is no address for "+dns.Name, "has no address in DNS"
+		e.Cause = "there is no address for " + dns.Name
+		e.symptom = "has no address in DNS"
 		e.Next = "check the name, or set clusters.addresses"
 	case errors.As(err, &refused):
 		e.Cause = fmt.Sprintf("the bastion %s can't connect to it: %s", bastion, quoted(refused.Message))
 		e.Next = "check clusters.via, and that the bastion may forward there"
 	case errors.Is(err, syscall.ECONNREFUSED):
-		e.Cause, e.symptom = "connection refused", "refuses connections"
+		e.Cause = "connection refused"
+		e.symptom = "refuses connections"
 		e.Next = "check that sshd is running there"
 	case errors.Is(err, syscall.EHOSTUNREACH), errors.Is(err, syscall.ENETUNREACH):
-		e.Cause, e.symptom = "no route to that network", "has no route from the alsbot host"
+		e.Cause = "no route to that network"
+		e.symptom = "has no route from the alsbot host"
 		e.Next = "check the route, or set clusters.via to a bastion"
 	case errors.As(err, &timeout) && timeout.Timeout():
-		e.Cause, e.symptom = fmt.Sprintf("no answer within %v", dialTimeout), noAnswer
+		e.Cause = fmt.Sprintf("no answer within %v", dialTimeout)
+		e.symptom = noAnswer
 		e.Next = "check that the node is up and its port is open"
 	}
 	return e
@@ -178,7 +183,7 @@ func visible(s string) string {
 	return s
 }
 
-// quoted is visible for a sentence: it stands in quotation marks that the node can't close.
+// quoted returns visible(s) in quotation marks, escaped so that a node's text can't close them.
 func quoted(s string) string { return strconv.Quote(visible(s)) }
 
 // isFormat reports whether r changes how its neighbours look.

@@ -60,9 +60,11 @@ func (u readerOnly) Read(p []byte) (int, error) { return u.r.Read(p) }
 // command gets the line's stdin, which goes past the login as descriptor 3.
 func loginLine(t Target, nonce string, argv []string, fed bool) string {
 	mark := `printf '\nALSB1 ` + nonce
-	aside, stdin := "", ""
+	aside := ""
+	stdin := ""
 	if fed {
-		aside, stdin = "exec 3<&0\n", " <&3 3<&-"
+		aside = "exec 3<&0\n"
+		stdin = " <&3 3<&-"
 	}
 	command := Quote([]string{mark + ` begin\n' && exec ` + Quote(argv) + stdin}) + " </dev/null 2>&1"
 	if user := t.suUser(); user != "" {

@@ -15,7 +15,7 @@ import (
 // Target is a node and how to reach it. Targets are compared by value: equal
 // ones share one warm connection.
 type Target struct {
-	Name         string // Name has the node's IP and the cluster, for messages.
+	Name         string // Name has the node's name and the cluster, for messages.
 	Addr         string // Addr is the host:port to dial.
 	User         string
 	IdentityFile string // Without an IdentityFile, the keys of the SSH agent are used.

@@ -13,7 +13,7 @@ type exitTap struct {
 	exited chan struct{}
 }
 
-// OpenChannel is that of ssh.Conn.
+// OpenChannel opens a channel as ssh.Conn does, and closes x.exited when the channel's exit status arrives.
 func (x *exitTap) OpenChannel(name string, data []byte) (ssh.Channel, <-chan *ssh.Request, error) {
 	ch, in, err := x.Conn.OpenChannel(name, data)
 	if err != nil {

@@ -47,7 +47,8 @@ func readKnown(path string) (knownHosts, error) {
 	}
 	k, err := loadKnown(path)
 	// The cached result is valid only while the file is unchanged.
-	if k.text, _ = os.ReadFile(path); err == nil && bytes.Equal(k.text, text) {
+	k.text, _ = os.ReadFile(path)
+	if err == nil && bytes.Equal(k.text, text) {
 		parsed.Store(path, k)
 	}
 	return k, err
@@ -57,7 +58,8 @@ func loadKnown(path string) (knownHosts, error) {
 	k := knownHosts{path: path}
 	var err error
 	var pathError *os.PathError
-	if k.HostKeyDB, err = knownhosts.NewDB(path); err == nil || errors.As(err, &pathError) {
+	k.HostKeyDB, err = knownhosts.NewDB(path)
+	if err == nil || errors.As(err, &pathError) {
 		return k, err
 	}
 	text, err := os.ReadFile(path)
@@ -76,7 +78,8 @@ func loadKnown(path string) (knownHosts, error) {
 			revoking = append(revoking, hosts)
 		}
 	}
-	if k.HostKeyDB, err = parseKnown(good); err != nil || len(revoking) == 0 {
+	k.HostKeyDB, err = parseKnown(good)
+	if err != nil || len(revoking) == 0 {
 		return k, err
 	}
 	k.mayRevoke, err = withoutKeys(revoking)
@@ -125,7 +128,8 @@ func unreadable(line string) error {
 	}
 	marker := ""
 	if m := fields[0]; m == "@cert-authority" || m == "@revoked" {
-		marker, fields = m, fields[1:]
+		marker = m
+		fields = fields[1:]
 	}
 	switch {
 	case len(fields) > 0 && fields[0][0] == '@':

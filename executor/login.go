@@ -218,7 +218,8 @@ func (l *login) refusal(ep endpoint, err error) *Error {
 	tooMany := says("Too many authentication failures")
 	switch {
 	case l.agent != nil && says("agent: "):
-		e.Kind, e.Cause = Setup, fmt.Sprintf("the SSH agent at %s didn't sign: %s", l.agent.socket, quoted(err.Error()))
+		e.Kind = Setup
+		e.Cause = fmt.Sprintf("the SSH agent at %s didn't sign: %s", l.agent.socket, quoted(err.Error()))
 		return e.advised("check that it runs, and add the key without %s: no one is there to confirm", "ssh-add -c")
 	case tooMany && l.file == "":
 		e.Cause = fmt.Sprintf("the host ended the login before alsbot had tried all of %s", l)
@@ -229,7 +230,8 @@ func (l *login) refusal(ep endpoint, err error) *Error {
 	}
 	e.Next = "put its public half in that user's authorized_keys on that host (Ubuntu 12.04 takes no Ed25519 keys)"
 	if problems := l.problems(); len(problems) > 0 {
-		e.Cause, e.Next = e.Cause+": "+strings.Join(problems, ", and "), l.renewal()
+		e.Cause += ": " + strings.Join(problems, ", and ")
+		e.Next = l.renewal()
 	} else if certs := l.certificates(); len(certs) > 0 {
 		e.Cause += fmt.Sprintf(", nor the certificate %s, which is for %s", quoted(certs[0].KeyId), principals(certs[0]))
 		e.Next = fmt.Sprintf("check that the certificate is for %s, and that TrustedUserCAKeys in that host's sshd_config has its authority, %s",

@@ -65,7 +65,8 @@ func newReplyReader(r io.Reader, nonce string) *replyReader {
 
 // line returns the next line that has our nonce, without it.
 func (r *replyReader) line() (string, error) {
-	skipped, whole := 0, true
+	skipped := 0
+	whole := true
 	for {
 		p, err := r.ReadSlice('\n')
 		if whole && err == nil {
@@ -78,7 +79,8 @@ func (r *replyReader) line() (string, error) {
 		}
 		whole = err == nil
 		r.remember(p)
-		if skipped += len(p); skipped > maxNoise {
+		skipped += len(p)
+		if skipped > maxNoise {
 			return "", badReply("%d bytes of something else", skipped)
 		}
 	}
@@ -110,8 +112,10 @@ const gatherFor = 100 * time.Millisecond
 // body passes n bytes to emit, in pieces of at most a chunk, then reads the
 // last line and returns its sum.
 func (r *replyReader) body(n int64, emit func([]byte) error) (sum string, err error) {
-	buf, have := make([]byte, min(n, chunk)), 0
-	for emitted := (time.Time{}); n > 0; {
+	buf := make([]byte, min(n, chunk))
+	have := 0
+	var emitted time.Time
+	for n > 0 {
 		m, err := r.Read(buf[have:min(int64(len(buf)), int64(have)+n)])
 		n -= int64(m)
 		have += m
@@ -123,7 +127,8 @@ func (r *replyReader) body(n int64, emit func([]byte) error) (sum string, err er
 			if err := emit(buf[:sure]); err != nil {
 				return "", err
 			}
-			have, emitted = copy(buf, buf[sure:have]), time.Now()
+			have = copy(buf, buf[sure:have])
+			emitted = time.Now()
 		}
 		if err != nil {
 			return "", err
@@ -212,7 +217,8 @@ func parseListed(text string) (h header, ok bool) {
 	if !ok {
 		return h, false
 	}
-	h.run, h.state = values[0], values[1]
+	h.run = values[0]
+	h.state = values[1]
 	var rcOK, sizeOK bool
 	h.rc, rcOK = parseStatus(h.state, values[2])
 	h.size, sizeOK = number(values[3])

@@ -59,7 +59,9 @@ func (x *Executor) Run(ctx context.Context, t Target, c Command, sink Sink) (Exi
 	wait := backoff.NewExponentialBackOff()
 	// Even after a day, people see within 5 s that a node is back. One attempt
 	// for all its runs is no burden.
-	wait.InitialInterval, wait.MaxInterval, wait.RandomizationFactor = 1500*time.Millisecond, 3*time.Second, 0.33
+	wait.InitialInterval = 1500 * time.Millisecond
+	wait.MaxInterval = 3 * time.Second
+	wait.RandomizationFactor = 0.33
 	at := wait.NextBackOff()
 	pace := rate.NewLimiter(callsPerSecond, callsAtOnce)
 	for {
@@ -144,13 +146,14 @@ func (r *run) tooLate() bool {
 // step makes one call to the node and processes its reply.
 func (r *run) step(ctx context.Context) (exit Exit, done bool, err error) {
 	h, err := r.call(ctx)
-	if r.sinkErr != nil { // an error of the sink
+	if r.sinkErr != nil {
 		return Exit{}, true, r.sinkErr
 	}
 	if err != nil {
 		return Exit{}, false, err
 	}
-	switch s := states[h.state]; {
+	s := states[h.state]
+	switch {
 	case s == Running, s == Orphan:
 		return Exit{}, false, nil
 	case s == Prepared, s == "none":
@@ -166,7 +169,8 @@ func (r *run) step(ctx context.Context) (exit Exit, done bool, err error) {
 		case s == Finished:
 			exit.Status = h.rc
 		case s == Revoked && r.revoking:
-			exit.State, exit.Why = NotBegun, r.tooLateText()
+			exit.State = NotBegun
+			exit.Why = r.tooLateText()
 		}
 		return r.withSize(exit), true, r.verify(h)
 	}
@@ -193,19 +197,24 @@ func (r *run) call(ctx context.Context) (header, error) {
 	}
 	poll := r.begun()
 	args := []string{itoa(r.off), itoa(maxPollOutput), itoa(r.from)}
-	verb, ask := "start", request{}
+	verb := "start"
+	ask := request{}
 	switch {
 	case poll:
-		verb, args = "poll", append(args, itoa(int64(pollWait.Seconds())))
+		verb = "poll"
+		args = append(args, itoa(int64(pollWait.Seconds())))
 	case r.tooLate():
-		verb, r.revoking = "revoke", true
+		verb = "revoke"
+		r.revoking = true
 	default:
 		args = append(args, r.t.suUser(), Quote(r.c.Argv), r.x.scripts.runner, r.x.scripts.child)
 		if r.c.Input != "" {
-			args, ask.stdin = append(args, "input"), strings.NewReader(r.c.Input+"\n")
+			args = append(args, "input")
+			ask.stdin = strings.NewReader(r.c.Input + "\n")
 		}
 	}
-	if ask.line = r.x.scripts.line(verb, r.t, owner, nonce, r.c.ID, args...); len(ask.line) > maxLine {
+	ask.line = r.x.scripts.line(verb, r.t, owner, nonce, r.c.ID, args...)
+	if len(ask.line) > maxLine {
 		return header{}, tooLong(r.t, len(ask.line))
 	}
 	crashpoint.Point(crashpoint.BeforeSend)
@@ -239,7 +248,8 @@ func (r *run) reportLink(err error) {
 	if !r.linkDown || arrived && !r.mayHaveArrived {
 		r.sink.Link(err)
 	}
-	r.linkDown, r.mayHaveArrived = true, r.mayHaveArrived || arrived
+	r.linkDown = true
+	r.mayHaveArrived = r.mayHaveArrived || arrived
 }
 
 func itoa(n int64) string { return strconv.FormatInt(n, 10) }

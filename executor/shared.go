@@ -47,6 +47,7 @@ func (a *answer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// do writes the answer to q to out. It reuses an answer whose command was sent after this call began, and otherwise calls ask.
 func (s *shared) do(ctx context.Context, q question, out io.Writer, ask func(io.Writer) (int, error)) (int, error) {
 	s.mu.Lock()
 	if s.open[q] == nil {
@@ -58,7 +59,8 @@ func (s *shared) do(ctx context.Context, q question, out io.Writer, ask func(io.
 	defer func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if all.left++; all.left == all.came.Load() {
+		all.left++
+		if all.left == all.came.Load() {
 			delete(s.open, q)
 		}
 	}()

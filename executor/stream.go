@@ -140,22 +140,24 @@ func (s *stream) serve(c *conn, r request, begun chan<- error) {
 
 // newSession opens a session. x/crypto/ssh waits for ever for one that was asked for in the moment in which
 // the connection ended.
-func newSession(c *conn, tap *exitTap) (session *ssh.Session, err error) {
-	opened := make(chan func(), 1)
+func newSession(c *conn, tap *exitTap) (*ssh.Session, error) {
+	type result struct {
+		session *ssh.Session
+		err     error
+	}
+	opened := make(chan result, 1)
 	go func() {
-		s, failed := (&ssh.Client{Conn: tap}).NewSession()
-		opened <- func() { session, err = s, failed }
+		session, err := (&ssh.Client{Conn: tap}).NewSession()
+		opened <- result{session, err}
 	}()
 	select {
-	case take := <-opened:
-		take()
-		return session, err
+	case r := <-opened:
+		return r.session, r.err
 	case <-c.done:
 	}
 	select {
-	case take := <-opened:
-		take()
-		return session, err
+	case r := <-opened:
+		return r.session, r.err
 	case <-time.After(time.Second):
 		return nil, errConnectionEnded
 	}

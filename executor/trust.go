@@ -112,9 +112,11 @@ func (x *Executor) validCertificate(ctx context.Context, ep endpoint, hosts know
 		return nil, "it shows no host certificate", nil
 	}
 	var e *Error
-	if err = hosts.checkCertificate(ep.Addr, cert); errors.Is(err, errCertificate) && errors.As(err, &e) {
+	err = hosts.checkCertificate(ep.Addr, cert)
+	if errors.Is(err, errCertificate) && errors.As(err, &e) {
 		return nil, strings.TrimSuffix(e.Cause, sentNothing) + "; " + e.Next, nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return nil, "", err
 	}
 	authority := ssh.FingerprintSHA256(cert.SignatureKey)

@@ -62,7 +62,8 @@ func (b *ballast) release() bool {
 	if b.size <= 0 || b.gone {
 		return false
 	}
-	b.gone, b.tried = true, time.Now()
+	b.gone = true
+	b.tried = time.Now()
 	return os.Remove(b.path) == nil
 }
 

@@ -31,7 +31,7 @@ type settings struct {
 	slow       func(commit time.Duration)
 	committed  func(commit time.Duration)
 	ballast    int64
-	check      string // check is everything or sparingly.
+	check      string // check is one of the constants everything and sparingly.
 	lost       func(output string)
 	truth      Truth // truth is nil unless the store is a mirror.
 }
@@ -166,7 +166,7 @@ func openBolt(path string, set settings) (_ *boltStore, err error) {
 	return s, nil
 }
 
-// prepare makes sure that path holds a sound file.
+// prepare checks the database at path for damage, or creates it if it is missing.
 func prepare(path string, set settings) error {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -211,7 +211,7 @@ func create(path string, set settings) error {
 
 // openFile also returns the file that bbolt holds open. A temporary file is opened without syncing, because its content needn't
 // survive a crash.
-func openFile(path string, passing bool) (*bolt.DB, *os.File, error) {
+func openFile(path string, temporary bool) (*bolt.DB, *os.File, error) {
 	var file *os.File
 	db, err := bolt.Open(path, 0o600, &bolt.Options{
 		OpenFile: func(name string, flag int, mode os.FileMode) (f *os.File, err error) {
@@ -221,7 +221,7 @@ func openFile(path string, passing bool) (*bolt.DB, *os.File, error) {
 		Timeout:      lockWait,
 		FreelistType: bolt.FreelistMapType,
 		NoStatistics: true,
-		NoSync:       passing, NoGrowSync: passing, NoFreelistSync: passing,
+		NoSync:       temporary, NoGrowSync: temporary, NoFreelistSync: temporary,
 		// This is address space, not memory. While the file fits in it,
 		// writers never wait for readers to end before bbolt maps the file
 		// again.

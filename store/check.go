@@ -62,7 +62,7 @@ func Schema(ctx context.Context, path string) (int, error) {
 	return r.Schema, nil
 }
 
-// Records returns what a bucket of the database at path holds, by key, as Schema returns the number.
+// Records returns the records of one bucket of the database at path, by key. Like Schema, it changes nothing.
 func Records(ctx context.Context, path, bucket string) (map[string]json.RawMessage, error) {
 	r, err := readInChild(ctx, path, bucket)
 	return r.Records, err
@@ -101,7 +101,8 @@ func readInChild(ctx context.Context, path, bucket string) (r reading, err error
 	cmd := exec.CommandContext(limited, self, childFlag, bucket, path)
 	cmd.Env = append(os.Environ(), "GOTRACEBACK=none")
 	out, err := cmd.Output()
-	switch answer, understood := bytes.CutPrefix(out, []byte(saysReading)); {
+	answer, understood := bytes.CutPrefix(out, []byte(saysReading))
+	switch {
 	case ctx.Err() != nil:
 		return r, context.Cause(ctx)
 	case limited.Err() != nil:
@@ -151,7 +152,9 @@ func readFile(path, bucket string) (r reading) {
 		// much address space behind the file, a reference out of the file faults
 		// here. Without it, the reference may reach other memory and look sound.
 		const reach = 8 << 30
-		opts.PreLoadFreelist, opts.Timeout, opts.InitialMmapSize = true, lockWait, int(info.Size())+reach
+		opts.PreLoadFreelist = true
+		opts.Timeout = lockWait
+		opts.InitialMmapSize = int(info.Size()) + reach
 		if bucket == sparingly {
 			readAhead(path)
 		} else {
@@ -174,7 +177,10 @@ func readFile(path, bucket string) (r reading) {
 			return err
 		}
 		r.Records = map[string]json.RawMessage{}
-		return b.ForEach(func(k, v []byte) error { r.Records[string(k)] = copied(v); return nil })
+		return b.ForEach(func(k, v []byte) error {
+			r.Records[string(k)] = copied(v)
+			return nil
+		})
 	})
 	if err = errors.Join(err, db.Close()); err != nil {
 		r.Damage = err.Error()
@@ -231,10 +237,15 @@ func readAll(name []byte, b *bolt.Bucket, also func(k, v []byte) error) error {
 // complete and belongs to the present file's owner, which is the bot: the line
 // may be run by root. Where the file is gone, the owner is that of what it left.
 func RestoreCommand(snapshot, path string) string {
-	file, fresh, old := shellescape.Quote(path), shellescape.Quote(path+".restored"), shellescape.Quote(path+".old-")
-	owned, aside := file, fmt.Sprintf("mv %s %s$(date +%%s) && ", file, old)
+	file := shellescape.Quote(path)
+	fresh := shellescape.Quote(path + ".restored")
+	old := shellescape.Quote(path + ".old-")
+	owned := file // The restored file gets the owner of this path.
+	aside := fmt.Sprintf("mv %s %s$(date +%%s) && ", file, old)
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
-		owned, aside = shellescape.Quote(append(companions(path), filepath.Dir(path))[0]), ""
+		candidates := append(companions(path), filepath.Dir(path))
+		owned = shellescape.Quote(candidates[0])
+		aside = ""
 	}
 	return fmt.Sprintf("cp %s %s && chown --reference=%s %s && %smv %s %s",
 		shellescape.Quote(snapshot), fresh, owned, fresh, aside, fresh, file)

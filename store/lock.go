@@ -48,12 +48,16 @@ func release(f *os.File) error {
 	return errors.Join(syscall.Flock(int(f.Fd()), syscall.LOCK_UN), f.Close())
 }
 
+// flock locks f exclusively. While another process has the lock, it retries for the duration wait.
 func flock(f *os.File, wait time.Duration) error {
-	for end := time.Now().Add(wait); ; time.Sleep(20 * time.Millisecond) {
+	end := time.Now().Add(wait)
+	for {
 		err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
-		if err == nil || !errors.Is(err, syscall.EWOULDBLOCK) && !errors.Is(err, syscall.EINTR) || time.Now().After(end) {
+		retry := errors.Is(err, syscall.EWOULDBLOCK) || errors.Is(err, syscall.EINTR)
+		if !retry || time.Now().After(end) {
 			return err
 		}
+		time.Sleep(20 * time.Millisecond)
 	}
 }
 

@@ -87,7 +87,8 @@ func load(db *bolt.DB, set settings) error {
 	defer func() { _ = tx.Rollback() }() // has no effect after a commit
 	n := 0
 	err = set.truth.Load(func(bucket, key string, value []byte) error {
-		if n++; n%loadBatch == 0 {
+		n++
+		if n%loadBatch == 0 {
 			if err := tx.Commit(); err != nil {
 				return err
 			}
@@ -157,7 +158,8 @@ func (t *boltTx) publish(truth Truth) error {
 	changes := make([]Change, 0, len(t.before))
 	for r, old := range t.before {
 		now := t.tx.Bucket([]byte(r.bucket)).Get([]byte(r.key))
-		if (old == nil) != (now == nil) || !bytes.Equal(old, now) {
+		createdOrDeleted := (old == nil) != (now == nil) // bytes.Equal can't tell a missing value from an empty one.
+		if createdOrDeleted || !bytes.Equal(old, now) {
 			changes = append(changes, Change{r.bucket, r.key, old, now})
 		}
 	}
@@ -167,8 +169,8 @@ func (t *boltTx) publish(truth Truth) error {
 	return truth.Commit(changes)
 }
 
-// fell handles an error of the mirror itself: it may now lack what its truth
-// has.
+// fell handles a write error of the mirror's own file. The mirror may now lack committed records, so fell marks the
+// writer as broken and gives up the store.
 func (w *writer) fell(err error) error {
 	err = fmt.Errorf("%w: alsbot can't use its copy of the store, %s (%v): restart alsbot, which loads it again", ErrBroken, w.db.Path(), err) //nolint:errorlint // a full disk here isn't a full store
 	w.broken.Store(&err)

@@ -16,8 +16,7 @@ func HeadPath(path string) string { return path + ".head" }
 // another store.
 func MovedPath(path string) string { return path + ".moved" }
 
-// companions returns what is there of the files that only a database leaves
-// beside it.
+// companions returns the existing files that a database at path has left beside it.
 func companions(path string) (left []string) {
 	for _, companion := range []string{path + ".output", path + ".ballast", HeadPath(path)} {
 		if _, err := os.Lstat(companion); err == nil {
@@ -39,7 +38,8 @@ func followLost(path string, told func(output string)) error {
 	old := fmt.Sprintf("%s.output.old-%d", path, time.Now().UnixNano())
 	err := os.Rename(path+".output", old)
 	if errors.Is(err, fs.ErrNotExist) {
-		old, err = "", nil
+		old = ""
+		err = nil
 	}
 	if err == nil && told != nil {
 		told(old)

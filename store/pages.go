@@ -32,7 +32,9 @@ func checkRecords(tx *bolt.Tx) error {
 			if bytes.Compare(last, k) >= 0 {
 				return fmt.Errorf("key %q in bucket %q is out of order", k, name)
 			}
-			if last, unreleased = k, unreleased+len(k)+len(v); unreleased >= releaseEvery {
+			last = k
+			unreleased += len(k) + len(v)
+			if unreleased >= releaseEvery {
 				releaseMapped(tx.DB().Info().Data, tx.Size())
 				unreleased = 0
 			}

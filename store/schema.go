@@ -61,7 +61,10 @@ func schema(tx *bolt.Tx) (int, error) {
 // migrate brings the file to this program's schema.
 func migrate(db *bolt.DB, set settings) error {
 	var seen int
-	err := db.View(func(tx *bolt.Tx) (err error) { seen, err = schema(tx); return err })
+	err := db.View(func(tx *bolt.Tx) (err error) {
+		seen, err = schema(tx)
+		return err
+	})
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}

@@ -149,6 +149,7 @@ func (t *boltTx) reading(bucket, key string) (*bolt.Bucket, error) {
 	return t.tx.Bucket([]byte(bucket)), nil
 }
 
+// writing returns an error if the transaction may not write this key now.
 func (t *boltTx) writing(bucket, key string) error {
 	if err := checkNames(bucket, key); err != nil {
 		return err

@@ -186,7 +186,8 @@ func (w *writer) write(group []*call) error {
 		return *err
 	}
 	for _, c := range group {
-		c.err, c.out = nil, false
+		c.err = nil
+		c.out = false
 	}
 	for {
 		again, err := w.attempt(group)
@@ -196,6 +197,8 @@ func (w *writer) write(group []*call) error {
 	}
 }
 
+// attempt runs a group's calls in one transaction and commits it. If a call fails after it has written, attempt rolls
+// back and returns again as true.
 func (w *writer) attempt(group []*call) (again bool, err error) {
 	defer func() {
 		if v := recover(); v != nil { // This is a panic of bbolt itself. guarded catches those of fn.

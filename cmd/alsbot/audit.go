@@ -46,7 +46,7 @@ func (c *cli) auditVerify() *cobra.Command {
 			p := working(cmd.ErrOrStderr(), "reading the audit log")
 			found, err := verifyAudit(cmd.Context(), cfg, witness)
 			p.end()
-			if own := (advised{}); err != nil && !errors.As(err, &own) {
+			if err != nil && !errors.As(err, new(advised)) {
 				err = errors.New(err.Error()) // Dropping the error's type makes the exit status 1 in every case.
 			}
 			if err != nil {
@@ -79,6 +79,7 @@ func verifyAudit(ctx context.Context, cfg *config.Config, head runs.AuditHead) (
 	return found, err
 }
 
+// whole prints the result of an audit log that is intact.
 func whole(out io.Writer, found runs.Verified) error {
 	text := fmt.Sprintf("the audit log is intact: %d entries\nruns that match it: %d of %d\n", found.Entries, found.Runs,
 		found.Runs+found.Earlier)

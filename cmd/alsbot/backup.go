@@ -55,7 +55,8 @@ func (c *cli) backupCat() *cobra.Command {
 				}
 				of = cfg.Clusters[0].Name
 			}
-			sum, p := sha256.New(), working(cmd.ErrOrStderr(), "reading the archive")
+			sum := sha256.New()
+			p := working(cmd.ErrOrStderr(), "reading the archive")
 			b, err := catBackup(cmd.Context(), cfg, args[0], of, io.MultiWriter(out, sum, p), p.above(cmd.ErrOrStderr()))
 			p.end()
 			if err != nil {
@@ -74,7 +75,9 @@ func (c *cli) backupCat() *cobra.Command {
 // catBackup writes an archive through the bot, which has the secrets, or, if no
 // bot runs, by the store's file.
 func catBackup(ctx context.Context, cfg *config.Config, id, cluster string, out, errOut io.Writer) (b runs.Backup, err error) {
-	l, path, query := newLocal(cfg.Admin.Socket), "/backups/"+url.PathEscape(id), "?"+url.Values{"cluster": {cluster}}.Encode()
+	l := newLocal(cfg.Admin.Socket)
+	path := "/backups/" + url.PathEscape(id)
+	query := "?" + url.Values{"cluster": {cluster}}.Encode()
 	err = l.decode(ctx, http.MethodGet, path+query, nil, &b)
 	if errors.Is(err, errNotRunning) {
 		err = offlineRead(ctx, cfg, errOut, func(st store.Store) error {

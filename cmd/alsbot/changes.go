@@ -82,7 +82,8 @@ func changesRequest(args []string, cluster, since, until string, all bool) (kern
 		req.Flags[changes.FlagAll] = []string{""}
 	}
 	for _, word := range args {
-		switch name, named := strings.CutPrefix(word, "@"); {
+		name, named := strings.CutPrefix(word, "@")
+		switch {
 		case !named:
 			req.Args = append(req.Args, word)
 		case req.Cluster != "" || name == "":

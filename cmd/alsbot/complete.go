@@ -21,7 +21,7 @@ const completeWait = 2 * time.Second
 // completer answers a shell's Tab with what the config and the running bot know.
 type completer struct{ configFile }
 
-// names returns what there is of a kind, as far as it is known.
+// names returns the known values of a kind, as suggestions for completion.
 type names func(kernel.Kind, kernel.Named) []grammar.Suggestion
 
 // vocabulary returns all commands, and the names that the running bot's store has for a
@@ -64,7 +64,7 @@ func (c *completer) vocabulary(ctx context.Context, cluster string) (kernel.Cata
 	}
 }
 
-// configured has the names that are in the config.
+// configured returns the schedules and nodes that the config names. If cluster isn't "", it returns only that cluster's nodes.
 func configured(cfg *config.Config, cluster string) jobs.Names {
 	k := jobs.Names{Named: map[kernel.Named][]jobs.Choice{}}
 	for _, s := range cfg.SchedulesAsWritten() {
@@ -93,7 +93,9 @@ func (c *completer) completeCommand(cmd *cobra.Command, args []string, last stri
 	// Bash takes @ for the end of a word, and other shells don't.
 	before := ""
 	if n := len(typed) - 1; n >= 0 && typed[n] == "@" {
-		typed, last, before = typed[:n], "@"+last, "@"
+		typed = typed[:n]
+		last = "@" + last
+		before = "@"
 	}
 	if flag, _, ok := strings.Cut(last, "="); ok && strings.HasPrefix(flag, "--") {
 		before = flag + "=" // The shells put the flag back in front of the completion.

@@ -30,7 +30,8 @@ func (c *cli) daily() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			ctx, out := cmd.Context(), cmd.OutOrStdout()
+			ctx := cmd.Context()
+			out := cmd.OutOrStdout()
 			var ans jobs.Answer
 			q := map[string]string{"Key": rand.Text(), "Text": strings.Join(append([]string{"daily"}, args...), " ")}
 			if err := l.decode(ctx, http.MethodPost, "/ask", q, &ans); err != nil {

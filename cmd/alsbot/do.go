@@ -92,7 +92,9 @@ type done struct {
 // giveCommand sends a command to the bot, and prints what follows from it.
 func (c *cli) giveCommand(cmd *cobra.Command, l *local, text string, wait, asJSON bool) error {
 	var ans jobs.Answer
-	switch err := l.decode(cmd.Context(), http.MethodPost, "/ask", map[string]string{"Key": rand.Text(), "Text": text}, &ans); {
+	question := map[string]string{"Key": rand.Text(), "Text": text}
+	err := l.decode(cmd.Context(), http.MethodPost, "/ask", question, &ans)
+	switch {
 	case err != nil:
 		return err
 	case ans.Changes != nil && asJSON:
@@ -105,7 +107,8 @@ func (c *cli) giveCommand(cmd *cobra.Command, l *local, text string, wait, asJSO
 
 // printAnswer prints the answer to a command. With wait, it follows the command's run to its end.
 func (l *local) printAnswer(cmd *cobra.Command, text string, ans jobs.Answer, wait, asJSON bool) error {
-	ctx, out := cmd.Context(), cmd.OutOrStdout()
+	ctx := cmd.Context()
+	out := cmd.OutOrStdout()
 	said := strings.Join(append([]string{ans.Text}, ans.Channels...), " ")
 	if ans.Bad && asJSON {
 		return advised{errors.New(strings.TrimSuffix(said, ". "+ans.Next)), cmp.Or(ans.Next, "To see all commands, run `alsbot do help`")}
@@ -128,7 +131,9 @@ func (l *local) printAnswer(cmd *cobra.Command, text string, ans jobs.Answer, wa
 	if ans.Bad {
 		return exitError(1)
 	}
-	if status := exitError(0); !asJSON || end != nil && !errors.As(end, &status) {
+	// With --json, a run that ended with a bad exit status is still printed.
+	couldNotFollow := end != nil && !errors.As(end, new(exitError))
+	if !asJSON || couldNotFollow {
 		return end
 	}
 	d := done{Answer: said, Report: ans.Pre, Table: ans.Table}

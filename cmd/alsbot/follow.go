@@ -31,7 +31,9 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 	out = p.above(out)
 	tick := time.NewTicker(300 * time.Millisecond)
 	defer tick.Stop()
-	n, m, there := narrator{out: out, accepted: accepted}, meter{}, time.Now()
+	story := narrator{out: out, accepted: accepted}
+	var archive meter
+	answered := time.Now() // This is when the bot last answered.
 	var rows earlyRows
 	for ; ; <-tick.C {
 		var r runs.Run
@@ -40,7 +42,7 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 		switch {
 		case ctx.Err() != nil:
 			return fmt.Errorf("run %s continues in the background; to see it, run `alsbot do \"run %s\"`", id, id)
-		case (errors.Is(err, errNotRunning) || errors.As(err, &standsByError{})) && time.Since(there) < restartTime:
+		case (errors.Is(err, errNotRunning) || errors.As(err, &standsByError{})) && time.Since(answered) < restartTime:
 			continue
 		case errors.Is(err, errNotRunning):
 			return fmt.Errorf("alsbot has stopped. Run %s isn't lost: commands that it has started on nodes continue, "+
@@ -53,20 +55,23 @@ func follow(ctx context.Context, l *local, id, accepted string, out, errOut io.W
 		case err != nil:
 			return err
 		}
-		there = time.Now()
-		asks := r.State == runs.Awaiting && n.lastState != r.State
+		answered = time.Now()
 		if r.IsSequence() {
-			n.members(ctx, l, r)
-		} else if n.state(r, there); asks {
-			showPromotion(ctx, l, r, out)
+			story.members(ctx, l, r)
+		} else {
+			beginsToWait := r.State == runs.Awaiting && story.lastState != r.State
+			story.state(r, answered)
+			if beginsToWait {
+				showPromotion(ctx, l, r, out)
+			}
 		}
 		if r.State.Final() {
 			return ended(ctx, l, r, out)
 		}
-		rows.print(out, r, there)
-		step := longStep(r, there)
-		bytes := m.written(ctx, l, id, step)
-		n.step(id, step, bytes, there)
+		rows.print(out, r, answered)
+		step := longStep(r, answered)
+		bytes := archive.written(ctx, l, id, step)
+		story.step(id, step, bytes, answered)
 		p.at(step, bytes)
 	}
 }
@@ -109,7 +114,7 @@ func quick(r runs.Run, now time.Time) bool {
 	return r.State != runs.Awaiting && now.Sub(r.Asked) < quickRun
 }
 
-// quiet reports whether a run's state goes without saying. An end other than success is part of the answer.
+// quiet reports whether a run's state needn't be printed: the run is quick, and has succeeded or still may.
 func quiet(r runs.Run, now time.Time) bool {
 	return quick(r, now) && (!r.State.Final() || r.State == runs.Succeeded)
 }
@@ -120,7 +125,9 @@ func (n *narrator) step(id, step string, bytes int64, now time.Time) {
 	if step == "" || step == n.lastStep && !grown {
 		return
 	}
-	n.lastStep, n.lastBytes, n.lastAt = step, bytes, now
+	n.lastStep = step
+	n.lastBytes = bytes
+	n.lastAt = now
 	if bytes > 0 {
 		step += ", " + prose.Size(bytes) + " written"
 	}
@@ -154,7 +161,8 @@ func (m *meter) written(ctx context.Context, l *local, id, step string) int64 {
 		return m.bytes
 	}
 	if err := l.decode(ctx, http.MethodGet, "/runs/"+url.PathEscape(id)+"/written", nil, &m.bytes); err != nil {
-		m.bytes, m.failed = 0, true
+		m.bytes = 0
+		m.failed = true
 	}
 	m.at = time.Now()
 	return m.bytes

@@ -27,7 +27,8 @@ func (e *earlyRows) print(out io.Writer, r runs.Run, now time.Time) {
 	if now.Sub(e.first) < rollcall.ShowAfter {
 		return
 	}
-	rows, skip := rollcall.Rows(r), 0
+	rows := rollcall.Rows(r)
+	skip := 0
 	if e.printed == nil {
 		e.printed = map[string]bool{}
 	} else {

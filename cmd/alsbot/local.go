@@ -108,6 +108,7 @@ func (c *cli) local() (*local, error) {
 // whose effect could not be seen.
 const unconfirmedStatus = 5
 
+// ended prints the result of a run that has ended, and returns the command's exit status as an error.
 func ended(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
 	if r.Verdict != nil {
 		show(out, r.Verdict.Summary)

@@ -70,7 +70,8 @@ func (p *logPipe) Write(line []byte) (int, error) {
 
 // flush waits a moment until what was logged is written.
 func (p *logPipe) flush() {
-	for until := time.Now().Add(flushWait); len(p.lines) > 0 && time.Now().Before(until); {
+	until := time.Now().Add(flushWait)
+	for len(p.lines) > 0 && time.Now().Before(until) {
 		time.Sleep(5 * time.Millisecond)
 	}
 	done := make(chan struct{})

@@ -39,12 +39,13 @@ func main() {
 	if err == nil {
 		return
 	}
-	if said := exitError(0); !errors.As(err, &said) {
+	if !errors.As(err, new(exitError)) { // An exitError has already been printed.
 		printError(os.Stderr, err, asksJSON(os.Args[1:]))
 	}
 	os.Exit(status(err))
 }
 
+// status returns the exit status for an error.
 func status(err error) int {
 	var bad *config.Error
 	var usage usageError
@@ -133,7 +134,8 @@ func inOneVoice(root *cobra.Command) {
 	for _, cmd := range root.Commands() {
 		switch cmd.Name() {
 		case "help":
-			cmd.Short, cmd.Example = "show help for a command", "  alsbot help audit verify"
+			cmd.Short = "show help for a command"
+			cmd.Example = "  alsbot help audit verify"
 		case "completion":
 			cmd.Short = "print a shell completion script"
 			cmd.Example = `  source <(alsbot completion bash)                                   # this shell; needs bash-completion
@@ -224,7 +226,8 @@ func (c *cli) serve() *cobra.Command {
 				log.Warn(w)
 			}
 			r := &app.Reloader{Load: c.load, Log: log, Running: cfg}
-			how.Reload, how.Changed = r.Reload, func() bool { return r.Changed(cfg) }
+			how.Reload = r.Reload
+			how.Changed = func() bool { return r.Changed(cfg) }
 			err = r.Run(cmd.Context(), func(ctx context.Context) error {
 				defer outlive(r)()
 				go r.TakeUpSecrets(ctx, cfg)
@@ -261,7 +264,8 @@ func (c *cli) serve() *cobra.Command {
 // outlive keeps two signals from ending the bot until the returned function is called. SIGPIPE comes when the reader of the log is
 // gone. SIGHUP comes when the terminal is gone, and reloads the config.
 func outlive(r *app.Reloader) (end func()) {
-	hup, pipe := make(chan os.Signal, 1), make(chan os.Signal, 1)
+	hup := make(chan os.Signal, 1)
+	pipe := make(chan os.Signal, 1)
 	signal.Notify(hup, syscall.SIGHUP)
 	signal.Notify(pipe, syscall.SIGPIPE) // Child processes would inherit signal.Ignore.
 	done := make(chan struct{})
@@ -293,7 +297,8 @@ func (c *cli) check() *cobra.Command {
 			p := checking(cmd.OutOrStdout(), cmd.ErrOrStderr(), asJSON)
 			defer p.end()
 			var found []app.Checked
-			well, line := 0, app.PrintChecks(shown{p.above(cmd.OutOrStdout())})
+			passed := 0
+			line := app.PrintChecks(shown{p.above(cmd.OutOrStdout())})
 			tell := func(c app.Checked) {
 				switch {
 				case asJSON:
@@ -301,7 +306,7 @@ func (c *cli) check() *cobra.Command {
 				case c.Result == "ok" && !verbose && strings.HasSuffix(c.What, app.KatoAnswers):
 					show(p.above(cmd.OutOrStdout()), c.What+": "+c.Text)
 				case c.Result == "ok" && connect && !verbose:
-					well++
+					passed++
 				default:
 					line(c)
 				}
@@ -314,8 +319,8 @@ func (c *cli) check() *cobra.Command {
 			switch {
 			case asJSON:
 				err = printJSON(p.above(cmd.OutOrStdout()), checks{good, found})
-			case well > 0:
-				show(p.above(cmd.OutOrStdout()), fmt.Sprintf("%d checks passed. To list them, add --verbose.", well))
+			case passed > 0:
+				show(p.above(cmd.OutOrStdout()), fmt.Sprintf("%d checks passed. To list them, add --verbose.", passed))
 			case !connect:
 				show(p.above(cmd.OutOrStdout()), "Slack and the nodes weren't checked. To check them, run `alsbot check --connect`.")
 			}
@@ -338,7 +343,7 @@ func (c *cli) check() *cobra.Command {
 // answerTime is how long the check waits for the running bot.
 const answerTime = 5 * time.Second
 
-// coresOnRecord returns what runs.Cores does, from the running bot or its store; nil if neither tells.
+// coresOnRecord returns the result of runs.Cores, from the running bot or its store. It returns nil if neither can be read.
 // etcd is asked only with connect.
 func coresOnRecord(ctx context.Context, cfg *config.Config, connect bool) (cores map[string][]string) {
 	asking, stop := context.WithTimeout(ctx, answerTime)

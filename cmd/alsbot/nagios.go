@@ -60,7 +60,7 @@ func (c *cli) nagios() *cobra.Command {
 	return cmd
 }
 
-// finding is what a check has to say.
+// finding is the result of a Nagios check.
 type finding struct {
 	state int
 	text  string
@@ -109,19 +109,21 @@ func (c *cli) watched(ctx context.Context, cluster, socket string) (w report.Clu
 		if cluster == "" && len(cfg.Clusters) != 1 {
 			return w, fmt.Errorf("say which of the %d clusters with --cluster NAME", len(cfg.Clusters))
 		}
-		cluster, socket = cmp.Or(cluster, cfg.Clusters[0].Name), cmp.Or(socket, cfg.Admin.Socket)
+		cluster = cmp.Or(cluster, cfg.Clusters[0].Name)
+		socket = cmp.Or(socket, cfg.Admin.Socket)
 	}
 	cluster = strings.TrimPrefix(cluster, "@")
 	return w, newLocal(socket).decode(ctx, http.MethodGet, "/watch?cluster="+url.QueryEscape(cluster), nil, &w)
 }
 
-// kindsOf has the concerns that each check tells of.
+// kindsOf has the kinds of concerns that each check reports.
 var kindsOf = map[string][]string{
 	"backup":  {"backup", "export", "archives", "copies", "size", "duration", "rehearsal"},
 	"patches": {"old-code"},
 	"roles":   {"change", "maintenance", "node"},
 }
 
+// judged returns the result of a check for a cluster.
 func judged(check string, w report.Cluster, now time.Time) finding {
 	h := w.Health(now)
 	switch check {
@@ -145,8 +147,8 @@ func judged(check string, w report.Cluster, now time.Time) finding {
 	return finding{state: nagiosUnknown, text: "there is no check " + check}
 }
 
-// withDoubt returns a finding about the last reading of a part as it is, unless that part is unknown now. A finding that still
-// stands then keeps its state and its data, and gets the doubt and its age. Any other finding gives way to the doubt.
+// withDoubt returns f unchanged if the state of part p is known. Otherwise it returns doubt, unless f still holds (stands).
+// In that case f keeps its state and data, and its text also gets the doubt and the age of the data.
 func (f finding) withDoubt(p report.Part, doubt finding, stands bool, now time.Time) finding {
 	switch {
 	case p.State != report.Unknown:
@@ -167,7 +169,8 @@ func (f finding) withConcerns(check string, h report.Health) finding {
 		if !slices.Contains(kindsOf[check], about.Kind) || about.Intended() {
 			continue
 		}
-		f.state, f.text = max(f.state, nagiosWarning), strings.TrimPrefix(f.text+"; "+about.Text, "; ")
+		f.state = max(f.state, nagiosWarning)
+		f.text = strings.TrimPrefix(f.text+"; "+about.Text, "; ")
 		if about.Critical {
 			f.state = nagiosCritical
 		}
@@ -184,7 +187,8 @@ func backupFinding(w report.Cluster, now time.Time) finding {
 	if w.Backup == nil {
 		return finding{}
 	}
-	age, where := now.Sub(w.Backup.At), w.Backup.Path
+	age := now.Sub(w.Backup.At)
+	where := w.Backup.Path
 	if !w.Backup.OnNode() {
 		where = "run " + w.Backup.Run + ", of which only copies are left"
 	}
@@ -196,9 +200,11 @@ func backupFinding(w report.Cluster, now time.Time) finding {
 
 // updatesFinding is the check of patches on plain hosts. A problem on one host counts even if another host is unknown.
 func updatesFinding(w report.Cluster, h report.Health) finding {
-	u, f := w.Updates(), finding{}
+	u := w.Updates()
+	var f finding
 	for _, about := range h.Patches.Concerns {
-		if f.state = max(f.state, nagiosWarning); about.Critical {
+		f.state = max(f.state, nagiosWarning)
+		if about.Critical {
 			f.state = nagiosCritical
 		}
 	}
@@ -220,7 +226,10 @@ func patchesFinding(w report.Cluster, h report.Health) finding {
 		return noNumber(w.Patches, "waiting")
 	}
 	words, perf := severities(n.Severities)
-	f := finding{text: fmt.Sprintf("patches waiting on %s: %d%s", w.Name, n.Waiting, words), perf: fmt.Sprintf("waiting=%d;0;;0%s", n.Waiting, perf)}
+	f := finding{
+		text: fmt.Sprintf("patches waiting on %s: %d%s", w.Name, n.Waiting, words),
+		perf: fmt.Sprintf("waiting=%d;0;;0%s", n.Waiting, perf),
+	}
 	switch {
 	case n.Urgent > 0:
 		f.state = nagiosCritical
@@ -240,7 +249,8 @@ func severities(counts map[string]int) (words, perf string) {
 	unknown, counted := counts[kernel.UnknownSeverity]
 	vague := !counted || unknown > 0
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		number, limits := strconv.Itoa(counts[name]), ";;0;0"
+		number := strconv.Itoa(counts[name])
+		limits := ";;0;0"
 		if kernel.Mild(name) {
 			limits = ";0;;0"
 		}
@@ -293,7 +303,8 @@ func ownFinding(w report.Cluster) finding {
 	f := finding{text: "alsbot is ready", perf: fmt.Sprintf("lost=%d;0;;0", len(w.Lost))}
 	switch {
 	case w.NotReady != "":
-		f.state, f.text = nagiosCritical, "alsbot isn't ready: "+w.NotReady
+		f.state = nagiosCritical
+		f.text = "alsbot isn't ready: " + w.NotReady
 	case len(w.Lost) > 0:
 		f.state = nagiosWarning
 		f.text = "someone must acknowledge " + strings.Join(w.Lost, ", ") + ": type `run " + w.Lost[0] + "`"

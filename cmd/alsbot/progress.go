@@ -75,7 +75,8 @@ func (p *progress) run() {
 func (p *progress) at(step string, bytes int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.step, p.bytes = inert(step), bytes
+	p.step = inert(step)
+	p.bytes = bytes
 }
 
 // removeLine empties the line that the cursor is on.

@@ -60,7 +60,9 @@ func reconciled(out io.Writer, found upkeep.Reconciled) error {
 	if len(found.Found) > 0 {
 		rows := [][]string{{"NODE", "ID", "THERE", "SINCE", "EXIT", "BYTES", "STORE", "COMMAND"}}
 		for _, f := range found.Found {
-			exit, what, since := "-", f.Command, "?"
+			exit := "-"
+			what := f.Command
+			since := "?"
 			if !f.At.IsZero() {
 				since = f.At.Format("2006-01-02 15:04 MST")
 			}
@@ -89,7 +91,7 @@ func reconciled(out io.Writer, found upkeep.Reconciled) error {
 	return nil
 }
 
-// again says what to type if there may be more to find.
+// again prints advice if the list is incomplete, and reports whether it is.
 func again(out io.Writer, found upkeep.Reconciled) bool {
 	if len(found.Silent)+len(found.Unnamed) == 0 {
 		return false

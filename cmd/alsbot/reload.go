@@ -25,7 +25,8 @@ func (c *cli) reload() *cobra.Command {
 			old := l.predecessor(cmd.Context(), cfg.Store.Engine == "etcd")
 			var mistakes string
 			err = l.decode(cmd.Context(), http.MethodPost, "/reload", nil, &mistakes)
-			if said := (advised{}); errors.Is(err, errNotRunning) && errors.As(err, &said) {
+			var said advised
+			if errors.Is(err, errNotRunning) && errors.As(err, &said) {
 				said.next += ". If it runs and you have changed admin.socket, restart it"
 				return said
 			}
@@ -90,7 +91,8 @@ func (l *local) httpStatus(ctx context.Context) int {
 func (l *local) awaitSuccessor(ctx context.Context, old predecessor) bool {
 	ctx, cancel := context.WithTimeout(ctx, reloadTime)
 	defer cancel()
-	for away := time.Now(); ; {
+	away := time.Now() // This is when the bot last gave no answer.
+	for {
 		answer := 0
 		if old.isReplaced(l.path) {
 			answer = l.httpStatus(ctx)

@@ -87,7 +87,11 @@ func (c *cli) runs() *cobra.Command {
 				return printJSON(cmd.OutOrStdout(), append([]runs.Run{}, list...))
 			}
 			if len(list) == 0 {
-				show(cmd.ErrOrStderr(), map[bool]string{true: "there are no runs yet", false: "no run matches"}[len(args) == 0 && by+since == ""])
+				text := "no run matches"
+				if len(args) == 0 && by == "" && since == "" {
+					text = "there are no runs yet"
+				}
+				show(cmd.ErrOrStderr(), text)
 				return nil
 			}
 			var rows [][]string

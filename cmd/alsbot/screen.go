@@ -97,8 +97,7 @@ func (s screen) paint(word string) string {
 // asASCII has what alsbot's own texts use beside ASCII.
 var asASCII = strings.NewReplacer("…", "...", "→", "->", "·", "-", "–", "-", "—", "-", "’", "'", "“", `"`, "”", `"`, "⚠️", "!", "⚠", "!", "✅", "ok", "⛔", "stop:")
 
-// plain returns text without what steers a terminal, and in characters that
-// the terminal has.
+// plain returns text without control sequences, and in characters that the terminal can show.
 func (s screen) plain(text string) string {
 	text = inert(text)
 	if !s.ascii {
@@ -123,7 +122,8 @@ func show(out io.Writer, text string) { line(out, screenOf(out).words(text)) }
 func showRaw(out io.Writer, text string) { line(out, screenOf(out).plain(text)) }
 
 func line(out io.Writer, text string) {
-	if text = strings.TrimRight(text, "\n"); text != "" {
+	text = strings.TrimRight(text, "\n")
+	if text != "" {
 		_, _ = fmt.Fprintln(out, text) // SIGPIPE ends the process if the pipe is closed
 	}
 }
@@ -163,15 +163,17 @@ func table(out io.Writer, rows [][]string) error {
 	}
 	var b strings.Builder
 	for _, row := range rows {
-		at, pad := 0, 0
+		var at, pad int // at is the cursor's column, and pad is the number of blanks before the next cell.
 		for i, cell := range row {
 			n := utf8.RuneCountInString(cell)
 			if at > 0 && s.columns > 0 && at+pad+n > s.columns {
 				b.WriteString("\n" + indent)
-				at, pad = len(indent), 0
+				at = len(indent)
+				pad = 0
 			}
 			b.WriteString(strings.Repeat(" ", pad) + s.paint(cell))
-			at, pad = at+pad+n, width[i]-n+gap
+			at += pad + n
+			pad = width[i] - n + gap
 		}
 		b.WriteByte('\n')
 	}

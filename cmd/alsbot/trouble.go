@@ -20,8 +20,7 @@ type advised struct {
 func (a advised) Error() string { return a.error.Error() + ". " + a.next }
 func (a advised) Unwrap() error { return a.error }
 
-// apart returns what is wrong and what to do about it. next is "" where the text
-// of the error has both in one.
+// apart splits an error into the problem and the advice. next is "" if the error has no separate advice.
 func apart(err error) (what, next string) {
 	var own advised
 	var refused *kernel.Refusal

@@ -121,7 +121,8 @@ func (b *blobs) WriteBlob(ctx context.Context, name string, offset int64, p []by
 	}
 	var ops []clientv3.Op
 	for len(p) > 0 {
-		i, from := offset/chunk, int(offset%chunk)
+		i := offset / chunk
+		from := int(offset % chunk)
 		var c []byte
 		if i*chunk < size {
 			if c, err = b.chunk(ctx, name, i); err != nil {
@@ -132,7 +133,8 @@ func (b *blobs) WriteBlob(ctx context.Context, name string, offset int64, p []by
 		c = append(c, make([]byte, max(0, from+n-len(c)))...)
 		copy(c[from:], p[:n])
 		ops = append(ops, clientv3.OpPut(b.key(name, i), string(packer.EncodeAll(c, nil))))
-		offset, p = offset+int64(n), p[n:]
+		offset += int64(n)
+		p = p[n:]
 		if len(ops) == maxBytes/chunk-1 || len(p) == 0 {
 			if err := b.write(ops); err != nil {
 				return fmt.Errorf("writing output %s: %w", name, err)

@@ -46,13 +46,15 @@ func (s *Session) Fill(snapshot string, replace bool, output func(store.Output) 
 // written last.
 const ownBuckets = "\x00"
 
+// empty removes all records. Without replace, it returns ErrNotEmpty if etcd has a complete store.
 func (s *Session) empty(replace bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.takeOver(); err != nil {
 		return err
 	}
-	own, all := s.ownKeys(), s.cfg.Prefix+keyData
+	own := s.ownKeys()
+	all := s.cfg.Prefix + keyData
 	if !replace {
 		resp, err := s.get(context.Background(), own, clientv3.WithPrefix(), clientv3.WithCountOnly())
 		if err != nil {
@@ -65,12 +67,14 @@ func (s *Session) empty(replace bool) error {
 	return s.write([]clientv3.Op{clientv3.OpDelete(all, clientv3.WithPrefix())})
 }
 
+// fill writes all records of a snapshot in batches, the store's own buckets last, and returns their number.
 func (s *Session) fill(tx *bolt.Tx) (records int, err error) {
 	var batch, own []store.Change
 	size := 0
 	flush := func() error {
 		err := s.Commit(batch)
-		batch, size = batch[:0], 0
+		batch = batch[:0]
+		size = 0
 		return err
 	}
 	err = tx.ForEach(func(bucket []byte, b *bolt.Bucket) error {
@@ -86,7 +90,8 @@ func (s *Session) fill(tx *bolt.Tx) (records int, err error) {
 					return err
 				}
 			}
-			batch, size = append(batch, c), size+len(key)+len(value)
+			batch = append(batch, c)
+			size += len(key) + len(value)
 			return nil
 		})
 	})

@@ -24,6 +24,7 @@ import (
 // maxPiece is how much of a journal one key holds.
 const maxPiece = 1 << 20
 
+// journal commits a large transaction by writing it to the journal, and then applies it. The caller holds mu.
 func (s *Session) journal(todo []change) error {
 	var all bytes.Buffer
 	if err := gob.NewEncoder(&all).Encode(todo); err != nil {
@@ -74,9 +75,12 @@ func (k *keys) pieces(todo []change) (all [][]clientv3.Op) {
 	for _, c := range todo {
 		more := len(c.Key) + len(c.Value)
 		if len(ops) == maxOps || size+more > maxBytes {
-			all, ops, size = append(all, ops), nil, 0
+			all = append(all, ops)
+			ops = nil
+			size = 0
 		}
-		ops, size = append(ops, c.op()), size+more
+		ops = append(ops, c.op())
+		size += more
 	}
 	return append(all, append(ops, k.dropJournal()))
 }

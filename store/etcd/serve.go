@@ -67,7 +67,8 @@ func (s *Session) acquire(ctx context.Context, leave bool) (holder Replica, seen
 	if err != nil {
 		return holder, 0, err
 	}
-	key, lease := s.cfg.Prefix+keyServing, s.leaseID()
+	key := s.cfg.Prefix + keyServing
+	lease := s.leaseID()
 	free := []clientv3.Cmp{clientv3.Compare(clientv3.CreateRevision(key), "=", 0)}
 	if leave {
 		// The comparisons contradict each other, so the lock isn't taken.
@@ -128,13 +129,16 @@ func replicas(ctx context.Context, client *clientv3.Client, prefix string) ([]Re
 		return nil, explain(err)
 	}
 	lock := resp.Responses[0].GetResponseRange().Kvs
-	serving, others := []Replica{}, []Replica{} // An empty list must not become null in JSON.
+	// An empty list must not become null in JSON.
+	serving := []Replica{}
+	others := []Replica{}
 	for _, kv := range resp.Responses[1].GetResponseRange().Kvs {
 		var r Replica
 		if err := json.Unmarshal(kv.Value, &r); err != nil {
 			return nil, fmt.Errorf("reading %s in etcd: %w", kv.Key, err)
 		}
-		if r.Serves = len(lock) > 0 && lock[0].Lease == kv.Lease; r.Serves {
+		r.Serves = len(lock) > 0 && lock[0].Lease == kv.Lease
+		if r.Serves {
 			serving = append(serving, r)
 		} else {
 			others = append(others, r)

@@ -53,7 +53,9 @@ func Join(ctx context.Context, cfg Config, self Replica) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	self.ID, self.PID, self.Since = rand.Text()[:10], os.Getpid(), time.Now().UTC().Truncate(time.Second)
+	self.ID = rand.Text()[:10]
+	self.PID = os.Getpid()
+	self.Since = time.Now().UTC().Truncate(time.Second)
 	self.Host, _ = os.Hostname()
 	s := &Session{
 		term: term{keys: keys{cfg, client}, self: self, lost: make(chan struct{})},
@@ -112,7 +114,7 @@ func (s *Session) live(ctx context.Context) {
 	}
 }
 
-// beat renews the lease and looks whether the lock is still ours.
+// beat renews the lease. If the lease has ended, a serving replica loses the store, and a standby registers again.
 func (s *Session) beat(ctx context.Context) error {
 	began := time.Now()
 	err := s.renew(ctx)

@@ -51,7 +51,8 @@ func (s *Session) Commit(changes []store.Change) error {
 	if err := s.prepare(); err != nil {
 		return err
 	}
-	todo, undo := make([]change, len(changes)), make([]clientv3.Op, len(changes))
+	todo := make([]change, len(changes))
+	undo := make([]clientv3.Op, len(changes))
 	size := 0
 	for i, c := range changes {
 		key := s.dataKey(c.Bucket, c.Key)

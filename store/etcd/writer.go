@@ -56,7 +56,7 @@ func (s *Session) Ready() error {
 	return nil
 }
 
-// writable waits for the end of a young trouble. The caller holds mu.
+// writable waits until etcd takes writes again. It returns an error if the trouble lasts longer than patience. The caller holds mu.
 func (s *Session) writable() error {
 	for s.trouble.Load() != nil {
 		if err := s.Ready(); err != nil {
@@ -69,7 +69,7 @@ func (s *Session) writable() error {
 	return s.Why()
 }
 
-// recover ends a trouble by writing what was left.
+// recover writes the pending requests in s.left, and clears s.trouble if etcd accepts them.
 func (s *Session) recover() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -78,7 +78,7 @@ func (s *Session) recover() {
 	}
 }
 
-// settle writes what was left.
+// settle sends the pending requests in s.left, in order. The caller holds mu.
 func (s *Session) settle() error {
 	for len(s.left) > 0 {
 		if err := s.write(s.left[0]); err != nil {
@@ -97,7 +97,9 @@ var errUnsure = errors.New("the outcome is unknown")
 // fails with errUnsure, the next write decides: either it finds that this one
 // counted, or it keeps it from ever counting. The caller holds mu.
 func (s *Session) write(ops []clientv3.Op) error {
-	began, first, unsure := time.Now(), s.tried+1, error(nil)
+	began := time.Now()
+	first := s.tried + 1 // This is the sequence number of the first attempt.
+	var unsure error     // This becomes errUnsure once an attempt has had an unknown outcome.
 	for {
 		if err := s.Why(); err != nil {
 			return err
@@ -133,7 +135,8 @@ func (s *Session) write(ops []clientv3.Op) error {
 func (s *Session) try(ops []clientv3.Op) (*clientv3.TxnResponse, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), tryFor)
 	defer cancel()
-	lock, sequence := s.cfg.Prefix+keyServing, s.cfg.Prefix+keySequence
+	lock := s.cfg.Prefix + keyServing
+	sequence := s.cfg.Prefix + keySequence
 	return s.client.Txn(ctx).
 		If(clientv3.Compare(clientv3.CreateRevision(lock), "=", s.lock.Load()),
 			clientv3.Compare(clientv3.Value(sequence), "=", number(s.sequence))).
@@ -147,7 +150,8 @@ func number(n int64) string { return strconv.FormatInt(n, 10) }
 // sequenceIn returns the sequence number that kept a write from counting, if it is
 // one of ours.
 func (s *Session) sequenceIn(resp *clientv3.TxnResponse) (int64, error) {
-	lock, sequence := resp.Responses[0].GetResponseRange(), resp.Responses[1].GetResponseRange()
+	lock := resp.Responses[0].GetResponseRange()
+	sequence := resp.Responses[1].GetResponseRange()
 	if len(lock.Kvs) == 0 || lock.Kvs[0].CreateRevision != s.lock.Load() {
 		return 0, fmt.Errorf("%w: the lock in etcd is gone, or another replica has it", store.ErrLost)
 	}

@@ -146,7 +146,9 @@ func (s scrape) since(t time.Time) float64 {
 // runs reports the open runs. To stay cheap, it decodes only the records of running runs.
 func (s scrape) runs(tx store.Tx, clusters []config.Cluster) error {
 	open, err := runs.Open(tx)
-	unreachable, waiting, oldest := map[string]int{}, map[string]int{}, map[string]time.Time{}
+	unreachable := map[string]int{}
+	waiting := map[string]int{}
+	oldest := map[string]time.Time{}
 	err = errors.Join(err,
 		runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
 			if r.IsSequence() { // The open run of its member is counted.
@@ -158,7 +160,8 @@ func (s scrape) runs(tx store.Tx, clusters []config.Cluster) error {
 			return nil
 		}),
 		runs.EachWaiting(tx, func(a runs.Approval) {
-			if waiting[a.Cluster]++; waiting[a.Cluster] == 1 || a.Posted.Before(oldest[a.Cluster]) {
+			waiting[a.Cluster]++
+			if waiting[a.Cluster] == 1 || a.Posted.Before(oldest[a.Cluster]) {
 				oldest[a.Cluster] = a.Posted
 			}
 		}))
@@ -188,9 +191,11 @@ func (s scrape) outbox(tx store.Tx) error {
 }
 
 func (s scrape) schedule(tx store.Tx, sched config.Schedule) error {
-	of, labels := ofSchedule, []string{sched.Name}
+	of := ofSchedule
+	labels := []string{sched.Name}
 	if sched.IsMember() {
-		of, labels = ofMember, []string{sched.Name, sched.Cluster}
+		of = ofMember
+		labels = []string{sched.Name, sched.Cluster}
 	}
 	known, _, err := runs.Schedules.Get(tx, sched.Key())
 	if !known.Good.IsZero() && known.Good.Sub(s.now) < time.Minute { // A time in the future comes from a wrong clock, and has no age.

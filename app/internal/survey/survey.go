@@ -75,10 +75,12 @@ func (r Reader) Probe(ctx context.Context, cluster kernel.Cluster, steps []kerne
 	if len(steps) == 0 {
 		return nil, nil
 	}
-	results, errs := make(kernel.Results, len(steps)), make([]error, len(steps))
+	results := make(kernel.Results, len(steps))
+	errs := make([]error, len(steps))
 	fanout.Each(steps, func(s kernel.Step) string { return cluster.StepNode(s.Node) }, func(i int, s kernel.Step) {
 		result := s.Result()
-		if result.Output, result.Exit, errs[i] = r.Read(ctx, cluster.Nodes, s); errs[i] != nil {
+		result.Output, result.Exit, errs[i] = r.Read(ctx, cluster.Nodes, s)
+		if errs[i] != nil {
 			result.Trouble = errs[i].Error()
 		}
 		results[i] = result
@@ -107,7 +109,8 @@ type boundedBuffer struct {
 }
 
 func (b *boundedBuffer) Write(p []byte) (int, error) {
-	if b.left -= len(p); b.left < 0 {
+	b.left -= len(p)
+	if b.left < 0 {
 		return 0, fmt.Errorf("the answer is longer than %d bytes", maxOutput)
 	}
 	return b.Buffer.Write(p)

@@ -24,7 +24,7 @@ import (
 // trial is one test case: a command, the answer of each of its steps by name, and the expected outcome.
 type trial struct {
 	Command string                 `yaml:"command"`
-	Nodes   map[string][]string    `yaml:"nodes"` // Nodes has the roles by IP. The default is one core with every role.
+	Nodes   map[string][]string    `yaml:"nodes"` // Nodes has the roles of ALS nodes by IP. The default is one core with every role.
 	Answers map[string]trialAnswer `yaml:"answers"`
 	Want    string                 `yaml:"want"` // stopped, succeeded, unconfirmed or failed
 	Says    string                 `yaml:"says"` // Says is a part of the summary, or of the finding that stops the command.
@@ -60,7 +60,8 @@ func Run(cfg *config.Config, file string, out io.Writer) (good bool, err error) 
 		}
 		word := "ok   "
 		if got != t.Want || !strings.Contains(says, t.Says) {
-			word, good = "WRONG", false
+			word = "WRONG"
+			good = false
 		}
 		if _, err := fmt.Fprintf(out, "%s  %s: %s: %s\n", word, t.Command, got, says); err != nil {
 			return false, err
@@ -77,7 +78,8 @@ func withoutBackups(cfg *config.Config) *config.Config {
 		params := slices.Clone(p.Params)
 		for k := range params {
 			if params[k].Files != "" {
-				params[k].Kind, params[k].Files = string(kernel.KindName), ""
+				params[k].Kind = string(kernel.KindName)
+				params[k].Files = ""
 			}
 		}
 		out.Procedures[i].Params = params
@@ -104,7 +106,7 @@ func (t trial) run(cfg *config.Config, all kernel.Catalogue) (ended, says string
 	if err != nil {
 		return "", "", err
 	}
-	// A trial is about the procedure, so it takes the nodes of a roll for healthy.
+	// A trial tests the procedure, so it treats the nodes of a roll as healthy.
 	plan.Findings = slices.DeleteFunc(plan.Findings, func(f kernel.Finding) bool { return f.Key == roll.FindingUnwell })
 	if f, stopped := plan.Stopped(); stopped {
 		return "stopped", f.Text, nil
@@ -119,7 +121,10 @@ func (t trial) run(cfg *config.Config, all kernel.Catalogue) (ended, says string
 		if s.Enforced {
 			r[0].Trouble = roll.Unmet(s, r[0])
 		}
-		broken = broken || (r[0].Trouble != "" || r[0].Exit != roll.GoodExit(s)) && !s.Tolerate
+		failed := r[0].Trouble != "" || r[0].Exit != roll.GoodExit(s)
+		if failed && !s.Tolerate {
+			broken = true
+		}
 		results = append(results, r...)
 	}
 	v := op.Conclude(req, c, plan, append(results, t.answers(plan.Verify)...))
@@ -156,7 +161,8 @@ func (t trial) answers(steps []kernel.Step) kernel.Results {
 	for _, s := range steps {
 		r := s.Result()
 		a := t.Answers[s.Name]
-		r.Exit, r.Output = a.Exit, []byte(a.Output)
+		r.Exit = a.Exit
+		r.Output = []byte(a.Output)
 		all = append(all, r)
 	}
 	return all

@@ -33,7 +33,8 @@ type Addition struct {
 func (t Addition) Entry(by runs.Principal) runs.Entry {
 	en := runs.Entry{By: by, Action: "trusted", Cluster: t.Cluster, Detail: fmt.Sprintf("into %s: %s", t.File, strings.Join(t.Keys, ", "))}
 	if t.Failed != "" {
-		en.Action, en.Detail = "not trusted", t.Failed+": "+en.Detail
+		en.Action = "not trusted"
+		en.Detail = t.Failed + ": " + en.Detail
 	}
 	return en
 }
@@ -108,7 +109,8 @@ func (s *keySurvey) hosts(ctx context.Context, targets []executor.Target) (bad e
 	for _, t := range targets {
 		_, err := s.host(ctx, t)
 		bad = errors.Join(bad, err)
-		if e := (*executor.Error)(nil); errors.As(err, &e) && e.Kind == executor.Denied {
+		var refused *executor.Error
+		if errors.As(err, &refused) && refused.Kind == executor.Denied {
 			break
 		}
 	}
@@ -124,7 +126,8 @@ func (s *keySurvey) host(ctx context.Context, t executor.Target) (trusted bool, 
 		case executor.Changed:
 			bad = errors.Join(bad, changedKey(k, t.KnownHosts))
 		case executor.Unknown:
-			s.lines, s.names = append(s.lines, k.Line), append(s.names, fmt.Sprintf("%s %s %s", k.Addr, k.Type, k.Fingerprint))
+			s.lines = append(s.lines, k.Line)
+			s.names = append(s.names, fmt.Sprintf("%s %s %s", k.Addr, k.Type, k.Fingerprint))
 		case executor.Trusted:
 			trusted = true
 		}
@@ -155,6 +158,7 @@ func IgnoredLine(path string, l executor.UnreadLine) string {
 	return fmt.Sprintf("%s: %s, so alsbot ignores that line: correct or remove it", path, l)
 }
 
+// knownName returns an address in the form that known_hosts uses: "host", or "[host]:port" unless the port is 22.
 func knownName(addr string) string {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil || port == "22" {
@@ -189,7 +193,8 @@ func configuredNodes(cl config.Cluster) ([]executor.Target, error) {
 func configuredHosts(cl config.Cluster) (targets []executor.Target, err error) {
 	for _, name := range cl.HostNames() {
 		t, bad := jobs.Target(cl, nil, name)
-		targets, err = append(targets, t), errors.Join(err, bad)
+		targets = append(targets, t)
+		err = errors.Join(err, bad)
 	}
 	return targets, err
 }
