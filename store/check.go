@@ -173,7 +173,8 @@ func readFile(path, bucket string) (r reading) {
 			return checkPages(tx, info.Size())
 		}
 		b := tx.Bucket([]byte(bucket))
-		if r.Schema, err = schema(tx); err != nil || b == nil {
+		r.Schema, err = schema(tx)
+		if err != nil || b == nil {
 			return err
 		}
 		r.Records = map[string]json.RawMessage{}
