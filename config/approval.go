@@ -52,6 +52,7 @@ func (c *Config) AnyApproval() bool {
 	return slices.ContainsFunc(c.Clusters, func(cl Cluster) bool { return len(cl.Approval.over(c.Approval).Effects) > 0 })
 }
 
+// over returns the general rules, with each key that the cluster sets for itself in place of the general value.
 func (own OwnApproval) over(general Approval) Approval {
 	if own.Effects != nil {
 		general.Effects = own.Effects

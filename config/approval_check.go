@@ -37,7 +37,8 @@ func (r *report) checkApproval(c *Config) {
 // checkReachable reports rules that the approvers of a cluster can't meet, at the key that is most likely wrong. Releases have accepted
 // a config without approvers, so that is a mistake only where a cluster asks for approvals itself.
 func (r *report) checkReachable(c *Config, p string, cl Cluster) {
-	rules, own := c.ApprovalOf(cl.Name), cl.Approval.over(c.Approval)
+	rules := c.ApprovalOf(cl.Name)
+	own := cl.Approval.over(c.Approval)
 	approvers := cl.AccessOf(c.Access).Approver
 	n, known := people(approvers)
 	switch {
@@ -77,7 +78,9 @@ func namesOf(clusters []*Cluster) string {
 
 // warnApproval warns of rules that are stricter than a cluster says, or that will keep its requests from being approved.
 func (c *Config) warnApproval(p string, cl Cluster) {
-	rules, own, access := c.ApprovalOf(cl.Name), cl.Approval.over(c.Approval), cl.AccessOf(c.Access)
+	rules := c.ApprovalOf(cl.Name)
+	own := cl.Approval.over(c.Approval)
+	access := cl.AccessOf(c.Access)
 	if keys := differingKeys(own.strictest(own), rules.strictest(rules)); keys != "" {
 		c.warnf("%s.approval: %s shares a machine with %s, so the stricter value applies for %s. Give these clusters the same rules",
 			p, cl.Name, namesOf(c.otherRulesFor(&cl)), keys)

@@ -40,7 +40,7 @@ func (all Bastions) String() string {
 // hasShortForm reports whether a type that has several values may also be written as one text.
 func hasShortForm(t reflect.Type) bool { return t == bastionType || t == bastionsType }
 
-// spelledOut returns what one text of such a type stands for.
+// spelledOut turns the short form of a Bastion or of Bastions, which is one text, into the map or the list that it stands for.
 func spelledOut(text string, t reflect.Type) any {
 	switch {
 	case t == bastionType:

@@ -111,6 +111,7 @@ func (s Store) check(r *report) {
 	}
 }
 
+// users checks the map from local users to Slack user IDs. It removes the names that stand for unidentified users.
 func (r *report) users(p string, users map[string]string) {
 	for _, name := range slices.Sorted(maps.Keys(users)) {
 		r.match(join(p, name), users[name], userForm, "isn't a Slack user ID (U… or W…)")
@@ -129,6 +130,7 @@ func (a Access) check(r *report, p string) {
 	r.ids(p+".approver", a.Approver)
 }
 
+// ids checks that each element of a list is a Slack user ID, a user group's ID, or "*".
 func (r *report) ids(p string, ids []string) {
 	for i, id := range ids {
 		if id != "*" && !memberForm().MatchString(id) {
@@ -166,7 +168,7 @@ func (s Schedule) check(r *report, p string, c *Config, clusters []string) {
 
 // The checks below are shared by several keys.
 
-// match checks that a value has a form. complaint goes on after the value.
+// match checks that a value has a form. complaint is the clause that follows the value in the message.
 func (r *report) match(p, value string, form func() *regexp.Regexp, complaint string) {
 	if !form().MatchString(value) {
 		r.add(p, "%s %s", shown(value), complaint)
@@ -183,6 +185,7 @@ func (r *report) unique(p, list, value string) {
 
 const notAName = "isn't a name: use up to 64 lower-case letters, digits, dots, - and _, with a letter or digit first"
 
+// name checks that the name of a list's element has the usual form, and is unique in the list.
 func (r *report) name(p, list, name string) {
 	r.match(p+".name", name, nameForm, notAName)
 	r.unique(p+".name", list, name)

@@ -218,7 +218,7 @@ type Broken struct {
 	Problem
 }
 
-// Says returns what people hear of it.
+// Says returns the message that tells people why the schedule doesn't run, and how to fix it.
 func (b Broken) Says() string {
 	return fmt.Sprintf("Schedule %s doesn't run. Correct the config, then run `alsbot reload`. %s", b.Name, b.Problem)
 }
@@ -235,7 +235,7 @@ type Log struct {
 	Level  slog.Level `koanf:"level"`
 }
 
-// Who tells of the successes of a schedule.
+// The values of Schedule.Report, which say where a successful run is reported.
 const (
 	ReportChannel = "channel" // Each successful run gets a message.
 	ReportDaily   = "daily"   // Successful runs appear only in the daily report.
@@ -269,7 +269,7 @@ func (c *Config) ScheduleIndex(name string) int {
 	return slices.IndexFunc(c.Schedules, func(s Schedule) bool { return s.Name == name })
 }
 
-// Renamed has Cluster know the present name of clusters whose former one the config doesn't tell.
+// Renamed makes the method Cluster accept former names that the config doesn't list. present maps each to the present name.
 func (c *Config) Renamed(present map[string]string) { c.renamed = present }
 
 // AccessOf returns who can do what on this cluster. Each list set for the

@@ -13,7 +13,7 @@ var userInfo = form(`://[^/@"\s]*@`)
 // MaskURLs masks the user and password of each URL in a text.
 func MaskURLs(text string) string { return userInfo().ReplaceAllString(text, "://"+masked+"@") }
 
-// Digest identifies what alsbot was told: the file's values, the environment's
+// Digest identifies the whole config: the file's values, the environment's
 // and the defaults, after the checks. Secrets are masked before they are
 // hashed, so nobody can guess one from the digest, and a new secret alone
 // doesn't change it. It is a SHA-256 in hex.
@@ -26,7 +26,9 @@ func (c *Config) Digest() (string, error) {
 	if c.Watch.Every != usualWatchEvery {
 		told.Watch = &c.Watch
 	}
-	told.Path, told.Warnings, told.Broken = "", nil, nil
+	told.Path = ""
+	told.Warnings = nil
+	told.Broken = nil
 	b, err := json.Marshal(told)
 	if err != nil {
 		return "", fmt.Errorf("digesting the config: %w", err)

@@ -36,13 +36,15 @@ const emptiable = "monitoring.newrelic.source"
 // nothing, because templates produce empty variables by accident. Otherwise such an accident could switch approvals off, or run
 // commands as root.
 func (r *reader) variable(path, name, value string, words []string, old any, t reflect.Type) any {
+	arrived := len(words) == 0 // No part of the variable's name is left, so path is the key that it sets.
+	isCollection := !isScalar(t) && t != bastionsType
 	switch {
-	case len(words) == 0 && len(source.Split(value)) == 0 && (old != nil || !isScalar(t) && t != bastionsType):
+	case arrived && len(source.Split(value)) == 0 && (old != nil || isCollection):
 		r.empty = append(r.empty, name)
 		return old
-	case len(words) == 0 && strings.TrimSpace(value) == "" && path != emptiable:
+	case arrived && strings.TrimSpace(value) == "" && path != emptiable:
 		return nil // the key keeps its default
-	case len(words) == 0:
+	case arrived:
 		maps.DeleteFunc(r.places, func(p, _ string) bool { return within(p, path) })
 		r.places[path] = name
 		return r.whole(path, value, t)
@@ -116,7 +118,8 @@ func (r *reader) whole(path, value string, t reflect.Type) any {
 	}
 	example := path
 	if t.Kind() == reflect.Slice {
-		example, t = at(path, 0), t.Elem()
+		example = at(path, 0)
+		t = t.Elem()
 	}
 	r.add(path, "isn't one value: set a key below it, such as %s", envName(join(example, t.Field(0).Tag.Get("koanf"))))
 	return nil

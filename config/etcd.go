@@ -45,7 +45,7 @@ func (e Etcd) check(r *report, used bool) {
 	}
 }
 
-// checkOutput checks where output goes: to a place that all replicas share.
+// checkOutput checks store.output.url, the location for output that all replicas share.
 func (s Store) checkOutput(r *report) {
 	const p = "store.output.url"
 	switch {

@@ -52,7 +52,7 @@ func (c Cluster) HostNames() (names []string) {
 	return names
 }
 
-// SecretOf is like that of a Procedure, for a step of the cluster's roll.
+// SecretOf returns the path under which Config.Secret finds the secret of a step of the cluster's roll, or "" if the step has none.
 func (c Cluster) SecretOf(s Step) string { return secretOf("clusters", c.Name, s) }
 
 // HasHosts reports whether any cluster consists of plain hosts.

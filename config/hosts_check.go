@@ -189,7 +189,7 @@ func (p Procedure) Misfit(c Cluster) (why string) {
 	return why
 }
 
-// Misfit is like that of a Procedure.
+// Misfit says why a hook's steps can't run on a cluster, and how to fix that. It returns "" if they can run there.
 func (h Hook) Misfit(c Cluster) string {
 	return Procedure{Steps: slices.Concat(h.Before, h.After)}.Misfit(c)
 }
@@ -203,8 +203,13 @@ func (h Hook) AppliesTo(cluster string) bool {
 func (c Cluster) misfit(name, on string, run []string) string {
 	role, byRole := strings.CutPrefix(on, "role:")
 	_, known := c.Host(on)
+	unknownHost := namesHost(on)
+	if c.IsHosts() {
+		hasParam := strings.Contains(on, "{")
+		unknownHost = !known && !byRole && on != onAll && on != onCore && !hasParam
+	}
 	switch {
-	case !c.IsHosts() && namesHost(on), c.IsHosts() && !known && !byRole && on != onAll && on != onCore && !strings.Contains(on, "{"):
+	case unknownHost:
 		return fmt.Sprintf("%s runs on %s, which isn't a host of @%s: correct its `on`", shown(name), on, c.Name)
 	case !c.IsHosts():
 	case len(run) > 0 && path.Base(run[0]) == "kato":

@@ -57,6 +57,7 @@ func (r *reader) forgiveMissing(c *Config) {
 	r.eachSharedSecret(forgive)
 }
 
+// load reads, completes and checks the config. It calls more after its own checks, to add or remove problems.
 func load(path string, environ []string, more func(*reader, *Config)) (*Config, error) {
 	r := &reader{referred: map[string]bool{}, cleared: map[string]bool{}, secretFiles: map[string]uint64{}}
 	r.report = &report{places: map[string]string{}, listed: map[[2]string]bool{}}
@@ -72,9 +73,10 @@ func load(path string, environ []string, more func(*reader, *Config)) (*Config, 
 	r.places[""] = path
 	r.applyEnv(tree, environ)
 	r.procedureFiles(tree)
-	unshared := r.share(tree)
+	shareErr := r.share(tree)
 	c, err := decode(tree)
-	if err = cmp.Or(unshared, err); err == nil && path != "" {
+	err = cmp.Or(shareErr, err)
+	if err == nil && path != "" {
 		c.Path, err = filepath.Abs(path)
 	}
 	if err != nil {
@@ -86,7 +88,9 @@ func load(path string, environ []string, more func(*reader, *Config)) (*Config, 
 	c.expandGroups()
 	more(r, c)
 	r.explainProblems()
-	if err := r.err(); slices.ContainsFunc(r.problems, func(p Problem) bool { return !strings.HasPrefix(p.Path, "schedules[") }) {
+	err = r.err() // This also sorts the problems.
+	outsideSchedules := func(p Problem) bool { return !strings.HasPrefix(p.Path, "schedules[") }
+	if slices.ContainsFunc(r.problems, outsideSchedules) {
 		return nil, err
 	}
 	c.secretFiles = r.secretFiles
@@ -139,7 +143,8 @@ func (c *Config) leaveOut(problems []Problem) {
 			whole = append(whole, c.Expand(s)...)
 		}
 	}
-	c.Schedules, c.scheduleIndex = whole, map[string]int{}
+	c.Schedules = whole
+	c.scheduleIndex = map[string]int{}
 	for i, s := range slices.Backward(whole) {
 		c.scheduleIndex[s.Name] = i
 	}
@@ -185,7 +190,7 @@ func (c *Config) complete() {
 	}
 }
 
-// presentNames lets the rest of the config go on with a cluster's former name.
+// presentNames replaces a cluster's former name by its present name, wherever the config refers to the cluster.
 func (c *Config) presentNames() {
 	present := func(name *string) {
 		if cl, ok := c.Cluster(*name); ok {

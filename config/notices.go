@@ -22,7 +22,7 @@ var usualNotice = Notice{After: time.Minute, Mention: []string{"rejected", "expi
 // ends are the states in which a run can end.
 var ends = []string{"succeeded", "unconfirmed", "failed", "cancelled", "lost", "rejected", "expired", "void"}
 
-// NoticeIn returns what counts in a channel.
+// NoticeIn returns the rules for mentions in a channel: its own entry, or else the entry for every channel.
 func (c *Config) NoticeIn(channel string) Notice {
 	var found Notice
 	if len(c.Notices) > 0 && !slices.ContainsFunc(c.Notices, func(n Notice) bool { return len(n.OwnersOf) == 0 }) {
@@ -52,7 +52,7 @@ func (c *Config) OwnersOf(cluster string) (channels []string) {
 	return channels
 }
 
-// ChannelsOf returns the channels that hear of a cluster.
+// ChannelsOf returns the channels that get messages about a cluster, sorted and each once.
 func (c *Config) ChannelsOf(cluster Cluster) []string {
 	all := append(c.OwnersOf(cluster.Name), cluster.Channel, cluster.Approvals)
 	for _, s := range c.Schedules {

@@ -16,7 +16,7 @@ type Notify struct {
 	Clusters []string `koanf:"clusters"` // An empty list means all clusters.
 }
 
-// The events that a target can hear of. A run's end is an event if its state is
+// The events that a target can receive. A run's end is an event if its state is
 // in the list.
 const (
 	OnMissed    = "missed"     // a schedule missed its time
@@ -38,8 +38,9 @@ var (
 // event matches any event.
 func (c *Config) Notified(event, cluster string) (names []string) {
 	for _, n := range c.Notify {
-		hears := slices.Contains(n.On, event) || event == "" && len(n.On) > 0
-		if hears && (cluster == "" || len(n.Clusters) == 0 || slices.Contains(n.Clusters, cluster)) {
+		wantsEvent := slices.Contains(n.On, event) || event == "" && len(n.On) > 0
+		wantsCluster := cluster == "" || len(n.Clusters) == 0 || slices.Contains(n.Clusters, cluster)
+		if wantsEvent && wantsCluster {
 			names = append(names, n.Name)
 		}
 	}
@@ -75,9 +76,11 @@ func (r *report) checkNotify(c *Config) {
 
 // problemOfTarget says what is wrong with a target's URL, without showing it.
 func problemOfTarget(n Notify) string {
-	if _, ok, err := n.Mail(); err != nil {
+	_, isMail, err := n.Mail()
+	if err != nil {
 		return err.Error()
-	} else if ok {
+	}
+	if isMail {
 		return ""
 	}
 	u, err := url.Parse(n.URL.Reveal())

@@ -10,7 +10,7 @@ import (
 	"alsbot/config/internal/span"
 )
 
-// Masked returns what alsbot was told as YAML, in the order of the example: the
+// Masked returns the whole config as YAML, in the order of the example: the
 // file's values, the environment's and the defaults. Secrets are masked, and so
 // are users and passwords in URLs; secrets that aren't set are left out.
 func (c *Config) Masked() (string, error) {
@@ -31,7 +31,7 @@ func (c *Config) Masked() (string, error) {
 	return MaskURLs(out.String()), nil
 }
 
-// written returns a value as YAML has it.
+// written turns a part of the config into a YAML node, with the keys of the config file. It leaves out unset secrets.
 func written(v reflect.Value) (*yaml.Node, error) {
 	n := &yaml.Node{}
 	switch {

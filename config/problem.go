@@ -33,7 +33,8 @@ type report struct {
 func (r *report) add(path, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	if origin := r.origin(path); origin != path {
-		path, text = origin, "for "+clusterPath().FindString(path)+": "+text
+		text = "for " + clusterPath().FindString(path) + ": " + text
+		path = origin
 	} else if r.lacksShared(path) {
 		return
 	}
@@ -63,6 +64,7 @@ func within(path, other string) bool {
 	return ok && (rest == "" || rest[0] == '.' || rest[0] == '[')
 }
 
+// place returns the file and line, or the variable, that has set a key. For an unset key, it returns that of the key around it.
 func (r *report) place(path string) string {
 	for p := path; p != ""; {
 		if place, ok := r.places[p]; ok {

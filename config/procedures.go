@@ -107,7 +107,7 @@ const (
 // get another step's secret after the config has changed.
 func (p Procedure) SecretOf(s Step) string { return secretOf("procedures", p.Name, s) }
 
-// SecretOf is like that of a Procedure.
+// SecretOf returns the path under which Config.Secret finds the secret of a hook's step, or "" if the step has none.
 func (h Hook) SecretOf(s Step) string { return secretOf("hooks", h.Around, s) }
 
 func secretOf(list, name string, s Step) string {
@@ -198,7 +198,8 @@ func (c *Config) completeProcedures() {
 			on = onAll
 		}
 		for i := range p.Checks {
-			p.Checks[i].On, p.Checks[i].Level = cmp.Or(p.Checks[i].On, on), cmp.Or(p.Checks[i].Level, "stop")
+			p.Checks[i].On = cmp.Or(p.Checks[i].On, on)
+			p.Checks[i].Level = cmp.Or(p.Checks[i].Level, "stop")
 		}
 		steps(p.Steps, on)
 		for i := range p.Verify {

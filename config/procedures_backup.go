@@ -54,6 +54,7 @@ func (r *report) onlyInSteps(p string, proc Procedure, placeholder string) {
 	}
 }
 
+// mentions reports whether a command contains a placeholder.
 func mentions(run []string, placeholder string) bool {
 	return strings.Contains(strings.Join(run, " "), placeholder)
 }

@@ -130,6 +130,7 @@ type tasks struct {
 	hosts  []string // hosts has the names of the plain hosts of all clusters.
 }
 
+// check checks the name, the `on` and the words of one command. The name must be unique in list.
 func (t *tasks) check(p, list, name, on string, run []string) {
 	t.match(p+".name", name, taskForm, "isn't a name: use up to 40 letters, digits, blanks, dots, - and _")
 	t.unique(p+".name", list, name)
@@ -186,20 +187,23 @@ func (t *tasks) produces(p string, s Step, effect string) {
 // shells take a script as the argument behind -c.
 var shells = []string{"sh", "bash", "dash", "ksh", "zsh"}
 
+// word checks the {NAME} placeholders in word i of a command. Each must be known, and no param may reach the text of a shell script.
 func (t *tasks) word(p string, run []string, i int, word string) {
-	script := i > 1 && strings.HasPrefix(run[i-1], "-") && strings.HasSuffix(run[i-1], "c") &&
-		// The shell may follow a wrapper such as sudo.
-		slices.ContainsFunc(run[:i-1], func(w string) bool { return slices.Contains(shells, filepath.Base(w)) })
+	isShell := func(program string) bool { return slices.Contains(shells, filepath.Base(program)) }
+	afterDashC := i > 1 && strings.HasPrefix(run[i-1], "-") && strings.HasSuffix(run[i-1], "c")
+	isScript := afterDashC && slices.ContainsFunc(run[:i-1], isShell) // The shell may follow a wrapper such as sudo.
 	for _, m := range insertForm().FindAllStringSubmatch(word, -1) {
-		name, shell := m[2], m[1] != ""
-		_, param := t.params[name]
-		switch known := param || slices.Contains(inserts, name); {
-		case !known && script && shell: // The name is a shell variable, not a parameter.
+		name := m[2]
+		hasDollar := m[1] != ""
+		_, isParam := t.params[name]
+		known := isParam || slices.Contains(inserts, name)
+		switch {
+		case !known && isScript && hasDollar: // The name is a shell variable, not a parameter.
 		case !known:
 			t.add(p, "{%s} isn't a param%s", name, suggest(name, append(slices.Sorted(maps.Keys(t.params)), inserts...)))
 		case i == 0:
 			t.add(p, "%s can't be the command itself: write the command's name", m[0])
-		case script && (param || shell):
+		case isScript && (isParam || hasDollar):
 			t.add(p, "%s can't be part of a script, where a shell would read it: write [sh, -c, SCRIPT, name, \"{%s}\"], and \"$1\" in the script", m[0], name)
 		}
 	}

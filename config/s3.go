@@ -38,7 +38,8 @@ func Bucket(place string) (bucket, prefix string, remote bool) {
 func (r *report) checkS3(c *Config) {
 	if e := c.S3.Endpoint; e != "" {
 		u, err := url.Parse(e)
-		if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" || u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
+		isHTTP := err == nil && u.Host != "" && (u.Scheme == "https" || u.Scheme == "http")
+		if !isHTTP || u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
 			r.add("s3.endpoint", "%s should be a URL without a path, such as https://s3.example.com", shown(e))
 		}
 	}
@@ -61,6 +62,7 @@ func (places Places) check(r *report, p string) {
 	}
 }
 
+// checkPlace checks a location for files: an absolute directory, or s3://bucket/prefix.
 func (r *report) checkPlace(p, place, example string) {
 	bucket, prefix, remote := Bucket(place)
 	switch {
@@ -90,7 +92,9 @@ func (b Backup) checkAge(r *report, p string) {
 		r.add(p+".age_identity", "isn't an age identity: it must begin with AGE-SECRET-KEY-; to make one, run `age-keygen` (the value isn't shown)")
 		return
 	}
-	if own := recipientOf(ids[0]); own != "" && len(recipients) > 0 && len(recipients) == len(b.AgeRecipients) && !slices.Contains(recipients, own) {
+	own := recipientOf(ids[0])
+	allValid := len(recipients) > 0 && len(recipients) == len(b.AgeRecipients)
+	if own != "" && allValid && !slices.Contains(recipients, own) {
 		r.add(p+".age_identity", "belongs to %s, which isn't in age_recipients: alsbot couldn't read its own copies", own)
 	}
 }

@@ -26,7 +26,9 @@ func (c *Config) Expand(s Schedule) (all []Schedule) {
 		return []Schedule{s}
 	}
 	if s.Daily() {
-		s.Cluster, s.Group, s.Timezone = "", s.Cluster, cmp.Or(s.Timezone, members[0].Zone, "UTC")
+		s.Group = s.Cluster
+		s.Cluster = ""
+		s.Timezone = cmp.Or(s.Timezone, members[0].Zone, "UTC")
 		if s.Group == GroupAll { // The report without a cluster already covers all.
 			s.Group = ""
 		}
@@ -66,7 +68,8 @@ func (c *Config) SchedulesAsWritten() (all []Schedule) {
 			}
 			continue
 		}
-		s.Cluster, s.Group = cmp.Or(s.Group, s.Cluster), ""
+		s.Cluster = cmp.Or(s.Group, s.Cluster)
+		s.Group = ""
 		all = append(all, s)
 	}
 	return all

@@ -48,7 +48,7 @@ func join(path, key string) string {
 
 func at(path string, i int) string { return fmt.Sprintf("%s[%d]", path, i) }
 
-// parse reads the text of one value as type t. Its error goes on after the value.
+// parse reads the text of one value as type t. Its error is a clause that follows the value in a message.
 func parse(text string, t reflect.Type) (any, error) {
 	switch p := reflect.New(t); v := p.Interface().(type) {
 	case *time.Duration:
@@ -74,7 +74,8 @@ func parse(text string, t reflect.Type) (any, error) {
 		}
 		return nil, errors.New("isn't a number")
 	case *bool:
-		if text = strings.ToLower(text); text == "true" || text == "false" {
+		text = strings.ToLower(text)
+		if text == "true" || text == "false" {
 			return text == "true", nil
 		}
 		return nil, errors.New("should be true or false")

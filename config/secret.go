@@ -19,6 +19,7 @@ type Secret = secret.Secret
 
 const masked = secret.Masked
 
+// shown quotes a value for a message: short, on one line, and masked if it looks like a token.
 func shown(value string) string { return secret.Shown(value) }
 
 // Secret returns the secret at a path of keys, such as
@@ -48,6 +49,7 @@ func (c *Config) Secrets() []Secret {
 // eachSecret calls fn for every secret, set or not.
 func (c *Config) eachSecret(fn func(path string, s Secret)) { secretsIn(reflect.ValueOf(*c), "", fn) }
 
+// secretsIn calls fn with the path and the value of each Secret in v, at any depth.
 func secretsIn(v reflect.Value, path string, fn func(path string, s Secret)) {
 	switch {
 	case v.Type() == secretType:
@@ -66,7 +68,8 @@ func secretsIn(v reflect.Value, path string, fn func(path string, s Secret)) {
 // secretValue reads a secret: as it was written, or from its file.
 func (r *reader) secretValue(path, text string) any {
 	if name, referred := strings.CutPrefix(text, "file:"); referred {
-		if text = r.secretFile(path, name); text == "" {
+		text = r.secretFile(path, name)
+		if text == "" {
 			return nil
 		}
 	}
@@ -74,8 +77,10 @@ func (r *reader) secretValue(path, text string) any {
 		r.add(path, "has a space or a line break in it (the value isn't shown)")
 		return nil
 	}
-	called := strings.HasSuffix(path, ".url") || strings.HasSuffix(path, ".ping") // alsbot parses no other secret as a URL
-	if u, err := url.Parse(text); called && (err != nil || strings.Contains(u.Fragment, "@") || plusSign().MatchString(u.RawQuery)) {
+	isURL := strings.HasSuffix(path, ".url") || strings.HasSuffix(path, ".ping") // alsbot parses no other secret as a URL.
+	u, err := url.Parse(text)
+	misread := err != nil || strings.Contains(u.Fragment, "@") || plusSign().MatchString(u.RawQuery)
+	if isURL && misread {
 		r.doubt(path, "has a character that means something else in a URL. In a password or an address, "+
 			"write %% as %%25, # as %%23, / as %%2F, ? as %%3F, @ as %%40 and + as %%2B")
 	}
@@ -105,7 +110,8 @@ func (r *reader) secretFile(path, name string) string {
 	}
 	var found []string
 	for line := range strings.Lines(string(raw)) {
-		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {
+		line = strings.TrimSpace(line)
+		if line != "" && !strings.HasPrefix(line, "#") {
 			found = append(found, line)
 		}
 	}

@@ -119,7 +119,8 @@ func (c *Config) warnOnce(r *report) {
 	c.Warnings = nil
 	for _, w := range all {
 		path, _, _ := strings.Cut(w, ": ")
-		if w = r.origin(path) + w[len(path):]; !slices.Contains(c.Warnings, w) {
+		w = r.origin(path) + w[len(path):]
+		if !slices.Contains(c.Warnings, w) {
 			c.Warnings = append(c.Warnings, w)
 		}
 	}

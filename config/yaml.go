@@ -33,45 +33,72 @@ func (r *reader) document(file string, raw []byte) *yaml.Node {
 
 func lineOf(file string, line int) string { return fmt.Sprintf("%s:%d", file, line) }
 
+// curly matches a value in typographic quotation marks.
 var curly = form(`^[“”„«»‘’‚](.*)[“”«»‘’]$`)
 
-// node reads a piece of YAML as type t; it returns nil for an empty or wrong
-// one. The depth is that of the schema, whatever anchors the file uses.
+// node reads a piece of YAML as type t. It returns nil for an empty value, and for a wrong value, which it reports.
+// The recursion follows the schema, so an anchor that refers to itself can't make it endless.
 func (r *reader) node(file, path string, n *yaml.Node, t reflect.Type) any {
 	for n.Kind == yaml.AliasNode {
 		n = n.Alias
 	}
-	one := n.Kind == yaml.ScalarNode
-	if one && n.Tag != "!!null" && n.Value == "" && !isScalar(t) {
+	if n.Kind == yaml.ScalarNode {
+		return r.singleValue(file, path, n, t)
+	}
+	switch {
+	case t == bastionsType && n.Kind == yaml.MappingNode: // A single bastion needs no list around it.
+		return r.list(file, path, nil, []*yaml.Node{n}, t.Elem())
+	case !isScalar(t) && t.Kind() == reflect.Slice && n.Kind == yaml.SequenceNode:
+		return r.list(file, path, []any{}, n.Content, t.Elem())
+	case !isScalar(t) && t.Kind() != reflect.Slice && n.Kind == yaml.MappingNode:
+		return r.mapping(file, path, n, t)
+	}
+	r.wrongShape(path, t)
+	return nil
+}
+
+// singleValue reads a YAML scalar as type t. Some types with several values may be written as one value too.
+// It returns nil for an empty value, and for a wrong value, which it reports.
+func (r *reader) singleValue(file, path string, n *yaml.Node, t reflect.Type) any {
+	if n.Tag == "!!null" {
+		if t == groupsType.Elem() && within(path, "groups") {
+			return []any{} // checkGroups reports the empty group.
+		}
+		return nil
+	}
+	if isScalar(t) {
+		text := n.Value
+		if n.Style == 0 { // YAML knows only straight quotation marks, so it leaves curly ones in a plain value.
+			text = curly().ReplaceAllString(text, "$1")
+		}
+		return r.scalar(path, text, t)
+	}
+	if n.Value == "" {
 		r.cleared[path] = true
 	}
 	switch {
-	case t == groupsType.Elem() && one && n.Tag == "!!null" && within(path, "groups"):
-		return []any{} // The check reports the empty group.
-	case one && (n.Tag == "!!null" || t == placesType && n.Value == ""):
-	case one && t == placesType:
+	case t == placesType && n.Value == "":
+		return nil
+	case t == placesType:
 		return r.list(file, path, nil, []*yaml.Node{n}, t.Elem())
-	case one && hasShortForm(t):
-		text, _ := r.node(file, path, n, reflect.TypeFor[string]()).(string)
+	case hasShortForm(t):
+		text, _ := r.singleValue(file, path, n, reflect.TypeFor[string]()).(string)
 		return spelledOut(text, t)
-	case t == bastionsType && n.Kind == yaml.MappingNode:
-		return r.list(file, path, nil, []*yaml.Node{n}, t.Elem())
-	case one && isScalar(t) && n.Style == 0: // YAML knows only straight quotation marks.
-		return r.scalar(path, curly().ReplaceAllString(n.Value, "$1"), t)
-	case one && isScalar(t):
-		return r.scalar(path, n.Value, t)
+	}
+	r.wrongShape(path, t)
+	return nil
+}
+
+// wrongShape reports that the value at path should be one value, a list or a map, whichever type t needs.
+func (r *reader) wrongShape(path string, t reflect.Type) {
+	switch {
 	case isScalar(t):
 		r.add(path, "should be one value, not a list or a map")
-	case t.Kind() == reflect.Slice && n.Kind == yaml.SequenceNode:
-		return r.list(file, path, []any{}, n.Content, t.Elem())
 	case t.Kind() == reflect.Slice:
 		r.add(path, "should be a list; write [one, two], or a line with a dash for each")
-	case n.Kind == yaml.MappingNode:
-		return r.mapping(file, path, n, t)
 	default:
 		r.add(path, "should be a map of keys and values")
 	}
-	return nil
 }
 
 // list appends elements of type t. A wrong one keeps its index, so that those after it are reported with their own lines.
@@ -90,23 +117,33 @@ func (r *reader) list(file, path string, list []any, elements []*yaml.Node, t re
 	return list
 }
 
+// mapping reads a YAML map as type t, together with the maps that its << keys merge in. It reports unknown and repeated keys.
 func (r *reader) mapping(file, path string, n *yaml.Node, t reflect.Type) map[string]any {
-	out, seen := map[string]any{}, map[string]bool{}
-	for _, m := range source.Merged(n, nil) {
-		for i := 0; m.Kind == yaml.MappingNode && i < len(m.Content); i += 2 {
-			key, value := m.Content[i], m.Content[i+1]
-			if key.Tag == "!!merge" || m != n && seen[key.Value] {
+	out := map[string]any{}
+	seen := map[string]bool{}
+	for _, part := range source.Merged(n, nil) {
+		if part.Kind != yaml.MappingNode {
+			continue
+		}
+		for i := 0; i < len(part.Content); i += 2 {
+			key, value := part.Content[i], part.Content[i+1]
+			overridden := part != n && seen[key.Value]
+			if key.Tag == "!!merge" || overridden {
 				continue
 			}
-			sub := join(path, key.Value)
-			r.places[sub] = lineOf(file, key.Line)
+			keyPath := join(path, key.Value)
+			r.places[keyPath] = lineOf(file, key.Line)
 			if seen[key.Value] {
-				r.add(sub, "is set twice")
-			} else if below := r.key(r.places[sub], path, key.Value, t); below != nil {
-				seen[key.Value] = true
-				r.commented(sub, key, value, below)
-				out[key.Value] = r.node(file, sub, value, below)
+				r.add(keyPath, "is set twice")
+				continue
 			}
+			valueType := r.key(r.places[keyPath], path, key.Value, t)
+			if valueType == nil {
+				continue
+			}
+			seen[key.Value] = true
+			r.commented(keyPath, key, value, valueType)
+			out[key.Value] = r.node(file, keyPath, value, valueType)
 		}
 	}
 	maps.DeleteFunc(out, func(_ string, v any) bool { return v == nil }) // Keys without a value keep their defaults.

@@ -61,8 +61,10 @@ func sundays(field string) string {
 			last = first
 		}
 		every, err := strconv.Atoi(step)
-		from, known := weekday(first)
-		if to, ok := weekday(last); !ok || !known || to != 7 || from > to || stepped && (err != nil || every < 1) {
+		badStep := stepped && (err != nil || every < 1)
+		from, knownFrom := weekday(first)
+		to, knownTo := weekday(last)
+		if !knownFrom || !knownTo || to != 7 || from > to || badStep {
 			continue
 		}
 		var list []string

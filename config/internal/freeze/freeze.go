@@ -48,10 +48,11 @@ func (f Freeze) Next(at time.Time) (begin, end time.Time) {
 	// A day without its year is read in the year 0, which is a leap year. In other years, time.Date makes 29 February 1 March.
 	// That is the right day both for a beginning on 29 February and for the day after 28 February.
 	after := to.AddDate(0, 0, 1)
-	first, last, overNewYear := 0, 0, 0
+	var first, last int // These are added to the year of the freeze's days, so they stay 0 if the days have a year.
 	if calendar.Yearly(from) {
 		first, last = at.Year()-1, at.Year()+leapGap
 	}
+	overNewYear := 0
 	if to.Before(from) {
 		overNewYear = 1
 	}

@@ -44,7 +44,8 @@ func Parse(text string, isHost func(string) bool) (m Mail, ok bool, err error) {
 	}
 	m = Mail{Host: u.Hostname(), Port: cmp.Or(u.Port(), "587"), User: u.User}
 	if u.Scheme == "smtps" {
-		m.TLS, m.Port = true, cmp.Or(u.Port(), "465")
+		m.TLS = true
+		m.Port = cmp.Or(u.Port(), "465")
 	}
 	q, err := url.ParseQuery(u.RawQuery)
 	from, badFrom := mail.ParseAddress(q.Get("from"))

@@ -38,15 +38,16 @@ const longestCompared = 64
 // Suggest returns " (did you mean X?)" with the known word nearest to typed,
 // or "".
 func Suggest(typed string, known []string) string {
-	best, at := "", max(2, len(typed)/3)+1
+	best := ""
+	bestDistance := max(2, len(typed)/3) + 1
 	typed = strings.ToLower(typed)
-	for _, k := range known {
-		word := strings.ToLower(k)
+	for _, candidate := range known {
+		word := strings.ToLower(candidate)
 		if len(typed) > longestCompared || len(word) > longestCompared {
 			continue
 		}
-		if d := spelling.Distance(typed, word, spelling.SwapIsTwoEdits); d < at && d < len(k) {
-			best, at = k, d
+		if distance := spelling.Distance(typed, word, spelling.SwapIsTwoEdits); distance < bestDistance && distance < len(candidate) {
+			best, bestDistance = candidate, distance
 		}
 	}
 	if best == "" {

@@ -25,8 +25,7 @@ func IsLink(variable string) bool {
 func InOrder(a, b string) int {
 	nameA, _, _ := strings.Cut(a, "=")
 	nameB, _, _ := strings.Cut(b, "=")
-	x, y := strings.Split(nameA, "__"), strings.Split(nameB, "__")
-	return slices.CompareFunc(x, y, func(x, y string) int {
+	return slices.CompareFunc(strings.Split(nameA, "__"), strings.Split(nameB, "__"), func(x, y string) int {
 		i, errX := strconv.Atoi(x)
 		j, errY := strconv.Atoi(y)
 		if errX == nil && errY == nil {
@@ -40,7 +39,8 @@ func InOrder(a, b string) int {
 func Split(value string) []string {
 	var parts []string
 	for p := range strings.SplitSeq(value, ",") {
-		if p = strings.TrimSpace(p); p != "" {
+		p = strings.TrimSpace(p)
+		if p != "" {
 			parts = append(parts, p)
 		}
 	}

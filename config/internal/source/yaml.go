@@ -53,7 +53,8 @@ func Syntax(raw []byte, err error) (number int, fix string) {
 		before := yaml.Unmarshal(bytes.Join(lines[:n+1], nil), &yaml.Node{})
 		return before != nil && before.Error() == err.Error()
 	})
-	line, text := strings.TrimRight(string(lines[n]), "\r\n"), "isn't UTF-8: save the file with that encoding"
+	line := strings.TrimRight(string(lines[n]), "\r\n")
+	text := "isn't UTF-8: save the file with that encoding"
 	for i := 0; utf8.ValidString(line) && i < len(slips); i++ {
 		if m := regexp.MustCompile(slips[i].form).FindStringSubmatch(line); m != nil {
 			text = strings.ReplaceAll(slips[i].text, "%s", m[len(m)-1])

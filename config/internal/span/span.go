@@ -22,7 +22,8 @@ func ParseDuration(text string) (time.Duration, error) {
 		if err != nil {
 			return 0, errDuration
 		}
-		days, rest = time.Duration(n)*24*time.Hour, after
+		days = time.Duration(n) * 24 * time.Hour
+		rest = after
 		if rest == "" {
 			return days, nil
 		}

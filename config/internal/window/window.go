@@ -57,7 +57,8 @@ func Parse(text string) (Window, error) {
 		if err != nil {
 			return Window{}, err
 		}
-		w.zone, w.zoned = zone, true
+		w.zone = zone
+		w.zoned = true
 	}
 	return w, nil
 }
