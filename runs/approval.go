@@ -74,7 +74,8 @@ func SetShown(tx store.Tx, run, unshown string, filed bool) (changed bool, err e
 	if err != nil || !ok || a.Unshown == unshown && a.Filed == filed {
 		return false, err
 	}
-	a.Unshown, a.Filed = unshown, filed
+	a.Unshown = unshown
+	a.Filed = filed
 	return true, approvals.Put(tx, run, a)
 }
 
@@ -124,15 +125,20 @@ func Expire(tx store.Tx, r *Run, why string) error {
 	return endBeforeStart(tx, r, Expired, ApprovalExpired, why)
 }
 
+// endBeforeStart gives a run that hasn't started a final state, and closes its approval if it has one.
 func endBeforeStart(tx store.Tx, r *Run, state State, approval ApprovalState, why string) error {
 	if r.State.Final() {
 		return ErrUnchanged
 	}
-	r.State, r.Trouble, r.Next = state, why, kernel.Advise("To request it again, type %s.", kernel.Typed("retry "+r.ID))
+	r.State = state
+	r.Trouble = why
+	r.Next = kernel.Advise("To request it again, type %s.", kernel.Typed("retry "+r.ID))
 	a, ok, err := approvals.Get(tx, r.ID)
 	if err != nil || !ok {
 		return err
 	}
-	a.State, a.Why, a.Closed = approval, why, &Decision{By: System, At: time.Now().UTC().Round(0)}
+	a.State = approval
+	a.Why = why
+	a.Closed = &Decision{By: System, At: time.Now().UTC().Round(0)}
 	return PutApproval(tx, a)
 }

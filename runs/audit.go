@@ -74,7 +74,10 @@ func (rev *revision) closeWith(r Run, by Principal) error {
 		rev.decisions = []Entry{{By: by, Action: auditlog.ActionChanged}}
 	}
 	for _, en := range rev.decisions {
-		en.Run, en.Cluster, en.Was, en.Covers = r.ID, r.Request.Cluster, rev.was, now
+		en.Run = r.ID
+		en.Cluster = r.Request.Cluster
+		en.Was = rev.was
+		en.Covers = now
 		if en.Change, err = changeAt(rev.Tx, r, en.Action); err != nil {
 			return err
 		}

@@ -56,7 +56,8 @@ func ChangeOf(tx store.Tx, r Run) (c Change, err error) {
 		return Change{Effect: string(kernel.Read)}, nil
 	}
 	bare := r.Request
-	bare.Reason, bare.Cluster = "", ""
+	bare.Reason = ""
+	bare.Cluster = ""
 	c = Change{Effect: string(r.Effect), Group: r.Request.Group, Operation: bare.Operation, Command: kernel.Command(bare),
 		Reason: r.Request.Reason}
 	if r.Plan != nil {

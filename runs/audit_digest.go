@@ -24,7 +24,8 @@ func digestOf(tx store.Tx, r Run) (string, error) {
 	}
 	var approval, votes any
 	if asked {
-		approval, votes = coveredApproval(a), coveredVotes(a)
+		approval = coveredApproval(a)
+		votes = coveredVotes(a)
 	}
 	all := fmt.Appendf(nil, "alsbot run %d\n", auditlog.DigestForm)
 	for _, part := range []any{
@@ -135,7 +136,8 @@ func coveredSteps(r Run) any {
 	var ids []string
 	var steps []kernel.Step
 	for _, s := range r.Steps {
-		ids, steps = append(ids, s.ID, s.Blob), append(steps, s.Step)
+		ids = append(ids, s.ID, s.Blob)
+		steps = append(steps, s.Step)
 	}
 	return []any{ids, coveredArgv(steps)}
 }

@@ -36,7 +36,8 @@ func VerifyAudit(ctx context.Context, st store.Store, head AuditHead) (Verified,
 		}
 		return errors.Join(err, v.records(tx))
 	})
-	v.Entries, v.Head = v.last.Seq, v.last.Head()
+	v.Entries = v.last.Seq
+	v.Head = v.last.Head()
 	if len(v.complaints) == 0 {
 		return v.Verified, err
 	}
@@ -66,7 +67,8 @@ func (v *verifier) complain(format string, args ...any) {
 // link checks the next entry byte by byte, and reports whether the chain is still intact.
 func (v *verifier) link(key string, raw []byte) bool {
 	en, err := v.last.Head().Next(key, raw)
-	if v.broken = err != nil; v.broken {
+	v.broken = err != nil
+	if v.broken {
 		v.complain("%v", err)
 		return false
 	}

@@ -37,7 +37,9 @@ func durationKey(req kernel.Request) string {
 // recordResults stores what later runs need from a finished run: its duration, and the archives that it made or found changed.
 func recordResults(tx store.Tx, r *Run) error {
 	took := r.workedUntil().Sub(r.Started) // This is negative if the clock was set back.
-	if r.State == Succeeded && r.Plan != nil && r.Verdict != nil && !r.Verdict.Idle && len(r.Steps) > 0 && r.Effect != kernel.Read && took > 0 {
+	succeeded := r.State == Succeeded && r.Plan != nil && r.Verdict != nil
+	didWork := succeeded && !r.Verdict.Idle && len(r.Steps) > 0 && r.Effect != kernel.Read
+	if didWork && took > 0 {
 		if err := durations.Put(tx, durationKey(r.Request)+"#"+r.Plan.Scope(), took); err != nil {
 			return err
 		}
@@ -96,16 +98,16 @@ func (r *Run) workedUntil() (last time.Time) {
 // names another cluster.
 func RecordBackupReadings(tx store.Tx, cluster string, found []Backup, at time.Time) error {
 	// Index the readings by cluster and ID, because there may be a thousand.
-	of := map[string]map[string][]Backup{}
+	readings := map[string]map[string][]Backup{}
 	for _, news := range found {
 		news.SeenAt, news.GoneAt = at, at
 		name := cmp.Or(news.Cluster, cluster)
-		if of[name] == nil {
-			of[name] = map[string][]Backup{}
+		if readings[name] == nil {
+			readings[name] = map[string][]Backup{}
 		}
-		of[name][news.Run] = append(of[name][news.Run], news)
+		readings[name][news.Run] = append(readings[name][news.Run], news)
 	}
-	for name, all := range of {
+	for name, all := range readings {
 		if err := UpdateBackups(tx, name, func(b Backup) (Backup, bool) {
 			news := all[b.Run]
 			for _, one := range news {
@@ -133,6 +135,7 @@ func NewBackups(r *Run) (ids []string) {
 	return ids
 }
 
+// idOf returns the ID of a backup that a run has made. An archive has the run's ID, and each file gets an ID derived from it.
 func idOf(r *Run, b Backup) string {
 	if b.File == "" {
 		return r.ID
@@ -144,21 +147,29 @@ func idOf(r *Run, b Backup) string {
 // already missing or altered and somebody else made it, it stays on record in that state. after is added to the time, so that each
 // backup of one run has its own key.
 func addBackup(tx store.Tx, r *Run, b Backup, after time.Duration) error {
-	b.Run, b.Operation, b.Cluster, b.Contents = idOf(r, b), r.Request.Operation, r.Request.Cluster, archives.Contents(r.Request)
-	b.Core, b.Former = r.Cluster.Core, r.Former
-	b.Begun, b.At, b.Scheduled = r.Started, r.workedUntil().Add(after), r.By.Source == FromSchedule
+	b.Run = idOf(r, b)
+	b.Operation = r.Request.Operation
+	b.Cluster = r.Request.Cluster
+	b.Contents = archives.Contents(r.Request)
+	b.Core = r.Cluster.Core
+	b.Former = r.Former
+	b.Begun = r.Started
+	b.At = r.workedUntil().Add(after)
+	b.Scheduled = r.By.Source == FromSchedule
 	if b.File != "" {
-		b.Of, b.Contents = r.ID, strings.Join(r.Request.Args, " ")
+		b.Of = r.ID
+		b.Contents = strings.Join(r.Request.Args, " ")
 	}
 	if b.Path != "" {
 		gone := Backup{Gone: "replaced by that of run " + r.ID, GoneAt: r.Ended}
 		if err := UpdateBackups(tx, b.Cluster, func(old Backup) (Backup, bool) {
-			if (old.Seen == backups.Missing || old.Seen == backups.Altered) && old.By != b.By && old.Path == b.Path &&
-				old.Node == b.Node && old.Gone == "" {
+			samePlace := old.Path == b.Path && old.Node == b.Node && old.Gone == ""
+			missingOrAltered := old.Seen == backups.Missing || old.Seen == backups.Altered
+			if samePlace && missingOrAltered && old.By != b.By {
 				old.Path = backup.AsideName(b.Path, r.ID) // If the old archive still exists, it has this name now.
 				return old, true
 			}
-			return old.With(gone), old.Path == b.Path && old.Node == b.Node && old.Gone == ""
+			return old.With(gone), samePlace
 		}); err != nil {
 			return err
 		}
@@ -235,7 +246,7 @@ func heldBackups(tx store.Tx) (map[string]bool, error) {
 		}
 	}
 	// A run that replaced data holds its source and the last good backup before its start.
-	replaced := func(r Run) error {
+	holdReplaced := func(r Run) error {
 		cluster := r.Request.Cluster + "/"
 		before := store.Range{Prefix: cluster, From: cluster + TimeKey(r.Started), Reverse: true}
 		return errors.Join(hold(r), backupRecords.Scan(tx, before, func(_ string, b Backup) bool {
@@ -246,21 +257,22 @@ func heldBackups(tx store.Tx) (map[string]bool, error) {
 			return !good
 		}))
 	}
-	last := changed.Scan(tx, store.Range{}, func(key, id string) bool {
+	changedErr := changed.Scan(tx, store.Range{}, func(key, id string) bool {
 		if strings.HasSuffix(key, replacedData) {
 			r, _, err := records.Get(tx, id)
-			bad = errors.Join(bad, err, replaced(r))
+			bad = errors.Join(bad, err, holdReplaced(r))
 		}
 		return true
 	})
-	half := unfinished.Scan(tx, store.Range{}, func(_, id string) bool {
+	unfinishedErr := unfinished.Scan(tx, store.Range{}, func(_, id string) bool {
 		r, _, err := records.Get(tx, id)
-		if bad = errors.Join(bad, err); r.Effect == kernel.Destroy && r.Unfinished() {
-			bad = errors.Join(bad, replaced(r))
+		bad = errors.Join(bad, err)
+		if r.Effect == kernel.Destroy && r.Unfinished() {
+			bad = errors.Join(bad, holdReplaced(r))
 		}
 		return true
 	})
-	return held, errors.Join(err, bad, last, half)
+	return held, errors.Join(err, bad, changedErr, unfinishedErr)
 }
 
 // BackupsElsewhere returns the backups with these IDs that don't belong to the given cluster.
@@ -275,7 +287,8 @@ func BackupsOf(tx store.Tx, sha256 string) ([]Backup, error) {
 
 func backupsOf(tx store.Tx, wanted func(Backup) bool) (list []Backup, err error) {
 	err = backupRecords.Scan(tx, store.Range{}, func(_ string, b Backup) bool {
-		if b.Members = nil; wanted(b) {
+		b.Members = nil
+		if wanted(b) {
 			list = append(list, b)
 		}
 		return true

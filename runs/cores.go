@@ -88,7 +88,8 @@ func namesOfCore(tx store.Tx, cluster, bucket string) ([]string, error) {
 	}
 	err := tx.Scan(bucket, "", "", false, func(key string, _ []byte) bool {
 		name, _, _ := strings.Cut(key, "/")
-		if name = strings.TrimSuffix(name, ownQueueSuffix); name != "" && !slices.Contains(names, name) {
+		name = strings.TrimSuffix(name, ownQueueSuffix)
+		if name != "" && !slices.Contains(names, name) {
 			var marks []byte
 			marks, bad = tx.Get(cores.Name, name)
 			if slices.ContainsFunc(addresses, func(address []byte) bool { return bytes.Contains(marks, address) }) {

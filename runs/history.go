@@ -23,63 +23,85 @@ const (
 // backup. earlier adds the archives with which a new archive is compared.
 func (l *Ledger) History(ctx context.Context, req kernel.Request, withArchives, earlier bool) (h kernel.History, err error) {
 	err = l.st.View(ctx, func(tx store.Tx) (err error) {
-		if h, err = ownArchives(tx, req, withArchives, earlier); err == nil && earlier {
+		h, err = ownArchives(tx, req, withArchives, earlier)
+		if err == nil && earlier {
 			err = othersArchives(tx, req, &h)
 		}
-		last, ok, bad := LastBackup(tx, req.Cluster)
-		if ok && withArchives {
+		last, found, backupErr := LastBackup(tx, req.Cluster)
+		if found && withArchives {
 			h.Backup = &last
 		}
-		var unread [2]error
-		h.OldCode, unread[0] = OldCode(tx, req.Cluster)
-		h.Rolls, unread[1] = rollsLeft(tx, req)
-		return errors.Join(err, bad, unread[0], unread[1], pastDurations(tx, req, &h))
+		var oldCodeErr, rollsErr error
+		h.OldCode, oldCodeErr = OldCode(tx, req.Cluster)
+		h.Rolls, rollsErr = rollsLeft(tx, req)
+		return errors.Join(err, backupErr, oldCodeErr, rollsErr, pastDurations(tx, req, &h))
 	})
 	return h, err
 }
 
-// ownArchives returns a history with the archives of the request's cluster.
+// ownArchives returns a history with the backups of the request's cluster, newest first. It always fills in Sizes, the baseline for
+// a new backup. With earlier, it fills in Earlier. With withArchives, it fills in Archives and Older.
 func ownArchives(tx store.Tx, req kernel.Request, withArchives, earlier bool) (h kernel.History, err error) {
-	contents := archives.Contents(req)
-	alike := map[string]int{} // alike counts the comparable archives by node.
-	recovered := false        // The scan has passed a good backup, so older failures don't matter.
-	resized := false          // The scan has passed an accepted backup, so older sizes are no baseline.
 	var held map[string]bool
-	var unread error
-	// heldBackups reads every open run, so it is called only when needed.
-	if withArchives || earlier {
-		held, unread = heldBackups(tx)
+	var heldErr error
+	if withArchives || earlier { // heldBackups reads every open run, so it is called only when needed.
+		held, heldErr = heldBackups(tx)
 	}
-	core, unknown := Core(tx, req.Cluster)
+	core, coreErr := Core(tx, req.Cluster)
+	contents := archives.Contents(req)
+
+	withMembers := map[string]int{} // withMembers counts, by node, the archives that have kept their list of members.
+	baselineComplete := false
+	passedGoodBackup := false
 	err = backupRecords.Scan(tx, store.Range{Prefix: req.Cluster + "/", Reverse: true}, func(_ string, b Backup) bool {
 		// An export's own request names its path, which doesn't hold the earlier archive there.
 		b.Held = held[b.Run] || held[b.Of] || held[b.SHA256] || held[b.Path] && !earlier
-		same := SameCore(b.Core, core)
+		isArchiveOfCore := SameCore(b.Core, core) && b.File == ""
 		b.Core = nil
-		kind := same && b.File == "" && b.Verdict == "verified" && b.Operation == req.Operation && b.Contents == contents
-		if kind && !resized && len(h.Sizes) < maxSizes {
-			h.Sizes, resized = append(h.Sizes, b.Size), b.AcceptedBy != ""
+
+		// Only a verified archive of the same command says what a new archive should look like.
+		alike := isArchiveOfCore && b.Verdict == "verified" && b.Operation == req.Operation && b.Contents == contents
+		if alike && !baselineComplete {
+			h.Sizes = append(h.Sizes, b.Size)
+			// Sizes from before an accepted backup are no baseline.
+			baselineComplete = b.AcceptedBy != "" || len(h.Sizes) == maxSizes
 		}
-		if kind = kind && alike[b.Node] < maxSizes; kind {
-			alike[b.Node]++
+
+		// Lists of members are large, so only the newest alike archives of each node keep theirs, and only in Earlier.
+		if alike && withMembers[b.Node] < maxSizes {
+			withMembers[b.Node]++
 		} else {
 			b.Members = nil
 		}
-		if earlier && same && b.Path != "" && b.File == "" && len(h.Earlier) < maxArchives {
+		if earlier && isArchiveOfCore && b.Path != "" && len(h.Earlier) < maxArchives {
 			h.Earlier = append(h.Earlier, b)
 		}
 		b.Members = nil
-		recovered = recovered || b.Whole() && b.Good()
-		switch somewhere := b.Path != "" && (b.Gone == "" || len(b.Copies) > 0); {
-		case !withArchives:
-		case slices.Contains(req.Args, b.Run), (somewhere || !recovered && b.Verdict == backups.Failed) && len(h.Archives) < maxArchives:
-			h.Archives = append(h.Archives, b)
-		case somewhere:
-			h.Older++
+
+		if b.Whole() && b.Good() {
+			passedGoodBackup = true
 		}
-		return withArchives || earlier || !resized && len(h.Sizes) < maxSizes
+		if withArchives {
+			listArchive(&h, req, b, passedGoodBackup)
+		}
+		return withArchives || earlier || !baselineComplete
 	})
-	return h, errors.Join(err, unread, unknown)
+	return h, errors.Join(err, heldErr, coreErr)
+}
+
+// listArchive adds a backup to h.Archives if the request names it, if it still exists, or if it has failed and no good backup has
+// superseded it. Beyond maxArchives, a backup that exists and isn't named is only counted in h.Older.
+func listArchive(h *kernel.History, req kernel.Request, b Backup, superseded bool) {
+	requested := slices.Contains(req.Args, b.Run)
+	exists := b.Path != "" && (b.Gone == "" || len(b.Copies) > 0)
+	recentFailure := b.Verdict == backups.Failed && !superseded
+	hasRoom := len(h.Archives) < maxArchives
+	switch {
+	case requested, hasRoom && (exists || recentFailure):
+		h.Archives = append(h.Archives, b)
+	case exists:
+		h.Older++
+	}
 }
 
 // othersArchives adds the archives of other clusters that a new archive may equal or replace.
@@ -96,6 +118,7 @@ func othersArchives(tx store.Tx, req kernel.Request, h *kernel.History) error {
 	})
 }
 
+// pastDurations adds to h how long the last successful runs of the request's operation took, by scope.
 func pastDurations(tx store.Tx, req kernel.Request, h *kernel.History) (err error) {
 	if h.Last, _, err = durations.Get(tx, durationKey(req)); err != nil {
 		return err
@@ -118,8 +141,8 @@ func (l *Ledger) Files(ctx context.Context, req kernel.Request) (files []Backup,
 			of := b.Node + "/" + b.File
 			if b.File != "" && b.Verdict == "verified" && b.Operation == req.Operation && b.Contents == strings.Join(req.Args, " ") &&
 				alike[of] < maxSizes {
-				// Sizes from before an accepted backup are no baseline.
-				if alike[of]++; b.AcceptedBy != "" {
+				alike[of]++
+				if b.AcceptedBy != "" { // Sizes from before an accepted backup are no baseline.
 					alike[of] = maxSizes
 				}
 				files = append(files, Backup{Run: b.Run, File: b.File, Node: b.Node, Size: b.Size})

@@ -39,7 +39,8 @@ func Installation(ctx context.Context, st store.Store) (string, error) {
 	err := st.Update(ctx, func(tx store.Tx) error {
 		var ok bool
 		var err error
-		if name, ok, err = installation.Get(tx, "name"); ok || err != nil {
+		name, ok, err = installation.Get(tx, "name")
+		if ok || err != nil {
 			return err
 		}
 		name = strings.ToLower(rand.Text())

@@ -235,7 +235,9 @@ func (l *Ledger) Fail(ctx context.Context, id, trouble string, next kernel.Advic
 		if r.State == Awaiting {
 			return Invalidate(tx, r, trouble)
 		}
-		r.State, r.Trouble, r.Next = Failed, trouble, next
+		r.State = Failed
+		r.Trouble = trouble
+		r.Next = next
 		return nil
 	})
 	return err
@@ -266,10 +268,11 @@ func (r *Run) nextAdvice() kernel.Advice {
 		if !r.Next.Empty() && r.refused() {
 			return kernel.Advice{}
 		}
-		switch unknown := r.Next.Generic && r.Next.Specific().Empty(); {
+		causeUnknown := r.Next.Generic && r.Next.Specific().Empty()
+		switch {
 		case r.Printed() > 0:
 			return kernel.Advise("To see the output, type %s.", kernel.Typed("output "+r.ID))
-		case !r.Repeats() || unknown:
+		case !r.Repeats() || causeUnknown:
 			return kernel.Advise("Check %s.", r.ShownBy())
 		}
 		return kernel.Advise("When that is fixed, type %s.", retry)
@@ -286,8 +289,9 @@ func (r *Run) doubtRestored(tx store.Tx) (err error) {
 	if r.State != Void || slices.ContainsFunc(r.Steps, StepRecord.OnNode) {
 		return nil
 	}
+	r.MayHaveRun, err = RestoredSince(tx, r.Asked)
 	// A run that offers a new request keeps its own advice.
-	if r.MayHaveRun, err = RestoredSince(tx, r.Asked); r.MayHaveRun && len(r.Next.Offers) == 0 {
+	if r.MayHaveRun && len(r.Next.Offers) == 0 {
 		r.Next = kernel.Advise("It may have run before the store was restored, and may still run. To find out, run %s on the alsbot host.", kernel.Typed("alsbot reconcile"))
 	}
 	return err

@@ -62,21 +62,24 @@ func unfinishedKey(r *Run) string {
 // entries of the operation if the run covered the whole cluster. Each source of data has its own entry, because each archive may
 // still be needed.
 func updateUnfinished(tx store.Tx, r *Run) error {
-	own, source := unfinishedKey(r), ""
-	same := own
+	targetKey := unfinishedKey(r)
+	commandKey := targetKey
+	source := ""
 	if r.Effect == kernel.Destroy && len(r.Request.Args) > 0 {
 		source = cmp.Or(r.checksumAt(r.Request.Args[0]), r.Request.Args[0])
-		same += "/" + source
+		commandKey += "/" + source
 	}
 	switch {
 	case r.Unfinished():
-		return unfinished.Put(tx, same, r.ID)
+		return unfinished.Put(tx, commandKey, r.ID)
 	case r.State != Succeeded:
 		return nil
 	}
-	finished, err := supersedes(tx, r, source)
-	return errors.Join(err, unfinished.DeleteFunc(tx, store.Range{Prefix: own}, 0, func(key, _ string) bool {
-		return key == same || finished(key) && (key == own || als.About(r.Request) == "" || strings.HasPrefix(key, own+"/"))
+	superseded, err := supersedes(tx, r, source)
+	wholeCluster := als.About(r.Request) == ""
+	return errors.Join(err, unfinished.DeleteFunc(tx, store.Range{Prefix: targetKey}, 0, func(key, _ string) bool {
+		sameTarget := key == targetKey || strings.HasPrefix(key, targetKey+"/")
+		return key == commandKey || superseded(key) && (sameTarget || wholeCluster)
 	}))
 }
 
@@ -93,13 +96,17 @@ func supersedes(tx store.Tx, r *Run, source string) (func(key string) bool, erro
 	err := backupRecords.Scan(tx, store.Range{}, func(_ string, b Backup) bool {
 		known = known || b.Run == source
 		if b.Verdict == "verified" && (b.Whole() || op.Restores != "" && b.Operation == op.Restores) {
-			contents[b.Run], contents[b.SHA256] = b.Contents, b.Contents
+			contents[b.Run] = b.Contents
+			contents[b.SHA256] = b.Contents
 		}
 		return true
 	})
 	return func(key string) bool {
-		left, ok := contents[source]
-		return ok && (left == "" || left == contents[path.Base(key)]) || !known && op.OldCore(r.Request) != ""
+		excluded, verified := contents[source]
+		if verified && (excluded == "" || excluded == contents[path.Base(key)]) {
+			return true
+		}
+		return !known && op.OldCore(r.Request) != ""
 	}, err
 }
 
@@ -116,7 +123,8 @@ func Unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err err
 	var bad error
 	err = unfinished.Scan(tx, store.Range{Prefix: cluster + "/"}, func(_ string, id string) bool {
 		r, ok, err := records.Get(tx, id)
-		if bad = err; ok && r.Unfinished() && now.Sub(r.Ended) < unfinishedFor {
+		bad = err
+		if ok && r.Unfinished() && now.Sub(r.Ended) < unfinishedFor {
 			list = append(list, r)
 		}
 		return bad == nil

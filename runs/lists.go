@@ -29,7 +29,8 @@ func EachTouched(tx store.Tx, cluster string, since time.Time, fn func(Run)) err
 	known := map[string]bool{"": true}
 	add := func(id string) {
 		if !known[id] {
-			known[id], ids = true, append(ids, id)
+			known[id] = true
+			ids = append(ids, id)
 		}
 	}
 	err := EachEntry(tx, func(en Entry) bool {
@@ -39,18 +40,18 @@ func EachTouched(tx store.Tx, cluster string, since time.Time, fn func(Run)) err
 		}
 		return !en.At.Before(since)
 	})
-	open, bad := Active(tx)
+	open, readErr := Active(tx)
 	for _, id := range open {
 		add(id)
 	}
 	for _, id := range ids {
-		r, ok, worse := records.Get(tx, id)
+		r, ok, getErr := records.Get(tx, id)
 		if ok && (cluster == "" || r.Request.Cluster == cluster) {
 			fn(r)
 		}
-		bad = errors.Join(bad, worse)
+		readErr = errors.Join(readErr, getErr)
 	}
-	return errors.Join(err, bad)
+	return errors.Join(err, readErr)
 }
 
 // ActiveState returns the state of a run; ok is false once it is final.
@@ -75,7 +76,8 @@ func EachActive(tx store.Tx, keep func(State) bool, fn func(Run) error) error {
 			return true
 		}
 		r, ok, err := records.Get(tx, id)
-		if bad = err; ok {
+		bad = err
+		if ok {
 			bad = errors.Join(err, fn(r))
 		}
 		return bad == nil
@@ -88,7 +90,7 @@ func Latest(tx store.Tx, cluster string, fn func(Run) bool) error {
 	return latest(tx, cluster, Get, fn)
 }
 
-// LatestHeads is Latest for lists: see Head.
+// LatestHeads is like Latest, but faster, because it reads the runs without their plans, steps and verdicts.
 func LatestHeads(tx store.Tx, cluster string, fn func(Run) bool) error {
 	return latest(tx, cluster, Head, fn)
 }
@@ -167,6 +169,7 @@ func LatestWithoutCluster(tx store.Tx, get Reader, fn func(Run) bool) error {
 	return latestIn(tx, byCluster, "/", get, fn)
 }
 
+// latestIn calls fn with the runs that an index lists under a prefix, newest first, until fn returns false.
 func latestIn(tx store.Tx, index store.Bucket[string], prefix string, get Reader, fn func(Run) bool) error {
 	var bad error
 	err := index.Scan(tx, store.Range{Prefix: prefix, Reverse: true}, func(_, id string) bool {
@@ -214,7 +217,9 @@ func (l *Ledger) EndedBefore(ctx context.Context, limit time.Time, most int) (ol
 				return false
 			}
 			r, ok, err := records.Get(tx, id)
-			if bad = err; ok && r.State.Final() && r.Ended.Before(limit) && (r.State != Lost || r.Settled != nil) {
+			bad = err
+			unacknowledged := r.State == Lost && r.Settled == nil
+			if ok && r.State.Final() && r.Ended.Before(limit) && !unacknowledged {
 				old = append(old, r)
 			}
 			return bad == nil && len(old) < most
@@ -243,6 +248,7 @@ func Forget(tx store.Tx, old []Run) error {
 	return nil
 }
 
+// recordRemoval writes the audit entry which says that retention removes a run.
 func recordRemoval(tx store.Tx, id string) error {
 	r, ok, err := records.Get(tx, id)
 	if err != nil || !ok {

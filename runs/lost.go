@@ -12,7 +12,8 @@ import (
 // Lose ends a run because the outcome of step i is unknown. The run blocks its queue until a person acknowledges it.
 func (r *Run) Lose(i int, why string) {
 	s := &r.Steps[i]
-	s.Ended, s.Trouble = time.Now().UTC().Round(0), why
+	s.Ended = time.Now().UTC().Round(0)
+	s.Trouble = why
 	r.State = Lost
 	r.Trouble = fmt.Sprintf("alsbot can't tell whether %q on %s finished: %s. Its output until then is kept. The later steps didn't run, and alsbot won't rerun anything%s", s.Step.Name, s.Step.Node, why, r.notCleaned(i))
 	r.Next = kernel.Advise("check %s and the output (type %s). Once you know the outcome, type %s: other runs can then start",
@@ -22,14 +23,11 @@ func (r *Run) Lose(i int, why string) {
 // LostStep returns the index of the step with the unknown outcome, which is
 // the last that was sent; -1 if there is none.
 func (r *Run) LostStep() int {
-	for i := len(r.Steps) - 1; i >= 0 && r.State == Lost; i-- {
-		if s := r.Steps[i]; s.OnNode() && s.Exit == nil {
-			return i
-		} else if s.OnNode() {
-			break
-		}
+	last := r.lastChange()
+	if r.State != Lost || last < 0 || r.Steps[last].Exit != nil {
+		return -1
 	}
-	return -1
+	return last
 }
 
 // ShownBy returns a phrase with the commands that show what a run has changed.

@@ -34,7 +34,8 @@ func freezesAreAList(tx store.Tx) error {
 			err = errors.Join(err, freezes.Delete(tx, cluster))
 		}
 		if !f.Until.IsZero() {
-			f.ID, f.Lifted = NewID("freeze/"+TimeKey(f.Until)+"/"+f.By+"/"+f.Reason), nil
+			f.ID = NewID("freeze/" + TimeKey(f.Until) + "/" + f.By + "/" + f.Reason)
+			f.Lifted = nil
 			err = errors.Join(err, freezes.Put(tx, cluster+"/"+f.ID, f))
 		}
 	}

@@ -40,7 +40,8 @@ var notifications = store.Bucket[Notification]{Name: "notifications"} // The key
 // Notify adds a row for each target, and gives it its sequence number and, if it
 // has none, its time.
 func Notify(tx store.Tx, n Notification, targets ...string) (err error) {
-	for _, n.To = range targets {
+	for _, target := range targets {
+		n.To = target
 		if n.Seq, err = nextSeq(tx, notifications.Name, n.To+"/"); err != nil {
 			return err
 		}

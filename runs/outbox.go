@@ -82,7 +82,8 @@ func (l *Ledger) Sent(tx store.Tx, row Outgoing) error { return outbox.Delete(tx
 // Unsent counts the rows of the outbox, and returns when the oldest was added.
 func Unsent(tx store.Tx) (n int, since time.Time, err error) {
 	err = outbox.Scan(tx, store.Range{}, func(_ string, row Outgoing) bool {
-		if n++; n == 1 {
+		n++
+		if n == 1 {
 			since = row.At
 		}
 		return true
@@ -111,7 +112,8 @@ func (l *Ledger) Outbox(ctx context.Context, n int) ([]Outgoing, error) {
 		var bad error
 		read := 0
 		err := tx.Scan(outbox.Name, "", "", false, func(_ string, raw []byte) bool {
-			if read++; read <= n || Kind(auditlog.Field(raw, "kind")) == TellApproval {
+			read++
+			if read <= n || Kind(auditlog.Field(raw, "kind")) == TellApproval {
 				rows = append(rows, Outgoing{})
 				bad = json.Unmarshal(raw, &rows[len(rows)-1])
 			}

@@ -87,7 +87,8 @@ func pack(r Run) packedRun {
 	r.Steps = slices.Clone(r.Steps)
 	if r.Plan != nil {
 		p := *r.Plan
-		p.Steps, p.Verify = slices.Clone(p.Steps), slices.Clone(p.Verify)
+		p.Steps = slices.Clone(p.Steps)
+		p.Verify = slices.Clone(p.Verify)
 		r.Plan = &p
 	}
 	packed := packedRun{plainRun: (*plainRun)(&r)}
@@ -96,7 +97,8 @@ func pack(r Run) packedRun {
 		var indexes []string
 		for _, word := range *argv {
 			if indexOf[word] == "" {
-				indexOf[word], packed.Words = strconv.Itoa(len(packed.Words)), append(packed.Words, word)
+				indexOf[word] = strconv.Itoa(len(packed.Words))
+				packed.Words = append(packed.Words, word)
 			}
 			indexes = append(indexes, indexOf[word])
 		}

@@ -39,7 +39,8 @@ func Enqueue(tx store.Tx, r *Run) error {
 	now := time.Now().UTC().Round(0)
 	ahead, last, err := readQueue(tx, QueueOf(r.Request))
 	if !r.At.IsZero() {
-		r.Joined, r.Ahead = now, ahead
+		r.Joined = now
+		r.Ahead = ahead
 	}
 	if !now.After(last) {
 		now = last.Add(time.Nanosecond)
@@ -192,14 +193,16 @@ func ChangedBy(tx store.Tx, cluster string) (list []Run, err error) {
 	ids := []string{now}
 	for _, of := range []kernel.Subject{kernel.SubjectRoles, kernel.SubjectPatches} {
 		id, _, bad := changed.Get(tx, cluster+"/"+string(of))
-		ids, err = append(ids, id), errors.Join(err, bad)
+		ids = append(ids, id)
+		err = errors.Join(err, bad)
 	}
 	for _, id := range ids {
 		if id == "" {
 			continue
 		}
 		r, ok, bad := records.Get(tx, id)
-		if err = errors.Join(err, bad); ok {
+		err = errors.Join(err, bad)
+		if ok {
 			list = append(list, r)
 		}
 	}

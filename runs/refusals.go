@@ -46,8 +46,10 @@ type tally struct {
 // Refused records a refusal, or counts it if it is in the log already. Most
 // calls write nothing.
 func (l *Ledger) Refused(ctx context.Context, f Refusal) error {
-	f.What, f.Why = auditlog.Cut(f.What, 300), auditlog.Cut(f.Why, 600)
-	f.Cluster, f.Run = auditlog.Cut(f.Cluster, 100), auditlog.Cut(f.Run, 100)
+	f.What = auditlog.Cut(f.What, 300)
+	f.Why = auditlog.Cut(f.Why, 600)
+	f.Cluster = auditlog.Cut(f.Cluster, 100)
+	f.Run = auditlog.Cut(f.Run, 100)
 	return l.noteAll(ctx, l.refusals.count(f, time.Now()))
 }
 
@@ -78,7 +80,8 @@ func (l *Ledger) noteAll(ctx context.Context, entries []Entry) error {
 func (rs *refusals) count(f Refusal, now time.Time) (due []Entry) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
-	if due = rs.flush(now, false); len(rs.tallies) == 0 {
+	due = rs.flush(now, false)
+	if len(rs.tallies) == 0 {
 		rs.until = now.Add(refusalWindow)
 	}
 	own := 0
@@ -88,7 +91,8 @@ func (rs *refusals) count(f Refusal, now time.Time) (due []Entry) {
 			continue
 		}
 		own++
-		if t.By = f.By; t.Refusal == f || t.rest {
+		t.By = f.By
+		if t.Refusal == f || t.rest {
 			rs.tallies[i].more++
 			return due
 		}
@@ -121,7 +125,8 @@ func (rs *refusals) flush(now time.Time, all bool) (due []Entry) {
 			due = append(due, t.entry(often+": "+t.What+": "+t.Why))
 		}
 	}
-	rs.tallies, rs.entries = nil, 0
+	rs.tallies = nil
+	rs.entries = 0
 	return due
 }
 

@@ -135,7 +135,8 @@ func moveKeys(tx store.Tx, bucket string, present map[string]string) (found []st
 		before := len(leave)
 		err = errors.Join(err, tx.Scan(bucket, from, "", false, func(key string, value []byte) bool {
 			if rest := key[len(from):]; rest == "" || rest[0] == '/' || strings.HasPrefix(rest, ownQueueSuffix+"/") {
-				leave, arrive[to+rest] = append(leave, key), value
+				leave = append(leave, key)
+				arrive[to+rest] = value
 			}
 			return true
 		}))
@@ -161,17 +162,18 @@ func renameBackups(tx store.Tx, from, to string) error {
 	return UpdateBackups(tx, to, func(b Backup) (Backup, bool) {
 		old := b.Cluster == from
 		if old {
-			b.Cluster, b.Former = to, cmp.Or(b.Former, from) // The archive's name keeps the former name.
+			b.Cluster = to
+			b.Former = cmp.Or(b.Former, from) // The archive's name keeps the former name.
 		}
 		return b, old
 	})
 }
 
-// eachNaming applies fields to each value of a bucket, and calls fn with the result if that differs.
-func eachNaming(tx store.Tx, bucket string, fields func([]byte) []byte, fn func(key string, now []byte) error) error {
+// eachNaming applies rewrite to each value of a bucket, and calls fn with the result if that differs.
+func eachNaming(tx store.Tx, bucket string, rewrite func([]byte) []byte, fn func(key string, rewritten []byte) error) error {
 	var keys []string
 	err := tx.Scan(bucket, "", "", false, func(key string, value []byte) bool {
-		if !bytes.Equal(fields(value), value) {
+		if !bytes.Equal(rewrite(value), value) {
 			keys = append(keys, key)
 		}
 		return true
@@ -179,7 +181,7 @@ func eachNaming(tx store.Tx, bucket string, fields func([]byte) []byte, fn func(
 	// There may be thousands of values, so only one is held in memory at a time.
 	for _, key := range keys {
 		value, bad := tx.Get(bucket, key)
-		err = errors.Join(err, bad, fn(key, fields(value)))
+		err = errors.Join(err, bad, fn(key, rewrite(value)))
 	}
 	return err
 }
@@ -207,15 +209,15 @@ func renameRun(tx store.Tx, id, from string, names newNames, now []byte) error {
 // renameSchedules updates the cluster's name in the stored commands of schedules. A schedule whose command differs from the
 // config's would lose its history.
 func renameSchedules(tx store.Tx, names newNames) error {
-	var of []Schedule
+	var renamed []Schedule
 	err := Schedules.Scan(tx, store.Range{}, func(_ string, s Schedule) bool {
 		if command := names.inCommand(s.Command); command != s.Command {
 			s.Command = command
-			of = append(of, s)
+			renamed = append(renamed, s)
 		}
 		return true
 	})
-	for _, s := range of {
+	for _, s := range renamed {
 		err = errors.Join(err, Schedules.Put(tx, s.Name, s))
 	}
 	return err

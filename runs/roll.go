@@ -28,7 +28,9 @@ const maxStoppedRolls = 10
 
 // rollCommand identifies the requests that continue each other. A procedure whose definition has changed is another command.
 func rollCommand(req kernel.Request) string {
-	req.Cluster, req.Reason, req.Dry = "", "", false
+	req.Cluster = ""
+	req.Reason = ""
+	req.Dry = false
 	return kernel.Command(req.Plain()) + " " + req.Definition
 }
 
@@ -37,7 +39,8 @@ func rollsLeft(tx store.Tx, req kernel.Request) (turn.Left, error) {
 	all, _, err := rolls.Get(tx, req.Cluster)
 	left := turn.Left{Drained: all.Drained}
 	if i := slices.IndexFunc(all.Stopped, func(s stoppedRoll) bool { return s.Command == rollCommand(req) }); i >= 0 {
-		left.Run, left.Nodes = all.Stopped[i].Run, all.Stopped[i].Nodes
+		left.Run = all.Stopped[i].Run
+		left.Nodes = all.Stopped[i].Nodes
 	}
 	return left, err
 }
@@ -79,7 +82,8 @@ func (r Run) RollProgress() []turn.Progress {
 	for _, s := range r.Steps {
 		switch res := s.Result(); {
 		case s.Sent && (s.Ended.IsZero() || r.State == Lost && s.Exit == nil): // The command may be at work on its node.
-			res.Trouble, res.NotBegun = "it hasn't ended", false
+			res.Trouble = "it hasn't ended"
+			res.NotBegun = false
 			results = append(results, res)
 		case !s.Ended.IsZero():
 			results = append(results, res)
@@ -91,7 +95,10 @@ func (r Run) RollProgress() []turn.Progress {
 // Result returns how a step has ended, without its output.
 func (s StepRecord) Result() kernel.Result {
 	res := s.Step.Result()
-	res.Trouble, res.Fix, res.Began, res.Reboot = s.Trouble, s.Fix, s.Started, s.Reboot
+	res.Trouble = s.Trouble
+	res.Fix = s.Fix
+	res.Began = s.Started
+	res.Reboot = s.Reboot
 	if s.Exit != nil {
 		res.Exit = *s.Exit
 	}

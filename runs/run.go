@@ -226,11 +226,20 @@ func (r *Run) Broken(i int) bool {
 // command has begun. Before that, it could undo somebody else's work. Hooks after the command always run. In a roll, the
 // turn of the clean-up step's own node must have begun.
 func (r *Run) Skips(i int) bool {
-	s := r.Steps[i].Step
-	began := func(o StepRecord) bool {
-		return o.Begun && !o.Step.OfHook() && (s.Turn.Node == "" || o.Step.Turn.Node == s.Turn.Node)
+	step := r.Steps[i].Step
+	switch {
+	case !r.Broken(i):
+		return false
+	case !step.Always:
+		return true
+	case step.OfHook():
+		return false
 	}
-	return r.Broken(i) && (!s.Always || !s.OfHook() && !slices.ContainsFunc(r.Steps[:i], began))
+	began := func(earlier StepRecord) bool {
+		sameTurn := step.Turn.Node == "" || earlier.Step.Turn.Node == step.Turn.Node
+		return earlier.Begun && !earlier.Step.OfHook() && sameTurn
+	}
+	return !slices.ContainsFunc(r.Steps[:i], began)
 }
 
 // Verifying reports whether the steps of a running run have ended, as far as
@@ -251,7 +260,8 @@ func (r Run) Verifying() bool {
 // RightsKnown clears the note that rights could not be looked up.
 func (r *Run) RightsKnown() {
 	if !r.Unsure.IsZero() {
-		r.Remark, r.Unsure = "", time.Time{}
+		r.Remark = ""
+		r.Unsure = time.Time{}
 	}
 }
 
@@ -269,8 +279,10 @@ func (r Run) IsComing() bool { return r.State == Queued || r.State == Awaiting &
 
 // Unstall clears the note that the run waits for Slack or for a node.
 func (r *Run) Unstall() {
-	if r.RightsKnown(); r.NoContact != nil {
-		r.Remark, r.NoContact = "", nil
+	r.RightsKnown()
+	if r.NoContact != nil {
+		r.Remark = ""
+		r.NoContact = nil
 	}
 }
 

@@ -65,7 +65,8 @@ func MoveSchedules(tx store.Tx, keys map[string]string) (err error) {
 	for from, to := range keys {
 		s, _, unread := Schedules.Get(tx, from)
 		s.Name = to
-		moved, err = append(moved, s), errors.Join(err, unread, Schedules.Delete(tx, from))
+		moved = append(moved, s)
+		err = errors.Join(err, unread, Schedules.Delete(tx, from))
 	}
 	for _, s := range moved {
 		err = errors.Join(err, Schedules.Put(tx, s.Name, s))
@@ -107,7 +108,8 @@ func ForgetSlots(tx store.Tx, schedule string, keep, most int) error {
 	var old []string
 	// No row is decoded, because other writes wait for this transaction.
 	err := tx.Scan(slots.Name, schedule+"/", "", true, func(key string, _ []byte) bool {
-		if keep--; keep < 0 {
+		keep--
+		if keep < 0 {
 			old = append(old, key)
 		}
 		return len(old) < most

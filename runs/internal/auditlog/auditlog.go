@@ -85,7 +85,9 @@ func Append(tx store.Tx, en Entry) error {
 	if err != nil {
 		return err
 	}
-	en.Seq, en.Prev, en.At = head.Seq+1, head.Hash, time.Now().UTC().Round(0)
+	en.Seq = head.Seq + 1
+	en.Prev = head.Hash
+	en.At = time.Now().UTC().Round(0)
 	makeValid(&en.By.ID, &en.By.Handle, &en.Action, &en.Run, &en.Cluster, &en.Detail)
 	if en.Change != nil {
 		en.Change = en.Change.valid()

@@ -26,7 +26,9 @@ type Change struct {
 
 // valid returns a copy in which every text is valid UTF-8.
 func (c Change) valid() *Change {
-	c.Approvers, c.Software, c.Besides = slices.Clone(c.Approvers), slices.Clone(c.Software), slices.Clone(c.Besides)
+	c.Approvers = slices.Clone(c.Approvers)
+	c.Software = slices.Clone(c.Software)
+	c.Besides = slices.Clone(c.Besides)
 	c.Unplanned = slices.Clone(c.Unplanned)
 	makeValid(&c.Group, &c.Operation, &c.Command, &c.Reason, &c.Summary)
 	for i := range c.Approvers {

@@ -48,7 +48,9 @@ func (h AuditHead) LackedBy(tx store.Tx, last Entry) (string, error) {
 // Next decodes the stored entry that comes after this head, and checks it byte by byte. The error says how the chain is broken there.
 // The entry is returned in that case too, as far as it can be read.
 func (h AuditHead) Next(key string, raw []byte) (en Entry, _ error) {
-	switch n, err := h.Seq+1, json.Unmarshal(raw, &en); {
+	n := h.Seq + 1
+	err := json.Unmarshal(raw, &en)
+	switch {
 	case err != nil:
 		return en, fmt.Errorf("audit entry %d can't be read: %w", n, err)
 	case en.Seq != n || key != auditKey(n):

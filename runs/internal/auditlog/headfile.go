@@ -91,6 +91,8 @@ func (f HeadFile) replace(text []byte) error {
 	return file.CloseAtomicallyReplace()
 }
 
+// compare returns the head in the file and the head of the log. The error wraps ErrHead if the file is damaged or the log lacks its
+// entry, unless the log has recorded a restore since the file was written.
 func (f HeadFile) compare(ctx context.Context, st store.Store) (kept, last AuditHead, err error) {
 	kept, unread := f.Read()
 	if unread != nil && !errors.Is(unread, ErrHead) {
@@ -102,7 +104,8 @@ func (f HeadFile) compare(ctx context.Context, st store.Store) (kept, last Audit
 			return err
 		}
 		last = en.Head()
-		if err = f.agrees(tx, kept, en); err == nil {
+		err = f.agrees(tx, kept, en)
+		if err == nil {
 			err = unread
 		}
 		if !errors.Is(err, ErrHead) {
@@ -184,7 +187,8 @@ func Forgotten(tx store.Tx, since time.Time) (from, to time.Time, err error) {
 		if restored {
 			from = en.At
 		}
-		if restored = en.Action == ActionRestored; restored && to.IsZero() {
+		restored = en.Action == ActionRestored
+		if restored && to.IsZero() {
 			from, to = en.At, en.At
 		}
 		return restored || en.At.After(since)
@@ -196,10 +200,12 @@ func Forgotten(tx store.Tx, since time.Time) (from, to time.Time, err error) {
 // the error when writing starts to fail, and with nil when writing works again.
 func (f HeadFile) Follow(ctx context.Context, st store.Store, report func(error)) error {
 	changed := st.Watch(ctx, Bucket.Name)
-	for failed := false; ctx.Err() == nil; {
+	failed := false
+	for ctx.Err() == nil {
 		err := f.Keep(ctx, st)
-		if ctx.Err() == nil && (err != nil) != failed {
-			failed = err != nil
+		fails := err != nil
+		if ctx.Err() == nil && fails != failed {
+			failed = fails
 			report(err)
 		}
 		select {

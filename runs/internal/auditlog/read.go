@@ -39,7 +39,9 @@ func EntriesOf(tx store.Tx, run string, most int) (list []Entry, older bool, err
 			return true
 		}
 		var en Entry
-		if bad, older = json.Unmarshal(raw, &en), len(list) == most; bad != nil || older {
+		bad = json.Unmarshal(raw, &en)
+		older = len(list) == most
+		if bad != nil || older {
 			return false
 		}
 		list = append([]Entry{en}, list...)

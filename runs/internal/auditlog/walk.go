@@ -22,13 +22,15 @@ const walkAtOnce = 2 << 20
 // Walk checks the hash chain, and calls fn with each entry, oldest first. It goes on behind a break, with the entries that can be
 // read. Its memory doesn't grow with the log, and it keeps no transaction open for long.
 func Walk(ctx context.Context, st store.Store, fn func(Entry)) (c Chain, err error) {
-	for from, read := "", walkAtOnce; read >= walkAtOnce && err == nil; {
-		read = 0
+	from := ""
+	for {
+		read := 0
 		err = st.View(ctx, func(tx store.Tx) error {
 			defer store.ReleasePages(tx)
 			return tx.Scan(Bucket.Name, "", from, false, func(key string, raw []byte) bool {
 				en, broken := c.Head.Next(key, raw)
-				if c.Entries++; c.Broken == nil {
+				c.Entries++
+				if c.Broken == nil {
 					c.Broken = broken
 				}
 				if c.Broken == nil {
@@ -38,12 +40,15 @@ func Walk(ctx context.Context, st store.Store, fn func(Entry)) (c Chain, err err
 					en.Seq = seq // In a forged entry, the number may differ from the key by which EntryAt finds it.
 					fn(en)
 				}
-				from, read = key+"\x00", read+len(raw)
+				from = key + "\x00"
+				read += len(raw)
 				return read < walkAtOnce
 			})
 		})
+		if err != nil || read < walkAtOnce {
+			return c, err
+		}
 	}
-	return c, err
 }
 
 func readable(raw []byte) bool { return json.Unmarshal(raw, new(Entry)) == nil }
