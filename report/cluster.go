@@ -127,29 +127,38 @@ func unheardRuns(tx store.Tx, now time.Time) (map[string]string, error) {
 // readRecords returns what the store keeps under a cluster's name.
 func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Time) (Cluster, error) {
 	c := Cluster{Name: in.Name, Limit: in.Backup.MaxAge, Places: len(in.Backup.Fetch), Band: in.Backup.Band}
-	var bad [9]error
-	if c.Met, _, bad[0] = Met.Get(tx, c.Name); c.Met.IsZero() {
+	var err error
+	c.Met, _, err = Met.Get(tx, c.Name)
+	errs := []error{err} // A record that can't be read doesn't hide the others.
+	if c.Met.IsZero() {
 		c.Met = now.UTC().Round(0) // The first check for alerts can come before the engine has recorded a new cluster.
 	}
-	c.Lost, bad[1] = runs.LostOn(tx, c.Name)
-	c.OldCode, bad[2] = runs.OldCode(tx, c.Name)
-	c.Unfinished, bad[3] = unfinished(tx, c.Name, now)
-	c.Contact, bad[4] = ReadContact(tx, c.Name)
+	c.Lost, err = runs.LostOn(tx, c.Name)
+	errs = append(errs, err)
+	c.OldCode, err = runs.OldCode(tx, c.Name)
+	errs = append(errs, err)
+	c.Unfinished, err = unfinished(tx, c.Name, now)
+	errs = append(errs, err)
+	c.Contact, err = ReadContact(tx, c.Name)
+	errs = append(errs, err)
 	if in.IsHosts() {
-		c.Hosts, c.BackupProcedures = in.HostNames(), backupProcedures(cfg, in)
-		bad[5] = c.readProduced(tx, now)
+		c.Hosts = in.HostNames()
+		c.BackupProcedures = backupProcedures(cfg, in)
+		errs = append(errs, c.readProduced(tx, now))
 	} else {
-		bad[5] = c.readBackups(tx, cfg, now)
+		errs = append(errs, c.readBackups(tx, cfg, now))
 	}
-	c.Watches, bad[6] = c.watched(tx, now)
-	c.Freezes, bad[7] = FreezesAt(tx, cfg, in, now)
-	bad[8] = Unreviewed.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, r Run) bool {
+	c.Watches, err = c.watched(tx, now)
+	errs = append(errs, err)
+	c.Freezes, err = FreezesAt(tx, cfg, in, now)
+	errs = append(errs, err)
+	err = Unreviewed.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, r Run) bool {
 		if _, kept, _ := runs.Get(tx, r.ID); kept { // Nobody can review a run that retention has removed.
 			c.Unreviewed = append(c.Unreviewed, r)
 		}
 		return true
 	})
-	return c, errors.Join(bad[:]...)
+	return c, errors.Join(append(errs, err)...)
 }
 
 // HalfChanged returns the concern about runs that may have left a partial change on a cluster. Without such runs, it has no text.
@@ -173,25 +182,28 @@ func unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err err
 
 // readBackups fills in the fields that come from the records of the cluster's backups.
 func (c *Cluster) readBackups(tx store.Tx, cfg *config.Config, now time.Time) error {
-	var bad [5]error
-	if c.Newest, bad[0] = runs.NewestBackup(tx, c.Name); c.Newest != nil {
-		c.Newest.Members = nil
+	newest, newestErr := runs.NewestBackup(tx, c.Name)
+	if newest != nil {
+		newest.Members = nil
 	}
-	last, ok, err := runs.LastBackup(tx, c.Name)
-	if last.Members, bad[1] = nil, err; ok {
+	c.Newest = newest
+	last, found, lastErr := runs.LastBackup(tx, c.Name)
+	var formerErr error
+	if found {
+		last.Members = nil
 		c.Backup = &last
 	} else {
-		c.Former, bad[2] = runs.FormerBackup(tx, c.Name)
+		c.Former, formerErr = runs.FormerBackup(tx, c.Name)
 	}
-	all, err := runs.Backups(tx, c.Name)
-	core, unknown := runs.Core(tx, c.Name)
-	bad[3], bad[4] = err, unknown
+	all, allErr := runs.Backups(tx, c.Name)
+	core, coreErr := runs.Core(tx, c.Name)
 	rehearses := slices.ContainsFunc(cfg.Clusters, func(c config.Cluster) bool { return c.Scratch })
 	for _, b := range all {
 		if !runs.SameCore(b.Core, core) {
 			continue
 		}
-		b.Members, b.Core = nil, nil
+		b.Members = nil
+		b.Core = nil
 		if wrong := b.ReadingTrouble(now.AddDate(0, 0, -1)); wrong != "" {
 			c.Archives = append(c.Archives, wrong)
 		}
@@ -202,5 +214,5 @@ func (c *Cluster) readBackups(tx store.Tx, cfg *config.Config, now time.Time) er
 			c.Exports = append(c.Exports, b)
 		}
 	}
-	return errors.Join(bad[:]...)
+	return errors.Join(newestErr, lastErr, formerErr, allErr, coreErr)
 }

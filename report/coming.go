@@ -39,7 +39,9 @@ func Starting(events []Event) []Event {
 	starting := slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return e.Skipped != "" })
 	for _, e := range events {
 		if !e.Resumes.IsZero() {
-			e.At, e.Skipped, e.Resumes = e.Resumes, "", time.Time{}
+			e.At = e.Resumes
+			e.Skipped = ""
+			e.Resumes = time.Time{}
 			starting = InsertEvent(starting, e)
 		}
 	}

@@ -34,9 +34,11 @@ func Fold(events []Event) (lines []Folded) {
 			same.at = time.Time{}
 		}
 		if i, ok := lineOf[same]; ok {
-			lines[i].Clusters, lines[i].Skipped = append(lines[i].Clusters, e.Cluster), same.skipped
+			lines[i].Clusters = append(lines[i].Clusters, e.Cluster)
+			lines[i].Skipped = same.skipped
 		} else {
-			lineOf[same], lines = len(lines), append(lines, Folded{e, []string{e.Cluster}})
+			lineOf[same] = len(lines)
+			lines = append(lines, Folded{e, []string{e.Cluster}})
 		}
 	}
 	return lines

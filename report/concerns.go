@@ -95,7 +95,8 @@ func (c Cluster) watched(tx store.Tx, now time.Time) (list []Concern, err error)
 		if c.Backup == nil && c.Former == nil && w.Kind == Backup && now.Sub(c.Met) < firstDay {
 			continue
 		}
-		w.Since, w.Told = now, stored[w.Kind].Told
+		w.Since = now
+		w.Told = stored[w.Kind].Told
 		// A start in the future comes from a clock that was ahead, and is ignored.
 		if since := stored[w.Kind].Since; !since.IsZero() && !since.After(now) {
 			w.Since = since
@@ -131,6 +132,7 @@ func (c Cluster) recorded(now time.Time) []Concern {
 	return list
 }
 
+// halfChanged returns the concern about runs that may have left a partial change. Without such runs, it has no text.
 func halfChanged(by []Run) Concern {
 	became := map[string]string{"failed": "failed", "cancelled": "was cancelled after it had begun", "unconfirmed": "isn't confirmed"}
 	var half []string
@@ -143,27 +145,31 @@ func halfChanged(by []Run) Concern {
 	return Concern{Kind: Change, Text: some(half), Do: kernel.Typed("run " + by[0].ID)}
 }
 
+// judgeBackups adds the concerns about a cluster's backups: a failed export, a missing or old backup, missing copies, an unusual
+// size or duration, and an overdue rehearsal.
 func (c Cluster) judgeBackups(list *concerns, now time.Time) {
-	b, n := c.Backup, c.Newest
+	good := c.Backup
+	newest := c.Newest
 	if c.IsHosts() {
 		c.judgeLastFile(list)
-	} else if b != nil && n != nil && n.At.After(b.At) && n.Verdict != "verified" {
-		became := "is " + n.Verdict
-		if n.Verdict == "failed" {
+	} else if good != nil && newest != nil && newest.At.After(good.At) && newest.Verdict != "verified" {
+		became := "is " + newest.Verdict
+		if newest.Verdict == "failed" {
 			became = "failed"
 		}
-		list.add(export, "run "+n.Run, "its last export, run %s, %s", n.Run, became)
+		list.add(export, "run "+newest.Run, "its last export, run %s, %s", newest.Run, became)
 	}
 	switch {
-	case b == nil && c.Former != nil:
+	case good == nil && c.Former != nil:
 		list.add(Backup, "backups", "%s", c.Former.OfFormerCore()).Critical = true
-	case b == nil:
+	case good == nil:
 		list.add(Backup, string(c.BackUp()), "no backup").Critical = true
-	case c.Limit > 0 && now.Sub(b.At) > c.Limit:
-		list.add(Backup, string(c.BackUp()), "its last backup is %s old, the limit is %s", prose.Age(now, b.At),
-			prose.Duration(c.Limit)).Critical = now.Sub(b.At) > 2*c.Limit
+	case c.Limit > 0 && now.Sub(good.At) > c.Limit:
+		late := list.add(Backup, string(c.BackUp()), "its last backup is %s old, the limit is %s",
+			prose.Age(now, good.At), prose.Duration(c.Limit))
+		late.Critical = now.Sub(good.At) > 2*c.Limit
 	}
-	if b == nil {
+	if good == nil {
 		return
 	}
 	c.judgeCopies(list, now)
@@ -218,14 +224,16 @@ func (c Cluster) usual(of func(runs.Backup) int64) (last, median int64, ok bool)
 	if len(all) <= usualLeast {
 		return 0, 0, false
 	}
-	last, all = all[len(all)-1], all[:len(all)-1]
+	last = all[len(all)-1]
+	all = all[:len(all)-1]
 	slices.Sort(all)
 	return last, max(all[len(all)/2], 1), true
 }
 
 // outside reports whether a figure is outside the band around the usual one.
 func (c Cluster) outside(last, usual int64) bool {
-	band, part := cmp.Or(c.Band, halfBand), float64(last)/float64(usual)
+	band := cmp.Or(c.Band, halfBand)
+	part := float64(last) / float64(usual)
 	return part < band || part > 1/band
 }
 

@@ -98,7 +98,8 @@ func CheckAgain(cluster string) kernel.Typed { return kernel.Typed("status @" + 
 
 // clock writes a time in the zone of now, with its day unless that is today.
 func clock(t, now time.Time) string {
-	if t = t.In(now.Location()); t.Format(time.DateOnly) == now.Format(time.DateOnly) {
+	t = t.In(now.Location())
+	if t.Format(time.DateOnly) == now.Format(time.DateOnly) {
 		return t.Format("15:04 MST")
 	}
 	return when.Full(t.Truncate(time.Minute))

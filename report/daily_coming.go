@@ -27,7 +27,11 @@ func (d Daily) nextLines() (lines []kernel.Line) {
 		if e.Asks {
 			e.What += " (will need approval)"
 		}
-		line := kernel.Line{At: e.At, Text: []string{"Next: ", "Then: "}[i] + e.What}
+		label := "Next: "
+		if i > 0 {
+			label = "Then: "
+		}
+		line := kernel.Line{At: e.At, Text: label + e.What}
 		if e.InQueue {
 			line = kernel.Line{Text: line.Text + ", in the queue"}
 		}
@@ -64,7 +68,8 @@ func (d Daily) skippedLines() (lines []kernel.Line) {
 
 // comingText returns a line of the details for each event.
 func (d Daily) comingText() (lines []string) {
-	zone, reasons := d.now().Location(), Reasons{}
+	zone := d.now().Location()
+	reasons := Reasons{}
 	for _, e := range Fold(d.Coming) {
 		at := e.At.In(zone).Format("Mon 15:04 MST")
 		switch {

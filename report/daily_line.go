@@ -15,7 +15,8 @@ func (d Day) details(now time.Time) string {
 	if d.IsHosts() {
 		return d.hostsLine(now, true)
 	}
-	names, roles := 0, "roles unknown"
+	names := 0
+	roles := "roles unknown"
 	if d.Patches != nil {
 		names = len(d.Patches.Names)
 	}
@@ -36,23 +37,25 @@ func (d Day) osSuffix(now time.Time) string {
 // backupWords says how the last backup went: "backup 03:04 UTC, 1.2 GiB, verified, 2 copies". If the last export isn't good, the
 // last good backup has only its age, unless whole is true.
 func (d Day) backupWords(now time.Time, whole bool) string {
-	b, n := d.Backup, d.Newest
-	if n == nil || n.Verdict == "verified" || b != nil && !n.At.After(b.At) {
-		if b == nil {
+	good := d.Backup
+	newest := d.Newest
+	if newest == nil || newest.Verdict == "verified" || good != nil && !newest.At.After(good.At) {
+		if good == nil {
 			return "no backup"
 		}
 		return "backup " + d.goodBackup(now, whole)
 	}
-	text := "backup " + n.Verdict + " " + timeWords(n.At, now, "at ") + "; "
+	text := "backup " + newest.Verdict + " " + timeWords(newest.At, now, "at ") + "; "
 	switch {
-	case b == nil:
+	case good == nil:
 		return text + "there is no good one"
 	case whole:
 		return text + "the last good one: " + d.goodBackup(now, true)
 	}
-	return text + "the last good one is " + prose.Age(now, cmp.Or(b.Begun, b.At)) + " old"
+	return text + "the last good one is " + prose.Age(now, cmp.Or(good.Begun, good.At)) + " old"
 }
 
+// goodBackup describes the last good backup: its time, its size, and its copies.
 func (d Day) goodBackup(now time.Time, withAge bool) string {
 	b := d.Backup
 	made := cmp.Or(b.Begun, b.At) // A backup has the data from when its export began.
@@ -80,7 +83,8 @@ func (d Day) goodBackup(now time.Time, withAge bool) string {
 
 // timeWords writes a past time in the zone of now, with its day unless that is today. today goes before a time of today.
 func timeWords(t, now time.Time, today string) string {
-	switch t = t.In(now.Location()); t.Format(time.DateOnly) {
+	t = t.In(now.Location())
+	switch t.Format(time.DateOnly) {
 	case now.Format(time.DateOnly):
 		return today + t.Format("15:04 MST")
 	case now.AddDate(0, 0, -1).Format(time.DateOnly):
@@ -110,7 +114,8 @@ func (d Day) samePatches(other judgedDay) bool {
 
 // together returns one line for clusters that are fine: the oldest of their backups, and the patches that wait on any of them.
 func together(fine []judgedDay, now time.Time, names int) string {
-	oldest, waiting := now, kernel.PatchCount{}
+	oldest := now
+	waiting := kernel.PatchCount{}
 	if !slices.ContainsFunc(fine, func(c judgedDay) bool { return c.HasBackups() }) {
 		return "Their hosts are healthy · no security updates waiting"
 	}
@@ -119,7 +124,8 @@ func together(fine []judgedDay, now time.Time, names int) string {
 			oldest = cmp.Or(b.Begun, b.At)
 		}
 		if c.Patches != nil {
-			waiting.Names, waiting.Waiting = append(waiting.Names, c.Patches.Names...), max(waiting.Waiting, c.Patches.Waiting)
+			waiting.Names = append(waiting.Names, c.Patches.Names...)
+			waiting.Waiting = max(waiting.Waiting, c.Patches.Waiting)
 		}
 	}
 	slices.Sort(waiting.Names)

@@ -71,14 +71,17 @@ func (d Daily) Verdict() kernel.Verdict {
 // rows estimates how many rows some lines take on a phone, which breaks them after a blank or a hyphen.
 func rows(lines []kernel.Line) (n int) {
 	for _, l := range lines {
-		used, text := phoneColumns, strings.ReplaceAll(l.Text, "-", " ")
+		used := phoneColumns
+		text := strings.ReplaceAll(l.Text, "-", " ")
 		if !l.At.IsZero() {
 			text += ", tomorrow at 03:00 AM"
 		}
 		for word := range strings.SplitAfterSeq(text, " ") {
 			width := utf8.RuneCountInString(word)
-			if used += width; used > phoneColumns {
-				n, used = n+1, width
+			used += width
+			if used > phoneColumns {
+				n++
+				used = width
 			}
 		}
 	}
@@ -97,6 +100,7 @@ func brief(problems []problem) string {
 	return strings.Join(texts, ". ") + "."
 }
 
+// problemLines returns a line for each of the first problems, and a line that counts those beyond most.
 func problemLines(problems []problem, most int) (lines []kernel.Line) {
 	for _, p := range problems[:min(len(problems), most)] {
 		text := p.headline
@@ -112,13 +116,15 @@ func problemLines(problems []problem, most int) (lines []kernel.Line) {
 }
 
 // clusterLines returns a line for each cluster. In a large fleet, only the worst clusters get a line, and the others are counted.
-func (d Daily) clusterLines(clusters []judgedDay, bad bool, l layout) (lines []kernel.Line) {
+func (d Daily) clusterLines(clusters []judgedDay, hasProblems bool, limits layout) (lines []kernel.Line) {
 	say := func(text string) { lines = append(lines, kernel.Line{Text: text}) }
-	if !bad {
+	if !hasProblems {
 		say(d.fine(clusters))
 	}
-	shown, healthy := clusters, fineOf(clusters)
-	large, unwell := len(clusters) > maxClusters, len(clusters)-len(healthy)
+	shown := clusters
+	healthy := fineOf(clusters)
+	large := len(clusters) > maxClusters
+	unwell := len(clusters) - len(healthy)
 	if large {
 		shown = clusters[:min(unwell, maxClusters)]
 	}
@@ -127,8 +133,8 @@ func (d Daily) clusterLines(clusters []judgedDay, bad bool, l layout) (lines []k
 			say(c.hostsLine(d.now(), false))
 			continue
 		}
-		patches := patchWords(c.Patches, l.names)
-		if k := slices.IndexFunc(shown[:i], c.samePatches); k >= 0 && l.refer {
+		patches := patchWords(c.Patches, limits.names)
+		if k := slices.IndexFunc(shown[:i], c.samePatches); k >= 0 && limits.refer {
 			patches = "patches: as on @" + shown[k].Name
 		}
 		say("@" + c.Name + ": " + c.backupWords(d.now(), false) + " · " + patches + c.osSuffix(d.now()))
@@ -140,7 +146,7 @@ func (d Daily) clusterLines(clusters []judgedDay, bad bool, l layout) (lines []k
 		say("The details have " + prose.Count(more, "more cluster") + " with problems.")
 	}
 	if len(healthy) > 0 {
-		if bad {
+		if hasProblems {
 			say(d.fine(clusters))
 		}
 		say(together(healthy, d.now(), maxNames))
@@ -185,7 +191,8 @@ func (d Daily) charts() (out []kernel.Chart) {
 		}
 		ch := kernel.Chart{Title: "Backups of @" + c.Name, Unit: "MiB"}
 		for _, b := range c.Exports[max(len(c.Exports)-usualOf-1, 0):] {
-			ch.Labels, ch.Values = append(ch.Labels, b.At.Format("2 Jan 15:04")), append(ch.Values, float64(b.Size>>20))
+			ch.Labels = append(ch.Labels, b.At.Format("2 Jan 15:04"))
+			ch.Values = append(ch.Values, float64(b.Size>>20))
 		}
 		out = append(out, ch)
 	}

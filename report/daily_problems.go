@@ -55,6 +55,7 @@ func (d Daily) judged() []judgedDay {
 	return clusters
 }
 
+// fineOf returns the clusters that have no problem.
 func fineOf(clusters []judgedDay) []judgedDay {
 	return slices.DeleteFunc(slices.Clone(clusters), func(c judgedDay) bool { return len(c.problems) > 0 })
 }
@@ -96,7 +97,8 @@ func problemsOf(clusters []judgedDay, now time.Time) (problems []problem) {
 		if s.Kind == Unreachable && len(s.of) > 1 {
 			p.headline = names + " are unreachable"
 		} else if s.Kind == Unreachable {
-			p.headline, p.cause = s.contact.Headline(s.of[0], now), s.contact.Cause
+			p.headline = s.contact.Headline(s.of[0], now)
+			p.cause = s.contact.Cause
 		}
 		problems = append(problems, p)
 	}

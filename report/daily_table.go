@@ -34,7 +34,8 @@ func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 		return "none", "", ""
 	}
 	proof, _ := b.Proof()
-	backup, size = prose.Age(now, cmp.Or(b.Begun, b.At))+", "+string(proof), prose.Size(b.Size)
+	backup = prose.Age(now, cmp.Or(b.Begun, b.At)) + ", " + string(proof)
+	size = prose.Size(b.Size)
 	if b.LeftOut() != "" {
 		backup += ", partial"
 	}

@@ -20,7 +20,11 @@ func (d Daily) Text() string {
 			if w.Urgent() {
 				icon = "❌"
 			}
-			say("  %s %s%s", icon, w.Text, map[bool]string{true: ": " + string(w.Do)}[w.Do != ""])
+			advice := ""
+			if w.Do != "" {
+				advice = ": " + string(w.Do)
+			}
+			say("  %s %s%s", icon, w.Text, advice)
 		}
 		for _, a := range c.Others {
 			say("  run by others: %s on %s, %s %s", printed.Printable(a.Command, 100), cmp.Or(printed.Printable(a.Node, 45), "a node"),

@@ -38,9 +38,11 @@ func HoldingOf(tx store.Tx, cluster string, list []kernel.Software) (Holding, er
 			continue
 		}
 		behind := slices.ContainsFunc(entries, func(e entry) bool { return apt.CompareVersions(e.Version, one.Version) < 0 })
-		h.Count, h.Whole = h.Count+1, h.Whole && !entries[i].Partly && !behind
+		h.Count++
+		h.Whole = h.Whole && !entries[i].Partly && !behind
 		if entries[i].Since.After(h.Since) {
-			h.Since, h.FirstSeen = entries[i].Since, entries[i].Run == ""
+			h.Since = entries[i].Since
+			h.FirstSeen = entries[i].Run == ""
 		}
 	}
 	return h, err
@@ -59,7 +61,8 @@ func Elsewhere(tx store.Tx, cfg *config.Config, clusters []config.Cluster, list 
 		if err == nil && h.Count > 0 {
 			c, unread := Read(tx, cfg, in, now)
 			err = errors.Join(unread, c.ReadLooks(tx))
-			have, health[in.Name] = append(have, h), c.Health(now)
+			have = append(have, h)
+			health[in.Name] = c.Health(now)
 		}
 		if err != nil {
 			return "", err
@@ -71,6 +74,7 @@ func Elsewhere(tx store.Tx, cfg *config.Config, clusters []config.Cluster, list 
 	return whereInstalled(have, list) + " " + howHealthy(have, health, now), nil
 }
 
+// whereInstalled returns a sentence that names the cluster which has had the most of a list the longest, and mentions the others.
 func whereInstalled(have []Holding, list []kernel.Software) string {
 	whole := slices.DeleteFunc(slices.Clone(have), func(h Holding) bool { return !h.Whole })
 	text, counted := "Already on @", whole
@@ -78,7 +82,8 @@ func whereInstalled(have []Holding, list []kernel.Software) string {
 		text, counted = "Partly on @", have
 	}
 	first := slices.MinFunc(counted, func(a, b Holding) int { return cmp.Or(b.Count-a.Count, a.Since.Compare(b.Since)) })
-	if text += first.Cluster; first.Count < len(list) {
+	text += first.Cluster
+	if first.Count < len(list) {
 		text += fmt.Sprintf(" (%d of %d)", first.Count, len(list))
 	}
 	since := " since "
@@ -104,10 +109,12 @@ func otherClusters(all []Holding, besides string) string {
 	return fmt.Sprintf("%d other clusters", len(others))
 }
 
-// howHealthy gives good health its time, because the message may stay as it is for hours.
+// howHealthy returns a sentence about the health of some clusters, which names the worst. Good health is given with its time,
+// because the message may stay as it is for hours.
 func howHealthy(have []Holding, health map[string]Health, now time.Time) string {
 	worst := slices.MinFunc(have, func(a, b Holding) int { return health[a.Cluster].Rank() - health[b.Cluster].Rank() })
-	h, who := health[worst.Cluster], "@"+worst.Cluster
+	h := health[worst.Cluster]
+	who := "@" + worst.Cluster
 	alike := slices.DeleteFunc(slices.Clone(have), func(other Holding) bool { return health[other.Cluster].State() != h.State() })
 	if len(alike) > 1 {
 		who += " and " + otherClusters(alike, worst.Cluster)

@@ -105,7 +105,8 @@ func (h Health) Doubts() (clauses []string) {
 		if p.Name == h.Maintenance.Name {
 			p.Name += " mode"
 		}
-		if names[why] = append(names[why], cmp.Or(p.word, p.Name)); len(names[why]) == 1 {
+		names[why] = append(names[why], cmp.Or(p.word, p.Name))
+		if len(names[why]) == 1 {
 			reasons = append(reasons, why)
 		}
 	}
@@ -194,8 +195,10 @@ func (c Cluster) Health(now time.Time) Health {
 		Maintenance: part("maintenance", c.Mode.at(), c.doubt(c.Mode, "maintenance status", hourlyFresh, now), Maintenance),
 		Problems:    all,
 	}
-	h.Contact.Check, h.Roles.Check = CheckAgain(c.Name), CheckAgain(c.Name)
-	h.Patches.Check, h.Maintenance.Check = kernel.Typed("patch status @"+c.Name), kernel.Typed("maintenance status @"+c.Name)
+	h.Contact.Check = CheckAgain(c.Name)
+	h.Roles.Check = CheckAgain(c.Name)
+	h.Patches.Check = kernel.Typed("patch status @" + c.Name)
+	h.Maintenance.Check = kernel.Typed("maintenance status @" + c.Name)
 	if c.IsHosts() {
 		h.Patches = part("patches", c.Updates().At, c.osDoubt(now), Patches)
 		h.forHosts(c)
@@ -264,7 +267,8 @@ func (c Cluster) allConcerns(now time.Time) []Concern {
 	var list concerns
 	if c.Contact.Lost() {
 		w := list.add(Unreachable, string(CheckAgain(c.Name)), "unreachable since %s: %s", clock(c.Contact.Since, now), c.Contact.Cause)
-		w.Since, w.Critical = c.Contact.Since, true
+		w.Since = c.Contact.Since
+		w.Critical = true
 	}
 	for _, id := range c.Lost {
 		list.add(Lost, "run "+id, "nobody knows how run %s ended, so changes wait", id)

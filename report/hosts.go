@@ -78,7 +78,8 @@ func (c Cluster) judgeLastFile(list *concerns) {
 // forHosts adapts the parts of a cluster's health to plain hosts.
 func (h *Health) forHosts(c Cluster) {
 	h.Roles.word = "hosts"
-	h.Patches.word, h.Patches.Check = "updates", kernel.Typed(readOS+" @"+c.Name)
+	h.Patches.word = "updates"
+	h.Patches.Check = kernel.Typed(readOS + " @" + c.Name)
 	h.Maintenance = Part{Name: h.Maintenance.Name, State: Good, absent: true}
 	h.Backup.absent = !c.HasBackups()
 }

@@ -102,6 +102,7 @@ func recordInventories(tx store.Tx, cluster string, d kernel.Data, from source) 
 	return err
 }
 
+// recordInventory updates a cluster's record of patches, or of packages, with a reading, unless the record is newer.
 func recordInventory(tx store.Tx, cluster string, packages bool, seen kernel.Inventory, from source) error {
 	inv, err := readInventory(tx, cluster, packages)
 	if err != nil || inv.At.After(from.at) && !inv.At.After(time.Now().Add(time.Minute)) {
@@ -111,7 +112,8 @@ func recordInventory(tx store.Tx, cluster string, packages bool, seen kernel.Inv
 	if slices.Equal(entries, inv.Entries) {
 		return nil
 	}
-	inv.At, inv.Entries = from.at, entries
+	inv.At = from.at
+	inv.Entries = entries
 	return inventories.Put(tx, inventoryKey(cluster, packages), inv)
 }
 
@@ -124,13 +126,18 @@ func (inv inventory) after(seen kernel.Inventory, packages bool, from source) (e
 	note := func(list []kernel.Software, now entry) {
 		for _, one := range list {
 			e := now
-			e.Software, e.Since = one, from.at
-			if slices.Contains(from.planned, one) && from.installs != now.Missing {
+			e.Software = one
+			e.Since = from.at
+			// An installation explains only what is there now, and a revert only what is missing.
+			explained := from.installs && !now.Missing || !from.installs && now.Missing
+			if explained && slices.Contains(from.planned, one) {
 				e.Run = from.run
 			}
 			was, known := unseen[one]
 			// A reading of some nodes can't show that a version is no longer on all of them.
-			if known && was.Missing == e.Missing && (was.Partly == e.Partly || packages && e.Partly) && (e.Run == "" || !e.Missing) {
+			sameExtent := was.Partly == e.Partly || packages && e.Partly
+			justReverted := e.Missing && e.Run != ""
+			if known && was.Missing == e.Missing && sameExtent && !justReverted {
 				e = was
 			}
 			entries = append(entries, e)

@@ -31,7 +31,8 @@ func RecordOS(tx store.Tx, r *runs.Run) error {
 	if r.Verdict == nil || r.Verdict.Data.OS == nil {
 		return nil
 	}
-	key, seen := r.Request.Cluster+"/"+string(subjectOS), *r.Verdict.Data.OS
+	key := r.Request.Cluster + "/" + string(subjectOS)
+	seen := *r.Verdict.Data.OS
 	at := cmp.Or(seen.At, r.Ended)
 	if r.Effect == kernel.Read {
 		at = cmp.Or(seen.At, began(*r))
@@ -136,7 +137,9 @@ func (u *Updates) add(n kernel.OSNode) {
 	note(&u.Insecure, n.Security > 0)
 	note(&u.Held, n.HeldSecurity > 0)
 	note(&u.RebootUnknown, n.Reboot == kernel.RebootUnknown)
-	u.Security, u.Other, u.Names = max(u.Security, n.Security), max(u.Other, n.Other), append(u.Names, n.Names...)
+	u.Security = max(u.Security, n.Security)
+	u.Other = max(u.Other, n.Other)
+	u.Names = append(u.Names, n.Names...)
 }
 
 // concerns returns what is wrong with the operating system of a cluster, the worst first.
@@ -197,7 +200,8 @@ func (c Cluster) osWords(now time.Time) string {
 	if c.OS == nil {
 		return ""
 	}
-	u, after := c.Updates(), ""
+	u := c.Updates()
+	after := ""
 	if c.OS.Since != "" {
 		after = ", before run " + c.OS.Since
 	}

@@ -31,13 +31,14 @@ func ByOthers(all []kato.Action, ours []Ran, since time.Time, apart func(node st
 	used := map[onNode]bool{}
 	explained := func(a kato.Action) bool {
 		at, err := time.Parse(time.RFC3339Nano, a.When)
-		slack := apart(a.Node) + clocksApart
-		if err == nil && (at.Before(since.Add(slack-clocksApart)) || at.After(time.Now().AddDate(0, 0, 1))) {
+		tolerance := apart(a.Node) + clocksApart
+		if err == nil && (at.Before(since.Add(tolerance-clocksApart)) || at.After(time.Now().AddDate(0, 0, 1))) {
 			return true
 		}
 		for i, r := range ours {
-			then := err != nil || !at.Before(r.From.Add(-slack)) && !at.After(r.To.Add(slack))
-			if one := (onNode{i, a.Node}); then && !used[one] && r.explains(a) {
+			timeFits := err != nil || !at.Before(r.From.Add(-tolerance)) && !at.After(r.To.Add(tolerance))
+			one := onNode{i, a.Node}
+			if timeFits && !used[one] && r.explains(a) {
 				used[one] = r.Argv != nil
 				return true
 			}

@@ -53,7 +53,8 @@ func (c Cluster) Row(h Health) Row {
 	row.InMaintenance = len(h.Maintenance.Concerns) > 0
 	switch patches := c.Patches.patches(); {
 	case h.Unreachable():
-		row.Unreachable, row.Text = c.Contact.Since, printed.Printable(c.Contact.Cause, maxHeadline)
+		row.Unreachable = c.Contact.Since
+		row.Text = printed.Printable(c.Contact.Cause, maxHeadline)
 	case row.State == Good && patches != nil && patches.Waiting > 0:
 		row.Text = prose.Count(patches.Waiting, "patch") + " waiting"
 	case row.State == Good:
@@ -75,7 +76,17 @@ func (r Row) NeedsAttention() bool { return r.State == Bad && !r.Intended }
 
 // class orders the rows of one rank, the worst first.
 func (r Row) class() int {
-	return slices.Index([]bool{r.Rank == rankUnreachable, r.NeedsAttention(), r.Intended, r.State == Unknown, true}, true)
+	switch {
+	case r.Rank == rankUnreachable:
+		return 0
+	case r.NeedsAttention():
+		return 1
+	case r.Intended:
+		return 2
+	case r.State == Unknown:
+		return 3
+	}
+	return 4
 }
 
 // Tally counts clusters by their health, in one sentence. A cluster that is frozen or in maintenance mode counts as such even if

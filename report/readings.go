@@ -59,7 +59,8 @@ var lastReadings = store.Bucket[runs.Run]{Name: ReadingsBucket} // The key is cl
 func RecordReading(tx store.Tx, run string, c kernel.Cluster, d kernel.Data) (err error) {
 	record := func(of kernel.Subject, at time.Time, d kernel.Data) {
 		last, _, bad := lastReadings.Get(tx, c.Name+"/"+string(of))
-		if err = errors.Join(err, bad); last.Started.After(at) && !last.Started.After(time.Now().Add(time.Minute)) {
+		err = errors.Join(err, bad)
+		if last.Started.After(at) && !last.Started.After(time.Now().Add(time.Minute)) {
 			return // The stored reading is newer, and its time is plausible.
 		}
 		err = errors.Join(err, lastReadings.Put(tx, c.Name+"/"+string(of), runs.Run{ID: run, Effect: kernel.Read, Asked: at, Started: at,
@@ -108,10 +109,12 @@ const (
 func (c *Cluster) ReadLooks(tx store.Tx) error {
 	now := time.Now().Add(time.Minute)
 	limit := now.Add(-maxReadingAge)
-	changes, failed := map[kernel.Subject][]runs.Run{}, map[string]runs.Run{}
-	core, unknown := runs.Core(tx, c.Name)
-	var unread error
-	c.OS, unread = lastOS(tx, c.Name)
+	changes := map[kernel.Subject][]runs.Run{}
+	failed := map[string]runs.Run{}
+	core, coreErr := runs.Core(tx, c.Name)
+	var osErr error
+	c.OS, osErr = lastOS(tx, c.Name)
+	// take notes what a run has read, has changed, or has failed to read. It reports whether older runs may still matter.
 	take := func(r runs.Run) (more bool) {
 		if !runs.SameCore(r.Cluster.Core, core) {
 			return r.Asked.After(limit)
@@ -120,8 +123,8 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 			failed[op] = r
 		}
 		c.see(r, now)
-		for _, of := range changedBy(r) {
-			changes[of] = append(changes[of], runs.Run{ID: r.ID, Ended: lastAct(r)})
+		for _, subject := range changedBy(r) {
+			changes[subject] = append(changes[subject], runs.Run{ID: r.ID, Ended: lastAct(r)})
 		}
 		if changesOS(r) {
 			changes[subjectOS] = append(changes[subjectOS], runs.Run{ID: r.ID, Ended: lastAct(r)})
@@ -136,7 +139,7 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 			take(r)
 		}
 	}
-	err = errors.Join(err, unknown, unread, runs.Latest(tx, c.Name, take),
+	err = errors.Join(err, coreErr, osErr, runs.Latest(tx, c.Name, take),
 		lastReadings.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, r runs.Run) bool {
 			if r.Started.After(limit) {
 				take(r)
@@ -185,7 +188,9 @@ func (c *Cluster) see(r runs.Run, now time.Time) {
 		if l := r.LookedAgain; l != nil { // A later check found that roles have failed since.
 			roles = &kernel.RoleCount{Down: max(roles.Down, 1), Text: l.Text, At: l.At}
 		}
-		reading.At, reading.Summary, reading.Data.Roles = cmp.Or(roles.At, reading.At), cmp.Or(roles.Text, reading.Summary), roles
+		reading.At = cmp.Or(roles.At, reading.At)
+		reading.Summary = cmp.Or(roles.Text, reading.Summary)
+		reading.Data.Roles = roles
 		c.Roles = newer(c.Roles, reading)
 	}
 }
@@ -223,7 +228,8 @@ func (l *Reading) outdatedBy(changes []runs.Run, failed runs.Run) {
 		return
 	}
 	if began(failed).After(l.At) {
-		l.Failed, l.FailedAt = failed.ID, began(failed)
+		l.Failed = failed.ID
+		l.FailedAt = began(failed)
 	}
 	for _, r := range changes {
 		if r.ID != l.Run && r.ID != l.lastChange && (r.Ended.IsZero() || r.Ended.After(l.At)) {

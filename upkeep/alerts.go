@@ -78,6 +78,7 @@ type rolesCheck struct {
 	changes []runs.Run // changes has the runs since the previous check. It is empty if all roles run.
 }
 
+// checkCluster checks a cluster's contact and roles once, and posts the alerts and recoveries that follow.
 func (u *Upkeep) checkCluster(ctx context.Context, c config.Cluster) (err error) {
 	check := rolesCheck{began: time.Now().UTC().Round(0)}
 	if check.verdict, err = u.engine.CheckRoles(ctx, c.Name); err != nil {
@@ -89,17 +90,17 @@ func (u *Upkeep) checkCluster(ctx context.Context, c config.Cluster) (err error)
 	var was alertState
 	var contact report.Contact
 	if err := u.st.View(ctx, func(tx store.Tx) error { // Searching the runs can take long, and must not hold up writes.
-		var bad [3]error
-		was, _, bad[0] = alerts.Get(tx, c.Name)
-		contact, bad[1] = report.ReadContact(tx, c.Name)
+		var alertsErr, contactErr, changesErr error
+		was, _, alertsErr = alerts.Get(tx, c.Name)
+		contact, contactErr = report.ReadContact(tx, c.Name)
 		if !contact.Lost() && (check.down == nil || len(check.down) > 0) {
 			since := check.began.Add(-stopsBack)
 			if was.Checked.After(since) && was.Checked.Before(check.began) {
 				since = was.Checked
 			}
-			check.changes, bad[2] = changesSince(tx, c.Name, since)
+			check.changes, changesErr = changesSince(tx, c.Name, since)
 		}
-		return errors.Join(bad[:]...)
+		return errors.Join(alertsErr, contactErr, changesErr)
 	}); err != nil {
 		return err
 	}
@@ -125,9 +126,13 @@ type alerter struct {
 	now     time.Time // now is in the cluster's zone.
 }
 
+// noteContact raises an alert when two checks in a row had no contact, and ends the alert when the contact is back.
 func (a *alerter) noteContact(contact report.Contact) error {
-	missedBefore, open, name := a.Missed, !a.Unreachable.IsZero(), a.cluster.Name
-	if a.Missed = contact.Lost(); a.Missed {
+	missedBefore := a.Missed
+	open := !a.Unreachable.IsZero()
+	name := a.cluster.Name
+	a.Missed = contact.Lost()
+	if a.Missed {
 		a.Found = nil
 	}
 	switch {
@@ -143,6 +148,7 @@ func (a *alerter) noteContact(contact report.Contact) error {
 	return nil
 }
 
+// noteRoles raises an alert when two checks in a row have found a role unexpectedly down, and ends the alert when none is left.
 func (a *alerter) noteRoles(check rolesCheck) error {
 	a.Stopped = stoppedOnPurpose(a.Stopped, check.changes, check.down)
 	if check.down != nil {
@@ -151,7 +157,8 @@ func (a *alerter) noteRoles(check rolesCheck) error {
 	}
 	found := check.unexpected(a.Stopped)
 	news := slices.ContainsFunc(found, func(role string) bool { return slices.Contains(a.Found, role) && !slices.Contains(a.Told, role) })
-	a.Checked, a.Found = check.began, found
+	a.Checked = check.began
+	a.Found = found
 	switch {
 	case news:
 		return a.alertRoles(check)
@@ -172,14 +179,16 @@ func (a *alerter) alertRoles(check rolesCheck) error {
 	if text == "" { // A newer reading has found that all roles run.
 		return nil
 	}
-	a.RolesDown, a.Told = true, slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Told, a.Found))))
+	a.RolesDown = true
+	a.Told = slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Told, a.Found))))
 	name := a.cluster.Name
 	return a.tell(config.OnRolesDown, "❌", fmt.Sprintf("@%s: %s. To see more, type %s.", name, text, report.CheckAgain(name)))
 }
 
 // rolesProblem returns what a cluster's health says is wrong with its roles, without a full stop; "" if nothing is.
 func rolesProblem(c report.Cluster, now time.Time, check rolesCheck) string {
-	roles, unread := c.Health(now).Roles, "its roles can't be read: "
+	roles := c.Health(now).Roles
+	unread := "its roles can't be read: "
 	if c.IsHosts() {
 		unread = "its hosts can't be checked: "
 	}

@@ -59,16 +59,16 @@ func (u *Upkeep) clean(ctx context.Context, r runs.Run, down unreachable) {
 	if !slices.ContainsFunc(r.Steps, runs.StepRecord.OnNode) {
 		return
 	}
-	all := true
+	allClean := true
 	for _, s := range r.Steps {
 		if s.OnNode() && !u.cleanStep(ctx, &r, s, down) {
-			all = false
+			allClean = false
 		}
 		if s.Ended.IsZero() && s.Step.RemovesTemporary() && !u.removeTemporary(ctx, &r, s, down) {
-			all = false
+			allClean = false
 		}
 	}
-	if !all || ctx.Err() != nil {
+	if !allClean || ctx.Err() != nil {
 		return
 	}
 	u.logUnlessDone(ctx, "noting that the nodes of run "+r.ID+" are clean",
@@ -125,7 +125,9 @@ func (u *Upkeep) uncleaned(ctx context.Context) (ended []runs.Run, err error) {
 		var bad error
 		take := func(id string, _ remoteFiles) bool {
 			r, _, err := runs.Get(tx, id)
-			if bad = err; r.State.Final() && (r.State != runs.Lost || r.Settled != nil) && share[r.Cluster.Name] < cleanupShare {
+			bad = err
+			unacknowledged := r.State == runs.Lost && r.Settled == nil
+			if r.State.Final() && !unacknowledged && share[r.Cluster.Name] < cleanupShare {
 				share[r.Cluster.Name]++
 				ended = append(ended, r)
 			}
@@ -143,14 +145,14 @@ func (u *Upkeep) uncleaned(ctx context.Context) (ended []runs.Run, err error) {
 // cleanup retries what could not be cleaned, and finds out what became of lost runs that were acknowledged.
 func (u *Upkeep) cleanup(ctx context.Context) error {
 	ended, err := u.uncleaned(ctx)
-	of := map[string][]runs.Run{}
+	byCluster := map[string][]runs.Run{}
 	for _, r := range ended {
-		of[r.Cluster.Name] = append(of[r.Cluster.Name], r)
+		byCluster[r.Cluster.Name] = append(byCluster[r.Cluster.Name], r)
 	}
 	// Clusters are cleaned in parallel, so that a slow node delays no other cluster.
 	var clusters errgroup.Group
 	clusters.SetLimit(cleanupAtOnce)
-	for _, some := range of {
+	for _, some := range byCluster {
 		clusters.Go(func() error {
 			ctx, cancel := context.WithTimeout(ctx, cleanupLimit)
 			defer cancel()

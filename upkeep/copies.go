@@ -36,7 +36,8 @@ func (u *copyKeeper) pruneCopies(ctx context.Context, now time.Time) error {
 	var by time.Time
 	bad := u.st.View(ctx, func(tx store.Tx) error {
 		last, ok, err := lastPrune.Get(tx, "old by")
-		if by = now; ok && now.After(last.AddDate(0, 0, 1)) {
+		by = now
+		if ok && now.After(last.AddDate(0, 0, 1)) {
 			by = last.AddDate(0, 0, 1)
 		}
 		return err
@@ -54,6 +55,8 @@ func (u *copyKeeper) pruneCopies(ctx context.Context, now time.Time) error {
 	return bad
 }
 
+// pruneCopiesIn applies retention to a cluster's copies in one location, and measures their age from the time by. Before it removes
+// a copy, it verifies the copy that is kept in its place.
 func (u *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where string, now, by time.Time) error {
 	place, err := copies.At(u.cfg, where)
 	if err != nil {
@@ -75,7 +78,8 @@ func (u *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where 
 			continue
 		}
 		if next, ok := backups.Successor(b, there, fates); ok && !read[next.Run] {
-			if bad = u.readSuccessor(ctx, c, place, next, now); bad != nil {
+			bad = u.readSuccessor(ctx, c, place, next, now)
+			if bad != nil {
 				break
 			}
 			read[next.Run] = true
@@ -103,7 +107,11 @@ func (u *copyKeeper) recordedIn(ctx context.Context, cluster, where string) (all
 		// A node can lose an archive with a name that a person chose at any time, so retention keeps its copies too.
 		b.Named = b.NamedByPerson()
 		// The copy is judged by its own state, whatever became of the archive on the node.
-		b.Path, b.Size, b.SHA256, b.Seen, b.Copies = c.Place, c.Size, c.SHA256, c.Seen, []backups.Copy{c}
+		b.Path = c.Place
+		b.Size = c.Size
+		b.SHA256 = c.SHA256
+		b.Seen = c.Seen
+		b.Copies = []backups.Copy{c}
 		all = append(all, b)
 	}
 	return all, err
@@ -112,43 +120,45 @@ func (u *copyKeeper) recordedIn(ctx context.Context, cluster, where string) (all
 // probeCopies returns the recorded copies that exist in a location, and the paths of those that are gone. It records changes, and
 // posts them in the cluster's channel. An error means that the location is unreachable, so nothing is known about its copies.
 func (u *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where string, recorded []runs.Backup,
-	now time.Time) (there []runs.Backup, gone []string, away error) {
+	now time.Time) (there []runs.Backup, gone []string, unreachableErr error) {
 	var all []backups.Copy
 	for _, b := range recorded {
 		all = append(all, b.Copies[0])
 	}
 	var news []runs.Backup
-	said := ""
+	message := ""
 	for i, was := range all {
-		found, why := backups.Copy{Place: was.Place, Away: now}, away
-		if away == nil {
-			found, why = copies.Probe(ctx, u.cfg, was, all)
+		found := backups.Copy{Place: was.Place, Away: now}
+		probeErr := unreachableErr
+		if unreachableErr == nil {
+			found, probeErr = copies.Probe(ctx, u.cfg, was, all)
 		}
 		if ctx.Err() != nil {
 			return nil, nil, ctx.Err()
 		}
-		if why != nil && copies.Elsewhere(was) == nil {
-			away = why
+		if probeErr != nil && copies.Elsewhere(was) == nil {
+			unreachableErr = probeErr
 		}
 		switch {
 		case found.Seen == backups.Missing:
 			gone = append(gone, was.Place)
 			continue
 		case found.Seen == backups.Present:
-			if there = append(there, recorded[i]); was.Away.IsZero() || !u.opens(ctx, c, was) {
+			there = append(there, recorded[i])
+			if was.Away.IsZero() || !u.opens(ctx, c, was) {
 				continue
 			}
-			said = cmp.Or(said, "alsbot can reach the copies in "+where+" again")
-		case !was.Good() || why != nil && !was.Away.IsZero():
+			message = cmp.Or(message, "alsbot can reach the copies in "+where+" again")
+		case !was.Good() || probeErr != nil && !was.Away.IsZero():
 			continue
-		case why != nil:
-			said = fmt.Sprintf("alsbot can't reach the copies in %s: %s", where, strings.TrimSuffix(why.Error(), "."))
+		case probeErr != nil:
+			message = fmt.Sprintf("alsbot can't reach the copies in %s: %s", where, strings.TrimSuffix(probeErr.Error(), "."))
 		default:
-			said = fmt.Sprintf("%s isn't the copy of backup %s any more: its size has changed", was.Place, recorded[i].Run)
+			message = fmt.Sprintf("%s isn't the copy of backup %s any more: its size has changed", was.Place, recorded[i].Run)
 		}
 		news = append(news, runs.Backup{Run: recorded[i].Run, Copies: []backups.Copy{found}})
 	}
-	return there, gone, errors.Join(away, u.tellOfCopies(ctx, c, news, said, now))
+	return there, gone, errors.Join(unreachableErr, u.tellOfCopies(ctx, c, news, message, now))
 }
 
 // opens reports whether alsbot can open a copy. An encrypted copy can't be opened without its key.

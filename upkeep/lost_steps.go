@@ -73,11 +73,12 @@ func stateOf(held []executor.Held, id string) executor.State {
 // recordOutcome records what became of a lost step, and tells people.
 func (u *Upkeep) recordOutcome(ctx context.Context, r *runs.Run, i int, what string) error {
 	r.Steps[i].Trouble += "; later, alsbot found that it " + what
-	_, err := u.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, now *runs.Run) error {
-		now.Steps[i] = r.Steps[i]
-		now.Trouble += ". Later, alsbot found that it " + what
-		now.Next = kernel.Advise("check the output (type %s) and %s, then request what is left to do", kernel.Typed("output "+r.ID), r.ShownBy())
-		text := fmt.Sprintf("Run %s (%s) %s. To see whether it worked, %s.", r.ID, r.Brief(), what, now.Next.Text)
+	_, err := u.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, stored *runs.Run) error {
+		stored.Steps[i] = r.Steps[i]
+		stored.Trouble += ". Later, alsbot found that it " + what
+		stored.Next = kernel.Advise("check the output (type %s) and %s, then request what is left to do",
+			kernel.Typed("output "+r.ID), r.ShownBy())
+		text := fmt.Sprintf("Run %s (%s) %s. To see whether it worked, %s.", r.ID, r.Brief(), what, stored.Next.Text)
 		return errors.Join(
 			remoteFilesOf.Put(tx, r.ID, remoteFiles{Notified: true, Found: true}),
 			runs.Record(tx, runs.System, "found", r.ID, what),

@@ -95,28 +95,28 @@ func (u *Upkeep) noteMaintenance(tx store.Tx, c config.Cluster, on bool, began t
 		if err := seenOff.Put(tx, c.Name, began.UTC().Round(0)); err != nil {
 			return err
 		}
-	} else {
-		who, since, held, err := turnedOn(tx, c.Name, began)
-		if err != nil || held || who != nil && began.Sub(since) < mayStay {
+		return u.observe(tx, c, about, began)
+	}
+	who, since, held, err := turnedOn(tx, c.Name, began)
+	if err != nil || held || who != nil && began.Sub(since) < mayStay {
+		return err
+	}
+	by := "no alsbot run turned it on"
+	if who != nil {
+		by = fmt.Sprintf("run %s (`%s`, requested by %s) turned it on at %s", who.ID, who.Text, who.By.Name(),
+			since.UTC().Format("2006-01-02 15:04 MST"))
+	}
+	about.Text = "maintenance mode is on, but no run needs it: " + by + ". No one can deploy or change anything"
+	about.Do = kernel.Typed("maintenance off @" + c.Name)
+	if who != nil && who.State == runs.Lost {
+		_, mayRun, err := remoteFilesOf.Get(tx, who.ID)
+		if err != nil {
 			return err
 		}
-		by := "no alsbot run turned it on"
-		if who != nil {
-			by = fmt.Sprintf("run %s (`%s`, requested by %s) turned it on at %s", who.ID, who.Text, who.By.Name(),
-				since.UTC().Format("2006-01-02 15:04 MST"))
-		}
-		about.Text = "maintenance mode is on, but no run needs it: " + by + ". No one can deploy or change anything"
-		about.Do = kernel.Typed("maintenance off @" + c.Name)
-		if who != nil && who.State == runs.Lost {
-			_, mayRun, err := remoteFilesOf.Get(tx, who.ID)
-			if err != nil {
-				return err
-			}
-			if mayRun {
-				about.Text = "maintenance mode is on: " + by +
-					", and that run, whose outcome is unknown, may still need it. No one can deploy or change anything"
-				about.Do = kernel.Typed("run " + who.ID)
-			}
+		if mayRun {
+			about.Text = "maintenance mode is on: " + by +
+				", and that run, whose outcome is unknown, may still need it. No one can deploy or change anything"
+			about.Do = kernel.Typed("run " + who.ID)
 		}
 	}
 	return u.observe(tx, c, about, began)
@@ -139,7 +139,9 @@ func turnedOn(tx store.Tx, cluster string, began time.Time) (who *runs.Run, sinc
 		n++
 		held = held || r.State == runs.Running || r.Ended.After(began)
 		if on, at := switched(r); at.After(since) {
-			if who, since = nil, at; on {
+			since = at
+			who = nil
+			if on {
 				who = &r
 			}
 		}

@@ -77,16 +77,22 @@ func countFailures(cfg *config.Config) runs.EndHook {
 		}
 		s, ok, err := runs.Schedules.Get(tx, cfg.ScheduleKey(r.By.ID, r.Request.Cluster))
 		// A run doesn't count if the schedule's command changed while it was open.
-		if earlier := r.Asked.Before(s.From) && r.Ended.After(s.From); err != nil || !ok || earlier {
+		commandChanged := r.Asked.Before(s.From) && r.Ended.After(s.From)
+		if err != nil || !ok || commandChanged {
 			return err
 		}
 		if r.State == runs.Succeeded {
 			if s.Failing != "" {
 				err = runs.Tell(tx, runs.Outgoing{Kind: runs.TellNotice, Run: r.ID})
 			}
-			s.Failing, s.Failures, s.Good = "", 0, r.Ended.UTC().Round(0)
-		} else if s.Failures++; s.Failing == "" {
-			s.Failing = r.ID
+			s.Failing = ""
+			s.Failures = 0
+			s.Good = r.Ended.UTC().Round(0)
+		} else {
+			s.Failures++
+			if s.Failing == "" {
+				s.Failing = r.ID
+			}
 		}
 		return errors.Join(err, runs.Schedules.Put(tx, s.Name, s))
 	}
@@ -109,10 +115,13 @@ func (u *Upkeep) remindApprovers(ctx context.Context) (pending bool, err error) 
 		var due []string
 		open := map[string]bool{}
 		err := runs.EachActive(tx, func(s runs.State) bool { return s == runs.Awaiting }, func(r runs.Run) error {
-			open[r.ID], pending = true, true
+			open[r.ID] = true
+			pending = true
 			a, ok, err := runs.GetApproval(tx, r.ID)
 			_, done, bad := reminded.Get(tx, r.ID)
-			if span := a.Expires.Sub(a.Posted); ok && !done && span >= remindLeast && now.After(a.Posted.Add(span/2)) && now.Before(a.Expires) {
+			span := a.Expires.Sub(a.Posted)
+			inSecondHalf := now.After(a.Posted.Add(span/2)) && now.Before(a.Expires)
+			if ok && !done && span >= remindLeast && inSecondHalf {
 				due = append(due, r.ID)
 			}
 			return errors.Join(err, bad)

@@ -36,7 +36,8 @@ func (u *Upkeep) recheckRoles(ctx context.Context) (pending bool, _ error) {
 	var due []string
 	if err := u.st.View(ctx, func(tx store.Tx) error {
 		return rechecks.Scan(tx, store.Range{}, func(id string, at time.Time) bool {
-			if pending = true; !time.Now().Before(at) {
+			pending = true
+			if !time.Now().Before(at) {
 				due = append(due, id)
 			}
 			return len(due) < pruneAtOnce
@@ -58,7 +59,8 @@ func (u *Upkeep) recheckRun(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	began, fallen := time.Now().UTC().Round(0), ""
+	began := time.Now().UTC().Round(0)
+	fallen := ""
 	if r.Plan != nil && began.Sub(r.Ended) < recheckAfter+recheckBy {
 		fallen, err = u.fallenSince(ctx, r)
 	}
@@ -69,10 +71,10 @@ func (u *Upkeep) recheckRun(ctx context.Context, id string) error {
 		u.log.Debug("looking again at what a run restarted", "run", id, "error", err)
 	}
 	_, err = u.ledger.Transition(ctx, id, runs.System, func(tx store.Tx, r *runs.Run) error {
-		last, err := runs.LastChange(tx, r.Request.Cluster)
-		now, bad := runs.Holder(tx, r.Request.Cluster, id)
+		lastChange, err := runs.LastChange(tx, r.Request.Cluster)
+		holder, bad := runs.Holder(tx, r.Request.Cluster, id)
 		err = errors.Join(err, bad, rechecks.Delete(tx, id))
-		if fallen == "" || last != id || now != "" {
+		if fallen == "" || lastChange != id || holder != "" {
 			return err
 		}
 		text := fmt.Sprintf("%s after run %s (%s) ended, %s. To see all roles, type `status @%s`; for the cause, `logs @%s`.",

@@ -22,7 +22,7 @@ import (
 
 // Reconciled is the result of comparing the nodes with the store.
 type Reconciled struct {
-	Nodes  []string      `json:"nodes"`  // Nodes names the nodes that answered, by IP and cluster.
+	Nodes  []string      `json:"nodes"`  // Nodes names the nodes that answered, each with its cluster.
 	Known  int           `json:"known"`  // Known counts the commands on which a node and the store agree.
 	Found  []NodeCommand `json:"found"`  // Found has the other commands, ordered by node and ID.
 	Silent []string      `json:"silent"` // Silent has the error for each node that could not be asked.
@@ -105,15 +105,15 @@ func (u reconciler) everyNode(ctx context.Context, found *Reconciled) ([]executo
 			}
 			found.Unnamed = append(found.Unnamed, instead)
 		}
-		var ips []string
+		var names []string
 		if !c.IsHosts() {
-			ips = []string{kernel.Core}
+			names = []string{kernel.Core}
 		}
 		for _, n := range nodes {
-			ips = append(ips, n.IP)
+			names = append(names, n.Name())
 		}
-		for _, ip := range ips {
-			t, err := jobs.Target(c, nodes, ip)
+		for _, name := range names {
+			t, err := jobs.Target(c, nodes, name)
 			if err != nil {
 				found.Silent = append(found.Silent, err.Error())
 				continue
@@ -138,7 +138,8 @@ func (u reconciler) nodesSeen(ctx context.Context, cluster string, why error) (n
 			return len(r.Cluster.Nodes) == 0
 		})
 	})
-	if nodes = last.Cluster.Nodes; len(nodes) == 0 {
+	nodes = last.Cluster.Nodes
+	if len(nodes) == 0 {
 		return nil, says + ". No recorded run has seen any, so alsbot tried only its core", err
 	}
 	return nodes, fmt.Sprintf("%s. alsbot tried the nodes that run %s saw at %s, but no newer ones",

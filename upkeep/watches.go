@@ -25,7 +25,8 @@ func (u *Upkeep) watch(ctx context.Context, now time.Time) error {
 			known, err := report.Read(tx, u.cfg, c, now)
 			if known.Unheard == "" {
 				node, bad := unknownStill(tx, c.Name)
-				known.Watches, err = append([]report.Concern{node}, known.Watches...), errors.Join(err, bad)
+				known.Watches = append([]report.Concern{node}, known.Watches...)
+				err = errors.Join(err, bad)
 			}
 			for _, kind := range report.Recorded {
 				about := report.Concern{Kind: kind}
@@ -52,8 +53,10 @@ func unknownStill(tx store.Tx, cluster string) (about report.Concern, err error)
 			return true
 		}
 		r, _, err := runs.Get(tx, run)
-		if bad = err; r.State == runs.Lost && !r.Unheard.IsZero() && r.Request.Cluster == cluster {
-			about.Text, about.Do = "the node of run "+run+", which someone gave up on, doesn't answer", kernel.Typed("run "+run)
+		bad = err
+		if r.State == runs.Lost && !r.Unheard.IsZero() && r.Request.Cluster == cluster {
+			about.Text = "the node of run " + run + ", which someone gave up on, doesn't answer"
+			about.Do = kernel.Typed("run " + run)
 		}
 		return bad == nil && about.Text == ""
 	})
@@ -74,8 +77,10 @@ func (u *Upkeep) observe(tx store.Tx, c config.Cluster, about report.Concern, no
 		}
 		return errors.Join(err, report.Watches.Delete(tx, key))
 	}
+	about.Since = was.Since
+	about.Told = was.Told
 	// A concern starts now if it is new, or if a wrong clock has dated it in the future.
-	if about.Since, about.Told = was.Since, was.Told; !known || was.Since.After(now) {
+	if !known || was.Since.After(now) {
 		about.Since = now
 	}
 	reported, err := u.inDaily(tx, c.Name)
@@ -121,7 +126,8 @@ func (u *Upkeep) inDaily(tx store.Tx, cluster string) (reported bool, err error)
 	for _, s := range u.cfg.Schedules {
 		if s.Daily() && u.cfg.ScheduleCovers(s, cluster) {
 			known, _, bad := runs.Schedules.Get(tx, s.Name)
-			reported, err = reported || known.Paused == nil, errors.Join(err, bad)
+			reported = reported || known.Paused == nil
+			err = errors.Join(err, bad)
 		}
 	}
 	return reported, err
