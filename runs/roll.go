@@ -3,6 +3,7 @@ package runs
 import (
 	"slices"
 
+	"alsbot/als"
 	"alsbot/internal/kernel"
 	"alsbot/internal/roll"
 	"alsbot/internal/turn"
@@ -74,7 +75,7 @@ func recordRoll(tx store.Tx, r *Run) error {
 }
 
 // RollProgress says what the run's roll has done to each node so far. It returns nil for a run that is no roll.
-func (r Run) RollProgress() []turn.Progress {
+func (r Run) RollProgress() []als.NodeProgress {
 	if r.Plan == nil {
 		return nil
 	}

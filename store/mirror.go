@@ -92,9 +92,11 @@ func load(db *bolt.DB, set settings) error {
 			if err := tx.Commit(); err != nil {
 				return err
 			}
-			if tx, err = db.Begin(true); err != nil {
+			next, err := db.Begin(true)
+			if err != nil {
 				return err
 			}
+			tx = next
 		}
 		b, err := tx.CreateBucketIfNotExists([]byte(bucket))
 		if err != nil {

@@ -78,8 +78,8 @@ func (u *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where 
 			continue
 		}
 		if next, ok := backups.Successor(b, there, fates); ok && !read[next.Run] {
-			bad = u.readSuccessor(ctx, c, place, next, now)
-			if bad != nil {
+			if err := u.readSuccessor(ctx, c, place, next, now); err != nil {
+				bad = errors.Join(bad, err)
 				break
 			}
 			read[next.Run] = true
