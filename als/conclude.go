@@ -16,12 +16,14 @@ import (
 // counts the patches and roles that the verification has read completely, and notes the maintenance mode, so that monitoring
 // needs no read of its own.
 func conclude(op kernel.Operation, r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	// An earlier release stored the plan's roles only in its facts or notes.
 	if p.Format < kernel.PlanFormat && p.Roles == nil {
 		p.Roles = kernel.EarlierRoles(p)
 	}
 	ownPlan := procedure.PlanWithoutHooks(p)
 	ownResults := procedure.ResultsWithoutHooks(rs)
 	v := op.Judge(r, c, ownPlan, ownResults).WithAccount()
+	// Only a procedure of the config has a Definition. Its plan doesn't say which roles it restarts.
 	if op.Definition == "" {
 		judge.NoteRestarts(&v, c, ownPlan, ownResults)
 	}

@@ -14,6 +14,7 @@ import (
 // BacksUp reports whether a request only makes or maintains backups.
 func BacksUp(r kernel.Request) bool {
 	op, _ := Operations.Find(r.Operation)
+	// Imports belong to the same family of operations, but they destroy data.
 	return op.Family == archives.Family && op.Effect(r) != kernel.Destroy
 }
 
@@ -24,6 +25,7 @@ func OperationOf(r kernel.Request) kernel.Operation { return kernel.Lookup(r.Ope
 // import is left out.
 func About(r kernel.Request) string {
 	about := append(archives.ExportFlags(r), r.Flags[kernel.FlagNode]...)
+	// The argument of an operation with AnyCluster is an archive, which may belong to another cluster.
 	if op, _ := Operations.Find(r.Operation); !op.AnyCluster {
 		about = append(about, r.Args...)
 	}

@@ -44,5 +44,6 @@ func ProofOf(c kernel.Cluster, p kernel.Plan, v kernel.Verdict) (proof kernel.Pr
 
 // InstallsSoftware reports whether a request is `patch install` or `os patch`, which take --like. A procedure of that name isn't.
 func InstallsSoftware(r kernel.Request) bool {
+	// Only the request for a procedure of the config has a Definition.
 	return r.Definition == "" && (r.Operation == katopatch.Install.Name || r.Operation == ospatch.Patch.Name)
 }

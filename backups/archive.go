@@ -121,6 +121,7 @@ func (a Archive) With(news Archive) Archive {
 	}
 	if news.Path != "" { // The archive was moved.
 		a.Path = news.Path
+		// The person who made the archive has exported to the same file again, and so no longer claims the old one.
 		if a.By != "" && a.By == news.By {
 			a.Replaced = true
 		}
@@ -158,6 +159,7 @@ func (a Archive) ReadingTrouble(since time.Time) string {
 // excludes something does.
 func (a Archive) Whole() bool {
 	chosen := func(flag string) bool { return !strings.HasPrefix(flag, "--exclude-") }
+	// File is set for a file that a hook or a procedure made, which is no export.
 	return a.File == "" && a.Operation == "export cluster" && !slices.ContainsFunc(strings.Fields(a.Contents), chosen)
 }
 
@@ -245,6 +247,7 @@ func OwnCopy(base string) bool { return OwnName(strings.TrimSuffix(base, SealedS
 // namedByAlsbot reports whether alsbot chose the archive's name. If a person
 // chose it, that person wants to keep the archive.
 func (a Archive) namedByAlsbot() bool {
+	// If the cluster was renamed after the export, the file has the cluster's former name.
 	return OwnCopy(path.Base(a.Path)) && strings.HasPrefix(path.Base(a.Path), "helion-export-"+cmp.Or(a.Former, a.Cluster)+"-")
 }
 

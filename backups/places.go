@@ -47,12 +47,14 @@ type Copy struct {
 // with returns the copy updated with what a reading found of it.
 func (c Copy) with(found Copy) Copy {
 	switch {
+	// The file is there but wasn't read, so the result of the last full reading stays.
 	case found.Seen == Present:
 		c.Away = time.Time{}
 	case found.Seen != "":
 		c.Seen = found.Seen
 		c.SeenAt = found.SeenAt
 		c.Away = time.Time{}
+	// The reading couldn't reach the copy. Away keeps the time of the first such reading.
 	case c.Away.IsZero():
 		c.Away = found.Away
 	}
@@ -63,6 +65,7 @@ func (c Copy) with(found Copy) Copy {
 // present mount point of the copy's directory.
 func (c Copy) Unmounted(point string) string {
 	was := Mount{Point: c.Point}
+	// Early versions recorded no mount point, only that the copy's directory was one.
 	if c.Mounted {
 		was.Point = c.Dir()
 	}
@@ -94,6 +97,7 @@ func (c Copy) rank() (n int) {
 
 // Places returns where the archive is, or was: first its node.
 func (a Archive) Places() []Copy {
+	// The archive is no longer on its node, so only its copies are left.
 	if a.Gone != "" {
 		return a.Copies
 	}
@@ -141,6 +145,7 @@ func (a Archive) Unseen() string {
 	for _, p := range a.Places() {
 		switch {
 		case !p.Good():
+		// Away is set only while a place is unreachable.
 		case p.Away.IsZero():
 			return ""
 		default:

@@ -177,6 +177,8 @@ func Successor(gone Archive, archives []Archive, fates map[string]Fate) (next Ar
 // NamedByPerson reports whether a person chose the archive's name, and so wants
 // to keep the archive.
 func (a Archive) NamedByPerson() bool {
+	// Named marks the copy of such an archive. Any other name is a person's choice unless a hook or a procedure made the file (File), a
+	// schedule made it, or alsbot renamed it to make way for a later export (Replaced).
 	return a.Named || a.File == "" && !a.Scheduled && !a.Replaced && !a.namedByAlsbot()
 }
 
@@ -257,6 +259,7 @@ func Prunable(keep Keep, archives []Archive, now time.Time) bool {
 func OnNodes(archives []Archive) []Archive {
 	var out []Archive
 	for _, a := range archives {
+		// An export that left no archive has no Path, and early versions recorded no Node. Gone says why an archive was removed.
 		if a.Path != "" && a.Node != "" && a.Gone == "" {
 			out = append(out, a)
 		}

@@ -76,6 +76,7 @@ func TellsOfFailure(out []byte) bool { return slices.ContainsFunc(printed.Lines(
 // LastError quotes the last line of a log that has a word of failure; "" if none has.
 func LastError(log []byte) string {
 	for _, line := range slices.Backward(printed.Lines(log)) {
+		// A line that begins with "==> " is the heading that tail prints above each file.
 		if !strings.HasPrefix(line, "==> ") && !isNoise(line) && (failure.MatchString(line) || Complaint([]byte(line)) != "") {
 			return printed.Quotation(line, 160)
 		}

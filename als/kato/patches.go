@@ -62,6 +62,7 @@ func (l PatchList) Find(name string) (Patch, bool) {
 // Mismatch says that kato's count differs from its list, or returns "". Some
 // versions count wrongly, so alsbot relies on the list.
 func (l PatchList) Mismatch() string {
+	// Count is negative if kato printed none. kato may count either the pending patches or all that it lists.
 	if n := len(l.Pending()); l.Count >= 0 && l.Count != n && l.Count != len(l.Patches) {
 		return fmt.Sprintf("kato counts %d updates but lists %d", l.Count, n)
 	}
@@ -83,6 +84,7 @@ func ReadPatches(out []byte) (PatchList, error) {
 	} else {
 		text := patchText{list: &list}
 		err = readLines(out, what, text.line)
+		// A text without patches is believed only if kato says that none waits, which sets Count to 0.
 		if err == nil && list.Count != 0 && len(list.Patches) == 0 {
 			err = unreadable(out, what)
 		}

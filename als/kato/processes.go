@@ -85,7 +85,7 @@ func ReadProcessStates(out []byte) (Status, error) {
 // role without a known process is Unknown.
 func (s Status) ByRole(nodes []Node) Status {
 	roles := Status{}
-	for _, name := range s.Nodes("") {
+	for _, name := range s.Nodes(anyRole) {
 		i := slices.IndexFunc(nodes, func(n Node) bool { return n.IP == name || slices.Contains(n.Also, name) || len(nodes) == 1 })
 		if i >= 0 {
 			roles.addRoles(name, nodes[i].Roles, s[name])
@@ -118,6 +118,7 @@ func (s Status) addRoles(node string, roles []string, processes map[string]Condi
 	}
 	// An assigned process that alsbot doesn't know must not hide behind healthy roles. It counts for base, which every node has.
 	for _, process := range strays {
+		// kato calls a process ROGUE if it runs although it isn't assigned to the node.
 		if condition := processes[process]; allHealthy && !condition.Healthy() && condition != "ROGUE" {
 			s.add(node, "base", condition)
 		}

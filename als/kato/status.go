@@ -29,6 +29,7 @@ func (c Condition) Healthy() bool { return c == "RUNNING" || c == "READY" }
 
 // Moving reports whether the condition may soon change by itself.
 func (c Condition) Moving() bool {
+	// BACKOFF means that supervisord tries to start the process again. An Unknown role may appear in the next status.
 	return slices.Contains([]Condition{"STARTING", "STOPPING", "START", "STOP", "BACKOFF", Unknown}, c)
 }
 
@@ -170,7 +171,7 @@ func (s Status) add(node, role string, is Condition) {
 // Renamed returns the status with other names for its nodes. Where two names become one, the worse condition counts.
 func (s Status) Renamed(name func(node string) string) Status {
 	out := Status{}
-	for _, node := range s.Nodes("") {
+	for _, node := range s.Nodes(anyRole) {
 		for role, is := range s[node] {
 			out.add(name(node), role, is)
 		}
@@ -187,11 +188,14 @@ func (s Status) Of(node, role string) Condition {
 	return Unknown
 }
 
+// anyRole makes Status.Nodes return all nodes.
+const anyRole = ""
+
 // Nodes returns the nodes that have the role, sorted; for "" all nodes.
 func (s Status) Nodes(role string) []string {
 	var out []string
 	for node, roles := range s {
-		if _, ok := roles[role]; ok || role == "" {
+		if _, ok := roles[role]; ok || role == anyRole {
 			out = append(out, node)
 		}
 	}

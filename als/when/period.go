@@ -39,11 +39,13 @@ func Period(text string, now time.Time) (from, to time.Time, err error) {
 	}
 	p, err := read(strings.TrimPrefix(text, "last "), now)
 	switch {
+	// A distance such as "2h", or a time of day, is a moment and not a period.
 	case errors.Is(err, errNoTime), err == nil && (p.span > 0 || p.hours != nil):
 		return from, to, errNoPeriod
 	case err != nil:
 		return from, to, err
 	}
+	// Since refuses a day that hasn't come yet, and End reads such a day.
 	if from, err = Since(text, now); err != nil {
 		from, err = End(text, now)
 	}

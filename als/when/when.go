@@ -35,6 +35,7 @@ func (d *DoubtError) Error() string {
 
 // Start reads a time to come, in the zone of now. It needs a time of day.
 func Start(text string, now time.Time) (time.Time, error) {
+	// The text names only a day: it has no hour, and is not a distance such as "in 2h".
 	if p, err := read(text, now); err == nil && p.span == 0 && p.hours == nil {
 		return time.Time{}, errors.New("has no time of day")
 	}
@@ -55,6 +56,7 @@ func End(text string, now time.Time) (time.Time, error) {
 		return now, errNoDay
 	case len(coming) == 0:
 		return now, p.whyPast(past)
+	// The text can mean two days, or two times of one day, such as the morning and the evening.
 	case len(coming) > 1 && (p.ambiguousDay || coming[1].Sub(coming[0]) <= halfADay):
 		return now, &DoubtError{coming[:2]}
 	// A time that has only just passed may be a mistake, so don't assume its next occurrence.
@@ -83,6 +85,7 @@ func Since(text string, now time.Time) (time.Time, error) {
 		return from, nil
 	}
 	rest, last := strings.CutPrefix(text, "last ")
+	// "Last hour" is read as the distance "1 hour".
 	if last && spanForm.FindString("1 "+rest) == "1 "+rest {
 		rest = "1 " + rest
 	}
@@ -332,12 +335,14 @@ func (p *phrase) takeClock(word string) bool {
 	p.hasMinutes = m[2] != ""
 	p.explicit = m[4] != "" || hour > 12 || word[0] == '0'
 	switch fitsTwelveHours := hour >= 1 && hour <= 12; {
+	// The word ends in am or pm.
 	case m[4] != "":
 		p.hours = []int{hour % 12}
 		if m[4] == "pm" {
 			p.hours[0] += 12
 		}
 		return fitsTwelveHours
+	// "2:30" and "11" may be morning or evening. "02:30" and "11:30" are on the 24-hour clock.
 	case fitsTwelveHours && (len(m[1]) == 1 || m[2] == ""):
 		p.hours = []int{hour % 12, hour%12 + 12}
 	default:
@@ -380,6 +385,7 @@ func (p phrase) on(day time.Time) (readings []time.Time) {
 		switch {
 		case len(shown) == 0:
 			shown = both
+		// The text has no abbreviation such as CEST that would choose between the readings.
 		case p.offset == nil:
 		// People say CET in summer too, so both readings are possible.
 		case hidden(in(p.offset)):

@@ -78,6 +78,7 @@ func uncleanExit(r kernel.Result) (text string, fix kernel.Advice) {
 	prompt, asks := kato.Prompt(r.Output)
 	complaint := kato.Complaint(r.Output)
 	switch {
+	// Trouble is set if the step has no exit status. Plain hosts have no kato, so a missing command there is another one.
 	case r.Trouble == "" && MissingKato(r) && !kernel.IsHostName(r.Node):
 		return "kato not found on " + kernel.NodeName(r.Node),
 			kernel.Advise("Set clusters[].kato in alsbot's config to kato's path on the nodes, e.g. /home/helion/bin/kato. " +
@@ -114,15 +115,18 @@ var quotations = regexp.MustCompile(`“[^”]*”`)
 // them, unmet is that one.
 func firstUnmet(e kernel.Expect, r kernel.Result) (reason string, unmet kernel.Expect) {
 	last := LastWords(r.Output)
+	// Not everyone may see this output, so the reason quotes none of it.
 	if e.Private {
 		last = ""
 		r.Trouble = quotations.ReplaceAllString(r.Trouble, "“…”")
 	}
 	switch {
+	// A step that didn't run has the zero Result.
 	case r.Key == "":
 		return "it didn't run", kernel.Expect{}
 	case r.Trouble != "":
 		return printed.Printable(r.Trouble, 200), kernel.Expect{}
+	// Else is the step's own text for a failure. If there is a pattern, Else describes only a mismatch, and not a wrong status.
 	case r.Exit != e.Exit && (e.Else == "" || e.Match != ""):
 		return fmt.Sprintf("it ended with status %d%s", r.Exit, last), kernel.Expect{}
 	case r.Exit == e.Exit && matches(e, r.Output):
@@ -173,7 +177,7 @@ func LastWords(out []byte) string {
 	return cmp.Or(printed.LastLine([]byte(strings.Join(lines, "\n"))), " and printed nothing")
 }
 
-// MissingKato reports whether a command ended because the node has no kato.
+// MissingKato reports whether a command ended because the node has no kato. A shell ends with 127 if it can't find a command.
 func MissingKato(r kernel.Result) bool { return r.Exit == 127 || kato.Gone(r.Output) }
 
 // matches reports whether an output matches the pattern of an expectation. An invalid pattern matches nothing.

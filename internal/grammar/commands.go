@@ -48,6 +48,7 @@ func byAlias(c kernel.Catalogue, words []word) (kernel.Operation, bool) {
 		return op, ok
 	}
 	next := words[1].text
+	// The alias holds only if the next word is a backup, a flag or a path.
 	takesBackup := len(op.Params) > 0 && op.Params[0].Names == kernel.NamesBackup
 	namesBackup := takesBackup && (next == kernel.Latest || kernel.IDPattern.MatchString(next))
 	return op, namesBackup || strings.HasPrefix(next, "-") || strings.HasPrefix(next, "/")

@@ -55,6 +55,7 @@ func CompleteWord(typed []string, last string, c kernel.Catalogue, values func(k
 		}
 	}
 	hasCluster := slices.ContainsFunc(typed, func(t string) bool { return strings.HasPrefix(t, "@") })
+	// The operation's example shows whether it takes a cluster.
 	if !hasCluster && strings.Contains(op.Example, "@") {
 		w.addValues("@", kernel.KindName, kernel.NamesCluster)
 	}
@@ -162,6 +163,7 @@ func commandWords(typed []string) []string {
 func operationTyped(words []string, c kernel.Catalogue) (kernel.Operation, bool) {
 	for n := min(len(words), 4); n > 0; n-- {
 		name := strings.ToLower(strings.Join(words[:n], " "))
+		// On plain hosts, another name of the same length also counts, such as `patch install` for `os patch`.
 		if op, ok := Meant(c, name); ok && (op.Name == name || c.IsForHosts() && n == len(strings.Fields(op.Name))) {
 			return op, true
 		}

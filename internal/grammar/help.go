@@ -31,6 +31,7 @@ func Usage(op kernel.Operation) string {
 		if f.Group != "" {
 			w = "[--" + f.Group + " …]"
 		}
+		// The flags that every change takes are left out, and a group of flags is shown once.
 		if !f.Common && !slices.Contains(parts, w) {
 			parts = append(parts, w)
 		}

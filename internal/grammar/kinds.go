@@ -54,6 +54,7 @@ func (p *parser) absentOnHosts(words []word) error {
 // absentSubcommand refuses a command that plain hosts don't have, if its name begins with that of a command that they have:
 // `backups put` isn't `backups` with an argument. It returns nil for other words.
 func (p *parser) absentSubcommand(op kernel.Operation, rest []word) error {
+	// The next word can't be part of a longer name if the command takes arguments, or is a procedure, which has a Definition.
 	if len(rest) == 0 || len(op.Params) > 0 || op.Definition != "" || !p.catalogue.IsForHosts() {
 		return nil
 	}

@@ -30,6 +30,7 @@ func Parse(text string, c kernel.Catalogue) (kernel.Request, error) {
 	p := parser{catalogue: c}
 	err := p.read(text)
 	var no *kernel.Refusal
+	// A refusal with Lacks says only that an argument is missing. The request is kept then, so that a form can ask for it.
 	if err != nil && (!errors.As(err, &no) || !no.Lacks) {
 		return kernel.Request{}, err
 	}
@@ -59,6 +60,7 @@ func (p *parser) read(text string) error {
 func (p *parser) takeClusters(words []word) ([]word, error) {
 	var rest []word
 	for i, w := range words {
+		// The value of --by is a person, whose name may also begin with @.
 		if w.quoted || !strings.HasPrefix(w.text, "@") || i > 0 && words[i-1].text == "--by" {
 			rest = append(rest, w)
 			continue
@@ -106,6 +108,7 @@ func (p *parser) plan(op kernel.Operation, words []word) error {
 	if len(words) == 0 {
 		return missing(op, op.Params[0].Name, op.Params[0].Help)
 	}
+	// Dry is already set if this `plan` follows another one.
 	if p.req.Dry {
 		return kernel.Refuse(kernel.Advise("Type %s once.", kernel.Typed("plan")), "`plan` can't plan itself")
 	}
@@ -113,6 +116,7 @@ func (p *parser) plan(op kernel.Operation, words []word) error {
 	if err := p.parse(words); err != nil {
 		return err
 	}
+	// `plan COMMAND --help` has become a request for help, which is no longer Dry and is not refused.
 	if inner, ok := p.catalogue.Find(p.req.Operation); ok && inner.Builtin && p.req.Dry {
 		return kernel.Refuse(kernel.Advise("%s works only with cluster commands, e.g. %s.", kernel.Typed("plan"), kernel.Typed(op.Example)),
 			"`%s` runs nothing on a cluster, so there is nothing to plan", inner.Name)
@@ -211,6 +215,7 @@ func (p *parser) rest(op kernel.Operation, words []word) error {
 		if len(left) < len(words) {
 			w = words[0] // the flag's value
 		}
+		// A reason without quotation marks is one word. The words after it are arguments, and are noted to explain a refusal.
 		if flag.Name == kernel.FlagReason && !w.quotes {
 			p.loose = looseWords(left)
 			p.looseAt = len(p.req.Args)
@@ -248,6 +253,7 @@ func readFlag(op kernel.Operation, typed string, words []word) (flag kernel.Flag
 		return flag, "", nil, err
 	}
 	switch {
+	// A flag without a Kind is a switch.
 	case flag.Kind == "" && given:
 		return flag, "", nil, kernel.Refuse(usageLine(op), "--%s takes no value", flag.Name)
 	case flag.Kind == "" || given:

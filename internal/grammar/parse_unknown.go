@@ -65,6 +65,7 @@ func (p *parser) corrections(sentence string, names []string, words []word) kern
 		req := kernel.Request{Operation: name, Cluster: p.req.Cluster, Dry: p.req.Dry && !op.Builtin}
 		whole := parser{catalogue: p.catalogue, req: req}
 		err := whole.rest(op, withoutName(op, words))
+		// A command that only lacks an argument is still offered, because a form can ask for it.
 		if no, ok := errors.AsType[*kernel.Refusal](err); err == nil || ok && no.Lacks {
 			req = whole.req
 		} else if op.Builtin || op.Effect(req) != kernel.Read { // `unfreeze` alone applies to all clusters
@@ -92,6 +93,7 @@ func withoutName(op kernel.Operation, words []word) (rest []word) {
 			rest = append(rest, w)
 		case near != nil:
 			own = slices.DeleteFunc(own, func(name string) bool { return name == near[0] })
+		// The first word is a synonym from Operation.Also, or a misspelling of the whole name, so it is dropped.
 		case i == 0 && (slices.Contains(strings.Fields(op.Also), text) || prose.Nearest(text, []string{op.Name}) != nil):
 		default:
 			rest = append(rest, w)

@@ -197,6 +197,7 @@ func approvalSentences(op kernel.Operation) string {
 	switch {
 	case op.Guarded:
 		return "It needs approval, whatever the config says."
+	// A Scratch operation runs only on a cluster that holds nothing of value.
 	case op.Scratch, plainEffect(op) == kernel.Read:
 		return "It needs no approval."
 	case op.Builtin:

@@ -44,6 +44,7 @@ func DisruptionOf(p kernel.Plan) Disruption {
 		d.What = "apps are down, and their data is replaced by that of a backup"
 	case slices.Contains(clauses, OutageByRole["primary"]):
 		d.What = OutageByRole["primary"]
+	// The plan restarts something, and can't tell which roles.
 	case d.What == "" && !stops.Known:
 		d.What = "apps may be interrupted"
 	}
@@ -56,7 +57,7 @@ func DisruptionOf(p kernel.Plan) Disruption {
 // OutageOfStatus says, as a clause, what the owners of apps notice of the roles that don't run; "" if nothing.
 func OutageOfStatus(status kato.Status) string {
 	var clauses []string
-	for _, node := range status.Nodes("") {
+	for _, node := range status.Nodes(kernel.AnyRole) {
 		for _, role := range status.Roles(node) {
 			healthy := func(name string) bool { return status.Of(name, role).Healthy() }
 			replaced := slices.Contains(interchangeable, role) && slices.ContainsFunc(status.Nodes(role), healthy)

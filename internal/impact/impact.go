@@ -99,6 +99,7 @@ func affectedNodes(p kernel.Plan) []string {
 	}
 	reached := len(names) > 0
 	for _, s := range p.Steps {
+		// A Repeatable step only reads. A step on the core counts only if roles and facts have named no node.
 		if !s.Repeatable && (!reached || s.Node != kernel.Core) {
 			add(kernel.NodeName(s.Node))
 		}
@@ -128,6 +129,7 @@ func RolesElsewhere(c kernel.Cluster, action kernel.RoleAction, pairs []kernel.R
 				stopping++
 				return false
 			}
+			// Without a status, a role that the plan leaves alone is taken to be running.
 			return len(s) == 0 || s.Of(node, role).Healthy()
 		})
 		if goesOn || role == "dea" && stopping > 1 && !action.OnlyStops() {

@@ -62,6 +62,7 @@ func Risk(p kernel.Plan) string {
 	switch op := kernel.Lookup(p.Operation); {
 	case p.Effect == kernel.Destroy, op.Loses != "":
 		return cmp.Or(op.Loses, "Overwrites or discards data") + "."
+	// Known is false if the plan restarts something without naming roles. On plain hosts, the sentence names hosts instead.
 	case !impact.Known && len(p.Steps) > 0 && kernel.IsHostName(p.Steps[0].Node):
 		return "May interrupt service on " + prose.NameOrCount(impact.Nodes, "host") + "."
 	case !impact.Known:
@@ -112,6 +113,7 @@ func Extent(p kernel.Plan) string {
 	if dea := p.FactByKey(FactFirstDEA).Value; dea != "" {
 		sentences = append(sentences, dea+" goes first, the others only if it is well.")
 	}
+	// Restore is how long the last test restore took. It takes the place of the note that there is no estimate.
 	if p.Restore == 0 || impact.Last != kernel.DurationUnknown {
 		sentences = append(sentences, impact.Last)
 	}

@@ -27,6 +27,7 @@ func stepFailure(p kernel.Plan, rs kernel.Results) (first kernel.Finding, others
 		case bad:
 		case wasCancelled(result): // The run's message says who cancelled it.
 			bad = true
+		// The step has no exit status, for example after a timeout. If it hung at a prompt, the text about the prompt says more.
 		case result.Trouble != "" && !strings.Contains(cause.Text, "at a prompt"):
 			first = kernel.Finding{Text: "The run stopped at “" + step.Name + "”: " + printed.Printable(result.Trouble, 200), Fix: cause.Fix}
 			bad = true
@@ -82,6 +83,7 @@ func LogProbes(v kernel.Verdict, c kernel.Cluster) []kernel.Step {
 		return nil
 	}
 	name := on.Role
+	// No process is named after these two roles, so supervisord's own log is read.
 	if on.Role == "base" || on.Role == "primary" {
 		name = "supervisord"
 	}
@@ -102,7 +104,7 @@ func firstRoleDown(misses []state.Miss) (kernel.RoleOnNode, bool) {
 
 // lastLogError quotes the last error that LogProbes has found; "" if there is none.
 func lastLogError(rs kernel.Results, misses []state.Miss) string {
-	r, _ := rs.Of(probeFailedRoleLog, "")
+	r, _ := rs.Of(probeFailedRoleLog, kernel.AnyNode)
 	if on, fell := firstRoleDown(misses); fell && r.OK() && kato.LastError(r.Output) != "" {
 		return "Last error in " + on.Role + "'s log: " + kato.LastError(r.Output)
 	}

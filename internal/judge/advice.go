@@ -27,6 +27,7 @@ func undoAdvice(r kernel.Request, c kernel.Cluster, p kernel.Plan) kernel.Advice
 
 // nextStep returns the one thing to do after a failure. A role that is down, or a mode that is left on, comes before another try.
 func nextStep(c kernel.Cluster, p kernel.Plan, misses []state.Miss, end Wording) kernel.Advice {
+	// The operation has said why its change didn't begin or continue, and has its own advice for that.
 	if end.Halted != "" {
 		return end.Again
 	}
@@ -39,6 +40,7 @@ func nextStep(c kernel.Cluster, p kernel.Plan, misses []state.Miss, end Wording)
 			return fixKatoGone
 		case (missGroup{Miss: m}).silent():
 			silent = append(silent, subject.Node)
+		// A role that wasn't added or removed needs no advice to start or stop it.
 		case (missGroup{Miss: m}).followsRoleList() && slices.ContainsFunc(groupMisses(misses), missGroup.isRoleList):
 		case subject.Kind == kernel.SubjectRole:
 			wanted := "" // Roles whose state is unknown are collected under "".

@@ -19,7 +19,7 @@ import (
 func SetReadTimes(d *kernel.Data, rs kernel.Results) {
 	began := func(at *time.Time, steps ...kernel.StepID) {
 		for _, id := range steps {
-			if r, ok := rs.Of(id, ""); ok {
+			if r, ok := rs.Of(id, kernel.AnyNode); ok {
 				*at = r.Began
 			}
 		}
@@ -75,7 +75,7 @@ func describeRolesDown(status kato.Status, down, all int) string {
 	text := ""
 	rest := kato.Status{}
 	var away []string
-	for _, node := range status.Nodes("") {
+	for _, node := range status.Nodes(kernel.AnyRole) {
 		roles := slices.Collect(maps.Values(status[node]))
 		if len(roles) > 0 && !slices.ContainsFunc(roles, func(c kato.Condition) bool { return !c.Silent() }) {
 			away = append(away, kernel.NodeName(node))

@@ -42,11 +42,11 @@ var (
 // the value is unknown.
 func ReadState(c kernel.Cluster, rs kernel.Results, in Reading, wants []state.Want) state.State {
 	s := state.State{}
-	if _, asked := rs.Of(in.roles, ""); asked {
+	if _, asked := rs.Of(in.roles, kernel.AnyNode); asked {
 		readRoles(c, s, rs, in.roles, wants)
 	}
 	for id, kind := range map[kernel.StepID]string{in.mode: subjectMode, probe.MaintenanceDuringID: subjectModeDuring} {
-		if _, asked := rs.Of(id, ""); asked {
+		if _, asked := rs.Of(id, kernel.AnyNode); asked {
 			on, err := probe.ReadStep(rs, id, kato.ReadBool)
 			s[state.Subject{Kind: kind}] = FactOf(prose.OnOff(on), err)
 		}
@@ -58,14 +58,14 @@ func ReadState(c kernel.Cluster, rs kernel.Results, in Reading, wants []state.Wa
 		}
 	}
 	for _, node := range nodes {
-		if _, asked := rs.Of(probe.NodeVersionID(in.version, node), ""); asked {
+		if _, asked := rs.Of(probe.NodeVersionID(in.version, node), kernel.AnyNode); asked {
 			s[state.Subject{Kind: SubjectVersion, Node: node}] = versionFact(rs, probe.NodeVersionID(in.version, node))
 		}
 	}
-	if _, asked := rs.Of(probe.UpgradeAfterID, ""); asked {
+	if _, asked := rs.Of(probe.UpgradeAfterID, kernel.AnyNode); asked {
 		s[state.Subject{Kind: SubjectUpgrading}] = state.Fact{Value: prose.ListOrNone(unfinishedUpgrades(c, rs, wants))}
 	}
-	if _, asked := rs.Of(in.patches, ""); asked {
+	if _, asked := rs.Of(in.patches, kernel.AnyNode); asked {
 		readPatches(c, s, rs, in, wants)
 	}
 	readNodes(c, s, rs, in, wants)
@@ -89,6 +89,7 @@ func readNodes(c kernel.Cluster, s state.State, rs kernel.Results, in Reading, w
 		return
 	}
 	for _, n := range nodes {
+		// An entry is skipped if its roles couldn't be read, or if it is a second name of another node.
 		if len(n.Roles) > 0 && c.CanonicalName(n.IP) == n.IP {
 			s[state.Subject{Kind: SubjectRoleList, Node: n.IP}] = state.Fact{Value: RolesValue(n.Roles)}
 		}
@@ -154,7 +155,7 @@ func roleFact(is kato.Condition, err error) state.Fact {
 // versionFact returns a node's version with the name of its numbering, so that only like is compared.
 func versionFact(rs kernel.Results, id kernel.StepID) state.Fact {
 	version, err := probe.ReadStep(rs, id, kato.ReadVersion)
-	if r, _ := rs.Of(id, ""); r.Trouble == "" && failure.MissingKato(r) {
+	if r, _ := rs.Of(id, kernel.AnyNode); r.Trouble == "" && failure.MissingKato(r) {
 		return state.Fact{Value: katoGone}
 	}
 	f := FactOf(WithNumbering(version), err)

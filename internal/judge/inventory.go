@@ -14,6 +14,8 @@ func PatchInventory(waiting, all kato.PatchList) *kernel.Inventory {
 	done := map[string]bool{}
 	for _, p := range slices.Concat(waiting.Patches, all.Patches) {
 		_, waits := waiting.Find(p.Name)
+		// Patch.Nodes is true if kato says on which nodes a patch is. Such an entry is preferred, unless it calls a waiting patch
+		// installed everywhere.
 		if located, ok := all.Find(p.Name); ok && located.Nodes && !p.Nodes && (located.Pending() || !waits) {
 			p = located
 		}
@@ -21,6 +23,7 @@ func PatchInventory(waiting, all kato.PatchList) *kernel.Inventory {
 		case done[p.Name]:
 		case p.Nodes && len(p.InstalledOn) > 0 && p.Pending():
 			seen.Partly = append(seen.Partly, one)
+		// Without nodes, a patch counts as installed only if it doesn't wait and kato's count confirms the list of waiting patches.
 		case p.Nodes && len(p.InstalledOn) > 0, !p.Nodes && !waits && seen.Whole:
 			seen.Installed = append(seen.Installed, one)
 		case p.Pending() && (p.Nodes || waits):

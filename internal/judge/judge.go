@@ -68,6 +68,7 @@ func ByWants(
 	describe func(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) Wording,
 ) func(kernel.Request, kernel.Cluster, kernel.Plan, kernel.Results) kernel.Verdict {
 	return func(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+		// Only a plan that an earlier release stored has no wants.
 		if p.Wants == nil {
 			p = withEarlierWants(r, c, p)
 		}
@@ -76,6 +77,7 @@ func ByWants(
 		wording := describe(r, c, p, rs, now)
 		now = WithFacts(now, wording.Facts)
 		p.Wants = slices.Concat(p.Wants, wording.Wants)
+		// kato has said that there was nothing to do, so the version needn't have risen.
 		if wording.Idle {
 			p.Wants = allowSameVersion(p.Wants)
 		}
@@ -87,6 +89,8 @@ func ByWants(
 		if v.Outcome == kernel.Succeeded && !v.Idle && !v.Concern {
 			v.Next = v.Next.Or(undoAdvice(r, c, p))
 		}
+		// Restore is set if only a backup can undo the plan, and a rehearsal was timed. The backup that the run has just imported is no
+		// way back.
 		if last := c.History.Backup; p.Restore > 0 && last != nil && last.Run != r.Arg(0) && !v.Idle {
 			v.Next = v.Next.And(kernel.Advise("The way back is backup %s. %s", last.Run, impact.RestoreWords(p)))
 		}
@@ -103,6 +107,7 @@ func WithFacts(s, facts state.State) state.State {
 
 // noteGone notes the roles that kato's status had before a run and no longer has.
 func noteGone(before, now state.State) {
+	// A state has the fact SubjectUnlisted only if kato's status could be read.
 	if _, read := now[state.Subject{Kind: SubjectUnlisted}]; !read {
 		return
 	}
@@ -134,6 +139,7 @@ func verdictOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.Sta
 		News:     wording.News,
 	}
 	switch {
+	// The operation says that its change didn't begin or continue, whatever the reading shows.
 	case wording.Halted != "":
 		v.Outcome = kernel.Failed
 	case found.Moving():
@@ -141,6 +147,7 @@ func verdictOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.Sta
 		v.Unseen = found.Outcome() == state.Unconfirmed
 	}
 	failedStep, failedToo, anyFailed := stepFailure(p, rs)
+	// Whole means that people needn't see the output. Told means that the operation's own texts describe the failed step.
 	v.Whole = !anyFailed && (!wording.Told || v.Outcome == kernel.Succeeded)
 	if wording.Told {
 		failedStep = kernel.Finding{}
@@ -180,6 +187,7 @@ func verdictOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.Sta
 // failureAccount returns the account of a run that hasn't brought about all that was wanted.
 func failureAccount(p kernel.Plan, rs kernel.Results, found state.Verdict, wording Wording, failedStep kernel.Finding) kernel.Account {
 	misses := found.Misses
+	// A change that was halted explains its own misses. Only roles that are known to be in a wrong state are worth naming.
 	if wording.Halted != "" {
 		misses = slices.DeleteFunc(slices.Clone(misses), func(m state.Miss) bool {
 			return m.Want.Subject.Kind != kernel.SubjectRole || m.Found.Value == ""
@@ -196,8 +204,10 @@ func failureAccount(p kernel.Plan, rs kernel.Results, found state.Verdict, wordi
 		account.Wrong = append([]string{wording.Halted}, wrong...)
 	case len(wrong) == 0:
 		account.Wrong = []string{"Nothing was restarted"}
+	// The worst miss is certain and final, so the summary may say that kato wrongly reported success.
 	case groups[0].Proven && groups[0].Found.Value != "" && !groups[0].silent() && !groups[0].Found.Moving:
 		worst := groups[0]
+		// A role that went down by itself doesn't show that kato's report was wrong.
 		roleFell := worst.Want.Value == "running" && (worst.Found.Value != "stopped" || !p.RoleAction().OnlyStarts())
 		blamesKato := !roleFell && worst.Found.Value != probe.CommandFailed && worst.Want.Subject.Kind != SubjectRestored
 		account.Claimed = blamesKato && katoClaimedSuccess(p, rs)
@@ -282,6 +292,7 @@ func StepFailed(p kernel.Plan, rs kernel.Results) bool {
 	return slices.ContainsFunc(p.Steps, func(s kernel.Step) bool {
 		r, ran := rs.Find(s.ResultKey(), s.Node)
 		bad := failure.Occurred(r, failure.CleanExit)
+		// Clean-up steps (Always) and reads (Repeatable) are not the change itself.
 		return ran && bad && !s.Always && !s.Repeatable
 	})
 }
@@ -308,6 +319,7 @@ func withEarlierWants(r kernel.Request, c kernel.Cluster, p kernel.Plan) kernel.
 	switch {
 	case len(p.Wants) > 0:
 	case len(p.Roles) == 0:
+		// No reading meets a want without a value, so such a run is never shown as a success.
 		p.Wants = []state.Want{{Subject: state.Subject{Kind: "what " + r.Operation + " has changed"}}}
 	default:
 		p.Wants = RoleWants(p.Roles, "running")

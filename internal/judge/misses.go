@@ -36,6 +36,7 @@ func groupMisses(misses []state.Miss) (groups []missGroup) {
 		switch {
 		case g.silent():
 			return 0
+		// A fact without a value couldn't be read.
 		case g.Found.Value == "":
 			return 3
 		case g.Want.Subject.Kind == kernel.SubjectRole && g.Want.Value == "running" && g.Found.Value != RoleAbsent, g.Found.Value == katoGone:
@@ -77,6 +78,7 @@ func (g missGroup) sentence(p kernel.Plan) string {
 	switch kind, found := g.Want.Subject.Kind, g.Found.Value; {
 	case g.silent():
 		return prose.UpToThree(g.nodes) + " " + prose.IsOrAre(len(g.nodes)) + " unreachable"
+	// A fact without a value couldn't be read.
 	case found == "":
 		return g.unknown(p)
 	case kind == kernel.SubjectRole:
@@ -170,6 +172,7 @@ func (g missGroup) ofPatches(p kernel.Plan) string {
 	switch where := strings.TrimPrefix(g.Found.Value, PatchMissing); {
 	case kernel.Lookup(p.Operation).PatchAction == kernel.ForgetsPatches:
 		return patches + " still on record as installed" + g.on()
+	// The patch was to be reverted, and the value "missing on NODES" says that only those nodes have lost it.
 	case g.Want.Value == PatchMissing && g.Found.Value != PatchInstalled:
 		return patches + " removed only" + where
 	case g.Want.Value == PatchMissing:
@@ -182,6 +185,7 @@ func (g missGroup) ofPatches(p kernel.Plan) string {
 // rolesOf returns the roles that a plan restarts on the group's nodes.
 func (g missGroup) rolesOf(p kernel.Plan) []string {
 	roles, _ := kernel.GroupByRole(slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool {
+		// A group about the whole cluster has the one node "", and keeps all roles.
 		return g.nodes[0] != "" && !slices.Contains(g.nodes, on.Node)
 	}))
 	return roles

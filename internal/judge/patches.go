@@ -81,6 +81,8 @@ func AllPatches(c kernel.Cluster, rs kernel.Results, in Reading) (all kato.Patch
 // kato list pending patches only for the whole cluster, so the list of all patches is preferred if it names nodes.
 func patchFact(c kernel.Cluster, on state.Subject, waiting, all kato.PatchList, err error) state.Fact {
 	patch, waits := waiting.Find(on.Name)
+	// Patch.Nodes is true if an entry names nodes. The entry of the full list isn't used if it calls a waiting patch installed
+	// everywhere.
 	if known, ok := all.Find(on.Name); ok && known.Nodes && !patch.Nodes && (known.Pending() || !waits) {
 		patch = known
 		waits = true
@@ -94,6 +96,7 @@ func patchFact(c kernel.Cluster, on state.Subject, waiting, all kato.PatchList, 
 		return state.Fact{Value: PatchInstalled}
 	case on.Node == "" && len(patch.InstalledOn) > 0:
 		return state.Fact{Value: PatchMissing + " on " + prose.List(missingOn)}
+	// The patch waits somewhere, but the list doesn't say whether on this node or on another one that needs it.
 	case on.Node != "" && !patch.Nodes && !onlyFor(c, patch, on.Node):
 		return state.Fact{Unread: NotByNode}
 	}

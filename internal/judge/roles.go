@@ -12,6 +12,7 @@ import (
 
 // NoteRestarts remarks on the roles that kato's output names as stopped or restarted, although the plan didn't show them.
 func NoteRestarts(v *kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Results) {
+	// A plan of an earlier format may not say which roles it restarts, so there is nothing to compare.
 	if p.Effect != kernel.Restart || p.Format != kernel.PlanFormat && p.Roles == nil {
 		return
 	}
@@ -66,7 +67,10 @@ func StopStateOf(status kato.Status, pairs []kernel.RoleOnNode) (st StopState) {
 		now := status.Of(w.Node, w.Role)
 		words := fmt.Sprintf("%s is %s", w, now)
 		switch {
+		// A FATAL role has no process. A role that the status lacks (Unknown), or whose node doesn't answer, isn't seen to run, so it is
+		// in neither list.
 		case now.Down(), now == "FATAL", now == kato.Unknown, now.Silent():
+		// STOP, unlike STOPPED, is a passing state like STOPPING: the role is still on its way down.
 		case now == "STOPPING" || now == "STOP":
 			st.Moving = append(st.Moving, words)
 		default:

@@ -30,6 +30,7 @@ func (v Verdict) WithSummary() Verdict {
 	switch {
 	case len(wrong) == 0:
 		wrong = []string{a.Result}
+	// Unseen means that the run waits for a node that can't be asked, so nothing is proven yet.
 	case v.Outcome == Unconfirmed, v.Outcome == Waiting && v.Unseen:
 		wrong[0] = "Not confirmed: " + prose.Uncapitalized(wrong[0])
 	case a.Claimed:

@@ -164,7 +164,7 @@ func (c Cluster) RequireListedNode(name string) error {
 	return c.RequireNode(name)
 }
 
-// HasNodeList reports whether the cluster's list of nodes could be read.
+// HasNodeList reports whether the cluster's list of nodes could be read. If it couldn't, the survey leaves one node named Core.
 func (c Cluster) HasNodeList() bool { return len(c.Nodes) > 0 && c.Nodes[0].Name() != Core }
 
 // CoreIP returns the core as kato names it, or Core if it is not known.

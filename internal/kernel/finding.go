@@ -45,6 +45,7 @@ func (p Plan) WorstFirst() []Finding {
 
 // Warnings returns what approvers have to know besides the Impact, the worst first.
 func (p Plan) Warnings() []Finding {
+	// Stops marks a finding that only repeats what the Impact says. It has nothing to do with the level Stop.
 	return slices.DeleteFunc(p.WorstFirst(), func(f Finding) bool { return f.Stops })
 }
 

@@ -73,5 +73,6 @@ func (c Cluster) HasFlag(f Flag) bool {
 	case version == "" || IsALSVersion(version): // since ALS 1.1
 		version = "3.4.2"
 	}
+	// Since is the first version of Stackato that has the flag, or "" if all have it.
 	return version >= f.Since // no part of these has two digits
 }

@@ -67,6 +67,7 @@ const (
 // SubjectBytes are set, because Scope depends on them.
 func (p Plan) DurationNote(c Cluster) []string {
 	last := c.History.Took[p.Scope()]
+	// The extent is "" for kato's own work.
 	if c.History.Took == nil && p.extent() == "" {
 		last = c.History.Last // The first releases stored one duration for each command, without a scope.
 	}

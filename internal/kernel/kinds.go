@@ -39,6 +39,7 @@ func (c Catalogue) For(kind ClusterKind) Catalogue {
 
 // IsForHosts reports whether For has made the catalogue for plain hosts.
 func (c Catalogue) IsForHosts() bool {
+	// For marks every operation as OnHosts, even alsbot's own commands, which otherwise never have that mark.
 	return slices.ContainsFunc(c, func(op Operation) bool { return op.Family == FamilyBuiltin && op.Kinds == OnHosts })
 }
 

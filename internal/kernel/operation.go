@@ -288,7 +288,9 @@ func (op Operation) WithAlias(alias string) Operation {
 // NeedsName reports whether whoever approves a request should type the cluster's
 // name: it destroys data, or takes the whole cluster.
 func (op Operation) NeedsName(r Request) bool {
+	// A Scratch operation runs only on a cluster that holds nothing of value.
 	destroysData := op.Effect(r) == Destroy && !op.Scratch
+	// A Wide operation works on everything unless the request names a role or a node.
 	takesWholeCluster := op.Wide && len(r.Args) == 0 && !r.Has(FlagNode)
 	return destroysData || takesWholeCluster
 }

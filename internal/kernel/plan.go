@@ -138,6 +138,7 @@ func (p Plan) DigestAs(format int) string {
 		return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Subjects, b.Subjects), cmp.Compare(a.Level, b.Level))
 	})
 	var wants []string
+	// The digests of earlier formats don't cover the wants.
 	if format >= 2 {
 		wants = p.Afterwards()
 	}
@@ -170,6 +171,7 @@ func digestible(steps []Step) []digested {
 	out := make([]digested, len(steps))
 	for i, s := range steps {
 		out[i] = digested{s.ResultKey(), s.Node, s.Argv, s.Secret, s.Always, s.Conduct, nil}
+		// The Expect of an Enforced step decides whether the run continues, so an approval has to cover it.
 		if s.Enforced {
 			out[i].Expect = s.Expect
 		}

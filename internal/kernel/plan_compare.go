@@ -19,6 +19,7 @@ func Differences(shown, now Plan) []string {
 	if now.Nothing != "" {
 		return []string{now.Nothing}
 	}
+	// An operation may let some details change without a new approval. They are copied into the shown plan.
 	if align := Lookup(shown.Operation).AlignPlan; align != nil {
 		shown = align(shown, now)
 	}
@@ -66,6 +67,7 @@ func sharedFacts(others, facts []Fact) []Fact {
 
 // SameCommands reports whether two plans run the same on the same nodes.
 func SameCommands(a, b Plan) bool {
+	// Expect counts only for an Enforced step, where it decides whether the run continues. Otherwise only the verdict reads it.
 	same := func(a, b Step) bool {
 		return a.Node == b.Node && slices.Equal(a.Argv, b.Argv) && a.Secret == b.Secret && a.Always == b.Always &&
 			a.Conduct == b.Conduct && (!a.Enforced || DigestOf(a.Expect) == DigestOf(b.Expect))
@@ -136,6 +138,7 @@ func (p Plan) Moved(now Target) string {
 	if i < 0 {
 		return ""
 	}
+	// These settings are no part of the address or the account, so they are made equal before the comparison.
 	now.HostKeys = p.Targets[i].HostKeys
 	now.RunsDir = p.Targets[i].RunsDir
 	now.Kato = p.Targets[i].Kato

@@ -181,6 +181,7 @@ func (s Step) conductLines() (text string) {
 		add(e.Exit != 0, fmt.Sprintf("must end with status %d", e.Exit))
 		add(e.Match != "", fmt.Sprintf("its output must match %q", e.Match))
 	}
+	// In the pause between two nodes, Patience is the length of the pause and not a limit.
 	add(s.Patience > 0 && s.Turn.Phase != turn.Pause, "alsbot waits up to "+prose.Duration(s.Patience))
 	return text
 }

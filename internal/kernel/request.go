@@ -103,6 +103,7 @@ func (op Operation) LatestArg(r Request) int {
 // OldCore returns the host of the old core from which a request imports; "" if it names
 // none.
 func (op Operation) OldCore(r Request) string {
+	// The source of an import is an archive, a backup or a host. It is a host if it has none of the other forms.
 	if len(op.Params) == 0 || op.Params[0].Kind != KindSource || FromArchive(r) || FromBackup(r) || r.Arg(0) == Latest {
 		return ""
 	}

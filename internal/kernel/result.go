@@ -39,11 +39,14 @@ func (r Result) OK() bool { return r.Trouble == "" && r.Exit == 0 }
 // Results are the results of several steps, in the order in which they ended.
 type Results []Result
 
+// AnyNode takes the place of a node in Find and Of, to accept a result from any node.
+const AnyNode = ""
+
 // Find returns the last result of the step with this key, on any node if node
 // is "".
 func (rs Results) Find(key, node string) (Result, bool) {
 	for i := len(rs) - 1; i >= 0; i-- {
-		if rs[i].Key == key && (node == "" || rs[i].Node == node) {
+		if rs[i].Key == key && (node == AnyNode || rs[i].Node == node) {
 			return rs[i], true
 		}
 	}

@@ -69,6 +69,9 @@ func GroupByRole(pairs []RoleOnNode) (roles []string, nodes map[string][]string)
 	return roles, nodes
 }
 
+// AnyRole takes the place of a role in kato.Status.Nodes, which then returns all nodes.
+const AnyRole = ""
+
 // NodesWithRole returns the nodes that have a role, according to the survey or
 // to `kato status`.
 func NodesWithRole(c Cluster, s kato.Status, role string) []string {
@@ -164,7 +167,7 @@ func AllRoles(c Cluster, s kato.Status) []RoleOnNode {
 	if len(c.Nodes) > 1 {
 		return have
 	}
-	for _, node := range s.Nodes("") { // the survey found only the core: the status may list more nodes
+	for _, node := range s.Nodes(AnyRole) { // the survey found only the core: the status may list more nodes
 		if node != "" {
 			add(node, s.Roles(node))
 		}

@@ -103,6 +103,8 @@ func (s Step) RunsWith(earlier Step) bool {
 // independent reports whether a step is one of alsbot's own probes, and has no fixed place in its list.
 func (s Step) independent() bool {
 	transfers := s.Copy != nil || s.Load != nil || s.Save != nil
+	// Expect and Produces mark steps from an ordered list of tasks. A clean-up (Always), a Last probe, and a step whose figures come from
+	// earlier results (Weigh) all have to wait for other steps.
 	return s.Repeatable && s.Expect == nil && s.Produces == "" && !transfers && !s.Always && !s.Last && !s.Weigh
 }
 

@@ -136,6 +136,7 @@ func checkTypedPath(name string, k Kind, v string, next Advice) error {
 	case k == KindArchive, strings.Contains(v, "/"), strings.HasSuffix(v, ".tgz"):
 		return checkArchive(name, k, v)
 	}
+	// The ID of a backup may consist of digits alone, and is not refused.
 	if _, err := netip.ParseAddr(v); err != nil && numbersOnly.MatchString(v) && !IDPattern.MatchString(v) {
 		return Refuse(Advise("Write it like 10.0.0.10."), "%s isn't an IP address, but ssh would take it for one: %q", name, v)
 	}

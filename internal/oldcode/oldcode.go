@@ -19,6 +19,7 @@ import (
 // Describe says, as a clause, which roles may still run the old code, and which run caused that.
 func Describe(o kernel.OldCode) string {
 	code := "old"
+	// What begins with the two words of the operation. After a revert, the code that still runs is the patched one.
 	if words := strings.Fields(o.What); len(words) > 1 && kernel.Lookup(words[0]+" "+words[1]).PatchAction == kernel.RevertsPatches {
 		code = "patched"
 	}
@@ -41,6 +42,7 @@ func Summary(all []kernel.OldCode) (text, run string) {
 
 // waitsOnlyFor reports whether the record is about no other patches than these.
 func waitsOnlyFor(o kernel.OldCode, patches []string) bool {
+	// What has the two words of the operation, and then the names of its patches.
 	names := strings.Fields(o.What)
 	return len(names) > 2 && !slices.ContainsFunc(names[2:], func(name string) bool { return !slices.Contains(patches, name) })
 }

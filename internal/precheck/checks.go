@@ -54,6 +54,7 @@ var CoreReaches = Check{
 	read: func(c kernel.Cluster, node string, rs kernel.Results) kernel.Finding {
 		r, ok := rs.Of(probeSSH, node)
 		seen := kernel.KeyValues(r.Output)
+		// The script lists as "bad" all nodes where SSH failed, and as "down" those of them to which it could not connect.
 		bad, said := seen["bad"]
 		down := nodesIn(seen["down"])
 		switch {
@@ -181,8 +182,9 @@ var RolesRun = Check{
 		bad, _ := probe.Unhealthy(status)
 		if len(bad) > 0 {
 			o := withSubjects(problem(kernel.Stop, "not all roles are running, "+prose.List(byNodeIfSilent(status, bad))), bad)
+			// Roles that are only starting or stopping change by themselves, so an approval doesn't depend on that warning.
 			o.Volatile = probe.OnlyMoving(status)
-			if slices.ContainsFunc(status.Nodes(""), status.Silent) {
+			if slices.ContainsFunc(status.Nodes(kernel.AnyRole), status.Silent) {
 				o.Fix = probe.StatusAdvice(c, status).And(kernel.Advise("If a node is permanently gone, take it out of the cluster: run %s on the core.",
 					kernel.Typed("kato node remove --skip-detach IP")))
 			}
@@ -205,7 +207,7 @@ var RolesRun = Check{
 
 // byNodeIfSilent replaces the roles of each node that doesn't answer by one clause about that node.
 func byNodeIfSilent(status kato.Status, roles []string) (clauses []string) {
-	for _, node := range status.Nodes("") {
+	for _, node := range status.Nodes(kernel.AnyRole) {
 		if status.Silent(node) {
 			clauses = append(clauses, kernel.NodeName(node)+" is unreachable")
 			roles = slices.DeleteFunc(slices.Clone(roles), func(role string) bool {
@@ -255,6 +257,7 @@ var NoOtherJob = Check{
 			err = errors.New("alsbot found no processes")
 		}
 		switch {
+		// A run of alsbot is at work on the cluster, so the job may be its own. This request waits for it and is planned again.
 		case c.Busy != "":
 			return kernel.Finding{}
 		case err != nil && len(jobs) == 0:
@@ -281,7 +284,7 @@ func NoOtherJobs(node string) []Need {
 // NoneNeedsMaintenance warns if a kato job runs on the core, because somebody may have turned maintenance mode on for that job. It
 // doesn't stop the plan, because the job may hang.
 var NoneNeedsMaintenance = func() Need {
-	n := Need{NoOtherJob, kernel.Core, true}
+	n := Need{Check: NoOtherJob, Node: kernel.Core, Warn: true}
 	n.Why = "it may need maintenance mode"
 	n.Fix = kernel.Advise("If it does, turn the mode on again: type %s.", kernel.Typed("maintenance on @CLUSTER"))
 	return n

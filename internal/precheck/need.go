@@ -91,8 +91,10 @@ func (n Need) Finding(c kernel.Cluster, rs kernel.Results) (kernel.Finding, bool
 	switch {
 	case f.Text == "":
 		return kernel.Finding{}, false
+	// The precondition couldn't be checked, so the check's Why and Fix don't apply.
 	case f.Key == unseenKey:
 		f.Key += "-" + n.Key
+	// The check has only said what is wrong, and its Key, Why and Fix complete the finding.
 	case f.Key == "":
 		f.Key = n.Key
 		f.Text += ": " + n.Why

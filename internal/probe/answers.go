@@ -51,6 +51,7 @@ func sourceTests(c kernel.Cluster) []sourceTest {
 		katoTest(c, HistoryID, "history --json", kato.ReadHistory, "The daily report doesn't list what others ran."),
 		katoTest(c, UpgradeID, "node upgrade --status", kato.ReadUpgrade, asItIs),
 	}
+	// The oldest generation of kato isn't asked for its patches as JSON.
 	if c.Generation != kernel.ALS10 {
 		tests = append(tests, katoTest(c, PatchNodesID, "patch status --all --json --quiet", kato.ReadPatches,
 			"alsbot may not know on which nodes a patch is."))
@@ -58,6 +59,7 @@ func sourceTests(c kernel.Cluster) []sourceTest {
 	return append(tests,
 		sourceTest{probe: logProbe(kernel.Core), source: "kato.log", consequence: "Only kato's history can confirm an import.",
 			read: func(rs kernel.Results) error {
+				// logAfter returns a probe only if the end of the log was found. That probe isn't run, so it needs no command.
 				return unless(logAfter(rs, "") != nil, "it isn't in /s/logs, or can't be read")
 			}},
 		sourceTest{probe: supervisedProbe(c, probeSupervised, c.CoreIP()), source: "supervisord's processes",
@@ -87,7 +89,7 @@ func AnswerProbes(c kernel.Cluster) (probes []kernel.Step) {
 // CheckAnswers says which results of AnswerProbes, and of their second sources, alsbot understands.
 func CheckAnswers(c kernel.Cluster, rs kernel.Results) (answers []kernel.Answer) {
 	for _, t := range sourceTests(c) {
-		r, _ := rs.Find(t.probe.Key, "")
+		r, _ := rs.Find(t.probe.Key, kernel.AnyNode)
 		a := kernel.Answer{Source: t.source, Consequence: t.consequence, Output: r.Output}
 		if err := t.read(rs); err != nil {
 			a.Problem = kernel.FindingOf(kernel.Warn, err).Text
@@ -103,7 +105,7 @@ func CheckAnswers(c kernel.Cluster, rs kernel.Results) (answers []kernel.Answer)
 		}
 		answers = append(answers, a)
 		for _, s := range SecondSources(c, []kernel.Step{t.probe}, rs) {
-			second, _ := rs.Find(s.Key, "")
+			second, _ := rs.Find(s.Key, kernel.AnyNode)
 			answers = append(answers, kernel.Answer{Source: "kato " + strings.Join(s.Argv[1:], " "), Output: second.Output,
 				Problem: "it doesn't make up for `" + t.source + "`"})
 		}

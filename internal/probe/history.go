@@ -47,6 +47,7 @@ func History(c kernel.Cluster, id kernel.StepID) kernel.Step {
 // earlier, unless UndatedHistory objects.
 func HistoryBefore(c kernel.Cluster, node string) []kernel.Step {
 	clock := Clock(node)
+	// Last makes a probe wait for the ordinary checks, and VeryLast also for the other Last probes.
 	clock.Last = true
 	clock.VeryLast = true
 	history := History(c, HistoryID)
@@ -58,13 +59,14 @@ func HistoryBefore(c kernel.Cluster, node string) []kernel.Step {
 // entries from those of the run. Then only the position in the list does, and the history has to be read after the other checks.
 func UndatedHistory(checks []kernel.Step, rs kernel.Results) (history kernel.Step, undated bool) {
 	i := slices.IndexFunc(checks, func(s kernel.Step) bool { return s.Key == HistoryID.Key })
-	_, isEvidence := rs.Of(probeClock, "")
+	// HistoryBefore reads the clock too. Checks without the clock read the history for another purpose.
+	_, isEvidence := rs.Of(probeClock, kernel.AnyNode)
 	all, err := ReadStep(rs, HistoryID, kato.ReadHistory)
 	if i < 0 || !isEvidence || err != nil { // A history that can't be read proves nothing later.
 		return history, false
 	}
 	noTime := func(a kato.Action) bool { return a.When == "" }
-	return checks[i], ReadClock(rs, "").IsZero() || len(all) == 0 || slices.ContainsFunc(all, noTime)
+	return checks[i], ReadClock(rs, kernel.AnyNode).IsZero() || len(all) == 0 || slices.ContainsFunc(all, noTime)
 }
 
 // HistoryAfter returns the probes that read what kato has recorded about a command since HistoryBefore ran.
@@ -102,17 +104,18 @@ const (
 // NoteHistory notes what HistoryBefore found about a command.
 func NoteHistory(p *kernel.Plan, rs kernel.Results, command string) {
 	p.Note(SubjectHistory, baseline(rs, HistoryID, command))
+	// There is no baseline if the history couldn't be parsed. A digest of its text can still show later that nothing was added.
 	if p.Noted(SubjectHistory) == "" {
 		p.Note(subjectHistoryText, historyDigest(rs, HistoryID))
 	}
-	if at := ReadClock(rs, ""); !at.IsZero() {
+	if at := ReadClock(rs, kernel.AnyNode); !at.IsZero() {
 		p.Note(SubjectClock, at.Format(time.RFC3339Nano))
 	}
 }
 
 // historyDigest identifies the text of a history, whatever its layout is. It returns "" if kato printed nothing, an error or its usage.
 func historyDigest(rs kernel.Results, id kernel.StepID) string {
-	r, ran := rs.Of(id, "")
+	r, ran := rs.Of(id, kernel.AnyNode)
 	text := strings.TrimSpace(strings.Join(printed.Lines(r.Output), "\n"))
 	if !ran || text == "" || failure.Occurred(r, failure.CompleteOutput) || historyRefusal.MatchString(text) {
 		return ""
@@ -153,7 +156,7 @@ func readHistory(rs kernel.Results, id kernel.StepID, command string) (entries [
 	if NewestFirst(entries) {
 		slices.Reverse(entries)
 	}
-	// kato itself has just been run: an empty history can't be right.
+	// The history may be empty before the run, which is the probe HistoryID. After kato has run, an empty history can't be right.
 	return entries, err == nil && (len(all) > 0 || id == HistoryID)
 }
 
@@ -194,6 +197,7 @@ func fingerprint(entries []kato.Action) string {
 // newEntries returns the entries of a command that are newer than the plan's
 // baseline. known is false if that cannot be told.
 func newEntries(p kernel.Plan, rs kernel.Results, command string) (fresh []kato.Action, known bool) {
+	// The baseline has the form "COUNT:DIGEST NEWEST", as fingerprint writes it.
 	before := p.Noted(SubjectHistory)
 	now, known := readHistory(rs, probeHistoryAfter, command)
 	count, newest, _ := strings.Cut(before, " ")
@@ -306,6 +310,7 @@ func listedOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, steps []kernel
 func matchEntries(c kernel.Cluster, fresh []kato.Action, steps []kernel.Step, command string, withArguments bool) []kato.Action {
 	found := make([]kato.Action, len(steps))
 	counted := make([]bool, len(fresh))
+	// If kato records arguments, the bare command is somebody else's. With "", entryOf accepts only a step's full command line.
 	if withArguments {
 		command = ""
 	}
@@ -332,6 +337,7 @@ func evidenceOf(a kato.Action) evidence {
 		return EvidenceSuccess
 	case "failed":
 		return EvidenceFailure
+	// A step for which no entry was found has the zero Action.
 	case "":
 		return EvidenceMissing
 	}

@@ -29,6 +29,7 @@ var (
 // logProbe returns the probe of the end of the log on the node where kato will run.
 func logProbe(node string) kernel.Step {
 	probe := probeLog.Probe(node, kernel.Script(katoLogScript, "alsbot-kato-log")).Tolerated()
+	// The probe runs after all other checks, so that its mark is as close to the run as it can be.
 	probe.Last = true
 	probe.VeryLast = true
 	return probe
@@ -36,7 +37,7 @@ func logProbe(node string) kernel.Step {
 
 // logAfter returns the probe of what kato has logged about a command since logProbe ran, or none if that failed.
 func logAfter(rs kernel.Results, command string) []kernel.Step {
-	r, _ := rs.Of(probeLog, "")
+	r, _ := rs.Of(probeLog, kernel.AnyNode)
 	mark := kernel.KeyValues(r.Output)["mark"]
 	if !r.OK() || !logMark.MatchString(mark) {
 		return nil
@@ -46,7 +47,7 @@ func logAfter(rs kernel.Results, command string) []kernel.Step {
 
 // loggedOf returns what kato's log says of one of the steps that run a command.
 func loggedOf(c kernel.Cluster, rs kernel.Results, steps []kernel.Step, step int, command string) evidence {
-	r, _ := rs.Of(probeLogAfter, "")
+	r, _ := rs.Of(probeLogAfter, kernel.AnyNode)
 	if !r.OK() || r.Cut {
 		return evidenceNone
 	}

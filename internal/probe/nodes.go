@@ -22,11 +22,12 @@ func Nodes(c kernel.Cluster) kernel.Step {
 
 // UnlistedNodes returns the nodes of a status that a list of nodes lacks.
 func UnlistedNodes(nodes []kato.Node, status kato.Status) []string {
+	// kato may show a cluster's only node under another name or none. Without a list, there is nothing to compare.
 	if len(nodes) == 1 && len(status) == 1 || len(nodes) == 0 {
 		return nil
 	}
 	var out []string
-	for _, node := range status.Nodes("") {
+	for _, node := range status.Nodes(kernel.AnyRole) {
 		if !slices.ContainsFunc(nodes, func(n kato.Node) bool { return n.Name() == node }) {
 			out = append(out, kernel.NodeName(node))
 		}
@@ -50,7 +51,7 @@ func twoCores(nodes []kato.Node) []kernel.Finding {
 // needs such a node would otherwise report it in its own words.
 func MergeUnreachable(p *kernel.Plan, c kernel.Cluster, checks kernel.Results) {
 	status, _ := ReadStatus(c, checks, RolesID)
-	nodes := slices.DeleteFunc(status.Nodes(""), func(node string) bool { return !status.Silent(node) })
+	nodes := slices.DeleteFunc(status.Nodes(kernel.AnyRole), func(node string) bool { return !status.Silent(node) })
 	nodes = prose.Unique(append(nodes, slices.DeleteFunc(checks.Unreached(), func(node string) bool { return node == kernel.Core })...))
 	about := func(f kernel.Finding) bool {
 		return slices.ContainsFunc(nodes, func(node string) bool {

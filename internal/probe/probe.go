@@ -26,7 +26,7 @@ func ReadStep[T any](rs kernel.Results, step kernel.StepID, read func([]byte) (T
 
 // ReadPart is like ReadStep. With an error it also returns the part that could be parsed, which is only for display.
 func ReadPart[T any](rs kernel.Results, step kernel.StepID, read func([]byte) (T, error)) (T, error) {
-	r, ok := rs.Of(step, "")
+	r, ok := rs.Of(step, kernel.AnyNode)
 	if !ok {
 		var none T
 		return none, fmt.Errorf("%s: no answer", step.Label)

@@ -127,11 +127,14 @@ func RestartsOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, pairs []kern
 // Fact returns the outcome of a restart. said is what kato reports, which counts only if the processes don't decide.
 func (seen Restarts) Fact(said state.Fact) state.Fact {
 	switch some := len(seen.Renewed)+len(seen.Partly) > 0; {
+	// A command that never began has restarted nothing, whatever the processes show.
 	case said.Value == NotBegun:
 	case len(seen.Same) > 0 && said.Value != CommandFailed:
 		return state.Fact{Value: NotRestarted}
+	// All processes of all roles are new, which counts even if kato reports a failure.
 	case some && len(seen.Partly)+len(seen.Same)+len(seen.Unseen) == 0:
 		return state.Fact{Value: CommandDone}
+	// Every role has some new processes, which is enough unless kato reports a failure.
 	case some && len(seen.Unseen) == 0 && said.Value != CommandFailed:
 		return state.Fact{Value: CommandDone}
 	}

@@ -34,7 +34,7 @@ func PlanKatoRead(id kernel.StepID, args func(kernel.Request) []string) planFunc
 // step has no result.
 func JudgeAnswer(id kernel.StepID, judge func(answer kernel.Result) kernel.Verdict) judgeFunc {
 	return func(_ kernel.Request, _ kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
-		answer, ok := rs.Of(id, "")
+		answer, ok := rs.Of(id, kernel.AnyNode)
 		if !ok {
 			return NoAnswer()
 		}

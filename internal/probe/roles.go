@@ -25,6 +25,7 @@ func ReadStatus(c kernel.Cluster, rs kernel.Results, id kernel.StepID) (kato.Sta
 // node, the core, which may call itself 127.0.0.1, and a machine with two addresses.
 func WithCanonicalNames(c kernel.Cluster, s kato.Status) kato.Status {
 	return s.Renamed(func(name string) string {
+		// A node named Core is only a placeholder for a list of nodes that couldn't be read.
 		if len(s) == 1 && len(c.Nodes) == 1 && c.Nodes[0].IP != kernel.Core {
 			return c.Nodes[0].IP
 		}
@@ -153,7 +154,7 @@ func StatusAdvice(c kernel.Cluster, status kato.Status) (advice kernel.Advice) {
 	var moving, resting bool
 	var fallen []kernel.RoleOnNode
 	var silent []string
-	for _, node := range status.Nodes("") {
+	for _, node := range status.Nodes(kernel.AnyRole) {
 		for _, role := range status.Roles(node) {
 			st := status.Of(node, role)
 			if st == "FATAL" {
@@ -188,7 +189,7 @@ func StatusAdvice(c kernel.Cluster, status kato.Status) (advice kernel.Advice) {
 // Unhealthy lists in words the roles, or processes, that do not run, and
 // returns how many there are in all.
 func Unhealthy(status kato.Status) (bad []string, all int) {
-	for _, node := range status.Nodes("") {
+	for _, node := range status.Nodes(kernel.AnyRole) {
 		for _, role := range status.Roles(node) {
 			all++
 			if st := status.Of(node, role); !st.Healthy() {
@@ -201,7 +202,7 @@ func Unhealthy(status kato.Status) (bad []string, all int) {
 
 // OnlyMoving reports whether all roles that do not run are starting or stopping.
 func OnlyMoving(status kato.Status) bool {
-	for _, node := range status.Nodes("") {
+	for _, node := range status.Nodes(kernel.AnyRole) {
 		for _, role := range status.Roles(node) {
 			if st := status.Of(node, role); !st.Healthy() && !st.Moving() {
 				return false

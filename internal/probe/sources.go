@@ -63,6 +63,7 @@ func SecondSources(c kernel.Cluster, steps []kernel.Step, rs kernel.Results) (mo
 				continue
 			}
 			for _, second := range s.instead {
+				// The array of patches isn't asked of the oldest kato. It also lacks the installed patches, which --all lists.
 				arrayHelps := c.Generation != kernel.ALS10 && !slices.Contains(step.Argv, "--all")
 				if second != patchArray || arrayHelps {
 					more = append(more, second.probe(s.probes[i], step))
@@ -75,6 +76,7 @@ func SecondSources(c kernel.Cluster, steps []kernel.Step, rs kernel.Results) (mo
 
 // probe returns the step that asks the second source of the same kato as another step did.
 func (s secondSource) probe(id kernel.StepID, first kernel.Step) kernel.Step {
+	// The first step ran kato on an import's old core, whose host is the last argument but one.
 	if first.Argv[0] == "ssh" {
 		return KatoOnOldCore(s.ID(id), first.Argv[len(first.Argv)-2], first.Node, s.words)
 	}
@@ -107,11 +109,11 @@ func RolesIn(rs kernel.Results, id kernel.StepID) (kato.Status, error) {
 	}
 	nodes, noNodes := ReadStep(rs, nodeMap.ID(id), kato.ReadNodeConfig)
 	processes, noProcesses := ReadStep(rs, processMap.ID(id), kato.ReadProcessStates)
-	first, _ := rs.Of(id, "")
+	first, _ := rs.Of(id, kernel.AnyNode)
 	if second := processes.ByRole(nodes); noNodes == nil && len(second) > 0 && !second.DeniedBy(first.Output) {
 		return second, nil
 	}
-	if r, asked := rs.Of(processMap.ID(id), ""); asked && kato.Complaint(r.Output) != "" && !complains(rs, id) {
+	if r, asked := rs.Of(processMap.ID(id), kernel.AnyNode); asked && kato.Complaint(r.Output) != "" && !complains(rs, id) {
 		err = noProcesses // What kato complains of helps more than a line in an unknown layout.
 	}
 	return status, err
@@ -134,7 +136,7 @@ func PatchesIn(rs kernel.Results, id kernel.StepID) (kato.PatchList, error) {
 		return list, err
 	}
 	// Some versions print an empty array whatever waits. It counts only beside a text that shows no patch and no trouble.
-	first, _ := rs.Of(id, "")
+	first, _ := rs.Of(id, kernel.AnyNode)
 	textMayHavePatches := len(list.Patches) > 0 || list.Count > 0 || !onlyOneSentence(first)
 	if len(second.Patches) == 0 && textMayHavePatches {
 		return list, err
@@ -152,7 +154,7 @@ func unknownLayout(r kernel.Result) bool { return r.OK() && !r.Cut && kato.Calm(
 
 // complains reports whether a step failed or printed an error of kato.
 func complains(rs kernel.Results, id kernel.StepID) bool {
-	r, _ := rs.Of(id, "")
+	r, _ := rs.Of(id, kernel.AnyNode)
 	return failure.Occurred(r, failure.CleanExit)
 }
 

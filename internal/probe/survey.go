@@ -36,7 +36,7 @@ func ReadSurvey(rs kernel.Results, configured kernel.Generation) (kernel.Generat
 				kernel.Finding{Level: kernel.Stop, Text: "kato " + version + " is a version that alsbot doesn't know", Fix: FixGeneration})
 		}
 	}
-	r, ok := rs.Of(NodesID, "")
+	r, ok := rs.Of(NodesID, kernel.AnyNode)
 	if !ok {
 		return generation, version, []kato.Node{{IP: kernel.Core}},
 			append(findings, kernel.Finding{Level: kernel.Warn,
@@ -64,7 +64,7 @@ func ReadSurvey(rs kernel.Results, configured kernel.Generation) (kernel.Generat
 var FixGeneration = kernel.Advise("Set %s of the cluster in alsbot's config to als10, als11 or als13.", kernel.Typed("generation"))
 
 func surveyVersion(rs kernel.Results) (string, error) {
-	if _, ok := rs.Of(VersionID, ""); !ok {
+	if _, ok := rs.Of(VersionID, kernel.AnyNode); !ok {
 		return "", fmt.Errorf("alsbot didn't ask kato for its version")
 	}
 	return ReadStep(rs, VersionID, kato.ReadVersion)
@@ -73,7 +73,7 @@ func surveyVersion(rs kernel.Results) (string, error) {
 // stopFor returns the finding for a probe that could not be read: what is
 // wrong with the step, or else what the reader says.
 func stopFor(rs kernel.Results, step kernel.StepID, err error, fix kernel.Advice) kernel.Finding {
-	if r, ok := rs.Of(step, ""); ok {
+	if r, ok := rs.Of(step, kernel.AnyNode); ok {
 		if f, bad := failure.Why(r, failure.CleanExit); bad {
 			return f.Finding
 		}
