@@ -45,6 +45,7 @@ func (b *Bot) pressDecision(ctx context.Context, d inbox.Delivery, run, digest s
 		return reply.Answer{}, err
 	}
 	isShown := func(full string) bool { return action.DigestPrefix(full) == digest }
+	// An old button may carry the digest that an earlier version of alsbot gave the same plan, which is approval.Same.
 	if approval != nil && !isShown(approval.Digest) && (approval.Same == "" || !isShown(approval.Same)) {
 		return b.filter.auditRefusal(ctx, d, reply.Answer{Bad: true, Text: textStaleButton}), nil
 	}
@@ -70,7 +71,8 @@ func (b *Bot) pressDecision(ctx context.Context, d inbox.Delivery, run, digest s
 		}
 	}
 	ans, err := b.engine.Decide(ctx, run, approve, d.Text, by)
-	if d.Kind == inbox.KindPress && d.ViewID != "" {
+	pressedInModal := d.Kind == inbox.KindPress && d.ViewID != ""
+	if pressedInModal {
 		b.refreshReview(ctx, d, run)
 	}
 	return ans, err

@@ -106,6 +106,7 @@ func (b *Bot) mention(ctx context.Context, d inbox.Delivery, ack inbox.Ack, plai
 	if plainText && !a.Bad {
 		a.Text = fmt.Sprintf(textTypeCommands, b.cfg.Slack.Command) + a.Text
 	}
+	// A message that is in no thread has its own timestamp as its thread.
 	if plainText && d.Thread == d.TS {
 		d.Thread = ""
 	}
@@ -121,6 +122,7 @@ func (b *Bot) openFormFor(d inbox.Delivery, ack inbox.Ack, a reply.Answer) {
 	if a.Form != nil {
 		req = *a.Form
 	}
+	// Slack opens a modal only for a trigger. Without one, or if the pool is full, the person gets the answer as text.
 	if d.Trigger == "" || !b.others.submit(func(ctx context.Context) { b.offerForm(ctx, d, req, a) }) {
 		b.answer(context.Background(), d, ack, a)
 		return

@@ -61,7 +61,8 @@ func (b *Bot) offerForm(ctx context.Context, d inbox.Delivery, req kernel.Reques
 // message a shortcut was used. A run's reason is copied only for the person who wrote it.
 func (b *Bot) formPrefill(ctx context.Context, d inbox.Delivery) kernel.Request {
 	text := d.Text
-	if d.TS != "" {
+	usedOnMessage := d.TS != ""
+	if usedOnMessage {
 		r, _, err := b.engine.Visible(ctx, d.Principal(), b.threads.runAt(ctx, d, d.TS))
 		if err != nil {
 			return kernel.Request{}
@@ -131,7 +132,8 @@ func (b *Bot) submitForm(ctx context.Context, d inbox.Delivery, ack inbox.Ack) {
 	} else {
 		view = b.render.WithPromotion(b.engine.Promotion(ctx, p.Run)).Preview(p, d.Channel)
 	}
-	if err := b.client.UpdateView(ctx, d.ViewID, "", view); err != nil {
+	const anyVersion = "" // Without a hash, the modal is replaced whatever it shows now.
+	if err := b.client.UpdateView(ctx, d.ViewID, anyVersion, view); err != nil {
 		d.Logger(b.log).Warn("showing a plan in a form", "error", err)
 		b.reply(ctx, d, reply.Answer{Bad: true, Text: textNoPlan})
 	}

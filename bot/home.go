@@ -57,7 +57,8 @@ func (hs *homeTabs) openHome(ctx context.Context, d inbox.Delivery) {
 		hs.open[d.User] = homeTab{opened: time.Now(), chosen: d.Value}
 	}
 	hs.mu.Unlock()
-	hs.publishHome(ctx, d, [sha256.Size]byte{})
+	var nothingShown [sha256.Size]byte // No content has this hash, so the tab is published in any case.
+	hs.publishHome(ctx, d, nothingShown)
 }
 
 // refreshHomes publishes the open Home tabs whose content has changed, until ctx
@@ -149,7 +150,7 @@ func (b *Bot) renderRequest(ctx context.Context, d inbox.Delivery, run string) (
 		return view.Message{}, err
 	case a == nil:
 		return view.Message{}, &kernel.Refusal{Text: "this run needs no approval"}
-	case !a.Filed:
+	case !a.Filed: // The whole plan isn't a file in the request's thread.
 		a.Unshown = cmp.Or(a.Unshown, b.render.WhyPlanIsIncomplete(r))
 	}
 	frozen, err := b.engine.Waiting(ctx, r.ID)
@@ -174,7 +175,8 @@ func (b *Bot) review(ctx context.Context, d inbox.Delivery, run string) (reply.A
 func (b *Bot) refreshReview(ctx context.Context, d inbox.Delivery, run string) {
 	m, err := b.renderRequest(ctx, d, run)
 	if err == nil {
-		err = b.client.UpdateView(ctx, d.ViewID, "", view.Review(m, run))
+		const anyVersion = "" // Without a hash, the modal is replaced whatever it shows now.
+		err = b.client.UpdateView(ctx, d.ViewID, anyVersion, view.Review(m, run))
 	}
 	if err != nil {
 		d.Logger(b.log).Warn("showing a request again", "run", run, "error", err)

@@ -45,6 +45,7 @@ func (t threads) hasOtherRuns(ctx context.Context, d inbox.Delivery) (others boo
 	if err := t.st.View(ctx, func(tx store.Tx) error {
 		var bad error
 		err := outbox.EachMessage(tx, func(id string, at slackapi.MessageRef) bool {
+			// A reply is newer than the first message of its thread, so older messages needn't be read.
 			if at.Channel != d.Channel || at.TS <= d.Thread {
 				return true
 			}

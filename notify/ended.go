@@ -64,7 +64,8 @@ func notifyOfSchedule(tx store.Tx, cfg *config.Config, r *runs.Run, n runs.Notif
 		key := schedule + "/" + to
 		last, notified, readErr := failures.Get(tx, key)
 		err = errors.Join(err, readErr)
-		if notified && r.Series != "" && r.Slot.Sub(last).Abs() < almostDay {
+		failedBefore := r.Series != ""
+		if notified && failedBefore && r.Slot.Sub(last).Abs() < almostDay {
 			continue
 		}
 		err = errors.Join(err, runs.Notify(tx, n, to), failures.Put(tx, key, r.Slot))

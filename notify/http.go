@@ -88,7 +88,7 @@ func ignored(answer io.Reader) error {
 	said, _ := io.ReadAll(io.LimitReader(answer, 100)) // If the body can't be read, the status decides.
 	switch strings.TrimSpace(string(said)) {
 	case "OK (not found)":
-		return refusedError{errors.New("it has no such check"), true}
+		return refusedError{error: errors.New("it has no such check"), final: true}
 	case "OK (rate limited)":
 		return errors.New("it takes no more pings for now")
 	}
@@ -124,11 +124,11 @@ func post(ctx context.Context, client *http.Client, to, contentType, body string
 	case code < 300:
 		return ignored(resp.Body)
 	case code < 400:
-		return refusedError{fmt.Errorf("%w, and alsbot follows no redirects: use the final URL", answer), false}
+		return refusedError{error: fmt.Errorf("%w, and alsbot follows no redirects: use the final URL", answer), final: false}
 	case code >= 500 || slices.Contains(busyStatus, code):
 		return busyError{answer, retryAfter(resp.Header.Get("Retry-After"))}
 	}
-	return refusedError{answer, slices.Contains(finalStatus, resp.StatusCode)}
+	return refusedError{error: answer, final: slices.Contains(finalStatus, resp.StatusCode)}
 }
 
 // Besides 5xx, some statuses mean that the target is busy for now. Others mean that it will never accept this message.

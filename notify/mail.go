@@ -83,7 +83,7 @@ func smtpAnswer(err error) error {
 	}
 	err = fmt.Errorf("the mail server answered %d %s", said.Code, strings.Join(strings.Fields(said.Msg), " "))
 	if said.Code >= 500 {
-		return refusedError{err, true}
+		return refusedError{error: err, final: true}
 	}
 	return err
 }

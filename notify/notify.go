@@ -91,7 +91,7 @@ func (nf *Notifier) Run(ctx context.Context) error {
 	for _, t := range targets {
 		parts.Go(func() { nf.serve(ctx, &queue{target: t, tries: map[uint64]try{}}) })
 	}
-	if len(nf.Config.Notified(config.OnSlackAway, "")) > 0 {
+	if len(nf.Config.Notified(config.OnSlackAway, anyCluster)) > 0 {
 		parts.Go(func() { nf.watchSlack(ctx) })
 	}
 	parts.Wait()
@@ -168,7 +168,8 @@ func (nf *Notifier) outdated(n runs.Notification) bool {
 func (nf *Notifier) dropOrphans(ctx context.Context, targets []target) error {
 	var orphans []runs.Notification
 	err := nf.Store.View(ctx, func(tx store.Tx) error {
-		return runs.EachNotification(tx, "", func(n runs.Notification) bool {
+		const allTargets = ""
+		return runs.EachNotification(tx, allTargets, func(n runs.Notification) bool {
 			if !slices.ContainsFunc(targets, func(t target) bool { return t.name == n.To }) {
 				orphans = append(orphans, n)
 			}
@@ -176,7 +177,8 @@ func (nf *Notifier) dropOrphans(ctx context.Context, targets []target) error {
 		})
 	})
 	for _, n := range orphans {
-		err = errors.Join(err, nf.giveUp(ctx, n, "the config no longer has this target", false))
+		const tellChannel = false
+		err = errors.Join(err, nf.giveUp(ctx, n, "the config no longer has this target", tellChannel))
 	}
 	return err
 }

@@ -46,7 +46,8 @@ func (nf *Notifier) tellMissed(tx store.Tx, n runs.Notification, why string) err
 	}
 	text := fmt.Sprintf("⚠️ %s didn't get a message: %s.%s The message was: %s. To test `notify`, run `alsbot check --notify` on the alsbot host.",
 		nf.nameOf(n.To), why, more, strings.TrimSuffix(n.Text, "."))
-	if n.Signal != "" {
+	isPing := n.Signal != ""
+	if isPing {
 		text = fmt.Sprintf("⚠️ %s heard nothing of run %s: %s.%s Check the schedule's `ping` in alsbot's config.", nf.nameOf(n.To), n.Run, why, more)
 	}
 	return errors.Join(nf.tell(tx, n, text), outages.Put(tx, n.To, outage{Since: was.Since, Told: now}))

@@ -62,7 +62,7 @@ func lastResult(tx store.Tx, st runs.Schedule) (runs.State, error) {
 	switch {
 	case kept:
 		return r.State, err
-	case st.Failing == "": // Retention has removed the run.
+	case st.Failing == "": // Retention has removed the run, but the schedule records no failure since its last success.
 		return runs.Succeeded, err
 	}
 	return runs.Failed, err

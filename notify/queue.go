@@ -116,6 +116,7 @@ func (nf *Notifier) handle(ctx context.Context, q *queue, n runs.Notification) {
 // send sends a notification and deletes it. It gives up on one that is too old, or that the
 // target will never accept.
 func (nf *Notifier) send(ctx context.Context, q *queue, n runs.Notification, told bool) error {
+	// A target with recipients only passes the notification on to the queue of each recipient.
 	if len(q.recipients) > 0 {
 		return nf.Store.Update(ctx, func(tx store.Tx) error {
 			err := runs.Notified(tx, n)
@@ -129,13 +130,15 @@ func (nf *Notifier) send(ctx context.Context, q *queue, n runs.Notification, tol
 		return nf.giveUp(ctx, n, "it couldn't be sent for a day", !told)
 	}
 	if n.Signal == runs.SignalSuccess && nf.outdated(n) {
-		return nf.giveUp(ctx, n, "the next scheduled time has come, and the monitor would count this ping for it", false)
+		const tellChannel = false
+		return nf.giveUp(ctx, n, "the next scheduled time has come, and the monitor would count this ping for it", tellChannel)
 	}
 	limited, cancel := context.WithTimeout(ctx, nf.timing.sendLimit)
 	defer cancel()
 	err := q.send(limited, nf.shown(n))
 	refused := refusedError{}
 	switch {
+	// A monitor gets its pings in order, so retrying one that it has refused would hold up all later ones.
 	case errors.As(err, &refused) && (refused.final || q.inOrder):
 		return nf.giveUp(ctx, n, refused.Error(), !told)
 	case err != nil && limited.Err() != nil:
@@ -153,7 +156,8 @@ func (nf *Notifier) send(ctx context.Context, q *queue, n runs.Notification, tol
 // shown returns a notification as people get it.
 func (nf *Notifier) shown(n runs.Notification) runs.Notification {
 	n.Text = shorten(nf.Clean(n.Text))
-	if n.Signal == "" {
+	isPing := n.Signal != ""
+	if !isPing {
 		n.Text += runs.AsOf(n.At)
 	}
 	return n

@@ -18,6 +18,9 @@ var toldAway = store.Bucket[time.Time]{Name: "slack_away"}
 
 const awayKey = "since"
 
+// anyCluster selects the targets of an event whatever clusters they are limited to. An outage of Slack concerns all clusters.
+const anyCluster = ""
+
 func (nf *Notifier) watchSlack(ctx context.Context) {
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()
@@ -67,7 +70,7 @@ func (nf *Notifier) lookAtSlack(ctx context.Context, now time.Time) error {
 }
 
 func (nf *Notifier) tellAll(tx store.Tx, text string) error {
-	return runs.Notify(tx, runs.Notification{Text: text}, nf.Config.Notified(config.OnSlackAway, "")...)
+	return runs.Notify(tx, runs.Notification{Text: text}, nf.Config.Notified(config.OnSlackAway, anyCluster)...)
 }
 
 func clock(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 MST") }

@@ -40,10 +40,11 @@ func (c *cli) daily() *cobra.Command {
 			if ans.Bad || ans.Run == "" {
 				return advised{errors.New(strings.TrimSuffix(ans.Text, ". "+ans.Next)), ans.Next}
 			}
+			const noAnswer = "" // The bot's answer to the command isn't printed, only the report.
 			if !asJSON {
-				return follow(ctx, l, ans.Run, "", out, cmd.ErrOrStderr())
+				return follow(ctx, l, ans.Run, noAnswer, out, cmd.ErrOrStderr())
 			}
-			if err := follow(ctx, l, ans.Run, "", io.Discard, cmd.ErrOrStderr()); err != nil {
+			if err := follow(ctx, l, ans.Run, noAnswer, io.Discard, cmd.ErrOrStderr()); err != nil {
 				return err
 			}
 			var r runs.Run

@@ -71,7 +71,7 @@ func ownFlags(cmd *cobra.Command, args []string) (words []string, err error) {
 			own = append(own, args[i])
 		case asksHelp, flag == nil, !strings.HasPrefix(name, "--"):
 			words = append(words, args[i])
-		case valued || flag.NoOptDefVal != "":
+		case valued || flag.NoOptDefVal != "": // The next word is not this flag's value.
 			own = append(own, args[i])
 		default:
 			own = append(own, args[i:min(i+2, len(args))]...)
@@ -97,6 +97,7 @@ func (c *cli) giveCommand(cmd *cobra.Command, l *local, text string, wait, asJSO
 	switch {
 	case err != nil:
 		return err
+	// The bot answers the command `changes` with only its request, and the list is fetched separately.
 	case ans.Changes != nil && asJSON:
 		return c.printChanges(cmd, *ans.Changes, changes.Report.WriteJSON)
 	case ans.Changes != nil:

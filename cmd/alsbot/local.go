@@ -115,7 +115,8 @@ func ended(ctx context.Context, l *local, r runs.Run, out io.Writer) error {
 		showRaw(out, r.Verdict.Report)
 	}
 	show(out, r.Trouble)
-	if r.Verdict == nil || !r.Verdict.Whole {
+	reportLacksOutput := r.Verdict == nil || !r.Verdict.Whole
+	if reportLacksOutput {
 		if err := printOutput(ctx, l, r.ID, out, "| "); err != nil {
 			return err
 		}
@@ -147,9 +148,9 @@ func marked(text, mark string) string {
 func printOutput(ctx context.Context, l *local, id string, out io.Writer, mark string) error {
 	path := "/runs/" + url.PathEscape(id) + "/output"
 	if isTerminal(out) {
-		path += "?marked"
+		path += "?marked" // The bot labels the output of several steps by step and node.
 	} else if mark != "" { // The output is a part of a result, which people read.
-		path += "?plain"
+		path += "?plain" // The bot leaves out the lines that scripts print for alsbot.
 	}
 	body, err := l.ask(ctx, http.MethodGet, path, nil)
 	if err != nil {

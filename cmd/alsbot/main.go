@@ -32,6 +32,7 @@ const (
 )
 
 func main() {
+	// alsbot checks the store's file in a child process. If this process is that child, it ends here.
 	store.CheckMain()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := command().ExecuteContext(ctx)
@@ -303,6 +304,7 @@ func (c *cli) check() *cobra.Command {
 				switch {
 				case asJSON:
 					found = append(found, c)
+				// The check of which answers of kato alsbot understands is shown even if it has passed.
 				case c.Result == "ok" && !verbose && strings.HasSuffix(c.What, app.KatoAnswers):
 					show(p.above(cmd.OutOrStdout()), c.What+": "+c.Text)
 				case c.Result == "ok" && connect && !verbose:
@@ -324,7 +326,8 @@ func (c *cli) check() *cobra.Command {
 			case !connect:
 				show(p.above(cmd.OutOrStdout()), "Slack and the nodes weren't checked. To check them, run `alsbot check --connect`.")
 			}
-			if err == nil && len(cfg.Broken) > 0 {
+			hasBrokenSchedules := len(cfg.Broken) > 0
+			if err == nil && hasBrokenSchedules {
 				return exitError(exitConfig)
 			}
 			if err == nil && !good {

@@ -113,7 +113,8 @@ func (c *cli) watched(ctx context.Context, cluster, socket string) (w report.Clu
 		socket = cmp.Or(socket, cfg.Admin.Socket)
 	}
 	cluster = strings.TrimPrefix(cluster, "@")
-	return w, newLocal(socket).decode(ctx, http.MethodGet, "/watch?cluster="+url.QueryEscape(cluster), nil, &w)
+	err = newLocal(socket).decode(ctx, http.MethodGet, "/watch?cluster="+url.QueryEscape(cluster), nil, &w)
+	return w, err
 }
 
 // kindsOf has the kinds of concerns that each check reports.
@@ -166,6 +167,7 @@ func (f finding) withConcerns(check string, h report.Health) finding {
 		return f
 	}
 	for _, about := range slices.Concat(h.Backup.Concerns, h.Patches.Concerns, h.Roles.Concerns, h.Queue.Concerns, h.Maintenance.Concerns) {
+		// A state that people have chosen, such as a freeze, raises no alarm.
 		if !slices.Contains(kindsOf[check], about.Kind) || about.Intended() {
 			continue
 		}
@@ -233,7 +235,7 @@ func patchesFinding(w report.Cluster, h report.Health) finding {
 	switch {
 	case n.Urgent > 0:
 		f.state = nagiosCritical
-	case n.Waiting > 0 || n.Doubt != "":
+	case n.Waiting > 0 || n.Doubt != "": // A doubt means that kato's own count differs from its list.
 		f.state = nagiosWarning
 	}
 	if n.Doubt != "" {

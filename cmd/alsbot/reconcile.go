@@ -45,6 +45,7 @@ func (c *cli) reconcile() *cobra.Command {
 
 // reconciled prints the result. It exits with 1 unless everything is known.
 func reconciled(out io.Writer, found upkeep.Reconciled) error {
+	// Each of these sentences is about a cluster that didn't list its nodes, and so may have more than were asked.
 	for _, s := range found.Unnamed {
 		show(out, s)
 	}
@@ -93,6 +94,7 @@ func reconciled(out io.Writer, found upkeep.Reconciled) error {
 
 // again prints advice if the list is incomplete, and reports whether it is.
 func again(out io.Writer, found upkeep.Reconciled) bool {
+	// The list is complete if every node has answered and every cluster has listed its nodes.
 	if len(found.Silent)+len(found.Unnamed) == 0 {
 		return false
 	}

@@ -28,7 +28,8 @@ func (c *cli) output() *cobra.Command {
 				return err
 			}
 			if !asJSON {
-				return printOutput(cmd.Context(), l, args[0], cmd.OutOrStdout(), "")
+				const noMark = "" // Nothing is put before the lines, because alsbot prints none of its own here.
+				return printOutput(cmd.Context(), l, args[0], cmd.OutOrStdout(), noMark)
 			}
 			var r runs.Run
 			if err := l.decode(cmd.Context(), http.MethodGet, "/runs/"+url.PathEscape(args[0]), nil, &r); err != nil {

@@ -96,6 +96,7 @@ func (s Source) verify(ctx context.Context, x *index, h *Header) error {
 		return err
 	}
 	headErr := HeadFile(s.Config).Check(ctx, s.Store)
+	// ErrHead means that the log doesn't match the head file, which the header reports like a broken chain.
 	if headErr != nil && chain.Broken == nil && !errors.Is(headErr, runs.ErrHead) {
 		return headErr
 	}

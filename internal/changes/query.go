@@ -83,6 +83,7 @@ func Removed(tx store.Tx, cfg *config.Config, name string) (bool, error) {
 	if _, isGroup := cfg.Group(name); isCluster || isGroup || name == "" || len(name) > maxName {
 		return false, nil
 	}
+	// The store knows a cluster if it has a record of its core, or any run on it.
 	marks, err := runs.Core(tx, name)
 	known := marks != nil
 	unread := runs.LatestHeads(tx, name, func(runs.Run) bool {

@@ -70,6 +70,7 @@ func (x *index) row(tx store.Tx, links []link) (r Row, ok bool, err error) {
 	}
 	change := s.start.Change
 	clusterThen := s.start.Cluster
+	// The entries of earlier versions don't describe their change.
 	if change == nil {
 		change, clusterThen = x.earlier(tx, s, &r)
 	}
@@ -133,6 +134,7 @@ func isRoutine(operation string, r Row) bool {
 		return false
 	}
 	op, ok := als.Operations.Find(operation)
+	// Only the export of a backup compares itself with earlier archives. Copying and pruning are automatic.
 	return ok && (op.Earlier || op.Automatic)
 }
 

@@ -81,6 +81,7 @@ func (b Backups) run(operation string, args ...string) *runs.Run {
 // runID returns the ID of a follow-up run. The ID is derived from the first run's ID, so Create and Kick get the same one.
 func (b Backups) runID(operation string, args ...string) string {
 	key := b.of.ID + b.occasion + "/" + operation
+	// A run can make several backups. Those whose ID isn't the run's own add their ID, so that each gets its own follow-up.
 	if len(args) > 0 && args[0] != b.of.ID {
 		key += "/" + args[0]
 	}

@@ -42,6 +42,7 @@ type Row struct {
 
 // Covers reports whether a run is a read or a dry run on a group, whose members have answers of their own.
 func Covers(r runs.Run) bool {
+	// Such a run has one step for each member. A step on alsbot's own host marks the daily report, which has no such rows.
 	return r.OnGroup() && (r.Effect == kernel.Read || r.Request.Dry) && len(r.Members) > 0 && len(r.Steps) == len(r.Members) &&
 		r.Steps[0].Step.Node != kernel.Here
 }
@@ -179,6 +180,7 @@ func Verdict(r runs.Run) kernel.Verdict {
 	if patches := PatchesOf(r); len(patches.Names) > 0 {
 		v.Report += "\n" + prose.Table(patches.Table(columnsInTerminal))
 	}
+	// The output needn't be shown for a dry run, for an operation on archives, or if each cluster's report has all its output.
 	v.Whole = r.Request.Dry || als.OperationOf(r.Request).Archives ||
 		!slices.ContainsFunc(rows, func(row Row) bool { return !row.verdict.Whole })
 	if rows[0].State == Failed {

@@ -143,6 +143,7 @@ func parseInteraction(raw []byte, fallbackID string) (Delivery, error) {
 	case callback == action.CallbackForm, callback == action.CallbackSend:
 		in.readForm(&d)
 	case in.Type == "view_submission" && decisionButtons[callback] != "":
+		// The modal's metadata has the value of the pressed button, a blank, and the channel.
 		at := max(strings.LastIndex(in.View.Private, " "), 0)
 		d.Kind = KindDecision
 		d.Action = decisionButtons[callback]

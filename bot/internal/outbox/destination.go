@@ -52,6 +52,7 @@ func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel,
 	if r.Sequence != nil && thread == "" {
 		return channel, ds.sequenceThread(ctx, r, channel)
 	}
+	// After names the run that this one follows, and Series names the first of a schedule's failures in a row.
 	first := cmp.Or(r.After, r.Series)
 	if first == "" || thread != "" {
 		return channel, thread
@@ -69,6 +70,7 @@ func (ds destinations) runDestination(ctx context.Context, r runs.Run) (channel,
 // isChangeByDirectMessage reports whether a change was requested in a direct message. Its message goes to the cluster's channel,
 // because the other operators and the approvers must see how it ends.
 func isChangeByDirectMessage(r runs.Run) bool {
+	// In Slack, the ID of a direct conversation begins with D.
 	return strings.HasPrefix(r.Origin.Channel, "D") && r.Effect != kernel.Read && !r.Request.Dry
 }
 
@@ -79,10 +81,12 @@ func (ds destinations) onlyInDailyReport(ctx context.Context, r runs.Run) bool {
 	if r.State.Final() && !succeededCleanly {
 		return false
 	}
-	if r.Series != "" {
+	followsFailures := r.Series != ""
+	if followsFailures {
 		return false
 	}
-	if r.After != "" {
+	isFollowUp := r.After != ""
+	if isFollowUp {
 		first, _, err := ds.index.engine.Load(ctx, r.After)
 		return err == nil && ds.onlyInDailyReport(ctx, first)
 	}

@@ -73,7 +73,7 @@ type Sender struct {
 	queues     map[string]*channelQueue
 	finished   chan result
 	active     int
-	files      map[string]int       // the number of running uploads from nodes, by cluster; the key "" has the total
+	files      map[string]int       // the number of running uploads from nodes, by cluster; allClusters has the total
 	inFlight   map[string]bool      // the keys of the messages that are being sent
 	updates    *rate.Limiter        // the rate limit of chat.update, for the whole workspace
 	dirty      map[string]time.Time // the keys of messages with new progress, and when each was last updated
@@ -98,6 +98,9 @@ const (
 	rescanPerRow       = 200 * time.Microsecond // Scans of a backlog pause this long for each row, to use little CPU.
 	storePause         = 2 * time.Second        // the pause after an error of the store
 )
+
+// allClusters is the key in Sender.files that counts the uploads of all clusters together.
+const allClusters = ""
 
 // channelQueue has the messages that wait for one channel.
 type channelQueue struct {
@@ -211,6 +214,7 @@ func (s *Sender) scan(ctx context.Context) time.Duration {
 		switch {
 		case q.busy:
 		case len(q.messages) == 0:
+			// An empty queue is kept until its rate limit has recovered, because a new queue would allow a full burst.
 			if q.posts.Tokens() >= postBurst-1 {
 				delete(s.queues, name)
 			}
@@ -232,7 +236,7 @@ func (s *Sender) startNext(ctx context.Context, q *channelQueue) {
 	if s.active >= maxActive {
 		return
 	}
-	if msg.kind == runs.TellFile && (s.files[""] >= maxFiles || s.files[msg.rows[0].Cluster] >= maxFilesPerCluster) {
+	if msg.kind == runs.TellFile && (s.files[allClusters] >= maxFiles || s.files[msg.rows[0].Cluster] >= maxFilesPerCluster) {
 		return
 	}
 	s.start(ctx, q, msg)
@@ -300,7 +304,7 @@ func (s *Sender) countFile(msg *message, n int) {
 	if msg.kind != runs.TellFile {
 		return
 	}
-	s.files[""] += n
+	s.files[allClusters] += n
 	// The rows of earlier versions name no cluster.
 	if cluster := msg.rows[0].Cluster; cluster != "" {
 		s.files[cluster] += n

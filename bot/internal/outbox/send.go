@@ -88,6 +88,7 @@ func (s *attempt) post(ctx context.Context, to slackapi.MessageRef, m view.Messa
 // update replaces the message at the given location. It counts against the rate limit of updates but doesn't wait for it. Only
 // progress waits, in showDirty.
 func (s *attempt) update(ctx context.Context, at slackapi.MessageRef, m view.Message) error {
+	// The debt is limited to one burst, so that many updates don't hold back progress for long.
 	if s.updates.Tokens() > -updateBurst {
 		s.updates.ReserveN(time.Now(), 1)
 	}
@@ -140,11 +141,13 @@ func (s *attempt) sendRun(ctx context.Context, r runs.Run, a *runs.Approval) err
 	failure := slackapi.Classify(err)
 	if err == nil && r.State.Final() && isChangeByDirectMessage(r) && channel != r.Origin.Channel && r.Sequence == nil {
 		// The result went to the cluster's channel. Tell the requester too, who asked in a direct message.
-		s.notifyRequester(s.graceCtx, r, m, "")
+		const noRefusal = "" // No error code of Slack has to be explained.
+		s.notifyRequester(s.graceCtx, r, m, noRefusal)
 	}
 	if !s.rejected(err, channel) {
 		return err
 	}
+	// The requester is told of the channel's first refusal, and again when the run has ended.
 	if at.Refused == "" || r.State.Final() {
 		s.notifyRequester(s.graceCtx, r, m, failure.Code)
 	}

@@ -30,10 +30,12 @@ func (s *attempt) sendApproval(ctx context.Context, r runs.Run, a *runs.Approval
 		channels = append([]string{at.Channel}, channels...)
 	}
 	m := s.approvalMessage(ctx, r, *a)
+	// A newly posted message has no file with the plan in its thread yet, so fresh is rendered without one.
 	a.Unshown = s.render.WhyPlanIsIncomplete(r)
 	a.Filed = false
 	fresh := s.approvalMessage(ctx, r, *a)
 	code := noApprovalChannel
+	// The same holds for an outdated request, whose message and file show an earlier plan.
 	if a.Outdated {
 		m = fresh
 	}
@@ -65,7 +67,8 @@ func recordUnshown(tx store.Tx, shown runs.Approval) error {
 	if current, err := runs.SetCurrent(tx, shown.Run, shown.Digest); err != nil || !current {
 		return err // If the plan has changed meanwhile, another row of the outbox shows the newer plan.
 	}
-	if _, err := runs.SetShown(tx, shown.Run, shown.Unshown, false); err != nil || shown.Unshown == "" {
+	const filed = false // The file with this plan isn't posted yet.
+	if _, err := runs.SetShown(tx, shown.Run, shown.Unshown, filed); err != nil || shown.Unshown == "" {
 		return err
 	}
 	return runs.Tell(tx, runs.Outgoing{Kind: runs.TellPlan, Run: shown.Run})

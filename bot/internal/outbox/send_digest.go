@@ -80,7 +80,8 @@ func (s *Sender) digestible(ctx context.Context, msg *message) (runs.Run, bool, 
 	if isUnknownRun(err) {
 		return r, false, nil
 	}
-	if err != nil || !r.State.Final() || r.Origin.Thread != "" || r.After != "" || isPrivate(r) || s.onlyNews(r) {
+	belongsInThread := r.Origin.Thread != "" || r.After != ""
+	if err != nil || !r.State.Final() || belongsInThread || isPrivate(r) || s.onlyNews(r) {
 		return r, false, err
 	}
 	at, _, err := s.index.find(ctx, msg.key)

@@ -41,7 +41,7 @@ func (s *attempt) sendAttachment(ctx context.Context, r runs.Run, _ *runs.Approv
 func (s *Sender) directTo(ctx context.Context, r runs.Run) (slackapi.MessageRef, error) {
 	to := r.By.ID
 	if r.By.Source == runs.FromLocal {
-		to = s.cfg.Admin.Users[r.By.ID]
+		to = s.cfg.Admin.Users[r.By.ID] // The config maps users of the command line to their Slack IDs.
 	}
 	if to == "" || r.By.Source != runs.FromSlack && r.By.Source != runs.FromLocal {
 		return slackapi.MessageRef{}, slackapi.ErrNoRecipient

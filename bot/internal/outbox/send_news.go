@@ -43,7 +43,8 @@ func (s *attempt) isNews(ctx context.Context, r runs.Run, channel string) (bool,
 		readable = s.copyOutput(ctx, r.ID, sum) == nil
 	}
 	answer := hex.EncodeToString(sum.Sum(nil))
-	if answer == known && readable && r.Series == "" {
+	followsFailures := r.Series != ""
+	if answer == known && readable && !followsFailures {
 		return false, nil
 	}
 	s.msg.inTx = func(tx store.Tx) error { return lastAnswers.Put(tx, schedule, answer) }

@@ -20,7 +20,8 @@ func (s *attempt) sendEndNotice(ctx context.Context, r runs.Run, _ *runs.Approva
 		return err // If the run has no message, the requester was told privately.
 	}
 	m := s.render.EndNotice(r, runs.AsOf(s.msg.rows[0].At))
-	m.Broadcast = r.Origin.Thread == "" && (r.State != runs.Succeeded || r.Series != "")
+	followsFailures := r.Series != ""
+	m.Broadcast = r.Origin.Thread == "" && (r.State != runs.Succeeded || followsFailures)
 	_, err = s.post(ctx, at, m)
 	return err
 }

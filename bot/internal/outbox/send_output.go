@@ -87,7 +87,8 @@ func (s *attempt) postUnreadable(ctx context.Context, at slackapi.MessageRef, r 
 // copyOutput writes all output of a run, cleaned.
 func (s *Sender) copyOutput(ctx context.Context, run string, w io.Writer) error {
 	c := s.render.Cleaner.Writer(w)
-	if err := s.engine.WriteOutput(ctx, run, c, false); err != nil {
+	const raw = false // The output of several steps is labelled by step and node.
+	if err := s.engine.WriteOutput(ctx, run, c, raw); err != nil {
 		return err
 	}
 	return c.Close()

@@ -19,6 +19,7 @@ import (
 // has confirmed the upload. Until then the message says why it has no button, and the upload is tried again for as long as the
 // request is open.
 func (s *attempt) sendPlan(ctx context.Context, r runs.Run, a *runs.Approval) error {
+	// Unshown is empty if approvers can already read the whole plan.
 	if a == nil || !view.IsOpenRequest(r, *a) || a.Unshown == "" {
 		return nil // Nobody needs the file any more.
 	}
@@ -31,7 +32,8 @@ func (s *attempt) sendPlan(ctx context.Context, r runs.Run, a *runs.Approval) er
 	}
 	text := s.render.PlanFile(r, *a)
 	advice := readBeforeApproving
-	if r.Changed != "" {
+	planHasChanged := r.Changed != ""
+	if planHasChanged {
 		advice += replacesEarlierFile
 	}
 	err = s.client.Upload(ctx, at, slack.UploadFileParameters{
@@ -63,7 +65,8 @@ func (s *Sender) planRefused(ctx context.Context, r runs.Run, refusal error) err
 		why = slackapi.Advice(t.Code)
 	}
 	err := s.st.Update(ctx, func(tx store.Tx) error {
-		changed, err := runs.SetShown(tx, r.ID, fmt.Sprintf(textPlanRefused, why), false)
+		const filed = false
+		changed, err := runs.SetShown(tx, r.ID, fmt.Sprintf(textPlanRefused, why), filed)
 		if err != nil || !changed {
 			return err
 		}
@@ -80,10 +83,13 @@ func recordFiled(tx store.Tx, run, digest string, at slackapi.MessageRef) error 
 		return err
 	}
 	a, _, err := runs.GetApproval(tx, run)
+	// a.Same is the digest that an earlier version of alsbot gave the same plan.
 	if err != nil || a.Digest != digest && a.Same != digest {
 		return errors.Join(err, runs.Tell(tx, runs.Outgoing{Kind: runs.TellPlan, Run: run}))
 	}
-	if _, err := runs.SetShown(tx, run, "", true); err != nil {
+	const nothingUnshown = ""
+	const filed = true
+	if _, err := runs.SetShown(tx, run, nothingUnshown, filed); err != nil {
 		return err
 	}
 	return runs.Tell(tx, runs.Outgoing{Kind: runs.TellApproval, Run: run})

@@ -33,7 +33,8 @@ func (s *attempt) sendPrivate(ctx context.Context, r runs.Run, m view.Message) e
 		m = m.WithShareButton(r.ID)
 	}
 	answered := r.State == runs.Succeeded || r.OnGroup() && r.Verdict != nil // One failed cluster leaves the answers of the others.
-	hasOutput := answered && r.Printed() > 0 && (r.Verdict == nil || !r.Verdict.Whole)
+	reportLacksOutput := r.Verdict == nil || !r.Verdict.Whole
+	hasOutput := answered && r.Printed() > 0 && reportLacksOutput
 	answer := func(m view.Message) error {
 		if r.Origin.ResponseURL != "" {
 			return s.client.Respond(s.graceCtx, r.Origin.ResponseURL, m)

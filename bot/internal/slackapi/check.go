@@ -59,7 +59,7 @@ func checkScopes(header string) Finding {
 	for _, s := range requiredScopes {
 		switch {
 		case slices.Contains(granted, s.name):
-		case s.without != "":
+		case s.without != "": // alsbot can run without this scope, though less well.
 			recommended = append(recommended, fmt.Sprintf("%s (without it, %s)", s.name, s.without))
 		default:
 			missing = append(missing, fmt.Sprintf("%s (%s)", s.name, s.purpose))
@@ -99,6 +99,7 @@ func (c *Client) checkGroups(ctx context.Context, cfg *config.Config) []Finding 
 	var groups []string
 	for _, a := range access {
 		for _, id := range slices.Concat(a.Viewer, a.Operator, a.Approver) {
+			// In Slack, the ID of a user group begins with S.
 			if strings.HasPrefix(id, "S") && !slices.Contains(groups, id) {
 				groups = append(groups, id)
 			}

@@ -68,6 +68,7 @@ func (rd Renderer) Approval(r runs.Run, a runs.Approval) Message {
 	if open && r.Remark != "" {
 		card.within(closingRoom, func() { card.line(card.bold("⚠️ "), card.text(phrase.Sentence(r.Remark))) })
 	}
+	// Unshown says why approvers can't read the whole plan. Nobody can approve while it is set.
 	if open && a.Unshown != "" {
 		card.line(card.bold(notApprovableYet), card.text(" "+a.Unshown+keepsTrying+a.Run+"`."))
 	}
@@ -213,6 +214,7 @@ func addClosing(card *card, a runs.Approval, words string) {
 
 // decisionButtons returns the buttons of an open request.
 func decisionButtons(r runs.Run, a runs.Approval) []slack.BlockElement {
+	// Nobody may approve while a part of the plan can't be read.
 	if a.Unshown != "" {
 		return []slack.BlockElement{rejectButton(a)}
 	}

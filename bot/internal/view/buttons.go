@@ -20,13 +20,14 @@ import (
 func retryButtons(r runs.Run) []slack.BlockElement {
 	var buttons []slack.BlockElement
 	switch {
-	case r.State == runs.Lost && r.Settled == nil:
+	case r.State == runs.Lost && r.Settled == nil: // Nobody has acknowledged the run yet.
 		b := button(action.Acknowledge, r.ID+" ", buttonAcknowledge, false)
 		b.Confirm = slack.NewConfirmationBlockObject(plainText(acknowledgeTitle, 100),
 			plainText(acknowledgeText, 300), plainText(buttonAcknowledge, 30), plainText(wordNotNow, 30))
 		buttons = append(buttons, b)
-	case !r.State.Final() || r.State == runs.Succeeded || r.After != "":
+	case !r.State.Final() || r.State == runs.Succeeded || r.After != "": // After marks an automatic follow-up run.
 		return nil
+	// Retry is offered only if the same command could be accepted, and is safe to repeat.
 	case !r.Misworded() && !wasReplaced(r) && r.Repeats() && !suggestsChange(r):
 		buttons = append(buttons, button(action.Retry, r.ID+" ", buttonRetry, false))
 	}
@@ -80,7 +81,8 @@ func suggestedButtons(card *card, r runs.Run) (buttons []slack.BlockElement) {
 			continue
 		}
 		n := strconv.Itoa(i)
-		if strings.HasPrefix(label, "run ") || r.Verdict != nil && r.Verdict.Lines != nil {
+		inShortReport := r.Verdict != nil && r.Verdict.Lines != nil
+		if strings.HasPrefix(label, "run ") || inShortReport {
 			label = action.Label(label)
 		}
 		if r.Next.Undo {

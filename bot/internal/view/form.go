@@ -78,6 +78,7 @@ func (rd Renderer) Form(f reply.Form, channel string) slack.ModalViewRequest {
 		v.Blocks.BlockSet = append(v.Blocks.BlockSet, rd.argBlocks(f, op, i, p)...)
 	}
 	v.Blocks.BlockSet = append(v.Blocks.BlockSet, rd.flagBlocks(f, op)...)
+	// Every change may be given a reason. An operation that is Reasoned demands one.
 	if op.Reasoned || !op.Builtin && effect != kernel.Read {
 		text := textInput(f.Request.Reason)
 		text.MaxLength = grammar.MaxReason
@@ -182,6 +183,7 @@ func (rd Renderer) argBlocks(f reply.Form, op kernel.Operation, i int, p kernel.
 		}
 		return []slack.Block{inputBlock(id(partArg), label, p.Help, p.Optional, e)}
 	}
+	// The source of an import may also be a path or an old core's host name, which no list has.
 	both := p.Kind == kernel.KindSource
 	// Drop the part of the help that explains how to spell a name, which is useless beside a list.
 	if p.Names != "" {
@@ -213,7 +215,8 @@ func (rd Renderer) flagBlocks(f reply.Form, op kernel.Operation) []slack.Block {
 	boxes := map[string][]*slack.OptionBlockObject{}
 	about := map[string]string{ungrouped: "Options"}
 	for _, flag := range op.Flags {
-		if flag.Kind != "" {
+		takesValue := flag.Kind != ""
+		if takesValue {
 			id := partFlag + " " + flag.Name + " " + op.Name
 			var e slack.BlockElement = textInput(f.Request.Flag(flag.Name))
 			if choices := f.Choices(flag.Kind, ""); len(choices) > 0 {

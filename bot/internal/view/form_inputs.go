@@ -44,10 +44,11 @@ func FormRequest(values action.Inputs, catalogue kernel.Catalogue) kernel.Reques
 	}
 	for _, fl := range op.Flags {
 		group := cmp.Or(fl.Group, ungrouped)
-		if fl.Kind == "" && slices.Contains(values[partGroup+" "+group+" "+op.Name], fl.Name) {
+		takesValue := fl.Kind != ""
+		if !takesValue && slices.Contains(values[partGroup+" "+group+" "+op.Name], fl.Name) {
 			set(fl.Name, "")
 		}
-		if v := values.First(partFlag + " " + fl.Name + " " + op.Name); fl.Kind != "" && v != "" {
+		if v := values.First(partFlag + " " + fl.Name + " " + op.Name); takesValue && v != "" {
 			set(fl.Name, v)
 		}
 	}

@@ -128,6 +128,7 @@ func (c clusterHealth) buttons() []slack.BlockElement {
 		if c.mayBackUp {
 			buttons = append(buttons, button(action.Backup, action.NoRun+" "+c.Name, buttonBackUp, false))
 		}
+		// A cluster without a backup of its own may have the last good backup of a former core.
 		if b := cmp.Or(c.Backup, c.Former); b != nil {
 			restore := action.RestoreCommand(b.Run, c.Name)
 			buttons = append(buttons, button(action.FormPrefix+"-restore", action.NoRun+" "+restore, buttonRestore, false))
@@ -165,6 +166,7 @@ func (c clusterHealth) unreachableLines(card *card) [][]span {
 		cause = append(cause, card.text(" Last reached "), date(c.Contact.Reached), card.text("."))
 	}
 	lines := [][]span{{card.text("❌ "), card.bold("@" + c.Name), card.text(unreachableSince), date(c.Contact.Since)}, cause}
+	// The fix is shown if the cause is a key or a setting, because waiting won't help then.
 	if c.Contact.Login && !c.Contact.Fix.Empty() {
 		lines = append(lines, []span{card.text(phrase.Sentence(c.Contact.Fix.Text))})
 	}

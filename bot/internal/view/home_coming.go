@@ -48,7 +48,7 @@ func addComingRun(card *card, h reply.Home, e report.Event, reasons report.Reaso
 		line = append(line, card.text(comingInQueue))
 	case e.Skipped != "":
 		line = append(line, card.text(", planned for "), date(e.At))
-	case e.Asks:
+	case e.Asks: // The run will ask for approval when it is due.
 		line = append(line, card.text(comingAsks), date(e.At))
 	default:
 		line = append(line, card.text(", starts "), date(e.At))
@@ -60,7 +60,8 @@ func addComingRun(card *card, h reply.Home, e report.Event, reasons report.Reaso
 }
 
 func addComingSchedule(card *card, h reply.Home, e report.Event, reasons report.Reasons) {
-	if e.IsMember() {
+	onGroup := e.IsMember()
+	if onGroup {
 		addGroupSchedule(card, h, e, reasons)
 		return
 	}

@@ -54,6 +54,7 @@ func (rd Renderer) Preview(p reply.Preview, channel string) slack.ModalViewReque
 func addPreviewedPlan(card *card, r runs.Run) bool {
 	_, stopped := r.Plan.Stopped()
 	switch {
+	// A request for a later time goes ahead even if it has nothing to do now.
 	case r.Plan.Nothing != "" && r.At.IsZero():
 		card.line(card.text(nothingToDo + r.Plan.Nothing + "."))
 		return false

@@ -18,13 +18,14 @@ const maxApprovers = 5
 // mentionsOf mentions people and groups by their IDs. It mentions nobody if the list stands for everyone.
 func mentionsOf(ids []string) (mentions []span) {
 	for _, id := range ids {
+		// Each mention takes two spans: the name and a blank.
 		if len(mentions) == 2*maxApprovers {
 			break
 		}
 		switch {
 		case id == "*":
 			return nil
-		case strings.HasPrefix(id, "S"):
+		case strings.HasPrefix(id, "S"): // In Slack, the ID of a user group begins with S.
 			mentions = append(mentions, span{slack.NewRichTextSectionUserGroupElement(id)}, richText(" ", nil))
 		default:
 			mentions = append(mentions, user(id), richText(" ", nil))
@@ -44,7 +45,8 @@ func (rd Renderer) EndNotice(r runs.Run, asOf string) Message {
 		if r.Request.Cluster != "" {
 			on = " on @" + r.Request.Cluster
 		}
-		card.line(card.text(fmt.Sprintf(worksAgain, icon, r.By.ID, on, phrase.Plural(r.Nth-1, "run", "runs")) + asOf))
+		failuresBefore := r.Nth - 1
+		card.line(card.text(fmt.Sprintf(worksAgain, icon, r.By.ID, on, phrase.Plural(failuresBefore, "run", "runs")) + asOf))
 		return card.finish(fallbackText(r))
 	}
 	line := []span{user(r.By.ID), card.text(fmt.Sprintf(" %s %s: ", icon, words)), card.code(phrase.Shorten(r.Text, maxLine))}

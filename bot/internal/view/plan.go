@@ -51,6 +51,7 @@ func addPlan(c *card, p kernel.Plan, room int) {
 		wants = append(wants, c.oneLine(" - "+w))
 	}
 	for _, n := range p.Notes {
+		// The note on how long the last run took belongs to the plan's impact, and isn't repeated here.
 		if n != p.Impact().Last {
 			notes = append(notes, c.oneLine(n))
 		}

@@ -58,7 +58,8 @@ func (rd Renderer) Run(v RunStatus) Message {
 	if rollcall.Covers(r) {
 		return groupRead(card, r)
 	}
-	if r.State == runs.Succeeded && r.Verdict != nil && r.Verdict.Lines != nil {
+	hasShortReport := r.Verdict != nil && r.Verdict.Lines != nil
+	if r.State == runs.Succeeded && hasShortReport {
 		return shortReport(card, r)
 	}
 	addHeadline(card, r)
@@ -82,6 +83,7 @@ func (rd Renderer) Run(v RunStatus) Message {
 		card.line(append([]span{card.text(cancelRequestedBy)}, append(principal(card, r.Cancel.By),
 			card.text(cancellationText(r)))...)...)
 	}
+	// Nth is the run's position among a schedule's failures in a row, and Series names the first of them.
 	if r.Nth > 1 && r.State.Final() && r.State != runs.Succeeded {
 		card.line(card.text(fmt.Sprintf(failedInARow, r.Nth, r.Series)))
 	}
@@ -192,7 +194,7 @@ func cancellationText(r runs.Run) string {
 	switch {
 	case r.Verifying():
 		return cancelVerifying
-	case !r.Unheard.IsZero():
+	case !r.Unheard.IsZero(): // The run's node is unreachable.
 		return cancelWhenReachable
 	case cancelInRoll(r) != "":
 		return ". " + cancelInRoll(r)
@@ -216,6 +218,7 @@ func addOutcome(card *card, r runs.Run) {
 	if problem := sentenceAbout(r, r.Trouble); problem != resultText(r) {
 		card.line(card.text(problem))
 	}
+	// A check after the run's end has found something other than the verdict.
 	if r.LookedAgain != nil {
 		card.line(card.text(concernIcon + " " + phrase.Sentence(r.LookedAgain.Text)))
 	}

@@ -78,9 +78,10 @@ func runLabel(r runs.Run) (icon, words string) {
 		return approvalLabel(runs.ApprovalChecking)
 	case r.Request.Dry && r.State == runs.Succeeded:
 		return dryRunLabel()
-	case r.MayHaveRun:
+	case r.MayHaveRun: // The store was restored, so the record of a start may be lost and "nothing ran" may be untrue.
 		icon, words = stateLabel(r.State)
 		return icon, strings.TrimSuffix(words, nothingRan)
+	// A success gets a warning if its verdict, or a check after its end, has found something that needs attention.
 	case r.State == runs.Succeeded && (r.Verdict != nil && r.Verdict.Concern || r.LookedAgain != nil):
 		_, words = stateLabel(r.State)
 		return concernIcon, words

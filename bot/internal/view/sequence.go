@@ -139,6 +139,7 @@ func memberLines(card *card, v RunStatus) (lines [][]span) {
 		warned = list(concernIcon, concerned, "done, with warnings")
 	}
 	rest := "untouched"
+	// After the store was restored, the record that a later cluster has started may be lost.
 	if v.Run.MayHaveRun {
 		rest = "not known"
 	}
@@ -149,7 +150,7 @@ func memberLines(card *card, v RunStatus) (lines [][]span) {
 func turnLine(card *card, v RunStatus, m runs.Member) []span {
 	icon, _ := stateLabel(m.State)
 	switch {
-	case m.State == "":
+	case m.State == "": // The member has no run yet.
 		icon = "•"
 	case m.Run == "": // The run was refused.
 		icon = "⛔"
@@ -173,7 +174,7 @@ func addSequenceButtons(card *card, r runs.Run) {
 	case !r.State.Final() && r.Cancel == nil:
 		card.noButtonsHint = toCancelType + r.ID + "`."
 		card.add(slack.NewActionBlock("run-"+r.ID, cancelButton(r)))
-	case r.State.Final() && r.State != runs.Succeeded && r.Repeats():
+	case r.State.Final() && r.State != runs.Succeeded && r.Repeats(): // The command is safe to repeat.
 		card.add(slack.NewActionBlock("again-"+r.ID, button(action.Retry, r.ID+" ", buttonRetry, false)))
 	}
 }
@@ -187,6 +188,7 @@ func addPlace(card *card, r runs.Run) {
 
 // addWayOn says how to go on with a sequence that the run of a member has stopped.
 func addWayOn(card *card, r runs.Run) {
+	// The advice needs a later cluster in the sequence, and a command that is safe to repeat.
 	if p := r.Sequence; p != nil && r.State.Final() && r.State != runs.Succeeded && p.Nth < p.Of && r.Repeats() {
 		card.line(card.text(fmt.Sprintf(toRetrySequence, p.Run)))
 	}

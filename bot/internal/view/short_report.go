@@ -41,7 +41,8 @@ func shortReport(card *card, r runs.Run) Message {
 	for _, ch := range v.Charts {
 		card.chart(ch)
 	}
-	if v.Whole {
+	reportHasAllOutput := v.Whole
+	if reportHasAllOutput {
 		card.folded(wordDetails, func() { card.pre(v.Report, maxReport) })
 	} else {
 		card.line(card.text(detailsInThread))
