@@ -45,6 +45,7 @@ func noAnswer(res kernel.Result) Problem {
 		return Problem{unreachable, res.Trouble, res.Fix.AsSentence()}
 	case res.Trouble != "":
 		return Problem{unanswered, res.Trouble, res.Fix.AsSentence()}
+	// This is the zero Result, of a step that has no result on record.
 	case res.Key == "":
 		return Problem{Kind: unanswered, Detail: "the command didn't run"}
 	}
@@ -105,6 +106,7 @@ func (p Problem) ofReading(node string) (clause string, fix kernel.Advice) {
 		return "dpkg can't list the packages of " + node, kernel.Advise("To see why, run %s there.", kernel.Typed("sudo dpkg --audit"))
 	case "interrupted":
 		clause = "dpkg was interrupted on " + node
+		// The script prints "-" if only dpkg's journal shows the interruption, and otherwise the packages.
 		if p.Detail != "-" {
 			clause = "dpkg has left " + p.names() + " half installed on " + node
 		}

@@ -112,7 +112,8 @@ func Read(res kernel.Result) Reading {
 		}
 	}
 	// An installation prints much, and its last lines are all that matters. A list has to be whole.
-	if !understood || res.Cut && len(r.Changed) == 0 {
+	isInstallation := len(r.Changed) > 0
+	if !understood || res.Cut && !isInstallation {
 		r.Problems = append(r.Problems, Problem{Kind: unreadable})
 		r.Described = false
 		r.Listed = false

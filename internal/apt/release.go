@@ -33,6 +33,7 @@ func (r Release) Ended(now time.Time) bool {
 		return !now.Before(firstOf(2000+major, minor+1+r.ubuntuMonths(major, minor)))
 	case r.ID != "debian":
 		return false
+	// The long-term support of Debian 11 ends in August 2026, two months later than the rule below says.
 	case major == 11:
 		return !now.Before(firstOf(2026, 9))
 	}
@@ -45,6 +46,7 @@ func (r Release) ubuntuMonths(year, month int) int {
 	switch longTerm := year%2 == 0 && month == 4; {
 	case !longTerm:
 		return 9
+	// Expanded Security Maintenance gives a long-term release about ten years instead of five, from 14.04 on.
 	case r.Extended && year > 12:
 		return 121
 	}

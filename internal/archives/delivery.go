@@ -45,6 +45,7 @@ func Usable(c kernel.Cluster, id string) (backups.Archive, error) {
 	switch {
 	case a.Path == "":
 		return a, kernel.Refuse(see, "the export of run %s failed and left no archive", id)
+	// Without a good copy, only the original is left. Its node must be on record, and it must be unchanged there.
 	case len(a.GoodCopies()) == 0 && (a.Node == "" || !a.OnNode()):
 		again := kernel.Advice{}
 		if slices.ContainsFunc(a.Places(), func(one backups.Copy) bool { return one.Seen != backups.Missing }) {
@@ -188,6 +189,7 @@ func DeliveryVerdict(c kernel.Cluster, a backups.Archive, p kernel.Plan, rs kern
 			continue
 		}
 		for i, made := range s.Load.Copies {
+			// The transfer reports on each copy that it has tried as c0, c1 and so on, and on the original as "node".
 			if key := "c" + strconv.Itoa(i); wrong(key) {
 				made.Seen, made.SeenAt = seen[key], c.Asked
 				news.Copies = append(news.Copies, made)

@@ -176,6 +176,7 @@ func FailedSince(c kernel.Cluster) string {
 // Listed returns the archives that still exist on a node or as a copy, the newest first. The command `backups` lists them.
 func Listed(c kernel.Cluster) []backups.Archive {
 	all := slices.DeleteFunc(slices.Clone(c.History.Archives),
+		// A failed export has no path. Gone is set once an archive has left its node.
 		func(a backups.Archive) bool { return a.Path == "" || a.Gone != "" && len(a.Copies) == 0 })
 	slices.SortFunc(all, func(a, b backups.Archive) int { return backups.Older(b, a) })
 	return all

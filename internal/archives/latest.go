@@ -20,6 +20,7 @@ func WithBackupID(op kernel.Operation, r kernel.Request, c kernel.Cluster) (kern
 		return op.ChooseLatest(r, c)
 	}
 	id, err := LatestBackup(r, c, op.AnyCluster)
+	// A procedure's parameter takes a produced file, and not one of kato's archives.
 	if op.Params[i].TakesBackup() {
 		id, err = latestFile(op.Params[i], c)
 	}
@@ -33,6 +34,7 @@ func WithBackupID(op kernel.Operation, r kernel.Request, c kernel.Cluster) (kern
 
 // LatestBackup returns the ID of the cluster's last verified backup of the whole cluster. It never chooses a backup of
 // another cluster, or of a former core: people have to name those.
+// takesOthers is true if the command accepts the ID of another cluster's backup, which only changes the advice.
 func LatestBackup(r kernel.Request, c kernel.Cluster, takesOthers bool) (string, error) {
 	if a, ok := formerBackup(c); ok {
 		byID := r.Plain()
@@ -70,6 +72,7 @@ func latestFile(p kernel.Param, c kernel.Cluster) (string, error) {
 func NamedBackup(p kernel.Param, c kernel.Cluster, id string) (backups.Archive, error) {
 	var named, fitting []string
 	for _, a := range c.History.Archives {
+		// A produced file has its own ID in Run, and that of its run in Of. A record without a path has no file.
 		if a.Run != id && a.Of != id || a.Path == "" {
 			continue
 		}

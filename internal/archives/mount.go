@@ -61,6 +61,7 @@ func MountFindings(c kernel.Cluster, node, dir string, now backups.Mount) (findi
 		findings = append(findings, kernel.Finding{Level: kernel.Warn, Key: "unseen-mount", Subjects: []string{node},
 			Text: "alsbot couldn't read which filesystem " + dir + " on " + who + " is on; it was " + last.Mount.String() + " when run " +
 				last.Run + " exported to it", Fix: kernel.Advise("Check with %s there.", kernel.Typed("df"))})
+	// The directory now belongs to a mount point further up, so the filesystem of the last archive isn't mounted.
 	case known && now.Above(*last.Mount):
 		findings = append(findings, kernel.Finding{Level: kernel.Stop, Key: "mount-gone", Subjects: []string{node},
 			Text: dir + " on " + who + " was on " + last.Mount.String() + " when run " + last.Run +

@@ -32,6 +32,7 @@ const maxBatchSize = 200
 func Batches(id kernel.StepID, all []backups.Archive) []Batch {
 	var out []Batch
 	for _, a := range all {
+		// Early versions didn't record the node, so there is nobody to ask about such an archive.
 		if a.Node == "" {
 			continue
 		}
@@ -100,6 +101,7 @@ func States(rs kernel.Results, id kernel.StepID, all []backups.Archive) map[stri
 			case "", "unreadable":
 			case backups.Missing:
 				states[a.Run] = backups.Missing
+				// The file may still exist if the filesystem that it was on isn't mounted now.
 				if a.Hidden(seen["p"+strconv.Itoa(i)]) {
 					states[a.Run] = stateHidden
 				}
@@ -129,7 +131,9 @@ func WithStates(c kernel.Cluster, states map[string]string) (kernel.Cluster, []b
 		}
 		switch state := states[a.Run]; {
 		case state == StateUnknown || state == stateHidden:
+			// Away marks that nobody can tell at present whether the archive is there. It isn't stored.
 			a.Away = c.PlannedAt()
+		// A problem is news only if the last reading hadn't found one already.
 		case (state == backups.Missing || state == backups.Altered || state == backups.Damaged) && !a.Spoiled():
 			found.Seen = state
 		case IsPresent(state) && a.Seen == backups.Missing:

@@ -55,6 +55,7 @@ func (t TargetArg) Finding(probe kernel.Result, seen map[string]string, base str
 	if err := kernel.CheckPath("the directory on "+who, kernel.KindPath, seen["real"]); err != nil {
 		return kernel.FindingOf(kernel.Stop, err), true
 	}
+	// /root is allowed as the default target, because it is the home of a login user who is root.
 	if s, own := precheck.SystemDir(seen["real"]); own && (t.Value != "" || s != "/root") {
 		f := kernel.FindingOf(kernel.Stop, precheck.RefuseSystemDir(seen["real"], s))
 		f.Fix.Reword = true

@@ -84,6 +84,7 @@ func (f *neededFile) provide(out *kernel.Plan, c kernel.Cluster, values kernel.P
 		filled[f.placeholder] = []string{a.Path}
 		return filled, []kernel.Step{unchanged}, nil
 	}
+	// A copy is needed. The reading says something about the original only if this is the node that made it.
 	if c.StepNode(a.Node) != f.Node {
 		out.Findings.Add(f.Secrets(c)...)
 	} else if state != "" {

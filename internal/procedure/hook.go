@@ -36,6 +36,7 @@ func WithHooks(p kernel.Plan, c kernel.Cluster, hooks []kernel.Hook) (kernel.Pla
 			return p, err
 		}
 		for i := range last {
+			// The hooks after an operation run even if it has failed.
 			last[i].Always = true
 		}
 		before = append(before, first...)
@@ -51,6 +52,7 @@ func WithHooks(p kernel.Plan, c kernel.Cluster, hooks []kernel.Hook) (kernel.Pla
 func hookFailureFacts(hooks []kernel.Step) []kernel.Fact {
 	var stop, warn []string
 	for _, s := range hooks {
+		// alsbot has added this step to read a hook's file, so it is no hook of its own.
 		if s.Produces != "" {
 			continue
 		}
@@ -104,6 +106,7 @@ func NoteHooks(v *kernel.Verdict, p kernel.Plan, rs kernel.Results) {
 		}
 		told := strings.TrimPrefix(f.Text, "hook ")
 		switch {
+		// Always marks a hook after the operation. It fails only a run that has succeeded so far.
 		case s.Tolerate, s.Always && v.Outcome != kernel.Succeeded:
 			v.AddRemark("A hook failed: "+told, kernel.Advice{})
 		case s.Always:

@@ -65,6 +65,7 @@ func judgeProcedure(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 		v.Outcome = kernel.Outcome(v.Found.Outcome())
 		v.Summary = "Every step ended, but " + unmet[0] + "."
 		v.Next = fix.Or(kernel.ReadOutput)
+		// While the patience lasts, Waiting has the verification repeated. Unseen makes a wait that runs out end as unconfirmed.
 		if p.Patience > 0 {
 			v.Unseen = v.Outcome == kernel.Unconfirmed
 			v.Outcome = kernel.Waiting
@@ -83,6 +84,7 @@ func judgeProcedure(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 		v.Summary = "Every step ended" + status + ". Not confirmed: the procedure verifies nothing."
 	default:
 		v.Summary = fmt.Sprintf("Done and verified: %s.", prose.ListOrNone(prose.Unique(stepNames(p.Verify))))
+		// Then is a command that people should type after the verification has succeeded.
 		if e := p.Verify[0].Expect; e != nil && e.Then != "" {
 			v.Next = kernel.Offer("Then type %s again.", c.Command(e.Then))
 		}
@@ -96,6 +98,7 @@ func judgeProcedure(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 
 // failureCounts reports whether the failure of a step counts against the procedure. A read counts even if the run went on after it.
 func failureCounts(s kernel.Step) bool {
+	// A step with patience is repeatable too, because it runs until it ends as expected, but it may change things.
 	isRead := s.Repeatable && s.Patience == 0
 	return isRead || !s.Tolerate || s.Expect != nil && s.Expect.Counts
 }

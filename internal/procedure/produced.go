@@ -20,6 +20,7 @@ import (
 const fileKey = ":file"
 
 // readingStep returns the step that reads what a task's step has made.
+// The argument "new" makes the script fail if the file is missing, empty or unreadable.
 func readingStep(t kernel.Task, s kernel.Step, file string) kernel.Step {
 	return kernel.Step{Key: s.Key + fileKey, Name: "read " + path.Base(file), Node: s.Node,
 		Argv:       kernel.Script(archives.FileScript, "alsbot-file", file, "new"),
@@ -31,6 +32,7 @@ func readingStep(t kernel.Task, s kernel.Step, file string) kernel.Step {
 // that the first command of a pipe failed, which a shell doesn't report.
 func ProducedFiles(p kernel.Plan, c kernel.Cluster, rs kernel.Results) (out []backups.Archive, doubts []string) {
 	for i, s := range p.Steps {
+		// Produces marks the step that reads a file. The step before it has made that file.
 		if s.Produces == "" || i == 0 {
 			continue
 		}
@@ -55,6 +57,7 @@ func ProducedFiles(p kernel.Plan, c kernel.Cluster, rs kernel.Results) (out []ba
 				c.History.Sizes = append(c.History.Sizes, old.Size)
 			}
 		}
+		// The plan's verifications are those of the operation, and say nothing about a hook's file.
 		refuted := !s.OfHook() && failsVerification(s.Produces, p, rs)
 		if least := archives.MinSize(c); bytes < least {
 			a.Verdict = backups.Suspect

@@ -10,9 +10,11 @@ import (
 
 // rolled returns a plan whose steps run node by node. Each node gets the steps whose `on` names it, in the procedure's order.
 func rolled(out kernel.Plan, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+	// With no node named, this only refuses a cluster whose list of nodes is unknown.
 	if err := c.RequireListedNode(""); err != nil {
 		return out, err
 	}
+	// No check can see a procedure's work as done, so Repeats makes a retry leave out what the earlier run has done.
 	work := roll.Work{Repeats: true}
 	for _, node := range roll.Order(c) {
 		own := slices.DeleteFunc(slices.Clone(out.Steps), func(s kernel.Step) bool { return s.Node != c.StepNode(node) })
@@ -35,6 +37,7 @@ func judgeConfigured(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kerne
 		_, found := rs.Find(s.Key, s.Node)
 		return found
 	}
+	// The table leaves out a roll's own waits, and the steps of turns that didn't run. Conclude reports on those.
 	commands := p
 	commands.Steps = slices.DeleteFunc(slices.Clone(p.Steps), func(s kernel.Step) bool {
 		return s.Turn.Node != "" && (s.Turn.Waits() || !ran(s))

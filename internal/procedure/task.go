@@ -49,6 +49,7 @@ func (p Procedure) steps(part string, tasks []kernel.Task, c kernel.Cluster, val
 		if part != "step" { // Checks and verifications only read. Their failure must not stop the run: the plan or the verdict reports it.
 			steps[i].Tolerate, steps[i].Repeatable = true, true
 		}
+		// Only some people may request this read, so the text of a failure must not quote its output.
 		if e := steps[i].Expect; e != nil && len(p.Who) > 0 && p.Effect == kernel.Read {
 			steps[i].Expect = &kernel.Expect{Exit: e.Exit, Match: e.Match, Private: true}
 		}
@@ -112,6 +113,7 @@ func taskNodes(c kernel.Cluster, on string) ([]string, error) {
 	if on == kernel.Core {
 		return []string{kernel.Core}, nil
 	}
+	// With no node named, this only refuses a cluster whose list of nodes is unknown.
 	if err := c.RequireListedNode(""); err != nil {
 		return nil, err
 	}

@@ -35,6 +35,7 @@ func Checks(c kernel.Cluster) (probes []kernel.Step) {
 		for _, s := range taskSteps(c, "roll-check", c.Roll.Healthy, c.StepNode(node)) {
 			s.Repeatable = true
 			s.Tolerate = true
+			// A check fails as soon as it doesn't meet its Expect, and has no patience of its own.
 			s.Conduct = kernel.Conduct{Enforced: true}
 			probes = append(probes, s)
 		}
@@ -56,6 +57,7 @@ func healthPatience(c kernel.Cluster) (longest time.Duration) {
 // checkedBy returns the nodes whose health a step waits for.
 func checkedBy(c kernel.Cluster, s kernel.Step) []string {
 	return slices.DeleteFunc(c.NodeNames(), func(node string) bool {
+		// Before a turn, the other nodes must be healthy. After it, the node itself must be.
 		if s.Turn.Phase == turn.Others {
 			return node == s.Turn.Node
 		}
@@ -106,6 +108,7 @@ func failedCheck(checks []kernel.Step, on string, rs kernel.Results) (why string
 		r, _ := rs.Find(s.Key, on)
 		switch f, failed := failure.Why(r, failure.ExpectationOf(s)); {
 		case !failed:
+		// This probe only tests the contact with the node, and is no check of the config that could be named.
 		case s.Key == probeBoot.Key:
 			return f.Reason, f.Fix
 		default:

@@ -153,6 +153,7 @@ func WithConduct(s kernel.Step, t kernel.Task) kernel.Step {
 		s.Expect = nil
 		return s
 	}
+	// A step that waits, or expects more than status 0, fails as soon as it misses its Expect, and not only in the verdict.
 	s.Enforced = t.Patience > 0 || t.Expect.Exit != 0 || t.Expect.Match != ""
 	s.Patience = t.Patience
 	s.Repeatable = s.Repeatable || t.Patience > 0

@@ -89,11 +89,13 @@ func passed(s kernel.Step, r kernel.Result, ran bool) bool {
 	if !ran || r.NotBegun {
 		return false
 	}
+	// A tolerated step may fail. Any other must have ended by itself, with the expected status.
 	return s.Tolerate || r.Trouble == "" && r.Exit == GoodExit(s)
 }
 
 // GoodExit returns the exit status with which a step succeeds.
 func GoodExit(s kernel.Step) int {
+	// Unless a step is Enforced, only the verdict looks at its Expect.
 	if s.Enforced && s.Expect != nil {
 		return s.Expect.Exit
 	}
@@ -141,6 +143,7 @@ func Rebooted(p kernel.Plan, rs kernel.Results) (nodes []string) {
 
 // RebootedNow is like Rebooted, without the reboots of the run that a retry continues.
 func RebootedNow(p kernel.Plan, rs kernel.Results) []string {
+	// The earlier run's progress is kept in Roll.
 	p.Roll = nil
 	return Rebooted(p, rs)
 }
@@ -158,6 +161,7 @@ func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 			v.Next = r.Fix.AsSentence()
 		}
 		v.Outcome = kernel.Failed
+		// The failure is certain, so the verdict neither waits for an unseen node nor says that there was nothing to do.
 		v.Unseen = false
 		v.Idle = false
 		v.Account.Touched = whatWasTouched(Progress(p, rs))

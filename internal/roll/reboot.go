@@ -37,7 +37,8 @@ func RebootOrder(s kernel.Step, bootID string) []string {
 
 // RebootWanted reports whether a step has to reboot its node, given the results of the steps before it.
 func RebootWanted(s kernel.Step, rs kernel.Results) bool {
-	return s.If == "" || saysNeeded(rs, s.If, s.Node)
+	unconditional := s.If == ""
+	return unconditional || saysNeeded(rs, s.If, s.Node)
 }
 
 // saysNeeded reports whether the step with a key has printed that its node needs a reboot.
@@ -61,6 +62,7 @@ func Spared(c kernel.Cluster, rs kernel.Results, node string) string {
 
 // MayReboot reports whether alsbot may reboot a node that has a certain boot ID.
 func MayReboot(c kernel.Cluster, node, id string) bool {
+	// A node with the boot ID of the alsbot host is that host. An unknown ID is no reason to spare a node.
 	return !neverReboots(c, node) && (id == "" || id != c.OwnBootID)
 }
 
@@ -99,6 +101,7 @@ func ownSteps(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, t Turn) []ker
 	}
 	p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "roll-spared", Subjects: []string{t.Node},
 		Text: kernel.NodeName(t.Node) + " won't be rebooted, because " + why})
+	// No probe will ask this node whether it needs a reboot, so the plan itself records that it does.
 	if t.Needed == nil || len(t.Steps) == 0 {
 		p.Roll.Spared = append(p.Roll.Spared, t.Node)
 	}

@@ -13,6 +13,7 @@ import (
 // remaining returns the turns without the work that the run before a retry has done, and notes that run's progress in the plan.
 func remaining(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) (turns []Turn) {
 	earlier := c.History.Rolls
+	// Earlier progress counts only in a retry, and only for work that the checks can't see as done.
 	if !w.Repeats || !earlier.Retry {
 		return slices.Clone(w.Turns)
 	}
@@ -25,6 +26,7 @@ func remaining(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) (tur
 		switch {
 		case was.State == turn.Done:
 			done = append(done, t.Node)
+		// The operation's own steps have succeeded. A turn without steps only brings the node back into service.
 		case was.Worked:
 			turns = append(turns, Turn{Node: t.Node})
 		case was.Reboot.State == turn.Rebooted:
@@ -44,6 +46,7 @@ func remaining(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) (tur
 
 // afterReboot returns the part of a turn that follows the reboot with a key.
 func afterReboot(t Turn, key string) Turn {
+	// The roll's own reboot is the last step of the work, so no step follows it.
 	if key == stepReboot.Key {
 		return Turn{Node: t.Node}
 	}

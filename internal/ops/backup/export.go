@@ -172,7 +172,8 @@ func planExport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	if r.Arg(0) == "" && seen["target"] == "file" {
 		// Another export began in the same second. An archive may replace another
 		// one only if a person named the file.
-		base = archiveName(c, true)
+		const withRunID = true
+		base = archiveName(c, withRunID)
 		seen["target"] = "absent"
 	}
 	dest := destinationOf(c, c.StepNode(exportNode(r, c)), base, temp, seen)
@@ -195,6 +196,7 @@ func planExport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	}
 	p.Steps = exportSteps(r, c, dest)
 	p.Verify = []kernel.Step{targetProbe(probeTargetAfter, dest.node, dest.dir, base, temp)}
+	// If maintenance mode couldn't be read, the plan now has a finding that says so, and no steps.
 	if r.Has("maintenance") && !judge.WithMaintenance(c, &p, rs) {
 		return p, nil
 	}
@@ -265,6 +267,7 @@ func exportSteps(r kernel.Request, c kernel.Cluster, dest destination) []kernel.
 		{Key: stepSettle.Key, Name: stepSettle.Label, Node: dest.node,
 			Argv:    kernel.Script(stamp+archives.ReadScript+exportSettle, "alsbot-settle", archive),
 			Figures: []int64{c.MaxSize}, Limit: 6 * time.Hour},
+		// With Weigh, this step's figures are computed from the reading, and tell the script which name the archive gets.
 		{Key: stepKeep.Key, Name: stepKeep.Label, Node: dest.node,
 			Argv: kernel.Script(stamp+exportKeep, "alsbot-keep", archive, dest.target, dest.suspect, dest.was, dest.aside), Weigh: true,
 			Limit: kernel.ReadLimit},

@@ -28,6 +28,7 @@ func katoWarning(r kernel.Result) string {
 
 // readMembers returns the first two components of the paths in the archive. The node lists them only if there are not too many.
 func readMembers(seen map[string]string) (members []string) {
+	// The node prints members=many if there are too many, and otherwise the keys m1, m2 and so on.
 	for i := 1; seen["members"] == ""; i++ {
 		m, ok := seen["m"+strconv.Itoa(i)]
 		if !ok {
@@ -97,6 +98,7 @@ func exportGaps(r kernel.Request, c kernel.Cluster, a backups.Archive) (gaps []k
 		gap(inspect, "It seems to hold no data of %s, although the cluster has such roles", prose.List(lacks))
 	}
 	last := lastVerifiedOn(c.History, a.Node)
+	// Lacks has the parts that are missing since an earlier version of kato. Only those that have just disappeared are reported.
 	if news := slices.DeleteFunc(slices.Clone(a.Lacks), func(m string) bool { return !slices.Contains(last.Members, m) }); len(news) > 0 {
 		gap(inspect, "It lacks parts that the last archive, made by kato %s, had: %s", printed.QuotedName(last.Version, 60),
 			prose.List(printed.QuotedNames(news)))

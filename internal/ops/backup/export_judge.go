@@ -50,6 +50,7 @@ func newArchive(r kernel.Request, c kernel.Cluster, rs kernel.Results) (a backup
 	}
 	c.History = comparableHistory(r, c)
 	now, wants := archiveState(c, a, seen, rs)
+	// The archive has no earlier state. A failed step is one of its facts, so Judge is not told of it separately.
 	found = state.Judge(nil, now, wants, false)
 	switch found.Outcome() {
 	case state.Succeeded:
@@ -164,6 +165,7 @@ func keepFigures(a backups.Archive, stamp int64) []int64 {
 		name = 2
 	}
 	out := []int64{name, a.Size}
+	// The stamp lets the node notice a write since the reading. It is 0 if the node has printed none.
 	if stamp == 0 || a.Verdict == backups.Failed {
 		return out
 	}
@@ -196,6 +198,7 @@ func exportWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 	why := found.Missing()
 	file := p.Wants[0].Subject
 	_, began := rs.Of(kernel.StepPrepare, "")
+	// Once the export has begun, this wording describes a failed step itself.
 	end := judge.Wording{Told: began, Again: exportAdvice(a, rs)}
 	a.Path = named["path"]
 	switch {
@@ -204,6 +207,7 @@ func exportWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 	case a.Path == "":
 		a.Verdict = backups.Failed
 		why = stepKeep.Label + " didn't run"
+	// The small size is the only doubt, and an approver can accept that.
 	case a.OnlySmall:
 		why, end.Again = tooSmallAdvice(c, comparableHistory(r, c), a)
 	case a.Verdict == backups.Suspect:
@@ -273,6 +277,7 @@ func byteCount(n int64) string { return fmt.Sprintf("%d bytes", n) }
 
 // displacedArchives returns updates to the records of earlier archives at the new archive's path. Their file was moved aside, or had
 // already been changed or removed.
+// was describes what the plan found at the path, such as "12 bytes". aside is the new name of that file, or "" if none was moved.
 func displacedArchives(c kernel.Cluster, a backups.Archive, was, aside string) (news []backups.Archive) {
 	var mount backups.Mount
 	if a.Mount != nil {
@@ -303,6 +308,7 @@ func exportReport(a backups.Archive) string {
 func permissionWarning(rs kernel.Results) (note string, fix kernel.Advice) {
 	for _, id := range []kernel.StepID{kernel.StepPrepare, stepSettle} {
 		r, _ := rs.Of(id, "")
+		// The mode looks like -rw-------, whose last six characters are the rights of the group and of others.
 		if mode := kernel.KeyValues(r.Output)["mode"]; len(mode) == 10 && mode[4:] != "------" {
 			return " Other users of its node may be able to read it: its mode is " + printed.QuotedName(mode, 10) + ".",
 				kernel.Advise("Mount that filesystem so that only its owner can read it (for CIFS: " +

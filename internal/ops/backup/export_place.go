@@ -19,7 +19,8 @@ import (
 // exportNames returns the directory ("" is the login user's home) and the base
 // names of the target and of the private directory.
 func exportNames(r kernel.Request, c kernel.Cluster) (dir, base, temp string, err error) {
-	base = archiveName(c, false)
+	const withRunID = false
+	base = archiveName(c, withRunID)
 	dir = c.BackupDir
 	if file := r.Arg(0); file != "" {
 		dir, base = path.Split(file)
@@ -86,6 +87,7 @@ func spaceFindings(c kernel.Cluster, seen map[string]string, ip string) []kernel
 		out = append(out, kernel.Finding{Level: kernel.Warn, Key: "unseen-free-space", Subjects: []string{ip},
 			Text: "the free space in " + dir + " on " + kernel.NodeName(ip) + " couldn't be read",
 			Fix:  kernel.Advise("Check with %s there.", kernel.Typed("df"))})
+	// Sizes has the sizes of earlier archives, the newest first. Without one, less than 1 GiB is worth a warning.
 	case len(c.History.Sizes) == 0 && free < 1<<30:
 		out = append(out, kernel.Finding{Level: kernel.Warn, Key: "free-space", Subjects: []string{ip}, Volatile: true,
 			Text: fmt.Sprintf("%s is free in %s on %s, and there is no earlier export to compare with", prose.Size(free), dir, kernel.NodeName(ip)),
@@ -116,6 +118,7 @@ func comparableHistory(r kernel.Request, c kernel.Cluster) kernel.History {
 	for _, a := range h.Earlier {
 		if a.Verdict == backups.Verified && a.Series() == own.Series() && len(h.Sizes) < sizeSamples {
 			h.Sizes = append(h.Sizes, a.Size)
+			// Somebody has accepted this smaller size, so the sizes before it no longer say what is usual.
 			if a.AcceptedBy != "" {
 				break
 			}

@@ -19,6 +19,12 @@ import (
 // alsbot host. The store may be on the same disk.
 const SpareRoom = 256 << 20
 
+// These are exit statuses of archives.SendScript.
+const (
+	exitFileGone    = 44
+	exitFileDiffers = 45 // The file isn't a readable, regular file of the recorded size.
+)
+
 var stepFetch = kernel.StepID{Key: "fetch", Label: "fetch the archive"}
 
 // Fetch is `backups fetch`, which copies an archive to the alsbot host or to S3. The copy's SHA-256 proves success.
@@ -161,6 +167,7 @@ func destinationProblem(c kernel.Cluster, a backups.Archive, to kernel.Host) (ke
 				disk, to.Dir),
 			Fix: kernel.Advise("Mount it again, then try again; or set another directory in backup.fetch.")}, true
 	}
+	// Parts has the bytes of an interrupted copy, which need no new room. Free is negative if it is unknown.
 	if still := a.Size - to.Parts[copyName(c, a)]; to.Free >= 0 && to.Free-SpareRoom < still {
 		return kernel.Finding{Level: kernel.Stop,
 			Text: fmt.Sprintf("%s is free in %s on the alsbot host; the copy needs %s more, and %s must stay free",
@@ -255,9 +262,9 @@ func fetchedCopy(c kernel.Cluster, a backups.Archive, want kernel.Save, res kern
 		f, _ := failure.Why(res, failure.CleanExit)
 		return backups.Copy{}, printed.Printable(res.Trouble, 300),
 			f.Fix.And(kernel.Advise("When that is fixed, resume with %s.", c.Command("backups", "fetch", a.Run)))
-	case res.Exit == 44:
+	case res.Exit == exitFileGone:
 		return backups.Copy{}, fmt.Sprintf("%s is gone", a.Place()), kernel.Advise("To see others, type %s.", c.Command("backups"))
-	case res.Exit == 45 || seen["state"] == "different":
+	case res.Exit == exitFileDiffers || seen["state"] == "different":
 		return backups.Copy{}, fmt.Sprintf("%s isn't the archive that run %s made. alsbot kept no copy", a.Place(), a.Run),
 			kernel.Advise("To read it again, type %s.", c.Command("backups", "verify", a.Run))
 	case res.Exit != 0 || seen["state"] != "saved" || seen["sha256"] != a.SHA256:

@@ -72,6 +72,7 @@ func judgeList(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Resu
 	for _, a := range shown {
 		rows = append(rows, backupRow(c, a))
 	}
+	// Older counts the archives on record that the history leaves out.
 	total := prose.Count(len(all)+c.History.Older, "archive") + " of @" + c.Name + "."
 	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Summary: archives.LastBackup(c) + archives.FailedSince(c) + " " + total,
 		Report: prose.Table(rows), Table: rows, Archives: news}
@@ -85,6 +86,7 @@ func judgeList(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Resu
 		v.Data.Unseen = last.Unseen()
 	}
 	for _, a := range backups.OnNodes(all) {
+		// Away is set if the check couldn't tell whether the archive is on its node.
 		if !a.OnNode() || !a.Away.IsZero() {
 			v.Concern = true
 		}
@@ -115,6 +117,7 @@ func WithReadings(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel
 			case a.Cluster != c.Name || a.Node == "":
 			case c.StepNode(a.Node) == c.StepNode(probe.Node):
 				states[a.Run], _ = archives.ReadOutcome(a, "", seen)
+			// Another node has read the same file on a shared filesystem. Only a different SHA-256 counts from there.
 			case archives.IsAt(c, a, c.StepNode(probe.Node), file, archives.ReadMount(seen)) && kernel.SHA256Pattern.MatchString(seen["sha256"]) &&
 				seen["sha256"] != a.SHA256:
 				states[a.Run] = backups.Altered
@@ -131,6 +134,7 @@ func backupRow(c kernel.Cluster, a backups.Archive) []string {
 	for _, one := range a.Places() {
 		word := archives.PlaceOf(c, one)
 		if !one.Away.IsZero() {
+			// The question mark shows that the place didn't answer.
 			word += "?"
 		}
 		if one.Good() {

@@ -173,6 +173,7 @@ func judgePrune(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 		f, _ := failure.Why(res, failure.CleanExit)
 		fix = fix.Or(f.Fix)
 		for _, a := range c.History.Archives {
+			// The script names an archive that has to stay if it finds it changed.
 			if said["altered"] != "" && a.Node == b.Node && a.Path == said["altered"] && a.Gone == "" {
 				v.Archives = append(v.Archives, backups.Archive{Run: a.Run, Seen: backups.Altered})
 			}

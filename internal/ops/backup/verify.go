@@ -48,6 +48,7 @@ var Verify = kernel.Operation{
 				Argv: []string{"read", one.Place}, Copy: one, Repeatable: true, Tolerate: true, Limit: kernel.ReadLimit}), nil
 		}
 		read := kernel.Script(archives.MountScript+archives.ReadScript+archives.InspectScript, "alsbot-read", a.Path)
+		// The file of a hook or a procedure needn't be a tar archive, so only its size and SHA-256 are read.
 		if a.File != "" {
 			read = kernel.Script(archives.FileScript, "alsbot-file", a.Path)
 		}
@@ -65,7 +66,8 @@ var Verify = kernel.Operation{
 // is the archive on its node.
 func verifiable(r kernel.Request, c kernel.Cluster) (backups.Archive, *backups.Copy, error) {
 	if r.Arg(0) == kernel.Latest { // Earlier versions stored the word, not the ID.
-		id, err := archives.LatestBackup(r, c, false)
+		const takesOtherClusters = false
+		id, err := archives.LatestBackup(r, c, takesOtherClusters)
 		if err != nil {
 			return backups.Archive{}, nil, err
 		}
@@ -130,6 +132,7 @@ func judgeVerify(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 	// The request didn't ask for a copy, so say why the original wasn't read.
 	if one != nil && r.Flag(flagCopy) == "" {
 		how := "gone"
+		// The original is still there, and the last reading found it altered or damaged.
 		if a.Gone == "" && a.Seen != backups.Missing {
 			how = a.Seen
 		}

@@ -32,6 +32,7 @@ func choosePatches(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *ker
 	if r.Operation != opInstallName {
 		candidates = installedOn(lists.all, lists.now, target)
 	}
+	// With --like, the patches that an earlier run has installed take the place of a name.
 	if c.Like != nil {
 		return chooseProved(p, c, lists, candidates, target)
 	}
@@ -122,6 +123,7 @@ func (l patchLists) find(name string) (kato.Patch, bool) {
 }
 
 // notMissing says why a patch that kato lists is not missing on the target node, or on any node if target is "".
+// waiting is true if the patch is in the list of waiting patches. p.Nodes is true if kato tells on which nodes the patch is.
 func notMissing(c kernel.Cluster, p kato.Patch, target string, waiting bool) string {
 	switch {
 	case p.Nodes && len(p.InstalledOn)+len(p.MissingOn) == 0 &&
@@ -187,6 +189,7 @@ func locatedPatches(c kernel.Cluster, rs kernel.Results, list, where kernel.Step
 		return l, nil //nolint:nilerr // only the list is required
 	}
 	for i, p := range l.Patches {
+		// Nodes is true of an entry that names its nodes. The JSON is used only where it has the patch as still missing somewhere.
 		if known, ok := nodes.Find(p.Name); ok && !p.Nodes && known.Nodes && known.Pending() {
 			l.Patches[i].Nodes = true
 			l.Patches[i].InstalledOn = known.InstalledOn
@@ -236,6 +239,7 @@ func affectedRoles(r kernel.Request, c kernel.Cluster, s kato.Status, patches []
 		for _, role := range p.Roles {
 			for _, ip := range kernel.NodesWithRole(c, s, role) {
 				pair := kernel.RoleOnNode{Role: role, Node: ip}
+				// If kato doesn't tell on which nodes the patch is, every node with the role counts.
 				if (target == "" || target == ip) && (!p.Nodes || slices.Contains(nodes, ip)) && !slices.Contains(out, pair) {
 					out = append(out, pair)
 				}
@@ -251,7 +255,8 @@ func affectedRoles(r kernel.Request, c kernel.Cluster, s kato.Status, patches []
 	return out
 }
 
-// patchedNodes names the nodes that change.
+// patchedNodes names the nodes that change: those that have a patch if installed is true, and otherwise those that lack it.
+// If kato doesn't tell on which nodes a patch is, the patch's roles decide.
 func patchedNodes(c kernel.Cluster, patches []kato.Patch, target string, installed bool) string {
 	if target != "" {
 		return kernel.NodeName(target)

@@ -114,6 +114,7 @@ func checkFirstDEA(c kernel.Cluster, p kernel.Plan, after kernel.Step, rs kernel
 		return on.Node != after.Node
 	}))
 	wants := patchWants(kernel.Request{}, p.PatchNames(), after.Node, nil)
+	// Only the present state counts: there is no earlier state to compare with, and no step has failed.
 	missing := state.Judge(nil, judge.ReadState(c, rs, judge.ReadingAfter, wants), wants, false)
 	had, _ := strconv.Atoi(p.Noted(factInstances))
 	switch has, uncounted := instances(c, rs); {
@@ -146,6 +147,7 @@ func haltedAtFirst(end *judge.Wording, c kernel.Cluster, p kernel.Plan, rs kerne
 	}
 	end.Halted = "Stopped at the first DEA, " + first.Node
 	end.Touched = "The other nodes weren't touched"
+	// The roles of the untouched nodes are no part of the failure, so their misses are moot.
 	for _, on := range p.Roles {
 		if on.Node != first.Node {
 			end.Moot = append(end.Moot, on.Subject())
@@ -163,6 +165,7 @@ func haltedAtFirst(end *judge.Wording, c kernel.Cluster, p kernel.Plan, rs kerne
 	switch {
 	case len(back) == 0:
 		end.Again = kernel.ReadOutput
+		// kato ended well, and the check after it stopped the run. Told keeps the failed step from being described twice.
 		if first.Exit == 0 && strings.Contains(first.Trouble, " is "+judge.PatchMissing) {
 			names := p.PatchNames()
 			end.Told = true

@@ -118,6 +118,7 @@ func patchesByRecord(p kernel.Plan, said state.Fact, seen probe.Restarts, now st
 	facts := state.State{}
 	for _, w := range p.Wants {
 		switch {
+		// The list has decided this want, or it is unknown for another reason, which kato's record can't make up for.
 		case now[w.Subject].Unread != judge.NotByNode:
 		case said.Value == probe.CommandDone, seen.Fact(said).Value == probe.CommandDone:
 			facts[w.Subject] = state.Fact{Value: w.Value}
@@ -146,6 +147,7 @@ func partialResult(p kernel.Plan, missing []state.Miss, seen probe.Restarts) (sa
 	if restarted := slices.Concat(seen.Renewed, seen.Partly); len(restarted) > 0 {
 		return said + "Restarted: " + kernel.RoleWords(restarted)
 	}
+	// That nothing restarted is certain only if the processes of every role were seen.
 	if len(seen.Same) > 0 && len(seen.Unseen) == 0 {
 		return said + "Nothing was restarted"
 	}
@@ -160,6 +162,7 @@ func completeListWants(before, now state.State) (wants []state.Want) {
 	if had := before[listed].Value; had != "" && now[listed].Value != "" {
 		wants = append(wants, state.Want{Subject: listed, Relation: state.AtLeast, Value: had, Doubt: true})
 	}
+	// If kato's own count of patches agreed with its list before, it must still agree. A difference only leaves the run unconfirmed.
 	if _, read := now[counted]; read && before[counted].Value == state.None {
 		wants = append(wants, judge.WantNone(judge.SubjectCounted, true))
 	}
@@ -177,6 +180,7 @@ func unplannedPatches(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now st
 	for _, name := range prose.Unique(names) {
 		on := judge.PatchOn(name, "")
 		was, is := p.Before[on].Value, now[on].Value
+		// The comparison of the states reports a patch only if both values are known and differ.
 		if !slices.Contains(p.PatchNames(), name) && (was == "" || is == "" || was == is) {
 			changes = append(changes, state.Change{Subject: on, Before: cmp.Or(was, "not in the plan"), After: cmp.Or(is, judge.PatchInstalled)})
 		}
@@ -196,7 +200,9 @@ func newlyInstalled(c kernel.Cluster, p kernel.Plan, rs kernel.Results, now stat
 	}
 	return slices.DeleteFunc(patchesOf(now), func(name string) bool {
 		_, known := p.Before[judge.PatchOn(name, "")]
-		return known || p.Noted(judge.SubjectListed) == "" || now[judge.PatchOn(name, "")].Value == judge.PatchMissing ||
+		// A patch counts as new only if the list of all patches was read before the run too.
+		noEarlierList := p.Noted(judge.SubjectListed) == ""
+		return known || noEarlierList || now[judge.PatchOn(name, "")].Value == judge.PatchMissing ||
 			!forSomeNode(c, rs, name)
 	})
 }
@@ -215,8 +221,10 @@ func patchAdvice(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Re
 	wrong := len(missing) > 0
 	old := slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool { return slices.Contains(seen.Renewed, on) })
 	switch {
+	// A patch's state is in doubt, or kato's lists are less complete than before, so a new list has to tell.
 	case wrong && !missing[0].Proven, len(now.Misses(completeListWants(p.Before, now))) > 0:
 		return kernel.Advise("To check, type %s.", c.Command("patch", "status", "--all"))
+	// The patch is listed, but it is unknown whether the reinstall itself has happened.
 	case !wrong && r.Operation == opReinstallName && now[state.Subject{Kind: r.Operation}].Value == "":
 		return kernel.Advise("To check, type %s.", c.Command("logs", "kato"))
 	case !wrong && r.Operation != opReinstallName && len(old) > 0:
@@ -270,6 +278,7 @@ func installAgain(r kernel.Request, c kernel.Cluster) kernel.Typed {
 func updateWording(_ kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, now state.State) judge.Wording {
 	fetched := patchOutcome(c, p, rs)
 	listed := patchesOf(now)
+	// A state has this subject only if the list of waiting patches was read.
 	_, read := p.Before[state.Subject{Kind: judge.SubjectCounted}]
 	changed := read && !slices.Equal(patchesOf(p.Before), listed)
 	switch {
@@ -324,6 +333,7 @@ func earlierPatchWants(r kernel.Request, c kernel.Cluster, p kernel.Plan) []stat
 
 // earlierUpdateWants returns the wants of an old plan of `patch update`, and restores the list of patches that it noted.
 func earlierUpdateWants(r kernel.Request, _ kernel.Cluster, p kernel.Plan) []state.Want {
+	// Plans from before 1.0.0 have only the names on kato's list. The note of SubjectCounted marks that list as read.
 	if listed := p.Earlier.Listed; listed != nil {
 		p.Note(judge.SubjectCounted, state.None)
 		for name := range strings.FieldsSeq(*listed) {

@@ -78,6 +78,7 @@ func checkRelease(p *kernel.Plan, c kernel.Cluster) (ok bool) {
 
 // patchSteps returns the calls of kato on a node. The last has the key of id, and the keys of the others begin with that key.
 func patchSteps(id kernel.StepID, node string, r kernel.Request, c kernel.Cluster, patches []kato.Patch) (steps []kernel.Step) {
+	// Without --like, one call covers all patches.
 	if c.Like == nil {
 		return []kernel.Step{id.Step(node, patchArgv(r, c))}
 	}

@@ -80,17 +80,20 @@ func OldCodeAfter(c kernel.Cluster, before []kernel.OldCode, run string, started
 	patched := slices.ContainsFunc(p.Steps, func(s kernel.Step) bool { return s.ResultKey() == stepPatch.Key })
 	restarted := p.Effect == kernel.Restart && !p.RoleAction().OnlyStarts() && (patched || v.Outcome == kernel.Succeeded)
 	// A role leaves the earlier records if this run has restarted it, or gets a record of this run.
+	// The verdict's Untouched roles have missed their restart, and its Unturned roles were patched without one.
 	superseded := func(on kernel.RoleOnNode) bool {
 		renewed := restarted && slices.Contains(p.Roles, on) && !slices.Contains(v.Untouched, on)
 		return renewed || slices.Contains(v.Unturned, on)
 	}
 	for _, o := range before {
 		o = oldcode.Without(o, superseded)
+		// Roles that are away from kato's status may come back with the old code, so they keep a record alive.
 		if len(o.Roles)+len(o.Away) > 0 && o.Run != run {
 			left = append(left, o)
 		}
 	}
 	if len(v.Unturned) > 0 {
+		// The record's time is by the node's clock, if the plan has noted that.
 		if at, err := time.Parse(time.RFC3339, p.Noted(probe.SubjectClock)); err == nil {
 			started = at
 		}
@@ -122,6 +125,7 @@ func noteOldCode(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, target str
 	}
 	next := kernel.Offer("To restart them, type %s.", kernel.RoleCommands(c, "restart", all)...)
 	text := strings.Join(said, ". Also, ")
+	// A plan with nothing to do gets the text as part of its reason, in place of a warning.
 	if p.Nothing != "" {
 		p.Nothing += ". However, " + text
 		p.Next = p.Next.And(next)

@@ -166,6 +166,7 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 	p.Verify = patchVerify(r, c, rs)
 	p.Patience = probe.RolePatience
 	p.Roles = pairs
+	// With --like, kato is called once for each patch, and restarts roles each time.
 	if c.Like != nil && !r.Has(FlagNoRestart) {
 		warnOfRepeatedRestarts(&p, patches)
 	}

@@ -35,6 +35,7 @@ func judgePatchStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kern
 	list, err := probe.PatchesIn(rs, probe.PatchesID)
 	if err != nil {
 		part := probe.PartialVerdict(err, prose.Count(len(list.Patches), "patch"), kernel.Verdict{Report: patchTable(list.Patches)})
+		// Advice that only says to read the output gets a likely cause added.
 		if part.Next.Generic {
 			part.Next = kernel.Advise("Read the output of this run. If kato couldn't fetch the list of patches, type %s.",
 				c.Command("patch", "update"))
@@ -50,7 +51,8 @@ func judgePatchStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kern
 	shown := pending
 	if r.Has("all") {
 		shown = list.Patches
-		if slices.ContainsFunc(shown, func(p kato.Patch) bool { return !p.Nodes }) {
+		locationsUnknown := slices.ContainsFunc(shown, func(p kato.Patch) bool { return !p.Nodes })
+		if locationsUnknown {
 			return kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Report: patchTable(shown),
 				Summary: "kato knows " + prose.Count(len(shown), "patch") + ", but doesn't say which are installed."}
 		}

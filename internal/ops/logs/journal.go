@@ -54,6 +54,7 @@ func judgeJournal(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.R
 	v := kernel.Verdict{Outcome: kernel.Succeeded}
 	for _, s := range p.Steps {
 		res, _ := rs.Of(stepJournal, s.Node)
+		// journalctl begins its own remarks, such as "-- No entries --", with two dashes.
 		lines := slices.DeleteFunc(printed.Lines(res.Output), func(line string) bool { return line == "" || strings.HasPrefix(line, "-- ") })
 		switch f, bad := failure.Why(res, failure.ExpectationOf(s)); {
 		case bad && missed == nil:

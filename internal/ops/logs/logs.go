@@ -62,6 +62,7 @@ func planLogs(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pla
 		step.Tolerate = len(places) > 1
 		p.Steps = append(p.Steps, step)
 	}
+	// The first place is the worst one. These ranks mean that its process has crashed or is stopped.
 	if first := places[0]; first.rank() <= rankStopped {
 		p.Note(factLogDown, fmt.Sprintf("%s is %s on %s", first.process, first.is, kernel.NodeName(first.node)))
 	}
@@ -120,6 +121,7 @@ func logFailure(r kernel.Request, c kernel.Cluster, res kernel.Result, ran bool)
 		return probe.UnreadVerdict(f.Finding), true
 	case res.Exit != 0:
 		return noLog(r, c, res), true
+	// The output was longer than alsbot keeps, so its beginning is lost.
 	case res.Cut:
 		f, _ := failure.Why(res, failure.CompleteOutput)
 		return probe.UnreadVerdict(f.Finding), true
@@ -164,6 +166,7 @@ func logExcerpt(read kernel.Results) (text string, whole bool) {
 	}
 	var files []file
 	for _, res := range read {
+		// A node whose output is blank gets no heading.
 		if probe.ShownLines(res.Output) == 0 {
 			continue
 		}

@@ -90,9 +90,13 @@ func judgeReport(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 // reportFile describes the report on the core, with the commands that send it and then remove it.
 func reportFile(c kernel.Cluster, seen map[string]string, bytes int64) *kernel.File {
 	file := seen["file"]
+	const (
+		fromFirstByte = "1"
+		noneMustStay  = "0" // The script can first check files that have to stay, and takes their number.
+	)
 	return &kernel.File{
 		Name: "report-" + c.Name + "-" + c.Run + ".tgz", Place: file + " on the core", Node: kernel.Core, Size: bytes, SHA256: seen["sha256"],
-		Send:   kernel.Script(archives.SendScript, "alsbot-send", file, seen["size"], "1"),
-		Remove: kernel.Script(archives.PruneScript, "alsbot-remove", path.Dir(file), "0", file, seen["size"], seen["sha256"]),
+		Send:   kernel.Script(archives.SendScript, "alsbot-send", file, seen["size"], fromFirstByte),
+		Remove: kernel.Script(archives.PruneScript, "alsbot-remove", path.Dir(file), noneMustStay, file, seen["size"], seen["sha256"]),
 	}
 }

@@ -53,6 +53,7 @@ var Nagios = kernel.Operation{
 		"It also has alsbot's own checks of backups, patches and roles.",
 	Example: "monitor nagios @prod",
 	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+		// A node that is named only "the core" has no address that Nagios could check.
 		if len(c.NodeNames()) == 0 || c.Nodes[0].IP == kernel.Core {
 			return kernel.Plan{}, kernel.Refuse(kernel.Advise("To check, type %s.", c.Command("nodes")), "alsbot doesn't know the cluster's nodes")
 		}

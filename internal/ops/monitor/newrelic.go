@@ -42,7 +42,8 @@ var newRelicTasks = procedure.Procedure{
 	Effect: kernel.Change,
 	Words: func(_ kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Placeholders, error) {
 		a := c.Agent
-		if !a.Key {
+		hasLicenseKey := a.Key
+		if !hasLicenseKey {
 			return nil, kernel.Refuse(kernel.Advise("Set %s in alsbot's config, or ALSBOT_MONITORING__NEWRELIC__LICENSE_KEY, and restart alsbot.",
 				secretNewRelic),
 				"there is no licence key for New Relic")

@@ -102,6 +102,7 @@ func rebootsOf(p kernel.Plan) (names []string, certain, core bool) {
 	for _, s := range p.Steps {
 		if s.Reboots && s.Turn.Node != "" {
 			names = append(names, kernel.NodeName(s.Turn.Node))
+			// If names a probe that decides in the turn whether the node reboots.
 			certain = certain && s.If == ""
 			core = core || s.Node == kernel.Core
 		}

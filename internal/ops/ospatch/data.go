@@ -10,6 +10,7 @@ func (n node) unknown() (clause string, fix kernel.Advice) {
 	switch {
 	case len(n.Problems) > 0:
 		return n.Problems[0].Explain(n.name())
+	// The script named no problem, and gave no list of updates. The empty problem says that its output can't be read.
 	case !n.Listed:
 		return apt.Problem{}.Explain(n.name())
 	case !n.SecuritySource:

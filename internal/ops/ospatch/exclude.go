@@ -32,6 +32,7 @@ func ExclusionFindings(c kernel.Cluster, rs kernel.Results) []kernel.Finding {
 	return []kernel.Finding{{Level: kernel.Warn, Text: "os.exclude couldn't be checked: " + clause, Fix: fix}}
 }
 
+// isDescribed reports whether a node's release and installed packages were read.
 func isDescribed(n node) bool { return n.Described }
 
 // unmatchedExclusions warns of each pattern of os.exclude that matches no package on any of the nodes that could be read.
@@ -69,6 +70,7 @@ func architectureProbes(c kernel.Cluster, w work) []kernel.Step {
 // checkNewExclusions stops a plan that is bound to a package which os.exclude has come to name since the first plan.
 func checkNewExclusions(p *kernel.Plan, c kernel.Cluster, w work, rs kernel.Results) {
 	for _, n := range readNodes(c, rs, stepExclude, w.nodes(c)) {
+		// A pattern such as libc6:amd64 can't be matched without the node's architecture, so a node that wasn't read stops the plan.
 		if excludesByArchitecture(c) && !n.Described {
 			p.Findings.Stop(n.unknown())
 			return

@@ -32,6 +32,7 @@ func checkFresh(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node
 	}
 	checkNodes(p, c, nodes)
 	held := leftOut(r, nodes)
+	// With --like, the versions come from an earlier run, and count only on the releases that it has patched.
 	if c.Like != nil {
 		checkReleases(p, c, nodes)
 		held = heldOfProved(nodes)
@@ -56,6 +57,7 @@ func checkFresh(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node
 	if newer := newerThanProved(nodes); newer != "" {
 		warn("newer", newer, kernel.Advice{})
 	}
+	// Where logind ends a session's processes with the session, an installation doesn't outlive its connection.
 	if on := namesOf(nodes, func(n node) bool { return n.LogoutKills && len(n.Plan) > 0 }); len(on) > 0 {
 		warn("logout", "A lost connection would end dpkg on "+prose.NameOrCount(on, "node"),
 			kernel.Advise("Set KillUserProcesses=no in /etc/systemd/logind.conf."))
@@ -71,6 +73,7 @@ func checkNamed(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node
 		if isMisplacedNode(r, c, nodes, name) {
 			continue
 		}
+		// A node whose installed packages weren't read may have the package.
 		if !slices.ContainsFunc(nodes, func(n node) bool { return n.Has(name) || !n.Described }) {
 			p.Findings.Stop(name+" isn't installed on "+prose.NameOrCount(namesOf(nodes, func(node) bool { return true }), "node"),
 				kernel.Advise("alsbot only updates installed packages. To list the updates, type %s.", command(r, c, "os", "status")).
@@ -122,6 +125,7 @@ func leftOut(r kernel.Request, nodes []node) string {
 func checkBound(p *kernel.Plan, c kernel.Cluster, w work, rs kernel.Results) {
 	checkNodes(p, c, readNodes(c, rs, stepCheck, w.nodes(c)))
 	checkNewExclusions(p, c, w, rs)
+	// Only the first plan has read the updates, so its facts and findings about them are taken over.
 	for _, f := range c.Planned.Facts {
 		if strings.HasPrefix(f.Key, keptPrefix) {
 			p.Facts = append(p.Facts, f)

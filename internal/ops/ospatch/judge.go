@@ -37,6 +37,7 @@ func judgePatch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 	remarkOnInstalls(&v, w, installed)
 	noteNewer(v.Data.OS, installed)
 	v.Data.PackageInventory = inventoryOf(c, after)
+	// A run with --like installs only the versions of an earlier run, so even a complete one may leave security updates.
 	if c.Like != nil && len(patched) == len(w) {
 		remarkOnWaiting(&v, r, c, after)
 	}
@@ -110,6 +111,7 @@ func isFailedScript(r kernel.Result) bool {
 
 // prove fails a verdict unless a node has each planned version, or the newer one that the installation has found there.
 func prove(v *kernel.Verdict, c kernel.Cluster, planned []apt.Package, during, after node) {
+	// The node's installed packages weren't read, so nothing is proved. An earlier node's problem keeps its place.
 	if !after.Described {
 		if v.Outcome == kernel.Succeeded {
 			clause, _ := after.unknown()
@@ -130,6 +132,7 @@ func prove(v *kernel.Verdict, c kernel.Cluster, planned []apt.Package, during, a
 	if len(missing) == 0 {
 		return
 	}
+	// A proven failure takes the place of the doubt about an earlier node.
 	if v.Outcome == kernel.Unconfirmed {
 		v.Account.Wrong = nil
 	}
@@ -159,6 +162,7 @@ func remarkOnInstalls(v *kernel.Verdict, w work, nodes []node) {
 	remark := func(g groups, heading string) {
 		if len(g.texts) > 0 {
 			v.AddRemark(heading+": "+prose.UpToThree(g.texts), kernel.Advice{})
+			// A total that no item reaches makes the section name the nodes of every item.
 			v.Report += g.section(heading, len(nodes)+1)
 		}
 	}

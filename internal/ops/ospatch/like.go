@@ -18,6 +18,7 @@ var likeFlag = kernel.Flag{Name: kernel.FlagLike, Kind: kernel.KindRun, Label: "
 // explain says what a node's first problem is, and what to do. With --like, another request would want the same versions.
 func explain(c kernel.Cluster, problem apt.Problem, name string) (clause string, fix kernel.Advice) {
 	clause, fix = problem.Explain(name)
+	// "gone" means that the archive no longer has a version, and "unproved" that a needed package is held back or new to the run.
 	if c.Like != nil && (problem.Kind == "gone" || problem.Kind == "unproved") {
 		fix = kernel.Advise("Patch the cluster of run %s again, and use the new run. To take the newest versions untried, type %s.",
 			c.Like.Run, c.Command("os", "patch"))
@@ -39,6 +40,7 @@ func checkReleases(p *kernel.Plan, c kernel.Cluster, nodes []node) {
 				" installed packages only on "+cmp.Or(prose.List(slices.Sorted(maps.Keys(c.Like.Releases))), "an unknown release"),
 				kernel.Advise("Name a run on the same release, or choose another node with --node.").NeedingOtherWords())
 			return
+		// The node's answer leaves out a proved package. The empty problem says that its output can't be read.
 		case slices.ContainsFunc(proved, func(s kernel.Software) bool { return n.Proved[s.Name] == "" }):
 			p.Findings.Stop(apt.Problem{}.Explain(n.name()))
 		}

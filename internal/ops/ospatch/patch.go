@@ -58,6 +58,7 @@ type work map[string][]apt.Package
 // workOf returns the work of a plan.
 func workOf(p kernel.Plan) work {
 	w := work{}
+	// A node that is spared its reboot may have no step, and still belongs to the work.
 	if p.Roll != nil {
 		for _, name := range p.Roll.Spared {
 			w[name] = nil
@@ -194,6 +195,7 @@ func addRoll(p *kernel.Plan, r kernel.Request, c kernel.Cluster, rs kernel.Resul
 		on := c.StepNode(name)
 		p.Steps = append(p.Steps, stepDownload.Step(on, apt.InstallCommand(apt.Download, w[name])).WithLimit(downloadLimit))
 		install := stepInstall.Step(on, apt.InstallCommand(apt.Install, w[name]))
+		// dpkg must not be interrupted, so a cancel or a time limit waits for its end.
 		install.Finishes = true
 		turns = append(turns, roll.Turn{Node: name, Steps: []kernel.Step{install}, Reboot: !r.Has(flagNoReboot), Needed: apt.RebootNeedCommand()})
 	}

@@ -60,6 +60,7 @@ func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	if text, fix := undecided(r, c, nodes); text != "" && !r.Has(flagAll) {
 		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "os-undecided", Volatile: true, Text: text, Fix: fix})
 	}
+	// Repeats makes a retry leave out the nodes that are done, which no check could tell with --all.
 	roll.Plan(&p, c, rs, roll.Work{Turns: turns, Repeats: true})
 	switch {
 	case len(p.Steps) > 0:
@@ -80,6 +81,7 @@ func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 func rebootTurn(c kernel.Cluster, rs kernel.Results, name string, needed []string) roll.Turn {
 	t := roll.Turn{Node: name, Reboot: true, Needed: needed}
 	if roll.Spared(c, rs, name) == "" { // A spared node gets no step, because any step would drain it for nothing.
+		// Without packages, the command only makes sure that dpkg is neither running nor interrupted.
 		t.Steps = []kernel.Step{stepIdle.Probe(c.StepNode(name), apt.InstallCommand(apt.Download, nil)).WithLimit(idleLimit)}
 	}
 	return t
@@ -87,6 +89,7 @@ func rebootTurn(c kernel.Cluster, rs kernel.Results, name string, needed []strin
 
 // undecided says which nodes can't tell whether they need a reboot; "" if all can.
 func undecided(r kernel.Request, c kernel.Cluster, nodes []node) (text string, fix kernel.Advice) {
+	// A node that wasn't read at all is reported for that, and not here.
 	names := namesOf(nodes, func(n node) bool { return n.Described && n.Reboot == kernel.RebootUnknown })
 	if len(names) == 0 {
 		return "", fix

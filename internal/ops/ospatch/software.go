@@ -55,6 +55,7 @@ func inventoryOf(c kernel.Cluster, nodes []node) *kernel.Inventory {
 	seen := &kernel.Inventory{Whole: len(nodes) == len(c.Nodes) && c.HasNodeList()}
 	distinct := map[kernel.Software]bool{}
 	for _, n := range nodes {
+		// The inventory is whole only if the installed packages of every node were read, which Described says.
 		seen.Whole = seen.Whole && n.Described && len(n.Installed) > 0
 		for name, has := range n.Installed {
 			if n.Described && has.State == "installed" {

@@ -138,7 +138,7 @@ func statusTable(c kernel.Cluster, nodes []node) string {
 		counted := n.counted(c)
 		row := []string{n.name(), strconv.Itoa(counted.Security), strconv.Itoa(counted.Other), string(n.Reboot)}
 		switch {
-		case !n.Described:
+		case !n.Described: // Not even the node's need for a reboot was read.
 			row = []string{n.name(), "unknown"}
 		case counted.Unknown != "":
 			row[1], row[2] = "unknown", "?"
@@ -161,6 +161,7 @@ func ageList(nodes []node) string {
 			ages.add(prose.Duration(n.ListsAge.Truncate(time.Minute))+" old", n.name())
 		case n.ListsAge >= 0:
 			ages.add("under a minute old", n.name())
+		// The node was read, and a negative age then means that there has been no refresh.
 		case n.Described:
 			ages.add("never refreshed", n.name())
 		}
@@ -215,6 +216,7 @@ func rebootList(nodes []node) string {
 		switch {
 		case n.RebootFor != "":
 			reasons.add("needed for "+n.RebootFor, n.name())
+		// The node was read, and couldn't tell. A node that wasn't read has its own explanation.
 		case n.Described && n.Reboot == kernel.RebootUnknown:
 			reasons.add("unknown: /boot lacks the running kernel, and no hook writes reboot-required", n.name())
 		}
@@ -265,7 +267,7 @@ func packageState(n node, name string) string {
 		kind = "security update"
 	}
 	switch {
-	case !n.Described:
+	case !n.Described: // The node's installed packages weren't read.
 		return "unknown"
 	case !has:
 		return "not installed"

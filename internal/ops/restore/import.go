@@ -186,6 +186,7 @@ func planImport(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	p.Facts = append([]kernel.Fact{{Key: "source", Name: "source", Value: r.Arg(0)},
 		{Key: "node", Name: "node", Value: kernel.NodeName(importNode(r, c))}}, p.Facts...)
 	p.Steps = []kernel.Step{stepImport.Step(importNode(r, c), append(argv, source))}
+	// The steps that run even after a failure are the cleanup.
 	cleanup := slices.IndexFunc(delivery, func(s kernel.Step) bool { return s.Always })
 	if cleanup < 0 {
 		cleanup = len(delivery)
@@ -264,6 +265,7 @@ func originFindings(r kernel.Request, c kernel.Cluster, sum string, p *kernel.Pl
 	}
 	for _, a := range c.History.Archives {
 		switch {
+		// This backup is known to have left its node, or was never at the path.
 		case a.Gone != "" || a.Path != r.Arg(0):
 		case c.StepNode(a.Node) == importNode(r, c):
 			p.Findings.Warn(fmt.Sprintf("%s has changed since run %s made it: its SHA-256 is different", a.Path, a.Run),
@@ -312,6 +314,7 @@ func archiveFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results,
 	stop := func(fix kernel.Advice, format string, args ...any) {
 		p.Findings.Stop(fmt.Sprintf(format, args...), fix)
 	}
+	// another is like stop, for problems that only a different SOURCE solves.
 	another := func(fix kernel.Advice, format string, args ...any) {
 		stop(fix, format, args...)
 		p.Findings[len(p.Findings)-1].Fix.Reword = true
@@ -343,7 +346,7 @@ func archiveFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results,
 		originFindings(r, c, seen["sha256"], p)
 		serviceFindings(r, c, strings.Fields(seen["holds"]), "the archive", p)
 		p.Note(factRecorded, strings.Join(archives.RunsThatMade(c, importNode(r, c), r.Arg(0), seen["sha256"], archives.ReadMount(seen)), " "))
-		size.archive = 0
+		size.archive = 0 // The archive is on the node already, so no room is needed for a copy.
 		return r.Arg(0), size, []kernel.Step{archives.UnchangedStep(importNode(r, c), r.Arg(0), seen["sha256"])}
 	}
 	return "", size, nil

@@ -21,6 +21,7 @@ import (
 // importDelivery returns the backup that an import names, and where its private copy goes.
 func importDelivery(r kernel.Request, c kernel.Cluster) (archives.Delivery, error) {
 	put, err := deliveryOf(r, c)
+	// File names the hook or procedure step that made the backup. It is empty for kato's archives.
 	if err == nil && put.Archive.File != "" {
 		return put, kernel.Refuse(kernel.Advise("To copy it to a node, type %s. Then restore it there.",
 			c.Command("backups", "put", put.Archive.Run)),
@@ -30,6 +31,7 @@ func importDelivery(r kernel.Request, c kernel.Cluster) (archives.Delivery, erro
 		return put, kernel.Refuse(kernel.Advise("Use a different backup."), "backup %s contains no files", put.Archive.Run)
 	}
 	var no *kernel.Refusal
+	// No backup was found, so the word may be a host name that only looks like an ID.
 	if errors.As(err, &no) && put.Archive.Run == "" {
 		return put, &kernel.Refusal{Text: no.Text,
 			Next: no.Next.And(kernel.Advise("If it is the old core, write its host name with the domain."))}
@@ -84,6 +86,7 @@ func backupFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results,
 		size.words = fmt.Sprintf("It unpacks to %s. The node read it in full.", prose.Size(size.bytes))
 		serviceFindings(r, c, strings.Fields(seen["holds"]), "the archive", p)
 		p.Note(factRecorded, strings.Join(archives.RunsThatMade(c, put.Node, there, a.SHA256, archives.ReadMount(seen)), " "))
+		// The archive is on the node already, so no room is needed for a copy.
 		size.archive = 0
 		return there, size, []kernel.Step{archives.UnchangedStep(put.Node, there, a.SHA256)}
 	}
@@ -119,6 +122,7 @@ func coverageFindings(r kernel.Request, a backups.Archive, c kernel.Cluster) []k
 		return []kernel.Finding{{Level: kernel.Warn,
 			Text: "the archive has the data of " + kernel.NodeName(a.Node) + ", and the import wipes that of " + kernel.NodeName(node), Fix: fix}}
 	}
+	// Contents is empty if the export had no flag that chooses or excludes data.
 	if !wholeCluster(r) || a.Whole() && a.Contents == "" {
 		return nil
 	}

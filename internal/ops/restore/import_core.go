@@ -131,6 +131,7 @@ func oldCoreFindings(r kernel.Request, c kernel.Cluster, rs kernel.Results, p *k
 	var pairs []kernel.RoleOnNode
 	core := kernel.CoreOf(nodes, "")
 	for _, n := range nodes {
+		// The host is a node of the old cluster but not its core. kernel.Core would mean that the list doesn't tell which node that is.
 		if wholeCluster(r) && slices.Contains(at, n.IP) && core != n.IP && core != kernel.Core {
 			p.Findings.Stop(host+" isn't the core of the old cluster, "+core+" is", kernel.Advise("Name that one.").NeedingOtherWords())
 		}

@@ -20,6 +20,8 @@ import (
 
 const factRecorded = "runs that made the archive"
 
+// importWants returns the goal of an import: kato has finished it, no part or application has failed, and the roles run.
+// Gaps in kato's report only leave the run unconfirmed.
 func importWants(pairs []kernel.RoleOnNode) []state.Want {
 	wants := []state.Want{
 		{Subject: state.Subject{Kind: judge.SubjectImport}, Value: probe.CommandDone},
@@ -85,6 +87,7 @@ func importWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.
 // importAdvice says what to do after an import that didn't succeed.
 func importAdvice(r kernel.Request, said state.Fact, in kato.Imported) kernel.Advice {
 	switch {
+	// kato's history lacks the import, so its output can't be relied on.
 	case said.Value == probe.NotInHistory:
 		return kernel.Advise("Check the console for the applications.")
 	case said.Value == "", said.Value == probe.CommandDone && len(in.Failed)+len(in.Lost) == 0:
@@ -132,10 +135,12 @@ func addSourceOutcome(end *judge.Wording, c kernel.Cluster, p kernel.Plan, rs ke
 		end.Halted = "Nothing was imported, and nothing was wiped"
 		end.Touched = ""
 		end.Again = kernel.Advise("When that is fixed, request it again.")
+		// The first want is the import itself. Since that never began, the misses of the others say nothing.
 		for _, w := range p.Wants[1:] {
 			end.Moot = append(end.Moot, w.Subject)
 		}
 	}
+	// A step with Load brings a copy of the backup to the node.
 	if i := slices.IndexFunc(p.Steps, func(s kernel.Step) bool { return s.Load != nil }); i >= 0 {
 		a, _ := archives.Recorded(c, p.Steps[i].Load.Archive) // The plan was made with this record.
 		brought := archives.DeliveryVerdict(c, a, p, rs)
@@ -147,6 +152,7 @@ func addSourceOutcome(end *judge.Wording, c kernel.Cluster, p kernel.Plan, rs ke
 		}
 	}
 	check, _ := rs.Of(archives.StepSame, "")
+	// The step prints "now" only if the SHA-256 differs. Told keeps that failed step from being described twice.
 	if now := printed.QuotedName(kernel.KeyValues(check.Output)["now"], 64); now != "" {
 		end.Told = true
 		end.Again = kernel.Advise("Find out what wrote to it, then make the request again.")

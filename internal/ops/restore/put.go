@@ -140,6 +140,7 @@ func howToImport(c kernel.Cluster, a backups.Archive) kernel.Advice {
 		ip = "IP"
 	}
 	switch {
+	// A hook or a procedure made this file, so kato can't import it.
 	case a.File != "":
 		return kernel.Advise("Restore it there with the program that it is for.")
 	case a.Operation == "export node" && ip != kernel.Core:

@@ -116,11 +116,13 @@ func rehearsalWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kern
 	end := importWording(r, c, p, rs, now)
 	a, _ := archives.Usable(c, r.Arg(0))
 	what := fmt.Sprintf("backup %s of @%s, begun %s", a.Run, a.Cluster, c.FormatTime(a.Taken()))
+	// The import itself has missed a want, or never began.
 	if len(judge.WithFacts(now, end.Facts).Misses(p.Wants)) > 0 || end.Halted != "" {
 		end.Remarks = append(end.Remarks, "Not restored: "+what)
 		return end
 	}
 	gap := ""
+	// A gap leaves the rehearsal unconfirmed. Only data that kato is known to have skipped makes it fail.
 	want := judge.WantNone(judge.SubjectRestored, true)
 	switch without := strings.Fields(p.Noted(judge.SubjectWithout)); {
 	case len(without) > 0:

@@ -187,6 +187,7 @@ func addRemoveWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kern
 		_, shown := status[on.Node][on.Role]
 		has := strings.Split(now[state.Subject{Kind: judge.SubjectRoleList, Node: on.Node}].Value, ", ")
 		switch found := now[on.Subject()]; {
+		// The node's list of roles wasn't read, so nothing can be added to the common facts.
 		case has[0] == "":
 		case slices.Contains(has, on.Role):
 			// kato stops a role before it removes it. If the removal failed, the role must still run.

@@ -93,6 +93,7 @@ func sshPlaceholders(_ kernel.Request, c kernel.Cluster, rs kernel.Results) (ker
 	reached, _ := rs.Find(coreReachesAll.Key, kernel.Core)
 	keys, _ := rs.Find("keys", kernel.Core)
 	seen := kernel.KeyValues(keys.Output)
+	// The core has no key of its own, so this run only makes one.
 	if seen["own"] == "" {
 		values["{ASKING}"] = nil
 		values["{KEYLESS}"] = []string{kernel.Core}

@@ -124,6 +124,7 @@ func planStartStop(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kerne
 		already = "these roles are stopped already: "
 	}
 	judge.SetWants(&p, c, rs, already+kernel.RoleWords(pairs), startStopWants(r.Operation, pairs)...)
+	// SetWants sets Nothing if the roles are as wanted already. A restart has work to do even then.
 	if p.Nothing != "" && r.Operation != opRestartName {
 		return p, nil
 	}

@@ -39,6 +39,7 @@ func startStopWording(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kern
 		if len(failed) > 0 {
 			end.Done += ". Failed before: " + kernel.RoleWords(failed)
 		}
+		// A role that had failed isn't running, so it is no miss that it doesn't show as stopped.
 		for _, on := range failed {
 			end.Moot = append(end.Moot, on.Subject())
 		}

@@ -40,6 +40,7 @@ func judgeHistory(answer kernel.Result) kernel.Verdict {
 	if err == nil && len(actions) == 0 {
 		return kernel.Verdict{Outcome: kernel.Succeeded, Summary: "kato's history is empty."}
 	}
+	// If the layout is unknown and no action was recognized, people get kato's output as it is.
 	if shown, only := probe.ShownAsItIs(answer); err != nil && len(actions) == 0 && only {
 		return shown
 	}

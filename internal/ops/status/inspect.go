@@ -66,7 +66,8 @@ func judgeProcesses(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel
 	}
 	processes = probe.WithCanonicalNames(c, processes)
 	if err == nil {
-		err = missingInStatus(p, rs, processes, false)
+		const checkRolesToo = false // This status has processes in the place of roles.
+		err = missingInStatus(p, rs, processes, checkRolesToo)
 	}
 	asked := r.Flag(kernel.FlagNode)
 	// The answer must be about the requested node alone, unless kato has named no node in it.
@@ -160,6 +161,7 @@ func judgeInspect(answer kernel.Result) kernel.Verdict {
 		// Status 1 only says that a test has failed, so the answer is valid.
 		tests, err = kato.ReadTests(answer.Output)
 	}
+	// If the layout is unknown and no test was recognized, people get kato's output as it is.
 	if shown, only := probe.ShownAsItIs(answer); err != nil && len(tests.Rows) == 0 && only {
 		return shown
 	}

@@ -57,7 +57,8 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Re
 	v := kernel.Verdict{Outcome: kernel.Succeeded, Report: prose.Table(rows), Table: rows, Whole: !r.Has("all"),
 		Next: probe.StatusAdvice(c, status)}
 	if err == nil {
-		err = missingInStatus(p, rs, status, true)
+		const checkRolesToo = true
+		err = missingInStatus(p, rs, status, checkRolesToo)
 	}
 	if err != nil {
 		return probe.PartialVerdict(err, runningCount(status, "role"), v)

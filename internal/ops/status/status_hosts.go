@@ -151,6 +151,7 @@ func problemsSentence(bad []hostState) string {
 	}
 	for _, check := range prose.Unique(checks) {
 		switch names := hosts[check]; {
+		// A host that has a problem without a failed check is one that gave no answer.
 		case check == "":
 			clauses = append(clauses, prose.UpToThree(names)+" "+prose.IsOrAre(len(names))+" unreachable")
 		case len(names) == 1:

@@ -146,6 +146,7 @@ func planRelocate(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel
 	probed, _ := rs.Of(probePlace, "")
 	seen := kernel.KeyValues(probed.Output)
 	to := r.Arg(0)
+	// PATH has a subdirectory that is named after the data, so the data goes there.
 	if seen["inside"] == "yes" {
 		to = path.Join(to, what)
 	}

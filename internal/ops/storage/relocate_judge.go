@@ -123,6 +123,7 @@ func relocateWording(_ kernel.Request, _ kernel.Cluster, _ kernel.Plan, rs kerne
 	facts[state.Subject{Kind: factPlace}] = after.fact(printed.QuotedName(after.real, 200))
 	devices := []string{printed.QuotedName(cmp.Or(after.device, there.device), 200), printed.QuotedName(there.device, 200)}
 	facts[state.Subject{Kind: factDevice}] = there.fact(strings.Join(prose.Unique(devices), ", then "))
+	// The old place should link to the new one. If it was only emptied, the run is unconfirmed instead of failed.
 	link := state.Want{Subject: state.Subject{Kind: judge.SubjectOldPlace}, Value: linksThere, Doubt: old.entries == 0 && before.entries > 0}
 	facts[link.Subject] = old.fact(old.String())
 	switch {

@@ -45,6 +45,8 @@ func upgradeWants(r kernel.Request, nodes []string, before state.State, roles []
 		wants = append(wants, want)
 	}
 	wants = append(wants, judge.RoleWants(roles, "running")...)
+	// Versions that differ fail the run. An upgrade that kato still shows as in progress fails it only with --resume, and otherwise
+	// leaves it unconfirmed, as do nodes that kato's list lacks.
 	wants = append(wants, judge.WantNone(judge.SubjectVersions, false), judge.WantNone(judge.SubjectUpgrading, !r.Has("resume")))
 	if r.Operation == "upgrade cluster" {
 		wants = append(wants, judge.WantNone(judge.SubjectUnlisted, true))

@@ -24,6 +24,7 @@ var Status = kernel.Operation{
 		if err != nil {
 			r, _ := rs.Of(probe.UpgradeID, "")
 			known := func(p kato.Progress) bool { return p.Complete() || p.Unfinished() }
+			// If the layout is unknown and no node's progress was recognized, people get kato's output as it is.
 			if shown, only := probe.ShownAsItIs(r); only && !slices.ContainsFunc(nodes, known) {
 				return shown
 			}

@@ -255,6 +255,7 @@ func planUpgrade(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.
 	p.Verify = append(p.Verify, probe.Kato(c, probe.RolesAfterID, "status"),
 		probe.Kato(c, probe.UpgradeAfterID, "node", "upgrade", "--status"))
 	p.Steps = []kernel.Step{stepUpgrade.Step(kernel.Core, upgradeArgv(r, c, nodes)).WithLimit(12 * time.Hour)}
+	// If maintenance mode couldn't be read, the plan now has a finding that says so, and no steps.
 	if !judge.WithMaintenance(c, &p, rs) {
 		return p, nil
 	}
