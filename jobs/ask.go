@@ -12,6 +12,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/kernel"
+	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/groupread"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
@@ -106,7 +107,7 @@ func (e *Engine) Ask(ctx context.Context, ask reply.Ask) (answer reply.Answer, e
 // for a schedule, it leaves out the clusters of the group that the schedule leaves out.
 func (e *Engine) address(ctx context.Context, r *runs.Run, op kernel.Operation, schedule string) error {
 	if reply.ForAllClusters(r.Request) {
-		_, err := e.rights.Visible(ctx, r.By, "")
+		_, err := e.rights.Visible(ctx, r.By, access.AllClusters)
 		return err
 	}
 	g, isGroup, err := e.rights.ResolveGroup(ctx, r.By, r.Request.Cluster)
@@ -145,7 +146,7 @@ func (e *Engine) notUnderstood(ctx context.Context, a reply.Ask, all kernel.Cata
 	if times, line := grammar.Crontab(a.Text); line != "" {
 		return e.crontab(ctx, a, all, times, line)
 	}
-	seen, err := e.rights.Visible(ctx, a.By, "")
+	seen, err := e.rights.Visible(ctx, a.By, access.AllClusters)
 	if err != nil {
 		return reply.Refused(err)
 	}

@@ -21,5 +21,6 @@ func (e *Engine) addressRetry(ctx context.Context, r *runs.Run, op kernel.Operat
 	if err != nil {
 		return err
 	}
-	return e.address(ctx, r, op, "")
+	const noSchedule = ""
+	return e.address(ctx, r, op, noSchedule)
 }

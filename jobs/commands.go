@@ -90,6 +90,7 @@ func hookProblem(cfg *config.Config, all kernel.Catalogue, h config.Hook) (key, 
 		return ".around", fmt.Sprintf("there is no command %q: write one without its arguments, such as export cluster", h.Around)
 	case op.Builtin || op.Effect(kernel.Request{Operation: op.Name}) == kernel.Read:
 		return ".around", fmt.Sprintf("`%s` changes nothing on a cluster, so it can't have hooks", h.Around)
+	// alsbot starts an Automatic operation by itself, to look after the backups that other runs have made.
 	case op.Automatic && slices.ContainsFunc(slices.Concat(h.Before, h.After), func(s config.Step) bool { return s.Produces != "" }):
 		return "", fmt.Sprintf("`%s` copies and removes backups, so its hooks can't produce any", h.Around)
 	}

@@ -29,7 +29,8 @@ func (e *Engine) previewGroup(ctx context.Context, by runs.Principal, text strin
 	if err := e.sequences.Admit(ctx, &trial); err != nil {
 		return reply.Preview{}, err
 	}
-	p, err := e.forms.Preview(ctx, by, r.Members[0].Command, "")
+	const noChannel = "" // The command of a member names its cluster.
+	p, err := e.forms.Preview(ctx, by, r.Members[0].Command, noChannel)
 	p.Sequence = &r
 	return p, err
 }

@@ -20,7 +20,8 @@ const (
 // needsReading reports whether the cluster may have changed since the run's plan was made.
 func (q question) needsReading() bool {
 	r := q.run
-	return q.Moment != Queued || r.Waited || q.now.Sub(r.Queued) > planHolds || q.Queue.LastChange != r.Cluster.Changed
+	changedByAnotherRun := q.Queue.LastChange != r.Cluster.Changed
+	return q.Moment != Queued || r.Waited || q.now.Sub(r.Queued) > planHolds || changedByAnotherRun
 }
 
 // inContact makes a run wait for a node that doesn't answer. Once that wait has timed out, the rule samePlan decides.
@@ -53,6 +54,7 @@ func (q question) contactBy() time.Time {
 		return lastEnd(r.Steps).Add(StartBy - blip) // The command must still be in time afterwards.
 	case !q.Reading.CoreDown && (q.Moment == Approved || q.Queue.Behind > 0):
 		until = since.Add(blip)
+	// A scheduled backup waits at least as long as its schedule may catch up on a missed time.
 	case scheduled && q.Backup:
 		until = latest(until, r.Slot.Add(q.CatchUp))
 	}
@@ -83,6 +85,7 @@ func (q question) samePlan() *Answer {
 		return q.end(runs.Failed, "the cluster changed while the hooks ran: "+diff)
 	case q.Moment == Approved && shown.Nothing != "" && !stopped: // What there is to do is decided when the run is due.
 		return nil
+	// If the shown plan had nothing to do, its approval covers new work only for a command that brings service back (Resumes).
 	case q.Moment == Queued && timed && current.Nothing != "" && !stopped,
 		shown.Nothing != "" && (!q.approved() || q.Resumes && !stopped):
 		return wait(NewPlan, q.now, "")

@@ -59,6 +59,7 @@ func (q question) deadline() (by time.Time, why string) {
 		return r.Asked.Add(max(planBy, q.CatchUp)), notInTime(r.Asked)
 	case r.State == runs.Awaiting && q.Approval.State == runs.ApprovalWaiting:
 		return q.Approval.Expires, "no one approved it in time"
+	// Unsure is the time since which the lookup of people's access has failed.
 	case (r.State == runs.Awaiting || r.State == runs.Queued) && !r.Unsure.IsZero():
 		by = r.Unsure.Add(StartBy)
 		why = fmt.Sprintf("for %s, alsbot couldn't look up the access of its requester or approvers in Slack", StartBy)
@@ -101,7 +102,7 @@ func (q question) timedDeadline() (by time.Time, why string) {
 	due := latest(q.run.At, q.Approval.Posted)
 	var attended time.Time
 	switch {
-	case !q.run.Held.IsZero():
+	case !q.run.Held.IsZero(): // Since then the run has waited outside its queue for others of its night.
 		attended = q.run.Held
 	case q.Queue.Joined:
 		attended = q.run.Joined
@@ -125,7 +126,7 @@ func (q question) timedDeadline() (by time.Time, why string) {
 // while one is still there. A restart doesn't wait for an older run with an unknown outcome.
 func (q question) turnAfter(due time.Time) (turn time.Time, came bool) {
 	turn = due
-	if !q.run.Held.IsZero() {
+	if !q.run.Held.IsZero() { // The run has had to wait outside its queue for others of its night.
 		if q.Night.HasOpenEarlier() {
 			return turn, false
 		}
@@ -140,7 +141,7 @@ func (q question) turnAfter(due time.Time) (turn time.Time, came bool) {
 			return due, true
 		case !other.State.Final() && q.Queue.Free: // The other run has left the queue, to wait for its window or for approval.
 			left = other.Queued
-		case !other.State.Final(), other.State == runs.Lost && other.Settled == nil:
+		case !other.State.Final(), other.State == runs.Lost && other.Settled == nil: // A lost run blocks until it is acknowledged.
 			return turn, false
 		case other.State == runs.Lost:
 			left = other.Settled.At
@@ -173,17 +174,21 @@ func (q question) stepInTime() *Answer {
 	before := q.run.Steps[:q.Step]
 	on, setsMode := probe.SetsMaintenance(step)
 	endsMode := setsMode && !on
+	// A step is Late if alsbot noticed its end, or came back to its wait, only after a long absence.
 	if i := slices.IndexFunc(before, func(s runs.StepRecord) bool { return s.Late }); endsMode && i >= 0 {
 		return q.learnedLate(before[i].Ended)
 	}
-	harmlessWhenLate := !disrupts(q.run) || step.Always || (step.Repeatable && step.Patience == 0) || q.Resumes
+	onlyReadsOnce := step.Repeatable && step.Patience == 0
+	// Always marks a clean-up step, and Resumes a run that brings service back.
+	harmlessWhenLate := !disrupts(q.run) || step.Always || onlyReadsOnce || q.Resumes
 	if !endsMode && harmlessWhenLate {
 		return nil
 	}
 	if since := lastEnd(before); !since.IsZero() && q.now.Sub(since) > StartBy {
 		return q.learnedLate(since)
 	}
-	if slices.ContainsFunc(before, func(s runs.StepRecord) bool { return s.Late && s.Step.Patience > 0 }) {
+	waitedUnattended := func(s runs.StepRecord) bool { return s.Late && s.Step.Patience > 0 }
+	if slices.ContainsFunc(before, waitedUnattended) {
 		return q.absent()
 	}
 	return nil

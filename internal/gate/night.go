@@ -86,7 +86,8 @@ func (q question) leadersSucceeded() *Answer {
 		}
 		turn = latest(turn, l.Ended)
 	}
-	unattended := !q.run.Held.IsZero() && !q.Queue.Joined && q.Night.WaitsFor() == "" && !q.Windowed(q.run)
+	hasWaitedForOthers := !q.run.Held.IsZero()
+	unattended := hasWaitedForOthers && !q.Queue.Joined && q.Night.WaitsFor() == "" && !q.Windowed(q.run)
 	if unattended && !turn.IsZero() && q.now.Sub(turn) > followBy {
 		return q.end(runs.Expired, "its turn came at "+clock(turn)+", while alsbot was stopped")
 	}
@@ -96,6 +97,7 @@ func (q question) leadersSucceeded() *Answer {
 // noFailureBefore keeps a patch from starting after the backup that was planned before it has failed.
 func (q question) noFailureBefore() *Answer {
 	night := runs.NightOf(q.run)
+	// A run that brings service back (Resumes) may start after any failure.
 	if night.IsZero() || !disrupts(q.run) || q.Resumes {
 		return nil
 	}

@@ -18,7 +18,8 @@ func (q question) glassAllowed() *Answer {
 
 // notFrozen lets the strictest freeze decide. A run that follows another one without a request belongs to that run.
 func (q question) notFrozen() *Answer {
-	if q.run.Effect == kernel.Read || q.run.Request.Dry || q.run.By == runs.System {
+	isFollowUp := q.run.By == runs.System
+	if q.run.Effect == kernel.Read || q.run.Request.Dry || isFollowUp {
 		return nil
 	}
 	for _, f := range q.Freezes {

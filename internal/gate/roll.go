@@ -18,7 +18,7 @@ func (q question) inGuardedRoll() bool {
 // later steps have ended since. The steps that bring a node back are welcome at any time.
 func (q question) rollInTime() *Answer {
 	step := q.run.Steps[q.Step].Step
-	onlyAsks := step.Repeatable && step.Tolerate
+	onlyAsks := step.Repeatable && step.Tolerate // The step is a read whose failure stops nothing.
 	if step.Turn.Phase == turn.Healthy || step.Turn.Phase == turn.Undrain || step.Always || onlyAsks {
 		return nil
 	}
@@ -37,6 +37,7 @@ func (q question) absent() *Answer {
 func wasAbsent(steps []runs.StepRecord, now time.Time) bool {
 	var last time.Time
 	for _, s := range steps {
+		// A step is Late if alsbot noticed its end, or came back to its wait, only after a long absence.
 		if s.Late || !last.IsZero() && s.Started.Sub(last) > StartBy {
 			return true
 		}

@@ -48,9 +48,9 @@ func (rs *Rights) approvers(ctx context.Context, r runs.Run, most int, f Freshne
 	var users []string
 	for _, id := range rs.access(r.Request.Cluster).Approver {
 		some := []string{id}
-		if id == "*" {
+		if id == "*" { // Everybody is an approver.
 			return most, false, nil
-		} else if strings.HasPrefix(id, "S") {
+		} else if strings.HasPrefix(id, "S") { // In Slack, the IDs of user groups begin with S.
 			if some, err = rs.Directory.Members(ctx, id, f); err != nil {
 				return 0, false, fmt.Errorf("looking up user group %s: %w", id, err)
 			}
@@ -64,7 +64,7 @@ func (rs *Rights) approvers(ctx context.Context, r runs.Run, most int, f Freshne
 		switch {
 		case err != nil:
 			return 0, false, fmt.Errorf("looking up user %s: %w", user, err)
-		case !who.Standing.Counts():
+		case !who.Standing.Counts(): // Guests, bots and other accounts without access can't approve.
 		case user == requester && !rs.approvalFor(r).Self:
 			own = true
 		default:

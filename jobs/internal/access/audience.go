@@ -34,7 +34,7 @@ func (rs *Rights) covers(ctx context.Context, allowed, readers []string) (bool, 
 	if len(rest) == 0 {
 		return true, nil
 	}
-	if slices.Contains(rest, "*") {
+	if slices.Contains(rest, "*") { // Everybody is a reader, but not everybody is allowed.
 		return false, nil
 	}
 	restUsers, err := rs.usersOf(ctx, rest)
@@ -52,7 +52,7 @@ func (rs *Rights) covers(ctx context.Context, allowed, readers []string) (bool, 
 func (rs *Rights) usersOf(ctx context.Context, ids []string) (users []string, err error) {
 	for _, id := range ids {
 		some := []string{id}
-		if strings.HasPrefix(id, "S") {
+		if strings.HasPrefix(id, "S") { // In Slack, the IDs of user groups begin with S.
 			if some, err = rs.Directory.Members(ctx, id, Cached); err != nil {
 				return nil, fmt.Errorf("looking up user group %s: %w", id, err)
 			}

@@ -31,7 +31,7 @@ func (rs *Rights) ResolveCluster(ctx context.Context, by runs.Principal, named, 
 	case len(rs.Config.Clusters) == 1:
 		return rs.Config.Clusters[0].Name, nil
 	}
-	seen, err := rs.Visible(ctx, by, "")
+	seen, err := rs.Visible(ctx, by, AllClusters)
 	if err != nil {
 		return "", err
 	}
@@ -145,7 +145,7 @@ func (rs *Rights) CommandsFor(ctx context.Context, by runs.Principal, all kernel
 	if cluster, err := rs.ResolveCluster(ctx, by, named, channel); err == nil {
 		return policy.CommandsOn(rs.Config, all, cluster)
 	}
-	if seen, err := rs.Visible(ctx, by, ""); err == nil && seen.onlyHosts() {
+	if seen, err := rs.Visible(ctx, by, AllClusters); err == nil && seen.onlyHosts() {
 		return all.For(kernel.HostsCluster)
 	}
 	return all

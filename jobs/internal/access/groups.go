@@ -26,7 +26,7 @@ func (rs *Rights) ResolveGroup(ctx context.Context, by runs.Principal, name stri
 	if !ok {
 		return Group{}, false, nil
 	}
-	seen, err := rs.Visible(ctx, by, "")
+	seen, err := rs.Visible(ctx, by, AllClusters)
 	if err != nil {
 		return Group{}, false, err
 	}
@@ -61,6 +61,7 @@ func (rs *Rights) ShowsRun(seen Clusters, r runs.Run) bool {
 	}
 	return !slices.ContainsFunc(r.Members, func(m runs.Member) bool {
 		c, known := rs.Config.Cluster(m.Cluster) // The cluster may have been renamed or removed since.
-		return known && !seen.Has(c.Name) || !known && !rs.Shows(seen, "")
+		// Only a person who sees all clusters may see a member that has left the config.
+		return known && !seen.Has(c.Name) || !known && !rs.Shows(seen, AllClusters)
 	})
 }

@@ -151,6 +151,7 @@ func (rs *Rights) SamePerson(p, q runs.Principal) bool { return rs.Account(p) ==
 // OwnVote returns why an approval doesn't count if it is the requester's own, and "" otherwise. The config links accounts to
 // people, and may have changed since the approval.
 func (rs *Rights) OwnVote(voter runs.Principal, r runs.Run) string {
+	// Self is the rule that lets requesters approve their own requests.
 	if rs.SamePerson(voter, r.By) && !rs.approvalFor(r).Self {
 		return voter.Name() + " requested this, so someone else must approve it"
 	}
@@ -188,6 +189,8 @@ const textNoReason = "This needs approval, and approvers need a reason"
 func (rs *Rights) Authorize(ctx context.Context, by runs.Principal, op kernel.Operation, req kernel.Request) error {
 	effect := op.Effect(req)
 	role := reply.Operator
+	// A viewer may read and make dry runs, unless the checks leave the cluster for another machine, or a read sends its requester a file
+	// (Private).
 	leaves := op.Leaves != nil && op.Leaves(req)
 	if !leaves && (req.Dry || effect == kernel.Read && !op.Private) {
 		role = reply.Viewer
@@ -278,6 +281,9 @@ func (rs *Rights) LookupFailed(by runs.Principal, err error) error {
 	return &kernel.Refusal{Text: "Nothing started: alsbot couldn't look up your access in Slack", Next: kernel.Advise("Try again in a minute")}
 }
 
+// AllClusters stands for every cluster of the config, where Visible or Shows takes the name of one.
+const AllClusters = ""
+
 // Visible lists the clusters that a person may see, or only the named one. It refuses a person who may see none. It also refuses if
 // any lookup fails, because an incomplete list would mislead.
 func (rs *Rights) Visible(ctx context.Context, by runs.Principal, only string) (Clusters, error) {
@@ -291,6 +297,7 @@ func (rs *Rights) RequireAnywhere(ctx context.Context, by runs.Principal, role r
 	}
 	seen, err := rs.ClustersWithRole(ctx, by, role)
 	if err == nil && len(seen) == 0 {
+		// The person has the role on no cluster, so the general access lists decide whether to refuse.
 		return nil, rs.RequireRole(ctx, by, role, "")
 	}
 	return seen, err

@@ -114,14 +114,14 @@ func (desk *Desk) record(ctx context.Context, id string, approve bool, why strin
 				r.Trouble += ": " + why
 			}
 			return runs.PutApproval(tx, a)
-		case a.Unshown != "":
+		case a.Unshown != "": // Approvers can't read the whole plan in Slack.
 			ans = reply.Answer{Bad: true, Text: notShown(*r, a)}
 			return runs.ErrUnchanged
 		case slices.ContainsFunc(a.Votes, func(d runs.Decision) bool { return d.By.ID == by.ID }):
 			ans = reply.Answer{Text: "Your approval already counts."}
 			return runs.ErrUnchanged
 		}
-		if !r.Stalled() {
+		if !r.Stalled() { // The remark of a stalled run says that it waits for Slack or for a node, and has to stay.
 			r.Remark = "" // Remove any remark that nobody can approve the run.
 		}
 		a.Votes = append(a.Votes, runs.Decision{By: by, At: now, Why: why})
@@ -200,7 +200,7 @@ func (desk *Desk) QuorumHasRisen(r runs.Run, a runs.Approval) bool {
 
 // RecountApprovers checks whether enough people can still approve a request, and updates the request's message if that has changed.
 func (desk *Desk) RecountApprovers(ctx context.Context, r runs.Run) error {
-	if r.Stalled() {
+	if r.Stalled() { // The remark says that the run waits for Slack or for a node, and has to stay.
 		return nil
 	}
 	says := desk.Rights.WhyUnapprovable(ctx, r)

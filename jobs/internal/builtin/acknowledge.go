@@ -71,7 +71,7 @@ func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer
 	case r.State == runs.Lost && r.Settled != nil:
 		return reply.Answer{Text: fmt.Sprintf("Run %s was already acknowledged by %s. The %s.", r.ID, r.Settled.By.Name(), queue)},
 			runs.ErrUnchanged
-	case r.Unfinished():
+	case r.Unfinished(): // The run has ended without success, and may have left a partial change.
 		text = fmt.Sprintf("Run %s is acknowledged. The daily report and monitoring no longer name it.", r.ID)
 	case r.State != runs.Lost:
 		if why := whyNotGiveUp(r, d.At); why != "" {
@@ -110,7 +110,7 @@ func whyNotGiveUp(r *runs.Run, now time.Time) string {
 	switch {
 	case r.State != runs.Running:
 		return fmt.Sprintf("Run %s isn't `lost` (%s), so there is nothing to acknowledge. To see it, type `run %s`.", r.ID, r.State, r.ID)
-	case r.Unheard.IsZero() || r.InFlight() < 0:
+	case r.Unheard.IsZero() || r.InFlight() < 0: // The node is reachable, or no step is under way.
 		return fmt.Sprintf("Run %s is still running. Wait for it to end, or type `cancel %s`.", r.ID, r.ID)
 	case now.Before(from):
 		return fmt.Sprintf("No contact with the node of run %s since %s. Most nodes come back, and alsbot keeps trying; "+
@@ -124,14 +124,15 @@ func whyNotGiveUp(r *runs.Run, now time.Time) string {
 // the run needs no review, or has an outcome to acknowledge.
 func (c call) review(ctx context.Context) (ans reply.Answer, ok bool, err error) {
 	r, _, err := c.namedRun(ctx)
-	if err != nil || !r.Request.Has(kernel.FlagBreakGlass) || !r.State.Final() || r.State == runs.Lost && r.Settled == nil {
+	awaitsAcknowledgement := r.State == runs.Lost && r.Settled == nil
+	if err != nil || !r.Request.Has(kernel.FlagBreakGlass) || !r.State.Final() || awaitsAcknowledgement {
 		return ans, false, err
 	}
 	no := c.Rights.RequireRole(ctx, c.By, reply.Approver, r.Request.Cluster)
 	if c.Rights.SamePerson(c.By, r.By) {
 		no = &kernel.Refusal{Text: "You started this alone, so another approver has to review it"}
 	}
-	if no != nil && r.Unfinished() {
+	if no != nil && r.Unfinished() { // A person who may not review the run may still acknowledge its partial change.
 		return ans, false, nil
 	}
 	key := r.Request.Cluster + "/" + r.ID

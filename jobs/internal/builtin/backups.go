@@ -82,7 +82,8 @@ func (c call) acceptBackup(ctx context.Context) (reply.Answer, error) {
 func (c call) makerOf(ctx context.Context, id string) (r runs.Run, err error) {
 	var found []runs.Backup
 	if err := c.Store.View(ctx, func(tx store.Tx) (err error) {
-		found, err = runs.BackupsElsewhere(tx, "", []string{id})
+		const exceptNoCluster = "" // The search covers the backups of all clusters.
+		found, err = runs.BackupsElsewhere(tx, exceptNoCluster, []string{id})
 		return err
 	}); err != nil {
 		return r, err
@@ -92,7 +93,8 @@ func (c call) makerOf(ctx context.Context, id string) (r runs.Run, err error) {
 		return r, unknown
 	}
 	var gone *runs.NotFoundError
-	r, _, err = c.VisibleRun(ctx, c.By, cmp.Or(found[0].Of, id))
+	makerID := cmp.Or(found[0].Of, id) // An archive has the ID of its run. The file of a hook or a procedure names its run in Of.
+	r, _, err = c.VisibleRun(ctx, c.By, makerID)
 	if errors.As(err, &gone) {
 		return r, unknown
 	}

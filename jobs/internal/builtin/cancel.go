@@ -59,6 +59,7 @@ func (c call) retry(ctx context.Context) (command string, err error) {
 		return "", &kernel.Refusal{Text: fmt.Sprintf("Run %s is still %s", r.ID, strings.ReplaceAll(string(r.State), "_", " ")),
 			Next: kernel.Advise("Wait for it to end, or type %s.", kernel.Typed("cancel "+r.ID))}
 	}
+	// The flags that say how a run starts, such as --at, are repeated only while its time is still to come.
 	req := r.Request.Plain()
 	if time.Now().Before(r.At) {
 		req = r.Request

@@ -111,7 +111,7 @@ func describeRun(r runs.Run, a *runs.Approval, waits, elsewhere string) string {
 		state := stepState(s)
 		if r.Effect == kernel.Read && r.State == runs.Running { // The steps of a read are stored only at its end.
 			state = "no result yet"
-		} else if r.MayHaveRun && !s.OnNode() {
+		} else if r.MayHaveRun && !s.OnNode() { // A restore of the store may have lost the record of this step.
 			state = "not known"
 		}
 		d.add(fmt.Sprintf("step %d", i+1), fmt.Sprintf("%q on %s: %s", s.Step.Name, s.Step.Node, state))

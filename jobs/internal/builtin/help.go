@@ -28,7 +28,7 @@ var whoamiCommand = definition{reply: call.whoami, effect: kernel.Read, op: kern
 
 func (c call) help(ctx context.Context) (reply.Answer, error) {
 	topic := strings.Join(c.req.Args, " ")
-	seen, err := c.Rights.Visible(ctx, c.By, "")
+	seen, err := c.Rights.Visible(ctx, c.By, access.AllClusters)
 	if err != nil {
 		return reply.Answer{}, err
 	}
@@ -76,6 +76,7 @@ func (c call) helpByTask(ctx context.Context, all kernel.Catalogue, offered func
 
 // groupsHint returns a line about groups, for a person who sees more than one cluster.
 func (c call) groupsHint(seen access.Clusters) string {
+	// If a cluster is named `all`, there is no group of that name.
 	if _, taken := c.Config.Cluster(config.GroupAll); taken || len(seen) < 2 {
 		return ""
 	}

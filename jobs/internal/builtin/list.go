@@ -181,7 +181,7 @@ func (c call) requestedBy(p runs.Principal) bool {
 
 func (c call) listRuns(ctx context.Context) (reply.Answer, error) {
 	seen, err := c.clusters(ctx)
-	visible, unknown := c.Rights.Visible(ctx, c.By, "") // A run on a group may have members outside the filter.
+	visible, unknown := c.Rights.Visible(ctx, c.By, access.AllClusters) // A run on a group may have members outside the filter.
 	if err != nil || unknown != nil && c.req.Cluster == "" {
 		return reply.Answer{}, cmp.Or(err, unknown)
 	}

@@ -43,7 +43,7 @@ func (h *Handler) VisibleRun(ctx context.Context, by runs.Principal, id string) 
 	}
 	if reply.ForAllClusters(r.Request) || r.OnGroup() {
 		var seen access.Clusters
-		seen, err = h.Rights.Visible(ctx, by, "")
+		seen, err = h.Rights.Visible(ctx, by, access.AllClusters)
 		if err == nil && !h.Rights.ShowsRun(seen, r) {
 			err = &runs.NotFoundError{ID: id}
 		}

@@ -73,7 +73,7 @@ func (c call) listSchedules(ctx context.Context) (reply.Answer, error) {
 		todo, err = c.scheduleRows(tx, t, coming)
 		return err
 	})
-	for _, s := range c.Config.Broken {
+	for _, s := range c.Config.Broken { // These schedules have a mistake in the config, so the table lacks them.
 		if c.Config.ScheduleWithin(s.Schedule, c.Rights.Showing(seen)) {
 			todo = append(todo, s.Says())
 		}
@@ -200,7 +200,7 @@ func (h *Handler) lastByHand(tx store.Tx, s config.Schedule, since time.Time) (l
 			return false
 		}
 		last = r
-		if r.Typed != "" {
+		if r.Typed != "" { // The request has the ID of a backup where the person typed `latest`.
 			r.Request, _ = grammar.ParseForAnyKind(r.Typed, h.Commands) // A command that no longer parses isn't the schedule's.
 		}
 		r.Request.Reason = ""

@@ -68,6 +68,7 @@ func (c call) groupToRun(meant []config.Schedule) (string, error) {
 	case c.req.Group == "" || c.req.Group == config.GroupAll || report.IsWholeGroup(c.Config, own, clusters):
 		return own, nil
 	case !slices.ContainsFunc(named, func(m config.Cluster) bool { return c.Config.ScheduleOn(meant[0].Name, m.Name) < 0 }):
+		// The schedule covers every cluster of the named group.
 		return c.req.Group, nil
 	}
 	return "", &kernel.Refusal{Text: fmt.Sprintf("Nothing started: schedule %s covers only a part of @%s", meant[0].Name, c.req.Group),

@@ -116,7 +116,7 @@ func (c call) storePause(tx store.Tx, s config.Schedule, st runs.Schedule) (one 
 
 // tellSwitched posts one message in each channel whose reports stop or resume. It names only that channel's clusters.
 func (c call) tellSwitched(tx store.Tx, changed []switched, paused bool) (err error) {
-	told := map[string]bool{"": true}
+	told := map[string]bool{"": true} // A schedule without a channel gets no message.
 	for _, s := range changed {
 		if !told[s.channel] {
 			here := slices.DeleteFunc(slices.Clone(changed), func(o switched) bool { return o.channel != s.channel })

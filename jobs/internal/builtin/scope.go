@@ -20,7 +20,8 @@ func (c call) resolve(ctx context.Context) (req kernel.Request, err error) {
 		req.Cluster, req.Group = "", g.Name
 		return req, err
 	}
-	req.Cluster, err = c.Rights.ResolveCluster(ctx, c.By, req.Cluster, "")
+	const noChannel = "" // The request names its cluster.
+	req.Cluster, err = c.Rights.ResolveCluster(ctx, c.By, req.Cluster, noChannel)
 	return req, err
 }
 

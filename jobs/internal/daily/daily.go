@@ -179,6 +179,7 @@ func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, 
 		if why := v.Data.Unseen; why != "" && !explained {
 			c.Unread = append(c.Unread, "its last verified backup can't be seen: "+why)
 		}
+		// A warning of `status` is listed here unless roles that are down explain it.
 		if roles := v.Data.Roles; commands[i] == "status" && v.Concern && (roles == nil || roles.Down == 0) {
 			c.Unread = append(c.Unread, strings.TrimSuffix(v.Summary, "."))
 		}

@@ -29,7 +29,8 @@ func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Cluste
 	err error) {
 	from, to, late := rp.span(r)
 	covered := func(cluster string) bool {
-		return seen.Has(cluster) || cluster == "" && r.Request.Cluster == "" && rp.Rights.Shows(seen, "")
+		// What concerns no single cluster is covered only by a report on all clusters.
+		return seen.Has(cluster) || cluster == "" && r.Request.Cluster == "" && rp.Rights.Shows(seen, access.AllClusters)
 	}
 	err = rp.Store.View(ctx, func(tx store.Tx) error {
 		d = report.Daily{From: from, To: to, Late: late, Own: rp.Rights.Directory.Company()}
@@ -37,6 +38,7 @@ func (rp *Reporter) recorded(ctx context.Context, r runs.Run, seen access.Cluste
 		if r.Slot.IsZero() { // A schedule has its own zone.
 			d.Zone = sharedZone(seen)
 		}
+		// These times enclose the period whose records a restore of the store has lost.
 		lostFrom, lostTo, err := runs.Forgotten(tx, from)
 		for _, c := range seen {
 			day := report.Day{Cluster: report.Cluster{Name: c.Name}}
@@ -103,7 +105,8 @@ func (rp *Reporter) span(r runs.Run) (from, to time.Time, late time.Duration) {
 // runsOf adds the runs of the day, and those that wait for approval. They may have been
 // requested weeks before, and there may be any number of reads among them.
 func (rp *Reporter) runsOf(tx store.Tx, self string, d *report.Daily, ours map[string][]report.Ran, covered func(string) bool) error {
-	return runs.EachTouched(tx, "", d.From.Add(-touchedBefore), func(r runs.Run) {
+	const everyCluster = ""
+	return runs.EachTouched(tx, everyCluster, d.From.Add(-touchedBefore), func(r runs.Run) {
 		if c, ok := rp.Config.Cluster(r.Request.Cluster); ok { // The cluster may have been renamed since.
 			r.Request.Cluster = c.Name
 		}
@@ -142,6 +145,8 @@ func (rp *Reporter) isUserMistake(r runs.Run) bool {
 	}
 	op, builtIn := als.Operations.Find(r.Request.Operation)
 	answered := slices.ContainsFunc(r.Steps, func(s runs.StepRecord) bool { return s.Exit != nil })
+	// Reword says that the same command would be refused again. Otherwise a built-in read counts if its node has answered and it had
+	// arguments, unless it reads archives.
 	return r.State == runs.Failed && r.Effect == kernel.Read &&
 		(r.Next.Reword || builtIn && !op.Archives && len(r.Request.Args) > 0 && answered)
 }

@@ -43,7 +43,7 @@ const maxRunsRead = 300
 // Form returns what a form offers a person, from the store alone. req is what the person has entered so far, and may be empty. A
 // person without any access gets a refusal.
 func (b *Builder) Form(ctx context.Context, by runs.Principal, req kernel.Request, channel string) (reply.Form, error) {
-	seen, err := b.Rights.Visible(ctx, by, "")
+	seen, err := b.Rights.Visible(ctx, by, access.AllClusters)
 	if err != nil {
 		return reply.Form{}, err
 	}
@@ -122,7 +122,8 @@ func fillForm(f *reply.Form, tx store.Tx, cfg *config.Config, rs *access.Rights,
 			addChoice(f, kernel.NamesSchedule, s.Name, s.Name+": "+schedule.CommandOf(s))
 		}
 	}
-	err := addBackups(f, tx, f.Request.Cluster, "")
+	const noPrefix = ""
+	err := addBackups(f, tx, f.Request.Cluster, noPrefix)
 	if op, _ := f.Operations.Find(f.Request.Operation); op.AnyCluster { // A new cluster is restored from the backup of another one.
 		for _, c := range seen {
 			if c.Name != f.Request.Cluster {

@@ -51,6 +51,7 @@ func (b *Builder) canTake(g access.Group, op kernel.Operation, req kernel.Reques
 	if op.Builtin {
 		return true
 	}
+	// A group is Partial if it has clusters that the person may not see. Only a read may leave those out.
 	if effect := op.Effect(req); effect == kernel.Destroy || effect != kernel.Read && (g.Partial || needsOneCluster(op)) {
 		return false
 	}

@@ -43,7 +43,7 @@ const (
 
 // Home returns the overview for a person, from the store alone.
 func (b *Builder) Home(ctx context.Context, by runs.Principal) (h reply.Home, err error) {
-	seen, err := b.Rights.Visible(ctx, by, "")
+	seen, err := b.Rights.Visible(ctx, by, access.AllClusters)
 	if err != nil {
 		return h, err
 	}
@@ -100,7 +100,8 @@ func (b *Builder) homeRuns(tx store.Tx, by runs.Principal, seen access.Clusters,
 		return err
 	})
 	read := 0
-	unlisted := runs.LatestHeads(tx, "", func(head runs.Run) bool {
+	const everyCluster = ""
+	unlisted := runs.LatestHeads(tx, everyCluster, func(head runs.Run) bool {
 		if b.Rights.SamePerson(by, head.By) && head.State.Final() && seen.Has(head.Request.Cluster) {
 			r, _, unread := runs.Get(tx, head.ID)
 			h.Mine = append(h.Mine, r)
@@ -131,7 +132,7 @@ func schedulesIn(cfg *config.Config, coming []report.Event) (next []reply.NextRu
 // Coming returns the runs that wait and the next time of each schedule, on the clusters that a person may see. Runs that are in
 // a queue come first, and the rest is in the order in which it will start. Requests that still need approval aren't listed.
 func (b *Builder) Coming(ctx context.Context, by runs.Principal) (events []report.Event, err error) {
-	seen, err := b.Rights.Visible(ctx, by, "")
+	seen, err := b.Rights.Visible(ctx, by, access.AllClusters)
 	if err != nil {
 		return nil, err
 	}

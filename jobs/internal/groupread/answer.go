@@ -138,6 +138,7 @@ func (a answer) row() *kernel.Verdict {
 	}
 	row.Outcome = kernel.Succeeded
 	row.Whole = hasFigures || v.Whole && v.Report == ""
+	// A single short line of output replaces the summary, unless the verdict already has the whole answer or a warning.
 	if line := a.onlyLine(); !row.Whole && !v.Whole && !v.Concern && !a.guarded && line != "" {
 		row.Summary = line
 		row.Whole = true
@@ -166,7 +167,7 @@ func (a answer) details() []byte {
 			text.WriteString(strings.TrimRight(part, "\n") + "\n")
 		}
 	}
-	if v.Whole && v.Outcome == kernel.Succeeded {
+	if v.Whole && v.Outcome == kernel.Succeeded { // The verdict has all that the output says.
 		return text.Bytes()
 	}
 	for _, res := range slices.DeleteFunc(slices.Clone(a.results), func(res kernel.Result) bool { return len(res.Output) == 0 }) {

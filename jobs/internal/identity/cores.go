@@ -45,6 +45,7 @@ func marksOf(c config.Cluster) (marks []string) {
 // putMarks stores the marks of a core. A new address without a known host key is added to the old marks, because it may be another
 // address of the same machine.
 func putMarks(tx store.Tx, cluster string, now []string) error {
+	// The address is the first mark, so a list of one mark has no host key.
 	before, err := runs.Core(tx, cluster)
 	if err != nil || slices.Equal(before, now) || len(now) == 1 && slices.Contains(before, now[0]) {
 		return err

@@ -77,7 +77,7 @@ func (m matcher) evidence(cluster, name string) (found int) {
 	for i, mark := range m.marks[cluster] {
 		switch {
 		case !slices.Contains(m.cores[name], mark):
-		case i == 0, runs.IsHostMark(mark):
+		case i == 0, runs.IsHostMark(mark): // A core's first mark is its address, and so is the mark of a plain host.
 			found |= sameAddress
 		default:
 			found |= sameKey

@@ -12,7 +12,8 @@ import (
 // withoutMarkers returns the output of a run's step i without the lines that are meant for alsbot.
 func withoutMarkers(r runs.Run, i int, from io.Reader) io.Reader {
 	isMarker := r.Steps[i].Step.MarkerTest()
-	if r.OnGroup() && r.Request.Operation == "os status" && r.Request.Definition == "" {
+	isProcedure := r.Request.Definition != ""
+	if r.OnGroup() && r.Request.Operation == "os status" && !isProcedure {
 		// A step of a read on a group has the output of all steps on one cluster, indented.
 		isMarker = func(line []byte) bool { return bytes.HasPrefix(line, []byte("  apt:")) }
 	}

@@ -52,7 +52,7 @@ func TellOwners(cfg *config.Config) runs.EndHook {
 func announcement(cfg *config.Config, r runs.Run) string {
 	c, _ := cfg.Cluster(r.Request.Cluster)
 	switch d := impact.DisruptionOf(*r.Plan); {
-	case d.What == "" || d.Ends:
+	case d.What == "" || d.Ends: // The run doesn't affect apps, or it ends an outage.
 	case r.State == runs.Queued:
 		at := gate.StartsAt(r, time.Now(), policy.Rules{Config: cfg}.GatePolicy(r)).In(c.Now().Location())
 		return fmt.Sprintf("🕒 Maintenance of @%s on %s: %s. %s", c.Name, when.Full(at), d.What, d.Lasts)
@@ -145,7 +145,7 @@ func (a apps) after(r runs.Run, d impact.Disruption) (text string, over bool) {
 		return fmt.Sprintf("🚫 Maintenance of %s was cancelled half-way, and apps may still be affected.", on), false
 	case r.State != runs.Succeeded:
 		return "⚠️ Maintenance of " + on + " didn't go as planned, and apps may still be affected. Its operators have been told.", false
-	case d.Stays:
+	case d.Stays: // The outage is meant to outlast the run.
 		return "", false
 	case lack != "":
 		return fmt.Sprintf("⚠️ A part of the maintenance of %s is done. Until further notice, %s.", on, lack), false

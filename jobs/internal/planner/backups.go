@@ -68,6 +68,7 @@ func (p *Planner) addForeignBackups(ctx context.Context, op kernel.Operation, r 
 	if err := p.Store.View(ctx, func(tx store.Tx) (err error) {
 		found, err = runs.BackupsElsewhere(tx, r.Request.Cluster, r.Request.Args)
 		for _, c := range p.Config.Clusters {
+			// Only a rehearsal, which runs on a scratch cluster, may use the last backups of other clusters.
 			if !op.Scratch || c.Name == r.Request.Cluster || err != nil {
 				continue
 			}
@@ -155,7 +156,7 @@ func (p *Planner) mayImport(ctx context.Context, op kernel.Operation, r runs.Run
 // that the backup still exists, and otherwise falls back to an earlier one.
 func (p *Planner) recordArchives(ctx context.Context, op kernel.Operation, r runs.Run, seen kernel.Results, cluster *kernel.Cluster) error {
 	now, news := backup.WithReadings(r.Request, *cluster, seen)
-	if !op.Relies {
+	if !op.Relies { // The operation doesn't need the last verified backup.
 		return p.recordBackups(ctx, cluster, news)
 	}
 	seen, err := p.Prober.Probe(ctx, now, archives.BackupProbes(now))
@@ -177,10 +178,11 @@ func (p *Planner) recordArchives(ctx context.Context, op kernel.Operation, r run
 // findMissing searches again for missing backups that a request may use. Someone may have moved them back, or mounted their
 // filesystem again.
 func (p *Planner) findMissing(ctx context.Context, op kernel.Operation, r runs.Run) error {
-	if !op.Archives {
+	if !op.Archives { // The operation uses no backups.
 		return nil
 	}
 	for _, c := range p.Config.Clusters {
+		// AnyCluster is true if the request may name a backup of another cluster.
 		if c.Name != r.Request.Cluster && !op.AnyCluster {
 			continue
 		}
@@ -189,6 +191,7 @@ func (p *Planner) findMissing(ctx context.Context, op kernel.Operation, r runs.R
 		if err := p.Store.View(ctx, func(tx store.Tx) error {
 			all, err := runs.Backups(tx, c.Name)
 			cluster.History.Archives = slices.DeleteFunc(all, func(b runs.Backup) bool {
+				// Of another cluster, only the named backups matter, unless the run is a rehearsal on a scratch cluster.
 				return b.Seen != backups.Missing || c.Name != r.Request.Cluster && !op.Scratch && !slices.Contains(r.Request.Args, b.Run)
 			})
 			return err

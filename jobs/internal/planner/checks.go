@@ -37,6 +37,7 @@ func (p *Planner) runChecks(ctx context.Context, op kernel.Operation, r runs.Run
 	if err == nil {
 		err = p.addBackupsAtPath(ctx, r, restore.ReadAtPath(r.Request, seen), &cluster.History)
 	}
+	// Busy is the ID of another run that is at work on the cluster.
 	if err != nil || cluster.Busy != "" {
 		return seen, err
 	}
@@ -60,6 +61,7 @@ func (p *Planner) checksOf(op kernel.Operation, r runs.Run, c kernel.Cluster) ([
 	}
 	if !p.mayStartOnThisReading(r) || !slices.ContainsFunc(checks, isLong) {
 		for i := range checks {
+			// A check that is Last waits for the others. Now only the VeryLast checks still do.
 			checks[i].Last = checks[i].VeryLast
 		}
 	}

@@ -50,7 +50,7 @@ func (p *Planner) clusterOf(ctx context.Context, op kernel.Operation, r runs.Run
 	if cluster.Like, err = p.Promotions().Proof(ctx, r); err != nil {
 		return cluster, err
 	}
-	if op.Agent {
+	if op.Agent { // The operation needs the settings of New Relic's agent.
 		cluster.Agent = agent(p.Config.Monitoring.NewRelic)
 	}
 	if op.Archives {
@@ -77,7 +77,7 @@ func (p *Planner) clusterOf(ctx context.Context, op kernel.Operation, r runs.Run
 	}); err != nil {
 		return cluster, err
 	}
-	if op.AnyCluster {
+	if op.AnyCluster { // The request may name a backup of another cluster.
 		if err := errors.Join(p.addForeignBackups(ctx, op, r, &cluster.History), p.mayImport(ctx, op, r)); err != nil {
 			return cluster, err
 		}

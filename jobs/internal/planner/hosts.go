@@ -44,7 +44,9 @@ func RequireOperation(op kernel.Operation, c config.Cluster) error {
 // It returns seen with the new results.
 func (p *Planner) checkContact(ctx context.Context, op kernel.Operation, c kernel.Cluster, plan *kernel.Plan,
 	seen kernel.Results) (kernel.Results, error) {
-	if !c.IsHosts() || op.Definition == "" || plan.Effect == kernel.Read || IsStopped(*plan) || len(plan.Health) > 0 {
+	isProcedure := op.Definition != ""
+	checksHealthItself := len(plan.Health) > 0
+	if !c.IsHosts() || !isProcedure || plan.Effect == kernel.Read || IsStopped(*plan) || checksHealthItself {
 		return seen, nil
 	}
 	var probes []kernel.Step

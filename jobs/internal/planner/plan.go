@@ -175,7 +175,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (kernel.Cluster, kernel
 func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster kernel.Cluster, plan *kernel.Plan) error {
 	seen := map[string]bool{}
 	for _, s := range slices.Concat(plan.Steps, plan.Verify) {
-		if seen[s.Node] || s.Copy != nil {
+		if seen[s.Node] || s.Copy != nil { // A step that reads a copy runs on the alsbot host.
 			continue
 		}
 		seen[s.Node] = true
@@ -243,6 +243,7 @@ func (p *Planner) addWarnings(ctx context.Context, r runs.Run, continued string,
 			plan.Findings = append(plan.Findings, kernel.Finding{Level: kernel.Warn, Key: "unlinked", Volatile: true,
 				Text: "From the alsbot host, by Unix user " + r.By.ID + ". alsbot doesn't know which person that is"})
 		}
+		// If only a backup can undo the run, or the run reports that backup (Relies), the plan says how long a restore took.
 		if op, _ := p.Commands.Find(plan.Operation); err == nil && (r.Effect == kernel.Destroy || op.Relies) {
 			plan.Restore, err = runs.RestoreTime(tx, r.Request.Cluster)
 		}

@@ -39,11 +39,12 @@ func (p *Planner) CheckRoles(ctx context.Context, cluster string) (kernel.Verdic
 	} else {
 		v = op.Judge(r.Request, c, plan, seen) // Conclude would drop the table of a large cluster.
 	}
+	const noRun = ""
 	if v.Data.Roles == nil {
-		return v, p.Store.Update(ctx, func(tx store.Tx) error { return report.RecordFailure(tx, "", cluster, op.Name, began) })
+		return v, p.Store.Update(ctx, func(tx store.Tx) error { return report.RecordFailure(tx, noRun, cluster, op.Name, began) })
 	}
 	v.Data.Roles.At = began
-	return v, p.RecordReading(ctx, "", c, v.Data, seen)
+	return v, p.RecordReading(ctx, noRun, c, v.Data, seen)
 }
 
 // RecordReading records for monitoring what a run has read of a cluster in passing: the data in d, and the restarts in kato's

@@ -83,6 +83,7 @@ func rejectionWarning(newestFirst []otherDecision, votes []runs.Decision) []kern
 			continue
 		}
 		d := newestFirst[i]
+		// A Volatile finding leaves the approvals valid.
 		known := len(votes) == 1 && votes[0].By.ID == d.By.ID
 		return []kernel.Finding{{Level: kernel.Warn, Key: "rejected", Subjects: []string{d.run.ID}, Volatile: !d.identical || known,
 			Text: fmt.Sprintf("run %s (`%s`) was %s, at %s", d.run.ID, d.run.Brief(), d.run.Trouble, d.At.UTC().Format(reply.TimeLayout))}}

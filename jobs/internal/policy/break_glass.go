@@ -14,7 +14,8 @@ import (
 // breaksGlass reports whether a run starts without the approval that it would need, and outside the cluster's windows. A run that
 // has had to ask for approval breaks no glass any more.
 func (p Rules) breaksGlass(r runs.Run) bool {
-	return r.Request.Has(kernel.FlagBreakGlass) && r.Quorum == 0 && slices.Contains(p.ApprovalFor(r).BreakGlass, string(r.Effect))
+	neverNeededApproval := r.Quorum == 0
+	return r.Request.Has(kernel.FlagBreakGlass) && neverNeededApproval && slices.Contains(p.ApprovalFor(r).BreakGlass, string(r.Effect))
 }
 
 // CheckGlassNeeded refuses --break-glass for a run that needs neither approval nor a maintenance window.
@@ -51,7 +52,8 @@ func (p Rules) AnnounceBreakGlass(tx store.Tx, r *runs.Run) error {
 	}
 	text := fmt.Sprintf("⚠️ %s started `%s` without approval: %s. Approvers: read `run %s`, then type `acknowledge %[4]s`.",
 		r.By.Name(), r.Brief(), kernel.Code(r.Request.Reason), r.ID)
+	const anyEvent = ""
 	return errors.Join(runs.Record(tx, r.By, "broke_glass", r.ID, r.Request.Reason),
 		report.Unreviewed.Put(tx, r.Request.Cluster+"/"+r.ID, report.RunOf(*r)),
-		runs.Alarm(tx, r, text, p.Config.Notified("", r.Request.Cluster)))
+		runs.Alarm(tx, r, text, p.Config.Notified(anyEvent, r.Request.Cluster)))
 }

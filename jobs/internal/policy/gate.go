@@ -51,7 +51,8 @@ func (p Rules) ScheduleOf(r runs.Run) int {
 
 // TakesBackup reports whether a run makes a new backup.
 func (p Rules) TakesBackup(r runs.Run) bool {
-	return als.OperationOf(r.Request).Earlier || p.producesBackup(r)
+	isExport := als.OperationOf(r.Request).Earlier // Only an export compares its archive with earlier ones.
+	return isExport || p.producesBackup(r)
 }
 
 // producesBackup reports whether a run is a procedure that produces a file. One that also restarts or destroys
@@ -80,7 +81,7 @@ func ScheduledRun(cfg *config.Config, all kernel.Catalogue, s config.Schedule) (
 	case als.InstallsSoftware(req) && req.Has(kernel.FlagLike):
 		return runs.Run{}, fmt.Errorf("%q would install the same each time, so it can't be scheduled: leave out --like, "+
 			"or request it once with --at", s.Command)
-	case len(req.Plain().Flags) < len(req.Flags):
+	case len(req.Plain().Flags) < len(req.Flags): // The command has a flag that says how it starts, such as --at.
 		return runs.Run{}, fmt.Errorf("a schedule starts by its cron line, without approval: write %q", kernel.Command(req.Plain()))
 	case req.Cluster != "" && req.Cluster != s.Cluster && req.Cluster != s.Group:
 		return runs.Run{}, fmt.Errorf("%q names @%s, but the schedule's cluster is %s: leave @%s out", s.Command, req.Cluster,
@@ -95,6 +96,7 @@ func ScheduledRun(cfg *config.Config, all kernel.Catalogue, s config.Schedule) (
 		}
 	}
 	effect := op.Effect(req)
+	// An operation that runs only on a scratch cluster destroys nothing of value.
 	if effect == kernel.Destroy && !op.Scratch && !req.Dry {
 		return runs.Run{}, fmt.Errorf("%q can destroy data, so it can't be scheduled: remove the schedule and request it in Slack",
 			s.Command)

@@ -16,6 +16,7 @@ func (p Rules) GroupAnswersPrivately(r runs.Run) bool {
 	}
 	return slices.ContainsFunc(r.Members, func(m runs.Member) bool {
 		c, _ := p.Config.Cluster(m.Cluster)
+		// Only a mention has a thread. Others see its answer there, even if the cluster's reads are private.
 		return p.HiddenIn(r.Origin.Channel, c) || c.Reads == config.ReadsPrivate && r.Origin.Thread == ""
 	})
 }

@@ -28,6 +28,7 @@ type Rules struct {
 func (p Rules) Guards(req kernel.Request, effect kernel.Effect) bool {
 	op, _ := als.Operations.Find(req.Operation) // Procedures aren't needed here: none is limited to scratch clusters.
 	c, _ := p.Config.Cluster(req.Cluster)
+	// Some operations need approval whatever the config says: always, or with the flag that GuardedWith names.
 	if op.Guarded || op.GuardedWith != "" && req.Has(op.GuardedWith) {
 		return true
 	}
@@ -62,7 +63,7 @@ func IsScratch(cfg *config.Config, name string) bool {
 // Follow-up runs, which alsbot requests itself, and break-glass runs need none either. A run that has needed approval once keeps
 // needing it.
 func (p Rules) NeedsApproval(r runs.Run) bool {
-	if r.Quorum > 0 {
+	if r.Quorum > 0 { // The run has needed approval before.
 		return true
 	}
 	if !p.Guards(r.Request, r.Effect) {

@@ -77,7 +77,7 @@ func (f Finder) Proof(ctx context.Context, r runs.Run) (*kernel.Proof, error) {
 
 // requireVisible gives the same refusal for a run that the store lacks and for one that the person may not see.
 func (f Finder) requireVisible(ctx context.Context, by runs.Principal, id string, earlier runs.Run, kept bool) error {
-	seen, err := f.Rights.Visible(ctx, by, "")
+	seen, err := f.Rights.Visible(ctx, by, access.AllClusters)
 	if err != nil || kept && f.Rights.ShowsRun(seen, earlier) {
 		return err
 	}
@@ -93,7 +93,7 @@ func provedFor(req kernel.Request, earlier runs.Run) (kernel.Proof, error) {
 	switch {
 	case earlier.OnGroup():
 		return proof, refuse(kernel.Advise("Name the run of one cluster. To list them, type %s", show), "Run %s was for a group of clusters", id)
-	case earlier.Request.Operation != req.Operation || earlier.Request.Definition != "":
+	case earlier.Request.Operation != req.Operation || earlier.Request.Definition != "": // Only a procedure has a definition.
 		return proof, refuse(other, "Run %s was %s, and this is %s", id, kernel.Code(earlier.Request.Operation), kernel.Code(req.Operation))
 	case !earlier.State.Final():
 		return proof, refuse(kernel.Advise("Wait until it has succeeded. To see its state, type %s", show), "Run %s hasn't ended yet", id)

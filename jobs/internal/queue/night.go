@@ -59,7 +59,7 @@ func (q *Manager) earlierInNight(tx store.Tx, r runs.Run) (earlier []runs.Run, e
 		if found && other.IsSequence() {
 			other, found = q.unrequestedMember(other, r.Request.Cluster)
 		}
-		sameKind := other.Slot.IsZero() == r.Slot.IsZero()
+		sameKind := other.Slot.IsZero() == r.Slot.IsZero() // Both runs come from schedules, or neither does.
 		if found && sameKind && runs.QueueOf(other.Request) == runs.QueueOf(r.Request) && q.compareInNight(other, r) < 0 {
 			earlier = append(earlier, other)
 		}
@@ -108,6 +108,7 @@ func (q *Manager) isPending(earlier, r runs.Run, queued []string) bool {
 	if ownPosition := slices.Index(queued, r.ID); ownPosition >= 0 {
 		return !earlierInQueue || earlierPosition > ownPosition
 	}
+	// A queued run that never had to wait for others of its night (Held) joins the queue together with this one.
 	joinTogether := earlier.State == runs.Queued && earlier.Held.IsZero()
 	return !earlierInQueue && !joinTogether
 }

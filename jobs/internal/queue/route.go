@@ -54,6 +54,7 @@ func (q *Manager) Route(tx store.Tx, r *runs.Run) error {
 	switch {
 	case asks:
 		return q.Rules.RequestApproval(tx, r)
+	// Shown is the digest of the plan that a form has shown to the requester.
 	case r.Shown != "" && r.Shown != r.Digest && r.Plan.Nothing == "":
 		return runs.Invalidate(tx, r, "the cluster has changed since the form showed the plan")
 	}
@@ -83,6 +84,7 @@ func mayHaveWorkLater(tx store.Tx, r runs.Run) (bool, error) {
 	}
 	q, err := queueFacts(tx, r)
 	lost, unread := runs.LostRuns(tx, runs.QueueOf(r.Request))
+	// Another run may still change the cluster, or has changed it since this plan was made.
 	return q.Joined && len(lost) == 0 && (!q.Free || q.LastChange != r.Cluster.Changed), errors.Join(err, unread)
 }
 

@@ -36,7 +36,8 @@ func (q *Manager) isTwin(other, r runs.Run) bool {
 // because the first restore replaces the data that the second one was meant for.
 func restoreSameData(a, b runs.Run) bool {
 	op := als.OperationOf(b.Request)
-	if b.Effect != kernel.Destroy || !op.AnyCluster {
+	restoresArchive := op.AnyCluster // Such an operation takes an archive, even one of another cluster.
+	if b.Effect != kernel.Destroy || !restoresArchive {
 		return false
 	}
 	one, other := a.Request.Flag("node"), b.Request.Flag("node")

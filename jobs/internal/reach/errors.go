@@ -28,7 +28,7 @@ func AsUnreachable(cfg *config.Config, cluster string, t executor.Target, err er
 	if !ok || t.Addr != c.Core {
 		return err
 	}
-	if contact := noContact(c, t, err); contact.Lost() && !contact.Login {
+	if contact := noContact(c, t, err); contact.Lost() && !contact.Login { // Login means that a key or a setting is the cause.
 		return &UnreachableError{error: err, Sentence: contact.Sentence(c.Name), Fix: contact.Fix}
 	}
 	return err

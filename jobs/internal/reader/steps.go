@@ -51,7 +51,7 @@ func (rd *Reader) runRound(ctx context.Context, c kernel.Cluster, round []kernel
 				waits = waits || time.Since(began) < s.Patience
 			} else if why := roll.Unmet(s, seen[i]); why != "" {
 				waits = waits || time.Since(began) < s.Patience
-				if s.Enforced {
+				if s.Enforced { // Such a step fails if its result isn't as expected.
 					seen[i].Trouble = why
 				}
 			}

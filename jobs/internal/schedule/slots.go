@@ -234,7 +234,7 @@ func (sc *Scheduler) decideSlot(tx store.Tx, s config.Schedule, st runs.Schedule
 	}
 	r.Slot = row.At
 	r.Asked = now.UTC().Round(0)
-	if st.Failing != "" {
+	if st.Failing != "" { // The last runs have failed, so this run reports in the thread of the first failure.
 		r.Series = st.Failing
 		r.Nth = st.Failures + 1
 	}

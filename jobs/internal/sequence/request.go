@@ -134,6 +134,7 @@ func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, kernel.Operation, erro
 	switch {
 	case err != nil:
 		return runs.Run{}, op, &kernel.Refusal{Text: fmt.Sprintf("@%s no longer accepts `%s`", in.Name, seq.Request.Operation)}
+	// A procedure's definition has changed, or the command now destroys data, which no command on a group may do.
 	case req.Operation == seq.Request.Operation && req.Definition != seq.Request.Definition, op.Effect(req) == kernel.Destroy:
 		return runs.Run{}, op, &kernel.Refusal{Text: fmt.Sprintf("the config has changed `%s` since this was requested", op.Name)}
 	}

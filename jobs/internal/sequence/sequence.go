@@ -148,8 +148,8 @@ func stop(tx store.Tx, seq *runs.Run) error {
 	seq.Next = wayOn(*seq, m)
 	seq.Trouble = fmt.Sprintf("stopped at @%s: %s", m.Cluster, m.Note)
 	switch {
-	case m.State == runs.Lost:
-	case m.State == "":
+	case m.State == runs.Lost: // The sequence has failed, even if somebody has cancelled it.
+	case m.State == "": // The member has no run yet, so only a cancel can have stopped the sequence.
 		seq.State = runs.Cancelled
 		seq.Trouble = fmt.Sprintf("cancelled by %s before @%s", seq.Cancel.By.Name(), m.Cluster)
 	case seq.Cancel != nil && m.State != runs.Failed:

@@ -40,7 +40,7 @@ func noteOn(r runs.Run, a *runs.Approval, waits string) string {
 		return cmp.Or(aboutMember(clause(r.Why()), r.Request.Cluster), string(r.State))
 	case r.Cancel != nil:
 		return "being cancelled"
-	case r.Stalled() || !r.Unheard.IsZero():
+	case r.Stalled() || !r.Unheard.IsZero(): // Slack or a node doesn't answer.
 		return "waiting: " + cmp.Or(clause(r.Remark), "a node is unreachable")
 	case r.State == runs.Running:
 		return "running"

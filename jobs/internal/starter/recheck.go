@@ -55,8 +55,9 @@ func (rc *Rechecker) ReplanAfterUpdate(ctx context.Context, d *driver.Driver, r 
 		a.Same = ""
 		a.Digest = now.Digest
 		if len(diff) == 0 {
-			a.Same = r.Digest
+			a.Same = r.Digest // Buttons in Slack still carry the old digest.
 		} else {
+			// The request in Slack, and the file in its thread, still show the earlier plan.
 			a.Outdated = true
 			a.Filed = false
 		}
@@ -110,7 +111,8 @@ func (rc *Rechecker) Decide(ctx context.Context, d *driver.Driver, r runs.Run, m
 func (rc *Rechecker) readingFollows(ctx context.Context, r runs.Run, moment gate.Moment, found gate.Found) bool {
 	found.Rights = &gate.Rights{}
 	ans, err := rc.Queues.ConsultGate(ctx, r, moment, found)
-	return err == nil && ans.For == gate.Read && r.Unsure.IsZero()
+	slackAnswers := r.Unsure.IsZero()
+	return err == nil && ans.For == gate.Read && slackAnswers
 }
 
 // lookUpAndRead looks up rights while it reads the cluster. It returns no reading if somebody may lack access, or if Slack took

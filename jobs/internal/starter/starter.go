@@ -167,7 +167,7 @@ func (s *Starter) handleWait(tx store.Tx, r *runs.Run, a runs.Approval, ans gate
 	case gate.Others:
 		return hold(tx, r)
 	case gate.Turn:
-		if r.Waited {
+		if r.Waited { // The wait is already on record.
 			return runs.ErrUnchanged
 		}
 		r.Waited = true
@@ -183,7 +183,7 @@ func (s *Starter) handleWait(tx store.Tx, r *runs.Run, a runs.Approval, ans gate
 		if r.State == runs.Queued { // The config asked for less when the run was queued.
 			AdoptPlan(r, found.Reading)
 		}
-		if a.Run == "" {
+		if a.Run == "" { // The run has no request for approval yet.
 			return s.Rules.RequestApproval(tx, r)
 		}
 		return s.Rules.RequestMore(tx, r, a)
@@ -203,7 +203,7 @@ func waitOutsideQueue(tx store.Tx, r *runs.Run) error {
 	if err != nil {
 		return err
 	}
-	if r.Waited && !in {
+	if r.Waited && !in { // The run already waits outside.
 		return runs.ErrUnchanged
 	}
 	r.Unstall()
@@ -212,7 +212,7 @@ func waitOutsideQueue(tx store.Tx, r *runs.Run) error {
 
 // hold keeps a run outside its queue while it waits for others of its night.
 func hold(tx store.Tx, r *runs.Run) error {
-	if !r.Held.IsZero() {
+	if !r.Held.IsZero() { // Held keeps the time of the first such wait.
 		return waitOutsideQueue(tx, r)
 	}
 	r.Held = time.Now().UTC().Round(0)
@@ -223,7 +223,8 @@ func hold(tx store.Tx, r *runs.Run) error {
 // stall records since when a run has waited for Slack or for a node, and updates the run's message.
 func stall(tx store.Tx, r *runs.Run, ans gate.Answer) error {
 	now := time.Now().UTC().Round(0)
-	if ans.For == gate.Slack && !r.Unsure.IsZero() || ans.For == gate.Contact && r.NoContact != nil {
+	alreadyRecorded := ans.For == gate.Slack && !r.Unsure.IsZero() || ans.For == gate.Contact && r.NoContact != nil
+	if alreadyRecorded {
 		return runs.ErrUnchanged
 	}
 	r.Unstall()

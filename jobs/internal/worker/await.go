@@ -128,7 +128,7 @@ func (w *Worker) checkHealth(ctx, probing context.Context, r *runs.Run, i int) (
 	if err != nil {
 		return "", false, err
 	}
-	if s.Step.Turn.Phase == turn.Others {
+	if s.Step.Turn.Phase == turn.Others { // This check of the other nodes begins a node's turn.
 		if ans, err := w.Recheck.Queues.ConsultGate(ctx, *r, gate.NextNode, gate.Found{}); err != nil || ans.Ends() {
 			return ans.Why, false, err
 		}

@@ -25,11 +25,12 @@ func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op kernel.Opera
 		return false, err
 	}
 	withhold := func(why error) error {
-		r.Steps[i].Step.Tolerate = false
+		r.Steps[i].Step.Tolerate = false // A withheld step stops the run, even if a failure of its command wouldn't.
 		return w.endStep(ctx, r, i, executor.Exit{}, why)
 	}
 	if ans := w.Rules.MaySendStep(*r, i); ans.Ends() {
 		restored, err := w.restoredSince(ctx, r.Asked)
+		// After a restore of the store, the step may have run already, so the outcome is unknown. A clean-up step is only withheld.
 		if err == nil && restored && !r.Steps[i].Step.Always {
 			err = cmp.Or(w.markLost(ctx, r.ID, i, executor.Exit{Why: storeRestored}), driver.ErrEnded)
 		}
@@ -48,6 +49,7 @@ func (w *Worker) mayBegin(ctx context.Context, d *driver.Driver, op kernel.Opera
 		}
 		*r = again
 	}
+	// An operation with Holds checks the cluster between two steps that change something.
 	if last := changedBefore(*r, i); op.Holds != nil && last >= 0 {
 		held, err := w.checkBetweenSteps(ctx, d, op, r, last)
 		return !held, err

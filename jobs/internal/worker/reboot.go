@@ -44,7 +44,7 @@ type reboot struct {
 // skipNeedlessReboot ends a step that reboots only if needed, unless its node has said that it needs it.
 func (w *Worker) skipNeedlessReboot(ctx context.Context, r *runs.Run, i int) (skipped bool, err error) {
 	s := &r.Steps[i]
-	if s.Step.If == "" {
+	if s.Step.If == "" { // Step.If is the key of the probe that asks whether the node needs a reboot.
 		return false, nil
 	}
 	asked := runs.Run{Steps: slices.DeleteFunc(slices.Clone(r.Steps[:i]), func(o runs.StepRecord) bool {
@@ -181,7 +181,7 @@ func (b *reboot) look(ctx context.Context) (trouble error, waits bool) {
 	case err == nil && id != s.Reboot.From:
 		s.Reboot.State = turn.Rebooted
 		return nil, false
-	case b.r.Cancel != nil && !s.Step.Always:
+	case b.r.Cancel != nil && !s.Step.Always: // A cancel doesn't end a clean-up step.
 		return driver.ErrCancelled, false
 	case hasOtherHostKey(err):
 		return &kernel.Refusal{Text: "the node's host key has changed", Next: kernel.Advise(
@@ -228,6 +228,7 @@ func (b *reboot) order(ctx context.Context) {
 		b.refusal = errors.New("the order wasn't sent, because os.never_reboot now lists the node")
 	case exit.State == executor.NotBegun, exit.State == executor.Revoked:
 		b.refusal = errors.New("the order wasn't sent in time")
+	// These errors mean that the order couldn't be started on the node.
 	case !s.Begun && errors.As(err, &refused) &&
 		slices.Contains([]executor.Kind{executor.Setup, executor.Unsafe, executor.Space, executor.Foreign, executor.Conflict}, refused.Kind):
 		b.refusal = err

@@ -59,6 +59,7 @@ func (co Courier) keepCopy(recorder *stepRecorder, s kernel.Save, to *copies.Wri
 	if err != nil {
 		return err
 	}
+	// With etcd, several replicas share the store, so a copy on a disk has to name its host.
 	if _, _, remote := config.Bucket(s.Dir); !remote && co.Config.Store.Engine == "etcd" {
 		host, _ := os.Hostname()
 		recorder.line("host=%s", host)

@@ -78,7 +78,7 @@ func (w *Worker) runStepWith(ctx context.Context, d *driver.Driver, r *runs.Run,
 		}
 		w.Signal(r.ID) // Show the step now, because it may print nothing for hours.
 	}
-	cancelled := r.Cancel != nil && !record.Step.Always
+	cancelled := r.Cancel != nil && !record.Step.Always // A cancel doesn't end a clean-up step.
 	exit, err := send(ctx, d, recorder, cancelled)
 	if ctx.Err() != nil || exit.State == executor.Lost {
 		return exit, nil
@@ -120,7 +120,7 @@ func (w *Worker) runStepWith(ctx context.Context, d *driver.Driver, r *runs.Run,
 		record.Ended = w.endOnNode(ctx, target, *record)
 		record.Late = !record.Ended.IsZero()
 	}
-	if err == nil && record.Step.Enforced {
+	if err == nil && record.Step.Enforced { // Such a step fails if its result isn't as expected.
 		err = w.unmet(ctx, *record, exit)
 	}
 	return exit, w.endStep(ctx, r, i, exit, err)
@@ -142,7 +142,7 @@ func (w *Worker) endOnNode(ctx context.Context, t executor.Target, s runs.StepRe
 // mayRun reports whether the command may be running on its node although the
 // attempt to run it ended with err.
 func (k *stepRecorder) mayRun(err error) bool {
-	if k.rec.Step.Repeatable {
+	if k.rec.Step.Repeatable { // Such a step is a plain exec, to which alsbot can't attach again.
 		return false
 	}
 	return k.rec.Begun || k.maybeSent && !refusedByNode(err)
@@ -169,6 +169,7 @@ func TargetAsSent(t executor.Target, s runs.StepRecord) executor.Target {
 // checkTarget refuses to send a step to another machine than the plan names. The config may have changed, and an approval holds for
 // one machine only. If an earlier start has reached the old machine, the command would also run twice.
 func checkTarget(r *runs.Run, s runs.StepRecord, t executor.Target) error {
+	// The node has already claimed a step that has begun, and a step that reads a copy runs on the alsbot host.
 	if s.Begun || s.Step.Copy != nil || r.Effect == kernel.Read {
 		return nil
 	}
@@ -233,7 +234,7 @@ func (w *Worker) interruption(ctx context.Context, recorder *stepRecorder) error
 		return nil
 	case r.State.Final():
 		return driver.ErrEnded
-	case r.Cancel != nil && !recorder.rec.Step.Always:
+	case r.Cancel != nil && !recorder.rec.Step.Always: // A cancel doesn't end a clean-up step.
 		return driver.ErrCancelled
 	}
 	return nil

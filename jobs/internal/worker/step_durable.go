@@ -27,7 +27,7 @@ func (w *Worker) runDurably(ctx context.Context, d *driver.Driver, recorder *ste
 	if secret == "" && recorder.rec.Step.Secret != "" && !recorder.maybeSent {
 		return executor.Exit{}, fmt.Errorf("it wasn't sent, because the config no longer has %s", recorder.rec.Step.Secret)
 	}
-	if recorder.rec.Step.Finishes {
+	if recorder.rec.Step.Finishes { // The command must not be interrupted.
 		return w.runToItsEnd(ctx, d, recorder, secret, cancelled)
 	}
 	gctx, detach := context.WithCancel(ctx)
@@ -74,6 +74,7 @@ func (w *Worker) runToItsEnd(ctx context.Context, d *driver.Driver, recorder *st
 		command.StartBy = time.Unix(1, 0)
 	}
 	if cancelled || recorder.rec.Step.Always {
+		// CancelOnDecision ignores a cancel that the run already has, so only the run's end interrupts the wait.
 		known.Cancel = &runs.Decision{}
 	}
 	overdue := time.AfterFunc(max(recorder.left(), min(recorder.limit(), watchAtLeast)), func() {

@@ -131,6 +131,7 @@ func (k *stepRecorder) Output(offset int64, p []byte) error {
 		k.signalled = now
 		k.w.Signal(k.run)
 	}
+	// A repeatable step starts again after a crash, so its offset isn't stored.
 	if k.rec.Step.Repeatable || now.Sub(k.committed) < commitEvery {
 		return err
 	}

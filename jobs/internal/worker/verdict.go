@@ -132,6 +132,7 @@ func conclude(r *runs.Run, v kernel.Verdict) {
 		}
 	case v.Outcome == kernel.Succeeded:
 		r.State = runs.Succeeded
+	// Unseen means that the verdict waits for a node that can't be asked.
 	case (v.Outcome == kernel.Unconfirmed || v.Outcome == kernel.Waiting && v.Unseen) && r.Effect != kernel.Read:
 		r.State = runs.Unconfirmed
 	case v.Outcome == kernel.Waiting:
@@ -146,7 +147,7 @@ func conclude(r *runs.Run, v kernel.Verdict) {
 // outcome.
 func cutShort(r runs.Run) bool {
 	cancelled := r.Cancel.At
-	r.Cancel = nil
+	r.Cancel = nil // Skips then reports only the steps that the run would have left out without the cancel.
 	for i, s := range r.Steps {
 		if !s.Step.Always && !r.Skips(i) && (s.Ended.IsZero() || !s.Ended.Before(cancelled)) {
 			return true

@@ -88,7 +88,7 @@ func (w *Worker) Work(ctx context.Context, d *driver.Driver, r runs.Run) error {
 			continue
 		}
 		s = &r.Steps[i]
-		if s.Step.Weigh && !s.Sent {
+		if s.Step.Weigh && !s.Sent { // The step's command takes figures from the results of the steps before it.
 			results, err := w.results(ctx, r)
 			if err != nil {
 				return err
