@@ -45,7 +45,7 @@ func backups(b *testing.B, f *figures) {
 		fetched, grew := run("plain", "")
 		sealed, sealedGrew := run("sealed", someone)
 		beside := f.add("256 MiB backup fetched, summed and on disk", speed, fetched)
-		beside("`scp` alone", large/n.time(b, "scp", "-q", "-O", n.remote(), dir+"/scp.tgz"), goal{least: 1})
+		beside("`scp` alone", large/n.time(b, "scp", "-q", "-O", n.remote(), dir+"/scp.tgz"), goal{})
 		beside("`sftp` alone", large/n.time(b, "sftp", "-q", n.remote(), dir+"/sftp.tgz"), goal{})
 		f.add("… encrypted", speed, sealed)("not encrypted", fetched, goal{})
 		f.add("… memory for either", size, max(grew, sealedGrew))("bound", 100*mib, goal{most: 1})

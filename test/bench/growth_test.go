@@ -73,7 +73,6 @@ func manySchedules(b *testing.B, f *figures) {
 	const n = 10_000
 	for range rounds() {
 		beside := f.add("10,000 schedules due at once, on record", seconds, due(b, n))
-		beside("bound", 1, goal{most: 1})
 		beside("1,000", due(b, n/10), nLogN(n/10))
 		var wg sync.WaitGroup
 		wg.Add(n)

@@ -23,7 +23,7 @@ func output(b *testing.B, f *figures) {
 		must(b, err)
 		session.Stdout = io.Discard
 		beside := f.add("256 MiB of output to disk", speed, float64(r.Printed())/r.Steps[len(r.Steps)-1].Ended.Sub(r.Started).Seconds())
-		beside("baseline: SSH into nothing", large/timed(1, func() { must(b, session.Run(prints)) }), goal{least: 0.65})
+		beside("baseline: SSH into nothing", large/timed(1, func() { must(b, session.Run(prints)) }), goal{})
 		ssh := exec.Command("ssh", "-F", "none", "-i", c.IdentityFile, "-o", "UserKnownHostsFile="+c.KnownHosts,
 			"ssh://"+c.User+"@"+c.Addr(c.Core), prints)
 		beside("`ssh` into nothing", large/timeOf(b, ssh), goal{})

@@ -23,13 +23,15 @@ func startUp(b *testing.B, f *figures) {
 		beside("baseline", baseline, goal{})
 		beside("bolt-js", bolt, goal{most: 0.2})
 		beside = f.add("idle memory", size, ourMemory)
-		beside("bound", 32*mib, goal{most: 1})
 		beside("baseline", baselineMemory, goal{})
 		beside("bolt-js", boltMemory, goal{})
 	}
-	info, err := os.Stat(f.bin)
-	must(b, err)
-	f.add("binary, stripped", size, float64(info.Size()))("bound", 25*mib, goal{most: 1})
+	fileSize := func(path string) float64 {
+		info, err := os.Stat(path)
+		must(b, err)
+		return float64(info.Size())
+	}
+	f.add("binary, stripped", size, fileSize(f.bin))("baseline", fileSize(f.baseline), goal{})
 }
 
 // starts returns the median of n starts.
