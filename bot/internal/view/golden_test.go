@@ -5,6 +5,7 @@ import (
 	"flag"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"alsbot/sim/workspace"
@@ -22,7 +23,7 @@ func golden(t *testing.T, name, text string, blocks any, plain string) {
 	for _, err := range workspace.Validate(raw) {
 		t.Errorf("%s: Slack would refuse it: %v", name, err)
 	}
-	same(t, name, text+"\n--- without blocks\n"+plain+"\n--- blocks\n"+string(raw)+"\n")
+	same(t, name, text+"\n--- without blocks\n"+plain+"\n--- blocks\n"+shown(t, name, raw))
 }
 
 // compare compares a view with its golden file.
@@ -32,7 +33,18 @@ func compare(t *testing.T, name string, view any) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	same(t, name, string(raw)+"\n")
+	same(t, name, shown(t, name, raw))
+}
+
+// keptAsJSON names the golden files that hold exactly what Slack gets. The others hold an outline, which is easier to read.
+var keptAsJSON = []string{"run-failed", "approval-waiting", "message-answer-list", "view-approve"}
+
+func shown(t *testing.T, name string, raw []byte) string {
+	t.Helper()
+	if slices.Contains(keptAsJSON, name) {
+		return string(raw) + "\n"
+	}
+	return outline(t, raw)
 }
 
 func same(t *testing.T, name, got string) {
