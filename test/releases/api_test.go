@@ -1,6 +1,7 @@
 package releases
 
 import (
+	"cmp"
 	"go/importer"
 	"go/token"
 	"go/types"
@@ -22,13 +23,14 @@ var unshipped = regexp.MustCompile(`/(internal|cmd|sim|test|faults|bench|release
 // A program that compiled against the packages of a release still compiles.
 func TestNoGoNameIsLost(t *testing.T) {
 	now, interfaces := exportedNames(t)
+	aliases := renamingAliases(t)
 	released := map[string]string{}
 	for _, line := range lines(t, releasedAPI) {
 		name, was, _ := strings.Cut(line, " ")
 		released[name] = was
 		if is, ok := now[name]; !ok {
 			t.Errorf("%s is lost. It was: %s", name, was)
-		} else if is != was {
+		} else if is != was && is != withoutAliases(was, aliases) {
 			t.Errorf("%s has changed from %s to %s. Keep it, and add a new name beside it", name, was, is)
 		}
 	}
@@ -37,6 +39,29 @@ func TestNoGoNameIsLost(t *testing.T) {
 			t.Errorf("%s is new in a released interface, which the types of other programs then no longer implement", name)
 		}
 	}
+}
+
+// renamingAliases maps the exported aliases to the types that they stand for, both as bareType writes them.
+func renamingAliases(t *testing.T) map[string]string {
+	t.Helper()
+	aliases := map[string]string{}
+	for _, pkg := range shippedPackages(t) {
+		for _, name := range pkg.Scope().Names() {
+			object, isType := pkg.Scope().Lookup(name).(*types.TypeName)
+			if !isType || !object.IsAlias() || !object.Exported() {
+				continue
+			}
+			if target := bareType(types.Unalias(object.Type())); target != strings.ToLower(name) {
+				aliases[strings.ToLower(name)] = target
+			}
+		}
+	}
+	return aliases
+}
+
+// withoutAliases writes a released type with the types that its aliases stand for. To a caller, both are the same type.
+func withoutAliases(released string, aliases map[string]string) string {
+	return regexp.MustCompile(`\w+`).ReplaceAllStringFunc(released, func(name string) string { return cmp.Or(aliases[name], name) })
 }
 
 // lines returns the lines of a file that has at least one.
