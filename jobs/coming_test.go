@@ -64,11 +64,11 @@ func TestAllScreensShowThePlannedNight(t *testing.T) {
 		const frozen = "@prod is frozen until Tue 2027-01-12 01:30 UTC by @ann: "
 		hasLines(t, "Home", b.Home(scene.Ann), "Coming up",
 			"routers: restart router @prod, planned for 2027-01-12 00:30 UTC", "⛔ Won't start: "+frozen+"audit", "Next run: 2027-01-13 00:30 UTC",
-			"[Run now] [Pause]",
+			"[Pause]", // The freeze would refuse "Run now".
 			"restart dea @prod, planned for 2027-01-12 01:00 UTC", "⛔ Won't start: @prod is frozen", "[Cancel]",
 			"maintenance on @prod, starts 2027-01-12 02:00 UTC", "[Cancel]", "export cluster @prod, starts 2027-01-12 02:00 UTC", "[Cancel]",
 			"patch install @prod, starts 2027-01-12 02:00 UTC", "[Cancel]", "maintenance off @prod, starts 2027-01-12 02:00 UTC", "[Cancel]",
-			"nightly: export cluster @prod, next run 2027-01-12 02:00 UTC", "[Run now] [Pause]")
+			"nightly: export cluster @prod, next run 2027-01-12 02:00 UTC", "[Pause]")
 		hasLines(t, "approvals", b.Do("approvals").Text,
 			"Won't start: `restart dea @prod`, Tue 2027-01-12 01:00 UTC "+by(4)+": "+frozen+"`audit`",
 			"Will start: `maintenance on @prod`, Tue 2027-01-12 02:00 UTC "+by(0),
