@@ -89,10 +89,10 @@ func exportedVariables(t *testing.T, file string) (names []string) {
 func TestEveryOperationIsListed(t *testing.T) {
 	catalogue, err := os.ReadFile("catalogue.go")
 	must(t, err)
-	files, err := filepath.Glob("internal/ops/*/*.go")
+	files, err := filepath.Glob("../internal/ops/*/*.go")
 	must(t, err)
 	declared := 0
-	for _, file := range append(files, "internal/grammar/commands.go") {
+	for _, file := range append(files, "../internal/grammar/commands.go") {
 		for _, name := range exportedVariables(t, file) {
 			declared++
 			if !strings.Contains(string(catalogue), "\n\t"+name+",\n") {

@@ -1,195 +1,14 @@
 package als_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
 	"alsbot/als"
-	"alsbot/als/kato"
 	"alsbot/internal/grammar"
+	"alsbot/internal/katotest"
 	"alsbot/internal/kernel"
 )
-
-// An output may be cut off anywhere, since kato may be killed at any time, and
-// may have noise between its lines. Readers then return less, or an error:
-// never something else, and never good news.
-
-// noisy adds the lines that are known to appear between those of any output.
-func noisy(text string) string {
-	var b strings.Builder
-	b.WriteString("stdin: is not a tty\r\n")
-	for _, l := range strings.SplitAfter(text, "\n") {
-		b.WriteString(strings.ReplaceAll(l, "\n", "\x1b[0m\r\n"))
-		b.WriteString("2014-09-01 error getting sizes\n")
-	}
-	return b.String()
-}
-
-// cuts calls read with every beginning of the text, and with the text with
-// noise in it.
-func cuts(text string, read func(cut string, whole bool)) {
-	for i := range len(text) + 1 {
-		read(text[:i], i == len(text))
-	}
-	read(noisy(text), true)
-}
-
-func TestPatchesCut(t *testing.T) {
-	for name, text := range map[string]string{"A": patchesA, "B": patchesB, "C": patchesC, "JSON": patchesJ} {
-		whole, err := kato.ReadPatches([]byte(text))
-		must(t, err)
-		var names []string
-		for _, p := range whole.Patches {
-			names = append(names, p.Name)
-		}
-		cuts(text, func(cut string, all bool) {
-			got, err := kato.ReadPatches([]byte(cut))
-			if err != nil {
-				if all {
-					t.Errorf("%s: %v", name, err)
-				}
-				return
-			}
-			for _, p := range got.Patches {
-				if !slices.Contains(names, p.Name) {
-					t.Errorf("%s, cut at %d: there is no patch %q", name, len(cut), p.Name)
-				}
-			}
-			if len(got.Patches) == 0 || all && len(got.Patches) != len(names) {
-				t.Errorf("%s, cut at %d: %d patches", name, len(cut), len(got.Patches))
-			}
-			if len(got.Patches) < len(names) && got.Mismatch() == "" {
-				t.Errorf("%s, cut at %d: a patch is missing, and nothing says so", name, len(cut))
-			}
-		})
-	}
-}
-
-func TestNodesCut(t *testing.T) {
-	const text = "10.0.0.10 base controller primary router\n10.0.0.11 base, filesystem, mysql\n10.0.0.112 base dea\n"
-	cuts(text, func(cut string, all bool) {
-		got, err := kato.ReadNodes([]byte(cut))
-		if err != nil {
-			return
-		}
-		for _, n := range got {
-			if !slices.Contains([]string{"10.0.0.10", "10.0.0.11", "10.0.0.112"}, n.IP) || len(n.Roles) == 0 {
-				t.Errorf("cut at %d: there is no node %s %q", len(cut), n.IP, n.Roles)
-			}
-		}
-		if all && len(got) != 3 {
-			t.Errorf("%d nodes", len(got))
-		}
-	})
-}
-
-// A role that a cut status does not mention is not healthy.
-func TestStatusCut(t *testing.T) {
-	for name, text := range map[string]string{
-		"blocks": statusText,
-		"table":  "10.0.0.10  base  RUNNING\n10.0.0.10  controller  RUNNING\n10.0.0.10  router  STARTING\n10.0.0.11  base  RUNNING\n10.0.0.11  filesystem  STOPPED\n",
-	} {
-		whole, err := kato.ReadStatus([]byte(text))
-		must(t, err)
-		cuts(text, func(cut string, all bool) {
-			got, err := kato.ReadStatus([]byte(cut))
-			for _, ip := range got.Nodes("") {
-				for _, role := range got.Roles(ip) {
-					if got.Of(ip, role).Healthy() && !whole.Of(ip, role).Healthy() {
-						t.Errorf("%s, cut at %d: %s on %s is %s", name, len(cut), role, ip, got.Of(ip, role))
-					}
-				}
-			}
-			if all && (err != nil || got.Of("10.0.0.11", "filesystem") != "STOPPED") {
-				t.Errorf("%s: %+v, %v", name, got, err)
-			}
-		})
-	}
-}
-
-func TestOthersCut(t *testing.T) {
-	const progress = "10.0.0.12  complete  3.4.1 -> 3.4.2\n10.0.0.11  in progress (retire)\n10.0.0.10  pending\n"
-	cuts(progress, func(cut string, all bool) {
-		got, err := kato.ReadUpgrade([]byte(cut))
-		if err == nil && len(got) == 0 {
-			t.Errorf("cut at %d, an upgrade is read as none", len(cut))
-		}
-		if all && len(got) != 3 {
-			t.Errorf("%+v, %v", got, err)
-		}
-	})
-	for text, want := range map[string]bool{"true\n": true, "false\n": false} {
-		cuts(text, func(cut string, _ bool) {
-			if got, err := kato.ReadBool([]byte(cut)); err == nil && got != want {
-				t.Errorf("%q is %v", cut, got)
-			}
-		})
-	}
-	cuts("Application Lifecycle Service 1.3\n", func(cut string, all bool) {
-		if got, err := kato.ReadVersion([]byte(cut)); (err == nil || all) && got != "1.3" {
-			t.Errorf("%q is version %q, %v", cut, got, err)
-		}
-	})
-	cuts("---\n- ! 'a@example.com'\n- b@example.com\n", func(cut string, all bool) {
-		got, err := kato.ReadList([]byte(cut))
-		want := []string{"a@example.com", "b@example.com"}
-		if err == nil && len(got) == 0 || err == nil && !slices.Equal(got, want[:len(got)]) || all && (err != nil || len(got) != 2) {
-			t.Errorf("%q is read as %q, %v", cut, got, err)
-		}
-	})
-	cuts("--- []\n", func(cut string, all bool) {
-		if got, err := kato.ReadList([]byte(cut)); len(got) > 0 || all && err != nil {
-			t.Errorf("%q is read as %q, %v", cut, got, err)
-		}
-	})
-}
-
-func TestProcessesCut(t *testing.T) {
-	for name, text := range map[string]string{
-		"blocks": "Node 10.0.0.10\n  cloud_controller_ng   RUNNING\n  router2g : STARTING\nNode 10.0.0.12\n  dea_ng   STOPPED\n",
-		"lines":  "cloud_controller_ng : RUNNING\nrouter2g                       STARTING\ndea_ng                         STOPPED\n",
-	} {
-		whole, err := kato.ReadProcesses([]byte(text))
-		must(t, err)
-		cuts(text, func(cut string, all bool) {
-			got, err := kato.ReadProcesses([]byte(cut))
-			n := 0
-			for _, ip := range got.Nodes("") {
-				for _, process := range got.Roles(ip) {
-					n++
-					if known := slices.Contains(whole.Roles(ip), process); !known || got.Of(ip, process).Healthy() && !whole.Of(ip, process).Healthy() {
-						t.Errorf("%s, cut at %d: %s on %q is %s", name, len(cut), process, ip, got.Of(ip, process))
-					}
-				}
-			}
-			if err == nil && n == 0 || all && (err != nil || n != 3) {
-				t.Errorf("%s, cut at %d: %d processes, %v", name, len(cut), n, err)
-			}
-		})
-	}
-}
-
-// The newest entry of kato's history counts as evidence. JSON without its end
-// lacks it and is no history.
-func TestHistoryCut(t *testing.T) {
-	want := []kato.Action{{When: "1", Node: "n", Command: "kato start", Status: "succeeded"}, {When: "2", Node: "n", Command: "kato stop", Status: "failed"}}
-	const first, second = `{"time":"1","node":"n","command":"kato start","status":"succeeded"}`, `{"time":"2","node":"n","command":"kato stop","status":"failed"}`
-	for name, text := range map[string]string{
-		"JSON":        "[" + first + ", " + second + "]\n",
-		"JSON, lines": "[\n  " + first + ",\n  " + second + "\n]\n",
-		"JSON, many":  strings.NewReplacer("{", "\n{\n", ",", ",\n").Replace("["+first+","+second) + "\n]\n",
-		"log":         "[info] (12339) INVOKE-ADMIN-ACTION " + first + "\n[info] (12340) INVOKE-ADMIN-ACTION " + second + "\n",
-	} {
-		cuts(text, func(cut string, all bool) {
-			got, err := kato.ReadHistory([]byte(cut))
-			whole := slices.Equal(got, want) || name == "log" && slices.Equal(got, want[:1])
-			if all && (err != nil || len(got) != 2) || err == nil && !whole {
-				t.Errorf("%s: %q is read as %+v, %v", name, cut, got, err)
-			}
-		})
-	}
-}
 
 // An interrupted run of health tests has not passed, and names only tests that
 // failed.
@@ -202,13 +21,13 @@ func TestInspectCut(t *testing.T) {
 	if v := judge(failing, 137); v.Outcome != kernel.Failed || !strings.Contains(v.Summary, "status 137") {
 		t.Errorf("%s: %s", v.Outcome, v.Summary)
 	}
-	cuts(failing, func(cut string, all bool) {
+	katotest.Cuts(failing, func(cut string, all bool) {
 		v := judge(cut, 1)
 		if (v.Outcome == kernel.Succeeded) != all || all && (!v.Concern || v.Summary != "1 of 2 tests failed: system/disk_space.") {
 			t.Errorf("%q: %s: %s", cut, v.Outcome, v.Summary)
 		}
 	})
-	cuts(passing, func(cut string, all bool) {
+	katotest.Cuts(passing, func(cut string, all bool) {
 		if v := judge(cut, 137); v.Outcome == kernel.Succeeded {
 			t.Errorf("%q: %s: %s", cut, v.Outcome, v.Summary)
 		}
@@ -218,37 +37,10 @@ func TestInspectCut(t *testing.T) {
 	})
 }
 
-const importText = "-----> Importing from /mnt/nas/b.tgz\n10.0.0.10: importing main-db...            ok\n10.0.0.11: importing mysql...              failed\n" +
-	"-----> Redeploying apps\nredeploying shop...                        ok\nredeploying wiki...                        failed\n" +
-	"The following apps could not be redeployed:\n  wiki\n  blog\nImport complete.\n"
-
-func TestReadImport(t *testing.T) {
-	want := kato.Imported{Done: []string{"10.0.0.10: importing main-db"}, Failed: []string{"10.0.0.11: importing mysql"},
-		Redeployed: []string{"shop"}, Lost: []string{"wiki", "blog"}}
-	cuts(importText, func(cut string, all bool) {
-		got, _ := kato.ReadImport([]byte(cut))
-		for _, words := range [][2][]string{{got.Done, want.Done}, {got.Redeployed, want.Redeployed}} {
-			for _, w := range words[0] {
-				if !slices.Contains(words[1], w) {
-					t.Errorf("cut at %d: %q is called done", len(cut), w)
-				}
-			}
-		}
-		if all && (!slices.Equal(got.Done, want.Done) || !slices.Equal(got.Failed, want.Failed) || !slices.Equal(got.Redeployed, want.Redeployed) || !slices.Equal(got.Lost, want.Lost)) {
-			t.Errorf("got %+v", got)
-		}
-	})
-	for _, text := range []string{"Import failed: no such thing\n", "10.0.0.10: importing main-db...   ok\n/s/x.rb:1:in `y': z (NoMethodError)\n"} {
-		if _, err := kato.ReadImport([]byte(text)); err == nil {
-			t.Errorf("%q is no complaint", text)
-		}
-	}
-}
-
 // FuzzJudges answers every step of every operation with one text. The verdict
 // has no invisible characters, and a failure says what to do.
 func FuzzJudges(f *testing.F) {
-	for _, s := range []string{patchesA, patchesB, patchesC, patchesJ, statusText, importText, "10.0.0.10 base primary\n", "true\n", "3.4.2\n", "bad= 10.0.0.12\n",
+	for _, s := range []string{katotest.PatchesA, katotest.PatchesB, katotest.PatchesC, katotest.PatchesJ, katotest.StatusText, katotest.ImportText, "10.0.0.10 base primary\n", "true\n", "3.4.2\n", "bad= 10.0.0.12\n",
 		"system/disk_space      FAILED\n", "state=read\nsize=1\nfiles=1\ntar=0\nholds=mysql\n", "ssh=ok\nsudo=ok\n", "ssh=ok\n10.0.0.10 base primary\n30\t/var/helion/services/\npartly\nfree=9\n", "ssh=away\nsaid=\x1b[31mx\n", "", "\x1b[31mx\r\n", "agents=\u202enrpe\n"} {
 		f.Add([]byte(s))
 	}

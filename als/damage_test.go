@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"alsbot/internal/katotest"
 	"alsbot/internal/kernel"
 )
 
@@ -49,7 +50,7 @@ type look struct {
 
 func looksToDamage() []look {
 	nodes := said{"nodes": out("10.0.0.10 base controller router\n10.0.0.11 base filesystem\n")}
-	well := strings.NewReplacer("STARTING\n    router2g: FATAL", "RUNNING", "STOPPED", "RUNNING").Replace(statusText)
+	well := strings.NewReplacer("STARTING\n    router2g: FATAL", "RUNNING", "STOPPED", "RUNNING").Replace(katotest.StatusText)
 	table := "10.0.0.10  base  RUNNING\n10.0.0.10  controller  RUNNING\n10.0.0.10  router  STARTING\n10.0.0.11  base  RUNNING\n10.0.0.11  filesystem  STOPPED\n"
 	processes := "10.0.0.10\ncloud_controller_ng   RUNNING\nrouter2g : STARTING\n10.0.0.11\ndea_ng   STOPPED\n"
 	const progress = "10.0.0.12  complete  3.4.1 -> 3.4.2\n10.0.0.11  in progress (retire)\n10.0.0.10  pending\n"
@@ -58,14 +59,14 @@ func looksToDamage() []look {
 	// The last lines of a list without a count leave no trace.
 	const list = "^(drop the rest|cut): "
 	return []look{
-		{"status", "roles", statusText, nodes, ""}, {"status", "roles", well, nodes, ""}, {"status", "roles", table, nodes, ""},
+		{"status", "roles", katotest.StatusText, nodes, ""}, {"status", "roles", well, nodes, ""}, {"status", "roles", table, nodes, ""},
 		{"status", "roles", strings.NewReplacer("STARTING", "RUNNING", "STOPPED", "RUNNING").Replace(table), nodes, ""},
 		{"status", "nodes", string(nodes["nodes"].Output), said{"roles": out(well)}, ""},
 		{"nodes", "nodes", nodeList, nil, list + "10.0.0.1[123]"},
 		{"processes", "kato:processes", processes, nodes, "^$"},
 		{"processes", "kato:processes", strings.NewReplacer("STARTING", "RUNNING", "STOPPED", "RUNNING").Replace(processes), nodes, list + "[a-z]"},
-		{"patch status", "patches", patchesA, nil, ""}, {"patch status", "patches", patchesB, nil, ""},
-		{"patch status", "patches", clusterPatches, nil, ""}, {"patch status", "patches", patchesJ, nil, ""},
+		{"patch status", "patches", katotest.PatchesA, nil, ""}, {"patch status", "patches", katotest.PatchesB, nil, ""},
+		{"patch status", "patches", clusterPatches, nil, ""}, {"patch status", "patches", katotest.PatchesJ, nil, ""},
 		{"patch status", "patches", noPatches, nil, ""}, {"patch status", "patches", allInstalled, nil, ""},
 		{"maintenance status", "maintenance", "true\n", nil, ""}, {"maintenance status", "maintenance", "false\n", nil, ""},
 		{"maintenance status", "maintenance", "--- ! 'false'\n...\n", nil, ""},

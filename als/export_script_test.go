@@ -9,9 +9,11 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -21,13 +23,25 @@ import (
 	"alsbot/backups"
 	"alsbot/internal/grammar"
 	"alsbot/internal/kernel"
+	"alsbot/sim/sweep"
 )
 
-// shells returns the shells that a node may have as /bin/sh: this machine's own
+// shells returns a sample of allShells.
+func shells(t *testing.T) map[string][]string {
+	t.Helper()
+	all := allShells(t)
+	sample := map[string][]string{}
+	for _, name := range sweep.Sample(t, 1, slices.Sorted(maps.Keys(all))) {
+		sample[name] = all[name]
+	}
+	return sample
+}
+
+// allShells returns the shells that a node may have as /bin/sh: this machine's own
 // as "sh", and the others, with busybox as the strictest one. With -short it
 // returns only "sh". For a shell that is not installed it skips a test, which CI
 // does not accept.
-func shells(t *testing.T) map[string][]string {
+func allShells(t *testing.T) map[string][]string {
 	t.Helper()
 	found := map[string][]string{"sh": {"/bin/sh"}}
 	if testing.Short() {

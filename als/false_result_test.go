@@ -11,6 +11,7 @@ import (
 	"alsbot/internal/kernel"
 	"alsbot/internal/probe"
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 )
 
 // No change may end as succeeded without its effect, or as failed with it, whichever of its sources can't be read. Each
@@ -321,7 +322,7 @@ func TestNoFalseResult(t *testing.T) {
 	if testing.Short() {
 		styles = styles[:1]
 	}
-	for _, style := range styles {
+	for _, style := range sweep.Sample(t, 1, styles) {
 		t.Run(style, func(t *testing.T) {
 			t.Parallel()
 			b := newBench(t, style)

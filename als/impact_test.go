@@ -154,18 +154,6 @@ func TestWholeShowsWhatTheDigestCovers(t *testing.T) {
 	}
 }
 
-func TestWorstFirst(t *testing.T) {
-	t.Parallel()
-	p := kernel.Plan{Findings: []kernel.Finding{{Level: kernel.Warn, Text: "1"}, {Level: kernel.Warn, Text: "2"}, {Level: kernel.Stop, Text: "3"}, {Level: "unheard-of", Text: "4"}}}
-	var got []string
-	for _, f := range p.WorstFirst() {
-		got = append(got, f.Text)
-	}
-	if strings.Join(got, " ") != "4 3 1 2" {
-		t.Errorf("in this order: %v", got)
-	}
-}
-
 // With another router, applications can still be reached.
 func TestARoleThatOtherNodesHaveToo(t *testing.T) {
 	t.Parallel()

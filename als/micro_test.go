@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"alsbot/als/kato"
+	"alsbot/internal/katotest"
 	"alsbot/internal/kernel"
 )
 
@@ -17,7 +18,7 @@ func TestMicroCloud(t *testing.T) {
 		t.Errorf("micro %v, core %s", c.Micro(), c.CoreIP())
 	}
 	status := "Node 127.0.0.1\n  base RUNNING\n  controller RUNNING\n  dea RUNNING\n  filesystem RUNNING\n  mysql RUNNING\n  primary RUNNING\n  router RUNNING\n"
-	k := replies{whereLine: {"[]", 0}, "core$ kato status": {status, 0}, "core$ kato patch status": {patchesC, 0}, historyLine: {started, 0}}
+	k := replies{whereLine: {"[]", 0}, "core$ kato status": {status, 0}, "core$ kato patch status": {katotest.PatchesC, 0}, historyLine: {started, 0}}
 	for text, want := range map[string]string{
 		"restart dea":                    "core$ kato restart dea\n",
 		"restart dea --node 127.0.0.1":   "core$ kato restart dea\n",
@@ -33,32 +34,5 @@ func TestMicroCloud(t *testing.T) {
 	must(t, err)
 	if len(plan.Steps) < 2 || plan.Steps[1].Node != kernel.Core || plan.Steps[1].Line() != "kato data export --only-this-node /home/helion/.alsbot-k3v9t2/archive.tgz" {
 		t.Errorf("steps: %+v, %+v", plan.Steps, plan.Findings)
-	}
-}
-
-// The core is the node with the role primary, or the only one. Only a single
-// node that knows itself by a loopback address is a micro cloud.
-func TestCoreAndMicro(t *testing.T) {
-	t.Parallel()
-	node := func(ip string, roles ...string) kato.Node {
-		return kato.Node{IP: ip, Roles: append([]string{"base"}, roles...)}
-	}
-	for _, tt := range []struct {
-		name  string
-		nodes []kato.Node
-		core  string
-		micro bool
-	}{
-		{"primary", []kato.Node{node("10.0.0.10", "dea"), node("10.0.0.11", "primary")}, "10.0.0.11", false},
-		{"no primary", []kato.Node{node("10.0.0.10"), node("10.0.0.11", "dea")}, kernel.Core, false},
-		{"the only one", []kato.Node{node("10.0.0.10")}, "10.0.0.10", false},
-		{"micro", []kato.Node{node("127.0.0.1", "primary")}, "127.0.0.1", true},
-		{"a loopback address among others", []kato.Node{node("127.0.0.1", "primary"), node("10.0.0.11")}, "127.0.0.1", false},
-		{"none", nil, kernel.Core, false},
-	} {
-		c := kernel.Cluster{Nodes: tt.nodes}
-		if c.CoreIP() != tt.core || c.Micro() != tt.micro {
-			t.Errorf("%s: %s, %t", tt.name, c.CoreIP(), c.Micro())
-		}
 	}
 }

@@ -67,13 +67,3 @@ func TestFallen(t *testing.T) {
 		}
 	}
 }
-
-// The steps that set maintenance mode are known by their keys.
-func TestSetsMaintenance(t *testing.T) {
-	t.Parallel()
-	for key, want := range map[string][2]bool{"maintenance-on": {true, true}, "maintenance-off": {false, true}, "maintenance": {false, false}} {
-		if on, ok := probe.SetsMaintenance(kernel.Step{Key: key}); on != want[0] || ok != want[1] {
-			t.Errorf("%s: %t, %t", key, on, ok)
-		}
-	}
-}

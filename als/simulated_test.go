@@ -15,6 +15,7 @@ import (
 	"alsbot/internal/kernel"
 	"alsbot/internal/probe"
 	"alsbot/sim/node"
+	"alsbot/sim/sweep"
 )
 
 // These tests run operations against the simulated kato of every generation,
@@ -162,16 +163,17 @@ func long(t *testing.T) {
 	}
 }
 
-// profiles returns the generations of kato, each in both styles; with -short only the newest.
-func profiles() []string {
+// profiles returns the newest generation of kato, and a sample of the other generations and styles. With -short it has only the newest.
+func profiles(t *testing.T) []string {
 	if testing.Short() {
 		return []string{node.ALS13, node.ALS13 + foreign}
 	}
-	return []string{node.ALS10, node.ALS11, node.ALS13, node.ALS10 + foreign, node.ALS11 + foreign, node.ALS13 + foreign}
+	others := []string{node.ALS10, node.ALS11, node.ALS10 + foreign, node.ALS11 + foreign, node.ALS13 + foreign}
+	return append([]string{node.ALS13}, sweep.Sample(t, 1, others)...)
 }
 
 func TestLifeOfACluster(t *testing.T) {
-	for _, style := range profiles() {
+	for _, style := range profiles(t) {
 		t.Run(style, func(t *testing.T) {
 			t.Parallel()
 			b := newBench(t, style)
@@ -247,7 +249,7 @@ func TestARunOfAnEarlierReleaseIsJudgedByTheState(t *testing.T) {
 }
 
 func TestSimulatedLies(t *testing.T) {
-	for _, profile := range profiles() {
+	for _, profile := range profiles(t) {
 		t.Run(profile, func(t *testing.T) {
 			t.Parallel()
 			b := newBench(t, profile)

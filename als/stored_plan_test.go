@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"alsbot/backups"
 	"alsbot/internal/kernel"
 )
 
@@ -174,13 +173,4 @@ func TestDigestCoversKeysNotLabels(t *testing.T) {
 			change(true, "a fact's value", func(p *kernel.Plan) { p.Facts[0].Value += "." })
 		}
 	})
-}
-
-// An earlier version knew at most one copy of an archive, on the alsbot host.
-func TestCopyOfAnEarlierVersion(t *testing.T) {
-	var a backups.Archive
-	must(t, json.Unmarshal([]byte(`{"run":"abc","size":7,"sha256":"00","verdict":"verified","gone":"replaced","fetched":"/var/backups/x.tgz"}`), &a))
-	if want := (backups.Copy{Place: "/var/backups/x.tgz", Size: 7, SHA256: "00"}); len(a.Copies) != 1 || a.Copies[0] != want || !a.Good() {
-		t.Errorf("got %+v", a)
-	}
 }

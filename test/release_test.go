@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"alsbot/sim/sweep"
 )
 
 // sh runs a script that has to succeed, and returns what it printed.
@@ -66,11 +68,15 @@ func TestTheModuleCanMove(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it compiles the tree once more")
 	}
+	built := "./config" // All imports are resolved in any case. Compiling all packages once more takes long.
+	if sweep.Whole() {
+		built = "./..."
+	}
 	line := regexp.MustCompile(`go mod edit -module .*`).FindString(read(t, "ARCHITECTURE.md"))
 	said := sh(t, `tar -c --exclude=./bin --exclude=./dist --exclude=.git --exclude=node_modules . | tar -x -C "$1"; cd "$1"
 		new=example.org/team/bot sh -c "$2"
 		go list -deps -test ./... >/dev/null
-		go build -gcflags='-N -l -dwarf=false' ./...
-		make -n build`, t.TempDir(), line)
+		go build -gcflags='-N -l -dwarf=false' "$3"
+		make -n build`, t.TempDir(), line, built)
 	contains(t, said, "-X example.org/team/bot/app.version=")
 }

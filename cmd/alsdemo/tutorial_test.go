@@ -43,7 +43,7 @@ func TestTutorial(t *testing.T) {
 		t.Fatalf("the tutorial has only %d steps", len(steps))
 	}
 	program := filepath.Join(t.TempDir(), "alsbot")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "alsbot/cmd/alsbot").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s -w", "-o", program, "alsbot/cmd/alsbot").CombinedOutput(); err != nil {
 		t.Fatalf("building alsbot: %v\n%s", err, out)
 	}
 	// A busy machine may need more than Slack's three seconds to acknowledge a command.

@@ -16,7 +16,7 @@ const wrongConfig = 2
 
 // Every key that a release has had is still understood, in the file and as a variable.
 func TestConfigIsUnderstood(t *testing.T) {
-	for _, release := range releases(t) {
+	for _, release := range allReleases(t) {
 		t.Run(release, func(t *testing.T) {
 			example, err := os.ReadFile(filepath.Join(release, "config.example.yaml"))
 			if err != nil {

@@ -19,15 +19,16 @@ import (
 
 	"alsbot/sim/node"
 	"alsbot/sim/scene"
+	"alsbot/sim/sweep"
 	"alsbot/sim/workspace"
 )
 
-// releases lists the fixtures to play. With -short it is only the oldest, which has the longest way.
+// releases lists the fixtures to play, which is a sweep. With -short it is only the oldest, which has the longest way.
 func releases(t *testing.T) []string {
 	if testing.Short() {
 		return []string{"2026-11-24"}
 	}
-	return allReleases(t)
+	return sweep.Sample(t, 1, allReleases(t))
 }
 
 // typical is the fixture for tests that need only one.

@@ -43,7 +43,7 @@ func run(m *testing.M) int {
 	}
 	defer os.RemoveAll(dir)
 	program = filepath.Join(dir, "alsbot")
-	if out, err := exec.CommandContext(context.Background(), "go", "build", "-o", program, "alsbot/cmd/alsbot").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(context.Background(), "go", "build", "-ldflags=-s -w", "-o", program, "alsbot/cmd/alsbot").CombinedOutput(); err != nil {
 		fmt.Fprintf(os.Stderr, "building alsbot: %v\n%s", err, out)
 		return 1
 	}

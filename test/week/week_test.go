@@ -1,6 +1,7 @@
 package week
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"maps"
@@ -14,15 +15,17 @@ import (
 
 	"alsbot/executor"
 	"alsbot/sim/bubble"
+	"alsbot/sim/sweep"
 )
 
 const (
-	day        = 24 * time.Hour
-	usualWeeks = 20
+	day          = 24 * time.Hour
+	usualWeeks   = 20
+	sampledWeeks = 2
 )
 
 var (
-	weeks     = flag.Int("weeks", usualWeeks, "how many weeks to play")
+	weeks     = flag.Int("weeks", 0, "how many weeks to play; 0 plays a sample of the usual ones")
 	firstSeed = flag.Uint64("seed", 1, "the seed of the first week; each further week has the next one")
 	tellStory = flag.Bool("story", false, "print the story of each week, even if it passes")
 )
@@ -46,7 +49,7 @@ func playWeeks(t *testing.T, sights []sight, play func(t *testing.T, seed uint64
 			}
 		}
 	})
-	for seed := *firstSeed; seed < *firstSeed+uint64(*weeks); seed++ {
+	for _, seed := range seeds(t) {
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
 			t.Parallel()
 			w := play(t, seed)
@@ -58,6 +61,19 @@ func playWeeks(t *testing.T, sights []sight, play func(t *testing.T, seed uint64
 			}
 		})
 	}
+}
+
+// seeds returns the seeds that the flags ask for. Without flags, they are a sample of the usual weeks.
+func seeds(t *testing.T) []uint64 {
+	count := cmp.Or(*weeks, usualWeeks)
+	var all []uint64
+	for i := range uint64(count) {
+		all = append(all, *firstSeed+i)
+	}
+	if *weeks > 0 {
+		return all
+	}
+	return sweep.Sample(t, sampledWeeks, all)
 }
 
 // sight is a situation that the weeks have to get into, or a check would pass for lack of cases.

@@ -1,4 +1,4 @@
-package runs
+package runs_test
 
 import (
 	"encoding/json"
@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"alsbot/internal/kernel"
+	"alsbot/runs"
 	"alsbot/store"
 )
 
@@ -17,28 +18,28 @@ func TestARunWithTheSameScriptOnManyNodesFitsARecord(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer st.Close()
-	r := Run{ID: "many", Plan: &kernel.Plan{Verify: []kernel.Step{{Name: "without a command"}}}}
+	r := runs.Run{ID: "many", Private: true, Plan: &kernel.Plan{Verify: []kernel.Step{{Name: "without a command"}}}}
 	for i := range 100 {
 		step := kernel.Step{Argv: []string{"sh", "-c", strings.Repeat("echo 1\n", 2000), "", "0 1", fmt.Sprint(i)}}
 		r.Plan.Steps, r.Plan.Verify = append(r.Plan.Steps, step), append(r.Plan.Verify, step)
-		r.Steps = append(r.Steps, StepRecord{Step: step})
+		r.Steps = append(r.Steps, runs.StepRecord{Step: step})
 	}
 	want, _ := json.Marshal(r)
-	var read Run
+	var read runs.Run
 	if err := st.Update(t.Context(), func(tx store.Tx) (err error) {
-		if err = records.Put(tx, r.ID, r); err == nil {
-			read, _, err = Get(tx, r.ID)
+		if err = runs.Create(tx, &r); err == nil {
+			read, _, err = runs.Get(tx, r.ID)
 		}
 		return err
 	}); err != nil {
 		t.Fatal(err)
 	}
-	for what, run := range map[string]Run{"was stored": r, "was read": read} {
+	for what, run := range map[string]runs.Run{"was stored": r, "was read": read} {
 		if got, _ := json.Marshal(run); string(got) != string(want) {
 			t.Errorf("the run that %s has changed", what)
 		}
 	}
-	if json.Unmarshal([]byte(`{"argv_words":["a"],"steps":[{"step":{"argv":["0 1"]}}]}`), new(Run)) == nil {
+	if json.Unmarshal([]byte(`{"argv_words":["a"],"steps":[{"step":{"argv":["0 1"]}}]}`), new(runs.Run)) == nil {
 		t.Error("a record that lacks a word can be read")
 	}
 }

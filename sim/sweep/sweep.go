@@ -1,0 +1,34 @@
+// Package sweep lets a test that tries many cases of one kind, such as seeds, releases or shells, take a sample of them.
+//
+// SWEEP=all makes every sweep whole, as in `make check`. Any other value is the seed of the samples.
+// The same seed always picks the same cases of a test, so a failure can be repeated.
+package sweep
+
+import (
+	"hash/fnv"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"testing"
+)
+
+const variable = "SWEEP"
+
+// Whole reports whether tests have to try all their cases.
+func Whole() bool { return os.Getenv(variable) == "all" }
+
+// Sample returns count of the cases in their order, or all of them if sweeps are whole. Each test gets a sample of its own.
+func Sample[Case any](t testing.TB, count int, cases []Case) []Case {
+	if Whole() || count >= len(cases) {
+		return cases
+	}
+	seed := fnv.New64a()
+	_, _ = seed.Write([]byte(os.Getenv(variable) + " " + t.Name())) // A hash never fails to write.
+	picked := rand.New(rand.NewPCG(seed.Sum64(), 0)).Perm(len(cases))[:count]
+	slices.Sort(picked)
+	var sample []Case
+	for _, index := range picked {
+		sample = append(sample, cases[index])
+	}
+	return sample
+}
