@@ -6,7 +6,11 @@ VERSION := $(shell git rev-parse --short=12 HEAD 2>/dev/null)$(if $(shell git st
 PREFIX  ?= /usr/local
 GOBIN   := $(CURDIR)/bin
 
-.PHONY: help go build alsdemo install simnode compile demo demo-replicas test race check lint bench faults soak fuzz
+# Programs, tests and linters are compiled in the same way, so they share Go's cache. Nothing here keeps debug information.
+export CGO_ENABLED := 0
+export GOFLAGS     := -trimpath -gcflags=all=-dwarf=false $(shell go env GOFLAGS 2>/dev/null)
+
+.PHONY: help go build alsdemo install simnode compile demo demo-replicas quick test race check lint bench faults soak fuzz
 .PHONY: generate pictures package release-check tools clean
 
 help: ## list the targets
@@ -17,19 +21,19 @@ go:
 	@have=$$(go env GOVERSION); printf '%s\n' go$(GO_MIN) "$$have" | sort -CV || { \
 		echo "alsbot needs Go $(GO_MIN) or newer, and found $${have:-none}. Install it from https://go.dev/dl, first in PATH." >&2; exit 1; }
 
-SHIPPED = -trimpath -buildvcs=false -ldflags '-s -w -X $(MODULE)/app.version=$(VERSION)'
+SHIPPED = -buildvcs=false -ldflags '-s -w -X $(MODULE)/app.version=$(VERSION)'
 BUILT   = $(GOBIN)
 PROGRAM = $(BUILT)/alsbot
 build: ## build bin/alsbot
-	CGO_ENABLED=0 go build $(SHIPPED) -o '$(PROGRAM)' ./cmd/alsbot
+	go build $(SHIPPED) -o '$(PROGRAM)' ./cmd/alsbot
 
 alsdemo:
 	@echo "Building the demo. The first time this takes a few minutes."
-	@CGO_ENABLED=0 go build $(SHIPPED) -o '$(BUILT)/alsdemo' ./cmd/alsdemo
+	@go build $(SHIPPED) -o '$(BUILT)/alsdemo' ./cmd/alsdemo
 
 install: build alsdemo ## install programs, manual, completions and unit below PREFIX (/usr/local)
 	@rm -rf '$(BUILT)/man' && mkdir '$(BUILT)/man'
-	@CGO_ENABLED=0 GOARCH= go test $(SHIPPED) -vet=off -run '^TestEveryCommandHasAManualPage$$' ./cmd/alsbot -man '$(BUILT)/man'
+	@GOARCH= go test $(SHIPPED) -vet=off -run '^TestEveryCommandHasAManualPage$$' ./cmd/alsbot -man '$(BUILT)/man'
 	scripts/install '$(BUILT)' '$(PREFIX)' '$(DESTDIR)'
 
 package: ## build deb, rpm and tar.gz into dist/; ARCH='amd64 arm64' for other machines, SBOM=yes for a list of parts
@@ -45,9 +49,9 @@ demo-replicas: ## the same with three bots on an etcd; the page can kill, pause 
 	@$(MAKE) -s demo DEMO=--replicas
 
 # Half of the processes that tests start are commands of simulated nodes.
-test race check faults soak: export SIM_NODE_PROGRAM = $(GOBIN)/simnode
+quick test race check faults soak: export SIM_NODE_PROGRAM = $(GOBIN)/simnode
 simnode:
-	@CGO_ENABLED=0 go build -ldflags '-s -w' -o $(GOBIN)/simnode ./sim/node/simnode
+	@go build -ldflags '-s -w' -o $(GOBIN)/simnode ./sim/node/simnode
 
 # Two go commands that run at once would each compile what both need. Nothing is linked.
 compile: simnode
@@ -57,18 +61,23 @@ compile: simnode
 # would take an hour, so it gets what -short leaves. Of the random weeks it gets two.
 ALL   = $(eval ALL := $$(shell go list ./...))$(ALL)
 only  = $(foreach p,$1,$(filter $(MODULE)/$p,$(ALL)))
-PLAIN = $(call only,als als/% config deploy report test test/bench test/hosts test/releases test/week)
+OPERATIONS = internal/apt internal/grammar internal/kernel internal/ops/% internal/probe
+PLAIN = $(call only,als als/% config deploy report test test/bench test/hosts test/releases test/week $(OPERATIONS))
 LONG  = $(call only,cmd/alsbot jobs jobs/%)
 RACED = $(filter-out $(PLAIN) $(LONG) $(MODULE)/test/faults,$(ALL))
 RACE  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 
 # The conversations have a go command of their own, since more of them run at once. Of the others, the longest start first.
-FIRST = $(call only,test/releases test/hosts jobs als test/week jobs/% als/%)
+FIRST = $(call only,jobs test/hosts als test/releases test/week app executor cmd/alsdemo)
 UNITS = $(RACED) $(PLAIN)
-test race check: export GOGC = 400
-test: tools compile ## run every conversation and every test but those of deploy and faults; installs what they need (sshd, Chromium, …)
+quick test race check: export GOGC = 400
+test: tools compile ## run every conversation and every test but those of deploy and faults, with samples of sweeps; installs what they need (sshd, Chromium, …)
 	@scripts/test "$(FIRST) $(filter-out $(FIRST) $(MODULE)/deploy,$(UNITS))" -p 4 -parallel 4 & others=$$!; \
 	scripts/test ./cmd/alsbot; scripts=$$?; wait $$others && exit $$scripts
+
+QUICK = $(call only,als als/% backups bot bot/% config config/% internal/% jobs jobs/% report runs)
+quick: simnode ## while you work: the short tests of the operations, the engine, the config and the bot; ONLY=./runs names other packages
+	go test -short -vet=off $(or $(ONLY),$(QUICK))
 
 race: tools simnode ## the tests with the race detector, without the slowest
 	$(RACE) scripts/test "$(RACED)" -race -p 4 -parallel 6
@@ -77,7 +86,8 @@ race: tools simnode ## the tests with the race detector, without the slowest
 
 # What the race detector runs in full runs only there. The fault list mostly waits, and the linters take the time that it leaves.
 check: UNITS = $(PLAIN)
-check: test race ## exactly what CI runs: the tests, also with the race detector, the packages, the fault list in short, and the linters
+check: export SWEEP = all
+check: test race ## exactly what CI runs: the tests with whole sweeps, also with the race detector, the packages, the fault list in short, and the linters
 	scripts/test ./deploy
 	@nice scripts/lint & lint=$$!; scripts/test ./test/faults; faults=$$?; wait $$lint && exit $$faults
 
