@@ -72,6 +72,7 @@ func listenSocket(ctx context.Context, path string) (net.Listener, error) {
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, fmt.Errorf("taking over the socket %s (admin.socket): %w", path, err)
 	}
+	// The socket gets the mode 0600, so that only the bot's user and root can open it.
 	old := unix.Umask(0o177)
 	l, err := (&net.ListenConfig{}).Listen(ctx, "unix", path)
 	unix.Umask(old)
@@ -148,6 +149,7 @@ func (ad *admin) local() http.Handler {
 	mux.HandleFunc("GET /runs", ad.listRuns)
 	mux.HandleFunc("GET /runs/{id}", func(w http.ResponseWriter, r *http.Request) {
 		run, approval, err := ad.app.ledger.Load(r.Context(), r.PathValue("id"))
+		// Anyone with the response URL can answer as alsbot, so the caller doesn't get it.
 		run.Origin.ResponseURL = ""
 		run.Approvers = approval.Approvers()
 		ad.replyRun(r, w, run, err)
@@ -161,7 +163,8 @@ func (ad *admin) local() http.Handler {
 		if query := r.URL.Query(); query.Has("plain") {
 			err = e.WritePlainOutput(r.Context(), r.PathValue("id"), w)
 		} else {
-			err = e.WriteOutput(r.Context(), r.PathValue("id"), w, !query.Has("marked"))
+			withoutLabels := !query.Has("marked")
+			err = e.WriteOutput(r.Context(), r.PathValue("id"), w, withoutLabels)
 		}
 		if err != nil {
 			ad.app.log.Error("sending output to the command line", "run", r.PathValue("id"), "error", err)

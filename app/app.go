@@ -141,7 +141,7 @@ func (how *Start) openStore(cfg *config.Config, m *metrics.Set, log *slog.Logger
 			log.Warn(advice, "commit", commit.Round(time.Millisecond), "path", cfg.Store.Path)
 		})}
 	if how.InProcess != nil {
-		opts = append(opts, store.Ballast(0)) // A test keeps its store in memory.
+		opts = append(opts, store.Ballast(0)) // A test keeps its store in memory, so it reserves no space for a full disk.
 	}
 	st, err = how.replica.open(cfg, opts...)
 	return st, lost, err

@@ -41,8 +41,9 @@ func (a *App) noteStop(cause, why error) {
 	case errors.Is(cause, ErrReload):
 		detail = "to reload its config"
 	}
+	const evenIfNotDue = true
 	err := errors.Join(
-		a.ledger.FlushRefusals(ctx, true),
+		a.ledger.FlushRefusals(ctx, evenIfNotDue),
 		a.note(ctx, runs.Entry{By: runs.System, Action: "stopped", Detail: detail}),
 	)
 	if err != nil {

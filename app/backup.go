@@ -22,12 +22,14 @@ func FindBackup(ctx context.Context, st store.Store, id, cluster string) (found 
 	err = st.View(ctx, func(tx store.Tx) (err error) {
 		if id == "latest" {
 			found, _, err = runs.LastBackup(tx, cluster)
-			found.Members = nil
+			found.Members = nil // The list of the archive's files is large.
 			return err
 		}
-		// This also finds the backups of a cluster that was removed from the config.
-		list, err := runs.BackupsElsewhere(tx, "", []string{id})
+		// No cluster is left out, so this also finds the backups of a cluster that was removed from the config.
+		const exceptNoCluster = ""
+		list, err := runs.BackupsElsewhere(tx, exceptNoCluster, []string{id})
 		for _, b := range list {
+			// Former is the name that the cluster had when the backup was made.
 			if cluster == "" || b.Cluster == cluster || b.Former == cluster {
 				found = b
 			}
@@ -93,7 +95,7 @@ func (ad *admin) backupRoutes(mux *http.ServeMux) {
 		if err = WriteBackup(r.Context(), ad.app.store, ad.app.cfg, peer(r), b, out); err == nil {
 			return
 		}
-		if !out.yes {
+		if !out.yes { // Nothing was sent yet, so the error can still be the answer.
 			reply(w, nil, err)
 			return
 		}

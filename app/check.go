@@ -176,7 +176,7 @@ func (c *checker) store(ctx context.Context, cfg *config.Config, connect bool) {
 	}
 	n, err := store.Schema(ctx, cfg.Store.Path)
 	switch {
-	case errors.Is(err, os.ErrNotExist), errors.Is(err, store.ErrHeld):
+	case errors.Is(err, os.ErrNotExist), errors.Is(err, store.ErrHeld): // There is no store yet, or a bot has it open.
 	case errors.Is(err, store.ErrDamaged):
 		c.bad("store", fmt.Errorf("%w. To see how to restore a snapshot, run `alsbot serve`", err))
 	case err != nil:

@@ -66,6 +66,7 @@ func (c *checker) backupDirectory(ctx context.Context, r survey.Reader, nodes []
 	if cl.Backup.Directory == "" {
 		return
 	}
+	// The node with the role filesystem makes the exports. Without such a node, the core does.
 	on := kernel.Core
 	if n, ok := (kernel.Cluster{Nodes: nodes}).NodeWith("filesystem"); ok {
 		on = n.IP

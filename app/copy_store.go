@@ -49,7 +49,7 @@ func CopyStore(ctx context.Context, cfg *config.Config, from, to string, replace
 			return n, err
 		}
 	}
-	st, _, err := openUnmigrated(source, store.Ballast(0))
+	st, _, err := openUnmigrated(source, store.Ballast(0)) // The source is only read, so it reserves no space for a full disk.
 	if err != nil {
 		return n, err
 	}
@@ -171,7 +171,8 @@ func blobNames(ctx context.Context, of store.Store) (names []string, err error) 
 		return nil, err
 	}
 	err = st.View(ctx, func(tx store.Tx) error {
-		return runs.Latest(tx, "", func(r runs.Run) bool {
+		const allClusters = ""
+		return runs.Latest(tx, allClusters, func(r runs.Run) bool {
 			for _, s := range r.Steps {
 				if s.Blob != "" {
 					names = append(names, s.Blob)

@@ -66,6 +66,7 @@ func earlyValue(key string, v any) any {
 	switch {
 	case !isObject:
 		return v
+	// These keys hold advice, which early command lines read as a text.
 	case key == "next", key == "mend":
 		text, _ := object["text"].(string)
 		return text

@@ -41,6 +41,7 @@ func (s *standby) forward() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		to := s.serving.Load()
 		switch {
+		// A request with the header hop comes from another replica, and isn't passed on again.
 		case to == nil || r.Header.Get(hop) != "":
 			refuse(w, r, errors.New("no replica serves yet"))
 			return

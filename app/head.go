@@ -20,6 +20,7 @@ func headOf(cfg *config.Config) runs.HeadFile { return changes.HeadFile(cfg) }
 func noteRestored(cfg *config.Config, st store.Store, lost bool, log *slog.Logger) error {
 	head := headOf(cfg)
 	ctx := context.Background()
+	// The error wraps ErrHead if the audit log lacks the entry that the head file names.
 	err := head.Check(ctx, st)
 	if lost && err == nil {
 		err = fmt.Errorf("%w: its file was gone", runs.ErrHead)

@@ -80,6 +80,7 @@ func (r *Reloader) TakeUpSecrets(ctx context.Context, cfg *config.Config) {
 			return
 		case <-tick:
 		}
+		// NewSecrets returns 0 if the files are unchanged, or if one can't be read.
 		now := cfg.NewSecrets()
 		if now != 0 && now == last && now != done { // The files were the same twice, so they are completely written.
 			done = now

@@ -61,6 +61,7 @@ func (s restart) checkStore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	// A head file with damaged content (ErrHead) doesn't stop a start, but a file that can't be opened does.
 	if _, err := headOf(s.next).Read(); err != nil && !errors.Is(err, runs.ErrHead) {
 		return fmt.Errorf("store.path: %w", ownership(err, next.Path, os.Getuid()))
 	}

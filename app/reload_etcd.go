@@ -67,6 +67,7 @@ func listsThisProcess(ctx context.Context, cfg *config.Config) (bool, error) {
 func (s restart) checkReplicaFiles() error {
 	path := s.next.Store.Path
 	err := errors.Join(writableDirectory("store.path", filepath.Dir(path)), usableIfThere(path+".lock", path))
+	// A new path must not be locked by another process. This process holds the lock of the present path itself.
 	if _, missing := os.Lstat(path + ".lock"); err == nil && missing == nil && !samePlace(s.running.Store.Path, path) {
 		if lock, held := store.Lock(path); held != nil {
 			err = fmt.Errorf("store.path: %w", held)

@@ -109,6 +109,7 @@ func (a *App) namesFit(cfg *config.Config) error {
 		bad := runs.EachActive(tx, func(s runs.State) bool { return s == runs.Running }, func(r runs.Run) error {
 			cluster := r.Request.Cluster
 			_, known := cfg.Cluster(cluster)
+			// A run on a group has no cluster. A cluster in left has only been renamed, which CheckNames reports.
 			if cluster != "" && !known && left[cluster] == "" {
 				lost = errors.Join(lost, fmt.Errorf("run %s (%s) is at work, and the config no longer has @%s: wait for its end, or cancel it", r.ID, r.Brief(), r.Request.Cluster))
 			}

@@ -22,7 +22,7 @@ func tellSystemd(ctx context.Context, log *slog.Logger, alive func(context.Conte
 	notify(daemon.SdNotifyReady)
 	defer func() {
 		switch cause := context.Cause(ctx); {
-		case errors.Is(cause, errServes):
+		case errors.Is(cause, errServes): // The standby ends because this replica takes over, so the process goes on.
 		case errors.Is(cause, ErrReload):
 			notify(daemon.SdNotifyReloading) // Otherwise systemd would kill the restarting process.
 		default:

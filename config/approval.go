@@ -30,7 +30,7 @@ func (c *Config) ApprovalOf(cluster string) Approval {
 		return c.Approval
 	}
 	rules := cl.Approval.over(c.Approval)
-	if c.soleRules[cl.Name] {
+	if c.soleRules[cl.Name] { // No cluster with other rules shares a machine with this one.
 		return rules
 	}
 	for _, other := range c.otherRulesFor(&cl) {
@@ -96,6 +96,7 @@ func (c *Config) otherRulesFor(cl *Cluster) (others []*Cluster) {
 	var own []string
 	for i := range c.Clusters {
 		other := &c.Clusters[i]
+		// Behind other bastions (Via), the same address is another machine.
 		if other.Via != cl.Via || other.Approval.isZero() && cl.Approval.isZero() || reflect.DeepEqual(&other.Approval, &cl.Approval) {
 			continue
 		}

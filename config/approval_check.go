@@ -8,8 +8,9 @@ import (
 
 // check checks the values of the keys that are set.
 func (own OwnApproval) check(r *report, p string) {
+	effectsExceptRead := effects[1:]
 	for i, e := range own.BreakGlass {
-		r.oneOf(at(p+".break_glass", i), e, effects[1:]...)
+		r.oneOf(at(p+".break_glass", i), e, effectsExceptRead...)
 	}
 	for i, e := range own.Effects {
 		r.oneOf(at(p+".effects", i), e, effects...)
@@ -44,8 +45,8 @@ func (r *report) checkReachable(c *Config, p string, cl Cluster) {
 	switch {
 	case len(approvers) == 0 && len(own.Effects) > 0 && (cl.Approval.Effects != nil || cl.Approval.Quorum != nil):
 		r.add(p+".approval", "can never be met, because no one is an approver: add people to access.approver, or write `effects: []`")
-	case !known || rules.Quorum <= n:
-	case own.Quorum <= n:
+	case !known || rules.Quorum <= n: // The approvers can't be counted, or there are enough.
+	case own.Quorum <= n: // The higher quorum comes from a cluster that shares a machine.
 		r.add(p, "shares a machine with %s, and so needs a quorum of %d: add approvers to its access.approver, which has %d",
 			namesOf(c.otherRulesFor(&cl)), rules.Quorum, n)
 	case cl.Access.Approver != nil && (cl.Approval.Quorum == nil || r.isInherited(p+".approval.quorum")):
@@ -81,6 +82,7 @@ func (c *Config) warnApproval(p string, cl Cluster) {
 	rules := c.ApprovalOf(cl.Name)
 	own := cl.Approval.over(c.Approval)
 	access := cl.AccessOf(c.Access)
+	// Combining rules with themselves changes no rule, and puts their lists into one order.
 	if keys := differingKeys(own.strictest(own), rules.strictest(rules)); keys != "" {
 		c.warnf("%s.approval: %s shares a machine with %s, so the stricter value applies for %s. Give these clusters the same rules",
 			p, cl.Name, namesOf(c.otherRulesFor(&cl)), keys)

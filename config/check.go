@@ -145,6 +145,7 @@ func (s Schedule) check(r *report, p string, c *Config, clusters []string) {
 	r.oneOf(p+".report", s.Report, ReportChannel, ReportDaily, ReportBoth, ReportChanges)
 	groups := slices.Sorted(maps.Keys(c.Groups))
 	switch _, isGroup := c.Group(s.Cluster); {
+	// A report on several clusters has no cluster's channel to fall back on.
 	case s.Daily() && (s.Cluster == "" || isGroup):
 		r.required(p+".channel", s.Channel)
 	case s.Cluster == "":
@@ -221,7 +222,8 @@ func (r *report) oneOf(p, value string, words ...string) {
 // addresses.
 func (r *report) listen(p, addr string) {
 	host, port, err := net.SplitHostPort(addr)
-	if err != nil || !isPort(port, 0) || host != "" && !isHost(host) {
+	const lowestPort = 0 // With port 0, the system chooses a free port.
+	if err != nil || !isPort(port, lowestPort) || host != "" && !isHost(host) {
 		r.add(p, "%s isn't an address to listen on: write it like 127.0.0.1:8080", shown(addr))
 	}
 }
@@ -229,7 +231,8 @@ func (r *report) listen(p, addr string) {
 // hostPort checks an address to dial.
 func (r *report) hostPort(p, addr string) {
 	host, port, err := net.SplitHostPort(addr)
-	if err != nil || !isPort(port, 1) || !isHost(host) {
+	const lowestPort = 1
+	if err != nil || !isPort(port, lowestPort) || !isHost(host) {
 		r.add(p, "%s should be a host and a port, such as 10.0.0.10:22", shown(addr))
 	}
 }

@@ -46,7 +46,7 @@ func (c Cluster) checkSharable(r *report, p string) {
 	r.oneOf(p+".reads", c.Reads, ReadsPrivate, ReadsChannel)
 	c.Access.check(r, p+".access")
 	r.channel(p+".channel", c.Channel)
-	if c.Approvals != c.Channel {
+	if c.Approvals != c.Channel { // The default of Approvals is Channel, which is checked already.
 		r.channel(p+".approvals", c.Approvals)
 	}
 	c.Backup.check(r, p+".backup")

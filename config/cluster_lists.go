@@ -51,7 +51,7 @@ func (c *Config) expandGroups() {
 	}
 	for _, list := range c.clusterLists() {
 		if c.namesAll(*list) {
-			*list = nil
+			*list = nil // An empty list means all clusters.
 		}
 		*list = c.withMembers(*list)
 	}

@@ -21,7 +21,7 @@ func (r *reader) applyEnv(tree map[string]any, environ []string) {
 		name, value, _ := strings.Cut(v, "=")
 		switch rest, ours := strings.CutPrefix(name, envPrefix); {
 		case !ours:
-		case source.IsLink(v):
+		case source.IsLink(v): // A container platform has set it to describe a service called alsbot.
 			r.foreign = append(r.foreign, name)
 		default:
 			r.variable("", name, value, strings.Split(strings.ToLower(rest), "__"), tree, reflect.TypeFor[Config]())

@@ -96,6 +96,7 @@ func (h Host) Endpoint() string {
 
 // SharesMachine reports whether two clusters lead to the same core, or have a plain host in common.
 func (c Cluster) SharesMachine(other *Cluster) bool {
+	// Behind other bastions (Via), the same address is another machine. Clusters of plain hosts all have an empty Core.
 	if c.Via != other.Via || c.Core != other.Core {
 		return false
 	}
@@ -149,6 +150,7 @@ func (c Cluster) checkOS(r *report, p string) {
 
 // checkPatience checks a step that alsbot repeats until it ends as expected.
 func (r *report) checkPatience(p string, s Step) {
+	// In a step that reboots, patience is the wait for the node's return, and the command isn't repeated.
 	if s.Patience > 0 && !s.Reboots && (s.Secret != "" || s.Produces != "") {
 		r.add(p+".patience", "can't be set with secret or produces, because alsbot repeats such a step: wait in a step of its own")
 	}
@@ -214,7 +216,7 @@ func (c Cluster) misfit(name, on string, run []string) string {
 	case !c.IsHosts():
 	case len(run) > 0 && path.Base(run[0]) == "kato":
 		return fmt.Sprintf("%s runs kato, which the hosts of @%s don't have", shown(name), c.Name)
-	case on == onCore && len(c.Hosts) > 1:
+	case on == onCore && len(c.Hosts) > 1: // core is the default of `on`, and is clear only if there is one host.
 		return fmt.Sprintf("%s doesn't say on which hosts of @%s it runs: set its `on` to all, role:NAME or a host's name",
 			shown(name), c.Name)
 	case byRole && !strings.Contains(role, "{") &&

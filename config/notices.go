@@ -69,6 +69,7 @@ func (r *report) checkNotices(c *Config) {
 		p := at("notices", i)
 		r.required(p+".channel", n.Channel)
 		r.checkClusterList(c, p+".owners_of", n.OwnersOf)
+		// The channel may be "*", unless it is for owners: their announcements need a real channel.
 		if n.Channel != everyChannel || len(n.OwnersOf) > 0 {
 			r.channel(p+".channel", n.Channel)
 		}

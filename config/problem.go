@@ -35,7 +35,7 @@ func (r *report) add(path, format string, args ...any) {
 	if origin := r.origin(path); origin != path {
 		text = "for " + clusterPath().FindString(path) + ": " + text
 		path = origin
-	} else if r.lacksShared(path) {
+	} else if r.lacksShared(path) { // The cause is a mistake in `defaults`, which is reported there.
 		return
 	}
 	if slices.ContainsFunc(r.problems, func(p Problem) bool { return p.Path != "" && within(path, p.Path) }) {
@@ -72,7 +72,7 @@ func (r *report) place(path string) string {
 		}
 		p = p[:max(strings.LastIndexAny(p, ".["), 0)]
 	}
-	return r.places[""]
+	return r.places[""] // The empty path stands for the config file as a whole.
 }
 
 // err returns the problems as an error: in the order of the file, variables

@@ -173,6 +173,7 @@ func (t *tasks) produces(p string, s Step, effect string) {
 	if s.Produces == "" {
 		return
 	}
+	// The path is checked as if it were the first argument of a command, where placeholders are allowed.
 	t.word(p, []string{"", s.Produces}, 1, s.Produces)
 	switch {
 	case effect == "read":
@@ -211,6 +212,7 @@ func (t *tasks) word(p string, run []string, i int, word string) {
 
 // place checks where a command runs.
 func (t *tasks) place(p, on string) {
+	// In a placeholder such as {NODE}, m[0] is the whole placeholder, and m[2] is the param's name.
 	if m := insertForm().FindStringSubmatch(on); m != nil {
 		param, known := t.params[m[2]]
 		switch {

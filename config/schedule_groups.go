@@ -43,7 +43,7 @@ func (c *Config) Expand(s Schedule) (all []Schedule) {
 		one.Cluster = m.Name
 		one.Group = s.Cluster
 		one.Timezone = cmp.Or(s.Timezone, zone, "UTC")
-		if !c.leftOut[one.Key()] {
+		if !c.leftOut[one.Key()] { // A check of the config may have removed this member, with LeaveOut.
 			all = append(all, one)
 		}
 	}

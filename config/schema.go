@@ -107,10 +107,10 @@ func (r *reader) key(place, path, key string, t reflect.Type) reflect.Type {
 	var names []string
 	for f := range t.Fields() {
 		switch name := f.Tag.Get("koanf"); {
-		case name == "-" || isOwnKey(join(path, name)):
+		case name == "-" || isOwnKey(join(path, name)): // The field is no key, or `defaults` may not have it.
 		case name != key:
 			names = append(names, name)
-		case join(path, name) == sharedSection:
+		case join(path, name) == sharedSection: // The section `defaults` has the keys of a cluster.
 			return reflect.TypeFor[Cluster]()
 		case f.Type.Kind() == reflect.Pointer:
 			return f.Type.Elem()

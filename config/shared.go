@@ -61,7 +61,7 @@ func (r *reader) inherit(path string, own map[string]any, key string, value any)
 		for name, v := range section {
 			r.inherit(path, below, name, v)
 		}
-	} else if own[key] == nil && !r.cleared[path] {
+	} else if own[key] == nil && !r.cleared[path] { // A list that is written as "" is nil too, but inherits nothing.
 		own[key] = value
 		r.inherited = append(r.inherited, path)
 	}

@@ -18,14 +18,17 @@ func (c *Config) warnSources(r *reader, path string) {
 	secrets := false
 	c.eachSecret(func(key string, s Secret) {
 		key = r.origin(key)
-		secrets = secrets || s != "" && !r.referred[key] && strings.HasPrefix(r.places[key], path+":")
+		hasOwnFile := r.referred[key]
+		setInConfigFile := strings.HasPrefix(r.places[key], path+":")
+		secrets = secrets || s != "" && !hasOwnFile && setInConfigFile
 	})
 	c.warnFile(path, secrets)
 	if r.shared != nil && r.shared.Scratch {
 		c.warnf("defaults.scratch: lets rehearsals wipe every ALS cluster, also one that is added later: set it for each cluster instead")
 	}
 	for _, file := range slices.Sorted(maps.Keys(c.secretFiles)) {
-		c.warnFile(file, true)
+		const hasSecrets = true
+		c.warnFile(file, hasSecrets)
 	}
 	if names := strings.Join(r.empty, ", "); names != "" {
 		c.warnf("environment: alsbot ignores %s, because they are empty. For an empty value, write it in the file", names)
@@ -68,6 +71,7 @@ func (c *Config) warn() {
 			c.warnf("%s.channel: isn't set: reports of %s can't be posted", p, cl.Name)
 		}
 		c.warnApproval(p, cl)
+		// Rehearsals wipe a scratch cluster. Without a list of allowed nodes, its core may name those of another cluster.
 		if cl.Scratch && len(cl.Nodes) == 0 {
 			c.warnf("%s.nodes: is empty: if %s was cloned from another cluster, a rehearsal could wipe that one", p, cl.Name)
 		}

@@ -25,8 +25,9 @@ func (c *Config) warnWatch() {
 	if every := c.Watch.Every; every > 0 && every < shortWatchEvery {
 		c.warnf("watch.every: is only %s: a role that is starting, or a short network failure, can cause an alert", every)
 	}
+	const anyCluster = ""
 	for _, event := range watchEvents {
-		if names := c.Notified(event, ""); c.Watch.Every == 0 && len(names) > 0 {
+		if names := c.Notified(event, anyCluster); c.Watch.Every == 0 && len(names) > 0 {
 			c.warnf("watch.every: is 0, which turns the checks off: %s never gets the event %s", names[0], event)
 		}
 	}

@@ -74,7 +74,7 @@ func (r *reader) singleValue(file, path string, n *yaml.Node, t reflect.Type) an
 		return r.scalar(path, text, t)
 	}
 	if n.Value == "" {
-		r.cleared[path] = true
+		r.cleared[path] = true // The key then inherits nothing from `defaults`.
 	}
 	switch {
 	case t == placesType && n.Value == "":

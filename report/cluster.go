@@ -163,7 +163,8 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Ti
 
 // HalfChanged returns the concern about runs that may have left a partial change on a cluster. Without such runs, it has no text.
 func HalfChanged(tx store.Tx, cluster string, now time.Time) (Concern, error) {
-	return HalfChangedBesides(tx, cluster, "", now)
+	const noRun = ""
+	return HalfChangedBesides(tx, cluster, noRun, now)
 }
 
 // HalfChangedBesides is like HalfChanged, but leaves out the run with an ID.
@@ -184,7 +185,7 @@ func unfinished(tx store.Tx, cluster string, now time.Time) (list []Run, err err
 func (c *Cluster) readBackups(tx store.Tx, cfg *config.Config, now time.Time) error {
 	newest, newestErr := runs.NewestBackup(tx, c.Name)
 	if newest != nil {
-		newest.Members = nil
+		newest.Members = nil // The list of an archive's files is large, and no report needs it.
 	}
 	c.Newest = newest
 	last, found, lastErr := runs.LastBackup(tx, c.Name)
@@ -199,7 +200,7 @@ func (c *Cluster) readBackups(tx store.Tx, cfg *config.Config, now time.Time) er
 	core, coreErr := runs.Core(tx, c.Name)
 	rehearses := slices.ContainsFunc(cfg.Clusters, func(c config.Cluster) bool { return c.Scratch })
 	for _, b := range all {
-		if !runs.SameCore(b.Core, core) {
+		if !runs.SameCore(b.Core, core) { // The backup is of a machine that had the cluster's name before.
 			continue
 		}
 		b.Members = nil

@@ -92,6 +92,7 @@ func (c Cluster) watched(tx store.Tx, now time.Time) (list []Concern, err error)
 	stored := map[string]Concern{}
 	err = Watches.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, w Concern) bool { stored[w.Kind] = w; return true })
 	for _, w := range c.recorded(now) {
+		// A cluster that alsbot first saw less than a day ago may still be without a backup.
 		if c.Backup == nil && c.Former == nil && w.Kind == Backup && now.Sub(c.Met) < firstDay {
 			continue
 		}
@@ -160,7 +161,7 @@ func (c Cluster) judgeBackups(list *concerns, now time.Time) {
 		list.add(export, "run "+newest.Run, "its last export, run %s, %s", newest.Run, became)
 	}
 	switch {
-	case good == nil && c.Former != nil:
+	case good == nil && c.Former != nil: // Only a former core of the cluster has a good backup.
 		list.add(Backup, "backups", "%s", c.Former.OfFormerCore()).Critical = true
 	case good == nil:
 		list.add(Backup, string(c.BackUp()), "no backup").Critical = true
@@ -190,10 +191,11 @@ func (c Cluster) judgeCopies(list *concerns, now time.Time) {
 	for _, b := range slices.Backward(append(slices.Clip(c.Exports), *c.Backup)) {
 		have := b.Reachable()
 		switch {
-		case have >= c.Places:
+		case have >= c.Places: // Each location of the config has its copy.
 			return
 		case !b.Good() || now.Sub(b.At) < copiesWithin:
 			continue
+		// Away is set while the location of a copy is unreachable.
 		case slices.ContainsFunc(b.Copies, func(one backups.Copy) bool { return one.Good() && !one.Away.IsZero() }):
 			list.add(copies, "backups fetch "+b.Run+" @"+c.Name, "backup %s has %d of %d copies within reach", b.Run, have, c.Places)
 		default:

@@ -69,7 +69,7 @@ type Slots struct {
 func (d *Daily) Count(tx store.Tx, schedule string, since time.Time) error {
 	rows, err := runs.SlotsBetween(tx, schedule, d.From, d.To)
 	for _, row := range rows {
-		n := 1 + row.More
+		n := 1 + row.More // A row also stands for earlier times that had the same outcome.
 		if row.At.Before(since) {
 			d.Slots.Came += n
 		}

@@ -21,7 +21,7 @@ const maxReasons = 2 // A message has at most this many lines of skipped events.
 func (d Daily) nextLines() (lines []kernel.Line) {
 	starting := slices.DeleteFunc(Fold(Starting(d.Coming)), func(e Folded) bool { return e.Schedule != "" && e.At.Sub(d.To) > ComingWithin })
 	for i, e := range starting[:min(len(starting), 2)] {
-		if e.Run == "" {
+		if e.Run == "" { // The event is a schedule or a window, and not a waiting run.
 			e.What = strings.Replace(e.What, ": ", ", ", 1) + e.Where()
 		}
 		if e.Asks {

@@ -12,8 +12,9 @@ import (
 
 // details returns the cluster's line in the details, which has the backup's age, all patches, and the roles.
 func (d Day) details(now time.Time) string {
+	const withBackupAge = true
 	if d.IsHosts() {
-		return d.hostsLine(now, true)
+		return d.hostsLine(now, withBackupAge)
 	}
 	names := 0
 	roles := "roles unknown"
@@ -23,7 +24,7 @@ func (d Day) details(now time.Time) string {
 	if d.Roles != nil {
 		roles = prose.Count(d.Roles.Down, "role") + " down"
 	}
-	return "@" + d.Name + ": " + d.backupWords(now, true) + " · " + patchWords(d.Patches, names) + " · " + roles + d.osSuffix(now)
+	return "@" + d.Name + ": " + d.backupWords(now, withBackupAge) + " · " + patchWords(d.Patches, names) + " · " + roles + d.osSuffix(now)
 }
 
 // osSuffix returns the end of an ALS cluster's line, which is about the operating system; "" if nobody has read that.
@@ -50,7 +51,7 @@ func (d Day) backupWords(now time.Time, whole bool) string {
 	case good == nil:
 		return text + "there is no good one"
 	case whole:
-		return text + "the last good one: " + d.goodBackup(now, true)
+		return text + "the last good one: " + d.goodBackup(now, whole)
 	}
 	return text + "the last good one is " + prose.Age(now, cmp.Or(good.Begun, good.At)) + " old"
 }
@@ -75,7 +76,7 @@ func (d Day) goodBackup(now time.Time, withAge bool) string {
 	case have > 1:
 		text += fmt.Sprintf(", %d copies", have)
 	}
-	if b.Unseen() != "" {
+	if b.Unseen() != "" { // alsbot can reach neither the archive nor a copy now.
 		text += ", out of reach"
 	}
 	return text
@@ -96,7 +97,7 @@ func timeWords(t, now time.Time, today string) string {
 // patchWords says which patches are waiting. It names at most names of them.
 func patchWords(p *kernel.PatchCount, names int) string {
 	switch {
-	case p == nil, p.Waiting == 0 && p.Doubt != "":
+	case p == nil, p.Waiting == 0 && p.Doubt != "": // Doubt is set if kato's own count differs from its list.
 		return "patches unknown"
 	case p.Waiting == 0:
 		return "no patches waiting"

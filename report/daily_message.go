@@ -128,16 +128,17 @@ func (d Daily) clusterLines(clusters []judgedDay, hasProblems bool, limits layou
 	if large {
 		shown = clusters[:min(unwell, maxClusters)]
 	}
+	const withoutBackupAge = false
 	for i, c := range shown {
 		if c.IsHosts() {
-			say(c.hostsLine(d.now(), false))
+			say(c.hostsLine(d.now(), withoutBackupAge))
 			continue
 		}
 		patches := patchWords(c.Patches, limits.names)
 		if k := slices.IndexFunc(shown[:i], c.samePatches); k >= 0 && limits.refer {
 			patches = "patches: as on @" + shown[k].Name
 		}
-		say("@" + c.Name + ": " + c.backupWords(d.now(), false) + " · " + patches + c.osSuffix(d.now()))
+		say("@" + c.Name + ": " + c.backupWords(d.now(), withoutBackupAge) + " · " + patches + c.osSuffix(d.now()))
 	}
 	if !large {
 		return lines

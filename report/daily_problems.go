@@ -16,7 +16,7 @@ import (
 func (d Day) concerns(now time.Time) []Concern {
 	h := d.Health(now)
 	list := concerns(slices.Clone(h.Problems))
-	for _, closed := range d.Closed {
+	for _, closed := range d.Closed { // Each clause is about a channel that refuses messages.
 		list.add(other, "", "%s", closed)
 	}
 	switch doubts := h.Doubts(); {

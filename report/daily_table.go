@@ -36,7 +36,7 @@ func (d Day) backupCells(now time.Time) (backup, copies, size string) {
 	proof, _ := b.Proof()
 	backup = prose.Age(now, cmp.Or(b.Begun, b.At)) + ", " + string(proof)
 	size = prose.Size(b.Size)
-	if b.LeftOut() != "" {
+	if b.LeftOut() != "" { // The export was told to exclude something.
 		backup += ", partial"
 	}
 	if last, usual, ok := d.usual(func(b runs.Backup) int64 { return b.Size }); ok && d.Exports[len(d.Exports)-1].Run == b.Run {
@@ -63,7 +63,7 @@ func (d Day) patchesCell(now time.Time) string {
 	if p.Urgent > 0 {
 		cell += fmt.Sprintf(" (%d urgent)", p.Urgent)
 	}
-	if p.Doubt != "" {
+	if p.Doubt != "" { // kato's own count differs from its list.
 		cell += "?"
 	}
 	return cell

@@ -28,7 +28,8 @@ type Holding struct {
 
 // HoldingOf returns how much of a list, which isn't empty, a cluster is known to have.
 func HoldingOf(tx store.Tx, cluster string, list []kernel.Software) (Holding, error) {
-	inv, err := readInventory(tx, cluster, list[0].Version != "")
+	arePackages := list[0].Version != "" // A patch has no version.
+	inv, err := readInventory(tx, cluster, arePackages)
 	h := Holding{Cluster: cluster, Whole: true}
 	for _, one := range list {
 		entries := inv.named(one.Name)
@@ -42,7 +43,7 @@ func HoldingOf(tx store.Tx, cluster string, list []kernel.Software) (Holding, er
 		h.Whole = h.Whole && !entries[i].Partly && !behind
 		if entries[i].Since.After(h.Since) {
 			h.Since = entries[i].Since
-			h.FirstSeen = entries[i].Run == ""
+			h.FirstSeen = entries[i].Run == "" // No run of alsbot has installed it.
 		}
 	}
 	return h, err

@@ -78,13 +78,15 @@ func configured(entry config.Freeze, end time.Time) Freeze {
 
 // liftedBy reports whether a stored record says that somebody has ended this freeze of the config.
 func (f Freeze) liftedBy(record Freeze) bool {
+	// A record from before freezes had IDs names the lifted freezes by their ends.
 	return record.ID == f.ID || record.ID == "" && slices.ContainsFunc(record.Lifted, f.Until.Equal)
 }
 
 // AddFreeze stores a typed freeze beside the others of a cluster. It removes the cluster's records that have run out.
 func AddFreeze(tx store.Tx, cluster string, f Freeze) error {
 	now := time.Now()
-	err := Freezes.DeleteFunc(tx, store.Range{Prefix: cluster}, 0, func(key string, old Freeze) bool {
+	const noLimit = 0
+	err := Freezes.DeleteFunc(tx, store.Range{Prefix: cluster}, noLimit, func(key string, old Freeze) bool {
 		return isKeyOf(cluster, key) && !now.Before(old.Until) && !slices.ContainsFunc(old.Lifted, now.Before)
 	})
 	return errors.Join(err, Freezes.Put(tx, path.Join(cluster, f.ID), f))

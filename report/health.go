@@ -56,6 +56,7 @@ const (
 // Intended reports whether people have probably chosen this state: a freeze, or maintenance mode that the hourly watch
 // hasn't found left on. Screens show it, and it raises no alarm.
 func (c Concern) Intended() bool {
+	// A concern about maintenance mode has a Since only if the hourly watch has recorded it.
 	return c.Kind == Frozen || c.Kind == Maintenance && c.Since.IsZero()
 }
 
@@ -285,7 +286,7 @@ func (c Cluster) allConcerns(now time.Time) []Concern {
 	list = c.withMaintenance(append(list, c.lasting(now)...))
 	if n := c.Patches.patches(); n != nil && n.Urgent > 0 {
 		list.add(Patches, "patch status @"+c.Name, "%s missing", prose.Count(n.Urgent, "urgent patch")).Critical = true
-	} else if n != nil && n.Doubt != "" {
+	} else if n != nil && n.Doubt != "" { // kato's own count differs from its list.
 		list.add(Patches, "patch status @"+c.Name, "%s", n.Doubt)
 	}
 	if c.IsHosts() {
@@ -314,6 +315,7 @@ func (c Cluster) withMaintenance(list concerns) concerns {
 	case c.Mode == nil:
 	case i >= 0 && c.Mode.Data.Maintenance == "off" && c.Mode.At.After(list[i].Since):
 		return slices.Delete(list, i, i+1)
+	// A reading's Since names a run that may have switched the mode after the reading.
 	case i < 0 && c.Mode.Data.Maintenance == "on" && c.Mode.Since == "":
 		list.add(Maintenance, "maintenance status @"+c.Name, "maintenance mode is on")
 	}

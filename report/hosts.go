@@ -50,6 +50,7 @@ func (c *Cluster) readProduced(tx store.Tx, now time.Time) error {
 	}
 	all, err := runs.Backups(tx, c.Name)
 	for _, b := range all {
+		// File is empty for an archive of kato. A time in the future comes from a wrong clock.
 		if b.File == "" || !slices.Contains(c.BackupProcedures, b.Operation) || b.At.After(now.Add(time.Minute)) {
 			continue
 		}
@@ -59,7 +60,7 @@ func (c *Cluster) readProduced(tx store.Tx, now time.Time) error {
 		if b.Good() && (c.Backup == nil || b.At.After(c.Backup.At)) {
 			c.Backup = &b
 		}
-		// Of the files of one run, one that isn't verified counts.
+		// The field Of is the run that made a file. Among the files of one run, one that isn't verified counts.
 		if n := c.Newest; n == nil || n.Of != b.Of && b.At.After(n.At) || n.Of == b.Of && b.Verdict != "verified" {
 			c.Newest = &b
 		}

@@ -35,6 +35,12 @@ type entry struct {
 	Missing bool   `json:"missing,omitempty"`
 }
 
+// These are the values of the argument packages, which chooses one of the two records of a cluster.
+const (
+	ofPatches  = false
+	ofPackages = true
+)
+
 func inventoryKey(cluster string, packages bool) string {
 	if packages {
 		return cluster + "/packages"
@@ -55,11 +61,12 @@ func readInventory(tx store.Tx, cluster string, packages bool) (inventory, error
 
 // RecordInstalled is the EndHook that records which patches and packages a run has installed, reverted or seen.
 func RecordInstalled(tx store.Tx, r *runs.Run) error {
-	if r.Plan == nil || r.Started.IsZero() || r.Request.Definition != "" {
+	isProcedure := r.Request.Definition != ""
+	if r.Plan == nil || r.Started.IsZero() || isProcedure {
 		return nil
 	}
 	if op := als.OperationOf(r.Request); r.Effect != kernel.Read && strings.HasPrefix(op.Name, "upgrade ") {
-		return inventories.Delete(tx, inventoryKey(r.Request.Cluster, false)) // The new release has other patches.
+		return inventories.Delete(tx, inventoryKey(r.Request.Cluster, ofPatches)) // The new release has other patches.
 	}
 	var d kernel.Data
 	if r.Verdict != nil {
@@ -94,10 +101,10 @@ func recordInventories(tx store.Tx, cluster string, d kernel.Data, from source) 
 		from.at = cmp.Or(d.OS.At, from.at)
 	}
 	if d.PatchInventory != nil {
-		err = recordInventory(tx, cluster, false, *d.PatchInventory, from)
+		err = recordInventory(tx, cluster, ofPatches, *d.PatchInventory, from)
 	}
 	if d.PackageInventory != nil {
-		err = errors.Join(err, recordInventory(tx, cluster, true, *d.PackageInventory, from))
+		err = errors.Join(err, recordInventory(tx, cluster, ofPackages, *d.PackageInventory, from))
 	}
 	return err
 }
@@ -149,7 +156,7 @@ func (inv inventory) after(seen kernel.Inventory, packages bool, from source) (e
 	note(seen.Missing, entry{Missing: true})
 	for _, e := range unseen {
 		switch {
-		case !seen.Whole:
+		case !seen.Whole: // An incomplete reading says nothing about the entries that it lacks.
 			entries = append(entries, e)
 		case packages: // No node has that version any more.
 		case e.Missing || e.Partly: // kato's usual list has only the missing patches.
@@ -176,7 +183,8 @@ func (inv inventory) named(name string) []entry {
 // every node has an older one. A newer version doesn't take the proof away.
 func Reverted(tx store.Tx, r runs.Run, proof kernel.Proof) (gone []string, err error) {
 	all := proof.Software()
-	inv, err := readInventory(tx, r.Request.Cluster, all[0].Version != "")
+	arePackages := all[0].Version != "" // A patch has no version.
+	inv, err := readInventory(tx, r.Request.Cluster, arePackages)
 	// After a run on one node, the patch is rightly missing on the others, and some lists of kato don't say on which.
 	oneNode := r.Request.Has("node") || r.Request.Has("only-this-node")
 	for _, one := range all {
@@ -185,7 +193,7 @@ func Reverted(tx store.Tx, r runs.Run, proof kernel.Proof) (gone []string, err e
 			case one.Version != "":
 				return apt.CompareVersions(e.Version, one.Version) >= 0
 			case oneNode:
-				return !e.Missing || e.Run == ""
+				return !e.Missing || e.Run == "" // The patch counts as lost only if a run has reverted it.
 			}
 			return !e.Missing && !e.Partly
 		}

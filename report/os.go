@@ -202,7 +202,7 @@ func (c Cluster) osWords(now time.Time) string {
 	}
 	u := c.Updates()
 	after := ""
-	if c.OS.Since != "" {
+	if c.OS.Since != "" { // That run may have changed the nodes after the reading.
 		after = ", before run " + c.OS.Since
 	}
 	return fmt.Sprintf("%s (read %s ago%s)", u, prose.Age(now, u.At), after)

@@ -39,7 +39,7 @@ func ByOthers(all []kato.Action, ours []Ran, since time.Time, apart func(node st
 			timeFits := err != nil || !at.Before(r.From.Add(-tolerance)) && !at.After(r.To.Add(tolerance))
 			one := onNode{i, a.Node}
 			if timeFits && !used[one] && r.explains(a) {
-				used[one] = r.Argv != nil
+				used[one] = r.Argv != nil // An entry without Argv explains any number of actions.
 				return true
 			}
 		}
@@ -57,5 +57,5 @@ func (r Ran) explains(a kato.Action) bool {
 			return true
 		}
 	}
-	return r.Argv == nil
+	return r.Argv == nil // Such an entry stands for any command in a period whose records were lost.
 }

@@ -8,7 +8,8 @@ import (
 
 // Proved returns the patches or package versions that a run has installed and verified. ok is false if there are none.
 func Proved(r runs.Run) (proof kernel.Proof, ok bool) {
-	if r.State != runs.Succeeded || r.Started.IsZero() || r.Request.Dry || r.Request.Definition != "" || r.Plan == nil || r.Verdict == nil {
+	isProcedure := r.Request.Definition != ""
+	if r.State != runs.Succeeded || r.Started.IsZero() || r.Request.Dry || isProcedure || r.Plan == nil || r.Verdict == nil {
 		return proof, false
 	}
 	proof, ok = als.ProofOf(r.Cluster, *r.Plan, *r.Verdict)

@@ -116,7 +116,7 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 	c.OS, osErr = lastOS(tx, c.Name)
 	// take notes what a run has read, has changed, or has failed to read. It reports whether older runs may still matter.
 	take := func(r runs.Run) (more bool) {
-		if !runs.SameCore(r.Cluster.Core, core) {
+		if !runs.SameCore(r.Cluster.Core, core) { // The run was on a machine that had the cluster's name before.
 			return r.Asked.After(limit)
 		}
 		if op := r.Request.Operation; r.State == runs.Failed && began(r).After(began(failed[op])) && began(r).Before(now) {
@@ -202,6 +202,8 @@ func began(r runs.Run) time.Time { return cmp.Or(r.Started, r.Asked) }
 // doesn't count, because it changes nothing and a slow node can delay it.
 func lastAct(r runs.Run) (at time.Time) {
 	for _, s := range r.Steps {
+		// A step is late if it ended, or waited, while alsbot wasn't watching it. The run's own end is the safe answer then, and
+		// whenever the end of a step is unknown.
 		if s.Late || r.State == runs.Lost || r.Ended.IsZero() || s.Sent && s.Ended.IsZero() {
 			return r.Ended
 		}
@@ -232,6 +234,7 @@ func (l *Reading) outdatedBy(changes []runs.Run, failed runs.Run) {
 		l.FailedAt = began(failed)
 	}
 	for _, r := range changes {
+		// The reading includes its own run, and lastChange, which ended before it whatever the clocks say.
 		if r.ID != l.Run && r.ID != l.lastChange && (r.Ended.IsZero() || r.Ended.After(l.At)) {
 			l.Since = r.ID
 			return

@@ -12,6 +12,7 @@ import (
 // run, the entry covers everything that the transition changes.
 func Record(tx store.Tx, by Principal, action, run, detail string) error {
 	en := Entry{By: by, Action: action, Detail: detail}
+	// A transition wraps its transaction in a revision, which writes the entries once the record is stored.
 	if rev, ok := tx.(*revision); ok && rev.run == run {
 		rev.decisions = append(rev.decisions, en)
 		return nil

@@ -28,7 +28,7 @@ func EntryAt(tx store.Tx, seq uint64) (Entry, error) { return auditlog.EntryAt(t
 // change that has a verdict.
 func changeAt(tx store.Tx, r Run, action string) (*Change, error) {
 	switch {
-	case action != string(r.State):
+	case action != string(r.State): // Only the entry of a new state has that state as its action.
 	case r.State == Running:
 		c, err := ChangeOf(tx, r)
 		return &c, err

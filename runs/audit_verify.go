@@ -79,6 +79,7 @@ func (v *verifier) link(key string, raw []byte) bool {
 
 // decision follows the digest of a run from one entry to the next.
 func (v *verifier) decision(en Entry) {
+	// Covers is the run's digest. The first release, whose entries have Form 0, recorded decisions without it.
 	if en.Run == "" || en.Form != 0 && en.Covers == "" {
 		return // A note has no digest.
 	}
@@ -130,7 +131,7 @@ func (v *verifier) record(tx store.Tx, id string, raw []byte) error {
 		return err
 	case !logged:
 		return errors.New("its record exists, but the audit log has no entry for it, or says that retention removed it")
-	case en.Covers == "" && r.ID == id:
+	case en.Covers == "" && r.ID == id: // The entry comes from a release without digests.
 		v.Earlier++
 	case en.Covers == digest:
 		v.Runs++

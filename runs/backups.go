@@ -55,6 +55,7 @@ func recordResults(tx store.Tx, r *Run) error {
 		if !b.Restored.IsZero() {
 			b.RestoreTook = took
 		}
+		// A backup that is already on record has an ID. One that this run has made has none yet.
 		if b.Run != "" {
 			seen = append(seen, b)
 		} else {
@@ -128,6 +129,7 @@ func NewBackups(r *Run) (ids []string) {
 		return nil
 	}
 	for _, b := range r.Verdict.Archives {
+		// A new backup has no ID yet. One with an ID was only checked by the run.
 		if b.Run == "" && b.Verdict == "verified" {
 			ids = append(ids, idOf(r, b))
 		}
@@ -228,6 +230,7 @@ func (r Run) checksumAt(word string) string {
 func heldBackups(tx store.Tx) (map[string]bool, error) {
 	held := map[string]bool{}
 	hold := func(r Run) error {
+		// A run with After was started by alsbot itself as the follow-up of another run, and holds nothing.
 		if r.Effect != kernel.Read && r.After == "" {
 			for _, word := range r.Request.Args {
 				held[cmp.Or(r.checksumAt(word), word)] = true
@@ -282,6 +285,7 @@ func BackupsElsewhere(tx store.Tx, cluster string, ids []string) ([]Backup, erro
 
 // BackupsOf returns the records of the archive with this checksum, from all clusters.
 func BackupsOf(tx store.Tx, sha256 string) ([]Backup, error) {
+	// File is set for the files of hooks and procedures, which are no archives.
 	return backupsOf(tx, func(b Backup) bool { return b.SHA256 == sha256 && b.File == "" })
 }
 
@@ -309,7 +313,8 @@ func LastBackup(tx store.Tx, cluster string) (last Backup, ok bool, err error) {
 
 // FormerBackup is like LastBackup, but also considers backups from a former core of the cluster.
 func FormerBackup(tx store.Tx, cluster string) (*Backup, error) {
-	last, err := newest(tx, cluster, nil, Backup.Good)
+	var anyCore []string
+	last, err := newest(tx, cluster, anyCore, Backup.Good)
 	if last != nil {
 		last.Members = nil
 	}

@@ -107,6 +107,7 @@ func listArchive(h *kernel.History, req kernel.Request, b Backup, superseded boo
 // othersArchives adds the archives of other clusters that a new archive may equal or replace.
 func othersArchives(tx store.Tx, req kernel.Request, h *kernel.History) error {
 	return backupRecords.Scan(tx, store.Range{Reverse: true}, func(_ string, b Backup) bool {
+		// File is empty for an archive, and Gone is empty unless the archive is known to have left its node.
 		if b.Cluster != req.Cluster && b.SHA256 != "" && b.File == "" && len(h.Elsewhere) < maxArchives {
 			h.Elsewhere = append(h.Elsewhere, b.SHA256)
 		}

@@ -265,9 +265,10 @@ func (r *Run) nextAdvice() kernel.Advice {
 	retry := kernel.Typed("retry " + r.ID)
 	switch r.State {
 	case Failed, Unconfirmed:
-		if !r.Next.Empty() && r.refused() {
+		if !r.Next.Empty() && r.refused() { // The refusal has its own advice.
 			return kernel.Advice{}
 		}
+		// The cause is unknown if the advice is only the generic sentence about reading the output.
 		causeUnknown := r.Next.Generic && r.Next.Specific().Empty()
 		switch {
 		case r.Printed() > 0:

@@ -77,7 +77,8 @@ func updateUnfinished(tx store.Tx, r *Run) error {
 	}
 	superseded, err := supersedes(tx, r, source)
 	wholeCluster := als.About(r.Request) == ""
-	return errors.Join(err, unfinished.DeleteFunc(tx, store.Range{Prefix: targetKey}, 0, func(key, _ string) bool {
+	const noLimit = 0
+	return errors.Join(err, unfinished.DeleteFunc(tx, store.Range{Prefix: targetKey}, noLimit, func(key, _ string) bool {
 		sameTarget := key == targetKey || strings.HasPrefix(key, targetKey+"/")
 		return key == commandKey || superseded(key) && (sameTarget || wholeCluster)
 	}))
@@ -88,6 +89,8 @@ func updateUnfinished(tx store.Tx, r *Run) error {
 // parts as the unfinished run's backup.
 func supersedes(tx store.Tx, r *Run, source string) (func(key string) bool, error) {
 	op, _ := als.Operations.Find(r.Request.Operation)
+	// The source matters only for a restore, which may take any cluster's archive, and not for a rehearsal on a scratch cluster. Any
+	// other success makes up for every unfinished run.
 	if !op.AnyCluster || op.Scratch || source == "" {
 		return func(string) bool { return true }, nil
 	}
@@ -95,6 +98,7 @@ func supersedes(tx store.Tx, r *Run, source string) (func(key string) bool, erro
 	known := false
 	err := backupRecords.Scan(tx, store.Range{}, func(_ string, b Backup) bool {
 		known = known || b.Run == source
+		// Restores names an export whose archives are complete for this operation, although they don't cover the cluster.
 		if b.Verdict == "verified" && (b.Whole() || op.Restores != "" && b.Operation == op.Restores) {
 			contents[b.Run] = b.Contents
 			contents[b.SHA256] = b.Contents
@@ -113,6 +117,7 @@ func supersedes(tx store.Tx, r *Run, source string) (func(key string) bool, erro
 // Unfinished reports whether a run may have left a partial change on its cluster. It is false for a lost run, whose outcome is
 // unknown, and for a run that somebody has acknowledged.
 func (r Run) Unfinished() bool {
+	// Halves is true for a step that may leave the cluster half changed if it is interrupted.
 	return r.State.Final() && r.State != Succeeded && r.State != Lost && r.Settled == nil && !r.Request.Dry &&
 		slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Begun && s.Step.Halves(r.Request.Operation, r.Effect) })
 }

@@ -232,6 +232,7 @@ func (l *Ledger) EndedBefore(ctx context.Context, limit time.Time, most int) (ol
 // Forget removes runs with their indexes and approvals. The audit log keeps its entries, and gets a new entry with the last digest
 // of each run. Retention therefore can't hide that a record was edited.
 func Forget(tx store.Tx, old []Run) error {
+	const noLimit = 0
 	for _, r := range old {
 		if err := recordRemoval(tx, r.ID); err != nil {
 			return err
@@ -240,7 +241,7 @@ func Forget(tx store.Tx, old []Run) error {
 		if err := errors.Join(
 			byTime.Delete(tx, at), byCluster.Delete(tx, r.Request.Cluster+"/"+at),
 			approvals.Delete(tx, r.ID), records.Delete(tx, r.ID), removeFromNight(tx, r),
-			unfinished.DeleteFunc(tx, store.Range{Prefix: r.Request.Cluster + "/"}, 0, func(_, id string) bool { return id == r.ID }),
+			unfinished.DeleteFunc(tx, store.Range{Prefix: r.Request.Cluster + "/"}, noLimit, func(_, id string) bool { return id == r.ID }),
 		); err != nil {
 			return err
 		}

@@ -52,7 +52,8 @@ func (r *Run) notCleaned(i int) string {
 	var left []string
 	for _, s := range r.Steps[i+1:] {
 		hadTurn := s.Step.Turn.Node == "" || s.Step.Turn.Node == r.Steps[i].Step.Turn.Node
-		if s.Step.Always && s.Ended.IsZero() && hadTurn {
+		isCleanUp := s.Step.Always
+		if isCleanUp && s.Ended.IsZero() && hadTurn {
 			left = append(left, fmt.Sprintf("%q on %s (`%s`)", s.Step.Name, s.Step.Node, s.Step.Line()))
 		}
 	}

@@ -18,12 +18,12 @@ func NightOf(r Run) time.Time {
 	switch {
 	case r.Effect == kernel.Read || r.Request.Dry:
 		return time.Time{}
-	case !r.At.IsZero():
+	case !r.At.IsZero(): // The run was requested with --at.
 		return r.At
 	case r.Sequence != nil:
 		return r.Sequence.At
 	}
-	return r.Slot
+	return r.Slot // This is the scheduled time, and is zero unless a schedule requested the run.
 }
 
 // ClustersOf returns the members of a run on a group, or else the run's own cluster.

@@ -20,7 +20,7 @@ const ownQueueSuffix = "+aside"
 
 // QueueOf returns the name of the queue that a request belongs to.
 func QueueOf(req kernel.Request) string {
-	if op, _ := als.Operations.Find(req.Operation); op.Aside {
+	if op, _ := als.Operations.Find(req.Operation); op.Aside { // The operation doesn't affect the cluster's service.
 		return req.Cluster + ownQueueSuffix
 	}
 	return req.Cluster
@@ -38,7 +38,7 @@ func Enqueue(tx store.Tx, r *Run) error {
 	}
 	now := time.Now().UTC().Round(0)
 	ahead, last, err := readQueue(tx, QueueOf(r.Request))
-	if !r.At.IsZero() {
+	if !r.At.IsZero() { // A run with --at remembers when it joined, and behind which runs.
 		r.Joined = now
 		r.Ahead = ahead
 	}
@@ -116,7 +116,7 @@ func InQueue(tx store.Tx, cluster string) (waiting, lost int, err error) {
 		switch {
 		case bad != nil:
 			return 0, 0, bad
-		case !open:
+		case !open: // Of the runs that have ended, only lost ones stay in a queue.
 			lost++
 		case state == Queued:
 			waiting++
@@ -173,12 +173,13 @@ func LastChange(tx store.Tx, cluster string) (id string, err error) {
 // before alsbot saw that. Otherwise it returns the zero time.
 func MissedTurn(tx store.Tx, r *Run) (came time.Time, err error) {
 	id, err := LastChange(tx, r.Request.Cluster)
+	// The last change is that of the main queue, which has the cluster's name, so it says nothing about the second queue.
 	if id == "" || err != nil || QueueOf(r.Request) != r.Request.Cluster {
 		return came, err
 	}
 	last, _, err := records.Get(tx, id)
 	for _, s := range last.Steps {
-		// A lost run frees the queue only when a person acknowledges it.
+		// A late step ended while alsbot wasn't watching. A lost run frees the queue only when a person acknowledges it.
 		if s.Late && s.Ended.After(r.Queued) && last.State != Lost {
 			came = s.Ended
 		}
@@ -189,7 +190,8 @@ func MissedTurn(tx store.Tx, r *Run) (came time.Time, err error) {
 // ChangedBy returns the run that may be changing a cluster now, and the last run that changed each subject. These runs may have
 // been requested long ago, and have waited for a window.
 func ChangedBy(tx store.Tx, cluster string) (list []Run, err error) {
-	now, err := Holder(tx, cluster, "")
+	const exceptNoRun = ""
+	now, err := Holder(tx, cluster, exceptNoRun)
 	ids := []string{now}
 	for _, of := range []kernel.Subject{kernel.SubjectRoles, kernel.SubjectPatches} {
 		id, _, bad := changed.Get(tx, cluster+"/"+string(of))
@@ -223,10 +225,11 @@ func Changes(r Run) []kernel.Subject {
 
 // recordChange records the end of a run that may have changed its cluster.
 func recordChange(tx store.Tx, r *Run) error {
+	// A run outside the main queue, which has the cluster's name, doesn't affect the cluster's service.
 	if r.Effect == kernel.Read || r.Started.IsZero() || QueueOf(r.Request) != r.Request.Cluster {
 		return nil
 	}
-	subjects := []string{""}
+	subjects := []string{""} // These are suffixes of keys. The empty one is for any change of the cluster.
 	if r.Effect == kernel.Destroy {
 		subjects = append(subjects, replacedData)
 	}

@@ -80,7 +80,8 @@ func (l *Ledger) noteAll(ctx context.Context, entries []Entry) error {
 func (rs *refusals) count(f Refusal, now time.Time) (due []Entry) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
-	due = rs.flush(now, false)
+	const onlyIfDue = false
+	due = rs.flush(now, onlyIfDue)
 	if len(rs.tallies) == 0 {
 		rs.until = now.Add(refusalWindow)
 	}
@@ -92,7 +93,7 @@ func (rs *refusals) count(f Refusal, now time.Time) (due []Entry) {
 		}
 		own++
 		t.By = f.By
-		if t.Refusal == f || t.rest {
+		if t.Refusal == f || t.rest { // A tally with rest counts all of the person's refusals beyond the limits.
 			rs.tallies[i].more++
 			return due
 		}
@@ -102,6 +103,7 @@ func (rs *refusals) count(f Refusal, now time.Time) (due []Entry) {
 		rs.entries++
 		rs.tallies = append(rs.tallies, tally{Refusal: f})
 		return append(due, f.entry(f.What+": "+f.Why))
+	// Beyond the limits, each person gets one tally. When there are too many tallies, all other people share the last.
 	case n < 2*maxRefusals:
 		rs.tallies = append(rs.tallies, tally{Refusal{By: f.By, What: "other commands or presses"}, 1, true})
 	case n == 2*maxRefusals:

@@ -103,6 +103,7 @@ func (s StepRecord) Result() kernel.Result {
 	if s.Exit != nil {
 		res.Exit = *s.Exit
 	}
+	// No node claims a repeatable step, so Begun says nothing about it. A reboot that was ordered counts as begun.
 	res.NotBegun = s.Exit == nil && !s.Begun && !s.Step.Repeatable && s.Reboot.State != turn.Ordered
 	return res
 }

@@ -161,6 +161,7 @@ func (r Run) MissedItsTime() bool {
 
 // OutputTitle returns the heading for the run's output. Without a heading, a node's output could be mistaken for alsbot's answer.
 func (r Run) OutputTitle() string {
+	// The node Here marks a step that alsbot does on its own host.
 	if !slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.Step.Node != kernel.Here }) {
 		return "Details of run " + r.ID
 	}
@@ -317,6 +318,7 @@ func (s StepRecord) Bad() bool {
 }
 
 // OnNode reports whether a step may have files on its node.
+// A repeatable step runs as a plain SSH command, which leaves none.
 func (s StepRecord) OnNode() bool { return s.Sent && !s.Step.Repeatable }
 
 // Later is the result of checking a run's effect again after its end.

@@ -43,7 +43,7 @@ func (l *Ledger) EndTooLarge(ctx context.Context, id string) error {
 
 // askForLess returns the advice that leads to a smaller record.
 func (r *Run) askForLess() kernel.Advice {
-	if r.Request.Cluster == "" {
+	if r.Request.Cluster == "" { // The run is on a group, or on all clusters.
 		return kernel.Advise("Request it for fewer clusters at a time. To see the clusters, type %s.", kernel.Typed("clusters"))
 	}
 	return kernel.Advise("Request it for fewer nodes. If @%s has plain hosts, divide it into smaller clusters in the config.",

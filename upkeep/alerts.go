@@ -93,6 +93,7 @@ func (u *Upkeep) checkCluster(ctx context.Context, c config.Cluster) (err error)
 		var alertsErr, contactErr, changesErr error
 		was, _, alertsErr = alerts.Get(tx, c.Name)
 		contact, contactErr = report.ReadContact(tx, c.Name)
+		// The runs are searched only if they may explain something: roles that can't be read (nil), or roles that are down.
 		if !contact.Lost() && (check.down == nil || len(check.down) > 0) {
 			since := check.began.Add(-stopsBack)
 			if was.Checked.After(since) && was.Checked.Before(check.began) {
@@ -151,11 +152,12 @@ func (a *alerter) noteContact(contact report.Contact) error {
 // noteRoles raises an alert when two checks in a row have found a role unexpectedly down, and ends the alert when none is left.
 func (a *alerter) noteRoles(check rolesCheck) error {
 	a.Stopped = stoppedOnPurpose(a.Stopped, check.changes, check.down)
-	if check.down != nil {
+	if check.down != nil { // The roles could be read.
 		a.Stopped = stillStopped(a.Stopped, check.down)
 		a.Told = slices.DeleteFunc(slices.Clone(a.Told), func(role string) bool { _, down := check.down[role]; return !down })
 	}
 	found := check.unexpected(a.Stopped)
+	// A role is news if the previous check found it down too (Found), and no alert has named it yet (Told).
 	news := slices.ContainsFunc(found, func(role string) bool { return slices.Contains(a.Found, role) && !slices.Contains(a.Told, role) })
 	a.Checked = check.began
 	a.Found = found
@@ -192,7 +194,7 @@ func rolesProblem(c report.Cluster, now time.Time, check rolesCheck) string {
 	if c.IsHosts() {
 		unread = "its hosts can't be checked: "
 	}
-	if check.down == nil {
+	if check.down == nil { // The roles couldn't be read.
 		return unread + strings.TrimSuffix(printed.Printable(check.verdict.Summary, 300), ".")
 	}
 	if i := slices.IndexFunc(roles.Concerns, func(c report.Concern) bool { return c.Kind == report.Roles }); i >= 0 {

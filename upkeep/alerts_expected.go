@@ -25,6 +25,7 @@ type roleStates map[string]kato.Condition
 func notRunning(table [][]string) roleStates {
 	down := roleStates{}
 	for _, row := range table[min(1, len(table)):] {
+		// For plain hosts, the table has checks in place of roles.
 		if state := kato.Condition(row[2]); !state.Healthy() && state != kernel.CheckPassed {
 			down[row[1]+" on "+row[0]] = state
 		}
@@ -86,6 +87,7 @@ func stoppedOnPurpose(before []string, changes []runs.Run, down roleStates) []st
 func stillStopped(stopped []string, down roleStates) []string {
 	return slices.DeleteFunc(stopped, func(role string) bool {
 		state := down[role]
+		// A role stays in the list while it is stopped or stopping, and while its node doesn't answer.
 		return !state.Down() && !state.Silent() && state != "STOPPING"
 	})
 }

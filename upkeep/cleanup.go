@@ -79,7 +79,7 @@ func (u *Upkeep) clean(ctx context.Context, r runs.Run, down unreachable) {
 // are gone.
 func (u *Upkeep) cleanStep(ctx context.Context, r *runs.Run, s runs.StepRecord, down unreachable) bool {
 	t, err := u.prober.Target(r.Cluster, s.Step.Node)
-	t = jobs.Sent(t, s)
+	t = jobs.Sent(t, s) // Use the runs directory to which the step was sent, whatever the config says now.
 	if err == nil && down[t] {
 		return false
 	}
@@ -177,7 +177,7 @@ func (u *Upkeep) outcomeKnown(ctx context.Context, r *runs.Run, down unreachable
 	}
 	var left remoteFiles
 	err := u.st.View(ctx, func(tx store.Tx) (err error) { left, _, err = remoteFilesOf.Get(tx, r.ID); return err })
-	if err != nil || left.Found {
+	if err != nil || left.Found { // With Found, the node's final answer has already been posted.
 		return err == nil
 	}
 	known, err := u.resolveLostStep(ctx, r, i, down)

@@ -74,7 +74,7 @@ func (u *copyKeeper) pruneCopiesIn(ctx context.Context, c config.Cluster, where 
 	var bad error
 	read := map[string]bool{}
 	for _, b := range there {
-		if !fates[b.Run].Go {
+		if !fates[b.Run].Go { // Retention keeps this copy.
 			continue
 		}
 		if next, ok := backups.Successor(b, there, fates); ok && !read[next.Run] {
@@ -136,6 +136,8 @@ func (u *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where st
 		if ctx.Err() != nil {
 			return nil, nil, ctx.Err()
 		}
+		// A copy that was stored on another alsbot host says nothing about this location. After any other error, the remaining copies
+		// aren't probed.
 		if probeErr != nil && copies.Elsewhere(was) == nil {
 			unreachableErr = probeErr
 		}
@@ -145,11 +147,12 @@ func (u *copyKeeper) probeCopies(ctx context.Context, c config.Cluster, where st
 			continue
 		case found.Seen == backups.Present:
 			there = append(there, recorded[i])
+			// Away is set if the copy was out of reach. Only its return is news.
 			if was.Away.IsZero() || !u.opens(ctx, c, was) {
 				continue
 			}
 			message = cmp.Or(message, "alsbot can reach the copies in "+where+" again")
-		case !was.Good() || probeErr != nil && !was.Away.IsZero():
+		case !was.Good() || probeErr != nil && !was.Away.IsZero(): // The problem is already on record.
 			continue
 		case probeErr != nil:
 			message = fmt.Sprintf("alsbot can't reach the copies in %s: %s", where, strings.TrimSuffix(probeErr.Error(), "."))

@@ -21,7 +21,8 @@ func (u *Upkeep) kickFollowers(r runs.Run) { followup.Made(&r).Kick(u.engine.Kic
 // reportFailedFollower posts in the cluster's channel that an automatic follow-up run didn't succeed, because nobody watches its
 // thread.
 func reportFailedFollower(tx store.Tx, r *runs.Run) error {
-	if r.After == "" || r.State == runs.Succeeded {
+	isFollowUp := r.After != ""
+	if !isFollowUp || r.State == runs.Succeeded {
 		return nil
 	}
 	return runs.Tell(tx, runs.Outgoing{Kind: runs.TellChannel, Cluster: r.Request.Cluster,

@@ -18,7 +18,7 @@ import (
 func (u *Upkeep) resolveLostStep(ctx context.Context, r *runs.Run, i int, down unreachable) (known bool, err error) {
 	s := r.Steps[i]
 	t, err := u.prober.Target(r.Cluster, s.Step.Node)
-	t = jobs.Sent(t, s)
+	t = jobs.Sent(t, s) // Use the runs directory to which the step was sent.
 	if err != nil || down[t] {
 		return false, err
 	}
@@ -35,7 +35,7 @@ func (u *Upkeep) resolveLostStep(ctx context.Context, r *runs.Run, i int, down u
 	}
 	u.logNode(r, s, nil)
 	switch stateOf(held, s.ID) {
-	case executor.Running, executor.Orphan:
+	case executor.Running, executor.Orphan: // An orphan is alive without the wrapper that started it.
 		return false, u.tellOnce(ctx, *r, fmt.Sprintf("%s answers, and run %s (%s) still runs there. "+
 			"Do not change anything on @%s until it ends; alsbot will post that here. To end it, stop its processes on the node.",
 			t.Name, r.ID, r.Brief(), r.Request.Cluster))

@@ -32,6 +32,7 @@ var seenOff = store.Bucket[time.Time]{Name: "maintenance.off"} // The key is the
 // watchMaintenance checks whether maintenance mode is on although no run needs it. If the mode can't be read, it becomes unknown,
 // and no alert is posted.
 func (u *Upkeep) watchMaintenance(ctx context.Context) error {
+	const noRun = "" // A periodic check belongs to no run.
 	errs := make([]error, len(u.cfg.Clusters))
 	g := errgroup.Group{}
 	g.SetLimit(probesAtOnce)
@@ -47,9 +48,9 @@ func (u *Upkeep) watchMaintenance(ctx context.Context) error {
 			}
 			errs[i] = u.st.Update(ctx, func(tx store.Tx) error {
 				if mode == "" {
-					return report.RecordFailure(tx, "", c.Name, readMaintenance, began.UTC().Round(0))
+					return report.RecordFailure(tx, noRun, c.Name, readMaintenance, began.UTC().Round(0))
 				}
-				if err := report.RecordMode(tx, "", c.Name, mode, began.UTC().Round(0)); err != nil || mode == "on" && needed {
+				if err := report.RecordMode(tx, noRun, c.Name, mode, began.UTC().Round(0)); err != nil || mode == "on" && needed {
 					return err
 				}
 				return u.noteMaintenance(tx, c, mode == "on", began)
@@ -95,7 +96,7 @@ func (u *Upkeep) noteMaintenance(tx store.Tx, c config.Cluster, on bool, began t
 		if err := seenOff.Put(tx, c.Name, began.UTC().Round(0)); err != nil {
 			return err
 		}
-		return u.observe(tx, c, about, began)
+		return u.observe(tx, c, about, began) // A concern without a text has ended.
 	}
 	who, since, held, err := turnedOn(tx, c.Name, began)
 	if err != nil || held || who != nil && began.Sub(since) < mayStay {
@@ -109,6 +110,7 @@ func (u *Upkeep) noteMaintenance(tx store.Tx, c config.Cluster, on bool, began t
 	about.Text = "maintenance mode is on, but no run needs it: " + by + ". No one can deploy or change anything"
 	about.Do = kernel.Typed("maintenance off @" + c.Name)
 	if who != nil && who.State == runs.Lost {
+		// A lost run keeps this record until alsbot has cleaned its nodes. Until then, its command may still be running.
 		_, mayRun, err := remoteFilesOf.Get(tx, who.ID)
 		if err != nil {
 			return err

@@ -17,7 +17,8 @@ import (
 // answer at once, or who cancelled the run, isn't mentioned.
 func mentionRequester(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
-		// People rely on a delayed run and aren't watching it, so a missed start raises an alarm.
+		// People rely on a delayed run and aren't watching it, so a missed start raises an alarm. After a restore of the
+		// store, the run may have started after all (MayHaveRun).
 		if r.MissedItsTime() && !r.MayHaveRun {
 			text := fmt.Sprintf("⛔ `%s` didn't start: %s. To request it again, type `retry %s`.", r.Brief(), r.Trouble, r.ID)
 			if err := runs.Alarm(tx, r, text, cfg.Notified(string(runs.Failed), r.Request.Cluster)); err != nil {
@@ -35,6 +36,7 @@ func mentionRequester(cfg *config.Config) runs.EndHook {
 		waited := slices.Contains([]runs.State{runs.Rejected, runs.Expired, runs.Void}, r.State) // The run ended while it waited.
 		began := r.Effect != kernel.Read && (!r.Started.IsZero() || waited || r.IsSequence())
 		mentions := func(s runs.State) bool { return slices.Contains(n.Mention, string(s)) }
+		// A sequence that stopped is also judged by the state of the member at which it stopped.
 		if r.IsSequence() && r.Turn() < len(r.Members) && mentions(r.Members[r.Turn()].State) {
 			return runs.Tell(tx, runs.Outgoing{Kind: runs.TellNotice, Run: r.ID})
 		}
@@ -49,6 +51,7 @@ func mentionRequester(cfg *config.Config) runs.EndHook {
 // started. Nobody is watching it, and no failed run reports it. The alarm goes to the people of that cluster, so it names no other.
 func reportStoppedSequence(cfg *config.Config) runs.EndHook {
 	return func(tx store.Tx, r *runs.Run) error {
+		// With MayHaveRun, the store was restored, so nobody knows which runs have started.
 		if !r.IsSequence() || r.At.IsZero() || r.State != runs.Failed || r.MayHaveRun {
 			return nil
 		}
@@ -82,7 +85,7 @@ func countFailures(cfg *config.Config) runs.EndHook {
 			return err
 		}
 		if r.State == runs.Succeeded {
-			if s.Failing != "" {
+			if s.Failing != "" { // This success ends a series of failures.
 				err = runs.Tell(tx, runs.Outgoing{Kind: runs.TellNotice, Run: r.ID})
 			}
 			s.Failing = ""
@@ -126,7 +129,8 @@ func (u *Upkeep) remindApprovers(ctx context.Context) (pending bool, err error) 
 			}
 			return errors.Join(err, bad)
 		})
-		err = errors.Join(err, reminded.DeleteFunc(tx, store.Range{}, 0, func(id string, _ time.Time) bool { return !open[id] }))
+		const noLimit = 0
+		err = errors.Join(err, reminded.DeleteFunc(tx, store.Range{}, noLimit, func(id string, _ time.Time) bool { return !open[id] }))
 		for _, id := range due {
 			err = errors.Join(err, reminded.Put(tx, id, now), runs.Tell(tx, runs.Outgoing{Kind: runs.TellReminder, Run: id}))
 		}

@@ -72,7 +72,7 @@ func (u *Upkeep) recheckRun(ctx context.Context, id string) error {
 	}
 	_, err = u.ledger.Transition(ctx, id, runs.System, func(tx store.Tx, r *runs.Run) error {
 		lastChange, err := runs.LastChange(tx, r.Request.Cluster)
-		holder, bad := runs.Holder(tx, r.Request.Cluster, id)
+		holder, bad := runs.Holder(tx, r.Request.Cluster, id) // The holder is another run that is running or lost there.
 		err = errors.Join(err, bad, rechecks.Delete(tx, id))
 		if fallen == "" || lastChange != id || holder != "" {
 			return err

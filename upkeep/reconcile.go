@@ -183,6 +183,7 @@ func storedState(r runs.Run, h executor.Held) string {
 	case r.State == runs.Running:
 		return ""
 	case h.State != executor.Finished:
+		// A lost run agrees with a node on which the command is no longer alive and has no exit status.
 		if r.State == runs.Lost && h.State != executor.Running && h.State != executor.Orphan {
 			return ""
 		}

@@ -48,7 +48,8 @@ func (u *Upkeep) retentionTime(ctx context.Context, now time.Time, passed time.D
 // lastRequest returns when the last run was requested, now if there is none.
 func lastRequest(tx store.Tx, now time.Time) (at time.Time, err error) {
 	at = now
-	err = runs.Latest(tx, "", func(r runs.Run) bool {
+	const allClusters = ""
+	err = runs.Latest(tx, allClusters, func(r runs.Run) bool {
 		at = r.Asked
 		return false
 	})

@@ -94,7 +94,8 @@ func (u *Upkeep) Run(ctx context.Context) error {
 	g.Go(func() error {
 		every(gctx, cleanupEvery, func(ctx context.Context, _ time.Duration) {
 			u.logUnlessDone(ctx, "cleaning up after runs on nodes", u.cleanup(ctx))
-			u.logUnlessDone(ctx, "counting refusals in the audit log", u.ledger.FlushRefusals(ctx, false))
+			const onlyIfDue = false
+			u.logUnlessDone(ctx, "counting refusals in the audit log", u.ledger.FlushRefusals(ctx, onlyIfDue))
 		})
 		return nil
 	})

@@ -23,7 +23,7 @@ func (u *Upkeep) watch(ctx context.Context, now time.Time) error {
 	for _, c := range u.cfg.Clusters {
 		bad = errors.Join(bad, u.st.Update(ctx, func(tx store.Tx) error {
 			known, err := report.Read(tx, u.cfg, c, now)
-			if known.Unheard == "" {
+			if known.Unheard == "" { // No running run has a silent node, but a run that somebody gave up on may have one.
 				node, bad := unknownStill(tx, c.Name)
 				known.Watches = append([]report.Concern{node}, known.Watches...)
 				err = errors.Join(err, bad)
@@ -49,7 +49,7 @@ func unknownStill(tx store.Tx, cluster string) (about report.Concern, err error)
 	about.Kind = report.Node
 	var bad error
 	err = remoteFilesOf.Scan(tx, store.Range{}, func(run string, f remoteFiles) bool {
-		if f.Notified || f.Found {
+		if f.Notified || f.Found { // The channel has already been told more about this run.
 			return true
 		}
 		r, _, err := runs.Get(tx, run)
@@ -72,7 +72,7 @@ func (u *Upkeep) observe(tx store.Tx, c config.Cluster, about report.Concern, no
 		return err
 	}
 	if about.Text == "" {
-		if !about.Quiet() {
+		if !about.Quiet() { // A quiet concern was reported by a run's own message, and its end isn't posted.
 			err = u.tellOf(tx, c, about, "✅ ", fmt.Sprintf("Solved on @%s: %s.", c.Name, was.Text))
 		}
 		return errors.Join(err, report.Watches.Delete(tx, key))

@@ -154,7 +154,7 @@ func (s scrape) runs(tx store.Tx, clusters []config.Cluster) error {
 			if r.IsSequence() { // The open run of its member is counted.
 				open[runs.Running]--
 			}
-			if !r.Unheard.IsZero() {
+			if !r.Unheard.IsZero() { // The run's node hasn't answered since that time.
 				unreachable[r.Request.Cluster]++
 			}
 			return nil
@@ -198,8 +198,9 @@ func (s scrape) schedule(tx store.Tx, sched config.Schedule) error {
 		labels = []string{sched.Name, sched.Cluster}
 	}
 	known, _, err := runs.Schedules.Get(tx, sched.Key())
-	if !known.Good.IsZero() && known.Good.Sub(s.now) < time.Minute { // A time in the future comes from a wrong clock, and has no age.
-		s.gauge(of.age, s.since(known.Good), labels...)
+	lastSuccess := known.Good
+	if !lastSuccess.IsZero() && lastSuccess.Sub(s.now) < time.Minute { // A time in the future comes from a wrong clock, and has no age.
+		s.gauge(of.age, s.since(lastSuccess), labels...)
 	}
 	s.gauge(of.failures, float64(known.Failures), labels...)
 	s.ch <- prometheus.MustNewConstMetric(of.missed, prometheus.CounterValue, float64(known.Missed), labels...)
@@ -246,7 +247,7 @@ func (s scrape) health(c report.Cluster) {
 // level returns the value of the metric backupLevel for a backup.
 func level(b runs.Backup) float64 {
 	switch {
-	case b.Good() && !b.Restored.IsZero():
+	case b.Good() && !b.Restored.IsZero(): // A rehearsal has restored the backup.
 		return 3
 	case b.Good():
 		return 2

@@ -77,7 +77,7 @@ func withoutBackups(cfg *config.Config) *config.Config {
 	for i, p := range out.Procedures {
 		params := slices.Clone(p.Params)
 		for k := range params {
-			if params[k].Files != "" {
+			if params[k].Files != "" { // Only a param of kind backup has a pattern of files.
 				params[k].Kind = string(kernel.KindName)
 				params[k].Files = ""
 			}
@@ -114,11 +114,11 @@ func (t trial) run(cfg *config.Config, all kernel.Catalogue) (ended, says string
 	var results kernel.Results
 	broken := false
 	for _, s := range plan.Steps {
-		if broken && !s.Always {
+		if broken && !s.Always { // After a failure, only clean-up steps run.
 			continue
 		}
 		r := t.answers([]kernel.Step{s})
-		if s.Enforced {
+		if s.Enforced { // Such a step fails at once if its answer isn't the expected one.
 			r[0].Trouble = roll.Unmet(s, r[0])
 		}
 		failed := r[0].Trouble != "" || r[0].Exit != roll.GoodExit(s)

@@ -55,7 +55,8 @@ func Parse(text string, isHost func(string) bool) (m Mail, ok bool, err error) {
 	if err := m.readTrust(q); err != nil {
 		return Mail{}, true, err
 	}
-	if err != nil || badFrom != nil || badTo != nil || !isHost(m.Host) || len(q) != 2 || m.Helo != "" && !isHost(m.Helo) ||
+	hasOtherKeys := len(q) != 2 // Only from and to may be left in the query.
+	if err != nil || badFrom != nil || badTo != nil || !isHost(m.Host) || hasOtherKeys || m.Helo != "" && !isHost(m.Helo) ||
 		strings.Trim(u.Path, "/") != "" {
 		return Mail{}, true, errMail
 	}

@@ -122,6 +122,7 @@ func (f HeadFile) compare(ctx context.Context, st store.Store) (kept, last Audit
 // agrees returns an error unless the log has the kept entry. Without a kept entry, it recognizes a restored snapshot: only a
 // snapshot's log still ends with the snapshot's own entry.
 func (f HeadFile) agrees(tx store.Tx, kept AuditHead, last Entry) error {
+	// In a shared store, a replica may just have no head file yet, while another replica has taken a snapshot.
 	if kept == (AuditHead{}) && last.Action == ActionSnapshot && !f.Shared {
 		return fmt.Errorf("%w: the store is a snapshot of %s", ErrHead, Describe(last))
 	}
