@@ -10,6 +10,7 @@ import (
 	"alsbot/backups"
 	"alsbot/internal/archives"
 	"alsbot/internal/kernel"
+	"alsbot/internal/machinestore"
 	"alsbot/store"
 )
 
@@ -31,10 +32,11 @@ func (l *Ledger) History(ctx context.Context, req kernel.Request, withArchives, 
 		if found && withArchives {
 			h.Backup = &last
 		}
-		var oldCodeErr, rollsErr error
+		var oldCodeErr, rollsErr, machinesErr error
+		h.Machines, machinesErr = machinestore.Of(tx, req.Cluster)
 		h.OldCode, oldCodeErr = OldCode(tx, req.Cluster)
 		h.Rolls, rollsErr = rollsLeft(tx, req)
-		return errors.Join(err, backupErr, oldCodeErr, rollsErr, pastDurations(tx, req, &h))
+		return errors.Join(err, backupErr, oldCodeErr, rollsErr, machinesErr, pastDurations(tx, req, &h))
 	})
 	return h, err
 }

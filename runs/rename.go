@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"alsbot/internal/kernel"
+	"alsbot/internal/machinestore"
 	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
 )
@@ -19,7 +20,7 @@ import (
 var keyedByCluster = []string{
 	byCluster.Name, queue.Name, changed.Name, backupRecords.Name, durations.Name, cores.Name, oldCode.Name, unfinished.Name, "watches",
 	"daily.met", "daily.history", "looks", "maintenance.off", "freezes", "unreviewed", "contacts", "alerts", "owners.waiting", rolls.Name,
-	"inventories", nights.Name,
+	"inventories", nights.Name, machinestore.NamesBucket,
 }
 
 // Rename moves everything on record of a cluster from its former name to the present one, and

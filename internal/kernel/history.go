@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"alsbot/backups"
+	"alsbot/internal/machine"
 	"alsbot/internal/turn"
 )
 
@@ -32,6 +33,9 @@ type History struct {
 	Foreign []backups.Archive `json:"-"`
 	// Elsewhere has the SHA-256 of other clusters' archives. It comes with Earlier.
 	Elsewhere []string `json:"elsewhere,omitempty"`
+	// Machines has the records of the nodes that have open items, by the name that Cluster.StepNode gives a node.
+	// It is read anew for each plan, and is no part of a run's record.
+	Machines map[string]machine.Record `json:"-"`
 	// Rolls is what earlier rolls have left unfinished.
 	Rolls turn.Left `json:"rolls,omitzero"`
 }

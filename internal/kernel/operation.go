@@ -223,7 +223,7 @@ type Operation struct {
 	// other.
 	Aside bool
 	// Earlier is true if the operation needs the cluster's earlier archives in
-	// History, to compare a new one with.
+	// History, to compare a new one with. The operations that make an archive set it, and no others.
 	Earlier bool
 	// Agent is true if the operation needs the cluster's Agent.
 	Agent bool

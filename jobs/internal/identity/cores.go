@@ -10,8 +10,11 @@ import (
 	"strings"
 	"time"
 
+	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
+	"alsbot/internal/machine"
+	"alsbot/internal/machinestore"
 	"alsbot/jobs/internal/reach"
 	"alsbot/report"
 	"alsbot/runs"
@@ -104,6 +107,7 @@ func RegisterClusters(ctx context.Context, st store.Store, seen []config.Cluster
 		marks = append(marks, marksOf(c))
 	}
 	return st.Update(ctx, func(tx store.Tx) (err error) {
+		err = machinestore.Register(tx, machinesOf(seen))
 		for i, c := range seen {
 			err = errors.Join(err, putMarks(tx, c.Name, marks[i]))
 			if _, known, bad := report.Met.Get(tx, c.Name); !known {
@@ -112,4 +116,18 @@ func RegisterClusters(ctx context.Context, st store.Store, seen []config.Cluster
 		}
 		return err
 	})
+}
+
+// machinesOf returns the machine that each plain host and each core of some clusters stands for.
+func machinesOf(clusters []config.Cluster) map[machine.Name]machine.ID {
+	ids := map[machine.Name]machine.ID{}
+	for _, c := range clusters {
+		if !c.IsHosts() {
+			ids[machine.Name{Cluster: c.Name, Node: kato.Core}] = machine.ID(Address(c))
+		}
+		for _, h := range c.Hosts {
+			ids[machine.Name{Cluster: c.Name, Node: h.Name}] = machine.ID(strings.TrimSpace(h.Endpoint() + " " + c.Via))
+		}
+	}
+	return ids
 }

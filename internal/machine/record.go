@@ -1,0 +1,92 @@
+// Package machine says what a machine is, and what it still needs. A machine may have several names in the config, and has one
+// record. The package is pure: package machinestore keeps the records.
+package machine
+
+import (
+	"slices"
+	"time"
+)
+
+// ID identifies a machine by its address, its port and its bastions.
+type ID string
+
+// Name is one name of a machine: a node of a cluster. The core of an ALS cluster has the node name "core".
+type Name struct {
+	Cluster string `json:"cluster"`
+	Node    string `json:"node"`
+}
+
+// Kind is the kind of an open item.
+type Kind string
+
+// The kinds of open item.
+const (
+	Drained     Kind = "drained"    // The machine is out of service until the undrain steps have succeeded.
+	Unfinished  Kind = "unfinished" // A change began on the machine, and didn't end with a healthy machine.
+	NeedsReboot Kind = "reboot"
+	OldCode     Kind = "old_code" // Services or ALS roles run code that an update has replaced.
+	Updates     Kind = "updates"  // Security updates are waiting.
+)
+
+// Kinds lists the kinds of open item, the most urgent first.
+var Kinds = []Kind{Drained, Unfinished, NeedsReboot, OldCode, Updates}
+
+// Item is something that a machine still needs.
+type Item struct {
+	Kind  Kind      `json:"kind"`
+	Since time.Time `json:"since"`
+	// Run is the last run that left the item open, and Command is what that run did, without its cluster, time and reason.
+	// Both are empty if a reading has found the item.
+	Run     string `json:"run,omitempty"`
+	Command string `json:"command,omitempty"`
+	// Owed is true if the run's plan promised a machine without this item. A retry can't succeed while such an item is open.
+	Owed bool `json:"owed,omitempty"`
+	// Subjects has the packages, services or roles that the item is about.
+	Subjects []string `json:"subjects,omitempty"`
+}
+
+// Record is what a machine still needs. A machine without open items has the zero Record.
+type Record struct {
+	// Items has the most urgent item first. Each command that is unfinished has its own item, and the other kinds occur once.
+	Items []Item `json:"items,omitempty"`
+}
+
+// Find returns the first open item of a kind.
+func (r Record) Find(kind Kind) (item Item, open bool) {
+	for _, item := range r.Items {
+		if item.Kind == kind {
+			return item, true
+		}
+	}
+	return Item{}, false
+}
+
+// Has reports whether an item of a kind is open.
+func (r Record) Has(kind Kind) bool {
+	_, open := r.Find(kind)
+	return open
+}
+
+// Open adds an item. If the item is open already, it is replaced and keeps its age.
+func (r *Record) Open(item Item) {
+	r.Items = slices.Clone(r.Items)
+	for i, old := range r.Items {
+		if old.Kind == item.Kind && (item.Kind != Unfinished || old.Command == item.Command) {
+			item.Since = old.Since
+			r.Items[i] = item
+			return
+		}
+	}
+	r.Items = append(r.Items, item)
+	slices.SortStableFunc(r.Items, func(a, b Item) int { return slices.Index(Kinds, a.Kind) - slices.Index(Kinds, b.Kind) })
+}
+
+// Close removes all items of a kind.
+func (r *Record) Close(kind Kind) {
+	r.CloseIf(func(item Item) bool { return item.Kind == kind })
+}
+
+// CloseIf removes the items for which over is true.
+func (r *Record) CloseIf(over func(Item) bool) {
+	r.Items = slices.DeleteFunc(slices.Clone(r.Items), over)
+}
