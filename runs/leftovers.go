@@ -10,28 +10,8 @@ import (
 
 	"alsbot/als"
 	"alsbot/internal/kernel"
-	"alsbot/internal/oldcode"
-	"alsbot/internal/ops/katopatch"
 	"alsbot/store"
 )
-
-// oldCode holds, by cluster, the roles that still run the code from before a patch.
-var oldCode = store.Bucket[[]kernel.OldCode]{Name: "runs.interrupted"}
-
-// OldCode returns the roles of a cluster that still run the code from before a patch.
-func OldCode(tx store.Tx, cluster string) ([]kernel.OldCode, error) {
-	list, _, err := oldCode.Get(tx, cluster)
-	return list, err
-}
-
-// RecordRestarts removes roles from OldCode that were restarted or removed without alsbot, according to the results in seen.
-func RecordRestarts(tx store.Tx, c kernel.Cluster, seen kernel.Results) error {
-	before, _, err := oldCode.Get(tx, c.Name)
-	if err != nil || len(before) == 0 {
-		return err
-	}
-	return oldCode.Put(tx, c.Name, oldcode.Remaining(c, before, seen))
-}
 
 // unfinished holds the ID of the last run that may have left a partial change. The key is cluster/operation/target, followed by
 // /source for a run that replaces data.
@@ -46,12 +26,7 @@ func recordLeftovers(tx store.Tx, r *Run) error {
 	if r.Effect == kernel.Read || r.Request.Dry {
 		return nil
 	}
-	err := updateUnfinished(tx, r)
-	if r.Started.IsZero() || r.Plan == nil || r.Verdict == nil {
-		return err
-	}
-	before, bad := OldCode(tx, r.Request.Cluster)
-	return errors.Join(err, bad, oldCode.Put(tx, r.Request.Cluster, katopatch.OldCodeAfter(r.Cluster, before, r.ID, r.Started, *r.Plan, *r.Verdict)))
+	return errors.Join(updateUnfinished(tx, r), recordRoles(tx, r))
 }
 
 func unfinishedKey(r *Run) string {
