@@ -68,7 +68,7 @@ RACED = $(filter-out $(PLAIN) $(LONG) $(MODULE)/test/faults,$(ALL))
 RACE  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 
 # The conversations have a go command of their own, since more of them run at once. Of the others, the longest start first.
-FIRST = $(call only,jobs test/hosts als test/releases test/week app executor cmd/alsdemo)
+FIRST = $(call only,jobs test/hosts als test/releases test/week jobs/%)
 UNITS = $(RACED) $(PLAIN)
 quick test race check: export GOGC = 400
 test: tools compile ## run every conversation and every test but those of deploy and faults, with samples of sweeps; installs what they need (sshd, Chromium, …)
