@@ -43,11 +43,14 @@ type Item struct {
 	Owed bool `json:"owed,omitempty"`
 	// Subjects has the packages, services or roles that the item is about.
 	Subjects []string `json:"subjects,omitempty"`
+	// ALS is set if the item is about ALS roles. Package leftroles opens and closes those items.
+	ALS *ALS `json:"als,omitempty"`
 }
 
 // Record is what a machine still needs. A machine without open items has the zero Record.
 type Record struct {
-	// Items has the most urgent item first. Each command that is unfinished has its own item, and the other kinds occur once.
+	// Items has the most urgent item first. Each command that is unfinished has its own item, and so has each run that
+	// left ALS roles. The other kinds occur once.
 	Items []Item `json:"items,omitempty"`
 }
 
@@ -71,7 +74,7 @@ func (r Record) Has(kind Kind) bool {
 func (r *Record) Open(item Item) {
 	r.Items = slices.Clone(r.Items)
 	for i, old := range r.Items {
-		if old.Kind == item.Kind && (item.Kind != Unfinished || old.Command == item.Command) {
+		if item.replaces(old) {
 			item.Since = old.Since
 			r.Items[i] = item
 			return
