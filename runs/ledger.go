@@ -112,11 +112,15 @@ func (l *Ledger) Transition(ctx context.Context, id string, by Principal, fn fun
 		}
 		now = r
 		before := r.State
+		traces := r.traces()
 		err = revise(tx, r, by, func(tx store.Tx) error {
 			if err := fn(tx, &r); err != nil {
 				return err
 			}
 			now = r
+			if err := recordTurns(tx, &r, traces); err != nil {
+				return err
+			}
 			return write(tx, by, before, &r)
 		})
 		if errors.Is(err, ErrUnchanged) {
@@ -172,6 +176,9 @@ func (l *Ledger) end(tx store.Tx, r *Run) error {
 			return err
 		}
 	}
+	if err := recordMachines(tx, r); err != nil {
+		return err
+	}
 	if err := errors.Join(recordChange(tx, r), recordLeftovers(tx, r), recordResults(tx, r), recordRollThatFits(tx, r)); err != nil {
 		return err
 	}
@@ -201,8 +208,9 @@ func (l *Ledger) Amend(ctx context.Context, id string, fn func(r *Run)) error {
 			return err
 		}
 		return revise(tx, r, System, func(tx store.Tx) error {
+			traces := r.traces()
 			fn(&r)
-			return records.Put(tx, id, r)
+			return errors.Join(records.Put(tx, id, r), recordTurns(tx, &r, traces))
 		})
 	})
 }

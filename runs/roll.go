@@ -79,8 +79,12 @@ func (r Run) RollProgress() []als.NodeProgress {
 	if r.Plan == nil {
 		return nil
 	}
-	var results kernel.Results
-	for _, s := range r.Steps {
+	return roll.Progress(*r.Plan, r.resultsOf(r.Steps))
+}
+
+// resultsOf returns the results, without output, of those of the run's steps that have been sent or have ended.
+func (r *Run) resultsOf(steps []StepRecord) (results kernel.Results) {
+	for _, s := range steps {
 		switch res := s.Result(); {
 		case s.Sent && (s.Ended.IsZero() || r.State == Lost && s.Exit == nil): // The command may be at work on its node.
 			res.Trouble = "it hasn't ended"
@@ -90,7 +94,7 @@ func (r Run) RollProgress() []als.NodeProgress {
 			results = append(results, res)
 		}
 	}
-	return roll.Progress(*r.Plan, results)
+	return results
 }
 
 // Result returns how a step has ended, without its output.

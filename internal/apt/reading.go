@@ -10,6 +10,7 @@ import (
 
 	"alsbot/internal/kernel"
 	"alsbot/internal/printed"
+	"alsbot/internal/turn"
 )
 
 // Package is a version to install. A package of a foreign architecture has that in its name, as in libm:i386.
@@ -44,8 +45,11 @@ type Reading struct {
 	Release   Release
 	Reboot    kernel.RebootNeed
 	RebootFor string // the packages or the kernel that need the reboot, if that is known
-	Lock      string // the process that holds dpkg's lock, in words
-	Installed map[string]Installed
+	// RebootReason has those packages, or the one entry "kernel VERSION".
+	RebootReason []string
+	BootID       string
+	Lock         string // the process that holds dpkg's lock, in words
+	Installed    map[string]Installed
 	// Unattended is true if unattended-upgrades is on, and LogoutKills if logind ends a session's processes with the session.
 	Unattended, LogoutKills bool
 	// Architecture is the node's own one, such as amd64. The names of its packages don't have it.
@@ -183,7 +187,10 @@ func (r *Reading) takeState(word, rest string) {
 	case "esm":
 		r.Release.Extended = true
 	case "reboot":
-		r.Reboot, r.RebootFor = rebootOf(rest)
+		r.Reboot, r.RebootReason = rebootOf(rest)
+		r.RebootFor = printed.Printable(strings.Join(r.RebootReason, ", "), 80)
+	case "boot":
+		r.BootID = turn.BootID([]byte("boot=" + rest))
 	case "lock":
 		r.Lock = holderOf(rest)
 	case "unattended":
@@ -204,17 +211,21 @@ func (r *Reading) takeState(word, rest string) {
 }
 
 // rebootOf reads the answer of reboot_need. Anything but a clear answer is unknown.
-func rebootOf(answer string) (need kernel.RebootNeed, reason string) {
-	switch words := strings.Fields(answer); {
+func rebootOf(answer string) (need kernel.RebootNeed, reason []string) {
+	words := strings.Fields(answer)
+	switch {
 	case len(words) == 1 && words[0] == "no":
-		return kernel.RebootNotNeeded, ""
+		return kernel.RebootNotNeeded, nil
 	case len(words) < 2 || words[0] != "yes":
-		return kernel.RebootUnknown, ""
+		return kernel.RebootUnknown, nil
 	case words[1] == "kernel":
-		return kernel.RebootNeeded, printed.Printable(strings.Join(words[1:], " "), 80)
-	default:
-		return kernel.RebootNeeded, printed.Printable(strings.Join(words[2:], ", "), 80)
+		return kernel.RebootNeeded, []string{printed.Printable(strings.Join(words[1:], " "), 80)}
 	}
+	const maxPackages = 20 // The script prints no more.
+	for _, name := range words[2:min(len(words), 2+maxPackages)] {
+		reason = append(reason, printed.Printable(name, 80))
+	}
+	return kernel.RebootNeeded, reason
 }
 
 // holderOf puts "PID NAME" into words.

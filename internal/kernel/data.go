@@ -28,6 +28,8 @@ type RoleCount struct {
 	Text string `json:"text"` // one sentence that names the roles
 	// Outage says, as a clause, what the owners of apps notice of those roles; "" if nothing.
 	Outage string `json:"outage,omitempty"`
+	// Healthy has the plain hosts that answer and pass their checks, whatever their records say. It isn't stored.
+	Healthy []string `json:"-"`
 	// At is when alsbot began to read them; the zero time if an earlier version did.
 	At time.Time `json:"at,omitzero"`
 }

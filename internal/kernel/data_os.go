@@ -1,6 +1,10 @@
 package kernel
 
-import "time"
+import (
+	"time"
+
+	"alsbot/internal/machine"
+)
 
 // OSReading is what a run has read of the operating system's updates.
 type OSReading struct {
@@ -32,6 +36,17 @@ type OSNode struct {
 	Newer []string `json:"newer,omitempty"`
 	// ListsAge is how old the package lists were when they were read.
 	ListsAge time.Duration `json:"lists_age,omitempty"`
+
+	// The other fields go into the machine's record, and aren't stored with a run. SecurityNames has the packages of all security
+	// updates, also of those that are held back.
+	SecurityNames []string `json:"-"`
+	RebootFor     []string `json:"-"`
+	BootID        string   `json:"-"`
+}
+
+// RebootNeed returns what the node has said about a reboot, for its record.
+func (n OSNode) RebootNeed() machine.RebootNeed {
+	return machine.RebootNeed{Needed: n.Reboot == RebootNeeded, NotNeeded: n.Reboot == RebootNotNeeded, Reason: n.RebootFor, BootID: n.BootID}
 }
 
 // MaxOSNames limits OSNode.Names, because a reading is stored with each run.

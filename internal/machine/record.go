@@ -36,7 +36,7 @@ type Item struct {
 	Kind  Kind      `json:"kind"`
 	Since time.Time `json:"since"`
 	// Run is the last run that left the item open, and Command is what that run did, without its cluster, time and reason.
-	// Both are empty if a reading has found the item.
+	// Both are empty if a reading has found the item. While that run is open, it is still at work on the machine.
 	Run     string `json:"run,omitempty"`
 	Command string `json:"command,omitempty"`
 	// Owed is true if the run's plan promised a machine without this item. A retry can't succeed while such an item is open.
@@ -45,6 +45,10 @@ type Item struct {
 	Subjects []string `json:"subjects,omitempty"`
 	// ALS is set if the item is about ALS roles. Package leftroles opens and closes those items.
 	ALS *ALS `json:"als,omitempty"`
+	// BootID is the boot ID with which the machine needed its reboot, if that is known.
+	BootID string `json:"boot_id,omitempty"`
+	// Futile is true if a reboot didn't help: the machine still needs one. alsbot orders no other for the same Subjects.
+	Futile bool `json:"futile,omitempty"`
 }
 
 // Record is what a machine still needs. A machine without open items has the zero Record.

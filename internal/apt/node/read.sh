@@ -17,6 +17,7 @@ describe_node() {
   say release $release
   say architecture "$native"
   say reboot "$(reboot_need)"
+  say boot "$(cat /proc/sys/kernel/random/boot_id 2>/dev/null)"
   holder=$(lock_holder)
   list_packages
   if [ -n "$holder" ]; then say lock "$holder"; elif left=$(unfinished); then say problem interrupted $left; fi

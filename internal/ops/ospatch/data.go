@@ -23,12 +23,15 @@ func (n node) unknown() (clause string, fix kernel.Advice) {
 // counted returns what monitoring keeps of a node.
 func (n node) counted(c kernel.Cluster) kernel.OSNode {
 	out := kernel.OSNode{Node: n.listedName, Release: n.Release.String(), Unsupported: n.Release.Ended(c.PlannedAt()), Reboot: n.Reboot,
-		ListsAge: max(n.ListsAge, 0)}
+		ListsAge: max(n.ListsAge, 0), RebootFor: n.RebootReason, BootID: n.BootID}
 	out.Unknown, _ = n.unknown()
 	if out.Unknown != "" {
 		return out
 	}
 	for _, u := range n.Updates {
+		if u.Security {
+			out.SecurityNames = append(out.SecurityNames, u.Name)
+		}
 		switch {
 		case u.Held != "" && u.Security:
 			out.Held++

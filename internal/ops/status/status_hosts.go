@@ -97,6 +97,9 @@ func judgeHostStatus(c kernel.Cluster, rs kernel.Results) kernel.Verdict {
 		rows = append(rows, h.rows...)
 	}
 	count := &kernel.RoleCount{Down: len(bad), Text: hostsSentence(c, bad)}
+	for _, h := range good {
+		count.Healthy = append(count.Healthy, h.name)
+	}
 	if len(rs) > 0 {
 		count.At = rs[0].Began
 	}

@@ -50,11 +50,11 @@ func (p *Planner) CheckRoles(ctx context.Context, cluster string) (kernel.Verdic
 // RecordReading records for monitoring what a run has read of a cluster in passing: the data in d, and the restarts in kato's
 // history.
 func (p *Planner) RecordReading(ctx context.Context, run string, c kernel.Cluster, d kernel.Data, seen kernel.Results) error {
-	if d.Roles == nil && d.Patches == nil && d.PackageInventory == nil && d.Maintenance == "" && len(c.History.OldCode) == 0 {
+	if d.Roles == nil && d.OS == nil && d.Patches == nil && d.PackageInventory == nil && d.Maintenance == "" && len(c.History.OldCode) == 0 {
 		return nil
 	}
 	return p.Store.Update(ctx, func(tx store.Tx) error {
-		err := errors.Join(runs.RecordRestarts(tx, c, seen), report.RecordReading(tx, run, c, d))
+		err := errors.Join(runs.RecordRestarts(tx, c, seen), runs.RecordMachines(tx, c, d), report.RecordReading(tx, run, c, d))
 		if d.Maintenance != "" && len(seen) > 0 {
 			err = errors.Join(err, report.RecordMode(tx, run, c.Name, d.Maintenance, seen[0].Began))
 		}

@@ -1,0 +1,64 @@
+package machine
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// This file changes a record by what a reading has found.
+
+// RebootNeed is what a machine has said about its need for a reboot.
+type RebootNeed struct {
+	// If neither is true, the machine couldn't tell.
+	Needed, NotNeeded bool
+	// Reason has the packages that need the reboot, or one entry such as "kernel 6.1.0-18-amd64". It may be empty.
+	Reason []string
+	BootID string // BootID is "" if it wasn't read.
+	// Rebooted is true if the run that reads has just rebooted the machine.
+	Rebooted bool
+}
+
+// SeeReboot records what a reading that began at a time says about the need for a reboot.
+func (r *Record) SeeReboot(seen RebootNeed, at time.Time) {
+	item, open := r.Find(NeedsReboot)
+	if open && item.Since.After(at) {
+		return
+	}
+	newBoot := item.BootID != "" && seen.BootID != "" && item.BootID != seen.BootID
+	sameReason := open && slices.Equal(item.Subjects, seen.Reason)
+	if seen.NotNeeded || newBoot {
+		r.Close(NeedsReboot)
+		item.Run = ""
+		item.Command = ""
+		item.Owed = false
+	}
+	if !seen.Needed {
+		return
+	}
+	// The same packages may need another reboot after their next update. A kernel has its version in its name.
+	sameKernel := sameReason && IsKernel(seen.Reason)
+	item.Futile = seen.Rebooted || newBoot && sameKernel || item.Futile && sameReason
+	item.Owed = item.Owed && !item.Futile
+	item.Kind = NeedsReboot
+	item.Since = at
+	item.Subjects = seen.Reason
+	item.BootID = seen.BootID
+	r.Open(item)
+}
+
+// IsKernel reports whether the reason for a reboot is a kernel that is installed and doesn't run.
+func IsKernel(reason []string) bool {
+	return len(reason) == 1 && strings.HasPrefix(reason[0], "kernel ")
+}
+
+// SeeUpdates records which security updates a reading that began at a time has found waiting.
+func (r *Record) SeeUpdates(packages []string, at time.Time) {
+	switch item, open := r.Find(Updates); {
+	case open && item.Since.After(at):
+	case len(packages) == 0:
+		r.Close(Updates)
+	default:
+		r.Open(Item{Kind: Updates, Since: at, Subjects: packages})
+	}
+}

@@ -1,0 +1,203 @@
+package runs
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
+	"alsbot/internal/machinestore"
+	"alsbot/internal/roll"
+	"alsbot/internal/turn"
+	"alsbot/store"
+)
+
+// This file writes the open items of machines, in the transaction of the step or the reading that changes them.
+
+// itemCommand returns a request as the items of machines name it: without its cluster, time and reason.
+func itemCommand(req kernel.Request) string {
+	req.Cluster = ""
+	req.Reason = ""
+	req.Dry = false
+	return kernel.Command(req.Plain())
+}
+
+func (r *Run) machineName(node string) machine.Name {
+	return machine.Name{Cluster: r.Request.Cluster, Node: r.Cluster.StepNode(node)}
+}
+
+// owedItem returns an item that the run opens now.
+func (r *Run) owedItem(kind machine.Kind) machine.Item {
+	return machine.Item{Kind: kind, Since: time.Now().UTC().Round(0), Run: r.ID, Command: itemCommand(r.Request), Owed: true}
+}
+
+// traces returns what each turn of the run's roll has done so far, by node. Turns that haven't begun are left out.
+func (r *Run) traces() map[string]roll.Trace {
+	if r.Plan == nil || r.Plan.Roll == nil {
+		return nil
+	}
+	turns := map[string][]StepRecord{}
+	for _, s := range r.Steps {
+		if node := s.Step.Turn.Node; node != "" {
+			turns[node] = append(turns[node], s)
+		}
+	}
+	traces := map[string]roll.Trace{}
+	for node, ofTurn := range turns {
+		results := r.resultsOf(ofTurn)
+		if len(results) == 0 {
+			continue
+		}
+		steps := make([]kernel.Step, len(ofTurn))
+		for i, s := range ofTurn {
+			steps[i] = s.Step
+		}
+		traces[node] = roll.TraceOf(steps, results)
+	}
+	return traces
+}
+
+// recordTurns changes the records of machines by what a run's turns have done since they had the traces in before. Only the
+// difference counts, so a late change of an old run opens nothing that another run has closed.
+func recordTurns(tx store.Tx, r *Run, before map[string]roll.Trace) (err error) {
+	for node, now := range r.traces() {
+		if was := before[node]; was != now {
+			err = errors.Join(err, machinestore.Update(tx, r.machineName(node), func(record *machine.Record) { r.applyTurn(record, was, now) }))
+		}
+	}
+	return err
+}
+
+// applyTurn changes a machine's record by the difference between two traces of its turn.
+func (r *Run) applyTurn(record *machine.Record, was, now roll.Trace) {
+	follow := func(kind machine.Kind, before, after bool) {
+		switch {
+		case after && !before:
+			record.Open(r.owedItem(kind))
+		case before && !after: // The step has turned out never to have begun. What was open before the run stays open.
+			record.CloseIf(func(item machine.Item) bool {
+				return item.Kind == kind && item.Run == r.ID && !item.Since.Before(r.Started)
+			})
+		}
+	}
+	follow(machine.Drained, was.Drained, now.Drained)
+	follow(machine.Unfinished, was.Changed, now.Changed)
+	if now.Rebooted && !was.Rebooted {
+		record.Close(machine.NeedsReboot)
+	}
+	if now.RebootDue && !was.RebootDue {
+		r.noteRebootDue(record, now)
+	}
+	if now.Healthy && !was.Healthy {
+		record.CloseIf(func(item machine.Item) bool { return item.Kind == machine.Unfinished && r.completes(item, now) })
+	}
+	if now.InService && !was.InService {
+		record.Close(machine.Drained)
+	}
+}
+
+// noteRebootDue records that a machine needs a reboot which its turn hasn't given it. The item keeps the reason of the last reading.
+func (r *Run) noteRebootDue(record *machine.Record, t roll.Trace) {
+	item := r.owedItem(machine.NeedsReboot)
+	item.Owed = t.RebootPromised
+	item.BootID = t.BootID
+	if known, _ := record.Find(machine.NeedsReboot); !known.Futile {
+		item.Subjects = known.Subjects
+	}
+	record.Open(item)
+}
+
+// completes reports whether a turn that has ended healthy completes an unfinished change. The same command does. So does a built-in
+// command with other packages or flags, if it has changed the machine, because it starts only from a consistent state.
+func (r *Run) completes(item machine.Item, t roll.Trace) bool {
+	sameBuiltIn := r.Request.Definition == "" && strings.HasPrefix(item.Command+" ", r.Request.Operation+" ")
+	return item.Command == itemCommand(r.Request) || sameBuiltIn && t.Changed
+}
+
+// recordMachines records what an ended run has seen of its machines.
+func recordMachines(tx store.Tx, r *Run) (err error) {
+	for _, s := range r.Steps {
+		if s.Reboot.State == turn.Rebooted && s.Step.Turn.Node == "" { // A procedure may reboot a node without a roll.
+			err = errors.Join(err, machinestore.Update(tx, r.machineName(s.Step.Node), func(record *machine.Record) {
+				record.CloseIf(func(item machine.Item) bool { return item.Kind == machine.NeedsReboot && item.Since.Before(s.Started) })
+			}))
+		}
+	}
+	switch {
+	case r.Verdict == nil:
+		return err
+	case r.Effect == kernel.Read:
+		return errors.Join(err, RecordMachines(tx, r.Cluster, r.Verdict.Data))
+	}
+	return errors.Join(err, recordOS(tx, r, r.Verdict.Data.OS), recordHealth(tx, r.Cluster, r.Verdict.Data.Roles))
+}
+
+// RecordMachines changes the records of a cluster's machines by what a read has found. If a change has ended on the cluster since
+// the read was planned, the read may be out of date, and changes nothing.
+func RecordMachines(tx store.Tx, c kernel.Cluster, d kernel.Data) error {
+	if d.OS == nil && d.Roles == nil {
+		return nil
+	}
+	last, err := LastChange(tx, c.Name)
+	if err != nil || last != c.Changed {
+		return err
+	}
+	read := &Run{Request: kernel.Request{Cluster: c.Name}, Cluster: c}
+	return errors.Join(recordOS(tx, read, d.OS), recordHealth(tx, c, d.Roles))
+}
+
+// recordOS records the waiting updates and reboots that a run has read. seen may be nil.
+func recordOS(tx store.Tx, r *Run, seen *kernel.OSReading) (err error) {
+	if seen == nil {
+		return nil
+	}
+	at := seen.At
+	if at.IsZero() {
+		at = time.Now().UTC().Round(0)
+	}
+	traces := r.traces()
+	for _, n := range seen.Nodes {
+		t := traces[n.Node]
+		need := n.RebootNeed()
+		need.Rebooted = t.Rebooted
+		err = errors.Join(err, machinestore.Update(tx, r.machineName(n.Node), func(record *machine.Record) {
+			record.SeeReboot(need, at)
+			if item, open := record.Find(machine.NeedsReboot); open && !item.Futile && t.RebootPromised && (t.Changed || t.Drained) {
+				t.BootID = item.BootID
+				r.noteRebootDue(record, t)
+			}
+			if n.Unknown == "" {
+				record.SeeUpdates(n.SecurityNames, at)
+			}
+		}))
+	}
+	return err
+}
+
+// recordHealth closes the unfinished changes of the machines that a reading has found healthy, if a person had acknowledged their
+// run by then. A run that retention has removed can't be acknowledged any more, so the reading is enough. seen may be nil.
+func recordHealth(tx store.Tx, c kernel.Cluster, seen *kernel.RoleCount) error {
+	if seen == nil {
+		return nil
+	}
+	all, err := machinestore.Of(tx, c.Name)
+	for node, record := range all {
+		healthy := slices.Contains(seen.Healthy, node) || !c.IsHosts() && seen.Down == 0
+		if !healthy || !record.Has(machine.Unfinished) {
+			continue
+		}
+		acknowledged := func(item machine.Item) bool {
+			if item.Kind != machine.Unfinished {
+				return false
+			}
+			left, kept, unread := records.Get(tx, item.Run)
+			err = errors.Join(err, unread)
+			return unread == nil && (!kept || left.Settled != nil && !left.Settled.At.After(seen.At))
+		}
+		failed := machinestore.Update(tx, machine.Name{Cluster: c.Name, Node: node}, func(record *machine.Record) { record.CloseIf(acknowledged) })
+		err = errors.Join(err, failed)
+	}
+	return err
+}
