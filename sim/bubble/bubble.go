@@ -187,16 +187,25 @@ func (b *Bubble) deliver(w http.ResponseWriter, r *http.Request) {
 // Start starts alsbot again after Stop.
 func (b *Bubble) Start() {
 	b.t.Helper()
+	b.must(b.start())
+}
+
+func (b *Bubble) start() error {
 	cfg, err := b.load(b.config)
-	b.must(err)
+	if err != nil {
+		return err
+	}
 	log := slog.New(slog.NewTextHandler(&b.log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	a, err := app.New(cfg, log, app.Start{InProcess: &app.InProcess{Nodes: b.toNodes, Slack: b.toSlack}})
-	b.must(err)
+	if err != nil {
+		return err
+	}
 	ctx, stop := context.WithCancel(context.Background())
 	p := &process{Parts: a.Parts(), stop: stop, ended: make(chan error, 1)}
 	go func() { p.ended <- a.Run(ctx) }()
 	b.running.Store(p)
 	synctest.Wait()
+	return nil
 }
 
 // Stop stops alsbot as SIGTERM does, if it runs. Commands on the nodes go on.
@@ -216,6 +225,19 @@ func (b *Bubble) Reload(c Config) {
 	b.config = c
 	b.Stop()
 	b.Start()
+}
+
+// TryReload is Reload for a config that alsbot may refuse. alsbot then starts again with the config that it had.
+func (b *Bubble) TryReload(c Config) error {
+	b.t.Helper()
+	before := b.config
+	b.config = c
+	b.Stop()
+	err := b.start()
+	if err != nil {
+		b.Reload(before)
+	}
+	return err
 }
 
 // VerifyAudit stops alsbot, and fails the test unless `alsbot audit verify` would find the audit log intact.

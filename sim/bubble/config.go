@@ -19,6 +19,8 @@ type Config struct {
 	Backup  string // YAML on one line: more keys of the cluster's backup, such as `max_age: 8h`
 	Store   string // YAML on one line: more keys of the store, such as `keep_runs: 1h`
 	More    string // YAML: more top-level keys, such as `approval: {quorum: 2}`
+	// Clusters, if set, returns the YAML of all entries under `clusters`. It takes the place of Name, Cluster and Backup.
+	Clusters func(*Bubble) string
 }
 
 // load writes the config's file, and reads it as `alsbot serve` does.
@@ -38,6 +40,10 @@ func (b *Bubble) load(c Config) (*config.Config, error) {
 		}
 	}
 	line("clusters:")
+	if c.Clusters != nil {
+		line("%s\n%s", c.Clusters(b), c.More)
+		return b.loadText(text.String())
+	}
 	addWeb := func() {
 		line("%s    approvals: %s\n    reads: channel", scene.WebConfig(b.Web.Cluster, scene.Prod), scene.Approve)
 	}
@@ -55,8 +61,12 @@ func (b *Bubble) load(c Config) (*config.Config, error) {
 		addWeb()
 	}
 	line("%s", c.More)
+	return b.loadText(text.String())
+}
+
+func (b *Bubble) loadText(text string) (*config.Config, error) {
 	path := filepath.Join(b.dir, "config.yaml")
-	if err := os.WriteFile(path, []byte(text.String()), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		return nil, fmt.Errorf("writing the config: %w", err)
 	}
 	cfg, err := config.Load(path, nil, jobs.CheckCommands)
