@@ -21,6 +21,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"alsbot/config"
@@ -39,6 +40,8 @@ type Cluster struct {
 	mu      sync.Mutex // also guards the machines and their commands
 	changed chan struct{}
 	takes   []duration
+
+	replays atomic.Bool // see ReplayApt
 }
 
 // machine is one node.

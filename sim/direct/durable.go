@@ -39,7 +39,7 @@ func (c *Cluster) begin(m *machine, t executor.Target, cmd executor.Command) *du
 	work := c.command(m, t, cmd.Argv, in, &recorder{c, d})
 	c.running.Go(func() {
 		defer kill()
-		status := c.Do(life, work)
+		status := c.do(life, work)
 		c.change(func() {
 			if d.state == executor.Running {
 				d.state, d.status, d.at = executor.Finished, status, time.Now()

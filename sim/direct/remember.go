@@ -58,7 +58,7 @@ func rolesOf(m *node.Machine) map[string]string {
 func (c *Cluster) read(ctx context.Context, cmd node.Command) int {
 	question := c.question(cmd)
 	if question == "" {
-		return c.Do(ctx, cmd)
+		return c.do(ctx, cmd)
 	}
 	if output, known := remembered.Load(question); known {
 		_, _ = fmt.Fprint(cmd.Out, output) // A reader that fails has stopped the command.

@@ -26,7 +26,8 @@ type Command struct {
 }
 
 // Do runs a command as a login on a node would, and returns its exit status. The end of ctx kills it.
-// It calls kato and ps as functions, with the caller's clock. Anything else is a real process, which is told the time.
+// It calls kato, ps and `systemctl is-active` as functions, with the caller's clock. Anything else is a real process, which is
+// told the time.
 func (c *Cluster) Do(ctx context.Context, cmd Command) int {
 	root := c.disk.path(cmd.Node)
 	s := setting{ctx: ctx, stdin: cmd.Stdin, stdout: cmd.Out, stderr: cmd.Out, dir: userHome(root, cmd.User), env: loginEnv(root, cmd.User),
@@ -45,7 +46,7 @@ func (c *Cluster) Do(ctx context.Context, cmd Command) int {
 			return runKato(s, root, args)
 		}
 		s.sleep(s.takes)
-		if name == "ps" {
+		if name == "ps" || name == "systemctl" && slices.Contains(args, "is-active") {
 			return runTool(s, name, root, args)
 		}
 		if err := c.called.tellTime(c.disk); err != nil {

@@ -137,6 +137,7 @@ func (k *kato) install(p *Patch, nodes []string, doing string, touched map[strin
 			for _, role := range p.Roles {
 				if k.s.Nodes[ip].Roles[role] != nil && !slices.Contains(touched[ip], role) {
 					touched[ip] = append(touched[ip], role)
+					k.update(func(s *State) { s.Nodes[ip].Roles[role].Stale = true })
 				}
 			}
 			return true

@@ -71,7 +71,7 @@ type Role struct {
 	Then     string    `json:"then,omitempty"`
 	At       time.Time `json:"at,omitzero"` // when State becomes Then
 	Restarts int       `json:"restarts,omitempty"`
-	// Stale is true after a patch with --no-restart: the old code still runs.
+	// Stale is true from a patch until the role's next start: the old code still runs.
 	Stale bool `json:"stale,omitempty"`
 }
 

@@ -1,0 +1,121 @@
+package direct
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"alsbot/sim/node"
+)
+
+// aptScripts are the scripts that ReplayApt applies to. Each of them starts dozens of processes.
+var aptScripts = []string{"apt-read", "apt-install", "reboot-needed"}
+
+// aptFiles are the files of a node that decide what those scripts do, or that they change.
+var aptFiles = []string{"/var/lib/dpkg/packages.json", "/var/run/reboot-required", "/var/run/reboot-required.pkgs", "/etc/os-release"}
+
+// harmlessToApt are the faults that no command of those scripts reads.
+var harmlessToApt = []string{"down", "boot", "unhealthy", "fatal"}
+
+// recordings has a recording for each script and each state in which it has run, for all clusters of the process.
+var recordings sync.Map
+
+// recording is what a script has printed, and the aptFiles that it has left. A missing file is nil.
+type recording struct {
+	output []byte
+	files  [][]byte
+}
+
+// ReplayApt makes each script of the os commands run only once for each state of a node's packages. Later calls get the
+// output and the effect of the first. They aren't listed by Did, and they report the first call's age of the package lists.
+// It is for tests that run very many such commands, and that change packages only through SetPackages and faults.
+func (c *Cluster) ReplayApt() { c.replays.Store(true) }
+
+// do runs a command, or replays it.
+func (c *Cluster) do(ctx context.Context, cmd node.Command) int {
+	if !c.replays.Load() || len(cmd.Argv) < 4 || cmd.Argv[0] != "sh" || !slices.Contains(aptScripts, cmd.Argv[3]) {
+		return c.Do(ctx, cmd)
+	}
+	select {
+	case <-time.After(cmd.Takes):
+		cmd.Takes = 0
+	case <-ctx.Done():
+		return 128 + int(syscall.SIGTERM)
+	}
+	status, err := c.replay(ctx, cmd)
+	if err != nil {
+		_, _ = fmt.Fprintln(cmd.Out, err) // The status tells a reader that fails.
+		return 255
+	}
+	return status
+}
+
+func (c *Cluster) replay(ctx context.Context, cmd node.Command) (status int, err error) {
+	before, err := c.readAptFiles(cmd.Node)
+	if err != nil {
+		return 0, err
+	}
+	state, err := c.State()
+	if err != nil {
+		return 0, err
+	}
+	faults := map[string]string{}
+	for name, value := range state.Faults {
+		base, ip, one := strings.Cut(name, "@")
+		if !slices.Contains(harmlessToApt, base) && (!one || ip == cmd.Node) {
+			faults[name] = value
+		}
+	}
+	machine := state.Nodes[cmd.Node]
+	key := sha256.Sum256(fmt.Appendln(nil, strings.Join(cmd.Argv, "\x00"), cmd.User, before, faults, machine.Sudo, machine.DiskFree))
+	stored, _ := recordings.Load(key)
+	if known, found := stored.(recording); found {
+		_, _ = cmd.Out.Write(known.output) // A reader that fails has stopped the command.
+		return 0, c.writeAptFiles(cmd.Node, before, known.files)
+	}
+	var output bytes.Buffer
+	cmd.Out = io.MultiWriter(cmd.Out, &output)
+	status = c.Do(ctx, cmd)
+	after, err := c.readAptFiles(cmd.Node)
+	if err == nil && status == 0 && ctx.Err() == nil {
+		recordings.Store(key, recording{output.Bytes(), after})
+	}
+	return status, err
+}
+
+func (c *Cluster) readAptFiles(ip string) (files [][]byte, err error) {
+	for _, name := range aptFiles {
+		content, err := os.ReadFile(c.Path(ip, name))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+		files = append(files, content)
+	}
+	return files, nil
+}
+
+// writeAptFiles writes the files that differ. The scripts remove none of them.
+func (c *Cluster) writeAptFiles(ip string, before, after [][]byte) error {
+	for i, name := range aptFiles {
+		if bytes.Equal(before[i], after[i]) {
+			continue
+		}
+		path := c.Path(ip, name)
+		err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path+".new", after[i], 0o644), os.Rename(path+".new", path))
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
