@@ -35,7 +35,7 @@ func (c *checker) cluster(ctx context.Context, r survey.Reader, count *nodeCount
 	}
 	cluster := seen.Cluster
 	c.say("ok", "@"+r.Cluster.Name, "kato %s, generation %s, %d nodes", cluster.Version, cluster.Generation, len(cluster.Nodes))
-	cluster.OS = kernel.OS(r.Cluster.OS)
+	cluster.OS = kernel.OS{Exclude: r.Cluster.OS.Exclude, NeverReboot: r.Cluster.OS.NeverReboot}
 	probes := append(cluster.AnswerProbes(), ospatch.ExclusionProbes(cluster)...)
 	for _, need := range als.Preconditions(cluster) {
 		probes = append(probes, need.Probes(cluster)...)

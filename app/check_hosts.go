@@ -33,7 +33,8 @@ func (c *checker) hosts(ctx context.Context, r survey.Reader, progress *nodeCoun
 		reached[i] = one.good
 		progress.add(1, 0)
 	})
-	cluster := kernel.Cluster{Name: r.Cluster.Name, Kind: kernel.HostsCluster, OS: kernel.OS(r.Cluster.OS)}
+	cluster := kernel.Cluster{Name: r.Cluster.Name, Kind: kernel.HostsCluster}
+	cluster.OS = kernel.OS{Exclude: r.Cluster.OS.Exclude, NeverReboot: r.Cluster.OS.NeverReboot}
 	for i, name := range names {
 		c.retell(found[i])
 		if reached[i] {

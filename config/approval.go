@@ -1,7 +1,6 @@
 package config
 
 import (
-	"net"
 	"reflect"
 	"slices"
 	"time"
@@ -30,21 +29,10 @@ func (c *Config) ApprovalOf(cluster string) Approval {
 		return c.Approval
 	}
 	rules := cl.Approval.over(c.Approval)
-	if c.soleRules[cl.Name] { // No cluster with other rules shares a machine with this one.
-		return rules
-	}
 	for _, other := range c.otherRulesFor(&cl) {
 		rules = rules.strictest(other.Approval.over(c.Approval))
 	}
 	return rules
-}
-
-// findSoleRules spares ApprovalOf a search through all clusters, for each cluster on which the search would find nothing.
-func (c *Config) findSoleRules() {
-	c.soleRules = map[string]bool{}
-	for i := range c.Clusters {
-		c.soleRules[c.Clusters[i].Name] = c.otherRulesFor(&c.Clusters[i]) == nil
-	}
 }
 
 // AnyApproval reports whether some effect needs approval on some cluster.
@@ -90,37 +78,7 @@ func (a Approval) strictest(b Approval) Approval {
 	return both
 }
 
-// otherRulesFor returns the clusters that have a machine in common with cl, and another `approval`. The core of one cluster may be
-// a plain host of the other.
-func (c *Config) otherRulesFor(cl *Cluster) (others []*Cluster) {
-	var own []string
-	for i := range c.Clusters {
-		other := &c.Clusters[i]
-		// Behind other bastions (Via), the same address is another machine.
-		if other.Via != cl.Via || other.Approval.isZero() && cl.Approval.isZero() || reflect.DeepEqual(&other.Approval, &cl.Approval) {
-			continue
-		}
-		if own == nil {
-			own = slices.Sorted(slices.Values(cl.machines()))
-		}
-		if slices.ContainsFunc(other.machines(), func(m string) bool { _, found := slices.BinarySearch(own, m); return found }) {
-			others = append(others, other)
-		}
-	}
-	return others
-}
-
-func (own OwnApproval) isZero() bool {
-	return own.Effects == nil && own.BreakGlass == nil && own.ExpiresAfter == nil && own.Quorum == nil && own.Self == nil && own.Reason == nil
-}
-
-// machines returns the addresses of a cluster's core or hosts, each in the spelling of Host.Endpoint.
-func (c Cluster) machines() (all []string) {
-	if _, _, err := net.SplitHostPort(c.Core); err == nil {
-		all = append(all, Host{Address: c.Core}.Endpoint())
-	}
-	for _, h := range c.Hosts {
-		all = append(all, h.Endpoint())
-	}
-	return all
+// otherRulesFor returns the clusters that have a machine in common with cl, and another `approval`.
+func (c *Config) otherRulesFor(cl *Cluster) []Cluster {
+	return slices.DeleteFunc(c.sharing(cl.Name), func(other Cluster) bool { return reflect.DeepEqual(other.Approval, cl.Approval) })
 }

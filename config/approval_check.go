@@ -69,7 +69,7 @@ func people(ids []string) (n int, known bool) {
 	return len(distinct), len(distinct) > 0
 }
 
-func namesOf(clusters []*Cluster) string {
+func namesOf(clusters []Cluster) string {
 	var names []string
 	for _, cl := range clusters {
 		names = append(names, cl.Name)

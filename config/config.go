@@ -52,7 +52,8 @@ type Config struct {
 	index         map[string]int    `koanf:"-"` // index has the position of each cluster in Clusters, by name.
 	scheduleIndex map[string]int    `koanf:"-"` // scheduleIndex has the position of each schedule in Schedules, by name.
 	leftOut       map[string]bool   `koanf:"-"` // leftOut has the keys of the members of schedules that don't run.
-	soleRules     map[string]bool   `koanf:"-"` // soleRules has the clusters whose machines Load found under no other rules of approval.
+	machines      *resolved         `koanf:"-"` // Use the method Machines, which notices changes of Clusters.
+	loading       bool              `koanf:"-"` // While Load checks the config, nothing changes Clusters.
 }
 
 // Slack sets how alsbot reaches the workspace.
@@ -144,7 +145,7 @@ type Cluster struct {
 	Access       Access            `koanf:"access"` // Each list that is set here replaces the general list.
 	Channel      string            `koanf:"channel"`
 	Approvals    string            `koanf:"approvals"` // If Approvals is empty, Load sets it to Channel.
-	Windows      []Window          `koanf:"windows"`   // Without windows, any time is allowed.
+	Windows      []Window          `koanf:"windows"`   // Without windows, any time is allowed. Config.WindowsOf returns those that apply.
 	Backup       Backup            `koanf:"backup"`
 	Scratch      bool              `koanf:"scratch"` // Rehearsals may wipe a scratch cluster.
 	Zone         string            `koanf:"zone"`    // Zone applies to the times that people type and read.

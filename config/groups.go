@@ -1,7 +1,5 @@
 package config
 
-import "slices"
-
 // GroupAll is the name of the group that has every cluster.
 const GroupAll = "all"
 
@@ -12,10 +10,21 @@ func (c *Config) Group(name string) (members []Cluster, ok bool) {
 		return nil, false
 	}
 	if name == GroupAll {
-		for i := range c.Clusters {
-			if one := &c.Clusters[i]; !slices.ContainsFunc(members, func(m Cluster) bool { return m.isSameAs(one) }) {
-				members = append(members, *one)
+		type content struct {
+			isHosts  bool
+			machines string
+		}
+		machines := c.Machines()
+		seen := map[content]bool{}
+		for _, one := range c.Clusters {
+			if len(machines.Sharing(one.Name)) > 0 {
+				has := content{one.IsHosts(), machines.Set(one.Name)}
+				if seen[has] {
+					continue
+				}
+				seen[has] = true
 			}
+			members = append(members, one)
 		}
 		return members, true
 	}
@@ -25,14 +34,4 @@ func (c *Config) Group(name string) (members []Cluster, ok bool) {
 		}
 	}
 	return members, len(members) > 0
-}
-
-// isSameAs reports whether two names lead to the same core, or to the same plain hosts. Clusters that have only some hosts in common
-// are different.
-func (c Cluster) isSameAs(other *Cluster) bool {
-	isOthers := func(h Host) bool {
-		return slices.ContainsFunc(other.Hosts, func(o Host) bool { return o.Endpoint() == h.Endpoint() })
-	}
-	return c.SharesMachine(other) && len(c.Hosts) == len(other.Hosts) &&
-		!slices.ContainsFunc(c.Hosts, func(h Host) bool { return !isOthers(h) })
 }

@@ -30,12 +30,14 @@ func (r *report) checkGroups(c *Config, clusters []string) {
 }
 
 func (r *report) checkMembers(c *Config, list string, members, clusters []string) {
-	var before []Cluster
+	before := map[string]bool{}
 	for i, name := range members {
 		p := at(list, i)
 		cl, known := c.Cluster(name)
 		_, isGroup := c.Groups[name]
-		twin := slices.IndexFunc(before, func(o Cluster) bool { return o.Name == cl.Name || o.SharesMachine(&cl) })
+		twins := slices.DeleteFunc(c.sharing(cl.Name), func(other Cluster) bool { return !before[other.Name] })
+		// Releases have accepted a core that is also a plain host, and a core in two spellings.
+		refused := slices.IndexFunc(twins, func(other Cluster) bool { return other.Core == cl.Core })
 		switch {
 		case !known && (isGroup || name == GroupAll):
 			r.add(p, "%s is a group, and a group can't be inside a group: list its clusters here", shown(name))
@@ -43,10 +45,13 @@ func (r *report) checkMembers(c *Config, list string, members, clusters []string
 			r.add(p, "%s begins with @: write the cluster's name without it", shown(name))
 		case !known:
 			r.cluster(p, name, clusters)
-		case twin < 0:
-			before = append(before, cl)
-		case before[twin].Name != cl.Name:
-			r.add(p, "%s shares a machine with %s, so a command would run there twice: remove one of them", shown(name), before[twin].Name)
+		case !before[cl.Name] && refused >= 0:
+			r.add(p, "%s shares a machine with %s, so a command would run there twice: remove one of them", shown(name), twins[refused].Name)
+		case !before[cl.Name]:
+			before[cl.Name] = true
+			if len(twins) > 0 {
+				r.doubt(p, "shares a machine with %s, so a command may run there twice: remove one of them", twins[0].Name)
+			}
 		case slices.Contains(members[:i], name):
 			r.add(p, "%s appears twice: remove one of them", shown(name))
 		default:

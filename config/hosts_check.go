@@ -2,11 +2,12 @@ package config
 
 import (
 	"fmt"
-	"net"
 	"net/netip"
 	"path"
 	"slices"
 	"strings"
+
+	"alsbot/internal/machine"
 )
 
 var (
@@ -83,27 +84,7 @@ func (c Cluster) checkHosts(r *report, list string) {
 }
 
 // Endpoint returns the host's address in one spelling, so that addresses can be compared.
-func (h Host) Endpoint() string {
-	host, port, err := net.SplitHostPort(h.Address)
-	if err != nil {
-		return h.Address
-	}
-	if ip, err := netip.ParseAddr(host); err == nil {
-		host = ip.Unmap().String()
-	}
-	return net.JoinHostPort(strings.ToLower(host), strings.TrimLeft(port, "0"))
-}
-
-// SharesMachine reports whether two clusters lead to the same core, or have a plain host in common.
-func (c Cluster) SharesMachine(other *Cluster) bool {
-	// Behind other bastions (Via), the same address is another machine. Clusters of plain hosts all have an empty Core.
-	if c.Via != other.Via || c.Core != other.Core {
-		return false
-	}
-	return !c.IsHosts() || slices.ContainsFunc(c.Hosts, func(h Host) bool {
-		return slices.ContainsFunc(other.Hosts, func(o Host) bool { return o.Address == h.Address || o.Endpoint() == h.Endpoint() })
-	})
-}
+func (h Host) Endpoint() string { return machine.Endpoint(h.Address) }
 
 func (c Cluster) checkRoll(r *report, p string) {
 	commands := tasks{report: r}

@@ -102,6 +102,7 @@ func load(path string, environ []string, more func(*reader, *Config)) (*Config, 
 	c.warn()
 	c.warnOnce(r.report)
 	c.leaveOut(r.problems)
+	c.loading = false
 	return c, nil
 }
 
@@ -178,7 +179,8 @@ func (c *Config) complete() {
 			}
 		}
 	}
-	c.findSoleRules()
+	c.machines = c.resolveMachines()
+	c.loading = true
 	c.completeProcedures()
 	c.presentNames()
 	for i := range c.Schedules {

@@ -62,11 +62,7 @@ func (c *Config) warn() {
 	for i, cl := range c.Clusters {
 		p := at("clusters", i)
 		c.warnZone(p+".zone", cl.Zone)
-		if k := slices.IndexFunc(c.Clusters, func(o Cluster) bool { return cl.SharesMachine(&o) }); k < i && cl.IsHosts() {
-			c.warnf("%s.hosts: has a host of %s: the two clusters share a queue and their freezes", p, c.Clusters[k].Name)
-		} else if k < i {
-			c.warnf("%s.core: is also the core of %s: they share a queue, but each has its own runs and backups", p, c.Clusters[k].Name)
-		}
+		c.warnShared(i)
 		if cl.Channel == "" {
 			c.warnf("%s.channel: isn't set: reports of %s can't be posted", p, cl.Name)
 		}

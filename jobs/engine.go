@@ -198,7 +198,7 @@ func (e *Engine) Commands() kernel.Catalogue { return e.all }
 // resume starts a driver for every run that is not final.
 func (e *Engine) resume(ctx context.Context) error {
 	// Register the clusters before a run needs them.
-	if err := identity.RegisterClusters(ctx, e.st, e.cfg.Clusters, time.Now()); err != nil {
+	if err := identity.Register(ctx, e.st, e.cfg, time.Now()); err != nil {
 		return err
 	}
 	var ids []string

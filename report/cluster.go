@@ -150,7 +150,7 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Ti
 	}
 	c.Watches, err = c.watched(tx, now)
 	errs = append(errs, err)
-	c.Freezes, err = FreezesAt(tx, cfg, in, now)
+	c.Freezes, err = FreezesOn(tx, cfg, in, now)
 	errs = append(errs, err)
 	err = Unreviewed.Scan(tx, store.Range{Prefix: c.Name + "/"}, func(_ string, r Run) bool {
 		if _, kept, _ := runs.Get(tx, r.ID); kept { // Nobody can review a run that retention has removed.

@@ -26,6 +26,8 @@ type Freeze struct {
 	Backups bool      `json:"backups,omitempty"` // Backups is true if backups may still run.
 	// Lifted has the ends of the config's freezes that somebody has ended early.
 	Lifted []time.Time `json:"lifted,omitempty"`
+	// Through is the cluster that was frozen, if FreezesOn has found the freeze for another cluster with one of its machines.
+	Through string `json:"through,omitempty"`
 }
 
 // ByConfig is the value of Freeze.By for a freeze that comes from the config.
@@ -61,6 +63,27 @@ func FreezesAt(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) 
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Freeze) int { return cmp.Or(b.Until.Compare(a.Until), cmp.Compare(a.Reason, b.Reason)) })
+	return all, err
+}
+
+// FreezesOn is FreezesAt with the freezes of the clusters that have a machine of the cluster. All of them stop its changes.
+// A freeze that holds under several names is listed once.
+func FreezesOn(tx store.Tx, cfg *config.Config, c config.Cluster, at time.Time) ([]Freeze, error) {
+	all, err := FreezesAt(tx, cfg, c, at)
+	for _, name := range cfg.Machines().Sharing(c.Name) {
+		other, _ := cfg.Cluster(name)
+		theirs, unread := FreezesAt(tx, cfg, other, at)
+		err = errors.Join(err, unread)
+		for _, f := range theirs {
+			covers := func(listed Freeze) bool { return f.ID != "" && listed.ID == f.ID && !listed.Until.Before(f.Until) }
+			if !slices.ContainsFunc(all, covers) {
+				f.Through = name
+				f.Until = f.Until.In(c.Now().Location())
+				all = append(all, f)
+			}
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Freeze) int { return b.Until.Compare(a.Until) })
 	return all, err
 }
 
@@ -101,5 +124,9 @@ func EndFreeze(tx store.Tx, cluster string, f Freeze) error {
 }
 
 func (f Freeze) String() string {
-	return fmt.Sprintf("frozen until %s by %s: %s", when.Full(f.Until), f.By, kernel.Code(f.Reason))
+	frozen := "frozen"
+	if f.Through != "" {
+		frozen += " with @" + f.Through
+	}
+	return fmt.Sprintf("%s until %s by %s: %s", frozen, when.Full(f.Until), f.By, kernel.Code(f.Reason))
 }

@@ -1,13 +1,13 @@
 package runs
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
 
+	"alsbot/internal/machine"
 	"alsbot/store"
 )
 
@@ -15,15 +15,13 @@ import (
 // to another machine.
 var cores = store.Bucket[[]string]{Name: "cores"}
 
-const hostMarkPrefix = "host "
-
 // HostMark returns the mark of a plain host. A cluster of plain hosts has one for each host, in place of its core's address.
 func HostMark(address, via string) string {
-	return strings.TrimSpace(hostMarkPrefix + address + " " + via)
+	return strings.TrimSpace(machine.HostMark + address + " " + via)
 }
 
 // IsHostMark reports whether a mark is the address of a plain host.
-func IsHostMark(mark string) bool { return strings.HasPrefix(mark, hostMarkPrefix) }
+func IsHostMark(mark string) bool { return strings.HasPrefix(mark, machine.HostMark) }
 
 // Core returns the address and host keys of a cluster's core, or nil if they aren't recorded.
 func Core(tx store.Tx, cluster string) (marks []string, err error) {
@@ -67,34 +65,33 @@ func CoresFrom(read func(bucket string) (map[string]json.RawMessage, error)) (al
 	return all, err
 }
 
-// namesOfCore returns a cluster's name, and the other names in the keys of a bucket that belong to the same core. It compares only
-// addresses, because a cloned cluster has the host keys of its original. Clusters of plain hosts belong together if they have a
-// host in common.
-func namesOfCore(tx store.Tx, cluster, bucket string) ([]string, error) {
+// namesSharing returns a cluster's name, and the other names in the keys of a bucket that have one of its machines. It reads the
+// stored marks and not the config, because a run may still be at work under a name that has left the config. It compares only
+// addresses, because a cloned cluster has the host keys of its original.
+func namesSharing(tx store.Tx, cluster, bucket string) ([]string, error) {
 	names := []string{cluster}
 	if cluster == "" {
 		return names, nil
 	}
-	own, bad := Core(tx, cluster)
-	if len(own) == 0 {
+	marks, bad := Core(tx, cluster)
+	if len(marks) == 0 {
 		return names, bad
 	}
-	var addresses [][]byte // The stored marks are searched as JSON, without decoding them.
-	for i, mark := range own {
-		if i == 0 || IsHostMark(mark) {
-			address, _ := json.Marshal(mark) // Every string can be encoded.
-			addresses = append(addresses, address)
-		}
+	own := map[machine.ID]bool{}
+	for _, id := range machine.Marked(marks) {
+		own[id] = true
 	}
+	seen := map[string]bool{"": true, cluster: true}
 	err := tx.Scan(bucket, "", "", false, func(key string, _ []byte) bool {
 		name, _, _ := strings.Cut(key, "/")
 		name = strings.TrimSuffix(name, ownQueueSuffix)
-		if name != "" && !slices.Contains(names, name) {
-			var marks []byte
-			marks, bad = tx.Get(cores.Name, name)
-			if slices.ContainsFunc(addresses, func(address []byte) bool { return bytes.Contains(marks, address) }) {
-				names = append(names, name)
-			}
+		if seen[name] {
+			return true
+		}
+		seen[name] = true
+		marks, bad = Core(tx, name)
+		if slices.ContainsFunc(machine.Marked(marks), func(id machine.ID) bool { return own[id] }) {
+			names = append(names, name)
 		}
 		return bad == nil
 	})

@@ -77,7 +77,7 @@ func Enqueued(tx store.Tx, r *Run) (bool, error) {
 }
 
 // Queue lists the runs in a queue, beginning with the run whose turn it is. The main queue of a cluster has the cluster's name.
-// Clusters with the same core share their queue, because two changes must never run on one core at once.
+// Clusters with a machine in common share their queue, because two changes must never run on one machine at once.
 func Queue(tx store.Tx, name string) (ids []string, err error) {
 	ids, _, err = readQueue(tx, name)
 	return ids, err
@@ -86,7 +86,7 @@ func Queue(tx store.Tx, name string) (ids []string, err error) {
 // readQueue is Queue, and also returns the time in the key of the last run.
 func readQueue(tx store.Tx, name string) (ids []string, last time.Time, err error) {
 	cluster, aside := strings.CutSuffix(name, ownQueueSuffix)
-	names, err := namesOfCore(tx, cluster, queue.Name)
+	names, err := namesSharing(tx, cluster, queue.Name)
 	var rows []string // Each row is time/ID.
 	for _, name := range names {
 		if aside {
@@ -236,7 +236,7 @@ func recordChange(tx store.Tx, r *Run) error {
 	for _, of := range Changes(*r) {
 		subjects = append(subjects, "/"+string(of))
 	}
-	names, err := namesOfCore(tx, r.Request.Cluster, cores.Name)
+	names, err := namesSharing(tx, r.Request.Cluster, cores.Name)
 	for _, name := range names {
 		for _, of := range subjects {
 			err = errors.Join(err, changed.Put(tx, name+of, r.ID))

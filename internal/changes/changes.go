@@ -8,9 +8,12 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"alsbot/config"
+	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -36,6 +39,8 @@ type Header struct {
 	Until    time.Time `json:"until"`          // Until is the first moment after the period.
 	Zone     string    `json:"zone"`
 	Clusters []string  `json:"clusters"` // Clusters is nil for all clusters, also those that were removed.
+	// Sharing has the other clusters whose changes are listed, because they have a machine of Clusters.
+	Sharing []string `json:"sharing,omitempty"`
 
 	Verified bool           `json:"verified"`
 	Problem  string         `json:"problem,omitempty"` // Problem says why the log isn't verified.
@@ -72,7 +77,16 @@ func (s Source) Find(ctx context.Context, q Query) (Report, error) {
 	for _, name := range q.Clusters {
 		header.Clusters = append(header.Clusters, found.presentName(name, q.Seen))
 	}
-	asked := func(r Row) bool { return q.Clusters == nil || slices.Contains(header.Clusters, r.Cluster) }
+	for _, name := range q.Sharing {
+		header.Sharing = append(header.Sharing, found.presentName(name, q.Seen))
+	}
+	machines := s.Config.Machines()
+	asked := func(r Row) bool {
+		if slices.Contains(header.Sharing, r.Cluster) {
+			return mayTouch(machines, r, header.Clusters)
+		}
+		return q.Clusters == nil || slices.Contains(header.Clusters, r.Cluster)
+	}
 	err := s.eachRow(ctx, found, func(r Row) error {
 		if asked(r) {
 			header.count(r, q.All)
@@ -87,6 +101,22 @@ func (s Source) Find(ctx context.Context, q Query) (Report, error) {
 			return fn(r.cleaned(s.Clean))
 		})
 	}}, err
+}
+
+// mayTouch reports whether a change on another cluster may have reached a machine of some clusters. It hasn't if its --node names
+// a plain host that they don't have.
+func mayTouch(machines *machine.Index, r Row, clusters []string) bool {
+	words := strings.Fields(r.Command)
+	flag := slices.Index(words, "--"+kernel.FlagNode)
+	if flag < 0 || flag == len(words)-1 {
+		return true
+	}
+	for _, host := range machines.Of(r.Cluster) {
+		if host.Node == words[flag+1] {
+			return slices.ContainsFunc(machines.Names(host.ID), func(name machine.Name) bool { return slices.Contains(clusters, name.Cluster) })
+		}
+	}
+	return true
 }
 
 // verify checks the chain while it fills the index. The head beside the store reveals a log whose end was cut off.

@@ -29,8 +29,10 @@ type Query struct {
 	Zone  string    `json:"zone"`
 	// Clusters is nil for all clusters, also those that were removed. It has the names as of the audit entry with the number Seen.
 	Clusters []string `json:"clusters,omitempty"`
-	Seen     uint64   `json:"seen"`
-	All      bool     `json:"all,omitempty"` // All lists routine backups too.
+	// Sharing has the other clusters with a machine of Clusters. Their changes are listed too.
+	Sharing []string `json:"sharing,omitempty"`
+	Seen    uint64   `json:"seen"`
+	All     bool     `json:"all,omitempty"` // All lists routine backups too.
 }
 
 // Order is a query of a person in Slack. It waits in the outbox until the report is sent.
@@ -44,6 +46,14 @@ func NewQuery(tx store.Tx, cfg *config.Config, req kernel.Request, clusters []st
 	last, _ := runs.LastEntry(tx) // The report names an entry that can't be read.
 	now := localNow(cfg, clusters)
 	q := Query{Zone: now.Location().String(), Clusters: clusters, Seen: last.Seq, All: req.Has(FlagAll)}
+	machines := cfg.Machines()
+	for _, name := range clusters {
+		for _, other := range machines.Sharing(name) {
+			if !slices.Contains(clusters, other) && !slices.Contains(q.Sharing, other) {
+				q.Sharing = append(q.Sharing, other)
+			}
+		}
+	}
 	var err error
 	if q.Since, q.Until, err = period(cfg, req, now); err != nil {
 		return q, err

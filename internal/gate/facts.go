@@ -39,6 +39,7 @@ type Policy struct {
 
 // Freeze is a time in which no change starts.
 type Freeze struct {
+	Cluster       string // the cluster that was frozen, which may only share a machine with that of the run
 	Says          string // a clause, such as "@prod is frozen until …"
 	AllowsBackups bool
 }

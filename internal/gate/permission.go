@@ -24,7 +24,9 @@ func (q question) notFrozen() *Answer {
 	}
 	for _, f := range q.Freezes {
 		if !f.AllowsBackups || !q.Backup {
-			return q.end(runs.Void, f.Says)
+			answer := q.end(runs.Void, f.Says)
+			answer.Frozen = f.Cluster
+			return answer
 		}
 	}
 	return nil

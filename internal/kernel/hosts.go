@@ -52,6 +52,8 @@ type Roll struct {
 type OS struct {
 	Exclude     []string `json:"exclude,omitempty"`      // Exclude has patterns of package names, as path.Match reads them.
 	NeverReboot []string `json:"never_reboot,omitempty"` // NeverReboot has nodes, as kato.Node.Name names them.
+	// ExcludeOn has further patterns for the nodes that other clusters list too. Its keys are the nodes as steps name them.
+	ExcludeOn map[string][]string `json:"exclude_on,omitempty"`
 }
 
 // CheckPassed is the state of a check that has passed, in the table of `status` on plain hosts. The columns of that table are

@@ -19,6 +19,8 @@ type Window struct {
 	start, end int     // Both count minutes after midnight, and end may exceed 24 hours.
 	zone       *time.Location
 	zoned      bool // zoned is true if the text names the zone.
+
+	within *[][]Window // If Common has set within, the window is open only while each of those lists has an open window.
 }
 
 var dayNames = [7]string{"sun", "mon", "tue", "wed", "thu", "fri", "sat"}
@@ -130,6 +132,14 @@ func (w Window) Contains(t time.Time) bool {
 // itself while it is open, otherwise its next start. For the zero Window,
 // which never opens, it returns a time in the far future.
 func (w Window) Next(t time.Time) time.Time {
+	if w.within != nil {
+		return w.nextCommon(t)
+	}
+	return w.nextOwn(t)
+}
+
+// nextOwn is Next for the window's own days and hours.
+func (w Window) nextOwn(t time.Time) time.Time {
 	if w.zone == nil {
 		return never(t)
 	}
@@ -159,10 +169,16 @@ func never(t time.Time) time.Time { return t.AddDate(200, 0, 0) }
 
 // String returns the window with its time zone.
 func (w Window) String() string {
-	if w.zoned {
-		return w.text
+	text := w.text
+	if !w.zoned {
+		text += " " + w.zone.String()
 	}
-	return w.text + " " + w.zone.String()
+	if w.within != nil {
+		for _, list := range *w.within {
+			text += ", within " + Text(list)
+		}
+	}
+	return text
 }
 
 // MarshalText returns the window as it was written.

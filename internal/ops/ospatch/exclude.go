@@ -11,6 +11,19 @@ import (
 
 var stepExclude = kernel.StepID{Key: "os-exclude", Label: "compare os.exclude with the packages"}
 
+// exclusionsOf returns the patterns of os.exclude that hold on a node, under any of its names.
+func exclusionsOf(c kernel.Cluster, name string) []string {
+	return slices.Concat(c.OS.Exclude, c.OS.ExcludeOn[c.StepNode(name)])
+}
+
+// readsOf returns a read of some nodes, each with its own exclusions.
+func readsOf(c kernel.Cluster, id kernel.StepID, names []string, scope apt.Scope, packages ...string) (steps []kernel.Step) {
+	for _, name := range names {
+		steps = append(steps, probes(c, id, []string{name}, apt.ReadCommand(scope, exclusionsOf(c, name), packages...))...)
+	}
+	return steps
+}
+
 // ExclusionProbes returns the reads that ExclusionFindings needs. It returns none for a cluster without os.exclude.
 func ExclusionProbes(c kernel.Cluster) []kernel.Step {
 	if len(c.OS.Exclude) == 0 {
@@ -54,29 +67,27 @@ func unmatchedExclusions(c kernel.Cluster, nodes []node) (found []kernel.Finding
 	return found
 }
 
-// excludesByArchitecture reports whether a pattern of os.exclude has an architecture, as libc6:amd64 does.
-func excludesByArchitecture(c kernel.Cluster) bool {
-	return slices.ContainsFunc(c.OS.Exclude, func(pattern string) bool { return strings.Contains(pattern, ":") })
+// excludesByArchitecture reports whether a pattern that holds on a node has an architecture, as libc6:amd64 does.
+func excludesByArchitecture(c kernel.Cluster, name string) bool {
+	return slices.ContainsFunc(exclusionsOf(c, name), func(pattern string) bool { return strings.Contains(pattern, ":") })
 }
 
 // architectureProbes returns the reads that checkNewExclusions needs.
 func architectureProbes(c kernel.Cluster, w work) []kernel.Step {
-	if !excludesByArchitecture(c) {
-		return nil
-	}
-	return probes(c, stepExclude, w.nodes(c), apt.ReadCommand(apt.State, nil))
+	names := slices.DeleteFunc(w.nodes(c), func(name string) bool { return !excludesByArchitecture(c, name) })
+	return probes(c, stepExclude, names, apt.ReadCommand(apt.State, nil))
 }
 
 // checkNewExclusions stops a plan that is bound to a package which os.exclude has come to name since the first plan.
 func checkNewExclusions(p *kernel.Plan, c kernel.Cluster, w work, rs kernel.Results) {
 	for _, n := range readNodes(c, rs, stepExclude, w.nodes(c)) {
 		// A pattern such as libc6:amd64 can't be matched without the node's architecture, so a node that wasn't read stops the plan.
-		if excludesByArchitecture(c) && !n.Described {
+		if excludesByArchitecture(c, n.listedName) && !n.Described {
 			p.Findings.Stop(n.unknown())
 			return
 		}
 		for _, planned := range w[n.listedName] {
-			if n.Excludes(c.OS.Exclude, planned.Name) {
+			if n.Excludes(exclusionsOf(c, n.listedName), planned.Name) {
 				p.Findings.Stop("os.exclude now names "+planned.Name, kernel.Advise("Request the command again."))
 				return
 			}

@@ -104,7 +104,10 @@ func patchChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 		return append(checks, architectureProbes(c, w)...), nil
 	}
 	if c.Like != nil {
-		return append(checks, probes(c, stepRead, names, apt.LikeCommand(*c.Like, c.OS.Exclude))...), nil
+		for _, name := range names {
+			checks = append(checks, probes(c, stepRead, []string{name}, apt.LikeCommand(*c.Like, exclusionsOf(c, name)))...)
+		}
+		return checks, nil
 	}
 	scope := apt.PlanSecurity
 	switch {
@@ -118,7 +121,7 @@ func patchChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 	case r.Has(flagAll):
 		scope = apt.PlanAll
 	}
-	return append(checks, probes(c, stepRead, names, apt.ReadCommand(scope, c.OS.Exclude, r.Args...))...), nil
+	return append(checks, readsOf(c, stepRead, names, scope, r.Args...)...), nil
 }
 
 // changeable returns the nodes that a request may change. It refuses if the list of nodes is unknown, because the core alone would
@@ -154,7 +157,7 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 		p.Nothing = withSpared(nothingToInstall(r, c, p), c, p)
 		return p, nil
 	}
-	p.Verify = probes(c, stepAfter, names, apt.ReadCommand(apt.Proof, c.OS.Exclude))
+	p.Verify = readsOf(c, stepAfter, names, apt.Proof)
 	p.Notes = p.DurationNote(c)
 	p.Brief = patchBrief(c, p, w)
 	if bound {

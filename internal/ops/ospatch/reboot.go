@@ -64,7 +64,7 @@ func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	roll.Plan(&p, c, rs, roll.Work{Turns: turns, Repeats: true})
 	switch {
 	case len(p.Steps) > 0:
-		p.Verify = probes(c, stepAfter, names, apt.ReadCommand(apt.List, c.OS.Exclude))
+		p.Verify = readsOf(c, stepAfter, names, apt.List)
 		p.Notes = p.DurationNote(c)
 		p.Brief = rebootBrief(c, p)
 	case len(turns) > 0:

@@ -26,7 +26,7 @@ var Status = kernel.Operation{
 	Flags:   kernel.NodeFlag(nodeHelp),
 	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
 		names, err := chosen(r, c)
-		return kernel.NewReadPlan(r, probes(c, stepRead, names, apt.ReadCommand(apt.Proof, c.OS.Exclude))...), err
+		return kernel.NewReadPlan(r, readsOf(c, stepRead, names, apt.Proof)...), err
 	},
 	Judge: judgeStatus,
 }

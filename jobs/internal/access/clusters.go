@@ -10,6 +10,7 @@ import (
 	"alsbot/config"
 	"alsbot/internal/grammar"
 	"alsbot/internal/kernel"
+	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
@@ -18,7 +19,7 @@ import (
 // ResolveCluster returns the cluster that a command means: the named one, otherwise the channel's, otherwise the only one. A
 // refusal names only clusters that the person may see, and doesn't reveal whether another name exists.
 func (rs *Rights) ResolveCluster(ctx context.Context, by runs.Principal, named, channel string) (string, error) {
-	if c, ok := rs.Config.Cluster(named); ok {
+	if c, ok := identity.Listed(rs.Config, named); ok {
 		if err := rs.RequireRole(ctx, by, reply.Viewer, c.Name); !IsHidden(err, c.Name) {
 			return c.Name, err
 		}

@@ -46,7 +46,11 @@ func (c call) orderChanges(ctx context.Context) (ans reply.Answer, err error) {
 		return ans, &kernel.Refusal{Text: "`changes` sends a file to a person in Slack",
 			Next: kernel.Advise("On the alsbot host, run `alsbot changes`")}
 	}
-	clusters, err := c.auditedClusters(ctx)
+	reads, err := c.readableClusters(ctx)
+	if err != nil {
+		return ans, err
+	}
+	clusters, err := c.auditedClusters(ctx, reads)
 	if err != nil {
 		return ans, err
 	}
@@ -59,6 +63,7 @@ func (c call) orderChanges(ctx context.Context) (ans reply.Answer, err error) {
 		if err != nil {
 			return err
 		}
+		q.Sharing = slices.DeleteFunc(q.Sharing, func(name string) bool { return !reads.Has(name) })
 		ans = reply.Answer{Text: "Reading the changes " + changes.Header{Since: q.Since, Until: q.Until, Zone: q.Zone}.Period() +
 			". The summary and the CSV file will come as a direct message."}
 		return errors.Join(c.addOrder(tx, q), storedAnswers.Put(tx, c.Key, storedAnswer{At: time.Now(), Answer: ans}))
@@ -82,18 +87,19 @@ func (c call) addOrder(tx store.Tx, q changes.Query) error {
 	return errors.Join(err, bad, runs.Tell(tx, runs.Outgoing{Kind: runs.TellChanges, Origin: c.Origin, Text: string(order)}))
 }
 
-// auditedClusters returns the clusters that the call means, as far as the person approves or operates them. Only somebody who does so
-// on every cluster gets removed clusters too, whose own access is no longer known. nil stands for all, including those.
-func (c call) auditedClusters(ctx context.Context) (names []string, err error) {
+// readableClusters returns the clusters that the person approves or operates.
+func (c call) readableClusters(ctx context.Context) (access.Clusters, error) {
 	operated, err := c.Rights.ClustersWithRole(ctx, c.By, reply.Operator)
 	if err != nil {
 		return nil, err
 	}
 	approved, err := c.Rights.ClustersWithRole(ctx, c.By, reply.Approver)
-	if err != nil {
-		return nil, err
-	}
-	reads := slices.Concat(operated, approved)
+	return slices.Concat(operated, approved), err
+}
+
+// auditedClusters returns the clusters that the call means, as far as the person approves or operates them. Only somebody who does so
+// on every cluster gets removed clusters too, whose own access is no longer known. nil stands for all, including those.
+func (c call) auditedClusters(ctx context.Context, reads access.Clusters) (names []string, err error) {
 	everything := len(reads) > 0 && !slices.ContainsFunc(c.Config.Clusters, func(cl config.Cluster) bool { return !reads.Has(cl.Name) })
 	if everything {
 		known := false

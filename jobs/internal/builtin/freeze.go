@@ -13,7 +13,6 @@ import (
 	"alsbot/internal/gate"
 	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/access"
-	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
 	"alsbot/report"
@@ -153,23 +152,18 @@ func freezeWords(f report.Freeze) string {
 
 // freezesOn returns the freezes that hold on a cluster now, the longest first. The config may list the cluster under several
 // names, and a freeze of any of them holds.
-func (c call) freezesOn(tx store.Tx, in config.Cluster) (all []report.Freeze, err error) {
-	for _, same := range identity.NamesOfCore(c.Config, in) {
-		some, unread := report.FreezesAt(tx, c.Config, same, time.Now())
-		all = append(all, some...)
-		err = errors.Join(err, unread)
-	}
-	slices.SortStableFunc(all, func(a, b report.Freeze) int { return b.Until.Compare(a.Until) })
-	return all, err
+func (c call) freezesOn(tx store.Tx, in config.Cluster) ([]report.Freeze, error) {
+	return report.FreezesOn(tx, c.Config, in, time.Now())
 }
 
 // showWaiting updates the messages of the requests and queued runs on some clusters, under any of their names. It says which of
 // them a freeze stops.
 func (h *Handler) showWaiting(tx store.Tx, on access.Clusters) (stopped []string, err error) {
 	var waiting []runs.Run
+	machines := h.Config.Machines()
 	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued || s == runs.Awaiting }, func(r runs.Run) error {
 		in, known := h.Config.Cluster(r.Request.Cluster)
-		if known && slices.ContainsFunc(identity.NamesOfCore(h.Config, in), func(same config.Cluster) bool { return on.Has(same.Name) }) {
+		if known && (on.Has(in.Name) || slices.ContainsFunc(machines.Sharing(in.Name), on.Has)) {
 			waiting = append(waiting, r)
 		}
 		return nil

@@ -55,11 +55,8 @@ func (c call) unfreeze(ctx context.Context) (ans reply.Answer, err error) {
 			return nil
 		}
 		said, err := c.endFreezes(tx, meant)
-		if len(found) == 0 {
-			said = []string{"Nothing is frozen."}
-			if len(meant) < len(c.Config.Clusters) {
-				said = []string{"Nothing is frozen on " + c.part(namesOf(meant)) + "."}
-			}
+		if len(found) == 0 && err == nil {
+			said, err = c.nothingToEnd(tx, meant)
 		}
 		elsewhere, unknown := c.stillFrozen(tx, beside)
 		left, unlisted := c.namedFreezes(tx, beside)
@@ -68,6 +65,18 @@ func (c call) unfreeze(ctx context.Context) (ans reply.Answer, err error) {
 		return errors.Join(err, unknown, unlisted, unread)
 	})
 	return ans, err
+}
+
+// nothingToEnd answers for clusters that have no freeze of their own. The freeze of another cluster may hold on their machines.
+func (c call) nothingToEnd(tx store.Tx, meant access.Clusters) ([]string, error) {
+	lines, err := c.stillFrozen(tx, meant)
+	switch {
+	case len(lines) > 0:
+		return slices.Concat([]string{"Nothing changed: the freeze belongs to another cluster with the same machines."}, lines), err
+	case len(meant) < len(c.Config.Clusters):
+		return []string{"Nothing is frozen on " + c.part(namesOf(meant)) + "."}, err
+	}
+	return []string{"Nothing is frozen."}, err
 }
 
 // toUnfreeze returns the clusters that the call means. If its channel or a button has chosen them, beside has the others that the
@@ -159,7 +168,11 @@ func (c call) endFreezes(tx store.Tx, on access.Clusters) (said []string, err er
 }
 
 func stillUntil(cluster string, f report.Freeze) string {
-	return fmt.Sprintf("⛔ @%s is still %s.", cluster, f)
+	text := fmt.Sprintf("⛔ @%s is still %s.", cluster, f)
+	if f.Through != "" {
+		text += fmt.Sprintf(" To end that freeze, type `unfreeze @%s`.", f.Through)
+	}
+	return text
 }
 
 // stillFrozen says on which of some clusters a freeze holds. With --id, only that freeze counts.

@@ -66,7 +66,7 @@ func (rp *Reporter) comingOf(tx store.Tx, d *report.Daily, seen access.Clusters,
 	events, err := rp.Queues.Coming(tx, covered)
 	d.Coming = slices.DeleteFunc(events, func(e report.Event) bool { return e.Schedule != "" && e.At.Sub(d.To) > report.ComingWithin })
 	for _, c := range seen {
-		if wait := c.Opens(d.To); wait > 0 && wait < report.ComingWithin {
+		if wait := rp.Queues.Rules.WithWindows(c.Name).Opens(d.To); wait > 0 && wait < report.ComingWithin {
 			opens := report.Event{At: d.To.Add(wait), What: "window of @" + c.Name, Cluster: c.Name}
 			d.Coming = report.InsertEvent(d.Coming, opens)
 		}

@@ -1,5 +1,5 @@
 // Package identity recognizes a cluster by the address and the host keys of its core, so that its records follow it when the config
-// renames it.
+// renames it. It also gives a machine the limits of all its names.
 package identity
 
 import (
@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/executor"
 	"alsbot/internal/machine"
@@ -42,7 +41,7 @@ func marksOf(c config.Cluster) (marks []string) {
 		first, _ := reach.Target(c, nil, c.Hosts[0].Name) // The name is the config's own.
 		return append(marks, executor.OwnKeys(first)...)
 	}
-	return append([]string{Address(c)}, executor.OwnKeys(reach.CoreTarget(c))...)
+	return append([]string{strings.TrimSpace(c.Core + " " + c.Via)}, executor.OwnKeys(reach.CoreTarget(c))...)
 }
 
 // putMarks stores the marks of a core. A new address without a known host key is added to the old marks, because it may be another
@@ -59,38 +58,64 @@ func putMarks(tx store.Tx, cluster string, now []string) error {
 	return runs.SetCore(tx, cluster, now)
 }
 
-// Address returns the address of a cluster's core, with its bastions. Two clusters with the same Address are one cluster.
-// For plain hosts, it returns the mark of the first.
-func Address(c config.Cluster) string {
-	if len(c.Hosts) > 0 {
-		return runs.HostMark(c.Hosts[0].Endpoint(), c.Via)
+// Listed returns the cluster that the config lists under a name, as its `name` or in `formerly`. Config.Cluster also knows the
+// renames without `formerly`, so that runs at work can be followed to their end. Nothing new may start under such a name.
+func Listed(cfg *config.Config, name string) (config.Cluster, bool) {
+	c, known := cfg.Cluster(name)
+	if !known || c.Name != name && c.Formerly != name {
+		return config.Cluster{}, false
 	}
-	return strings.TrimSpace(c.Core + " " + c.Via)
-}
-
-// NamesOfCore returns the entries of the config that lead to a cluster's core or to one of its hosts, the cluster's own included.
-func NamesOfCore(cfg *config.Config, c config.Cluster) (same []config.Cluster) {
-	for i := range cfg.Clusters {
-		if other := &cfg.Clusters[i]; c.SharesMachine(other) {
-			same = append(same, *other)
-		}
-	}
-	return same
+	return c, true
 }
 
 // UndeclaredRenames finds clusters that the config has renamed without `formerly`. It maps their stored names to their present
-// names. cores comes from runs.Cores.
+// names. cores comes from runs.Cores. A rename gives exactly the same machines a name that is new. A cluster that was removed or
+// split isn't renamed, whichever clusters have its machines now.
 func UndeclaredRenames(cfg *config.Config, cores map[string][]string) map[string]string {
+	machines := cfg.Machines()
 	present := map[string]string{}
-	for name, marks := range cores {
-		if _, known := cfg.Cluster(name); known {
+	for former, marks := range cores {
+		if _, known := cfg.Cluster(former); known {
 			continue
 		}
-		if i := slices.IndexFunc(cfg.Clusters, func(c config.Cluster) bool { return slices.Contains(marks, Address(c)) }); i >= 0 {
-			present[name] = cfg.Clusters[i].Name
+		ids := machine.Marked(marks)
+		wasHosts := slices.ContainsFunc(marks, runs.IsHostMark)
+		if wasHosts { // A cluster that has all these hosts has the first.
+			ids = ids[:1]
+		}
+		for _, id := range ids {
+			for _, name := range machines.Names(id) {
+				c, _ := cfg.Cluster(name.Cluster)
+				isNew := cores[c.Name] == nil || slices.Contains(marks, successorMark(c.Name))
+				isSame := c.IsHosts() == wasHosts && (!wasHosts || machines.Set(c.Name) == machine.SetOf(machine.Marked(marks)))
+				if isNew && isSame && present[former] == "" {
+					present[former] = c.Name
+				}
+			}
 		}
 	}
 	return present
+}
+
+// successorMark is added to the marks of a name that was replaced without `formerly`. Once the new name is on record too, nothing
+// else tells that rename from the removal of a second name.
+func successorMark(present string) string { return "now @" + present }
+
+// Register stores which machine each name of a whole config stands for, and does what RegisterClusters does.
+func Register(ctx context.Context, st store.Store, cfg *config.Config, now time.Time) error {
+	ids := cfg.Machines().IDs()
+	registerClusters := registration(cfg.Clusters, now)
+	listed := *cfg
+	listed.Renamed(nil)
+	return st.Update(ctx, func(tx store.Tx) error {
+		cores, err := runs.Cores(tx)
+		for former, present := range UndeclaredRenames(&listed, cores) {
+			if cores[present] == nil {
+				err = errors.Join(err, runs.SetCore(tx, former, append(cores[former], successorMark(present))))
+			}
+		}
+		return errors.Join(err, machinestore.Register(tx, ids), registerClusters(tx))
+	})
 }
 
 // RenameAdvice explains a rename that UndeclaredRenames has found, and which line the config lacks.
@@ -102,12 +127,16 @@ func RenameAdvice(former, present string) string {
 // RegisterClusters stores the address and the host keys of each cluster's core. For a new cluster it also stores now as the time
 // at which alsbot first saw it.
 func RegisterClusters(ctx context.Context, st store.Store, seen []config.Cluster, now time.Time) error {
+	return st.Update(ctx, registration(seen, now))
+}
+
+// registration reads the host keys of some clusters, and returns the transaction of RegisterClusters.
+func registration(seen []config.Cluster, now time.Time) func(store.Tx) error {
 	var marks [][]string
 	for _, c := range seen {
 		marks = append(marks, marksOf(c))
 	}
-	return st.Update(ctx, func(tx store.Tx) (err error) {
-		err = machinestore.Register(tx, machinesOf(seen))
+	return func(tx store.Tx) (err error) {
 		for i, c := range seen {
 			err = errors.Join(err, putMarks(tx, c.Name, marks[i]))
 			if _, known, bad := report.Met.Get(tx, c.Name); !known {
@@ -115,19 +144,5 @@ func RegisterClusters(ctx context.Context, st store.Store, seen []config.Cluster
 			}
 		}
 		return err
-	})
-}
-
-// machinesOf returns the machine that each plain host and each core of some clusters stands for.
-func machinesOf(clusters []config.Cluster) map[machine.Name]machine.ID {
-	ids := map[machine.Name]machine.ID{}
-	for _, c := range clusters {
-		if !c.IsHosts() {
-			ids[machine.Name{Cluster: c.Name, Node: kato.Core}] = machine.ID(Address(c))
-		}
-		for _, h := range c.Hosts {
-			ids[machine.Name{Cluster: c.Name, Node: h.Name}] = machine.ID(strings.TrimSpace(h.Endpoint() + " " + c.Via))
-		}
 	}
-	return ids
 }

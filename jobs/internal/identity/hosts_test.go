@@ -34,7 +34,7 @@ func TestRecordsOfPlainHostsStayWithTheirCluster(t *testing.T) {
 			t.Errorf("%s: the records move as %v, with the problems %v", name, moves, problems)
 		}
 	}
-	present := UndeclaredRenames(&config.Config{Clusters: []config.Cluster{hostsAt("front", "b")}}, recorded)
+	present := UndeclaredRenames(&config.Config{Clusters: []config.Cluster{hostsAt("front", "b", "a")}}, recorded)
 	if !maps.Equal(present, map[string]string{"web": "front"}) {
 		t.Errorf("the undeclared renames are %v", present)
 	}

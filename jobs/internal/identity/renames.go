@@ -12,10 +12,7 @@ import (
 // Renames maps the former names of clusters whose records have to move to their present names. It returns a problem for each name
 // whose records would pass to a cluster that they don't belong to. cores comes from runs.Cores.
 func Renames(cfg *config.Config, cores map[string][]string) (present map[string]string, problems []config.Problem) {
-	m := matcher{cores: cores, marks: map[string][]string{}}
-	for _, c := range cfg.Clusters {
-		m.marks[c.Name] = marksOf(c)
-	}
+	m := newMatcher(cfg, cores)
 	present = map[string]string{}
 	for i, c := range cfg.Clusters {
 		moves, problem := m.follows(c)
@@ -33,7 +30,11 @@ func Renames(cfg *config.Config, cores map[string][]string) (present map[string]
 		} else if !ok {
 			gets = name
 		}
-		if i := slices.IndexFunc(cfg.Clusters, func(c config.Cluster) bool { return m.outranks(c.Name, gets, name) }); i >= 0 {
+		if m.keepsHost(gets, name) { // The cluster was split, or has only lost some hosts.
+			continue
+		}
+		if k := slices.IndexFunc(m.claimants[name], func(i int) bool { return m.outranks(cfg.Clusters[i].Name, gets, name) }); k >= 0 {
+			i := m.claimants[name][k]
 			problems = append(problems,
 				config.Problem{Path: fmt.Sprintf("clusters[%d]", i), Text: wrongOwnerProblem(name, gets, cfg.Clusters[i])})
 		}
@@ -63,6 +64,36 @@ func wrongOwnerProblem(name, gets string, owner config.Cluster) string {
 type matcher struct {
 	cores map[string][]string // marks on record, by the name on record
 	marks map[string][]string // present marks, by the name in the config
+	found map[[2]string]int   // found has the evidence, by the name in the config and the name on record.
+	// claimants has, for each name on record, the positions in the config of the clusters that have one of its marks.
+	claimants map[string][]int
+}
+
+func newMatcher(cfg *config.Config, cores map[string][]string) matcher {
+	m := matcher{cores: cores, marks: map[string][]string{}, found: map[[2]string]int{}, claimants: map[string][]int{}}
+	recordedUnder := map[string][]string{}
+	for name, marks := range cores {
+		for _, mark := range marks {
+			recordedUnder[mark] = append(recordedUnder[mark], name)
+		}
+	}
+	for position, c := range cfg.Clusters {
+		m.marks[c.Name] = marksOf(c)
+		for i, mark := range m.marks[c.Name] {
+			kind := sameKey
+			if i == 0 || runs.IsHostMark(mark) { // A core's first mark is its address, and so is the mark of a plain host.
+				kind = sameAddress
+			}
+			for _, name := range recordedUnder[mark] {
+				pair := [2]string{c.Name, name}
+				if m.found[pair] == 0 {
+					m.claimants[name] = append(m.claimants[name], position)
+				}
+				m.found[pair] |= kind
+			}
+		}
+	}
+	return m
 }
 
 // The evidence that two cores are one machine. A host key counts more than an address, which another
@@ -73,17 +104,11 @@ const (
 )
 
 // evidence returns what the core of a configured cluster has in common with the core on record under a name.
-func (m matcher) evidence(cluster, name string) (found int) {
-	for i, mark := range m.marks[cluster] {
-		switch {
-		case !slices.Contains(m.cores[name], mark):
-		case i == 0, runs.IsHostMark(mark): // A core's first mark is its address, and so is the mark of a plain host.
-			found |= sameAddress
-		default:
-			found |= sameKey
-		}
-	}
-	return found
+func (m matcher) evidence(cluster, name string) int { return m.found[[2]string{cluster, name}] }
+
+// keepsHost reports whether a configured cluster has one of the plain hosts that are on record under a name.
+func (m matcher) keepsHost(cluster, name string) bool {
+	return m.evidence(cluster, name)&sameAddress != 0 && runs.IsHostMark(m.marks[cluster][0])
 }
 
 // outranks reports whether the records under a name belong to a cluster rather than to its rival. They don't if the cluster is only

@@ -30,7 +30,7 @@ func (p Rules) GatePolicy(r runs.Run) gate.Policy {
 		NeedsApproval: p.NeedsApproval(r), Quorum: p.ApprovalFor(r).Quorum, BreaksGlass: p.breaksGlass(r),
 		Backup: als.BacksUp(r.Request) || p.producesBackup(r), Resumes: op.Resumes, NeedsBackup: op.Relies || r.Effect == kernel.Destroy,
 	}
-	out.Cluster, _ = p.Config.Cluster(r.Request.Cluster)
+	out.Cluster = p.WithWindows(r.Request.Cluster)
 	if i := p.ScheduleOf(r); i >= 0 {
 		s := p.Config.Schedules[i]
 		out.CatchUp = s.CatchUp
@@ -39,6 +39,13 @@ func (p Rules) GatePolicy(r runs.Run) gate.Policy {
 		}
 	}
 	return out
+}
+
+// WithWindows returns a cluster with the windows that apply to it in place of its own, or the zero Cluster for an unknown name.
+func (p Rules) WithWindows(cluster string) config.Cluster {
+	c, _ := p.Config.Cluster(cluster)
+	c.Windows = p.Config.WindowsOf(cluster)
+	return c
 }
 
 // ScheduleOf returns the index in the config of the schedule that has requested a run; -1 if there is none.

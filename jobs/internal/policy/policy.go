@@ -11,7 +11,6 @@ import (
 	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/internal/kernel"
-	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/reply"
 	"alsbot/runs"
 	"alsbot/store"
@@ -54,8 +53,9 @@ func SendsSecret(cfg *config.Config, operation string) bool {
 // `scratch`.
 func IsScratch(cfg *config.Config, name string) bool {
 	c, ok := cfg.Cluster(name)
-	return ok && !slices.ContainsFunc(cfg.Clusters, func(o config.Cluster) bool {
-		return !o.Scratch && (o.Name == name || c.Scratch && identity.Address(o) == identity.Address(c))
+	return ok && c.Scratch && !slices.ContainsFunc(cfg.Machines().Sharing(c.Name), func(name string) bool {
+		other, _ := cfg.Cluster(name)
+		return !other.Scratch && !other.IsHosts() // Plain hosts have no key `scratch`.
 	})
 }
 

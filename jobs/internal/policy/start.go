@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"time"
@@ -17,7 +18,7 @@ const maxAhead = 31 * 24 * time.Hour
 
 // Refusal adds the next step to the gate's refusal of a request.
 func (p Rules) Refusal(r runs.Run, ans gate.Answer) *kernel.Refusal {
-	switch c, _ := p.Config.Cluster(r.Request.Cluster); {
+	switch c := p.WithWindows(r.Request.Cluster); {
 	case ans.Rule == gate.GlassAllowed:
 		return &kernel.Refusal{Text: "Nothing started: " + ans.Why, Next: requestAsUsual(r)}
 	case ans.Rule == gate.TimeInWindow:
@@ -27,7 +28,7 @@ func (p Rules) Refusal(r runs.Run, ans gate.Answer) *kernel.Refusal {
 		return &kernel.Refusal{Text: "When this would start, " + ans.Why, Next: kernel.Advise("Choose another time with --at.")}
 	}
 	return &kernel.Refusal{Text: "Nothing started: " + ans.Why,
-		Next: kernel.Offer("If it can't wait, type %s.", kernel.Typed("unfreeze @"+r.Request.Cluster))}
+		Next: kernel.Offer("If it can't wait, type %s.", kernel.Typed("unfreeze @"+cmp.Or(ans.Frozen, r.Request.Cluster)))}
 }
 
 // SetStart reads --at into the start time of a run, and writes that time in full into the run's command.

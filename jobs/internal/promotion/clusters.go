@@ -19,8 +19,9 @@ import (
 // what a scratch cluster has proves nothing.
 func (f Finder) peers(cluster string) (peers access.Clusters) {
 	own, known := f.Config.Cluster(cluster)
+	sharing := f.Config.Machines().Sharing(own.Name)
 	for _, c := range f.Config.Clusters {
-		if known && c.Name != own.Name && c.IsHosts() == own.IsHosts() && !c.Scratch && !c.SharesMachine(&own) {
+		if known && c.Name != own.Name && c.IsHosts() == own.IsHosts() && !c.Scratch && !slices.Contains(sharing, c.Name) {
 			peers = append(peers, c)
 		}
 	}

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -8,7 +9,6 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/gate"
-	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/policy"
 	"alsbot/report"
 	"alsbot/runs"
@@ -97,18 +97,15 @@ func (q *Manager) Position(r runs.Run) gate.Position {
 	return gate.PositionOf(r, q.Rules.GatePolicy(r), q.Rules.ScheduleOf(r))
 }
 
-// freezesAt returns the freezes of a cluster at a time, under all names that the config has for its core.
+// freezesAt returns the freezes that hold on the machines of a cluster at a time.
 func (q *Manager) freezesAt(tx store.Tx, c config.Cluster, at time.Time) (all []gate.Freeze, err error) {
-	for _, same := range identity.NamesOfCore(q.Config, c) {
-		freezes, err := report.FreezesAt(tx, q.Config, same, at)
-		if err != nil {
-			return nil, err
-		}
-		for _, f := range freezes {
-			all = append(all, gate.Freeze{Says: "@" + same.Name + " is " + f.String(), AllowsBackups: f.Backups})
-		}
+	freezes, err := report.FreezesOn(tx, q.Config, c, at)
+	for _, f := range freezes {
+		frozen := cmp.Or(f.Through, c.Name)
+		f.Through = "" // The clause begins with that cluster.
+		all = append(all, gate.Freeze{Cluster: frozen, Says: "@" + frozen + " is " + f.String(), AllowsBackups: f.Backups})
 	}
-	return all, nil
+	return all, err
 }
 
 // queueFacts returns the gate's facts about a run's position in its queue.

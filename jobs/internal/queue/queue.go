@@ -111,12 +111,15 @@ func (q *Manager) joinUnlessHeld(tx store.Tx, r *runs.Run) error {
 	return runs.EnqueueStored(tx, r)
 }
 
-// otherDueRuns returns the other runs of a run's cluster that are due and have yet to join their queue.
+// otherDueRuns returns the other runs that are due and have yet to join their queue, on a run's cluster and on those that
+// shared machines link with it.
 func (q *Manager) otherDueRuns(tx store.Tx, r runs.Run) (due []*runs.Run, err error) {
 	own, _ := q.Config.Cluster(r.Request.Cluster)
+	machines := q.Config.Machines()
 	err = runs.EachActive(tx, func(s runs.State) bool { return s == runs.Queued }, func(other runs.Run) error {
 		c, _ := q.Config.Cluster(other.Request.Cluster)
-		if other.ID == r.ID || identity.Address(c) != identity.Address(own) || !gate.IsDue(other, time.Now(), q.Rules.GatePolicy(other)) {
+		isLinked := machines.Circle(c.Name) == machines.Circle(own.Name)
+		if other.ID == r.ID || !isLinked || !gate.IsDue(other, time.Now(), q.Rules.GatePolicy(other)) {
 			return nil
 		}
 		in, err := runs.Enqueued(tx, &other)

@@ -13,7 +13,6 @@ import (
 	"alsbot/config"
 	"alsbot/internal/gate"
 	"alsbot/internal/kernel"
-	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/timetable"
 	"alsbot/runs"
@@ -92,9 +91,10 @@ func (sc *Scheduler) findDue(ctx context.Context, s config.Schedule, t *timer, n
 	return d
 }
 
-// inOrder returns the schedules that have slots, in series that can be settled at the same time. The changes of one
-// cluster are one series in the gate's order, because their runs join the queue as they are created.
+// inOrder returns the schedules that have slots, in series that can be settled at the same time. The changes of clusters
+// that shared machines link are one series in the gate's order, because their runs join the queue as they are created.
 func (sc *Scheduler) inOrder(all []*dueSlots) (series [][]*dueSlots) {
+	machines := sc.Config.Machines()
 	changes := map[string][]*dueSlots{}
 	positions := map[*dueSlots]gate.Position{}
 	for _, d := range all {
@@ -107,8 +107,8 @@ func (sc *Scheduler) inOrder(all []*dueSlots) (series [][]*dueSlots) {
 			continue
 		}
 		r.Slot = d.newest()
-		c, _ := sc.Config.Cluster(d.schedule.Cluster)
-		changes[identity.Address(c)] = append(changes[identity.Address(c)], d)
+		circle := machines.Circle(d.schedule.Cluster)
+		changes[circle] = append(changes[circle], d)
 		positions[d] = sc.Queues.Position(r)
 	}
 	for _, ofCluster := range changes {

@@ -10,6 +10,7 @@ import (
 
 	"alsbot/internal/kernel"
 	"alsbot/jobs/internal/access"
+	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/planner"
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/reply"
@@ -126,7 +127,7 @@ func isFirst(seq runs.Run, i int) bool { return i == seq.Turn() && lastRequested
 // runOf returns the new run of member i, with its operation. The error is a refusal if the config no longer allows that run.
 func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, kernel.Operation, error) {
 	m := seq.Members[i]
-	in, known := c.Config.Cluster(m.Cluster)
+	in, known := identity.Listed(c.Config, m.Cluster)
 	if !known {
 		return runs.Run{}, kernel.Operation{}, &kernel.Refusal{Text: "@" + m.Cluster + " is no longer in the config"}
 	}

@@ -14,6 +14,7 @@ import (
 	"alsbot/internal/roll"
 	"alsbot/internal/turn"
 	"alsbot/jobs/internal/driver"
+	"alsbot/jobs/internal/identity"
 	"alsbot/jobs/internal/reach"
 	"alsbot/runs"
 )
@@ -123,12 +124,12 @@ func (b *reboot) carryOut(ctx, waiting context.Context) (trouble, err error) {
 	return trouble, err
 }
 
-// adoptNeverReboot adds to a run the nodes that the config has put into os.never_reboot since the run was planned. It stores them,
-// because the verdict says why a node was spared.
+// adoptNeverReboot adds to a run the nodes that the config has put into os.never_reboot since the run was planned, under any of
+// their names. It stores them, because the verdict says why a node was spared.
 func (w *Worker) adoptNeverReboot(ctx context.Context, r *runs.Run) error {
 	configured, _ := w.Config.Cluster(r.Request.Cluster)
 	spared := slices.Clone(r.Cluster.OS.NeverReboot)
-	for _, node := range configured.OS.NeverReboot {
+	for _, node := range identity.OSOf(w.Config, configured).NeverReboot {
 		if !slices.Contains(spared, node) {
 			spared = append(spared, node)
 		}

@@ -1,0 +1,62 @@
+package identity
+
+import (
+	"net"
+	"slices"
+
+	"alsbot/config"
+	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
+)
+
+// OSOf returns the limits on changes to the operating system of a cluster's nodes. A machine has the limits of all its names.
+func OSOf(cfg *config.Config, c config.Cluster) kernel.OS {
+	limits := kernel.OS{Exclude: c.OS.Exclude, NeverReboot: c.OS.NeverReboot}
+	machines := cfg.Machines()
+	for _, own := range machines.Of(c.Name) {
+		for _, name := range machines.Names(own.ID) {
+			if name.Cluster == c.Name {
+				continue
+			}
+			other, _ := cfg.Cluster(name.Cluster)
+			if !c.IsHosts() && !other.IsHosts() { // Two names for one core have all their nodes in common.
+				limits.Exclude = union(limits.Exclude, other.OS.Exclude...)
+				limits.NeverReboot = union(limits.NeverReboot, other.OS.NeverReboot...)
+				continue
+			}
+			if neverReboots(other, name.Node) {
+				limits.NeverReboot = union(limits.NeverReboot, own.Node)
+			}
+			if len(other.OS.Exclude) > 0 {
+				if limits.ExcludeOn == nil {
+					limits.ExcludeOn = map[string][]string{}
+				}
+				limits.ExcludeOn[own.Node] = union(limits.ExcludeOn[own.Node], other.OS.Exclude...)
+			}
+		}
+	}
+	return limits
+}
+
+// neverReboots reports whether a cluster's own os.never_reboot lists one of its plain hosts, or its core. An ALS cluster lists IP
+// addresses. One of them is the core's if alsbot would connect to the core's address for it.
+func neverReboots(c config.Cluster, node string) bool {
+	if c.IsHosts() {
+		return slices.Contains(c.OS.NeverReboot, node)
+	}
+	core := machine.Endpoint(c.Core)
+	coreHost, _, _ := net.SplitHostPort(core) // The config has checked the address.
+	return slices.ContainsFunc(c.OS.NeverReboot, func(ip string) bool {
+		return ip == coreHost || machine.Endpoint(c.Addresses[ip]) == core
+	})
+}
+
+// union returns a list with the words that it lacks at its end. It doesn't change the list.
+func union(list []string, more ...string) []string {
+	for _, word := range more {
+		if !slices.Contains(list, word) {
+			list = append(slices.Clip(list), word)
+		}
+	}
+	return list
+}
