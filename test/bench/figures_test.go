@@ -41,7 +41,7 @@ func BenchmarkFigures(b *testing.B) {
 		{"history", history, false}, {"changes", changesOfALongLog, false},
 		{"output", output, false}, {"backups", backups, false},
 		{"fleet", oneCommandOnEach, false}, {"updates", updatesOfEach, false}, {"waits", waits, false},
-		{"group", readOnGroup, false},
+		{"group", readOnGroup, false}, {"check", checkOfManyHosts, false},
 	} {
 		before := len(f.rows) + len(f.waits)
 		if part.short || !testing.Short() {
