@@ -205,6 +205,14 @@ func (p Procedure) plan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (
 			return out, err
 		}
 	}
+	if !p.Roll && len(c.Covered) > 0 { // A sequence changes each machine once.
+		out.Steps = slices.DeleteFunc(out.Steps, func(s kernel.Step) bool { return c.Covers(s.Node) })
+		out.Facts = append(out.Facts, c.CoveredFact())
+		if len(out.Steps) == 0 {
+			out.Nothing = kernel.AllCovered
+			return out, nil
+		}
+	}
 	out.Steps = slices.Concat(before, out.Steps, after)
 	return out, nil
 }

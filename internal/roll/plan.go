@@ -69,6 +69,10 @@ func Order(c kernel.Cluster) []string {
 // results of Checks. Call it even without turns, because an earlier roll may have left a node drained. If it adds no step, there is
 // nothing to do, and the caller says so.
 func Plan(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) {
+	if w.Repeats && len(c.Covered) > 0 { // A sequence changes each machine once.
+		w.Turns = slices.DeleteFunc(slices.Clone(w.Turns), func(t Turn) bool { return c.Covers(t.Node) })
+		p.Facts = append(p.Facts, c.CoveredFact())
+	}
 	p.Roll = &turn.Roll{Drained: c.History.Rolls.Drained}
 	turns := remaining(p, c, rs, w)
 	for i := range turns {

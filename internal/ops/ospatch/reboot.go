@@ -67,6 +67,8 @@ func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 		p.Verify = readsOf(c, stepAfter, names, apt.List)
 		p.Notes = p.DurationNote(c)
 		p.Brief = rebootBrief(c, p)
+	case len(turns) > 0 && !slices.ContainsFunc(turns, func(t roll.Turn) bool { return !c.Covers(t.Node) }):
+		p.Nothing = kernel.AllCovered
 	case len(turns) > 0:
 		p.Nothing = withSpared("no node is left that alsbot may reboot", c, p)
 	default:

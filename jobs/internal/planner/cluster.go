@@ -50,6 +50,9 @@ func (p *Planner) clusterOf(ctx context.Context, op kernel.Operation, r runs.Run
 	if cluster.Like, err = p.Promotions().Proof(ctx, r); err != nil {
 		return cluster, err
 	}
+	if cluster.Covered, err = p.covered(ctx, r, c); err != nil {
+		return cluster, err
+	}
 	if op.Agent { // The operation needs the settings of New Relic's agent.
 		cluster.Agent = agent(p.Config.Monitoring.NewRelic)
 	}

@@ -1,0 +1,22 @@
+package kernel
+
+import (
+	"slices"
+
+	"alsbot/internal/prose"
+)
+
+// Covers reports whether the run's sequence has already done its work on a node, through another cluster.
+func (c Cluster) Covers(node string) bool { return slices.Contains(c.Covered, c.StepNode(node)) }
+
+// CoveredFact tells approvers which nodes a plan leaves out, because its sequence has done them.
+func (c Cluster) CoveredFact() Fact {
+	var names []string
+	for _, node := range c.Covered {
+		names = append(names, NodeName(node))
+	}
+	return Fact{Key: "covered", Name: "done with an earlier cluster", Value: prose.Series(names)}
+}
+
+// AllCovered is the reason why a plan has nothing to do, if its sequence has done all its nodes.
+const AllCovered = "this was done with an earlier cluster of the group, which has the same hosts"

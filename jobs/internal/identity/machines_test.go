@@ -1,0 +1,51 @@
+package identity
+
+import (
+	"maps"
+	"reflect"
+	"testing"
+
+	"alsbot/config"
+	"alsbot/internal/kernel"
+)
+
+func TestOnlyANewNameForTheSameMachinesIsARename(t *testing.T) {
+	web := hostsAt("web", "a", "b")
+	twin := hostsAt("twin", "a", "b")
+	for name, test := range map[string]struct {
+		recorded map[string][]string
+		clusters []config.Cluster
+		want     map[string]string
+	}{
+		"a new name":               {map[string][]string{"web": marksOf(web)}, []config.Cluster{twin}, map[string]string{"web": "twin"}},
+		"a split":                  {map[string][]string{"web": marksOf(web)}, []config.Cluster{hostsAt("one", "a"), hostsAt("two", "b")}, nil},
+		"a second name is removed": {map[string][]string{"web": marksOf(web), "twin": marksOf(twin)}, []config.Cluster{twin}, nil},
+		"a new name, after a start": {
+			map[string][]string{"web": append(marksOf(web), successorMark("twin")), "twin": marksOf(twin)},
+			[]config.Cluster{twin}, map[string]string{"web": "twin"},
+		},
+		"a core stays as a plain host": {map[string][]string{"prod": {"a:22"}}, []config.Cluster{hostsAt("one", "a")}, nil},
+	} {
+		if got := UndeclaredRenames(&config.Config{Clusters: test.clusters}, test.recorded); !maps.Equal(got, test.want) {
+			t.Errorf("%s: the renames are %v", name, got)
+		}
+	}
+}
+
+func TestLimitsHoldOnTheSharedMachinesOnly(t *testing.T) {
+	prod := config.Cluster{Name: "prod", Core: "10.0.0.10:22", OS: config.OS{Exclude: []string{"ruby"}, NeverReboot: []string{"10.0.0.10"}}}
+	db := hostsAt("db", "b", "c")
+	db.OS = config.OS{Exclude: []string{"postgresql*"}, NeverReboot: []string{"c"}}
+	fleet := hostsAt("fleet", "a", "b", "10.0.0.10")
+	fleet.Hosts[2].Name = "head"
+	cfg := &config.Config{Clusters: []config.Cluster{prod, db, fleet}}
+	want := kernel.OS{NeverReboot: []string{"head"}, ExcludeOn: map[string][]string{"b": {"postgresql*"}, "head": {"ruby"}}}
+	if got := OSOf(cfg, fleet); !reflect.DeepEqual(got, want) {
+		t.Errorf("the limits of fleet are %+v", got)
+	}
+	cfg.Clusters[0].OS = config.OS{}
+	cfg.Clusters[2].OS.NeverReboot = []string{"head"}
+	if got := OSOf(cfg, cfg.Clusters[0]); !reflect.DeepEqual(got, kernel.OS{NeverReboot: []string{kernel.Core}}) {
+		t.Errorf("the limits of prod are %+v", got)
+	}
+}

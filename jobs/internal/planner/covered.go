@@ -1,0 +1,66 @@
+package planner
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"alsbot/config"
+	"alsbot/internal/machine"
+	"alsbot/runs"
+	"alsbot/store"
+)
+
+// covered returns the nodes of a run's cluster on which its sequence has already done the same work, through an earlier cluster.
+func (p *Planner) covered(ctx context.Context, r runs.Run, c config.Cluster) (nodes []string, err error) {
+	machines := p.Config.Machines()
+	if r.Sequence == nil || len(machines.Sharing(c.Name)) == 0 {
+		return nil, nil
+	}
+	var seq runs.Run
+	err = p.Store.View(ctx, func(tx store.Tx) (err error) {
+		seq, _, err = runs.Get(tx, r.Sequence.Run)
+		return err
+	})
+	if err != nil || len(seq.Members) < r.Sequence.Nth {
+		return nil, err
+	}
+	done := map[string]bool{}
+	for _, m := range seq.Members {
+		done[m.Cluster] = m.State == runs.Succeeded && m.Command == seq.Members[r.Sequence.Nth-1].Command
+	}
+	for _, own := range machines.Of(c.Name) {
+		hadWork := func(other machine.Name) bool {
+			return done[other.Cluster] && p.isSameWork(r.Request.Operation, own.Name, other)
+		}
+		if slices.ContainsFunc(machines.Names(own.ID), hadWork) {
+			nodes = append(nodes, own.Node)
+		}
+	}
+	return nodes, nil
+}
+
+// isSameWork reports whether an operation does the same to a machine under two names, and can leave the machine out. A procedure
+// can't if its steps on one node may serve those on another, or if it takes each cluster's own backup.
+func (p *Planner) isSameWork(operation string, own, other machine.Name) bool {
+	i := slices.IndexFunc(p.Config.Procedures, func(one config.Procedure) bool { return one.Name == operation })
+	if i < 0 {
+		return true
+	}
+	procedure := p.Config.Procedures[i]
+	differs := func(s config.Step) bool {
+		byRole := strings.HasPrefix(s.On, "role:") && procedure.Roll && p.haveSameRoles(own, other)
+		return s.Produces != "" || s.On != "all" && !byRole
+	}
+	return !slices.ContainsFunc(procedure.Steps, differs)
+}
+
+// haveSameRoles reports whether two names are plain hosts with the same roles.
+func (p *Planner) haveSameRoles(a, b machine.Name) bool {
+	rolesOf := func(name machine.Name) []string {
+		c, _ := p.Config.Cluster(name.Cluster)
+		host, _ := c.Host(name.Node)
+		return slices.Sorted(slices.Values(host.Roles))
+	}
+	return len(rolesOf(a)) > 0 && slices.Equal(rolesOf(a), rolesOf(b))
+}
