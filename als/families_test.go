@@ -26,7 +26,7 @@ func (s said) of(t *testing.T, step kernel.Step) kernel.Result {
 	case ok:
 	case step.Key == "clock":
 		r, ok = out("2026-11-23T03:30:00Z"), true
-	case step.Key == "log", step.Key == "supervised", step.Key == "patches-all-after": // sources that this node doesn't have
+	case step.Key == "log", step.Key == "supervised", step.Key == "patch-locations", step.Key == "patches-all-after": // sources that this node doesn't have
 		r, ok = failed(1, ""), true
 	case step.Key == "nodes":
 		r, ok = out(nodeList), true

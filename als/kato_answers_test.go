@@ -31,7 +31,7 @@ func (k replies) run(t *testing.T, s kernel.Step) kernel.Result {
 		a, ok = answer{out: idle}, true
 	case strings.HasSuffix(line, "$ date -u +%Y-%m-%dT%H:%M:%S.%NZ"):
 		a, ok = answer{out: "2026-11-23T03:30:00Z\n"}, true
-	case s.Key == "log", s.Key == "supervised", s.Key == "patches-all-after": // sources that this node doesn't have
+	case s.Key == "log", s.Key == "supervised", s.Key == "patch-locations", s.Key == "patches-all-after": // sources that this node doesn't have
 		a, ok = answer{exit: 1}, true
 	case line == "core$ kato node list":
 		a, ok = answer{out: nodeList}, true

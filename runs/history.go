@@ -10,6 +10,7 @@ import (
 	"alsbot/backups"
 	"alsbot/internal/archives"
 	"alsbot/internal/kernel"
+	"alsbot/internal/leftroles"
 	"alsbot/internal/machinestore"
 	"alsbot/store"
 )
@@ -32,11 +33,11 @@ func (l *Ledger) History(ctx context.Context, req kernel.Request, withArchives, 
 		if found && withArchives {
 			h.Backup = &last
 		}
-		var oldCodeErr, rollsErr, machinesErr error
+		var rollsErr, machinesErr error
 		h.Machines, machinesErr = machinestore.Of(tx, req.Cluster)
-		h.OldCode, oldCodeErr = OldCode(tx, req.Cluster)
+		h.OldCode = leftroles.OldCode(h.Machines)
 		h.Rolls, rollsErr = rollsLeft(tx, req)
-		return errors.Join(err, backupErr, oldCodeErr, rollsErr, machinesErr, pastDurations(tx, req, &h))
+		return errors.Join(err, backupErr, rollsErr, machinesErr, pastDurations(tx, req, &h))
 	})
 	return h, err
 }

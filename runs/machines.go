@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/internal/kernel"
+	"alsbot/internal/leftroles"
 	"alsbot/internal/machine"
 	"alsbot/internal/machinestore"
 	"alsbot/internal/roll"
@@ -181,6 +182,9 @@ func recordOS(tx store.Tx, r *Run, seen *kernel.OSReading) (err error) {
 func recordHealth(tx store.Tx, c kernel.Cluster, seen *kernel.RoleCount) error {
 	if seen == nil {
 		return nil
+	}
+	if err := leftroles.RecordRunning(tx, c, seen); err != nil { // ALS roles that run again need no acknowledgement.
+		return err
 	}
 	all, err := machinestore.Of(tx, c.Name)
 	for node, record := range all {

@@ -11,6 +11,7 @@ import (
 func machinesHaveRecords(tx store.Tx) error {
 	return errors.Join(
 		adoptOpenRuns(tx),
+		moveOldCode(tx),
 	)
 }
 

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"alsbot/internal/kernel"
 	"alsbot/internal/machinestore"
 	"alsbot/runs/internal/auditlog"
 	"alsbot/store"
@@ -18,7 +17,7 @@ import (
 // keyedByCluster lists the buckets whose keys begin with a cluster's name, including the buckets of other packages. The name is the
 // whole key, or is followed by a slash or by ownQueueSuffix.
 var keyedByCluster = []string{
-	byCluster.Name, queue.Name, changed.Name, backupRecords.Name, durations.Name, cores.Name, oldCode.Name, unfinished.Name, "watches",
+	byCluster.Name, queue.Name, changed.Name, backupRecords.Name, durations.Name, cores.Name, unfinished.Name, "watches",
 	"daily.met", "daily.history", "looks", "maintenance.off", "freezes", "unreviewed", "contacts", "alerts", "owners.waiting", rolls.Name,
 	"inventories", nights.Name, machinestore.NamesBucket,
 }
@@ -35,7 +34,6 @@ func Rename(tx store.Tx, from, to string) (found bool, err error) {
 // is kept. IDs and the commands that were sent to nodes don't change. The audit log keeps its entries, and gets a new entry for
 // each changed record. RenameAll returns the former names that had records.
 func RenameAll(tx store.Tx, present map[string]string) (found []string, err error) {
-	err = joinOldCode(tx, present)
 	names := newNames{}
 	for _, bucket := range keyedByCluster {
 		moved, bad := moveKeys(tx, bucket, present)
@@ -111,21 +109,6 @@ func (n newNames) say(cluster string) string {
 		}
 	}
 	return strings.Join(all, ", ")
-}
-
-// joinOldCode merges the roles with old code under a former name into those under the present name. A restart in the meantime is
-// found later, in kato's history.
-func joinOldCode(tx store.Tx, present map[string]string) (err error) {
-	for from, to := range present {
-		old, bad := OldCode(tx, from)
-		if _, leaves := present[to]; len(old) > 0 && bad == nil && !leaves {
-			var newer []kernel.OldCode
-			newer, bad = OldCode(tx, to)
-			bad = errors.Join(bad, oldCode.Put(tx, to, append(old, newer...)))
-		}
-		err = errors.Join(err, bad)
-	}
-	return err
 }
 
 // moveKeys gives the keys of clusters their present names, and returns the former names that had keys.

@@ -12,6 +12,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/kernel"
+	"alsbot/internal/leftroles"
 	"alsbot/runs"
 	"alsbot/store"
 	"alsbot/upkeep/enginetest"
@@ -112,14 +113,18 @@ func TestRecordsOfBothNames(t *testing.T) {
 	var (
 		changed = store.Bucket[string]{Name: "runs.changed"}
 		backups = store.Bucket[runs.Backup]{Name: "backups"}
-		oldCode = store.Bucket[[]kernel.OldCode]{Name: "runs.interrupted"}
 	)
 	if err := st.Update(t.Context(), func(tx store.Tx) error {
 		for _, name := range []string{"prod", "prod-eu", "prod-2"} {
-			if err := errors.Join(changed.Put(tx, name, name), oldCode.Put(tx, name, []kernel.OldCode{{Run: name}}),
+			if err := errors.Join(changed.Put(tx, name, name),
 				backups.Put(tx, name+"/20260101T000000.00000000"+strconv.Itoa(len(name))+"Z", runs.Backup{Run: name, Cluster: name, Path: "/b/helion-export-" + name + "-20260101T000000Z.tgz"})); err != nil {
 				return err
 			}
+		}
+		if err := leftroles.UpdateOldCode(tx, "prod", func([]kernel.OldCode) []kernel.OldCode {
+			return []kernel.OldCode{{Run: "patch", Roles: kernel.RolePairs{{Role: "dea", Node: "10.0.0.12"}}}}
+		}); err != nil {
+			return err
 		}
 		if err := runs.Schedules.Put(tx, "nightly", runs.Schedule{Name: "nightly", Command: "export cluster @prod", Failures: 2}); err != nil {
 			return err
@@ -135,7 +140,7 @@ func TestRecordsOfBothNames(t *testing.T) {
 		list, worse := runs.Backups(tx, "prod-eu")
 		other, worst := runs.Backups(tx, "prod-2")
 		nightly, _, wrong := runs.Schedules.Get(tx, "nightly")
-		if last != "prod-eu" || len(old) != 2 || len(list) != 2 || len(other) != 1 {
+		if last != "prod-eu" || len(old) != 1 || len(list) != 2 || len(other) != 1 {
 			t.Errorf("the last change is %s; old code %v, backups %v, those of another cluster %v", last, old, list, other)
 		}
 		for _, b := range list {

@@ -2,36 +2,65 @@ package runs
 
 import (
 	"errors"
+	"slices"
 
 	"alsbot/internal/kernel"
+	"alsbot/internal/leftroles"
+	"alsbot/internal/machinestore"
 	"alsbot/internal/oldcode"
 	"alsbot/internal/ops/katopatch"
 	"alsbot/store"
 )
 
-// oldCode holds, by cluster, the roles that still run the code from before a patch.
-var oldCode = store.Bucket[[]kernel.OldCode]{Name: "runs.interrupted"}
-
-// OldCode returns the roles of a cluster that still run the code from before a patch.
+// OldCode returns the roles of a cluster that still run the code from before a patch, according to the records of its machines.
 func OldCode(tx store.Tx, cluster string) ([]kernel.OldCode, error) {
-	list, _, err := oldCode.Get(tx, cluster)
-	return list, err
+	records, err := machinestore.Of(tx, cluster)
+	return leftroles.OldCode(records), err
 }
 
 // RecordRestarts removes roles from OldCode that were restarted or removed without alsbot, according to the results in seen.
 func RecordRestarts(tx store.Tx, c kernel.Cluster, seen kernel.Results) error {
-	before, _, err := oldCode.Get(tx, c.Name)
-	if err != nil || len(before) == 0 {
-		return err
-	}
-	return oldCode.Put(tx, c.Name, oldcode.Remaining(c, before, seen))
-}
-
-// recordRoles records the roles that a finished run leaves with old code.
-func recordRoles(tx store.Tx, r *Run) error {
-	if r.Started.IsZero() || r.Plan == nil || r.Verdict == nil {
+	if c.IsHosts() {
 		return nil
 	}
-	before, err := OldCode(tx, r.Request.Cluster)
-	return errors.Join(err, oldCode.Put(tx, r.Request.Cluster, katopatch.OldCodeAfter(r.Cluster, before, r.ID, r.Started, *r.Plan, *r.Verdict)))
+	return leftroles.UpdateOldCode(tx, c.Name, func(before []kernel.OldCode) []kernel.OldCode {
+		return oldcode.Remaining(c, before, seen)
+	})
+}
+
+// recordRoles records which ALS roles an ended change leaves down or with old code.
+func recordRoles(tx store.Tx, r *Run) (err error) {
+	if r.Started.IsZero() || r.Plan == nil || r.Cluster.IsHosts() {
+		return nil
+	}
+	sent := slices.ContainsFunc(r.Steps, StepRecord.OnNode)
+	if sent {
+		err = leftroles.RecordRun(tx, r.Cluster, r.ID, r.Ended, *r.Plan, r.Verdict)
+	}
+	patchSent := slices.ContainsFunc(r.Steps, func(s StepRecord) bool { return s.OnNode() && katopatch.Patches(s.Step) })
+	return errors.Join(err, leftroles.UpdateOldCode(tx, r.Request.Cluster, func(before []kernel.OldCode) []kernel.OldCode {
+		switch {
+		case r.Verdict != nil:
+			return katopatch.OldCodeAfter(r.Cluster, before, r.ID, r.Started, *r.Plan, *r.Verdict)
+		case patchSent:
+			return append(before, katopatch.OldCodeIfLost(r.Cluster, r.ID, r.Started, *r.Plan))
+		}
+		return before
+	}))
+}
+
+// moveOldCode moves the roles with old code from the bucket that had them by cluster into the records of their machines.
+func moveOldCode(tx store.Tx) error {
+	bucket := store.Bucket[[]kernel.OldCode]{Name: "runs.interrupted"}
+	byCluster := map[string][]kernel.OldCode{}
+	err := bucket.Scan(tx, store.Range{}, func(cluster string, list []kernel.OldCode) bool {
+		// Some releases also recorded patches that others had installed. Those entries have no run, and aren't reported.
+		byCluster[cluster] = slices.DeleteFunc(list, func(old kernel.OldCode) bool { return old.Run == "" })
+		return true
+	})
+	for cluster, list := range byCluster {
+		add := func(before []kernel.OldCode) []kernel.OldCode { return append(before, list...) }
+		err = errors.Join(err, leftroles.UpdateOldCode(tx, cluster, add), bucket.Delete(tx, cluster))
+	}
+	return err
 }

@@ -66,7 +66,23 @@ func CountRoles(status kato.Status) *kernel.RoleCount {
 	case roles == 1:
 		text = "The only role is running."
 	}
-	return &kernel.RoleCount{Down: len(bad), Text: text, Outage: impact.OutageOfStatus(status)}
+	count := &kernel.RoleCount{Down: len(bad), Text: text, Outage: impact.OutageOfStatus(status)}
+	if len(bad) > 0 {
+		count.Running = runningRoles(status)
+	}
+	return count
+}
+
+func runningRoles(status kato.Status) *kernel.RolePairs {
+	var running kernel.RolePairs
+	for _, node := range status.Nodes(kernel.AnyRole) {
+		for _, role := range slices.Sorted(maps.Keys(status[node])) {
+			if status.Of(node, role).Healthy() {
+				running = append(running, kernel.RoleOnNode{Role: role, Node: node})
+			}
+		}
+	}
+	return &running
 }
 
 // describeRolesDown says in one sentence which nodes cannot be reached, how many

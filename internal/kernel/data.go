@@ -32,6 +32,8 @@ type RoleCount struct {
 	Healthy []string `json:"-"`
 	// At is when alsbot began to read them; the zero time if an earlier version did.
 	At time.Time `json:"at,omitzero"`
+	// Running has the roles that run, if others don't. It isn't stored. As a pointer, it keeps counts comparable.
+	Running *RolePairs `json:"-"`
 }
 
 // PatchCount is how many patches are not installed.

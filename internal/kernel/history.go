@@ -1,6 +1,8 @@
 package kernel
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"alsbot/backups"
@@ -63,4 +65,22 @@ type OldCode struct {
 	Core  string    `json:"core,omitempty"` // The name is the one in kato's history.
 	// What names the operation and its patches; "" if an earlier version recorded it.
 	What string `json:"what,omitempty"`
+	// Owed is true if the run's plan promised the restart.
+	Owed bool `json:"owed,omitempty"`
+	// Unsure is true if nobody has seen which of the nodes the patches reached.
+	Unsure bool `json:"unsure,omitempty"`
+	// Processes has, by node, the processes that ran the old code, as NAME=PID.
+	Processes map[string][]string `json:"processes,omitempty"`
+}
+
+// WithProcesses returns the record with further processes of a node.
+func (o OldCode) WithProcesses(node string, processes []string) OldCode {
+	if len(processes) == 0 {
+		return o
+	}
+	all := map[string][]string{}
+	maps.Copy(all, o.Processes)
+	all[node] = slices.Concat(all[node], processes)
+	o.Processes = all
+	return o
 }

@@ -1,12 +1,11 @@
-// Package oldcode tracks the roles that still run the code from before a patch, until alsbot or, by kato's history, somebody
-// else restarts them.
+// Package oldcode tracks the roles that still run the code from before a patch, until alsbot restarts them, or their processes
+// or kato's history show that somebody else has.
 package oldcode
 
 import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"alsbot/als/kato"
@@ -19,9 +18,13 @@ import (
 // Describe says, as a clause, which roles may still run the old code, and which run caused that.
 func Describe(o kernel.OldCode) string {
 	code := "old"
-	// What begins with the two words of the operation. After a revert, the code that still runs is the patched one.
-	if words := strings.Fields(o.What); len(words) > 1 && kernel.Lookup(words[0]+" "+words[1]).PatchAction == kernel.RevertsPatches {
+	// After a revert, the code that still runs is the patched one.
+	if operation, _ := commandOf(o); operation.PatchAction == kernel.RevertsPatches {
 		code = "patched"
+	}
+	if o.Unsure {
+		return fmt.Sprintf("%s may still run the %s code: run %s broke off while it changed their patches", kernel.RoleWords(o.Roles), code,
+			o.Run)
 	}
 	return fmt.Sprintf("%s may still run the %s code: run %s changed their patches and didn't restart them", kernel.RoleWords(o.Roles), code,
 		o.Run)
@@ -42,9 +45,8 @@ func Summary(all []kernel.OldCode) (text, run string) {
 
 // waitsOnlyFor reports whether the record is about no other patches than these.
 func waitsOnlyFor(o kernel.OldCode, patches []string) bool {
-	// What has the two words of the operation, and then the names of its patches.
-	names := strings.Fields(o.What)
-	return len(names) > 2 && !slices.ContainsFunc(names[2:], func(name string) bool { return !slices.Contains(patches, name) })
+	_, names := commandOf(o)
+	return len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(patches, name) })
 }
 
 // Without returns the record without the roles for which gone returns true.
@@ -54,8 +56,8 @@ func Without(o kernel.OldCode, gone func(kernel.RoleOnNode) bool) kernel.OldCode
 	return o
 }
 
-// Remaining returns the records without the roles that somebody has restarted since, according to kato's history. Roles that
-// kato's status doesn't show move to Away.
+// Remaining returns the records without the roles that somebody has restarted since, according to their processes or kato's
+// history, and without those that a lost run turns out not to have patched. Roles that kato's status doesn't show move to Away.
 func Remaining(c kernel.Cluster, known []kernel.OldCode, rs kernel.Results) (left []kernel.OldCode) {
 	history, err := probe.ReadStep(rs, probe.HistoryID, kato.ReadHistory)
 	// The run itself may be the command `history`, whose step has another key.
@@ -63,10 +65,17 @@ func Remaining(c kernel.Cluster, known []kernel.OldCode, rs kernel.Results) (lef
 		history, _ = probe.ReadStep(rs, probe.KatoID.For("history", ""), kato.ReadHistory)
 	}
 	status, unread := probe.ReadStatus(c, rs, probe.RolesID)
+	patches, _ := probe.ReadPatches(c, rs, probe.PatchNodesID)
 	for _, o := range known {
 		// Earlier releases also recorded patches that others had installed. Those records have no run.
 		if o.Run == "" {
 			continue
+		}
+		// The results may be older than a record that the cluster didn't have when they were requested.
+		if slices.ContainsFunc(c.History.OldCode, func(had kernel.OldCode) bool { return had.Run == o.Run }) {
+			o = Without(o, func(on kernel.RoleOnNode) bool {
+				return hasNewProcesses(c, o, rs, on) || wasNotReached(o, patches, on.Node)
+			})
 		}
 		old := oldCode{core: cmp.Or(o.Core, c.CoreIP()), roles: slices.Concat(o.Roles, o.Away)}
 		for _, a := range history {
@@ -95,12 +104,15 @@ func Remaining(c kernel.Cluster, known []kernel.OldCode, rs kernel.Results) (lef
 // FindingKey is the key of the finding that roles run the old code. Stored plans have it.
 const FindingKey = "interrupted"
 
-// WithProbe adds the probe of kato's history to a plan's checks, if roles are recorded as running old code.
+// WithProbe adds those of Probes to a plan's checks that the checks lack.
 func WithProbe(c kernel.Cluster, checks []kernel.Step) []kernel.Step {
-	if len(c.History.OldCode) == 0 || slices.ContainsFunc(checks, func(s kernel.Step) bool { return s.Key == probe.HistoryID.Key }) {
-		return checks
+	for _, step := range Probes(c) {
+		sameNode := func(s kernel.Step) bool { return s.Node == step.Node || s.Key == probe.HistoryID.Key } // One history is enough.
+		if !slices.ContainsFunc(checks, func(s kernel.Step) bool { return s.Key == step.Key && sameNode(s) }) {
+			checks = append(checks, step)
+		}
 	}
-	return append(checks, probe.History(c, probe.HistoryID))
+	return checks
 }
 
 // Warnings warns if a plan restarts roles that will then load patches of an earlier run, because approving the plan also activates

@@ -43,20 +43,39 @@ func supervisedProbe(c kernel.Cluster, id kernel.StepID, node string) kernel.Ste
 
 // Supervised returns the probes of the processes before a restart of some roles (none: any) on a node ("": any).
 // They run last, so that somebody else's restart is unlikely to fall between them and the run.
-func Supervised(c kernel.Cluster, roles []string, node string) (probes []kernel.Step) {
+func Supervised(c kernel.Cluster, roles []string, node string) []kernel.Step {
+	var nodes []string
 	for _, n := range c.Nodes {
 		has := len(roles) == 0 || slices.ContainsFunc(roles, func(role string) bool { return slices.Contains(n.Roles, role) })
 		if node == n.IP || node == "" && has {
-			probe := supervisedProbe(c, probeSupervised, n.IP)
-			probe.Last = true
-			probe.VeryLast = true
-			probes = append(probes, probe)
+			nodes = append(nodes, n.IP)
 		}
 	}
-	if len(probes) > supervisedNodes {
+	return SupervisedOn(c, nodes)
+}
+
+// SupervisedOn is Supervised for a list of nodes.
+func SupervisedOn(c kernel.Cluster, nodes []string) (probes []kernel.Step) {
+	if len(nodes) > supervisedNodes {
 		return nil
 	}
+	for _, node := range nodes {
+		probe := supervisedProbe(c, probeSupervised, node)
+		probe.Last = true
+		probe.VeryLast = true
+		probes = append(probes, probe)
+	}
 	return probes
+}
+
+// SupervisedNow returns the processes that a probe of Supervised has found on a node, as NAME=PID. known is false if it saw nothing.
+func SupervisedNow(c kernel.Cluster, rs kernel.Results, node string) (processes []string, known bool) {
+	return readSupervised(c, rs, probeSupervised, node)
+}
+
+// NotedProcesses returns the processes that NoteProcesses has noted for a node.
+func NotedProcesses(p kernel.Plan, node string) []string {
+	return strings.Fields(p.Before[state.Subject{Kind: factProcesses, Node: node}].Value)
 }
 
 // readSupervised returns the processes that supervisord runs on a node, as NAME=PID. known is false if that can't be seen.
@@ -73,6 +92,17 @@ func readSupervised(c kernel.Cluster, rs kernel.Results, id kernel.StepID, node 
 
 // NoteProcesses notes the processes of the nodes whose roles a plan restarts, and has them listed again afterwards.
 func NoteProcesses(p *kernel.Plan, c kernel.Cluster, rs kernel.Results) {
+	const keepsRunning = false
+	noteProcesses(p, c, rs, keepsRunning)
+}
+
+// NoteKeptProcesses notes the processes of the nodes whose roles a plan changes without a restart.
+func NoteKeptProcesses(p *kernel.Plan, c kernel.Cluster, rs kernel.Results) {
+	const keepsRunning = true
+	noteProcesses(p, c, rs, keepsRunning)
+}
+
+func noteProcesses(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, keepsRunning bool) {
 	asked := map[string]bool{}
 	for _, on := range p.Roles {
 		if asked[on.Node] {
@@ -82,7 +112,9 @@ func NoteProcesses(p *kernel.Plan, c kernel.Cluster, rs kernel.Results) {
 		subject := state.Subject{Kind: factProcesses, Node: on.Node}
 		if processes, known := readSupervised(c, rs, probeSupervised, on.Node); known && p.Before[subject].Value == "" {
 			p.Before[subject] = state.Fact{Value: prose.TextOrNone(strings.Join(processes, " "))}
-			p.Verify = append(p.Verify, supervisedProbe(c, probeSupervisedAfter, on.Node))
+			if !keepsRunning {
+				p.Verify = append(p.Verify, supervisedProbe(c, probeSupervisedAfter, on.Node))
+			}
 		}
 	}
 }
@@ -103,7 +135,7 @@ func RestartsOf(c kernel.Cluster, p kernel.Plan, rs kernel.Results, pairs []kern
 		if on.Role == "base" && slices.ContainsFunc(pairs, func(o kernel.RoleOnNode) bool { return o.Node == on.Node && o != on }) {
 			continue
 		}
-		before := strings.Fields(p.Before[state.Subject{Kind: factProcesses, Node: on.Node}].Value)
+		before := NotedProcesses(p, on.Node)
 		now, known := readSupervised(c, rs, probeSupervisedAfter, on.Node)
 		now = slices.DeleteFunc(now, func(process string) bool {
 			name, _, _ := strings.Cut(process, "=")

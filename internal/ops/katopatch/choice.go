@@ -188,6 +188,11 @@ func locatedPatches(c kernel.Cluster, rs kernel.Results, list, where kernel.Step
 	if err != nil {
 		return l, nil //nolint:nilerr // only the list is required
 	}
+	return withNodes(l, nodes), nil
+}
+
+// withNodes adds the nodes that a second list names to the patches of a list.
+func withNodes(l, nodes kato.PatchList) kato.PatchList {
 	for i, p := range l.Patches {
 		// Nodes is true of an entry that names its nodes. The JSON is used only where it has the patch as still missing somewhere.
 		if known, ok := nodes.Find(p.Name); ok && !p.Nodes && known.Nodes && known.Pending() {
@@ -196,7 +201,7 @@ func locatedPatches(c kernel.Cluster, rs kernel.Results, list, where kernel.Step
 			l.Patches[i].MissingOn = known.MissingOn
 		}
 	}
-	return l, nil
+	return l
 }
 
 // pendingOn returns the patches that the target node still needs, or any node if target is "". If kato doesn't list patches by

@@ -51,7 +51,8 @@ func rolesWithOldCode(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kern
 			}
 			return !pending
 		}
-		notRunning := unseen == nil && !status.Of(on.Node, on.Role).Healthy()
+		condition := status.Of(on.Node, on.Role)
+		notRunning := unseen == nil && !condition.Healthy() && !condition.Silent() // The roles of a silent node may be running.
 		unchanged := unread == nil && !slices.ContainsFunc(p.PatchNames(), changed)
 		return slices.Contains(restarted, on) || notRunning || unchanged
 	})
@@ -93,14 +94,39 @@ func OldCodeAfter(c kernel.Cluster, before []kernel.OldCode, run string, started
 		}
 	}
 	if len(v.Unturned) > 0 {
-		// The record's time is by the node's clock, if the plan has noted that.
-		if at, err := time.Parse(time.RFC3339, p.Noted(probe.SubjectClock)); err == nil {
-			started = at
-		}
-		left = append(left, kernel.OldCode{Run: run, Since: started, Roles: v.Unturned, Core: c.CoreIP(),
-			What: p.Operation + " " + strings.Join(p.PatchNames(), " ")})
+		left = append(left, oldCodeOf(c, run, started, p, v.Unturned))
 	}
 	return left
+}
+
+// Patches reports whether a step runs a patch command of kato.
+func Patches(s kernel.Step) bool {
+	return s.ResultKey() == stepPatch.Key || strings.HasPrefix(s.ResultKey(), stepPatch.Key+":")
+}
+
+// OldCodeIfLost returns the roles that may run old code after a patch run without a verdict: all of its plan that were running.
+func OldCodeIfLost(c kernel.Cluster, run string, started time.Time, p kernel.Plan) kernel.OldCode {
+	running := slices.DeleteFunc(slices.Clone(p.Roles), func(on kernel.RoleOnNode) bool {
+		was := p.Before[on.Subject()].Value
+		return was == "stopped" || was == "FATAL"
+	})
+	old := oldCodeOf(c, run, started, p, running)
+	old.Unsure = true
+	return old
+}
+
+// oldCodeOf returns the record of roles that a run leaves with old code.
+func oldCodeOf(c kernel.Cluster, run string, started time.Time, p kernel.Plan, roles kernel.RolePairs) kernel.OldCode {
+	// The record's time is by the node's clock, if the plan has noted that.
+	if at, err := time.Parse(time.RFC3339, p.Noted(probe.SubjectClock)); err == nil {
+		started = at
+	}
+	old := kernel.OldCode{Run: run, Since: started, Roles: roles, Core: c.CoreIP(), Owed: p.Effect == kernel.Restart,
+		What: p.Operation + " " + strings.Join(p.PatchNames(), " ")}
+	for _, on := range roles {
+		old = old.WithProcesses(on.Node, oldcode.OwnProcesses(probe.NotedProcesses(p, on.Node), on.Role))
+	}
+	return old
 }
 
 // noteOldCode tells in the plan which roles of a node ("" for any) run old code and won't be restarted by it, and offers to restart
@@ -125,12 +151,6 @@ func noteOldCode(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, target str
 	}
 	next := kernel.Offer("To restart them, type %s.", kernel.RoleCommands(c, "restart", all)...)
 	text := strings.Join(said, ". Also, ")
-	// A plan with nothing to do gets the text as part of its reason, in place of a warning.
-	if p.Nothing != "" {
-		p.Nothing += ". However, " + text
-		p.Next = p.Next.And(next)
-		return
-	}
 	p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: oldcode.FindingKey, Subjects: []string{kernel.AllRoleWords(all)},
 		Text: text, Fix: next})
 }

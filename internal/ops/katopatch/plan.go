@@ -33,7 +33,7 @@ func patchChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 	if r.Operation != opResetName {
 		steps = append(steps, probe.HistoryBefore(c, patchNode(r, c))...)
 	}
-	if r.Operation != opUpdateName && r.Operation != opResetName && !r.Has(FlagNoRestart) {
+	if r.Operation != opUpdateName && r.Operation != opResetName {
 		steps = append(steps, probe.Supervised(c, nil, patchTarget(r, c))...)
 	}
 	if r.Has(flagFirst) {
@@ -173,7 +173,11 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 	noteOldCode(&p, c, rs, target)
 	probe.NoteHistory(&p, rs, r.Operation)
 	judge.SetWants(&p, c, rs, "", patchWants(r, patchNames(patches), target, pairs)...)
-	probe.NoteProcesses(&p, c, rs)
+	if r.Has(FlagNoRestart) {
+		probe.NoteKeptProcesses(&p, c, rs)
+	} else {
+		probe.NoteProcesses(&p, c, rs)
+	}
 	p.Notes = append(p.DurationNote(c), p.Notes...)
 	for _, pt := range patches {
 		note := "Patch " + pt.Name + ": " + printed.Quotation(pt.Description, 300)

@@ -9,6 +9,7 @@ import (
 	"alsbot/internal/judge"
 	"alsbot/internal/kernel"
 	"alsbot/internal/oldcode"
+	"alsbot/internal/printed"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 )
@@ -21,14 +22,42 @@ var Status = kernel.Operation{
 	PostsOnlyNews: true,
 	Example:       "patch status @prod",
 	Flags:         []kernel.Flag{{Name: "all", Help: "include installed patches"}},
+	Checks:        oldCodeChecks,
 	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
 		argv := c.KatoArgv("patch", "status")
 		if r.Has("all") {
 			argv = append(argv, "--all")
 		}
-		return kernel.NewReadPlan(r, probe.PatchesID.Probe(kernel.Core, argv)), nil
+		steps := append([]kernel.Step{probe.PatchesID.Probe(kernel.Core, argv)}, patchNodesProbe(c, probeLocations)...)
+		return kernel.NewReadPlan(r, steps...), nil
 	},
 	Judge: judgePatchStatus,
+}
+
+// probeLocations has no second source, because `patch status` can do without the nodes of a patch.
+var probeLocations = kernel.StepID{Key: "patch-locations", Label: "see on which nodes the patches are"}
+
+// oldCodeChecks returns the probes that show whether the roles on record still run old code.
+func oldCodeChecks(_ kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+	checks := oldcode.Probes(c)
+	if slices.ContainsFunc(c.History.OldCode, func(old kernel.OldCode) bool { return old.Unsure }) {
+		checks = append(checks, patchNodesProbe(c, probe.PatchNodesID)...)
+	}
+	return checks, nil
+}
+
+// partlyInstalled returns a sentence for each of the first patches that only some of their nodes have.
+func partlyInstalled(patches []kato.Patch) (text string) {
+	const mostNamed = 3
+	partly := slices.DeleteFunc(slices.Clone(patches), func(p kato.Patch) bool { return len(p.InstalledOn) == 0 })
+	if len(partly) > mostNamed {
+		return fmt.Sprintf(" %d of them are already installed on some nodes.", len(partly))
+	}
+	for _, p := range partly {
+		text += fmt.Sprintf(" %s is installed on %s, and missing on %s.", printed.Printable(p.Name, 100), prose.UpToThree(p.InstalledOn),
+			prose.UpToThree(p.MissingOn))
+	}
+	return text
 }
 
 func judgePatchStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
@@ -43,9 +72,12 @@ func judgePatchStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kern
 		return part
 	}
 	v := kernel.Verdict{Outcome: kernel.Succeeded, Summary: "No patches are waiting.", Whole: true}
+	if where, err := probe.ReadPatches(c, rs, probeLocations); err == nil {
+		list = withPartialNodes(list, where)
+	}
 	pending := list.Pending()
 	if len(pending) > 0 {
-		v.Summary = prose.Count(len(pending), "patch") + " can be installed."
+		v.Summary = prose.Count(len(pending), "patch") + " can be installed." + partlyInstalled(pending)
 		v.Next = kernel.Offer("To install, type %s.", c.Command("patch", "install"))
 	}
 	shown := pending
@@ -71,6 +103,12 @@ func judgePatchStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kern
 		return v.WithSummary()
 	}
 	return v
+}
+
+// withPartialNodes adds the nodes to those patches of a list that, according to a second list, only some of their nodes have.
+func withPartialNodes(list, where kato.PatchList) kato.PatchList {
+	where.Patches = slices.DeleteFunc(slices.Clone(where.Patches), func(p kato.Patch) bool { return len(p.InstalledOn) == 0 })
+	return withNodes(list, where)
 }
 
 // patchTable lists patches, with one line for each of their properties.

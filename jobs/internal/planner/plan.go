@@ -17,6 +17,7 @@ import (
 	"alsbot/executor"
 	"alsbot/internal/grammar"
 	"alsbot/internal/kernel"
+	"alsbot/internal/leftroles"
 	"alsbot/internal/procedure"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/driver"
@@ -136,6 +137,9 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (kernel.Cluster, kernel
 	if err == nil && policy.ReadOnly(r) { // Only reads update monitoring: what a change reads here is stale once it has run.
 		err = p.RecordReading(ctx, r.ID, cluster, cluster.Counts(seen), seen)
 	}
+	if err == nil {
+		err = p.closeRoleItems(ctx, &cluster, seen)
+	}
 	if err != nil {
 		return cluster, kernel.Plan{}, err
 	}
@@ -151,6 +155,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (kernel.Cluster, kernel
 	if seen, err = p.checkContact(ctx, op, cluster, &plan, seen); err != nil {
 		return cluster, plan, err
 	}
+	leftroles.NoteOwed(&plan, cluster, seen, r.Retry || r.Sequence != nil)
 	plan.NoteElsewhere(cluster, seen)
 	plan.SayUnreachableOnce(cluster, seen)
 	plan.Unreached = seen.Unreached()

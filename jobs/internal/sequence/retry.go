@@ -3,9 +3,12 @@ package sequence
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
+	"alsbot/internal/machinestore"
 	"alsbot/internal/prose"
 	"alsbot/runs"
 	"alsbot/store"
@@ -80,11 +83,16 @@ func (c *Conductor) CheckRetryAlone(ctx context.Context, old runs.Run) error {
 		Next: kernel.Advise("To do it once more, type %s", kernel.Typed(m.Command+" @"+m.Cluster))}
 }
 
-// doneSince returns a run of a member's command that was requested since a time and has succeeded, or the zero Run. The error is a
-// refusal if such a run is still open, or if nobody knows its outcome.
+// doneSince returns a run of a member's command that was requested since a time and has succeeded, or the zero Run. A success
+// doesn't count while the operation owes something to a machine of the cluster. The error is a refusal
+// if such a run is still open, or if nobody knows its outcome.
 func (c *Conductor) doneSince(ctx context.Context, m runs.Member, since time.Time) (done runs.Run, err error) {
 	var same []runs.Run
-	err = c.Store.View(ctx, func(tx store.Tx) error {
+	var machines map[string]machine.Record
+	err = c.Store.View(ctx, func(tx store.Tx) (err error) {
+		if machines, err = machinestore.Of(tx, m.Cluster); err != nil {
+			return err
+		}
 		return runs.LatestHeads(tx, m.Cluster, func(r runs.Run) bool {
 			if !r.Asked.Before(since) && actOf(r.Request) == m.Command {
 				same = append(same, r)
@@ -99,9 +107,21 @@ func (c *Conductor) doneSince(ctx context.Context, m runs.Member, since time.Tim
 		case r.State == runs.Lost && r.Settled == nil:
 			return done, &kernel.Refusal{Text: fmt.Sprintf("Nothing started: the outcome of run %s on @%s is unknown", r.ID, m.Cluster),
 				Next: kernel.Advise("Check the cluster, then type %s", kernel.Typed("acknowledge "+r.ID))}
-		case r.State == runs.Succeeded:
+		case r.State == runs.Succeeded && !owes(machines, r.Request.Operation):
 			done = r
 		}
 	}
 	return done, err
+}
+
+// owes reports whether a machine has an open item that a run of an operation had promised to close.
+func owes(machines map[string]machine.Record, operation string) bool {
+	for _, record := range machines {
+		for _, item := range record.Items {
+			if item.Owed && strings.HasPrefix(item.Command+" ", operation+" ") {
+				return true
+			}
+		}
+	}
+	return false
 }

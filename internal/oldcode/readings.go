@@ -1,0 +1,81 @@
+package oldcode
+
+import (
+	"slices"
+	"strings"
+
+	"alsbot/als/kato"
+	"alsbot/internal/kernel"
+	"alsbot/internal/probe"
+)
+
+// Probes returns the probes that show whether roles with old code have restarted: kato's history, and the processes of their nodes.
+func Probes(c kernel.Cluster) []kernel.Step {
+	if len(c.History.OldCode) == 0 {
+		return nil
+	}
+	var nodes []string
+	for _, o := range c.History.OldCode {
+		for node := range o.Processes {
+			nodes = append(nodes, stepNode(c, o, node))
+		}
+	}
+	slices.Sort(nodes)
+	return append(probe.SupervisedOn(c, slices.Compact(nodes)), probe.History(c, probe.HistoryID))
+}
+
+// stepNode returns the name under which steps reach a node of a record. Without a survey, only the record knows the core's address.
+func stepNode(c kernel.Cluster, o kernel.OldCode, node string) string {
+	if node == o.Core {
+		return kernel.Core
+	}
+	return c.StepNode(node)
+}
+
+// hasNewProcesses reports whether a reading shows that a role has none of the processes left that ran the old code.
+func hasNewProcesses(c kernel.Cluster, o kernel.OldCode, rs kernel.Results, on kernel.RoleOnNode) bool {
+	now, known := probe.SupervisedNow(c, rs, stepNode(c, o, on.Node))
+	now = OwnProcesses(now, on.Role)
+	before := OwnProcesses(o.Processes[on.Node], on.Role)
+	survives := func(process string) bool { return slices.Contains(before, process) }
+	return known && len(before) > 0 && len(now) > 0 && !slices.ContainsFunc(now, survives)
+}
+
+// OwnProcesses returns those of a node's processes, given as NAME=PID, that a role shares with no other.
+func OwnProcesses(processes []string, role string) []string {
+	return slices.DeleteFunc(slices.Clone(processes), func(process string) bool {
+		name, _, _ := strings.Cut(process, "=")
+		return !kato.OwnProcess(role, name)
+	})
+}
+
+// wasNotReached reports whether kato's list shows that a run whose result nobody has seen didn't change a node.
+func wasNotReached(o kernel.OldCode, list kato.PatchList, node string) bool {
+	operation, names := commandOf(o)
+	if !o.Unsure || len(names) == 0 {
+		return false
+	}
+	for _, name := range names {
+		patch, listed := list.Find(name)
+		changed := true // The list is the same before and after a reinstall.
+		switch operation.PatchAction {
+		case kernel.InstallsPatches:
+			changed = slices.Contains(patch.InstalledOn, node)
+		case kernel.RevertsPatches:
+			changed = slices.Contains(patch.MissingOn, node)
+		}
+		if !listed || !patch.Nodes || changed {
+			return false
+		}
+	}
+	return true
+}
+
+// commandOf returns the operation of a record and the names of its patches. What has the two words of the operation, and then the names.
+func commandOf(o kernel.OldCode) (operation kernel.Operation, patches []string) {
+	words := strings.Fields(o.What)
+	if len(words) < 2 {
+		return operation, nil
+	}
+	return kernel.Lookup(words[0] + " " + words[1]), words[2:]
+}
