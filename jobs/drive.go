@@ -161,7 +161,7 @@ func (e *Engine) voidIfStoreRestored(ctx context.Context, r runs.Run) (ok bool, 
 	now := time.Now().UTC().Round(0)
 	again := runs.Run{ // The new run needs a new ID, because nodes may hold commands of the old one.
 		ID: runs.NewID(r.ID + "/again/" + runs.TimeKey(now)), Text: r.Text, Typed: r.Typed, Request: r.Request, Effect: r.Effect,
-		By: r.By, Origin: r.Origin, State: runs.Planned, Asked: now, At: r.At, Replaces: r.ID, Retry: r.Retry,
+		By: r.By, Origin: r.Origin, State: runs.Planned, Asked: now, At: r.At, Replaces: r.ID, Retry: r.Retry, RetryOf: r.RetryOf,
 		Changed: "alsbot's store was restored, so this may have run already. To find out, run `alsbot reconcile` on the alsbot host",
 	}
 	_, err = e.ledger.Transition(ctx, r.ID, runs.System, func(tx store.Tx, r *runs.Run) error {

@@ -36,7 +36,7 @@ func (l *Ledger) History(ctx context.Context, req kernel.Request, withArchives, 
 		var rollsErr, machinesErr error
 		h.Machines, machinesErr = machinestore.Of(tx, req.Cluster)
 		h.OldCode = leftroles.OldCode(h.Machines)
-		h.Rolls, rollsErr = rollsLeft(tx, req)
+		h.Rolls, rollsErr = rollsLeft(tx, req, h.Machines)
 		return errors.Join(err, backupErr, rollsErr, machinesErr, pastDurations(tx, req, &h))
 	})
 	return h, err

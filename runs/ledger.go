@@ -179,7 +179,7 @@ func (l *Ledger) end(tx store.Tx, r *Run) error {
 	if err := recordMachines(tx, r); err != nil {
 		return err
 	}
-	if err := errors.Join(recordChange(tx, r), recordLeftovers(tx, r), recordResults(tx, r), recordRollThatFits(tx, r)); err != nil {
+	if err := errors.Join(recordChange(tx, r), recordLeftovers(tx, r), recordResults(tx, r)); err != nil {
 		return err
 	}
 	for _, hook := range l.onEnd {

@@ -25,6 +25,42 @@ func itemCommand(req kernel.Request) string {
 	return kernel.Command(req.Plain())
 }
 
+// rollsLeft returns what a plan needs to tell its own items in the records of a cluster's machines from those of others.
+func rollsLeft(tx store.Tx, req kernel.Request, machines map[string]machine.Record) (turn.Left, error) {
+	left := turn.Left{Command: itemCommand(req)}
+	for _, record := range machines {
+		for _, item := range record.Items {
+			if item.Run == "" || slices.Contains(left.AtWork, item.Run) {
+				continue
+			}
+			_, open, err := active.Get(tx, item.Run)
+			if err != nil {
+				return left, err
+			}
+			if open {
+				left.AtWork = append(left.AtWork, item.Run)
+			}
+		}
+	}
+	return left, nil
+}
+
+// LeftUnfinished reports whether a run has left a change on a machine that no run has completed since.
+func LeftUnfinished(tx store.Tx, r Run) (bool, error) {
+	machines, err := machinestore.Of(tx, r.Request.Cluster)
+	for _, record := range machines {
+		if slices.ContainsFunc(record.Items, func(item machine.Item) bool { return isUnfinishedTurn(item) && item.Run == r.ID }) {
+			return true, err
+		}
+	}
+	return false, err
+}
+
+// isUnfinishedTurn reports whether an item is an unfinished change that a roll has left. Items about ALS roles have their own rules.
+func isUnfinishedTurn(item machine.Item) bool {
+	return item.Kind == machine.Unfinished && item.ALS == nil
+}
+
 func (r *Run) machineName(node string) machine.Name {
 	return machine.Name{Cluster: r.Request.Cluster, Node: r.Cluster.StepNode(node)}
 }
@@ -92,7 +128,7 @@ func (r *Run) applyTurn(record *machine.Record, was, now roll.Trace) {
 		r.noteRebootDue(record, now)
 	}
 	if now.Healthy && !was.Healthy {
-		record.CloseIf(func(item machine.Item) bool { return item.Kind == machine.Unfinished && r.completes(item, now) })
+		record.CloseIf(func(item machine.Item) bool { return isUnfinishedTurn(item) && r.completes(item, now) })
 	}
 	if now.InService && !was.InService {
 		record.Close(machine.Drained)
@@ -193,7 +229,7 @@ func recordHealth(tx store.Tx, c kernel.Cluster, seen *kernel.RoleCount) error {
 			continue
 		}
 		acknowledged := func(item machine.Item) bool {
-			if item.Kind != machine.Unfinished {
+			if !isUnfinishedTurn(item) {
 				return false
 			}
 			left, kept, unread := records.Get(tx, item.Run)

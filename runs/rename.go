@@ -18,7 +18,7 @@ import (
 // whole key, or is followed by a slash or by ownQueueSuffix.
 var keyedByCluster = []string{
 	byCluster.Name, queue.Name, changed.Name, backupRecords.Name, durations.Name, cores.Name, unfinished.Name, "watches",
-	"daily.met", "daily.history", "looks", "maintenance.off", "freezes", "unreviewed", "contacts", "alerts", "owners.waiting", rolls.Name,
+	"daily.met", "daily.history", "looks", "maintenance.off", "freezes", "unreviewed", "contacts", "alerts", "owners.waiting",
 	"inventories", nights.Name, machinestore.NamesBucket,
 }
 

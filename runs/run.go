@@ -129,8 +129,9 @@ type Run struct {
 	Typed string `json:"typed,omitempty"`
 	// Quorum is how many approvals the rules have demanded for the run. A reload can't lower it.
 	Quorum int `json:"quorum,omitempty"`
-	// Retry is true if the run was requested with `retry`. A roll then goes on where the same command has stopped.
-	Retry bool `json:"retry,omitempty"`
+	// Retry is true if the run was requested with `retry`. RetryOf is the run that it names, and continues.
+	Retry   bool   `json:"retry,omitempty"`
+	RetryOf string `json:"retry_of,omitempty"`
 	// Approvers is set only in a run that the command line gets. The store has them in the run's Approval.
 	Approvers []Principal `json:"approvers,omitempty"`
 	// Members has the clusters of a run on a group, as they were at the time of the request.

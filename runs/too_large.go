@@ -2,7 +2,6 @@ package runs
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -98,23 +97,4 @@ func (r *Run) lastChange() int {
 		}
 	}
 	return -1
-}
-
-// recordRollThatFits is recordRoll, which forgets the cluster's oldest stopped rolls if it lacks room. Otherwise the run could
-// never end. The list of drained nodes is always kept.
-func recordRollThatFits(tx store.Tx, r *Run) error {
-	for {
-		refused := recordRoll(tx, r)
-		if !errors.Is(refused, store.ErrTooLong) {
-			return refused
-		}
-		left, _, err := rolls.Get(tx, r.Request.Cluster)
-		if err != nil || len(left.Stopped) == 0 {
-			return errors.Join(refused, err)
-		}
-		left.Stopped = left.Stopped[:len(left.Stopped)-1]
-		if err := rolls.Put(tx, r.Request.Cluster, left); err != nil {
-			return err
-		}
-	}
 }

@@ -92,3 +92,9 @@ func PackagesOf(argv []string) (packages []Package) {
 func RebootNeedCommand() []string {
 	return kernel.Script(script("LC_ALL=C; export LC_ALL; set -f\n", rebootNeed, `set -- $(reboot_need); echo "reboot=$1"`), "reboot-needed")
 }
+
+// OtherRebootNeedCommand is RebootNeedCommand that prints reboot=known if the node gives a certain Reading.RebootReason.
+func OtherRebootNeedCommand(known []string) []string {
+	const ask = `need=$(reboot_need); case $need in "yes $1" | "yes packages $1") need=known ;; esac; set -- $need; echo "reboot=$1"`
+	return kernel.Script(script("LC_ALL=C; export LC_ALL; set -f\n", rebootNeed, ask), "reboot-needed", strings.Join(known, " "))
+}

@@ -8,6 +8,8 @@ import (
 
 // OSReading is what a run has read of the operating system's updates.
 type OSReading struct {
+	// Earlier has, by release, the package versions that the runs before a retry were to install, and that a node has.
+	Earlier map[string][]Software `json:"earlier,omitempty"`
 	// Nodes has the nodes that the run was about, in the cluster's order.
 	Nodes []OSNode `json:"nodes"`
 	// Partial is true if the run was only about some nodes. An earlier reading still holds for the other nodes.

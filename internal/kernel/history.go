@@ -38,7 +38,9 @@ type History struct {
 	// Machines has the records of the nodes that have open items, by the name that Cluster.StepNode gives a node.
 	// It is read anew for each plan, and is no part of a run's record.
 	Machines map[string]machine.Record `json:"-"`
-	// Rolls is what earlier rolls have left unfinished.
+	// Attempted has the package versions that the runs before a retry were to install.
+	Attempted []Software `json:"attempted,omitempty"`
+	// Rolls is what earlier rolls mean for the request.
 	Rolls turn.Left `json:"rolls,omitzero"`
 }
 

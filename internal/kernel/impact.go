@@ -72,7 +72,7 @@ func (p Plan) DurationNote(c Cluster) []string {
 		last = c.History.Last // The first releases stored one duration for each command, without a scope.
 	}
 	// A procedure's plan may still have the nodes that its retry will leave out.
-	continuesRoll := c.History.Rolls.Retry && len(c.History.Rolls.Nodes) > 0
+	continuesRoll := len(c.History.Rolls.Nodes) > 0
 	if last <= 0 || continuesRoll {
 		return []string{DurationUnknown}
 	}

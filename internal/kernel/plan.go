@@ -67,6 +67,8 @@ type Plan struct {
 	BackupAt time.Time `json:"backup_at,omitzero"`
 	// Restore is how long the last rehearsal took, for a plan that only a backup can undo.
 	Restore time.Duration `json:"restore,omitempty"`
+	// OS is what the checks have read of the operating system, if they have. It goes into the machines' records, and isn't stored.
+	OS *OSReading `json:"-"`
 	// Roll is set for a guarded roll. Health then has the probes that show whether nodes are healthy, each once.
 	Roll   *turn.Roll `json:"roll,omitempty"`
 	Health []Step     `json:"health,omitempty"`

@@ -134,21 +134,24 @@ func rolesDown(c kernel.Cluster, node string, rs kernel.Results) string {
 }
 
 // stopIfUnwell stops a plan whose roll couldn't get past its first turn. The first node itself may be unwell, since the work may be
-// its repair. That doesn't hold if the same command has failed on it before.
-func stopIfUnwell(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, first Turn) {
-	earlier := c.History.Rolls
-	failed := func(node string) bool { return progressOf(earlier.Nodes, node).State == turn.Begun }
+// its repair. That doesn't hold if the same command has failed on it before. If no node leaves service, only those with a turn count.
+func stopIfUnwell(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, turns []Turn) {
+	first := turns[0]
+	hasWork := slices.ContainsFunc(turns, func(t Turn) bool { return len(t.Steps) > 0 })
 	nodes := slices.DeleteFunc(Order(c), func(node string) bool {
+		if !hasWork {
+			return !slices.ContainsFunc(turns, func(t Turn) bool { return t.Node == node })
+		}
 		contact, _ := rs.Of(probeBoot, c.StepNode(node))
-		mayBeUnwell := node == first.Node && len(first.Steps) > 0 && !failed(node) && contact.OK()
+		mayBeUnwell := node == first.Node && len(first.Steps) > 0 && stoppedAt(c, node) == "" && contact.OK()
 		return mayBeUnwell
 	})
 	f, found := firstUnwell(c, p.Health, nodes, rs)
 	if !found {
 		return
 	}
-	if failed(f.Subjects[0]) {
-		f.Text += ". Run " + earlier.Run + " stopped there"
+	if run := stoppedAt(c, f.Subjects[0]); run != "" {
+		f.Text += ". Run " + run + " stopped there"
 	}
 	f.Fix = f.Fix.Or(kernel.Advise("Repair %s first.", kernel.NodeName(f.Subjects[0]))).
 		And(kernel.Advise("Then type %s.", kernel.Typed("retry "+c.Run)))

@@ -73,13 +73,13 @@ func Plan(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) {
 		w.Turns = slices.DeleteFunc(slices.Clone(w.Turns), func(t Turn) bool { return c.Covers(t.Node) })
 		p.Facts = append(p.Facts, c.CoveredFact())
 	}
-	p.Roll = &turn.Roll{Drained: c.History.Rolls.Drained}
+	p.Roll = &turn.Roll{Drained: Drained(c)}
 	turns := remaining(p, c, rs, w)
 	for i := range turns {
 		turns[i].Steps = ownSteps(p, c, rs, turns[i])
 	}
-	turns = slices.DeleteFunc(turns, func(t Turn) bool { return len(t.Steps) == 0 && !unfinished(*p, t.Node) })
-	turns = drainedFirst(c, turns)
+	turns = slices.DeleteFunc(turns, func(t Turn) bool { return len(t.Steps) == 0 })
+	turns = withLeftNodes(p, c, turns)
 	if len(turns) == 0 {
 		return
 	}
@@ -90,7 +90,7 @@ func Plan(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) {
 	}
 	p.Health = Checks(c)
 	p.Facts = append(p.Facts, kernel.Fact{Key: FactOrder, Name: "one after the other", Value: strings.Join(order, ", ")})
-	stopIfUnwell(p, c, rs, turns[0])
+	stopIfUnwell(p, c, rs, turns)
 }
 
 // turnSteps returns all steps of a turn. A turn without steps of its own only brings its node back into service.

@@ -172,7 +172,7 @@ func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 		v.Next = v.Next.And(kernel.Advise("To go on from there, type %s.", kernel.Typed("retry "+c.Run)))
 	}
 	v = v.WithAccount()
-	if back := backInService(c, p, rs); v.Outcome == kernel.Succeeded && len(back) > 0 {
+	if back := backInService(p, rs); v.Outcome == kernel.Succeeded && len(back) > 0 {
 		v.Account.Touched = append(v.Account.Touched, nodeList(back)+" "+prose.IsOrAre(len(back))+" back in service")
 	}
 	for _, sentence := range NeedingReboot(c, p, rs) {
@@ -182,8 +182,8 @@ func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 }
 
 // backInService returns the nodes that an earlier roll has left drained, and whose turn is complete now.
-func backInService(c kernel.Cluster, p kernel.Plan, rs kernel.Results) []string {
-	return slices.DeleteFunc(Done(p, rs), func(node string) bool { return !slices.Contains(c.History.Rolls.Drained, node) })
+func backInService(p kernel.Plan, rs kernel.Results) []string {
+	return slices.DeleteFunc(Done(p, rs), func(node string) bool { return p.Roll == nil || !slices.Contains(p.Roll.Drained, node) })
 }
 
 // whyStopped says why a step has stopped the roll. It begins with a node's name where it can, which must keep its spelling.

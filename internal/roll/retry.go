@@ -4,22 +4,25 @@ import (
 	"slices"
 
 	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
 	"alsbot/internal/prose"
 	"alsbot/internal/turn"
 )
 
-// This file continues what earlier rolls have left.
+// This file continues work that leaves no trace on the machines, from the progress of the run that a retry names.
 
 // remaining returns the turns without the work that the run before a retry has done, and notes that run's progress in the plan.
 func remaining(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, w Work) (turns []Turn) {
 	earlier := c.History.Rolls
-	// Earlier progress counts only in a retry, and only for work that the checks can't see as done.
-	if !w.Repeats || !earlier.Retry {
+	if !w.Repeats {
 		return slices.Clone(w.Turns)
 	}
 	var done []string
 	for _, t := range w.Turns {
 		was := progressOf(earlier.Nodes, t.Node)
+		if item, open := Owed(c, t.Node).Find(machine.Unfinished); open && !slices.Contains(earlier.Continued, item.Run) {
+			was = turn.Progress{Node: t.Node, State: turn.Untouched} // Another run has begun the same work there since.
+		}
 		if now := bootID(c, rs, t.Node); was.Reboot.State == turn.Ordered && now != "" && now != was.Reboot.From {
 			was.Reboot.State = turn.Rebooted // The node has returned after alsbot gave up on it.
 		}
@@ -53,32 +56,6 @@ func afterReboot(t Turn, key string) Turn {
 	reboot := slices.IndexFunc(t.Steps, func(s kernel.Step) bool { return s.Key == key })
 	t.Steps = t.Steps[reboot+1:]
 	return t
-}
-
-// unfinished reports whether the run that a plan continues has stopped at a node.
-func unfinished(p kernel.Plan, node string) bool {
-	return progressOf(p.Roll.Earlier, node).State == turn.Begun
-}
-
-// drainedFirst puts the nodes that were left drained first, and gives each a turn. No other node leaves service before they are back.
-func drainedFirst(c kernel.Cluster, turns []Turn) []Turn {
-	var idle, busy []Turn
-	for _, node := range Order(c) {
-		if !slices.Contains(c.History.Rolls.Drained, node) {
-			continue
-		}
-		t := Turn{Node: node}
-		if i := slices.IndexFunc(turns, func(t Turn) bool { return t.Node == node }); i >= 0 {
-			t = turns[i]
-			turns = slices.Delete(turns, i, i+1)
-		}
-		if len(t.Steps) == 0 {
-			idle = append(idle, t)
-		} else {
-			busy = append(busy, t)
-		}
-	}
-	return slices.Concat(idle, busy, turns)
 }
 
 // progressOf returns the progress of a node, which is untouched if the list lacks it.

@@ -91,13 +91,19 @@ type Progress struct {
 	RebootKey string `json:"reboot_key,omitempty"`
 }
 
-// Left is what earlier rolls have left on a cluster, as far as it concerns a new request.
+// Left is what earlier rolls mean for a new request, beside the records of the machines.
 type Left struct {
-	// Drained has the nodes that any roll has drained and none has undrained.
+	// Drained has the nodes that any roll has drained and none has undrained. Plans read the records instead.
 	Drained []string `json:"drained,omitempty"`
-	// Run is the last run of the same command, if that run didn't finish its roll. Nodes is its progress.
+	// Run is the last run that a retry continues and that has begun its roll, unless it finished it. Nodes is its progress.
 	Run   string     `json:"run,omitempty"`
 	Nodes []Progress `json:"nodes,omitempty"`
-	// Retry is true if the request is a retry, and so continues that run.
+	// Retry is true if the request is a retry.
 	Retry bool `json:"retry,omitempty"`
+
+	// The other fields are read anew for each plan. Command is the request as the items of machines name it.
+	Command string `json:"-"`
+	// Continued has the IDs of all runs that a retry continues, and AtWork those of the open runs that have items on the cluster.
+	Continued []string `json:"-"`
+	AtWork    []string `json:"-"`
 }

@@ -74,21 +74,38 @@ func TestTheRecordOfARequestSaysWhereItsPatchesAre(t *testing.T) {
 	})
 }
 
-func TestARollThatWasRetriedHasTwoRowsAndNamesWhatOnlyTheFirstInstalled(t *testing.T) {
+func TestARollThatWasRetriedHasTwoRowsAndProvesWhatBothInstalled(t *testing.T) {
 	withTeam(t, bubble.Options{}, func(m team) {
-		m.setPackages(m.Nodes, update("app", "1", "2"), update("lib", "1", "2"))
-		m.setPackages(m.Fresh, update("app", "1", "2"), update("lib", "1", "2"))
-		failed, _ := m.request("os patch @fresh")
-		turns := m.Run(failed).RollProgress()
-		broken := turns[len(turns)-1].Node
-		m.Say(scene.Ann, "cancel "+failed)
-		m.must(m.Fresh.SetPackages(broken, []node.Package{update("app", "1", "2")}))
-		failed, _ = m.request("os patch @fresh")
-		m.must(m.Fresh.Fault("apt@"+broken, "fails"))
-		m.approve(failed, runs.Failed)
-		m.must(m.Fresh.Fault("apt@"+broken, ""))
-		_, text := m.request("os patch @prod --like " + m.do("retry "+failed))
-		m.says(text, `Install app.*Left out: lib 2, from an earlier attempt`)
+		failed := m.failAtLastNode()
+		for _, like := range []string{m.do("retry " + failed), failed} {
+			id, text := m.request("os patch @prod --like " + like)
+			m.says(text, `Install app and lib`)
+			m.Say(scene.Ann, "cancel "+id)
+		}
 		m.says(m.changes("fresh"), `os patch,"planned: app 2, lib 2",[^\n]*,failed,.*os patch,app 2,[^\n]*,succeeded,`)
 	})
+}
+
+func TestARollThatWasRequestedAgainNamesWhatOnlyTheFirstInstalled(t *testing.T) {
+	withTeam(t, bubble.Options{}, func(m team) {
+		m.failAtLastNode()
+		_, text := m.request("os patch @prod --like " + m.do("os patch @fresh"))
+		m.says(text, `Install app.*Left out: lib 2, from an earlier attempt`)
+	})
+}
+
+// failAtLastNode lets `os patch` install app and lib on @fresh, and fail at the last node, which has only app. It returns that run.
+func (m team) failAtLastNode() string {
+	m.setPackages(m.Nodes, update("app", "1", "2"), update("lib", "1", "2"))
+	m.setPackages(m.Fresh, update("app", "1", "2"), update("lib", "1", "2"))
+	failed, _ := m.request("os patch @fresh")
+	turns := m.Run(failed).RollProgress()
+	broken := turns[len(turns)-1].Node
+	m.Say(scene.Ann, "cancel "+failed)
+	m.must(m.Fresh.SetPackages(broken, []node.Package{update("app", "1", "2")}))
+	failed, _ = m.request("os patch @fresh")
+	m.must(m.Fresh.Fault("apt@"+broken, "fails"))
+	m.approve(failed, runs.Failed)
+	m.must(m.Fresh.Fault("apt@"+broken, ""))
+	return failed
 }

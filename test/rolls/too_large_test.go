@@ -159,12 +159,3 @@ func TestAPlanWhoseResultsJustFitIsNotRefused(t *testing.T) {
 		}
 	})
 }
-
-func TestTheOldestStoppedRollMakesRoomForANewOne(t *testing.T) {
-	onHosts(t, nil, func(_ *testing.T, f fleet) {
-		old := `{"stopped":[{"command":"` + strings.Repeat("x", store.MaxValue-50) + `"}]}`
-		f.Offline(func(tx store.Tx) error { return tx.Put("runs.rolls", "prod", []byte(old)) })
-		f.Fault("boot@web1", "unhealthy")
-		f.ends(f.start("renew"), runs.Failed, "web1 was rebooted and is still drained")
-	})
-}

@@ -84,7 +84,7 @@ func rebootBrief(c kernel.Cluster, p kernel.Plan) kernel.Brief {
 		b.What = prose.NameOrCount(names, "node")
 	}
 	var back []string
-	for _, drained := range c.History.Rolls.Drained {
+	for _, drained := range p.Roll.Drained {
 		name := kernel.NodeName(drained)
 		if !slices.Contains(names, name) && slices.Contains(p.FactByKey(roll.FactOrder).Items(), name) {
 			back = append(back, name)

@@ -36,6 +36,7 @@ func judgePatch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 	}
 	remarkOnInstalls(&v, w, installed)
 	noteNewer(v.Data.OS, installed)
+	noteEarlier(v.Data.OS, c.History.Attempted, after)
 	v.Data.PackageInventory = inventoryOf(c, after)
 	// A run with --like installs only the versions of an earlier run, so even a complete one may leave security updates.
 	if c.Like != nil && len(patched) == len(w) {

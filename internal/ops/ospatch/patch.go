@@ -8,7 +8,6 @@ import (
 	"alsbot/internal/kernel"
 	"alsbot/internal/prose"
 	"alsbot/internal/roll"
-	"alsbot/internal/turn"
 )
 
 const (
@@ -146,6 +145,7 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 	} else {
 		nodes := readNodes(c, rs, stepRead, names)
 		checkFresh(&p, r, c, nodes)
+		c = withReading(&p, c, nodes, rs, !r.Has(flagNoReboot))
 		w = freshWork(r, c, nodes)
 		p.Facts = append(packageFacts(c, w), skippedFacts(nodes)...)
 	}
@@ -166,25 +166,18 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 	return p, nil
 }
 
-// freshWork returns what apt would install on each node. It adds the nodes that only need a reboot, unless the request chooses
-// packages. A retry with --like adds them too, because the run before it may have stopped between an installation and its reboot.
+// freshWork returns what apt would install on each node. It adds the nodes that only need a reboot. If the request chooses
+// packages, it adds only those that an earlier run of the same command has left without their reboot.
 func freshWork(r kernel.Request, c kernel.Cluster, nodes []node) work {
 	w := work{}
-	mayReboot := !r.Has(flagNoReboot) && len(r.Args) == 0 && (c.Like == nil || c.History.Rolls.Retry)
+	choosesPackages := len(r.Args) > 0 || c.Like != nil
 	for _, n := range nodes {
-		rebootDue := mayReboot && needsReboot(n) && !rebootedBeforeRetry(c, n.listedName)
-		if len(n.Plan) > 0 || rebootDue {
+		mayReboot := !r.Has(flagNoReboot) && (!choosesPackages || len(roll.Owed(c, n.listedName).Items) > 0)
+		if len(n.Plan) > 0 || mayReboot && rebootHelps(c, n) {
 			w[n.listedName] = n.Plan
 		}
 	}
 	return w
-}
-
-// rebootedBeforeRetry reports whether the run that a retry continues has rebooted a node. Another reboot wouldn't help then.
-func rebootedBeforeRetry(c kernel.Cluster, name string) bool {
-	return c.History.Rolls.Retry && slices.ContainsFunc(c.History.Rolls.Nodes, func(at turn.Progress) bool {
-		return at.Node == name && at.Reboot.State == turn.Rebooted
-	})
 }
 
 // addRoll adds the steps. All downloads come before the roll, so that no node is touched unless every node has its packages.
@@ -200,7 +193,8 @@ func addRoll(p *kernel.Plan, r kernel.Request, c kernel.Cluster, rs kernel.Resul
 		install := stepInstall.Step(on, apt.InstallCommand(apt.Install, w[name]))
 		// dpkg must not be interrupted, so a cancel or a time limit waits for its end.
 		install.Finishes = true
-		turns = append(turns, roll.Turn{Node: name, Steps: []kernel.Step{install}, Reboot: !r.Has(flagNoReboot), Needed: apt.RebootNeedCommand()})
+		needed := rebootQuestion(c, name, w[name])
+		turns = append(turns, roll.Turn{Node: name, Steps: []kernel.Step{install}, Reboot: !r.Has(flagNoReboot), Needed: needed})
 	}
 	roll.Plan(p, c, rs, roll.Work{Turns: turns})
 }

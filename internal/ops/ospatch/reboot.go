@@ -51,9 +51,10 @@ func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
+	c = withReading(&p, c, nodes, rs, !r.Has(flagAll))
 	var turns []roll.Turn
 	for _, n := range nodes {
-		if r.Has(flagAll) || needsReboot(n) {
+		if r.Has(flagAll) || rebootHelps(c, n) {
 			turns = append(turns, rebootTurn(c, rs, n.listedName, nil))
 		}
 	}
@@ -71,6 +72,8 @@ func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 		p.Nothing = kernel.AllCovered
 	case len(turns) > 0:
 		p.Nothing = withSpared("no node is left that alsbot may reboot", c, p)
+	case slices.ContainsFunc(nodes, needsReboot):
+		p.Nothing = "no node needs a reboot that would help"
 	default:
 		p.Nothing = "no node asks for a reboot"
 		p.Next = kernel.Advise("To reboot anyway, type %s.", command(r, c, "os", "reboot", "--all"))

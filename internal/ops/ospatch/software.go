@@ -17,8 +17,8 @@ func PlannedPackages(p kernel.Plan) (all []kernel.Software) {
 	return kernel.SortedSoftware(all)
 }
 
-// ProvedPackages returns, by release, the package versions that a successful run has left on its nodes. A version doesn't count for
-// a node that had a newer one by the time of the installation.
+// ProvedPackages returns, by release, the package versions that a successful run has left on its nodes, together with the runs that
+// it continues. A version doesn't count for a node that had a newer one by the time of the installation.
 func ProvedPackages(p kernel.Plan, after kernel.OSReading) map[string][]kernel.Software {
 	w := workOf(p)
 	proved := map[string][]kernel.Software{}
@@ -29,10 +29,35 @@ func ProvedPackages(p kernel.Plan, after kernel.OSReading) map[string][]kernel.S
 			}
 		}
 	}
+	for release, earlier := range after.Earlier {
+		for _, one := range earlier {
+			// A proof has one version of a package, which is the later run's.
+			if !slices.ContainsFunc(proved[release], func(later kernel.Software) bool { return later.Name == one.Name }) {
+				proved[release] = append(proved[release], one)
+			}
+		}
+	}
 	for release, list := range proved {
 		proved[release] = kernel.SortedSoftware(list)
 	}
 	return proved
+}
+
+// noteEarlier records in a reading which of the versions that the runs before a retry were to install are on the nodes now.
+func noteEarlier(reading *kernel.OSReading, attempted []kernel.Software, nodes []node) {
+	if reading == nil || len(attempted) == 0 {
+		return
+	}
+	reading.Earlier = map[string][]kernel.Software{}
+	for _, n := range nodes {
+		release := n.Release.String()
+		for _, one := range attempted {
+			has := n.Installed[one.Name]
+			if has.State == "installed" && has.Version == one.Version && !slices.Contains(reading.Earlier[release], one) {
+				reading.Earlier[release] = append(reading.Earlier[release], one)
+			}
+		}
+	}
 }
 
 // noteNewer records in a reading which planned packages each node had in a newer version during its installation.

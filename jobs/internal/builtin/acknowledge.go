@@ -65,12 +65,16 @@ func (c call) acknowledge(ctx context.Context) (reply.Answer, error) {
 func acknowledgeRun(tx store.Tx, r *runs.Run, d runs.Decision) (ans reply.Answer, err error) {
 	queue, err := queueWithout(tx, r)
 	text := fmt.Sprintf("Run %s is acknowledged. The %s.", r.ID, queue)
+	leftUnfinished, unread := runs.LeftUnfinished(tx, *r)
 	switch {
-	case err != nil:
-		return ans, err
+	case err != nil, unread != nil:
+		return ans, errors.Join(err, unread)
 	case r.State == runs.Lost && r.Settled != nil:
 		return reply.Answer{Text: fmt.Sprintf("Run %s was already acknowledged by %s. The %s.", r.ID, r.Settled.By.Name(), queue)},
 			runs.ErrUnchanged
+	case leftUnfinished && r.State.Final() && r.State != runs.Lost && r.Settled == nil:
+		text = fmt.Sprintf("Run %s is acknowledged. Its node counts as unfinished until it passes its checks. To check now, type `status @%s`.",
+			r.ID, r.Request.Cluster)
 	case r.Unfinished(): // The run has ended without success, and may have left a partial change.
 		text = fmt.Sprintf("Run %s is acknowledged. The daily report and monitoring no longer name it.", r.ID)
 	case r.State != runs.Lost:

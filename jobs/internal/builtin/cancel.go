@@ -61,10 +61,11 @@ func (c call) retry(ctx context.Context) (command string, err error) {
 	}
 	// The flags that say how a run starts, such as --at, are repeated only while its time is still to come.
 	req := r.Request.Plain()
+	hadItsTurn := hasUsedItsTime(r) || !r.Started.IsZero() || r.State == runs.Failed && !r.Queued.IsZero() && r.Ended.After(r.At)
 	if time.Now().Before(r.At) {
 		req = r.Request
-	} else if !r.At.IsZero() && time.Since(r.At) > time.Hour && !hasUsedItsTime(r) {
-		// A change that was planned for the night must not start by day unnoticed.
+	} else if !r.At.IsZero() && time.Since(r.At) > time.Hour && !hadItsTurn {
+		// A change that was planned for the night, and never had its turn, must not start by day unnoticed.
 		req.Reason = ""
 		return "", &kernel.Refusal{Text: "Run " + r.ID + " was meant for " + r.Request.Flag(kernel.FlagAt),
 			Next: kernel.Offer("To start it now, type %s. For another time, add --at.", kernel.Typed(kernel.Command(req)))}

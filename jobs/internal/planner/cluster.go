@@ -68,7 +68,6 @@ func (p *Planner) clusterOf(ctx context.Context, op kernel.Operation, r runs.Run
 	if cluster.History, err = p.Ledger.History(ctx, r.Request, op.Archives, op.Earlier); err != nil {
 		return cluster, err
 	}
-	cluster.History.Rolls.Retry = r.Retry
 	// An archive of an unknown cluster may be this cluster's, under a former name.
 	cluster.History.Foreign = slices.DeleteFunc(cluster.History.Foreign, func(a backups.Archive) bool {
 		of, known := p.Config.Cluster(a.Cluster)
@@ -76,7 +75,7 @@ func (p *Planner) clusterOf(ctx context.Context, op kernel.Operation, r runs.Run
 	})
 	if err := p.Store.View(ctx, func(tx store.Tx) (err error) {
 		cluster.Changed, err = runs.LastChange(tx, c.Name)
-		return err
+		return errors.Join(err, runs.AddContinued(tx, r, &cluster.History))
 	}); err != nil {
 		return cluster, err
 	}

@@ -19,6 +19,7 @@ import (
 	"alsbot/internal/kernel"
 	"alsbot/internal/leftroles"
 	"alsbot/internal/procedure"
+	"alsbot/internal/roll"
 	"alsbot/jobs/internal/access"
 	"alsbot/jobs/internal/driver"
 	"alsbot/jobs/internal/policy"
@@ -152,6 +153,9 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (kernel.Cluster, kernel
 	if err != nil {
 		return cluster, plan, err
 	}
+	if err := p.settleWithMachines(ctx, &cluster, &plan); err != nil {
+		return cluster, plan, err
+	}
 	if seen, err = p.checkContact(ctx, op, cluster, &plan, seen); err != nil {
 		return cluster, plan, err
 	}
@@ -207,15 +211,22 @@ func (p *Planner) addBindings(ctx context.Context, r runs.Run, cluster kernel.Cl
 	if err := p.Promotions().WarnOfUnproved(ctx, r.Request.Cluster, cluster.Like, plan); err != nil {
 		return err
 	}
-	return p.addWarnings(ctx, r, continuedRun(cluster, *plan), plan)
+	return p.addWarnings(ctx, r, cluster.History.Rolls.Run, plan)
 }
 
-// continuedRun returns the ID of the run whose roll a retry continues, or "".
-func continuedRun(cluster kernel.Cluster, plan kernel.Plan) string {
-	if left := cluster.History.Rolls; left.Retry && plan.Roll != nil {
-		return left.Run
+// settleWithMachines records what the checks of a plan have read of the machines. It stops a retry that would call its work done
+// although their records say otherwise.
+func (p *Planner) settleWithMachines(ctx context.Context, cluster *kernel.Cluster, plan *kernel.Plan) error {
+	roll.RefuseIfOwed(plan, *cluster)
+	if plan.Roll != nil {
+		cluster.History.Rolls.Drained = plan.Roll.Drained
 	}
-	return ""
+	seen := kernel.Data{OS: plan.OS}
+	plan.OS = nil
+	if seen.OS == nil {
+		return nil
+	}
+	return p.Store.Update(ctx, func(tx store.Tx) error { return runs.RecordMachines(tx, *cluster, seen) })
 }
 
 // addWarnings adds to a plan what approvers need to know about other runs. If the run destroys data, it also adds the last good

@@ -4,7 +4,9 @@ package promotion
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 
 	"alsbot/als"
 	"alsbot/config"
@@ -55,7 +57,14 @@ func (f Finder) Proof(ctx context.Context, r runs.Run) (*kernel.Proof, error) {
 	}
 	var earlier runs.Run
 	var kept bool
-	if err := f.Store.View(ctx, func(tx store.Tx) (err error) { earlier, kept, err = runs.Get(tx, id); return err }); err != nil {
+	err := f.Store.View(ctx, func(tx store.Tx) (err error) {
+		earlier, kept, err = runs.Get(tx, id)
+		if kept && err == nil {
+			earlier, err = completedBy(tx, earlier)
+		}
+		return err
+	})
+	if err != nil {
 		return nil, err
 	}
 	proof := r.Cluster.Like
@@ -73,6 +82,30 @@ func (f Finder) Proof(ctx context.Context, r runs.Run) (*kernel.Proof, error) {
 		return proof, nil
 	}
 	return proof, f.requireStillInstalled(ctx, earlier, *proof)
+}
+
+// completedBy returns the retry that has completed a roll which had stopped. For any other run, it returns that run.
+func completedBy(tx store.Tx, stopped runs.Run) (runs.Run, error) {
+	if !stopped.State.Final() || stopped.State == runs.Succeeded || stopped.Plan == nil || stopped.Plan.Roll == nil {
+		return stopped, nil
+	}
+	var later []string
+	err := runs.LatestSince(tx, stopped.Request.Cluster, stopped.Asked, runs.Head, func(h runs.Run) bool {
+		if h.State == runs.Succeeded && h.Request.Operation == stopped.Request.Operation {
+			later = append(later, h.ID)
+		}
+		return true
+	})
+	for _, id := range slices.Backward(later) {
+		retry, _, unread := runs.Get(tx, id)
+		continued, unreadBefore := runs.Continued(tx, retry)
+		err = errors.Join(err, unread, unreadBefore)
+		_, proves := report.Proved(retry)
+		if proves && slices.ContainsFunc(continued, func(r runs.Run) bool { return r.ID == stopped.ID }) {
+			return retry, err
+		}
+	}
+	return stopped, err
 }
 
 // requireVisible gives the same refusal for a run that the store lacks and for one that the person may not see.

@@ -152,7 +152,7 @@ func (c *Conductor) runOf(seq runs.Run, i int) (runs.Run, kernel.Operation, erro
 	}
 	return runs.Run{
 		ID: memberID(seq, i), Text: kernel.Command(req), Request: req, Effect: op.Effect(req), By: seq.By, Origin: origin,
-		State: runs.Planned, Asked: time.Now().UTC().Round(0), Retry: m.Retry, Sequence: place,
+		State: runs.Planned, Asked: time.Now().UTC().Round(0), Retry: m.Retry, RetryOf: m.RetryOf, Sequence: place,
 	}, op, nil
 }
 

@@ -1,6 +1,7 @@
 package sequence
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -35,7 +36,7 @@ func (c *Conductor) Continue(ctx context.Context, seq *runs.Run, old runs.Run) e
 			if err != nil {
 				return err
 			}
-			m = runs.Member{Cluster: m.Cluster, Command: m.Command, Retry: m.Retry || m.Run != ""}
+			m = runs.Member{Cluster: m.Cluster, Command: m.Command, Retry: m.Retry || m.Run != "", RetryOf: cmp.Or(m.Run, m.RetryOf)}
 			if done.ID != "" {
 				m = standing(m, done, nil, "")
 			}

@@ -1,0 +1,122 @@
+package roll
+
+import (
+	"slices"
+
+	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
+	"alsbot/internal/prose"
+	"alsbot/internal/turn"
+)
+
+// This file reads in the records of the machines what earlier rolls have left, and plans what follows from that.
+
+// leftItems returns the open items that ended runs have left on a node. A run that is still at work will probably close its own, and
+// a request that waits behind it is planned again.
+func leftItems(c kernel.Cluster, node string) []machine.Item {
+	return slices.DeleteFunc(slices.Clone(c.History.Machines[c.StepNode(node)].Items), func(item machine.Item) bool {
+		return item.ALS != nil || slices.Contains(c.History.Rolls.AtWork, item.Run)
+	})
+}
+
+// drainedItem returns the item of a node that was left drained.
+func drainedItem(c kernel.Cluster, node string) (item machine.Item, drained bool) {
+	return machine.Record{Items: leftItems(c, node)}.Find(machine.Drained)
+}
+
+// Drained returns the nodes that were left drained, in the order of a roll.
+func Drained(c kernel.Cluster) (nodes []string) {
+	for _, node := range Order(c) {
+		if _, drained := drainedItem(c, node); drained {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
+// Owed returns what earlier runs of the requested command have promised a node, and haven't done.
+func Owed(c kernel.Cluster, node string) machine.Record {
+	return machine.Record{Items: slices.DeleteFunc(leftItems(c, node), func(item machine.Item) bool {
+		return !item.Owed || item.Command != c.History.Rolls.Command
+	})}
+}
+
+// stoppedAt returns the run of the requested command that has stopped in a node's turn, or "".
+func stoppedAt(c kernel.Cluster, node string) (run string) {
+	for _, item := range Owed(c, node).Items {
+		if item.Kind == machine.Drained || item.Kind == machine.Unfinished {
+			return item.Run
+		}
+	}
+	// A turn that only reads and has no drain steps leaves no item.
+	if progressOf(c.History.Rolls.Nodes, node).State == turn.Begun {
+		return c.History.Rolls.Run
+	}
+	return ""
+}
+
+// withLeftNodes gives a turn to each node that is drained, or at which the same command has stopped. The turns without steps come
+// first, and then those of the other drained nodes, so that no node leaves service before they are back.
+func withLeftNodes(p *kernel.Plan, c kernel.Cluster, turns []Turn) []Turn {
+	var idle, busy []Turn
+	for _, node := range Order(c) {
+		item, drained := drainedItem(c, node)
+		i := slices.IndexFunc(turns, func(t Turn) bool { return t.Node == node })
+		switch {
+		case drained && c.Scheduled && item.Command != c.History.Rolls.Command:
+			// Nobody has seen this request. The node stays out, and so no other node may leave service.
+			keepDrained(p, c, node, item, len(turns)+len(busy) > 0)
+			continue
+		case i < 0 && (drained || stoppedAt(c, node) != ""):
+			idle = append(idle, Turn{Node: node})
+		case drained:
+			busy = append(busy, turns[i])
+			turns = slices.Delete(turns, i, i+1)
+		}
+		if drained {
+			p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "roll-drained", Subjects: []string{node}, Volatile: true,
+				Text: stillDrained(node, item) + ". This run first puts it back in service"})
+		}
+	}
+	return slices.Concat(idle, busy, turns)
+}
+
+// keepDrained adds the finding about a node that another command has drained. It stops a plan that has work.
+func keepDrained(p *kernel.Plan, c kernel.Cluster, node string, item machine.Item, hasWork bool) {
+	f := kernel.Finding{Level: kernel.Warn, Key: "roll-stays-drained", Subjects: []string{node}, Volatile: true,
+		Text: stillDrained(node, item) + ". A schedule doesn't put it back in service",
+		Fix:  kernel.Advise("Check %s, then type %s.", kernel.NodeName(node), c.Command("undrain", node))}
+	if hasWork {
+		f.Level = kernel.Stop
+		f.Text += ", and takes no other node out"
+	}
+	p.Findings.Add(f)
+}
+
+func stillDrained(node string, item machine.Item) string {
+	text := kernel.NodeName(node) + " is still drained"
+	if item.Run != "" {
+		text += " after " + kernel.Code(item.Command) + " in run " + item.Run
+	}
+	return text
+}
+
+// RefuseIfOwed stops the plan of a retry that would succeed although the run that it continues has left a node drained or unfinished.
+// A roll works those off, so this concerns a procedure that is no longer one.
+func RefuseIfOwed(p *kernel.Plan, c kernel.Cluster) {
+	if _, stopped := p.Stopped(); stopped || p.Roll != nil {
+		return
+	}
+	var nodes []string
+	for _, node := range Order(c) {
+		if slices.ContainsFunc(leftItems(c, node), func(item machine.Item) bool {
+			return (item.Kind == machine.Drained || item.Kind == machine.Unfinished) && slices.Contains(c.History.Rolls.Continued, item.Run)
+		}) {
+			nodes = append(nodes, node)
+		}
+	}
+	if len(nodes) > 0 {
+		p.Findings.Stop(nodeList(nodes)+" "+prose.IsOrAre(len(nodes))+" still drained or unfinished, and this command is no longer a roll",
+			kernel.Advise("To see what is left, type %s.", c.Command("status")))
+	}
+}

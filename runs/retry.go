@@ -1,0 +1,67 @@
+package runs
+
+import (
+	"slices"
+
+	"alsbot/als"
+	"alsbot/internal/kernel"
+	"alsbot/internal/ops/ospatch"
+	"alsbot/internal/turn"
+	"alsbot/store"
+)
+
+// maxContinued limits how far back a retry follows the runs before it.
+const maxContinued = 100
+
+// retryOf returns the ID of the run that a retry continues, or "".
+func (r Run) retryOf() string {
+	// The retries of release 1.1.0 have that run only in their history.
+	if r.RetryOf == "" && r.Retry {
+		return r.Cluster.History.Rolls.Run
+	}
+	return r.RetryOf
+}
+
+// Continued returns the runs that a retry continues: the one that it names, the one which that run names, and so on. The list ends
+// before a run that has succeeded, because the retry of such a run starts anew.
+func Continued(tx store.Tx, r Run) (earlier []Run, err error) {
+	for id := r.retryOf(); id != "" && len(earlier) < maxContinued; {
+		before, kept, err := records.Get(tx, id)
+		if err != nil || !kept || before.State == Succeeded {
+			return earlier, err
+		}
+		earlier = append(earlier, before)
+		id = before.retryOf()
+	}
+	return earlier, nil
+}
+
+// AddContinued adds to a run's history what the runs that it continues have done.
+func AddContinued(tx store.Tx, r Run, h *kernel.History) error {
+	earlier, err := Continued(tx, r)
+	h.Rolls.Retry = r.Retry
+	for _, before := range earlier {
+		h.Rolls.Continued = append(h.Rolls.Continued, before.ID)
+	}
+	earlier = slices.DeleteFunc(earlier, func(before Run) bool {
+		// A procedure whose definition has changed does other work.
+		return before.Started.IsZero() || before.Plan == nil || before.Plan.Roll == nil || before.Request.Definition != r.Request.Definition
+	})
+	for _, before := range earlier {
+		if before.Plan.Operation == ospatch.Patch.Name {
+			h.Attempted = append(h.Attempted, als.SoftwareOf(*before.Plan)...)
+		}
+	}
+	h.Attempted = kernel.SortedSoftware(h.Attempted)
+	if len(earlier) == 0 {
+		return err
+	}
+	// The progress of the last run includes that of the runs before it. If all turns are done, only the verification has failed,
+	// and the retry repeats the work.
+	progress := earlier[0].RollProgress()
+	if slices.ContainsFunc(progress, func(at turn.Progress) bool { return at.State != turn.Done }) {
+		h.Rolls.Run = earlier[0].ID
+		h.Rolls.Nodes = progress
+	}
+	return err
+}
