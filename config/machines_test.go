@@ -58,8 +58,10 @@ func TestAMachineObeysTheWindowsOfAllItsNames(t *testing.T) {
 		"only the other name has windows": {web: "Sat 02:00-05:00", opens: "Sat 02:00"},
 		"the windows overlap":             {fleet: "01:00-04:00", web: "Sat 02:00-05:00", db: "Sat 03:00-06:00", opens: "Sat 03:00"},
 		"the zones differ":                {fleet: "Sat 00:00-05:00", web: "Sat 03:00-06:00 Europe/Berlin", opens: "Sat 02:00"},
-		"one name never overlaps":         {fleet: "Sat 01:00-04:00", web: "Sun 02:00-05:00", db: "03:00-06:00", opens: "Sat 03:00", warns: true},
-		"the others exclude each other":   {web: "Sat 02:00-05:00", db: "Sun 02:00-05:00", opens: "Fri 00:00", warns: true},
+		"one name never overlaps": {
+			fleet: "Sat 01:00-04:00", web: "Sun 02:00-05:00", db: "03:00-06:00", opens: "Sat 03:00", warns: true,
+		},
+		"the others exclude each other": {web: "Sat 02:00-05:00", db: "Sun 02:00-05:00", opens: "Fri 00:00", warns: true},
 	} {
 		c := load(t, minimal+hostsCluster("fleet", "windows: ["+test.fleet+"]", "one:22", "two:22")+
 			hostsCluster("web", "windows: ["+test.web+"]", "one:22")+hostsCluster("db", "windows: ["+test.db+"]", "two:22"))

@@ -113,7 +113,8 @@ func mayTouch(machines *machine.Index, r Row, clusters []string) bool {
 	}
 	for _, host := range machines.Of(r.Cluster) {
 		if host.Node == words[flag+1] {
-			return slices.ContainsFunc(machines.Names(host.ID), func(name machine.Name) bool { return slices.Contains(clusters, name.Cluster) })
+			isAsked := func(name machine.Name) bool { return slices.Contains(clusters, name.Cluster) }
+			return slices.ContainsFunc(machines.Names(host.ID), isAsked)
 		}
 	}
 	return true

@@ -17,8 +17,10 @@ func TestOnlyANewNameForTheSameMachinesIsARename(t *testing.T) {
 		clusters []config.Cluster
 		want     map[string]string
 	}{
-		"a new name":               {map[string][]string{"web": marksOf(web)}, []config.Cluster{twin}, map[string]string{"web": "twin"}},
-		"a split":                  {map[string][]string{"web": marksOf(web)}, []config.Cluster{hostsAt("one", "a"), hostsAt("two", "b")}, nil},
+		"a new name": {map[string][]string{"web": marksOf(web)}, []config.Cluster{twin}, map[string]string{"web": "twin"}},
+		"a split": {
+			map[string][]string{"web": marksOf(web)}, []config.Cluster{hostsAt("one", "a"), hostsAt("two", "b")}, nil,
+		},
 		"a second name is removed": {map[string][]string{"web": marksOf(web), "twin": marksOf(twin)}, []config.Cluster{twin}, nil},
 		"a new name, after a start": {
 			map[string][]string{"web": append(marksOf(web), successorMark("twin")), "twin": marksOf(twin)},
