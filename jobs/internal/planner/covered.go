@@ -14,20 +14,23 @@ import (
 // covered returns the nodes of a run's cluster on which its sequence has already done the same work, through an earlier cluster.
 func (p *Planner) covered(ctx context.Context, r runs.Run, c config.Cluster) (nodes []string, err error) {
 	machines := p.Config.Machines()
-	if r.Sequence == nil || len(machines.Sharing(c.Name)) == 0 {
+	if len(machines.Sharing(c.Name)) == 0 {
 		return nil, nil
 	}
+	var place *runs.Place
 	var seq runs.Run
 	err = p.Store.View(ctx, func(tx store.Tx) (err error) {
-		seq, _, err = runs.Get(tx, r.Sequence.Run)
+		if place, err = placeOf(tx, r); place != nil {
+			seq, _, err = runs.Get(tx, place.Run)
+		}
 		return err
 	})
-	if err != nil || len(seq.Members) < r.Sequence.Nth {
+	if err != nil || place == nil || len(seq.Members) < place.Nth {
 		return nil, err
 	}
 	done := map[string]bool{}
 	for _, m := range seq.Members {
-		done[m.Cluster] = m.State == runs.Succeeded && m.Command == seq.Members[r.Sequence.Nth-1].Command
+		done[m.Cluster] = m.State == runs.Succeeded && m.Command == seq.Members[place.Nth-1].Command
 	}
 	for _, own := range machines.Of(c.Name) {
 		hadWork := func(other machine.Name) bool {
@@ -38,6 +41,18 @@ func (p *Planner) covered(ctx context.Context, r runs.Run, c config.Cluster) (no
 		}
 	}
 	return nodes, nil
+}
+
+// placeOf returns a run's place in a sequence, or nil. The retry of a member's unfinished run has that run's place.
+func placeOf(tx store.Tx, r runs.Run) (*runs.Place, error) {
+	for r.Sequence == nil && r.RetryOf != "" {
+		earlier, kept, err := runs.Get(tx, r.RetryOf)
+		if err != nil || !kept || earlier.State == runs.Succeeded {
+			return nil, err
+		}
+		r = earlier
+	}
+	return r.Sequence, nil
 }
 
 // isSameWork reports whether an operation does the same to a machine under two names, and can leave the machine out. A procedure
