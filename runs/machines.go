@@ -236,7 +236,8 @@ func recordHealth(tx store.Tx, c kernel.Cluster, seen *kernel.RoleCount) error {
 			err = errors.Join(err, unread)
 			return unread == nil && (!kept || left.Settled != nil && !left.Settled.At.After(seen.At))
 		}
-		failed := machinestore.Update(tx, machine.Name{Cluster: c.Name, Node: node}, func(record *machine.Record) { record.CloseIf(acknowledged) })
+		name := machine.Name{Cluster: c.Name, Node: node}
+		failed := machinestore.Update(tx, name, func(record *machine.Record) { record.CloseIf(acknowledged) })
 		err = errors.Join(err, failed)
 	}
 	return err

@@ -3,6 +3,7 @@ package promotion
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"alsbot/runs"
@@ -108,4 +109,18 @@ func (m team) failAtLastNode() string {
 	m.approve(failed, runs.Failed)
 	m.must(m.Fresh.Fault("apt@"+broken, ""))
 	return failed
+}
+
+func TestAContinuedSequenceGoesOnInsideTheClusterWhereItStopped(t *testing.T) {
+	withTeam(t, bubble.Options{Web: true, Config: bubble.Config{More: "groups: {both: [web, fresh]}"}}, func(m team) {
+		m.must(m.Web.Fault("boot@web2", "unhealthy"))
+		stopped := m.Say(scene.Ann, "os reboot --all @both").Run
+		synctest.Wait()
+		m.approve(m.Run(stopped).Members[0].Run, runs.Failed)
+		m.Ended(stopped, runs.Failed)
+		m.must(m.Web.Fault("unhealthy@web2", ""))
+		continued := m.Say(scene.Ann, "retry "+stopped).Run
+		synctest.Wait()
+		m.says(m.approve(m.Run(continued).Members[0].Run, runs.Succeeded).Verdict.Summary, `Rebooted web3\.`)
+	})
 }
