@@ -20,6 +20,7 @@ import (
 	"alsbot/internal/ops/roles"
 	"alsbot/internal/ops/status"
 	"alsbot/internal/ops/storage"
+	"alsbot/internal/ops/undrain"
 	"alsbot/internal/ops/upgrade"
 	"alsbot/internal/probe"
 	"alsbot/internal/procedure"
@@ -37,6 +38,7 @@ var Operations = kernel.Catalogue{
 	ospatch.Status,
 	ospatch.Patch,
 	ospatch.Reboot,
+	undrain.Undrain,
 	backup.ExportCluster,
 	backup.ExportNode,
 	restore.ImportCluster,

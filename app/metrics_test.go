@@ -16,6 +16,8 @@ import (
 	"alsbot/app"
 	"alsbot/backups"
 	"alsbot/config"
+	"alsbot/internal/machine"
+	"alsbot/internal/machinestore"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -23,7 +25,7 @@ import (
 var update = flag.Bool("update", false, "write the table of docs/metrics.md anew")
 
 // monitored starts a bot that has something to say in every metric: a backup
-// that is too old, and a schedule that runs every second.
+// that is too old, an open item, and a schedule that runs every second.
 func monitored(t *testing.T) (*config.Config, *app.App) {
 	t.Helper()
 	cfg := play(t)
@@ -34,6 +36,10 @@ func monitored(t *testing.T) (*config.Config, *app.App) {
 	}
 	at := time.Now().Add(-50 * time.Hour)
 	if err := st.Update(t.Context(), func(tx store.Tx) error {
+		reboot := func(r *machine.Record) { r.Open(machine.Item{Kind: machine.NeedsReboot, Since: at}) }
+		if err := machinestore.Update(tx, machine.Name{Cluster: "prod", Node: "core"}, reboot); err != nil {
+			return err
+		}
 		return store.Bucket[backups.Archive]{Name: "backups"}.Put(tx, "prod/"+at.UTC().Format("20060102T150405.000000000Z"), backups.Archive{
 			Run: "aaaaaaaaaa", Operation: "export cluster", Cluster: "prod", Path: "/mnt/nas/a.tgz", Size: 1 << 30, Verdict: "verified", At: at,
 			Copies: []backups.Copy{{Place: "/var/backups/a.tgz"}},

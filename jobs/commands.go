@@ -115,7 +115,9 @@ func hookProblem(cfg *config.Config, all kernel.Catalogue, h config.Hook) (key, 
 func rival(all kernel.Catalogue, procedure kernel.Operation) string {
 	name := procedure.Name
 	for _, op := range all {
-		apart := procedure.Kinds == kernel.OnHosts && !op.AvailableOn(kernel.HostsCluster) && op.Name != name
+		// A config for plain hosts may have a procedure such as `nodes check` from before they had the command `nodes`.
+		free := !op.AvailableOn(kernel.HostsCluster) || op.Name == "nodes"
+		apart := procedure.Kinds == kernel.OnHosts && free && op.Name != name
 		if !apart && (strings.HasPrefix(op.Name+" ", name+" ") || strings.HasPrefix(name+" ", op.Name+" ")) {
 			return op.Name
 		}

@@ -9,6 +9,7 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -45,6 +46,8 @@ type Cluster struct {
 	Lost    []string         `json:"lost,omitempty"`     // Lost has the runs whose outcome is unknown.
 	Unheard string           `json:"unheard,omitempty"`  // Unheard is a run whose node doesn't answer.
 	OldCode []kernel.OldCode `json:"old_code,omitempty"` // OldCode has the roles that weren't restarted after a patch.
+	// Items has the open items of the cluster's machines, the most urgent first.
+	Items []machine.Shown `json:"open_items,omitempty"`
 	// Unfinished has the changes that began and didn't succeed, unless the same operation has succeeded since.
 	Unfinished []Run `json:"unfinished,omitempty"`
 	Unreviewed []Run `json:"unreviewed,omitempty"`
@@ -136,6 +139,8 @@ func readRecords(tx store.Tx, cfg *config.Config, in config.Cluster, now time.Ti
 	c.Lost, err = runs.LostOn(tx, c.Name)
 	errs = append(errs, err)
 	c.OldCode, err = runs.OldCode(tx, c.Name)
+	errs = append(errs, err)
+	c.Items, err = OpenItems(tx, cfg, in)
 	errs = append(errs, err)
 	c.Unfinished, err = unfinished(tx, c.Name, now)
 	errs = append(errs, err)

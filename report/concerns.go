@@ -9,7 +9,8 @@ import (
 
 	"alsbot/backups"
 	"alsbot/internal/kernel"
-	"alsbot/internal/oldcode"
+	"alsbot/internal/machine"
+	"alsbot/internal/openitem"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
 	"alsbot/runs"
@@ -30,6 +31,7 @@ type Concern struct {
 const (
 	Backup      = "backup"
 	Change      = "change"
+	Drained     = "drained"
 	Node        = "node"
 	Maintenance = "maintenance"
 	export      = "export"
@@ -42,7 +44,7 @@ const (
 )
 
 // Recorded lists the kinds of concerns that follow from the store alone, without reading the cluster.
-var Recorded = []string{Change, export, Backup, copies, sizes, duration, rehearsal, archives, oldCode, Node}
+var Recorded = []string{Drained, Change, export, Backup, copies, sizes, duration, rehearsal, archives, oldCode, Node}
 
 // The other kinds come from the last reading or from a person's action. The hourly watch doesn't follow them.
 const (
@@ -114,19 +116,14 @@ func (c Cluster) watched(tx store.Tx, now time.Time) (list []Concern, err error)
 
 // recorded returns the concerns that follow from the store alone.
 func (c Cluster) recorded(now time.Time) []Concern {
-	var list concerns
-	if half := halfChanged(c.Unfinished); half.Text != "" {
-		list = append(list, half)
-	}
+	list := slices.Concat(asOne(itemConcerns(c.items(), machine.Drained, Drained)), c.unfinishedConcerns())
 	if c.HasBackups() {
 		c.judgeBackups(&list, now)
 	}
 	if len(c.Archives) > 0 {
 		list.add(archives, "backups @"+c.Name, "%s", some(c.Archives))
 	}
-	if text, run := oldcode.Summary(c.OldCode); text != "" {
-		list.add(oldCode, "run "+run, "%s", text)
-	}
+	list = append(list, c.oldCodeConcerns()...)
 	if c.Unheard != "" {
 		list.add(Node, "run "+c.Unheard, "the node of run %s doesn't answer", c.Unheard)
 	}
@@ -135,10 +132,9 @@ func (c Cluster) recorded(now time.Time) []Concern {
 
 // halfChanged returns the concern about runs that may have left a partial change. Without such runs, it has no text.
 func halfChanged(by []Run) Concern {
-	became := map[string]string{"failed": "failed", "cancelled": "was cancelled after it had begun", "unconfirmed": "isn't confirmed"}
 	var half []string
 	for _, r := range by {
-		half = append(half, fmt.Sprintf("run %s (%s) %s", r.ID, printed.Printable(r.Text, 60), became[r.State]))
+		half = append(half, fmt.Sprintf("run %s (%s) %s", r.ID, printed.Printable(r.Text, 60), openitem.HowItEnded(r.State)))
 	}
 	if half == nil {
 		return Concern{}

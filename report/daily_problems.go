@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
 	"alsbot/internal/prose"
 )
 
@@ -147,5 +148,6 @@ func (d Day) explains(r Run) bool {
 	if d.Contact.Lost() {
 		return r.Cluster == d.Name && r.Effect == kernel.Read
 	}
-	return slices.Contains(d.Lost, r.ID) || slices.ContainsFunc(d.Unfinished, func(half Run) bool { return half.ID == r.ID })
+	return slices.Contains(d.Lost, r.ID) || d.hasItemOf(r.ID, machine.Unfinished) ||
+		slices.ContainsFunc(d.Unfinished, func(half Run) bool { return half.ID == r.ID })
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
 	"alsbot/internal/prose"
 	"alsbot/runs"
 )
@@ -70,11 +71,14 @@ func (d Day) patchesCell(now time.Time) string {
 }
 
 func (d Day) rolesCell() string {
+	drained := d.items().Where(func(item machine.Shown) bool { return item.Kind == machine.Drained }).Nodes()
 	switch {
 	case d.Roles == nil:
 		return "?"
 	case d.Roles.Down > 0:
 		return fmt.Sprintf("%d down", d.Roles.Down)
+	case len(drained) > 0:
+		return fmt.Sprintf("%d drained", len(drained))
 	}
 	return "run"
 }

@@ -36,6 +36,7 @@ type Part struct {
 	Concerns []Concern
 
 	word   string // word is what texts call the part, if that isn't Name.
+	busy   bool   // busy is true if the run in Health.AtWork is the reason why the state is Unknown.
 	absent bool   // absent is true if the cluster has no such part.
 }
 
@@ -45,6 +46,8 @@ type Health struct {
 
 	// Problems lists what is wrong, the worst first. For an unreachable cluster, the lost contact is the only problem.
 	Problems []Concern
+	// AtWork says, as a clause, on which machines a run is at work; "" if on none. That is no problem, and raises no alert.
+	AtWork string
 }
 
 // The buckets in which a cluster's health can change without a run or a message. A screen that stays open watches them.
@@ -76,27 +79,30 @@ func (h Health) Parts() []Part {
 // Unreachable reports whether there is no contact with the cluster's core, or with any of its plain hosts.
 func (h Health) Unreachable() bool { return h.Contact.State == Bad }
 
-// State is Bad if there is a problem, Good if every part is good, and Unknown otherwise.
+// State is Bad if there is a problem, Good if every part is good and no run is at work on a machine, and Unknown otherwise.
 func (h Health) State() State {
 	switch {
 	case len(h.Problems) > 0:
 		return Bad
-	case slices.ContainsFunc(h.Parts(), func(p Part) bool { return p.State != Good }):
+	case h.AtWork != "", slices.ContainsFunc(h.Parts(), func(p Part) bool { return p.State != Good }):
 		return Unknown
 	}
 	return Good
 }
 
-// Doubts returns clauses that say which parts are unknown and why. For an unreachable cluster it returns none, because the lost
-// contact explains them all.
+// Doubts returns clauses that say which parts are unknown and why, after AtWork if that is set. For an unreachable cluster it returns
+// none, because the lost contact explains them all.
 func (h Health) Doubts() (clauses []string) {
 	if h.Unreachable() {
 		return nil
 	}
+	if h.AtWork != "" {
+		clauses = append(clauses, h.AtWork)
+	}
 	var reasons []string
 	names := map[string][]string{}
 	for _, p := range h.Parts() {
-		if p.State != Unknown {
+		if p.State != Unknown || p.busy {
 			continue
 		}
 		why := "unknown: " + p.Why
@@ -134,6 +140,7 @@ const (
 	rankUnreachable = iota
 	rankLost
 	rankRoles
+	rankDrained
 	rankBackup
 	rankChange
 	rankPatches
@@ -142,8 +149,8 @@ const (
 	rankGood
 )
 
-// Rank orders problems, the lowest first: unreachable; a run with an unknown outcome; roles down; a backup that failed,
-// is late or is missing; a change that broke off; urgent patches; the rest.
+// Rank orders problems, the lowest first: unreachable; a run with an unknown outcome; roles down; a drained machine;
+// a backup that failed, is late or is missing; a change that broke off; urgent patches; the rest.
 func (c Concern) Rank() int {
 	switch {
 	case c.Kind == Unreachable:
@@ -152,6 +159,8 @@ func (c Concern) Rank() int {
 		return rankLost
 	case c.Kind == Roles:
 		return rankRoles
+	case c.Kind == Drained:
+		return rankDrained
 	case c.Kind == Backup, c.Kind == export:
 		return rankBackup
 	case c.Kind == Change:
@@ -188,20 +197,23 @@ func (c Cluster) Health(now time.Time) Health {
 	}
 	h := Health{
 		Contact:     part("contact", c.Contact.At, c.contactDoubt(now), Unreachable),
-		Roles:       part("roles", c.Roles.at(), c.doubt(c.Roles, "status", RolesFresh, now), Roles, Change),
+		Roles:       part("roles", c.Roles.at(), c.doubt(c.Roles, "status", RolesFresh, now), Roles, Drained, Change),
 		Backup:      part("backup", backedUp, "", Backup, export, archives, copies, sizes, duration, rehearsal),
 		Patches:     part("patches", c.Patches.at(), c.doubt(c.Patches, "patch status", PatchesFresh, now), Patches, oldCode),
 		Queue:       part("queue", now, "", Lost, Node, other),
 		Freeze:      part("freeze", now, "", Frozen),
 		Maintenance: part("maintenance", c.Mode.at(), c.doubt(c.Mode, "maintenance status", hourlyFresh, now), Maintenance),
 		Problems:    all,
+		AtWork:      c.atWork(),
 	}
+	h.Roles.busy = c.outdatedByWork(c.Roles)
 	h.Contact.Check = CheckAgain(c.Name)
 	h.Roles.Check = CheckAgain(c.Name)
 	h.Patches.Check = kernel.Typed("patch status @" + c.Name)
 	h.Maintenance.Check = kernel.Typed("maintenance status @" + c.Name)
 	if c.IsHosts() {
-		h.Patches = part("patches", c.Updates().At, c.osDoubt(now), Patches)
+		h.Patches = part("patches", c.Updates().At, c.osDoubt(now), Patches, oldCode)
+		h.Patches.busy = c.outdatedByWork(c.OS)
 		h.forHosts(c)
 	}
 	if h.Unreachable() {
@@ -290,7 +302,7 @@ func (c Cluster) allConcerns(now time.Time) []Concern {
 		list.add(Patches, "patch status @"+c.Name, "%s", n.Doubt)
 	}
 	if c.IsHosts() {
-		list = append(list, c.Updates().concerns(c.Name)...)
+		list = append(list, c.Updates().concerns()...)
 	}
 	return list
 }

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
+	"alsbot/internal/openitem"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
 	"alsbot/runs"
@@ -23,6 +25,8 @@ const (
 	readOS = "os status"
 	// maxReason is how many characters a screen shows of why a node's updates are unknown.
 	maxReason = 160
+	// inRecords is the text of a stored reading for which Reading.InRecords is true.
+	inRecords = "in records"
 )
 
 // RecordOS is the EndHook that records what a run has read of the operating system's updates. A reading of some nodes replaces
@@ -38,6 +42,7 @@ func RecordOS(tx store.Tx, r *runs.Run) error {
 		at = cmp.Or(seen.At, began(*r))
 	}
 	seen.At = at
+	stored := runs.Run{ID: r.ID, Effect: kernel.Read, Asked: at, Started: at, Text: inRecords}
 	last, err := lastOS(tx, r.Request.Cluster)
 	switch {
 	case err != nil:
@@ -46,9 +51,13 @@ func RecordOS(tx store.Tx, r *runs.Run) error {
 		return nil
 	case last != nil && seen.Partial:
 		seen = withNodes(*last.Data.OS, seen)
+		if !last.InRecords {
+			stored.Text = ""
+		}
 	}
-	return lastReadings.Put(tx, key, runs.Run{ID: r.ID, Effect: kernel.Read, Asked: at, Started: at,
-		Cluster: kernel.Cluster{Changed: r.Cluster.Changed, Core: r.Cluster.Core}, Verdict: &kernel.Verdict{Data: kernel.Data{OS: &seen}}})
+	stored.Cluster = kernel.Cluster{Changed: r.Cluster.Changed, Core: r.Cluster.Core}
+	stored.Verdict = &kernel.Verdict{Data: kernel.Data{OS: &seen}}
+	return lastReadings.Put(tx, key, stored)
 }
 
 // withNodes returns an earlier reading with the nodes of a newer one.
@@ -75,7 +84,8 @@ func lastOS(tx store.Tx, cluster string) (*Reading, error) {
 		r.Started.After(time.Now().Add(time.Minute)) {
 		return nil, errors.Join(err, unknown)
 	}
-	return &Reading{Run: r.ID, At: r.Started, Data: r.Verdict.Data, lastChange: r.Cluster.Changed}, errors.Join(err, unknown)
+	reading := Reading{Run: r.ID, At: r.Started, Data: r.Verdict.Data, InRecords: r.Text == inRecords, lastChange: r.Cluster.Changed}
+	return &reading, errors.Join(err, unknown)
 }
 
 // changesOS reports whether a run has begun to install updates of the operating system, or to reboot for them.
@@ -95,10 +105,56 @@ type Updates struct {
 	Unknown []string
 	// At is when the oldest part was read.
 	At time.Time
+
+	// items has the reboots and the security updates that the machines need.
+	items openitem.List
 }
 
-// Updates sums up the last reading of the operating system. It is the zero value if there is none.
-func (c Cluster) Updates() (u Updates) {
+// Updates sums up the last reading of the operating system, and the machines' open items about it.
+func (c Cluster) Updates() Updates {
+	u := c.lastUpdates()
+	u.items = c.items().Where(func(item machine.Shown) bool {
+		heldBack := item.Kind == machine.Updates && item.ByHand // Held has those nodes.
+		return item.Kind == machine.NeedsReboot || item.Kind == machine.Updates && !heldBack
+	})
+	if c.OS != nil && !c.OS.InRecords {
+		u.adopt(machine.NeedsReboot, u.Reboot)
+		u.adopt(machine.Updates, u.Insecure)
+	}
+	u.Reboot = u.nodesWith(machine.NeedsReboot)
+	u.Insecure = u.nodesWith(machine.Updates)
+	if len(u.Insecure) == 0 {
+		u.Security = 0
+		u.Names = nil
+	}
+	for i, item := range u.items.Items {
+		if item.Kind != machine.Updates {
+			continue
+		}
+		if item.Count == 0 { // The updates were read under another name of the machine.
+			u.Security = max(u.Security, len(item.Subjects))
+		}
+		u.items.Items[i].Count = max(u.Security, len(u.Names))
+	}
+	return u
+}
+
+func (u Updates) nodesWith(kind machine.Kind) []string {
+	return u.items.Where(func(item machine.Shown) bool { return item.Kind == kind }).Nodes()
+}
+
+// adopt adds an item for each node that has a need according to a reading of an earlier alsbot, which kept no records of machines.
+func (u *Updates) adopt(kind machine.Kind, nodes []string) {
+	recorded := u.nodesWith(kind)
+	for _, node := range nodes {
+		if !slices.Contains(recorded, node) {
+			u.items.Items = append(u.items.Items, machine.Shown{Node: node, Item: machine.Item{Kind: kind, Since: u.At}})
+		}
+	}
+}
+
+// lastUpdates sums up the last reading of the operating system. It is the zero value if there is none.
+func (c Cluster) lastUpdates() (u Updates) {
 	if c.OS == nil || c.OS.Data.OS == nil {
 		return u
 	}
@@ -143,12 +199,12 @@ func (u *Updates) add(n kernel.OSNode) {
 }
 
 // concerns returns what is wrong with the operating system of a cluster, the worst first.
-func (u Updates) concerns(cluster string) (list concerns) {
+func (u Updates) concerns() (list concerns) {
 	on := func(nodes []string) string { return named(nodes, len(nodes), maxNames, ", ") }
-	status := readOS + " @" + cluster
-	if len(u.Insecure) > 0 {
-		list.add(Patches, "os patch @"+cluster, "%s missing on %s", prose.Count(max(u.Security, len(u.Names)), "security update"),
-			on(u.Insecure)).Critical = true
+	status := readOS + " @" + u.items.Cluster
+	list = itemConcerns(u.items, machine.Updates, Patches)
+	for i := range list {
+		list[i].Critical = true
 	}
 	if len(u.Unsupported) > 0 {
 		list.add(Patches, status, "the release on %s is no longer supported", on(u.Unsupported)).Critical = true
@@ -156,16 +212,13 @@ func (u Updates) concerns(cluster string) (list concerns) {
 	if len(u.Held) > 0 {
 		list.add(Patches, status, "security updates are held back on %s", on(u.Held))
 	}
-	if len(u.Reboot) > 0 {
-		list.add(Patches, "os reboot @"+cluster, "a reboot is needed on %s", on(u.Reboot))
-	}
-	return list
+	return append(list, itemConcerns(u.items, machine.NeedsReboot, Patches)...)
 }
 
 // String says all that the reading has found, as a clause without its age.
 func (u Updates) String() string {
 	var clauses []string
-	for _, w := range u.concerns("") {
+	for _, w := range u.concerns() {
 		clauses = append(clauses, w.Text)
 	}
 	if len(u.Unknown) > 0 {

@@ -34,7 +34,13 @@ func (h Health) Headline() string {
 	switch h.State() {
 	case Bad:
 		worst := printed.Printable(h.Problems[0].Text, maxHeadline)
-		if more := len(h.Problems) - 1; more > 0 {
+		more := len(h.Problems) - 1
+		// A drained machine is easy to forget, so no worse problem hides it.
+		if i := slices.IndexFunc(h.Problems, func(about Concern) bool { return about.Kind == Drained }); i > 0 {
+			worst += "; " + printed.Printable(h.Problems[i].Text, maxHeadline)
+			more--
+		}
+		if more > 0 {
 			worst += " (and " + prose.Count(more, "other problem") + ")"
 		}
 		return worst

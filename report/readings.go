@@ -23,8 +23,10 @@ type Reading struct {
 	// Failed names a later run that tried to read the subject again and failed, if there is one.
 	Failed string `json:"failed,omitempty"`
 	// FailedAt is when the failed attempt began. It is also set for alsbot's periodic checks, which have no run.
-	FailedAt   time.Time `json:"failed_at,omitzero"`
-	lastChange string    // lastChange is the last run that changed the cluster before the reading, regardless of clocks.
+	FailedAt time.Time `json:"failed_at,omitzero"`
+	// InRecords is true if the records of the machines have what this reading of the operating system has found. They may be newer.
+	InRecords  bool   `json:"in_records,omitempty"`
+	lastChange string // lastChange is the last run that changed the cluster before the reading, regardless of clocks.
 }
 
 // subjectMode is maintenance mode as the subject of a reading.

@@ -11,6 +11,8 @@ import (
 
 	"alsbot/config"
 	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
+	"alsbot/internal/openitem"
 	"alsbot/internal/printed"
 	"alsbot/internal/prose"
 	"alsbot/report"
@@ -73,6 +75,7 @@ func (u *Upkeep) checkClusters(ctx context.Context) {
 // rolesCheck is what one check has found of a cluster's roles.
 type rolesCheck struct {
 	began   time.Time
+	hosts   bool // hosts is true for plain hosts, whose checks take the place of roles.
 	verdict kernel.Verdict
 	down    roleStates // down is nil if the roles couldn't be read.
 	changes []runs.Run // changes has the runs since the previous check. It is empty if all roles run.
@@ -80,7 +83,7 @@ type rolesCheck struct {
 
 // checkCluster checks a cluster's contact and roles once, and posts the alerts and recoveries that follow.
 func (u *Upkeep) checkCluster(ctx context.Context, c config.Cluster) (err error) {
-	check := rolesCheck{began: time.Now().UTC().Round(0)}
+	check := rolesCheck{began: time.Now().UTC().Round(0), hosts: c.IsHosts()}
 	if check.verdict, err = u.engine.CheckRoles(ctx, c.Name); err != nil {
 		return err
 	}
@@ -166,7 +169,7 @@ func (a *alerter) noteRoles(check rolesCheck) error {
 		return a.alertRoles(check)
 	case a.RolesDown && check.down != nil && len(found)+len(a.Told) == 0:
 		a.RolesDown = false
-		return a.tell(config.OnRolesDown, "✅", recovered(a.cluster, check))
+		return a.tellRecovery(check)
 	}
 	return nil
 }
@@ -184,6 +187,11 @@ func (a *alerter) alertRoles(check rolesCheck) error {
 	a.RolesDown = true
 	a.Told = slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.Told, a.Found))))
 	name := a.cluster.Name
+	for _, about := range known.Health(a.now).Roles.Concerns {
+		if about.Kind == report.Drained {
+			text += "; " + about.Text
+		}
+	}
 	return a.tell(config.OnRolesDown, "❌", fmt.Sprintf("@%s: %s. To see more, type %s.", name, text, report.CheckAgain(name)))
 }
 
@@ -201,6 +209,17 @@ func rolesProblem(c report.Cluster, now time.Time, check rolesCheck) string {
 		return roles.Concerns[i].Text
 	}
 	return ""
+}
+
+// tellRecovery ends an alert about roles. While a machine is out of service, the message says so and isn't green.
+func (a *alerter) tellRecovery(check rolesCheck) error {
+	items := openitem.List{Cluster: a.cluster.Name, Hosts: check.hosts, Items: check.verdict.Data.OpenItems}
+	items = items.Where(machine.Shown.OutOfService)
+	if !items.HasProblem() {
+		return a.tell(config.OnRolesDown, "✅", recovered(a.cluster, check))
+	}
+	worst := items.Statements()[0]
+	return a.tell(config.OnRolesDown, "⚠️", fmt.Sprintf("@%s passes its checks again, but %s. %s", a.cluster.Name, worst.Text, worst.Advice))
 }
 
 // recovered says that an alert about roles is over.

@@ -9,6 +9,7 @@ import (
 	"alsbot/als"
 	"alsbot/als/kato"
 	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -41,12 +42,22 @@ func (c rolesCheck) unexpected(stopped []string) (found []string) {
 		return []string{unreadable}
 	}
 	for role, state := range c.down {
+		if c.inTurn(role) {
+			continue
+		}
 		if !slices.Contains(stopped, role) && !slices.ContainsFunc(atWork, func(r runs.Run) bool { return restarts(r, role, state) }) {
 			found = append(found, role)
 		}
 	}
 	slices.Sort(found)
 	return found
+}
+
+// inTurn reports whether a run is at work on the plain host of a check. The run may know the host under another cluster's name.
+func (c rolesCheck) inTurn(check string) bool {
+	return c.hosts && slices.ContainsFunc(c.verdict.Data.OpenItems, func(item machine.Shown) bool {
+		return item.AtWork && item.OutOfService() && strings.HasSuffix(check, " on "+item.Node)
+	})
 }
 
 // changesSince returns the runs that have changed a cluster's roles since a time, in the order in which they started.

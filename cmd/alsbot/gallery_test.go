@@ -117,8 +117,18 @@ func writeHostExhibits(t *testing.T, dir string) (operations []string) {
 			}
 		}
 	}
-	return operations
+	for i, day := range undrainDays {
+		script := "scene hosts\nstart\nfault boot@web2 unhealthy\nsay ann /als os reboot --all\npress bob Approve\nended failed\n" +
+			"fault unhealthy@web2\n" + fmt.Sprintf("fault %s %s\nsay ann /als undrain web2\nexhibit 'undrain web2' '%s'\n", day[1], day[2], day[0])
+		if err := os.WriteFile(filepath.Join(dir, fmt.Sprintf("undrain_%d.txtar", i)), []byte(script), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return append(operations, "undrain")
 }
+
+// undrainDays are the bad days of `undrain`, after a roll has left web2 drained.
+var undrainDays = [][3]string{{"the host is unhealthy", "unhealthy@web2", "yes"}, {"the host is unreachable", "down@web2", "yes"}}
 
 // notExhibited need a second cluster or places for copies. They fail in the words of an import, and of `backups verify` and `put`.
 var notExhibited = []string{"backups rehearse", "backups fetch", "backups prune", "backups accept"}

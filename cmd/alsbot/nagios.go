@@ -121,7 +121,7 @@ func (c *cli) watched(ctx context.Context, cluster, socket string) (w report.Clu
 var kindsOf = map[string][]string{
 	"backup":  {"backup", "export", "archives", "copies", "size", "duration", "rehearsal"},
 	"patches": {"old-code"},
-	"roles":   {"change", "maintenance", "node"},
+	"roles":   {"drained", "change", "maintenance", "node"},
 }
 
 // judged returns the result of a check for a cluster.
@@ -204,7 +204,7 @@ func backupFinding(w report.Cluster, now time.Time) finding {
 func updatesFinding(w report.Cluster, h report.Health) finding {
 	u := w.Updates()
 	var f finding
-	for _, about := range h.Patches.Concerns {
+	for _, about := range h.Patches.Concerns { // withConcerns adds the text about services that run old code.
 		f.state = max(f.state, nagiosWarning)
 		if about.Critical {
 			f.state = nagiosCritical
@@ -281,7 +281,10 @@ func rolesFinding(w report.Cluster, h report.Health) finding {
 	if n == nil {
 		return noNumber(w.Roles, "down")
 	}
-	f := finding{text: w.Roles.Summary, perf: fmt.Sprintf("down=%d;;0;0", n.Down)}
+	f := finding{text: w.RolesSummary(), perf: fmt.Sprintf("down=%d;;0;0", n.Down)}
+	if h.AtWork != "" {
+		f.text = strings.TrimPrefix(f.text+"; "+h.AtWork, "; ")
+	}
 	if slices.ContainsFunc(h.Roles.Concerns, func(about report.Concern) bool { return about.Kind == report.Roles }) {
 		f.state = nagiosCritical
 	}

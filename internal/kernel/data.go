@@ -3,6 +3,8 @@ package kernel
 import (
 	"encoding/json"
 	"time"
+
+	"alsbot/internal/machine"
 )
 
 // Data holds the values of a verdict that monitoring and the check of maintenance mode use. A field is set only if the run could
@@ -14,6 +16,8 @@ type Data struct {
 	Maintenance string      `json:"maintenance,omitempty"` // "on" or "off"
 	Version     string      `json:"version,omitempty"`     // kato's version
 	Files       string      `json:"files,omitempty"`       // the number of files in an archive
+	// OpenItems has what the machines still need, the most urgent first. `status` and `nodes` set it.
+	OpenItems []machine.Shown `json:"open_items,omitempty"`
 	// Night has the facts of a daily report.
 	Night  json.RawMessage `json:"night,omitempty"`
 	Unseen string          `json:"unseen,omitempty"` // why the last verified backup couldn't be seen

@@ -38,6 +38,8 @@ type History struct {
 	// Machines has the records of the nodes that have open items, by the name that Cluster.StepNode gives a node.
 	// It is read anew for each plan, and is no part of a run's record.
 	Machines map[string]machine.Record `json:"-"`
+	// Open has the same items as screens show them. It is read for each plan, and again for the verdict.
+	Open []machine.Shown `json:"-"`
 	// Attempted has the package versions that the runs before a retry were to install.
 	Attempted []Software `json:"attempted,omitempty"`
 	// Rolls is what earlier rolls mean for the request.

@@ -62,7 +62,10 @@ var (
 	backupCopies = desc("backup_copies", "Number of undamaged copies of the last verified backup that alsbot can reach. "+
 		"The archive on the node isn't counted.", "cluster")
 	watched = desc("watch_seconds", "How long a cluster has had a problem. Absent if there is no problem. "+
-		"`kind` is backup, copies, size, duration, rehearsal, change, export, archives, old-code, node or maintenance.", "cluster", "kind")
+		"`kind` is backup, copies, size, duration, rehearsal, drained, change, export, archives, old-code, node or maintenance.", "cluster", "kind")
+	openItem = desc("open_item_seconds", "How long a node has had an open item. Absent if it has none. "+
+		"`kind` is drained, unfinished, reboot, old_code or updates. `state` is in_progress while the item's run is at work, and else open.",
+		"cluster", "node", "kind", "state")
 
 	health = desc("health", "1 for the current `state` (good, bad or unknown) of each `part` of a cluster's health. "+
 		"The parts are contact, roles, backup, patches, queue, freeze and maintenance.", "cluster", "part", "state")
@@ -96,7 +99,7 @@ func (recorded) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		runsOpen, runsUnreachable, queueWaiting, queueLost, approvals, approvalAge,
 		ofSchedule.age, ofSchedule.failures, ofSchedule.missed,
-		backupAge, backupMax, backupLevel, backupSize, backupCopies, watched, health, healthAge, coreUnreachable,
+		backupAge, backupMax, backupLevel, backupSize, backupCopies, watched, openItem, health, healthAge, coreUnreachable,
 		outboxRows, outboxAge, storeSize,
 	} {
 		ch <- d
@@ -215,6 +218,7 @@ func (s scrape) cluster(tx store.Tx, c config.Cluster) error {
 		s.gauge(backupMax, c.Backup.MaxAge.Seconds(), c.Name)
 	}
 	s.health(known)
+	s.openItems(known)
 	if last := known.Backup; last != nil {
 		s.gauge(backupAge, s.since(last.At), c.Name)
 		s.gauge(backupSize, float64(last.Size), c.Name)
@@ -242,6 +246,22 @@ func (s scrape) health(c report.Cluster) {
 		since = c.Contact.Since
 	}
 	s.gauge(coreUnreachable, s.since(since), c.Name)
+}
+
+// openItems reports the open items of a cluster's machines. Of several unfinished changes on one node, the oldest counts.
+func (s scrape) openItems(c report.Cluster) {
+	type series struct{ node, kind, state string }
+	ages := map[series]float64{}
+	for _, item := range c.Items {
+		key := series{item.Node, string(item.Kind), "open"}
+		if item.AtWork {
+			key.state = "in_progress"
+		}
+		ages[key] = max(ages[key], s.since(item.Since))
+	}
+	for key, age := range ages {
+		s.gauge(openItem, age, c.Name, key.node, key.kind, key.state)
+	}
 }
 
 // level returns the value of the metric backupLevel for a backup.

@@ -36,7 +36,8 @@ func StartsRun(action string) bool {
 var labels = []struct{ command, label string }{
 	{"run ", "Show run "},
 	{"export cluster @", "Back up @"}, {"status @", "Check @"}, {"patch status @", "Patches of @"}, {"backups @", "Backups of @"},
-	{"os status @", "Updates of @"}, {"os patch @", "Patch @"}, {"os reboot @", "Reboot @"},
+	{"os status @", "Updates of @"}, {"os patch @", "Patch @"}, {"os reboot @", "Reboot @"}, {"undrain ", "Undrain "},
+	{"retry ", "Retry run "},
 }
 
 // Label returns a short button label for a command, or the command itself if it has none.

@@ -182,7 +182,7 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 		}
 		lines = append(lines, append(line, more...))
 	}
-	showRoles := c.health.Roles.State != report.Unknown
+	showRoles := c.health.Roles.State != report.Unknown && c.RolesSummary() != ""
 	showPatches := c.health.Patches.State != report.Unknown
 	for _, problem := range c.health.Problems[:min(len(c.health.Problems), maxHomeProblems)] {
 		var seen []span
@@ -200,13 +200,17 @@ func (c clusterHealth) lines(card *card) (lines [][]span) {
 		lines = append(lines, []span{card.text(fmt.Sprintf("and %d more", more) + seeDaily)})
 	}
 	for _, doubt := range c.health.Doubts() {
-		add("❓", doubt)
+		if doubt == c.health.AtWork {
+			add("⏳", doubt)
+		} else {
+			add("❓", doubt)
+		}
 	}
 	if c.health.State() == report.Good {
 		lines = [][]span{{card.text("✅ "), card.bold("@" + c.Name)}}
 	}
 	if showRoles {
-		lines = append(lines, append([]span{card.text(phrase.SentenceKeeping(c.Hosts, c.Roles.Summary))}, seenAt(card, c.health.Roles)...))
+		lines = append(lines, append([]span{card.text(phrase.SentenceKeeping(c.Hosts, c.RolesSummary()))}, seenAt(card, c.health.Roles)...))
 	}
 	if showPatches && c.IsHosts() {
 		lines = append(lines, append([]span{card.text(phrase.Sentence(c.Updates().String()))}, seenAt(card, c.health.Patches)...))

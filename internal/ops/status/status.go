@@ -1,5 +1,5 @@
-// Package status has the operations that show how a cluster is: `status` on both kinds of cluster, and the nodes, roles,
-// processes, version and history of ALS.
+// Package status has the operations that show how a cluster is: `status` and `nodes` on both kinds of cluster, and the
+// roles, processes, version and history of ALS.
 package status
 
 import (
@@ -72,7 +72,7 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Re
 			v.Summary += " In kato's status but not in its list of nodes: " + prose.List(more) + "."
 		}
 	}
-	return v
+	return withItems(v, itemsOf(c))
 }
 
 // runningCount says how many roles or processes run, for a status that could be read only in part.
@@ -130,10 +130,18 @@ var Nodes = kernel.Operation{
 	Summary: "list the nodes and their roles",
 	Listing: kernel.Listing{Topic: kernel.TopicCheck, Rank: 50, Text: "nodes and their roles"},
 	Example: "nodes @prod",
+	Alias:   "hosts",
+	Kinds:   kernel.OnBoth, AdaptToHosts: adaptNodes,
 	Plan: func(r kernel.Request, c kernel.Cluster, _ kernel.Results) (kernel.Plan, error) {
+		if c.IsHosts() {
+			return planHostStatus(r, c), nil
+		}
 		return kernel.NewReadPlan(r, probe.Kato(c, probe.NodesID, "node", "list")), nil
 	},
-	Judge: func(_ kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+	Judge: func(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Results) kernel.Verdict {
+		if c.IsHosts() {
+			return judgeHostList(r, c, rs)
+		}
 		nodes, err := probe.NodeListIn(rs, probe.NodesID)
 		rows := [][]string{{"NODE", "CORE", "ROLES"}}
 		core := 0
@@ -155,7 +163,7 @@ var Nodes = kernel.Operation{
 			v.Concern = true
 			v.Summary = fmt.Sprintf("%s, %d of them with the role primary: normally only one has it.", prose.Count(len(nodes), "node"), core)
 		}
-		return v
+		return withItems(v, itemsOf(c))
 	},
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"alsbot/internal/failure"
 	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 )
@@ -24,7 +25,8 @@ func adaptStatus(op *kernel.Operation) {
 	op.Summary = "show whether each host answers and is healthy"
 	op.Listing.Text = "which hosts are healthy"
 	op.Flags = nil
-	op.Detail = "A host is healthy if it answers and passes the checks that the config lists in roll.healthy."
+	op.Detail = "A host is healthy if it answers and passes the checks that the config lists in roll.healthy.\n" +
+		"Hosts with open items come first, each with its next step. The healthy hosts of a large cluster are counted."
 }
 
 // planHostStatus returns probes that are independent of each other, so that a dead host delays no other.
@@ -83,39 +85,65 @@ func readHost(c kernel.Cluster, host string, rs kernel.Results) hostState {
 	return h
 }
 
+// bad reports whether the host is unreachable or fails a check.
+func (h hostState) bad() bool { return h.silent || h.failed != "" }
+
 func judgeHostStatus(c kernel.Cluster, rs kernel.Results) kernel.Verdict {
-	var bad, good []hostState
+	return judgeHosts(c, rs, hostTable{heads: []string{"HOST", "CHECK", "STATE"}, rowsOf: func(h hostState) [][]string { return h.rows }})
+}
+
+// judgeHosts says how the hosts are, and what they still need.
+func judgeHosts(c kernel.Cluster, rs kernel.Results, table hostTable) kernel.Verdict {
+	var hosts, bad []hostState
 	for _, host := range c.NodeNames() {
-		if h := readHost(c, host, rs); h.silent || h.failed != "" {
+		h := readHost(c, host, rs)
+		hosts = append(hosts, h)
+		if h.bad() {
 			bad = append(bad, h)
-		} else {
-			good = append(good, h)
 		}
 	}
-	rows := [][]string{{"HOST", "CHECK", "STATE"}}
-	for _, h := range slices.Concat(bad, good) {
-		rows = append(rows, h.rows...)
-	}
+	items := stillOpen(c, hosts)
 	count := &kernel.RoleCount{Down: len(bad), Text: hostsSentence(c, bad)}
-	for _, h := range good {
-		count.Healthy = append(count.Healthy, h.name)
+	for _, h := range hosts {
+		if !h.bad() {
+			count.Healthy = append(count.Healthy, h.name)
+		}
 	}
 	if len(rs) > 0 {
 		count.At = rs[0].Began
 	}
-	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Table: rows, Report: prose.Table(rows), Summary: count.Text,
-		Concern: len(bad) > 0, Data: kernel.Data{Roles: count}}
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Whole: true, Summary: count.Text, Concern: len(bad) > 0, Data: kernel.Data{Roles: count}}
+	table.fill(&v, hosts, items)
 	if len(bad) == 0 {
-		return v
+		if out := items.Where(machine.Shown.OutOfService).Nodes(); len(out) > 0 {
+			v.Summary = othersSentence(c, len(hosts)-len(out))
+		}
+		return withItems(v, items)
 	}
 	cause := prose.Sentence("On " + bad[0].name + ": " + bad[0].cause)
 	v.Summary += " " + cause
 	v.Next = bad[0].fix.Or(kernel.Advise("To read the log of a service, type %s.", c.Command("logs", "UNIT", "--node", bad[0].name)))
-	allSilent := len(good) == 0 && !slices.ContainsFunc(bad, func(h hostState) bool { return !h.silent })
+	allSilent := !slices.ContainsFunc(hosts, func(h hostState) bool { return !h.silent })
 	if allSilent {
 		return kernel.Verdict{Outcome: kernel.Failed, Summary: "@" + c.Name + " is unreachable: no host answers. " + cause, Next: v.Next}
 	}
-	return v
+	return withItems(v, items)
+}
+
+// othersSentence says that the hosts that are in service are well. It returns "" if there is none.
+func othersSentence(c kernel.Cluster, others int) string {
+	checked := len(c.Roll.Healthy) > 0
+	switch {
+	case others == 0:
+		return ""
+	case others == 1 && checked:
+		return "The other host is healthy."
+	case others == 1:
+		return "The other host answers."
+	case checked:
+		return fmt.Sprintf("The other %d hosts are healthy.", others)
+	}
+	return fmt.Sprintf("The other %d hosts answer.", others)
 }
 
 // maxNamedHosts is how many unhealthy hosts a sentence names.

@@ -17,6 +17,7 @@ import (
 	"alsbot/als/kato"
 	"alsbot/config"
 	"alsbot/internal/kernel"
+	"alsbot/internal/openitem"
 	"alsbot/internal/probe"
 	"alsbot/internal/prose"
 	"alsbot/jobs/internal/access"
@@ -179,8 +180,10 @@ func (rp *Reporter) readCluster(ctx context.Context, r runs.Run, c *report.Day, 
 		if why := v.Data.Unseen; why != "" && !explained {
 			c.Unread = append(c.Unread, "its last verified backup can't be seen: "+why)
 		}
-		// A warning of `status` is listed here unless roles that are down explain it.
-		if roles := v.Data.Roles; commands[i] == "status" && v.Concern && (roles == nil || roles.Down == 0) {
+		// A warning of `status` is listed here unless the cluster's health has its cause: roles that are down, or an open item.
+		items := openitem.List{Cluster: c.Name, Hosts: in.IsHosts(), Items: v.Data.OpenItems}
+		inHealth := v.Data.Roles != nil && v.Data.Roles.Down > 0 || items.HasProblem()
+		if commands[i] == "status" && v.Concern && !inHealth {
 			c.Unread = append(c.Unread, strings.TrimSuffix(v.Summary, "."))
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"alsbot/jobs/internal/policy"
 	"alsbot/jobs/internal/promotion"
 	"alsbot/jobs/internal/reach"
+	"alsbot/report"
 	"alsbot/runs"
 	"alsbot/store"
 )
@@ -74,6 +75,9 @@ func (p *Planner) clusterOf(ctx context.Context, op kernel.Operation, r runs.Run
 		return !known || of.Name == c.Name
 	})
 	if err := p.Store.View(ctx, func(tx store.Tx) (err error) {
+		if cluster.History.Open, err = report.OpenItems(tx, p.Config, c); err != nil {
+			return err
+		}
 		cluster.Changed, err = runs.LastChange(tx, c.Name)
 		return errors.Join(err, runs.AddContinued(tx, r, &cluster.History))
 	}); err != nil {

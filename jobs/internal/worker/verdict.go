@@ -23,6 +23,9 @@ func (w *Worker) judge(ctx context.Context, d *driver.Driver, op kernel.Operatio
 	if err != nil {
 		return err
 	}
+	if r.Cluster.History.Open, err = w.openItems(ctx, r.Request.Cluster); err != nil {
+		return err
+	}
 	probing, stop := d.CancelOnDecision(ctx, w.Ledger, r)
 	defer stop()
 	verdict, err := w.verify(ctx, probing, op, r, results)

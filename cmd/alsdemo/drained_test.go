@@ -1,0 +1,81 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"alsbot/sim/scene"
+)
+
+// newestWith waits for a message that contains a text, and returns the text of the last one. With -shots, it takes a picture.
+func (f film) newestWith(text, picture string) string {
+	f.t.Helper()
+	last := "[...document.querySelectorAll('article')].filter((a) => a.innerText.includes(" + quote(text) + ")).pop()"
+	f.until("Boolean(" + last + ")")
+	f.until("(" + last + ".scrollIntoView(), true)")
+	f.snap(picture)
+	return f.read(last + ".innerText")
+}
+
+// snap takes a picture of the phone, if -shots asks for pictures.
+func (f film) snap(name string) {
+	f.t.Helper()
+	if *shots == "" {
+		return
+	}
+	f.until("document.getAnimations().every((a) => (a.cancel(), true))")
+	png, err := chromedp.Run(f.ctx, chromedp.CaptureScreenshot())
+	if err == nil {
+		err = os.WriteFile(filepath.Join(*shots, name+".png"), png, 0o644)
+	}
+	if err != nil {
+		f.t.Fatal(err)
+	}
+}
+
+func TestADrainedHostStaysVisibleUntilItIsBack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("-short leaves it out")
+	}
+	const drained = "web2 is still drained"
+	f := shoot(t)
+	f.control("Break web2")
+	f.become(scene.Ann, inWeb)
+	f.say("/als os patch")
+	f.approve("@web")
+	f.become(scene.Ann, inWeb)
+	failure := f.newestWith("To go on from there", "roll")
+	f.say("/als acknowledge " + regexp.MustCompile(`retry (\w{10})`).FindStringSubmatch(failure)[1])
+	f.newestWith("is acknowledged", "acknowledged")
+	f.say("/als status")
+	f.newestWith("NEXT", "status unhealthy")
+
+	f.control("Repair web2")
+	for _, screen := range [][2]string{{"hosts", "ROLES"}, {"clusters", "Groups:"}, {"status @all", "ANSWER"}, {"daily @web", "2 of 3 hosts"}} {
+		f.say("/als " + screen[0])
+		if text := f.newestWith(screen[1], screen[0]); !strings.Contains(text, drained) {
+			t.Errorf("%s says:\n%s", screen[0], text)
+		}
+	}
+	f.become(scene.Ann, inApp)
+	f.press("Home")
+	f.sees("Undrain web2 @web")
+	f.until("document.querySelector('#home').innerText.includes(" + quote(drained) + ")")
+	f.snap("home")
+	f.press("Undrain web2 @web")
+	f.until("document.querySelector('dialog[open]')?.innerText.includes('drained host')")
+	f.snap("form")
+	f.until("(document.querySelector('dialog[open]').close(), true)")
+
+	f.become(scene.Ann, inWeb)
+	f.say("/als undrain web2")
+	f.newestWith("web2 is back in service", "undrained")
+	f.become(scene.Ann, inApp)
+	f.press("Home")
+	f.until("(home => home.includes('@web') && !home.includes(" + quote(drained) + "))(document.querySelector('#home').innerText)")
+}

@@ -1,0 +1,23 @@
+package machine
+
+// Shown is an open item of one node, with what a screen needs to know besides the record. Package openitem puts it into words.
+type Shown struct {
+	Node string `json:"node"`
+	Item
+	// Count is the number of security updates that `os patch` can install, or 0 if that is unknown.
+	Count int `json:"count,omitempty"`
+	// RunText and RunState are the command and the state of the item's run, as long as alsbot keeps that run.
+	RunText  string `json:"run_text,omitempty"`
+	RunState string `json:"run_state,omitempty"`
+	// AtWork is true while the item's run is still running. The item is work in progress then, and no problem.
+	AtWork bool `json:"at_work,omitempty"`
+	// Acknowledged is true if a person has acknowledged the item's run.
+	Acknowledged bool `json:"acknowledged,omitempty"`
+	// ByHand is true if alsbot's command for this kind of item doesn't apply, as with a reboot of a host in os.never_reboot.
+	ByHand bool `json:"by_hand,omitempty"`
+	// Next is the command to type next.
+	Next string `json:"next,omitempty"`
+}
+
+// OutOfService reports whether the item keeps its node from counting as healthy, even if the node passes its checks.
+func (s Shown) OutOfService() bool { return s.Kind == Drained || s.Kind == Unfinished }

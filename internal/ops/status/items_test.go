@@ -1,0 +1,61 @@
+package status
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"alsbot/als/kato"
+	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
+	"alsbot/internal/openitem"
+	"alsbot/internal/probe"
+)
+
+func item(node string, kind machine.Kind, subjects ...string) machine.Shown {
+	return machine.Shown{Node: node, Item: machine.Item{Kind: kind, Subjects: subjects}}
+}
+
+func TestTheHealthyHostsOfALargeClusterAreCounted(t *testing.T) {
+	c := kernel.Cluster{Name: "web", Kind: kernel.HostsCluster}
+	var answers kernel.Results
+	for i := range 40 {
+		host := fmt.Sprintf("web%02d", i+1)
+		c.Nodes = append(c.Nodes, kato.Node{IP: host})
+		answers = append(answers, kernel.Result{Key: probe.ContactID.Key, Node: host})
+	}
+	spared := item("web20", machine.NeedsReboot)
+	spared.ByHand = true
+	c.History.Open = []machine.Shown{item("web07", machine.Updates), item("web09", machine.OldCode, "nginx", "ssh"), spared,
+		item("web33", machine.Drained)}
+	want := []string{
+		"web33 contact ok drained undrain web33 @web",
+		"web07 contact ok security updates missing os patch @web",
+		"web09 contact ok old code in nginx, ssh os patch @web",
+		"web20 contact ok needs a reboot by hand os status @web",
+		"36 other hosts: ok, with no open item",
+	}
+	v := judgeHostStatus(c, answers)
+	lines := strings.Split(strings.TrimSpace(v.Report), "\n")[1:]
+	for i, line := range lines {
+		lines[i] = strings.Join(strings.Fields(line), " ")
+	}
+	if strings.Join(lines, "\n") != strings.Join(want, "\n") {
+		t.Errorf("the report is\n%s", v.Report)
+	}
+	if v.Outcome != kernel.Succeeded || !v.Concern || len(v.Table) != 41 {
+		t.Errorf("the outcome is %s, the concern %t, and the table has %d rows", v.Outcome, v.Concern, len(v.Table))
+	}
+}
+
+func TestTheOperatingSystemOfALSNodesIsShownAndIsNoConcern(t *testing.T) {
+	items := openitem.List{Cluster: "prod", Items: []machine.Shown{item(kernel.Core, machine.NeedsReboot), item("10.0.0.12", machine.Updates)}}
+	v := withItems(kernel.Verdict{Summary: "All run."}, items)
+	if v.Concern || v.Summary != "All run. A reboot is needed on the core. Security updates missing on 10.0.0.12." {
+		t.Errorf("the concern is %t, and the summary %q", v.Concern, v.Summary)
+	}
+	items.Items = append(items.Items, item("10.0.0.13", machine.Drained))
+	if v := withItems(kernel.Verdict{}, items); !v.Concern || v.Next.Offers[0] != "undrain 10.0.0.13 @prod" {
+		t.Errorf("with a drained node, the concern is %t, and the advice %q", v.Concern, v.Next)
+	}
+}

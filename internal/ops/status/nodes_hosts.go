@@ -1,0 +1,34 @@
+package status
+
+import (
+	"strings"
+
+	"alsbot/internal/kernel"
+)
+
+// This file has `nodes` for plain hosts. It makes the same checks as `status`, and has one row for each host.
+
+const flagAllHosts = "all"
+
+// adaptNodes gives `nodes` its help and its flag for plain hosts.
+func adaptNodes(op *kernel.Operation) {
+	op.Summary = "list the hosts with their roles and their open items"
+	op.Listing.Text = "hosts and what they need"
+	op.Detail = "Hosts with open items come first, each with its next step. The healthy hosts of a large cluster are counted."
+	op.Flags = []kernel.Flag{{Name: flagAllHosts, Help: "also list the healthy hosts of a large cluster"}}
+}
+
+func judgeHostList(r kernel.Request, c kernel.Cluster, rs kernel.Results) kernel.Verdict {
+	rowsOf := func(h hostState) [][]string {
+		node, _ := c.Node(h.name)
+		state := kernel.CheckPassed
+		switch {
+		case h.silent:
+			state = "unreachable"
+		case h.bad():
+			state = "unhealthy"
+		}
+		return [][]string{{h.name, strings.Join(node.Roles, " "), state}}
+	}
+	return judgeHosts(c, rs, hostTable{heads: []string{"HOST", "ROLES", "CHECKS"}, rowsOf: rowsOf, listAll: r.Has(flagAllHosts)})
+}

@@ -1,0 +1,89 @@
+// Package undrain has the operation that puts a drained node back in service.
+package undrain
+
+import (
+	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
+	"alsbot/internal/openitem"
+	"alsbot/internal/roll"
+)
+
+// Undrain is `undrain`. It ends the turn of a node that a roll has left drained.
+var Undrain = kernel.Operation{
+	Name: "undrain", Family: "operating system", Effect: kernel.FixedEffect(kernel.Change),
+	Kinds: kernel.OnBoth, Survey: true, Overridable: true, Resumes: true,
+	Summary: "put a drained node back in service, if it is healthy",
+	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 67, Text: "put a drained node back in service"},
+	Detail: "A roll that fails leaves its node drained. This command checks the node's health, and then runs the steps of roll.undrain.\n" +
+		"It doesn't finish the change that has failed. To do both, use `retry`.",
+	Proof:        "the node passes its checks, and the undrain steps have succeeded.",
+	Example:      "undrain 10.0.0.12 @prod",
+	Asks:         "Put {what} back in service on {@}",
+	Params:       []kernel.Param{{Name: "NODE", Kind: kernel.KindIP, Help: "the drained node"}},
+	AdaptToHosts: adaptToHosts,
+	// The node's record already says that it is still drained.
+	LeavesPartialChange: func(kernel.Step) bool { return false },
+	Checks:              checks,
+	Plan:                plan,
+	Judge:               judge,
+}
+
+func adaptToHosts(op *kernel.Operation) {
+	op.Summary = "put a drained host back in service, if it is healthy"
+	op.Listing.Text = "put a drained host back in service"
+	op.Example = "undrain web1 @prod"
+	op.Params = []kernel.Param{{Name: "HOST", Kind: kernel.KindHost, Help: "the drained host"}}
+}
+
+func nodeOf(r kernel.Request, c kernel.Cluster) string { return c.CanonicalName(r.Args[0]) }
+
+func checks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
+	node := nodeOf(r, c)
+	return roll.ChecksOf(c, node), c.RequireListedNode(node)
+}
+
+func plan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Plan, error) {
+	p := kernel.NewPlan(r, kernel.Change)
+	node := nodeOf(r, c)
+	if err := c.RequireListedNode(node); err != nil {
+		return p, err
+	}
+	name := kernel.NodeName(node)
+	// Somebody may have drained the node without alsbot, so the sentence is about what alsbot has done.
+	if !c.History.Machines[c.StepNode(node)].Has(machine.Drained) {
+		p.Nothing = "no run has left " + name + " drained"
+		return p, nil
+	}
+	if f, unwell := roll.Unwell(c, node, rs); unwell {
+		f.Text += ". It stays drained"
+		f.Fix = f.Fix.Or(kernel.Advise("Repair %s first.", name)).And(kernel.Advise("Then type %s.", c.Command("undrain", node)))
+		p.Findings.Add(f)
+		return p, nil
+	}
+	roll.PlanReturn(&p, c, node)
+	p.Brief = kernel.Brief{What: name, Risk: name + " passes its checks, and gets requests again."}
+	for _, s := range unfinished(c, node) {
+		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "undrain-unfinished", Volatile: true, Text: s.Text, Fix: s.Advice})
+	}
+	return p, nil
+}
+
+// unfinished returns statements about the changes that haven't finished on a node, and that nobody has acknowledged.
+func unfinished(c kernel.Cluster, node string) []openitem.Statement {
+	all := openitem.List{Cluster: c.Name, Hosts: c.IsHosts(), Items: c.History.Open}
+	return all.Of(c.StepNode(node)).Where(func(item machine.Shown) bool {
+		return item.Kind == machine.Unfinished && !item.Acknowledged && !item.AtWork
+	}).Statements()
+}
+
+func judge(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results) kernel.Verdict {
+	node := nodeOf(r, c)
+	if _, stopped := roll.StoppedAt(p, rs); stopped {
+		return roll.Conclude(kernel.Verdict{}, c, p, rs)
+	}
+	v := kernel.Verdict{Outcome: kernel.Succeeded, Account: kernel.Account{Result: kernel.NodeName(node) + " is back in service"}}
+	for _, s := range unfinished(c, node) {
+		v.AddRemark(s.Sentence(), s.Advice)
+	}
+	return v.WithSummary()
+}
