@@ -62,13 +62,13 @@ compile: simnode
 ALL   = $(eval ALL := $$(shell go list ./...))$(ALL)
 only  = $(foreach p,$1,$(filter $(MODULE)/$p,$(ALL)))
 OPERATIONS = internal/apt internal/grammar internal/kernel internal/ops/% internal/probe
-PLAIN = $(call only,als als/% config deploy report test test/bench test/hosts test/releases test/week $(OPERATIONS))
+PLAIN = $(call only,als als/% config deploy report test test/bench test/hosts test/releases test/truth test/week $(OPERATIONS))
 LONG  = $(call only,cmd/alsbot jobs jobs/%)
 RACED = $(filter-out $(PLAIN) $(LONG) $(MODULE)/test/faults,$(ALL))
 RACE  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 
 # The conversations have a go command of their own, since more of them run at once. Of the others, the longest start first.
-FIRST = $(call only,jobs test/hosts als test/releases test/week jobs/%)
+FIRST = $(call only,jobs test/hosts als test/releases test/truth test/week jobs/%)
 UNITS = $(RACED) $(PLAIN)
 quick test race check: export GOGC = 400
 test: tools compile ## run every conversation and every test but those of deploy and faults, with samples of sweeps; installs what they need (sshd, Chromium, …)
@@ -107,6 +107,7 @@ faults: tools simnode ## break everything on purpose and show that no run is los
 
 soak: tools simnode ## the same with the counts for a release (many hours)
 	go test -v -count 1 -timeout 6h ./test/week -weeks 2000
+	go test -v -count 1 -timeout 6h ./test/truth -weeks 2000
 	ALSBOT_FAULTS=soak go test -v -count 1 -parallel 64 -timeout 48h -run TestFaults ./test/faults
 
 fuzz: ## every fuzz target for 20 seconds

@@ -1,0 +1,234 @@
+package truth
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"alsbot/runs"
+)
+
+// This file holds that a run which has succeeded has had its effect.
+
+// command is something that people request.
+type command struct {
+	text string
+	// effects say what has to be true of each machine after a success.
+	effects []effect
+	// rolls is true if the command takes one machine after the other out of service, and --node applies.
+	rolls bool
+}
+
+// effect returns what a machine lacks after a success, as the end of "web2 …". It returns "" if the machine has the effect.
+type effect func(o outcome) string
+
+var (
+	rebootAll = command{text: "os reboot --all", rolls: true, effects: []effect{rebooted, inService}}
+	osPatch   = command{text: "os patch", rolls: true, effects: []effect{updated(""), needsNoReboot, inService}}
+	patchLibc = command{text: "os patch libc6", rolls: true, effects: []effect{updated("libc6"), rebootedForItsUpdates, inService}}
+	deployAll = command{text: "deploy", effects: []effect{deployed, inService}}
+
+	hostCommands = []command{
+		rebootAll, rebootAll, osPatch, osPatch, patchLibc, patchLibc, deployAll, deployAll,
+		{text: "os reboot", rolls: true, effects: []effect{needsNoReboot, inService}},
+		{text: "os patch --no-reboot", rolls: true, effects: []effect{updated(""), inService}},
+	}
+	alsCommands = []command{
+		{text: "patch install " + deaPatch, effects: []effect{patched(deaPatch), runsNewCode, rolesRun}},
+		{text: "patch install " + deaPatch, effects: []effect{patched(deaPatch), runsNewCode, rolesRun}},
+		{text: "patch install", effects: []effect{patched(""), runsNewCode, rolesRun}},
+		{text: "patch install --no-restart", effects: []effect{patched("")}},
+		{text: "restart dea", effects: []effect{deasRunAnew}},
+	}
+)
+
+const deaPatch = "dea-memory-usage-reporting"
+
+// outcome is what a job has done to one machine, when one of its runs has succeeded.
+type outcome struct {
+	machine       *machine
+	layout        *layout
+	before, after state     // at the job's first request, and at the run's end
+	changes       []*change // of the whole job
+	// named is true if the result has the machine's name. It may then be left out, if a rule demands that.
+	named  bool
+	warned bool
+	week   *week
+}
+
+// checkResult judges a run that has ended.
+func (w *week) checkResult(r *request) {
+	w.note(sawFailedRetry, r.retry && r.end.State == runs.Failed)
+	if r.end.State != runs.Succeeded {
+		return
+	}
+	w.note(sawSuccess, true)
+	w.note(sawRetry, r.retry)
+	if r.end.OnGroup() {
+		w.note(sawSequence, true)
+		w.checkSequence(r)
+		return
+	}
+	c, exists := r.layout.named(r.end.Request.Cluster)
+	if !exists {
+		w.wrong("%s has succeeded on a cluster that the config doesn't have", r)
+		return
+	}
+	result := resultOf(r.end)
+	if v := r.end.Verdict; v != nil {
+		result = v.Summary + "\n" + v.Report
+	}
+	for _, m := range c.machines {
+		if r.job.only != nil && r.job.only != m {
+			continue
+		}
+		o := outcome{
+			machine: m, layout: r.layout, week: w, changes: w.changesOf(r.job, m, r.end.Ended),
+			before: w.wire.stateAt(m, r.job.began), after: w.wire.stateAt(m, r.end.Ended),
+			named: strings.Contains(result, c.nameOf(m)), warned: r.end.Verdict != nil && r.end.Verdict.Concern,
+		}
+		for _, lacks := range r.job.command.effects {
+			if lack := lacks(o); lack != "" {
+				w.wrong("%s has succeeded, but %s %s. The result: %s", r, m, lack, resultOf(r.end))
+			}
+		}
+	}
+}
+
+// checkSequence holds that a change on a group which has succeeded has had a success on each of its clusters.
+func (w *week) checkSequence(sequence *request) {
+	for _, c := range sequence.layout.reached(sequence.job.target) {
+		for _, m := range c.machines {
+			covered := false
+			for _, r := range w.requests {
+				member, _ := sequence.layout.named(r.end.Request.Cluster)
+				covered = covered || r.job == sequence.job && r.end.State == runs.Succeeded && member.has(m)
+			}
+			if !covered && !strings.Contains(resultOf(sequence.end), "@"+c.name) {
+				w.wrong("%s has succeeded without a success on %s. The result: %s", sequence, m, resultOf(sequence.end))
+			}
+		}
+	}
+}
+
+func (o outcome) did(k kind) bool {
+	return slices.ContainsFunc(o.changes, func(c *change) bool { return c.kind == k })
+}
+
+// unlessNeverRebooted excuses a missing reboot if a rule forbids it, and the result names the machine.
+func (o outcome) unlessNeverRebooted(lack string) string {
+	switch {
+	case !o.layout.neverReboots(o.machine):
+		return lack
+	case !o.named:
+		return lack + ", and isn't named as left out"
+	}
+	o.week.note(sawLeftOut, true)
+	return ""
+}
+
+func rebooted(o outcome) string {
+	if o.after.boot == o.before.boot {
+		return o.unlessNeverRebooted("wasn't rebooted")
+	}
+	return ""
+}
+
+func needsNoReboot(o outcome) string {
+	if o.after.needsReboot {
+		return o.unlessNeverRebooted("still needs a reboot")
+	}
+	return ""
+}
+
+// rebootedForItsUpdates holds that the job has left no need for a reboot that its own installation has caused.
+func rebootedForItsUpdates(o outcome) string {
+	if !o.did(install) || o.after.version("libc6") == o.before.version("libc6") {
+		return ""
+	}
+	return needsNoReboot(o)
+}
+
+// updated holds that a package has its security update, or that all have for the name "".
+func updated(only string) effect {
+	return func(o outcome) string {
+		for _, name := range o.after.updates() {
+			wanted := slices.Contains(o.before.updates(), name) && (only == "" || only == name)
+			if wanted && !o.layout.excludes(o.machine, name) {
+				return "lacks the update of " + name
+			}
+		}
+		return ""
+	}
+}
+
+// hasVersions holds that packages have these versions.
+func hasVersions(versions map[string]string) effect {
+	return func(o outcome) string {
+		for _, p := range o.after.packages {
+			version, wanted := versions[p.Name]
+			if wanted && p.Installed != version && !o.layout.excludes(o.machine, p.Name) {
+				return fmt.Sprintf("lacks %s %s", p.Name, version)
+			}
+		}
+		return ""
+	}
+}
+
+func deployed(o outcome) string {
+	if o.after.deployments == o.before.deployments {
+		return "hasn't got the deployment"
+	}
+	return ""
+}
+
+// inService holds that a machine which the job has changed works and gets traffic.
+func inService(o outcome) string {
+	switch {
+	case len(o.changes) == 0:
+		return ""
+	case o.after.down:
+		return "is down"
+	case o.after.sick:
+		return "is unhealthy"
+	case o.after.drained:
+		return "is still drained"
+	}
+	return ""
+}
+
+// patched holds that a node has a patch, or all patches for the name "".
+func patched(only string) effect {
+	return func(o outcome) string {
+		for _, name := range o.after.unpatched {
+			if only == "" || only == name {
+				return "lacks the patch " + name
+			}
+		}
+		o.week.note(sawALS, len(o.after.unpatched) < len(o.before.unpatched))
+		return ""
+	}
+}
+
+// runsNewCode holds that no DEA runs old code, unless the result warns of that node.
+func runsNewCode(o outcome) string {
+	if slices.Contains(o.after.stale, "dea") && (!o.named || !o.warned) {
+		return "has a patched DEA that wasn't restarted"
+	}
+	return ""
+}
+
+// rolesRun holds that the roles run on a node which the job has patched.
+func rolesRun(o outcome) string {
+	if len(o.after.unpatched) < len(o.before.unpatched) && len(o.after.fallen) > 0 {
+		return fmt.Sprintf("was patched, and has roles that are down: %v", o.after.fallen)
+	}
+	return ""
+}
+
+func deasRunAnew(o outcome) string {
+	if slices.Contains(o.after.fallen, "dea") || slices.Contains(o.after.stale, "dea") {
+		return "has a DEA that is down or runs old code"
+	}
+	return ""
+}

@@ -1,0 +1,110 @@
+package truth
+
+import (
+	"regexp"
+	"strings"
+	"time"
+
+	"alsbot/report"
+	"alsbot/runs"
+	"alsbot/sim/scene"
+)
+
+// This file holds that nothing is green that alsbot's last contact could have shown to be otherwise.
+
+// denial is a flaw of one machine that alsbot could know of.
+type denial struct {
+	machine *machine
+	flaw    *flaw
+}
+
+// denials returns the reasons why a cluster must not be green.
+func (w *week) denials(c cluster) (all []denial) {
+	for _, m := range c.machines {
+		for _, f := range w.wire.evident(m) {
+			if c.als != nil && f.ofSystem || c.als == nil && f.ofKato {
+				continue
+			}
+			all = append(all, denial{m, f})
+		}
+	}
+	return all
+}
+
+// checkScreens reads the screens that don't connect to the machines.
+func (w *week) checkScreens() {
+	home := w.Home(scene.Bob)
+	list := w.Say(scene.Bob, "clusters").Text
+	for _, c := range w.layout.clusters {
+		watched, err := w.Engine().Watched(w.t.Context(), c.name)
+		w.must(err)
+		health := watched.Health(time.Now())
+		green := regexp.MustCompile(`(?m)^(✅ \*?@` + c.name + `\*?([:\s]|$)|\W*@` + c.name + `\W* · .*health good)`)
+		w.note(sawGreen, green.MatchString(home) && green.MatchString(list))
+		for _, d := range w.denials(c) {
+			w.note(sawFlaw, true)
+			if green.MatchString(home) {
+				w.wrong("Home shows @%s as green, but %s %s", c.name, d.machine, d.flaw.text)
+			}
+			if green.MatchString(list) {
+				w.wrong("`clusters` shows @%s as green, but %s %s", c.name, d.machine, d.flaw.text)
+			}
+			parts := map[part]report.Part{service: health.Roles, patches: health.Patches}
+			if parts[d.flaw.part].State == report.Good {
+				w.wrong("the part %s of the health of @%s is good, but %s %s", d.flaw.part, c.name, d.machine, d.flaw.text)
+			}
+		}
+	}
+}
+
+// look has Ann check a cluster, which makes all parts of its health known.
+func (w *week) look(c cluster) {
+	w.checkReading(c, "patch status", patches)
+	w.checkReading(c, "status", service)
+	w.checkScreens()
+}
+
+// checkReading holds that a command which reads one part of the health tells of every flaw in that part.
+func (w *week) checkReading(c cluster, command string, read part) {
+	id := w.say("%s @%s", command, c.name).Run
+	if id == "" {
+		w.wrong("`%s @%s` is refused", command, c.name)
+		return
+	}
+	run := w.Run(id)
+	for ; !run.State.Final(); run = w.Run(id) {
+		w.Sleep(10 * time.Second)
+	}
+	w.tell("`%s @%s` has ended: %s. %s", command, c.name, run.State, resultOf(run))
+	if run.State != runs.Succeeded {
+		return
+	}
+	for _, d := range w.denials(c) {
+		if d.flaw.part == read && !run.Verdict.Concern {
+			w.wrong("`%s @%s` is green, but %s %s. The answer: %s", command, c.name, d.machine, d.flaw.text, run.Verdict.Summary)
+		}
+	}
+}
+
+// checkListOfChanges holds that the list for auditors has every run that has changed a machine of a cluster, under whichever name.
+func (w *week) checkListOfChanges(c cluster) {
+	w.say("changes --since 2027-01-01 @%s", c.name)
+	w.Sleep(time.Minute)
+	var list string
+	for _, message := range w.Slack.Messages(w.Slack.Direct(scene.Ann)) {
+		for _, file := range message.Files {
+			list = string(file.Content)
+		}
+	}
+	for _, change := range w.changes {
+		r := w.requests[change.run]
+		if r == nil || !c.has(change.machine) || change.machine.isALS() {
+			continue
+		}
+		then, _ := r.layout.named(c.name)
+		_, remains := w.layout.named(r.end.Request.Cluster)
+		if then.has(change.machine) && remains && !strings.Contains(list, r.id) {
+			w.wrong("`changes @%s` lacks %s, which has changed %s", c.name, r, change.machine)
+		}
+	}
+}
