@@ -11,12 +11,19 @@ func (c Cluster) Covers(node string) bool { return slices.Contains(c.Covered, c.
 
 // CoveredFact tells approvers which nodes a plan leaves out, because its sequence has done them.
 func (c Cluster) CoveredFact() Fact {
+	return Fact{Key: "covered", Name: "done with an earlier cluster", Value: c.coveredNames()}
+}
+
+// AllCovered is the reason why a plan has nothing to do, if its sequence has done all its nodes.
+// It doesn't say that they were changed, because a rule may have spared one of them.
+func (c Cluster) AllCovered() string {
+	return "an earlier cluster of the group has covered " + c.coveredNames()
+}
+
+func (c Cluster) coveredNames() string {
 	var names []string
 	for _, node := range c.Covered {
 		names = append(names, NodeName(node))
 	}
-	return Fact{Key: "covered", Name: "done with an earlier cluster", Value: prose.Series(names)}
+	return prose.Series(names)
 }
-
-// AllCovered is the reason why a plan has nothing to do, if its sequence has done all its nodes.
-const AllCovered = "this was done with an earlier cluster of the group, which has the same hosts"

@@ -209,7 +209,7 @@ func (p Procedure) plan(r kernel.Request, c kernel.Cluster, rs kernel.Results) (
 		out.Steps = slices.DeleteFunc(out.Steps, func(s kernel.Step) bool { return c.Covers(s.Node) })
 		out.Facts = append(out.Facts, c.CoveredFact())
 		if len(out.Steps) == 0 {
-			out.Nothing = kernel.AllCovered
+			out.Nothing = c.AllCovered()
 			return out, nil
 		}
 	}

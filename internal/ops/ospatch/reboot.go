@@ -69,7 +69,7 @@ func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 		p.Notes = p.DurationNote(c)
 		p.Brief = rebootBrief(c, p)
 	case len(turns) > 0 && !slices.ContainsFunc(turns, func(t roll.Turn) bool { return !c.Covers(t.Node) }):
-		p.Nothing = kernel.AllCovered
+		p.Nothing = c.AllCovered()
 	case len(turns) > 0:
 		p.Nothing = withSpared("no node is left that alsbot may reboot", c, p)
 	case slices.ContainsFunc(nodes, needsReboot):
