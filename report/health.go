@@ -260,6 +260,8 @@ func (c Cluster) doubt(l *Reading, command string, fresh time.Duration, now time
 		return fmt.Sprintf("the last `%s` failed, in run %s", command, l.Failed)
 	case !l.FailedAt.IsZero():
 		return fmt.Sprintf("the last `%s` failed", command)
+	case l.Unwell != "":
+		return l.Unwell + " has failed a check since the last `status`"
 	case now.Sub(l.At) > fresh:
 		return olderThan(fresh)
 	case l.Since != "":

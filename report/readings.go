@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"alsbot/internal/kernel"
+	"alsbot/internal/machinestore"
 	"alsbot/internal/probe"
 	"alsbot/runs"
 	"alsbot/store"
@@ -25,7 +26,9 @@ type Reading struct {
 	// FailedAt is when the failed attempt began. It is also set for alsbot's periodic checks, which have no run.
 	FailedAt time.Time `json:"failed_at,omitzero"`
 	// InRecords is true if the records of the machines have what this reading of the operating system has found. They may be newer.
-	InRecords  bool   `json:"in_records,omitempty"`
+	InRecords bool `json:"in_records,omitempty"`
+	// Unwell names a host that has failed a later check, in a request or under another of its names, although this reading is good.
+	Unwell     string `json:"unwell,omitempty"`
 	lastChange string // lastChange is the last run that changed the cluster before the reading, regardless of clocks.
 }
 
@@ -152,6 +155,11 @@ func (c *Cluster) ReadLooks(tx store.Tx) error {
 	c.Patches.outdatedBy(changes[kernel.SubjectPatches], failed["patch status"])
 	c.OS.outdatedBy(changes[subjectOS], failed[readOS])
 	c.Mode.outdatedBy(changes[subjectMode], failed["maintenance status"])
+	if hosts := c.Roles.roles(); c.IsHosts() && hosts != nil && hosts.Down == 0 {
+		var unread error
+		c.Roles.Unwell, unread = machinestore.FailedCheckBetween(tx, c.Name, c.Roles.At, now)
+		err = errors.Join(err, unread)
+	}
 	return err
 }
 

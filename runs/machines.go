@@ -222,6 +222,12 @@ func recordHealth(tx store.Tx, c kernel.Cluster, seen *kernel.RoleCount) error {
 	if err := leftroles.RecordRunning(tx, c, seen); err != nil { // ALS roles that run again need no acknowledgement.
 		return err
 	}
+	if c.IsHosts() && seen.Down > 0 {
+		unhealthy := slices.DeleteFunc(slices.Clone(c.NodeNames()), func(host string) bool { return slices.Contains(seen.Healthy, host) })
+		if err := machinestore.NoteFailedChecks(tx, c.Name, unhealthy, seen.At); err != nil {
+			return err
+		}
+	}
 	all, err := machinestore.Of(tx, c.Name)
 	for node, record := range all {
 		healthy := slices.Contains(seen.Healthy, node) || !c.IsHosts() && seen.Down == 0

@@ -141,7 +141,7 @@ func Register(tx store.Tx, config map[machine.Name]machine.ID) error {
 			return err
 		}
 	}
-	return moveOrRemove(tx, present, movedTo)
+	return errors.Join(moveOrRemove(tx, present, movedTo), forgetFailedChecks(tx, present))
 }
 
 // moveOrRemove handles the records of the machines that aren't present. movedTo has the new IDs of those that live on.

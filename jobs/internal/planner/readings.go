@@ -3,9 +3,12 @@ package planner
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"alsbot/internal/kernel"
+	"alsbot/internal/machinestore"
+	"alsbot/internal/roll"
 	"alsbot/jobs/internal/reach"
 	"alsbot/report"
 	"alsbot/runs"
@@ -60,4 +63,19 @@ func (p *Planner) RecordReading(ctx context.Context, run string, c kernel.Cluste
 		}
 		return err
 	})
+}
+
+// recordUnwell records the plain hosts that the checks of a plan have found unhealthy or unreachable.
+func (p *Planner) recordUnwell(ctx context.Context, c kernel.Cluster, plan kernel.Plan) error {
+	hosts := slices.Clone(plan.Unreached)
+	for _, finding := range plan.Findings {
+		if finding.Key == roll.FindingUnwell {
+			hosts = append(hosts, finding.Subjects...)
+		}
+	}
+	if !c.IsHosts() || len(hosts) == 0 {
+		return nil
+	}
+	now := time.Now().UTC().Round(0)
+	return p.Store.Update(ctx, func(tx store.Tx) error { return machinestore.NoteFailedChecks(tx, c.Name, hosts, now) })
 }
