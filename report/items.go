@@ -113,7 +113,7 @@ func (c Cluster) outOfService() openitem.List { return c.items().Where(machine.S
 // a host is out of service.
 func (c Cluster) RolesSummary() string {
 	count := c.Roles.roles()
-	if count == nil || c.IsHosts() && count.Down == 0 && len(c.outOfService().Items) > 0 {
+	if c.Roles == nil || c.IsHosts() && count != nil && count.Down == 0 && len(c.outOfService().Items) > 0 {
 		return ""
 	}
 	return c.Roles.Summary
