@@ -230,7 +230,8 @@ func recordHealth(tx store.Tx, c kernel.Cluster, seen *kernel.RoleCount) error {
 	}
 	all, err := machinestore.Of(tx, c.Name)
 	for node, record := range all {
-		healthy := slices.Contains(seen.Healthy, node) || !c.IsHosts() && seen.Down == 0
+		passes := seen.Healthy != nil && slices.Contains(*seen.Healthy, node)
+		healthy := passes || !c.IsHosts() && seen.Down == 0
 		if !healthy || !record.Has(machine.Unfinished) {
 			continue
 		}

@@ -33,7 +33,8 @@ type RoleCount struct {
 	// Outage says, as a clause, what the owners of apps notice of those roles; "" if nothing.
 	Outage string `json:"outage,omitempty"`
 	// Healthy has the plain hosts that answer and pass their checks, whatever their records say. It isn't stored.
-	Healthy []string `json:"-"`
+	// As a pointer, it keeps counts comparable.
+	Healthy *[]string `json:"-"`
 	// At is when alsbot began to read them; the zero time if an earlier version did.
 	At time.Time `json:"at,omitzero"`
 	// Running has the roles that run, if others don't. It isn't stored. As a pointer, it keeps counts comparable.

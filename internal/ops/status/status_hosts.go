@@ -103,10 +103,10 @@ func judgeHosts(c kernel.Cluster, rs kernel.Results, table hostTable) kernel.Ver
 		}
 	}
 	items := stillOpen(c, hosts)
-	count := &kernel.RoleCount{Down: len(bad), Text: hostsSentence(c, bad)}
+	count := &kernel.RoleCount{Healthy: new([]string), Down: len(bad), Text: hostsSentence(c, bad)}
 	for _, h := range hosts {
 		if !h.bad() {
-			count.Healthy = append(count.Healthy, h.name)
+			*count.Healthy = append(*count.Healthy, h.name)
 		}
 	}
 	if len(rs) > 0 {
