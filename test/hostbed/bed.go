@@ -47,17 +47,24 @@ func New(t testing.TB, names ...string) *Bed {
 	}
 	dir := t.TempDir()
 	b := &Bed{t: t, Repository: newRepository(t), IdentityFile: filepath.Join(dir, "id"), KnownHosts: filepath.Join(dir, "known_hosts")}
+	b.start(names, func(name string, login ssh.PublicKey) *Node { return newNode(b, name, login) })
+	return b
+}
+
+// start makes the key of User, and a node for each name.
+func (b *Bed) start(names []string, node func(name string, login ssh.PublicKey) *Node) {
+	t := b.t
+	t.Helper()
 	private, public, err := newKey()
 	must(t, err)
 	must(t, os.WriteFile(b.IdentityFile, private, 0o600))
 	var known strings.Builder
 	for _, name := range names {
-		n := newNode(b, name, public)
+		n := node(name, public)
 		b.Nodes = append(b.Nodes, n)
 		known.WriteString(knownhosts.Line([]string{n.Address}, n.HostKey()) + "\n")
 	}
 	must(t, os.WriteFile(b.KnownHosts, []byte(known.String()), 0o600))
-	return b
 }
 
 // obstacle says why this machine can't run nodes, or nothing if it can.

@@ -34,11 +34,14 @@ type namespaces struct {
 	input io.Closer
 	// handles name the namespaces by kind. A process ID wouldn't do, since it may pass to a process of the machine.
 	handles map[string]*os.File
-	ended   chan struct{}
+	// kinds has the keys of handles, in order.
+	kinds []string
+	ended chan struct{}
 }
 
 // hold starts a command that makes namespaces, prints the ID of a process inside them, and then waits for the end of its input.
-func hold(cmd *exec.Cmd) (*namespaces, error) {
+// It holds the mount, PID and UTS namespaces, and those of the further kinds.
+func hold(cmd *exec.Cmd, further ...string) (*namespaces, error) {
 	var complaint bytes.Buffer
 	cmd.Env, cmd.Stderr = environment, &complaint
 	input, inErr := cmd.StdinPipe()
@@ -55,7 +58,8 @@ func hold(cmd *exec.Cmd) (*namespaces, error) {
 		_ = cmd.Wait() // Every end is the same to the node.
 		close(ns.ended)
 	}()
-	for _, kind := range []string{"mnt", "pid", "uts"} {
+	ns.kinds = append([]string{"mnt", "pid", "uts"}, further...)
+	for _, kind := range ns.kinds {
 		if err == nil {
 			ns.handles[kind], err = os.Open(filepath.Join("/proc", strings.TrimSpace(pid), "ns", kind))
 		}
@@ -77,16 +81,22 @@ func (ns *namespaces) end() {
 
 // command returns a command that runs as root in the namespaces. After their end it fails.
 func (ns *namespaces) command(ctx context.Context, argv ...string) *exec.Cmd {
-	enter := []string{"--mount=/proc/self/fd/3", "--pid=/proc/self/fd/4", "--uts=/proc/self/fd/5", "--"}
-	cmd := exec.CommandContext(ctx, "nsenter", append(enter, argv...)...)
-	cmd.ExtraFiles = []*os.File{ns.handles["mnt"], ns.handles["pid"], ns.handles["uts"]}
+	cmd := exec.CommandContext(ctx, "nsenter")
+	for i, kind := range ns.kinds {
+		cmd.Args = append(cmd.Args, fmt.Sprintf("--%s=/proc/self/fd/%d", strings.Replace(kind, "mnt", "mount", 1), 3+i))
+		cmd.ExtraFiles = append(cmd.ExtraFiles, ns.handles[kind])
+	}
+	cmd.Args = append(append(cmd.Args, "--"), argv...)
 	cmd.Env, cmd.WaitDelay = environment, time.Second
 	return cmd
 }
 
+// closeHandles is shell code that closes what command has passed to nsenter.
+const closeHandles = "exec 3<&- 4<&- 5<&- 6<&- 7<&- 8<&-\n"
+
 // run runs a script as root, and returns what it has printed.
 func (ns *namespaces) run(input []byte, script string, args ...string) (string, error) {
-	cmd := ns.command(context.Background(), append([]string{"sh", "-ec", "exec 3<&- 4<&- 5<&-; umask 022\n" + script, "sh"}, args...)...)
+	cmd := ns.command(context.Background(), append([]string{"sh", "-ec", closeHandles + "umask 022\n" + script, "sh"}, args...)...)
 	cmd.Stdin = bytes.NewReader(input)
 	output, err := cmd.CombinedOutput()
 	if err != nil {

@@ -25,6 +25,8 @@ type Node struct {
 
 	bed  *Bed
 	disk *namespaces
+	// systemd is true for a node of NewSystemd.
+	systemd bool
 
 	mu       sync.Mutex
 	running  *namespaces // It is nil while the node is down.
@@ -45,14 +47,19 @@ func newNode(b *Bed, name string, login ssh.PublicKey) *Node {
 	must(b.t, err)
 	b.t.Cleanup(n.disk.end)
 	must(b.t, n.boot(User, strings.TrimSpace(string(ssh.MarshalAuthorizedKey(login))), b.url(), n.Address))
+	n.switchOn()
+	return n
+}
+
+// switchOn keeps a node that has booted running until the end of the test.
+func (n *Node) switchOn() {
 	ctx, stop := context.WithCancel(context.Background())
 	var power sync.WaitGroup
 	power.Go(func() { n.keepRunning(ctx) })
-	b.t.Cleanup(func() {
+	n.bed.t.Cleanup(func() {
 		stop()
 		power.Wait()
 	})
-	return n
 }
 
 // listen takes a port on a random loopback address, where nobody else is going to take it while its owner is down.
@@ -64,6 +71,9 @@ func listen() (net.Listener, error) {
 
 // boot starts the node with a new boot ID. At the first boot it gets the arguments of furnish.sh.
 func (n *Node) boot(furniture ...string) error {
+	if n.systemd {
+		return n.bootSystemd()
+	}
 	var r [16]byte
 	_, _ = rand.Read(r[:]) // It never fails.
 	id := fmt.Sprintf("%x-%x-%x-%x-%x", r[:4], r[4:6], r[6:8], r[8:10], r[10:])

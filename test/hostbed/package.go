@@ -3,6 +3,7 @@ package hostbed
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,6 +20,8 @@ type Package struct {
 	Config string
 	// File is the path of one more file, which holds the version.
 	File string
+	// Contents has further files, by path.
+	Contents map[string]string
 	// Postinst is shell code that runs when dpkg configures the package.
 	Postinst string
 	// Reboot makes the package ask for a reboot, as Ubuntu's packages do.
@@ -42,6 +45,7 @@ func (p Package) control() string {
 
 func (p Package) files() map[string]string {
 	files := map[string]string{"DEBIAN/control": p.control()}
+	maps.Copy(files, p.Contents)
 	if p.Config != "" {
 		files["etc/"+p.Name+".conf"] = p.Config
 		files["DEBIAN/conffiles"] = "/etc/" + p.Name + ".conf\n"

@@ -31,6 +31,8 @@ type Options struct {
 	Hosts   int    // The hosts are named web1, web2 and so on.
 	// Cluster has more keys of the cluster, one a line, and Config has more keys for the top of the config.
 	Cluster, Config string
+	// Systemd is a suite of Debian, such as "bookworm". With one, the hosts are those of hostbed.NewSystemd.
+	Systemd string
 }
 
 // Bot is alsbot with its workspace and its hosts.
@@ -51,7 +53,7 @@ func Start(t testing.TB, o Options) *Bot {
 	for i := range o.Hosts {
 		names = append(names, fmt.Sprint("web", i+1))
 	}
-	b := &Bot{Bed: hostbed.New(t, names...), Slack: workspace.New(scene.Cast(scene.Options{Patience: patience})), t: t, program: o.Program}
+	b := &Bot{Bed: newBed(t, o, names), Slack: workspace.New(scene.Cast(scene.Options{Patience: patience})), t: t, program: o.Program}
 	var err error
 	b.dir, err = os.MkdirTemp("", "hostbot-") // The path of a socket has to be short.
 	b.must(err)
@@ -63,6 +65,14 @@ func Start(t testing.TB, o Options) *Bot {
 	}
 	b.Restart()
 	return b
+}
+
+func newBed(t testing.TB, o Options, names []string) *hostbed.Bed {
+	t.Helper()
+	if o.Systemd != "" {
+		return hostbed.NewSystemd(t, o.Systemd, names...)
+	}
+	return hostbed.New(t, names...)
 }
 
 func (b *Bot) config(o Options) string {
