@@ -64,14 +64,14 @@ only  = $(foreach p,$1,$(filter $(MODULE)/$p,$(ALL)))
 OPERATIONS = internal/apt internal/grammar internal/kernel internal/ops/% internal/probe
 PLAIN = $(call only,als als/% config deploy report test test/bench test/hosts test/releases test/truth test/week $(OPERATIONS))
 LONG  = $(call only,cmd/alsbot jobs jobs/%)
-RACED = $(filter-out $(PLAIN) $(LONG) $(MODULE)/test/faults,$(ALL))
+RACED = $(filter-out $(PLAIN) $(LONG) $(MODULE)/test/faults $(MODULE)/test/systemd,$(ALL))
 RACE  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0
 
 # The conversations have a go command of their own, since more of them run at once. Of the others, the longest start first.
 FIRST = $(call only,jobs test/hosts als test/releases test/truth test/week jobs/%)
 UNITS = $(RACED) $(PLAIN)
 quick test race check: export GOGC = 400
-test: tools compile ## run every conversation and every test but those of deploy and faults, with samples of sweeps; installs what they need (sshd, Chromium, …)
+test: tools compile ## run every conversation and every test but those of deploy, systemd and faults, with samples of sweeps; installs what they need (sshd, Chromium, …)
 	@scripts/test "$(FIRST) $(filter-out $(FIRST) $(MODULE)/deploy,$(UNITS))" -p 4 -parallel 4 & others=$$!; \
 	scripts/test ./cmd/alsbot; scripts=$$?; wait $$others && exit $$scripts
 
@@ -87,8 +87,8 @@ race: tools simnode ## the tests with the race detector, without the slowest
 # What the race detector runs in full runs only there. The fault list mostly waits, and the linters take the time that it leaves.
 check: UNITS = $(PLAIN)
 check: export SWEEP = all
-check: test race ## exactly what CI runs: the tests with whole sweeps, also with the race detector, the packages, the fault list in short, and the linters
-	scripts/test ./deploy
+check: test race ## exactly what CI runs: the tests with whole sweeps, also with the race detector, the packages, real systemd, the fault list in short, and the linters
+	scripts/test "./deploy ./test/systemd"
 	@nice scripts/lint & lint=$$!; scripts/test ./test/faults; faults=$$?; wait $$lint && exit $$faults
 
 lint: ## gofmt, go mod tidy, and golangci-lint with vet
