@@ -222,16 +222,16 @@ func recordHealth(tx store.Tx, c kernel.Cluster, seen *kernel.RoleCount) error {
 	if err := leftroles.RecordRunning(tx, c, seen); err != nil { // ALS roles that run again need no acknowledgement.
 		return err
 	}
+	passes := func(host string) bool { return seen.Healthy != nil && slices.Contains(*seen.Healthy, host) }
 	if c.IsHosts() && seen.Down > 0 {
-		unhealthy := slices.DeleteFunc(slices.Clone(c.NodeNames()), func(host string) bool { return slices.Contains(seen.Healthy, host) })
+		unhealthy := slices.DeleteFunc(slices.Clone(c.NodeNames()), passes)
 		if err := machinestore.NoteFailedChecks(tx, c.Name, unhealthy, seen.At); err != nil {
 			return err
 		}
 	}
 	all, err := machinestore.Of(tx, c.Name)
 	for node, record := range all {
-		passes := seen.Healthy != nil && slices.Contains(*seen.Healthy, node)
-		healthy := passes || !c.IsHosts() && seen.Down == 0
+		healthy := passes(node) || !c.IsHosts() && seen.Down == 0
 		if !healthy || !record.Has(machine.Unfinished) {
 			continue
 		}
