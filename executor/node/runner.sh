@@ -12,7 +12,28 @@ stat() {
 	fields ${line##*) }
 }
 fields() { session=$4; shift 19; begun=$1; }
+
+# With KillUserProcesses, logind ends all processes of a login with its connection. The runner then asks systemd for a scope
+# of its own, which the command inherits. That needs root or sudo. Without them, the command runs within the login.
+leave_login() {
+	kills=$(busctl --timeout=5 get-property org.freedesktop.login1 /org/freedesktop/login1 org.freedesktop.login1.Manager \
+		KillUserProcesses KillOnlyUsers) || return
+	case $kills in 'b false'?'as 0') return ;; esac
+	scope=alsbot-$$-$begun.scope
+	set -- busctl --timeout=5 call org.freedesktop.systemd1 /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager \
+		StartTransientUnit 'ssa(sv)a(sa(sv))' "$scope" fail 2 Description s 'A command of alsbot' PIDs au 1 $$ 0
+	[ "$(id -u)" = 0 ] || set -- sudo -n "$@"
+	"$@" || return
+	# systemd answers before it moves the process.
+	tries=0
+	until grep -qF "/$scope" /proc/$$/cgroup || [ $tries -ge 100 ]; do
+		tries=$((tries + 1))
+		sleep 0.1
+	done
+}
 stat
+# This comes before the claim, so a runner that is killed here has begun nothing.
+[ -z "${XDG_SESSION_ID-}" ] || leave_login </dev/null >/dev/null 2>&1
 read -r boot </proc/sys/kernel/random/boot_id
 # under numbers of their own: ksh and mksh hand none of these to a command
 exec 5>>login 6<>inner 7<>state 8<>exit 9>>out

@@ -26,8 +26,11 @@ describe_node() {
   if command -v unattended-upgrade >/dev/null && apt-config shell on APT::Periodic::Unattended-Upgrade | grep -q "='[1-9a]"; then
     say unattended
   fi
-  find /etc/systemd/logind.conf /etc/systemd/logind.conf.d/ -name '*.conf' 2>/dev/null | sort | xargs -r grep -h '^KillUserProcesses=' |
-    tail -n 1 | grep -Eq '=(yes|true|on|1)' && say logout-kills
+  # Where logind kills a login's processes, a step leaves its login with busctl as root. So only a node that forbids that is at risk.
+  if [ -n "${XDG_SESSION_ID-}" ] && [ "$(busctl --timeout=5 get-property org.freedesktop.login1 /org/freedesktop/login1 \
+    org.freedesktop.login1.Manager KillUserProcesses 2>/dev/null)" = 'b true' ]; then
+    root busctl --version >/dev/null 2>&1 || say logout-kills
+  fi
 }
 
 # Prints "NAME INSTALLED CANDIDATE FIX MARK" for each update. FIX is the newest version from a security source that the candidate
