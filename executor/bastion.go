@@ -77,6 +77,8 @@ func (p *pool) open(ctx context.Context, ep endpoint) (net.Conn, error) {
 		switch {
 		case err == nil:
 			return nc, nil
+		case !c.isLoggedIn() && c.gaveUpAfter.Load() != 0:
+			return nil, atBastion(login, slowLoginError(c, err))
 		case warm && !c.alive(): // The connection had died unnoticed.
 		default:
 			return nil, dialError(ep.Addr, login, err)

@@ -26,6 +26,9 @@ const (
 	keepaliveTick  = time.Second
 	keepaliveAfter = 5 * time.Second
 	keepaliveLimit = 14 * time.Second
+
+	// After sshd has accepted a key, it answers nothing until PAM has opened the session. That may take this long.
+	loginTimeout = time.Minute
 )
 
 // conn is one warm connection. When done is closed, it is dead for good.
@@ -38,30 +41,62 @@ type conn struct {
 	done        chan struct{}
 	reading     chan struct{} // reading is the channel activityConn.reading of this connection.
 	retired     atomic.Bool   // A retired connection takes no new calls.
+	loggedIn    chan struct{} // loggedIn is closed when the server has answered a first request.
+	gaveUpAfter atomic.Int64  // gaveUpAfter is the time.Duration without an answer after which alsbot closed the connection, or 0.
 
 	abandonTimeout time.Duration
 }
 
-func newConn(ep endpoint, client *ssh.Client, nc *activityConn, abandonTimeout time.Duration) *conn {
+func (p *pool) newConn(ep endpoint, client *ssh.Client, nc *activityConn) *conn {
 	c := &conn{
-		endpoint: ep, client: client, reading: nc.reading, abandonTimeout: abandonTimeout,
+		endpoint: ep, client: client, reading: nc.reading, abandonTimeout: p.abandonTimeout,
 		sessions:    make(chan struct{}, sessionsPerConn),
 		polls:       make(chan struct{}, pollsPerConn),
 		lowPriority: make(chan struct{}, lowPriorityPerConn),
 		done:        make(chan struct{}),
+		loggedIn:    make(chan struct{}),
 	}
 	go func() {
 		_ = client.Wait()
 		close(c.done)
 	}()
-	go c.keepalive(nc)
+	go func() { // Sessions don't wait for this answer, so it costs them no round trip.
+		if _, _, err := client.SendRequest("keepalive@openssh.com", true, nil); err == nil {
+			close(c.loggedIn)
+		}
+	}()
+	go c.keepalive(nc, p.keepaliveLimit)
 	return c
+}
+
+func (c *conn) isLoggedIn() bool {
+	select {
+	case <-c.loggedIn:
+		return true
+	default:
+		return false
+	}
+}
+
+// patience returns how long to wait for an answer: the usual time, or longer while the login is still under way.
+func (c *conn) patience(usual time.Duration) time.Duration {
+	if c.isLoggedIn() {
+		return usual
+	}
+	return loginTimeout
+}
+
+// giveUp closes a connection on which an answer is overdue.
+func (c *conn) giveUp(waited time.Duration) {
+	c.gaveUpAfter.CompareAndSwap(0, int64(waited))
+	c.retired.Store(true) // Callers that notice the failure dial again, and must not get this connection.
+	_ = c.client.Close()
 }
 
 // keepalive sends a request whenever the connection was quiet, and closes it if
 // nothing comes back. Any byte counts: behind a slow transfer the reply itself
 // can be late.
-func (c *conn) keepalive(nc *activityConn) {
+func (c *conn) keepalive(nc *activityConn, usualLimit func() time.Duration) {
 	tick := time.NewTicker(keepaliveTick)
 	defer tick.Stop()
 	waiting := make(chan struct{}, 1)
@@ -71,14 +106,13 @@ func (c *conn) keepalive(nc *activityConn) {
 			return
 		case <-tick.C:
 		}
+		limit := c.patience(usualLimit())
 		quiet := nc.idle()
 		switch {
-		case quiet >= keepaliveLimit:
-			c.retired.Store(true) // Callers that notice the failure dial again, and must not get this connection.
-			_ = nc.Close()
-			_ = c.client.Close()
+		case quiet >= limit:
+			c.giveUp(limit)
 			return
-		case quiet >= keepaliveAfter:
+		case quiet >= keepaliveAfter && c.isLoggedIn():
 			select {
 			case waiting <- struct{}{}:
 				go func() { // This goroutine ends with the reply or with the connection.
@@ -134,6 +168,13 @@ func (c *conn) open(ctx context.Context, poll bool, r request, silenceLimit time
 
 // forward opens a byte stream to addr from the far side.
 func (c *conn) forward(ctx context.Context, addr string) (net.Conn, error) {
+	select { // The time that the bastion's login takes doesn't count against addr.
+	case <-c.loggedIn:
+	case <-c.done:
+		return nil, errConnectionEnded
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	return c.client.DialContext(ctx, "tcp", addr)

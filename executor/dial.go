@@ -3,8 +3,11 @@ package executor
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"net"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/crypto/ssh"
@@ -15,6 +18,12 @@ import (
 const (
 	dialTimeout      = 10 * time.Second
 	handshakeTimeout = 30 * time.Second
+)
+
+// A busy sshd drops new connections at random (MaxStartups). alsbot tries such a connection again, and doubles the pause each time.
+const (
+	redials          = 4
+	firstRedialPause = 100 * time.Millisecond
 )
 
 const (
@@ -47,6 +56,34 @@ func (p *pool) dial(ctx context.Context, ep endpoint) (*ssh.Client, *activityCon
 	if err != nil {
 		return nil, nil, err
 	}
+	var client *ssh.Client
+	var nc *activityConn
+	err = p.doorTo(ep).admit(ctx, newVisitor(ep, l, hosts), func() (err error) {
+		pause := firstRedialPause
+		for attempt := 0; ; attempt++ {
+			client, nc, err = p.logIn(ctx, ep, l, hosts)
+			if attempt == redials || !wasDropped(err) {
+				return err
+			}
+			select {
+			case <-time.After(pause/2 + rand.N(pause)): //nolint:gosec // The pause is no secret.
+				pause *= 2
+			case <-ctx.Done():
+				return err
+			}
+		}
+	})
+	return client, nc, err
+}
+
+// wasDropped reports whether the server itself, and no bastion before it, closed a connection before it showed its host key.
+func wasDropped(err error) bool {
+	var e *Error
+	return errors.As(err, &e) && e.dropped && e.bastion == ""
+}
+
+// logIn makes one attempt to log in.
+func (p *pool) logIn(ctx context.Context, ep endpoint, l *login, hosts knownHosts) (*ssh.Client, *activityConn, error) {
 	// Offer only the key types that known_hosts can verify. Otherwise the node would present its best key, which may be unknown.
 	listed := hosts.keyAlgorithms(ep.Addr)
 	if len(hosts.authorities(ep.Addr)) == 0 {
@@ -72,11 +109,17 @@ func (p *pool) handshake(ctx context.Context, ep endpoint, l *login, hosts known
 	shake, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
 	stop := context.AfterFunc(shake, func() { _ = nc.Close() })
-	conn, channels, requests, err := ssh.NewClientConn(nc, ep.Addr, &ssh.ClientConfig{
+	var keyShown atomic.Bool
+	checkHost := func(_ string, _ net.Addr, key ssh.PublicKey) error {
+		keyShown.Store(true)
+		return hosts.checkHost(ep.Addr, key)
+	}
+	greeted := &greetedConn{Conn: nc}
+	conn, channels, requests, err := ssh.NewClientConn(greeted, ep.Addr, &ssh.ClientConfig{
 		Config:            ep.algorithms(),
 		User:              ep.User,
 		Auth:              []ssh.AuthMethod{ssh.PublicKeys(l.signers...)},
-		HostKeyCallback:   func(_ string, _ net.Addr, key ssh.PublicKey) error { return hosts.checkHost(ep.Addr, key) },
+		HostKeyCallback:   checkHost,
 		HostKeyAlgorithms: types,
 	})
 	if err == nil && !stop() { // The connection was closed just as the handshake ended.
@@ -86,10 +129,35 @@ func (p *pool) handshake(ctx context.Context, ep endpoint, l *login, hosts known
 		return ssh.NewClient(conn, channels, requests), nc, nil
 	}
 	_ = nc.Close()
-	if refusal := l.refusal(ep, err); refusal != nil && kindOf(err) == "" {
-		return nil, nil, refusal
+	failure := l.refusal(ep, err)
+	if failure == nil || kindOf(err) != "" {
+		failure = handshakeError(ep, hosts, errors.Is(shake.Err(), context.DeadlineExceeded), err)
 	}
-	return nil, nil, handshakeError(ep, hosts, errors.Is(shake.Err(), context.DeadlineExceeded), err)
+	failure.dropped = failure.symptom == closesEarly && !keyShown.Load()
+	failure.penalized = hasPenalties(greeted.greeting())
+	return nil, nil, failure
+}
+
+// greetedConn keeps the first bytes of a server, which name its version. The library tells the version only after a login.
+type greetedConn struct {
+	net.Conn
+	mu    sync.Mutex
+	first []byte
+}
+
+func (g *greetedConn) Read(p []byte) (int, error) {
+	const keep = 32
+	n, err := g.Conn.Read(p)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.first = append(g.first, p[:min(n, keep-len(g.first))]...)
+	return n, err
+}
+
+func (g *greetedConn) greeting() string {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return string(g.first)
 }
 
 // algorithms returns what alsbot offers the endpoint: the library's choice, or

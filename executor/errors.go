@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"golang.org/x/crypto/ssh"
 )
@@ -43,11 +44,15 @@ type Error struct {
 
 	symptom string // symptom describes an Unreachable machine, as in "refuses connections".
 	bastion string // bastion is the address of the bastion at which the call failed, or "".
+
+	dropped   bool // The server closed the connection before it showed its host key.
+	penalized bool // The server counts failed logins against the client's address.
 }
 
 const (
 	openingSession = "opening a session"
 	noAnswer       = "doesn't answer"
+	closesEarly    = "closes connections before the login"
 )
 
 func (e *Error) Error() string {
@@ -142,8 +147,9 @@ func handshakeError(ep endpoint, hosts knownHosts, timedOut bool, err error) *Er
 		e.Next = "check that the port is sshd's and the node isn't overloaded"
 	case errors.Is(err, io.EOF), errors.Is(err, syscall.ECONNRESET), errors.Is(err, syscall.EPIPE):
 		e.Cause = "the other side closed the connection during the SSH handshake"
-		e.symptom = "closes connections before the login"
-		e.Next = "check that the port is sshd's, and that the node lets this host in (hosts.deny, a firewall, MaxStartups in its sshd_config)"
+		e.symptom = closesEarly
+		e.Next = "check that the port is sshd's, and that the node lets this host in " +
+			"(hosts.deny, a firewall, MaxStartups or PerSourcePenalties in its sshd_config)"
 	case errors.As(err, &algo) && algo.What == "host key" && hosts.HostKeyDB != nil:
 		e.Kind = HostKey
 		if len(hosts.authorities(ep.Addr)) > 0 && len(hosts.keyAlgorithms(ep.Addr)) == 0 {
@@ -203,8 +209,25 @@ func sessionError(c *conn, err error) *Error {
 	}
 	_ = c.client.Close()
 	<-c.done
-	e.Cause = fmt.Sprintf("the connection was lost, or silent for %v; nothing was sent", callTimeout)
+	e.Cause = "the connection was lost; nothing was sent"
+	switch waited := time.Duration(c.gaveUpAfter.Load()); {
+	case waited == 0:
+	case c.isLoggedIn():
+		e.Cause = fmt.Sprintf("the node didn't answer for %v; nothing was sent", waited)
+	default:
+		return slowLoginError(c, err)
+	}
 	return e
+}
+
+// slowLoginError explains why alsbot has given up a connection on which the key was accepted, and nothing followed.
+func slowLoginError(c *conn, err error) *Error {
+	return &Error{
+		Kind: Unreachable, Doing: "logging in to " + c.Addr, Err: err,
+		Cause:   fmt.Sprintf("the key was accepted, but the login didn't finish within %.0fs; nothing was sent", loginTimeout.Seconds()),
+		Next:    "check what delays logins there, such as a PAM module, a directory service or a network home directory",
+		symptom: "accepts the key, but doesn't finish the login",
+	}
 }
 
 // isSessionRefused reports whether the node just refused a session.

@@ -113,8 +113,15 @@ func New(log *slog.Logger) *Executor {
 	// The connections outlive every call. Close ends them.
 	life, end := context.WithCancel(context.Background())
 	return &Executor{
-		log:     log,
-		pool:    &pool{log: log, tcp: dialTCP, life: life, end: end, abandonTimeout: abandonTimeout, slots: make(map[endpoint]*slot), unread: make(map[string]string)},
+		log: log,
+		pool: &pool{
+			log: log, tcp: dialTCP, life: life, end: end,
+			abandonTimeout: abandonTimeout,
+			keepaliveLimit: func() time.Duration { return keepaliveLimit },
+			slots:          map[endpoint]*slot{},
+			doors:          map[route]*door{},
+			unread:         map[string]string{},
+		},
 		scripts: newScripts(),
 		shared:  &shared{open: map[question]*askers{}},
 	}

@@ -13,6 +13,9 @@ func DialWith(x *Executor, dial func(context.Context, string) (net.Conn, error))
 // SetAbandonTimeout sets how long a node may take to let go of a session.
 func SetAbandonTimeout(x *Executor, d time.Duration) { x.pool.abandonTimeout = d }
 
+// SetKeepaliveLimit makes x ask limit how long a connection may be silent.
+func SetKeepaliveLimit(x *Executor, limit func() time.Duration) { x.pool.keepaliveLimit = limit }
+
 // These are the node's scripts as they are sent, for tests without SSH.
 var (
 	NodeScript   = script(nodeScript)

@@ -17,9 +17,11 @@ type pool struct {
 	life           context.Context // life ends with Close, which also ends all dialling.
 	end            context.CancelFunc
 	abandonTimeout time.Duration
+	keepaliveLimit func() time.Duration
 
 	mu    sync.Mutex
 	slots map[endpoint]*slot
+	doors map[route]*door
 	// unread has, by path of a known_hosts file, which lines of it were logged
 	// as unreadable.
 	unread map[string]string
@@ -97,7 +99,7 @@ func (p *pool) connect(s *slot, ep endpoint) {
 	if ep.Legacy {
 		p.log.Warn("connected with legacy_ssh, which also offers insecure algorithms", "node", ep.Addr)
 	}
-	s.conn = newConn(ep, client, nc, p.abandonTimeout)
+	s.conn = p.newConn(ep, client, nc)
 	if p.life.Err() != nil {
 		_ = client.Close()
 	}

@@ -15,6 +15,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/skeema/knownhosts"
 	"golang.org/x/crypto/ssh"
@@ -37,6 +38,8 @@ type server struct {
 	cutAfter  atomic.Int64 // a new connection dies after it has sent this many bytes; 0 for never
 	dropReply atomic.Bool  // run the command to its end, send nothing and hang up
 	refuse    atomic.Bool  // refuse sessions
+
+	loginTakes time.Duration // how long the server answers nothing after it has accepted a key
 
 	mu    sync.Mutex
 	conns map[net.Conn]bool
@@ -119,6 +122,10 @@ func (s *server) serve(raw net.Conn) {
 	conn, channels, requests, err := ssh.NewServerConn(nc, s.config)
 	if err != nil {
 		return
+	}
+	select {
+	case <-time.After(s.loginTakes):
+	case <-s.hung:
 	}
 	go func() {
 		for r := range requests {

@@ -58,8 +58,12 @@ func startSSHD(t testing.TB, config, user string, hostKeys ...string) *sshd {
 	s := &sshd{dir: dir, known: filepath.Join(dir, "known_hosts"), identity: filepath.Join(dir, "id_"+user)}
 	s.addr = freeAddr(t)
 	host, port, _ := net.SplitHostPort(s.addr)
-	conf := fmt.Sprintf("ListenAddress %s\nPort %s\nPidFile none\nUsePAM no\nStrictModes no\nPermitRootLogin yes\nAuthorizedKeysFile %s/authorized\nMaxStartups 100\n%s",
-		host, port, dir, config)
+	// sshd takes the first value of each setting, so the test's own settings come first.
+	conf := config + fmt.Sprintf("\nListenAddress %s\nPort %s\nAuthorizedKeysFile %s/authorized\n", host, port, dir) +
+		"PidFile none\nUsePAM no\nStrictModes no\nPermitRootLogin yes\n"
+	if !strings.Contains(config, "MaxStartups") { // For this setting, some versions take the last value.
+		conf += "MaxStartups 100\n"
+	}
 	var known bytes.Buffer
 	for _, kind := range hostKeys {
 		path := filepath.Join(dir, "host_"+kind)
@@ -115,12 +119,14 @@ func (s *sshd) useNamespace(t testing.TB) {
 	write(t, filepath.Join(s.dir, "passwd"), passwd, 0o644)
 	write(t, filepath.Join(s.dir, "shadow"), shadow, 0o600)
 	must(t, os.Mkdir(filepath.Join(s.dir, "full"), 0o755))
+	tool(t, "cp", "-RL", "/etc/pam.d", s.dir)
 	plain := s.command
 	s.command = func() *exec.Cmd {
 		script := `set -e
 mount --make-rprivate /
 mount --bind "$1/passwd" /etc/passwd
 mount --bind "$1/shadow" /etc/shadow
+mount --bind "$1/pam.d" /etc/pam.d
 mount -t tmpfs tmpfs /run
 mount -t tmpfs -o size=256k,mode=755 small "$1/full"
 mkdir /run/sshd

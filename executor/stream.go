@@ -103,7 +103,8 @@ func (c *conn) start(ctx context.Context, r request, silenceLimit time.Duration)
 // serve is the stream's goroutine. It ends with the command or with the
 // connection, which it closes if the node doesn't accept the command in time.
 func (s *stream) serve(c *conn, r request, begun chan<- error) {
-	guard := time.AfterFunc(callTimeout, func() { _ = c.client.Close() })
+	limit := c.patience(callTimeout)
+	guard := time.AfterFunc(limit, func() { c.giveUp(limit) })
 	defer guard.Stop()
 	tap := &exitTap{Conn: c.client.Conn, exited: make(chan struct{})}
 	session, err := newSession(c, tap)
@@ -111,7 +112,7 @@ func (s *stream) serve(c *conn, r request, begun chan<- error) {
 		begun <- sessionError(c, err)
 		return
 	}
-	stop := context.AfterFunc(s.ctx, func() { s.abandon(session) })
+	stop := context.AfterFunc(s.ctx, func() { s.abandon(session, r) })
 	defer stop()
 	stdout, err := session.StdoutPipe()
 	session.Stderr = &s.stderr
@@ -205,7 +206,12 @@ func (s *stream) readAhead(stdout io.Reader) {
 // abandon tells the node that no one listens any more. sshd keeps the session
 // until the command has ended. If that takes long, new calls use another
 // connection, so that they don't run out of sessions on this one.
-func (s *stream) abandon(session *ssh.Session) {
+func (s *stream) abandon(session *ssh.Session, r request) {
+	// A read is of no use without its reader. OpenSSH 7.9 and later pass the signal to the read's process group.
+	// Calls about durable commands, and commands that still have input to store, are left to end by themselves.
+	if r.plain && r.stdin == nil {
+		_ = session.Signal(ssh.SIGTERM)
+	}
 	_ = session.Close()
 	guard := time.NewTimer(s.conn.abandonTimeout)
 	defer guard.Stop()

@@ -1,0 +1,186 @@
+package executor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+)
+
+// This file keeps the connections to one sshd within that server's limits. Many clusters may share a bastion, and each cluster with
+// its own key or known_hosts file needs its own connection to it.
+
+const (
+	// handshakesAtOnce stays well below the 10 unfinished logins at which sshd begins to drop connections (MaxStartups).
+	handshakesAtOnce = 5
+	// loginMemory is how long the outcome of a login is remembered. OpenSSH 9.8 and later charge the client's address 5 s for each
+	// refused login, and refuse all of its connections once it owes more than 15 s (PerSourcePenalties).
+	loginMemory = 15 * time.Second
+)
+
+// route identifies an sshd. The same address behind other bastions is another server.
+type route struct{ via, addr string }
+
+// door admits the logins to one sshd.
+type door struct {
+	handshakes chan struct{}
+
+	mu         sync.Mutex
+	accounts   map[account]*accountState
+	mistrusted map[string]rejection // mistrusted has the refused host keys, by the path of the known_hosts file.
+	lastLogin  time.Time
+	outage     *Error // outage is the error of the last attempt that found the server unreachable.
+	outageSeen time.Time
+}
+
+// account is a user with an identity_file.
+type account struct{ user, identityFile string }
+
+type accountState struct {
+	trial    chan struct{} // trial is held by the one login that finds out whether the server accepts the account.
+	accepted time.Time
+	refused  rejection
+}
+
+// rejection is a failed login that the server holds against alsbot's address.
+type rejection struct {
+	err  *Error
+	at   time.Time
+	keys string // keys are the keys with which the login failed. A login with other keys is tried at once.
+}
+
+func (r rejection) holdsFor(keys string) bool {
+	return r.err != nil && r.keys == keys && time.Since(r.at) < loginMemory
+}
+
+// visitor is what the outcome of a login depends on, apart from the server.
+type visitor struct {
+	account
+	offeredKeys string
+	knownHosts  string
+	trustedKeys string
+}
+
+func newVisitor(ep endpoint, l *login, hosts knownHosts) visitor {
+	v := visitor{account: account{ep.User, ep.IdentityFile}, knownHosts: ep.KnownHosts}
+	for _, signer := range l.signers {
+		v.offeredKeys += string(signer.PublicKey().Marshal())
+	}
+	for _, key := range hosts.HostKeys(ep.Addr) {
+		v.trustedKeys += string(key.Marshal())
+	}
+	for _, key := range hosts.authorities(ep.Addr) {
+		v.trustedKeys += string(key.Marshal())
+	}
+	return v
+}
+
+// doorTo returns the door of an endpoint's sshd.
+func (p *pool) doorTo(ep endpoint) *door {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	to := route{ep.Via, ep.Addr}
+	if p.doors[to] == nil {
+		p.doors[to] = &door{
+			handshakes: make(chan struct{}, handshakesAtOnce),
+			accounts:   map[account]*accountState{},
+			mistrusted: map[string]rejection{},
+		}
+	}
+	return p.doors[to]
+}
+
+// admit calls logIn when the server has room for it. If the outcome is known already, admit returns that error instead.
+func (d *door) admit(ctx context.Context, v visitor, logIn func() error) error {
+	arrived := time.Now()
+	state := d.stateOf(v.account)
+	endTrial, err := acquire(ctx, state.trial)
+	if err != nil {
+		return errClosed
+	}
+	if d.acceptedLately(state) {
+		endTrial()
+	} else {
+		defer endTrial()
+	}
+	endHandshake, err := acquire(ctx, d.handshakes)
+	if err != nil {
+		return errClosed
+	}
+	defer endHandshake()
+	if known := d.knownFailure(v, arrived); known != nil {
+		return known
+	}
+	began := time.Now()
+	err = logIn()
+	d.record(v, began, err)
+	return err
+}
+
+func (d *door) stateOf(a account) *accountState {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.accounts[a] == nil {
+		d.accounts[a] = &accountState{trial: make(chan struct{}, 1)}
+	}
+	return d.accounts[a]
+}
+
+func (d *door) acceptedLately(state *accountState) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return time.Since(state.accepted) < loginMemory
+}
+
+// knownFailure returns the error with which a login would end, or nil if the login has to be tried. Logins that have waited for a
+// dead server share one failure, because each of them would otherwise add its own timeout to the wait.
+func (d *door) knownFailure(v visitor, arrived time.Time) *Error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch refused := d.accounts[v.account].refused; {
+	case d.mistrusted[v.knownHosts].holdsFor(v.trustedKeys):
+		return d.mistrusted[v.knownHosts].err
+	case refused.holdsFor(v.offeredKeys):
+		return refused.err
+	case d.outageSeen.After(arrived):
+		return d.outage
+	}
+	return nil
+}
+
+// record notes the outcome of a login that began at a certain time.
+func (d *door) record(v visitor, began time.Time, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	now := time.Now()
+	state := d.accounts[v.account]
+	var failure *Error
+	switch {
+	case err == nil:
+		state.accepted = now
+		d.lastLogin = now
+	case !errors.As(err, &failure), failure.bastion != "": // A bastion's failure is recorded at the bastion's own door.
+	case failure.Kind == Denied && failure.penalized:
+		state.refused = rejection{remembered(failure), now, v.offeredKeys}
+	case failure.Kind == HostKey && failure.penalized:
+		d.mistrusted[v.knownHosts] = rejection{remembered(failure), now, v.trustedKeys}
+	case failure.symptom != "" && d.lastLogin.Before(began):
+		d.outage = failure
+		d.outageSeen = now
+	}
+}
+
+// remembered returns a failure as it is reported to logins that weren't tried.
+func remembered(failure *Error) *Error {
+	repeated := *failure
+	repeated.Next += fmt.Sprintf("; alsbot asks this host again after %v", loginMemory)
+	return &repeated
+}
+
+// hasPenalties reports whether a server's greeting is that of OpenSSH 9.8 or later.
+func hasPenalties(greeting string) bool {
+	var major, minor int
+	_, err := fmt.Sscanf(greeting, "SSH-2.0-OpenSSH_%d.%d", &major, &minor)
+	return err == nil && (major > 9 || major == 9 && minor >= 8)
+}
