@@ -212,6 +212,26 @@ func TestASlowLoginGetsAMinute(t *testing.T) {
 	}
 }
 
+func TestACallThatGivesUpDuringALoginSendsNothing(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(t)
+		s.loginTakes = 40 * time.Second
+		s.handle = func(*server, string, ssh.Channel) (int, bool) {
+			t.Error("the command has arrived")
+			return 0, true
+		}
+		x := newExecutor(t)
+		inMemory(x, s, nil)
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+		defer cancel()
+		if _, err := x.Run(ctx, s.target(), executor.Command{ID: "a", Argv: sh("true")}, newSink()); !errors.Is(err, context.DeadlineExceeded) {
+			t.Error(err)
+		}
+		time.Sleep(time.Minute)
+	})
+}
+
 // While PAM holds the login, the usual limit for silence is zero here. So any silence that counted would end the connection.
 func TestOpenSSHSlowLogin(t *testing.T) {
 	t.Parallel()

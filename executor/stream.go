@@ -112,6 +112,11 @@ func (s *stream) serve(c *conn, r request, begun chan<- error) {
 		begun <- sessionError(c, err)
 		return
 	}
+	if err := s.ctx.Err(); err != nil { // The caller has given up during a slow login, so its command must not be sent.
+		_ = session.Close()
+		begun <- err
+		return
+	}
 	stop := context.AfterFunc(s.ctx, func() { s.abandon(session, r) })
 	defer stop()
 	stdout, err := session.StdoutPipe()
