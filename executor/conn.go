@@ -78,12 +78,21 @@ func (c *conn) isLoggedIn() bool {
 	}
 }
 
-// patience returns how long to wait for an answer: the usual time, or longer while the login is still under way.
-func (c *conn) patience(usual time.Duration) time.Duration {
-	if c.isLoggedIn() {
-		return usual
+// expect gives up the connection unless answered is closed in time. The time for the answer counts from the end of the login.
+func (c *conn) expect(answered <-chan struct{}) {
+	select {
+	case <-answered:
+		return
+	case <-time.After(loginTimeout):
+		c.giveUp(loginTimeout)
+		return
+	case <-c.loggedIn:
 	}
-	return loginTimeout
+	select {
+	case <-answered:
+	case <-time.After(callTimeout):
+		c.giveUp(callTimeout)
+	}
 }
 
 // giveUp closes a connection on which an answer is overdue.
@@ -106,7 +115,10 @@ func (c *conn) keepalive(nc *activityConn, usualLimit func() time.Duration) {
 			return
 		case <-tick.C:
 		}
-		limit := c.patience(usualLimit())
+		limit := usualLimit()
+		if !c.isLoggedIn() {
+			limit = loginTimeout
+		}
 		quiet := nc.idle()
 		switch {
 		case quiet >= limit:

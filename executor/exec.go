@@ -13,7 +13,7 @@ import (
 // same login environment as Run, an empty stdin, and copies stdout and stderr,
 // in order, to out, without what a login profile prints. The status, 128+n for
 // signal n, is valid only without an error. Exec never retries. The node must
-// accept the command within 30 seconds, or a minute after a new login; after
+// finish a login within a minute, and accept the command within 30 seconds; after
 // that, ctx is the only limit. When ctx ends, Exec asks sshd to end the command.
 func (x *Executor) Exec(ctx context.Context, t Target, argv []string, out io.Writer) (int, error) {
 	ask := func(out io.Writer) (int, error) { return x.Feed(ctx, t, argv, nil, out) }

@@ -103,9 +103,10 @@ func (c *conn) start(ctx context.Context, r request, silenceLimit time.Duration)
 // serve is the stream's goroutine. It ends with the command or with the
 // connection, which it closes if the node doesn't accept the command in time.
 func (s *stream) serve(c *conn, r request, begun chan<- error) {
-	limit := c.patience(callTimeout)
-	guard := time.AfterFunc(limit, func() { c.giveUp(limit) })
-	defer guard.Stop()
+	accepted := make(chan struct{})
+	endGuard := sync.OnceFunc(func() { close(accepted) })
+	defer endGuard()
+	go c.expect(accepted)
 	tap := &exitTap{Conn: c.client.Conn, exited: make(chan struct{})}
 	session, err := newSession(c, tap)
 	if err != nil {
@@ -130,7 +131,7 @@ func (s *stream) serve(c *conn, r request, begun chan<- error) {
 		begun <- interrupted(err)
 		return
 	}
-	guard.Stop()
+	endGuard()
 	begun <- nil
 	go s.readAhead(stdout)
 	over := make(chan struct{})
