@@ -270,6 +270,9 @@ clusters:
       # Nodes that alsbot patches but never reboots. Write the names of plain hosts, or the IP
       # addresses of ALS nodes. Default: none.
       never_reboot: []
+      # Services that `os patch` doesn't restart when they run old code. alsbot reports them instead.
+      # Write the names of systemd services, or patterns with * and ?. Default: none.
+      never_restart: []     # e.g. [postgresql, "redis*"]
     # Where backups go, and how long they stay. See docs/backups.md.
     backup:
       # The directory on the node for backups. Default: the login user's home directory.

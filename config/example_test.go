@@ -118,6 +118,7 @@ func TestExampleShowsDefaults(t *testing.T) {
 	got.IdentityFile, got.KnownHosts, got.Zone = want.IdentityFile, want.KnownHosts, want.Zone
 	got.Windows, got.Addresses, got.Nodes, got.Backup.AgeRecipients = nil, nil, nil, nil
 	got.Hosts, got.Roll.Drain, got.Roll.Healthy, got.Roll.Undrain, got.OS.Exclude, got.OS.NeverReboot = nil, nil, nil, nil, nil, nil
+	got.OS.NeverRestart = nil
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("cluster: got %+v, want %+v", got, want)
 	}

@@ -30,6 +30,8 @@ type Roll struct {
 type OS struct {
 	Exclude     []string `koanf:"exclude"` // Exclude has patterns of package names, as path.Match reads them.
 	NeverReboot []string `koanf:"never_reboot"`
+	// NeverRestart has names or patterns of systemd services, with or without ".service".
+	NeverRestart []string `koanf:"never_restart"`
 }
 
 // IsHosts reports whether the cluster consists of plain hosts. A cluster that only lists hosts counts too, so that a mistake in

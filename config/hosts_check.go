@@ -13,6 +13,8 @@ import (
 var (
 	hostNameForm  = form(`^[a-z][a-z0-9._-]{0,63}$`)
 	roleForm      = form(`^[a-z0-9][a-z0-9_-]{0,63}$`)
+	unitForm      = form(`^[A-Za-z0-9*?_][A-Za-z0-9*?_.:@-]*$`)
+	otherUnitForm = form(`\.(socket|timer|target|mount|path|scope|slice)$`)
 	exclusionForm = form(`^[a-z0-9*?\[][a-z0-9+.:*?\[\]^-]*$`)
 )
 
@@ -117,6 +119,18 @@ func (c Cluster) checkOS(r *report, p string) {
 	for i, pattern := range c.OS.Exclude {
 		if _, err := path.Match(pattern, ""); err != nil || !exclusionForm().MatchString(pattern) {
 			r.add(at(p+".exclude", i), `%s isn't a package's name or a pattern: write it like nginx or "postgresql*"`, shown(pattern))
+		}
+	}
+	for i, pattern := range c.OS.NeverRestart {
+		own := at(p+".never_restart", i)
+		_, isHost := c.Host(pattern)
+		switch {
+		case !unitForm().MatchString(pattern):
+			r.add(own, `%s isn't a service's name or a pattern: write it like nginx or "postgresql*", one in each entry`, shown(pattern))
+		case otherUnitForm().MatchString(pattern):
+			r.add(own, "%s isn't a service, and alsbot restarts only services: write the name of the service", shown(pattern))
+		case isHost:
+			r.add(own, "%s is a host, and this key lists services: write %s.service if the service has that name", shown(pattern), pattern)
 		}
 	}
 	for i, node := range c.OS.NeverReboot {

@@ -46,7 +46,7 @@ func OpenItems(tx store.Tx, cfg *config.Config, in config.Cluster) ([]machine.Sh
 				RunState:     string(run.State),
 				AtWork:       run.ID != "" && !run.State.Final(),
 				Acknowledged: run.Settled != nil,
-				ByHand:       byHand(cfg, in, node, item.Kind),
+				ByHand:       byHand(cfg, in, node, item),
 			})
 		}
 	}
@@ -76,12 +76,12 @@ func countUpdates(tx store.Tx, cluster string, items []machine.Shown) error {
 	return err
 }
 
-// byHand reports whether alsbot's command for a kind of item doesn't apply to a node.
-func byHand(cfg *config.Config, in config.Cluster, node string, kind machine.Kind) bool {
-	switch kind {
-	case machine.NeedsReboot:
+// byHand reports whether alsbot's command for an item doesn't apply to a node.
+func byHand(cfg *config.Config, in config.Cluster, node string, item machine.Item) bool {
+	switch {
+	case item.Kind == machine.NeedsReboot, item.Remedy == machine.ByReboot:
 		return neverReboots(cfg, machine.Name{Cluster: in.Name, Node: node})
-	case machine.Drained: // A procedure named undrain replaces alsbot's command, and no button may lead to it.
+	case item.Kind == machine.Drained: // A procedure named undrain replaces alsbot's command, and no button may lead to it.
 		return slices.ContainsFunc(cfg.Procedures, func(p config.Procedure) bool { return strings.HasPrefix(p.Name+" ", "undrain ") })
 	}
 	return false

@@ -190,6 +190,9 @@ func (u *Updates) add(n kernel.OSNode) {
 		u.Unknown = append(u.Unknown, n.Node+": "+strings.TrimSuffix(printed.Printable(n.Unknown, maxReason), "."))
 		return
 	}
+	if n.OldCodeUnknown != "" {
+		u.Unknown = append(u.Unknown, n.Node+" may run old code: "+n.OldCodeUnknown)
+	}
 	note(&u.Insecure, n.Security > 0)
 	note(&u.Held, n.HeldSecurity > 0)
 	note(&u.RebootUnknown, n.Reboot == kernel.RebootUnknown)

@@ -123,6 +123,7 @@ func (r *Run) applyTurn(record *machine.Record, was, now roll.Trace) {
 	follow(machine.Unfinished, was.Changed, now.Changed)
 	if now.Rebooted && !was.Rebooted {
 		record.Close(machine.NeedsReboot)
+		record.CloseIf(machine.Item.IsOldService)
 	}
 	if now.RebootDue && !was.RebootDue {
 		r.noteRebootDue(record, now)
@@ -158,7 +159,9 @@ func recordMachines(tx store.Tx, r *Run) (err error) {
 	for _, s := range r.Steps {
 		if s.Reboot.State == turn.Rebooted && s.Step.Turn.Node == "" { // A procedure may reboot a node without a roll.
 			err = errors.Join(err, machinestore.Update(tx, r.machineName(s.Step.Node), func(record *machine.Record) {
-				record.CloseIf(func(item machine.Item) bool { return item.Kind == machine.NeedsReboot && item.Since.Before(s.Started) })
+				record.CloseIf(func(item machine.Item) bool {
+					return (item.Kind == machine.NeedsReboot || item.IsOldService()) && item.Since.Before(s.Started)
+				})
 			}))
 		}
 	}
@@ -185,7 +188,7 @@ func RecordMachines(tx store.Tx, c kernel.Cluster, d kernel.Data) error {
 	return errors.Join(recordOS(tx, read, d.OS), recordHealth(tx, c, d.Roles))
 }
 
-// recordOS records the waiting updates and reboots that a run has read. seen may be nil.
+// recordOS records the waiting updates, the reboots and the old code that a run has read. seen may be nil.
 func recordOS(tx store.Tx, r *Run, seen *kernel.OSReading) (err error) {
 	if seen == nil {
 		return nil
@@ -204,6 +207,9 @@ func recordOS(tx store.Tx, r *Run, seen *kernel.OSReading) (err error) {
 			if item, open := record.Find(machine.NeedsReboot); open && !item.Futile && t.RebootPromised && (t.Changed || t.Drained) {
 				t.BootID = item.BootID
 				r.noteRebootDue(record, t)
+			}
+			if n.Processes != nil {
+				record.SeeProcesses(*n.Processes, at)
 			}
 			if n.Unknown == "" {
 				record.SeeUpdates(n.SecurityNames, at)

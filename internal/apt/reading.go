@@ -10,6 +10,7 @@ import (
 
 	"alsbot/internal/kernel"
 	"alsbot/internal/printed"
+	"alsbot/internal/prose"
 	"alsbot/internal/turn"
 )
 
@@ -45,9 +46,10 @@ type Reading struct {
 	Release   Release
 	Reboot    kernel.RebootNeed
 	RebootFor string // the packages or the kernel that need the reboot, if that is known
-	// RebootReason has those packages, or the one entry "kernel VERSION".
+	// RebootReason has those packages, or one entry: "kernel VERSION", or "old code in SERVICES".
 	RebootReason []string
 	BootID       string
+	OldCode      OldCode
 	Lock         string // the process that holds dpkg's lock, in words
 	Installed    map[string]Installed
 	// Unattended is true if unattended-upgrades is on, and LogoutKills if logind ends a session's processes with the session.
@@ -189,6 +191,8 @@ func (r *Reading) takeState(word, rest string) {
 	case "reboot":
 		r.Reboot, r.RebootReason = rebootOf(rest)
 		r.RebootFor = printed.Printable(strings.Join(r.RebootReason, ", "), 80)
+	case "old":
+		r.OldCode.take(rest)
 	case "boot":
 		r.BootID = turn.BootID([]byte("boot=" + rest))
 	case "lock":
@@ -218,6 +222,8 @@ func rebootOf(answer string) (need kernel.RebootNeed, reason []string) {
 		return kernel.RebootNotNeeded, nil
 	case len(words) < 2 || words[0] != "yes":
 		return kernel.RebootUnknown, nil
+	case words[1] == "services":
+		return kernel.RebootNeeded, []string{"old code in " + prose.UpToThree(serviceNames(words[2:]))}
 	case words[1] == "kernel":
 		return kernel.RebootNeeded, []string{printed.Printable(strings.Join(words[1:], " "), 80)}
 	}

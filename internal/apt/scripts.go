@@ -14,8 +14,6 @@ import (
 var (
 	//go:embed node/apt.sh
 	beginning string
-	//go:embed node/reboot.sh
-	rebootNeed string
 	//go:embed node/read.sh
 	reading string
 	//go:embed node/install.sh
@@ -86,15 +84,4 @@ func PackagesOf(argv []string) (packages []Package) {
 		packages = append(packages, Package{Name: name, Version: version, New: added})
 	}
 	return packages
-}
-
-// RebootNeedCommand returns a command that prints whether the node needs a reboot: reboot=yes, reboot=no or reboot=unknown.
-func RebootNeedCommand() []string {
-	return kernel.Script(script("LC_ALL=C; export LC_ALL; set -f\n", rebootNeed, `set -- $(reboot_need); echo "reboot=$1"`), "reboot-needed")
-}
-
-// OtherRebootNeedCommand is RebootNeedCommand that prints reboot=known if the node gives a certain Reading.RebootReason.
-func OtherRebootNeedCommand(known []string) []string {
-	const ask = `need=$(reboot_need); case $need in "yes $1" | "yes packages $1") need=known ;; esac; set -- $need; echo "reboot=$1"`
-	return kernel.Script(script("LC_ALL=C; export LC_ALL; set -f\n", rebootNeed, ask), "reboot-needed", strings.Join(known, " "))
 }

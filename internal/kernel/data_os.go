@@ -34,6 +34,10 @@ type OSNode struct {
 	// Names has the packages of the first MaxOSNames security updates.
 	Names  []string   `json:"names,omitempty"`
 	Reboot RebootNeed `json:"reboot"`
+	// OldCode has the first MaxOSNames services and processes that run files which an update has replaced.
+	OldCode []string `json:"old_code,omitempty"`
+	// OldCodeUnknown says, as a clause, why OldCode may be incomplete.
+	OldCodeUnknown string `json:"old_code_unknown,omitempty"`
 	// Newer has the packages that a run was to install, and that the node had in a newer version by then.
 	Newer []string `json:"newer,omitempty"`
 	// ListsAge is how old the package lists were when they were read.
@@ -44,6 +48,8 @@ type OSNode struct {
 	SecurityNames []string `json:"-"`
 	RebootFor     []string `json:"-"`
 	BootID        string   `json:"-"`
+	// Processes is nil if the node's processes weren't read.
+	Processes *machine.Processes `json:"-"`
 }
 
 // RebootNeed returns what the node has said about a reboot, for its record.

@@ -54,6 +54,9 @@ type OS struct {
 	NeverReboot []string `json:"never_reboot,omitempty"` // NeverReboot has nodes, as kato.Node.Name names them.
 	// ExcludeOn has further patterns for the nodes that other clusters list too. Its keys are the nodes as steps name them.
 	ExcludeOn map[string][]string `json:"exclude_on,omitempty"`
+	// NeverRestart has patterns of the units that alsbot doesn't restart. NeverRestartOn has further ones, as ExcludeOn does.
+	NeverRestart   []string            `json:"never_restart,omitempty"`
+	NeverRestartOn map[string][]string `json:"never_restart_on,omitempty"`
 }
 
 // CheckPassed is the state of a check that has passed, in the table of `status` on plain hosts. The columns of that table are

@@ -62,3 +62,33 @@ func (r *Record) SeeUpdates(packages []string, at time.Time) {
 		r.Open(Item{Kind: Updates, Since: at, Subjects: packages})
 	}
 }
+
+// Remedy is what ends old code that alsbot doesn't restart.
+type Remedy string
+
+// The remedies for old code.
+const (
+	ByReboot Remedy = "reboot" // The machine needs a reboot for some of it.
+	ByPerson Remedy = "person" // alsbot only reports all of it.
+)
+
+// Processes is what a reading has seen of a machine's processes.
+type Processes struct {
+	Old     []string // Old has the services and processes that run old code.
+	Remedy  Remedy
+	Partial bool // Partial is true if some processes couldn't be read.
+}
+
+// SeeProcesses records which services a reading that began at a time has found on old code. It leaves the items of ALS roles alone.
+func (r *Record) SeeProcesses(seen Processes, at time.Time) {
+	switch {
+	case slices.ContainsFunc(r.Items, func(item Item) bool { return item.IsOldService() && item.Since.After(at) }):
+	case len(seen.Old) > 0:
+		r.Open(Item{Kind: OldCode, Since: at, Subjects: seen.Old, Remedy: seen.Remedy})
+	case !seen.Partial:
+		r.CloseIf(Item.IsOldService)
+	}
+}
+
+// IsOldService reports whether an item is about old code in the services of the operating system, and not in ALS roles.
+func (item Item) IsOldService() bool { return item.Kind == OldCode && item.ALS == nil }

@@ -51,11 +51,12 @@ func (l List) Statements() []Statement {
 		kind                   machine.Kind
 		run                    string
 		atWork, byHand, futile bool
+		remedy                 machine.Remedy
 	}
 	var order []sameness
 	groups := map[sameness][]machine.Shown{}
 	for _, item := range l.sorted() {
-		key := sameness{kind: item.Kind, byHand: item.ByHand, futile: item.Futile}
+		key := sameness{kind: item.Kind, byHand: item.ByHand, futile: item.Futile, remedy: item.Remedy}
 		switch {
 		case item.AtWork:
 			key = sameness{run: item.Run, atWork: true}
@@ -207,7 +208,15 @@ func (l List) word(items []machine.Shown) Statement {
 		s.Label = "old code in " + services
 		s.Text = fmt.Sprintf("old code still runs in %s on %s", services, nodes)
 		s.Problem = l.Hosts
-		next("To run the new code", onCluster("os", "patch"))
+		switch {
+		case first.Remedy == machine.ByReboot && !first.ByHand:
+			next("To reboot", onCluster("os", "reboot"))
+		case first.Remedy != "":
+			s.Text += " (alsbot leaves that to you)"
+			next("After you have restarted "+services, onCluster("os", "status"))
+		default:
+			next("To run the new code", onCluster("os", "patch"))
+		}
 
 	case first.ByHand:
 		s.Label = "security updates held back"

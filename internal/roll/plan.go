@@ -1,6 +1,6 @@
 // Package roll plans work on one node after the other, and says how far it has come. Each node's turn is:
 //
-//	the other nodes are healthy → drain → the steps → reboot → this node is healthy → undrain → pause
+//	the other nodes are healthy → drain → the steps → reboot → further steps → this node is healthy → undrain → pause
 //
 // An operation adds Checks to its own checks, calls Plan with a Turn for each node in Order, and passes its verdict through Conclude.
 package roll
@@ -24,6 +24,8 @@ type Turn struct {
 	// reboot=yes on the node. Any other answer, and a failure, is no reason to reboot.
 	Reboot bool
 	Needed []string
+	// After has the steps that follow the reboot, whether or not the node got one. They need Steps before them.
+	After []kernel.Step
 }
 
 // Work is what an operation wants of a roll.

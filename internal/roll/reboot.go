@@ -116,6 +116,7 @@ func ownSteps(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, t Turn) []ker
 		}
 		steps = append(steps, reboot)
 	}
+	steps = append(steps, t.After...)
 	reboots := func(s kernel.Step) bool { return s.Reboots }
 	why := Spared(c, rs, t.Node)
 	if why == "" || !slices.ContainsFunc(steps, reboots) {

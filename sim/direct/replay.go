@@ -20,10 +20,11 @@ import (
 )
 
 // aptScripts are the scripts that ReplayApt applies to. Each of them starts dozens of processes.
-var aptScripts = []string{"apt-read", "apt-install", "reboot-needed"}
+var aptScripts = []string{"apt-read", "apt-install", "apt-restart", "reboot-needed"}
 
 // aptFiles are the files of a node that decide what those scripts do, or that they change.
-var aptFiles = []string{"/var/lib/dpkg/packages.json", "/var/run/reboot-required", "/var/run/reboot-required.pkgs", "/etc/os-release"}
+var aptFiles = append([]string{"/var/lib/dpkg/packages.json", "/var/run/reboot-required", "/var/run/reboot-required.pkgs", "/etc/os-release",
+	"/var/run/alsbot-restarted"}, node.ProcessFiles()...)
 
 // harmlessToApt are the faults that no command of those scripts reads.
 var harmlessToApt = []string{"down", "boot", "unhealthy", "fatal"}
@@ -73,7 +74,8 @@ func (c *Cluster) replay(ctx context.Context, cmd node.Command) (status int, err
 	faults := map[string]string{}
 	for name, value := range state.Faults {
 		base, ip, one := strings.Cut(name, "@")
-		if !slices.Contains(harmlessToApt, base) && (!one || ip == cmd.Node) {
+		harmless := slices.Contains(harmlessToApt, base) && (base != "unhealthy" || !c.asksSystemd(cmd.Node))
+		if !harmless && (!one || ip == cmd.Node) {
 			faults[name] = value
 		}
 	}
@@ -94,6 +96,13 @@ func (c *Cluster) replay(ctx context.Context, cmd node.Command) (status int, err
 	return status, err
 }
 
+// asksSystemd reports whether the scripts would ask systemd about a service, whose answer the fault unhealthy changes.
+func (c *Cluster) asksSystemd(ip string) bool {
+	old, err := c.OldCode(ip)
+	_, missing := os.Stat(c.Path(ip, "/var/run/alsbot-restarted"))
+	return err != nil || len(old) > 0 || missing == nil
+}
+
 func (c *Cluster) readAptFiles(ip string) (files [][]byte, err error) {
 	for _, name := range aptFiles {
 		content, err := os.ReadFile(c.Path(ip, name))
@@ -105,14 +114,17 @@ func (c *Cluster) readAptFiles(ip string) (files [][]byte, err error) {
 	return files, nil
 }
 
-// writeAptFiles writes the files that differ. The scripts remove none of them.
+// writeAptFiles writes the files that differ, and removes those that are gone.
 func (c *Cluster) writeAptFiles(ip string, before, after [][]byte) error {
 	for i, name := range aptFiles {
-		if bytes.Equal(before[i], after[i]) {
+		if bytes.Equal(before[i], after[i]) && (before[i] == nil) == (after[i] == nil) {
 			continue
 		}
 		path := c.Path(ip, name)
 		err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path+".new", after[i], 0o644), os.Rename(path+".new", path))
+		if err == nil && after[i] == nil {
+			err = os.Remove(path)
+		}
 		if err != nil {
 			return err
 		}

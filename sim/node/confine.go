@@ -15,17 +15,21 @@ func guarded() []string {
 
 const bootIDFile = "/proc/sys/kernel/random/boot_id"
 
+// containerSigns matches the files by which a script knows that it runs in a container, as the simulator itself may.
+const containerSigns = `/run/systemd/container|/run/\.containerenv|/\.dockerenv`
+
 var (
 	// beforeWord matches a text that a new word can follow. The executor sends quotes and line ends as octal escapes.
 	beforeWord  = regexp.MustCompile(`(^|\\0[0-7]{3}|[^A-Za-z0-9._/})-])$`)
 	guardedPath = regexp.MustCompile(`/(?:usr/)?s?bin/(` + strings.Join(guarded(), "|") + `)\b`)
 	fixedSearch = regexp.MustCompile(`(PATH=(?:["']|\\0047)?)/`)
-	systemPath  = regexp.MustCompile(bootIDFile + `|/proc/locks|/boot/|/var/(?:cache/alsbot/|lib/dpkg/|run/reboot-required)`)
-	plainPath   = regexp.MustCompile(`^[A-Za-z0-9._/-]+$`)
+	systemPath  = regexp.MustCompile(bootIDFile + `|/proc/(?:locks| )|/boot/|` + containerSigns +
+		`|/var/(?:cache/alsbot/|lib/dpkg/|run/reboot-required|run/alsbot-restarted)`)
+	plainPath = regexp.MustCompile(`^[A-Za-z0-9._/-]+$`)
 )
 
 // confine rewrites a command before it runs on the node whose directory is place. Absolute paths of guarded commands, a PATH
-// that begins with a directory of the real machine, the boot ID and the files of apt then lead to the node's own.
+// that begins with a directory of the real machine, the boot ID, the processes and the files of apt then lead to the node's own.
 func confine(place, command string) string {
 	command = replaceAtWordStart(command, guardedPath, place+"/sbin/${1}")
 	command = replaceAtWordStart(command, fixedSearch, "${1}"+place+"/sbin:/")

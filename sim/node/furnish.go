@@ -65,7 +65,7 @@ func furnish(root, user string, plain bool) error {
 			return err
 		}
 	}
-	return firstBoot(root)
+	return errors.Join(furnishProcesses(root, plain), firstBoot(root))
 }
 
 // loginShell is every user's shell. It reads the user's profile but not the

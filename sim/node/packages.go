@@ -108,8 +108,11 @@ func (t *tool) dpkg(all []Package) int {
 	return 1
 }
 
-// dpkgQuery answers `dpkg-query -W -f FORMAT`.
+// dpkgQuery answers `dpkg-query -W -f FORMAT`, and -L and -S for the files that services use.
 func (t *tool) dpkgQuery(all []Package) int {
+	if len(t.args) > 0 && (t.args[0] == "-L" || t.args[0] == "-S") {
+		return t.queryFiles()
+	}
 	if len(t.args) != 3 || t.args[0] != "-W" || t.args[1] != "-f" {
 		return t.unsimulated()
 	}

@@ -77,7 +77,8 @@ func (c *Cluster) Restart(ctx context.Context, power Power, ip string, delay, bo
 		}
 	})
 	root := c.disk.path(ip)
-	if err = errors.Join(err, os.RemoveAll(filepath.Join(root, "var/run")), newBoot(root)); err != nil || fault == "never" {
+	err = errors.Join(err, os.RemoveAll(filepath.Join(root, "var/run")), startServices(root), newBoot(root))
+	if err != nil || fault == "never" {
 		return err
 	}
 	if ctx.Err() != nil && c.listens { // The cluster is closing. Its next start must find the node up.

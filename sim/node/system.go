@@ -16,7 +16,7 @@ func systemTools() map[string]func(*tool) int {
 }
 
 // units returns the services of every node.
-func units() []string { return []string{"cron", "nginx", "ssh"} }
+func units() []string { return []string{"cron", "dbus", "nginx", "ssh"} }
 
 // unsimulated takes the place of a real command that must never run.
 func (t *tool) unsimulated() int {
@@ -42,13 +42,17 @@ func (t *tool) reboot() int {
 }
 
 // failed reports whether a service has failed.
-func (t *tool) failed(unit string) bool { return unit == "nginx" && t.is("unhealthy") }
+func (t *tool) failed(unit string) bool {
+	return unit == "nginx" && t.is("unhealthy") || hasEnded(t.root, unit)
+}
 
 func (t *tool) systemctl() int {
 	words := slices.DeleteFunc(slices.Clone(t.args), func(arg string) bool { return strings.HasPrefix(arg, "-") })
 	switch {
 	case slices.Equal(words, []string{"reboot"}):
 		return t.reboot()
+	case len(words) > 0 && slices.Contains([]string{"show", "try-restart", "restart", "daemon-reexec"}, words[0]):
+		return t.manageServices(words[0], words[1:])
 	case len(words) != 2 || words[0] != "is-active":
 		return t.unsimulated()
 	}

@@ -4,7 +4,7 @@ mount --make-rprivate /
 mount -t tmpfs -o mode=755 disk /mnt
 mkdir /mnt/upper /mnt/work /mnt/root /mnt/boot /mnt/upper/etc /mnt/upper/usr
 # A device with the numbers 0 0 hides what the machine has under that name.
-for name in var home root tmp boot run etc/apt etc/dpkg etc/ssh etc/sudoers.d etc/kernel etc/needrestart usr/local; do
+for name in var home root tmp boot run etc/apt etc/dpkg etc/ssh etc/sudoers.d etc/kernel etc/needrestart usr/local .dockerenv; do
 	mknod "/mnt/upper/$name" c 0 0
 done
 mount -t overlay -o lowerdir=/,upperdir=/mnt/upper,workdir=/mnt/work disk /mnt/root

@@ -47,6 +47,7 @@ mv /bin/uname /bin/uname.real
 cat >/bin/uname <<'END'
 #!/bin/sh
 [ "$*" = -r ] && [ -s /run/kernel ] && exec cat /run/kernel
+[ "$*" = -v ] && exec echo '#1 SMP'
 exec /bin/uname.real "$@"
 END
 chmod 755 /sbin/shutdown /bin/uname

@@ -72,8 +72,9 @@ refresh() (
 check_room() {
   download=$1
   shift
-  image=$(find /boot/ -maxdepth 1 -name 'vmlinuz-*' -printf '%k\n' 2>/dev/null | sort -n | tail -n 1)
-  initrd=$(find /boot/ -maxdepth 1 -name 'initrd.img-*' -printf '%k\n' 2>/dev/null | sort -n | tail -n 1)
+  if [ -r /boot/ ]; then as=''; else as=root; fi
+  image=$($as find /boot/ -maxdepth 1 -name 'vmlinuz-*' -printf '%k\n' 2>/dev/null | sort -n | tail -n 1)
+  initrd=$($as find /boot/ -maxdepth 1 -name 'initrd.img-*' -printf '%k\n' 2>/dev/null | sort -n | tail -n 1)
   {
     printf '%s\n' "$packages" | sed 's/^/have /'
     unlocked apt-cache show "$@" | grep -E '^(Package|Size|Installed-Size): '

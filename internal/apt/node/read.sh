@@ -6,6 +6,7 @@
 #   like       as list, and what apt would install of the versions that follow (see like.sh)
 mode=$1 exclude=$2
 shift 2
+case $1 in --never-restart=*) never=${1#*=}; shift ;; esac
 named=$*
 
 # apt leaves the node's own architecture out of a package's name, and so does $named.
@@ -16,7 +17,9 @@ describe_node() {
   [ -e /etc/os-release ] || release=$(sed -n 's/^DISTRIB_\(ID\|RELEASE\)=//p' /etc/lsb-release 2>/dev/null)
   say release $release
   say architecture "$native"
-  say reboot "$(reboot_need)"
+  stale=$(old_code)
+  report_old_code "$stale"
+  say reboot "$(reboot_need "$stale")"
   say boot "$(cat /proc/sys/kernel/random/boot_id 2>/dev/null)"
   holder=$(lock_holder)
   list_packages

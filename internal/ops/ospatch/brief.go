@@ -51,12 +51,15 @@ func (w work) packageNames(c kernel.Cluster) (names, changes []string) {
 }
 
 // patchBrief returns what approvers of `os patch` read first: the packages, the reboots, and the order of the nodes.
-func patchBrief(c kernel.Cluster, p kernel.Plan, w work) kernel.Brief {
+func patchBrief(r kernel.Request, c kernel.Cluster, p kernel.Plan, w work) kernel.Brief {
 	names, changes := w.packageNames(c)
-	if len(names) == 0 {
+	switch {
+	case len(names) == 0 && len(restartsOf(p)) == 0:
 		return kernel.Brief{Risk: rebootRisk(c, p), Extent: extent(p)}
+	case len(names) == 0:
+		return kernel.Brief{Risk: "No package is installed. " + restartRule(r, c) + " " + rebootRisk(c, p), Extent: extent(p)}
 	}
-	b := kernel.Brief{What: prose.NameOrCount(names, "package"), Risk: "Updated services restart. " + rebootRisk(c, p), Extent: extent(p)}
+	b := kernel.Brief{What: prose.NameOrCount(names, "package"), Risk: restartRule(r, c) + " " + rebootRisk(c, p), Extent: extent(p)}
 	if !c.IsHosts() {
 		b.Extent += " " + baseImageNote + "."
 	}

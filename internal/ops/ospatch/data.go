@@ -3,6 +3,7 @@ package ospatch
 import (
 	"alsbot/internal/apt"
 	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
 )
 
 // unknown says why a node's updates aren't known, and what to do. The clause is "" if they are known.
@@ -24,6 +25,12 @@ func (n node) unknown() (clause string, fix kernel.Advice) {
 func (n node) counted(c kernel.Cluster) kernel.OSNode {
 	out := kernel.OSNode{Node: n.listedName, Release: n.Release.String(), Unsupported: n.Release.Ended(c.PlannedAt()), Reboot: n.Reboot,
 		ListsAge: max(n.ListsAge, 0), RebootFor: n.RebootReason, BootID: n.BootID}
+	if n.Described && n.OldCode.Looked {
+		names := n.OldCode.Names()
+		out.OldCode = names[:min(len(names), kernel.MaxOSNames)]
+		out.OldCodeUnknown = n.OldCode.Unknown
+		out.Processes = &machine.Processes{Old: names, Remedy: remedyOf(n.OldCode), Partial: n.OldCode.Unknown != ""}
+	}
 	out.Unknown, _ = n.unknown()
 	if out.Unknown != "" {
 		return out
@@ -48,6 +55,17 @@ func (n node) counted(c kernel.Cluster) kernel.OSNode {
 		}
 	}
 	return out
+}
+
+// remedyOf returns what ends a node's old code, if `os patch` has nothing to restart there.
+func remedyOf(old apt.OldCode) machine.Remedy {
+	switch {
+	case len(old.Names(apt.Restartable)) > 0:
+		return ""
+	case len(old.Names(apt.NeedsReboot)) > 0:
+		return machine.ByReboot
+	}
+	return machine.ByPerson
 }
 
 // readingOf returns what monitoring keeps of the nodes that a step has read.

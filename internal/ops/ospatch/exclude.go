@@ -16,10 +16,11 @@ func exclusionsOf(c kernel.Cluster, name string) []string {
 	return slices.Concat(c.OS.Exclude, c.OS.ExcludeOn[c.StepNode(name)])
 }
 
-// readsOf returns a read of some nodes, each with its own exclusions.
+// readsOf returns a read of some nodes, each with its own limits.
 func readsOf(c kernel.Cluster, id kernel.StepID, names []string, scope apt.Scope, packages ...string) (steps []kernel.Step) {
 	for _, name := range names {
-		steps = append(steps, probes(c, id, []string{name}, apt.ReadCommand(scope, exclusionsOf(c, name), packages...))...)
+		read := apt.WithNeverRestart(apt.ReadCommand(scope, exclusionsOf(c, name), packages...), neverRestarted(c, name))
+		steps = append(steps, probes(c, id, []string{name}, read)...)
 	}
 	return steps
 }

@@ -48,11 +48,14 @@ func rebootHelps(c kernel.Cluster, n node) bool {
 
 // rebootQuestion returns the command that asks a node after an installation whether it needs a reboot. A reason against which a
 // reboot hasn't helped doesn't count, unless the installation may bring that reason anew.
-func rebootQuestion(c kernel.Cluster, name string, installed []apt.Package) []string {
+func rebootQuestion(c kernel.Cluster, name string, installed []apt.Package, limits apt.Limits) []string {
 	reason, futile := futileReason(c, name)
-	renewed := len(reason) == 0 || slices.ContainsFunc(installed, func(p apt.Package) bool { return slices.Contains(reason, p.Name) })
+	renewed := len(reason) == 0 && len(installed) > 0 || slices.ContainsFunc(installed, func(p apt.Package) bool { return slices.Contains(reason, p.Name) })
 	if !futile || renewed {
-		return apt.RebootNeedCommand()
+		return apt.RebootNeedCommand(limits)
 	}
-	return apt.OtherRebootNeedCommand(reason)
+	if len(reason) == 0 { // The node has named no package.
+		reason = []string{"packages"}
+	}
+	return apt.RebootNeedCommand(limits, reason...)
 }

@@ -29,7 +29,7 @@ func judgePatch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 		}
 	}
 	names, _ := w.packageNames(c)
-	v.Account.Result = rebootResult(p, rs)
+	v.Account.Result = restartResult(c, p, rs) + rebootResult(p, rs)
 	if len(names) > 0 {
 		v.Account.Result = "Installed " + prose.NameOrCount(names, "package") + " on " +
 			prose.NameOrCount(namesOf(installed, func(node) bool { return true }), "node") + ". " + v.Account.Result
@@ -45,12 +45,16 @@ func judgePatch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 	if text := leftOut(r, after); text != "" && len(patched) > 0 {
 		v.AddRemark(text, kernel.Advice{})
 	}
-	changed := slices.DeleteFunc(slices.Clone(after), func(n node) bool { return !slices.Contains(patched, n.listedName) })
+	changed := slices.DeleteFunc(slices.Clone(after), func(n node) bool {
+		restart, ran := rs.Of(stepRestart, c.StepNode(n.listedName))
+		return !slices.Contains(patched, n.listedName) && (!ran || !restart.OK())
+	})
 	remarkOnReboots(&v, r, c, changed, roll.Rebooted(p, rs))
 	if len(patched) > 0 && !c.IsHosts() {
 		v.Account.Remarks = append(v.Account.Remarks, baseImageNote)
 	}
 	remarkOnRepeatedNeed(&v, after, roll.Rebooted(p, rs))
+	remarkOnOldCode(&v, r, c, p, rs, after)
 	return conclude(v, c, p, rs)
 }
 
@@ -84,7 +88,11 @@ func conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 	if name == kernel.Core {
 		name = c.CoreIP()
 	}
-	clause, fix := explain(c, apt.Read(failed).Problems[0], kernel.NodeName(name))
+	problem := apt.Read(failed).Problems[0]
+	clause, fix := explain(c, problem, kernel.NodeName(name))
+	if problem.Kind == apt.ProblemRestart && len(problem.DownServices()) > 0 {
+		clause, fix = notBack(problem.DownServices(), kernel.NodeName(name))
+	}
 	if failed.Trouble != "" {
 		clause = "The download on " + kernel.NodeName(name) + " didn't finish: " + failed.Trouble
 	}
@@ -104,7 +112,7 @@ func isFailedScript(r kernel.Result) bool {
 	switch r.Key {
 	case stepDownload.Key:
 		return !r.OK()
-	case stepInstall.Key, stepIdle.Key:
+	case stepInstall.Key, stepIdle.Key, stepRestart.Key:
 		return r.Trouble == "" && r.Exit != 0
 	}
 	return false

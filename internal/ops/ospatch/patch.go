@@ -28,20 +28,23 @@ var (
 var Patch = kernel.Operation{
 	Name: "os patch", Family: family, Effect: kernel.FixedEffect(kernel.Restart), // Packages restart their services.
 	Kinds: kernel.OnBoth, Survey: true, Overridable: true,
-	Summary: "install security updates node by node, and reboot the nodes that need it",
+	Summary: "install security updates node by node, then restart services or reboot where that is needed",
 	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 64, Text: "install security updates"},
 	Detail: "alsbot updates one node at a time, and stops at the first failure. " +
 		"Each node gets exactly the planned versions, or no update at all. " +
 		"No package is removed, and local config files are kept.\n" +
+		"On plain hosts, alsbot then restarts the services that still run old code, unless os.never_restart lists them. " +
+		"If a service can't be restarted safely, the host reboots.\n" +
 		"The nodes must run Debian or Ubuntu, and the login user needs sudo without a password.",
-	Proof:   "dpkg lists the planned versions as installed, each rebooted node has a new boot ID, and each node is healthy.",
+	Proof: "dpkg lists the planned versions as installed, each restarted service runs, each rebooted node has a new boot ID, " +
+		"and each node is healthy.",
 	Example: "os patch @prod",
 	Asks:    "Install {what} on {target}",
 	Params: []kernel.Param{{Name: "PACKAGE", Kind: kernel.KindPackage, Optional: true, Many: true,
 		Help: "update only these packages and their dependencies"}},
 	Flags: append([]kernel.Flag{
 		{Name: flagAll, Help: "install all updates, not only the security updates"},
-		{Name: flagNoReboot, Help: "don't reboot; only report which nodes need a reboot"},
+		{Name: flagNoReboot, Help: "don't reboot; restart services, and report which nodes need a reboot"},
 		likeFlag,
 	}, kernel.NodeFlag(nodeHelp)...),
 	Shows:               kernel.FixedShows("os status", "status"),
@@ -51,7 +54,7 @@ var Patch = kernel.Operation{
 	Judge:               judgePatch,
 }
 
-// work has the packages for each node of a roll. A node without packages is only there for its reboot.
+// work has the packages for each node of a roll. A node without packages is only there for its reboot or its restarts.
 type work map[string][]apt.Package
 
 // workOf returns the work of a plan.
@@ -104,7 +107,8 @@ func patchChecks(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 	}
 	if c.Like != nil {
 		for _, name := range names {
-			checks = append(checks, probes(c, stepRead, []string{name}, apt.LikeCommand(*c.Like, exclusionsOf(c, name)))...)
+			read := apt.WithNeverRestart(apt.LikeCommand(*c.Like, exclusionsOf(c, name)), neverRestarted(c, name))
+			checks = append(checks, probes(c, stepRead, []string{name}, read)...)
 		}
 		return checks, nil
 	}
@@ -140,40 +144,44 @@ func planPatch(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.Pl
 		return p, err
 	}
 	w, bound := boundWork(c)
+	var nodes []node
+	var restarts []string
 	if bound {
 		checkBound(&p, c, w, rs)
+		restarts = restartsOf(*c.Planned)
 	} else {
-		nodes := readNodes(c, rs, stepRead, names)
+		nodes = readNodes(c, rs, stepRead, names)
 		checkFresh(&p, r, c, nodes)
+		stopIfDown(&p, c, nodes)
 		c = withReading(&p, c, nodes, rs, !r.Has(flagNoReboot))
-		w = freshWork(r, c, nodes)
+		restarts = dueForRestart(r, c, nodes)
+		w = freshWork(r, c, nodes, restarts)
 		p.Facts = append(packageFacts(c, w), skippedFacts(nodes)...)
 	}
 	if _, stopped := p.Stopped(); stopped {
 		return p, nil
 	}
-	addRoll(&p, r, c, rs, w)
+	addRoll(&p, r, c, rs, w, restarts)
 	if len(p.Steps) == 0 {
 		p.Nothing = withSpared(nothingToInstall(r, c, p), c, p)
+		warnOfOldCode(&p, r, c, nodes)
 		return p, nil
 	}
 	p.Verify = readsOf(c, stepAfter, names, apt.Proof)
 	p.Notes = p.DurationNote(c)
-	p.Brief = patchBrief(c, p, w)
+	p.Brief = patchBrief(r, c, p, w)
 	if bound {
 		p.Brief = c.Planned.Brief // Only the first reading has the versions that were installed before.
 	}
 	return p, nil
 }
 
-// freshWork returns what apt would install on each node. It adds the nodes that only need a reboot. If the request chooses
-// packages, it adds only those that an earlier run of the same command has left without their reboot.
-func freshWork(r kernel.Request, c kernel.Cluster, nodes []node) work {
+// freshWork returns what apt would install on each node. It adds the nodes that only need a reboot, and those in restarts.
+func freshWork(r kernel.Request, c kernel.Cluster, nodes []node, restarts []string) work {
 	w := work{}
-	choosesPackages := len(r.Args) > 0 || c.Like != nil
 	for _, n := range nodes {
-		mayReboot := !r.Has(flagNoReboot) && (!choosesPackages || len(roll.Owed(c, n.listedName).Items) > 0)
-		if len(n.Plan) > 0 || mayReboot && rebootHelps(c, n) {
+		mayReboot := !r.Has(flagNoReboot) && finishes(r, c, n)
+		if len(n.Plan) > 0 || mayReboot && rebootHelps(c, n) || slices.Contains(restarts, n.listedName) {
 			w[n.listedName] = n.Plan
 		}
 	}
@@ -181,20 +189,25 @@ func freshWork(r kernel.Request, c kernel.Cluster, nodes []node) work {
 }
 
 // addRoll adds the steps. All downloads come before the roll, so that no node is touched unless every node has its packages.
-func addRoll(p *kernel.Plan, r kernel.Request, c kernel.Cluster, rs kernel.Results, w work) {
+// restarts has the nodes that have services to restart even if they get no packages.
+func addRoll(p *kernel.Plan, r kernel.Request, c kernel.Cluster, rs kernel.Results, w work, restarts []string) {
 	var turns []roll.Turn
 	for _, name := range w.nodes(c) {
-		if len(w[name]) == 0 {
-			turns = append(turns, rebootTurn(c, rs, name, apt.RebootNeedCommand()))
+		limits := limitsOf(r, c, name, w[name])
+		if len(w[name]) == 0 && !slices.Contains(restarts, name) {
+			turns = append(turns, rebootTurn(c, rs, name, apt.RebootNeedCommand(limits)))
 			continue
 		}
-		on := c.StepNode(name)
-		p.Steps = append(p.Steps, stepDownload.Step(on, apt.InstallCommand(apt.Download, w[name])).WithLimit(downloadLimit))
-		install := stepInstall.Step(on, apt.InstallCommand(apt.Install, w[name]))
-		// dpkg must not be interrupted, so a cancel or a time limit waits for its end.
-		install.Finishes = true
-		needed := rebootQuestion(c, name, w[name])
-		turns = append(turns, roll.Turn{Node: name, Steps: []kernel.Step{install}, Reboot: !r.Has(flagNoReboot), Needed: needed})
+		first := idleStep(c, name)
+		if len(w[name]) > 0 {
+			on := c.StepNode(name)
+			p.Steps = append(p.Steps, stepDownload.Step(on, apt.InstallCommand(apt.Download, w[name])).WithLimit(downloadLimit))
+			first = stepInstall.Step(on, apt.InstallCommand(apt.Install, w[name]))
+			// dpkg must not be interrupted, so a cancel or a time limit waits for its end.
+			first.Finishes = true
+		}
+		turns = append(turns, roll.Turn{Node: name, Steps: []kernel.Step{first}, Reboot: !r.Has(flagNoReboot),
+			Needed: rebootQuestion(c, name, w[name], limits), After: restartSteps(c, name, limits)})
 	}
 	roll.Plan(p, c, rs, roll.Work{Turns: turns})
 }

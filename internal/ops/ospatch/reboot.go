@@ -33,7 +33,7 @@ var Reboot = kernel.Operation{
 	Shows:   kernel.FixedShows("os status", "status"),
 	Checks: func(r kernel.Request, c kernel.Cluster) ([]kernel.Step, error) {
 		names, err := changeable(r, c)
-		return append(roll.Checks(c), probes(c, stepRead, names, apt.ReadCommand(apt.State, nil))...), err
+		return append(roll.Checks(c), readsOf(c, stepRead, names, apt.State)...), err
 	},
 	Plan:  planReboot,
 	Judge: judgeReboot,
@@ -86,10 +86,14 @@ func planReboot(r kernel.Request, c kernel.Cluster, rs kernel.Results) (kernel.P
 func rebootTurn(c kernel.Cluster, rs kernel.Results, name string, needed []string) roll.Turn {
 	t := roll.Turn{Node: name, Reboot: true, Needed: needed}
 	if roll.Spared(c, rs, name) == "" { // A spared node gets no step, because any step would drain it for nothing.
-		// Without packages, the command only makes sure that dpkg is neither running nor interrupted.
-		t.Steps = []kernel.Step{stepIdle.Probe(c.StepNode(name), apt.InstallCommand(apt.Download, nil)).WithLimit(idleLimit)}
+		t.Steps = []kernel.Step{idleStep(c, name)}
 	}
 	return t
+}
+
+// idleStep returns the step that makes sure that dpkg is neither running nor interrupted on a node.
+func idleStep(c kernel.Cluster, name string) kernel.Step {
+	return stepIdle.Probe(c.StepNode(name), apt.InstallCommand(apt.Download, nil)).WithLimit(idleLimit)
 }
 
 // undecided says which nodes can't tell whether they need a reboot; "" if all can.

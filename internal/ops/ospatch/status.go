@@ -46,9 +46,12 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 	var found []string
 	if name := r.Arg(0); name != "" {
 		found, v.Report, v.Next = packageStatus(r, c, nodes, name)
+		found = append(found, oldCodeClauses(c, nodes)...)
 	} else {
 		found, v.Next = waiting(r, c, nodes)
-		v.Report = statusTable(c, nodes) + updateLists(nodes) + rebootList(nodes) + ageList(nodes)
+		found = append(found, oldCodeClauses(c, nodes)...)
+		v.Next = v.Next.Or(oldCodeAdvice(r, c, nodes))
+		v.Report = statusTable(c, nodes) + updateLists(nodes) + oldCodeList(c, nodes) + rebootList(nodes) + ageList(nodes)
 	}
 	if ended := endedClause(c, nodes); ended != "" {
 		found = append([]string{ended}, found...)
@@ -56,6 +59,7 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 	v.Concern = slices.ContainsFunc(v.Data.OS.Nodes, func(n kernel.OSNode) bool {
 		return n.Unsupported || n.Security+n.HeldSecurity > 0 || n.Reboot == kernel.RebootNeeded
 	})
+	v.Concern = v.Concern || len(oldCodeClauses(c, nodes)) > 0
 	if unknown := namesOf(nodes, isUnknown); len(unknown) > 0 {
 		clause, fix := nodes[slices.IndexFunc(nodes, isUnknown)].unknown()
 		found = append([]string{"Updates are unknown on " + prose.NameOrCount(unknown, "node"), clause}, found...)
@@ -216,9 +220,11 @@ func rebootList(nodes []node) string {
 		switch {
 		case n.RebootFor != "":
 			reasons.add("needed for "+n.RebootFor, n.name())
+		case n.Reboot == kernel.RebootUnknown && n.OldCode.Unknown != "":
+			reasons.add("unknown: "+n.OldCode.Unknown, n.name())
 		// The node was read, and couldn't tell. A node that wasn't read has its own explanation.
 		case n.Described && n.Reboot == kernel.RebootUnknown:
-			reasons.add("unknown: /boot lacks the running kernel, and no hook writes reboot-required", n.name())
+			reasons.add("unknown: /boot can't be read, or it lacks the running kernel and no hook writes reboot-required", n.name())
 		}
 	}
 	return reasons.section("Reboot", len(nodes))

@@ -41,7 +41,8 @@ func TestLimitsHoldOnTheSharedMachinesOnly(t *testing.T) {
 	fleet := hostsAt("fleet", "a", "b", "10.0.0.10")
 	fleet.Hosts[2].Name = "head"
 	cfg := &config.Config{Clusters: []config.Cluster{prod, db, fleet}}
-	want := kernel.OS{NeverReboot: []string{"head"}, ExcludeOn: map[string][]string{"b": {"postgresql*"}, "head": {"ruby"}}}
+	want := kernel.OS{NeverReboot: []string{"head"}, ExcludeOn: map[string][]string{"b": {"postgresql*"}, "head": {"ruby"}},
+		NeverRestartOn: map[string][]string{"head": {"*"}}}
 	if got := OSOf(cfg, fleet); !reflect.DeepEqual(got, want) {
 		t.Errorf("the limits of fleet are %+v", got)
 	}

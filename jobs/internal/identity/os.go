@@ -11,7 +11,7 @@ import (
 
 // OSOf returns the limits on changes to the operating system of a cluster's nodes. A machine has the limits of all its names.
 func OSOf(cfg *config.Config, c config.Cluster) kernel.OS {
-	limits := kernel.OS{Exclude: c.OS.Exclude, NeverReboot: c.OS.NeverReboot}
+	limits := kernel.OS{Exclude: c.OS.Exclude, NeverReboot: c.OS.NeverReboot, NeverRestart: c.OS.NeverRestart}
 	machines := cfg.Machines()
 	for _, own := range machines.Of(c.Name) {
 		for _, name := range machines.Names(own.ID) {
@@ -27,15 +27,26 @@ func OSOf(cfg *config.Config, c config.Cluster) kernel.OS {
 			if neverReboots(other, name.Node) {
 				limits.NeverReboot = union(limits.NeverReboot, own.Node)
 			}
-			if len(other.OS.Exclude) > 0 {
-				if limits.ExcludeOn == nil {
-					limits.ExcludeOn = map[string][]string{}
-				}
-				limits.ExcludeOn[own.Node] = union(limits.ExcludeOn[own.Node], other.OS.Exclude...)
+			limits.ExcludeOn = withPatterns(limits.ExcludeOn, own.Node, other.OS.Exclude)
+			limits.NeverRestartOn = withPatterns(limits.NeverRestartOn, own.Node, other.OS.NeverRestart)
+			if !other.IsHosts() { // The host is the core of an ALS cluster, and kato owns its processes.
+				limits.NeverRestartOn = withPatterns(limits.NeverRestartOn, own.Node, []string{"*"})
 			}
 		}
 	}
 	return limits
+}
+
+// withPatterns adds patterns to those of a node. The map stays nil while it is empty.
+func withPatterns(byNode map[string][]string, node string, patterns []string) map[string][]string {
+	if len(patterns) == 0 {
+		return byNode
+	}
+	if byNode == nil {
+		byNode = map[string][]string{}
+	}
+	byNode[node] = union(byNode[node], patterns...)
+	return byNode
 }
 
 // neverReboots reports whether a cluster's own os.never_reboot lists one of its plain hosts, or its core. An ALS cluster lists IP

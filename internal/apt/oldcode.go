@@ -1,0 +1,151 @@
+package apt
+
+import (
+	_ "embed"
+	"slices"
+	"strconv"
+	"strings"
+
+	"alsbot/internal/kernel"
+	"alsbot/internal/printed"
+)
+
+// This file finds the processes that still run files which an update has replaced, and restarts their services.
+
+var (
+	//go:embed node/turn.sh
+	turnBeginning string
+	//go:embed node/oldcode.sh
+	findingOldCode string
+	//go:embed node/reboot.sh
+	comparingKernels string
+	//go:embed node/ask.sh
+	asking string
+	//go:embed node/restart.sh
+	restarting string
+
+	rebootNeed    = findingOldCode + comparingKernels
+	askScript     = script(turnBeginning, rebootNeed, asking)
+	restartScript = script(turnBeginning, findingOldCode, restarting)
+)
+
+// Class says what can be done about something that runs old code.
+type Class string
+
+// The classes of old code.
+const (
+	Restartable  Class = "restart"   // A service that alsbot restarts, or systemd itself.
+	NeedsReboot  Class = "reboot"    // A service that is unsafe to restart.
+	NeverRestart Class = "never"     // os.never_restart lists the service, or one that would restart with it.
+	OfExcluded   Class = "excluded"  // os.exclude names the service's package.
+	Own          Class = "own"       // alsbot runs in the service, or in one that would restart with it.
+	Job          Class = "job"       // A oneshot or transient unit, which a restart would repeat.
+	Unowned      Class = "process"   // A process outside any service.
+	Unmanaged    Class = "unmanaged" // A process on a node without systemd.
+)
+
+var classes = []Class{Restartable, NeedsReboot, NeverRestart, OfExcluded, Own, Job, Unowned, Unmanaged}
+
+// Stale is a service or a process that runs old code. The name of a service has no ".service".
+type Stale struct {
+	Name  string
+	Class Class
+}
+
+// OldCode is what a script has seen of a node's processes.
+type OldCode struct {
+	// Looked is false if the script didn't get that far, or is the stored script of an earlier alsbot.
+	Looked bool
+	// Unknown says, as a clause, why Stale may be incomplete; "" if it is complete.
+	Unknown string
+	Stale   []Stale
+	// Sessions and Containers count the processes of people and of containers that run old code. They are no reason for anything.
+	Sessions, Containers int
+	// Restarted has the services that the script has restarted, and that run the new code now.
+	Restarted []string
+	// Down has the services that have failed since alsbot restarted them.
+	Down []string
+}
+
+// ProblemRestart is the kind of problem of a restart after which services don't run. DownServices names them.
+const ProblemRestart = "restart"
+
+// DownServices returns the services that a problem of the kind ProblemRestart names.
+func (p Problem) DownServices() []string { return serviceNames(strings.Fields(p.Detail)) }
+
+// serviceNames returns the names of units for people, sorted.
+func serviceNames(units []string) (names []string) {
+	for _, unit := range units {
+		names = append(names, serviceName(unit))
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names)))
+}
+
+func serviceName(unit string) string {
+	return printed.Printable(strings.TrimSuffix(unit, ".service"), 80)
+}
+
+// take reads a line "CLASS NAME" of the scripts.
+func (o *OldCode) take(line string) {
+	class, name, _ := strings.Cut(line, " ")
+	count, _ := strconv.Atoi(name) // Only two kinds of line have a number.
+	switch {
+	case class == "looked":
+		o.Looked = true
+	case class == "sessions":
+		o.Sessions += count
+	case class == "containers":
+		o.Containers += count
+	case class == "restarted":
+		o.Restarted = append(o.Restarted, serviceName(name))
+	case class == "down":
+		o.Down = append(o.Down, serviceName(name))
+	case slices.Contains(classes, Class(class)):
+		o.Stale = append(o.Stale, Stale{Name: serviceName(name), Class: Class(class)})
+	case line == "unknown units":
+		o.Unknown = "systemd doesn't answer"
+	default:
+		o.Unknown = "root can't read all processes in /proc"
+	}
+}
+
+// Names returns the names of what runs old code, sorted. With classes, it returns only the names that have one of them.
+func (o OldCode) Names(only ...Class) (names []string) {
+	for _, s := range o.Stale {
+		if len(only) == 0 || slices.Contains(only, s.Class) {
+			names = append(names, s.Name)
+		}
+	}
+	return slices.Compact(slices.Sorted(slices.Values(names)))
+}
+
+// Limits says which old code on a node alsbot may act on, by a restart or a reboot.
+type Limits struct {
+	Never   []string // Never has the patterns of units that alsbot only reports.
+	Exclude []string // Exclude has the patterns of os.exclude.
+	Only    []string // If Only isn't empty, only the files of these packages count.
+}
+
+func (l Limits) args() []string {
+	return []string{strings.Join(l.Never, " "), strings.Join(l.Exclude, " "), strings.Join(l.Only, " ")}
+}
+
+// WithNeverRestart returns a command of ReadCommand or LikeCommand that knows the patterns of units which alsbot only reports.
+func WithNeverRestart(read, never []string) []string {
+	if len(never) == 0 {
+		return read
+	}
+	afterExclusions := len(ReadCommand(State, nil))
+	return slices.Insert(slices.Clone(read), afterExclusions, "--never-restart="+strings.Join(never, " "))
+}
+
+// RestartCommand returns the command that restarts the services with old code, and reports what remains.
+func RestartCommand(limits Limits) []string {
+	return kernel.Script(restartScript, "apt-restart", limits.args()...)
+}
+
+// RebootNeedCommand returns a command that prints whether the node needs a reboot: reboot=yes, reboot=no or reboot=unknown.
+// It prints reboot=known if the node gives known as its Reading.RebootReason.
+func RebootNeedCommand(limits Limits, known ...string) []string {
+	return kernel.Script(askScript, "reboot-needed", append(limits.args(), strings.Join(known, " "))...)
+}

@@ -1,0 +1,282 @@
+package ospatch
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"alsbot/internal/apt"
+	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
+	"alsbot/internal/prose"
+	"alsbot/internal/roll"
+)
+
+// This file restarts the services that still run files which an update has replaced, and reports what remains.
+
+// restartLimit leaves a database the time to stop and to start.
+const restartLimit = 30 * time.Minute
+
+var stepRestart = kernel.StepID{Key: "os-restart", Label: "restart the services that run old code"}
+
+// neverRestarted returns the patterns of the units that alsbot only reports on a node. On ALS, kato owns the processes.
+func neverRestarted(c kernel.Cluster, name string) []string {
+	if !c.IsHosts() {
+		return []string{"*"}
+	}
+	return slices.Concat(c.OS.NeverRestart, c.OS.NeverRestartOn[c.StepNode(name)])
+}
+
+// choosesPackages reports whether a request is about some packages only.
+func choosesPackages(r kernel.Request, c kernel.Cluster) bool {
+	return len(r.Args) > 0 || c.Like != nil
+}
+
+// limitsOf returns what a turn that installs some packages may act on. A request that chooses packages acts only on the files of
+// the packages that it names or installs, and of those that the runs before a retry were to install.
+func limitsOf(r kernel.Request, c kernel.Cluster, name string, installed []apt.Package) apt.Limits {
+	limits := apt.Limits{Never: neverRestarted(c, name), Exclude: exclusionsOf(c, name)}
+	if !choosesPackages(r, c) {
+		return limits
+	}
+	for _, p := range installed {
+		limits.Only = append(limits.Only, p.Name)
+	}
+	if len(installed) == 0 { // The turn finishes what an earlier run of the same command has installed.
+		limits.Only = slices.Clone(r.Args)
+		for _, one := range c.History.Attempted {
+			limits.Only = append(limits.Only, one.Name)
+		}
+		limits.Only = append(limits.Only, provedNames(c)...)
+	}
+	limits.Only = slices.Compact(slices.Sorted(slices.Values(limits.Only)))
+	return limits
+}
+
+// provedNames returns the packages of the run that --like names.
+func provedNames(c kernel.Cluster) (names []string) {
+	if c.Like == nil {
+		return nil
+	}
+	for _, proved := range c.Like.Releases {
+		for _, one := range proved {
+			names = append(names, one.Name)
+		}
+	}
+	return names
+}
+
+// restartSteps returns the steps that end the work on a node. After a reboot they find nothing to restart.
+func restartSteps(c kernel.Cluster, name string, limits apt.Limits) []kernel.Step {
+	if !c.IsHosts() {
+		return nil
+	}
+	return []kernel.Step{stepRestart.Step(c.StepNode(name), apt.RestartCommand(limits)).WithLimit(restartLimit)}
+}
+
+// finishes reports whether a request may finish on a node what was installed before it. If the request chooses packages, it
+// finishes only what an earlier run of the same command has left.
+func finishes(r kernel.Request, c kernel.Cluster, n node) bool {
+	return !choosesPackages(r, c) || len(roll.Owed(c, n.listedName).Items) > 0
+}
+
+// dueForRestart returns the nodes that have services to restart before anything is installed.
+func dueForRestart(r kernel.Request, c kernel.Cluster, nodes []node) (names []string) {
+	for _, n := range nodes {
+		if finishes(r, c, n) && len(n.OldCode.Names(apt.Restartable)) > 0 {
+			names = append(names, n.listedName)
+		}
+	}
+	return names
+}
+
+// restartsOf returns the nodes on which a plan restarts services.
+func restartsOf(p kernel.Plan) (names []string) {
+	for _, s := range p.Steps {
+		if s.Key == stepRestart.Key {
+			names = append(names, s.Turn.Node)
+		}
+	}
+	return names
+}
+
+// stopIfDown stops a plan that would put a node back in service, although a service hasn't come back from its restart there.
+// A node that gets packages may have its turn, because they may be its repair.
+func stopIfDown(p *kernel.Plan, c kernel.Cluster, nodes []node) {
+	for _, n := range nodes {
+		record := c.History.Machines[c.StepNode(n.listedName)]
+		left := record.Has(machine.Drained) || record.Has(machine.Unfinished)
+		if left && len(n.OldCode.Down) > 0 && len(n.Plan) == 0 {
+			clause, fix := notBack(n.OldCode.Down, n.name())
+			p.Findings.Stop(clause, fix.And(kernel.Advise("Then type %s.", kernel.Typed("retry "+c.Run))))
+		}
+	}
+}
+
+// notBack says that services don't run after their restart.
+func notBack(services []string, node string) (clause string, fix kernel.Advice) {
+	return "The " + agree(services, "service ", "services ") + series(services) + " didn't come back on " + node +
+			" after " + agree(services, "its", "their") + " restart",
+		kernel.Advise("Repair %s on %s, and start it.", services[0], node)
+}
+
+// restartRule is what approvers read about restarts. The list of services exists only after the installation.
+func restartRule(r kernel.Request, c kernel.Cluster) string {
+	switch {
+	case !c.IsHosts():
+		return "Packages may restart their own services. alsbot only reports the others."
+	case choosesPackages(r, c):
+		return "Services that use the updated files restart" + exceptions(c) + "."
+	}
+	return "Services that run old code restart" + exceptions(c) + "."
+}
+
+// exceptions names the patterns of os.never_restart that hold on all nodes, as the end of a sentence.
+func exceptions(c kernel.Cluster) string {
+	if len(c.OS.NeverRestart) == 0 {
+		return ""
+	}
+	return ", except " + series(c.OS.NeverRestart)
+}
+
+// restartResult says which services a run has restarted; "" if none.
+func restartResult(c kernel.Cluster, p kernel.Plan, rs kernel.Results) string {
+	var services, on []string
+	for _, n := range readNodes(c, rs, stepRestart, restartsOf(p)) {
+		if len(n.OldCode.Restarted) > 0 {
+			services = append(services, n.OldCode.Restarted...)
+			on = append(on, n.name())
+		}
+	}
+	if len(on) == 0 {
+		return ""
+	}
+	return "Restarted " + series(services) + " on " + prose.NameOrCount(on, "node") + ". "
+}
+
+// restartList names each restarted service with its nodes, if the result has no room for all.
+func restartList(c kernel.Cluster, p kernel.Plan, rs kernel.Results) string {
+	nodes := readNodes(c, rs, stepRestart, restartsOf(p))
+	var restarted groups
+	for _, n := range nodes {
+		for _, service := range n.OldCode.Restarted {
+			restarted.add(service, n.name())
+		}
+	}
+	differ := slices.ContainsFunc(restarted.texts, func(service string) bool {
+		return !slices.Equal(restarted.nodes[service], restarted.nodes[restarted.texts[0]])
+	})
+	if len(restarted.texts) <= 3 && !differ {
+		return ""
+	}
+	return restarted.section("Restarted", len(nodes)+1)
+}
+
+// whyOld says, as a clause, why alsbot leaves a class of old code running; "" for the class that it restarts.
+func whyOld(c kernel.Cluster, class apt.Class) string {
+	if !c.IsHosts() {
+		return "alsbot restarts no services on ALS nodes"
+	}
+	return map[apt.Class]string{
+		apt.NeedsReboot:  "only a reboot is safe",
+		apt.NeverRestart: "os.never_restart forbids the restart",
+		apt.OfExcluded:   "os.exclude names the package",
+		apt.Own:          "alsbot doesn't restart itself",
+		apt.Job:          "a restart would repeat a job",
+		apt.Unowned:      "no service owns the process",
+		apt.Unmanaged:    "without systemd, alsbot restarts nothing",
+	}[class]
+}
+
+func runsOldCode(n node) bool { return len(n.OldCode.Stale) > 0 }
+
+// oldCodeClauses says what runs old code on some nodes, where that is unknown, and which services are down.
+func oldCodeClauses(c kernel.Cluster, nodes []node) (clauses []string) {
+	var names, reasons []string
+	for _, n := range nodes {
+		names = append(names, n.OldCode.Names()...)
+		for _, s := range n.OldCode.Stale {
+			reasons = append(reasons, whyOld(c, s.Class))
+		}
+	}
+	if len(names) > 0 {
+		clause := "Old code still runs in " + series(names) + " on " +
+			prose.NameOrCount(namesOf(nodes, runsOldCode), "node")
+		if reasons = prose.Unique(reasons); len(reasons) == 1 && reasons[0] != "" {
+			clause += ": " + reasons[0]
+		}
+		clauses = append(clauses, clause)
+	}
+	unknown := func(n node) bool { return n.OldCode.Unknown != "" }
+	if i := slices.IndexFunc(nodes, unknown); i >= 0 {
+		clauses = append(clauses,
+			"It is unknown whether old code runs on "+prose.NameOrCount(namesOf(nodes, unknown), "node")+": "+nodes[i].OldCode.Unknown)
+	}
+	if i := slices.IndexFunc(nodes, func(n node) bool { return len(n.OldCode.Down) > 0 }); i >= 0 {
+		clause, _ := notBack(nodes[i].OldCode.Down, nodes[i].name())
+		clauses = append(clauses, clause)
+	}
+	return clauses
+}
+
+// oldCodeAdvice offers the command that restarts services, if it has any to restart.
+func oldCodeAdvice(r kernel.Request, c kernel.Cluster, nodes []node) kernel.Advice {
+	if !slices.ContainsFunc(nodes, func(n node) bool { return len(n.OldCode.Names(apt.Restartable)) > 0 }) {
+		return kernel.Advice{}
+	}
+	return kernel.Offer("To run the new code, type %s.", command(r, c, "os", "patch"))
+}
+
+// oldCodeList lists what runs old code, with the reason why alsbot leaves it, and counts the processes that are no reason for anything.
+func oldCodeList(c kernel.Cluster, nodes []node) string {
+	var old groups
+	for _, n := range nodes {
+		for _, s := range n.OldCode.Stale {
+			old.add(strings.TrimSuffix(s.Name+": "+whyOld(c, s.Class), ": "), n.name())
+		}
+		if n.OldCode.Sessions > 0 {
+			old.add(processes(n.OldCode.Sessions)+" of logins and their jobs, which alsbot leaves alone", n.name())
+		}
+		if n.OldCode.Containers > 0 {
+			old.add(processes(n.OldCode.Containers)+" in containers, which alsbot leaves alone", n.name())
+		}
+	}
+	return old.section("Old code", len(nodes))
+}
+
+// series names a few services for a sentence, each once, and counts the rest.
+func series(names []string) string { return prose.Series(prose.Unique(slices.Clone(names))) }
+
+func processes(count int) string { return prose.Count(count, "process") }
+
+// remarkOnOldCode reports what runs old code after a run that has gone through. A run that has stopped has a more urgent result,
+// and the records of the machines have the rest.
+func remarkOnOldCode(v *kernel.Verdict, r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Results, after []node) {
+	v.Report += restartList(c, p, rs)
+	if _, stopped := roll.StoppedAt(p, rs); !stopped {
+		var next kernel.Advice
+		// Any other `os patch` has just tried the restart.
+		if len(restartsOf(p)) == 0 || choosesPackages(r, c) {
+			next = oldCodeAdvice(r, c, after)
+		}
+		for _, clause := range oldCodeClauses(c, after) {
+			v.AddRemark(clause, next)
+			next = kernel.Advice{}
+		}
+		if slices.ContainsFunc(after, runsOldCode) {
+			v.Report += oldCodeList(c, after)
+		}
+	}
+	v.Report = strings.TrimPrefix(v.Report, "\n")
+}
+
+// warnOfOldCode tells of old code in a plan that has nothing to do. The answer to such a plan has room for only one warning.
+func warnOfOldCode(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node) {
+	for _, clause := range oldCodeClauses(c, nodes) {
+		if len(p.Warnings()) > 0 {
+			p.Nothing += ". " + clause
+			continue
+		}
+		p.Findings.Add(kernel.Finding{Level: kernel.Warn, Key: "os-old-code", Volatile: true, Text: clause, Fix: oldCodeAdvice(r, c, nodes)})
+	}
+}

@@ -1,0 +1,225 @@
+package node
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// This file has the services of a node's operating system. Each is one process in the node's own /proc, whose file maps is the only
+// record of which libraries it runs. A service that has ended has an empty file.
+
+// daemon is a service, or the first process.
+type daemon struct {
+	pid           int
+	name, command string
+	uses          []string // the packages whose libraries it loads
+}
+
+func daemons() []daemon {
+	return []daemon{
+		{1, "systemd", "systemd", []string{"libc6"}},
+		{412, "dbus", "dbus-daemon", []string{"libc6"}},
+		{530, "cron", "cron", []string{"libc6"}},
+		{731, "nginx", "nginx", []string{"libc6", "openssl", "zlib1g"}},
+		{812, "ssh", "sshd", []string{"libc6", "openssl"}},
+	}
+}
+
+// libraries has the library of each package that has one.
+func libraries() map[string]string {
+	const dir = "/usr/lib/x86_64-linux-gnu/"
+	return map[string]string{"libc6": dir + "libc.so.6", "openssl": dir + "libssl.so.3", "zlib1g": dir + "libz.so.1"}
+}
+
+const deleted = " (deleted)"
+
+func (d daemon) file(name string) string { return "/proc/" + strconv.Itoa(d.pid) + "/" + name }
+
+func daemonNamed(unit string) (daemon, bool) {
+	all := daemons()
+	i := slices.IndexFunc(all, func(d daemon) bool { return d.name == strings.TrimSuffix(unit, ".service") })
+	if i < 0 {
+		return daemon{}, false
+	}
+	return all[i], true
+}
+
+// ProcessFiles returns the files of a node that say what its services run.
+func ProcessFiles() []string {
+	files := []string{"/proc/1/comm"}
+	for _, d := range daemons() {
+		files = append(files, d.file("maps"))
+	}
+	return files
+}
+
+// furnishProcesses starts the services of a new node. The Ubuntu of ALS has no systemd.
+func furnishProcesses(root string, plain bool) (err error) {
+	if _, missing := os.Stat(filepath.Join(root, "proc/1/maps")); missing == nil {
+		return nil
+	}
+	for _, d := range daemons() {
+		cgroup := "/system.slice/" + d.name + ".service"
+		switch {
+		case !plain && d.pid == 1:
+			d.command = "init"
+			cgroup = "/"
+		case !plain:
+			cgroup = "/"
+		case d.pid == 1:
+			cgroup = "/init.scope"
+		}
+		err = errors.Join(err, os.MkdirAll(root+d.file(""), 0o755),
+			os.WriteFile(root+d.file("comm"), []byte(d.command+"\n"), 0o644),
+			os.WriteFile(root+d.file("cgroup"), []byte("0::"+cgroup+"\n"), 0o644))
+	}
+	return errors.Join(err, startServices(root))
+}
+
+// startServices gives all services new processes, as a boot does.
+func startServices(root string) (err error) {
+	for _, d := range daemons() {
+		err = errors.Join(err, d.start(root))
+	}
+	return err
+}
+
+func (d daemon) start(root string) error {
+	var maps []byte
+	for i, name := range d.uses {
+		maps = fmt.Appendf(maps, "7f%02x00000000-7f%02[1]x00100000 r-xp 00028000 08:01 %-26d %s\n", i, 4000+i, libraries()[name])
+	}
+	return d.setMaps(root, maps)
+}
+
+// setMaps replaces the file in one step, because a script may be reading it.
+func (d daemon) setMaps(root string, maps []byte) error {
+	file := root + d.file("maps")
+	return errors.Join(os.WriteFile(file+".new", maps, 0o644), os.Rename(file+".new", file))
+}
+
+// hasEnded reports whether a service has no process.
+func hasEnded(root, unit string) bool {
+	d, exists := daemonNamed(unit)
+	info, err := os.Stat(root + d.file("maps"))
+	return exists && err == nil && info.Size() == 0
+}
+
+// replaceLibrary leaves the processes that have loaded a package's library with a deleted file.
+func replaceLibrary(root, name string) error {
+	for _, d := range daemons() {
+		if !slices.Contains(d.uses, name) {
+			continue
+		}
+		maps, err := os.ReadFile(root + d.file("maps"))
+		if err != nil {
+			return err
+		}
+		library := libraries()[name]
+		if err := d.setMaps(root, bytes.ReplaceAll(maps, []byte(library+"\n"), []byte(library+deleted+"\n"))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ReplaceLibrary replaces the library of a package on a node, as an update by somebody else does. Services use those of libc6 and
+// openssl, and only nginx uses that of zlib1g.
+func (c *Cluster) ReplaceLibrary(ip, name string) error { return replaceLibrary(c.disk.path(ip), name) }
+
+// StartService gives a service of a node a new process, as a person does who repairs it.
+func (c *Cluster) StartService(ip, name string) error {
+	d, exists := daemonNamed(name)
+	if !exists {
+		return fmt.Errorf("a simulated node has no service %s", name)
+	}
+	return d.start(c.disk.path(ip))
+}
+
+// OldCode returns the services of a node that run a replaced library, each with the packages of those libraries.
+func (c *Cluster) OldCode(ip string) (map[string][]string, error) {
+	old := map[string][]string{}
+	for _, d := range daemons() {
+		maps, err := os.ReadFile(c.disk.path(ip) + d.file("maps"))
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range d.uses {
+			if bytes.Contains(maps, []byte(libraries()[name]+deleted)) {
+				old[d.name] = append(old[d.name], name)
+			}
+		}
+	}
+	return old, nil
+}
+
+// manageServices is systemctl with the commands that show or restart services. words may begin with the names of properties.
+func (t *tool) manageServices(command string, words []string) int {
+	switch {
+	case command == "show" && len(words) > 0:
+		return t.showService(words[len(words)-1])
+	case command == "show":
+		return t.unsimulated()
+	case !t.mayMount():
+		return t.fail(1, "Failed to %s: Interactive authentication required.", command)
+	case command == "daemon-reexec":
+		words = []string{"systemd"}
+	}
+	status := 0
+	for _, unit := range words {
+		d, exists := daemonNamed(unit)
+		var err error
+		switch {
+		case !exists:
+			status = t.fail(5, "Failed to restart %s: Unit %[1]s not found.", unit)
+		case command == "try-restart" && t.failed(d.name):
+		case t.value("restart") == d.name:
+			err = d.setMaps(t.root, nil)
+			status = t.fail(1, "Job for %s.service failed because the control process exited with error code.", d.name)
+		default:
+			err = d.start(t.root)
+		}
+		if err != nil {
+			return t.fail(1, "systemctl: %s", err)
+		}
+	}
+	return status
+}
+
+func (t *tool) showService(unit string) int {
+	d, exists := daemonNamed(unit)
+	switch {
+	case !exists:
+		t.say("MainPID=0\nActiveState=inactive\nSubState=dead\n")
+		return 0
+	case t.failed(d.name):
+		t.say("MainPID=0\nActiveState=failed\nSubState=failed\n")
+	default:
+		t.say("MainPID=%d\nActiveState=active\nSubState=running\n", d.pid)
+	}
+	t.say("Names=%s.service\nType=notify\nFragmentPath=/usr/lib/systemd/system/%[1]s.service\n", d.name)
+	return 0
+}
+
+// queryFiles answers `dpkg-query -L PACKAGE…` and `dpkg-query -S FILE…`. Each service's unit file is in a package of its name.
+func (t *tool) queryFiles() int {
+	status := 0
+	for _, word := range t.args[1:] {
+		d, isUnit := daemonNamed(strings.TrimPrefix(word, "/usr/lib/systemd/system/"))
+		switch {
+		case t.args[0] == "-L":
+			t.say("/.\n%s\n", libraries()[word])
+		case isUnit:
+			t.say("%s: %s\n", d.name, word)
+		default:
+			status = t.fail(1, "dpkg-query: no path found matching pattern %s", word)
+		}
+	}
+	return status
+}
