@@ -30,6 +30,7 @@ type Bed struct {
 	IdentityFile, KnownHosts string
 
 	t        testing.TB
+	root     string // The nodes' disks are overlays on this directory.
 	mu       sync.Mutex
 	down     int
 	mostDown int
@@ -39,6 +40,12 @@ type Bed struct {
 // New starts one node for each name, without any package. It skips the test where nodes can't run, and fails it in CI.
 func New(t testing.TB, names ...string) *Bed {
 	t.Helper()
+	return NewOn(t, Machine, names...)
+}
+
+// NewOn is New for nodes that have the programs of a system.
+func NewOn(t testing.TB, system System, names ...string) *Bed {
+	t.Helper()
 	if reason := obstacle(); reason != "" {
 		if os.Getenv("CI") != "" {
 			t.Fatal(reason)
@@ -47,7 +54,11 @@ func New(t testing.TB, names ...string) *Bed {
 	}
 	dir := t.TempDir()
 	b := &Bed{t: t, Repository: newRepository(t), IdentityFile: filepath.Join(dir, "id"), KnownHosts: filepath.Join(dir, "known_hosts")}
+	b.root = system.root(t)
 	b.start(names, func(name string, login ssh.PublicKey) *Node { return newNode(b, name, login) })
+	for _, n := range b.Nodes {
+		system.equip(n)
+	}
 	return b
 }
 
@@ -72,7 +83,7 @@ func obstacle() string {
 	if os.Getuid() != 0 {
 		return "Nodes with a real apt need root, because they get namespaces and an overlay of their own."
 	}
-	for _, program := range []string{"/usr/sbin/sshd", "sudo", "apt-get", "dpkg-deb", "unshare", "nsenter", "setpriv", "perl"} {
+	for _, program := range []string{"/usr/sbin/sshd", "sudo", "apt-get", "dpkg-deb", "unshare", "nsenter", "setpriv", "perl", "gpg"} {
 		if _, err := exec.LookPath(program); err != nil {
 			return program + " is not installed: run scripts/setup, which installs what the tests need."
 		}

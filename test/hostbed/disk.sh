@@ -1,4 +1,4 @@
-# Makes a node's disk, an overlay on the machine's root whose changes stay in memory, and keeps it until the input ends.
+# Makes a node's disk, an overlay on the root $1 whose changes stay in memory, and keeps it until the input ends.
 set -eu
 mount --make-rprivate /
 mount -t tmpfs -o mode=755 disk /mnt
@@ -7,7 +7,7 @@ mkdir /mnt/upper /mnt/work /mnt/root /mnt/boot /mnt/upper/etc /mnt/upper/usr
 for name in var home root tmp boot run etc/apt etc/dpkg etc/ssh etc/sudoers.d etc/kernel etc/needrestart usr/local .dockerenv; do
 	mknod "/mnt/upper/$name" c 0 0
 done
-mount -t overlay -o lowerdir=/,upperdir=/mnt/upper,workdir=/mnt/work disk /mnt/root
+mount -t overlay -o "lowerdir=$1,upperdir=/mnt/upper,workdir=/mnt/work" disk /mnt/root
 cd /mnt/root
 mkdir var home root boot run etc/apt etc/dpkg etc/ssh etc/sudoers.d usr/local .machine
 mkdir -m 1777 tmp

@@ -43,7 +43,7 @@ func newNode(b *Bed, name string, login ssh.PublicKey) *Node {
 	must(b.t, err)
 	n.Address = listener.Addr().String()
 	must(b.t, listener.Close())
-	n.disk, err = hold(exec.CommandContext(context.Background(), "unshare", "-m", "sh", "-c", diskScript))
+	n.disk, err = hold(exec.CommandContext(context.Background(), "unshare", "-m", "sh", "-c", diskScript, "disk", b.root))
 	must(b.t, err)
 	b.t.Cleanup(n.disk.end)
 	must(b.t, n.boot(User, strings.TrimSpace(string(ssh.MarshalAuthorizedKey(login))), b.url(), n.Address))

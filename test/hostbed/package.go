@@ -24,6 +24,8 @@ type Package struct {
 	Contents map[string]string
 	// Postinst is shell code that runs when dpkg configures the package.
 	Postinst string
+	// Preinst runs before dpkg unpacks the package, and Postrm after dpkg has removed its files.
+	Preinst, Postrm string
 	// Reboot makes the package ask for a reboot, as Ubuntu's packages do.
 	Reboot bool
 }
@@ -57,8 +59,10 @@ func (p Package) files() map[string]string {
 	if p.Reboot {
 		script += "\necho '*** System restart required ***' >/run/reboot-required; echo " + p.Name + " >>/run/reboot-required.pkgs"
 	}
-	if script != "" {
-		files["DEBIAN/postinst"] = "#!/bin/sh\nset -e\n" + script + "\n"
+	for name, code := range map[string]string{"preinst": p.Preinst, "postinst": script, "postrm": p.Postrm} {
+		if code != "" {
+			files["DEBIAN/"+name] = "#!/bin/sh\nset -e\n" + code + "\n"
+		}
 	}
 	return files
 }
@@ -75,7 +79,7 @@ func (p Package) build(dir string) ([]byte, error) {
 		}
 	}
 	cmd := exec.CommandContext(context.Background(), "sh", "-ec",
-		`chmod -R go+rX tree; [ ! -e tree/DEBIAN/postinst ] || chmod 755 tree/DEBIAN/postinst; dpkg-deb -Znone -b tree package.deb`)
+		`chmod -R go+rX tree; find tree/DEBIAN -name 'p*' -exec chmod 755 {} +; dpkg-deb -Znone -b tree package.deb`)
 	cmd.Dir = dir
 	if output, err := cmd.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("dpkg-deb refuses %s: %w: %s", p.Name, err, output)

@@ -22,6 +22,8 @@ const (
 	Main     Suite = "bed"
 	Updates  Suite = "bed-updates"
 	Security Suite = "bed-security"
+	// Vendors is a vendor's signed archive, which has no security suite. Nodes know it only after AddVendor.
+	Vendors Suite = "stable"
 )
 
 // Go and Debian have the same names for amd64 and arm64.
@@ -37,6 +39,7 @@ type Repository struct {
 	archives  map[string][]byte // Each package is built once, since a second build would have another checksum.
 	published map[Suite][]Package
 	refreshes int
+	vendor    *Vendor
 }
 
 func newRepository(t testing.TB) *Repository {
@@ -48,6 +51,9 @@ func newRepository(t testing.TB) *Repository {
 	t.Cleanup(r.StopRepository)
 	return r
 }
+
+// Proxy returns the address of the repository as a proxy, which answers for every name of a server.
+func (r *Repository) Proxy() string { return r.address }
 
 func (r *Repository) url() string { return "http://" + r.address + "/ubuntu" }
 
@@ -77,6 +83,15 @@ func (r *Repository) Publish(suite Suite, packages ...Package) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.published[suite] = append(r.published[suite], packages...)
+}
+
+// Rebuild publishes another build of a version that nodes have, and that no suite has.
+func (r *Repository) Rebuild(suite Suite, p Package) {
+	r.t.Helper()
+	r.mu.Lock()
+	delete(r.archives, poolPath(p))
+	r.mu.Unlock()
+	r.Publish(suite, p)
 }
 
 // Withdraw takes a version out of every list, and its file out of the pool.
@@ -130,7 +145,7 @@ func (r *Repository) answer(w http.ResponseWriter, request *http.Request) {
 // files returns all that the repository has now, by path.
 func (r *Repository) files() map[string][]byte {
 	files := map[string][]byte{}
-	for _, suite := range []Suite{Main, Updates, Security} {
+	for _, suite := range []Suite{Main, Updates, Security, Vendors} {
 		var list []byte
 		for _, p := range r.published[suite] {
 			archive := r.archives[poolPath(p)]
@@ -139,6 +154,12 @@ func (r *Repository) files() map[string][]byte {
 				p.control(), poolPath(p), len(archive), sha256.Sum256(archive))
 		}
 		files["dists/"+string(suite)+"/"+listPath] = list
+		if suite == Vendors {
+			if r.vendor != nil {
+				files["dists/"+string(suite)+"/InRelease"] = r.vendor.release(list)
+			}
+			continue
+		}
 		files["dists/"+string(suite)+"/Release"] = fmt.Appendf(nil,
 			"Origin: Ubuntu\nLabel: Ubuntu\nSuite: %s\nVersion: 60.04\nCodename: bed\nDate: %s\nComponents: main\nArchitectures: %s\n"+
 				"SHA256:\n %x %d %s\n",
