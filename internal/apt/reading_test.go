@@ -53,9 +53,9 @@ func TestAnAnswerThatIsNotWholeIsAProblem(t *testing.T) {
 func TestAReleaseEndsWithItsSecurityUpdates(t *testing.T) {
 	for release, end := range map[apt.Release]string{
 		{ID: "ubuntu", Version: "22.04"}:                 "2027-06-01",
-		{ID: "ubuntu", Version: "24.10"}:                 "2025-08-01",
-		{ID: "ubuntu", Version: "25.04"}:                 "2026-02-01",
-		{ID: "ubuntu", Version: "20.04", Extended: true}: "2030-06-01",
+		{ID: "ubuntu", Version: "24.10"}:                 "2025-07-11",
+		{ID: "ubuntu", Version: "25.04"}:                 "2026-01-16",
+		{ID: "ubuntu", Version: "20.04", Extended: true}: "2030-04-24",
 		{ID: "debian", Version: "10"}:                    "2024-07-01",
 		{ID: "debian", Version: "11"}:                    "2026-09-01",
 		{ID: "debian", Version: "12"}:                    "2028-07-01",

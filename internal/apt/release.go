@@ -1,6 +1,7 @@
 package apt
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -30,7 +31,7 @@ func (r Release) Ended(now time.Time) bool {
 	case major == 0:
 		return false
 	case r.ID == "ubuntu":
-		return !now.Before(firstOf(2000+major, minor+1+r.ubuntuMonths(major, minor)))
+		return !now.Before(r.ubuntuEnd(major, minor))
 	case r.ID != "debian":
 		return false
 	// The long-term support of Debian 11 ends in August 2026, two months later than the rule below says.
@@ -41,16 +42,24 @@ func (r Release) Ended(now time.Time) bool {
 	return !now.Before(firstOf(2004+2*major, 7))
 }
 
-// ubuntuMonths returns for how many months Ubuntu supports the release of a year and month.
-func (r Release) ubuntuMonths(year, month int) int {
+// ubuntuLastDays has the day of the month on which support ends, by the release's version, as distro-info-data gives it. For a
+// long-term release it is the last day of Expanded Security Maintenance.
+var ubuntuLastDays = map[string]int{
+	"14.04": 25, "16.04": 23, "18.04": 26, "20.04": 23, "22.04": 21, "24.04": 25, "26.04": 23,
+	"24.10": 10, "25.04": 15, "25.10": 9,
+}
+
+// ubuntuEnd returns the first day on which the Ubuntu release of a year and month has no support.
+func (r Release) ubuntuEnd(year, month int) time.Time {
+	const usualInterimDay, usualExtendedDay = 15, 23
 	switch longTerm := year%2 == 0 && month == 4; {
 	case !longTerm:
-		return 9
-	// Expanded Security Maintenance gives a long-term release about ten years instead of five, from 14.04 on.
+		return firstOf(2000+year, month+9).AddDate(0, 0, cmp.Or(ubuntuLastDays[r.Version], usualInterimDay))
+	// Expanded Security Maintenance gives a long-term release ten years instead of five, from 14.04 on.
 	case r.Extended && year > 12:
-		return 121
+		return firstOf(2010+year, month).AddDate(0, 0, cmp.Or(ubuntuLastDays[r.Version], usualExtendedDay))
 	}
-	return 61
+	return firstOf(2005+year, month+2)
 }
 
 func firstOf(year, month int) time.Time {
