@@ -11,13 +11,16 @@ import (
 
 // The script on the node and Excludes have to agree on each pattern.
 func TestANameMayHaveTheNodesOwnArchitecture(t *testing.T) {
-	bed := hostbed.New(t, "web1")
+	hostbed.OnEachSystem(t, aNameMayHaveTheNodesOwnArchitecture)
+}
+
+func aNameMayHaveTheNodesOwnArchitecture(t *testing.T, bed *hostbed.Bed, n *hostbed.Node) {
 	bed.Install(inVersion("1", "app", "tool")...)
 	bed.Publish(hostbed.Security, inVersion("2", "app", "tool")...)
 	const own = runtime.GOARCH
 	matching := []string{"app", "app:" + own, "a*:" + own, "app:*", "app:all"}
 	others := []string{"app:s390x", "app.*", "ap:" + own, "app*" + own}
-	reading := run(t, bed.Nodes[0], apt.ReadCommand(apt.State, slices.Concat(matching, others)))
+	reading := run(t, n, apt.ReadCommand(apt.State, slices.Concat(matching, others)))
 	if !slices.Equal(reading.Unmatched, others) {
 		t.Errorf("the patterns without a match are %v", reading.Unmatched)
 	}
@@ -30,7 +33,7 @@ func TestANameMayHaveTheNodesOwnArchitecture(t *testing.T) {
 		t.Error("only a pattern without an architecture should exclude the foreign package too")
 	}
 
-	reading = run(t, bed.Nodes[0], apt.ReadCommand(apt.PlanNamed, []string{"app:" + own}, "app:"+own, "tool:"+own))
+	reading = run(t, n, apt.ReadCommand(apt.PlanNamed, []string{"app:" + own}, "app:"+own, "tool:"+own))
 	if len(reading.Plan) != 1 || reading.Plan[0].Name != "tool" || !reading.Has("tool:"+own) || reading.Has("tool:s390x") {
 		t.Errorf("got %+v", reading)
 	}

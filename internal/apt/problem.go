@@ -3,6 +3,7 @@ package apt
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -57,6 +58,10 @@ func noAnswer(res kernel.Result) Problem {
 // repair finishes an interrupted dpkg, and keeps the local config files.
 const repair = kernel.Typed("sudo dpkg --force-confdef --force-confold --configure -a")
 
+// reinstall unpacks packages again. apt-get refuses to run until dpkg has gone through its journal, which dpkg does even if it then
+// fails. The system's own package lists may be too old to find the packages.
+const reinstall = repair + "; sudo apt-get update; sudo apt-get install --reinstall --fix-broken"
+
 // Explain returns a clause that says what is wrong on a node, and what to do about it.
 func (p Problem) Explain(node string) (clause string, fix kernel.Advice) {
 	clause, fix = p.ofReading(node)
@@ -101,7 +106,7 @@ func (p Problem) ofReading(node string) (clause string, fix kernel.Advice) {
 	case "no-apt":
 		return node + " has no apt", kernel.Advise("alsbot patches only Debian and Ubuntu. Choose another node with --node.")
 	case "sudo":
-		return "sudo asks for a password on " + node, kernel.Advise("Let alsbot's user run sudo there without a password.")
+		return p.ofSudo(node)
 	case "dpkg":
 		return "dpkg can't list the packages of " + node, kernel.Advise("To see why, run %s there.", kernel.Typed("sudo dpkg --audit"))
 	case "interrupted":
@@ -111,14 +116,41 @@ func (p Problem) ofReading(node string) (clause string, fix kernel.Advice) {
 			clause = "dpkg has left " + p.names() + " half installed on " + node
 		}
 		return clause, kernel.Advise("Run %s there.", repair)
+	case "reinstall":
+		return "dpkg has left " + p.names() + " half installed on " + node, p.adviseOnPackages(reinstall)
+	case "unremoved":
+		return "dpkg has left " + p.names() + " half removed on " + node, p.adviseOnPackages("sudo dpkg --remove")
 	case "refresh":
-		return node + " couldn't refresh its package lists" + p.quoted(),
-			kernel.Advise("Run %s there, and fix the source that fails.", kernel.Typed("sudo apt-get update"))
+		return node + " couldn't refresh its package lists" + p.quoted(), refreshAdvice(p.Detail)
 	case "simulation":
 		return "apt can't plan the updates of " + node + p.quoted(),
 			kernel.Advise("To see why, run %s there.", kernel.Typed("sudo apt-get -s dist-upgrade"))
 	}
 	return "", kernel.Advice{}
+}
+
+// asksForPassword matches what sudo and sudo-rs print when they would ask for a password.
+var asksForPassword = regexp.MustCompile(`^ *$|password is required|authentication is required|sudo-rs: PAM error: Authentication token`)
+
+// ofSudo explains why sudo has refused.
+func (p Problem) ofSudo(node string) (clause string, fix kernel.Advice) {
+	if asksForPassword.MatchString(p.Detail) {
+		return "sudo asks for a password on " + node, kernel.Advise("Let alsbot's user run sudo there without a password.")
+	}
+	return "sudo doesn't work on " + node + p.quoted(),
+		kernel.Advise("Fix that, so that alsbot's user can run %s there without a terminal.", kernel.Typed("sudo -n true"))
+}
+
+// packageList matches names of packages, and nothing that a shell would take for more than words.
+var packageList = regexp.MustCompile(`^` + namePattern + `( ` + namePattern + `)*$`)
+
+// adviseOnPackages advises a command that ends with the packages in the detail. People paste it, so it has no other text of a node.
+func (p Problem) adviseOnPackages(command kernel.Typed) kernel.Advice {
+	const maxLength = 300
+	if len(p.Detail) > maxLength || !packageList.MatchString(p.Detail) {
+		return kernel.Advise("Run %s there, and do what it asks for.", kernel.Typed("sudo dpkg --audit"))
+	}
+	return kernel.Advise("Run %s there.", command+" "+kernel.Typed(p.Detail))
 }
 
 // names lists the packages in the detail, each with its version if it has one.

@@ -28,6 +28,8 @@ type Update struct {
 	Security bool
 	// Held says, as a clause, why the update is held back; "" if it isn't.
 	Held string
+	// Unsorted names the update's archive if that has no security source. Nobody can then tell whether it is a security update.
+	Unsorted string
 }
 
 // Installed is a line of dpkg's list.
@@ -63,6 +65,8 @@ type Reading struct {
 	SecuritySource bool
 	Updates        []Update
 	Plan           []Package // what apt would install, sorted by name
+	// Unrefreshed has the sources whose lists couldn't be refreshed, while a security source could. Updates lacks what is new there.
+	Unrefreshed []FailedSource
 	// Proved says, by package, what becomes of each version that LikeCommand names for the node's release.
 	Proved map[string]string
 
@@ -90,6 +94,8 @@ var heldWords = map[string]string{
 	"hold":           "it is on hold",
 	"phased":         "its phased release hasn't reached this node",
 	"pinned":         "a pin keeps it",
+	"downgrade":      "it is pinned to this older version, and alsbot never downgrades",
+	"unrefreshed":    "its source couldn't be refreshed",
 	"removal":        "it would remove another package",
 	"needs-held":     "it needs a package that is on hold",
 	"needs-excluded": "it needs a package that os.exclude names",
@@ -157,6 +163,13 @@ func (r *Reading) takePackage(word, rest string) bool {
 			return false
 		}
 		r.Updates[i].Held = heldWords[why]
+	case "unsorted":
+		name, archive, _ := strings.Cut(rest, " ")
+		i := slices.IndexFunc(r.Updates, func(u Update) bool { return u.Name == name })
+		if i < 0 {
+			return false
+		}
+		r.Updates[i].Unsorted = printed.QuotedName(archive, 60)
 	case "have": // A package with an odd name is left out: no plan can have it.
 		if m := haveLine.FindStringSubmatch(rest); m != nil {
 			r.Installed[m[1]] = Installed{Version: m[2], State: m[3]}
@@ -203,6 +216,8 @@ func (r *Reading) takeState(word, rest string) {
 		r.LogoutKills = true
 	case "security-source":
 		r.SecuritySource = true
+	case "unrefreshed":
+		r.Unrefreshed = append(r.Unrefreshed, failedSourceOf(rest))
 	case "age":
 		if seconds, err := strconv.ParseInt(rest, 10, 32); err == nil {
 			r.ListsAge = time.Duration(seconds) * time.Second

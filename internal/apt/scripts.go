@@ -14,13 +14,15 @@ import (
 var (
 	//go:embed node/apt.sh
 	beginning string
+	//go:embed node/refresh.sh
+	refreshing string
 	//go:embed node/read.sh
 	reading string
 	//go:embed node/install.sh
 	installing string
 
-	readScript    = script(beginning, rebootNeed, reading)
-	installScript = script(beginning, installing)
+	readScript    = script(beginning, refreshing, rebootNeed, reading)
+	installScript = script(beginning, refreshing, installing)
 )
 
 // script joins the parts of a script without comments and indentation, because a plan stores the text once for each step.

@@ -22,7 +22,7 @@ func run(t *testing.T, n *hostbed.Node, argv []string) apt.Reading {
 	if exit := new(exec.ExitError); errors.As(err, &exit) {
 		result.Exit = exit.ExitCode()
 	}
-	t.Logf("%s:\n%s", argv[3:], output)
+	t.Logf("%.60q:\n%s", argv[3:], output)
 	return apt.Read(result)
 }
 
@@ -45,8 +45,10 @@ func inVersion(version string, names ...string) (packages []hostbed.Package) {
 }
 
 func TestUpdatesAreSortedAndOnePlanIsInstalled(t *testing.T) {
-	b := hostbed.New(t, "web1")
-	n := b.Nodes[0]
+	hostbed.OnEachSystem(t, updatesAreSortedAndOnePlanIsInstalled)
+}
+
+func updatesAreSortedAndOnePlanIsInstalled(t *testing.T, b *hostbed.Bed, n *hostbed.Node) {
 	b.Install(slices.Concat(hostbed.Kernel("6.8.0-1"), []hostbed.Package{{Name: "conf", Version: "1.1", Config: "a"}},
 		inVersion("1.1", "hidden", "libc++", "modsecurity", "held", "pg-main", "pg-tool", "greedy", "victim", "slow", "slowfix", "pinned"))...)
 	n.Run("echo local >/etc/conf.conf; apt-mark hold held; apt-mark auto libc++")
@@ -106,8 +108,10 @@ func TestUpdatesAreSortedAndOnePlanIsInstalled(t *testing.T) {
 }
 
 func TestOnlyTheApprovedVersionsAreInstalled(t *testing.T) {
-	b := hostbed.New(t, "web1")
-	n := b.Nodes[0]
+	hostbed.OnEachSystem(t, onlyTheApprovedVersionsAreInstalled)
+}
+
+func onlyTheApprovedVersionsAreInstalled(t *testing.T, b *hostbed.Bed, n *hostbed.Node) {
 	b.Install(inVersion("1", "app", "lib", "tool")...)
 	b.Publish(hostbed.Security, append(inVersion("2", "lib", "tool"), hostbed.Package{Name: "app", Version: "2", Depends: "lib (>= 2)"})...)
 	plan := run(t, n, apt.ReadCommand(apt.PlanNamed, nil, "app")).Plan

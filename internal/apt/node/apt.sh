@@ -8,14 +8,32 @@ say() { printf 'apt:%s\n' "$*"; }
 each() { sed -n "s/^./apt:$1 &/p"; }
 stop() { say problem "$@"; exit 1; }
 among() { case " $2 " in *" $1 "*) ;; *) return 1 ;; esac; }
-complaint() { printf '%s\n' "$1" | grep -E '^E: |^W: ' | head -n 1; }
+
+# Prints the line that says why a command has failed. Warnings come first in the output, and often have nothing to do with the failure.
+complaint() {
+  printf '%s\n' "$1" | awk '/^E: / && !error { error = $0 } NF { last = $0 } END { print error ? error : last }'
+}
+
+# Prints sudo's error as one line, without its warnings. Remarks on the sudoers file count only if sudo has said nothing else.
+sudo_error() {
+  printf '%s\n' "$1" | awk '
+    /unable to resolve host|setrlimit|unable to send audit message/ { next }
+    { all = all $0 " " }
+    /^sudo(-rs)?: / { error = error $0 " " }
+    END { print error ? error : all }'
+}
 
 command -v apt-get >/dev/null && command -v dpkg-query >/dev/null || stop no-apt
-# sudo drops the variables of a proxy unless it is told to keep them.
 if [ "$(id -u)" = 0 ]; then root() { "$@"; }
-elif [ -n "${http_proxy-}${https_proxy-}" ] && sudo -n -E true 2>/dev/null; then root() { sudo -n -E "$@"; }
-elif sudo -n true 2>/dev/null; then root() { sudo -n "$@"; }
-else stop sudo; fi
+elif refusal=$(sudo -n true 2>&1); then root() { sudo -n "$@"; }
+else stop sudo "$(sudo_error "$refusal")"; fi
+
+# Runs env as root, with the login's proxy. sudo drops those variables, and sudo-rs ignores -E. The values travel on the input,
+# because they may contain a password, and sudo writes its arguments into the log.
+root_env() {
+  proxies=$(env | grep -iE '^(http|https|ftp|all|no)_proxy=') || { root env "$@"; return; }
+  printf '%s\n' "$proxies" | root sh -c 'while IFS= read -r proxy; do export "$proxy"; done; exec env "$@" </dev/null' sh "$@"
+}
 native=$(dpkg --print-architecture) || stop dpkg
 
 # Old versions of apt refuse flags that they don't know, and ignore such settings. So everything new is a setting.
@@ -24,7 +42,7 @@ flags='-y --no-remove -o APT::Get::Mark-Auto=true -o APT::Get::AutomaticRemove=f
 unlocked() {
   program=$1
   shift
-  root env LC_ALL=C LANGUAGE= "$program" -q $dirs -o Debug::NoLocking=true -o Acquire::http::Timeout=30 "$@" 2>&1
+  root_env LC_ALL=C LANGUAGE= "$program" -q $dirs -o Debug::NoLocking=true -o Acquire::http::Timeout=30 "$@" 2>&1
 }
 simulate() { unlocked apt-get -s $flags install "$@"; }
 versions() { printf '%s\n' "$1" | sed -n 's/^Inst \([^ ]*\) [^(]*(\([^ ]*\) .*/\1=\2/p'; }
@@ -46,26 +64,23 @@ lock_holder() {
   done
 }
 
-# Prints the packages that an interrupted dpkg has left, or "-" if only its journal shows that. A simulation doesn't notice either.
+# Prints what an interrupted dpkg has left, as a problem with its packages. A simulation doesn't notice any of it.
+#   unremoved     The removal of these packages has to be finished.
+#   reinstall     These packages have to be unpacked again, so dpkg refuses to configure them.
+#   interrupted   These packages have to be configured. "-" means that only dpkg's journal shows the interruption.
 unfinished() {
-  printf '%s\n' "$packages" | awk '$4 != "installed" { printf "%s ", $1; found = 1 } END { exit !found }' && return
-  ls /var/lib/dpkg/updates 2>/dev/null | grep -q '^[0-9]*$' && echo -
+  if printf '%s\n' "$packages" | awk 'NF && $4 != "installed" { found = 1 } END { exit !found }'; then
+    dpkg-query -W -f '${Package} ${Architecture} ${Status}\n' | awk -v native="$native" '
+      $5 == "installed" || $5 == "not-installed" || $5 == "config-files" { next }
+      { kind = "interrupted" }
+      $5 == "half-installed" { kind = ($3 == "deinstall" || $3 == "purge") ? "unremoved" : "reinstall" }
+      $4 == "reinstreq" { kind = "reinstall" }
+      { left[kind] = left[kind] " " $1 ($2 == native || $2 == "all" ? "" : ":" $2) }
+      END { kind = ("unremoved" in left) ? "unremoved" : ("reinstall" in left) ? "reinstall" : "interrupted"; print kind left[kind] }'
+    return 0
+  fi
+  ls /var/lib/dpkg/updates 2>/dev/null | grep -q '^[0-9]*$' && echo interrupted -
 }
-
-lists_age() { refreshed=$(stat -c %Y "$own/refreshed" 2>/dev/null) && echo $(($(date +%s) - refreshed)); }
-
-# Refreshes alsbot's own lists, unless that has succeeded within $1 seconds. It prints why it has failed. apt-get may end with
-# status 0 although a server didn't answer. Its hooks are off, because they would record the system's lists as fresh.
-refresh() (
-  [ -d "$own/cache/archives/partial" ] || root install -d "$own/lists/partial" "$own/cache/archives/partial" 2>&1 || exit
-  exec 9<"$own"
-  flock -w 200 9 || { echo 'another refresh is still running'; exit 1; }
-  if age=$(lists_age) && [ "$age" -ge 0 ] && [ "$age" -lt "$1" ]; then exit 0; fi
-  printf '#clear APT::Update::%s;\n' Post-Invoke Post-Invoke-Success | root tee "$own/apt.conf" 2>&1 >/dev/null || exit
-  out=$(unlocked apt-get -c "$own/apt.conf" -o APT::Update::Error-Mode=any update 9<&-) || { complaint "$out"; exit 1; }
-  if printf '%s\n' "$out" | grep -E '^W: .*(Failed to fetch|GPG error|signature verification|index files failed)'; then exit 1; fi
-  root touch "$own/refreshed" 2>&1
-)
 
 # Reports each filesystem that lacks the room for packages NAME=VERSION. $1 is 1 if they still have to be downloaded. Any package
 # may have the initramfs built again, beside the old one, and a new kernel adds an image and an initramfs.

@@ -72,7 +72,7 @@ install_missing() {
   automatic=$(root apt-mark showauto) || stop dpkg
   automatic=$(echo $automatic) before=$packages
   root touch "$own/installing"
-  root env LC_ALL=C LANGUAGE= DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none \
+  root_env LC_ALL=C LANGUAGE= DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none \
     UCF_FORCE_CONFFOLD=1 NEEDRESTART_SUSPEND=1 "ALSBOT_APPROVED=$missing" "ALSBOT_HOOK=$hook_program" \
     apt-get -q $dirs $flags -o DPkg::Lock::Timeout=60 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold \
     -o "DPkg::Pre-Install-Pkgs::=$hook" -o DPkg::Tools::Options::alsbot_hook::Version=2 install $missing 2>&1
@@ -82,7 +82,7 @@ install_missing() {
   restore_marks
   printf '%s\n' "$before" "$packages" | cut -d ' ' -f 1,2,4 | sort | uniq -u | cut -d ' ' -f 1 | uniq | each changed
   root find /etc/ \( -name '*.dpkg-dist' -o -name '*.ucf-dist' \) -cnewer "$own/installing" 2>/dev/null | sort | each kept
-  if left=$(unfinished); then stop interrupted $left; fi
+  if left=$(unfinished); then stop $left; fi
   [ $status = 0 ] || stop install
   find_missing
   [ -z "$missing" ] || stop missing $missing
@@ -112,7 +112,7 @@ if [ -n "$holder" ]; then
   say end
   exit
 fi
-if left=$(unfinished); then stop interrupted $left; fi
+if left=$(unfinished); then stop $left; fi
 find_missing
 if [ -n "$missing" ]; then
   require_same_plan

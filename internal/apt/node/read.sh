@@ -23,7 +23,7 @@ describe_node() {
   say boot "$(cat /proc/sys/kernel/random/boot_id 2>/dev/null)"
   holder=$(lock_holder)
   list_packages
-  if [ -n "$holder" ]; then say lock "$holder"; elif left=$(unfinished); then say problem interrupted $left; fi
+  if [ -n "$holder" ]; then say lock "$holder"; elif left=$(unfinished); then say problem $left; fi
   printf '%s\n' "$packages" | awk -v mode="$mode" -v named=" $named " 'mode == "proof" || index(named, " " $1 " ")' | each have
   report_unmatched
   if command -v unattended-upgrade >/dev/null && apt-config shell on APT::Periodic::Unattended-Upgrade | grep -q "='[1-9a]"; then
@@ -36,23 +36,45 @@ describe_node() {
   fi
 }
 
-# Prints "NAME INSTALLED CANDIDATE FIX MARK" for each update. FIX is the newest version from a security source that the candidate
-# includes, or "-". apt lists versions from the newest down. Versions are compared as text, because 1.10 and 1.1 are the same number.
+# Prints "NAME INSTALLED CANDIDATE FIX MARK ARCHIVE" for each update. FIX is the newest version from a security source that the
+# candidate includes, or "-". ARCHIVE names where the candidate comes from, if none of its origins has a security source.
+# apt lists versions from the newest down. Versions are compared as text, because 1.10 and 1.1 are the same number.
 read_policy() {
-  awk '
+  awk "$plain_source"'
     function flush() {
-      if (reached) print name, installed, candidate, fix, mark
+      if (reached) print name, installed, candidate, fix, (fresh ? mark : "unrefreshed"), (sorted || fix != "-" ? "" : archive)
       else if (pinned != "") print name, installed, pinned, pinned, "pinned"
+      else if (lower) print name, installed, candidate, "-", "downgrade"
     }
+    function has_failed(source,  url) { for (url in failed) if (index(plain(source), url) == 1) return 1; return 0 }
+    $1 == "failed" { failed[plain($2)] = 1; next }
+    $1 == "Origin:" { covered[substr($0, 9)] = 1; next }
     { source = $0; sub(/^ *-?[0-9]+ /, "", source) }
-    !name && $1 == "release" && priority > 0 && /[ ,][an]=[^,]*-security(,|$)|,l=Debian-Security(,|$)|[ ,]o=UbuntuESM/ { secure[last] = 1 }
+    !name && $1 == "release" {
+      if (match($0, /[ ,]o=[^,]*/)) origin[last] = substr($0, RSTART + 3, RLENGTH - 3)
+      if (priority > 0 && /[ ,][an]=[^,]*-security(,|$)|,l=Debian-Security(,|$)|[ ,]o=UbuntuESM/) secure[last] = 1
+      if ((last in secure) && origin[last] != "") covered[origin[last]] = 1
+    }
     !name { last = source; priority = $1 + 0 }
-    /^[^ ]+:$/ { flush(); name = substr($1, 1, length($1) - 1); above = 1; reached = 0; fix = mark = "-"; pinned = "" }
-    $1 == "Installed:" { installed = $2 }
+    /^[^ ]+:$/ {
+      flush(); name = substr($1, 1, length($1) - 1)
+      above = 1; reached = lower = fresh = sorted = 0; fix = mark = "-"; pinned = archive = version = ""
+    }
+    $1 == "Installed:" { installed = $2 "" }
     $1 == "Candidate:" { candidate = $2 "" }
     $1 == "***" { above = 0 }
-    above && /^     [^ ]/ { version = $1 ""; if (version == candidate) { reached = 1; if (/phased/) mark = "phased" } }
-    above && /^      / && (source in secure) { if (!reached) { if (pinned == "") pinned = version } else if (fix == "-") fix = version }
+    /^     [^ ]/ { version = $1 "" }
+    # Another build of the installed version is no update: apt would leave the package as it is.
+    !name || version == "" || version == installed { next }
+    /^     [^ ]/ && version == candidate { if (!above) lower = 1; else { reached = 1; if (/phased/) mark = "phased" } }
+    !above || !/^      / { next }
+    source in secure { if (!reached) { if (pinned == "") pinned = version } else if (fix == "-") fix = version }
+    version == candidate {
+      if (!has_failed(source)) fresh = 1
+      if ((source in secure) || (origin[source] in covered)) sorted = 1
+      archive = origin[source]
+      if (archive !~ /^[A-Za-z]/) { archive = $2; sub("^[^/]*//([^/]*@)?", "", archive); if (archive !~ /:\//) sub("/.*", "", archive) }
+    }
     END { flush() }'
 }
 
@@ -89,17 +111,19 @@ sort_updates() {
   security='' other=''
   held=$(printf '%s\n' "$packages" | awk '$3 == "hold" { printf "%s ", $1 }')
   due=$(printf '%s\n' "$upgrade" | awk '$1 == "Inst" { printf "%s ", $2 }')
-  while read -r name old new fix mark; do
+  while read -r name old new fix mark archive; do
     [ -n "$name" ] || continue
     kind=security why=''
     [ "$fix" != - ] || kind=other
     if excluded "$name"; then why=excluded
     elif among "$name" "$held"; then why=hold
+    elif among "$mark" 'pinned downgrade unrefreshed'; then why=$mark
     elif among "$name" "$due"; then :
     elif [ "$mark" = phased ] && [ $kind = security ]; then new=$fix
     elif [ "$mark" != - ]; then why=$mark
-    else why=dependencies; fi
+    else why=$(obstacle "$name=$new"); fi
     say update "$name" "$old" "$new" $kind $why
+    [ -z "$archive" ] || say unsorted "$name" "$archive"
     if [ -n "$why" ]; then :
     elif [ $kind = security ]; then security="$security $name=$new"
     else other="$other $name=$new"; fi
@@ -108,16 +132,23 @@ $updates
 END
 }
 
-# Succeeds if apt can install these versions, without a removal and without a package that is held or excluded. Else it sets $why.
-possible() {
-  if ! trial=$(simulate "$@"); then
-    case $trial in
-      *'remove is disabled'*) why=removal ;;
-      *'eld packages were changed'* | *'without --force-yes'*) why=needs-held ;;
-      *) why=dependencies ;;
-    esac
-    return 1
+# Prints why apt doesn't install these versions. Each of apt's solvers has other words for that, so this tries what would help.
+# It asks the classic solver, because solver 3 never takes a package off hold.
+obstacle() {
+  if trial=$(unlocked apt-get -s -o APT::Solver=internal -o APT::Ignore-Hold=true install "$@"); then
+    case $newline$trial in *"${newline}Remv "*) echo removal; return ;; esac
+    for version in $(versions "$trial"); do
+      if among "${version%%=*}" "$held"; then echo needs-held; return; fi
+    done
   fi
+  echo dependencies
+}
+
+# Succeeds if apt can install these versions, without a removal and without a package that is held or excluded. If an excluded
+# package is the reason, it sets $why.
+possible() {
+  why=''
+  trial=$(simulate "$@") || return 1
   for version in $(versions "$trial"); do
     if excluded "${version%%=*}"; then why=needs-excluded; return 1; fi
   done
@@ -126,7 +157,7 @@ possible() {
 # Adds to $taken those of its arguments that are possible, and reports the others. Halving keeps the simulations few.
 take() {
   if [ $# = 0 ] || possible $taken "$@"; then taken="$taken $*"
-  elif [ $# = 1 ]; then say aside "${1%%=*}" $why
+  elif [ $# = 1 ]; then say aside "${1%%=*}" "${why:-$(obstacle $taken "$1")}"
   else
     take $(printf '%s\n' "$@" | sed -n 'p;n')
     take $(printf '%s\n' "$@" | sed -n 'n;p')
@@ -137,18 +168,25 @@ read_updates() {
   # A plan needs new lists, or people would approve versions that have left the archive.
   case $mode in security | all | named | like) fresh=0 ;; *) fresh=600 ;; esac
   failure=$(refresh $fresh) || { say age "$(lists_age)"; stop refresh "$(printf '%s\n' "$failure" | head -n 1)"; }
+  printf '%s\n' "$failure" | each unrefreshed
   say age "$(lists_age)"
   upgrade=$(unlocked apt-get -s dist-upgrade) || stop simulation "$(complaint "$upgrade")"
   sources=$(unlocked apt-cache policy) || stop simulation "$(complaint "$sources")"
   policy=$(unlocked apt-cache policy $(printf '%s\n' "$packages" | cut -d ' ' -f 1)) || stop simulation "$(complaint "$policy")"
-  updates=$(printf '%s\n' "$sources" "$policy" | read_policy) || stop simulation
   # apt doesn't list a source without packages, but it keeps the source's Release file.
-  { printf '%s\n' "$sources"; root find "$own/lists" -name '*Release' -exec grep -hE '^(Suite|Codename|Label):' {} +; } |
-    grep -E -- '-security(,|$)|Debian-Security|o=UbuntuESM' >/dev/null && say security-source
+  secure=$(root find "$own/lists" -maxdepth 1 -name '*Release' -exec grep -qE "$security_release" {} \; \
+    -exec grep -hE '^(Origin|Suite|Codename):' {} + 2>/dev/null)
+  printf '%s\n' "$sources" "$secure" | grep -E -- '-security(,|$)|Debian-Security|o=UbuntuESM|^Suite:|^Codename:' >/dev/null &&
+    say security-source
+  updates=$({
+    printf '%s\n' "$failure" | sed -n 's/^./failed &/p'
+    printf '%s\n' "$secure" | grep '^Origin: '
+    printf '%s\n' "$sources" "$policy"
+  } | read_policy) || stop simulation
   printf '%s\n' "$sources" | grep -B 1 'o=UbuntuESM,' | grep -q '^ *[1-9]' && say esm
   sort_updates
   # The simulation of the upgrade and the policy are two sources. If the policy misses an update, its layout is not understood.
-  for name in $(printf '%s\n' "$upgrade" | awk '$1 == "Inst" && $3 ~ /^\[/ { print $2 }'); do
+  for name in $(printf '%s\n' "$upgrade" | awk '$1 == "Inst" && $3 ~ /^\[/ && $3 != "[" substr($4, 2) "]" { print $2 }'); do
     case $newline$updates in *"$newline$name "*) ;; *) stop simulation "apt-cache policy doesn't show the update of $name" ;; esac
   done
   taken=$security$other

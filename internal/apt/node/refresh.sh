@@ -1,0 +1,108 @@
+# These functions keep alsbot's own package lists fresh.
+
+lists_age() { refreshed=$(stat -c %Y "$own/refreshed" 2>/dev/null) && echo $(($(date +%s) - refreshed)); }
+
+# These lines of a Release file mark a security source.
+security_release='^(Suite|Codename): .*-security$|^Label: Debian-Security$|^Origin: UbuntuESM'
+
+# apt writes a source as URL/dists/SUITE/ or as URL SUITE. This function of awk makes both the same, and drops a login.
+plain_source='function plain(s) { gsub("://[^/ ]*@", "://", s); gsub("/dists/", "/", s); gsub("[ /]+", "/", s); return s }'
+
+# Runs a command as root, and prints only why it has failed.
+quietly() { said=$(root "$@" 2>&1) || { complaint "$said"; return 1; }; }
+
+# Each directory is named, because some versions of install give the parents the mode that the umask leaves.
+prepare_lists() {
+  [ -d "$own/cache/archives/partial" ] && [ -r "$own" ] ||
+    quietly install -d -m 755 "${own%/*}" "$own" "$own/lists" "$own/lists/partial" "$own/cache" "$own/cache/archives" \
+      "$own/cache/archives/partial"
+}
+
+# Updates the lists, and leaves apt's output in $out. apt-get may end with status 0 although a server didn't answer.
+update_lists() {
+  out=$(unlocked apt-get -c "$own/apt.conf" -o APT::Update::Error-Mode=any update 9<&-) &&
+    ! printf '%s\n' "$out" | grep -Eq '^W: .*(Failed to fetch|GPG error|signature verification|index files failed)'
+}
+
+# Prints "PREFIX URL" for each of apt's sources. The source's lists have names that begin with PREFIX.
+sources_in_use() {
+  unlocked apt-get --print-uris update | awk '
+    { url = substr($1, 2, length($1) - 2); sub("://[^/]*@", "://", url) }
+    sub(/(In)?Release$/, "", url) && sub(/(In)?Release$/, "", $2) { print $2, url }'
+}
+
+# Prints "PREFIX URL REASON" for each source that $out complains of. It fails if an error belongs to no source.
+failed_sources() {
+  { sources_in_use | sed 's/^/source /'; printf '%s\n' "$out"; } | awk "$plain_source"'
+    $1 == "source" { prefix[$3] = $2 }
+    /^[EW]: Some index files failed/ { next }
+    /^E: |^W: .*(Failed to fetch|GPG error|signature verification)/ {
+      found = ""
+      for (url in prefix) if (index(plain($0), plain(url)) && length(url) > length(found)) found = url
+      sub(/^W: .*Release: |^[EW]: Failed to fetch [^ ]* */, "")
+      sub(/^(OpenPGP signature verification failed: )?Sub-process .* error message is: /, "")
+      if (found == "") stray = 1
+      else if (!named[found]++) print prefix[found], found, $0
+      any = 1
+    }
+    END { exit stray || !any }'
+}
+
+release_of() { root find "$1" -maxdepth 1 \( -name "${2}InRelease" -o -name "${2}Release" \) -exec cat {} + 2>/dev/null; }
+identity_of() { release_of "$@" | grep -E '^(Origin|Label|Suite|Codename|Version|NotAutomatic|ButAutomaticUpgrades|Default-Pin):'; }
+
+# Takes over the system's lists of the failed sources in $failed, in two cases. If a source has changed its name, the system's
+# lists show which name its admin has accepted. If alsbot has no lists of a source, apt would otherwise forget the source's pins,
+# and replace its packages with those of other sources. It succeeds if another update may now go further.
+follow_system() {
+  system=$(apt-config shell lists Dir::State::lists/d | sed "s/^lists='//; s/'\$//")
+  renamed=1
+  while read -r prefix _ reason; do
+    theirs=$(identity_of "$system" "$prefix")
+    ours=$(identity_of "$own/lists" "$prefix")
+    case $reason in
+      *' changed its '*)
+        [ -n "$theirs" ] && [ "$theirs" != "$ours" ] || continue
+        quietly find "$own/lists" -maxdepth 1 -type f -name "$prefix*" -delete >/dev/null && renamed=0
+        ;;
+      *) [ -z "$(release_of "$own/lists" "$prefix")" ] || continue ;;
+    esac
+    quietly find "$system" -maxdepth 1 -type f -name "$prefix*" \( -name '*Release*' -o -name '*_Packages*' \) \
+      -exec cp -pn -t "$own/lists" {} + >/dev/null
+  done <<END
+$failed
+END
+  return $renamed
+}
+
+# Succeeds if a security source is not among the failed sources in $failed. The lists may still have sources that were removed.
+security_is_fresh() {
+  for prefix in $(sources_in_use | cut -d ' ' -f 1); do
+    if among "$prefix" "$(printf '%s\n' "$failed" | awk '{ printf "%s ", $1 }')"; then continue; fi
+    if release_of "$own/lists" "$prefix" | grep -E "$security_release" >/dev/null; then return 0; fi
+  done
+  return 1
+}
+
+# Refreshes alsbot's own lists, unless all were refreshed within $1 seconds. If it fails, it prints why. A source may fail as long
+# as a security source is fresh: it then prints "URL REASON" for each such source, and succeeds. apt's hooks are off, because they
+# would record the system's lists as fresh.
+refresh() (
+  prepare_lists || exit
+  exec 9<"$own"
+  flock -w 200 9 || { echo 'another refresh is still running'; exit 1; }
+  if age=$(lists_age) && [ "$age" -ge 0 ] && [ "$age" -lt "$1" ] && [ ! -e "$own/incomplete" ]; then exit 0; fi
+  printf '#clear APT::Update::%s;\n' Post-Invoke Post-Invoke-Success | quietly tee "$own/apt.conf" || exit
+  if update_lists || { failed=$(failed_sources) && follow_system && update_lists; }; then
+    [ ! -e "$own/incomplete" ] || quietly rm "$own/incomplete" || exit
+    quietly touch "$own/refreshed"
+    exit
+  fi
+  if failed=$(failed_sources) && security_is_fresh; then
+    quietly touch "$own/incomplete" "$own/refreshed" || exit
+    printf '%s\n' "$failed" | cut -d ' ' -f 2-
+    exit 0
+  fi
+  printf '%s\n' "$out" | grep -m 1 -E '^E: |^W: .*(Failed to fetch|GPG error|signature verification)' || complaint "$out"
+  exit 1
+)
