@@ -106,6 +106,8 @@ type Updates struct {
 	// At is when the oldest part was read.
 	At time.Time
 
+	// unsorted names the archives without a security suite from which updates are waiting.
+	unsorted []string
 	// items has the reboots and the security updates that the machines need.
 	items openitem.List
 }
@@ -193,6 +195,10 @@ func (u *Updates) add(n kernel.OSNode) {
 	if n.OldCodeUnknown != "" {
 		u.Unknown = append(u.Unknown, n.Node+" may run old code: "+n.OldCodeUnknown)
 	}
+	if len(n.Unrefreshed) > 0 {
+		u.Unknown = append(u.Unknown, n.Node+" couldn't refresh "+prose.UpToThree(n.Unrefreshed))
+	}
+	u.unsorted = prose.Unique(append(u.unsorted, n.Unsorted...))
 	note(&u.Insecure, n.Security > 0)
 	note(&u.Held, n.HeldSecurity > 0)
 	note(&u.RebootUnknown, n.Reboot == kernel.RebootUnknown)
@@ -214,6 +220,9 @@ func (u Updates) concerns() (list concerns) {
 	}
 	if len(u.Held) > 0 {
 		list.add(Patches, status, "security updates are held back on %s", on(u.Held))
+	}
+	if len(u.unsorted) > 0 {
+		list.add(Patches, status, "updates from %s are waiting, and may be security updates", prose.UpToThree(u.unsorted))
 	}
 	return append(list, itemConcerns(u.items, machine.NeedsReboot, Patches)...)
 }

@@ -31,6 +31,10 @@ type OSNode struct {
 	// Held counts the updates that are held back, and HeldSecurity the security updates among them.
 	Held         int `json:"held,omitempty"`
 	HeldSecurity int `json:"held_security,omitempty"`
+	// Unsorted names the archives without a security suite from which updates are waiting. Other counts those updates.
+	Unsorted []string `json:"unsorted,omitempty"`
+	// Unrefreshed names the sources that couldn't be refreshed. The counts lack what is new there.
+	Unrefreshed []string `json:"unrefreshed,omitempty"`
 	// Names has the packages of the first MaxOSNames security updates.
 	Names  []string   `json:"names,omitempty"`
 	Reboot RebootNeed `json:"reboot"`

@@ -35,6 +35,10 @@ func (n node) counted(c kernel.Cluster) kernel.OSNode {
 	if out.Unknown != "" {
 		return out
 	}
+	out.Unsorted = unsortedArchives(n)
+	for _, source := range n.Unrefreshed {
+		out.Unrefreshed = append(out.Unrefreshed, source.Name)
+	}
 	for _, u := range n.Updates {
 		if u.Security {
 			out.SecurityNames = append(out.SecurityNames, u.Name)

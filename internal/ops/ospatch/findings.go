@@ -51,6 +51,9 @@ func checkFresh(p *kernel.Plan, r kernel.Request, c kernel.Cluster, nodes []node
 	if ended := endedClause(c, nodes); ended != "" {
 		warn("unsupported", ended, kernel.Advice{})
 	}
+	for _, d := range patchDoubts(r, c, nodes) {
+		warn(d.key, d.clause, d.fix)
+	}
 	if held != "" {
 		warn("held", held, kernel.Advise("To see all that is held back, type %s.", command(r, c, "os", "status")))
 	}

@@ -42,6 +42,9 @@ func judgePatch(r kernel.Request, c kernel.Cluster, p kernel.Plan, rs kernel.Res
 	if c.Like != nil && len(patched) == len(w) {
 		remarkOnWaiting(&v, r, c, after)
 	}
+	for _, d := range patchDoubts(r, c, after) {
+		v.AddRemark(d.clause, d.fix)
+	}
 	if text := leftOut(r, after); text != "" && len(patched) > 0 {
 		v.AddRemark(text, kernel.Advice{})
 	}

@@ -60,6 +60,7 @@ func judgeStatus(r kernel.Request, c kernel.Cluster, _ kernel.Plan, rs kernel.Re
 		return n.Unsupported || n.Security+n.HeldSecurity > 0 || n.Reboot == kernel.RebootNeeded
 	})
 	v.Concern = v.Concern || len(oldCodeClauses(c, nodes)) > 0
+	found = append(found, withDoubts(&v, r, c, nodes)...)
 	if unknown := namesOf(nodes, isUnknown); len(unknown) > 0 {
 		clause, fix := nodes[slices.IndexFunc(nodes, isUnknown)].unknown()
 		found = append([]string{"Updates are unknown on " + prose.NameOrCount(unknown, "node"), clause}, found...)
@@ -112,8 +113,8 @@ func updateNames(nodes []node, meets func(apt.Update) bool) (packages, on []stri
 func waiting(r kernel.Request, c kernel.Cluster, nodes []node) (found []string, next kernel.Advice) {
 	security, on := updateNames(nodes, func(u apt.Update) bool { return u.Security && u.Held == "" })
 	held, _ := updateNames(nodes, func(u apt.Update) bool { return u.Security && u.Held != "" })
-	other, _ := updateNames(nodes, func(u apt.Update) bool { return !u.Security && u.Held == "" })
-	fine := namesOf(nodes, func(n node) bool { return !isUnknown(n) && !n.Release.Ended(c.PlannedAt()) })
+	other, _ := updateNames(nodes, func(u apt.Update) bool { return !u.Security && u.Held == "" && !isUnsorted(u) })
+	fine := namesOf(nodes, func(n node) bool { return !isUnknown(n) && !inDoubt(n) && !n.Release.Ended(c.PlannedAt()) })
 	switch {
 	case len(security) > 0:
 		found = append(found, prose.CountIs(len(security), "security update")+" waiting on "+prose.NameOrCount(on, "node")+": "+
@@ -150,6 +151,8 @@ func statusTable(c kernel.Cluster, nodes []node) string {
 			row[1] = "unsupported"
 		case counted.HeldSecurity > 0:
 			row[1] += " +" + strconv.Itoa(counted.HeldSecurity) + " held"
+		case inDoubt(n):
+			row[1] += " or more"
 		}
 		rows = append(rows, row)
 	}
@@ -185,6 +188,8 @@ func updateLists(nodes []node) string {
 				held.add(change(u.Package)+": "+u.Held, n.name())
 			case u.Security:
 				security.add(change(u.Package), n.name())
+			case isUnsorted(u):
+				other.add(change(u.Package)+" from "+u.Unsorted+": may be a security update", n.name())
 			default:
 				other.add(change(u.Package), n.name())
 			}
