@@ -89,6 +89,13 @@ func TestEachKindOfUnitGetsItsClass(t *testing.T) {
 	if r.Reboot != kernel.RebootNeeded || r.RebootFor != "old code in auditd, dbus" {
 		t.Errorf("the reboot is %q for %q", r.Reboot, r.RebootFor)
 	}
+	// The kernel may show both versions of cgroups, whichever of them systemd uses.
+	for _, change := range []string{`$a 1:name=systemd:/`, `/name=systemd/d; s,^0::\(.*\),1:name=systemd:\1\n0::/,`} {
+		n.Run(`sed -i "$1" /var/proc/*/cgroup`, change)
+		if r := run(t, n, argv); !maps.Equal(classesOf(r), want) {
+			t.Errorf("with the cgroups %q: %+v", n.Run("cat /var/proc/1/cgroup"), r.OldCode)
+		}
+	}
 	n.Write("/usr/local/bin/systemctl", "#!/bin/sh\nexit 1\n")
 	if r := run(t, n, argv); r.OldCode.Unknown == "" {
 		t.Errorf("without an answer of systemd: %+v", r.OldCode)

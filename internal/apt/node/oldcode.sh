@@ -49,10 +49,11 @@ group_processes() {
     file == "ns/pid" { space[pid] = text }
     file == "comm" { command[pid] = text }
     file == "cmdline" { login[pid] = 1 }
-    file == "cgroup" && (text ~ /^[0-9]+:name=systemd:/ || text ~ /^0::/ && !(pid in cgroup)) {
-      sub(/^[^:]*:[^:]*:/, "", text); cgroup[pid] = text
-    }
+    file == "cgroup" && sub(/^0::/, "", text) { cgroup[pid] = text }
+    file == "cgroup" && sub(/^[0-9]+:name=systemd:/, "", text) { legacy[pid] = text }
     END {
+      # A kernel may show both versions of cgroups, although systemd uses only one. That is the one in which it has its own scope.
+      if (cgroup[1] !~ /\/init[.]scope$/) for (pid in legacy) cgroup[pid] = legacy[pid]
       if (!complete || denied) print "unknown processes"
       systemd = command[1] == "systemd"
       top = cgroup[1]; sub(/\/(init[.]scope)?$/, "", top)
