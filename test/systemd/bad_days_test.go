@@ -14,13 +14,24 @@ func TestAUnitThatDoesNotComeBackStopsTheRoll(t *testing.T) {
 	s.web1.Write("/etc/shop.broken", "")
 	s.Publish(hostbed.Security, s.library("2"))
 
-	s.warns(s.ends(s.Approve(s.Ask("os patch")), runs.Failed), "web1", "shop")
+	id := s.Approve(s.Ask("os patch"))
+	s.warns(s.ends(id, runs.Failed), "shop.*web1", "retry "+id)
 
 	s.happened("web1 drain, web1 shop")
 	if version := s.Nodes[1].Versions()["libshop"]; version != "1" {
 		t.Errorf("the roll has gone on to web2, which has version %s", version)
 	}
-	s.warns(s.ask("os status"), "web1")
+	s.warns(s.ask("os status"), "shop.*web1")
+	s.warns(s.ends(s.Ask("retry "+id), runs.Failed), "shop.*web1")
+	s.happened("web1 drain, web1 shop")
+
+	s.web1.Run("rm /etc/shop.broken; systemctl start shop")
+	s.green(s.patch("retry " + id))
+
+	s.says(s.Journal(), "web1 undrain, web2 drain, web2 shop, web2 undrain$")
+	for _, host := range s.Nodes {
+		s.runsOldCode(host)
+	}
 }
 
 // A unit of the type simple counts as started before its program has done anything.
@@ -40,8 +51,9 @@ func TestAProcessThatNobodyOwnsIsNamedAndNotKilled(t *testing.T) {
 	pid := s.spawn("sleep infinity")
 	s.Publish(hostbed.Security, s.library("2"))
 
-	s.warns(s.patch("os patch --no-reboot"), "sleep")
+	s.warns(s.patch("os patch"), "sleep")
 
+	s.rebooted()
 	s.web1.Run(`kill -0 "$1"`, pid)
 	s.runsOldCode(s.web1, "nobody")
 	s.warns(s.ask("os status"), "sleep")
@@ -70,13 +82,13 @@ func TestAContainerOnTheHostIsNoReasonForAnything(t *testing.T) {
 	guest := starts(s.web1, "guest")
 	s.Publish(hostbed.Security, s.library("2"))
 
-	s.patch("os patch")
+	s.green(s.patch("os patch"))
 
 	s.rebooted()
 	if starts(s.web1, "guest") != guest {
 		t.Error("the container was restarted")
 	}
-	s.ask("os status")
+	s.green(s.ask("os status"), "container")
 }
 
 func TestWithoutSystemdOldCodeIsOnlyReported(t *testing.T) {

@@ -169,6 +169,9 @@ func (s site) ends(id string, state runs.State) string {
 	if r.State != state {
 		s.t.Fatalf("%s is %s, and should be %s: %s", r.Text, r.State, state, r.Why())
 	}
+	for _, host := range s.Nodes {
+		s.Await("the end of the boot of "+host.Name, host.Up) // alsbot needs only sshd, and may be quicker than the other units.
+	}
 	text := s.Shown(r.ID, `  (succeeded|failed)`)
 	s.t.Logf("%s:\n%s", r.Text, text)
 	return text
