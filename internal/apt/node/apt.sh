@@ -39,10 +39,11 @@ native=$(dpkg --print-architecture) || stop dpkg
 # Old versions of apt refuse flags that they don't know, and ignore such settings. So everything new is a setting.
 dirs="-o Dir::State::lists=$own/lists -o Dir::Cache=$own/cache -o Acquire::Languages=none"
 flags='-y --no-remove -o APT::Get::Mark-Auto=true -o APT::Get::AutomaticRemove=false'
+unlocked_options="-q $dirs -o Debug::NoLocking=true -o Acquire::http::Timeout=30"
 unlocked() {
   program=$1
   shift
-  root_env LC_ALL=C LANGUAGE= "$program" -q $dirs -o Debug::NoLocking=true -o Acquire::http::Timeout=30 "$@" 2>&1
+  root_env LC_ALL=C LANGUAGE= "$program" $unlocked_options "$@" 2>&1
 }
 simulate() { unlocked apt-get -s $flags install "$@"; }
 versions() { printf '%s\n' "$1" | sed -n 's/^Inst \([^ ]*\) [^(]*(\([^ ]*\) .*/\1=\2/p'; }

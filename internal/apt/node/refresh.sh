@@ -18,9 +18,26 @@ prepare_lists() {
       "$own/cache/archives/partial"
 }
 
+# This script runs its arguments, and ends them when alsbot no longer reads. Only a failed write shows that, so the script writes
+# an empty line to its standard error from time to time. It has to run as root, because the login user can't end root's apt-get.
+while_read='
+  "$@" 2>&1 &
+  work=$!
+  (
+    trap "" PIPE
+    while sleep 2 2>/dev/null; kill -0 $work 2>/dev/null; do echo >&2 || kill $work; done
+  ) >/dev/null &
+  watch=$!
+  trap "kill $work" TERM
+  wait $work
+  status=$?
+  kill $watch 2>/dev/null
+  exit $status'
+
 # Updates the lists, and leaves apt's output in $out. apt-get may end with status 0 although a server didn't answer.
 update_lists() {
-  out=$(unlocked apt-get -c "$own/apt.conf" -o APT::Update::Error-Mode=any update 9<&-) &&
+  out=$(root_env LC_ALL=C LANGUAGE= sh -c "$while_read" sh \
+    apt-get $unlocked_options -c "$own/apt.conf" -o APT::Update::Error-Mode=any update 9<&-) &&
     ! printf '%s\n' "$out" | grep -Eq '^W: .*(Failed to fetch|GPG error|signature verification|index files failed)'
 }
 
