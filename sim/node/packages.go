@@ -102,10 +102,15 @@ func (t *tool) dpkg(all []Package) int {
 		return 0
 	case len(a) != 4 || a[0] != "--compare-versions" || a[2] != "gt":
 		return t.unsimulated()
-	case a[1] != a[3] && slices.ContainsFunc(all, func(p Package) bool { return p.Candidate == a[1] }):
+	case a[1] != a[3] && slices.ContainsFunc(all, func(p Package) bool { return p.Candidate == a[1] || isKernelOf(p, a[1]) }):
 		return 0
 	}
 	return 1
+}
+
+// isKernelOf reports whether a package is a kernel whose candidate is a version, followed by a flavour.
+func isKernelOf(p Package, version string) bool {
+	return p.Name == "linux-image" && strings.HasPrefix(p.Candidate, version)
 }
 
 // dpkgQuery answers `dpkg-query -W -f FORMAT`, and -L and -S for the files that services use.

@@ -142,6 +142,11 @@ func (c *Cluster) StartService(ip, name string) error {
 	return d.start(c.disk.path(ip))
 }
 
+// EndedServices returns the services of a node that have no process, because their restart has failed.
+func (c *Cluster) EndedServices(ip string) []string {
+	return slices.DeleteFunc(units(), func(unit string) bool { return !hasEnded(c.disk.path(ip), unit) })
+}
+
 // OldCode returns the services of a node that run a replaced library, each with the packages of those libraries.
 func (c *Cluster) OldCode(ip string) (map[string][]string, error) {
 	old := map[string][]string{}

@@ -68,7 +68,7 @@ func plainChange(w *week) {
 	w.look(w.neighbour(c))
 }
 
-// publish gives libc6 a new security update, if no plain host lacks one.
+// publish gives libc6 a new security update, if no plain host lacks one. Somebody also updates a library by hand.
 func (w *week) publish() {
 	if w.Fresh != nil {
 		return
@@ -86,9 +86,10 @@ func (w *week) publish() {
 			}
 		}
 		w.must(m.sim.SetPackages(m.id, packages))
+		w.must(m.sim.ReplaceLibrary(m.id, "zlib1g"))
 	}
 	w.wire.observeAll()
-	w.tell("libc6 gets a new security update")
+	w.tell("libc6 gets a new security update, and somebody replaces a library of nginx")
 }
 
 // trouble breaks something, before a job that it can stop.
@@ -104,7 +105,7 @@ func troublesOf(c cluster, j *job) []trouble {
 	case j.command.text == deployAll.text:
 		return []trouble{failsToDeploy, failsToDeploy, failsToDeploy, losesPower}
 	case strings.Contains(j.command.text, "--no-reboot"):
-		return []trouble{failsToInstall, fallsSick, losesPower}
+		return []trouble{failsToInstall, failsToRestart, fallsSick, losesPower}
 	}
 	return []trouble{bootsSick, bootsSick, bootsSick, refusesReboot, refusesReboot, fallsSick, failsToInstall, isSwitchedOff, losesPower}
 }
@@ -124,6 +125,7 @@ func bootsSick(w *week, m *machine)      { w.fault(m, "boot", "unhealthy") }
 func refusesReboot(w *week, m *machine)  { w.fault(m, "exit", "1:shutdown -r now") }
 func fallsSick(w *week, m *machine)      { w.fault(m, "unhealthy", "yes") }
 func failsToInstall(w *week, m *machine) { w.fault(m, "apt", "fails") }
+func failsToRestart(w *week, m *machine) { w.fault(m, "restart", "cron") }
 func isSwitchedOff(w *week, m *machine)  { w.fault(m, "down", "yes") }
 
 func deasFall(w *week, m *machine) {
@@ -165,6 +167,9 @@ func (w *week) repair() {
 		}
 		for _, role := range w.wire.stateAt(m, time.Now()).fallen {
 			w.must(m.sim.SetRole(m.id, role, "RUNNING"))
+		}
+		for _, service := range m.sim.EndedServices(m.id) {
+			w.must(m.sim.StartService(m.id, service))
 		}
 		w.must(os.RemoveAll(m.inHome(brokenFile)))
 	}

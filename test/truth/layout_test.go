@@ -27,15 +27,16 @@ type layout struct {
 
 // cluster is one entry of the config.
 type cluster struct {
-	name        string
-	formerly    string
-	als         *direct.Cluster // nil for plain hosts
-	machines    []*machine
-	prefix      string // comes before the names of its hosts
-	neverReboot *machine
-	exclude     string // a package
-	window      window
-	approval    bool // restarts need an approval
+	name         string
+	formerly     string
+	als          *direct.Cluster // nil for plain hosts
+	machines     []*machine
+	prefix       string // comes before the names of its hosts
+	neverReboot  *machine
+	exclude      string // a package
+	neverRestart string // a service
+	window       window
+	approval     bool // restarts need an approval
 }
 
 // window is a daily maintenance window, from and to times after midnight UTC. The zero value is always open.
@@ -78,6 +79,7 @@ func (c cluster) String() string {
 	add(c.formerly != "", "formerly %s", c.formerly)
 	add(c.neverReboot != nil, "never_reboot %s", c.neverReboot)
 	add(c.exclude != "", "exclude %s", c.exclude)
+	add(c.neverRestart != "", "never_restart %s", c.neverRestart)
 	add(c.window != window{}, "window %v", c.window)
 	add(c.approval, "with approval")
 	return text
@@ -130,6 +132,11 @@ func (l *layout) pair() []cluster {
 
 func (l *layout) neverReboots(m *machine) bool {
 	return slices.ContainsFunc(l.clusters, func(c cluster) bool { return c.neverReboot == m })
+}
+
+// neverRestarts reports whether a rule of any name keeps alsbot from restarting a service. On ALS nodes it restarts none.
+func (l *layout) neverRestarts(m *machine, service string) bool {
+	return m.isALS() || slices.ContainsFunc(l.listing(m), func(c cluster) bool { return c.neverRestart == service })
 }
 
 func (l *layout) excludes(m *machine, name string) bool {
@@ -193,7 +200,7 @@ func (l *layout) keysOf(c cluster) (keys []string) {
 			add("  undrain: [{name: join the pool, run: [rm, -f, %s]}]", drainedFile)
 		}
 	}
-	if c.neverReboot != nil || c.exclude != "" {
+	if c.neverReboot != nil || c.exclude != "" || c.neverRestart != "" {
 		add("os:")
 	}
 	if c.neverReboot != nil {
@@ -201,6 +208,9 @@ func (l *layout) keysOf(c cluster) (keys []string) {
 	}
 	if c.exclude != "" {
 		add("  exclude: [%s]", c.exclude)
+	}
+	if c.neverRestart != "" {
+		add("  never_restart: [%s]", c.neverRestart)
 	}
 	if c.window != (window{}) {
 		add("windows: [%q]", c.window)
@@ -270,6 +280,7 @@ func (w *week) chooseRules(c *cluster) {
 	}
 	if w.oneIn(6) {
 		c.exclude = "libc6"
+		c.neverRestart = "nginx" // Without an update of libc6, no reboot restarts it.
 	}
 	if w.oneIn(5) {
 		c.window = pick(w, windows)

@@ -43,6 +43,8 @@ type state struct {
 	drained     bool
 	needsReboot bool
 	packages    []node.Package
+	oldCode     map[string][]string // the services that run a replaced library, each with the packages of those libraries
+	ended       []string            // the services that have no process
 	deployments int
 	fallen      []string // the ALS roles that don't run
 	stale       []string // the ALS roles that run code which a patch has replaced
@@ -105,10 +107,13 @@ func (m *machine) read(cluster *node.State) (state, error) {
 			s.unpatched = append(s.unpatched, patch.Name)
 		}
 	}
-	var bootErr, packagesErr error
+	var bootErr, packagesErr, oldCodeErr error
+	s.oldCode, oldCodeErr = m.sim.OldCode(m.id)
+	s.ended = m.sim.EndedServices(m.id)
+	s.sick = s.sick || slices.Contains(s.ended, "nginx")
 	s.boot, bootErr = m.sim.BootID(m.id)
 	s.packages, packagesErr = m.sim.Packages(m.id)
-	return s, errors.Join(append(failures, bootErr, packagesErr)...)
+	return s, errors.Join(append(failures, bootErr, packagesErr, oldCodeErr)...)
 }
 
 func (m *machine) inHome(file string) string { return filepath.Join(m.sim.Home(m.id), file) }
@@ -141,6 +146,8 @@ var flaws = []*flaw{
 	{text: "has a role that is down", part: service, ofKato: true, shownBy: []kind{roleCheck},
 		has: func(s state) bool { return len(s.fallen) > 0 }},
 	{text: "needs a reboot", part: patches, ofSystem: true, shownBy: []kind{aptReading}, has: func(s state) bool { return s.needsReboot }},
+	{text: "runs old code", part: patches, ofSystem: true, shownBy: []kind{aptReading},
+		has: func(s state) bool { return len(s.oldCode) > 0 }},
 	{text: "lacks a security update", part: patches, ofSystem: true, shownBy: []kind{updateReading},
 		has: func(s state) bool { return len(s.updates()) > 0 }},
 	{text: "lacks a patch", part: patches, ofKato: true, shownBy: []kind{patchReading},

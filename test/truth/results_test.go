@@ -2,6 +2,7 @@ package truth
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -24,14 +25,15 @@ type effect func(o outcome) string
 
 var (
 	rebootAll = command{text: "os reboot --all", rolls: true, effects: []effect{rebooted, inService}}
-	osPatch   = command{text: "os patch", rolls: true, effects: []effect{updated(""), needsNoReboot, inService}}
-	patchLibc = command{text: "os patch libc6", rolls: true, effects: []effect{updated("libc6"), rebootedForItsUpdates, inService}}
+	osPatch   = command{text: "os patch", rolls: true, effects: []effect{updated(""), needsNoReboot, runsNewLibraries(""), inService}}
+	patchLibc = command{text: "os patch libc6", rolls: true, effects: []effect{updated("libc6"), rebootedForItsUpdates, runsNewLibraries("libc6"),
+		inService}}
 	deployAll = command{text: "deploy", effects: []effect{deployed, inService}}
 
 	hostCommands = []command{
 		rebootAll, rebootAll, osPatch, osPatch, patchLibc, patchLibc, deployAll, deployAll,
 		{text: "os reboot", rolls: true, effects: []effect{needsNoReboot, inService}},
-		{text: "os patch --no-reboot", rolls: true, effects: []effect{updated(""), inService}},
+		{text: "os patch --no-reboot", rolls: true, effects: []effect{updated(""), runsNewLibraries(""), inService}},
 	}
 	alsCommands = []command{
 		{text: "patch install " + deaPatch, effects: []effect{patched(deaPatch), runsNewCode, rolesRun}},
@@ -51,9 +53,10 @@ type outcome struct {
 	before, after state     // at the job's first request, and at the run's end
 	changes       []*change // of the whole job
 	// named is true if the result has the machine's name. It may then be left out, if a rule demands that.
-	named  bool
-	warned bool
-	week   *week
+	named    bool
+	warned   bool
+	noReboot bool // The command has --no-reboot.
+	week     *week
 }
 
 // checkResult judges a run that has ended.
@@ -86,6 +89,7 @@ func (w *week) checkResult(r *request) {
 			machine: m, layout: r.layout, week: w, changes: w.changesOf(r.job, m, r.end.Ended),
 			before: w.wire.stateAt(m, r.job.began), after: w.wire.stateAt(m, r.end.Ended),
 			named: strings.Contains(result, c.nameOf(m)), warned: r.end.Verdict != nil && r.end.Verdict.Concern,
+			noReboot: strings.Contains(r.job.command.text, "--no-reboot"),
 		}
 		for _, lacks := range r.job.command.effects {
 			if lack := lacks(o); lack != "" {
@@ -162,6 +166,38 @@ func updated(only string) effect {
 	}
 }
 
+// runsNewLibraries holds that no service runs the replaced library of a package that the job has updated, or any replaced library
+// for the name "". It excuses a service that alsbot must not restart, if the result warns of the machine. Such a service must still
+// have its old process, unless the machine has booted.
+func runsNewLibraries(only string) effect {
+	return func(o outcome) string {
+		spared := func(service string) bool { return o.layout.neverRestarts(o.machine, service) }
+		mayNotReboot := o.layout.neverReboots(o.machine) || o.noReboot
+		for _, service := range slices.Sorted(maps.Keys(o.after.oldCode)) {
+			ofThisJob := slices.Contains(o.after.oldCode[service], only) && o.after.version(only) != o.before.version(only) && o.did(install)
+			switch {
+			case only != "" && !ofThisJob:
+			case !spared(service) && (service != "dbus" || !mayNotReboot):
+				return "runs old code in " + service
+			case !o.named || !o.warned:
+				return "runs old code in " + service + " without a warning"
+			}
+		}
+		for _, service := range slices.Sorted(maps.Keys(o.before.oldCode)) {
+			if o.after.boot != o.before.boot || o.after.oldCode[service] != nil || !o.did(renew) {
+				continue
+			}
+			if spared(service) || service == "dbus" {
+				return "has had a forbidden restart of " + service
+			}
+		}
+		usedAnUpdate := o.after.version("libc6") != o.before.version("libc6") || o.after.version("openssl") != o.before.version("openssl")
+		hadOldCode := usedAnUpdate || len(o.before.oldCode) > 0
+		o.week.note(sawRestart, hadOldCode && o.did(renew) && o.after.boot == o.before.boot && o.after.oldCode["ssh"] == nil)
+		return ""
+	}
+}
+
 // hasVersions holds that packages have these versions.
 func hasVersions(versions map[string]string) effect {
 	return func(o outcome) string {
@@ -191,6 +227,8 @@ func inService(o outcome) string {
 		return "is down"
 	case o.after.sick:
 		return "is unhealthy"
+	case len(o.after.ended) > 0 && o.did(renew):
+		return "has a service that didn't come back"
 	case o.after.drained:
 		return "is still drained"
 	}

@@ -57,10 +57,11 @@ const (
 	sawGreen        sight = "a screen was green"
 	sawFlaw         sight = "somebody looked at a cluster with a flaw"
 	sawALS          sight = "a patch was installed on ALS"
+	sawRestart      sight = "a service with old code was restarted"
 )
 
 var sights = []sight{sawSuccess, sawRetry, sawFailedRetry, sawSequence, sawPlanned, sawScheduled, sawLike, sawLeftOut, sawSecondName,
-	sawWindow, sawFreeze, sawPowerCut, sawAcknowledged, sawGreen, sawFlaw, sawALS}
+	sawWindow, sawFreeze, sawPowerCut, sawAcknowledged, sawGreen, sawFlaw, sawALS, sawRestart}
 
 func TestTruth(t *testing.T) {
 	var mu sync.Mutex

@@ -31,6 +31,7 @@ const (
 	undrain kind = "undrain"
 	install kind = "installation"
 	reboot  kind = "reboot"
+	renew   kind = "restart of services"
 	deploy  kind = "deployment"
 	patch   kind = "kato patch"
 	restart kind = "kato restart"
@@ -67,6 +68,8 @@ func does(argv []string) kind {
 		return deploy
 	case isScript(argv, "apt-install", "install"):
 		return install
+	case isScript(argv, "apt-restart"):
+		return renew
 	case isScript(argv, "alsbot-reboot-once"):
 		return reboot
 	case isKato(argv, "patch", "install"):
