@@ -78,7 +78,22 @@ func (d *director) controls() []workspace.Control {
 			Do: func(context.Context) error {
 				return errors.Join(d.scene.Web.Fault("boot@"+brokenHost, ""), d.scene.Web.Fault("unhealthy@"+brokenHost, ""))
 			}},
+		{Name: "replace-library", Label: "Replace a library",
+			Help: "Updates a library on the hosts of @web, as unattended-upgrades would. nginx goes on running the old one.",
+			Do:   func(context.Context) error { return d.replaceLibrary() }},
 	}...)
+}
+
+// replaceLibrary leaves nginx on each host of @web with a library that an update has replaced.
+func (d *director) replaceLibrary() error {
+	state, err := d.scene.Web.State()
+	if err != nil {
+		return err
+	}
+	for host := range state.Nodes {
+		err = errors.Join(err, d.scene.Web.ReplaceLibrary(host, "zlib1g"))
+	}
+	return err
 }
 
 // hostState says whether the page has broken a host of @web.

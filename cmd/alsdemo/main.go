@@ -134,6 +134,9 @@ func withDemo(ctx context.Context, chosen scene.Options, replicas bool, use func
 		return err
 	}
 	defer d.scene.Close() //nolint:errcheck // nothing is left to lose
+	if err := d.replaceLibrary(); err != nil {
+		return err
+	}
 	if err := d.start(ctx); err != nil {
 		return err
 	}
