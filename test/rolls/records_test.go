@@ -132,11 +132,12 @@ func TestUpdatesAndRebootsAreOpenUntilAReadingFindsThemGone(t *testing.T) {
 		f.read("os status")
 		f.hasItems("web1", "updates")
 		f.ends(f.start("os patch --no-reboot"), runs.Succeeded)
-		f.hasItems("web1", "reboot")
+		f.hasItems("web1", "reboot", "old_code")
 		if item, _ := f.record("web1").Find(machine.NeedsReboot); item.BootID == "" || !slices.Equal(item.Subjects, []string{"libc6"}) {
 			t.Errorf("the item lacks its boot ID or its reason: %+v", item)
 		}
 		f.must(os.Remove(f.Cluster.Path("web1", "/var/run/reboot-required")))
+		f.must(f.Cluster.StartService("web1", "dbus"))
 		f.ends(f.Run("U0ANN", "os reboot"), runs.Succeeded, "Nothing to do")
 		f.hasItems("web1")
 	})
