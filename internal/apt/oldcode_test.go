@@ -75,7 +75,7 @@ func TestEachKindOfUnitGetsItsClass(t *testing.T) {
 	}
 	n.Run(setup.String())
 	n.Write("/usr/local/bin/systemctl", "#!/bin/sh\nfor unit; do :; done\necho ActiveState=active\ncat /var/units/$unit\nexit 0\n")
-	argv := apt.WithNeverRestart(apt.ReadCommand(apt.State, nil), []string{"postgresql", "mysql.service"})
+	argv := apt.WithNeverRestart(apt.ReadCommand(apt.State, nil), []string{"PostgreSQL", "mysql.service"})
 	argv[2] = strings.Replace(argv[2], "cd /proc/ ", "cd /var/proc/ ", 1)
 	r := run(t, n, argv)
 	want := map[string]apt.Class{

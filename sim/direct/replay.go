@@ -23,8 +23,8 @@ import (
 var aptScripts = []string{"apt-read", "apt-install", "apt-restart", "reboot-needed"}
 
 // aptFiles are the files of a node that decide what those scripts do, or that they change.
-var aptFiles = append([]string{"/var/lib/dpkg/packages.json", "/var/run/reboot-required", "/var/run/reboot-required.pkgs", "/etc/os-release",
-	"/var/run/alsbot-restarted"}, node.ProcessFiles()...)
+var aptFiles = append([]string{"/var/lib/dpkg/packages.json", "/var/run/reboot-required", "/var/run/reboot-required.pkgs",
+	"/etc/os-release", "/var/run/alsbot-restarted"}, node.ProcessFiles()...)
 
 // harmlessToApt are the faults that no command of those scripts reads.
 var harmlessToApt = []string{"down", "boot", "unhealthy", "fatal"}

@@ -26,8 +26,8 @@ type effect func(o outcome) string
 var (
 	rebootAll = command{text: "os reboot --all", rolls: true, effects: []effect{rebooted, inService}}
 	osPatch   = command{text: "os patch", rolls: true, effects: []effect{updated(""), needsNoReboot, runsNewLibraries(""), inService}}
-	patchLibc = command{text: "os patch libc6", rolls: true, effects: []effect{updated("libc6"), rebootedForItsUpdates, runsNewLibraries("libc6"),
-		inService}}
+	patchLibc = command{text: "os patch libc6", rolls: true,
+		effects: []effect{updated("libc6"), rebootedForItsUpdates, runsNewLibraries("libc6"), inService}}
 	deployAll = command{text: "deploy", effects: []effect{deployed, inService}}
 
 	hostCommands = []command{

@@ -104,9 +104,11 @@ END
   [ -n "$active" ]
 }
 
-# Succeeds if os.never_restart lists one of these units. A name stands for the instances of its template too.
+# Succeeds if os.never_restart lists one of these units. A name stands for the instances of its template too. Case doesn't matter.
 listed() {
-  for pattern in $never; do
+  [ -n "$never" ] || return 1
+  set -- $(printf '%s\n' "$@" | tr A-Z a-z)
+  for pattern in $(printf '%s\n' "$never" | tr A-Z a-z); do
     pattern=${pattern%.service}
     for alias; do
       case $alias in $pattern.service | ${pattern%@}@*.service) return 0 ;; esac

@@ -50,7 +50,7 @@ func rebootHelps(c kernel.Cluster, n node) bool {
 // reboot hasn't helped doesn't count, unless the installation may bring that reason anew.
 func rebootQuestion(c kernel.Cluster, name string, installed []apt.Package, limits apt.Limits) []string {
 	reason, futile := futileReason(c, name)
-	renewed := len(reason) == 0 && len(installed) > 0 || slices.ContainsFunc(installed, func(p apt.Package) bool { return slices.Contains(reason, p.Name) })
+	renewed := slices.ContainsFunc(installed, func(p apt.Package) bool { return len(reason) == 0 || slices.Contains(reason, p.Name) })
 	if !futile || renewed {
 		return apt.RebootNeedCommand(limits)
 	}
