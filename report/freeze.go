@@ -124,9 +124,9 @@ func EndFreeze(tx store.Tx, cluster string, f Freeze) error {
 }
 
 func (f Freeze) String() string {
-	frozen := "frozen"
+	frozen := "frozen until"
 	if f.Through != "" {
-		frozen += " with @" + f.Through
+		frozen = "frozen with @" + f.Through + " until"
 	}
-	return fmt.Sprintf("%s until %s by %s: %s", frozen, when.Full(f.Until), f.By, kernel.Code(f.Reason))
+	return fmt.Sprintf("%s %s by %s: %s", frozen, when.Full(f.Until), f.By, kernel.Code(f.Reason))
 }

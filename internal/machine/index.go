@@ -1,7 +1,6 @@
 package machine
 
 import (
-	"net"
 	"net/netip"
 	"slices"
 	"strings"
@@ -9,14 +8,19 @@ import (
 
 // Endpoint returns an address with a port in one spelling, so that addresses can be compared.
 func Endpoint(address string) string {
-	host, port, err := net.SplitHostPort(address)
-	if err != nil {
+	colon := strings.LastIndexByte(address, ':')
+	if colon < 0 {
 		return address
 	}
+	host := strings.Trim(address[:colon], "[]")
+	port := strings.TrimLeft(address[colon+1:], "0")
 	if ip, err := netip.ParseAddr(host); err == nil {
 		host = ip.Unmap().String()
 	}
-	return net.JoinHostPort(strings.ToLower(host), strings.TrimLeft(port, "0"))
+	if strings.Contains(host, ":") {
+		host = "[" + host + "]"
+	}
+	return strings.ToLower(host) + ":" + port
 }
 
 // IDOf returns the ID of the machine at an address. Behind other bastions, the same address is another machine.
