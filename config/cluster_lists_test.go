@@ -52,8 +52,8 @@ func TestEveryListOfClustersTakesGroups(t *testing.T) {
 }
 
 func TestAMistakeBehindAGroupKeepsItsPosition(t *testing.T) {
-	_, err := config.Load(write(t, grouped+strings.ReplaceAll(lists, "LIST", "[platform, platfrom]")), nil)
-	if got := strings.Count(fmt.Sprint(err), `[1]: "platfrom" isn't configured (did you mean platform?)`); got != 5 {
+	_, err := config.Load(write(t, grouped+strings.ReplaceAll(lists, "LIST", "[platform, platforn]")), nil)
+	if got := strings.Count(fmt.Sprint(err), `[1]: "platforn" isn't configured (did you mean platform?)`); got != 5 {
 		t.Errorf("%d of 5 lists are reported: %v", got, err)
 	}
 }

@@ -16,7 +16,7 @@ func TestACoreThatIsAlsoAPlainHostHasOneQueue(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer st.Close() //nolint:errcheck // The test has read all that it needs.
+	defer st.Close()
 	marks := map[string][]string{
 		"prod":     {"Core.example:22", "SHA256:cloned"},
 		"clone":    {"clone.example:22", "SHA256:cloned"},

@@ -57,12 +57,14 @@ func wasNotReached(o kernel.OldCode, list kato.PatchList, node string) bool {
 	}
 	for _, name := range names {
 		patch, listed := list.Find(name)
-		changed := true // The list is the same before and after a reinstall.
+		var changed bool
 		switch operation.PatchAction {
 		case kernel.InstallsPatches:
 			changed = slices.Contains(patch.InstalledOn, node)
 		case kernel.RevertsPatches:
 			changed = slices.Contains(patch.MissingOn, node)
+		default: // The list is the same before and after a reinstall.
+			changed = true
 		}
 		if !listed || !patch.Nodes || changed {
 			return false
