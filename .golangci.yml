@@ -1,6 +1,6 @@
 version: "2"
 run:
-  build-tags: [record]
+  build-tags: [record, vm]
 linters:
   default: none
   enable:

@@ -11,12 +11,12 @@ export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -gcflags=all=-dwarf=false $(shell go env GOFLAGS 2>/dev/null)
 
 .PHONY: help go build alsdemo install simnode compile demo demo-replicas quick test race check lint bench faults soak fuzz
-.PHONY: generate pictures package release-check tools clean
+.PHONY: test-vm generate pictures package release-check tools clean
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## / {printf "  %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
-build alsdemo simnode tools package: go
+build alsdemo simnode tools package test-vm: go
 go:
 	@have=$$(go env GOVERSION); printf '%s\n' go$(GO_MIN) "$$have" | sort -CV || { \
 		echo "alsbot needs Go $(GO_MIN) or newer, and found $${have:-none}. Install it from https://go.dev/dl, first in PATH." >&2; exit 1; }
@@ -39,7 +39,7 @@ install: build alsdemo ## install programs, manual, completions and unit below P
 package: ## build deb, rpm and tar.gz into dist/; ARCH='amd64 arm64' for other machines, SBOM=yes for a list of parts
 	scripts/package $(ARCH)
 
-release-check: ## check a commit before it is released: changelog, fixture, packages, lintian, rpmlint
+release-check: ## check a commit before it is released: changelog, fixture, packages, lintian, rpmlint, test-vm
 	scripts/release-check
 
 demo: alsdemo ## start a simulated cluster and workspace on http://127.0.0.1:8080
@@ -109,6 +109,10 @@ soak: tools simnode ## the same with the counts for a release (many hours)
 	go test -v -count 1 -timeout 6h ./test/week -weeks 2000
 	go test -v -count 1 -timeout 6h ./test/truth -weeks 2000
 	ALSBOT_FAULTS=soak go test -v -count 1 -parallel 64 -timeout 48h -run TestFaults ./test/faults
+
+test-vm: ## as root: alsbot's deb patches and reboots real Debian machines under qemu; DEB=FILE names a package that is already built
+	@test/vm/setup
+	go test -tags vm -v -count 1 -timeout 3h ./test/vm $(if $(DEB),-deb '$(abspath $(DEB))')
 
 fuzz: ## every fuzz target for 20 seconds
 	scripts/fuzz 20s
