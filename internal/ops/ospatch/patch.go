@@ -28,7 +28,7 @@ var (
 var Patch = kernel.Operation{
 	Name: "os patch", Family: family, Effect: kernel.FixedEffect(kernel.Restart), // Packages restart their services.
 	Kinds: kernel.OnBoth, Survey: true, Overridable: true,
-	Summary: "install security updates node by node, then restart services or reboot where that is needed",
+	Summary: "install security updates node by node, and restart or reboot as needed",
 	Listing: kernel.Listing{Topic: kernel.TopicPatch, Rank: 64, Text: "install security updates"},
 	Detail: "alsbot updates one node at a time, and stops at the first failure. " +
 		"Each node gets exactly the planned versions, or no update at all. " +
