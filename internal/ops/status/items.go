@@ -46,10 +46,11 @@ func withItems(v kernel.Verdict, items openitem.List) kernel.Verdict {
 	if i := slices.IndexFunc(statements, func(s openitem.Statement) bool { return s.Problem }); i >= 0 {
 		v.Concern = true
 		// What is down has to be repaired first, so the verdict's own advice stays. Only a node that is out of service adds to it.
+		onlyShows := strings.HasPrefix(string(statements[i].Do), "run ")
 		switch {
 		case v.Next.Empty():
 			v.Next = statements[i].Advice
-		case len(before) > 0:
+		case len(before) > 0 && !onlyShows:
 			v.Next = v.Next.And(kernel.Advise("After the repair, type %s.", statements[i].Do))
 		}
 	}
