@@ -9,6 +9,7 @@ import (
 	"alsbot/als"
 	"alsbot/backups"
 	"alsbot/internal/kernel"
+	"alsbot/internal/machine"
 	"alsbot/sim/node"
 )
 
@@ -60,6 +61,10 @@ func TestAVerdictSaysWhyAStepDidNotEnd(t *testing.T) {
 			clear(known)
 		}
 		req, op := asked(t, text)
+		b.c.History.Machines = nil
+		if op.Name == "undrain" {
+			b.c.History.Machines = map[string]machine.Record{ip: {Items: []machine.Item{{Kind: machine.Drained}}}}
+		}
 		plan, seen := b.planned(t, known, text)
 		if len(plan.Steps) == 0 {
 			t.Errorf("%s has no steps: %s %+v", text, plan.Nothing, plan.Findings)
