@@ -77,7 +77,8 @@ func (q question) nightInOrder() *Answer {
 	return wait(Others, time.Time{}, why)
 }
 
-// leadersSucceeded stops a schedule with one_at_a_time at the first cluster that hasn't succeeded.
+// leadersSucceeded stops a schedule with one_at_a_time at the first cluster that hasn't succeeded. It also ends a run whose turn
+// came long ago.
 func (q question) leadersSucceeded() *Answer {
 	var turn time.Time
 	for _, l := range q.Night.Leaders {
@@ -87,6 +88,7 @@ func (q question) leadersSucceeded() *Answer {
 		turn = latest(turn, l.Ended)
 	}
 	hasWaitedForOthers := !q.run.Held.IsZero()
+	// A running alsbot puts a held run into its queue as soon as the run waits for nothing, not even for a window.
 	unattended := hasWaitedForOthers && !q.Queue.Joined && q.Night.WaitsFor() == "" && !q.Windowed(q.run)
 	if unattended && !turn.IsZero() && q.now.Sub(turn) > followBy {
 		return q.end(runs.Expired, "its turn came at "+clock(turn)+", while alsbot was stopped")

@@ -112,7 +112,8 @@ func (s Step) independent() bool {
 // nothing. The caller sets the other fields.
 func (s Step) Result() Result { return Result{Key: s.ResultKey(), Step: s.Name, Node: s.Node} }
 
-// Command returns what the step runs: its argv with its figures.
+// Command returns what the step runs: its argv with its figures. Those are numbers that change by themselves, such as the usual
+// size of an archive, so an approval doesn't cover them.
 func (s Step) Command() []string {
 	argv := slices.Clone(s.Argv)
 	for _, n := range s.Figures {

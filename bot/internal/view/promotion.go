@@ -55,7 +55,7 @@ func extentLines(card *card, plan kernel.Plan) []string {
 	return lines
 }
 
-// addFoldedExtent adds to a folded plan the sentences that extentLines has left out.
+// addFoldedExtent adds to a folded plan the sentences about the size of its changes, if the request had no room for them.
 func addFoldedExtent(card *card, plan kernel.Plan) {
 	if foldsExtent(card, plan) {
 		sentences, _, _ := strings.Cut(impact.Extent(plan), "\n")

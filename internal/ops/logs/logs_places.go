@@ -27,6 +27,7 @@ const (
 	rankSilent
 )
 
+// rank orders the logs of a role on its nodes by the role's state there, so that the log of a crash comes first.
 func (p logPlace) rank() int {
 	switch {
 	case p.is == "FATAL", p.is == "BACKOFF", p.is == "EXITED":

@@ -215,7 +215,7 @@ func addRoll(p *kernel.Plan, r kernel.Request, c kernel.Cluster, rs kernel.Resul
 // nothingToInstall says why a request leads to no installation.
 func nothingToInstall(r kernel.Request, c kernel.Cluster, p kernel.Plan) string {
 	switch {
-	case c.Like != nil:
+	case c.Like != nil: // With --like, only the versions of another run count.
 		return nothingLike(c, p.Facts)
 	case len(r.Args) > 0:
 		return "apt has no update for " + prose.UpToThree(r.Args)
