@@ -175,6 +175,9 @@ func Conclude(v kernel.Verdict, c kernel.Cluster, p kernel.Plan, rs kernel.Resul
 	if back := backInService(p, rs); v.Outcome == kernel.Succeeded && len(back) > 0 {
 		v.Account.Touched = append(v.Account.Touched, nodeList(back)+" "+prose.IsOrAre(len(back))+" back in service")
 	}
+	if v.Outcome == kernel.Succeeded && slices.Contains(p.Facts, c.CoveredFact()) {
+		v.Account.Touched = append(v.Account.Touched, prose.Capitalized(c.AllCovered()))
+	}
 	for _, sentence := range NeedingReboot(c, p, rs) {
 		v.AddRemark(sentence, kernel.Advice{})
 	}
