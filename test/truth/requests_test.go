@@ -16,7 +16,7 @@ type job struct {
 	command command
 	target  string   // the name of a cluster or a group, as it was typed
 	only    *machine // what --node names
-	planned bool     // it has --at
+	planned bool     // planned is true if the request has --at.
 	nightly bool     // a schedule has requested it
 	began   time.Time
 }

@@ -100,7 +100,7 @@ type change struct {
 	argv    []string
 	machine *machine
 	at      time.Time
-	worked  bool // it has ended with status 0; the wire's lock guards this
+	worked  bool // worked is true once the command has ended with status 0. The wire's lock guards this field.
 }
 
 // powerCut is a power cut that waits for a change.
