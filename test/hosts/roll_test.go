@@ -125,7 +125,8 @@ func TestTheHostThatAlsbotRunsOnIsPatchedAndNotRebooted(t *testing.T) {
 func TestAHostThatDoesNotReturnInTimeEndsTheRoll(t *testing.T) {
 	s := newSiteWith(t, hostbot.Options{Hosts: 2, Cluster: hostbot.Roll, Config: strings.Replace(bounce, "5m", "1s", 1)})
 	s.Nodes[0].StayDown()
-	s.ends(s.Approve(s.Ask("bounce")), runs.Failed, "web1", "didn't come back", "web2 is untouched")
+	// The host may need more than the patience to go down, so the cause is either its silence or its old boot ID.
+	s.ends(s.Approve(s.Ask("bounce")), runs.Failed, "web1 was told to reboot, hasn't been seen back", "web2 is untouched")
 	s.happened()
 	s.rebooted("web1")
 }
