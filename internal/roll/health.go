@@ -157,3 +157,14 @@ func stopIfUnwell(p *kernel.Plan, c kernel.Cluster, rs kernel.Results, turns []T
 		And(kernel.Advise("Then type %s.", kernel.Typed("retry "+c.Run)))
 	p.Findings.Add(f)
 }
+
+// FailedHosts returns the plain hosts that have failed one of Checks. rs may lack those results.
+func FailedHosts(c kernel.Cluster, rs kernel.Results) (hosts []string) {
+	for _, check := range Checks(c) {
+		r, ran := rs.Find(check.Key, check.Node)
+		if _, failed := failure.Why(r, failure.ExpectationOf(check)); ran && failed {
+			hosts = append(hosts, check.Node)
+		}
+	}
+	return prose.Unique(hosts)
+}

@@ -163,7 +163,7 @@ func (p *Planner) Build(ctx context.Context, r runs.Run) (kernel.Cluster, kernel
 	plan.NoteElsewhere(cluster, seen)
 	plan.SayUnreachableOnce(cluster, seen)
 	plan.Unreached = seen.Unreached()
-	if err := p.recordUnwell(ctx, cluster, plan); err != nil {
+	if err := p.recordUnwell(ctx, cluster, seen); err != nil {
 		return cluster, plan, err
 	}
 	if plan, err = plan.WithHooks(cluster, hooks); err != nil {

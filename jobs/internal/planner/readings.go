@@ -66,14 +66,12 @@ func (p *Planner) RecordReading(ctx context.Context, run string, c kernel.Cluste
 }
 
 // recordUnwell records the plain hosts that the checks of a plan have found unhealthy or unreachable.
-func (p *Planner) recordUnwell(ctx context.Context, c kernel.Cluster, plan kernel.Plan) error {
-	hosts := slices.Clone(plan.Unreached)
-	for _, finding := range plan.Findings {
-		if finding.Key == roll.FindingUnwell {
-			hosts = append(hosts, finding.Subjects...)
-		}
+func (p *Planner) recordUnwell(ctx context.Context, c kernel.Cluster, seen kernel.Results) error {
+	if !c.IsHosts() {
+		return nil
 	}
-	if !c.IsHosts() || len(hosts) == 0 {
+	hosts := slices.Concat(seen.Unreached(), roll.FailedHosts(c, seen))
+	if len(hosts) == 0 {
 		return nil
 	}
 	now := time.Now().UTC().Round(0)
