@@ -1,6 +1,7 @@
 package truth
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"regexp"
@@ -282,6 +283,12 @@ func (w *week) retry(old *request) *request {
 func (w *week) finish(stopped *request) *request {
 	advised := strings.Contains(resultOf(stopped.end)+fmt.Sprint(stopped.end.Next), "retry "+stopped.id)
 	r := w.retry(stopped)
+	// A change for a certain time that never had its turn must not start at another time unnoticed. The refusal offers it for now.
+	if r == stopped && stopped.end.Started.IsZero() && strings.Contains(stopped.refusal, "To start it now") {
+		now := *stopped.job
+		now.planned = false
+		r = cmp.Or(w.carryOut(&now), stopped)
+	}
 	for range 2 { // Each cluster of a group may have its own advice.
 		if r != stopped && w.restartAsAdvised(r) {
 			r = w.retry(r)

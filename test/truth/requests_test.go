@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"alsbot/runs"
@@ -66,7 +67,10 @@ func (w *week) ask(j *job) (*request, bubble.Answer) {
 	}
 	j.began = time.Now()
 	answer := w.say("%s @%s", text, j.target)
-	if answer.Run == "" && w.layout.reached(j.target) != nil && !ruleOfConfig.MatchString(answer.Text) {
+	underWay := slices.ContainsFunc(w.open, func(other *request) bool {
+		return other.job.command.text == j.command.text && strings.Contains(answer.Text, "run "+other.id+" already has")
+	})
+	if answer.Run == "" && w.layout.reached(j.target) != nil && !ruleOfConfig.MatchString(answer.Text) && !underWay {
 		w.wrong("`%s @%s` is refused: %s", text, j.target, answer.Text)
 	}
 	return w.follow(answer.Run, j), answer
