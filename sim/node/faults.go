@@ -22,6 +22,7 @@ import (
 //	apt        offline|fails|pretends  apt can't refresh its lists; an installation fails; one reports success and does nothing
 //	missing    yes                  bin/kato is gone: not found, status 127
 //	slow       DURATION             kato waits before every line
+//	stall      yes                  kato patch hangs before it installs anything on the node
 //	silent     [yes:COMMAND]        kato never prints or ends
 //	prompt     sudo|tty|password|confirm|yesno|forever [:COMMAND]  see prompts
 //	pretend    yes|logged [:COMMAND]  the usual output, status 0, no effect, no entry in the history; with logged, kato.log reports success
@@ -51,7 +52,7 @@ import (
 // To add a fault, read it with faults.is or faults.value at the place of its
 // effect, and add a line here and in faultNames.
 func faultNames() []string {
-	return []string{"down", "hang", "missing", "slow", "silent", "prompt", "pretend", "exit", "crash", "busy", "core-only",
+	return []string{"down", "hang", "missing", "slow", "stall", "silent", "prompt", "pretend", "exit", "crash", "busy", "core-only",
 		"forget", "unknown-ok", "manifest", "fatal", "starting", "export", "import", "redeploy", "upgrade", "vanish", "relocate",
 		"nolog", "noise", "hostile", "variant", "boot", "unhealthy", "apt", "restart"}
 }

@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"slices"
+	"time"
 )
 
 func patchCommands() []command {
@@ -131,6 +132,10 @@ func (k *kato) install(p *Patch, nodes []string, doing string, touched map[strin
 	for _, ip := range nodes {
 		all = k.out.task(k.s.Pace*4, fmt.Sprintf("%s: %s", ip, doing), func() bool {
 			if k.faults.down(ip) || (k.faults.is("core-only") && ip != k.s.Core) {
+				return false
+			}
+			if k.faults.valueOn("stall", ip) != "" {
+				k.out.sleep(time.Hour)
 				return false
 			}
 			k.markPatch(p.Name, ip, !k.forgets(p.Name))
